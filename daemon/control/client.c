@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One client of the control socket: what it is sent, and what it waits for. */
+/* Sends packets to one client of the control socket and manages its request timeout. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,8 +17,6 @@ void rf_control_wake(struct rf_control *c)
 
 	(void)!write(c->wake_fd, &one, sizeof(one));
 }
-
-/* ---- to it ---- */
 
 int rf_client_send(struct client *k, const void *packet, size_t bytes)
 {
@@ -44,7 +42,8 @@ void rf_client_send_done(struct client *k, uint32_t code, const char *format, ..
 	va_end(ap);
 	k->rows = 0;
 	if (rf_client_send(k, &d, sizeof(d)) < 0)
-		k->is_disconnected = true; /* asked, but does not read the answer */
+		k->is_disconnected =
+			true; /* The client sent a request but does not read the reply. */
 }
 
 bool rf_client_send_row(void *client, void *row, size_t bytes)
@@ -87,8 +86,6 @@ void rf_client_flush_pending(struct rf_control *c, struct client *k)
 						     : EPOLLIN);
 }
 
-/* ---- what it waits for ---- */
-
 void rf_control_arm_timer(struct rf_control *c)
 {
 	struct itimerspec t = {0};
@@ -123,7 +120,9 @@ int rf_client_find_volume(struct rf_control *c, struct client *k,
 
 	if (v >= 0 && (uint32_t)v < RF_CONTROL_VOLUMES_MAX)
 		return v;
-	rf_client_send_done(k, RF_EXIT_NO_SUCH, "no volume \"%s\" here: see `ringfence status`",
+	rf_client_send_done(k, RF_EXIT_NO_SUCH,
+			    "Volume \"%s\" is not configured on this host. Run `ringfence "
+			    "status` to list the volumes.",
 			    q->volume);
 	return -1;
 }

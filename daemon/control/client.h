@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Inside the control socket: its clients, and what the files of this room do for them. */
+/* Internal structures and functions that the source files of the control socket share. */
 #ifndef RF_DAEMON_CONTROL_CLIENT_H
 #define RF_DAEMON_CONTROL_CLIENT_H
 
@@ -7,30 +7,53 @@
 #include "listen.h"
 
 struct client {
-	int fd; /* -1 = free seat */
+	int fd; /* The connected socket, or -1 if this entry is unused. */
 	bool is_root, watch, run;
-	int volume;               /* of WATCH (-1 = all) or RUN */
-	uint64_t last_request_ns; /* when it came, or asked last */
+	/*
+	 * Index of the volume that a WATCH or RUN client subscribed to. -1 means all volumes.
+	 */
+	int volume;
+	/* Boot-clock time of the client's last request, or of its connection. */
+	uint64_t last_request_ns;
 	uint32_t lost_events, rows;
-	bool is_disconnected; /* a send failed for good */
-	bool wants_full_rows; /* knows RF_CTL_WHOLE_ROWS */
-	bool wants_values;    /* its last status request had RF_CTL_WITH_VALUES */
-	/* RESIGN, HANDOVER: waiting for the role to leave; STATE_PUT, WORK_*: for the
-	 * commit, or for what the disks say; RELOAD: for the configuration */
-	uint32_t waiting_verb; /* verb, 0 = not */
+	bool is_disconnected; /* A send failed permanently, so the connection will be closed. */
+	/* The client requested full-size volume rows with RF_CTL_WHOLE_ROWS. */
+	bool wants_full_rows;
+	/* The client's last status request included RF_CTL_WITH_VALUES. */
+	bool wants_values;
+	/*
+	 * The request whose reply is pending, or 0 if there is none. RESIGN and HANDOVER wait
+	 * for the end of the leadership. STATE_* and WORK_* wait for a commit or a disk read.
+	 * RELOAD waits until the configuration has been read.
+	 */
+	uint32_t waiting_verb;
 	uint32_t wait_volume;
-	char target_name[RF_HOST_BYTES + 24]; /* HANDOVER to the best node: that one */
-	uint32_t handover_target;             /* HANDOVER: who should take it */
-	uint64_t released_epoch;   /* HANDOVER: this epoch, and its successor is awaited */
-	uint64_t wait_deadline_ns; /* 0 = no limit */
-	/* Its next request changes a volume while another change is pending there, or
-	 * reads one that is being read: it stays unread in the socket until that is
-	 * over. */
+	/*
+	 * Name of the handover target for the reply, if the daemon chose the target. Otherwise
+	 * empty.
+	 */
+	char target_name[RF_HOST_BYTES + 24];
+	/* ID of the node that should become leader after a HANDOVER. */
+	uint32_t handover_target;
+	/*
+	 * The epoch that a HANDOVER has released. If it is not 0, the client waits for the next
+	 * leader.
+	 */
+	uint64_t released_epoch;
+	/* Boot-clock time at which the pending request times out. 0 means no timeout. */
+	uint64_t wait_deadline_ns;
+	/*
+	 * The client's next request stays unread in the socket until the pending state change
+	 * or state read of `deferred_volume` completes.
+	 */
 	bool is_deferred;
 	uint32_t deferred_volume;
-	/* RUN */
-	bool begun;             /* told BEGIN, not yet quiet */
-	bool has_pending_event; /* `pending_event` is still to be sent */
+	/*
+	 * The remaining fields apply only to RUN clients, which run a command while this node
+	 * leads.
+	 */
+	bool begun;             /* The client was sent BEGIN and has not yet reported QUIET. */
+	bool has_pending_event; /* `pending_event` has not been sent yet. */
 	uint64_t epoch;
 	struct rf_ctl_event pending_event;
 };
@@ -38,17 +61,25 @@ struct client {
 struct rf_control {
 	struct rf_control_ops ops;
 	int epoll, listen, timer, wake_fd;
-	int spare_fd;                    /* closed when no other file may be opened */
-	char path[RF_LISTEN_PATH_BYTES]; /* "" = not ours to remove */
+	/*
+	 * A reserved descriptor. At the open-file limit, the server closes it to accept and
+	 * reject a connection.
+	 */
+	int spare_fd;
+	/*
+	 * Path of the socket to remove on close. It is empty if this process did not take over
+	 * the socket.
+	 */
+	char path[RF_LISTEN_PATH_BYTES];
 	uint64_t sequence;
 	struct client client[RF_CONTROL_CLIENTS_MAX];
-	struct { /* the request at work */
+	struct { /* The request that is being served, with its payload. */
 		struct rf_ctl_request q;
 		uint8_t data[RF_BLOB_USER_MAX];
 	} request;
 	struct {
-		bool pending; /* a change is being committed */
-		bool reading; /* the disks are, for who asked */
+		bool pending; /* A state change is being committed. */
+		bool reading; /* The state is being read from the quorum disks for a client. */
 		bool cancelled;
 		uint64_t epoch;
 	} volume[RF_CONTROL_VOLUMES_MAX];
@@ -56,59 +87,83 @@ struct rf_control {
 
 /* ---- client.c ---- */
 
-/* Calls of the owner happen only from rf_control_dispatch(): this makes it readable. */
+/*
+ * Make the control descriptor readable, so that the event loop calls rf_control_dispatch().
+ * Callbacks into the daemon are made only from that function.
+ */
 void rf_control_wake(struct rf_control *control);
-/* The timer, for who waits with a limit. */
+/* Set the timer to the earliest deadline of all pending requests. */
 void rf_control_arm_timer(struct rf_control *c);
 
-/* What cannot be sent now is lost (events), kept (BEGIN, END), or ends the client. */
+/*
+ * Send the final reply to a request, with an exit code and a message. If the reply cannot be
+ * sent without blocking, the client is marked as disconnected.
+ */
 void rf_client_send_done(struct client *k, uint32_t code, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 bool rf_client_send_row(void *client, void *row, size_t bytes);
-/* 0, -EAGAIN, or the client is to be closed (gone is set). */
+/*
+ * Send one packet without blocking. Returns 0, -EAGAIN if the socket is full, or -EPIPE after
+ * marking the client as disconnected.
+ */
 int rf_client_send(struct client *k, const void *packet, size_t bytes);
-/* BEGIN and END are never lost: the newest one is owed until it can be sent. */
+/*
+ * Try to send the client's pending BEGIN or END event. These events are never dropped, so the
+ * newest one stays pending until the socket accepts it.
+ */
 void rf_client_flush_pending(struct rf_control *c, struct client *k);
-/* Volume of a request, or -1 and the client was told. */
+/*
+ * Return the index of the volume that a request names. If the volume does not exist, send an
+ * error to the client and return -1.
+ */
 int rf_client_find_volume(struct rf_control *c, struct client *k,
 			  const struct rf_ctl_request *q);
-/* Waits for the end of what it asked for; timeout_ms 0 = for ever. */
+/* Mark a request as pending and start its timeout. A timeout_ms of 0 means no timeout. */
 void rf_client_start_wait(struct rf_control *c, struct client *k,
 			  const struct rf_ctl_request *q, int volume);
 
-/* ---- checkpoint.c ---- */
+/* ---- saved_clients.c ---- */
 
-void rf_client_save_checkpoint(struct rf_control *c,
-			       const struct client *k); /* after any change of it */
-int rf_clients_restore(struct rf_control *c);           /* 0 or -errno */
+/* Update the client's entry in the restart checkpoint. Call this after each change to a client.
+ */
+void rf_client_save_checkpoint(struct rf_control *c, const struct client *k);
+/* Restore the clients of the previous daemon from the checkpoint. Returns 0 or -errno. */
+int rf_clients_restore(struct rf_control *c);
 
 /* ---- client_limit.c ---- */
 
 void rf_client_close(struct rf_control *c, struct client *k);
-/* One more connection that stays open (WATCH, RUN) leaves room for those that ask. */
+/*
+ * Return true if another long-lived client (WATCH or RUN) still leaves enough connections for
+ * ordinary requests.
+ */
 bool rf_client_can_subscribe(const struct rf_control *c);
-/* Takes whoever waits at the listening end, or tells him why not. */
+/* Accept one pending connection, or reject it with an error message that gives the reason. */
 void rf_client_accept(struct rf_control *c);
 
 /* ---- replies.c ---- */
 
-void rf_client_begin_if_leader(struct rf_control *c, struct client *k); /* of RUN */
-/* Owns or still uses an epoch: a resignation has something to give up. */
+/* Send the BEGIN event to a RUN client if this node is the active leader of its volume. */
+void rf_client_begin_if_leader(struct rf_control *c, struct client *k);
+/* Return true if a node in this role owns or still uses an epoch, so that it can resign. */
 bool rf_role_holds_epoch(enum rf_role role);
 void rf_control_report_quiet(struct rf_control *c);
 
-/* ---- state_requests.c: what the leader keeps ---- */
+/* ---- state_requests.c ---- */
 
 bool rf_verb_uses_state(uint32_t verb);
 bool rf_verb_modifies_state(uint32_t verb);
 void rf_client_serve_state_request(struct rf_control *c, struct client *k,
 				   const struct rf_ctl_request *q, size_t data_bytes);
-/* The request that waits in the client's socket must wait there. */
+/*
+ * Return true if the client's next request must stay unread in its socket, because a state
+ * operation on the same volume is in progress.
+ */
 bool rf_client_must_defer(struct rf_control *c, struct client *k);
 
 /* ---- commands.c ---- */
 
-/* What is wrong with a packet, or NULL. */
+/* Validate a request packet. Returns NULL if it is valid, otherwise an error message. */
 const char *rf_request_validate(const struct rf_ctl_request *q, ssize_t bytes);
 void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
 		      size_t data_bytes);

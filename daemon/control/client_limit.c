@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who gets a seat at the control socket. Programs forget connections, and others keep theirs
- * for days (WATCH, RUN): neither may shut out who has a question. Whoever is turned away is
- * told why.
+ * Limits the number of connections to the control socket. Some programs leak connections, and
+ * WATCH and RUN clients stay connected for days. Neither kind may block ordinary requests. A
+ * rejected client receives an error message with the reason.
  */
 #include <errno.h>
 #include <string.h>
@@ -14,16 +14,22 @@
 #include "client.h"
 #include "daemon/lib/sys/clock.h"
 
-#define SEND_BUFFER_BYTES (4 << 20) /* a whole STATUS fits */
-#define ROOT_RESERVED_SLOTS 8u      /* seats that only root may take */
-#define IDLE_TIMEOUT_NS \
-	3000000000ull /* a tool asks at once, or after a second with a slow daemon */
+/* The send buffer is large enough for a complete STATUS reply. */
+#define SEND_BUFFER_BYTES (4 << 20)
+/* This number of connections is reserved for root. */
+#define ROOT_RESERVED_SLOTS 8u
+/* A working client sends its request at once, or within a second if the daemon is slow. */
+#define IDLE_TIMEOUT_NS 3000000000ull
 
 void rf_client_close(struct rf_control *c, struct client *k)
 {
 	if (k->begun)
-		rf_control_wake(c); /* closing counts as QUIET */
-	/* closing does it only when no other process has the file: epoll(7) */
+		rf_control_wake(c); /* A RUN client that disconnects counts as having reported
+				       that its command stopped. */
+	/*
+	 * close() removes a descriptor from the epoll set only if no other process shares the
+	 * open file. See epoll(7).
+	 */
 	epoll_ctl(c->epoll, EPOLL_CTL_DEL, k->fd, NULL);
 	close(k->fd);
 	memset(k, 0, sizeof(*k));
@@ -39,8 +45,6 @@ bool rf_client_can_subscribe(const struct rf_control *c)
 		subscribers += c->client[i].fd >= 0 && (c->client[i].watch || c->client[i].run);
 	return subscribers < RF_CONTROL_SUBSCRIBERS_MAX;
 }
-
-/* ---- a free one ---- */
 
 static struct client *find_free_client(struct rf_control *c, bool root)
 {
@@ -62,7 +66,10 @@ static bool is_client_idle(const struct client *k, uint64_t now_ns)
 	       now_ns - k->last_request_ns >= IDLE_TIMEOUT_NS;
 }
 
-/* The seat of who has asked nothing for the longest time; root's only for root. */
+/*
+ * Disconnect the client that has been idle for the longest time and return its entry, or NULL
+ * if no client is idle. Only a root client can displace another root client.
+ */
 static struct client *evict_idle_client(struct rf_control *c, bool root)
 {
 	uint64_t now = rf_boot_ns();
@@ -77,15 +84,13 @@ static struct client *evict_idle_client(struct rf_control *c, bool root)
 	}
 	if (!found)
 		return NULL;
-	rf_client_send_done(
-		found, RF_EXIT_AGAIN,
-		"this connection asked nothing for %llu s, and its place was needed",
-		(unsigned long long)((now - found->last_request_ns) / 1000000000u));
+	rf_client_send_done(found, RF_EXIT_AGAIN,
+			    "ringfenced closed this connection because it was idle for %llu s "
+			    "and the connection limit was reached. Reconnect.",
+			    (unsigned long long)((now - found->last_request_ns) / 1000000000u));
 	rf_client_close(c, found);
 	return found;
 }
-
-/* ---- newcomers ---- */
 
 static bool is_peer_root(int fd)
 {
@@ -105,7 +110,10 @@ static void set_send_buffer(int fd)
 		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
 }
 
-/* A request that is left unread would make the answer an error (ECONNRESET). */
+/*
+ * Send an error to a new connection and close it. The request is read first, because closing a
+ * socket with unread data gives the client ECONNRESET instead of the reply.
+ */
 static void reject_connection(int fd, const char *why)
 {
 	struct client k = {.fd = fd};
@@ -122,8 +130,12 @@ static int accept_connection(const struct rf_control *c)
 	return accept4(c->listen, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 }
 
-/* No more files may be open: whoever waits would keep the listening end readable for ever.
- * The spare one makes room to tell him. */
+/*
+ * Handle a new connection when the process has reached its open-file limit. A connection that
+ * is not accepted would keep the listening socket readable permanently. If no idle client can
+ * be closed, the spare descriptor is used to accept and reject the connection. Returns the
+ * accepted socket or -1.
+ */
 static int accept_at_fd_limit(struct rf_control *c)
 {
 	int fd;
@@ -133,8 +145,9 @@ static int accept_at_fd_limit(struct rf_control *c)
 	close(c->spare_fd);
 	fd = accept_connection(c);
 	if (fd >= 0)
-		reject_connection(fd,
-				  "ringfenced may not open more files: raise its LimitNOFILE");
+		reject_connection(
+			fd, "ringfenced has reached its limit of open files and cannot accept "
+			    "this connection. Raise LimitNOFILE in ringfenced.service.");
 	c->spare_fd = eventfd(0, EFD_CLOEXEC);
 	return -1;
 }
@@ -155,7 +168,8 @@ void rf_client_accept(struct rf_control *c)
 	if (!k)
 		k = evict_idle_client(c, root);
 	if (!k) {
-		reject_connection(fd, "too many clients: try again");
+		reject_connection(fd, "ringfenced has too many clients on its control socket. "
+				      "Try again later.");
 		return;
 	}
 	set_send_buffer(fd);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What each request of the control socket does. */
+/* Validates and serves the requests that arrive on the control socket. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,9 +11,11 @@ static bool check_subscriber_limit(const struct rf_control *c, struct client *k)
 {
 	if (rf_client_can_subscribe(c))
 		return true;
-	rf_client_send_done(k, RF_EXIT_AGAIN,
-			    "too many clients watch and run already (%u): end some of them",
-			    RF_CONTROL_SUBSCRIBERS_MAX);
+	rf_client_send_done(
+		k, RF_EXIT_AGAIN,
+		"ringfenced already has the maximum of %u subscribed clients, such as "
+		"`ringfence events` and `ringfence run`. Stop some of them and try again.",
+		RF_CONTROL_SUBSCRIBERS_MAX);
 	return false;
 }
 
@@ -49,7 +51,8 @@ static void serve_quiet(struct rf_control *c, struct client *k, const struct rf_
 {
 	if (!k->run || q->epoch != k->epoch) {
 		rf_client_send_done(k, RF_EXIT_BAD_VALUE,
-				    "QUIET of epoch %llu, which was not begun here",
+				    "Invalid QUIET request: this connection did not receive "
+				    "BEGIN for epoch %llu.",
 				    (unsigned long long)q->epoch);
 		return;
 	}
@@ -72,7 +75,10 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 		return;
 	c->ops.get_role(c->ops.ctx, (uint32_t)v, &now);
 	if (!rf_role_holds_epoch(now.role)) {
-		rf_client_send_done(k, RF_EXIT_NO, "this node does not lead %s", q->volume);
+		rf_client_send_done(
+			k, RF_EXIT_NO,
+			"This node does not lead %s. Run the command on the leader.",
+			q->volume);
 		return;
 	}
 	if (picks_target)
@@ -86,14 +92,18 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 	}
 	snprintf(k->target_name, sizeof(k->target_name), "%s%.80s", picks_target ? " to " : "",
 		 picks_target ? text : "");
-	/* Waits before asking: the answer may come from within the asking. */
+	/*
+	 * Register the pending request first, because the admin callback can complete the
+	 * release before it returns.
+	 */
 	if (q->timeout_ms)
 		rf_client_start_wait(c, k, q, v);
 	k->handover_target = node;
 	r = c->ops.admin(c->ops.ctx, q->verb, (uint32_t)v, node);
 	if (r < 0) {
 		k->waiting_verb = 0;
-		rf_client_send_done(k, RF_EXIT_AGAIN, "refused: %s", rf_error_text(-r));
+		rf_client_send_done(k, RF_EXIT_AGAIN, "Failed to release the leadership: %s.",
+				    rf_error_text(-r));
 	} else if (!q->timeout_ms) {
 		rf_client_send_done(k, RF_EXIT_YES, "%s%s",
 				    picks_target ? "being released" : "", k->target_name);
@@ -106,12 +116,12 @@ static void serve_pause(struct rf_control *c, struct client *k, const struct rf_
 	int r = c->ops.admin(c->ops.ctx, q->verb, 0, 0);
 
 	if (r < 0)
-		rf_client_send_done(
-			k, RF_EXIT_IO,
-			"this node is %s now, but a restart of the daemon will not know "
-			"it: the mark beside the control socket: %s",
-			q->verb == RF_CTL_PAUSE ? "paused" : "not paused any more",
-			rf_error_text(-r));
+		rf_client_send_done(k, RF_EXIT_IO,
+				    "This node is now %s, but the change will not survive a "
+				    "daemon restart. Failed to update the pause marker next to "
+				    "the control socket: %s.",
+				    q->verb == RF_CTL_PAUSE ? "paused" : "resumed",
+				    rf_error_text(-r));
 	else
 		rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 }
@@ -123,9 +133,10 @@ static void serve_reload(struct rf_control *c, struct client *k, const struct rf
 	if (r < 0)
 		rf_client_send_done(
 			k, RF_EXIT_AGAIN, "%s",
-			r == -EBUSY ? "the configuration is being read already: try again"
-				    : "the helper that reads the configuration is gone: "
-				      "restart ringfenced");
+			r == -EBUSY ? "Another configuration reload is in progress. Try again "
+				      "later."
+				    : "Cannot reload the configuration because the helper "
+				      "process that reads it has exited. Restart ringfenced.");
 	else
 		rf_client_start_wait(c, k, q, 0);
 }
@@ -174,13 +185,16 @@ const char *rf_request_validate(const struct rf_ctl_request *q, ssize_t n)
 			   rf_verb_modifies_state(q->verb);
 
 	if ((n != sizeof(*q) && !has_payload) || q->magic != RF_CTL_MAGIC)
-		return "not a request of the control protocol";
+		return "Invalid request: the packet does not use the ringfence control "
+		       "protocol.";
 	if (q->version != RF_CTL_VERSION)
-		return "tool and daemon are of different versions: restart the older one";
+		return "The client and ringfenced use different versions of the control "
+		       "protocol. Restart the older one after upgrading it.";
 	if (q->verb < 1 || q->verb > RF_CTL_VERB_LAST)
-		return "a request this daemon does not know";
+		return "This version of ringfenced does not support the request. Upgrade and "
+		       "restart ringfenced.";
 	if (!memchr(q->volume, 0, sizeof(q->volume)))
-		return "volume name without an end";
+		return "Invalid request: the volume name is not NUL-terminated.";
 	return NULL;
 }
 
@@ -195,12 +209,15 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 		      size_t data_bytes)
 {
 	if (!k->is_root && !is_read_only_verb(q->verb)) {
-		rf_client_send_done(k, RF_EXIT_PERMISSION, "only root may do this: use sudo");
+		rf_client_send_done(
+			k, RF_EXIT_PERMISSION,
+			"Permission denied: only root may run this command. Use sudo.");
 		return;
 	}
 	if (k->waiting_verb || ((k->watch || k->run) && q->verb != RF_CTL_QUIET)) {
 		rf_client_send_done(k, RF_EXIT_BAD_VALUE,
-				    "this connection is in use: open another one");
+				    "This connection already has a pending request or a "
+				    "subscription. Open another connection.");
 		k->is_disconnected = true;
 		return;
 	}

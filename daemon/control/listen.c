@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The listening end of the control socket. */
+/* Creates the listening socket for control clients. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,7 +17,10 @@ static int format_socket_error(char *err, size_t bytes, int error, const char *p
 	return -error;
 }
 
-/* 0: nothing there any more; a live or foreign one is refused. */
+/*
+ * Remove a socket file that no process listens on. Returns 0 if the path is free afterwards, or
+ * -errno if the socket is in use or the path is not a socket.
+ */
 static int remove_stale_socket(const struct sockaddr_un *to, char *err, size_t bytes)
 {
 	struct stat st;
@@ -26,21 +29,23 @@ static int remove_stale_socket(const struct sockaddr_un *to, char *err, size_t b
 	if (lstat(to->sun_path, &st) < 0)
 		return errno == ENOENT ? 0
 				       : format_socket_error(err, bytes, errno, to->sun_path,
-							     "cannot look at it");
+							     "Failed to stat the path");
 	if (!S_ISSOCK(st.st_mode))
 		return format_socket_error(err, bytes, EEXIST, to->sun_path,
-					   "something else is there");
+					   "The path is in use by a file that is not a socket");
 	fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd < 0)
-		return format_socket_error(err, bytes, errno, to->sun_path, "socket");
+		return format_socket_error(err, bytes, errno, to->sun_path,
+					   "Failed to create a socket");
 	r = connect(fd, (const struct sockaddr *)to, sizeof(*to)) < 0 ? errno : 0;
 	close(fd);
 	if (r != ECONNREFUSED)
-		return format_socket_error(err, bytes, EADDRINUSE, to->sun_path,
-					   "another ringfenced answers there");
+		return format_socket_error(
+			err, bytes, EADDRINUSE, to->sun_path,
+			"Another ringfenced is already listening on this socket");
 	if (unlink(to->sun_path) < 0)
 		return format_socket_error(err, bytes, errno, to->sun_path,
-					   "cannot replace the stale one");
+					   "Failed to remove the stale socket");
 	return 0;
 }
 
@@ -54,9 +59,13 @@ static int make_socket_directory(const char *path, char *err, size_t bytes)
 	if (!slash || slash == dir)
 		return 0;
 	*slash = 0;
-	/* whatever the mask: who may open the socket must be able to reach it */
+	/*
+	 * Override the umask, because every user with access to the socket must be able to
+	 * enter its directory.
+	 */
 	if (mkdir(dir, 0755) == 0 ? chmod(dir, 0755) < 0 : errno != EEXIST)
-		return format_socket_error(err, bytes, errno, dir, "cannot make the directory");
+		return format_socket_error(err, bytes, errno, dir,
+					   "Failed to create the directory");
 	return 0;
 }
 
@@ -66,7 +75,8 @@ int rf_control_listen(const char *path, gid_t gid, char *err, size_t bytes)
 	int r, fd;
 
 	if (strlen(path) >= sizeof(to.sun_path))
-		return format_socket_error(err, bytes, ENAMETOOLONG, path, "path");
+		return format_socket_error(err, bytes, ENAMETOOLONG, path,
+					   "Invalid socket path");
 	strcpy(to.sun_path, path);
 	r = make_socket_directory(path, err, bytes);
 	if (!r)
@@ -75,11 +85,14 @@ int rf_control_listen(const char *path, gid_t gid, char *err, size_t bytes)
 		return r;
 	fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (fd < 0)
-		return format_socket_error(err, bytes, errno, path, "socket");
-	/* Nobody can connect before listen(): the modes are right by then. */
+		return format_socket_error(err, bytes, errno, path,
+					   "Failed to create a socket");
+	/* No client can connect before listen(), so the owner and mode are set in time. */
 	if (bind(fd, (struct sockaddr *)&to, sizeof(to)) < 0 ||
 	    chown(path, (uid_t)-1, gid) < 0 || chmod(path, 0660) < 0 || listen(fd, 16) < 0) {
-		r = format_socket_error(err, bytes, errno, path, "cannot set it up");
+		r = format_socket_error(
+			err, bytes, errno, path,
+			"Failed to bind the socket, set its permissions or listen on it");
 		close(fd);
 		return r;
 	}

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The listening end of the control socket. */
+/* Creates the listening socket for control clients. */
 #ifndef RF_DAEMON_CONTROL_LISTEN_H
 #define RF_DAEMON_CONTROL_LISTEN_H
 
@@ -10,9 +10,10 @@
 #define RF_LISTEN_PATH_BYTES (sizeof(((struct sockaddr_un *)0)->sun_path))
 
 /*
- * A listening SOCK_SEQPACKET at path (0660, group gid; its directory is made, one
- * level). A stale socket is replaced; a live one (-EADDRINUSE) and anything else
- * (-EEXIST) are refused. The descriptor, or -errno and one line in err.
+ * Create a listening SOCK_SEQPACKET socket at `path` with mode 0660 and group `gid`. The parent
+ * directory is created if it is missing. A stale socket is replaced. Returns the descriptor, or
+ * -errno with a message in `err`. The error is -EADDRINUSE if the socket is in use, and -EEXIST
+ * if the path is not a socket.
  */
 int rf_control_listen(const char *path, gid_t gid, char *err, size_t err_bytes);
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What happens, told to clients: events, work under leadership, the end of what they wait for.
+/*
+ * Sends asynchronous messages to control clients: events, BEGIN and END for commands that run
+ * under a leadership, and replies to pending requests.
  */
 #include <stdio.h>
 #include <string.h>
 
 #include "client.h"
 #include "daemon/lib/sys/clock.h"
-
-/* ---- work under leadership ---- */
 
 static void fill_event_header(struct rf_control *c, struct rf_ctl_event *e)
 {
@@ -25,7 +25,8 @@ static void send_begin_event(struct rf_control *c, struct client *k,
 	struct rf_ctl_event *e = &k->pending_event;
 
 	if (k->begun || k->epoch == now->epoch)
-		return; /* one BEGIN an epoch, also after an early QUIET */
+		return; /* Send BEGIN only once per epoch, even if the client has already
+			   reported QUIET. */
 	memset(e, 0, sizeof(*e));
 	e->event = RF_CTL_EV_BEGIN;
 	e->role = RF_ROLE_ACTIVE;
@@ -64,8 +65,8 @@ static void send_end_event(struct rf_control *c, struct client *k)
 {
 	struct rf_ctl_event *e = &k->pending_event;
 
-	if (k->has_pending_event &&
-	    e->event == RF_CTL_EV_BEGIN) { /* never heard that it began */
+	/* A client that has not received BEGIN yet has started nothing and needs no END. */
+	if (k->has_pending_event && e->event == RF_CTL_EV_BEGIN) {
 		k->has_pending_event = k->begun = false;
 		rf_client_flush_pending(c, k);
 		return;
@@ -111,8 +112,6 @@ void rf_control_cancel(struct rf_control *c, uint32_t volume, uint64_t epoch)
 	rf_control_wake(c);
 }
 
-/* ---- what was reloaded ---- */
-
 void rf_control_send_reload_row(struct rf_control *c, const struct rf_ctl_change *row)
 {
 	struct rf_ctl_change r = *row;
@@ -138,8 +137,6 @@ void rf_control_finish_reload(struct rf_control *c, uint32_t code, const char *t
 	rf_control_wake(c);
 }
 
-/* ---- events ---- */
-
 void rf_control_broadcast_event(struct rf_control *c, struct rf_ctl_event *e)
 {
 	fill_event_header(c, e);
@@ -159,7 +156,6 @@ void rf_control_broadcast_event(struct rf_control *c, struct rf_ctl_event *e)
 	}
 }
 
-/* Owns or still uses an epoch: a resignation has something to give up. */
 bool rf_role_holds_epoch(enum rf_role role)
 {
 	return role >= RF_ROLE_EXCLUDING && role <= RF_ROLE_CLOSING;
@@ -196,7 +192,10 @@ bool rf_control_awaits_next_leader(const struct rf_control *c, uint32_t volume)
 	return false;
 }
 
-/* Nobody was named: any other node will do. */
+/*
+ * Return true if the new leader satisfies the handover request. If the client named no target,
+ * any node other than this one does.
+ */
 static bool is_requested_leader(const struct client *k, uint32_t node, uint32_t own_node)
 {
 	return node == k->handover_target || (*k->target_name && node != own_node);
@@ -219,13 +218,14 @@ void rf_control_on_next_leader(struct rf_control *c, uint32_t volume, uint32_t n
 					    (unsigned long long)k->released_epoch,
 					    k->target_name);
 		else
-			rf_client_send_done(
-				k,
-				is_requested_leader(k, node, now.node) ? RF_EXIT_YES
-								       : RF_EXIT_AGAIN,
-				"released epoch %llu, but node %u leads now, not node %u",
-				(unsigned long long)k->released_epoch, node,
-				k->handover_target);
+			rf_client_send_done(k,
+					    is_requested_leader(k, node, now.node)
+						    ? RF_EXIT_YES
+						    : RF_EXIT_AGAIN,
+					    "This node released epoch %llu, but node %u became "
+					    "the leader instead of node %u.",
+					    (unsigned long long)k->released_epoch, node,
+					    k->handover_target);
 	}
 	rf_control_arm_timer(c);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Clients that stay connected over a restart of the daemon: they notice nothing. */
+/* Saves and restores control clients, so that their connections survive a daemon restart. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/epoll.h>
@@ -22,7 +22,9 @@ static void save_client(struct rf_control *c, const struct client *k, bool survi
 	s->run = k->run;
 	s->epoch = begin_unsent ? 0 : k->epoch;
 	s->begun = k->begun && !begin_unsent;
-	__atomic_store_n(&s->fd, k->fd, __ATOMIC_RELEASE); /* last: the daemon may die here */
+	/* Store the descriptor last, so that a crash cannot leave an incomplete entry in use.
+	 */
+	__atomic_store_n(&s->fd, k->fd, __ATOMIC_RELEASE);
 }
 
 void rf_client_save_checkpoint(struct rf_control *c, const struct client *k)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The server of the control socket. Nothing in here waits for a client: what
- * cannot be sent now is lost and counted (events), kept and tried again (BEGIN
- * and END of RUN), or ends the client (answers).
+ * The server for the control socket. It never blocks on a client. If a client's socket is full,
+ * an event is dropped and counted, a BEGIN or END for a RUN client is retried later, and a
+ * reply to a request causes a disconnect.
  */
 #include <errno.h>
 #include <stdarg.h>
@@ -21,27 +21,31 @@
 #include "ringfence/error.h"
 
 #define TURNS_MAX 32
-#define PACKETS_PER_TURN 8 /* a talkative client does not keep the loop */
+/* This limit prevents one busy client from monopolizing the event loop. */
+#define PACKETS_PER_TURN 8
 #define TAG_LISTEN RF_CONTROL_CLIENTS_MAX
 #define TAG_TIMER (TAG_LISTEN + 1)
 #define TAG_WAKE (TAG_LISTEN + 2)
-
-/* ---- too late ---- */
 
 static const char *timeout_message(const struct client *k)
 {
 	uint32_t verb = k->waiting_verb;
 
 	if (k->released_epoch)
-		return "released, but nobody is known to lead it yet: see `ringfence status`";
+		return "This node released the volume, but timed out waiting for a new leader. "
+		       "Run `ringfence status` to see why.";
 	if (rf_verb_modifies_state(verb))
-		return "not committed in time; it may still be: read it before you decide";
+		return "Timed out waiting for the commit. The change may still be committed "
+		       "later. Read the state or the work list before you retry.";
 	if (rf_verb_uses_state(verb))
-		return "the quorum disks could not be read in time";
+		return "Timed out reading the state from the quorum disks. Check the disks and "
+		       "their paths.";
 	if (verb == RF_CTL_RELOAD)
-		return "the configuration could not be read in time: does the file system "
-		       "hang? It is taken over when it is read; the log says so";
-	return "not released in time; it goes on: see `ringfence status`";
+		return "Timed out reading the configuration. Check whether its file system "
+		       "hangs. ringfenced applies the configuration and logs the result when "
+		       "the read completes.";
+	return "Timed out waiting for this node to release the volume. The release continues "
+	       "in the background. Check it with `ringfence status`.";
 }
 
 static void expire_waiting_clients(struct rf_control *c)
@@ -60,8 +64,6 @@ static void expire_waiting_clients(struct rf_control *c)
 	}
 	rf_control_arm_timer(c);
 }
-
-/* ---- requests ---- */
 
 static void read_client_requests(struct rf_control *c, struct client *k)
 {
@@ -90,8 +92,6 @@ static void read_client_requests(struct rf_control *c, struct client *k)
 	}
 }
 
-/* ---- the one descriptor ---- */
-
 int rf_control_fd(const struct rf_control *c)
 {
 	return c->epoll;
@@ -100,7 +100,7 @@ int rf_control_fd(const struct rf_control *c)
 static void handle_client_events(struct rf_control *c, struct client *k, uint32_t events)
 {
 	if (k->fd < 0)
-		return; /* left earlier in this turn */
+		return; /* The client was closed earlier in this batch of events. */
 	if (events & EPOLLOUT)
 		rf_client_flush_pending(c, k);
 	if (k->is_deferred)
@@ -116,7 +116,7 @@ static void close_disconnected_clients(struct rf_control *c)
 			rf_client_close(c, &c->client[i]);
 }
 
-/* All that epoll has to say at one time; false: nothing. */
+/* Handle one batch of epoll events. Returns false if there were none. */
 static bool poll_control_once(struct rf_control *c)
 {
 	struct epoll_event e[16];
@@ -131,15 +131,20 @@ static bool poll_control_once(struct rf_control *c)
 		else if (e[i].data.u32 == TAG_WAKE)
 			(void)!read(c->wake_fd, &count, sizeof(count));
 	}
-	close_disconnected_clients(c); /* before newcomers, so that a seat freed now is free */
+	/*
+	 * Close clients before accepting new ones, so that their entries can be reused at once.
+	 */
+	close_disconnected_clients(c);
 	for (int i = 0; i < n; i++)
 		if (e[i].data.u32 == TAG_LISTEN)
 			rf_client_accept(c);
 	return n > 0;
 }
 
-/* The loop may tell us of changes only: nothing may be left readable, unless we
- * wake ourselves. */
+/*
+ * The event loop may be edge-triggered, so this function must handle all pending input. If it
+ * reaches its iteration limit first, it wakes itself to continue later.
+ */
 void rf_control_dispatch(struct rf_control *c)
 {
 	int turns = TURNS_MAX;
@@ -150,8 +155,6 @@ void rf_control_dispatch(struct rf_control *c)
 	if (!turns)
 		rf_control_wake(c);
 }
-
-/* ---- open and close ---- */
 
 static int add_to_epoll(struct rf_control *c, int fd, uint32_t tag)
 {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The control socket: what a leader keeps, the state and the unfinished work.
- * A change is answered when it is committed, a question perhaps only when disks have
- * been read. One of each a volume at a time; the next one waits unread in its client's
- * socket, so nothing is buffered here, and what is read is never older than the question.
+ * Serves control requests for a volume's committed state and its list of unfinished work.
+ *
+ * A change is answered after it is committed. A read may have to wait for the quorum disks.
+ * Each volume has at most one change and one read in progress. Further requests stay unread in
+ * their sockets, so the server buffers nothing, and a reply is never older than its request.
  */
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +24,10 @@ bool rf_verb_uses_state(uint32_t verb)
 	       verb == RF_CTL_WORK_LIST;
 }
 
-/* A held client has no BEGIN or END to be sent: it is no RUN client. */
+/*
+ * Stop or resume polling a client's socket. A deferred client is never a RUN client, so it has
+ * no pending event that needs EPOLLOUT.
+ */
 static void set_client_deferred(struct rf_control *c, struct client *k, bool on)
 {
 	struct epoll_event e = {.events = on ? 0 : EPOLLIN,
@@ -43,7 +47,7 @@ bool rf_client_must_defer(struct rf_control *c, struct client *k)
 	    k->watch || k->run || k->waiting_verb || !rf_verb_uses_state(q.verb) ||
 	    (!k->is_root && q.verb != RF_CTL_WORK_LIST) ||
 	    !memchr(q.volume, 0, sizeof(q.volume)))
-		return false; /* answered at once, whatever it is */
+		return false; /* Other requests and invalid requests are answered at once. */
 	v = c->ops.find_volume(c->ops.ctx, q.volume);
 	if (v < 0 || (uint32_t)v >= RF_CONTROL_VOLUMES_MAX ||
 	    !(rf_verb_modifies_state(q.verb) ? c->volume[v].pending : c->volume[v].reading))
@@ -60,11 +64,15 @@ static void serve_state_change(struct rf_control *c, struct client *k,
 	uint32_t code;
 
 	if (q->verb != RF_CTL_STATE_PUT && data_bytes != sizeof(struct rf_ctl_work_arg)) {
-		rf_client_send_done(k, RF_EXIT_BAD_VALUE,
-				    "a request about work without the work");
+		rf_client_send_done(
+			k, RF_EXIT_BAD_VALUE,
+			"Invalid request: the work item is missing or has the wrong size.");
 		return;
 	}
-	/* Waits before asking: the answer may come from within the asking. */
+	/*
+	 * Register the pending request first, because the change_state callback can complete
+	 * the commit before it returns.
+	 */
 	rf_client_start_wait(c, k, q, (int)v);
 	c->volume[v].pending = true;
 	code = c->ops.change_state(c->ops.ctx, q, v, c->request.data, data_bytes, text);
@@ -98,7 +106,7 @@ void rf_client_serve_state_request(struct rf_control *c, struct client *k,
 	}
 }
 
-/* Readable again, one of those held will be first. */
+/* Resume reading requests from the clients that were deferred for this volume. */
 static void resume_deferred_clients(struct rf_control *c, uint32_t volume)
 {
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
@@ -108,7 +116,8 @@ static void resume_deferred_clients(struct rf_control *c, uint32_t volume)
 			set_client_deferred(c, k, false);
 	}
 	rf_control_arm_timer(c);
-	rf_control_wake(c); /* who does not read his answer is to be swept away */
+	/* The next dispatch closes any client that did not accept its reply. */
+	rf_control_wake(c);
 }
 
 void rf_control_finish_read(struct rf_control *c, uint32_t volume)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the core knows, as rows of the control socket. */
+/* Converts the state of the protocol core into status rows for the control socket. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -43,7 +43,7 @@ uint32_t rf_status_clamp_count(uint64_t count)
 	return count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
 }
 
-/* CASES 28: whoever waits at start says for what and until when. */
+/* Describe what a joining node waits for, and for how long (tests/CASES, case 28). */
 static void describe_join_wait(struct rf_ctl_area *row, const struct rf_core_self *self,
 			       uint64_t now_ns)
 {
@@ -51,14 +51,16 @@ static void describe_join_wait(struct rf_ctl_area *row, const struct rf_core_sel
 		return;
 	if (self->halted)
 		copy_status_text(row->waiting, sizeof(row->waiting),
-				 "stopped: restart the daemon");
+				 "stopped: This node no longer takes part in the cluster. "
+				 "Check the log, then restart ringfenced.");
 	else if (self->join_until_ns > now_ns)
 		snprintf(row->waiting, sizeof(row->waiting),
-			 "joining: watching this node's slot for %" PRId64 " ms more",
+			 "joining: Checking for another %" PRId64
+			 " ms that no other daemon uses this node's slot.",
 			 ms_between(self->join_until_ns, now_ns));
 	else
 		copy_status_text(row->waiting, sizeof(row->waiting),
-				 "joining: waiting for the quorum disk");
+				 "joining: Waiting for the quorum disks to respond.");
 }
 
 void rf_status_fill_area(struct rf_ctl_area *row, const struct rf_core *core,
@@ -97,7 +99,10 @@ static bool driver_has_cap(const char *driver, uint32_t caps)
 	return f && rf_fencer_has(f->can, caps);
 }
 
-/* Of several fences what the gate alone holds is not what others could do. */
+/*
+ * With several fences, `can` combines the capabilities of all of them. The driver that is in
+ * effect must therefore be checked too.
+ */
 bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 {
 	return driver_has_cap(driver, RF_CAP_ABORTS) && can & RF_FENCE_CAN_EVICT;
@@ -106,23 +111,28 @@ bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 const char *rf_status_describe_fence(const char *driver, uint32_t can)
 {
 	if (!driver_has_cap(driver, RF_CAP_ENFORCES))
-		return "advisory only: nothing refuses a stale write";
+		return "advisory only: No fence rejects stale writes to this volume.";
 	if (rf_status_fences_at_storage(driver, can)) {
 		if (driver_has_cap(driver, RF_CAP_USES_SERVER))
-			return "target: stale writes are refused by the NBD server";
+			return "target: The NBD server rejects stale writes.";
 		if (can & RF_FENCE_CAN_DRAIN)
-			return "storage and host gate: stale writes are refused by the storage";
-		return "storage: stale writes are refused there; on this host nothing but the "
-		       "demote hook stops the writers of a leadership that ended";
+			return "storage and host gate: The array rejects stale writes.";
+		return "storage: The array rejects stale writes from other hosts. On this "
+		       "host, only the demote hook stops programs that still write after the "
+		       "leadership has ended.";
 	}
 	if (can & RF_FENCE_DEADLINE_ONLY)
-		return "stock host gate (dm-flakey): holds the deadline, reads no claims; a "
-		       "paused or sleeping machine can still write";
+		return "host gate (dm-flakey): The gate closes when the lease expires, but "
+		       "does not check the quorum disks. A paused or suspended machine can "
+		       "still write stale data.";
 	if ((can & RF_FENCE_CAN_DEADLINE) && (can & RF_FENCE_CAN_DRAIN))
-		return "host gate: a paused or migrated virtual machine can still write";
+		return "host gate: The gate rejects stale writes, but a paused or migrated "
+		       "virtual machine can still write stale data.";
 	if (can & RF_FENCE_CAN_DEADLINE)
-		return "host gate without drain: writes in flight may land within the grace";
-	return "the fencer has not said what it can do: waiting for leases only";
+		return "host gate without drain: Writes that are in flight when the gate "
+		       "closes may still complete during the grace time.";
+	return "The fencer has not reported its capabilities yet, so a failover relies only on "
+	       "lease expiry.";
 }
 
 uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat)
@@ -139,8 +149,7 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 				 bool peers_wait, uint32_t grace_ms)
 {
 	uint32_t s = RF_FENCE_HOLDS_S(can);
-	const char *gate =
-		can & RF_FENCE_DEADLINE_ONLY ? "stock host gate (dm-flakey)" : "host gate";
+	const char *gate = can & RF_FENCE_DEADLINE_ONLY ? "host gate (dm-flakey)" : "host gate";
 	char time[32] = "indefinitely", others[96];
 
 	if (!driver_has_cap(driver, RF_CAP_ENFORCES) ||
@@ -149,11 +158,10 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 	/* A gate is unsafe only if the announced time is not a bound. */
 	if (can & RF_FENCE_UNSAFE && rf_fencer_has(can, RF_CAP_MAPS_DEVICE) &&
 	    s != RF_FENCE_HOLDS_EVER) {
-		snprintf(
-			text, bytes,
-			"%s: the kernel may hold a write below it indefinitely; see `ringfence "
-			"doctor`",
-			gate);
+		snprintf(text, bytes,
+			 "%s: The kernel may delay a write below the gate indefinitely. Run "
+			 "`ringfence doctor`.",
+			 gate);
 		return true;
 	}
 	if (!s)
@@ -161,15 +169,16 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 	if (s != RF_FENCE_HOLDS_EVER)
 		snprintf(time, sizeof(time), "for %u s", s);
 	if (!peers_wait)
-		snprintf(others, sizeof(others), "others wait only %u ms (grace)", grace_ms);
+		snprintf(others, sizeof(others),
+			 "Other nodes wait only for the grace time of %u ms", grace_ms);
 	else if (s == RF_FENCE_HOLDS_EVER)
-		snprintf(others, sizeof(others), "this node does not campaign");
+		snprintf(others, sizeof(others), "This node therefore does not campaign");
 	else
 		snprintf(others, sizeof(others),
-			 "others wait as long when this host is silent");
+			 "Other nodes wait that long before they take over");
 	snprintf(text, bytes,
-		 "%s: the kernel may hold a write below it %s; %s: see `ringfence "
-		 "doctor`",
+		 "%s: The kernel may delay a write below the gate %s. %s. Run `ringfence "
+		 "doctor`.",
 		 gate, time, others);
 	return true;
 }
@@ -184,14 +193,18 @@ bool rf_status_describe_mismatch(char *text, size_t bytes, uint32_t node, const 
 	    (peer_stops_local && local_stops_peer))
 		return false;
 	snprintf(text, bytes,
-		 "node %u (%.40s) has fence %s, this host %s: should %s hang, the other cannot "
-		 "stop its writes: configure the same on both",
+		 "Node %u (%.40s) uses fence %s, this host uses %s. If %s hangs, its writes "
+		 "cannot be fenced. Use the same fence on both.",
 		 node, host, rf_fence_kind_name(peer_fence), rf_fence_kind_name(local_fence),
-		 !local_stops_peer ? "that one" : "this one");
+		 !local_stops_peer ? "that node" : "this host");
 	return true;
 }
 
-/* The weakest of all nodes that take part decides what the fence is worth. */
+/*
+ * Describe the first joined node whose fence is incompatible with the fence of this host,
+ * because the weakest node determines the protection of the volume. Returns false if there is
+ * no such node.
+ */
 static bool describe_peer_fence_mismatch(struct rf_ctl_volume *row, const struct rf_core *core,
 					 const struct rf_super *super,
 					 const struct rf_status_volume_info *info)
@@ -290,8 +303,6 @@ void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
 	row->gates_open = rf_bitmap_count(p.gate_open, super->volumes);
 	row->hears = rf_bitmap_count(p.hears, super->id.nodes);
 }
-
-/* ---- values that are sent by name ---- */
 
 #define CORE_VALUE(object, key, ...)                          \
 	_Static_assert(sizeof(key) <= RF_CTL_VALUE_KEY_BYTES, \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the core knows, as rows of the control socket. */
+/* Converts the state of the protocol core into status rows for the control socket. */
 #ifndef RF_DAEMON_CONTROL_STATUS_H
 #define RF_DAEMON_CONTROL_STATUS_H
 
@@ -7,16 +7,28 @@
 #include "daemon/lib/status/status_keys.h"
 #include "server.h"
 
-/* What only the daemon knows of a volume. */
+/* Information about a volume that the daemon has and the protocol core does not. */
 struct rf_status_volume_info {
-	const char *name, *driver; /* driver: "expiry" = none */
-	uint32_t node;             /* of this host */
-	uint32_t area, volume;     /* index of the AREA row, number in the area */
-	uint64_t refused;          /* by the enforcement point, since start */
-	uint16_t max_inflight_s;   /* others wait for so long: rule HELD */
+	/*
+	 * Names of the volume and its fence driver. The driver "expiry" means that there is no
+	 * fence.
+	 */
+	const char *name, *driver;
+	uint32_t node; /* ID of this node. */
+	/* Index of the AREA row, and the volume's number in that area. */
+	uint32_t area, volume;
+	/* Number of writes that the fence has rejected since it started. */
+	uint64_t refused;
+	/*
+	 * Maximum in-flight time of a write in seconds, which other nodes wait for (rule HELD).
+	 */
+	uint16_t max_inflight_s;
 };
 
-/* Of its head a row has the kind, the client adds the rest. The daemon row is the owner's. */
+/*
+ * Fill one status row of an area, a volume or a node. These functions set only `kind` in the
+ * row header. rf_client_send_row() completes the header.
+ */
 void rf_status_fill_area(struct rf_ctl_area *row, const struct rf_core *core,
 			 const struct rf_super *super, uint32_t node, uint64_t now_ns);
 void rf_status_fill_volume(struct rf_ctl_volume *row, const struct rf_core *core,
@@ -29,25 +41,41 @@ void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
  * `index` is as for rf_core_visit_status(). Returns false if the client is gone. */
 bool rf_status_send_values(const struct rf_core *core, enum rf_status_object object,
 			   uint32_t area, uint32_t index, rf_control_row_fn row, void *client);
-/* A count for a field of 32 bits: it stays at the largest, it does not begin anew. */
+/*
+ * Convert a counter for a 32-bit field. The result saturates at UINT32_MAX instead of wrapping.
+ */
 uint32_t rf_status_clamp_count(uint64_t count);
-/* Does the fence in force, of those that together `can`, refuse at the storage? */
+/*
+ * Return true if the fence driver in effect rejects writes at the storage. `can` holds the
+ * combined capabilities of all fences of the volume.
+ */
 bool rf_status_fences_at_storage(const char *driver, uint32_t can);
-/* The weakest link of a fence in words. */
+/*
+ * Return a message that describes the protection that a fence gives, and its main limitation.
+ */
 const char *rf_status_describe_fence(const char *driver, uint32_t can);
-/* Weaker still: another node whose fence and that of this host (RF_FENCED_*) do not stop each
- * other. */
+/*
+ * Describe a mismatch between the fence of another node and the fence of this host (both
+ * RF_FENCED_*). Returns false, without writing `text`, if each node can fence the other or this
+ * host has only an advisory fence.
+ */
 bool rf_status_describe_mismatch(char *text, size_t bytes, uint32_t node, const char *host,
 				 uint32_t peer_fence, uint32_t local_fence);
 /*
- * For how long others wait for what this host's kernel may hold below a gate, rule HELD. Where
- * a fence at the storage refuses what comes late, nobody need wait. With RF_FENCE_HOLDS_EVER
- * this host does not begin to lead: in an area of an earlier release (compat) that would end a
- * running service at its upgrade, and is only warned of, unless its user wants it.
+ * Return the seconds that other nodes must wait for writes that this host's kernel may delay
+ * below a gate (rule HELD). The result is 0 if the storage rejects late writes.
+ *
+ * RF_FENCE_HOLDS_EVER means that the delay is unbounded, and it prevents this host from
+ * becoming leader. In an area formatted by an earlier release (see `compat`), that would stop a
+ * running service during an upgrade. The result is then 0 and the daemon only warns, unless the
+ * configuration requests otherwise.
  */
 uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat);
-/* Nearly as weak: a gate below which the kernel may hold a write for longer than the grace. */
-/* waited: the others wait for it (rule HELD). */
+/*
+ * Describe a gate below which the kernel may delay a write for longer than the grace time.
+ * `peers_wait` is true if other nodes wait for that delay (rule HELD). Returns false if there
+ * is no such delay.
+ */
 bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, uint32_t can,
 				 bool peers_wait, uint32_t grace_ms);
 

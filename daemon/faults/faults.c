@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Detects and describes the faults of a volume, and computes this node's health flags. */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -12,6 +13,12 @@
 #include "leaderless.h"
 
 #define REPORT_DELAY_MIN_MS 2000u
+#define LEADERLESS_PREFIX "no leader: "
+/*
+ * Clients recognize a missing leader in a status row by this prefix, so it must not change.
+ * The cause is not sufficient, because some reasons have the same name as a fault.
+ */
+#define LEADERLESS_ROW_PREFIX "nobody leads: "
 
 uint32_t rf_faults_report_delay_ms(const struct area_state *p)
 {
@@ -19,8 +26,6 @@ uint32_t rf_faults_report_delay_ms(const struct area_state *p)
 
 	return ms > REPORT_DELAY_MIN_MS ? ms : REPORT_DELAY_MIN_MS;
 }
-
-/* ---- the reason why a volume has no leader ---- */
 
 void rf_faults_get_wait_reason(struct rf_core_wait *w, const struct daemon *d, uint32_t volume)
 {
@@ -37,9 +42,9 @@ static void format_group_wait(char *text, size_t bytes, const struct daemon *d,
 	const struct rf_config_volume *by =
 		&d->config.volume[m->group.blocked_by - d->volume_state];
 
-	snprintf(text, bytes, "it is led together with %s (group %s), which this node %s",
-		 by->name, by->group,
-		 m == m->group.first ? "cannot take now" : "does not lead");
+	snprintf(text, bytes, "This node %s volume %s, which is in the same group (%s).",
+		 m == m->group.first ? "cannot take over" : "does not lead", by->name,
+		 by->group);
 }
 
 void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon *d,
@@ -93,8 +98,6 @@ static bool is_wait_explained(enum rf_wait_reason why, uint64_t faults)
 	return faults & explained_by[why];
 }
 
-/* ---- detectors, in the order of the fault table ---- */
-
 static const struct rf_config_volume *get_volume_config(const struct volume_state *m)
 {
 	const struct daemon *d = m->area_state->daemon;
@@ -111,6 +114,14 @@ static void set_report_device(struct rf_fault_report *r, const char *path)
 		 length > capacity ? path + length - capacity : path);
 }
 
+/* Return the length of a non-empty message without its final period, if it has one. */
+static int length_without_period(const char *text)
+{
+	size_t length = strlen(text);
+
+	return (int)(length - (text[length - 1] == '.'));
+}
+
 static bool is_leaderless(const struct volume_state *m)
 {
 	return m->leaderless_reason != RF_WAIT_NOTHING;
@@ -119,13 +130,13 @@ static bool is_leaderless(const struct volume_state *m)
 static void describe_leaderless(struct rf_fault_report *r, const struct volume_state *m)
 {
 	const struct daemon *d = m->area_state->daemon;
-	size_t n = (size_t)snprintf(r->text, sizeof(r->text), "nobody leads: ");
+	size_t n = (size_t)snprintf(r->text, sizeof(r->text), LEADERLESS_PREFIX);
 
 	r->cause = rf_leaderless_reason_name(m->leaderless_reason);
 	rf_faults_format_wait_reason(r->text + n, sizeof(r->text) - n, d,
 				     (uint32_t)(m - d->volume_state), false);
 	if (!r->text[n])
-		snprintf(r->text + n, sizeof(r->text) - n, "this node tries again");
+		snprintf(r->text + n, sizeof(r->text) - n, "This node is retrying.");
 }
 
 static bool is_fence_failing(const struct volume_state *m)
@@ -142,15 +153,17 @@ static void describe_fence_failure(struct rf_fault_report *r, const struct volum
 		if (!strcmp(v->setting[i].key, "uri"))
 			set_report_device(r, v->setting[i].value);
 	if (m->fence_error[0])
-		snprintf(r->text, sizeof(r->text), "%s; %s", m->fence_error, m->fence_advice);
+		snprintf(r->text, sizeof(r->text), "%.*s. %c%s",
+			 length_without_period(m->fence_error), m->fence_error,
+			 toupper((unsigned char)m->fence_advice[0]), m->fence_advice + 1);
 	else
 		snprintf(r->text, sizeof(r->text),
-			 "no answer from %s, or its fencer does not answer; writes may hang: "
-			 "look at %s, and if that works, restart ringfenced",
+			 "Cannot reach %s, or the fencer process is not responding. Writes may "
+			 "hang. Check %s. If that works, restart ringfenced.",
 			 r->device,
 			 rf_fencer_has(m->capabilities, RF_CAP_USES_SERVER)
-				 ? "ringfence-target.service there"
-				 : "the device");
+				 ? "ringfence-target.service on the storage host"
+				 : "the device and its paths");
 }
 
 static bool is_quorum_disk_failing(const struct area_state *p)
@@ -162,7 +175,10 @@ static bool is_quorum_disk_failing(const struct area_state *p)
 	       self.health & (RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING);
 }
 
-/* Name the first failed disk, or the first disk if none counts as failed. */
+/*
+ * Describe a quorum disk fault. The report names the first failed disk, or disk 0 if no disk is
+ * marked as failed.
+ */
 static void describe_quorum_disk(struct rf_fault_report *r, const struct volume_state *m)
 {
 	const struct area_state *p = m->area_state;
@@ -178,16 +194,17 @@ static void describe_quorum_disk(struct rf_fault_report *r, const struct volume_
 							   : RF_FAULT_CAUSE_DISK_ERRORS];
 	if (p->area.path[disk] != UINT32_MAX)
 		set_report_device(r, p->area.disks.disk[p->area.path[disk]]);
-	snprintf(
-		r->text, sizeof(r->text),
-		"quorum disk %s %s%s. Look at the device and its path, then `ringfence verify`",
-		r->device,
-		self.health & RF_HEALTH_WRITE_FAILING  ? "takes no writes"
-		: self.health & RF_HEALTH_READ_FAILING ? "cannot be read"
-						       : "does not answer",
-		self.disks_good > self.disks / 2 && self.disks_bad
-			? "; enough others are good"
-			: "; this node leads no longer than its lease");
+	snprintf(r->text, sizeof(r->text),
+		 "Quorum disk %s %s. %s. Check the device and its paths, then run `ringfence "
+		 "verify`.",
+		 r->device,
+		 self.health & RF_HEALTH_WRITE_FAILING  ? "fails writes"
+		 : self.health & RF_HEALTH_READ_FAILING ? "fails reads"
+							: "is not responding",
+		 self.disks_good > self.disks / 2 && self.disks_bad
+			 ? "A majority of the quorum disks still works"
+			 : "If this continues, this node loses its volumes when their leases "
+			   "expire");
 }
 
 static bool is_fence_unsafe(const struct volume_state *m)
@@ -198,18 +215,17 @@ static bool is_fence_unsafe(const struct volume_state *m)
 static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume_state *m)
 {
 	const char *text = rf_unsafe_text(m);
-	size_t length = strlen(text);
 
 	set_report_device(r, get_volume_config(m)->device);
-	if (text == m->unsafe[RF_UNSAFE_MISMATCH]) { /* it states its own consequence */
+	/* This message already states the consequence. */
+	if (text == m->unsafe[RF_UNSAFE_MISMATCH]) {
 		snprintf(r->text, sizeof(r->text), "%s", text);
 		return;
 	}
-	snprintf(r->text, sizeof(r->text), "%.*s. %s",
-		 (int)(length - (text[length - 1] == '.')), text,
+	snprintf(r->text, sizeof(r->text), "%.*s. %s", length_without_period(text), text,
 		 rf_unsafe_is_refused(m)
-			 ? "Until then, this node does not campaign"
-			 : "Until then, a stale write can reach the volume after a failover");
+			 ? "Until then, this node does not campaign."
+			 : "Until then, a stale write can reach the volume after a failover.");
 }
 
 static void describe_undrained(struct rf_fault_report *r, const struct volume_state *m)
@@ -228,8 +244,8 @@ static void describe_failed_check(struct rf_fault_report *r, const struct volume
 	size_t n = strlen(r->text);
 
 	if (m->no_handover_reason)
-		snprintf(r->text + n, sizeof(r->text) - n, ". The volume stays here: %s",
-			 m->no_handover_reason);
+		snprintf(r->text + n, sizeof(r->text) - n,
+			 " The volume is not handed over because %s.", m->no_handover_reason);
 }
 
 /* Return the first node after `node` that is joined but has stopped its heartbeat, or 0. */
@@ -259,9 +275,10 @@ static void describe_silent_node(struct rf_fault_report *r, const struct volume_
 	rf_core_peer(rf_node_core(p->node), node, &peer);
 	set_report_device(r, peer.host);
 	snprintf(r->text, sizeof(r->text),
-		 "node %u (%s)%s gives no sign, on the network or the quorum disks: look at "
-		 "that host, then at `systemctl status ringfenced` there",
-		 node, peer.host, find_silent_node(p, node) ? ", and not it alone," : "");
+		 "Node %u (%s) is not responding on the network or through the quorum disks.%s "
+		 "Check that host, then run `systemctl status ringfenced` there.",
+		 node, peer.host,
+		 find_silent_node(p, node) ? " Other nodes are not responding either." : "");
 }
 
 static bool has_single_path(const struct area_state *p)
@@ -303,7 +320,7 @@ static bool has_helper_died(const struct area_state *p)
 static void describe_maintenance(struct rf_fault_report *r, const struct volume_state *m)
 {
 	struct rf_core_self self;
-	char until[32] = "its time is over";
+	char until[32] = "the maintenance period ends";
 	struct tm tm;
 	time_t end;
 
@@ -312,10 +329,11 @@ static void describe_maintenance(struct rf_fault_report *r, const struct volume_
 	if (localtime_r(&end, &tm))
 		strftime(until, sizeof(until), "%F %T", &tm);
 	snprintf(r->text, sizeof(r->text),
-		 "no failover until %s, or until `ringfence maintenance off`: %s", until,
-		 self.maintenance->reason);
+		 "Maintenance mode disables failover until %s, or until you run `ringfence "
+		 "maintenance off`. Reason: %s",
+		 until, self.maintenance->reason);
 	for (char *quote = r->text; (quote = strchr(quote, '"'));)
-		*quote = '\''; /* a double quote would terminate msg="..." in the log */
+		*quote = '\''; /* A double quote would terminate msg="..." in the log. */
 }
 
 /*
@@ -324,8 +342,8 @@ static void describe_maintenance(struct rf_fault_report *r, const struct volume_
  * the fault table, and can change or complete it.
  */
 static const struct fault_detector {
-	bool (*is_active_in_area)(
-		const struct area_state *p); /* affects all volumes of the area */
+	/* A fault of the area affects all of its volumes. */
+	bool (*is_active_in_area)(const struct area_state *p);
 	bool (*is_active_on_volume)(const struct volume_state *m);
 	void (*describe)(struct rf_fault_report *r, const struct volume_state *m);
 } detectors[RF_FAULT_COUNT] = {
@@ -344,8 +362,6 @@ static const struct fault_detector {
 	[RF_FAULT_HELPER_DIED] = {has_helper_died, NULL, NULL},
 	[RF_FAULT_MAINTENANCE] = {NULL, NULL, describe_maintenance},
 };
-
-/* ---- sets of faults ---- */
 
 uint64_t rf_faults_detect_area(const struct area_state *p)
 {
@@ -406,7 +422,16 @@ void rf_faults_describe(struct rf_fault_report *r, const struct daemon *d, uint3
 		detectors[fault].describe(r, &d->volume_state[volume]);
 }
 
-/* ---- health flags ---- */
+void rf_faults_format_row_text(char text[RF_CTL_TROUBLE_BYTES], const struct rf_fault_report *r)
+{
+	size_t prefix = strlen(LEADERLESS_PREFIX);
+
+	if (strncmp(r->text, LEADERLESS_PREFIX, prefix) == 0)
+		snprintf(text, RF_CTL_TROUBLE_BYTES, LEADERLESS_ROW_PREFIX "%.*s",
+			 (int)RF_CTL_TEXT_BYTES, r->text + prefix);
+	else
+		memcpy(text, r->text, RF_CTL_TROUBLE_BYTES);
+}
 
 /* Return true if the node backs off on a volume because its reconcile hook or fence failed. */
 static bool has_failed_promotion(const struct area_state *p)
@@ -433,7 +458,10 @@ uint32_t rf_faults_get_health(const struct area_state *p)
 		if (m->area_state == p)
 			faults |= run_volume_detectors(m);
 	rf_core_self(rf_node_core(p->node), &self);
-	/* The core's copies of these two flags can be one heartbeat old. */
+	/*
+	 * Recompute the flags FENCE and UNSAFE, because the core's copies can be one heartbeat
+	 * old.
+	 */
 	health = self.health & ~(RF_HEALTH_FENCE | RF_HEALTH_UNSAFE);
 	for (unsigned i = 0; i < RF_FAULT_COUNT; i++)
 		if (faults & RF_FAULT_BIT(i))

@@ -19,10 +19,11 @@ struct volume_state;
 
 /* The description of one active fault. */
 struct rf_fault_report {
-	const char *cause;                /* a string constant */
-	char device[RF_CTL_DEVICE_BYTES]; /* path or address, truncated at the front; "" = none
-					   */
-	char text[RF_CTL_TROUBLE_BYTES];  /* the problem and the remedy */
+	const char *cause; /* The name of the fault, as a string constant. */
+	/* The affected path or address, truncated at the front. It is empty if there is none.
+	 */
+	char device[RF_CTL_DEVICE_BYTES];
+	char text[RF_CTL_TROUBLE_BYTES]; /* The message, with the problem and the remedy. */
 };
 
 /* Return the time within which a fault is reported. This is the suspect timeout, but at least
@@ -33,18 +34,25 @@ uint32_t rf_faults_get_health(const struct area_state *area_state);
 
 /* Return the active faults of a volume as a set of RF_FAULT_BIT(). */
 uint64_t rf_faults_detect(const struct daemon *daemon, uint32_t volume);
-/* Do the same in two steps, so that a loop over all volumes checks each area only once. */
+/*
+ * Detect the faults of an area, then those of one of its volumes. A loop over all volumes uses
+ * these two functions to check each area only once.
+ */
 uint64_t rf_faults_detect_area(const struct area_state *area_state);
 uint64_t rf_faults_detect_volume(const struct volume_state *volume, uint64_t area_faults);
 /* Describe a fault, which must be active on the volume. */
 void rf_faults_describe(struct rf_fault_report *report, const struct daemon *daemon,
 			uint32_t volume, enum rf_fault fault);
+/* Copy the message of a fault into a status row, in the form that released clients parse. */
+void rf_faults_format_row_text(char text[RF_CTL_TROUBLE_BYTES],
+			       const struct rf_fault_report *report);
 
 /* Get the reason why a volume has no leader. */
 void rf_faults_get_wait_reason(struct rf_core_wait *wait, const struct daemon *daemon,
 			       uint32_t volume);
-/* Format that reason, or "" if there is a leader. `stable_text` omits times that change each
- * second.
+/*
+ * Format the reason why a volume has no leader. The text is empty if there is a leader.
+ * `stable_text` omits times that change each second.
  */
 void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon *daemon,
 				  uint32_t volume, bool stable_text);

@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Comparing this node's fence with the leader's; see fence_mismatch.h. */
+/* Compares this node's fence with the leader's fence. See fence_mismatch.h. */
 #include <stdio.h>
 
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/node/daemon.h"
 #include "fence_mismatch.h"
 
-/* The first reply may describe the device before the leader registered. */
+/*
+ * A missing reservation is reported only after this many fencer replies in a row, because the
+ * first reply may describe the device before the leader registered.
+ */
 #define MISSES_MAX 3u
 
-/* By volume: how many replies in a row lacked the reservation of the leader of `epoch`. */
+/*
+ * For each volume, the number of consecutive fencer replies that lacked the reservation of the
+ * leader of `epoch`.
+ */
 static struct reservation_view {
 	uint64_t epoch;
 	uint32_t misses;
@@ -29,28 +35,26 @@ static void describe_fence_mismatch(char *text, size_t bytes, const struct volum
 
 	if (rf_fence_devices_differ(&m->fence.id, &leader->id))
 		snprintf(text, bytes,
-			 "node %u lists other devices for this volume (%u there, %u here), so "
-			 "this node cannot fence all of them. List the same devices on all "
+			 "Node %u lists different devices for this volume (%u there, %u here), "
+			 "so this node cannot fence all of them. List the same devices on all "
 			 "hosts",
 			 v->owner, leader->id.device_count, m->fence.id.device_count);
 	else if (rf_fence_evaluate_takeover(leader, &m->fence) != RF_EXCLUSION_UNENFORCED)
 		*text = 0;
 	else if (leader->id.server == RF_SERVER_SEPARATE)
 		snprintf(text, bytes,
-			 "node %u does not see the reservations of the other hosts, %s. "
+			 "Node %u does not see the reservations of the other hosts, %s. "
 			 "Connect all hosts to the same target or gateway",
 			 v->owner, get_consequence(m));
 	else if (leader->kind == m->fence.kind)
 		snprintf(text, bytes,
-			 "node %u writes through another NBD server, %s. Set nbd-uri to the "
-			 "same "
-			 "server on all hosts",
+			 "Node %u writes through another NBD server, %s. Set nbd-uri to the "
+			 "same server on all hosts",
 			 v->owner, get_consequence(m));
 	else
 		snprintf(text, bytes,
-			 "node %u has fence %s and this node has %s, %s. Configure the same "
-			 "fence "
-			 "on all hosts",
+			 "Node %u has fence %s and this node has %s, %s. Configure the same "
+			 "fence on all hosts",
 			 v->owner, rf_fence_kind_name(leader->kind),
 			 rf_fence_kind_name(m->fence.kind), get_consequence(m));
 }
@@ -62,7 +66,8 @@ void rf_fence_mismatch_check(struct volume_state *m)
 
 	rf_volume_core_view(m, &v);
 	if (!v.has_leader)
-		return; /* the last result explains why this node does not take over */
+		return; /* Keep the last result, because it explains why this node does not take
+			   over. */
 	if (v.leader_fence.kind && m->fence.id.server != RF_SERVER_SEPARATE)
 		describe_fence_mismatch(text, sizeof(text), m, &v);
 	rf_unsafe_set(m, RF_UNSAFE_MISMATCH, text);
@@ -87,7 +92,7 @@ void rf_fence_mismatch_check_view(struct volume_state *m, uint64_t visible)
 	m->fence.id.server = visible < v.epoch ? RF_SERVER_SEPARATE : 0;
 	if (visible < v.epoch)
 		snprintf(text, sizeof(text),
-			 "the reservation of node %u is not visible on this host, so the hosts "
+			 "The reservation of node %u is not visible on this host, so the hosts "
 			 "do not share reservations. Connect all hosts to the same target or "
 			 "gateway",
 			 v.owner);

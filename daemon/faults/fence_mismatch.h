@@ -10,7 +10,10 @@
 
 struct volume_state;
 
-/* Compare the declared kinds, NBD servers and device lists. */
+/*
+ * Compare the fence type, NBD server and device list of this node with those that the leader
+ * declares, and set or clear the fault "unsafe-fence".
+ */
 void rf_fence_mismatch_check(struct volume_state *m);
 /*
  * Check that the leader's reservation is visible from this host. Two gateways to one LUN report

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Why nobody leads a volume, see leaderless.h. */
+/* Names and describes the reasons why a volume has no leader. See leaderless.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
@@ -9,7 +9,7 @@
 
 #define CLOCK_BYTES 16u
 
-/* A moment of the boot clock as people read it on the wall. */
+/* Format a boot-clock time as local wall-clock time (HH:MM:SS), rounded up. Returns `out`. */
 static const char *format_wall_time(char out[CLOCK_BYTES],
 				    const struct rf_leaderless_context *a, uint64_t at_ns)
 {
@@ -54,8 +54,8 @@ const char *rf_leaderless_reason_name(enum rf_wait_reason why)
 static const char *describe_voter_state(const struct rf_core_peer *peer)
 {
 	if (peer->health & RF_HEALTH_STOPPED)
-		return "stopped by an order: restart its ringfenced";
-	return peer->state == RF_SLOT_JOINED ? "silent" : "not there";
+		return "was stopped by a stop request. Restart ringfenced there";
+	return peer->state == RF_SLOT_JOINED ? "has not responded" : "has not joined";
 }
 
 static void describe_missing_votes(char *text, size_t bytes, const struct rf_core *core,
@@ -63,12 +63,13 @@ static void describe_missing_votes(char *text, size_t bytes, const struct rf_cor
 				   const struct rf_leaderless_context *a)
 {
 	struct rf_core_peer peer;
-	int n = snprintf(text, bytes, "%u of %u votes are there", w->votes, w->needed);
+	int n = snprintf(text, bytes, "%u of %u votes required for a quorum are available",
+			 w->votes, w->needed);
 
 	if (!w->node || n < 0 || (size_t)n >= bytes)
 		return;
 	rf_core_peer(core, w->node, &peer);
-	n += snprintf(text + n, bytes - (size_t)n, "; node %u%s%.40s%s is %s", w->node,
+	n += snprintf(text + n, bytes - (size_t)n, ". Node %u%s%.40s%s %s", w->node,
 		      peer.host[0] ? " (" : "", peer.host, peer.host[0] ? ")" : "",
 		      describe_voter_state(&peer));
 	if (!a->stable_text && !(peer.health & RF_HEALTH_STOPPED) && w->since_ns &&
@@ -81,30 +82,32 @@ static const char *fixed_reason_text(enum rf_wait_reason why)
 {
 	switch (why) {
 	case RF_WAIT_LEAVING:
-		return "ringfenced is ending on this host";
+		return "ringfenced is shutting down on this host.";
 	case RF_WAIT_PAUSED:
-		return "this node is paused: `ringfence resume`";
+		return "This node is paused. Run `ringfence resume` to let it campaign.";
 	case RF_WAIT_UNHEALTHY:
-		return "the health command of this node keeps it from leading";
+		return "This node does not campaign because its health command fails. Run the "
+		       "command manually.";
 	case RF_WAIT_ROLLBACK:
-		return "the quorum disks show less than was written: see `ringfence doctor`";
+		return "The quorum disks were rolled back and contain older records than were "
+		       "written. Run `ringfence doctor`.";
 	case RF_WAIT_DAMAGED:
-		return "a record on the quorum disks cannot be read: see `ringfence verify`";
+		return "A record on the quorum disks is corrupt or unreadable. Run `ringfence "
+		       "verify`.";
 	case RF_WAIT_LAST_EPOCH:
-		return "its epoch is the last that a record can name: see `ringfence repair`";
+		return "The epoch number of the volume has reached its maximum. See "
+		       "ringfence-repair(8).";
 	case RF_WAIT_ELECTION:
-		return "an election is under way";
+		return "An election is in progress.";
 	case RF_WAIT_DISK:
-		return "the quorum disks have not answered this node yet: if that lasts, look "
-		       "at "
-		       "their devices (`ringfence doctor`)";
+		return "This node is waiting for the quorum disks to respond. If this "
+		       "persists, check the devices and run `ringfence doctor`.";
 	case RF_WAIT_DRAIN:
-		return "this node led until now, and its last writes are still in flight: look "
-		       "at "
-		       "the device of the volume";
+		return "This node was the leader, and its last writes are still in flight. "
+		       "Check the volume's device and its paths.";
 	case RF_WAIT_WORK_STOP:
-		return "this node led until now: hooks and commands under its leadership still "
-		       "end";
+		return "This node was the leader and is waiting for its hooks and commands to "
+		       "stop.";
 	default:
 		return "";
 	}
@@ -114,7 +117,7 @@ static void describe_stop_request(char *text, size_t bytes, const struct rf_core
 				  uint32_t from)
 {
 	struct rf_core_peer peer = {.host = ""};
-	char by[64] = "somebody's `ringfence fence`";
+	char by[64] = "`ringfence fence`";
 
 	if (from)
 		rf_core_peer(core, from, &peer);
@@ -122,20 +125,23 @@ static void describe_stop_request(char *text, size_t bytes, const struct rf_core
 		snprintf(by, sizeof(by), "node %u%s%.40s%s", from, peer.host[0] ? " (" : "",
 			 peer.host, peer.host[0] ? ")" : "");
 	snprintf(text, bytes,
-		 "this node obeyed a stop order of %s: find out why, then restart ringfenced "
-		 "here",
+		 "This node was stopped by a stop request from %s. Find out why, then restart "
+		 "ringfenced on this host.",
 		 by);
 }
 
 static void describe_abstention(char *text, size_t bytes, const struct rf_leaderless_context *a)
 {
 	if (a->fence_error)
-		snprintf(text, bytes, "the fence (%s) cannot let this node in: %s", a->driver,
-			 *a->fence_error ? a->fence_error : "it has not answered yet");
+		snprintf(text, bytes, "The fence (%s) is unavailable: %s", a->driver,
+			 *a->fence_error ? a->fence_error
+					 : "The fencer has not responded yet.");
 	else
 		snprintf(text, bytes, "%s",
-			 a->priority ? "the hook pre-campaign of this node says no"
-				     : "this node does not want to lead it (priority = 0)");
+			 a->priority
+				 ? "The pre-campaign hook does not allow this node to campaign."
+				 : "This node does not campaign for the volume because it has "
+				   "priority = 0.");
 }
 
 void rf_leaderless_describe(char *text, size_t bytes, const struct rf_core *core,
@@ -156,41 +162,44 @@ void rf_leaderless_describe(char *text, size_t bytes, const struct rf_core *core
 		break;
 	case RF_WAIT_HOOK_FAILS:
 		snprintf(text, bytes,
-			 "the hook reconcile of this node fails, see the log: it tries again "
-			 "at %s, "
-			 "or at `ringfence resume`",
+			 "The reconcile hook failed on this node, which retries at %s. Check "
+			 "the log. Run `ringfence resume` to retry now.",
 			 format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_GATE_FAILS:
 		snprintf(text, bytes,
-			 "the fence (%s) of this node fails, see the log: it tries again at "
-			 "%s, or "
-			 "at `ringfence resume`",
+			 "The fence (%s) failed on this node, which retries at %s. Check the "
+			 "log. Run `ringfence resume` to retry now.",
 			 a->driver, format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_MAINTENANCE:
-		snprintf(
-			text, bytes,
-			"it is kept for node %u until %s, or until `ringfence maintenance off`",
-			w.node, format_wall_time(at, a, w.until_ns));
+		snprintf(text, bytes,
+			 "Maintenance mode reserves the volume for node %u until %s. Run "
+			 "`ringfence maintenance off` to allow a failover.",
+			 w.node, format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_HOLDOFF:
-		snprintf(text, bytes, "this node resigned and lets others go first until %s",
+		snprintf(text, bytes,
+			 "This node resigned and does not campaign until %s, so that another "
+			 "node can take over.",
 			 format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_EXCLUSION:
-		snprintf(text, bytes, "node %u may still write until %s", w.node,
+		snprintf(text, bytes,
+			 "Node %u may still be writing, so this node waits until %s.", w.node,
 			 format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_CANNOT_FENCE:
 		snprintf(text, bytes,
-			 "node %u may still be writing through a fence that this node does not "
+			 "Node %u may still be writing through a fence that this node does not "
 			 "share. Restore that node, or power it off and run `ringfence "
-			 "confirm-fenced --force %u`",
+			 "confirm-fenced --force %u`.",
 			 w.node, w.node);
 		break;
 	case RF_WAIT_FENCE:
-		snprintf(text, bytes, "the fence (%s) has not let this node in yet", a->driver);
+		snprintf(text, bytes,
+			 "This node is waiting for the fence (%s) to grant write access.",
+			 a->driver);
 		break;
 	case RF_WAIT_ABSTAINS:
 		describe_abstention(text, bytes, a);

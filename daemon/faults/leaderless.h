@@ -1,24 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Why nobody leads a volume, in one line: whom or what it waits for, and what to do. */
+/* Explains in one line why a volume has no leader, and what the administrator can do. */
 #ifndef RF_DAEMON_FAULTS_LEADERLESS_H
 #define RF_DAEMON_FAULTS_LEADERLESS_H
 
 #include "daemon/core/core.h"
 
-/* What only the daemon knows. */
+/* The information for the message that the protocol core does not have. */
 struct rf_leaderless_context {
-	uint32_t volume; /* its number in the area */
+	uint32_t volume; /* The volume's number in the quorum area. */
 	const char *driver;
-	const char *fence_error; /* its fence cannot let this node in: why, "" = not said; or
-				    NULL */
-	uint32_t priority;       /* as configured; 0: this node does not want to lead */
+	/* Why the fence is unavailable. It is "" if the fencer has not responded yet, and NULL
+	 * if the fence is available. */
+	const char *fence_error;
+	/* The configured priority. With 0, this node never campaigns for the volume. */
+	uint32_t priority;
 	uint64_t now_ns, unix_ns;
-	bool stable_text; /* without what changes each second: the text is compared */
+	/* Omit values that change every second, so that successive messages can be compared. */
+	bool stable_text;
 };
 
-/* One word for each reason, for programs: its set only grows. "none": somebody leads. */
+/*
+ * Return the machine-readable name of a reason. Released names never change. The name is "none"
+ * if the volume has a leader.
+ */
 const char *rf_leaderless_reason_name(enum rf_wait_reason why);
-/* "" when somebody leads. */
+/* Format the reason why the volume has no leader. The text is empty if it has one. */
 void rf_leaderless_describe(char *text, size_t bytes, const struct rf_core *core,
 			    const struct rf_leaderless_context *context);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Failover because a health check fails, see failover.h. */
+/* Hands a volume over when a health check fails on its leader. See failover.h. */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -15,12 +15,19 @@
 #include "daemon/node/handover.h"
 #include "failover.h"
 
-#define RELOAD_NS 1000000000ull /* a shorter interval is noticed after so long */
+/* The timer fires at least this often, to notice when a reload shortens the check interval. */
+#define RELOAD_NS 1000000000ull
 
 struct leader_health {
-	uint64_t epoch, since_ns; /* 0: this node does not lead */
-	bool started;             /* leader-command has passed in it */
-	bool failover_due;        /* and has failed often enough now */
+	/*
+	 * The epoch that this node leads (0 if it does not lead), and when that leadership
+	 * began.
+	 */
+	uint64_t epoch, since_ns;
+	/* leader-command has passed at least once during this leadership. */
+	bool started;
+	/* leader-command has failed often enough to require a handover. */
+	bool failover_due;
 	struct rf_check_results results;
 };
 
@@ -29,15 +36,13 @@ struct rf_failover {
 	uint64_t last_check_ns;
 	struct rf_check_results host_results;
 	bool host_failover_due;
-	uint64_t last_unhealthy_ns[RF_AREAS_MAX]
-				  [RF_NODES_MAX + 1]; /* when each was last seen so */
+	/* Boot-clock time at which each node was last observed to be unhealthy. */
+	uint64_t last_unhealthy_ns[RF_AREAS_MAX][RF_NODES_MAX + 1];
 	struct {
 		struct leader_health leader;
 		struct rf_handover_history handovers;
 	} volume[];
 };
-
-/* ---- who is better off ---- */
 
 static bool is_peer_healthy(const struct area_state *p, uint32_t node)
 {
@@ -70,7 +75,10 @@ static bool is_peer_healthier(const struct daemon *d, uint32_t volume, uint32_t 
 					  p->area.super.timing.suspect_ms * RF_MS_NS, now_ns);
 }
 
-/* First those that have not failed at it within the hour. 0 = nobody. */
+/*
+ * Return the best healthy node to hand the volume to, or 0 if there is none. Nodes that have
+ * not given up the volume for a failed health check in the last hour are preferred.
+ */
 static uint32_t pick_healthiest_peer(const struct daemon *d, uint32_t volume, uint64_t now_ns)
 {
 	const struct volume_state *m = &d->volume_state[volume];
@@ -89,21 +97,19 @@ static uint32_t pick_healthiest_peer(const struct daemon *d, uint32_t volume, ui
 	return fresh ? fresh : failed;
 }
 
-/* ---- to stay or to go ---- */
-
 static void set_no_handover_reason(struct daemon *d, uint32_t volume, const char *why)
 {
 	struct volume_state *m = &d->volume_state[volume];
 
 	if (why && why != m->no_handover_reason)
 		rf_log(RF_LOG_WARNING,
-		       "unhealthy volume=%s msg=\"a health check fails, and it stays here: "
-		       "%s\"",
+		       "unhealthy volume=%s msg=\"A health check fails on this node, but the "
+		       "volume is not handed over because %s.\"",
 		       d->config.volume[volume].name, why);
 	m->no_handover_reason = why;
 }
 
-/* 0: the volume stays. */
+/* Return the node to hand the volume to, or 0 if this node keeps the volume. */
 static uint32_t choose_failover_target(struct daemon *d, uint32_t volume)
 {
 	const struct rf_failover *u = d->failover;
@@ -121,17 +127,21 @@ static uint32_t choose_failover_target(struct daemon *d, uint32_t volume)
 	node = pick_healthiest_peer(d, volume, now);
 	if (rf_faults_get_health(d->volume_state[volume].area_state) & RF_HEALTH_MAINTENANCE)
 		set_no_handover_reason(
-			d, volume, "the cluster is in maintenance (`ringfence maintenance`)");
+			d, volume,
+			"the cluster is in maintenance mode (see `ringfence maintenance`)");
 	else if (!node)
 		set_no_handover_reason(
 			d, volume,
-			"no other host is known to be better off (`ringfence nodes`)");
+			"no other node is known to be healthier (see `ringfence nodes`)");
 	else if (rf_handover_history_count(&u->volume[volume].handovers, now) >=
 		 d->config.hooks.health_handovers)
-		set_no_handover_reason(d, volume,
-				       "handovers-per-hour is used up (`ringfence history`)");
+		set_no_handover_reason(
+			d, volume,
+			"the limit handovers-per-hour is reached (see `ringfence history`)");
 	else if (v.unreadable)
-		set_no_handover_reason(d, volume, "nobody could claim it (`ringfence verify`)");
+		set_no_handover_reason(d, volume,
+				       "an unreadable record prevents other nodes from "
+				       "claiming it (run `ringfence verify`)");
 	else
 		return node;
 	return 0;
@@ -149,8 +159,9 @@ static void start_health_handover(struct daemon *d, uint32_t volume, uint32_t no
 				       .cause = cause}};
 
 	rf_log(RF_LOG_WARNING,
-	       "unhealthy volume=%s cause=%s to=%u failures=%u msg=\"[health] %s fails here: "
-	       "handing over; run it by hand\"",
+	       "unhealthy volume=%s cause=%s to=%u failures=%u msg=\"The [health] %s fails on "
+	       "this node, so the volume is being handed over. Run the command manually to "
+	       "find the cause.\"",
 	       d->config.volume[volume].name, rf_cause_name(cause), node,
 	       d->config.hooks.health_failures,
 	       leader->failover_due ? "leader-command" : "command");
@@ -168,20 +179,22 @@ static void on_recent_handovers_read(struct daemon *d, uint32_t volume, int stat
 
 	if (node && status)
 		set_no_handover_reason(d, volume,
-				       "its history cannot be read (`ringfence verify`)");
+				       "its history cannot be read from the quorum disk (run "
+				       "`ringfence verify`)");
 	else if (node)
 		start_health_handover(d, volume, node);
 }
 
-/* The disk is asked only when all that is known here says go. */
+/*
+ * Start reading the handover history from disk, but only if the information in memory already
+ * calls for a handover.
+ */
 static void consider_failover(struct daemon *d, uint32_t volume)
 {
 	if (choose_failover_target(d, volume))
 		rf_handover_history_read(d, volume, &d->failover->volume[volume].handovers,
 					 on_recent_handovers_read);
 }
-
-/* ---- verdicts ---- */
 
 void rf_failover_on_host_check(struct daemon *d, bool passed)
 {
@@ -206,7 +219,8 @@ void rf_failover_on_service_check(struct daemon *d, uint32_t volume, uint64_t ep
 	uint64_t now = rf_loop_clock_ns();
 
 	if (epoch != leader->epoch || (status < 0 && status != -ETIME))
-		return; /* of another leadership, or it was not run */
+		return; /* Ignore a result from an earlier leadership, or a check that could not
+			   be started. */
 	leader->started |= status == 0;
 	if (!leader->started && now - leader->since_ns < c->health_start_ms * RF_MS_NS)
 		return;
@@ -237,8 +251,8 @@ static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
 		for (uint32_t i = 0; i < d->config.volumes; i++)
 			if (u->volume[i].leader.epoch && d->config.hooks.leader_command[0])
 				rf_hook_dispatch_health(d, i);
-			else if (d->volume_state[i]
-					 .is_service_failing) /* a reload took the check away */
+			/* Clear the fault if a reload has removed leader-command. */
+			else if (d->volume_state[i].is_service_failing)
 				rf_failover_on_role_change(d, i);
 	}
 	left_ns = u->last_check_ns + interval_ns - now_ns;

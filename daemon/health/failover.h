@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A leader whose health check fails hands over to a host that is better off:
- * ringfence-health(7). It is an ordinary handover, so that nothing here carries safety.
+ * A leader whose health check fails hands its volume over to a healthier node. See
+ * ringfence-health(7). The handover is an ordinary one, so data safety does not depend on this
+ * module.
  */
 #ifndef RF_DAEMON_HEALTH_FAILOVER_H
 #define RF_DAEMON_HEALTH_FAILOVER_H
@@ -11,13 +12,16 @@
 
 struct daemon;
 
-/* 0 or -ENOMEM */
+/* Allocate the health-check state. Returns 0 or -ENOMEM. */
 int rf_failover_init(struct daemon *daemon);
-/* From now on `leader-command` is run for the volumes that this node leads. */
+/* Start running `leader-command` periodically for each volume that this node leads. */
 void rf_failover_attach(struct daemon *daemon);
-/* The role of this node is another now. */
+/* Reset the health-check results of a volume after the role of this node has changed. */
 void rf_failover_on_role_change(struct daemon *daemon, uint32_t volume);
-/* `command` has ended; `leader-command` has, with the status of a hook. */
+/*
+ * Record the result of the host check (`command`) or the service check (`leader-command`), and
+ * start a handover if one is due. `status` is the exit status of the check, or -errno.
+ */
 void rf_failover_on_host_check(struct daemon *daemon, bool passed);
 void rf_failover_on_service_check(struct daemon *daemon, uint32_t volume, uint64_t epoch,
 				  int32_t status);

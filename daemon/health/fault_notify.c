@@ -14,23 +14,29 @@
 #include "unicast_fallback.h"
 
 #define FAULT_POLL_NS 100000000ull
-#define LEADERLESS_MARGIN_NS 2000000000ull /* beyond the time in which a failover ends */
+/* A missing leader is reported after the expected failover time plus this margin. */
+#define LEADERLESS_MARGIN_NS 2000000000ull
 
 static struct rf_timer fault_timer;
 static uint64_t idle_slack_ns;
 static struct {
-	enum rf_wait_reason reason; /* of now, and since when */
+	/* The current reason why the volume has no leader. It began at `since_ns`. */
+	enum rf_wait_reason reason;
 	uint64_t since_ns;
-	bool was_led; /* for a while, since the start */
+	/* The volume has had a stable leader at some time since the daemon started. */
+	bool was_led;
 	uint64_t reported;
 	enum rf_wait_reason reported_reason;
-	const char *cause[RF_FAULT_COUNT]; /* as told */
+	/* The cause with which each fault was reported, for the matching `recovered` line. */
+	const char *cause[RF_FAULT_COUNT];
 } fault_state[RF_CONFIG_VOLUMES_MAX];
 
 /*
- * For how long it may be so in a failover. What waits for the old leader or for this node's own
- * claim may last as long as a lease. So may hosts that start one after the other; and when a
- * hook or a fence fails, each new try looks like a leader.
+ * Return how long a wait reason must last before it is reported, or for RF_WAIT_NOTHING, before
+ * the fault is cleared. In a normal failover, waiting for the previous leader or for this
+ * node's claim can take a full lease. The same time is allowed while hosts start one after
+ * another. It also applies after a hook or fence has failed, because each retry briefly looks
+ * like a leader.
  */
 static uint64_t leaderless_threshold_ns(const struct volume_state *m, uint32_t volume,
 					enum rf_wait_reason why)
@@ -43,12 +49,14 @@ static uint64_t leaderless_threshold_ns(const struct volume_state *m, uint32_t v
 			   m->leaderless_reason == RF_WAIT_GATE_FAILS;
 
 	if (why == RF_WAIT_VOTES && fault_state[volume].was_led)
-		return 0; /* whoever is missing has been silent for long enough */
+		return 0; /* The missing voters have already been silent for the suspect
+			     timeout. */
 	if (why == RF_WAIT_NOTHING && !is_retrying)
 		return 0;
 	if (why == RF_WAIT_NOTHING || slow[why] || !fault_state[volume].was_led)
 		return LEADERLESS_MARGIN_NS + rf_timing_expiry_ns(t);
-	return rf_timing_response_timeout_ms(t) * RF_MS_NS / 8 * 7; /* told within that time */
+	/* Stay below the response timeout, so that the report appears within that time. */
+	return rf_timing_response_timeout_ms(t) * RF_MS_NS / 8 * 7;
 }
 
 static void update_leaderless_state(struct daemon *d, uint32_t volume, uint64_t now_ns)
@@ -63,7 +71,10 @@ static void update_leaderless_state(struct daemon *d, uint32_t volume, uint64_t 
 		fault_state[volume].since_ns = now_ns;
 	}
 	elapsed_ns = now_ns - fault_state[volume].since_ns;
-	/* one that died before this node began is suspected within half of that */
+	/*
+	 * Trust a leader only after twice the response timeout. A leader that crashed before
+	 * this daemon started is suspected within half of that time.
+	 */
 	if (w.reason == RF_WAIT_NOTHING &&
 	    elapsed_ns > 2 * rf_timing_response_timeout_ms(&m->area_state->area.super.timing) *
 				 RF_MS_NS)
@@ -73,8 +84,9 @@ static void update_leaderless_state(struct daemon *d, uint32_t volume, uint64_t 
 		m->leaderless_reason = w.reason;
 	else if (w.reason != m->leaderless_reason &&
 		 !(fault_state[volume].reported & RF_FAULT_BIT(RF_FAULT_LEADERLESS)))
-		m->leaderless_reason =
-			RF_WAIT_NOTHING; /* another trouble was the reason, and ends */
+		/* A different fault explained the missing leader, and that fault is clearing.
+		 */
+		m->leaderless_reason = RF_WAIT_NOTHING;
 }
 
 static void report_fault_change(struct daemon *d, uint32_t volume, enum rf_fault t,
@@ -105,8 +117,8 @@ static void check_volume_faults(struct daemon *d, uint32_t volume, uint64_t area
 
 	if (reported && !active)
 		rf_hook_dispatch_fault(d, volume, NULL);
-	if (why != RF_WAIT_NOTHING &&
-	    why != fault_state[volume].reported_reason) /* another reason is news */
+	/* Report the missing leader again if its reason has changed. */
+	if (why != RF_WAIT_NOTHING && why != fault_state[volume].reported_reason)
 		reported &= ~RF_FAULT_BIT(RF_FAULT_LEADERLESS);
 	fault_state[volume].reported = active;
 	fault_state[volume].reported_reason = why;
@@ -145,7 +157,7 @@ static void on_fault_timer(struct rf_timer *t, uint64_t now_ns)
 	rf_loop_set_timer(d->loop, t, now_ns + FAULT_POLL_NS);
 }
 
-/* Nothing is to be told, and no patience runs out. */
+/* Return true if no fault has changed and no reporting threshold is running. */
 static bool has_nothing_to_report(const struct daemon *d)
 {
 	uint64_t area_faults[RF_AREAS_MAX];
@@ -164,15 +176,22 @@ static bool has_nothing_to_report(const struct daemon *d)
 	return rf_unicast_fallback_is_idle(d);
 }
 
-/* Troubles begin with an event: until one has, the look wakes nobody. */
+/*
+ * Every fault begins with an event, so an idle daemon can let the fault timer fire late to save
+ * wakeups. This function runs after each round of events and removes that slack when there is
+ * something to report.
+ */
 static void check_faults_after_round(void *daemon)
 {
 	if (fault_timer.slack_ns && !has_nothing_to_report(daemon))
 		fault_timer.slack_ns = 0;
 }
 
-/* 0 where heartbeats wake the daemon as often. A longer sleep would seem a standstill
- * (unicast_fallback.c). */
+/*
+ * Return how late the fault timer may fire while the daemon is idle. The result is 0 if
+ * heartbeats wake the daemon often enough anyway. The slack is limited because
+ * unicast_fallback.c treats a long gap between polls as a stall of the daemon.
+ */
 static uint64_t fault_timer_slack_ns(const struct area_state *p)
 {
 	return p->area.super.timing.heartbeat_ms * RF_MS_NS > FAULT_POLL_NS
@@ -180,7 +199,7 @@ static uint64_t fault_timer_slack_ns(const struct area_state *p)
 		       : 0;
 }
 
-/* Before it happens. */
+/* Warn at startup if the loss of one voter would prevent a failover. */
 static void warn_about_voter_count(const struct area_state *p)
 {
 	const char *warning = rf_voters_warning(&p->area.super);

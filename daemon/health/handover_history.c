@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Walks a volume's history back from the present epoch, see handover_history.h. */
+/* Reads a volume's history backwards from the current epoch. See handover_history.h. */
 #include <errno.h>
 
 #include "daemon/lib/sys/clock.h"
@@ -8,12 +8,13 @@
 #include "handover_history.h"
 
 static struct history_scan {
-	struct rf_handover_history *handovers; /* NULL = none is under way */
+	/* Receives the entries that are found. It is NULL if no scan is in progress. */
+	struct rf_handover_history *handovers;
 	rf_handover_history_done_fn done;
 	uint64_t epoch;
-	uint32_t left; /* records of the ring */
-	uint32_t disk,
-		busy_disks; /* the one in use; those where the kernel has a read of ours */
+	uint32_t left; /* Number of records in the history ring that have not been read yet. */
+	uint32_t disk; /* Index of the quorum disk that the scan reads. */
+	uint32_t busy_disks; /* Bitmap of the disks that have an outstanding read of a scan. */
 } history_scans[RF_CONFIG_VOLUMES_MAX];
 
 static void submit_history_read(struct daemon *d, uint32_t volume);
@@ -29,7 +30,10 @@ static void finish_history_scan(struct daemon *d, uint32_t volume, int status)
 	w->done(d, volume, status);
 }
 
-/* What a clock that is ahead wrote has happened just now. */
+/*
+ * Return the age of a wall-clock timestamp. A timestamp in the future, written by a host whose
+ * clock is ahead, has the age 0.
+ */
 static uint64_t wall_clock_age_ns(uint64_t unix_ns)
 {
 	uint64_t now = rf_unix_ns();
@@ -37,7 +41,11 @@ static uint64_t wall_clock_age_ns(uint64_t unix_ns)
 	return now > unix_ns ? now - unix_ns : 0;
 }
 
-/* False: all before this one ended more than an hour ago. */
+/*
+ * Add one history record to the list if it describes a recent health-triggered handover.
+ * Returns false if all earlier leaderships ended more than an hour ago, so that the scan can
+ * stop.
+ */
 static bool count_history_entry(struct history_scan *w, const struct volume_state *m,
 				const uint8_t *record)
 {
@@ -48,10 +56,12 @@ static bool count_history_entry(struct history_scan *w, const struct volume_stat
 
 	if (rf_history_decode(record, &super->id, m->number,
 			      (uint32_t)(w->epoch % super->history), &h) != RF_RECORD_OK) {
-		rf_handover_history_add(w->handovers, e); /* it may have been one */
+		/* A corrupt record counts, because it may describe a handover. */
+		rf_handover_history_add(w->handovers, e);
 		return true;
 	}
-	if (h.epoch != w->epoch) /* its owner never became active */
+	/* The owner of this epoch never became active, so it wrote no record. */
+	if (h.epoch != w->epoch)
 		return true;
 	if (rf_cause_is_health(h.end_reason) && wall_clock_age_ns(h.end_unix_ns) < RF_HOUR_NS) {
 		e.until_ns -= wall_clock_age_ns(h.end_unix_ns);

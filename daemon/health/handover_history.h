@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The handovers for bad health of the last hour, from a volume's history on the quorum disk: so
- * their limit holds for all hosts together, and outlives a daemon.
+ * Reads the health-triggered handovers of the last hour from a volume's history on the quorum
+ * disk. The handover limit therefore applies to the whole cluster and survives a daemon
+ * restart.
  */
 #ifndef RF_DAEMON_HEALTH_HANDOVER_HISTORY_H
 #define RF_DAEMON_HEALTH_HANDOVER_HISTORY_H
@@ -10,10 +11,16 @@
 
 struct daemon;
 
-/* status: 0, or the -errno of a disk; the next try takes another. */
+/*
+ * Called when a history scan has finished. `status` is 0, or the -errno of a failed disk read.
+ * After an error, the next scan uses another disk.
+ */
 typedef void (*rf_handover_history_done_fn)(struct daemon *daemon, uint32_t volume, int status);
 
-/* Adds them to the ledger. While a read is under way, that one answers. */
+/*
+ * Start a scan that adds the recent handovers to `handovers` and then calls `done`. If a scan
+ * of the volume is already in progress, this call does nothing.
+ */
 void rf_handover_history_read(struct daemon *daemon, uint32_t volume,
 			      struct rf_handover_history *handovers,
 			      rf_handover_history_done_fn done);

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What keeps a failover for bad health from flapping, see handover_limit.h. */
+/* Prevents health-triggered handovers from flapping. See handover_limit.h. */
 #include <string.h>
 
 #include "daemon/lib/format/timing.h"
 #include "handover_limit.h"
 #include "ringfence/format.h"
-
-/* ---- failures ---- */
 
 bool rf_check_results_add(struct rf_check_results *v, const struct rf_hooks_config *c,
 			  bool passed, uint64_t now_ns)
@@ -30,8 +28,10 @@ bool rf_check_results_add(struct rf_check_results *v, const struct rf_hooks_conf
 }
 
 /*
- * Hosts do not check at the same moment. When a gateway goes for all, the other one looks
- * better until its next check has ended; when it comes back, until the next one here has.
+ * Hosts run their checks at different times. If a gateway fails for all hosts, a peer appears
+ * healthier until its next check completes. When the gateway recovers, the peer appears
+ * healthier until the next local check completes. The difference must therefore last longer
+ * than this lag.
  */
 bool rf_check_results_are_worse(const struct rf_check_results *v,
 				const struct rf_hooks_config *c, uint64_t peer_unhealthy_ns,
@@ -44,8 +44,6 @@ bool rf_check_results_are_worse(const struct rf_check_results *v,
 	       now_ns - peer_unhealthy_ns >= lag_ns &&
 	       peer_unhealthy_ns < v->failed_ns[c->health_failures - 1];
 }
-
-/* ---- handovers ---- */
 
 void rf_handover_history_add(struct rf_handover_history *l, struct rf_handover_entry entry)
 {

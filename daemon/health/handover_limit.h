@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What keeps a failover for bad health from flapping: when failures are enough, and which
- * handovers the last hour has seen. Pure; times are of the boot clock.
+ * Prevents health-triggered handovers from flapping. This module counts failed checks and the
+ * handovers of the last hour. It performs no I/O, and all times are on the boot clock.
  */
 #ifndef RF_DAEMON_HEALTH_HANDOVER_LIMIT_H
 #define RF_DAEMON_HEALTH_HANDOVER_LIMIT_H
@@ -13,28 +13,43 @@
 
 #define RF_HOUR_NS 3600000000000ull
 
-/* The verdicts of one check. All zero: there was none. */
+/*
+ * The recent results of one health check. A zeroed structure means that the check has not
+ * failed.
+ */
 struct rf_check_results {
-	uint64_t failed_ns[RF_HEALTH_FAILURES_MAX]; /* newest first; 0 = none */
-	uint64_t failing_since_ns;   /* without a pass since then; 0 = it passed last */
-	uint64_t threshold_since_ns; /* failing_since_ns when they became enough; 0 = they are
-					not */
+	/* Times of the latest failures, newest first. Unused entries are 0. */
+	uint64_t failed_ns[RF_HEALTH_FAILURES_MAX];
+	/*
+	 * Time of the first failure since the check last passed, or 0 if the latest run passed.
+	 */
+	uint64_t failing_since_ns;
+	/* The value of failing_since_ns when the failure threshold was reached, or 0 if the
+	 * threshold is not reached. */
+	uint64_t threshold_since_ns;
 };
 
-/* True: it has just failed, and did so often enough within the window. */
+/*
+ * Record one result. Returns true if the check has just failed and has reached the configured
+ * number of failures within the window.
+ */
 bool rf_check_results_add(struct rf_check_results *results,
 			  const struct rf_hooks_config *config, bool passed, uint64_t now_ns);
 /*
- * Of a check that all hosts run, after rf_check_results_add() was true: has it passed on
- * another host all the while that it failed here? peer_unhealthy_ns: when that host was last
- * seen unfit. propagation_ns: how long its verdict may take to come here.
+ * Return true if the host check passed on a peer for the whole time that it failed on this
+ * host. Call this only after rf_check_results_add() has returned true. `peer_unhealthy_ns` is
+ * when the peer was last observed to be unhealthy. `propagation_ns` is the maximum time until a
+ * peer's result reaches this host.
  */
 bool rf_check_results_are_worse(const struct rf_check_results *results,
 				const struct rf_hooks_config *config,
 				uint64_t peer_unhealthy_ns, uint64_t propagation_ns,
 				uint64_t now_ns);
 
-/* The latest leaderships of a volume that ended for bad health, on any host. */
+/*
+ * The most recent leaderships of a volume, on any host, that ended because of a failed health
+ * check.
+ */
 struct rf_handover_history {
 	struct rf_handover_entry {
 		uint64_t epoch, until_ns;
@@ -42,11 +57,14 @@ struct rf_handover_history {
 	} entry[RF_HEALTH_HANDOVERS_MAX];
 };
 
-/* An epoch keeps the time that it was first entered with. */
+/* Add a handover to the history. If the epoch is already listed, its entry stays unchanged. */
 void rf_handover_history_add(struct rf_handover_history *history,
 			     struct rf_handover_entry entry);
 uint32_t rf_handover_history_count(const struct rf_handover_history *history, uint64_t now_ns);
-/* Why this node last gave the volume up within the hour; RF_CAUSE_NONE = it did not. */
+/*
+ * Return the cause for which `node` last handed the volume over within the past hour, or
+ * RF_CAUSE_NONE if it did not.
+ */
 uint32_t rf_handover_history_cause(const struct rf_handover_history *history, uint32_t node,
 				   uint64_t now_ns);
 

@@ -12,18 +12,21 @@ struct daemon;
 /* Start the periodic check for faults. */
 void rf_fault_notify_attach(struct daemon *daemon);
 
-/* ---- sd_status.c: both functions do nothing without a service manager ---- */
+/* ---- sd_status.c ---- */
 
-/* Start sending the status to the service manager every second. */
+/* Start sending the status to systemd every second. This does nothing without systemd. */
 void rf_sd_status_attach(struct daemon *daemon);
-/* Send the status now. */
+/* Send the current status to systemd at once. This does nothing without systemd. */
 void rf_sd_status_update(struct daemon *daemon);
 
 /* ---- vm_rollback.c ---- */
 
 /* Start watching for a restore of the virtual machine. */
 void rf_vm_rollback_attach(struct daemon *daemon);
-/* Return true if the machine was restored. Call this before acting on any state in memory. */
+/*
+ * Return true if the virtual machine was restored from a snapshot. Call this before acting on
+ * any state in memory.
+ */
 bool rf_vm_rollback_detected(struct daemon *daemon);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Datagrams of another key, see key_mismatch.h. */
+/* Detects and explains datagrams that use a different cluster key. See key_mismatch.h. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,29 +8,39 @@
 #include "daemon/lib/log/log.h"
 #include "key_mismatch.h"
 
-#define MISMATCH_EXPIRY_NS 60000000000ull /* without one for so long, it is over */
-#define REPORT_DELAY_NS \
-	3000000000ull /* hosts reload one after the other when keys are changed */
-#define HOST_NAME_WAIT_NS 15000000000ull /* its slot may not have been read yet */
-#define LOG_INTERVAL_NS \
-	600000000000ull /* between two lines about one node, however it changes */
+/* A mismatch is considered resolved after this time without a rejected datagram. */
+#define MISMATCH_EXPIRY_NS 60000000000ull
+/* Short mismatches are normal during key rotation, because hosts reload one at a time. */
+#define REPORT_DELAY_NS 3000000000ull
+/* The log line waits up to this time for the sender's host name to be read from its slot. */
+#define HOST_NAME_WAIT_NS 15000000000ull
+/* The same kind of mismatch is logged at most once per node within this interval. */
+#define LOG_INTERVAL_NS 600000000000ull
 
 enum mismatch_kind {
-	MISMATCH_FOREIGN_SENDER,  /* that node has a good key, and is heard: they come from
-				     elsewhere */
-	MISMATCH_SAME_ID,         /* another key under the same id */
-	MISMATCH_MISSING_LOCALLY, /* it sealed with a key that this host lacks, and hears this
-				     host */
-	MISMATCH_NO_COMMON_KEY,   /* neither has a key of the other */
-	MISMATCH_MISSING_ON_PEER, /* the other way round: it lacks the key that this host seals
-				     with */
+	/* The node also sends valid datagrams, so the rejected ones come from another host. */
+	MISMATCH_FOREIGN_SENDER,
+	/* Both hosts have a key with this ID, but the keys differ. */
+	MISMATCH_SAME_ID,
+	/* The peer accepts this host's key but encrypts with a key that this host lacks. */
+	MISMATCH_MISSING_LOCALLY,
+	/* Neither host has the key that the other encrypts with. */
+	MISMATCH_NO_COMMON_KEY,
+	/* This host accepts the peer's key but encrypts with a key that the peer lacks. */
+	MISMATCH_MISSING_ON_PEER,
 	MISMATCH_KINDS
 };
 
 static struct peer_mismatch {
-	uint64_t count, first_ns, last_ns; /* refused here; boot clock, 0 = never */
-	uint64_t also_accepted_ns; /* since when the node itself is heard, too; 0 = it is not */
-	uint64_t peer_lacks_key_ns; /* since when it lacks our key; 0 = it does not */
+	/*
+	 * The number of rejected datagrams, and the boot-clock times of the first and the last
+	 * one (0 if none).
+	 */
+	uint64_t count, first_ns, last_ns;
+	/* Time since which valid datagrams also arrive from this node, or 0 if none arrive. */
+	uint64_t also_accepted_ns;
+	/* Time since which the peer lacks this host's key, or 0 if it has the key. */
+	uint64_t peer_lacks_key_ns;
 	uint64_t logged_ns[MISMATCH_KINDS];
 	uint32_t reject_reason;
 	uint8_t key_id;
@@ -57,9 +67,10 @@ static bool is_peer_heard(const struct area_state *p, uint32_t node)
 	       rf_loop_clock_ns() - peer.net_ns < p->area.super.timing.suspect_ms * RF_MS_NS;
 }
 
-/* ---- what to copy where ---- */
-
-/* Nodes that this one hears, itself included, as a slot counts them. */
+/*
+ * Return the number of nodes whose datagrams this node receives. The count includes this node,
+ * as the count in a slot does.
+ */
 static uint32_t count_heard_nodes(const struct area_state *p)
 {
 	uint32_t n = 1;
@@ -69,7 +80,10 @@ static uint32_t count_heard_nodes(const struct area_state *p)
 	return n;
 }
 
-/* Whoever hears fewer of the others has the key that they have not. */
+/*
+ * Format the advice on which key file to copy. The node that receives from fewer peers is
+ * assumed to have the wrong key.
+ */
 static void format_key_copy_advice(char *text, size_t bytes, const struct area_state *p,
 				   uint32_t peer_hears)
 {
@@ -78,13 +92,20 @@ static void format_key_copy_advice(char *text, size_t bytes, const struct area_s
 
 	if (local_hears > peer_hears)
 		snprintf(text, bytes,
-			 "copy %s from here to there, and `ringfence reload` there", file);
+			 "Copy %.200s from this host to that node, then run `ringfence reload` "
+			 "there.",
+			 file);
 	else if (local_hears < peer_hears)
-		snprintf(text, bytes, "copy its key file to %s here, and `ringfence reload`",
+		snprintf(text, bytes,
+			 "Copy the key file of that node to %.200s on this host, then run "
+			 "`ringfence reload`.",
 			 file);
 	else
 		snprintf(text, bytes,
-			 "copy %s from one to the other, and `ringfence reload` there", file);
+			 "Copy %.200s from one host to the other, then run `ringfence reload` "
+			 "on "
+			 "the host that received it.",
+			 file);
 }
 
 static enum mismatch_kind classify_mismatch(const struct area_state *p, uint32_t node,
@@ -99,7 +120,10 @@ static enum mismatch_kind classify_mismatch(const struct area_state *p, uint32_t
 		return MISMATCH_FOREIGN_SENDER;
 	if (rf_keys_find(p->daemon->keys, s->key_id))
 		return MISMATCH_SAME_ID;
-	/* what a slot says that never moved is of a copy, or of yesterday */
+	/*
+	 * Trust the peer's slot only if it has been seen to change. Otherwise it may be stale
+	 * or belong to a cloned disk.
+	 */
 	return peer.disk_ns && rf_bit_get(peer.hears, p->daemon->config.node - 1)
 		       ? MISMATCH_MISSING_LOCALLY
 		       : MISMATCH_NO_COMMON_KEY;
@@ -109,7 +133,7 @@ static void describe_key_mismatch(char text[RF_CTL_KEY_TEXT_BYTES], const struct
 				  uint32_t node, const struct peer_mismatch *s)
 {
 	const struct rf_keys *keys = p->daemon->keys;
-	char fingerprint[RF_KEY_PRINT_BYTES], advice[RF_CTL_KEY_TEXT_BYTES - 64];
+	char fingerprint[RF_KEY_PRINT_BYTES], advice[RF_CTL_KEY_TEXT_BYTES - 80];
 	const char *file = p->daemon->config.key_file;
 	const size_t bytes = RF_CTL_KEY_TEXT_BYTES;
 	struct rf_core_peer peer;
@@ -120,36 +144,42 @@ static void describe_key_mismatch(char text[RF_CTL_KEY_TEXT_BYTES], const struct
 	switch (classify_mismatch(p, node, s)) {
 	case MISMATCH_FOREIGN_SENDER:
 		snprintf(text, bytes,
-			 "not of that node, which is heard: another host sends in its name, "
-			 "with another key %u: is a copy of this cluster in the same network?",
+			 "Another host uses this node ID with a different key (key %u), while "
+			 "the real node is reachable. Check for a clone of this cluster on the "
+			 "same network.",
 			 s->key_id);
 		break;
 	case MISMATCH_SAME_ID:
 		rf_key_print(fingerprint, rf_keys_find(keys, s->key_id));
-		snprintf(text, bytes, "its key %u is not the one of here (%s): %s", s->key_id,
-			 fingerprint, advice);
+		snprintf(text, bytes,
+			 "Key %u of that node differs from the key on this host (%s). %s",
+			 s->key_id, fingerprint, advice);
 		break;
 	case MISMATCH_MISSING_LOCALLY:
 		snprintf(text, bytes,
-			 "a change of keys is half done: append its line of key %u to %s here, "
-			 "and `ringfence reload`",
+			 "A key rotation is incomplete. Append the line for key %u from that "
+			 "node to %s on this host, then run `ringfence reload`.",
 			 s->key_id, file);
 		break;
 	case MISMATCH_MISSING_ON_PEER:
 		snprintf(text, bytes,
-			 "by that node: a change of keys is half done: append the line of key "
-			 "%u of %s here to the file there, and `ringfence reload` there",
+			 "That node rejects the datagrams of this host because a key rotation "
+			 "is incomplete. Append the line for key %u in %.200s to the key file "
+			 "of "
+			 "that node, then run `ringfence reload` there.",
 			 keys->key[0].id, file);
 		break;
 	default:
-		snprintf(text, bytes, "it has no key of this host, which has no key %u: %s",
+		snprintf(text, bytes,
+			 "That node uses key %u, and the two hosts have no key in common. %s",
 			 s->key_id, advice);
 	}
 }
 
-/* ---- one datagram ---- */
-
-/* It lasts: once for each kind, and again when it has lasted for long. */
+/*
+ * Log a mismatch that has lasted for REPORT_DELAY_NS. Each kind of mismatch is logged once, and
+ * again after every LOG_INTERVAL_NS.
+ */
 static void log_key_mismatch(struct area_state *p, uint32_t node, struct peer_mismatch *s,
 			     uint64_t since_ns)
 {
@@ -172,7 +202,7 @@ static void log_key_mismatch(struct area_state *p, uint32_t node, struct peer_mi
 	       peer.host, s->address, s->key_id, text,
 	       classify_mismatch(p, node, s) == MISMATCH_FOREIGN_SENDER
 		       ? ""
-		       : ". It takes part through the quorum disks all the same");
+		       : " The node still takes part in the cluster through the quorum disks.");
 }
 
 void rf_key_mismatch_on_rejected(struct daemon *d, const struct rf_datagram_info *u,
@@ -207,7 +237,8 @@ void rf_key_mismatch_on_accepted(struct daemon *d, const struct rf_datagram_info
 
 	rf_core_peer(rf_node_core(p->node), u->from, &peer);
 	if (now - s->last_ns > p->area.super.timing.suspect_ms * RF_MS_NS)
-		s->last_ns = 0; /* mended */
+		s->last_ns =
+			0; /* No datagram was rejected recently, so the mismatch is resolved. */
 	if (u->key_id == d->keys->key[0].id || rf_bit_get(peer.hears, d->config.node - 1)) {
 		s->peer_lacks_key_ns = 0;
 		return;
@@ -225,12 +256,13 @@ bool rf_key_mismatch_is_recent(const struct area_state *p, uint32_t node)
 
 	if (s->peer_lacks_key_ns)
 		return true;
-	/* anybody can send in the name of one that is heard */
+	/*
+	 * Ignore rejected datagrams while valid ones arrive from the node, because any host can
+	 * forge a sender ID.
+	 */
 	return s->last_ns && rf_loop_clock_ns() - s->last_ns < MISMATCH_EXPIRY_NS &&
 	       !is_peer_heard(p, node);
 }
-
-/* ---- rows ---- */
 
 static bool send_local_key_rows(const struct daemon *d, rf_control_row_fn row, void *client)
 {
@@ -245,7 +277,7 @@ static bool send_local_key_rows(const struct daemon *d, rf_control_row_fn row, v
 	return true;
 }
 
-/* Not what is over, or mended. */
+/* Return true if the mismatch still exists and should appear in the status. */
 static bool is_mismatch_active(const struct area_state *p, uint32_t node,
 			       const struct peer_mismatch *s)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Whose datagrams are refused because of their key: a host with another key file, or another
- * cluster under the same ids. Said once, not per datagram.
+ * Reports nodes whose datagrams are rejected because of their key. The cause is a host with a
+ * different key file, or another cluster that uses the same IDs. A mismatch is logged once, not
+ * for each datagram.
  */
 #ifndef RF_DAEMON_HEALTH_KEY_MISMATCH_H
 #define RF_DAEMON_HEALTH_KEY_MISMATCH_H
@@ -9,15 +10,23 @@
 #include "daemon/control/server.h"
 #include "daemon/node/daemon.h"
 
-/* A datagram that claims to be `from` was refused; within the loop's callback for it. */
+/*
+ * Record a rejected datagram that claims to come from `from`. Call this from the event loop's
+ * receive callback, where the sender's address is available.
+ */
 void rf_key_mismatch_on_rejected(struct daemon *d, const struct rf_datagram_info *from,
 				 enum rf_reject why);
-/* One was good: does its sender hear this host, too, or lack the key that this one seals with?
+/*
+ * Record a valid datagram, and check whether its sender lacks the key that this host encrypts
+ * with.
  */
 void rf_key_mismatch_on_accepted(struct daemon *d, const struct rf_datagram_info *from);
-/* One of the two refuses the other: the network is not to blame. */
+/*
+ * Return true if this node or `node` rejects the other's datagrams, so that missing heartbeats
+ * are not a network fault.
+ */
 bool rf_key_mismatch_is_recent(const struct area_state *p, uint32_t node);
-/* One KEY row for each key of this host, then one for each node that is refused. */
+/* Send one KEY row for each key of this host, then one for each node with a key mismatch. */
 void rf_key_mismatch_send_rows(void *daemon, rf_control_row_fn row, void *client);
 
 #endif

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the service manager is told. CASES 28: whoever waits at start says for what and
- * until when, and is given the time: a start that waits is no start that hangs.
+ * Reports the daemon's status and watchdog keep-alives to systemd. While the node is joining,
+ * the status names what it waits for, and the start timeout is extended so that systemd does
+ * not treat the wait as a hang (tests/CASES, case 28).
  */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "daemon/control/status.h"
 #include "daemon/lib/format/names.h"
@@ -16,7 +18,10 @@
 #include "health.h"
 
 #define STATUS_INTERVAL_NS 1000000000ull
-/* Time for the next notification, in addition to the known wait. */
+/*
+ * The start timeout is extended by the known wait plus this margin, which covers the time until
+ * the next notification.
+ */
 #define START_MARGIN_MS 15000ull
 
 static struct rf_timer status_timer, watchdog_timer;
@@ -53,11 +58,14 @@ static void append_follower_status(struct status_text *w, const struct daemon *d
 				   uint32_t volume, const struct rf_core_volume *v)
 {
 	char why[RF_CTL_TEXT_BYTES];
+	size_t length;
 
 	rf_faults_format_wait_reason(why, sizeof(why), d, volume, true);
 	append_status(w, "%s%s: ", w->used ? "; " : "", d->config.volume[volume].name);
-	if (why[0])
-		append_status(w, "nobody leads: %s", why);
+	length = strlen(why);
+	if (length)
+		append_status(w, "no leader: %.*s", (int)(length - (why[length - 1] == '.')),
+			      why);
 	else if (v->role == RF_ROLE_STOPPED)
 		append_status(w, "stopped");
 	else if (v->role > RF_ROLE_FOLLOWER)
@@ -68,7 +76,10 @@ static void append_follower_status(struct status_text *w, const struct daemon *d
 		append_status(w, "no leader");
 }
 
-/* What this node leads comes first: the text may end before all is said. */
+/*
+ * Append the status of all volumes. The volumes that this node leads come first, because the
+ * text may be truncated.
+ */
 static void append_volume_statuses(struct status_text *w, struct daemon *d)
 {
 	for (int leads = 1; leads >= 0; leads--) {
@@ -87,7 +98,10 @@ static void append_volume_statuses(struct status_text *w, struct daemon *d)
 	}
 }
 
-/* The first area that has not joined: its words. Milliseconds it is known to wait. */
+/*
+ * Append what an area that has not joined is waiting for. Returns the known remaining wait in
+ * milliseconds, or 0.
+ */
 static uint64_t append_join_status(struct status_text *w, struct daemon *d,
 				   const struct area_state *p)
 {
@@ -108,7 +122,7 @@ void rf_sd_status_update(struct daemon *d)
 	if (!rf_sd_notify_is_enabled())
 		return;
 	if (d->leaving)
-		append_status(&w, "leaving");
+		append_status(&w, "shutting down");
 	for (uint32_t i = 0; i < d->areas && !d->leaving; i++) {
 		if (d->area_state[i]->joined || d->area_state[i]->halted)
 			continue;
@@ -129,8 +143,11 @@ static void on_status_timer(struct rf_timer *t, uint64_t now_ns)
 	rf_loop_set_timer(d->loop, t, now_ns + STATUS_INTERVAL_NS);
 }
 
-/* A loop that stands still does not come here; a heartbeat that only another incarnation can
- * bring back must not be covered by a loop that goes on. */
+/*
+ * Send the watchdog keep-alive to systemd. A stalled event loop never runs this timer. The
+ * keep-alive is also withheld if the disk heartbeat has stopped and only a restart can recover
+ * it.
+ */
 static void on_sd_watchdog_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;

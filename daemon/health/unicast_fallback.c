@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Multicast that dies, see unicast_fallback.h. */
+/* Falls back to unicast when multicast stops working. See unicast_fallback.h. */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,21 +11,30 @@
 #include "key_mismatch.h"
 #include "unicast_fallback.h"
 
-#define LOSS_THRESHOLD_NS 3000000000ull /* deaf for so long is no start and no standstill */
+/* A peer that receives nothing for this long is not just starting or briefly stalled. */
+#define LOSS_THRESHOLD_NS 3000000000ull
 #define REAPPLY_NS 16000000000ull
-#define MULTICAST_RETRY_NS 10000000000ull      /* then multicast alone is tried again, ... */
-#define MULTICAST_RETRY_MAX_NS 600000000000ull /* ... each time after twice as long */
+/* Multicast alone is retried after this time. The time doubles after each failed retry, until
+ * it reaches MULTICAST_RETRY_MAX_NS. */
+#define MULTICAST_RETRY_NS 10000000000ull
+#define MULTICAST_RETRY_MAX_NS 600000000000ull
 
 static struct fallback_peer {
-	union rf_net_addr address; /* where it was heard last; family 0 = never */
-	uint64_t incarnation, seq, slot_changed_ns; /* of its slot, at the last look */
-	bool is_stable;            /* it heard this node, and both have been running since */
-	uint64_t not_receiving_ns; /* since then it says that it does not; 0 = it does */
+	/* Source address of the peer's last datagram. The family is 0 if none has arrived. */
+	union rf_net_addr address;
+	/* The state of the peer's slot at the previous poll. */
+	uint64_t incarnation, seq, slot_changed_ns;
+	/* The peer has received from this node, and neither has restarted or stalled since. */
+	bool is_stable;
+	/* Time since which the peer reports that it receives nothing from this node, or 0. */
+	uint64_t not_receiving_ns;
 	bool unicast, reported;
-	uint64_t until_ns; /* of the unicast, or of the trial after it */
+	/* End of the unicast period, or of the multicast trial that follows it. */
+	uint64_t until_ns;
 	uint64_t backoff_ns;
 } fallback_peers[RF_AREAS_MAX][RF_NODES_MAX + 1];
-static bool is_enabled; /* not where the user has seen to unicast */
+/* The fallback is disabled if the configuration already lists unicast peers. */
+static bool is_enabled;
 
 void rf_unicast_fallback_on_datagram(const struct daemon *d, uint32_t area, uint32_t node)
 {
@@ -37,7 +46,10 @@ void rf_unicast_fallback_on_datagram(const struct daemon *d, uint32_t area, uint
 		       from->sa_family == AF_INET6 ? sizeof(at->in6) : sizeof(at->in));
 }
 
-/* Does it live, and say that it hears nothing from here? */
+/*
+ * Read from a peer's slot whether the peer is alive and receives the datagrams of this node,
+ * and update its state.
+ */
 static void update_peer_reception(const struct area_state *p, uint32_t node,
 				  uint64_t poll_gap_ns, uint64_t now_ns)
 {
@@ -67,7 +79,10 @@ static void update_peer_reception(const struct area_state *p, uint32_t node,
 		q->not_receiving_ns = now_ns;
 }
 
-/* When a node says so it has waited for the suspect time, and the news has taken two beats. */
+/*
+ * Return the delay between a loss of datagrams and the peer's report of it. The peer waits for
+ * the suspect timeout, and its slot takes two heartbeats to reach this node.
+ */
 static uint64_t loss_report_delay_ns(const struct area_state *p)
 {
 	const struct rf_timing *t = &p->area.super.timing;
@@ -99,13 +114,16 @@ static void set_multicast_fault(struct area_state *p, uint32_t node)
 						      : (const void *)&q->address.in.sin_addr,
 		  at, sizeof(at));
 	snprintf(p->multicast_fault, sizeof(p->multicast_fault),
-		 "node %u (%s) at %s does not hear this host's multicast, which goes on by "
-		 "unicast. Does a switch or bridge snoop IGMP without a querier, or a firewall "
-		 "drop the group? See `ringfence doctor`",
+		 "Node %u (%s) at %s does not receive multicast from this host, which now uses "
+		 "unicast. Check for a firewall, or a switch or bridge that snoops IGMP "
+		 "without a querier. Run `ringfence doctor`.",
 		 node, view.host, at);
 }
 
-/* true: whom this node sends to has changed. */
+/*
+ * Start or stop unicast for one peer. Returns true if the list of unicast peers must be applied
+ * again.
+ */
 static bool update_peer_fallback(const struct area_state *p, uint32_t node, uint64_t now_ns)
 {
 	struct fallback_peer *q = &fallback_peers[p->index][node];
@@ -121,12 +139,13 @@ static bool update_peer_fallback(const struct area_state *p, uint32_t node, uint
 	}
 	if (q->unicast && q->not_receiving_ns && now_ns - q->not_receiving_ns >= REAPPLY_NS) {
 		q->not_receiving_ns = now_ns;
-		return true; /* a reload may have taken it off the list */
+		/* A configuration reload may have removed the peer from the unicast list. */
+		return true;
 	}
 	if (q->unicast && now_ns >= q->until_ns) {
 		q->unicast = false;
-		q->until_ns = now_ns + loss_report_delay_ns(p) +
-			      LOSS_THRESHOLD_NS; /* heard for so long: it is over */
+		/* The fault clears if the peer keeps receiving multicast until this time. */
+		q->until_ns = now_ns + loss_report_delay_ns(p) + LOSS_THRESHOLD_NS;
 		return true;
 	}
 	if (q->reported && !q->unicast && !q->not_receiving_ns && now_ns >= q->until_ns)
@@ -146,7 +165,8 @@ static void apply_unicast_peers(struct daemon *d)
 	if (!rf_net_can_set_peers(&d->config.net, to, count))
 		return;
 	rf_net_set_peers(d->net, to, count);
-	rf_aead_expect_duplicates(d->aead, true); /* what comes both ways is no replay */
+	/* A datagram that arrives by both multicast and unicast must not count as a replay. */
+	rf_aead_expect_duplicates(d->aead, true);
 }
 
 void rf_unicast_fallback_poll(struct daemon *d, uint64_t now_ns)

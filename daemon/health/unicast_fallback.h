@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Multicast that dies, as where a switch snoops IGMP and nobody queries: after minutes it
- * forgets who listens. The others still beat on the disk and say there that they do not hear
- * this node, so it goes on by unicast, to the address where it heard them last.
+ * Falls back to unicast when multicast stops working. For example, a switch that snoops IGMP
+ * without a querier forgets group members after some minutes. The affected peers report in
+ * their slots that they receive nothing from this node. This node then sends to the address
+ * from which each peer's last datagram came.
  */
 #ifndef RF_DAEMON_HEALTH_UNICAST_FALLBACK_H
 #define RF_DAEMON_HEALTH_UNICAST_FALLBACK_H
@@ -13,11 +14,14 @@
 struct daemon;
 
 void rf_unicast_fallback_attach(struct daemon *daemon);
-/* Several times a second. */
+/* Check which peers need unicast. Call this several times per second. */
 void rf_unicast_fallback_poll(struct daemon *daemon, uint64_t now_ns);
-/* A datagram of this node was believed: the loop knows where it came from. */
+/*
+ * Record the source address of an authenticated datagram from `node`. Call this from the event
+ * loop's receive callback.
+ */
 void rf_unicast_fallback_on_datagram(const struct daemon *daemon, uint32_t area, uint32_t node);
-/* True: the next look is in no hurry. */
+/* Return true if no peer has a reception problem, so that the next poll can be delayed. */
 bool rf_unicast_fallback_is_idle(const struct daemon *d);
 
 #endif

@@ -18,11 +18,11 @@ static bool stop_after_rollback(struct daemon *d)
 {
 	if (!d->vm_rolled_back)
 		rf_log(RF_LOG_ERR,
-		       "restored: this virtual machine was put back to an earlier state with "
-		       "its "
-		       "memory: all gates are shut, ringfenced ends and has to be started "
-		       "again%s",
-		       d->sd_watchdog_ns ? ", which the service manager does" : "");
+		       "restored: This virtual machine was restored from a snapshot that "
+		       "includes its memory, so the state of ringfenced is stale. Closing all "
+		       "gates and exiting. %s",
+		       d->sd_watchdog_ns ? "systemd will restart ringfenced."
+					 : "Start ringfenced again.");
 	d->vm_rolled_back = true;
 	rf_loop_stop(d->loop);
 	return true;

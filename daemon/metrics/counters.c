@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the daemon counts, see counters.h. */
+/* Updates the counters and histograms for the daemon's metrics. See counters.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,8 +13,6 @@ int rf_metrics_open(struct rf_metrics *m, uint32_t volumes, uint32_t areas)
 	m->area = calloc(areas, sizeof(*m->area));
 	return m->volume && m->area ? 0 : -ENOMEM;
 }
-
-/* ---- elections, failovers ---- */
 
 static void count_election_result(struct rf_metrics_volume *v, enum rf_election result,
 				  uint64_t now_ns)
@@ -67,7 +65,11 @@ void rf_metrics_on_decision(struct rf_metrics_volume *v, const struct rf_decisio
 		if (decision->epoch)
 			start_failover_clock(v, now_ns);
 		break;
-	case RF_DECISION_LEADER: /* this node's is said before it may write */
+	/*
+	 * This node announces itself as leader before it may write, so its own failover time
+	 * runs until ACTIVE.
+	 */
+	case RF_DECISION_LEADER:
 		if (decision->node != own_node)
 			v->leader_lost_ns = 0;
 		break;
@@ -85,14 +87,15 @@ void rf_metrics_on_decision(struct rf_metrics_volume *v, const struct rf_decisio
 void rf_metrics_on_leader(struct rf_metrics_volume *v, uint32_t leader, uint64_t epoch)
 {
 	if (!leader || epoch == v->leader_epoch)
-		return; /* out of sight for a moment, as in a handover: the same one */
+		return; /* A leader that was briefly unknown and returns with the same epoch is
+			   not a leader change. */
 	v->leader_epoch = epoch;
 	v->leader_changes++;
 }
 
-/* ---- the lease ---- */
-
-/* A deadline lies one lease behind the moment that its renewal counts from. */
+/*
+ * A renewal starts one lease length before the deadline that it sets, which gives its duration.
+ */
 void rf_metrics_on_lease(struct rf_metrics_volume *v, uint64_t lease_ns, uint64_t length_ns,
 			 uint64_t now_ns)
 {
@@ -106,8 +109,6 @@ void rf_metrics_on_lease(struct rf_metrics_volume *v, uint64_t lease_ns, uint64_
 	v->lease_ns = lease_ns;
 }
 
-/* ---- the fence ---- */
-
 void rf_metrics_on_fence_request(struct rf_metrics_volume *v, uint32_t verb, uint64_t epoch,
 				 uint64_t deadline_ns)
 {
@@ -116,7 +117,10 @@ void rf_metrics_on_fence_request(struct rf_metrics_volume *v, uint32_t verb, uin
 		v->requested_ns = deadline_ns;
 	} else if (verb == RF_FENCE_REVOKE) {
 		v->granted = false;
-		v->requested_epoch = 0; /* a grant that is answered from now on is over */
+		/*
+		 * A grant that is confirmed after this revoke must not count as an open gate.
+		 */
+		v->requested_epoch = 0;
 	}
 }
 
@@ -142,8 +146,6 @@ bool rf_metrics_is_gate_open(const struct rf_metrics_volume *v, uint32_t can, ui
 	return v->granted && (!(can & RF_FENCE_CAN_DEADLINE) || now_ns < v->granted_ns);
 }
 
-/* ---- hooks ---- */
-
 void rf_metrics_on_hook(struct rf_metrics_volume *v, const char *event, int32_t status)
 {
 	enum rf_hook_result result = status < 0 ? RF_HOOK_KILLED
@@ -161,8 +163,6 @@ void rf_metrics_on_hook(struct rf_metrics_volume *v, const char *event, int32_t 
 		return;
 	}
 }
-
-/* ---- disks, peers ---- */
 
 void rf_metrics_on_disk_io(struct rf_metrics_area *a, uint32_t disk, int status)
 {

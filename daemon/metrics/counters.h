@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the daemon counts. Fed where decisions, answers and completions pass anyway;
- * nothing is decided by it. Memory is fixed: rf_metrics_open() takes all of it.
- * Volumes are known by their index in the configuration, areas by their part.
+ * The counters and histograms for the daemon's metrics. They are updated as decisions, fencer
+ * replies and I/O completions occur, and they never influence a decision. rf_metrics_open()
+ * allocates all memory. Volumes are indexed as in the configuration, and areas as in
+ * daemon.area_state.
  */
 #ifndef RF_DAEMON_METRICS_COUNTERS_H
 #define RF_DAEMON_METRICS_COUNTERS_H
@@ -23,9 +24,11 @@ enum rf_disk_fault {
 enum rf_hook_result { RF_HOOK_SUCCEEDED, RF_HOOK_FAILED, RF_HOOK_KILLED, RF_HOOK_RESULTS };
 
 #define RF_METRICS_HOOKS_MAX 12u
-#define RF_METRICS_VERBS (RF_FENCE_VERB_LAST + 1u) /* 0: shut by itself */
+/* Fencer verbs start at 1. Index 0 counts gates that closed without a request. */
+#define RF_METRICS_VERBS (RF_FENCE_VERB_LAST + 1u)
 #define RF_METRICS_RESULTS (RF_FENCE_BUSY + 1u)
-extern const char *const rf_metrics_verbs[RF_METRICS_VERBS]; /* words, also of the log */
+/* The names of the fencer verbs, as used in metric labels and in the log. */
+extern const char *const rf_metrics_verbs[RF_METRICS_VERBS];
 extern const char *const rf_metrics_results[RF_METRICS_RESULTS];
 
 struct rf_metrics_hook {
@@ -36,25 +39,36 @@ struct rf_metrics_hook {
 struct rf_metrics_volume {
 	uint64_t leader_changes, leader_epoch, elections[RF_ELECTIONS], renewals[RF_RENEWALS];
 	struct rf_histogram election, renewal, failover;
-	uint64_t campaign_ns;    /* 0: none under way */
-	uint64_t leader_lost_ns; /* the leader before was last seen then; 0: not gone */
-	uint64_t lease_ns;       /* deadline seen last */
-	uint64_t requested_epoch, requested_ns, granted_ns; /* deadlines of the fence */
+	/* Start time of the current campaign, or 0 if none is in progress. */
+	uint64_t campaign_ns;
+	/*
+	 * Time at which the previous leader was last seen, or 0 if no failover is in progress.
+	 */
+	uint64_t leader_lost_ns;
+	uint64_t lease_ns; /* The lease deadline at the previous update. */
+	/*
+	 * The epoch and deadline of the last grant request, and the deadline of the last
+	 * confirmed grant.
+	 */
+	uint64_t requested_epoch, requested_ns, granted_ns;
 	bool granted;
 	uint64_t admitted, refused, refused_by[RF_FENCE_REFUSED_COUNT];
 	uint64_t fence[RF_METRICS_VERBS][RF_METRICS_RESULTS];
-	uint64_t health_handovers[2]; /* unhealthy, start-failed */
+	/* Handovers with the cause "unhealthy" (index 0) and "start-failed" (index 1). */
+	uint64_t health_handovers[2];
 	struct rf_metrics_hook hook[RF_METRICS_HOOKS_MAX];
 };
 
 struct rf_metrics_peer {
-	uint64_t incarnation, at_ns; /* last heard */
+	/* The peer's incarnation, and the time of its last datagram. */
+	uint64_t incarnation, at_ns;
 	struct rf_histogram gap;
 };
 
 struct rf_metrics_area {
 	uint64_t disk[RF_DISKS_MAX][RF_DISK_FAULTS];
-	struct rf_histogram operation; /* on any of the disks */
+	/* Duration of the reads and writes on all quorum disks. */
+	struct rf_histogram operation;
 	struct rf_histogram rtt[RF_NODES_MAX + 1];
 	struct rf_metrics_peer peer[RF_NODES_MAX + 1];
 };
@@ -68,22 +82,34 @@ int rf_metrics_open(struct rf_metrics *metrics, uint32_t volumes, uint32_t areas
 
 void rf_metrics_on_decision(struct rf_metrics_volume *v, const struct rf_decision *decision,
 			    uint32_t own_node, uint64_t incarnation, uint64_t now_ns);
-/* Another leader is known now; 0 = none. */
+/* Count a leader change. `leader` is 0 if the volume has no leader. */
 void rf_metrics_on_leader(struct rf_metrics_volume *v, uint32_t leader, uint64_t epoch);
-/* lease_ns: the deadline as it is now, 0 = none; length_ns: of a lease. */
+/*
+ * Count a lease renewal if the deadline has advanced. `lease_ns` is the current deadline, or 0
+ * without a lease. `length_ns` is the length of a lease.
+ */
 void rf_metrics_on_lease(struct rf_metrics_volume *v, uint64_t lease_ns, uint64_t length_ns,
 			 uint64_t now_ns);
 void rf_metrics_on_fence_request(struct rf_metrics_volume *v, uint32_t verb, uint64_t epoch,
 				 uint64_t deadline_ns);
 void rf_metrics_on_fence_reply(struct rf_metrics_volume *v, const struct rf_fence_reply *reply);
-/* May this node write, as far as the fence was told? can: RF_FENCE_CAN_*. */
+/*
+ * Return true if the fence has confirmed a grant that has not been revoked and has not expired.
+ * `can` holds the fence's RF_FENCE_CAN_* flags.
+ */
 bool rf_metrics_is_gate_open(const struct rf_metrics_volume *v, uint32_t can, uint64_t now_ns);
-/* status: exit code, < 0: killed at its limit, or not run. */
+/*
+ * Count one run of a hook. `status` is its exit code, or negative if the hook timed out or
+ * could not be started.
+ */
 void rf_metrics_on_hook(struct rf_metrics_volume *v, const char *event, int32_t status);
 void rf_metrics_on_disk_io(struct rf_metrics_area *a, uint32_t disk, int status);
-/* After each datagram: how long had the peer been silent? One that restarted had no gap. */
+/*
+ * Record the time since the peer's previous datagram. The interval across a restart of the peer
+ * is not recorded.
+ */
 void rf_metrics_on_datagram(struct rf_metrics_peer *h, const struct rf_core_peer *peer);
-/* A message was taken in: if it answers a heartbeat of this node, its round trip. */
+/* Record the round-trip time if an accepted message answers a heartbeat of this node. */
 void rf_metrics_on_message(struct rf_metrics_area *a, const struct rf_super *super,
 			   uint32_t own_node, uint32_t from, const uint8_t *data, size_t len,
 			   uint32_t rtt_us);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Every figure as a row of the control socket: what was counted, and what is so now. */
+/* Sends all metrics, both counters and current values, as rows on the control socket. */
 #include <stdio.h>
 #include <string.h>
 
@@ -70,8 +70,6 @@ static void emit_labelled_metrics(struct metric_writer *t, enum rf_metric metric
 		emit_metric(t, metric, labels[i], values[i]);
 }
 
-/* ---- a volume ---- */
-
 const char *const rf_metrics_verbs[RF_METRICS_VERBS] = {"shut",  "grant",  "revoke",
 							"evict", "verify", "status"};
 const char *const rf_metrics_results[RF_METRICS_RESULTS] = {"ok",    "failed",      "uncertain",
@@ -125,7 +123,10 @@ static void emit_lease_metrics(struct metric_writer *t, const struct rf_metrics_
 	emit_histogram(t, RF_METRIC_RENEWAL_DURATION, &v->renewal);
 }
 
-/* Only the leader knows; others would have to guess. */
+/*
+ * Send the metrics for unfinished work. Only the leader sends them, because followers do not
+ * have the current list.
+ */
 static void emit_work_metrics(struct metric_writer *t, struct daemon *d, uint32_t volume,
 			      const struct rf_core_volume *now)
 {
@@ -138,7 +139,10 @@ static void emit_work_metrics(struct metric_writer *t, struct daemon *d, uint32_
 	emit_metric(t, RF_METRIC_WORK_REPEATED, "", r.work_repeated);
 }
 
-/* Volumes of two clusters may have one name: this tells them apart, and who says it. */
+/*
+ * Send the wait reason and volume_info. The latter identifies the area and the reporting node,
+ * because volumes of different clusters can have the same name.
+ */
 static void emit_volume_info(struct metric_writer *t, const struct daemon *d, uint32_t volume)
 {
 	const struct rf_super *s = &d->volume_state[volume].area_state->area.super;
@@ -153,7 +157,10 @@ static void emit_volume_info(struct metric_writer *t, const struct daemon *d, ui
 	t->node = 0;
 }
 
-/* A longer path is known by its end. */
+/*
+ * Return the longest end of `path` that fits into `bytes`, including the NUL. The end
+ * identifies a device best.
+ */
 static const char *path_tail(const char *path, size_t bytes)
 {
 	size_t n = strlen(path);
@@ -207,8 +214,6 @@ static void emit_volume_metrics(struct metric_writer *t, struct daemon *d, uint3
 	emit_work_metrics(t, d, volume, &now);
 	emit_volume_info(t, d, volume);
 }
-
-/* ---- an area ---- */
 
 static void emit_disk_errors(struct metric_writer *t, const struct rf_metrics_area *a,
 			     uint32_t disks)
@@ -275,7 +280,10 @@ static void emit_peer_metrics(struct metric_writer *t, const struct area_state *
 	t->node = 0;
 }
 
-/* Heard or seen moving within the suspect time. */
+/*
+ * Return true if the node sent a heartbeat, over the network or the quorum disks, within the
+ * suspect timeout.
+ */
 static bool is_node_alive(const struct area_state *p, uint32_t node, uint64_t now_ns)
 {
 	uint64_t limit = p->area.super.timing.suspect_ms * 1000000ull;
@@ -330,8 +338,6 @@ static void emit_area_metrics(struct metric_writer *t, const struct area_state *
 		if (n != p->daemon->config.node)
 			emit_peer_metrics(t, p, a, n, now_ns);
 }
-
-/* ---- all ---- */
 
 static void emit_daemon_metrics(struct metric_writer *t, struct daemon *d)
 {

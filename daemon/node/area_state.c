@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The way into the core and a look at it, for all rooms; see daemon.h. */
+/*
+ * Helpers through which all daemon modules send events to the protocol core and query it. See
+ * daemon.h.
+ */
 #include "daemon.h"
 #include "daemon/lib/sys/clock.h"
 
 void rf_area_dispatch(struct area_state *p, struct rf_event *e)
 {
-	e->now_ns = rf_loop_clock_ns(); /* rule TIME_AFTER */
+	/* Read the clock after the event has happened (rule TIME_AFTER). */
+	e->now_ns = rf_loop_clock_ns();
 	e->unix_ns = rf_unix_ns();
 	p->daemon->after_step(p, rf_node_dispatch(p->node, e));
 }

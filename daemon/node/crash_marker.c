@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The mark of an incarnation that has not left yet (crash_marker.h). */
+/*
+ * Manages the marker file that shows whether this node left its area cleanly. See
+ * crash_marker.h.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -25,8 +28,11 @@ bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 	return n > 0 && n < (int)RF_CRASH_MARKER_BYTES;
 }
 
-/* -EEXIST: the mark is there. The directory is the control socket's, which may be
- * made later than this. */
+/*
+ * Create the marker file. Returns 0, -EEXIST if it already exists, or another -errno. The
+ * directory is created if necessary, because the control socket, which shares it, may not exist
+ * yet.
+ */
 static int create_marker_file(const char *path)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -35,7 +41,10 @@ static int create_marker_file(const char *path)
 	if (fd < 0 && errno == ENOENT) {
 		snprintf(dir, sizeof(dir), "%s", path);
 		*strrchr(dir, '/') = 0;
-		/* whatever the mask: who may open the socket must be able to reach it */
+		/*
+		 * Override the umask, because every user with access to the control socket must
+		 * be able to enter its directory.
+		 */
 		if (mkdir(dir, 0755) == 0 && chmod(dir, 0755) == 0)
 			return create_marker_file(path);
 	}
@@ -53,7 +62,9 @@ bool rf_crash_marker_create(char path[RF_CRASH_MARKER_BYTES], const char *socket
 
 	err[0] = 0;
 	if (!rf_crash_marker_path(path, socket, area, node)) {
-		snprintf(err, err_len, "the path of the control socket is too long: %s",
+		snprintf(err, err_len,
+			 "The control socket path %s is too long to store a crash marker next "
+			 "to it",
 			 socket);
 		path[0] = 0;
 		return true;
@@ -61,7 +72,8 @@ bool rf_crash_marker_create(char path[RF_CRASH_MARKER_BYTES], const char *socket
 	rc = create_marker_file(path);
 	if (rc == 0 || rc == -EEXIST)
 		return rc != 0;
-	snprintf(err, err_len, "%s cannot be made: %s", path, rf_error_text(-rc));
+	snprintf(err, err_len, "Failed to create the crash marker %s: %s", path,
+		 rf_error_text(-rc));
 	path[0] = 0;
 	return true;
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Did the last incarnation of this node in this area, on this boot, leave cleanly?
+ * The crash marker shows whether the previous incarnation of this node, since the last boot,
+ * left its quorum area cleanly.
  *
- * An incarnation that dies while its very first slot write is under way leaves a slot
- * that still says FREE, and a write that may yet land. The disk cannot tell the next
- * incarnation; this host can. A mark is made before an incarnation begins and taken away only
- * when its slot says FREE on a majority of disks. It lies beside the control socket, in a
- * directory that is empty after a boot: incarnations of earlier boots are over by and by
- * (join.c, rule CRASHED).
+ * If an incarnation crashes during its first slot write, the slot still reads FREE although the
+ * write may complete later. The next incarnation cannot detect this from the disk. The daemon
+ * therefore creates a marker file before an incarnation starts, and removes it only after the
+ * slot is FREE on a majority of disks. The file is next to the control socket, in a directory
+ * that is emptied at boot. Writes from before a reboot expire with time (join.c, rule CRASHED).
  */
 #ifndef RF_DAEMON_NODE_CRASH_MARKER_H
 #define RF_DAEMON_NODE_CRASH_MARKER_H
@@ -20,16 +20,18 @@
 
 #define RF_CRASH_MARKER_BYTES 256u
 
-/* Makes the mark of (area, node) beside `socket` and stores its path. True when it was
- * there already or cannot be made (what is unknown counts as a crash; `err` is then not
- * empty and says why). */
+/*
+ * Create the marker for an area and node next to `socket`, and store its path. Returns true if
+ * the previous incarnation must be treated as crashed. That is the case if the marker already
+ * existed, or if it cannot be created. Only in the latter case is `err` not empty.
+ */
 bool rf_crash_marker_create(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 			    const uint8_t area[RF_UUID_BYTES], uint32_t node, char *err,
 			    size_t err_len);
-/* Only its path. False: too long. */
+/* Format the path of the marker without creating it. Returns false if the path is too long. */
 bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 			  const uint8_t area[RF_UUID_BYTES], uint32_t node);
-/* The incarnation left cleanly: its mark goes. */
+/* Remove the marker after the incarnation has left cleanly. */
 void rf_crash_marker_remove(const char *path);
 
 #endif

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon as a whole, as data: start.c fills it in, the rooms work on it. What belongs to
- * one room alone is that room's own struct.
+ * The daemon's shared state. start.c initializes it, and all modules use it. State that only
+ * one module needs is in that module's own structure.
  *
- * A member is this node in one area: a core with its order of duty, its disks, its timer.
- * Volumes are known by their index in the configuration; `number` is the one they have in
- * their area.
+ * struct area_state describes this node in one quorum area, with its protocol core, disks and
+ * timer. Volumes are identified by their index in the configuration. A volume's `number` is its
+ * index in its area.
  */
 #ifndef RF_DAEMON_NODE_DAEMON_H
 #define RF_DAEMON_NODE_DAEMON_H
@@ -34,72 +34,103 @@ struct area_state {
 	struct rf_node *node;
 	struct rf_disks *disks;
 	struct rf_timer timer;
-	struct rf_timing_monitor *timing; /* disks/ */
+	struct rf_timing_monitor *timing;
 	struct rf_heartbeat_progress *heartbeat;
 	struct rf_scrub *scrub;
-	struct rf_state_reader *state_reader;       /* state/ */
-	bool heartbeat_stall_logged;                /* that it stopped */
-	char multicast_fault[RF_CTL_TROUBLE_BYTES]; /* by multicast, by a node that lives; "" =
-						       heard */
+	struct rf_state_reader *state_reader;
+	/* The disk heartbeat of this node has stopped, and that has been logged. */
+	bool heartbeat_stall_logged;
+	/* The fault message if a running peer receives no multicast from this node, or "". */
+	char multicast_fault[RF_CTL_TROUBLE_BYTES];
 	struct rf_single_path single_path;
-	uint64_t key_mismatch_until_ns; /* a node has one, key_mismatch.h; boot clock */
-	bool timings_too_short;         /* the timings are too short for what is measured */
+	/* Boot-clock time until which a key mismatch is reported as a fault (key_mismatch.h).
+	 */
+	uint64_t key_mismatch_until_ns;
+	/* The measured disk latency is too high for the timings of the area. */
+	bool timings_too_short;
 	bool joined, halted;
-	uint64_t incarnation; /* the daemon's, or one that goes on from the last daemon: */
-	bool resuming;        /* then nobody is told anything until it does */
-	bool crashed;         /* the incarnation before it did not leave, or may not have */
-	bool left_cleanly; /* nothing of it can land: its slot says FREE, or was never written
-			    */
-	bool is_switching; /* its life is still that of the predecessor of the area */
+	/* The incarnation in this area. After a restart it can be that of the previous daemon.
+	 */
+	uint64_t incarnation;
+	/* The previous daemon's incarnation is being resumed, so notifications are suppressed.
+	 */
+	bool resuming;
+	/* The previous incarnation crashed, or is not known to have left cleanly. */
+	bool crashed;
+	/* The slot is FREE or was never written, so no write of this incarnation is pending. */
+	bool left_cleanly;
+	/* The node is switching to a new area and still has its incarnation from the old area.
+	 */
+	bool is_switching;
 	struct rf_old_leases old_leases;
 	struct rf_seen_epochs seen_epochs;
-	char crash_marker[RF_CRASH_MARKER_BYTES]; /* that it has not left yet */
-	uint32_t halt_reason;                     /* of the halt, RF_CAUSE_* */
-	uint32_t config_index[RF_VOLUMES_MAX]; /* configuration index by number; UINT32_MAX */
+	/* Path of the marker file that exists until this incarnation has left cleanly. */
+	char crash_marker[RF_CRASH_MARKER_BYTES];
+	/* The reason why the node halted, as RF_CAUSE_*. */
+	uint32_t halt_reason;
+	/* Maps a volume number to its configuration index, or UINT32_MAX if not configured. */
+	uint32_t config_index[RF_VOLUMES_MAX];
 };
 
-struct volume_state { /* a volume of the configuration */
+/* The runtime state of one configured volume. */
+struct volume_state {
 	struct rf_fencer *fencer;
 	struct area_state *area_state;
 	uint32_t number;
-	uint32_t capabilities;   /* RF_FENCE_CAN_*, from the last HELLO of the fencer */
-	struct rf_fence fence;   /* as declared to the other nodes */
-	uint16_t max_inflight_s; /* others wait for so long, beyond its lease: rule HELD */
+	/* The RF_FENCE_CAN_* flags from the fencer's last HELLO message. */
+	uint32_t capabilities;
+	/* The fence that this node declares to the other nodes. */
+	struct rf_fence fence;
+	/* Seconds that other nodes wait for in-flight writes after the lease (rule HELD). */
+	uint16_t max_inflight_s;
 	char driver[16];
 	uint64_t refused;
 	bool is_fencer_hung;
-	bool has_cache;         /* its fencer flushes the page cache of its devices */
-	bool fences_at_storage; /* what is in force refuses at the storage, or did while it
-				   lived */
-	bool fence_unavailable; /* has not said yet, or denies, that it would grant a claim, */
-	char fence_error[RF_FENCE_TEXT_BYTES]; /* and why; "" = not said */
-	const char *fence_advice;              /* what to do */
-	char unsafe[RF_UNSAFE_SOURCES]
-		   [RF_CTL_TEXT_BYTES];        /* see unsafe_fence.h; "" = no fault */
-	bool fence_status_overdue;             /* a look at it is overdue: told, and no more */
-	enum rf_wait_reason leaderless_reason; /* for longer than a failover takes: why */
-	enum rf_role role;                     /* as last told */
+	/* The fencer flushes the page cache of the volume's devices. */
+	bool has_cache;
+	/* The fence rejects writes at the storage. The value is kept if the fencer exits. */
+	bool fences_at_storage;
+	/* The fencer has not confirmed that it could grant write access to this node. */
+	bool fence_unavailable;
+	/* The error that makes the fence unavailable, or "" if the fencer reported none. */
+	char fence_error[RF_FENCE_TEXT_BYTES];
+	/* The remedy for `fence_error`, which is shown to the administrator. */
+	const char *fence_advice;
+	/* One message per check of unsafe_fence.h. A message is "" if the check passes. */
+	char unsafe[RF_UNSAFE_SOURCES][RF_CTL_TEXT_BYTES];
+	/* The fencer's status reply is overdue. This is reported but has no other effect. */
+	bool fence_status_overdue;
+	/* Why the volume has had no leader for longer than a failover takes. */
+	enum rf_wait_reason leaderless_reason;
+	/* The role, epoch and leader that were last reported to clients and hooks. */
+	enum rf_role role;
 	uint64_t epoch;
 	uint32_t leader;
-	/* a cancel under way: quiet only when both are */
+	/* The epoch whose work is being stopped. Control clients and hooks must both finish. */
 	uint64_t cancel_epoch;
 	bool control_quiet, hooks_quiet;
-	uint64_t sequence; /* of hook events */
+	/* Sequence number of the volume's hook events. */
+	uint64_t sequence;
 	struct rf_leader_state *state;
-	char device_missing[RF_CTL_TEXT_BYTES]; /* storage/volume_wait.h; "" = it is there */
-	bool abstains;           /* it was not agreed to that this node campaigns now */
-	bool is_service_failing; /* [health] leader-command, in this leadership */
-	const char
-		*no_handover_reason; /* why, though a health check says go; NULL = none does */
+	/* The message if a device of the volume is missing (storage/volume_wait.h), or "". */
+	char device_missing[RF_CTL_TEXT_BYTES];
+	/* This node must not campaign, because of the pre-campaign hook or priority = 0. */
+	bool abstains;
+	/* The health check leader-command is failing in the current leadership. */
+	bool is_service_failing;
+	/* Why a failing health check has not caused a handover, or NULL if none is due. */
+	const char *no_handover_reason;
 	struct rf_group_link group;
 };
 
 struct daemon {
 	struct rf_config config;
-	struct rf_keys *keys; /* sys/secret.h: no helper has them */
+	/* The cluster keys, in memory that helper processes do not inherit (sys/secret.h). */
+	struct rf_keys *keys;
 	uint64_t incarnation, started_ns;
 	char host[RF_HOST_BYTES];
-	const char *socket; /* for control; what this host remembers lies beside it */
+	/* Path of the control socket. The daemon's marker files are in the same directory. */
+	const char *socket;
 	struct rf_loop *loop;
 	struct rf_net *net;
 	struct rf_aead *aead;
@@ -109,40 +140,70 @@ struct daemon {
 	struct rf_hooks *hooks;
 	struct rf_reload *reload;
 	struct rf_reopen *reopen;
-	struct rf_volume_wait *volume_wait; /* NULL: all were there */
+	/*
+	 * Waits for missing volume devices. It is NULL if all devices were present at startup.
+	 */
+	struct rf_volume_wait *volume_wait;
 	struct rf_fencers *fencers;
-	struct rf_next_leader_watch *next_leader; /* by configuration index */
+	/* This array has one element per configured volume. */
+	struct rf_next_leader_watch *next_leader;
 	struct rf_failover *failover;
 	struct rf_metrics *metrics;
-	struct rf_watchdog_policy *watchdog; /* of the watchdog */
-	uint64_t sd_watchdog_ns;             /* the service manager's, not the device */
-	bool heartbeat_lost;                 /* only another incarnation has one again */
-	bool vm_rolled_back; /* nothing that is remembered may be used any more */
+	struct rf_watchdog_policy *watchdog;
+	/*
+	 * Interval of the keep-alives for the systemd watchdog (not the watchdog device), or 0.
+	 */
+	uint64_t sd_watchdog_ns;
+	/* The disk heartbeat has stopped, and only a restart can recover it. */
+	bool heartbeat_lost;
+	/*
+	 * The virtual machine was restored from a snapshot, so the state in memory must not be
+	 * used.
+	 */
+	bool vm_rolled_back;
 	struct {
-		char path[RF_CRASH_MARKER_BYTES]; /* of the mark, pause.h */
-		uint64_t since_unix_ns;           /* 0 = not paused */
+		char path[RF_CRASH_MARKER_BYTES]; /* Path of the pause marker file (pause.h). */
+		/* Wall-clock time at which the node was paused, or 0 if it is not paused. */
+		uint64_t since_unix_ns;
 	} pause;
 	int signal_fd;
 	uint32_t areas;
 	struct area_state *area_state[RF_AREAS_MAX];
-	struct volume_state *volume_state; /* by configuration index */
+	/* This array has one element per configured volume. */
+	struct volume_state *volume_state;
 	uint64_t received, rejected[RF_REJECT_COUNT];
 	bool memory_locked, realtime, leaving;
-	bool helper_died; /* only a restart brings it back */
-	/* after each event, with what rf_node_dispatch() says: who has to hear of it? */
+	/* A helper process has exited, and only a daemon restart replaces it. */
+	bool helper_died;
+	/*
+	 * Called after each core event to send notifications. `volume` is the result of
+	 * rf_node_dispatch().
+	 */
 	void (*after_step)(struct area_state *area_state, uint32_t volume);
 };
 
-/* The way into the core: fills in the time, applies the effects, then calls `after_step`. */
+/*
+ * Send an event to the protocol core of an area. This sets the event's timestamps, applies the
+ * resulting effects, and then calls `after_step`.
+ */
 void rf_area_dispatch(struct area_state *area_state, struct rf_event *event);
-void rf_dispatch_to_all_areas(struct daemon *daemon, const struct rf_event *event); /* to all */
-/* Tells the core what fence and user let this node do. */
+void rf_dispatch_to_all_areas(struct daemon *daemon, const struct rf_event *event);
+/*
+ * Notify the core of the fence's capabilities and of whether this node may campaign for the
+ * volume.
+ */
 void rf_volume_update_eligibility(struct volume_state *volume);
-/* What the core knows of it now. */
+/* Get the core's current view of a volume. */
 void rf_volume_core_view(const struct volume_state *volume, struct rf_core_volume *view);
-/* After which no gate of this node is open any more, by the clocks of all. */
+/*
+ * Return the longest time, over all areas, until a gate is certain to be closed without a lease
+ * renewal. This is the sum of the lease, hold and grace times.
+ */
 uint64_t rf_max_lease_expiry_ms(const struct daemon *daemon);
-/* What a clean end may take: a gate to expire, then every hook with its limits. */
+/*
+ * Return the time limit for a clean shutdown. It allows for lease expiry followed by the hooks
+ * with their timeouts.
+ */
 uint64_t rf_shutdown_timeout_ms(const struct daemon *daemon);
 
 #endif

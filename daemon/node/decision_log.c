@@ -9,7 +9,11 @@
 bool rf_decision_is_repeat(struct rf_repeat_filter *r, const struct rf_decision *d,
 			   uint32_t *rounds)
 {
-	/* the first is what a round is counted by; a quorum whose ballot fails ends nothing */
+	/*
+	 * These decisions repeat in each election round. CAMPAIGN must be first, because it
+	 * counts the rounds. QUORUM is included because the ballot that follows it can still
+	 * fail.
+	 */
 	static const uint32_t kinds[RF_REPEATS_KINDS] = {
 		RF_DECISION_CAMPAIGN, RF_DECISION_CAMPAIGN_OVER, RF_DECISION_GRANT_VOTE,
 		RF_DECISION_BALLOT_LOST, RF_DECISION_QUORUM};
@@ -55,8 +59,9 @@ void rf_log_decision(const struct rf_decision *d, const char *volume, const char
 
 	if (rounds)
 		rf_log(RF_LOG_INFO,
-		       "campaigns volume=%s rounds=%u: over, only the first was said", volume,
-		       rounds);
+		       "campaigns volume=%s rounds=%u: The repeated election attempts have "
+		       "ended. Only the first one was logged.",
+		       volume, rounds);
 	if (extra_fields)
 		snprintf(line + n, sizeof(line) - n, "%s", extra_fields);
 	if (text)

@@ -16,9 +16,10 @@
 
 #define RF_REPEATS_KINDS 5u
 
-/* The repeated decisions of one volume. */
+/* Tracks the repeated election decisions of one volume. */
 struct rf_repeat_filter {
-	uint32_t count[RF_REPEATS_KINDS]; /* count by kind since the last other decision */
+	/* Occurrences of each repeating decision since the last different decision. */
+	uint32_t count[RF_REPEATS_KINDS];
 };
 
 /* Count a decision, and return true if it is a repetition. If the decision ends a series of

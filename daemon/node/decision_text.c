@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* decision.def, executed. */
+/* Formats the protocol core's decisions as text, using the table in decision.def. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,7 +19,9 @@ static const struct decision_info decision_table[RF_DECISION_COUNT] = {
 #define LEVEL_i 'i'
 #define LEVEL_w 'w'
 #define LEVEL_e 'e'
-/* A field given as "" is unused: as text it begins with a quote. */
+/*
+ * An unused field is written as "" in the table, so its stringified name starts with a quote.
+ */
 #define RF_DECISION(code, name, level, a, b, words) \
 	[RF_DECISION_##code] = {#name, #a, #b, words, LEVEL_##level},
 #include "daemon/core/decision.def"
@@ -38,8 +40,9 @@ char rf_decision_level(uint32_t code)
 
 const char *rf_decision_description(uint32_t code)
 {
-	return code < RF_DECISION_COUNT ? decision_table[code].description
-					: "a decision this build does not know";
+	return code < RF_DECISION_COUNT
+		       ? decision_table[code].description
+		       : "Internal error: the protocol core reported an unknown decision code.";
 }
 
 bool rf_decision_has_disk(uint32_t code)
@@ -47,11 +50,9 @@ bool rf_decision_has_disk(uint32_t code)
 	return code < RF_DECISION_COUNT && !strcmp(decision_table[code].a, "disk");
 }
 
-/* ---- a bounded line ---- */
-
 struct line_buffer {
 	char *at;
-	size_t left; /* NUL included */
+	size_t left; /* Remaining space in bytes, including the terminating NUL. */
 	size_t used;
 };
 

@@ -1,32 +1,41 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A decision of the core as one line of text, the same in the log, in events
- * and in the scenario tests:
+ * Formats a decision of the protocol core as one line. The log, events and scenario tests all
+ * use this format:
  *
  *   excluded volume=vol0 node=2 epoch=7 ways=closed+expired took_ms=12
  *
- * Fields: volume (name, or its number when no name is given; absent when the
- * decision is about the node), node and epoch (absent when 0), then the two of
- * decision.def. Milliseconds have three decimals only when they are not whole.
- * Incarnations are 16 hex digits. Depends on core headers only.
+ * The field `volume` holds the volume's name, or its number if no name is given. It is omitted
+ * if the decision concerns the whole node. `node` and `epoch` are omitted if they are 0. The
+ * two fields from decision.def follow. Milliseconds have three decimals unless they are whole.
+ * Incarnations have 16 hex digits. This module depends only on core headers.
  */
 #ifndef RF_DAEMON_NODE_DECISION_TEXT_H
 #define RF_DAEMON_NODE_DECISION_TEXT_H
 
 #include "daemon/core/core.h"
 
-#define RF_DECISION_BYTES 320u /* enough for any decision with its name */
+#define RF_DECISION_BYTES 320u /* This buffer size is sufficient for any formatted decision. \
+				*/
 
-/* Writes at most bytes (NUL included); returns the length without the NUL. */
+/*
+ * Format a decision into `out`, writing at most `bytes` including the NUL. Returns the length
+ * without the NUL.
+ */
 size_t rf_decision_format(char *out, size_t bytes, const struct rf_decision *d,
 			  const char *volume);
-const char *rf_decision_name(uint32_t code); /* a constant */
-/* 'd', 'i', 'w' or 'e'. */
+/* Return the event name of a decision as a string constant, or "?" if the code is unknown. */
+const char *rf_decision_name(uint32_t code);
+/* Return the log level of a decision: 'd' (debug), 'i' (info), 'w' (warning) or 'e' (error). */
 char rf_decision_level(uint32_t code);
-/* What it means and, for w and e, what to do. A constant. */
+/*
+ * Return the explanation of a decision as a string constant. For warnings and errors, it
+ * includes the remedy.
+ */
 const char *rf_decision_description(uint32_t code);
-bool rf_decision_has_disk(uint32_t code); /* `a` is the number of a quorum disk */
-/* Ways as words joined by '+', "none" for 0. */
+/* Return true if field `a` of the decision is the number of a quorum disk. */
+bool rf_decision_has_disk(uint32_t code);
+/* Format a set of exclusion methods as names joined by '+', or "none" for the empty set. */
 void rf_format_exclusion_methods(char *out, size_t bytes, uint32_t methods);
 
 #endif

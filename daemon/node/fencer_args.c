@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the fencer of a volume is started with. */
+/* Builds the command line for a volume's fencer process. */
 #include "fencer_args.h"
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/format/timing.h"
@@ -9,7 +9,10 @@ bool rf_fencer_is_needed(const struct rf_config_volume *v)
 	return v->fences > 1 || rf_driver_facts(v->fence_name[0])->can;
 }
 
-/* One fence: its driver itself. Several: the chain, which has a process for each. */
+/*
+ * A single fence runs its driver directly. Several fences use the "chain" driver, which starts
+ * one process per fence.
+ */
 void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint32_t i,
 			  bool first)
 {
@@ -19,7 +22,8 @@ void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint3
 
 	a->count = 0;
 	rf_fence_args_add(a, "%s", rf_helper_path("ringfence-fencer"));
-	if (chain) { /* as long as is waited for the answer, see port_fence */
+	/* The chain gets the same timeouts that the daemon applies to its replies. */
+	if (chain) {
 		rf_fence_args_add(a, "chain");
 		rf_fence_args_add(a, "evict-ms=%u",
 				  rf_timing_response_timeout_ms(&super->timing));

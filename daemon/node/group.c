@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Volumes that are led together; see group.h. */
+/* Keeps the volumes of a group on the same leader. See group.h. */
 #include <string.h>
 
 #include "daemon.h"
@@ -8,7 +8,7 @@
 
 #define for_each_in_group(first, m) for (struct volume_state *m = (first); m; m = m->group.next)
 
-/* Of each kind the first volume that is so, or NULL. */
+/* For each condition, the first volume of the group that meets it, or NULL if none does. */
 struct group_summary {
 	const struct volume_state *ineligible, *not_owned, *not_ready, *closing, *active;
 	uint32_t handed_to;
@@ -59,7 +59,10 @@ static struct group_summary summarize_group(struct volume_state *first)
 	return s;
 }
 
-/* Because of which volume this node is to lead none of them; NULL: it may, or may yet. */
+/*
+ * Return the volume that prevents this node from leading the group, or NULL if the node can
+ * lead the group now or later.
+ */
 static const struct volume_state *find_group_blocker(const struct volume_state *first,
 						     const struct group_summary *s)
 {
@@ -84,10 +87,16 @@ static void release_grouped_volume(struct volume_state *m, const struct volume_s
 	struct rf_core_volume v;
 
 	rf_volume_core_view(m, &v);
-	if (!owns_volume(&v) || v.unreadable) /* the core keeps what nobody could claim */
+	/*
+	 * The core does not release a volume with an unreadable record, because no other node
+	 * could claim it.
+	 */
+	if (!owns_volume(&v) || v.unreadable)
 		return;
-	rf_log(RF_LOG_INFO, "group %s: %s is given up with %s", volume_config(m)->group,
-	       volume_config(m)->name, volume_config(blocker)->name);
+	rf_log(RF_LOG_INFO,
+	       "group %s: Releasing volume %s because this node cannot lead volume %s of the "
+	       "same group.",
+	       volume_config(m)->group, volume_config(m)->name, volume_config(blocker)->name);
 	e.admin.verb = to ? RF_ADMIN_HANDOVER : RF_ADMIN_RESIGN;
 	e.admin.volume = m->number;
 	e.admin.node = to;
@@ -106,7 +115,10 @@ static void activate_grouped_volume(struct volume_state *m)
 		rf_area_dispatch(m->area_state, &e);
 }
 
-/* To resign would not bring it: the next node would wait for it, too. */
+/*
+ * Log a warning if this node has owned only part of a group for too long. Resigning would not
+ * help, because the next leader would wait for the same volume.
+ */
 static void warn_if_group_incomplete(struct volume_state *first,
 				     const struct volume_state *not_owned)
 {
@@ -119,8 +131,9 @@ static void warn_if_group_incomplete(struct volume_state *first,
 	} else if (now >= *at) {
 		*at = UINT64_MAX;
 		rf_log(RF_LOG_WARNING,
-		       "group %s: %s is not promoted before this node has %s: see `ringfence "
-		       "status`; has every host the same group?",
+		       "group %s: Volume %s cannot be promoted until this node also owns "
+		       "volume %s. Run `ringfence status`, and check that all hosts configure "
+		       "the same group.",
 		       volume_config(first)->group, volume_config(first)->name,
 		       volume_config(not_owned)->name);
 	}
@@ -131,7 +144,8 @@ static void update_group(struct volume_state *first)
 	const struct volume_state *blocker;
 	struct group_summary s;
 
-	if (first->group.is_updating) /* what is done here is an event, too */
+	/* The actions below dispatch core events, which call this function recursively. */
+	if (first->group.is_updating)
 		return;
 	first->group.is_updating = true;
 	s = summarize_group(first);
@@ -151,7 +165,10 @@ static void update_group(struct volume_state *first)
 	first->group.is_updating = false;
 }
 
-/* NULL: this host has no such volume, or it is in no group. */
+/*
+ * Return the volume with this number in the area, or NULL if it is not configured on this host
+ * or is not in a group.
+ */
 static struct volume_state *find_grouped_volume(const struct area_state *p, uint32_t number)
 {
 	uint32_t volume = p->config_index[number];

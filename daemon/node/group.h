@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Volumes that are led together. Each keeps its own epoch, claim and fence, so safety needs
- * none of this; it only decides where this node campaigns, and when it resigns:
+ * Keeps the volumes of a group on the same leader. Each volume has its own epoch, claim and
+ * fence, so data safety does not depend on this module. It applies these rules:
  *
- *   - for the first of a group, by its number in the area, only while it could take all;
- *   - for the others only while it owns the first;
- *   - none becomes active before all are open and reconciled;
- *   - when one is lost or handed over, so are the others.
+ * - The node campaigns for the group's first volume (the lowest number in the area) only if it
+ *   could take all of them.
+ * - It campaigns for the other volumes only while it owns the first.
+ * - No volume becomes active until all are open and reconciled.
+ * - If one volume is lost or handed over, the others are released too.
  */
 #ifndef RF_DAEMON_NODE_GROUP_H
 #define RF_DAEMON_NODE_GROUP_H
@@ -18,19 +19,23 @@ struct volume_state;
 struct area_state;
 
 struct rf_group_link {
-	struct volume_state *first, *next; /* first: NULL = in no group */
-	const struct volume_state
-		*blocked_by;       /* because of that one this node does not campaign */
-	uint64_t reconciled_epoch; /* the epoch whose hook has agreed; the core has not heard
-				      yet */
-	/* of the first */
-	uint64_t warn_at_ns; /* that the others have not come; 0 = nothing is waited for */
+	/* The group's first volume (NULL if this volume has no group), and the next volume. */
+	struct volume_state *first, *next;
+	/* The volume that prevents this node from campaigning for this one, or NULL. */
+	const struct volume_state *blocked_by;
+	/* The epoch whose successful reconcile hook is not yet reported to the core, or 0. */
+	uint64_t reconciled_epoch;
+	/* When to warn that the group is incomplete, or 0. Only the first volume uses this. */
+	uint64_t warn_at_ns;
 	bool is_updating;
 };
 
-/* After each event in an area. */
+/* Apply the group rules to all volumes of an area. Call this after each core event. */
 void rf_groups_update(struct area_state *area_state);
-/* Its hook reconcile has agreed. True: the core hears of it from here, when it is time. */
+/*
+ * Record that a volume's reconcile hook has succeeded. Returns true if the volume is in a
+ * group. This module then reports the result to the core once the whole group is ready.
+ */
 bool rf_group_handle_reconciled(struct volume_state *volume, uint64_t epoch);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Handing a volume over: who could take it? See handover.h. */
+/* Checks and chooses the target node of a handover. See handover.h. */
 #include <stdio.h>
 
 #include "daemon/lib/format/fence_verdict.h"
@@ -14,8 +14,8 @@ static const char *volume_name(const struct volume_state *m)
 }
 
 /*
- * Why a node that exists could not take a volume over now, or NULL. Only what is known
- * here: a release to a node that is gone would leave the volume to whoever is next.
+ * The check uses only this node's current view of the peer. It matters because a handover to a
+ * failed node would leave the volume to an ordinary election.
  */
 const char *rf_handover_ineligible_reason(const struct area_state *p, uint32_t node)
 {
@@ -25,19 +25,19 @@ const char *rf_handover_ineligible_reason(const struct area_state *p, uint32_t n
 	rf_core_peer(rf_node_core(p->node), node, &peer);
 	last = peer.net_ns > peer.disk_ns ? peer.net_ns : peer.disk_ns;
 	if (peer.state != RF_SLOT_JOINED)
-		return "has not joined";
+		return "has not joined the cluster";
 	if (peer.health & RF_HEALTH_DIED)
-		return "is silent: its daemon died, and is not back yet";
+		return "is unavailable because its daemon crashed";
 	if (!last || (now > last && now - last >= p->area.super.timing.suspect_ms * RF_MS_NS))
-		return "is silent: it is gone, or not back yet";
+		return "is not responding";
 	if (peer.health & RF_HEALTH_RESTARTING)
-		return "restarts its daemon just now";
+		return "is restarting its daemon";
 	if (peer.health & RF_HEALTH_STOPPED)
-		return "obeyed a stop order: restart its ringfenced";
+		return "was stopped by a stop request (restart ringfenced there)";
 	if (peer.health & RF_HEALTH_PAUSED)
-		return "is paused: `ringfence resume` there";
+		return "is paused (run `ringfence resume` there)";
 	if (peer.health & RF_HEALTH_BARRED)
-		return "is barred by its health check";
+		return "is failing its health check";
 	if (peer.health & RF_HEALTH_WRITE_FAILING)
 		return "cannot write to the quorum disk";
 	return NULL;
@@ -54,8 +54,8 @@ uint32_t rf_handover_check_target(void *ctx, uint32_t volume, uint32_t node,
 	rf_volume_core_view(m, &v);
 	if (v.unreadable) {
 		snprintf(text, RF_CTL_TEXT_BYTES,
-			 "a record that every claim of %s needs cannot be read, so that nobody "
-			 "could take it: it stays here; see `ringfence verify`",
+			 "Cannot release %s: a record in its claim region is unreadable, so no "
+			 "other node could take over. Run `ringfence verify`.",
 			 volume_name(m));
 		return RF_EXIT_AGAIN;
 	}
@@ -63,20 +63,21 @@ uint32_t rf_handover_check_target(void *ctx, uint32_t volume, uint32_t node,
 		return RF_EXIT_YES;
 	if (node > p->area.super.id.nodes || node == p->daemon->config.node) {
 		snprintf(text, RF_CTL_TEXT_BYTES,
-			 "node %u cannot take %s: see `ringfence nodes`", node, volume_name(m));
+			 "Cannot hand over %s: node %u %s. Run `ringfence nodes` to list the "
+			 "nodes.",
+			 volume_name(m), node,
+			 node == p->daemon->config.node ? "is this node" : "does not exist");
 		return RF_EXIT_NO_SUCH;
 	}
 	why = rf_handover_ineligible_reason(p, node);
 	if (!why)
 		return RF_EXIT_YES;
-	snprintf(text, RF_CTL_TEXT_BYTES, "node %u %s; %s stays here", node, why,
-		 volume_name(m));
+	snprintf(text, RF_CTL_TEXT_BYTES, "Cannot hand over %s: node %u %s.", volume_name(m),
+		 node, why);
 	return RF_EXIT_AGAIN;
 }
 
-/* ---- the best one ---- */
-
-/* Volumes of this area that a node leads, as it was told last. */
+/* Return the number of volumes in this area whose last reported leader is `node`. */
 static uint32_t count_volumes_led_by(const struct area_state *p, uint32_t node)
 {
 	uint32_t n = 0;
@@ -87,8 +88,10 @@ static uint32_t count_volumes_led_by(const struct area_state *p, uint32_t node)
 	return n;
 }
 
-/* Which of two that are fit? An older daemon, or one that does not serve the volume, says
- * nothing of its fence: only if there is no other. Several volumes go to several nodes. */
+/*
+ * A node that declares no fence for the volume runs an older daemon or does not serve the
+ * volume, so it is the last choice. The final comparison spreads volumes across nodes.
+ */
 bool rf_handover_is_better(const struct volume_state *m, uint32_t node, uint32_t other)
 {
 	const struct rf_core *core = rf_node_core(m->area_state->node);
@@ -108,11 +111,14 @@ bool rf_handover_is_better(const struct volume_state *m, uint32_t node, uint32_t
 	       count_volumes_led_by(m->area_state, other);
 }
 
-/* One more reason, as long as there is room. */
+/*
+ * Append the reason why one node cannot take over, unless the reason does not fit into the
+ * buffer.
+ */
 static void append_reason(char text[RF_CTL_TEXT_BYTES], size_t *n, uint32_t node,
 			  const char *why)
 {
-	int more = snprintf(text + *n, RF_CTL_TEXT_BYTES - *n, "; node %u %s", node, why);
+	int more = snprintf(text + *n, RF_CTL_TEXT_BYTES - *n, " Node %u %s.", node, why);
 
 	if (more > 0 && *n + (size_t)more < RF_CTL_TEXT_BYTES)
 		*n += (size_t)more;
@@ -133,7 +139,8 @@ uint32_t rf_handover_pick_target(void *ctx, uint32_t volume, uint32_t *node,
 	*node = 0;
 	if (code)
 		return code;
-	n = (size_t)snprintf(text, RF_CTL_TEXT_BYTES, "%s stays here, nobody else can lead it",
+	n = (size_t)snprintf(text, RF_CTL_TEXT_BYTES,
+			     "Cannot hand over %s: no other node can take over.",
 			     volume_name(m));
 	for (uint32_t i = 1; i <= nodes; i++) {
 		const char *why = rf_handover_ineligible_reason(m->area_state, i);
@@ -141,9 +148,9 @@ uint32_t rf_handover_pick_target(void *ctx, uint32_t volume, uint32_t *node,
 		rf_core_peer(core, i, &peer);
 		if (i == m->area_state->daemon->config.node ||
 		    (peer.state == RF_SLOT_FREE && !peer.incarnation))
-			continue; /* nobody has this id */
+			continue; /* No host has used this node ID. */
 		if (!why && !peer.priority)
-			why = "does not want to (priority = 0)";
+			why = "has priority = 0";
 		if (why)
 			append_reason(text, &n, i, why);
 		else if (!*node || rf_handover_is_better(m, i, *node))

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Whom a volume may be handed over to, as far as this node knows. `ctx`: the daemon. */
+/*
+ * Checks and chooses the target node of a handover. In all functions, `ctx` is the struct
+ * daemon.
+ */
 #ifndef RF_DAEMON_NODE_HANDOVER_H
 #define RF_DAEMON_NODE_HANDOVER_H
 
@@ -11,13 +14,23 @@
 struct area_state;
 struct volume_state;
 
-/* Why that node could take no volume now; NULL = it could. */
+/*
+ * Return the reason why `node` cannot take over any volume now, or NULL if it can. The reason
+ * is a phrase that follows "node N" in a message.
+ */
 const char *rf_handover_ineligible_reason(const struct area_state *area_state, uint32_t node);
+/* Return true if `node` is a better handover target than `other`. Both must be eligible. */
 bool rf_handover_is_better(const struct volume_state *volume, uint32_t node, uint32_t other);
-/* Could this node take it now? 0: could anybody? Exit code; why not in text. */
+/*
+ * Check whether `node` could take over the volume now. A `node` of 0 means any node. Returns an
+ * exit code. If it is not 0, `text` contains the reason.
+ */
 uint32_t rf_handover_check_target(void *ctx, uint32_t volume, uint32_t node,
 				  char text[RF_CTL_TEXT_BYTES]);
-/* The best one: by priority, then by health; its name in text. Or why there is none. */
+/*
+ * Choose the best handover target by priority, then by health. Returns 0 with the node's name
+ * in `text`, or another exit code with the reason why no node is eligible.
+ */
 uint32_t rf_handover_pick_target(void *ctx, uint32_t volume, uint32_t *node,
 				 char text[RF_CTL_TEXT_BYTES]);
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One step, its effects, their order of duty (core.h): a later
- * effect is never applied when an earlier one failed. What takes rights away is
- * always applied; what gives or tells is not, once something before it could
- * not be started; each effect that fails comes back to the core as the event it
- * was waiting for.
+ * Runs one step of the protocol core and applies its effects in the required order (core.h).
+ *
+ * If an effect cannot be started, later effects that grant access or announce state are
+ * skipped. Effects that revoke access are always applied. Each failed or skipped effect is
+ * reported back to the core as a failed completion event.
  */
 #include <errno.h>
 #include <string.h>
@@ -16,7 +16,8 @@ struct rf_node {
 	struct rf_effect_ops ops;
 	struct rf_core *core;
 	struct rf_effects effects;
-	struct rf_event *failed; /* events of effects that could not be started */
+	/* Queue of failure events for effects that could not be started. */
+	struct rf_event *failed;
 	uint32_t failed_count, failed_max;
 	uint64_t wake_ns;
 };
@@ -39,7 +40,11 @@ size_t rf_node_bytes(const struct rf_core_config *cfg)
 struct rf_node *rf_node_init(void *memory, const struct rf_core_config *cfg,
 			     const struct rf_effect_ops *ops)
 {
-	uint32_t max = 2 * rf_core_effects_max(cfg); /* room for failures of failures */
+	/*
+	 * Double the capacity, because handling a failure event can produce effects that fail
+	 * too.
+	 */
+	uint32_t max = 2 * rf_core_effects_max(cfg);
 	struct rf_node *n = memory;
 	uint8_t *at = (uint8_t *)memory + align_to_cache_line(sizeof(*n));
 
@@ -59,8 +64,6 @@ const struct rf_core *rf_node_core(const struct rf_node *n)
 	return n->core;
 }
 
-/* ---- one effect ---- */
-
 static uint32_t effect_fence_verb(enum rf_effect_kind kind)
 {
 	return kind == RF_DO_REVOKE  ? RF_FENCE_REVOKE
@@ -69,7 +72,10 @@ static uint32_t effect_fence_verb(enum rf_effect_kind kind)
 				     : RF_FENCE_GRANT;
 }
 
-/* Takes rights away, or tells only this host: applied whatever failed before. */
+/*
+ * Return true if an effect is applied even after an earlier effect has failed. This includes
+ * all effects that revoke access or only notify this host.
+ */
 static bool is_unconditional_effect(enum rf_effect_kind kind)
 {
 	return kind == RF_DO_REVOKE || kind == RF_DO_HALT || kind == RF_DO_IO ||
@@ -96,7 +102,8 @@ static int apply_effect(struct rf_node *n, const struct rf_effect *e)
 	case RF_DO_HOOK:
 		return n->ops.hook(ctx, e);
 	case RF_DO_SEND:
-		n->ops.send(ctx, e); /* a hint: its loss fails nothing */
+		/* Datagrams may be lost anyway, so a failed send is not an error. */
+		n->ops.send(ctx, e);
 		return 0;
 	case RF_DO_EXIT_MESSAGE:
 		n->ops.set_exit_message(ctx, e);
@@ -108,13 +115,16 @@ static int apply_effect(struct rf_node *n, const struct rf_effect *e)
 	return -EINVAL;
 }
 
-/* The event that tells the core its effect did not happen. */
+/* Queue the event that notifies the core that an effect was not carried out. */
 static void queue_failure_event(struct rf_node *n, const struct rf_effect *e,
 				const struct rf_event *cause, int error)
 {
 	struct rf_event *ev;
 
-	/* A cancel that could not start is not quiet: the slot stays OPEN, peers wait. */
+	/*
+	 * Some effects have no failure event. In particular, a failed cancel must not be
+	 * reported as complete, so that the slot stays OPEN and the peers keep waiting.
+	 */
 	if (e->kind == RF_DO_SEND || e->kind == RF_DO_EXIT_MESSAGE ||
 	    e->kind == RF_DO_DECISION || e->kind == RF_DO_HALT || e->kind == RF_DO_CANCEL ||
 	    (e->kind == RF_DO_FLUSH && e->fence.deadline_ns))
@@ -147,9 +157,10 @@ static void queue_failure_event(struct rf_node *n, const struct rf_effect *e,
 	}
 }
 
-/* ---- one step ---- */
-
-/* A write begins or has ended, a leadership ends, or work begins under it. */
+/*
+ * Return true if the restart checkpoint must be saved before the effects are applied. That is
+ * the case if a disk write starts or has completed, a leadership ends, or a hook starts.
+ */
 static bool needs_checkpoint(const struct rf_node *n, const struct rf_event *event)
 {
 	bool needed =
@@ -187,8 +198,11 @@ static void step_and_apply(struct rf_node *n, const struct rf_event *event)
 	}
 }
 
-/* Failed events are fed back at once, but a world in which everything fails must
- * not keep us here: what is left after a few rounds waits for the next event. */
+/*
+ * Feed the queued failure events back into the core. The number per call is limited, so that
+ * persistent failures cannot cause an endless loop. The remaining events wait for the next
+ * dispatch.
+ */
 static void dispatch_failure_events(struct rf_node *n, uint64_t now_ns)
 {
 	uint32_t done = 0;

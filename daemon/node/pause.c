@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A pause that outlives the daemon, see pause.h. */
+/* Keeps a node paused across daemon restarts. See pause.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -11,19 +11,28 @@
 #include "daemon/lib/log/log.h"
 #include "pause.h"
 
-/* Since when: the mark's own time. */
+/*
+ * Return the modification time of the pause marker, which is when the node was paused. Returns
+ * 0 if there is no valid marker.
+ */
 static uint64_t read_pause_marker(const char *path)
 {
 	struct stat st;
 
-	/* anybody can make a file beside a socket in a shared folder */
+	/*
+	 * Ignore a marker that another user owns, because the socket may be in a shared
+	 * directory.
+	 */
 	if (lstat(path, &st) != 0 || (st.st_uid != 0 && st.st_uid != geteuid()))
 		return 0;
-	/* never 0, which would be "not paused", whatever somebody did to its time */
+	/* Set the lowest bit so that an mtime of 0 is not mistaken for "not paused". */
 	return ((uint64_t)st.st_mtim.tv_sec * 1000000000u + (uint64_t)st.st_mtim.tv_nsec) | 1;
 }
 
-/* One that is there keeps its time: paused twice is paused since the first time. */
+/*
+ * Create the pause marker. Returns 0 or -errno. An existing marker keeps its time, so a
+ * repeated pause does not change the start time.
+ */
 static int create_pause_marker(const char *path)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -44,7 +53,8 @@ void rf_pause_open(struct daemon *d, const char *socket)
 	int n = snprintf(d->pause.path, sizeof(d->pause.path), "%s.paused", socket);
 
 	if (n < 0 || (size_t)n >= sizeof(d->pause.path))
-		d->pause.path[0] = 0; /* open() and unlink() say so when it is needed */
+		d->pause.path[0] = 0; /* With an empty path, creating the marker fails later and
+					 reports the error. */
 	d->pause.since_unix_ns = read_pause_marker(d->pause.path);
 }
 
@@ -73,7 +83,7 @@ void rf_pause_restore(struct daemon *d)
 {
 	if (!d->pause.since_unix_ns)
 		return;
-	rf_log(RF_LOG_WARNING,
-	       "this node is still paused: it does not campaign until `ringfence resume`");
+	rf_log(RF_LOG_WARNING, "This node was paused before the daemon restarted and does not "
+			       "campaign. Run `ringfence resume` to end the pause.");
 	dispatch_pause_event(d, true);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * That this node is paused is remembered over a restart of the daemon, until
- * `ringfence resume` or the next boot: a restart (an upgrade, a crash) must not let a node
- * campaign that an operator took out. The mark lies beside the control socket, in memory,
- * so that making it waits for no disk; a boot that ends the pause is an operator's too,
- * and whoever wants a node out for longer gives it priority 0.
+ * Keeps a node paused across daemon restarts, until `ringfence resume` or the next boot. An
+ * upgrade or a crash must not let a node campaign that an administrator has paused.
+ *
+ * The marker file is next to the control socket, on tmpfs, so creating it never waits for a
+ * disk. To exclude a node across reboots, the administrator sets its priority to 0.
  */
 #ifndef RF_DAEMON_NODE_PAUSE_H
 #define RF_DAEMON_NODE_PAUSE_H
@@ -14,12 +14,18 @@
 
 struct daemon;
 
-/* Before the loop: reads the mark beside `socket`. */
+/* Read the pause marker next to `socket`. Call this before the event loop starts. */
 void rf_pause_open(struct daemon *daemon, const char *socket);
-/* Tells all nodes; makes or removes the mark. 0, or -errno of the mark: the node is
- * paused or not all the same, but the next incarnation of the daemon does not know it. */
+/*
+ * Pause or resume this node in all areas, and create or remove the marker. Returns 0, or -errno
+ * if the marker could not be updated. The change then still takes effect, but does not survive
+ * a daemon restart.
+ */
 int rf_pause_set(struct daemon *daemon, bool paused);
-/* In the first step of an incarnation: as the last one was. */
+/*
+ * Pause the protocol cores if the marker was present. Call this in the first step of an
+ * incarnation.
+ */
 void rf_pause_restore(struct daemon *daemon);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Epochs seen, outside the quorum disks; see seen_epochs.h. */
+/* Stores the highest known epochs outside the quorum disks. See seen_epochs.h. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -14,7 +14,10 @@
 #include "seen_epochs.h"
 
 #define PERSISTENT_DIR "/var/lib/ringfence"
-/* "VOLUME EPOCH", one line a volume, each in its place: one write changes one. */
+/*
+ * The file has one fixed-length line "VOLUME EPOCH" per volume, so that a single write updates
+ * one volume.
+ */
 #define LINE_BYTES 25u
 #define LINE_FORMAT "%03" PRIu32 " %020" PRIu64 "\n"
 
@@ -29,7 +32,7 @@ static void read_epochs(struct rf_seen_epochs *s, int fd)
 		if (pread(fd, line, LINE_BYTES, (off_t)v * LINE_BYTES) != (ssize_t)LINE_BYTES)
 			return;
 		line[LINE_BYTES] = 0;
-		/* torn or edited: as if it were not there */
+		/* Ignore a line that is invalid because of a torn write or a manual edit. */
 		if (sscanf(line, "%" SCNu32 " %" SCNu64, &volume, &epoch) == 2 && volume == v &&
 		    epoch <= RF_PR_EPOCH_MAX && epoch > s->epoch[v])
 			s->epoch[v] = epoch;
@@ -89,14 +92,21 @@ void rf_seen_epochs_update(struct rf_seen_epochs *s, uint32_t volume, uint64_t e
 {
 	if (volume >= s->volumes || epoch <= s->epoch[volume])
 		return;
-	if (epoch > RF_PR_EPOCH_MAX) /* no counting reaches it: `repair` goes back from there */
+	/*
+	 * An epoch this high can only come from a corrupt record, and `ringfence repair` must
+	 * be able to lower it.
+	 */
+	if (epoch > RF_PR_EPOCH_MAX)
 		return;
 	s->epoch[volume] = epoch;
 	if (s->fd >= 0)
 		write_epoch(s->fd, volume, epoch);
 }
 
-/* suffix: two that save at once do not write one file. */
+/*
+ * Replace the persistent file atomically. Returns 0 or -errno. The daemon and its helper use
+ * different suffixes for the temporary file, so that they can save concurrently.
+ */
 static int write_persistent_file(const struct rf_seen_epochs *s, const char *suffix)
 {
 	char path[RF_SEEN_PATH_BYTES + 8];

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The highest epoch of each volume that this host has seen owned, kept outside the quorum
- * disks: a disk that an array put back from a snapshot cannot tell that it is an old one,
- * and a daemon that has just started remembers nothing (core rule FLOOR).
+ * Stores the highest epoch of each volume that this host has seen with an owner. The values are
+ * kept outside the quorum disks, so that a newly started daemon can detect a disk that was
+ * rolled back to a snapshot (rule FLOOR).
  *
- * It lies beside the control socket, in memory, so that noting waits for no disk; and, for the
- * daemon of the host (not for one with a socket of its own), in /var/lib/ringfence from one
- * boot to the next, written when the daemon starts and ends, and by a helper of it meanwhile:
- * after a power cut a host knows what it saw until some seconds before.
+ * The working copy is next to the control socket, on tmpfs, so an update never waits for a
+ * disk. A daemon that uses the default socket also keeps a copy in /var/lib/ringfence across
+ * reboots. That copy is written at startup, at shutdown and periodically by a helper process,
+ * so a power failure loses only the last few seconds.
  */
 #ifndef RF_DAEMON_NODE_SEEN_EPOCHS_H
 #define RF_DAEMON_NODE_SEEN_EPOCHS_H
@@ -20,21 +20,37 @@
 #define RF_SEEN_PATH_BYTES 256u
 
 struct rf_seen_epochs {
-	uint64_t epoch[RF_VOLUMES_MAX]; /* by number in the area; 0 = none */
+	/*
+	 * The highest epoch of each volume, by its number in the area. 0 means that none is
+	 * known.
+	 */
+	uint64_t epoch[RF_VOLUMES_MAX];
 	uint32_t volumes;
-	int fd;                                /* beside the socket; -1 = cannot be written */
-	char runtime_path[RF_SEEN_PATH_BYTES]; /* its name */
-	char persistent_path[RF_SEEN_PATH_BYTES]; /* "" = none */
+	/* Descriptor of the working copy, or -1 if it could not be opened. */
+	int fd;
+	/* Path of the working copy next to the control socket. */
+	char runtime_path[RF_SEEN_PATH_BYTES];
+	/* Path of the copy that survives a reboot, or "" if there is none. */
+	char persistent_path[RF_SEEN_PATH_BYTES];
 };
 
-/* Reads what there is. err is empty, or says what will not be remembered. */
+/*
+ * Load the epochs from both copies. `err` is empty on success. Otherwise it contains the path
+ * and the error of the working copy, and updates are not saved there.
+ */
 void rf_seen_epochs_open(struct rf_seen_epochs *seen, const char *socket,
 			 const uint8_t area[RF_UUID_BYTES], uint32_t node, uint32_t volumes,
 			 char *err, size_t err_bytes);
 void rf_seen_epochs_update(struct rf_seen_epochs *seen, uint32_t volume, uint64_t epoch);
-/* To the next boot. May wait for a disk: not while the loop runs. 0 or -errno. */
+/*
+ * Save the epochs to the copy that survives a reboot. Returns 0 or -errno. This can block on a
+ * disk, so do not call it while the event loop runs.
+ */
 int rf_seen_epochs_save(const struct rf_seen_epochs *seen);
-/* The same by a helper, whose copy is of when it was forked: reads what was noted since. */
+/*
+ * Update the persistent copy from a helper process. The helper's memory dates from its fork, so
+ * this function first reads the current epochs from the working copy.
+ */
 void rf_seen_epochs_sync(struct rf_seen_epochs *seen);
 
 #endif

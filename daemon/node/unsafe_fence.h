@@ -15,10 +15,11 @@ struct volume_state;
 
 /* The check that found the fault. Each check sets and clears only its own entry. */
 enum rf_unsafe_source {
-	RF_UNSAFE_CONFIG,   /* the combination of fences in the configuration */
-	RF_UNSAFE_DRIVER,   /* the fencer, with RF_FENCE_UNSAFE */
-	RF_UNSAFE_CACHE,    /* the flush of the page cache, which found a mounted file system */
-	RF_UNSAFE_SEPARATE, /* the leader's reservation is not visible here */
+	RF_UNSAFE_CONFIG, /* The configuration combines fences in an unsafe way. */
+	RF_UNSAFE_DRIVER, /* The fencer reported RF_FENCE_UNSAFE. */
+	/* The page cache flush found a mounted file system on the device. */
+	RF_UNSAFE_CACHE,
+	RF_UNSAFE_SEPARATE, /* The leader's reservation is not visible from this host. */
 	/* The leader declares another fence. This never prevents a campaign, because the core
 	 * waits for that leader to drain, and a fence can be changed host by host. */
 	RF_UNSAFE_MISMATCH,
@@ -31,7 +32,9 @@ enum rf_unsafe_source {
 bool rf_unsafe_set(struct volume_state *m, enum rf_unsafe_source source, const char *text);
 /* Return the cause and the remedy of the first fault, or NULL if the setup is safe. */
 const char *rf_unsafe_text(const struct volume_state *m);
-/* Return true if the fault is in the fence of this node, and not only a difference to another.
+/*
+ * Return true if this node's own fence is unsafe, as opposed to only differing from the
+ * leader's fence.
  */
 bool rf_unsafe_is_local(const struct volume_state *m);
 /* Return true if an unsafe setup prevents this node from campaigning for the volume. */

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Who leads after a handover. A leader writes the history entry of its epoch
- * when it becomes active, not before; heartbeats tell only that its gate may be open, and its
- * reconcile hook may still refuse.
+ * Detects when the next leader has become active after a handover. It polls the history record
+ * of the new epoch, which a leader writes only when it becomes active. Heartbeats are not
+ * sufficient, because they show only that the leader's gate may be open, and its reconcile hook
+ * can still fail.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -20,8 +21,12 @@ struct rf_next_leader_watch {
 	uint32_t volume;
 	struct rf_timer timer;
 	bool reading;
-	uint32_t disk, busy_disks; /* the next one; those where the kernel has a read of ours */
-	uint64_t epoch;            /* that it is for */
+	/*
+	 * The quorum disk to read next, and a bitmap of the disks that have an outstanding
+	 * read.
+	 */
+	uint32_t disk, busy_disks;
+	uint64_t epoch; /* The epoch whose history record is being read. */
 };
 
 static void on_next_leader_read(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,

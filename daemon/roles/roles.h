@@ -15,7 +15,7 @@ void rf_role_notify(struct area_state *area_state, uint32_t volume);
 
 /* ---- next_leader.c ---- */
 
-/* Allocate the state of each volume. Returns 0 or -ENOMEM. */
+/* Allocate the per-volume state for detecting the next leader. Returns 0 or -ENOMEM. */
 int rf_next_leader_init(struct daemon *daemon);
 /* Call this after the node has released a volume. If a client waits for a handover, this polls
  * until the next leader is active, because success must mean that the volume is usable there.

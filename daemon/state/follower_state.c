@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * State and work for whoever asks a node that does not lead: read from the quorum disks,
- * a majority of them. One read an area at a time; who asks meanwhile waits for the next.
+ * Reads a volume's committed state and work list from a majority of the quorum disks, for
+ * clients of a node that is not the leader. Each area runs one read at a time and queues
+ * further requests.
  */
 #include <errno.h>
 #include <string.h>
@@ -10,7 +11,8 @@
 #include "daemon/node/daemon.h"
 #include "leader_state.h"
 
-#define STATE_READ_TIMEOUT_MS 600u /* the tool gives an answer up after 900 */
+/* This timeout is below the 900 ms after which the client stops waiting for a reply. */
+#define STATE_READ_TIMEOUT_MS 600u
 
 static uint32_t count_disks(uint32_t disks)
 {
@@ -20,7 +22,10 @@ static uint32_t count_disks(uint32_t disks)
 static void on_state_read(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
 			  const uint8_t *data, size_t len, bool late);
 
-/* A disk that still has a read of before is not given another: it may hang for ever. */
+/*
+ * Start reading the state from one disk. A disk that still has an earlier read outstanding
+ * counts as failed, because that read may hang indefinitely.
+ */
 static void submit_state_read(struct area_state *p, uint32_t disk)
 {
 	const struct rf_super *s = &p->area.super;
@@ -54,7 +59,10 @@ static void start_state_read(struct area_state *p, uint32_t volume)
 	l->done_disks = l->failed_disks = 0;
 	for (uint32_t d = 0; d < p->area.super.disk_count; d++)
 		submit_state_read(p, d);
-	/* what failed at once is told from the loop's next turn */
+	/*
+	 * Check for immediate failures in the next loop iteration, because the reply must not
+	 * be sent from within the request callback.
+	 */
 	rf_loop_set_timer(p->daemon->loop, &l->timer, rf_loop_clock_ns());
 }
 
@@ -108,7 +116,10 @@ void rf_follower_state_init(struct area_state *p)
 	p->state_reader->timer = (struct rf_timer){.fire = on_state_read_timer, .owner = p};
 }
 
-/* A read of an earlier turn may end at any time: it only gives its disk back. */
+/*
+ * Handle a completed disk read. A read that belongs to an earlier request can complete at any
+ * time, and only marks its disk as available again.
+ */
 static void on_state_read(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
 			  const uint8_t *data, size_t len, bool late)
 {
@@ -117,7 +128,8 @@ static void on_state_read(void *owner, uint32_t op, uint32_t disk, int status, b
 
 	(void)wrote;
 	(void)len;
-	if (status != -ETIME || late) /* off the kernel */
+	/* The kernel has completed the read, as opposed to the read having timed out. */
+	if (status != -ETIME || late)
 		l->busy_disks &= ~(1u << disk);
 	if (!l->busy || op != l->read_id || late)
 		return;

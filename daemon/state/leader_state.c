@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* State and work of a leader, between control socket and core. */
+/*
+ * Serves requests for a volume's committed state and work list, and passes changes to the
+ * protocol core.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,11 +23,10 @@ int rf_leader_state_open(struct rf_leader_state *k, uint32_t payload_bytes)
 	k->capacity = payload_bytes < RF_BLOB_MAX ? payload_bytes : (uint32_t)RF_BLOB_MAX;
 	k->committed = calloc(1, k->capacity);
 	k->next = calloc(1, k->capacity);
-	k->disk_payload = calloc(1, payload_bytes); /* whatever lies there */
+	/* This buffer must hold any payload on disk, even one above RF_BLOB_MAX. */
+	k->disk_payload = calloc(1, payload_bytes);
 	return k->committed && k->next && k->disk_payload ? 0 : -ENOMEM;
 }
-
-/* ---- what is committed ---- */
 
 static void decode_committed_state(struct daemon *d, uint32_t volume, uint32_t bytes)
 {
@@ -35,7 +37,8 @@ static void decode_committed_state(struct daemon *d, uint32_t volume, uint32_t b
 	if (k->decode_error)
 		memset(&k->blob, 0, sizeof(k->blob));
 	k->needs_hook_update = true;
-	rf_leader_state_sync_hooks(d, volume); /* if not now, before the next hook */
+	/* If this update of the hook runner fails, it is retried before the next hook runs. */
+	rf_leader_state_sync_hooks(d, volume);
 }
 
 int rf_leader_state_sync_hooks(struct daemon *d, uint32_t volume)
@@ -66,12 +69,14 @@ void rf_leader_state_load(struct daemon *d, uint32_t volume, uint64_t epoch)
 	if (k->decode_error)
 		rf_log(RF_LOG_ERR,
 		       "state volume=%s epoch=%" PRIu64
-		       ": %u bytes that %s: hooks see an empty "
-		       "state, and it is not written over; upgrade this node, or look at "
-		       "`ringfence dump --record state`",
+		       ": The committed state (%u bytes) %s. Hooks receive an empty state, and "
+		       "this node does not overwrite the stored state. %s",
 		       d->config.volume[volume].name, epoch, v.state_bytes,
-		       k->decode_error == -EPROTONOSUPPORT ? "a newer version wrote"
-							   : "are no state of ringfence");
+		       k->decode_error == -EPROTONOSUPPORT ? "was written by a newer version"
+							   : "has an invalid format",
+		       k->decode_error == -EPROTONOSUPPORT
+			       ? "Upgrade ringfence on this node."
+			       : "Inspect it with `ringfence dump --record state`.");
 }
 
 static bool is_state_leader(struct daemon *d, uint32_t volume, struct rf_core_volume *v)
@@ -83,7 +88,10 @@ static bool is_state_leader(struct daemon *d, uint32_t volume, struct rf_core_vo
 	       m->state->epoch == v->epoch;
 }
 
-/* Whether this node may speak for the leader now, in the epoch asked for. */
+/*
+ * Check that this node leads the volume with a valid lease and a readable state. A non-zero
+ * `epoch` must be the current epoch. Returns 0, or an exit code with the reason in `text`.
+ */
 static uint32_t check_state_access(struct daemon *d, uint32_t volume, uint64_t epoch,
 				   char text[RF_CTL_TEXT_BYTES])
 {
@@ -92,24 +100,25 @@ static uint32_t check_state_access(struct daemon *d, uint32_t volume, uint64_t e
 	struct rf_core_volume v;
 
 	if (!is_state_leader(d, volume, &v))
-		return answer(text, RF_EXIT_LEASE_LOST,
-			      "this node does not lead %s: ask the leader (`ringfence leader "
-			      "%s`), or read the disk with --device",
-			      name, name);
+		return answer(
+			text, RF_EXIT_LEASE_LOST,
+			"This node does not lead %s. Run the command on the leader (see "
+			"`ringfence leader`), or read from the quorum disk with --device.",
+			name);
 	if (epoch && epoch != v.epoch)
 		return answer(text, RF_EXIT_LEASE_LOST,
-			      "epoch %" PRIu64 " of %s is over: this node leads in epoch "
-			      "%" PRIu64 " now",
+			      "Epoch %" PRIu64 " of %s has ended. This node now leads in epoch "
+			      "%" PRIu64 ".",
 			      epoch, name, v.epoch);
 	if (v.lease_ns <= rf_loop_clock_ns())
 		return answer(text, RF_EXIT_LEASE_LOST,
-			      "the lease of %s has run out and is not renewed yet: the quorum "
-			      "disk is slow",
+			      "The lease on %s has expired and has not been renewed yet. Check "
+			      "the quorum disks for slow I/O.",
 			      name);
 	if (m->state->decode_error)
 		return answer(text, RF_EXIT_BAD_DATA,
-			      "the committed state of %s is not understood by this version: "
-			      "see the log",
+			      "This version of ringfenced cannot decode the committed state of "
+			      "%s. See the log for details.",
 			      name);
 	return RF_EXIT_YES;
 }
@@ -124,8 +133,6 @@ void rf_leader_state_fill_status(struct daemon *d, uint32_t volume, struct rf_ct
 	row->state_bytes = known ? k->blob.user_bytes : RF_CTL_UNKNOWN;
 	row->work_repeated = known ? k->blob.repeated : 0;
 }
-
-/* ---- reading ---- */
 
 static void send_state_rows(const struct rf_blob *b, rf_control_row_fn row, void *client)
 {
@@ -160,7 +167,11 @@ static void send_work_rows(const struct rf_blob *b, rf_control_row_fn row, void 
 	}
 }
 
-/* What lies on the disks, for a node that does not lead. */
+/*
+ * Read the state from the quorum disks on a node that is not the leader. Returns
+ * RF_CONTROL_PENDING after starting the read, and an exit code when it is called again with the
+ * result.
+ */
 static uint32_t read_state_as_follower(struct daemon *d, uint32_t volume,
 				       char text[RF_CTL_TEXT_BYTES])
 {
@@ -173,17 +184,17 @@ static uint32_t read_state_as_follower(struct daemon *d, uint32_t volume,
 	}
 	if (k->disk_error == -EIO)
 		return answer(text, RF_EXIT_IO,
-			      "%s: this node does not lead, and most quorum disks cannot be "
-			      "read, or not in time",
+			      "%s: Failed to read the state from a majority of the quorum "
+			      "disks. Check the disks and their paths.",
 			      name);
 	if (k->disk_error)
 		return answer(text, RF_EXIT_BAD_DATA,
-			      "%s: the state on the quorum disks is not understood by this "
-			      "version",
+			      "%s: This version of ringfenced cannot decode the state on the "
+			      "quorum disks.",
 			      name);
 	return answer(text, RF_EXIT_YES,
-		      "this node does not lead %s: read from the quorum disks; its leader may "
-		      "not have acknowledged it",
+		      "This node does not lead %s, so the state was read from the quorum "
+		      "disks. The leader may not have acknowledged it.",
 		      name);
 }
 
@@ -207,8 +218,6 @@ uint32_t rf_leader_state_read(void *ctx, const struct rf_ctl_request *q, uint32_
 	return RF_EXIT_YES;
 }
 
-/* ---- changing ---- */
-
 static uint32_t commit_state(struct daemon *d, uint32_t volume, const struct rf_blob *b,
 			     char text[RF_CTL_TEXT_BYTES])
 {
@@ -217,15 +226,16 @@ static uint32_t commit_state(struct daemon *d, uint32_t volume, const struct rf_
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 
 	k->next_bytes = (uint32_t)rf_blob_encode(k->next, k->capacity, b);
-	if (!k->next_bytes) /* cannot be: checked before */
-		return answer(text, RF_EXIT_BAD_VALUE, "does not fit into the state record");
+	if (!k->next_bytes) /* This cannot happen, because the callers have checked the size. */
+		return answer(text, RF_EXIT_BAD_VALUE,
+			      "Internal error: the state does not fit into its record.");
 	k->is_committing = true;
 	e.admin.verb = RF_ADMIN_STATE_PUT;
 	e.admin.volume = m->number;
 	e.admin.data = k->next;
 	e.admin.len = k->next_bytes;
-	rf_area_dispatch(m->area_state,
-			 &e); /* rf_leader_state_finish_commit() may come from within */
+	/* This call can invoke rf_leader_state_finish_commit() before it returns. */
+	rf_area_dispatch(m->area_state, &e);
 	return RF_CONTROL_PENDING;
 }
 
@@ -237,10 +247,11 @@ static uint32_t put_user_state(struct daemon *d, uint32_t volume, const void *da
 	uint32_t max_bytes = rf_blob_user_max(rf_geo_payload_bytes(&m->area_state->area.super));
 
 	if (bytes > max_bytes)
-		return answer(text, RF_EXIT_BAD_VALUE,
-			      "%zu bytes: this area has room for a state of %u bytes (see "
-			      "`ringfence format --state-bytes`)",
-			      bytes, max_bytes);
+		return answer(
+			text, RF_EXIT_BAD_VALUE,
+			"The state is too large: %zu bytes, but this quorum area allows at "
+			"most %u bytes. The limit is set by `ringfence format --state-bytes`.",
+			bytes, max_bytes);
 	b.user = data;
 	b.user_bytes = (uint32_t)bytes;
 	return commit_state(d, volume, &b, text);
@@ -258,12 +269,16 @@ static uint32_t begin_work_item(struct daemon *d, uint32_t volume,
 		return answer(text, RF_EXIT_BAD_VALUE, "%s", problem);
 	memcpy(w.id, arg->id, sizeof(w.id));
 	memcpy(w.text, arg->text, sizeof(w.text));
+	/*
+	 * libringfence compares the replies "begun before" and "repeated", so they must not
+	 * change.
+	 */
 	switch (rf_work_begin(&b, &w)) {
 	case RF_WORK_FULL:
 		return answer(
 			text, RF_EXIT_AGAIN,
-			"%u work items are unfinished, more cannot be kept: end some first "
-			"(`ringfence work list`)",
+			"Cannot begin another work item because the limit of %u unfinished "
+			"items is reached. Run `ringfence work list` and end some of them.",
 			RF_WORK_MAX);
 	case RF_WORK_ALREADY_BEGUN:
 		return answer(text, RF_EXIT_YES, "begun before");
@@ -274,8 +289,8 @@ static uint32_t begin_work_item(struct daemon *d, uint32_t volume,
 		snprintf(k->reply_text, sizeof(k->reply_text), "repeated");
 		rf_log(RF_LOG_WARNING,
 		       "work-repeated volume=%s epoch=%" PRIu64
-		       " id=%s: begun again, a former leader "
-		       "left it unfinished",
+		       " id=%s: This work item was started again because a previous leader "
+		       "left it unfinished.",
 		       d->config.volume[volume].name, k->epoch, w.id);
 		break;
 	}
@@ -288,7 +303,8 @@ static uint32_t end_work_item(struct daemon *d, uint32_t volume,
 	struct rf_blob b = d->volume_state[volume].state->blob;
 
 	if (!rf_work_end(&b, arg->id))
-		return answer(text, RF_EXIT_NO, "no unfinished work \"%s\" on %s", arg->id,
+		return answer(text, RF_EXIT_NO,
+			      "There is no unfinished work item \"%s\" on %s.", arg->id,
 			      d->config.volume[volume].name);
 	return commit_state(d, volume, &b, text);
 }
@@ -313,7 +329,10 @@ uint32_t rf_leader_state_change(void *ctx, const struct rf_ctl_request *q, uint3
 					    : end_work_item(d, volume, arg, text);
 }
 
-/* Acknowledged only under a valid lease: nobody else may have begun to lead. */
+/*
+ * Return the exit code and message for a finished commit. A commit is acknowledged only while
+ * the lease is valid, because another node may otherwise already be the leader.
+ */
 static uint32_t commit_exit_code(struct daemon *d, uint32_t volume, bool committed,
 				 char text[RF_CTL_TEXT_BYTES])
 {
@@ -324,11 +343,11 @@ static uint32_t commit_exit_code(struct daemon *d, uint32_t volume, bool committ
 		return answer(text, RF_EXIT_YES, "%s", k->reply_text);
 	if (code)
 		return answer(text, RF_EXIT_LEASE_LOST,
-			      "the leadership ended before this was acknowledged: the next "
-			      "leader may or may not find it");
+			      "This node lost the leadership before the change was "
+			      "acknowledged. The next leader may or may not see the change.");
 	return answer(text, RF_EXIT_IO,
-		      "the quorum disks did not take it in time: it is not committed, a later "
-		      "leader may still find it; try again");
+		      "Failed to write the change to the quorum disks in time. It is not "
+		      "committed, but a later leader may still see it. Try again.");
 }
 
 void rf_leader_state_finish_commit(struct daemon *d, uint32_t volume, bool committed)

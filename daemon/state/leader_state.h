@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the leader of a volume keeps for the next one: the user's blob and the list
- * of unfinished work. Here they are made into one payload for the core, which
- * commits it and knows nothing of what is in it.
+ * The data that a volume's leader passes on to the next leader: the user's state blob and the
+ * list of unfinished work. This module encodes both into one payload. The protocol core commits
+ * that payload without interpreting it.
  */
 #ifndef RF_DAEMON_STATE_LEADER_STATE_H
 #define RF_DAEMON_STATE_LEADER_STATE_H
@@ -16,50 +16,69 @@ struct daemon;
 struct area_state;
 
 struct rf_leader_state {
-	uint8_t *committed, *next; /* committed; being committed */
+	/* The committed payload, and the payload that is being committed. */
+	uint8_t *committed, *next;
 	uint32_t capacity, next_bytes;
-	uint64_t epoch;         /* of the leadership that `committed` belongs to, 0 = none */
-	int decode_error;       /* why `committed` cannot be understood, 0 = it is */
-	struct rf_blob blob;    /* of `committed` */
-	bool needs_hook_update; /* the hook runner has not got it yet */
+	/* The epoch in which `committed` was loaded, or 0 if it has not been loaded. */
+	uint64_t epoch;
+	int decode_error;       /* The -errno from decoding `committed`, or 0 on success. */
+	struct rf_blob blob;    /* The decoded form of `committed`. */
+	bool needs_hook_update; /* The hook runner has not received the current state yet. */
 	bool is_committing;
-	char reply_text[24]; /* the answer once committed */
-	/* what a node that does not lead read from the disks (follower_state.c) */
+	char reply_text[24]; /* The reply to send to the client when the commit succeeds. */
+	/*
+	 * The remaining fields hold the state that a follower has read from disk
+	 * (follower_state.c).
+	 */
 	uint8_t *disk_payload;
 	struct rf_newest_state newest;
 	struct rf_blob disk_blob;
-	int disk_error;   /* 0, or why there is none */
-	bool is_replying; /* it is being given to those who asked */
-	bool read_queued; /* asked for while another volume is read */
+	int disk_error; /* The -errno from reading or decoding the state on disk, or 0. */
+	/* The result of the disk read is being sent to the waiting clients. */
+	bool is_replying;
+	bool read_queued; /* A read was requested while the area's reader was busy. */
 };
 
-/* Of an area: one read at a time, of one volume. */
+/* Reads the committed state from the quorum disks of an area, for one volume at a time. */
 struct rf_state_reader {
 	bool busy;
-	uint32_t volume, number; /* in the configuration, in the area */
-	uint32_t read_id;        /* tells it from those before */
-	uint32_t done_disks, failed_disks,
-		busy_disks; /* disks; stuck: the kernel has a read of ours */
+	/* The volume's index in the configuration and its number in the area. */
+	uint32_t volume, number;
+	/* Distinguishes the current read from earlier reads that complete late. */
+	uint32_t read_id;
+	/* Bitmaps of the disks whose read succeeded, failed, or is still outstanding. */
+	uint32_t done_disks, failed_disks, busy_disks;
 	struct rf_timer timer;
 };
 
-/* Allocates, for an area with so much room in a payload. 0 or -ENOMEM. */
+/*
+ * Allocate the buffers for an area whose state records hold `payload_bytes`. Returns 0 or
+ * -ENOMEM.
+ */
 int rf_leader_state_open(struct rf_leader_state *state, uint32_t payload_bytes);
-/* The core has loaded: this node leads in this epoch. */
+/* Take over the committed state that the core has loaded after this node won `epoch`. */
 void rf_leader_state_load(struct daemon *daemon, uint32_t volume, uint64_t epoch);
-/* The core says that the put in flight is committed, or is not. */
+/* Finish the pending state change with the result from the core, and reply to the client. */
 void rf_leader_state_finish_commit(struct daemon *daemon, uint32_t volume, bool committed);
-/* Give it to the hook runner, unless it has it. 0 or -errno. */
+/*
+ * Send the current state to the hook runner, unless the runner already has it. Returns 0 or
+ * -errno.
+ */
 int rf_leader_state_sync_hooks(struct daemon *daemon, uint32_t volume);
-/* For the row of a volume. */
+/* Fill in the state size and the work counters of a volume's status row. */
 void rf_leader_state_fill_status(struct daemon *daemon, uint32_t volume,
 				 struct rf_ctl_volume *row);
 
-/* follower_state.c: reads the disks, rf_control_finish_read() follows from the loop. */
+/*
+ * Start reading a volume's state from the quorum disks. The event loop calls
+ * rf_control_finish_read() when the read is complete.
+ */
 void rf_follower_state_read(struct daemon *daemon, uint32_t volume);
 void rf_follower_state_init(struct area_state *area_state);
 
-/* As in struct rf_control_ops. */
+/*
+ * These two functions are the read_state and change_state callbacks of struct rf_control_ops.
+ */
 uint32_t rf_leader_state_read(void *daemon, const struct rf_ctl_request *request,
 			      uint32_t volume, rf_control_row_fn row, void *client,
 			      char text[RF_CTL_TEXT_BYTES]);

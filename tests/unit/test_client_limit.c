@@ -76,7 +76,7 @@ static void idle_client_is_evicted(void **state)
 		if (recv(fds[i], &d, sizeof(d), MSG_DONTWAIT) != sizeof(d))
 			continue;
 		assert_int_equal(d.code, RF_EXIT_AGAIN);
-		assert_non_null(strstr(d.text, "asked nothing for 61 s"));
+		assert_non_null(strstr(d.text, "was idle for 61 s"));
 		assert_int_equal(recv(fds[i], &d, sizeof(d), MSG_DONTWAIT), 0);
 		close(fds[i]);
 		fds[i] = fd;
@@ -152,7 +152,7 @@ static void fd_limit_rejects_without_spinning(void **state)
 	late = control_open_client(); /* in the place of the one that asks nothing */
 	assert_int_equal(control_code_of(late, RF_CTL_STATUS, ""), RF_EXIT_YES);
 	setrlimit(RLIMIT_NOFILE, &before);
-	expect_turned_away(asks, "asked nothing");
+	expect_turned_away(asks, "was idle for");
 	close(late);
 }
 

@@ -62,7 +62,7 @@ static void replaces_a_stale_socket_only(void **state)
 	assert_int_equal(rf_control_open(&second, control_path, (gid_t)-1, &control_ops,
 					 control_err, sizeof(control_err)),
 			 -EADDRINUSE);
-	assert_non_null(strstr(control_err, "another ringfenced answers there"));
+	assert_non_null(strstr(control_err, "Another ringfenced is already listening"));
 	assert_null(second);
 	assert_int_equal(access(control_path, F_OK), 0); /* and it is still there */
 	rf_control_close(control);
@@ -82,7 +82,7 @@ static void replaces_a_stale_socket_only(void **state)
 	assert_int_equal(rf_control_open(&control, control_path, (gid_t)-1, &control_ops,
 					 control_err, sizeof(control_err)),
 			 -EEXIST);
-	assert_non_null(strstr(control_err, "something else is there"));
+	assert_non_null(strstr(control_err, "a file that is not a socket"));
 	unlink(control_path);
 }
 
@@ -109,7 +109,8 @@ static void replies_to_status(void **state)
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.rows, 1);
 	assert_int_equal(control_code_of(fd, RF_CTL_VOLUME, "zz"), RF_EXIT_NO_SUCH);
-	assert_string_equal(got.done.text, "no volume \"zz\" here: see `ringfence status`");
+	assert_string_equal(got.done.text, "Volume \"zz\" is not configured on this host. Run "
+					   "`ringfence status` to list the volumes.");
 	assert_int_equal(control_code_of(fd, RF_CTL_PAUSE, ""), RF_EXIT_YES);
 	assert_int_equal(test_env.verb, RF_CTL_PAUSE);
 	assert_int_equal(control_code_of(fd, RF_CTL_RESUME, ""), RF_EXIT_YES);
@@ -167,16 +168,19 @@ static void refuses_hostile_packets(void **state)
 		size_t len;
 		const char *says;
 	} table[] = {
-		{control_init_request(1, ""), 1, "not a request"},
+		{control_init_request(1, ""), 1, "does not use the ringfence control protocol"},
 		{control_init_request(1, ""), sizeof(struct rf_ctl_request) - 1,
-		 "not a request"},
-		{control_init_request(1, ""), sizeof(struct rf_ctl_request), "not a request"},
+		 "does not use the ringfence control protocol"},
+		{control_init_request(1, ""), sizeof(struct rf_ctl_request),
+		 "does not use the ringfence control protocol"},
 		{control_init_request(1, ""), sizeof(struct rf_ctl_request),
 		 "different versions"},
-		{control_init_request(0, ""), sizeof(struct rf_ctl_request), "does not know"},
+		{control_init_request(0, ""), sizeof(struct rf_ctl_request),
+		 "does not support"},
 		{control_init_request(RF_CTL_VERB_LAST + 1, ""), sizeof(struct rf_ctl_request),
-		 "does not know"},
-		{control_init_request(2, ""), sizeof(struct rf_ctl_request), "without an end"},
+		 "does not support"},
+		{control_init_request(2, ""), sizeof(struct rf_ctl_request),
+		 "not NUL-terminated"},
 	};
 	int fd;
 
@@ -356,7 +360,8 @@ static void resign_waits_for_the_release(void **state)
 
 	(void)state;
 	assert_int_equal(control_code_of(fd, RF_CTL_RESIGN, "a"), RF_EXIT_NO);
-	assert_string_equal(got.done.text, "this node does not lead a");
+	assert_string_equal(got.done.text,
+			    "This node does not lead a. Run the command on the leader.");
 	assert_int_equal(control_code_of(fd, RF_CTL_RESIGN, "x"), RF_EXIT_NO_SUCH);
 	change(0, RF_ROLE_ACTIVE, 5);
 	assert_int_equal(control_code_of(fd, RF_CTL_RESIGN, "a"), RF_EXIT_YES); /* timeout 0 */

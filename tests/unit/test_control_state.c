@@ -100,7 +100,7 @@ static void a_change_of_wrong_size_is_refused(void **state)
 	assert_int_equal(test_env.changes, 0);
 	put(fd, "a", 1, RF_BLOB_USER_MAX + 1);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
-	assert_non_null(strstr(got.done.text, "not a request"));
+	assert_non_null(strstr(got.done.text, "does not use the ringfence control protocol"));
 	assert_int_equal(control_next(fd), 0);
 	assert_int_equal(test_env.changes, 0);
 	close(fd);
@@ -151,7 +151,7 @@ static void read_can_complete_later(void **state)
 	control_query(fd, &q);
 	assert_int_equal(control_next(fd), RF_CTL_DONE);
 	assert_int_equal(got.done.code, RF_EXIT_TIMED_OUT);
-	assert_non_null(strstr(got.done.text, "could not be read"));
+	assert_non_null(strstr(got.done.text, "Timed out reading the state"));
 	close(fd);
 	close(later);
 	close(changing);

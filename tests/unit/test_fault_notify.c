@@ -135,7 +135,7 @@ static void reason_ends_with_its_fault(void **state)
 	managed.fence_advice = "look there";
 	goes_on_for(9 * S_NS);
 	assert_string_equal(said, "degraded volume=vol0 cause=fence msg=\"no answer from "
-				  "nbd://san/; look there\"\n");
+				  "nbd://san/. Look there\"\n");
 	managed.fence_unavailable = core->volume[0].local.abstains = false;
 	managed.fence_error[0] = 0;
 	goes_on_for(S_NS);
@@ -148,8 +148,9 @@ static void a_reason_lasts_through_elections(void **state)
 	(void)state;
 	core->volume[0].local.abstains = true;
 	goes_on_for(9 * S_NS);
-	assert_string_equal(said, "degraded volume=vol0 cause=abstains msg=\"nobody leads: the "
-				  "hook pre-campaign of this node says no\"\n");
+	assert_string_equal(said,
+			    "degraded volume=vol0 cause=abstains msg=\"no leader: The "
+			    "pre-campaign hook does not allow this node to campaign.\"\n");
 	core->volume[0].local.abstains = false;
 	goes_on_for(S_NS);
 	core->volume[0].local.abstains = true;

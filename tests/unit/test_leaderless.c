@@ -11,9 +11,9 @@
 #include "daemon/faults/leaderless.h"
 
 #define S_NS 1000000000ull
-#define DISK                                                                              \
-	"the quorum disks have not answered this node yet: if that lasts, look at their " \
-	"devices (`ringfence doctor`)"
+#define DISK                                                                             \
+	"This node is waiting for the quorum disks to respond. If this persists, check " \
+	"the devices and run `ringfence doctor`."
 #define NOW_S 1796000000u /* 2026-11-30 00:53:20 UTC */
 
 static struct rf_leaderless_context about = {.driver = "target", .priority = 1};
@@ -52,17 +52,21 @@ static void missing_votes(void **state)
 {
 	struct rf_core *c = *state;
 
-	says(c, "election", "an election is under way");
+	says(c, "election", "An election is in progress.");
 	c->now += 34 * S_NS;
 	about.now_ns = c->now;
-	says(c, "votes", "1 of 2 votes are there; node 2 (san-b) is silent for 34 s");
+	says(c, "votes",
+	     "1 of 2 votes required for a quorum are available. Node 2 (san-b) has not "
+	     "responded for 34 s");
 	about.stable_text = true;
-	says(c, "votes", "1 of 2 votes are there; node 2 (san-b) is silent");
+	says(c, "votes",
+	     "1 of 2 votes required for a quorum are available. Node 2 (san-b) has not "
+	     "responded");
 	about.stable_text = false;
 	c->peer[2].health = RF_HEALTH_STOPPED;
 	says(c, "votes",
-	     "1 of 2 votes are there; node 2 (san-b) is stopped by an order: restart its "
-	     "ringfenced");
+	     "1 of 2 votes required for a quorum are available. Node 2 (san-b) was stopped by "
+	     "a stop request. Restart ringfenced there");
 }
 
 /* Votes come and go over the network meanwhile, again and again. */
@@ -73,7 +77,7 @@ static void disks_that_fail(void **state)
 	c->io.failing = 1;
 	says(c, "disk", DISK);
 	c->disks = 3;
-	says(c, "election", "an election is under way");
+	says(c, "election", "An election is in progress.");
 }
 
 static void exclusion_with_end_time(void **state)
@@ -85,9 +89,9 @@ static void exclusion_with_end_time(void **state)
 	says(c, "disk", DISK);
 	v->exclusion.node[3].until_ns = c->now + 5 * S_NS;
 	v->exclusion.node[2].until_ns = c->now + 9 * S_NS;
-	says(c, "exclusion", "node 2 may still write until 00:53:30");
+	says(c, "exclusion", "Node 2 may still be writing, so this node waits until 00:53:30.");
 	v->exclusion.node[2].method = RF_WAY_ACKNOWLEDGED;
-	says(c, "exclusion", "node 3 may still write until 00:53:26");
+	says(c, "exclusion", "Node 3 may still be writing, so this node waits until 00:53:26.");
 }
 
 static void fence_reasons(void **state)
@@ -96,28 +100,27 @@ static void fence_reasons(void **state)
 	struct volume *v = &c->volume[0];
 
 	v->role = RF_ROLE_OPENING;
-	says(c, "fence", "the fence (target) has not let this node in yet");
+	says(c, "fence", "This node is waiting for the fence (target) to grant write access.");
 	v->role = RF_ROLE_FOLLOWER;
 	v->local.abstains = true;
 	about.fence_error = "";
 	says(c, "abstains",
-	     "the fence (target) cannot let this node in: it has not answered yet");
+	     "The fence (target) is unavailable: The fencer has not responded yet.");
 	about.fence_error = "no answer from nbd://san/";
-	says(c, "abstains",
-	     "the fence (target) cannot let this node in: no answer from nbd://san/");
+	says(c, "abstains", "The fence (target) is unavailable: no answer from nbd://san/");
 	about.fence_error = NULL;
-	says(c, "abstains", "the hook pre-campaign of this node says no");
+	says(c, "abstains", "The pre-campaign hook does not allow this node to campaign.");
 	about.priority = 0;
-	says(c, "abstains", "this node does not want to lead it (priority = 0)");
+	says(c, "abstains",
+	     "This node does not campaign for the volume because it has priority = 0.");
 	about.priority = 1;
 	v->local.abstains = false;
 	v->holdoff.failures = 2;
 	v->closing.cause = RF_CAUSE_GATE;
 	v->holdoff.until_ns = c->now + 60 * S_NS;
 	says(c, "fence-fails",
-	     "the fence (target) of this node fails, see the log: it tries again at 00:54:21, "
-	     "or "
-	     "at `ringfence resume`");
+	     "The fence (target) failed on this node, which retries at 00:54:21. Check the "
+	     "log. Run `ringfence resume` to retry now.");
 }
 
 static void a_hook_that_fails(void **state)
@@ -126,13 +129,14 @@ static void a_hook_that_fails(void **state)
 	struct volume *v = &c->volume[0];
 
 	v->holdoff.until_ns = c->now + 60 * S_NS;
-	says(c, "others-first", "this node resigned and lets others go first until 00:54:21");
+	says(c, "others-first",
+	     "This node resigned and does not campaign until 00:54:21, so that another node "
+	     "can take over.");
 	v->holdoff.failures = 1;
 	v->closing.cause = RF_CAUSE_RECONCILE;
 	says(c, "hook-fails",
-	     "the hook reconcile of this node fails, see the log: it tries again at 00:54:21, "
-	     "or "
-	     "at `ringfence resume`");
+	     "The reconcile hook failed on this node, which retries at 00:54:21. Check the "
+	     "log. Run `ringfence resume` to retry now.");
 }
 
 static void records_on_the_disks(void **state)
@@ -142,16 +146,18 @@ static void records_on_the_disks(void **state)
 
 	v->claim.unreadable = 1;
 	says(c, "damaged-record",
-	     "a record on the quorum disks cannot be read: see `ringfence verify`");
+	     "A record on the quorum disks is corrupt or unreadable. Run `ringfence verify`.");
 	c->rollback.is_fatal = true;
 	says(c, "disk-put-back",
-	     "the quorum disks show less than was written: see `ringfence doctor`");
+	     "The quorum disks were rolled back and contain older records than were written. "
+	     "Run `ringfence doctor`.");
 	c->rollback.is_fatal = false;
 	v->claim.unreadable = 0;
 	v->claim.epoch = RF_COUNT_MAX;
 	v->claim.state = RF_EPOCH_RELEASED;
 	says(c, "last-epoch",
-	     "its epoch is the last that a record can name: see `ringfence repair`");
+	     "The epoch number of the volume has reached its maximum. See "
+	     "ringfence-repair(8).");
 }
 
 static void stop_request_names_sender(void **state)
@@ -160,13 +166,12 @@ static void stop_request_names_sender(void **state)
 
 	c->admin.is_stopped = true;
 	says(c, "stopped",
-	     "this node obeyed a stop order of somebody's `ringfence fence`: find out why, "
-	     "then "
-	     "restart ringfenced here");
+	     "This node was stopped by a stop request from `ringfence fence`. Find out why, "
+	     "then restart ringfenced on this host.");
 	c->admin.stop_from = 2;
 	says(c, "stopped",
-	     "this node obeyed a stop order of node 2 (san-b): find out why, then restart "
-	     "ringfenced here");
+	     "This node was stopped by a stop request from node 2 (san-b). Find out why, then "
+	     "restart ringfenced on this host.");
 }
 
 static void operator_settings(void **state)
@@ -174,11 +179,13 @@ static void operator_settings(void **state)
 	struct rf_core *c = *state;
 
 	c->admin.is_unhealthy = true;
-	says(c, "barred", "the health command of this node keeps it from leading");
+	says(c, "barred",
+	     "This node does not campaign because its health command fails. Run the command "
+	     "manually.");
 	c->admin.is_paused = true;
-	says(c, "paused", "this node is paused: `ringfence resume`");
+	says(c, "paused", "This node is paused. Run `ringfence resume` to let it campaign.");
 	c->admin.is_leaving = true;
-	says(c, "leaving", "ringfenced is ending on this host");
+	says(c, "leaving", "ringfenced is shutting down on this host.");
 	c->admin.is_halted = true;
 	says(c, "none", ""); /* it does not look any more */
 }
@@ -193,12 +200,11 @@ static void a_leadership_that_does_not_end(void **state)
 	v->claim.state = RF_EPOCH_CLAIMED;
 	v->claim.owner = 1;
 	says(c, "drain",
-	     "this node led until now, and its last writes are still in flight: look at the "
-	     "device "
-	     "of the volume");
+	     "This node was the leader, and its last writes are still in flight. Check the "
+	     "volume's device and its paths.");
 	v->closing.drained = true;
 	says(c, "ending",
-	     "this node led until now: hooks and commands under its leadership still end");
+	     "This node was the leader and is waiting for its hooks and commands to stop.");
 	v->closing.work_stopped = true;
 	says(c, "disk", DISK); /* its slot does not say yet that its gate is shut */
 	v->claim.owner = 2;    /* another one leads already */

@@ -147,7 +147,7 @@ static void reports_lost_lines(void **state)
 	while (pending.len)
 		complete(7777);
 	logged();
-	snprintf(text, sizeof(text), "warning log: %llu lines lost\n",
+	snprintf(text, sizeof(text), "warning log: %llu lines lost because",
 		 (unsigned long long)lost);
 	assert_non_null(strstr(content, text));
 	assert_int_equal(lines(content), 5000 - lost + 1);

@@ -33,7 +33,7 @@ static void reports_weakest_fence(void **state)
 	begins("target", STORAGE | RF_FENCE_CAN_DRAIN, "target: ");
 	begins("gate", GATE, "host gate: ");
 	begins("gate", RF_FENCE_CAN_DEADLINE, "host gate without drain: ");
-	begins("reservation", 0, "the fencer has not said");
+	begins("reservation", 0, "The fencer has not reported");
 }
 
 /* Rule PROVEN: a reservation that was not verified counts for nothing, whatever it could do. */
@@ -69,18 +69,19 @@ static void describes_inflight_time(void **state)
 		rf_status_describe_inflight(text, sizeof(text), "gate", GATE, false, 2000));
 	assert_true(rf_status_describe_inflight(
 		text, sizeof(text), "gate", GATE | 190u << RF_FENCE_HOLDS_SHIFT, false, 2000));
-	assert_non_null(strstr(text, "for 190 s; others wait only 2000 ms"));
+	assert_non_null(
+		strstr(text, "for 190 s. Other nodes wait only for the grace time of 2000 ms"));
 	assert_true(rf_status_describe_inflight(
 		text, sizeof(text), "gate", GATE | 190u << RF_FENCE_HOLDS_SHIFT, true, 2000));
-	assert_non_null(strstr(text, "for 190 s; others wait as long"));
+	assert_non_null(strstr(text, "for 190 s. Other nodes wait that long"));
 	assert_true(rf_status_describe_inflight(
 		text, sizeof(text), "gate", GATE | RF_FENCE_HOLDS_EVER << RF_FENCE_HOLDS_SHIFT,
 		true, 2000));
-	assert_non_null(strstr(text, "indefinitely; this node does not campaign"));
+	assert_non_null(strstr(text, "indefinitely. This node therefore does not campaign"));
 	assert_true(rf_status_describe_inflight(text, sizeof(text), "gate",
 						GATE | RF_FENCE_AT_GATE | RF_FENCE_UNSAFE,
 						false, 2000));
-	assert_non_null(strstr(text, "may hold a write below it indefinitely"));
+	assert_non_null(strstr(text, "may delay a write below the gate indefinitely"));
 	/* the storage refuses it when it comes */
 	assert_false(rf_status_describe_inflight(text, sizeof(text), "reservation",
 						 STORAGE | GATE | 190u << RF_FENCE_HOLDS_SHIFT,
@@ -123,14 +124,14 @@ static void hosts_with_different_fences(void **state)
 		{RF_FENCED_TARGET, RF_FENCED_TARGET, NULL},
 		{RF_FENCED_GATE, RF_FENCED_RESERVATION_GATE, NULL},
 		{RF_FENCED_RESERVATION, RF_FENCED_RESERVATION_GATE, NULL},
-		{RF_FENCED_TARGET_GATE, RF_FENCED_GATE, "should that one hang"},
+		{RF_FENCED_TARGET_GATE, RF_FENCED_GATE, "If that node hangs"},
 		{RF_FENCED_UNKNOWN, RF_FENCED_GATE, NULL},
 		{RF_FENCED_EXPIRY, RF_FENCED_EXPIRY, NULL},
-		{RF_FENCED_TARGET, RF_FENCED_RESERVATION, "should that one hang"},
-		{RF_FENCED_TARGET, RF_FENCED_GATE, "should that one hang"},
-		{RF_FENCED_EXPIRY, RF_FENCED_GATE, "should that one hang"},
-		{RF_FENCED_GATE, RF_FENCED_RESERVATION, "should this one hang"},
-		{RF_FENCED_EXPIRY, RF_FENCED_RESERVATION, "should this one hang"},
+		{RF_FENCED_TARGET, RF_FENCED_RESERVATION, "If that node hangs"},
+		{RF_FENCED_TARGET, RF_FENCED_GATE, "If that node hangs"},
+		{RF_FENCED_EXPIRY, RF_FENCED_GATE, "If that node hangs"},
+		{RF_FENCED_GATE, RF_FENCED_RESERVATION, "If this host hangs"},
+		{RF_FENCED_EXPIRY, RF_FENCED_RESERVATION, "If this host hangs"},
 	};
 
 	(void)state;

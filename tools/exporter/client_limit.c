@@ -12,9 +12,10 @@
 struct http_client {
 	bool in_use, disconnected;
 	int fd;
-	uint64_t since_ns; /* end of the last answer, or of connecting */
-	uint64_t
-		network; /* IPv4 address; of IPv6 the network, all of which one host can have */
+	/* Time at which the client connected or its last response was completed. */
+	uint64_t since_ns;
+	/* The client's IPv4 address, or its IPv6 /64 prefix, because one host can own a /64. */
+	uint64_t network;
 };
 
 static struct http_client clients[HTTP_CLIENTS_SOCKETS];
@@ -41,9 +42,10 @@ static uint64_t client_network(const struct sockaddr *sa)
 }
 
 /*
- * From any thread: the thread that serves the connection reads its end and closes it. The
- * descriptor is still this connection's: libmicrohttpd notifies before it closes
- * (MHD_cleanup_connections() in its background_server.c), and that takes the lock.
+ * Disconnect a client from any thread. The thread that serves the connection then reads EOF and
+ * closes the socket. The descriptor cannot have been reused, because libmicrohttpd calls
+ * client_limit_on_connection(), which takes the lock, before it closes a socket (see
+ * MHD_cleanup_connections() in libmicrohttpd).
  */
 static void disconnect_client(struct http_client *p)
 {

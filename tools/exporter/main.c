@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence-exporter: the daemon's figures over HTTP, for Prometheus and for load
- * balancers. A process of its own: what strangers send never reaches the daemon. A few
- * threads, few connections, short time limits; the daemon is asked for each request.
+ * ringfence-exporter serves the daemon's metrics and leader state over HTTP, for Prometheus and
+ * load balancers. It is a separate process, so that untrusted network input never reaches the
+ * daemon. It queries the daemon for each request, and strictly limits threads, connections and
+ * request times.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -20,15 +21,14 @@
 #include "tools/common/tool.h"
 
 #define DEFAULT_LISTEN_ADDRESS "127.0.0.1:9847"
-#define HTTP_THREADS 4u /* one may wait a second for a daemon that hangs */
+/* Several threads are needed, because a hung daemon blocks a thread for up to one second. */
+#define HTTP_THREADS 4u
 #define IDLE_TIMEOUT_S 5u
-
-/* ---- answers ---- */
 
 struct http_response {
 	unsigned status;
 	const char *type;
-	char *text; /* malloc'd */
+	char *text; /* The response body, allocated with malloc(). */
 	size_t bytes;
 };
 
@@ -53,8 +53,10 @@ static void set_unreachable_response(struct http_response *a, int code)
 {
 	set_response(a, MHD_HTTP_SERVICE_UNAVAILABLE,
 		     code == RF_EXIT_PERMISSION
-			     ? "the daemon's socket may not be used by this process\n"
-			     : "the daemon does not answer\n");
+			     ? "Permission denied: ringfence-exporter cannot open the control "
+			       "socket. Add its user to the group of the socket.\n"
+			     : "ringfenced is not responding. Run `systemctl status "
+			       "ringfenced` on this host.\n");
 }
 
 static void handle_metrics_request(struct http_response *a)
@@ -97,14 +99,18 @@ static int query_volume(const char *name, struct volume_lookup *lookup)
 	return control_query_quiet(&request, on_volume_lookup_row, lookup);
 }
 
-/* 200 exactly while this node leads, as far as its daemon says right now. */
+/*
+ * Respond with status 200 only if the daemon reports that this node leads the volume and has a
+ * valid lease.
+ */
 static void handle_leader_request(struct http_response *a, const char *name)
 {
 	struct volume_lookup lookup = {.found = false};
 	int rc = strlen(name) < RF_NAME_BYTES ? query_volume(name, &lookup) : RF_EXIT_NO_SUCH;
 
 	if (rc == RF_EXIT_NO_SUCH || (!rc && !lookup.found))
-		set_response(a, MHD_HTTP_NOT_FOUND, "no such volume on this host\n");
+		set_response(a, MHD_HTTP_NOT_FOUND,
+			     "The volume is not configured on this host.\n");
 	else if (rc)
 		set_unreachable_response(a, rc);
 	else if (lookup.row.role == RF_ROLE_ACTIVE && lookup.row.lease_left_ms > 0)
@@ -119,7 +125,8 @@ static void handle_leader_request(struct http_response *a, const char *name)
 static void route_http_request(struct http_response *a, const char *method, const char *url)
 {
 	if (strcmp(method, "GET") && strcmp(method, "HEAD"))
-		set_response(a, MHD_HTTP_METHOD_NOT_ALLOWED, "GET and HEAD only\n");
+		set_response(a, MHD_HTTP_METHOD_NOT_ALLOWED,
+			     "Method not allowed. Use GET or HEAD.\n");
 	else if (!strcmp(url, "/metrics"))
 		handle_metrics_request(a);
 	else if (!strncmp(url, "/leader/", 8) && url[8])
@@ -127,7 +134,8 @@ static void route_http_request(struct http_response *a, const char *method, cons
 	else if (!strcmp(url, "/"))
 		set_response(a, MHD_HTTP_OK, "/metrics\n/leader/VOLUME\n");
 	else
-		set_response(a, MHD_HTTP_NOT_FOUND, "see / for what there is\n");
+		set_response(a, MHD_HTTP_NOT_FOUND,
+			     "Not found. Use /metrics or /leader/VOLUME.\n");
 }
 
 static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *c, const char *url,
@@ -141,11 +149,12 @@ static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *c, cons
 	(void)arg;
 	(void)version;
 	(void)upload;
-	if (*upload_bytes) { /* bodies are read away, not kept */
+	if (*upload_bytes) { /* Discard any request body. */
 		*upload_bytes = 0;
 		return MHD_YES;
 	}
-	if (!*state) { /* the head is there; the answer comes with the next call */
+	/* The first call delivers only the headers. The response is queued in the next call. */
+	if (!*state) {
 		*state = &tool;
 		return MHD_YES;
 	}
@@ -164,7 +173,10 @@ static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *c, cons
 	return rc;
 }
 
-/* A decoded %00 would end the path there: left as it is, it names nothing. */
+/*
+ * Decode a URL, unless it contains %00. A decoded NUL would truncate the path, whereas the
+ * undecoded path matches no resource.
+ */
 static size_t unescape_url(void *arg, struct MHD_Connection *c, char *text)
 {
 	(void)arg;
@@ -172,19 +184,19 @@ static size_t unescape_url(void *arg, struct MHD_Connection *c, char *text)
 	return strstr(text, "%00") ? strlen(text) : MHD_http_unescape(text);
 }
 
-/* ---- starting ---- */
-
 static void print_exporter_usage(FILE *f)
 {
 	fputs("Usage: ringfence-exporter [--listen ADDRESS:PORT] [--socket PATH]\n"
-	      "The daemon's metrics over HTTP: /metrics for Prometheus, /leader/VOLUME for\n"
-	      "load balancers (200 while this host leads, else 503).\n"
+	      "Serve the metrics of ringfenced over HTTP. /metrics is for Prometheus.\n"
+	      "/leader/VOLUME is for load balancers and returns 200 while this host leads the\n"
+	      "volume, otherwise 503.\n"
 	      "\n"
-	      "  -l, --listen ADDRESS:PORT  default " DEFAULT_LISTEN_ADDRESS
-	      "; [::1]:PORT for IPv6\n"
-	      "  -s, --socket PATH          control socket (default " RF_CTL_PATH ")\n"
-	      "  -h, --help                 this text\n"
-	      "  -V, --version              version\n",
+	      "  -l, --listen ADDRESS:PORT  Listen on this address, such as [::1]:9847 for\n"
+	      "                             IPv6 (default " DEFAULT_LISTEN_ADDRESS ")\n"
+	      "  -s, --socket PATH          Connect to this control socket\n"
+	      "                             (default " RF_CTL_PATH ")\n"
+	      "  -h, --help                 Show this help\n"
+	      "  -V, --version              Show the version\n",
 	      f);
 }
 
@@ -203,7 +215,10 @@ static bool parse_port(const char *text, in_port_t *port)
 	return *text >= '0' && *text <= '9' && !*end && n <= 65535;
 }
 
-/* ADDRESS:PORT or [ADDRESS]:PORT, numbers only. */
+/*
+ * Parse ADDRESS:PORT or [ADDRESS]:PORT with a numeric address and port. Returns false if the
+ * text is invalid.
+ */
 static bool parse_listen_address(const char *text, union listen_address *a)
 {
 	char copy[64], *colon, *host = copy;
@@ -296,7 +311,9 @@ int main(int argc, char **argv)
 
 	tool.program = "ringfence-exporter";
 	if (!parse_listen_address(listen, &a))
-		return fail(RF_EXIT_USAGE, "--listen %s: give ADDRESS:PORT in numbers, like %s",
+		return fail(RF_EXIT_USAGE,
+			    "Invalid value for --listen: %s. Use a numeric ADDRESS:PORT, such "
+			    "as %s.",
 			    listen, DEFAULT_LISTEN_ADDRESS);
 	sigemptyset(&set);
 	sigaddset(&set, SIGTERM);
@@ -305,8 +322,8 @@ int main(int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	d = start_http_server(&a);
 	if (!d)
-		return fail(RF_EXIT_AGAIN, "cannot listen on %s: %m", listen);
-	printf("ringfence-exporter: listens on %s, port %u\n", listen, get_listen_port(d));
+		return fail(RF_EXIT_AGAIN, "Failed to listen on %s: %m", listen);
+	printf("ringfence-exporter: listening on %s, port %u\n", listen, get_listen_port(d));
 	fflush(stdout);
 	while (sigtimedwait(&set, NULL, &(struct timespec){.tv_sec = 1}) < 0)
 		client_limit_expire();

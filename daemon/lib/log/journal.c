@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Entries for the journal, see journal.h. */
+/* Formats log lines as entries for the systemd journal. See journal.h. */
 #include <ctype.h>
 #include <errno.h>
 #include <stdarg.h>
@@ -24,7 +24,10 @@ static const struct {
 int rf_journal_open(const char *path)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
-	/* for who writes without a loop: a journal that hangs holds nobody up for ever */
+	/*
+	 * The send timeout prevents a hung journal from blocking synchronous writers
+	 * indefinitely.
+	 */
 	struct timeval limit = {.tv_sec = 1};
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0), rc = 0;
 
@@ -39,7 +42,10 @@ int rf_journal_open(const char *path)
 	return rc ? rc : fd;
 }
 
-/* Length of the word that text begins with: up to a blank, a colon or the end. */
+/*
+ * Return the length of the event name at the start of a log line, or 0 if there is none. The
+ * name ends at a space, a colon or the end of the line.
+ */
 static size_t event_name_length(const char *text, size_t len)
 {
 	size_t n = 0;
@@ -59,14 +65,12 @@ const char *rf_journal_message_id(const char *text, size_t len)
 	return NULL;
 }
 
-/* ---- an entry ---- */
-
 struct journal_entry {
 	char *out;
 	size_t bytes, used;
 };
 
-/* The whole field or nothing of it. */
+/* Append one field to the journal entry. A field that does not fit completely is omitted. */
 __attribute__((format(printf, 2, 3))) static void append_field(struct journal_entry *e,
 							       const char *format, ...)
 {
@@ -102,7 +106,10 @@ static void append_key_field(struct journal_entry *e, const char *key, size_t ke
 	append_field(e, "RINGFENCE_%.*s=%.*s\n", (int)key_len, name, (int)len, value);
 }
 
-/* KEY=VALUE, blank, KEY=VALUE...: up to what is none, or is a sentence in quotes. */
+/*
+ * Append a journal field for each leading KEY=VALUE pair of `text`. Parsing stops at the first
+ * token that is not such a pair, or whose value is quoted.
+ */
 static void append_key_fields(struct journal_entry *e, const char *text, size_t len)
 {
 	size_t key;

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The journal's native protocol: one datagram an entry, FIELD=VALUE a line.
+ * Implements the native protocol of the systemd journal. Each entry is one datagram with one
+ * FIELD=VALUE per line.
  *
- * A line of the log becomes MESSAGE; PRIORITY and SYSLOG_IDENTIFIER go with it. Of
+ * A log line becomes the field MESSAGE, together with PRIORITY and SYSLOG_IDENTIFIER. In
  *
  *   excluded volume=vol0 node=2 epoch=7 ways=aborted took_ms=8.204
  *
- * the first word becomes RINGFENCE_EVENT and each KEY=VALUE behind it RINGFENCE_KEY. A word
- * of message_id.def has a MESSAGE_ID too, by which `journalctl -x` finds its explanation.
+ * the event name "excluded" also becomes RINGFENCE_EVENT, and each KEY=VALUE becomes
+ * RINGFENCE_KEY. An event that is listed in message_id.def gets a MESSAGE_ID, which `journalctl
+ * -x` uses to find its explanation.
  */
 #ifndef RF_DAEMON_LIB_LOG_JOURNAL_H
 #define RF_DAEMON_LIB_LOG_JOURNAL_H
@@ -16,12 +18,15 @@
 
 #define RF_JOURNAL_SOCKET "/run/systemd/journal/socket"
 
-/* A socket to send entries to with write(2), or -errno. */
+/* Connect to the journal socket. Returns a descriptor to write(2) entries to, or -errno. */
 int rf_journal_open(const char *path);
-/* The id of the word that text begins with; NULL: it has none. */
+/* Return the MESSAGE_ID for the event name at the start of `text`, or NULL if it has none. */
 const char *rf_journal_message_id(const char *text, size_t len);
-/* Makes an entry of one line (no control characters in it). Fields that do not fit are
- * left out, the message goes first. Returns the length; no NUL behind it. */
+/*
+ * Format a log line, which must not contain control characters, as a journal entry. MESSAGE
+ * comes first, and fields that do not fit are omitted. Returns the length of the entry, which
+ * is not NUL-terminated.
+ */
 size_t rf_journal_format_entry(char *out, size_t bytes, unsigned level, const char *text,
 			       size_t len);
 

@@ -21,9 +21,13 @@
 #define DIRECT_WRITE_TIMEOUT_MS 1000
 
 enum log_format {
-	FORMAT_TIMESTAMP,    /* time and level in words */
-	FORMAT_LEVEL_PREFIX, /* <N>: the journal reads it as the level, and has its own clock */
-	FORMAT_JOURNAL,      /* LEVELS in the ring, each line sent as an entry of the journal */
+	FORMAT_TIMESTAMP, /* Each line starts with a timestamp and the name of the level. */
+	/*
+	 * Each line starts with <N>, which journald reads as the level. journald adds the time.
+	 */
+	FORMAT_LEVEL_PREFIX,
+	/* Lines are buffered with the <N> prefix and sent as native journal entries. */
+	FORMAT_JOURNAL,
 };
 
 static char initial_ring[RF_LOG_RING_BYTES];
@@ -34,26 +38,39 @@ static struct {
 	rf_log_writer start_write;
 	void *arg;
 	bool writing;
-	size_t head, tail;     /* ever growing; used = head - tail */
-	size_t chunk_bytes;    /* bytes given to start() */
-	bool is_failing;       /* the last write failed */
-	uint64_t lost;         /* lines that were dropped */
-	uint64_t reported;     /* of those, the number that a "lines lost" notice has covered */
-	uint64_t notice_lines; /* the number in the notice that is in the ring, 0 = no notice */
-	size_t notice_end;     /* the value of head behind that notice */
+	/*
+	 * Write and read positions in the ring. They only increase, and head - tail bytes are
+	 * in use.
+	 */
+	size_t head, tail;
+	size_t chunk_bytes; /* Number of ring bytes that the current write covers. */
+	bool is_failing;    /* The last write failed. */
+	uint64_t lost;      /* Total number of dropped lines. */
+	/* Number of dropped lines that a "lines lost" notice has already reported. */
+	uint64_t reported;
+	/*
+	 * The count in the "lines lost" notice that is in the ring, or 0 if the ring has no
+	 * notice.
+	 */
+	uint64_t notice_lines;
+	size_t notice_end; /* Ring position of the end of that notice. */
 	char *ring;
-	size_t capacity;                   /* a power of two */
-	char entry[4 * RF_LOG_LINE_BYTES]; /* being sent */
+	size_t capacity;                   /* Size of the ring in bytes, a power of two. */
+	char entry[4 * RF_LOG_LINE_BYTES]; /* The journal entry that is being sent. */
 } logger = {.fd = STDERR_FILENO,
 	    .level = RF_LOG_INFO,
 	    .ring = initial_ring,
 	    .capacity = sizeof(initial_ring)};
 
-_Static_assert(!(RF_LOG_RING_BYTES & (RF_LOG_RING_BYTES - 1)), "head and tail may wrap");
+_Static_assert(!(RF_LOG_RING_BYTES & (RF_LOG_RING_BYTES - 1)),
+	       "the ring size must be a power of two, because head and tail can wrap");
 
 static const char *journal_socket = RF_JOURNAL_SOCKET;
 
-/* JOURNAL_STREAM=DEVICE:INODE names the stderr that the service manager gave us. */
+/*
+ * Return true if `fd` is connected to the journal. systemd identifies that stream in
+ * JOURNAL_STREAM=DEVICE:INODE.
+ */
 static bool is_journal(int fd)
 {
 	const char *s = getenv("JOURNAL_STREAM");
@@ -78,7 +95,10 @@ void rf_log_set_journal_socket(const char *path)
 	journal_socket = path;
 }
 
-/* Standard error, or the way to the journal that knows fields. */
+/*
+ * Return the descriptor and format for the default log output. This is the native journal
+ * socket if standard error is connected to the journal, and standard error otherwise.
+ */
 static int open_default_output(enum log_format *form)
 {
 	int fd = is_journal(STDERR_FILENO) ? rf_journal_open(journal_socket) : -ENOTSUP;
@@ -127,7 +147,10 @@ void rf_log_redirect(int fd, enum rf_log_level level)
 	logger.format = FORMAT_TIMESTAMP;
 	if (fd < 0)
 		fd = open_default_output(&logger.format);
-	/* A write may be under way to the number we have: it names the new place then. */
+	/*
+	 * An asynchronous write may still use the current descriptor number, so dup3() below
+	 * keeps that number valid and points it to the new destination.
+	 */
 	if (logger.fd <= STDERR_FILENO) {
 		logger.fd = fd;
 		return;
@@ -163,8 +186,6 @@ uint64_t rf_log_lost_lines(void)
 	return logger.lost;
 }
 
-/* ---- the ring ---- */
-
 static size_t ring_used_bytes(void)
 {
 	return logger.head - logger.tail;
@@ -197,17 +218,24 @@ static void ring_put(const char *data, size_t len)
 	logger.head += len;
 }
 
-/* A line as queue_log_line() made it, <N> in front and its end behind, as an entry. */
+/*
+ * Convert a buffered line, with its <N> prefix and newline, into a journal entry in
+ * logger.entry. Returns the length of the entry.
+ */
 static size_t format_journal_entry(const char *line, size_t len)
 {
-	if (len < 4 || line[0] != '<' || line[2] != '>') /* of the time before a redirection */
+	/* A line that was buffered before the log was redirected has no <N> prefix. */
+	if (len < 4 || line[0] != '<' || line[2] != '>')
 		return rf_journal_format_entry(logger.entry, sizeof(logger.entry), RF_LOG_INFO,
 					       line, len - 1);
 	return rf_journal_format_entry(logger.entry, sizeof(logger.entry),
 				       (unsigned)(line[1] - '0'), line + 3, len - 4);
 }
 
-/* The next line of the ring, which may lie around its end. */
+/*
+ * Format the next line of the ring as a journal entry and return its length. The line may wrap
+ * around the end of the ring.
+ */
 static size_t next_journal_entry(void)
 {
 	static char line[RF_LOG_LINE_BYTES];
@@ -220,7 +248,10 @@ static size_t next_journal_entry(void)
 	return format_journal_entry(line, n);
 }
 
-/* What can be written at once; out.piece is what it takes of the ring. */
+/*
+ * Return the data for the next write, with its length in *bytes. This also sets
+ * logger.chunk_bytes to the number of ring bytes that the write covers.
+ */
 static const char *next_chunk(size_t *bytes)
 {
 	size_t at = logger.tail % logger.capacity, n = logger.capacity - at;
@@ -255,7 +286,9 @@ static uint64_t count_ring_lines(size_t from, size_t n)
 	return lines;
 }
 
-/* Removes bytes from the ring. Returns true if they include the end of the notice. */
+/*
+ * Remove bytes from the ring. Returns true if they include the end of the "lines lost" notice.
+ */
 static bool ring_consume(size_t bytes)
 {
 	bool ends_notice = logger.notice_lines && logger.notice_end - logger.tail <= bytes;
@@ -273,8 +306,10 @@ static void handle_written(size_t bytes)
 	logger.notice_lines = 0;
 }
 
-/* Drops the piece that could not be written and counts its lines. If the journal socket failed,
- * keeps the piece and switches to standard error, which may still reach the journal. */
+/*
+ * Drop the chunk that could not be written and count its lines as lost. If the journal socket
+ * failed, keep the chunk and switch to standard error, which may still reach the journal.
+ */
 static void handle_write_error(void)
 {
 	if (logger.format == FORMAT_JOURNAL) {
@@ -287,11 +322,15 @@ static void handle_write_error(void)
 	logger.lost += count_ring_lines(logger.tail, logger.chunk_bytes);
 	if (!ring_consume(logger.chunk_bytes))
 		return;
-	logger.lost--; /* the notice is repeated later, so it is not a lost line */
+	/* The "lines lost" notice is repeated later, so it does not count as lost. */
+	logger.lost--;
 	logger.notice_lines = 0;
 }
 
-/* Waits for a reader that has stalled, but only once. Returns false on timeout. */
+/*
+ * Wait until the log is writable. After a failed write, this function does not wait, so a
+ * stalled reader delays the process only once. Returns false on timeout.
+ */
 static bool wait_until_writable(void)
 {
 	struct pollfd p = {.fd = logger.fd, .events = POLLOUT};
@@ -319,7 +358,7 @@ static bool write_all(const char *data, size_t len)
 	return true;
 }
 
-/* While there is no loop. */
+/* Write all buffered lines synchronously. This is used while the event loop is not running. */
 static void flush_ring(void)
 {
 	while (ring_used_bytes()) {
@@ -341,8 +380,6 @@ static void enqueue_line(const char *line, size_t len)
 	}
 	ring_put(line, len);
 }
-
-/* ---- lines ---- */
 
 const char *rf_log_level_name(enum rf_log_level level)
 {
@@ -373,14 +410,17 @@ static size_t format_line_prefix(char *to, size_t bytes, enum rf_log_level level
 				    rf_log_level_name(level));
 }
 
-/* One line stays one line, whatever a peer, a disk or a hook put into it. */
+/*
+ * Replace control characters and invalid UTF-8, so that text from a peer, a disk or a hook
+ * cannot split or corrupt a log line.
+ */
 static void sanitize_line(char *s)
 {
 	for (char *c = s; *c; c++)
 		if ((unsigned char)*c < ' ' || *c == 0x7f)
 			*c = ' ';
-	rf_utf8_make_printable(
-		s); /* journalctl shows lines that are not UTF-8 as "blob data" only */
+	/* journalctl shows a line with invalid UTF-8 only as "blob data". */
+	rf_utf8_make_printable(s);
 }
 
 static void queue_log_line(enum rf_log_level level, const char *text, size_t len)
@@ -401,14 +441,16 @@ static void queue_log_line(enum rf_log_level level, const char *text, size_t len
  */
 static void report_lost_lines(void)
 {
-	char text[64];
+	char text[128];
 	int n;
 
 	if (logger.lost == logger.reported || logger.is_failing || logger.notice_lines ||
 	    logger.capacity - ring_used_bytes() < RF_LOG_LINE_BYTES)
 		return;
 	logger.notice_lines = logger.lost - logger.reported;
-	n = snprintf(text, sizeof(text), "log: %" PRIu64 " lines lost", logger.notice_lines);
+	n = snprintf(text, sizeof(text),
+		     "log: %" PRIu64 " lines lost because the log was too slow or not writable",
+		     logger.notice_lines);
 	queue_log_line(RF_LOG_WARNING, text, (size_t)n);
 	logger.notice_end = logger.head;
 }
@@ -441,8 +483,6 @@ void rf_log(enum rf_log_level level, const char *format, ...)
 	va_end(ap);
 }
 
-/* ---- the loop's side ---- */
-
 void rf_log_set_async_writer(rf_log_writer start, void *arg)
 {
 	logger.start_write = start;
@@ -451,7 +491,7 @@ void rf_log_set_async_writer(rf_log_writer start, void *arg)
 		start_async_write();
 		return;
 	}
-	/* The loop has ended: what it did not write is written now. */
+	/* The event loop has stopped, so write the remaining lines synchronously. */
 	logger.writing = false;
 	flush_ring();
 	report_lost_lines();
@@ -476,8 +516,6 @@ void rf_log_complete_write(ssize_t result)
 	if (result != 0)
 		start_async_write();
 }
-
-/* ---- failure to start ---- */
 
 int rf_log_fatal(int code, const char *text)
 {

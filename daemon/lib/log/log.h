@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The log: one line per fact, key=value, to stderr or a file.
+ * The daemon's log. It writes one line per event, with key=value fields, to standard error, the
+ * journal or a file.
  *
- * It never blocks the loop. Lines go into a ring; whoever owns the loop writes
- * it out (rf_log_start gives it one piece at a time and waits for
- * rf_log_complete_write). A line that does not fit or cannot be written is dropped and
- * counted. The count is logged after the next successful write. Before
- * rf_log_set_async_writer() lines are written directly.
+ * Logging never blocks the event loop. Lines go into a ring buffer. The logger passes one chunk
+ * at a time to an rf_log_writer and waits for rf_log_complete_write(). A line that does not fit
+ * or cannot be written is dropped and counted, and the count is logged after the next
+ * successful write. Until rf_log_set_async_writer() is called, lines are written synchronously.
  */
 #ifndef RF_DAEMON_LIB_LOG_LOG_H
 #define RF_DAEMON_LIB_LOG_LOG_H
@@ -20,52 +20,74 @@
 #define RF_LOG_RING_BYTES 65536u
 #define RF_LOG_LINE_BYTES 1024u
 
-enum rf_log_level { /* syslog's numbers */
-		    RF_LOG_ERR = 3,
-		    RF_LOG_WARNING = 4,
-		    RF_LOG_INFO = 6,
-		    RF_LOG_DEBUG = 7,
+/* The log levels have the same values as the syslog priorities. */
+enum rf_log_level {
+	RF_LOG_ERR = 3,
+	RF_LOG_WARNING = 4,
+	RF_LOG_INFO = 6,
+	RF_LOG_DEBUG = 7,
 };
 
-/* Start writing len bytes to fd; call rf_log_complete_write() when it ended, never
- * from inside. Data stays valid until then. 0, or -errno: tried again with the
- * next line. */
+/*
+ * Start an asynchronous write of `len` bytes to `fd`. The writer calls rf_log_complete_write()
+ * when the write has finished, but never from inside this callback. `data` stays valid until
+ * then. Returns 0 or -errno. After an error, the logger retries with the next line.
+ */
 typedef int (*rf_log_writer)(void *arg, int fd, const void *data, size_t len);
 
-/* path "" = stderr; if that is the journal, entries with fields go to its socket instead
- * (journal.h). 0, or -errno (the old destination stays). */
+/*
+ * Open the log. An empty path selects standard error, or the native journal socket if standard
+ * error is connected to the journal (journal.h). Returns 0 or -errno. After an error, the
+ * previous destination stays in use.
+ */
 int rf_log_open(const char *path, enum rf_log_level level);
-/* Opens a file for it: a descriptor, or -errno. */
+/* Open a log file for appending. Returns a descriptor or -errno. */
 int rf_log_open_file(const char *path);
-/* While it runs: to a file that somebody else opened (fd is taken), -1 = stderr. */
+/*
+ * Switch the running log to an open file, and take ownership of `fd`. An `fd` of -1 selects
+ * standard error.
+ */
 void rf_log_redirect(int fd, enum rf_log_level level);
-/* Where the journal listens, before rf_log_open(): for tests. */
+/* Override the path of the journal socket. Tests call this before rf_log_open(). */
 void rf_log_set_journal_socket(const char *path);
 const char *rf_log_level_name(enum rf_log_level level);
-/* A larger ring, if there is memory: once, before rf_log_set_async_writer(). */
+/*
+ * Enlarge the ring buffer to at least `bytes`, if memory is available. Call this once, before
+ * rf_log_set_async_writer().
+ */
 void rf_log_grow_ring(size_t bytes);
-/* From now on lines are given to start(); NULL: directly again (the loop ended). A write
- * that is under way then is made again, and its lines can stand twice: see rf_log_is_idle(). */
+/*
+ * Pass all further output to the writer `start`. NULL restores synchronous writes after the
+ * event loop has stopped. A write that is still in progress is then repeated, so its lines can
+ * appear twice. Use rf_log_is_idle() to avoid that.
+ */
 void rf_log_set_async_writer(rf_log_writer start, void *arg);
-/* A write ended: bytes written, or -errno (those bytes are dropped and counted). */
+/*
+ * Report the result of an asynchronous write: the number of bytes written, or -errno. After an
+ * error, the lines of that write are dropped and counted.
+ */
 void rf_log_complete_write(ssize_t result);
 uint64_t rf_log_lost_lines(void);
-/* Then nobody who waits for this program to start sees it. */
+/* Return true if the log goes to a file, so that messages do not appear on standard error. */
 bool rf_log_is_to_file(void);
 bool rf_log_is_enabled(enum rf_log_level level);
 
 void rf_log(enum rf_log_level level, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 void rf_vlog(enum rf_log_level level, const char *format, va_list ap);
-bool rf_log_is_idle(void); /* no line is on its way */
-void rf_log_reset_to_stderr(
-	void); /* its descriptor was closed by somebody else: standard error */
+/* Return true if no asynchronous write is in progress. */
+bool rf_log_is_idle(void);
+/* Switch the log to standard error. Call this after the log's descriptor has been closed. */
+void rf_log_reset_to_stderr(void);
 
 /* Log why the daemon cannot start, also to standard error if the log is a file. Returns `code`.
  */
 int rf_log_fatal(int code, const char *text);
-/* Do the same for a negative errno. Returns RF_EXIT_AGAIN for a lack of resources, after which
- * the service manager retries, and RF_EXIT_CONFIG otherwise. */
+/*
+ * Log why the daemon cannot start, and return an exit code for the negative errno `rc`. The
+ * code is RF_EXIT_AGAIN for a lack of resources, after which systemd retries, and
+ * RF_EXIT_CONFIG otherwise.
+ */
 int rf_log_fatal_errno(int rc, const char *text);
 
 #endif

@@ -5,14 +5,14 @@
 
 #include <stdint.h>
 
-/* Ordered by importance: the lowest value is the most serious fault. */
+/* Faults are ordered by importance. The lowest value is the most serious fault. */
 enum rf_fault {
 #define FAULT(id, ...) RF_FAULT_##id,
 #include "fault_table.def"
 	RF_FAULT_COUNT
 };
 
-/* A set of faults is a uint64_t of these bits. */
+/* A set of faults is a uint64_t with one bit per fault. */
 #define RF_FAULT_BIT(fault) (UINT64_C(1) << (fault))
 _Static_assert(RF_FAULT_COUNT <= 64, "a set of faults must fit in 64 bits");
 
@@ -25,13 +25,13 @@ enum rf_fault_variant {
 enum rf_fault_level { RF_FAULT_LEVEL_ERROR, RF_FAULT_LEVEL_WARNING };
 enum rf_fault_check { RF_FAULT_CHECK_FENCE, RF_FAULT_CHECK_HEALTH };
 
-/* One FAULT row. fault_table.def explains the columns. */
+/* The properties of one fault. fault_table.def explains the fields. */
 struct rf_fault_type {
 	const char *cause;
 	enum rf_fault_level level;
 	enum rf_fault_check check;
-	uint32_t health_flag; /* 0 = none */
-	const char *message;  /* NULL = the detector composes the text */
+	uint32_t health_flag; /* The health flag that is set while the fault is active, or 0. */
+	const char *message;  /* The log message, or NULL if the detector composes it. */
 };
 
 extern const struct rf_fault_type rf_fault_types[RF_FAULT_COUNT];

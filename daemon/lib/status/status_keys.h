@@ -8,7 +8,7 @@
 
 #include "ringfence/control.h"
 
-/* The kinds of JSON object. An element of a list has the name of the list. */
+/* The kinds of JSON object in the status. The elements of a list are named after the list. */
 enum rf_status_object {
 	RF_STATUS_ROOT,
 	RF_STATUS_DAEMON,
@@ -27,14 +27,17 @@ enum rf_status_object {
 
 enum rf_status_type {
 	RF_STATUS_TYPE_INT,
-	RF_STATUS_TYPE_U64,         /* also printed as the string KEY_str */
-	RF_STATUS_TYPE_INCARNATION, /* also printed as the strings KEY_str and KEY_hex */
+	/* An unsigned 64-bit number, which is also printed as the string KEY_str. */
+	RF_STATUS_TYPE_U64,
+	/* An incarnation, which is also printed as the strings KEY_str and KEY_hex. */
+	RF_STATUS_TYPE_INCARNATION,
 	RF_STATUS_TYPE_BOOL,
 	RF_STATUS_TYPE_TEXT,
 	RF_STATUS_TYPE_UUID,
-	RF_STATUS_TYPE_OBJECT, /* the value is an enum rf_status_object */
-	RF_STATUS_TYPE_LIST,   /* the value is the enum rf_status_object of the elements */
-	RF_STATUS_TYPE_SCHEMA, /* the schema version, which out_doc() adds to every document */
+	RF_STATUS_TYPE_OBJECT, /* A nested object. The value is its enum rf_status_object. */
+	/* A list. The value is the enum rf_status_object of its elements. */
+	RF_STATUS_TYPE_LIST,
+	RF_STATUS_TYPE_SCHEMA, /* The schema version, which out_doc() adds to every document. */
 };
 
 /* Return true if a VALUE row of the control socket can carry this type. */
@@ -46,8 +49,8 @@ static inline bool rf_status_type_is_sendable(enum rf_status_type type)
 /* The value of one key. The type of the key determines which member is used. */
 struct rf_status_value {
 	const char *key;
-	bool is_known;   /* false = null */
-	uint64_t number; /* a negative INT is stored in two's complement */
+	bool is_known;   /* If false, the key is printed as null. */
+	uint64_t number; /* A negative INT is stored in two's complement. */
 	const char *text;
 	const uint8_t *uuid;
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence devices: how to reach each device of a volume through its fence. */
+/* `ringfence devices` prints the paths that reach a volume's devices through its fence. */
 #include <stdio.h>
 
 #include "daemon/lib/format/fence_caps.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence events: what happens, one JSON object a line. */
+/* `ringfence events` prints the daemon's events, one JSON object per line. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -10,7 +10,8 @@
 static bool follow;
 
 static const struct opt opts[] = {
-	{"follow", NULL, "go on until interrupted; else end after the next event", OPT_FLAG,
+	{"follow", NULL,
+	 "Print events until interrupted, instead of exiting after the first event", OPT_FLAG,
 	 &follow, NULL},
 	{0},
 };
@@ -21,8 +22,8 @@ static int print_event(const struct rf_ctl_event *e)
 
 	json_event(doc, e);
 	out_line(doc);
-	/* a reader on a pipe sees each line at once */
-	return fflush(stdout) ? fail(RF_EXIT_IO, "output could not be written: %m") : 0;
+	/* Flush each line, so that a reader on a pipe receives the event immediately. */
+	return fflush(stdout) ? fail(RF_EXIT_IO, "Failed to write to standard output: %m") : 0;
 }
 
 static int stream_events(int fd)

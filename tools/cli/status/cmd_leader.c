@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence leader, is-leader: who leads a volume; does this host? */
+/*
+ * `ringfence leader` prints a volume's leader. `ringfence is-leader` tests whether this host
+ * leads it.
+ */
 #include <stdio.h>
 
 #include "tools/cli/output.h"
 #include "status_json.h"
 #include "tools/common/tool.h"
 
-/* A node that has not joined, or cannot read the claim region, does not know. */
+/*
+ * Return the exit code of `ringfence leader`. A node that has not joined, or cannot read the
+ * claim region, cannot determine whether there is a leader.
+ */
 static int leader_exit_code(const struct rf_ctl_volume *v)
 {
 	if (v->has_leader)
@@ -29,9 +35,10 @@ static void print_leader(const char *name, const struct rf_ctl_volume *v)
 		       v->owner_host[0] ? v->owner_host : "host unknown",
 		       (unsigned long long)v->epoch);
 	else if (leader_exit_code(v) == RF_EXIT_CANNOT_TELL)
-		note("%s: cannot tell: %s", name,
+		note("%s: Cannot determine the leader because %s.", name,
 		     v->role == RF_ROLE_JOINING ? "this node has not joined yet"
-						: "the claim region cannot be read");
+						: "a record on the quorum disks is unreadable. "
+						  "Run `ringfence verify`");
 	else
 		puts("no leader");
 }
@@ -53,8 +60,10 @@ static int run_leader(int argc, char **argv)
 	return rc;
 }
 
-/* Active and inside its lease: between the deadline and the daemon's notice the
- * gate is shut already. A daemon always knows this of itself. */
+/*
+ * Return true if this node is the active leader and its lease is valid. The role alone is not
+ * sufficient, because the gate closes at the lease deadline before the daemon changes the role.
+ */
 static bool is_leading(const struct rf_ctl_volume *v)
 {
 	return v->role == RF_ROLE_ACTIVE && v->lease_left_ms > 0;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence metrics: the daemon's metrics as Prometheus' text, on stdout or in a file. */
+/*
+ * `ringfence metrics` writes the daemon's metrics in the Prometheus text format to standard
+ * output or a file.
+ */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -13,7 +16,8 @@
 static const char *textfile;
 
 static const struct opt opts[] = {
-	{"textfile", "FILE", "write FILE instead, all at once (node exporter's textfiles)",
+	{"textfile", "FILE",
+	 "Write the metrics atomically to FILE, for the node exporter's textfile collector",
 	 OPT_TEXT, &textfile, NULL},
 	{0},
 };
@@ -23,7 +27,10 @@ static bool flush_stream(FILE *f)
 	return !fflush(f) && !ferror(f);
 }
 
-/* A reader sees the old file or the new one, never a part. */
+/*
+ * Write the metrics to a temporary file and rename it, so that a reader never sees a partial
+ * file. Returns an exit code.
+ */
 static int write_metrics_textfile(const struct metric_rows *p)
 {
 	char path[PATH_MAX];
@@ -31,15 +38,18 @@ static int write_metrics_textfile(const struct metric_rows *p)
 	FILE *f;
 
 	if ((size_t)snprintf(path, sizeof(path), "%s.new", textfile) >= sizeof(path))
-		return fail(RF_EXIT_BAD_VALUE, "--textfile: the path is too long");
-	unlink(path); /* what an earlier run left, or somebody's link */
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid value for --textfile: the path is too long.");
+	/* Remove any leftover temporary file, or a symlink that another user placed there. */
+	unlink(path);
 	f = fopen(path, "wxe");
 	if (!f)
-		return fail(RF_EXIT_IO, "%s: %m", path);
+		return fail(RF_EXIT_IO, "%s: Failed to create the temporary metrics file: %m",
+			    path);
 	prometheus_print(p, f);
 	ok = flush_stream(f) && !fchmod(fileno(f), 0644);
 	if (fclose(f) || !ok || rename(path, textfile)) {
-		fail(RF_EXIT_IO, "%s: %m", textfile);
+		fail(RF_EXIT_IO, "%s: Failed to write the metrics file: %m", textfile);
 		unlink(path);
 		return RF_EXIT_IO;
 	}
@@ -53,14 +63,17 @@ static int run_metrics(int argc, char **argv)
 
 	(void)argc;
 	(void)argv;
-	if (rc && textfile && !unlink(textfile)) /* metrics of a dead daemon would lie */
-		note("%s removed: what it said is no longer so", textfile);
+	/*
+	 * If the daemon is unreachable, remove the file so that stale metrics are not scraped.
+	 */
+	if (rc && textfile && !unlink(textfile))
+		note("Removed %s because its metrics are stale.", textfile);
 	if (!rc && textfile)
 		rc = write_metrics_textfile(&p);
 	else if (!rc)
 		prometheus_print(&p, stdout);
 	if (!rc && !textfile && !flush_stream(stdout))
-		rc = fail(RF_EXIT_IO, "output could not be written: %m");
+		rc = fail(RF_EXIT_IO, "Failed to write to standard output: %m");
 	prometheus_free(&p);
 	return rc;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence nodes: who takes part, and when each was last heard and seen. */
+/* `ringfence nodes` lists the nodes with the age of their last network and disk heartbeats. */
 #include "tools/cli/output.h"
 #include "status_json.h"
 #include "tools/common/tool.h"
@@ -7,8 +7,7 @@
 static bool show_all;
 
 static const struct opt opts[] = {
-	{"all", NULL, "also ids whose slot is free and that were never heard", OPT_FLAG,
-	 &show_all, NULL},
+	{"all", NULL, "Also list unused node IDs", OPT_FLAG, &show_all, NULL},
 	{0},
 };
 

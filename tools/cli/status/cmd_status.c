@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence status: what the daemon of this host knows, once or live. */
+/*
+ * `ringfence status` shows the areas and volumes as the local daemon sees them, once or
+ * continuously.
+ */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -18,8 +21,9 @@
 static bool watch;
 
 static const struct opt opts[] = {
-	{"watch", NULL, "(-w) again every second and at every event, until interrupted",
-	 OPT_FLAG, &watch, NULL},
+	{"watch", NULL,
+	 "Refresh the status every second and on each event until interrupted (-w)", OPT_FLAG,
+	 &watch, NULL},
 	{0},
 };
 
@@ -55,9 +59,10 @@ static void print_watchdog_notes(const struct rf_ctl_daemon *d)
 	if (d->watchdog == RF_CTL_WATCHDOG_NONE)
 		printf("watchdog: none: %s\n", d->watchdog_text);
 	if (d->watchdog == RF_CTL_WATCHDOG_SOFT)
-		puts("watchdog: soft: it does not fire when the kernel hangs");
+		puts("watchdog: soft: A software watchdog cannot reset this host if the kernel "
+		     "hangs.");
 	if (d->watchdog == RF_CTL_WATCHDOG_FIRING)
-		printf("watchdog: %s: this host is about to be reset\n", d->watchdog_text);
+		printf("watchdog: This host is about to be reset: %s\n", d->watchdog_text);
 	if (d->watchdog_last[0])
 		printf("reset by watchdog: %s\n", d->watchdog_last);
 }
@@ -67,12 +72,16 @@ static void print_paused_note(const struct rf_ctl_daemon *d)
 	struct json_object *at = json_object_new_int64((int64_t)(d->paused_unix_ns / 1000000));
 	char text[32];
 
-	printf("paused since %s: this node does not campaign; `ringfence resume` ends it\n",
+	printf("paused since %s: This node does not campaign. Run `ringfence resume` to end "
+	       "the pause.\n",
 	       out_value(at, OUT_TIME, text, sizeof(text)));
 	json_object_put(at);
 }
 
-/* What is wrong, unless a line above has said it; and how strong the fence is, unless that is.
+/*
+ * Print a volume's most serious fault and the limitations of its fence. A missing leader is
+ * omitted because it has its own line. The limitations are omitted if the fence itself has
+ * failed.
  */
 static void print_fence_notes(const struct rf_ctl_volume *v)
 {
@@ -90,7 +99,9 @@ static void print_service_note(const struct service_report *r)
 	       r->unit[0] ? ": " : "", r->unit, r->text[0] ? ": " : "", r->text);
 }
 
-/* What a table cannot say: what is waited for, and how strong the fence is. */
+/*
+ * Print the lines below the status tables, such as wait reasons, faults and fence limitations.
+ */
 static void print_status_notes(const struct control_status *s)
 {
 	unsigned i;
@@ -100,18 +111,20 @@ static void print_status_notes(const struct control_status *s)
 			printf("node %u of '%s': %s\n", s->area[i].node, s->area[i].cluster,
 			       s->area[i].waiting);
 		if (s->area[i].health & RF_CTL_HEALTH_STILL)
-			printf("node %u of '%s': its own heartbeat has not reached the quorum "
-			       "disks for %" PRId64 " ms\n",
+			printf("node %u of '%s': The heartbeat of this node has not reached "
+			       "the "
+			       "quorum disks for %" PRId64
+			       " ms. Check the disks and the log.\n",
 			       s->area[i].node, s->area[i].cluster,
 			       own_heartbeat_age_ms(s, &s->area[i]));
 	}
 	for (i = 0; i < s->volumes; i++)
 		if (s->volume[i].waiting[0])
-			printf("%s: nobody leads: %s\n", s->volume[i].name,
-			       s->volume[i].waiting);
+			printf("%s: no leader: %s\n", s->volume[i].name, s->volume[i].waiting);
 	for (i = 0; i < s->volumes; i++)
 		print_fence_notes(&s->volume[i]);
-	for (i = 0; i < s->damages; i++) /* of a disk as a whole the text begins with it */
+	/* A message about a whole disk already starts with the device name. */
+	for (i = 0; i < s->damages; i++)
 		printf("%s%s%s\n", s->damage[i].record[0] ? s->damage[i].device : "",
 		       s->damage[i].record[0] ? ": " : "", s->damage[i].text);
 	for (i = 0; i < s->services; i++)
@@ -121,9 +134,11 @@ static void print_status_notes(const struct control_status *s)
 		print_paused_note(&s->daemon);
 	print_watchdog_notes(&s->daemon);
 	if (s->daemon.threads)
-		puts("disks: reached by threads, io_uring is not available here");
+		puts("disks: The daemon uses threads for disk I/O because io_uring is not "
+		     "available.");
 	if (s->daemon.log_lost)
-		printf("log: %llu lines were lost, the log is too slow\n",
+		printf("log: %llu lines were lost because the log was too slow or not "
+		       "writable.\n",
 		       (unsigned long long)s->daemon.log_lost);
 }
 
@@ -171,7 +186,10 @@ static int query_and_print_status(bool *has_leaders)
 	return rc;
 }
 
-/* Until something happens, but at most a second; events that queue up are one. */
+/*
+ * Wait for an event, but at most one second. All queued events are consumed, so that they cause
+ * only one refresh. Returns an exit code.
+ */
 static int wait_for_status_event(int fd)
 {
 	union rf_ctl_packet p;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* ringfence wait: until this host leads a volume, somebody does, or this does not. */
+/*
+ * `ringfence wait` waits until this host leads a volume, any host leads it, or this host stops
+ * leading it.
+ */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -9,17 +12,19 @@
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
-#define POLL_MS 500 /* an event may be lost; a state cannot */
+/* The status is also polled at this interval, because an event can be lost. */
+#define POLL_MS 500
 #define CONNECT_MS 100
 
 static bool want_leader, want_any, want_not_leader, has_timeout;
 static uint32_t timeout_ms;
 
 static const struct opt opts[] = {
-	{"leader", NULL, "until this host leads", OPT_FLAG, &want_leader, NULL},
-	{"any", NULL, "until some host leads", OPT_FLAG, &want_any, NULL},
-	{"not-leader", NULL, "until this host does not lead", OPT_FLAG, &want_not_leader, NULL},
-	{"timeout", "TIME", "give up after this time (exit 124); default never", OPT_SEC,
+	{"leader", NULL, "Wait until this host leads the volume", OPT_FLAG, &want_leader, NULL},
+	{"any", NULL, "Wait until any host leads the volume", OPT_FLAG, &want_any, NULL},
+	{"not-leader", NULL, "Wait until this host does not lead the volume", OPT_FLAG,
+	 &want_not_leader, NULL},
+	{"timeout", "TIME", "Exit with status 124 after this time; default never", OPT_SEC,
 	 &timeout_ms, &has_timeout},
 	{0},
 };
@@ -44,7 +49,10 @@ static int next_poll_timeout_ms(long long until)
 	return left > 0 ? (int)left : 0;
 }
 
-/* The events only wake us up: what counts is the state that is asked for then. */
+/*
+ * Query the volume's status until the condition is met or the timeout expires. Events on `fd`
+ * only trigger the next query. Returns an exit code.
+ */
 static int poll_until_condition(int fd, const char *volume, long long until)
 {
 	struct rf_ctl_volume v;
@@ -59,8 +67,12 @@ static int poll_until_condition(int fd, const char *volume, long long until)
 		if (want_leader && !reported)
 			control_note_waiting(volume);
 		if (has_timeout && rf_boot_ms() >= until)
-			return fail(RF_EXIT_TIMED_OUT, "%s: not so within %u ms", volume,
-				    timeout_ms);
+			return fail(RF_EXIT_TIMED_OUT,
+				    "%s: Timed out after %u ms waiting for %s.", volume,
+				    timeout_ms,
+				    want_leader ? "this host to become the leader"
+				    : want_any  ? "a leader"
+						: "this host to stop leading");
 		rc = rf_ctl_receive(fd, &p, next_poll_timeout_ms(until));
 		while (rc > 0)
 			rc = rf_ctl_receive(fd, &p, 0);
@@ -78,7 +90,10 @@ static bool is_daemon_down(void)
 	return fd == -ENOENT || fd == -ECONNREFUSED;
 }
 
-/* Not for --not-leader: what a dead daemon led may still be open, and the caller must know. */
+/*
+ * Return true if the command should wait for a daemon that is not running. --not-leader fails
+ * at once instead, because the gate of a crashed daemon may still be open.
+ */
 static bool should_wait_for_daemon(long long until)
 {
 	return !want_not_leader && (!has_timeout || rf_boot_ms() < until);
@@ -89,12 +104,16 @@ static void await_daemon(long long until)
 	for (bool reported = false; should_wait_for_daemon(until) && is_daemon_down();
 	     reported = true) {
 		if (!reported)
-			note("%s: waiting until ringfenced runs", tool.socket);
+			note("%s: Waiting for ringfenced to start.", tool.socket);
 		tool_sleep_ms(CONNECT_MS);
 	}
 }
 
-/* With one daemon. gone: it has ended, or closed its socket because its disks have come. */
+/*
+ * Wait for the condition on one connection to the daemon, and return an exit code.
+ * *daemon_exited is set if the connection was lost. The daemon also closes its connections when
+ * the quorum disks that it was waiting for appear.
+ */
 static int wait_on_connection(const char *volume, long long until, bool *daemon_exited)
 {
 	struct pollfd watch = {.fd = control_open(RF_CTL_WATCH, volume)};
@@ -105,7 +124,8 @@ static int wait_on_connection(const char *volume, long long until, bool *daemon_
 		return -watch.fd;
 	}
 	rc = poll_until_condition(watch.fd, volume, until);
-	*daemon_exited = poll(&watch, 1, 0) > 0 || is_daemon_down(); /* POLLHUP comes unasked */
+	/* poll() reports POLLHUP even if no events are requested. */
+	*daemon_exited = poll(&watch, 1, 0) > 0 || is_daemon_down();
 	close(watch.fd);
 	return rc;
 }
@@ -118,7 +138,8 @@ static int run_wait(int argc, char **argv)
 
 	(void)argc;
 	if (want_leader + want_any + want_not_leader != 1)
-		return fail(RF_EXIT_USAGE, "for what? one of --leader, --any, --not-leader");
+		return fail(RF_EXIT_USAGE,
+			    "Specify exactly one of --leader, --any and --not-leader.");
 	do {
 		await_daemon(until);
 		rc = wait_on_connection(argv[0], until, &daemon_exited);

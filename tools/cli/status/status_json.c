@@ -31,12 +31,11 @@
 /* The data from which one JSON object is generated. */
 struct object_source {
 	enum rf_status_object object;
-	const void *row;                     /* of the type ROW_<object> */
-	const struct control_status *status; /* NULL for an event */
+	const void *row; /* The source row, whose type is ROW_<object>. */
+	/* The daemon's complete reply, or NULL for an event. */
+	const struct control_status *status;
 	bool omits_lists;
 };
-
-/* ---- values that depend on several rows ---- */
 
 /* Return true if a joined node has been neither heard nor seen for the suspect timeout. The
  * state alone does not show this, because the slot of a killed node remains "joined". */
@@ -68,8 +67,6 @@ int64_t own_heartbeat_age_ms(const struct control_status *s, const struct rf_ctl
 			return a->joined ? s->node[i].disk_age_ms : -1;
 	return -1;
 }
-
-/* ---- values that the daemon sends by name ---- */
 
 static bool is_value_of(const struct rf_ctl_value *value, const struct object_source *source)
 {
@@ -105,8 +102,6 @@ static void apply_named_value(struct rf_status_value *value, const struct object
 		}
 	}
 }
-
-/* ---- generation from the key table ---- */
 
 static void add_table_keys(struct json_object *o, const struct object_source *source);
 
@@ -205,7 +200,8 @@ static void add_table_key(struct json_object *o, const struct object_source *sou
 	case RF_STATUS_TYPE_UUID:
 		out_uuid(o, v.key, v.uuid);
 		break;
-	case RF_STATUS_TYPE_OBJECT: /* all objects outside lists come from the daemon's row */
+	/* All objects outside lists are generated from the daemon's row. */
+	case RF_STATUS_TYPE_OBJECT:
 		add_table_keys(
 			out_object(o, v.key),
 			&(struct object_source){.object = (enum rf_status_object)v.number,
@@ -263,8 +259,6 @@ void json_event(struct json_object *o, const struct rf_ctl_event *e)
 {
 	add_table_keys(o, &(struct object_source){RF_STATUS_EVENT, e, NULL, false});
 }
-
-/* ---- other uses of the rows ---- */
 
 struct rf_timing timing_from_area_row(const struct rf_ctl_area *a)
 {

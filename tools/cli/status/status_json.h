@@ -8,22 +8,31 @@
 
 struct json_object;
 
-/* The timings in it, as the core has them. */
+/* Return the timings of an area's status row as a struct rf_timing. */
 struct rf_timing timing_from_area_row(const struct rf_ctl_area *a);
 /* Add the keys of one row of `s` to `o`. A volume is added without its list of fences. */
 void json_volume(struct json_object *o, const struct control_status *s,
 		 const struct rf_ctl_volume *v);
 void json_node(struct json_object *o, const struct control_status *s,
 	       const struct rf_ctl_node *n);
-/* For people, a line each: the keys of this host by their fingerprints, and who has others. */
+/*
+ * Print one line for each key of this host with its fingerprint, and one for each node with a
+ * key mismatch.
+ */
 void print_key_notes(const struct control_status *s);
-/* "node 3 (san-c) at 192.0.2.3", of a row that says whose datagrams are refused. */
+/*
+ * format_key_sender() names the node in a key mismatch row, as in "node 3 (san-c) at
+ * 192.0.2.3". It needs a buffer of this size.
+ */
 #define KEY_SENDER_BYTES (RF_HOST_BYTES + 80)
 void format_key_sender(char text[KEY_SENDER_BYTES], const struct control_status *s,
 		       const struct rf_ctl_key *k);
-/* The document of `ringfence status`; out_print() frees it. */
+/* Return the JSON document of `ringfence status`. out_print() frees it. */
 struct json_object *json_status(const struct control_status *s);
-/* Since this node's own slot was last written, as the daemon watches it; -1 = not known. */
+/*
+ * Return the milliseconds since this node last wrote its slot in an area, or -1 if that is
+ * unknown.
+ */
 int64_t own_heartbeat_age_ms(const struct control_status *s, const struct rf_ctl_area *a);
 void json_event(struct json_object *o, const struct rf_ctl_event *e);
 
