@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The alert rules as Prometheus reads them, each seen to fire and not to fire; the
-# queries of the dashboard are queries.
+# Checks the alert rules with promtool. Each alert must have a test in which it fires and one in
+# which it does not. Also checks that the queries of the dashboard are valid PromQL.
 set -u
 
 work=$(mktemp -d)
@@ -24,7 +24,7 @@ $promtool check rules $rules || fail "the rules"
 cp $rules tests/system/alerts/alerts.test.yml "$work/"
 $promtool test rules "$work/alerts.test.yml" || fail "an alert"
 
-# The tests above need every one of them: without it they fail, naming it.
+# Rename all alerts and rerun the tests. Each alert that a test expects to fire is then reported.
 alerts=$(sed -n 's/.*- alert: //p' $rules)
 [ "$(wc -w <<<"$alerts")" -gt 10 ] || fail "rules not understood"
 sed 's/- alert: .*/- alert: Other/' $rules >"$work/ringfence-alerts.yml"
@@ -34,7 +34,7 @@ for alert in $alerts; do
 	grep -q "alertname: $alert}\$" tests/system/alerts/alerts.test.yml || fail "$alert has no test in which it is quiet"
 done
 
-# The dashboard's queries, with what Grafana puts in, as rules.
+# Substitute Grafana's variables in the dashboard queries, and check them as recording rules.
 {
 	echo 'groups: [{name: dashboard, rules: ['
 	jq -r '.panels[].targets[]?.expr' tools/integration/grafana/ringfence-dashboard.json |

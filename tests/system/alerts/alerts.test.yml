@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# For `promtool test rules`: each alert of tools/integration/grafana/ringfence-alerts.yml fires on
-# what it is meant for, with its words, and is quiet before that and without it.
+# Input for `promtool test rules`. Checks that each alert of ringfence-alerts.yml fires on its
+# condition with the expected annotations, and does not fire earlier or without that condition.
 rule_files: [ringfence-alerts.yml]
 evaluation_interval: 15s
 tests:
@@ -78,9 +78,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: ringfence, instance: a}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: the ringfence daemon, or its exporter, does not answer'
-              description: 'On the host: `ringfence status`, then `systemctl status ringfenced ringfence-exporter`.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: ringfenced or ringfence-exporter is not responding'
+              description: 'Check that the host is up. On the host, run `ringfence status` and `systemctl status ringfenced ringfence-exporter`.'
 
   - name: nobody knows a leader
     interval: 15s
@@ -94,9 +94,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0}
             exp_annotations:
-              writable: Not known.
-              summary: 'volume vol0 has no leader: nobody can write'
-              description: '`ringfence status` on each host says it in words; `ringfence verify DEVICE` reads the disk without a daemon.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'volume vol0 has no leader, so no host can write to it'
+              description: 'Run `ringfence status` on each host to see the reason and the remedy. To check the quorum disks without a daemon, run `ringfence verify DEVICE`.'
 
   - name: two clusters have a volume of one name, and one of them has no leader
     interval: 15s
@@ -117,9 +117,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, area: a0, cluster: x}
             exp_annotations:
-              writable: No host that answers can write vol0 now.
-              summary: 'volume vol0 of cluster x has no leader: nobody can write'
-              description: 'Waiting for: votes (2 hosts). `ringfence status` on each host says it in words; `ringfence verify DEVICE` reads the disk without a daemon.'
+              writable: No reachable host can write vol0 now.
+              summary: 'volume vol0 of cluster x has no leader, so no host can write to it'
+              description: 'Waiting for: votes (2 hosts). Run `ringfence status` on each host to see the reason and the remedy. To check the quorum disks without a daemon, run `ringfence verify DEVICE`.'
 
   - name: the owner of the epoch waits for its fence, the others take it for the leader
     interval: 15s
@@ -137,9 +137,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, area: a0, cluster: x}
             exp_annotations:
-              writable: No host that answers can write vol0 now.
-              summary: 'volume vol0 of cluster x has no leader: nobody can write'
-              description: 'Waiting for: fence (1 hosts). `ringfence status` on each host says it in words; `ringfence verify DEVICE` reads the disk without a daemon.'
+              writable: No reachable host can write vol0 now.
+              summary: 'volume vol0 of cluster x has no leader, so no host can write to it'
+              description: 'Waiting for: fence (1 hosts). Run `ringfence status` on each host to see the reason and the remedy. To check the quorum disks without a daemon, run `ringfence verify DEVICE`.'
 
   - name: two clusters, each with a leader of its vol0; and one host that is scraped in two ways
     interval: 15s
@@ -168,9 +168,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: node, instance: a}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: there were figures of a ringfence daemon, now there are none'
-              description: 'On the host: `ringfence status`, then `systemctl status ringfenced`. Was ringfence taken off this host on purpose, or the way of scraping changed, this ends after a day.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: the ringfence metrics have disappeared, so ringfenced is probably down'
+              description: 'On the host, run `ringfence status` and `systemctl status ringfenced`. If you removed ringfence from the host or changed how it is scraped, this alert clears after one day.'
 
   - name: nobody writes the textfile any more
     interval: 15s
@@ -183,9 +183,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, file: /x/ringfence.prom}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: the figures of ringfence have not been written for five minutes'
-              description: 'What they say is no longer so. Whatever runs `ringfence metrics --textfile` (a timer, cron) has stopped.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: the ringfence metrics file has not been updated for five minutes'
+              description: 'The metrics of this host are stale. Check the timer or cron job that runs `ringfence metrics --textfile`.'
 
   - name: the NBD server of fence = target is dead
     interval: 15s
@@ -198,9 +198,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a, way: status, result: failed}
             exp_annotations:
-              writable: Not known.
+              writable: It is not known whether the volumes can be written.
               summary: 'a: the fence of volume vol0 cannot be used'
-              description: &target 'With `fence = target` nobody can write: its server is down, start it (`systemctl status ringfence-target` there). With a gate or reservations this host cannot lead. `ringfence status` on a names address or device.'
+              description: &target 'Run `ringfence status` on a to see the address or device. With `fence = target`, no host can write while the NBD server is down, so run `systemctl status ringfence-target` on the storage host. With a gate or reservations, this host cannot lead.'
 
   - name: the same, as a daemon tells it that knows by itself
     interval: 5s
@@ -214,7 +214,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a}
             exp_annotations:
-              writable: Not known.
+              writable: It is not known whether the volumes can be written.
               summary: 'a: the fence of volume vol0 cannot be used (nbd://san)'
               description: *target
       - {eval_time: 4m, alertname: RingfenceFenceSilent}
@@ -230,9 +230,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, cause: stopped}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: volume vol0: stopped'
-              description: '`ringfence status` on a says what it is, who leads and what to do.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: volume vol0 has a fault: stopped'
+              description: 'Run `ringfence status` on a to see the details and the remedy. FAULTS in ringfence-status(8) lists all causes.'
       - {eval_time: 7m, alertname: RingfenceTrouble}
 
   - name: multicast dies, and comes back
@@ -246,9 +246,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, instance: a, reason: no-multicast}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: its multicast does not reach every node any more'
-              description: 'Volumes can be written: it goes on by unicast. Look for a switch or bridge that snoops IGMP without a querier, or a firewall: `ringfence doctor`.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: multicast from this host does not reach all nodes'
+              description: 'Volumes can be written, because the host has switched to unicast. Check for a firewall, or a switch or bridge that snoops IGMP without a querier. Run `ringfence doctor`.'
       - {eval_time: 7m, alertname: RingfenceMulticastLost}
 
   - name: the only quorum disk is dead
@@ -264,9 +264,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, area: a0, instance: a, of: disks}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: only 0 quorum disks work, that is too few: this host cannot lead'
-              description: "Is it so on every host, nobody can write. `ringfence status` on a names each device that fails, and why."
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: only 0 quorum disks work, which is not a majority, so this host cannot lead'
+              description: "If all hosts are affected, no host can write. Run `ringfence status` on a to see each failed device and its error."
 
   - name: a new Prometheus hears of failures that are long over
     interval: 15s
@@ -290,9 +290,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0}
             exp_annotations:
-              writable: Not known.
-              summary: 'two hosts say that they lead vol0'
-              description: 'Metrics of different moments can overlap during a handover, but not for a minute. Stop writers, keep `ringfence dump --record claims DEVICE`.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'possible split brain: more than one host reports that it leads vol0'
+              description: 'Scrapes can overlap briefly during a handover, but not for a minute. Stop the applications that write to the volume, and save the output of `ringfence dump --record claims DEVICE`. See SPLIT BRAIN in ringfence-troubleshooting(7).'
 
   - name: five and more leaders in a quarter of an hour
     interval: 15s
@@ -305,9 +305,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0}
             exp_annotations:
-              writable: Not known.
-              summary: 'volume vol0 changes its leader again and again'
-              description: '`ringfence events --follow` names the cause of each; slow disks show in ringfence_lease_renewal_duration_seconds.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'volume vol0 is flapping: its leader changed more than 4 times in 15 minutes'
+              description: 'Run `ringfence history DEVICE` to see the cause of each change. Check ringfence_lease_renewal_duration_seconds for slow quorum disks.'
 
   - name: a renewal came too late
     interval: 15s
@@ -320,9 +320,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, result: late}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: leases of vol0 were renewed too late'
-              description: 'The quorum disk is slower than the timings allow: `ringfence timing --explain`, `ringfence tune`.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: the lease on vol0 expired before it was renewed'
+              description: 'The quorum disks are slower than the timings allow, or the host stalled. Run `ringfence timing --explain` to compare the latency with the timings, and `ringfence tune` to get longer timings.'
 
   - name: one renewal in fifty is slow, for ten minutes
     interval: 15s
@@ -337,9 +337,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: one renewal of vol0 in a hundred takes more than 250 ms'
-              description: 'Compare with the lease: `ringfence timing --explain`.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: more than 1% of the lease renewals of vol0 take longer than 250 ms'
+              description: 'Slow renewals can cause a failover. Run `ringfence timing --explain` to compare the latency with the lease.'
 
   - name: operations on a quorum disk fail
     interval: 15s
@@ -352,9 +352,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, instance: a, disk: "1", kind: read}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: operations on quorum disk 1 fail: read'
-              description: "`ringfence status` says whether volumes can be written; look at the device and its path there, then `ringfence verify DEVICE`."
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: I/O operations on quorum disk 1 fail: read'
+              description: "Run `ringfence status` on the host to see whether volumes are affected. Check the device and its paths, then run `ringfence verify DEVICE`."
 
   - name: the same, with a daemon that names the device
     interval: 15s
@@ -367,9 +367,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, instance: a, disk: "0", kind: io, device: /dev/sdq}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: operations on quorum disk 0 (/dev/sdq) fail: io'
-              description: "`ringfence status` says whether volumes can be written; look at the device and its path there, then `ringfence verify /dev/sdq`."
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: I/O operations on quorum disk 0 (/dev/sdq) fail: io'
+              description: "Run `ringfence status` on the host to see whether volumes are affected. Check the device and its paths, then run `ringfence verify /dev/sdq`."
 
   - name: a quorum disk of three is missing
     interval: 15s
@@ -384,9 +384,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, area: a0, instance: a, of: disks}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: a quorum disk is missing; one more may end every leadership'
-              description: "Volumes can be written still. `ringfence status` on a names the device; `ringfence repair --replace` puts a new one in its place."
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: a quorum disk has failed, and another failure may stop all volumes'
+              description: "A majority of the quorum disks still works. Run `ringfence status` on a to identify the device. Restore it, or initialize a new disk with `ringfence repair --replace`."
 
   - name: a record of a quorum disk is lost, as two nodes see, and nobody writes it again
     interval: 15s
@@ -401,9 +401,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, disk: "1"}
             exp_annotations:
-              writable: Not known.
-              summary: 'quorum disk 1 has 2 records that cannot be read'
-              description: '`ringfence status` names them, and what mends each.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'quorum disk 1 has 2 corrupt or unreadable records'
+              description: 'Run `ringfence status` to see each record and its remedy.'
 
   - name: a node is heard by nobody and its slot rests
     interval: 15s
@@ -419,9 +419,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, area: a0, node: "2"}
             exp_annotations:
-              writable: Not known.
-              summary: 'node 2 is neither heard nor seen on the disk by anybody'
-              description: 'Volumes can be written while enough others vote. Look at that host, then at `systemctl status ringfenced` there.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'node 2 sends no heartbeat over the network or the quorum disks'
+              description: 'Volumes can be written while the remaining nodes have a quorum. Check that host, then run `systemctl status ringfenced` there.'
 
   - name: stale writes were refused
     interval: 15s
@@ -434,9 +434,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: info, volume: vol0, instance: a, reason: superseded}
             exp_annotations:
-              writable: Not known.
-              summary: 'stale writes to vol0 were refused (superseded)'
-              description: 'The fence did its work. Find out who wrote: the target''s log names node and epoch (`journalctl -u ringfence-target`; of a gate: `dmesg`).'
+              writable: It is not known whether the volumes can be written.
+              summary: 'the fence rejected stale writes to vol0 (superseded)'
+              description: 'The rejected writes did not reach the volume. To identify the writer, run `journalctl -u ringfence-target` on the NBD server, or `dmesg` on a host with a gate.'
 
   - name: the fence refuses a grant
     interval: 15s
@@ -449,9 +449,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a, way: grant, result: failed}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: the fence of vol0 answers grant with failed'
-              description: "This host can begin or end no leadership in order; who led before may write on. `ringfence status` says who leads, `journalctl -u ringfenced | grep fencer` has the driver's own words."
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: the fence operation grant on vol0 returned failed'
+              description: "This host may be unable to take over or release the volume, and the previous leader may not be fenced. Run `ringfence status` to see the leader, and `journalctl -u ringfenced | grep fencer` to see the error."
 
   - name: datagrams under a wrong key, for minutes
     interval: 15s
@@ -464,9 +464,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, reason: key}
             exp_annotations:
-              writable: Not known.
-              summary: 'a refuses datagrams (key)'
-              description: 'Another cluster on this group, an old key on a host, or somebody who forges: `ringfence status` names a host with another key.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a is rejecting datagrams (key)'
+              description: 'Possible causes are an old key on a host, another cluster in the same multicast group, or forged datagrams. Run `ringfence status` to see which host has a different key.'
 
   - name: a hook failed
     interval: 15s
@@ -479,9 +479,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, event: promote, result: failed}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: hook promote of vol0 ended failed'
-              description: 'Its output: `journalctl -u ringfenced | grep hook`. Only reconcile keeps a host from leading.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: the promote hook of vol0 did not succeed (failed)'
+              description: 'Run `journalctl -u ringfenced | grep hook` to see the output of the hook. If the reconcile hook fails, the host cannot become the leader.'
 
   - name: the daemon is scheduled late, one time in a hundred, for ten minutes
     interval: 15s
@@ -496,9 +496,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: the daemon is scheduled more than 100 ms late'
-              description: '`ringfence doctor` says whether it has real-time priority and locked memory.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: the event loop of ringfenced is delayed by more than 100 ms'
+              description: 'Long delays can cause a failover. Run `ringfence doctor` to check that the daemon has real-time priority and locked memory.'
 
   - name: the fence is busy, for the first time
     interval: 15s
@@ -512,9 +512,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a, way: grant, result: busy}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: the fence of vol0 answers grant with busy'
-              description: "This host can begin or end no leadership in order; who led before may write on. `ringfence status` says who leads, `journalctl -u ringfenced | grep fencer` has the driver's own words."
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: the fence operation grant on vol0 returned busy'
+              description: "This host may be unable to take over or release the volume, and the previous leader may not be fenced. Run `ringfence status` to see the leader, and `journalctl -u ringfenced | grep fencer` to see the error."
       - {eval_time: 35m, alertname: RingfenceFenceFails}
 
   - name: the first run of a hook fails
@@ -529,9 +529,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, event: reconcile, result: killed}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: hook reconcile of vol0 ended killed'
-              description: 'Its output: `journalctl -u ringfenced | grep hook`. Only reconcile keeps a host from leading.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: the reconcile hook of vol0 did not succeed (killed)'
+              description: 'Run `journalctl -u ringfenced | grep hook` to see the output of the hook. If the reconcile hook fails, the host cannot become the leader.'
       - {eval_time: 37m, alertname: RingfenceHookFails}
 
   - name: the heartbeat of a daemon that answers stands still
@@ -545,9 +545,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, area: a0, instance: a}
             exp_annotations:
-              writable: Not known.
-              summary: 'a: the daemon runs, but its heartbeat does not reach the quorum disks'
-              description: 'It leads nothing. `ringfence status` and the daemon''s log say whether the disks are the reason; if they are not, restart ringfenced.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a: ringfenced is running, but its heartbeat does not reach the quorum disks'
+              description: 'This host cannot lead any volume. Check `ringfence status` and the log for errors of the quorum disks. If the disks work, restart ringfenced.'
       - {eval_time: 400s, alertname: RingfenceHeartbeatStopped}
 
   - name: a maintenance is told once, and ends
@@ -561,8 +561,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: info, area: x}
             exp_annotations:
-              summary: 'area x is in maintenance: there is no failover'
-              description: 'Volumes can be written while their leaders live. `ringfence maintenance` says why and until when; `ringfence maintenance off` ends it.'
+              summary: 'area x is in maintenance mode, so failover is disabled'
+              description: 'Volumes can be written while their current leaders keep running. Run `ringfence maintenance` to see the reason and the end time, or `ringfence maintenance off` to end maintenance mode.'
       - {eval_time: 3m, alertname: RingfenceMaintenance}
 
   - name: a service breaks, and its leader hands over
@@ -578,16 +578,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, volume: vol0, instance: a, cause: service-fails}
             exp_annotations:
-              writable: Not known.
-              summary: 'a leads vol0, and the check of its service fails'
-              description: 'The volume can be written. `ringfence status` on a says why it stays there; run the leader-command of its configuration by hand.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a leads vol0, but its service check fails'
+              description: 'The volume can be written. Run `ringfence status` on a to see why the volume was not handed over. Run the configured leader-command manually to find the cause.'
       - {eval_time: 4m, alertname: RingfenceServiceFails}
       - eval_time: 4m
         alertname: RingfenceHealthHandover
         exp_alerts:
           - exp_labels: {severity: warning, volume: vol0, instance: a, reason: unhealthy}
             exp_annotations:
-              writable: Not known.
-              summary: 'a has handed vol0 over: unhealthy'
-              description: 'The volume can be written on the host that `ringfence status` names. `journalctl -u ringfenced | grep health` on a has what the check said.'
+              writable: It is not known whether the volumes can be written.
+              summary: 'a handed vol0 over because a health check failed: unhealthy'
+              description: 'Run `ringfence status` to see the new leader. Run `journalctl -u ringfenced | grep health` on a to see the output of the check.'
       - {eval_time: 20m, alertname: RingfenceHealthHandover}

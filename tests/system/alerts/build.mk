@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What Prometheus makes of the alert rules, and of the dashboard's queries.
+# Tests of the alert rules and the dashboard queries with Prometheus.
 
 .PHONY: check-alerts check-fault-reporting check-fault-reporting-quick
 
 check-alerts:
 	@tests/lib/run alerts tests/system/alerts/alerts.sh
 
-# Each fault against each place that tells of it; the table is in the log.
+# Checks that every output reports each fault, and prints the table of delays from the log.
 check-fault-reporting: all
 	@tests/lib/run fault-reporting tests/system/alerts/fault-reporting.sh && cat $(B)/logs/fault-reporting/fault-reporting.log
 

@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What people and programs are told: each fault against the eight places that tell of it, with
-# the real Prometheus. A cell is the number of seconds after which it was found there; all are
-# asked at the same time. In each place it has cause, device and next step. Log and hooks say it
-# once, and all take it back when it is over.
+# Injects each fault into a three-node cluster and checks that eight outputs report it: status,
+# log, hooks, metrics, the alerts of a real Prometheus, exporter, agents and doctor. All outputs
+# are polled in parallel, and the result table shows the seconds until each one reported the fault.
+# The log and the hooks must report a fault once, and the fault must clear afterwards.
 #
-# The alerts are the shipped ones, but they wait for 1 s only (`for:`).
+# The test uses the shipped alert rules, with `for:` shortened to 1 s.
 # limit: 240
 . "$(dirname "$0")/../../lib/lab.sh"
 
@@ -18,16 +18,16 @@ declare -a LINES
 ROWS=() WHY=()
 ALL="1 2 3"
 SUSPECT_MS=2000
-BY_DISK_MS=3000 # another host notices, and says so in its slot: two beats more
-NOBODY="No host that answers can write vol0"
-BUSY_MS=10000 # what the programs that ask may take longer on a busy machine
+BY_DISK_MS=3000 # A fault that a peer reports in its slot takes two more heartbeats.
+NOBODY="No reachable host can write vol0"
+BUSY_MS=10000 # The polling programs may take this much longer on a busy machine.
 
 lab_conf_more() {
 	printf '\n[health]\ncommand = test ! -e %s/sick%s\nleader-command = test ! -e %s/broken\n' "$LAB" "$1" "$LAB"
 	printf 'interval = 1800ms\ntimeout = 1800ms\nstart-period = 100ms\n\n[hooks]\ndir = %s/hooks\n' "$LAB"
 }
 
-# ---- the places: NODE CAUSE TEXT ----
+# Each in_OUTPUT function takes NODE CAUSE TEXT and succeeds if that output reports the fault.
 
 in_status() {
 	tool "$1" status 2>&1 | grep -Eq -- "^vol0: .*$3" &&
@@ -38,7 +38,7 @@ in_hooks() { tail -n "+$((TELLS + 1))" "$LAB/tells" | grep -Eq -- "^$1 degraded 
 in_metrics() { tool "$1" metrics 2>&1 | grep -Eq "^ringfence_trouble\{.*cause=\"$2\".* 1$"; }
 in_exporter() { in_node 3 curl -s -m 2 "http://10.99.0.$1:9847/metrics" | grep -Eq "^ringfence_trouble\{.*cause=\"$2\".* 1$"; }
 in_agents() { ocf "$1" monitor 2>&1 | grep -Eq -- "$AGENTS"; }
-# It goes on to look at the disks, and hangs where one does: what it has said by then counts.
+# doctor can hang on a stalled disk, so it runs in the background and its partial output is used.
 in_doctor() {
 	grep -Eqs -- "^(WARN|FAIL) .*vol0: .*$3" "$LAB/doctor" && return 0
 	{ [ -z "${DOCTOR:-}" ] || lab_has_exited "$DOCTOR"; } && in_status "$@" || return 1
@@ -59,13 +59,11 @@ ocf() {
 		OCF_RESKEY_CRM_meta_on_node="$1" "$LAB_ROOT/tools/integration/agents/ocf/volume" "$2"
 }
 
-# ---- a fault ----
-
 now_ms() {
 	say $((${EPOCHREALTIME//[!0-9]/} / 1000))
 }
 
-# The leader, promoted as Pacemaker would; what was said until now does not count.
+# Promote the leader as Pacemaker would, and record the log positions so that older lines are ignored.
 before() {
 	local i
 	must 30 "a leader" lab_find_leader
@@ -81,21 +79,22 @@ before() {
 	BEGUN=$(now_ms)
 }
 
-# Until it is there; writes how long that took.
+# Poll one output until it reports the fault, and store the elapsed milliseconds.
 ask() {
 	local place=$1
 	shift
 	wait_until 30 "in_$place" "$@" && echo $(($(now_ms) - BEGUN)) >"$LAB/cell.$place"
 }
 
-# said_after NODE CAUSE: milliseconds from the fault to the line of the log.
+# said_after NODE CAUSE: print the milliseconds from the injection to the log line.
 said_after() {
 	local at
 	at=$(tail -n "+$((LINES[$1] + 1))" "$LAB/node$1.log" | sed -n "s/ [a-z]* degraded .* cause=$2 .*//p" | head -n 1)
 	say $(($(date -d "${at:-now + 1 hour}" +%s%3N) - BEGUN))
 }
 
-# told FAULT NODE CAUSE TEXT ALERT AGENTS: an agent that has nothing to say of it: "- WHY".
+# told FAULT NODE CAUSE TEXT ALERT AGENTS: check that all outputs report the fault in time.
+# AGENTS is "- REASON" if the resource agent is not expected to report the fault.
 told() {
 	local fault=$1 node=$2 cause=$3 text=$4 place ms row slow=
 	ALERT=$5 AGENTS=$6
@@ -120,25 +119,25 @@ told() {
 	done
 	ROWS+=("$row")
 	say "$row"
-	# by its own clock, whoever asks when: a beat and a look after the suspect time
+	# The log timestamp may be one heartbeat and one poll later than the suspect timeout.
 	ms=$(said_after "$node" "$cause")
 	[ "$ms" -le $(((WITHIN_MS + 1500) * ${RF_LIMIT_FACTOR:-1})) ] || slow+=" daemon, after $ms ms"
 	[ -z "$slow" ] || lab_fail "$fault: not told in time ($cause, '$text') by:$slow"
 	over_node=$node over_cause=$cause
 }
 
-# That the disk was slow is told for a minute more, and is no fault of this table.
+# Succeed if the node has no fault. timing-misfit is ignored, because it lasts for another minute.
 well() {
 	tool "$1" --json status | json_true '.volumes[0].trouble_cause | . == null or . == "timing-misfit"'
 }
 quiet() {
 	! firing | grep -Eq "^${ALERT%% *} "
 }
-# times PATTERN: lines of standard input.
+# times PATTERN: count the matching lines of standard input.
 times() {
 	grep -Ec -- "$1"
 }
-# By log and hooks of that node: DEGRADED RECOVERED. Hooks hear when nothing else is wrong, either.
+# Print the number of degraded and recovered reports, first in the log and then in the hooks.
 counts() {
 	local log
 	log=$(tail -n "+$((LINES[over_node] + 1))" "$LAB/node$over_node.log")
@@ -146,40 +145,40 @@ counts() {
 	log=$(tail -n "+$((TELLS + 1))" "$LAB/tells" | grep "^$over_node ")
 	say "$(times "degraded vol0 $over_cause:" <<<"$log") $(times 'recovered vol0' <<<"$log")"
 }
-# That the disk was slow is noticed every five seconds: before all was well again, or after.
+# The recovered hook runs only when all faults have cleared, so timing-misfit can delay it.
 once() {
 	local all=1
 	tool "$over_node" --json status | json_true '.volumes[0].trouble == null' || all='[01]'
 	[[ $(counts) =~ ^"1 1"$'\n'"1 "$all$ ]]
 }
 
-# Said once, taken back once, there and everywhere.
+# Check that the fault has cleared on all nodes, and was reported and cleared exactly once.
 over() {
 	local i
 	for i in $ALL; do
 		must 70 "$1 is over: nothing is wrong at node $i" well "$i"
 	done
 	must 30 "$1 is over: $ALERT fires no more" quiet
-	! grep -h 'nobody leads: this node tries again' "$LAB"/node?.log || lab_fail "$1: told when it was over"
+	! grep -h 'no leader: This node is retrying' "$LAB"/node?.log || lab_fail "$1: told when it was over"
 	wait_until 10 once || lab_fail "$1: not said and taken back once each, by log and hooks: $(counts)"
 }
 
-# ---- the faults: each with what it is to be told as ----
+# Each of the following functions injects one fault, checks its reports and removes it.
 
 server_dead() {
 	WRITABLE=$NOBODY
 	kill -KILL "$LAB_TARGET"
 	wait "$LAB_TARGET" 2>/dev/null
-	told "NBD server dead" "$LAB_LEADER" fence 'no answer from .*nbd.*ringfence-target' \
-		'RingfenceFenceSilent .* vol0 cannot be used .*sock' 'nobody can write'
+	told "NBD server dead" "$LAB_LEADER" fence 'Cannot reach .*nbd.*ringfence-target' \
+		'RingfenceFenceSilent .* vol0 cannot be used .*sock' 'Cannot reach .*nbd'
 	lab_target
 }
 
 server_hangs() {
 	WRITABLE=$NOBODY
 	kill -STOP "$LAB_TARGET"
-	told "NBD server hangs" "$LAB_LEADER" fence 'no answer from .*nbd.*ringfence-target' \
-		'RingfenceFenceSilent .* vol0 cannot be used .*sock' 'no answer from .*nbd'
+	told "NBD server hangs" "$LAB_LEADER" fence 'Cannot reach .*nbd.*ringfence-target' \
+		'RingfenceFenceSilent .* vol0 cannot be used .*sock' 'Cannot reach .*nbd'
 	kill -CONT "$LAB_TARGET"
 }
 
@@ -188,26 +187,26 @@ fencer_hangs() {
 	local pid
 	pid=$(pgrep -P "${LAB_DAEMON[$LAB_LEADER]}" -f ringfence-fencer)
 	kill -STOP "$pid"
-	told "fencer hangs" "$LAB_LEADER" fence 'its fencer does not answer; .*restart ringfenced' \
-		'RingfenceFenceSilent .* vol0 cannot be used' 'its fencer does not answer'
+	told "fencer hangs" "$LAB_LEADER" fence 'fencer process is not responding.*[Rr]estart ringfenced' \
+		'RingfenceFenceSilent .* vol0 cannot be used' 'fencer process is not responding'
 	kill -CONT "$pid"
 }
 
 LEASE="- it leads until its lease ends; that is a failure then"
 
 disk_fails() {
-	WRITABLE="($WRITABLE|$NOBODY)" # until the lease ends
+	WRITABLE="($WRITABLE|$NOBODY)" # The volume stays writable until the lease expires.
 	lab_path_fail 1 read
 	lab_path_fail 1 write
-	told "quorum disk fails" "$LAB_LEADER" quorum-disk "quorum disk ${LAB_PATH_DEV[1]} .*Look at the device" \
+	told "quorum disk fails" "$LAB_LEADER" quorum-disk "Quorum disk ${LAB_PATH_DEV[1]} .*Check the device" \
 		"RingfenceQuorumDisksTooFew .*${LAB_PATH_DEV[1]}" "$LEASE"
 	lab_path_repair 1
 }
 
 disk_hangs() {
-	WRITABLE="($WRITABLE|$NOBODY)" # until the lease ends
+	WRITABLE="($WRITABLE|$NOBODY)" # The volume stays writable until the lease expires.
 	lab_path_stall 1
-	told "quorum disk hangs" "$LAB_LEADER" heartbeat "quorum disk ${LAB_PATH_DEV[1]} .*Look at the device" \
+	told "quorum disk hangs" "$LAB_LEADER" heartbeat "Quorum disk ${LAB_PATH_DEV[1]} .*Check the device" \
 		"RingfenceHeartbeatStopped " "$LEASE"
 	lab_path_resume 1
 }
@@ -218,7 +217,7 @@ multicast_dies() {
 		lab_filter "$i" "chain in { type filter hook input priority 0; ip daddr 224.0.0.0/4 drop; ip6 daddr ff00::/8 udp dport 7411 drop; }"
 	done
 	WITHIN_MS=$BY_DISK_MS
-	told "multicast dies" "$LAB_LEADER" no-multicast 'node [1-3] .* at 10.99.*ringfence doctor' \
+	told "multicast dies" "$LAB_LEADER" no-multicast 'Node [1-3] .* at 10.99.*ringfence doctor' \
 		'RingfenceMulticastLost .*can be written' "- the volume is led and written as before"
 	for i in $ALL; do
 		lab_heal "$i"
@@ -233,8 +232,8 @@ nobody_wants() {
 		expect_exit 0 tool "$i" reload
 	done
 	expect_exit 0 tool "$LAB_LEADER" resign "$LAB_VOLUME"
-	told "nobody wants to" "$LAB_LEADER" abstains 'nobody leads: .*priority = 0' \
-		'RingfenceNoLeader .*abstains' 'leadership of epoch .* lost'
+	told "nobody wants to" "$LAB_LEADER" abstains 'no leader: .*priority = 0' \
+		'RingfenceNoLeader .*abstains' 'lost the leadership of epoch'
 	for i in $ALL; do
 		sed -i "/^priority = 0/d" "$LAB/node$i.conf"
 		expect_exit 0 tool "$i" reload
@@ -244,7 +243,7 @@ nobody_wants() {
 daemon_dead() {
 	local dead=$LAB_LEADER
 	lab_kill_node "$dead"
-	told "daemon dead" "$OTHER" node-silent "node $dead .*gives no sign.*systemctl status ringfenced" \
+	told "daemon dead" "$OTHER" node-silent "Node $dead .*is not responding.*systemctl status ringfenced" \
 		"RingfenceNodeSilent node $dead" "- of another host; the one there says 'is its service running?'"
 	lab_node "$dead"
 }
@@ -255,8 +254,8 @@ majority_lost() {
 	[ "$dead" != "$LAB_LEADER" ] || dead=$((dead % 3 + 1))
 	lab_kill_node "$dead"
 	lab_kill_node "$LAB_LEADER"
-	told "majority lost" "$OTHER" votes "nobody leads: 1 of 2 votes are there; node" \
-		"RingfenceNoLeader .*nobody can write.* votes" "- of other hosts; this one was not promoted"
+	told "majority lost" "$OTHER" votes "no leader: 1 of 2 votes required for a quorum are available. Node" \
+		"RingfenceNoLeader .*no host can write.* votes" "- of other hosts; this one was not promoted"
 	lab_node "$dead"
 	lab_node "$LAB_LEADER"
 }
@@ -265,8 +264,8 @@ hook_fails() {
 	WRITABLE=$NOBODY
 	touch "$LAB/refuse"
 	expect_exit 0 tool "$LAB_LEADER" resign "$LAB_VOLUME"
-	WITHIN_MS=4000 # the hosts try in turn: the fault of this one begins with its try
-	told "reconcile fails" "$OTHER" hook-fails "nobody leads: the hook reconcile of this node fails" \
+	WITHIN_MS=4000 # The hosts campaign in turn, so this node's fault starts later.
+	told "reconcile fails" "$OTHER" hook-fails "no leader: The reconcile hook failed on this node" \
 		"RingfenceNoLeader .*hook-fails" "- this one was not promoted"
 	rm "$LAB/refuse"
 	expect_exit 0 tool "$OTHER" resume
@@ -274,7 +273,7 @@ hook_fails() {
 
 host_sick() {
 	touch "$LAB/sick$OTHER"
-	told "host check fails" "$OTHER" barred 'the health command of this node fails' \
+	told "host check fails" "$OTHER" barred 'The health command of this node fails' \
 		"RingfenceTrouble .*barred" "- this one was not promoted"
 	rm "$LAB/sick$OTHER"
 }
@@ -286,21 +285,19 @@ service_broken() {
 	rm "$LAB/broken"
 }
 
-# Prometheus is at node 3.
+# Node 3 is never disconnected, because it runs Prometheus.
 host_cut() {
 	local cut=$((LAB_LEADER == 1 ? 2 : 1))
 	lab_cut "$cut"
 	WITHIN_MS=$BY_DISK_MS
-	told "host cut off" "$LAB_LEADER" no-multicast "node $cut .*does not hear this host.*ringfence doctor" \
+	told "host cut off" "$LAB_LEADER" no-multicast "Node $cut .*does not receive multicast from this host.*ringfence doctor" \
 		"RingfenceMulticastLost .*can be written" "- the volume is led and written as before"
 	lab_heal "$cut"
 }
 
-# ---- the laboratory ----
-
-# Slower than in other tests: a busy machine is none of the faults.
+# The timings are longer than in other tests, so that machine load does not cause a fault.
 lab_begin 3 --heartbeat 500ms --suspect ${SUSPECT_MS}ms --isolation 3s --lease 6s --slot-timeout 3s --inflight 7s
-lab_path 1 # of all three
+lab_path 1 # All three nodes share this path.
 LAB_PATH_DEV[2]=${LAB_PATH_DEV[1]}
 LAB_PATH_DEV[3]=${LAB_PATH_DEV[1]}
 mkdir -m 755 "$LAB/hooks"
@@ -332,9 +329,7 @@ scraped() {
 must 40 "Prometheus reads all three" scraped
 say "$(printf '%-17s' "seconds until told")$(printf '%9s' "${places[@]}")"
 
-# ---- the table ----
-
-# RF_FAULTS: only these.
+# RF_FAULTS selects a subset of the faults.
 for fault in ${RF_FAULTS:-server_dead server_hangs fencer_hangs disk_fails multicast_dies host_cut nobody_wants majority_lost daemon_dead hook_fails host_sick service_broken disk_hangs}; do
 	before
 	$fault

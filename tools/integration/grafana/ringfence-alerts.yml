@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Alert rules for Prometheus. Each says what happened and where to look first; its annotation
-# `writable` says whether the volumes that it is about can be written now.
-# `job="ringfence"`: name the scrape job so, or change it here.
+# Prometheus alert rules for ringfence. ringfence-troubleshooting(7) explains each alert.
+# The annotation `writable` states whether the affected volumes can currently be written.
+# The rules assume a scrape job named "ringfence". Change `job="ringfence"` if yours differs.
 #
-# Volumes of two clusters may have one name: ringfence_volume_info says in which area each lies, and
-# which node speaks. Daemons that do not have it yet are taken by the name of the volume alone.
+# Volumes of different clusters can have the same name, so the rules join on
+# ringfence_volume_info, which identifies the area and the reporting node. For older daemons
+# without that metric, the rules fall back to the volume name.
 groups:
   - name: ringfence
     rules:
@@ -20,12 +21,12 @@ groups:
             {{ $leaders := "ringfence_is_leader == 1 and ringfence_lease_remaining_seconds > 0 unless ringfence_fence_failing == 1" -}}
             {{ $led := printf "(ringfence_volume_info and on (job, instance, volume) (%s))" $leaders -}}
             {{ with printf "%s unless on (area, volume) %s" $volumes $led | query -}}
-            No host that answers can write{{ range sortByLabel "volume" . }} {{ .Labels.volume }}{{ end }} now.
-            {{- else }}{{ if query $volumes }}{{ or $labels.volume "Every volume" }} can be written now.{{ else }}Not known.{{ end }}{{ end }}
-          summary: "{{ $labels.instance }}: the ringfence daemon, or its exporter, does not answer"
-          description: "On the host: `ringfence status`, then `systemctl status ringfenced ringfence-exporter`."
+            No reachable host can write{{ range sortByLabel "volume" . }} {{ .Labels.volume }}{{ end }} now.
+            {{- else }}{{ if query $volumes }}{{ or $labels.volume "Every volume" }} can be written now.{{ else }}It is not known whether the volumes can be written.{{ end }}{{ end }}
+          summary: "{{ $labels.instance }}: ringfenced or ringfence-exporter is not responding"
+          description: "Check that the host is up. On the host, run `ringfence status` and `systemctl status ringfenced ringfence-exporter`."
 
-      # With the node exporter's textfiles `up` is that of the node exporter.
+      # With the textfile collector, `up` describes the node exporter and stays 1 if ringfenced exits.
       - alert: RingfenceDaemonGone
         expr: >
           (last_over_time(ringfence_watchdog_armed[1d]) unless ringfence_watchdog_armed)
@@ -35,8 +36,8 @@ groups:
           severity: critical
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: there were figures of a ringfence daemon, now there are none"
-          description: "On the host: `ringfence status`, then `systemctl status ringfenced`. Was ringfence taken off this host on purpose, or the way of scraping changed, this ends after a day."
+          summary: "{{ $labels.instance }}: the ringfence metrics have disappeared, so ringfenced is probably down"
+          description: "On the host, run `ringfence status` and `systemctl status ringfenced`. If you removed ringfence from the host or changed how it is scraped, this alert clears after one day."
 
       - alert: RingfenceFiguresOld
         expr: time() - node_textfile_mtime_seconds{file=~".*ringfence.*"} > 300
@@ -45,11 +46,11 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: the figures of ringfence have not been written for five minutes"
-          description: "What they say is no longer so. Whatever runs `ringfence metrics --textfile` (a timer, cron) has stopped."
+          summary: "{{ $labels.instance }}: the ringfence metrics file has not been updated for five minutes"
+          description: "The metrics of this host are stale. Check the timer or cron job that runs `ringfence metrics --textfile`."
 
       - alert: RingfenceNoLeader
-        # Nobody is known to lead, or the one who owns the epoch cannot begin or end.
+        # Either no node knows of a leader, or the epoch's owner cannot finish a takeover or release.
         expr: >
           max by (area, cluster, volume) (
           ringfence_has_leader * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info
@@ -62,14 +63,14 @@ groups:
           severity: critical
         annotations:
           writable: *writable
-          summary: "volume {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has no leader: nobody can write"
+          summary: "volume {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} has no leader, so no host can write to it"
           description: >-
             {{ with printf "count by (reason) (ringfence_waiting{volume='%s'} == 1 and on (job, instance, volume) ringfence_volume_info{area='%s'})" $labels.volume $labels.area | query -}}
             Waiting for:{{ range . }} {{ .Labels.reason }} ({{ .Value }} hosts){{ end }}. {{ end -}}
-            `ringfence status` on each host says it in words; `ringfence verify DEVICE` reads the disk without a daemon.
+            Run `ringfence status` on each host to see the reason and the remedy. To check the quorum disks without a daemon, run `ringfence verify DEVICE`.
 
       - alert: RingfenceTwoLeaders
-        # Two nodes: one that is scraped in two ways is one.
+        # Count nodes instead of scrape targets, because one node can be scraped twice.
         expr: >
           count by (area, cluster, volume) (max by (area, cluster, volume, node) (
           ringfence_is_leader * on (job, instance, volume) group_left (area, cluster, node) ringfence_volume_info
@@ -79,11 +80,11 @@ groups:
           severity: critical
         annotations:
           writable: *writable
-          summary: "two hosts say that they lead {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
-          description: "Metrics of different moments can overlap during a handover, but not for a minute. Stop writers, keep `ringfence dump --record claims DEVICE`."
+          summary: "possible split brain: more than one host reports that it leads {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }}"
+          description: "Scrapes can overlap briefly during a handover, but not for a minute. Stop the applications that write to the volume, and save the output of `ringfence dump --record claims DEVICE`. See SPLIT BRAIN in ringfence-troubleshooting(7)."
 
       - alert: RingfenceLeaderChanges
-        # Each leadership has an epoch of its own. 0: a daemon that has just begun.
+        # Each leader change increases the epoch. Epoch 0, from a daemon that has just started, is ignored.
         expr: >
           max by (area, cluster, volume) (
           ringfence_epoch * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info
@@ -95,8 +96,8 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "volume {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} changes its leader again and again"
-          description: "`ringfence events --follow` names the cause of each; slow disks show in ringfence_lease_renewal_duration_seconds."
+          summary: "volume {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is flapping: its leader changed more than 4 times in 15 minutes"
+          description: "Run `ringfence history DEVICE` to see the cause of each change. Check ringfence_lease_renewal_duration_seconds for slow quorum disks."
 
       - alert: RingfenceLeaseRanOut
         expr: increase(ringfence_lease_renewals_total{result=~"late|expired"}[10m]) > 0
@@ -104,8 +105,8 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: leases of {{ $labels.volume }} were renewed too late"
-          description: "The quorum disk is slower than the timings allow: `ringfence timing --explain`, `ringfence tune`."
+          summary: "{{ $labels.instance }}: the lease on {{ $labels.volume }} expired before it was renewed"
+          description: "The quorum disks are slower than the timings allow, or the host stalled. Run `ringfence timing --explain` to compare the latency with the timings, and `ringfence tune` to get longer timings."
 
       - alert: RingfenceMarginSmall
         expr: >
@@ -116,8 +117,8 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: one renewal of {{ $labels.volume }} in a hundred takes more than 250 ms"
-          description: "Compare with the lease: `ringfence timing --explain`."
+          summary: "{{ $labels.instance }}: more than 1% of the lease renewals of {{ $labels.volume }} take longer than 250 ms"
+          description: "Slow renewals can cause a failover. Run `ringfence timing --explain` to compare the latency with the lease."
 
       - alert: RingfenceDiskErrors
         expr: >
@@ -129,8 +130,8 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: operations on quorum disk {{ $labels.disk }}{{ with $labels.device }} ({{ . }}){{ end }} fail: {{ $labels.kind }}"
-          description: "`ringfence status` says whether volumes can be written; look at the device and its path there, then `ringfence verify {{ with $labels.device }}{{ . }}{{ else }}DEVICE{{ end }}`."
+          summary: "{{ $labels.instance }}: I/O operations on quorum disk {{ $labels.disk }}{{ with $labels.device }} ({{ . }}){{ end }} fail: {{ $labels.kind }}"
+          description: "Run `ringfence status` on the host to see whether volumes are affected. Check the device and its paths, then run `ringfence verify {{ with $labels.device }}{{ . }}{{ else }}DEVICE{{ end }}`."
 
       - alert: RingfenceQuorumDisksTooFew
         expr: >
@@ -142,8 +143,8 @@ groups:
         annotations:
           writable: *writable
           summary: >-
-            {{ $labels.instance }}: only {{ $value }} quorum disks work, that is too few: this host cannot lead{{ with printf "ringfence_trouble{cause='quorum-disk',instance='%s'}" $labels.instance | query }} ({{ . | first | label "device" }}){{ end }}
-          description: "Is it so on every host, nobody can write. `ringfence status` on {{ $labels.instance }} names each device that fails, and why."
+            {{ $labels.instance }}: only {{ $value }} quorum disks work, which is not a majority, so this host cannot lead{{ with printf "ringfence_trouble{cause='quorum-disk',instance='%s'}" $labels.instance | query }} ({{ . | first | label "device" }}){{ end }}
+          description: "If all hosts are affected, no host can write. Run `ringfence status` on {{ $labels.instance }} to see each failed device and its error."
 
       - alert: RingfenceQuorumDiskLost
         expr: >
@@ -157,8 +158,8 @@ groups:
         annotations:
           writable: *writable
           summary: >-
-            {{ $labels.instance }}: a quorum disk is missing; one more may end every leadership{{ with printf "ringfence_trouble{cause='quorum-disk',instance='%s'}" $labels.instance | query }} ({{ . | first | label "device" }}){{ end }}
-          description: "Volumes can be written still. `ringfence status` on {{ $labels.instance }} names the device; `ringfence repair --replace` puts a new one in its place."
+            {{ $labels.instance }}: a quorum disk has failed, and another failure may stop all volumes{{ with printf "ringfence_trouble{cause='quorum-disk',instance='%s'}" $labels.instance | query }} ({{ . | first | label "device" }}){{ end }}
+          description: "A majority of the quorum disks still works. Run `ringfence status` on {{ $labels.instance }} to identify the device. Restore it, or initialize a new disk with `ringfence repair --replace`."
 
       - alert: RingfenceDiskDamaged
         expr: max by (area, disk) (ringfence_damaged_records) > 0
@@ -167,8 +168,8 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "quorum disk {{ $labels.disk }} has {{ $value }} records that cannot be read"
-          description: "`ringfence status` names them, and what mends each."
+          summary: "quorum disk {{ $labels.disk }} has {{ $value }} corrupt or unreadable records"
+          description: "Run `ringfence status` to see each record and its remedy."
 
       - alert: RingfenceHeartbeatStopped
         expr: ringfence_heartbeat_age_seconds > 30
@@ -176,8 +177,8 @@ groups:
           severity: critical
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: the daemon runs, but its heartbeat does not reach the quorum disks"
-          description: "It leads nothing. `ringfence status` and the daemon's log say whether the disks are the reason; if they are not, restart ringfenced."
+          summary: "{{ $labels.instance }}: ringfenced is running, but its heartbeat does not reach the quorum disks"
+          description: "This host cannot lead any volume. Check `ringfence status` and the log for errors of the quorum disks. If the disks work, restart ringfenced."
 
       - alert: RingfenceNodeSilent
         expr: min by (area, node) (ringfence_peer_last_seen_seconds) > 30
@@ -186,8 +187,8 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "node {{ $labels.node }} is neither heard nor seen on the disk by anybody"
-          description: "Volumes can be written while enough others vote. Look at that host, then at `systemctl status ringfenced` there."
+          summary: "node {{ $labels.node }} sends no heartbeat over the network or the quorum disks"
+          description: "Volumes can be written while the remaining nodes have a quorum. Check that host, then run `systemctl status ringfenced` there."
 
       - alert: RingfenceWritesRefused
         expr: increase(ringfence_gate_refused_total{reason=~"stale|superseded|expired"}[10m]) > 0
@@ -195,13 +196,13 @@ groups:
           severity: info
         annotations:
           writable: *writable
-          summary: "stale writes to {{ $labels.volume }} were refused ({{ $labels.reason }})"
-          description: "The fence did its work. Find out who wrote: the target's log names node and epoch (`journalctl -u ringfence-target`; of a gate: `dmesg`)."
+          summary: "the fence rejected stale writes to {{ $labels.volume }} ({{ $labels.reason }})"
+          description: "The rejected writes did not reach the volume. To identify the writer, run `journalctl -u ringfence-target` on the NBD server, or `dmesg` on a host with a gate."
 
       - alert: RingfenceFenceFails
-        # A result is not there before it first happened: `increase` does not see that. Not for
-        # a host that was not asked then: what it tells may be long over.
-        # "stale" is no failure: a newer epoch rules, and the fence says so.
+        # A series appears with the first such result, which `increase` misses. The second part covers
+        # that case, but only for hosts that were scraped 10 minutes ago, so old failures do not fire.
+        # The result "stale" is not a failure. It means that the fence knows of a newer epoch.
         expr: >
           increase(ringfence_fence_operations_total{way=~"grant|revoke|evict",result=~"failed|uncertain|busy"}[10m]) > 0
           or (ringfence_fence_operations_total{way=~"grant|revoke|evict",result=~"failed|uncertain|busy"} > 0
@@ -211,11 +212,12 @@ groups:
           severity: critical
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: the fence of {{ $labels.volume }} answers {{ $labels.way }} with {{ $labels.result }}"
-          description: "This host can begin or end no leadership in order; who led before may write on. `ringfence status` says who leads, `journalctl -u ringfenced | grep fencer` has the driver's own words."
+          summary: "{{ $labels.instance }}: the fence operation {{ $labels.way }} on {{ $labels.volume }} returned {{ $labels.result }}"
+          description: "This host may be unable to take over or release the volume, and the previous leader may not be fenced. Run `ringfence status` to see the leader, and `journalctl -u ringfenced | grep fencer` to see the error."
 
       - alert: RingfenceFenceSilent
-        # Daemons that do not tell it yet ask every five seconds where a volume has a leader.
+        # Older daemons lack ringfence_fence_failing. They poll the fence every five seconds while
+        # the volume has a leader, so the rule counts their failed status requests.
         expr: >
           ringfence_fence_failing == 1
           or (increase(ringfence_fence_operations_total{way="status",result=~"failed|uncertain|busy"}[1m]) > 3
@@ -227,7 +229,7 @@ groups:
           writable: *writable
           summary: >-
             {{ $labels.instance }}: the fence of volume {{ $labels.volume }} cannot be used{{ with printf "ringfence_trouble{cause='fence',instance='%s',volume='%s'}" $labels.instance $labels.volume | query }} ({{ . | first | label "device" }}){{ end }}
-          description: "With `fence = target` nobody can write: its server is down, start it (`systemctl status ringfence-target` there). With a gate or reservations this host cannot lead. `ringfence status` on {{ $labels.instance }} names address or device."
+          description: "Run `ringfence status` on {{ $labels.instance }} to see the address or device. With `fence = target`, no host can write while the NBD server is down, so run `systemctl status ringfence-target` on the storage host. With a gate or reservations, this host cannot lead."
 
       - alert: RingfenceMulticastLost
         expr: ringfence_health{reason="no-multicast"} == 1
@@ -236,8 +238,8 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: its multicast does not reach every node any more"
-          description: "Volumes can be written: it goes on by unicast. Look for a switch or bridge that snoops IGMP without a querier, or a firewall: `ringfence doctor`."
+          summary: "{{ $labels.instance }}: multicast from this host does not reach all nodes"
+          description: "Volumes can be written, because the host has switched to unicast. Check for a firewall, or a switch or bridge that snoops IGMP without a querier. Run `ringfence doctor`."
 
       - alert: RingfenceMessagesRejected
         expr: sum by (instance, reason) (rate(ringfence_messages_rejected_total{reason=~"key|seal|replay"}[5m])) > 1
@@ -246,11 +248,12 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }} refuses datagrams ({{ $labels.reason }})"
-          description: "Another cluster on this group, an old key on a host, or somebody who forges: `ringfence status` names a host with another key."
+          summary: "{{ $labels.instance }} is rejecting datagrams ({{ $labels.reason }})"
+          description: "Possible causes are an old key on a host, another cluster in the same multicast group, or forged datagrams. Run `ringfence status` to see which host has a different key."
 
       - alert: RingfenceHookFails
-        # An event is not there before its first run. A health check may fail while a service starts.
+        # A series appears with the first run of a hook, which `increase` misses. Health checks are
+        # excluded, because they can fail while a service starts.
         expr: >
           increase(ringfence_hook_runs_total{result!="ok",event!="health"}[15m]) > 0
           or (ringfence_hook_runs_total{result!="ok",event!="health"} > 0 unless ringfence_hook_runs_total offset 15m
@@ -259,8 +262,8 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: hook {{ $labels.event }} of {{ $labels.volume }} ended {{ $labels.result }}"
-          description: "Its output: `journalctl -u ringfenced | grep hook`. Only reconcile keeps a host from leading."
+          summary: "{{ $labels.instance }}: the {{ $labels.event }} hook of {{ $labels.volume }} did not succeed ({{ $labels.result }})"
+          description: "Run `journalctl -u ringfenced | grep hook` to see the output of the hook. If the reconcile hook fails, the host cannot become the leader."
 
       - alert: RingfenceServiceFails
         expr: ringfence_trouble{cause="service-fails"} == 1
@@ -269,8 +272,8 @@ groups:
           severity: critical
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }} leads {{ $labels.volume }}, and the check of its service fails"
-          description: "The volume can be written. `ringfence status` on {{ $labels.instance }} says why it stays there; run the leader-command of its configuration by hand."
+          summary: "{{ $labels.instance }} leads {{ $labels.volume }}, but its service check fails"
+          description: "The volume can be written. Run `ringfence status` on {{ $labels.instance }} to see why the volume was not handed over. Run the configured leader-command manually to find the cause."
 
       - alert: RingfenceHealthHandover
         expr: increase(ringfence_health_handovers_total[15m]) > 0
@@ -278,16 +281,16 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }} has handed {{ $labels.volume }} over: {{ $labels.reason }}"
-          description: "The volume can be written on the host that `ringfence status` names. `journalctl -u ringfenced | grep health` on {{ $labels.instance }} has what the check said."
+          summary: "{{ $labels.instance }} handed {{ $labels.volume }} over because a health check failed: {{ $labels.reason }}"
+          description: "Run `ringfence status` to see the new leader. Run `journalctl -u ringfenced | grep health` on {{ $labels.instance }} to see the output of the check."
 
       - alert: RingfenceMaintenance
         expr: max by (area) (ringfence_health{reason="maintenance"}) == 1
         labels:
           severity: info
         annotations:
-          summary: "area {{ $labels.area }} is in maintenance: there is no failover"
-          description: "Volumes can be written while their leaders live. `ringfence maintenance` says why and until when; `ringfence maintenance off` ends it."
+          summary: "area {{ $labels.area }} is in maintenance mode, so failover is disabled"
+          description: "Volumes can be written while their current leaders keep running. Run `ringfence maintenance` to see the reason and the end time, or `ringfence maintenance off` to end maintenance mode."
 
       - alert: RingfenceTrouble
         # Faults without a specific alert. `tests/lint/faults --write` generates the list.
@@ -297,8 +300,8 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: volume {{ $labels.volume }}: {{ $labels.cause }}{{ with $labels.device }} ({{ . }}){{ end }}"
-          description: "`ringfence status` on {{ $labels.instance }} says what it is, who leads and what to do."
+          summary: "{{ $labels.instance }}: volume {{ $labels.volume }} has a fault: {{ $labels.cause }}{{ with $labels.device }} ({{ . }}){{ end }}"
+          description: "Run `ringfence status` on {{ $labels.instance }} to see the details and the remedy. FAULTS in ringfence-status(8) lists all causes."
 
       - alert: RingfenceLoopSlow
         expr: >
@@ -309,5 +312,5 @@ groups:
           severity: warning
         annotations:
           writable: *writable
-          summary: "{{ $labels.instance }}: the daemon is scheduled more than 100 ms late"
-          description: "`ringfence doctor` says whether it has real-time priority and locked memory."
+          summary: "{{ $labels.instance }}: the event loop of ringfenced is delayed by more than 100 ms"
+          description: "Long delays can cause a failover. Run `ringfence doctor` to check that the daemon has real-time priority and locked memory."
