@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-status-keys: print the sections WORDS and KEYS of ringfence-status(8) from the status key
- * table and the fault table. It first checks the documentation columns against the JSON of two
- * sets of sample rows, one in which every value is unknown and one in which every value is
- * known.
+ * rf-status-keys prints generated parts of the manual as Markdown. It first checks the status
+ * key table against the JSON of two sets of sample rows, one in which every value is unknown
+ * and one in which every value is known.
  *
- * rf-status-keys --faults: print the cause and the alert of each fault, for tests/lint/faults.
+ * Without an option, it prints the sections FAULTS, VALUES and KEYS of ringfence-status(8).
+ * With --events, it prints the keys for ringfence-events(8). With --faults, it prints the cause
+ * and the alert of each fault, for tests/lint/faults.
  */
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,9 +77,7 @@ static void found(const char *object, const char *key, const char *what)
 	findings++;
 }
 
-/* ---- what the code prints ---- */
-
-/* KEY_str and KEY_hex say what KEY says. */
+/* Return true if `key` is the KEY_str or KEY_hex form of another key in the object. */
 static bool is_twin(struct json_object *o, const char *key)
 {
 	size_t n = strlen(key);
@@ -101,7 +101,7 @@ static void look_at(const char *object, const char *key, struct json_object *val
 		if (!strcmp(object_paths[keys[i].object], object) && !strcmp(keys[i].key, key))
 			break;
 	if (i == COUNT(keys)) {
-		found(object, key, "is printed and has no line in the table");
+		found(object, key, "is printed but has no row in status_keys.def");
 		return;
 	}
 	keys[i].was_null |= !value;
@@ -153,7 +153,10 @@ static void add_core_values(struct control_status *s)
 	}
 }
 
-/* One row of each kind that knows nothing, and one that knows all. */
+/*
+ * Check the JSON of the status. Each kind of row appears once with all values unknown and once
+ * with all values known.
+ */
 static void look_at_status(void)
 {
 	struct rf_ctl_area area[2] = {{.waiting = "x"},
@@ -231,15 +234,16 @@ static void judge_keys(void)
 		const char *object = object_paths[k->object];
 
 		if (!k->was_null && !k->had_value)
-			found(object, k->key, "is in the table and never printed");
+			found(object, k->key, "is in status_keys.def but is never printed");
 		else if (k->was_null && !k->null[0] && !k->is_from_core)
-			found(object, k->key, "can be null: say when");
+			found(object, k->key,
+			      "can be null, but status_keys.def does not document when");
 		else if (k->null[0] && !(k->was_null && k->had_value))
-			found(object, k->key, "the table says when it is null, and it is not");
+			found(object, k->key,
+			      "is documented as nullable, but the sample rows do not produce "
+			      "both forms");
 	}
 }
-
-/* ---- words ---- */
 
 static void look_at_word(const char *of, const char *word)
 {
@@ -250,7 +254,7 @@ static void look_at_word(const char *of, const char *word)
 			words[i].seen = true;
 			return;
 		}
-	found(of, word, "is a word that the table does not explain");
+	found(of, word, "is a value that has no WORD row in status_keys.def");
 }
 
 static void judge_words(void)
@@ -272,45 +276,86 @@ static void judge_words(void)
 		look_at_word("watchdog", watchdog_state_name(i));
 	for (i = 0; i < COUNT(words); i++)
 		if (!words[i].seen)
-			found(words[i].of, words[i].word, "is explained and never said");
+			found(words[i].of, words[i].word,
+			      "has a WORD row in status_keys.def but is never printed");
 }
 
-/* ---- the manual page ---- */
+#define PAGE_WIDTH 100
+#define TEXT_BYTES 1024
 
-static void troff(const char *text)
+/* Return the length of a reference such as "ringfence-tune(8)" at `text`, or 0 if there is
+ * none. */
+static size_t page_reference_length(const char *text)
 {
-	for (; *text; text++)
-		fputs(*text == '-' ? "\\-" : (char[2]){*text, 0}, stdout);
+	size_t n = strspn(text, "abcdefghijklmnopqrstuvwxyz-.");
+
+	if (strncmp(text, "ringfence", strlen("ringfence")) != 0 || text[n] != '(' ||
+	    !isdigit((unsigned char)text[n + 1]) || text[n + 2] != ')')
+		return 0;
+	return text[n + 3] == ']' ? 0 : n + 3; /* The reference may already be inside a link. */
 }
 
-static void item(const char *head, const char *unit, const char *text)
+/* Copy `text` to `out`, and turn each reference to a ringfence page into a Markdown link. */
+static void link_page_references(char out[TEXT_BYTES], const char *text)
 {
-	fputs(".TP\n.B ", stdout);
-	troff(head);
-	printf("%s%s%s\n", unit[0] ? "\\fR (" : "", unit, unit[0] ? ")" : "");
-	troff(text);
+	FILE *f = fmemopen(out, TEXT_BYTES, "w");
+
+	if (!f)
+		abort();
+	while (*text) {
+		int n = (int)page_reference_length(text);
+
+		if (n)
+			fprintf(f, "[%.*s](%.*s.%c.md)", n, text, n - 3, text, text[n - 2]);
+		else
+			fputc(*text, f);
+		text += n ? n : 1;
+	}
+	fclose(f);
+}
+
+/* Print one item of a tagged list. `unit` may be empty. */
+static void print_item(const char *name, const char *unit, const char *text)
+{
+	char linked[TEXT_BYTES];
+	size_t column = 0;
+
+	printf("\n- `%s`%s%s%s\n", name, unit[0] ? " (" : "", unit, unit[0] ? ")" : "");
+	link_page_references(linked, text);
+	for (const char *word = strtok(linked, " "); word; word = strtok(NULL, " ")) {
+		if (!column || column + 1 + strlen(word) > PAGE_WIDTH) {
+			fputs("\n ", stdout);
+			column = 1;
+		}
+		column += (size_t)printf(" %s", word);
+	}
+	putchar('\n');
 }
 
 static void print_health_flags(void)
 {
-#define HEALTH_FLAG(flag, name, manual) item(name, "", manual "\n");
+#define HEALTH_FLAG(flag, name, manual) print_item(name, "", manual);
 #include "daemon/lib/status/fault_table.def"
 	for (size_t i = 0; i < COUNT(faults); i++)
 		if (faults[i].health_flag)
-			item(faults[i].cause, "", "See the same name under trouble_cause.\n");
+			print_item(faults[i].cause, "", "See [FAULTS](#faults).");
 }
 
 static void print_faults(void)
 {
-	puts(".SS trouble_cause\n"
-	     "These are the faults of a volume, with the most serious first. The same names "
-	     "appear in\n"
-	     "the log lines degraded and recovered, in the hook of the event degraded, and in "
-	     "the\n"
-	     "metric trouble. Later releases can add faults.");
+	char text[TEXT_BYTES];
+
+	puts("\n## FAULTS\n\n"
+	     "This is the complete list of the faults of a volume, with the most serious "
+	     "first. The\n"
+	     "same names appear in the JSON key `trouble_cause`, in the log events `degraded` "
+	     "and\n"
+	     "`recovered`, in the `degraded` hook, and in the label `cause` of the metric\n"
+	     "`ringfence_trouble`. Later releases can add faults.");
 	for (size_t i = 0; i < COUNT(faults); i++) {
-		item(faults[i].cause, "", faults[i].manual);
-		printf("\nAlert: %s.\n", faults[i].alert);
+		snprintf(text, sizeof(text), "%s Alert: `%s`.", faults[i].manual,
+			 faults[i].alert);
+		print_item(faults[i].cause, "", text);
 	}
 }
 
@@ -331,38 +376,50 @@ static const char *get_unit_name(const struct key *k)
 	}
 }
 
-static void print_page(void)
+static void print_values(void)
 {
 	const char *group = "";
 
-	puts(".SH WORDS");
+	puts("\n## VALUES\n\n"
+	     "These values appear in the tables and in the JSON keys of the same name.");
 	for (size_t i = 0; i < COUNT(words); i++) {
 		if (strcmp(group, words[i].of))
-			printf(".SS %s\n", group = words[i].of);
-		item(words[i].word, "", words[i].meaning);
-		putchar('\n');
-		if (!strcmp(group, "health")) {
+			printf("\n### %s\n", group = words[i].of);
+		print_item(words[i].word, "", words[i].meaning);
+		if (!strcmp(group, "health"))
 			print_health_flags();
-			print_faults();
-		}
 	}
-	puts(".SH KEYS");
-	for (size_t i = 0; i < COUNT(keys); i++) {
-		const struct key *k = &keys[i];
+}
 
-		if (k->object != RF_STATUS_ROOT && strcmp(group, object_paths[k->object]))
-			printf(".SS %s\n", group = object_paths[k->object]);
-		item(k->key, get_unit_name(k), k->meaning);
-		if (k->null[0]) {
-			fputs(". Null when ", stdout);
-			troff(k->null);
-			putchar('.');
-		}
-		if (k->is_from_core)
-			printf("%s Null if the daemon is older than this key.",
-			       k->null[0] ? "" : ".");
-		putchar('\n');
+static void print_key(const struct key *k)
+{
+	char text[TEXT_BYTES];
+
+	snprintf(text, sizeof(text), "%s%s%s%s%s", k->meaning, k->null[0] ? " Null if " : "",
+		 k->null, k->null[0] ? "." : "",
+		 k->is_from_core ? " Null if the daemon is older than this key." : "");
+	print_item(k->key, get_unit_name(k), text);
+}
+
+static void print_status_keys(void)
+{
+	enum rf_status_object object = RF_STATUS_ROOT;
+
+	puts("\n## KEYS");
+	for (const struct key *k = keys; k < keys + COUNT(keys); k++) {
+		if (k->object == RF_STATUS_EVENT)
+			continue;
+		if (k->object != object)
+			printf("\n### %s\n", object_paths[object = k->object]);
+		print_key(k);
 	}
+}
+
+static void print_event_keys(void)
+{
+	for (const struct key *k = keys; k < keys + COUNT(keys); k++)
+		if (k->object == RF_STATUS_EVENT)
+			print_key(k);
 }
 
 int main(int argc, char **argv)
@@ -376,6 +433,13 @@ int main(int argc, char **argv)
 	look_at_events();
 	judge_keys();
 	judge_words();
-	print_page();
+	if (argc == 2 && !strcmp(argv[1], "--events")) {
+		print_event_keys();
+	} else {
+		print_faults();
+		print_values();
+		print_status_keys();
+	}
+	putchar('\n');
 	return findings ? 1 : 0;
 }
