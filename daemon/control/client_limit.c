@@ -23,9 +23,9 @@
 
 void rf_client_close(struct rf_control *c, struct client *k)
 {
+	/* A RUN client that disconnects counts as having reported that its command stopped. */
 	if (k->begun)
-		rf_control_wake(c); /* A RUN client that disconnects counts as having reported
-				       that its command stopped. */
+		rf_control_wake(c);
 	/*
 	 * close() removes a descriptor from the epoll set only if no other process shares the
 	 * open file. See epoll(7).

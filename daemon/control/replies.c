@@ -24,9 +24,9 @@ static void send_begin_event(struct rf_control *c, struct client *k,
 {
 	struct rf_ctl_event *e = &k->pending_event;
 
+	/* Send BEGIN only once per epoch, even if the client has already reported QUIET. */
 	if (k->begun || k->epoch == now->epoch)
-		return; /* Send BEGIN only once per epoch, even if the client has already
-			   reported QUIET. */
+		return;
 	memset(e, 0, sizeof(*e));
 	e->event = RF_CTL_EV_BEGIN;
 	e->role = RF_ROLE_ACTIVE;

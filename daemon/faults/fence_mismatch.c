@@ -65,9 +65,9 @@ void rf_fence_mismatch_check(struct volume_state *m)
 	struct rf_core_volume v;
 
 	rf_volume_core_view(m, &v);
+	/* Keep the last result, because it explains why this node does not take over. */
 	if (!v.has_leader)
-		return; /* Keep the last result, because it explains why this node does not take
-			   over. */
+		return;
 	if (v.leader_fence.kind && m->fence.id.server != RF_SERVER_SEPARATE)
 		describe_fence_mismatch(text, sizeof(text), m, &v);
 	rf_unsafe_set(m, RF_UNSAFE_MISMATCH, text);

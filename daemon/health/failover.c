@@ -218,9 +218,9 @@ void rf_failover_on_service_check(struct daemon *d, uint32_t volume, uint64_t ep
 	struct leader_health *leader = &d->failover->volume[volume].leader;
 	uint64_t now = rf_loop_clock_ns();
 
+	/* Ignore a result from an earlier leadership, or a check that could not be started. */
 	if (epoch != leader->epoch || (status < 0 && status != -ETIME))
-		return; /* Ignore a result from an earlier leadership, or a check that could not
-			   be started. */
+		return;
 	leader->started |= status == 0;
 	if (!leader->started && now - leader->since_ns < c->health_start_ms * RF_MS_NS)
 		return;

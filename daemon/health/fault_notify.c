@@ -48,9 +48,9 @@ static uint64_t leaderless_threshold_ns(const struct volume_state *m, uint32_t v
 	bool is_retrying = m->leaderless_reason == RF_WAIT_HOOK_FAILS ||
 			   m->leaderless_reason == RF_WAIT_GATE_FAILS;
 
+	/* The missing voters have already been silent for the suspect timeout. */
 	if (why == RF_WAIT_VOTES && fault_state[volume].was_led)
-		return 0; /* The missing voters have already been silent for the suspect
-			     timeout. */
+		return 0;
 	if (why == RF_WAIT_NOTHING && !is_retrying)
 		return 0;
 	if (why == RF_WAIT_NOTHING || slow[why] || !fault_state[volume].was_led)

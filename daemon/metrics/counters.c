@@ -86,9 +86,10 @@ void rf_metrics_on_decision(struct rf_metrics_volume *v, const struct rf_decisio
 
 void rf_metrics_on_leader(struct rf_metrics_volume *v, uint32_t leader, uint64_t epoch)
 {
+	/* A leader that was briefly unknown and returns with the same epoch is not a leader
+	 * change. */
 	if (!leader || epoch == v->leader_epoch)
-		return; /* A leader that was briefly unknown and returns with the same epoch is
-			   not a leader change. */
+		return;
 	v->leader_epoch = epoch;
 	v->leader_changes++;
 }

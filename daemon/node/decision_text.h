@@ -15,8 +15,8 @@
 
 #include "daemon/core/core.h"
 
-#define RF_DECISION_BYTES 320u /* This buffer size is sufficient for any formatted decision. \
-				*/
+/* This buffer size is sufficient for any formatted decision. */
+#define RF_DECISION_BYTES 320u
 
 /*
  * Format a decision into `out`, writing at most `bytes` including the NUL. Returns the length

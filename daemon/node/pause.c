@@ -52,9 +52,9 @@ void rf_pause_open(struct daemon *d, const char *socket)
 {
 	int n = snprintf(d->pause.path, sizeof(d->pause.path), "%s.paused", socket);
 
+	/* With an empty path, creating the marker fails later and reports the error. */
 	if (n < 0 || (size_t)n >= sizeof(d->pause.path))
-		d->pause.path[0] = 0; /* With an empty path, creating the marker fails later and
-					 reports the error. */
+		d->pause.path[0] = 0;
 	d->pause.since_unix_ns = read_pause_marker(d->pause.path);
 }
 
