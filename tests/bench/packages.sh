@@ -1,9 +1,10 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# PACKAGES=1 of the benchmarks, after lab.sh and crowd.sh: each node is a host with a systemd of
-# its own, the Debian packages, and the whole crowd. Its daemon is ringfenced.service as shipped,
-# but not started again by itself.
+# This fixture implements PACKAGES=1 for the benchmarks. Source it after lab.sh and crowd.sh.
+# Each node is a container with its own systemd, the Debian packages, and all extra processes
+# and mounts. The daemon runs as the packaged ringfenced.service, but without automatic
+# restarts.
 
 lab_use container
 
@@ -59,7 +60,7 @@ crowd_begin() {
 	done
 }
 
-# Its number out here.
+# Set LAB_DAEMON[NODE] to the process ID that the daemon has outside its container.
 daemon_found() {
 	local pid
 	while read -r pid; do
@@ -79,7 +80,8 @@ lab_spawn_daemon() {
 	must 30 "the daemon of node $1 runs" daemon_found "$1"
 }
 
-# All of it stands still at once, its systemd too. It is killed when it comes back.
+# Simulate a host failure by freezing the whole container, including its systemd. The container
+# is killed when the host is started again.
 host_dies() {
 	LAB_MARK=$("$LAB_BIN/rf-mark")
 	on_machine "$1" machine_freeze

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Two hosts, and the leader's cable is pulled: it has no carrier, knows which side is cut, and
-# leaves to the one whom clients reach. With the switch gone for both, the leader stays.
+# Removes the carrier from the leader of a two-node cluster. The leader must detect that it is
+# the isolated node and yield to the other one. If both nodes lose their carrier, the leader
+# must keep the volume.
 . "$(dirname "$0")/../lib/lab.sh"
 
 plug() {

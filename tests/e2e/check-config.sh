@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# ringfenced --check-config: a good file, one that is refused, one whose line says more than is done.
+# Runs `ringfenced --check-config` on valid files, invalid files, and a file in which the end of
+# a command would be ignored as a comment. Checks the exit status and the output.
 . "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin

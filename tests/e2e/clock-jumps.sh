@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 23: the wall clock of the leader jumps by an hour, forth and back, and
-# the boot clocks of two nodes differ by an hour: nothing happens.
+# Moves the wall clock of the leader forward and back by an hour, while the boot clocks of the
+# two nodes differ by an hour. The leadership must not be affected.
+# See tests/CASES 23.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 8, 18, 19, 28: daemons die together in the middle of a claim and come
-# back within a second; slots of the dead look alive at first. Epochs only grow,
-# waiting is bounded and announced.
+# Kills all daemons together, once also during a claim, and restarts them at once, while their
+# slots still appear to be in use. Epochs must only increase. A restarted daemon must log that
+# it waits, and the wait must be bounded.
+# See tests/CASES 8, 18, 19 and 28.
 . "$(dirname "$0")/../lib/lab.sh"
 
 epochs() {

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Commands answer on a healthy daemon; asked of one that hangs, each says so by itself
-# (`make bench-commands` says after how long). The live status and the events.
+# Checks that each command succeeds with a healthy daemon, and times out with an error if the
+# daemon hangs. `make bench-commands` measures those times. The test also checks `status -w` and
+# `events --follow`.
 . "$(dirname "$0")/../lib/lab.sh"
 . "$(dirname "$0")/../lib/commands.sh"
 

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Rule CRASHED: an incarnation may die while its very first slot write is under way; then the
-# disk says FREE and the write may still land. What the disk cannot tell, the host's
-# mark does: the next incarnation waits. One that left cleanly does not have to.
+# Checks rule CRASHED. If a daemon crashes during its first slot write, the slot still reads
+# FREE although the write may complete later. A marker file on the host must therefore make the
+# next daemon wait. After a clean shutdown, the next daemon must not wait.
 . "$(dirname "$0")/../lib/lab.sh"
 
 slot() { # the stride of node 1's slot: the first behind the superblock

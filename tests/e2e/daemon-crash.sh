@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Rule CRASH_RECORD: a daemon dies, and nothing starts it again. What outlives it ends its work and
-# says so on the disk; neither the others nor its next daemon wait the minute that is set here.
+# Checks rule CRASH_RECORD. The leader's daemon is killed and not restarted. Its state holder
+# process must end the leadership and record that on the disk, so that neither the other nodes
+# nor the next daemon wait for the 60-second lease to expire.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart
 

@@ -1,9 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 7, without a fence: a write that left the host of a leader is held below it
-# for longer than the lease, while the next leader writes the same block; then it is
-# let go, and it lands. This is the hole of `fence = expiry`, shown here, and said by
-# `ringfence status` (a target refuses such a write: tests/unit/nbdkit/epoch_switch.c).
+# Demonstrates the limitation of `fence = expiry`. A write of the leader is delayed in the
+# storage path for longer than the lease, while the next leader writes the same block. The stale
+# write then reaches the disk. `ringfence status` must warn about this risk.
+# tests/unit/nbdkit/epoch_switch.c shows that the NBD server rejects such a write.
+# See tests/CASES 7.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

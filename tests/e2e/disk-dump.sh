@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 27: dump, probe, slots and verify tell a device that cannot be read, one
-# that is not ours, and one that is damaged apart, and never exit 0 for any.
+# Checks that dump, probe, slots and verify distinguish an unreadable device, a device without a
+# quorum area, and a corrupt area, and never exit with 0 for any of them.
+# See tests/CASES 27.
 . "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# An area on which a node is alive is not formatted, not even with --force; when
-# the node has left, --force does it. verify of a living area finds nothing.
+# Checks that format refuses a quorum area with a running node, even with --force, and that
+# --force works after all nodes have stopped. verify must find no errors in an area that is in
+# use.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

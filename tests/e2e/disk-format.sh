@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 26: whatever holds something or is in use is refused with what was
-# found, nothing is written, nothing is asked off a terminal; --force is needed.
+# Checks that format requires --force for a device that contains data, and refuses a device that
+# is in use. It must report the reason, write nothing, and never prompt without a terminal.
+# See tests/CASES 26.
 . "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin wipefs mkfs.ext4 mkswap jq

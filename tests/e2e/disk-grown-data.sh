@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A LUN of an odd size, with data and behind them an area, grows to 3 TiB: nobody can try every
-# former end, and the data tell where theirs was.
+# Grows an odd-sized LUN with a quorum area at its end to 3 TiB. That is too large to search for
+# the former end, so the commands must locate the area from the size of the ext4, XFS or LVM
+# data in front of it.
 . "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin losetup mkfs.ext4 mkfs.xfs pvcreate

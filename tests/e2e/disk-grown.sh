@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A LUN that grows under an area in its end: the node leads on and starts again, every command
-# finds the area where it was, and format refuses, as long as the node lives also with --force.
+# Grows a LUN that has a quorum area at its end. The node must continue to lead and must be able
+# to restart, and the commands must still find the area. format must refuse the device, even
+# with --force while the node is running.
 . "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry

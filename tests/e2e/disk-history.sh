@@ -1,7 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 24, on a machine that has only the disk: who holds it, since when, and why it
-# changed. A written past, so that each word is known beforehand.
+# Checks that `ringfence history` reports the leader, the start of its leadership and the cause
+# of each change from the disk alone. The test writes a fixed history, so that the exact output
+# is known.
+# See tests/CASES 24.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use seed
 

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# All shapes of an area: sector sizes, start, end and whole, one, three and five
-# disks; format writes exactly within the area; copies are merged by sequence.
+# Formats quorum areas with different sector sizes, at the start, at the end or on the whole of
+# a device, and on one, three and five disks. format must write only inside the area, and
+# readers must merge the copies of a record by sequence number.
 . "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Good records whose numbers are at their end: nobody leads, and verify says why. Repair goes
-# back to numbers that can be counted on, and what was kept, even then, is found.
+# Writes records that have a valid checksum but a counter that is out of range. No node may
+# lead, and verify must report the cause. repair must restore usable counters and preserve the
+# committed state.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use seed
 

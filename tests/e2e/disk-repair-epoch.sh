@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A ballot that is nowhere else, with its epoch sector or without it, does not end a volume:
-# repair refuses while anybody lives, then opens a later epoch, and whoever leads next finds
-# what was kept. Nor does an area that went back. No stale write lands on the way.
+# Checks that a volume can be recovered after the only copy of a ballot is lost, with or without
+# the epoch record, and after a rollback of the quorum area. repair must refuse while any node
+# is running, and otherwise advance the epoch. The next leader must find the committed state,
+# and no stale write may reach the disk.
 # limit: 240
 . "$(dirname "$0")/../lib/lab.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# repair writes what is certain, byte for byte what was there, and refuses the rest.
+# Corrupts records of a quorum area. repair must restore exactly the records whose contents it
+# can determine with certainty, and refuse to write the others.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use seed
 

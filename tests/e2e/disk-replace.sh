@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# One of three quorum disks comes back blank: the nodes let go of it and say so, one command
-# fills it while they work, and then it counts: also for a node that does not run, and for one
-# that never did. The old disk is not taken any more.
+# Replaces one of three quorum disks with a blank disk. The nodes must stop using it and report
+# that. One command must fill the disk while the nodes run. The new disk must then count towards
+# the majority, also for nodes that are stopped or have never run, and the replaced disk must be
+# rejected.
 # limit: 300
 . "$(dirname "$0")/../lib/lab.sh"
 

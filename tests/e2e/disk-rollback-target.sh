@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# An old copy of the quorum area is put back under a running target, and the hosts remember
-# nothing. The target does not follow: who claims first hears both epochs, all hear of it, and
-# nobody claims until the area was repaired above what the target has served.
+# Rolls the quorum area back while the NBD server runs, and deletes the epochs that the hosts
+# have recorded. The server must reject the old epoch, and all nodes must learn of the rollback.
+# No node may claim the volume until repair has raised the epoch above the last one that the
+# server has served.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 

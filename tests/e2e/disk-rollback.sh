@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 11: a quorum disk that an array put back from a snapshot while the hosts were down.
-# No epoch is handed out twice, each node says why it does not claim, and what it advises
-# works.
+# Restores a quorum disk from a snapshot while all daemons are stopped. No epoch may be issued
+# twice, each node must log why it does not claim the volume, and the recommended repair must
+# work.
+# See tests/CASES 11.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Records that are damaged under running nodes. Who writes a ballot or an epoch sector does so
-# again at once. What nobody reads for years is looked at all the same: what has no writer is
-# written anew by the nodes, the rest is said once, with what mends it, and shown until it is good.
+# Corrupts records while the nodes run. A node must rewrite its own ballot or epoch record at
+# once. The scrub must find corrupt records that are rarely read and rewrite those that no node
+# owns. It must log each other record once with a remedy, and report it until it is valid again.
 # limit: 180
 . "$(dirname "$0")/../lib/lab.sh"
 

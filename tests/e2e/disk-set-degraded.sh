@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Disk commands on an area of three disks, one of which is missing, empty, damaged or
-# behind: reading goes on with the others and says so; fewer than a majority is noted.
+# Runs the disk commands on an area of three disks, of which one is missing, empty, corrupt or
+# out of date. The commands must read the other disks and report the problem. They must warn if
+# they have read less than a majority.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use seed
 

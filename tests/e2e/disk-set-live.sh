@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Three quorum disks under living nodes: verify takes no copy that is a write
-# ahead of another one for damage, and dump shows the newest of each record.
+# Reads three quorum disks while nodes write to them. verify must not report corruption when one
+# copy is a write ahead of another, and dump must show the newest copy of each record.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

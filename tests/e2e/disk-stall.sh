@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 4, 5: the leader's way to the disk hangs for half a lease, 0.75 lease and
-# three leases. Below the lease nothing fails over and the margin is reported;
-# above it the gate is shut before a peer acts, and the daemon still answers.
+# Stalls the leader's path to the disk for 0.5, 0.75 and 3 times the lease. A stall shorter than
+# the lease must cause no failover, and the daemon must warn about the small margin. In a longer
+# stall, the gate must close before another node takes over, and the daemon must still respond.
+# See tests/CASES 4 and 5.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The timeline of a written past: lanes and bars where they belong, in text and as a
-# picture that is well-formed whatever names and clocks say.
+# Runs `ringfence timeline` on a fixed history, and checks the lanes and bars in the text and
+# SVG output. The SVG must be well-formed even with unusual names and incorrect clocks.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use seed
 

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A quorum disk that is shorter than its area: the daemon does not start on it, or goes on with
-# the others; doctor fails it. One that shrinks while it is used is said, and let go of.
+# Makes a quorum disk shorter than its area. The daemon must refuse to start on that disk, or
+# continue with the other disks, and doctor must report a failure. If a disk shrinks while it is
+# in use, the daemon must report that and stop using it.
 . "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry

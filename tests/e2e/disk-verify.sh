@@ -1,7 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# verify: torn, truncated, wrong cluster, misplaced, copies that disagree,
-# snapshots (CASES 11). 0 good, 1 damaged, 2 not ours; record, offset, what to do.
+# Checks that verify detects torn, truncated, foreign and misplaced records, inconsistent
+# copies, and snapshots. It must report the record, its offset and a remedy. The exit status is
+# 0 for a valid area, 1 for a corrupt one and 2 for a foreign device.
+# See tests/CASES 11.
 . "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# watch: tells a node that moves from one that is silent, shows a claim under way, obeys its
-# keys, and gives the terminal back however it ends, also while a disk hangs.
+# Checks that `ringfence watch` distinguishes a live node from a silent one, shows a claim in
+# progress, and responds to its keys. It must restore the terminal on every kind of exit, even
+# while a disk hangs.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use seed
 

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# wipe: the area goes and nothing else; what may be in use needs --force (107). image:
-# the area comes along and nothing else; what cannot be read is named.
+# Checks that wipe erases only the quorum area, and exits with 107 unless --force is given if
+# the area may be in use. Also checks that image copies only the area and reports unreadable
+# sectors.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use seed
 

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# doctor: what is right, and what is wrong with disks, identity, timing, watchdog and
-# network. CASES 21: it names the direction that fails. It changes nothing.
+# Runs `ringfence doctor` on correct and faulty setups of disks, identity, timing, watchdog and
+# network. doctor must name the direction of a one-way network failure, and must change nothing.
+# See tests/CASES 21.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The exporter under clients that send a byte now and then, for as long as they like: load
-# balancers and Prometheus are answered all the while, from the same address, too.
+# Connects many slow clients to the exporter, each of which sends one byte at a time. The
+# exporter must continue to answer load balancers and Prometheus, even if they have the same
+# address as the slow clients.
 . "$(dirname "$0")/../lib/lab.sh"
 
 # slow NAME FROM COUNT [FINISH]

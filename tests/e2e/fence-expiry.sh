@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# With fence = expiry, a command under `ringfence run` is dead and its dirty pages are on the
-# medium before the next leader starts. Each node has its own loop device for the data.
+# Checks that, with fence = expiry, a command under `ringfence run` has exited and its dirty
+# pages are on the medium before the next leader starts. Each node has its own loop device for
+# the data.
 # limit: 90
 . "$(dirname "$0")/../lib/lab.sh"
 

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 1: an order that could not be written, that is not what is read back, or that
-# hangs, is never reported as given; the exit code says so, and the words name disk and
-# record. With three quorum disks a majority is enough.
+# Checks that `ringfence fence` never reports success if the write of its stop request fails,
+# hangs or cannot be read back. The command must exit with an error and name the disk and the
+# record. With three quorum disks, a majority is sufficient.
+# See tests/CASES 1.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

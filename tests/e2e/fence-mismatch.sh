@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Two hosts with different fences for one volume: neither the lease nor an abort at the
-# target stops the writes of the second one. Who follows it says so by name, the disk knows
-# it without a daemon, and with equal fences nobody complains.
+# Configures different fences for one volume on two hosts, so that neither the lease nor the NBD
+# server stops the writes of the second host. The other node must report that host by name, and
+# the mismatch must be visible on the disk without a daemon. Equal fences must cause no warning.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors

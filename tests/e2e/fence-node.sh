@@ -1,7 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 1, 2, 18: a node is told to stop through the quorum disk, by a tool that asks
-# no daemon. Success means verified; an order that was not obeyed stays.
+# Checks that `ringfence fence` stops a node through the quorum disk without contacting a
+# daemon. The command may report success only after it has verified the stop. A stop request
+# must remain in effect until the node has complied.
+# See tests/CASES 1, 2 and 18.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

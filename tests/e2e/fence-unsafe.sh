@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The fault unsafe-fence: hosts with different lists of devices, and fences that do not protect
-# the same writes. Also an area with the STRICT bit, as this version first wrote it.
+# Checks that the fault unsafe-fence is reported if hosts have different device lists, or fences
+# that do not protect the same writes. The test also covers an area with the STRICT bit, as this
+# version first wrote it.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors

@@ -1,8 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 1, 6: a daemon that stands still, and its application that writes on. A fence
-# at the storage obeys no lease, so time alone proves nothing: `fence --wait` and the
-# agent of Pacemaker say yes only when a later leader has shut the old one out there.
+# Suspends a daemon while its application continues to write. A fence at the storage does not
+# expire with the lease, so elapsed time does not prove that the writes have stopped. `fence
+# --wait` and the Pacemaker agent must succeed only after a later leader has fenced the old one
+# at the storage.
+# See tests/CASES 1 and 6.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors

@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The fencer of a leader dies by kill -9. The leader cannot shut its gate any more:
-# it says so, keeps its slot open, and when it resigns the others do not wait for
-# ever: they evict it at the target. A node whose fencer is dead does not lead, and
-# leads again with the one that is started in its place.
+# Kills the leader's fencer with SIGKILL. The leader must report that it cannot close its gate,
+# and keep the gate marked as open in its slot. When it resigns, another node must fence it at
+# the NBD server instead of waiting indefinitely. A node must not become leader without a
+# fencer, and must be able to lead again after the fencer has been restarted.
 . "$(dirname "$0")/../lib/lab.sh"
 
 # The fencer of a node's daemon: its child, or, started again, one of its helper.

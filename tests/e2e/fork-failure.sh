@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# No process can be made: a daemon does not start, and says so. One that runs, whose
-# fencer dies then, says that nobody can be started in its place, answers, and leads again
-# as soon as there is one; so does a chain of two fences.
+# Makes process creation fail. A starting daemon must exit with an error. A running daemon whose
+# fencer dies must report that it cannot restart the fencer, remain responsive, and lead again
+# once the restart succeeds. The test repeats this with a chain of two fences.
 . "$(dirname "$0")/../lib/lab.sh"
 
 nofork=$LAB_BUILD/lib/rf-nofork.so

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 26, 27: format refuses what holds something, and writes nothing to it;
-# the disk commands tell unreadable, foreign and damaged apart.
+# Checks that format refuses a device that contains data and writes nothing to it, and that the
+# disk commands distinguish unreadable, foreign and corrupt devices.
+# See tests/CASES 26 and 27.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A group is handed over during a maintenance. If a reconcile hook fails on the target, the whole
-# group returns to the previous leader.
+# Hands a group of volumes over in maintenance mode. If a reconcile hook fails on the new
+# leader, the whole group must return to the previous leader.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Three volumes of one group are led by one node or by none: at the start, by handover, after a
-# crash, when a node lacks a device, and when a hook refuses one of them.
+# Checks that the three volumes of a group are all led by the same node or by none. The test
+# covers startup, handover, a crash, a node that lacks a device, and a hook that fails for one
+# of the volumes.
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart
 

@@ -1,8 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 9, 17: clean handovers, to a node that is named or to the best one, and
-# resignations, one racing the next claim, and a daemon that is ended by TERM. No epoch is owned by nobody for long. The cluster is old:
-# on the way its epochs pass 2^32, in daemon, fencer, fence, tools and library.
+# Checks handovers to a named node and to the best node, resignations (one of which races with
+# the next claim), and a shutdown by SIGTERM. Each must soon result in a new leader. The epochs
+# pass 2^32 during the test, to detect truncation in the daemon, the fencer, the fence, the
+# tools and the library.
+# See tests/CASES 9 and 17.
 . "$(dirname "$0")/../lib/lab.sh"
 
 # The newest epoch that wrote belongs to this node.

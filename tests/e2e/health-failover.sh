@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A leader whose service is broken hands over, says why, and does not flap: not to a host where
-# the service did not start, and no more often than all hosts together may.
+# Checks that a leader whose service fails its health check hands the volume over and reports
+# the reason. To prevent flapping, it must not hand over to a host on which the service failed
+# to start, or exceed the cluster-wide rate limit.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_conf_more() {

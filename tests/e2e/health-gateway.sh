@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Two hosts that both look for a gateway. The leader's network is cut, with its carrier still
-# there: it leaves to the one whom clients reach. With the gateway gone for both, it stays.
+# Configures two nodes with a health check that probes a gateway. If the leader loses its
+# network but not its carrier, it must hand over to the other node. If both nodes lose the
+# gateway, the leader must keep the volume.
 . "$(dirname "$0")/../lib/lab.sh"
 
 # A refused connection is an answer, and needs neither ping nor a server.

@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A daemon whose own heartbeat stands still says so within the suspect time, whatever the
-# cause: status, figures, doctor, log. The service manager stops hearing from it only when
-# another incarnation would change something: not while the disk hangs, and not while only writes
-# do; but when the disk answers everybody except this daemon.
+# Stalls the disk heartbeat of a daemon. The status, the metrics, doctor and the log must report
+# the stall within the suspect timeout. The daemon must stop its watchdog notifications to the
+# service manager only if a restart would help. That is the case if the disk responds to all
+# processes except this daemon, but not if the disk itself hangs for all I/O or for writes.
 . "$(dirname "$0")/../lib/lab.sh"
 . "$(dirname "$0")/../lib/notify.sh"
 

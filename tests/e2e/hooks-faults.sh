@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Hooks that only tell of trouble: degraded and recovered when writes to the quorum
-# disk fail on this node and work again, gate-refused when the target refused a
-# writer that goes on after its leadership.
+# Checks the hook events that report faults. `degraded` and `recovered` must run when this
+# node's writes to the quorum disk fail and succeed again. `gate-refused` must run when the NBD
+# server rejects a writer whose leadership has ended.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_conf_more() {

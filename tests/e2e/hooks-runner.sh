@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A hook runner that dies is restarted. The leadership continues, an interrupted hook runs again
-# with the committed state, and demote runs at the next handover.
+# Kills the hook runner and checks that it is restarted. The leadership must continue, an
+# interrupted hook must run again with the committed state, and demote must run at the next
+# handover.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

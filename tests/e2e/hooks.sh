@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 25: hooks in the order of a leadership, a reconcile that
-# refuses, a promote that does not end, what went away from it with setsid, work that
-# hinders a release, a health command that never returns; hooks that only tell.
+# Checks the order of the hooks during a leadership, and the hooks that only notify. The test
+# also covers a reconcile hook that fails, a promote hook that hangs, a child that detaches with
+# setsid, work that delays the release, and a health command that never returns.
+# See tests/CASES 25.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_conf_more() {

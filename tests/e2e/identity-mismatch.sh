@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 10, 11, 14, 15: a second host with an id that is in use, another area
-# under the expected path, an id that the disk does not have, timings that the
-# disk does not have. Each is refused with both values; nothing is written.
+# Starts a daemon with a node ID that is in use, with another quorum area at the expected path,
+# with a node ID that the area lacks, and with timings that differ from the disk. Each start
+# must fail, log both conflicting values, and write nothing.
+# See tests/CASES 10, 11, 14 and 15.
 . "$(dirname "$0")/../lib/lab.sh"
 
 # refused NODE WORDS PATTERN: its daemon ends by itself with a line like that.

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# How long Linux may hold a write below a gate: doctor names each setting that is longer
-# than the grace, and what shortens it; format and tune say how long that is.
-# The loop device looks like a SCSI disk, in a sysfs that only the tool sees.
+# Checks how the maximum in-flight time of a write below a gate is reported. doctor must name
+# each setting that exceeds the grace time and explain how to reduce it. format and tune must
+# print the time. A fake sysfs, which only the tool sees, makes the loop device appear as a SCSI
+# disk.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=gate

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 22: datagrams that are short, oversized, random, and replayed do not
-# change anything; each is counted with its reason.
+# Sends short, oversized, random and zero-filled datagrams to a node. The node must count them
+# as rejected, and the leadership must not change.
+# See tests/CASES 22.
 . "$(dirname "$0")/../lib/lab.sh"
 
 rejected() {

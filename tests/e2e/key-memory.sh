@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The cluster's key lies in the memory of daemon, fencer and the storage host's nbdkit, in pages
-# that no core dump has, and in that of the helper which reads the key file again; in no other.
+# Searches process memory for the cluster key. The daemon, the fencer and nbdkit must keep the
+# key in pages that are excluded from core dumps. The only other process that may contain the
+# key is the helper that reloads the key file.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 1 --quorum survivors

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A node has another key: log, status and doctor of the others name it and what to copy
-# where, and say that it takes part all the same; so do its own, the other way round. A change
-# of keys half done looks different. Fingerprints tell the keys apart, and no key is shown.
+# Gives one node a different cluster key. On both sides, the log, status and doctor must name
+# the other side, explain which file to copy, and report that the node still participates. An
+# incomplete key rotation must be reported differently. The output must identify keys by
+# fingerprint and never contain a key.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

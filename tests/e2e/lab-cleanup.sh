@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The test lab releases its resources and keeps the exit status, whether a test passes, fails or is
-# terminated. It runs each exit handler once, newest first, and keeps the logs only after a failure.
+# Checks that the test lab releases its resources and keeps the exit status, whether a test
+# passes, fails or is terminated. The lab must run each exit handler once, newest first, and
+# keep the logs only after a failure.
 . "$(dirname "$0")/../lib/lab.sh"
 
 # run_inner_test REPORT COMMAND: build a lab, write its resources to REPORT, and end with COMMAND.

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 18, 19: the last of two nodes comes back alone, with the slot of the other
-# left open by a crash. It leads after a bounded wait (last man standing).
+# Crashes both nodes of a cluster and restarts only one. That node must become leader after a
+# bounded wait, although the other node's slot is still marked as in use.
+# See tests/CASES 18 and 19.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors

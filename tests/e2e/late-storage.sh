@@ -1,7 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 28: quorum disks that come after the daemon: it says to everybody which it waits for, once in the
-# log, and starts when they are there. A majority is enough. What waiting cannot cure ends it.
+# Starts the daemon before its quorum disks exist. The daemon must report the missing disks, log
+# them once, and start as soon as a majority is available. It must exit on an error that waiting
+# cannot resolve.
+# See tests/CASES 28.
 . "$(dirname "$0")/../lib/lab.sh"
 . "$(dirname "$0")/../lib/notify.sh"
 

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 6, 17: a leader dies by kill -9, the next one is stopped by SIGSTOP past
-# its lease and goes on with its writer still trying. Nothing stale lands, no
-# restarted daemon inherits a lease.
+# Kills one leader with SIGKILL. Then suspends the next leader for longer than its lease, and
+# resumes it while its writer still tries to write. No stale write may reach the disk, and a
+# restarted daemon must not inherit a lease.
+# See tests/CASES 6 and 17.
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/lab.sh"
 
 lab_begin 3

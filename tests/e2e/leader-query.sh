@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 24: who holds it? Asked of the leader, of a follower, of a node without
-# a daemon, and of the disk alone. 28: a tool without a daemon says so at once.
-# The name of one host is no text: what all nodes say of it is, all the same.
+# Queries the current leader on the leader, on a follower, on a node without a daemon, and from
+# the disk alone. Without a daemon, the tool must fail at once. Host names that contain invalid
+# UTF-8 or escape sequences must be printed as valid text.
+# See tests/CASES 24 and 28.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

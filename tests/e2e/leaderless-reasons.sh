@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Why does nobody lead? status says it in one line, for each cause another one, and the log
-# says it once while it lasts.
+# Leaves a volume without a leader for several different reasons. status must explain each
+# reason in one line, and the daemon must log it only once while it persists.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3 --voters 1-2 # each of them is needed: that is said before it happens

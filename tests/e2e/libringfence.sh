@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# libringfence as a user has it: installed, found by pkg-config, the example compiled
-# shared and static; it leads, keeps state and work, and hears that it lost: from the
-# daemon, from its death, and from its silence.
+# Installs libringfence, finds it with pkg-config, and builds the example with shared and static
+# linking. The example must lead and store state and work items. It must detect the loss of
+# leadership when the daemon reports it, when the daemon dies, and when the daemon hangs.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart

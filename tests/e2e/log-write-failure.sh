@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A daemon whose log cannot be written stays idle, keeps leading, counts the lost lines and exits
-# promptly: on a full device, a pipe without a reader, a file size limit and closed descriptors.
+# Makes log writes fail with a full device, a pipe without a reader, a file size limit and
+# closed descriptors. The daemon must stay idle, keep leading, count the lost lines and exit
+# promptly.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

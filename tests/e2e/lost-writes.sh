@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The device behind the target loses writes that were answered. Linux says so once; the
-# target refuses the volume from then on, over a restart, too. Each node learns it by one
-# claim at most, and no epochs are burnt after that. Once somebody has looked, they lead
-# again by themselves.
+# Makes the device behind the NBD server lose acknowledged writes. Linux reports this only once,
+# so the server must refuse the volume from then on, even after a restart. Each node may use at
+# most one epoch to discover that. After an administrator has cleared the failure, a node must
+# become leader again automatically.
 # limit: 150
 . "$(dirname "$0")/../lib/lab.sh"
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# ringfence-maintenance(8): a volume waits for its leader, nobody is fenced, everybody is told, and
-# it ends by itself.
+# Checks maintenance mode as described in ringfence-maintenance(8). No failover or fencing may
+# occur, all nodes must report the mode, and the mode must expire automatically.
 . "$(dirname "$0")/../lib/lab.sh"
 
 ringfence() { "$LAB_BIN/ringfence" "$@" --config "$LAB/node1.conf"; }

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# 200 volumes on one node: the start reads each descriptor once, not once for each volume,
-# and no line is lost when nobody takes the log until all are led.
+# Starts one node with 200 volumes. The daemon must read each volume descriptor once, not once
+# per volume. No log line may be lost, although the log is not read until all volumes have a
+# leader.
 set -u
 
 LAB_NAME=many-volumes

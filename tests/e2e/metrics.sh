@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Figures: every one is there and moves with what happens; over HTTP and in a
-# textfile; what alerts and dashboard ask for exists; nothing when the daemon hangs.
+# Checks that every metric is exported over HTTP and in a text file, and changes with the events
+# that it measures. All metrics that the alerts and the dashboard use must exist. The exporter
+# must not serve stale values while the daemon hangs.
 . "$(dirname "$0")/../lib/lab.sh"
 
 command -v curl >/dev/null || lab_skip "needs curl; run tools/packaging/bootstrap"

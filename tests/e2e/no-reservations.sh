@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# fence = reservation on a device that knows none: the node says so at its start and does
-# not lead the volume; nor does `doctor` let it pass. With another way behind it the volume
-# is led, status says what that is worth, and the fence that is of no use holds up no end.
+# Configures fence = reservation on a device without persistent reservations. The node must log
+# an error and must not lead, and doctor must fail. With expiry as a second fence, the node must
+# lead, status must report the weaker protection, and the unusable fence must not delay a
+# resignation.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=reservation

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A daemon that may open few files: below what it needs it says how many; with 64 it leads,
-# its hook runner rests, a script that leaks connections to it shuts out no tool, and when it
-# is killed none of its helpers is left.
+# Runs the daemon with a low limit on open files. If the limit is too low, the daemon must
+# report how many files it needs. With a limit of 64, it must lead, its hook runner must stay
+# idle, and leaked client connections must not block other clients. No helper process may remain
+# after the daemon is killed.
 . "$(dirname "$0")/../lib/lab.sh"
 
 command -v prlimit >/dev/null || lab_skip "needs prlimit; run tools/packaging/bootstrap"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Options and variables of the tool do what their pages say, under today's names and the former ones.
+# Checks that options and environment variables of the tool work as documented, under both their
+# current and their former names.
 . "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry

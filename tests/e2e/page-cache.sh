@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# No cached or dirty page of a volume's devices crosses an epoch. Each node has loop devices of
-# its own, and so its own page cache. The script keeps them open, which prevents the flush that
-# Linux does at the last close.
+# Checks that no cached or dirty page of a volume's devices survives into the next epoch. Each
+# node has its own loop devices, and therefore its own page cache. The script keeps the devices
+# open, which prevents the flush that Linux does at the last close.
 # limit: 90
 . "$(dirname "$0")/../lib/lab.sh"
 

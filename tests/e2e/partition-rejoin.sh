@@ -1,7 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 21: a leader is cut off while a node is silent that comes back on the
-# other side. Only the disk tells the leader that it is now the smaller side.
+# Cuts the leader off from the network while a third node is suspended, and then resumes that
+# node on the other side. The leader must learn from the quorum disk that it is in the minority,
+# and resign.
+# See tests/CASES 21.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

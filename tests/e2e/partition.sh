@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 21: a follower that hears nobody, or that nobody hears, or that loses
-# 40 % does not displace the leader; a leader cut off from both others resigns
-# or is displaced, and its writer is refused.
+# Checks that a follower does not displace the leader if it cannot receive, cannot send, or
+# loses 40% of its packets. A leader that is cut off from both followers must be replaced, and
+# its writes must be rejected.
+# See tests/CASES 21.
 . "$(dirname "$0")/../lib/lab.sh"
 
 epoch() {

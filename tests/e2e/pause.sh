@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A paused node stays paused over restarts of its daemon, killed or ended, until it is
-# resumed; status says since when. What it leads it keeps.
+# Checks that a paused node remains paused after a crash or a clean restart of its daemon, until
+# it is resumed. status must show when the pause began. A pause must not end an existing
+# leadership.
 . "$(dirname "$0")/../lib/lab.sh"
 
 since() {

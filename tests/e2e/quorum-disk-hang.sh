@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# An area on three quorum disks: one of them hangs for everybody, and nothing
-# happens; a leader is killed meanwhile and another one follows. A second one
-# hangs: nobody leads. Both come back, and so does a leader. CASES 11: a disk of
-# another area among the three is refused, and named.
+# Uses an area on three quorum disks. While one disk hangs, the leader must keep the volume and
+# a failover must work. While two disks hang, no node may lead. A leader must be elected when
+# the disks recover. A disk of another area must be rejected and named.
+# See tests/CASES 11.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

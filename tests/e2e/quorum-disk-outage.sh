@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 20: everybody loses the quorum disk at once. No daemon dies, at most one
-# leads, and a leader is there again soon after the disk is.
+# Stalls the quorum disk on all nodes for three leases. All daemons must keep running, and none
+# may still lead. A leader must be elected soon after the disk recovers.
+# See tests/CASES 20.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

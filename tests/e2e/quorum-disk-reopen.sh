@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Three quorum disks, one of them missing at the start: the majority leads, what is
-# missing is said, and the disk is used again as soon as it is there. A wrong one under
-# its name is not.
+# Starts a cluster while one of three quorum disks is missing. A node must lead with the other
+# two, and all nodes must report the missing disk. They must use the disk as soon as it appears,
+# but reject a wrong disk at the same path.
 . "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry

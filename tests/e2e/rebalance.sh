@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A node that was away leads nothing when it is back, until somebody asks for it: then
-# each has its share, and a node of a lower priority has none.
+# Checks that a node that rejoins takes no volumes until an administrator runs `ringfence
+# rebalance`. Each node must then lead its share, and a node with a lower priority must lead
+# none.
 . "$(dirname "$0")/../lib/lab.sh"
 
 volumes=(vol1 vol2 vol3 vol4 vol5 vol6)

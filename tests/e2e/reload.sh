@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `ringfence reload` and SIGHUP: a configuration with a mistake changes nothing; what can
-# be taken over at run time is, seen by what the node does then; the rest is named and
-# waits for a restart. A file system that hangs holds up the reload, nothing else.
+# Checks `ringfence reload` and SIGHUP. An invalid configuration must change nothing. Reloadable
+# settings must take effect, and settings that need a restart must be reported. A hung file
+# system may block the reload, but not the daemon.
 # limit: 150
 . "$(dirname "$0")/../lib/lab.sh"
 

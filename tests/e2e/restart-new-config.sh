@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A restart with another configuration: a volume with another fence and one that is gone are
-# handed over in order, by the fence and the hooks that they had. The third notices nothing.
+# Restarts the daemon with a configuration that changes the fence of one volume and removes
+# another. Both volumes must be handed over cleanly with their previous fence and hooks. The
+# third volume must not be affected.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A daemon that steps aside, crashes or is aborted is followed by one that goes on with its epoch,
-# state, fencer, hooks and sessions. Nobody is told of anything; of two that start, one has it.
+# Checks that a new daemon keeps the epoch, state, fencer, hooks and sessions after a planned
+# restart, a crash or an abort. Hooks and clients must receive no event. If two daemons start at
+# once, only one may resume.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# When a life does not go on: nobody comes, the daemon crashes twice, its last write hangs, or
-# nothing is to be kept. Then gates, sessions and hooks end, and others need not wait.
+# Checks the cases in which a restart cannot resume: no new daemon starts, the daemon crashes
+# twice, its last write hangs, or resuming is disabled. Gates, sessions and hooks must then be
+# shut down, so that the other nodes need not wait for the lease.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The cluster commands of the tool against real daemons. run: starts when this
-# node leads, ends everything it started when it does not, 110; a hanging or
-# dead daemon counts as a lost lease.
+# Tests the cluster commands of the tool with real daemons. `ringfence run` must start its
+# command when the node leads. When the leadership ends, it must terminate all processes that it
+# started and exit with 110. A hung or dead daemon counts as a lost lease.
 # limit: 180
 . "$(dirname "$0")/../lib/lab.sh"
 

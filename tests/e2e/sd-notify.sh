@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 28, and what a service manager hears: what a start waits for and for how
-# long, ready, the leadership in words, the watchdog, the end. The hook of the
-# leader's target; the udev rule.
+# Checks the notifications to the service manager: the reason and duration of a wait at startup,
+# readiness, the status text, the watchdog and shutdown. Also checks the hook that controls the
+# leader's systemd target, and the udev rule.
+# See tests/CASES 28.
 . "$(dirname "$0")/../lib/lab.sh"
 
 . "$(dirname "$0")/../lib/notify.sh"

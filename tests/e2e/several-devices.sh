@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# One volume on three devices, at the target: nobody leads before the server has all of them,
-# a takeover cuts the old leader off from each, and writes that one has lost end all.
+# Tests a volume of three devices with fence = target. No node may lead until the NBD server has
+# all devices. A takeover must fence the old leader on each device, and lost writes on one
+# device must end the leadership of the whole volume.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_needs nbdfuse

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 28: a start that has to wait for the former incarnation of its own slot says for
-# what and until when, in log, status and to the service manager, whose start limit
-# it extends; READY comes when it has joined, not before.
+# Starts a daemon that must wait because its previous incarnation crashed. The daemon must
+# report the reason and the end of the wait in its log, in its status and to the service
+# manager. It must extend the start timeout, and send READY only after it has joined.
+# See tests/CASES 28.
 . "$(dirname "$0")/../lib/lab.sh"
 
 command -v python3 >/dev/null || lab_skip "needs python3; run tools/packaging/bootstrap"

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# State and work: acknowledged under a valid lease only, found by every later leader
-# and on the disk; unfinished work survives its leader, and is counted when repeated.
+# Checks that state and work items are acknowledged only under a valid lease, and are available
+# to each later leader and from the disk. Unfinished work must survive a crash of its leader,
+# and repeated attempts must be counted.
 # limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 1: the target does not answer while a leader dies. Nobody reports a
-# takeover that did not happen; when the target is back, one does. A target that
-# was restarted takes its epoch from the disk and refuses older ones.
+# Kills the leader while the NBD server is not responding. No node may report a takeover until
+# the server responds again. A restarted server must read its epoch from the disk and reject
+# older epochs.
+# See tests/CASES 1.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 12: the path to the target is lost and comes back as a new session. The
-# leader works on with its epoch; a node that was told to stop stays fenced, with the
-# name of its old leadership and without, until it is restarted.
+# Breaks the connection to the NBD server and restores it as a new session. The leader must
+# continue in its epoch. A node that has received a stop request must remain fenced until it is
+# restarted, with or without the export name of its old leadership.
+# See tests/CASES 12.
 . "$(dirname "$0")/../lib/lab.sh"
 
 command -v nbdcopy >/dev/null || lab_skip "needs nbdcopy; run tools/packaging/bootstrap"

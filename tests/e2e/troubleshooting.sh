@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The night of ringfence-troubleshooting(7): an alert, then status, history, timeline and dump.
-# Real daemons live through it; each command must name what happened, and the page must show
-# these commands and tables. The transcript is left in build/night-shift.txt, the picture
-# beside it.
+# Reproduces the example incident of ringfence-troubleshooting(7) with real daemons. status,
+# history, timeline and dump must each report the events, and the page must show the same
+# commands and tables. The test saves its transcript in build/night-shift.txt, and the timeline
+# image in the same directory.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What the timings must meet, what tune proposes for what it measures, and a daemon
-# that notices that its disk has become too slow for them.
+# Checks the constraints on the timings, and the timings that `ringfence tune` proposes from its
+# measurements. A daemon must report when its disk has become too slow for its timings.
 . "$(dirname "$0")/../lib/lab.sh"
 
 of() {

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 21: multicast works at first and dies, as behind a switch that snoops IGMP without a
-# querier. The nodes know each other by then: they go on by unicast, and say so once.
+# Blocks multicast in a running cluster, as a switch does that snoops IGMP without a querier.
+# The nodes must continue by unicast to the addresses that they have learned, and log that once.
+# See tests/CASES 21.
 . "$(dirname "$0")/../lib/lab.sh"
 
 hears() {

@@ -1,6 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 21: multicast does not work here; unicast peers do. One node speaks IPv6.
+# Blocks multicast and checks that election and failover work with unicast peers. One node uses
+# IPv6.
+# See tests/CASES 21.
 LAB_NETWORK='peers = 10.99.0.1, 10.99.0.2, 10.99.0.3'
 . "$(dirname "$0")/../lib/lab.sh"
 

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A leader's machine is put back to an earlier state with its memory, and the platform says
-# so: its daemon writes and sends nothing more, not even to leave; its gate is shut at once,
-# it ends for another incarnation, and that one joins as after a crash.
+# Simulates a hypervisor that reports that the leader's VM was restored from a memory snapshot.
+# The daemon must close its gate at once and exit without writing or sending anything more. The
+# next daemon must join as it does after a crash.
 . "$(dirname "$0")/../lib/lab.sh"
 
 # The page of a hypervisor (Linux' vmclock-abi.h): "VCLK", flags with the generation

@@ -1,7 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 16: no watchdog. `required` does not start, `automatic` says what is missing,
-# leads, and `status` says it too. (One that fires: tests/vm/watchdog.)
+# Runs the daemon without a watchdog device. With `required`, it must refuse to start. With
+# `automatic`, it must lead, and report the missing watchdog in its log and status.
+# tests/vm/watchdog tests a real reset.
+# See tests/CASES 16.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

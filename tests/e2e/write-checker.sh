@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# rf-check, which has the last word in every test with writers: that it says no, to each of
-# the things that it looks for. Logs and disks are made up here.
+# Tests rf-check, which decides the result of every test with writers. The test fabricates logs
+# and disks, and checks that rf-check detects each kind of violation.
 . "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin

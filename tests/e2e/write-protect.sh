@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 3: the leader's writes to the disk fail while its reads work. The lease
-# runs out on time, the gate shuts, somebody else leads, health says why.
+# Makes the leader's disk writes fail while its reads succeed. The lease must expire on time,
+# the gate must close, another node must take over, and status must report the cause.
+# See tests/CASES 3.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

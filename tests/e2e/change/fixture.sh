@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# A fixture for the tests of `ringfence change`. Source it after lab.sh.
+# This fixture supports the tests of `ringfence change`. Source it after lab.sh.
 
 LAB_NAME=change-$(basename "$0" .sh)
 
-# spares COUNT [losetup options]: blank devices, added to spare[].
+# spares COUNT [LOSETUP-OPTION...]: create blank devices and append them to the array `spare`.
 spare=()
 spares() {
 	local i
@@ -15,19 +15,20 @@ spares() {
 	done
 }
 
-# By way of the disk that the area was formatted on.
+# Run `ringfence change` through the disk on which the area was first formatted.
 change() {
 	rf change --yes "$@" "$LAB_AREA"
 }
 
-# The same in the background; CHANGE is its pid.
+# Run `ringfence change` in the background, and set CHANGE to its process ID.
 change_begin() {
 	"$LAB_BIN/ringfence" change --yes "$@" "$LAB_AREA" >"$LAB/change.out" 2>&1 &
 	CHANGE=$!
 	LAB_PIDS+=("$CHANGE")
 }
 
-# area_is FILTER, node_is NODE FILTER: of jq.
+# area_is FILTER and node_is NODE FILTER succeed if the jq filter is true for the quorum area,
+# as read from the disk or as reported by the node.
 area_is() {
 	[ "$(rf --json change "$LAB_AREA" | jq "$1")" = true ]
 }

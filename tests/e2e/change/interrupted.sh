@@ -1,7 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The command, the leader, everybody is killed in the middle of a change; a node sleeps through
-# two; two commands begin at once; a quorum disk is dead; the new disks are lost after the decision.
+# Checks that the cluster recovers from an interrupted `ringfence change`. The test kills the
+# command, the leader or all nodes during a change, and suspends a node during two changes. It
+# also starts two commands at once, makes a quorum disk fail, and removes the new disks after
+# the change has been decided.
 # limit: 240
 . "$(dirname "$0")/../../lib/lab.sh"
 # shellcheck source=tests/e2e/change/fixture.sh

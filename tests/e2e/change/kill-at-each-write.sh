@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# An offline change is killed at its first write, at its second, and so on. Each time a daemon
-# then leads in the next epoch with the last state, and the next change works.
+# Kills an offline `ringfence change` at its first write, then at its second write, and so on.
+# After each kill, a daemon must lead in the next epoch with the last committed state, and the
+# next change must succeed.
 # limit: 400
 . "$(dirname "$0")/../../lib/lab.sh"
 # shellcheck source=tests/e2e/change/fixture.sh

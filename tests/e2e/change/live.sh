@@ -1,8 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# One leader writes through the target, commits states and runs a command, while its area goes
-# from one disk to three, from three nodes to five, to other timings and volumes, to another array
-# with other sectors, and back. Then a new node takes over. Prints the longest pause of the writes.
+# Reconfigures the quorum area while the leader writes through the NBD server, commits state and
+# runs a command. The area changes from one disk to three, from three nodes to five, to other
+# timings and volumes, to disks with another sector size, and back. The leader must keep its
+# epoch, and a new node must be able to take over afterwards. The test prints the longest pause
+# between writes.
 # limit: 150
 . "$(dirname "$0")/../../lib/lab.sh"
 # shellcheck source=tests/e2e/change/fixture.sh

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `maintenance on` and `off` never report success for a setting that a concurrent change undoes.
+# Checks that `maintenance on` and `maintenance off` never report success for a setting that a
+# concurrent `ringfence change` undoes.
 . "$(dirname "$0")/../../lib/lab.sh"
 # shellcheck source=tests/e2e/change/fixture.sh
 . "$(dirname "$0")/fixture.sh"

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Without daemons: areas as the releases left them keep state, work and history; the other disk
-# commands find a changed area; one leaves the end of its device, which has grown.
+# Runs `ringfence change --offline` on stored images of quorum areas. State, work items and
+# history must be preserved, and the other disk commands must find the changed area. The test
+# also moves an area away from the former end of a device that has grown.
 # limit: 120
 . "$(dirname "$0")/../../lib/lab.sh"
 # shellcheck source=tests/e2e/change/fixture.sh

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The first release beside a change: its daemon and its plugin are waited for by name, and
-# afterwards none of its programs uses, or writes to, the old disk or a new one.
+# Runs `ringfence change` while programs of the first release are in use. The command must wait
+# for the old daemon and the old plugin, and name them. After the change, no program of that
+# release may use or write to the old disk or a new one.
 # limit: 400
 . "$(dirname "$0")/../../lib/lab.sh"
 # shellcheck source=tests/e2e/change/fixture.sh

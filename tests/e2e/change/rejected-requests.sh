@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# What a live change refuses, and that nothing has happened then.
+# Sends invalid requests to `ringfence change` in a running cluster. Each request must be
+# rejected and must leave the quorum area unchanged.
 # limit: 120
 . "$(dirname "$0")/../../lib/lab.sh"
 # shellcheck source=tests/e2e/change/fixture.sh

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The table of ringfence-security(7), cell by cell, tried as whoever it is about. The comment
-# above a function is its cell, word by word: tests/lint/permissions compares. All of them run,
-# in this order.
+# Tests each cell of the table in ringfence-security(7) as the user that the cell describes. The
+# comment above each function repeats the exact text of its cell, which tests/lint/permissions
+# verifies. The functions run in the order of this file.
 # limit: 120
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$LAB_ROOT/tests/e2e/permissions/users.sh"

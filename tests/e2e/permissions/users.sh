@@ -1,18 +1,19 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Users and groups for one script, which nobody else on the machine sees:
+# This fixture creates users and groups that are visible only to the calling script:
 #
-#   users_begin "$@"          # before anything else: starts the script again, alone
-#   as NAME COMMAND...        # with the groups that NAME has
+#   users_begin "$@"          # call first; restarts the script in a new mount namespace
+#   as NAME COMMAND...        # runs COMMAND as NAME, with the groups of that user
 #
-# anybody has no group, member is in ringfence, operator in disk, and keeper, a member, has a
-# copy of the key. Whatever they have to reach lies in $USERS_DIR: the tree itself may lie where
-# only root comes.
+# The user `anybody` has no supplementary group, `member` is in the group ringfence, and
+# `operator` is in the group disk. `keeper` is in the group ringfence and has a copy of the key.
+# The files that these users need are in $USERS_DIR, because the source tree may be accessible
+# only to root.
 
 USERS_DIR=/mnt
 
-# Mounts are made where nobody else sees them, so these are the script's own.
+# Create the users. The mounts are in a private namespace, so they affect only this script.
 users_begin() {
 	if [ -z "${USERS_ALONE:-}" ]; then
 		[ "$(id -u)" -eq 0 ] || lab_skip "needs root (users, namespaces)"

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# . old.sh COMMIT, after lab.sh: build_old makes that release in $old, once.
+# Source this file after lab.sh, as `. old.sh COMMIT`. build_old then builds that release in the
+# directory $old, unless it is already built.
 
 commit=$1
 old=$LAB_BUILD/release-$commit
@@ -10,7 +11,7 @@ build_old() {
 	mkdir -p "$old"
 	git -C "$LAB_ROOT" archive "$commit" | tar -x -C "$old" || lab_skip "this clone has no $commit"
 	say "building $commit"
-	# its own variant, whatever this build is
+	# Build the default variant, regardless of the variant of the current build.
 	env -u RF_BUILD -u MAKEFLAGS make -C "$old" -j2 all >"$old/make.log" 2>&1 ||
 		lab_fail "$commit cannot be built: $(tail -n 5 "$old/make.log")"
 }
