@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The fencer process with its drivers, and the nbdkit plugin.
+# Builds the fencer process with its drivers, and the nbdkit plugin.
 
 RF_PLUGIN_SOURCES := $(call rf_sources,fence/nbdkit)
 
@@ -13,6 +13,6 @@ RF_FENCER_SOURCES := $(call rf_sources,fence/fencer $(addprefix fence/fencer/,\
 
 $(eval $(call rf_program,ringfence-fencer,$(RF_FENCER_SOURCES),$(RF_LIB),libnbd libsodium devmapper))
 
-# For unit tests.
+# Unit tests link these archives.
 $(eval $(call rf_archive,librf-nbdkit,$(RF_PLUGIN_SOURCES)))
 $(eval $(call rf_archive,librf-fencer,$(filter-out fence/fencer/main.c,$(RF_FENCER_SOURCES))))

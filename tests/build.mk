@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The test suites, and the entry point that runs each one. The fragment beside a suite defines
-# its target. `make lint` fails if a check-* target is missing from these lists.
+# Assigns each test suite to the entry point that runs it. The fragment in the directory of a
+# suite defines its target. `make lint` fails if a check-* target is missing from these lists.
 #
 # SUITES="a b" makes an entry point run only those suites, for example to repeat the failed ones.
 
@@ -32,33 +32,34 @@ include tests/bench/build.mk
 include tests/bench/soak/build.mk
 include tests/coverage.mk
 
-# make check-fast: no daemon runs.
+# `make check-fast` runs the suites that need no daemon.
 FAST_SUITES := check-unit check-scenario check-sim-short check-integrity-checker
 
-# make check: at most 10 minutes on two cores, without a cluster manager, a database or a VM.
+# `make check` takes at most 10 minutes on two cores, and needs no cluster manager, database or
+# VM.
 CHECK_SUITES := $(FAST_SUITES) check-compat check-e2e check-permissions check-install lint
 
-# make check-system: real packages, service managers and VMs. These suites mostly wait, so the
-# long simulations run beside them.
+# `make check-system` uses real packages, service managers and VMs. These suites mostly wait, so
+# the long simulations run at the same time.
 SYSTEM_SUITES := check-fuzz check-no-io-uring check-agents check-alerts check-fault-reporting-quick check-deb \
 	check-services check-manual check-vm-quick check-integrity \
 	check-scenario-mutants check-sim check-sim-daemon check-sim-reservation check-model
 
-# make check-long: everything else.
+# `make check-long` runs all remaining suites.
 LONG_SUITES := check-change check-upgrade check-fault-reporting demo-db check-rpm check-firewall \
 	check-container check-services-upgrade check-services-examples check-services-vm \
 	check-services-zfs check-vm check-san check-multi-lun check-stale-writes check-nvme check-oldest-kernel \
 	check-vm-debug check-debian-stable torture torture-e2e torture-operations soak \
 	check-mutants check-cross-arch coverage check-model-change check-model-full
 
-# Shortcuts for a part of another suite.
+# Each of these targets runs a part of another suite.
 PARTIAL_SUITES := check-san-quick check-vm-secure-boot
 
 # These suites do not depend on the clock. They use the processor time that the others leave.
 IDLE_SUITES := lint check-scenario-mutants check-sim check-sim-daemon check-sim-reservation check-model \
 	check-mutants check-cross-arch coverage check-model-change check-model-full
 
-# $(call rf_run_suites,SUITES)
+# $(call rf_run_suites,LIST) runs the suites in LIST, or those in SUITES if that is set.
 rf_run_suites = $(rf_with_make) RF_IDLE_SUITES='$(IDLE_SUITES)' tests/lib/run-suites $(or $(SUITES),$(1))
 
 .PHONY: check check-fast check-system check-long list-suites
@@ -72,7 +73,7 @@ check: rf_suites = $(CHECK_SUITES)
 check-system: rf_suites = $(SYSTEM_SUITES)
 check-long: rf_suites = $(LONG_SUITES)
 
-# The duration of each torture and soak test, unless MINUTES is given on the command line.
+# MINUTES is the duration of each torture and soak test. The command line can override it.
 check-long: export MINUTES = 2
 
 check check-fast check-system check-long:

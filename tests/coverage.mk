@@ -1,16 +1,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# How much of core and format the fast tests reach: lines and branches, by gcov.
+# Measures with gcov which lines and branches of the core and the format code the fast tests
+# reach.
 #
-#   make coverage                  a build of its own (build/coverage), then a table
+#   make coverage                  Build in build/coverage, run the tests and print a table.
 #   make coverage COVERAGE_SEEDS=1..2000
 #
-# build/coverage/never: the branches that were never taken, FILE:LINE: source.
+# build/coverage/never lists the branches that were never taken, as "FILE:LINE: source".
 
 COVERAGE_SEEDS ?= 1..300
 COVERAGE_TESTS := crc32c geometry timing records record-validation wire claim core core-edge-cases nbd-quorum-write-check
 
 ifeq ($(VARIANT),coverage)
-# They alone are measured; unoptimized, so that a branch is one of the source.
+# Only the core and the format code are instrumented. They are not optimized, so that each
+# branch corresponds to a branch in the source.
 $(B)/obj/daemon/core/%.o $(B)/obj/daemon/lib/format/%.o: CFLAGS += --coverage -O0
 LDFLAGS += --coverage
 

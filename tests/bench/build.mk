@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Benchmarks print numbers; no check target runs them.
+# These targets run the benchmarks, which print measurements. No check target runs them.
 
 .PHONY: bench-failover bench-idle bench-commands bench-peers bench-scale bench-steady
 
-# PROCESSES=N, MOUNTS=N: so many others on the host. HOOK=FILE or none instead of the installed one.
-# PACKAGES=1: on hosts with systemd and the packages.
-# FENCE=reservation: two machines and an iSCSI target, all of them emulated.
+# PROCESSES=N and MOUNTS=N add idle processes and mounts to the host. HOOK=FILE or HOOK=none
+# replaces the installed hook. PACKAGES=1 uses hosts with systemd and the packages.
+# FENCE=reservation uses two virtual machines and an emulated iSCSI target.
 bench-failover: all $(if $(PACKAGES),deb) $(if $(filter reservation,$(FENCE)),$(vm_bin))
 	@$(if $(filter reservation,$(FENCE)),tests/vm/san $(lastword $(VM)) $(or $(KILLS),10),tests/bench/failover $(KILLS))
 
@@ -15,19 +15,21 @@ bench-idle: all
 bench-commands: all
 	@tests/bench/commands
 
-# PEERS="etcd sbd sanlock": beside these.
+# PEERS="etcd sbd sanlock" selects the programs to compare ringfence with.
 bench-peers: all $(B)/lib/rf-limits.so
 	@tests/bench/peers $(HANDOVERS)
 
-# NODES=N, VOLUMES=N; PROCESSES, MOUNTS, PACKAGES and HOOK as above.
+# NODES=N and VOLUMES=N set the size. PROCESSES, MOUNTS, PACKAGES and HOOK work as for
+# bench-failover.
 bench-scale: all $(if $(PACKAGES),deb)
 	@tests/bench/scale $(or $(NODES),3) $(or $(VOLUMES),100)
 
-# PROFILE= one of them alone.
+# PROFILE=NAME runs only that timing profile.
 bench-steady: all
 	@tests/bench/steady $(or $(MINUTES),5) $(PROFILE)
 
-# RESTARTS=N restarts, and as many kills. FENCE=gate or reservation: in emulated machines.
+# RESTARTS=N sets the number of restarts and the number of kills. FENCE=gate and
+# FENCE=reservation run in virtual machines.
 RESTARTS ?= 100
 restart_target = tests/bench/restart $(RESTARTS)
 restart_gate = RF_VM_APPEND=rf.restarts=$(RESTARTS) tests/vm/run $(lastword $(VM)):cluster

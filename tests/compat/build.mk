@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Compatibility of this build with the stored releases. See README.md.
+# Checks that this build is compatible with the stored releases. See README.md.
 
 .PHONY: check-compat
 check-compat: all

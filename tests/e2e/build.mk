@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# End to end: real daemons in network namespaces, a loop device, the target.
+# The end-to-end tests run real daemons in network namespaces, with a loop device and an NBD
+# server.
 
 $(eval $(call rf_program,rf-writer,tests/lib/writer.c tests/lib/outlet-nbd.c,$(RF_LIB),libnbd libsodium))
 $(eval $(call rf_program,rf-check,tests/lib/write_checker.c tests/lib/write_log.c,librf-format,))
@@ -11,7 +12,7 @@ $(eval $(call rf_program,rf-crowd,tests/lib/idle_processes.c,,))
 $(eval $(call rf_program,rf-hold,tests/lib/freeze.c,,))
 $(eval $(call rf_program,rf-relay,tests/lib/lossy_relay.c,,))
 
-# Plugins of nobody, and not installed.
+# Tests load these libraries with LD_PRELOAD. They are not installed.
 $(B)/lib/rf-clockshift.so: $(B)/obj/tests/lib/clockshift.o
 $(B)/lib/rf-nofork.so: $(B)/obj/tests/lib/nofork.o
 $(B)/lib/rf-limits.so: $(B)/obj/tests/lib/limits.o
@@ -104,7 +105,7 @@ E2E_TESTS := \
 check-e2e: all $(RF_E2E_EXTRA)
 	@RF_SIDE_BY_SIDE=3 tests/lib/run e2e $(E2E_TESTS)
 
-# Random faults, for as long as wanted; `make check-long` includes a short run.
+# `make torture-e2e` injects random faults for MINUTES. `make check-long` includes a short run.
 MINUTES ?= 5
 
 .PHONY: torture-e2e

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The tool on real loop devices, without a daemon.
+# These tests run the command-line tool on real loop devices, without a daemon.
 
 E2E_TESTS += \
 	tests/e2e/disk-format.sh \

@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Blocks multicast and checks that election and failover work with unicast peers. One node uses
-# IPv6.
+# Blocks multicast and checks that election and failover work with unicast peers.
 # See tests/CASES 21.
 LAB_NETWORK='peers = 10.99.0.1, 10.99.0.2, 10.99.0.3'
 . "$(dirname "$0")/../lib/lab.sh"

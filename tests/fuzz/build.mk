@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Fuzzers: libFuzzer with ASan and UBSan, over the product's own sources.
+# Builds the fuzzers from the product's sources, with libFuzzer, ASan and UBSan.
 #
-#   make fuzz SECONDS=600          every fuzzer for that long
-#   make check-fuzz                a short run of each, part of `make check-system`
+#   make fuzz SECONDS=600          Run each fuzzer for that long.
+#   make check-fuzz                Run each fuzzer briefly, as part of `make check-system`.
 
 FUZZ_DIR := build/fuzz
 FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_name \
 	fuzz_plugin fuzz_record fuzz_rows
 FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
-# A fuzzer's sources and libraries, by its name.
+# These variables list the sources and libraries of each fuzzer. They end in the fuzzer's name.
 FUZZ_CODEC := $(call rf_sources,daemon/lib/format)
 FUZZ_SRC_fuzz_config := daemon/lib/config/validate.c daemon/lib/config/diagnostics.c daemon/lib/config/config.c daemon/lib/config/keys.c daemon/lib/config/normalize.c daemon/lib/config/value.c daemon/lib/sys/file_permissions.c $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_config := -linih

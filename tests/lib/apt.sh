@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Packages of other suites than this system's, without touching its apt.
+# These functions fetch packages from other Debian suites without changing this system's apt
+# configuration.
 
 apt_codename() {
 	sed -n 's/^VERSION_CODENAME=//p' /etc/os-release
@@ -15,7 +16,7 @@ apt_mirror() {
 	return 77
 }
 
-# apt_suite DIRECTORY SUITE [COMPONENT]: with the options in APT, apt knows that suite and nothing else.
+# apt_suite DIRECTORY SUITE [COMPONENT]: set APT to options with which apt uses only that suite.
 apt_suite() {
 	local mirror
 	mirror=$(apt_mirror) || return

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Preloaded by tests: the wall clock is an hour ahead while a file exists. */
+/*
+ * Tests preload this library to move the wall clock one hour ahead while the file named by
+ * RF_CLOCKSHIFT exists.
+ */
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <time.h>

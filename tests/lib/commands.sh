@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Every command that asks the daemon, one a line, as it is asked of a healthy node
-# that leads: `make bench-commands` measures each, tests/e2e/command-timeouts.sh asks each of
-# a daemon that hangs. What it takes is more than `ringfence --help` may forget.
+# These functions list the commands that query the daemon, one per line. lab_commands lists
+# those that succeed on a healthy leader. `make bench-commands` measures each command, and
+# tests/e2e/command-timeouts.sh runs each one against a hung daemon.
 
 lab_commands() {
 	cat <<-END
@@ -25,7 +25,8 @@ lab_commands() {
 	END
 }
 
-# Those that change a leadership, or go on: a daemon that hangs is found out all the same.
+# List the commands that change the leadership or keep running. They must also detect a hung
+# daemon.
 lab_commands_more() {
 	cat <<-END
 		resign $LAB_VOLUME

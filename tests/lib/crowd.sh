@@ -1,17 +1,19 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# A host that others use, too: benchmarks source this beside lab.sh, and say
+# This fixture simulates a host with many other processes and mounts. Benchmarks source it with
+# lab.sh and call:
 #
 #   crowd_alone "$@"          # before lab_begin
-#   crowd_begin               # after it, before the first daemon
+#   crowd_begin               # after lab_begin, before the first daemon starts
 #
-# PROCESSES idle processes and MOUNTS mounts (0), which end with the script.
+# PROCESSES is the number of idle processes and MOUNTS the number of mounts. Both default to 0.
+# The processes and mounts are removed when the script exits.
 
 PROCESSES=${PROCESSES:-0}
 MOUNTS=${MOUNTS:-0}
 
-# Mounts are made where nobody else sees them: the script starts again there.
+# Restart the script in a private mount namespace, so that the mounts do not affect the host.
 crowd_alone() {
 	[ "$MOUNTS" -gt 0 ] && [ -z "${CROWD_ALONE:-}" ] || return 0
 	export CROWD_ALONE=1

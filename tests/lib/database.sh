@@ -1,16 +1,19 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# PostgreSQL on the hosts of service-hosts.sh, set up by the commands of ringfence-services(7), and a
-# client that commits rows. Source this fixture after lab.sh:
+# This fixture sets up PostgreSQL on the hosts of service-hosts.sh with the commands of
+# ringfence-services(7), and provides a client that commits rows. Source it after lab.sh.
 #
-#   db_begin [format options]          it runs on HOST; DB_QUICK=1: with the page's "quicker start"
-#   db_client [PATIENCE_MS [PAUSE_MS]] starts the client, once
-#   db_commits_on N                    waits for a new row of host N, which is HOST then
-#   db_pid                             of the server on HOST
-#   db_sessions_lost                   how often the client had to connect again
-#   db_unnoticed WORDS COMMAND...      it gives HOST a new daemon, and nothing else changes
-#   db_check                           ends the client; fails if an acknowledged row is missing
+#   db_begin [FORMAT-OPTION...]        Start the database on HOST. DB_QUICK=1 applies the
+#                                      page's settings for a faster start.
+#   db_client [TIMEOUT_MS [PAUSE_MS]]  Start the client. Call this only once.
+#   db_commits_on N                    Wait for a new row from host N, and set HOST to N.
+#   db_pid                             Print the process ID of the server on HOST.
+#   db_sessions_lost                   Print how often the client had to reconnect.
+#   db_unnoticed DESCRIPTION COMMAND...
+#                                      Check that COMMAND replaces the daemon on HOST without
+#                                      affecting the database.
+#   db_check                           Stop the client. Fail if an acknowledged row is missing.
 . "$LAB_ROOT/tests/lib/service-hosts.sh"
 
 DB_ADDRESS=192.0.2.20
@@ -25,7 +28,8 @@ db_sql() {
 	on_client "$DB_BIN/psql" -XAtq "host=$DB_ADDRESS port=5432 user=postgres dbname=postgres connect_timeout=5" -c "$1"
 }
 
-# As the package leaves it, whatever databases this system has.
+# Replace any databases copied from this system with the default cluster of a fresh
+# installation.
 db_fresh() {
 	expect_exit 0 on "$1" sh -ec "rm -rf /etc/postgresql/* /var/lib/postgresql/*
 		pg_createcluster $DB_VERSION main -o cluster_name=$1 -o ssl=off -- --no-sync
@@ -53,7 +57,7 @@ db_client() {
 	db_commits_on "$HOST"
 }
 
-# db_row_since N UNIX_US
+# db_row_since N UNIX_US: succeed if host N committed the last row after that time.
 db_row_since() {
 	local word host at
 	read -r word _ host at < <(tail -n 1 "$LAB/rows")
@@ -79,7 +83,8 @@ db_facts() {
 		"epoch $(on "$HOST" ringfence --json status | jq '.volumes[0].epoch')"
 }
 
-# db_daemon_after PID: prints that of another daemon, which leads.
+# db_daemon_after PID: print the process ID of the daemon on HOST. Succeed if it differs from
+# PID and the daemon leads.
 db_daemon_after() {
 	on "$HOST" ringfence --json status | jq -en "input | .daemon.pid | select(. != $1)" &&
 		on "$HOST" ringfence -q is-leader "$LAB_VOLUME"
@@ -95,7 +100,8 @@ db_unnoticed() {
 	say "$1: still $before"
 }
 
-# Sets DB_ACKNOWLEDGED and DB_MISSING, of the rows so far.
+# Set DB_ACKNOWLEDGED to the number of rows acknowledged so far, and DB_MISSING to the number of
+# those that the database lacks.
 db_count() {
 	awk '$1 == "row" && NF == 4 { print $2 }' "$LAB/rows" | sort >"$LAB/acknowledged"
 	expect_exit 0 db_sql 'select number from rows'

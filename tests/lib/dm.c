@@ -25,7 +25,7 @@ void dm_close(struct dm *d)
 	d->control = -1;
 }
 
-/* An empty question; where its arguments go. */
+/* Initializes an empty ioctl request. Returns the address at which its arguments start. */
 static void *init_dm_ioctl(struct dm *d)
 {
 	memset(d->bytes, 0, sizeof(d->bytes));
@@ -50,7 +50,8 @@ int dm_load(struct dm *d, const char *table)
 	if (ioctl(d->control, DM_TABLE_LOAD, &d->io))
 		return -errno;
 	init_dm_ioctl(d);
-	return ioctl(d->control, DM_DEV_SUSPEND, &d->io) ? -errno : 0; /* no flag: resume */
+	/* DM_DEV_SUSPEND without DM_SUSPEND_FLAG resumes the device. */
+	return ioctl(d->control, DM_DEV_SUSPEND, &d->io) ? -errno : 0;
 }
 
 int dm_message(struct dm *d, const char *text, const char **reply)

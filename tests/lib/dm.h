@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One device of device-mapper, by its ioctls: without a process for each question, which
- * takes an emulated machine longer than what is asked for.
+ * These functions control one device-mapper device through ioctls. Starting dmsetup for each
+ * request would take longer than the request itself on an emulated machine.
  */
 #ifndef RF_TESTS_LIB_DM_H
 #define RF_TESTS_LIB_DM_H
@@ -19,12 +19,18 @@ struct dm {
 	};
 };
 
-/* These return 0 or -errno. A path in DM_DIRECTORY does for a name. */
+/*
+ * All functions that return int return 0 or -errno. The name of a device may also be given as a
+ * path in DM_DIRECTORY.
+ */
 int dm_open(struct dm *d, const char *name);
 void dm_close(struct dm *d);
-/* A table of one line, in force at once. */
+/* Loads a table of one line and activates it. */
 int dm_load(struct dm *d, const char *table);
-/* answer: what the target said, "" if nothing; stands until the next question. */
+/*
+ * dm_message() and dm_status() set *reply to the reply of the device-mapper target, or to "" if
+ * there is none. The reply is valid until the next request.
+ */
 int dm_message(struct dm *d, const char *text, const char **reply);
 int dm_status(struct dm *d, const char **reply);
 

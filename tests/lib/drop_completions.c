@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Preloaded by tests: while the file RF_SWALLOW exists, the daemon never hears of the end
- * of its operations on registered memory, which are those on quorum disks. They happen all
- * the same. With RF_SWALLOW.writes only those that write are lost.
+ * Tests preload this library to hide I/O completions from the daemon. While the file named by
+ * RF_SWALLOW exists, operations on registered buffers, which are the quorum disk operations,
+ * are executed but never reported as complete. If the file has the suffix ".writes", only the
+ * completions of writes are hidden.
  *
- * Such operations are marked on their way to the kernel; a lost one ends at nobody's.
+ * The library tags these operations at submission, and redirects a hidden completion to a
+ * handler that does nothing.
  */
 #include <dlfcn.h>
 #include <liburing.h>
@@ -15,7 +17,8 @@
 
 #include "daemon/io/loop.h"
 
-#define READS (1ull << 63) /* no address of a process has these bits */
+/* READS and WRITES are tag bits that no user-space address contains. */
+#define READS (1ull << 63)
 #define WRITES (1ull << 62)
 
 static void ignore_completion(struct rf_op *op, int res, bool more)

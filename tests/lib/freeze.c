@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-hold MS PID...: stops processes for that long, as a host or a disk that stands still.
- * One process, for a shell needs longer than some of these times; prints how many ms it was.
+ * rf-hold MS PID...
+ *
+ * Suspends processes for MS milliseconds to simulate a stalled host or disk, and prints the
+ * actual duration in milliseconds. A shell script would be too slow for the shortest stalls.
  */
 #include <errno.h>
 #include <signal.h>

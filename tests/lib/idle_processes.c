@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* rf-crowd N FILE: N idle processes that end with this one; FILE is there when they are. */
+/*
+ * rf-crowd N FILE
+ *
+ * Starts N idle processes that exit with this process, and creates FILE when all have started.
+ */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>

@@ -60,8 +60,8 @@ LAB_BUILD=${RF_BUILD:-$LAB_ROOT/build}
 LAB_NAME=${LAB_NAME:-$(basename "$0" .sh)}
 LAB_BIN=$LAB_BUILD/bin
 LAB_VOLUME=vol0
-LAB_TAG=rf$$ # prefix of the names of network namespaces
-LAB_PARTS=() # the parts that are loaded
+LAB_TAG=rf$$ # This prefix starts the name of each network namespace.
+LAB_PARTS=() # This array lists the parts that are loaded.
 
 export PATH=$PATH:/usr/sbin:/sbin
 

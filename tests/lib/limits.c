@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* For programs that give up where they may not raise a limit, as in a container: they go on
- * with what they have. */
+/*
+ * This preloaded library makes setrlimit() always report success. Programs that exit if they
+ * cannot raise a limit, as in a container, then continue with the current limit.
+ */
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-relay LOST LATE MS PORT=ADDRESS:PORT...: a poor network for unicast peers.
+ * rf-relay LOST LATE MS PORT=ADDRESS:PORT...
  *
- * What arrives on a port goes on to its address. Of a thousand datagrams LOST do not, and
- * LATE are up to MS late, so that others overtake them.
+ * Simulates an unreliable network between unicast peers. The relay forwards the datagrams that
+ * arrive on each port to the given address. Of every 1000 datagrams it drops LOST, and delays
+ * LATE by up to MS milliseconds, which reorders them.
  */
 #include <arpa/inet.h>
 #include <poll.h>
@@ -21,7 +22,7 @@ static struct sockaddr_in to[PORTS];
 static struct pollfd in[PORTS];
 static unsigned ports;
 static struct waiting {
-	int64_t at_us; /* 0: free */
+	int64_t at_us; /* The datagram is due at this time. 0 marks a free entry. */
 	unsigned port;
 	ssize_t len;
 	char data[BYTES];
@@ -35,7 +36,7 @@ static int64_t now_us(void)
 	return (int64_t)t.tv_sec * 1000000 + t.tv_nsec / 1000;
 }
 
-/* "7501=10.99.0.1:7411" */
+/* Adds a forwarding rule of the form "7501=10.99.0.1:7411". */
 static int add_forwarding_rule(const char *text)
 {
 	struct sockaddr_in here = {.sin_family = AF_INET};
@@ -71,7 +72,10 @@ static void delay_datagram(unsigned port, const char *data, ssize_t len, int64_t
 		}
 }
 
-/* How many ms until the next one is due; -1: none waits. */
+/*
+ * Forwards the datagrams that are due. Returns the milliseconds until the next one is due, or
+ * -1 if none is waiting.
+ */
 static int forward_due_datagrams(void)
 {
 	int64_t now = now_us(), next = 0;

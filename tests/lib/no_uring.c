@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-no-uring COMMAND...: runs it where io_uring is refused, as the default filters of
- * container runtimes do, and hosts with kernel.io_uring_disabled = 2.
- * rf-no-uring --without CALL COMMAND...: as on a kernel that does not have this call instead.
+ * rf-no-uring [--without CALL] COMMAND...
+ *
+ * Runs COMMAND with io_uring denied, as with the default seccomp filters of container runtimes
+ * or with kernel.io_uring_disabled = 2. With --without, it instead simulates a kernel that
+ * lacks the system call CALL.
  */
 #include <errno.h>
 #include <linux/filter.h>

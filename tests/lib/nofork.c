@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Preloaded by tests: while the file RF_NOFORK exists, no process can be made. */
+/*
+ * Tests preload this library to make process creation fail while the file named by RF_NOFORK
+ * exists.
+ */
 #include <errno.h>
 #include <spawn.h>
 #include <stdlib.h>

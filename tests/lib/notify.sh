@@ -1,12 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# A service manager that only listens, for scripts that source lab.sh. After notify_listen
-# every daemon that is started finds it in its environment.
+# This fixture imitates a service manager that only records sd_notify() messages. Source it
+# after lab.sh. Every daemon that starts after notify_listen inherits the socket in its
+# environment.
 
 command -v python3 >/dev/null || lab_skip "needs python3; run tools/packaging/bootstrap"
 
-# notify_listen WATCHDOG_USEC: each datagram becomes one line, its newlines become "|".
+# notify_listen WATCHDOG_USEC: start the listener. It writes each datagram to $LAB/heard as one
+# line, with "|" in place of each newline.
 notify_listen() {
 	python3 -u - "$LAB/notify" >"$LAB/heard" 2>"$LAB/listener.log" <<-'END' &
 		import socket, sys
@@ -24,7 +26,8 @@ heard() {
 	grep -Eq -- "$1" "$LAB/heard"
 }
 
-# heard_since LINE PATTERN, with heard_lines from before
+# heard_since COUNT PATTERN: succeed if a message after the first COUNT matches. Take COUNT from
+# an earlier call of heard_lines.
 heard_since() {
 	tail -n "+$(($1 + 1))" "$LAB/heard" | grep -Eq -- "$2"
 }

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A gate of the kernel, /dev/mapper/VOLUME.
+ * This outlet writes to the kernel gate /dev/mapper/VOLUME.
  *
- * An error at a gate means that the write was refused, or that it was let through and
- * completed too late: it may be on the disk. Only when the gate was shut before the
- * write was submitted is it certain. An instance that is shut stays shut, and there is
- * no other one as long as this one is open here. A gate of the stock kernel fails only
- * what it refuses.
+ * A write error from a dm-ringfence gate means either that the write was rejected, or that it
+ * completed too late and may be on the disk. A rejection is certain only if the gate was closed
+ * before the write was submitted. A closed gate instance stays closed, and it is not replaced
+ * while this process has it open. A dm-flakey gate fails only the writes that it rejects.
  */
 #include <errno.h>
 #include <fcntl.h>

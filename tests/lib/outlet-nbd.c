@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A connection to the target plugin, bound to one epoch by the name it asks for. */
+/* This outlet writes to the NBD server. The export name binds the connection to one epoch. */
 #include <libnbd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,8 +23,10 @@ static bool load_keys(const char *path, struct rf_keys *keys)
 	return false;
 }
 
-/* The URI of the server with the export name put into its path (before any '?').
- * A name needs no escaping: digits, hex and dots. */
+/*
+ * Connects to the server, with the export name inserted into the path of the URI before any
+ * '?'. The name needs no escaping, because it contains only hexadecimal digits and dots.
+ */
 static bool connect_to(struct nbd_handle *nbd, const char *server, const char *name)
 {
 	int path = (int)strcspn(server, "?");
@@ -54,7 +56,10 @@ struct outlet *outlet_open(const struct outlet_spec *spec)
 	return NULL;
 }
 
-/* A refusal is an answer, a dead connection is none. */
+/*
+ * Writes one block. An error reply from the server is a refusal, but after a broken connection
+ * the outcome is unknown.
+ */
 enum outcome outlet_write(struct outlet *o, const void *block, uint64_t offset)
 {
 	if (nbd_pwrite(o->nbd, block, BLOCK_BYTES, offset, 0) == 0)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Where the writer writes to: an export of the target plugin (outlet-nbd.c), or a
- * gate of the kernel (outlet-gate.c). A program is linked with one of them.
+ * An outlet is the destination of the test writer: an export of the NBD server (outlet-nbd.c)
+ * or a kernel gate (outlet-gate.c). Each program links one of the two implementations.
  */
 #ifndef RF_TESTS_LIB_OUTLET_H
 #define RF_TESTS_LIB_OUTLET_H
@@ -12,23 +12,25 @@
 #include "ringfence/key.h"
 #include "stamp.h"
 
-/* A leadership, and the place that its writes go to. */
+/* This structure identifies a leadership and the destination of its writes. */
 struct outlet_spec {
-	const char *to;       /* URI of the target, or path of the gate */
-	const char *key_file; /* of the cluster; a gate needs none */
-	struct rf_conn conn;  /* volume, node and epoch */
+	const char *to;       /* This is the URI of the NBD server or the path of the gate. */
+	const char *key_file; /* This file holds the cluster key. A gate needs no key. */
+	struct rf_conn conn;  /* The writes belong to this volume, node and epoch. */
 };
 
 struct outlet;
 
-/* Whether a process that lost its leadership may come back to the same outlet. It may
- * not at a gate: what it opens there belongs to the leadership of that moment, and a
- * host's gate does not tell processes apart. */
+/*
+ * This is true if a process may reopen the outlet after it has lost its leadership. It is false
+ * for a gate, which does not distinguish between processes and would treat the writes as those
+ * of the current leadership.
+ */
 extern const bool outlet_allows_reopen;
 
-/* NULL: not now; stderr says why. */
+/* Opens the outlet. Returns NULL and prints the reason to stderr on failure. */
 struct outlet *outlet_open(const struct outlet_spec *spec);
-/* One block. REFUSED only if it is certain that it is not on the disk. */
+/* Writes one block. Returns REFUSED only if the block is certainly not on the disk. */
 enum outcome outlet_write(struct outlet *o, const void *block, uint64_t offset);
 void outlet_close(struct outlet *o);
 

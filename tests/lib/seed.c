@@ -2,11 +2,11 @@
 /*
  * rf-seed IMAGE KIND VOLUME INDEX [FIELD=VALUE...]
  *
- * For tests of the disk commands: writes one good record into an area, as a daemon
- * would have left it. KIND is slot, epoch, ballot, history, state (its
- * first half), volume or copy; fields that are
- * not named keep what lies there. VOLUME is 0 for a slot, INDEX the node or entry.
- * KIND compat sets the compatible feature bits of both superblocks to INDEX.
+ * Writes one valid record into a quorum area, as a daemon would, for tests of the disk
+ * commands. KIND is slot, epoch, ballot, history, state (the first half), volume or copy.
+ * Fields that are not named keep their current values. VOLUME is 0 for a slot. INDEX is the
+ * node or the entry. The KIND compat sets the compatible feature bits of both superblocks to
+ * INDEX.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -89,7 +89,10 @@ static void exit_with_error(const char *what)
 	exit(1);
 }
 
-/* Texts are copied, bitmaps take one hexadecimal byte, the rest is a number. */
+/*
+ * Sets a field from a FIELD=VALUE argument. The value is a string for a text field, one
+ * hexadecimal byte for a bitmap, and a number for any other field.
+ */
 static void set_field(union any *u, const char *kind, char *text)
 {
 	char *value = strchr(text, '=');
@@ -116,7 +119,7 @@ static void set_field(union any *u, const char *kind, char *text)
 	exit_with_error("no such field");
 }
 
-/* Values that no daemon can write end here. */
+/* Exits with an error when an encoder rejects a value that no daemon could write. */
 void rf_assert_failed(const char *what, const char *file, int line)
 {
 	fprintf(stderr, "rf-seed: %s at %s:%d\n", what, file, line);
@@ -158,7 +161,7 @@ int main(int argc, char **argv)
 	ONE(state, rf_geo_state(&s, volume, index, 0), volume, index, 0)
 	ONE(volume, rf_geo_volume(&s, volume), volume)
 	if (!strcmp(argv[2], "copy")) {
-		/* of the superblock, with another lease: INDEX in ms */
+		/* Write the backup superblock with a lease of INDEX milliseconds. */
 		at = rf_geo_backup_super(&s);
 		s.timing.lease_ms = index;
 		rf_super_encode(raw, &s, 1);

@@ -1,19 +1,19 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# A fixture for the recipes of ringfence-services(7): two containers with ringfence installed, an NBD
-# server on a storage network, and a client. Source it after lab.sh.
+# This fixture runs the recipes of ringfence-services(7). It provides two containers with
+# ringfence installed, an NBD server on a storage network, and a client. Source it after lab.sh.
 #
-#   hosts_begin [format options]   the daemons run; HOST leads, OTHER does not
-#   on N COMMAND...                as root of host N (192.0.2.N)
-#   on_client COMMAND...           at 192.0.2.100
-#   example N NAME                 runs that example of the page on host N
-#   host_off N, host_on N          the power plug
-#   host_reboot N
-#   hand_to N
+#   hosts_begin [FORMAT-OPTION...]  Start the daemons. HOST is the leader, OTHER the follower.
+#   on N COMMAND...                 Run COMMAND as root on host N (192.0.2.N).
+#   on_client COMMAND...            Run COMMAND on the client (192.0.2.100).
+#   example N NAME                  Run the named example of the page on host N.
+#   host_off N, host_on N           Cut or restore the power of host N.
+#   host_reboot N                   Reboot host N.
+#   hand_to N                       Hand the volume over to host N.
 #
-# A script may redefine hosts_install (in the current machine) and lab_conf_more. With
-# HOSTS_PATHS=1 each host has a lab_path to the quorum disk.
+# A script may redefine lab_conf_more, and hosts_install, which acts on the selected machine.
+# With HOSTS_PATHS=1, each host has its own path to the quorum disk (see lab_path).
 
 lab_use container
 
@@ -39,7 +39,7 @@ example() {
 	expect_exit 0 on "$1" bash -ec "$text"
 }
 
-# ---- making them ----
+# ---- creating the hosts ----
 
 hosts_install() {
 	[ -d "$LAB_DISKS/installed" ] ||
@@ -64,9 +64,10 @@ hosts_network() {
 host_make() {
 	local n
 	machine_root
-	# The hosts share this kernel, whose own NBD connections would outlive their power.
+	# Remove nbd-client. The hosts share this kernel, so its NBD connections would survive a
+	# simulated power failure.
 	rm -f "$MACHINE/usr/sbin/nbd-client"
-	# Their /dev is no devtmpfs.
+	# Create the loop device nodes, because /dev in the containers is not a devtmpfs.
 	for ((n = 0; n < 256; n++)); do
 		say "b /dev/loop$n 0600 - - - 7:$n"
 	done >"$MACHINE/etc/tmpfiles.d/loops.conf"
@@ -95,7 +96,7 @@ hosts_begin() {
 	must 30 "a host leads" hosts_led
 }
 
-# ---- who leads ----
+# ---- leadership ----
 
 hosts_led() {
 	for HOST in 1 2; do
@@ -105,31 +106,32 @@ hosts_led() {
 	return 1
 }
 
-# status_says N PATTERN
+# status_says N PATTERN: succeed if the output of `ringfence status` on host N matches.
 status_says() {
 	on "$1" ringfence status >"$LAB/status" 2>&1
 	grep -Eq -- "$2" "$LAB/status"
 }
 
-# The daemon refuses as long as the other one has not joined.
+# hand_to N: retry the handover, because the leader refuses it until host N has joined.
 hand_to() {
 	must 30 "a handover to host $1" on $((3 - $1)) ringfence handover "$LAB_VOLUME" --to "$1"
 }
 
 # ---- power ----
 
-# host_cables N up|down
+# host_cables N up|down: connect or disconnect both networks of host N.
 host_cables() {
 	printf 'link set %s %s\n' "p$1" "$2" "s$1" "$2" | ip -n "$LAB_TAG-b" -batch -
 }
 
-# The numbers of the current machine's FUSE connections.
+# Print the numbers of the FUSE connections of the selected machine.
 host_connections() {
 	awk '$5 ~ "^/run/ringfence-devices/" { print substr($3, 3) }' "/proc/$(machine_find_init)/mountinfo"
 }
 
-# Nobody hears of it: the cables go with the processes. OFF_US is when. A killed nbdfuse would wait
-# for its own answers while its mounts go, so its connection is aborted.
+# host_off N: simulate a power failure, and set OFF_US to its time. The networks are
+# disconnected too, so the other host is not notified. The FUSE connections are aborted, because
+# a killed nbdfuse would wait for its own replies while its file systems are unmounted.
 host_off() {
 	local connections x
 	connections=$(on_machine "$1" host_connections 2>/dev/null)

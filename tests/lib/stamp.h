@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What the writer puts into every block, and what it remembers of each write.
- * The checker reads both. Native byte order: one machine writes and checks.
+ * This file defines the stamp that the writer puts into every block, and the log entry that it
+ * keeps for each write. The checker reads both. They use native byte order, because the same
+ * machine writes and checks them.
  */
 #ifndef RF_TESTS_LIB_STAMP_H
 #define RF_TESTS_LIB_STAMP_H
@@ -16,9 +17,9 @@
 struct stamp {
 	uint64_t magic;
 	uint64_t epoch, incarnation, seq;
-	uint64_t offset; /* bytes, on the export */
+	uint64_t offset; /* This is the byte offset of the block in the export. */
 	uint32_t node;
-	uint32_t crc; /* CRC32C of all before it */
+	uint32_t crc; /* This is the CRC32C of all preceding fields. */
 };
 
 static inline uint32_t stamp_crc(const struct stamp *s)
@@ -26,17 +27,20 @@ static inline uint32_t stamp_crc(const struct stamp *s)
 	return rf_crc32c(s, offsetof(struct stamp, crc));
 }
 
-/* What became of a write. */
+/* These values describe the outcome of a write. */
 enum outcome {
-	WROTE = 1,           /* acknowledged */
-	REFUSED = 2,         /* the target said no: it must not be on the disk */
-	UNKNOWN = 3,         /* submitted, no answer: it may or may not be there */
-	CONNECT_REFUSED = 4, /* a connection, not a write: handshake refused */
+	WROTE = 1,           /* The write was acknowledged. */
+	REFUSED = 2,         /* The write was rejected, so it must not be on the disk. */
+	UNKNOWN = 3,         /* The write got no reply, so it may be on the disk. */
+	CONNECT_REFUSED = 4, /* The server rejected a connection, not a write. */
 };
 
-/* Appended twice for a write: as UNKNOWN before it is submitted, then its outcome. */
+/*
+ * The writer logs two entries for each write: one with UNKNOWN before it submits the write, and
+ * one with the outcome.
+ */
 struct entry {
-	uint64_t begun_ns, ended_ns; /* CLOCK_BOOTTIME */
+	uint64_t begun_ns, ended_ns; /* Both times are from CLOCK_BOOTTIME. */
 	uint64_t epoch, seq, offset;
 	uint32_t node, outcome;
 };

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-mark [SIGNAL PID...]: prints the boot clock in nanoseconds, then sends the
- * signal (a number). Scripts time what follows with rf-gap.
+ * rf-mark [SIGNAL PID...]
+ *
+ * Prints CLOCK_BOOTTIME in nanoseconds, and then sends the numeric SIGNAL to the processes.
+ * Scripts pass the time to rf-gap to measure a failover.
  */
 #include <errno.h>
 #include <signal.h>

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-check: reads the volume back and the writers' logs, and proves from them
+ * rf-check compares the volume with the logs of the writers, and checks these properties:
  *
- *   1. no refused write is on the disk,
- *   2. every acknowledged write is there, or one that came later over it,
- *   3. no write was accepted that was begun after a newer epoch's first
- *      acknowledged write had ended,
- *   4. whatever is on the disk was written by somebody, whole,
- *   5. all writes of an epoch are of one node.
+ *   1. No refused write is on the disk.
+ *   2. Every acknowledged write is on the disk, unless a later write has replaced it.
+ *   3. No accepted write began after the first acknowledged write of a newer epoch had ended.
+ *   4. Every block on the disk is a complete write of one of the writers.
+ *   5. All writes of an epoch come from one node.
  *
  *   rf-check --device PATH --offset BYTES --blocks N [--svg FILE]
  *            [--medium LOG [--mark TEXT]] LOG...
  *
- * With --medium, all of it from what reached the medium, in its order (write_log.h), and
- * without any clock: epochs never go back there, no refused write ever was there, every
- * acknowledged one was. From the last block on that begins with TEXT.
+ * With --medium, the check uses the order in which writes reached the medium (write_log.h)
+ * instead of timestamps. In that log, epochs must never decrease, no refused write may appear,
+ * and every acknowledged write must appear. With --mark, the check starts at the last block
+ * that begins with TEXT.
  *
- * Prints counts as key=value; exit 0 when all five hold.
+ * The program prints its counters as key=value, and exits with 0 if all five properties hold.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -37,9 +37,14 @@ static struct {
 	uint64_t offset, blocks;
 	struct entry *entry;
 	size_t count;
-	bool *seen;           /* on the medium */
-	uint64_t newest;      /* epoch there */
-	uint64_t write, from; /* writes to it: which one this is, the first that counts */
+	/* Each element is true if the write of that log entry reached the medium. */
+	bool *seen;
+	uint64_t newest; /* This is the highest epoch seen on the medium so far. */
+	/*
+	 * These are the numbers of the current write to the medium and of the first write to
+	 * check.
+	 */
+	uint64_t write, from;
 	uint64_t wrote, refused, unknown, turned_away, landed, lost, corrupt, split;
 } c;
 
@@ -65,7 +70,10 @@ static void load_writer_log(const char *path)
 	close(fd);
 }
 
-/* Each node counts its writes of an epoch for itself. */
+/*
+ * Orders log entries by the identity of their write. Each node numbers its own writes within an
+ * epoch.
+ */
 static int compare_write_keys(const struct entry *a, const struct entry *b)
 {
 	if (a->epoch != b->epoch)
@@ -82,10 +90,11 @@ static int compare_log_entries(const void *x, const void *y)
 	const struct entry *a = x, *b = y;
 	int r = compare_write_keys(a, b);
 
-	return r ? r : (b->ended_ns != 0) - (a->ended_ns != 0); /* with outcome first */
+	/* An entry that has an outcome sorts first. */
+	return r ? r : (b->ended_ns != 0) - (a->ended_ns != 0);
 }
 
-/* One entry a write: its outcome if there is one, else unknown. */
+/* Keeps one entry for each write. The outcome remains UNKNOWN if none was logged. */
 static void merge_log_entries(void)
 {
 	size_t kept = 0;
@@ -128,8 +137,11 @@ static const struct entry *find_log_entry(const struct stamp *s)
 	return NULL;
 }
 
-/* 5. An epoch belongs to one node: two that write in it, and be it refused, are a split
- * brain which no order of epochs shows. */
+/*
+ * Checks that each epoch belongs to one node (property 5). Two nodes that write in the same
+ * epoch are a split brain, even if the writes are refused. The order of epochs would not reveal
+ * that.
+ */
 static void check_owners(void)
 {
 	for (size_t i = 1; i < c.count; i++) {
@@ -143,13 +155,15 @@ static void check_owners(void)
 	}
 }
 
-/* 3. Nothing of an old epoch was accepted after a newer one had been written. */
+/*
+ * Checks that no write of an old epoch was accepted after a write of a newer one (property 3).
+ */
 static void check_order(void)
 {
-	uint64_t newer_ns = UINT64_MAX; /* when a newer epoch first wrote */
-	uint64_t first_ns = UINT64_MAX; /* when this one did */
+	uint64_t newer_ns = UINT64_MAX; /* A newer epoch first wrote at this time. */
+	uint64_t first_ns = UINT64_MAX; /* The current epoch first wrote at this time. */
 
-	for (size_t i = c.count; i-- > 0;) { /* from the newest epoch down */
+	for (size_t i = c.count; i-- > 0;) { /* Iterate from the newest epoch to the oldest. */
 		const struct entry *e = &c.entry[i];
 
 		if (i + 1 < c.count && c.entry[i + 1].epoch != e->epoch) {
@@ -169,7 +183,7 @@ static void check_order(void)
 	}
 }
 
-/* ---- the medium's own order ---- */
+/* The following functions check the order in which writes reached the medium. */
 
 static void check_medium_stamp(const struct stamp *s)
 {
@@ -192,7 +206,7 @@ static void check_medium_stamp(const struct stamp *s)
 	c.newest = s->epoch > c.newest ? s->epoch : c.newest;
 }
 
-/* Finds the last mark. */
+/* Records the position of the last marker block in the write log of the medium. */
 static void find_last_mark(uint64_t offset, const uint8_t *data, size_t bytes)
 {
 	(void)offset;
@@ -244,7 +258,10 @@ static bool is_newer_write(const struct entry *a, const struct entry *b)
 	return a->epoch > b->epoch || (a->epoch == b->epoch && a->seq > b->seq);
 }
 
-/* 1, 2, 4: one block of the volume against what should be there at least. */
+/*
+ * Checks one block of the volume for properties 1, 2 and 4. The block must be at least as new
+ * as the write `must`.
+ */
 static void check_block(uint64_t offset, const struct stamp *s, const struct entry *must)
 {
 	const struct entry *e;
@@ -286,7 +303,7 @@ static void check_blocks(void)
 
 	if (fd < 0 || !must || !block)
 		exit_with_errno(c.device);
-	/* Writers pass the page cache by: what an earlier reader left there is old. */
+	/* The writers bypass this page cache, so pages from an earlier read are stale. */
 	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	for (size_t i = 0; i < c.count; i++) {
 		const struct entry *e = &c.entry[i];
@@ -307,7 +324,7 @@ static void check_blocks(void)
 	close(fd);
 }
 
-/* ---- who wrote when, as a picture ---- */
+/* The following functions draw an SVG timeline of the writes of each node. */
 
 #define LEFT 70
 #define WIDTH 900

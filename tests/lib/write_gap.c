@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-gap: how long nobody could write, from the writers' logs.
+ * rf-gap reads the logs of the writers to measure how long no node could write.
  *
- *   rf-gap --after NS LOG...   the first write of a newer epoch accepted after
- *                              that moment of the boot clock: epoch=E node=N
- *                              ms=X. Exit 1: there is none yet.
- *   rf-gap --newer EPOCH LOG...  the same, of an epoch newer than that: where clocks
- *                              differ. No ms.
- *   rf-gap --newest LOG...     the newest epoch that wrote, 0 if none did.
- *   rf-gap --changes LOG...    one line for each epoch that wrote after another.
- *   rf-gap --last LOG...       boot clock at the end of the last accepted write.
- *   rf-gap --pause LOG...      the longest time between two accepted writes of one epoch, ms.
+ *   rf-gap --after NS LOG...     Print "epoch=E node=N ms=X" for the first accepted write of
+ *                                a newer epoch after the CLOCK_BOOTTIME value NS. Exit with 1
+ *                                if there is none yet.
+ *   rf-gap --newer EPOCH LOG...  Print the first epoch after EPOCH that wrote, without "ms".
+ *                                Use this option if the writers have different clocks.
+ *   rf-gap --newest LOG...       Print the newest epoch that wrote, or 0 if there is none.
+ *   rf-gap --changes LOG...      Print one line for each epoch that wrote after another one.
+ *   rf-gap --last LOG...         Print the CLOCK_BOOTTIME at which the last accepted write
+ *                                ended.
+ *   rf-gap --pause LOG...        Print the longest time between two accepted writes of one
+ *                                epoch, in milliseconds.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -24,7 +26,8 @@
 
 #include "stamp.h"
 
-struct span { /* accepted writes of one epoch, by their ends */
+/* A span holds the completion times of the first and last accepted write of one epoch. */
+struct span {
 	uint64_t epoch, first_ns, last_ns;
 	uint32_t node;
 };
@@ -32,7 +35,8 @@ struct span { /* accepted writes of one epoch, by their ends */
 static struct span *span;
 static size_t spans;
 static uint64_t after_ns, pause_ns;
-static uint64_t before_epoch; /* newest epoch that wrote until after_ns */
+/* This is the newest epoch that had written by the time after_ns. */
+static uint64_t before_epoch;
 
 static struct span *get_epoch_span(uint64_t epoch)
 {
@@ -77,7 +81,7 @@ static void load_writer_log(const char *path)
 	FILE *f = fopen(path, "re");
 
 	if (!f && errno == ENOENT)
-		return; /* a writer that never wrote */
+		return; /* A writer that never wrote has no log. */
 	if (!f) {
 		fprintf(stderr, "rf-gap: %s: %s\n", path, strerror(errno));
 		exit(2);

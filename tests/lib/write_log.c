@@ -8,11 +8,11 @@
 #include <stdlib.h>
 
 #define MAGIC 0x6a736677736872ull
-#define NO_DATA (4u | 8u) /* discards, marks */
+#define NO_DATA (4u | 8u) /* These flags identify discards and marks, which have no data. */
 #define DATA_MAX (64u << 20)
 
 struct super {
-	uint64_t magic, version, entries; /* little-endian, all of it */
+	uint64_t magic, version, entries; /* All fields of the log are little-endian. */
 	uint32_t sector_bytes;
 };
 
@@ -20,8 +20,10 @@ struct record {
 	uint64_t sector, sectors, flags, data_bytes;
 };
 
-/* The number of entries in the head is behind while the disk is in use: the log ends
- * where nothing was written yet. */
+/*
+ * Calls fn for each logged write. The entry count in the log header lags behind while the disk
+ * is in use, so the first unwritten entry marks the end of the log.
+ */
 static int replay_log_entries(FILE *f, uint32_t sector_bytes, uint8_t *data,
 			      medium_write_fn *fn)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What reached the medium, in its order: a log in the format of dm-log-writes, as
- * QEMU's blklogwrites keeps of a disk. The strongest witness there is: it needs no
- * clock, and a write that was later written over is still in it.
+ * This module reads a log of the writes that reached the medium, in their order. QEMU's
+ * blklogwrites driver creates the log in the format of dm-log-writes. Unlike the disk contents,
+ * the log includes overwritten blocks, and checking it needs no clock.
  */
 #ifndef RF_TESTS_LIB_WRITE_LOG_H
 #define RF_TESTS_LIB_WRITE_LOG_H
@@ -12,7 +12,7 @@
 
 typedef void medium_write_fn(uint64_t offset, const uint8_t *data, size_t bytes);
 
-/* Calls fn for each write with data, oldest first. 0, or -1 with errno. */
+/* Calls fn for each write that has data, oldest first. Returns 0, or -1 with errno set. */
 int medium_replay(const char *path, medium_write_fn *fn);
 
 #endif

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf-writer: an application under leadership, and then the worst kind of it.
+ * rf-writer is a test application that writes while its node leads.
  *
- * It asks its node's daemon (RUN) to be told when the node leads. Then it opens
- * an outlet for that epoch (outlet.h) and writes stamped blocks as fast as it may.
- * When the leadership ends it says so to the daemon (QUIET), as a good application
- * does; with --stale it goes on all the same: on what it has open, and, where that
- * is possible, by opening it again with the old name, as a process does that was
- * stopped and knows of nothing. Everything is noted in a log for rf-check.
+ * The writer sends a RUN request to its daemon and waits until the node leads. It then opens an
+ * outlet for that epoch (outlet.h) and writes stamped blocks continuously. When the leadership
+ * ends, it reports QUIET to the daemon, as a correct application does.
+ *
+ * With --stale, the writer also continues to write in the old epoch, like a process that was
+ * suspended and missed the failover. It uses the open outlet, and reopens it with the old name
+ * if that is possible. Every write is logged for rf-check.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -28,7 +29,9 @@
 
 #define RETRY_MS 5
 
-struct work { /* of one epoch; of an ended one it is kept to try on */
+/* This is the writer's state for one epoch. It is kept after the epoch ends for stale writes.
+ */
+struct work {
 	struct outlet *outlet;
 	uint64_t epoch, incarnation, seq;
 };
@@ -72,8 +75,6 @@ static void append_log_entry(const struct entry *e)
 		exit_with_error(w.log, strerror(errno));
 }
 
-/* ---- control socket ---- */
-
 static bool send_request(uint16_t verb, uint64_t epoch)
 {
 	struct rf_ctl_request r = {
@@ -96,7 +97,7 @@ static int connect_control_socket(void)
 	return -1;
 }
 
-/* Node, area and number of the volume stand in the status rows. */
+/* Reads the node ID, the quorum area and the volume number from the daemon's status reply. */
 static bool query_volume_identity(void)
 {
 	union {
@@ -139,8 +140,6 @@ static void attach_to_daemon(void)
 	}
 }
 
-/* ---- writing ---- */
-
 static struct outlet *open_for(const struct work *c)
 {
 	struct outlet_spec spec = {.to = w.to,
@@ -155,7 +154,7 @@ static struct outlet *open_for(const struct work *c)
 	return outlet_open(&spec);
 }
 
-/* One stamped block. */
+/* Writes one stamped block, logs the write, and returns its outcome. */
 static enum outcome write_block(struct work *c)
 {
 	struct entry e = {.begun_ns = clock_ns(),
@@ -198,13 +197,16 @@ static void close_outlet(struct work *c)
 	c->outlet = NULL;
 }
 
-/* At a gate an error may only mean that the write was late: tries on until refused. */
+/*
+ * Returns true if the writer should stop using the outlet. At a gate, an error may only mean
+ * that the write completed late, so the writer continues until a write is refused.
+ */
 static bool is_final_outcome(enum outcome o)
 {
 	return o == REFUSED || (o == UNKNOWN && outlet_allows_reopen);
 }
 
-/* The stale process: tries where it was connected, then tries to come back. */
+/* Attempts a stale write in the previous epoch, through the old outlet or a reopened one. */
 static void try_stale(void)
 {
 	struct work *c = &w.old;
@@ -217,8 +219,6 @@ static void try_stale(void)
 		close_outlet(c);
 	}
 }
-
-/* ---- events ---- */
 
 static void begin_leadership(const struct rf_ctl_event *ev)
 {
@@ -242,10 +242,13 @@ static void lost_daemon(void)
 {
 	close(w.control);
 	w.control = -1;
-	end_leadership(); /* a lost daemon is a lost lease */
+	end_leadership(); /* Losing the daemon counts as losing the lease. */
 }
 
-/* As an application does, it hears of the end at once, also between two writes. */
+/*
+ * Waits up to `us` microseconds for events from the daemon, so that the writer notices the end
+ * of its leadership between two writes.
+ */
 static void poll_daemon_events(uint64_t us)
 {
 	const struct timespec limit = {(time_t)(us / 1000000), (long)(us % 1000000) * 1000};
@@ -281,7 +284,10 @@ static void write_next_blocks(void)
 
 		if (outlet_allows_reopen && (o == UNKNOWN || (o == REFUSED && !w.stale)))
 			close_outlet(&w.now);
-		/* refused while the daemon still says "leader": superseded, it will hear */
+		/*
+		 * If the daemon still reports this node as leader, the epoch has been
+		 * superseded and an event will follow.
+		 */
 	}
 	if (w.stale)
 		try_stale();

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The Promela model. `make check-model` is exhaustive for two nodes.
+# Verifies the Promela models. `make check-model` is exhaustive for two nodes.
 
 .PHONY: check-model check-model-change check-model-full
 

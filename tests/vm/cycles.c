@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rfcycles DM-DEVICE TABLE EPOCH LIFE COUNT GRANT_MS TAKE-OVER RESTORE
+ * rfcycles DM-DEVICE TABLE EPOCH INCARNATION COUNT GRANT_MS TAKE-OVER RESTORE
  *
- * Runs instances of a gate one after the other while threads write through it:
- * load, grant for GRANT_MS, then let it expire, or revoke it, or another node takes over:
- * for which the command TAKE-OVER is run in three times that, and RESTORE afterwards. A write
- * that succeeded although it was submitted after the deadline, or after revoke had said
- * drained, is bad, and a gate that opens again after a takeover; so is one that ends by
- * anything but a refusal, and whatever else fails. What hangs runs into the limit of the
- * machine.
+ * Loads COUNT instances of a gate in sequence while threads write through it. Each instance
+ * receives a grant for GRANT_MS, which then expires, is revoked, or ends in a takeover. For a
+ * takeover, the grant is three times as long, and the program runs the command TAKE-OVER and
+ * afterwards RESTORE.
+ *
+ * The program counts a failure if a write succeeds although it was submitted after the deadline
+ * or after a completed revocation. It also counts a gate that reopens after a takeover, a write
+ * error other than a refusal, and any other error. The time limit of the VM detects a hang.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -32,8 +33,8 @@ static char path[64];
 static uint64_t grant_ns;
 static unsigned bad, superseded;
 static _Atomic uint64_t last_ok_ns, writes, refusals;
-static _Atomic int
-	unexpected_errno; /* errno of a write that ended otherwise than by a refusal */
+static _Atomic int unexpected_errno; /* This is the errno of a write that failed with an error
+					other than a refusal. */
 
 static uint64_t clock_ns(void)
 {
@@ -93,7 +94,7 @@ static void end_by_revoke(unsigned cycle)
 			       (int64_t)(last_ok_ns - drained));
 }
 
-/* What is to happen, as on the command line. */
+/* This structure holds the command-line arguments. */
 struct plan {
 	const char *table, *epoch, *incarnation, *take_over, *restore;
 };
@@ -107,8 +108,10 @@ static int send_grant(const struct plan *p, uint64_t deadline)
 	return dm_message(&gate, message, NULL);
 }
 
-/* The claim region names another owner; the gate finds out at its next look, or expires
- * before. */
+/*
+ * Runs the command that writes another owner into the claim region. The gate detects that at
+ * its next read of the region, unless it expires first.
+ */
 static void end_by_takeover(unsigned cycle, const char *take_over)
 {
 	if (system(take_over))
@@ -141,10 +144,10 @@ static void one_cycle(unsigned cycle, const struct plan *p)
 	}
 	last_ok_ns = 0;
 	unexpected_errno = 0;
-	/* a process that takes over needs its time, too */
+	/* A takeover gets a longer grant, because starting its command takes time. */
 	deadline = clock_ns() + grant_ns * (cycle % 3 == 2 ? 3 : 1);
 	r = send_grant(p, deadline);
-	/* an emulated machine may be too slow for that deadline: then it says so */
+	/* An emulated machine may miss the deadline, in which case the gate returns ETIME. */
 	if (r && r != -ETIME)
 		report_failure(cycle, "grant", r);
 	for (i = 0; i < THREADS; i++)

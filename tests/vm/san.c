@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rfsan DEVICE REGION NAME [PAUSE_MS [OTHER_REGION]]: a writer that never asks whether
- * it may.
+ * rfsan DEVICE REGION NAME [PAUSE_MS [OTHER_REGION]]
  *
- * Writes blocks with a counter into a ring in its region, all the time and whatever
- * happened to the last one: only the storage stands between it and the data. A device
- * that refused is closed and opened anew. Says when writes begin to be accepted or
- * refused, and how many there were so far, five times a second:
+ * This writer ignores the leadership, so only the storage can protect the data from it. It
+ * continuously writes blocks with a counter into a ring in its region, and reopens the device
+ * after a refused write. It prints its counters five times a second, and whenever writes change
+ * between accepted and refused:
  *
  *   write NAME accepted|refused ACCEPTED REFUSED LAST_SEQ_ACCEPTED STALE LOST JUDGED
  *
- * and first what the last incarnation of it had written: write NAME found SEQ. Each longest
- * time so far between two writes that were accepted in a row: write NAME paused MS.
+ * At startup it prints "write NAME found SEQ" with the last counter of the previous run. It
+ * prints "write NAME paused MS" for each new longest pause between consecutive accepted writes.
  *
- * With OTHER_REGION it judges: while this node leads (its promote hook makes the file
- * /tmp/lead.NAME, its demote hook or a refusal ends it) and its writes are accepted one
- * after the other, the counter in the other's ring must stand still. One that moves there
- * is STALE, if this node's writes are still accepted SURE_MS later: somebody who was fenced
- * wrote. If they are not, it was who took over: registered, and so able to write, just
- * before it preempts the old one. An accepted write that is not there, or a counter that
- * goes back, is LOST.
+ * With OTHER_REGION, the writer also checks the ring of the other node. That ring must not
+ * advance while this node leads and its writes are accepted. The promote hook creates the file
+ * /tmp/lead.NAME to mark the leadership, and the demote hook or a refused write removes it.
+ *
+ * If the other ring advances and this node's writes are still accepted SURE_MS later, a fenced
+ * node has written, which counts as STALE. If they are refused by then, the other node was
+ * taking over, and could write because it registers just before it preempts the old leader.
+ * A missing accepted write or a counter that decreases counts as LOST.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -47,10 +47,15 @@ static struct {
 	int fd;
 	bool checks_other;
 	uint64_t seq, last, accepted, refused, stale, lost, judged;
-	uint64_t seen;     /* the other's counter */
-	uint64_t since_ms; /* it went on then, which is not yet judged; 0 = it did not */
-	unsigned led;      /* of the next, while leading */
-	unsigned run;      /* writes accepted one after the other */
+	uint64_t seen; /* This is the last counter read from the other node's ring. */
+	/*
+	 * The other ring advanced at this time, and the verdict is pending. 0 means that no
+	 * verdict is pending.
+	 */
+	uint64_t since_ms;
+	/* This counts the consecutive accepted writes while this node leads. */
+	unsigned led;
+	unsigned run; /* This counts all consecutive accepted writes. */
 } w = {.fd = -1};
 
 static struct ring ring __attribute__((aligned(4096)));
@@ -139,7 +144,11 @@ static void attempt_write(void)
 
 	snprintf(lead, sizeof(lead), "/tmp/lead.%s", w.name);
 	if (!write_block()) {
-		unlink(lead); /* of before; there is another one when it leads again */
+		/*
+		 * The leadership has ended. The promote hook creates the file again for the
+		 * next one.
+		 */
+		unlink(lead);
 		w.refused++;
 		w.led = 0;
 		w.run = 0;
@@ -166,7 +175,9 @@ static void print_counters(void)
 	fflush(stdout);
 }
 
-/* Where the last incarnation came to: reading is allowed to everybody, once there is a device.
+/*
+ * Finds the last counter that the previous run wrote. A reservation does not block reads, so
+ * this only has to wait for the device to appear.
  */
 static void find_last_sequence(const struct timespec *rest)
 {

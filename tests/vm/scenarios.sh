@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2154 # leader, other, before are of the SAN lab
-# Sourced by tests/vm/san: what storage of any kind is put through.
+# These scenarios apply to every kind of storage with reservations. tests/vm/san sources this
+# file.
 
-# ---- the doctor ----
+# ---- doctor ----
 
-finding() { # NODE NAME REGEX: one of the findings of the last doctor
+finding() { # NODE NAME REGEX: check a line of the last doctor output.
 	grep -Eq "^$3" <<<"$SAN_OUTPUT" && echo "ok doctor: $2" || { fail "doctor: $2"; sed 's/^/    # /' <<<"$SAN_OUTPUT"; }
 }
-# ---- somebody loses a volume: what all of it has in common ----
+# ---- common steps of a takeover ----
 
-# After something was done to the leader, the other writes. Remembers what the old one
-# has on the medium.
+# Check that the other node writes after a fault on the leader. Save a checksum of the old
+# leader's region of the medium for old_is_refused.
 other_takes() { # NAME [VOLUME]
 	check "$1: the other takes over" 60 one_is "$other" "${2:-vol0}" || return 1
 	echo "# $1: takeover $(read_takeover_cost "$other")"
@@ -19,7 +20,8 @@ other_takes() { # NAME [VOLUME]
 	led=$(read_takeover_cost "$leader")
 }
 one_is() { is_writing "$1" "$2" && [ "$(read_takeover_cost "$1")" != "$cost_before" ]; }
-# The old one goes on, is refused, and nothing of it has landed.
+# Check that the old leader keeps trying to write, and that none of its writes reaches the
+# medium.
 old_is_refused() { # NAME [VOLUME]
 	check "$1: the old one goes on and is refused" 120 more_refused "$leader" $((tried + 20)) "${2:-vol0}"
 	if [ "$was" = "$(checksum_region "${2:-vol0}" "$leader")" ]; then
@@ -35,7 +37,8 @@ old_is_refused() { # NAME [VOLUME]
 begin_with() { # [VOLUME]
 	check "one writes to ${1:-vol0}, the other has joined" 120 ready "${1:-vol0}"
 }
-# Seen at once: on a busy machine who leads may lose it before the other has joined.
+# Succeed if one node writes and the other has joined. Both conditions are checked together,
+# because on a busy machine the leader may change before the other node has joined.
 ready() { # VOLUME
 	one_writes "$1" && joined "$other" && [ "$(find_sole_writer "$1")" = "$leader" ] && cost_before=$(read_takeover_cost "$other")
 }
@@ -50,7 +53,8 @@ freeze() {
 	old_is_refused freeze
 }
 
-# The area is changed under a reservation, and under a chain of one and a gate.
+# Change the quorum area while one volume uses a reservation, and another a reservation and a
+# gate.
 change() {
 	local tried
 	begin_with || return
@@ -62,7 +66,7 @@ change() {
 	check "change: no write was refused" 1 [ "$(count_refused "$leader") $(find_sole_writer vol2) $(count_refused "$(find_sole_writer vol2)" gate2)" = "$tried" ]
 }
 
-# The writes that the old leader had sent are held in its path, and come out later.
+# Delay writes of the old leader in its storage path, and release them after the takeover.
 cut_session() {
 	begin_with || return
 	set_storage_link "$leader" off
@@ -71,7 +75,8 @@ cut_session() {
 	old_is_refused "session cut"
 }
 
-# The storage stands still until who led has given up; when it goes on, both claim at once.
+# Stall the storage until the leader has lost its lease. Both nodes then claim the volume at
+# once.
 both_claim() {
 	begin_with || return
 	local losses
@@ -105,7 +110,8 @@ crash() {
 	check "crash: it has joined" 60 joined "$leader"
 }
 
-# What the kernel gate's lab does to a node (tests/vm/guest/cluster.sh), here at the array.
+# Inject the node faults of tests/vm/guest/cluster.sh, with the array as the fence instead of a
+# gate.
 cluster() {
 	local f
 	for f in kill stop orphan stop_daemon stall resign cut; do
@@ -138,7 +144,7 @@ fault_stop_daemon() {
 	old_is_refused "SIGSTOP of the daemon alone"
 	on "$leader" "kill -CONT \$daemon"
 }
-fault_stall() { # the quorum disk and all else of this host hang
+fault_stall() { # All disks of the leader hang, including the quorum disk.
 	set_storage_link "$leader" off
 	other_takes "a stalled path"
 	set_storage_link "$leader" on
@@ -149,7 +155,7 @@ fault_resign() {
 	other_takes "resign"
 	old_is_refused "resign"
 }
-fault_cut() { # who leads may go on leading
+fault_cut() { # The leader is allowed to keep the volume.
 	set_cluster_link "$leader" off
 	lab_hold_fault 3
 	check "network cut: one writes" 60 one_writes
@@ -158,10 +164,10 @@ fault_cut() { # who leads may go on leading
 	set_cluster_link 1 on
 	set_cluster_link 2 on
 }
-# It may lead all that there is.
+# joined NODE: succeed if the node has joined. It may be the leader of all volumes.
 joined() { on "$1" "tool status"; [[ $SAN_OUTPUT =~ follower|active ]]; }
 
-# ---- all of them ----
+# ---- running the scenarios ----
 
 run_scenarios() { # NAME...
 	local begin so_far s n v

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash disable=SC2154,SC2034,SC2016 # scenario and failed belong to tests/vm/stale; $ is expanded on the nodes
-# Scenarios of tests/vm/stale for "fence = reservation". The shared functions are in tests/vm/stale.sh.
+# This file defines the scenarios of tests/vm/stale for "fence = reservation". The shared
+# functions are in tests/vm/stale.sh.
 
 SCENARIOS+=" pending_abort changed_key settled_key leads_again leads_again_gate two_gateways"
 

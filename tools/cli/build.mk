@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The ringfence command.
+# Builds the ringfence command.
 
 RF_CLI_SOURCES := $(call rf_sources,tools/cli $(addprefix tools/cli/,\
 	change disk doctor fence format history key leader repair service status timing))
@@ -10,5 +10,5 @@ $(eval $(call rf_program,ringfence,$(RF_CLI_SOURCES),librf-tools libringfence $(
 # The scripts that `ringfence setup` writes out are embedded in the program.
 $(B)/obj/tools/cli/service/units.o: $(wildcard tools/cli/service/steps/*)
 
-# For unit tests.
+# Unit tests link this archive, which contains the tool without main().
 $(eval $(call rf_archive,librf-cli,$(filter-out tools/cli/main.c,$(RF_CLI_SOURCES))))

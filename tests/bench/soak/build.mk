@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Uptime at a heartbeat of 2 ms, for as long as wanted; `make check-long` includes a short run.
+# `make soak` simulates a long uptime with a heartbeat of 2 ms. `make check-long` includes a
+# short run.
 
 .PHONY: soak
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `ringfence change` with real daemons. Three scripts are part of check-e2e, too.
+# Tests `ringfence change` with real daemons. check-e2e also runs three of these scripts.
 E2E_TESTS += tests/e2e/change/live.sh tests/e2e/change/maintenance.sh tests/e2e/change/offline.sh
 
 .PHONY: check-change bench-change

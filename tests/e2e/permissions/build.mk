@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Who may do what, tried as each of them: the table of ringfence-security(7).
+# Verifies the permission table of ringfence-security(7) by running commands as each kind of
+# user.
 
 .PHONY: check-permissions
 

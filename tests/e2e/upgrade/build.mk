@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Releases side by side in one cluster. FROM= an earlier one than the first.
+# Runs two releases in one cluster. FROM=COMMIT selects the earlier one (default: the first
+# release).
 
 .PHONY: check-upgrade
 check-upgrade: all

@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Assertions, waiting for a condition, and the prerequisites of a test.
+# This part provides assertions, waits for conditions, and checks the prerequisites of a test.
 
-LAB_POLL_S=0.02     # interval at which wait_until checks its condition
-LAB_TIMEOUT_FACTOR= # replaces RF_LIMIT_FACTOR if it is not empty
-LAB_FAULT_FACTOR=1  # multiplies the durations of lab_hold_fault
+LAB_POLL_S=0.02     # wait_until checks its condition at this interval, in seconds.
+LAB_TIMEOUT_FACTOR= # If this factor is not empty, it replaces RF_LIMIT_FACTOR.
+LAB_FAULT_FACTOR=1  # lab_hold_fault multiplies its durations by this factor.
 
 say() {
 	printf '%s\n' "$*"

@@ -1,19 +1,19 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The working directory of a test, and the release of its resources at exit.
+# This part creates the working directory of a test and releases the test's resources at exit.
 #
 # Only this part sets traps. Code that creates a resource adds it to one of the lists below, or
 # registers a handler with lab_on_exit. At exit the lists are processed in the order in which they
 # are declared here. Handlers, processes and mounts are processed newest first.
 
-LAB_EXIT_HANDLERS=() # quoted commands
-LAB_PIDS=()          # processes to terminate
-LAB_LOOPS=()         # loop devices to detach
-LAB_MOUNTS=()        # mount points to unmount
-LAB_NETNS=()         # network namespaces to delete
-LAB_TEMPDIRS=()      # directories to remove
-LAB_WORKDIR=         # the directory that is kept if the test fails
+LAB_EXIT_HANDLERS=() # These quoted commands run at exit.
+LAB_PIDS=()          # These processes are terminated.
+LAB_LOOPS=()         # These loop devices are detached.
+LAB_MOUNTS=()        # These mount points are unmounted.
+LAB_NETNS=()         # These network namespaces are deleted.
+LAB_TEMPDIRS=()      # These directories are removed.
+LAB_WORKDIR=         # This directory is kept if the test fails.
 
 lab_set_traps() {
 	trap lab_clean EXIT
@@ -51,12 +51,10 @@ lab_make_tempdir() {
 
 # ---- processes ----
 
-# lab_is_running PID
 lab_is_running() {
 	kill -0 "$1" 2>/dev/null
 }
 
-# lab_has_exited PID
 lab_has_exited() {
 	! lab_is_running "$1"
 }

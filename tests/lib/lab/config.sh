@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The cluster key and the configuration of a node.
+# This part creates the cluster key and the configuration of a node.
 
-LAB_VOLUME_SETTING= # a line that this kind of host needs in the volume section
+LAB_VOLUME_SETTING= # This line is added to the volume section if the type of host needs it.
 
-# lab_make_key FILE
+# lab_make_key FILE: generate a cluster key in FILE.
 lab_make_key() {
 	"$LAB_BIN/ringfence" keygen "$1" >/dev/null 2>&1 || lab_fail "cannot generate the key $1"
 }

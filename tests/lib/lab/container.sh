@@ -11,10 +11,10 @@
 #
 # All functions act on machine 1, unless on_machine selects another one.
 
-MACHINE_N=1                # the selected machine
-MACHINE_DEVICES=()         # device nodes that each machine receives when it boots
-declare -gA MACHINE_PID    # by machine: the parent of its init process
-declare -gA MACHINE_CGROUP # by machine: the directory of its cgroup
+MACHINE_N=1                # All functions act on the machine with this number.
+MACHINE_DEVICES=()         # Each machine receives these device nodes when it boots.
+declare -gA MACHINE_PID    # Maps each machine to the parent of its init process.
+declare -gA MACHINE_CGROUP # Maps each machine to the directory of its cgroup.
 
 machine_dir() {
 	say "$LAB_DISKS/machine$MACHINE_N"
@@ -89,7 +89,7 @@ machine_mask_units() {
 
 # ---- booting ----
 
-# The script that process 1 runs in the new namespaces.
+# Process 1 runs this script in the new namespaces.
 machine_init='
 set -e
 all=$1 lab=$2

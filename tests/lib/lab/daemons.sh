@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Starting, stopping and querying the daemons. The daemon of node N logs to $LAB/nodeN.log.
+# This part starts, stops and queries the daemons. The daemon of node N logs to $LAB/nodeN.log.
 
-declare -gA LAB_DAEMON # by node: the process ID of its daemon
-LAB_HOST=()            # by node: its host name, if the test sets one
-LAB_PROGRAM=()         # by node: a daemon program to use instead of the one of this build
+declare -gA LAB_DAEMON # Maps each node to the process ID of its daemon.
+LAB_HOST=()            # Maps each node to its host name, if the test sets one.
+LAB_PROGRAM=()         # Maps each node to a daemon program that replaces the one of this build.
 
 # lab_socket NODE: print the path of the control socket.
 lab_socket() {
@@ -33,7 +33,7 @@ lab_node() {
 	lab_spawn_daemon "$1"
 }
 
-# lab_nodes NODE...
+# lab_nodes NODE...: call lab_node for each node.
 lab_nodes() {
 	local i
 	for i in "$@"; do
@@ -41,7 +41,7 @@ lab_nodes() {
 	done
 }
 
-# lab_is_daemon_running NODE
+# lab_is_daemon_running NODE: succeed if the daemon of the node is running.
 lab_is_daemon_running() {
 	lab_is_running "${LAB_DAEMON[$1]}"
 }
@@ -106,7 +106,7 @@ lab_query_role() {
 	timeout "$2" "$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" is-leader "$LAB_VOLUME" >/dev/null 2>&1
 }
 
-# lab_is_leader NODE
+# lab_is_leader NODE: succeed if the daemon replies within a second that it leads.
 lab_is_leader() {
 	lab_query_role "$1" 1
 }
@@ -158,7 +158,7 @@ lab_has_logged() {
 	grep -Eq -- "$2" "$LAB/node$1.log"
 }
 
-# lab_count_log_lines NODE
+# lab_count_log_lines NODE: print the number of lines in the log of the node.
 lab_count_log_lines() {
 	wc -l <"$LAB/node$1.log"
 }

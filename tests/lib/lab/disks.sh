@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Loop devices, quorum areas and disk faults.
+# This part creates loop devices and quorum areas, and injects disk faults.
 
-declare -gA LAB_PATH_DEV=() # by node: the device that lab_path has created
-declare -gA LAB_PATH_PID=() # by node: the NBD server behind that device
-LAB_TIMING=()               # timing options for lab_format; if empty, it uses LAB_PROFILE
+declare -gA LAB_PATH_DEV=() # Maps each node to the device that lab_path has created.
+declare -gA LAB_PATH_PID=() # Maps each node to the NBD server behind that device.
+# lab_format uses these timing options, or LAB_PROFILE if there are none.
+LAB_TIMING=()
 
 # rf ARGUMENT...: run the command-line tool of this build.
 rf() {

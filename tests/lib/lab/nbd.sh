@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# NBD servers and clients.
+# This part starts NBD servers and clients.
 
 # If this is an address of the switch, lab_target listens there instead of on a Unix socket.
 LAB_TARGET_ADDRESS=

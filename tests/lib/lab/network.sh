@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Network namespaces, bridges and network faults.
+# This part creates network namespaces and bridges, and injects network faults.
 #
 # The bridges are in the namespace $LAB_TAG-b, which is called the switch. Host N has the namespace
 # $LAB_TAG-nN. No interface is connected to the network of the machine that runs the test.

@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Booting and stopping virtual machines. The current directory must be the root of the source tree.
+# This part boots and stops virtual machines. The current directory must be the root of the
+# source tree.
 #
 # The state of each VM is stored in files, so one script can stop a VM that another script has booted.
 # vm_begin exports the variables that these scripts share:
@@ -12,7 +13,7 @@
 #   RF_PORT       the first of the loopback ports that connect the VMs
 
 RF_IQN=iqn.2026-01.test.ringfence:san
-VM_HOME=${RF_VM_DIR:-$PWD/build/vm} # where tests/vm/fetch stores the kernels
+VM_HOME=${RF_VM_DIR:-$PWD/build/vm} # tests/vm/fetch stores the kernels in this directory.
 
 # ---- preparation ----
 
@@ -109,12 +110,11 @@ vm_print_disk_args() {
 
 # ---- a running VM ----
 
-# vm_is_running NAME
+# vm_is_running NAME: succeed if the QEMU process of the VM is running.
 vm_is_running() {
 	[ -e "$RF_MACHINES/$1.log" ] && lab_is_running "$(cat "$(vm_print_log_path "$1" pid)")"
 }
 
-# vm_has_exited NAME
 vm_has_exited() {
 	! vm_is_running "$1"
 }

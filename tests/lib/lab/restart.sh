@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Daemon restarts in which the test takes the role of the service manager.
+# This part restarts daemons, with the test in the role of the service manager.
 
 # restart_end_daemon SIGNAL NODE: signal the daemon and wait for its exit. Set RESTART_EXIT to its exit
 # status, and RESTART_LINE to the length of its log before the signal.

@@ -1,10 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The results of the writers in the SAN lab (tests/vm/san.c). These writers ignore the leadership and
-# always write, so only the storage can refuse them. VOLUME defaults to vol0 where it is optional.
+# This part reads the results of the writers in the SAN lab (tests/vm/san.c). These writers
+# ignore the leadership and always write, so only the storage can refuse them. An optional
+# VOLUME argument defaults to vol0.
 
-declare -gA STALE_BASELINE # by node and volume: stale writes that do not count as failures
+# Maps each node and volume to the number of stale writes that do not count as failures.
+declare -gA STALE_BASELINE
 
 # read_writer_status NODE [VOLUME]: print the last report of the writer, which has the form
 # "accepted|refused ACCEPTED REFUSED LAST_SEQ STALE LOST JUDGED".
@@ -77,7 +79,8 @@ clear_stale_baseline() {
 	for v in vol0 vol1 vol2; do STALE_BASELINE[$1$v]=0; done
 }
 
-# count_stale NODE VOLUME: print the number of stale writes that the writer has detected since then.
+# count_stale NODE VOLUME: print the number of stale writes that the writer has detected since
+# the last reset_stale_counts.
 count_stale() {
 	local n
 	n=$(read_writer_field 5 "$1" "$2")

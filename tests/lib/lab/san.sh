@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# A storage area network of three virtual machines. One runs the kernel's iSCSI target, and two nodes
-# attach to it with their own initiators. An optional second target, tgtd on the loopback interface,
-# lacks PREEMPT AND ABORT.
+# This part builds a storage area network of three virtual machines. One runs the kernel's iSCSI
+# target, and two nodes attach to it with their own initiators. An optional second target, tgtd
+# on the loopback interface, lacks PREEMPT AND ABORT.
 #
 #   lab_use san
 #   san_prepare "$series"
@@ -17,19 +17,20 @@
 
 lab_use qemu san-writers
 
-SLOW=${RF_SAN_SLOW:-2} # multiplies all durations, because emulation is slow
-SAN_NAME=san           # names the initramfs and its directory
-SAN_GUEST=sanhost      # the script in tests/vm/guest that the nodes run
-SECOND=                # not empty: also serve vol1 from tgtd
-MEMORY=rf.memory       # not empty: the target persists reservations, at one disk write per command
+SLOW=${RF_SAN_SLOW:-2} # This factor multiplies all durations, because emulation is slow.
+SAN_NAME=san           # This is the name of the initramfs and its directory.
+SAN_GUEST=sanhost      # The nodes run this script from tests/vm/guest.
+SECOND=                # If this is not empty, tgtd serves the additional volume vol1.
+# If this is not empty, the target persists reservations, at one disk write per command.
+MEMORY=rf.memory
 VOLUMES=(--volume vol0 --volume vol2)
 vm_set_timing "$SLOW"
 
 export RF_VM_NICE=${RF_VM_NICE:-0}
 LAB_TIMEOUT_FACTOR=$SLOW LAB_FAULT_FACTOR=$SLOW LAB_POLL_S=0.05
 TGTD_IQN=iqn.2026-01.test.ringfence:plain
-SAN_REQUEST=0 # the sequence number of the last command that was sent to a VM
-failed=0      # 1 after a failed check
+SAN_REQUEST=0 # This is the sequence number of the last command that was sent to a VM.
+failed=0      # A failed check sets this to 1.
 
 # ---- preparation ----
 
@@ -81,7 +82,8 @@ open_command_line() {
 	exec {fd}<>"$LAB_VM/c$1.out"
 }
 
-# print_serial_args NAME: print the QEMU arguments for that line.
+# print_serial_args NAME: print the QEMU arguments for the serial line on which the VM receives
+# commands.
 print_serial_args() {
 	echo "-chardev pipe,id=c,path=$LAB_VM/c$1 -device pci-serial,chardev=c"
 }
@@ -104,7 +106,7 @@ print_node_disks() {
 	[ -z "$SECOND" ] || vm_print_disk_args "$1" plain $((RF_PORT + 9)) $TGTD_IQN 1 4
 }
 
-# boot_node NODE
+# boot_node NODE: start the VM of the node.
 boot_node() {
 	local args
 	args="-device virtio-scsi-pci $(print_node_disks "$1")"

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Quorum areas with a fixed history. The records are written directly (tests/lib/seed.c), so the
-# epochs, hosts and times are the same in each run.
+# This part creates quorum areas with a fixed history. The records are written directly
+# (tests/lib/seed.c), so the epochs, hosts and times are the same in each run.
 
 # seed IMAGE RECORD ARGUMENT...: write one record.
 seed() {

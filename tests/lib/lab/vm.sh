@@ -68,7 +68,7 @@ lab_freeze() {
 	vm_monitor "node$1" stop
 }
 
-# lab_thaw NODE
+# lab_thaw NODE: resume a paused VM.
 lab_thaw() {
 	vm_monitor "node$1" cont
 }

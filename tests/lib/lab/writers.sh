@@ -1,11 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# The write workload and its verification. A writer (writer.c) fills the volume with stamped blocks
-# and logs each result. lab_check compares these logs with the disk (write_checker.c).
+# This part runs and verifies the write workload. A writer (writer.c) fills the volume with
+# stamped blocks and logs each result. lab_check compares these logs with the disk
+# (write_checker.c).
 
-declare -gA LAB_WRITER # by node: the process ID of its writer
-LAB_BLOCKS=64          # the number of blocks that the writers use
+declare -gA LAB_WRITER # Maps each node to the process ID of its writer.
+LAB_BLOCKS=64          # The writers use this number of blocks.
 
 # lab_writer NODE [OPTION...]: start a writer, which writes while its node leads.
 lab_writer() {
@@ -60,7 +61,7 @@ lab_gap() {
 	"$LAB_BIN/rf-gap" --after "$1" "$LAB"/write[0-9]*.log
 }
 
-# lab_wrote_since MARK: do the same, but store the result in LAB_GAP.
+# lab_wrote_since MARK: run lab_gap and store its result in LAB_GAP.
 lab_wrote_since() {
 	LAB_GAP=$(lab_gap "$1")
 }

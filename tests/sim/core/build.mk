@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The simulator: the real core and node.c in a world of virtual time.
+# Builds the simulator, which runs the real protocol core and node.c in virtual time.
 #
-#   make sim SEEDS=1..200000 JOBS=2   a long run
-#   make check-sim                    2,000 seeds, part of `make check-system`
-#   make check-mutants                each rule removed once: an oracle must break
+#   make sim SEEDS=1..200000 JOBS=2   Run many seeds.
+#   make check-sim                    Run 2,000 seeds, as part of `make check-system`.
+#   make check-mutants                Disable each rule in turn. An oracle must detect that.
 
 RF_SIM_SOURCES := \
 	daemon/node/decision_text.c \
@@ -68,11 +68,11 @@ check-sim-short: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..50 --jobs 2
 	@tests/sim/core/test-compare-traces $(B)/bin/rf-sim
 
-# Growth on paper: what 3 to 128 nodes and 1 to 256 volumes cost.
+# Prints the simulated cost of 3 to 128 nodes and 1 to 256 volumes.
 sim-scale: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --scale
 
-# One build carries all mutants: the rule that is gone is chosen at run time.
+# One build contains all mutants. The rule to disable is selected at run time.
 check-mutants: $(B)/bin/rf-sim $(B)/bin/rf-scenario
 	@$(MAKE) --no-print-directory VARIANT=mutant \
 		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/sim/core" \

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Days of a cluster: the daemon that ships, under a simulated kernel (daemon_sim.h).
+# Runs the real daemon for days of virtual time under a simulated kernel (see daemon_sim.h).
 #
-#   make check-sim-daemon            one day with a fault an hour, part of `make check-system`
-#   make sim-daemon DAYS=30 JOBS=2   more of them, in clusters side by side
-#   make sim-daemon DAYS=3 SEED=77   other days
+#   make check-sim-daemon            Simulate one day with one fault per hour, as part of
+#                                    `make check-system`.
+#   make sim-daemon DAYS=30 JOBS=2   Simulate more days, in parallel clusters.
+#   make sim-daemon DAYS=3 SEED=77   Use another seed.
 
 RF_DAYS_CALLS := tests/sim/daemon/call_files.c tests/sim/daemon/call_process.c tests/sim/daemon/call_sockets.c \
 	tests/sim/daemon/io_uring.c
@@ -25,8 +26,8 @@ $(eval $(call rf_program,rf-sim-daemon,$(RF_DAYS_SOURCES),librf-sim librf-core l
 $(B)/bin/rf-sim-daemon: private LDFLAGS += -rdynamic
 $(B)/obj/tests/sim/daemon/process.o: RF_PURE := -U_FORTIFY_SOURCE
 
-# The objects of ringfenced once more; what call_*.c and entry.c define is called there, and
-# what nobody simulates ends the run.
+# Link the objects of ringfenced again, with their calls redirected to the functions in call_*.c
+# and entry.c. A call that is not simulated aborts the run.
 RF_DAYS_WRAPPED = $(shell sed -n 's/^CALL.[^,]*, \([a-z_0-9A-Z]*\).*/\1/p' $(RF_DAYS_CALLS)) \
 	rf_helper_start rf_exit_message_set_net rf_exit_message_set rf_exit_message_create rf_log_decision \
 	rf_reexec_init rf_restart_begin rf_restart_decline rf_aead_encrypt rf_daemon_start rf_storage_is_responding rf_storage_wait

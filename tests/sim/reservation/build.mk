@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The explorer of the reservation driver: the real one against a model of a target.
+# Runs the real reservation driver against a model of a storage target.
 #
-#   make sim-reservation SEEDS=1..500000 JOBS=2   a long run
-#   make check-sim-reservation                    10,000 seeds, and each rule removed once
+#   make sim-reservation SEEDS=1..500000 JOBS=2   Run many seeds.
+#   make check-sim-reservation                    Run 10,000 seeds, and disable each rule once.
 
 RF_RESERVE_WRAPS := __poll_chk clock_gettime close fcntl fstat ioctl nanosleep open poll \
 	read recv rf_pr_parse_full_status rf_pr_parse_keys rf_pr_parse_nvme rf_pr_preempt_older rf_pr_acquire send stat timerfd_create \
@@ -22,7 +22,7 @@ $(B)/bin/rf-sim-reservation: private LDLIBS += $(RF_RESERVE_WRAPS:%=-Wl,--wrap=%
 sim-reservation: $(B)/bin/rf-sim-reservation
 	@$(B)/bin/rf-sim-reservation --seeds $(SEEDS) --jobs $(JOBS)
 
-# One build carries all mutants: the rule that is gone is chosen at run time.
+# One build contains all mutants. The rule to disable is selected at run time.
 sim-reservation-mutants:
 	+@$(rf_make) VARIANT=reserve-mutant \
 		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/sim/reservation" \

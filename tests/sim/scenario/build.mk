@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Scenarios: sentences of the protocol as scripts, in the simulator's world.
+# A scenario is a script that tests one statement of the protocol in the simulator.
 #
-#   make check-scenario           all of them
-#   make check-scenario-mutants   each must fail when the rule that it names is gone
+#   make check-scenario           Run all scenarios.
+#   make check-scenario-mutants   Check that each scenario fails if its rule is disabled.
 
 $(eval $(call rf_program,rf-scenario,\
 	tests/sim/scenario/commands.c \

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The agents under Debian's own Pacemaker and keepalived, in namespaces.
+# Tests the agents with Debian's Pacemaker and keepalived, in namespaces.
 
 AGENT_TESTS := \
 	tests/system/agents/ocf-agent.sh \

@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Clients of the host that leads, for scripts that source this file after pacemaker.sh of this
-# directory: an application on every host that says its name, somebody outside who asks for it
-# again and again, and the faults that make the leadership move:
+# This fixture tests how clients follow the leader. Source it after pacemaker.sh in this
+# directory. Each host runs an application that replies with the host's name. An external client
+# queries the application continuously while faults move the leadership.
 #
-#   pm_node 1 ringfenced "$(clients_of 1)"   what a host runs for them
-#   clients_begin ADDRESS                    whom they ask
-#   clients_try NAME [MS]                    each fault, and how long they were without; for so
-#                                            long two hosts may answer
+#   pm_node 1 ringfenced "$(clients_of 1)"   Start a host with the application.
+#   clients_begin ADDRESS                    Start the client, which connects to ADDRESS.
+#   clients_try NAME [MS]                    Inject each fault and print the downtime. Two
+#                                            hosts may both reply for up to MS.
 
 CLIENTS="/usr/bin/python3 $LAB_ROOT/tests/system/agents/traffic"
 
@@ -26,7 +26,7 @@ node_leads() {
 	in_pm "$1" ringfence -q is-leader "$LAB_VOLUME"
 }
 
-# a_leader [NODE]: another one than this.
+# a_leader [EXCLUDED-NODE]: set LEADER to a node that leads. Return 1 if there is none.
 a_leader() {
 	for LEADER in "${!PM_PID[@]}"; do
 		[ "$LEADER" != "${1-}" ] && node_leads "$LEADER" && return 0
@@ -34,18 +34,19 @@ a_leader() {
 	return 1
 }
 
-# Who answers them now.
+# served_by NODE: succeed if the client's last reply came from that node.
 served_by() {
 	tail -n 1 "$LAB/clients" | grep -q " host$1\$"
 }
 
-# daemon SIGNAL NODE
+# daemon SIGNAL NODE: send a signal to the daemon of the node.
 daemon() {
 	# shellcheck disable=SC2016 # for the shell inside
 	in_pm "$2" sh -c 'kill -"$0" $(pidof ringfenced)' "$1"
 }
 
-# When it became the leader, as its daemon says.
+# led_since NODE: print the Unix time in milliseconds at which the node logged that it became
+# leader.
 led_since() {
 	date -d "$(sed -n 's/ info active .*//p' "$LAB/pm$1/ringfenced.log" | tail -n 1)" +%s%3N
 }
@@ -66,7 +67,8 @@ repair() {
 	esac
 }
 
-# Once the new leader has answered nobody else does.
+# clients_try NAME [MS]: inject each fault. Fail if another host still replies more than MS
+# (default: 0) after the first reply of the new leader.
 clients_try() {
 	local name=$1 both=${2:-0} what from since text rc
 	for what in handover frozen cut killed; do

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 1 through the fence agent of Pacemaker: `off` is success only when it is
-# certain that the node has stopped; unknown keys do not matter; bad input does.
+# Tests the Pacemaker fence agent. The action `off` may succeed only if the node has certainly
+# stopped. The agent must ignore unknown keys and reject invalid input.
+# See tests/CASES 1.
 . "$(dirname "$0")/../../lib/lab.sh"
 
 agent=$LAB_ROOT/tools/integration/agents/fence/fence_ringfence

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# HAProxy with the example configuration as it is shipped, before three hosts: clients follow
-# the leadership, and connections that are open end with it.
+# Runs HAProxy with the shipped example configuration in front of three hosts. Clients must
+# reach the current leader, and open connections must be closed when its leadership ends.
 # limit: 180
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/pacemaker.sh"

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# keepalived with the example configuration as it is shipped, on three hosts: how long clients
-# are without the address when the leadership moves, and that it is never on two hosts.
+# Runs keepalived with the shipped example configuration on three hosts. The test measures the
+# downtime for clients when the leadership moves, and checks that two hosts never have the
+# address at the same time.
 # limit: 180
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/pacemaker.sh"

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# keepalived with the example configuration as it is shipped, on two hosts: the
-# address follows the leadership, nobody has it without a leader, and an interface
-# that fails takes the leadership with it.
+# Runs keepalived with the shipped example configuration on two hosts. The address must follow
+# the leadership, and no host may have it while there is no leader. If a tracked interface
+# fails, the leadership must move to the other host.
 # limit: 240
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/pacemaker.sh"

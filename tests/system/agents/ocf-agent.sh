@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The OCF agent without Pacemaker: its metadata against the schemas, ocf-tester
-# on a cluster of one, then what Pacemaker would ask of two nodes.
+# Tests the OCF agent without Pacemaker. The test validates the metadata against the schemas,
+# runs ocf-tester on a single-node cluster, and then calls the actions on two nodes as Pacemaker
+# would.
 . "$(dirname "$0")/../../lib/lab.sh"
 
 agent=$LAB_ROOT/tools/integration/agents/ocf/volume

@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
-# Debian's Pacemaker and Corosync on three hosts (namespaces): a volume is
-# promoted, moved by an operator, and, when the host of the promoted one loses its
-# power, fenced by fence_ringfence and taken over; then that host comes back. One that is
-# alive, but out of the cluster, loses its power by a second device of the same level.
+# Runs Debian's Pacemaker and Corosync on three hosts in namespaces. A volume is promoted and
+# then moved by an administrator. When its host loses power, fence_ringfence must fence that
+# host and another host must take over. The failed host then rejoins. A host that is running but
+# has left the cluster must also be powered off by a second fence device of the same level.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/pacemaker.sh"
 

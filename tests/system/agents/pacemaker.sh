@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# A fixture that runs Pacemaker and keepalived on the hosts of the lab. Source it after lab.sh, and
-# define pm_cib, which prints the Pacemaker configuration. Then use pm_begin, pm_node, in_pm and pm_kill.
+# This fixture runs Pacemaker and keepalived on the hosts of the lab. Source it after lab.sh,
+# and define pm_cib, which prints the Pacemaker configuration. Then use pm_begin, pm_node, in_pm
+# and pm_kill.
 
 declare -A PM_PID
 
@@ -42,7 +43,7 @@ pm_corosync_conf() {
 	say "}"
 }
 
-# What a node has under /etc, /var/lib and /var/log of its own.
+# pm_etc DIRECTORY: create the node's own configuration files, which it sees in /etc.
 pm_etc() {
 	mkdir -p "$1/corosync"
 	pm_corosync_conf >"$1/corosync/corosync.conf"
@@ -69,7 +70,8 @@ pm_dirs() {
 	lab_conf "$1" >"$dir/etc/ringfence/ringfence.conf"
 }
 
-# pm_begin NODES [format options]: what is installed is what the nodes see.
+# pm_begin NODES [FORMAT-OPTION...]: build the lab, and install ringfence into the directory
+# that the nodes see as /usr.
 pm_begin() {
 	lab_begin "$@"
 	"${MAKE:-make}" -s -C "$LAB_ROOT" install DESTDIR="$LAB/stage" PREFIX=/usr >"$LAB/install.log" 2>&1 ||
@@ -78,7 +80,8 @@ pm_begin() {
 	lab_target
 }
 
-# pm_node NODE [PROGRAM...]: its host has another name than the node of Pacemaker.
+# pm_node NODE [PROGRAM...]: start a host that runs these programs. Its host name differs from
+# its Pacemaker node name.
 pm_node() {
 	local i=$1
 	shift
@@ -90,12 +93,13 @@ pm_node() {
 	PM_PID[$i]=$!
 }
 
-# The first process of a node: the child of unshare.
+# pm_first NODE: print the process ID of the node's first process, which is the child of
+# unshare.
 pm_first() {
 	cat "/proc/${PM_PID[$1]}/task/${PM_PID[$1]}/children"
 }
 
-# in_pm NODE COMMAND...
+# in_pm NODE COMMAND...: run COMMAND on the node, with a timeout of 30 seconds.
 in_pm() {
 	local first
 	first=$(pm_first "$1")
@@ -103,20 +107,20 @@ in_pm() {
 	timeout 30 nsenter -t "${first% }" -m -i -p -u -n -- "$@"
 }
 
-# pm_online NODE NAMES: as this node sees it, with quorum.
+# pm_online NODE NAMES: succeed if NODE has quorum and reports exactly these nodes as online.
 pm_online() {
 	in_pm "$1" crm_mon -1 >"$LAB/mon" 2>&1 && grep -q "partition with quorum" "$LAB/mon" &&
 		grep -q "Online: \[ $2 \]" "$LAB/mon"
 }
 
-# The whole host at once, as when its power fails.
+# pm_kill NODE: kill all processes of the host at once, as a power failure would.
 pm_kill() {
 	kill -KILL "${PM_PID[$1]}"
 	wait "${PM_PID[$1]}" 2>/dev/null
 	unset "PM_PID[$1]"
 }
 
-# The node where a resource is promoted, as Pacemaker says.
+# pm_promoted NODE RESOURCE: print the node on which Pacemaker reports the resource as promoted.
 pm_promoted() {
 	in_pm "$1" crm_resource --resource "$2" --locate 2>/dev/null |
 		sed -n 's/.*is running on: \([^ ]*\) \(Promoted\|Master\).*/\1/p'

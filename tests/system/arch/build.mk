@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Formats, core, reservations and control protocol on other processors, emulated. ARCH= one of them.
+# Tests the formats, the core, reservations and the control protocol on other, emulated
+# processor architectures. ARCH=NAME selects one architecture.
 
 .PHONY: check-cross-arch
 check-cross-arch:

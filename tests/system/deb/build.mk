@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Debian packages: built, judged by lintian, installed, used, removed.
+# Builds the Debian packages, checks them with lintian, and tests their installation, use and
+# removal.
 
 .PHONY: deb check-deb
 
 deb: all
 	$(rf_with_make) tools/packaging/debian/build $(B)/deb
 
-# No daemon runs in these, so they bear each other's load.
+# These tests start no daemon, so they are insensitive to load and can run in parallel.
 PACKAGE_TESTS := \
 	tests/system/deb/deb.sh \
 	tests/system/deb/dkms.sh

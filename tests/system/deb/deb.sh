@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
-# `make deb`: the same bytes twice, no error and no warning from lintian; then all
-# packages are installed by dpkg on this system as it is seen through an overlay, used,
-# upgraded to a later version, removed and purged, and nothing of them is left.
+# Checks that `make deb` is reproducible and that lintian reports no error or warning. The test
+# then installs all packages with dpkg on an overlay of this system, uses them, and upgrades,
+# removes and purges them. No file of the packages may remain.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
-# The module's package under dkms, against Debian's headers: built as soon as headers
-# are there, in whatever order both come; installed; right; gone when it is removed.
+# Tests the DKMS package with Debian's kernel headers. The module must be built and installed
+# correctly whether the package or the headers are installed first. Removing the package must
+# remove the module.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 

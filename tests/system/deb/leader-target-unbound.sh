@@ -1,9 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 120
-# The packaged hook under a real systemd: its target comes and goes without a process while
-# nothing is bound to it. The script runs for what has to be waited for, beside other scripts,
-# and when the system bus refuses or hangs.
+# Tests the packaged hook under a real systemd. While no unit is bound to the leader's target,
+# the daemon must start and stop that target without running the script. The script must run if
+# there are units to wait for, if other hooks exist, or if the system bus refuses the request or
+# hangs.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 . "$(dirname "$0")/units.sh"

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make install` on the system itself, without packages: what the units need is there
-# afterwards, and hooks made for the unit of the first release keep their rights.
+# Installs the systemd files with make instead of packages, on an overlay of this system. The
+# prerequisites of the units must exist afterwards, and hooks that were written for the unit of
+# the first release must keep their privileges.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 

@@ -1,10 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 240
-# CASES 17, 28. The packages under a real systemd: the service with all it is told
-# and tells, what its sandbox leaves; the leader's target, and that an epoch is released only
-# when what is bound to it has stopped; reload, a crash, the watchdog; an upgrade; nothing
-# left. What two such hosts make of a bound unit: two-hosts.sh.
+# Tests the packages under a real systemd: the service, its notifications and its sandbox, the
+# leader's target, a reload, a crash, the watchdog, an upgrade and the removal. An epoch may be
+# released only after the units that are bound to the target have stopped. two-hosts.sh tests a
+# bound unit on two hosts.
+# See tests/CASES 17 and 28.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 . "$(dirname "$0")/units.sh"

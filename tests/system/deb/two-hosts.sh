@@ -1,11 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 240
-# CASES 17. Two hosts, each with its own systemd, the packages and the same unit, bound as
-# ringfenced(8) says. Each of them in turn runs the application while it is started by hand,
-# its package is upgraded, a target is isolated, the application crashes, the daemon crashes,
-# ringfence is upgraded, the host boots again. After each of these one host runs it, and
-# never do both.
+# Runs two hosts, each with its own systemd, the packages, and an application unit that is bound
+# to the leader's target as ringfenced(8) describes. With each host as the leader in turn, the
+# test starts the application manually, upgrades it, isolates a target, crashes the application
+# and the daemon, upgrades ringfence, and reboots. After each step one host must run the
+# application, and both must never run it at once.
+# See tests/CASES 17.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 . "$(dirname "$0")/units.sh"

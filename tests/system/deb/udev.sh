@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The udev rule under a real systemd-udevd, with the kernel's own events: a device is
-# named a member as soon as it is formatted, and no more when it is wiped; LVM does not
-# take what lies beside an area, though its label is there; a path of a multipath device
-# and a gate stay what they are; links go to a gate rather than to the member below.
+# Tests the udev rule with a real systemd-udevd and real kernel events. A device must be marked
+# as a ringfence member when it is formatted, and unmarked when it is wiped. LVM must ignore a
+# physical volume on a member device. The rule must not change the type of a multipath path or a
+# gate, and symbolic links must point to a gate in preference to the member below it.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 

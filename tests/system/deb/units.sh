@@ -1,14 +1,14 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# Words about units of a machine (tests/lib/lab/container.sh) that has the packages installed,
-# and the daemon of a node of the lab in it: the machine's number is the node's.
+# These functions install the packages in a machine (tests/lib/lab/container.sh) and query its
+# units and its daemon. The number of the machine is also its node ID.
 
 unit_is() {
 	[ "$(in_machine systemctl is-active "$1")" = "$2" ]
 }
 
-# property UNIT NAME: its value.
+# property UNIT NAME: print the value of a unit property.
 property() {
 	in_machine systemctl show -P "$2" "$1"
 }
@@ -17,7 +17,8 @@ leads_here() {
 	in_machine ringfence -q is-leader "$LAB_VOLUME"
 }
 
-# units_packages: NEXT is the later version. They are where the machines see them.
+# Copy the packages to a directory that the machines can read, and set NEXT to the version of
+# the upgrade packages.
 units_packages() {
 	local x
 	for x in "$LAB_BUILD"/deb{,-next}/ringfence_*.deb; do
@@ -29,12 +30,13 @@ units_packages() {
 	NEXT=$(dpkg-deb -f "$LAB"/next/ringfence_*.deb Version)
 }
 
-# units_install [next]: with dpkg, as any package.
+# units_install [next]: install the current packages, or the upgrade packages, with dpkg.
 units_install() {
 	in_machine sh -c "cd '/mnt/lab/${1:-debs}' && dpkg -i ringfence_*.deb ringfence-agents_*.deb"
 }
 
-# units_bound: what ringfenced(8) says that a unit of the leader's has, for LAB_VOLUME.
+# Print the lines from ringfenced(8) that bind a unit to the leader's target, adapted to
+# LAB_VOLUME.
 units_bound() {
 	"$LAB_ROOT/tests/system/manual/example" man/ringfenced.8.md bound | sed "s/vol0/$LAB_VOLUME/"
 }

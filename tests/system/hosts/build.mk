@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Other hosts than this one: what the table of ringfence-install(7) says. Only the first is a
-# part of `make check-system`; the others need root, and fetch what they need.
+# Tests the supported platforms that ringfence-install(7) lists. Only the first target is part
+# of `make check-system`. The others need root and download their prerequisites.
 #
-#   make check-no-io-uring     where io_uring is refused; the demo both ways
-#   make check-debian-stable   on the current Debian stable. RELEASE= another, SUITES= other suites
-#   make check-rpm             RPM packages: linted, installed, upgraded, removed
-#   make check-firewall        under a running firewalld, and ufw
-#   make check-container       the page's example under Podman
-#   make check-oldest-kernel   a failover on Linux 5.10
+#   make check-no-io-uring     Test without io_uring, and run the demo with and without it.
+#   make check-debian-stable   Test on Debian stable, or on RELEASE. SUITES selects the suites.
+#   make check-rpm             Lint, install, upgrade and remove the RPM packages.
+#   make check-firewall        Test with firewalld and with ufw.
+#   make check-container       Run the page's container example with Podman.
+#   make check-oldest-kernel   Test a failover on Linux 5.10.
 
 RELEASE ?= stable
 

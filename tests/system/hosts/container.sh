@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 600
-# The two examples of ringfence-install(7) under Podman, with its default seccomp profile:
-# node 1 is a container, nodes 2 and 3 are hosts. It leads, runs a hook, crashes, is started
-# again and stops in order, while the volume is written.
+# Runs the two container examples of ringfence-install(7) with Podman and its default seccomp
+# profile. Node 1 is a container, and nodes 2 and 3 are hosts. While the volume is written, the
+# container leads, runs a hook, crashes, restarts and shuts down cleanly.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/../../lib/apt.sh"
 

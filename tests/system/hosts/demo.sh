@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The demo passes as this host is, and where io_uring is refused.
+# Checks that the demo passes on this host, both normally and with io_uring disabled.
 set -e
 tools/demo/demo
 "${RF_BUILD:-$PWD/build}/bin/rf-no-uring" tools/demo/demo

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
-# A host with firewalld and one with ufw, each running before our packages come. They drop
-# heartbeats and doctor says so; after the command of ringfence-install(7) neither is true.
+# Installs the packages on one host that runs firewalld and one that runs ufw. The firewalls
+# must first drop the heartbeats, and doctor must report that. After the command from
+# ringfence-install(7), the heartbeats must arrive and doctor must not report the firewall.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 . "$(dirname "$0")/../deb/units.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Hosts and containers that forbid io_uring: all that moves bytes works by threads, and so does
-# a failover.
+# Disables io_uring, as some hosts and containers do. The unit tests for I/O and a failover must
+# pass with thread-based I/O.
 # limit: 180
 under=${RF_BUILD:-$PWD/build}/bin/rf-no-uring
 for test in loop disk net fencer-client; do

@@ -1,9 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 600
-# `make rpm`: the files of `make deb`, and nothing from rpmlint. Installed, upgraded and removed
-# twice: in an empty root for the files, under a real systemd for the scriptlets. Dependencies
-# are not checked: rpm knows none of this system's packages.
+# Checks that `make rpm` packages the same files as `make deb` and that rpmlint reports nothing.
+# The packages are installed, upgraded and removed twice: in an empty root to check the files,
+# and under a real systemd to check the scriptlets. Dependencies are not checked, because the
+# RPM database does not contain this system's packages.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 . "$(dirname "$0")/../deb/units.sh"

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The black-box test of data integrity; see ringfence-hacking(7).
+# Runs the black-box test of data integrity. See ringfence-hacking(7).
 #
-#   make check-integrity                  every fault once for every fence; part of `make check-system`
-#   make check-integrity MINUTES=30       all fences side by side for half an hour
+#   make check-integrity                  Inject each fault once for each fence, as part of
+#                                         `make check-system`.
+#   make check-integrity MINUTES=30       Test all fences in parallel for half an hour.
 #   make check-integrity FENCE="gate expiry" SEED=7
-#   make check-integrity TREE=../old      test the programs and the module of another built tree
-#   make check-integrity-checker          unit tests of the checker
+#   make check-integrity TREE=../old      Test the programs and module of another built tree.
+#   make check-integrity-checker          Run the unit tests of the checker.
 
 $(eval $(call rf_program,rf-load,tests/system/integrity/load.c,,))
 

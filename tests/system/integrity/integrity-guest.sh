@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash
-# Runs lab.py in a virtual machine. The root is that of the outer machine, read-only, and the
-# directory of the run is mounted on /dev/run. Only /dev, /proc and /sys are the guest's own.
+# Runs lab.py in a virtual machine. The guest uses the root file system of the host read-only,
+# and mounts the directory of the run on /dev/run. Only /dev, /proc and /sys belong to the
+# guest.
 set -e
 if [ "${1-}" != unshared ]; then
 	exec unshare -m sh "$0" unshared

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The application of `make check-integrity`. It does not communicate with ringfence.
+ * This is the application of `make check-integrity`. It does not communicate with ringfence.
  *
  *   rf-load HISTORY HOST SEED PAUSE_MS LINGER_MS OFFSET RAW EXT4 XFS
  *
@@ -35,7 +35,7 @@
 #define DIRECT_OFFSET (1 << 20)
 
 #define WORDS (BLOCK_BYTES / 8)
-#define RAW_ERRORS_MAX 12 /* consecutive errors after which a raw workload gives up */
+#define RAW_ERRORS_MAX 12 /* A raw workload stops after this many consecutive errors. */
 #define MS_NS UINT64_C(1000000)
 
 enum workload { BUFFERED, DIRECT, EXT4, XFS, WORKLOADS };
@@ -44,13 +44,15 @@ static const char *const workload_names[] = {"buffered", "direct", "ext4", "xfs"
 
 static enum workload workload;
 static int history_fd;
-static int direct_fd;         /* the same device as raw_fd, with O_DIRECT */
-static unsigned dirty_blocks; /* bit mask of the blocks written since the last fdatasync() */
-static int raw_fd;            /* the device of a raw workload */
-static off_t raw_offset;      /* of block 0, in bytes */
-static char writer[64];       /* name of this run of the program in the history */
+static int direct_fd; /* This is the device of raw_fd, opened with O_DIRECT. */
+/* This bit mask marks the blocks written since the last fdatasync(). */
+static unsigned dirty_blocks;
+static int raw_fd;       /* A raw workload uses this device. */
+static off_t raw_offset; /* Block 0 starts at this byte offset. */
+static char writer[64];  /* This name identifies the current run in the history. */
 static uint64_t buffer[WORDS] __attribute__((aligned(BLOCK_BYTES)));
-static volatile uint64_t sigterm_ns; /* 0: no SIGTERM yet */
+/* SIGTERM arrived at this time. 0 means that it has not arrived. */
+static volatile uint64_t sigterm_ns;
 
 static uint64_t now_ns(void)
 {
@@ -166,7 +168,7 @@ static bool write_file(unsigned block)
 	if (fd < 0)
 		return false;
 	ok = is_complete(write(fd, buffer, BLOCK_BYTES)) && fsync(fd) == 0;
-	if (ok) /* so that the next read shows what is on the medium */
+	if (ok) /* Drop the cached pages, so that the next read comes from the medium. */
 		posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	close(fd);
 	snprintf(name, sizeof(name), "%u", block);
@@ -227,7 +229,8 @@ static const char *attach_loop(const char *file)
 		loop = open(name, O_RDWR);
 		if (loop >= 0 && ioctl(loop, LOOP_CONFIGURE, &config) == 0)
 			return name;
-		if (errno != EBUSY && errno != ENXIO) /* else another process took it first */
+		/* EBUSY and ENXIO mean that another process took the device first. */
+		if (errno != EBUSY && errno != ENXIO)
 			break;
 		if (loop >= 0)
 			close(loop);

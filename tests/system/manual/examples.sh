@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
-# The examples of the README and of the reference pages, as they stand.
+# Runs the examples of the README and the reference pages exactly as they are written.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/fixture.sh"
 

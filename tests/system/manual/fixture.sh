@@ -1,19 +1,21 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# A fixture that runs the examples of the manual. The examples of the README install and configure the
-# cluster. The lab provides containers, a bridge and loop devices under the names that the pages use.
-# Source this file after lab.sh.
+# This fixture runs the examples of the manual. The examples of the README install and configure
+# the cluster. The lab provides containers, a bridge and loop devices under the names that the
+# pages use. Source this file after lab.sh.
 
 lab_use container
 
-declare -A NUMBER=([san-a]=1 [san-b]=2 [san-c]=3 [san-d]=4 [storage]=10) # of machine and address
-declare -A DEVICE                                                        # by its name below /dev
+# Maps each host name to the number of its machine and of its address.
+declare -A NUMBER=([san-a]=1 [san-b]=2 [san-c]=3 [san-d]=4 [storage]=10)
+# Maps each name below /dev to its loop device.
+declare -A DEVICE
 NODES=(san-a san-b san-c)
 
 # ---- hosts ----
 
-# on HOST SCRIPT: as root there. HOST each: on one node after the other.
+# on HOST SCRIPT: run SCRIPT as root on HOST. If HOST is "each", run it on all nodes in turn.
 on() {
 	local host
 	if [ "$1" = each ]; then
@@ -25,17 +27,18 @@ on() {
 	fi
 }
 
-# does HOST SCRIPT: it succeeds; expect_output checks its output.
+# does HOST SCRIPT: run SCRIPT and fail the test unless it succeeds. Use expect_output to check
+# its output.
 does() {
 	expect_exit 0 on "$@"
 }
 
-# copy FROM TO PATH
+# copy FROM TO PATH: copy PATH from one host to another.
 copy() {
 	on "$1" "tar -cP $3" | on "$2" "tar -xP" || lab_fail "$3 from $1 to $2"
 }
 
-# side_by_side FUNCTION HOST...
+# side_by_side FUNCTION HOST...: call FUNCTION for all hosts in parallel.
 side_by_side() {
 	local host pid pids=()
 	for host in "${@:2}"; do
@@ -47,7 +50,8 @@ side_by_side() {
 	done
 }
 
-# disk MIB NAME...: hosts that boot from now on have it.
+# disk MIB NAME...: create a disk that is visible under these names on each host that boots
+# later.
 disk() {
 	local name
 	lab_disk "${2##*/}" "$1"
@@ -70,7 +74,7 @@ boot() {
 	lab_add_netns "$netns"
 	lab_connect_host "$MACHINE_N" eth1 br0 "p$MACHINE_N" "192.0.2.$MACHINE_N/24"
 	machine_root
-	rm -rf "$MACHINE"/etc/apt/sources.list* # local files only
+	rm -rf "$MACHINE"/etc/apt/sources.list* # Let apt install only local files.
 	mkdir -p "$MACHINE/srv/admin/build/deb"
 	cp "$LAB_BUILD"/deb/*.deb "$MACHINE/srv/admin/build/deb"
 	machine_boot "$netns" "$1"
@@ -79,12 +83,13 @@ boot() {
 
 # ---- examples ----
 
-# text PAGE NAME: of an example, which counts as run if this script ends well.
+# text PAGE NAME: print an example. The example is recorded as tested if the script succeeds.
 text() {
 	cat "$LAB/examples/$1/$2" && say "$1 $2" >>"$LAB/ran"
 }
 
-# A line with a prompt runs on that host. Of the others, which are output, heads of tables must come.
+# session TEXT: run each line that has a prompt on the host that the prompt names. The other
+# lines are sample output, and each table heading among them must appear in the real output.
 session() {
 	local line output=
 	# shellcheck disable=SC2162 # a backslash continues the line
@@ -100,7 +105,8 @@ session() {
 	done 3<<<"$1"
 }
 
-# attempt PAGE NAME [HOST]: runs it, on san-a unless HOST or its prompts say otherwise.
+# attempt PAGE NAME [HOST]: run an example on HOST (default: san-a), or on the hosts that its
+# prompts name.
 attempt() {
 	local script
 	script=$(text "$1" "$2") || return
@@ -111,18 +117,20 @@ attempt() {
 	fi
 }
 
-# example PAGE NAME [HOST]: it succeeds; expect_output checks its output.
+# example PAGE NAME [HOST]: run an example and fail the test unless it succeeds. Use
+# expect_output to check its output.
 example() {
 	say "$SECONDS s: $*"
 	expect_exit 0 attempt "$@"
 }
 
-# saved PAGE NAME HOST FILE: an example that is the content of a file.
+# saved PAGE NAME HOST FILE: write the text of an example to FILE on HOST.
 saved() {
 	text "$1" "$2" >"$LAB/saved" && on "$3" "cat >$4" <"$LAB/saved" || lab_fail "$*"
 }
 
-# begun PAGE NAME HOST: one that goes on, as the unit `example` there; it prints into example.out.
+# begun PAGE NAME HOST: start a long-running example as the unit `example` on HOST. Its output
+# goes to example.out.
 begun() {
 	local script
 	script=$(text "$1" "$2") && on "$3" "systemd-run -q -u example -G -d \
@@ -139,7 +147,7 @@ handed_to() {
 	leads "$@" || { on each "ringfence handover ${2:-vol0} --to $1 || :" && leads "$@"; }
 }
 
-# lead HOST [VOLUME]
+# lead HOST [VOLUME]: hand the volume over to HOST, and wait until it leads.
 lead() {
 	must 30 "$1 leads ${2:-vol0}" handed_to "$@"
 }

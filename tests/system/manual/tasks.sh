@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
-# ringfence-tasks(7) as it stands, on one cluster. Each task must have the result that it promises,
-# and the file system that was written at first is there at the end.
+# Runs the procedures of ringfence-tasks(7) on one cluster, exactly as they are written. Each
+# must have its documented result, and the file system that was created at the start must be
+# intact at the end.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/fixture.sh"
 

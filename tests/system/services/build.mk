@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The recipes of ringfence-services(7) under a real systemd.
+# Tests the recipes of ringfence-services(7) under a real systemd.
 
 .PHONY: check-services check-services-examples check-services-upgrade check-services-vm check-services-zfs
 
 check-services: all
 	@RF_SIDE_BY_SIDE=2 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh
 
-# A container and a libvirt guest; in a VM every fence, LVM and NFS.
+# check-services-examples tests a container and a libvirt guest. check-services-vm tests each
+# fence, LVM and NFS in a virtual machine.
 check-services-examples check-services-vm: check-services-%: all
 	@tools/packaging/bootstrap services packages vm examples
 	@VM=$(firstword $(VM)) tests/lib/run services-$* tests/system/services/$*.sh

@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
-# PostgreSQL by the commands of ringfence-services(7), with Debian's own unit: new daemons, a handover
-# while its stop hangs, a power failure, a reboot of each host. No acknowledged row is missing.
+# Sets up PostgreSQL with Debian's unit and the commands of ringfence-services(7). The test
+# restarts the daemons, hands the volume over while the database hangs during its stop, cuts the
+# power, and reboots each host. No acknowledged row may be lost.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/../../lib/database.sh"
 

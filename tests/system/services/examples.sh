@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 600
-# The container and the libvirt guest of ringfence-services(7), each moved there and back: by a
-# handover and by a power failure.
+# Runs the container and the libvirt guest of ringfence-services(7). Each must move to the other
+# host after a handover, and back after a power failure.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
 

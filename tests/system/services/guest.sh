@@ -1,9 +1,11 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# In the machine of vm.sh: one host, which loses its leadership under load and gets it back. A part
-# for each fence, with the examples of ringfence-services(7) as they stand.
+# This script runs in the virtual machine of vm.sh. A single host loses its leadership under
+# load and regains it. There is one part for each fence, and each part runs the examples of
+# ringfence-services(7) exactly as they are written.
 
-# check WORDS COMMAND...: the part ends at the first that fails.
+# check DESCRIPTION COMMAND...: run one check. The current part stops at the first check that
+# fails.
 check() {
 	if "${@:2}" >/tmp/out 2>&1; then
 		echo "ok $part: $1 ($SECONDS s)"

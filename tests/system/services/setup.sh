@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
-# ringfence-setup(8): what it refuses, writes and removes. Its units with xfs, two addresses and a
-# program that ignores SIGTERM; a host that has not cleaned up does not lead.
+# Checks which arguments `ringfence setup` rejects, and which files it writes and removes. The
+# test runs the generated units with XFS, two addresses and a program that ignores SIGTERM. A
+# host whose cleanup is incomplete must not lead.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
 

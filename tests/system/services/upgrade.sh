@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 240
-# The package is upgraded on the leader while PostgreSQL commits, then its daemon hangs: the same server,
-# session and epoch.
+# Upgrades the package on the leader while PostgreSQL commits rows, and then makes the daemon
+# hang until systemd restarts it. The database process, the client session and the epoch must
+# remain the same.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/../../lib/database.sh"
 . "$(dirname "$0")/../deb/units.sh"

@@ -1,9 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 1800
-# tests/system/services/vm.sh [PART...]: what of ringfence-services(7) needs a kernel with device-mapper, nbd
-# and nfsd. A virtual machine boots an overlay of this system, with systemd and udev, and runs guest.sh.
-# Its array is tgtd, in a network namespace with the emulator.
+# tests/system/services/vm.sh [PART...]: test the recipes of ringfence-services(7) that need a
+# kernel with device-mapper, nbd and nfsd.
+#
+# A virtual machine boots an overlay of this system, with systemd and udev, and runs guest.sh.
+# tgtd acts as the array, in the same network namespace as QEMU.
 . "$(dirname "$0")/../../lib/lab.sh"
 lab_use container
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The target plugin and the fencer, against a real nbdkit and libnbd.
+# Tests the nbdkit plugin and the fencer with a real nbdkit and libnbd.
 
 $(eval $(call rf_test,nbd-key,tests/unit/nbdkit/key.c,$(RF_LIB),libsodium))
 $(eval $(call rf_test,nbd-epoch-lock,tests/unit/nbdkit/epoch_lock.c,librf-nbdkit $(RF_LIB)))
@@ -26,7 +26,7 @@ $(eval $(call rf_test,nbd-write-loss,tests/unit/nbdkit/write_loss.c tests/unit/n
 $(eval $(call rf_test,nbd-data-path,tests/unit/nbdkit/data_path.c tests/unit/nbdkit/lossy_medium.c tests/unit/nbdkit/tcp.c tests/unit/nbdkit/fixture.c tests/unit/nbdkit/lab.c,\
 	$(RF_LIB),libnbd libsodium))
 
-# What the tests start, and the shim that makes a disk slow.
+# These tests need the programs that they start, and the library that makes a disk slow.
 $(B)/tests/nbd-epoch-switch $(B)/tests/nbd-quorum $(B)/tests/nbd-fencer $(B)/tests/nbd-server-unavailable $(B)/tests/nbd-background-server $(B)/tests/nbd-resolve \
 	$(B)/tests/nbd-write-loss $(B)/tests/nbd-startup $(B)/tests/nbd-run-as-user $(B)/tests/nbd-data-path: \
 	| $(B)/lib/nbdkit-ringfence-plugin.so $(B)/bin/ringfence-fencer $(B)/tests/nbd-slow.so

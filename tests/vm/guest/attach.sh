@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# ringfence attach, detach: with no daemon, and beside one that leads.
+# Tests `ringfence attach` and `ringfence detach`, both without a daemon and while a daemon
+# leads.
 . ./lib.sh
 load_module
 mkdir -p /run /var/run /tmp/at

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The gate by itself: opening, refusing, expiring, latching.
+# Tests the gate without a daemon: how it opens, rejects writes, expires and then stays closed.
 . ./lib.sh
 if insmod /dm-ringfence-wrong.ko 2>/tmp/insmod; then
 	not_ok "a module that fails its self-test: loads"

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 1200
-# The gate and dm-linear over the same disk, in turn. Prints lines
-# `run DEVICE DEPTH IOPS` and, where time counts instructions, `pace DEVICE N`.
+# Measures the gate and dm-linear alternately on the same disk. The script prints lines of the
+# form `run DEVICE DEPTH IOPS`, or `pace DEVICE N` if the clock counts instructions.
 . ./lib.sh
 load_module
 region format

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# No cached or dirty page of a closed gate crosses into an epoch, with either kind of gate.
-# Direct writes to /dev/ram0 play the previous leader.
+# Checks for both kinds of gate that no cached or dirty page of a closed gate survives into the
+# next epoch. Direct writes to /dev/ram0 simulate the previous leader.
 . ./lib.sh
 . ./fencerlib.sh
 load_module

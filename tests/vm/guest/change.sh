@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 600
-# `ringfence change` under two open gates, one with a mounted ext4 and one whose writes are timed:
-# those of the module, then those of the stock kernel. First, which table inherits an epoch.
+# Checks which new device-mapper tables inherit an open epoch. Then runs `ringfence change`
+# while two gates are open, one with a mounted ext4 file system and one whose writes are timed.
+# The test uses dm-ringfence gates first, and then dm-flakey gates.
 . ./lib.sh
 load_module
 modprobe -a ext4 dm-flakey # the kernel finds no modprobe here

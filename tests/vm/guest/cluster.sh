@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 900
-# Three nodes with the real daemon, each with its own gate over its own path to one
-# shared disk, in network namespaces of one VM. One application per node writes
-# through its gate and does not stop when its leadership ends. Faults; then stamps on the
-# disk and logs must agree (tests/lib/write_checker.c); there is one clock here.
-# With STOCK=1 the gates are those of the stock kernel.
+# Runs three real daemons in network namespaces of one VM. Each node has its own gate and its
+# own path to a shared disk. An application on each node writes through the gate, and continues
+# after the leadership ends. After a series of faults, the blocks on the disk must agree with
+# the writers' logs (tests/lib/write_checker.c), which all use the same clock. STOCK=1 selects
+# dm-flakey gates.
 . ./lib.sh
 if [ -n "$STOCK" ]; then
 	timing() { echo --profile san --inflight 10s --slot-timeout 4s; }

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 900
-# Many instances, one after the other, under load: grant, expire or revoke or a
-# takeover, reload. Nothing may leak, hang, or let a write through when shut.
+# Loads many gate instances in sequence under write load. Each one receives a grant, which ends
+# by expiry, revocation or a takeover. Nothing may leak or hang, and a closed gate must not pass
+# a write.
 . ./lib.sh
 load_module
 region format

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 7200
-# What `make check-vm-debug` runs, or rf.scripts= of it: in one boot, which takes that
-# kernel minutes.
+# Runs the scripts of `make check-vm-debug`, or those named in the kernel parameter rf.scripts.
+# They share one boot, because the debug kernel takes minutes to start.
 . ./lib.sh
 scripts=$(sed -n 's/.*rf.scripts=\([a-z,]*\).*/\1/p' /proc/cmdline | tr , ' ')
 # shellcheck disable=SC2086 # words

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The fencer's driver: loads tables, passes grants on, says who is in the way.
+# Checks that the fencer's gate driver loads tables, forwards grants, and reports what keeps a
+# gate busy.
 . ./lib.sh
 . ./fencerlib.sh
 load_module

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# Disks that fail, lie or hang; one, and three with a majority.
+# Tests the gate with disks that fail, return wrong data or hang. It uses one claim region, and
+# then three, of which a majority is required.
 . ./lib.sh
 load_module
 region format

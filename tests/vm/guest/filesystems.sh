@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 900
-# ext4 and XFS on a gate whose epoch ends while they write: they must stop for
-# good, and what fsync acknowledged before must be there for the next leader.
+# Ends the epoch of a gate while ext4 or XFS writes to it. The file system must stop writing
+# permanently, and the next leader must find all data that fsync has acknowledged.
 . ./lib.sh
 load_module
 SECTORS=655360 # XFS wants 300 MiB

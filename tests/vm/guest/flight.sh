@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# How long a write may be held below a gate, by the settings that this kernel really has:
-# of a SCSI disk, and of a multipath device on it. What doctor advises makes it shorter.
-# And a daemon that hangs while its application writes on: its gate obeys the lease, so the
-# node may be reported fenced though nobody takes over.
+# Checks the maximum in-flight time that doctor derives from the real kernel settings of a SCSI
+# disk and of a multipath device. The settings that doctor recommends must reduce that time.
+#
+# The test also suspends a daemon while its application writes. The gate closes when the lease
+# expires, so the node may be reported as fenced although no other node takes over.
 . ./lib.sh
 load_module
 modprobe dm-multipath

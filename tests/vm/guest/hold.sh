@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# After expiry: writes wait for a renewal, a bounded time, and for nothing else.
+# Checks that writes that arrive after the lease has expired wait for a renewal for a limited
+# time. Any other event that ends the epoch must fail them.
 . ./lib.sh
 load_module
 region format

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash disable=SC2034 # variables are for those who source it
-# Sourced by the scripts that run inside a test VM.
-# The data is /dev/ram0 from 1 MiB on; its claim region lies in the first MiB.
+# The scripts that run inside a test VM source this library. The data is on /dev/ram0, starting
+# at 1 MiB. The claim region is in the first MiB.
 
 DEV=/dev/mapper/vol
 CLUSTER=00000000-0000-0000-0000-000000000001
@@ -10,16 +10,17 @@ LIFE=77
 SECTORS=131072
 REGION=8
 
-# A kernel full of checks is slow: all durations grow by this.
+# All durations are multiplied by SLOW, because a debug kernel is slow.
 SLOW=$(sed -n 's/.*rf.slow=\([0-9]*\).*/\1/p' /proc/cmdline)
 SLOW=${SLOW:-1}
 
-# Whoever says neither has checked nothing (together).
+# ok and skip create /tmp/checked, so that `together` can detect a script that has checked
+# nothing.
 ok() { echo "ok $*" && : >/tmp/checked; }
 skip() { echo "skip $*" && : >/tmp/checked; }
 not_ok() { echo "not ok $*"; }
 
-# is NAME EXPECTED GOT
+# is NAME EXPECTED ACTUAL: check that two values are equal.
 is() {
 	if [ "$2" = "$3" ]; then ok "$1"; else
 		not_ok "$1: expected '$2', got '$3'"
@@ -28,16 +29,17 @@ is() {
 	fi
 }
 
-# within NAME LOW HIGH GOT
+# within NAME LOW HIGH ACTUAL: check that a number is in the inclusive range.
 within() {
 	if [ "$4" -ge "$2" ] && [ "$4" -le "$3" ]; then ok "$1 ($4)"; else not_ok "$1: $4 is not in $2..$3"; fi
 }
 
-# hundredths of a second since boot, without a process
+# Print the time since boot in hundredths of a second, without starting a process.
 uptime_cs() { read -r up _ </proc/uptime && echo "${up%.*}${up#*.}"; }
 
-# until_true LIMIT_MS COMMAND...: polls every 10 ms. A poll of a busy machine takes its
-# time, too: ten times the limit, but no longer.
+# until_true LIMIT_MS COMMAND...: run COMMAND every 10 ms until it succeeds or the limit is
+# reached. Only the pauses count towards LIMIT_MS, because COMMAND is slow on a busy machine.
+# The total time is limited to about ten times LIMIT_MS.
 until_true() {
 	local left=$(($1 * SLOW / 10)) end=$(($(uptime_cs) + $1 * SLOW + 100))
 	shift
@@ -48,17 +50,18 @@ until_true() {
 	done
 }
 
-# lasts MS: how long a fault goes on; nothing is waited for by this.
+# lasts MS: let an injected fault last that long. Do not use it to wait for a result.
 lasts() { usleep $(($1 * SLOW * 1000)); }
 
 clock() { rfvm clock; }
 field() { dmsetup status "${2:-vol}" | tr ' ' '\n' | sed -n "s/^$1=//p"; }
 state_is() { [ "$(field state)" = "$1" ]; }
 checks_are() { [ "$(field checks)" -ge "$1" ]; }
-# more_checks N: the gate has read the claim region N times more.
+# more_checks N: wait until the gate has read the claim region N more times.
 more_checks() { until_true 10000 checks_are $(($(field checks) + $1)); }
-# renew_on EPOCH MS [SECONDS]: a daemon that asks for more ten times a second, whatever it is
-# told, until renew_off, but no longer than that. What it was told is in /tmp/renewals.
+# renew_on EPOCH MS [SECONDS]: imitate a daemon that renews its grant ten times a second, even
+# after errors. It runs until renew_off, or for at most SECONDS (default: 120). The results are
+# written to /tmp/renewals.
 renew_on() {
 	rfvm renew vol $1 $LIFE $(($2 * SLOW)) 100 $((${3:-120} * SLOW)) >/tmp/renewals &
 	renewer=$!
@@ -69,7 +72,8 @@ renew_off() {
 	wait $renewer 2>/dev/null
 	renewer=
 }
-# renew_while SECONDS EPOCH MS COMMAND...: that, while COMMAND is true.
+# renew_while SECONDS EPOCH MS COMMAND...: renew the grant while COMMAND succeeds, for at most
+# SECONDS.
 renew_while() {
 	local end=$(($(uptime_cs) + $1 * SLOW * 100))
 	renew_on $2 $3 $1
@@ -80,8 +84,8 @@ renew_while() {
 region() { local verb=$1; shift; rfvm "$verb" /dev/ram0 $((REGION * 512)) "$@"; }
 io() { rfvm io "$DEV" "$@"; }
 
-# Uevents of gates, one after the other. told_in_order STATE-AND-WHY...: so far these came,
-# in that order, all of epoch 5; others may lie between.
+# `listen` starts to record the uevents of gates. `told_in_order STATE/REASON...` succeeds if
+# these events of epoch 5 have arrived in this order. Other events may occur between them.
 listen() {
 	rfvm uevents >/tmp/uevents &
 	listener=$!
@@ -96,7 +100,7 @@ told_in_order() {
 	done </tmp/uevents
 	return 1
 }
-# uevents NAME STATE/WHY...
+# uevents NAME STATE/REASON...: check that these uevents arrive in order, and stop recording.
 uevents() {
 	local name=$1
 	shift
@@ -104,7 +108,8 @@ uevents() {
 	kill $listener
 }
 
-# table [LEASE CHECK HOLD] [regions] [features]; defaults for the rest
+# table [LEASE_MS CHECK_MS HOLD_MS] [REGIONS] [FEATURES]: print the device-mapper table of a
+# gate.
 table() {
 	echo "0 $SECTORS ringfence ${DATA:-/dev/ram0} ${DATA_OFFSET:-2048} ${NODE:-2} 0 3 4096 $CLUSTER $AREA $((${1:-2000} * SLOW)) $((${2:-200} * SLOW)) $((${3:-500} * SLOW)) ${4:-1 ${CLAIM:-/dev/ram0} $REGION} $5"
 }
@@ -119,7 +124,7 @@ drop_gate() {
 
 msg() { dmsetup message vol 0 "$@" 2>/tmp/msg.err; }
 
-# grant EPOCH MS [LIFE]: prints ok or the reason
+# grant EPOCH MS [INCARNATION]: send a grant to the gate, and print "ok" or the error.
 grant() {
 	if msg grant "$1" $(($(clock) + $2 * SLOW * 1000000)) "${3:-$LIFE}"; then echo ok; else
 		sed -n 's/.*failed: //p' /tmp/msg.err | head -n 1
@@ -131,8 +136,8 @@ own() { region epoch "$1" "${2:-2}" "${3:-$LIFE}"; }
 load_module() { insmod /dm-ringfence.ko || not_ok "the module does not load"; }
 unload_module() { rmmod dm_ringfence && ok "module unloads" || not_ok "module unloads"; }
 
-# As with Secure Boot, until the machine ends: our module is installed, and the kernel refuses
-# it for want of a signature. The kernel loads what it needs of its own.
+# Enforce module signatures until the VM stops, as Secure Boot does. The kernel then rejects
+# dm-ringfence, which is installed but unsigned, and still loads its own modules on demand.
 signed_modules_only() {
 	[ ! -e /sbin/modprobe ] || return 0
 	ln -s /bin/busybox /sbin/modprobe
@@ -142,7 +147,8 @@ signed_modules_only() {
 	is "the kernel refuses our module" 1 "$(modprobe dm-ringfence 2>&1 | grep -c 'Key was rejected')"
 }
 
-# timing: of an area for daemons, as arguments of format; 2500 ms of lease usually.
+# Print the timing options of `ringfence format` for tests with daemons. With the default SLOW
+# factor, the lease is 2500 ms.
 timing() {
 	for t in heartbeat=125 suspect=450 lease=1250 grace=250 hold=200 isolation=600 slot-timeout=1250 inflight=1250; do
 		echo "--${t%=*} $((${t#*=} * SLOW))ms"
@@ -169,7 +175,7 @@ multicast = 239.255.74.11"
 	cat
 }
 
-# together SCRIPT...: several in one boot, each on fresh disks.
+# together SCRIPT...: run several scripts in one boot, each with empty disks.
 together() {
 	for script in "$@"; do
 		echo "# $script began after $(($(uptime_cs) / 100)) s"

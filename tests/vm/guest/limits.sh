@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# What a gate says that it can do is what dm-linear says over the same device; requests
-# that may not wait; integrity data; and what is refused: a zoned device, and tables that
-# make no sense, with words in the kernel's log for each.
+# Checks that a gate reports the same queue limits as dm-linear on the same device, and handles
+# non-blocking requests and integrity data. The gate must reject a zoned device and invalid
+# tables, and log the reason in each case.
 . ./lib.sh
 load_module
 modprobe loop

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The fencer flushes the page cache of a LUN and of the devices on it. The map "lun" is this
-# host's view of /dev/ram1, and direct I/O on /dev/ram1 stands for another host.
+# Checks that the fencer flushes the page cache of a LUN and of the devices on top of it. The
+# map "lun" is this host's view of /dev/ram1, and direct I/O on /dev/ram1 simulates another
+# host.
 . ./lib.sh
 . ./fencerlib.sh
 modprobe dm-mod

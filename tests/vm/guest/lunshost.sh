@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# One node of tests/vm/multi-lun: a volume on two LUNs, with reservations and gates. Carries out
-# what comes in on the third serial line, until the machine is ended from outside.
+# Runs one node of tests/vm/multi-lun, which has a volume on two LUNs with reservations and
+# gates. The node executes the commands that arrive on the third serial line until the VM is
+# stopped.
 . ./lib.sh
 node=$(sed -n 's/.*rf.node=\([0-9]*\).*/\1/p' /proc/cmdline)
 for m in virtio_pci virtio_scsi sd_mod virtio_net; do modprobe $m; done

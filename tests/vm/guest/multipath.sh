@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 300
-# The daemon is given one path of a SCSI LUN, and the multipath map appears later.
-# /tmp/rf/lun stands for the link in /dev/disk/by-id that udev maintains.
+# Tests a daemon that starts on one path of a SCSI LUN, before the multipath map appears.
+# /tmp/rf/lun simulates the link in /dev/disk/by-id that udev maintains.
 . ./lib.sh
 load_module
 modprobe -a sd_mod dm-multipath dm-round-robin

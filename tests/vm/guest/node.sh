@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# A node of tests/vm/nodes: its disk is an iSCSI LUN, below a dm-linear that can be
-# broken; the laboratory's directory is at the place where it is outside. Does what is
-# asked at port 7000, until the machine is ended from outside.
+# Runs one node of tests/vm/nodes. Its disk is an iSCSI LUN below a dm-linear device, which is
+# used to inject faults. The directory of the lab has the same path as on the host. The node
+# executes the commands that arrive on port 7000 until the VM is stopped.
 . ./lib.sh
 load_module
 word() { sed -n "s/.*rf.$1=\([^ ]*\).*/\1/p" /proc/cmdline; }

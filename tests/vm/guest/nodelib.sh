@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash
-# What tests/lib/lab/vm.sh asks a node to do.
+# tests/lib/lab/vm.sh calls these functions inside the VM of a node.
 DISK=/dev/sda
 size() { blockdev --getsz $DISK; }
 
-# node_table TABLE: the disk below the daemon and the gate becomes that.
+# node_table TABLE: load a device-mapper table into "low", the device below the daemon and the
+# gate.
 node_table() {
 	if dmsetup info low >/dev/null 2>&1; then
 		echo "$1" | dmsetup load low && dmsetup suspend --noflush --nolockfs low && dmsetup resume low
@@ -16,7 +17,7 @@ node_good() { node_table "0 $(size) linear $DISK 0"; }
 node_no_writes() { node_table "0 $(size) flakey $DISK 0 0 3600 1 error_writes"; }
 node_no_reads() { node_table "0 $(size) error"; }
 
-# node_signal SIGNAL PROGRAM...
+# node_signal SIGNAL PROGRAM...: send a signal to all processes of these programs.
 node_signal() {
 	local signal=$1 pids
 	shift
@@ -26,7 +27,7 @@ node_signal() {
 }
 none_left() { ! pidof rf-writer ringfenced ringfence-fencer >/dev/null; }
 
-# Nothing of the script before is left.
+# Remove everything that the previous test has left in the VM.
 node_reset() {
 	dmsetup resume low 2>/dev/null
 	node_signal CONT rf-writer ringfenced ringfence-fencer
@@ -40,14 +41,16 @@ node_reset() {
 	[ ! -e /dev/mapper/vol0 ] || dmsetup remove --retry vol0
 }
 
-# node_wipe TEXT: the head of the disk is empty, its last block a mark in the medium's log.
+# node_wipe TEXT: zero the start of the disk, and write TEXT to its last block as a marker in
+# the write log of the medium.
 node_wipe() {
 	dd if=/dev/zero of=/dev/mapper/low bs=1M count=3 oflag=direct 2>/dev/null &&
 		printf '%-4096s' "$1" >/tmp/mark &&
 		dd if=/tmp/mark of=/dev/mapper/low bs=4096 seek=$(($(size) / 8 - 1)) oflag=direct 2>/dev/null
 }
 
-# node_daemon PATH: PATH.conf and PATH.log; prints its pid. How it ends: /tmp/daemon.end.
+# node_daemon PATH: start the daemon with PATH.conf and PATH.log, and print its process ID. Its
+# exit status is written to /tmp/daemon.end.
 node_daemon() {
 	rm -f /tmp/daemon.*
 	(
@@ -58,7 +61,7 @@ node_daemon() {
 	cat /tmp/daemon.pid
 }
 
-# node_writer LOG OPTIONS
+# node_writer LOG [OPTION...]: start a writer that writes through the gate.
 node_writer() {
 	local log=$1
 	shift
@@ -66,7 +69,8 @@ node_writer() {
 		</dev/null >/dev/null 2>>"$log.err" &
 }
 
-# node_files LOG: files with fsync on /mnt until that fails; LOG has those that are safe.
+# node_files LOG: create files in /mnt with fsync until that fails. LOG lists the files that
+# were synced successfully.
 node_files() {
 	(
 		n=0
@@ -77,7 +81,7 @@ node_files() {
 		echo >"$1.end"
 	) </dev/null >/dev/null 2>&1 &
 }
-# All of them are there.
+# node_files_good LOG: succeed if each file in LOG exists and has the recorded checksum.
 node_files_good() {
 	while read -r name sum; do
 		[ "$(md5sum </mnt/$name)" = "$sum" ] || { echo "/mnt/$name is not what was synced"; return 1; }

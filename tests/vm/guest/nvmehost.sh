@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# One node of tests/vm/nvme: attached by the kernel's own NVMe over TCP, with a host
-# identity of its own. Takes orders as sanhost.sh does.
+# Runs one node of tests/vm/nvme. The node connects with the kernel's NVMe over TCP initiator
+# and has its own host identity. It executes commands in the same way as sanhost.sh.
 . ./lib.sh
 node=$(sed -n 's/.*rf.node=\([0-9]*\).*/\1/p' /proc/cmdline)
 for m in virtio_pci virtio_net nvme-tcp; do modprobe $m; done

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The storage of tests/vm/nvme: the kernel's NVMe target over TCP, with reservations on the
-# data. Runs until it is ended from outside.
+# Provides the storage of tests/vm/nvme with the kernel's NVMe over TCP target. The data
+# namespace supports reservations. The script runs until the VM is stopped.
 . ./lib.sh
 NQN=nqn.2026-01.test.ringfence:san
 for m in virtio_pci virtio_blk virtio_net nvmet nvmet-tcp; do modprobe $m; done

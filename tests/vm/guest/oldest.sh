@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The oldest kernel that Debian has, without the module: two daemons on one disk run hooks, hand
-# over and fail over. Its io_uring is a later one, brought back; node 1 has to do without.
+# Tests Debian's oldest kernel without the gate module. Two daemons on one disk run hooks, hand
+# over and fail over. That kernel has a backport of a later io_uring, so node 1 runs with
+# io_uring disabled.
 . ./lib.sh
 modprobe veth
 mkdir -p /etc/hooks /var/run /run

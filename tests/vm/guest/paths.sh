@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The path below the gate: slower and faster than the lease (dm-delay), reads of the
-# claim region that fail (dm-error), and one that hangs until after the takeover.
+# Injects faults into the path below the gate: delays shorter and longer than the lease
+# (dm-delay), failed reads of the claim region (dm-error), and a path that hangs until after the
+# takeover.
 . ./lib.sh
 load_module
 modprobe dm-delay

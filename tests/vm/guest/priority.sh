@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# How long the daemon's writes to its quorum disk take on a host whose processors are all busy:
-# on the disk itself, below dm-linear, and below dm-multipath, to which io_uring lets a worker
-# thread submit them. That one must have the daemon's priority, too.
+# Measures the daemon's writes to its quorum disk while all CPUs are busy. The test uses the
+# disk directly, through dm-linear, and through dm-multipath. For dm-multipath, io_uring submits
+# the writes from a worker thread, which must have the daemon's priority too.
 . ./lib.sh
 modprobe sd_mod
 modprobe dm-multipath && modprobe dm-round-robin || not_ok "no dm-multipath"

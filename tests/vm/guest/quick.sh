@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 900
-# What `make check-system` runs of the lab.
+# Runs the guest scripts that are part of `make check-system`.
 . ./lib.sh
 export FAULTS="kill stop"
 together basics hold driver cache attach cluster stock

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# One node of tests/vm/san: the daemon, and for each volume a writer that never asks
-# whether it may. Started, and hurt, by what comes in on the third serial line; runs
-# until the machine is ended from outside.
+# Runs one node of tests/vm/san, with the daemon and one writer for each volume. The writers
+# ignore the leadership. Commands on the third serial line start the programs and inject faults.
+# The script runs until the VM is stopped. The volumes are:
 #
-#   vol0   two paths to the Linux target, below a multipath device
-#   vol1   the target without abort (rf.plain)
-#   vol2   the Linux target again, through a device that can be suspended, with a gate
-#          above: fence = reservation, gate
+#   vol0   a multipath device with two paths to the Linux target
+#   vol1   a LUN of the target that lacks PREEMPT AND ABORT (rf.plain)
+#   vol2   a LUN of the Linux target below a device that can be suspended, with a gate
+#          on top (fence = reservation, gate)
 . ./lib.sh
 node=$(sed -n 's/.*rf.node=\([0-9]*\).*/\1/p' /proc/cmdline)
 plain() { grep -q rf.plain /proc/cmdline; }

@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The storage of tests/vm/nodes and of the SAN labs (tests/lib/lab/san.sh): the kernel's iSCSI
-# target on the disks of this machine (data, quorum, second: as many as there are), with a
-# network to each path of each node. Port 3261 is a second target port (another portal
-# group) of the data.
-# With rf.memory the last disk holds what must survive a power loss; it is given back to
-# the target at the start, as targetcli does.
-# Runs until it is ended from outside; carries out what comes in on a third serial line, if
-# there is one.
+# Provides the storage of tests/vm/nodes and the SAN labs (tests/lib/lab/san.sh). The kernel's
+# iSCSI target exports the disks that this VM has (data, quorum and second), with a separate
+# network for each path of each node. Port 3261 is a second target port for the data, in another
+# portal group.
+#
+# With rf.memory, the last disk stores the reservations that must survive a power loss. The
+# script restores them at startup, as targetcli does.
+#
+# The script runs until the VM is stopped. If the VM has a third serial line, the script
+# executes the commands that arrive on it.
 . ./lib.sh
 IQN=iqn.2026-01.test.ringfence:san
 INITIATORS="1 2 3 4" # iqn.2026-01.test.ringfence:nodeN

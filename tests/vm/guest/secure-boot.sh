@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
 # limit: 900
-# A host whose kernel takes no module of ours: the faults of the quick level, and those of its own.
+# Tests a host whose kernel rejects our unsigned module. The script injects the faults of the
+# quick suite and those that are specific to the dm-flakey gate.
 . ./lib.sh
 export STOCK=1 FAULTS="kill stop resign"
 together stock stock-faults cluster

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The machine of tests/vm/service. ringfenced.service as it is installed, with everything
-# it is denied: the gate (device-mapper), the watchdog, the disks and the hooks' systemctl
-# are within its reach all the same; without CAP_SYS_ADMIN they would not be.
+# This script runs in the VM of tests/vm/service. It checks that the sandbox of the installed
+# ringfenced.service lets the daemon use the gate (device-mapper), the watchdog and the disks,
+# and lets hooks use systemctl. It also shows that the daemon needs CAP_SYS_ADMIN.
 . ./lib.sh
 load_module
 for m in virtio_pci virtio_blk i6300esb; do modprobe $m; done

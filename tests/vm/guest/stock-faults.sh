@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The gate of the stock kernel over a SCSI disk: a fencer that dies, a write that hangs, requests
-# that are no plain writes, somebody else at its table, filesystems.
+# Tests the dm-flakey gate on a SCSI disk with a fencer that dies, a write that hangs, requests
+# other than plain writes, another program that changes the table, and file systems.
 . ./lib.sh
 . ./fencerlib.sh
 signed_modules_only

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# The gate of the stock kernel: opened, renewed, shut, and left to its deadline.
+# Checks that the dm-flakey gate opens, is renewed, closes on request and closes at its
+# deadline.
 . ./lib.sh
 . ./fencerlib.sh
 signed_modules_only

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# Layers below a gate that can hold a write without a time limit: a driver without timeouts, a
-# delaying dm target and a cgroup limit.
+# Tests layers below a gate that can delay a write without a time limit: a driver without
+# timeouts, a delaying device-mapper target and a cgroup limit.
 . ./lib.sh
 load_module
 modprobe dm-flakey

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=dash source-path=SCRIPTDIR
-# One machine of tests/vm/watchdog, in two boots. Each ends in a reset by a watchdog.
+# This script runs in the VM of tests/vm/watchdog, which boots twice. A watchdog must reset the
+# VM at the end of each boot.
 . ./lib.sh
 load_module
 stage=$(sed -n 's/.*rf.stage=\([0-9]*\).*/\1/p' /proc/cmdline)

@@ -1,7 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 19: the leading machine loses its power while its writer writes; another leads. It comes
-# back while its slot still looks alive, joins, and leads again when the other one dies.
+# Cuts the power of the leader's VM while it writes, and checks that another node takes over.
+# The VM restarts while its slot still appears to be in use. It must rejoin, and lead again when
+# the other node fails.
+# See tests/CASES 19.
 . "$(dirname "$0")/../../lib/lab.sh"
 
 lab_begin 3

@@ -1,9 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 7, with a gate at the host: a write that it let through hangs below it for longer
-# than lease and grace, while another node leads and writes; then it goes on, and lands.
-# A4 of the protocol is broken here; the writer is told that its write failed. It is
-# counted from the medium, and reported as the limit that it is.
+# Demonstrates a limitation of the gate. A write that has passed the gate is delayed for longer
+# than the lease and the grace time, which violates assumption A4 of the protocol. The write
+# reaches the disk after another node has taken over, although the writer receives an error. The
+# test counts such writes on the medium and reports them as a known limitation.
+# See tests/CASES 7.
 . "$(dirname "$0")/../../lib/lab.sh"
 
 lab_begin 3

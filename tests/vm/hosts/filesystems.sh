@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 120
-# ext4 and XFS on the gate: the leading machine loses its power, or its daemon and fencer
-# stand still past the lease, while files are written and synced. The next leader mounts:
-# no acknowledged file is lost, and the check is clean.
+# Writes and syncs files on ext4 and XFS above the gate. The leader's VM then loses power, or
+# its daemon and fencer are suspended for longer than the lease. The next leader must find every
+# acknowledged file, and the file system check must report no errors.
 . "$(dirname "$0")/../../lib/lab.sh"
 
 has_files() {

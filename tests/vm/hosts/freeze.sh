@@ -1,9 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# CASES 6: the leading machine is frozen, and goes on after another has taken over. A gate at the
-# host cannot know that its clock stood still: what it lets through before its next claim
-# read is counted from the medium, and reported as the limit that it is. Not more than
-# that: the gate shuts by itself, and nothing is lost elsewhere.
+# Pauses the leader's VM and resumes it after another node has taken over. The gate cannot
+# detect that its clock was stopped, so it passes writes until it next reads the claim region.
+# The test counts these writes on the medium and reports them as a known limitation. The gate
+# must then close by itself, and no other data may be lost.
+# See tests/CASES 6.
 . "$(dirname "$0")/../../lib/lab.sh"
 
 shut_itself() {

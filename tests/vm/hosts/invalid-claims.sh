@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The leader's claim region cannot be read any more; and grants that are none of the
-# node's business, sent to its gate by hand: the kernel refuses them, whatever its daemon
-# or its administrator says.
+# Makes the leader's claim region unreadable, and manually sends grants that the node is not
+# entitled to. The gate in the kernel must reject such grants, whether they come from the daemon
+# or from an administrator.
 . "$(dirname "$0")/../../lib/lab.sh"
 
 # grant NODE EPOCH INCARNATION: what the gate of that node answers, for three seconds more.
