@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Checks that format requires --force for a device that contains data, and refuses a device that
-# is in use. It must report the reason, write nothing, and never prompt without a terminal.
+# Checks that format refuses a device that contains data or is in use. It must report the
+# reason, write nothing, and never prompt without a terminal. Overwriting existing data requires
+# --force.
 # See tests/CASES 26.
 . "$(dirname "$0")/../lib/lab.sh"
 

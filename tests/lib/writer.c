@@ -29,7 +29,8 @@
 
 #define RETRY_MS 5
 
-/* This is the writer's state for one epoch. It is kept after the epoch ends for stale writes.
+/*
+ * Holds the writer's state for one epoch. The state of an ended epoch serves stale writes.
  */
 struct work {
 	struct outlet *outlet;

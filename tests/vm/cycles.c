@@ -33,8 +33,8 @@ static char path[64];
 static uint64_t grant_ns;
 static unsigned bad, superseded;
 static _Atomic uint64_t last_ok_ns, writes, refusals;
-static _Atomic int unexpected_errno; /* This is the errno of a write that failed with an error
-					other than a refusal. */
+/* This is the errno of a write that failed with an error other than a refusal. */
+static _Atomic int unexpected_errno;
 
 static uint64_t clock_ns(void)
 {
