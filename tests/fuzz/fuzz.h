@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The fuzzer's bytes as a stream of choices; past its end it gives zeros. */
+/* Reads the fuzzer's input as a stream of choices. Reads past the end return zeros. */
 #ifndef RF_TESTS_FUZZ_FUZZ_H
 #define RF_TESTS_FUZZ_FUZZ_H
 

@@ -1,15 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Image files with quorum areas, and a simulated bad sector, for the tests of daemon/lib/area.
+/*
+ * Provides image files with quorum areas and a simulated bad sector for the tests of
+ * daemon/lib/area.
  */
 #include "area_fixture.h"
 
 char path[sizeof(AREA_FILE_TEMPLATE)] = AREA_FILE_TEMPLATE;
 
-/* ---- a device whose medium is bad in one place ---- */
+/* A read that includes this byte offset fails with a medium error. */
 
 uint64_t bad_at = UINT64_MAX;
 uint64_t bytes_read;
-unsigned sector_size; /* if not 0, every file appears as a block device */
+/* If this is not 0, every file appears as a block device with this sector size. */
+unsigned sector_size;
 
 ssize_t __real_pread(int fd, void *buf, size_t n, off_t at);
 ssize_t __wrap_pread(int fd, void *buf, size_t n, off_t at);
@@ -17,7 +20,8 @@ ssize_t __wrap_pread(int fd, void *buf, size_t n, off_t at);
 ssize_t __wrap_pread(int fd, void *buf, size_t n, off_t at)
 {
 	if ((uint64_t)at <= bad_at && bad_at - (uint64_t)at < n) {
-		errno = ENODATA; /* BLK_STS_MEDIUM, block/blk-core.c */
+		/* Linux reports BLK_STS_MEDIUM as ENODATA (block/blk-core.c). */
+		errno = ENODATA;
 		return -1;
 	}
 	if (sector_size && ((uint64_t)at | n | (uintptr_t)buf) % sector_size) {
@@ -51,8 +55,6 @@ int __wrap_ioctl(int fd, unsigned long request, void *arg)
 		fail_msg("unexpected ioctl %#lx", request);
 	return 0;
 }
-
-/* ---- areas ---- */
 
 void area(struct rf_super *s, uint8_t place, uint64_t end, uint8_t id)
 {
@@ -112,7 +114,9 @@ int fresh(void **state)
 	return 0;
 }
 
-/* What the tool finds. */
+/*
+ * Searches the image for a quorum area as the ringfence command does, and returns the result.
+ */
 enum locate_result tool_finds(struct disk *d, bool deep)
 {
 	assert_int_equal(disk_open(d, path, O_RDONLY), 0);
@@ -121,7 +125,7 @@ enum locate_result tool_finds(struct disk *d, bool deep)
 	return d->found;
 }
 
-/* Like the daemon's options, but /tmp may lack direct I/O. */
+/* Opens a file without O_DIRECT, which /tmp may not support. Returns a descriptor or -errno. */
 static int open_without_direct_io(const char *file, int flags, bool *is_buffered)
 {
 	int fd = open(file, flags);

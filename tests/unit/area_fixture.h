@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Image files with quorum areas, and a simulated bad sector, for the tests of daemon/lib/area.
+/*
+ * Provides image files with quorum areas and a simulated bad sector for the tests of
+ * daemon/lib/area.
  */
 #ifndef RF_TESTS_UNIT_AREA_FIXTURE_H
 #define RF_TESTS_UNIT_AREA_FIXTURE_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A control socket with a daemon of two volumes behind it, and clients. */
+/* Provides a real control socket, a mock daemon with two volumes, and test clients. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -23,8 +23,6 @@ char control_dir[64], control_path[96], control_err[256];
 struct rf_control *control;
 struct control_fixture test_env;
 union control_packet got;
-
-/* ---- a daemon of two volumes ---- */
 
 static int mock_find_volume(void *w, const char *volume)
 {
@@ -180,8 +178,6 @@ int control_teardown(void **state)
 	return rmdir(run) || rmdir(control_dir);
 }
 
-/* ---- a client ---- */
-
 int control_open_client(void)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
@@ -192,7 +188,7 @@ int control_open_client(void)
 	return fd;
 }
 
-/* Lets the server work until fd has something to read. */
+/* Runs the server until `fd` is readable. Returns false on timeout. */
 static bool serve_until_readable(int fd)
 {
 	for (int waited = 0; waited < LIMIT_MS; waited += 20) {
@@ -208,7 +204,6 @@ static bool serve_until_readable(int fd)
 	return false;
 }
 
-/* Kind of the next packet; 0 = the server closed. */
 unsigned control_next(int fd)
 {
 	ssize_t n;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A control socket with a daemon of two volumes ("a", "b") behind it, and clients. */
+/*
+ * Provides a real control socket, a mock daemon with the volumes "a" and "b", and test clients.
+ */
 #ifndef RF_TESTS_UNIT_CONTROL_SUPPORT_H
 #define RF_TESTS_UNIT_CONTROL_SUPPORT_H
 
@@ -11,13 +13,13 @@ extern char control_dir[64], control_path[96], control_err[256];
 extern struct rf_control *control;
 extern const struct rf_control_ops control_ops;
 
-/* What the daemon is, and what it was asked. */
+/* Holds the mock daemon's state and records the requests that it has received. */
 struct control_fixture {
 	enum rf_role role[2];
 	uint64_t epoch[2];
 	uint32_t verb, verb_volume, verb_node;
 	int refuse;
-	uint32_t best; /* to hand over to, 0 = nobody */
+	uint32_t best; /* This is the best handover target, or 0 if no node is eligible. */
 	unsigned quiet;
 	uint32_t quiet_volume;
 	uint64_t quiet_epoch;
@@ -25,13 +27,13 @@ struct control_fixture {
 	unsigned reads;
 	bool read_is_pending;
 	unsigned changes;
-	uint32_t change_result; /* of the next change */
+	uint32_t change_result; /* The next change request returns this result. */
 	size_t change_bytes;
 	uint8_t change_first;
 };
 extern struct control_fixture test_env;
 
-/* The last packet that a client got. */
+/* Holds the last packet that a client received. */
 union control_packet {
 	struct rf_ctl_metric metric;
 	struct rf_ctl_head h;
@@ -46,12 +48,15 @@ extern union control_packet got;
 int control_setup(void **state);
 int control_teardown(void **state);
 int control_open_client(void);
-/* Kind of the next packet, 0 = the server closed. */
+/*
+ * Receives the next packet into `got`. Returns its kind, or 0 if the server closed the
+ * connection.
+ */
 unsigned control_next(int fd);
 struct rf_ctl_request control_init_request(uint32_t verb, const char *volume);
 void control_query(int fd, const struct rf_ctl_request *q);
 unsigned control_code_of(int fd, uint32_t verb, const char *volume);
-/* The server is at rest, and the client has nothing to read. */
+/* Runs the server until it is idle, then asserts that the client has nothing to read. */
 void control_expect_nothing(int fd);
 
 #endif

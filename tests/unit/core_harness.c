@@ -76,7 +76,6 @@ void step(struct core_fixture *w, struct rf_event *e)
 		record_effect(w, &w->effects.effect[i]);
 }
 
-/* The next thing that happens, if all obey. */
 void complete_io(struct core_fixture *w)
 {
 	struct rf_effect p = w->pending[--w->pendings];
@@ -172,8 +171,6 @@ void run_until_logged(struct core_fixture *w, enum rf_decision_code code)
 		deliver_next_event(w);
 	assert_true(w->logged[code]);
 }
-
-/* ---- a formatted disk ---- */
 
 static void format_disk(struct core_fixture *w)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The core, alone in a small world: one node, one disk in memory, a fence and hooks
- * that obey.
+ * Runs the protocol core as a single node with one disk in memory. The mock fence and the mock
+ * hooks succeed unless a test changes their results.
  */
 #ifndef RF_TESTS_UNIT_CORE_HARNESS_H
 #define RF_TESTS_UNIT_CORE_HARNESS_H
@@ -20,24 +20,29 @@ struct core_fixture {
 	uint8_t *disk, *read;
 	struct rf_effect pending[PENDING_MAX], fence[PENDING_MAX], hook[PENDING_MAX];
 	uint32_t pendings, fences, hooks;
-	bool cancelled; /* QUIET is due */
+	/* The harness still has to report to the core that the cancelled work has stopped. */
+	bool cancelled;
 	uint64_t cancel_epoch;
 	uint32_t grant_result, revoke_result;
-	int hook_status;  /* of every hook */
-	int write_status; /* of the next write; such a write does not reach the disk */
-	/* heard since clear_recorded_effects() */
+	int hook_status; /* Every hook exits with this status. */
+	/* The next write returns this status. A failed write does not reach the disk. */
+	int write_status;
+	/* The following fields record the core's effects since clear_recorded_effects(). */
 	uint32_t grants, revokes, cancels, halts, writes, halt_reason, lost_hooks;
 	bool logged[RF_DECISION_COUNT];
 };
 
-/* It leads when a test begins. */
+/* Creates the fixture and runs the node until it is the leader. */
 int core_setup(void **state);
-int core_setup_two_nodes(void **state); /* node 2, which never joined and has no vote */
+/* Works like core_setup(), but adds a node 2 that has no vote and never joins. */
+int core_setup_two_nodes(void **state);
 int core_teardown(void **state);
-void clear_recorded_effects(struct core_fixture *w); /* what was heard */
+void clear_recorded_effects(struct core_fixture *w);
 void step(struct core_fixture *w, struct rf_event *e);
-void complete_io(struct core_fixture *w);        /* the operation that began last */
-void deliver_next_event(struct core_fixture *w); /* the next thing that happens, if all obey */
+/* Completes the disk operation that was submitted last. */
+void complete_io(struct core_fixture *w);
+/* Delivers the event that would occur next if the disk, fence and hooks all respond. */
+void deliver_next_event(struct core_fixture *w);
 enum rf_role role(const struct core_fixture *w);
 void run_until_role(struct core_fixture *w, enum rf_role want);
 void run_until_logged(struct core_fixture *w, enum rf_decision_code code);
@@ -45,7 +50,10 @@ void put(struct core_fixture *w, const void *data, uint32_t len);
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, core_setup, core_teardown)
 
-/* Node 1 of three, which has joined and has just heard node 2; nobody leads. For free(). */
+/*
+ * Returns the core of node 1 in a three-node cluster without a leader. The node has joined and
+ * has just received a message from node 2. The caller frees the core with free().
+ */
 struct rf_core *core_joined(void);
 
 #endif

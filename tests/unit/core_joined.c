@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A core without a world, see core_harness.h. */
+/*
+ * Builds a core that has already joined its cluster, without a simulated disk (see
+ * core_harness.h).
+ */
 #include <stdlib.h>
 
 #include "core_harness.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A hook runner with scripts of the test, see hooks_support.h. */
+/* Provides a real hook runner that runs test scripts (see hooks_support.h). */
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,8 +16,6 @@
 char dir[64], hooks_dir[96], err[512];
 struct rf_hooks *hooks;
 struct rf_hooks_config config;
-
-/* ---- what came back ---- */
 
 struct hooks_fixture test_env;
 
@@ -82,7 +80,6 @@ uint64_t now_ms(void)
 	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-/* Serves until *what reaches count, or a line holds `text`. */
 void wait_for_hooks(const unsigned *what, unsigned count, const char *text)
 {
 	uint64_t limit = now_ms() + LIMIT_MS;
@@ -101,8 +98,6 @@ bool output_contains(const char *what)
 {
 	return strstr(test_env.text, what) != NULL;
 }
-
-/* ---- scripts ---- */
 
 void write_hook_script(const char *name, mode_t mode, const char *body)
 {

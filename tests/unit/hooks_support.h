@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A hook runner with scripts of the test, and what it said. */
+/* Provides a real hook runner that runs test scripts, and records its reports. */
 #ifndef RF_TESTS_UNIT_HOOKS_SUPPORT_H
 #define RF_TESTS_UNIT_HOOKS_SUPPORT_H
 
@@ -17,14 +17,18 @@ extern struct rf_hooks_config config;
 extern const struct rf_hooks_ops ops;
 
 extern struct hooks_fixture {
-	char text[65536]; /* "done 3 5 0\n", "quiet 0 5\n", "line FROM: TEXT\n" … */
+	/* Holds one line per report, such as "done 3 5 0", "quiet 0 5" or "line FROM: TEXT". */
+	char text[65536];
 	unsigned done, quiet, health, died;
 } test_env;
 
 int setup(void **state);
 int teardown(void **state);
 uint64_t now_ms(void);
-/* Serves until *what reaches count, or a line holds `text`. */
+/*
+ * Processes reports until *what reaches `count` or, if `what` is NULL, until a report contains
+ * `text`. Fails the test on timeout.
+ */
 void wait_for_hooks(const unsigned *what, unsigned count, const char *text);
 bool output_contains(const char *what);
 void write_hook_script(const char *name, mode_t mode, const char *body);

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* For tests of daemon/io: a loop that runs until something is true, or too long. */
+/*
+ * Lets the tests of daemon/io run an event loop until a condition holds or a timeout expires.
+ */
 #ifndef RF_TESTS_UNIT_IO_SUPPORT_H
 #define RF_TESTS_UNIT_IO_SUPPORT_H
 
@@ -21,7 +23,10 @@
 #define MS 1000000ull
 #define LIMIT_NS (10000 * MS)
 
-/* A loop, or the program ends as skipped: nothing here works without io_uring. */
+/*
+ * Returns a new event loop. If that fails, for example because io_uring is unavailable, exits
+ * with status 77 to skip the test.
+ */
 static inline struct rf_loop *io_loop(void)
 {
 	struct rf_loop *l = NULL;
@@ -61,7 +66,7 @@ static inline void io_until_limit(struct rf_timer *t, uint64_t now_ns)
 	rf_loop_stop(u->loop);
 }
 
-/* Runs the loop until is(arg); false: not within limit_ns. */
+/* Runs the loop until is(arg) returns true. Returns false if limit_ns passes first. */
 static inline bool io_run(struct rf_loop *loop, bool (*is)(void *arg), void *arg,
 			  uint64_t limit_ns)
 {

@@ -23,7 +23,7 @@ static enum rf_pr_status do_register(unsigned n, uint64_t old, uint64_t new)
 	if (t.key[n] != old && !t.skips_key_check)
 		return RF_PR_CONFLICT;
 	if (!new &&t.holder == (int)n)
-		t.holder = -1; /* everybody can write now */
+		t.holder = -1; /* Without a reservation, every host can write. */
 	t.key[n] = t.ignores_register ? t.key[n] : new;
 	t.generation++;
 	return RF_PR_OK;
@@ -236,8 +236,6 @@ void sim_begin(void)
 	t.holder = -1;
 	t.now_ms = 1000000;
 }
-
-/* ---- hosts ---- */
 
 void host_start(struct host *h, uint32_t node, unsigned first, unsigned paths)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A simulated target with the odd answers that real ones were seen to give. It judges
- * writes as "write exclusive, registrants only" does, and keeps writes in flight, so
- * that an abort can be told from none.
+ * Simulates a SCSI target, including quirks observed in real arrays. The target accepts writes
+ * according to the reservation type "write exclusive, registrants only". It also tracks writes
+ * in flight, so that tests can detect whether they were aborted.
  */
 #ifndef RF_TESTS_UNIT_PR_TARGET_H
 #define RF_TESTS_UNIT_PR_TARGET_H
@@ -12,46 +12,53 @@
 #define NEXUS_MAX 16u
 
 struct target {
-	uint64_t key[NEXUS_MAX]; /* registered by nexus, 0 = not */
+	/* This is the key registered for each nexus, or 0 if it has none. */
+	uint64_t key[NEXUS_MAX];
 	bool in_flight[NEXUS_MAX];
-	int holder; /* nexus, -1 = none */
+	int holder; /* This nexus holds the reservation. -1 means that no reservation exists. */
 	unsigned type;
-	/* odd ways */
-	unsigned attention[NEXUS_MAX]; /* unit attentions queued */
+	/* The following fields enable quirks and faults. */
+	unsigned attention[NEXUS_MAX]; /* Counts the queued unit attentions of each nexus. */
 	bool dead[NEXUS_MAX];
 	bool no_abort_illegal, no_abort_check, no_full, no_pr;
 	bool no_capabilities, no_type, no_aptpl;
-	bool ignores_register; /* registers nothing, and says that it did */
-	bool skips_key_check;  /* registers without comparing keys */
-	bool ignores_preempt;  /* preempts nothing for the holder, and says that it did */
-	bool has_torn_read; /* nobody had registered when the keys were read, before the holder
-			     */
+	bool ignores_register; /* REGISTER reports success but has no effect. */
+	bool skips_key_check;  /* REGISTER does not check the existing key. */
+	/* A PREEMPT from the holder reports success but has no effect. */
+	bool ignores_preempt;
+	/*
+	 * The key list is empty although a holder is reported, as if a host registered between
+	 * the two reads.
+	 */
+	bool has_torn_read;
 	uint32_t generation;
-	enum rf_pr_verb false_status_verb; /* done, but this is reported */
+	/* This command takes effect but reports false_status. */
+	enum rf_pr_verb false_status_verb;
 	enum rf_pr_status false_status;
 	unsigned false_status_count;
-	bool hides_conflicts;   /* conflicts are reported as any error */
-	uint64_t abort_ends_ms; /* an abort has no response before then */
+	bool hides_conflicts;   /* Reservation conflicts are reported as generic errors. */
+	uint64_t abort_ends_ms; /* An abort gets no response before this time. */
 	bool is_aborting[NEXUS_MAX];
-	bool has_locked_up; /* a key was preempted while its abort was pending */
+	bool has_locked_up; /* A key was preempted while its abort was pending. */
 	uint64_t now_ms;
 	bool urgent;
-	/* something that happens just before the Nth command from now */
+	/* injected_event() runs just before the command that this counter reaches. */
 	unsigned commands_until_event;
 	void (*injected_event)(void);
 };
 extern struct target t;
 
-/* One host: nexuses first..first+paths-1. */
+/* Models a host that uses the nexuses from `first` to `first + paths - 1`. */
 struct host {
 	unsigned first, paths;
-	uint64_t started; /* part of path ids: a path that came back is another */
+	/* This value is part of each path ID, so a restored path gets a new ID. */
+	uint64_t started;
 	bool is_queueing, has_writes, has_orphaned_abort;
 	struct rf_pr pr;
 	struct rf_pr_result a;
 };
 
-/* Without paths there is no device. */
+/* These operations report a missing device if the host has no paths. */
 extern const struct rf_pr_ops sim_ops;
 void sim_begin(void);
 

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "records.h"
 
-/* ---- superblock ---- */
-
 static void super_sample(union rf_decoded_record *t)
 {
 	sample_super(&t->super);
@@ -49,8 +47,6 @@ static const struct field super_fields[] = {
 	{360, 8, 5},
 	{368, 8, 0},
 };
-
-/* ---- slot ---- */
 
 static void slot_sample(union rf_decoded_record *t)
 {
@@ -120,8 +116,6 @@ static const struct field slot_fields[] = {
 	{390, 1, 1},
 };
 
-/* ---- mailbox ---- */
-
 static void mailbox_sample(union rf_decoded_record *t)
 {
 	t->mailbox = (struct rf_mailbox){
@@ -149,8 +143,6 @@ static const struct field mailbox_fields[] = {
 	{72, 8, 0x1122334455667788},
 	{80, 8, 0x0304050607080910},
 };
-
-/* ---- volume ---- */
 
 static void volume_sample(union rf_decoded_record *t)
 {
@@ -182,8 +174,6 @@ static const struct field volume_fields[] = {
 	{280, 8, 0x123456789000},
 };
 
-/* ---- epoch sector ---- */
-
 static void epoch_sample(union rf_decoded_record *t)
 {
 	t->epoch = (struct rf_epoch){
@@ -211,8 +201,6 @@ static const struct field epoch_fields[] = {
 	{84, 4, RF_EPOCH_CLAIMED},   {88, 8, 0x0304050607080910},
 };
 
-/* ---- ballot ---- */
-
 static void ballot_sample(union rf_decoded_record *t)
 {
 	t->ballot = (struct rf_ballot){
@@ -239,8 +227,6 @@ static const struct field ballot_fields[] = {
 	{64, 8, 0x2021222324252627}, {72, 8, 0x0502}, {80, 8, 0x0402},
 	{88, 8, 0x1122334455667788}, {96, 4, 1},      {100, 4, 0},
 };
-
-/* ---- state ---- */
 
 static void state_sample(union rf_decoded_record *t)
 {
@@ -271,8 +257,6 @@ static const struct field state_fields[] = {
 	{80, 4, 7000},
 	{84, 4, 0xdeadbeef},
 };
-
-/* ---- history ---- */
 
 static void history_sample(union rf_decoded_record *t)
 {
@@ -328,8 +312,6 @@ static const struct field history_fields[] = {
 	{144, 4, RF_WAY_ABORTED},
 	{148, 8, 0x6f77742d65646f6e},
 };
-
-/* ---- all of them ---- */
 
 #define KIND(n, number)                                                                       \
 	{                                                                                     \

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One sample of every record kind, and its codec behind one shape. */
+/*
+ * Provides a sample of every record kind, and a common interface to their encoders and
+ * decoders.
+ */
 #ifndef RF_TESTS_UNIT_RECORDS_H
 #define RF_TESTS_UNIT_RECORDS_H
 
 #include "support.h"
 
-/* Where the samples stand. */
+/* These values give the positions of the sample records in the quorum area. */
 #define SAMPLE_NODE 2u
 #define SAMPLE_VOLUME 1u
 #define SAMPLE_HALF 1u
@@ -23,7 +26,8 @@ struct kind {
 	void (*sample)(union rf_decoded_record *t);
 	void (*encode)(void *record, const union rf_decoded_record *in);
 	enum rf_record_verdict (*decode)(const void *record, union rf_decoded_record *out);
-	const struct field *field; /* of the sample, header left out */
+	/* Lists the sample's expected fields, excluding the header. */
+	const struct field *field;
 	size_t fields;
 };
 
@@ -31,9 +35,9 @@ extern const struct kind fault_table[];
 extern const size_t kind_count;
 
 const struct kind *kind_named(const char *name);
-/* The encoded sample of a kind. */
+/* Encodes the sample of kind `k` into `record`. */
 void sample_record(const struct kind *k, uint8_t record[RF_RECORD_BYTES]);
-/* Little-endian store and load, independent of the codec. */
+/* These functions store and load a little-endian field without using the codec under test. */
 void poke(uint8_t *record, const struct field *f);
 uint64_t peek(const uint8_t *record, const struct field *f);
 

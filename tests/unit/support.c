@@ -49,7 +49,7 @@ void update_checksum(void *record)
 		((uint8_t *)record)[RF_CRC_OFFSET + i] = (uint8_t)(crc >> 8 * i);
 }
 
-/* ---- golden files: 32 bytes a line, "OFFSET: HEX", zero lines left out ---- */
+/* A golden file has one "OFFSET: HEX" line per 32 bytes. Lines with only zeros are omitted. */
 
 static void golden_path(char *path, size_t bytes, const char *name)
 {

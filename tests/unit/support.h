@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the unit tests share: cmocka with its includes, and a sample area. */
+/* Provides the cmocka includes, a sample quorum area and helpers for all unit tests. */
 #ifndef RF_TESTS_UNIT_SUPPORT_H
 #define RF_TESTS_UNIT_SUPPORT_H
 
@@ -20,18 +20,20 @@
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
-/* Fills memory with bytes that no field has, to see whether *out was touched. */
+/* Tests fill an output buffer with this byte to detect whether a function modified it. */
 #define UNTOUCHED 0x5a
 
-/* Three nodes, two volumes, 4096-byte strides. */
+/* The sample area has three nodes, two volumes and strides of 4096 bytes. */
 extern const struct rf_area_id sample_id;
 void sample_super(struct rf_super *s);
 
-/* Puts a good checksum on a record whose bytes a test has changed. */
+/* Recomputes the checksum of a record that a test has modified. */
 void update_checksum(void *record);
 
-/* Compares with tests/unit/golden/NAME.hex. RF_GOLDEN=write makes the file anew:
- * only when the format version changes. */
+/*
+ * Asserts that the bytes match tests/unit/golden/NAME.hex. RF_GOLDEN=write regenerates the
+ * file. Do that only when the format version changes.
+ */
 void assert_golden(const char *name, const void *bytes, size_t len);
 
 #endif

@@ -1,52 +1,53 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Which faults may occur together, so that oracles are fair.
+ * Defines which faults the simulator may combine without violating the protocol's assumptions.
  *
- * Each seed draws its own mix (a swarm): most faults are absent from most
- * seeds, so that those that are present go far. What is legal follows from the
- * assumptions of ringfence-protocol(7):
+ * Each seed draws its own mix of faults (swarm testing). Most faults are absent from most
+ * seeds, so that the remaining ones are explored in depth. The limits follow from the
+ * assumptions in ringfence-protocol(7):
  *
- *  A1  A write in flight when its host loses power may be torn: its record is
- *      then unreadable, never wrong. A write of a live host is never torn. On
- *      one disk a torn ballot or epoch sector would end the volume for ever, as
- *      it must; so these tear only on a minority of the disks of a run.
- *  A2  Reads see the latest completed write: a read takes its sample at one
- *      moment between submission and completion, a write lands at one.
- *  A3  Clock rates differ by less than epsilon. Real time in this world is the
- *      fastest legal clock: the grace G and the in-flight bound are real times,
- *      so that G on the slowest host is never longer than G. In runs marked
- *      `drift_beyond` a host gate may legally fail: oracles 1 and 2 then judge
- *      only volumes that are fenced at the target.
- *  A4  Host gate: an admitted write lands within G or dies, and the boot clock
- *      runs while the machine does. `vm_pause` stops clock and gate alike: it is
- *      drawn only when every volume of the run is fenced at the target.
- *  A5  Disks of a run never show two versions to two hosts.
+ * - A1: A write that is in flight when its host loses power may be torn. The record is then
+ *   unreadable, but never wrong. A write of a running host is never torn. With one disk, a torn
+ *   ballot or epoch record would correctly block the volume permanently, so these records tear
+ *   on only a minority of the disks.
+ * - A2: A read returns the latest completed write. Each read and each write takes effect at one
+ *   moment between its submission and its completion.
+ * - A3: Clock rates differ by less than epsilon. Simulated real time runs at the rate of the
+ *   fastest legal clock. The grace period G and the maximum in-flight time are in real time, so
+ *   they do not grow on a slow host. In runs with `drift_beyond`, a host gate may legally fail,
+ *   and oracles 1 and 2 check only volumes that are fenced at the storage.
+ * - A4: A write that a host gate has admitted reaches the medium within G or never, and the
+ *   boot clock runs while the machine runs. F_VM_PAUSE stops both the clock and the gate, so it
+ *   is drawn only if every volume is fenced at the storage.
+ * - A5: A disk never shows different contents to two hosts.
  *
- *  In-flight bound: what a dead process left in the kernel lands within the
- *  in-flight time of its death, or not at all. A live one may wait half an hour.
- *  Disk loss and unreadable sectors may strike any disk while faults last: that
- *  costs leaders, never safety. When faults end, everything is readable again
- *  except what was torn.
- *  A volume without a fence (driver none) can be written by whoever is mounted:
- *  there the oracles judge leases, not writes, except in the profile `direct`, whose
- *  programs meet the conditions of ringfence-run(8).
- *  Forged and replayed datagrams may come at any time: they never matter.
- *  An operator who formats an area whose daemons live gives up what it held: a
- *  life of the old area may go on for the rest of its lease and not longer, and
- *  may spoil records of the new one for ever (nobody overwrites what he cannot
- *  read). When faults end, such an area is formatted once more with all daemons
- *  stopped, as the manual says. Not with two hosts of one id: only one area's
- *  slots tell them apart.
- *  Two hosts with one node id must be told apart where disks are quick and daemons
- *  are not paused: there the second is refused. In runs marked `allows_id_theft` the first may
- *  look dead and lose its id; what it wrote late may then lie over newer slots.
- *  An array that brings a quorum disk back as it was breaks A2. It does so to one disk
- *  of a run: where that is the only one, an operator formats the area in the end. What only
- *  hosts knew whose daemons are dead at that moment, or have yet to join, nobody can find
- *  out: a gate that the copy shows closed stays open for the rest of its lease, an epoch
- *  that it does not show is owned again. So somebody who takes part is there to see it, or
- *  every host keeps an epoch in its files that the copy does not know. One of several goes
- *  back only when a majority has the newest state without it.
+ * The simulator also keeps to these limits:
+ *
+ * - A write of a dead process reaches the disk within the maximum in-flight time or never. A
+ *   write of a running process may take half an hour.
+ * - Any disk may fail or have unreadable sectors during the fault phase. This may interrupt
+ *   leadership, but must not affect safety. After the fault phase, all records except torn ones
+ *   are readable again.
+ * - Any host that has mounted a volume without a fence (driver none) can write to it. For such
+ *   a volume the oracles check leases instead of writes. The exception is the profile `direct`,
+ *   whose programs meet the conditions of ringfence-run(8).
+ * - Forged and replayed datagrams may arrive at any time and must have no effect.
+ * - Formatting an area while its daemons run discards its contents. An incarnation of the old
+ *   area may continue until its lease expires. It may also corrupt records of the new area
+ *   permanently, because no node overwrites a record that it cannot read. After the fault
+ *   phase, such an area is formatted again with all daemons stopped, as the manual requires.
+ *   This fault is not combined with duplicate node IDs, which only the slots of a single area
+ *   can detect.
+ * - If two hosts have the same node ID, the disks are fast and no daemon is paused, the second
+ *   host must be rejected. In runs with `allows_id_theft`, the first host may appear dead and
+ *   lose its ID. Its delayed writes may then overwrite newer slots.
+ * - Restoring a quorum disk from a snapshot violates A2 and happens to only one disk in a run.
+ *   If that is the only disk, the area is formatted at the end. A rollback is undetectable if
+ *   the only hosts that knew the lost data are down or have not yet joined. A gate that the
+ *   snapshot shows as closed would then stay open for its lease, and a lost epoch would get a
+ *   second owner. A rollback therefore occurs only if a joined node can observe it, or if every
+ *   host has stored an epoch that is missing from the snapshot. One of several disks is rolled
+ *   back only if a majority holds the newest state without it.
  */
 #ifndef RF_TESTS_SIM_CORE_FAULT_MIX_H
 #define RF_TESTS_SIM_CORE_FAULT_MIX_H
@@ -57,46 +58,47 @@
 #include "daemon/lib/format/codec.h"
 
 enum fault {
-	F_KILL,       /* the daemon's process dies between two events */
-	F_KILL_STEP,  /* it dies in the middle of the effects of one step */
-	F_REBOOT,     /* the host dies; new boot id, gate gone */
-	F_PAUSE,      /* the daemon stands still, the host's gate does not */
-	F_VM_PAUSE,   /* the whole machine stands still, clock included */
-	F_PATH_SLOW,  /* one host's operations on one disk take long */
-	F_PATH_STUCK, /* they do not end for a while */
-	F_PATH_LOST,  /* they fail */
-	F_DISK_SLOW,  /* the same for every host */
+	F_KILL,       /* The daemon is killed between two events. */
+	F_KILL_STEP,  /* The daemon is killed partway through the effects of one step. */
+	F_REBOOT,     /* The host reboots, which changes its boot ID and removes its gates. */
+	F_PAUSE,      /* The daemon is paused while the host's gate keeps running. */
+	F_VM_PAUSE,   /* The whole machine is paused, including its clock. */
+	F_PATH_SLOW,  /* One host's operations on one disk are slow. */
+	F_PATH_STUCK, /* One host's operations on one disk hang for some time. */
+	F_PATH_LOST,  /* One host's operations on one disk fail. */
+	F_DISK_SLOW,  /* The F_DISK_* faults are like F_PATH_*, but affect all hosts. */
 	F_DISK_STUCK,
 	F_DISK_LOST,
-	F_MEDIUM_ERROR, /* one stride cannot be read for a while */
-	F_CUT,          /* one direction of one link */
-	F_PARTITION,    /* two sides */
+	F_MEDIUM_ERROR, /* One stride of a disk is unreadable for some time. */
+	F_CUT,          /* One network link fails in one direction. */
+	F_PARTITION,    /* The network splits into two partitions. */
 	F_NET_HEAL,
 	F_RESIGN,
 	F_HANDOVER,
-	F_OP_PAUSE, /* operator: pause, resume */
+	F_OP_PAUSE, /* An administrator pauses or resumes a node. */
 	F_SHUTDOWN,
 	F_STOP_REQUEST,
 	F_PUT,
-	F_DUPLICATE_NODE, /* a second host with the id of a live one */
-	F_GATE_CLOSE,     /* a gate shuts by itself */
-	F_REPLAY,         /* old datagrams come again */
-	F_FORGE,          /* datagrams of somebody without a key */
-	F_FORMAT,         /* an operator formats the area anew while daemons live */
-	F_ROLLBACK,       /* the array takes a copy of a quorum disk, or brings it back */
-	F_REPAIR,  /* records of claims are lost, all nodes stopped, and it is repaired */
-	F_REPLACE, /* a quorum disk of several dies, and a blank one is filled */
+	F_DUPLICATE_NODE, /* A second host starts with the ID of a running node. */
+	F_GATE_CLOSE,     /* A gate closes without a request from the daemon. */
+	F_REPLAY,         /* Old datagrams are delivered again. */
+	F_FORGE,          /* A sender without the cluster key forges datagrams. */
+	F_FORMAT,         /* An administrator reformats the area while daemons run. */
+	F_ROLLBACK,       /* The array takes or restores a snapshot of a quorum disk. */
+	F_REPAIR,         /* Claim records are lost, and are repaired with all nodes stopped. */
+	F_REPLACE,        /* One of several quorum disks is replaced with a blank disk. */
 	F_COUNT
 };
 
 enum fence {
-	FENCE_GATE,   /* at the host: no write passes after the deadline */
-	FENCE_TARGET, /* at the storage: no write of an older epoch passes */
-	FENCE_NONE,   /* advisory (driver none): nothing but obedience and expiry */
+	FENCE_GATE,   /* The host rejects writes after the lease deadline. */
+	FENCE_TARGET, /* The storage rejects writes of older epochs. */
+	FENCE_NONE,   /* No fence enforces the lease, so writers must stop voluntarily. */
 };
 
-/* The fence of programs that use the LUN directly (direct_writer.c). All volumes are FENCE_NONE
- * then.
+/*
+ * Selects the fence for programs that use the LUN directly (direct_writer.c). With such
+ * programs, all volumes have FENCE_NONE.
  */
 enum direct_fence { DIRECT_OFF, DIRECT_EXPIRY, DIRECT_RESERVATION };
 
@@ -105,48 +107,74 @@ struct fault_mix {
 	uint32_t nodes, disks, volumes, quorum;
 	struct rf_timing timing;
 	uint32_t weight[F_COUNT];
-	uint64_t fault_every_ns, faults_ns; /* mean distance; how long they last */
-	uint32_t leader_ppm;                /* chance that a fault strikes a leader */
+	/* These are the mean interval between faults and the length of the fault phase. */
+	uint64_t fault_every_ns, faults_ns;
+	/* This is the probability that a fault targets a leader. */
+	uint32_t leader_ppm;
 
 	uint32_t loss_ppm, duplicate_ppm, reorder_ppm;
-	uint64_t net_ns, net_late_ns; /* usual delay; delay of a reordered one */
+	/* These are the normal network delay and the delay of a reordered datagram. */
+	uint64_t net_ns, net_late_ns;
 
-	uint64_t io_ns; /* usual latency, up to */
+	uint64_t io_ns; /* This is the upper limit of the normal disk latency. */
 	uint32_t io_slow_ppm, io_error_ppm, io_lost_ppm, port_error_ppm;
 	uint64_t io_slow_ns;
-	uint32_t delayed_write_ppm, torn_ppm; /* of writes in flight at a death */
-	uint32_t sector_slow_ppm;             /* epoch sector writes only */
+	/* These are the probabilities that a write in flight at a crash is delayed or torn. */
+	uint32_t delayed_write_ppm, torn_ppm;
+	/* This is the probability that a write of the epoch record is slow. */
+	uint32_t sector_slow_ppm;
 
 	uint64_t restart_min_ns, restart_max_ns, pause_max_ns;
 	uint64_t write_every_ns, target_delay_ns;
 	uint32_t fence_fail_ppm, fence_slow_ppm, hook_fail_ppm, hook_slow_ppm;
-	uint32_t drift_ppm; /* clocks run up to this much slower than real time */
+	uint32_t drift_ppm; /* Host clocks run slower than real time by at most this rate. */
 	bool drift_beyond;
-	uint8_t fence[RF_VOLUMES_MAX]; /* enum fence */
-	bool declares_fences;          /* the hosts declare their fences, and the area has
-					  RF_COMPAT_STRICT */
-	uint8_t other_server; /* bit i: host i uses a second NBD server for the same medium */
-	uint32_t absent;      /* nodes that stay dead when faults end */
+	uint8_t fence[RF_VOLUMES_MAX]; /* Each element is an enum fence. */
+	/* The hosts declare their fences, and the area has RF_COMPAT_STRICT. */
+	bool declares_fences;
+	/* If bit i is set, host i uses a second NBD server for the same medium. */
+	uint8_t other_server;
+	uint32_t absent; /* This many nodes stay down after the fault phase. */
 	bool follower_cut, replay_quiet, torn_disk[RF_DISKS_MAX];
-	uint32_t kill_join_ppm;  /* chance that a daemon dies while it joins, */
-	uint32_t kill_state_ppm; /* or while it writes a state */
-	/* the host does not know that an earlier incarnation crashed (its /run is gone):
-	 * records may go back, and still no stale write may land */
+	/* This is the probability that a daemon is killed while it joins. */
+	uint32_t kill_join_ppm;
+	/* This is the probability that a daemon is killed while it writes a state. */
+	uint32_t kill_state_ppm;
+	/*
+	 * Hosts lose /run and so have no record that an earlier incarnation crashed. Records
+	 * may then be overwritten with older ones, but no stale write may reach a volume.
+	 */
 	bool forgets_crash;
-	bool allows_id_theft; /* daemons stand still so long that another host takes their id */
-	uint32_t blackout_ppm; /* chance that a second host comes with a power cut for all */
-	uint32_t duplicate_wakes_ppm; /* that its first write wakes the one that stands still */
-	bool has_migrations;          /* the area is changed again and again */
-	bool has_restarts;         /* a stand-in keeps the life of a daemon for the next one */
-	uint32_t restart_ppm;      /* chance that a daemon dies in any one step */
-	bool drops_failed_revokes; /* a revoke that fails was never carried out */
+	/* Daemons may be paused for so long that another host takes their node ID. */
+	bool allows_id_theft;
+	/* This is the probability that all hosts lose power when a duplicate node starts. */
+	uint32_t blackout_ppm;
+	/*
+	 * This is the probability that a duplicate node's first write resumes the paused
+	 * original.
+	 */
+	uint32_t duplicate_wakes_ppm;
+	/* The quorum area is changed repeatedly during the run. */
+	bool has_migrations;
+	/* A state holder process keeps each daemon's checkpoint for the next daemon. */
+	bool has_restarts;
+	/* This is the probability that a daemon is killed in any one step. */
+	uint32_t restart_ppm;
+	/* A revoke request that reports failure has had no effect. */
+	bool drops_failed_revokes;
 	enum direct_fence direct;
-	uint64_t stop_ns;  /* such a program needs up to this long to stop after SIGTERM */
-	bool unsupervised; /* only the daemon signals it, as with a demote hook */
-	bool scripted;     /* no faults of its own: a scenario drives it */
+	/* A program that uses the LUN directly needs up to this long to stop after SIGTERM. */
+	uint64_t stop_ns;
+	/* Only the daemon signals that program, as it would with a demote hook. */
+	bool unsupervised;
+	/* A scenario script drives the run, and no random faults are injected. */
+	bool scripted;
 };
 
-/* Draw the mix of a seed. profile NULL: the whole swarm. 0, or -1: no such one. */
+/*
+ * Draws the fault mix for a seed. If `profile` is NULL, all faults are eligible. Returns 0, or
+ * -1 if the profile is unknown.
+ */
 int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile);
 /* Print the name of each profile that fault_mix_draw() accepts, one per line. */
 void fault_mix_print_profiles(void);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The rules that can be removed (rule.h), numbered. One build carries them all:
- * it is compiled with -DRF_MUTANT=rf_mutant, and rf-sim --mutant NAME chooses.
+ * Numbers the protocol rules that mutation tests can disable (see rule.h). One build, compiled
+ * with -DRF_MUTANT=rf_mutant, contains all mutants, and `rf-sim --mutant NAME` selects one.
  */
 #ifndef RF_TESTS_SIM_CORE_MUTANTS_H
 #define RF_TESTS_SIM_CORE_MUTANTS_H

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The oracles: what must be true of every run, one file each.
+ * Declares the oracles, which check the properties that must hold in every simulated run:
  *
- *   oracle_write.c   1  epochs on the medium never go back, one owner each
- *   oracle_fence.c   2  a takeover is reported after the victim's last write
- *   oracle_epoch.c   3  an epoch is handed out once; promises are kept
- *   oracle_state.c   4  acknowledged state is read by every later leader
- *   oracle_liveness.c    5  a leader is found in time; a healthy one stays
+ * 1. oracle_write.c: The epochs of writes on the medium never decrease, and each epoch has one
+ *    writer.
+ * 2. oracle_fence.c: A takeover is reported only after the fenced node's last write.
+ * 3. oracle_epoch.c: Each epoch is assigned once, and ballot promises are kept.
+ * 4. oracle_state.c: Every later leader reads the state that was acknowledged.
+ * 5. oracle_liveness.c: A leader is elected in time, and a healthy leader stays.
  *
- * They look at what the world sees (records, writes, datagrams, decisions), not
- * at what the core believes, except through the views that status uses too.
+ * The oracles observe records, writes, datagrams and decisions. They read the core's internal
+ * state only through the views that `ringfence status` also uses.
  */
 #ifndef RF_TESTS_SIM_CORE_ORACLE_H
 #define RF_TESTS_SIM_CORE_ORACLE_H
@@ -18,7 +19,7 @@
 
 #define EPOCHS_MAX 8192u
 
-struct owner { /* of one epoch of one volume */
+struct owner { /* Describes the owner of one epoch of one volume. */
 	uint64_t epoch, incarnation;
 	uint32_t node;
 	bool loaded;
@@ -26,67 +27,95 @@ struct owner { /* of one epoch of one volume */
 	uint64_t acked_version, acked_value;
 };
 
-struct put_seen { /* the last state write of a host on a volume */
+struct put_seen { /* Records a host's last state write for a volume. */
 	uint64_t epoch, version, value;
 };
 
-struct vote_seen { /* the last vote a node gave on a volume */
+struct vote_seen { /* Records a node's last vote for a volume. */
 	uint64_t epoch, at;
 	uint32_t candidate, run_id;
 };
 
-struct ballot_seen { /* the last ballot a host entered on a volume */
+struct ballot_seen { /* Records the last ballot that a host started for a volume. */
 	uint64_t instance, mbal;
-	uint32_t area_index; /* numbers of ballots begin anew in a successor */
-	bool lost;           /* what it read behind phase 1 told it to stop */
+	/* The area is recorded because ballot numbers restart in a new area. */
+	uint32_t area_index;
+	/* The read after phase 1 showed that the host must abandon this ballot. */
+	bool lost;
 	bool entered;
 };
 
-struct claim_seen { /* what a host read under the epoch it claims or leads */
+/* Records the data that a host has read in the epoch that it claims or leads. */
+struct claim_seen {
 	uint64_t epoch;
-	uint8_t fresh;   /* disks read that show its own phase 2 */
-	uint8_t states;  /* disks whose states were read, with its phase 2 on them */
-	uint64_t put;    /* version of a state whose region read supersedes the epoch */
-	bool superseded; /* by the letter of rule SUPERSEDED */
+	/* This mask has the disks on which the host has read back its phase 2 ballot. */
+	uint8_t fresh;
+	/*
+	 * This mask has the disks from which the host read the states after its phase 2 write.
+	 */
+	uint8_t states;
+	/* This is the version of a state write whose following read showed a later epoch. */
+	uint64_t put;
+	/* The host has read a record that meets the conditions of rule SUPERSEDED. */
+	bool superseded;
 };
 
-struct holdoff { /* of a host whose gate refused on a volume, again and again */
+/* Tracks the backoff of a host that repeatedly fails to open a volume's gate. */
+struct holdoff {
 	uint32_t failed_promotions;
-	uint64_t extra_until; /* lets others campaign first for longer than usual */
+	/* Until this time, the host delays its campaigns for longer than usual. */
+	uint64_t extra_until;
 };
 
 struct oracles {
-	uint64_t *landed;    /* by volume: highest epoch on the medium */
-	uint32_t *epochs;    /* by volume: how many were heard of */
-	struct owner *owner; /* [volume * EPOCHS_MAX + place], by epoch */
+	/* For each volume, this is the highest epoch of a write on the medium. */
+	uint64_t *landed;
+	uint32_t *epochs;    /* For each volume, this is the number of epochs observed. */
+	struct owner *owner; /* The index is volume * EPOCHS_MAX + oracle_epoch_index(). */
 	uint32_t volumes, hosts;
-	struct put_seen *put;       /* [host * volumes + volume] */
-	struct vote_seen *vote;     /* the same */
-	struct ballot_seen *ballot; /* the same */
-	struct claim_seen *claim;   /* the same */
-	uint64_t *paused;           /* by host: last time it stood still */
-	uint64_t *duplicate_since;  /* by host: two incarnations of one id since */
-	uint64_t *resumed;          /* by host: last time it was paused */
-	struct holdoff *holdoff;    /* [host * volumes + volume] */
-	uint64_t *superseded_since; /* [host * volumes + volume]: another leads later, since */
-	uint32_t *leader;           /* by volume, when faults are over: host + 1 */
+	/* The index of the next four arrays is host * volumes + volume. */
+	struct put_seen *put;
+	struct vote_seen *vote;
+	struct ballot_seen *ballot;
+	struct claim_seen *claim;
+	/* For each host, this is the time at which its last pause ends or ended. */
+	uint64_t *paused;
+	/*
+	 * For each host, this is the time since which a duplicate node has been running, or 0.
+	 */
+	uint64_t *duplicate_since;
+	/* For each host, this is the last time at which it started or was seen paused. */
+	uint64_t *resumed;
+	struct holdoff *holdoff; /* The index is host * volumes + volume. */
+	/*
+	 * This is the time since which another node has led a later epoch. The index is host *
+	 * volumes + volume.
+	 */
+	uint64_t *superseded_since;
+	/*
+	 * For each volume, this is the leader's host index plus 1 after the fault phase, or 0.
+	 */
+	uint32_t *leader;
 	uint64_t *leader_epoch;
 	uint64_t stable_since;
 };
 
-void oracle_formatted(struct sim *w); /* epochs begin anew */
+/* Resets the oracles after a format, because epochs restart. */
+void oracle_formatted(struct sim *w);
 void oracle_admitted(struct sim *w, struct host *h, uint32_t volume);
 
-/* oracle.c: hands what happens to those whom it concerns */
+/* The functions of oracle.c pass each event to the oracles that need it. */
 void oracle_reset(struct sim *w);
 void oracle_free(struct sim *w);
-/* Was the disk put back, and does nobody who runs know of this epoch? Then it may be handed
- * out again: nothing in this world could tell. */
+/*
+ * Returns true if the disks were rolled back and no running node knows this epoch. The epoch
+ * may then be assigned again, because no node could detect the reuse.
+ */
 bool oracle_is_forgotten(const struct sim *w, uint32_t volume, uint64_t epoch);
 uint32_t oracle_epoch_index(struct sim *w, uint32_t volume, uint64_t epoch);
 struct owner *oracle_owner_at(struct sim *w, uint32_t volume, uint32_t place);
 struct owner *oracle_owner(struct sim *w, uint32_t volume, uint64_t epoch);
-/* Do safety oracles judge this volume in this run (fault_mix.h, A3)? */
+/* Returns true if the safety oracles check this volume in this run (see A3 in fault_mix.h). */
 bool oracle_applies(const struct sim *w, uint32_t volume);
 
 void oracle_started(struct sim *w, struct host *h);
@@ -96,11 +125,14 @@ void oracle_decision(struct sim *w, struct host *h, const struct rf_decision *d)
 void oracle_sent(struct sim *w, struct host *h, const struct rf_effect *e);
 void oracle_hook(struct sim *w, struct host *h, const struct rf_effect *e);
 void oracle_submit(struct sim *w, struct host *h, const struct disk_op *op);
-/* op is about to land on cell, which still holds the old record */
+/* Checks a write just before it reaches the disk. `cell` still holds the old record. */
 void oracle_disk(struct sim *w, const struct disk_op *op, const uint8_t *cell);
-/* op is over, and its core is about to hear what was read (in its cells) */
+/* Checks the data of a completed read (op->cells) just before the core receives it. */
 void oracle_read(struct sim *w, struct host *h, const struct disk_op *op);
-/* a datagram was handed to the core; net_ns: when it last believed that sender, before */
+/*
+ * Checks the effect of a datagram that the core has just processed. `before` is the core's view
+ * of the sender before that datagram.
+ */
 void oracle_received(struct sim *w, struct host *h, uint32_t from, uint64_t incarnation,
 		     const struct rf_core_peer *before);
 void oracle_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch,
@@ -108,32 +140,32 @@ void oracle_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epo
 void oracle_landed(struct sim *w, uint32_t volume, uint32_t node, uint64_t incarnation,
 		   uint64_t epoch);
 
-/* what a stride holds */
+/* Identifies the kind of record that a stride holds. */
 enum stride_kind { STRIDE_OTHER, STRIDE_SLOT, STRIDE_EPOCH, STRIDE_BALLOT, STRIDE_STATE };
 enum stride_kind oracle_stride(const struct sim *w, uint32_t stride, uint32_t *volume,
 			       uint32_t *node, uint32_t *half);
 
-/* 1 */
+/* Oracle 1 checks the writes that reach a volume. */
 void oracle_write_landed(struct sim *w, uint32_t volume, uint32_t node, uint64_t incarnation,
 			 uint64_t epoch);
 void oracle_write_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch);
-/* 2 */
+/* Oracle 2 checks that a fenced node can no longer write. */
 void oracle_fence_decision(struct sim *w, struct host *h, const struct rf_decision *d);
 void oracle_fence_slot(struct sim *w, const struct disk_op *op, uint32_t node);
 void oracle_fence_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch,
 			  uint64_t incarnation);
 void oracle_fence_stepped(struct sim *w, struct host *h);
 void oracle_fence_read(struct sim *w, struct host *h, const struct disk_op *op);
-/* 3 */
+/* Oracle 3 checks epochs and ballots. */
 void oracle_epoch_decision(struct sim *w, struct host *h, const struct rf_decision *d);
 void oracle_epoch_owned(struct sim *w, uint32_t volume, uint64_t epoch, uint32_t node,
 			uint64_t incarnation, const char *how);
 void oracle_epoch_disk(struct sim *w, const struct disk_op *op, const uint8_t *cell);
 void oracle_epoch_read(struct sim *w, struct host *h, const struct disk_op *op);
-/* 4 */
+/* Oracle 4 checks that committed state is preserved. */
 void oracle_state_submit(struct sim *w, struct host *h, const struct disk_op *op);
 void oracle_state_decision(struct sim *w, struct host *h, const struct rf_decision *d);
-/* 5 */
+/* Oracle 5 checks liveness. */
 void oracle_live_decision(struct sim *w, struct host *h, const struct rf_decision *d);
 void oracle_live_sent(struct sim *w, struct host *h, const struct rf_effect *e);
 void oracle_live_audit(struct sim *w);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One generator for one world: xoroshiro128+, seeded through splitmix64. */
+/* Provides the simulators' random number generator, xoroshiro128+ seeded by splitmix64. */
 #ifndef RF_TESTS_SIM_CORE_RANDOM_H
 #define RF_TESTS_SIM_CORE_RANDOM_H
 
@@ -50,7 +50,10 @@ static inline bool rng_ppm(struct rng *r, uint32_t ppm)
 	return ppm && rng_below(r, 1000000) < ppm;
 }
 
-/* Every magnitude is as likely as every other: short and long ones both come. */
+/*
+ * Returns a value from `low` to `high`. Every power of two is equally likely, so both small and
+ * large values occur.
+ */
 static inline uint64_t rng_scale(struct rng *r, uint64_t low, uint64_t high)
 {
 	uint64_t top = low ? low : 1;
@@ -64,7 +67,10 @@ static inline uint64_t rng_scale(struct rng *r, uint64_t low, uint64_t high)
 	return rng_range(r, top, top * 2 < high ? top * 2 : high);
 }
 
-/* Anywhere between, but often at one of the ends, where the mistakes are. */
+/*
+ * Returns a value from `low` to `high`. Half of the results are one of the two limits, because
+ * bugs are most likely there.
+ */
 static inline uint64_t rng_edge(struct rng *r, uint64_t low, uint64_t high)
 {
 	switch (rng_below(r, 4)) {

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * CALL(type, name, arguments): what a call of the daemon does here. The linker turns its
- * calls of name() to __wrap_name(); build.mk finds the names by this word at the beginning
- * of a line. `running` is the machine that calls.
+ * CALL(type, name, arguments) defines the simulated version of a library call. The linker
+ * redirects the daemon's calls of name() to __wrap_name(). build.mk finds the names by
+ * searching for CALL at the start of a line. The variable `running` points to the calling
+ * machine.
  */
 #ifndef RF_TESTS_SIM_DAEMON_CALLS_H
 #define RF_TESTS_SIM_DAEMON_CALLS_H

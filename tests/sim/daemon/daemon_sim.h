@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Days in the life of a cluster: the daemon that ships, on machines of virtual time.
+ * Declares the simulator that runs the real ringfenced for days of virtual time.
  *
- * The objects of ringfenced are linked into a shared object once more, with its calls of
- * the C library turned to call_*.c: clock, files, sockets, processes and io_uring are a
- * simulated kernel's. It is loaded once a host, so that each daemon has its own globals,
- * and runs main() on a stack of its own until it waits. Disks, network, gates, faults and
- * oracles are those of tests/sim/core, where a daemon stands in the place of the bare core.
+ * The objects of ringfenced are linked into a shared object whose C library calls are
+ * redirected to call_*.c. These files simulate the kernel's clock, files, sockets, processes
+ * and io_uring. The object is loaded once per host, so each daemon has its own global
+ * variables. Each daemon runs main() on its own stack until it blocks. The disks, network,
+ * gates, faults and oracles come from tests/sim/core.
  *
- *   main.c      options, several clusters at once, what is printed
- *   cluster.c   three hosts, one day after the other
- *   files.c     format, keys, configuration, what a boot forgets
- *   process.c   a daemon's life: loaded, run, switched to and away from, ended
- *   io_uring.c      io_uring
- *   call_*.c    the calls of the C library
- *   child.c     fencers, hook runner, helpers: what the daemon starts
- *   client.c    people at the control socket
- *   operator.c    what they ask all day, and which answers are right
- *   worker.c    work that runs under a leadership
- *   faults.c   one fault an hour
- *   uptime_checks.c     what must not grow, stand still, or be late
- *   counter_wrap.c       counters that begin shortly before their ends
- *   injected_bugs.c     faults in a daemon that must be found
+ * - main.c parses the options, runs clusters in parallel and prints the results.
+ * - cluster.c runs one cluster of three hosts.
+ * - files.c creates the quorum area, keys and configuration, and clears files at boot.
+ * - process.c loads, schedules and terminates a daemon.
+ * - io_uring.c simulates io_uring.
+ * - call_*.c simulate the C library calls.
+ * - child.c simulates the fencers, the hook runner and the helper processes.
+ * - client.c simulates clients of the control socket.
+ * - operator.c sends periodic requests and checks the replies.
+ * - worker.c simulates work that runs under a leadership.
+ * - faults.c injects one fault per hour.
+ * - uptime_checks.c detects resource leaks, stalls and delays.
+ * - counter_wrap.c starts counters shortly before they overflow.
+ * - injected_bugs.c injects bugs that the checks must detect.
  */
 #ifndef RF_TESTS_SIM_DAEMON_DAEMON_SIM_H
 #define RF_TESTS_SIM_DAEMON_DAEMON_SIM_H
@@ -51,10 +51,9 @@ struct io_uring_cqe;
 struct io_uring_buf_ring;
 struct machine;
 
-/* ---- what the kernel of a machine keeps ---- */
-
-struct disk_wait {            /* a chain that the disk has */
-	uint64_t write, read; /* user data, 0 = no such part, or told */
+struct disk_wait { /* Tracks a linked write and read that are pending on a disk. */
+	/* These hold the io_uring user data, or 0 if that part is absent or completed. */
+	uint64_t write, read;
 	void *buffer;
 	uint32_t write_len, read_len;
 	bool used;
@@ -67,15 +66,18 @@ struct ring {
 	unsigned sq_head, sq_tail, cq_head, cq_tail, flags, entries, cq_entries;
 	struct io_uring_buf_ring *buffers;
 	uint16_t buffer, buffer_count;
-	uint64_t receiver; /* user data of the multishot receive, 0 = none */
-	size_t name_bytes; /* room that it keeps for a sender */
+	/* This is the user data of the multishot receive, or 0 if none is armed. */
+	uint64_t receiver;
+	/* Each receive buffer reserves this many bytes for the sender's address. */
+	size_t name_bytes;
 	struct {
 		int fd;
 		uint64_t data;
 	} armed[ARMED];
 	uint32_t arms, hint;
 	struct disk_wait disk[DISK_OPS];
-	uint32_t idle_turns; /* without waiting: it spins */
+	/* Counts loop iterations without blocking, to detect a busy loop. */
+	uint32_t idle_turns;
 };
 
 enum child_kind { CHILD_NONE, CHILD_FENCER, CHILD_RUNNER, CHILD_HELPER };
@@ -87,22 +89,27 @@ struct pending_fence_request {
 
 struct child {
 	enum child_kind kind;
-	int fd; /* its end of the socket, -1 = it has ended */
+	int fd; /* This is the child's end of the socket, or -1 after the child has exited. */
 	ino_t daemon_end;
 	pid_t pid;
 	uint32_t serial;
-	bool orphan;     /* a helper started it: nobody waits for it */
-	uint32_t volume; /* of a fencer, in the area */
+	/* A helper process started this child, so the daemon does not reap it. */
+	bool orphan;
+	uint32_t volume; /* For a fencer, this is the index of its volume in the area. */
 	struct pending_fence_request pending[16];
 	uint64_t admitted;
-	/* a helper's code and the daemon as it was when it was forked */
+	/*
+	 * A helper process has a name, an entry point, and a copy of the daemon's state at fork
+	 * time.
+	 */
 	char name[20];
 	void (*work)(void *daemon, int socket);
 	void *copy;
 };
 
-struct client {                   /* one request at the control socket */
-	bool busy, is_persistent; /* stays: `ringfence run` */
+struct client { /* Models one request on the control socket. */
+	/* A persistent client stays connected, like `ringfence run`. */
+	bool busy, is_persistent;
 	int fd;
 	struct rf_ctl_request q;
 	uint64_t since;
@@ -110,52 +117,64 @@ struct client {                   /* one request at the control socket */
 	void (*row)(struct client *c, const struct rf_ctl_head *h, size_t bytes);
 	void (*done)(struct client *c, uint32_t code, const char *text);
 	struct machine *machine;
-	uint64_t a, b; /* for row() and done() */
+	uint64_t a, b; /* These are arguments for row() and done(). */
 };
 
 enum process_state { PROCESS_NONE, PROCESS_RUNS, PROCESS_WAITS, PROCESS_EXITED };
 
-/* What `ringfence reload` finds; the first two differ in one thing that lives. */
+/*
+ * Selects the configuration that `ringfence reload` reads. The first two variants differ in one
+ * reloadable setting.
+ */
 enum config_variant { CONFIG_ONE, CONFIG_OTHER, CONFIG_BROKEN };
 
-struct resource_usage { /* what a daemon has in use */
+struct resource_usage { /* Holds a daemon's resource usage. */
 	uint64_t memory, descriptors, children;
 };
 
 struct machine {
 	struct host *host;
-	char root[PATH_BYTES]; /* its files */
+	char root[PATH_BYTES]; /* This directory is the root of the machine's file system. */
 	char object_path[PATH_BYTES + 32];
-	uint64_t boot;   /* of the last start */
-	int64_t wall_ns; /* its wall clock is ahead by */
+	uint64_t boot; /* Identifies the boot in which the daemon last started. */
+	/* The machine's wall clock is ahead of the simulator's by this much. */
+	int64_t wall_ns;
 	ino_t disk_inode[RF_DISKS_MAX];
-	uint32_t lost[RF_DISKS_MAX]; /* times that a disk went: old descriptors are dead */
+	/* Counts the removals of each disk. A removal invalidates older descriptors. */
+	uint32_t lost[RF_DISKS_MAX];
 
-	/* the process */
+	/* The following fields describe the daemon process. */
 	enum process_state state;
 	int code;
-	char exit_reason[160]; /* it ended, when not by main() */
+	char exit_reason[160]; /* Describes why the daemon exited, unless main() returned. */
 	void *object, *stack;
 	int (*entry)(int argc, char **argv);
 	ucontext_t start_context;
 	jmp_buf resume_point;
 	bool begun;
-	struct daemon *daemon; /* once its start began */
-	bool needs_poll;       /* a descriptor may be readable */
-	bool has_output;       /* it sent or closed something: clients may have an answer */
+	struct daemon *daemon; /* This pointer is set when the daemon begins its startup. */
+	bool needs_poll;       /* A descriptor may have become readable. */
+	/* The daemon has sent data or closed a socket, so a client may have a reply. */
+	bool has_output;
 	struct ring ring;
 
 	struct child child[CHILDREN], *running_helper;
 	uint32_t pids;
-	int signals, pair[2], spawned; /* ends of signalfd, last socketpair, descriptor 3 */
-	int timer;                     /* the control socket's */
+	/*
+	 * These are the sending end of the signalfd, the last socket pair created, and the
+	 * descriptor that the next child gets as descriptor 3.
+	 */
+	int signals, pair[2], spawned;
+	int timer; /* This is the timer descriptor of the control socket. */
 	uint32_t timer_serial;
 	struct client client[CLIENTS];
 	uint32_t clients;
 
-	bool notify;                                   /* NOTIFY_SOCKET is in its environment */
-	uint64_t petted, pets_every;                   /* the service manager's watchdog */
-	uint64_t watchdog_petted, watchdog_timeout_ns; /* the device */
+	/* NOTIFY_SOCKET is set in the daemon's environment. */
+	bool notify;
+	/* These track the service manager's watchdog. */
+	uint64_t petted, pets_every;
+	uint64_t watchdog_petted, watchdog_timeout_ns; /* These track the watchdog device. */
 	uint64_t log_lines, fault_free_lines, memory;
 	enum config_variant variant;
 	struct resource_usage first;
@@ -164,7 +183,8 @@ struct machine {
 };
 
 extern struct machine machines[MACHINES];
-extern struct machine *running; /* whose daemon, or helper, is at work */
+/* Points to the machine whose daemon or helper process is currently running. */
+extern struct machine *running;
 extern struct sim *test_env;
 
 static inline struct machine *machine_of(const struct host *h)
@@ -172,46 +192,49 @@ static inline struct machine *machine_of(const struct host *h)
 	return &machines[h->index];
 }
 
-/* ---- process.c ---- */
+/* process.c */
 extern const struct program days_program;
-/* Until it waits again. Not while its host is paused. */
+/* Runs the daemon until it blocks again. Does nothing while its host is paused. */
 void process_run(struct machine *m);
-/* By the daemon itself: until it is woken, or its clock shows this. */
+/* Blocks the calling daemon until it is woken or its clock reaches clock_ns. */
 void process_wait(struct machine *m, uint64_t clock_ns);
 void process_sleep(struct machine *m, uint64_t ns);
 __attribute__((noreturn, format(printf, 2, 3))) void process_exit(struct machine *m,
 								  const char *format, ...);
-/* A place to die at, for F_KILL_STEP. */
+/* Marks a point at which the fault F_KILL_STEP can kill the daemon. */
 void process_kill_point(struct machine *m);
 
-/* ---- io_uring.c ---- */
+/* io_uring.c */
 void ring_free(struct machine *m);
-void ring_poll(struct machine *m); /* what polled descriptors are readable? */
+/* Posts a completion for each polled descriptor that is readable. */
+void ring_poll(struct machine *m);
 bool ring_ready(const struct machine *m);
 void ring_disk(struct machine *m, const struct rf_event *e);
 void ring_wrote(struct machine *m, uint32_t op);
 void ring_datagram(struct machine *m, const uint8_t *data, size_t len);
 
-/* ---- call_*.c ---- */
+/* call_*.c */
 enum descriptor_kind { KIND_OTHER, KIND_DISK, KIND_NET, KIND_NOTIFY, KIND_WATCHDOG };
 struct descriptor {
 	struct machine *owner;
 	enum descriptor_kind kind;
-	uint32_t index, lost; /* of a disk; how often it had gone when this was opened */
-	ino_t inode, peer;    /* of a socket pair */
+	/* For a disk, these are its index and its removal count when it was opened. */
+	uint32_t index, lost;
+	ino_t inode, peer; /* For a socket pair, these are the inodes of both ends. */
 };
 struct descriptor *descriptor_of(int fd);
 void descriptor_register(struct machine *m, int fd, enum descriptor_kind kind);
-void descriptor_close(int fd); /* closes it */
+void descriptor_close(int fd);
 void descriptors_close(struct machine *m);
 uint32_t descriptors_count(const struct machine *m);
-void memory_free(struct machine *m, bool helper); /* all of it, or what helpers took */
+/* Frees all of the daemon's memory, or with `helper` only the helper processes' memory. */
+void memory_free(struct machine *m, bool helper);
 const char *path_inside(const struct machine *m, const char *path, char out[PATH_BYTES]);
 
-/* ---- child.c ---- */
+/* child.c */
 pid_t child_create(struct machine *m, enum child_kind kind, int socket, uint32_t volume);
 struct child *child_of(struct machine *m, pid_t pid);
-/* The daemon has sent something by this end of a pair, or closed it. */
+/* Notifies the child that the daemon has written to or closed this end of a socket pair. */
 void child_on_input(struct machine *m, ino_t daemon_end);
 void child_exit(struct child *c);
 void children_end(struct machine *m);
@@ -222,9 +245,11 @@ struct child *child_fencer(struct machine *m, uint32_t volume);
 struct child *child_runner(struct machine *m);
 void child_health(struct machine *m, bool good);
 
-/* ---- client.c ---- */
-/* A connection to the control socket, or NULL: nobody answers there. The request can be
- * changed until it is sent. */
+/* client.c */
+/*
+ * Connects to the control socket. Returns the client, or NULL if the daemon is not listening.
+ * The caller may modify the request until it is sent.
+ */
 struct client *client_new(struct machine *m, uint32_t verb, uint32_t volume);
 void client_send(struct client *c, const void *data, size_t bytes);
 void clients_poll(struct machine *m);
@@ -232,16 +257,17 @@ void clients_end(struct machine *m);
 void client_admin(struct machine *m, const struct rf_event *e);
 void machine_signal(struct machine *m, int signal);
 
-/* ---- files.c ---- */
+/* files.c */
 __attribute__((noreturn, format(printf, 1, 2))) void exit_with_error(const char *format, ...);
 void files_begin(void);
 void files_end(bool keep);
 void files_format(uint8_t *const cells[], uint32_t disks, size_t bytes);
 void machine_install(struct machine *m);
 void machine_configure(struct machine *m, enum config_variant variant);
-void machine_boot(struct machine *m); /* when its host has a new one */
+/* Removes the files that do not survive a reboot, if the host has rebooted. */
+void machine_boot(struct machine *m);
 
-/* ---- cluster.c ---- */
+/* cluster.c */
 enum timer_kind { LATER_CHILD = 1, LATER_TIMER, LATER_QUIET, LATER_SECOND, LATER_HEAL };
 void schedule_timer(struct machine *m, uint64_t ns, enum timer_kind what, uint32_t a,
 		    uint32_t b);
@@ -249,45 +275,49 @@ void schedule_timer(struct machine *m, uint64_t ns, enum timer_kind what, uint32
 struct options {
 	uint64_t seed;
 	double days;
-	const char *plant; /* a fault in the daemon that must be found (injected_bugs.c) */
+	/* Names the bug to inject into a daemon (injected_bugs.c), or is NULL. */
+	const char *plant;
 	bool trace, keep;
-	bool keeps_daemons_alive; /* no fault that ends a daemon */
-	uint64_t every_ns;        /* between two faults */
+	bool keeps_daemons_alive; /* Faults that terminate a daemon are not injected. */
+	uint64_t every_ns;        /* This is the interval between two faults. */
 };
 
 struct result {
 	uint64_t ns, faults, violations;
-	uint64_t memory_kib, descriptors, children; /* growth */
+	/* These hold the growth in resource usage during the run. */
+	uint64_t memory_kib, descriptors, children;
 	uint64_t log_lines, leaderless_ms;
 };
 void cluster_run(const struct options *o, struct result *r);
 
-/* ---- counter_wrap.c ---- */
+/* counter_wrap.c */
 void age_records(void);
 void age_clocks(void);
 void age_daemon_counters(struct daemon *d);
 
-/* ---- faults.c ---- */
+/* faults.c */
 void fault_period_begin(const struct options *o, uint64_t number);
 void fault_period_end(void);
 
-/* ---- injected_bugs.c ---- */
-void plant_reset(const char *name); /* NULL: none; one that it does not know ends the run */
+/* injected_bugs.c */
+/* Selects the bug to inject, or none for NULL. An unknown name terminates the run. */
+void plant_reset(const char *name);
 void plant_second(void);
 bool plant_drops_completions(const struct machine *m);
 
-/* ---- worker.c ---- */
+/* worker.c */
 void worker_second(struct machine *m, bool peace);
 void worker_quiet(struct machine *m, uint32_t number, uint32_t serial);
 
-/* ---- operator.c ---- */
+/* operator.c */
 void send_periodic_request(void);
 
-/* ---- uptime_checks.c ---- */
+/* uptime_checks.c */
 void watch_decision(struct machine *m, const struct rf_decision *d);
 void watch_ended(struct machine *m);
 void watch_second(void);
-void watch_fault_free_period(void); /* an hour of it ends */
+/* Checks resource usage at the end of a fault-free period. */
+void watch_fault_free_period(void);
 void watch_result(struct result *r);
 
 #endif

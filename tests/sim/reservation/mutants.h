@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The rules of fence/fencer/reservation that can be removed (rule.h): one build carries them
- * all. */
+/*
+ * Numbers the rules of fence/fencer/reservation that mutation tests can disable (see rule.h).
+ * One build contains all mutants.
+ */
 #ifndef RF_TESTS_SIM_RESERVATION_MUTANTS_H
 #define RF_TESTS_SIM_RESERVATION_MUTANTS_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The daemon's side of a fencer (fencer_harness.h). */
+/* Implements the daemon's side of the fencer protocol for tests (see fencer_harness.h). */
 #include "fencer_harness.h"
 
 #include <fcntl.h>
@@ -122,7 +122,8 @@ struct fencer start_target(const struct lab *lab, uint32_t node, const char *tim
 	snprintf(number, sizeof(number), "node=%u", node);
 	snprintf(limit, sizeof(limit), "timeout-ms=%s", timeout);
 	f = spawn_fencer(argv, &first);
-	assert_int_equal(first.result, RF_FENCE_BUSY); /* the server was not asked yet */
+	/* The first result is BUSY because the fencer has not yet contacted the server. */
+	assert_int_equal(first.result, RF_FENCE_BUSY);
 	assert_int_equal(first.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN |
 					    RF_FENCE_CAN_EXPECT | RF_FENCE_AT_TARGET);
 	assert_string_equal(first.driver, "target");

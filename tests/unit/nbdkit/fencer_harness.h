@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A real fencer process, asked as the daemon asks it (ringfence/fence.h). */
+/* Starts a real fencer process and sends it requests as the daemon does (ringfence/fence.h). */
 #ifndef RF_TESTS_UNIT_NBDKIT_FENCER_HARNESS_H
 #define RF_TESTS_UNIT_NBDKIT_FENCER_HARNESS_H
 
@@ -14,22 +14,20 @@ struct fencer {
 	uint64_t id;
 };
 
-/* ---- a daemon's side ---- */
-
-/* argv: NULL at the end. hello: its first word. */
+/* Starts a fencer with the NULL-terminated `argv` and stores its first message in *hello. */
 struct fencer spawn_fencer(const char *const *argv, struct rf_fence_reply *hello);
-/* With driver target, for volume 0 of the lab. */
+/* Starts a fencer with the driver "target" for volume 0 of the lab. */
 struct fencer start_target(const struct lab *lab, uint32_t node, const char *timeout);
-int stop_fencer(struct fencer *f); /* its exit status, of waitpid */
+int stop_fencer(struct fencer *f); /* Stops the fencer and returns its status from waitpid(). */
 
 void send_fencer_request(struct fencer *f, uint32_t verb, uint32_t node, uint64_t incarnation,
 			 uint64_t epoch);
 struct rf_fence_reply receive_fencer_message(struct fencer *f);
-/* The next answer; what it says unasked meanwhile is of no concern. */
+/* Returns the next reply and skips any unsolicited messages before it. */
 struct rf_fence_reply receive_fencer_reply(struct fencer *f);
 struct rf_fence_reply call_fencer(struct fencer *f, uint32_t verb, uint32_t node,
 				  uint64_t incarnation, uint64_t epoch);
-/* The next that it says unasked, of this kind and with this result. */
+/* Returns the next unsolicited message that has this ID and this result. */
 struct rf_fence_reply wait_for_fencer_event(struct fencer *f, uint64_t id, uint32_t result);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A target to test (lab.h). */
+/* Sets up quorum disks, a real nbdkit and NBD clients for the plugin's tests (see lab.h). */
 #include "lab.h"
 
 #include <errno.h>
@@ -48,8 +48,6 @@ bool lab_can_run(void)
 	puts("nbdkit is not installed (package nbdkit)");
 	return false;
 }
-
-/* ---- files ---- */
 
 static const char *build_dir(void)
 {
@@ -197,7 +195,7 @@ void lab_make(struct lab *lab, unsigned disks)
 	memset(lab, 0, sizeof(*lab));
 	lab->disks = disks;
 	lab->seq = 10;
-	/* The socket's path must fit in sun_path, wherever the build is. */
+	/* The socket path must fit in sun_path, so a long build path falls back to /tmp. */
 	snprintf(lab->dir, sizeof(lab->dir), "%s/nbd.XXXXXX", build_dir());
 	if (strlen(lab->dir) > 80)
 		snprintf(lab->dir, sizeof(lab->dir), "/tmp/rf-nbd.XXXXXX");
@@ -234,9 +232,10 @@ void lab_remove(struct lab *lab)
 	nftw(lab->dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
 
-/* ---- the server ---- */
-
-/* A plugin built with a sanitizer needs its runtime first in the server. */
+/*
+ * Appends a library to LD_PRELOAD. If the plugin is built with a sanitizer, the server must
+ * load the sanitizer's runtime first.
+ */
 static void add_preload(const char *path)
 {
 	const char *old = getenv("LD_PRELOAD");
@@ -321,15 +320,21 @@ static bool is_nonfatal_error(const char *line)
 	return strstr(line, "The device lost writes") || strstr(line, ". Continuing");
 }
 
-/* It has said on its way out why it cannot start. Do not wait for the rest: with
- * a sanitizer's runtime loaded, a library of nbdkit's hangs in its destructor. */
+/*
+ * Returns true if the server has logged why it cannot start. The caller must not wait for the
+ * server to exit, because one of nbdkit's libraries hangs in its destructor when a sanitizer
+ * runtime is loaded.
+ */
 static bool logged_fatal_error(const struct lab *lab)
 {
 	char line[2048];
 	FILE *f = fopen(lab->log, "re");
 	bool found = false;
 
-	/* nbdkit writes a line in pieces, and its end may say that it goes on */
+	/*
+	 * Only complete lines count, because nbdkit writes a line in pieces and the last piece
+	 * may show that the error is not fatal.
+	 */
 	while (f && !found && fgets(line, sizeof(line), f))
 		found = !strncmp(line, "nbdkit: error:", 14) && strchr(line, '\n') &&
 			!is_nonfatal_error(line);
@@ -388,15 +393,15 @@ void lab_stop(struct lab *lab)
 
 	if (!lab->pid)
 		return;
-	/* The hard way: on SIGTERM nbdkit waits for its clients to leave, and a
-	 * fence has to bear a crash anyway. */
+	/*
+	 * Use SIGKILL, because on SIGTERM nbdkit waits for its clients to disconnect. The fence
+	 * must tolerate a server crash in any case.
+	 */
 	kill(lab->pid, SIGKILL);
 	waitpid(lab->pid, &status, 0);
 	lab->pid = 0;
 	unlink(lab->sock);
 }
-
-/* ---- records ---- */
 
 void lab_epoch(struct lab *lab, int disk, uint64_t epoch, uint32_t node, uint64_t incarnation,
 	       uint32_t state)
@@ -439,8 +444,6 @@ void lab_slot(struct lab *lab, int disk, uint32_t node, uint64_t incarnation, bo
 	rf_slot_encode(record, &lab->super.id, node, &s);
 	lab_put(lab, disk, rf_geo_slot(&lab->super, node), record);
 }
-
-/* ---- the client ---- */
 
 struct nbd_handle *lab_open_name(struct lab *lab, const char *name)
 {
@@ -507,8 +510,6 @@ bool lab_stat_is(struct lab *lab, const char *key, const char *want)
 
 	return stat_line(lab, key, value, sizeof(value)) && !strcmp(value, want);
 }
-
-/* ---- the slow disk ---- */
 
 static void create_hold_file(const struct lab *lab, const char *suffix)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A target to test: formatted quorum disks and a data file in a directory of
- * its own, a real nbdkit with the real plugin, and libnbd on the other side.
- * Records are written here directly, as the owner of the disk could.
+ * Provides a "lab" for testing the NBD server. A lab has formatted quorum disks and a data file
+ * in its own directory, a real nbdkit with the real plugin, and libnbd as the client. Tests
+ * write records directly to the quorum disks, bypassing the server.
  */
 #ifndef RF_TESTS_UNIT_NBDKIT_LAB_H
 #define RF_TESTS_UNIT_NBDKIT_LAB_H
@@ -26,7 +26,7 @@
 struct lab {
 	char dir[256];
 	char key[300], data[300], sock[300], gate[300], log[300];
-	const char *device; /* of volume v0, in place of the data file */
+	const char *device; /* If set, volume v0 uses this device instead of the data file. */
 	char area[RF_DISKS_MAX][300];
 	int area_fd[RF_DISKS_MAX];
 	unsigned disks;
@@ -36,58 +36,77 @@ struct lab {
 	pid_t pid;
 };
 
-/* false, and says why: no nbdkit here. */
+/* Returns true if nbdkit is available. Otherwise prints the reason and returns false. */
 bool lab_can_run(void);
 
-/* A fresh lab with 1, 3 or 5 quorum disks, volumes "v0" and "v1". */
+/* Creates a lab with 1, 3 or 5 quorum disks and the volumes "v0" and "v1". */
 void lab_make(struct lab *lab, unsigned disks);
 void lab_remove(struct lab *lab);
 /* Format the area again, with RF_COMPAT_STRICT. */
 void lab_set_strict(struct lab *lab);
 
-/* extra: more nbdkit parameters, NULL at the end, or NULL. false: it did not
- * start. slow: with the shim that holds writes while lab->gate exists. */
+/*
+ * Starts nbdkit, and returns false if it fails to start. `extra` is NULL or a NULL-terminated
+ * list of additional parameters. `slow` preloads slow_disk.c, which blocks writes while the
+ * file lab->gate exists.
+ */
 bool lab_serve(struct lab *lab, const char *const *extra, bool slow);
 void lab_stop(struct lab *lab);
-/* Does a line of the server's log say so? */
+/* Returns true if a line of the server's log contains `text`. */
 bool lab_log_contains(const struct lab *lab, const char *text);
 
-/* For the program that this process becomes: a library before all others but a sanitizer's. */
+/*
+ * Sets LD_PRELOAD so that the next exec loads this library first, after any sanitizer runtime.
+ */
 void lab_preload(const char *path);
 
-/* Records, on one disk or (disk < 0) on all. */
+/*
+ * These functions write a record to one quorum disk, or to all of them if `disk` is negative.
+ */
 void lab_put(struct lab *lab, int disk, uint64_t offset, const void *record);
 void lab_epoch(struct lab *lab, int disk, uint64_t epoch, uint32_t node, uint64_t incarnation,
 	       uint32_t state);
 void lab_ballot(struct lab *lab, int disk, uint32_t node, uint64_t instance, uint64_t bal);
 void lab_slot(struct lab *lab, int disk, uint32_t node, uint64_t incarnation, bool open);
 
-/* NULL: refused. Strict checks of the client are off: the server is tested. */
+/*
+ * Connects to an export, and returns NULL if the server rejects the connection. The strict
+ * checks of libnbd are off, so that invalid requests reach the server.
+ */
 struct nbd_handle *lab_open_name(struct lab *lab, const char *name);
 struct nbd_handle *lab_open(struct lab *lab, enum rf_conn_kind kind, uint32_t node,
 			    uint64_t incarnation, uint64_t epoch);
 void lab_name(struct lab *lab, char name[RF_CONN_NAME_BYTES], enum rf_conn_kind kind,
 	      uint32_t node, uint64_t incarnation, uint64_t epoch);
 
-/* A number, or a word, of the stat export of volume 0. Missing: 0. */
+/*
+ * These functions read a value from the statistics export of volume 0. lab_stat() returns 0 for
+ * a missing key.
+ */
 uint64_t lab_stat(struct lab *lab, const char *key);
 bool lab_stat_is(struct lab *lab, const char *key, const char *value);
 
-/* The slow disk: writes that arrive after lab_hold stay inside the system call
- * until lab_release. lab_wait_held waits until one is there. */
+/*
+ * Writes that arrive after lab_hold() block in their system call until lab_release().
+ * lab_wait_held() waits until a write is blocked.
+ */
 void lab_hold(struct lab *lab);
 void lab_wait_held(struct lab *lab);
 bool lab_is_held(const struct lab *lab);
 void lab_release(struct lab *lab);
-/* The same for a sync that the kernel has told of an error. */
+/*
+ * These functions block and release an fdatasync() call for which the kernel returned an error.
+ */
 void lab_hold_failed_sync(struct lab *lab);
 void lab_release_failed_sync(struct lab *lab);
-/* A sector of the quorum disks that reads fail on with this errno, until it is written. */
+/*
+ * Makes reads of one sector of the quorum disks fail with `error` until the sector is written.
+ */
 void lab_bad_sector(struct lab *lab, uint64_t offset, int error);
 bool lab_sector_is_bad(const struct lab *lab);
 
 uint64_t lab_now_ms(void);
-void lab_poll_delay(void); /* between two looks at a condition */
+void lab_poll_delay(void); /* Sleeps for the interval between two checks of a condition. */
 #define LAB_WAIT(condition)                                                    \
 	do {                                                                   \
 		uint64_t until_ = lab_now_ms() + LAB_LIMIT_MS;                 \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A medium that loses writes (lossy_medium.h). */
+/* Provides a block device that loses writes (see lossy_medium.h). */
 #include "lossy_medium.h"
 
 #include <fcntl.h>
@@ -13,7 +13,7 @@
 
 #include "lab.h"
 
-/* Mounts of a namespace of its own end with the test, however it ends. */
+/* Enters a private mount namespace, so that the mounts disappear even if the test crashes. */
 bool medium_can_run(void)
 {
 	if (unshare(CLONE_NEWNS) || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL)) {
@@ -35,7 +35,7 @@ static void mount_tmpfs(struct medium *m, unsigned long flags, uint64_t bytes)
 	assert_int_equal(mount("none", m->dir, "tmpfs", flags, size), 0);
 }
 
-/* Between "this one is free" and taking it another process may have taken it. */
+/* Attaches `file` to a free loop device. Retries if another process takes the device first. */
 static void attach_loop_device(struct medium *m, int file)
 {
 	struct loop_config config = {.fd = (uint32_t)file, .info.lo_flags = LO_FLAGS_AUTOCLEAR};

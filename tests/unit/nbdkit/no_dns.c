@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * DNS in the hand of a test: loaded into the fencer, it resolves every name to the addresses
- * in the file $RF_NAMES. While there is no such file, nobody answers.
+ * Lets a test control name resolution. When preloaded into the fencer, this library resolves
+ * every name to the addresses in the file $RF_NAMES. While that file is missing, the library
+ * simulates a DNS server that does not answer.
  */
 #include <dlfcn.h>
 #include <netdb.h>

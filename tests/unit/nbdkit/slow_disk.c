@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A slow disk: loaded into the server before the plugin, it keeps every
- * pwritev2 inside the call for as long as the file $RF_SLOW_GATE exists, and
- * makes $RF_SLOW_GATE.held so that the test knows one is there. Reads of a file
- * whose name ends as $RF_SLOW_GATE.reads says hang as long as that file exists. An
- * fdatasync that failed does not return while $RF_SLOW_GATE.told exists. The sector of a
- * quorum disk that $RF_SLOW_GATE.bad names, as OFFSET ERRNO, cannot be read until it has
- * been written.
- * What is tested is the plugin as it ships.
+ * Simulates a slow or faulty disk when preloaded into nbdkit, so that the plugin is tested
+ * unmodified. Files control the faults:
+ *
+ * - While $RF_SLOW_GATE exists, every pwritev2() blocks. A blocked call creates
+ *   $RF_SLOW_GATE.held to notify the test.
+ * - While $RF_SLOW_GATE.reads exists, reads hang for each file whose name ends in the letter
+ *   that it contains.
+ * - While $RF_SLOW_GATE.told exists, a failed fdatasync() does not return.
+ * - $RF_SLOW_GATE.bad contains "OFFSET ERRNO". That sector of a quorum disk is unreadable until
+ *   it is written.
  */
 #include <dlfcn.h>
 #include <errno.h>
@@ -46,7 +48,7 @@ static const char *name_of(int fd, char name[512])
 	return name;
 }
 
-/* The errno of the bad sector, if the range touches it. */
+/* Returns the errno of the bad sector if the range includes that sector, and otherwise 0. */
 static int bad_sector(int fd, off_t offset, size_t bytes, char path[512])
 {
 	const char *gate = getenv("RF_SLOW_GATE");
@@ -102,7 +104,7 @@ __attribute__((visibility("default"))) int fdatasync(int fd)
 	return rc;
 }
 
-/* One letter: the last one of the names of files that hang. */
+/* Returns true if the file name of `fd` ends in the letter stored in the file `path`. */
 static bool should_read_hang(int fd, const char *path)
 {
 	char name[512], letter = 0;
@@ -116,7 +118,7 @@ static bool should_read_hang(int fd, const char *path)
 	return *name && name[strlen(name) - 1] == letter;
 }
 
-/* Named in the object only: the header's own pread is an inline function. */
+/* An assembler label names this function pread, because the header defines pread() inline. */
 __attribute__((visibility("default"))) ssize_t shim_pread(int fd, void *buf, size_t bytes,
 							  off_t offset) __asm__("pread");
 

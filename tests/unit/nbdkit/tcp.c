@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The server on TCP (tcp.h). */
+/* Runs the NBD server in the background on a TCP port (see tcp.h). */
 #include "tcp.h"
 
 #include <arpa/inet.h>

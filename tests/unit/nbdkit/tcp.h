@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The server as it runs on a host of its own: on TCP, here of 127.0.0.1, in the background. */
+/* Runs the NBD server as in production, in the background and on TCP (127.0.0.1). */
 #ifndef RF_TESTS_UNIT_NBDKIT_TCP_H
 #define RF_TESTS_UNIT_NBDKIT_TCP_H
 
 #include "lab.h"
 
-uint16_t lab_port(void); /* that nobody listens on */
-/* options: more of nbdkit's. Its pid: it is no child of this process. */
+uint16_t lab_port(void); /* Returns a loopback TCP port that is not in use. */
+/*
+ * Starts nbdkit with the additional `options` and returns its PID. The server is not a child of
+ * the calling process.
+ */
 pid_t lab_background(const struct lab *lab, uint16_t port, const char *options);
 
 #endif
