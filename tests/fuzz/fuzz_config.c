@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Configuration text: refused with a line that says why, or inside all its bounds. */
+/*
+ * Fuzzes the configuration parser. It must either reject the text with an error message or
+ * return values that are all within their limits.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The control socket with arbitrary clients.
+ * Fuzzes a real control socket server with arbitrary client behaviour.
  *
- * One real server; each input is a script: clients come, ask properly or talk
- * nonsense, do not read, leave; roles change, work is cancelled, events happen.
- * What must hold: every packet from the daemon is one of control.h and whole;
- * each request gets one answer or the end of the connection; BEGIN and END take
- * turns and none is lost; nobody is called quiet who was begun and did not say so.
+ * Each input is a script. Clients connect, send valid or invalid requests, stop reading and
+ * disconnect, while roles change, work is cancelled and events occur. The fuzzer checks these
+ * properties:
+ *
+ * - Every packet from the daemon is a complete packet of control.h.
+ * - Each request gets exactly one reply, or the connection is closed.
+ * - BEGIN and END events alternate, and none is lost.
+ * - Work that has begun is not reported as stopped until its client has confirmed that.
  */
 #include <errno.h>
 #include <poll.h>

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * rf_core_step with arbitrary event sequences.
+ * Fuzzes rf_core_step() with arbitrary event sequences, on one node with disks in memory.
  *
- * One node, real memory as disks, the fuzzer's bytes decide what happens next:
- * time passes, operations end well, badly, late or never, records rot, peers'
- * slots and ballots appear, messages and answers of the fence come in any order.
- * Anything may happen that a hostile world can do; what must hold is inside the
- * core: its assertions, bounds of the effects, and no effect out of its duty.
+ * The input selects each event. Time passes, and disk operations succeed, fail, complete late
+ * or never complete. Records are corrupted, slots and ballots of peers appear, and messages and
+ * fence replies arrive in any order. The core must not fail an assertion, exceed the limits of
+ * its effects, or emit effects in the wrong order.
  */
 #include <errno.h>
 #include <stdio.h>

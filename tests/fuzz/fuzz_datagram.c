@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Datagrams before the seal is open. Anybody can send them: they must be refused
- * without overrun, and only what was sealed with an accepted key, once, comes
- * through, byte for byte.
+ * Fuzzes the decryption of datagrams, which any host on the network can send. Invalid datagrams
+ * must be rejected without a buffer overrun. A datagram that was encrypted with an accepted key
+ * must be delivered unchanged and only once.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Datagrams behind the seal: whatever decodes must encode to the same bytes. */
+/*
+ * Fuzzes the decoder for decrypted messages. Every message that decodes must encode to the same
+ * bytes.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 

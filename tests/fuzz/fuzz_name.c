@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Connection names and key files. Anybody who reaches the target can send a name:
- * only what was signed under an accepted key parses, and it parses to what was signed.
+ * Fuzzes the parsers of NBD connection names and key files. Any client that reaches the NBD
+ * server can send a name. A name must parse only if it was signed with an accepted key, and it
+ * must yield the values that were signed.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -1,13 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The target plugin's request path, without nbdkit.
+ * Fuzzes the request path of the nbdkit plugin, without nbdkit.
  *
- * A small formatted area on one or three disks in memory. The input is a script:
- * nodes write records of any content anywhere (rf_quorum_write), sectors rot, the
- * claim region is judged, volumes change hands in the latch; or the superblock
- * itself is of the fuzzer's making. What must hold is said again here in other
- * words: nobody writes another's record, nothing goes back, nobody is an owner
- * whom the disks do not name, no epoch is served after a later one.
+ * The quorum area is small and is stored on one or three disks in memory. The input is a script
+ * in which nodes write arbitrary records to any position (rf_quorum_write), sectors are
+ * corrupted, the claim region is checked, and the epoch lock changes owners. The input can also
+ * supply the superblock. Checks that are independent of the plugin's code verify these
+ * properties:
+ *
+ * - No node writes another node's record.
+ * - No record is replaced with an older one.
+ * - A node is accepted as the owner only if the disks name it.
+ * - No epoch is served after a later epoch.
  */
 #include <errno.h>
 #include <stdio.h>

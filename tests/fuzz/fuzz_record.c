@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Record codec: any bytes may stand on a disk. Decoders must not overrun, must
- * leave *out alone unless they say OK, and what they accept must encode to a
- * record that they accept again.
+ * Fuzzes the record decoders, because a disk can contain any bytes. A decoder must not overrun
+ * its buffer and must leave *out unchanged unless it succeeds. An accepted record must encode
+ * to a record that is accepted again.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rows that others wrote and people read: unfinished work as a quorum disk has it, and the
- * packets that tool and library take from the control socket. What is accepted has ends, fits,
- * and is the same after it was written again.
+ * Fuzzes the parsers for the list of unfinished work on a quorum disk, and for the control
+ * socket packets that the command and the library receive. Accepted data must have terminated
+ * strings, fit its buffers, and be unchanged after it is written and read again.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -1,35 +1,41 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * ringfence-protocol(7) on one disk and one volume: claim, superseded, exclusion,
- * renewal. `make check-model` explores every interleaving of two nodes,
- * then removes one rule after another and insists that spin finds the broken
- * promise. `make check-model-full` does three nodes and wider bounds.
+ * Models ringfence-protocol(7) for one disk and one volume, including claims, superseded
+ * leaders, fencing and lease renewal. `make check-model` explores every interleaving of two
+ * nodes. It then removes each rule in turn and requires spin to find a violation. `make
+ * check-model-full` uses three nodes and wider bounds.
  *
- * What can happen: a write lands at any time after it was submitted, or never;
- * its writer gives up or dies meanwhile and the write stays as a ghost; nodes
- * die anywhere and come back as a new incarnation; the epoch sector is written
- * arbitrarily late (a slow winner turns it back); the gate outlives its daemon
- * until the deadline; an admitted data write lands until GRACE after it.
- * A read is one step: its sectors are contiguous and it is judged at once, but
- * everything that follows from it may be arbitrarily late.
+ * The model checks two properties:
  *
- * Time: tick() is the only clock. Whatever a node does between two ticks takes
- * no time, so every order within a bound is explored. Counters run down or
- * stop at their bound; no absolute time exists, which keeps the space finite.
- * LEASE and GRACE are in ticks; equal clock rates (epsilon only adds to WAIT).
- * A slot's sequence number is not stored: `changed` says whether it moved since
- * the watcher last looked, which is all that anybody may ask about it.
+ * 1. The epochs of data writes on the medium never decrease.
+ * 2. Each epoch has only one owner.
  *
- * Left out on purpose: torn records (an unreadable record only stops a node),
- * several disks, target-side fences, hold and release, liveness: the simulator
- * has those.
+ * The model includes these faults:
  *
- * Promises: (1) writes land with epochs that never go back; (2) an epoch has
- * one owner, for ever.
+ * - A write reaches the disk at any time after its submission, or never. It remains pending (a
+ *   "ghost") if its writer times out or crashes.
+ * - Nodes crash at any point and restart as a new incarnation.
+ * - The epoch record is written arbitrarily late, so a slow winner can revert it.
+ * - A gate stays open until its deadline after its daemon has crashed. An admitted data write
+ *   can reach the medium up to GRACE after the deadline.
  *
- * -DNO_... removes one rule; tests/model/run lists them. 6's e+2 rule is
- * NO_BEYOND: two nodes suffice. A publishes 1 late over B's 2, while B, having
- * led and left, has moved its block on to instance 3, phase 1.
+ * A read is one step, because its sectors are contiguous and are evaluated together. Every
+ * action that follows from a read may be arbitrarily late.
+ *
+ * tick() is the only clock. Actions between two ticks take no time, so every order within a
+ * bound is explored. Counters count down or stop at their bound, and no absolute time exists,
+ * which keeps the state space finite. LEASE and GRACE are in ticks. All clocks run at the same
+ * rate, because epsilon only adds to WAIT. A slot's sequence number is not stored. Instead,
+ * `changed` records whether the slot has changed since the observer last read it, which is all
+ * that the protocol uses.
+ *
+ * The simulator covers what this model omits. That is torn records (an unreadable record only
+ * stops a node), several disks, fences at the storage, hold and release, and liveness.
+ *
+ * Each -DNO_... option removes one rule, and tests/model/run lists the options. NO_BEYOND
+ * removes the rule that a ballot for epoch e+2 supersedes epoch e. Two nodes are enough to show
+ * the violation. Node A writes epoch 1 late over node B's epoch 2, after B has led, left, and
+ * advanced its ballot to phase 1 of instance 3.
  */
 #ifndef N
 #define N 2		/* nodes */

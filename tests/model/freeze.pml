@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Sealing an area on three disks, by two changes at once (CHANGES in ringfence-protocol(7)).
+ * Models two concurrent changes that freeze a quorum area on three disks (CHANGES in
+ * ringfence-protocol(7)).
  *
- * A vote, a renewal and a committed state are one thing here: a record is written and the claim
- * region is read behind it, and that counts once a majority of disks has shown no seal. Nodes 0
- * and 1 seal for different successors, and each tries to cross to its own. Any disk may be
- * passed over by anybody. What must hold: there is one successor, and whoever crosses has seen
- * all that ever counts.
+ * The model treats votes, lease renewals and state commits alike. A node writes a record and
+ * then reads the claim region, and the write counts once a majority of disks has shown no
+ * freeze. Nodes 0 and 1 freeze the area for different new areas, and each tries to switch to
+ * its own. Any node may skip any disk. The model checks that only one new area is chosen, and
+ * that a node that switches has seen every write that ever counts.
  */
 #define DISKS 3
 #define HAS(set, d) ((set) >> (d) & 1)

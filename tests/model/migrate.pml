@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One volume moves from area A to area B while its owner goes on writing (CHANGES in
- * ringfence-protocol(7)). Time, ghosts, gates and oracles are those of claim.pml: read that
- * first. One disk; what several disks and two changes at once add is in seal.pml.
+ * Models one volume that moves from area A to area B while its owner continues to write
+ * (CHANGES in ringfence-protocol(7)). Time, delayed writes, gates and the checked properties
+ * are as in claim.pml, so read that file first. This model has one disk, and freeze.pml covers
+ * several disks and concurrent changes.
  *
- * A node seals its ballot in A at any moment. Whoever has joined A and finds it sealed crosses,
- * with its leadership: it carries the highest epoch into its ballot in B, then writes its slot
- * there. After that B is founded, and a node that starts joins B. Leases of A are longer.
+ * A node may freeze its ballot in A at any moment. A node that has joined A and finds it frozen
+ * switches to B and keeps its leadership. It copies the highest epoch to its ballot in B and
+ * then writes its slot there. After that, B is populated, and a node that starts joins B.
+ * Leases in A are longer than in B.
  *
- * -DNO_... takes one rule away.
+ * Each -DNO_... option removes one rule.
  */
 #define N 2
 #ifndef EPOCHS

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The seal against whoever holds a network card: short, foreign, forged and replayed
- * datagrams, each refused for its own reason and with nothing changed.
+ * Tests the encryption and authentication of datagrams. Short, foreign, forged and replayed
+ * datagrams must each be rejected with the correct reason and without any change of state.
  */
 #include <endian.h>
 #include <errno.h>

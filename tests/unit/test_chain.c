@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The chain of fences: the real program with `chain`, whose ways are this very test
- * (named as a driver, found through a wrapper of exec) in several characters.
+ * Tests the fallback between fence methods in the real fencer's `chain` mode. A wrapper of exec
+ * starts this test program as each method, and the driver name selects how the method behaves.
  */
 #include <errno.h>
 #include <fcntl.h>

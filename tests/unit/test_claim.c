@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rule SUPERSEDED, sentence by sentence, on claim.h: the one test that the kernel
- * gate, the target plugin, the daemon, the tool and the simulator share.
+ * Tests each condition of rule SUPERSEDED in claim.h. The kernel gate, the nbdkit plugin, the
+ * daemon, the ringfence command and the simulator all share that check.
  */
 #include "support.h"
 

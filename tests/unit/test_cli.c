@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The tool's parts that need neither a disk nor a cluster: values on the command
- * line, the walk over the records, timings, and the client of the control
- * socket against daemons that hang, close, or talk nonsense.
+ * Tests the parts of the ringfence command that need neither a disk nor a cluster. These are
+ * argument parsing, iteration over records and timing rules. The control socket client is
+ * tested against daemons that hang, disconnect or send invalid replies.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the tool says when the system refuses something. */
+/* Tests the text that the ringfence command prints for system errors. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

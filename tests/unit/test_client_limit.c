@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Seats at the control socket: who gets one, who loses his, and that he hears why. */
+/*
+ * Tests the connection limit of the control socket. The tests check which clients are accepted
+ * or disconnected at the limit, and that a rejected client receives the reason.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

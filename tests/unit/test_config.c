@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Configuration: what is read, and each error word by word. */
+/*
+ * Tests the configuration parser, including every key, the defaults, drop-in files and the
+ * exact text of each error.
+ */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <setjmp.h>

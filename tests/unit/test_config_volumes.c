@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Configuration: lists of devices, and what must hold among volumes. */
+/*
+ * Tests the parsing of device lists in the configuration, and the consistency checks between
+ * volumes.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

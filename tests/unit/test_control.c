@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The control socket: real sockets, hostile packets, slow readers. */
+/*
+ * Tests the control socket server over real sockets, with valid requests, malformed packets and
+ * slow readers.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The control socket: what a leader keeps, one change at a time. */
+/*
+ * Tests reading and changing a leader's stored state through the control socket. Only one
+ * change is processed at a time.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The core, alone in a small world. What the simulator's worlds do not bring about: a
- * slot that another incarnation took, a fence that knows a newer epoch, a fencer that is gone,
- * a health check that says no.
+ * Tests the protocol core as a single node, in situations that the simulator does not produce.
+ * These include a slot taken by another incarnation, a fence that knows a newer epoch, a dead
+ * fencer and a failed health check.
  */
 #include "core_harness.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Uptime: each counter of the core that could come to its end, or pass a power of two
- * where it is cut, begins just below it here. The leadership must not notice.
+ * Tests the protocol core after a long uptime. Each counter that can overflow or be truncated
+ * starts just below its limit, and passing the limit must not affect the leadership.
  */
 #include "core_harness.h"
 

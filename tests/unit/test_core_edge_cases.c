@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The core, alone in a small world. What should not be there: torn states, answers that
- * come too late or to nothing, more to say than there is room for.
+ * Tests the protocol core as a single node with unexpected input. This includes torn state
+ * records, late or unsolicited replies, and more effects than the effect list can hold.
  */
 #include "core_harness.h"
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The core on both sides of a change of its area, where few seeds of the simulator lead. */
+/*
+ * Tests the protocol core before and after a change of its quorum area, in situations that few
+ * simulator seeds reach.
+ */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What fails again and again: leaderships that end before they are active cost an epoch each,
- * so they are tried less and less often; and a trouble that is over is not told any more.
+ * Tests how the core handles repeated failures. Each leadership that fails before it becomes
+ * active uses up an epoch, so retries must back off. A fault that has cleared must stop being
+ * reported.
  */
 #include "core_harness.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The core, alone in a small world. Who leads, as status, hooks and metrics are told. */
+/* Tests which leader the protocol core reports to the status command, hooks and metrics. */
 #include "core_harness.h"
 
 #define LIFE 2000u

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What lies below a quorum disk, in a /sys of the test's own. */
+/* Tests the classification of the device stack below a quorum disk, using a fake sysfs tree. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Disk requests: real direct I/O on a file; and a socket pair in the place of a
- * device, whose other end answers when the test wants it to: the one way to make the
- * kernel keep a request for as long as we like.
+ * Tests disk requests with real direct I/O on a file. To simulate a hung device, some tests use
+ * a socket pair instead, because the kernel then keeps a request pending until the test answers
+ * it.
  */
 #include <fcntl.h>
 #include <linux/loop.h>

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The function that decides whether an old leader is excluded, and the identities it compares.
+/*
+ * Tests the function that decides whether a previous leader is fenced, and the comparison of
+ * the identities that it relies on.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/health/fault_notify.c and faults/faults.c: what the log says of a
- * volume, and when.
+/*
+ * Tests when the daemon logs a volume's faults, and with which text and level
+ * (daemon/health/fault_notify.c and daemon/faults/faults.c).
  */
 #include <stdarg.h>
 #include <stdio.h>

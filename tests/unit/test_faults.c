@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Unit tests of the fault table and daemon/faults/faults.c. They iterate over the table, so
- * they fail for a row that has no detector or no text. The core is replaced by its three views.
+ * Tests the fault table and daemon/faults/faults.c. The tests iterate over the table, so they
+ * fail for a row that has no detector or no text. Mocks of the core's three views replace the
+ * core.
  */
 #include <stdio.h>
 #include <string.h>

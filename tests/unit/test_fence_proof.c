@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What binds the application of a silent node? The leases that have run out do only where
- * a gate obeys them. */
+/*
+ * Tests which evidence proves that the application on an unresponsive node can no longer write.
+ * An expired lease is proof only if a gate enforces it.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's end of a fencer, against this very program in the part of fencers of
- * several characters: one that obeys, one that is late, one that dies, one that talks
- * nonsense.
+ * Tests the daemon's client for fencer processes. This test program also runs as the fencer,
+ * which either works correctly, replies late, exits or sends invalid replies.
  */
 #include <signal.h>
 #include <sys/socket.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The deadline of a stock gate, wherever its fencer stands still: against a kernel that counts
- * as dm-flakey does, from the load of a table. */
+/*
+ * Tests that a dm-flakey gate never stays open beyond its deadline, wherever its fencer is
+ * paused. The mock kernel counts time from the load of a table, as dm-flakey does.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

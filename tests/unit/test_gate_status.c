@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What a gate says of itself, up to the end of its counters. */
+/* Tests the parsing of a gate's status line, including counters at their maximum. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When a loaded gate may stay, although its line would be written otherwise now. */
+/*
+ * Tests when a loaded gate can be kept although its device-mapper table differs from the one
+ * that would be generated.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/health/handover_limit.c: a failover for bad health does not flap. */
+/*
+ * Tests that handovers caused by a failed health check do not flap
+ * (daemon/health/handover_limit.c).
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A hook that may not do what the service withholds by default: the log says what to do. */
+/*
+ * Tests that the log explains how to fix a hook that fails because the service denies it a
+ * capability by default.
+ */
 #include <linux/capability.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Hooks: real scripts, some of which do not want to end. */
+/* Tests the hook runner with real scripts, including scripts that refuse to exit. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

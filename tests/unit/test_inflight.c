@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* How long a write can be held below a device: stacks of disks in a sysfs made of files. */
+/*
+ * Tests the calculation of the maximum in-flight time of a write for various device stacks,
+ * using a fake sysfs tree.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

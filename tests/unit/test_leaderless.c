@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Unit tests of daemon/faults/leaderless.c and core/wait_reason.c: for each thing that keeps a
- * volume without a leader the words that people read, and the one that programs do.
+ * Tests daemon/faults/leaderless.c and daemon/core/wait_reason.c. For each reason why a volume
+ * has no leader, the tests check the message for people and the keyword for programs.
  */
 #include <stdlib.h>
 #include <string.h>

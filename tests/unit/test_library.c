@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * libringfence against a daemon that does what it is told: serves, ends a leadership,
- * hangs, dies, and answers with nonsense. What it is told lies in shared memory.
+ * Tests libringfence against a mock daemon that can serve requests, end a leadership, hang,
+ * exit or send invalid replies. The tests control the mock through shared memory.
  */
 #include <errno.h>
 #include <poll.h>

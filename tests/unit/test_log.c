@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The log never waits, says what it lost, and one line stays one line. Also notify. */
+/*
+ * Tests that logging never blocks, reports lost lines and keeps each message on one line. Also
+ * tests the notifications to the service manager.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>

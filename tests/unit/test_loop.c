@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The loop: nothing dropped, nothing nested, time kept. */
+/* Tests that the event loop loses no events, never nests callbacks and fires timers on time. */
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The loop on kernels that have less, or nothing: liburing is wrapped by the linker. */
+/*
+ * Tests the event loop on kernels with limited or no io_uring support. The linker wraps
+ * liburing to simulate these kernels.
+ */
 #include <arpa/inet.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/metrics/counters.c: what counts as a leader seen. */
+/* Tests which events daemon/metrics/counters.c counts as a new leader. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* One answer of several devices, with a driver that answers as the test says. */
+/*
+ * Tests how the fencer merges the results of several devices into one reply, using a mock
+ * driver.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

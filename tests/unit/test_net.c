@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Datagrams on a real network: two ends of a veth pair in a namespace of our own, so
- * that an interface can vanish and come back.
+ * Tests sending and receiving datagrams over a real veth pair. The pair is in a private network
+ * namespace, so that the tests can remove and restore an interface.
  */
 #include <arpa/inet.h>
 #include <net/if.h>

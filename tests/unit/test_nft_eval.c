@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Rules as nft 1.0.6 prints them for firewalld, ufw and by hand: what becomes of a heartbeat.
+/*
+ * Tests the evaluation of whether firewall rules drop heartbeats. The input is the output of
+ * nft 1.0.6 for rules from firewalld, from ufw and written by hand.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When is an incarnation of a node certainly over? Readings of a slot, and what follows. */
+/* Tests how a series of slot reads proves that an incarnation of a node has stopped writing. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Parameters of drivers. */
+/* Tests the parsing and validation of fence driver parameters. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

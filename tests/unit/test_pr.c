@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reservations against a simulated target (pr_target.h). */
+/* Tests the persistent reservation logic against a simulated SCSI target (pr_target.h). */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

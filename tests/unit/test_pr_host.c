@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Request counters in a fake sysfs tree, and the mark of a pending abort on a real file. */
+/*
+ * Tests the reading of request counters from a fake sysfs tree, and the marker for a pending
+ * abort on a real file.
+ */
 #include <fcntl.h>
 #include <ftw.h>
 #include <setjmp.h>

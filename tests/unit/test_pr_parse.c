@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What targets send of reservations, whole, cut off and hostile; and the paths of a
- * device, in a sysfs made of files. */
+/*
+ * Tests the parsers for reservation data from SCSI and NVMe targets with complete, truncated
+ * and malformed input. Also tests the discovery of a device's paths in a fake sysfs tree.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Real threads for the paths of a simulated target (pr_target.h), some of which take their
- * time, or for ever. */
+/*
+ * Tests the per-path threads of the reservation driver against a simulated target
+ * (pr_target.h). Some paths are slow or never respond.
+ */
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What the doctor says of targets with odd ways, and that he leaves nothing behind. */
+/*
+ * Tests the findings of the reservation probe of `ringfence doctor` for targets with various
+ * quirks. The probe must leave no key or reservation behind.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>

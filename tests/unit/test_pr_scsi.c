@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* PERSISTENT RESERVE IN within QEMU's transfer limit, against a fake SG_IO. */
+/* Tests against a mock SG_IO that PERSISTENT RESERVE IN stays within QEMU's transfer limit. */
 #include <errno.h>
 #include <scsi/sg.h>
 #include <setjmp.h>

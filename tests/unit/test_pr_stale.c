@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Takeovers while an older write may be under way, in the array or in the host. */
+/*
+ * Tests reservation takeovers while an older write may still be in flight in the array or in
+ * the host.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

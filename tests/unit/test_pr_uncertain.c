@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* When a takeover cannot know that older writes are gone, and what a stale one leaves. */
+/*
+ * Tests reservation takeovers that cannot prove that older writes have finished, and the keys
+ * that a stale takeover leaves behind.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>

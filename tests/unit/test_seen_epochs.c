@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Epochs that a host remembers outside the quorum disks. */
+/*
+ * Tests the file in which a host records, outside the quorum disks, the highest epochs that it
+ * has seen.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/control/status.c: what `status` calls the weakest link of a fence. */
+/* Tests what daemon/control/status.c reports as the weakest part of a volume's fence. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

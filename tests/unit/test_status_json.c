@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of tools/cli/status/status_json.c: JSON that is generated from the key table. */
+/* Tests the JSON that tools/cli/status/status_json.c generates from the key table. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The watchdog behind a table of calls: a device as the kernel would have it, which
- * says what was done to it. And the verdict whether it may be petted, and the record.
+ * Tests the watchdog code against a mock device that behaves like the kernel's and records each
+ * operation. Also tests the decision whether to pet the watchdog, and the record of a watchdog
+ * reset.
  */
 #include <errno.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Unit tests of daemon/watchdog/policy.c: what follows when the watchdog cannot be petted. */
+/* Tests how daemon/watchdog/policy.c reacts when the watchdog cannot be petted. */
 #include <errno.h>
 #include <linux/watchdog.h>
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The product's crossing (daemon/migrate/switch.c) blocks on its disks, so it runs on a stack
- * of its own: the world goes on during each read and write, and the daemon may die at any of
- * them.
+ * Runs the daemon's switch to a new quorum area (daemon/migrate/switch.c) in the simulator.
+ * That code blocks on disk I/O, so it runs on its own stack. The simulation continues during
+ * each read and write, and the daemon may be killed at any of them.
  */
 #include "daemon/migrate/switch.h"
 #include "sim.h"

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A program that uses the LUN directly, with the page cache and the request queue of its host.
- * No gate is involved. The fence is either expiry, or a reservation that refuses every host
- * except the one that registered last.
+ * Simulates a program that uses the LUN directly, together with its host's page cache and
+ * request queue. No gate is involved. The fence is either lease expiry, or a reservation that
+ * rejects every host except the one that registered last.
  *
- * The program only obeys signals, and needs some time to stop after SIGTERM. If it is
- * supervised, as by `ringfence run`, it is also killed a quarter of the grace after the last
- * deadline that its daemon reported. A write spends up to half of the grace in the queue. A
- * dirty page stays in the cache for several leases unless the fencer writes it back, and a
- * reader fills the cache again right after each flush.
+ * The program reacts only to signals, and needs some time to stop after SIGTERM. If it is
+ * supervised, as by `ringfence run`, it is also killed a quarter of the grace period after the
+ * last deadline that its daemon reported. A write spends up to half of the grace period in the
+ * queue. A dirty page stays in the cache for several leases unless the fencer writes it back,
+ * and a reader fills the cache again right after each flush.
  */
 #include "oracle.h"
 #include "sim.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Disks: a register per stride.
+ * Simulates the quorum disks, with one atomic register per stride.
  *
- * An operation has four moments, drawn when it is submitted: its write lands,
- * its write is complete, its read takes its sample, it is complete. They are in
- * this order; between them anything may happen to the others. When its deadline
- * comes first the core hears -ETIME, and the rest happens all the same.
+ * An operation has four stages, whose times are drawn at submission. The write reaches the
+ * disk, the write completes, the read samples the disk, and the operation completes. Other
+ * events can occur between the stages. If the operation times out, the core receives -ETIME,
+ * but the remaining stages still take place.
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A second host with somebody's node id: the last of the hosts, kept for this. */
+/*
+ * Simulates a second host that uses the ID of an existing node. The last host of the cluster is
+ * reserved for this purpose.
+ */
 #include "sim.h"
 
 void duplicate_node_toggle(struct sim *w)

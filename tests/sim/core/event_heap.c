@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The heap of things to come: by time, then by the order in which they were said. */
+/*
+ * Implements the simulator's event queue. Events are ordered by time, and then by the order in
+ * which they were scheduled.
+ */
 #include <stdlib.h>
 
 #include "sim.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Drawing the mix of a seed; the rules are in fault_mix.h. */
+/* Draws the mix of faults for a seed, within the limits described in fault_mix.h. */
 #include "fault_mix.h"
 
 #include <stdio.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What goes wrong, drawn by the weights of the mix; and how it all ends. */
+/*
+ * Injects random faults according to the weights of the fault mix, and clears all faults when
+ * the fault phase ends.
+ */
 #include <string.h>
 
 #include "oracle.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The gate at the host, its fencer, and the application that writes through it.
+ * Simulates the host's gate, its fencer, and the application that writes through the gate.
  *
- * One instance, one epoch: an instance that was shut never opens again, and a
- * new one needs that nobody has the old one open and nothing of it is in flight.
- * A write that was admitted lands within G, often at the very end of it; and the
- * application always tries one more write just before the deadline.
+ * Each gate instance serves one epoch and never reopens. A new instance can be created only if
+ * no process has the old one open and none of its writes is in flight. An admitted write
+ * reaches the medium within the grace period, often at its very end. The application always
+ * attempts one more write just before the deadline.
  */
 #include <errno.h>
 #include <string.h>

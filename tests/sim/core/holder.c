@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What outlives a daemon on a living host (daemon/restart): it tells the others, gives the life
- * to the next daemon, or shuts the gates and frees the slot. What it may do when is the
- * product's own code, core/checkpoint.c.
+ * Simulates the state holder process (daemon/restart), which outlives a crashed daemon. It
+ * notifies the other nodes, and then either passes the checkpoint to the next daemon or closes
+ * the gates and frees the slot. The decisions come from the real code in
+ * daemon/core/checkpoint.c.
  */
 #include <stdlib.h>
 

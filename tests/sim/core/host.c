@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Hosts: a clock, a boot, and one daemon process after another.
+ * Simulates the hosts. Each host has a clock and a boot ID, and runs one daemon at a time.
  *
- * A process is an rf_node on fresh memory with a fresh incarnation. It may die
- * between two events or at any port call of a step: what it had started by then
- * goes on without it.
+ * A daemon is an rf_node with fresh memory and a new incarnation. It may be killed between two
+ * events or at any port call of a step. Operations that it has already started continue without
+ * it.
  */
 #include <errno.h>
 #include <stdlib.h>

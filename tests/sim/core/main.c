@@ -2,8 +2,8 @@
 /*
  * rf-sim --seeds A..B [--jobs N] [--profile NAME] [--trace] [--nodes N] [--mutant NAME]
  *
- * Runs each seed in a world of its own; the first violation of a seed is printed
- * with the command that shows it again. Exit status 1 when there was one.
+ * Runs one independent simulation for each seed. Prints the first violation of a seed together
+ * with the command that reproduces it. Exits with status 1 if any seed had a violation.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * `ringfence change`, again and again, among the faults of any mix: to other disks, another
- * number of them and of nodes, another lease. Nobody is asked first, and the command does
- * nothing after its decision. Copying, sealing and crossing are the product's own code.
+ * Simulates repeated runs of `ringfence change` among the faults of any mix. A change can
+ * replace the disks and alter the number of disks, the number of nodes and the lease. The
+ * simulated command does not ask the nodes first and does nothing after its decision. Copying,
+ * freezing and switching use the real code.
  */
 #include "daemon/migrate/switch.h"
 #include "oracle.h"

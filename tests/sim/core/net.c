@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The network: loses, repeats, reorders, delays, cuts one way or both, replays. */
+/*
+ * Simulates a network that loses, duplicates, reorders, delays and replays datagrams. Links can
+ * fail in one or both directions.
+ */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* People, their hooks, and what runs under a leadership. */
+/* Simulates administrator commands, hooks, and the work that runs under a leadership. */
 #include <errno.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What happens goes to the oracles that it concerns. */
+/* Passes each event of the simulation to the oracles that check it. */
 #include "oracle.h"
 
 #include <stdlib.h>

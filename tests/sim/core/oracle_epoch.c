@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Oracle 3: an epoch is handed out once, to one incarnation, for ever; and ballots keep
- * their promises, over restarts too: on no disk does a single-writer record go
- * back, whoever's late write it was.
+ * Oracle 3 checks that each epoch is assigned only once and to only one incarnation, and that
+ * ballots keep their promises across restarts. It also checks that no delayed write replaces a
+ * single-writer record with an older version on any disk.
  */
 #include "oracle.h"
 

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Oracle 2: a fence or a takeover is reported only after the victim's last
- * possible write. Also what makes such reports true: a slot never says "closed"
- * while a gate of that node may pass writes, a gate opens only when the slot
- * says so, and whoever knows of a later epoch reports nothing under its own.
+ * Oracle 2 checks that a fence operation or a takeover is reported only after the fenced node's
+ * last possible write. It also checks the conditions that such reports rely on:
+ *
+ * - A slot never shows a closed gate while that gate can pass writes.
+ * - A gate opens only after the slot shows it as open.
+ * - A node that knows of a later epoch reports no result for its own epoch.
  */
 #include "oracle.h"
 

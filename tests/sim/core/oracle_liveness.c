@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Oracle 5: with disks, network and a majority healthy there is a leader of every
- * volume within the bound of ringfence-timing(7), and it stays. Also the manners
- * that have no other witness: one vote a round, one incarnation a node id, a leader
- * whose lease and hold time are over does not linger.
+ * Oracle 5 checks that, with healthy disks, network and a majority of nodes, every volume gets
+ * a leader within the bound of ringfence-timing(7) and keeps that leader. It also checks three
+ * rules that no other oracle covers. A node votes once per round, each node ID has one running
+ * incarnation, and a leader steps down when its lease and hold time have expired.
  */
 #include "oracle.h"
 

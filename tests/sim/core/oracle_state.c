@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Oracle 4: state that was acknowledged is read by every later leader. What a
- * leader has loaded counts as acknowledged: it acts on it.
+ * Oracle 4 checks that every later leader reads the state that was acknowledged. State that a
+ * leader has loaded also counts as acknowledged, because the leader acts on it.
  */
 #include <string.h>
 

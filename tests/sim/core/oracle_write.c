@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Oracle 1: writes that reach the medium carry epochs that never go back, and no
- * epoch is ever used by two incarnations. */
+/*
+ * Oracle 1 checks that the epochs of writes on the medium never decrease, and that no two
+ * incarnations write in the same epoch.
+ */
 #include "oracle.h"
 
 void oracle_write_landed(struct sim *w, uint32_t volume, uint32_t node, uint64_t incarnation,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records of a claim region that are lost for good, and what an operator does about it: all
- * nodes are stopped, what they had under way lands or dies, and a later epoch is opened by
- * the tool's own judgement (tools/cli/repair/new_epoch.c). Gates of the dead stay as they
- * are.
+ * Simulates the permanent loss of records in a claim region, and the administrator's repair.
+ * All nodes are stopped, their pending writes complete or are dropped, and the real repair code
+ * (tools/cli/repair/new_epoch.c) starts a later epoch. The gates of the stopped nodes are left
+ * as they are.
  */
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A quorum disk dies, and a blank one takes its place while nodes work: filled as `ringfence
- * repair --replace` does it (tools/cli/repair/resync.c), then used again by each node at a time
- * of its own.
+ * Simulates the replacement of a failed quorum disk with a blank one while the nodes run. The
+ * real code of `ringfence repair --replace` (tools/cli/repair/resync.c) fills the new disk, and
+ * each node then starts to use it at a different time.
  */
 #include <string.h>
 

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What growth costs: 3 to 128 nodes, 1 to 1,000 volumes, in calm weather. Disk
- * operations, bytes and datagrams per node and second; how long it takes until the
- * volumes of a dead leader are led again. An area holds 256 volumes at the most: 1,000
- * are four areas of 250, which share nothing but the daemon; one is simulated and its
- * rates are counted four times.
+ * Measures fault-free clusters of 3 to 128 nodes and 1 to 1,000 volumes. Reports the disk
+ * operations, bytes and datagrams per node and second, and the time to fail over all volumes of
+ * a dead leader. An area holds at most 256 volumes, so 1,000 volumes are four areas of 250 that
+ * share only the daemon. One of these areas is simulated, and its rates are multiplied by four.
  */
 #include "sim.h"
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* An array that keeps a copy of a quorum disk, and brings it back. */
+/* Simulates an array that takes a snapshot of a quorum disk and later restores it. */
 #include <stdlib.h>
 #include <string.h>
 

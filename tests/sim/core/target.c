@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Enforcement at the storage (rule SWITCH): an epoch is admitted after the target itself
- * has found it decided in the claim region; the switch waits for the writes that
- * it has let in. Writes of older epochs are refused, however late they come.
+ * Simulates fencing at the storage (rule SWITCH). The NBD server accepts an epoch only after it
+ * has found that epoch decided in the claim region. The switch to the new epoch waits for the
+ * writes already accepted. Writes of older epochs are rejected, however late they arrive.
  */
 #include "oracle.h"
 #include "sim.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The world: what is in it, and how time passes. */
+/* Builds the simulated cluster and runs its event loop in virtual time. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Files: every absolute path is one below the root of the machine, so that no daemon
- * reads or writes anything of the host that simulates it. Quorum disks are opened as
- * empty files there and read from the world; the watchdog is a device of the same kind.
+ * Simulates the daemon's file system calls. Every absolute path is mapped below the machine's
+ * root directory, so that no daemon touches the files of the real host. Quorum disks and the
+ * watchdog device are empty files in that directory, and the simulator serves their I/O.
  */
 #include <dirent.h>
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Time, processes, memory, and what a process asks about itself. */
+/* Simulates the daemon's library calls for clocks, processes, memory and process attributes. */
 #include <errno.h>
 #include <grp.h>
 #include <poll.h>

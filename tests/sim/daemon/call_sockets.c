@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Descriptors and sockets. Local sockets, events and epoll are the real kernel's, in which
- * no time passes; the network, timers, signals and the service manager are not.
+ * Simulates the daemon's calls on descriptors and sockets. Unix sockets, eventfd and epoll use
+ * the real kernel and take no virtual time. The network, timers, signals and the service
+ * manager are simulated.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What a daemon starts. A fencer speaks the messages of ringfence/fence.h for the gates of
- * tests/sim/core; the hook runner those of daemon/hooks/protocol.h, and its hooks take their
- * time; the helpers are the daemon's own code, called when something is asked of them.
+ * Simulates the daemon's child processes. A fencer implements the protocol of ringfence/fence.h
+ * for the gates of tests/sim/core. The hook runner implements daemon/hooks/protocol.h, and its
+ * hooks take virtual time. Helper processes run the daemon's real code whenever they receive a
+ * request.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* People: at the control socket of a daemon, and with signals. */
+/* Simulates clients that use a daemon's control socket or send signals to the daemon. */
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A cluster of three hosts, and one day after the other. An hour is half an hour of peace,
- * one fault, the time until everything is well again, and peace again.
+ * Runs a cluster of three hosts for the requested number of days. Each hour consists of half an
+ * hour without faults, one fault, the recovery, and another fault-free period.
  */
 #include <inttypes.h>
 #include <string.h>

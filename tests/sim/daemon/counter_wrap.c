@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * An old cluster: what counts in it stands shortly before the end of 32 bits, or where
- * milliseconds, signed numbers or doubles end, and passes it within the first day.
+ * Makes a new cluster look old. Counters and clocks start just below the limits of 32-bit
+ * values, millisecond counts, signed numbers or doubles, and pass those limits within the first
+ * day.
  */
 #include <string.h>
 

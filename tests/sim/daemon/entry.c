@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The only file of the shared object that is no part of ringfenced: the way in, and what
- * the simulator hears of a daemon before it reaches a socket. The linker turns the
- * daemon's calls of these functions here, and __real_NAME to the daemon's own.
+ * Connects ringfenced to the simulator, and is the only file in the shared object that is not
+ * part of the daemon. It provides the entry point and reports the daemon's activity before it
+ * reaches a socket. The linker redirects the daemon's calls to the __wrap_NAME functions, and
+ * __real_NAME to the daemon's own functions.
  */
 #include "entry.h"
 #include "ringfence/control.h"

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One fault an hour. All of them come before one comes again; most are those of
- * tests/sim/core, which a daemon meets here with its files, sockets and children around it.
+ * Injects one fault per hour, and uses every kind of fault before it repeats one. Most faults
+ * come from tests/sim/core, but in this simulator they hit a complete daemon with its files,
+ * sockets and child processes.
  */
 #include <signal.h>
 #include <stdlib.h>

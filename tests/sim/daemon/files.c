@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Files: a directory for the run, in it a root for each machine. Key and area are made by
- * `ringfence` of the same build, before time begins.
+ * Creates a directory for the run, with a root directory for each machine. The `ringfence`
+ * command of the same build creates the key and the quorum area before the simulation starts.
  */
 #include <dirent.h>
 #include <errno.h>

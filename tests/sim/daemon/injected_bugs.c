@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Faults planted into the daemon of node 2, after some minutes: each must be reported, or
- * the days that pass without a finding say nothing (tests/sim/daemon/check-injected-bugs).
+ * Injects a bug into the daemon of node 2 after a few minutes. The checks must report each of
+ * these bugs, or a run without findings would prove nothing (see
+ * tests/sim/daemon/check-injected-bugs).
  */
 #include <signal.h>
 #include <stdlib.h>

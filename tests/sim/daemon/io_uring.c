@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * io_uring, as far as daemon/io/loop.c asks it: the rings are memory that liburing's own
- * inline functions work on. Their indices begin shortly before they wrap.
+ * Simulates the parts of io_uring that daemon/io/loop.c uses. The rings are plain memory on
+ * which liburing's inline functions operate. The ring indices start just before they wrap.
  */
 #include <errno.h>
 #include <liburing.h>

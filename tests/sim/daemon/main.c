@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Options, clusters side by side, and what is printed of them. */
+/*
+ * Parses the options of the daemon simulator, runs the clusters in parallel and prints the
+ * results.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What people and scripts do all day: once a minute somebody asks, keeps something, or
- * reloads. While all is well every answer must be the right one.
+ * Simulates the routine requests of administrators and scripts. Once a minute, a client sends a
+ * query, stores data or reloads the configuration. While no fault is active, every reply must
+ * be correct.
  */
 #include <inttypes.h>
 #include <stdarg.h>

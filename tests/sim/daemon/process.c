@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The process of a daemon: a copy of the shared object with its own globals, main() on a
- * stack of its own, and everything given back when it ends, as a kernel does.
+ * Simulates a daemon process. Each process is a copy of the shared object with its own global
+ * variables, and runs main() on its own stack. All its resources are released when it exits, as
+ * the kernel would do.
  */
 #include <dlfcn.h>
 #include <errno.h>

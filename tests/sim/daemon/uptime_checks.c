@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What must not grow with uptime, stand still, or be late: measured of each daemon while
- * all is well. The oracles of tests/sim/core judge everything else.
+ * Checks each daemon during fault-free periods for growing resource usage, stalled heartbeats
+ * and late replies. The oracles of tests/sim/core check all other properties.
  */
 #include <inttypes.h>
 #include <malloc.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * `ringfence run` on every host: work that begins when the daemon says so, and that takes
- * its time to end. The daemon releases nothing before it is quiet.
+ * Simulates `ringfence run` on every host. The work starts when the daemon requests it and
+ * needs some time to stop. The daemon must not release the volume before the work has stopped.
  */
 #include <stdlib.h>
 

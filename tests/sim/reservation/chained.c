@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The real fence/fencer/chain/chain.c on one host of a schedule, with its ways: the reservation
- * driver of that host, and a gate that does what it is told, sometimes late. Here are the
- * sockets between them, and the processes that the chain starts.
+ * Runs the real fence/fencer/chain/chain.c on one simulated host. The chain's methods are the
+ * host's reservation driver and a mock gate that sometimes replies late. This file simulates
+ * the processes that the chain starts and the sockets between them.
  */
 #include <errno.h>
 #include <fcntl.h>

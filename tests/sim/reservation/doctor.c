@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `ringfence doctor` on any host at any time: test keys that come and go
- * (fence/fencer/reservation/probe.c). */
+/*
+ * Simulates `ringfence doctor`, which may register and remove test keys on any host at any time
+ * (fence/fencer/reservation/probe.c).
+ */
 #include "fence/fencer/driver.h"
 #include "fence/fencer/reservation/reservation.h"
 #include "world.h"

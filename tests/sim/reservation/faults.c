@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* What may go wrong in a schedule, and when. */
+/* Draws the fault mix of a run and injects its faults at random times. */
 #include <stdio.h>
 
 #include "world.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Virtual time, and programs that stand still in it. */
+/* Implements virtual time, and the fibers that let simulated programs block in virtual time. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

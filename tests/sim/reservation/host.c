@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A host: its fencer with the real driver, a daemon that claims epochs as they are decided
- * and asks for them, and writers that never ask.
+ * Simulates a host. It has a fencer that runs the real driver, a daemon that requests a grant
+ * for each epoch that it wins, and writers that never check for permission.
  */
 #include <stdio.h>
 #include <stdlib.h>

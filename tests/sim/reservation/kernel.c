@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The system calls that the driver makes, answered as Linux answers them (the program is
- * linked with --wrap): one attempt for each command, see fence/fencer/reservation/scsi.c and
- * fence/fencer/reservation/nvme.c.
+ * Simulates the reservation driver's system calls with the results that Linux returns. The
+ * program is linked with --wrap. Each command gets one attempt (see
+ * fence/fencer/reservation/scsi.c and fence/fencer/reservation/nvme.c).
  */
 #include <errno.h>
 #include <linux/nvme_ioctl.h>

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * rf-sim-reservation --seeds A..B [--jobs N] [--trace] [--rough] [--luns] [--queues]
- *            [--mutant NAME | --mutants]
+ *                    [--mutant NAME | --mutants]
  *
- * Each seed is a schedule in a world of its own (world.h). The first violation of a seed is
- * printed with the command that shows it again; exit status 1 when there was one.
+ * Runs one independent simulation for each seed (see world.h). Prints the first violation of a
+ * seed together with the command that reproduces it. Exits with status 1 if any seed had a
+ * violation.
  *
- * --mutants, in a build with -DRF_MUTANT=rf_mutant: with one rule of the driver gone after the
- * other some seed must break, and be clean with all of them.
+ * --mutants needs a build with -DRF_MUTANT=rf_mutant and disables each rule of the driver in
+ * turn. For each rule, some seed must fail without the rule and pass with it.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * What must hold: once an epoch is granted (EVICT or GRANT answered OK), no write of an
- * older one lands. Two things that no driver can prevent are told apart and counted
- * (ringfence-reservation(7)): a registration that a stale host makes after the grant, and
- * writes between the restart of a target that forgets and the leader's next look. So are the
- * two races that target.c marks. A write also must not be admitted by a key whose epoch was
- * claimed after the write was submitted, if another host has led in between.
+ * Checks that no write of an older epoch reaches the medium after an epoch has been granted,
+ * which means that EVICT or GRANT returned OK.
+ *
+ * Two cases that no driver can prevent are counted instead of reported
+ * (ringfence-reservation(7)). A stale host may register after the grant, and a target that
+ * loses its reservations in a restart accepts writes until the leader's next check. The two
+ * races that target.c marks are also only counted.
+ *
+ * A write must also not be accepted under a key whose epoch was claimed after the write was
+ * submitted, if another host has led in between.
  */
 #include <stdarg.h>
 #include <stdio.h>

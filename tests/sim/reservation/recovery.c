@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * After the faults: everything works again, and then takeovers must, too. Twice, each by
- * somebody else, and the second time nobody has a reason to wait for anything.
+ * Checks that takeovers succeed after all faults have cleared. Two different hosts take over in
+ * turn, and the second takeover must not wait for the grace period.
  */
 #include "fence/fencer/driver.h"
 #include "world.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One attempt to have a command done, as Linux's SCSI layer sees it: it is carried out and
- * answered; or it never arrives; or its answer is lost; or it is carried out after the host
- * has given it up. What a program is told in the last three is the same.
+ * Simulates one attempt to run a command in the Linux SCSI layer. The command may complete
+ * normally, be lost, lose its response, or run after the host has given up on it. The calling
+ * program cannot distinguish the last three cases.
  */
 #include <stdlib.h>
 #include <string.h>

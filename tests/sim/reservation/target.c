@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * One logical unit that keeps the rules of SPC-4, 5.13 (persistent reservations): a
- * registration belongs to an I_T nexus; PREEMPT removes those of a key, AND ABORT their
- * commands, too; who is preempted hears it by a unit attention, and a command that meets
- * one is not carried out. Between the removal and the end of the abort there is time.
+ * Simulates one logical unit with the persistent reservations of SPC-4, 5.13. A registration
+ * belongs to an I_T nexus. PREEMPT removes the registrations of a key, and PREEMPT AND ABORT
+ * also aborts their commands, which takes additional time. A preempted nexus gets a unit
+ * attention, and the command that receives it is not executed.
  *
  * A write may stall in the back end. It cannot be cancelled then, and an abort waits for it.
- * With mix.aborts_by_key the target behaves like Linux's (see fence/fencer/reservation/drain.c
- * and aborts.c).
+ * With mix.aborts_by_key, the target behaves like the Linux target (see
+ * fence/fencer/reservation/drain.c and aborts.c).
  *
- * As NVMe it has the same rules with a host in the place of a nexus, and no attentions.
+ * In NVMe mode, the same rules apply per host instead of per nexus, without unit attentions.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* fence/fencer/worker.h with fibers for threads. */
+/* Implements fence/fencer/worker.h with fibers instead of threads. */
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writers that never ask for permission, and the host's block layer below them. This file
- * replaces fence/fencer/reservation/host_activity.c.
+ * Simulates writers that never check for permission, and the host's block layer below them.
+ * This file replaces fence/fencer/reservation/host_activity.c.
  *
  * A writer pauses while all its writes would be rejected, and resumes as soon as its host is
  * registered. While the host's queue is stalled, writes wait there without being counted, as in

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Commands: what happens to nodes, disks, networks, gates; and what people do. */
+/*
+ * Implements the scenario commands that act on nodes, disks, the network and gates, and those
+ * that simulate an administrator.
+ */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Expectations: what must, and what must not, have been said; how things are. */
+/*
+ * Implements the scenario expectations, which check the logged decisions and the current state
+ * of the cluster.
+ */
 #include <stdlib.h>
 #include <string.h>
 

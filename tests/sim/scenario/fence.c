@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * `ringfence fence --wait` in a script: the tool's own judgement
- * (tools/cli/fence/node_stopped.c) on readings of the slot. What it reports must be true from
- * then on (oracle 2).
+ * Simulates `ringfence fence --wait` in a scenario by passing reads of the slot to the
+ * command's real code (tools/cli/fence/node_stopped.c). Once that code reports the node as
+ * stopped, the node must not be able to write (oracle 2).
  */
 #include <string.h>
 

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Patterns over what was said: words in any order, each of which must hold.
+ * Matches a pattern against a logged decision. A pattern consists of words in any order, and
+ * every word must match:
  *
- *   n2                who said it
- *   excluded          which decision
- *   epoch=3           a field is so
- *   took_ms<=5, >=    a field is at most, at least
- *   ways~closed       a field contains
+ * - "n2" selects the node that logged the decision.
+ * - "excluded" is the name of the decision.
+ * - "epoch=3" requires a field to have this value.
+ * - "took_ms<=5" and "took_ms>=5" set a limit for a field.
+ * - "ways~closed" requires a field to contain this text.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Records on the disks: what they say, and special starting points. */
+/*
+ * Implements the scenario commands that check, write and corrupt records on the disks, and the
+ * command that sends a crafted datagram.
+ */
 #include <string.h>
 
 #include "daemon/node/decision_text.h"

@@ -3,13 +3,13 @@
  * rf-scenario [--transcript] [--trace] [--without RULE] SCRIPT...
  * rf-scenario --kills [--outcomes] SCRIPT...
  *
- * Runs each script in a world of its own and prints one line of TAP for it. A
- * script that fails is shown with all that was said, up to the first mismatch.
- * --trace shows each operation of the world, too.
+ * Runs each script in its own simulation and prints one TAP line for it. For a failed script,
+ * prints all logged decisions up to the first mismatch. --trace also prints each simulated
+ * operation.
  *
- * --kills, in a build with mutants: each script must fail under each rule that
- * its header names in a line "# kills: RULE...", and pass without. With --outcomes
- * not what is said counts but what comes of it: an oracle of outcomes must break.
+ * --kills needs a build with mutants. Each script must pass with all rules enabled, and must
+ * fail without each rule that its header lists in a line "# kills: RULE...". With --outcomes, a
+ * failed expectation is not enough, and an oracle must report a harmful outcome.
  */
 #include <errno.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Words of a script's line, as names, numbers and times. */
+/* Parses the words of a script line as names, numbers and times. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The server as it runs for years: in the background, on TCP, with hosts that vanish. */
+/*
+ * Tests the NBD server as it runs in production, in the background and on TCP. The tests cover
+ * keepalive for unreachable clients, graceful shutdown, and disk access after the fork.
+ */
 #include "tcp.h"
 
 #include <signal.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The fencer on a busy host: the server's answers are there before it looks for them. */
+/*
+ * Tests that the fencer connects without delay when the server's replies arrive before the
+ * fencer polls for them, as happens on a busy host.
+ */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>

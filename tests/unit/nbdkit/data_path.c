@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The server must not serve stale data, confirm lost writes or execute late writes. */
+/*
+ * Tests that the NBD server does not serve stale data, confirm lost writes or execute late
+ * writes.
+ */
 #include "lossy_medium.h"
 #include "fixture.h"
 #include "tcp.h"

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The latch alone, under threads (epoch_lock.h): what a change of epoch promises. */
+/*
+ * Tests the epoch lock (epoch_lock.h) with concurrent threads. A change of epoch must drain the
+ * writes of the old epoch and reject later ones.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

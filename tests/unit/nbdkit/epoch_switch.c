@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The fence at the target (rule SWITCH): who may write, and what a switch proves. */
+/*
+ * Tests fencing in the NBD server (rule SWITCH). The tests check which connections may write,
+ * and that no write of an older epoch completes after a switch.
+ */
 #include "fixture.h"
 
 #include <errno.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The fencer process and its drivers, as the daemon talks to them (fence.h). */
+/*
+ * Tests the real fencer process and its drivers through the protocol that the daemon uses
+ * (fence.h).
+ */
 #include "fencer_harness.h"
 #include "fixture.h"
 #include "lossy_medium.h"

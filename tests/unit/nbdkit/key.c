@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Key files and connection names (key.h). */
+/* Tests the loading of key files, and the signing and parsing of connection names (key.h). */
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>

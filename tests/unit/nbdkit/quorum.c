@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The quorum export: the matrix of who may write what over what (quorum.h). */
+/*
+ * Tests the quorum export of the NBD server (quorum.h). For each record kind, the tests check
+ * which node may write it and which existing contents it may replace.
+ */
 #include "lab.h"
 
 #include <errno.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The judge of quorum writes and the map of the area, by many random records
- * (quorum.h, daemon/lib/area/open.h). Whatever passes must be the connection's own and must
- * take nothing back; said again here in other words than the judge's.
+ * Tests the validation of quorum writes and the map of the area with many random records
+ * (quorum.h, daemon/lib/area/open.h). An independent check verifies that each accepted record
+ * belongs to the connection's node and does not replace newer data.
  */
 #include <stdarg.h>
 #include <stddef.h>

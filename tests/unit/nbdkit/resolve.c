@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A server by its name, with several addresses and without DNS; and by TLS. */
+/*
+ * Tests how the fencer connects to an NBD server by host name, with several addresses or with
+ * DNS unavailable. Also tests connections with TLS.
+ */
 #include "fencer_harness.h"
 #include "tcp.h"
 

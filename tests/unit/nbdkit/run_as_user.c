@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* nbdkit -u USER: whose key file it takes, and that it hears of changed keys. */
+/*
+ * Tests which key file owners the plugin accepts under `nbdkit -u USER`, and that the plugin
+ * detects changed keys.
+ */
 #include "fixture.h"
 
 #include <stdio.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A target that does not serve the volume, for whatever reason: the daemon hears of it before
- * it claims. */
+/*
+ * Tests that the fencer notifies the daemon, before any claim, if the NBD server does not serve
+ * the volume.
+ */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A target that starts: what it takes up again, and what it finds wrong. */
+/*
+ * Tests the start of the NBD server. The tests check which state it restores and how it handles
+ * missing, corrupt, truncated or rolled-back disks.
+ */
 #include "fixture.h"
 
 #include <stdio.h>

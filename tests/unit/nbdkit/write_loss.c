@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writes that the medium lost. Linux tells of it once (fsync(2), errseq_t); the
- * target remembers it until somebody has looked.
+ * Tests how the NBD server handles writes that the medium has lost. Linux reports such a loss
+ * only once (fsync(2), errseq_t), so the server must remember it until an administrator clears
+ * it.
  */
 #include "lab.h"
 #include "lossy_medium.h"
