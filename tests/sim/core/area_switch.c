@@ -19,7 +19,10 @@ struct area_switch {
 	char stack[256 << 10];
 };
 
-/* False: it fails. What was under way at the death still lands. */
+/*
+ * Waits for one simulated disk operation and returns false if it fails. An operation that is in
+ * flight when the daemon dies still takes effect.
+ */
 static bool wait_for_disk_io(struct sim *w, struct area_switch *x, uint32_t disk)
 {
 	uint64_t ns = rng_range(&w->rng, w->mix.io_ns / 8, w->mix.io_ns);
@@ -29,7 +32,8 @@ static bool wait_for_disk_io(struct sim *w, struct area_switch *x, uint32_t disk
 		return false;
 	if (faults && !rng_below(&w->rng, 150))
 		ns = rng_below(&w->rng, w->super.timing.inflight_ms * RF_MS_NS);
-	if (faults && w->now + ns > w->mix.faults_ns) /* it ends with the other faults */
+	/* The delay must not outlast the fault phase. */
+	if (faults && w->now + ns > w->mix.faults_ns)
 		ns = w->mix.faults_ns - w->now;
 	x->dead = faults && !rng_below(&w->rng, 150);
 	schedule_event(w, w->now + ns, EV_SWITCH_IO, x->host->index, 0, 0, 0);
@@ -81,7 +85,8 @@ struct area_store area_store(struct sim *w, uint32_t area_index, struct area_swi
 		x};
 }
 
-static struct area_switch *starting_switch; /* makecontext(3) passes no pointer */
+/* This is global because makecontext(3) cannot pass a pointer. */
+static struct area_switch *starting_switch;
 
 static void run_area_switch(void)
 {

@@ -35,8 +35,6 @@ static void schedule_direct_step(struct sim *w, struct host *h, uint32_t volume,
 		       stamp.incarnation);
 }
 
-/* ---- queue and cache ---- */
-
 static void queue_write(struct sim *w, struct host *h, uint32_t volume, struct stamp stamp)
 {
 	uint64_t delay = rng_edge(&w->rng, 1000, grace_ns(w) / 2);
@@ -50,7 +48,8 @@ static void dirty_page(struct sim *w, struct host *h, uint32_t volume)
 	struct direct *d = &h->gate[volume].direct;
 
 	if (d->dirty.epoch)
-		return; /* the oldest page is the dangerous one */
+		return; /* Only the oldest dirty page is tracked, because it is the most
+			   dangerous one. */
 	d->dirty = d->program;
 	schedule_direct_step(w, h, volume, w->now + DIRTY_LEASES * lease_ns(w),
 			     STEP_KERNEL_WRITEBACK, d->dirty);
@@ -97,8 +96,6 @@ static void land_write(struct sim *w, struct host *h, uint32_t volume, struct st
 	oracle_landed(w, volume, h->id, stamp.incarnation, stamp.epoch);
 }
 
-/* ---- the program ---- */
-
 static void send_sigterm(struct sim *w, struct direct *d)
 {
 	uint64_t most = w->phase == PHASE_FAULTS ? w->mix.stop_ns : 0;
@@ -107,8 +104,11 @@ static void send_sigterm(struct sim *w, struct direct *d)
 		d->stop_at = w->now + (w->mix.scripted ? most : rng_edge(&w->rng, 0, most));
 }
 
-/* As libringfence does. A reservation refuses the program once another host leads, so it may
- * run for as long as its daemon waits for it. */
+/*
+ * Updates the program's deadline as libringfence does. A reservation rejects the program's
+ * writes once another host leads, so the program may then run for as long as its daemon waits
+ * for it.
+ */
 static void follow_deadline(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct direct *d = &h->gate[volume].direct;
@@ -181,8 +181,6 @@ bool direct_cancel(struct sim *w, struct host *h, const struct rf_effect *cancel
 	return true;
 }
 
-/* ---- the fencer ---- */
-
 void direct_describe_fence(struct sim *w, struct host *h)
 {
 	bool is_reserved = w->mix.direct == DIRECT_RESERVATION;
@@ -202,7 +200,10 @@ void direct_describe_fence(struct sim *w, struct host *h)
 	}
 }
 
-/* The fencer outlives its daemon for the passes of the last lease. */
+/*
+ * Runs one flush pass. The fencer continues the passes of the last lease after its daemon has
+ * died.
+ */
 static void make_pass(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct direct *d = &h->gate[volume].direct;
@@ -227,7 +228,7 @@ void direct_set_deadline(struct sim *w, struct host *h, uint32_t volume, uint64_
 		make_pass(w, h, volume);
 }
 
-/* Registering also aborts the writes of the host that held the reservation. */
+/* Gives the reservation to this host, which also aborts the writes of the previous holder. */
 static uint32_t register_host(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch)
 {
 	struct target *lun = &w->target[volume];
@@ -264,7 +265,7 @@ void direct_event(struct sim *w, const struct sim_event *e)
 	if (step == STEP_LAND)
 		land_write(w, h, volume, (struct stamp){e->b, e->c});
 	if (e->a >> 24 != (h->boot & 0xff))
-		return; /* the program, the cache and the fencer are gone after a reboot */
+		return; /* A reboot discards the program, the cache and the fencer. */
 	if (step == STEP_LAND) {
 		d->queued--;
 		finish_waiting(w, h, volume);

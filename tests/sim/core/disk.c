@@ -14,10 +14,9 @@
 #include "oracle.h"
 #include "sim.h"
 
-#define QUICK_NS 3000000ull         /* shorter ones happen at one moment, their end */
-#define FOREVER_NS 1800000000000ull /* half an hour */
-
-/* ---- cells ---- */
+/* An operation shorter than this takes effect entirely at its completion. */
+#define QUICK_NS 3000000ull
+#define FOREVER_NS 1800000000000ull /* An operation that hangs takes half an hour. */
 
 uint8_t *disk_cell(struct sim *w, uint32_t disk, uint64_t offset)
 {
@@ -71,7 +70,7 @@ static void format_disk(struct sim *w, uint32_t d)
 		format_volume(w, d, v);
 }
 
-/* A new area in the place of the old one: what was in flight still lands. */
+/* Formats a new area over the old one. Writes that are in flight still reach the disks. */
 void disks_format(struct sim *w)
 {
 	w->area++;
@@ -112,8 +111,6 @@ void disks_reset(struct sim *w)
 		w->op_free = w->op[i];
 	}
 }
-
-/* ---- operations ---- */
 
 static struct disk_op *alloc_disk_op(struct sim *w)
 {
@@ -162,8 +159,11 @@ static uint64_t base_latency(struct sim *w)
 	return rng_range(&w->rng, a->io_ns / 8, a->io_ns);
 }
 
-/* One condition of disk or path, as extra latency of what begins at `at`. (In drawn worlds each
- * part of a chain waits as if it began at once: every seed would be another world.) */
+/*
+ * Returns the extra latency that a disk or path fault adds to an operation that starts at `at`.
+ * In random runs, each part of a chain waits as if it started immediately, because changing
+ * that would alter the run of every seed.
+ */
 static uint64_t path_extra_latency(struct sim *w, const struct path *p, uint64_t at)
 {
 	uint64_t extra = 0;
@@ -237,7 +237,7 @@ static uint64_t sector_delay(struct sim *w, const struct disk_op *op)
 	return rng_range(&w->rng, 0, 4ull * w->super.timing.lease_ms * RF_MS_NS);
 }
 
-/* Draw the four moments. */
+/* Draws the times of the operation's four stages. */
 static void schedule_op_times(struct sim *w, struct host *h, struct disk_op *op)
 {
 	struct rng *r = &w->rng;
@@ -256,14 +256,17 @@ static void schedule_op_times(struct sim *w, struct host *h, struct disk_op *op)
 		op->sample = op->wrote_at;
 	if (op_fails(w, h, op) || error) {
 		op->status = -EIO;
-		/* a failed write may have landed all the same, or land a while later */
+		/* A failed write may still reach the disk, immediately or some time later. */
 		op->dropped = w->mix.scripted || rng_below(r, 2);
 		if (op->writes && !op->dropped && rng_below(r, 2))
 			op->land = op->end + rng_below(r, w->super.timing.grace_ms * RF_MS_NS);
 	}
 }
 
-/* A state is longer than a sector: it may be torn when its writer dies now. */
+/*
+ * Sometimes kills a daemon during a state write. A state is larger than a sector, so the write
+ * can then be torn.
+ */
 static void maybe_kill_state_writer(struct sim *w, struct host *h, const struct disk_op *op)
 {
 	uint64_t offset = (uint64_t)op->write_stride * w->super.id.stride_bytes;
@@ -313,8 +316,6 @@ int disk_submit(struct sim *w, struct host *h, const struct rf_effect *e)
 	return 0;
 }
 
-/* ---- what happens to the medium ---- */
-
 static void apply_write(struct sim *w, struct disk_op *op)
 {
 	uint8_t *cell = w->disk[op->disk].cells + (size_t)op->write_stride * w->cell_bytes;
@@ -325,7 +326,7 @@ static void apply_write(struct sim *w, struct disk_op *op)
 	oracle_disk(w, op, cell);
 	memcpy(cell, op->data, op->data_len);
 	if (op->torn)
-		memset(cell + 256, 0xa5, 64); /* the checksum will tell */
+		memset(cell + 256, 0xa5, 64); /* A torn record fails its checksum. */
 	if (w->disk[op->disk].bad[op->write_stride] != 3)
 		w->disk[op->disk].bad[op->write_stride] = 0;
 }
@@ -359,12 +360,13 @@ static void sample_read(struct sim *w, struct disk_op *op)
 			memset(op->cells + (size_t)i * w->cell_bytes, 0, w->cell_bytes);
 		lost += bad == 1 || bad == 3;
 	}
-	/* as daemon/io/disk.c: zeros for what the disk cannot read among what it can */
+	/*
+	 * As in daemon/io/disk.c, unreadable strides read as zeros unless all strides are
+	 * unreadable.
+	 */
 	if (lost == op->read_count && !op->status)
 		op->status = -EIO;
 }
-
-/* ---- telling the core ---- */
 
 static void expand_read_cells(struct sim *w, const struct disk_op *op)
 {
@@ -401,10 +403,12 @@ static void finish_op(struct sim *w, struct disk_op *op)
 {
 	struct disk_op done = *op;
 
-	/* the core may submit again from inside: free it first, cells stay valid
-	 * until they are expanded, at once */
+	/*
+	 * Free the operation first, because the core may submit another one from its callback.
+	 * The cells remain valid because notify_core() copies them immediately.
+	 */
 	if (op->writes && !op->landed && !op->orphan && op->land > w->now) {
-		op->orphan = true; /* it failed, and yet it lands */
+		op->orphan = true; /* The write has failed but will still reach the disk. */
 		op->reads = false;
 		op->wrote_at = op->end = op->land;
 		schedule_event(w, op->land, EV_OP, op->host, op->index, ++op->serial, 0);
@@ -414,7 +418,9 @@ static void finish_op(struct sim *w, struct disk_op *op)
 	notify_core(w, &done, done.late ? RF_EV_IO_LATE : RF_EV_IO, done.status);
 }
 
-/* Everything that is due. Returns false when the operation is over. */
+/*
+ * Runs all stages of the operation that are due. Returns false if the operation has finished.
+ */
 static bool run_due_steps(struct sim *w, struct disk_op *op)
 {
 	if (op->writes && !op->landed && op->land <= w->now)
@@ -453,7 +459,7 @@ static void advance_op(struct sim *w, struct disk_op *op)
 	uint64_t at;
 
 	if (!run_due_steps(w, op)) {
-		if (paused) /* the kernel is done, the daemon is not there to hear it */
+		if (paused) /* A paused daemon receives the completion when it resumes. */
 			schedule_event(w, h->paused_until, EV_OP, op->host, op->index, serial,
 				       0);
 		else
@@ -482,22 +488,23 @@ void disk_event(struct sim *w, const struct sim_event *e)
 	advance_op(w, op);
 }
 
-/* ---- deaths, and the end of faults ---- */
-
 static bool may_tear(const struct sim *w, const struct disk_op *op)
 {
 	uint64_t offset = (uint64_t)op->write_stride * w->super.id.stride_bytes;
 
-	/* that needs an operator: LIMITS in ringfence-change(8) */
+	/*
+	 * A torn write in this situation needs an administrator (LIMITS in
+	 * ringfence-change(8)).
+	 */
 	if (w->hosts == 1 && op->area_index && w->migration.stage == RF_STAGE_DECIDED)
 		return false;
-	/* slots and states heal by themselves: the next write of their owner */
+	/* A torn slot or state is repaired by its owner's next write. */
 	if (offset < rf_geo_region(&w->super, 0) || offset >= rf_geo_history(&w->super, 0, 0))
 		return true;
 	return w->mix.torn_disk[op->disk];
 }
 
-/* What a dead process left in the kernel: nothing, a ghost, or a torn write. */
+/* Decides whether a dead process's pending write is dropped, delayed or torn. */
 static void orphan_op(struct sim *w, struct disk_op *op)
 {
 	uint64_t bound = w->super.timing.inflight_ms * RF_MS_NS;
@@ -545,7 +552,10 @@ uint64_t disk_complete_after_exit(struct sim *w, struct host *h, uint64_t limit_
 		if (!op_belongs_to_host(op, h) || !op->writes)
 			continue;
 		completed = op->end > completed ? op->end : completed;
-		/* it may have been put off until its daemon wakes */
+		/*
+		 * The operation may have been postponed until the end of a pause, so reschedule
+		 * it.
+		 */
 		schedule_event(w, w->now + 1, EV_OP, op->host, op->index, ++op->serial, 0);
 	}
 	return completed - w->now > limit_ns ? NEVER : completed;
@@ -595,7 +605,7 @@ void disk_clear_faults(struct sim *w)
 	}
 }
 
-/* The claim region as it is now, into scratch: for enforcement points. */
+/* Copies the current claim region to w->scratch, for a fence that checks claims. */
 void disk_copy_region(struct sim *w, uint32_t disk, uint32_t volume)
 {
 	uint64_t at = rf_geo_region(&w->super, volume);

@@ -15,7 +15,7 @@ void duplicate_node_toggle(struct sim *w)
 		host_kill(w, h);
 		return;
 	}
-	/* after a power cut both hosts find a slot that nobody has left */
+	/* After a power failure, both hosts find a slot that was not freed. */
 	if (rng_ppm(&w->rng, w->mix.blackout_ppm))
 		for (uint32_t i = 0; i < w->hosts; i++)
 			host_kill(w, &w->host[i]);
@@ -23,7 +23,7 @@ void duplicate_node_toggle(struct sim *w)
 	host_start(w, h);
 }
 
-/* A host that stands still goes on just when another one writes its slot. */
+/* Sometimes resumes a paused host just when its duplicate writes their shared slot. */
 void duplicate_node_wake(struct sim *w, const struct host *h, const struct disk_op *op)
 {
 	uint64_t offset = (uint64_t)op->write_stride * w->super.id.stride_bytes;

@@ -20,7 +20,7 @@ static void grow_heap(struct heap *h)
 		abort();
 }
 
-/* Up from place i, to where it belongs. */
+/* Moves an event up from index i to its place in the heap. */
 static void sift_up(struct heap *h, uint32_t i, struct sim_event moving)
 {
 	while (i && is_earlier(&moving, &h->item[(i - 1) / 4])) {
@@ -40,7 +40,7 @@ void heap_push(struct heap *h, const struct sim_event *e)
 	sift_up(h, h->count++, moving);
 }
 
-/* A parent comes before its children in the array: one walk does. */
+/* One pass is enough, because a parent precedes its children in the array. */
 void heap_reschedule(struct heap *h, uint32_t host, uint64_t then, uint64_t now)
 {
 	for (uint32_t i = 0; i < h->count; i++) {

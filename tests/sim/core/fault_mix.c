@@ -47,9 +47,7 @@ const char *fault_name(enum fault f)
 	return f < F_COUNT ? names[f] : "none";
 }
 
-/* ---- shapes ---- */
-
-/* The fast profile, stretched; everything in it moves a little. */
+/* Draws timings that vary around the profile "fast", scaled by `percent`. */
 static void draw_timing(struct fault_mix *a, struct rng *r, uint32_t percent)
 {
 	struct rf_timing *t = &a->timing;
@@ -81,7 +79,7 @@ static void draw_cluster_shape(struct fault_mix *a, struct rng *r)
 	a->disks = pick_random(r, disks, 7);
 	a->volumes = pick_random(r, volumes, 6);
 	a->quorum = rng_below(r, 2) ? RF_QUORUM_MAJORITY : RF_QUORUM_SURVIVORS;
-	/* larger clusters beat more slowly, so that every seed costs about the same */
+	/* Larger clusters get slower heartbeats, so that every seed takes a similar time. */
 	work = a->nodes * a->disks * (2 + a->volumes);
 	draw_timing(a, r, work <= 9 ? 100 : work <= 30 ? 200 : work <= 90 ? 300 : 500);
 }
@@ -104,8 +102,6 @@ void fault_mix_calm(struct fault_mix *a, uint32_t nodes, uint32_t disks, uint32_
 	a->restart_max_ns = 1;
 	a->pause_max_ns = MS;
 }
-
-/* ---- the swarm ---- */
 
 static void draw_fault_weight(struct fault_mix *a, struct rng *r, enum fault f,
 			      uint32_t chance_percent, uint32_t most)
@@ -186,10 +182,12 @@ static void swarm_hosts(struct fault_mix *a, struct rng *r)
 		a->fence[v] = kind < 3 ? FENCE_TARGET : kind < 4 ? FENCE_NONE : FENCE_GATE;
 		all &= a->fence[v] == FENCE_TARGET;
 	}
-	if (all) /* A4 */
+	/* Assumption A4 allows a VM pause only if every volume is fenced at the storage. */
+	if (all)
 		draw_fault_weight(a, r, F_VM_PAUSE, 60, 8);
 	a->drift_ppm = a->timing.epsilon_ppm - 200;
-	if (rng_below(r, 50) == 0) { /* A3 */
+	/* A few runs exceed the clock drift that assumption A3 allows. */
+	if (rng_below(r, 50) == 0) {
 		a->drift_beyond = true;
 		a->drift_ppm = 5 * a->timing.epsilon_ppm;
 	}
@@ -203,7 +201,7 @@ static void swarm_end(struct fault_mix *a, struct rng *r)
 		a->absent = (uint32_t)rng_below(r, spare + 1);
 	a->follower_cut = rng_below(r, 2);
 	a->replay_quiet = a->weight[F_REPLAY] && rng_below(r, 2);
-	/* A1: on a minority of the disks a torn ballot may stay */
+	/* Assumption A1 allows a torn ballot on a minority of the disks. */
 	for (uint32_t d = 0; d < (a->disks - 1) / 2; d++)
 		a->torn_disk[d] = true;
 	a->leader_ppm = (uint32_t)rng_range(r, 200000, 900000);
@@ -222,7 +220,7 @@ static void draw_swarm(struct fault_mix *a, struct rng *r)
 	swarm_end(a, r);
 }
 
-/* ---- profiles: schedules that are steered towards one corner ---- */
+/* Each of the following profiles steers a run toward one corner case. */
 
 static void clear_faults(struct fault_mix *a)
 {
@@ -235,7 +233,7 @@ static void clear_faults(struct fault_mix *a)
 	a->drift_ppm = a->timing.epsilon_ppm - 200;
 }
 
-/* Nothing goes wrong: nobody may lose anything. */
+/* Injects no faults, so no leadership may be lost. */
 static void profile_calm(struct fault_mix *a, struct rng *r)
 {
 	(void)r;
@@ -244,7 +242,7 @@ static void profile_calm(struct fault_mix *a, struct rng *r)
 	a->faults_ns = 8000 * MS;
 }
 
-/* Two hosts, one id. */
+/* Starts two hosts with the same node ID. */
 static void profile_twins(struct fault_mix *a, struct rng *r)
 {
 	clear_faults(a);
@@ -252,12 +250,12 @@ static void profile_twins(struct fault_mix *a, struct rng *r)
 	a->weight[F_SHUTDOWN] = (uint32_t)rng_below(r, 3);
 	a->weight[F_KILL] = (uint32_t)rng_below(r, 2);
 	a->delayed_write_ppm =
-		0; /* of another host's first write no record and no file tells */
+		0; /* No record or file reveals another host's delayed first write. */
 	a->restart_max_ns = 50 * MS;
 	a->fault_every_ns = 400 * MS;
 }
 
-/* Long ghosts and fast restarts. */
+/* Combines long-delayed writes of dead daemons with fast restarts. */
 static void profile_ghosts(struct fault_mix *a, struct rng *r)
 {
 	clear_faults(a);
@@ -279,7 +277,7 @@ static void profile_ghosts(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 100 * MS, 600 * MS);
 }
 
-/* A host stood still so long that another one was given its id. */
+/* Pauses a host for so long that another host takes its node ID. */
 static void profile_theft(struct fault_mix *a, struct rng *r)
 {
 	clear_faults(a);
@@ -292,7 +290,7 @@ static void profile_theft(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 400 * MS, 2000 * MS);
 }
 
-/* Daemons that die while they join, on slots that were left free. */
+/* Kills daemons while they join with a slot that was left free. */
 static void profile_births(struct fault_mix *a, struct rng *r)
 {
 	clear_faults(a);
@@ -315,7 +313,7 @@ static void profile_births(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 500 * MS, 3000 * MS);
 }
 
-/* Contended ballots: every node claims, everything is slow. */
+/* Makes all nodes compete for claims while I/O is slow. */
 static void profile_ballots(struct fault_mix *a, struct rng *r)
 {
 	clear_faults(a);
@@ -341,7 +339,7 @@ static void profile_ballots(struct fault_mix *a, struct rng *r)
 	a->fence[0] = FENCE_GATE;
 }
 
-/* Winners that announce themselves late. */
+/* Delays the winner's write of the epoch record. */
 static void profile_late(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
@@ -358,7 +356,7 @@ static void profile_late(struct fault_mix *a, struct rng *r)
 	a->timing.slot_timeout_ms = 2 * a->timing.heartbeat_ms;
 }
 
-/* Three disks, each on its own path and clock. */
+/* Uses three disks whose paths fail and slow down independently. */
 static void profile_disks(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
@@ -370,7 +368,7 @@ static void profile_disks(struct fault_mix *a, struct rng *r)
 	a->weight[F_MEDIUM_ERROR] = 0;
 }
 
-/* Disks that lag by part of a beat, and no slack in lease or grace to hide it. */
+/* Delays disks by part of a heartbeat, with no margin in the lease or grace period. */
 static void profile_lags(struct fault_mix *a, struct rng *r)
 {
 	profile_disks(a, r);
@@ -382,13 +380,14 @@ static void profile_lags(struct fault_mix *a, struct rng *r)
 	a->weight[F_PATH_LOST] = 2;
 	a->weight[F_PATH_STUCK] = 2;
 	a->sector_slow_ppm = 0;
-	a->weight[F_PATH_SLOW] = 30; /* two lag, or one lags and one is stuck */
+	/* Slow paths must be frequent, so that two disks are often affected together. */
+	a->weight[F_PATH_SLOW] = 30;
 	a->io_slow_ppm = 50000;
 	a->io_slow_ns = 3ull * a->timing.heartbeat_ms * MS;
 	a->leader_ppm = 900000;
 }
 
-/* Records that cannot be read for a while. */
+/* Makes records temporarily unreadable. */
 static void profile_rot(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
@@ -396,7 +395,7 @@ static void profile_rot(struct fault_mix *a, struct rng *r)
 	a->io_slow_ppm = (uint32_t)rng_below(r, 50000);
 }
 
-/* State is put all the time, under leaders that come and go. */
+/* Writes the state continuously while the leader changes often. */
 static void profile_state(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
@@ -409,7 +408,7 @@ static void profile_state(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 10 * MS, 60 * MS);
 }
 
-/* One volume that everybody may lead, behind gates, and nobody stays dead. */
+/* Configures one gated volume that every node may lead. All nodes restart after the faults. */
 static void one_volume(struct fault_mix *a, uint32_t nodes, uint32_t disks)
 {
 	a->nodes = nodes;
@@ -420,7 +419,7 @@ static void one_volume(struct fault_mix *a, uint32_t nodes, uint32_t disks)
 	a->fence[0] = FENCE_GATE;
 }
 
-/* States that are put all the time, and torn on any disk by owners who die of it. */
+/* Writes the state continuously, and tears state writes on any disk by killing the writer. */
 static void profile_tears(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
@@ -434,7 +433,8 @@ static void profile_tears(struct fault_mix *a, struct rng *r)
 	a->io_slow_ppm = (uint32_t)rng_below(r, 100000);
 	a->torn_ppm = 600000;
 	a->delayed_write_ppm = 300000;
-	memset(a->torn_disk, 0, sizeof(a->torn_disk)); /* never a ballot */
+	/* Ballots are never torn in this profile. */
+	memset(a->torn_disk, 0, sizeof(a->torn_disk));
 	a->timing.inflight_ms = a->timing.lease_ms;
 	a->timing.slot_timeout_ms = 2 * a->timing.heartbeat_ms;
 	a->restart_max_ns = 20 * MS;
@@ -442,7 +442,7 @@ static void profile_tears(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 10 * MS, 200 * MS);
 }
 
-/* Two hosts, one id; the first stands still, and disks and fencers take their time. */
+/* Starts a duplicate node while the original is paused and disks and fencers are slow. */
 static void profile_twinslow(struct fault_mix *a, struct rng *r)
 {
 	profile_twins(a, r);
@@ -462,8 +462,11 @@ static void profile_twinslow(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 50 * MS, 500 * MS);
 }
 
-/* As theft, and a join stands long between its last look and its first write: fencers
- * take their time to say that the gates of its earlier incarnation are shut. */
+/*
+ * Extends profile_theft() with a long delay between a joining node's last slot read and its
+ * first write. The delay comes from fencers that are slow to revoke the previous incarnation's
+ * gates.
+ */
 static void profile_theftjoin(struct fault_mix *a, struct rng *r)
 {
 	profile_theft(a, r);
@@ -479,7 +482,7 @@ static void profile_theftjoin(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 100 * MS, 800 * MS);
 }
 
-/* An array that brings a quorum disk back as it was, under nodes that come and go. */
+/* Restores a quorum disk from a snapshot while nodes stop and restart. */
 static void profile_rollback(struct fault_mix *a, struct rng *r)
 {
 	clear_faults(a);
@@ -495,7 +498,7 @@ static void profile_rollback(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 100 * MS, 1000 * MS);
 }
 
-/* Ballots and epoch sectors are lost for good, again and again, and somebody repairs. */
+/* Repeatedly destroys ballot and epoch records and repairs them. */
 static void profile_repair(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
@@ -507,7 +510,7 @@ static void profile_repair(struct fault_mix *a, struct rng *r)
 	a->restart_max_ns = 20 * MS;
 }
 
-/* Quorum disks die one after the other, and new ones take their places. */
+/* Fails and replaces one quorum disk after another. */
 static void profile_replace(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
@@ -521,7 +524,7 @@ static void profile_replace(struct fault_mix *a, struct rng *r)
 	a->restart_max_ns = rng_scale(r, 10 * MS, 4000 * MS);
 }
 
-/* Old datagrams for ever. */
+/* Replays and forges datagrams throughout the run. */
 static void profile_replay(struct fault_mix *a, struct rng *r)
 {
 	clear_faults(a);
@@ -534,7 +537,7 @@ static void profile_replay(struct fault_mix *a, struct rng *r)
 	a->restart_max_ns = rng_scale(r, 10 * MS, 3000 * MS);
 }
 
-/* Areas that are formatted under their daemons. */
+/* Formats the quorum area while its daemons run. */
 static void profile_format(struct fault_mix *a, struct rng *r)
 {
 	a->weight[F_FORMAT] = 6;
@@ -544,7 +547,7 @@ static void profile_format(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 400 * MS, 3000 * MS);
 }
 
-/* Nothing stands between a stale node and the volume but its lease. */
+/* Uses no fence, so only the lease keeps a stale node from writing. */
 static void profile_advisory(struct fault_mix *a, struct rng *r)
 {
 	profile_ballots(a, r);
@@ -566,8 +569,10 @@ static void profile_servers(struct fault_mix *a, struct rng *r)
 	a->fence_fail_ppm = rng_below(r, 2) ? 950000 : (uint32_t)rng_below(r, 300000);
 }
 
-/* Programs use the LUN directly. Only the faults are drawn under which ringfence-run(8)
- * promises safety. An unsupervised program needs a daemon that runs, and must stop quickly. */
+/*
+ * Lets programs use the LUN directly, with only those faults under which ringfence-run(8)
+ * guarantees safety. An unsupervised program needs a running daemon and must stop quickly.
+ */
 static void profile_direct(struct fault_mix *a, struct rng *r)
 {
 	memset(a->fence, FENCE_NONE, sizeof(a->fence));
@@ -587,7 +592,7 @@ static void profile_direct(struct fault_mix *a, struct rng *r)
 	a->kill_join_ppm = a->kill_state_ppm = 0;
 }
 
-/* Where more was found, more is looked for. */
+/* Profiles that have found more bugs have a higher weight. */
 static const struct {
 	const char *name;
 	void (*draw)(struct fault_mix *a, struct rng *r);
@@ -621,7 +626,9 @@ static uint32_t draw_profile(struct rng *r)
 	return i;
 }
 
-/* Beside the faults of any other mix daemons die at any step, and most are back in time. */
+/*
+ * Extends a mix so that daemons are killed at any step and usually restart in time to resume.
+ */
 static void add_restarts(struct fault_mix *a, uint64_t seed)
 {
 	struct rng r;
@@ -633,7 +640,10 @@ static void add_restarts(struct fault_mix *a, uint64_t seed)
 	a->restart_max_ns = rng_scale(&r, 20 * MS, 4ull * a->timing.lease_ms * MS);
 }
 
-/* Not with what needs an operator to be mended: that would be done before a change. */
+/*
+ * Adds area changes to a mix. Removes the faults that need a manual repair, because an
+ * administrator would repair them before a change.
+ */
 static void add_migrations(struct fault_mix *a)
 {
 	a->has_migrations = true;
@@ -666,7 +676,7 @@ int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile)
 	}
 	rng_seed(&r, seed ^ 0x61746c6173ull);
 	draw_swarm(a, &r);
-	if (!profile && rng_below(&r, 3) == 0) { /* a third of the seeds is steered */
+	if (!profile && rng_below(&r, 3) == 0) { /* A third of the seeds use a profile. */
 		uint32_t i = draw_profile(&r);
 
 		a->profile = profiles[i].name;

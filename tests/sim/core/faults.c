@@ -33,7 +33,9 @@ static enum fault draw_fault(struct sim *w)
 	return F_COUNT;
 }
 
-/* Whom it strikes: often somebody who leads, for there it hurts. */
+/*
+ * Returns the host for the next fault. Leaders are preferred, because their faults matter most.
+ */
 static struct host *pick_fault_host(struct sim *w, uint32_t volume)
 {
 	struct host *h = host_leader(w, volume);
@@ -71,7 +73,7 @@ static void inject_medium_error(struct sim *w)
 		 last = (uint32_t)(rf_geo_history(&w->super, 0, 0) / w->super.id.stride_bytes);
 	uint32_t stride = (uint32_t)rng_range(&w->rng, first, last - 1);
 
-	/* slots and claim regions are few and matter most */
+	/* Prefer slots and claim regions, which are few but matter most. */
 	if (rng_below(&w->rng, 2))
 		stride = (uint32_t)rng_range(&w->rng, 0, w->super.id.nodes - 1) * 2 + 1;
 	else if (rng_below(&w->rng, 4))
@@ -79,7 +81,9 @@ static void inject_medium_error(struct sim *w)
 			&w->rng, rf_geo_region(&w->super, 0) / w->super.id.stride_bytes,
 			last - 1);
 	oracle_stride(w, stride, &volume, &node, &half);
-	/* 0 heals: many of these come and go */
+	/*
+	 * The value 0 makes the stride readable again, so many of these errors are temporary.
+	 */
 	w->disk[d].bad[stride] = (uint8_t)rng_below(&w->rng, 3);
 	trace(w, "disk %u stride %u %s", d, stride,
 	      w->disk[d].bad[stride] ? "cannot be read" : "can be read again");
@@ -221,7 +225,8 @@ void fault_event(struct sim *w)
 	struct host *h = pick_fault_host(w, volume);
 	enum fault f = draw_fault(w);
 
-	if (w->phase != PHASE_FAULTS) { /* a hostile network does not stop */
+	/* Forged and replayed datagrams can continue after the fault phase. */
+	if (w->phase != PHASE_FAULTS) {
 		if (w->mix.replay_quiet) {
 			if (f == F_FORGE)
 				net_forge(w);
@@ -238,7 +243,7 @@ void fault_event(struct sim *w)
 	fault_next(w);
 }
 
-/* An order to this life that it has not read yet. */
+/* Returns true if the mailbox holds a stop request for the host's current incarnation. */
 static bool has_stop_request(struct sim *w, const struct host *h)
 {
 	const uint8_t *cell = disk_cell(w, 0, rf_geo_mailbox(&w->super, h->id));
@@ -248,8 +253,10 @@ static bool has_stop_request(struct sim *w, const struct host *h)
 	       m.order == RF_ORDER_STOP && m.incarnation == h->incarnation;
 }
 
-/* What only a restart mends: a stop order that was obeyed, and own promises that
- * could not be read when this life began. */
+/*
+ * Returns true if the daemon needs a restart to lead again. That is the case after a stop
+ * request, or if it could not read its own promises when it joined.
+ */
 static bool needs_restart(struct sim *w, struct host *h)
 {
 	struct rf_core_self self;
@@ -285,7 +292,7 @@ static void heal_host(struct sim *w, struct host *h)
 		return;
 	}
 	if (h->index >= w->mix.nodes - w->mix.absent) {
-		h->absent = true; /* dead for good */
+		h->absent = true; /* This host stays down for the rest of the run. */
 		host_reboot(w, h);
 		return;
 	}
@@ -297,7 +304,8 @@ static void heal_host(struct sim *w, struct host *h)
 			host_kill(w, h);
 		operator_admin(w, h, RF_ADMIN_RESUME, 0, 0);
 	}
-	if (!h->alive && has_stop_request(w, h)) /* a life that goes on would obey it */
+	/* A resumed incarnation would apply the stop request. */
+	if (!h->alive && has_stop_request(w, h))
 		holder_end(h);
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		h->gate[v].has_opener &= host_leads(w, h, v);
@@ -305,9 +313,11 @@ static void heal_host(struct sim *w, struct host *h)
 		host_start(w, h);
 }
 
-/* All faults stop. What they did to the records stays; unless lives of a formatted
- * area may have spoilt those of the next, or the area went back: then everybody is
- * stopped, what is in flight lands, and it is formatted properly. */
+/*
+ * Ends all faults but leaves their effects on the records. If the area was formatted under
+ * running daemons or rolled back, its records may be invalid. In that case all daemons are
+ * stopped, pending writes complete, and the area is formatted again.
+ */
 void fault_phase_end(struct sim *w)
 {
 	uint64_t bound = w->super.timing.inflight_ms * RF_MS_NS;

@@ -13,10 +13,12 @@
 #include "oracle.h"
 #include "sim.h"
 
-#define WRITE_DROPPED 0x10000u /* of a landing: it dies instead */
-#define NO_RUN_ID 0u           /* no incarnation that waits for an answer: they begin at 1 */
+#define WRITE_DROPPED 0x10000u /* Marks a write that is dropped before it reaches the medium. \
+				*/
+/* Run IDs start at 1, so no daemon waits for a reply with this ID. */
+#define NO_RUN_ID 0u
 
-/* Which area's epochs a write belongs to, and which boot let it out. */
+/* Returns a tag that identifies a write's volume, its quorum area and the host's boot. */
 static uint32_t write_tag(const struct host *h, uint32_t volume)
 {
 	return volume | (h->gate[volume].area & 7) << 17 | (uint32_t)(h->boot & 0xff) << 20;
@@ -30,8 +32,6 @@ bool gate_admits(struct sim *w, const struct host *h, uint32_t volume)
 		return false;
 	return volume_at_target(w, volume) || host_clock(w, h) < g->deadline_ns;
 }
-
-/* ---- the application ---- */
 
 void gate_write(struct sim *w, struct host *h, uint32_t volume, uint64_t delay)
 {
@@ -131,9 +131,7 @@ void gate_land(struct sim *w, const struct sim_event *e)
 	gate_drained(w, h, volume);
 }
 
-/* ---- what a fencer does ---- */
-
-/* Anything that was admitted under the present instance is over. */
+/* Answers a pending revoke request once all writes of the gate instance have finished. */
 void gate_drained(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct gate *g = &h->gate[volume];
@@ -145,13 +143,16 @@ void gate_drained(struct sim *w, struct host *h, uint32_t volume)
 		    RF_FENCE_OK);
 }
 
-/* A new instance for this epoch, or the present one. */
+/*
+ * Creates a gate instance for the requested epoch or reuses the current one. Returns an
+ * RF_FENCE_* result.
+ */
 uint32_t gate_adopt(struct sim *w, struct host *h, uint32_t volume,
 		    const struct fence_request *r)
 {
 	struct gate *g = &h->gate[volume];
 
-	if (g->area == r->area) { /* else: a gate for another area is another gate */
+	if (g->area == r->area) { /* Epochs are comparable only within the same area. */
 		if (r->epoch <= g->closed_epoch)
 			return RF_FENCE_FAILED;
 		if (r->epoch < g->epoch)
@@ -240,9 +241,11 @@ static void execute_fence_request(struct sim *w, struct host *h, uint32_t volume
 		fence_reply(w, h, r->run_id, volume, r->verb, r->epoch, RF_FENCE_UNSUPPORTED);
 }
 
-/* It did not answer in time, or says that it failed: it may be carried out all the
- * same. What it answers then is late: the daemon's end (io/fencer_client.c) hands on only
- * that a revoke is drained. */
+/*
+ * Serves a request, or sometimes reports a failure although the request may still take effect.
+ * The second reply then counts as late, and daemon/io/fencer_client.c forwards a late reply
+ * only if it reports a drained revoke.
+ */
 static void serve_fence_request(struct sim *w, struct host *h, uint32_t volume,
 				const struct fence_request *r)
 {
@@ -261,8 +264,6 @@ static void serve_fence_request(struct sim *w, struct host *h, uint32_t volume,
 	if (rng_below(&w->rng, 2))
 		execute_fence_request(w, h, volume, &late);
 }
-
-/* ---- the fencer's queue ---- */
 
 void fence_reply(struct sim *w, struct host *h, uint32_t run_id, uint32_t volume, uint32_t verb,
 		 uint64_t epoch, uint32_t result)
@@ -329,7 +330,7 @@ void fence_event(struct sim *w, const struct sim_event *e)
 	struct gate *g = &h->gate[e->a];
 	struct fence_request r;
 
-	if (e->b) { /* a grant that was stuck in a fencer, after its daemon's death */
+	if (e->b) { /* A grant that was stuck in the fencer runs after its daemon has died. */
 		r = g->stuck;
 		if (r.verb && r.run_id == e->b)
 			serve_fence_request(w, h, e->a, &r);
@@ -343,8 +344,10 @@ void fence_event(struct sim *w, const struct sim_event *e)
 	serve_fence_request(w, h, e->a, &r);
 }
 
-/* The daemon is dead. Its fencer revokes and goes; or dies with it; or is stuck in
- * its last request, which it carries out much later. */
+/*
+ * Simulates a fencer whose daemon has died. The fencer either revokes the gate and exits, dies
+ * with the daemon, or executes its last request much later.
+ */
 void gate_orphan(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct gate *g = &h->gate[volume];
@@ -368,10 +371,10 @@ void gate_orphan(struct sim *w, struct host *h, uint32_t volume)
 		break;
 	}
 	g->count = 0;
-	g->free_at = 0; /* the next fencer is not busy with what went with this one */
+	g->free_at = 0; /* The next fencer does not inherit the requests of this one. */
 }
 
-/* The host's kernel is gone: so is the gate, but not what had left it. */
+/* Removes the host's gates in a reboot. Writes that have left the host are not affected. */
 void gate_reboot(struct sim *w, struct host *h)
 {
 	for (uint32_t v = 0; v < w->super.volumes; v++) {

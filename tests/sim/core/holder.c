@@ -15,7 +15,7 @@ void holder_save_checkpoint(void *host)
 	struct host *h = host;
 
 	if (h->kill_at && ++h->calls >= h->kill_at)
-		return; /* one more place to die at */
+		return; /* The daemon can also be killed just before it saves the checkpoint. */
 	if (!h->holder.checkpoint)
 		h->holder.checkpoint =
 			calloc(1, rf_core_checkpoint_bytes(h->sim->super.volumes));
@@ -48,7 +48,7 @@ bool holder_begin(struct sim *w, struct host *h)
 	return true;
 }
 
-/* Disks on which the slot may be written now. */
+/* Returns the mask of disks on which the state holder may write the slot. */
 static uint8_t slot_writable_disks(struct sim *w, struct host *h)
 {
 	uint8_t disks = 0;
@@ -105,7 +105,8 @@ void holder_revoked(struct host *h, uint32_t volume, uint64_t epoch)
 	    h->holder.checkpoint->volume[volume].epoch != epoch)
 		return;
 	h->holder.checkpoint->volume[volume].open = false;
-	h->gate[volume].has_opener = false; /* by its hooks */
+	/* The state holder's hooks have closed the device. */
+	h->gate[volume].has_opener = false;
 }
 
 static void free_slot(struct sim *w, struct host *h)

@@ -13,8 +13,6 @@
 #include "oracle.h"
 #include "sim.h"
 
-/* ---- clocks ---- */
-
 static uint64_t apply_drift(uint64_t ns, int64_t ppm)
 {
 	return ns - (uint64_t)((__uint128_t)ns * (uint64_t)-ppm / 1000000);
@@ -32,7 +30,9 @@ uint64_t host_clock(const struct sim *w, const struct host *h)
 	return host_clock_at(h, w->now);
 }
 
-/* World time at which this host's clock will show clock_ns; never the past. */
+/*
+ * Returns the simulator time at which the host's clock reaches clock_ns, but not a past time.
+ */
 uint64_t host_when(const struct sim *w, const struct host *h, uint64_t clock_ns)
 {
 	uint64_t left, now = host_clock(w, h);
@@ -46,9 +46,7 @@ uint64_t host_when(const struct sim *w, const struct host *h, uint64_t clock_ns)
 	       (uint64_t)((__uint128_t)left * 1000000 / (uint64_t)(1000000 + h->drift_ppm)) + 1;
 }
 
-/* ---- ports ---- */
-
-/* Each port call is a place to die at. True: this process is no more. */
+/* Counts a port call. Returns true if the daemon has been killed at or before this call. */
 static bool check_kill_point(struct host *h)
 {
 	h->calls++;
@@ -163,8 +161,6 @@ static void port_wake(void *ctx, uint64_t at_ns)
 	host_wake(h->sim, h, at_ns);
 }
 
-/* ---- lives ---- */
-
 static void build_core_config(struct sim *w, struct host *h, struct rf_core_config *cfg)
 {
 	static const uint32_t can[] = {
@@ -191,7 +187,7 @@ static void build_core_config(struct sim *w, struct host *h, struct rf_core_conf
 	memcpy(h->persisted_epochs, h->seen_epochs, sizeof(h->persisted_epochs));
 	cfg->crashed = h->crashed && h->crashed_area == w->area && !w->mix.forgets_crash;
 	cfg->priority = h->priority;
-	h->crashed = true; /* until it says that it left */
+	h->crashed = true; /* The daemon counts as crashed until it reports a clean exit. */
 	h->area = h->crashed_area = w->area;
 	memcpy(cfg->boot_id, &h->boot, sizeof(h->boot));
 	cfg->boot_id[8] = (uint8_t)h->index;
@@ -313,10 +309,11 @@ void host_kill(struct sim *w, struct host *h)
 	if (w->phase == PHASE_FAULTS && !w->mix.scripted && !h->holder.stage &&
 	    rng_below(&w->rng, 2))
 		net_send_exit_message(
-			w, h, RF_EXIT_MESSAGE_DIED); /* or what would send it was killed, too */
+			w, h, RF_EXIT_MESSAGE_DIED); /* Otherwise the process that sends the
+							exit message was also killed. */
 }
 
-/* New kernel: gate and boot clock begin anew. */
+/* Reboots the host, which removes its gates and resets its boot clock. */
 void host_reboot(struct sim *w, struct host *h)
 {
 	trace(w, "host %u (n%u) reboots", h->index, h->id);
@@ -330,7 +327,8 @@ void host_reboot(struct sim *w, struct host *h)
 	h->boot++;
 	h->crashed = false;
 	h->base = w->now;
-	h->base_clock_ns = 1; /* no boot clock is ahead of the death of the boot before */
+	/* The new boot clock is never ahead of the time since the previous boot ended. */
+	h->base_clock_ns = 1;
 	h->last_ns = 0;
 	memcpy(h->seen_epochs, h->persisted_epochs, sizeof(h->seen_epochs));
 }
@@ -355,7 +353,8 @@ void host_pause(struct sim *w, struct host *h, uint64_t ns, bool vm)
 void host_resume(struct sim *w, struct host *h)
 {
 	w->oracles->paused[h->index] = w->now;
-	if (h->paused_until > w->now) /* sooner than planned: so is what waits for it */
+	/* If the pause ends early, the postponed events also run early. */
+	if (h->paused_until > w->now)
 		heap_reschedule(&w->heap, h->index, h->paused_until, w->now);
 	h->paused_until = 0;
 	if (h->vm_paused) {
@@ -364,8 +363,6 @@ void host_resume(struct sim *w, struct host *h)
 	}
 	trace(w, "host %u (n%u) resumes", h->index, h->id);
 }
-
-/* ---- events ---- */
 
 void host_event(struct sim *w, struct host *h, struct rf_event *e)
 {
@@ -414,7 +411,8 @@ static void on_wake(struct sim *w, struct host *h, const struct sim_event *e)
 		schedule_event(w, h->paused_until, EV_WAKE, h->index, 0, e->b, 0);
 		return;
 	}
-	if (host_clock(w, h) < h->wake_ns) { /* its clock stood still meanwhile */
+	/* The host's clock was paused, so the timer is not yet due. */
+	if (host_clock(w, h) < h->wake_ns) {
 		schedule_event(w, host_when(w, h, h->wake_ns), EV_WAKE, h->index, 0, e->b, 0);
 		return;
 	}

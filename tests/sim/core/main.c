@@ -31,7 +31,7 @@ struct options {
 	bool trace, stop, scale, profiles, mutants, outcomes;
 };
 
-struct totals { /* shared by the jobs */
+struct totals { /* All jobs share these totals. */
 	bool interrupted;
 	uint64_t seeds, ns, violations, events, landed, refused, leaderships, kills, next;
 	uint64_t changes, carried;
@@ -39,7 +39,7 @@ struct totals { /* shared by the jobs */
 
 static struct totals *totals;
 
-/* A long run that is interrupted sums up what it has done. */
+/* Lets an interrupted run print the totals of the seeds that it has completed. */
 static void on_interrupt(int signal)
 {
 	(void)signal;
@@ -108,7 +108,8 @@ static void run_seed(struct sim *w, const struct options *o, uint64_t seed)
 	a.nodes = o->nodes ? o->nodes : a.nodes;
 	a.disks = o->disks ? o->disks : a.disks;
 	if (o->volumes > a.volumes)
-		a.weight[F_VM_PAUSE] = 0; /* the others have a gate, which covers none: A4 */
+		a.weight[F_VM_PAUSE] = 0; /* The added volumes use gates, which do not protect
+					     against a VM pause (A4). */
 	a.volumes = o->volumes ? o->volumes : a.volumes;
 	if (o->trace)
 		w->trace = stdout;
@@ -173,8 +174,6 @@ static int run_jobs(const struct options *o)
 		bad |= status;
 	return bad ? -EIO : 0;
 }
-
-/* ---- options ---- */
 
 static uint64_t parse_number(const char *text, char **end)
 {

@@ -42,8 +42,6 @@ uint32_t current_area(struct sim *w)
 	return w->migration.newest - (migration_progress(w) == RF_PROGRESS_COPIED);
 }
 
-/* ---- the command ---- */
-
 static void free_area(struct sim_area *s)
 {
 	for (uint32_t d = 0; d < RF_DISKS_MAX; d++) {
@@ -111,7 +109,7 @@ static void step_change_command(struct sim *w)
 		       EV_CHANGE, 0, 0, 0, 0);
 }
 
-/* ---- a daemon, as daemon/migrate has it ---- */
+/* The following functions simulate the daemon's side of a change (daemon/migrate). */
 
 static void run_preflight(struct sim *w, struct host *h)
 {
@@ -129,7 +127,8 @@ static void run_preflight(struct sim *w, struct host *h)
 				&from.store, rf_migrate_frozen_disks(&from.store, new_area),
 				new_area);
 		memcpy(e.change.new_area, new_area, RF_UUID_BYTES);
-		if (!h->needs_switch) /* who finds a seal writes none */
+		/* A node that finds the area frozen does not write a freeze itself. */
+		if (!h->needs_switch)
 			host_event(w, h, &e);
 	}
 	if (!h->needs_switch && current_area(w) == h->area_index)
@@ -169,7 +168,10 @@ bool migration_start_host(struct sim *w, struct host *h)
 	return true;
 }
 
-/* At times a scout hangs for longer than any lease: only the seal stops that host then. */
+/*
+ * Returns the time of a host's next preflight check. The check sometimes hangs for longer than
+ * any lease, so that only the freeze stops that host.
+ */
 static uint64_t next_preflight_ns(struct sim *w)
 {
 	uint64_t lease_ns = w->mix.timing.lease_ms * RF_MS_NS, at;

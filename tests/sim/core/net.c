@@ -73,7 +73,7 @@ static void transmit_packet(struct sim *w, struct packet *p, uint32_t from, uint
 		deliver_later(w, p, to);
 }
 
-/* Every life has its own seal, all have one key. */
+/* Creates the encryption context for a new incarnation. All hosts share one key. */
 void net_init_host(struct sim *w, struct host *h)
 {
 	const struct rf_keys keys = {.count = 1, .key = {{.id = 7, .bytes = "the cluster's"}}};
@@ -89,7 +89,10 @@ void net_init_host(struct sim *w, struct host *h)
 		abort();
 }
 
-/* Somebody records the network: its first hours for ever, and the last minutes. */
+/*
+ * Samples datagrams for later replay. Half of the buffer keeps the earliest samples, and the
+ * other half keeps the most recent ones.
+ */
 static void record_for_replay(struct sim *w, const struct packet *p)
 {
 	uint32_t half = REPLAYS / 2;
@@ -111,7 +114,7 @@ static struct packet *new_host_packet(struct sim *w, const struct host *h)
 	return p;
 }
 
-/* to: a node, or 0 for everybody */
+/* Sends a packet to the node `to`, or to all nodes if `to` is 0. */
 static void send_to_hosts(struct sim *w, struct host *h, struct packet *p, uint32_t to)
 {
 	for (uint32_t i = 0; i < w->hosts && p->len; i++)
@@ -138,7 +141,7 @@ void net_send_exit_message(struct sim *w, struct host *h, enum rf_exit_message w
 	h->exit_message_len[which] = 0;
 }
 
-/* Sealed already, by a program that does so itself. */
+/* Sends a datagram that the caller has already encrypted. */
 void net_datagram(struct sim *w, struct host *h, const uint8_t *data, size_t len)
 {
 	struct packet *p = new_host_packet(w, h);
@@ -150,7 +153,7 @@ void net_datagram(struct sim *w, struct host *h, const uint8_t *data, size_t len
 	send_to_hosts(w, h, p, 0);
 }
 
-/* As daemon/effects.c does. */
+/* Decrypts a packet and passes it to the core, as the daemon does. */
 static void deliver_packet(struct sim *w, struct host *h, const struct packet *p)
 {
 	struct rf_event ev = {.kind = RF_EV_MESSAGE};
@@ -190,7 +193,11 @@ void net_event(struct sim *w, const struct sim_event *e)
 	if (h->alive && h->paused_until > w->now && w->phase == PHASE_FAULTS &&
 	    rng_below(&w->rng, 4)) {
 		schedule_event(w, h->paused_until, EV_PACKET, e->host, e->a, 0, 0);
-		return; /* it waits in the socket; or there is no room */
+		/*
+		 * A datagram for a paused daemon waits in the socket, or is dropped if the
+		 * socket is full.
+		 */
+		return;
 	}
 	copy = *p;
 	release_packet(w, p);
@@ -198,9 +205,9 @@ void net_event(struct sim *w, const struct sim_event *e)
 		deliver_packet(w, h, &copy);
 }
 
-/* ---- people without a key ---- */
+/* The following functions simulate a sender that does not have the cluster key. */
 
-/* The n-th after `first` of what was recorded, to be sent again. */
+/* Returns a new packet that is a copy of the recorded packet at index `at`. */
 static struct packet *copy_recorded_packet(struct sim *w, uint32_t at)
 {
 	struct packet *p = alloc_packet(w);
@@ -222,7 +229,7 @@ static void deliver_to_all_hosts(struct sim *w, struct packet *p)
 	release_packet(w, p);
 }
 
-/* Somebody who recorded the network plays it again. */
+/* Replays up to eight recorded datagrams to all hosts. */
 void net_replay(struct sim *w)
 {
 	uint32_t known = w->replays < REPLAYS ? w->replays : REPLAYS;
@@ -232,7 +239,10 @@ void net_replay(struct sim *w)
 		deliver_to_all_hosts(w, copy_recorded_packet(w, (first + n) % known));
 }
 
-/* The envelope says who, of which life, and how new; all of it is sealed. */
+/*
+ * Alters the sender, incarnation, counter or key ID of a datagram. All of them are
+ * authenticated.
+ */
 static void forge_envelope(struct sim *w, struct packet *p)
 {
 	struct rf_wire_envelope e;
@@ -246,7 +256,7 @@ static void forge_envelope(struct sim *w, struct packet *p)
 	case 1:
 		e.incarnation ^= 1ull << rng_below(&w->rng, 64);
 		break;
-	case 2: /* newer than all: who believes it hears nothing else any more */
+	case 2: /* A node that accepted this counter would reject all later datagrams. */
 		e.counter |= 1ull << 63;
 		break;
 	default:
@@ -255,7 +265,7 @@ static void forge_envelope(struct sim *w, struct packet *p)
 	memcpy(p->data, &e, sizeof(e));
 }
 
-/* A datagram of somebody who has read the source, and not the key. */
+/* Builds a well-formed datagram that is encrypted with the wrong key. */
 static void forge_whole(struct sim *w, struct packet *p)
 {
 	const struct rf_keys keys = {.count = 1, .key = {{.id = 7, .bytes = "a guess"}}};

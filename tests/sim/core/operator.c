@@ -54,7 +54,9 @@ void operator_admin(struct sim *w, struct host *h, uint32_t verb, uint32_t volum
 	host_event(w, h, &e);
 }
 
-/* A blob that says which put it is; the rest is its checksum against mixing. */
+/*
+ * Writes a state that contains a unique number, followed by values that reveal mixed-up data.
+ */
 void operator_put(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct rf_event e = {.kind = RF_EV_ADMIN};
@@ -76,7 +78,7 @@ void operator_put(struct sim *w, struct host *h, uint32_t volume)
 	host_event(w, h, &e);
 }
 
-/* `ringfence stop`: an order to the present life of a node, on every disk. */
+/* Writes a stop request for the node's current incarnation to every disk. */
 void operator_stop(struct sim *w, uint32_t node)
 {
 	struct rf_mailbox m = {.order = RF_ORDER_STOP, .unix_ns = UNIX_START_NS + w->now};
@@ -96,8 +98,10 @@ void operator_stop(struct sim *w, uint32_t node)
 		rf_mailbox_encode(disk_cell(w, d, at), &w->super.id, node, &m);
 }
 
-/* `ringfence format --force` at a bad moment: daemons live, and some are started
- * anew soon, for the new area; others are forgotten. */
+/*
+ * Simulates `ringfence format --force` while daemons run. Some daemons are then restarted for
+ * the new area, and the others are left running.
+ */
 void operator_format(struct sim *w)
 {
 	uint64_t lease = w->super.timing.lease_ms * RF_MS_NS;

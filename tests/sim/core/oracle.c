@@ -68,7 +68,7 @@ void oracle_reset(struct sim *w)
 	alloc_oracles(w);
 }
 
-/* Of the old area nothing counts any more. */
+/* Discards all observations of the previous area. */
 void oracle_formatted(struct sim *w)
 {
 	struct oracles *o = w->oracles;
@@ -87,13 +87,15 @@ struct owner *oracle_owner_at(struct sim *w, uint32_t volume, uint32_t place)
 	return &w->oracles->owner[(size_t)volume * EPOCHS_MAX + place];
 }
 
-/* Where an epoch stands in the order of those that were heard of, or would stand. */
+/*
+ * Returns the index of an epoch in the sorted list of observed epochs, or its insertion point.
+ */
 uint32_t oracle_epoch_index(struct sim *w, uint32_t volume, uint64_t epoch)
 {
 	uint32_t low = 0, high = w->oracles->epochs[volume];
 
 	if (high && oracle_owner_at(w, volume, high - 1)->epoch < epoch)
-		return high; /* most are the newest */
+		return high; /* Most calls are for a new highest epoch. */
 	while (low < high) {
 		uint32_t middle = (low + high) / 2;
 
@@ -105,7 +107,10 @@ uint32_t oracle_epoch_index(struct sim *w, uint32_t volume, uint64_t epoch)
 	return low;
 }
 
-/* Makes room for an epoch that is new: earlier results point elsewhere then. */
+/*
+ * Returns the entry for an epoch and inserts it if it is new. An insertion invalidates the
+ * pointers from earlier calls.
+ */
 struct owner *oracle_owner(struct sim *w, uint32_t volume, uint64_t epoch)
 {
 	uint32_t place = oracle_epoch_index(w, volume, epoch),
@@ -171,7 +176,7 @@ void oracle_started(struct sim *w, struct host *h)
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		if (rng_below(&w->rng, 3))
 			h->gate[v].has_opener =
-				false; /* the mount of the dead incarnation is gone */
+				false; /* The dead incarnation's mount has been removed. */
 }
 
 void oracle_died(struct sim *w, struct host *h)
@@ -225,7 +230,7 @@ void oracle_read(struct sim *w, struct host *h, const struct disk_op *op)
 	oracle_fence_read(w, h, op);
 }
 
-/* CASES: replays of earlier incarnations do nothing. */
+/* Checks that a replayed datagram of an earlier incarnation has no effect (tests/CASES). */
 void oracle_received(struct sim *w, struct host *h, uint32_t from, uint64_t incarnation,
 		     const struct rf_core_peer *before)
 {

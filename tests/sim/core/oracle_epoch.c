@@ -44,8 +44,11 @@ static bool is_ballot_rollback(const struct rf_ballot *now, const struct rf_ball
 		(now->mbal < was->mbal || now->bal < was->bal));
 }
 
-/* What reached only a minority of the disks a new incarnation need not know (Disk Paxos:
- * nothing was promised or chosen by it). */
+/*
+ * The next two functions check whether a ballot, frozen or not, has reached a majority of the
+ * disks. In Disk Paxos, a ballot on a minority has promised and chosen nothing, so a new
+ * incarnation need not know it.
+ */
 static bool decode_any_ballot(const struct sim *w, const uint8_t *record, uint32_t volume,
 			      uint32_t node, struct rf_ballot *b)
 {
@@ -81,8 +84,11 @@ static void check_ballot_write(struct sim *w, const struct disk_op *op, const ui
 				 volume);
 		return;
 	}
-	/* where slot and ballot were both lost nobody knows how high its sequence was; copies
-	 * are compared by it only where there are several */
+	/*
+	 * If both the slot and the ballot were lost, the previous sequence number is unknown.
+	 * This is harmless with one disk, because sequence numbers only order copies on several
+	 * disks.
+	 */
 	lost = now.instance > was.instance && w->super.disk_count == 1;
 	if ((now.seq < was.seq && !lost) ||
 	    (is_ballot_rollback(&now, &was) && majority_has(w, volume, node, &was)))
@@ -97,12 +103,15 @@ static void check_ballot_write(struct sim *w, const struct disk_op *op, const ui
 			(unsigned long long)was.seq);
 }
 
-/* The first write of an incarnation that died while it joined may come late: it says that
- * every gate may be open, so that it makes others wait, never hurry. */
+/*
+ * Returns true if this may be the delayed first write of an incarnation that died while
+ * joining. That write marks every gate as open, so it can only make other nodes wait longer.
+ */
 static bool is_harmless_slot_write(const struct sim *w, const struct rf_slot *now)
 {
 	if (!w->mix.forgets_crash && !w->mix.weight[F_DUPLICATE_NODE])
-		return false; /* its successor knew, and waited */
+		return false; /* The next incarnation knew about the crash and has waited for
+				 the write. */
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		if (!rf_bit_get(now->gate_open, v))
 			return false;
@@ -150,7 +159,7 @@ void oracle_epoch_disk(struct sim *w, const struct disk_op *op, const uint8_t *c
 	}
 }
 
-/* ---- after each read: later, higher: stop ---- */
+/* A candidate must stop when a read shows a later epoch or a higher ballot. */
 
 static bool own_ballot(struct sim *w, const struct host *h, const struct disk_op *op,
 		       uint32_t *volume, struct rf_ballot *b)
@@ -168,7 +177,10 @@ static struct ballot_seen *last_ballot_seen(struct sim *w, const struct host *h,
 	return &w->oracles->ballot[h->index * w->oracles->volumes + volume];
 }
 
-/* A phase begins: by the decision, for its writes may have to wait for others. */
+/*
+ * Checks the start of a ballot phase. The logged decision marks the start, because the phase's
+ * writes may have to wait for earlier writes.
+ */
 static void check_phase_start(struct sim *w, struct host *h, const struct rf_decision *d)
 {
 	struct ballot_seen *seen = last_ballot_seen(w, h, d->volume);
@@ -207,7 +219,7 @@ static bool read_aborts_ballot(struct sim *w, const struct host *h, const struct
 		const uint8_t *cell = op->cells + (size_t)n * w->cell_bytes;
 
 		if (rf_ballot_decode(cell, &w->super.id, volume, n, &b) != RF_RECORD_OK)
-			return false; /* unreadable: this disk does not count */
+			return false; /* A disk with an unreadable ballot does not count. */
 		if (b.instance > mine->instance)
 			return true;
 		if (n != h->id && b.instance == mine->instance && b.mbal > mine->mbal)

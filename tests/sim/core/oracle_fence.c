@@ -9,7 +9,10 @@
  */
 #include "oracle.h"
 
-/* Without a fence: does it believe that it may write? */
+/*
+ * Returns true if the host considers itself the leader with a valid lease for an epoch less
+ * than `below`. This check is used for volumes without a fence.
+ */
 static bool has_lease(struct sim *w, const struct host *h, uint32_t volume, uint64_t below)
 {
 	struct rf_core_volume v;
@@ -21,19 +24,21 @@ static bool has_lease(struct sim *w, const struct host *h, uint32_t volume, uint
 	       host_clock(w, h) < v.lease_ns;
 }
 
-/* May a write of an epoch below this one still land? */
+/*
+ * Returns true if a write of this host with an epoch less than `below` can still reach the
+ * medium.
+ */
 static bool may_write(struct sim *w, const struct host *h, uint32_t volume, uint64_t below)
 {
 	const struct gate *g = &h->gate[volume];
 	const struct target *t = target_of(w, h, volume);
 
 	if (w->mix.direct == DIRECT_RESERVATION)
-		return false; /* the oracle of writes judges what the reservation lets through
-			       */
+		return false; /* Oracle 1 checks the writes that pass a reservation. */
 	if (w->mix.fence[volume] == FENCE_NONE)
 		return has_lease(w, h, volume, below);
 	if (g->area != w->area)
-		return false; /* its time is oracle_admitted()'s */
+		return false; /* oracle_admitted() checks the gates of an earlier area. */
 	if (volume_at_target(w, volume))
 		return t->epoch && t->epoch < below && t->node == h->id &&
 		       (gate_admits(w, h, volume) || t->in_flight);
@@ -68,7 +73,7 @@ static void check_known(struct sim *w, struct host *h, const struct rf_decision 
 			     d->volume, (unsigned long long)v.epoch);
 }
 
-/* The slot that the others read says closed, or this incarnation could not have closed it. */
+/* Checks that a gate passes no writes when its node reports that epoch as ended. */
 static void check_closed(struct sim *w, struct host *h, const struct rf_decision *d)
 {
 	const struct gate *g = &h->gate[d->volume];
@@ -92,7 +97,7 @@ void oracle_fence_decision(struct sim *w, struct host *h, const struct rf_decisi
 		return;
 	switch (d->code) {
 	case RF_DECISION_NODE_EXCLUDED:
-		/* at the target only the switch ends anybody's writes */
+		/* At an NBD server, only the switch to a new epoch stops a node's writes. */
 		if (!volume_at_target(w, d->volume) || d->a == RF_WAY_ABORTED)
 			check_excluded(w, h, d, d->node);
 		break;
@@ -120,12 +125,15 @@ void oracle_fence_decision(struct sim *w, struct host *h, const struct rf_decisi
 	}
 }
 
-/* Would nobody believe a record that says closed, and lands on this disk now? A reader
- * needs a majority of copies that can be read, and the newest of them counts. */
+/*
+ * Returns true if no reader would accept the "closed" slot record that is about to reach this
+ * disk. A reader needs a majority of readable copies and uses the newest of them.
+ */
 static bool is_slot_outvoted(struct sim *w, const struct disk_op *op, uint32_t node,
 			     uint32_t volume, uint64_t seq)
 {
-	uint32_t with = 1; /* copies that can make a majority with it, itself the first */
+	/* Counts the copies that can form a majority with this record, including itself. */
+	uint32_t with = 1;
 	struct rf_slot s;
 
 	for (uint32_t d = 0; d < w->super.disk_count; d++) {
@@ -139,8 +147,10 @@ static bool is_slot_outvoted(struct sim *w, const struct disk_op *op, uint32_t n
 	return 2 * with <= w->super.disk_count;
 }
 
-/* A slot record is about to land. "Closed" means that no gate of this node,
- * of whatever life, passes writes. */
+/*
+ * Checks a slot record just before it reaches the disk. If the record shows a gate as closed,
+ * no incarnation of that node may have a gate that passes writes.
+ */
 void oracle_fence_slot(struct sim *w, const struct disk_op *op, uint32_t node)
 {
 	struct rf_slot s;
@@ -165,8 +175,10 @@ void oracle_fence_slot(struct sim *w, const struct disk_op *op, uint32_t node)
 	}
 }
 
-/* A disk that went back after the renewal began has lost what that renewal wrote: its leader
- * finds out at his next one. */
+/*
+ * Returns true if the disk was rolled back after the current renewal began. The renewal's write
+ * is then lost, and the leader detects that only at its next renewal.
+ */
 static bool rolled_back_during_lease(const struct sim *w, const struct host *h, uint32_t volume,
 				     uint32_t disk)
 {
@@ -192,7 +204,11 @@ static void check_granted(struct sim *w, struct host *h, uint32_t volume, uint64
 		else if (rf_slot_decode(cell, &w->super.id, h->id, &s) == RF_RECORD_OK)
 			open += (s.incarnation == incarnation || w->mix.forgets_crash) &&
 				rf_bit_get(s.gate_open, volume);
-		else if (w->area) /* a ghost of the old area lies over it: may be open */
+		/*
+		 * A delayed write from the old area has overwritten the slot, which counts as
+		 * open.
+		 */
+		else if (w->area)
 			open++;
 	}
 	if (2 * open <= w->super.disk_count)
@@ -203,7 +219,10 @@ static void check_granted(struct sim *w, struct host *h, uint32_t volume, uint64
 			h->id, volume, (unsigned long long)epoch, open, w->super.disk_count);
 }
 
-/* At a target it may follow the last write of a host that is still in the old area. */
+/*
+ * Checks a grant against the host's own area, because at an NBD server the grant may follow the
+ * last write of a host that is still in the old area.
+ */
 void oracle_fence_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch,
 			  uint64_t incarnation)
 {
@@ -213,14 +232,12 @@ void oracle_fence_granted(struct sim *w, struct host *h, uint32_t volume, uint64
 	select_area(w, was);
 }
 
-/* ---- what was read under a claim ---- */
-
 static struct claim_seen *get_claim_seen(struct sim *w, const struct host *h, uint32_t volume)
 {
 	return &w->oracles->claim[h->index * w->oracles->volumes + volume];
 }
 
-/* Which volume's claim region is this? */
+/* Returns true if the operation reads a claim region, and stores its volume in *volume. */
 static bool is_region(const struct sim *w, const struct disk_op *op, uint32_t *volume)
 {
 	uint32_t node, half;
@@ -229,7 +246,7 @@ static bool is_region(const struct sim *w, const struct disk_op *op, uint32_t *v
 	       oracle_stride(w, op->read_stride, volume, &node, &half) == STRIDE_EPOCH;
 }
 
-/* Rule SUPERSEDED, by the letter, of one copy of the region. */
+/* Returns true if this copy of the claim region meets a condition of rule SUPERSEDED. */
 static bool region_supersedes_epoch(struct sim *w, const struct disk_op *op, uint32_t volume,
 				    uint64_t epoch)
 {
@@ -260,7 +277,7 @@ static bool shows_phase_two(struct sim *w, const struct host *h, const struct di
 	       b.instance == epoch && b.bal > 0;
 }
 
-/* A region that was read behind a write: of the slot, or of a state. */
+/* Records whether the claim region, read after a slot or state write, shows a later epoch. */
 static void record_read_after_write(struct sim *w, const struct disk_op *op,
 				    struct claim_seen *s, uint32_t volume)
 {
@@ -268,7 +285,7 @@ static void record_read_after_write(struct sim *w, const struct disk_op *op,
 	struct rf_state state;
 
 	if (op->late || !region_supersedes_epoch(w, op, volume, s->epoch))
-		return; /* of a late one the core hears nothing */
+		return; /* The core does not receive the data of a read that timed out. */
 	switch (oracle_stride(w, op->write_stride, &other, &node, &half)) {
 	case STRIDE_SLOT:
 		s->superseded = true;
@@ -283,7 +300,7 @@ static void record_read_after_write(struct sim *w, const struct disk_op *op,
 	}
 }
 
-/* Its own claim of this volume, or NULL: it claims and leads nothing there. */
+/* Returns the host's claim record for a volume, or NULL if the host does not own the volume. */
 static struct claim_seen *get_own_claim(struct sim *w, const struct host *h, uint32_t volume)
 {
 	struct claim_seen *s = get_claim_seen(w, h, volume);
@@ -360,7 +377,9 @@ static void check_put(struct sim *w, struct host *h, const struct rf_decision *d
 			(unsigned long long)d->epoch);
 }
 
-/* Rule PHASE2_DISKS. */
+/*
+ * Checks that the winner has read its own ballot from a majority of disks (rule PHASE2_DISKS).
+ */
 static void check_fresh(struct sim *w, struct host *h, const struct rf_decision *d)
 {
 	const struct claim_seen *s = get_claim_seen(w, h, d->volume);
@@ -392,7 +411,7 @@ static void check_leader_stops(struct sim *w, struct host *h, uint32_t volume,
 			     volume, (unsigned long long)v->epoch);
 }
 
-/* Superseded, and known to be: over. */
+/* Checks that a leader stops as soon as it has read that it is superseded. */
 void oracle_fence_stepped(struct sim *w, struct host *h)
 {
 	const struct rf_core *core = rf_node_core(h->node);

@@ -7,9 +7,11 @@
  */
 #include "oracle.h"
 
-/* How long the host waits after it lost a leadership, in suspect times, before any growth and
- * up to an eighth more: what a gate refuses is tried half as often each time, 2^3 at the most,
- * what the reconcile hook refuses 2^5. */
+/*
+ * Tracks how long a host delays its next campaign after losing a leadership. The base delay is
+ * a multiple of the suspect timeout, plus up to an eighth. Each repeated failure doubles the
+ * delay, up to 2^3 times for a gate failure and 2^5 times for a failed reconcile hook.
+ */
 static void count_failed_promotion(struct sim *w, const struct host *h,
 				   const struct rf_decision *d)
 {
@@ -41,8 +43,11 @@ static uint64_t longest_holdoff_ns(const struct sim *w)
 	return longest;
 }
 
-/* What faults left behind delays the first campaign: a join that watches its slot
- * and drains old gates, a vote round, the hold-off of one that left by itself. */
+/*
+ * Returns the time within which every volume must have a leader after the faults end. It
+ * includes a join that watches its slot and drains old gates, a round of votes, and the
+ * campaign delay of a node that resigned.
+ */
 uint64_t oracle_live_bound(const struct sim *w)
 {
 	const struct rf_timing *t = &w->super.timing;
@@ -55,13 +60,14 @@ uint64_t oracle_live_bound(const struct sim *w)
 	if (t->slot_timeout_ms * ms > wait)
 		wait = t->slot_timeout_ms * ms;
 	return longest_holdoff_ns(w) + wait +
-	       (t->lease_ms + t->grace_ms) * ms + /* watch, then drain */
-	       t->slot_timeout_ms * ms +          /* silent slots stop counting */
-	       (10ull * t->suspect_ms + 6ull * t->heartbeat_ms) * ms + /* hold-off, settling */
+	       (t->lease_ms + t->grace_ms) *
+		       ms + /* A joining node watches its slot and then drains its gates. */
+	       /* Slots without a heartbeat stop counting after this time. */
+	       t->slot_timeout_ms * ms +
+	       /* This covers the campaign delay and the time to settle. */
+	       (10ull * t->suspect_ms + 6ull * t->heartbeat_ms) * ms +
 	       3 * rf_timing_failover_expiry_ns(t, r_us, rtt_us);
 }
-
-/* ---- manners ---- */
 
 static uint64_t heartbeats_ns(const struct sim *w, uint32_t n)
 {
@@ -106,7 +112,9 @@ void oracle_live_decision(struct sim *w, struct host *h, const struct rf_decisio
 
 	if (d->code == RF_DECISION_JOINED) {
 		other = find_duplicate_node(w, h);
-		/* one that stood still meanwhile may be taken for dead */
+		/*
+		 * A host that was paused in the meantime may legitimately be considered dead.
+		 */
 		if (other && w->oracles->paused[other->index] < h->started)
 			report_violation(w, "live",
 					 "n%u joins on host %u while it lives on host %u",
@@ -118,8 +126,6 @@ void oracle_live_decision(struct sim *w, struct host *h, const struct rf_decisio
 		report_violation(w, "live", "n%u loses epoch %llu of vol=%u in peace", h->id,
 				 (unsigned long long)d->epoch, d->volume);
 }
-
-/* ---- looking around ---- */
 
 static void audit_duplicate_nodes(struct sim *w, struct host *h)
 {
@@ -155,7 +161,7 @@ static void audit_lease(struct sim *w, struct host *h)
 	}
 }
 
-/* It leads; is it the last? Then 0. */
+/* Returns the later epoch that another host leads while this host still leads, or 0. */
 static uint64_t superseding_epoch(struct sim *w, const struct host *h, uint32_t volume)
 {
 	const struct host *last = host_leader(w, volume);
@@ -168,7 +174,10 @@ static uint64_t superseding_epoch(struct sim *w, const struct host *h, uint32_t 
 	return its.epoch > mine.epoch ? its.epoch : 0;
 }
 
-/* Two leaders: the older one learns of it, or its lease and the hold end. */
+/*
+ * Checks that the older of two leaders steps down, at the latest when its lease and hold time
+ * expire.
+ */
 static void audit_superseded_leader(struct sim *w, struct host *h)
 {
 	const struct rf_timing *t = &w->super.timing;
@@ -190,10 +199,10 @@ static void audit_superseded_leader(struct sim *w, struct host *h)
 	}
 }
 
-/* ---- the quiet phase ---- */
-
-/* What faults began may still end a leadership that they found: a lease that ran
- * out, an isolation that was noticed, an order in the mailbox. */
+/*
+ * Returns how long after the faults a leadership may still end because of them, through an
+ * expired lease, a detected isolation or a pending stop request.
+ */
 static uint64_t fault_aftermath_ns(const struct sim *w)
 {
 	const struct rf_timing *t = &w->super.timing;
@@ -201,7 +210,7 @@ static uint64_t fault_aftermath_ns(const struct sim *w)
 	return (t->lease_ms + t->hold_ms + t->isolation_ms) * RF_MS_NS + heartbeats_ns(w, 4);
 }
 
-/* Every volume has a leader; since when has it been the same one? */
+/* Returns true if every volume has a leader, and records when a leader last changed. */
 static bool all_volumes_have_leader(struct sim *w)
 {
 	struct oracles *o = w->oracles;
@@ -237,7 +246,7 @@ static struct host *idle_host(struct sim *w)
 	return NULL;
 }
 
-/* Nobody can read what the leaders' slots say; the others still hear them. */
+/* Makes the leaders' slots unreadable, while their datagrams still arrive. */
 static void hide_leaders(struct sim *w)
 {
 	for (uint32_t v = 0; v < w->super.volumes; v++) {
@@ -249,7 +258,7 @@ static void hide_leaders(struct sim *w)
 	}
 }
 
-/* A steady leader is never displaced by a node that merely fails to hear it (rule STEADY). */
+/* Disturbs an idle follower to check that it cannot displace a healthy leader (rule STEADY). */
 static void disturb_follower(struct sim *w)
 {
 	struct host *h = w->mix.follower_cut ? idle_host(w) : NULL;
@@ -283,7 +292,7 @@ static void steady_begin(struct sim *w)
 	disturb_follower(w);
 }
 
-/* Whoever owns the highest decided epoch has announced it where all can read. */
+/* Checks that the epoch record on the disks names the current leader's epoch. */
 static void check_sector(struct sim *w, uint32_t volume)
 {
 	uint32_t named = 0;
@@ -304,7 +313,7 @@ static void check_sector(struct sim *w, uint32_t volume)
 			w->super.disk_count);
 }
 
-/* Nobody has claimed an epoch and cannot use it. */
+/* Checks that no host other than the leader is stuck in a claim or a leadership. */
 static void check_claims(struct sim *w, uint32_t volume)
 {
 	struct rf_core_volume v;
@@ -343,7 +352,9 @@ static void audit_steady(struct sim *w)
 		w->phase = PHASE_OVER;
 }
 
-/* Nobody is still on its way in: it would not know the leaders' lives yet. */
+/*
+ * Returns true if all running hosts joined long enough ago to know the leaders' incarnations.
+ */
 static bool all_hosts_joined(const struct sim *w)
 {
 	for (uint32_t i = 0; i < w->hosts; i++) {
@@ -370,7 +381,10 @@ static void audit_find(struct sim *w)
 				 (unsigned long long)((w->find_by - w->fault_end) / RF_MS_NS));
 }
 
-/* The daemons finish a change that was decided; then a leader is due. */
+/*
+ * Checks that the daemons finish a decided change in time, and restarts the deadline for
+ * finding a leader.
+ */
 static void audit_change(struct sim *w)
 {
 	w->find_by = w->now + oracle_live_bound(w);

@@ -12,7 +12,7 @@ static struct put_seen *get_put_seen(struct sim *w, const struct host *h, uint32
 	return &w->oracles->put[h->index * w->oracles->volumes + volume];
 }
 
-/* Every state write on its way shows which blob goes under which version. */
+/* Records the payload and version of each state write when it is submitted. */
 void oracle_state_submit(struct sim *w, struct host *h, const struct disk_op *op)
 {
 	uint32_t volume, node, half;
@@ -44,7 +44,7 @@ static void check_loaded_state(struct sim *w, uint32_t volume, uint64_t early, u
 	bool other = reader->loaded_version == version && value && reader->loaded_value &&
 		     value != reader->loaded_value;
 
-	/* what a disk lost when it was put back, nobody finds */
+	/* State that was lost in a disk rollback is not a violation. */
 	if ((reader->loaded_version >= version && !other) || w->rolled_back)
 		return;
 	report_violation(
@@ -57,7 +57,7 @@ static void check_loaded_state(struct sim *w, uint32_t volume, uint64_t early, u
 		(unsigned long long)reader->loaded_value);
 }
 
-/* Newly acknowledged under `epoch`: every later load has it. */
+/* Records a state acknowledged in `epoch` and checks that all later leaders have loaded it. */
 static void record_acked_state(struct sim *w, uint32_t volume, uint64_t epoch, uint64_t version,
 			       uint64_t value)
 {
@@ -77,8 +77,10 @@ static void record_acked_state(struct sim *w, uint32_t volume, uint64_t epoch, u
 	}
 }
 
-/* What a leader loaded, or one after it wrote, is all that may be found later: a
- * write of an older one, never acknowledged, must not come to light (commit.c). */
+/*
+ * Checks that an unacknowledged write of an old leader does not reappear. A leader may load
+ * only the state that an earlier leader loaded, or one written since then (commit.c).
+ */
 static void check_no_unacked_state(struct sim *w, const struct rf_decision *d)
 {
 	uint32_t e = oracle_epoch_index(w, d->volume, d->epoch);

@@ -22,8 +22,10 @@ void oracle_write_landed(struct sim *w, uint32_t volume, uint32_t node, uint64_t
 	oracle_epoch_owned(w, volume, epoch, node, incarnation, "written by");
 }
 
-/* A gate whose area was formatted under it: no renewal since, so it ends with its
- * lease, on the slowest clock. */
+/*
+ * Checks that a gate stops admitting writes within one lease, on the slowest clock, after its
+ * area was formatted. No renewal can succeed after the format.
+ */
 void oracle_admitted(struct sim *w, struct host *h, uint32_t volume)
 {
 	uint64_t lease = rf_timing_expiry_ns(&w->super.timing);
@@ -34,7 +36,10 @@ void oracle_admitted(struct sim *w, struct host *h, uint32_t volume)
 				 h->id, volume);
 }
 
-/* A gate that passes writes of an epoch when a later one is on the medium already. */
+/*
+ * Checks that a gate does not open for an epoch if a later epoch has already written to the
+ * medium.
+ */
 void oracle_write_granted(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch)
 {
 	if (epoch < w->oracles->landed[volume] && oracle_applies(w, volume) &&

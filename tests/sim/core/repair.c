@@ -20,7 +20,7 @@ static bool is_claim_record(const struct record *r, uint32_t volume)
 	return r->volume == volume && (r->kind == RF_KIND_EPOCH || r->kind == RF_KIND_BALLOT);
 }
 
-/* One record on all disks, or on one of them. */
+/* Corrupts one record of the claim region, on all disks or on one. */
 static void corrupt_claim_record(struct sim *w, uint32_t volume)
 {
 	uint64_t at = rf_geo_region(&w->super, volume);
@@ -38,7 +38,8 @@ void repair_begin(struct sim *w, uint32_t volume)
 	uint64_t wait = w->super.timing.inflight_ms * RF_MS_NS;
 
 	if (w->now + 2 * wait > w->mix.faults_ns || w->host[0].absent)
-		return; /* the end would find it half done; or it is under way */
+		return; /* The repair would outlast the fault phase, or another repair is in
+			   progress. */
 	for (uint32_t i = 0; i < w->hosts; i++) {
 		w->host[i].absent = true;
 		if (w->host[i].paused_until)

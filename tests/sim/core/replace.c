@@ -24,7 +24,7 @@ static uint64_t slot_seq(struct sim *w, uint32_t without, uint32_t node)
 	return seq;
 }
 
-/* What is in flight to the old device never reaches the new one. */
+/* Fails a disk and drops its pending writes, which cannot reach the replacement device. */
 static void fail_disk(struct sim *w, uint32_t disk)
 {
 	for (uint32_t i = 0; i < w->ops; i++) {

@@ -29,7 +29,7 @@ void disk_snapshot(struct sim *w, uint32_t disk)
 	trace(w, "disk %u: snapshot", disk);
 }
 
-/* What is in flight still lands, over the old records. */
+/* Restores the snapshot. Writes in flight still reach the disk afterwards. */
 void disk_rollback(struct sim *w, uint32_t disk)
 {
 	struct disk *d = &w->disk[disk];
@@ -42,7 +42,7 @@ void disk_rollback(struct sim *w, uint32_t disk)
 	trace(w, "disk %u: goes back to its snapshot", disk);
 }
 
-/* The last epoch of which the copy says that it was decided. */
+/* Returns the last epoch that the snapshot shows as decided. */
 static uint64_t snapshot_last_epoch(const struct sim *w, uint32_t disk, uint32_t volume)
 {
 	const uint8_t *at = w->disk[disk].snapshot + rf_geo_region(&w->super, volume) /
@@ -63,7 +63,7 @@ static uint64_t snapshot_last_epoch(const struct sim *w, uint32_t disk, uint32_t
 	return most;
 }
 
-/* The newest state that a disk holds. */
+/* Returns the newest state record on a disk. */
 static struct rf_state newest_state(struct sim *w, uint32_t disk, uint32_t volume)
 {
 	struct rf_state most = {0}, s;
@@ -81,7 +81,7 @@ static struct rf_state newest_state(struct sim *w, uint32_t disk, uint32_t volum
 	return most;
 }
 
-/* Would a majority have the newest state without this disk? */
+/* Returns true if a majority of disks holds the newest state without this disk. */
 static bool state_survives_rollback(struct sim *w, uint32_t disk)
 {
 	for (uint32_t v = 0; v < w->super.volumes; v++) {
@@ -100,7 +100,7 @@ static bool state_survives_rollback(struct sim *w, uint32_t disk)
 	return true;
 }
 
-/* Can it be found out (fault_mix.h)? */
+/* Returns true if a rollback of this disk is within the limits described in fault_mix.h. */
 static bool is_rollback_detectable(struct sim *w, uint32_t disk)
 {
 	bool all = true;
@@ -118,8 +118,10 @@ static bool is_rollback_detectable(struct sim *w, uint32_t disk)
 	return all;
 }
 
-/* A copy is taken, or comes back, of the same disk in all of a run: under living nodes,
- * or after some of them died of what made somebody want the copy. */
+/*
+ * Takes or restores a snapshot, always of the same disk within a run. Some daemons may be
+ * killed first, as in an outage that prompts an administrator to restore a snapshot.
+ */
 void fault_rollback(struct sim *w)
 {
 	uint32_t disk = (uint32_t)(w->seed % w->super.disk_count);

@@ -38,8 +38,6 @@ void target_declare(struct sim *w, struct host *h)
 	}
 }
 
-/* ---- judging ---- */
-
 static enum rf_claim_verdict check_claim_on_disk(struct sim *w, uint32_t disk, uint32_t volume,
 						 uint32_t node, const struct target_wait *t)
 {
@@ -53,8 +51,10 @@ static enum rf_claim_verdict check_claim_on_disk(struct sim *w, uint32_t disk, u
 			      NULL);
 }
 
-/* claim.h: superseded on any disk shuts; opening needs owned on one, and owned or
- * other on a majority. */
+/*
+ * Checks a claim on all disks as claim.h requires. A "superseded" result on any disk rejects
+ * the claim. Acceptance needs "owned" on one disk, and "owned" or "other" on a majority.
+ */
 static uint32_t check_claim(struct sim *w, uint32_t volume, uint32_t node,
 			    const struct target_wait *t)
 {
@@ -80,8 +80,6 @@ static uint32_t check_claim(struct sim *w, uint32_t volume, uint32_t node,
 	return owned && 2 * (owned + other) > w->super.disk_count ? RF_FENCE_OK
 								  : RF_FENCE_FAILED;
 }
-
-/* ---- switching ---- */
 
 static void complete_target_request(struct sim *w, uint32_t volume, const struct target_wait *t)
 {
@@ -149,8 +147,6 @@ void target_serve(struct sim *w, struct host *h, uint32_t volume, const struct f
 	complete_waiting_requests(w, t, volume);
 }
 
-/* ---- writes ---- */
-
 void target_arrive(struct sim *w, const struct sim_event *e)
 {
 	uint32_t volume = e->a & 0xffff;
@@ -167,7 +163,10 @@ void target_arrive(struct sim *w, const struct sim_event *e)
 		       e->a, t->epoch, t->incarnation);
 }
 
-/* It is started anew, for the new area. What it had let in lands. */
+/*
+ * Restarts the NBD servers for a new area. Writes that they had accepted still reach the
+ * medium.
+ */
 void target_formatted(struct sim *w)
 {
 	for (uint32_t v = 0; v < SERVERS * w->super.volumes; v++) {
@@ -177,7 +176,7 @@ void target_formatted(struct sim *w)
 	}
 }
 
-/* Whatever waits for an empty target. */
+/* Completes the requests that wait for the NBD server to have no writes in flight. */
 void target_idle(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct target *t = target_of(w, h, volume);

@@ -9,7 +9,8 @@
 #include "oracle.h"
 #include "sim.h"
 
-static struct sim *running; /* for failed assertions of the core */
+/* The handler for the core's failed assertions uses this pointer. */
+static struct sim *running;
 static jmp_buf assertion_jump;
 enum { BROKEN = 1, DIED };
 
@@ -48,8 +49,10 @@ void rf_assert_failed(const char *what, const char *file, int line)
 		fprintf(stderr, "assertion failed: %s (%s:%d)\n", what, file, line);
 		abort();
 	}
-	/* Outside, it is the end of that daemon and no more: renewals stop, its gate shuts
-	 * by itself. Whether that saves the day is for the oracles of outcomes to say. */
+	/*
+	 * In production, a failed assertion only terminates that daemon. Its renewals stop and
+	 * its gate closes at the deadline. The oracles then check whether any harm results.
+	 */
 	if (running->outcomes && running->stepping)
 		longjmp(assertion_jump, DIED);
 	report_violation(running, "assertion", "%s (%s:%d)", what, file, line);
@@ -69,8 +72,6 @@ void schedule_event(struct sim *w, uint64_t at, enum event_kind kind, uint32_t h
 
 	heap_push(&w->heap, &e);
 }
-
-/* ---- making ---- */
 
 struct sim *sim_new(void)
 {
@@ -157,12 +158,12 @@ static void make_host(struct sim *w, uint32_t i)
 	h->id = i + 1;
 	h->boot = 1;
 	h->base_clock_ns = 1000000000ull * (1 + rng_below(&w->rng, 1000));
-	/* each clock stays as it is: the extremes are the interesting ones */
+	/* Each clock keeps one drift rate for the run, and the extreme rates are preferred. */
 	h->drift_ppm = -(int64_t)rng_edge(&w->rng, 0, drift);
 	h->gate = calloc(w->super.volumes, sizeof(*h->gate));
 	if (!h->gate)
 		abort();
-	if (i >= w->mix.nodes) { /* kept for F_DUPLICATE_NODE */
+	if (i >= w->mix.nodes) { /* The extra host is reserved for F_DUPLICATE_NODE. */
 		h->id = 1 + (uint32_t)rng_below(&w->rng, w->mix.nodes);
 		h->is_duplicate = h->absent = true;
 	}
@@ -185,7 +186,10 @@ static void make_hosts(struct sim *w)
 		make_host(w, i);
 }
 
-/* Two hosts with one id find a free slot at about the same time. */
+/*
+ * Starts two hosts with the same node ID at almost the same time, so that both find a free
+ * slot.
+ */
 static void start_duplicate_nodes(struct sim *w)
 {
 	struct host *h = &w->host[w->hosts - 1];
@@ -233,8 +237,6 @@ void sim_reset(struct sim *w, uint64_t seed, const struct fault_mix *mix)
 	if (mix->has_migrations)
 		migration_begin(w);
 }
-
-/* ---- time passes ---- */
 
 static void run_periodic_audit(struct sim *w)
 {

@@ -123,7 +123,7 @@ CALL(int, rename, const char *from, const char *to)
 		      path_inside(running, to, to_inside));
 }
 
-/* Nothing here outlives the run. */
+/* fsync() does nothing, because no simulated file outlives the run. */
 CALL(int, fsync, int fd)
 {
 	(void)fd;
@@ -151,7 +151,7 @@ CALL(int, chmod, const char *path, mode_t mode)
 	return chmod(path_inside(running, path, inside), mode);
 }
 
-/* Everybody here is who runs this. */
+/* chown() does nothing, because all files belong to the user who runs the simulator. */
 CALL(int, chown, const char *path, uid_t uid, gid_t gid)
 {
 	(void)path;
@@ -183,7 +183,7 @@ CALL(ssize_t, readlink, const char *path, char *out, size_t bytes)
 	return readlink(path_inside(running, path, inside), out, bytes);
 }
 
-/* There are no links in a machine: a path that exists is its own. */
+/* A simulated machine has no symbolic links, so an existing path is already canonical. */
 CALL(char *, realpath, const char *path, char *out)
 {
 	char inside[PATH_BYTES];
@@ -199,8 +199,6 @@ CALL(char *, __realpath_chk, const char *path, char *out, size_t bytes)
 		abort();
 	return __wrap_realpath(path, out);
 }
-
-/* ---- devices ---- */
 
 static const struct descriptor *disk_of(int fd)
 {
@@ -269,7 +267,7 @@ CALL(int, ioctl, int fd, unsigned long request, void *arg)
 	return -1;
 }
 
-/* "V" disarms the watchdog when it is closed next. */
+/* Writing "V" to the watchdog device disarms it. */
 CALL(ssize_t, write, int fd, const void *data, size_t bytes)
 {
 	if (descriptor_of(fd)->kind == KIND_WATCHDOG && bytes == 1 &&
@@ -277,11 +275,14 @@ CALL(ssize_t, write, int fd, const void *data, size_t bytes)
 		running->watchdog_timeout_ns = 0;
 		return 1;
 	}
-	running->needs_poll = true; /* an eventfd, perhaps */
+	running->needs_poll = true; /* The write may have signalled an eventfd. */
 	return write(fd, data, bytes);
 }
 
-/* What is read or written beside the ring: at the start, and by helpers. */
+/*
+ * Returns the disk data for I/O that bypasses io_uring, at startup or in a helper process.
+ * Returns NULL if that I/O must fail.
+ */
 static uint8_t *cells_at(int fd, off_t at, size_t bytes)
 {
 	const struct descriptor *d = disk_of(fd);

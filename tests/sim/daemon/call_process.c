@@ -18,8 +18,6 @@
 
 #include "calls.h"
 
-/* ---- time ---- */
-
 CALL(int, clock_gettime, clockid_t clock, struct timespec *t)
 {
 	uint64_t ns = clock == CLOCK_REALTIME
@@ -45,9 +43,9 @@ CALL(int, poll, struct pollfd *fds, nfds_t count, int ms)
 	return poll(fds, count, 0);
 }
 
-/* ---- children ---- */
-
-/* daemon/hooks/client.c only: daemon/lib/sys/helper.c is called by name (entry.c). */
+/*
+ * Only daemon/hooks/client.c reaches this fork(), because entry.c replaces rf_helper_start().
+ */
 CALL(pid_t, fork, void)
 {
 	return child_create(running, CHILD_RUNNER, running->pair[1], 0);
@@ -68,7 +66,7 @@ static uint32_t volume_of(char *const *argv)
 	for (; *argv; argv++)
 		if (!strncmp(*argv, "volume=", 7))
 			return (uint32_t)atoi(*argv + 7);
-	return 0; /* advisory: it is told nothing */
+	return 0; /* An advisory fencer gets no volume argument. */
 }
 
 CALL(int, posix_spawnp, pid_t *pid, const char *program,
@@ -141,7 +139,7 @@ CALL(pid_t, waitpid, pid_t pid, int *status, int flags)
 	return pid;
 }
 
-/* ---- memory: all of it is given back when the process ends ---- */
+/* Allocations are tracked so that they can be freed when the simulated process exits. */
 
 struct block {
 	void *at;
@@ -169,7 +167,7 @@ static void *block_new(void *at, size_t bytes, bool mapped)
 	return at;
 }
 
-/* What the C library allocated for the daemon is not in the list. */
+/* Removes a block from the list. Blocks that the C library allocated are not in the list. */
 static void block_forget(const void *at)
 {
 	for (size_t i = block_count; i-- > 0;) {
@@ -234,8 +232,6 @@ CALL(int, munmap, void *at, size_t bytes)
 	block_forget(at);
 	return munmap(at, bytes);
 }
-
-/* ---- itself ---- */
 
 CALL(pid_t, getpid, void)
 {
@@ -334,8 +330,6 @@ CALL(sighandler_t, signal, int number, sighandler_t handler)
 	(void)handler;
 	return SIG_DFL;
 }
-
-/* ---- its end ---- */
 
 CALL(void, exit, int code)
 {

@@ -25,8 +25,6 @@
 
 static struct descriptor descriptors[DESCRIPTORS];
 
-/* ---- whose they are ---- */
-
 struct descriptor *descriptor_of(int fd)
 {
 	if (fd < 0 || fd >= DESCRIPTORS)
@@ -54,7 +52,9 @@ static int register_fd(int fd, enum descriptor_kind kind)
 	return fd;
 }
 
-/* One that came by a socket: a helper has opened a disk, or made a pair. */
+/*
+ * Registers a descriptor received over a socket, such as a disk that a helper process opened.
+ */
 static void register_received_fd(struct machine *m, int fd)
 {
 	struct descriptor *d = descriptor_of(fd);
@@ -96,7 +96,8 @@ CALL(int, close, int fd)
 	struct descriptor *d = descriptor_of(fd);
 	ino_t inode = d->inode;
 
-	*d = (struct descriptor){.owner = NULL}; /* a watchdog goes on counting */
+	/* A watchdog device keeps running after it is closed. */
+	*d = (struct descriptor){.owner = NULL};
 	running->has_output = true;
 	if (close(fd) != 0)
 		return -1;
@@ -112,8 +113,6 @@ CALL(int, dup3, int from, int to, int flags)
 		descriptor_register(running, fd, KIND_OTHER);
 	return fd;
 }
-
-/* ---- local sockets and events ---- */
 
 CALL(int, socketpair, int domain, int type, int protocol, int pair[2])
 {
@@ -145,7 +144,7 @@ CALL(int, eventfd, unsigned count, int flags)
 
 CALL(int, epoll_ctl, int epoll, int what, int fd, struct epoll_event *e)
 {
-	running->needs_poll = true; /* it may be ready with what is there already */
+	running->needs_poll = true; /* The added descriptor may already be readable. */
 	return epoll_ctl(epoll, what, fd, e);
 }
 
@@ -170,7 +169,9 @@ CALL(int, bind, int fd, const struct sockaddr *to, socklen_t bytes)
 	struct sockaddr_un inside;
 
 	if (descriptor_of(fd)->kind == KIND_NET ||
-	    !((const struct sockaddr_un *)to)->sun_path[0]) /* each host has its own names */
+	    !((const struct sockaddr_un *)to)
+		     ->sun_path[0]) /* Abstract socket names are not bound, because each host
+				       has its own namespace. */
 		return 0;
 	return bind(fd, address_inside(to, &inside, &bytes), bytes);
 }
@@ -186,7 +187,7 @@ CALL(int, connect, int fd, const struct sockaddr *to, socklen_t bytes)
 	return connect(fd, address_inside(to, &inside, &bytes), bytes);
 }
 
-/* The service manager. */
+/* Simulates the service manager by recording watchdog notifications. */
 static ssize_t handle_sd_notify(struct machine *m, const char *text, size_t bytes)
 {
 	if (bytes >= 10 && !memcmp(text, "WATCHDOG=1", 10))
@@ -210,7 +211,7 @@ CALL(ssize_t, send, int fd, const void *data, size_t bytes, int flags)
 static ssize_t send_datagram(struct machine *m, const struct iovec *datagram)
 {
 	net_datagram(test_env, m->host, datagram->iov_base, datagram->iov_len);
-	/* multicast comes back to its sender */
+	/* A multicast datagram is also delivered to its sender. */
 	ring_datagram(m, datagram->iov_base, datagram->iov_len);
 	return (ssize_t)datagram->iov_len;
 }
@@ -237,8 +238,10 @@ CALL(int, shutdown, int fd, int how)
 	return rc;
 }
 
-/* A helper is called anew for every request: where it would wait for the next one, the
- * daemon seems to be gone, and it returns. */
+/*
+ * A simulated helper process is called once per request. When it would block for the next
+ * request, recv() reports end of file, so that the helper returns.
+ */
 CALL(ssize_t, recv, int fd, void *data, size_t bytes, int flags)
 {
 	ssize_t n;
@@ -265,7 +268,7 @@ CALL(ssize_t, recvmsg, int fd, struct msghdr *message, int flags)
 	return n;
 }
 
-/* ---- the network: sockets that are none; io_uring.c sends and receives ---- */
+/* Network sockets are placeholders. io_uring.c simulates their traffic. */
 
 CALL(int, socket, int domain, int type, int protocol)
 {
@@ -275,7 +278,7 @@ CALL(int, socket, int domain, int type, int protocol)
 			   KIND_NET);
 }
 
-/* Events of the kernel: no machine here is put back from a copy. */
+/* No kernel event ever arrives, because no simulated machine is restored from a snapshot. */
 CALL(ssize_t, recvfrom, int fd, void *data, size_t bytes, int flags, struct sockaddr *from,
      socklen_t *from_bytes)
 {
@@ -300,8 +303,6 @@ CALL(unsigned, if_nametoindex, const char *name)
 {
 	return !strcmp(name, "eth0") ? 2 : 0;
 }
-
-/* ---- timers and signals ---- */
 
 CALL(int, timerfd_create, int clock, int flags)
 {

@@ -17,9 +17,8 @@
 
 #include "daemon_sim.h"
 
-#define HELPER_NS (20 * RF_MS_NS) /* it may take so long */
-
-/* ---- births and deaths ---- */
+/* A helper process takes at most this long to serve a request. */
+#define HELPER_NS (20 * RF_MS_NS)
 
 pid_t child_create(struct machine *m, enum child_kind kind, int socket, uint32_t volume)
 {
@@ -53,11 +52,12 @@ struct child *child_of(struct machine *m, pid_t pid)
 	return NULL;
 }
 
-/* Its parent still has to take notice (waitpid), unless that was a helper. */
+/* Terminates a child. Its entry remains until waitpid(), unless a helper process started it. */
 void child_exit(struct child *c)
 {
 	if (c->fd >= 0) {
-		shutdown(c->fd, SHUT_RDWR); /* a pidfd here is another descriptor of it */
+		/* A simulated pidfd is a duplicate of this socket, so close() is not enough. */
+		shutdown(c->fd, SHUT_RDWR);
 		close(c->fd);
 	}
 	c->fd = -1;
@@ -85,15 +85,13 @@ uint32_t children_count(const struct machine *m)
 	return n;
 }
 
-/* To the daemon, which will find it when it looks. */
+/* Sends a packet that the daemon receives at its next poll. */
 static void send_to_daemon(struct machine *m, const struct child *c, const void *packet,
 			   size_t bytes)
 {
 	if (send(c->fd, packet, bytes, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t)bytes)
 		m->needs_poll = true;
 }
-
-/* ---- fencers ---- */
 
 struct child *child_fencer(struct machine *m, uint32_t volume)
 {
@@ -144,7 +142,7 @@ static void serve_fence(struct machine *m, struct child *c, const struct rf_fenc
 	struct pending_fence_request *a = c->pending;
 
 	while (a < c->pending + 15 && a->id)
-		a++; /* the last one is forgotten: nobody waited so long */
+		a++; /* If the table is full, the last entry is overwritten. */
 	*a = (struct pending_fence_request){q->id, q->epoch, q->verb};
 	if (q->verb == RF_FENCE_STATUS || q->verb == RF_FENCE_FLUSH)
 		send_fence_reply(m, c, a, RF_FENCE_OK);
@@ -152,7 +150,7 @@ static void serve_fence(struct machine *m, struct child *c, const struct rf_fenc
 		send_fence_reply(m, c, a, RF_FENCE_FAILED);
 }
 
-/* The gate has answered: to whom had asked for this. */
+/* Forwards the gate's reply to the daemon as the answer to the matching request. */
 static void on_fence_reply(struct machine *m, const struct rf_event *e)
 {
 	struct child *c = child_fencer(m, e->fence.volume);
@@ -167,8 +165,6 @@ static void on_fence_reply(struct machine *m, const struct rf_event *e)
 			return;
 		}
 }
-
-/* ---- the hook runner ---- */
 
 struct child *child_runner(struct machine *m)
 {
@@ -230,8 +226,6 @@ void child_health(struct machine *m, bool good)
 	process_run(m);
 }
 
-/* ---- helpers ---- */
-
 int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, int socket),
 		void *daemon)
 {
@@ -251,7 +245,8 @@ int days_helper(struct rf_helper *h, const char *name, void (*work)(void *arg, i
 	if (!c)
 		return -EAGAIN;
 	c->work = work;
-	c->copy = malloc(sizeof(struct daemon)); /* a fork's memory stays as it is */
+	/* The helper gets a copy of the daemon's state, as it would after fork(). */
+	c->copy = malloc(sizeof(struct daemon));
 	if (!c->copy)
 		abort();
 	memcpy(c->copy, daemon, sizeof(struct daemon));
@@ -269,8 +264,6 @@ static void run_helper(struct machine *m, struct child *c)
 	running = NULL;
 	m->needs_poll = true;
 }
-
-/* ---- what they hear ---- */
 
 void child_run(struct machine *m, uint32_t number, uint32_t serial)
 {
@@ -294,7 +287,8 @@ static void read_child_requests(struct machine *m, struct child *c)
 	} q;
 	ssize_t n;
 
-	if (c->kind == CHILD_HELPER) { /* reads for itself, when it comes to it */
+	/* A helper process reads its own requests after a random delay. */
+	if (c->kind == CHILD_HELPER) {
 		schedule_timer(m, rng_range(&test_env->rng, RF_MS_NS, HELPER_NS), LATER_CHILD,
 			       (uint32_t)(c - m->child), c->serial);
 		return;

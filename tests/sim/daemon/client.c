@@ -94,7 +94,10 @@ static void handle_reply_packet(struct client *c, const void *packet, size_t byt
 		c->done(c, d->code, d->text);
 }
 
-/* What the daemon has sent by now. It may be gone, which is no answer. */
+/*
+ * Receives all packets that the daemon has sent to its clients. A closed connection is not a
+ * reply.
+ */
 void clients_poll(struct machine *m)
 {
 	static union {
@@ -130,7 +133,7 @@ void machine_signal(struct machine *m, int signal)
 	process_run(m);
 }
 
-/* What tests/sim/core lets people do. */
+/* Translates an administrator action of tests/sim/core into a control request or a signal. */
 void client_admin(struct machine *m, const struct rf_event *e)
 {
 	static const uint32_t verbs[] = {[RF_ADMIN_RESIGN] = RF_CTL_RESIGN,

@@ -11,7 +11,7 @@
 
 #define VOLUMES 2u
 
-/* The world's disks hold what `ringfence format` wrote. */
+/* Loads the output of `ringfence format` into the simulated disks. */
 static void load_area(void)
 {
 	size_t bytes = (size_t)test_env->strides * test_env->cell_bytes;
@@ -26,8 +26,6 @@ static void load_area(void)
 		exit_with_error("the area is not as tests/sim/core would have made it");
 	test_env->super = s;
 }
-
-/* ---- the world ---- */
 
 void schedule_timer(struct machine *m, uint64_t ns, enum timer_kind what, uint32_t a,
 		    uint32_t b)
@@ -87,7 +85,8 @@ static void init_fault_mix(struct fault_mix *a, uint64_t seed)
 	a->profile = "days";
 	a->fence[0] = FENCE_GATE;
 	a->fence[1] = FENCE_TARGET;
-	a->faults_ns = 5 * SECOND_NS; /* to begin with: none is meant to find a leader yet */
+	/* No volume needs to have a leader during this initial period. */
+	a->faults_ns = 5 * SECOND_NS;
 	a->leader_ppm = 600000;
 	a->delayed_write_ppm = 300000;
 	a->io_slow_ns = 500 * RF_MS_NS;
@@ -129,7 +128,7 @@ static void tear_down_cluster(const struct options *o)
 	sim_free(test_env);
 }
 
-/* sim_run() returns when all was well until steady_end. */
+/* Runs one cluster. Each call of sim_run() returns at steady_end, or at the first violation. */
 void cluster_run(const struct options *o, struct result *r)
 {
 	uint64_t all = (uint64_t)(o->days * (double)DAY_NS), next = o->every_ns / 2;

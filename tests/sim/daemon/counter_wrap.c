@@ -34,7 +34,7 @@ static void age_node(uint32_t node)
 	write_to_all_disks(rf_geo_mailbox(s, node), r);
 }
 
-/* Node 1 led it last, and let it go. */
+/* Writes records that show a high epoch, which node 1 owned and released. */
 static void age_volume(uint32_t volume)
 {
 	const struct rf_super *s = &test_env->super;
@@ -73,19 +73,22 @@ void age_records(void)
 		age_volume(v);
 }
 
-/* Uptimes: 2^32 and 2^31 milliseconds, and the last nanosecond that a double has. */
+/*
+ * Sets the uptimes to just below 2^32 ms, 2^31 ms and 2^53 ns, the limit of a double's
+ * precision.
+ */
 void age_clocks(void)
 {
 	const uint64_t ends[MACHINES] = {RF_MS_NS << 32, RF_MS_NS << 31, 1ull << 53};
 
 	for (uint32_t i = 0; i < MACHINES; i++)
 		test_env->host[i].base_clock_ns = ends[i] - (5 + i) * HOUR_NS;
-	/* the last host's wall clock: 2^31 seconds */
+	/* The last host's wall clock starts just below 2^31 seconds. */
 	machines[MACHINES - 1].wall_ns =
 		(int64_t)((SECOND_NS << 31) - UNIX_START_NS - 11 * HOUR_NS);
 }
 
-/* What every life begins with: those counters of the daemon that can be reached. */
+/* Sets the accessible counters of a starting daemon to just below their overflow. */
 void age_daemon_counters(struct daemon *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++)

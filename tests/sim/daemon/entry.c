@@ -49,15 +49,14 @@ int __wrap_rf_daemon_start(struct daemon *d, const char *config_path, const char
 	return code;
 }
 
-/* They do not hang before anybody uses them. */
+/* Simulated disks never hang before the daemon has started to use them. */
 bool __wrap_rf_storage_is_responding(struct daemon *d)
 {
 	(void)d;
 	return true;
 }
 
-/* Without its quorum disks a daemon does nothing but wait: here it ends, and is started again.
- */
+/* A real daemon waits for missing quorum disks. The simulated daemon exits and is restarted. */
 int __wrap_rf_storage_wait(struct daemon *d, const char *socket, const char *why)
 {
 	(void)d;
@@ -66,14 +65,20 @@ int __wrap_rf_storage_wait(struct daemon *d, const char *socket, const char *why
 	return RF_EXIT_IO;
 }
 
-/* Not forked: child.c calls `work` when something is asked, with the daemon as it is now. */
+/*
+ * Creates a helper without forking. child.c calls `work` for each request, with a copy of the
+ * daemon's current state.
+ */
 int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 			   void (*work)(void *arg, int socket), void *arg)
 {
 	return days_helper(h, name, work, arg);
 }
 
-/* These hosts have no stand-in: every daemon joins anew. Lives that go on: tests/sim/core. */
+/*
+ * These hosts have no state holder process, so every daemon joins as a new incarnation.
+ * tests/sim/core covers incarnations that resume.
+ */
 int __wrap_rf_restart_begin(struct daemon *d)
 {
 	(void)d;
@@ -90,7 +95,7 @@ void __wrap_rf_reexec_init(char **argv)
 	(void)argv;
 }
 
-/* Kept by the host, which outlives its daemon. */
+/* The simulated host stores the exit message, so no process is needed to send it. */
 int __wrap_rf_exit_message_create(struct rf_exit_messages **messages)
 {
 	*messages = NULL;
@@ -107,7 +112,7 @@ void __wrap_rf_exit_message_set(struct rf_exit_messages *messages, unsigned area
 				unsigned which, const uint8_t *datagram, size_t len)
 {
 	(void)messages;
-	(void)area; /* there is one */
+	(void)area; /* The simulation has only one area. */
 	(void)which;
 	days_exit_message(datagram, len);
 }

@@ -10,10 +10,11 @@
 
 #include "daemon_sim.h"
 
-#define HELPERS 3u /* of a daemon: they open disks, start fencers, read configurations */
-#define HEAL_NS (20 * SECOND_NS) /* then nothing is wrong any more */
+/* A daemon has helper processes to open disks, start fencers and read the configuration. */
+#define HELPERS 3u
+#define HEAL_NS (20 * SECOND_NS) /* Each fault is cleared after this time. */
 
-/* What tests/sim/core does not know. */
+/* These faults exist only in the daemon simulator and not in tests/sim/core. */
 enum daemon_fault {
 	OWN_FENCER = F_COUNT,
 	OWN_HELPER,
@@ -42,7 +43,7 @@ static bool ends_incarnation(uint32_t what)
 	       what == OWN_HELPER;
 }
 
-/* The n-th of a deck that is shuffled anew for each round. */
+/* Returns fault number `number` from a list that is reshuffled for each round. */
 static uint32_t pick_next_fault(const struct options *o, uint64_t number)
 {
 	uint64_t seed = test_env->seed * 1000 + number / FAULT_COUNT;
@@ -63,8 +64,10 @@ static uint32_t pick_next_fault(const struct options *o, uint64_t number)
 	return shuffled[number % FAULT_COUNT];
 }
 
-/* The kernel has lost the device: what was open is dead for ever, a new one can be opened
- * when it is back. */
+/*
+ * Removes a disk device. Its open descriptors fail permanently, but the disk can be reopened
+ * after it returns.
+ */
 static void remove_disk(struct machine *m)
 {
 	uint32_t disk = (uint32_t)rng_below(&test_env->rng, test_env->super.disk_count);
@@ -85,7 +88,7 @@ static void kill_helper(struct machine *m)
 	process_run(m);
 }
 
-/* It must not take over any of it. */
+/* Makes the daemon reload an invalid configuration, which it must reject completely. */
 static void reload_bad(struct machine *m)
 {
 	enum config_variant good = m->variant;
@@ -104,7 +107,7 @@ static void inject_daemon_fault(struct machine *m, uint32_t volume, enum daemon_
 		if (!c)
 			return;
 		child_exit(c);
-		m->host->gate[volume].count = 0; /* what it had been asked */
+		m->host->gate[volume].count = 0; /* The fencer's queued requests are lost. */
 		m->needs_poll = true;
 		process_run(m);
 		break;
@@ -136,7 +139,10 @@ static uint32_t count_helpers(const struct machine *m)
 	return n;
 }
 
-/* What tests/sim/core does not heal. Without a helper the log asks for a restart. */
+/*
+ * Clears the faults that tests/sim/core does not know. A daemon that has lost a helper process
+ * is restarted, as its log message advises.
+ */
 void fault_period_end(void)
 {
 	for (struct machine *m = machines; m < machines + MACHINES; m++) {

@@ -43,9 +43,7 @@ void days_unsimulated(const char *name)
 		name);
 }
 
-/* ---- paths, files ---- */
-
-/* Good until three more are made. */
+/* Formats a path into a static buffer, which stays valid for the next three calls. */
 __attribute__((format(printf, 1, 2))) static const char *format_path(const char *format, ...)
 {
 	static char buffer[4][2 * PATH_BYTES];
@@ -124,9 +122,7 @@ static void run_program(const char *program, const char *const *argv)
 		exit_with_error("%s fails", program);
 }
 
-/* ---- of the run ---- */
-
-/* BUILD/bin/rf-sim-daemon: the tool and the daemon lie beside it. */
+/* Derives the build directory from this program's path, BUILD/bin/rf-sim-daemon. */
 static void find_build(void)
 {
 	ssize_t n = readlink("/proc/self/exe", build, sizeof(build) - 1);
@@ -158,7 +154,7 @@ void files_end(bool keep)
 		run_program("rm", (const char *[]){"rm", "-rf", top, NULL});
 }
 
-/* The geometry is that of tests/sim/core. */
+/* Formats the quorum disks with the geometry that tests/sim/core uses. */
 void files_format(uint8_t *const cells[], uint32_t disks, size_t bytes)
 {
 	const char *argv[24] = {"ringfence", "format",    "--cluster",   "days",      "--nodes",
@@ -183,8 +179,6 @@ void files_format(uint8_t *const cells[], uint32_t disks, size_t bytes)
 		close(fd);
 	}
 }
-
-/* ---- of a machine ---- */
 
 void machine_configure(struct machine *m, enum config_variant variant)
 {
@@ -237,7 +231,7 @@ void machine_install(struct machine *m)
 	machine_configure(m, CONFIG_ONE);
 }
 
-/* What lies in memory does not outlive a boot. */
+/* Clears /run and writes a new boot ID if the host has rebooted. */
 void machine_boot(struct machine *m)
 {
 	char id[64];

@@ -19,7 +19,7 @@ int __wrap_socketpair(int domain, int type, int protocol, int pair[2]);
 pid_t __wrap_fork(void);
 int __wrap_close(int fd);
 
-/* Completions of its disks never reach it. */
+/* Does nothing, because plant_drops_completions() implements the loss of disk completions. */
 static void drop_completions(struct machine *m)
 {
 	(void)m;
@@ -52,7 +52,10 @@ static void leak_child(struct machine *m)
 static const struct plant {
 	const char *name;
 	uint32_t every_s;
-	void (*act)(struct machine *m); /* as its daemon; NULL: a signal */
+	/*
+	 * This function runs in the daemon's context. If it is NULL, a signal is sent instead.
+	 */
+	void (*act)(struct machine *m);
 } plants[] = {
 	{"swallow", 1, drop_completions},
 	{"memory", 600, leak_memory},

@@ -13,7 +13,8 @@
 #include "calls.h"
 
 #define FIRST_INDEX (UINT32_MAX - 10000u)
-#define TURNS_MAX 100000u /* without waiting */
+/* More loop iterations than this without blocking count as a busy loop. */
+#define TURNS_MAX 100000u
 
 static void *alloc_array(size_t count, size_t bytes)
 {
@@ -83,8 +84,6 @@ CALL(int, io_uring_register_buf_ring, struct io_uring *u, struct io_uring_buf_re
 	return 0;
 }
 
-/* ---- completions ---- */
-
 static void post_completion(struct machine *m, uint64_t data, int res, unsigned flags)
 {
 	struct ring *r = &m->ring;
@@ -123,9 +122,7 @@ void ring_poll(struct machine *m)
 	r->arms = left;
 }
 
-/* ---- disks ---- */
-
-/* The same operation as the core's, which tests/sim/core knows. */
+/* Submits a linked write and read as one disk operation of tests/sim/core. */
 static void disk_chain(struct machine *m, const struct io_uring_sqe *write,
 		       const struct io_uring_sqe *read)
 {
@@ -134,7 +131,8 @@ static void disk_chain(struct machine *m, const struct io_uring_sqe *write,
 	struct ring *r = &m->ring;
 	struct disk_wait *wait;
 
-	if (d->kind != KIND_DISK || d->lost != m->lost[d->index]) { /* it was taken away */
+	/* The device was removed. */
+	if (d->kind != KIND_DISK || d->lost != m->lost[d->index]) {
 		if (write)
 			post_completion(m, write->user_data, -EIO, 0);
 		if (read)
@@ -147,7 +145,7 @@ static void disk_chain(struct machine *m, const struct io_uring_sqe *write,
 	wait = &r->disk[e.io.op];
 	*wait = (struct disk_wait){.used = true};
 	e.io.disk = d->index;
-	e.io.deadline_ns = NEVER; /* io/disk.c has its own */
+	e.io.deadline_ns = NEVER; /* daemon/io/disk.c enforces its own timeout. */
 	if (write) {
 		wait->write = write->user_data;
 		e.io.data = (const uint8_t *)(uintptr_t)write->addr;
@@ -195,8 +193,6 @@ void ring_disk(struct machine *m, const struct rf_event *e)
 	wait->used = false;
 }
 
-/* ---- datagrams ---- */
-
 void ring_datagram(struct machine *m, const uint8_t *data, size_t len)
 {
 	struct ring *r = &m->ring;
@@ -206,13 +202,15 @@ void ring_datagram(struct machine *m, const uint8_t *data, size_t len)
 
 	if (!receiver)
 		return;
-	if (r->buffer == r->buffers->tail) { /* none is free: armed again it goes on */
+	/* No buffer is free, so the receive ends until the daemon arms it again. */
+	if (r->buffer == r->buffers->tail) {
 		r->receiver = 0;
 		post_completion(m, receiver, -ENOBUFS, 0);
 		return;
 	}
 	buffer = &r->buffers->bufs[r->buffer++ % r->buffer_count];
-	out = (void *)(uintptr_t)buffer->addr; /* then the name, which nobody says here */
+	/* The sender's address follows this header and is not filled in. */
+	out = (void *)(uintptr_t)buffer->addr;
 	if (len > buffer->len - sizeof(*out) - r->name_bytes)
 		len = buffer->len - sizeof(*out) - r->name_bytes;
 	*out = (struct io_uring_recvmsg_out){.payloadlen = (uint32_t)len};
@@ -221,8 +219,6 @@ void ring_datagram(struct machine *m, const uint8_t *data, size_t len)
 			IORING_CQE_F_MORE | IORING_CQE_F_BUFFER |
 				(unsigned)buffer->bid << IORING_CQE_BUFFER_SHIFT);
 }
-
-/* ---- submissions ---- */
 
 static int write_log(struct machine *m, const struct io_uring_sqe *s)
 {
@@ -294,7 +290,10 @@ CALL(int, io_uring_submit, struct io_uring *u)
 	return submit_queued_sqes(running);
 }
 
-/* An operation that never ends cannot be waited for: a loop that never waits, either. */
+/*
+ * Submits the queued requests and blocks the daemon. A loop that never blocks would stop
+ * virtual time.
+ */
 CALL(int, io_uring_submit_and_wait_timeout, struct io_uring *u, struct io_uring_cqe **cqe,
      unsigned count, struct __kernel_timespec *t, sigset_t *mask)
 {

@@ -14,7 +14,7 @@
 #include "daemon_sim.h"
 
 #define CLUSTERS_MAX 64u
-#define SHARE_DAYS 5.0 /* of one cluster, except for the first */
+#define SHARE_DAYS 5.0 /* Each cluster except the first runs for at most this many days. */
 
 struct run {
 	struct options o;
@@ -24,7 +24,7 @@ struct run {
 struct plan {
 	struct options all;
 	uint32_t jobs, runs;
-	struct run *run; /* shared with the processes that carry them out */
+	struct run *run; /* This array is shared with the processes that run the clusters. */
 };
 
 __attribute__((noreturn)) static void exit_with_usage(void)
@@ -85,8 +85,10 @@ static void add_cluster_run(struct plan *p, double days, bool keeps_daemons_aliv
 	run->o.keeps_daemons_alive |= keeps_daemons_alive;
 }
 
-/* Several days: a half of them in one cluster whose daemons live on, for what only grows
- * with uptime; the rest in others, where they come and go. */
+/*
+ * Divides the days among clusters. Half go to one cluster whose daemons never restart, to
+ * detect growth with uptime. The rest go to clusters in which daemons are killed and restarted.
+ */
 static void split_days(struct plan *p)
 {
 	double left = p->all.days;
@@ -99,8 +101,6 @@ static void split_days(struct plan *p)
 	for (left /= 2; left > 0.01; left -= SHARE_DAYS)
 		add_cluster_run(p, left < SHARE_DAYS ? left : SHARE_DAYS, false);
 }
-
-/* ---- running them ---- */
 
 static void fork_cluster_run(struct run *run)
 {
@@ -122,14 +122,14 @@ static void fork_cluster_run(struct run *run)
 	_exit(0);
 }
 
-/* True: all of them came to their end. */
+/* Runs all clusters. Returns true if every run completed. */
 static bool run_all(struct plan *p)
 {
 	uint32_t begun = 0, busy = 0;
 	bool good = true;
 	int status;
 
-	if (p->runs == 1) { /* for debuggers */
+	if (p->runs == 1) { /* A single run does not fork, which simplifies debugging. */
 		cluster_run(&p->run->o, &p->run->r);
 		return true;
 	}

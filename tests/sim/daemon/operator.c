@@ -11,14 +11,17 @@
 
 #include "daemon_sim.h"
 
-#define SETTLE_NS (70 * SECOND_NS) /* a minute without a slow disk: the timings fit again */
-#define LEAVE_NS (15 * SECOND_NS)  /* nothing is begun that a fault would meet half done */
+/* The warning about short timings clears after a minute without a slow disk. */
+#define SETTLE_NS (70 * SECOND_NS)
+/* No request starts this close to the next fault, which could interrupt it. */
+#define LEAVE_NS (15 * SECOND_NS)
 #define STATUS_ROWS (2u + test_env->super.volumes + test_env->super.id.nodes)
 
 static struct {
 	uint64_t minute;
-	uint64_t put, committed; /* numbers of states */
-	uint64_t begun;          /* number of the work that is under way, 0 = none */
+	/* These are the numbers of the last state written and the last state committed. */
+	uint64_t put, committed;
+	uint64_t begun; /* This is the number of the work item in progress, or 0. */
 } request_state;
 
 __attribute__((format(printf, 3, 4))) static void expect_reply(const struct client *c,
@@ -42,14 +45,12 @@ static void expect_success(struct client *c, uint32_t code, const char *text)
 	expect_reply(c, code == RF_EXIT_YES, "code %u: %s", code, text);
 }
 
-/* ---- status and metrics ---- */
-
 static void area_row(struct client *c, const struct rf_ctl_area *r)
 {
 	expect_reply(c, r->joined, "it has not joined");
 	expect_reply(c, r->disks_good == r->disks, "%u of %u quorum disks are good",
 		     r->disks_good, r->disks);
-	/* that a disk was slow once is said for as long as the daemon lives */
+	/* The slow-disk flag can remain set after the disk has recovered. */
 	expect_reply(c, !(r->health & ~RF_HEALTH_SLOW_DISK), "its health is %x", r->health);
 }
 
@@ -95,7 +96,7 @@ static void status_done(struct client *c, uint32_t code, const char *text)
 	expect_reply(c, c->rows == STATUS_ROWS, "rows are missing");
 }
 
-/* Everything is there, and nothing has run over. */
+/* Checks that a metric is known and has not overflowed to a negative value. */
 static void metric_row(struct client *c, const struct rf_ctl_head *h, size_t bytes)
 {
 	const struct rf_ctl_metric *r = (const void *)h;
@@ -118,8 +119,6 @@ static void metrics_done(struct client *c, uint32_t code, const char *text)
 	expect_success(c, code, text);
 	expect_reply(c, (c->a & least) == least, "figures are missing");
 }
-
-/* ---- what a leader keeps ---- */
 
 static void put_done(struct client *c, uint32_t code, const char *text)
 {
@@ -179,8 +178,6 @@ static void list_done(struct client *c, uint32_t code, const char *text)
 		     "other work than what was begun");
 }
 
-/* ---- reloading ---- */
-
 static void change_row(struct client *c, const struct rf_ctl_head *h, size_t bytes)
 {
 	(void)bytes;
@@ -193,8 +190,6 @@ static void reload_done(struct client *c, uint32_t code, const char *text)
 	expect_success(c, code, text);
 	expect_reply(c, c->rows == 1, "not the one change that was made");
 }
-
-/* ---- a minute ---- */
 
 static void send_query(struct machine *m, uint32_t verb,
 		       void (*row)(struct client *c, const struct rf_ctl_head *h, size_t bytes),

@@ -26,11 +26,10 @@ struct sim *test_env;
 
 static jmp_buf simulator;
 
-/* ---- to it and back ---- */
-
-/* Between two stacks, and without a system call: swapcontext() makes one, and a day has
- * fifty million of these. Fortified, longjmp() takes the other stack for a mistake
- * (build.mk). */
+/*
+ * Switches stacks without a system call. swapcontext() makes one, and a simulated day has fifty
+ * million switches. The fortified longjmp() would reject the other stack (see build.mk).
+ */
 static void switch_to_simulator(struct machine *m, enum process_state state)
 {
 	m->state = state;
@@ -57,7 +56,7 @@ void process_exit(struct machine *m, const char *format, ...)
 	vsnprintf(m->exit_reason, sizeof(m->exit_reason), format, ap);
 	va_end(ap);
 	switch_to_simulator(m, PROCESS_EXITED);
-	abort(); /* nobody comes back to it */
+	abort(); /* The simulator never resumes a daemon that has exited. */
 }
 
 static void run_daemon_main(void)
@@ -65,14 +64,15 @@ static void run_daemon_main(void)
 	static char name[] = "ringfenced";
 	char *argv[] = {name, NULL};
 
-	optind = 0; /* glibc: begin anew */
+	optind = 0; /* Setting optind to 0 makes glibc reinitialize getopt(). */
 	running->code = running->entry(1, argv);
 	process_exit(running, "exit code %d", running->code);
 }
 
 void process_wait(struct machine *m, uint64_t clock_ns)
 {
-	if (m->host->wake_ns != clock_ns) /* else it is on its way */
+	/* The timer is already set if the time is unchanged. */
+	if (m->host->wake_ns != clock_ns)
 		host_wake(test_env, m->host, clock_ns);
 	switch_to_simulator(m, PROCESS_WAITS);
 }
@@ -93,7 +93,7 @@ void process_kill_point(struct machine *m)
 		process_exit(m, "killed in the middle of a step");
 }
 
-/* It has ended by itself, which nobody asks of it in peace. */
+/* Handles a daemon that exited by itself, which must not happen while no fault is active. */
 static void on_daemon_exit(struct machine *m)
 {
 	trace(test_env, "daemon of n%u: %s", m->host->id, m->exit_reason);
@@ -134,8 +134,6 @@ void process_run(struct machine *m)
 		clients_poll(m);
 	}
 }
-
-/* ---- its life ---- */
 
 static void load_daemon_object(struct machine *m)
 {
@@ -211,8 +209,6 @@ static void clean_up_daemon(struct sim *w, struct host *h)
 	h->node = NULL;
 }
 
-/* ---- what it tells ---- */
-
 void days_started(struct daemon *d)
 {
 	struct host *h = running->host;
@@ -258,8 +254,6 @@ void days_exit_message(const uint8_t *datagram, size_t len)
 	h->exit_message_len[RF_EXIT_MESSAGE_DIED] = (uint32_t)len;
 }
 
-/* ---- what it hears ---- */
-
 static void on_host_event(struct sim *w, struct host *h, struct rf_event *e)
 {
 	struct machine *m = machine_of(h);
@@ -276,7 +270,7 @@ static void on_host_event(struct sim *w, struct host *h, struct rf_event *e)
 		break;
 	case RF_EV_ADMIN:
 		client_admin(m, e);
-		return; /* it has been asked, and has run */
+		return; /* client_admin() has already run the daemon. */
 	default:
 		break;
 	}

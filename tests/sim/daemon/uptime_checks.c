@@ -10,23 +10,25 @@
 
 #include "daemon_sim.h"
 
-#define SERVICE_NS (20 * SECOND_NS) /* WatchdogSec of ringfenced.service */
-#define FAULT_FREE_LINES 60u        /* of the log of one host, in an hour */
+#define SERVICE_NS (20 * SECOND_NS) /* This value equals WatchdogSec in ringfenced.service. */
+/* A host may log at most this many lines in a fault-free hour. */
+#define FAULT_FREE_LINES 60u
 #define ANSWER_NS (15 * SECOND_NS)
 #define SETTLED_NS (5 * SECOND_NS)
-/* What a restarted fencer leaves once: the descriptor that stands for its process. */
+/* A few extra descriptors are allowed, because a restarted fencer adds one for its process. */
 #define SLACK_DESCRIPTORS 4u
-#define WARM_HOURS 2u /* the simulator's own memory has grown to its size by then */
+#define WARM_HOURS 2u /* The simulator's own memory usage is stable after this many hours. */
 
 static struct {
 	struct machine *leader[RF_VOLUMES_MAX];
-	uint64_t since[RF_VOLUMES_MAX], worst; /* without one */
+	/*
+	 * These are the start of each volume's time without a leader and the longest such time.
+	 */
+	uint64_t since[RF_VOLUMES_MAX], worst;
 	uint64_t hours, heap, heap_first;
 	struct resource_usage grown;
 	bool peace;
 } seen;
-
-/* ---- without a leader ---- */
 
 static void mark_leaderless(uint32_t volume)
 {
@@ -56,8 +58,6 @@ void watch_ended(struct machine *m)
 			mark_leaderless(v);
 }
 
-/* ---- standing still ---- */
-
 static uint64_t slot_seq(const struct machine *m)
 {
 	uint64_t newest = 0;
@@ -75,7 +75,10 @@ static uint64_t slot_seq(const struct machine *m)
 	return newest;
 }
 
-/* Somebody who does nothing but follow is needed, too: for the next leader. */
+/*
+ * Checks that the node keeps updating its slot. Followers must too, because the next election
+ * needs them.
+ */
 static void check_heartbeat(struct machine *m)
 {
 	uint64_t seq = slot_seq(m);
@@ -121,7 +124,8 @@ void watch_second(void)
 {
 	bool fault_free = test_env->phase == PHASE_STEADY, begins = fault_free && !seen.peace;
 
-	seen.peace = fault_free && !begins; /* for a second at least */
+	/* The checks apply only after one full second without faults. */
+	seen.peace = fault_free && !begins;
 	for (struct machine *m = machines; m < machines + MACHINES; m++) {
 		if (begins)
 			m->fault_free_lines = m->log_lines;
@@ -133,8 +137,6 @@ void watch_second(void)
 	}
 	seen.peace = fault_free;
 }
-
-/* ---- growth ---- */
 
 static struct resource_usage get_resource_usage(const struct machine *m)
 {
@@ -149,7 +151,7 @@ static void update_max_growth(uint64_t *grown, uint64_t now, uint64_t first)
 		*grown = now - first;
 }
 
-/* Against the first time that this incarnation was looked at. */
+/* Checks resource usage against the first measurement of the same incarnation. */
 static void check_resource_growth(struct machine *m)
 {
 	struct resource_usage now = get_resource_usage(m), grown = {0};
@@ -172,8 +174,10 @@ static void check_resource_growth(struct machine *m)
 	update_max_growth(&seen.grown.children, grown.children, 0);
 }
 
-/* Of the whole simulator, for what the C library took for a daemon; without the buffers of
- * its disks, which find their size in the first days. */
+/*
+ * Returns the heap usage of the whole simulator, which includes the C library's allocations for
+ * the daemons. Disk buffers are excluded because they grow during the first days.
+ */
 static uint64_t heap_bytes(void)
 {
 	struct mallinfo2 m = mallinfo2();

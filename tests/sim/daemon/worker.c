@@ -50,7 +50,7 @@ static struct client *worker_of(struct machine *m)
 	return NULL;
 }
 
-/* Work runs where the volume is led, in the epoch in which it is led, and nowhere else. */
+/* Checks that work runs only on the leader and only in the leader's epoch. */
 static void check_work_epoch(const struct machine *m, const struct client *c)
 {
 	struct rf_core_volume v;

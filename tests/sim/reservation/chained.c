@@ -23,13 +23,15 @@
 enum method_index { RESERVATION, GATE, METHOD_COUNT };
 
 static struct {
-	struct host *host; /* NULL: no chain in this schedule */
+	struct host *host; /* This pointer is NULL if no host has a chain in this run. */
 	struct fiber fiber;
 	bool polls, ends;
-	uint64_t poll; /* which one: a time-out of an earlier one is over */
+	/* Numbers the poll calls, so that the timeout of an earlier call is ignored. */
+	uint64_t poll;
 	struct rf_fence_request requests[QUEUE_MAX];
 	unsigned request_count;
-	uint64_t gate_epoch; /* the oldest epoch that the gate still admits; 0 = none */
+	/* This is the oldest epoch that the gate still admits, or 0 if it is closed. */
+	uint64_t gate_epoch;
 	struct {
 		struct rf_fence_reply replies[QUEUE_MAX];
 		unsigned reply_count;
@@ -44,8 +46,6 @@ static void wake_chain(void)
 		fiber_wake(&c.fiber, c.fiber.run_id, 0);
 	c.polls = false;
 }
-
-/* ---- the daemon's side, and the driver's ---- */
 
 bool has_chain(const struct host *h)
 {
@@ -80,8 +80,6 @@ void chain_method_exited(void)
 	c.method[RESERVATION].is_alive = false;
 	wake_chain();
 }
-
-/* ---- the gate ---- */
 
 #define GATES (RF_FENCE_CAN_DEADLINE | RF_FENCE_CAN_DRAIN | RF_FENCE_AT_GATE)
 
@@ -122,7 +120,7 @@ static void handle_reservation_request(const struct rf_fence_request *q)
 	fencer_submit(c.host, q);
 }
 
-/* ---- processes: fence/fencer/chain/process.c ---- */
+/* The following functions replace fence/fencer/chain/process.c. */
 
 int rf_method_start(struct chain_method *w)
 {
@@ -144,8 +142,6 @@ void rf_methods_stop(struct chain_method *methods, unsigned count)
 {
 	(void)methods, (void)count;
 }
-
-/* ---- sockets ---- */
 
 int __wrap_fcntl(int fd, int command, ...);
 int __wrap_fcntl(int fd, int command, ...)
@@ -188,7 +184,7 @@ int __wrap_poll(struct pollfd *p, nfds_t n, int ms)
 	}
 }
 
-/* How a hardened build calls it. */
+/* A build with _FORTIFY_SOURCE calls poll() through this function. */
 int __wrap___poll_chk(struct pollfd *p, nfds_t n, int ms, size_t bytes);
 int __wrap___poll_chk(struct pollfd *p, nfds_t n, int ms, size_t bytes)
 {
@@ -244,7 +240,8 @@ static void run_chain(void *who)
 
 void chain_begin(struct host *h)
 {
-	struct fiber fiber = c.fiber; /* its stack is kept */
+	/* The fiber is preserved so that its stack can be reused. */
+	struct fiber fiber = c.fiber;
 
 	memset(&c, 0, sizeof(c));
 	c.fiber = fiber;

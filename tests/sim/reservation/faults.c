@@ -8,7 +8,9 @@ struct fault_mix mix;
 bool all_rough, several_luns, one_at_a_time;
 static bool faults_ended;
 
-/* Little is answered, and often nobody aborts: what takes many coincidences comes sooner. */
+/*
+ * Makes many commands fail and often disables aborts, so that rare coincidences occur sooner.
+ */
 static void make_rough(void)
 {
 	mix.nvme = false;
@@ -58,7 +60,7 @@ void fault_mix_draw(void)
 		.write_us = rng_scale(&sim_rng, 5 * MS, 200 * MS),
 		.end_us = 10 * SECOND,
 	};
-	mix.full_status |= mix.nvme; /* there it is the only report */
+	mix.full_status |= mix.nvme; /* NVMe has only the full reservation report. */
 	if (!mix.nvme && rng_below(&sim_rng, 3) == 0)
 		mix.abort = rng_below(&sim_rng, 2) ? ABORT_ILLEGAL : ABORT_VAGUE;
 	mix.depth = rng_below(&sim_rng, 3) ? 1 : WRITES_MAX;
@@ -98,7 +100,9 @@ static struct host *any_host(void)
 	return &hosts[rng_below(&sim_rng, mix.hosts)];
 }
 
-/* ---- claims: sometimes two are decided within a moment, and the first is slow ---- */
+/*
+ * Claims are sometimes decided in quick succession, while the first takeover is still running.
+ */
 
 static void on_claim_timer(void *who, uint64_t arg)
 {
@@ -109,8 +113,6 @@ static void on_claim_timer(void *who, uint64_t arg)
 	if (!arg && !faults_ended)
 		schedule_event(rng_scale(&sim_rng, MS, mix.claim_us), on_claim_timer, NULL, 0);
 }
-
-/* ---- faults ---- */
 
 static void restore_path(void *who, uint64_t new_session)
 {

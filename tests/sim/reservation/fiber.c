@@ -21,10 +21,8 @@ static struct {
 } heap[EVENTS_MAX], first;
 static unsigned count;
 static uint64_t order;
-static ucontext_t start; /* from where fibers are entered for the first time */
+static ucontext_t start; /* Fibers are first entered from this context. */
 static void *outside[5];
-
-/* ---- what comes next ---- */
 
 static bool is_earlier(unsigned a, unsigned b)
 {
@@ -96,9 +94,7 @@ void time_begin(uint64_t seed)
 	running = NULL;
 }
 
-/* ---- fibers ---- */
-
-/* swapcontext() asks the kernel for the signal mask each time, which was most of the run. */
+/* Avoids swapcontext(), whose system call for the signal mask would dominate the run time. */
 __attribute__((noinline, noreturn)) static void jump_to_context(void **to)
 {
 	__builtin_longjmp(to, 1);

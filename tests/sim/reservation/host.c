@@ -16,7 +16,7 @@
 struct host hosts[HOSTS_MAX];
 uint64_t epochs;
 
-/* ---- the fencer, as fence/fencer/main.c has it ---- */
+/* The following functions replace the fencer's main loop in fence/fencer/main.c. */
 
 bool rf_fencer_has_urgent_request(void)
 {
@@ -28,7 +28,7 @@ bool rf_fencer_has_urgent_request(void)
 	return false;
 }
 
-/* Once: a second wake would come in the middle of a command. */
+/* Wakes the fencer only if it is idle, because another wakeup would interrupt a command. */
 static void wake_fencer(struct host *h)
 {
 	if (h->waits)
@@ -79,7 +79,10 @@ static void serve_next_request(struct host *h)
 
 	memmove(h->queue, h->queue + 1, --h->queued * sizeof(q));
 	trace("host %u: verb %u epoch %lu", h->number + 1, q.verb, (unsigned long)q.epoch);
-	/* as one LUN of several: the others take no time, or more than the grace */
+	/*
+	 * Simulate the takeovers of other LUNs, which take from no time to more than the grace
+	 * period.
+	 */
 	if (several_luns && h->proved != q.epoch &&
 	    (q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT) &&
 	    rf_driver_reservation.prepare(h->state, &q))
@@ -151,8 +154,6 @@ void fencer_dies(struct host *h)
 		target_forget_known_key(h->path[i].nexus);
 }
 
-/* ---- the daemon ---- */
-
 void fencer_submit(struct host *h, const struct rf_fence_request *q)
 {
 	if (h->queued == sizeof(h->queue) / sizeof(*h->queue))
@@ -183,7 +184,10 @@ static void on_renew_timer(void *who, uint64_t turn)
 
 	if (h->turn != turn || !epoch || h->is_revoking)
 		return;
-	/* the disk says that a later one is decided; a slow one has not looked yet */
+	/*
+	 * A host notices a later epoch only with some probability, which simulates slow disk
+	 * reads.
+	 */
 	if (epochs > epoch && rng_below(&sim_rng, 4) == 0) {
 		h->is_revoking = true;
 		send_fence_request(h, RF_FENCE_REVOKE, epoch);
@@ -209,7 +213,10 @@ static void end_leadership(struct host *h)
 	h->is_revoking = true;
 }
 
-/* What a chain grants by its gate alone is no proof, and does not say that it is one. */
+/*
+ * Returns true if the reply proves that other hosts are fenced. A grant by the gate alone does
+ * not.
+ */
 static bool is_exclusion_proof(const struct rf_fence_reply *r)
 {
 	return r->result == RF_FENCE_OK &&
@@ -246,11 +253,12 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 	}
 }
 
-/* What was asked of the dead one has failed. */
+/* Kills and restarts the fencer. Requests to the old fencer are lost. */
 void fencer_restarts(struct host *h)
 {
 	fencer_dies(h);
-	if (has_chain(h)) { /* which starts it again, and answers for it */
+	/* The chain restarts the fencer and answers its pending requests. */
+	if (has_chain(h)) {
 		chain_method_exited();
 		return;
 	}
@@ -281,7 +289,8 @@ void hosts_begin(void)
 	chain_begin(mix.chained < mix.hosts ? &hosts[mix.chained] : NULL);
 	for (unsigned i = 0; i < HOSTS_MAX; i++) {
 		struct host *h = &hosts[i];
-		struct fiber fencer = h->fencer; /* its stack is kept */
+		/* The fiber is preserved so that its stack can be reused. */
+		struct fiber fencer = h->fencer;
 
 		memset(h, 0, sizeof(*h));
 		h->fencer = fencer;

@@ -27,7 +27,7 @@
 #define DISK_MAJOR 8u
 #define QEMU_BYTES_MAX 8192u
 
-/* What an open descriptor is of: a path as it was then, or the timer of a host. */
+/* An open descriptor refers either to a path, as it was when opened, or to a host's timer. */
 static struct file {
 	struct path *path;
 	uint64_t diskseq;
@@ -56,7 +56,7 @@ static struct file *file_of(int fd)
 								    : NULL;
 }
 
-/* Disks that appear are not told of: they are found from time to time. */
+/* The simulator sends no uevents, so the driver finds new disks only by its periodic scan. */
 int rf_uevents_open(void)
 {
 	return -1;
@@ -74,8 +74,6 @@ int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PAT
 	(void)sysfs, (void)node;
 	return count;
 }
-
-/* ---- names ---- */
 
 int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
@@ -133,12 +131,10 @@ int __wrap_fstat(int fd, struct stat *st)
 int __wrap_close(int fd);
 int __wrap_close(int fd)
 {
-	if (file_of(fd)) /* else a socket of the chain */
+	if (file_of(fd)) /* Any other descriptor is a socket of the chain. */
 		memset(file_of(fd), 0, sizeof(struct file));
 	return 0;
 }
-
-/* ---- SG_IO ---- */
 
 static uint64_t load_be64(const uint8_t *p)
 {
@@ -149,9 +145,11 @@ static uint64_t load_be64(const uint8_t *p)
 	return v;
 }
 
-/* A command that times out costs the unit a reset (scsi_error.c), or the controller its
- * connection (nvme_tcp_timeout()), and everybody's data with it: none may give up before data
- * would. */
+/*
+ * A command timeout resets the logical unit (scsi_error.c) or drops the controller's connection
+ * (nvme_tcp_timeout()), which also disrupts data I/O. No command may therefore have a shorter
+ * timeout than data I/O.
+ */
 #define SD_TIMEOUT_MS 30000u
 
 static void check_command_timeout(bool is, unsigned ms)
@@ -215,9 +213,7 @@ static int sg_io(struct path *p, struct sg_io_hdr *io)
 	return 0;
 }
 
-/* ---- fence/fencer/reservation/reservation.h, on NVMe ---- */
-
-/* enum pr_status of Linux 6.4; the headers here may be older. */
+/* These values are from enum pr_status in Linux 6.4, which older headers lack. */
 enum {
 	STS_IOERR = 0x2,
 	STS_CONFLICT = 0x18,
@@ -227,7 +223,7 @@ enum {
 static int nvme_code(const struct result *r)
 {
 	if (r->host)
-		return 0x371; /* aborted, the path is gone */
+		return 0x371; /* The command was aborted because the path is gone. */
 	if (r->response.status == SAM_CONFLICT)
 		return 0x4083;
 	return r->response.status == SAM_GOOD ? 0 : 0x4002;
@@ -265,15 +261,16 @@ static int pr_ioctl(struct path *p, unsigned long request, const void *what)
 	return pr_nvme(p, &o);
 }
 
-/* ---- NVMe commands ---- */
-
 static void store_le(uint8_t *to, uint64_t value, unsigned bytes)
 {
 	for (unsigned i = 0; i < bytes; i++)
 		to[i] = (uint8_t)(value >> (8 * i));
 }
 
-/* The same report in NVMe's words, with host identifiers of 128 bits. */
+/*
+ * Converts a READ FULL STATUS response to an NVMe reservation report with 128-bit host
+ * identifiers.
+ */
 static void build_nvme_report(const struct pr_response *a, uint8_t *to, size_t bytes)
 {
 	uint64_t n = a->bytes / 24;
@@ -298,7 +295,11 @@ static int nvme_command(struct path *p, struct nvme_passthru_cmd *c)
 	struct result r;
 
 	check_command_timeout(c->timeout_ms != 0, c->timeout_ms);
-	if (c->opcode == 0x0d) { /* CPTPL: 3 = through power loss, 0 = as it was */
+	/*
+	 * In Reservation Register, CPTPL 3 enables persistence through power loss, and 0 leaves
+	 * it unchanged.
+	 */
+	if (c->opcode == 0x0d) {
 		uint64_t key[2];
 
 		memcpy(key, data, sizeof(key));
@@ -307,7 +308,7 @@ static int nvme_command(struct path *p, struct nvme_passthru_cmd *c)
 					.other = (c->cdw10 & 7) == 1 ? 0 : key[1],
 					.aptpl = c->cdw10 >> 30 == 3};
 	} else if (!(c->cdw11 & 1)) {
-		return 0x4018; /* host identifier inconsistent format */
+		return 0x4018; /* This status is Host Identifier Inconsistent Format. */
 	}
 	scsi_attempt(p, &o, &r);
 	running->keys_read_at =
@@ -317,10 +318,11 @@ static int nvme_command(struct path *p, struct nvme_passthru_cmd *c)
 	return nvme_code(&r);
 }
 
-/* ---- looks ---- */
-
-/* Several may be on their way, and one is relied on: the time of each goes with it, in the
- * place of a key that nobody has. */
+/*
+ * Several key reads can be in flight, and the driver relies on one of them. These wrappers
+ * store the time of each read in an unused key entry, so that the oracle can identify that
+ * read.
+ */
 #define PARSED(name, args, call)                                       \
 	int __real_##name args;                                        \
 	int __wrap_##name args;                                        \
@@ -353,8 +355,6 @@ void __wrap_rf_pr_preempt_older(struct rf_pr *p, uint64_t mine)
 	__real_rf_pr_preempt_older(p, mine);
 }
 
-/* ---- the calls ---- */
-
 int __wrap_ioctl(int fd, unsigned long request, ...);
 int __wrap_ioctl(int fd, unsigned long request, ...)
 {
@@ -365,7 +365,7 @@ int __wrap_ioctl(int fd, unsigned long request, ...)
 	va_start(ap, request);
 	what = va_arg(ap, void *);
 	va_end(ap);
-	if (f->diskseq != f->path->diskseq) { /* that disk has gone */
+	if (f->diskseq != f->path->diskseq) { /* The disk has been removed. */
 		errno = ENODEV;
 		return -1;
 	}

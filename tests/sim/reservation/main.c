@@ -32,7 +32,7 @@ struct options {
 	bool mutants;
 };
 
-static struct sums { /* shared by the jobs */
+static struct sums { /* All jobs share these totals. */
 	uint64_t next, seeds, violations;
 	struct sim_counters tally;
 } * sums;
@@ -105,10 +105,11 @@ static void run_job(const struct options *o)
 		add((uint64_t *)&sums->tally + i, ((uint64_t *)&counters)[i]);
 }
 
-/* ---- rules removed ---- */
-
 #ifdef RF_MUTANT
-/* Rough schedules first, where most of them die soon. */
+/*
+ * Returns true if some seed detects the mutant. The harsh fault mix runs first, because it
+ * detects most mutants quickly.
+ */
 static bool killed(const struct options *o, uint32_t mutant, uint64_t *seed)
 {
 	for (all_rough = true;; all_rough = false) {
@@ -240,7 +241,8 @@ int main(int argc, char **argv)
 		    0);
 	if (sums == MAP_FAILED)
 		return 1;
-	if (!traced && !freopen("/dev/null", "w", stderr)) /* each takeover is a line there */
+	/* Discard stderr, because the driver logs a line for every takeover. */
+	if (!traced && !freopen("/dev/null", "w", stderr))
 		return 1;
 	setvbuf(stderr, NULL, _IOFBF, 1 << 16);
 	printf("reserve: first seed %" PRIu64 "\n", o.first);

@@ -27,7 +27,7 @@ static struct {
 	const struct host *host;
 	uint64_t epoch, at, looked_at;
 } grants[GRANTS_MAX];
-static uint64_t claimed_at[GRANTS_MAX]; /* by epoch */
+static uint64_t claimed_at[GRANTS_MAX]; /* This array is indexed by epoch. */
 static unsigned count;
 static uint64_t forgot_at;
 
@@ -89,8 +89,10 @@ void oracle_target_forgot(void)
 	forgot_at = now;
 }
 
-/* Registered when a newer epoch had been granted, or its leader had looked for the last
- * time before that. */
+/*
+ * Returns true if the write's key was registered after the last key read on which the grant of
+ * a newer epoch relied.
+ */
 static bool registered_late(const struct admission *a)
 {
 	for (unsigned i = 0; i < count; i++)

@@ -24,7 +24,7 @@ static struct host *pick_follower(void)
 	return NULL;
 }
 
-/* Each path of the leader may write, and none of the others. */
+/* Checks that every path of the leader can write and that no path of another host can. */
 static void check_only_leader_writes(const struct host *leader)
 {
 	for (unsigned i = 0; i < mix.hosts * mix.paths && !violated; i++) {
@@ -56,7 +56,7 @@ static void check_visible_epoch(const struct host *leader)
 	}
 }
 
-/* Each host may find out in a takeover that the array queues. */
+/* Lets every host take over once, so that each can detect that the array queues commands. */
 static void all_take_over(uint64_t settles)
 {
 	for (unsigned n = 0; n <= mix.hosts; n++) {
@@ -70,7 +70,8 @@ void check_recovery(void)
 	uint64_t settles = (mix.grace_ms + 2 * mix.check_ms) * MS + 2 * SECOND;
 
 	faults_end();
-	run_for(8 * SECOND + 2 * (settles + mix.abort_ms * MS)); /* the longest command ends */
+	/* Wait until the longest command has finished. */
+	run_for(8 * SECOND + 2 * (settles + mix.abort_ms * MS));
 	if (one_at_a_time)
 		all_take_over(settles);
 	for (unsigned n = 0; n < 2 && !violated; n++) {

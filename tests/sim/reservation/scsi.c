@@ -10,7 +10,7 @@
 #include "world.h"
 
 #define ATTEMPTS_MAX 256u
-#define TIMEOUT_US (7 * SECOND) /* BLK_MIN_SG_TIMEOUT */
+#define TIMEOUT_US (7 * SECOND) /* This value equals the kernel's BLK_MIN_SG_TIMEOUT. */
 
 struct attempt {
 	bool waited_for, in_transit, queued;
@@ -36,7 +36,7 @@ static struct attempt *new_attempt(void)
 	abort();
 }
 
-/* The host has an answer, or has given up. */
+/* Ends an attempt because the host has received a response or has given up. */
 static void on_attempt_ended(void *who, uint64_t host)
 {
 	struct attempt *a = who;
@@ -47,7 +47,7 @@ static void on_attempt_ended(void *who, uint64_t host)
 	if (a->fiber->run_id == a->run_id)
 		fiber_wake(a->fiber, a->run_id, 0);
 	else
-		a->waited_for = false; /* that program is dead */
+		a->waited_for = false; /* The program that sent the command has died. */
 }
 
 static void on_command_arrival(void *who, uint64_t answered)
@@ -74,7 +74,11 @@ static void inject_command_fault(struct attempt *a)
 
 	if (times_out)
 		gives_up = TIMEOUT_US;
-	if (fate) /* 1: in time, 2: whenever (A4) */
+	/*
+	 * With fate 1 the command arrives before the host gives up. With fate 2 it arrives at
+	 * any time within the grace period (A4).
+	 */
+	if (fate)
 		schedule_event(fate == 1 ? rng_below(&sim_rng, gives_up)
 					 : rng_below(&sim_rng, mix.grace_ms * MS),
 			       on_command_arrival, a, 0);
@@ -83,7 +87,9 @@ static void inject_command_fault(struct attempt *a)
 		       times_out ? DID_TIME_OUT : DID_TRANSPORT_DISRUPTED);
 }
 
-/* Is another change of this host before the array? */
+/*
+ * Returns true if this is a PERSISTENT RESERVE OUT and the same host has another one pending.
+ */
 static bool comes_second(const struct attempt *a)
 {
 	for (const struct attempt *b = attempts; b < attempts + ATTEMPTS_MAX; b++)

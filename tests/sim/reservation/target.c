@@ -26,13 +26,15 @@
 
 struct nexus {
 	struct host *host;
-	uint64_t key;         /* 0 = not registered */
-	uint64_t since;       /* when it was */
-	uint64_t known;       /* the epoch that its host knows to be registered, */
-	uint64_t taken;       /* until somebody else took it away */
-	uint64_t epoch_since; /* when its key got the present epoch */
-	bool registered_free; /* nothing was reserved then */
-	uint64_t aborts_since, aborts_until; /* its abort waits for a stalled write */
+	uint64_t key;   /* This is the registered key, or 0 if none is registered. */
+	uint64_t since; /* The key was registered at this time. */
+	uint64_t known; /* The host knows that this epoch is registered. */
+	/* This is the known epoch at the time when another host removed the key. */
+	uint64_t taken;
+	uint64_t epoch_since; /* The key got its current epoch at this time. */
+	bool registered_free; /* No reservation existed at epoch_since. */
+	/* During this interval, the nexus's abort waits for a stalled write. */
+	uint64_t aborts_since, aborts_until;
 	unsigned attentions;
 	uint8_t asc[ATTENTIONS_MAX], ascq[ATTENTIONS_MAX];
 };
@@ -40,18 +42,19 @@ struct nexus {
 struct write {
 	bool used, stalls;
 	uint64_t lands_at;
-	uint64_t tag; /* the holder's key when it arrived */
+	uint64_t tag; /* This was the holder's key when the write arrived. */
 	unsigned nexus;
 	struct admission admission;
-	uint64_t gone_at; /* aborted: what has not landed by then does not land */
+	/* An aborted write is discarded unless it reaches the medium before this time. */
+	uint64_t gone_at;
 };
 
 static struct {
 	struct nexus nexus[NEXUS_MAX];
 	unsigned count;
-	int holder; /* -1 = nobody */
+	int holder; /* This nexus holds the reservation. -1 means that no reservation exists. */
 	unsigned type;
-	bool aptpl; /* as the last registration said */
+	bool aptpl; /* This is the APTPL bit of the last registration. */
 	uint32_t generation;
 	struct write write[WRITES_MAX];
 } t;
@@ -60,10 +63,9 @@ void target_begin(void)
 {
 	memset(&t, 0, sizeof(t));
 	t.holder = -1;
-	t.generation = UINT32_MAX - 9; /* an old target: it wraps on the way */
+	/* The generation starts near its maximum, so that it wraps during the run. */
+	t.generation = UINT32_MAX - 9;
 }
-
-/* ---- sessions ---- */
 
 static void queue_unit_attention(unsigned n, uint8_t asc, uint8_t ascq)
 {
@@ -92,8 +94,6 @@ bool target_lets_write(unsigned nexus)
 	return t.holder < 0 || t.nexus[nexus].key;
 }
 
-/* ---- persistent reserve out ---- */
-
 static void set_scsi_status(struct pr_response *a, uint8_t status, uint8_t sense, uint8_t asc,
 			    uint8_t ascq)
 {
@@ -103,7 +103,10 @@ static void set_scsi_status(struct pr_response *a, uint8_t status, uint8_t sense
 	a->ascq = ascq;
 }
 
-/* With this type the reservation goes with its holder (5.13.11.2.2). */
+/*
+ * Releases the reservation. For this type, that happens when its holder unregisters (SPC-4,
+ * 5.13.11.2.2).
+ */
 static void release_reservation(void)
 {
 	t.holder = -1;
@@ -114,8 +117,10 @@ static void release_reservation(void)
 	}
 }
 
-/* The first race: a write begins between the driver's check for an idle device and the change
- * of the holder's key. */
+/*
+ * Marks writes affected by the first unavoidable race. In that race, a write begins between the
+ * driver's check for an idle device and the change of the holder's key.
+ */
 static void note_key_change(const struct nexus *holder, uint64_t key)
 {
 	const struct host *h = holder->host;
@@ -140,7 +145,7 @@ static void do_register(unsigned n, const struct pr_command *o, struct pr_respon
 				0); /* invalid field in parameter list */
 		return;
 	}
-	/* on NVMe a path that came back has the registration of the others */
+	/* On NVMe, a restored path shares the registration of the host's other paths. */
 	a->restored_key =
 		!x->key && o->other && x->taken == rf_pr_key_epoch(o->other) && !mix.nvme;
 	if (!x->key)
@@ -205,8 +210,11 @@ bool target_is_aborting(const struct host *host)
 	return false;
 }
 
-/* The second race: the preempt of a host that is aborting was decided before that host's key
- * held the reservation. Any other such preempt locks up Linux's target. */
+/*
+ * Checks a preempt of a host whose abort is pending. In the second unavoidable race, the
+ * preempt was decided before that host's key held the reservation. Any other such preempt locks
+ * up the Linux target.
+ */
 static void check_preempt_of_aborter(const struct nexus *victim, const struct pr_command *o)
 {
 	if (victim->aborts_until <= now)
@@ -228,7 +236,10 @@ static void count_generation(void *who, uint64_t arg)
 	t.generation++;
 }
 
-/* 5.13.11.2.4 and .6: uninterrupted, but the commands take their time to go. */
+/*
+ * Implements PREEMPT (SPC-4, 5.13.11.2.4 and 5.13.11.2.6). The keys change atomically, but
+ * aborting the commands takes time.
+ */
 static void do_preempt(unsigned n, const struct pr_command *o, struct pr_response *a)
 {
 	bool found = false, holder = t.holder >= 0 && t.nexus[t.holder].key == o->other;
@@ -282,12 +293,10 @@ static void serve_out(unsigned n, const struct pr_command *o, struct pr_response
 	case OUT_PREEMPT:
 		do_preempt(n, o, a);
 		return;
-	default: /* nothing else is ever sent */
+	default: /* The driver must not send any other service action. */
 		report_violation("service action %u of PERSISTENT RESERVE OUT", o->action);
 	}
 }
-
-/* ---- persistent reserve in ---- */
 
 static void append_be(struct pr_response *a, uint64_t value, unsigned bytes)
 {
@@ -359,7 +368,7 @@ static void serve_in(const struct pr_command *o, struct pr_response *a)
 	}
 }
 
-/* What the host believes. */
+/* Records which epoch the host knows to be registered after a successful REGISTER. */
 void target_response_seen(unsigned n, const struct pr_command *o, const struct pr_response *a)
 {
 	if (o->in || o->action != OUT_REGISTER || a->status != SAM_GOOD)
@@ -381,7 +390,8 @@ void target_serve(unsigned n, const struct pr_command *o, struct pr_response *a)
 
 	memset(a, 0, offsetof(struct pr_response, data));
 	a->bytes = 0;
-	if (x->attentions) { /* SAM-5 5.14: the command is not carried out */
+	/* A command that receives a unit attention is not executed (SAM-5, 5.14). */
+	if (x->attentions) {
 		set_scsi_status(a, SAM_CHECK, UNIT_ATTENTION, x->asc[0], x->ascq[0]);
 		x->attentions--;
 		memmove(x->asc, x->asc + 1, x->attentions);
@@ -392,8 +402,6 @@ void target_serve(unsigned n, const struct pr_command *o, struct pr_response *a)
 		serve_out(n, o, a);
 	}
 }
-
-/* ---- writes ---- */
 
 static void complete_write(void *who, uint64_t arg)
 {

@@ -19,8 +19,6 @@ struct rf_worker {
 
 static struct rf_worker workers[WORKERS_MAX];
 
-/* ---- who waits for them ---- */
-
 static void wake_owner(struct fiber *owner)
 {
 	if (owner->waits_for_workers)
@@ -45,8 +43,6 @@ void rf_workers_wait(unsigned ms)
 	}
 	me->has_idle_worker = false;
 }
-
-/* ---- workers ---- */
 
 static void run_worker(void *who)
 {
@@ -94,7 +90,7 @@ bool rf_worker_is_idle(const struct rf_worker *w)
 	return !w->is_busy;
 }
 
-/* What it has sent goes on, and nobody hears the answer. */
+/* Destroys a worker. A command that it has sent still runs, but the response is discarded. */
 void rf_worker_destroy(struct rf_worker *w)
 {
 	fiber_end(&w->fiber);

@@ -16,9 +16,9 @@
 #define QUEUED_MAX 4u
 #define TRANSITS_MAX 256u
 
-/* A write between its host and the target. */
+/* Describes a write on its way from the host to the target. */
 static struct transit {
-	const struct path *path; /* NULL = unused */
+	const struct path *path; /* This pointer is NULL in an unused entry. */
 	uint64_t submitted, lands_in;
 } transits[TRANSITS_MAX];
 
@@ -101,7 +101,7 @@ void writers_wake(struct host *h)
 	h->writes = true;
 }
 
-/* ---- fence/fencer/reservation/host_activity.h ---- */
+/* The following functions implement fence/fencer/reservation/host_activity.h. */
 
 void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 			 struct rf_pr_activity *activity)
@@ -134,7 +134,10 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 	return 0;
 }
 
-/* The model forgets the mark with the fencer, which leaves the work to rule PR_OTHER_ABORT. */
+/*
+ * The model does not store the mark of a pending abort, so that rule PR_OTHER_ABORT is
+ * exercised.
+ */
 void rf_pr_mark_abort(int fd, bool is_pending)
 {
 	(void)fd, (void)is_pending;

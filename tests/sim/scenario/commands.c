@@ -22,7 +22,11 @@ void advance_until(struct script *s, uint64_t at)
 			s->broken = s->broken || !s->failed;
 			fail(s, "%s", w->violation);
 		}
-		w->violated = false; /* the script wrote records that nobody may write */
+		/*
+		 * Ignore the violation, because the script wrote records that no node would
+		 * write.
+		 */
+		w->violated = false;
 	}
 }
 
@@ -32,8 +36,6 @@ static uint64_t option_end_time(struct script *s)
 
 	return s->w->now + ns;
 }
-
-/* ---- the world ---- */
 
 /* With the fences expiry and reservation, a program uses the LUN directly. */
 static void choose_direct_program(struct script *s, const char *fence, struct fault_mix *a)
@@ -46,8 +48,7 @@ static void choose_direct_program(struct script *s, const char *fence, struct fa
 	memset(a->fence, FENCE_NONE, sizeof(a->fence));
 }
 
-/* cluster nodes= disks= volumes= quorum= fence= writes= seed= no-vote=NODE bystander=NODE,
- * and timings */
+/* Implements the command "cluster", which creates the cluster. README.md lists its options. */
 static void cmd_cluster(struct script *s)
 {
 	const char *quorum = option_text(s, "quorum"), *fence = option_text(s, "fence");
@@ -78,7 +79,8 @@ static void cmd_cluster(struct script *s)
 	a.has_restarts = option_number(s, "restarts", 0);
 	a.other_server = (uint8_t)option_number(s, "other-server", 0);
 	a.declares_fences = option_number(s, "strict", 0);
-	a.weight[F_DUPLICATE_NODE] = 1; /* room for a twin */
+	/* A nonzero weight reserves a host for the command "twin". */
+	a.weight[F_DUPLICATE_NODE] = 1;
 	sim_reset(s->w, option_number(s, "seed", 1), &a);
 	no_vote = (uint32_t)option_number(s, "no-vote", 0);
 	if (no_vote)
@@ -91,7 +93,7 @@ static void cmd_cluster(struct script *s)
 	s->has_cluster = true;
 }
 
-/* Nodes start a moment apart: the first one campaigns first. */
+/* Starts a node and advances time by 1 ms, so that the first node started campaigns first. */
 static void start_one(struct script *s, struct host *h)
 {
 	host_start(s->w, h);
@@ -114,7 +116,7 @@ static void cmd_start_at_once(struct script *s)
 		host_start(s->w, &s->w->host[i]);
 }
 
-/* twin N: a second host with the id of N */
+/* Implements "twin N", which starts a second host with the ID of node N. */
 static void cmd_duplicate_node(struct script *s)
 {
 	struct host *h = &s->w->host[s->w->hosts - 1];
@@ -124,7 +126,7 @@ static void cmd_duplicate_node(struct script *s)
 	host_start(s->w, h);
 }
 
-/* Living daemons are not asked, nor started anew. */
+/* Implements "format", which formats the area without stopping or restarting the daemons. */
 static void cmd_format(struct script *s)
 {
 	operator_format(s->w);
@@ -146,7 +148,7 @@ static void cmd_kill(struct script *s)
 	}
 }
 
-/* The daemon alone: its host says so. */
+/* Implements "die N", which kills the daemon and lets its host send the exit message. */
 static void cmd_crash(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -181,7 +183,7 @@ static void cmd_freeze(struct script *s)
 	pause_host(s, true);
 }
 
-/* mark: expectations look at what is said from here on */
+/* Implements "mark", after which expectations ignore all earlier decisions. */
 static void cmd_mark(struct script *s)
 {
 	s->expecting = true;
@@ -208,8 +210,6 @@ static void cmd_priority(struct script *s)
 	h->priority = (uint32_t)number_of(s, next_word(s, "a priority"));
 }
 
-/* ---- network ---- */
-
 static void isolate_host(struct script *s, struct host *h)
 {
 	for (uint32_t i = 0; i < s->w->hosts; i++) {
@@ -218,7 +218,10 @@ static void isolate_host(struct script *s, struct host *h)
 	}
 }
 
-/* cut 1, cut 1>2, cut 1-2, cut all */
+/*
+ * Implements "cut", which fails the links of a node ("1"), one direction of a link ("1>2"),
+ * both directions ("1-2") or all links ("all").
+ */
 static void cmd_cut(struct script *s)
 {
 	for (uint32_t i = 1; i < s->words; i++) {
@@ -254,8 +257,6 @@ static void cmd_heal(struct script *s)
 	net_heal(s->w);
 }
 
-/* ---- disks ---- */
-
 static struct path *path_of(struct script *s)
 {
 	const char *who = next_word(s, "a node, or all");
@@ -268,8 +269,11 @@ static struct path *path_of(struct script *s)
 	return !strcmp(who, "all") ? &s->w->disk[disk].path : &parse_host(s, who)->path[disk];
 }
 
-/* Which operations: writes; reads, which write nothing; of those own, the own slot and
- * mailbox; claims, a claim region. */
+/*
+ * Parses the option only=, which limits a delay to writes, to operations without a write
+ * ("reads"), to reads of the node's slot and mailbox ("own"), or to reads of a claim region
+ * ("claims").
+ */
 static void slow_only(struct script *s, struct path *p)
 {
 	static const char *const what[] = {"all", "writes", "reads", "own", "claims"};
@@ -283,8 +287,10 @@ static void slow_only(struct script *s, struct path *p)
 		fail(s, "only=writes, reads, own or claims");
 }
 
-/* slow N disk= by=TIME for=TIME: each operation takes that much longer; stale=1: and a
- * read brings what was true when it began; only=: not each */
+/*
+ * Implements "slow N disk=D by=TIME for=TIME", which delays each disk operation. With stale=1,
+ * a read returns the data from the time of its submission.
+ */
 static void cmd_slow(struct script *s)
 {
 	struct path *p = path_of(s);
@@ -302,7 +308,7 @@ static void cmd_stick(struct script *s)
 	p->stuck_until = option_end_time(s);
 }
 
-/* fail N disk= for= only=writes */
+/* Implements "fail N disk=D for=TIME [only=writes]", which makes disk operations fail. */
 static void cmd_fail_path(struct script *s)
 {
 	struct path *p = path_of(s);
@@ -321,13 +327,19 @@ static void cmd_repair_path(struct script *s)
 	memset(p, 0, sizeof(*p));
 }
 
-/* What a dying process has in the kernel: gone, or landing some time later. */
+/*
+ * Implements "ghosts on|off", which selects whether a dead daemon's pending writes reach the
+ * disk later or are dropped.
+ */
 static void cmd_delayed_writes(struct script *s)
 {
 	s->w->mix.delayed_write_ppm = strcmp(next_word(s, "on or off"), "on") ? 0 : 1000000;
 }
 
-/* What a dying process has in the kernel lands torn: its slot and its states. */
+/*
+ * Implements "tears on|off", which selects whether a dead daemon's pending slot and state
+ * writes are torn.
+ */
 static void cmd_torn_writes(struct script *s)
 {
 	s->w->mix.torn_ppm = strcmp(next_word(s, "on or off"), "on") ? 0 : 1000000;
@@ -343,7 +355,7 @@ static uint32_t disk_of(struct script *s)
 	return 0;
 }
 
-/* snapshot DISK, rollback DISK: the array brings it back as it was */
+/* Implements "snapshot DISK". A later "rollback DISK" restores that snapshot. */
 static void cmd_snapshot(struct script *s)
 {
 	disk_snapshot(s->w, disk_of(s));
@@ -357,8 +369,6 @@ static void cmd_rollback(struct script *s)
 		fail(s, "there is no snapshot of disk %u", disk);
 	disk_rollback(s->w, disk);
 }
-
-/* ---- people, hooks, fences ---- */
 
 static void run_admin_command(struct script *s, uint32_t verb)
 {
@@ -389,7 +399,10 @@ static void cmd_health(struct script *s)
 	host_event(s->w, h, &e);
 }
 
-/* abstain N on|off: what its fencer and its user let it lead */
+/*
+ * Implements "abstain N on|off", which forbids or allows the node to lead, as its fencer or an
+ * application can.
+ */
 static void cmd_abstain(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -401,7 +414,7 @@ static void cmd_abstain(struct script *s)
 	host_event(s->w, h, &e);
 }
 
-/* writes-by N WORD: what the writes of this host pass, as its fencer says it */
+/* Implements "writes-by N KIND", which reports the host's kind of fence as its fencer would. */
 static void cmd_writes_by(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -421,7 +434,10 @@ static void cmd_writes_by(struct script *s)
 		host_event(s->w, h, &e);
 }
 
-/* holds N SECONDS: a write below its gate, as its fencer says it */
+/*
+ * Implements "holds N SECONDS", which reports the host's maximum in-flight time as its fencer
+ * would.
+ */
 static void cmd_inflight_time(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -435,7 +451,7 @@ static void cmd_inflight_time(struct script *s)
 	host_event(s->w, h, &e);
 }
 
-/* fence N: as `ringfence fence --wait` does */
+/* Implements "fence N", which simulates `ringfence fence --wait`. */
 static void cmd_fence(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -454,7 +470,10 @@ static void cmd_hooks(struct script *s)
 	s->w->mix.hook_fail_ppm = parse_failure_ppm(s);
 }
 
-/* Those that fail may carry a revoke out all the same; mute ones never do. */
+/*
+ * Implements "fences fail|mute|work". A failing fence may still execute a revoke, but a mute
+ * fence never does.
+ */
 static void cmd_fences(struct script *s)
 {
 	const char *how = next_word(s, "fail, mute or work");
@@ -465,7 +484,7 @@ static void cmd_fences(struct script *s)
 		fail(s, "fences fail, are mute or work");
 }
 
-/* A gate that finds out by itself that it must shut. */
+/* Implements "gate-shuts N", which closes a gate without a request from the daemon. */
 static void cmd_close_gate(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -477,7 +496,10 @@ static void cmd_close_gate(struct script *s)
 	fence_reply(s->w, h, h->run_id, volume, 0, g->epoch, RF_FENCE_FAILED);
 }
 
-/* old-lease N TIME: its gate has so long a lease from the area before this one */
+/*
+ * Implements "old-lease N TIME", which gives the node's gate a lease of that length from the
+ * previous quorum area.
+ */
 static void cmd_old_lease(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -489,7 +511,10 @@ static void cmd_old_lease(struct script *s)
 	rf_bit_set(h->old.open, h->id - 1, true);
 }
 
-/* write-through N delay=TIME: the application writes; the disk takes that long */
+/*
+ * Implements "write-through N delay=TIME", which issues an application write that takes that
+ * long.
+ */
 static void cmd_write_through(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -502,7 +527,7 @@ static void cmd_write_through(struct script *s)
 		fail(s, "the gate of n%u is shut", h->id);
 }
 
-/* opener N on: somebody has the device of its gate open */
+/* Implements "opener N on|off", which simulates a process that holds the gate device open. */
 static void cmd_opener(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -511,8 +536,10 @@ static void cmd_opener(struct script *s)
 	h->gate[volume].has_opener = strcmp(next_word(s, "on or off"), "off") != 0;
 }
 
-/* oracles off: the script writes records that no node would write; oracles writes: and
- * all the same no stale write may land */
+/*
+ * Implements "oracles on|off|writes". A script turns the oracles off to write records that no
+ * node would write. With "writes", stale writes are still violations.
+ */
 static void cmd_oracles(struct script *s)
 {
 	const char *which = next_word(s, "on, writes or off");

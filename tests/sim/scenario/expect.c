@@ -49,7 +49,9 @@ static void pattern_used(struct script *s)
 		s->used[i] = true;
 }
 
-/* The next thing said, from the last match on, that fits; at what time? */
+/*
+ * Expects a matching decision after the previous match, logged within the given time interval.
+ */
 static void expect_in_interval(struct script *s, uint64_t from, uint64_t until)
 {
 	uint32_t first = 1, i;
@@ -98,7 +100,7 @@ static void expect_any(struct script *s)
 	pattern_used(s);
 }
 
-/* until PATTERN LIMIT: let time pass until it is said. */
+/* Implements "until PATTERN LIMIT", which advances time until a matching decision is logged. */
 static void cmd_until(struct script *s)
 {
 	struct sim *w = s->w;
@@ -126,8 +128,6 @@ static void cmd_until(struct script *s)
 	}
 	pattern_used(s);
 }
-
-/* ---- how things are ---- */
 
 static void expect_gate(struct script *s)
 {
@@ -190,8 +190,11 @@ static const struct logged_decision *find_decision(const struct script *s, uint3
 	return NULL;
 }
 
-/* expect-ops N FROM TO <= K: disk operations, one after the other, between two
- * decisions. Each takes the same time here, and nothing else takes any. */
+/*
+ * Implements "expect-ops N FROM TO <= K", which counts the sequential disk operations between
+ * two decisions. The count follows from the elapsed time, because all operations take equally
+ * long and nothing else takes time.
+ */
 static void expect_ops(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -210,7 +213,9 @@ static void expect_ops(struct script *s)
 		fail(s, "%llu operations", (unsigned long long)ops);
 }
 
-/* expect-count disk-ops <= K, since the last command. */
+/*
+ * Implements "expect-count disk-ops <= K", which counts the operations in the current window.
+ */
 static void expect_count(struct script *s)
 {
 	const char *what = next_word(s, "what");
@@ -222,7 +227,9 @@ static void expect_count(struct script *s)
 		fail(s, "there were %llu", (unsigned long long)have);
 }
 
-/* expect-refused >= K: writes of an older epoch, at the target. */
+/*
+ * Implements "expect-refused >= K", which counts the stale writes that the NBD server rejected.
+ */
 static void expect_refused(struct script *s)
 {
 	uint64_t have = s->w->counters.refused;
@@ -231,7 +238,7 @@ static void expect_refused(struct script *s)
 		fail(s, "there were %llu", (unsigned long long)have);
 }
 
-/* expect-peer N of M field=…: what N knows of M. */
+/* Implements "expect-peer N M field=VALUE", which checks node N's view of node M. */
 static void expect_peer(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));

@@ -81,7 +81,7 @@ void fence_begin(struct script *s, struct host *h)
 	schedule_event(w, w->now + POLL_NS, EV_SCRIPT, 0, 0, 0, 0);
 }
 
-/* expect-fenced WAY: how far that has come */
+/* Implements "expect-fenced RESULT", which checks the progress of the command "fence". */
 void fence_expect(struct script *s)
 {
 	const char *want = next_word(s, "waiting, left, answered or expired");

@@ -17,7 +17,7 @@
 struct field {
 	const char *name, *value;
 	size_t length;
-	char relation; /* = < > ~ */
+	char relation; /* The relation is one of the characters =, <, > and ~. */
 };
 
 static const struct {
@@ -66,7 +66,10 @@ static int decision_named(const char *word)
 	return -1;
 }
 
-/* A misspelt pattern must not be one that is never seen. */
+/*
+ * Returns true if the pattern names only known decisions and fields. Otherwise a misspelt
+ * pattern would always satisfy "expect-none".
+ */
 bool pattern_valid(struct script *s, uint32_t first)
 {
 	int decision = -1;
@@ -103,7 +106,7 @@ static bool value_holds(const struct field *f, const char *value, size_t n)
 	return f->relation == '<' ? have <= want : have >= want;
 }
 
-/* The value of a field in " name=value name=value", or NULL. */
+/* Returns the value of a field in text of the form " name=value name=value", or NULL. */
 static const char *find_field_value(const char *text, const struct field *f, size_t *n)
 {
 	for (const char *at = strchr(text, ' '); at; at = strchr(at + 1, ' ')) {
@@ -148,7 +151,7 @@ bool pattern_matches(struct script *s, uint32_t first, const char *text)
 	return true;
 }
 
-/* Each unused word must be a field of `text`, and hold. */
+/* Fails the script unless each unused word is a condition that a field of `text` meets. */
 void pattern_fields(struct script *s, const char *what, const char *text)
 {
 	struct field f;

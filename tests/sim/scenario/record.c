@@ -11,8 +11,8 @@
 
 struct record_location {
 	uint32_t volume, node, disk;
-	uint32_t half; /* of a state */
-	bool every;    /* disk */
+	uint32_t half; /* Selects one of the two halves of a state record. */
+	bool every;    /* The command applies to every disk. */
 };
 
 static struct record_location parse_record_location(struct script *s)
@@ -32,7 +32,10 @@ static struct record_location parse_record_location(struct script *s)
 	return p;
 }
 
-/* life=now (of a node), old (its last dead one), other (nobody's) */
+/*
+ * Returns the incarnation that the option life= selects. "now" is the node's current one, "old"
+ * is its last dead one, and "other" belongs to no node.
+ */
 static uint64_t incarnation_option(struct script *s, uint32_t node, uint64_t otherwise)
 {
 	const char *which = option_text(s, "life");
@@ -65,8 +68,6 @@ static uint64_t offset_of(struct script *s, const char *kind, const struct recor
 	fail(s, "no such record: %s", kind);
 	return rf_geo_slot(super, p->node);
 }
-
-/* ---- what they say ---- */
 
 static const char *slot_state(uint32_t state)
 {
@@ -182,8 +183,6 @@ static void expect_record(struct script *s)
 		pattern_fields(s, kind, text);
 }
 
-/* ---- special starting points ---- */
-
 static uint32_t state_option(struct script *s, uint32_t otherwise)
 {
 	const char *state = option_text(s, "state");
@@ -268,7 +267,10 @@ static void write_mailbox(struct script *s, const struct record_location *p, uin
 	rf_mailbox_encode(r, &s->w->super.id, p->node, &x);
 }
 
-/* write KIND field=…: as if its writer had; on one disk, or on all */
+/*
+ * Implements "write KIND field=VALUE...", which writes a record to one disk or all disks as its
+ * owner would.
+ */
 static void write_record(struct script *s)
 {
 	const char *kind = next_word(s, "a record");
@@ -291,7 +293,7 @@ static void write_record(struct script *s)
 			memcpy(disk_cell(s->w, d, at), cell, RF_RECORD_BYTES);
 }
 
-/* rot KIND …: it cannot be read; mend KIND …: it can again */
+/* Implements "rot KIND" and "mend KIND", which make a record unreadable and readable again. */
 static void set_medium_error(struct script *s, uint8_t how)
 {
 	const char *kind = next_word(s, "a record");
@@ -303,9 +305,10 @@ static void set_medium_error(struct script *s, uint8_t how)
 			s->w->disk[d].bad[stride] = how;
 }
 
-/* ---- messages ---- */
-
-/* seq: of the slot of its sender, as the receiver knows it */
+/*
+ * Builds a message for "send". `seq` is the sender's slot sequence number as the receiver knows
+ * it.
+ */
 static bool build_message(struct script *s, const char *kind, uint32_t from, uint64_t seq,
 			  struct rf_msg *m)
 {
@@ -350,7 +353,10 @@ static bool build_message(struct script *s, const char *kind, uint32_t from, uin
 	return m->kind != 0 && from;
 }
 
-/* send FROM TO KIND …: as if FROM had sent it, in this incarnation or another */
+/*
+ * Implements "send FROM TO KIND", which delivers a message as if the current or another
+ * incarnation of FROM had sent it.
+ */
 static void cmd_send(struct script *s)
 {
 	uint32_t from = parse_host(s, next_word(s, "a node"))->id;
@@ -368,9 +374,12 @@ static void cmd_send(struct script *s)
 	memset(data, 0xff, sizeof(data));
 	rf_core_peer(rf_node_core(to->node), from, &known);
 	if (build_message(s, kind, from, known.seq, &m)) {
-		if (option_text(
-			    s,
-			    "echo")) { /* the boot clock of its receiver, as of another boot */
+		if (option_text(s,
+				/*
+				 * The echo has the receiver's boot clock, as a reply from
+				 * another boot could.
+				 */
+				"echo")) {
 			m.heartbeat.echo = (uint16_t)to->id;
 			m.heartbeat.echo_ns = host_clock(s->w, to);
 		}

@@ -54,7 +54,10 @@ static void split_line(struct script *s, char *line)
 	}
 }
 
-/* Expectations look at what was said since the first command after the last one. */
+/*
+ * Starts a new window of decisions at the first command after an expectation. Expectations
+ * consider only the decisions in the current window.
+ */
 static void open_window(struct script *s, bool expectation)
 {
 	if (s->expecting && !expectation) {
@@ -86,7 +89,7 @@ static void run_line(struct script *s, char *line)
 	check_all_words_used(s);
 }
 
-/* True when the script passes. */
+/* Runs one script and returns true if it passes. */
 static bool run(struct script *s, const char *file, FILE *transcript)
 {
 	struct sim *w = s->w;
@@ -141,8 +144,6 @@ static bool test_script(struct script *s, const char *file, uint32_t number, boo
 	printf("# %s:%u: %s\n", file, s->line, s->why);
 	return false;
 }
-
-/* ---- rules removed ---- */
 
 #ifdef RF_MUTANT
 static uint32_t mutant_named(const char *name)
