@@ -9,7 +9,7 @@
 %global units ringfence-exporter.service ringfenced.service
 
 Name:           ringfence
-Version:        0.1.0
+Version:        0.2.0
 Release:        1%{?dist}
 Summary:        Leader election and fencing for shared block devices
 License:        GPL-2.0-or-later
@@ -192,5 +192,8 @@ fi
 %files agents -f ringfence-agents.files
 
 %changelog
+* Sat Dec 26 2026 ringfence maintainers <ringfence@example.org> - 0.2.0-1
+- See ringfence-upgrade(7) for the changes that affect administrators.
+
 * Sun Nov 29 2026 ringfence maintainers <ringfence@example.org> - 0.1.0-1
 - First packages.
