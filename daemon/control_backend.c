@@ -97,7 +97,7 @@ static void fill_worst_fault(struct rf_ctl_volume *r, const struct daemon *d, ui
 	rf_faults_describe(&a, d, volume, (enum rf_fault)__builtin_ctzll(faults));
 	snprintf(r->trouble_word, sizeof(r->trouble_word), "%s", a.cause);
 	memcpy(r->trouble_device, a.device, sizeof(r->trouble_device));
-	memcpy(r->trouble, a.text, sizeof(r->trouble));
+	rf_faults_format_row_text(r->trouble, &a);
 }
 
 static bool send_volume_row(struct daemon *d, uint32_t volume, rf_control_row_fn row,

@@ -71,6 +71,7 @@ E2E_TESTS := \
 	tests/e2e/key-mismatch.sh \
 	tests/e2e/leader-query.sh \
 	tests/e2e/hooks.sh \
+	tests/e2e/hooks-examples.sh \
 	tests/e2e/hooks-faults.sh \
 	tests/e2e/hooks-runner.sh \
 	tests/e2e/format.sh \

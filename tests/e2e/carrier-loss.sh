@@ -21,13 +21,13 @@ say "unplugged node $first: $LAB_GAP"
 expect "the leader says why" lab_has_logged "$first" ' isolated .*hears=1 beating=2'
 must 3 "nodes show it" eval 'tool "$other" nodes | grep -Eq "^ *$first .*no-link"'
 plug "$first" up
-must 5 "there is a carrier again" lab_has_logged "$first" "there is a carrier again"
+must 5 "there is a carrier again" lab_has_logged "$first" "has a carrier again"
 never 1 "it takes the volume back" lab_is_leader "$first"
 
 LAB_LEADER=$other
 lines=$(lab_count_log_lines "$other")
 plug 1 down
 plug 2 down
-must 3 "both have no carrier" eval 'lab_has_logged_since "$other" "$lines" "has a carrier: "'
+must 3 "both have no carrier" eval 'lab_has_logged_since "$other" "$lines" "have lost their carrier"'
 never 2 "the leader leaves though nobody is better off" lab_has_logged_since "$other" "$lines" ' losing '
 lab_check

@@ -21,10 +21,10 @@ expect_output "^\[health\] command = test -e /a$"
 checked 0 "[health]" 'command = "test -e /a ; test -e /b"'
 expect_output "^\[health\] command = .*test -e /a ; test -e /b"
 checked 1 "[health]" "command = test -e /a ; test -e /b"
-expect_output "conf:10: command: what follows the ;"
+expect_output "conf:10: command: The text after the semicolon"
 expect_output "conf: not good"
 checked 78 "[health]" "interval = sometimes"
-expect_output "conf:10: interval"
+expect_output "conf:10: Invalid interval"
 
 checked 0 "[health]" "interval = 1.5s" "[hooks]" "timeout = 1h"
 expect_output "^\[health\] timeout = 1500 ms$"
@@ -32,14 +32,14 @@ checked 78 "[hooks]" "timeout = 1e3 ms"
 
 # The disks are asked where they are there.
 checked 0
-expect_output "not compared with the quorum disks: $LAB/disk: cannot be opened"
+expect_output "not compared with the quorum disks: $LAB/disk: Failed to open the quorum disk"
 lab_disk area 8
 ln -s "$LAB_DEV" "$LAB/disk"
 checked 0
 expect_output "not compared"
 expect_exit 0 make_area "$LAB_DEV"
 checked 78
-expect_output "no volume 'db'"
+expect_output "no volume named 'db'"
 expect_exit 0 make_area --force --volume db "$LAB_DEV"
 checked 0 "[cluster]" "nodes = 3"
 grep "not compared" "$LAB/out" && lab_fail "the disk is there"

@@ -19,6 +19,7 @@ E2E_TESTS += \
 	tests/e2e/disk-repair-epoch.sh \
 	tests/e2e/disk-out-of-range.sh \
 	tests/e2e/disk-watch.sh \
+	tests/e2e/tutorial.sh \
 	tests/e2e/troubleshooting.sh \
 	tests/e2e/options.sh \
 	tests/e2e/rotate-key.sh \

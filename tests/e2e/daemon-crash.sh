@@ -21,7 +21,7 @@ restart_open_session "$n" vol0
 
 touch "$LAB/demote-waits"
 restart_end_daemon KILL "$n"
-restart_await_log "$n" ' restart-failed .*nothing starts it again'
+restart_await_log "$n" ' restart-failed .*no automatic restart is expected'
 expect_session_lost "$SESSION"
 must 5 "demote" grep -q "^demote vol0 $epoch" "$LAB/events$n"
 never 2 "another leads while demote runs" lab_find_other_leader "$n"

@@ -24,7 +24,7 @@ if command -v setpriv >/dev/null; then
 	for command in dump slots verify probe; do
 		expect_exit 77 setpriv --reuid 65534 --clear-groups "$LAB_BIN/ringfence" \
 			"$command" "$good"
-		expect_output 'run as root'
+		expect_output 'Run the command as root'
 	done
 fi
 
@@ -33,7 +33,7 @@ lab_disk zeros 32
 for command in dump slots verify probe timing history timeline repair wipe 'watch --once' "image --to $LAB_DISKS/to"; do
 	# shellcheck disable=SC2086 # options of its own
 	expect_exit 2 rf $command "$LAB_DEV"
-	expect_output 'not ours'
+	expect_output 'No ringfence quorum area was found'
 done
 dd if=/dev/urandom of="$LAB_DEV" bs=1M count=32 conv=fsync status=none
 expect_exit 2 rf verify "$LAB_DEV"
@@ -66,14 +66,14 @@ rf dump --unused --hex "$good" |
 # Damaged: said, shown, and not 0.
 write_bytes "$good" $((4096 + 70)) rot
 expect_exit 65 rf dump "$good"
-expect_output 'slot of node 1.*UNREADABLE: torn or damaged'
+expect_output 'slot of node 1.*UNREADABLE: corrupt or torn'
 expect_exit 0 rf dump --record claims "$good"
 expect_exit 65 rf slots "$good"
 expect_exit 1 rf verify "$good"
 # Only the copy of the superblock is left: still readable, but not good.
 dd if=/dev/zero of="$good" bs=4096 count=1 conv=notrunc,fsync status=none
 expect_exit 0 rf probe "$good"
-expect_output 'superblock damaged, copy good'
+expect_output 'one superblock is corrupt, the other is valid'
 expect_exit 65 rf dump --record superblock "$good"
 expect_output 'superblock copy'
 expect_exit 0 rf dump --record claims "$good"
@@ -84,13 +84,13 @@ copy=$(rf dump --json --record superblock "$LAB_DISKS/snapshot" |
 write_bytes "$LAB_DISKS/lost" 80 rot
 write_bytes "$LAB_DISKS/lost" $((copy + 80)) rot
 expect_exit 65 rf dump "$LAB_DISKS/lost"
-expect_output 'no readable copy'
+expect_output 'no valid backup'
 expect_exit 65 rf probe "$LAB_DISKS/lost"
 expect_exit 1 rf verify "$LAB_DISKS/lost"
 
 # No daemon: at once, and said.
 expect_exit 69 rf --socket "$LAB/none.sock" status
-expect_output 'is ringfenced running'
+expect_output 'Check that ringfenced is running'
 # Key files: 0600, never overwritten.
 expect_exit 0 rf keygen "$LAB/key"
 [ "$(stat -c %a "$LAB/key")" = 600 ] || lab_fail "mode of the key file"

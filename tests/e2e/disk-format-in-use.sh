@@ -20,7 +20,7 @@ expect_exit 0 disk slots "$LAB_AREA"
 grep -q joined "$LAB/out" || lab_fail "no slot says joined: $(cat "$LAB/out")"
 
 expect_exit 107 disk format --force --cluster lab --nodes 3 --volume v --profile fast "$LAB_AREA"
-grep -q 'is alive and writes its slot' "$LAB/out" || lab_fail "does not say why: $(cat "$LAB/out")"
+grep -q 'a running node writes to it' "$LAB/out" || lab_fail "does not say why: $(cat "$LAB/out")"
 lab_find_leader || must 5 "a leader after the refusal" lab_find_leader
 
 for i in 1 2 3; do

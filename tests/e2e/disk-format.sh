@@ -14,7 +14,7 @@ refused() {
 	before=$(checksum_file "$LAB_DISKS/$1")
 	expect_exit 107 make_area "$LAB_DEV"
 	expect_output "$2"
-	expect_output 'nothing was written'
+	expect_output 'Nothing was written'
 	[ "$(checksum_file "$LAB_DISKS/$1")" = "$before" ] || lab_fail "$1: format changed it"
 	say "$1: $(grep refused "$LAB/out" | head -n 1)"
 }
@@ -98,12 +98,12 @@ fi
 
 lab_disk backing 32
 expect_exit 107 make_area "$LAB_DISKS/backing"
-expect_output "in use: backing file of $LAB_DEV"
+expect_output "in use as the backing file of $LAB_DEV"
 
 # An area of ours, also one whose superblock is damaged.
 lab_disk ours 32
 expect_exit 0 make_area "$LAB_DEV"
-refused ours "ringfence area already: cluster 'lab'"
+refused ours "already holds a quorum area: cluster 'lab'"
 write_bytes "$LAB_DEV" 100 rot
 refused ours 'ringfence'
 forced ours
@@ -131,7 +131,7 @@ quick_disk() {
 	[ "$(timing_of)" = '[100,350,1000,2000,30000]' ]
 }
 must 20 "the timings of a quick disk" quick_disk
-grep -q 'as in profile fast.*--profile san' "$LAB/note" || lab_fail "$(cat "$LAB/note")"
+grep -q 'timings of profile fast.*--profile san' "$LAB/note" || lab_fail "$(cat "$LAB/note")"
 [ "$(timing_of --profile flash)" = '[10,30,250,200,2000]' ] || lab_fail "flash"
 [ ! -s "$LAB/note" ] || lab_fail "somebody named a profile: $(cat "$LAB/note")"
 [ "$(timing_of --lease 20s)" = '[1000,3500,20000,2000,30000]' ] || lab_fail "one value, no profile"
@@ -155,12 +155,12 @@ done <<-END
 	2|1ppm to 10%|--epsilon 20%
 	2|8 to 1024|--history 7
 	2|4096 to|--state-bytes 1
-	64|exclude each other|--volumes 2
+	64|cannot be used together|--volumes 2
 	2|1 to 128|--nodes 129
-	2|node ids up to 3|--voters 1-4
-	2|node ids up to 3|--voters 2-1
-	2|node ids up to 3|--voters x
-	2|given twice|--volume vol0
+	2|node IDs up to 3|--voters 1-4
+	2|node IDs up to 3|--voters 2-1
+	2|node IDs up to 3|--voters x
+	2|listed twice|--volume vol0
 	2|volume name|--volume a/b
 END
 expect_exit 64 rf format --cluster lab --nodes 3 --volume vol0 "$LAB_DEV" "$LAB_DEV"

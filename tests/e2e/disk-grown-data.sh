@@ -37,7 +37,7 @@ grown() {
 	expect_exit 0 rf probe "$dev"
 	expect_exit 0 rf verify "$dev"
 	expect_exit 107 make_area --reserve end "$dev"
-	expect_output "is a ringfence area already: cluster 'lab'"
+	expect_output "already holds a quorum area: cluster 'lab'"
 }
 
 for fill in ext4 xfs lvm; do

@@ -21,9 +21,9 @@ expect_exit 0 rf probe "$dev"
 expect_output "area of cluster 'lab'"
 expect_exit 0 rf verify "$dev"
 expect_exit 107 another
-expect_output "is a ringfence area already: cluster 'lab'"
+expect_output "already holds a quorum area: cluster 'lab'"
 expect_exit 107 another --force
-expect_output 'is alive and writes its slot'
+expect_output 'a running node writes to it'
 expect_exit 0 tool 1 doctor --config "$LAB/node1.conf"
 expect "it leads on" lab_is_leader 1
 
@@ -37,5 +37,5 @@ lab_stop_node 1
 expect_exit 0 another --force
 expect_exit 0 rf probe "$dev"
 expect_output "area of cluster 'new'"
-[ "$(grep -c "is a ringfence area already" <(another 2>&1))" = 1 ] || lab_fail "two areas"
+[ "$(grep -c "already holds a quorum area" <(another 2>&1))" = 1 ] || lab_fail "two areas"
 say "grown by 300 MiB: leads on, starts again, not formatted"

@@ -14,8 +14,8 @@ expect_exit 0 rf format --cluster lab --nodes 3 --volumes 2:vol0,spare --profile
 
 # Nobody ever led.
 expect_exit 0 rf history "$image"
-expect_output '^vol0: nobody ever led$'
-expect_output '^spare: nobody ever led$'
+expect_output '^vol0: no node has ever been the leader$'
+expect_output '^spare: no node has ever been the leader$'
 
 seed_past "$image"
 expect_exit 0 rf verify "$image"
@@ -25,14 +25,14 @@ expect_output '^ *1 +1 san-a .*first +resigned +64.000 ms none'
 expect_output '^ *5 +2 san-b .*silence +superseded +1879.000 ms expired'
 expect_output '^ *7 +1 san-a .*released +no-word'
 expect_output '^ *11 +1 san-a +2026-11-30 06:43:21Z +- released +leads'
-expect_output '^1 epochs in between have no entry'
+expect_output '^1 epochs in this range have no entry'
 expect_exit 0 rf history --phases --volume vol0 "$image"
 expect_output '^ *5 +2 silence +1879.000 ms 361.000 ms 388.000 ms 55.000 ms 1043.000 ms 6.000 ms +26.000 ms'
 ! grep -q spare "$LAB/out" || lab_fail "--volume shows the other one"
 expect_exit 0 rf history --last 2 --volume 0 "$image"
 [ "$(grep -c san- "$LAB/out")" = 2 ] || lab_fail "--last 2: $(cat "$LAB/out")"
 expect_exit 105 rf history --volume nowhere "$image"
-expect_output "no volume 'nowhere'"
+expect_output "Volume 'nowhere' does not exist"
 
 # JSON has every key in every row, null where nothing is known.
 expect_exit 0 rf --json history "$image"
@@ -55,8 +55,8 @@ done
 # 3 nodes, 2 volumes: the rings begin at stride 17.
 write_bytes "$image" $(((17 + 4) * 4096 + 100)) rot
 expect_exit 65 rf history "$image"
-expect_output '^1 entries are unreadable'
-expect_output '1 records are unreadable'
+expect_output '^1 history entries are corrupt or unreadable'
+expect_output '1 records are corrupt or unreadable'
 [ "$(grep -c ' san-' "$LAB/out")" = 9 ] || lab_fail "not 9 of 10 are shown"
 
 # A node that was frozen writes its end when it wakes up: it did not lead until then.
@@ -74,8 +74,8 @@ seed "$LAB_DISKS/late" history 0 5 start_unix_ns=12000000000 end_unix_ns=9900000
 seed "$LAB_DISKS/late" history 0 10 start_unix_ns=$((4070908800 * 1000000000))
 expect_exit 0 rf history "$LAB_DISKS/late"
 expect_output '^ *5 +2 san-b +- +- silence +superseded'
-expect_output '^epoch 5, node 2: its clock was wrong when it began, it said 1970-01-01'
-expect_output '^epoch 10, node 3: its clock was wrong when it began, it said 2099-01-01'
+expect_output '^epoch 5, node 2: The start time 1970-01-01.* is invalid'
+expect_output '^epoch 10, node 3: The start time 2099-01-01.* is invalid'
 expect_exit 0 rf --json timeline "$LAB_DISKS/late"
 json_true '.volumes[0].stretches | all(.[]; .from_unix_ms > 1795000000000 and .to_unix_ms < 1797000000000) and
 	([.[].from_unix_ms] | . == sort)' "$LAB/out" >/dev/null || lab_fail "times: $(cat "$LAB/out")"

@@ -78,18 +78,18 @@ for count in 3 5; do
 	done
 	# a subset is an area too; that others exist is said, not held against it
 	expect_exit 0 rf verify "${disks[0]}" "${disks[1]}"
-	expect_output "has $count disks, 2 were given"
+	expect_output "has $count disks, but only 2 were checked"
 done
 
 # One disk of five rots: the others count, the difference is shown.
 write_bytes "${disks[2]}" $((4096 + 70)) rot
 expect_exit 65 rf dump --record slots "${disks[@]}"
 expect_output 'DISKS DIFFER'
-expect_output 'disk 2 .*torn or damaged'
+expect_output 'disk 2 .*corrupt or torn'
 grep -q 'UNREADABLE' "$LAB/out" && lab_fail "four good copies were not enough"
 expect_exit 1 rf verify "${disks[@]}"
 expect_output "${disks[2]}: slot of node 1"
 expect_exit 0 rf slots --all "${disks[@]}"
 # The same disk of two areas, and one disk twice.
 expect_exit 2 rf verify "${disks[0]}" "${disks[0]}"
-expect_output 'snapshot or a copy'
+expect_output 'snapshot or a clone'

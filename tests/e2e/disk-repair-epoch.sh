@@ -30,16 +30,16 @@ for lost in ballot both; do
 	expect_output 'ringfence repair --all-stopped'
 	grep -q 'format' "$LAB/out" && lab_fail "verify says format: $(cat "$LAB/out")"
 	expect_exit 107 rf repair --all-stopped "$LAB_AREA"
-	expect_output "alive: node [1-3] \(.*stop ringfenced there first"
+	expect_output "are running: node [1-3] \(.*Stop ringfenced on their hosts first"
 	for i in "${!LAB_DAEMON[@]}"; do
 		lab_kill_with_holder "$i"
 	done
 	[ $lost = ballot ] || tear $epoch
 	expect_exit 1 rf repair "$LAB_AREA"
-	expect_output '--all-stopped opens a later epoch'
+	expect_output '--all-stopped to continue with a new, higher epoch'
 	mark=$(lab_mark)
 	expect_exit 0 rf repair --all-stopped "$LAB_AREA"
-	expect_output 'opens epoch [1-9][0-9]{9},'
+	expect_output 'starts epoch [1-9][0-9]{9},'
 	expect_exit 0 rf verify "$LAB_AREA"
 	lab_nodes 1 2 3
 	must 10 "somebody leads after repair ($lost)" lab_find_leader

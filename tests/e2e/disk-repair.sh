@@ -35,9 +35,9 @@ beyond='[1-9][0-9]{9}' # the time, in sixteenths of a second
 later() {
 	refused "$1"
 	expect_output "$2"
-	expect_output 'When ringfenced runs nowhere, --all-stopped opens a later epoch'
+	expect_output 'Stop ringfenced on all hosts, then use --all-stopped to continue with a new, higher epoch'
 	expect_exit 0 rf repair --dry-run --all-stopped "$x"
-	expect_output "opens epoch $3,"
+	expect_output "starts epoch $3,"
 	cmp "$x" "$LAB_DISKS/before" || lab_fail "--dry-run wrote: $1"
 	expect_exit 0 rf repair --all-stopped "$x"
 	expect_output '4 records written'
@@ -108,7 +108,7 @@ fresh
 was=$(sector)
 tear $epoch
 expect_exit 0 rf repair "$x"
-expect_output 'the ballot of node 1 decides epoch 11 for node 1'
+expect_output 'The ballot of node 1 decides epoch 11 for node 1'
 [ "$(sector)" = "$was" ] || lab_fail "the sector says $(sector), it said $was"
 expect_exit 0 rf verify "$x"
 # Turned back by a slow winner: the same.
@@ -120,7 +120,7 @@ fresh
 seed "$x" ballot 0 1 instance=12 mbal=257 bal=0 value_node=0 value_incarnation=0
 tear $epoch
 expect_exit 0 rf repair "$x"
-expect_output 'attempts at epoch 12 prove that 11 was decided'
+expect_output 'attempts to claim epoch 12 prove that epoch 11 was decided'
 [ "$(sector)" = "$was" ] || lab_fail "with an attempt, then $(sector)"
 # The same without the entry; a ballot above the vote; a lost ballot: not certain.
 tear $epoch
@@ -129,18 +129,18 @@ later 'epoch of volume 0' '^left: .*history 11' 13
 fresh
 seed "$x" ballot 0 2 instance=11 mbal=514 bal=0 value_node=0 value_incarnation=0
 tear $epoch
-later 'epoch of volume 0' 'either way' 12
+later 'epoch of volume 0' 'owner of epoch .* cannot be determined' 12
 fresh
 tear $epoch
 tear $ballot2
 later 'epoch of volume 0' 'ballot of node 2 is lost' "$beyond"
 fresh
 tear $ballot1
-later 'ballot of node 1' 'promised is nowhere else' "$beyond"
+later 'ballot of node 1' 'ballot is lost, and the area has no other disk' "$beyond"
 fresh
 tear $volume
 refused 'volume of volume 0' --all-stopped
-expect_output 'say --name 0=NAME'
+expect_output 'use --name 0=NAME'
 expect_exit 2 rf repair --name vol0 "$x"
 expect_exit 0 rf repair --name 0=vol0 "$x"
 expect_exit 0 rf verify "$x"
@@ -167,7 +167,7 @@ for n in 13 63 0; do
 	fresh
 	tear $((history + n))
 	repaired
-	expect_output 'it was never used'
+	expect_output 'entry was never used'
 done
 fresh
 tear $((history + 12)) # somebody tried 12, and may have led: a ballot names it
@@ -185,7 +185,7 @@ seed "$x" state 0 1 epoch=11 version=3 seq=9
 was=$(entry 11)
 tear $((history + 11))
 expect_exit 0 rf repair --all-stopped "$x"
-expect_output 'state was committed in it; cause and durations are lost'
+expect_output 'committed state show that node .* rebuilt without its cause and durations'
 [ "$(entry 11)" = "$was" ] || lab_fail "history 11: $(entry 11), it was $was"
 expect_exit 0 rf verify "$x"
 expect_exit 0 rf history "$x"
@@ -196,7 +196,7 @@ expect_exit 0 rf format --cluster prod --nodes 3 --volume vol0 --profile fast "$
 fresh
 copy_record "$LAB_DISKS/other" $epoch "$x" $epoch
 refused 'epoch of volume 0' --all-stopped
-expect_output 'another cluster writes here'
+expect_output 'Another cluster has written this record'
 
 # Somebody may be alive: what only format writes is repaired, the rest is not.
 fresh
@@ -206,7 +206,7 @@ tear $epoch
 expect_exit 107 rf repair "$x"
 expect_output '^repair: .*superblock copy'
 expect_output '^refused: .*epoch of volume 0'
-expect_output 'perhaps alive: node 2 \(san-b\)'
+expect_output 'may still be running: node 2 \(san-b\)'
 expect_exit 0 rf repair --all-stopped "$x"
 expect_exit 0 rf verify "$x"
 
@@ -222,7 +222,7 @@ for stride in $volume $epoch $ballot1 $slot1 $((slot1 + 3)) $((history + 5)); do
 	write_bytes "${three[1]}" $((stride * 4096 + 300)) torn
 done
 expect_exit 1 rf repair "${three[0]}" "${three[1]}"
-expect_output 'name *all of them'
+expect_output 'Specify all quorum disks'
 expect_exit 0 rf repair "${three[@]}"
 expect_output '6 records written'
 for q in "${three[@]}"; do
@@ -232,7 +232,7 @@ done
 cp "${three[0]}" "$LAB_DISKS/twin"
 write_bytes "${three[1]}" $((ballot1 * 4096 + 300)) torn
 expect_exit 2 rf repair "${three[0]}" "$LAB_DISKS/twin" "${three[1]}"
-expect_output 'are both disk 1 of the area'
+expect_output 'are both disk 1 of the quorum area'
 cp "${three[1]}-clean" "${three[1]}"
 # The newest copy, not any: disk 1 missed the last vote.
 seed "${three[1]}" ballot 0 1 seq=12 instance=12 mbal=513 bal=0 value_node=0 value_incarnation=0
@@ -247,7 +247,7 @@ expect_exit 0 rf repair "${three[@]}"
 write_bytes "${three[1]}" $((ballot1 * 4096 + 300)) torn
 write_bytes "${three[2]}" $((ballot1 * 4096 + 300)) torn
 expect_exit 1 rf repair "${three[@]}"
-expect_output 'lost on most disks'
+expect_output 'lost on a majority of the disks'
 expect_exit 1 rf repair --all-stopped "${three[0]}" "${three[1]}"
 expect_exit 0 rf repair --all-stopped "${three[@]}"
 expect_output '12 records written'

@@ -33,16 +33,16 @@ echo kept | tool "$LAB_LEADER" state put "$LAB_VOLUME" || lab_fail "state put"
 lab_stop_node 3
 must 30 "somebody leads" lab_find_leader
 expect_exit 2 rf repair --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
-expect_output "nodes use it again by themselves"
+expect_output "nodes resume using it automatically"
 
 blank 2
 must 90 "the nodes let go of it" good 2
 expect_exit 0 tool 1 status
-expect_output "${disk[2]}: blank: .*ringfence repair --replace ${disk[2]}"
+expect_output "${disk[2]}: The disk is blank .*ringfence repair --replace ${disk[2]}"
 expect_exit 1 tool 1 doctor --config "$LAB/node1.conf"
 expect_output "FAIL damage .*blank"
 expect_exit 2 rf verify "${disk[@]}"
-expect_output "no disk of this area"
+expect_output "not a disk of this quorum area"
 expect_exit 0 rf repair --dry-run --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
 expect_output "would become disk 2"
 expect_exit 2 rf verify "${disk[@]}"
@@ -67,7 +67,7 @@ expect_exit 0 rf repair --replace "${disk[1]}" "${disk[2]}" "${disk[3]}"
 must 60 "all three are used" good 3
 dd if="$LAB_DISKS/old1" of="${disk[1]}" bs=1M conv=notrunc,fsync status=none
 replaced() {
-	tool 3 status | grep -q "^${disk[1]}: was quorum disk 1 of 'lab' until it was replaced"
+	tool 3 status | grep -q "^${disk[1]}: This device was quorum disk 1 of cluster 'lab', but it has been replaced"
 }
 must 90 "it is said what the old disk is" replaced
 must 90 "the old disk is let go of" good 2

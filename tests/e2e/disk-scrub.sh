@@ -43,7 +43,7 @@ must 20 "both superblocks are written anew" good
 
 tear $((mailbox2 * 4096))
 look_anew
-must 20 "a lost mailbox is shown" shown "^$LAB_AREA: mailbox of node 2: torn .*ringfence repair"
+must 20 "a lost mailbox is shown" shown "^$LAB_AREA: The record 'mailbox of node 2' is corrupt or torn .*ringfence repair"
 expect "one record counts" metric 1
 [ "$(grep -c 'damaged .*mailbox of node 2' "$LAB/node2.log")" = 1 ] || lab_fail "not said once"
 expect_exit 1 tool 2 doctor --config "$LAB/node2.conf"
@@ -66,7 +66,7 @@ for at in $half $((half + 2)); do
 done
 tear $(((history + 50) * 4096))
 look_anew
-must 20 "a state is shown" shown "state half . of node $LAB_LEADER.*its payload is torn"
+must 20 "a state is shown" shown "state half . of node $LAB_LEADER.*torn payload"
 must 20 "and the history" shown 'history 50'
 put three
 put four
@@ -95,7 +95,7 @@ tear $(((ballot + other) * 4096))
 must 5 "node $LAB_LEADER knows" lab_has_logged_since "$LAB_LEADER" "$log" ' unreadable .*record=6 '
 tool "$LAB_LEADER" resign "$LAB_VOLUME" >"$LAB/out" 2>&1
 case $? in
-75) expect_output 'nobody could take it: it stays here' ;;
+75) expect_output 'is unreadable, so no other node could take over' ;;
 1) say "too late: the lease was over" ;; # on a busy machine
 *) lab_fail "it let go, and nobody can follow: $(cat "$LAB/out")" ;;
 esac

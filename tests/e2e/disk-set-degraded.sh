@@ -49,15 +49,15 @@ readers() {
 
 readers 0 "${q[@]}"
 readers 0 "${q[0]}" "${q[2]}" # two are a majority: nothing to note but in verify
-! grep -q 'may lie on the others' "$LAB/out" || lab_fail "a majority is noted: $(cat "$LAB/out")"
-expect_output 'the area has 3 disks, 2 were given'
+! grep -q 'may exist on the other disks' "$LAB/out" || lab_fail "a majority is noted: $(cat "$LAB/out")"
+expect_output 'area has 3 disks, but only 2 were checked'
 
 # Behind: the newest of each record counts. Alone it is no majority, and that is noted.
 seed "${q[2]}" epoch 0 0 epoch=10 owner=3 incarnation=1058 seq=10
 seed "${q[2]}" slot 0 2 state=0x892f902b incarnation=70 host=san-x generation=1 seq=2
 for c in history timeline slots dump; do
 	expect_exit 0 rf $c "${q[2]}"
-	expect_output 'the area has 3 disks and this is 1 of them: the newest may lie on the others'
+	expect_output 'area has 3 disks, but only 1 can be used here.*may exist on the other disks'
 done
 dd if=/dev/zero of="${q[2]}" bs=4096 seek=23 count=1 conv=notrunc status=none
 readers 1 "${q[2]}" "${q[0]}" "${q[1]}" # its history 11 is torn
@@ -65,18 +65,18 @@ fresh
 
 # Not there; empty; without superblocks; truncated.
 readers 74 "$LAB_DISKS/none" "${q[1]}" "${q[2]}"
-expect_output 'none: cannot be opened: No such file'
-expect_output 'none: cannot be read'
+expect_output 'none: Failed to open the device: No such file'
+expect_output 'none: Failed to read the device'
 expect_exit 0 rf history "${q[0]}" "$LAB_DISKS/none" "${q[2]}"
-expect_output 'going on without it: 2 of the 3 disks given'
+expect_output 'Continuing with 2 of the 3 specified disks'
 dd if=/dev/zero of="${q[0]}" bs=1M count=4 conv=notrunc status=none
 readers 2 "${q[@]}"
-expect_output 'q1: is no disk of this area'
+expect_output 'q1: The device is not a disk of this quorum area'
 fresh
 write_bytes "${q[1]}" 300 torn
 write_bytes "${q[1]}" $((88 * 4096 + 300)) torn
 readers 1 "${q[@]}"
-expect_output 'q2: superblock, byte 0: .*no readable copy was found'
+expect_output 'q2: superblock, byte 0: .*no valid backup superblock was found'
 rf --json verify "${q[@]}" | json_true --arg q "${q[1]}" '.verdict == 1 and
 	any(.findings[]; .device == $q and .record == "superblock" and .offset_bytes == 0)' >/dev/null ||
 	lab_fail "verify --json of a lost superblock"

@@ -10,9 +10,9 @@ image=$LAB_DISKS/area
 truncate -s 32M "$image"
 expect_exit 0 make_area "$image"
 expect_exit 0 rf timeline "$image"
-expect_output '^vol0: nobody led$'
+expect_output '^vol0: no leadership is recorded$'
 expect_exit 0 rf timeline --svg "$LAB/empty.svg" "$image"
-grep -q 'nobody ever led' "$LAB/empty.svg" || lab_fail "the picture of nothing says nothing"
+grep -q 'no node has ever been the leader' "$LAB/empty.svg" || lab_fail "the picture of nothing says nothing"
 
 seed_past "$image"
 export COLUMNS=124
@@ -20,7 +20,7 @@ expect_exit 0 rf timeline "$image"
 expect_output '^vol0: epoch 11, leads$'
 expect_output '^1 san-a +\.#+\.+#+\.+#+\.+#+\.$'
 expect_output '^2 san-b +\.+#+\.+#+\.+#+\.+$'
-expect_output '^nobody +!( +!+)+ *$'
+expect_output '^no leader +!( +!+)+ *$'
 expect_output '^ *5 +2 silence +expired +1\.88 s +s+p+cx+or$'
 expect_output '^ *9 +2 silence +no-word +516 ms'
 # Longer phases have longer bars.

@@ -12,7 +12,7 @@ shrink() {
 	truncate -s $area_bytes "$LAB_DISKS/$1"
 	losetup -c "$2" || lab_skip "losetup -c does not work here"
 }
-short="has $area_bytes bytes, its area needs [0-9]*: the device shrank"
+short="has $area_bytes bytes, but its quorum area needs [0-9]*. The device has shrunk"
 
 one=$LAB_AREA
 cp --sparse=always "$LAB_DISKS/shared" "$LAB_DISKS/whole"
@@ -22,9 +22,9 @@ must 5 "the daemon ends" lab_has_exited "${LAB_DAEMON[1]}"
 wait "${LAB_DAEMON[1]}"
 [ $? -eq 74 ] || lab_fail "another exit than 74"
 unset "LAB_DAEMON[1]"
-expect "it says why" lab_has_logged 1 "error $one: $short"
+expect "it says why" lab_has_logged 1 "error $one: The device $short"
 expect_exit 1 tool 1 doctor --config "$LAB/node1.conf"
-expect_output "FAIL size .*$one: has $area_bytes bytes"
+expect_output "FAIL size .*$one: The device has $area_bytes bytes"
 
 # Of three, one shrinks under a leader, and grows again.
 disks=()
@@ -38,7 +38,7 @@ must 8 "node 1 leads" lab_is_leader 1
 shrink quorum2 "${disks[1]}"
 must 30 "the node lets go of it" disks_good 2
 expect_exit 0 tool 1 status
-expect_output "${disks[1]}: $short"
+expect_output "${disks[1]}: The device $short"
 expect "it leads on" lab_is_leader 1
 truncate -s 4M "$LAB_DISKS/quorum2"
 losetup -c "${disks[1]}"

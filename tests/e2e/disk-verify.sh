@@ -26,7 +26,7 @@ while read -r name stride; do
 	fresh
 	write_bytes "$x" $((stride * 4096 + 300)) torn
 	expect_exit 1 rf verify "$x"
-	expect_output "$name.*byte $((stride * 4096)): torn or damaged"
+	expect_output "$name.*byte $((stride * 4096)): corrupt or torn"
 	[ "$(grep -c '^damaged' "$LAB/out")" = 1 ] || lab_fail "not one finding: $(cat "$LAB/out")"
 	# what to do stands below
 	grep -A1 '^damaged' "$LAB/out" | grep -q '^    .' || lab_fail "no advice"
@@ -51,16 +51,16 @@ expect_output 'ballot of node 1.*not a ringfence record'
 fresh
 copy_record "$x" $slot1 "$x" $slot2
 expect_exit 1 rf verify "$x"
-expect_output 'slot of node 2.*belongs elsewhere'
+expect_output 'slot of node 2.*stored at the wrong offset'
 copy_record "$x" $ballot2 "$x" $ballot1
 expect_exit 1 rf verify "$x"
-expect_output 'ballot of node 1.*belongs elsewhere'
+expect_output 'ballot of node 1.*stored at the wrong offset'
 
 # Truncated, as an image that was copied halfway.
 fresh
 truncate -s $((40 * 4096)) "$x"
 expect_exit 1 rf verify "$x"
-expect_output 'truncated: the area ends at byte'
+expect_output 'area is truncated. It ends at byte'
 expect_output 'beyond the end'
 fresh
 truncate -s $((40 * 4096 + 100)) "$x"
@@ -74,13 +74,13 @@ fresh
 copy_record "$other" $slot2 "$x" $slot2
 expect_exit 1 rf verify "$x"
 expect_output 'slot of node 2.*another cluster'
-expect_output 'find the host'
+expect_output 'Find the host'
 # The whole device belongs to another cluster.
 expect_exit 2 rf verify --cluster lab "$other"
-expect_output "not ours: cluster 'prod', not 'lab'"
+expect_output "belongs to cluster 'prod', not 'lab'"
 expect_exit 0 rf verify --cluster prod "$other"
 expect_exit 2 rf verify "$area" "$other"
-expect_output 'not ours'
+expect_output 'hold different quorum areas'
 expect_exit 65 rf dump "$area" "$other"
 expect_output 'different areas'
 
@@ -89,7 +89,7 @@ cp "$LAB_DISKS/area" "$LAB_DISKS/snap"
 lab_attach_loop "$LAB_DISKS/snap"
 snap=$LAB_LOOP
 expect_exit 2 rf verify "$area" "$snap"
-expect_output 'snapshot or a copy'
+expect_output 'snapshot or a clone'
 expect_exit 0 rf verify "$snap"
 # The area copied to another place of a device.
 lab_disk moved 64
@@ -101,13 +101,13 @@ expect_output 'found at byte 4194304'
 lab_attach_loop "$LAB_DISKS/clean" --sector-size 4096
 big=$LAB_LOOP
 expect_exit 2 rf verify "$big"
-expect_output 'sectors of 4096'
+expect_output 'has 4096-byte logical'
 
 # A superblock and a copy of two times.
 fresh
 "$LAB_BIN/rf-seed" "$x" copy 0 2000
 expect_exit 1 rf verify "$x"
-expect_output 'superblock copy.*says something else than the superblock'
+expect_output 'superblock copy.*primary and backup superblocks differ'
 # Together: a sector that no ballot knows of; released, with an open gate.
 lab_use seed
 fresh
@@ -115,13 +115,13 @@ seed_past "$x"
 expect_exit 0 rf verify "$x"
 seed "$x" ballot 0 1 instance=0 mbal=0 bal=0 value_node=0 value_incarnation=0
 expect_exit 1 rf verify "$x"
-expect_output 'epoch of volume 0.*names epoch 11, no ballot knows an epoch above 0'
+expect_output 'epoch of volume 0.*contains epoch 11, but the highest epoch in the ballots is 0'
 fresh
 seed_past "$x"
 seed "$x" slot 0 1 generation=1 incarnation=$((1000 + 16 + 11)) gate_open=1 state=0x892f902b
 seed "$x" epoch 0 0 state=0x96ab1c72
 expect_exit 1 rf verify "$x"
-expect_output 'says released, but the slot of its owner, node 1, says its gate is open'
+expect_output 'is released, but the slot of its owner, node 1, shows an open gate'
 
 # JSON has every key, also of a finding without a record.
 fresh

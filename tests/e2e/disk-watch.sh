@@ -18,7 +18,7 @@ seed "$image" slot 0 3 generation=9 host=san-c
 
 # No terminal.
 expect_exit 64 rf watch "$image"
-expect_output 'no terminal: say --once'
+expect_output 'requires a terminal. Use --once'
 expect_exit 2 rf watch --sort size "$image"
 expect_exit 2 rf watch --interval 5ms "$image"
 (
@@ -55,8 +55,8 @@ on_terminal() {
 	[ "$(tr '\n' ' ' <"$LAB/out")" = "$code restored " ] ||
 		lab_fail "$*: not exit $code with the terminal restored: $(cat "$LAB/out")"
 }
-on_terminal 0 'see VOLUME' 'see san-a alive' 'key h' 'see next order of the nodes' 'key h' \
-	'lose next order of the nodes' 'key s' 'see by age' 'key s' 'see by worst' 'key r' \
+on_terminal 0 'see VOLUME' 'see san-a alive' 'key h' 'see next sort order' 'key h' \
+	'lose next sort order' 'key s' 'see by age' 'key s' 'see by worst' 'key r' \
 	'see by worst reversed' 'key +' 'see every 200 ms' 'key -' 'see every 100 ms' \
 	'key ?' 'see interval' 'size 8 40' 'lose WORST' 'key j' 'key k' 'key q'
 # However it ends.
@@ -80,7 +80,7 @@ if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 	) &
 	helper=$!
 	"$LAB_ROOT/tests/lib/terminal" 'see san-a' "touch $LAB/there" \
-		'see DISK HAS NOT ANSWERED' 'key h' 'see next order' 'key q' \
+		'see DISK HAS NOT RESPONDED' 'key h' 'see next sort order' 'key q' \
 		'see '$'\033''[?1049l' "touch $LAB/ended" -- \
 		"$LAB_BIN/ringfence" watch --interval 100ms "${LAB_PATH_DEV[1]}" >"$LAB/out" 2>&1
 	rc=$?

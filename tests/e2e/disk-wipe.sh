@@ -33,7 +33,7 @@ for command in verify history slots 'dump --unused'; do
 		lab_fail "$command: the copy says something else"
 done
 expect_exit 107 rf image --to "$LAB_DISKS/copy" "$image"
-expect_output 'is there already'
+expect_output 'already exists'
 expect_exit 0 rf image --force --to "$LAB_DISKS/copy" "$image"
 ln -s "$LAB_DISKS/clean" "$LAB_DISKS/link"
 expect_exit 74 rf image --force --to "$LAB_DISKS/link" "$image"
@@ -58,8 +58,8 @@ if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 			dd if=$LAB_DISKS/clean skip=\$4 count=\$3 iflag=count_bytes,skip_bytes status=none"
 	lab_mount_nbd -r "$LAB_DISKS/bad-path/disk" --unix "$LAB_DISKS/bad-path/sock"
 	expect_exit 74 rf image --to "$LAB_DISKS/bad" "$LAB_DISKS/bad-path/disk"
-	expect_output '4096 bytes could not be read'
-	grep -q 'holes, at byte 81920' "$LAB_DISKS/bad.txt" || lab_fail "the bad sector has no name"
+	expect_output 'Failed to read 4096 bytes'
+	grep -q 'holes in the image, at byte offsets 81920' "$LAB_DISKS/bad.txt" || lab_fail "the bad sector has no name"
 	cmp -n 81920 "$LAB_DISKS/clean" "$LAB_DISKS/bad" || lab_fail "what was good is not there"
 	cmp -i 86016 -n $((bytes - 86016)) "$LAB_DISKS/clean" "$LAB_DISKS/bad" ||
 		lab_fail "what was good behind it is not there"
@@ -68,7 +68,7 @@ if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 	expect_output 'history 8 of volume 0'
 	[ "$(grep -c 'of volume\|of node' "$LAB/out")" -eq 1 ] || lab_fail "more is bad: $(cat "$LAB/out")"
 	expect_exit 65 rf dump --record history "$LAB_DISKS/bad-path/disk"
-	expect_output 'dump: 1 records are unreadable'
+	expect_output 'dump: 1 records are corrupt or unreadable'
 	expect_exit 0 rf slots "$LAB_DISKS/bad-path/disk"
 fi
 
@@ -78,14 +78,14 @@ unchanged() {
 	cmp "$image" "$LAB_DISKS/clean" || lab_fail "written by: $1"
 }
 expect_exit 0 rf wipe --dry-run "$image"
-expect_output "bytes 0 to $((bytes - 1)) would be erased"
+expect_output "Would erase .* bytes 0 to $((bytes - 1))\.$"
 unchanged --dry-run
 expect_exit 2 rf wipe --cluster prod "$image"
 unchanged --cluster
 # A slot that a crash left, as long as it is silent: perhaps alive.
 seed "$image" slot 0 2 state=0x892f902b incarnation=77 host=san-b generation=1
 expect_exit 107 rf wipe "$image"
-expect_output 'node 2 \(san-b\): its slot was not left cleanly'
+expect_output 'node 2 \(san-b\) may still be running: the slot was not released cleanly'
 expect_exit 0 rf verify "$image"
 # Two readings: a slot that moves is alive.
 (
@@ -99,15 +99,15 @@ LAB_PIDS+=("$writer")
 expect_exit 107 rf wipe "$image"
 kill $writer
 wait $writer 2>/dev/null
-expect_output 'alive, and writing to this area: node 2 \(san-b\)'
+expect_output 'quorum area that is in use by node 2 \(san-b\)'
 expect_exit 0 rf verify "$image"
 # An unreadable slot may be anybody's.
 seed "$image" slot 0 2 state=0x59c3a61d
 write_bytes "$image" $((4096 + 300)) torn
 expect_exit 107 rf wipe "$image"
-expect_output 'node 1: its slot is unreadable'
+expect_output 'node 1 may still be running: the slot is unreadable'
 expect_exit 0 rf wipe --force "$image"
-expect_output 'erased$'
+expect_output ': Erased the quorum area'
 expect_exit 2 rf verify "$image"
 cmp -n "$bytes" "$image" /dev/zero || lab_fail "not all of the area was erased"
 cmp <(tail -c +$((bytes + 1)) "$image") <(tail -c +$((bytes + 1)) "$LAB_DISKS/clean") ||

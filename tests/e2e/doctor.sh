@@ -13,7 +13,7 @@ doctor() {
 	ip netns exec "$LAB_TAG-n$i" "$LAB_BIN/ringfence" --socket "$(lab_socket "$i")" doctor "$@"
 }
 hears() { # NODE OTHER
-	doctor "$1" --config "$LAB/node$1.conf" | grep -q "^PASS multicast *node $2 .*heard both ways"
+	doctor "$1" --config "$LAB/node$1.conf" | grep -q "^PASS multicast *node $2 .*arrive in both directions"
 }
 
 # Without a daemon.
@@ -21,14 +21,14 @@ lab_conf 1 >"$LAB/node1.conf"
 sum=$(cksum <"$LAB_DISKS/shared")
 expect_exit 0 doctor 1 --config "$LAB/node1.conf"
 expect_output '^WARN daemon .*not running'
-expect_output "^PASS area +$LAB_AREA: disk 1 of 1, 2 nodes, 1 volumes"
-expect_output "^PASS sectors +$LAB_AREA: logical 512"
-expect_output "^(PASS|WARN) latency +$LAB_AREA: worst "
-expect_output '^WARN fence +vol0: advisory only'
-expect_output '^PASS mtu +eth0: 1500'
+expect_output "^PASS area +$LAB_AREA: This is quorum disk 1 of 1 in an area with 2 nodes and 1 volumes"
+expect_output "^PASS sectors +$LAB_AREA: Logical sectors have 512"
+expect_output "^(PASS|WARN) latency +$LAB_AREA: The slowest "
+expect_output '^WARN fence +vol0: The fence is advisory only'
+expect_output '^PASS mtu +eth0: The MTU is 1500'
 expect_output '^PASS firewall '
-expect_output '^SKIP multicast .*does not beat'
-expect_output '^WARN watchdog +off'
+expect_output '^SKIP multicast .*writes no heartbeats'
+expect_output '^WARN watchdog +The watchdog is off'
 [ "$sum" = "$(cksum <"$LAB_DISKS/shared")" ] || lab_fail "it wrote to the disk"
 
 # A node that joins during the test is not reported as unreachable. The test stops the worker
@@ -48,7 +48,7 @@ lab_node 2
 must 8 "node 2 joins" lab_has_logged 2 ' joined '
 kill -CONT "$worker"
 wait "$doctor_pid"
-expect "doctor skips the node that joined" grep -q '^SKIP multicast .*node 2 joined during the test' "$LAB/late-join"
+expect "doctor skips the node that joined" grep -q '^SKIP multicast .*Node 2 joined during the test' "$LAB/late-join"
 
 # With both: both directions, then one that fails, seen from either end.
 must 8 "a leader" lab_find_leader
@@ -58,11 +58,11 @@ expect_exit 0 doctor 1 --config "$LAB/node1.conf"
 expect_output '^PASS daemon .*has joined'
 lab_cut 2 in
 must 8 "it names the direction" eval \
-	"doctor 1 --config '$LAB/node1.conf' | grep -q 'FAIL multicast *node 2 .*from here to there.*node 2 does not hear node 1'"
+	"doctor 1 --config '$LAB/node1.conf' | grep -q 'FAIL multicast *node 2 .*Outgoing heartbeats.*Node 2 does not receive heartbeats from node 1'"
 must 8 "seen from the other end" eval \
-	"doctor 2 --config '$LAB/node2.conf' | grep -q 'FAIL multicast *node 1 .*from there to here.*node 2 does not hear node 1'"
+	"doctor 2 --config '$LAB/node2.conf' | grep -q 'FAIL multicast *node 1 .*Incoming heartbeats.*Node 2 .* does not receive heartbeats from node 1'"
 expect_exit 1 doctor 2 --config "$LAB/node2.conf"
-expect_output '^WARN firewall +eth0: this host drops heartbeats to 239.255.74.11, UDP port 7411: chain inet cut in'
+expect_output '^WARN firewall +eth0: .* drops heartbeats to 239.255.74.11, UDP port 7411, in chain inet cut in'
 expect_exit 1 doctor 1 --json --config "$LAB/node1.conf"
 expect_output '"schema": 1'
 expect_output '"verdict": "FAIL"'
@@ -87,18 +87,18 @@ wrong() { # WORDS SED
 	expect_exit 1 doctor 1 --config "$LAB/wrong.conf"
 	expect_output "$1"
 }
-wrong '^FAIL area .*cluster .lab.* says .other' 's/^name = lab/name = other/'
-wrong '^FAIL area .*made for nodes 1 to 2, this one is 3' 's/^node-id = 1/node-id = 3/'
-wrong '^FAIL interface +eth9: there is none' 's/^interface = .*/interface = eth9/'
-wrong '^FAIL volume +vol9: no readable volume' 's/^\[volume vol0/[volume vol9/'
+wrong '^FAIL area .*cluster .lab.* names cluster .other' 's/^name = lab/name = other/'
+wrong '^FAIL area .*formatted for nodes 1 to 2, but this host is node 3' 's/^node-id = 1/node-id = 3/'
+wrong '^FAIL interface +eth9: .* does not exist' 's/^interface = .*/interface = eth9/'
+wrong '^FAIL volume +vol9: .* no readable volume' 's/^\[volume vol0/[volume vol9/'
 wrong '^FAIL key .*no-key' "s,^key-file = .*,key-file = $LAB/no-key,"
 lab_disk empty 16
 for fences in 'reservation, gate' 'gate, reservation'; do # both are looked at, in any order
 	wrong '^[A-Z]+ gate +dm-ringfence' "s/^fence = .*/fence = $fences/; s,^device = .*,device = $LAB_DEV,"
-	expect_output '^FAIL reservation .*no persistent reservations: command not known'
+	expect_output '^FAIL reservation .*Persistent reservations are unavailable: .*command not supported'
 done
-wrong "^FAIL area +$LAB_DEV: no ringfence area" "s,^area = .*,area = $LAB_DEV,"
-wrong "^FAIL device +$LAB/no-disk: No such file" "s,^area = .*,area = $LAB/no-disk,"
+wrong "^FAIL area +$LAB_DEV: No ringfence quorum area" "s,^area = .*,area = $LAB_DEV,"
+wrong "^FAIL device +$LAB/no-disk: Failed to access the device: No such file" "s,^area = .*,area = $LAB/no-disk,"
 lab_disk quick 16
 LAB_PROFILE=flash lab_format "$LAB_DEV"
 sed "s,$LAB_AREA,$LAB_DEV," "$LAB/node1.conf" >"$LAB/quick.conf"
@@ -109,14 +109,14 @@ for scheduler in mq-deadline none; do
 	doctor 1 --config "$LAB/quick.conf" >"$LAB/with-$scheduler" 2>&1
 	say "$was" >"$queue"
 done
-expect "mq-deadline with flash is named" grep -Eq "^WARN scheduler +$LAB_DEV: mq-deadline on ${LAB_DEV#/dev/} .* 10 ms" "$LAB/with-mq-deadline"
+expect "mq-deadline with flash is named" grep -Eq "^WARN scheduler +$LAB_DEV: The I/O scheduler mq-deadline on ${LAB_DEV#/dev/} .* 10 ms" "$LAB/with-mq-deadline"
 expect "and no other scheduler" eval "grep -q '^PASS sectors' '$LAB/with-none' && ! grep -q scheduler '$LAB/with-none'"
 printf '[watchdog]\nmode = required\ndevice = %s/no-dog\n' "$LAB" >"$LAB/dog"
 cat "$LAB/node1.conf" "$LAB/dog" >"$LAB/wrong.conf"
 expect_exit 1 doctor 1 --config "$LAB/wrong.conf"
-expect_output '^FAIL watchdog +.*no-dog: there is none, and it is required'
+expect_output '^FAIL watchdog +.*no-dog: .* does not exist, but the configuration requires'
 in_node 1 ip link set eth0 mtu 1300
 expect_exit 0 doctor 1 --config "$LAB/node1.conf"
-expect_output '^WARN mtu +eth0: 1300 bytes'
+expect_output '^WARN mtu +eth0: The MTU is 1300 bytes'
 lab_attach_loop "$LAB_DISKS/shared" --read-only
-wrong "^FAIL device +$LAB_LOOP: is write-protected" "s,^area = .*,area = $LAB_LOOP,"
+wrong "^FAIL device +$LAB_LOOP: The device is write-protected" "s,^area = .*,area = $LAB_LOOP,"

@@ -32,12 +32,12 @@ victim=$LAB_LEADER
 
 lab_path_fail 1 write
 expect_exit 74 rf fence "$victim" --wait "$path"
-expect_output "^ringfence fence: $path: mailbox of node $victim at byte [0-9]+: the order could not be written: "
+expect_output "^ringfence fence: $path: Mailbox of node $victim at byte [0-9]+: Failed to write the request: "
 expect_output "NOT stopped"
 no_order
 lab_path_repair 1
 expect_exit 74 rf fence "$victim" --wait "$liar"
-expect_output "^ringfence fence: $liar: mailbox of node $victim at byte [0-9]+: what is read back is not the order"
+expect_output "^ringfence fence: $liar: Mailbox of node $victim at byte [0-9]+: The record that was read back (is invalid|differs)"
 no_order
 lab_path_fail 1 read
 expect_exit 74 rf fence "$victim" --wait "$path"
@@ -45,7 +45,7 @@ expect_output "$path"
 lab_path_repair 1
 lab_path_stall 1
 expect_exit 124 rf unfence --timeout 300ms "$victim" "$path"
-expect_output "no answer from the disk while $path"
+expect_output "Timed out waiting for I/O \($path"
 lab_path_resume 1
 no_order
 expect "it leads on" lab_is_leader "$victim"
@@ -110,6 +110,6 @@ must 8 "a first leader of three disks" lab_find_leader
 expect_exit 2 rf fence "$LAB_LEADER" --wait "${disks[0]}"
 expect_exit 2 rf fence "$LAB_LEADER" --wait "${disks[0]}" "${disks[0]}"
 expect_exit 0 rf --json fence "$LAB_LEADER" --wait "${disks[0]}" "$LAB/none" "${disks[2]}"
-expect_output "$LAB/none: cannot be opened"
+expect_output "$LAB/none: Failed to open the device"
 expect_output '"disks_ordered": 2'
 expect_output '"way": "answered"'

@@ -26,8 +26,8 @@ lab_nodes 1 2
 must 8 "a leader" lab_find_leader
 follower=$((3 - LAB_LEADER))
 must 8 "the follower lists both" lists $follower target target
-expect "with equal fences it has nothing to say of the other" says $follower '^vol0: target: stale writes are refused'
-must 8 "doctor lists node 2" doctor_says 1 '^PASS fence +vol0: node 2 .*: target'
+expect "with equal fences it has nothing to say of the other" says $follower '^vol0: target: The NBD server rejects stale writes'
+must 8 "doctor lists node 2" doctor_says 1 '^PASS fence +vol0: Node 2 .*: target'
 ! grep -q 'cannot stop' "$LAB/out" || lab_fail "doctor: $(cat "$LAB/out")"
 
 # Node 2 gets another one, and leads.
@@ -38,9 +38,9 @@ lab_node 2
 must 8 "its slot says so" slot_says 2 expiry
 expect "that of node 1, too" slot_says 1 target
 must 8 "doctor names the pair" doctor_says 1 \
-	'^WARN fence +vol0: should node 2 hang \(expiry\), node 1 \(target\) cannot stop its writes'
+	'^WARN fence +vol0: If node 2 hangs \(fence: expiry\), node 1 \(fence: target\) cannot stop its writes'
 must 15 "node 2 leads" eval 'tool 1 handover "$LAB_VOLUME" --to 2 >/dev/null 2>&1; lab_is_leader 2'
-must 8 "node 1 names it" says 1 '^vol0: node 2 \(.*\) has fence expiry, this host target: should that one hang'
+must 8 "node 1 names it" says 1 '^vol0: Node 2 \(.*\) uses fence expiry, this host uses target. If that node hangs'
 expect "and lists it" lists 1 target expiry
 expect "its log has it" lab_has_logged 1 ' fence-differs .*node=2'
 expect "of node 2 its own is the weakest" says 2 '^vol0: advisory only'

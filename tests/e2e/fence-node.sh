@@ -32,7 +32,7 @@ expect_exit 105 rf fence 4 "$LAB_AREA"
 expect_exit 105 rf fence no-such-host "$LAB_AREA"
 expect_exit 107 rf confirm-fenced "$victim" "$LAB_AREA"
 expect_exit 1 rf confirm-fenced --force "$victim" "$LAB_AREA"
-expect_output 'lives'
+expect_output 'is still running'
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
 expect_output '"way": "answered"'
 expect_output '"verified": true'
@@ -57,7 +57,7 @@ victim=$LAB_LEADER
 lab_signal STOP "$victim" >"$LAB/mark"
 expect_exit 112 rf fence "$victim" "$LAB_AREA"
 expect_exit 107 rf unfence "$victim" "$LAB_AREA"
-expect_output 'at least as strong'
+expect_output 'cannot be withdrawn'
 expect_exit 124 rf fence "$victim" --wait --timeout 100ms "$LAB_AREA"
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
 expect_output '"way": "aborted"'

@@ -22,7 +22,7 @@ must 5 "the daemon is gone" lab_has_exited "${LAB_DAEMON[1]}"
 lab_node 1
 must 20 "the next daemon keeps the gate open" lab_has_logged 1 ' earlier-open '
 expect_exit 124 rf fence 1 --wait --timeout 4 "$LAB_AREA"
-expect_output 'writes may still land'
+expect_output 'writes may still reach the disk'
 expect "the client can still write" client_writes
 
 mv "$LAB/hidden.sock" "$LAB_SOCK"

@@ -16,7 +16,7 @@ LAB_DATA="$LAB_AREA, $LAB_DEV" lab_conf 1 >"$LAB/node1.conf"
 lab_node 1
 must 10 "node 1 leads" lab_is_leader 1
 lab_node 2
-must 10 "node 2 reports the lists" status_has 2 'unsafe-fence: node 1 lists other devices .*\(2 there, 1 here\)'
+must 10 "node 2 reports the lists" status_has 2 'unsafe-fence: Node 1 lists different devices .*\(2 there, 1 here\)'
 expect "its log has the fault" lab_has_logged 2 ' degraded .*cause=unsafe-fence'
 lab_stop_node 2
 LAB_DATA="$LAB_AREA, $LAB_DEV" lab_conf 2 >"$LAB/node2.conf"
@@ -33,7 +33,7 @@ LAB_FENCE=target lab_conf 1 | sed 's/^fence = .*/fence = target, gate/' >"$LAB/n
 in_node 1 "$LAB_BIN/ringfenced" --check-config --config "$LAB/node1.conf" >"$LAB/out" 2>&1
 expect_output 'fence = target, gate is unsafe: .*Set fence = target'
 lab_node 1
-must 10 "the combination is refused" status_has 1 'unsafe-fence: writes to the NBD server pass no gate.*does not campaign'
+must 10 "the combination is refused" status_has 1 'unsafe-fence: writes to the NBD server bypass the gate.*does not campaign'
 expect "node 1 does not lead" lab_is_not_leader 1
 lab_stop_node 1
 "$LAB_BIN/rf-seed" "$LAB_AREA" compat 0 1

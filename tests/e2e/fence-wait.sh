@@ -53,5 +53,5 @@ lab_signal STOP 1 >/dev/null
 lab_node 2
 must 15 "node 2 takes over" lab_is_leader 2
 expect_exit 112 rf fence 1 --wait --timeout 4 "$LAB_AREA"
-expect_output 'vol0: node 1 \(fence: expiry\) may be writing: nothing refuses its writes there'
+expect_output 'vol0: Node 1 \(fence: expiry\) may still be writing. .* does not refuse stale writes'
 kill -CONT "${LAB_DAEMON[1]}"

@@ -30,7 +30,7 @@ grants() {
 # It is started again while the leadership goes on, and told of it: it can shut the gate.
 before=$(grants)
 kill -KILL "$(fencer_of "${LAB_DAEMON[$first]}")"
-must 8 "another fencer is started" lab_has_logged "$first" 'fencer .*was started again'
+must 8 "another fencer is started" lab_has_logged "$first" 'fencer .*was restarted'
 told() { [ "$(grants)" -gt "$before" ]; }
 must 8 "and is told what is led" told
 expect "who led leads on" lab_is_leader "$first"
@@ -47,14 +47,14 @@ first=$LAB_LEADER
 fencer=$(fencer_of "${LAB_DAEMON[$first]}")
 expect "the leader has a fencer" [ -n "$fencer" ]
 kill -KILL "$fencer"
-must 3 "the daemon says that its fencer died" lab_has_logged "$first" 'fencer .*died'
+must 3 "the daemon says that its fencer died" lab_has_logged "$first" 'fencer .*The fencer exited'
 mark=$(lab_mark)
 tool "$first" resign "$LAB_VOLUME" >/dev/null 2>&1
 must 8 "somebody else writes" lab_wrote_since "$mark"
 say "after the resignation: $LAB_GAP"
 expect "the gate that could not be shut was said" lab_has_logged "$first" ' (undrained|superseded|closed) '
 must 8 "another fencer is there" has_fencer "$first"
-expect "the log says so" lab_has_logged "$first" 'fencer .*was started again'
+expect "the log says so" lab_has_logged "$first" 'fencer .*was restarted'
 
 # It leads again, with the other one.
 drained() { ! tool "$first" status | grep -q undrained; }
@@ -70,7 +70,7 @@ for k in 1 2 3; do
 	kill -KILL "$(fencer_of "${LAB_DAEMON[$first]}")"
 	must 3 "its death $k is seen" eval '! has_fencer "$first"'
 done
-expect "the wait grows" [ "$(grep -o 'started again, in [0-9]* ms' "$LAB/node$first.log" | grep -o '[0-9]*' | sort -n | tail -n 1)" -ge 2000 ]
+expect "the wait grows" [ "$(grep -o 'restarted in [0-9]* ms' "$LAB/node$first.log" | grep -o '[0-9]*' | sort -n | tail -n 1)" -ge 2000 ]
 mark=$("$LAB_BIN/rf-mark")
 wrote() { [ "$("$LAB_BIN/rf-gap" --last "$LAB"/write[0-9]*.log)" -gt "$mark" ]; }
 must 15 "somebody writes" wrote

@@ -50,12 +50,12 @@ node
 wait "${LAB_DAEMON[1]}"
 rc=$?
 [ $rc -eq 75 ] || lab_fail "started without processes: exit $rc: $(cat "$LAB/node1.log")"
-lab_has_logged 1 'cannot start the hook runner: Resource temporarily unavailable' || lab_fail "says: $(cat "$LAB/node1.log")"
+lab_has_logged 1 'Failed to start the hook runner: Resource temporarily unavailable' || lab_fail "says: $(cat "$LAB/node1.log")"
 rm "$LAB/no"
 
 node
 must 8 "it leads" lab_is_leader 1
-cannot_wait "one fence" 'fencer volume=.*: cannot be started again: Resource temporarily unavailable'
+cannot_wait "one fence" 'fencer volume=.*: Failed to restart the fencer: Resource temporarily unavailable'
 lab_stop_node 1
 
 sed -i 's/^\( *fence = \)target$/\1target, expiry/' "$LAB/node1.conf"
@@ -63,6 +63,6 @@ sed -i 's/^\( *fence = \)target$/\1target, expiry/' "$LAB/node1.conf"
 node
 must 8 "it leads with two" lab_is_leader 1
 expect "with a chain" has_fencer chain
-cannot_wait "a chain" 'chain: the fencer of target cannot be started: Resource temporarily unavailable'
-expect "the same chain" lab_has_logged 1 'chain: the fencer of target was started again'
+cannot_wait "a chain" 'chain: Failed to restart the fencer process for the target fence: Resource temporarily unavailable'
+expect "the same chain" lab_has_logged 1 'chain: Restarted the fencer process for the target fence'
 say "no-process: said at the start, tried again and again after it"

@@ -36,7 +36,7 @@ refuses table 'dos\|partition'
 lab_disk swap 32
 mkswap -q "$LAB_DEV" >/dev/null 2>&1 && refuses swap swap
 make_area --force "$LAB_DEV" >"$LAB/out" 2>&1 </dev/null || lab_fail "--force: $(cat "$LAB/out")"
-grep -q 'two nodes vote.*--quorum survivors' "$LAB/out" || lab_fail "no word of two votes: $(cat "$LAB/out")"
+grep -q 'has two voters.*--quorum survivors' "$LAB/out" || lab_fail "no word of two votes: $(cat "$LAB/out")"
 refuses swap ringfence
 
 lab_disk plan 32

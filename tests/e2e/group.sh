@@ -47,7 +47,7 @@ done
 
 lab_node 1
 must 10 "status says why a node with two of three takes none" \
-	eval 'tool 1 status | grep -q "led together with log (group db), which this node cannot take now"'
+	eval 'tool 1 status | grep -q "cannot take over volume log, which is in the same group (db)"'
 touch "$LAB/slow"
 ln -s "$LAB_DEV" "$LAB/log-device2"
 lab_node 2
@@ -57,7 +57,7 @@ never 1 "one is promoted while another is not reconciled" test -e "$LAB/promoted
 rm "$LAB/slow"
 must 5 "then all are" leads_all 2
 
-must 10 "node 1 has its device" lab_has_logged 1 "its device is there"
+must 10 "node 1 has its device" lab_has_logged 1 "The data device .* is available"
 from=2
 for volume in index vol0 log index; do
 	must 5 "the other node has closed all" has $((3 - from)) follower 3
@@ -77,7 +77,7 @@ rm -f "$LAB/promoted1"
 touch "$LAB/refuses1"
 line=$(lab_count_log_lines 1)
 expect_exit 0 tool 2 resign index
-must 10 "a hook that refuses one ends all" lab_has_logged_since 1 "$line" "vol0 is given up with log"
+must 10 "a hook that refuses one ends all" lab_has_logged_since 1 "$line" "Releasing volume vol0 because this node cannot lead volume log"
 must 15 "they go back" leads_all 2
 expect "none was promoted where one was refused" test ! -e "$LAB/promoted1"
 

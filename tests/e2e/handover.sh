@@ -64,14 +64,14 @@ refused 3 "is paused"
 best 1
 paused 2
 expect_exit 75 tool 1 handover "$LAB_VOLUME"
-expect "why nobody can" grep -q "nobody else can lead it; node 2 is paused.*; node 3 is paused" "$LAB/out"
+expect "why nobody can" grep -q "no other node can take over. Node 2 is paused.* Node 3 is paused" "$LAB/out"
 expect "node 1 leads on" lab_is_leader 1
 expect_exit 0 tool 2 resume
 expect_exit 0 tool 3 resume
 to=2
 lab_kill_node $to
 must 5 "node $to is missed" lab_has_logged "$LAB_LEADER" " peer-lost node=$to "
-refused $to "is silent"
+refused $to "is \(not responding\|unavailable because its daemon crashed\)"
 lab_node $to
 must 15 "node $to is good again" tool "$LAB_LEADER" handover "$LAB_VOLUME" --to $to
 must 3 "node $to leads, nobody else does" lab_is_leader $to

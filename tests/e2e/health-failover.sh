@@ -80,7 +80,7 @@ say "nobody is better"
 expect_exit 0 tool $b pause
 must 5 "the pause is known" eval 'tool "$a" nodes | grep -q paused'
 configure failures 3
-must 5 "status says why it stays" says "$a" 'stays here: no other host'
+must 5 "status says why it stays" says "$a" 'not handed over because no other node'
 
 say "somebody is"
 expect_exit 0 tool $b resume
@@ -100,14 +100,14 @@ say "not back to where it did not start; a check that hangs has failed"
 checked "$a" ok 1
 service "$a" 'sleep 100'
 checked "$a" killed 4
-must 5 "status says why it stays" says "$a" 'stays here: no other host'
+must 5 "status says why it stays" says "$a" 'not handed over because no other node'
 
 say "the limit is that of all hosts, also for a daemon that has just begun"
 configure handovers-per-hour 2
 lab_stop_node $b
 lab_node $b
 must 10 "an operator may hand over" tool "$a" handover vol0 --to $b
-must 10 "status says why it stays" says $b 'stays here: handovers-per-hour'
+must 10 "status says why it stays" says $b 'not handed over because the limit handovers-per-hour'
 checked $b failed 4
 expect "the log says it once" [ "$(grep -c 'unhealthy .*handovers-per-hour' "$LAB/node$b.log")" = 1 ]
 expect "no third one" ended "start-failed unhealthy"

@@ -32,7 +32,7 @@ first=$LAB_LEADER other=$((3 - LAB_LEADER))
 
 gateway del
 must 10 "both miss the gateway" barred 2
-must 10 "the leader says why it stays" lab_has_logged "$first" 'stays here: no other host'
+must 10 "the leader says why it stays" lab_has_logged "$first" 'not handed over because no other node'
 never 1 "it leaves though nobody is better off" lab_has_logged "$first" ' losing '
 gateway add
 must 10 "both have it again" barred 0

@@ -52,7 +52,7 @@ all_say() {
 	expect "how long, as a figure" eval "tool 1 metrics |
 		awk '/^ringfence_heartbeat_age_seconds/ { a = \$NF } END { exit !(a > 0.35) }'"
 	expect "how long, in status" [ "$(age_ms)" -ge $SUSPECT_MS ]
-	expect "in words" eval 'tool 1 status | grep -q "own heartbeat has not reached the quorum disks"'
+	expect "in words" eval 'tool 1 status | grep -q "heartbeat of this node has not reached the quorum disks"'
 }
 
 doctor_fails() {

@@ -42,7 +42,7 @@ must 10 "degraded is told" told "$old" degraded "quorum-disk: .*degraded"
 must 10 "the other node leads" lab_is_leader "$new"
 expect "no recovery before it recovered" eval "! told $old recovered"
 lab_path_repair "$old"
-must 10 "recovered is told" told "$old" recovered "none: .*good again"
+must 10 "recovered is told" told "$old" recovered "none: .*have cleared"
 
 # The old leader's writer goes on, on its connection and by a new one under the old
 # name; the target refuses, and whoever asks it for its counters hears of it.

@@ -33,7 +33,7 @@ must 5 "the other node knows the leader" lab_knows_leader $new "$old"
 printf kept | tool "$old" state put "$LAB_VOLUME" >/dev/null
 
 kill_runner "$old"
-must 5 "the log reports the restart" lab_has_logged "$old" "hook-runner: died and was restarted"
+must 5 "the log reports the restart" lab_has_logged "$old" "hook-runner: The hook runner exited and was restarted"
 expect_exit 0 tool "$old" is-leader "$LAB_VOLUME"
 
 touch "$LAB/hold-demote"

@@ -104,7 +104,7 @@ forget
 # A reconcile that refuses gives the leadership up, before anybody was promoted.
 touch "$LAB/reconcile-fails1"
 expect_exit 75 tool 2 handover "$LAB_VOLUME" --to 1
-expect "the one who leads after all is named" grep -q "but node 2 leads now, not node 1" "$LAB/out"
+expect "the one who leads after all is named" grep -q "but node 2 became the leader instead of node 1" "$LAB/out"
 must 12 "it says so" lab_has_logged 1 "reconcile-failed .* status=5"
 must 12 "node 2 leads again" lab_is_leader 2
 must 10 "its hooks ran" promoted 2
@@ -115,7 +115,7 @@ expect "never promoted" heard 1 reconcile lost demote
 touch "$LAB/reconcile-fails2"
 must 12 "resigned" tool 2 resign "$LAB_VOLUME"
 must 20 "it tries less often" lab_has_logged 1 ' warning holdoff .* cause=reconcile'
-must 10 "status says why" eval 'tool 1 status | grep -q "nobody leads: the hook reconcile of this node fails"'
+must 10 "status says why" eval 'tool 1 status | grep -q "no leader: The reconcile hook failed on this node"'
 must 10 "and so does its health" eval 'tool 1 --json status | json_true ".areas[0].health | test(\"leadership-fails\")"'
 rm "$LAB"/reconcile-fails[12]
 must 10 "mended" tool 1 resume
@@ -138,7 +138,7 @@ expect_exit 0 tool 1 resign "$LAB_VOLUME"
 took=$(((${EPOCHREALTIME//[!0-9]/} - start) / 1000))
 [ $took -ge 200 ] || lab_fail "released after $took ms, before SIGKILL"
 expect "what went away is gone before the release" lab_has_exited "$(cat "$LAB/away1")"
-must 10 "SIGKILL" lab_has_logged 1 "hook promote $LAB_VOLUME: did not end at SIGTERM: SIGKILL"
+must 10 "SIGKILL" lab_has_logged 1 "hook promote $LAB_VOLUME: The script did not exit after SIGTERM. Sending SIGKILL"
 rm "$LAB/promote-hangs1"
 must 12 "a leader" lab_find_leader
 must 12 "its hooks ran" promoted "$LAB_LEADER"

@@ -36,8 +36,8 @@ heard() { # BY WHOM
 	tool "$1" --json nodes | tr -d '\n' | grep -Eq "\"node\": $2,[^}]*\"net_age_ms\": [0-9]+"
 }
 must 8 "nodes 1 and 2 hear each other" heard 1 2
-says 1 3 "not the one of here .*copy $LAB/own1 from here to there"
-says 3 1 "not the one of here .*copy its key file to $LAB/own3 here"
+says 1 3 "differs from the key on this host .*Copy $LAB/own1 from this host to that node"
+says 3 1 "differs from the key on this host .*Copy the key file of that node to $LAB/own3 on this host"
 
 fingerprint() {
 	tool "$1" status | sed -n 's/^key 0: fingerprint //p'
@@ -71,12 +71,12 @@ step() {
 "$LAB_BIN/ringfence" --quiet keygen --id 1 "$LAB/new.key" || lab_fail "keygen"
 step 1
 step 2
-says 3 1 "a change of keys is half done: append its line of key 1 to $LAB/own3 here"
-says 1 3 "by that node: a change of keys is half done: append the line of key 1 of $LAB/own1 here to the file there"
+says 3 1 "A key rotation is incomplete. Append the line for key 1 from that node to $LAB/own3 on this host"
+says 1 3 "That node rejects .* key rotation is incomplete. Append the line for key 1 in $LAB/own1 to the key file of that node"
 tool 1 status | grep -q no-multicast && lab_fail "the network is blamed"
 step 3
 [ "$(wc -l <"$LAB/own1")" = 1 ] && cmp "$LAB/own1" "$LAB/new.key" || lab_fail "left: $(cut -c 1-8 "$LAB/own1")"
-says 1 3 "it has no key of this host, which has no key 0: copy $LAB/own1 from here to there"
+says 1 3 "That node uses key 0, and the two hosts have no key in common. Copy $LAB/own1 from this host to that node"
 cat "$LAB/own1" >"$LAB/own3"
 expect_exit 0 tool 3 reload
 good() {
@@ -91,4 +91,4 @@ LAB_AREA=$LAB_LOOP
 lab_add_host 4
 lab_conf 4 3 | sed "s,^key-file = .*,key-file = $LAB/key3,; s,^fence = .*,fence = expiry,; /^nbd-uri/d" >"$LAB/node4.conf"
 lab_node 4
-must 20 "node 1 says that it is not node 3" lab_has_logged 1 'datagrams-refused node=3 .* from=(10.99.0.|fd99::)4 .*not of that node'
+must 20 "node 1 says that it is not node 3" lab_has_logged 1 'datagrams-refused node=3 .* from=(10.99.0.|fd99::)4 .*Another host uses this node ID'

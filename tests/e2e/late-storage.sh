@@ -13,7 +13,7 @@ notify_listen 4000000
 disk=$LAB_AREA
 LAB_AREA=$LAB/late
 lab_nodes 1
-missing="waiting for storage: $LAB/late: cannot be opened: No such file"
+missing="waiting for storage: $LAB/late: Failed to open the quorum disk: No such file"
 must 8 "the service manager hears it" heard "^STATUS=$missing"
 expect "others may start" heard '^READY=1$'
 expect_exit 113 tool 1 --json status
@@ -24,7 +24,7 @@ tool 1 is-leader "$LAB_VOLUME" && lab_fail "it says that it leads"
 expect_exit 75 tool 1 state get "$LAB_VOLUME"
 from=$(heard_lines)
 must 8 "the watchdog is fed" heard_since "$from" '^WATCHDOG=1$'
-[ "$(grep -c 'late: cannot be opened' "$LAB/node1.log")" = 1 ] || lab_fail "not said once"
+[ "$(grep -c 'late: Failed to open the quorum disk' "$LAB/node1.log")" = 1 ] || lab_fail "not said once"
 ln -s "$disk" "$LAB/late"
 must 8 "it starts when the disk is there" lab_is_leader 1
 lab_stop_node 1
@@ -34,7 +34,7 @@ lab_disk medium 0 2>"$LAB/out"
 ln -sf "$LAB_DEV" "$LAB/late"
 from=$(heard_lines)
 lab_nodes 1
-must 8 "it waits for the medium" heard_since "$from" '^STATUS=waiting for storage: .*late: has no medium'
+must 8 "it waits for the medium" heard_since "$from" '^STATUS=waiting for storage: .*late: The quorum disk has no medium'
 cp --sparse=always "$LAB_DISKS/shared" "$LAB_DISKS/medium"
 losetup -c "$LAB_DEV" || lab_skip "losetup -c does not work here"
 must 8 "it starts with the medium" lab_is_leader 1
@@ -59,10 +59,10 @@ lines=$(lab_count_log_lines 1)
 lab_nodes 1
 says_why() {
 	tool 1 status >"$LAB/out" 2>&1
-	grep -q "nobody leads: waiting for storage: volume vol0: $LAB/data: cannot be opened" "$LAB/out"
+	grep -q "no leader: waiting for storage: volume vol0: Failed to open the data device $LAB/data:" "$LAB/out"
 }
 must 8 "status names the device" says_why
-[ "$(grep -c "data: cannot be opened" <(tail -n "+$((lines + 1))" "$LAB/node1.log"))" -le 2 ] ||
+[ "$(grep -c "Failed to open the data device $LAB/data:" <(tail -n "+$((lines + 1))" "$LAB/node1.log"))" -le 2 ] ||
 	lab_fail "said again and again"
 ln -s "$data" "$LAB/data"
 must 8 "it leads when the device is there" lab_is_leader 1
@@ -89,7 +89,7 @@ must 8 "it ends" lab_has_exited "${LAB_DAEMON[1]}"
 wait "${LAB_DAEMON[1]}"
 [ $? -eq 78 ] || lab_fail "another exit than 78"
 unset "LAB_DAEMON[1]"
-# A device that is there and answers nothing, as multipath without a path: a look at it hangs.
+# A device that is there and answers nothing, as multipath without a path: Timed out probing the quorum disks.
 if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 	lab_disk hangs 8
 	expect_exit 0 rf format --cluster lab --nodes 1 --quorum survivors --volume "$LAB_VOLUME" \
@@ -99,7 +99,7 @@ if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 	lab_path_stall 1
 	from=$(heard_lines)
 	lab_nodes 1
-	must 25 "it says that the disk hangs" heard_since "$from" '^STATUS=waiting for storage: .*a look at it hangs'
+	must 25 "it says that the disk hangs" heard_since "$from" '^STATUS=waiting for storage: .*Timed out probing the quorum disks'
 	expect_exit 113 tool 1 status
 	lab_path_resume 1
 	must 15 "it leads when the disk answers" lab_is_leader 1

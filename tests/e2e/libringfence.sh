@@ -58,14 +58,14 @@ restart_daemon USR2 1
 lab_hold_fault 1.5 # beyond the lease that the first daemon has told it
 expect "it leads on over a restart" lab_is_running "$EXAMPLE"
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
-ended shared "lost: $LAB_VOLUME: the leadership ended"
+ended shared "lost: $LAB_VOLUME: The leadership has ended"
 must 8 "node 1 leads again" lab_is_leader 1
 
 # It dies.
 example static
 must 5 "it leads, and counts on" grep -q "^leadership 2$" "$LAB/static.out"
 lab_kill_with_holder 1
-ended static "connection to the daemon is lost"
+ended static "connection to the daemon was lost"
 
 # It hangs: the lease runs out.
 lab_nodes 1

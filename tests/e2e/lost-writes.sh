@@ -24,7 +24,7 @@ begun=$(epoch)
 
 lab_path_fail 9 write
 tool "$LAB_LEADER" resign "$LAB_VOLUME" --wait 100ms >/dev/null 2>&1 # cannot be drained
-must 20 "the target says what happened" grep -q "the device lost writes" "$LAB/target.log"
+must 20 "the target says what happened" grep -q "The device lost writes" "$LAB/target.log"
 lab_path_repair 9 # too late: what was to be written is gone
 must 30 "every node hears of it" all_know
 spent=$(epoch)

@@ -20,33 +20,33 @@ expect_exit 64 ringfence maintenance on --for 2h
 expect_exit 64 ringfence maintenance of
 expect_exit 2 ringfence maintenance on --for 2h --reason "$(printf 'x%.0s' {1..128})"
 expect_exit 0 ringfence maintenance
-said "no maintenance"
+said "maintenance mode is off"
 
 expect_exit 0 example on
 said "no failover until"
 expect_exit 0 ringfence maintenance --json
 expect "all agree" [ "$(grep -c '"agrees"' "$LAB/out")" = 3 ]
-must 5 "status says why" shows $other status "maintenance: no failover until .*: new switch"
+must 5 "status says why" shows $other status "maintenance: Maintenance mode disables failover until .*: new switch"
 expect "a metric" shows $other metrics '^ringfence_health\{area=.*reason="maintenance"\} 1'
 must 5 "the log says why" lab_has_logged $other "new switch"
 expect_exit 75 ringfence fence "$leader"
 said "new switch"
 
 lab_kill_node "$leader"
-must 5 "the volume waits" shows $other status "nobody leads: it is kept for node $leader "
+must 5 "the volume waits" shows $other status "no leader: Maintenance mode reserves the volume for node $leader "
 lab_node "$leader"
 must 15 "its leader is back" lab_is_leader "$leader"
 expect "nobody led between" shows "$leader" metrics '^ringfence_epoch\{.*\} 2$'
 expect_exit 0 tool "$leader" handover "$LAB_VOLUME" --to $other
 must 5 "a handover goes through" lab_is_leader $other
 expect_exit 0 example off
-said "no maintenance"
+said "maintenance mode is off"
 
 # An order that its node has not seen yet is not wiped out.
 lab_signal STOP "$leader" >/dev/null
 expect_exit 112 ringfence fence "$leader"
 expect_exit 0 ringfence maintenance ON --for 1h --reason $'50% "a"\n\e[2Jü'
-said "node $leader is silent"
+said "Node $leader is not responding"
 said '50% "a"??[2Jü'
 lab_signal CONT "$leader" >/dev/null
 must 5 "it obeys" lab_has_logged "$leader" stop-ordered
@@ -54,7 +54,7 @@ lab_stop_node "$leader"
 lab_node "$leader"
 
 lab_kill_node $other
-must 10 "who starts later knows" shows "$leader" status "it is kept for node $other "
+must 10 "who starts later knows" shows "$leader" status "reserves the volume for node $other "
 expect_exit 0 ringfence maintenance on --for 2s --reason "nearly done"
 must 10 "it ends by itself" lab_find_other_leader $other
 lab_check

@@ -152,7 +152,7 @@ must 12 "stale ones, by their name" above "$second" "ringfence_gate_refused_tota
 # A daemon that hangs: its exporter says so, nobody believes that it leads.
 expect "503 while it hangs" code "$first" "/leader/$LAB_VOLUME" 503
 expect "503 for figures of one that hangs" code "$first" /metrics 503
-expect "no body of figures" [ "$(cat "$LAB/body")" = "the daemon does not answer" ]
+expect "no body of figures" [ "$(cat "$LAB/body")" = 'ringfenced is not responding. Run `systemctl status ringfenced` on this host.' ]
 lab_signal CONT "$first" >/dev/null
 
 # Textfile: whole, readable, and gone when there is nobody to ask.

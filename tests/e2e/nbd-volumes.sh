@@ -36,13 +36,13 @@ removed_and_renamed_volumes() {
 	expect_exit 0 rf change --yes --offline --volume-remove old --volume-rename a=b "$area"
 	rm "$LAB/old"
 	expect_exit 0 start_server "${parameters[@]}"
-	expect_output 'volume old: the area has no volume of that name'
+	expect_output 'volume old: The quorum area has no volume of that name'
 
 	# The second rename frees the name. The device must not become the data of the new volume.
 	expect_exit 0 rf change --yes --offline --volume-rename b=c "$area"
 	expect_exit 0 rf change --yes --offline --volume-add a "$area"
 	expect_exit 0 start_server "${parameters[@]}"
-	expect_output 'volume a: the volume was renamed to c'
+	expect_output 'volume a: The volume was renamed to c'
 	volume_is 1 "a:$LAB/a"
 	expect "the new volume got the old device" [ -z "$(find "$LAB/state" -name '*-2.name')" ]
 

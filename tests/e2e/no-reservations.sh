@@ -12,11 +12,11 @@ lab_disk data 16
 LAB_DATA=$LAB_DEV
 lab_nodes 1
 must 8 "it says what is missing, and what to do" lab_has_logged 1 \
-	'error degraded volume=vol0 cause=fence .*knows no persistent reservations: use another device or fence'
+	'error degraded volume=vol0 cause=fence .*does not support persistent reservations. Use another device or fence'
 must 8 "it joins" lab_has_logged 1 ' joined '
 never 2 "a volume is led without the only fence that it has" lab_find_leader
 expect_exit 1 tool 1 doctor --config "$LAB/node1.conf"
-grep -q '^FAIL reservation .*no persistent reservations' "$LAB/out" || lab_fail "doctor: $(cat "$LAB/out")"
+grep -q '^FAIL reservation .*Persistent reservations are unavailable' "$LAB/out" || lab_fail "doctor: $(cat "$LAB/out")"
 lab_stop_node 1
 
 LAB_FENCE='reservation, expiry'

@@ -47,7 +47,7 @@ lab_conf 1 >"$LAB/node1.conf"
 
 node 30
 wait "${LAB_DAEMON[1]}"
-expect "it names the limit" lab_has_logged 1 '30 files may be open, [0-9]+ are needed'
+expect "it names the limit" lab_has_logged 1 'open file limit is 30, but [0-9]+ descriptors are needed'
 
 node 50:64
 must 8 "it leads" lab_is_leader 1

@@ -13,9 +13,9 @@ expect_exit 69 tool 1 wait --any --timeout 200ms vol0
 "$LAB_BIN/ringfence" --socket "$(lab_socket 1)" wait --leader --timeout 60 vol0 2>"$LAB/wait" &
 waiter=$!
 LAB_PIDS+=("$waiter")
-must 10 "it says for what it waits" grep -q "until ringfenced runs" "$LAB/wait"
+must 10 "it says for what it waits" grep -q "Waiting for ringfenced to start" "$LAB/wait"
 asked() {
-	[ "$(grep -c "waits for its quorum disks" "$LAB/wait")" -ge "$1" ]
+	[ "$(grep -c "is waiting for its quorum disks" "$LAB/wait")" -ge "$1" ]
 }
 LAB_AREA=$LAB/late lab_node 1
 must 10 "it asks the first daemon" asked 1
@@ -40,7 +40,7 @@ planned() {
 }
 expect "the default" [ "$(planned .state_max_bytes)" = 5088 ]
 expect "the most" [ "$(planned .state_max_bytes --state-bytes 261632)" = 65536 ]
-expect_output "at most 65536"
+expect_output "exceeds the maximum size .* Using 65536 bytes"
 for names in "--in-flight 7s --drift 2%" "--inflight 7s --epsilon 2%"; do
 	expect "$names" [ "$(planned '[.inflight_ms, .epsilon_ppm]' $names)" = "[7000,20000]" ]
 done
@@ -52,11 +52,11 @@ expect_exit 0 tool 1 run vol0 -- "$LAB_BIN/ringfence" is-leader vol0
 RINGFENCE_SOCKET=$LAB/none expect_exit 0 tool 1 is-leader vol0
 
 expect_exit 0 tool 1 -v reload
-grep "no volume" "$LAB/out" && lab_fail "reload complains of its own question"
+grep -Ei "no volume|is not configured" "$LAB/out" && lab_fail "reload complains of its own question"
 
 # A name is signed with the key that the daemon would take, or not at all.
 expect_exit 78 tool 1 nbd-name --config "$LAB/none" vol0
-expect_output "$LAB/none: cannot read"
+expect_output "$LAB/none: Failed to read the configuration file"
 mkdir -p "$LAB/etc/conf.d"
 grep -v ^key-file "$LAB/node1.conf" >"$LAB/etc/conf"
 printf '[auth]\nkey-file = "%s"\n' "$LAB/key" >"$LAB/etc/conf.d/key.conf"

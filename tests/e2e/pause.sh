@@ -25,7 +25,7 @@ expect_exit 0 tool 2 pause # once more is since the first time
 lab_kill_node 2
 lab_node 2
 must 8 "node 2 is back" lab_knows_leader 2 1
-expect "it says that it is still paused" lab_has_logged 2 'this node is still paused'
+expect "it says that it is still paused" lab_has_logged 2 'This node was paused before the daemon restarted'
 must 3 "its slot says so" eval 'tool 1 nodes | grep -Eq "^ *2 .*paused"'
 [ "$(($(since) / 1000))" = $((first / 1000)) ] || lab_fail "since $(since), not $first"
 tool 2 status >"$LAB/out"
@@ -48,10 +48,10 @@ must 10 "it leads again: resumed is remembered, too" lab_is_leader 2
 lab_stop_node 2
 mkdir "$(lab_socket 2).paused"
 lab_node 2
-must 5 "paused by whatever is there" lab_has_logged 2 'this node is still paused'
+must 5 "paused by whatever is there" lab_has_logged 2 'This node was paused before the daemon restarted'
 must 5 "it answers" tool 2 nodes
 expect_exit 74 tool 2 resume
-grep -q 'not paused any more now, but a restart' "$LAB/out" || lab_fail "says: $(cat "$LAB/out")"
+grep -q 'now resumed, but the change will not survive a daemon restart' "$LAB/out" || lab_fail "says: $(cat "$LAB/out")"
 must 8 "it leads all the same" lab_is_leader 2
 
 # A mark that cannot be made: paused all the same, and told; the next incarnation is not.
@@ -61,7 +61,7 @@ read_only() {
 rmdir "$(lab_socket 2).paused"
 read_only || lab_fail "cannot make its directory read-only"
 expect_exit 74 tool 2 pause
-grep -q 'paused now, but' "$LAB/out" || lab_fail "says: $(cat "$LAB/out")"
+grep -q 'now paused, but' "$LAB/out" || lab_fail "says: $(cat "$LAB/out")"
 expect "paused" [ "$(since)" -gt "$first" ]
 expect_exit 0 tool 2 resign "$LAB_VOLUME" --wait 5s
 never 2 "a paused node leads" lab_is_leader 2

@@ -42,7 +42,7 @@ second=$(sed -n 's/.*node=\([0-9]*\).*/\1/p' <<<"$LAB_GAP")
 must 4 "nobody leads on one disk of three" lab_has_logged "$second" ' losing .*cause=expired'
 third=$((6 - second - leader))
 expect_exit 74 tool "$third" state get "$LAB_VOLUME"
-grep -q 'most quorum disks cannot be read' "$LAB/out" || lab_fail "says: $(cat "$LAB/out")"
+grep -q 'Failed to read the state from a majority of the quorum disks' "$LAB/out" || lab_fail "says: $(cat "$LAB/out")"
 mark=$(lab_mark)
 lab_path_resume 2
 lab_path_resume 3

@@ -36,7 +36,7 @@ all_said() {
 
 lab_nodes 1 2 3
 must 8 "a leader on two of three disks" lab_find_leader
-all_said "disk-missing: $LAB/link: cannot be opened" || lab_fail "nobody said what is missing"
+all_said "disk-missing: $LAB/link: Failed to open the quorum disk" || lab_fail "nobody said what is missing"
 all_have 2 || lab_fail "status does not show two good disks"
 
 ln -s "$other" "$LAB/link" # the area of another day
@@ -44,7 +44,7 @@ must 8 "a wrong disk is refused" all_said "disk-missing: $LAB/link: .*another"
 all_have 2 || lab_fail "a wrong disk was taken"
 
 ln -sfn "${quorum[2]}" "$LAB/link"
-must 8 "the disk is opened again" all_said "opened again: $LAB/link"
+must 8 "the disk is opened again" all_said "reopened: $LAB/link"
 must 3 "all three count" all_have 3
 
 lab_stop_node "$LAB_LEADER"

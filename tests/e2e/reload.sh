@@ -68,7 +68,7 @@ must 8 "node 2 follows" lab_knows_leader 2 1
 
 # Nothing differs: nothing is told.
 expect_exit 0 tool 2 reload
-[ "$(cat "$LAB/out")" = "ringfence reload: nothing differs" ] || lab_fail "changes out of nothing: $(cat "$LAB/out")"
+[ "$(cat "$LAB/out")" = "ringfence reload: The configuration was reloaded. No setting has changed." ] || lab_fail "changes out of nothing: $(cat "$LAB/out")"
 tool 2 --json reload | json_true '.schema == 1 and .changes == [] and .restart_needed == false' \
 	>/dev/null || lab_fail "json without changes"
 
@@ -77,8 +77,8 @@ log_level=debug
 more='colour = blue'
 write_conf
 expect_exit 78 tool 2 reload
-says "$LAB/node2.conf:19: [volume] has no key \"colour\""
-must 2 "the log says so, too" said2 'reload-failed: nothing changed: .*:19'
+says "$LAB/node2.conf:19: Unknown key in [volume]: \"colour\""
+must 2 "the log says so, too" said2 'reload-failed: The running configuration is unchanged: .*:19'
 more=
 write_conf
 mkdir "$LAB/conf.d"
@@ -121,7 +121,7 @@ for n in 1 2; do
 	shown '[network] ttl' | grep -Eq ' 1 +9 +no$' || lab_fail "ttl: $(cat "$LAB/out")"
 	shown "[volume $LAB_VOLUME] fence" | grep -q ' no$' || lab_fail "fence: $(cat "$LAB/out")"
 	shown "[volume $LAB_VOLUME] gate-reads" | grep -Eq 'none +refuse +no$' || lab_fail "gate-reads"
-	says 'needs a restart'
+	says 'Restart ringfenced to apply'
 done
 tool 2 --json reload | json_true '.restart_needed and ([.changes[] | select(.applied)] == []) and
 	any(.changes[]; .key == "[network] ttl" and .from == "1" and .to == "9")' >/dev/null ||
@@ -139,11 +139,11 @@ must 5 "the signal reloads" said2 'reload: \[volume vol0\] priority = 0, was 100
 cat "$LAB/key.new" >>"$LAB/key"
 expect_exit 0 tool 1 reload
 expect_exit 0 tool 2 reload
-shown '[auth] keys in the file' | grep -q 'accepted 0, 9' || lab_fail "keys: $(cat "$LAB/out")"
+shown '[auth] keys in the file' | grep -q 'accept 0, 9' || lab_fail "keys: $(cat "$LAB/out")"
 cat "$LAB/key.new" >"$LAB/key"
 expect_exit 0 tool 1 reload
 expect_exit 0 tool 2 reload
-says '9 seals'
+says 'encrypt with 9'
 seals() {
 	tool 1 --json metrics 2>/dev/null | grep -c seal
 }
@@ -168,7 +168,7 @@ must 5 "the new hooks run" grep -q promote "$LAB/events"
 mkfifo "$LAB/conf.d/stuck.conf"
 epoch=$(tool 2 --json status | jq '.volumes[0].epoch')
 expect_exit 124 tool 2 reload --wait 1
-says 'does the file system hang'
+says 'Check whether its file system hangs'
 expect_exit 75 tool 2 reload --wait 1
 expect_exit 0 timeout 2 "$LAB_BIN/ringfence" --socket "$(lab_socket 2)" status
 log_level=warning
@@ -189,7 +189,7 @@ if id nobody >/dev/null 2>&1; then
 fi
 helper=$(pgrep -P "${LAB_DAEMON[2]}" -x ringfence-conf)
 kill -KILL "$helper"
-must 5 "it misses its helper" said2 'helper that reads the configuration died'
+must 5 "it misses its helper" said2 'ringfence-conf exited'
 expect_exit 75 tool 2 reload
 says 'restart ringfenced'
 lab_is_leader 2 || lab_fail "it does not lead without its helper"

@@ -70,7 +70,7 @@ lab_node "$n"
 must 10 "one of two gives way" one_ended
 lab_has_exited "$first" || LAB_DAEMON[$n]=$first
 restart_await_log "$n" ' resumed '
-restart_await_log "$n" 'another ringfenced answers'
+restart_await_log "$n" 'Another ringfenced is already listening'
 expect "one has gone on" [ "$(tail -n "+$((RESTART_LINE + 1))" "$LAB/node$n.log" | grep -c ' resumed ')" = 1 ]
 restart_daemon USR2 "$n"
 

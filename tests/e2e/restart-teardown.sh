@@ -37,7 +37,7 @@ lab_nodes 1 2 3
 
 leads
 restart_end_daemon KILL "$n"
-given_away "did not come in time"
+given_away "no new daemon started in time"
 must 10 "another leads" lab_find_other_leader "$n"
 must 5 "nothing stays behind" eval "[ -z \"\$(list_node_processes $n)\" ]"
 lab_node "$n"
@@ -80,6 +80,6 @@ restart_await_log 1 ' joined '
 must 15 "node 1 leads" to_first
 leads
 restart_end_daemon USR2 1
-restart_await_log 1 'leaving instead: nothing is kept'
+restart_await_log 1 'Cannot restart without a failover because the restart socket is not open'
 restart_await_log 1 " released volume=vol0 node=1 epoch=$epoch "
 expect_session_lost "$SESSION"

@@ -47,21 +47,21 @@ unchanged() {
 	all_have "$LAB/first"
 }
 
-unchanged 0 "no node is forgotten" --dry-run "$two" "$three" "$storage"
-unchanged 107 "node 3 .* would be left" "$two" "$two" "$storage"
-unchanged 107 "NBD server does not take key 255" "$two" "$three"
-unchanged 69 "no answer within" --timeout 1 "$two" hangs
+unchanged 0 "every node is accounted for" --dry-run "$two" "$three" "$storage"
+unchanged 107 "Node 3 .* would be left" "$two" "$two" "$storage"
+unchanged 107 "NBD server did not accept a connection with key 255" "$two" "$three"
+unchanged 69 "timed out after" --timeout 1 "$two" hangs
 unchanged 2 "quote" "2:/it's"
-unchanged 2 "no host" -- -v
+unchanged 2 "not a valid host name" -- -v
 rf -q keygen --id 254 "$LAB/foreign"
-unchanged 107 "other keys than this host" "$two" "$three" --storage "s:$LAB/foreign"
+unchanged 107 "differ from the keys on this host" "$two" "$three" --storage "s:$LAB/foreign"
 cp -p "$LAB/first" "$LAB/copy"
-unchanged 78 "3: its daemon has other keys" "$two" "3:$LAB/copy" "$storage"
+unchanged 78 "3: The daemon did not load the keys" "$two" "3:$LAB/copy" "$storage"
 
 # Three steps on three other hosts.
 for cut in 2 4 6 7 9; do
 	CUT=$cut expect_exit 74 rotate "1:$LAB/own 1" "$two" "$three" "$storage"
-	expect_output "not finished"
+	expect_output "key rotation is incomplete"
 	for sealer in "$LAB"/own*; do
 		lacking=$(grep -LxF "$(head -n 1 "$sealer")" "$LAB"/own* "$LAB/key")
 		expect "cut $cut: $lacking lacks the key of $sealer" [ -z "$lacking" ]

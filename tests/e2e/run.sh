@@ -114,7 +114,7 @@ lab_node 2
 must 8 "node 2 follows" tool 2 leader "$LAB_VOLUME"
 expect_exit 1 tool 2 is-leader "$LAB_VOLUME"
 expect_exit 124 tool 2 run --wait 300ms "$LAB_VOLUME" -- true
-[ "$(grep -c 'waiting until this host leads: node 1 (.*) does now' "$LAB/out")" -eq 1 ] ||
+[ "$(grep -c 'Waiting for this host to become the leader. The current leader is node 1 (.*)' "$LAB/out")" -eq 1 ] ||
 	lab_fail "run does not say once what it waits for: $(cat "$LAB/out")"
 expect_exit 1 tool 2 resign "$LAB_VOLUME"
 expect_exit 1 tool 2 nbd-name --key-file "$LAB/key" "$LAB_VOLUME"

@@ -32,7 +32,7 @@ lab_kill_with_holder 1
 from=$(heard_lines)
 lab_node 1
 must 8 "a start that waits says for what" heard_since "$from" \
-	'^STATUS=joining: watching this node.s slot for [0-9]+ ms more$'
+	'^STATUS=joining: Checking for another [0-9]+ ms that no other daemon uses this node.s slot\.$'
 must 8 "and asks for time" heard_since "$from" '^EXTEND_TIMEOUT_USEC=1[5-9][0-9]{6}$'
 must 12 "READY of the next incarnation" heard_since "$from" '^READY=1$'
 [ "$(where "$from" '^STATUS=joining')" -lt "$(where "$from" '^READY=1')" ] ||
@@ -43,7 +43,7 @@ from=$(heard_lines)
 lab_stop_node 1
 must 3 "STOPPING" heard_since "$from" '^STOPPING=1$'
 must 3 "time to leave" heard_since "$from" '^EXTEND_TIMEOUT_USEC=[0-9]+$'
-expect "leaving in words" heard_since "$from" '^STATUS=leaving'
+expect "leaving in words" heard_since "$from" '^STATUS=shutting down'
 unset NOTIFY_SOCKET WATCHDOG_USEC
 
 # The hook, with a systemctl that notes what it is told.

@@ -34,12 +34,12 @@ expect_exit 65 in_node 1 "$LAB_BIN/ringfenced" --config "$LAB/alias.conf" --sock
 expect "the quorum disk under another name: $(cat "$LAB/out")" grep -q "alias is the same device as" "$LAB/out"
 expect_exit 1 nbdkit -f -U "$LAB/twice.sock" "$LAB_BUILD/lib/nbdkit-ringfence-plugin.so" "area=$LAB_AREA" \
 	"key-file=$LAB/key" "volume=vol0:$LAB_AREA,$LAB/alias"
-expect "the same at the server: $(cat "$LAB/out")" grep -q "alias): this device is given twice" "$LAB/out"
+expect "the same at the server: $(cat "$LAB/out")" grep -q "alias): The device is listed twice" "$LAB/out"
 
 LAB_DATA=$LAB_AREA,$second lab_target
 LAB_DATA=$LAB_AREA,$second,$third
 lab_nodes 1 2
-must 10 "status says what the server lacks" eval 'tool 1 status | grep -q "serves 2 of the 3 devices"'
+must 10 "status says what the server lacks" eval 'tool 1 status | grep -q "serves only 2 of the 3 devices"'
 never 1 "somebody leads two devices of three" lab_find_leader
 lab_stop_process "$LAB_TARGET"
 lab_target
@@ -52,7 +52,7 @@ for n in 1 2 3; do
 	expect "the leader writes device $n" writes "$old" $n "first$n"
 done
 tool "$old" doctor --config "$LAB/node$old.conf" >"$LAB/out" 2>&1
-expect "doctor looks at each: $(cat "$LAB/out")" grep -q "$third, device 3 of 3" "$LAB/out"
+expect "doctor looks at each: $(cat "$LAB/out")" grep -q "$third is device 3 of 3" "$LAB/out"
 
 lab_signal STOP "$old" >/dev/null
 must 10 "a takeover" lab_find_other_leader "$old"

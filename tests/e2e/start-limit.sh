@@ -36,7 +36,7 @@ lines=$(lab_count_log_lines 1)
 lab_node 1
 unset NOTIFY_SOCKET
 must 5 "it extends its start limit" told '^EXTEND_TIMEOUT_USEC=[1-9]'
-must 5 "it says what it waits for" told '^STATUS=.*wait'
+must 5 "it says what it waits for" told '^STATUS=joining: \(Waiting for\|Checking for\)'
 must 10 "ready" told '^READY=1'
 expect "READY before the wait was over" eval \
 	'[ "$(grep -n EXTEND_TIMEOUT "$LAB/told" | head -n 1 | cut -d: -f1)" -lt "$(grep -n READY "$LAB/told" | cut -d: -f1)" ]'

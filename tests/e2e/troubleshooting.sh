@@ -60,7 +60,7 @@ must 15 "node $fourth leads" lab_is_leader "$fourth"
 # The alert (RingfenceDaemonSilent), and what the others have counted.
 expect_exit 0 tool "$fourth" metrics
 {
-	printf 'ALERT RingfenceDaemonSilent: %s: the ringfence daemon, or its exporter, does not answer\n' \
+	printf 'ALERT RingfenceDaemonSilent: %s: ringfenced or ringfence-exporter is not responding\n' \
 		"${LAB_HOST[second]}"
 	grep '^ringfence_leader_changes_seen_total' "$LAB/out"
 } >>"$transcript"
@@ -74,7 +74,7 @@ told " $second ${LAB_HOST[second]} .*handover +no-word"
 told " $third ${LAB_HOST[third]} .*silence "
 told " $fourth ${LAB_HOST[fourth]} .*silence +leads"
 COLUMNS=100 shown "$fourth" timeline "$LAB_AREA"
-told '^nobody +.*!'
+told '^no leader +.*!'
 shown "$fourth" timeline --svg "$picture" "$LAB_AREA"
 [ -s "$picture" ] || lab_fail "no picture"
 shown "$fourth" dump --record claims "$LAB_AREA"

@@ -24,7 +24,7 @@ expect_exit 69 tool 1 tune --for 1
 # What it proposes can be formatted; a disk image that is no area is measured as well.
 truncate -s 64M "$LAB_DISKS/new"
 expect_exit 0 "$LAB_BIN/ringfence" tune --for 1 --grace 400ms "$LAB_DISKS/new"
-grep -q 'profile san: no area there yet' "$LAB/out" || lab_fail "$(cat "$LAB/out")"
+grep -q 'profile san, because the device has no quorum area' "$LAB/out" || lab_fail "$(cat "$LAB/out")"
 line=$(sed -n 's/^  ringfence format \(.*\) \.\.\.$/\1/p' "$LAB/out")
 grep -q -- '--grace 400ms' <<<"$line" || lab_fail "grace: $line"
 # shellcheck disable=SC2086
@@ -45,7 +45,7 @@ expect_exit 0 tool 1 --json tune --for 2
 [ "$(of '.daemon_disk.count > 10 and .network.count > 0 and .rtt_measured and .felt_by_daemon and (.profiles | all(.network != null))')" = true ] ||
 	lab_fail "the daemon's: $(of .)"
 expect_exit 0 tool 1 timing --explain
-grep -q 'worst operation the daemon has seen' "$LAB/out" && grep -q '^ok ' "$LAB/out" ||
+grep -q 'slowest disk operation that the daemon has measured' "$LAB/out" && grep -q '^ok ' "$LAB/out" ||
 	lab_fail "explain: $(cat "$LAB/out")"
 
 # The path of node 1 becomes slow: beyond what lease and heartbeat leave to it.

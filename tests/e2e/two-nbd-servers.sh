@@ -23,12 +23,12 @@ start_with_node_1_leading() {
 	lab_node 1
 	must 20 "node 1 leads" lab_is_leader 1
 	lab_node 2
-	must 20 "node 2 reports the other server" status_has 2 "unsafe-fence: node 1 writes through another NBD server, $1"
+	must 20 "node 2 reports the other server" status_has 2 "unsafe-fence: Node 1 writes through another NBD server, $1"
 }
 
 start_with_node_1_leading 'so this node cannot take over'
 expect_exit 1 in_node 2 "$LAB_BIN/ringfence" --socket "$(lab_socket 2)" doctor --config "$LAB/node2.conf"
-expect_output '^FAIL fence +vol0: node 1 writes through another NBD server'
+expect_output '^FAIL fence +vol0: Node 1 writes through another NBD server'
 
 # A clean handover drains the old server, so it is safe.
 expect_exit 0 tool 1 handover vol0 --to 2

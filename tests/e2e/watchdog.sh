@@ -16,20 +16,20 @@ lab_conf_more() {
 mode=required
 lab_conf 1 >"$LAB/node1.conf"
 expect_exit 78 "$LAB_BIN/ringfenced" --config "$LAB/node1.conf" --socket "$LAB/node1.sock"
-grep -q "no-watchdog: No such file.*required: not started" "$LAB/out" ||
+grep -q "no-watchdog: Failed to open the watchdog: No such file.*does not start because .watchdog. mode = required" "$LAB/out" ||
 	lab_fail "why? $(cat "$LAB/out")"
 ! ls "$LAB"/life-* >/dev/null 2>&1 || lab_fail "a mark of an incarnation that did not begin"
 
 # No watchdog either: it takes no time and does not let itself be petted.
 : >"$LAB/no-watchdog"
 expect_exit 78 "$LAB_BIN/ringfenced" --config "$LAB/node1.conf" --socket "$LAB/node1.sock"
-grep -q "no-watchdog: does not say what it can do" "$LAB/out" || lab_fail "why? $(cat "$LAB/out")"
+grep -q "no-watchdog: Failed to query the watchdog" "$LAB/out" || lab_fail "why? $(cat "$LAB/out")"
 
 mode=automatic
 lab_conf 1 >"$LAB/node1.conf"
 lab_nodes 1
 must 8 "it leads" lab_find_leader
-expect "the log says that there is none" lab_has_logged 1 'watchdog: .*no watchdog behind this node'
+expect "the log says that there is none" lab_has_logged 1 'watchdog: .*Continuing without a watchdog'
 expect_exit 0 tool 1 status
 grep -q "^watchdog: none: .*no-watchdog" "$LAB/out" || lab_fail "status: $(cat "$LAB/out")"
 expect_exit 0 tool 1 --json status
@@ -48,7 +48,7 @@ one_life() {
 }
 ended() { # how the history says that the leadership of an epoch ended
 	"$LAB_BIN/ringfence" history "$LAB_DEV" >"$LAB/history"
-	sed -n 's/^epoch \([0-9]*\), node 1: reset by watchdog: vol0 did not drain$/\1/p' "$LAB/history"
+	sed -n 's/^epoch \([0-9]*\), node 1: The watchdog reset the host because the writes to vol0 did not drain\.$/\1/p' "$LAB/history"
 }
 one_life
 must 8 "it leads again" lab_find_leader
@@ -58,7 +58,7 @@ lab_kill_with_holder 1
 printf '%s vol0 did not drain within 500 ms\n' 0000-another-boot >"$LAB/var/watchdog"
 one_life
 must 20 "the next incarnation leads" lab_find_leader
-expect "the log says why" lab_has_logged 1 'watchdog: it has reset this host: vol0 did not drain within 500 ms'
+expect "the log says why" lab_has_logged 1 'watchdog: This host was reset by the watchdog because volume vol0 did not drain within 500 ms'
 expect_exit 0 tool 1 status
 grep -q '^reset by watchdog: vol0 did not drain' "$LAB/out" || lab_fail "status: $(cat "$LAB/out")"
 expect "the history says which leadership that was" [ "$(ended)" = "$stuck" ]

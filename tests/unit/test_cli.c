@@ -156,7 +156,7 @@ static void rule_as_text(void **state)
 static void the_manual_has_each_rule(void **state)
 {
 	char words[TIMING_TEXT_BYTES], entry[400], page[65536];
-	FILE *f = fopen("man/ringfence-timing.7", "r");
+	FILE *f = fopen("man/ringfence-timing.7.md", "r");
 	size_t n;
 
 	(void)state;
@@ -166,7 +166,7 @@ static void the_manual_has_each_rule(void **state)
 	fclose(f);
 	for (int rule = RF_TIMING_ZERO; rule < RF_TIMING_RULES; rule++) {
 		timing_format_rule(words, rule, NULL, 0);
-		snprintf(entry, sizeof(entry), ".TP\n.B %s\n%s\n", words,
+		snprintf(entry, sizeof(entry), "- `%s`\n\n  Reason: %s.\n", words,
 			 rf_timing_rules[rule].reason);
 		if (!strstr(page, entry))
 			print_error("no entry in the page:\n%s", entry);
@@ -254,7 +254,7 @@ static void control_socket(void **state)
 		{NOISE, RF_EXIT_UNREACHABLE, "another version"},
 		{SHORT, RF_EXIT_UNREACHABLE, "another version"},
 		{NEWER, RF_EXIT_UNREACHABLE, "another version"},
-		{NO_ROWS, RF_EXIT_NO_SUCH, "no volume"},
+		{NO_ROWS, RF_EXIT_NO_SUCH, "is not configured"},
 		{ENDLESS_TEXT, RF_EXIT_NO, "xxx"},
 	};
 	struct rf_ctl_volume v;
@@ -272,7 +272,7 @@ static void control_socket(void **state)
 		unlink(path);
 	}
 	assert_int_equal(control_get_volume("vol0", &v), RF_EXIT_UNREACHABLE);
-	assert_non_null(strstr(said, "is ringfenced running"));
+	assert_non_null(strstr(said, "Check that ringfenced is running"));
 }
 
 /* Every text of a row ends, whatever was sent. */

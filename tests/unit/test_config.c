@@ -484,11 +484,11 @@ static void checks_file_permissions(void **state)
 	snprintf(path, sizeof(path), "%s/ringfence.conf", dir);
 	assert_int_equal(chmod(path, 0666), 0);
 	assert_int_equal(load(), -EPERM);
-	assert_non_null(strstr(err, "ringfence.conf: writable by everybody (mode 0666"));
+	assert_non_null(strstr(err, "ringfence.conf is world-writable (mode 0666"));
 	assert_int_equal(chmod(path, 0664), 0);
 	*warnings = 0;
 	assert_int_equal(rf_config_load(&c, path, collect, NULL, err, sizeof(err)), 0);
-	assert_non_null(strstr(warnings, "ringfence.conf: writable by its group (mode 0664"));
+	assert_non_null(strstr(warnings, "ringfence.conf is group-writable (mode 0664"));
 	assert_int_equal(chmod(path, 0644), 0);
 	*warnings = 0;
 	assert_int_equal(rf_config_load(&c, path, collect, NULL, err, sizeof(err)), 0);

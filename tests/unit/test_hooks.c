@@ -108,7 +108,7 @@ static void runs_a_script_for_its_events(void **state)
 	write_hook_script("20-some", 0757, "# ringfence-events: promote\necho never");
 	run_hook(0, 3, "demote", 3); /* whoever can write it can write that line */
 	wait_for_hooks(&test_env.done, 4, NULL);
-	assert_true(output_contains("20-some: writable by everybody"));
+	assert_true(output_contains("20-some is world-writable"));
 }
 
 static void skips_script_with_unmet_requirements(void **state)
@@ -183,11 +183,11 @@ static void rejects_scripts_writable_by_others(void **state)
 	run_hook(0, 2, "promote", 1);
 	wait_for_hooks(&test_env.done, 1, NULL);
 	snprintf(expect, sizeof(expect),
-		 "refused: %s/10-open: writable by everybody (mode 0757, bit 0002)\n",
+		 "refused: %s/10-open is world-writable (mode 0757). Run `chmod o-w` on it\n",
 		 hooks_dir);
 	assert_true(output_contains(expect));
 	snprintf(expect, sizeof(expect),
-		 "refused: %s/20-group: writable by its group (mode 0775, bit 0020)\n",
+		 "refused: %s/20-group is group-writable (mode 0775). Run `chmod g-w` on it\n",
 		 hooks_dir);
 	assert_true(output_contains(expect));
 	assert_true(output_contains("line promote v0: good"));
@@ -206,14 +206,15 @@ static void refuses_a_foreign_owner_and_an_open_directory(void **state)
 	snprintf(path, sizeof(path), "%s/10-foreign", hooks_dir);
 	assert_int_equal(chown(path, 65534, 65534), 0);
 	assert_int_equal(rf_hooks_check_permissions(path, err, sizeof(err)), -EPERM);
-	snprintf(expect, sizeof(expect), "%s: owned by uid 65534: must be owned by root", path);
+	snprintf(expect, sizeof(expect), "%s is owned by uid 65534, but must be owned by root",
+		 path);
 	assert_string_equal(err, expect);
 	assert_int_equal(chown(path, 0, 0), 0);
 	assert_int_equal(rf_hooks_check_permissions(path, err, sizeof(err)), 0);
 	chmod(dir, 0777); /* a directory above it */
 	assert_int_equal(rf_hooks_check_permissions(path, err, sizeof(err)), -EPERM);
-	snprintf(expect, sizeof(expect), "%s: writable by everybody (mode 0777, bit 0002)",
-		 dir);
+	snprintf(expect, sizeof(expect),
+		 "%s is world-writable (mode 0777). Run `chmod o-w` on it", dir);
 	assert_string_equal(err, expect);
 	start_hook_runner();
 	run_hook(0, 1, "reconcile", 1);
@@ -670,7 +671,7 @@ static void low_fd_limit_only_delays_hooks(void **state)
 	rf_hooks_stop(hooks); /* and it hears of the daemon's end */
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &fewer), 0);
 	assert_int_equal(rf_hooks_start(&hooks, &config, &ops, err, sizeof(err)), -EMFILE);
-	assert_non_null(strstr(err, "30 files may be open, 32 are needed"));
+	assert_non_null(strstr(err, "open file limit is 30, but 32 descriptors are needed"));
 }
 
 int main(void)

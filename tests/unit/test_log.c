@@ -475,9 +475,9 @@ static void warning_includes_advice(void **state)
 	rf_log_decision(&d, "vol0", " device=/dev/q", NULL, text, sizeof(text));
 	assert_string_equal(text, "unreadable volume=vol0 node=2 epoch=7 disk=0 record=5 "
 				  "device=/dev/q");
-	assert_non_null(strstr(logged(),
-			       "error unreadable volume=vol0 node=2 epoch=7 disk=0 "
-			       "record=5 device=/dev/q msg=\"a record cannot be read"));
+	assert_non_null(strstr(
+		logged(), "error unreadable volume=vol0 node=2 epoch=7 disk=0 "
+			  "record=5 device=/dev/q msg=\"A record on a quorum disk is corrupt"));
 	d = (struct rf_decision){RF_DECISION_LEFT, RF_NO_VOLUME, 2, 0, 3, 0};
 	assert_false(rf_decision_has_disk(d.code));
 	rf_log_decision(&d, NULL, NULL, NULL, text, sizeof(text));

@@ -62,7 +62,7 @@ static void refused_with(int rc, const char *words)
 static void falls_back_to_threads(void **state)
 {
 	(void)state;
-	refused_with(-ENOSYS, "this kernel has no io_uring");
+	refused_with(-ENOSYS, "This kernel does not support io_uring");
 	refused_with(-ENOMEM, "memory");
 }
 

@@ -195,9 +195,9 @@ static const struct row rows[] = {
 	{"isolation", .field = FIELD(isolation_ms)},
 	{"slot timeout", .field = FIELD(slot_timeout_ms)},
 	{"in-flight", .field = FIELD(inflight_ms)},
-	{"its host stands still", .of = rf_timing_tolerated_pause_ms},
-	{"its disk does not answer", .of = rf_timing_tolerated_disk_ms},
-	{"its network alone is cut", .of = rf_timing_tolerated_partition_ms},
+	{"host stalls", .of = rf_timing_tolerated_pause_ms},
+	{"disk does not respond", .of = rf_timing_tolerated_disk_ms},
+	{"only the network is cut", .of = rf_timing_tolerated_partition_ms},
 };
 
 static uint32_t text_ms(const char *text)
@@ -216,15 +216,15 @@ static uint32_t page_value(const struct row *row, const struct rf_timing *t)
 
 static void check_row(const struct row *row, char *line)
 {
-	strtok(line, "\t");
+	strtok(line, "|");
 	for (size_t i = 0; i < RF_PROFILES; i++)
-		assert_int_equal(text_ms(strtok(NULL, "\t")),
+		assert_int_equal(text_ms(strtok(NULL, "|")),
 				 page_value(row, &rf_timing_profiles[i].timing));
 }
 
 static void manual_page_matches(void **state)
 {
-	FILE *f = fopen("man/ringfence-timing.7", "r");
+	FILE *f = fopen("man/ringfence-timing.7.md", "r");
 	size_t seen = 0;
 	char line[256];
 
@@ -234,7 +234,7 @@ static void manual_page_matches(void **state)
 		for (size_t i = 0; i < COUNT(rows); i++) {
 			size_t n = strlen(rows[i].label);
 
-			if (strncmp(line, rows[i].label, n) || line[n] != '\t')
+			if (strncmp(line, "| ", 2) || strncmp(line + 2, rows[i].label, n))
 				continue;
 			check_row(&rows[i], line);
 			seen++;

@@ -16,7 +16,7 @@ stall_old_write() { # DEVICE
 }
 release() { store release && note "the back end resumes"; }
 claimed() { await "node 2 claims" 30 logged 2 ' decided volume=vol0 ' && note "node 2 has won the next epoch"; }
-has_taken_or_refused() { logged "$1" 'reservation epoch=|cannot take the reservation|way=(grant|evict).*result=failed'; } # NODE
+has_taken_or_refused() { logged "$1" 'reservation epoch=|Cannot take the reservation|way=(grant|evict).*result=failed'; } # NODE
 
 # PREEMPT AND ABORT waits for the stalled write. The second path already shows clean keys, but
 # node 2 must not lead before the abort has completed.
@@ -86,7 +86,7 @@ two_gateways() {
 	setup /dev/gateway reservation || return
 	on 2 doctor
 	grep -E '^FAIL +reservation' <<<"$SAN_OUTPUT" | sed 's/^/#        doctor: /'
-	if ! grep -Eq '^FAIL +reservation .*node 1 leads epoch' <<<"$SAN_OUTPUT"; then
+	if ! grep -Eq '^FAIL +reservation .*Node 1 leads epoch' <<<"$SAN_OUTPUT"; then
 		harm "doctor accepts a reservation that does not belong to the leader"
 	elif ! wait_until 15 is_unsafe 2; then
 		harm "the daemon reports no fault for a reservation that the hosts do not share"

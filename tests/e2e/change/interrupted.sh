@@ -34,7 +34,7 @@ decide_without() {
 	local i
 	kill -STOP "${LAB_TARGET}" # nobody agrees before the target does
 	change_begin "${@:2}"
-	must 10 "it is proposed" grep -q 'asking the nodes' "$LAB/change.out"
+	must 10 "it is proposed" grep -q 'Waiting for the nodes to accept' "$LAB/change.out"
 	lab_hold_fault 0.5 # it sees who lives
 	kill -STOP "$CHANGE"
 	kill -CONT "${LAB_TARGET}"
@@ -43,7 +43,7 @@ decide_without() {
 		kill -STOP "${LAB_DAEMON[$i]}"
 	done
 	kill -CONT "$CHANGE"
-	must 10 "it is decided" grep -q decided: "$LAB/change.out"
+	must 10 "it is decided" grep -q 'The change is decided' "$LAB/change.out"
 	kill -KILL "$CHANGE"
 }
 
@@ -84,9 +84,9 @@ say "the leader sleeps through two changes"
 asleep=$LAB_LEADER
 kill -STOP "${LAB_DAEMON[$asleep]}"
 expect_exit 0 change --history 16
-expect_output "node $asleep .* is silent"
+expect_output "Node $asleep .* is not responding"
 expect_exit 107 change --history 8
-expect_output "node $asleep .* has missed the last change"
+expect_output "Node $asleep .* missed the previous change"
 expect_exit 0 change --history 8 --hold 200ms --force
 kill -CONT "${LAB_DAEMON[$asleep]}"
 all_are '.hold_ms == 200'
@@ -99,7 +99,7 @@ expect_exit 0 change --history 16
 expect_exit 0 rf fence --wait "$asleep" "$LAB_AREA"
 kill -CONT "${LAB_DAEMON[$asleep]}"
 must 15 "it leaves" lab_has_exited "${LAB_DAEMON[$asleep]}"
-expect "and says why" lab_has_logged "$asleep" 'was told to stop'
+expect "and says why" lab_has_logged "$asleep" 'has a stop request'
 lab_node "$asleep"
 all_are true
 

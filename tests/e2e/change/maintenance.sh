@@ -16,7 +16,7 @@ maintenance_is() { [ "$(rf --json maintenance status "$LAB_AREA" | jq '.areas[0]
 pause_change() {
 	lab_signal STOP 2 >/dev/null
 	change_begin --history "$1"
-	must 10 "the change has copied the area" grep -q "asking the nodes" "$LAB/change.out"
+	must 10 "the change has copied the area" grep -q "Waiting for the nodes to accept" "$LAB/change.out"
 	kill -STOP "$CHANGE"
 	lab_signal CONT 2 >/dev/null
 }

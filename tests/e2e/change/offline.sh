@@ -66,7 +66,7 @@ verified
 LAB_AREA=${spare[3]}
 expect_exit 0 make_area --reserve end "$LAB_AREA"
 expect_exit 107 change --offline --nodes 4
-expect_output 'move it to other devices'
+expect_output 'Move the area to other devices'
 expect_exit 0 rf wipe --yes "${spare[0]}"
 truncate -s 16M "$LAB_DISKS/spare3"
 losetup -c "$LAB_AREA"

@@ -20,7 +20,7 @@ LAB_HOST[3]=elder
 lab_nodes 1 2 3
 must 10 "the old daemon joins" lab_has_logged 3 ' joined '
 expect_exit 107 change --nodes 4
-expect_output 'node 3 \(elder\) is joined with a release'
+expect_output 'Node 3 \(elder\) has joined with a release'
 lab_stop_node 3
 expect_exit 107 change --hold 100ms
 expect_output 'one of its fences'

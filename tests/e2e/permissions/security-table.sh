@@ -77,7 +77,7 @@ name_of() {
 
 # ---- anybody on the host ----
 
-# anybody on the host, sees: who leads, and the metrics, where ringfence-exporter runs; connection names on command lines
+# Any user on a node can read: the leader and the metrics if ringfence-exporter runs, and export names on command lines.
 anybody_sees() {
 	local path
 	# Not in_node: the pid must be the exporter's own.
@@ -89,7 +89,7 @@ anybody_sees() {
 			--clear-groups curl -sf "http://127.0.0.1:9847/$path"
 	done
 	gets 77 anybody "$LEADER" status
-	said 'join the group ringfence, or use sudo'
+	said 'as root or as a member of the group ringfence'
 	# as nbdkit-ringfence-plugin(1) opens a volume
 	touch "$USERS_DIR/data"
 	nbdfuse "$USERS_DIR/data" "nbd+unix:///$(name_of data)?socket=$USERS_DIR/target.sock" &
@@ -98,17 +98,17 @@ anybody_sees() {
 	must 5 "nbdfuse shows its name" as anybody grep -aq 'rf1\.data\.' /proc/$!/cmdline
 }
 
-# anybody on the host, changes: nothing without such a name
+# Any user on a node can change: nothing without an export name.
 anybody_changes() {
 	none_of anybody 'Permission denied'
 	! as anybody cat "$LAB/key" 2>/dev/null || lab_fail "anybody reads the key"
 	# What he may write is not obeyed.
 	install -m 666 "$LAB/node1.conf" "$USERS_DIR/conf"
 	expect_exit 78 "$USERS_DIR/ringfenced" --config "$USERS_DIR/conf" --check-config
-	said 'conf: writable by everybody'
+	said 'conf is world-writable'
 }
 
-# anybody on the host, stops: nothing without such a name
+# Any user on a node can stop: nothing without an export name.
 anybody_stops() {
 	expect "the mark of a pause is there" test -e "$(lab_socket 3).paused"
 	gets 0 root 3 --json status
@@ -117,7 +117,7 @@ anybody_stops() {
 
 # ---- a member of the group ringfence ----
 
-# a member of the group ringfence, sees: what the daemon knows, but no key and no committed state
+# A member of the group ringfence can read: the status of the daemon, but not the key or the committed state.
 member_sees() {
 	local words
 	for words in status nodes "leader db" metrics "timing --explain" "work list db"; do
@@ -125,22 +125,22 @@ member_sees() {
 		gets 0 member "$LEADER" $words
 	done
 	gets 77 member "$LEADER" state get db
-	said 'only root may do this: use sudo'
+	said 'only root may run this command. Use sudo'
 	! as member cat "$LAB/key" 2>/dev/null || lab_fail "a member reads the key"
 }
 
-# a member of the group ringfence, changes: nothing
+# A member of the group ringfence can change: nothing.
 member_changes() {
-	none_of member 'only root may do this'
+	none_of member 'only root may run this command'
 }
 
-# a member of the group ringfence, stops: questions of other members, while it holds every seat
+# A member of the group ringfence can stop: the queries of other members, by occupying all their connections.
 member_stops() {
 	as member "$USERS_DIR/wire" seats "$(lab_socket "$LEADER")" 312 >"$LAB/seats" &
 	LAB_PIDS+=($!)
 	must 3 "all seats are taken" grep -q "held 312" "$LAB/seats"
 	gets 75 member "$LEADER" leader db
-	said 'too many clients: try again'
+	said 'too many clients on its control socket'
 	gets 0 root "$LEADER" leader db
 	pkill -TERM -P "${LAB_PIDS[-1]}" # the shell that waits for it would leave it there
 	lab_stop_process "${LAB_PIDS[-1]}"
@@ -149,13 +149,13 @@ member_stops() {
 
 # ---- root on a host ----
 
-# root on a host, sees: everything
+# Root on a node can read: everything.
 root_sees() {
 	gets 0 root "$LEADER" state get db
 	expect "the key" grep -q . "$LAB/key"
 }
 
-# root on a host, changes: everything
+# Root on a node can change: everything.
 root_changes() {
 	say "what db was left with" >"$LAB/state"
 	gets 0 root "$LEADER" state put db "$LAB/state"
@@ -163,7 +163,7 @@ root_changes() {
 	cmp "$LAB/state" "$LAB/out" || lab_fail "not what root put"
 }
 
-# root on a host, stops: everything
+# Root on a node can stop: everything.
 root_stops() {
 	gets 0 root "$LEADER" resign --wait 5s db
 	must 10 "another leader of db" leader_of db
@@ -171,14 +171,14 @@ root_stops() {
 
 # ---- whoever can write the quorum disk: operator, in the group disk ----
 
-# whoever can write the quorum disk, sees: every record, the committed state, too
+# A host that can write to the quorum disks can read: every record, including the committed state.
 disk_sees() {
 	asks operator 1 dump --record claims "$USERS_DIR/disk" || lab_fail "dump: $(cat "$LAB/out")"
 	as operator "$USERS_DIR/ringfence" state get --device "$USERS_DIR/disk" db 2>/dev/null |
 		cmp - "$LAB/state" || lab_fail "not the state of db"
 }
 
-# whoever can write the quorum disk, changes: every record; a daemon there joins and votes, whatever its key, and can lead unless fence = target
+# A host that can write to the quorum disks can change: every record, so its daemon can join and vote with any key, and can lead unless fence = target.
 disk_changes() {
 	for i in 1 2; do
 		gets 0 root $i pause
@@ -191,7 +191,7 @@ disk_changes() {
 	done
 }
 
-# whoever can write the quorum disk, stops: every node, by an order
+# A host that can write to the quorum disks can stop: every node, with a stop request.
 disk_stops() {
 	gets 112 operator 1 fence 3 "$USERS_DIR/disk" # does not wait for proof
 	must 5 "node 3 obeys" lab_has_logged 3 ' stop-ordered '
@@ -199,7 +199,7 @@ disk_stops() {
 
 # ---- whoever has the key, and reaches a storage host ----
 
-# whoever has the key and reaches a storage host, sees: data and quorum area
+# A client that has the key and can reach a storage host can read: the data and the quorum area.
 key_sees() {
 	local name
 	name=$(name_of quorum) || lab_fail "$name"
@@ -208,14 +208,14 @@ key_sees() {
 	grep -aq "what db was left with" "$LAB/area" || lab_fail "no state in the area"
 }
 
-# whoever has the key and reaches a storage host, changes: the data, as the leader
+# A client that has the key and can reach a storage host can change: the data, by connecting as the leader.
 key_changes() {
 	local name
 	name=$(name_of data) || lab_fail "$name"
 	open_as keeper "$name" "$LAB/state" || lab_fail "the data: $(cat "$LAB/out")"
 }
 
-# whoever has the key and reaches a storage host, stops: the writes of the leader, and every node, by an order
+# A client that has the key and can reach a storage host can stop: the writes of the leader, and every node with a stop request.
 key_stops() {
 	local name shut dev other
 	must 10 "a leader" leader_of "$LAB_VOLUME"
@@ -237,7 +237,7 @@ key_stops() {
 
 # ---- whoever is on the storage network: in a namespace of its own, without a key ----
 
-# whoever is on the storage network, sees: who sends heartbeats; data and connection names, unless TLS hides them
+# A host on the storage network can read: which hosts send heartbeats, and the data and export names unless TLS is used.
 network_sees() {
 	local name
 	ip netns exec "$LAB_TAG-n9" setpriv --reuid=anybody --regid=anybody --clear-groups \
@@ -251,7 +251,7 @@ network_sees() {
 	grep -aq "$(cat "$LAB/state")" "$USERS_DIR/heard" || lab_fail "what was written was not heard"
 }
 
-# whoever is on the storage network, changes: nothing without such a name
+# A host on the storage network can change: nothing without an export name.
 network_changes() {
 	! open_as anybody "$LAB_VOLUME" "$LAB/state" || lab_fail "anybody writes"
 	open_as anybody "$(grep -aoE 'rf1\.data\.[0-9a-f.]+' "$USERS_DIR/heard" | head -n 1)" "$LAB/state" ||
@@ -266,7 +266,7 @@ rejects_more() {
 	[ "$(rejected)" -gt "$1" ]
 }
 
-# whoever is on the storage network, stops: nothing without such a name
+# A host on the storage network can stop: nothing without an export name.
 network_stops() {
 	local before leader
 	before=$(rejected)

@@ -231,7 +231,7 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 
 	if (is_exclusion_proof(r))
 		oracle_granted(h, r->epoch);
-	h->waited |= strstr(r->text, "waited the grace") != NULL;
+	h->waited |= strstr(r->text, "waited for the grace period") != NULL;
 	if (!h->epoch || epoch != h->epoch || (!r->verb && r->id == RF_FENCE_HELLO_ID))
 		return;
 	if (good && r->verb == RF_FENCE_GRANT && !h->leads && !is_exclusion_proof(r) &&

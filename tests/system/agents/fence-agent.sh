@@ -60,7 +60,7 @@ expect_exit 0 fence 1 action=on plug=2
 
 # A node that is alive obeys; it stays off until its daemon is restarted.
 expect_exit 0 fence 1 $'\xef\xbb\xbfAction = "OFF"\r' $'plug = 2\r'
-grep -q 'it obeyed' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
+grep -q 'acknowledged the stop request' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
 expect "the node was told" lab_has_logged 2 ' stop-ordered '
 expect_exit 2 fence 1 action=status plug=2
 expect_exit 1 fence 1 action=on plug=2
@@ -77,12 +77,12 @@ lab_stop_node 1
 must 8 "node 2 leads" lab_is_leader 2
 lab_signal STOP 2 >/dev/null
 expect_exit 1 fence 1 action=off port=2 timeout=100ms
-grep -q 'not verified to have stopped' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
+grep -q 'Failed to verify that node 2 has stopped' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
 expect_exit 1 fence 1 action=off port=2 timeout=3
-grep -q 'vol0: node 2 (fence: target) may be writing' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
+grep -q 'vol0: Node 2 (fence: target) may still be writing' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
 lab_node 1
 expect_exit 0 fence 1 action=off port=2 timeout=20
-grep -q 'shut it out at the storage' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
+grep -q 'has fenced the node at the storage' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
 kill -CONT "${LAB_DAEMON[2]}"
 must 5 "it obeys when it wakes up" lab_has_logged 2 ' stop-ordered '
 

@@ -85,7 +85,7 @@ expect_exit 8 ocf 1 monitor
 
 # Moved: demoted here with the successor named, promoted there.
 expect_exit 0 ocf 1 demote OCF_RESKEY_CRM_meta_notify_promote_uname=two
-grep -q 'handed over to node 2' "$LAB/out" || lab_fail "demote: $(cat "$LAB/out")"
+grep -q 'Handed the leadership over to node 2' "$LAB/out" || lab_fail "demote: $(cat "$LAB/out")"
 expect_exit 0 ocf 2 promote
 expect_exit 8 ocf 2 monitor
 expect_exit 0 ocf 1 monitor
@@ -105,7 +105,7 @@ expect_exit 8 ocf "$to" monitor
 # Leadership lost under a promoted resource: failed, and demoted it is good again.
 expect_exit 0 tool "$to" resign "$LAB_VOLUME"
 expect_exit 9 ocf "$to" monitor
-grep -q 'ocf-exit-reason:leadership of epoch [0-9]* lost' "$LAB/out" || lab_fail "monitor: $(cat "$LAB/out")"
+grep -q 'ocf-exit-reason:This node lost the leadership of epoch [0-9]*' "$LAB/out" || lab_fail "monitor: $(cat "$LAB/out")"
 expect_exit 0 ocf "$to" demote
 expect_exit 0 ocf "$to" monitor
 

@@ -177,7 +177,7 @@ up_here "at first"
 must 15 "a unit bound to the escaped name is up" unit_is old.service active
 must 15 "ip, arping, mount, systemctl, logger, curl work in a hook" habits_seen
 must 5 "what a hook may not do, and what allows it" said_in_journal \
-	'RIGHTS OF HOOKS in ringfenced.8., files hooks-chroot.conf hooks-modules.conf hooks-reboot.conf'
+	'RIGHTS OF HOOKS in ringfence-hooks.7. for these drop-in files: hooks-chroot.conf hooks-modules.conf hooks-reboot.conf'
 expect "no chroot" in_machine [ ! -e /run/chrooted ]
 # As ringfenced(8) says; it holds from the next start on.
 expect_exit 0 in_machine sh -ec "mkdir -p $more_rights
@@ -188,7 +188,7 @@ must 5 "STATUS" status_says "^leader of $LAB_VOLUME, epoch 1, margin [0-9]+ ms\$
 in_machine systemctl status ringfenced.service --no-pager -n 0
 explained() {
 	in_machine journalctl --no-pager -x RINGFENCE_EVENT=active RINGFENCE_VOLUME="$LAB_VOLUME" RINGFENCE_EPOCH=1 |
-		grep -q "Subject: This node leads volume $LAB_VOLUME, epoch 1\$"
+		grep -q "Subject: This node leads volume $LAB_VOLUME in epoch 1\$"
 }
 must 5 "fields in the journal, and what journalctl -x says" explained
 said_by() {

@@ -47,7 +47,7 @@ expect_output "^0"
 # ---- programs, hooks, and a leadership that moves ----
 
 does san-a "echo 'ringfence work list vol0 >listed' >/usr/bin/move-segment; chmod +x /usr/bin/move-segment"
-saved ringfence-state.8 work san-a work.sh
+saved ringfence-work.8 work san-a work.sh
 does san-a "ringfence run vol0 -- sh -e work.sh; grep move:17 listed; ! ringfence work list vol0 | grep move:17"
 
 saved libringfence.3 program san-a body.c
@@ -55,16 +55,16 @@ printf '%s\n' '#include <'{err,poll,stddef,ringfence/ringfence}'.h>' 'int main(v
 # shellcheck disable=SC2016 # for the host
 does san-a 'gcc -Wall -Werror -I. -o program /mnt/lab/main.c $(pkg-config --cflags --libs libringfence)'
 on san-a "./program; touch released" &
-saved ringfenced.8 hook san-a events
+saved ringfence-hooks.7 hook san-a events
 # shellcheck disable=SC2016
 does san-a '{ echo "#!/bin/sh"; cat events; echo "echo \$1 >>/run/events; false"; } >hook
 	install hook /etc/ringfence/hooks.d/10-fails'
-begun ringfence-status.8 events san-a
+begun ringfence-events.8 events san-a
 does san-a "[ ! -e released ]"
-example ringfence-resign.8 handover
+example ringfence-handover.8 handover
 expect "san-b leads" leads san-b
 lead san-a
-example ringfence-resign.8 empty
+example ringfence-pause.8 empty
 expect_exit 1 leads san-a
 must 10 "the program has let go" on san-a "[ -e released ]"
 must 10 "events" on san-a "grep '\"event\":\"role\"' example.out"
@@ -72,7 +72,7 @@ example ringfence-troubleshooting.7 hook
 expect_output "10-fails|hook-failed"
 does san-a "grep -x demote /run/events; ! grep -vx -e promote -e demote /run/events"
 does san-a "systemctl stop example; rm /etc/ringfence/hooks.d/10-fails; ringfence resume"
-example ringfenced.8 rights
+example ringfence-hooks.7 rights
 does san-a "systemctl show -P CapabilityBoundingSet ringfenced | grep cap_sys_boot"
 
 # ---- a task that waits for half a minute: here, so that tasks.sh is not much longer than this ----
@@ -96,13 +96,13 @@ lead san-b three
 example ringfence-fence.8 stop
 does san-c "systemctl restart ringfenced"
 does san-a "fence_ringfence -o status -n 3" # on, with or without the next
-example ringfence-fence.8 take-back
+example ringfence-unfence.8 take-back
 lead san-c
 example ringfence-troubleshooting.7 stop
 expect_exit 1 leads san-c
 on_machine 3 machine_power_off
 NODES=(san-a san-b)
-example ringfence-fence.8 confirm
+example ringfence-confirm-fenced.8 confirm
 example fence_ringfence.8 status
 expect_output "^0$"
 does san-a "systemctl stop ringfenced"

@@ -22,7 +22,7 @@ NUMBERS = (
     ("man/ringfence-format.8.md", "to {}", "RF_HISTORY_MAX"),
     ("man/ringfence-format.8.md", "to {}", "RF_BLOB_USER_MAX"),
     ("man/ringfence-state.8.md", "up to {}", "RF_BLOB_USER_MAX"),
-    ("man/ringfence-state.8.md", "{} work items", "RF_WORK_MAX"),
+    ("man/ringfence-work.8.md", "{} work items", "RF_WORK_MAX"),
 )
 INSTEAD = {
     r"(?:[Tt]he|[Aa]|every) target(?! unit| lacks abort)": "NBD server, array, storage, or target unit",

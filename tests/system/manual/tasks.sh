@@ -48,10 +48,10 @@ lead san-a
 
 later ringfence san-c
 before=$(on san-c "systemctl show -P MainPID ringfenced")
-task upgrade
+example ringfence-upgrade.7 upgrade
 does san-c "[ \$(systemctl show -P MainPID ringfenced) != $before ]"
 later nbdkit-plugin-ringfence storage
-task upgrade-storage
+example ringfence-upgrade.7 upgrade-storage
 expect_output "Setting up nbdkit-plugin-ringfence .*\+1"
 data_is_whole san-c
 

@@ -25,19 +25,19 @@ refusals() {
 	setup 64 'service NAME' app
 	setup 64 'at least one' service app
 	setup 2 letters service ../app --unit app
-	setup 105 'no volume' service app --unit app --volume vol9
+	setup 105 'is not defined' service app --unit app --volume vol9
 	setup 105 not-found service app --unit ap
 	setup 2 template service app --unit getty@
-	setup 2 'whole path' service app --mount srv
-	setup 2 'whole path' service app --mount /
+	setup 2 'absolute path' service app --mount srv
+	setup 2 'absolute path' service app --mount /
 	setup 2 letters service app --mount '/srv/%n *'
 	setup 2 'same device' service app --mount /a --mount /b
 	setup 2 'would hide' service app --vg data --mount a:/a/b --mount b:/a
-	setup 2 'needs --vg' service app --mount lv:/a
+	setup 2 'add --vg' service app --mount lv:/a
 	setup 2 prefix service app --address 192.0.2.20
-	setup 107 'of its own' service app --address "192.0.2.$HOST/24"
-	setup 1 'runs outside' service app --unit systemd-journald
-	setup 105 'no service' --remove app
+	setup 107 'dedicated address' service app --address "192.0.2.$HOST/24"
+	setup 1 'running outside' service app --unit systemd-journald
+	setup 105 'does not exist' --remove app
 	setup 0 '^ExecStart=.* "a%%n$$b\\x22\\x0ac"$' service app --dry-run --mount /a --mount-options $'a%n$b"\nc'
 	on "$HOST" sh -ec "sed 's/^fence.*/fence = expiry/; /^nbd-uri/d' /etc/ringfence/ringfence.conf >/tmp/c"
 	setup 78 'holds the quorum area' service app --mount /a --config /tmp/c
@@ -49,7 +49,7 @@ refusals() {
 outdated() {
 	local unit=/etc/systemd/system/ringfence-vol0-device.service
 	on "$HOST" sed -i 's,^device.*,device = /dev/mapper/none,' /tmp/c
-	setup 0 'destroys a filesystem' service app --mount /a --config /tmp/c
+	setup 0 'corrupt the filesystem' service app --mount /a --config /tmp/c
 	opens_nbd_device
 	on "$HOST" sed -i 's,device start vol0 .*,device nbd vol0 1 nbd://10.98.0.10:1/ /tmp/c,' $unit
 	expect_exit 0 on "$HOST" systemctl daemon-reload
@@ -67,7 +67,7 @@ first_start() {
 	expect_exit 0 on 1 ringfence setup "${app[@]}"
 	expect_exit 0 on 2 ringfence setup "${app[@]}"
 	expect_exit 1 on "$HOST" systemctl start ringfence-app.target
-	expect "status says what is missing" status_says "$HOST" 'app: failed: .*mount.service: no filesystem'
+	expect "status says what is missing" status_says "$HOST" 'app: failed: .*mount.service: No filesystem'
 	expect_exit 0 on "$HOST" sh -ec 'mkfs.xfs -q /dev/ringfence/vol0/1; systemctl start ringfence-app.target
 		echo kept | dd of=/srv/app/kept conv=fsync'
 }
@@ -97,7 +97,7 @@ moves() {
 	must 10 "both addresses are announced" announced "$OTHER"
 	must 20 "the program is killed, the mount hangs" status_says "$HOST" 'stopping: .*mount.service.*namespace'
 	expect_exit 0 on "$OTHER" ringfence handover "$LAB_VOLUME" --wait 0
-	must 30 "that host refuses to lead" on "$HOST" sh -c 'journalctl -u ringfenced | grep "have not stopped here"'
+	must 30 "that host refuses to lead" on "$HOST" sh -c 'journalctl -u ringfenced | grep "have not stopped on this host"'
 	runs_on "$OTHER"
 	expect_exit 0 on "$HOST" systemctl stop copy
 	must 20 "it has cleaned up" status_says "$HOST" 'service app: stopped$'
@@ -144,7 +144,7 @@ removal() {
 	on "$HOST" sed -i '1i # mine' /etc/systemd/system/ringfence-app-mount.service
 	setup 107 edited "${app[@]}"
 	setup 107 edited --remove app
-	setup 0 'app.service no longer waits' service app --remove --force
+	setup 0 'app.service no longer depends' service app --remove --force
 	expect "the other service runs on" status_says "$HOST" 'service second: running'
 	expect_exit 0 on "$HOST" systemctl stop ringfence-second.target
 	setup 0 '^remove .*vol0-device' --remove second

@@ -78,7 +78,7 @@ static void test_unusable_device(void **state)
 {
 	(void)state;
 	assert_device_unusable("device=/dev/null",
-			       "/dev/null: Block device required: use another device");
+			       "/dev/null: Block device required. Use another device");
 }
 
 static void test_evict(void **state)
@@ -362,8 +362,7 @@ static void assert_disk_rollback(const struct rf_fence_reply *r, uint64_t rules,
 	assert_int_equal(r->epoch, rules);
 	assert_non_null(strstr(r->text, "epoch 100"));
 	assert_non_null(strstr(r->text, disk));
-	assert_non_null(
-		strstr(r->text, "the quorum disk went back, or another area lies there"));
+	assert_non_null(strstr(r->text, "The disk was rolled back or holds another area"));
 }
 
 /* An array snapshot, put back under a running target: the next claim comes from it. */
@@ -395,9 +394,9 @@ static void test_disk_rollback(void **state)
 	free(old);
 	lab_epoch(&lab, -1, 61, 2, B, RF_EPOCH_CLAIMED);
 	r = call_fencer(&two, RF_FENCE_EVICT, 2, B, 61);
-	assert_disk_rollback(&r, 100, "says 61");
+	assert_disk_rollback(&r, 100, "disk has epoch 61");
 	r = call_fencer(&two, RF_FENCE_GRANT, 2, B, 61);
-	assert_disk_rollback(&r, 100, "says 61");
+	assert_disk_rollback(&r, 100, "disk has epoch 61");
 	r = call_fencer(&two, RF_FENCE_VERIFY, 2, B, 61);
 	assert_int_equal(r.result, RF_FENCE_STALE);
 	assert_int_equal(r.epoch, 100);
@@ -409,7 +408,7 @@ static void test_disk_rollback(void **state)
 	/* it went back to right before: two owners of one epoch */
 	lab_epoch(&lab, -1, 100, 2, B, RF_EPOCH_CLAIMED);
 	r = call_fencer(&two, RF_FENCE_EVICT, 2, B, 100);
-	assert_disk_rollback(&r, 100, "says 100");
+	assert_disk_rollback(&r, 100, "disk has epoch 100");
 	assert_int_equal(nbd_pwrite(w, block, 512, 0, 0), 0);
 
 	lab_epoch(&lab, -1, 101, 2, B, RF_EPOCH_CLAIMED); /* repaired above */

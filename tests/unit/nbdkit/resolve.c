@@ -128,7 +128,7 @@ static void test_dns_comes_late(void **state)
 	server = lab_background(&lab, port, "");
 	f = start_fencer_for_uri("nbd://san:%u/", "");
 	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
-	assert_non_null(strstr(r.text, "no answer from nbd://san:"));
+	assert_non_null(strstr(r.text, "Cannot reach nbd://san:"));
 	set_dns_addresses("127.0.0.1");
 	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	stop_fencer(&f);
@@ -178,7 +178,7 @@ static void test_certificates(void **state)
 		return; /* this host has an authority of its own */
 	f = start_fencer_for_uri("nbds://san:%u/", "");
 	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
-	assert_non_null(strstr(r.text, "ca-cert.pem to check its certificate with"));
+	assert_non_null(strstr(r.text, "install /etc/pki/libnbd/ca-cert.pem"));
 	stop_fencer(&f);
 }
 

@@ -73,8 +73,8 @@ static void test_file_of_another(void **state)
 	(void)state;
 	assert_int_equal(chmod(lab.dir, 0711), 0);
 	assert_int_equal(chown(lab.key, 1, (gid_t)-1), 0);
-	assert_server_exits(as_nobody, "cannot open: Permission denied");
-	assert_server_exits(NULL, "owned by uid 1; chown it to root");
+	assert_server_exits(as_nobody, "Failed to open the file: Permission denied");
+	assert_server_exits(NULL, "owned by uid 1. Change its owner to root");
 }
 
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

@@ -24,7 +24,7 @@ static void test_server_unavailable(void **state)
 	f = start_target(&lab, 1, "1000");
 	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	assert_int_equal(r.can, 0);
-	assert_non_null(strstr(r.text, "no answer from nbd+unix:///?socket="));
+	assert_non_null(strstr(r.text, "Cannot reach nbd+unix:///?socket="));
 	assert_int_equal(call_fencer(&f, RF_FENCE_EVICT, 1, A, 1).result, RF_FENCE_FAILED);
 	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, 0, 0).result, RF_FENCE_FAILED);
 	assert_int_equal(call_fencer(&f, RF_FENCE_REVOKE, 1, A, 1).result, RF_FENCE_OK);
@@ -62,7 +62,7 @@ static void test_server_of_other_area(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	f = spawn_fencer(argv, &r);
 	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
-	assert_non_null(strstr(r.text, "refuses this node"));
+	assert_non_null(strstr(r.text, "rejects this node"));
 	stop_fencer(&f);
 }
 

@@ -229,7 +229,7 @@ static void test_truncated_device(void **state)
 	assert_int_equal(truncate(lab.data, LAB_DATA_BYTES), 0);
 	assert_int_equal(truncate(lab.area[0], 65536), 0);
 	assert_false(lab_serve(&lab, NULL, false));
-	assert_true(lab_log_contains(&lab, "has 65536 bytes, its area needs"));
+	assert_true(lab_log_contains(&lab, "has 65536 bytes, but its quorum area needs"));
 }
 
 static void test_one_truncated_disk(void **state)
@@ -237,7 +237,7 @@ static void test_one_truncated_disk(void **state)
 	(void)state;
 	assert_int_equal(truncate(lab.area[2], 65536), 0);
 	assert_true(lab_serve(&lab, NULL, false));
-	assert_true(lab_log_contains(&lab, "has 65536 bytes, its area needs"));
+	assert_true(lab_log_contains(&lab, "has 65536 bytes, but its quorum area needs"));
 	assert_int_equal(truncate(lab.area[1], 65536), 0);
 	lab_stop(&lab);
 	assert_false(lab_serve(&lab, NULL, false));

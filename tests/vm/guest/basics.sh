@@ -6,7 +6,7 @@ if insmod /dm-ringfence-wrong.ko 2>/tmp/insmod; then
 	not_ok "a module that fails its self-test: loads"
 	rmmod dm_ringfence
 else
-	dmesg | tail -n 4 | grep -q 'self-test failed: the module does not load' &&
+	dmesg | tail -n 4 | grep -q 'Self-test failed, not loading the module' &&
 		ok "a module that fails its self-test does not load" || not_ok "not loaded, but why? $(cat /tmp/insmod)"
 fi
 load_module

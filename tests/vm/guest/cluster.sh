@@ -201,8 +201,8 @@ wait_leader "start" 15000
 writing "start"
 if [ -n "$STOCK" ]; then
 	tool() { ringfence --socket /tmp/rf/1.sock "$@"; }
-	is "status says which gate it is" 1 "$(tool status | grep -c 'stock host gate (dm-flakey): holds the deadline')"
-	is "so does doctor" 1 "$(tool doctor --config /tmp/rf/1.conf | grep -c '^PASS *gate .*dm-flakey of the stock kernel')"
+	is "status says which gate it is" 1 "$(tool status | grep -c 'host gate (dm-flakey): The gate closes when the lease expires')"
+	is "so does doctor" 1 "$(tool doctor --config /tmp/rf/1.conf | grep -c '^PASS *gate .*dm-flakey from the standard kernel')"
 	restart USR2
 	is "the gate stays open over a restart of the daemon" "1 open" \
 		"$(grep -c ' resumed ' /tmp/rf/$leader.log) $(is_shut $leader || echo open)"

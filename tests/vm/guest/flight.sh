@@ -52,7 +52,7 @@ writer=$!
 admits() { [ "$(field admitted)" -gt "$1" ]; }
 until_true 10000 admits 5 && ok "its application writes" || not_ok "its application does not write"
 timeout $((10 * SLOW)) ringfence --socket /tmp/at/sock status >/tmp/at/out
-grep -q '^vol: host gate: the kernel may hold a write below it for 26 s; others wait as long' /tmp/at/out &&
+grep -q '^vol: host gate: The kernel may delay a write below the gate for 26 s. Other nodes wait that long' /tmp/at/out &&
 	ok "status says what it is worth" || { not_ok "status"; cat /tmp/at/out; }
 grep -q 'sda: .*/sys/block/sda/device/' /tmp/at/log && ok "the log names the setting" ||
 	{ not_ok "the log names the setting"; cat /tmp/at/log; }

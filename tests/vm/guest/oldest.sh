@@ -45,7 +45,7 @@ soon() {
 
 start 1 rf-no-uring
 soon "node 1 leads on $(uname -r)" node 1 is-leader vol0
-soon "by threads, and it says why" grep -q "threads reach the disks instead: " /tmp/1.log
+soon "by threads, and it says why" grep -q "Using threads for disk I/O: " /tmp/1.log
 soon "its hook has run" test -e /tmp/promote-1
 start 2
 second=$!

@@ -66,7 +66,7 @@ for pid in $main $(fencer); do
 done
 [ "$(status_of "$main" CapBnd)" != "$(status_of 1 CapBnd)" ] && ok "fewer than process 1" || not_ok "as many capabilities as process 1"
 [ "$(status_of "$main" VmLck | tr -dc 0-9)" -gt 1000 ] && ok "memory is locked" || not_ok "memory is not locked"
-said 'no real-time\|memory cannot' && not_ok "priority or memory denied" || ok "real time and memory lock are granted"
+said 'Failed to set real-time\|Failed to lock the daemon' && not_ok "priority or memory denied" || ok "real time and memory lock are granted"
 
 inside ringfence resign vol0 --wait 10s >/tmp/resign 2>&1
 is "resigned: a write is refused" ENODEV "$(io write 0 1)"

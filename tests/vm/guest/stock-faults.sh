@@ -14,11 +14,11 @@ every_kind() { echo "$(io write 0 7) $(io zero 4096) $(io discard 8192) $(io flu
 
 rfvm area /dev/ram0 9000
 start_fencer device=/dev/mapper/low
-ask grant 1 8000; expect "a lease that is too short" "failed 1: *lease of 10 s or more*install the module dm-ringfence"
+ask grant 1 8000; expect "a lease that is too short" "failed 1: *lease of 10 s or more*Install the module dm-ringfence"
 end_fencer
 rfvm area /dev/ram0 10000
 start_fencer device=/dev/mapper/low module=ringfence
-ask grant 1 8000; expect "who asks for the module gets no other gate" "failed 1: *cannot load its table*"
+ask grant 1 8000; expect "who asks for the module gets no other gate" "failed 1: *Failed to load the table*"
 end_fencer
 
 start_fencer device=/dev/mapper/low
@@ -51,10 +51,10 @@ io write 0 55 >/tmp/hung 4>&- &
 hung=$!
 hangs() { ask status; [ "${answer#*, }" = "1 in flight" ]; }
 until_true 3000 hangs || not_ok "a write hangs"
-ask grant 5 9900; expect "a renewal fails while a write hangs" "failed 5: *requests hang below it*"
+ask grant 5 9900; expect "a renewal fails while a write hangs" "failed 5: *I/O to the underlying device hangs*"
 ask wait; expect "the gate shuts" "shut ok 5: *expired"
 within "on time, ms after its deadline" -3000 $((250 * SLOW)) $(($(clock) / 1000000 - latest))
-ask revoke 5; expect "it is not called drained" "failed 5: *1 writes are still below it*"
+ask revoke 5; expect "it is not called drained" "failed 5: *1 writes are still in flight*"
 is "later writes fail and do not wait" EIO "$(io write 0 56)"
 dmsetup resume low && wait $hung
 ask revoke 5; expect "drained when that write has ended" "ok 5: *drained"
@@ -104,5 +104,5 @@ ask grant 10 300000 && mount_both
 is "the next epoch finds what was synced" "kept kept" "$(cat /mnt/?/kept /mnt/?/stale 2>/dev/null | xargs)"
 umount /mnt/1 /mnt/2
 end_fencer
-is "detached" 2 "$(detach device=/dev/mapper/low device=/dev/ram1 | grep -c 'is gone')"
+is "detached" 2 "$(detach device=/dev/mapper/low device=/dev/ram1 | grep -c 'was removed')"
 dmsetup remove low

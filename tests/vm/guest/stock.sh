@@ -16,12 +16,12 @@ ask grant 5 59000; expect "renewal" "ok 5: *"
 [ "$table" != "$(dmsetup table vol+lease)" ] && ok "by a new table" || not_ok "by a new table"
 ask grant 5 120000; expect "no further than a lease" "failed 5: *out of range*"
 exec 5<>$DEV
-ask revoke 5; expect "revoke" "ok 5: gate vol shut and drained"
+ask revoke 5; expect "revoke" "ok 5: gate vol is closed and drained"
 is "shut: writes and zeroes fail" "EIO EIO" "$(io write 0 1) $(io zero 0)"
-ask grant 6 30000; expect "one instance, one epoch" "busy 6: *still open since an older epoch: process * (sh)*"
+ask grant 6 30000; expect "one instance, one epoch" "busy 6: *still open from an older epoch. Unmount or stop its users: process * (sh)*"
 exec 5>&-
 ask grant 6 $((1500 * SLOW)); expect "new epoch, new instance" "ok 6: *"
-ask wait; expect "tells when its time is over" "shut ok 6: gate vol shut by itself: expired"
+ask wait; expect "tells when its time is over" "shut ok 6: gate vol closed by itself and rejects writes, reason: expired"
 refuses() { [ "$(io write 0 1)" = EIO ]; }
 until_true 1000 refuses && ok "and the kernel refuses, unasked" || not_ok "and the kernel refuses, unasked"
 end_fencer

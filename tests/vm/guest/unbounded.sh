@@ -84,7 +84,7 @@ write_as_service $DEV
 within "module: the limit does not delay an admitted write (1/100 s)" 0 2000 $(($(uptime_cs) - begin))
 write_as_service /dev/ram1 &
 direct=$!
-doctor_reports "module: doctor reports that the limit is bypassed" '^WARN grace +vol: the limit for ram1 in .*/service/io.max does not apply'
+doctor_reports "module: doctor reports that the limit is bypassed" '^WARN grace +vol: The cgroup I/O limit for ram1 in .*/service/io.max does not apply'
 kill -0 $direct && ok "the limit does delay a write to the device itself" || not_ok "the limit has no effect"
 echo "1:1 wbps=max" >$CGROUP/service/io.max
 wait $direct
@@ -95,7 +95,7 @@ await "stock gate: the node leads" leads
 echo "1:1 wbps=4096" >$CGROUP/service/io.max
 await "stock gate: the limit is a fault" grep -q 'unsafe-fence.*a cgroup throttles writes to ram1' /tmp/un/log
 leads && ok "stock gate: the node still leads" || not_ok "stock gate: the node has stopped leading"
-doctor_reports "stock gate: doctor names the file" 'the limit is set in /sys/fs/cgroup/service/io.max'
+doctor_reports "stock gate: doctor names the file" 'I/O limit is set in /sys/fs/cgroup/service/io.max'
 echo "1:1 wbps=max" >$CGROUP/service/io.max
 is_cleared() { status_has '^vol: stock' && ! status_has 'throttles\|indefinitely'; }
 await "stock gate: the fault clears with the limit" is_cleared

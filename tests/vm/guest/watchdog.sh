@@ -46,10 +46,10 @@ refused() { # NAME WORDS
 
 first() {
 	conf required /dev/watchdog0
-	refused "required, none there: not started" "watchdog0: No such file"
+	refused "required, none there: not started" "watchdog0: Failed to open the watchdog: No such file"
 	modprobe softdog
 	until_true 5000 test -c /dev/watchdog0 || not_ok "no softdog"
-	refused "required, a soft one: not started" "timer of this kernel"
+	refused "required, a soft one: not started" "is a software watchdog"
 	is "and not armed by looking at it" inactive "$(dog)"
 	rmmod softdog
 	modprobe i6300esb
@@ -61,7 +61,7 @@ first() {
 	until_true 20000 gone || not_ok "does not end"
 	is "a clean stop disarms it" inactive "$(dog)"
 	exec 7>/dev/watchdog0
-	refused "required, in use: not started" "in use by another program"
+	refused "required, in use: not started" "Device or resource busy (in use by"
 	echo V >&7
 	exec 7>&-
 
@@ -100,7 +100,7 @@ second() {
 	grep -q "^reset by watchdog: vol0 did not drain within" /tmp/status && ok "status says what happened" ||
 		{ not_ok "status does not say it"; cat /tmp/status; }
 	grep -q "^watchdog: soft" /tmp/status && ok "automatic takes a soft one and says so" || not_ok "soft?"
-	ringfence history /dev/vda | grep -q "^epoch [0-9]*, node 1: reset by watchdog: vol0 did not drain" &&
+	ringfence history /dev/vda | grep -q "^epoch [0-9]*, node 1: The watchdog reset the host because the writes to vol0 did not drain" &&
 		ok "history says what happened" || { not_ok "history does not say it"; ringfence history /dev/vda; }
 	kill -TERM $daemon
 	until_true 20000 gone || not_ok "does not end"
