@@ -126,7 +126,7 @@ static void reject_connection(int fd, const char *why)
 
 static int accept_connection(const struct rf_control *c)
 {
-	/* cppcheck-suppress nullPointer ; nobody asks for the address, accept(2) */
+	/* cppcheck-suppress nullPointer ; accept(2) allows a NULL address. */
 	return accept4(c->listen, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 }
 

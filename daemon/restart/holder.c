@@ -372,7 +372,7 @@ static const char *wait_for_next_daemon(struct state_holder *s)
 	if (s->has_hung_write)
 		return "a quorum disk is not responding";
 	while (rf_wait_readable(s->shared->listen, until) && rf_boot_ns() < until) {
-		/* cppcheck-suppress nullPointer ; nobody asks for the address, accept(2) */
+		/* cppcheck-suppress nullPointer ; accept(2) allows a NULL address. */
 		s->next_daemon.fd = accept4(s->shared->listen, NULL, NULL, SOCK_CLOEXEC);
 		if (offer_checkpoint(s))
 			return s->taken.areas ? NULL
