@@ -67,6 +67,9 @@ back() { # NAME DEVICE
 	echo "fd_dev_name=/dev/$2,fd_dev_size=$(($(cat /sys/block/$2/size) * 512))" >$core/$1/control
 	echo "ringfence-$1" >$core/$1/wwn/vpd_unit_serial
 	echo 1 >$core/$1/enable || not_ok "$1"
+	# fd_execute_write_same() in target_core_file.c allocates 16 bytes for each block in one piece.
+	# With the default limit of 65535 blocks, that allocation can fail in this small VM.
+	echo 2048 >$core/$1/attrib/max_write_same_len || not_ok "$1: limit of WRITE SAME"
 }
 # forget NAME LUN: as by a restart without memory, but quickly.
 forget() {
