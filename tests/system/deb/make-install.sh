@@ -28,7 +28,7 @@ expect "no right more where no hook is" [ ! -e "$MACHINE$rights" ]
 first_release
 ln -s /bin/true "$MACHINE/etc/ringfence/hooks.d/10-mine"
 expect_exit 0 in_root make -C /mnt/src install-systemd
-expect "it says so" grep -q 'RIGHTS OF HOOKS' "$LAB/out"
+expect "it says so" grep -q 'keep these privileges for your hooks' "$LAB/out"
 for x in chroot modules reboot; do
 	expect "hooks keep their rights: $x" in_root grep -q ^CapabilityBoundingSet= "$rights/hooks-$x.conf"
 done

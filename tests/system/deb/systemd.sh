@@ -302,7 +302,7 @@ epoch=$(epoch_here)
 # What is refused does not take a daemon away that runs.
 in_machine sh -c 'printf "[health]\ninterval = sometimes\n" >/etc/ringfence/conf.d/health.conf'
 expect_exit 0 in_machine /var/lib/dpkg/info/ringfence.postinst configure 0.1.0
-grep -q 'health.conf:2: interval' "$LAB/out" || lab_fail "postinst: $(cat "$LAB/out")"
+grep -q 'health.conf:2: Invalid interval' "$LAB/out" || lab_fail "postinst: $(cat "$LAB/out")"
 expect "the old daemon goes on" [ "$(daemon_pid)" = "$old" ]
 in_machine rm /etc/ringfence/conf.d/health.conf
 in_machine rm /run/ringfence/ringfenced.sock.lock # as that release, which keeps no life
@@ -327,7 +327,7 @@ must 5 "the exporter is new, too" eval "in_machine readlink /proc/\$(property ri
 lead_here "after the upgrade"
 must 5 "hooks may do what they could" in_machine [ -e /run/chrooted ]
 expect "modules and reboot, too" eval "hooks_may module && hooks_may boot"
-expect "the upgrade says so" grep -q "RIGHTS OF HOOKS" "$LAB/upgrade"
+expect "the upgrade says so" grep -q "keep these privileges for your hooks" "$LAB/upgrade"
 expect "by files, not by the unit" in_machine sh -c '! grep CAP_SYS_BOOT /usr/lib/systemd/system/ringfenced.service'
 
 # ---- a storage host: it listens where it is told to, and else for itself only ----

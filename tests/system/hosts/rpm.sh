@@ -80,7 +80,7 @@ must 20 "it leads" leads_here
 old=$(property ringfenced.service MainPID)
 in_machine sh -c 'printf "[health]\ninterval = sometimes\n" >/etc/ringfence/conf.d/health.conf'
 rpm_there --reinstall 'now/*.rpm'
-expect "a refused configuration is named" grep -q 'health.conf:2: interval' "$LAB/out"
+expect "a refused configuration is named" grep -q 'health.conf:2: Invalid interval' "$LAB/out"
 expect "and the daemon goes on" [ "$(property ringfenced.service MainPID)" = "$old" ]
 expect "dkms still has the module" dkms_has "$version"
 in_machine rm /etc/ringfence/conf.d/health.conf
