@@ -49,7 +49,7 @@ latest=$(($(clock) / 1000000 + 6000))
 dmsetup suspend --nolockfs low
 io write 0 55 >/tmp/hung 4>&- &
 hung=$!
-hangs() { ask status; [ "${answer#*, }" = "1 in flight" ]; }
+hangs() { ask status; [ "${answer##*, }" = "1 writes in flight" ]; }
 until_true 3000 hangs || not_ok "a write hangs"
 ask grant 5 9900; expect "a renewal fails while a write hangs" "failed 5: *I/O to the underlying device hangs*"
 ask wait; expect "the gate shuts" "shut ok 5: *expired"

@@ -97,7 +97,7 @@ await "stock gate: the limit is a fault" grep -q 'unsafe-fence.*a cgroup throttl
 leads && ok "stock gate: the node still leads" || not_ok "stock gate: the node has stopped leading"
 doctor_reports "stock gate: doctor names the file" 'I/O limit is set in /sys/fs/cgroup/service/io.max'
 echo "1:1 wbps=max" >$CGROUP/service/io.max
-is_cleared() { status_has '^vol: stock' && ! status_has 'throttles\|indefinitely'; }
+is_cleared() { status_has '^vol: host gate (dm-flakey)' && ! status_has 'throttles\|indefinitely'; }
 await "stock gate: the fault clears with the limit" is_cleared
 stop_daemon
 rmdir $CGROUP/service
