@@ -26,6 +26,7 @@ all: $(if $(rf_variant),,man)
 install-man: man
 	$(foreach s,1 3 5 7 8,$(call rf_install,0644,$(MANDIR)/man$(s),$(filter %.$(s),$(rf_man_pages))))
 	@cd $(DESTDIR)$(MANDIR) && sed -i -e 's,/usr/share/ringfence,$(DATADIR),g' \
+		-e 's,/usr/libexec/ringfence,$(LIBEXECDIR),g' \
 		-e 's,/usr/share/doc/libringfence\\-dev/examples,$(EXAMPLEDIR),g' \
 		$(addprefix man?/,$(notdir $(rf_man_pages)))
 else

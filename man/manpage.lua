@@ -43,8 +43,9 @@ local function convert_tagged_list(list)
   return pandoc.DefinitionList(items)
 end
 
--- Gives the columns of a wide table relative widths, which makes tbl(1) wrap the cells.
-local function wrap_wide_table(element)
+-- Sets the width of each column so that the table fits the page. Without a width, tbl(1) wraps
+-- even short cells.
+local function set_column_widths(element)
   local simple = pandoc.utils.to_simple_table(element)
   local longest_cell, longest_word = {}, {}
   for _, row in ipairs({ simple.headers, table.unpack(simple.rows) }) do
@@ -62,11 +63,9 @@ local function wrap_wide_table(element)
     spare = spare - longest_word[i]
     wanted = wanted + longest_cell[i] - longest_word[i]
   end
-  if wanted <= math.max(spare, 0) then
-    return nil
-  end
+  spare = math.min(math.max(spare, 0), wanted)
   for i = 1, #longest_cell do
-    local extra = math.max(spare, 0) * (longest_cell[i] - longest_word[i]) / wanted
+    local extra = spare * (longest_cell[i] - longest_word[i]) / math.max(wanted, 1)
     -- Pandoc multiplies each relative width by 70 columns.
     simple.widths[i] = (longest_word[i] + math.floor(extra) + 0.01) / 70
   end
@@ -95,6 +94,6 @@ end
 
 return {
   { RawBlock = function() return {} end }, -- HTML comments mark the examples for the tests.
-  { Pandoc = convert_headings, Table = wrap_wide_table, BulletList = convert_tagged_list },
+  { Pandoc = convert_headings, Table = set_column_widths, BulletList = convert_tagged_list },
   { Code = convert_code, CodeBlock = convert_code_block, Link = convert_link },
 }

@@ -1,30 +1,32 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What the comparisons share."""
+"""Helper functions for the comparisons of the manual with the sources."""
 import re
 from collections.abc import Iterable, Iterator
 from functools import cache
 
 import pages
 
-Facts = Iterator[tuple[bool, str]]  # does it hold, and what to say if not
+Facts = Iterator[tuple[bool, str]]  # Each item is the result of one check and the message for its failure.
 UNIT_MS = {"ms": 1, "s": 1000, "min": 60000, "h": 3600000}
 
 
 def same(page: str, known: Iterable[str], written: Iterable[str]) -> Facts:
+    """Check that the page documents exactly the names that the source defines."""
     known, written = set(known), set(written)
     for name in sorted(known | written):
         if name in known:
             yield name in written, f"{page} lacks {name}"
         else:
-            yield False, f"{page} has {name}, the source has not"
+            yield False, f"{page} documents {name}, which is not in the source"
 
 
 def names(text: str, word: str) -> bool:
+    """Return whether the text contains `word` other than as part of a longer name."""
     return bool(re.search(rf"(?<![\w-]){re.escape(word)}(?![\w-]|\.\w)", text))
 
 
 def normal(text: str) -> str:
-    """One line, durations in milliseconds, and `default X` however it was put."""
+    """Return the text as one line, with durations in milliseconds and each default written as `default X`."""
     text = re.sub(r"\b(\d+) ?(ms|s|min|h)\b", lambda time: f"{int(time[1]) * UNIT_MS[time[2]]}ms",
                   " ".join(text.split()))
     return re.sub(r"[Dd]efault:?", "default", re.sub(r"(\S+) \(default\)", r"\1, default \1", text))
@@ -43,7 +45,7 @@ def sources(*patterns: str) -> str:
 
 
 def constant(expression: str) -> int:
-    """Value of a product of numbers and of macros that are such."""
+    """Evaluate a C expression that is a product of numbers and macros."""
     value = 1
     for factor in re.findall(r"\w+", expression):
         if factor[0].isdigit():

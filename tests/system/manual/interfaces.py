@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Commands, metrics, hooks and the library against their pages."""
+"""Compares the commands, metrics, hook variables and library functions with their pages."""
 import re
 import shlex
 from functools import cache
@@ -34,7 +34,8 @@ def tags(text: str) -> str:
 
 def options() -> Facts:
     for page, helps in helps_by_page().items():
-        yield from same(page, helps, re.findall(r"--[a-z-]+", tags(pages.sections(page).get("OPTIONS", ""))))
+        section = pages.sections(page).get("GLOBAL OPTIONS" if page == "man/ringfence.8.md" else "OPTIONS", "")
+        yield from same(page, helps, re.findall(r"--[a-z-]+", tags(section)))
 
 
 def commands() -> Facts:
@@ -51,7 +52,8 @@ def commands() -> Facts:
 def help_examples() -> Facts:
     """The tool must accept the options of each example in --help. A final --help keeps the command from running."""
     for command in programs.commands():
-        example = re.findall(rf"^  ringfence ({command}\b.*)", programs.run("ringfence", command, "--help").stdout, re.M)
+        help_text = programs.run("ringfence", command, "--help").stdout
+        example = re.findall(rf"^  ringfence ({command}\b.*)", help_text, re.M)
         words = shlex.split(re.split(" -- | && ", "".join(example))[0])
         result = programs.run("ringfence", *words, "--help")
         yield len(example) == 1 and result.returncode == 0, f"{command}: bad example in --help: {result.stderr}"
@@ -62,11 +64,11 @@ def option_values() -> Facts:
         for option, help_text in helps.items():
             written = " ".join(text for tag, text in entries(pages.plain(page)) if names(tag, option))
             for value in re.findall(r"default [^ ,;)]+(?=$|[;)])|\d\w* to \d\w*|at most \d+", normal(help_text)):
-                yield names(written, value), f"{page}: {option}: --help says \"{value}\""
+                yield names(written, value), f"{page}: {option}: the page lacks \"{value}\" from --help"
 
 
 def codes_in(source: str) -> set[str]:
-    """Those that it ends with, not those that it compares with."""
+    """Return the exit codes that the source uses, except those that it only compares with."""
     return {str(constant(name)) for name in re.findall(r"(?<![=!]= )(?<!case )\bRF_EXIT_[A-Z_]+", source)}
 
 
@@ -126,7 +128,7 @@ def library() -> Facts:
     def declarations(text: str) -> list[str]:
         text = re.sub(r"/\*.*?\*/", "", text, flags=re.S)
         found = re.findall(r"(?:const )?\w+ \*?ringfence_\w+\(.*?\);|#define RINGFENCE_\w+_MAX \w+", text, re.S)
-        return [re.sub(r" ?\w+(?=[,)])", "", " ".join(one.split())) for one in found]  # without names of parameters
+        return [re.sub(r" ?\w+(?=[,)])", "", " ".join(one.split())) for one in found]  # Drop the parameter names.
 
     page = "man/libringfence.3.md"
     yield from same(page, declarations(sources("include/ringfence/ringfence.h")),
@@ -136,8 +138,8 @@ def library() -> Facts:
 
 
 def parameters() -> Facts:
-    for page, pattern, source in (("man/nbdkit-ringfence-plugin.1.md", r'strcmp\(key, "(.*?)"', "fence/nbdkit/plugin.c"),
-                                  ("man/ocf_ringfence_volume.7.md", r'<parameter name="(.*?)"',
-                                   "tools/integration/agents/ocf/*")):
+    for page, pattern, source in (
+            ("man/nbdkit-ringfence-plugin.1.md", r'strcmp\(key, "(.*?)"', "fence/nbdkit/plugin.c"),
+            ("man/ocf_ringfence_volume.7.md", r'<parameter name="(.*?)"', "tools/integration/agents/ocf/*")):
         yield from same(page, re.findall(pattern, sources(source)),
                         re.findall(r"^[\w-]+", tags(pages.sections(page)["PARAMETERS"]), re.M))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What the built programs say of themselves."""
+"""Queries the built programs for their commands, options and configuration."""
 import os
 import re
 import subprocess
@@ -23,7 +23,7 @@ def commands() -> list[str]:
 
 @cache
 def options(*words: str) -> dict[str, str]:
-    """Help for each option of a program, or for each one that a command has of its own."""
+    """Map each option to its help text. For a command, the global options are left out."""
     text = run(*words, "--help").stdout
     if len(words) > 1:
         text = text.partition("Global options:")[0]
@@ -31,7 +31,10 @@ def options(*words: str) -> dict[str, str]:
 
 
 def check_config(lines: str) -> subprocess.CompletedProcess[str]:
-    """`ringfenced --check-config` of these lines and what every file needs. No device of this host is named."""
+    """Run `ringfenced --check-config` on the lines, after adding the required keys that they lack.
+
+    Device paths are moved to a temporary directory, so that no device of this host is opened.
+    """
     with tempfile.TemporaryDirectory() as directory:
         run("ringfence", "keygen", f"{directory}/key")
         needed = {"node-id": "[cluster]\nname = prod\nnode-id = 1\n",

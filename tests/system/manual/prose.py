@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""What any page may name: commands, other pages, files, limits; and its words."""
+"""Checks the example marks, commands, links, limits, paths and terms in the text of all pages."""
 import os
 import re
 import subprocess
@@ -42,23 +42,23 @@ def marks() -> Facts:
             path, _, name = example.rest.partition(" ")
             test = sources(path)
             yield (bool(test) and (not name or "example" in test and names(test, name)),
-                   f"{example.place}: {path} is not there, or does not ask for this example")
+                   f"{example.place}: {path} does not exist or does not use this example")
         else:
             yield (example.kind in ("run", "config", "text") or example.kind == "skip" and bool(example.rest),
                    f"{example.place}: an example needs a mark, see tests/system/manual/pages.py")
 
 
 def commands() -> Facts:
-    rules = " ".join(re.findall(r"^([a-z][\w -]*):", sources("Makefile", "[dft]*/**/*.mk"), re.M)).split()
+    rules = " ".join(re.findall(r"^([a-z][\w -]*):", sources("Makefile", "[dfmt]*/**/*.mk"), re.M)).split()
     for page in pages.all_pages():
         marked = re.findall(r"`([^`]+)`", pages.without_blocks(pages.read(page)))
         for phrase in sorted({" ".join(phrase.split()) for phrase in marked}):
             if found := re.match(r"ringfence ([a-z][a-z-]+)", phrase):
                 known = programs.options("ringfence") | programs.options("ringfence", found[1])
                 yield (found[1] in programs.commands() and set(re.findall(r"--[a-z-]+", phrase)) <= set(known),
-                       f"{page}: the tool does not take: {phrase}")
+                       f"{page}: unknown command or option in: {phrase}")
             elif found := re.match(r"make ([a-z][a-z-]+)", phrase):
-                yield found[1] in rules, f"{page}: no rule for: {phrase}"
+                yield found[1] in rules, f"{page}: unknown make target in: {phrase}"
 
 
 def references() -> Facts:
@@ -67,7 +67,7 @@ def references() -> Facts:
         for heading, name, number in sorted(set(found)):
             other = f"man/{name}.{number}.md"
             yield (other in pages.all_pages() and heading in pages.plain(other).upper(),
-                   f"{page}: there is no {name}({number}) {heading}")
+                   f"{page}: the page or section does not exist: {name}({number}) {heading}")
     index = pages.read("README.md") + pages.read("man/ringfence.8.md")
     for page in pages.all_pages()[1:]:
         yield f"{Path(page).name})" in index, f"neither README.md nor ringfence(8) links to {page}"
@@ -86,7 +86,7 @@ def links() -> Facts:
             target = os.path.normpath(Path(page).parent / file) if file else page
             yield ((pages.ROOT / target).exists() and (not anchor or anchor in anchors(target)),
                    f"{page}: broken link to {file}#{anchor}")
-        unlinked = re.sub(r"\[[^]]*\]\([^()]*\)|^# .*", "", text, flags=re.M)
+        unlinked = re.sub(r"\[(?:[^][]|\[[^][]*\])*\]\([^()]*\)|^# .*", "", text, flags=re.M)
         for reference in re.findall(r"[\w-]*ringfence[\w.-]*\(\d\)", unlinked):
             yield False, f"{page}: {reference} is not a link"
 
@@ -94,7 +94,7 @@ def links() -> Facts:
 def numbers() -> Facts:
     for page, phrase, name in NUMBERS:
         wanted = phrase.format(constant(name))
-        yield names(running_text(page), wanted), f"{page} does not say \"{wanted}\" ({name})"
+        yield names(running_text(page), wanted), f"{page} lacks \"{wanted}\" ({name})"
 
 
 def paths_in(text: str, below: str) -> list[str]:
@@ -109,11 +109,12 @@ def installed_paths(prefix: str) -> Facts:
         for file in sorted(Path(root).rglob("*")):
             if file.is_file() and b"\0" not in file.read_bytes():
                 for path in paths_in(file.read_text(encoding="utf-8"), "usr"):
-                    yield os.path.exists(root + path), f"{file.name} names {path}: not there with PREFIX={prefix}"
+                    yield (os.path.exists(root + path),
+                           f"{file.name} refers to {path}, which is not installed with PREFIX={prefix}")
 
 
 def paths() -> Facts:
-    """What is installed names files of that installation; what the text says of others, a program uses."""
+    """Check that each path below /usr is installed, and that a program uses each other path in the pages."""
     yield from installed_paths("/usr")
     yield from installed_paths("/usr/local")
     product = sources("daemon/**/*", "fence/**/*.[ch]", "include/*/*", "tools/**/*")
@@ -121,13 +122,16 @@ def paths() -> Facts:
     for page in pages.all_pages():
         text = pages.without_blocks(pages.plain(page))
         for path in paths_in(text, "etc|run|var"):
-            directory, name = os.path.split(re.sub(r"/[A-Z].*", "", path))
-            yield (f"{directory}/{name}" in product or directory in product and f'{name}"' in product,
-                   f"{page} names {path}, no program does")
+            # Upper case marks a placeholder, and the administrator chooses the names of hooks.
+            directory, name = os.path.split(re.sub(r"/[A-Z].*|(?<=/hooks\.d)/.*", "", path))
+            name, formatted = re.subn(r"(?<=-)[A-Z].*", "%", name)
+            literal = f"/{name}" if formatted else f'{name}"'
+            yield (f"{directory}/{name}" in product or directory in product and literal in product,
+                   f"{page} refers to {path}, which no program uses")
 
 
 def terms() -> Facts:
     for page in pages.all_pages():
-        wrong = [f"\"{found}\" is {term}" for pattern, term in INSTEAD.items()
+        wrong = [f"replace \"{found}\" with: {term}" for pattern, term in INSTEAD.items()
                  for found in re.findall(rf"\b(?:{pattern})\b", running_text(page))]
         yield not wrong, f"{page}: {'; '.join(wrong)}"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The configuration against ringfence.conf(5). Keys are called `[section] key` here."""
+"""Compares the configuration keys with ringfence.conf(5). Each key is identified as `[section] key`."""
 import re
 
 import pages
@@ -8,13 +8,13 @@ from facts import Facts, constant, entries, names, normal, same, sources
 
 KEYS = "daemon/lib/config/keys.c"
 PAGE = "man/ringfence.conf.5.md"
-# What the daemon shows of these was given, or follows from other keys.
+# The values that the daemon prints for these keys come from the test file or from other keys.
 NO_FIXED_DEFAULT = {"[cluster] name", "[cluster] node-id", "[volume] device", "[volume] area", "[volume] gate",
                     "[volume] fence", "[health] window"}
 
 
 def known() -> dict[str, list[str]]:
-    """Fields of each struct key, from its kind on."""
+    """Map each key to the fields of its row in keys.c, starting with the type."""
     return {f"[{section.lower()}] {key}": re.split(r",\s+", fields)
             for section, key, fields in re.findall(r'\{SECTION_(\w+), "(.*?)",\s+([^}]*)', sources(KEYS))}
 
@@ -37,8 +37,8 @@ def defaults() -> Facts:
     for section, name, value in re.findall(r"^(\[\w+).*?\] (\S+) = (.*)", programs.check_config("").stdout, re.M):
         key = f"{section}] {name}"
         if key not in NO_FIXED_DEFAULT and value not in ("none", "as on the disk"):
-            value = re.sub(r":\d+$", "", value)  # the port of a group is a key of its own
-            yield names(written().get(key, ""), normal(f"default {value}")), f"{PAGE}: {key}: the default is {value}"
+            value = re.sub(r":\d+$", "", value)  # The multicast port has its own key.
+            yield names(written().get(key, ""), normal(f"default {value}")), f"{PAGE}: {key} lacks its default {value}"
 
 
 def limits() -> Facts:
@@ -50,7 +50,7 @@ def limits() -> Facts:
         elif words != "NULL":
             wanted = re.findall(r'"(.*?)"', re.findall(rf"\b{words}\[\] = [^;]*", sources(KEYS))[0])
         for phrase in wanted:
-            yield names(written().get(key, ""), phrase), f"{PAGE}: {key} takes {phrase}"
+            yield names(written().get(key, ""), phrase), f"{PAGE}: {key} lacks its valid values: {phrase}"
 
 
 def examples() -> Facts:
