@@ -47,7 +47,7 @@ must 10 "the ghost lands: nothing refuses it" is_on_disk ghost
 
 # It is not hidden: every node says what its fence cannot do.
 expect_exit 0 tool "$new" status
-grep -Eqi "$LAB_VOLUME: .*(nothing|not) " "$LAB/out" || lab_fail "status: $(cat "$LAB/out")"
+grep -q "$LAB_VOLUME: advisory only: No fence rejects stale writes" "$LAB/out" || lab_fail "status: $(cat "$LAB/out")"
 grep -q 'cannot cancel a write that it has already admitted' "$LAB_ROOT/man/dm-ringfence.7.md" ||
 	lab_fail "dm-ringfence(7) does not name the limit"
 say "a ghost landed over the next leader's write, as documented"

@@ -148,7 +148,7 @@ done <<-END
 	2|isolation 100 ms >= suspect|--profile fast --isolation 100ms
 	2|hold 5000 ms <= lease|--profile fast --hold 5s
 	2|in-flight 10 ms >= lease|--profile fast --inflight 10ms
-	2|duration with its unit|--lease 1000
+	2|duration with a unit|--lease 1000
 	2|fast, san or multipath|--profile turbo
 	2|start, end or whole|--reserve middle
 	2|majority or survivors|--quorum anarchy

@@ -15,7 +15,7 @@ waits() {
 # The fence's server is away when the hosts start: nobody claims an epoch for it, all say so,
 # and a stop waits for nobody.
 epoch() { tool "$1" --json status | jq .volumes[0].epoch; }
-away() { waits "$1" 'The fence \(target\) is unavailable: no answer from nbd\+unix:'; }
+away() { waits "$1" 'The fence \(target\) is unavailable: Cannot reach nbd\+unix:'; }
 lab_nodes 1 2
 must 10 "node 1 names the server" away 1
 must 10 "node 2, too" away 2

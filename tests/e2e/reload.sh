@@ -191,6 +191,6 @@ helper=$(pgrep -P "${LAB_DAEMON[2]}" -x ringfence-conf)
 kill -KILL "$helper"
 must 5 "it misses its helper" said2 'ringfence-conf exited'
 expect_exit 75 tool 2 reload
-says 'restart ringfenced'
+says 'Restart ringfenced'
 lab_is_leader 2 || lab_fail "it does not lead without its helper"
 say "reload: refused whole, taken over, named; no wait for a file system"

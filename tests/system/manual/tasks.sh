@@ -88,7 +88,7 @@ task plan
 expect_output "data_offset_bytes +1048576"
 expect_output "vol0 .* 1048576 +$(sed -n 's/^ *data_bytes *//p' "$LAB/out")\$"
 does san-a "dd if=/dev/zero of=/dev/mapper/san bs=1M count=1 oflag=direct"
-task anew
+task reformat
 data_is_whole san-a
 task state
 does san-a "ringfence state get vol0 | grep -x kept"
