@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Handles administrator commands, health check results, stop requests from the mailbox, and the
- * shutdown of this node.
+ * Handles administrator commands, health check results, the shutdown of this node, and stop
+ * requests that other hosts write to this node's mailbox record on the quorum disks.
  */
 #include "state.h"
 
@@ -80,8 +80,9 @@ void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m)
 }
 
 /*
- * End all leaderships after a shutdown or stop request. A stop request is acknowledged in the
- * slot when all gates have drained (rule ORDER).
+ * Give up the leadership of all volumes after a shutdown or a stop request. When all writes
+ * have drained, the node acknowledges the stop request in its slot on the quorum disks (rule
+ * ORDER).
  */
 void rf_admin_advance(struct rf_core *c)
 {
@@ -101,7 +102,7 @@ void rf_admin_advance(struct rf_core *c)
 	rf_slot_mark_dirty(c);
 }
 
-/* Close all gates and stop this incarnation permanently. */
+/* Close the write gates of all volumes and stop this daemon run (incarnation) permanently. */
 void rf_halt(struct rf_core *c, uint32_t reason)
 {
 	rf_assert(!c->admin.is_halted);

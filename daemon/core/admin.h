@@ -11,7 +11,8 @@
 struct volume;
 
 struct admin {
-	bool is_halted;    /* This incarnation has halted and ignores all further events. */
+	/* This daemon run (incarnation) has halted and ignores all further events. */
+	bool is_halted;
 	bool is_leaving;   /* A shutdown was requested. */
 	bool is_stopped;   /* The node has accepted a stop request (rule ORDER). */
 	bool is_paused;    /* An administrator has paused campaigning. */
@@ -29,7 +30,10 @@ void rf_admin_init(struct rf_core *c);
 void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_event *e);
 void rf_admin_on_health(struct rf_core *c, bool is_healthy);
 void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m);
-/* Take over the last completed stop request from this node's old slot record. */
+/*
+ * Restore the sequence number of the last completed stop request, which the previous daemon run
+ * stored in this node's slot on the quorum disks.
+ */
 void rf_admin_restore_stop_seq(struct rf_core *c, uint64_t seq);
 void rf_admin_advance(struct rf_core *c);
 void rf_halt(struct rf_core *c, uint32_t reason);

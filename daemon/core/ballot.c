@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Claims an epoch with Disk Paxos. Each epoch is one Paxos instance, and each node writes only
- * its own ballot.
+ * its own ballot record.
  *
- * In each phase, the node writes its ballot and then reads the claim region, independently on
- * every disk. A disk counts only if both operations succeeded and every record in the region
- * was readable. A phase succeeds when a majority of the disks counts.
+ * In each Paxos phase, the node writes its ballot and then reads the claim region (the epoch
+ * sector and the ballots of all nodes) on every quorum disk. A disk counts as a success only if
+ * the write and the read succeeded and every record was readable. The phase needs a success on
+ * a majority of the disks.
  */
 #include <string.h>
 
 #include "state.h"
 
 /*
- * Each generation of a node has its own range of ballot sequence numbers. A lost generation
- * number is replaced by the Unix time in seconds, so 2^32 generations last until the year 2106.
+ * A node's generation number increases each time the node joins, and each generation has its
+ * own range of ballot sequence numbers. If the generation number on disk is unreadable, the
+ * node uses the Unix time in seconds instead. That value stays below the limit of 2^32
+ * generations until the year 2106.
  */
 #define SEQUENCE_BASE (1ull << 60)
 #define SEQUENCE_SPAN (1ull << 28)
@@ -65,11 +68,13 @@ bool rf_ballot_recover(struct rf_core *c, struct volume *v, const uint8_t *recor
 }
 
 /*
- * Choose the ballot sequence numbers of a new incarnation. The copy with the highest number is
- * the valid one (rule NEWEST), so the new numbers must also exceed old ballots that this node
- * could not read. They are therefore derived from the generation, which is unique and is
- * durable on a majority before the node votes. SEQUENCE_BASE is above the numbers that earlier
- * releases used.
+ * Choose the first sequence number for the Paxos ballot records of a new daemon run.
+ *
+ * If the disks hold different copies of a ballot, the highest sequence number wins (rule
+ * NEWEST). The new numbers must therefore also exceed old copies that this node could not read.
+ * To ensure this, they are derived from the node's generation number, which is unique and is
+ * durable on a majority of the disks before the node votes. SEQUENCE_BASE is above the numbers
+ * that earlier software versions used.
  */
 void rf_ballot_begin_incarnation(struct rf_core *c, struct volume *v, bool is_lost)
 {
@@ -134,14 +139,20 @@ static void start_phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 	if (v->ballot.record.instance == epoch && v->ballot.record.mbal > seen)
 		seen = v->ballot.record.mbal;
 	if (v->ballot.record.instance != epoch || !RF_RULE(KEEP_VALUE, true)) {
-		/* A ballot keeps its proposed value only within one epoch. */
+		/*
+		 * Reset the Paxos ballot for a new epoch, because a proposed owner is valid for
+		 * only one epoch.
+		 */
 		rf_assert(v->ballot.record.instance <= epoch);
 		v->ballot.record =
 			(struct rf_ballot){.seq = v->ballot.record.seq,
 					   .instance = epoch,
 					   .opened_epoch = v->ballot.record.opened_epoch};
 	}
-	/* The ballot declares which fence this node uses (rule SAME_POINT). */
+	/*
+	 * Record this node's fence in its Paxos ballot, where the next leader reads it (rule
+	 * SAME_POINT).
+	 */
 	v->ballot.record.fence = v->local.fence.id;
 	s->number = next_ballot_number(c, seen);
 	rf_assert(s->number > v->ballot.record.mbal || !RF_RULE(BALLOT_UNIQUE, true));
@@ -179,7 +190,7 @@ static void handle_epoch_decided(struct rf_core *c, struct volume *v)
 
 	rf_assert(v->ballot.step.phase == PHASE_TWO &&
 		  v->ballot.record.bal == v->ballot.step.number);
-	/* The decoder has checked this. */
+	/* The ballot decoder has already rejected invalid node IDs and incarnations. */
 	rf_assert(node >= 1 && node <= c->nodes && incarnation);
 	v->ballot.step.phase = PHASE_NONE;
 	rf_emit_decision(c, v, RF_DECISION_DECIDED, node, v->ballot.record.instance,
@@ -190,8 +201,8 @@ static void handle_epoch_decided(struct rf_core *c, struct volume *v)
 		return;
 	}
 	/*
-	 * The other node owns this epoch even if it has failed. If it sends no heartbeats, this
-	 * node will campaign for the next epoch.
+	 * Paxos chose another node as the owner of this epoch, although that node may have
+	 * failed. If the owner sends no heartbeats, this node will campaign for the next epoch.
 	 */
 	rf_detector_on_adopted_owner(c, v);
 	rf_campaign_abandon(c, v, 0);
@@ -238,7 +249,10 @@ static void handle_phase_done(struct rf_core *c, struct volume *v)
 	if (v->ballot.step.phase == PHASE_TWO) {
 		handle_epoch_decided(c, v);
 	} else if (rf_campaign_is_early(c, v)) {
-		/* The wait for the previous leader does not count as claim time. */
+		/*
+		 * Restart the campaign timers, so that they exclude the time spent waiting for
+		 * the previous leader to release its epoch.
+		 */
 		v->ballot.step.began_ns = c->now;
 		rf_campaign_on_waiting(c, v);
 		if (!RF_RULE(AWAIT_RELEASE, !rf_is_leaderless(c, v)))
@@ -277,7 +291,10 @@ void rf_ballot_on_written(struct rf_core *c, struct volume *v, const struct disk
 			    op->tag == v->io.ballot.version;
 	enum ballot_result found;
 
-	/* Later reads count only on disks that hold the phase 2 ballot (rule PHASE2_DISKS). */
+	/*
+	 * Remember the disks on which the ballot of Paxos phase 2 is durable. The new leader
+	 * later accepts reads only from these disks (rule PHASE2_DISKS).
+	 */
 	if (op->wrote && is_phase_two)
 		v->ballot.phase2_disks |= DISK_BIT(op->disk);
 	if (region)
@@ -353,8 +370,8 @@ void rf_ballot_advance(struct rf_core *c, struct volume *v)
 {
 	run_ballot(c, v);
 	/*
-	 * Write the ballot after the phase has advanced, so that disks that were busy receive
-	 * the newest version.
+	 * Write the ballot record only after the switch to the next Paxos phase, so that a disk
+	 * that was still busy with an earlier write receives the newest version.
 	 */
 	if (!RF_RULE(LATER_STOP, is_instance_decided(v)))
 		rf_push(c, v, OP_BALLOT);

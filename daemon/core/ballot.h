@@ -12,11 +12,16 @@ enum ballot_phase { PHASE_NONE = 0, PHASE_ONE, PHASE_TWO };
 
 struct ballot_step {
 	enum ballot_phase phase;
-	uint64_t id;     /* Version of the ballot record that this phase writes. */
-	uint64_t number; /* Ballot number of this attempt. */
-	/* Bitmaps of the disks on which this phase has succeeded or failed. */
+	uint64_t id;     /* Version of the ballot record that the current Paxos phase writes. */
+	uint64_t number; /* Paxos ballot number of the current attempt to claim the epoch. */
+	/*
+	 * Bitmaps of the quorum disks on which the current Paxos phase has succeeded or failed.
+	 */
 	uint8_t done, failed;
-	/* The ballot with the highest `bal` read in phase 1. Phase 2 adopts its value. */
+	/*
+	 * Of the ballots read in Paxos phase 1, this one has the highest accepted ballot number
+	 * (`bal`). Phase 2 must propose the same owner.
+	 */
 	struct rf_ballot best;
 	/* Highest ballot number that another node has started for this epoch. */
 	uint64_t highest_mbal;
@@ -28,7 +33,8 @@ struct ballot {
 	/* The ballot record is not readable on a majority of the disks (rule PROMISE_LOST). */
 	bool is_lost;
 	struct ballot_step step;
-	uint8_t phase2_disks; /* Bitmap of the disks on which the phase 2 write is durable. */
+	/* Bitmap of the quorum disks on which the ballot of Paxos phase 2 is durable. */
+	uint8_t phase2_disks;
 };
 
 /*

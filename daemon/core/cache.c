@@ -96,7 +96,8 @@ void rf_cache_set_deadline(struct rf_core *c, const struct volume *v)
 	if (!RF_RULE(CACHE_DEADLINE, v->local.has_cache && rf_lease_is_unenforced(v)))
 		return;
 	if (v->role == RF_ROLE_CLOSING && is_flush_current(v))
-		return; /* The final flush of this leadership has already been requested. */
+		return; /* The last page cache flush of this leadership has already been
+			   requested, so no deadline is needed. */
 	e = rf_emit(c, RF_DO_FLUSH);
 	e->fence.volume = v->number;
 	e->fence.epoch = v->leadership.epoch;

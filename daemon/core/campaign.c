@@ -10,8 +10,9 @@
 #include "state.h"
 
 /*
- * Return the epoch to claim (rule NEXT_EPOCH). No ballot is more than one epoch ahead of the
- * decided epoch, because a ballot proves that the epoch before it was decided.
+ * Return the epoch that this node should claim next (rule NEXT_EPOCH). No Paxos ballot on disk
+ * can be for a later epoch, because a ballot for epoch N proves that epoch N - 1 already has an
+ * owner.
  */
 static uint64_t get_next_epoch(const struct volume *v)
 {
@@ -87,7 +88,7 @@ static bool has_voted_for_other(const struct rf_core *c, const struct volume *v,
 static bool must_refuse_prevote(const struct rf_core *c, const struct volume *v,
 				const struct prevote_request *r)
 {
-	/* The candidate asks for an epoch that is already decided. */
+	/* Refuse the vote, because the epoch that the candidate wants already has an owner. */
 	if (r->epoch <= v->claim.epoch)
 		return true;
 	/*
@@ -103,9 +104,9 @@ static bool must_refuse_prevote(const struct rf_core *c, const struct volume *v,
 	if (RF_RULE(ONE_VOTE, has_voted_for_other(c, v, r->candidate, r->epoch)))
 		return true;
 	/*
-	 * Refuse a candidate that receives heartbeats from fewer nodes than this node, if this
-	 * node could lead instead. Skip the comparison while the leader still appears alive,
-	 * because this node's count then includes the failed leader.
+	 * Refuse the vote if this node could lead and receives heartbeats from more nodes than
+	 * the candidate does. Compare the counts only after this node also suspects the leader.
+	 * Until then, this node's count includes the failed leader and is too high.
 	 */
 	return r->heard_nodes < count_heard_nodes(c) && may_campaign(c, v) &&
 	       rf_is_leaderless(c, v);
@@ -176,8 +177,8 @@ static void process_prevote(struct rf_core *c, struct volume *v)
 	yield_to_better_candidate(c, v);
 	if (must_refuse_prevote(c, v, r)) {
 		/*
-		 * Every node has to process a refusal, so send one only if it informs the
-		 * candidate of a later epoch.
+		 * Send a negative vote only if the candidate needs to learn of a later epoch,
+		 * because every node has to process each such datagram.
 		 */
 		if (r->epoch <= v->claim.epoch)
 			send_vote(c, v, r, false);
@@ -185,9 +186,9 @@ static void process_prevote(struct rf_core *c, struct volume *v)
 		return;
 	}
 	/*
-	 * Never vote against a leader that appears alive (rule STEADY). Keep the request for
-	 * one heartbeat interval, because this node's own suspect timeout may be about to
-	 * expire.
+	 * Do not vote for a candidate while the current leader appears alive (rule STEADY).
+	 * Keep the candidate's request for one heartbeat interval, because this node may be
+	 * about to suspect the leader too.
 	 */
 	if (RF_RULE(STEADY, !rf_is_leaderless(c, v))) {
 		if (c->now >= r->until_ns)
@@ -251,7 +252,10 @@ void rf_campaign_on_released(struct rf_core *c, struct volume *v, uint32_t from,
 	}
 	if (epoch != v->claim.epoch || v->claim.owner != from)
 		return;
-	/* The datagram is only a hint. The ballot still checks the disks. */
+	/*
+	 * Treat the leader's "epoch released" datagram only as a reason to campaign. The Paxos
+	 * ballot still checks the quorum disks.
+	 */
 	rf_claim_on_released(v);
 	if (to == c->me)
 		accept_handover(c, v);
@@ -272,8 +276,8 @@ void rf_campaign_check_handover(struct rf_core *c, struct volume *v)
 }
 
 /*
- * The nomination is a vote with round 0. No campaign uses that round, so earlier releases
- * ignore it.
+ * The leader nominates its handover target by sending a vote with round number 0. No election
+ * uses that round number, so earlier software versions ignore the datagram.
  */
 void rf_campaign_nominate(struct rf_core *c, struct volume *v)
 {
@@ -286,9 +290,9 @@ void rf_campaign_nominate(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Start an early claim after the leader has nominated this node for a handover. If the leader
- * takes longer than a lease to close, the claim is abandoned, and the leader's release datagram
- * starts it again.
+ * Start claiming the next epoch early, because the leader has nominated this node as its
+ * handover target. If the leader needs more than one lease time to stop, this node abandons the
+ * claim. It claims again when the leader reports that it has released its epoch.
  */
 static void handle_nomination(struct rf_core *c, struct volume *v, uint32_t from,
 			      uint64_t epoch)
@@ -362,8 +366,8 @@ void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns)
 }
 
 /*
- * Return true if a live node is unreachable over the network, so that votes must be exchanged
- * through the slots.
+ * Return true if a live node is unreachable over the network. Votes must then be exchanged
+ * through the nodes' slots on the quorum disks.
  */
 static bool needs_slot_votes(const struct rf_core *c)
 {
@@ -375,8 +379,8 @@ static bool needs_slot_votes(const struct rf_core *c)
 
 /*
  * Return how long this node delays its campaign so that better candidates can start first. Each
- * rank adds a quarter of a heartbeat interval, or three intervals if votes go through the
- * slots.
+ * better candidate adds a quarter of a heartbeat interval, or three intervals if votes are
+ * exchanged through the quorum disks.
  */
 static uint64_t get_rank_delay_ns(struct rf_core *c, const struct volume *v)
 {
@@ -417,8 +421,9 @@ static bool is_quorum_unreachable(const struct rf_core *c)
 }
 
 /*
- * Return true if the quorum is unreachable and another volume is already campaigning. Hundreds
- * of hopeless campaigns would waste CPU time in a real-time process.
+ * Return true if too few voters are reachable and this node is already campaigning for another
+ * volume. Hundreds of campaigns that cannot succeed would waste CPU time in a real-time
+ * process.
  */
 static bool is_other_volume_probing(const struct rf_core *c, const struct volume *v)
 {
@@ -433,8 +438,9 @@ static void start_campaign(struct rf_core *c, struct volume *v)
 
 	if (has_voted_for_other(c, v, c->me, get_next_epoch(v))) {
 		/*
-		 * Wait until the vote for the other candidate expires. Add the rank delay,
-		 * because otherwise all voters would start at the same time in every round.
+		 * This node has voted for another candidate, so it postpones its own campaign
+		 * until that vote expires. The delay for this node's rank is added so that the
+		 * voters do not all start at the same time.
 		 */
 		campaign->start_ns = v->vote.until_ns + get_rank_delay_ns(c, v);
 		return;
@@ -447,7 +453,10 @@ static void start_campaign(struct rf_core *c, struct volume *v)
 		v->handover.from = 0;
 	rf_leadership_on_campaign(c, v);
 	campaign->epoch = get_next_epoch(v);
-	/* Skip round 0 on wraparound, because in a slot it means that there is no request. */
+	/*
+	 * Skip 0 when the election round number wraps around, because round 0 in a node's slot
+	 * means that the node requests no votes.
+	 */
 	campaign->round += campaign->round == UINT32_MAX ? 2 : 1;
 	campaign->read_done = 0;
 	campaign->until_ns = c->now + (via_slots ? 6 : 2) * c->hb_ns;
@@ -468,8 +477,8 @@ static void start_campaign(struct rf_core *c, struct volume *v)
 	if (via_slots)
 		rf_slot_mark_dirty(c);
 	/*
-	 * Read the other slots now, so that the quorum does not include a node that has just
-	 * left cleanly.
+	 * Read the other nodes' slots from the quorum disks, so that a node that has just left
+	 * cleanly is not counted as a voter.
 	 */
 	if (c->super.quorum == RF_QUORUM_SURVIVORS)
 		rf_each_other (c, j)
@@ -497,14 +506,17 @@ static void run_campaign(struct rf_core *c, struct volume *v)
 		return;
 	}
 	/*
-	 * Repeat the request, because it may have been lost or may have reached a node that had
-	 * only just joined.
+	 * Send the prevote request again, because the datagram may have been lost or may have
+	 * reached a node that had only just joined.
 	 */
 	if (RF_RULE(PREVOTE_RETRY, !won && c->now >= campaign->resend_ns))
 		send_prevote(c, v);
 	if (!rf_is_majority(c, campaign->read_done) || !won)
 		return;
-	/* If the disks showed a later epoch, the votes are for the wrong epoch. Start again. */
+	/*
+	 * Restart the campaign if the quorum disks have shown a later epoch, because the
+	 * collected votes are for an outdated epoch.
+	 */
 	if (campaign->epoch != get_next_epoch(v)) {
 		rf_campaign_abandon(c, v, c->hb_ns / 8);
 		return;
@@ -519,8 +531,8 @@ static void schedule_campaign(struct rf_core *c, struct volume *v)
 	struct campaign *campaign = &v->campaign;
 
 	/*
-	 * Once another node has led for ten suspect timeouts, forget this node's failed
-	 * promotions.
+	 * Reset the count of this node's failed attempts to become leader once another node has
+	 * led for ten suspect timeouts.
 	 */
 	if (!rf_is_leaderless(c, v) && v->detector.leader &&
 	    c->now - v->detector.leader_since_ns >= 10 * c->suspect_ns)
@@ -532,7 +544,8 @@ static void schedule_campaign(struct rf_core *c, struct volume *v)
 		return;
 	}
 	/*
-	 * A node that has just joined needs the other nodes' heartbeats to determine its rank.
+	 * A node that has just joined delays its campaign, because it needs the other nodes'
+	 * heartbeats to determine which candidate should go first.
 	 */
 	if (!campaign->start_ns && c->now < c->join.joined_ns + 2 * c->hb_ns)
 		return;

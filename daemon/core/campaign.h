@@ -20,8 +20,9 @@ struct campaign {
 	/* The leader has handed the volume to this node, which therefore needs no prevotes. */
 	bool is_handover_target;
 	/*
-	 * During a handover, the claim for early_epoch waits before phase 2 until the previous
-	 * leader has closed, but not beyond early_until_ns.
+	 * During a handover, this node pauses its claim for early_epoch between Paxos phases 1
+	 * and 2 until the previous leader has stopped. The pause ends at early_until_ns at the
+	 * latest.
 	 */
 	uint64_t early_epoch, early_until_ns;
 };
@@ -46,9 +47,12 @@ struct handover {
 	/* The last epoch whose owner handed the volume to this node; 0 = none. */
 	uint64_t epoch;
 	uint32_t from; /* ID of the node that handed the volume over; 0 = none. */
-	/* An epoch that was released to this node but not yet read from a disk; 0 = none. */
+	/*
+	 * An epoch that the leader has handed over to this node by datagram, but that this node
+	 * has not yet read from a quorum disk; 0 = none.
+	 */
 	uint64_t early_epoch;
-	uint32_t early_from; /* ID of the node that released early_epoch. */
+	uint32_t early_from; /* ID of the leader that gave up early_epoch. */
 };
 
 /*
@@ -66,7 +70,10 @@ void rf_campaign_on_vote(struct rf_core *c, struct volume *v, uint32_t from, boo
 /* Handle a datagram in which a leader releases its epoch. `to` is the handover target, or 0. */
 void rf_campaign_on_released(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch,
 			     uint32_t to);
-/* Accept a handover whose datagram arrived before the disks showed its epoch. */
+/*
+ * Accept a pending handover once the quorum disks show the epoch that the handover datagram
+ * named.
+ */
 void rf_campaign_check_handover(struct rf_core *c, struct volume *v);
 /*
  * Send an unsolicited vote to the handover target, so that it can start its ballot early (rule
@@ -74,8 +81,8 @@ void rf_campaign_check_handover(struct rf_core *c, struct volume *v);
  */
 void rf_campaign_nominate(struct rf_core *c, struct volume *v);
 /*
- * Return true if this node is a handover target that is claiming the next epoch while the
- * leader is still closing.
+ * Return true if this node is a handover target and is already claiming the next epoch while
+ * the current leader is still stopping.
  */
 bool rf_campaign_is_early(const struct rf_core *c, const struct volume *v);
 /*

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Exports the core's state for a restart, and builds the slot records that the state holder
- * process writes (see checkpoint.h).
+ * Saves the protocol state in a checkpoint, so that a restarted daemon can continue. Also
+ * builds this node's slot record for the state holder process, which writes it to the quorum
+ * disks while no daemon runs (see checkpoint.h).
  */
 #include <string.h>
 
 #include "state.h"
 
 /*
- * Return true if this step has queued a hook for the volume. The checkpoint is stored before
- * the step's effects are applied, so a crash could prevent that hook from running.
+ * Return true if the current event has queued a hook for the volume. The daemon stores the
+ * checkpoint before it starts queued hooks, so after a crash that hook may never have run.
  */
 static bool is_hook_queued(const struct rf_core *c, const struct volume *v)
 {
@@ -52,8 +53,9 @@ bool rf_core_checkpoint(const struct rf_core *c, struct rf_core_checkpoint *chec
 	*checkpoint = (struct rf_core_checkpoint){
 		.incarnation = c->incarnation,
 		/*
-		 * Faults that last until the daemon is restarted require a new incarnation, so
-		 * they prevent a resume.
+		 * A disk rollback, a failed drain or a stop request is cleared only when the
+		 * node joins again. The next daemon must therefore not resume from this
+		 * checkpoint.
 		 */
 		.resumable = !c->admin.is_halted && !c->admin.is_leaving &&
 			     !c->admin.is_stopped && !c->rollback.disks &&
@@ -103,9 +105,11 @@ struct rf_slot rf_checkpoint_decode_slot(const struct rf_core_checkpoint *checkp
 }
 
 /*
- * The slot must not be overwritten if it belongs to another incarnation or area, or if it is
- * evidence of a rollback. A slot write with an unknown result may still reach the disk later
- * (rule FAILED_WRITE_BUSY), so such a disk is writable only if it already holds that write.
+ * This node's slot on a quorum disk must not be overwritten if another daemon run or another
+ * quorum area wrote it, or if it proves that the disk was rolled back.
+ *
+ * A slot write with an unknown result may still reach the disk later (rule FAILED_WRITE_BUSY).
+ * Such a disk may be written only if it already contains the result of that write.
  */
 bool rf_checkpoint_can_write_slot(const struct rf_core_checkpoint *checkpoint,
 				  const struct rf_super *super, uint32_t node, uint32_t disk,
@@ -152,15 +156,18 @@ bool rf_checkpoint_release_slot(struct rf_core_checkpoint *checkpoint,
 {
 	struct rf_slot s = make_next_slot(checkpoint, super, node, unix_ns);
 
-	/* A slot must not be freed while a write is in flight (rule FREE_IDLE). */
+	/*
+	 * Do not mark the node's slot as free while a write to a quorum disk is in flight (rule
+	 * FREE_IDLE).
+	 */
 	if (checkpoint->slot_in_flight || checkpoint->other_in_flight)
 		return false;
 	for (uint32_t v = 0; v < super->volumes; v++)
 		if (RF_RULE(HOLDER_DRAINS, checkpoint->volume[v].open))
 			return false;
 	/*
-	 * After a crash, the slot stays joined so that the other nodes report this node as
-	 * missing.
+	 * After a daemon crash, the node's slot keeps the state "joined", so that the other
+	 * nodes report this node as missing.
 	 */
 	s.state = died ? RF_SLOT_JOINED : RF_SLOT_FREE;
 	s.health = (s.health & ~RF_HEALTH_RESTARTING) | (died ? RF_HEALTH_DIED : 0);

@@ -29,10 +29,13 @@ static inline struct rf_checkpoint_ballot rf_checkpoint_pack_ballot(const struct
 }
 
 struct rf_checkpoint_volume {
-	uint64_t epoch;       /* The last epoch that this incarnation owned. */
-	uint64_t deadline_ns; /* Deadline of the lease for that epoch. */
+	uint64_t epoch;       /* The last epoch that this node has owned since it joined. */
+	uint64_t deadline_ns; /* Time at which the lease of this node's last epoch expires. */
 	uint64_t sector_seq, state_seq;
-	/* Versions of the last attempted and the last committed state write. */
+	/*
+	 * Version numbers of the last attempted and the last successful commit of the volume's
+	 * state.
+	 */
 	uint64_t state_attempted, state_committed;
 	struct rf_checkpoint_ballot ballot;
 	struct rf_history history;
@@ -45,7 +48,8 @@ struct rf_checkpoint_volume {
 };
 
 struct rf_core_checkpoint {
-	uint64_t incarnation; /* The node's incarnation; 0 = the node has not joined. */
+	/* Random ID of this daemon run (incarnation); 0 = the node has not joined. */
+	uint64_t incarnation;
 	bool resumable;
 	/*
 	 * Bitmaps of the disks on which a write of the slot, or of any other record, may still
@@ -54,7 +58,10 @@ struct rf_core_checkpoint {
 	uint8_t slot_in_flight, other_in_flight;
 	/* Sequence number of the slot that is durable on each disk. */
 	uint64_t durable[RF_DISKS_MAX];
-	/* These values were in the node's slot when this incarnation joined. */
+	/*
+	 * These values identify the previous daemon run. They were read from the node's slot on
+	 * the quorum disks when the node joined.
+	 */
 	uint64_t old_incarnation, old_seq, old_generation;
 	/* The newest encoded slot record, which may not be on disk yet. */
 	uint8_t slot[RF_RECORD_BYTES];
@@ -90,8 +97,8 @@ uint64_t rf_checkpoint_deadline_ns(const struct rf_core_checkpoint *checkpoint,
 bool rf_checkpoint_is_quiescent(const struct rf_core_checkpoint *checkpoint, bool completed);
 
 /*
- * The state holder process calls the following functions once the old daemon's writes have
- * completed.
+ * The state holder process keeps the checkpoint while no daemon runs. It calls the following
+ * functions after the old daemon's disk writes have completed.
  */
 
 /*

@@ -9,8 +9,8 @@ void rf_claim_init(const struct rf_core *c, struct volume *v)
 {
 	v->claim.floor = c->cfg.seen_epochs[v->number];
 	/*
-	 * A single read that shows an older epoch than this host saw before startup proves a
-	 * rollback.
+	 * At startup, one read is enough to detect a rollback of the quorum disks, because no
+	 * read can predate the epoch that this host saw before it started.
 	 */
 	v->claim.stale_reads = 1;
 	v->claim.read_since_ns = c->now;
@@ -28,8 +28,8 @@ void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch,
 }
 
 /*
- * A frozen area is skipped because the new area may never receive this epoch, and would then
- * appear to be rolled back (rule FLOOR).
+ * Skip an old quorum area that is frozen for a migration. An epoch learned here might never be
+ * copied to the new area, which would then appear to be rolled back (rule FLOOR).
  */
 void rf_claim_learn_own_ballot(struct rf_core *c, struct volume *v)
 {
@@ -141,9 +141,10 @@ bool rf_claim_is_readable(const struct rf_core *c, const struct volume *v)
 }
 
 /*
- * Return true if the disks contain evidence of `epoch`. An epoch that was decided but never
- * announced has a ballot with a value. A ballot without a value is not evidence, because it can
- * also come from an old copy or from a new attempt at that epoch.
+ * Return true if the quorum disks prove that `epoch` was reached. If the owner of an epoch
+ * never wrote the epoch sector, the proof is a Paxos ballot that proposes an owner. A ballot
+ * without a proposal proves nothing, because it can also come from an old disk copy or from a
+ * new attempt at that epoch.
  */
 bool rf_claim_knows_epoch(const struct volume *v, uint64_t epoch)
 {
@@ -152,9 +153,10 @@ bool rf_claim_knows_epoch(const struct volume *v, uint64_t epoch)
 }
 
 /*
- * Check that a majority of the disks is not older than the highest epoch that this host has
- * seen (rule FLOOR). Epochs never decrease, so older disks were rolled back or hold another
- * area. A claim on such disks could assign an epoch twice, or waste one epoch after another.
+ * Check that a majority of the quorum disks shows at least the highest epoch that this host has
+ * ever seen (rule FLOOR). Epochs never decrease, so disks with a lower epoch were rolled back
+ * or contain another quorum area. An election on such disks could assign an epoch twice, or
+ * consume epochs without ever producing a leader.
  */
 static void check_epoch_floor(struct rf_core *c, struct volume *v)
 {
@@ -162,7 +164,11 @@ static void check_epoch_floor(struct rf_core *c, struct volume *v)
 		v->claim.stale_reads = 0;
 		return;
 	}
-	if (v->claim.unreadable) { /* The unreadable record may hold the missing epoch. */
+	/*
+	 * Do not report a rollback yet, because the unreadable record may contain the expected
+	 * epoch. Read the region again.
+	 */
+	if (v->claim.unreadable) {
 		rf_claim_request_read(c, v);
 		return;
 	}
@@ -218,8 +224,8 @@ void rf_claim_advance(struct rf_core *c, struct volume *v)
 		return;
 	}
 	/*
-	 * Read immediately after the request, and then once per heartbeat until a majority has
-	 * answered.
+	 * Read the claim region as soon as a read is requested. Repeat the read once per
+	 * heartbeat until a majority of the disks has answered.
 	 */
 	if (v->claim.read_since_ns != c->now && c->now < c->heartbeat.next_ns)
 		return;

@@ -19,13 +19,13 @@ struct claim {
 	uint32_t last_cause; /* Why the previous leadership ended (RF_CAUSE_*); 0 = unknown. */
 	uint64_t instance;   /* Highest Paxos instance (epoch) in any ballot. */
 	/*
-	 * Highest epoch seen by the fence or by an earlier incarnation. The disks must not be
-	 * older.
+	 * Highest epoch that the fence or an earlier daemon run on this host has seen. A lower
+	 * epoch on the quorum disks indicates a rollback.
 	 */
 	uint64_t floor;
 	/*
-	 * Number of reads that showed an epoch below the floor. At 2, the disks count as rolled
-	 * back.
+	 * Number of disk reads that showed a lower epoch than this host has already seen
+	 * (`floor`). At 2, the disks count as rolled back.
 	 */
 	uint8_t stale_reads;
 	/* Bitmap of the disks whose claim region has an unreadable record. */
@@ -53,7 +53,7 @@ void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch,
  */
 void rf_claim_learn_own_ballot(struct rf_core *c, struct volume *v);
 void rf_claim_on_released(struct volume *v);
-/* Record that this node has finished closing its leadership. */
+/* Record that this node has finished giving up its leadership of the volume. */
 void rf_claim_on_closed(struct volume *v);
 /* Record that the fence has seen `epoch`, and check that the disks know it (rule FLOOR). */
 void rf_claim_raise_floor(struct rf_core *c, struct volume *v, uint64_t epoch);

@@ -55,8 +55,9 @@ static void write_state_to_disk(struct rf_core *c, struct volume *v, uint32_t di
 	rf_assert(commit->writing && !(commit->submitted & DISK_BIT(disk)));
 	rf_assert(io.data_len <= rf_geo_half_bytes(&c->super));
 	/*
-	 * The write fails on a disk that is busy, or that already holds a newer state of this
-	 * node because the other disks were rolled back.
+	 * Count the state write as failed on this disk if an earlier write is still in flight
+	 * there. It also fails if the disk already contains a newer state from this node, which
+	 * means that the other disks were rolled back.
 	 */
 	if (!is_newer_stamp((struct state_stamp){v->leadership.epoch, commit->version},
 			    commit->own[disk][!half]) ||
@@ -69,8 +70,9 @@ static void write_state_to_disk(struct rf_core *c, struct volume *v, uint32_t di
 }
 
 /*
- * Submit the state write once to each disk. If this node's halves on a disk are still unknown,
- * read them first.
+ * Submit the write of the volume's state once to each quorum disk. The state record has two
+ * halves that are written alternately. If this node does not know which half is older on a
+ * disk, it reads both first.
  */
 static void submit_state_writes(struct rf_core *c, struct volume *v)
 {
@@ -120,7 +122,8 @@ void rf_commit_on_written(struct rf_core *c, struct volume *v, const struct disk
 	rf_assert(v->role >= RF_ROLE_LOADING && v->role <= RF_ROLE_ACTIVE);
 	verdict = rf_claim_evaluate(c, v, op, region, v->leadership.epoch);
 	if (!commit->writing)
-		return; /* The read revealed a rollback, which has ended the leadership. */
+		return; /* Stop here, because the read showed that the disks were rolled back
+			   and this node has given up the leadership. */
 	if (RF_RULE(COMMIT_CHECK, verdict == RF_CLAIM_SUPERSEDED))
 		rf_leadership_on_superseded(c, v);
 	else if (verdict == RF_CLAIM_UNREADABLE)
@@ -204,8 +207,8 @@ static void adopt_half_if_newer(struct rf_core *c, struct volume *v, uint32_t no
 }
 
 /*
- * Remember which state versions this node's two halves hold on a disk, before the first write
- * to that disk.
+ * Record which versions the two halves of this node's state record contain on one disk. The
+ * first write to that disk needs them to overwrite the older half.
  */
 static void record_own_halves(struct rf_core *c, struct volume *v, uint32_t disk,
 			      const uint8_t *halves)
@@ -276,8 +279,9 @@ void rf_commit_on_read(struct rf_core *c, struct volume *v, const struct disk_op
 static void read_states(struct rf_core *c, struct volume *v)
 {
 	/*
-	 * Read only from disks that hold this node's ballot. If an older leader writes to such
-	 * a disk later, it sees the ballot and does not acknowledge its write.
+	 * Load the state only from disks on which this node's Paxos ballot is durable. If an
+	 * older leader commits to such a disk later, it reads that ballot and reports its
+	 * commit as failed.
 	 */
 	uint8_t skipped_disks =
 		RF_RULE(STATES_DISKS, true) ? (uint8_t)~v->ballot.phase2_disks : 0;
@@ -307,8 +311,9 @@ static void finish_loading(struct rf_core *c, struct volume *v)
 	}
 #endif
 	/*
-	 * Rewrite the state even if none was ever committed. Otherwise a delayed write of an
-	 * older leader could appear under the next leader.
+	 * Write the loaded state back under the new epoch, even if the state is empty.
+	 * Otherwise the next leader could load a delayed write of an older leader that this
+	 * leader never saw.
 	 */
 	write_state(c, v);
 }
@@ -332,7 +337,8 @@ static void finish_commit(struct rf_core *c, struct volume *v)
 	enum rf_quorum_result verdict = rf_disk_quorum_result(c, commit->done, commit->failed);
 
 	if (verdict == RF_QUORUM_PENDING)
-		return; /* Every write completes or times out, so this wait is bounded. */
+		return; /* Keep waiting for the remaining disks. The wait is bounded, because
+			   every write completes or times out. */
 	commit->writing = false;
 	if (verdict == RF_QUORUM_REACHED) {
 		commit->committed = commit->version;
@@ -342,7 +348,10 @@ static void finish_commit(struct rf_core *c, struct volume *v)
 		if (!commit->is_put)
 			rf_leadership_on_loaded(c, v);
 	} else if (commit->is_put) {
-		/* A later leader may still find this write, so its version is never reused. */
+		/*
+		 * The failed commit may still have reached a disk, where a later leader can
+		 * find it. Its version number is therefore never reused.
+		 */
 		reject_commit(c, v);
 	} else {
 		rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);

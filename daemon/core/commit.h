@@ -16,7 +16,10 @@ struct commit {
 	bool loading, writing, is_put;
 	/* Bitmaps of the disks on which the current load or write has succeeded or failed. */
 	uint8_t done, failed;
-	/* Bitmap of the disks from which this node's two state halves have been read. */
+	/*
+	 * Bitmap of the disks from which both halves of this node's state record have been
+	 * read.
+	 */
 	uint8_t known;
 	/* Bitmap of the disks to which the pending write was submitted. */
 	uint8_t submitted;
@@ -26,7 +29,10 @@ struct commit {
 	uint64_t committed; /* Version of the last committed write. */
 	/* Epoch and version of the newest state found while loading. */
 	struct state_stamp best;
-	/* The state that is durable in this node's two halves on each disk; 0 = none. */
+	/*
+	 * For each disk, the epoch and version that are durable in each half of this node's
+	 * state record; 0 = none.
+	 */
 	struct state_stamp own[RF_DISKS_MAX][2];
 	uint32_t length; /* Number of valid bytes in `payload`. */
 	/* Buffer for the state's data, with a capacity of rf_geo_payload_bytes(). */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements the entry point of the core. rf_core_step() passes an event to the responsible
- * module, lets every module advance, and returns the effects. core.h describes the contract.
+ * Implements the entry point of the protocol core. rf_core_step() passes one event to the
+ * responsible module, lets every module advance, and returns the actions (effects) that the
+ * caller must perform. core.h describes the contract.
  */
 #include "state.h"
 
@@ -15,7 +16,10 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 	rf_assert(!e->fence.ruling_epoch || e->fence.result == RF_FENCE_STALE);
 	rf_claim_raise_floor(c, v, e->fence.ruling_epoch);
 	switch (e->fence.verb) {
-	/* The gate closed by itself. The result STALE means that a newer epoch exists. */
+	/*
+	 * The fencer reports that the gate has closed without a request from the daemon. The
+	 * result STALE means that a newer epoch exists.
+	 */
 	case 0:
 		if (e->fence.epoch == v->leadership.epoch && rf_lease_is_active(v)) {
 			rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, 0, e->fence.result);
@@ -115,9 +119,9 @@ static void advance_volume(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Return true if this step must process every volume, because a timer has expired or a
- * condition affects all volumes. Otherwise an event advances only its own volume, so that the
- * cost of a heartbeat does not grow with the square of the number of volumes.
+ * Return true if the current event requires work on every volume, because a timer has expired
+ * or a condition affects all volumes. Other events advance only their own volume. This keeps
+ * the cost of a heartbeat from growing with the square of the number of volumes.
  */
 static bool must_advance_all_volumes(const struct rf_core *c)
 {
@@ -129,7 +133,10 @@ static bool must_advance_all_volumes(const struct rf_core *c)
 
 static void advance_core(struct rf_core *c)
 {
-	/* A node that is still joining can halt at once. A joined node frees its slot first. */
+	/*
+	 * A node that is still joining can halt at once. A node that has joined first marks its
+	 * slot on the quorum disks as free.
+	 */
 	if (c->admin.is_leaving && c->join.stage < JOIN_RESUME) {
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
 		return;

@@ -31,16 +31,21 @@ struct rf_core;
 struct rf_core_config {
 	/* Superblock of the first disk. The other disks have the same settings. */
 	struct rf_super super;
-	uint32_t node;        /* ID of this node. */
-	uint64_t incarnation; /* Random, nonzero number that identifies this incarnation. */
+	uint32_t node; /* ID of this node. */
+	/* Random, nonzero number that identifies this daemon run (incarnation). */
+	uint64_t incarnation;
 	/* Seed of the random generator, which is used for back-off and never for secrets. */
 	uint64_t seed;
-	/* Wall-clock time at startup, from which a lost sequence number is replaced. */
+	/*
+	 * Wall-clock time at startup. If a record on disk is unreadable, its next sequence
+	 * number is derived from this time.
+	 */
 	uint64_t unix_ns;
 	uint64_t now_ns; /* Boot clock at startup. */
 	/*
-	 * An earlier incarnation exited uncleanly since the host booted. If it crashed during
-	 * its first write, the slot still appears free although that write may be in flight.
+	 * A previous daemon on this host has exited uncleanly since the last boot. If it
+	 * crashed during its first write to the node's slot, the slot still appears free
+	 * although that write may be in flight.
 	 */
 	bool crashed;
 	uint8_t boot_id[RF_UUID_BYTES];
@@ -57,13 +62,13 @@ struct rf_core_config {
 	 */
 	uint64_t seen_epochs[RF_VOLUMES_MAX];
 	/*
-	 * Maximum time for which the state holder process waits for a restarted daemon; 0 =
-	 * there is no state holder.
+	 * Maximum time for which the state holder process keeps the checkpoint while it waits
+	 * for the daemon to restart; 0 = that process is not running.
 	 */
 	uint32_t restart_ms;
 	/*
-	 * Checkpoint to resume from, or NULL to join as a new incarnation. It must stay valid
-	 * until the core has resumed.
+	 * Saved state of the previous daemon to resume from, or NULL to join the cluster from
+	 * the beginning. The memory must stay valid until the core has resumed.
 	 */
 	const struct rf_core_checkpoint *checkpoint;
 	/* Leases that may still be running in the old quorum area after a migration. */
@@ -96,7 +101,11 @@ enum rf_admin {
 	RF_ADMIN_HANDOVER = 2, /* Hand `volume` over to `node`. */
 	RF_ADMIN_PAUSE = 3,
 	RF_ADMIN_RESUME = 4,
-	RF_ADMIN_SHUTDOWN = 5, /* Give up all volumes, free the slot, and then halt. */
+	/*
+	 * Give up all volumes, mark this node's slot on the quorum disks as free, and then
+	 * halt.
+	 */
+	RF_ADMIN_SHUTDOWN = 5,
 	/*
 	 * Commit `len` bytes of `data` as the state of `volume`. The core answers with
 	 * RF_DECISION_STATE_COMMITTED or RF_DECISION_STATE_REFUSED.
@@ -116,7 +125,7 @@ struct rf_event {
 	uint64_t unix_ns; /* Current wall-clock time for timestamps in records; 0 = unknown. */
 	union {
 		struct {
-			/* ID of the operation, from the RF_DO_IO effect. */
+			/* ID of the disk operation, as the core passed it in RF_DO_IO. */
 			uint32_t op;
 			/*
 			 * 0, or the first negative errno of the write and read. -ETIME reports
@@ -125,7 +134,10 @@ struct rf_event {
 			int32_t status;
 			/* The operation's write is durable, even if its read failed. */
 			bool wrote;
-			/* The `len` bytes that were read, valid only during this step. */
+			/*
+			 * The `len` bytes that were read. They need to stay valid only during
+			 * this call of rf_core_step().
+			 */
 			const uint8_t *data;
 			size_t len;
 		} io;
@@ -176,9 +188,15 @@ struct rf_event {
 		} link;
 		struct {
 			uint8_t new_area[RF_UUID_BYTES];
-			/* The answer to publish in this node's slot (enum rf_consent). */
+			/*
+			 * This node's answer to the proposed migration (enum rf_consent), which
+			 * it publishes in its slot on the quorum disks.
+			 */
 			uint8_t answer;
-			/* The migration is decided, so the node must freeze the old area. */
+			/*
+			 * The migration is final, so the node must block all further elections
+			 * and lease renewals in the old quorum area (freeze it).
+			 */
 			bool decided;
 		} change;
 		struct {
@@ -190,11 +208,14 @@ struct rf_event {
 			 * health flag.
 			 */
 			bool is_failing;
-			/* The fence that this node declares in its slot and ballot. */
+			/*
+			 * The fence that this node uses. The node publishes it on the quorum
+			 * disks, in its slot and its Paxos ballot.
+			 */
 			struct rf_fence fence;
 			/*
-			 * Maximum in-flight time that this node publishes in its slot (rule
-			 * HELD).
+			 * Longest time for which this host's kernel may delay a write. The node
+			 * publishes it in its slot on the quorum disks (rule HELD).
 			 */
 			uint16_t held_s;
 			/* The volume's data can pass through this host's page cache. */
@@ -205,7 +226,10 @@ struct rf_event {
 
 enum rf_effect_kind {
 	RF_DO_REVOKE = 1, /* Close and drain the fence. Report the result with RF_EV_FENCE. */
-	/* Stop this incarnation. The core has already requested the closing of all gates. */
+	/*
+	 * Stop this daemon run. The core has already requested the closing of the write gates
+	 * of all volumes.
+	 */
 	RF_DO_HALT,
 	RF_DO_IO,    /* Write to a quorum disk, read from it, or write and then read. */
 	RF_DO_EVICT, /* Abort the writes of older epochs at the array or NBD server. */
@@ -252,8 +276,8 @@ struct rf_effect {
 			uint64_t write_offset, read_offset;
 			uint32_t write_len, read_len;
 			/*
-			 * The first data_len bytes of the write, valid until the next step. The
-			 * caller pads them with zeros to write_len.
+			 * The first data_len bytes of the write, valid until the next call of
+			 * rf_core_step(). The caller pads them with zeros to write_len.
 			 */
 			const uint8_t *data;
 			uint32_t data_len;
@@ -282,21 +306,21 @@ struct rf_effect {
 		} hook;
 		struct {
 			uint32_t to; /* ID of the receiving node; 0 = all nodes. */
-			/* The encoded message, valid until the next step. */
+			/* The encoded message, valid until the next call of rf_core_step(). */
 			const uint8_t *data;
 			size_t len;
 			enum rf_exit_message exit_message;
 		} send; /* Arguments of RF_DO_SEND and RF_DO_EXIT_MESSAGE. */
 		struct {
-			uint32_t reason; /* Why the incarnation halted (RF_CAUSE_*). */
+			uint32_t reason; /* Why the node halted (RF_CAUSE_*). */
 		} halt;
 		struct rf_decision {
-			uint32_t code; /* Type of the decision (enum rf_decision_code). */
+			uint32_t code; /* Type of the log event (enum rf_decision_code). */
 			/*
 			 * Volume number, or RF_NO_VOLUME for a decision about the node or area.
 			 */
 			uint32_t volume;
-			/* ID of the node that the decision concerns; 0 = none. */
+			/* ID of the node that the log event concerns; 0 = none. */
 			uint32_t node;
 			uint64_t epoch;
 			/*
@@ -322,13 +346,16 @@ struct rf_effects {
 	/* Array supplied by the caller, with rf_core_effects_max() elements. */
 	struct rf_effect *effect;
 	/*
-	 * The only volume that this step may have changed, or RF_NO_VOLUME if it may have
-	 * changed any.
+	 * The only volume that this call of rf_core_step() may have changed, or RF_NO_VOLUME if
+	 * it may have changed any volume.
 	 */
 	uint32_t volume;
 };
 
-/* Return the memory size of a core in bytes, and the maximum number of effects of one step. */
+/*
+ * These functions return the memory size of a core in bytes, and the maximum number of actions
+ * (effects) that one call of rf_core_step() can return.
+ */
 size_t rf_core_bytes(const struct rf_core_config *config);
 uint32_t rf_core_effects_max(const struct rf_core_config *config);
 
@@ -368,17 +395,24 @@ bool rf_core_checkpoint(const struct rf_core *core, struct rf_core_checkpoint *c
 
 struct rf_core_self {
 	bool joined, halted, paused;
-	bool frozen;             /* This area is frozen because a new area replaces it. */
+	/*
+	 * A new quorum area replaces this area, so elections and lease renewals are blocked
+	 * here.
+	 */
+	bool frozen;
 	bool waits_for_old_area; /* Writes to the old area may still be in flight. */
 	/*
-	 * `seq` is the slot's newest sequence number, and `durable` is the newest on a majority
-	 * of the disks.
+	 * `seq` is the newest sequence number of this node's slot record. `durable` is the
+	 * newest number that has reached a majority of the quorum disks.
 	 */
 	uint64_t incarnation, generation, seq, durable;
 	uint32_t health, disks, disks_good, write_us, read_us, worst_us;
 	/* Bitmap of the failing or rolled-back disks. Bit 0 is the first disk. */
 	uint32_t disks_bad;
-	/* While joining, the end of the current wait; 0 = the node is waiting for I/O. */
+	/*
+	 * While the node is joining, the time at which its current wait ends; 0 = the node is
+	 * waiting for I/O.
+	 */
 	uint64_t join_until_ns;
 	uint32_t join_stage; /* Current stage of joining (enum join_stage in join.h). */
 	/* The maintenance request, valid if RF_HEALTH_MAINTENANCE is set. */
@@ -387,7 +421,7 @@ struct rf_core_self {
 
 struct rf_core_volume {
 	enum rf_role role;
-	/* Highest known epoch and the incarnation that owns it. */
+	/* Highest known epoch, and the ID of the daemon run (incarnation) that owns it. */
 	uint64_t epoch, owner_incarnation;
 	uint32_t owner;
 	bool has_leader, suspected, unreadable;
@@ -438,7 +472,10 @@ struct rf_core_peer {
  */
 enum rf_wait_reason {
 	RF_WAIT_NOTHING = 0, /* The volume has a leader, or the reason is unknown. */
-	/* This node accepted a stop request from `node` (0 = the command-line tool). */
+	/*
+	 * This node has stopped leading because `node` sent it a stop request (0 = the
+	 * command-line tool).
+	 */
 	RF_WAIT_STOPPED,
 	RF_WAIT_LEAVING,
 	RF_WAIT_PAUSED,    /* An administrator has paused this node. */
@@ -460,10 +497,14 @@ enum rf_wait_reason {
 	 * `since_ns`.
 	 */
 	RF_WAIT_VOTES,
-	RF_WAIT_ELECTION,  /* Enough voters are reachable, and an election is imminent. */
-	RF_WAIT_DISK,      /* This node is waiting for I/O on the quorum disks. */
-	RF_WAIT_EXCLUSION, /* The previous leader `node` may still write until `until_ns`. */
-	RF_WAIT_FENCE,     /* This node is waiting for its fence to open. */
+	RF_WAIT_ELECTION, /* Enough voters are reachable, and an election is imminent. */
+	RF_WAIT_DISK,     /* This node is waiting for I/O on the quorum disks. */
+	/*
+	 * This node waits because the previous leader, `node`, may still write until
+	 * `until_ns`.
+	 */
+	RF_WAIT_EXCLUSION,
+	RF_WAIT_FENCE, /* This node is waiting for its fence to open. */
 	/* Writes of this node's previous leadership are still in flight. */
 	RF_WAIT_DRAIN,
 	/* The work of this node's previous leadership has not stopped yet. */
@@ -482,7 +523,10 @@ void rf_core_wait(const struct rf_core *core, uint32_t volume, struct rf_core_wa
 void rf_core_self(const struct rf_core *core, struct rf_core_self *out);
 void rf_core_volume(const struct rf_core *core, uint32_t volume, struct rf_core_volume *out);
 void rf_core_peer(const struct rf_core *core, uint32_t node, struct rf_core_peer *out);
-/* Return the host name that this node's slot contained at the last read during the join. */
+/*
+ * Return the host name that this node read from its own slot on the quorum disks while joining.
+ * It identifies another host that uses the same node ID.
+ */
 const char *rf_core_slot_host(const struct rf_core *core);
 
 #endif

@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Publishes this node's fence and tracks the fences of the other nodes (rule SAME_POINT). A
- * slot holds the kind of a node's fence. The identity of the NBD server and of the devices is
- * in the node's ballot, because the ballot is durable before the gate opens and every claim
- * reads it.
+ * Publishes which fence this node uses, and tracks the fences of the other nodes (rule
+ * SAME_POINT).
+ *
+ * Each node stores the kind of its fence in its slot on the quorum disks. It stores the
+ * identity of the NBD server and of the data devices in its Paxos ballot record. That record is
+ * durable before the node can write data, and every later candidate reads it.
  */
 #include <string.h>
 
 #include "state.h"
 
 /*
- * While the leader's fence declaration is incomplete, a follower rereads the claim region at
- * these intervals, in heartbeats. The longer interval applies if the leader declares no
- * identity, for example because it runs an earlier release.
+ * A follower that does not yet know all details of the leader's fence rereads them from the
+ * quorum disks at these intervals, in heartbeats. The longer interval applies if the leader
+ * publishes no server or device identity, for example because it runs an earlier software
+ * version.
  */
 #define RECHECK_BEATS 8u
 #define RECHECK_UNKNOWN_BEATS 64u
@@ -55,8 +58,9 @@ static void check_server_unchanged(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Return true if this node must write its ballot now to declare that its fence has opened.
- * Otherwise the next ballot carries the declaration, which saves a write during a handover.
+ * Return true if this node must rewrite its Paxos ballot record now to publish that its fence
+ * has opened. Otherwise the node publishes this with its next regular ballot write, which saves
+ * one write during a handover.
  */
 static bool must_publish_opening(const struct volume *v)
 {

@@ -2,10 +2,12 @@
 /*
  * Starts operations on the quorum disks and dispatches their completions.
  *
- * At most one write per record and disk is in flight (rule BUSY). A write that has timed out
- * keeps its record busy until the kernel completes it, because it could otherwise reach the
- * disk after a newer write. Reads of each kind have the same limit, so that a hung disk cannot
- * use up the pool of operations.
+ * At most one write per record and disk is in flight (rule BUSY). After a write has timed out,
+ * the record is not written again until the kernel completes that write. The old write could
+ * otherwise overwrite a newer one.
+ *
+ * Each kind of read has the same limit, so that a hung disk cannot exhaust the pool of
+ * operations.
  */
 #include <errno.h>
 #include <string.h>
@@ -76,7 +78,11 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		write = rf_geo_history(s, io->volume, io->index);
 		length = 0;
 		break;
-	case OP_OWN_SLOT: /* The read includes the mailbox, which follows the slot. */
+	/*
+	 * The same read also returns the node's mailbox record, which is stored directly after
+	 * its slot.
+	 */
+	case OP_OWN_SLOT:
 		read = rf_geo_slot(s, c->me);
 		length = 2 * s->id.stride_bytes;
 		break;
@@ -160,7 +166,10 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io
 		.index = io->index,
 		.read_len = e->io.read_len,
 		.push = io->push,
-		/* A lease counts from before the submission of its write (rule TIME_BEFORE). */
+		/*
+		 * The lease time starts before the renewal write is submitted, not when the
+		 * write completes (rule TIME_BEFORE).
+		 */
 		.submitted_ns = c->now,
 		.lease_start_ns = io->lease_start_ns ? io->lease_start_ns : c->now,
 		.tag = io->tag,
@@ -169,8 +178,8 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io
 	e->io.op = (uint32_t)op->generation << 16 | (uint32_t)(op - c->io.op + 1);
 	e->io.disk = disk;
 	/*
-	 * The timeout is one lease, because a slower renewal would already have expired when it
-	 * completed.
+	 * A disk operation times out after one lease time. A renewal that takes longer is
+	 * useless, because the new lease has already expired when it completes.
 	 */
 	e->io.deadline_ns = c->now + c->lease_ns;
 	return true;
@@ -199,9 +208,9 @@ void rf_op_reset_read_backoff(struct volume *v)
 }
 
 /*
- * Return the pending disk operation with this ID, or NULL. The generation in the ID detects a
- * duplicate completion. It may wrap safely, because an entry is reused only after its final
- * completion.
+ * Return the pending disk operation with this ID, or NULL. The ID contains a reuse counter
+ * (generation) of the pool entry, which detects a duplicate completion. The counter may wrap
+ * around safely, because an entry is reused only after its final completion.
  */
 static struct disk_op *find_op(struct rf_core *c, uint32_t id)
 {
@@ -307,10 +316,13 @@ static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
 					[OP_STATES] = rf_commit_on_read,
 					[OP_COMMIT] = rf_commit_on_written};
 	struct volume *v = op->volume != RF_NO_VOLUME ? &c->volume[op->volume] : NULL;
-	/* The handlers of plain reads are not called if the read failed. */
+	/* If an operation that only reads has failed, its completion handler is not called. */
 	bool only_reads = op->purpose <= OP_RENEW;
 
-	/* A slot contains data about all volumes, so its completion may affect any of them. */
+	/*
+	 * A node's slot record contains data about all volumes, so a completed slot read or
+	 * write may affect any volume.
+	 */
 	if (op->purpose != OP_SLOT && op->purpose != OP_SLOTS)
 		rf_step_set_scope(c, v);
 	if (op->push)
@@ -396,8 +408,9 @@ static bool is_push_due(struct rf_core *c, const struct pushed_record *p, uint32
 	uint8_t busy = *get_busy_mask(c, p->purpose, p->volume, 0);
 
 	/*
-	 * Let the slot read finish before the slot write, because the write would destroy the
-	 * evidence of a rollback (rule READ_BEFORE_WRITE).
+	 * Wait for the pending read of this node's slot before writing the slot. The write
+	 * would overwrite the old record that reveals a rollback of the disk (rule
+	 * READ_BEFORE_WRITE).
 	 */
 	if (RF_RULE(READ_BEFORE_WRITE, p == &c->io.slot &&
 					       c->now < c->heartbeat.write_after_ns &&
@@ -423,9 +436,10 @@ static void submit_push(struct rf_core *c, struct pushed_record *p)
 		.tag = p->version,
 		.push = p,
 		/*
-		 * The lease counts from the first submission to any disk, even on a disk that
-		 * was busy then. A peer may start its wait as soon as any disk shows the record
-		 * (rule FIRST_SUBMIT).
+		 * The lease time starts when the renewal is first submitted to any disk, even
+		 * for a disk that receives the write later. This is necessary because another
+		 * node may start timing the lease as soon as one disk shows the record (rule
+		 * FIRST_SUBMIT).
 		 */
 		.lease_start_ns = RF_RULE(FIRST_SUBMIT, p->since_ns) ? p->since_ns : 0,
 		.data = p->bytes,
@@ -439,8 +453,8 @@ static void submit_push(struct rf_core *c, struct pushed_record *p)
 }
 
 /*
- * Submit a pushed record if any disk needs it. This check is kept cheap because it runs for
- * every record in every step.
+ * Write a record to each quorum disk that does not have its newest version yet. The check must
+ * stay cheap, because it runs for every record after every event.
  */
 static void push_if_changed(struct rf_core *c, struct pushed_record *p)
 {
@@ -544,8 +558,9 @@ void rf_push_retry(struct rf_core *c)
 	retry_failed_push(c, &c->io.slot);
 	rf_each_volume (c, v) {
 		/*
-		 * An epoch's owner retries its ballot, because its reads count only on disks
-		 * that hold the ballot.
+		 * Only the owner of the epoch retries a failed write of its Paxos ballot. The
+		 * owner needs the ballot on each disk, because it ignores reads from disks
+		 * without it.
 		 */
 		if (rf_owns_epoch(v))
 			retry_failed_push(c, &v->io.ballot);

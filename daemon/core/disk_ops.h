@@ -16,14 +16,19 @@ struct volume;
 
 enum op_purpose {
 	OP_NONE = 0,
-	OP_OWN_SLOT,   /* Read this node's slot and mailbox. */
+	/*
+	 * Read this node's slot record and its mailbox record, which holds requests from other
+	 * hosts.
+	 */
+	OP_OWN_SLOT,
 	OP_PEER_SLOT,  /* Read the slot of another node. */
 	OP_OWN_BALLOT, /* Read this node's ballot to check whether it is corrupt. */
 	OP_REGION,     /* Read a claim region to find the leader or to prepare a campaign. */
 	OP_RENEW,      /* Read a claim region after a slot write, to renew a lease. */
 	/* Write this node's slot, then read the claim region of one volume that it leads. */
 	OP_SLOT,
-	OP_SLOTS,        /* Read all slots, when joining or after winning an epoch. */
+	/* Read the slot records of all nodes, when joining or after winning an epoch. */
+	OP_SLOTS,
 	OP_FRESH_REGION, /* Read a claim region again after ballot phase 2. */
 	OP_BALLOT,       /* Write this node's ballot, then read the claim region. */
 	OP_EPOCH,        /* Write the epoch sector. */
@@ -41,11 +46,13 @@ struct disk_op {
 	/* Whether the operation includes a write, and whether that write is durable. */
 	bool writes, wrote;
 	uint16_t generation;
-	uint32_t volume, index; /* These values are copied from struct disk_request. */
+	/* The volume number and the record index, copied from struct disk_request. */
+	uint32_t volume, index;
 	/* Expected size of the read. A shorter read counts as a failure. */
 	uint32_t read_len;
-	struct pushed_record *push; /* The pushed record that this operation writes, or NULL. */
-	uint64_t submitted_ns;      /* Time taken just before the operation was submitted. */
+	/* The record that this operation is replicating to all quorum disks, or NULL. */
+	struct pushed_record *push;
+	uint64_t submitted_ns; /* Time taken just before the operation was submitted. */
 	/* For a lease renewal, the time from which the new lease counts. */
 	uint64_t lease_start_ns;
 	/*
@@ -89,8 +96,9 @@ struct disk_request {
 	uint64_t tag;
 	/* For a lease renewal, the submission time of the slot write; 0 = the current time. */
 	uint64_t lease_start_ns;
-	struct pushed_record *push; /* The pushed record that is being written, or NULL. */
-	const uint8_t *data;        /* The data to write. */
+	/* The record that is being replicated to all quorum disks, or NULL. */
+	struct pushed_record *push;
+	const uint8_t *data; /* The data to write. */
 	/* Size of the data to write; 0 = the operation only reads. */
 	uint32_t data_len;
 };
@@ -146,28 +154,28 @@ uint8_t rf_op_pending_writes(const struct volume *v);
  */
 
 /*
- * Store new content for a pushed record. `index` is the ring index of a history entry, and
- * otherwise 0.
+ * Store new content for a record that is replicated to all quorum disks. `index` is the ring
+ * index of a history entry, and otherwise 0.
  */
 void rf_push_update(const struct rf_core *c, struct volume *v, enum op_purpose purpose,
 		    uint32_t index, const uint8_t *record);
 /*
- * Write a pushed record to every disk that needs the newest version and has no write of the
+ * Write a record to every quorum disk that lacks its newest version and has no write of the
  * record in flight.
  */
 void rf_push(struct rf_core *c, struct volume *v, enum op_purpose purpose);
-/* Write a pushed record again to a disk on which it has become unreadable. */
+/* Write a record again to a quorum disk on which it has become unreadable. */
 void rf_push_rewrite(struct rf_core *c, struct volume *v, enum op_purpose purpose,
 		     uint32_t disk);
 /*
- * Treat a pushed record as durable on all disks, because the daemon wrote it before its
+ * Treat a record as durable on all quorum disks, because the daemon wrote it before its
  * restart.
  */
 void rf_push_assume_durable(const struct rf_core *c, struct volume *v, enum op_purpose purpose);
 
 /*
- * This node's slot has separate functions, because it is encoded only when a disk is ready for
- * the write.
+ * The following functions write this node's slot to all quorum disks. Unlike the other records,
+ * the slot is encoded only when a disk is ready for the write.
  */
 
 void rf_push_slot_request(struct rf_core *c, uint64_t seq);
@@ -181,7 +189,10 @@ void rf_push_slot(struct rf_core *c, uint32_t volume);
 /* Restore the slot record and its durable sequence number on each disk from a checkpoint. */
 void rf_push_slot_restore(struct rf_core *c, const uint8_t *record, const uint64_t *durable);
 
-/* Schedule a retry of the failed writes of all pushed records. Call this once per heartbeat. */
+/*
+ * Schedule a retry of all failed record writes to the quorum disks. Call this once per
+ * heartbeat.
+ */
 void rf_push_retry(struct rf_core *c);
 /* Return true if the record's current version is durable on a majority of the disks. */
 bool rf_push_is_durable(const struct rf_core *c, const struct pushed_record *p);

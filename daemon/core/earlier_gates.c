@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Closes the gates that an earlier incarnation of this node left open (rule EARLIER_GATES).
+ * Closes the write gates that a previous daemon run of this node left open (rule
+ * EARLIER_GATES).
  *
- * The node revokes these gates while it joins. If the fence does not answer, the node may
- * assume that a gate has closed only if the fence enforces a deadline. Any other gate stays
- * marked as open in the slot, and the node repeats the revoke until it succeeds (rule
- * EARLIER_OPEN).
+ * While the node joins, it asks the fence of each such volume to revoke write access. If a
+ * fence does not answer, the node may assume that the gate has closed only if that fence
+ * enforces a deadline. Otherwise the node reports the gate as open in its slot on the quorum
+ * disks, and repeats the request until it succeeds (rule EARLIER_OPEN).
  */
 #include <string.h>
 
@@ -60,8 +61,9 @@ bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due)
 }
 
 /*
- * Return true if the earlier incarnation may still be able to write to the volume. Its lease
- * counts as expired, because the node waited longer than any lease when it began to join.
+ * Return true if the previous daemon run of this node may still have write access to the
+ * volume. Its lease counts as expired, because the node waited longer than any lease when it
+ * began to join.
  */
 static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volume *v)
 {
@@ -75,8 +77,9 @@ static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volum
 	if (rf_fence_evaluate(&old, &evidence) != RF_EXCLUSION_UNENFORCED)
 		return false;
 	/*
-	 * The current configuration cannot reach the fence that the earlier incarnation used,
-	 * so a retry would not help. Only a strict area keeps the gate marked as open.
+	 * The current configuration cannot reach the fence that the previous daemon run used,
+	 * so retrying the revoke request would not help. The node keeps reporting the old gate
+	 * as open only in a quorum area with RF_COMPAT_STRICT.
 	 */
 	if (v->earlier.is_revoked || !v->is_candidate)
 		return c->super.compat & RF_COMPAT_STRICT;
@@ -112,7 +115,10 @@ void rf_earlier_gate_advance(struct rf_core *c, struct volume *v)
 		if (c->now < c->heartbeat.next_ns)
 			return;
 		revoke_earlier_gate(c, v);
-		/* Check whether a later leader has fenced the earlier incarnation. */
+		/*
+		 * Read the claim region to find out whether a later leader has already fenced
+		 * the previous daemon run of this node.
+		 */
 		rf_claim_request_read(c, v);
 		return;
 	}

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Declares the handling of gates that an earlier incarnation of this node left open. */
+/*
+ * Declares the handling of write gates that a previous daemon run (incarnation) of this node
+ * left open.
+ */
 #ifndef RF_DAEMON_CORE_EARLIER_GATES_H
 #define RF_DAEMON_CORE_EARLIER_GATES_H
 
@@ -9,12 +12,15 @@ struct volume;
 
 struct earlier_gate {
 	/*
-	 * The earlier incarnation's fence (RF_FENCED_*), or RF_FENCED_UNKNOWN if its gate was
-	 * closed.
+	 * The fence that the previous daemon run used (RF_FENCED_*), or RF_FENCED_UNKNOWN if
+	 * its gate was closed.
 	 */
 	uint32_t kind;
 	bool is_revoking, is_revoked;
-	/* The earlier gate may still be open, so this incarnation's slot shows it as open. */
+	/*
+	 * The gate of the previous daemon run may still be open, so this node reports it as
+	 * open on the quorum disks.
+	 */
 	bool is_open;
 };
 
@@ -23,14 +29,14 @@ void rf_earlier_gates_on_slot(struct rf_core *c, const struct rf_slot *s,
 			      const uint8_t *mailbox);
 void rf_earlier_gates_begin(struct rf_core *c);
 /*
- * If `is_due`, send a revoke for each earlier gate that is not yet confirmed as closed. Returns
- * true when all revokes have succeeded.
+ * If `is_due`, ask the fence to close each gate of the previous daemon run that is not yet
+ * confirmed as closed. Returns true when all these requests have succeeded.
  */
 bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due);
 void rf_earlier_gate_on_revoked(struct volume *v, uint32_t result);
 /*
- * Determine which earlier gates may still be open and must be shown as open in the new
- * incarnation's slot.
+ * Determine which gates of the previous daemon run may still be open. The node must report them
+ * as open in its slot on the quorum disks.
  */
 void rf_earlier_gates_evaluate(struct rf_core *c);
 bool rf_earlier_gates_are_open(const struct rf_core *c);

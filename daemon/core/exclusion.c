@@ -14,8 +14,8 @@ void rf_epoch_sector_update(struct rf_core *c, struct volume *v, uint32_t state)
 	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
 
 	/*
-	 * The sector may show CLAIMED only while this node owns the epoch, and RELEASED only
-	 * after it has marked its gate as closed.
+	 * This node may write CLAIMED to the epoch sector only while it owns the epoch, and
+	 * RELEASED only after it has marked its gate as closed.
 	 */
 	rf_assert(v->leadership.epoch != 0);
 	rf_assert(state == RF_EPOCH_CLAIMED
@@ -75,9 +75,10 @@ void rf_exclusion_discard_disk(struct volume *v, uint32_t disk)
 }
 
 /*
- * Read the claim region and all slots again after ballot phase 2. Use only disks that hold the
- * phase 2 ballot, because the majorities of an old renewal, this ballot and this read need not
- * have a disk in common (rule PHASE2_DISKS).
+ * Read the claim region and the slots of all nodes again after Paxos phase 2. Use only disks on
+ * which this node's phase 2 ballot is durable (rule PHASE2_DISKS). The old leader's renewal,
+ * this ballot and this read each use a majority of the disks, but three majorities need not
+ * have a disk in common.
  */
 static void submit_fresh_reads(struct rf_core *c, struct volume *v)
 {
@@ -133,8 +134,8 @@ static void record_node_slot(struct rf_core *c, struct volume *v, uint32_t node,
 	x->has_switched = !(s->change & RF_CHANGE_COPIED);
 	x->fence_kind = rf_fence_kinds_get(&s->fenced, v->number);
 	/*
-	 * A slot has one in-flight time for all volumes. Ignore it for a volume whose storage
-	 * rejects late writes.
+	 * A node publishes one maximum in-flight time of writes for all its volumes. Ignore
+	 * that time for a volume whose storage rejects late writes.
 	 */
 	x->held_s = rf_fence_has(x->fence_kind, RF_CAP_ABORTS) ? 0 : s->held_s;
 }
@@ -207,8 +208,8 @@ static void mark_excluded(struct rf_core *c, struct volume *v, uint32_t node, ui
 
 #ifdef RF_MUTANT
 /*
- * Use the slots that were read before the ballot. Only the test build that disables rule
- * FRESH_READ does this.
+ * Use the slot records that were read before the Paxos ballot instead of reading them again.
+ * This is unsafe, and happens only in the test build that disables rule FRESH_READ.
  */
 static void use_stale_slot_reads(struct rf_core *c, struct volume *v)
 {
@@ -243,17 +244,17 @@ static uint64_t get_lease_expiry_ns(struct rf_core *c, struct volume *v, uint32_
 	const struct peer *p = &c->peer[node];
 	bool readable = rf_is_majority(c, x->readable);
 	/*
-	 * By default, count from the completion of ballot phase 2. That is safe even if the
-	 * slot is unreadable, because a renewal that did not see this node's ballot began
-	 * before the ballot was durable.
+	 * By default, the wait for the old leader's lease starts when this node completed Paxos
+	 * phase 2. Any later renewal would have found this node's ballot and failed. This start
+	 * time is therefore safe even if the old leader's slot is unreadable.
 	 */
 	uint64_t read_ns = v->exclusion.phase2_ns;
 	uint64_t wait =
 		c->expiry_ns + rf_extra_inflight_ns(c, readable ? x->held_s : p->held_s);
 
 	/*
-	 * If the slot has not changed since an earlier read, the node has not renewed since
-	 * then, so the wait can start at that read.
+	 * Each lease renewal rewrites the old leader's slot. If the slot is unchanged since an
+	 * earlier read, the wait for the lease to expire can start at that read.
 	 */
 	if (readable && p->disk_seq == x->seq && p->incarnation == x->incarnation &&
 	    p->disk_seq_ns < read_ns)
@@ -266,7 +267,10 @@ static uint64_t get_lease_expiry_ns(struct rf_core *c, struct volume *v, uint32_
 	if (!RF_RULE(EPSILON, true))
 		wait = c->lease_ns + c->grace_ns;
 #endif
-	/* The wait never starts later than the completion of ballot phase 2. */
+	/*
+	 * The wait for the old leader's lease starts at the latest when this node completes
+	 * Paxos phase 2.
+	 */
 	rf_assert(read_ns <= v->exclusion.phase2_ns || !RF_RULE(SEQUENCE_RESTART, true));
 	return rf_max_u64(read_ns + wait, rf_migrate_old_lease_end(c, node));
 }
@@ -282,8 +286,9 @@ static void classify_nodes(struct rf_core *c, struct volume *v)
 		struct node_exclusion *x = &v->exclusion.node[j];
 		bool readable = rf_is_majority(c, x->readable);
 		/*
-		 * A slot that is older than one read earlier was rolled back, so it does not
-		 * prove that the gate is closed.
+		 * If the other node's slot record is older than a copy that was read earlier,
+		 * the disk was rolled back. Such a record does not prove that the node's gate
+		 * is closed.
 		 */
 		bool is_stale = RF_RULE(SLOT_ROLLBACK, x->seq < c->peer[j].disk_seq);
 
@@ -301,10 +306,11 @@ static void classify_nodes(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Treat `node` as fenced if a new slot record shows its gate as closed. One disk's copy is
- * enough if it is newer than every copy read after phase 2, because the node would see this
- * node's ballot before it could open again. An older copy proves nothing, because its disk may
- * have missed a write.
+ * Treat `node` as fenced if a new record in its slot shows its gate as closed.
+ *
+ * One disk is enough if its copy is newer than every copy read after Paxos phase 2. To open its
+ * gate again, `node` would have to read the disks and would find this node's ballot. An older
+ * copy proves nothing, because its disk may have missed a write.
  */
 void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s)
 {
@@ -347,9 +353,9 @@ void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t resul
 	v->exclusion.evict_retry_ns = c->now + c->hb_ns;
 	rf_emit_own_decision(c, v, RF_DECISION_EVICT_FAILED, result, 0);
 	/*
-	 * The eviction can fail because a newer epoch exists, so read the claim region. It can
-	 * also fail because a delayed write has reverted the epoch sector, so write the sector
-	 * again.
+	 * The attempt to fence the old leader at the storage can fail for two reasons. A newer
+	 * epoch may exist, so read the claim region. A delayed write may have reverted the
+	 * epoch sector, so write that sector again.
 	 */
 	rf_claim_request_read(c, v);
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
@@ -370,7 +376,10 @@ static void request_eviction(struct rf_core *c, struct volume *v)
 	rf_emit_fence(c, RF_DO_EVICT, v, 0);
 }
 
-/* Return the fence of `node`. Its slot declares the kind, and its ballot the identity. */
+/*
+ * Return the fence that `node` uses. The kind of fence comes from the node's slot, and the
+ * identity of the server and devices from its Paxos ballot record.
+ */
 static struct rf_fence get_node_fence(const struct volume *v, uint32_t node)
 {
 	return (struct rf_fence){.kind = v->exclusion.node[node].fence_kind,
@@ -395,7 +404,10 @@ static enum rf_exclusion evaluate_exclusion(const struct rf_core *c, const struc
 	return rf_fence_evaluate(&fence, &evidence);
 }
 
-/* Release the epoch, so that a node that shares the fence of `node` can take over. */
+/*
+ * Give up the epoch because this node cannot fence `node`. Another node that uses the same
+ * fence as `node` can then take over.
+ */
 static void abandon_exclusion(struct rf_core *c, struct volume *v, uint32_t node)
 {
 	rf_assert(v->role == RF_ROLE_EXCLUDING && !v->leadership.is_slot_open);
@@ -411,7 +423,8 @@ void rf_exclusion_check_blocker(struct rf_core *c, struct volume *v)
 		return;
 	rf_assert(!rf_owns_epoch(v));
 	/*
-	 * Clearing the blocker only permits a campaign. The next claim checks the node again.
+	 * Allow campaigns again, because the node that could not be fenced seems to have
+	 * stopped writing. This is safe, because the next claim checks that node again.
 	 */
 	if (!v->exclusion.node[v->exclusion.blocker].is_open ||
 	    evaluate_exclusion(c, v, v->exclusion.blocker, true) != RF_EXCLUSION_UNENFORCED) {

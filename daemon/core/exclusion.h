@@ -12,17 +12,25 @@ struct disk_op;
 struct volume;
 
 struct node_exclusion {
-	/* Values from the node's newest slot record that was read after ballot phase 2. */
+	/*
+	 * These values come from the other node's newest slot record that was read after Paxos
+	 * phase 2.
+	 */
 	uint64_t seq, incarnation;
-	/* Bitmap of the disks on which the node's slot was readable after phase 2. */
+	/*
+	 * Bitmap of the disks on which the other node's slot was readable after Paxos phase 2.
+	 */
 	uint8_t readable;
 	bool is_open;
 	/*
-	 * The node has written its slot in this area, so the slot is not a copy from the old
-	 * area.
+	 * The other node wrote this slot record itself. The record was not copied from the old
+	 * quorum area by a migration.
 	 */
 	bool has_switched;
-	/* An administrator has confirmed in the node's mailbox that its host is off. */
+	/*
+	 * An administrator has confirmed that the other node's host is powered off (`ringfence
+	 * confirm-fenced`).
+	 */
 	bool is_confirmed_off;
 	uint16_t held_s;     /* The node's maximum in-flight time (rule HELD). */
 	uint32_t fence_kind; /* The fence that the node declares (RF_FENCED_*). */

@@ -58,8 +58,8 @@ void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_
 	rf_assert(e->volume < c->volumes);
 	if (e->epoch > v->claim.epoch) {
 		/*
-		 * An announced epoch that no disk confirms counts as a live leader for only one
-		 * suspect timeout.
+		 * If a heartbeat announces an epoch that the quorum disks do not show, its
+		 * sender counts as a live leader for at most one suspect timeout.
 		 */
 		if (d->hint_epoch != e->epoch) {
 			d->hint_epoch = e->epoch;
@@ -105,7 +105,8 @@ void rf_detector_check_stall(struct rf_core *c, uint64_t now)
 		return;
 	c->last_input.wakeup_ns = now;
 	/*
-	 * After a stall of this length, another host may have taken this node's ID (rule
+	 * If this daemon was stalled for this long, another host may have joined with the same
+	 * node ID. The node must check its slot before it writes again (rule
 	 * VERIFY_AFTER_STALL).
 	 */
 	if (now - c->now >= c->super.timing.slot_timeout_ms * RF_MS_NS)
@@ -116,9 +117,11 @@ void rf_detector_check_stall(struct rf_core *c, uint64_t now)
 
 /*
  * If neither a datagram nor a disk completion has arrived for a long time, this node was
- * disconnected, so the leader's suspect timeout restarts (rule CUT_OFF). This happens only once
- * per heartbeat of the leader, because a permanently slow disk would otherwise keep a dead
- * leader in place.
+ * disconnected and could not see the leader's heartbeats. It therefore restarts the leader's
+ * suspect timeout (rule CUT_OFF).
+ *
+ * It does so only once until the leader's next heartbeat. Otherwise a permanently slow disk
+ * would keep this node from ever suspecting a dead leader.
  */
 void rf_detector_on_input(struct rf_core *c)
 {
@@ -147,8 +150,8 @@ bool rf_is_leaderless(const struct rf_core *c, const struct volume *v)
 	if (rf_owns_epoch(v))
 		return false;
 	/*
-	 * The owner is an earlier incarnation of this node, or this node has given up the
-	 * epoch.
+	 * The epoch belongs to this node, but either a previous daemon run claimed it or this
+	 * node has given it up.
 	 */
 	if (v->claim.owner == c->me)
 		return true;
@@ -163,7 +166,7 @@ bool rf_is_leaderless(const struct rf_core *c, const struct volume *v)
 	return !RF_RULE(SUSPECT, c->now - v->detector.seen_ns < c->suspect_ns);
 }
 
-/* Emit a decision if the volume's leader has changed or has become suspected. */
+/* Log an event if the volume's leader has changed or is now suspected of having failed. */
 void rf_detector_report_leader(struct rf_core *c, struct volume *v)
 {
 	uint32_t leader = rf_is_leaderless(c, v) ? 0 : v->claim.owner;

@@ -23,7 +23,10 @@ struct last_input {
 struct failure_detector {
 	/* Start of the suspect timeout, normally the time of the leader's last heartbeat. */
 	uint64_t seen_ns;
-	/* Time at which rule CUT_OFF last restarted the suspect timeout. */
+	/*
+	 * Time at which the leader's suspect timeout was last restarted because this node
+	 * itself was disconnected (rule CUT_OFF).
+	 */
 	uint64_t extended_ns;
 	/* An epoch that a heartbeat announced but that no disk has confirmed yet. */
 	uint64_t hint_epoch;
@@ -37,24 +40,33 @@ struct failure_detector {
 
 void rf_detector_init(struct volume *v);
 
-/* Report that a later epoch is known to be decided. */
+/* Notify the failure detector that a later epoch has an owner. */
 void rf_detector_on_new_epoch(const struct rf_core *c, struct volume *v);
-/* Report that the epoch sector has shown a later epoch. */
+/* Notify the failure detector that the epoch sector on disk shows a later epoch. */
 void rf_detector_on_epoch_sector(struct volume *v);
-/* Report that this node's ballot decided the epoch for another owner, which may be dead. */
+/*
+ * Notify the failure detector that this node's Paxos ballot has made another node the owner of
+ * the epoch. That node may be dead.
+ */
 void rf_detector_on_adopted_owner(const struct rf_core *c, struct volume *v);
-/* Report a slot record of `node` with a new sequence or a new incarnation. */
+/* Notify the failure detector that `node` has written its slot on the quorum disks again. */
 void rf_detector_on_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s);
 void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg_entry *e);
 /* Report that the daemon of `node` is restarting. A suspected leader stays suspected. */
 void rf_detector_on_peer_restarting(struct rf_core *c, uint32_t node);
-/* Report that `node` may lead and has not yet switched to this area. */
+/*
+ * Notify the failure detector that `node` may still be the leader but has not yet switched to
+ * this new quorum area.
+ */
 void rf_detector_on_peer_migrating(struct rf_core *c, uint32_t node);
 void rf_detector_on_joined(struct rf_core *c);
 void rf_detector_on_resumed(struct rf_core *c);
-/* Report an accepted datagram or a successful disk operation. */
+/* Notify the failure detector that a datagram was accepted or a disk operation succeeded. */
 void rf_detector_on_input(struct rf_core *c);
-/* Restart all timeouts if this node has stalled between the last step and `now` (rule GAP). */
+/*
+ * Restart all failure detection timeouts if this daemon was stalled between the previous event
+ * and `now` (rule GAP).
+ */
 void rf_detector_check_stall(struct rf_core *c, uint64_t now);
 
 bool rf_is_leaderless(const struct rf_core *c, const struct volume *v);

@@ -43,8 +43,8 @@ static void fill_grants(const struct rf_core *c, struct rf_slot *s)
 }
 
 /*
- * Put a prevote request in the slot. The slot holds only one request, so the campaigning
- * volumes take turns.
+ * Publish a prevote request in this node's slot on the quorum disks. The slot has space for
+ * only one request, so the volumes with a running election take turns.
  */
 static void fill_prevote(const struct rf_core *c, struct rf_slot *s)
 {
@@ -61,13 +61,15 @@ static void fill_prevote(const struct rf_core *c, struct rf_slot *s)
 }
 
 /*
- * Fill in the slot's bitmaps of open gates and led volumes.
+ * Fill in the bitmaps of open gates and led volumes in this node's slot record.
  *
- * The first slot record of an incarnation marks every gate as possibly open (rule FIRST_OPEN).
- * If this write is delayed, a later incarnation may see a free slot, not wait for it, and have
- * its own record overwritten. Open gates then make other nodes wait, whereas closed gates would
- * let them take over too early. In addition, another host may hold a lease in this slot until
- * the join has been verified (join.c).
+ * The first record of a daemon run marks every gate as possibly open, for two reasons (rule
+ * FIRST_OPEN):
+ *
+ * - If this write is delayed, it can overwrite the record of a later daemon run that found the
+ *   slot free. Gates marked as closed would then let other nodes take over too early.
+ * - Another host with the same node ID may hold a lease until the join has been verified
+ *   (join.c).
  */
 static void fill_gates(struct rf_core *c, struct rf_slot *s)
 {
@@ -80,7 +82,8 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 		rf_lease_on_slot_encoded(v, c->slot.seq);
 		rf_leadership_on_slot_encoded(v, c->slot.seq);
 		/*
-		 * The slot must show the gate as open before the gate opens (rule OPEN_BEFORE).
+		 * Other nodes must be able to read "gate open" from this node's slot before the
+		 * gate admits writes (rule OPEN_BEFORE).
 		 */
 		rf_bit_set(s->gate_open, v->number,
 			   first || v->earlier.is_open ||
@@ -122,9 +125,9 @@ static bool are_volumes_idle(const struct rf_core *c)
 }
 
 /*
- * Return true if the slot must not be freed because the disks were rolled back (rule
- * FREE_INTACT). Such disks may show a gate as closed that a failed host left open. The next
- * incarnation cannot know this, but it waits for all leases to expire if its slot is not free.
+ * Return true if this node must not mark its slot as free because the quorum disks were rolled
+ * back (rule FREE_INTACT). Such disks may show a gate as closed that a failed host left open. A
+ * slot that is not free makes the next daemon run wait until all leases have expired.
  */
 static bool is_rolled_back(const struct rf_core *c)
 {
@@ -132,8 +135,8 @@ static bool is_rolled_back(const struct rf_core *c)
 }
 
 /*
- * Return true if this node must not mark its slot as free. A free slot guarantees to the next
- * incarnation that no earlier write is still in flight.
+ * Return true if this node must not mark its slot on the quorum disks as free. A free slot
+ * guarantees to the next daemon run that no earlier write is still in flight.
  */
 static bool must_stay_joined(const struct rf_core *c)
 {
@@ -187,16 +190,16 @@ void rf_slot_restore(struct rf_core *c, const struct rf_core_checkpoint *saved)
 {
 	c->slot.record = rf_checkpoint_decode_slot(saved, &c->super, c->me);
 	/*
-	 * Skip one sequence number, because the exit message of the previous daemon has used
-	 * it.
+	 * Skip one slot sequence number, because the datagram that announced the exit of the
+	 * previous daemon has already used it.
 	 */
 	rf_slot_continue_after(c, c->slot.record.seq + 1);
 	rf_push_slot_restore(c, saved->slot, saved->durable);
 }
 
 /*
- * No slot write may follow the record that frees the slot, because it could overwrite the
- * record of the next incarnation (rule FREE_LAST).
+ * After this node has marked its slot as free, it must not write the slot again. The write
+ * could overwrite the record of the next daemon run (rule FREE_LAST).
  */
 void rf_slot_mark_dirty(struct rf_core *c)
 {
@@ -267,10 +270,11 @@ void rf_slot_require_verification(struct rf_core *c, uint64_t since_ns)
 }
 
 /*
- * Return true if another running incarnation is writing this node's slot. An older generation
- * only means that the disk missed this node's join. A much lower sequence number is a delayed
- * write of an incarnation that crashed while joining. A running duplicate keeps pace with this
- * node's sequence number.
+ * Return true if another running daemon with the same node ID is writing this node's slot. Such
+ * a daemon has a sequence number close to this node's. Two other cases are harmless:
+ *
+ * - An older generation means that the disk missed this node's join.
+ * - A much lower sequence number is a delayed write of a daemon that crashed while joining.
  */
 static bool is_slot_stolen(const struct rf_core *c, const struct rf_slot *s)
 {
@@ -280,8 +284,9 @@ static bool is_slot_stolen(const struct rf_core *c, const struct rf_slot *s)
 
 /*
  * Return true if the quorum area was reformatted while this daemon was running (rule
- * FORMATTED). The daemon never writes its own mailbox as part of a heartbeat, so a valid
- * mailbox of another area on a majority of the disks is proof.
+ * FORMATTED). The proof is that this node's mailbox record belongs to another area on a
+ * majority of the disks. The mailbox is used because heartbeats overwrite the slot but never
+ * the mailbox.
  */
 static bool detect_reformat(struct rf_core *c, uint32_t disk, enum rf_record_verdict mailbox)
 {
@@ -318,8 +323,9 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *
 	}
 	rf_rollback_check_slot(c, op, read);
 	/*
-	 * After a migration, a later area may reuse this area's space. The read then counts as
-	 * verification only if it returned a valid record of this area.
+	 * After a migration, another quorum area may reuse this area's space on the disk. A
+	 * read then confirms that the slot is still this node's only if it returned a valid
+	 * record of this area.
 	 */
 	if (op->submitted_ns >= c->slot.verify_since_ns &&
 	    (!c->super.changes || readable || mailbox == RF_RECORD_OK))
@@ -331,10 +337,12 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *
 }
 
 /*
- * Return true if this heartbeat need not read the leader's slot, because a recent, non-replayed
- * datagram has provided the same information. This keeps the cluster's reads from growing with
- * the square of the number of nodes. A node that cannot evict the leader always reads, because
- * its wait for the leader's lease starts at a slot read (exclusion.c).
+ * Return true if this heartbeat need not read the leader's slot from the quorum disks, because
+ * a recent datagram has provided the same information. This keeps the cluster's reads from
+ * growing with the square of the number of nodes.
+ *
+ * A node that cannot fence the leader at the storage always reads the slot. Such a node must
+ * wait for the leader's lease to expire, and that wait starts at a slot read (exclusion.c).
  */
 static bool can_skip_leader_read(const struct rf_core *c, const struct volume *v)
 {

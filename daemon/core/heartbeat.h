@@ -10,7 +10,10 @@ struct volume;
 
 struct heartbeat {
 	uint64_t next_ns;
-	/* Until this time, the heartbeat's slot write waits for the preceding slot read. */
+	/*
+	 * Each heartbeat reads this node's slot and then writes it. The write waits for the
+	 * read until this time at most.
+	 */
 	uint64_t write_after_ns;
 	/* Number of heartbeats so far, used to select nodes and volumes round robin. */
 	uint32_t count;
@@ -23,7 +26,10 @@ struct own_slot {
 	struct rf_slot record; /* The most recently encoded slot record. */
 	/* If nonzero, all writes wait for a slot read that starts at or after this time. */
 	uint64_t verify_since_ns;
-	/* Bitmap of the disks that have completed the verification read. */
+	/*
+	 * Bitmap of the disks that have confirmed, after a stall of this daemon, that the slot
+	 * still belongs to this node.
+	 */
 	uint8_t verified_disks;
 	/* Bitmap of the disks that were reformatted with a different quorum area. */
 	uint8_t foreign_disks;
@@ -38,11 +44,16 @@ uint32_t rf_health_flags(const struct rf_core *c);
 /* Give the first slot record of this process the sequence number `seq` + 1. */
 void rf_slot_continue_after(struct rf_core *c, uint64_t seq);
 void rf_slot_restore(struct rf_core *c, const struct rf_core_checkpoint *saved);
-/* Write the slot as soon as possible, because its content has changed. */
+/*
+ * Write this node's slot to the quorum disks as soon as possible, because its content has
+ * changed.
+ */
 void rf_slot_mark_dirty(struct rf_core *c);
 void rf_slot_push(struct rf_core *c);
-/* Block all writes until a majority shows that the slot is still this node's (rule
- * VERIFY_AFTER_STALL). */
+/*
+ * Block all writes until a majority of the quorum disks shows that no other host has taken over
+ * this node's slot (rule VERIFY_AFTER_STALL).
+ */
 void rf_slot_require_verification(struct rf_core *c, uint64_t since_ns);
 void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			const uint8_t *region);

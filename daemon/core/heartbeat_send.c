@@ -7,9 +7,12 @@
 #include "state.h"
 
 /*
- * Heartbeats do not announce a lost leadership, so that a node that cannot update its slot does
- * not delay a failover. They announce a graceful close for one lease, or for as long as the
- * lease is renewed. If the gate has not drained by then, other nodes take over.
+ * A node that has lost the leadership stops naming itself as leader in its heartbeats, so that
+ * it does not delay a failover.
+ *
+ * A node that gives up the leadership voluntarily keeps naming itself for one lease time, or
+ * for as long as it renews the lease. If its writes have not drained by then, other nodes take
+ * over.
  */
 bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v)
 {
@@ -20,9 +23,10 @@ bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v)
 }
 
 /*
- * Return the clock value that peers echo to prove that their datagrams are recent. The boot
- * clock restarts at each boot, so an offset from the incarnation prevents replays of echoes
- * from an earlier boot (rule INCARNATION_CLOCK).
+ * Return the clock value that this node sends in heartbeats. Peers echo the value to prove that
+ * their datagrams are recent. The boot clock restarts at each boot, so an offset that is unique
+ * to this daemon run is added. An echo recorded during an earlier boot is then rejected (rule
+ * INCARNATION_CLOCK).
  */
 uint64_t rf_heartbeat_clock(const struct rf_core *c)
 {
@@ -149,9 +153,12 @@ void rf_heartbeat_send_advance(struct rf_core *c)
 }
 
 /*
- * Prepare the exit messages. This is repeated for each slot write, so that the messages cover
- * that write and the state holder's next write. Peers then do not mistake either write for a
- * heartbeat of a running daemon.
+ * Prepare the datagrams that the host sends to the peers after this daemon has exited (exit
+ * messages).
+ *
+ * They are rebuilt for each slot write. Their sequence number covers that write and the next
+ * write by the state holder process, so peers do not mistake either write for a heartbeat of a
+ * running daemon.
  */
 void rf_heartbeat_prepare_exit(struct rf_core *c)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Declares the sending of heartbeat datagrams and the preparation of exit messages. */
+/*
+ * Declares the sending of heartbeat datagrams, and the preparation of the datagrams that
+ * announce this daemon's exit.
+ */
 #ifndef RF_DAEMON_CORE_HEARTBEAT_SEND_H
 #define RF_DAEMON_CORE_HEARTBEAT_SEND_H
 
@@ -8,7 +11,11 @@
 struct volume;
 
 struct heartbeat_sender {
-	bool is_pending;  /* No datagram has reported the current slot write yet. */
+	/*
+	 * This node has not yet sent a heartbeat datagram for its latest slot write to the
+	 * quorum disks.
+	 */
+	bool is_pending;
 	uint64_t sent_ns; /* Time at which the last heartbeat datagram was sent. */
 	uint64_t due_ns;  /* Deadline for the next heartbeat datagram; 0 = none. */
 	/*

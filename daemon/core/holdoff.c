@@ -6,16 +6,17 @@
 #include "state.h"
 
 /*
- * These are the maximum numbers of times that the hold-off doubles. The limit for fence
- * failures is lower, so that the node retries soon after the fence has recovered.
+ * After each failed attempt to become leader, the node doubles its delay before the next
+ * campaign (hold-off), at most this many times. The limit for fence failures is lower, so that
+ * the node retries soon after the fence has recovered.
  */
 #define GATE_DOUBLINGS 3u
 #define HOOK_DOUBLINGS 5u
 
 /*
- * Return how long this node lets other nodes campaign first after its leadership has ended.
- * Each attempt uses up an epoch, so the time doubles with every failed promotion. Random jitter
- * keeps nodes with the same fault from retrying simultaneously.
+ * Return how long this node lets other nodes campaign first after its leadership has ended. The
+ * time doubles with every failed attempt to become leader, because each attempt consumes an
+ * epoch number. Random jitter keeps nodes with the same fault from retrying simultaneously.
  */
 static uint64_t compute_holdoff_ns(struct rf_core *c, const struct volume *v,
 				   enum rf_cause cause)
@@ -56,8 +57,9 @@ void rf_holdoff_on_closing(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Keep at least half of the hold-off after the leadership has closed. The drain and the hooks
- * may have used it up, and other nodes could not take over until now.
+ * After the leadership has ended, wait for at least half of the campaign delay (hold-off)
+ * again. The original delay may have elapsed during the drain and the hooks, when no other node
+ * could take over yet.
  */
 void rf_holdoff_on_closed(const struct rf_core *c, struct volume *v)
 {
@@ -90,8 +92,8 @@ void rf_holdoff_on_handover(const struct rf_core *c, struct volume *v, uint32_t 
 }
 
 /*
- * Return true if this node resigned or handed over, and the next leader has since failed. The
- * hold-off then ends early (rule RANK).
+ * Return true if this node resigned or handed the volume over, and the next leader has since
+ * failed. This node may then campaign without waiting for its hold-off delay (rule RANK).
  */
 static bool has_next_leader_failed(const struct rf_core *c, const struct volume *v)
 {

@@ -14,14 +14,21 @@ struct holdoff {
 };
 
 void rf_holdoff_on_active(struct volume *v);
-/* Start the hold-off. Its length depends on why the leadership ends. */
+/*
+ * Start the period in which this node does not campaign (hold-off). Its length depends on why
+ * the leadership ends.
+ */
 void rf_holdoff_on_closing(struct rf_core *c, struct volume *v);
 void rf_holdoff_on_closed(const struct rf_core *c, struct volume *v);
 /*
- * Cancel a hold-off that failed promotions have caused, because the fault may have been fixed.
+ * Cancel the campaign delay that failed attempts to become leader have caused, because the
+ * fault may have been fixed.
  */
 void rf_holdoff_on_recovery(struct volume *v);
-/* End the hold-off if the volume is handed to this node. Otherwise let node `to` go first. */
+/*
+ * Handle a handover of the volume to node `to`. If `to` is this node, it may campaign at once.
+ * Otherwise this node delays its campaign so that `to` can claim the volume.
+ */
 void rf_holdoff_on_handover(const struct rf_core *c, struct volume *v, uint32_t to);
 void rf_holdoff_advance(const struct rf_core *c, struct volume *v);
 

@@ -39,7 +39,10 @@ static struct partition survey_partition(const struct rf_core *c)
 	struct partition s = {.alive = 1, .heard = 1};
 
 	rf_each_other (c, j) {
-		/* Count a node only after its slot has been seen to advance. */
+		/*
+		 * Count a node as alive only after this node has seen it update its slot on the
+		 * quorum disks.
+		 */
 		bool is_alive = rf_peer_may_be_alive(c, j) && c->peer[j].progress_ns;
 
 		s.alive += is_alive;
@@ -56,10 +59,10 @@ static struct partition survey_partition(const struct rf_core *c)
 }
 
 /*
- * Return true if the evidence of a larger side may predate the network failure (rule
- * PARTITION_ALIVE). If network and disks fail together, for example behind one switch, the
- * slots are stale and no node could take over. A slot that was written after the failure is
- * read within two heartbeats.
+ * Return true if the slot records that show a larger network partition may have been written
+ * before the network failed (rule PARTITION_ALIVE). If network and disks fail together, for
+ * example behind one switch, those records are stale and no other node could take over. A
+ * record that was written after the failure is read within two heartbeats.
  */
 static bool is_survey_stale(const struct rf_core *c, const struct partition *s)
 {
@@ -82,7 +85,8 @@ void rf_isolation_tick(struct rf_core *c)
 	uint64_t due_ns = c->heartbeat.next_ns - c->hb_ns;
 
 	if (c->maintenance.is_active)
-		is_isolated = false; /* In maintenance mode, no other node would take over. */
+		is_isolated = false; /* Do not resign in maintenance mode, because no other node
+					would take over the volume. */
 	c->isolation.since_ns = !is_isolated            ? 0
 				: c->isolation.since_ns ? c->isolation.since_ns
 							: due_ns;

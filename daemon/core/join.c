@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Joins the quorum area as a new incarnation. The node checks that no other host uses its slot,
- * recovers the Paxos promises of earlier incarnations, and waits until none of their writes can
- * be in flight.
+ * Joins the quorum area as a new daemon run (incarnation). The node checks that no other host
+ * uses its slot on the quorum disks, and recovers the Paxos promises of its earlier runs. It
+ * also waits until no write of an earlier run can be in flight.
  */
 #include <string.h>
 
@@ -54,8 +54,9 @@ static bool is_retry_due(struct rf_core *c, uint64_t *at_ns)
 }
 
 /*
- * Return true if a slot record shows that all gates are closed. After a crash, the state holder
- * process sets RF_HEALTH_DIED instead of freeing the slot (rule CRASH_RECORD).
+ * Return true if a node's slot record shows that all its gates are closed. After a daemon
+ * crash, the record has RF_HEALTH_DIED instead of the state "free". The state holder process,
+ * which outlives the daemon, writes that flag (rule CRASH_RECORD).
  */
 static bool is_slot_closed(const struct rf_slot *s)
 {
@@ -95,8 +96,8 @@ static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *rec
 	j->unclean = !is_slot_closed(&s);
 	j->is_writer_gone = is_slot_writer_gone(c, &s);
 	/*
-	 * The in-flight time applies only to another host. On this host, the node drains the
-	 * old gate instead (rule EARLIER_GATES).
+	 * Wait for the maximum in-flight time of old writes only if another host last used this
+	 * node ID. On the same host, the node drains the old gate instead (rule EARLIER_GATES).
 	 */
 	j->held_s = memcmp(s.host, c->cfg.host, sizeof(s.host)) ? s.held_s : 0;
 	rf_admin_restore_stop_seq(c, s.order_seq);
@@ -121,10 +122,13 @@ void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
 }
 
 /*
- * Return how long a joining node watches a slot that was not released cleanly. The time covers
- * the slot timeout, which detects another user of the slot, and the in-flight time of the
- * earlier incarnation's writes. It also lets the earlier gates expire and drain, in case they
- * do not answer a revoke (rule EARLIER_GATES).
+ * Return how long a joining node monitors its slot if the previous daemon did not leave
+ * cleanly. The time must cover:
+ *
+ * - the slot timeout, within which another host with this node ID would write the slot,
+ * - the in-flight time of the previous daemon's writes, and
+ * - the expiry and drain of the previous daemon's gates, in case they cannot be closed on
+ *   request (rule EARLIER_GATES).
  */
 static uint64_t get_watch_time_ns(const struct rf_core *c)
 {
@@ -143,7 +147,11 @@ static void begin_watch(struct rf_core *c)
 		rf_max_u64(get_watch_time_ns(c),
 			   RF_RULE(OLD_AREA_WAIT, true) ? rf_migrate_wait_left_ns(c) : 0);
 
-	rf_assert(!c->io.slot.version); /* This incarnation has not written its slot yet. */
+	/*
+	 * The node must not write its slot before it has checked that no other host uses the
+	 * slot.
+	 */
+	rf_assert(!c->io.slot.version);
 	c->join.until_ns = c->now + wait;
 	enter_join_stage(c, JOIN_WATCH);
 	rf_emit_own_decision(c, NULL, RF_DECISION_JOIN_WAIT, wait, c->join.old_generation);
@@ -171,16 +179,18 @@ static void finish_slot_reads(struct rf_core *c)
 		j->old_generation = rf_max_u64(j->old_generation, c->cfg.unix_ns / 1000000000);
 	}
 	/*
-	 * A slot can appear free although an earlier incarnation crashed while joining (rule
-	 * CRASHED). The daemon knows of crashes during this boot. Writes from an earlier boot
-	 * have ended once the uptime exceeds the in-flight time.
+	 * This node's slot can appear free although the previous daemon crashed while joining
+	 * and its first write is still in flight (rule CRASHED). The daemon knows whether such
+	 * a crash happened since the host booted. Writes from an earlier boot have ended once
+	 * the uptime exceeds the in-flight time.
 	 */
 	if (RF_RULE(CRASHED,
 		    c->cfg.crashed || c->cfg.now_ns < c->super.timing.inflight_ms * RF_MS_NS))
 		j->unclean = true;
 	/*
-	 * The earlier incarnation exited when a majority had its last record. A write may still
-	 * be in flight to any disk that does not show that record (rule FREE_EVERYWHERE).
+	 * The previous daemon exited as soon as a majority of the disks had its last slot
+	 * record. That write may still be in flight to any disk that does not show the record
+	 * (rule FREE_EVERYWHERE).
 	 */
 	if (RF_RULE(FREE_EVERYWHERE, rf_count_disks(j->newest_disks) < c->disks))
 		j->unclean = true;
@@ -223,8 +233,8 @@ static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf
 		return;
 	}
 	/*
-	 * The change may be a lease renewal by a daemon that has since crashed, so restart the
-	 * whole wait.
+	 * The slot may have changed because another daemon renewed its lease and then crashed.
+	 * Restart the whole wait, so that this lease expires too.
 	 */
 	j->changed_disks |= DISK_BIT(disk);
 	j->until_ns = rf_max_u64(j->until_ns, c->now + get_watch_time_ns(c));
@@ -256,11 +266,13 @@ static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *o
 }
 
 /*
- * Return the time until which another host could hold a lease that this node's first slot write
- * overwrote on this disk (rule JOIN_LEASE_WAIT). In general, that host may have renewed just
- * before the write. Two heartbeats are enough if the previous writer is gone and the write
- * followed the check within one heartbeat. The other host can then only be joining too, and its
- * final check will see this write.
+ * Return the time until which another host with the same node ID could still hold a lease (rule
+ * JOIN_LEASE_WAIT). That host may have renewed its lease just before this node's first write
+ * overwrote the slot on this disk.
+ *
+ * Two heartbeats are enough if the slot's previous writer is known to be gone and this node
+ * wrote within one heartbeat of checking the slot. Another host can then only be joining too,
+ * and its final check will see this node's write.
  */
 static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 {
@@ -274,9 +286,9 @@ static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 }
 
 /*
- * Make the final check that the slot holds this incarnation (rule JOIN_CHECK). This node has
- * not written since its first record, so it cannot have overwritten another host's later
- * renewal.
+ * Check a last time that the slot on disk still contains the record of this daemon run (rule
+ * JOIN_CHECK). This node has written the slot only once, so a later lease renewal by another
+ * host with the same node ID would be visible.
  */
 static void verify_new_slot(struct rf_core *c, const struct disk_op *op,
 			    const struct rf_slot *s)
@@ -304,8 +316,9 @@ void rf_join_on_own_slot(struct rf_core *c, const struct disk_op *op, const uint
 	if (readable && j->stage == JOIN_WATCH && RF_RULE(JOIN_WATCH, j->readable_disks))
 		check_watched_slot(c, op->disk, &s);
 	/*
-	 * The watch ends only with a read that starts after its deadline, because this node may
-	 * have stalled and missed changes.
+	 * The check for another host with this node ID ends only with a slot read that starts
+	 * after the waiting time. This daemon may have been stalled during the wait and missed
+	 * changes of the slot.
 	 */
 	if (j->stage == JOIN_WATCH && op->submitted_ns >= j->until_ns)
 		j->done |= DISK_BIT(op->disk);
@@ -371,7 +384,10 @@ static void run_ballots_stage(struct rf_core *c)
 	if (!all)
 		return;
 	enter_join_stage(c, JOIN_RECHECK);
-	/* Only slot reads that start from now on count for the recheck. */
+	/*
+	 * The last check before this node writes its slot uses only reads that start from now
+	 * on.
+	 */
 	c->join.until_ns = c->now;
 }
 

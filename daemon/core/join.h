@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Declares the stages in which a new incarnation joins the quorum area. */
+/* Declares the stages in which a newly started daemon joins the quorum area. */
 #ifndef RF_DAEMON_CORE_JOIN_H
 #define RF_DAEMON_CORE_JOIN_H
 
@@ -9,15 +9,23 @@ struct disk_op;
 struct volume;
 
 enum join_stage {
-	JOIN_READ = 0, /* The node reads all slots. */
-	/* The node checks that no other host uses its slot, which was not released cleanly. */
+	JOIN_READ = 0, /* The node reads the slots of all nodes from the quorum disks. */
+	/*
+	 * The previous daemon did not leave cleanly, so the node monitors its slot to check
+	 * that no other host writes it.
+	 */
 	JOIN_WATCH,
-	JOIN_REVOKE,  /* The node closes and drains the gates of its earlier incarnation. */
-	JOIN_BALLOTS, /* The node reads its own ballots. */
+	/* The node closes and drains the gates that its previous daemon run left open. */
+	JOIN_REVOKE,
+	JOIN_BALLOTS, /* The node reads its own Paxos ballot records from the quorum disks. */
 	/* The node checks that no other host has taken its slot in the meantime. */
 	JOIN_RECHECK,
-	JOIN_WRITE, /* The node writes its new incarnation to its slot. */
-	/* The node waits until any lease under the overwritten slot record has expired. */
+	/*
+	 * The node writes the ID of this daemon run (incarnation) to its slot on the quorum
+	 * disks.
+	 */
+	JOIN_WRITE,
+	/* The node waits until any lease of the previous user of its slot has expired. */
 	JOIN_VERIFY,
 	/* A restarted daemon runs this stage instead of all the others (resume.c). */
 	JOIN_RESUME,
@@ -26,7 +34,10 @@ enum join_stage {
 
 struct join {
 	enum join_stage stage;
-	/* Bitmaps of the disks on which the current stage has succeeded or failed. */
+	/*
+	 * Bitmaps of the quorum disks on which the current stage of the join has succeeded or
+	 * failed.
+	 */
 	uint8_t done, failed;
 	bool unclean, unreadable;
 	/* The slot's last writer has left cleanly, or has crashed on this host. */
@@ -38,13 +49,17 @@ struct join {
 		uint64_t seq, incarnation;
 	} watched[RF_DISKS_MAX];
 	uint64_t old_incarnation, old_seq, old_generation;
-	uint64_t generation; /* Generation number of this incarnation. */
+	/* Generation number of this daemon run, which increases each time the node joins. */
+	uint64_t generation;
 	/* Maximum in-flight time of another host that previously used this node ID. */
 	uint16_t held_s;
 	uint64_t until_ns, began_ns, retry_ns, next_read_ns, joined_ns;
 	/* For each disk, the start time of the last read that showed the slot unchanged. */
 	uint64_t checked_ns[RF_DISKS_MAX];
-	/* For each disk, the time at which the new incarnation's slot became durable. */
+	/*
+	 * For each disk, the time at which the first slot record of this daemon run became
+	 * durable.
+	 */
 	uint64_t written_ns[RF_DISKS_MAX];
 	/* Bitmap of the disks on which this node's slot was readable. */
 	uint8_t readable_disks;

@@ -28,8 +28,8 @@ static void write_history_entry(struct rf_core *c, struct volume *v)
 	rf_history_encode(record, &c->super.id, v->number, index, h);
 	rf_push_update(c, v, OP_HISTORY, index, record);
 	/*
-	 * Submit the entry immediately, because a node that shuts down may free its slot in
-	 * this step.
+	 * Write the history entry immediately, because a node that is shutting down may leave
+	 * the quorum area while handling this same event.
 	 */
 	rf_push(c, v, OP_HISTORY);
 }
@@ -184,10 +184,10 @@ static void revoke_epoch(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Return the epoch that superseded this node's epoch, or 0 if this node may release its epoch.
- * A ballot with a value for the next epoch supersedes even before that epoch is known to be
- * decided. A superseded owner must not write the epoch sector, because that would revert the
- * sector (rule RELEASE).
+ * Return the epoch that superseded this node's epoch, or 0 if this node may mark its epoch as
+ * released. A Paxos ballot that proposes an owner for the next epoch already counts as
+ * superseding. A superseded owner must not write the epoch sector, because it could overwrite
+ * the record of the newer owner (rule RELEASE).
  */
 static uint64_t get_superseding_epoch(const struct volume *v, enum rf_cause cause)
 {
@@ -198,8 +198,8 @@ static uint64_t get_superseding_epoch(const struct volume *v, enum rf_cause caus
 }
 
 /*
- * End the leadership if any read has shown a later epoch. This check runs before all other work
- * on the volume in a step.
+ * End the leadership if any disk read has shown a later epoch. For each event, this check runs
+ * before all other work on the volume.
  */
 void rf_leadership_check(struct rf_core *c, struct volume *v)
 {
@@ -238,20 +238,22 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 	v->leadership.history.end_cause = rf_cause_is_health(cause) ? RF_CAUSE_HANDOVER : cause;
 	rf_lease_on_closing(v);
 	rf_holdoff_on_closing(c, v);
-	revoke_epoch(c, v); /* The gate closes before anything else stops (rule GATE_FIRST). */
+	/* Close the write gate before stopping any service (rule GATE_FIRST). */
+	revoke_epoch(c, v);
 	if (to)
 		rf_campaign_nominate(c, v);
 	/*
-	 * During a graceful close, the slot has not changed yet, and writing it would only
-	 * delay the drain.
+	 * If the node gives up the leadership voluntarily, its slot record has not changed yet.
+	 * Writing the slot now would only delay the drain of the data writes.
 	 */
 	if (!v->leadership.is_slot_open || !rf_cause_is_voluntary(cause))
 		rf_slot_mark_dirty(c);
 }
 
 /*
- * Handle the fence's reply to a revoke. OK proves that no write of this epoch is in flight.
- * STALE proves it too, because the fence then admits only a newer epoch (rule DRAIN).
+ * Handle the fence's reply to a request to revoke this node's write access. OK proves that no
+ * write of this epoch is in flight. STALE proves it too, because the fence then admits only a
+ * newer epoch (rule DRAIN).
  */
 void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,
 			      uint32_t result)
@@ -296,9 +298,9 @@ void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_dra
 }
 
 /*
- * Stop the work under a closing leadership after the drain, or after the grace period if the
- * device hangs. Without an enforcing fence, stop the work immediately, because nothing else
- * stops its writes.
+ * While the leadership ends, stop the services after their writes have drained, or after the
+ * grace period if the device hangs. If no fence rejects their writes, stop the services
+ * immediately.
  */
 static void cancel_work(struct rf_core *c, struct volume *v)
 {
@@ -335,7 +337,10 @@ void rf_leadership_on_slot_encoded(struct volume *v, uint64_t seq)
 static void send_close_message(struct rf_core *c, struct volume *v)
 {
 	struct closing *closing = &v->closing;
-	/* The CLOSED message names the newer epoch that it acknowledges (rule ACKNOWLEDGED). */
+	/*
+	 * The CLOSED datagram confirms to the new leader that this node has stopped writing, so
+	 * it names the new leader's epoch (rule ACKNOWLEDGED).
+	 */
 	struct rf_msg m = {.kind = RF_WIRE_CLOSED,
 			   .closed = {closing->superseded_by, (uint16_t)v->number}};
 

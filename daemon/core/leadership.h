@@ -8,7 +8,8 @@
 struct volume;
 
 struct leadership {
-	uint64_t epoch;    /* The last epoch that this incarnation owned; 0 = none. */
+	/* The last epoch that this node has owned since it joined; 0 = none. */
+	uint64_t epoch;
 	uint64_t stage_ns; /* Start time of the leadership's current stage. */
 	/* This node's slot shows the gate as open, or will do so after the next write. */
 	bool is_slot_open;
@@ -39,8 +40,8 @@ void rf_role_set(struct volume *v, enum rf_role role);
 /* Restore the volume's epoch and history entry from a checkpoint. */
 void rf_leadership_restore(struct volume *v, const struct rf_checkpoint_volume *saved);
 /*
- * Enter the role that the checkpoint recorded directly, skipping the election and the
- * exclusion.
+ * Restore the role that the checkpoint recorded, without a new election and without fencing the
+ * previous leaders again.
  */
 void rf_leadership_resume(struct volume *v, const struct rf_checkpoint_volume *saved);
 
@@ -57,14 +58,17 @@ void rf_leadership_check(struct rf_core *c, struct volume *v);
 void rf_leadership_on_superseded(struct rf_core *c, struct volume *v);
 void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause, uint32_t to);
 /*
- * Return true if `cause` is a graceful end of a leadership. Heartbeats continue to announce
- * such a leadership while it closes.
+ * Return true if `cause` means that the node gives up the leadership voluntarily. Its
+ * heartbeats then continue to name it as the leader while it stops.
  */
 bool rf_cause_is_voluntary(enum rf_cause cause);
 void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,
 			      uint32_t result);
 void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_drained);
-/* Publish whether a gate of an earlier incarnation has yet to drain. */
+/*
+ * Set or clear the health flag that reports that the writes of a previous daemon run have not
+ * drained.
+ */
 void rf_leadership_set_undrained(struct rf_core *c, bool is_undrained);
 /* Report that all work under `epoch` has stopped. */
 void rf_leadership_on_quiet(struct volume *v, uint64_t epoch);

@@ -18,8 +18,8 @@ bool rf_lease_is_active(const struct volume *v)
 }
 
 /*
- * After a restart of the daemon, the fence kind from the slot applies until the fencer has
- * reported.
+ * After a restart of the daemon, use the kind of fence from this node's slot record until the
+ * fencer process has reported its capabilities.
  */
 bool rf_lease_is_unenforced(const struct volume *v)
 {
@@ -34,8 +34,9 @@ bool rf_lease_covers_stop(const struct volume *v)
 }
 
 /*
- * Return how long the leader may wait for a late lease renewal (rule HOLD_ENFORCED). The time
- * is 0 unless a fence holds back the writes, because other nodes do not wait for the hold time.
+ * Return how long the leader may keep waiting for a renewal after its lease has expired (rule
+ * HOLD_ENFORCED). Other nodes may take over during that time, so the result is 0 unless a fence
+ * blocks this node's writes meanwhile.
  */
 static uint64_t get_hold_ns(const struct rf_core *c, const struct volume *v)
 {
@@ -103,8 +104,9 @@ static void send_grant(struct rf_core *c, struct volume *v)
 	    l->deadline_ns <= c->now || (!l->opened && !rf_cache_is_flushed(v)))
 		return;
 	/*
-	 * A fence without deadlines needs only one grant, because the next leader evicts this
-	 * node. Repeat the grant only after a fencer failure, which loses that state.
+	 * A fence without deadlines needs only one grant of write access, because it stays open
+	 * until the next leader fences this node. Repeat the grant only after the fencer
+	 * process has failed, because the process then loses its state.
 	 */
 	if (l->opened && !(v->local.can & RF_FENCE_CAN_DEADLINE) &&
 	    (!l->needs_regrant || !v->local.can))
@@ -125,7 +127,10 @@ static void extend_lease(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 	if (!deadline)
 		return;
 	deadline += c->lease_ns;
-	/* The lease counts from a time in the past. */
+	/*
+	 * The lease started when the renewal was submitted, so its deadline is at most one
+	 * lease time from now.
+	 */
 	rf_assert(deadline <= c->now + c->lease_ns);
 	if (deadline <= l->deadline_ns)
 		return;
@@ -187,9 +192,9 @@ void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_
 }
 
 /*
- * Repeat the grant after the fencer has reported its capabilities, because it may be a
- * restarted process. A fence without deadlines must accept the grant within two leases, as for
- * the first grant.
+ * Send the grant of write access again after the fencer has reported its capabilities, because
+ * the fencer may have restarted and lost its state. A fence without deadlines must accept the
+ * grant within two lease times, as for the first grant.
  */
 void rf_lease_on_fence_report(struct rf_core *c, struct volume *v)
 {
@@ -226,7 +231,10 @@ void rf_lease_on_granted(struct rf_core *c, struct volume *v, uint64_t epoch, ui
 		rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, RF_FENCE_GRANT, result);
 		if (!l->opened)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
-		/* Retry at the next renewal. An open gate stays safe because it expires. */
+		/*
+		 * Retry the failed grant at the next lease renewal. This is safe, because an
+		 * open gate closes by itself at its old deadline.
+		 */
 		l->needs_regrant = true;
 	}
 }
@@ -245,13 +253,15 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 		if (c->now - v->leadership.stage_ns >= 2 * c->lease_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
 		else
-			send_grant(c, v); /* The first grant may await a cache flush. */
+			send_grant(c, v); /* Send the first grant of write access if it was
+					     postponed for a page cache flush. */
 		return;
 	}
 	if (c->now < l->deadline_ns) {
 		/*
-		 * The lease is valid, but the fence has not accepted a renewal within its hold
-		 * time and has closed permanently.
+		 * The lease on the quorum disks is valid, but the fence has not received the
+		 * new deadline in time. After its old deadline plus the hold time, the fence
+		 * has closed permanently.
 		 */
 		if (l->fence_deadline_ns && c->now >= l->fence_deadline_ns + c->hold_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);

@@ -20,7 +20,9 @@ struct lease {
 	/* The lease deadline that the fence has accepted; 0 = unlimited. */
 	uint64_t fence_deadline_ns;
 	bool granting, opened, hold_logged;
-	/* The grant must be sent again, even to a fence without deadlines. */
+	/*
+	 * Write access must be granted to the fence again, even if the fence has no deadlines.
+	 */
 	bool needs_regrant;
 	/*
 	 * The lease is renewed while the work of an ending leadership stops (rule STOP_RENEWS).
@@ -35,7 +37,10 @@ struct lease {
 	uint16_t restored_held_s;
 };
 
-/* Return true if this node owns the epoch, its slot shows OPEN, and it renews the lease. */
+/*
+ * Return true if this node owns the epoch, reports its gate as open on the quorum disks, and
+ * renews the lease.
+ */
 bool rf_lease_is_active(const struct volume *v);
 /* Return true if the leadership has ended, but the lease is renewed until the work stops. */
 bool rf_lease_covers_stop(const struct volume *v);

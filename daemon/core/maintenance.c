@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements maintenance mode (rule MAINTENANCE). For a period that an administrator has
- * written to the mailboxes, each volume stays with the owner of its last epoch. This affects
- * only elections. Leases expire and gates close as usual, so it is safe if nodes disagree about
- * the mode.
+ * written to the quorum disks, each volume stays with the owner of its last epoch.
+ *
+ * The mode affects only elections. Leases expire and gates close as usual, so data stays safe
+ * even if nodes disagree about the mode.
  */
 #include "state.h"
 
@@ -27,9 +28,9 @@ void rf_maintenance_on_read(struct rf_core *c, const struct rf_maintenance *m)
 }
 
 /*
- * Returns the node that is to take over the epoch that this node has released, or 0. That is
- * the target of a handover. If this node was the target and never became active, it is the node
- * that handed the volume over (rule HAND_BACK).
+ * Return the node that should lead next after this node has given up its epoch, or 0. Normally
+ * this is the handover target. If the volume was handed over to this node and this node failed
+ * to become active, it is the previous leader (rule HAND_BACK).
  */
 static uint32_t find_handover_target(const struct rf_core *c, const struct volume *v)
 {
@@ -40,8 +41,11 @@ static uint32_t find_handover_target(const struct rf_core *c, const struct volum
 		return v->closing.handover_to;
 	if (!RF_RULE(HAND_BACK, !v->leadership.history.start_unix_ns))
 		return 0;
-	/* A handover cancels the hold-off of its target. After repeated failures, wait for half
-	 * of this node's hold-off, so that two failing nodes do not alternate at full speed. */
+	/*
+	 * The target of a handover campaigns without its usual delay (hold-off). After repeated
+	 * failures, this node therefore waits for half of its own delay first, so that two
+	 * failing nodes do not pass the volume back and forth at full speed.
+	 */
 	if (v->holdoff.failures > 1 &&
 	    c->now < v->closing.since_ns / 2 + v->holdoff.until_ns / 2)
 		return 0;

@@ -8,7 +8,10 @@
 struct volume;
 
 struct maintenance {
-	/* The newest maintenance request found in this node's mailbox. */
+	/*
+	 * The newest maintenance request that this node has read from its mailbox record on the
+	 * quorum disks.
+	 */
 	struct rf_maintenance request;
 	uint64_t until_ns;
 	/* Whether maintenance mode was in effect at the last heartbeat or request. */

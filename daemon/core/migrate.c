@@ -42,8 +42,8 @@ void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area)
 }
 
 /*
- * Write the frozen ballots once per heartbeat, so that they also reach disks that missed or
- * lost an earlier write.
+ * Rewrite the frozen ballot records, which block elections in the old quorum area, once per
+ * heartbeat. They then also reach disks that missed or lost an earlier write.
  */
 static void write_frozen_ballots(struct rf_core *c)
 {
@@ -61,8 +61,9 @@ static void write_frozen_ballots(struct rf_core *c)
 }
 
 /*
- * The next functions run in the new area. They count from the start of this core, because the
- * old area was frozen before then.
+ * The following functions run in the new quorum area and wait for the leases of the old area.
+ * The waits start when this core was initialized, because renewals in the old area were already
+ * blocked by then.
  */
 
 uint64_t rf_migrate_wait_left_ns(const struct rf_core *c)
@@ -87,8 +88,9 @@ uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node)
 }
 
 /*
- * A slot that was copied from the old area predates the freeze, so it does not prove that the
- * node's gate is closed.
+ * A node's slot record that was copied from the old quorum area does not prove that its gate is
+ * closed. The node may have opened the gate after the copy was made and before the old area was
+ * frozen.
  */
 uint32_t rf_migrate_old_lease_holder(const struct rf_core *c, const struct volume *v)
 {

@@ -10,19 +10,28 @@ struct volume;
 struct migration {
 	uint64_t proposal; /* Short ID of the proposed new area; 0 = none. */
 	uint8_t answer;    /* This node's answer to the proposed migration (enum rf_consent). */
-	bool is_frozen;    /* This area is frozen because `new_area` replaces it. */
+	/*
+	 * Elections and lease renewals are blocked in this quorum area (it is frozen), because
+	 * `new_area` replaces it.
+	 */
+	bool is_frozen;
 	uint8_t new_area[RF_UUID_BYTES];
-	uint64_t write_ns; /* Time at which the frozen ballots are next written. */
+	/*
+	 * Time at which this node next rewrites the ballot records that block elections in the
+	 * old area.
+	 */
+	uint64_t write_ns;
 };
 
 void rf_migrate_on_event(struct rf_core *c, const struct rf_event *e);
 /*
- * Return true if the claim region contains a frozen ballot. In that case, this node also
- * freezes the area.
+ * Return true if the claim region contains a frozen ballot, which shows that a new quorum area
+ * replaces this area. This node then freezes its own ballots too.
  */
 bool rf_migrate_detect_freeze(struct rf_core *c, const struct volume *v, const uint8_t *region);
 /*
- * Mark the area as frozen, because an earlier incarnation of this node froze its ballot there.
+ * Mark this quorum area as replaced (frozen), because this node's ballot record on disk was
+ * frozen by a previous daemon run.
  */
 void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area);
 

@@ -5,7 +5,7 @@
 
 #include "core.h"
 
-/* Recompute the earliest timeout of all volumes. Call this at the end of each step. */
+/* Recompute the earliest timeout of all volumes. Call this after processing each event. */
 void rf_next_timeout_update(struct rf_core *c);
 
 #endif

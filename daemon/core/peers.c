@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tracks the other nodes from their slots, their datagrams and their exit messages.
+ * Tracks the other nodes from their slots on the quorum disks and from their datagrams,
+ * including the datagram that announces a daemon's exit.
  *
- * A slot is authoritative. A datagram is only a hint, which affects failure detection,
- * campaigns and the order of reads. A datagram counts only if its incarnation matches the
- * sender's slot, so a replay from an earlier incarnation has no effect (tests/CASES, case 22).
+ * The slot is authoritative. A datagram affects only failure detection, campaigns and the order
+ * of reads. It is accepted only if it comes from the daemon run (incarnation) that the sender's
+ * slot names. A replayed datagram of an earlier run therefore has no effect (tests/CASES, case
+ * 22).
  */
 #include <string.h>
 
@@ -64,9 +66,10 @@ bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node)
 }
 
 /*
- * The next slot read may show that a suspected node is alive. That possibility matters when
- * votes are counted. It must not delay a campaign or cause votes to go through the slots, so
- * those decisions use this stricter test.
+ * This test is stricter than rf_peer_may_be_alive(), because it treats a suspected node as
+ * dead. The count of votes must allow for such a node being alive. The decisions to delay a
+ * campaign or to exchange votes through the quorum disks ignore such a node, so they use this
+ * test.
  */
 bool rf_peer_is_alive(const struct rf_core *c, uint32_t node)
 {
@@ -131,8 +134,9 @@ static void extend_restarting_peer(struct rf_core *c, uint32_t node)
 }
 
 /*
- * Record that a peer's daemon is restarting. The exit message and the slot announce the restart
- * with the same sequence number, so it is counted only once.
+ * Record that a peer's daemon is restarting. The peer announces the restart both in a datagram
+ * and in its slot on the quorum disks. Both carry the same sequence number, so the restart is
+ * counted only once.
  */
 static void handle_peer_restart(struct rf_core *c, uint32_t node, uint64_t seq, uint64_t ns)
 {
@@ -208,7 +212,10 @@ static bool record_progress(const struct rf_core *c, struct peer *p, uint64_t se
 static void copy_slot_fields(struct peer *p, const struct rf_slot *s)
 {
 	p->state = s->state;
-	/* The two flags of exit messages are tracked separately, by sequence number. */
+	/*
+	 * Omit the flags RESTARTING and DIED here, because they are tracked separately by slot
+	 * sequence number.
+	 */
 	p->health = s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED);
 	p->priority = s->priority;
 	p->held_s = s->held_s;
@@ -262,11 +269,13 @@ static void handle_slot_votes(struct rf_core *c, uint32_t node, const struct rf_
 }
 
 /*
- * Return true if a slot record belongs to an earlier incarnation than the one already known for
- * the peer. A new incarnation continues the sequence numbers, so a lower number comes from a
- * disk that missed newer writes. Two incarnations can share a number if one crashed while
- * joining. The generation then breaks the tie, because otherwise alternating reads would look
- * like heartbeats indefinitely.
+ * Return true if a peer's slot record comes from an earlier daemon run (incarnation) than the
+ * run that is already known.
+ *
+ * Each run continues the sequence numbers of the previous run, so a lower number comes from a
+ * disk that missed newer writes. Two runs can use the same number if one crashed while joining.
+ * The generation number then decides. Otherwise reads that alternate between the two records
+ * would look like heartbeats indefinitely.
  */
 static bool is_earlier_incarnation(const struct peer *p, const struct rf_slot *s)
 {
@@ -286,14 +295,16 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 	rf_assert(node != c->me);
 	if (rf_slot_decode(record, &c->super.id, node, &s) != RF_RECORD_OK) {
 		if (p->state == 0)
-			p->state = 1; /* Mark the slot as unreadable, which never means free. */
+			p->state = 1; /* Mark the peer's slot as unreadable. This must not be
+					 treated as a free slot, because the peer may be
+					 running. */
 		return;
 	}
 	if (s.incarnation != p->incarnation || p->state <= 1) {
 		/*
-		 * Ignore an earlier incarnation, unless it appears on the disk that showed the
-		 * newer one. In that case, a duplicate node wrote the slot once and exited, and
-		 * the original node is still running.
+		 * Ignore a slot record of an earlier daemon run, unless it is on the same disk
+		 * that showed the newer run. In that case, a second host with the same node ID
+		 * wrote the slot once and exited, and the original daemon is still running.
 		 */
 		if (p->state > 1 && is_earlier_incarnation(p, &s) && disk != p->seq_disk)
 			return;
@@ -308,7 +319,10 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 		p->disk_seq_ns = RF_RULE(TIME_AFTER, true) ? c->now : p->read_submitted_ns;
 		p->seq_disk = (uint8_t)disk;
 	}
-	/* The state holder process has recorded a crash (rule CRASH_RECORD). */
+	/*
+	 * The peer's daemon has crashed, and the state holder process on its host has recorded
+	 * the crash in the slot (rule CRASH_RECORD).
+	 */
 	if (s.health & RF_HEALTH_DIED)
 		handle_peer_death(c, node, s.seq);
 	has_progressed = record_progress(c, p, s.seq);
@@ -375,8 +389,8 @@ static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_m
 	record_progress(c, p, m->heartbeat.slot_seq);
 	rf_rollback_on_peer_health(c, from, p->health);
 	/*
-	 * The heartbeat reports a corrupt claim region, but only the peer's slot names the
-	 * volume.
+	 * The peer's heartbeat reports a corrupt claim region but does not name the volume.
+	 * Read the peer's slot from the quorum disks to find the volume.
 	 */
 	if (p->health & RF_HEALTH_DAMAGED && m->heartbeat.slot_seq > p->disk_seq)
 		rf_peer_read_slot(c, from);
@@ -385,10 +399,10 @@ static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_m
 }
 
 /*
- * Return true if a message other than a heartbeat must be ignored because its sender has no
- * recent heartbeat (rule HEARD_FIRST). These messages have no timestamp, so replays could win
- * votes for a dead candidate. CLOSED is exempt because it names an epoch that this node has
- * just claimed.
+ * Return true if a message other than a heartbeat must be ignored because its sender has sent
+ * no recent heartbeat (rule HEARD_FIRST). These messages have no timestamp, so replays could
+ * win votes for a dead candidate. A CLOSED message cannot be an old replay, because it names an
+ * epoch that this node has just claimed.
  */
 static bool is_from_unheard_peer(const struct rf_core *c, const struct peer *p,
 				 const struct rf_msg *m)
@@ -489,9 +503,9 @@ static bool needs_full_scan(const struct rf_core *c)
 		if (v->role <= RF_ROLE_CANDIDATE && rf_is_leaderless(c, v))
 			return true;
 	/*
-	 * If a live node is unreachable, the network may be partitioned. Scan all slots,
-	 * because a node that was down may have returned on the other side and made that side
-	 * larger.
+	 * If a live node is unreachable, the network may be partitioned. Read the slots of all
+	 * nodes, because a node that was down may have restarted in the other partition and
+	 * made that partition the larger one.
 	 */
 	rf_each_other (c, j)
 		if (rf_peer_may_be_alive(c, j) && !rf_peer_is_heard(c, j))
@@ -523,9 +537,9 @@ void rf_peers_scan(struct rf_core *c)
 }
 
 /*
- * Return the number of live nodes from which node `j` receives heartbeats. A node that has just
- * failed is still in the bitmaps that the others last published, and must not improve their
- * rank.
+ * Return the number of live nodes from which node `j` receives heartbeats. Candidates are
+ * ranked by this number. A node that has just failed is not counted, even if the last bitmap
+ * that `j` published still lists it.
  */
 static uint32_t count_heard_live_nodes(const struct rf_core *c, uint32_t j)
 {

@@ -20,11 +20,17 @@ struct peer {
 	uint64_t seq;
 	/* Time at which the peer's sequence number last increased; 0 = never. */
 	uint64_t progress_ns;
-	/* Time at which the peer's current incarnation was first read. */
+	/*
+	 * Time at which this node first read the slot of the peer's current daemon run
+	 * (incarnation).
+	 */
 	uint64_t first_ns;
 	/* Time of the peer's last accepted heartbeat datagram; 0 = never. */
 	uint64_t heard_ns;
-	/* Slot sequence number in the peer's exit message; 0 = no such message. */
+	/*
+	 * Slot sequence number in the datagram that announced the exit of the peer's daemon; 0
+	 * = no such datagram.
+	 */
 	uint64_t died_seq;
 	/*
 	 * Slot sequence number of the peer's announced restart, and the deadline for that

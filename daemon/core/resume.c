@@ -50,8 +50,8 @@ void rf_resume_begin(struct rf_core *c)
 }
 
 /*
- * Halt if the slot on disk is newer than the checkpoint, because another process or host must
- * have written it (rule RESUME_NEWEST).
+ * Halt if this node's slot on disk is newer than the copy in the checkpoint, because another
+ * process or host must have written the slot (rule RESUME_NEWEST).
  */
 void rf_resume_check_slot(struct rf_core *c, const uint8_t *record)
 {
@@ -101,8 +101,9 @@ static void finish_resume(struct rf_core *c)
 #endif
 	rf_join_complete(c);
 	/*
-	 * Read the slot and the mailbox before the first write, as after any stall (rule
-	 * VERIFY_AFTER_STALL).
+	 * Before the first write, read this node's slot and mailbox records to check for a
+	 * duplicate node or a stop request. The same check follows any stall of the daemon
+	 * (rule VERIFY_AFTER_STALL).
 	 */
 	rf_slot_require_verification(c, c->now);
 	rf_detector_on_resumed(c);

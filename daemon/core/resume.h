@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Declares how a restarted daemon continues its incarnation from a checkpoint. */
+/*
+ * Declares how a restarted daemon continues from the saved state (checkpoint) of the previous
+ * daemon without joining again.
+ */
 #ifndef RF_DAEMON_CORE_RESUME_H
 #define RF_DAEMON_CORE_RESUME_H
 

@@ -58,8 +58,9 @@ static void handle_disk_rollback(struct rf_core *c, struct volume *about, uint32
 }
 
 /*
- * Return true if the core may use this disk. If a majority was rolled back, all disks stay in
- * use so that the slot can report the rollback.
+ * Return true if the core may use this quorum disk. A rolled-back disk is normally not used. If
+ * a majority was rolled back, all disks stay in use so that this node can report the rollback
+ * to the other nodes through them.
  */
 bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk)
 {
@@ -67,10 +68,12 @@ bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk)
 }
 
 /*
- * Return true if a record of another incarnation in this node's slot is a delayed write and not
- * a rollback (rule LATE_SLOT). A rollback cannot produce a record that is newer than the one
- * found at the join, or a different incarnation of the same generation. Such a record comes
- * from a duplicate node, or from an incarnation that crashed during its first write.
+ * Return true if an unexpected record in this node's slot is a delayed write and not a rollback
+ * of the disk (rule LATE_SLOT).
+ *
+ * A rollback only restores old records. It cannot produce a record that is newer than the one
+ * found at the join, or a record of another daemon run with the same generation number. Such a
+ * record comes from a duplicate node, or from a daemon that crashed during its first write.
  */
 static bool is_late_foreign_write(const struct rf_core *c, const struct rf_slot *s)
 {
@@ -92,8 +95,8 @@ void rf_rollback_check_slot(struct rf_core *c, const struct disk_op *op, const u
 	if (RF_RULE(LATE_SLOT, is_late_foreign_write(c, &s)))
 		return;
 	/*
-	 * An older slot proves a rollback only if the newer write was durable before this read
-	 * was submitted.
+	 * An outdated copy of this node's slot proves a disk rollback only if the newer write
+	 * was already durable when the read was submitted.
 	 */
 	if (s.seq < wrote && c->io.slot.durable_ns[op->disk] <= op->submitted_ns)
 		handle_disk_rollback(c, NULL, op->disk, wrote - s.seq);
@@ -120,9 +123,10 @@ static void check_own_ballot(struct rf_core *c, struct volume *v, const struct d
 }
 
 /*
- * Detect a rollback from the other nodes' ballots, whose highest instance and sum of sequence
- * numbers never decrease. An unreadable ballot resets the comparison, because its node may have
- * lost it and will write a new one for a much later epoch (self_repair.c).
+ * Detect a disk rollback from the other nodes' Paxos ballot records. Their highest epoch and
+ * the sum of their sequence numbers never decrease on a healthy disk. If a ballot is
+ * unreadable, the comparison starts again, because its node may replace it with a new record
+ * for a much later epoch (self_repair.c).
  */
 static void check_other_ballots(struct rf_core *c, struct volume *v, const struct disk_op *op,
 				const uint8_t *region)

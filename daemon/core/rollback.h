@@ -10,7 +10,8 @@ struct volume;
 
 struct rollback {
 	/*
-	 * Bitmap of the disks that return older records than this incarnation has seen on them.
+	 * Bitmap of the quorum disks that return older records than this node has seen on them
+	 * since it joined.
 	 */
 	uint8_t disks;
 	/* A majority of the disks was rolled back, so this node must not lead or vote. */
@@ -23,15 +24,21 @@ struct rollback {
  */
 struct newest_ballots {
 	uint64_t own_seq; /* Highest sequence number of this node's ballot. */
-	/* Highest instance in the other nodes' ballots, and the sum of their sequences. */
+	/*
+	 * Highest epoch in the other nodes' Paxos ballot records, and the sum of the records'
+	 * sequence numbers.
+	 */
 	uint64_t instance, seq_sum;
-	/* Times at which the values for this node and for the other nodes were first read. */
+	/*
+	 * Times at which this node first read the recorded values of its own ballot and of the
+	 * other nodes' ballots.
+	 */
 	uint64_t own_ns, others_ns;
 };
 
 struct volume_rollback {
 	struct newest_ballots newest[RF_DISKS_MAX];
-	/* Highest instance (epoch) for which some ballot is known to have had a value. */
+	/* Highest epoch for which some Paxos ballot is known to have proposed an owner. */
 	uint64_t voted;
 };
 

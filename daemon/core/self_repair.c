@@ -54,7 +54,10 @@ static void rewrite_own_ballot(struct rf_core *c, struct volume *v, uint32_t dis
 	 */
 	if (v->ballot.is_lost || v->io.busy[OP_BALLOT] & DISK_BIT(disk))
 		return;
-	/* If this incarnation has not voted, write the ballot that it found, or a blank one. */
+	/*
+	 * If this node has not voted since it joined, write the Paxos ballot record that it
+	 * read when joining, or a blank record.
+	 */
 	if (!v->io.ballot.version)
 		rf_ballot_update(c, v);
 	log_record_repaired(c, v, disk, RF_KIND_BALLOT);
@@ -79,17 +82,18 @@ static void rewrite_epoch_sector(struct rf_core *c, struct volume *v, uint32_t d
 }
 
 /*
- * Replace this node's ballot when it is not readable on a majority of the disks (rule
- * PROMISE_LOST). The lost promise was for an epoch shortly after the one in the epoch sector. A
- * new ballot for a much later epoch proves to all nodes that the earlier epochs have ended
- * (rule BALLOT_BEYOND), so the promise cannot be broken. This requires a readable epoch sector,
- * because the other ballots may be old.
+ * Replace this node's Paxos ballot record when it is not readable on a majority of the disks
+ * (rule PROMISE_LOST).
  *
- * The new epoch is derived from the wall clock. After another recent loss, the node waits for
- * the clock, because an epoch ahead of the clock could decrease if it were lost too.
+ * The lost record may contain a promise for an epoch shortly after the one in the epoch sector.
+ * The new ballot is for a much later epoch. It proves to all nodes that the earlier epochs have
+ * ended (rule BALLOT_BEYOND), so the promise cannot be broken.
  *
- * The new ballot supersedes the current leader, which costs one failover. No failover was
- * possible while the record was unreadable.
+ * - The epoch sector must be readable, because the other ballots may be old.
+ * - The new epoch is derived from the wall clock. After another recent loss, the node waits for
+ *   the clock, because an epoch ahead of the clock could decrease if it were lost too.
+ * - The new ballot supersedes the current leader, which costs one failover. No failover was
+ *   possible while the record was unreadable.
  */
 void rf_self_repair_lost_ballot(struct rf_core *c, struct volume *v)
 {
@@ -115,9 +119,11 @@ void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Reread the claim region once per heartbeat while this node's ballot is lost, so that the
- * ballot can be replaced. Also reread a corrupt region that has no leader, because no renewal
- * reads it and the fault report would expire.
+ * Reread the claim region once per heartbeat in two cases:
+ *
+ * - This node's ballot record is lost. Replacing it needs a current read.
+ * - The region is corrupt and the volume has no leader. No lease renewal reads the region then,
+ *   so the fault report would expire.
  */
 void rf_self_repair_tick(struct rf_core *c)
 {

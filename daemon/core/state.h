@@ -48,9 +48,9 @@
 #include "step.h"
 
 /*
- * A new incarnation starts its sequence numbers this far above the highest number that it has
- * read. An old write that reached only a minority of the disks therefore never appears to be
- * newer.
+ * A newly started daemon begins its sequence numbers this far above the highest number that it
+ * has read. The daemon may have missed an old write that reached only a minority of the disks.
+ * The gap ensures that such a write never appears to be newer.
  */
 #define SEQUENCE_JUMP (1ull << 20)
 
@@ -100,7 +100,9 @@ struct rf_core {
 	uint64_t grace_ns, hold_ns, isolation_ns, expiry_ns; /* init.c */
 	struct volume *volume;                               /* init.c */
 
-	/* These members describe the current step. `now` is on the boot clock. */
+	/*
+	 * These members describe the event that is being processed. `now` is on the boot clock.
+	 */
 	uint64_t now, unix_ns;      /* step.c */
 	struct step step;           /* step.c */
 	uint64_t volume_timeout_ns; /* next_timeout.c: earliest volume timer, or 0 */

@@ -21,7 +21,8 @@ void rf_core_visit_status(const struct rf_core *core, enum rf_status_object obje
 	} else {
 		rf_assert(object == RF_STATUS_AREAS);
 	}
-	(void)peer; /* The table may have no per-node row that uses this variable. */
+	/* Avoid a compiler warning if no row of the status key table uses `peer`. */
+	(void)peer;
 
 #define CORE_VALUE(of, key, type, value, condition) \
 	if (object == RF_STATUS_##of)               \

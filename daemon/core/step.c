@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Collects the effects that the core produces while it processes one event, and returns them in
- * the required order.
+ * Collects the actions (effects) that the core requests while it processes one event, and
+ * returns them in the required order.
  */
 #include <string.h>
 
@@ -41,8 +41,8 @@ void rf_step_set_scope(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Return true if a queued grant or eviction must be dropped, because the node lost the
- * leadership later in the same step.
+ * Return true if a queued request to open the gate or to fence the old leader must be dropped,
+ * because this node lost the leadership later while processing the same event.
  */
 static bool is_effect_withdrawn(const struct rf_core *c, const struct rf_effect *e)
 {
@@ -89,8 +89,8 @@ struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind)
 }
 
 /*
- * Queue a decision for the log. Decisions beyond the limit per step are dropped, so that
- * logging cannot fill the queue that actions need.
+ * Queue a log event (decision). The number of log events per input event is limited, and the
+ * excess is dropped, so that logging cannot fill the queue that I/O and fence requests need.
  */
 void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b)
@@ -110,8 +110,8 @@ void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_dec
 }
 
 /*
- * Encode and queue a datagram. If the buffer is full, the datagram is dropped, which is safe
- * because datagrams are only hints.
+ * Encode and queue a datagram. If the buffer is full, the datagram is dropped. That is safe,
+ * because only the quorum disks determine which node may write.
  */
 static void emit_message(struct rf_core *c, enum rf_effect_kind kind, uint32_t to,
 			 enum rf_exit_message exit_message, const struct rf_msg *m)

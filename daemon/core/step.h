@@ -14,26 +14,33 @@ struct step {
 	/* The only volume that the current event concerns; NULL = all volumes. */
 	struct volume *volume;
 	struct rf_effect *queue;
-	/* Current and maximum number of effects in the queue. */
+	/* Current and maximum number of requested actions (effects) in the queue. */
 	uint32_t count, capacity;
 	/* Current and maximum number of RF_DO_DECISION effects in the queue. */
 	uint32_t decisions, decisions_max;
-	uint8_t *arena; /* Buffer for the datagrams that this step sends. */
+	/* Buffer for the datagrams that are sent in response to the current event. */
+	uint8_t *arena;
 	size_t arena_used, arena_bytes;
 	uint64_t random; /* State of the random number generator. */
 };
 
 void rf_step_init(struct rf_core *c, struct rf_effect *queue, uint8_t *arena,
 		  size_t arena_bytes);
-/* Start a step by taking the current time from the event and emptying the effect queue. */
+/*
+ * Start processing an event. Takes the current time from the event and empties the queue of
+ * requested actions.
+ */
 void rf_step_begin(struct rf_core *c, const struct rf_event *e);
-/* Advance only volume `v` in this step, or all volumes if `v` is NULL. */
+/*
+ * Limit the processing of the current event to volume `v`, or process all volumes if `v` is
+ * NULL.
+ */
 void rf_step_set_scope(struct rf_core *c, struct volume *v);
-/* Copy the effects to `out`, in the order that core.h requires. */
+/* Copy the queued actions (effects) to `out`, in the order that core.h requires. */
 void rf_step_finish(struct rf_core *c, struct rf_effects *out);
 uint32_t rf_random(struct rf_core *c, uint32_t below);
 
-/* Queue a zeroed effect and return it, for the caller to fill in. */
+/* Append a zeroed action (effect) to the queue and return it, for the caller to fill in. */
 struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind);
 void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b);
@@ -47,8 +54,8 @@ void rf_emit_send(struct rf_core *c, uint32_t to, const struct rf_msg *m);
 void rf_emit_exit_message(struct rf_core *c, enum rf_exit_message which,
 			  const struct rf_msg *m);
 /*
- * Queue a fence request for this node's epoch. If the node has not owned an epoch yet, the
- * request applies to its earlier incarnation.
+ * Queue a fence request for this node's epoch. If the node has not owned an epoch since it
+ * joined, the request applies to the epoch of its previous daemon run.
  */
 void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
 		   uint64_t deadline_ns);

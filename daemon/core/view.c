@@ -106,7 +106,11 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 
 	rf_assert(node >= 1 && node <= c->nodes);
 	p = &c->peer[node];
-	me = node == c->me; /* For this node, report the values that it publishes. */
+	/*
+	 * If the caller asks about this node itself, report the values that this node publishes
+	 * to its peers.
+	 */
+	me = node == c->me;
 	*out = (struct rf_core_peer){
 		.state = !me        ? p->state
 			 : s->state ? s->state

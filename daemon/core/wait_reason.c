@@ -57,7 +57,10 @@ static void explain_exclusion(const struct rf_core *c, const struct volume *v,
 			w->until_ns = x->until_ns;
 		}
 	}
-	/* If no node is being waited for, the slots are still being read. */
+	/*
+	 * If this node is not waiting for a particular previous leader, it is still reading the
+	 * other nodes' slots from the quorum disks.
+	 */
 	w->reason = w->node ? RF_WAIT_EXCLUSION : RF_WAIT_DISK;
 }
 
@@ -130,8 +133,8 @@ static void explain_follower(const struct rf_core *c, const struct volume *v,
 }
 
 /*
- * Return what a closing leadership is waiting for: the drain, then the end of its work, and
- * finally the slot write.
+ * Return what a node that is giving up the leadership waits for. It waits first for its writes
+ * to drain, then for its services to stop, and finally for its slot write to the quorum disks.
  */
 static enum rf_wait_reason explain_closing(const struct volume *v)
 {
