@@ -20,7 +20,10 @@ static inline bool rf_uuid_equal(const uint8_t *a, const uint8_t *b)
  */
 uint64_t rf_uuid_short(const uint8_t *uuid);
 
-/* Converts an encoded ballot into a frozen ballot that names the new area. */
+/*
+ * Converts an encoded Paxos ballot into a frozen ballot, which blocks elections in the old
+ * quorum area and contains the UUID of the new area.
+ */
 void rf_ballot_freeze(void *record, const uint8_t *new_area);
 /*
  * Decodes a frozen ballot into `out`. Returns a pointer to the new area's UUID inside `record`,
@@ -66,13 +69,19 @@ bool rf_change_record_decode(const void *device_header, struct rf_change_record 
  * times count from the start of the daemon.
  */
 struct rf_old_leases {
-	/* The nodes that may have had a gate open when the old area was frozen. */
+	/*
+	 * Bitmap of the nodes that may have had write access when lease renewals in the old
+	 * quorum area were blocked.
+	 */
 	uint8_t open[RF_NODES_MAX / 8];
-	/* The time for which those open gates may still pass writes. */
+	/*
+	 * Time from the start of the daemon for which nodes with a lease in the old quorum area
+	 * may still write data.
+	 */
 	uint32_t expiry_ms;
 	/*
-	 * The time until no daemon's write to the old area can be in flight either. 0 means
-	 * that no wait is needed.
+	 * Time from the start of the daemon until the old leases have expired and no write to
+	 * the old quorum area can be in flight. 0 means that no wait is needed.
 	 */
 	uint32_t quiesce_ms;
 };

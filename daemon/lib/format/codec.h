@@ -86,8 +86,8 @@ struct rf_slot {
 	 */
 	uint16_t damaged;
 	/*
-	 * The time for which this host's kernel may hold a write below a gate. 0 means no
-	 * longer than the grace time.
+	 * Longest time for which this host's kernel may delay a write that the gate has already
+	 * admitted. 0 means no longer than the grace time.
 	 */
 	uint16_t held_s;
 	uint32_t restart_ms;
@@ -258,13 +258,15 @@ bool rf_state_payload_is_valid(const void *half, size_t half_bytes, const struct
 uint64_t rf_geo_slot(const struct rf_super *s, uint32_t node);
 uint64_t rf_geo_mailbox(const struct rf_super *s, uint32_t node);
 uint64_t rf_geo_volume(const struct rf_super *s, uint32_t volume);
-/* A claim region starts with the epoch sector. */
+/*
+ * Returns the offset of a volume's claim region, which is also the offset of its epoch sector.
+ */
 uint64_t rf_geo_region(const struct rf_super *s, uint32_t volume);
 uint64_t rf_geo_ballot(const struct rf_super *s, uint32_t volume, uint32_t node);
 uint64_t rf_geo_history(const struct rf_super *s, uint32_t volume, uint32_t index);
 uint64_t rf_geo_state(const struct rf_super *s, uint32_t volume, uint32_t node, uint32_t half);
 uint64_t rf_geo_backup_super(const struct rf_super *s);
-/* The count covers the whole area, including the backup superblock. */
+/* Returns the size of the whole quorum area in strides, including the backup superblock. */
 uint64_t rf_geo_strides(const struct rf_super *s);
 uint64_t rf_geo_region_bytes(const struct rf_super *s);
 /*
@@ -278,11 +280,11 @@ uint64_t rf_epoch_after_loss(uint64_t seen, uint64_t unix_ns);
  * higher epoch.
  */
 bool rf_epoch_must_wait_for_clock(uint64_t seen, uint64_t unix_ns);
-/* The size covers all slots and mailboxes. */
+/* Returns the total size in bytes of the slot and mailbox records of all nodes. */
 uint64_t rf_geo_slots_bytes(const struct rf_super *s);
-/* The size covers one half of a state. */
+/* Returns the size in bytes of one of the two halves of a state record. */
 uint64_t rf_geo_half_bytes(const struct rf_super *s);
-/* The result is the maximum size of a state payload. */
+/* Returns the maximum size in bytes of the data in a state record. */
 uint32_t rf_geo_payload_bytes(const struct rf_super *s);
 
 /*
@@ -293,11 +295,11 @@ uint32_t rf_geo_payload_bytes(const struct rf_super *s);
 struct rf_msg_entry {
 	uint64_t epoch;
 	uint16_t volume;
-	uint8_t role; /* The role is an RF_WIRE_ROLE_* value. */
+	uint8_t role; /* The sender's role on the volume (RF_WIRE_ROLE_*). */
 };
 
 struct rf_msg {
-	uint8_t kind; /* The kind is an enum rf_wire_kind value. */
+	uint8_t kind; /* Type of the message (enum rf_wire_kind). */
 	union {
 		struct {
 			uint64_t slot_seq, clock_ns, echo_ns;

@@ -11,8 +11,8 @@
 #include "utf8.h"
 
 /*
- * The code words must differ in enough bits that no single misread, stuck data line or zeroed
- * sector turns one into another (ringfence/format.h).
+ * The 32-bit state codes on disk must differ in many bits, so that a read error, a stuck data
+ * line or a zeroed sector cannot turn one code into another (ringfence/format.h).
  */
 #define WORD_DISTANCE 14
 #define FAR(a, b) _Static_assert(__builtin_popcount((a) ^ (b)) >= WORD_DISTANCE, #a " " #b)

@@ -20,7 +20,10 @@ static const struct fence_kind {
 	[RF_FENCED_RESERVATION] = {"reservation", RESERVATION},
 	[RF_FENCED_RESERVATION_GATE] = {"reservation+gate", RESERVATION | GATE},
 	[RF_FENCED_TARGET] = {"target", TARGET},
-	/* The gate is on the LUN, beside the NBD server and not in front of it. */
+	/*
+	 * With target+gate, the gate protects direct writes to the LUN. Writes to the NBD
+	 * server do not pass through the gate.
+	 */
 	[RF_FENCED_TARGET_GATE] = {"target+gate", TARGET | GATE | RF_CAP_TWO_PATHS},
 };
 

@@ -12,10 +12,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* These values are never stored or sent, so they may change between releases. */
+/*
+ * The capability bits are never stored on disk or sent to other nodes, so their values may
+ * change between software versions.
+ */
 enum rf_fence_cap {
-	/* The node serves the volume and names its fence. A kind that only a later release
-	 * defines has this capability and no other. */
+	/*
+	 * The node serves the volume and publishes which fence it uses. A kind of fence that
+	 * this software version does not know has only this capability.
+	 */
 	RF_CAP_DECLARED = 1u << 0,
 	/* The administrator has chosen to rely on the lease alone. */
 	RF_CAP_ADVISORY = 1u << 1,
@@ -25,9 +30,15 @@ enum rf_fence_cap {
 	RF_CAP_ABORTS = 1u << 3,
 	/* The fence admits no write after the lease has expired. */
 	RF_CAP_DEADLINE = 1u << 4,
-	/* A successful revoke proves that no write is in flight. */
+	/*
+	 * When the fence confirms that it has revoked write access, no write is in flight any
+	 * more.
+	 */
 	RF_CAP_DRAINS = 1u << 5,
-	/* The guarantee depends on the in-flight time that the node declares (rule HELD). */
+	/*
+	 * The fence is safe only if other nodes wait for the maximum in-flight time of writes
+	 * that this node publishes (rule HELD).
+	 */
 	RF_CAP_DECLARES_INFLIGHT = 1u << 6,
 	/* Writes pass through a mapped device that the fence creates on the host. */
 	RF_CAP_MAPS_DEVICE = 1u << 7,
@@ -37,13 +48,19 @@ enum rf_fence_cap {
 	/* Writes go to a server that checks the cluster key and the epoch. The host does not
 	 * need access to the device. */
 	RF_CAP_USES_SERVER = 1u << 9,
-	/* Each part of the fence sees only some of the writes (rule BOTH_PATHS). */
+	/*
+	 * The fence consists of a gate and an NBD server, and each write passes through only
+	 * one of them (rule BOTH_PATHS).
+	 */
 	RF_CAP_TWO_PATHS = 1u << 10,
 };
 
 /* Return true if the RF_FENCED_* value `kind` has at least one of the capabilities `caps`. */
 bool rf_fence_has(uint32_t kind, uint32_t caps);
-/* Like rf_fence_has(), for the `can` bits of a fencer's HELLO or of an entry in RF_DRIVERS. */
+/*
+ * Return true if a fencer with the RF_FENCE_CAN_* and RF_FENCE_AT_* bits `can` has at least one
+ * of the capabilities `caps`.
+ */
 bool rf_fencer_has(uint32_t can, uint32_t caps);
 
 /* Return the RF_FENCED_* value that a node declares for the `can` bits of its fencer. */

@@ -23,7 +23,10 @@ static bool shares_enforcement_point(const struct rf_fence *fence, const struct 
 {
 	bool uses_server = rf_fence_has(fence->kind, RF_CAP_USES_SERVER);
 
-	/* Only a later release knows which path the writes of its own kinds take. */
+	/*
+	 * If the old leader uses a kind of fence that this software version does not know, the
+	 * path of its writes is unknown.
+	 */
 	if (rf_fence_has(old->kind, RF_CAP_DECLARED) &&
 	    !rf_fence_has(old->kind, RF_CAP_ADVISORY | RF_CAP_ENFORCES))
 		return false;
@@ -65,13 +68,19 @@ static bool is_revoked(const struct rf_fence *old, const struct rf_fence *by)
  */
 static bool is_fenced_later(const struct rf_fence *old, const struct rf_fence *next)
 {
-	/* A grant at the storage also ends all older epochs there. A node whose fence is
-	 * `expiry` was configured to rely on the lease alone. */
+	/*
+	 * When the next leader opens a fence at the array or NBD server, that fence also starts
+	 * to reject all older epochs. A next leader with fence = expiry was configured to rely
+	 * on the lease alone.
+	 */
 	return next && (shares_enforcement_point(next, old) ||
 			rf_fence_has(next->kind, RF_CAP_ADVISORY));
 }
 
-/* Return true if the end of the lease stops all new writes of a host with this kind. */
+/*
+ * Return true if a fence of this kind rejects all new writes of its host once the lease has
+ * expired.
+ */
 static bool deadline_covers_all_writes(uint32_t kind)
 {
 	return rf_fence_has(kind, RF_CAP_DEADLINE) && !rf_fence_has(kind, RF_CAP_TWO_PATHS);

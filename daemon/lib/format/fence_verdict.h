@@ -21,8 +21,13 @@ struct rf_fence {
 
 /* What is known about a node that may have had the volume open. */
 struct rf_fence_evidence {
-	const struct rf_fence *revoked_by; /* The fence that confirmed a revoke, or NULL. */
-	const struct rf_fence *aborted_by; /* The fence that confirmed an eviction, or NULL. */
+	/* The fence that confirmed that it has revoked the node's write access, or NULL. */
+	const struct rf_fence *revoked_by;
+	/*
+	 * The fence that confirmed that it has aborted the node's writes at the storage, or
+	 * NULL.
+	 */
+	const struct rf_fence *aborted_by;
 	/* The next leader's fence, which is about to open, or NULL. */
 	const struct rf_fence *next;
 	/* The node's lease, the clock drift and the node's in-flight time have passed. */
@@ -42,8 +47,11 @@ enum rf_exclusion {
 	RF_EXCLUSION_PROVEN, /* No write of the node can reach the medium. */
 };
 
-/* Return true if an eviction by `leader` stops every write that passes `old` at the storage.
- * A kind or an identity that an earlier release does not declare matches any other. */
+/*
+ * Return true if the new leader's fence, `leader`, can abort at the storage every write that
+ * the previous leader's fence, `old`, admits. If an earlier software version publishes no kind
+ * or identity for its fence, that value is assumed to match.
+ */
 bool rf_fence_aborts(const struct rf_fence *leader, const struct rf_fence *old);
 /* Return true if both identities name their devices and the two lists differ. */
 bool rf_fence_devices_differ(const struct rf_fence_identity *a,
@@ -51,10 +59,16 @@ bool rf_fence_devices_differ(const struct rf_fence_identity *a,
 
 enum rf_exclusion rf_fence_evaluate(const struct rf_fence *old,
 				    const struct rf_fence_evidence *e);
-/* Return the best result that `next` can reach if the daemon that uses `old` hangs. */
+/*
+ * Return how completely a next leader with the fence `next` can fence a hung node that uses the
+ * fence `old`.
+ */
 enum rf_exclusion rf_fence_evaluate_takeover(const struct rf_fence *old,
 					     const struct rf_fence *next);
-/* Return false if a hung daemon with the kind `hangs` can write after `leader` took over. */
+/*
+ * Return false if a node with the fence kind `hangs` can still write after its daemon has hung
+ * and a node with the fence `leader` has taken over.
+ */
 bool rf_fenced_stops(uint32_t leader, uint32_t hangs);
 
 #endif

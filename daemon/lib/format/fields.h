@@ -14,7 +14,10 @@
 
 enum rf_field_type {
 	RF_FIELD_UINT, /* The field is an unsigned integer of 1, 2, 4 or 8 bytes. */
-	/* The integer may be large, so JSON output also gives it as a string. */
+	/*
+	 * The field is an unsigned integer that may be too large for a JSON number, so JSON
+	 * output also gives it as a string.
+	 */
 	RF_FIELD_U64,
 	/*
 	 * The field is like RF_FIELD_U64, but a value above RF_COUNT_MAX makes the record
@@ -39,7 +42,10 @@ enum rf_field_type {
 	RF_FIELD_UUID,
 	RF_FIELD_NODES,   /* The field is a bitmap in which bit 0 is node 1. */
 	RF_FIELD_VOLUMES, /* The field is a bitmap in which bit 0 is volume 0. */
-	/* The following types have no decoded value. */
+	/*
+	 * Fields of the following types exist only on disk and have no member in the decoded
+	 * structure.
+	 */
 	RF_FIELD_ZERO, /* The field must be zero. */
 	/* The field is written as zero and is reserved for a compatible feature. */
 	RF_FIELD_RESERVED,

@@ -123,8 +123,8 @@ enum rf_timing_rule rf_timing_check(const struct rf_timing *t, uint32_t worst_r_
 }
 
 /*
- * Other nodes saw the last heartbeat up to one heartbeat interval before the pause began, and
- * suspect the leader one suspect timeout after that heartbeat.
+ * The other nodes suspect the leader one suspect timeout after its last heartbeat. That
+ * heartbeat can be up to one heartbeat interval older than the start of the leader's pause.
  */
 uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t)
 {
@@ -133,8 +133,9 @@ uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t)
 }
 
 /*
- * The lease counts from the last renewal, which can be one heartbeat old. The hold time follows
- * the lease (rule HOLD).
+ * The lease starts at the last renewal, which can be one heartbeat interval before the disk
+ * stopped responding. After the lease expires, the leader still waits for the hold time (rule
+ * HOLD).
  */
 uint32_t rf_timing_tolerated_disk_ms(const struct rf_timing *t)
 {
