@@ -123,10 +123,12 @@ static inline int rf_superseded_by_sector(__u64 epoch, __u64 sector_epoch)
 }
 
 /*
- * Returns nonzero if a ballot proves that `epoch` is superseded (rule SUPERSEDED). Each ballot
- * has one writer and never moves backwards, so it is valid evidence even if a delayed write has
- * reverted the epoch sector. A ballot for epoch + 1 without a value (bal = 0) is only an
- * attempt. Any ballot for epoch + 2 or later proves that epoch + 1 was decided.
+ * Returns nonzero if a Paxos ballot record proves that `epoch` is superseded (rule SUPERSEDED).
+ * Each ballot has one writer and never moves backwards, so it is valid evidence even if a
+ * delayed write has reverted the epoch sector.
+ *
+ * A ballot for epoch + 1 that proposes no owner yet (bal = 0) proves nothing. Any ballot for
+ * epoch + 2 or later proves that epoch + 1 has an owner.
  */
 static inline int rf_superseded_by_ballot(__u64 epoch, __u64 instance, __u64 bal)
 {
@@ -136,7 +138,10 @@ static inline int rf_superseded_by_ballot(__u64 epoch, __u64 instance, __u64 bal
 }
 
 enum rf_claim_verdict {
-	/* The epoch sector names this owner, and the epoch is not superseded. */
+	/*
+	 * The epoch sector names the given node and daemon run as the owner, and no later epoch
+	 * exists.
+	 */
 	RF_CLAIM_OWNED = 0,
 	RF_CLAIM_SUPERSEDED, /* A later epoch exists, so this epoch has ended permanently. */
 	/* The owner has drained its writes and permanently released the epoch. */
@@ -206,8 +211,8 @@ static inline enum rf_claim_verdict rf_claim_check(const void *region,
 
 		instance = rf_get64(b->instance);
 		/*
-		 * A ballot with an out-of-range instance is not evidence of a later epoch. It
-		 * counts as unreadable.
+		 * A Paxos ballot with an out-of-range epoch number counts as unreadable. It
+		 * does not prove that a later epoch exists.
 		 */
 		if (rf_record_check(b, id, RF_KIND_BALLOT, volume, i) != RF_RECORD_OK ||
 		    instance > RF_COUNT_MAX) {

@@ -39,7 +39,10 @@ enum rf_ctl_verb {
 	 * Subscribes to the events of request.volume, or of all volumes if the name is empty.
 	 */
 	RF_CTL_WATCH = 3,
-	/* Gives up the leadership. The daemon replies when the epoch is released. */
+	/*
+	 * Makes this node give up the leadership of request.volume. The daemon replies when
+	 * another node can take over.
+	 */
 	RF_CTL_RESIGN = 4,
 	/*
 	 * Hands the volume over to request.node, and replies when that node is the leader. If
@@ -74,7 +77,7 @@ enum rf_ctl_verb {
 	 * in request.epoch (0 = any epoch). The packet of a write continues after the request
 	 * with the data (STATE_PUT) or with one rf_ctl_work_arg (WORK_BEGIN and WORK_END).
 	 */
-	RF_CTL_STATE_GET = 10, /* Only root may read the application data. */
+	RF_CTL_STATE_GET = 10, /* Only root may read the application data with this request. */
 	RF_CTL_STATE_PUT = 11,
 	RF_CTL_WORK_LIST = 12,
 	RF_CTL_WORK_BEGIN = 13, /* The reply's text is "begun", "begun before" or "repeated". */
@@ -123,12 +126,15 @@ struct rf_ctl_request {
 };
 
 /*
- * Requests the full VOLUME row. Clients of the first release reject a longer row, so without
- * this flag the daemon sends only the first RF_CTL_VOLUME_FIRST_BYTES bytes.
+ * Requests the full VOLUME row. Clients of the first software version reject a longer row, so
+ * without this flag the daemon sends only the first RF_CTL_VOLUME_FIRST_BYTES bytes.
  */
 #define RF_CTL_WHOLE_ROWS 1u
-/* Request VALUE rows as well. Released clients reject an unknown kind of row, so the daemon
- * sends them only on request. A daemon that predates them ignores the request. */
+/*
+ * Requests VALUE rows in addition to the normal status rows. Older clients reject an unknown
+ * kind of row, so the daemon sends VALUE rows only on request. An older daemon ignores this
+ * flag.
+ */
 #define RF_CTL_WITH_VALUES (~0ull)
 
 struct rf_ctl_work_arg {
@@ -169,7 +175,8 @@ struct rf_ctl_done {
 	struct rf_ctl_head h;
 	/* Result of the request, as an RF_EXIT_* exit code for the tool. */
 	__u32 code;
-	__u32 rows;                   /* Number of rows that preceded this packet. */
+	/* Number of rows that the daemon sent in this reply before this final packet. */
+	__u32 rows;
 	char text[RF_CTL_TEXT_BYTES]; /* Message for the user; may be empty. */
 };
 
@@ -221,7 +228,10 @@ enum rf_reject {
 	RF_REJECT_KEY = 3,    /* This host has no cluster key with the datagram's key ID. */
 	RF_REJECT_SEAL = 4,   /* The datagram failed authentication with the cluster key. */
 	RF_REJECT_REPLAY = 5, /* The datagram's counter was already received or is too old. */
-	/* The sender's incarnation differs from the incarnation in its slot on disk. */
+	/*
+	 * The datagram comes from a different daemon run (incarnation) than the one in the
+	 * sender's slot on the quorum disks.
+	 */
 	RF_REJECT_LIFE = 6,
 	/*
 	 * The datagram is authentic but malformed, because of a bug or a different protocol
@@ -252,9 +262,15 @@ struct rf_ctl_area {
  * is not written to disk.
  */
 #define RF_CTL_HEALTH_MISFIT 0x80000000u
-/* This node's disk heartbeat has stalled, so this flag cannot be written to disk. */
+/*
+ * This node's heartbeat writes to the quorum disks have stalled. Only local clients see this
+ * flag, because the node cannot write it to the disks.
+ */
 #define RF_CTL_HEALTH_STILL 0x40000000u
-/* This node's promotions fail repeatedly because its reconcile hook or its fence fails. */
+/*
+ * This node repeatedly fails to become the active leader, because its reconcile hook or its
+ * fence fails.
+ */
 #define RF_CTL_HEALTH_FRUITLESS 0x20000000u
 /*
  * A helper process of the daemon has exited and is unavailable until ringfenced is restarted.
@@ -288,16 +304,21 @@ enum rf_role {
 	/* The node owns the epoch and is fencing the previous leaders. */
 	RF_ROLE_EXCLUDING = 4,
 	/*
-	 * The node marks its gate open in its slot, obtains the first lease and opens the gate.
+	 * The node announces on the quorum disks that it will write, obtains its first lease,
+	 * and then opens the write gate.
 	 */
 	RF_ROLE_OPENING = 5,
 	RF_ROLE_LOADING = 6, /* The node is reading the committed state. */
 	RF_ROLE_RECONCILING = 7,
 	RF_ROLE_ACTIVE = 8,
-	/* The gate is closed. The node drains writes, stops the work and releases the epoch. */
+	/*
+	 * The node is giving up the leadership and has closed its gate. It drains the writes,
+	 * stops the services and marks the epoch as released.
+	 */
 	RF_ROLE_CLOSING = 9,
 	/*
-	 * The node has halted because of a stop request, or because another host uses its slot.
+	 * The node has halted because of a stop request, or because another host uses the same
+	 * node ID.
 	 */
 	RF_ROLE_STOPPED = 10,
 	RF_ROLE_LAST = 10,
@@ -316,7 +337,10 @@ struct rf_ctl_volume {
 	union {
 		/* On a follower, the time since the leader's last network or disk heartbeat. */
 		__u64 silent_ms;
-		/* On the active leader, the area's grace period. Earlier releases send 0. */
+		/*
+		 * On the active leader, the grace period that the quorum area allows for writes
+		 * in flight. Earlier software versions send 0.
+		 */
 		__u64 grace_ms;
 	};
 	__u32 area; /* Index of the volume's AREA row. */
@@ -343,7 +367,9 @@ struct rf_ctl_volume {
 	 */
 	__u32 work_unfinished;
 	__u32 state_bytes;
-	/* Number of work items that were begun again by a later leader (see rf_disk_blob). */
+	/*
+	 * Number of unfinished work items that a later leader has restarted (see rf_disk_blob).
+	 */
 	__u64 work_repeated;
 	/*
 	 * If the volume has no leader, the reason and the recommended action; otherwise empty.
@@ -498,8 +524,12 @@ struct rf_ctl_event {
 	__u64 sequence; /* Number of the event. Each daemon process counts from 1. */
 	__u64 unix_ns;
 	__u64 epoch, prev_epoch;
-	__u64 deadline_ns; /* In a BEGIN event, the current lease deadline on the boot clock. */
-	/* In a BEGIN event, the node's incarnation, which is part of an NBD export name. */
+	/* In an RF_CTL_EV_BEGIN event, the current lease deadline on the boot clock. */
+	__u64 deadline_ns;
+	/*
+	 * In an RF_CTL_EV_BEGIN event, the ID of this daemon run (incarnation). The client
+	 * needs it to build an NBD export name.
+	 */
 	__u64 incarnation;
 	/* Number of events dropped for this client since the previous event. */
 	__u32 lost;
@@ -517,8 +547,15 @@ enum rf_ctl_what {
 	RF_CTL_EV_DECISION = 1, /* The protocol core logged a decision, which is in `text`. */
 	RF_CTL_EV_ROLE = 2,     /* This node's role on the volume has changed. */
 	RF_CTL_EV_LEADER = 3,   /* The volume has a different leader, or no leader. */
-	RF_CTL_EV_BEGIN = 4,    /* A RUN client may start its work. */
-	/* A RUN client must stop its work. The gate is already closed. */
+	/*
+	 * This node is the active leader, so a client that registered with RF_CTL_RUN may start
+	 * its work.
+	 */
+	RF_CTL_EV_BEGIN = 4,
+	/*
+	 * The leadership has ended, so a client that registered with RF_CTL_RUN must stop its
+	 * work. The write gate is already closed.
+	 */
 	RF_CTL_EV_END = 5,
 };
 

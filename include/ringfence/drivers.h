@@ -22,8 +22,8 @@
 #define RF_TAKES_KEYS 0x8u   /* The driver takes the path of the cluster key file. */
 #define RF_TAKES_GRACE 0x10u
 /*
- * The driver takes a flag that marks the volume's first fencer process, as opposed to a
- * restarted one.
+ * The driver takes a flag that distinguishes the first start of the volume's fencer process
+ * from a restart.
  */
 #define RF_TAKES_FIRST 0x80u
 /* The driver takes the number of devices if the volume has several. */

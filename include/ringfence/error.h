@@ -14,9 +14,9 @@
 #include <string.h>
 
 /*
- * Returns the standard text of the positive errno value `error`, with an explanation in
- * parentheses if that text is misleading. The explained texts are constants with the wording of
- * glibc. Any other text comes from strerror() and is valid until the next call.
+ * Returns the standard text of the positive errno value `error`. If that text is misleading for
+ * storage, the result is a string constant with glibc's wording and an explanation in
+ * parentheses. Otherwise the result comes from strerror() and is valid until the next call.
  */
 static inline const char *rf_error_text(int error)
 {

@@ -42,8 +42,8 @@ enum rf_fence_verb {
 	RF_FENCE_GRANT = 1,
 	/*
 	 * Rejects new writes of `epoch`, and replies when all writes in flight have completed.
-	 * Epoch 0 revokes any epoch that this node has open. A joining node sends epoch 0 with
-	 * the number of its previous incarnation, or with incarnation 0 if that number is
+	 * Epoch 0 selects any epoch that this node has open. A joining node sends epoch 0 with
+	 * the ID of its previous daemon run (incarnation), or with incarnation 0 if that ID is
 	 * unknown.
 	 */
 	RF_FENCE_REVOKE = 2,
@@ -56,7 +56,10 @@ enum rf_fence_verb {
 	RF_FENCE_VERIFY = 4,
 	/* Reports the fence's counters and a line of status text. */
 	RF_FENCE_STATUS = 5,
-	/* This is the last of the verbs that operate on a leadership. */
+	/*
+	 * The request types up to this value (GRANT to STATUS) operate on the epoch of a
+	 * leader.
+	 */
 	RF_FENCE_VERB_LAST = 5,
 	/*
 	 * Asks whether the fence can switch to a new quorum area. `incarnation` holds
@@ -64,15 +67,18 @@ enum rf_fence_verb {
 	 */
 	RF_FENCE_PREPARE = 6,
 	/*
-	 * Switches the fence to the new quorum area, which is now populated. An open epoch
-	 * stays open. `deadline_ns` holds the grace period of the new area. For a chain of
-	 * fences, `epoch` holds grant-ms in its upper half and evict-ms in its lower half.
+	 * Switches the fence to the new quorum area, after all state has been copied there. An
+	 * open epoch stays open. The request reuses two fields:
+	 *
+	 * - `deadline_ns` holds the grace period of the new area.
+	 * - For the chain driver, which tries several fences, `epoch` holds the setting
+	 *   grant-ms in its upper half and evict-ms in its lower half.
 	 */
 	RF_FENCE_MOVE = 7,
 	/*
-	 * Announces that this node is claiming `epoch`, so that the driver can prepare for an
-	 * EVICT. This hint changes nothing at the storage and has no reply (see
-	 * RF_FENCE_CAN_EXPECT).
+	 * Announces that this node is claiming `epoch`, so that the driver can prepare for the
+	 * EVICT request that may follow. This request changes nothing at the storage and has no
+	 * reply (see RF_FENCE_CAN_EXPECT).
 	 */
 	RF_FENCE_EXPECT = 8,
 	/*
@@ -89,8 +95,9 @@ enum rf_fence_verb {
 };
 
 /*
- * This FLUSH flag marks the start of an epoch. The fencer also drops pages that are mapped or
- * in use, and keeps its writeback deadline.
+ * The daemon sets this flag in the page cache FLUSH request at the start of an epoch. The
+ * fencer then also drops pages that are mapped or in use. A writeback deadline from an earlier
+ * FLUSH request stays in effect.
  */
 #define RF_FENCE_FLUSH_INVALIDATE 0x1u
 
@@ -103,16 +110,25 @@ enum rf_fence_result {
 	/* The fence is already at a newer epoch, which is returned in `epoch`. */
 	RF_FENCE_STALE = 3,
 	RF_FENCE_UNSUPPORTED = 4, /* The driver does not support the operation. */
-	/* A program still has an older gate instance open. `text` has the details. */
+	/*
+	 * A program still has the gate device open from an earlier epoch. `text` has the
+	 * details.
+	 */
 	RF_FENCE_BUSY = 5,
 };
 
-/* The following flags are the capabilities that a driver reports in its HELLO reply. */
+/*
+ * The following flags are the capabilities of a driver. The fencer reports them to the daemon
+ * in its first packet (HELLO).
+ */
 /* The driver can abort the writes of older epochs at the storage and verify the result. */
 #define RF_FENCE_CAN_EVICT 0x1u
 #define RF_FENCE_CAN_DEADLINE 0x2u /* The fence closes by itself at the lease deadline. */
 #define RF_FENCE_CAN_DRAIN 0x4u    /* The driver's REVOKE waits for writes in flight. */
-/* The driver uses EXPECT requests. The daemon sends them to no other driver. */
+/*
+ * The driver wants advance notice of a claim (RF_FENCE_EXPECT). The daemon sends that request
+ * only to drivers with this flag.
+ */
 #define RF_FENCE_CAN_EXPECT 0x8u
 /* The gate enforces only the lease deadline and does not read the claim region itself. */
 #define RF_FENCE_DEADLINE_ONLY 0x800u
@@ -126,9 +142,11 @@ enum rf_fence_result {
 #define RF_FENCE_AT_STORAGE (RF_FENCE_AT_TARGET | RF_FENCE_AT_RESERVATION)
 #define RF_FENCE_AT_ANY (RF_FENCE_AT_GATE | RF_FENCE_AT_STORAGE)
 
-/* The fence works, but this setup breaks a condition of its guarantee. The text of the HELLO
- * states the cause and the remedy. The daemon reports a fault, and in an area with
- * RF_COMPAT_STRICT it does not campaign. */
+/*
+ * The fence works, but the host's setup violates a condition under which the fence is safe. The
+ * fencer's status packet (HELLO) gives the cause and the remedy in `text`. The daemon reports a
+ * fault. In a quorum area with RF_COMPAT_STRICT, the node also does not campaign.
+ */
 #define RF_FENCE_UNSAFE 0x200u
 
 /*
@@ -203,13 +221,19 @@ struct rf_fence_reply {
 	union {
 		/* For STATUS, the number of writes admitted since the fencer started. */
 		__u64 admitted;
-		/* For HELLO, the identity of the NBD server or array; 0 = unknown. */
+		/*
+		 * In the fencer's status packet (HELLO), the identity of the NBD server or
+		 * array; 0 = unknown.
+		 */
 		__u64 identity;
 	};
 	__u64 refused; /* For STATUS, the number of writes rejected since the fencer started. */
 	/* Number of rejected writes, indexed by enum rf_fence_refusal. */
 	__u64 refused_by[RF_FENCE_REFUSED_COUNT];
-	/* For HELLO, the name of the driver that is in effect in a chain of fences. */
+	/*
+	 * In the fencer's status packet (HELLO), the name of the driver in use if several
+	 * fences are configured as a chain.
+	 */
 	char driver[16];
 	char text[RF_FENCE_TEXT_BYTES]; /* NUL-terminated message for the user. */
 };

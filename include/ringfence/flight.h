@@ -18,7 +18,7 @@
 #include <stddef.h>
 
 #define RF_FLIGHT_EVER (~(__u64)0)
-/* This is the longest in-flight time that a slot record can announce. */
+/* Longest in-flight time of a write that a node can publish in its slot on the quorum disks. */
 #define RF_FLIGHT_MS_MAX 65534000u
 #define RF_FLIGHT_NAME_BYTES 64u
 #define RF_FLIGHT_PATH_BYTES 256u
@@ -30,12 +30,13 @@ enum rf_flight_cause {
 	RF_FLIGHT_QUEUE = 0,
 	/* FC, SRP, iSCSI and NVMe over Fabrics wait for a lost link to return. */
 	RF_FLIGHT_LINK = 1,
-	/* The device's command timeout applies to each attempt of a write. */
+	/* The device's command timeout applies again to each retry of a write. */
 	RF_FLIGHT_COMMAND = 2,
-	RF_FLIGHT_RECOVERY = 3, /* SCSI error handling can follow each attempt of a write. */
-	RF_FLIGHT_REMOVAL = 4,  /* NVMe delays the removal of a namespace that has no paths. */
-	RF_FLIGHT_DISCARD = 5,  /* The SCSI UNMAP command has a fixed timeout. */
-	RF_FLIGHT_ZEROES = 6,   /* The SCSI WRITE SAME command has a fixed timeout. */
+	/* SCSI error handling can add a delay after each attempt of a write. */
+	RF_FLIGHT_RECOVERY = 3,
+	RF_FLIGHT_REMOVAL = 4, /* NVMe delays the removal of a namespace that has no paths. */
+	RF_FLIGHT_DISCARD = 5, /* The SCSI UNMAP command has a fixed timeout. */
+	RF_FLIGHT_ZEROES = 6,  /* The SCSI WRITE SAME command has a fixed timeout. */
 	RF_FLIGHT_CAUSES = 7,
 };
 
@@ -93,15 +94,20 @@ typedef int (*rf_flight_table)(__u32 major, __u32 minor, char *params, size_t by
  * -errno if the device does not exist. */
 int rf_flight_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_table table,
 		   struct rf_flight *f);
-/* Mark a bounded `f` as unbounded if a cgroup throttles writes to the device or to one below
- * it. With `root_only`, consider only the limits that apply to the root cgroup. */
+/*
+ * If a cgroup throttles writes to the device or to a device below it, mark the in-flight time
+ * `f` as unbounded. With `root_only`, consider only the limits that apply to the root cgroup.
+ */
 void rf_flight_find_throttle(const char *sysfs, __u32 major, __u32 minor, bool root_only,
 			     struct rf_flight *f);
 /* Compute the in-flight time of the device `path` on this host, without cgroup limits. Returns
  * 0 or -errno, which is -ENOTBLK if `path` is not a block device. */
 int rf_flight_of(const char *path, struct rf_flight *f);
-/* Like rf_flight_of(), but include the cgroup limits that apply below a gate on `path`.
- * `is_stock` selects the dm-flakey gate instead of the loaded module. */
+/*
+ * Compute the in-flight time of `path` like rf_flight_of(), but include the cgroup I/O limits
+ * that would apply to writes through a gate device on top of `path`. `is_stock` selects a gate
+ * built from dm-flakey instead of the dm-ringfence module.
+ */
 int rf_flight_below_gate(const char *path, bool is_stock, struct rf_flight *f);
 
 /* Return true if a write can stay in flight indefinitely, for any reason. */
@@ -116,8 +122,10 @@ void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *
 /* Write the command that shortens the timeout `cause` to `text`. */
 void rf_flight_advise(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
 		      size_t bytes);
-/* Describe in at most 80 characters why `f` is unbounded. Returns the remedy, a constant string
- * of at most 55 characters. */
+/*
+ * Write to `text`, in at most 80 characters, why the in-flight time `f` has no upper bound.
+ * Returns the remedy, a constant string of at most 55 characters.
+ */
 const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, size_t bytes);
 
 #endif

@@ -50,7 +50,11 @@
 
 #define RF_DISK_MAGIC 0x434e4652u /* On disk, the magic number reads "RFNC". */
 #define RF_FORMAT_VERSION 1u
-/* A frozen ballot has this version, so that claims and renewals treat it as unreadable. */
+/*
+ * A migration writes Paxos ballot records with this format version to the old quorum area
+ * (frozen ballots). Readers treat them as unreadable, which blocks all elections and lease
+ * renewals there.
+ */
 #define RF_SEAL_VERSION 2u
 #define RF_CRC_OFFSET (RF_RECORD_BYTES - 4u)
 
@@ -72,7 +76,7 @@ enum rf_kind {
  * all zeros and from all ones. The codec asserts this.
  */
 #define RF_SLOT_FREE 0x59c3a61du /* The node left cleanly, or the slot was never used. */
-/* An incarnation of the node uses the slot, or did not leave cleanly. */
+/* A daemon is using the slot, or the last daemon that used it did not leave cleanly. */
 #define RF_SLOT_JOINED 0x892f902bu
 #define RF_EPOCH_NONE 0x3d95e26bu    /* The volume has never had a leader. */
 #define RF_EPOCH_CLAIMED 0xc8764bb5u /* The epoch has an owner, whose gate may be open. */
@@ -152,7 +156,10 @@ struct rf_disk_superblock {
 	__le32 hold_ms, isolation_ms, slot_timeout_ms, inflight_ms;
 	__le32 epsilon_ppm;
 	__u8 voters[RF_NODES_MAX / 8];
-	/* The remaining fields are zero unless RF_INCOMPAT_CHANGED is set. */
+	/*
+	 * The remaining superblock fields are zero unless `ringfence change` created the area
+	 * (RF_INCOMPAT_CHANGED).
+	 */
 	/* UUID of the original area that `ringfence format` created. */
 	__u8 origin[RF_UUID_BYTES];
 	__u8 predecessor[RF_UUID_BYTES];
@@ -173,7 +180,10 @@ struct rf_disk_superblock {
  * only the writes that go through it.
  */
 #define RF_FENCED_BITS 3u
-/* The node does not serve the volume, or runs a release that declares no fence. */
+/*
+ * The node does not serve the volume, or runs a software version that does not publish its
+ * fence.
+ */
 #define RF_FENCED_UNKNOWN 0u
 /* No fence is enforced. Programs must stop writing when the leadership ends. */
 #define RF_FENCED_EXPIRY 1u
@@ -200,7 +210,8 @@ struct rf_disk_grant {
 struct rf_disk_slot {
 	struct rf_disk_header h;
 	__le64 incarnation;
-	__le64 generation; /* The generation increases by one each time the node joins. */
+	/* The generation number increases by one each time the node joins the quorum area. */
+	__le64 generation;
 	__u8 boot_id[RF_UUID_BYTES];
 	char host[RF_HOST_BYTES];
 	__le32 state;  /* Whether the slot is in use (RF_SLOT_*). */
@@ -222,15 +233,18 @@ struct rf_disk_slot {
 	/* Sequence number of the last stop request that the node completed. */
 	__le64 order_seq;
 	/*
-	 * The want_* fields request a prevote through the disk. There is no request if
-	 * want_round is 0.
+	 * A candidate uses the want_* fields to request prevotes from nodes that it cannot
+	 * reach over the network. There is no request if want_round is 0.
 	 */
 	__le64 want_epoch;
 	__le32 want_round;
 	__le16 want_volume;
 	__le16 zero;
 	struct rf_disk_grant grants[RF_SLOT_GRANTS];
-	/* Releases that predate the remaining fields leave them zero. */
+	/*
+	 * Earlier software versions do not know the remaining fields of the slot and leave them
+	 * zero.
+	 */
 	/*
 	 * The RF_FENCED_* value of each volume, stored as bit planes. Bit v of plane p is bit p
 	 * of the value for volume v.
@@ -244,8 +258,8 @@ struct rf_disk_slot {
 	 */
 	__le16 held_s;
 	/*
-	 * With RF_HEALTH_RESTARTING, the maximum time for which the restarting daemon is
-	 * awaited.
+	 * If RF_HEALTH_RESTARTING is set, the maximum time for which other nodes wait for this
+	 * node's daemon to restart.
 	 */
 	__le32 restart_ms;
 	__le64 asked; /* First 8 bytes of the UUID of a proposed new quorum area. */
@@ -269,7 +283,10 @@ enum rf_consent {
 	RF_CONSENT_NO_CONFIG = 3, /* The node's configuration is invalid for the new area. */
 	RF_CONSENT_NO_FENCE = 4,  /* One of the node's fences cannot switch to the new area. */
 	RF_CONSENT_NO_STATE = 5,  /* The daemon cannot pass its state to a restarted process. */
-	/* Switching to the new area would take too large a part of the lease. */
+	/*
+	 * Switching to the new quorum area would take so long that the node's lease could
+	 * expire.
+	 */
 	RF_CONSENT_NO_TIME = 6,
 	RF_CONSENTS,
 };
@@ -311,19 +328,20 @@ enum rf_consent {
 #define RF_REASON_BYTES 128u
 
 /*
- * The mailbox holds a stop request for one incarnation of a node, and the cluster's maintenance
- * request.
+ * Each node has a mailbox record on the quorum disks, to which other hosts write requests. It
+ * holds a stop request for one daemon run (incarnation) of the node, and the cluster's
+ * maintenance request.
  */
 struct rf_disk_mailbox {
 	struct rf_disk_header h;
 	__le32 order; /* Type of the request (RF_ORDER_*). */
 	/* ID of the node that wrote the request; 0 = the command-line tool. */
 	__le32 from;
-	__le64 incarnation; /* The incarnation that must stop. */
+	__le64 incarnation; /* ID of the daemon run (incarnation) that must stop. */
 	__le64 unix_ns;
 	/*
-	 * The maintenance request applies to the whole quorum area and is copied to every
-	 * mailbox.
+	 * The maintenance request applies to the whole quorum area, so it is written to the
+	 * mailbox record of every node.
 	 */
 	/* The maintenance request with the highest number is valid; 0 = none was ever made. */
 	__le64 maintenance_seq;
@@ -332,7 +350,8 @@ struct rf_disk_mailbox {
 	__le32 maintenance_ms;
 	char maintenance_reason[RF_REASON_BYTES];
 	/*
-	 * 1 if an administrator has confirmed that the host of this incarnation is powered off.
+	 * 1 if an administrator has confirmed that the host of the daemon run named in this
+	 * record is powered off.
 	 */
 	__le32 confirmed_off;
 	__u8 reserved[268];
@@ -375,14 +394,22 @@ struct rf_disk_epoch {
 /* A ballot is one node's Disk Paxos block for a volume. Each epoch is one Paxos instance. */
 struct rf_disk_ballot {
 	struct rf_disk_header h;
-	__le64 instance; /* The epoch that the ballot is for; 0 = the node has never voted. */
-	__le64 mbal;     /* Highest ballot number that the node has started in this instance. */
-	/* Ballot number with which the node proposed its value; 0 = no value. */
+	/* The epoch that this Paxos ballot is for; 0 = the node has never voted. */
+	__le64 instance;
+	/* Highest Paxos ballot number that the node has started for this epoch. */
+	__le64 mbal;
+	/*
+	 * Paxos ballot number with which the node proposed an owner for the epoch; 0 = no
+	 * proposal.
+	 */
 	__le64 bal;
 	__le64 value_incarnation;
 	__le32 value_node;
 	__le32 zero;
-	/* In a frozen ballot, the UUID of the new quorum area; otherwise zero. */
+	/*
+	 * If a migration has frozen this ballot to block elections, the UUID of the new quorum
+	 * area; otherwise zero.
+	 */
 	__u8 successor[RF_UUID_BYTES];
 	/*
 	 * The next fields identify the fence through which this node writes if it becomes
@@ -391,7 +418,11 @@ struct rf_disk_ballot {
 	__le64 server; /* Identity of the NBD server; 0 = none or unknown. */
 	/* Digest of the names of the data devices, independent of their order. */
 	__le64 device_digest;
-	__le32 name_types;   /* Digest of the types of the device names. */
+	/*
+	 * Digest of the types of identifier by which this host names the data devices. Two
+	 * digests of device names are comparable only if these types match.
+	 */
+	__le32 name_types;
 	__le32 device_count; /* Number of data devices; 0 = unknown. */
 	__le64 opened_epoch; /* An epoch in which this node's fence has opened; 0 = none. */
 	__u8 reserved[356];
@@ -436,7 +467,10 @@ struct rf_disk_history {
 	/* Methods by which the previous leaders were fenced (RF_WAY_* bits). */
 	__le32 excluded_by;
 	char host[RF_HOST_BYTES];
-	/* A cause that the first release would reject in end_cause; 0 = none. */
+	/*
+	 * Why the leadership ended, if the first software version does not know the cause and
+	 * would reject it in end_cause; 0 = none.
+	 */
 	__le32 end_reason;
 	__u8 reserved[292];
 	__le32 crc;
@@ -452,22 +486,34 @@ enum rf_cause {
 	RF_CAUSE_HANDOVER = 4,   /* The leader handed the volume over to a specific node. */
 	RF_CAUSE_RESIGNED = 5,   /* An administrator asked the leader to resign. */
 	RF_CAUSE_SUPERSEDED = 6, /* The leader found a later epoch. */
-	RF_CAUSE_EXPIRED = 7,    /* The lease and the hold time after it expired. */
-	RF_CAUSE_ORDERED = 8,    /* The leader found a stop request in its mailbox. */
+	/*
+	 * The leader failed to renew its lease before the lease and the additional hold time
+	 * had expired.
+	 */
+	RF_CAUSE_EXPIRED = 7,
+	/*
+	 * Another host or an administrator sent the leader a stop request through the quorum
+	 * disks.
+	 */
+	RF_CAUSE_ORDERED = 8,
 	/* The leader was on the smaller side of a network partition. */
 	RF_CAUSE_ISOLATED = 9,
 	RF_CAUSE_RECONCILE = 10, /* The reconcile hook failed. */
 	RF_CAUSE_GATE = 11,      /* The gate failed to open, or closed by itself. */
 	RF_CAUSE_SHUTDOWN = 12,  /* The daemon shut down. */
-	RF_CAUSE_STOLEN = 13,    /* Another incarnation is using this node's slot. */
+	/*
+	 * Another daemon with the same node ID is writing this node's slot on the quorum disks.
+	 */
+	RF_CAUSE_STOLEN = 13,
 	/*
 	 * The watchdog reset the host because its writes did not drain. The next daemon records
 	 * this cause.
 	 */
 	RF_CAUSE_WATCHDOG = 14,
 	/*
-	 * The first release treats a history entry with one of the following causes as corrupt.
-	 * They are therefore stored in end_reason, and end_cause is set to RF_CAUSE_HANDOVER.
+	 * The first software version treats a history entry as corrupt if end_cause contains
+	 * one of the following causes. These causes are therefore stored in end_reason, and
+	 * end_cause is set to RF_CAUSE_HANDOVER.
 	 */
 	/* The leader handed the volume over because a health check failed. */
 	RF_CAUSE_UNHEALTHY = 15,
@@ -480,7 +526,8 @@ enum rf_cause {
  * The RF_WAY_* bits are the methods by which a new leader establishes that another node cannot
  * write (rule EXCLUSION).
  */
-#define RF_WAY_CLOSED 0x1u /* The node's slot showed its gate as closed. */
+/* The other node's slot on the quorum disks showed that its write gate was closed. */
+#define RF_WAY_CLOSED 0x1u
 /* The node confirmed that it has closed and drained its gate. */
 #define RF_WAY_ACKNOWLEDGED 0x2u
 /* The array or NBD server confirmed that the node's writes are aborted. */

@@ -129,7 +129,10 @@
  * suspends the device, so it is unsuitable for short leases.
  */
 #define RF_GATE_STOCK_TARGET "flakey"
-/* This suffix names the lower device of a dm-flakey gate. Volume names cannot contain "+". */
+/*
+ * A gate that is built from dm-flakey consists of two stacked devices, and the name of the
+ * lower device has this suffix. The name is unique, because volume names cannot contain "+".
+ */
 #define RF_GATE_STOCK_SUFFIX "+lease"
 #define RF_GATE_STOCK_LEASE_MS_MIN 10000u
 

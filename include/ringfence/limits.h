@@ -18,7 +18,10 @@
 #define RF_STRIDE_MIN 4096u  /* Minimum distance in bytes between two on-disk records. */
 #define RF_STRIDE_MAX 65536u
 #define RF_STATE_PAYLOAD_MIN 4096u /* Minimum capacity of the committed state, in bytes. */
-/* Maximum number of strides in one half of a state record. */
+/*
+ * Maximum size of each of the two halves of a state record, in strides (the distance between
+ * two records).
+ */
 #define RF_STATE_STRIDES_MAX 64u
 
 /* Maximum size of a cluster or volume name, including the NUL. */
@@ -30,7 +33,11 @@
 #define RF_UUID_BYTES 16u
 #define RF_HISTORY_MIN 8u
 #define RF_HISTORY_MAX 1024u
-#define RF_SLOT_GRANTS 6u /* Number of prevotes that a node can grant in one slot record. */
+/*
+ * Maximum number of prevotes that a node can publish at the same time in its slot on the quorum
+ * disks.
+ */
+#define RF_SLOT_GRANTS 6u
 
 #define RF_DATAGRAM_BYTES 1400u  /* Maximum size of an encrypted datagram. */
 #define RF_MESSAGE_BYTES 1280u   /* Maximum size of a datagram's plaintext. */

@@ -16,13 +16,20 @@
 
 #include "format.h"
 
-/* A change record belongs to no single area. Its h.area holds the UUID of the original area. */
+/*
+ * A change record links two quorum areas, so h.area in its header holds the UUID of the area
+ * that was first formatted.
+ */
 #define RF_KIND_NOTICE 9u
 #define RF_NOTICE_PATH_BYTES 256u
 
 #define RF_STAGE_BEGUN 1u    /* `ringfence change` is writing the new area. */
 #define RF_STAGE_PROPOSED 2u /* The nodes report whether they can switch to the new area. */
-#define RF_STAGE_DECIDED 3u  /* The nodes freeze the old area and switch to the new area. */
+/*
+ * The nodes block elections and lease renewals in the old quorum area (freeze it) and switch to
+ * the new area.
+ */
+#define RF_STAGE_DECIDED 3u
 /* Only the area in `to` is valid. After a cancelled change, `to` describes the old area. */
 #define RF_STAGE_DONE 4u
 
@@ -37,7 +44,10 @@ struct rf_disk_site {
 struct rf_disk_notice {
 	struct rf_disk_header h;
 	__le32 stage; /* Progress of the change (RF_STAGE_*). */
-	/* Time after the freeze until all leases and writes of the old area have ended. */
+	/*
+	 * Time from the last possible lease renewal in the old quorum area until all its leases
+	 * have expired and its writes have ended.
+	 */
 	__le32 settle_ms;
 	/* Random ID of the `ringfence change` process that wrote this record. */
 	__le64 command;
@@ -51,8 +61,8 @@ struct rf_disk_anchor {
 	struct rf_disk_superblock super;
 	struct rf_disk_notice notice;
 	/*
-	 * Paths of the old disks and of the new disks on the host that made the change. They
-	 * are only hints and have no checksum.
+	 * Paths of the old and the new quorum disks on the host that ran `ringfence change`.
+	 * They only help to find the disks and are not covered by a checksum.
 	 */
 	char path[2][RF_DISKS_MAX][RF_NOTICE_PATH_BYTES];
 	__u8 reserved[512];

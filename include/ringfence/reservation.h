@@ -49,7 +49,10 @@ static inline __u32 rf_pr_key_node(__u64 key)
 
 _Static_assert(RF_NODES_MAX <= 0xff, "A node ID must fit in 8 bits of a reservation key");
 
-/* Returns true if two keys identify the same leadership, ignoring the unsettled flag. */
+/*
+ * Returns true if two reservation keys identify the same leadership. The comparison ignores the
+ * flag that marks a takeover as not yet verified (unsettled).
+ */
 static inline bool rf_pr_key_same(__u64 a, __u64 b)
 {
 	return !((a ^ b) & ~RF_PR_UNSETTLED);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Defines the back-off for restarting a fencer process that has exited. The daemon uses it for
- * its fencers, and the chain driver uses it for its child processes.
+ * its fencers. The chain driver, which combines several fences, uses it for its child
+ * processes.
  */
 #ifndef RINGFENCE_RESTART_H
 #define RINGFENCE_RESTART_H

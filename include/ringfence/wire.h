@@ -45,9 +45,17 @@ struct rf_wire_envelope {
 	__u8 key_id;
 	__u8 zero;
 	__u8 area[RF_UUID_BYTES];
-	__le64 incarnation; /* The incarnation is bytes 0 to 7 of the nonce. */
-	__le64 counter;     /* The counter is bytes 8 to 15 of the nonce. */
-	__le64 salt;        /* The salt is bytes 16 to 23 of the nonce. */
+	/*
+	 * The random ID of the sender's daemon run (incarnation), which is also bytes 0 to 7 of
+	 * the encryption nonce.
+	 */
+	__le64 incarnation;
+	/*
+	 * The sender's datagram counter, which is also bytes 8 to 15 of the encryption nonce.
+	 */
+	__le64 counter;
+	/* A random value, which is also bytes 16 to 23 of the encryption nonce. */
+	__le64 salt;
 } __attribute__((packed));
 
 enum rf_wire_kind {
@@ -55,7 +63,10 @@ enum rf_wire_kind {
 	/* The sender asks for permission to claim an epoch of a volume. */
 	RF_WIRE_PREVOTE = 2,
 	RF_WIRE_VOTE = 3, /* The sender answers a prevote request. */
-	/* The sender has seen a newer claim, and has closed and drained its gate. */
+	/*
+	 * The sender has seen that another node claimed a newer epoch. It has closed its write
+	 * gate and drained its writes.
+	 */
 	RF_WIRE_CLOSED = 4,
 	/* The sender has released its epoch and may name the next leader. */
 	RF_WIRE_RELEASED = 5,
@@ -87,7 +98,8 @@ struct rf_wire_heartbeat {
 	 */
 	__le64 slot_seq;
 	/*
-	 * The sender's clock, which is specific to its incarnation. Receivers echo this value.
+	 * The sender's clock, with an offset that is unique to its daemon run. Receivers echo
+	 * this value to prove that their datagrams are recent.
 	 */
 	__le64 clock_ns;
 	__le64 echo_ns; /* The last clock_ns that the sender received from node `echo`. */
@@ -130,7 +142,10 @@ struct rf_wire_vote {
 
 struct rf_wire_closed {
 	struct rf_wire_message m;
-	/* The newer epoch whose claim the sender acknowledges (rule ACKNOWLEDGED). */
+	/*
+	 * The new leader's epoch. The sender confirms that it has seen this epoch and has
+	 * stopped writing (rule ACKNOWLEDGED).
+	 */
 	__le64 epoch;
 	__le16 volume;
 	__le16 zero;
