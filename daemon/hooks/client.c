@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The daemon's side of the hook runner. It does not use the helper client, because the runner
- * answers out of order, outlives the daemon, and may be of an earlier release.
+ * The daemon's side of the connection to the hook runner process. The generic client for helper
+ * processes (helper_client.h) is not used, because the runner answers out of order, outlives
+ * the daemon, and may be of an earlier ringfence version.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -25,26 +26,32 @@
 #include "ringfence/error.h"
 
 #define SEND_BUFFER_BYTES (4 << 20)
-/* A runner that dies within STABLE_NS of a restart is replaced after a delay. */
+/* If the hook runner dies within STABLE_NS of its last restart, the next restart is delayed. */
 #define STABLE_NS 10000000000ull
 #define RESTART_DELAY_MS 500
 /*
- * An event is attempted at most this many times, because its own script may be what kills the
- * runner.
+ * Maximum number of attempts to run one hook event. The event's own script may be what kills
+ * the hook runner, so it is not repeated indefinitely.
  */
 #define ATTEMPTS_MAX 3u
 /*
- * A volume can have six unanswered requests: pre-campaign, reconcile, promote, the cancel
- * request, lost and demote.
+ * The hook runner can have six unanswered requests per volume: a cancel request and the events
+ * pre-campaign, reconcile, promote, lost and demote.
  */
 #define UNANSWERED_PER_VOLUME 6u
 
-/* An event of a leadership or a cancel request that the runner has not answered yet. */
+/*
+ * A request that the hook runner has not answered yet: either a leadership event, such as
+ * promote or demote, or the cancellation of such events.
+ */
 struct unanswered {
 	struct hook_request request;
 	uint32_t attempts;
 	bool is_cancelled;
-	/* True if the request was not sent to the new runner and must be reported as failed. */
+	/*
+	 * True if the request was not sent again after a restart of the hook runner, and must
+	 * be reported as failed.
+	 */
 	bool is_dropped;
 };
 
@@ -208,7 +215,10 @@ uint32_t rf_hooks_version(void)
 
 void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
 {
-	/* The new runner has at most a health check running, which dies with it. */
+	/*
+	 * Kill the hook runner that this daemon has just started. It has received no event yet,
+	 * so at most a health check is interrupted.
+	 */
 	kill(h->pid, SIGKILL);
 	stop_runner(h);
 	h->fd = fd;
@@ -243,7 +253,10 @@ static void remember_request(struct rf_hooks *h, const struct hook_request *q)
 		h->unanswered[h->count++] = (struct unanswered){.request = *q, .attempts = 1};
 }
 
-/* The runner merges the cancel requests of a volume and answers only the last. */
+/*
+ * Returns true if the hook runner's reply `r` answers the request `q`. One reply can answer
+ * several cancel requests of a volume, because the runner merges them.
+ */
 static bool is_answered_by(const struct hook_request *q, const struct hook_reply *r)
 {
 	if (q->call.volume != r->volume)
@@ -305,8 +318,8 @@ int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
 	int rc = send_request(h, &q);
 
 	/*
-	 * Health checks are not counted, because the next daemon starts its own after a
-	 * restart.
+	 * Count the unfinished hook events that must survive a daemon restart. Health checks
+	 * are not counted, because the next daemon starts its own.
 	 */
 	h->pending += !rc && !call->is_health_check;
 	return rc;
@@ -383,8 +396,8 @@ static void repeat_unanswered(struct rf_hooks *h)
 }
 
 /*
- * Reports the dropped events as failed. Each report can add requests to the list, so the search
- * restarts after each one.
+ * Reports as failed the hook events that were dropped when the hook runner restarted. The
+ * callback can add requests to the list, so the search starts again after each report.
  */
 static void report_dropped(struct rf_hooks *h)
 {
@@ -404,9 +417,10 @@ static void report_dropped(struct rf_hooks *h)
 }
 
 /*
- * Starts a new hook runner on the same descriptor number, which the state holder process also
- * uses. The old scripts have exited by now, because their subreapers held the old socket open
- * until then. Returns false on failure.
+ * Starts a new hook runner. Returns false on failure. The new socket gets the descriptor number
+ * of the old one, because the state holder process (restart/holder.c) also uses that number. No
+ * old script is still running, because the parent process of each script kept the old socket
+ * open until the script exited.
  */
 static bool restart_runner(struct rf_hooks *h)
 {
@@ -457,7 +471,10 @@ void rf_hooks_dispatch(struct rf_hooks *h)
 	if (h->died)
 		return;
 	reap_dead_runner(h);
-	/* ECONNRESET is reported once, ahead of the answers that are still queued. */
+	/*
+	 * If the hook runner has died, recv() fails once with ECONNRESET before it returns the
+	 * queued replies, so keep reading.
+	 */
 	while ((n = recv(h->fd, &r, sizeof(r), MSG_DONTWAIT)) > 0 ||
 	       (n < 0 && errno == ECONNRESET))
 		if (n == sizeof(r))

@@ -2,19 +2,19 @@
 /*
  * The daemon's interface to the hook runner, the process that runs hooks and health checks.
  *
- * The runner is forked at startup, before the daemon sets real-time priority and locks its
- * memory. It has normal priority, so a user's script cannot delay a lease renewal.
- *
- * The leadership events of one volume run in the order of submission. Its notification events
- * do the same in a separate sequence. Different volumes run in parallel. An event is complete
- * when all processes that it started have exited.
- *
- * If the runner dies, its scripts are killed. After rf_hooks_enable_restart(), a new runner
- * then repeats the unfinished leadership events. If no runner can be started, `on_quiet` is
- * never called, so the slot keeps showing an open gate and the other nodes wait for the lease.
- *
- * The runner terminates all events and exits when both the daemon and the state holder process
- * have exited.
+ * - The runner is forked at startup, before the daemon sets real-time priority and locks its
+ *   memory. It has normal priority, so a user's script cannot delay a lease renewal.
+ * - The leadership events of one volume (such as promote and demote) run in the order of
+ *   submission. Its notification events run in order in a separate sequence. Different volumes
+ *   run in parallel.
+ * - An event is complete when all processes that it started have exited.
+ * - If the runner dies, its scripts are killed. After rf_hooks_enable_restart(), a new runner
+ *   then repeats the unfinished leadership events.
+ * - If no runner can be started, `on_quiet` is never called. This node's slot on the quorum
+ *   disk then keeps showing the volume as open, so the other nodes wait for the lease to
+ *   expire.
+ * - The runner terminates all events and exits when both the daemon and its state holder
+ *   process have exited.
  */
 #ifndef RF_DAEMON_HOOKS_CLIENT_H
 #define RF_DAEMON_HOOKS_CLIENT_H
@@ -50,16 +50,18 @@ struct rf_hooks_setup {
  */
 struct rf_hooks_call {
 	uint32_t volume; /* The caller's index for the volume. */
-	/* The caller's number for the event, which is passed back to on_done. */
+	/*
+	 * A number by which the caller identifies the hook event. It is passed back to on_done.
+	 */
 	uint32_t hook;
 	/*
-	 * True for a notification event, which runs in parallel with leadership events and is
-	 * never cancelled.
+	 * True for a hook event that only notifies, such as leader-change. It runs in parallel
+	 * with leadership events, such as promote, and is never cancelled.
 	 */
 	bool is_notification;
 	/*
-	 * True to run leader-command instead of scripts, in parallel with other events.
-	 * Requires is_notification.
+	 * True to run the health check `[health] leader-command` instead of hook scripts, in
+	 * parallel with other events. is_notification must also be set.
 	 */
 	bool is_health_check;
 	uint32_t node, leader, prev_leader; /* Node IDs, where 0 means no node. */
@@ -80,7 +82,10 @@ struct rf_hooks_ops {
 	 */
 	void (*on_done)(void *ctx, uint32_t volume, uint32_t hook, uint64_t epoch,
 			int32_t status);
-	/* Reports that all leadership events submitted before rf_hooks_cancel() have exited. */
+	/*
+	 * Reports that a cancellation is complete: the scripts of all leadership events that
+	 * were submitted before rf_hooks_cancel() have exited.
+	 */
 	void (*on_quiet)(void *ctx, uint32_t volume, uint64_t epoch);
 	/*
 	 * Reports one line of script output, or a warning about a script. `from` has the form
@@ -130,15 +135,18 @@ void rf_hooks_dispatch(struct rf_hooks *hooks);
  */
 int rf_hooks_run(struct rf_hooks *hooks, const struct rf_hooks_call *call);
 /*
- * Sets the committed state and the unfinished work that later events of the volume receive.
- * Returns 0 or -errno.
+ * Sets the application state that was last committed for the volume, and its list of unfinished
+ * work. Later hook scripts of the volume receive both as files. Returns 0 or -errno.
  */
 int rf_hooks_set_state(struct rf_hooks *hooks, uint32_t volume, const void *state,
 		       uint32_t state_bytes, const void *work, uint32_t work_bytes);
-#define RF_HOOKS_STATE_MAX 131072u /* Maximum size of state and work together, in bytes. */
 /*
- * Announces that a demote event will follow when the gate has drained, so that the runner can
- * query systemd in the meantime.
+ * Maximum combined size in bytes of a volume's committed state and its list of unfinished work.
+ */
+#define RF_HOOKS_STATE_MAX 131072u
+/*
+ * Notifies the hook runner that a demote event will follow when the volume's in-flight writes
+ * have drained. The runner can query systemd in the meantime.
  */
 void rf_hooks_prepare_demote(struct rf_hooks *hooks, uint32_t volume, const char *name,
 			     uint64_t epoch);
@@ -162,8 +170,8 @@ bool rf_hooks_is_alive(const struct rf_hooks *hooks);
  */
 void rf_hooks_adopt(struct rf_hooks *hooks, int fd, uint32_t pending);
 /*
- * Replaces the callbacks, so that the state holder process receives the runner's replies.
- * ops->on_health may be NULL.
+ * Replaces the callbacks for the hook runner's replies. The state holder process uses this to
+ * receive the replies after the daemon has exited. ops->on_health may be NULL.
  */
 void rf_hooks_redirect(struct rf_hooks *hooks, const struct rf_hooks_ops *ops);
 

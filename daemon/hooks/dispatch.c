@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Creates hook events from state changes in the daemon.
- *
- * The notification events (leader-change, fenced, gate-refused, degraded, recovered) do not
- * affect the leadership. With `pre-campaign = yes`, the node campaigns only after the
- * pre-campaign hook has succeeded. An approval is valid for one period without a leader.
+ * Creates hook events from state changes in the daemon. The notification events (leader-change,
+ * fenced, gate-refused, degraded, recovered) do not affect the leadership. With `pre-campaign =
+ * yes`, this node campaigns for a volume only after the pre-campaign hook has succeeded. That
+ * result is valid until the volume has a leader again.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -118,7 +117,8 @@ void rf_hook_log_output(void *owner, bool warning, const char *from, const char 
 {
 	(void)owner;
 	/*
-	 * A refused script is logged as a warning, because it can make every leadership fail.
+	 * Log a warning if a script was not run because it is unsafe or unreadable, since that
+	 * can make every attempt to lead the volume fail.
 	 */
 	warning = warning || !strncmp(text, RF_HOOKS_REFUSED, strlen(RF_HOOKS_REFUSED));
 	rf_log(warning ? RF_LOG_WARNING : RF_LOG_INFO, "hook %s: %s", from, text);
@@ -147,7 +147,10 @@ void rf_hook_dispatch_decision(struct daemon *d, uint32_t volume, const struct r
 	if (s->code == RF_DECISION_LOSING)
 		rf_hooks_prepare_demote(d->hooks, volume, d->config.volume[volume].name,
 					s->epoch);
-	/* A node that closed its own gate was not fenced, so it causes no event. */
+	/*
+	 * Run the `fenced` hook only if the previous leader's writes were aborted or its lease
+	 * expired. A node that stopped writing by itself was not fenced.
+	 */
 	if (s->code != RF_DECISION_NODE_EXCLUDED || !(s->a & (RF_WAY_ABORTED | RF_WAY_EXPIRED)))
 		return;
 	rf_format_exclusion_methods(methods, sizeof(methods), (uint32_t)s->a);
@@ -194,7 +197,10 @@ void rf_hook_dispatch_health(struct daemon *d, uint32_t volume)
 
 	init_hook_call(&c, d, volume, RF_HOOK_EVENT_HEALTH, "none");
 	c.is_health_check = true;
-	/* The result is ignored, because the exit of the runner has already been logged. */
+	/*
+	 * A failure to send is ignored, because the daemon has already logged that the hook
+	 * runner exited.
+	 */
 	rf_hooks_run(d->hooks, &c);
 }
 
@@ -225,7 +231,10 @@ static void run_pre_campaign_hook(struct daemon *d, uint32_t volume)
 	struct rf_hooks_call c;
 
 	rf_volume_core_view(m, &v);
-	/* An approval expires as soon as the volume has a leader. */
+	/*
+	 * A successful result of the pre-campaign hook is discarded as soon as the volume has a
+	 * leader.
+	 */
 	if (v.has_leader && hook_state[volume].is_approved) {
 		hook_state[volume].is_approved = false;
 		set_abstaining(d, volume, true);
@@ -237,7 +246,8 @@ static void run_pre_campaign_hook(struct daemon *d, uint32_t volume)
 	hook_state[volume].is_pending = true;
 	init_hook_call(&c, d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, rf_cause_name(v.cause));
 	/*
-	 * Queue the event behind the hooks of an earlier leadership, which must finish first.
+	 * Queue the pre-campaign hook behind the hooks of this node's previous leadership,
+	 * which must finish first.
 	 */
 	c.is_notification = false;
 	if (submit_hook_call(d, &c,

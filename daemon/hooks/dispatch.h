@@ -9,7 +9,10 @@ struct daemon;
 struct area_state;
 struct rf_fault_report;
 
-/* The events that the core does not request. Their numbers continue those of enum rf_hook. */
+/*
+ * The hook events that the daemon creates without a request from the protocol core. Their
+ * numbers continue those of enum rf_hook.
+ */
 enum rf_hook_event {
 	RF_HOOK_EVENT_LEADER_CHANGE = RF_HOOK_LAST + 1,
 	RF_HOOK_EVENT_FENCED,
@@ -18,7 +21,10 @@ enum rf_hook_event {
 	RF_HOOK_EVENT_RECOVERED,
 	RF_HOOK_EVENT_PRE_CAMPAIGN,
 	RF_HOOK_EVENT_LAST = RF_HOOK_EVENT_PRE_CAMPAIGN,
-	RF_HOOK_EVENT_HEALTH, /* Runs [health] leader-command instead of scripts. */
+	/*
+	 * This event runs the health check `[health] leader-command` instead of hook scripts.
+	 */
+	RF_HOOK_EVENT_HEALTH,
 };
 
 /* Returns the name of an enum rf_hook or enum rf_hook_event value, or "" if it is invalid. */
@@ -45,8 +51,8 @@ void rf_hook_poll_pre_campaign(struct area_state *area_state);
 void rf_hook_on_pre_campaign_done(struct daemon *daemon, uint32_t volume, uint32_t hook,
 				  int32_t status);
 /*
- * Applies the pre-campaign and priority settings. Call this before the core's first step and
- * after each reload.
+ * Applies the settings `pre-campaign` and `priority`, which determine whether this node may
+ * campaign. Call this before the protocol core first runs and after each configuration reload.
  */
 void rf_hook_init_pre_campaign(struct daemon *daemon);
 

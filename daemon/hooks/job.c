@@ -35,9 +35,9 @@ bool rf_runner_reply(const struct hook_reply *r)
 }
 
 /*
- * Explains an EPERM in a script's output. ringfenced.service removes some capabilities that
- * only a few hooks need. Returns true and fills in `advice` if the line reports EPERM and this
- * process lacks one of them.
+ * Adds advice to an EPERM error in a hook script's output, because ringfenced.service drops
+ * some capabilities that only a few hooks need. Returns true and fills in `advice` if the line
+ * reports EPERM and this process lacks one of those capabilities.
  */
 static bool format_permission_hint(const char *line, char *advice, size_t bytes)
 {
@@ -187,7 +187,8 @@ static void run_event_process(void *arg)
 	dup2(e->out, 1);
 	dup2(e->out, 2);
 	/*
-	 * The source descriptors were moved to higher numbers, so dup2() cannot overwrite them.
+	 * All source descriptors have higher numbers than these fixed targets, so no dup2()
+	 * call overwrites the source of a later one.
 	 */
 	dup_to_fd(e->lease, RF_HOOKS_LEASE_FD);
 	dup_to_fd(e->state, RF_HOOKS_STATE_FD);
@@ -225,8 +226,8 @@ static void close_fds(const int *fd, int n)
 }
 
 /*
- * Closes the runner's ends of all job pipes in a child process, which needs those descriptor
- * numbers.
+ * Closes, in a newly forked child, the hook runner's ends of the pipes of all jobs. The child
+ * needs those descriptor numbers for other files.
  */
 static void close_job_pipes(const struct hook_job *own)
 {
@@ -279,8 +280,10 @@ static int open_job_fds(struct hook_job *j, struct job_fds *e, const struct rf_h
 			   : -1,
 		.work = k ? create_sealed_memfd("ringfence-work", k->work, k->work_bytes) : -1};
 	if (k && (e->state < 0 || e->work < 0))
-		/* A hook must not run without the committed state and the list of unfinished
-		 * work. */
+		/*
+		 * Fail the hook event if the files with the volume's committed state and
+		 * unfinished work could not be created.
+		 */
 		return -EMFILE;
 	return 0;
 }
@@ -297,7 +300,11 @@ static void signal_lease_lost(struct hook_job *j)
 	if (j->lease_fd < 0)
 		return;
 	(void)!write(j->lease_fd, "", 1);
-	close(j->lease_fd); /* The script reads one byte and then end of file. */
+	/*
+	 * When the lease ends, a script that reads the lease pipe gets one byte and then end of
+	 * file.
+	 */
+	close(j->lease_fd);
 	j->lease_fd = -1;
 }
 
@@ -404,7 +411,10 @@ static void enforce_job_timeouts(struct hook_job *j, bool health)
 					  ? "Timed out because background processes of the "
 					    "script are still running. Sending SIGTERM to them."
 					  : "Timed out. Sending SIGTERM to the script.");
-		/* Report the failure now, because the check might never exit. */
+		/*
+		 * Report the timed-out health check as failed now, because its process might
+		 * never exit.
+		 */
 		if (health && !rf_runner.health_reported)
 			rf_runner.health_reported = rf_runner_report_health(false);
 		rf_job_terminate(j, -ETIME);
@@ -415,9 +425,9 @@ static void enforce_job_timeouts(struct hook_job *j, bool health)
 		j->killed = true;
 	}
 	/*
-	 * Repeat SIGKILL in every round, because a process may have forked since the last one.
-	 * If the subreaper was killed, its PID is no longer valid and only the cgroup
-	 * identifies the remaining processes.
+	 * Send SIGKILL again at every poll, because a process of the script may have forked
+	 * since the last signal. If the job's subreaper process was itself killed, its PID is
+	 * invalid and only the cgroup identifies the remaining processes.
 	 */
 	if (j->reaper_exited ? !rf_tree_is_empty(&j->tree) : j->killed)
 		rf_tree_signal(&j->tree, j->reaper_exited ? 0 : j->reaper, 0, SIGKILL);
@@ -457,7 +467,10 @@ void rf_jobs_reap(void)
 			j->reaper_exited = true;
 			rf_job_hear_keeper(j);
 			if (!j->exited)
-				/* The subreaper was killed before it reported the status. */
+				/*
+				 * The job's subreaper process was killed before it reported the
+				 * exit status of the scripts.
+				 */
 				j->status = 128 + SIGKILL;
 			j->exited = true;
 		}

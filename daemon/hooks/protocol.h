@@ -12,8 +12,9 @@
 #include "client.h"
 
 /*
- * The version of the packet format. A runner can be of an earlier release than the daemon.
- * rf_hooks_version() also includes the packet sizes, so a change of size needs no new version.
+ * The version of the packet format between the daemon and the hook runner. After an upgrade,
+ * the runner can be older than the daemon. A change of packet size needs no new version number,
+ * because rf_hooks_version() includes the sizes.
  */
 #define HOOK_PACKETS_VERSION 1u
 
@@ -32,7 +33,8 @@ struct hook_request {
 };
 
 /*
- * HOOK_SET_STATE sets the committed state and the unfinished work for later events of a volume.
+ * The request HOOK_SET_STATE sends a volume's committed state and list of unfinished work,
+ * which its later hook scripts receive.
  */
 struct hook_state_packet {
 	uint32_t verb, volume;
@@ -47,8 +49,8 @@ struct hook_setup_packet {
 };
 
 /*
- * HOOK_PREPARE_DEMOTE announces a demote event. Runners of earlier releases ignore a packet of
- * this size.
+ * The request HOOK_PREPARE_DEMOTE announces that a demote event will follow. A hook runner of
+ * an earlier ringfence version ignores the request, because it does not know this packet size.
  */
 struct hook_demote_hint {
 	uint32_t verb, volume;
@@ -61,8 +63,10 @@ enum hook_reply_kind { HOOK_DONE = 1, HOOK_QUIET = 2, HOOK_LINE = 3, HOOK_HEALTH
 struct hook_reply {
 	uint32_t kind, volume, hook;
 	/*
-	 * The event's status for HOOK_DONE, 1 for a passed HOOK_HEALTH, or 1 for a HOOK_LINE
-	 * that is a warning.
+	 * The meaning depends on `kind`:
+	 * - HOOK_DONE: the exit status of the hook event.
+	 * - HOOK_HEALTH: 1 if the health check passed.
+	 * - HOOK_LINE: 1 if the line is a warning.
 	 */
 	int32_t status;
 	uint64_t epoch;
@@ -75,11 +79,15 @@ struct hook_reply {
  * digit, because a POSIX shell cannot redirect from a higher descriptor.
  */
 #define RF_HOOKS_LEASE_FD 3
-/* The socket to the daemon in the runner and the subreapers. Scripts do not inherit it. */
+/*
+ * Descriptor number of the socket to the daemon, in the hook runner and its subreaper
+ * processes. Scripts do not inherit the socket.
+ */
 #define RF_HOOKS_SOCKET_FD 3
 #define RF_HOOKS_STATE_FD 20
 #define RF_HOOKS_WORK_FD 21
-#define RF_HOOKS_STATUS_FD 22 /* Only the subreaper uses this descriptor. */
+/* The event's exit status is reported on this descriptor. Scripts do not use it. */
+#define RF_HOOKS_STATUS_FD 22
 /* Number of descriptors that the runner needs to start one event. */
 #define RF_HOOKS_FILES 32
 

@@ -59,7 +59,8 @@ void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree, void (*event)(void
 	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	prctl(PR_SET_PDEATHSIG, SIGHUP);
 	if (getppid() != runner)
-		_exit(1); /* The runner died before PR_SET_PDEATHSIG took effect. */
+		_exit(1); /* Detect a hook runner (the parent) that died before PR_SET_PDEATHSIG
+			     took effect. */
 	pid = rf_tree_fork(tree);
 	if (pid == 0) {
 		sigprocmask(SIG_SETMASK, &before, NULL);
@@ -69,8 +70,9 @@ void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree, void (*event)(void
 	if (pid < 0)
 		_exit(1);
 	/*
-	 * Keep the runner's socket open, so that the daemon does not replace a dead runner
-	 * while its scripts still run.
+	 * Keep the hook runner's socket open in this process. The daemon starts a new runner
+	 * only after the socket has closed, and so never while scripts of a dead runner still
+	 * run.
 	 */
 	close_range(RF_HOOKS_SOCKET_FD + 1, RF_HOOKS_STATUS_FD - 1, 0);
 	close_range(RF_HOOKS_STATUS_FD + 1, ~0u, 0);

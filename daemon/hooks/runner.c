@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The hook runner, a process with normal priority that starts, supervises and terminates the
- * user's scripts. Requests wait in one FIFO queue. A cancel request is an entry of that queue,
- * so when it reaches the front, all earlier leadership events of its volume have exited.
+ * user's scripts. Requests from the daemon wait in one FIFO queue. A request to cancel a
+ * volume's hooks waits in the same queue. When it reaches the front, all earlier leadership
+ * hooks of that volume have therefore exited.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -99,7 +100,10 @@ static void cancel_volume_hooks(const struct hook_request *q)
 	struct hook_job *check = find_running_job(
 		&(struct rf_hooks_call){.volume = q->call.volume, .is_health_check = true});
 
-	if (check) /* A running leader check could keep the volume's filesystem busy. */
+	/*
+	 * Terminate the volume's health check too, because it could keep the filesystem busy.
+	 */
+	if (check)
 		rf_job_terminate(check, -ECANCELED);
 	if (j)
 		rf_job_terminate(j, -ECANCELED);
@@ -109,7 +113,10 @@ static void cancel_volume_hooks(const struct hook_request *q)
 		if (!is_same_lane(&e->call, &q->call)) {
 			i++;
 		} else if (e->verb == HOOK_CANCEL) {
-			/* The reply to the new cancel request also answers this older one. */
+			/*
+			 * Drop an older cancel request, because the reply to the new one also
+			 * answers it.
+			 */
 			queue_remove(i);
 		} else {
 			report_without_running(&e->call, -ECANCELED);
@@ -120,9 +127,9 @@ static void cancel_volume_hooks(const struct hook_request *q)
 }
 
 /*
- * Returns true if a leader check must not be queued. That is the case if one is already queued,
- * or if the previous check is still being killed. In the second case the new check is reported
- * as failed.
+ * Returns true if a new run of `[health] leader-command` must not be queued, because one is
+ * already queued or the previous run is still being killed. In the second case the new run is
+ * reported as failed.
  */
 static bool is_check_redundant(const struct rf_hooks_call *c)
 {
@@ -188,14 +195,15 @@ static bool try_start_job(const struct rf_hooks_call *c)
 		return false;
 	r = rf_job_start(&rf_runner.job[index], c);
 	if (r == -EMFILE && has_running_jobs())
-		return false; /* Retry when another job has exited and freed its descriptors. */
+		return false; /* No descriptors are free. Retry the hook event when another job
+				 has exited. */
 	return r == 0 || report_without_running(c, -EIO);
 }
 
 /*
- * Starts or stops the leader unit over D-Bus instead of running the script. Returns true if
- * that completed the event. Each entry is tried only once, because hundreds of entries may be
- * waiting for a free job.
+ * Starts or stops the volume's systemd unit over D-Bus instead of running the hook script that
+ * would do so. Returns true if that completed the hook event. Each queue entry is tried only
+ * once, because hundreds of entries may be waiting for their turn to run.
  */
 static bool try_systemd_shortcut(uint32_t i)
 {
@@ -213,7 +221,10 @@ static bool try_systemd_shortcut(uint32_t i)
 	if ((strcmp(c->event, "demote") != 0 && strcmp(c->event, "lost") != 0) ||
 	    !rf_systemd_unit_is_independent(template, c) || !report_without_running(c, 0))
 		return false;
-	/* The daemon releases the epoch while systemd stops the unit. */
+	/*
+	 * The hook was already reported as complete, so the daemon gives up the leadership
+	 * while systemd is still stopping the unit.
+	 */
 	c->hook = HOOK_ANSWERED;
 	return rf_systemd_unit_stop(template, c);
 }
@@ -229,8 +240,9 @@ static void handle_demote_hint(const struct hook_demote_hint *q)
 }
 
 /*
- * Completes all entries that need no process, then starts at most one job. Returns true if it
- * started one. The limit keeps events without scripts from waiting behind many forks.
+ * Completes all queued requests that need no process, then starts at most one job. Returns true
+ * if it started a job. Starting only one keeps events without scripts from waiting behind many
+ * forks.
  */
 static bool advance_queue(void)
 {
@@ -261,7 +273,11 @@ static void replace_buffer(void **old, uint32_t *bytes, const void *data, uint32
 	if (copy)
 		memcpy(copy, data, n);
 	*old = copy;
-	*bytes = n; /* If the allocation failed, this size makes create_sealed_memfd() fail. */
+	/*
+	 * Store the size even if the allocation failed. create_sealed_memfd() then fails, so no
+	 * hook runs without its data.
+	 */
+	*bytes = n;
 }
 
 static void handle_state_packet(const struct hook_state_packet *k, size_t n)
@@ -314,7 +330,9 @@ static void read_daemon_requests(void)
 			enqueue_request(&in.q);
 	if (n == 0 || (errno != EAGAIN && errno != EINTR))
 		rf_runner.daemon_gone = true;
-	/* Queued events take precedence over the demote hint. */
+	/*
+	 * Prepare for an announced demote event only if no hook event is waiting in the queue.
+	 */
 	else if (hint.verb && !rf_runner.count)
 		handle_demote_hint(&hint);
 }
@@ -333,7 +351,10 @@ static void run_health_check_if_due(void)
 	rf_runner.health_reported = false;
 	r = rf_job_start(j, NULL);
 	if (r == -EMFILE && has_running_jobs())
-		/* A lack of descriptors is not a failed check, so retry shortly. */
+		/*
+		 * A health check that cannot start for lack of file descriptors has not failed,
+		 * so retry it shortly.
+		 */
 		rf_runner.health_ns = rf_runner_deadline_ns(CHECK_MS);
 	else if (r < 0)
 		rf_runner_report_health(false);
@@ -360,8 +381,8 @@ static int poll_timeout_ms(void)
 			at_ns = earlier_ns(at_ns, now + CHECK_MS * 1000000ull);
 	}
 	/*
-	 * An entry without a running job may be waiting for space in the socket to send its
-	 * reply.
+	 * Poll if a queued request has no running job, because its reply to the daemon may be
+	 * waiting for space in the socket.
 	 */
 	for (uint32_t i = 0; i < rf_runner.count; i++)
 		if (!find_running_job(&queue_entry(i)->call))
@@ -464,7 +485,7 @@ void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd)
 		while (!rf_runner.daemon_gone && advance_queue())
 			read_daemon_requests();
 		run_health_check_if_due();
-		/* Sending a reply may have revealed that the daemon has exited. */
+		/* A failed send to the daemon may have shown that the daemon has exited. */
 		if (!rf_runner.daemon_gone)
 			wait_for_runner_events();
 	}

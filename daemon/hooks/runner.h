@@ -11,19 +11,24 @@
 #include "daemon/lib/sys/process_tree.h"
 
 /*
- * The job table has separate ranges for leadership events, notifications, leader checks and the
- * host's health command, in that order.
+ * The table of running jobs has four ranges, in this order: leadership hooks, notification
+ * hooks, health checks of volumes (leader-command), and the health check of the host.
  */
 #define FIRST_NOTIFY_JOB 64
 #define FIRST_CHECK_JOB 80
 #define HEALTH_JOB 96
 #define JOBS_MAX 97
 #define QUEUE_MAX 1024
-/* The remaining entries are reserved for cancel requests, which must never be refused. */
+/*
+ * The rest of the request queue is reserved for cancel requests, which must never be refused.
+ */
 #define QUEUE_RUNS_MAX 512
 #define QUEUE_NOTIFY_MAX 256
 
-/* Replaces the hook number of an event whose completion was already reported to the daemon. */
+/*
+ * A special hook number. It marks a queued event whose completion was already reported to the
+ * daemon.
+ */
 #define HOOK_ANSWERED UINT32_MAX
 
 struct hook_job {
@@ -32,7 +37,8 @@ struct hook_job {
 	/* Pipe on which the subreaper reports the event's wait status, or -1 if closed. */
 	int status_fd;
 	/*
-	 * Write end of the scripts' lease pipe, or -1 after the end of the lease was signalled.
+	 * Write end of the pipe that notifies the scripts when the lease ends, or -1 after that
+	 * notification.
 	 */
 	int lease_fd;
 	bool is_notification;
@@ -54,7 +60,7 @@ struct hook_job {
 	uint64_t deadline_ns, kill_ns;
 	uint64_t rate_window_end_ns;
 	uint32_t lines, dropped;
-	/* The hint about missing capabilities has been logged for this job. */
+	/* True if the advice about missing Linux capabilities has been logged for this job. */
 	bool hint_logged;
 	size_t len;
 	char from[RF_NAME_BYTES + 24];
@@ -70,13 +76,19 @@ struct rf_runner {
 	uint16_t order[QUEUE_MAX]; /* Indexes of the queue entries in use, oldest first. */
 	bool used[QUEUE_MAX];
 	/*
-	 * The entry is next in its sequence and has scripts, so it only waits for a free job.
+	 * True for a queue entry that has scripts and no earlier event to wait for. It starts
+	 * when the job table has space.
 	 */
 	bool ready[QUEUE_MAX];
-	/* The D-Bus shortcut of systemd_unit.c has been tried for the entry. */
+	/*
+	 * True if the runner has tried to handle the queue entry over D-Bus, without a script
+	 * (systemd_unit.c).
+	 */
 	bool tried_systemd[QUEUE_MAX];
-	/* QUEUE_MAX entries. They are on the heap, because the daemon would lock a static array
-	 * in memory. */
+	/*
+	 * The request queue, with QUEUE_MAX entries. It is on the heap, because a static array
+	 * would also exist in the daemon, which locks all its memory.
+	 */
 	struct hook_request *entry;
 	struct hook_volume_state {
 		void *state, *work;
@@ -84,7 +96,10 @@ struct rf_runner {
 	} volume_state[RF_VOLUMES_MAX];
 	uint64_t health_ns; /* Time of the next run of the health command. */
 	bool health_reported;
-	/* The health command was removed, so the daemon must be sent a passing result. */
+	/*
+	 * True if a reload removed the health command. The runner then reports one passed
+	 * check, which clears an earlier failure.
+	 */
 	bool health_needs_reset;
 };
 extern struct rf_runner rf_runner;
@@ -100,8 +115,8 @@ static inline uint64_t rf_runner_deadline_ns(uint32_t ms)
 }
 
 /*
- * Sends a reply to the daemon. Returns false if the socket is full, and the caller must then
- * retry a reply that may not be lost.
+ * Sends a reply to the daemon. Returns false if the socket is full. The caller must then send
+ * the reply again later, unless its loss is harmless.
  */
 bool rf_runner_reply(const struct hook_reply *r);
 
@@ -135,9 +150,9 @@ void rf_jobs_supervise(void);
 bool rf_systemd_unit_start(const char *template, const struct rf_hooks_call *call);
 bool rf_systemd_unit_stop(const char *template, const struct rf_hooks_call *call);
 /*
- * Returns true if no other unit is ordered after the volume's unit, so that the daemon need not
- * wait for it to stop. The result is cached for a second, so it can be requested while the gate
- * drains.
+ * Returns true if no other systemd unit is ordered after the volume's unit, so that the daemon
+ * need not wait for the unit to stop. The result is cached for a second, which allows the query
+ * to be made in advance, while the volume's writes drain.
  */
 bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_call *call);
 

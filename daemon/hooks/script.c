@@ -106,8 +106,8 @@ static void build_hook_environment(const struct rf_hooks_setup *setup,
 	set_env_number("SEQUENCE", c->sequence);
 	set_env_time("TIMESTAMP", c->unix_ns);
 	/*
-	 * `ringfence run` sets the next two variables identically, whereas its ROLE and
-	 * TIMESTAMP have a different format.
+	 * RINGFENCE_LEADS and RINGFENCE_UNIX_TIME have the same format in hooks and under
+	 * `ringfence run`. RINGFENCE_ROLE and RINGFENCE_TIMESTAMP do not.
 	 */
 	set_env_number("LEADS", !strcmp(c->role, "leader"));
 	set_env_number("UNIX_TIME", c->unix_ns / 1000000000u);
@@ -178,8 +178,9 @@ static int run_script(const char *path, const struct rf_hooks_call *c)
 }
 
 /*
- * Returns true if the remaining scripts must be skipped. That applies only after a failed
- * reconcile script, which makes the node release the leadership.
+ * Returns true if the remaining scripts of a hook event must be skipped. That happens only
+ * after a script of the `reconcile` event has failed, because the node then gives up the
+ * leadership.
  */
 static bool should_stop_scripts(const struct rf_hooks_call *c, int status)
 {

@@ -136,8 +136,8 @@ bool rf_hooks_is_executable(const char *path)
 }
 
 /*
- * Scripts are counted up to MANY. An unreadable or unsafe path counts as MANY, so that the
- * event's process is started and reports the problem.
+ * Counting of an event's scripts stops at the value MANY. An unreadable or unsafe path also
+ * counts as MANY, so that a process is started for the event and reports the problem.
  */
 #define MANY 2u
 struct script_matches {
@@ -203,8 +203,8 @@ bool rf_hooks_is_unit_only(const struct rf_hooks_setup *setup, const struct rf_h
 	struct script_matches w;
 
 	/*
-	 * The runner has root's privileges, so it must not act for a script that would run as
-	 * another user.
+	 * The hook runner is root. It must not control a systemd unit on behalf of a script
+	 * that would run as another user.
 	 */
 	if (setup->change_user || count_scripts(&w, setup, c) != 1)
 		return false;

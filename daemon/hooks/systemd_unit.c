@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Starts and stops the leader unit of a volume over D-Bus (org.freedesktop.systemd1(5)),
- * because a shell and systemctl(1) take longer than the rest of a handover. Only the runner
- * loads libsystemd, and only under systemd, because the daemon would lock the library in
- * memory.
+ * Starts and stops, over D-Bus, the systemd unit that runs while this node leads a volume
+ * (org.freedesktop.systemd1(5)). A shell and systemctl(1) would take longer than the rest of a
+ * handover. libsystemd is loaded only in the hook runner, and only under systemd, because the
+ * daemon would lock the library in memory.
  */
 #include <ctype.h>
 #include <dlfcn.h>
@@ -16,7 +16,10 @@
 
 /* The runner is blocked during a D-Bus call, so the timeout is short. */
 #define BUS_TIMEOUT_MS 100u
-/* Pause after a D-Bus failure, so that not every volume waits for the timeout. */
+/*
+ * Time for which D-Bus is not used after a failure, so that not every volume waits for the
+ * timeout.
+ */
 #define BUS_BACKOFF_MS 5000u
 #define DEPENDENCY_CACHE_MS 1000u
 #define UNIT_BYTES 256u
@@ -177,11 +180,14 @@ static bool apply_to_units(int (*action)(const char *unit), const char *template
 
 static struct unit_stop_state {
 	uint64_t epoch;
-	/* Until this time, assume that no unit is ordered after the volume's unit. */
+	/*
+	 * Expiry time of the cached result that no other systemd unit is ordered after the
+	 * volume's unit.
+	 */
 	uint64_t independent_until_ns;
 	/*
-	 * The unit was stopped at the `lost` event. A second stop at `demote` would make
-	 * systemd load it again.
+	 * True if the systemd unit was already stopped for the hook event `lost`. It is not
+	 * stopped again for `demote`, because systemd would have to load the unit again.
 	 */
 	bool stopped;
 } stop_states[RF_VOLUMES_MAX];
