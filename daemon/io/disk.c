@@ -19,8 +19,10 @@ struct disk_io {
 	uint64_t start_ns, deadline_ns;
 	/* Number of operations of this request that the kernel has not completed. */
 	uint8_t pending;
-	/* While a failed read is retried record by record: the bytes tried so far, and how many
-	 * of them were unreadable. */
+	/*
+	 * Progress of a failed read that is being retried one record at a time: the number of
+	 * bytes retried so far, and the number of those bytes that were unreadable.
+	 */
 	uint32_t retry_offset, lost_bytes;
 	uint64_t read_offset;
 	bool in_use, timed_out, wrote;
@@ -28,9 +30,9 @@ struct disk_io {
 };
 
 /*
- * An open quorum disk. Its descriptor must stay open while a request uses it. The kernel
- * resolves the descriptor number only when the read of a write-read chain starts, and a reused
- * number could refer to another disk.
+ * An open quorum disk. Its descriptor must stay open while a request uses it. For a write with
+ * a linked read, the kernel resolves the descriptor number only when the read starts. By then a
+ * reused number could refer to another disk.
  */
 struct disk_device {
 	int fd; /* The descriptor, or -1 if the disk is missing. */
@@ -76,8 +78,9 @@ static void notify_observer(struct rf_disks *d, uint32_t disk, int status, bool 
 }
 
 /*
- * Moves the timeout timer forward if this request has the earliest deadline. The timer may fire
- * early, which avoids a search whenever a request completes in time.
+ * Sets the timeout timer to this request's deadline if that is earlier. The timer is not
+ * updated when a request completes in time. It may therefore fire with nothing to do, but no
+ * completion has to search for the next deadline.
  */
 static void arm_disk_deadline(struct rf_disks *d, const struct disk_io *r)
 {
@@ -98,7 +101,10 @@ static void on_disk_deadline(struct rf_timer *t, uint64_t now_ns)
 			arm_disk_deadline(d, r);
 			continue;
 		}
-		/* The kernel still owns the buffer, so the request stays in use. */
+		/*
+		 * The timed-out request cannot be reused yet, because the kernel still owns its
+		 * buffer.
+		 */
 		r->timed_out = true;
 		notify_observer(d, r->disk, -ETIME, false, 0);
 		r->done(d->owner, r->op, r->disk, -ETIME, r->wrote, NULL, 0, false);
@@ -143,8 +149,8 @@ static void on_disk_write_done(struct rf_op *op, int res, bool more)
 	if (res == (int)r->write_len)
 		r->wrote = true;
 	else
-		r->status =
-			res < 0 ? res : -EIO; /* A short write also cancels the linked read. */
+		r->status = res < 0 ? res : -EIO; /* Treat a short write as EIO. The kernel
+						     cancels the read that is linked to it. */
 	complete_request_part(r);
 }
 
@@ -217,7 +223,10 @@ static void complete_rejected_requests(struct rf_timer *t, uint64_t now_ns)
 	uint32_t n = d->rejected_count;
 
 	(void)now_ns;
-	/* A callback may append more rejected requests, which wait for the next round. */
+	/*
+	 * The callbacks may submit requests that also fail immediately. Those are reported in
+	 * the next round of the event loop.
+	 */
 	for (uint32_t i = 0; i < n; i++) {
 		struct rejected_request r = d->rejected[i];
 

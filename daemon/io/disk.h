@@ -31,13 +31,22 @@ struct rf_disks_config {
 	 */
 	int fd[RF_DISKS_MAX];
 	uint64_t offset[RF_DISKS_MAX]; /* Byte offset of the area on each device. */
-	/* Size of one stride, the unit in which a failed read is retried. */
+	/*
+	 * Size in bytes of one on-disk record (a stride). A failed read is retried in units of
+	 * this size.
+	 */
 	uint32_t record_bytes;
-	/* For each size class, the longest read in bytes and the number of requests. */
+	/*
+	 * For each of the three buffer sizes: the longest read in bytes, and the number of
+	 * requests in the pool.
+	 */
 	uint32_t small_bytes, small;
 	uint32_t medium_bytes, medium;
 	uint32_t large_bytes, large;
-	/* The longest write in bytes. Requests of every size class can hold it. */
+	/*
+	 * The longest write in bytes. Every request, whatever its read size, has a buffer for
+	 * such a write.
+	 */
 	uint32_t write_bytes;
 };
 

@@ -24,8 +24,8 @@
 
 #define THREADS_PER_FILE 8u
 /*
- * The thread limit allows for two descriptors per disk (before and after a reopen) and one for
- * the log.
+ * The maximum number of I/O threads is sized for two descriptors per quorum disk (before and
+ * after a reopen) and one for the log.
  */
 #define THREADS_MAX ((2 * RF_AREAS_MAX * RF_DISKS_MAX + 1) * THREADS_PER_FILE)
 /*
@@ -149,7 +149,8 @@ static struct rf_op *complete_job(struct thread_pool *t, struct rf_op *op, int r
 	struct rf_op *linked = op->job.linked;
 	bool is_complete = res == (int)op->job.data.iov_len;
 
-	post_completion(t, op, res); /* The loop may reuse `op` after this call. */
+	/* The event loop may reuse `op` once its completion is posted. */
+	post_completion(t, op, res);
 	if (linked && !is_complete)
 		post_completion(t, linked, -ECANCELED);
 	return is_complete ? linked : NULL;
@@ -214,8 +215,8 @@ static int start_thread(struct thread_pool *t)
 }
 
 /*
- * Queues a job and starts a thread if needed. A failure to start the thread is ignored, because
- * at least one thread has existed since the loop was opened.
+ * Queues an I/O job and starts a worker thread if needed. A failure to start the thread is
+ * ignored, because at least one worker always exists and will run the job.
  */
 static void submit_job(struct thread_pool *t, struct rf_op *op)
 {

@@ -8,7 +8,8 @@
 
 #include "loop_engine.h"
 
-#define RECEIVE_BUFFERS 64u /* The number of buffers must be a power of two. */
+/* io_uring requires the number of receive buffers to be a power of two. */
+#define RECEIVE_BUFFERS 64u
 #define BUFFER_GROUP 1
 
 _Static_assert(RF_COMPLETION_MORE == IORING_CQE_F_MORE,

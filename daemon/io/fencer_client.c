@@ -18,8 +18,11 @@
 
 #define PENDING_REQUESTS_MAX 16u
 #define STOP_TIMEOUT_MS 4000
-/* Marks the saved HELLO of a fencer that knows RF_FENCE_FLUSH. A HELLO does not use the field
- * `refused`, and the layout of the saved state cannot change. */
+/*
+ * A flag in the restart checkpoint which shows that the fencer supports RF_FENCE_FLUSH. The
+ * checkpoint layout cannot change, so the flag is stored in the unused field `refused` of the
+ * fencer's saved first message (HELLO).
+ */
 #define CHECKPOINT_CAN_FLUSH 1u
 
 struct pending_request {
@@ -37,9 +40,9 @@ struct rf_fencer {
 	uint64_t next_id;
 	uint32_t volume;
 	pid_t pid; /* Process ID if the fencer is a child of the daemon, otherwise 0. */
-	int pidfd; /* Identifies a fencer that is not a child. It is -1 if no pidfd is open. */
+	int pidfd; /* A pidfd for a fencer process that is not a child of this daemon, or -1. */
 	int fd;
-	/* The fencer was started by a release that does not support RF_FENCE_FLUSH. */
+	/* True if the fencer belongs to an earlier ringfence version without RF_FENCE_FLUSH. */
 	bool is_outdated;
 	/* The fencer's entry in the restart checkpoint, or NULL. */
 	struct rf_fencer_checkpoint *checkpoint;
@@ -114,7 +117,8 @@ int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *che
 				.checkpoint = checkpoint,
 				.is_outdated = !rf_fencer_checkpoint_can_flush(checkpoint),
 				/*
-				 * Start above every request ID that the previous daemon used.
+				 * Use the clock as the first request ID, so that it exceeds
+				 * every ID that the previous daemon sent to this fencer.
 				 */
 				.next_id = rf_loop_clock_ns()};
 	*fencer = f;
@@ -217,7 +221,10 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 
 	r->driver[sizeof(r->driver) - 1] = 0;
 	r->text[sizeof(r->text) - 1] = 0;
-	/* The text may come from an NBD server or an array, so it is not trusted. */
+	/*
+	 * Sanitize the text of the fencer's reply, because it may come from an NBD server or a
+	 * storage array.
+	 */
 	rf_utf8_make_printable(r->text);
 	if (r->verb == 0 && r->id == RF_FENCE_HELLO_ID) {
 		r->refused = f->is_outdated ? 0 : CHECKPOINT_CAN_FLUSH;
@@ -232,9 +239,9 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
 		if (f->pending[i].id == r->id && f->pending[i].verb == r->verb) {
 			/*
-			 * The caller expects a reply for the epoch that it requested. The
-			 * fencer may have put another epoch in the reply, such as the newer
-			 * epoch of a STALE result.
+			 * Replace the epoch in the fencer's reply with the epoch of the
+			 * request, by which the caller matches replies. The two differ if the
+			 * fence rejected the request as stale and returned its own newer epoch.
 			 */
 			if (r->result == RF_FENCE_STALE && f->ops.on_newer_epoch)
 				f->ops.on_newer_epoch(f->ops.owner, f->volume, r->epoch);
@@ -244,8 +251,8 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 			expected = true;
 		}
 	/*
-	 * Replies after the timeout are dropped, except a successful revoke, which still proves
-	 * that the gate has drained.
+	 * Drop a fencer's reply that arrives after the timeout. The exception is a successful
+	 * reply to a request to revoke an epoch, which still proves that no write is in flight.
 	 */
 	if (expected || r->verb == 0 || (r->verb == RF_FENCE_FLUSH && !r->id) ||
 	    (r->verb == RF_FENCE_REVOKE && r->result == RF_FENCE_OK))

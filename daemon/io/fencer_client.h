@@ -3,13 +3,12 @@
  * The daemon's interface to a fencer (ringfence/fence.h), the process that operates the fence
  * of one volume.
  *
- * A fencer may block, so each request has a timeout after which it is reported as failed. A
- * late successful reply to a revoke is still delivered, because it proves that no write is in
- * flight.
- *
- * After a fencer has exited, requests fail immediately until a new fencer is adopted
- * (fencer_respawn.h). The leadership ends if the last deadline that the fence accepted passes
- * before then.
+ * - A fencer may block, so each request has a timeout after which it is reported as failed.
+ * - If a request to revoke an epoch succeeds after its timeout, the reply is still delivered,
+ *   because it proves that no write is in flight.
+ * - After a fencer has exited, requests fail immediately until a new fencer is running
+ *   (fencer_respawn.h). If the lease deadline that was last set at the fence passes before
+ *   then, this node stops leading the volume.
  */
 #ifndef RF_DAEMON_IO_FENCER_CLIENT_H
 #define RF_DAEMON_IO_FENCER_CLIENT_H
@@ -25,15 +24,18 @@ struct rf_fencer;
 struct rf_fencer_ops {
 	void *owner;
 	/*
-	 * Delivers a reply. A reply with verb 0 is unsolicited and reports that the gate closed
-	 * by itself.
+	 * Delivers a reply from the fencer. A reply with verb 0 answers no request. It reports
+	 * that the gate device has closed by itself and refuses writes.
 	 */
 	void (*on_reply)(void *owner, uint32_t volume, const struct rf_fence_reply *reply);
 	/*
 	 * Reports the fence's current epoch, just before an RF_FENCE_STALE reply. May be NULL.
 	 */
 	void (*on_newer_epoch)(void *owner, uint32_t volume, uint64_t epoch);
-	/* Delivers a HELLO with the result OK, or with BUSY if another HELLO will follow. */
+	/*
+	 * Delivers the fencer's startup message (HELLO), which lists its capabilities. The
+	 * result is OK, or BUSY if the fencer will send another HELLO.
+	 */
 	void (*on_hello)(void *owner, uint32_t volume, const struct rf_fence_reply *hello);
 	/*
 	 * Reports that the fence is unavailable, with the reason in `text`. A fencer that
@@ -47,12 +49,17 @@ struct rf_fencer_ops {
 struct rf_fencer_checkpoint {
 	/* The fencer's socket and pidfd. `fd` is -1 if the fencer has exited. */
 	int32_t fd, pidfd;
-	/* The fencer's last HELLO. Its magic is 0 if none was received. */
+	/*
+	 * The fencer's last startup message (HELLO). Its `magic` field is 0 if none was
+	 * received.
+	 */
 	struct rf_fence_reply hello;
 };
 
-/* Return false for a fencer of an earlier release, which survived an upgrade of the daemon and
- * must not get RF_FENCE_FLUSH. */
+/*
+ * These functions return false if the fencer process does not support RF_FENCE_FLUSH, because
+ * it is of an earlier ringfence version and kept running through an upgrade.
+ */
 bool rf_fencer_can_flush(const struct rf_fencer *fencer);
 bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoint);
 /*
@@ -62,8 +69,8 @@ bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoin
 void rf_fencer_set_checkpoint(struct rf_fencer *fencer,
 			      struct rf_fencer_checkpoint *checkpoint);
 /*
- * Takes over a fencer that the previous daemon started. rf_fencer_attach() delivers its last
- * HELLO again. Returns 0 or -ENOMEM.
+ * Takes over a fencer process that the previous daemon started. rf_fencer_attach() then
+ * delivers the fencer's saved startup message (HELLO) again. Returns 0 or -ENOMEM.
  */
 int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *checkpoint,
 		     uint32_t volume, const struct rf_fencer_ops *ops);
@@ -90,7 +97,10 @@ int rf_fencer_send_request(struct rf_fencer *fencer, const struct rf_fence_reque
 			   uint64_t timeout_ns);
 /* Sends a request that needs no reply and may be lost. */
 void rf_fencer_send_hint(struct rf_fencer *fencer, const struct rf_fence_request *request);
-/* Shuts down the socket without waiting. The fencer then closes its open gates and exits. */
+/*
+ * Shuts down the socket to the fencer process without waiting. The fencer then closes its gate
+ * devices to writes and exits.
+ */
 void rf_fencer_shutdown(struct rf_fencer *fencer);
 /* Shuts the fencer down, waits up to 4 s for its exit, kills it if necessary, and frees the
  * client. The event loop must have stopped. */

@@ -36,7 +36,7 @@ static void arm_client_timer(struct rf_helper_client *c)
 		rf_loop_set_timer(c->loop, &c->timer, next_ns == NEVER ? 0 : next_ns);
 }
 
-/* Returns true if the client has no child process any more. */
+/* Reaps the helper process if it has exited. Returns false if it is still running. */
 static bool reap_helper(struct rf_helper_client *c)
 {
 	if (c->process.pid > 0 && waitpid(c->process.pid, NULL, WNOHANG) == 0) {
@@ -92,8 +92,8 @@ static struct rf_helper_slot *find_oldest_sent(const struct rf_helper_client *c)
 }
 
 /*
- * Passes a reply to the owner. The request's slot is freed first, so that the callback can
- * submit a new request with the same key.
+ * Passes a helper's reply to the on_reply callback. The request's table entry is freed first,
+ * so that the callback can submit a new request with the same key.
  */
 static void dispatch_reply(struct rf_helper_client *c, int fd[RF_HELPER_FDS])
 {
@@ -136,7 +136,10 @@ static bool receive_replies(struct rf_helper_client *c)
 			if (fd[i] >= 0)
 				close(fd[i]);
 	}
-	/* ECONNRESET is reported once, ahead of queued replies, so it is not the end. */
+	/*
+	 * If the helper has died, ECONNRESET is reported once before its queued replies, so
+	 * keep reading.
+	 */
 	return n != 0;
 }
 

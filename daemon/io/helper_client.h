@@ -2,14 +2,14 @@
 /*
  * The daemon's side of a helper process: requests, replies, retries and timeouts.
  *
- * Each request has a key, and at most one request per key is pending. The client sends a
- * request when it is due and the socket has space. The helper answers in order, so a reply
- * belongs to the oldest request that was sent. A request is never sent twice: after a timeout
- * it stays pending, because the helper is still blocked in it.
- *
- * The client allocates no memory. It runs on the event loop after rf_helper_client_attach(),
- * or in rf_helper_client_poll() while the daemon has no loop. Only that function and
- * rf_helper_client_stop_and_wait() block.
+ * - Each request has a key, a small index, and at most one request per key is pending.
+ * - The client sends a request when it is due and the socket has space.
+ * - The helper answers in order, so a reply belongs to the oldest request that was sent.
+ * - A request is never sent twice. After a timeout it stays pending, because the helper is
+ *   still working on it.
+ * - The client allocates no memory. It runs on the event loop after rf_helper_client_attach(),
+ *   or in rf_helper_client_poll() while the daemon has no loop.
+ * - Only rf_helper_client_poll() and rf_helper_client_stop_and_wait() block.
  */
 #ifndef RF_DAEMON_IO_HELPER_CLIENT_H
 #define RF_DAEMON_IO_HELPER_CLIENT_H
@@ -28,7 +28,9 @@ struct rf_helper_ops {
 	void (*on_exit)(void *ctx, bool had_pending);
 	/* Optional. Returns true if more packets for the same request follow this one. */
 	bool (*is_partial)(const void *reply);
-	/* Optional. Called once for a request without a reply timeout_ns after it was sent. */
+	/*
+	 * Optional. Called once if a request is still unanswered timeout_ns after it was sent.
+	 */
 	void (*on_timeout)(void *ctx, const struct rf_helper_request *request);
 	uint64_t timeout_ns;
 };
@@ -38,29 +40,37 @@ struct rf_helper_slot {
 	struct rf_helper_request request;
 	enum { RF_HELPER_IDLE, RF_HELPER_QUEUED, RF_HELPER_SENT } state;
 	/*
-	 * The time to send a queued request, or the timeout of a sent one (UINT64_MAX for
-	 * none).
+	 * For a queued request, the time at which to send it. For a sent request, the time at
+	 * which it times out, or UINT64_MAX for never.
 	 */
 	uint64_t due_ns;
 	uint64_t sequence; /* The position of a sent request in the order of sending. */
 };
 
 struct rf_helper_client {
-	/* The owner sets the following fields and zeroes all others. */
+	/*
+	 * The module that uses this client sets the following fields, and zeroes the rest of
+	 * the struct.
+	 */
 	const struct rf_helper_ops *ops;
 	void *ctx;
 	/* Buffer that receives each reply packet. Packets that are too short are ignored. */
 	void *reply;
 	size_t reply_bytes;
-	struct rf_helper_slot *slot; /* A zeroed array that is indexed by request key. */
-	/* Length of the array, or 0 for a helper that reports without requests. */
+	/* The table of requests, indexed by request key. It must initially be zeroed. */
+	struct rf_helper_slot *slot;
+	/*
+	 * Number of entries in the request table, or 0 if the helper only sends unsolicited
+	 * reports.
+	 */
 	uint32_t slots;
 
 	/* The remaining fields are private to the client. */
 	struct rf_helper process;
 	bool is_connected;
-	uint64_t sent;     /* Number of requests sent so far. */
-	uint64_t retry_ns; /* No request is sent before this time. */
+	uint64_t sent; /* Number of requests sent so far. */
+	/* Earliest time for the next send, after the socket to the helper was full. */
+	uint64_t retry_ns;
 	/* Time of the next attempt to reap a helper that has closed its socket. */
 	uint64_t reap_ns;
 	struct rf_loop *loop;

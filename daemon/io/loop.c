@@ -114,9 +114,9 @@ void rf_loop_set_timer(struct rf_loop *l, struct rf_timer *t, uint64_t at_ns)
 	if (!at_ns)
 		return;
 	/*
-	 * Treat a time in the past as now, so that the delay statistics stay correct. Never
-	 * fire in the current round, because a timer that rearms itself could starve the
-	 * completions.
+	 * Treat an expiry time in the past as now, so that the timer is not counted as late in
+	 * the statistics. Never fire the timer in the current round of the event loop, because
+	 * a timer that rearms itself could starve the I/O completions.
 	 */
 	now = rf_loop_clock_ns();
 	if (at_ns < now)

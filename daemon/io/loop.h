@@ -33,7 +33,8 @@ typedef void (*rf_op_done_fn)(struct rf_op *op, int res, bool more);
 struct rf_op {
 	rf_op_done_fn done;
 	void *owner;
-	uint32_t flags; /* This field and `job` are private to the engine. */
+	/* Only the event loop's backend (io_uring or threads) uses this field and `job`. */
+	uint32_t flags;
 	struct rf_job {
 		/* `linked` is the operation that runs after this one has succeeded. */
 		struct rf_op *next, *linked;

@@ -35,7 +35,10 @@ struct rf_loop_engine {
 	int (*open)(struct rf_loop *l, unsigned entries);
 	void (*close)(struct rf_loop *l);
 	int (*register_memory)(struct rf_loop *l, const struct iovec *memory, unsigned count);
-	/* NULL for an engine whose I/O cannot outlive the process. */
+	/*
+	 * Keeps a file open until all I/O has completed, even after the process exits. NULL if
+	 * the engine's I/O cannot outlive the process.
+	 */
 	int (*hold_file)(struct rf_loop *l, int fd);
 	void (*submit_chain)(struct rf_loop *l, int fd, unsigned memory,
 			     const struct rf_disk_part *write, const struct rf_disk_part *read);
@@ -70,7 +73,10 @@ struct rf_loop {
 	bool running;
 	uint32_t max_delay_us;
 	struct rf_histogram delays;
-	/* Only timers that were due by this time fire in the current round. */
+	/*
+	 * Start of the event loop's current round. Timers that expire later wait for the next
+	 * round.
+	 */
 	uint64_t round_ns;
 	void (*after_round)(void *owner);
 	void *after_round_owner;
