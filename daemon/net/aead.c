@@ -14,17 +14,18 @@
 #define KEYS_BYTES (RF_KEYS_MAX * sizeof(struct rf_key))
 
 /*
- * The replay window for one incarnation of a sender: the highest counter received, and a bitmap
- * of the last 64 counters.
+ * The anti-replay window for one run (incarnation) of a sending daemon: the highest datagram
+ * counter received, and a bitmap of the last 64 counters.
  */
 struct replay_window {
 	uint64_t incarnation, highest, seen;
 };
 
 /*
- * The replay windows of one sender: one for the incarnation in its slot, and one for the most
- * recent other incarnation. Replayed datagrams of old incarnations therefore cannot evict the
- * window of the current one.
+ * The two anti-replay windows of a sending node. One is for the daemon run (incarnation) that
+ * the node's slot on the quorum disk names. The other is for the most recent other incarnation.
+ * Replayed datagrams of old incarnations therefore cannot displace the window of the current
+ * one.
  */
 struct sender_windows {
 	struct replay_window current, other;
@@ -33,7 +34,8 @@ struct sender_windows {
 struct aead_area {
 	uint8_t uuid[RF_UUID_BYTES];
 	uint32_t node, nodes;
-	uint64_t incarnation; /* This node's incarnation in the area. */
+	/* ID of this run of the daemon (its incarnation) in the quorum area. */
+	uint64_t incarnation;
 	struct sender_windows sender[RF_NODES_MAX + 1];
 };
 
@@ -263,7 +265,9 @@ int rf_aead_decrypt(struct rf_aead *s, const uint8_t *datagram, size_t len, uint
 	out->len = (size_t)decrypted_len;
 	if (out->incarnation == s->area[area].incarnation)
 		return 1; /* Multicast has looped this node's own datagram back. */
-	/* The datagram is from another incarnation with this node's ID. */
+	/*
+	 * Reject a datagram that has this node's ID but comes from another run of the daemon.
+	 */
 	if (out->from == s->area[area].node)
 		return reject_datagram(reject, RF_REJECT_LIFE);
 	switch (check_replay(&s->area[area].sender[out->from], out->incarnation,

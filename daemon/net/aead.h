@@ -18,8 +18,9 @@
 struct rf_aead;
 
 /*
- * Creates the encryption state for a daemon with this incarnation. `salt` is a random fallback
- * for when the kernel has no random bytes for a datagram. Returns 0 or -errno.
+ * Creates the state for datagram encryption. `incarnation` identifies this run of the daemon.
+ * `salt` is a random value that goes into a nonce if the kernel cannot supply random bytes.
+ * Returns 0 or -errno.
  */
 int rf_aead_create(struct rf_aead **aead, uint64_t incarnation, uint64_t salt);
 void rf_aead_free(struct rf_aead *aead);
@@ -36,8 +37,8 @@ void rf_aead_set_keys(struct rf_aead *aead, const struct rf_keys *keys);
 int rf_aead_add_area(struct rf_aead *aead, const uint8_t area[RF_UUID_BYTES], uint32_t node,
 		     uint32_t nodes);
 /*
- * Sets a node's current incarnation, as read from its slot. The replay window of that
- * incarnation is never evicted.
+ * Sets the ID of a node's current daemon run (incarnation), as read from its slot on the quorum
+ * disk. The anti-replay window of that incarnation is never discarded.
  */
 void rf_aead_set_incarnation(struct rf_aead *aead, unsigned area, uint32_t node,
 			     uint64_t incarnation);
@@ -69,8 +70,8 @@ void rf_aead_expect_duplicates(struct rf_aead *aead, bool expected);
 int rf_aead_decrypt(struct rf_aead *aead, const uint8_t *datagram, size_t len, uint8_t *message,
 		    struct rf_datagram_info *out, enum rf_reject *reject);
 /*
- * Continues an incarnation after a daemon restart. `count` must be at least the last datagram
- * counter that the incarnation used.
+ * Continues to send with the previous daemon's identity (incarnation) after a restart. `count`
+ * must be at least the last datagram counter that the previous daemon used.
  */
 void rf_aead_resume(struct rf_aead *aead, unsigned area, uint64_t incarnation, uint64_t count);
 uint64_t rf_aead_counter(const struct rf_aead *aead);

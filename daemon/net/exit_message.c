@@ -10,12 +10,16 @@
 #include "exit_message.h"
 #include "ringfence/limits.h"
 
-/* This is twice the size of a heartbeat without volume entries. */
+/*
+ * Buffer size for the datagram that announces the daemon's exit. It is twice the size of a
+ * heartbeat without volume entries.
+ */
 #define EXIT_MESSAGE_BYTES 256u
 
 /*
- * The exit messages in shared memory. Messages and paths are double-buffered, so that one copy
- * is intact if the daemon dies during an update.
+ * The prepared datagrams that announce the daemon's exit, in shared memory. The datagrams and
+ * their destinations are double-buffered, so that one copy is intact if the daemon dies during
+ * an update.
  */
 struct rf_exit_messages {
 	struct message_buffers {
@@ -32,7 +36,11 @@ struct rf_exit_messages {
 		struct rf_net_path path[RF_NET_PATHS_MAX];
 	} paths[2];
 	int fd[2];
-	const struct rf_net *net; /* This pointer is valid only in the daemon. */
+	/*
+	 * This pointer is valid in the daemon, but not in the state holder process that shares
+	 * this struct.
+	 */
+	const struct rf_net *net;
 };
 
 int rf_exit_message_create(struct rf_exit_messages **messages)

@@ -9,7 +9,10 @@
 
 #include "net.h"
 
-/* Each area has one message for a crash and one for a restart. */
+/*
+ * Each quorum area has two prepared datagrams: one announces a crash of the daemon, and one a
+ * restart.
+ */
 #define RF_EXIT_MESSAGE_KINDS 2u
 
 struct rf_exit_messages;
@@ -20,13 +23,13 @@ struct rf_exit_messages;
  */
 int rf_exit_message_create(struct rf_exit_messages **messages);
 /*
- * Sets the network whose sockets and destinations the messages use. No message can be stored
- * before this call.
+ * Sets the sockets and destinations through which the daemon's exit is announced. Call this
+ * before storing an exit message.
  */
 void rf_exit_message_set_net(struct rf_exit_messages *messages, const struct rf_net *net);
 /*
- * Replaces the stored message of one kind. A length of 0 removes it, which is used after this
- * node has left the area.
+ * Replaces the stored datagram that announces a crash or a restart. A length of 0 removes the
+ * datagram, for use after this node has left the quorum area.
  */
 void rf_exit_message_set(struct rf_exit_messages *messages, unsigned area, unsigned kind,
 			 const uint8_t *datagram, size_t len);

@@ -23,7 +23,10 @@ struct destination {
 	/* Index into config.interface, or -1 to let the routing table choose. */
 	int interface;
 	bool is_multicast; /* A multicast destination is used only while its group is joined. */
-	/* Interface on which the group is joined, or 0 if it is unspecified or not joined. */
+	/*
+	 * Index of the interface on which the multicast group is joined. It is 0 if no
+	 * interface is configured or the group is not joined.
+	 */
 	unsigned ifindex;
 	bool joined, failing, join_failure_logged, no_carrier;
 };
@@ -35,7 +38,7 @@ struct rf_net {
 	struct rf_net_counts counts;
 	struct rf_udp udp4, udp6;
 	struct rf_link_monitor link_monitor;
-	bool link_down; /* The link state that was last reported to the owner. */
+	bool link_down; /* The carrier state that was last reported to the daemon. */
 	struct rf_timer refresh_timer;
 	struct destination *destination;
 	/* The first `groups` destinations are multicast groups, and the rest are peers. */
@@ -141,7 +144,10 @@ static bool refresh_membership(struct rf_net *n, struct destination *t)
 			return false;
 		}
 	}
-	/* The interface name refers to a different device than before. */
+	/*
+	 * If the interface name now refers to another device, leave the multicast group on the
+	 * old device.
+	 */
 	if (t->ifindex && t->ifindex != ifindex)
 		set_group_membership(t, t->ifindex, false);
 	rc = set_group_membership(t, ifindex, true);

@@ -71,8 +71,8 @@ static int bind_address(int fd, union rf_net_addr a, uint16_t port)
 }
 
 /*
- * The reservation is an abstract Unix socket (unix(7)). Like the port, it belongs to the
- * network namespace, and it disappears when the process exits.
+ * A daemon reserves its UDP port for unicast by binding an abstract Unix socket (unix(7)). Like
+ * the port, that socket belongs to the network namespace and disappears when the process exits.
  */
 bool rf_udp_claim_unicast(struct rf_udp *u, int family, uint16_t port)
 {
