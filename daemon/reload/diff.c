@@ -18,9 +18,9 @@ struct config_diff {
 };
 
 /*
- * Returns true if a running daemon can apply a change of this key. The other keys determine
- * resources that are created at startup: sockets, buffers, fencers, the watchdog and this
- * node's slot.
+ * Returns true if a running daemon can apply a change of this configuration key. The other keys
+ * determine resources that are set up at startup: sockets, buffers, fencer processes, the
+ * watchdog and this node's slot on the quorum disk.
  */
 static bool is_key_reloadable(const struct config_key *k)
 {
@@ -237,8 +237,8 @@ static void compare_key(const struct config_diff *d, const struct config_key *k)
 	    k->type == TYPE_DISK_CHOICE) {
 		format_disk_param_key(b, k, d->new_config);
 		/*
-		 * A reload never changes these keys, because rf_config_check_superblock()
-		 * requires them to match the disk.
+		 * A reload never changes a key that repeats a superblock parameter, because
+		 * rf_config_check_superblock() requires it to match the quorum disk.
 		 */
 		if (d->include_unchanged)
 			report_key(d, k, NULL, b, b);

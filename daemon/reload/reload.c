@@ -36,7 +36,10 @@ struct reloaded_config {
 	bool peers_reloadable;
 	uint32_t peers;
 	union rf_net_addr peer[RF_NET_PEERS_MAX];
-	/* Indexed by the volumes of the running configuration. */
+	/*
+	 * This array is indexed by a volume's position in the running configuration, not in the
+	 * new file.
+	 */
 	uint32_t priority[RF_CONFIG_VOLUMES_MAX];
 	struct rf_hooks_setup hooks;
 	struct rf_keys keys;
@@ -70,7 +73,10 @@ struct reload_helper {
 	struct reload_packet packet;
 };
 
-/* Sends a warning or a change ahead of the result. */
+/*
+ * Sends the daemon one configuration warning or one changed key, before the final result of the
+ * reload.
+ */
 static void send_partial_reply(struct reload_helper *h, enum reload_packet_kind kind)
 {
 	h->packet.kind = kind;
@@ -227,7 +233,9 @@ static void merge_reloadable_keys(struct reload_helper *h, struct reloaded_confi
 static void handle_reload_request(struct rf_helper_server *server,
 				  const struct rf_helper_request *q)
 {
-	/* The result is built separately, because partial replies overwrite the reply buffer.
+	/*
+	 * Build the reload result in its own buffer, because each warning that is sent to the
+	 * daemon overwrites the reply buffer.
 	 */
 	static struct reloaded_config f;
 	struct reload_helper *h = server->ctx;
@@ -254,7 +262,10 @@ static void serve_reload_requests(void *daemon, int socket)
 
 	if (!h || !(h->loaded = calloc(1, sizeof(*h->loaded))))
 		return;
-	/* The helper does not inherit the keys, so it loads them to detect later changes. */
+	/*
+	 * The helper process does not inherit the daemon's cluster keys. It loads them now, so
+	 * that a reload can detect a changed key file.
+	 */
 	rf_keys_load(d->keys, d->config.key_file, (char[512]){0}, 512);
 	h->daemon = d;
 	h->running = &d->config;
