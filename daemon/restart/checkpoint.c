@@ -18,7 +18,8 @@
 
 /*
  * Returns true for a fencer argument that depends on the quorum area. Such arguments are left
- * out of the digest, because a running fencer can switch to a new area (RF_FENCE_MOVE).
+ * out of the hash that detects changed fence settings, because a running fencer can switch to a
+ * new area (RF_FENCE_MOVE).
  */
 static bool is_area_argument(const char *arg)
 {
@@ -45,8 +46,8 @@ void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
 }
 
 /*
- * Returns the byte offset of an area's two core checkpoints. For area == d->areas, returns the
- * total size of the checkpoint.
+ * Returns the byte offset, in the restart checkpoint, of the two copies of an area's protocol
+ * state. For area == d->areas, returns the total size of the checkpoint.
  */
 static size_t core_checkpoint_offset(const struct daemon *d, uint32_t area)
 {
@@ -155,8 +156,9 @@ void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
 		    is_volume_taken(taken, k->control.client[i].volume))
 			callback(&k->control.client[i].fd, arg);
 	/*
-	 * Only fencers with an open gate are passed on. For other volumes, the next daemon
-	 * starts a fencer of its own release.
+	 * Pass a fencer process to the next daemon only if its volume is open for writes on
+	 * this node. For the other volumes, the next daemon starts a new fencer of its own
+	 * version.
 	 */
 	for (uint32_t i = 0; i < k->volumes; i++) {
 		struct rf_fencer_checkpoint *f = &k->volume[i].fencer;

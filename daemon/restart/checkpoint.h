@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Defines the checkpoint, the state that outlives the daemon during a restart. It is a memfd
- * that the daemon shares with its state holder process, and it contains no keys. The next
- * daemon may be of another release, and declines a checkpoint whose version it does not know.
- *
- * Descriptor fields hold numbers from the descriptor table that both processes share, or -1.
+ * that the daemon shares with its state holder process (holder.c), and it contains no cluster
+ * keys. The next daemon may be of another ringfence version, and ignores a checkpoint whose
+ * layout version it does not know. Descriptor fields hold numbers from the descriptor table
+ * that the daemon and the state holder share, or -1.
  */
 #ifndef RF_DAEMON_RESTART_CHECKPOINT_H
 #define RF_DAEMON_RESTART_CHECKPOINT_H
@@ -39,7 +39,10 @@ struct rf_daemon_checkpoint {
 	int32_t hooks;          /* Socket to the hook runner. */
 	uint32_t hooks_pending; /* Number of events that the hook runner has not completed. */
 	uint32_t hooks_version; /* The runner's rf_hooks_version(). */
-	/* CLOCK_BOOTTIME of the last daemon crash in this incarnation, or 0 if none. */
+	/*
+	 * CLOCK_BOOTTIME of the daemon's last crash since this node joined the cluster, or 0 if
+	 * none.
+	 */
 	uint64_t crashed_ns;
 	/* Deadline of the restart in progress, or 0 if there is none. */
 	uint64_t restart_deadline_ns;
@@ -48,8 +51,8 @@ struct rf_daemon_checkpoint {
 	struct rf_saved_area {
 		uint8_t id[RF_UUID_BYTES];
 		/*
-		 * Offset of the area's two core checkpoints. One stays intact if the daemon
-		 * dies while writing the other.
+		 * Offset of the two copies of the area's protocol state. One copy stays intact
+		 * if the daemon dies while writing the other.
 		 */
 		uint64_t offset;
 		uint32_t volumes;
@@ -64,23 +67,33 @@ _Static_assert(sizeof(struct rf_daemon_checkpoint) == 48 + 32 * RF_AREAS_MAX + 1
 	       "a change of layout requires a new RF_CHECKPOINT_VERSION");
 
 /*
- * The messages between the state holder process and the next daemon, in the order of the
- * exchange. They must stay identical in all releases.
+ * The messages by which the state holder process passes the checkpoint to the next daemon, in
+ * the order of the exchange. They must stay identical in all ringfence versions.
  */
 enum rf_handoff_type {
-	/* The holder offers the memfd. `index` is RF_CHECKPOINT_VERSION. */
+	/*
+	 * The state holder process offers the memfd with the checkpoint. `index` is
+	 * RF_CHECKPOINT_VERSION.
+	 */
 	RF_HANDOFF_OFFER = 1,
 	/*
-	 * The daemon lists the areas and volumes that it takes over. An empty list declines the
-	 * offer.
+	 * The new daemon lists the quorum areas and volumes that it takes over. An empty list
+	 * means that it does not use the checkpoint.
 	 */
 	RF_HANDOFF_TAKE,
-	/* The holder passes one descriptor. `index` is its number in the checkpoint. */
+	/*
+	 * The state holder process passes one file descriptor. `index` is the number under
+	 * which the checkpoint refers to it.
+	 */
 	RF_HANDOFF_FD,
-	/* The holder has passed everything. The daemon must use nothing before this message. */
+	/*
+	 * The state holder process has passed all descriptors. The new daemon must not use them
+	 * or the checkpoint before this message.
+	 */
 	RF_HANDOFF_COMPLETE,
 	/*
-	 * The holder has closed a declined volume. `index` is area * RF_VOLUMES_MAX + number.
+	 * The state holder process has closed a volume that the new daemon did not take over.
+	 * `index` is area * RF_VOLUMES_MAX + volume number.
 	 */
 	RF_HANDOFF_CLOSED,
 };
@@ -102,8 +115,8 @@ struct rf_restart {
 	struct rf_daemon_checkpoint *checkpoint;
 	int checkpoint_fd;
 	/*
-	 * SOCKET.restart, to which the next daemon connects, and SOCKET.lock, which the systemd
-	 * unit checks.
+	 * Two files next to the control socket: SOCKET.restart, a socket to which the next
+	 * daemon connects, and SOCKET.lock, which the systemd unit checks.
 	 */
 	int listen, lock;
 	/*
@@ -112,8 +125,8 @@ struct rf_restart {
 	 */
 	int io_done_pipe[2];
 	/*
-	 * True if the event loop could not hold io_done_pipe open, so its end of file proves
-	 * nothing.
+	 * True if the event loop could not tie io_done_pipe to its I/O. End of file on the pipe
+	 * then does not prove that all I/O has completed.
 	 */
 	bool io_done_unreliable;
 	/* An eventfd that signals that the daemon has replaced itself with execve(2). */
@@ -127,13 +140,21 @@ struct rf_restart {
 	} disk[RF_AREAS_MAX][RF_DISKS_MAX];
 	/* True if another daemon is expected to start after this one exits. */
 	bool restart_expected;
-	/* True if the holder must close the volumes even though no restart is expected. */
+	/*
+	 * True if the state holder process must close this node's volumes after a crash, even
+	 * if no new daemon is expected.
+	 */
 	bool needs_teardown;
 	/* True if the daemon exited deliberately for a restart. */
 	bool planned;
-	/* The reason why this incarnation cannot be resumed, or NULL if it can. */
+	/*
+	 * The reason why the next daemon cannot resume from the checkpoint, or NULL if it can.
+	 */
 	const char *no_resume_reason;
-	/* Number of leaderships that the previous state holder process has yet to close. */
+	/*
+	 * Number of volumes that this daemon did not take over and that the previous daemon's
+	 * state holder process has yet to close.
+	 */
 	uint32_t holder_volume_count;
 	/* Only the daemon uses the following fields. */
 	uint8_t holder_volumes[RF_AREAS_MAX][RF_VOLUMES_MAX / 8];
@@ -156,8 +177,8 @@ struct rf_core_checkpoint *rf_checkpoint_next_core(const struct rf_daemon_checkp
 struct rf_checkpoint_volume *rf_checkpoint_leadership(const struct rf_daemon_checkpoint *k,
 						      uint32_t volume);
 /*
- * Calls `callback` with a pointer to each descriptor that belongs to the `taken` set, or to
- * every descriptor if `taken` is NULL.
+ * Calls `callback` with a pointer to each saved file descriptor of the areas and volumes in
+ * `taken`, or to every saved descriptor if `taken` is NULL.
  */
 void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
 			       const struct rf_handoff_set *taken,
@@ -183,21 +204,22 @@ bool rf_wait_readable(int fd, uint64_t until_ns);
 __attribute__((noreturn)) void rf_reexec(struct rf_restart *r, uint64_t new_area_id);
 
 /*
- * Takes over the checkpoint from a waiting state holder process into d->restart. Declines the
- * checkpoint if d->restart is NULL. Returns RF_EXIT_YES or an exit code.
+ * Receives the previous daemon's checkpoint from its waiting state holder process into
+ * d->restart. If d->restart is NULL, rejects the checkpoint instead. Returns RF_EXIT_YES or an
+ * exit code.
  */
 int rf_restore_from_holder(struct daemon *d);
 
 /* Starts the state holder process. Returns its process ID or -errno. */
 pid_t rf_holder_start(struct daemon *d);
 /*
- * Closes the leaderships that the next daemon did not take over, and clears `open` for each one
- * that is confirmed closed. Runs in the state holder process.
+ * Closes the volumes that this node led and the next daemon did not take over. Clears a
+ * volume's `open` flag once its closing is confirmed. Runs in the state holder process.
  */
 void rf_teardown(struct daemon *d, const struct rf_handoff_set *taken, enum rf_cause cause);
 /*
- * Disarms the watchdog. Call this only when every gate is drained or has been passed to the
- * next daemon.
+ * Disarms the watchdog. Call this only when every volume either has no write in flight and a
+ * closed gate device, or has been passed to the next daemon.
  */
 void rf_teardown_disarm_watchdog(struct rf_restart *r);
 

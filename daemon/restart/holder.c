@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The state holder process, ringfence-will. It sleeps until its daemon exits, and then holds
- * the checkpoint and the descriptors for the next daemon. It has no key and renews no lease, so
- * every gate keeps its current deadline.
+ * The state holder process, ringfence-will. It sleeps until its daemon exits, and then keeps
+ * the daemon's saved state (checkpoint) and descriptors for the next daemon. It has no cluster
+ * key and renews no lease, so each gate device still closes when its current lease expires.
  *
  * The two processes share one descriptor table (CLONE_FILES in clone(2)), so fencers and
- * clients stay connected when the daemon dies. The holder therefore must not open or close
- * anything while the daemon runs.
+ * clients stay connected when the daemon dies. The state holder therefore must not open or
+ * close anything while the daemon runs.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -34,8 +34,9 @@
 enum slot_write_result { SLOT_WRITTEN, SLOT_NOT_TRIED, SLOT_RESULT_UNKNOWN, SLOT_WRITE_HUNG };
 
 /*
- * Writes this node's slot to one disk, in a child process. `last_crash_ns` is the core
- * checkpoint from before the update, and the slot on the disk must still match it.
+ * Writes this node's slot (heartbeat record) to one quorum disk, in a child process. The slot
+ * is read first, and must still match `last_crash_ns`, which is the saved protocol state from
+ * before this update.
  */
 static enum slot_write_result write_slot_to_disk(const struct area_state *p, uint32_t disk,
 						 const struct rf_core_checkpoint *last_crash_ns,
@@ -73,14 +74,18 @@ static enum slot_write_result wait_for_slot_writer(pid_t pid, uint64_t until_ns)
 	if (waitpid(pid, &status, WNOHANG) == pid)
 		return WIFEXITED(status) ? (enum slot_write_result)WEXITSTATUS(status)
 					 : SLOT_RESULT_UNKNOWN;
-	/* Kill the child, so that it cannot write the slot if its read completes late. */
+	/*
+	 * Kill the hung child process. It reads the slot from the quorum disk before it writes,
+	 * and must not start the write if that read completes late.
+	 */
 	kill(pid, SIGKILL);
 	return SLOT_WRITE_HUNG;
 }
 
 /*
- * Writes the slot from the current checkpoint to all disks of an area. It uses one process per
- * disk, because any disk can hang. Returns the number of disks written, or -1 if a write hangs.
+ * Writes this node's slot (heartbeat record), as saved in the checkpoint, to all disks of a
+ * quorum area. It uses one process per disk, because any disk can hang. Returns the number of
+ * disks written, or -1 if a write hangs.
  */
 static int write_slot_to_all_disks(const struct area_state *p,
 				   const struct rf_core_checkpoint *last_crash_ns,
@@ -112,8 +117,10 @@ static int write_slot_to_all_disks(const struct area_state *p,
 	return is_hung ? -1 : written;
 }
 
-/* Records the restart in the slot of each area in the bit set. Returns false if a write has not
- * completed by until_ns. */
+/*
+ * Records in this node's slot on the quorum disks that the daemon is restarting, for each area
+ * in the bit mask. Returns false if a write has not completed by until_ns.
+ */
 static bool rf_holder_mark_restarting(struct daemon *d, uint32_t areas, uint64_t until_ns)
 {
 	for (uint32_t a = 0; a < d->areas; a++) {
@@ -158,15 +165,18 @@ static void rf_holder_mark_free(struct daemon *d, uint32_t areas, bool died, uin
 #define STACK_BYTES (1u << 20)
 
 struct state_holder {
-	/* A copy of the daemon's state from when the holder was started. */
+	/* A copy of the daemon's state from when the state holder process was started. */
 	struct daemon *daemon;
 	struct rf_restart *shared;
 	struct rf_daemon_checkpoint *checkpoint;
 	int daemon_pidfd;
 	uint32_t areas; /* Bit mask of the areas that the daemon had joined. */
-	/* Bit mask of the areas to which the crash exit message has been sent. */
+	/*
+	 * Bit mask of the quorum areas whose nodes have been notified that the daemon crashed.
+	 */
 	uint32_t death_announced;
-	bool has_hung_write;          /* True if one of the holder's slot writes hangs. */
+	/* True if a write of this process to a quorum disk hangs. */
+	bool has_hung_write;
 	struct rf_helper next_daemon; /* The connection to the next daemon. */
 	/* The areas and volumes that the next daemon has taken over. */
 	struct rf_handoff_set taken;
@@ -198,8 +208,9 @@ static int compare_fds(const void *a, const void *b)
 }
 
 /*
- * Closes all descriptors that the holder does not need, including the daemon's io_uring. The
- * daemon's exit did not close them, because the descriptor table is shared.
+ * Closes all descriptors that the state holder process does not need, including the daemon's
+ * io_uring. The daemon's exit did not close them, because the two processes share one
+ * descriptor table.
  */
 static void close_unheld_fds(struct state_holder *s)
 {
@@ -235,7 +246,10 @@ static void close_held_fd(int32_t *fd, void *unused)
 static void send_exit_messages(struct state_holder *s, uint32_t areas,
 			       enum rf_exit_message kind)
 {
-	/* The other nodes would reject a second copy as a replay. */
+	/*
+	 * Announce a crash only once per area, because the other nodes would reject the same
+	 * datagram as a replay.
+	 */
 	areas &= ~s->death_announced;
 	s->death_announced |= kind == RF_EXIT_MESSAGE_DIED ? areas : 0;
 	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
@@ -244,9 +258,9 @@ static void send_exit_messages(struct state_holder *s, uint32_t areas,
 }
 
 /*
- * Sets the restart deadline. Returns NULL if the next daemon may resume this incarnation, or
- * else the reason why not. A daemon that fails while it resumes does not count as a crash and
- * does not extend the deadline.
+ * Sets the deadline for the daemon's restart. Returns NULL if the next daemon may resume from
+ * the saved state, or else the reason why not. If a new daemon fails while it is resuming, that
+ * does not count as another crash and does not extend the deadline.
  */
 static const char *check_resumable(struct state_holder *s)
 {
@@ -256,7 +270,7 @@ static const char *check_resumable(struct state_holder *s)
 
 	for (uint32_t a = 0; a < k->areas; a++)
 		if (s->areas >> a & 1 && !rf_checkpoint_current_core(k, a)->resumable)
-			return "this node must rejoin with a new incarnation";
+			return "this node must rejoin the cluster without its saved state";
 	if (!s->shared->restart_expected)
 		return "no automatic restart is expected (see [restart] after-crash)";
 	if (s->shared->no_resume_reason || k->restart_deadline_ns)
@@ -318,8 +332,9 @@ static void send_handoff_fd(int32_t *fd, void *holder)
 }
 
 /*
- * Offers the checkpoint to the daemon that has connected. Returns false if that daemon
- * disconnects or belongs to another user, so that the holder can wait for another one.
+ * Offers the saved state to the new daemon that has connected. Returns false if that daemon
+ * disconnects or belongs to another user. The state holder process then waits for another
+ * daemon.
  */
 static bool offer_checkpoint(struct state_holder *s)
 {
@@ -339,11 +354,17 @@ static bool offer_checkpoint(struct state_holder *s)
 	if (!m.taken.areas)
 		return true;
 	rf_checkpoint_for_each_fd(s->checkpoint, &m.taken, send_handoff_fd, s);
-	/* Only one process can open the watchdog, and the next daemon may not use one. */
+	/*
+	 * Disarm and close the watchdog instead of passing it on. Only one process can have it
+	 * open, and the next daemon may be configured without a watchdog.
+	 */
 	rf_teardown_disarm_watchdog(s->shared);
 	if (!send_handoff(s, RF_HANDOFF_COMPLETE, 0, -1))
 		return false;
-	/* From here on, the checkpoint is offered to no other daemon (rule ONE_PROCESS). */
+	/*
+	 * This daemon now owns the saved state, so stop offering it to any other daemon (rule
+	 * ONE_PROCESS).
+	 */
 	s->taken = m.taken;
 	close_held_fd(&s->shared->listen, NULL);
 	close_held_fd(&s->shared->lock, NULL);
@@ -376,15 +397,16 @@ static const char *wait_for_next_daemon(struct state_holder *s)
 		s->next_daemon.fd = accept4(s->shared->listen, NULL, NULL, SOCK_CLOEXEC);
 		if (offer_checkpoint(s))
 			return s->taken.areas ? NULL
-					      : "the new daemon declined the saved state";
+					      : "the new daemon did not accept the saved state";
 		close_held_fd(&s->next_daemon.fd, NULL);
 	}
 	return "no new daemon started in time";
 }
 
 /*
- * Marks this node's slots as free. If the result of a write is unknown, this first waits for
- * the grace time, during which that write could still reach the disk (rule FREE_IDLE).
+ * Marks this node's slots on the quorum disks as free, which shows that the node has left. If
+ * the result of an earlier write is unknown, this first waits for the grace time, during which
+ * that write could still reach the disk (rule FREE_IDLE).
  */
 static void release_slots(struct state_holder *s, uint32_t areas)
 {
@@ -458,7 +480,7 @@ static int holder_main(void *holder)
 	struct pollfd end[] = {{s->daemon_pidfd, POLLIN, 0}, {s->shared->reexec_fd, POLLIN, 0}};
 
 	prctl(PR_SET_NAME, "ringfence-will");
-	/* Real-time priority lets the holder react promptly on a busy host. */
+	/* Real-time priority lets the state holder process react promptly on a busy host. */
 	sched_setscheduler(0, SCHED_RR, &priority);
 	while (poll(end, 2, -1) <= 0)
 		;
@@ -471,7 +493,10 @@ static int holder_main(void *holder)
 		hold_daemon_state(s);
 	else
 		send_exit_messages(s, s->areas, RF_EXIT_MESSAGE_DIED);
-	/* Close the control socket before the next daemon can notice the holder's exit. */
+	/*
+	 * Close the control socket explicitly, so that it is free by the time the next daemon
+	 * notices that this process has exited.
+	 */
 	close_held_fd(&s->checkpoint->control.listen, NULL);
 	_exit(0);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Restarts the daemon with execve(2), without help from a service manager. The new program
- * notifies the state holder process, because only after execve(2) do the two stop sharing a
- * descriptor table.
+ * Restarts the daemon with execve(2), without help from a service manager. The state holder
+ * process shares the daemon's descriptor table until execve(2) has completed. It is therefore
+ * the new program, not the old one, that notifies the state holder.
  */
 #include "daemon/lib/sys/nofile_limit.h"
 #include "daemon/lib/log/log.h"
@@ -19,7 +19,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* This variable passes the holder's eventfd and the ID of the new area to the new program. */
+/*
+ * This environment variable passes the state holder process's eventfd and the ID of the new
+ * quorum area across execve(2).
+ */
 #define REEXEC_VARIABLE "RINGFENCE_REPLACES"
 #define OOM_FILE "/proc/self/oom_score_adj"
 
@@ -78,7 +81,7 @@ void rf_reexec_reap_children(void)
 }
 
 /*
- * The daemon executes /proc/self/exe, so that it stays on the same release even if a package
+ * The daemon executes /proc/self/exe, so that it runs the same version even if a package
  * upgrade has replaced the file. It keeps its real-time priority, which children do not
  * inherit.
  */

@@ -25,11 +25,15 @@
 
 #define IDLE_POLL_NS RF_MS_NS
 #define IDLE_TIMEOUT_NS (2000 * RF_MS_NS)
-/* The wait before execve(2) is short, because no lease is renewed during it. */
+/*
+ * Longest wait for the daemon to become idle before it re-executes itself. The wait is short,
+ * because no lease is renewed during it.
+ */
 #define IN_PLACE_TIMEOUT_NS (10 * RF_MS_NS)
 /*
- * An upper bound on the datagrams sent since the last checkpoint. The next daemon skips this
- * many counter values.
+ * An upper bound on the number of datagrams sent since the state was last saved. After a
+ * restart, the daemon advances its datagram counter by this number, so that no value is used
+ * twice.
  */
 #define DATAGRAMS_PER_STEP (1u << 16)
 
@@ -79,7 +83,8 @@ static bool is_restarted_after_crash(const struct daemon *d)
 }
 
 /*
- * Returns a description of a fault that requires a new incarnation, or NULL if there is none.
+ * Returns a description of a fault that prevents the next daemon from resuming with the saved
+ * state, or NULL if there is none.
  */
 static const char *find_no_resume_reason(const struct daemon *d)
 {
@@ -124,7 +129,10 @@ int rf_restart_begin(struct daemon *d)
 	if (code || d->leaving)
 		return code;
 	save_daemon_state(d);
-	/* If this start fails while resuming, another daemon may still take over. */
+	/*
+	 * If this daemon fails while it is resuming, a further daemon may still resume before
+	 * the restart deadline.
+	 */
 	r->restart_expected = r->checkpoint->restart_deadline_ns != 0;
 	r->holder_pid = rf_holder_start(d);
 	if (r->holder_pid < 0)
@@ -225,8 +233,8 @@ static void on_old_holder_exit(void *daemon, bool had_pending)
 }
 
 /*
- * Exits without closing gates or notifying other nodes, because the state holder process takes
- * over.
+ * Exits for a restart, without closing the volumes or notifying other nodes. The state holder
+ * process keeps the volumes for the next daemon.
  */
 __attribute__((noreturn)) static void exit_without_cleanup(struct daemon *d, int code)
 {
@@ -249,8 +257,10 @@ static void finish_resume_if_done(struct daemon *d)
 	d->restart->checkpoint->restart_deadline_ns = 0;
 	d->restart->restart_expected = is_restarted_after_crash(d);
 	/*
-	 * The holder cleans up after a crash only if the next daemon can wait for it on the
-	 * restart socket, and only if no watchdog is armed to reset the host instead.
+	 * After a crash, the state holder process closes this node's volumes only if both
+	 * conditions hold:
+	 * - The restart socket is open, so that the next daemon can wait for it to finish.
+	 * - No watchdog is armed, which would reset the host instead.
 	 */
 	d->restart->needs_teardown = d->restart->listen >= 0 && d->restart->watchdog < 0;
 	restart_state.last_holder =
@@ -425,7 +435,11 @@ bool rf_restart_request_exit(struct daemon *d)
 		       why);
 		return false;
 	}
-	d->restart->in_place = false; /* The sender of SIGUSR2 starts the next daemon. */
+	/*
+	 * The daemon does not re-execute itself, because the sender of SIGUSR2 starts the next
+	 * daemon.
+	 */
+	d->restart->in_place = false;
 	exit_when_idle(d, IDLE_TIMEOUT_NS);
 	return true;
 }
@@ -454,7 +468,10 @@ void rf_restart_discard(struct daemon *d)
 	unlink(rf_restart_path(d, "lock"));
 	for (uint32_t a = 0; a < d->areas; a++)
 		left &= d->area_state[a]->left_cleanly;
-	/* After a clean exit the holder has no work, and it would keep the disks open. */
+	/*
+	 * Kill the state holder process after a clean exit. It has nothing to do and would keep
+	 * the quorum disks open.
+	 */
 	if (left && r->holder_pid > 0) {
 		kill(r->holder_pid, SIGKILL);
 		waitpid(r->holder_pid, NULL, 0);

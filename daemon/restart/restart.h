@@ -18,39 +18,48 @@
 #include "daemon/node/daemon.h"
 
 /*
- * Takes over from a waiting state holder process, if there is one, and starts this daemon's own
- * holder. The areas must be open and the hook runner started. Returns RF_EXIT_YES or an exit
- * code, and sets d->leaving if a stop signal arrived meanwhile.
+ * Takes over the previous daemon's state if its state holder process is waiting, and starts a
+ * state holder process for this daemon. The quorum areas must be open and the hook runner
+ * started. Returns RF_EXIT_YES or an exit code, and sets d->leaving if a stop signal arrived
+ * meanwhile.
  */
 int rf_restart_begin(struct daemon *d);
 /*
- * Declines the checkpoint of a waiting state holder process, because the areas cannot be
- * opened. Returns RF_EXIT_YES or an exit code.
+ * Notifies a waiting state holder process that this daemon cannot take over the saved state,
+ * because the quorum areas cannot be opened. Returns RF_EXIT_YES or an exit code.
  */
 int rf_restart_decline(struct daemon *d);
 /*
- * Passes the saved incarnation and protocol state of an area to the core's configuration, and
- * resumes its datagram counter.
+ * Copies the previous daemon's identity (incarnation) and protocol state for a quorum area into
+ * the configuration of the protocol core. Also continues its datagram counter.
  */
 void rf_restart_restore_area(struct area_state *p, struct rf_core_config *cfg);
 /*
- * The next two functions return the parts of the checkpoint in which a fencer and the control
- * socket save and find their state, or NULL if there is no checkpoint.
+ * The next two functions return the part of the restart checkpoint that belongs to a fencer or
+ * to the control socket, or NULL if there is no checkpoint.
  */
 struct rf_fencer_checkpoint *rf_restart_fencer_checkpoint(const struct daemon *d,
 							  uint32_t volume);
 struct rf_control_checkpoint *rf_restart_control_checkpoint(const struct daemon *d);
-/* Returns true if an earlier daemon of this incarnation left the volume's gate open. */
+/*
+ * Returns true if the daemon before this restart left the volume's gate device open for writes.
+ */
 bool rf_restart_gate_was_open(const struct daemon *d, uint32_t volume);
 /*
- * Starts resuming. `resumed` is called once when clients can be served, which is immediately if
- * there is nothing to resume.
+ * Starts to resume from the previous daemon's saved state. `resumed` is called once when
+ * clients can be served, which is immediately if there is no saved state.
  */
 void rf_restart_attach(struct daemon *d, void (*resumed)(struct daemon *d));
 
-/* Saves the core's state of an area before the daemon acts on it (rule CHECKPOINT_FIRST). */
+/*
+ * Saves the protocol state of a quorum area in the restart checkpoint. This must happen before
+ * the daemon acts on that state (rule CHECKPOINT_FIRST).
+ */
 void rf_restart_save_checkpoint(struct area_state *p);
-/* Updates the daemon's part of the checkpoint. Call this after each event of the core. */
+/*
+ * Saves the daemon's state outside the protocol core in the restart checkpoint. Call this after
+ * the core has handled each event.
+ */
 void rf_restart_after_step(struct area_state *p);
 /*
  * Returns true if the previous state holder process is closing this volume, so the daemon must
@@ -58,8 +67,11 @@ void rf_restart_after_step(struct area_state *p);
  */
 bool rf_restart_is_left_to_holder(const struct area_state *p, uint32_t number);
 
-/* Handles SIGUSR2: exits at the next idle moment and leaves all state to the holder. Returns
- * false if that is impossible, and the caller then shuts down. Repeated calls are ignored. */
+/*
+ * Handles SIGUSR2. The daemon exits at the next idle moment and leaves its state to the state
+ * holder process for the next daemon. Returns false if that is impossible, and the caller then
+ * shuts down normally. Repeated calls are ignored.
+ */
 bool rf_restart_request_exit(struct daemon *d);
 /* Returns true for the first stop signal after SIGUSR2. The caller ignores that signal, because
  * a service manager sends both. */

@@ -33,7 +33,10 @@ struct restore_context {
 	/* A private copy of the previous daemon's checkpoint. */
 	struct rf_daemon_checkpoint *old;
 	struct rf_handoff_set taken;
-	/* These arrays map the previous daemon's indexes to this daemon's, or to NO_INDEX. */
+	/*
+	 * These arrays map the previous daemon's area and volume indexes to this daemon's, or
+	 * to NO_INDEX.
+	 */
 	uint32_t area[RF_AREAS_MAX], volume[RF_CONFIG_VOLUMES_MAX];
 	bool broken; /* True if an expected descriptor was not received. */
 };
@@ -62,8 +65,9 @@ static bool is_old_daemon_alive(int fd)
 }
 
 /*
- * Connects to the state holder process and returns the socket, or -1 if no holder is waiting. A
- * daemon that is still running is detected later, at the control socket.
+ * Connects to the previous daemon's state holder process and returns the socket, or -1 if none
+ * is waiting. If the previous daemon is still running, that is detected later, when the control
+ * socket is opened.
  */
 static int connect_to_holder(const struct daemon *d)
 {
@@ -84,8 +88,8 @@ static int connect_to_holder(const struct daemon *d)
 
 /*
  * Receives the next message from the state holder process and returns its type. Returns 0 if
- * the holder has exited or this daemon was asked to stop. No timeout is needed, because all of
- * the holder's waits are bounded.
+ * that process has exited or this daemon was asked to stop. No timeout is needed, because every
+ * wait in the state holder has a time limit.
  */
 static uint32_t receive_handoff(struct restore_context *a, struct rf_handoff *m, int *fd)
 {
@@ -160,8 +164,9 @@ static void match_areas(struct restore_context *a, const struct rf_daemon_checkp
 }
 
 /*
- * Maps the saved volumes to the configured ones. A volume with an open gate is declined if its
- * fence settings have changed. Returns true if every volume keeps its index.
+ * Maps the volumes in the saved state to the configured volumes. A volume that is open for
+ * writes is not taken over if its fence settings have changed. Returns true if every volume
+ * keeps its index.
  */
 static bool match_volumes(struct restore_context *a, const struct rf_daemon_checkpoint *current)
 {
@@ -199,7 +204,8 @@ static const char *select_restorable_state(struct restore_context *a, uint32_t v
 	if (!r)
 		return "the quorum disks cannot be opened yet";
 	if (version != RF_CHECKPOINT_VERSION)
-		return "this release does not support the version of the saved state";
+		return "this version of ringfenced does not support the format of the saved "
+		       "state";
 	if (!read_checkpoint(a, file))
 		return "the saved state is unreadable or invalid";
 	if (a->old->node != r->checkpoint->node)
@@ -208,8 +214,8 @@ static const char *select_restorable_state(struct restore_context *a, uint32_t v
 	same = match_volumes(a, r->checkpoint);
 	a->taken.hooks = a->old->hooks_pending != 0;
 	if (a->taken.hooks && (!same || a->old->hooks_version != rf_hooks_version()))
-		return "hooks are still running, and the volume list or the release has "
-		       "changed";
+		return "hooks are still running, and the list of volumes or the ringfence "
+		       "version has changed";
 	return a->taken.areas ? NULL
 			      : "none of the previous quorum areas is still configured, or "
 				"they were changed without this node";
@@ -248,8 +254,9 @@ static void restore_volume(struct restore_context *a, uint32_t i)
 }
 
 /*
- * Leaves a declined volume to the state holder process. The core ends the leadership without
- * running hooks, and the holder's report serves as the reply to the core's revoke.
+ * Leaves a volume that this daemon does not take over to the state holder process, which closes
+ * it. The protocol core ends the leadership without running hooks. The state holder's report
+ * that the volume is closed replaces the fencer's confirmation that the epoch is revoked.
  */
 static void leave_volume_to_holder(struct restore_context *a, uint32_t i)
 {
@@ -274,7 +281,10 @@ static void restore_area_checkpoint(struct restore_context *a, uint32_t i)
 	memcpy(core_checkpoint, rf_checkpoint_current_core(a->old, i),
 	       rf_core_checkpoint_bytes(a->old->area[i].volumes));
 	p->is_switching = core_checkpoint->incarnation && is_new_area_of(p, &a->old->area[i]);
-	/* The incarnation cannot be resumed until the switch to the new area is complete. */
+	/*
+	 * The saved protocol state must not be resumed until this node has switched to the new
+	 * quorum area.
+	 */
 	core_checkpoint->resumable &= !p->is_switching;
 }
 
@@ -323,7 +333,8 @@ static int reply_to_offer(struct restore_context *a, const char *refusal)
 		       "node releases its volumes and rejoins the cluster.",
 		       refusal);
 		/*
-		 * Wait for the holder to exit, because it writes this node's slot until then.
+		 * Wait for the state holder process to exit, because until then it may write
+		 * this node's slot on the quorum disks.
 		 */
 		receive_handoff(a, &m, &none);
 		return RF_EXIT_YES;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Closes the leaderships that no daemon has taken over. The state holder process uses the same
- * order as the daemon: first the gates (rule GATE_FIRST), then sessions and hooks. A leadership
- * that does not close in time stays marked as open in the slot, so the other nodes wait for its
- * lease.
+ * Closes the volumes that an exited daemon led and that no new daemon has taken over. This runs
+ * in the state holder process, in the same order as in the daemon. It first closes the gate
+ * devices (rule GATE_FIRST), then stops client sessions and hooks. A volume that does not close
+ * in time stays marked as open in this node's slot on the quorum disk, so the other nodes wait
+ * for its lease to expire.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -56,8 +57,8 @@ static void send_revoke(struct teardown *w, uint32_t i)
 }
 
 /*
- * Waits until `ms` after the start of the teardown for the reply to the revoke. Only that reply
- * proves that the gate has drained (rule PROVEN).
+ * Waits for the fencer to confirm that the epoch is revoked, until `ms` after the start of the
+ * teardown. Only that reply proves that no write is in flight any more (rule PROVEN).
  */
 static void wait_for_drain(struct teardown *w, uint32_t i, uint32_t ms)
 {
@@ -107,8 +108,8 @@ void rf_teardown_disarm_watchdog(struct rf_restart *r)
 }
 
 /*
- * Returns true if a peer with the same fence can stop this host's writes without a watchdog
- * reset.
+ * Returns true if the volume's fence lets another node abort this host's writes, so that no
+ * watchdog reset is needed.
  */
 static bool can_be_aborted(const struct teardown *w, uint32_t i)
 {
@@ -120,8 +121,9 @@ static bool can_be_aborted(const struct teardown *w, uint32_t i)
 }
 
 /*
- * Closes the gates and waits at most the grace time for them to drain, so that a hung device
- * does not delay stopping the services. Disarms the watchdog if all volumes are safe.
+ * Closes the gate devices and waits for their in-flight writes to drain. The wait is limited to
+ * the grace time, so that a hung device does not delay stopping the services. Disarms the
+ * watchdog if all volumes are safe.
  */
 static void close_gates(struct teardown *w)
 {
@@ -158,8 +160,8 @@ static void end_session(struct teardown *w, struct rf_client_checkpoint *s)
 }
 
 /*
- * Waits for a session to stop, then closes it. Any input means that it has stopped, because the
- * client can only send QUIET or disconnect.
+ * Waits for a client to stop using the volume, then closes its connection. Any input means that
+ * the client has stopped, because it can only confirm that (the message QUIET) or disconnect.
  */
 static void wait_for_session(struct teardown *w, struct rf_client_checkpoint *s,
 			     uint64_t until_ns)
