@@ -86,13 +86,13 @@ static int reject_software_watchdog(const struct rf_watchdog *w, const struct er
 }
 
 /*
- * Reads the watchdog's state from sysfs without opening, and thereby arming, the device.
- * Returns 0, or -ENOTSUP for a software watchdog if hardware is required.
+ * Reads the watchdog's state from sysfs, because opening the device would arm it. Returns 0, or
+ * -ENOTSUP for a software watchdog if hardware is required.
  *
- * Only drivers of the kernel's watchdog core appear in sysfs, and only that core pets a device
- * that no process has open. A closed device of another driver (ipmi_watchdog) must therefore be
- * inactive, or the host would have been reset. Closing it without the magic character would
- * leave it armed.
+ * A watchdog that is absent from sysfs, such as ipmi_watchdog, is taken to be inactive. Its
+ * driver does not use the kernel's watchdog core, so nothing pets it while it is closed. If it
+ * were active, it would have reset the host. The daemon must later disarm such a device with
+ * the magic close, or it stays armed.
  */
 static int read_watchdog_sysfs(struct rf_watchdog *w, const struct error_buffer *m,
 			       bool needs_hardware)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Arms the watchdog, and pets it while every volume has a valid lease or a drained gate. */
+/*
+ * Arms the watchdog, and pets it while every volume either has a valid lease or is closed with
+ * no write in flight.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -40,7 +43,8 @@ uint32_t rf_watchdog_timeout_s(uint32_t lease_ms, uint32_t grace_ms)
 {
 	uint32_t s = (lease_ms + grace_ms + 999) / 1000;
 
-	return s < 2 ? 2 : s; /* With a timeout of 1 s, a brief stall would reset the host. */
+	/* Use at least 2 s, because with 1 s a brief stall would reset the host. */
+	return s < 2 ? 2 : s;
 }
 
 static struct rf_watchdog_gate *get_gate_state(const struct volume_state *m)
@@ -79,8 +83,8 @@ static bool are_all_volumes_safe(const struct daemon *d, uint64_t now_ns,
 }
 
 /*
- * Stops petting the watchdog and saves the reason. The write may block the event loop, which is
- * acceptable because the host is about to be reset.
+ * Stops petting the watchdog and saves the reason in a local file. Writing the file may block
+ * the event loop, which is acceptable because the host is about to be reset.
  */
 static void stop_petting(struct rf_watchdog_policy *g, const char *why)
 {
@@ -181,8 +185,8 @@ void rf_watchdog_on_fence_request(const struct volume_state *m, uint32_t verb, u
 	if (verb == RF_FENCE_GRANT)
 		g->maybe_open = true;
 	/*
-	 * A fence that never became ready has passed no writes, so its failure to drain must
-	 * not reset the host.
+	 * Time the drain of writes only if the fence has ever been ready. Otherwise no write
+	 * has passed through it, and an unanswered request to close it must not reset the host.
 	 */
 	if (verb == RF_FENCE_REVOKE && !g->draining_ns && (m->capabilities || g->maybe_open)) {
 		g->maybe_open = true;
@@ -310,8 +314,9 @@ void rf_watchdog_attach(struct daemon *d)
 }
 
 /*
- * Returns true if every gate is known to be closed and drained. After a crash of the previous
- * incarnation, the state of its gates is unknown until this node has joined.
+ * Returns true if every gate device is known to be closed, with no write in flight. If the
+ * previous daemon crashed, the state of its gates is unknown until this node has joined the
+ * cluster.
  */
 static bool are_all_gates_drained(const struct daemon *d)
 {

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides when to pet the watchdog, so that a host whose gate does not drain is reset.
+ * Decides when to pet the watchdog, so that a host whose writes do not drain is reset. The
+ * watchdog is petted only while every volume meets one of these conditions:
+ * - This node has a valid lease for it.
+ * - Its lease has expired, but the hold time, during which writes are queued, has not.
+ * - Its gate device is closed and no write is in flight.
  *
- * The watchdog is petted only while each volume has a valid lease, is within its hold time, or
- * has a closed and drained gate. The other nodes assume that a drain takes at most the grace
- * time (assumption A4). If it takes longer, the daemon saves the reason durably and stops
- * petting. Petting resumes if the gate drains before the reset.
+ * The other nodes assume that a drain takes at most the grace time (assumption A4). If it takes
+ * longer, the daemon saves the reason durably and stops petting. Petting resumes if the writes
+ * drain before the reset.
  *
  * A volume that is fenced at the storage never causes a reset. No node waits for its drain, and
  * a storage outage must not reset all hosts.
@@ -38,9 +41,15 @@ struct rf_watchdog_policy {
 	char boot_id[40];
 	char text[RF_WATCHDOG_TEXT_BYTES], last_reset[RF_WATCHDOG_TEXT_BYTES];
 	struct rf_watchdog_gate {
-		/* True from a grant until the fencer confirms a revoke. */
+		/*
+		 * True from the request to open the gate device until the fencer confirms that
+		 * it is closed.
+		 */
 		bool maybe_open;
-		/* Time of the oldest unconfirmed revoke, or 0 if there is none. */
+		/*
+		 * Time of the oldest unconfirmed request to close the gate device, or 0 if
+		 * there is none.
+		 */
 		uint64_t draining_ns;
 	} gate[RF_CONFIG_VOLUMES_MAX];
 };
@@ -49,7 +58,10 @@ struct rf_watchdog_policy {
 struct rf_watchdog_volume {
 	const char *name;
 	bool fences_at_storage; /* True if the NBD server or the array refuses stale writes. */
-	/* Time of the oldest unconfirmed revoke, or 0 if there is none. */
+	/*
+	 * Time of the oldest unconfirmed request to close the gate device, or 0 if there is
+	 * none.
+	 */
 	uint64_t draining_ns;
 	/* Deadline of the lease, or 0 if this node does not lead the volume. */
 	uint64_t lease_ns;

@@ -43,9 +43,9 @@ static bool write_ring_entry(const struct history_ring *r, const struct rf_histo
 }
 
 /*
- * Finds this node's newest leadership in the history. Returns true if it has no end time and
- * began before the reset. A leadership that began later belongs to an incarnation that crashed
- * for another reason.
+ * Finds this node's newest leadership in the on-disk history. Returns true if it has no end
+ * time and began before the watchdog reset. A leadership that began after the reset was
+ * interrupted by something else.
  */
 static bool find_unfinished_leadership(const struct history_ring *r, uint64_t unix_ns,
 				       struct rf_history *newest)
