@@ -236,7 +236,7 @@ static char *read_config_line(char *line, int capacity, void *arg)
 	p->has_semicolon_comment = rf_normalize_line(line);
 	if (*line == '[')
 		begin_section(p, line);
-	strcat(line, "\n"); /* The length check above has reserved space for the newline. */
+	strcat(line, "\n"); /* The newline fits, because longer lines were rejected above. */
 	return line;
 }
 

@@ -28,7 +28,7 @@
 #define RF_CONFIG_PORT RF_WIRE_PORT_DEFAULT
 
 struct rf_config_location {
-	uint16_t file; /* Index into rf_config.file. */
+	uint16_t file; /* The configuration file, as an index into rf_config.file. */
 	uint32_t line; /* The line number, or 0 if the key was not set. */
 };
 
@@ -53,11 +53,12 @@ struct rf_config_volume {
 	char device[RF_CONFIG_PATH_BYTES];
 	/* Number of devices, including the first. rf_config_device() returns their paths. */
 	uint32_t devices;
-	uint16_t extra_device[RF_DEVICES_MAX - 1]; /* Indexes into rf_config.extra_device. */
+	/* The volume's additional devices, as indexes into rf_config.extra_device. */
+	uint16_t extra_device[RF_DEVICES_MAX - 1];
 	char gate[RF_NAME_BYTES];
 	/* Volumes with the same group name have the same leader. "" means no group. */
 	char group[RF_NAME_BYTES];
-	uint32_t area; /* Index into rf_config.area. */
+	uint32_t area; /* The volume's quorum area, as an index into rf_config.area. */
 	/* A node with a higher priority campaigns first. With 0, this node never campaigns. */
 	uint32_t priority;
 	/* The fence list as written in the file, or "expiry" by default. */
@@ -75,8 +76,8 @@ struct rf_config_volume {
 enum rf_config_watchdog { RF_WATCHDOG_OFF, RF_WATCHDOG_AUTOMATIC, RF_WATCHDOG_REQUIRED };
 
 /*
- * The parameters that are stored in the superblock. The configuration may repeat them, and
- * rf_config_check_superblock() then requires a match.
+ * The parameters that are stored in the superblock of the quorum area. The configuration may
+ * repeat them, and rf_config_check_superblock() then requires the same values.
  */
 enum rf_config_disk_param {
 	RF_DISK_PARAM_HEARTBEAT,
@@ -102,7 +103,10 @@ struct rf_config {
 	struct rf_net_config net;
 
 	char key_file[RF_CONFIG_PATH_BYTES]; /* Path of the key file, which is never empty. */
-	/* True if a semicolon cut off a health command. This fails --check-config. */
+	/*
+	 * True if a semicolon in a health command was parsed as a comment. --check-config then
+	 * fails.
+	 */
 	bool has_truncated_command;
 
 	uint32_t areas, volumes;
@@ -115,19 +119,24 @@ struct rf_config {
 	/* Path of the watchdog device, or "" if the watchdog is off. */
 	char watchdog_device[RF_CONFIG_PATH_BYTES];
 
-	struct rf_hooks_config hooks; /* A reload can change all of these settings. */
+	/* A configuration reload can change all [hooks] and [health] settings. */
+	struct rf_hooks_config hooks;
 
 	struct {
 		uint32_t within_ms, crash_window_ms;
-		uint8_t after_crash; /* An RF_AFTER_CRASH_* value. */
+		/* Whether a restart is expected after a crash, as an RF_AFTER_CRASH_* value. */
+		uint8_t after_crash;
 	} restart;
 
-	uint8_t log_level; /* An enum rf_log_level value. */
+	uint8_t log_level; /* The log level, an enum rf_log_level value. */
 	/* Path of the log file, or "" for standard error. */
 	char log_file[RF_CONFIG_PATH_BYTES];
 
 	struct {
-		/* Where the parameter is set. The line is 0 if it is not set. */
+		/*
+		 * File and line that set this superblock parameter. The line is 0 if it is not
+		 * configured.
+		 */
 		struct rf_config_location location;
 		uint32_t value;
 	} disk_param[RF_DISK_PARAM_COUNT];
@@ -144,8 +153,8 @@ typedef void (*rf_config_warn_fn)(void *arg, const char *line);
 /* Returns the index of the named volume, or config->volumes if there is no such volume. */
 uint32_t rf_config_find_volume(const struct rf_config *config, const char *name);
 /*
- * The next two functions return the path of a volume's device i and the name of its gate. i
- * counts from 0.
+ * The next two functions return the path of device i of a volume, and the name of the
+ * device-mapper gate on top of that device. i counts from 0.
  */
 const char *rf_config_device(const struct rf_config *c, const struct rf_config_volume *v,
 			     uint32_t i);
@@ -158,15 +167,15 @@ const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *n
 const struct rf_driver_facts *rf_config_find_fence(const struct rf_config_volume *v,
 						   uint32_t caps);
 /*
- * Returns a message with the cause and the remedy if the volume's fences do not protect the
- * same writes, or NULL.
+ * Checks for an unsafe list of fences, in which some writes to the volume can bypass one of the
+ * fences. Returns a message with the cause and the remedy, or NULL if the list is safe.
  */
 const char *rf_config_unsafe_fence(const struct rf_config_volume *v);
 /* Returns the value of a fence setting of the volume, or "" if it is not set. */
 const char *rf_config_setting(const struct rf_config_volume *v, const char *setting);
 /*
- * Returns true if one of the volume's fences supports the setting, for example "reads" for the
- * gate.
+ * Returns true if one of the volume's fences supports the setting. For example, `fence = gate`
+ * supports "reads".
  */
 bool rf_config_has_fence_setting(const struct rf_config_volume *v, const char *setting);
 

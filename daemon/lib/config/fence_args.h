@@ -6,9 +6,9 @@
 #include "config.h"
 
 /*
- * The maximum number of fencer arguments. It covers the settings, each fence's name, seven
- * fixed parameters, devices and quorum disks, and the arguments that the caller adds for all
- * fences.
+ * The maximum number of command line arguments of a fencer process. The sum counts the fence
+ * settings, the fence names, seven fixed parameters, the devices, the quorum disks, and the
+ * common arguments that the caller adds.
  */
 #define RF_FENCE_ARGS_MAX                                                                      \
 	(RF_CONFIG_SETTINGS_MAX + RF_CONFIG_FENCES_MAX * (RF_DEVICES_MAX + RF_DISKS_MAX + 8) + \

@@ -16,9 +16,9 @@
 static const struct {
 	const char *utf8, *ascii;
 } unicode_replacements[] = {
-	{"\xc2\xa0", " "},      /* no-break space */
-	{"\xe2\x80\xaf", " "},  /* narrow no-break space */
-	{"\xef\xbb\xbf", ""},   /* byte order mark */
+	{"\xc2\xa0", " "},      /* U+00A0, the no-break space */
+	{"\xe2\x80\xaf", " "},  /* U+202F, the narrow no-break space */
+	{"\xef\xbb\xbf", ""},   /* U+FEFF, the byte order mark */
 	{"\xe2\x80\x9c", "\""}, /* typographic quotes */
 	{"\xe2\x80\x9d", "\""}, {"\xe2\x80\x9e", "\""},
 	{"\xe2\x80\x98", "'"},  {"\xe2\x80\x99", "'"},

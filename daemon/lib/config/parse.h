@@ -83,10 +83,11 @@ enum config_key_type {
 	TYPE_NUMBER,
 	TYPE_DURATION,
 	TYPE_LIST,
-	TYPE_CHOICE, /* The value is an index into `choices`, stored in one byte. */
+	TYPE_CHOICE, /* The key takes a name from `choices`. Its index is stored in one byte. */
 	TYPE_DISK_MS,
 	TYPE_DISK_NUMBER,
-	TYPE_DISK_CHOICE,   /* The value is an index into `choices`, plus 1. */
+	/* The key takes a name from `choices`. Its index plus 1 is stored. */
+	TYPE_DISK_CHOICE,
 	TYPE_FENCE_SETTING, /* The value is passed to a fence driver. */
 };
 

@@ -17,7 +17,8 @@
 #define RF_HOOKS_PATH_BYTES 256u
 
 union rf_net_addr {
-	struct sockaddr sa; /* sa.sa_family selects the member. The port is always set. */
+	/* An IPv4 or IPv6 address, according to sa.sa_family. The port is always set. */
+	struct sockaddr sa;
 	struct sockaddr_in in;
 	struct sockaddr_in6 in6;
 };
@@ -44,7 +45,8 @@ struct rf_net_config {
 /* The settings of the [hooks] and [health] sections. */
 struct rf_hooks_config {
 	/*
-	 * The hook directory. Its scripts run before those in its subdirectory for the volume.
+	 * The hook directory. Its scripts run first, then those in the subdirectory named after
+	 * the volume.
 	 */
 	char dir[RF_HOOKS_PATH_BYTES];
 	/* The user that runs hooks, or "" for the daemon's user. */
@@ -57,7 +59,8 @@ struct rf_hooks_config {
 	/* Shell command that checks each volume that this node leads, or "" for none. */
 	char leader_command[200];
 	/*
-	 * Number of failed checks within the window that triggers a handover, or 0 for never.
+	 * Number of failed health checks within `[health] window` after which this node hands
+	 * its volumes over, or 0 for never.
 	 */
 	uint32_t health_failures;
 	uint32_t health_window_ms, health_start_ms;

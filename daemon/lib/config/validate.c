@@ -245,8 +245,9 @@ static int assign_fence_settings(struct config_parser *p, struct rf_config_volum
 }
 
 /*
- * Rejects gate-flight = refuse in a list of several fences. Writes pass through the gate even
- * when another fence protects the volume, so the gate must be able to open.
+ * Rejects `gate-flight = refuse` if the volume has several fences. That setting can keep the
+ * gate device closed. Writes pass through the gate device even while another fence protects the
+ * volume, so the volume would be unusable.
  */
 static int check_gate_flight_setting(struct config_parser *p, const struct rf_config_volume *v)
 {
@@ -273,8 +274,9 @@ static int finish_gate(struct config_parser *p, struct rf_config_volume *v)
 }
 
 /*
- * Rejects a reserved device that is also a quorum disk. Only the leader can write to a reserved
- * device, but all nodes must write their heartbeats.
+ * Rejects a SCSI or NVMe reservation fence on a device that is also a quorum disk. Only the
+ * leader can write to a reserved device, but all nodes must write their heartbeats to a quorum
+ * disk.
  */
 static int check_reserved_device(struct config_parser *p, const struct rf_config_volume *v,
 				 const struct rf_driver_facts *f)
@@ -380,8 +382,9 @@ static bool is_quorum_disk(const struct rf_config *c, const char *path)
 }
 
 /*
- * Checks an additional device of a volume. The volume uses such a device whole, so it must not
- * be a quorum disk or belong to another volume. Its gate name must be unique.
+ * Checks a volume's second or later device. The volume uses all of that device, so the device
+ * must not be a quorum disk or belong to another volume. The name of its device-mapper gate
+ * must be unique.
  */
 static int check_extra_device(struct config_parser *p, const struct rf_config_volume *v,
 			      uint32_t i)
@@ -413,8 +416,8 @@ static int check_extra_device(struct config_parser *p, const struct rf_config_vo
 }
 
 /*
- * Checks that all volumes of a group are in one area, which gives them the same voters, the
- * same timings and the same order on every host.
+ * Checks that all volumes of a group are in one quorum area. They then have the same voting
+ * nodes and the same timings, and every host lists them in the same order.
  */
 static int check_volume_group(struct config_parser *p, const struct rf_config_volume *v)
 {

@@ -157,9 +157,12 @@ static int set_addr(struct config_parser *p, const char *key, const char *value,
 }
 
 /*
- * Returns the length of the first device path in a list. Paths in by-label and by-path can
- * contain spaces and commas. These characters therefore end a path only before another path, at
- * the end of the value, or as a comma followed by another separator.
+ * Returns the length of the first device path in a list. Paths in /dev/disk/by-label and
+ * by-path can contain spaces and commas. A space or comma therefore ends a path only in these
+ * cases:
+ * - Another path follows.
+ * - The value ends.
+ * - It is a comma that is followed by a space or another comma.
  */
 static size_t path_length(const char *value)
 {
@@ -171,7 +174,8 @@ static size_t path_length(const char *value)
 		n += strcspn(value + n, " \t,");
 		gap = strspn(value + n, " \t,");
 		if (strchr("/\"'", value[n + gap]) || (gap > 1 && value[n] == ','))
-			return n; /* strchr() also matches the terminating NUL. */
+			return n; /* The end of the value also gets here, because strchr()
+				     matches the terminating NUL. */
 		n += gap;
 	}
 }
@@ -228,7 +232,10 @@ int rf_value_add_group(struct config_parser *p, const char *key, const char *ite
 					   "Invalid %s \"%s\". Only one IPv4 group and one "
 					   "IPv6 group are allowed.",
 					   key, item);
-	/* There are only two address families, so the array cannot overflow. */
+	/*
+	 * The array of multicast groups cannot overflow, because each of the two address
+	 * families has at most one group.
+	 */
 	c->net.group[c->net.groups++] = a;
 	return 0;
 }
@@ -334,7 +341,8 @@ static int set_disk_param(struct config_parser *p, const struct config_key *k,
 	else
 		r = set_choice(p, k->name, value, k->choices, &n);
 	if (k->type == TYPE_DISK_CHOICE)
-		n++; /* The RF_QUORUM_* values begin at 1. */
+		n++; /* Convert the index of the choice to an RF_QUORUM_* value, which counts
+			from 1. */
 	p->config->disk_param[k->offset].value = n;
 	p->config->disk_param[k->offset].location = p->location;
 	return r;
