@@ -14,54 +14,69 @@
 #include "daemon/node/daemon.h"
 
 /*
- * Moves the starting daemon to the new area of each running change. Call this after
- * rf_restart_begin(). If the migration fails, the daemon executes itself again to join with a
- * new incarnation, and this function does not return.
+ * Moves the starting daemon to the new quorum area if `ringfence change` is in progress. Call
+ * this after rf_restart_begin(). If the migration fails, this function does not return. The
+ * daemon then re-executes itself and joins the cluster without its saved state.
  */
 void rf_migrate_switch_areas(struct daemon *d, const char *config_path);
-/* Excludes an area's disk buffers from the fork of ringfence-scout. Otherwise a direct read in
- * flight could complete into the child's copy (O_DIRECT in open(2)). Returns 0 or -errno. */
+/*
+ * Keeps the disk buffers of a quorum area out of the forked helper process ringfence-scout.
+ * Otherwise a direct read that is in flight during the fork could complete into the child's
+ * copy of the buffer (O_DIRECT in open(2)). Returns 0 or -errno.
+ */
 int rf_migrate_protect_buffers(const struct daemon *d, const struct iovec *buffers);
 /*
- * Starts polling for change records. Call this after the fencers are attached and before the
- * first grant.
+ * Starts polling the quorum disks for the record that `ringfence change` writes. Call this
+ * after the fencers are attached and before any epoch is granted at a fence.
  */
 void rf_migrate_attach(struct daemon *d);
 void rf_migrate_on_fence_reply(struct daemon *d, uint32_t volume,
 			       const struct rf_fence_reply *r);
 /*
- * Returns true if client requests must wait for the restarted daemon, because a state commit
- * would fail in a frozen area. If the restart does not happen in time, `poll` is submitted
- * again.
+ * Returns true if client requests must wait until the daemon has restarted in the new quorum
+ * area. The old area is frozen, so a request to commit state would fail there. If the restart
+ * does not happen in time, the client poll `poll` is submitted again.
  */
 bool rf_migrate_defer_clients(struct rf_op *poll);
 /*
- * Checks whether the daemon halted because a change reused the space of its quorum area. If so,
- * the daemon executes itself again to join the new area, and this function does not return.
- * Call this after the halted daemon has shut everything down.
+ * Checks whether the daemon halted because `ringfence change` overwrote its quorum area with a
+ * new one. If so, the daemon re-executes itself to join the new area, and this function does
+ * not return. Call this after the halted daemon has shut everything down.
  */
 void rf_migrate_rejoin_if_moved(struct daemon *d);
 /*
- * Describes the progress of a change for the status output. Leaves `text` unchanged if no
- * change is in progress.
+ * Describes the progress of `ringfence change` for the status output. Leaves `text` unchanged
+ * if no change is in progress.
  */
 void rf_migrate_describe_status(const struct area_state *p, char *text, size_t bytes);
 
 struct rf_preflight_report {
 	enum {
-		RF_PREFLIGHT_NONE, /* The change was cancelled or is complete. */
+		/*
+		 * No change of the quorum area is in progress. It was cancelled or is complete.
+		 */
+		RF_PREFLIGHT_NONE,
 		RF_PREFLIGHT_PROPOSED,
 		RF_PREFLIGHT_DECIDED,
-		/* The old area is frozen, so the current incarnation can migrate. */
+		/*
+		 * The old quorum area accepts no new leaders (it is frozen), so the daemon can
+		 * migrate with its leaderships.
+		 */
 		RF_PREFLIGHT_FROZEN,
-		/* The new area is in use, so the node must join it with a new incarnation. */
+		/*
+		 * The new quorum area is already in use, so this node must join it without its
+		 * saved state.
+		 */
 		RF_PREFLIGHT_POPULATED,
-		/* The new area is in use and holds a stop request for this incarnation. */
+		/*
+		 * The new quorum area is in use and contains a request that this run of the
+		 * daemon must stop.
+		 */
 		RF_PREFLIGHT_FENCED,
 	} stage;
 	uint8_t new_area[RF_UUID_BYTES];
 	enum rf_consent ack;
-	char reason[400]; /* The reason for rejecting the change. */
+	char reason[400]; /* The reason why this node rejects the change of the quorum area. */
 };
 
 /* The path of the configuration file that the restarted daemon will read. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Detects and answers a change in the running daemon. See migrate.h.
- *
- * While no change is in progress, the only cost is one read of each device header every ten
- * heartbeats. ringfence-scout is the only helper that the daemon forks after startup. That is
- * acceptable because a change ends with a restart of the daemon.
+ * Detects in the running daemon that `ringfence change` proposes a new quorum area, and accepts
+ * or rejects the proposal. See migrate.h. While no change is in progress, the only cost is one
+ * read of each device header every ten heartbeats. The checks run in ringfence-scout, the only
+ * helper process that the daemon forks after startup. That fork is acceptable because the
+ * daemon restarts after a change anyway.
  */
 #include "migrate.h"
 #include "daemon/control/server.h"
@@ -24,7 +24,10 @@
 #define POLL_MIN_MS 500u
 #define POLL_MAX_MS 5000u
 #define REQUEST_TIMEOUT_NS (10000 * RF_MS_NS)
-/* This delay lets all nodes see the decision and finish their state commits. */
+/*
+ * Delay between the decision to change the quorum area and the freeze of the old area. It lets
+ * all nodes see the decision and finish committing their state.
+ */
 #define FREEZE_DELAY_NS (40 * RF_MS_NS)
 #define DEFER_CLIENTS_NS (300 * RF_MS_NS)
 
@@ -33,8 +36,8 @@ static struct change_monitor {
 	struct rf_timer timer;
 	uint32_t busy_disks; /* The mask of disks on which a header read is in flight. */
 	/*
-	 * The sequence number of the last change record that ringfence-scout found to need no
-	 * action.
+	 * Sequence number of the last on-disk change record that the helper process
+	 * ringfence-scout has examined and that needs no action.
 	 */
 	uint64_t known_seq;
 	uint64_t seen_seq;
@@ -47,9 +50,13 @@ static struct change_monitor {
 } monitors[RF_AREAS_MAX];
 
 static struct fence_migration {
-	/* The request that the fencer has not yet accepted, or 0 if there is none. */
+	/*
+	 * The migration request that the fencer process has not yet accepted, or 0 if there is
+	 * none.
+	 */
 	uint32_t verb;
-	uint64_t area; /* The short ID of the area that the request refers to. */
+	/* Short ID of the quorum area that the request to the fencer refers to. */
+	uint64_t area;
 	bool is_pending;
 	char refusal[RF_FENCE_TEXT_BYTES];
 } fence_migrations[RF_CONFIG_VOLUMES_MAX];
@@ -183,8 +190,8 @@ static void handle_change_decided(struct change_monitor *w)
 }
 
 /*
- * Restarts the daemon in the new area. A node with a stop request exits instead, because it
- * must not rejoin by itself (rule ORDER).
+ * Restarts the daemon in the new quorum area. If this node has been requested to stop (fenced),
+ * the daemon exits instead, because it must not rejoin by itself (rule ORDER).
  */
 static void restart_into_new_area(struct change_monitor *w)
 {
@@ -265,7 +272,10 @@ static void read_device_headers(struct change_monitor *w, uint64_t now_ns)
 		if (w->busy_disks >> q.disk & 1 ||
 		    rf_disks_device(w->area_state->disks, q.disk, &base) < 0)
 			continue;
-		/* The offset is relative to the area, so byte 0 of the device is at -base. */
+		/*
+		 * Read offsets count from the start of the quorum area, which is at `base`. The
+		 * device header is therefore at -base.
+		 */
 		q.read_offset = s->place == RF_PLACE_END ? rf_geo_backup_super(s) : 0 - base;
 		w->busy_disks |= (uint32_t)(rf_disks_submit(w->area_state->disks, &q) == 0)
 				 << q.disk;

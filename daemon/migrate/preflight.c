@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements ringfence-scout, which follows the progress of a change and checks in advance that
- * the daemon could restart in the new area. See migrate.h.
+ * Implements the helper process ringfence-scout. It monitors the progress of `ringfence change`
+ * and checks in advance that the daemon could restart in the new quorum area. See migrate.h.
  */
 #include "migrate.h"
 #include "switch.h"
@@ -18,10 +18,15 @@
 
 #define FAST_POLL_MS 10
 #define SLOW_POLL_MS 500
-/* A running command rewrites its change record far more often than this. */
+/*
+ * A change counts as abandoned if its on-disk record is not updated for this long. A running
+ * `ringfence change` updates the record far more often.
+ */
 #define ABANDONED_NS (30000 * RF_MS_NS)
-/* The preflight reads may take this fraction of the lease. The migration needs the rest for its
- * writes and for the restart. */
+/*
+ * A trial read of the quorum area may take at most 1/LEASE_SHARE of the lease. The real
+ * migration needs the rest of the lease for its writes and for the daemon's restart.
+ */
 #define LEASE_SHARE 8u
 
 #define NACK(report, answer, ...) \
@@ -32,8 +37,8 @@ const char *rf_preflight_config_path;
 
 /*
  * Returns true if the configuration file has the same node ID, volumes and fences as the
- * running daemon. A difference would end leaderships, as in any restart. `d` is the helper's
- * copy of the daemon, in which the file has been loaded again.
+ * running daemon. Otherwise this node would lose its leaderships when the daemon restarts. `d`
+ * is this helper process's copy of the daemon state, into which the file has been loaded again.
  */
 static bool matches_running_config(const struct daemon *d, const struct rf_config *running)
 {
@@ -156,7 +161,10 @@ void rf_preflight_main(void *area_state, int socket)
 {
 	static struct rf_redirect r;
 	struct area_state *p = area_state;
-	/* This copy is not static, because the daemon locks its static data in memory. */
+	/*
+	 * This copy of the configuration is on the stack, because a static one would add to the
+	 * daemon's locked memory.
+	 */
 	const struct rf_config running = p->daemon->config;
 	struct rf_preflight_report s = {.ack = RF_CONSENT_NONE};
 	uint64_t seq = 0, moved_ns = 0;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Completes a migration when the daemon starts in a new area while the old area is still
- * relevant. See migrate.h.
+ * Completes the migration to a new quorum area when the daemon starts while `ringfence change`
+ * is still in progress. See migrate.h.
  */
 #include "migrate.h"
 #include "switch.h"
@@ -34,22 +34,24 @@ static const char *switch_area_at_startup(struct area_state *p, struct rf_redire
 	const struct daemon *d = p->daemon;
 
 	if (!rf_uuid_equal(r->record.to.area, p->area.super.id.area) || !r->new_area.present)
-		return "the change record was modified during the restart, or the new disks "
-		       "are unavailable";
+		return "the on-disk record of `ringfence change` was modified during the "
+		       "restart, or the new quorum disks are unavailable";
 	if (r->progress == RF_PROGRESS_COMPLETE)
-		return p->is_switching
-			       ? "the change was completed before this node had switched"
-			       : NULL;
+		return p->is_switching ? "`ringfence change` completed before this node had "
+					 "switched to the new quorum area"
+				       : NULL;
 	load_old_leases(p, r);
 	if (!p->is_switching)
 		return r->progress == RF_PROGRESS_COPIED
-			       ? "the daemon has no saved state to migrate"
+			       ? "the restarted daemon has no saved state to migrate to the "
+				 "new quorum area"
 			       : NULL;
 	if (!r->old_area.present)
 		return "the old quorum area is unreadable";
 	/*
-	 * The writes need a deadline (rule VERIFY_AFTER_STALL). A daemon that joins with this
-	 * node ID, or a change that reuses this disk space, waits for longer than the deadline.
+	 * Give the writes to the new quorum area a deadline (rule VERIFY_AFTER_STALL). Another
+	 * daemon with this node ID, or a later change that reuses this disk space, first waits
+	 * for longer than that. A stalled write therefore cannot overwrite their records.
 	 */
 	r->new_area.write_deadline_ns = rf_boot_ns() + p->old_leases.quiesce_ms * RF_MS_NS;
 	return rf_switch_area(&r->old_area.store, &r->new_area.store, d->config.node,
@@ -82,8 +84,8 @@ void rf_migrate_switch_areas(struct daemon *d, const char *config_path)
 		if (!p->area.is_migrating)
 			continue;
 		/*
-		 * Use the configured paths, because they are this host's names for the old
-		 * disks.
+		 * Refer to the old quorum disks by their paths in the configuration, because
+		 * device names differ between hosts.
 		 */
 		rf_redirect_find_listed(&r, &d->config.area[i],
 					p->is_switching ? RF_REDIRECT_WRITE : 0);

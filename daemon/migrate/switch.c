@@ -9,7 +9,11 @@ struct area_switch {
 	struct rf_store *from, *to;
 	uint32_t node;
 	struct rf_core_checkpoint *checkpoint;
-	uint32_t frozen_disks; /* The mask of frozen disks in the old area. */
+	/*
+	 * Bit mask of the disks on which the old quorum area is frozen, so that no node can
+	 * claim a volume there.
+	 */
+	uint32_t frozen_disks;
 	/* The mask of disks in the new area on which no operation has failed. */
 	uint32_t good_disks;
 };
@@ -28,8 +32,9 @@ bool rf_switch_can_read_old_area(struct rf_store *from, uint32_t disks,
 }
 
 /*
- * Records the old area's highest epoch in this node's ballot. A higher ballot from an earlier
- * incarnation is kept, because a ballot must never decrease.
+ * Writes the highest epoch of the old quorum area to this node's Paxos ballot record in the new
+ * area. If an earlier run of the daemon left a higher ballot there, it is kept, because a
+ * ballot must never decrease.
  */
 static void migrate_epoch(struct area_switch *x, uint32_t volume, uint64_t epoch)
 {
@@ -45,9 +50,10 @@ static void migrate_epoch(struct area_switch *x, uint32_t volume, uint64_t epoch
 }
 
 /*
- * Writes the newest committed state to this node's half 1, because half 0 may hold the copy
- * that the command made. A commit that the freeze interrupted either takes effect at this point
- * or is lost permanently.
+ * Writes the volume's newest committed state to the new quorum area. Each node has two state
+ * records, and this uses record 1, because `ringfence change` may have copied the state to
+ * record 0. A commit that was interrupted by the freeze of the old area either takes effect at
+ * this point or never.
  */
 static void migrate_state(struct area_switch *x, uint32_t volume,
 			  const struct rf_newest_state *state)
@@ -64,8 +70,8 @@ static void migrate_state(struct area_switch *x, uint32_t volume,
 }
 
 /*
- * Updates the epoch sector and the history entry for this node's leadership, which may have
- * begun or ended after the command copied the area.
+ * Updates the epoch sector and the history entry of this node's leadership in the new quorum
+ * area. The leadership may have begun or ended after `ringfence change` copied the old area.
  */
 static void migrate_leadership(struct area_switch *x, uint32_t volume, uint64_t newest)
 {
@@ -106,9 +112,9 @@ static bool migrate_volume(struct area_switch *x, uint32_t volume)
 }
 
 /*
- * Writes this node's slot. The sequence number and generation continue from the copied slot,
- * because a later incarnation may find only that copy and must still exceed the values written
- * here.
+ * Writes this node's slot (its heartbeat record) in the new quorum area. The sequence number
+ * and generation continue from the slot that `ringfence change` copied there. A later run of
+ * the daemon may find only that copy, and its values must still exceed those written here.
  */
 static void migrate_slot(struct area_switch *x, const struct rf_slot *copy)
 {
@@ -129,7 +135,10 @@ static void migrate_slot(struct area_switch *x, const struct rf_slot *copy)
 		checkpoint->durable[d] = x->good_disks >> d & 1 ? s.seq : 0;
 	checkpoint->slot_in_flight =
 		(uint8_t)(((1u << x->to->super.disk_count) - 1) & ~x->good_disks);
-	/* A failed write may still be in flight (rule FAILED_WRITE_BUSY). */
+	/*
+	 * Mark the disks with a failed write as busy, because that write may still be in flight
+	 * (rule FAILED_WRITE_BUSY).
+	 */
 	checkpoint->other_in_flight = checkpoint->slot_in_flight;
 }
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Migrates one incarnation from a frozen quorum area to the new area. The node writes only its
- * own records, so no node waits for another. It writes its ballots and states first and its
- * slot last. A slot that is not a copy therefore proves that the new area holds all required
+ * Migrates a running node from a frozen quorum area, in which no volume can be claimed any
+ * more, to the new area. Each node writes only its own records, so no node waits for another. A
+ * node writes its Paxos ballots and committed states first and its slot (heartbeat record)
+ * last. A slot that a node wrote itself therefore proves that the new area holds all required
  * state (rule AREA_POPULATED).
  */
 #ifndef RF_DAEMON_MIGRATE_SWITCH_H
@@ -19,16 +20,17 @@ bool rf_switch_can_read_old_area(struct rf_store *from, uint32_t disks,
 				 const uint8_t *new_area_id);
 
 /*
- * Returns true if a node's mailbox holds a stop request for this incarnation. A migration must
- * not let a node escape such a request (rule ORDER).
+ * Returns true if the node's mailbox record on the quorum disks holds a stop request for this
+ * run of its daemon (incarnation). A node must not escape such a request by migrating to a new
+ * area (rule ORDER).
  */
 bool rf_has_stop_request(struct rf_store *s, uint32_t node, uint64_t incarnation);
 
 /*
- * Migrates this node from the area `from` to the area `to`, and converts `checkpoint` to the
- * new area. The checkpoint must not be in use, and must have space for the volumes of `to`.
- * Returns NULL or an error message. After an error, the incarnation cannot resume in either
- * area.
+ * Migrates this node from the quorum area `from` to the area `to`, and converts its saved
+ * protocol state `checkpoint` to the new area. The checkpoint must not be in use, and must have
+ * space for the volumes of `to`. Returns NULL or an error message. After an error, the daemon
+ * cannot resume from the checkpoint in either area.
  */
 const char *rf_switch_area(struct rf_store *from, struct rf_store *to, uint32_t node,
 			   struct rf_core_checkpoint *checkpoint, uint64_t now_ns);
