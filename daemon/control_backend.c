@@ -153,9 +153,9 @@ static void send_fence_rows(const struct daemon *d, rf_control_row_fn row, void 
 }
 
 /*
- * Returns the fence that determines the path by which programs reach the volume's data, or
- * NULL. If a volume has several fences, its LUN is only as safe as the weakest fence that may
- * be in force.
+ * Returns the configured fence that determines how programs reach the volume's data, for
+ * example through the NBD server or the gate device, or NULL. If a volume has several fences,
+ * its LUN is only as safe as the weakest fence that may be in force.
  */
 static const struct rf_driver_facts *find_data_path_fence(const struct rf_config_volume *v)
 {
@@ -177,7 +177,8 @@ static void send_device_rows(void *ctx, uint32_t volume, rf_control_row_fn row, 
 	char gate[RF_CONFIG_GATE_BYTES];
 
 	if (!count && rf_fencer_has(at, RF_CAP_USES_SERVER))
-		count = 1; /* Only the NBD server has the device. */
+		count = 1; /* This host has no local device for the volume, so report the URI of
+			      the NBD server. */
 	for (uint32_t i = 0; i < count; i++) {
 		struct rf_ctl_device r = {
 			.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_DEVICE}, .at = at};

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Executes the effects that the protocol core requests (node.h): disk I/O, datagrams, requests
- * to fencers, hooks and log lines. The results return to the core through events.c.
+ * Executes the actions (effects) that the protocol core requests in node.h: disk I/O,
+ * datagrams, requests to fencer processes, hooks and log lines. The results return to the core
+ * through events.c.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -39,11 +40,17 @@ static int effect_submit_io(void *ctx, const struct rf_effect *e)
 		.deadline_ns = e->io.deadline_ns,
 	};
 
-	/* After a VM rollback the request never completes, so the core takes no further step.
+	/*
+	 * If this virtual machine was restored from a snapshot, drop the disk request. The
+	 * protocol core then waits for a completion that never arrives, and so cannot act on
+	 * its stale state.
 	 */
 	if (rf_vm_rollback_detected(p->daemon))
 		return 0;
-	/* A submitted write can reach the disk even if the daemon exits first. */
+	/*
+	 * Any write cancels the mark that this node left the area cleanly, because the write
+	 * can reach the disk even after the daemon has exited.
+	 */
 	p->left_cleanly &= !r.write_len;
 	return rf_disks_submit(p->disks, &r);
 }
@@ -80,8 +87,8 @@ static int effect_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
 }
 
 /*
- * Notifies the fencer that an eviction will follow. The fencer can prepare for it during the
- * three disk writes of the claim.
+ * Notifies the fencer process that this node is about to fence the previous leader. The fencer
+ * can prepare while this node makes the three quorum disk writes that claim the leadership.
  */
 static void send_evict_hint(const struct daemon *d, const struct volume_state *m,
 			    uint64_t epoch)
@@ -122,8 +129,10 @@ static int effect_run_hook(void *ctx, const struct rf_effect *e)
 	if (e->hook.hook == RF_HOOK_RECONCILE)
 		rf_leader_state_load(d, volume, e->hook.epoch);
 	if (rf_leader_state_sync_hooks(d, volume) != 0)
-		/* A hook must not run without the committed state and the list of unfinished
-		 * work. */
+		/*
+		 * Do not run the hook if its input (the volume's committed state and list of
+		 * unfinished work) could not be sent to the hook runner.
+		 */
 		return -EAGAIN;
 	return rf_hook_dispatch_leadership(d, volume, e);
 }
@@ -158,9 +167,9 @@ static void effect_set_exit_message(void *ctx, const struct rf_effect *e)
 }
 
 /*
- * Formats the device= and area= fields of a decision's log line, and returns `text`. The device
- * is included for a decision about one disk. The area is included if the daemon has several
- * areas and the decision names no volume.
+ * Formats the device= and area= fields for the log line of a protocol decision, and returns
+ * `text`. device= is included if the decision concerns one disk. area= is included if the
+ * daemon has several quorum areas and the decision concerns no particular volume.
  */
 static const char *format_decision_location(const struct area_state *p,
 					    const struct rf_decision *s, char *text,

@@ -27,11 +27,14 @@
 #include "daemon/migrate/migrate.h"
 #include "daemon/state/leader_state.h"
 
-/* Interval at which the measured latencies are compared with the configured timings. */
+/* Interval at which the daemon compares the measured latencies with the configured timeouts. */
 #define TIMING_CHECK_NS 5000000000ull
 /* Longest interval between two status requests to a fencer. */
 #define FENCE_POLL_MAX_MS 5000u
-/* Timeout of a status request. It exceeds the fencer's own timeout for the NBD server. */
+/*
+ * Timeout of a status request to a fencer process. It is longer than the time that the fencer
+ * itself waits for the NBD server.
+ */
 #define FENCE_POLL_TIMEOUT_NS 7000000000ull
 #define FENCE_ERROR_LOG_INTERVAL_NS 10000000000ull
 
@@ -163,7 +166,10 @@ static void log_fence_error(struct daemon *d, uint32_t volume, const struct rf_f
 	last->again_ns = now + FENCE_ERROR_LOG_INTERVAL_NS;
 }
 
-/* For each volume, the epoch that the fence reported with its last RF_FENCE_STALE reply. */
+/*
+ * For each volume, the newer epoch that the fence reported when it last rejected a request as
+ * stale (RF_FENCE_STALE).
+ */
 static uint64_t fence_newest_epoch[RF_CONFIG_VOLUMES_MAX];
 
 static void on_fence_newer_epoch(void *owner, uint32_t volume, uint64_t epoch)
@@ -209,7 +215,10 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 	}
 	rf_metrics_on_fence_reply(&d->metrics->volume[volume], r);
 	rf_watchdog_on_fence_reply(m, r->verb, r->result);
-	/* A status reply is only used for monitoring and does not reach the core. */
+	/*
+	 * The fencer's status reply is used only for monitoring and is not passed to the
+	 * protocol core.
+	 */
 	if (r->verb == RF_FENCE_STATUS) {
 		fence_poll_pending[volume] = false;
 		m->fence_status_overdue &= r->result != RF_FENCE_OK;
@@ -217,7 +226,10 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 		if (r->result != RF_FENCE_OK)
 			return;
 		rf_hook_dispatch_gate_refused(d, volume, r->refused);
-		/* A fencer of an earlier release reports no epoch. */
+		/*
+		 * Skip the epoch check for a fencer of an earlier ringfence version, because
+		 * its status reply contains no epoch.
+		 */
 		if (rf_fencer_can_flush(m->fencer))
 			rf_fence_mismatch_check_view(m, r->epoch);
 		return;
@@ -233,9 +245,9 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 }
 
 /*
- * Marks the fence as unavailable because the in-flight time of writes has no bound. No other
- * node could safely take over if this host failed. A current leadership continues, but the node
- * does not campaign.
+ * Marks the fence as unavailable because the kernel may delay a write indefinitely. If this
+ * host failed, no other node could know when it is safe to take over. This node keeps a
+ * leadership that it already has, but does not campaign for a new one.
  */
 static void set_unbounded_inflight_fault(struct volume_state *m)
 {
@@ -258,7 +270,11 @@ static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_
 	snprintf(m->driver, sizeof(m->driver), "%s", driver);
 	m->fences_at_storage = rf_status_fences_at_storage(driver, capabilities);
 	m->fence.kind = rf_fence_kind_from_can(capabilities);
-	if (hello->identity) /* An unreachable NBD server keeps its last known identity. */
+	/*
+	 * If the NBD server is unreachable, the fencer reports no server ID, so keep the last
+	 * known ID.
+	 */
+	if (hello->identity)
 		m->fence.id.server = hello->identity;
 	rf_unsafe_set(m, RF_UNSAFE_CONFIG,
 		      rf_config_unsafe_fence(&d->config.volume[volume]) ?: "");
@@ -289,7 +305,10 @@ static void on_fencer_failure(void *owner, uint32_t volume, const char *driver,
 				  ? "This host cannot write to the volume. Check "
 				    "ringfence-target.service on the storage host."
 				  : "This host cannot lead the volume. Run `ringfence doctor`.";
-	/* A claim would use up an epoch and then fail to open the gate. */
+	/*
+	 * Do not campaign without a working fence. This node would win the election, fail to
+	 * open its gate device, and only waste an epoch number.
+	 */
 	m->fence_unavailable = true;
 	m->capabilities = 0;
 	rf_volume_update_eligibility(m);
@@ -322,8 +341,9 @@ static bool is_role_stable(const struct volume_state *m)
 }
 
 /*
- * Returns the interval between status requests to the fencers. A hung fencer is detected at the
- * second poll, so two intervals must be shorter than the delay for reporting faults.
+ * Returns the interval between status requests to the fencer processes. Detecting a hung fencer
+ * takes up to two intervals, which must be shorter than the delay after which the daemon
+ * reports a fault.
  */
 static uint64_t fence_poll_interval_ns(const struct daemon *d)
 {

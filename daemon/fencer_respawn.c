@@ -17,7 +17,10 @@
 #include "ringfence/error.h"
 #include "ringfence/restart.h"
 
-/* The helper passes two descriptors: the fencer's socket and its pidfd. */
+/*
+ * The helper process ringfence-start passes two descriptors to the daemon: the new fencer's
+ * socket and its pidfd.
+ */
 #define FENCER_FDS RF_HELPER_FDS
 
 struct rf_fencers {
@@ -52,7 +55,10 @@ static int spawn_fencer(struct daemon *d, uint32_t volume, int fd[FENCER_FDS])
 		rc = fd[1] < 0 ? -errno : 0;
 	}
 	if (rc)
-		/* A fencer that was already started exits when its socket is closed. */
+		/*
+		 * Closing the socket also terminates the fencer process, if it was already
+		 * started.
+		 */
 		close(pair[0]);
 	else
 		fd[0] = pair[0];
@@ -80,8 +86,8 @@ static void serve_spawn_requests(void *daemon, int socket)
 }
 
 /*
- * Resets the page cache state of a volume that has a new fencer. The core learns the new state
- * when the fencer sends HELLO.
+ * Resets what the daemon knows about a volume's page cache after a new fencer process has
+ * started. The protocol core is updated when the fencer sends its first message (HELLO).
  */
 static void reset_cache_state(struct daemon *d, uint32_t volume)
 {
@@ -152,8 +158,8 @@ void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
 	    !rf_helper_client_is_running(&d->fencers->client))
 		return;
 	rf_log(RF_LOG_INFO,
-	       "fencer volume=%s: Replacing the fencer of the previous release, because its "
-	       "leadership has ended.",
+	       "fencer volume=%s: Replacing the fencer process of the previous ringfence "
+	       "version, because this node no longer leads the volume.",
 	       d->config.volume[volume].name);
 	d->fencers->volume[volume].is_retired = true;
 	rf_fencer_shutdown(fencer);
@@ -187,7 +193,10 @@ static void on_spawn_reply(void *ctx, const struct rf_helper_request *q, int fd[
 	struct rf_fencers *f = ctx;
 	struct daemon *d = f->daemon;
 	const char *name = d->config.volume[q->key].name;
-	/* The kernel drops passed descriptors if the daemon has reached its limit. */
+	/*
+	 * A successful reply without descriptors means that the kernel dropped them, because
+	 * the daemon has reached its limit of open files.
+	 */
 	int rc = !f->spawn_rc && fd[1] < 0 ? -EMFILE : f->spawn_rc;
 
 	if (rc) {

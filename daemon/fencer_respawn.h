@@ -7,9 +7,9 @@
  * daemon. The restart delay grows if a fencer crashes repeatedly.
  *
  * A fencer's state is lost when it exits, so the fence counts as unavailable until the new
- * fencer has sent HELLO. A gate that the old fencer left open is still closed, because the core
- * repeats a revoke until it is answered (rule DRAIN) and the drivers answer from the actual
- * state of the fence.
+ * fencer has sent its first message (HELLO). The new fencer also closes a gate device that the
+ * old one left open. The protocol core repeats its request to revoke the epoch until it gets an
+ * answer (rule DRAIN), and the fence drivers answer from the actual state of the fence.
  */
 #ifndef RF_DAEMON_FENCER_RESPAWN_H
 #define RF_DAEMON_FENCER_RESPAWN_H
@@ -35,15 +35,16 @@ void rf_fencers_attach(struct daemon *daemon); /* Registers the fencers with the
 bool rf_fencers_handle_exit(struct daemon *daemon, uint32_t volume);
 void rf_fencers_stop(struct daemon *daemon);
 /*
- * Replaces a fencer of the previous release that survived an upgrade. Call this when a
- * leadership has closed, so that the next leadership has the protection of this release.
+ * Replaces a fencer process of the previous ringfence version that is still running after an
+ * upgrade. Call this after this node has stopped leading the volume, so that its next
+ * leadership is protected by the current version.
  */
 void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume);
 /* Sends RF_FENCE_FLUSH to the fencer of a volume. Returns 0 or -errno. */
 int rf_fencers_flush(struct daemon *d, uint32_t volume, const struct rf_fence_request *request);
 /*
- * Passes the reply to a page cache flush to the core, and sets or clears the fault for a
- * filesystem that is still mounted.
+ * Passes the fencer's reply to a page cache flush to the protocol core. Also sets or clears the
+ * fault "a filesystem on the volume is still mounted".
  */
 void rf_fencers_handle_flush_reply(struct daemon *d, uint32_t volume,
 				   const struct rf_fence_reply *reply);

@@ -57,7 +57,7 @@ static struct {
 
 /*
  * Logs a failed assertion and aborts. This is safe for the data, because lease renewals stop
- * and each gate closes at its deadline.
+ * and each gate device refuses writes once its lease has expired.
  */
 void rf_assert_failed(const char *what, const char *file, int line)
 {
@@ -176,8 +176,9 @@ static void print_config_key(void *arg, const struct rf_config_key_change *key)
 }
 
 /*
- * Implements --check-config and returns the exit code. A truncated health command fails the
- * check. The daemon still starts with such a file, because earlier releases accepted it.
+ * Implements --check-config and returns the exit code. The check fails if a semicolon cuts a
+ * health command short. The daemon itself still starts with such a file, because earlier
+ * versions accepted it.
  */
 static int run_config_check(struct daemon *d, const struct options *o)
 {
@@ -211,8 +212,9 @@ static void on_control_or_hooks_ready(struct rf_op *op, int res, bool more)
 
 /*
  * Returns true if the shutdown waits only for replies from storage, which may never arrive. The
- * daemon can then exit. A fence at the storage refuses late writes by itself, and without a
- * write to the quorum disks the other nodes wait for the lease.
+ * daemon can then exit safely. A fence in the NBD server or the array refuses late writes
+ * without the daemon. If the release of a volume is not written to the quorum disks, the other
+ * nodes wait for the lease to expire.
  */
 static bool waits_only_for_storage(const struct daemon *d)
 {
@@ -376,8 +378,8 @@ static void on_log_written(struct rf_op *op, int res, bool more)
 }
 
 /*
- * Waits up to a second for the log to be written. After a VM rollback it does not wait, because
- * running the loop would also submit queued disk writes.
+ * Waits up to a second for the log to be written. It does not wait if this virtual machine was
+ * restored from a snapshot, because running the event loop would also submit stale disk writes.
  */
 static void flush_log(struct daemon *d)
 {
@@ -457,8 +459,8 @@ static int run_daemon(struct daemon *d)
 }
 
 /*
- * Saves the highest epochs seen, and removes the crash marker of each area that this node left
- * cleanly or never wrote to.
+ * Saves in local files the highest epochs that this host has seen. Also removes the crash
+ * marker file of each quorum area that this node left cleanly or never wrote to.
  */
 static void save_host_state(struct daemon *d)
 {
@@ -470,8 +472,8 @@ static void save_host_state(struct daemon *d)
 }
 
 /*
- * Stops all modules. The fencers stop first, which closes any gate that is still open (rule
- * GATE_FIRST).
+ * Stops all modules. The fencer processes stop first, so that every gate device refuses writes
+ * before anything else is stopped (rule GATE_FIRST).
  */
 static void stop_subsystems(struct daemon *d)
 {

@@ -17,13 +17,19 @@
  */
 int rf_daemon_start(struct daemon *daemon, const char *config_path, const char *socket);
 
-/* The following callbacks in events.c turn completions and replies into events for the core. */
+/*
+ * The following callbacks in events.c convert I/O completions and replies into events for the
+ * protocol core.
+ */
 
 /* Handles the wake-up timer of one area. */
 void rf_events_on_timer(struct rf_timer *timer, uint64_t now_ns);
-/* Polls the status of the fences and checks the timings. Rearms its own timer. */
+/*
+ * Requests the status of each fence, and compares the measured latencies with the configured
+ * timeouts. Rearms its own timer.
+ */
 void rf_events_on_poll_timer(struct rf_timer *timer, uint64_t now_ns);
-/* Completes a disk request of the core. See struct rf_disk_request. */
+/* Reports the result of a disk request to the protocol core. See struct rf_disk_request. */
 void rf_events_on_disk_done(void *area_state, uint32_t op, uint32_t disk, int status,
 			    bool wrote, const uint8_t *data, size_t len, bool late);
 /* Updates the metrics and the disk monitors after any disk request. */
@@ -31,12 +37,18 @@ void rf_events_observe_disk(void *area_state, uint32_t disk, int status, bool la
 			    uint64_t took_ns);
 /* Decrypts a datagram and passes its message to the core. */
 void rf_events_on_datagram(void *daemon, const uint8_t *data, size_t len);
-/* Records that all `ringfence run` and library sessions of a cancelled epoch have stopped. */
+/*
+ * Records that all clients (`ringfence run` and libringfence) have stopped working under a
+ * leadership epoch that is ending.
+ */
 void rf_events_on_control_quiet(void *daemon, uint32_t volume, uint64_t epoch);
 extern const struct rf_fencer_ops rf_events_fencer_ops;
 extern const struct rf_hooks_ops rf_events_hooks_ops;
 
-/* Fills in the callbacks that apply the effects of the core in one area. */
+/*
+ * Fills in the callbacks through which the protocol core of one quorum area performs I/O and
+ * other actions.
+ */
 void rf_effects_get_ops(struct area_state *area_state, struct rf_effect_ops *ops);
 
 /* The callbacks that serve the control socket. Their context must be the daemon. */

@@ -44,7 +44,10 @@ static void read_host_identity(struct rf_core_config *cfg)
 	unsigned n = 0;
 
 	gethostname(cfg->host, sizeof(cfg->host) - 1);
-	/* Readers of the slot sanitize the host name in the same manner. */
+	/*
+	 * Replace unprintable characters in the host name, as other nodes do when they read it
+	 * from the quorum disk.
+	 */
 	rf_utf8_make_printable(cfg->host);
 	if (f && fgets(text, sizeof(text), f))
 		for (char *c = text; *c && n < 2 * RF_UUID_BYTES; c++) {
@@ -190,8 +193,9 @@ static int open_areas(struct daemon *d, const char *socket)
 }
 
 /*
- * Creates the crash marker and returns true if the previous incarnation crashed. The marker
- * detects a crash that left no trace on the quorum disks (rule CRASHED).
+ * Creates the crash marker, a local file that a clean shutdown removes. Returns true if the
+ * previous run of the daemon crashed. The marker also detects a crash that left no trace on the
+ * quorum disks (rule CRASHED).
  */
 static bool begin_incarnation(struct area_state *p, const char *socket)
 {
@@ -206,7 +210,11 @@ static bool begin_incarnation(struct area_state *p, const char *socket)
 		       "cluster takes longer.",
 		       err);
 	p->crashed = crashed;
-	p->left_cleanly = !crashed; /* This incarnation has not written to the disks yet. */
+	/*
+	 * This run has not written to the quorum disks yet, so only an earlier crash makes the
+	 * state unclean.
+	 */
+	p->left_cleanly = !crashed;
 	return crashed;
 }
 
@@ -224,7 +232,7 @@ static void load_seen_epochs(struct area_state *p, const char *socket, uint64_t 
 	if (err[0])
 		rf_log(RF_LOG_WARNING,
 		       "%s. At its next start, the daemon cannot detect a quorum disk that was "
-		       "rolled back.",
+		       "rolled back to a snapshot or backup.",
 		       err);
 	memcpy(seen, p->seen_epochs.epoch, sizeof(p->seen_epochs.epoch));
 	rf_seen_epochs_save(&p->seen_epochs);
@@ -234,15 +242,16 @@ static void load_seen_epochs(struct area_state *p, const char *socket, uint64_t 
 }
 
 /*
- * These budgets limit the buffers for concurrent disk requests, which have three sizes.
+ * Limits on the buffers for concurrent requests to the quorum disks. There are three buffer
+ * sizes:
+ * - Small: single records, such as a node's slot and a volume's epoch sector, history entry or
+ *   ballot, and this node's slot pair.
+ * - Medium: a volume's claim region reads, lease renewals, ballots and state commits.
+ * - Large: a read of all nodes' slots or of all committed states.
  *
- * Small requests serve this node's slot and slot pair, each peer's slot, and each volume's
- * sector, history entry and ballot. Medium requests serve each volume's claim region reads,
- * renewals, ballots and commits. Large requests read all slots or all committed states.
- *
- * With very many nodes and volumes, the budgets reduce the counts, down to what one volume
- * needs on each disk. A request that finds no free buffer fails with -EBUSY and is retried at
- * the next heartbeat.
+ * With very many nodes and volumes, the limits reduce the number of buffers, down to what one
+ * volume needs on each disk. A request that finds no free buffer fails with -EBUSY and is
+ * retried at the next heartbeat.
  */
 #define MEDIUM_BUDGET_BYTES (64u << 20)
 #define LARGE_BUDGET_BYTES (32u << 20)
@@ -265,8 +274,8 @@ static int create_disk_queue(struct area_state *p, struct iovec *memory)
 		.record_bytes = s->id.stride_bytes,
 		.small_bytes = 2 * s->id.stride_bytes,
 		/*
-		 * The count includes one request per volume for next_leader.c and one for
-		 * health/handover_history.c.
+		 * The number of small disk requests includes, per volume, one for next_leader.c
+		 * and one for health/handover_history.c.
 		 */
 		.small = disks * (5 + s->id.nodes + 5 * volumes),
 		.medium_bytes = (uint32_t)rf_geo_region_bytes(s),
@@ -309,7 +318,10 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 
 		if (volume == UINT32_MAX)
 			continue;
-		/* A volume with priority 0 is kept from campaigning in hooks/dispatch.c. */
+		/*
+		 * Every configured volume is a candidate for leadership here. hooks/dispatch.c
+		 * prevents campaigns for a volume with priority 0.
+		 */
 		rf_bit_set(cfg.candidate, i, true);
 		if (rf_leader_state_open(d->volume_state[volume].state,
 					 rf_geo_payload_bytes(s)) != 0)
@@ -444,7 +456,8 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	    getrandom(&d->incarnation, sizeof(d->incarnation), 0) != 8 ||
 	    getrandom(&salt, sizeof(salt), 0) != 8)
 		return rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
-	d->incarnation |= 1; /* The incarnation 0 means "none". */
+	/* Avoid 0 as the ID of this daemon run (incarnation), because 0 means "none". */
+	d->incarnation |= 1;
 	code = open_areas(d, socket);
 	if (!code && !d->leaving)
 		code = start_helpers(d, config_path);
