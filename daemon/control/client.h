@@ -10,50 +10,64 @@ struct client {
 	int fd; /* The connected socket, or -1 if this entry is unused. */
 	bool is_root, watch, run;
 	/*
-	 * Index of the volume that a WATCH or RUN client subscribed to. -1 means all volumes.
+	 * Index of the volume that the client subscribed to with a WATCH request (`ringfence
+	 * events`) or a RUN request (`ringfence run`). -1 means all volumes.
 	 */
 	int volume;
 	/* Boot-clock time of the client's last request, or of its connection. */
 	uint64_t last_request_ns;
 	uint32_t lost_events, rows;
 	bool is_disconnected; /* A send failed permanently, so the connection will be closed. */
-	/* The client requested full-size volume rows with RF_CTL_WHOLE_ROWS. */
+	/*
+	 * The client set RF_CTL_WHOLE_ROWS, so it receives each volume's status row at its full
+	 * size.
+	 */
 	bool wants_full_rows;
-	/* The client's last status request included RF_CTL_WITH_VALUES. */
+	/*
+	 * The client's last status request asked for the additional status values that are sent
+	 * by name (RF_CTL_WITH_VALUES).
+	 */
 	bool wants_values;
 	/*
-	 * The request whose reply is pending, or 0 if there is none. RESIGN and HANDOVER wait
-	 * for the end of the leadership. STATE_* and WORK_* wait for a commit or a disk read.
-	 * RELOAD waits until the configuration has been read.
+	 * The type of the client's request that has not been answered yet, or 0 if there is
+	 * none.
+	 * - RESIGN and HANDOVER wait until this node's leadership has ended.
+	 * - STATE_* and WORK_* wait for a commit to the quorum disks, or for a read from them.
+	 * - RELOAD waits until the configuration file has been read.
 	 */
 	uint32_t waiting_verb;
 	uint32_t wait_volume;
 	/*
-	 * Name of the handover target for the reply, if the daemon chose the target. Otherwise
-	 * empty.
+	 * The name of the node that the daemon chose as the next leader, for the reply to a
+	 * HANDOVER request. It is empty if the client chose the node.
 	 */
 	char target_name[RF_HOST_BYTES + 24];
 	/* ID of the node that should become leader after a HANDOVER. */
 	uint32_t handover_target;
 	/*
-	 * The epoch that a HANDOVER has released. If it is not 0, the client waits for the next
-	 * leader.
+	 * The epoch of the leadership that this node gave up for the client's HANDOVER request.
+	 * If it is not 0, the client is waiting for the next leader to become active.
 	 */
 	uint64_t released_epoch;
 	/* Boot-clock time at which the pending request times out. 0 means no timeout. */
 	uint64_t wait_deadline_ns;
 	/*
-	 * The client's next request stays unread in the socket until the pending state change
-	 * or state read of `deferred_volume` completes.
+	 * If true, the client's next request stays unread in its socket, because the committed
+	 * state of `deferred_volume` is being changed or read.
 	 */
 	bool is_deferred;
 	uint32_t deferred_volume;
 	/*
-	 * The remaining fields apply only to RUN clients, which run a command while this node
-	 * leads.
+	 * The remaining fields apply only to clients that run work while this node is the
+	 * leader (RUN request). These are `ringfence run` and programs that use libringfence.
+	 * Other comments call them all `ringfence run` clients.
 	 */
-	bool begun;             /* The client was sent BEGIN and has not yet reported QUIET. */
-	bool has_pending_event; /* `pending_event` has not been sent yet. */
+	/*
+	 * The client was told to start its command (BEGIN) and has not yet confirmed that the
+	 * command has stopped (QUIET).
+	 */
+	bool begun;
+	bool has_pending_event; /* `pending_event` still has to be sent to the client. */
 	uint64_t epoch;
 	struct rf_ctl_event pending_event;
 };
@@ -62,13 +76,13 @@ struct rf_control {
 	struct rf_control_ops ops;
 	int epoll, listen, timer, wake_fd;
 	/*
-	 * A reserved descriptor. At the open-file limit, the server closes it to accept and
-	 * reject a connection.
+	 * A spare file descriptor. When the process reaches its open-file limit, the server
+	 * closes this descriptor, so that it can accept a new connection and send it an error.
 	 */
 	int spare_fd;
 	/*
-	 * Path of the socket to remove on close. It is empty if this process did not take over
-	 * the socket.
+	 * Path of the socket file to remove when the server closes. It is empty until this
+	 * process owns the socket.
 	 */
 	char path[RF_LISTEN_PATH_BYTES];
 	uint64_t sequence;
@@ -78,7 +92,8 @@ struct rf_control {
 		uint8_t data[RF_BLOB_USER_MAX];
 	} request;
 	struct {
-		bool pending; /* A state change is being committed. */
+		/* A change of the volume's state is being written to the quorum disks. */
+		bool pending;
 		bool reading; /* The state is being read from the quorum disks for a client. */
 		bool cancelled;
 		uint64_t epoch;
@@ -108,8 +123,9 @@ bool rf_client_send_row(void *client, void *row, size_t bytes);
  */
 int rf_client_send(struct client *k, const void *packet, size_t bytes);
 /*
- * Try to send the client's pending BEGIN or END event. These events are never dropped, so the
- * newest one stays pending until the socket accepts it.
+ * Try to send the pending event that tells a `ringfence run` client to start (BEGIN) or stop
+ * (END) its command. The newest such event is never dropped. It stays pending until the socket
+ * accepts it.
  */
 void rf_client_flush_pending(struct rf_control *c, struct client *k);
 /*
@@ -134,8 +150,8 @@ int rf_clients_restore(struct rf_control *c);
 
 void rf_client_close(struct rf_control *c, struct client *k);
 /*
- * Return true if another long-lived client (WATCH or RUN) still leaves enough connections for
- * ordinary requests.
+ * Return true if the server can accept another long-lived client, such as `ringfence events` or
+ * `ringfence run`, and still has enough connections for short requests.
  */
 bool rf_client_can_subscribe(const struct rf_control *c);
 /* Accept one pending connection, or reject it with an error message that gives the reason. */
@@ -143,9 +159,15 @@ void rf_client_accept(struct rf_control *c);
 
 /* ---- replies.c ---- */
 
-/* Send the BEGIN event to a RUN client if this node is the active leader of its volume. */
+/*
+ * Send a `ringfence run` client the event that starts its command (BEGIN), if this node is the
+ * active leader of the client's volume.
+ */
 void rf_client_begin_if_leader(struct rf_control *c, struct client *k);
-/* Return true if a node in this role owns or still uses an epoch, so that it can resign. */
+/*
+ * Return true if a node in this role has a leadership that it can give up, because it owns or
+ * still uses an epoch.
+ */
 bool rf_role_holds_epoch(enum rf_role role);
 void rf_control_report_quiet(struct rf_control *c);
 

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Limits the number of connections to the control socket. Some programs leak connections, and
- * WATCH and RUN clients stay connected for days. Neither kind may block ordinary requests. A
- * rejected client receives an error message with the reason.
+ * `ringfence events` and `ringfence run` stay connected for days. These connections must not
+ * lock out clients with short requests. A rejected client receives an error message with the
+ * reason.
  */
 #include <errno.h>
 #include <string.h>
@@ -18,12 +19,18 @@
 #define SEND_BUFFER_BYTES (4 << 20)
 /* This number of connections is reserved for root. */
 #define ROOT_RESERVED_SLOTS 8u
-/* A working client sends its request at once, or within a second if the daemon is slow. */
+/*
+ * A client counts as idle after this time without a request. A working client sends its request
+ * at once, or within a second if the daemon is slow.
+ */
 #define IDLE_TIMEOUT_NS 3000000000ull
 
 void rf_client_close(struct rf_control *c, struct client *k)
 {
-	/* A RUN client that disconnects counts as having reported that its command stopped. */
+	/*
+	 * If a `ringfence run` client disconnects, its command counts as stopped. Wake the
+	 * server, which may be waiting for that command.
+	 */
 	if (k->begun)
 		rf_control_wake(c);
 	/*

@@ -50,10 +50,11 @@ static void serve_run(struct rf_control *c, struct client *k, const struct rf_ct
 static void serve_quiet(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
 	if (!k->run || q->epoch != k->epoch) {
-		rf_client_send_done(k, RF_EXIT_BAD_VALUE,
-				    "Invalid QUIET request: this connection did not receive "
-				    "BEGIN for epoch %llu.",
-				    (unsigned long long)q->epoch);
+		rf_client_send_done(
+			k, RF_EXIT_BAD_VALUE,
+			"Invalid request: the client reported that its command has stopped "
+			"(QUIET), but was not asked to start one in epoch %llu.",
+			(unsigned long long)q->epoch);
 		return;
 	}
 	k->begun = false;
@@ -93,8 +94,8 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 	snprintf(k->target_name, sizeof(k->target_name), "%s%.80s", picks_target ? " to " : "",
 		 picks_target ? text : "");
 	/*
-	 * Register the pending request first, because the admin callback can complete the
-	 * release before it returns.
+	 * Mark the request as pending before calling ops.admin, because that callback may
+	 * release the leadership and answer the request before it returns.
 	 */
 	if (q->timeout_ms)
 		rf_client_start_wait(c, k, q, v);

@@ -87,7 +87,10 @@ int rf_control_listen(const char *path, gid_t gid, char *err, size_t bytes)
 	if (fd < 0)
 		return format_socket_error(err, bytes, errno, path,
 					   "Failed to create a socket");
-	/* No client can connect before listen(), so the owner and mode are set in time. */
+	/*
+	 * Setting the owner and mode after bind() is safe, because no client can connect before
+	 * listen().
+	 */
 	if (bind(fd, (struct sockaddr *)&to, sizeof(to)) < 0 ||
 	    chown(path, (uid_t)-1, gid) < 0 || chmod(path, 0660) < 0 || listen(fd, 16) < 0) {
 		r = format_socket_error(

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Sends asynchronous messages to control clients: events, BEGIN and END for commands that run
- * under a leadership, and replies to pending requests.
+ * Sends asynchronous messages to clients of the control socket: events, the requests to start
+ * (BEGIN) and stop (END) the command of `ringfence run`, and replies that had to wait.
  */
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +24,10 @@ static void send_begin_event(struct rf_control *c, struct client *k,
 {
 	struct rf_ctl_event *e = &k->pending_event;
 
-	/* Send BEGIN only once per epoch, even if the client has already reported QUIET. */
+	/*
+	 * A client starts its command at most once per epoch, so do not repeat the start event
+	 * (BEGIN) after the command has stopped.
+	 */
 	if (k->begun || k->epoch == now->epoch)
 		return;
 	memset(e, 0, sizeof(*e));
@@ -65,7 +68,10 @@ static void send_end_event(struct rf_control *c, struct client *k)
 {
 	struct rf_ctl_event *e = &k->pending_event;
 
-	/* A client that has not received BEGIN yet has started nothing and needs no END. */
+	/*
+	 * If the start event (BEGIN) is still unsent, the client has not started its command.
+	 * Drop that event instead of sending a stop event (END).
+	 */
 	if (k->has_pending_event && e->event == RF_CTL_EV_BEGIN) {
 		k->has_pending_event = k->begun = false;
 		rf_client_flush_pending(c, k);
@@ -193,8 +199,8 @@ bool rf_control_awaits_next_leader(const struct rf_control *c, uint32_t volume)
 }
 
 /*
- * Return true if the new leader satisfies the handover request. If the client named no target,
- * any node other than this one does.
+ * Return true if the new leader is the node that the handover request asked for. If the request
+ * named no node, any leader other than the local node is accepted.
  */
 static bool is_requested_leader(const struct client *k, uint32_t node, uint32_t own_node)
 {

@@ -22,7 +22,9 @@ static void save_client(struct rf_control *c, const struct client *k, bool survi
 	s->run = k->run;
 	s->epoch = begin_unsent ? 0 : k->epoch;
 	s->begun = k->begun && !begin_unsent;
-	/* Store the descriptor last, so that a crash cannot leave an incomplete entry in use.
+	/*
+	 * A valid descriptor marks the checkpoint entry as used. Store the descriptor last, so
+	 * that a crash cannot leave a half-written entry that appears valid.
 	 */
 	__atomic_store_n(&s->fd, k->fd, __ATOMIC_RELEASE);
 }

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The server for the control socket. It never blocks on a client. If a client's socket is full,
- * an event is dropped and counted, a BEGIN or END for a RUN client is retried later, and a
- * reply to a request causes a disconnect.
+ * The server for the control socket. It never blocks on a client. If a client's socket buffer
+ * is full, the result depends on the packet:
+ * - An ordinary event is dropped and counted.
+ * - An event that starts or stops the command of `ringfence run` is retried later.
+ * - If a reply cannot be sent, the client is disconnected.
  */
 #include <errno.h>
 #include <stdarg.h>
@@ -21,7 +23,10 @@
 #include "ringfence/error.h"
 
 #define TURNS_MAX 32
-/* This limit prevents one busy client from monopolizing the event loop. */
+/*
+ * Read at most this many packets from a client at a time, so that one busy client cannot
+ * monopolize the event loop.
+ */
 #define PACKETS_PER_TURN 8
 #define TAG_LISTEN RF_CONTROL_CLIENTS_MAX
 #define TAG_TIMER (TAG_LISTEN + 1)

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The server for the control socket. ringfence/control.h defines the protocol.
+ * The server for the daemon's control socket. ringfence/control.h defines the protocol.
  *
- * All sockets and timers of the server are behind one descriptor. When rf_control_fd() is
- * readable, call rf_control_dispatch(). The daemon identifies volumes by an index below
+ * One epoll descriptor, rf_control_fd(), covers all sockets and timers of the server. Call
+ * rf_control_dispatch() when it is readable. Volumes are identified by an index below
  * RF_CONTROL_VOLUMES_MAX.
  *
- * rf_control_on_role_change(), rf_control_broadcast_event() and rf_control_cancel() make no
- * callback that changes the daemon's state, so they can be called during a step of the core.
+ * rf_control_on_role_change(), rf_control_broadcast_event() and rf_control_cancel() never
+ * change the daemon's state through a callback. They are therefore safe to call while the
+ * protocol core is processing an event.
  */
 #ifndef RF_DAEMON_CONTROL_SERVER_H
 #define RF_DAEMON_CONTROL_SERVER_H
@@ -19,10 +20,15 @@
 
 #include "ringfence/control.h"
 
-/* The fuzzer defines lower limits so that it can reach them. */
+/*
+ * The fuzz test overrides these connection limits with lower values, so that it can reach them.
+ */
 #ifndef RF_CONTROL_CLIENTS_MAX
 #define RF_CONTROL_CLIENTS_MAX 320u
-/* The limit for WATCH and RUN clients allows one client per volume, plus a reserve. */
+/*
+ * The limit for long-lived clients (`ringfence events`, `ringfence run`) allows one client per
+ * volume, plus a reserve.
+ */
 #define RF_CONTROL_SUBSCRIBERS_MAX 288u
 #endif
 #define RF_CONTROL_VOLUMES_MAX 256u
@@ -38,7 +44,10 @@ struct rf_control_role_info {
 	enum rf_role role;
 	/* The ID of this node, and the reason why it became leader (RF_CAUSE_*). */
 	uint32_t node, cause;
-	/* The values for the BEGIN event. They are 0 unless this node leads. */
+	/*
+	 * The values that `ringfence run` receives when it may start its command. They are 0
+	 * unless this node is the leader.
+	 */
 	uint64_t epoch, incarnation, deadline_ns;
 };
 
@@ -47,7 +56,7 @@ struct rf_control_role_info {
  * clients.
  */
 struct rf_control_checkpoint {
-	uint64_t sequence; /* Sequence number of the last event. */
+	uint64_t sequence; /* Sequence number of the last event that was sent to clients. */
 	int32_t listen;    /* The listening socket, or -1 if there is none. */
 	struct rf_client_checkpoint {
 		uint64_t epoch;
@@ -87,28 +96,33 @@ struct rf_control_ops {
 	void (*status)(void *ctx, int volume, rf_control_row_fn row, void *client);
 	/*
 	 * Execute an administrative request. Returns 0 or -errno. For RESIGN and HANDOVER, an
-	 * error means that the request was refused. PAUSE and RESUME always take effect, and an
-	 * error means that the change could not be saved for a restart.
+	 * error means that the request was refused. PAUSE and RESUME always take effect. For
+	 * them, an error means that the new state was not saved and will not survive a daemon
+	 * restart.
 	 */
 	int (*admin)(void *ctx, uint32_t verb, uint32_t volume, uint32_t node);
 	/*
-	 * Called after rf_control_cancel(), once all RUN clients of the epoch have stopped
-	 * their commands.
+	 * Called after rf_control_cancel(), once every `ringfence run` client has stopped the
+	 * command that it started in this epoch.
 	 */
 	void (*on_quiet)(void *ctx, uint32_t volume, uint64_t epoch);
 	/*
-	 * Serve STATE_GET or WORK_LIST by sending the committed data as rows. Returns an exit
-	 * code with a message in `text`, or RF_CONTROL_PENDING. In the latter case, the daemon
-	 * calls rf_control_finish_read() after this callback has returned.
+	 * Answer a request to read the volume's committed state (STATE_GET) or its unfinished
+	 * work (WORK_LIST). Returns an exit code with a message in `text`, or
+	 * RF_CONTROL_PENDING if the quorum disks must be read first. The daemon then calls
+	 * rf_control_finish_read() after this callback has returned.
 	 */
 	uint32_t (*read_state)(void *ctx, const struct rf_ctl_request *request, uint32_t volume,
 			       rf_control_row_fn row, void *client,
 			       char text[RF_CTL_TEXT_BYTES]);
 	/*
-	 * Serve STATE_PUT, WORK_BEGIN or WORK_END. `data` is the payload of the request.
-	 * Returns an exit code with a message in `text`, or RF_CONTROL_PENDING. In the latter
-	 * case, the daemon calls rf_control_finish_commit(), possibly before this callback
-	 * returns. The server starts only one change per volume at a time.
+	 * Start a change of the volume's committed state (STATE_PUT) or work list (WORK_BEGIN,
+	 * WORK_END). `data` is the payload of the request. The server starts only one change
+	 * per volume at a time.
+	 *
+	 * Returns an exit code with a message in `text`, or RF_CONTROL_PENDING. For a pending
+	 * change, the daemon calls rf_control_finish_commit(), possibly before this callback
+	 * returns.
 	 */
 	uint32_t (*change_state)(void *ctx, const struct rf_ctl_request *request,
 				 uint32_t volume, const void *data, size_t bytes,
@@ -123,7 +137,10 @@ struct rf_control_ops {
 	 * cluster keys with any key mismatches. A NULL callback produces an empty reply.
 	 */
 	rf_control_rows_fn *metrics, *damage, *keys;
-	/* Send the DEVICE rows of a volume. A NULL callback produces an empty reply. */
+	/*
+	 * Send one reply row for each data device of a volume. A NULL callback produces an
+	 * empty reply.
+	 */
 	void (*devices)(void *ctx, uint32_t volume, rf_control_row_fn row, void *client);
 	/*
 	 * The restart checkpoint, or NULL. The server restores its clients from the checkpoint
@@ -148,9 +165,12 @@ int rf_control_fd(const struct rf_control *control);
 void rf_control_dispatch(struct rf_control *control);
 
 /*
- * A change of role or leader. rf_control_on_role_change() notifies WATCH clients, answers
- * pending RESIGN requests, and sends BEGIN to RUN clients if the new role is ACTIVE.
- * `incarnation` and `deadline_ns` are used only for BEGIN.
+ * Describes a change of this node's role or of the volume's leader. rf_control_on_role_change()
+ * then does the following:
+ * - It notifies the clients that subscribed to events.
+ * - It answers pending requests to resign.
+ * - If this node became the active leader, it lets `ringfence run` clients start their
+ *   commands. Only these clients need `incarnation` and `deadline_ns`.
  */
 struct rf_control_role_change {
 	uint32_t volume, node, prev_node, cause;
@@ -160,16 +180,16 @@ struct rf_control_role_change {
 void rf_control_on_role_change(struct rf_control *control,
 			       const struct rf_control_role_change *change);
 /*
- * Return true if this node has released the volume and a HANDOVER client still waits for the
- * next leader. The daemon must then call rf_control_on_next_leader() once that leader is
- * active.
+ * Return true if this node has given up the leadership of the volume and a `ringfence handover`
+ * client is still waiting for the next leader. The daemon must then call
+ * rf_control_on_next_leader() once that leader is active.
  */
 bool rf_control_awaits_next_leader(const struct rf_control *control, uint32_t volume);
 void rf_control_on_next_leader(struct rf_control *control, uint32_t volume, uint32_t node,
 			       uint64_t epoch);
 /*
- * Send an event to all WATCH clients. This function fills in the header and the fields
- * sequence, unix_ns and lost.
+ * Send an event to all clients that subscribed to events. This function fills in the header and
+ * the fields sequence, unix_ns and lost.
  */
 void rf_control_broadcast_event(struct rf_control *control, struct rf_ctl_event *event);
 /* Report the result of the volume's pending state change to the client that requested it. */
@@ -184,9 +204,9 @@ void rf_control_finish_read(struct rf_control *control, uint32_t volume);
 void rf_control_send_reload_row(struct rf_control *control, const struct rf_ctl_change *row);
 void rf_control_finish_reload(struct rf_control *control, uint32_t code, const char *text);
 /*
- * Send END to the volume's RUN clients, because the gate of this epoch is closed. An epoch of 0
- * means any epoch. rf_control_dispatch() calls ops.on_quiet once all of these clients have
- * stopped their commands, also if there are none.
+ * Ask the volume's `ringfence run` clients to stop their commands, because this node may no
+ * longer write in `epoch`. An epoch of 0 means any epoch. rf_control_dispatch() calls
+ * ops.on_quiet once all commands have stopped, even if there were no such clients.
  */
 void rf_control_cancel(struct rf_control *control, uint32_t volume, uint64_t epoch);
 
@@ -200,8 +220,8 @@ bool rf_control_is_idle(const struct rf_control *control);
  */
 void rf_control_save_all_clients(struct rf_control *control);
 /*
- * Send any BEGIN events that the previous daemon did not deliver. Call this once the roles have
- * been restored.
+ * After a daemon restart, send the start events (BEGIN) that the previous daemon had not yet
+ * delivered to `ringfence run` clients. Call this once the node's roles have been restored.
  */
 void rf_control_on_resumed(struct rf_control *control);
 

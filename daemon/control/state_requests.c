@@ -4,7 +4,8 @@
  *
  * A change is answered after it is committed. A read may have to wait for the quorum disks.
  * Each volume has at most one change and one read in progress. Further requests stay unread in
- * their sockets, so the server buffers nothing, and a reply is never older than its request.
+ * their sockets. The server therefore needs no request queue, and a reply never contains data
+ * that was read before the request was made.
  */
 #include <stdio.h>
 #include <string.h>
@@ -25,8 +26,8 @@ bool rf_verb_uses_state(uint32_t verb)
 }
 
 /*
- * Stop or resume polling a client's socket. A deferred client is never a RUN client, so it has
- * no pending event that needs EPOLLOUT.
+ * Stop or resume polling a client's socket for requests. EPOLLOUT is not needed, because only
+ * `ringfence run` clients have unsent events, and their requests are never deferred.
  */
 static void set_client_deferred(struct rf_control *c, struct client *k, bool on)
 {
@@ -47,7 +48,7 @@ bool rf_client_must_defer(struct rf_control *c, struct client *k)
 	    k->watch || k->run || k->waiting_verb || !rf_verb_uses_state(q.verb) ||
 	    (!k->is_root && q.verb != RF_CTL_WORK_LIST) ||
 	    !memchr(q.volume, 0, sizeof(q.volume)))
-		return false; /* Other requests and invalid requests are answered at once. */
+		return false; /* Other requests and invalid requests are never deferred. */
 	v = c->ops.find_volume(c->ops.ctx, q.volume);
 	if (v < 0 || (uint32_t)v >= RF_CONTROL_VOLUMES_MAX ||
 	    !(rf_verb_modifies_state(q.verb) ? c->volume[v].pending : c->volume[v].reading))
@@ -116,7 +117,10 @@ static void resume_deferred_clients(struct rf_control *c, uint32_t volume)
 			set_client_deferred(c, k, false);
 	}
 	rf_control_arm_timer(c);
-	/* The next dispatch closes any client that did not accept its reply. */
+	/*
+	 * Wake the server, so that it closes the connections on which a reply could not be
+	 * sent.
+	 */
 	rf_control_wake(c);
 }
 

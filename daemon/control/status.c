@@ -100,8 +100,8 @@ static bool driver_has_cap(const char *driver, uint32_t caps)
 }
 
 /*
- * With several fences, `can` combines the capabilities of all of them. The driver that is in
- * effect must therefore be checked too.
+ * If the volume has several fences, `can` is the union of their capabilities. A capability in
+ * `can` may belong to another fence, so check the active driver as well.
  */
 bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 {
@@ -155,7 +155,10 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 	if (!driver_has_cap(driver, RF_CAP_ENFORCES) ||
 	    rf_status_fences_at_storage(driver, can))
 		return false;
-	/* A gate is unsafe only if the announced time is not a bound. */
+	/*
+	 * The fencer reports a gate device as unsafe only if a write below it can take longer
+	 * than the reported maximum in-flight time. In that case, no upper limit is known.
+	 */
 	if (can & RF_FENCE_UNSAFE && rf_fencer_has(can, RF_CAP_MAPS_DEVICE) &&
 	    s != RF_FENCE_HOLDS_EVER) {
 		snprintf(text, bytes,
@@ -201,9 +204,8 @@ bool rf_status_describe_mismatch(char *text, size_t bytes, uint32_t node, const 
 }
 
 /*
- * Describe the first joined node whose fence is incompatible with the fence of this host,
- * because the weakest node determines the protection of the volume. Returns false if there is
- * no such node.
+ * Describe the first joined node whose fence is incompatible with the fence of this host. One
+ * such node is enough to leave the volume unprotected. Returns false if there is no such node.
  */
 static bool describe_peer_fence_mismatch(struct rf_ctl_volume *row, const struct rf_core *core,
 					 const struct rf_super *super,

@@ -15,7 +15,10 @@ struct rf_status_volume_info {
 	 */
 	const char *name, *driver;
 	uint32_t node; /* ID of this node. */
-	/* Index of the AREA row, and the volume's number in that area. */
+	/*
+	 * Index of the volume's quorum area in the status reply, and the volume's number in
+	 * that area.
+	 */
 	uint32_t area, volume;
 	/* Number of writes that the fence has rejected since it started. */
 	uint64_t refused;
@@ -37,8 +40,11 @@ void rf_status_fill_volume(struct rf_ctl_volume *row, const struct rf_core *core
 void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
 			 const struct rf_super *super, uint32_t area, uint32_t node,
 			 uint64_t now_ns);
-/* Pass one VALUE row to `row` for each core value that the key table lists for the object.
- * `index` is as for rf_core_visit_status(). Returns false if the client is gone. */
+/*
+ * Send the status values that the daemon reports by name (CORE_KEY in status_keys.def) for one
+ * area, volume or node. The callback `row` is called once per value. `index` is as for
+ * rf_core_visit_status(). Returns false if the client has disconnected.
+ */
 bool rf_status_send_values(const struct rf_core *core, enum rf_status_object object,
 			   uint32_t area, uint32_t index, rf_control_row_fn row, void *client);
 /*
@@ -62,19 +68,19 @@ const char *rf_status_describe_fence(const char *driver, uint32_t can);
 bool rf_status_describe_mismatch(char *text, size_t bytes, uint32_t node, const char *host,
 				 uint32_t peer_fence, uint32_t local_fence);
 /*
- * Return the seconds that other nodes must wait for writes that this host's kernel may delay
- * below a gate (rule HELD). The result is 0 if the storage rejects late writes.
- *
- * RF_FENCE_HOLDS_EVER means that the delay is unbounded, and it prevents this host from
- * becoming leader. In an area formatted by an earlier release (see `compat`), that would stop a
- * running service during an upgrade. The result is then 0 and the daemon only warns, unless the
- * configuration requests otherwise.
+ * Return how many seconds other nodes must wait for writes that have passed this host's gate
+ * device but that the kernel may still delay (rule HELD).
+ * - The result is 0 if the storage itself rejects late writes.
+ * - RF_FENCE_HOLDS_EVER means that the delay has no limit. This host then cannot become leader.
+ * - In a quorum area formatted by an earlier version (see `compat`), an unlimited delay gives 0
+ *   and only a warning, unless the configuration requests otherwise. An upgrade would otherwise
+ *   stop a running service.
  */
 uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat);
 /*
- * Describe a gate below which the kernel may delay a write for longer than the grace time.
- * `peers_wait` is true if other nodes wait for that delay (rule HELD). Returns false if there
- * is no such delay.
+ * Write a warning to `text` if the kernel may delay a write that has passed the gate device for
+ * longer than the grace time. `peers_wait` is true if other nodes wait for that delay before
+ * they take over (rule HELD). Returns false if there is no such delay.
  */
 bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, uint32_t can,
 				 bool peers_wait, uint32_t grace_ms);
