@@ -8,7 +8,10 @@
 
 void rf_area_dispatch(struct area_state *p, struct rf_event *e)
 {
-	/* Read the clock after the event has happened (rule TIME_AFTER). */
+	/*
+	 * Take the event's timestamp here, so that it is never earlier than the event itself
+	 * (rule TIME_AFTER).
+	 */
 	e->now_ns = rf_loop_clock_ns();
 	e->unix_ns = rf_unix_ns();
 	p->daemon->after_step(p, rf_node_dispatch(p->node, e));

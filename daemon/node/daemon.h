@@ -49,22 +49,37 @@ struct area_state {
 	/* The measured disk latency is too high for the timings of the area. */
 	bool timings_too_short;
 	bool joined, halted;
-	/* The incarnation in this area. After a restart it can be that of the previous daemon.
+	/*
+	 * The ID under which this daemon run joined the area (incarnation). A daemon that
+	 * resumes from a restart checkpoint keeps the ID of the previous daemon.
 	 */
 	uint64_t incarnation;
-	/* The previous daemon's incarnation is being resumed, so notifications are suppressed.
+	/*
+	 * The daemon is restoring the previous daemon's state after a restart, so it sends no
+	 * notifications.
 	 */
 	bool resuming;
-	/* The previous incarnation crashed, or is not known to have left cleanly. */
+	/*
+	 * The previous daemon run on this host crashed, or is not known to have left the area
+	 * cleanly.
+	 */
 	bool crashed;
-	/* The slot is FREE or was never written, so no write of this incarnation is pending. */
+	/*
+	 * This node's slot on the quorum disks is FREE or was never written, so no disk write
+	 * of this daemon run can still be pending.
+	 */
 	bool left_cleanly;
-	/* The node is switching to a new area and still has its incarnation from the old area.
+	/*
+	 * The node is migrating to a new quorum area (`ringfence change`) and still uses the
+	 * daemon run ID (incarnation) from the old area.
 	 */
 	bool is_switching;
 	struct rf_old_leases old_leases;
 	struct rf_seen_epochs seen_epochs;
-	/* Path of the marker file that exists until this incarnation has left cleanly. */
+	/*
+	 * Path of the crash marker file, which exists until this node has left the area
+	 * cleanly.
+	 */
 	char crash_marker[RF_CRASH_MARKER_BYTES];
 	/* The reason why the node halted, as RF_CAUSE_*. */
 	uint32_t halt_reason;
@@ -77,7 +92,10 @@ struct volume_state {
 	struct rf_fencer *fencer;
 	struct area_state *area_state;
 	uint32_t number;
-	/* The RF_FENCE_CAN_* flags from the fencer's last HELLO message. */
+	/*
+	 * The capabilities (RF_FENCE_CAN_*) that the fencer process last reported in its
+	 * startup message (HELLO).
+	 */
 	uint32_t capabilities;
 	/* The fence that this node declares to the other nodes. */
 	struct rf_fence fence;
@@ -86,19 +104,31 @@ struct volume_state {
 	char driver[16];
 	uint64_t refused;
 	bool is_fencer_hung;
-	/* The fencer flushes the page cache of the volume's devices. */
+	/*
+	 * The fencer process is responsible for flushing the page cache of the volume's
+	 * devices.
+	 */
 	bool has_cache;
 	/* The fence rejects writes at the storage. The value is kept if the fencer exits. */
 	bool fences_at_storage;
-	/* The fencer has not confirmed that it could grant write access to this node. */
+	/*
+	 * The fencer process has not confirmed that the fence works, so this node may be unable
+	 * to get write access.
+	 */
 	bool fence_unavailable;
 	/* The error that makes the fence unavailable, or "" if the fencer reported none. */
 	char fence_error[RF_FENCE_TEXT_BYTES];
 	/* The remedy for `fence_error`, which is shown to the administrator. */
 	const char *fence_advice;
-	/* One message per check of unsafe_fence.h. A message is "" if the check passes. */
+	/*
+	 * One error message for each safety check of the fence setup (unsafe_fence.h). A
+	 * message is "" if its check passes.
+	 */
 	char unsafe[RF_UNSAFE_SOURCES][RF_CTL_TEXT_BYTES];
-	/* The fencer's status reply is overdue. This is reported but has no other effect. */
+	/*
+	 * The fencer process has not answered a status request in time. The delay is reported,
+	 * but has no other effect.
+	 */
 	bool fence_status_overdue;
 	/* Why the volume has had no leader for longer than a failover takes. */
 	enum rf_wait_reason leaderless_reason;
@@ -106,7 +136,11 @@ struct volume_state {
 	enum rf_role role;
 	uint64_t epoch;
 	uint32_t leader;
-	/* The epoch whose work is being stopped. Control clients and hooks must both finish. */
+	/*
+	 * The epoch whose commands and hooks are being stopped because the leadership ended.
+	 * The two flags below show whether the `ringfence run` clients and the hooks have
+	 * finished.
+	 */
 	uint64_t cancel_epoch;
 	bool control_quiet, hooks_quiet;
 	/* Sequence number of the volume's hook events. */
@@ -176,15 +210,15 @@ struct daemon {
 	/* A helper process has exited, and only a daemon restart replaces it. */
 	bool helper_died;
 	/*
-	 * Called after each core event to send notifications. `volume` is the result of
-	 * rf_node_dispatch().
+	 * Called after the protocol core has processed an event, to notify clients and hooks.
+	 * `volume` is the volume that may have changed, as returned by rf_node_dispatch().
 	 */
 	void (*after_step)(struct area_state *area_state, uint32_t volume);
 };
 
 /*
- * Send an event to the protocol core of an area. This sets the event's timestamps, applies the
- * resulting effects, and then calls `after_step`.
+ * Send an event to the protocol core of an area. This function timestamps the event, performs
+ * the actions (effects) that the core requests, and then calls `after_step`.
  */
 void rf_area_dispatch(struct area_state *area_state, struct rf_event *event);
 void rf_dispatch_to_all_areas(struct daemon *daemon, const struct rf_event *event);
@@ -196,13 +230,13 @@ void rf_volume_update_eligibility(struct volume_state *volume);
 /* Get the core's current view of a volume. */
 void rf_volume_core_view(const struct volume_state *volume, struct rf_core_volume *view);
 /*
- * Return the longest time, over all areas, until a gate is certain to be closed without a lease
- * renewal. This is the sum of the lease, hold and grace times.
+ * Return the longest time, over all areas, until a gate device is certain to be closed if the
+ * lease is not renewed. This is the sum of the timings lease_ms, hold_ms and grace_ms.
  */
 uint64_t rf_max_lease_expiry_ms(const struct daemon *daemon);
 /*
- * Return the time limit for a clean shutdown. It allows for lease expiry followed by the hooks
- * with their timeouts.
+ * Return the time limit for a clean shutdown. The limit is long enough for the lease to expire
+ * and for the hooks then to run until their timeouts.
  */
 uint64_t rf_shutdown_timeout_ms(const struct daemon *daemon);
 

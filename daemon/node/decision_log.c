@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Writes the decisions of the core to the log, and suppresses repeated campaigns. */
+/*
+ * Writes the decisions of the protocol core to the log, and suppresses the lines of repeated
+ * election attempts.
+ */
 #include <stdio.h>
 
 #include "decision_text.h"
@@ -10,9 +13,10 @@ bool rf_decision_is_repeat(struct rf_repeat_filter *r, const struct rf_decision 
 			   uint32_t *rounds)
 {
 	/*
-	 * These decisions repeat in each election round. CAMPAIGN must be first, because it
-	 * counts the rounds. QUORUM is included because the ballot that follows it can still
-	 * fail.
+	 * The protocol core reports these decisions again in each election round.
+	 * RF_DECISION_CAMPAIGN must be first, because its counter is used as the number of
+	 * rounds. RF_DECISION_QUORUM can repeat too, because a node that has enough votes can
+	 * still lose the Paxos ballot on the quorum disks.
 	 */
 	static const uint32_t kinds[RF_REPEATS_KINDS] = {
 		RF_DECISION_CAMPAIGN, RF_DECISION_CAMPAIGN_OVER, RF_DECISION_GRANT_VOTE,

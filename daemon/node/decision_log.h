@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Logging of the core's decisions.
- *
- * Without a quorum, a node campaigns several times a second. Only the first round is logged at
- * its normal level. Further rounds are counted, and the count is logged with the next other
- * decision.
+ * Logs the decisions of the protocol core. Without a quorum, a node starts an election several
+ * times a second. Only the first election round is logged at its normal level. Further rounds
+ * are counted, and the count is logged when a different decision ends the series.
  */
 #ifndef RF_DAEMON_NODE_DECISION_LOG_H
 #define RF_DAEMON_NODE_DECISION_LOG_H
@@ -18,7 +16,10 @@
 
 /* Tracks the repeated election decisions of one volume. */
 struct rf_repeat_filter {
-	/* Occurrences of each repeating decision since the last different decision. */
+	/*
+	 * For each decision that repeats in election rounds, how often it has occurred since
+	 * the last unrelated decision.
+	 */
 	uint32_t count[RF_REPEATS_KINDS];
 };
 

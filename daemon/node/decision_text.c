@@ -20,7 +20,8 @@ static const struct decision_info decision_table[RF_DECISION_COUNT] = {
 #define LEVEL_w 'w'
 #define LEVEL_e 'e'
 /*
- * An unused field is written as "" in the table, so its stringified name starts with a quote.
+ * decision.def writes an unused log field as "". The macro stringifies that argument, so the
+ * name of an unused field starts with a double quote.
  */
 #define RF_DECISION(code, name, level, a, b, words) \
 	[RF_DECISION_##code] = {#name, #a, #b, words, LEVEL_##level},

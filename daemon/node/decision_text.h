@@ -33,9 +33,12 @@ char rf_decision_level(uint32_t code);
  * includes the remedy.
  */
 const char *rf_decision_description(uint32_t code);
-/* Return true if field `a` of the decision is the number of a quorum disk. */
+/* Return true if the decision's first numeric argument (`a`) is the number of a quorum disk. */
 bool rf_decision_has_disk(uint32_t code);
-/* Format a set of exclusion methods as names joined by '+', or "none" for the empty set. */
+/*
+ * Format the methods by which a previous leader was fenced (excluded) as names joined by '+',
+ * or "none" if there are none.
+ */
 void rf_format_exclusion_methods(char *out, size_t bytes, uint32_t methods);
 
 #endif

@@ -10,8 +10,8 @@ bool rf_fencer_is_needed(const struct rf_config_volume *v)
 }
 
 /*
- * A single fence runs its driver directly. Several fences use the "chain" driver, which starts
- * one process per fence.
+ * For a volume with one fence, the fencer process runs that fence's driver directly. For
+ * several fences, it runs the "chain" driver, which starts one child process per fence.
  */
 void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint32_t i,
 			  bool first)
@@ -22,7 +22,10 @@ void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint3
 
 	a->count = 0;
 	rf_fence_args_add(a, "%s", rf_helper_path("ringfence-fencer"));
-	/* The chain gets the same timeouts that the daemon applies to its replies. */
+	/*
+	 * The "chain" driver, which combines several fences, waits for each fence as long as
+	 * the daemon waits for the fencer process.
+	 */
 	if (chain) {
 		rf_fence_args_add(a, "chain");
 		rf_fence_args_add(a, "evict-ms=%u",
@@ -41,7 +44,10 @@ void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint3
 	}
 }
 
-/* With the fence `target` the data goes to the NBD server, which has the only cache. */
+/*
+ * With `fence = target`, the data is sent to the NBD server and is cached only there, so this
+ * host has no page cache to flush.
+ */
 bool rf_fencer_has_cache(const struct rf_config_volume *v)
 {
 	return v->device[0] && !rf_config_find_fence(v, RF_CAP_USES_SERVER);

@@ -8,7 +8,10 @@
 
 #define for_each_in_group(first, m) for (struct volume_state *m = (first); m; m = m->group.next)
 
-/* For each condition, the first volume of the group that meets it, or NULL if none does. */
+/*
+ * Each pointer is the first volume of the group that is in the named condition, or NULL if no
+ * volume is.
+ */
 struct group_summary {
 	const struct volume_state *ineligible, *not_owned, *not_ready, *closing, *active;
 	uint32_t handed_to;
@@ -88,8 +91,8 @@ static void release_grouped_volume(struct volume_state *m, const struct volume_s
 
 	rf_volume_core_view(m, &v);
 	/*
-	 * The core does not release a volume with an unreadable record, because no other node
-	 * could claim it.
+	 * Skip a volume with an unreadable record on the quorum disks. The protocol core keeps
+	 * that leadership, because no other node could take over.
 	 */
 	if (!owns_volume(&v) || v.unreadable)
 		return;
@@ -116,8 +119,9 @@ static void activate_grouped_volume(struct volume_state *m)
 }
 
 /*
- * Log a warning if this node has owned only part of a group for too long. Resigning would not
- * help, because the next leader would wait for the same volume.
+ * Log a warning if this node has won only some volumes of a group and has waited too long for
+ * the others. The node does not resign, because the next leader would have to wait for the same
+ * volumes.
  */
 static void warn_if_group_incomplete(struct volume_state *first,
 				     const struct volume_state *not_owned)
@@ -144,7 +148,10 @@ static void update_group(struct volume_state *first)
 	const struct volume_state *blocker;
 	struct group_summary s;
 
-	/* The actions below dispatch core events, which call this function recursively. */
+	/*
+	 * Guard against recursion. The code below sends events to the protocol core, and each
+	 * event calls this function again.
+	 */
 	if (first->group.is_updating)
 		return;
 	first->group.is_updating = true;

@@ -19,13 +19,25 @@ struct volume_state;
 struct area_state;
 
 struct rf_group_link {
-	/* The group's first volume (NULL if this volume has no group), and the next volume. */
+	/*
+	 * The first volume of this volume's group (NULL if there is no group), and the next
+	 * volume in the group.
+	 */
 	struct volume_state *first, *next;
-	/* The volume that prevents this node from campaigning for this one, or NULL. */
+	/*
+	 * The other volume of the group that prevents this node from campaigning for this
+	 * volume, or NULL.
+	 */
 	const struct volume_state *blocked_by;
-	/* The epoch whose successful reconcile hook is not yet reported to the core, or 0. */
+	/*
+	 * The epoch in which the reconcile hook succeeded, or 0. The success is reported to the
+	 * protocol core only when all volumes of the group are ready.
+	 */
 	uint64_t reconciled_epoch;
-	/* When to warn that the group is incomplete, or 0. Only the first volume uses this. */
+	/*
+	 * The time at which to warn that this node has won only some volumes of the group, or
+	 * 0. This field is used only in the group's first volume.
+	 */
 	uint64_t warn_at_ns;
 	bool is_updating;
 };

@@ -14,8 +14,8 @@ static const char *volume_name(const struct volume_state *m)
 }
 
 /*
- * The check uses only this node's current view of the peer. It matters because a handover to a
- * failed node would leave the volume to an ordinary election.
+ * This check prevents a handover to a failed node, after which the volume would have no leader
+ * until a normal election. It uses only the state that this node already has about the peer.
  */
 const char *rf_handover_ineligible_reason(const struct area_state *p, uint32_t node)
 {
@@ -89,8 +89,12 @@ static uint32_t count_volumes_led_by(const struct area_state *p, uint32_t node)
 }
 
 /*
- * A node that declares no fence for the volume runs an older daemon or does not serve the
- * volume, so it is the last choice. The final comparison spreads volumes across nodes.
+ * Candidates for a handover are compared in this order:
+ * 1. The node declares a fence for the volume. A node without one runs an older daemon or does
+ *    not use the volume.
+ * 2. The node has the higher priority.
+ * 3. The node is healthy.
+ * 4. The node leads fewer volumes, which spreads the load.
  */
 bool rf_handover_is_better(const struct volume_state *m, uint32_t node, uint32_t other)
 {

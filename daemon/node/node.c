@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runs one step of the protocol core and applies its effects in the required order (core.h).
+ * Passes one event to the protocol core and performs the actions (effects) that the core
+ * requests, in the order that core.h requires.
  *
- * If an effect cannot be started, later effects that grant access or announce state are
- * skipped. Effects that revoke access are always applied. Each failed or skipped effect is
- * reported back to the core as a failed completion event.
+ * If an action cannot be started, later actions that grant write access or announce this node's
+ * state are skipped. Actions that revoke write access are always performed. The core receives a
+ * failure event for each failed or skipped action.
  */
 #include <errno.h>
 #include <string.h>
@@ -16,7 +17,10 @@ struct rf_node {
 	struct rf_effect_ops ops;
 	struct rf_core *core;
 	struct rf_effects effects;
-	/* Queue of failure events for effects that could not be started. */
+	/*
+	 * Queue of failure events for the protocol core, one for each requested action (effect)
+	 * that could not be started.
+	 */
 	struct rf_event *failed;
 	uint32_t failed_count, failed_max;
 	uint64_t wake_ns;
@@ -41,8 +45,8 @@ struct rf_node *rf_node_init(void *memory, const struct rf_core_config *cfg,
 			     const struct rf_effect_ops *ops)
 {
 	/*
-	 * Double the capacity, because handling a failure event can produce effects that fail
-	 * too.
+	 * The failure queue has twice the maximum number of actions (effects) per event,
+	 * because handling a failure event can request further actions that also fail.
 	 */
 	uint32_t max = 2 * rf_core_effects_max(cfg);
 	struct rf_node *n = memory;
@@ -73,8 +77,9 @@ static uint32_t effect_fence_verb(enum rf_effect_kind kind)
 }
 
 /*
- * Return true if an effect is applied even after an earlier effect has failed. This includes
- * all effects that revoke access or only notify this host.
+ * Return true if an action (effect) of the protocol core must be performed even after an
+ * earlier action has failed. This applies to all actions that revoke write access or only
+ * notify this host.
  */
 static bool is_unconditional_effect(enum rf_effect_kind kind)
 {
@@ -115,15 +120,19 @@ static int apply_effect(struct rf_node *n, const struct rf_effect *e)
 	return -EINVAL;
 }
 
-/* Queue the event that notifies the core that an effect was not carried out. */
+/*
+ * Queue an event that notifies the protocol core that a requested action (effect) was not
+ * performed.
+ */
 static void queue_failure_event(struct rf_node *n, const struct rf_effect *e,
 				const struct rf_event *cause, int error)
 {
 	struct rf_event *ev;
 
 	/*
-	 * Some effects have no failure event. In particular, a failed cancel must not be
-	 * reported as complete, so that the slot stays OPEN and the peers keep waiting.
+	 * Some actions (effects) have no failure event. In particular, a failure to stop the
+	 * leader's hooks and commands (RF_DO_CANCEL) must not look like a completion. The
+	 * node's slot on the quorum disks then stays OPEN, and the other nodes keep waiting.
 	 */
 	if (e->kind == RF_DO_SEND || e->kind == RF_DO_EXIT_MESSAGE ||
 	    e->kind == RF_DO_DECISION || e->kind == RF_DO_HALT || e->kind == RF_DO_CANCEL ||
@@ -158,8 +167,9 @@ static void queue_failure_event(struct rf_node *n, const struct rf_effect *e,
 }
 
 /*
- * Return true if the restart checkpoint must be saved before the effects are applied. That is
- * the case if a disk write starts or has completed, a leadership ends, or a hook starts.
+ * Return true if the restart checkpoint must be saved before the actions (effects) that the
+ * protocol core has requested are performed. That is the case if a disk write starts or has
+ * completed, a leadership ends, or a hook starts.
  */
 static bool needs_checkpoint(const struct rf_node *n, const struct rf_event *event)
 {

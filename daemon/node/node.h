@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Connects the protocol core to its environment. Events go in, and effects are applied in the
- * order that the core requires.
+ * Connects the protocol core to its environment. This module passes events to the core, and
+ * performs the actions (effects) that the core requests in the required order.
  *
- * node.c makes no system calls. It uses the callbacks in struct rf_effect_ops, which either the
- * daemon or the simulator provides, so both run the same ordering code.
+ * node.c makes no system calls. It uses the callbacks in struct rf_effect_ops, which the daemon
+ * and the simulator each implement. The simulator therefore tests the same ordering code that
+ * the daemon runs.
  */
 #ifndef RF_DAEMON_NODE_NODE_H
 #define RF_DAEMON_NODE_NODE_H
@@ -12,9 +13,12 @@
 #include "daemon/core/core.h"
 
 /*
- * Each callback starts one effect and returns 0, or -errno if the effect could not be started.
- * After an error, node.c sends a failure event to the core. A completion is reported later
- * through rf_node_dispatch(), which a callback must never call itself.
+ * Each callback starts one action (effect) that the protocol core has requested, such as a disk
+ * write. It returns 0, or -errno if the action could not be started. After an error, node.c
+ * sends a failure event to the core.
+ *
+ * The completion of an action is reported later through rf_node_dispatch(). A callback must
+ * never call that function itself.
  */
 struct rf_effect_ops {
 	void *ctx;
@@ -28,13 +32,13 @@ struct rf_effect_ops {
 	void (*log_decision)(void *ctx, const struct rf_decision *d);
 	void (*halt)(void *ctx, uint32_t reason);
 	/*
-	 * Save the restart checkpoint with rf_core_checkpoint(). This is called before effects
-	 * that a restarted daemon must know about. It may be NULL.
+	 * Save the restart checkpoint with rf_core_checkpoint(). This callback runs before each
+	 * action that a restarted daemon must know about, such as a disk write. It may be NULL.
 	 */
 	void (*save_checkpoint)(void *ctx);
 	/*
-	 * Set the core's timer. This is called once after the effects of an event, if the
-	 * wakeup time has changed or is due.
+	 * Set the timer that wakes the protocol core. This callback runs once after an event
+	 * has been processed, if the wakeup time has changed or has already passed.
 	 */
 	void (*set_wakeup)(void *ctx, uint64_t at_ns);
 };
@@ -46,8 +50,9 @@ size_t rf_node_bytes(const struct rf_core_config *config);
 struct rf_node *rf_node_init(void *memory, const struct rf_core_config *config,
 			     const struct rf_effect_ops *ops);
 /*
- * Send an event to the core and apply its effects. Returns the number of the volume that may
- * have changed, or RF_NO_VOLUME if any volume may have changed.
+ * Send an event to the protocol core and perform the actions (effects) that it requests.
+ * Returns the number of the volume that may have changed, or RF_NO_VOLUME if any volume may
+ * have changed.
  */
 uint32_t rf_node_dispatch(struct rf_node *node, const struct rf_event *event);
 const struct rf_core *rf_node_core(const struct rf_node *node);

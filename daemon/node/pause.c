@@ -20,8 +20,8 @@ static uint64_t read_pause_marker(const char *path)
 	struct stat st;
 
 	/*
-	 * Ignore a marker that another user owns, because the socket may be in a shared
-	 * directory.
+	 * Ignore a pause marker file that another user owns. The marker is next to the control
+	 * socket, which may be in a directory that other users can write to.
 	 */
 	if (lstat(path, &st) != 0 || (st.st_uid != 0 && st.st_uid != geteuid()))
 		return 0;
@@ -52,7 +52,10 @@ void rf_pause_open(struct daemon *d, const char *socket)
 {
 	int n = snprintf(d->pause.path, sizeof(d->pause.path), "%s.paused", socket);
 
-	/* With an empty path, creating the marker fails later and reports the error. */
+	/*
+	 * If the path of the pause marker is too long, leave it empty. A later `ringfence
+	 * pause` then fails to create the marker and reports the error.
+	 */
 	if (n < 0 || (size_t)n >= sizeof(d->pause.path))
 		d->pause.path[0] = 0;
 	d->pause.since_unix_ns = read_pause_marker(d->pause.path);

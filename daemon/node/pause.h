@@ -23,8 +23,8 @@ void rf_pause_open(struct daemon *daemon, const char *socket);
  */
 int rf_pause_set(struct daemon *daemon, bool paused);
 /*
- * Pause the protocol cores if the marker was present. Call this in the first step of an
- * incarnation.
+ * Pause this node in all areas if the pause marker file existed at startup. Call this just
+ * before the event loop starts.
  */
 void rf_pause_restore(struct daemon *daemon);
 

@@ -93,8 +93,8 @@ void rf_seen_epochs_update(struct rf_seen_epochs *s, uint32_t volume, uint64_t e
 	if (volume >= s->volumes || epoch <= s->epoch[volume])
 		return;
 	/*
-	 * An epoch this high can only come from a corrupt record, and `ringfence repair` must
-	 * be able to lower it.
+	 * An epoch above RF_PR_EPOCH_MAX can only come from a corrupt record. Do not store it,
+	 * because the corrected epoch after `ringfence repair` would then look like a rollback.
 	 */
 	if (epoch > RF_PR_EPOCH_MAX)
 		return;

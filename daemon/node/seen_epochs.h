@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Stores the highest epoch of each volume that this host has seen with an owner. The values are
- * kept outside the quorum disks, so that a newly started daemon can detect a disk that was
- * rolled back to a snapshot (rule FLOOR).
+ * Stores, for each volume, the highest epoch that this host has seen a node win. The values are
+ * stored outside the quorum disks, so that a newly started daemon can detect a quorum disk that
+ * was rolled back to a snapshot (rule FLOOR).
  *
- * The working copy is next to the control socket, on tmpfs, so an update never waits for a
- * disk. A daemon that uses the default socket also keeps a copy in /var/lib/ringfence across
- * reboots. That copy is written at startup, at shutdown and periodically by a helper process,
- * so a power failure loses only the last few seconds.
+ * There are two copies:
+ * - The working copy is next to the control socket, on tmpfs, so an update never waits for a
+ *   disk.
+ * - The persistent copy in /var/lib/ringfence survives a reboot. It exists only if the daemon
+ *   uses the default socket. It is written at startup, at shutdown and periodically by a helper
+ *   process, so a power failure loses only the last few seconds.
  */
 #ifndef RF_DAEMON_NODE_SEEN_EPOCHS_H
 #define RF_DAEMON_NODE_SEEN_EPOCHS_H
@@ -26,17 +28,21 @@ struct rf_seen_epochs {
 	 */
 	uint64_t epoch[RF_VOLUMES_MAX];
 	uint32_t volumes;
-	/* Descriptor of the working copy, or -1 if it could not be opened. */
+	/*
+	 * Descriptor of the epoch file on tmpfs (the working copy), or -1 if it could not be
+	 * opened.
+	 */
 	int fd;
-	/* Path of the working copy next to the control socket. */
+	/* Path of the epoch file on tmpfs (the working copy), next to the control socket. */
 	char runtime_path[RF_SEEN_PATH_BYTES];
-	/* Path of the copy that survives a reboot, or "" if there is none. */
+	/* Path of the epoch file that survives a reboot, or "" if there is none. */
 	char persistent_path[RF_SEEN_PATH_BYTES];
 };
 
 /*
- * Load the epochs from both copies. `err` is empty on success. Otherwise it contains the path
- * and the error of the working copy, and updates are not saved there.
+ * Load the highest known epochs from the file on tmpfs and from the persistent file. `err` is
+ * empty on success. If the file on tmpfs cannot be used, `err` contains its path and the error,
+ * and updates are not saved to that file.
  */
 void rf_seen_epochs_open(struct rf_seen_epochs *seen, const char *socket,
 			 const uint8_t area[RF_UUID_BYTES], uint32_t node, uint32_t volumes,
@@ -48,8 +54,8 @@ void rf_seen_epochs_update(struct rf_seen_epochs *seen, uint32_t volume, uint64_
  */
 int rf_seen_epochs_save(const struct rf_seen_epochs *seen);
 /*
- * Update the persistent copy from a helper process. The helper's memory dates from its fork, so
- * this function first reads the current epochs from the working copy.
+ * Update the persistent epoch file from a helper process. The epochs in the helper's memory
+ * date from its fork, so this function first reads the current epochs from the file on tmpfs.
  */
 void rf_seen_epochs_sync(struct rf_seen_epochs *seen);
 

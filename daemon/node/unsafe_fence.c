@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Setups in which the guarantee of the fence does not hold; see unsafe_fence.h. */
+/*
+ * Tracks setups in which a fence cannot guarantee that stale writes are rejected. See
+ * unsafe_fence.h.
+ */
 #include <stdio.h>
 
 #include "daemon.h"

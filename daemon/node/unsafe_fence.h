@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Setups in which the fence works but its guarantee does not hold.
+ * Tracks setups in which a fence operates but cannot guarantee that stale writes are rejected.
+ * Such a setup is reported as the fault "unsafe-fence".
  *
- * An upgrade must not stop a running service, so in an area of an earlier release such a setup
- * is only reported, as the fault "unsafe-fence". In an area with RF_COMPAT_STRICT the node also
- * does not campaign. A leadership that has already begun continues in both cases.
+ * In a quorum area with RF_COMPAT_STRICT, the node also does not campaign for the volume. In an
+ * area formatted by an earlier version, the fault is only reported, because an upgrade must not
+ * stop a running service. In both cases, a node that is already the leader remains the leader.
  */
 #ifndef RF_DAEMON_NODE_UNSAFE_FENCE_H
 #define RF_DAEMON_NODE_UNSAFE_FENCE_H
@@ -13,24 +14,36 @@
 
 struct volume_state;
 
-/* The check that found the fault. Each check sets and clears only its own entry. */
+/*
+ * Identifies the safety check that found an unsafe fence setup. Each check sets and clears only
+ * its own message.
+ */
 enum rf_unsafe_source {
 	RF_UNSAFE_CONFIG, /* The configuration combines fences in an unsafe way. */
-	RF_UNSAFE_DRIVER, /* The fencer reported RF_FENCE_UNSAFE. */
+	/* The fencer process reported that its fence is unsafe (RF_FENCE_UNSAFE). */
+	RF_UNSAFE_DRIVER,
 	/* The page cache flush found a mounted file system on the device. */
 	RF_UNSAFE_CACHE,
 	RF_UNSAFE_SEPARATE, /* The leader's reservation is not visible from this host. */
-	/* The leader declares another fence. This never prevents a campaign, because the core
-	 * waits for that leader to drain, and a fence can be changed host by host. */
+	/*
+	 * The leader uses a different fence than this node. This node may still campaign,
+	 * because it waits for that leader's writes to drain before it takes over. An
+	 * administrator can therefore change the fence one host at a time.
+	 */
 	RF_UNSAFE_MISMATCH,
 	RF_UNSAFE_SOURCES
 };
 
-/* Store the cause and the remedy that `source` found, or clear them if `text` is empty.
- * Returns true if the entry was set or cleared; the caller then calls
- * rf_volume_update_eligibility(). */
+/*
+ * Store the message (cause and remedy) of the safety check `source`, or clear it if `text` is
+ * empty. Returns true if the message was set or cleared. The caller must then call
+ * rf_volume_update_eligibility().
+ */
 bool rf_unsafe_set(struct volume_state *m, enum rf_unsafe_source source, const char *text);
-/* Return the cause and the remedy of the first fault, or NULL if the setup is safe. */
+/*
+ * Return the message (cause and remedy) of the first failed safety check, or NULL if the fence
+ * setup is safe.
+ */
 const char *rf_unsafe_text(const struct volume_state *m);
 /*
  * Return true if this node's own fence is unsafe, as opposed to only differing from the
