@@ -15,8 +15,9 @@
 #define REPORT_DELAY_MIN_MS 2000u
 #define LEADERLESS_PREFIX "no leader: "
 /*
- * Clients recognize a missing leader in a status row by this prefix, so it must not change.
- * The cause is not sufficient, because some reasons have the same name as a fault.
+ * Do not change this prefix. Clients use it to recognize the fault "no leader" in a status row.
+ * They cannot use the cause field, because some reasons for a missing leader have the same name
+ * as another fault.
  */
 #define LEADERLESS_ROW_PREFIX "nobody leads: "
 
@@ -79,8 +80,10 @@ void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon 
 	rf_leaderless_describe(text, bytes, rf_node_core(m->area_state->node), &context);
 }
 
-/* Return true if one of `faults` is the reason for the missing leader, which then needs no
- * report of its own. */
+/*
+ * Return true if one of the active `faults` is the reason why the volume has no leader. The
+ * missing leader is then not reported as a separate fault.
+ */
 static bool is_wait_explained(enum rf_wait_reason why, uint64_t faults)
 {
 	static const uint64_t explained_by[RF_WAIT_COUNT] = {
@@ -105,7 +108,10 @@ static const struct rf_config_volume *get_volume_config(const struct volume_stat
 	return &d->config.volume[m - d->volume_state];
 }
 
-/* Store a path or address. A path that is too long keeps its end, which identifies it best. */
+/*
+ * Store the device path or network address in a fault report. A path that is too long is
+ * truncated at the front, because its end identifies the device best.
+ */
 static void set_report_device(struct rf_fault_report *r, const char *path)
 {
 	size_t length = strlen(path), capacity = sizeof(r->device) - 1;
@@ -217,7 +223,9 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume
 	const char *text = rf_unsafe_text(m);
 
 	set_report_device(r, get_volume_config(m)->device);
-	/* This message already states the consequence. */
+	/*
+	 * The message for a fence mismatch already states the consequence, so append nothing.
+	 */
 	if (text == m->unsafe[RF_UNSAFE_MISMATCH]) {
 		snprintf(r->text, sizeof(r->text), "%s", text);
 		return;
@@ -238,7 +246,7 @@ static bool is_service_check_failing(const struct volume_state *m)
 	return m->is_service_failing;
 }
 
-/* Append the reason why the failed check has not caused a handover. */
+/* Append the reason why the volume was not handed over although its health check fails. */
 static void describe_failed_check(struct rf_fault_report *r, const struct volume_state *m)
 {
 	size_t n = strlen(r->text);
@@ -248,7 +256,10 @@ static void describe_failed_check(struct rf_fault_report *r, const struct volume
 			 " The volume is not handed over because %s.", m->no_handover_reason);
 }
 
-/* Return the first node after `node` that is joined but has stopped its heartbeat, or 0. */
+/*
+ * Return the next node ID above `node` whose node has joined the cluster but no longer sends
+ * heartbeats, or 0 if there is none.
+ */
 static uint32_t find_silent_node(const struct area_state *p, uint32_t node)
 {
 	struct rf_core_peer peer;
@@ -337,12 +348,15 @@ static void describe_maintenance(struct rf_fault_report *r, const struct volume_
 }
 
 /*
- * A fault has one of the two predicates, or none if the core detects the fault and sets its
- * health flag. `describe` is optional. It receives a report with the cause and the message from
- * the fault table, and can change or complete it.
+ * The functions that detect and describe one fault. A fault is checked either per quorum area
+ * or per volume. Both checks are NULL if the protocol core detects the fault and sets its
+ * health flag.
+ *
+ * `describe` is optional. It receives a report that is filled in from the fault table, and can
+ * change the cause and the message.
  */
 static const struct fault_detector {
-	/* A fault of the area affects all of its volumes. */
+	/* A fault of the quorum area affects all volumes in that area. */
 	bool (*is_active_in_area)(const struct area_state *p);
 	bool (*is_active_on_volume)(const struct volume_state *m);
 	void (*describe)(struct rf_fault_report *r, const struct volume_state *m);
@@ -433,7 +447,10 @@ void rf_faults_format_row_text(char text[RF_CTL_TROUBLE_BYTES], const struct rf_
 		memcpy(text, r->text, RF_CTL_TROUBLE_BYTES);
 }
 
-/* Return true if the node backs off on a volume because its reconcile hook or fence failed. */
+/*
+ * Return true if this node is delaying its next attempt to lead a volume because the reconcile
+ * hook or the fence failed.
+ */
 static bool has_failed_promotion(const struct area_state *p)
 {
 	struct rf_core_wait w;
@@ -459,8 +476,8 @@ uint32_t rf_faults_get_health(const struct area_state *p)
 			faults |= run_volume_detectors(m);
 	rf_core_self(rf_node_core(p->node), &self);
 	/*
-	 * Recompute the flags FENCE and UNSAFE, because the core's copies can be one heartbeat
-	 * old.
+	 * Recompute the health flags FENCE and UNSAFE from the active faults. The values in the
+	 * protocol core can be one heartbeat interval old.
 	 */
 	health = self.health & ~(RF_HEALTH_FENCE | RF_HEALTH_UNSAFE);
 	for (unsigned i = 0; i < RF_FAULT_COUNT; i++)

@@ -26,8 +26,10 @@ struct rf_fault_report {
 	char text[RF_CTL_TROUBLE_BYTES]; /* The message, with the problem and the remedy. */
 };
 
-/* Return the time within which a fault is reported. This is the suspect timeout, but at least
- * two seconds, so that short interruptions are not reported. */
+/*
+ * Return the maximum delay until a fault is reported. The delay equals the suspect timeout. It
+ * is at least two seconds, so that short interruptions are not reported.
+ */
 uint32_t rf_faults_report_delay_ms(const struct area_state *area_state);
 /* Return this node's health flags in an area: RF_HEALTH_* and RF_CTL_HEALTH_*. */
 uint32_t rf_faults_get_health(const struct area_state *area_state);
@@ -43,7 +45,10 @@ uint64_t rf_faults_detect_volume(const struct volume_state *volume, uint64_t are
 /* Describe a fault, which must be active on the volume. */
 void rf_faults_describe(struct rf_fault_report *report, const struct daemon *daemon,
 			uint32_t volume, enum rf_fault fault);
-/* Copy the message of a fault into a status row, in the form that released clients parse. */
+/*
+ * Copy the message of a fault into a status row, in the format that clients of earlier versions
+ * can parse.
+ */
 void rf_faults_format_row_text(char text[RF_CTL_TROUBLE_BYTES],
 			       const struct rf_fault_report *report);
 

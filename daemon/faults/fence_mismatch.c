@@ -7,14 +7,15 @@
 #include "fence_mismatch.h"
 
 /*
- * A missing reservation is reported only after this many fencer replies in a row, because the
- * first reply may describe the device before the leader registered.
+ * Report that the leader's SCSI reservation is not visible only after this many status replies
+ * in a row from the fencer process lack it. The first reply may date from before the leader
+ * registered its key.
  */
 #define MISSES_MAX 3u
 
 /*
- * For each volume, the number of consecutive fencer replies that lacked the reservation of the
- * leader of `epoch`.
+ * For each volume, the number of consecutive status replies from the fencer process that did
+ * not show the reservation of the leader of `epoch`.
  */
 static struct reservation_view {
 	uint64_t epoch;
@@ -65,7 +66,10 @@ void rf_fence_mismatch_check(struct volume_state *m)
 	struct rf_core_volume v;
 
 	rf_volume_core_view(m, &v);
-	/* Keep the last result, because it explains why this node does not take over. */
+	/*
+	 * Without a leader, keep the last mismatch message. It explains why this node does not
+	 * take over the volume.
+	 */
 	if (!v.has_leader)
 		return;
 	if (v.leader_fence.kind && m->fence.id.server != RF_SERVER_SEPARATE)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * A follower compares its fence with the leader's, so that a difference is reported before a
- * failover depends on it (rule SAME_POINT).
+ * Compares the fence configuration of a follower with that of the leader. A difference is then
+ * reported early, and not only when a failover needs the fence (rule SAME_POINT).
  */
 #ifndef RF_DAEMON_FAULTS_FENCE_MISMATCH_H
 #define RF_DAEMON_FAULTS_FENCE_MISMATCH_H

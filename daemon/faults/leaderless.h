@@ -5,7 +5,10 @@
 
 #include "daemon/core/core.h"
 
-/* The information for the message that the protocol core does not have. */
+/*
+ * The facts from outside the protocol core that are needed to explain why a volume has no
+ * leader.
+ */
 struct rf_leaderless_context {
 	uint32_t volume; /* The volume's number in the quorum area. */
 	const char *driver;
@@ -20,8 +23,8 @@ struct rf_leaderless_context {
 };
 
 /*
- * Return the machine-readable name of a reason. Released names never change. The name is "none"
- * if the volume has a leader.
+ * Return the machine-readable name of the reason why a volume has no leader, or "none" if it
+ * has one. Scripts use these names, so they must never change.
  */
 const char *rf_leaderless_reason_name(enum rf_wait_reason why);
 /* Format the reason why the volume has no leader. The text is empty if it has one. */
