@@ -15,7 +15,10 @@
 #include "daemon/node/handover.h"
 #include "failover.h"
 
-/* The timer fires at least this often, to notice when a reload shortens the check interval. */
+/*
+ * The health-check timer fires at least this often, so that a shorter check interval takes
+ * effect soon after a configuration reload.
+ */
 #define RELOAD_NS 1000000000ull
 
 struct leader_health {
@@ -24,9 +27,12 @@ struct leader_health {
 	 * began.
 	 */
 	uint64_t epoch, since_ns;
-	/* leader-command has passed at least once during this leadership. */
+	/*
+	 * The health check `leader-command` has passed at least once since this node became
+	 * leader.
+	 */
 	bool started;
-	/* leader-command has failed often enough to require a handover. */
+	/* The health check `leader-command` has failed often enough to require a handover. */
 	bool failover_due;
 	struct rf_check_results results;
 };
@@ -186,8 +192,8 @@ static void on_recent_handovers_read(struct daemon *d, uint32_t volume, int stat
 }
 
 /*
- * Start reading the handover history from disk, but only if the information in memory already
- * calls for a handover.
+ * If a failed health check calls for a handover, start reading the recent handovers from the
+ * quorum disk. They are needed to enforce the limit handovers-per-hour.
  */
 static void consider_failover(struct daemon *d, uint32_t volume)
 {
@@ -218,7 +224,10 @@ void rf_failover_on_service_check(struct daemon *d, uint32_t volume, uint64_t ep
 	struct leader_health *leader = &d->failover->volume[volume].leader;
 	uint64_t now = rf_loop_clock_ns();
 
-	/* Ignore a result from an earlier leadership, or a check that could not be started. */
+	/*
+	 * Ignore the result if the health check was started during an earlier leadership, or if
+	 * it could not be started at all.
+	 */
 	if (epoch != leader->epoch || (status < 0 && status != -ETIME))
 		return;
 	leader->started |= status == 0;
@@ -251,7 +260,10 @@ static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
 		for (uint32_t i = 0; i < d->config.volumes; i++)
 			if (u->volume[i].leader.epoch && d->config.hooks.leader_command[0])
 				rf_hook_dispatch_health(d, i);
-			/* Clear the fault if a reload has removed leader-command. */
+			/*
+			 * Clear the failed-check fault if a configuration reload has removed
+			 * the key `leader-command`.
+			 */
 			else if (d->volume_state[i].is_service_failing)
 				rf_failover_on_role_change(d, i);
 	}

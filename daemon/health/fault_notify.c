@@ -20,23 +20,32 @@
 static struct rf_timer fault_timer;
 static uint64_t idle_slack_ns;
 static struct {
-	/* The current reason why the volume has no leader. It began at `since_ns`. */
+	/*
+	 * The current reason why the volume has no leader. `since_ns` is the time at which this
+	 * reason began to apply.
+	 */
 	enum rf_wait_reason reason;
 	uint64_t since_ns;
 	/* The volume has had a stable leader at some time since the daemon started. */
 	bool was_led;
 	uint64_t reported;
 	enum rf_wait_reason reported_reason;
-	/* The cause with which each fault was reported, for the matching `recovered` line. */
+	/*
+	 * The cause that was logged when each fault began. The `recovered` log line repeats it
+	 * when the fault clears.
+	 */
 	const char *cause[RF_FAULT_COUNT];
 } fault_state[RF_CONFIG_VOLUMES_MAX];
 
 /*
- * Return how long a wait reason must last before it is reported, or for RF_WAIT_NOTHING, before
- * the fault is cleared. In a normal failover, waiting for the previous leader or for this
- * node's claim can take a full lease. The same time is allowed while hosts start one after
- * another. It also applies after a hook or fence has failed, because each retry briefly looks
- * like a leader.
+ * Return how long a volume must be without a leader for the reason `why` before that is
+ * reported as a fault. For RF_WAIT_NOTHING, return how long it must have a leader before the
+ * fault is cleared.
+ *
+ * More than a full lease is allowed in these cases:
+ * - The node waits for the previous leader or for its own claim, as in a normal failover.
+ * - The volume has not had a leader yet, because the hosts may still be starting.
+ * - A hook or the fence has failed, because the volume briefly has a leader during each retry.
  */
 static uint64_t leaderless_threshold_ns(const struct volume_state *m, uint32_t volume,
 					enum rf_wait_reason why)
@@ -48,14 +57,20 @@ static uint64_t leaderless_threshold_ns(const struct volume_state *m, uint32_t v
 	bool is_retrying = m->leaderless_reason == RF_WAIT_HOOK_FAILS ||
 			   m->leaderless_reason == RF_WAIT_GATE_FAILS;
 
-	/* The missing voters have already been silent for the suspect timeout. */
+	/*
+	 * Report a lost quorum at once, because the missing voters have already been silent for
+	 * the suspect timeout.
+	 */
 	if (why == RF_WAIT_VOTES && fault_state[volume].was_led)
 		return 0;
 	if (why == RF_WAIT_NOTHING && !is_retrying)
 		return 0;
 	if (why == RF_WAIT_NOTHING || slow[why] || !fault_state[volume].was_led)
 		return LEADERLESS_MARGIN_NS + rf_timing_expiry_ns(t);
-	/* Stay below the response timeout, so that the report appears within that time. */
+	/*
+	 * Use 7/8 of the response timeout, so that the fault is reported before that timeout
+	 * has passed.
+	 */
 	return rf_timing_response_timeout_ms(t) * RF_MS_NS / 8 * 7;
 }
 
@@ -72,8 +87,9 @@ static void update_leaderless_state(struct daemon *d, uint32_t volume, uint64_t 
 	}
 	elapsed_ns = now_ns - fault_state[volume].since_ns;
 	/*
-	 * Trust a leader only after twice the response timeout. A leader that crashed before
-	 * this daemon started is suspected within half of that time.
+	 * Count the leader as stable only after twice the response timeout. The leader named on
+	 * disk may have crashed before this daemon started, and detecting that takes up to one
+	 * response timeout.
 	 */
 	if (w.reason == RF_WAIT_NOTHING &&
 	    elapsed_ns > 2 * rf_timing_response_timeout_ms(&m->area_state->area.super.timing) *
@@ -84,7 +100,10 @@ static void update_leaderless_state(struct daemon *d, uint32_t volume, uint64_t 
 		m->leaderless_reason = w.reason;
 	else if (w.reason != m->leaderless_reason &&
 		 !(fault_state[volume].reported & RF_FAULT_BIT(RF_FAULT_LEADERLESS)))
-		/* A different fault explained the missing leader, and that fault is clearing.
+		/*
+		 * The reason for the missing leader has changed, and the old reason was
+		 * reported only through a different fault. Forget the old reason, so that it is
+		 * not reported when that fault clears.
 		 */
 		m->leaderless_reason = RF_WAIT_NOTHING;
 }
@@ -157,7 +176,10 @@ static void on_fault_timer(struct rf_timer *t, uint64_t now_ns)
 	rf_loop_set_timer(d->loop, t, now_ns + FAULT_POLL_NS);
 }
 
-/* Return true if no fault has changed and no reporting threshold is running. */
+/*
+ * Return true if no fault has begun or cleared since the last report, and none is waiting for
+ * its reporting delay to expire.
+ */
 static bool has_nothing_to_report(const struct daemon *d)
 {
 	uint64_t area_faults[RF_AREAS_MAX];
@@ -177,9 +199,9 @@ static bool has_nothing_to_report(const struct daemon *d)
 }
 
 /*
- * Every fault begins with an event, so an idle daemon can let the fault timer fire late to save
- * wakeups. This function runs after each round of events and removes that slack when there is
- * something to report.
+ * Make the fault timer fire on time as soon as there is something to report. An idle daemon
+ * lets this timer fire late to save wakeups. That delays no report, because every fault begins
+ * with an event, and this function runs after each iteration of the event loop.
  */
 static void check_faults_after_round(void *daemon)
 {
@@ -189,8 +211,9 @@ static void check_faults_after_round(void *daemon)
 
 /*
  * Return how late the fault timer may fire while the daemon is idle. The result is 0 if
- * heartbeats wake the daemon often enough anyway. The slack is limited because
- * unicast_fallback.c treats a long gap between polls as a stall of the daemon.
+ * heartbeats wake the daemon often enough anyway. The delay must stay short, because the timer
+ * also polls unicast_fallback.c, which treats a long gap between polls as a stall of the
+ * daemon.
  */
 static uint64_t fault_timer_slack_ns(const struct area_state *p)
 {

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads a volume's history backwards from the current epoch. See handover_history.h. */
+/*
+ * Reads a volume's leadership history from a quorum disk, from the current epoch backwards. See
+ * handover_history.h.
+ */
 #include <errno.h>
 
 #include "daemon/lib/sys/clock.h"
@@ -8,13 +11,19 @@
 #include "handover_history.h"
 
 static struct history_scan {
-	/* Receives the entries that are found. It is NULL if no scan is in progress. */
+	/*
+	 * The list to which the history scan adds the handovers that it finds. It is NULL if no
+	 * scan is in progress.
+	 */
 	struct rf_handover_history *handovers;
 	rf_handover_history_done_fn done;
 	uint64_t epoch;
 	uint32_t left; /* Number of records in the history ring that have not been read yet. */
 	uint32_t disk; /* Index of the quorum disk that the scan reads. */
-	uint32_t busy_disks; /* Bitmap of the disks that have an outstanding read of a scan. */
+	/*
+	 * Bitmap of the quorum disks on which a read of a history record has not completed yet.
+	 */
+	uint32_t busy_disks;
 } history_scans[RF_CONFIG_VOLUMES_MAX];
 
 static void submit_history_read(struct daemon *d, uint32_t volume);
@@ -56,11 +65,17 @@ static bool count_history_entry(struct history_scan *w, const struct volume_stat
 
 	if (rf_history_decode(record, &super->id, m->number,
 			      (uint32_t)(w->epoch % super->history), &h) != RF_RECORD_OK) {
-		/* A corrupt record counts, because it may describe a handover. */
+		/*
+		 * Count a corrupt history record towards the handover limit, because it may
+		 * have described a handover.
+		 */
 		rf_handover_history_add(w->handovers, e);
 		return true;
 	}
-	/* The owner of this epoch never became active, so it wrote no record. */
+	/*
+	 * This epoch has no history record, because the node that won it never became the
+	 * active leader.
+	 */
 	if (h.epoch != w->epoch)
 		return true;
 	if (rf_cause_is_health(h.end_reason) && wall_clock_age_ns(h.end_unix_ns) < RF_HOUR_NS) {

@@ -28,10 +28,10 @@ bool rf_check_results_add(struct rf_check_results *v, const struct rf_hooks_conf
 }
 
 /*
- * Hosts run their checks at different times. If a gateway fails for all hosts, a peer appears
- * healthier until its next check completes. When the gateway recovers, the peer appears
- * healthier until the next local check completes. The difference must therefore last longer
- * than this lag.
+ * A peer must stay healthier than this host for longer than `lag_ns`, because hosts run their
+ * health checks at different times. For example, a shared gateway fails for all hosts, but the
+ * peer appears healthy until its next check. When the gateway recovers, this host appears
+ * unhealthy until its own next check. Neither case should cause a handover.
  */
 bool rf_check_results_are_worse(const struct rf_check_results *v,
 				const struct rf_hooks_config *c, uint64_t peer_unhealthy_ns,

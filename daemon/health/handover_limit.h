@@ -24,22 +24,25 @@ struct rf_check_results {
 	 * Time of the first failure since the check last passed, or 0 if the latest run passed.
 	 */
 	uint64_t failing_since_ns;
-	/* The value of failing_since_ns when the failure threshold was reached, or 0 if the
-	 * threshold is not reached. */
+	/*
+	 * The start of the series of failed checks that reached the configured failure
+	 * threshold, or 0 if the threshold is not reached.
+	 */
 	uint64_t threshold_since_ns;
 };
 
 /*
- * Record one result. Returns true if the check has just failed and has reached the configured
- * number of failures within the window.
+ * Record the result of one health check. Returns true if this check failed and the configured
+ * number of failures within the configured time window is reached.
  */
 bool rf_check_results_add(struct rf_check_results *results,
 			  const struct rf_hooks_config *config, bool passed, uint64_t now_ns);
 /*
- * Return true if the host check passed on a peer for the whole time that it failed on this
- * host. Call this only after rf_check_results_add() has returned true. `peer_unhealthy_ns` is
- * when the peer was last observed to be unhealthy. `propagation_ns` is the maximum time until a
- * peer's result reaches this host.
+ * Return true if the host health check passed on a peer for the whole time that it failed on
+ * this host. Call this only after rf_check_results_add() has returned true.
+ *
+ * `peer_unhealthy_ns` is the last time that the peer was seen to be unhealthy. `propagation_ns`
+ * is the maximum time until a peer's result reaches this host.
  */
 bool rf_check_results_are_worse(const struct rf_check_results *results,
 				const struct rf_hooks_config *config,

@@ -8,17 +8,29 @@
 #include "daemon/lib/log/log.h"
 #include "key_mismatch.h"
 
-/* A mismatch is considered resolved after this time without a rejected datagram. */
+/*
+ * A key mismatch with a node is considered resolved when none of its datagrams has been
+ * rejected for this time.
+ */
 #define MISMATCH_EXPIRY_NS 60000000000ull
-/* Short mismatches are normal during key rotation, because hosts reload one at a time. */
+/*
+ * A key mismatch is reported only after this time. Short mismatches are normal during key
+ * rotation, because hosts reload the key file one at a time.
+ */
 #define REPORT_DELAY_NS 3000000000ull
-/* The log line waits up to this time for the sender's host name to be read from its slot. */
+/*
+ * The log message about a key mismatch is delayed by up to this time, until the sender's host
+ * name has been read from its slot on the quorum disk.
+ */
 #define HOST_NAME_WAIT_NS 15000000000ull
 /* The same kind of mismatch is logged at most once per node within this interval. */
 #define LOG_INTERVAL_NS 600000000000ull
 
 enum mismatch_kind {
-	/* The node also sends valid datagrams, so the rejected ones come from another host. */
+	/*
+	 * Valid datagrams also arrive with this node ID, so the rejected datagrams come from
+	 * another host that uses the same ID.
+	 */
 	MISMATCH_FOREIGN_SENDER,
 	/* Both hosts have a key with this ID, but the keys differ. */
 	MISMATCH_SAME_ID,
@@ -68,8 +80,9 @@ static bool is_peer_heard(const struct area_state *p, uint32_t node)
 }
 
 /*
- * Return the number of nodes whose datagrams this node receives. The count includes this node,
- * as the count in a slot does.
+ * Return the number of nodes whose datagrams this node receives, including this node itself.
+ * Peers count in the same manner for their slots on the quorum disk, so the numbers can be
+ * compared.
  */
 static uint32_t count_heard_nodes(const struct area_state *p)
 {
@@ -121,8 +134,8 @@ static enum mismatch_kind classify_mismatch(const struct area_state *p, uint32_t
 	if (rf_keys_find(p->daemon->keys, s->key_id))
 		return MISMATCH_SAME_ID;
 	/*
-	 * Trust the peer's slot only if it has been seen to change. Otherwise it may be stale
-	 * or belong to a cloned disk.
+	 * Use the peer's slot on the quorum disk only if this node has seen the peer update it.
+	 * An unchanged slot may be stale or belong to a cloned disk.
 	 */
 	return peer.disk_ns && rf_bit_get(peer.hears, p->daemon->config.node - 1)
 		       ? MISMATCH_MISSING_LOCALLY
@@ -257,8 +270,8 @@ bool rf_key_mismatch_is_recent(const struct area_state *p, uint32_t node)
 	if (s->peer_lacks_key_ns)
 		return true;
 	/*
-	 * Ignore rejected datagrams while valid ones arrive from the node, because any host can
-	 * forge a sender ID.
+	 * Ignore rejected datagrams while valid datagrams arrive with the same node ID. The
+	 * sender ID of a rejected datagram is not authenticated, so any host can forge it.
 	 */
 	return s->last_ns && rf_loop_clock_ns() - s->last_ns < MISMATCH_EXPIRY_NS &&
 	       !is_peer_heard(p, node);

@@ -22,11 +22,14 @@ void rf_key_mismatch_on_rejected(struct daemon *d, const struct rf_datagram_info
  */
 void rf_key_mismatch_on_accepted(struct daemon *d, const struct rf_datagram_info *from);
 /*
- * Return true if this node or `node` rejects the other's datagrams, so that missing heartbeats
- * are not a network fault.
+ * Return true if this node and `node` have a key mismatch in either direction. Missing
+ * heartbeats between them then do not indicate a network fault.
  */
 bool rf_key_mismatch_is_recent(const struct area_state *p, uint32_t node);
-/* Send one KEY row for each key of this host, then one for each node with a key mismatch. */
+/*
+ * Send a control client one row for each cluster key of this host, then one row for each node
+ * with a key mismatch.
+ */
 void rf_key_mismatch_send_rows(void *daemon, rf_control_row_fn row, void *client);
 
 #endif

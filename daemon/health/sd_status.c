@@ -19,8 +19,8 @@
 
 #define STATUS_INTERVAL_NS 1000000000ull
 /*
- * The start timeout is extended by the known wait plus this margin, which covers the time until
- * the next notification.
+ * While the node joins, systemd's start timeout is extended by the remaining join time plus
+ * this margin. The margin covers the time until the next notification to systemd.
  */
 #define START_MARGIN_MS 15000ull
 
@@ -99,8 +99,8 @@ static void append_volume_statuses(struct status_text *w, struct daemon *d)
 }
 
 /*
- * Append what an area that has not joined is waiting for. Returns the known remaining wait in
- * milliseconds, or 0.
+ * Append to the systemd status why this node has not yet joined a quorum area. Returns the
+ * remaining wait in milliseconds, or 0 if it is unknown.
  */
 static uint64_t append_join_status(struct status_text *w, struct daemon *d,
 				   const struct area_state *p)

@@ -11,25 +11,39 @@
 #include "key_mismatch.h"
 #include "unicast_fallback.h"
 
-/* A peer that receives nothing for this long is not just starting or briefly stalled. */
+/*
+ * Multicast counts as broken if a peer receives nothing from this node for this time. A shorter
+ * gap may only mean that the peer is starting or briefly stalled.
+ */
 #define LOSS_THRESHOLD_NS 3000000000ull
 #define REAPPLY_NS 16000000000ull
-/* Multicast alone is retried after this time. The time doubles after each failed retry, until
- * it reaches MULTICAST_RETRY_MAX_NS. */
+/*
+ * After this time on unicast, the node tests whether multicast works again. The time doubles
+ * after each failed test, up to MULTICAST_RETRY_MAX_NS.
+ */
 #define MULTICAST_RETRY_NS 10000000000ull
 #define MULTICAST_RETRY_MAX_NS 600000000000ull
 
 static struct fallback_peer {
 	/* Source address of the peer's last datagram. The family is 0 if none has arrived. */
 	union rf_net_addr address;
-	/* The state of the peer's slot at the previous poll. */
+	/*
+	 * The incarnation and sequence number in the peer's slot on the quorum disk at the
+	 * previous poll, and the time at which the slot last changed.
+	 */
 	uint64_t incarnation, seq, slot_changed_ns;
-	/* The peer has received from this node, and neither has restarted or stalled since. */
+	/*
+	 * The peer has received datagrams from this node, and neither daemon has restarted or
+	 * stalled since then.
+	 */
 	bool is_stable;
 	/* Time since which the peer reports that it receives nothing from this node, or 0. */
 	uint64_t not_receiving_ns;
 	bool unicast, reported;
-	/* End of the unicast period, or of the multicast trial that follows it. */
+	/*
+	 * While unicast is in use, the time at which multicast is tested again. During that
+	 * test, the time at which the test ends.
+	 */
 	uint64_t until_ns;
 	uint64_t backoff_ns;
 } fallback_peers[RF_AREAS_MAX][RF_NODES_MAX + 1];
@@ -47,8 +61,8 @@ void rf_unicast_fallback_on_datagram(const struct daemon *d, uint32_t area, uint
 }
 
 /*
- * Read from a peer's slot whether the peer is alive and receives the datagrams of this node,
- * and update its state.
+ * Update the fallback state of a peer from its slot on the quorum disk. The slot shows whether
+ * the peer is alive and receives the datagrams of this node.
  */
 static void update_peer_reception(const struct area_state *p, uint32_t node,
 				  uint64_t poll_gap_ns, uint64_t now_ns)
@@ -80,8 +94,9 @@ static void update_peer_reception(const struct area_state *p, uint32_t node,
 }
 
 /*
- * Return the delay between a loss of datagrams and the peer's report of it. The peer waits for
- * the suspect timeout, and its slot takes two heartbeats to reach this node.
+ * Return how long it takes this node to learn that a peer no longer receives its datagrams. The
+ * peer notices the loss after the suspect timeout and records it in its slot on the quorum
+ * disk. Writing and reading the slot take two heartbeat intervals.
  */
 static uint64_t loss_report_delay_ns(const struct area_state *p)
 {
@@ -139,12 +154,18 @@ static bool update_peer_fallback(const struct area_state *p, uint32_t node, uint
 	}
 	if (q->unicast && q->not_receiving_ns && now_ns - q->not_receiving_ns >= REAPPLY_NS) {
 		q->not_receiving_ns = now_ns;
-		/* A configuration reload may have removed the peer from the unicast list. */
+		/*
+		 * The peer still receives nothing. Apply the unicast list again, because a
+		 * configuration reload may have removed the peer from it.
+		 */
 		return true;
 	}
 	if (q->unicast && now_ns >= q->until_ns) {
 		q->unicast = false;
-		/* The fault clears if the peer keeps receiving multicast until this time. */
+		/*
+		 * Test multicast without unicast. The fault is cleared if the peer still
+		 * receives datagrams at the end of the test.
+		 */
 		q->until_ns = now_ns + loss_report_delay_ns(p) + LOSS_THRESHOLD_NS;
 		return true;
 	}

@@ -2,9 +2,10 @@
 /*
  * Handles a virtual machine that was restored from a snapshot with its memory (sys/vmgen.h).
  *
- * The daemon's memory is then older than its promises on the quorum disks, and later epochs may
- * exist. The daemon therefore writes, sends and grants nothing more, not even to leave the
- * area. It closes all gates and exits, and the service manager starts a new incarnation.
+ * After a restore, the daemon's memory is older than the Paxos promises that it wrote to the
+ * quorum disks, and another node may have become leader. The daemon therefore stops all disk
+ * writes, datagrams and grants of write access, and does not even record that it leaves the
+ * cluster. It closes all gate devices and exits. The service manager then starts a new daemon.
  */
 #include "daemon/lib/sys/vmgen.h"
 #include "daemon/lib/log/log.h"
