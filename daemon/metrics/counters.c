@@ -66,8 +66,8 @@ void rf_metrics_on_decision(struct rf_metrics_volume *v, const struct rf_decisio
 			start_failover_clock(v, now_ns);
 		break;
 	/*
-	 * This node announces itself as leader before it may write, so its own failover time
-	 * runs until ACTIVE.
+	 * If another node is the new leader, stop measuring the failover. If this node is the
+	 * new leader, keep measuring until it may write (RF_DECISION_ACTIVE).
 	 */
 	case RF_DECISION_LEADER:
 		if (decision->node != own_node)
@@ -95,7 +95,8 @@ void rf_metrics_on_leader(struct rf_metrics_volume *v, uint32_t leader, uint64_t
 }
 
 /*
- * A renewal starts one lease length before the deadline that it sets, which gives its duration.
+ * Compute when the lease renewal started, to measure its duration. The new deadline is that
+ * start time plus the lease length.
  */
 void rf_metrics_on_lease(struct rf_metrics_volume *v, uint64_t lease_ns, uint64_t length_ns,
 			 uint64_t now_ns)
@@ -119,7 +120,8 @@ void rf_metrics_on_fence_request(struct rf_metrics_volume *v, uint32_t verb, uin
 	} else if (verb == RF_FENCE_REVOKE) {
 		v->granted = false;
 		/*
-		 * A grant that is confirmed after this revoke must not count as an open gate.
+		 * Forget the pending request for write access. If the fence confirms that
+		 * request after access was revoked, the gate must not be reported as open.
 		 */
 		v->requested_epoch = 0;
 	}

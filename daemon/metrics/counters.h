@@ -24,10 +24,16 @@ enum rf_disk_fault {
 enum rf_hook_result { RF_HOOK_SUCCEEDED, RF_HOOK_FAILED, RF_HOOK_KILLED, RF_HOOK_RESULTS };
 
 #define RF_METRICS_HOOKS_MAX 12u
-/* Fencer verbs start at 1. Index 0 counts gates that closed without a request. */
+/*
+ * The request types (verbs) of the fencer process are numbered from 1. Index 0 is used to count
+ * how often a gate device closed without a request.
+ */
 #define RF_METRICS_VERBS (RF_FENCE_VERB_LAST + 1u)
 #define RF_METRICS_RESULTS (RF_FENCE_BUSY + 1u)
-/* The names of the fencer verbs, as used in metric labels and in the log. */
+/*
+ * The names of the request types (verbs) of the fencer process, as used in metric labels and in
+ * the log.
+ */
 extern const char *const rf_metrics_verbs[RF_METRICS_VERBS];
 extern const char *const rf_metrics_results[RF_METRICS_RESULTS];
 
@@ -47,20 +53,26 @@ struct rf_metrics_volume {
 	uint64_t leader_lost_ns;
 	uint64_t lease_ns; /* The lease deadline at the previous update. */
 	/*
-	 * The epoch and deadline of the last grant request, and the deadline of the last
-	 * confirmed grant.
+	 * The epoch and deadline of the last request to the fence for write access (grant), and
+	 * the deadline of the last such request that the fence confirmed.
 	 */
 	uint64_t requested_epoch, requested_ns, granted_ns;
 	bool granted;
 	uint64_t admitted, refused, refused_by[RF_FENCE_REFUSED_COUNT];
 	uint64_t fence[RF_METRICS_VERBS][RF_METRICS_RESULTS];
-	/* Handovers with the cause "unhealthy" (index 0) and "start-failed" (index 1). */
+	/*
+	 * The number of handovers with the cause "unhealthy" (index 0) and "start-failed"
+	 * (index 1).
+	 */
 	uint64_t health_handovers[2];
 	struct rf_metrics_hook hook[RF_METRICS_HOOKS_MAX];
 };
 
 struct rf_metrics_peer {
-	/* The peer's incarnation, and the time of its last datagram. */
+	/*
+	 * The ID of the peer's current daemon run (incarnation), and the arrival time of its
+	 * last datagram.
+	 */
 	uint64_t incarnation, at_ns;
 	struct rf_histogram gap;
 };
@@ -94,8 +106,8 @@ void rf_metrics_on_fence_request(struct rf_metrics_volume *v, uint32_t verb, uin
 				 uint64_t deadline_ns);
 void rf_metrics_on_fence_reply(struct rf_metrics_volume *v, const struct rf_fence_reply *reply);
 /*
- * Return true if the fence has confirmed a grant that has not been revoked and has not expired.
- * `can` holds the fence's RF_FENCE_CAN_* flags.
+ * Return true if the fence has confirmed write access for this node, and that access has not
+ * been revoked or expired. `can` holds the fence's RF_FENCE_CAN_* flags.
  */
 bool rf_metrics_is_gate_open(const struct rf_metrics_volume *v, uint32_t can, uint64_t now_ns);
 /*

@@ -140,8 +140,9 @@ static void emit_work_metrics(struct metric_writer *t, struct daemon *d, uint32_
 }
 
 /*
- * Send the wait reason and volume_info. The latter identifies the area and the reporting node,
- * because volumes of different clusters can have the same name.
+ * Send the metric for the reason why a volume has no leader, and the metric volume_info.
+ * volume_info identifies the quorum area and the reporting node, because volumes of different
+ * clusters can have the same name.
  */
 static void emit_volume_info(struct metric_writer *t, const struct daemon *d, uint32_t volume)
 {
@@ -158,8 +159,8 @@ static void emit_volume_info(struct metric_writer *t, const struct daemon *d, ui
 }
 
 /*
- * Return the longest end of `path` that fits into `bytes`, including the NUL. The end
- * identifies a device best.
+ * Return the longest suffix of `path` that fits into `bytes`, including the NUL. The end of a
+ * path identifies a device better than its start.
  */
 static const char *path_tail(const char *path, size_t bytes)
 {
