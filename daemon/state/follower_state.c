@@ -11,7 +11,10 @@
 #include "daemon/node/daemon.h"
 #include "leader_state.h"
 
-/* This timeout is below the 900 ms after which the client stops waiting for a reply. */
+/*
+ * The timeout for reading the state from the quorum disks. It must be below 900 ms, after which
+ * the client stops waiting for a reply.
+ */
 #define STATE_READ_TIMEOUT_MS 600u
 
 static uint32_t count_disks(uint32_t disks)
@@ -60,8 +63,9 @@ static void start_state_read(struct area_state *p, uint32_t volume)
 	for (uint32_t d = 0; d < p->area.super.disk_count; d++)
 		submit_state_read(p, d);
 	/*
-	 * Check for immediate failures in the next loop iteration, because the reply must not
-	 * be sent from within the request callback.
+	 * The reads may have failed immediately. Use the timer to check that in the next
+	 * iteration of the event loop, because the reply must not be sent from within the
+	 * request callback.
 	 */
 	rf_loop_set_timer(p->daemon->loop, &l->timer, rf_loop_clock_ns());
 }
@@ -128,7 +132,10 @@ static void on_state_read(void *owner, uint32_t op, uint32_t disk, int status, b
 
 	(void)wrote;
 	(void)len;
-	/* The kernel has completed the read, as opposed to the read having timed out. */
+	/*
+	 * Mark the disk as available only when the kernel has completed the read. After a
+	 * timeout, the read is still in flight.
+	 */
 	if (status != -ETIME || late)
 		l->busy_disks &= ~(1u << disk);
 	if (!l->busy || op != l->read_id || late)

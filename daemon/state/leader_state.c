@@ -23,7 +23,10 @@ int rf_leader_state_open(struct rf_leader_state *k, uint32_t payload_bytes)
 	k->capacity = payload_bytes < RF_BLOB_MAX ? payload_bytes : (uint32_t)RF_BLOB_MAX;
 	k->committed = calloc(1, k->capacity);
 	k->next = calloc(1, k->capacity);
-	/* This buffer must hold any payload on disk, even one above RF_BLOB_MAX. */
+	/*
+	 * This buffer must be large enough for any state payload on the quorum disks, even one
+	 * larger than RF_BLOB_MAX.
+	 */
 	k->disk_payload = calloc(1, payload_bytes);
 	return k->committed && k->next && k->disk_payload ? 0 : -ENOMEM;
 }
@@ -37,7 +40,10 @@ static void decode_committed_state(struct daemon *d, uint32_t volume, uint32_t b
 	if (k->decode_error)
 		memset(&k->blob, 0, sizeof(k->blob));
 	k->needs_hook_update = true;
-	/* If this update of the hook runner fails, it is retried before the next hook runs. */
+	/*
+	 * Send the new state to the process that runs the hooks. If that fails, it is retried
+	 * before the next hook runs.
+	 */
 	rf_leader_state_sync_hooks(d, volume);
 }
 
@@ -168,9 +174,9 @@ static void send_work_rows(const struct rf_blob *b, rf_control_row_fn row, void 
 }
 
 /*
- * Read the state from the quorum disks on a node that is not the leader. Returns
- * RF_CONTROL_PENDING after starting the read, and an exit code when it is called again with the
- * result.
+ * Read the committed state from the quorum disks on a node that is not the leader. This
+ * function is called twice per request. The first call starts the read and returns
+ * RF_CONTROL_PENDING. The second call, after the read has completed, returns an exit code.
  */
 static uint32_t read_state_as_follower(struct daemon *d, uint32_t volume,
 				       char text[RF_CTL_TEXT_BYTES])
@@ -226,7 +232,8 @@ static uint32_t commit_state(struct daemon *d, uint32_t volume, const struct rf_
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 
 	k->next_bytes = (uint32_t)rf_blob_encode(k->next, k->capacity, b);
-	if (!k->next_bytes) /* This cannot happen, because the callers have checked the size. */
+	/* Encoding cannot fail here, because the callers have checked the size of the state. */
+	if (!k->next_bytes)
 		return answer(text, RF_EXIT_BAD_VALUE,
 			      "Internal error: the state does not fit into its record.");
 	k->is_committing = true;
@@ -330,8 +337,9 @@ uint32_t rf_leader_state_change(void *ctx, const struct rf_ctl_request *q, uint3
 }
 
 /*
- * Return the exit code and message for a finished commit. A commit is acknowledged only while
- * the lease is valid, because another node may otherwise already be the leader.
+ * Return the exit code and message for a finished state commit. Success is reported to the
+ * client only if this node's lease is still valid. After the lease has expired, another node
+ * may already be the leader.
  */
 static uint32_t commit_exit_code(struct daemon *d, uint32_t volume, bool committed,
 				 char text[RF_CTL_TEXT_BYTES])

@@ -19,11 +19,15 @@ struct rf_leader_state {
 	/* The committed payload, and the payload that is being committed. */
 	uint8_t *committed, *next;
 	uint32_t capacity, next_bytes;
-	/* The epoch in which `committed` was loaded, or 0 if it has not been loaded. */
+	/*
+	 * The epoch in which this node loaded the committed state from the quorum disks, or 0
+	 * if it has not loaded the state.
+	 */
 	uint64_t epoch;
-	int decode_error;       /* The -errno from decoding `committed`, or 0 on success. */
-	struct rf_blob blob;    /* The decoded form of `committed`. */
-	bool needs_hook_update; /* The hook runner has not received the current state yet. */
+	int decode_error;    /* The -errno from decoding `committed`, or 0 on success. */
+	struct rf_blob blob; /* The decoded form of `committed`. */
+	/* The current state still has to be sent to the process that runs the hooks. */
+	bool needs_hook_update;
 	bool is_committing;
 	char reply_text[24]; /* The reply to send to the client when the commit succeeds. */
 	/*
@@ -36,7 +40,11 @@ struct rf_leader_state {
 	int disk_error; /* The -errno from reading or decoding the state on disk, or 0. */
 	/* The result of the disk read is being sent to the waiting clients. */
 	bool is_replying;
-	bool read_queued; /* A read was requested while the area's reader was busy. */
+	/*
+	 * A client has requested this volume's state, but the read must wait for another read
+	 * in the same quorum area.
+	 */
+	bool read_queued;
 };
 
 /* Reads the committed state from the quorum disks of an area, for one volume at a time. */
@@ -56,13 +64,16 @@ struct rf_state_reader {
  * -ENOMEM.
  */
 int rf_leader_state_open(struct rf_leader_state *state, uint32_t payload_bytes);
-/* Take over the committed state that the core has loaded after this node won `epoch`. */
+/*
+ * Copy the volume's committed state from the protocol core, which loaded it from the quorum
+ * disks after this node won `epoch`.
+ */
 void rf_leader_state_load(struct daemon *daemon, uint32_t volume, uint64_t epoch);
 /* Finish the pending state change with the result from the core, and reply to the client. */
 void rf_leader_state_finish_commit(struct daemon *daemon, uint32_t volume, bool committed);
 /*
- * Send the current state to the hook runner, unless the runner already has it. Returns 0 or
- * -errno.
+ * Send the volume's current state to the process that runs the hooks, unless that process
+ * already has it. Returns 0 or -errno.
  */
 int rf_leader_state_sync_hooks(struct daemon *daemon, uint32_t volume);
 /* Fill in the state size and the work counters of a volume's status row. */
