@@ -13,7 +13,10 @@
 #include "heartbeat_progress.h"
 #include "reopen.h"
 
-/* The number of checks within the shortest suspect timeout of all areas. */
+/*
+ * The disk heartbeat is checked this many times within the shortest suspect timeout of all
+ * quorum areas.
+ */
 #define CHECKS_PER_SUSPECT 4u
 #define DISK_PROBE_NS 1000000000ull
 
@@ -103,8 +106,10 @@ static void on_heartbeat_check_timer(struct rf_timer *t, uint64_t now_ns)
 	check_restart_needed(d, now_ns);
 	stall_check.due_ns = now_ns + stall_check.interval_ns;
 	t->slack_ns = stall_check.interval_ns;
-	/* Schedule the next check for the moment at which a heartbeat would count as stalled,
-	 * so that the report is not a full interval late. */
+	/*
+	 * Schedule the next check for the exact time at which the heartbeat would count as
+	 * stalled. With a fixed interval, the stall could be reported up to one interval late.
+	 */
 	for (uint32_t i = 0; i < d->areas; i++) {
 		const struct rf_heartbeat_progress *progress = d->area_state[i]->heartbeat;
 		uint64_t stall_at_ns = progress->advanced_ns + progress->suspect_ns;

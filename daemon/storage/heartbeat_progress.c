@@ -7,8 +7,9 @@
 #define MS_NS 1000000ull
 
 /*
- * The restart threshold is two leases. An operation on a hung disk times out after one lease,
- * so a hung disk is known before the threshold is reached.
+ * A daemon restart is requested only after the heartbeat has stalled for two lease lengths. A
+ * disk operation times out after one lease length, so a hung disk is identified as the cause
+ * before that.
  */
 void rf_heartbeat_progress_init(struct rf_heartbeat_progress *p, uint32_t disks,
 				uint32_t suspect_ms, uint32_t lease_ms)
@@ -51,8 +52,9 @@ void rf_heartbeat_progress_on_io(struct rf_heartbeat_progress *p, uint32_t disk,
 	if (status == 0)
 		d->last_success_ns = now_ns;
 	/*
-	 * A late completion counts as a failure, because the disk was hung until now. -EBUSY
-	 * and -ECANCELED do not count, because those requests never reached the disk.
+	 * An operation that completes after its timeout counts as a failure, because the disk
+	 * was hung until now. -EBUSY and -ECANCELED do not count, because those requests never
+	 * reached the disk.
 	 */
 	if (late || (status != 0 && status != -EBUSY && status != -ECANCELED))
 		d->last_failure_ns = now_ns;
@@ -83,12 +85,13 @@ bool rf_heartbeat_needs_probe(const struct rf_heartbeat_progress *p, uint32_t di
 }
 
 /*
- * Returns true if the disk is not the cause of a stalled heartbeat. That is the case if no
- * operation on the disk is overdue and none failed recently. It is also the case if the daemon
- * has had no successful operation for a long time although another process can read the disk,
- * which means that the daemon's completions are being lost.
+ * Returns true if the disk is not the cause of a stalled heartbeat. There are two cases:
+ * - No operation on the disk is overdue, and none failed recently.
+ * - None of the daemon's operations has succeeded for a long time, but a helper process can
+ *   read the disk. The daemon is then losing I/O completions.
  *
- * A disk whose reads succeed while its writes hang, as on a full thin pool, is not responsive.
+ * The result is false for a disk whose reads succeed while its writes hang, as on a full thin
+ * pool.
  */
 static bool is_disk_responsive(const struct rf_heartbeat_progress *p,
 			       const struct rf_heartbeat_progress_disk *d, uint64_t now_ns)

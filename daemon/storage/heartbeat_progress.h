@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Tracks whether this node's disk heartbeat advances, which means that a higher sequence number
- * of its slot becomes durable on a majority of the quorum disks.
+ * Tracks whether this node's disk heartbeat advances. It advances when the node has written its
+ * slot with a higher sequence number to a majority of the quorum disks.
  *
  * If the heartbeat stalls, this module decides whether a restart of the daemon would help. A
  * restart does not help while the disks are missing or hung, and repeated restarts would only
@@ -18,15 +18,20 @@
 struct rf_heartbeat_progress {
 	uint64_t suspect_ns, restart_threshold_ns;
 	uint32_t disks;
-	/* The slot's durable sequence number, and the time at which it last increased. */
+	/*
+	 * The highest sequence number that this node has written to its slot on a majority of
+	 * the quorum disks, and the time at which that number last increased.
+	 */
 	uint64_t seq, advanced_ns;
 	struct rf_heartbeat_progress_disk {
 		/* The number of timed-out operations that the kernel has not completed. */
 		uint32_t overdue_ops;
 		uint64_t last_success_ns; /* The time of the last successful operation. */
 		uint64_t last_failure_ns; /* The time of the last failed operation. */
-		/* The time at which a helper process first read the disk during this stall, or
-		 * 0. */
+		/*
+		 * The time at which a helper process first succeeded in reading the disk during
+		 * the current heartbeat stall, or 0.
+		 */
 		uint64_t probe_ok_ns;
 	} disk[RF_DISKS_MAX];
 };

@@ -15,14 +15,16 @@
 #include "reopen.h"
 #include "scrub.h"
 
-#define FAILURES_UNTIL_LOST 3u /* A disk counts as lost after this many consecutive failures. \
-				*/
+#define FAILURES_UNTIL_LOST                                               \
+	3u /* A disk counts as lost after this many consecutive failures. \
+	    */
 #define REOPEN_RETRY_NS 5000000000ull
 #define RECHECK_INTERVAL_NS 15000000000ull
 
 /*
- * The key of a request identifies a configured quorum disk path. The value of the request is
- * the number of the block device that the daemon has open for that path, or 0.
+ * In a request to the helper process, the field `key` identifies a configured quorum disk path.
+ * The field `value` is the device number of the block device that the daemon has open for that
+ * path, or 0.
  */
 #define REQUEST_KEY(area, path) (RF_DISKS_MAX * (area) + (path))
 #define REQUEST_IN_USE 0x1u /* The daemon has the disk open, so the helper only checks it. */
@@ -30,14 +32,17 @@
 #define TEXT_BYTES 400u
 
 struct reopen_reply {
-	/* The result is 0 or a negative errno. With 0, the reply can carry a descriptor. */
+	/*
+	 * The result of the helper's check is 0 or a negative errno. On success, the reply can
+	 * include an open descriptor for the disk.
+	 */
 	int32_t rc;
 	uint32_t disk;
 	uint64_t offset;
 	char text[TEXT_BYTES];
 	/*
-	 * The descriptor refers to the multipath map above the single path that the daemon has
-	 * open.
+	 * The daemon has only a single path of the disk open, and the descriptor in this reply
+	 * refers to the multipath device that contains that path.
 	 */
 	bool is_map;
 	struct rf_single_path single_path;
@@ -52,14 +57,21 @@ struct rf_reopen {
 	/* The number of consecutive failures of each disk, up to FAILURES_UNTIL_LOST. */
 	uint8_t failures[RF_AREAS_MAX][RF_DISKS_MAX];
 	struct disk_error {
-		int32_t rc; /* The negative errno, or 0 if the last check succeeded. */
+		/*
+		 * The negative errno of the last check of this disk path, or 0 if the check
+		 * succeeded.
+		 */
+		int32_t rc;
 		char text[TEXT_BYTES];
 	} error[RF_AREAS_MAX][RF_DISKS_MAX]; /* The last error of each configured path. */
 	/* The time of the next check of the disks that are in use. */
 	uint64_t next_check_ns;
 };
 
-/* The state of the helper: the superblock sequence that it last read from each path. */
+/*
+ * The state of the helper process. For each quorum disk path, it stores the sequence number of
+ * the superblock that it last read.
+ */
 struct superblock_seqs {
 	struct daemon *daemon;
 	uint64_t seq[RF_AREAS_MAX][RF_DISKS_MAX];
@@ -108,9 +120,11 @@ static void check_single_path(const char *name, struct rf_single_path *fault)
 		snprintf(fault->device, sizeof(fault->device), "%s", name);
 }
 
-/* Finds the first quorum disk or data device of an area that bypasses its multipath map. Fences
- * and commands open the configured name, so a quorum disk counts even if the daemon uses its
- * map. */
+/*
+ * Finds the first quorum disk or data device of an area that is configured as a single path of
+ * a multipath device. A quorum disk is reported even if the daemon has switched to the
+ * multipath device, because fences and commands still open the configured path.
+ */
 static void find_single_path(const struct daemon *d, uint32_t area,
 			     struct rf_single_path *fault)
 {
@@ -175,8 +189,9 @@ static bool is_disk_lost(const struct rf_reopen *r, uint32_t area, uint32_t disk
 }
 
 /*
- * Returns true if a configured path could lead to `disk`. That is the path on which the disk
- * was last open or, if it was never open, any path that no other disk uses.
+ * Returns true if the configured device path may refer to quorum disk number `disk`. If the
+ * disk was open before, only its last path qualifies. Otherwise any path qualifies that no
+ * other disk uses.
  */
 static bool path_may_be_disk(const struct rf_area *a, uint32_t path, uint32_t disk)
 {
@@ -257,8 +272,8 @@ void rf_reopen_on_io_result(struct area_state *p, uint32_t disk, int status)
 	if (status == 0)
 		*failures = 0;
 	/*
-	 * A timeout shows a slow disk, not a lost one. Cancelled and busy requests never
-	 * reached the device.
+	 * Do not count a timeout as a failure, because the disk may only be slow. Do not count
+	 * cancelled and busy requests either, because they never reached the device.
 	 */
 	if (status == 0 || status == -ETIME || status == -ECANCELED || status == -EBUSY)
 		return;
@@ -267,10 +282,12 @@ void rf_reopen_on_io_result(struct area_state *p, uint32_t disk, int status)
 }
 
 /*
- * Stops using a disk that has become blank, too small or obsolete. A blank disk has lost its
- * Paxos promises and committed states, so its records would mislead the protocol. A disk that
- * is too small loses writes beyond its end. The disk is dropped only if the other disks form a
- * majority. Otherwise the error is only logged.
+ * Stops using a quorum disk that has become blank, too small or obsolete. A blank disk has lost
+ * its Paxos promises and committed states, so reading it would give the protocol false
+ * information. A disk that is too small loses writes beyond its end.
+ *
+ * The disk is dropped only if the other disks form a majority. Otherwise the error is only
+ * logged.
  */
 static void drop_invalid_disk(struct rf_reopen *r, uint32_t area, uint32_t disk)
 {
@@ -329,8 +346,9 @@ static void on_open_reply(void *ctx, const struct rf_helper_request *q, int fd[R
 		return;
 	if (!(is_disk_lost(r, p->index, f->disk) || (f->is_map && f->disk == used)) ||
 	    rf_disks_replace(p->disks, f->disk, *fd, f->offset) != 0)
-		return; /* The disk has recovered by itself, or too many requests are stuck and
-			   a later probe retries. */
+		return; /* Either the disk works again without reopening, or it has too many
+			   hung requests to replace its descriptor now. A later check retries
+			   the replacement. */
 	*fd = -1;
 	rf_log(RF_LOG_INFO, "quorum disk %u reopened: %s%s", f->disk, p->area.disks.disk[path],
 	       f->is_map ? ", through its multipath map" : "");

@@ -37,8 +37,8 @@ void rf_reopen_on_io_result(struct area_state *area_state, uint32_t disk, int st
  */
 const char *rf_reopen_disk_error(const struct area_state *area_state, uint32_t path);
 /*
- * Asks the helper to read the disks that hang during a heartbeat stall. The results go to
- * rf_heartbeat_progress_on_probe().
+ * Asks the helper process to test-read each quorum disk on which the daemon's I/O hangs while
+ * the heartbeat is stalled. The results are passed to rf_heartbeat_progress_on_probe().
  */
 void rf_reopen_probe_hung_disks(struct area_state *area_state);
 void rf_reopen_stop(struct daemon *daemon);

@@ -34,8 +34,8 @@ const char *rf_scrub_device_path(const struct area_state *p, uint32_t disk)
 }
 
 /*
- * Returns true for superblocks and volume descriptors, which have no regular writer while nodes
- * are running.
+ * Returns true for superblocks and volume descriptors. No node rewrites these records in normal
+ * operation.
  */
 static bool is_constant_record(const struct record *r)
 {
@@ -158,8 +158,9 @@ static void on_repair_written(void *owner, uint32_t op, uint32_t disk, int statu
 }
 
 /*
- * Rewrites a superblock or volume descriptor from the cached copy. The write covers the whole
- * stride, because a device cannot update part of an unreadable physical sector.
+ * Rewrites a superblock or volume descriptor from the cached copy. The write includes the
+ * padding up to the next record (the stride), because a device cannot update part of an
+ * unreadable physical sector.
  */
 static void rewrite_constant_record(struct area_state *p, const struct rf_scrub_finding *f)
 {
@@ -264,8 +265,8 @@ static void on_scrub_read(void *owner, uint32_t op, uint32_t disk, int status, b
 	if (status != -ETIME || late)
 		s->busy_disks &= (uint8_t) ~(1u << disk);
 	/*
-	 * An unreachable disk reveals nothing about its records. Only EIO on a read of a single
-	 * record marks that record as unreadable.
+	 * A read error may only mean that the disk is unreachable. A record is therefore marked
+	 * as unreadable only if a read of that single record fails with EIO.
 	 */
 	if (op != s->read_id || late || (status && (status != -EIO || s->count > 1)))
 		return;
@@ -282,8 +283,8 @@ static void on_scrub_read(void *owner, uint32_t op, uint32_t disk, int status, b
 static uint64_t record_read_bytes(const struct rf_super *super, const struct record *r)
 {
 	/*
-	 * If a state half is larger than one read, only its record is checked, without the
-	 * payload.
+	 * A volume's state is stored in two alternating copies (halves). If a copy is too large
+	 * for one scrub read, only its header record is checked, without the payload.
 	 */
 	return r->capacity_bytes <= rf_geo_region_bytes(super) ? r->capacity_bytes
 							       : super->id.stride_bytes;
@@ -340,9 +341,9 @@ static void scrub_next_range(struct area_state *p)
 }
 
 /*
- * Reads the record of one finding again. For a corrupt superblock or volume descriptor, every
- * second read fetches the backup superblock or the start of the area instead. That read shows
- * whether the disk still belongs to this area and may be repaired.
+ * Reads a record again that the scrub found corrupt. For a superblock or volume descriptor,
+ * every second read fetches the backup superblock or the start of the quorum area instead. That
+ * read shows whether the disk still belongs to this area and may be repaired.
  */
 static void recheck_finding(struct area_state *p)
 {
@@ -361,7 +362,8 @@ static void recheck_finding(struct area_state *p)
 }
 
 /*
- * Returns true if a finding still needs confirmation, or if this node may be able to repair it.
+ * Returns true if a record that the scrub found corrupt must be read again to confirm the
+ * corruption, or if this node may be able to repair the record.
  */
 static bool needs_fast_scrub(const struct rf_scrub *s)
 {
@@ -392,10 +394,7 @@ static void on_scrub_timer(struct rf_timer *t, uint64_t now_ns)
 					    : heartbeat_interval_ns(p)));
 }
 
-/*
- * The findings are discarded because the next device at this disk index will be a different
- * one.
- */
+/* Forget the corrupt records of this disk, because a different device will take its place. */
 void rf_scrub_forget_disk(struct area_state *p, uint32_t disk)
 {
 	struct rf_scrub *s = p->scrub;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reads all records on the quorum disks in the background, with a few reads per minute, so that
- * a corrupt record is found before it is needed. Each finding is logged once and appears in the
- * status until the record is valid again.
+ * a corrupt record is found before it is needed. Each corrupt record (a finding) is logged once
+ * and appears in the status until it is valid again. Each node scrubs independently.
  *
- * Each node scrubs independently. The scrub does not rewrite a record that has a regular
- * writer, because that writer repairs it. Superblocks and volume descriptors have no writer
- * while nodes run. Their content is constant, so any node may restore them from a cached copy,
- * and concurrent repairs write the same bytes.
+ * The scrub does not repair records that nodes write in normal operation, because the next such
+ * write repairs them. It repairs only superblocks and volume descriptors. Their content is
+ * constant, so any node may restore them from a cached copy, and concurrent repairs write the
+ * same bytes.
  */
 #ifndef RF_DAEMON_STORAGE_SCRUB_H
 #define RF_DAEMON_STORAGE_SCRUB_H
@@ -22,7 +22,10 @@
 
 struct area_state;
 
-/* The scrub pauses at this number of findings until some of the records are valid again. */
+/*
+ * The scrub pauses when it has found this many corrupt records, until some of them are valid
+ * again.
+ */
 #define RF_SCRUB_FINDINGS_MAX 64u
 
 struct rf_scrub_finding {
@@ -31,7 +34,10 @@ struct rf_scrub_finding {
 	struct record record;
 	/* bad_reads counts the consecutive reads that found the record corrupt. */
 	uint8_t disk, bad_reads;
-	/* The number of rechecks, which selects the next read in recheck_finding(). */
+	/*
+	 * How often this record has been read again. recheck_finding() uses the count to
+	 * alternate between this record and a record that identifies the disk.
+	 */
 	uint8_t recheck_step;
 	/* The result of the check, as an enum rf_record_verdict or RF_SCRUB_* value. */
 	uint8_t verdict;
@@ -43,15 +49,16 @@ struct rf_scrub_finding {
 struct rf_scrub {
 	struct rf_timer timer;
 	uint64_t next; /* The number of the next record to scrub. */
-	/* The first pass is complete, so the scrub runs at its slow rate. */
+	/* The scrub has read every record once, and continues at its slow rate. */
 	bool first_pass_done;
 	/* The ID that distinguishes the current read from earlier reads. */
 	uint32_t read_id;
-	uint32_t recheck;   /* A counter that selects the next finding to recheck. */
+	/* A counter that selects which corrupt record is read again next. */
+	uint32_t recheck;
 	uint8_t busy_disks; /* The mask of disks on which a scrub read is still in flight. */
 	/* The first record and the number of records in the current read. */
 	uint64_t from, count;
-	uint32_t bytes; /* The length of the current read. */
+	uint32_t bytes; /* The length of the current scrub read in bytes. */
 	uint32_t findings;
 	struct rf_scrub_finding finding[RF_SCRUB_FINDINGS_MAX];
 	/*
@@ -65,15 +72,15 @@ struct rf_scrub {
 /* Allocates the scrub's buffers for an area. Returns 0 or -ENOMEM. */
 int rf_scrub_open(struct area_state *area_state);
 /*
- * Starts a new pass, which reads once per heartbeat until all records have been checked. The
- * daemon calls this at startup and after it reopens a disk.
+ * Starts a new scrub of all records, with one read per heartbeat interval. The daemon calls
+ * this at startup and after it reopens a disk.
  */
 void rf_scrub_restart(struct area_state *area_state);
-/* Discards the findings for a disk that the daemon has stopped using. */
+/* Forgets the corrupt records of a disk that the daemon has stopped using. */
 void rf_scrub_forget_disk(struct area_state *area_state, uint32_t disk);
 /* Returns the number of confirmed corrupt records on a disk. */
 uint32_t rf_scrub_damaged_count(const struct area_state *area_state, uint32_t disk);
-/* Writes a message that describes a finding and its remedy. */
+/* Writes a message that describes a corrupt record and its remedy. */
 void rf_scrub_describe(const struct rf_scrub_finding *finding, char *text, size_t bytes);
 /* Returns true if enough consecutive reads have found the record corrupt. */
 bool rf_scrub_is_confirmed(const struct rf_scrub_finding *finding);

@@ -38,7 +38,10 @@ struct startup_wait {
 	struct rf_helper_client client;
 	struct rf_helper_slot slot;
 	struct probe_reply answer;
-	bool is_done; /* The areas can be opened, or the error is permanent. */
+	/*
+	 * The wait is over, because the quorum disks are available or the error is permanent.
+	 */
+	bool is_done;
 	char reason[400];
 };
 
@@ -63,7 +66,11 @@ static void serve_probe_requests(void *daemon, int socket)
 {
 	struct probe_reply reply;
 
-	rf_log_open("", RF_LOG_ERR); /* Only the daemon logs missing disks. */
+	/*
+	 * Log only errors in the helper process, because the daemon already logs the missing
+	 * disks.
+	 */
+	rf_log_open("", RF_LOG_ERR);
 	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
 						   .ctx = daemon,
 						   .reply = &reply,
@@ -72,8 +79,9 @@ static void serve_probe_requests(void *daemon, int socket)
 }
 
 /*
- * Runs the probe helper with its output redirected to /dev/null. Otherwise a hung helper would
- * keep a pipe open, and a program that reads the daemon's output would never see end of file.
+ * Runs the helper process that probes the quorum disks, with its output redirected to
+ * /dev/null. If the daemon's output is a pipe, a hung helper would otherwise keep the pipe
+ * open, and its reader would never see end of file.
  */
 static void silent_probe_helper_main(void *daemon, int socket)
 {
@@ -98,21 +106,30 @@ static void init_probe_client(struct startup_wait *w, const struct rf_helper_ops
 					      .slots = 1};
 }
 
-/* Starts a helper and its first probe, unless a helper is running. */
+/*
+ * Starts the helper process and requests a first probe of the quorum disks. Does nothing if the
+ * helper is already running.
+ */
 static void start_probing(struct startup_wait *w, void (*serve)(void *daemon, int socket))
 {
 	if (rf_helper_client_start(&w->client, "ringfence-look", serve, w->daemon) == 0)
 		rf_helper_client_submit(&w->client, (struct rf_helper_request){0}, 0);
 }
 
-/* Callers detect the exit of the helper from the state of the client. */
+/*
+ * This callback does nothing, because the code that waits for a probe checks by itself whether
+ * the helper process has exited.
+ */
 static void ignore_probe_exit(void *ctx, bool had_pending)
 {
 	(void)ctx;
 	(void)had_pending;
 }
 
-/* The caller reads the result from the reply buffer. */
+/*
+ * This callback does nothing, because the code that waits for a probe reads the result directly
+ * from the reply buffer.
+ */
 static void ignore_probe_reply(void *ctx, const struct rf_helper_request *q,
 			       int fd[RF_HELPER_FDS])
 {
@@ -293,8 +310,9 @@ static int reject_reload(void *ctx)
 }
 
 /*
- * Opens the control socket with handlers for the waiting state. Handlers for requests that
- * require a leader are omitted, because those requests are rejected earlier.
+ * Opens the control socket for the time in which the daemon waits for its quorum disks.
+ * Requests that only a leader can serve need no handlers, because the server rejects them on a
+ * node that is not the leader.
  */
 static int open_startup_control(struct startup_wait *w, const char *socket)
 {
@@ -401,8 +419,9 @@ int rf_storage_wait(struct daemon *d, const char *socket, const char *why)
 		return code;
 	set_wait_reason(&w, why);
 	/*
-	 * Report readiness, because a unit that is ordered after ringfenced may be the one that
-	 * provides the storage.
+	 * Report readiness to systemd although the quorum disks are missing. The unit that
+	 * provides the storage may be ordered after ringfenced, and would otherwise never
+	 * start.
 	 */
 	rf_sd_notify_ready();
 	run_wait_loop(&w);

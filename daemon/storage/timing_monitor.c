@@ -13,7 +13,10 @@
 #include "heartbeat_progress.h"
 #include "timing_monitor.h"
 
-/* The warning is cleared after this many consecutive good checks. */
+/*
+ * The warning that the quorum disks are too slow is cleared after this many consecutive checks
+ * with acceptable latency.
+ */
 #define CHECKS_TO_RECOVER 12u
 
 void rf_timing_monitor_on_io(struct area_state *p)

@@ -12,8 +12,12 @@
 struct area_state;
 
 struct rf_timing_monitor {
-	uint32_t worst_us;    /* The highest latency since the last check. */
-	uint32_t good_checks; /* The number of consecutive checks that passed. */
+	/*
+	 * The highest latency of a quorum disk operation since the timings were last checked.
+	 */
+	uint32_t worst_us;
+	/* The number of consecutive checks in which the disk latency was acceptable. */
+	uint32_t good_checks;
 };
 
 /* Updates the heartbeat progress after an operation on a quorum disk has completed. */

@@ -28,7 +28,8 @@ struct rf_volume_wait {
 	struct daemon *daemon;
 	struct rf_helper_client client;
 	struct device_check_reply reply;
-	struct rf_helper_slot slot[]; /* There is one request slot for each volume. */
+	/* Each volume has one entry for its pending request to the helper process. */
+	struct rf_helper_slot slot[];
 };
 
 static int check_volume_devices(const struct daemon *d, uint32_t volume, char text[TEXT_BYTES],
