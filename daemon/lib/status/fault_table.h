@@ -31,14 +31,18 @@ struct rf_fault_type {
 	enum rf_fault_level level;
 	enum rf_fault_check check;
 	uint32_t health_flag; /* The health flag that is set while the fault is active, or 0. */
-	const char *message;  /* The log message, or NULL if the detector composes it. */
+	/* The log message, or NULL if the fault's `describe` function in faults.c builds it. */
+	const char *message;
 };
 
 extern const struct rf_fault_type rf_fault_types[RF_FAULT_COUNT];
 extern const char *const rf_fault_variant_causes[RF_FAULT_VARIANT_COUNT];
 
-/* Return the FAULT row with this cause, or NULL. A daemon can also report a variant, a reason
- * for a missing leader, or a fault of a later release. */
+/*
+ * Return the fault whose name is `cause`, or NULL if there is none. NULL is not an error,
+ * because a daemon can also report a fault variant, a reason for a missing leader, or a fault
+ * that was added in a later version.
+ */
 const struct rf_fault_type *rf_fault_find_type(const char *cause);
 /* Return the name of a single health flag, or NULL if the flag is not defined. */
 const char *rf_health_flag_name(uint32_t flag);

@@ -27,9 +27,15 @@ enum rf_status_object {
 
 enum rf_status_type {
 	RF_STATUS_TYPE_INT,
-	/* An unsigned 64-bit number, which is also printed as the string KEY_str. */
+	/*
+	 * An unsigned 64-bit number. The JSON also contains it as a string, under the key name
+	 * plus "_str".
+	 */
 	RF_STATUS_TYPE_U64,
-	/* An incarnation, which is also printed as the strings KEY_str and KEY_hex. */
+	/*
+	 * The 64-bit ID of one daemon run (incarnation). The JSON also contains it as a decimal
+	 * and a hexadecimal string, under the key name plus "_str" and "_hex".
+	 */
 	RF_STATUS_TYPE_INCARNATION,
 	RF_STATUS_TYPE_BOOL,
 	RF_STATUS_TYPE_TEXT,
@@ -40,7 +46,10 @@ enum rf_status_type {
 	RF_STATUS_TYPE_SCHEMA, /* The schema version, which out_doc() adds to every document. */
 };
 
-/* Return true if a VALUE row of the control socket can carry this type. */
+/*
+ * Return true if the daemon can send a value of this type by name over the control socket
+ * (struct rf_ctl_value).
+ */
 static inline bool rf_status_type_is_sendable(enum rf_status_type type)
 {
 	return type <= RF_STATUS_TYPE_TEXT;
@@ -65,7 +74,10 @@ struct rf_status_value {
 #define RF_STATUS_MEMBER_LIST number
 #define RF_STATUS_MEMBER_SCHEMA number
 
-/* Return rf_ctl_value.row_kind for an object, or 0 if the object cannot have core values. */
+/*
+ * Return the rf_ctl_value.row_kind for a kind of JSON object, or 0 if the daemon sends no named
+ * values (CORE_KEY) for such objects.
+ */
 static inline uint32_t rf_status_row_kind(enum rf_status_object object)
 {
 	return object == RF_STATUS_AREAS     ? RF_CTL_ROW_AREA
@@ -80,7 +92,10 @@ static inline bool rf_status_has_lease(enum rf_role role)
 	return role >= RF_ROLE_LOADING && role <= RF_ROLE_ACTIVE;
 }
 
-/* Evaluate the columns of a table row. `value` is evaluated only if `condition` is true. */
+/*
+ * Evaluate the `condition` and `value` expressions of one row of status_keys.def. `value` is
+ * evaluated only if `condition` is true.
+ */
 #define RF_STATUS_VALUE(name, type, value, condition)                               \
 	((condition) ? (struct rf_status_value){.key = (name),                      \
 						.is_known = true,                   \
