@@ -25,8 +25,8 @@ int rf_journal_open(const char *path)
 {
 	struct sockaddr_un to = {.sun_family = AF_UNIX};
 	/*
-	 * The send timeout prevents a hung journal from blocking synchronous writers
-	 * indefinitely.
+	 * Set a send timeout, so that a synchronous log write cannot block indefinitely if
+	 * journald hangs.
 	 */
 	struct timeval limit = {.tv_sec = 1};
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0), rc = 0;

@@ -39,21 +39,23 @@ static struct {
 	void *arg;
 	bool writing;
 	/*
-	 * Write and read positions in the ring. They only increase, and head - tail bytes are
-	 * in use.
+	 * Write position (head) and read position (tail) in the ring buffer. Both only
+	 * increase, so head - tail is the number of buffered bytes.
 	 */
 	size_t head, tail;
-	size_t chunk_bytes; /* Number of ring bytes that the current write covers. */
-	bool is_failing;    /* The last write failed. */
-	uint64_t lost;      /* Total number of dropped lines. */
+	/* Number of bytes of the ring buffer that are being written to the log. */
+	size_t chunk_bytes;
+	bool is_failing; /* The last write to the log failed. */
+	uint64_t lost;   /* Total number of dropped lines. */
 	/* Number of dropped lines that a "lines lost" notice has already reported. */
 	uint64_t reported;
 	/*
-	 * The count in the "lines lost" notice that is in the ring, or 0 if the ring has no
-	 * notice.
+	 * The number of dropped lines that the buffered "lines lost" notice reports, or 0 if
+	 * the ring buffer contains no such notice.
 	 */
 	uint64_t notice_lines;
-	size_t notice_end; /* Ring position of the end of that notice. */
+	/* Position in the ring buffer at which the "lines lost" notice ends. */
+	size_t notice_end;
 	char *ring;
 	size_t capacity;                   /* Size of the ring in bytes, a power of two. */
 	char entry[4 * RF_LOG_LINE_BYTES]; /* The journal entry that is being sent. */
@@ -148,8 +150,8 @@ void rf_log_redirect(int fd, enum rf_log_level level)
 	if (fd < 0)
 		fd = open_default_output(&logger.format);
 	/*
-	 * An asynchronous write may still use the current descriptor number, so dup3() below
-	 * keeps that number valid and points it to the new destination.
+	 * Keep the number of the log descriptor, because an asynchronous write may still use
+	 * it. dup3() below points that number to the new destination.
 	 */
 	if (logger.fd <= STDERR_FILENO) {
 		logger.fd = fd;
@@ -322,14 +324,18 @@ static void handle_write_error(void)
 	logger.lost += count_ring_lines(logger.tail, logger.chunk_bytes);
 	if (!ring_consume(logger.chunk_bytes))
 		return;
-	/* The "lines lost" notice is repeated later, so it does not count as lost. */
+	/*
+	 * Do not count the dropped "lines lost" notice as a lost line, because it is logged
+	 * again later.
+	 */
 	logger.lost--;
 	logger.notice_lines = 0;
 }
 
 /*
- * Wait until the log is writable. After a failed write, this function does not wait, so a
- * stalled reader delays the process only once. Returns false on timeout.
+ * Wait until the log descriptor is writable. Returns false on timeout. The function does not
+ * wait if the previous write failed, so a log reader that has stalled delays this process only
+ * once.
  */
 static bool wait_until_writable(void)
 {
@@ -436,8 +442,9 @@ static void queue_log_line(enum rf_log_level level, const char *text, size_t len
 }
 
 /*
- * Logs the number of lost lines. The notice waits until a write has succeeded again. Otherwise
- * each failed notice would cause the next one, and the event loop would spin.
+ * Logs the number of dropped lines, but only after a write to the log has succeeded again.
+ * Otherwise the failure to write this notice would trigger another notice, and the event loop
+ * would spin.
  */
 static void report_lost_lines(void)
 {
