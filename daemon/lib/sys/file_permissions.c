@@ -14,8 +14,8 @@
 #include "file_permissions.h"
 
 /*
- * The trusted user is the one that started the daemon. Hooks can run as the user in [hooks],
- * but files of that user are not trusted.
+ * Besides root, only the user that started the daemon is a trusted file owner. The user that
+ * the [hooks] section sets for running hooks is not trusted.
  */
 static uid_t startup_uid;
 

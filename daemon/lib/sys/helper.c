@@ -88,7 +88,9 @@ ssize_t rf_packet_try_receive(int socket, void *packet, size_t bytes, int *fd, u
 {
 	union fd_control_message c = {.buffer = {0}};
 	struct iovec iov = {packet, bytes};
-	/* CMSG_SPACE() rounds up, which would let the kernel pass more than `fds` descriptors.
+	/*
+	 * Use the exact length for the control buffer. CMSG_SPACE() rounds up, which would let
+	 * the kernel pass more than `fds` descriptors.
 	 */
 	struct msghdr m = {.msg_iov = &iov,
 			   .msg_iovlen = 1,
@@ -111,7 +113,8 @@ bool rf_packet_receive(int socket, void *packet, size_t bytes)
 
 static void clear_reply(struct rf_helper_server *s)
 {
-	explicit_bzero(s->reply, s->reply_bytes); /* A reply may contain keys. */
+	/* Erase the reply buffer securely, because it may contain cluster keys. */
+	explicit_bzero(s->reply, s->reply_bytes);
 	for (unsigned i = 0; i < RF_HELPER_FDS; i++)
 		s->fd[i] = -1;
 }

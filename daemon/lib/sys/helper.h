@@ -14,8 +14,11 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Returns the path of a ringfence program beside the running one (in a build tree) or in
- * libexec, or else the bare name. The result is valid until the next call. */
+/*
+ * Returns the path of a ringfence program. The function searches the directory of the running
+ * program (for a build tree) and libexec, and returns only the name if the program is in
+ * neither. The result is valid until the next call.
+ */
 const char *rf_helper_path(const char *name);
 
 struct rf_helper {
@@ -43,7 +46,7 @@ ssize_t rf_packet_try_receive(int socket, void *packet, size_t bytes, int *fd, u
 bool rf_packet_receive(int socket, void *packet, size_t bytes);
 
 struct rf_helper_request {
-	/* The key identifies the object of the request, such as a volume index. */
+	/* Identifies the object that the request concerns, for example by a volume index. */
 	uint32_t key;
 	/* Each helper defines the meaning of `flags` and `value`. */
 	uint32_t flags;
@@ -51,7 +54,10 @@ struct rf_helper_request {
 };
 
 struct rf_helper_server {
-	/* The caller sets the members from `socket` to `after_reply`. */
+	/*
+	 * The state of a helper process's request loop. Set the members from `socket` to
+	 * `after_reply` before calling rf_helper_serve().
+	 */
 	int socket;
 	void *ctx;
 	void *reply; /* The reply buffer is zeroed before each request and after each packet. */
@@ -59,19 +65,25 @@ struct rf_helper_server {
 	/* Handles a request by filling in `reply` and, from index 0, `fd`. */
 	void (*handle)(struct rf_helper_server *server,
 		       const struct rf_helper_request *request);
-	/* This optional callback does work that must not delay the reply. */
+	/*
+	 * This optional callback runs after the reply has been sent, for slow work that must
+	 * not delay the reply.
+	 */
 	void (*after_reply)(void *ctx, const struct rf_helper_request *request);
 
 	/*
 	 * These descriptors are sent with the reply and then closed. -1 marks an unused entry.
 	 */
 	int fd[RF_HELPER_FDS];
-	bool has_failed; /* A reply could not be sent. */
+	bool has_failed; /* The helper process failed to send a reply to the daemon. */
 };
 
 /* Answers requests in order, until the daemon closes the socket or a reply cannot be sent. */
 void rf_helper_serve(struct rf_helper_server *server);
-/* Sends the reply buffer now. A handler calls this for each part of a reply except the last. */
+/*
+ * Sends the reply buffer to the daemon immediately. If a reply has several packets, the request
+ * handler calls this for each packet except the last.
+ */
 void rf_helper_send_reply(struct rf_helper_server *server);
 
 #endif

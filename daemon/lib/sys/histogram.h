@@ -8,7 +8,10 @@
 #include "ringfence/metrics.h"
 
 struct rf_histogram {
-	/* The counts are not cumulative. The last bucket counts values above all bounds. */
+	/*
+	 * Each bucket counts only the durations in its own range (not cumulative). The last
+	 * bucket counts durations above the highest bound.
+	 */
 	uint64_t bucket[RF_METRIC_BOUNDS + 1];
 	uint64_t sum_ns;
 };

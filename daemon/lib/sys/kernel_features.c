@@ -18,8 +18,9 @@
 #include "ringfence/error.h"
 
 /*
- * Returns true if a system call is missing or blocked. Any other error refers to the arguments,
- * which shows that the call is available.
+ * Returns true if the result of a test call shows that the system call is missing or blocked.
+ * Any other error is caused by the invalid test arguments, and so proves that the call is
+ * available.
  */
 static bool is_syscall_unavailable(int rc)
 {

@@ -16,7 +16,10 @@
 
 #include "process_tree.h"
 
-/* The depth limit ends the search even if processes keep forking and exiting. */
+/*
+ * Limit the depth of the search through the process tree, so that the search finishes even if
+ * processes keep forking and exiting.
+ */
 #define DEPTH_MAX 4096
 #define SCANS_MAX 8
 
@@ -118,8 +121,11 @@ pid_t rf_tree_fork(const struct rf_tree *t)
 	pid = fork(); /* clone3() is unavailable before Linux 5.7, or seccomp blocks it. */
 	if (pid == 0 && *t->cgroup)
 		(void)!write_cgroup_file(t, "cgroup.procs",
-					 "0"); /* If this write fails, the process can still be
-						  found through /proc. */
+					 /*
+					  * If joining the cgroup fails, the child can still be
+					  * found through /proc.
+					  */
+					 "0");
 	return pid;
 }
 
@@ -160,7 +166,8 @@ static void append_pid(struct pid_list *p, pid_t pid)
 		pid_t *at = realloc(p->pid, capacity * sizeof(*at));
 
 		if (!at)
-			return; /* The next scan finds the omitted process. */
+			return; /* Memory is exhausted, so omit this process. The next scan of
+				   /proc finds it again. */
 		p->pid = at;
 		p->capacity = capacity;
 	}

@@ -24,8 +24,8 @@ struct rf_tree {
 /* Creates a cgroup with this name below the caller's cgroup, if the host allows it. */
 void rf_tree_create(struct rf_tree *tree, const char *name);
 /*
- * Refers `tree` to the cgroup that another process in the caller's cgroup created with this
- * name.
+ * Initializes `tree` with an existing cgroup of this name. Another process in the caller's
+ * cgroup must have created that cgroup.
  */
 void rf_tree_find(struct rf_tree *tree, const char *name);
 /*

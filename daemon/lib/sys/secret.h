@@ -15,8 +15,9 @@
  */
 void *rf_secret_new(size_t bytes);
 /*
- * Controls whether a forked child inherits the keys. A process that continues as its own child
- * enables this before the fork and disables it in the child. Returns 0, or -1 with errno set.
+ * Controls whether a forked child inherits the memory that contains the keys. A process that
+ * forks and continues in the child enables inheritance before the fork, and disables it again
+ * in the child. Returns 0, or -1 with errno set.
  */
 int rf_secret_set_inherited(void *secret, size_t bytes, bool on);
 void rf_secret_free(void *secret, size_t bytes);

@@ -83,6 +83,10 @@ static bool is_vmgenid_event(const char *event, size_t bytes)
 
 bool rf_vmgen_drain_uevents(const struct rf_vmgen *v)
 {
-	/* Dropped uevents do not count as a restore. The VMClock page may still show one. */
+	/*
+	 * Do not treat an overflow of the uevent socket as a restore of the virtual machine. If
+	 * a restore event was lost, the VMClock generation counter may still reveal the
+	 * restore.
+	 */
 	return rf_uevents_drain(v->uevent_fd, is_vmgenid_event, false);
 }
