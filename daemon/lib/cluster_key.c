@@ -22,8 +22,10 @@
 #define MAC_BYTES 16u
 #define MAC_HEX (2 * MAC_BYTES)
 
-_Static_assert(crypto_kdf_KEYBYTES == RF_KEY_BYTES, "a cluster key is a kdf key");
-_Static_assert(MAC_BYTES >= crypto_generichash_BYTES_MIN, "MAC length");
+_Static_assert(crypto_kdf_KEYBYTES == RF_KEY_BYTES,
+	       "a cluster key must have the size of a libsodium key-derivation key");
+_Static_assert(MAC_BYTES >= crypto_generichash_BYTES_MIN,
+	       "the MAC must be at least as long as the shortest libsodium hash");
 
 static const char *const kind_names[] = {
 	[RF_CONN_DATA] = "data",
@@ -282,7 +284,8 @@ const struct rf_key *rf_keys_find(const struct rf_keys *keys, __u8 id)
 
 void rf_key_print(char text[RF_KEY_PRINT_BYTES], const struct rf_key *key)
 {
-	uint8_t subkey[16]; /* crypto_kdf derives at least 16 bytes. */
+	/* The buffer has 16 bytes because libsodium cannot derive a shorter subkey. */
+	uint8_t subkey[16];
 
 	crypto_kdf_derive_from_key(subkey, sizeof(subkey), RF_KEY_KDF_PRINT, "rf-print",
 				   key->bytes);

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Names the gates and NBD exports of a volume that has several devices. */
+/*
+ * Builds the names of the gate devices and NBD exports for a volume that has several data
+ * devices.
+ */
 #ifndef RF_DAEMON_LIB_DEVICE_LABEL_H
 #define RF_DAEMON_LIB_DEVICE_LABEL_H
 
