@@ -14,7 +14,10 @@ struct http_client {
 	int fd;
 	/* Time at which the client connected or its last response was completed. */
 	uint64_t since_ns;
-	/* The client's IPv4 address, or its IPv6 /64 prefix, because one host can own a /64. */
+	/*
+	 * The client's IPv4 address or IPv6 /64 prefix. Connections are counted per prefix,
+	 * because one host can use every address of a /64.
+	 */
 	uint64_t network;
 };
 

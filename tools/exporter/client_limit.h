@@ -15,7 +15,10 @@
 #include <microhttpd.h>
 
 #define HTTP_CLIENTS_MAX 64u
-/* The socket limit also includes connections that are being closed. */
+/*
+ * The limit on open sockets is higher than the client limit, because it includes connections
+ * that are being closed.
+ */
 #define HTTP_CLIENTS_SOCKETS 128u
 /* Time limit in seconds for receiving a request and sending the complete response. */
 #define HTTP_REQUEST_TIMEOUT_S 10u
