@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `ringfence devices` prints the paths that reach a volume's devices through its fence. */
+/*
+ * `ringfence devices` prints the device paths that applications must use, so that their I/O to
+ * a volume passes through its fence.
+ */
 #include <stdio.h>
 
 #include "daemon/lib/format/fence_caps.h"

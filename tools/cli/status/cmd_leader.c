@@ -10,8 +10,9 @@
 #include "tools/common/tool.h"
 
 /*
- * Return the exit code of `ringfence leader`. A node that has not joined, or cannot read the
- * claim region, cannot determine whether there is a leader.
+ * Return the exit code of `ringfence leader`. A node cannot determine whether there is a leader
+ * if it has not joined the cluster or cannot read the volume's claim records on the quorum
+ * disks.
  */
 static int leader_exit_code(const struct rf_ctl_volume *v)
 {

@@ -79,9 +79,9 @@ static void print_paused_note(const struct rf_ctl_daemon *d)
 }
 
 /*
- * Print a volume's most serious fault and the limitations of its fence. A missing leader is
- * omitted because it has its own line. The limitations are omitted if the fence itself has
- * failed.
+ * Print a volume's most serious fault and the limitations of its fence. The fault "no leader"
+ * is omitted because it is printed on a separate line. The limitations are omitted if the fence
+ * itself has failed.
  */
 static void print_fence_notes(const struct rf_ctl_volume *v)
 {

@@ -91,8 +91,9 @@ static bool is_daemon_down(void)
 }
 
 /*
- * Return true if the command should wait for a daemon that is not running. --not-leader fails
- * at once instead, because the gate of a crashed daemon may still be open.
+ * Return true if `ringfence wait` should keep waiting while the daemon is not running. With
+ * --not-leader, the command fails at once instead. A crashed daemon may have left its gate
+ * device open, so this host may still be able to write.
  */
 static bool should_wait_for_daemon(long long until)
 {

@@ -14,7 +14,10 @@
 #include "tools/cli/output.h"
 #include "tools/cli/service/report.h"
 
-/* The type of `row` in the expressions of the key table, by object. */
+/*
+ * For each kind of JSON object, the C type of the variable `row` that the expressions in
+ * status_keys.def use.
+ */
 #define ROW_ROOT struct control_status
 #define ROW_DAEMON struct rf_ctl_daemon
 #define ROW_REJECTED struct rf_ctl_daemon
@@ -31,14 +34,21 @@
 /* The data from which one JSON object is generated. */
 struct object_source {
 	enum rf_status_object object;
-	const void *row; /* The source row, whose type is ROW_<object>. */
+	/*
+	 * The row of the daemon's reply that this JSON object describes. Its type is
+	 * ROW_<object>.
+	 */
+	const void *row;
 	/* The daemon's complete reply, or NULL for an event. */
 	const struct control_status *status;
 	bool omits_lists;
 };
 
-/* Return true if a joined node has been neither heard nor seen for the suspect timeout. The
- * state alone does not show this, because the slot of a killed node remains "joined". */
+/*
+ * Return true if a joined node has sent no network or disk heartbeat for the suspect timeout.
+ * The state of its slot on the quorum disk does not show this, because a killed node remains
+ * "joined" there.
+ */
 static bool is_node_silent(const struct control_status *s, const struct rf_ctl_node *n)
 {
 	int64_t age = (int64_t)((s->daemon.now_ns - s->daemon.started_ns) / RF_MS_NS);
@@ -130,7 +140,10 @@ static const void *get_list_row(const struct control_status *s, enum rf_status_o
 	}
 }
 
-/* Return true if a row belongs in this list. Some arrays hold the rows of several lists. */
+/*
+ * Return true if a row of the daemon's reply belongs in this JSON list. The check is needed
+ * because some arrays of the reply contain the rows of several lists.
+ */
 static bool is_in_list(const struct object_source *element, const struct object_source *parent)
 {
 	const struct rf_ctl_key *key = element->row;
@@ -200,7 +213,10 @@ static void add_table_key(struct json_object *o, const struct object_source *sou
 	case RF_STATUS_TYPE_UUID:
 		out_uuid(o, v.key, v.uuid);
 		break;
-	/* All objects outside lists are generated from the daemon's row. */
+	/*
+	 * A nested JSON object that is not a list element always takes its values from the
+	 * status row that describes the daemon.
+	 */
 	case RF_STATUS_TYPE_OBJECT:
 		add_table_keys(
 			out_object(o, v.key),
