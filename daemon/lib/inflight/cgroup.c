@@ -20,7 +20,9 @@
  * cgroup-v1/blkio-controller.rst). */
 static const struct limit_file {
 	const char *name;
-	/* A line that contains all of these strings does not delay writes. */
+	/*
+	 * A line of the limit file that contains all of these strings sets no limit on writes.
+	 */
 	const char *inactive[2];
 	/* The file belongs to cgroup v1, which can also throttle the root cgroup. */
 	bool is_v1;

@@ -15,8 +15,8 @@
 #include "daemon/lib/sys/sysfs.h"
 
 /*
- * Return NULL if dm-flakey can be used. Otherwise return the reason, as a phrase that follows
- * "dm-flakey".
+ * Return NULL if dm-flakey can be used as a gate. Otherwise return the reason, worded to
+ * complete a sentence that starts with "dm-flakey".
  */
 static inline const char *rf_flakey_unsupported_reason(const char *device, uint32_t lease_ms,
 						       bool conflict)
@@ -28,7 +28,11 @@ static inline const char *rf_flakey_unsupported_reason(const char *device, uint3
 		return "needs a lease of 10 s or more (`ringfence format --profile san`)";
 	if (conflict)
 		return "does not support gate-refuse-as = conflict";
-	if (sizeof(long) < 8) /* A 32-bit jiffies counter wraps within months. */
+	/*
+	 * A 32-bit jiffies counter wraps within months, and dm-flakey would then accept writes
+	 * again.
+	 */
+	if (sizeof(long) < 8)
 		return "is unsafe on a 32-bit host, where it would reopen by itself";
 	/* dm-flakey passes zone resets even while it fails writes (dm-flakey.c, flakey_map). */
 	if (!stat(device, &st) &&

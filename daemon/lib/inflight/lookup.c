@@ -31,7 +31,8 @@ static int list_dm_targets(const struct dm_ioctl *io, char *text, size_t bytes)
 			is_listed |= !strncmp(line, t->target_type, strlen(t->target_type)) &&
 				     line[strlen(t->target_type)] == ' ';
 		/*
-		 * Truncating the arguments is safe, because the multipath features come first.
+		 * Truncating the table arguments is safe, because only the multipath features
+		 * (queue_if_no_path) are needed, and they come first.
 		 */
 		if (!is_listed)
 			used += (size_t)snprintf(text + used, bytes - used, "%s %.512s\n",
@@ -94,8 +95,8 @@ int rf_flight_of(const char *path, struct rf_flight *f)
 }
 
 /*
- * Return true if dm-ringfence submits writes in the root cgroup. Versions before 1.3 lack the
- * parameter and do not.
+ * Return true if dm-ringfence submits writes in the root cgroup, which exempts them from I/O
+ * limits. Module versions before 1.3 do not, and lack the module parameter that reports this.
  */
 static bool module_uses_root_cgroup(void)
 {

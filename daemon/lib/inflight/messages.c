@@ -85,7 +85,10 @@ const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, s
 	switch (f->unbounded) {
 	case RF_FLIGHT_BOUNDED:
 		break;
-	/* Devices with such drivers do not support persistent reservations. */
+	/*
+	 * A device whose driver has no known timeout does not support persistent reservations,
+	 * so the advice is to fence at an NBD server.
+	 */
 	case RF_UNBOUNDED_DRIVER:
 		snprintf(text, bytes, "the driver of %.20s has no known I/O timeout", device);
 		return "Use fence = target";

@@ -11,7 +11,7 @@
 
 /*
  * Return true for a memory-backed device. Its driver copies the data within submit_bio(), so it
- * cannot hold a write.
+ * cannot delay a write.
  */
 static bool is_memory_device(const char *name)
 {
@@ -50,7 +50,10 @@ static uint64_t measure_leaf_disk(struct inflight_walk *w, const char *dir)
 							 : rf_walk_measure_nvme(w, dir, device);
 }
 
-/* Return how long a map with queue_if_no_path keeps a write without any path (dm-mpath.c). */
+/*
+ * Return how long a multipath map with queue_if_no_path queues a write while it has no working
+ * path (dm-mpath.c).
+ */
 static uint64_t measure_multipath_queueing(struct inflight_walk *w, const char *name)
 {
 	char parameters[PATH_MAX];
@@ -63,11 +66,13 @@ static uint64_t measure_multipath_queueing(struct inflight_walk *w, const char *
 }
 
 /*
- * Return the time that the dm device at `dir` adds to that of its `slaves` lower devices.
+ * Return how long the dm device at `dir` can delay a write, not counting its lower devices.
+ * `slaves` is the number of lower devices.
  *
- * dm-multipath requeues a write after every path error while it has a valid path or queueing is
- * on, and does not count the attempts (dm-mpath.c, multipath_end_io). multipathd reinstates any
- * path that passes TEST UNIT READY, even if writes fail on it.
+ * The delay of dm-multipath can be unlimited. It requeues a write after every path error while
+ * it has a valid path or queueing is on, and does not count the attempts (dm-mpath.c,
+ * multipath_end_io). multipathd reinstates any path that passes TEST UNIT READY, even if writes
+ * fail on that path.
  */
 static uint64_t measure_dm_mapping(struct inflight_walk *w, const char *dir, bool is_multipath,
 				   unsigned slaves)
@@ -89,7 +94,8 @@ static uint64_t measure_dm_mapping(struct inflight_walk *w, const char *dir, boo
 				      : 0;
 
 		/*
-		 * The queueing timeout is no bound, because each reinstated path restarts it.
+		 * The multipath queueing timeout does not limit the total delay, because each
+		 * reinstated path restarts the timeout.
 		 */
 		if (ms && ms != UNLIMITED_MS)
 			rf_walk_record_unbounded(w->result, RF_UNBOUNDED_MULTIPATH, name, "");

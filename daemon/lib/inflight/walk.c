@@ -133,7 +133,10 @@ uint64_t rf_walk_record_link(struct inflight_walk *w, const char *class, const c
 uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
 				  const char *device, const char *detail)
 {
-	/* A definite cause is more useful than a setting that could not be read. */
+	/*
+	 * Keep the first recorded reason for an unlimited in-flight time, unless that reason is
+	 * only an unreadable setting.
+	 */
 	if (f->unbounded && f->unbounded != RF_UNBOUNDED_UNREADABLE)
 		return 0;
 	f->unbounded = why;

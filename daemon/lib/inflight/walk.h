@@ -52,20 +52,26 @@ uint32_t rf_walk_read_attempts(const char *dir, const char *name);
  * attribute that applies, or NULL if there is none. */
 const char *rf_walk_read_link_ms(const char *dir, uint64_t *ms);
 
-/* Record a timeout if it is the longest of its kind. Returns `ms`. */
+/*
+ * Record the timeout `ms` in the result if it is the longest so far for this `cause`. Returns
+ * `ms`.
+ */
 __attribute__((format(printf, 6, 7))) uint64_t rf_walk_record_timeout(
 	struct inflight_walk *w, enum rf_flight_cause cause, const char *device, uint64_t ms,
 	uint32_t tries, const char *setting, ...);
 /* Record and return the link timeout of the transport object at `dir`; 0 if it has none. */
 uint64_t rf_walk_record_link(struct inflight_walk *w, const char *class, const char *dir);
 /*
- * Record that the in-flight time of `device` has no bound, unless such a device has already
- * been recorded. Returns 0.
+ * Record that `device` can delay a write without a time limit. Only the first such device is
+ * recorded. Returns 0.
  */
 uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
 				  const char *device, const char *detail);
 
-/* Return the sum of the timeouts of a disk. `device` is the target of its link "device". */
+/*
+ * Return the sum of the timeouts of a SCSI or NVMe disk. `disk` is its sysfs directory, and
+ * `device` is the directory to which its "device" symlink points.
+ */
 uint64_t rf_walk_measure_scsi(struct inflight_walk *w, const char *disk, const char *device);
 uint64_t rf_walk_measure_nvme(struct inflight_walk *w, const char *disk, const char *device);
 
