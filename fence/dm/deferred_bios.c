@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Defer a bio that was not admitted until its epoch is renewed, or reject it. */
+/*
+ * Handles a bio that the gate did not admit. The bio is either queued until the lease is
+ * renewed, or failed.
+ */
 #include "gate.h"
 #include "trace.h"
 
@@ -41,7 +44,8 @@ void rf_gate_map_slow(struct rf_gate *g, struct bio *bio)
 	u64 now;
 
 	spin_lock_irqsave(&g->lock, flags);
-	if (admit_bio(g, bio)) { /* A renewal may have arrived since the first attempt. */
+	/* The bio is admitted now, because the lease was renewed after the check in map(). */
+	if (admit_bio(g, bio)) {
 		spin_unlock_irqrestore(&g->lock, flags);
 		rf_gate_submit(bio);
 		return;
@@ -80,7 +84,10 @@ void rf_gate_release_deferred(struct work_struct *work)
 		g->deferred_count = 0;
 	}
 	spin_unlock_irq(&g->lock);
-	/* A deferred bio is submitted only under its original epoch (rule ONE_EPOCH). */
+	/*
+	 * A queued bio is submitted only in the epoch in which it arrived, never in a later
+	 * epoch (rule ONE_EPOCH).
+	 */
 	while ((bio = bio_list_pop(&deferred)))
 		rf_gate_map_slow(g, bio);
 }

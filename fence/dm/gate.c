@@ -2,10 +2,13 @@
 /*
  * Implements the state machine that opens and closes the gate.
  *
- * A bio checks only deadline_ns, which is the earlier of the daemon's deadline and the time
- * that the gate's own claim region reads allow. All other state changes happen under
- * gate->lock, either in dm messages or in one work item that the timer, the reads and the drain
- * wake up. The gate closes even if the daemon has failed.
+ * A bio checks only deadline_ns, which is the earlier of two times:
+ * - the deadline that the daemon granted
+ * - one lease after the gate last confirmed its epoch by reading the quorum disks
+ *
+ * All other state changes happen under gate->lock, either in dm messages or in one work item.
+ * The timer, the disk reads and the drain wake up that work item. The gate therefore closes
+ * even if the daemon has failed.
  */
 #define CREATE_TRACE_POINTS
 #include "gate.h"
@@ -45,8 +48,8 @@ static void close_gate(struct rf_gate *g, enum rf_gate_why why)
 }
 
 /*
- * Start holding writes if the deadline has passed. They then wait a limited time for a renewal
- * of the same epoch (rule HOLD).
+ * Start queueing new writes if the lease deadline has passed. The queued writes wait a limited
+ * time for a lease renewal in the same epoch (rule HOLD).
  */
 void rf_gate_expire(struct rf_gate *g, u64 now)
 {
@@ -60,8 +63,8 @@ void rf_gate_expire(struct rf_gate *g, u64 now)
 }
 
 /*
- * Open the gate, or reopen it for the same epoch, if a recent read of the claim region has
- * confirmed the grant.
+ * Open the gate, or reopen it for the same epoch, if a recent read of the quorum disks has
+ * confirmed that the granted epoch is still current.
  */
 static void try_open_gate(struct rf_gate *g, u64 now, bool owned)
 {
@@ -70,7 +73,10 @@ static void try_open_gate(struct rf_gate *g, u64 now, bool owned)
 	if (g->verified_ns < g->min_verified_ns ||
 	    min(g->granted_ns, g->verified_ns + g->lease_ns) <= now)
 		return;
-	/* To open, the epoch sector of at least one disk must name this node (claim.h). */
+	/*
+	 * The gate opens for the first time only if the epoch sector on at least one quorum
+	 * disk names this node as the owner (claim.h).
+	 */
 	if (g->state == RF_GATE_OPENING && !owned)
 		return;
 	g->state = RF_GATE_OPEN;
@@ -107,8 +113,8 @@ static void quiesce_work(struct work_struct *work)
 }
 
 /*
- * Mark the gate as drained if no bio is in flight. Once no more bios are admitted, equal
- * counters prove that.
+ * Mark the gate as drained if no bio is in flight. After the gate has stopped admitting bios,
+ * that is the case when the counters `admitted` and `finished` are equal.
  */
 static void finish_drain(struct rf_gate *g, u64 now)
 {
@@ -133,7 +139,10 @@ static void evaluate_disk_reads(struct rf_gate *g, u64 epoch, u64 incarnation,
 	for (i = 0; i < g->disk_count; i++) {
 		struct rf_disk *d = &g->disks[i];
 
-		/* Pairs with the release in claim_read_end_io(), so the data is visible. */
+		/*
+		 * This acquire load pairs with the release store in claim_read_end_io(), so the
+		 * data of the disk read is visible.
+		 */
 		if (smp_load_acquire(&d->read) == RF_READ_DONE)
 			rf_disk_evaluate_read(d, epoch, incarnation, f);
 		f->foreign |= d->foreign && d->evaluated_ns >= min_verified_ns;
@@ -219,8 +228,8 @@ static void gate_work(struct work_struct *work)
 	state = g->state;
 	min_verified_ns = g->min_verified_ns;
 	/*
-	 * Start no read during teardown, because rf_gate_exit() may already have waited for the
-	 * reads.
+	 * Start no quorum disk read while the gate is being destroyed, because rf_gate_exit()
+	 * may already have finished waiting for the reads.
 	 */
 	read_now = g->check_now && !g->dying;
 	g->check_now = false;
@@ -261,14 +270,20 @@ static int check_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u
 		return -EBUSY;
 	if (g->state != RF_GATE_CLOSED)
 		return epoch == g->epoch && incarnation == g->incarnation ? 0 : -EBUSY;
-	/* Users of an earlier table must close the device first (rule ONE_EPOCH). */
+	/*
+	 * Refuse the grant while a process still has the device open from the previous dm
+	 * table, because its writes belong to an older epoch (rule ONE_EPOCH).
+	 */
 	if (g->has_old_openers && disk_openers(rf_gate_get_disk(g)))
 		return -EBUSY;
 	g->has_old_openers = false;
 	return 0;
 }
 
-/* Record a valid grant. Return true if the claim region must be read before the gate opens. */
+/*
+ * Record the epoch and deadline that the daemon has granted. Return true if the gate must
+ * confirm the epoch on the quorum disks before it opens.
+ */
 static bool accept_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns,
 			 u64 incarnation)
 {
@@ -298,7 +313,7 @@ static int get_grant_result(struct rf_gate *g, u64 since)
 	spin_lock_irq(&g->lock);
 	if (g->state == RF_GATE_OPEN)
 		r = 0;
-	/* The gate may have opened and expired before this check. */
+	/* The gate may have opened and passed its deadline before this function ran. */
 	else if (rf_gate_has_ended(g))
 		r = g->why == RF_GATE_WHY_EXPIRED ? -ETIME : get_ended_errno(g);
 	else if (g->failed_ns >= since)
@@ -359,7 +374,10 @@ void rf_gate_request_check(struct rf_gate *g)
 	spin_unlock_irq(&g->lock);
 }
 
-/* Fail the held bios, because the suspend waits for them. */
+/*
+ * Fail the bios that are queued for a lease renewal, because the dm suspend would wait for
+ * them.
+ */
 void rf_gate_presuspend(struct dm_target *ti)
 {
 	struct rf_gate *g = ti->private;

@@ -51,7 +51,8 @@ struct rf_counters {
  * Holds the per-bio data. Device-mapper does not clear it, so every path of map() must set it.
  */
 struct rf_io {
-	bool counted; /* The bio is counted as admitted but not yet as finished. */
+	/* The gate has admitted this bio and has not counted its completion yet. */
+	bool counted;
 };
 
 enum rf_disk_read { RF_READ_IDLE, RF_READ_BUSY, RF_READ_DONE };
@@ -73,9 +74,15 @@ struct rf_disk {
 	atomic_t failed;
 	/* `read` is an enum rf_disk_read. The last bio of a read sets RF_READ_DONE. */
 	int read;
-	bool timeout_counted; /* The current read has been counted as a timeout. */
-	bool owned;           /* The last read found this node in the epoch sector. */
-	bool foreign;         /* The last read found another owner for this gate's epoch. */
+	/* The current read of this disk has already been counted as timed out. */
+	bool timeout_counted;
+	/* The last read showed this node as the owner in the disk's epoch sector. */
+	bool owned;
+	/*
+	 * The last read of this disk showed that another node or daemon run owns the gate's
+	 * epoch.
+	 */
+	bool foreign;
 	/* The current read was submitted at this time (rule TIME_BEFORE). */
 	u64 submitted_ns;
 	/* `confirmed_ns` is the submission time of the last read that showed no newer epoch. */
@@ -90,8 +97,11 @@ struct rf_disk {
 static_assert(sizeof(long) == sizeof(u64));
 
 struct rf_gate {
-	/* Every bio reads the following fields, and no bio writes them. */
-	/* Writes are admitted until this boot time. It is 0 if the gate is not open. */
+	/* The I/O path reads the following fields for every bio, but never writes them. */
+	/*
+	 * The gate admits writes until this time (CLOCK_BOOTTIME). It is 0 if the gate is not
+	 * open.
+	 */
 	u64 deadline_ns;
 	/*
 	 * `coarse_limit_ns` is a quarter of the lease before deadline_ns, or 0 if the gate is
@@ -113,7 +123,11 @@ struct rf_gate {
 	u64 granted_ns; /* `granted_ns` is the deadline that the daemon granted. */
 	/* A majority of disks confirmed the epoch in reads submitted at this time or later. */
 	u64 verified_ns;
-	u64 min_verified_ns; /* The gate may open only if verified_ns has reached this time. */
+	/*
+	 * The gate may open only after quorum disk reads that were submitted at this time or
+	 * later have confirmed the epoch.
+	 */
+	u64 min_verified_ns;
 	/* The last attempt to open the gate failed at this time, with `failed_error`. */
 	u64 failed_ns;
 	int failed_error;
@@ -121,7 +135,10 @@ struct rf_gate {
 	u64 drain_start_ns, drain_ns;
 	u64 highest_epoch;
 	bool suspended, has_old_openers, resumed, dying, check_now;
-	/* A suspend closed the open gate, so the next table may continue its epoch. */
+	/*
+	 * A dm suspend closed the gate while it was open, so the next dm table may continue the
+	 * same epoch.
+	 */
 	bool can_pass_epoch;
 	bool quiesced; /* The gate is closed, and no CPU is still admitting a bio. */
 	enum rf_gate_state reported_state;
@@ -172,7 +189,9 @@ void rf_gate_request_check(struct rf_gate *g);
 void rf_gate_presuspend(struct dm_target *ti);
 void rf_gate_postsuspend(struct dm_target *ti);
 void rf_gate_resume(struct dm_target *ti);
-/* Start holding writes if the gate is past its deadline. The caller holds g->lock. */
+/*
+ * Start queueing new writes if the gate is past its lease deadline. The caller holds g->lock.
+ */
 void rf_gate_expire(struct rf_gate *g, u64 now);
 
 static inline struct gendisk *rf_gate_get_disk(const struct rf_gate *g)
@@ -190,12 +209,15 @@ static inline bool rf_gate_has_ended(const struct rf_gate *g)
 void rf_gate_register(struct rf_gate *g);
 void rf_gate_unregister(struct rf_gate *g);
 /*
- * Continue the epoch of the previous table, if that is allowed. Call this at the first resume
- * of a table.
+ * Take over the open epoch from the device's previous dm table, if that is allowed. Call this
+ * at the first resume of a table.
  */
 void rf_gate_inherit_epoch(struct rf_gate *g);
 
-/* Hold, refuse or submit a bio that was not admitted at the first attempt. */
+/*
+ * Handle a bio that map() could not admit. The bio is queued until the lease is renewed,
+ * failed, or submitted if the gate has reopened.
+ */
 void rf_gate_map_slow(struct rf_gate *g, struct bio *bio);
 void rf_gate_release_deferred(struct work_struct *work);
 
@@ -227,9 +249,10 @@ static inline bool rf_gate_enter(struct rf_gate *g)
 /*
  * Count an admitted bio as finished. Returns true if the bio completed after the deadline.
  *
- * The coarse clock is sufficient while it shows that a quarter of the lease is left. A late
- * write would be reported as successful only if timekeeping stalled for that long, and that
- * write was still admitted in time. Closer to the deadline, the precise clock is used.
+ * The function uses the cheaper coarse clock while that clock shows at least a quarter of the
+ * lease left, and the precise clock otherwise. The coarse clock misses a late completion only
+ * if timekeeping stalls for a quarter of the lease. Even then, the write was admitted before
+ * the deadline.
  */
 static inline bool rf_gate_leave(struct rf_gate *g)
 {
@@ -242,7 +265,8 @@ static inline bool rf_gate_leave(struct rf_gate *g)
 		late = ktime_get_boottime_ns() >= READ_ONCE(g->deadline_ns);
 	this_cpu_inc(g->counters->finished);
 	preempt_enable();
-	if (unlikely(!coarse_limit)) /* A drain may be waiting for this bio. */
+	/* A closing gate may be waiting for this bio to complete. */
+	if (unlikely(!coarse_limit))
 		queue_work(g->wq, &g->work);
 	return late;
 }
@@ -257,11 +281,12 @@ static inline void rf_gate_remap(struct rf_gate *g, struct bio *bio)
 extern bool rf_root_cgroup;
 
 /*
- * Submit an admitted and remapped bio.
+ * Submit an admitted and remapped bio in the root cgroup, which a NULL css selects.
  *
- * The cgroup limits of a lower device would delay a write without a time limit
+ * In any other cgroup, the I/O limits of a lower device could delay the write indefinitely
  * (submit_bio_noacct() in blk-core.c). io.max, io.latency and io.cost do not throttle the root
- * cgroup, which a NULL css selects. The limits of the gate device itself apply before map().
+ * cgroup. Limits on the gate device itself still work, because they apply before map().
+ *
  * DM_MAPIO_REMAPPED cannot be used, because dm_submit_bio_remap() restores the original cgroup.
  */
 static inline void rf_gate_submit(struct bio *bio)

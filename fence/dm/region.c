@@ -34,8 +34,8 @@ static void claim_read_end_io(struct bio *bio)
 	if (!atomic_dec_and_test(&d->pending))
 		return;
 	/*
-	 * Hold this lock until the end, because rf_disk_wait() takes it before the gate is
-	 * freed.
+	 * Keep the wait queue lock until this function has finished with the gate.
+	 * rf_disk_wait() takes the same lock, so the gate cannot be freed before then.
 	 */
 	spin_lock_irqsave(&g->wait.lock, flags);
 	/* Publish the data. Pairs with the acquire loads of d->read. */
@@ -119,7 +119,10 @@ void rf_disk_wait(struct rf_disk *d)
 {
 	/* Pairs with the release in claim_read_end_io(). */
 	wait_event(d->gate->wait, smp_load_acquire(&d->read) != RF_READ_BUSY);
-	/* Take the lock once, because claim_read_end_io() may not have returned yet. */
+	/*
+	 * Lock and unlock the wait queue to wait for claim_read_end_io(), which may still be
+	 * using the gate.
+	 */
 	spin_lock_irq(&d->gate->wait.lock);
 	spin_unlock_irq(&d->gate->wait.lock);
 }
@@ -152,8 +155,8 @@ void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
 	out->superseded |= verdict == RF_CLAIM_SUPERSEDED || verdict == RF_CLAIM_RELEASED;
 	d->owned = verdict == RF_CLAIM_OWNED;
 	/*
-	 * An epoch never changes its owner. An older epoch in the sector only means that this
-	 * disk has not been updated yet.
+	 * Another owner in the epoch sector is a conflict only if the sector has the gate's
+	 * epoch. An older epoch only means that this disk has not been updated yet.
 	 */
 	d->foreign = verdict == RF_CLAIM_OTHER && f.sector_epoch == epoch;
 	if (d->owned || (verdict == RF_CLAIM_OTHER && !d->foreign))

@@ -6,7 +6,8 @@
 #include "gate.h"
 
 #define NODES 3u
-#define EPOCH 0xffffffffull /* The epochs after this one need more than 32 bits. */
+/* This is the largest 32-bit epoch, so the tests with later epochs detect truncation. */
+#define EPOCH 0xffffffffull
 #define INCARNATION 0x1122334455667788ull
 
 static const struct rf_area_id id = {
@@ -69,7 +70,7 @@ static bool test_claims(void *region)
 {
 	bool ok = true;
 
-	ok &= expect_verdict(region, RF_CLAIM_UNREADABLE, "all zero bytes");
+	ok &= expect_verdict(region, RF_CLAIM_UNREADABLE, "claim region of zero bytes");
 	put_owned_region(region);
 	ok &= expect_verdict(region, RF_CLAIM_OWNED, "owned");
 	put_ballot(region, 3, EPOCH + 1, 0);
@@ -77,10 +78,11 @@ static bool test_claims(void *region)
 	put_ballot(region, 3, EPOCH + 1, 1);
 	ok &= expect_verdict(region, RF_CLAIM_SUPERSEDED, "a vote for e+1");
 	put_ballot(region, 3, EPOCH + 2, 0);
-	ok &= expect_verdict(region, RF_CLAIM_SUPERSEDED, "an attempt at e+2");
+	ok &= expect_verdict(region, RF_CLAIM_SUPERSEDED,
+			     "ballot for the epoch after the next");
 	put_owned_region(region);
 	put_epoch_record(region, EPOCH + 1, 1, 5, RF_EPOCH_CLAIMED);
-	ok &= expect_verdict(region, RF_CLAIM_SUPERSEDED, "a later sector");
+	ok &= expect_verdict(region, RF_CLAIM_SUPERSEDED, "epoch sector with a later epoch");
 	put_epoch_record(region, EPOCH, 2, INCARNATION + 1, RF_EPOCH_CLAIMED);
 	ok &= expect_verdict(region, RF_CLAIM_OTHER, "another incarnation");
 	put_epoch_record(region, EPOCH, 2, INCARNATION, RF_EPOCH_RELEASED);

@@ -28,8 +28,8 @@ void rf_gate_unregister(struct rf_gate *g)
 }
 
 /*
- * Return true if `g` replaces `old` in a migration. Two quorum areas share a cluster ID only as
- * the result of `ringfence change`.
+ * Return true if gate `g` replaces gate `old` because the cluster moves to a new quorum area.
+ * Two quorum areas share a cluster ID only as the result of `ringfence change`.
  */
 static bool is_migrated_table(const struct rf_gate *g, const struct rf_gate *old)
 {
@@ -53,7 +53,10 @@ static void take_over_epoch(struct rf_gate *g, struct rf_gate *old)
 		return;
 	rf_gate_sum_counters(old, &sum);
 	spin_lock_irq(&g->lock);
-	/* A new table that is not in the CLOSED state has already been revoked. */
+	/*
+	 * Continue the epoch only if the new gate is still in its initial state, CLOSED. In any
+	 * other state, a revoke message has already ended the new gate.
+	 */
 	if (g->state == RF_GATE_CLOSED) {
 		*this_cpu_ptr(g->counters) = sum;
 		g->state = RF_GATE_HOLDING;

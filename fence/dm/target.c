@@ -208,7 +208,10 @@ static int target_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 
 	if (argc < RF_GATE_WORDS_MIN)
 		return reject_table(ti, "Too few arguments");
-	/* Every other error replaces this default message. */
+	/*
+	 * This error text is the default. Each failure other than an allocation sets its own
+	 * text.
+	 */
 	ti->error = "Cannot allocate memory for the gate";
 	g = kzalloc(sizeof(*g), GFP_KERNEL);
 	if (!g)
@@ -346,7 +349,10 @@ static void target_status(struct dm_target *ti, status_type_t type, unsigned int
 		status_table(g, result, maxlen);
 		break;
 	case STATUSTYPE_IMA:
-		/* Report only values that are constant while the table is loaded. */
+		/*
+		 * For IMA measurement, report only values that are constant while the table is
+		 * loaded.
+		 */
 		DMEMIT_TARGET_NAME_VERSION(ti->type);
 		DMEMIT(",device_name=%s,offset=%llu,node=%u,volume=%u;", g->dev->name,
 		       (unsigned long long)g->offset, g->node, g->volume);
