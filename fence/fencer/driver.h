@@ -25,10 +25,12 @@ struct rf_driver {
 	 */
 	int (*start)(void **state, char *const *params, char *err, size_t err_bytes);
 	/*
-	 * Do the initialization that may block. This optional callback runs once, after the
-	 * first HELLO and before the first request. If it exists, the first HELLO has the
-	 * result BUSY, and a later HELLO reports whether the driver is usable, based on
-	 * `get_caps` or `read_event`.
+	 * Do the part of the driver's initialization that may block. This optional callback
+	 * runs once, before the first request.
+	 *
+	 * If the callback exists, the fencer first sends the daemon a capability message
+	 * (HELLO) with the result BUSY. A later HELLO reports whether the driver is usable,
+	 * based on `get_caps` or `read_event`.
 	 */
 	void (*begin)(void *state);
 	/*
@@ -37,18 +39,20 @@ struct rf_driver {
 	 * fencer reports a change to the daemon in a new HELLO.
 	 */
 	uint32_t (*get_caps)(void *state, char *text, size_t bytes);
-	/* Optional. Return the identity of the enforcement point, or 0 if it is unknown. Called
-	 * after each call of `get_caps`. Must not block. */
+	/*
+	 * Return an ID of the device or server that enforces the fence, or 0 if it is unknown.
+	 * This optional callback runs after each call of `get_caps` and must not block.
+	 */
 	uint64_t (*get_identity)(void *state);
 	/*
-	 * Start the slow part of a request, so that the waits for several devices overlap. This
-	 * optional callback runs before `serve` and guarantees nothing. Returns false on
-	 * failure.
+	 * Start the slow part of a request early, so that the waits for several devices
+	 * overlap. This optional callback runs before `serve`, which must still do the whole
+	 * request. Returns false on failure.
 	 */
 	bool (*prepare)(void *state, const struct rf_fence_request *request);
 	/*
-	 * Prepare for an EVICT that is likely to follow. Drivers with RF_FENCE_CAN_EXPECT need
-	 * this.
+	 * Prepare for an EVICT request (fence the previous leader) that is likely to arrive
+	 * soon. Drivers with RF_FENCE_CAN_EXPECT must implement this callback.
 	 */
 	void (*expect)(void *state);
 	/*
@@ -58,17 +62,21 @@ struct rf_driver {
 	void (*serve)(void *state, const struct rf_fence_request *request,
 		      struct rf_fence_reply *reply);
 	/*
-	 * Report changes that the daemon did not request. Both callbacks are optional.
+	 * Report changes of the fence that the daemon did not request. Both callbacks are
+	 * optional.
+	 *
 	 * `event_fd` returns a descriptor that becomes readable when the fence may have
-	 * changed. `read_event` returns true if `reply` must be sent to the daemon. It sets the
-	 * epoch and text if the fence has closed (SHUT in fence.h), or the ID, result and
-	 * capabilities for a new HELLO.
+	 * changed.
+	 *
+	 * `read_event` returns true if `reply` must be sent to the daemon. If the fence has
+	 * closed, it sets the epoch and text (SHUT in fence.h). If the capabilities have
+	 * changed, it sets the ID, result and capabilities (HELLO in fence.h).
 	 */
 	int (*event_fd)(void *state);
 	bool (*read_event)(void *state, struct rf_fence_reply *reply);
 	/*
-	 * Revoke the open epoch within a few seconds and free the state. This runs after the
-	 * daemon has exited.
+	 * Close the fence for the current epoch within a few seconds, and free the driver's
+	 * state. This callback runs after the daemon has exited.
 	 */
 	void (*stop)(void *state);
 	/*

@@ -31,8 +31,9 @@ static const struct rf_driver *const drivers[] = {
 
 #define CAPS_NOT_SENT UINT32_MAX
 
-static uint32_t sent_caps;     /* These capabilities were sent in the last HELLO. */
-static uint64_t sent_identity; /* This identity was sent in the last HELLO. */
+static uint32_t sent_caps; /* The fencer last reported these capabilities to the daemon. */
+/* The fencer last reported this ID of the enforcing device or server to the daemon. */
+static uint64_t sent_identity;
 
 static struct rf_fence_reply make_driver_reply(const struct rf_driver *d)
 {
@@ -77,8 +78,9 @@ static void forward_driver_event(const struct rf_driver *d, void *state)
 }
 
 /*
- * Send a HELLO if the driver's capabilities or identity have changed. A device may support less
- * than its driver does.
+ * Send the daemon a capability message (HELLO) if the driver's capabilities or identity have
+ * changed. The capabilities depend on the device, which may not support everything that the
+ * driver does.
  */
 static void send_hello_if_changed(const struct rf_driver *d, void *state)
 {
@@ -132,8 +134,8 @@ static void serve_request(const struct rf_driver *d, void *state,
 	r.result = RF_FENCE_FAILED;
 	d->serve(state, request, &r);
 	/*
-	 * Report a changed enforcement point before the reply, so that the daemon knows which
-	 * one has answered.
+	 * If the device or server that enforces the fence has changed, report the change before
+	 * the reply. The daemon then knows which device or server the reply refers to.
 	 */
 	if (d->get_identity && d->get_identity(state) != sent_identity)
 		send_hello_if_changed(d, state);
@@ -166,7 +168,8 @@ static int run_driver(const struct rf_driver *d, char *const *params)
 		if (request.verb != RF_FENCE_STATUS)
 			continue;
 		/*
-		 * Check the capabilities after a STATUS, when no urgent request is in progress.
+		 * Check the driver's capabilities after a STATUS request, because no urgent
+		 * request is in progress then.
 		 */
 		send_hello_if_changed(d, state);
 		wait_for_input(d, state, 0);
@@ -304,7 +307,10 @@ static int run_manual_command(const struct rf_driver *d, const struct manual_com
 			command->unsupported_text);
 		return RF_EXIT_CONFIG;
 	}
-	/* An interrupted command would leave a partial change to undo by hand. */
+	/*
+	 * Do not let a signal interrupt the command, because an administrator would have to
+	 * undo the partial change by hand.
+	 */
 	ignore_signals();
 	rc = command->get_handler(d)(params, &r);
 	if (*r.text)

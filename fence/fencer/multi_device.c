@@ -24,7 +24,9 @@ struct multi_device {
 	const struct rf_driver *driver;
 	unsigned count;
 	struct device_instance device[RF_DEVICES_MAX];
-	/* All devices are open for this epoch. It is 0 if there is no such epoch. */
+	/*
+	 * The fences of all devices are open for this epoch. It is 0 if they are not all open.
+	 */
 	uint64_t granted_epoch;
 	/* This epoll descriptor combines the event descriptors of all devices. */
 	int epoll_fd;
@@ -193,10 +195,12 @@ static void copy_device_reply(const struct multi_device *all, unsigned i,
 }
 
 /*
- * Rank a device's reply. The reply with the highest rank becomes the reply for the volume.
- * STALE in response to a REVOKE proves a drain, so it must not hide the failure of another
- * device. The errors of rf_error_forbids_leading() must reach a chain, which would otherwise
- * lead with its next fence.
+ * Return the severity of one device's reply. The most severe reply becomes the reply for the
+ * volume.
+ * - STALE in response to REVOKE ranks below a failure, because it proves that the writes of
+ *   this device have drained.
+ * - An error of rf_error_forbids_leading() ranks above other errors. If it were hidden, the
+ *   node could lead with the volume's next fence.
  */
 static unsigned get_reply_severity(uint32_t verb, const struct rf_fence_reply *r)
 {
@@ -217,7 +221,8 @@ static void serve_device(struct multi_device *all, unsigned i,
 	    get_reply_severity(request->verb, &r) > get_reply_severity(request->verb, reply))
 		copy_device_reply(all, i, &r, reply);
 	if (request->verb == RF_FENCE_STATUS && r.epoch < reply->epoch)
-		reply->epoch = r.epoch; /* An epoch counts only if every device has it. */
+		reply->epoch = r.epoch; /* Report the lowest epoch of all devices as the epoch
+					   of the volume. */
 	if (__builtin_add_overflow(reply->in_flight, r.in_flight, &reply->in_flight))
 		reply->in_flight = UINT32_MAX;
 	reply->admitted += r.admitted;
@@ -233,7 +238,10 @@ static void grant_all_devices(struct multi_device *all, const struct rf_fence_re
 			      struct rf_fence_reply *reply)
 {
 	struct rf_fence_request revoke_request = *request;
-	/* These replies are not needed, because the daemon sends its own REVOKE afterwards. */
+	/*
+	 * The replies to the REVOKE requests below are ignored, because the daemon sends its
+	 * own REVOKE after a failed GRANT.
+	 */
 	struct rf_fence_reply ignored_reply = {0};
 	unsigned opened;
 

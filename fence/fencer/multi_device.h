@@ -41,9 +41,11 @@ int rf_multi_device_run_command(int (*command)(char *const *params,
 					       struct rf_fence_reply *reply),
 				char *const *params, struct rf_fence_reply *reply);
 
-/* Return true if a failed GRANT with this error rules out leading with another fence of the
- * chain. EBADE means that a reservation rejects this host's writes. EINPROGRESS means that a
- * write of an older epoch is known or suspected to be under way. */
+/*
+ * Return true if a GRANT request that failed with this error forbids this host to lead, even
+ * with another fence of the volume. EBADE means that a reservation rejects this host's writes.
+ * EINPROGRESS means that a write of an older epoch may still be in flight.
+ */
 static inline bool rf_error_forbids_leading(int error)
 {
 	return error == EBADE || error == EINPROGRESS;

@@ -11,7 +11,10 @@
 
 #include "page_cache.h"
 
-#ifndef SYS_cachestat /* New system calls have the same relative numbers everywhere. */
+/*
+ * cachestat(2) has the same number on all architectures, relative to other recent system calls.
+ */
+#ifndef SYS_cachestat
 #define SYS_cachestat (SYS_pidfd_open + 17)
 #endif
 

@@ -10,8 +10,8 @@
 #include "ringfence/limits.h"
 
 /*
- * Describes one parameter. The destination field that is set determines its type. A parameter
- * without a destination is accepted and ignored.
+ * Describes one driver parameter. Set one of the destination pointers below, which also selects
+ * the type of the value. A parameter without a destination is accepted and ignored.
  */
 struct rf_param {
 	const char *key; /* A NULL key ends the table. */

@@ -27,14 +27,17 @@
  * boot clock.
  */
 struct flush_work {
-	/* This FLUSH request has not been started. A verb of 0 means that there is none. */
+	/*
+	 * `request` is the FLUSH request that waits for the flusher thread. Its verb is 0 if no
+	 * request is waiting.
+	 */
 	struct rf_fence_request request;
 	/* The thread must write back the cache once, without sending a reply. */
 	bool write_back;
 	bool stop;
-	/* The current lease has this deadline and grace period. */
+	/* These fields hold the deadline and the grace period of this node's current lease. */
 	uint64_t deadline_ns, grace_ns;
-	/* The next writeback for the lease is due at this time, or never if 0. */
+	/* The next page cache writeback is due at this time. It is 0 if none is scheduled. */
 	uint64_t next_pass_ns;
 };
 
@@ -77,10 +80,12 @@ static int drop_device(const struct rf_stack_device *device, void *reply)
 }
 
 /*
- * Drop the mapped and in-use pages of a device if any pages remain. If the kernel cannot count
- * the pages, assume that some remain, except on a disk with partitions. udev rereads the
- * partition table after a disk was open for writing (src/udev/udev-watch.c in systemd), which
- * would remove the partitions while the service starts.
+ * Drop the mapped and in-use pages of a device if any cached pages remain.
+ *
+ * If the kernel cannot count the pages, assume that some remain, except on a disk with
+ * partitions. Dropping opens the disk for writing, which makes udev reread the partition table
+ * (src/udev/udev-watch.c in systemd). The partitions would then disappear briefly while the
+ * service starts.
  */
 static int invalidate_device(const struct rf_stack_device *device, void *reply)
 {
@@ -172,9 +177,10 @@ static void serve_flush(const struct rf_fence_request *request)
 }
 
 /*
- * Return a copy of the pending work and mark the work as taken. In the copy, next_pass_ns is
- * set only if a writeback is due. The last writeback of a lease starts after the grace period,
- * so it also runs on a host that was paused for the whole time.
+ * Return a copy of the flusher's pending work and mark the work as taken. In the copy,
+ * next_pass_ns is set only if a writeback is due. The last writeback of a lease is scheduled
+ * after the grace period. It therefore also runs on a host that was paused until after the
+ * lease and the grace period.
  */
 static struct flush_work take_flush_work(uint64_t now_ns)
 {
@@ -229,7 +235,10 @@ static void *run_flusher_thread(void *unused)
 		struct rf_fence_reply unsolicited =
 			make_flush_reply(&(struct rf_fence_request){0});
 
-		/* Until the deadline the lease may still be renewed, so the cache is kept. */
+		/*
+		 * Before the lease deadline, write back dirty pages but keep the cache, because
+		 * the lease may still be renewed.
+		 */
 		if (work.next_pass_ns && now_ns < work.deadline_ns)
 			visit_all_stacks(write_back_device, &unsolicited);
 		else if (work.next_pass_ns || work.write_back)
@@ -271,12 +280,15 @@ bool rf_flusher_handle_request(const struct rf_fence_request *request)
 	if (!flusher.device_count || !(is_flush || is_join))
 		return is_flush;
 	pthread_mutex_lock(&flusher.lock);
-	if (is_join) { /* An earlier incarnation of this node may have left dirty pages. */
+	/* An earlier run of the daemon on this node may have left dirty pages in the cache. */
+	if (is_join) {
 		flusher.work.write_back = true;
 	} else if (request->deadline_ns) {
 		schedule_lease_writeback(&flusher.work, request);
 	} else {
-		/* Replace any waiting request, because the daemon has stopped waiting for it.
+		/*
+		 * The new FLUSH request replaces any queued request, because the daemon has
+		 * stopped waiting for the older one.
 		 */
 		flusher.work.request = *request;
 		if (!(request->flags & RF_FENCE_FLUSH_INVALIDATE))
@@ -310,8 +322,8 @@ int rf_flusher_start(char **params)
 }
 
 /*
- * Wait for the flusher thread only if a lease is still open, because the thread may be blocked
- * on a hung device.
+ * Stop the flusher thread. Wait for it only if a writeback for the current lease is still
+ * scheduled, because the thread may be blocked on a hung device.
  */
 void rf_flusher_stop(void)
 {

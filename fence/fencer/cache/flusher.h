@@ -19,8 +19,8 @@ int rf_flusher_start(char **params);
  */
 bool rf_flusher_handle_request(const struct rf_fence_request *request);
 /*
- * Stop the flusher before the fencer exits. If a lease is still open, this waits until its
- * grace period has ended.
+ * Stop the flusher thread before the fencer exits. If this node still has a lease, the call
+ * waits until the lease and the grace period have ended.
  */
 void rf_flusher_stop(void);
 

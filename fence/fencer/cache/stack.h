@@ -20,11 +20,13 @@ struct rf_stack_device {
 typedef int (*rf_stack_visitor)(const struct rf_stack_device *device, void *ctx);
 
 /*
- * Call `visit` for each device of the stack on `path`, upper devices first, because their
- * writeback can dirty a lower one. Gates and the per-epoch maps of the service units are left
- * out: they are replaced for each epoch, and an extra opener would prevent that. A path that is
- * missing or is not a block device has an empty stack. All devices are visited even if one
- * fails. Returns the first result that is not 0.
+ * Call `visit` for the block device `path`, its partitions and the devices stacked on them.
+ * Returns the first result that is not 0.
+ * - Upper devices come first, because their writeback can dirty a lower device.
+ * - Gate devices and the dm devices of the service units are skipped. They are replaced for
+ *   each epoch, which fails while they are open.
+ * - If `path` is missing or is not a block device, nothing is visited.
+ * - A failure on one device does not stop the walk.
  */
 int rf_stack_walk(const char *path, rf_stack_visitor visit, void *ctx);
 

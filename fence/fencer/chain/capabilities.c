@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Combines the capabilities and failures of a chain's fences in its replies to the daemon. */
+/*
+ * Combines the capabilities and failures of all fences of a volume (the chain) for the replies
+ * to the daemon.
+ */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -23,8 +26,8 @@ static uint32_t merge_capabilities(void)
 }
 
 /*
- * Return the fence that makes the chain unsafe, or NULL. An unsafe gate is ignored while a
- * fence at the storage rejects late writes.
+ * Return a running fence that reports an unsafe setup, or NULL. An unsafe gate device is
+ * ignored while another fence of the volume rejects late writes at the storage.
  */
 static const struct chain_method *find_unsafe_method(void)
 {
@@ -47,9 +50,9 @@ static uint32_t get_chain_caps(void)
 }
 
 /*
- * Return the name of the first working fence, or "none". A fence at the storage takes
- * precedence over a gate. During a leadership, only fences that granted the current epoch are
- * considered.
+ * Return the name of the volume's first working fence, or "none". A reservation or an NBD
+ * server takes precedence over a gate. While this node leads, only fences that granted the
+ * current epoch are considered.
  */
 static const char *get_active_method_name(void)
 {

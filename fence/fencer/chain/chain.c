@@ -39,7 +39,10 @@
 #include "job.h"
 #include "ringfence/error.h"
 
-/* DEFAULT_TIMEOUT_MS is the default time limit for an EVICT or GRANT across all fences. */
+/*
+ * DEFAULT_TIMEOUT_MS is the default time limit for one EVICT or GRANT request, in total for all
+ * fences of the volume.
+ */
 #define DEFAULT_TIMEOUT_MS 3000u
 
 static void forward_expect_hint(const struct rf_fence_request *request)
@@ -68,8 +71,9 @@ static void handle_daemon_request(void)
 }
 
 /*
- * Handle a reply for which no job is waiting, because it is late or answers a grant that was
- * only offered. If the fence reports a newer epoch, end the current leadership.
+ * Handle a reply from a fence for which no request of the daemon is waiting. The reply is late,
+ * or answers a GRANT that was sent without waiting for the result. If the fence reports a newer
+ * epoch, end the current leadership.
  */
 static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
 {
@@ -92,12 +96,16 @@ static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
 }
 
 /*
- * Record the capabilities of a fence and send the daemon a new HELLO, even if the combined
- * capabilities are unchanged. A leading daemon then grants its epoch again.
+ * Handle the capability message (HELLO) of one fence. Send the daemon a new HELLO even if the
+ * combined capabilities are unchanged, because that makes a leading daemon repeat its GRANT
+ * request.
  */
 static void handle_method_hello(struct chain_method *m, const struct rf_fence_reply *r)
 {
-	/* The first HELLO lists the capabilities of the driver even if the driver failed. */
+	/*
+	 * The first HELLO message of a fence lists the capabilities of its driver even if the
+	 * driver failed to start.
+	 */
 	if (!m->hello_received)
 		m->can_drain = r->can & RF_FENCE_CAN_DRAIN;
 	m->hello_received = true;
@@ -147,7 +155,7 @@ static void handle_method_reply(unsigned i)
 		handle_method_hello(m, &r);
 	} else if (r.verb == 0) {
 		m->granted_epoch = 0;
-		/* Forward the event that the fence has closed by itself. */
+		/* Notify the daemon that the fence has closed without a request. */
 		rf_chain_send_reply(&r);
 	} else {
 		j = rf_chain_job_find(i, &r);
@@ -159,8 +167,9 @@ static void handle_method_reply(unsigned i)
 }
 
 /*
- * Let a failed fence be used again. The new HELLO makes a leading daemon repeat its grant, and
- * a follower tries the fence at its next claim.
+ * Put a failed fence back into use, and send the daemon a new capability message (HELLO). A
+ * leader then repeats its GRANT request. A follower tries the fence when it next becomes
+ * leader.
  */
 static void retry_degraded_method(struct chain_method *m)
 {
@@ -219,7 +228,10 @@ static int parse_chain_params(char *const *params)
 				return -E2BIG;
 			m = &rf_chain.method[rf_chain.method_count++];
 			m->fd = -1;
-			/* Assume that the fence can drain until its HELLO arrives. */
+			/*
+			 * Until the fence reports its capabilities, assume that it can drain
+			 * writes, so that a REVOKE request waits for it.
+			 */
 			m->can_drain = true;
 			m->argv[0] = "ringfence-fencer";
 			m->argv[1] = *params + 7;

@@ -4,8 +4,9 @@
 #define RF_FENCE_FENCER_CHAIN_CHAIN_H
 
 /*
- * Run the chain until the daemon closes its socket. `params` is a NULL-terminated list with
- * driver=NAME and its KEY=VALUE parameters for each fence. Returns the exit status.
+ * Run several fences for one volume until the daemon closes its socket. `params` is a
+ * NULL-terminated list with driver=NAME and its KEY=VALUE parameters for each fence. Returns
+ * the exit status.
  */
 int rf_chain_run(char *const *params);
 

@@ -9,10 +9,11 @@
 #include "job.h"
 #include "ringfence/rule.h"
 
-#define QUERY_TIMEOUT_MS 1500u /* This time limit applies to VERIFY and STATUS. */
+/* This time limit applies to the daemon's VERIFY and STATUS requests. */
+#define QUERY_TIMEOUT_MS 1500u
 /*
- * The time limit for REVOKE is longer than that of any driver, because a late drain is still
- * useful (rule DRAIN).
+ * The time limit for a REVOKE request is longer than that of any driver, because even a late
+ * confirmation that the writes have drained is useful (rule DRAIN).
  */
 #define DRAIN_TIMEOUT_MS 6000u
 
@@ -57,9 +58,9 @@ static bool applies_to_method(const struct chain_job *j, const struct chain_meth
 }
 
 /*
- * Return true if the job must wait for the reply of a fence. A renewal waits only for fences
- * that have a deadline or can drain, because the data passes through them. The other fences
- * must not delay it.
+ * Return true if the daemon's request must wait for the reply of this fence. A lease renewal
+ * waits only for fences that enforce a deadline or can drain writes, because the data passes
+ * through them. The other fences must not delay the renewal.
  */
 static bool must_wait_for_method(const struct chain_job *j, const struct chain_method *m)
 {
@@ -74,9 +75,11 @@ static void offer_grant(const struct chain_job *j, struct chain_method *m)
 }
 
 /*
- * Return true if the chain may report a successful grant. Every fence that can drain must have
- * granted, because the data passes through it. At least one fence must have granted, which the
- * driver `none` always does. No fence may forbid this host to lead.
+ * Return true if the daemon's GRANT request has succeeded. All of these must be true:
+ * - Every fence that can drain writes has granted the epoch, because the data passes through
+ *   it.
+ * - At least one fence has granted the epoch. The driver `none` always does.
+ * - No fence has failed with an error that forbids this host to lead.
  */
 static bool is_grant_complete(const struct chain_job *j)
 {
@@ -140,10 +143,12 @@ static void advance_sequential_job(struct chain_job *j)
 }
 
 /*
- * Return true if the job needs a reply from this fence. A drain must be confirmed by every
- * fence that can drain, even by one that has failed or has not started yet. This also covers
- * gates of an earlier incarnation (rule EARLIER_GATES). If no fence can drain, only the working
- * fences must reply.
+ * Return true if the daemon's request needs a reply from this fence.
+ * - VERIFY and STATUS need a reply from every fence.
+ * - REVOKE needs a reply from every fence that can drain writes, even if that fence has failed
+ *   or has not started yet. This also covers gates that an earlier run of the daemon left open
+ *   (rule EARLIER_GATES).
+ * - If no fence can drain writes, only the working fences must reply.
  */
 static bool is_reply_required(const struct chain_job *j, const struct chain_method *m)
 {
@@ -157,8 +162,9 @@ static bool is_reply_required(const struct chain_job *j, const struct chain_meth
 }
 
 /*
- * Return the index of the fence whose epoch a STATUS reply carries, or -1 if no fence at the
- * storage is working.
+ * Return the index of the working fence at the storage (reservation or NBD server), or -1 if
+ * there is none. A STATUS reply reports the epoch of this fence. A reservation takes
+ * precedence.
  */
 static int find_storage_method(void)
 {
@@ -259,8 +265,9 @@ void rf_chain_job_handle_timeout(struct chain_job *j)
 				  rf_chain.method[i].name);
 		j->reply.error = ETIMEDOUT;
 		/*
-		 * A reservation that timed out may be waiting for an abort while this host is
-		 * registered, so the host must not lead with another fence.
+		 * If the reservation fence timed out, this host may be registered while a
+		 * PREEMPT AND ABORT is still pending. Older writes may then still be active, so
+		 * the host must not lead with another fence.
 		 */
 		if (j->request.verb == RF_FENCE_GRANT &&
 		    rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE))
@@ -295,7 +302,10 @@ struct chain_job *rf_chain_job_find(unsigned i, const struct rf_fence_reply *r)
 	return NULL;
 }
 
-/* Fail all pending grants and forget the granted epoch, because a REVOKE has arrived. */
+/*
+ * Fail all pending GRANT requests and forget the granted epoch, because the daemon has sent a
+ * REVOKE request.
+ */
 static void cancel_pending_grants(void)
 {
 	for (unsigned k = 0; k < JOBS_MAX; k++)
@@ -314,8 +324,8 @@ static void cancel_pending_grants(void)
 }
 
 /*
- * Apply the timings of the new quorum area. The grace period is stored in the arguments of each
- * fence, for the case that the fence is restarted.
+ * Apply the timeouts of the new quorum area. The grace period is also written to the
+ * command-line arguments of each fence, so that a restarted fencer process uses the new value.
  */
 static void update_chain_timings(const struct rf_fence_request *request)
 {
@@ -333,8 +343,9 @@ static void update_chain_timings(const struct rf_fence_request *request)
 }
 
 /*
- * Return true if a reservation must not be taken yet, because the registration would admit the
- * writes of an older gate. Such a gate is revoked again, so that a later request can succeed.
+ * Return true if the reservation must not be taken yet, because this host's gate may still have
+ * writes of an older epoch in flight. Registering a key would let those writes reach the disk.
+ * The function sends such a gate another REVOKE request, so that a later attempt can succeed.
  */
 static bool has_older_gate(const struct rf_fence_request *request)
 {

@@ -19,10 +19,14 @@
 enum method_result { RESULT_PENDING, RESULT_OK, RESULT_FAILED, RESULT_NOT_SENT };
 
 struct chain_job {
-	struct rf_fence_request request; /* A verb of 0 marks an unused job. */
-	struct rf_fence_reply reply;     /* `reply` accumulates the reply to the daemon. */
+	/* The job is unused if the verb (the type of the request) is 0. */
+	struct rf_fence_request request;
+	struct rf_fence_reply reply; /* `reply` accumulates the reply to the daemon. */
 	enum method_result result[METHODS_MAX];
-	/* For EVICT and GRANT, this is the index of the fence being asked. */
+	/*
+	 * EVICT and GRANT requests go to one fence after the other. This is the index of the
+	 * current fence.
+	 */
 	unsigned current_method;
 	uint64_t deadline_ms;
 };
@@ -46,12 +50,15 @@ extern struct chain rf_chain;
  */
 void rf_chain_send_reply(struct rf_fence_reply *r);
 /*
- * Send a HELLO to the daemon once all fences have reported their capabilities, and again
- * whenever the capabilities change.
+ * Send the daemon a capability message (HELLO) once all fences have reported their
+ * capabilities, and again whenever the capabilities change.
  */
 void rf_chain_update_hello(void);
 void rf_chain_log_error(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-/* Send a HELLO that reports the chain as unusable, with the last error message. */
+/*
+ * Report to the daemon, in a HELLO message with the last error text, that the volume's fences
+ * are unusable.
+ */
 void rf_chain_send_failure(int error);
 
 void rf_chain_job_start(const struct rf_fence_request *request);
@@ -59,9 +66,15 @@ void rf_chain_job_start(const struct rf_fence_request *request);
 struct chain_job *rf_chain_job_find(unsigned method, const struct rf_fence_reply *r);
 void rf_chain_job_handle_reply(struct chain_job *j, unsigned method,
 			       const struct rf_fence_reply *r);
-/* Treat every fence that has not replied to the job as failed, and continue the job. */
+/*
+ * Handle the timeout of a request. Every fence that has not replied counts as failed, and the
+ * request continues with the remaining fences.
+ */
 void rf_chain_job_handle_timeout(struct chain_job *j);
-/* Fail the part of a fence in all pending jobs, after its process has exited. */
+/*
+ * Record a failure of this fence in all pending requests, after the process of the fence has
+ * exited.
+ */
 void rf_chain_jobs_fail_method(unsigned method);
 
 #endif

@@ -88,7 +88,8 @@ void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply 
 		m->unrevoked_epoch = 0;
 	else if (!is_drained && !r->epoch && !m->unrevoked_epoch)
 		/*
-		 * The epoch of an earlier incarnation's gate is unknown, so assume the lowest.
+		 * A gate that an earlier run of the daemon left open has not drained. Its epoch
+		 * is unknown, so assume the lowest epoch.
 		 */
 		m->unrevoked_epoch = 1;
 }

@@ -22,21 +22,36 @@ struct chain_method {
 	int fd;
 	/* `failed` means that the fence reported itself as unusable. */
 	bool hello_received, failed;
-	/* The last request failed, so the chain does not count this fence. */
+	/*
+	 * The last request to this fence failed, so the fence is temporarily treated as not
+	 * working.
+	 */
 	bool is_degraded;
-	/* The fence can drain, or has not reported its capabilities yet. */
+	/*
+	 * The fence can wait for its writes in flight (drain). This is also assumed until the
+	 * fence reports its capabilities.
+	 */
 	bool can_drain;
-	/* A grant was sent to the fence, and no job waits for the reply. */
+	/*
+	 * A GRANT request to this fence is outstanding, but no request of the daemon waits for
+	 * the reply.
+	 */
 	bool grant_offered;
-	/* The last GRANT failed with an error that rules out leading with another fence. */
+	/*
+	 * The last GRANT request failed with an error that forbids this host to lead, even with
+	 * another fence.
+	 */
 	bool forbids_leading;
 	uint32_t can;
 	/*
-	 * `identity` identifies the enforcement point, as of the last HELLO, or is 0 if
-	 * unknown.
+	 * `identity` identifies the device or server that enforces this fence, as the fence
+	 * last reported it. It is 0 if unknown.
 	 */
 	uint64_t identity;
-	/* If RF_FENCE_UNSAFE is set, this holds the cause and the remedy. */
+	/*
+	 * If the fence reports an unsafe setup (RF_FENCE_UNSAFE), this text gives the cause and
+	 * the remedy.
+	 */
 	char unsafe_reason[RF_FENCE_TEXT_BYTES];
 	/*
 	 * `unrevoked_epoch` is the newest epoch whose writes the gate may admit, or 0 if there
@@ -64,11 +79,16 @@ int rf_method_start(struct chain_method *m);
  */
 void rf_method_schedule_restart(struct chain_method *m);
 void rf_method_restart(struct chain_method *m);
-/* Stop counting a fence that has failed. The period doubles with each consecutive failure. */
+/*
+ * Treat a failed fence as not working until its next retry. The retry delay doubles with each
+ * consecutive failure.
+ */
 void rf_method_mark_degraded(struct chain_method *m);
-/* Update `forbids_leading` and `unrevoked_epoch` from a reply of the method. */
+/* Update `forbids_leading` and `unrevoked_epoch` from a reply of the fence. */
 void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply *r);
-/* Record that a fence has completed a request successfully, so the chain counts it again. */
+/*
+ * Record that a fence has completed a request successfully, so it is treated as working again.
+ */
 void rf_method_mark_verified(struct chain_method *m, uint32_t verb, uint64_t epoch);
 /*
  * Return the time of the next restart or retry of a fence, or UINT64_MAX if none is scheduled.

@@ -39,11 +39,12 @@ bool rf_gate_wait_unused(const char *name, uint64_t until_ms)
 }
 
 /*
- * Drop every page, even a mapped or locked one. Returns 0 or -errno.
+ * Drop every cached page of a device, even a mapped or locked page. Returns 0 or -errno.
  *
- * The closed gate refuses the writeback of dirty pages, which makes them clean. An invalidation
- * silently keeps a page that a concurrent writer dirties during the call. The second one either
- * drops that page or fails because its writeback is refused.
+ * The closed gate fails the writeback of dirty pages, and the kernel then marks them clean. The
+ * cache is invalidated twice, because one invalidation silently keeps a page that a concurrent
+ * writer dirties during the call. The second invalidation either drops that page or returns an
+ * error.
  */
 static int drop_all_pages(const char *path)
 {
@@ -69,12 +70,13 @@ static const char *try_to_empty_holder(const char *holder, unsigned depth)
 }
 
 /*
- * Make one attempt to empty the cache of a mapped device, and the caches of the partition maps
- * and logical volumes on it. Returns NULL or the obstacle.
+ * Make one attempt to empty the page cache of a dm device and of the partition maps and logical
+ * volumes on it. Returns NULL on success, or the reason for the failure.
  *
  * The cache of a filesystem or of another kind of stacked device cannot be emptied from below.
- * Except for loop devices, such users claim the device exclusively. A holder's claim already
- * excludes them.
+ * Such users are detected because they open the device exclusively, except for loop devices,
+ * which are checked separately. A device with a stacked dm device on it cannot have another
+ * exclusive user.
  */
 static const char *try_to_empty_cache(const struct rf_dm_status *s, unsigned depth)
 {

@@ -17,10 +17,10 @@
 bool rf_gate_wait_unused(const char *name, uint64_t until_ms);
 
 /*
- * Empty the page cache of the closed gate `name`, whose status is `s`.
- * The gate refuses the writeback of dirty pages. Call this only after the previous leader has
- * been fenced, so that every later read returns current data. Retries until `until_ms`.
- * Returns NULL on success, or a description of the obstacle.
+ * Empty the page cache of the closed gate device `name`, whose status is `s`. Dirty pages are
+ * discarded, because the gate fails their writeback. Call this only after the previous leader
+ * has been fenced, so that every later read returns current data. Retries until `until_ms`.
+ * Returns NULL on success, or the reason for the failure.
  */
 const char *rf_gate_empty_cache(const char *name, const struct rf_dm_status *s,
 				uint64_t until_ms);

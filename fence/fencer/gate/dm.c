@@ -322,13 +322,15 @@ static void on_swap_alarm(int signal)
 }
 
 /*
- * Make the preloaded table live. Returns -ETIMEDOUT if requests stay in flight for `limit_ms`.
+ * Make the preloaded dm table live. Returns -ETIMEDOUT if I/O stays in flight for `limit_ms`.
  *
- * One ioctl suspends, swaps and resumes (dm-ioctl.c, do_resume), so a stopped or killed caller
- * never leaves the device suspended. A signal interrupts the wait for requests in flight, and
- * the deferred requests then go to the old table (dm.c, __dm_suspend). The timer repeats the
- * signal, because the first may arrive before the ioctl starts. An interrupted ioctl returns
- * EINVAL on older kernels and EINTR on newer kernels.
+ * One ioctl suspends the device, swaps the table and resumes (dm-ioctl.c, do_resume), so a
+ * stopped or killed caller never leaves the device suspended.
+ *
+ * A timer signal implements the timeout. It interrupts the kernel's wait for I/O, and the
+ * deferred requests then go to the old table (dm.c, __dm_suspend). The timer repeats, because
+ * the first signal may arrive before the ioctl starts. An interrupted ioctl returns EINVAL on
+ * older kernels and EINTR on newer kernels.
  */
 static int resume_with_timeout(const char *name, uint32_t limit_ms, uint32_t udev)
 {
@@ -396,9 +398,10 @@ static bool is_gate_replaced(const char *name, const struct rf_dm_table *old)
 }
 
 /*
- * The ioctl that resumes the new table also destroys the old one (dm-ioctl.c, do_resume), and
- * the destructor of a gate waits uninterruptibly for its claim reads. By then the ioctl holds
- * no lock, so the worker can be left behind until the quorum disk responds.
+ * Run the table swap in a worker thread, because the ioctl can hang after the new table is
+ * live. The ioctl also destroys the old table (dm-ioctl.c, do_resume), and a dm-ringfence
+ * target then waits uninterruptibly for its quorum disk reads. The ioctl holds no lock at that
+ * point, so this function can return while the worker still waits.
  */
 int rf_dm_swap_gate(const char *name, uint32_t limit_ms)
 {

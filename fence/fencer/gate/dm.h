@@ -28,7 +28,10 @@ struct rf_dm_status {
 	bool exists;        /* A dm device with this name exists. */
 	bool has_gate_uuid; /* The UUID of the device has the ringfence prefix. */
 	bool is_gate;       /* The live table of the device is that of a gate. */
-	/* The gate has a dm-flakey lease device (flakey_gate.h), which determines `state`. */
+	/*
+	 * The gate is built on a dm-flakey device (flakey_gate.h), and `state` comes from the
+	 * table of that device.
+	 */
 	bool is_flakey;
 	bool is_suspended;
 	int open_count;
@@ -64,9 +67,9 @@ int rf_dm_get_status(const char *name, struct rf_dm_status *s, char *err, size_t
 int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *table, bool exists,
 	       char *err, size_t err_bytes);
 /*
- * Replace the table of a hidden device that is in use, in two steps. If the swap returns 0, no
- * request of the old table is in flight. If it returns -ETIMEDOUT, requests are still in flight
- * and the old table stays live.
+ * Replace the table of an internal dm device that is in use. First preload the new table, then
+ * swap it in. If the swap returns 0, no request of the old table is in flight. If it returns
+ * -ETIMEDOUT, requests are still in flight and the old table stays live.
  */
 int rf_dm_preload(const char *name, const struct rf_dm_table *table);
 int rf_dm_swap_table(const char *name, uint32_t limit_ms);

@@ -22,7 +22,10 @@
 #include "instance.h"
 #include "ringfence/error.h"
 
-/* A grant waits this long for a short-lived opener such as udev. */
+/*
+ * Before it opens the gate for a new epoch, the driver waits this long for a program such as
+ * udev to close the device.
+ */
 #define OPENER_WAIT_MS 1000u
 #define GRANT_ATTEMPTS 3u
 
@@ -44,9 +47,10 @@ static int create_gate_epoll(struct gate *g)
 }
 
 /*
- * Arrange to be woken when the gate closes by itself. dm-ringfence raises a dm event, whereas a
- * dm-flakey gate needs a timer. Subscribe to dm events only when necessary, because every
- * dm-flakey renewal on this host wakes all subscribers.
+ * Set up a wakeup for the moment when the gate closes without a request, for example at its
+ * deadline. dm-ringfence raises a dm event, whereas a dm-flakey gate needs a timer. Subscribe
+ * to dm events only when necessary, because every lease renewal of a dm-flakey gate on this
+ * host wakes all subscribers.
  */
 static void arm_gate_events(struct gate *g)
 {
@@ -111,8 +115,9 @@ static void revoke_gate(struct gate *g, const struct rf_fence_request *request,
 		return;
 	g->epoch = 0;
 	/*
-	 * There is nothing to revoke if the gate does not exist, has never been open, or serves
-	 * a later epoch. A later epoch is loaded only after the older epoch has drained.
+	 * A REVOKE request has nothing to close if the gate does not exist, has never been
+	 * open, or serves a later epoch. The table for a later epoch is loaded only after the
+	 * writes of the older epoch have drained.
 	 */
 	if ((!s.is_gate && !s.is_flakey) || (s.state == RF_GATE_CLOSED && !s.epoch) ||
 	    (request->epoch && s.epoch > request->epoch)) {
@@ -120,7 +125,10 @@ static void revoke_gate(struct gate *g, const struct rf_fence_request *request,
 		rf_reply_set_text(reply, "gate %.60s has no open epoch to revoke", g->name);
 		return;
 	}
-	/* Drain the gate even if it still belongs to an older epoch than the request. */
+	/*
+	 * Close the gate and wait for its writes even if the gate's epoch is older than the
+	 * epoch in the REVOKE request.
+	 */
 	rf_gate_drain(g, &s, reply);
 }
 
@@ -178,7 +186,10 @@ static int grant_flakey_gate(struct gate *g, const struct rf_fence_request *requ
 		return -reply->error;
 	r = s.is_flakey ? rf_flakey_gate_grant(&g->flakey_gate, &s, request, g->table.lease_ms)
 			: -ESHUTDOWN;
-	/* Expire the timer, so that the daemon is notified and revokes the epoch. */
+	/*
+	 * The gate has closed. Make its timer expire now, so that the daemon is notified and
+	 * ends the leadership.
+	 */
 	if (r == -ESHUTDOWN)
 		g->flakey_gate.until_ns = 0;
 	return r;
@@ -202,8 +213,11 @@ static void try_grant(struct gate *g, const struct rf_fence_request *request, ui
 	reply->result = RF_FENCE_OK;
 }
 
-/* A refused first grant ends the leadership, so openers get some time to close the device. Most
- * of the time until the deadline is kept for the grant itself. */
+/*
+ * Serve a GRANT request. If programs still have the gate device open from an older epoch, wait
+ * briefly for them to close it, because a refusal ends the new leadership. Most of the time
+ * until the lease deadline is left for opening the gate.
+ */
 static void grant_gate(struct gate *g, const struct rf_fence_request *request,
 		       struct rf_fence_reply *reply)
 {
@@ -223,9 +237,9 @@ static void grant_gate(struct gate *g, const struct rf_fence_request *request,
 }
 
 /*
- * Close any gate that an earlier incarnation left open, and then create the volume's device in
- * the closed state. If the device cannot be created yet, the first grant tries again and
- * reports the error.
+ * Close any gate that an earlier run of the daemon left open, and then create the volume's gate
+ * device in the closed state. If the device cannot be created yet, the first GRANT request
+ * tries again and reports the error.
  */
 static void gate_begin(void *state)
 {
@@ -251,8 +265,9 @@ static uint32_t gate_get_caps(void *state, char *text, size_t bytes)
 	struct gate *g = state;
 
 	/*
-	 * If the quorum area was unreadable at startup, read its grace period now. With
-	 * flight=refuse, no grant would arrive to read it.
+	 * If the quorum area was unreadable at startup, read the grace period from it now. With
+	 * flight=refuse, the gate is reported as unusable until the grace period is known, so
+	 * no GRANT request would arrive and trigger this read.
 	 */
 	if (!g->table.grace_ms && g->inflight.mode == RF_INFLIGHT_REFUSE)
 		rf_gate_make_table(g, 0, &ignored);
@@ -346,8 +361,8 @@ static bool gate_read_event(void *state, struct rf_fence_reply *reply)
 		return false;
 	reply->epoch = g->epoch;
 	/*
-	 * Report a superseded epoch as STALE, because a node must not release an epoch that it
-	 * has lost (rule RELEASE).
+	 * Report STALE if a newer epoch exists. The daemon then does not write a release record
+	 * for its old epoch to the quorum disks (rule RELEASE).
 	 */
 	reply->result = s.is_gate && !strcmp(s.close_reason, "superseded") ? RF_FENCE_STALE
 									   : RF_FENCE_OK;

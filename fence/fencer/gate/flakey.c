@@ -11,8 +11,9 @@
 
 #include "flakey.h"
 
-#define LOAD_NS 100000000ull /* This much time is allowed for loading a table. */
-/* The kernel counts in jiffies, so allow for two ticks at HZ=100. */
+/* The deadline calculation allows this much time for loading a dm table. */
+#define LOAD_NS 100000000ull
+/* dm-flakey measures time in jiffies, so the deadline gets a margin of two ticks at HZ=100. */
 #define TICKS_NS 20000000ull
 #define LOAD_ATTEMPTS 3u
 
@@ -90,9 +91,9 @@ static int check_live_table(const char *name, const struct rf_flakey *f)
 }
 
 /*
- * Lock the lease device and verify that its table is still `f`. Returns the locked descriptor
- * or -errno. Without the lock, a fencer that was paused during a renewal could reopen a gate
- * that the next fencer has reported as drained.
+ * Lock the gate's dm-flakey device and verify that its table is still `f`. Returns the locked
+ * descriptor or -errno. Without the lock, a fencer process that was paused during a lease
+ * renewal could reopen a gate that a newer fencer process has reported as closed and drained.
  */
 static int lock_flakey_device(const char *name, const struct rf_flakey *f)
 {
@@ -133,11 +134,13 @@ static int swap_flakey_table(const char *name, struct rf_flakey *f,
 }
 
 /*
- * Preload a table that admits writes until `deadline_ns` at the latest. Returns 0 or -errno.
+ * Preload a dm-flakey table that admits writes until `deadline_ns` at the latest. Returns 0 or
+ * -errno.
  *
- * dm-flakey takes a duration, and this process may be paused before the kernel receives it. The
- * clock is therefore checked again after the load, when the table's time is running but the
- * table is not live yet. A later pause only shortens the time for writes.
+ * dm-flakey takes a duration that counts from the load. If this process is paused just before
+ * the load, the duration ends after the deadline. The clock is therefore checked again after
+ * the load, while the table is not live yet. A pause after that check only shortens the time
+ * for writes.
  */
 static int preload_until(const char *name, struct rf_flakey *f, uint64_t deadline_ns,
 			 uint64_t *until_ns)

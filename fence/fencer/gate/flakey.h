@@ -24,7 +24,7 @@ struct rf_flakey {
 	char data[48];
 	uint32_t up_s;
 	uint32_t end_s;  /* No write passes after this time, in seconds on the boot clock. */
-	bool gate_reads; /* The caller sets this option. It is not read from the table. */
+	bool gate_reads; /* The caller sets this option. It is not read from the dm table. */
 };
 
 uint64_t rf_flakey_now_ns(void);

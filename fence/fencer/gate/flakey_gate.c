@@ -11,7 +11,10 @@
 #include "flakey_gate.h"
 
 #define MS_NS 1000000ull
-#define HEAD_SECTORS 128u /* The first segment is a multiple of every logical block size. */
+/*
+ * The first dm-linear segment of the gate has 64 KiB, a multiple of every logical block size.
+ */
+#define HEAD_SECTORS 128u
 #define CLOSE_MS 2000u
 
 void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_reads)
@@ -57,8 +60,8 @@ static void derive_gate_state(const struct rf_flakey_gate *k, struct rf_dm_statu
 		s->state = f->end_s == RF_FLAKEY_NEVER_OPENED && !k->epoch ? RF_GATE_CLOSED
 									   : RF_GATE_SHUT;
 	/*
-	 * An expired gate is still draining, because only a table swap proves that no write is
-	 * in flight.
+	 * A gate that is past its deadline is reported as still draining, because only a dm
+	 * table swap proves that no write is in flight.
 	 */
 	else
 		s->state = !changed && rf_flakey_now_ns() < until_ns ? RF_GATE_OPEN
@@ -167,8 +170,9 @@ static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uin
 	if (now >= k->until_ns)
 		return -ESHUTDOWN;
 	/*
-	 * Renew only after a quarter of the lease, because a table swap blocks all requests
-	 * until those in flight have completed.
+	 * Extend the gate's deadline only if it moves by at least a quarter of the lease. Each
+	 * extension is a dm table swap, which blocks new I/O until the I/O in flight has
+	 * completed.
 	 */
 	if (deadline_ns < k->until_ns + lease_ms * MS_NS / 4)
 		return 0;
@@ -177,7 +181,10 @@ static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uin
 	if (r)
 		return r;
 	if (rf_flakey_now_ns() >= k->until_ns)
-		/* The old table expired first, so writes may already have failed. */
+		/*
+		 * The old deadline passed before the table swap finished, so writes may already
+		 * have failed.
+		 */
 		return -ESHUTDOWN;
 	k->until_ns = until_ns;
 	return 0;
@@ -204,8 +211,9 @@ int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 }
 
 /*
- * Replace the table even if the gate is already closed. A paused fencer may be about to open
- * the gate, and only taking the lock for a table change rules that out.
+ * Replace the dm-flakey table even if the gate is already closed. An earlier fencer process may
+ * have been paused just before opening the gate. Replacing the table under the device lock
+ * prevents that process from opening it.
  */
 int rf_flakey_gate_drain(struct rf_flakey_gate *k, uint32_t limit_ms)
 {

@@ -28,8 +28,8 @@ struct rf_flakey_gate {
 
 void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_reads);
 /*
- * Add the state of the lease device, if there is one, to the gate status `s`. The other
- * functions in this header rely on this call. Returns 0 or -errno.
+ * Add the state of the dm-flakey device NAME+lease, if it exists, to the gate status `s`. Call
+ * this before the other functions in this header. Returns 0 or -errno.
  */
 int rf_flakey_gate_get_status(struct rf_flakey_gate *k, struct rf_dm_status *s, char *err,
 			      size_t err_bytes);

@@ -10,9 +10,14 @@
 
 #define CHECK_INTERVAL_MS 10000u
 
-/* RF_FENCE_HOLDS_EVER stops a node from campaigning even in an area without RF_COMPAT_STRICT.
- * It is therefore used only for a timeout that is switched off. All other unbounded stacks
- * report the sum of their known timeouts, so that a running cluster keeps its leader. */
+/*
+ * Convert a maximum in-flight time to seconds for the daemon.
+ *
+ * RF_FENCE_HOLDS_EVER (unlimited) prevents this node from becoming leader, even in a quorum
+ * area without RF_COMPAT_STRICT. It is therefore returned only if a device timeout is switched
+ * off. Any other device stack without a time limit reports the sum of its known timeouts, so
+ * that a running cluster keeps its leader.
+ */
 static uint32_t to_inflight_seconds(uint64_t ms)
 {
 	if (ms == RF_FLIGHT_EVER)
@@ -53,9 +58,9 @@ uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can)
 }
 
 /*
- * Log a change of the maximum in-flight time. The message is conditional, because this driver
- * does not know whether a reservation also protects the volume. The daemon logs any resulting
- * fault.
+ * Log a change of the maximum in-flight time. The warning states that it applies only without a
+ * reservation, because the gate driver does not know the volume's other fences. The daemon logs
+ * any resulting fault.
  */
 static void log_inflight_result(const struct rf_gate_inflight *g, const char *gate,
 				const struct rf_flight *f)
@@ -92,7 +97,10 @@ void rf_gate_inflight_update(struct rf_gate_inflight *g, const char *gate, const
 	if (now_ms < g->next_check_ms)
 		return;
 	r = rf_flight_below_gate(device, is_flakey, &f);
-	/* Keep the last result if the device was removed, because it may still hold writes. */
+	/*
+	 * Keep the last in-flight time if the device was removed, because writes to it may
+	 * still be pending in the kernel.
+	 */
 	if (r && g->next_check_ms)
 		return;
 	if (r) {

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reports the maximum in-flight time of the devices below a gate to the daemon.
+ * Reports to the daemon how long a write can stay in flight in the devices below a gate.
  *
- * Other nodes take over from an unresponsive host after its deadline plus the grace period
- * (rule GRACE), or plus its in-flight time if that is longer (rule HELD). If the in-flight time
- * has no bound, a gate alone is unsafe. The setting gate-flight selects the consequence.
+ * Before other nodes take over from an unresponsive host, they wait for its lease deadline and
+ * then for the longer of two times: the grace period (rule GRACE) and this in-flight time (rule
+ * HELD). If the in-flight time has no limit, a gate alone is unsafe. The setting gate-flight
+ * selects whether the node then still leads.
  */
 #ifndef RF_FENCE_FENCER_GATE_INFLIGHT_H
 #define RF_FENCE_FENCER_GATE_INFLIGHT_H
@@ -29,21 +30,26 @@ struct rf_gate_inflight {
 	 */
 	uint32_t inflight_s;
 	bool is_unbounded;
-	/* `text` is the warning for the HELLO, or "" if the grace period is long enough. */
+	/*
+	 * `text` is the warning for the daemon that the in-flight time exceeds the grace
+	 * period, or "" if it does not.
+	 */
 	char text[RF_FENCE_TEXT_BYTES];
-	uint64_t next_check_ms; /* The next check is due at this time. */
+	uint64_t next_check_ms; /* The device timeouts are read again at this time. */
 };
 
 /* Compare the maximum in-flight time `f` with the grace period, and store the result in `g`. */
 void rf_gate_inflight_assess(struct rf_gate_inflight *g, const struct rf_flight *f,
 			     uint32_t grace_ms);
 /*
- * Return the capabilities `can` with the in-flight time added. Return 0 if gate-flight = refuse
- * rejects that time.
+ * Return the capability word `can` with the maximum in-flight time encoded in it. Return 0
+ * (fence unusable) if that time is too long and gate-flight = refuse is set.
  */
 uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can);
-/* Assess `device` again if a check is due at `now_ms`, and log any change. The checks are
- * spaced out because a sysfs attribute of a stuck device can block while it is being written.
+/*
+ * Recompute the maximum in-flight time of `device` if a check is due at `now_ms`, and log any
+ * change. The checks are infrequent, because reading a sysfs attribute of a stuck device can
+ * block while another process writes the attribute.
  */
 void rf_gate_inflight_update(struct rf_gate_inflight *g, const char *gate, const char *device,
 			     bool is_flakey, uint32_t grace_ms, uint64_t now_ms);

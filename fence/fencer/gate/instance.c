@@ -222,7 +222,8 @@ static int choose_gate_target(enum rf_gate_module wanted, const struct rf_gate_t
 
 /*
  * Read the quorum area on every call, because disks can disappear and the area can be
- * reformatted. A hung disk gets a path that cannot be opened, so it counts as absent.
+ * reformatted. The path of a hung disk is replaced with an invalid path, so that the disk is
+ * treated as absent and does not block the read.
  */
 bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply *reply)
 {
@@ -352,8 +353,8 @@ bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply 
 	if ((s.is_gate || s.is_flakey) && !rf_gate_drain(g, &s, reply))
 		return false;
 	/*
-	 * Check a dm-flakey gate again for new openers. dm-ringfence detects them itself (rule
-	 * ONE_EPOCH).
+	 * Check again whether a process has opened the dm-flakey gate in the meantime.
+	 * dm-ringfence does this check in the kernel (rule ONE_EPOCH).
 	 */
 	if (s.is_flakey && !rf_gate_get_status(g, &s, reply))
 		return false;

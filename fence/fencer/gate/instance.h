@@ -11,7 +11,10 @@
 #include "flakey_gate.h"
 #include "table.h"
 
-/* This limit for a configured gate name leaves space for the suffixes. */
+/*
+ * A configured gate name has at most this length, which leaves space for suffixes such as
+ * "+lease".
+ */
 #define RF_GATE_NAME_MAX 100u
 
 enum rf_gate_module { RF_MODULE_AUTO, RF_MODULE_RINGFENCE, RF_MODULE_FLAKEY };
@@ -24,8 +27,10 @@ struct gate {
 	struct rf_config_area disks; /* `disks` holds the paths of the quorum disks. */
 	struct rf_gate_inflight inflight;
 	uint8_t area_uuid[RF_UUID_BYTES];
-	/* The epoch and incarnation identify the last successful grant. The epoch is 0 if none
-	 * is open. */
+	/*
+	 * The gate was last opened for this epoch and this daemon run (incarnation). The epoch
+	 * is 0 if the gate is not open.
+	 */
 	uint64_t epoch, incarnation;
 	enum rf_gate_module module; /* `module` is the configured choice of dm target. */
 	bool is_flakey;             /* The last table that the driver built uses dm-flakey. */
@@ -57,9 +62,9 @@ void rf_gate_report_busy(struct gate *g, const struct rf_dm_status *s,
  */
 bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply);
 /*
- * Provide a gate that has never been open for an epoch. If a grant follows, also ensure that
- * its page cache contains nothing from before this call. `grant_by_ms` is the time limit for
- * that step (rf_fencer_now_ms()), or 0 if no grant follows.
+ * Ensure that the gate device exists and has a dm table that has never been open for an epoch.
+ * If the gate is about to be opened, also empty its page cache. `grant_by_ms` is the time limit
+ * for emptying the cache (rf_fencer_now_ms()), or 0 if the gate stays closed.
  */
 bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply);
 

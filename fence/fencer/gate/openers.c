@@ -25,8 +25,9 @@ __attribute__((format(printf, 3, 4))) static void append_opener(char *text, size
 }
 
 /*
- * Append the mount points of the device to `text`. Return 1 if there are any, because a
- * filesystem opens its device only once.
+ * Append the mount points of the device to `text`. Return the number of openers that they
+ * account for, which is 1 for any number of mounts because a filesystem opens its device only
+ * once.
  */
 static int add_mounts(const struct rf_dm_status *s, char *text, size_t bytes)
 {
@@ -65,7 +66,10 @@ static int add_holders(const struct rf_dm_status *s, char *text, size_t bytes)
 	return found;
 }
 
-/* A loop device does not claim its backing file, so it is not listed in holders/. */
+/*
+ * A loop device does not open its backing device exclusively, so sysfs does not list it in
+ * holders/.
+ */
 static int add_loop_devices(const struct rf_dm_status *s, char *text, size_t bytes)
 {
 	DIR *d = opendir("/sys/block");

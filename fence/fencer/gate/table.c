@@ -151,8 +151,9 @@ static void append_table_uuid(struct rf_gate_table *t, const __u8 *u)
 }
 
 /*
- * The disks are in the order of the given paths, or in index order after a change. A fencer
- * must reproduce that order to recognize a table that an earlier fencer has loaded.
+ * List the quorum disks in the order of the given paths, or in index order after `ringfence
+ * change`. The order must be reproducible, so that a restarted fencer recognizes the dm table
+ * that the previous fencer loaded.
  */
 static void append_claim_region(struct rf_gate_table *t, const struct rf_area *a,
 				uint32_t position)
@@ -231,7 +232,8 @@ static bool matches_by_position(const char *loaded, const char *current, bool is
 
 		if (was_absent && !is_absent && !is_open)
 			return false;
-		if (was_absent || is_absent) { /* Skip the offset of an absent region. */
+		/* Skip the offset argument of a quorum disk that the table marks as absent. */
+		if (was_absent || is_absent) {
 			next_table_token(&loaded, &u, &m);
 			next_table_token(&current, &v, &n);
 		} else if (m != n || memcmp(u, v, m)) {
@@ -297,8 +299,11 @@ static bool has_all_regions(const struct table_parts *p, const struct table_part
 	return true;
 }
 
-/* An earlier release may have listed the regions in another order. If one region has appeared
- * and another is gone, only their positions show that they are different disks. */
+/*
+ * The tables are compared in two ways. The comparison as sets accepts a table of an earlier
+ * release, which may list the quorum disks in another order. The comparison by position handles
+ * the case that one disk has returned and another has become absent.
+ */
 bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open)
 {
 	struct table_parts was, now;

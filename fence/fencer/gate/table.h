@@ -36,10 +36,10 @@ int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *area, char
 		       size_t err_bytes);
 
 /*
- * Return true if an unused gate with the table line `loaded` can be kept when the line would
- * now be `current`. The lines may differ only in the order of the claim regions and in which
- * regions are absent. A region that has returned requires a new table, unless the device is
- * open.
+ * Return true if a gate that has not served an epoch can keep its dm table `loaded`, although a
+ * new table would be `current`. The tables may differ only in the order of the quorum disks and
+ * in which disks are absent. A disk that has returned requires a new table, unless a process
+ * has the gate device open.
  */
 bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open);
 

@@ -16,7 +16,9 @@
 #include "ringfence/rule.h"
 #include "commands.h"
 
-/* Return the path on which this process registered the holder's key, or -1. */
+/*
+ * Return the path on which this process registered the key that holds the reservation, or -1.
+ */
 static int find_holder_path(const struct rf_pr *p)
 {
 	for (unsigned i = 0; p->state.is_reserved && i < p->path_count; i++)
@@ -43,8 +45,9 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 	if (p->ops->has_orphaned_abort(p->dev))
 		return "The PREEMPT AND ABORT of an earlier fencer on this host is pending";
 	/*
-	 * If the key to preempt is still registered, the fencer need not wait, because a
-	 * repeated abort proves that the old writes have ended.
+	 * If the key to preempt is still registered, the fencer need not wait for its failed
+	 * PREEMPT AND ABORT. It can repeat the command, and success then proves that the old
+	 * writes have ended.
 	 */
 	if (now_ms < p->lost_abort.until_ms &&
 	    !(p->lost_abort.victim && rf_pr_has_key(p, p->lost_abort.victim)))
@@ -57,16 +60,21 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 	return NULL;
 }
 
-/* Return true if `key` must be preempted. A test key that `ringfence doctor` left behind would
- * let its host write. */
+/*
+ * Return true if `key` must be preempted. This includes a test key that `ringfence doctor` left
+ * behind, because any registered key lets its host write.
+ */
 static bool is_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
 	return rf_pr_key_test(key) ||
 	       (rf_pr_key_ours(key, p->tag) && rf_pr_key_epoch(key) < rf_pr_key_epoch(own_key));
 }
 
-/* Return true if `status` means that the target does not implement PREEMPT AND ABORT. Some
- * targets report that with an unspecific error, but then the victim is still registered. */
+/*
+ * Return true if `status` means that the array does not implement PREEMPT AND ABORT. Some
+ * arrays return an unspecific error instead, which is recognized because the key to preempt is
+ * still registered.
+ */
 static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
 {
 	if (status != RF_PR_AMBIGUOUS)
@@ -78,13 +86,15 @@ static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_st
 }
 
 /*
- * Preempt `victim` on the first path that accepts the command. A conflict means that the victim
- * is gone, or that this path is not allowed to preempt. Linux's target rejects a session whose
- * initiator name holds the reservation through an earlier session.
+ * Preempt the key `victim` on the first path that accepts the command. Return the reason why
+ * the takeover must wait for the grace period, or NULL if it need not wait.
  *
- * Return the reason to wait for the grace period, or NULL. Only a successful PREEMPT AND ABORT
- * proves that the victim's writes are gone. After an error or a conflict, the key may be gone
- * while the writes are not.
+ * Only a successful PREEMPT AND ABORT proves that the writes of the preempted host have ended.
+ * After an error or a conflict, the key may be gone while the writes are still active.
+ *
+ * A reservation conflict means that the key is already gone, or that this path may not preempt.
+ * Linux's target rejects a session whose initiator name holds the reservation through an
+ * earlier session.
  */
 static const char *preempt_key(struct rf_pr *p, uint64_t own_key, uint64_t victim)
 {

@@ -36,7 +36,10 @@ static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
 {
 	unsigned registered = 0;
 
-	/* A path that was registered for this epoch and has lost its key was preempted. */
+	/*
+	 * A path that was registered in this epoch is not registered again. If it has lost its
+	 * key, another node has preempted the key.
+	 */
 	rf_pr_change_key(p, own_key ^ RF_PR_UNSETTLED, own_key);
 	for (unsigned i = 0; i < p->path_count; i++)
 		if (!rf_pr_key_same(p->path[i].key, own_key))
@@ -52,8 +55,9 @@ static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
 }
 
 /*
- * Return true if this process registered `key` for the current epoch, or was granted the epoch
- * with it. This process then knows which aborts of that takeover are unconfirmed.
+ * Return true if this process registered `key` for the current epoch, or became leader with
+ * that key. In both cases, this process knows which PREEMPT AND ABORT commands of that takeover
+ * are unconfirmed.
  */
 static bool is_own_takeover_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
@@ -64,9 +68,10 @@ static bool is_own_takeover_key(const struct rf_pr *p, uint64_t key, uint64_t ow
 }
 
 /*
- * Require the grace period if an unsettled key of another node, or of an earlier fencer on this
- * node, is registered. The hosts that this key preempted may still have writes in flight, even
- * after the key is removed.
+ * Require a wait for the grace period if a registered key has the "unsettled" flag and belongs
+ * to another node or to an earlier fencer process. The flag marks an unfinished takeover. The
+ * hosts that were preempted in that takeover may still have writes in flight, even after the
+ * key is removed.
  */
 static void check_unsettled_keys(struct rf_pr *p, uint64_t own_key)
 {
@@ -80,8 +85,11 @@ static void check_unsettled_keys(struct rf_pr *p, uint64_t own_key)
 	}
 }
 
-/* Linux's target tags every write with the holder's key (see drain.c). If this host is the
- * holder, the abort of another host's key therefore selects none of that host's writes. */
+/*
+ * Linux's SCSI target tags every write with the key of the reservation holder (see drain.c).
+ * While this host holds the reservation, a PREEMPT AND ABORT of another host's key therefore
+ * aborts none of that host's writes.
+ */
 static void check_other_registrants(struct rf_pr *p)
 {
 	if (!p->state.is_reserved || rf_pr_key_node(p->state.holder) != p->node)
@@ -115,9 +123,12 @@ static void update_replaced_keys(struct rf_pr *p, uint64_t own_key, uint64_t bef
 		if (p->path[i].key == before)
 			return;
 	for (unsigned i = 0; i < p->state.count; i++)
-		if (rf_pr_key_same(
-			    p->state.key[i],
-			    before)) /* The key may have been settled since it was read. */
+		if (rf_pr_key_same(p->state.key[i],
+				   /*
+				    * Ignore the key's "unsettled" flag, which may have been
+				    * cleared since the read.
+				    */
+				   before))
 			p->state.key[i] = own_key;
 	if (rf_pr_key_same(p->state.holder, before))
 		p->state.holder = own_key;
@@ -137,7 +148,10 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 	update_replaced_keys(p, own_key, before);
 	if (!p->state.is_reserved)
 		send_reserve(p, own_key);
-	/* Without a reservation, there is no key through which to abort earlier writers. */
+	/*
+	 * On an unreserved device, hosts can write without a key, so PREEMPT AND ABORT cannot
+	 * abort their writes.
+	 */
 	if (RF_RULE(PR_FREE, !p->state.is_reserved))
 		rf_pr_require_grace(p, "the device was not reserved");
 	rf_pr_preempt_older(p, own_key);
@@ -153,7 +167,10 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 		p->needs_grace = true;
 	if (p->needs_grace) /* Add one millisecond, because the clock value is rounded down. */
 		p->grace_end_ms = p->ops->now_ms(p->dev) + p->grace_ms + 1;
-	/* If the device is still not reserved, an unanswered RESERVE may be executed later. */
+	/*
+	 * If the device is still not reserved, the grace period must start again. A RESERVE
+	 * command that got no response may still be executed later.
+	 */
 	p->needs_grace = !p->state.is_reserved;
 	return true;
 }
@@ -161,9 +178,9 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 /*
  * Wait for the grace period. Return false if the wait is interrupted.
  *
- * The grace period restarts if the PR generation changes during the wait (SPC-4, 5.13.4). A
- * preempt whose response was lost may be executed late and remove a registration that this node
- * has never seen.
+ * The wait restarts if the PR generation changes (SPC-4, 5.13.4). Such a change can be a
+ * delayed PREEMPT whose response was lost. That command may have removed the key of a host that
+ * this node has never seen and whose writes are still in flight.
  */
 static bool wait_for_grace(struct rf_pr *p)
 {
@@ -193,8 +210,8 @@ static void complete_takeover(struct rf_pr *p, uint64_t own_key, bool waited,
 }
 
 /*
- * Store the reason for a failed takeover in `a`. The error EINPROGRESS prevents a chain of
- * fences from leading with its next fence.
+ * Store the reason for a failed takeover in `a`. The error EINPROGRESS (an older write may be
+ * in flight) prevents this node from leading with another fence of the volume.
  */
 static void report_takeover_failure(struct rf_pr *p, struct rf_pr_result *a)
 {
@@ -209,8 +226,10 @@ static void report_takeover_failure(struct rf_pr *p, struct rf_pr_result *a)
 		rf_pr_report_not_acquired(p, a);
 }
 
-/* Wait until no abort can be pending. Return false, and fill in `a`, if one still can or if the
- * takeover is superseded. */
+/*
+ * Wait until no PREEMPT AND ABORT can still be running on the array. Return false, with the
+ * reason in `a`, if the wait fails or a newer epoch has taken over.
+ */
 static bool wait_for_aborts(struct rf_pr *p, struct rf_pr_result *a)
 {
 	uint64_t end_ms = p->is_nonblocking ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
@@ -227,8 +246,10 @@ static bool wait_for_aborts(struct rf_pr *p, struct rf_pr_result *a)
 	return false;
 }
 
-/* Return the key to register. A fencer that was restarted during a leadership keeps the
- * holder's key, because the leader's writes are in flight. */
+/*
+ * Return the key to register. A fencer process that was restarted while this node leads reuses
+ * the key that holds the reservation, because a key must not change while writes are in flight.
+ */
 static uint64_t choose_key(const struct rf_pr *p)
 {
 	return p->state.is_reserved && rf_pr_key_same(p->state.holder, p->takeover_key)
@@ -245,8 +266,9 @@ static bool is_takeover_registered(const struct rf_pr *p)
 }
 
 /*
- * Return true if the cached keys are recent enough to use. A list with an unsettled key is
- * never reused, because such a key changes within milliseconds.
+ * Return true if the cached list of keys is recent enough to use. A list that has a key with
+ * the "unsettled" flag (takeover in progress) is never reused, because such a key changes
+ * within milliseconds.
  */
 static bool has_fresh_state(const struct rf_pr *p)
 {
@@ -270,14 +292,17 @@ static bool refresh_pr_state(struct rf_pr *p, struct rf_pr_result *a)
 }
 
 /*
- * A registration admits the writes of this host before the old holder is preempted. Linux's
- * target tags them with the old holder's key, so this host's own abort selects them. The abort
- * then waits for an acknowledgement that only its own session's receive thread could process,
- * and never ends (core_tmr_drain_state_list() in drivers/target/target_core_tmr.c). The device
- * is therefore read-only on this host during a takeover. This also keeps it idle for the key
- * change.
+ * Make the device read-only on this host for the takeover. Return true if this call set the
+ * flag, in which case earlier writes may still be in flight.
  *
- * Return true if the flag was set by this call, so that earlier writes may still be in flight.
+ * Without the flag, a deadlock is possible on Linux's iSCSI target:
+ * 1. After REGISTER, the target accepts this host's writes and tags them with the key of the
+ *    old reservation holder.
+ * 2. This host's PREEMPT AND ABORT of that key therefore selects its own writes.
+ * 3. The abort waits for an acknowledgement that only the receive thread of the same session
+ *    could process (core_tmr_drain_state_list() in drivers/target/target_core_tmr.c).
+ *
+ * The flag also keeps the device idle while this host changes its key.
  */
 static bool block_writers(struct rf_pr *p)
 {
@@ -348,13 +373,16 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	if (!rf_pr_check_epoch_range(epoch, a))
 		return;
 	if (rf_pr_key_same(p->held_key, own_key)) {
-		/* rf_pr_monitor() verifies a reservation that is already held. */
+		/*
+		 * This node already holds the reservation for the epoch. rf_pr_monitor() checks
+		 * it periodically.
+		 */
 		rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved");
 		return;
 	}
 	/*
-	 * Discard the state of an earlier takeover. If that takeover was not finished, its
-	 * unsettled key shows this.
+	 * Discard the state of an earlier takeover. If that takeover was not finished, its key
+	 * on the array still has the "unsettled" flag, so that information is not lost.
 	 */
 	if (p->takeover_key != own_key) {
 		p->takeover_key = own_key;

@@ -48,7 +48,10 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 {
 	uint64_t now_ms = p->ops->now_ms(p->dev);
 
-	/* The victim was still registered, so the earlier abort had not been executed. */
+	/*
+	 * The key to preempt was still registered, so the earlier PREEMPT AND ABORT with the
+	 * unknown result had not been executed.
+	 */
 	if ((status == RF_PR_OK || status == RF_PR_UNSUPPORTED) &&
 	    p->lost_abort.victim == victim)
 		p->lost_abort.until_ms = 0;
@@ -60,8 +63,8 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 }
 
 /*
- * Update p->unsettled_holder after the keys were read. `previous` holds the keys of the read
- * before.
+ * Track a reservation holder whose takeover is not finished (p->unsettled_holder). Call this
+ * after reading the keys. `previous` holds the result of the read before.
  */
 static void track_unsettled_holder(struct rf_pr *p, const struct rf_pr_state *previous)
 {
@@ -219,8 +222,8 @@ static bool is_own_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_k
 }
 
 /*
- * Replace an older key of this node in place, which keeps the reservation if that key is the
- * holder. The commands name only keys that are known to be older.
+ * Replace an older key of this node with REGISTER, which keeps the reservation if that key
+ * holds it. Only keys that are known to be older are replaced.
  */
 bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 {
@@ -357,9 +360,10 @@ bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_res
 }
 
 /*
- * Unregister only after the newer leader holds the reservation with a settled key. Until then,
- * writes that this registration admitted may be in flight, and the new leader must find the key
- * to abort them. The holder never unregisters, because every host could then write.
+ * Remove this node's stale key only after the new leader holds the reservation and has finished
+ * its takeover. Until then, this host's writes may be in flight, and the new leader needs the
+ * key to abort them. The reservation holder never unregisters, because that would release the
+ * reservation and every host could write.
  */
 void rf_pr_unregister_stale(struct rf_pr *p)
 {

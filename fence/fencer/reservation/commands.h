@@ -7,8 +7,9 @@
 
 #define RF_PR_WAIT_MS 7000u /* A request fails after it has waited this long for the array. */
 /*
- * A node needs this many changes of the PR generation to conclude that the holder has no abort
- * pending. A single change can come from a takeover that is still in progress.
+ * A reservation holder signals that it has no PREEMPT AND ABORT pending by incrementing the PR
+ * generation. Another node must see this many increments, because a single one can come from a
+ * takeover that is still in progress.
  */
 #define RF_PR_IDLE_SIGNALS_NEEDED 2u
 
@@ -38,8 +39,9 @@ bool rf_pr_collect_pending(struct rf_pr *p, unsigned path);
  */
 void rf_pr_submit_register(struct rf_pr *p, unsigned path, uint64_t own_key);
 /*
- * Send one command, and repeat it while the array reports that it was not executed. Nothing is
- * sent while an abort is pending. RF_PR_PENDING is returned only for an abort.
+ * Send one reservation command, and repeat it while the array reports that it was not executed.
+ * Nothing is sent while a PREEMPT AND ABORT is pending. Only that command can return
+ * RF_PR_PENDING.
  */
 enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb verb, uint64_t own,
 			     uint64_t other);
@@ -61,8 +63,8 @@ bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key);
 /* Return true if a PREEMPT AND ABORT of this fencer has no response yet. */
 bool rf_pr_is_aborting(struct rf_pr *p);
 /*
- * Record the result of a PREEMPT AND ABORT. After an unclear result, the abort is assumed to
- * run for p->abort_ms.
+ * Record the result of a PREEMPT AND ABORT. If the result is unknown, the array is assumed to
+ * keep executing the command for p->abort_ms.
  */
 void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_status status);
 /* Sleep between two polls of the array. Return false instead if `end_ms` has passed or a more
@@ -78,15 +80,21 @@ bool rf_pr_is_sole_registrant(const struct rf_pr *p, uint64_t own_key);
  * duplicate epoch or a foreign key prevents that, and the reason is stored in `a`.
  */
 bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_result *a);
-/* Remove the registrations of this superseded node as soon as that is safe. */
+/*
+ * Unregister this node's keys after another node has become leader, as soon as the new leader
+ * has finished its takeover.
+ */
 void rf_pr_unregister_stale(struct rf_pr *p);
 /* Store in `a` why this host could not obtain or read the reservation. */
 void rf_pr_report_not_acquired(const struct rf_pr *p, struct rf_pr_result *a);
 
 /* Preempt every older key. Require the grace period if an abort is not confirmed. */
 void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key);
-/* If this fencer's unsettled key holds the reservation and no abort is pending, show that to
- * the other nodes by advancing the generation without changing a key. */
+/*
+ * Signal to the other nodes that this host has no PREEMPT AND ABORT pending. This applies only
+ * while this host holds the reservation and its takeover is not finished. The signal is a
+ * REGISTER with an unchanged key, which increments the PR generation.
+ */
 void rf_pr_signal_no_abort(struct rf_pr *p);
 /* Return a description of an abort that the array may still be working on, or NULL. */
 const char *rf_pr_find_pending_abort(struct rf_pr *p);
@@ -102,14 +110,17 @@ void rf_pr_report_busy(const struct rf_pr *p, struct rf_pr_result *a);
 /* Replace the key on each path that has `from`. Return RF_PR_CONFLICT if a session is no longer
  * registered, another error if a path did not confirm the change, or RF_PR_OK. */
 enum rf_pr_status rf_pr_change_key(struct rf_pr *p, uint64_t from, uint64_t to);
-/* Settle the key of a verified takeover if the device is idle. Return true if the epoch may be
- * granted. The holder's key is then `*key`, and stays so for the whole leadership. */
+/*
+ * Finish a verified takeover by clearing the "unsettled" flag in this host's key, if the device
+ * is idle. Return true if this node may start to write. `*key` is then the key that holds the
+ * reservation, and does not change while this node leads.
+ */
 bool rf_pr_settle_key(struct rf_pr *p, uint64_t *key);
 
 /*
- * Return the number of keys in the last read, with the holder as an extra last entry. An array
- * without READ FULL STATUS reports the holder in a second command, so the holder may be missing
- * from the list of keys.
+ * Return the number of keys in the last read, plus one for the key of the reservation holder.
+ * An array without READ FULL STATUS reports the holder in a second command, so that key may be
+ * missing from the list.
  */
 static inline unsigned rf_pr_count_state_keys(const struct rf_pr *p)
 {

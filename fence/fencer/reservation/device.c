@@ -26,7 +26,8 @@
 
 #define PATH_FAILOVER_MS 200u
 #define COMMAND_WAIT_MS 7000u
-#define ABORT_MS 30000u /* `ringfence doctor` waits this long for an abort. */
+/* `ringfence doctor` waits this long for a PREEMPT AND ABORT to complete. */
+#define ABORT_MS 30000u
 /* A waiting request checks for a more urgent request at this interval. */
 #define URGENT_MS 50u
 #define NEW_PATH_WINDOW_MS 60000u
@@ -291,9 +292,9 @@ static bool has_alternative_path(const struct rf_pr_dev *d, const struct rf_pr_d
 }
 
 /*
- * Switch to one path at a time if the array was very slow to answer a concurrent command. A
- * failed command, or one that was slow enough for a retry by the kernel, indicates a path
- * problem and is ignored.
+ * Send commands on one path at a time from now on if the array was very slow to answer
+ * concurrent commands. Ignore a command that failed or took long enough for a kernel retry,
+ * because that indicates a path problem instead.
  */
 static void detect_serialization(struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
@@ -367,8 +368,8 @@ static void dev_submit_command(void *dev, uint64_t id, enum rf_pr_verb verb, uin
 }
 
 /*
- * Return true if the path has an uncollected read of the keys that was started after the last
- * command of this host.
+ * Return true if a read of the keys was started on this path after this host's last command,
+ * and its result has not been used yet.
  */
 static bool is_read_pending(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {

@@ -18,7 +18,7 @@ struct rf_pr_job {
 	uint64_t started_ms, duration_ms;
 	/* `sequence` is the number of commands sent to the device when the job started. */
 	unsigned sequence;
-	bool collected; /* The result has been returned to the caller. */
+	bool collected; /* The result of this job has already been returned to the caller. */
 	/* The command may have overlapped with a command on another path. */
 	bool was_concurrent;
 	enum rf_pr_status status;

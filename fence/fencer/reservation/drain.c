@@ -17,8 +17,16 @@
 #include "commands.h"
 
 #define POLL_MS 2u
-#define DRAIN_MS 2000u /* A takeover waits this long for writes that prevent it. */
-/* A takeover waits this long for writes that only keep the key unsettled. */
+/*
+ * Before it registers a key, a takeover waits this long for this host's earlier writes to
+ * complete.
+ */
+#define DRAIN_MS 2000u
+/*
+ * Before it clears the "unsettled" flag of its key, a takeover waits this long for this host's
+ * writes to complete. This shorter limit applies if the takeover can also continue with the
+ * flag set.
+ */
 #define SETTLE_MS 250u
 
 bool rf_pr_wait_idle(struct rf_pr *p, unsigned limit_ms)
@@ -50,9 +58,9 @@ bool rf_pr_drain(struct rf_pr *p, struct rf_pr_result *a)
 		return true;
 	} else if (rf_pr_read_state(p) && !p->state.is_reserved) {
 		/*
-		 * A device without a reservation accepts this host's writes anyway. The writes
-		 * may come from a running service whose volume has just been switched to this
-		 * fence.
+		 * The device is not reserved, so it already accepts this host's writes and
+		 * registering changes nothing for them. The writes may come from a running
+		 * service whose volume has just been switched to fence = reservation.
 		 */
 		return true;
 	}
@@ -68,7 +76,7 @@ static enum rf_pr_status change_key_on_path(struct rf_pr *p, unsigned path, uint
 	if (!RF_RULE(PR_IN_PLACE, true))
 		return rf_pr_register(p, path, to) ? RF_PR_OK : RF_PR_FAILED;
 	s = rf_pr_send(p, path, RF_PR_REGISTER, from, to);
-	/* An earlier command may have made the change although its response was lost. */
+	/* An earlier REGISTER may have changed the key although its response was lost. */
 	if (s == RF_PR_CONFLICT || s == RF_PR_AMBIGUOUS)
 		s = rf_pr_send(p, path, RF_PR_REGISTER, to, to);
 	if (s == RF_PR_OK)
@@ -139,8 +147,9 @@ bool rf_pr_settle_key(struct rf_pr *p, uint64_t *key)
 	if (!RF_RULE(PR_KEY_CHANGE, p->may_hide_writes) || rf_pr_wait_idle(p, SETTLE_MS))
 		return true;
 	/*
-	 * A program began a write while the key was being changed. Mark the key as unsettled
-	 * again, so that the next leader waits for that write.
+	 * A program began a write while the key was being changed, so a later PREEMPT AND ABORT
+	 * could miss that write. Set the key's "unsettled" flag again, which makes the next
+	 * leader wait for the grace period.
 	 */
 	rf_pr_change_key(p, settled, unsettled);
 	rf_pr_read_state(p);

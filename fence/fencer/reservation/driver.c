@@ -43,7 +43,10 @@ static int parse_reservation_params(struct reservation *r, char *const *params, 
 {
 	struct rf_param table[] = {
 		{.key = "device", .path = &r->device, .required = true},
-		/* The position is ignored, because all devices use the same key. */
+		/*
+		 * The parameter position= is ignored, because all devices of a volume use the
+		 * same key.
+		 */
 		{.key = "position"},
 		RF_PARAMS_VOLUME_ID(r->area, &r->volume, &r->pr.node),
 		{.key = "grace-ms", .number = &r->pr.grace_ms, .min = 1, .max = 3600000},
@@ -202,7 +205,10 @@ static void acquire_and_log(struct reservation *r, uint64_t epoch, struct rf_pr_
 	uint64_t held = r->pr.held_key, since = rf_fencer_now_ms();
 
 	rf_pr_acquire(&r->pr, epoch, a);
-	/* Do not restart the timer for a renewal, or it would never expire. */
+	/*
+	 * Do not restart the check timer at each lease renewal, or the periodic check of the
+	 * reservation would never run.
+	 */
 	if (r->pr.held_key != held)
 		arm_check_timer(r);
 	if ((a->result != RF_FENCE_OK && !r->pr.is_nonblocking) || r->pr.held_key != held)
@@ -270,7 +276,10 @@ static void pr_serve(void *state, const struct rf_fence_request *request,
 		return;
 	}
 	switch (request->verb) {
-	/* A migration needs no new key, because keys do not name the quorum area. */
+	/*
+	 * A move to a new quorum area needs no new reservation key, because keys do not
+	 * identify the area.
+	 */
 	case RF_FENCE_PREPARE:
 	case RF_FENCE_MOVE:
 		if (request->deadline_ns)

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Detects the writes and aborts that are still pending in this host's kernel.
+ * Detects the writes and aborts that are still pending in this host's kernel. No single counter
+ * shows all writes:
+ * - For a request-based device, `inflight` counts only the requests that the driver has started
+ *   (blk_mq_check_inflight() in block/blk-mq.c). It omits requests that dm-multipath requeues
+ *   for lack of a path, and those of a blocked SCSI device.
+ * - Recent kernels include those requests in the ninth field of `stat`
+ *   (blk_account_io_start()).
+ * - No kernel counts the bios that a suspended dm device defers, or that NVMe multipath queues
+ *   (nvme_ns_head_submit_bio()).
  *
- * No single counter shows all writes. For a request-based device, `inflight` counts only the
- * requests that the driver has started (blk_mq_check_inflight() in block/blk-mq.c). It omits
- * those that dm-multipath requeues for lack of a path and those of a blocked SCSI device.
- * Recent kernels include them in the ninth field of `stat` (blk_account_io_start()). No kernel
- * counts the bios that a suspended dm device defers, or that NVMe multipath parks
- * (nvme_ns_head_submit_bio()). All of these queues also hold back reads, so
- * rf_pr_read_through() can detect them.
+ * All of these queues also delay reads, so rf_pr_read_through() detects them with a test read.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -172,9 +174,10 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 }
 
 /*
- * Return the lock that marks a pending abort. A thread in SG_IO or in a reservation ioctl
- * cannot be killed (blk_execute_rq()), so it keeps the descriptors and locks of its process.
- * The mark is a byte-range lock, because udev skips a device that is locked with flock().
+ * Return the file lock that shows other processes that a PREEMPT AND ABORT is pending. The lock
+ * outlives a killed fencer, because a thread in SG_IO or in a reservation ioctl cannot exit
+ * (blk_execute_rq()) and keeps the descriptors of its process open. It is a byte-range lock,
+ * because udev skips a device that is locked with flock().
  */
 static struct flock make_abort_lock(short type)
 {
@@ -187,8 +190,8 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 	struct flock lock = make_abort_lock(is_pending ? F_RDLCK : F_UNLCK);
 
 	/*
-	 * If locking fails, the next fencer still waits for the abort under rule
-	 * PR_OTHER_ABORT.
+	 * A failure to lock is tolerated. The next fencer process still sees the unfinished
+	 * takeover in the key and waits for the abort (rule PR_OTHER_ABORT).
 	 */
 	(void)fcntl(fd, F_OFD_SETLK, &lock);
 }

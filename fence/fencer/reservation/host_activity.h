@@ -31,10 +31,16 @@ bool rf_pr_read_through(const char *device);
 /* Set or clear the kernel's read-only flag of `device`. Returns 0 or -errno. */
 int rf_pr_set_read_only(const char *device, bool is_read_only);
 
-/* Set or remove the mark that an abort is pending on the path device `fd`. The mark lasts until
- * the last thread of this process has exited, so it outlives a killed fencer. */
+/*
+ * Set or remove a file lock on the path device `fd` to show that a PREEMPT AND ABORT is
+ * pending. The lock lasts until the last thread of this process has exited, so it outlives a
+ * killed fencer.
+ */
 void rf_pr_mark_abort(int fd, bool is_pending);
-/* Return true if another open file description has marked a pending abort on the device. */
+/*
+ * Return true if another open file holds the lock that shows a pending PREEMPT AND ABORT on the
+ * device.
+ */
 bool rf_pr_is_abort_marked(int fd);
 
 /* A queue probe tests whether a device processes requests, with a read in a worker thread. */

@@ -32,9 +32,9 @@ void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 }
 
 /*
- * Keep the key registered when the leadership ends, because the holder cannot unregister
- * without opening the device to all hosts. The next leader's preempt stops this host's writes,
- * and no epoch is granted before that preempt.
+ * Keep the key registered when the leadership ends, because unregistering would release the
+ * reservation and let all hosts write. The next leader preempts the key, which stops this
+ * host's writes, before it starts to write itself.
  */
 void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 {
@@ -174,7 +174,10 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	}
 	if (is_held_by_other(p, own_key))
 		return report_lost_reservation(p, a);
-	/* Update the paths that were slow when the holder's key was settled. */
+	/*
+	 * Clear the key's "unsettled" flag on the paths that were too slow to do so during the
+	 * takeover.
+	 */
 	if (!(own_key & RF_PR_UNSETTLED) &&
 	    rf_pr_change_key(p, own_key | RF_PR_UNSETTLED, own_key) == RF_PR_CONFLICT)
 		return rf_pr_read_state(p) && report_lost_reservation(p, a);
@@ -185,7 +188,7 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	if (register_missing_paths(p, own_key) && rf_pr_read_state(p) &&
 	    is_held_by_other(p, own_key))
 		return report_lost_reservation(p, a);
-	/* Remove the key of a superseded node that registered late. */
+	/* Preempt any older key that a former leader registered after this node's takeover. */
 	rf_pr_preempt_older(p, own_key);
 	p->needs_grace = false;
 	return is_session_unregistered(p, own_key) && rf_pr_read_state(p) &&

@@ -294,7 +294,10 @@ static const struct code_name sense_keys[] = {
 	{0xb, "Aborted Command"}, {0},
 };
 
-/* Each code is ASC << 8 | ASCQ. The table lists the codes that reservation commands meet. */
+/*
+ * Each code is ASC << 8 | ASCQ. The table lists the codes that reservation commands commonly
+ * return.
+ */
 static const struct code_name additional_senses[] = {
 	{0x0000, "no additional sense information"},
 	{0x0400, "logical unit not ready"},

@@ -105,10 +105,11 @@ static void report_capabilities(const struct probe_run *r)
 	for (unsigned i = 0; i < ATTEMPTS && s == RF_PR_ATTENTION; i++)
 		s = r->probe->ops->read_caps(r->probe->dev, r->id[0], &caps);
 	if (s != RF_PR_OK)
-		report_probe_finding(r, RF_PR_FINDING_WARN,
-				     "Use the results of the following tests instead",
-				     "Failed to read the reservation capabilities (%s)",
-				     describe_pr_status(s));
+		report_probe_finding(
+			r, RF_PR_FINDING_WARN,
+			"Rely on the results of the reservation command tests below",
+			"Failed to read the reservation capabilities (%s)",
+			describe_pr_status(s));
 	else if (caps.reports_types && !caps.has_required_type)
 		report_probe_finding(r, RF_PR_FINDING_FAIL, "Use another fence",
 				     "The device does not support the reservation type 'write "

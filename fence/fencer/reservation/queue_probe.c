@@ -53,7 +53,10 @@ bool rf_pr_queue_probe_run(struct rf_pr_queue_probe *probe, unsigned limit_ms,
 {
 	uint64_t end_ms = rf_fencer_now_ms() + limit_ms;
 
-	/* The read of an earlier call proves nothing about writes that were queued after it. */
+	/*
+	 * Start a new test read. A read from an earlier call cannot show that writes which were
+	 * queued after it have left the queues.
+	 */
 	if (!wait_for_read(probe, end_ms, is_urgent))
 		return false;
 	rf_worker_start(probe->worker);

@@ -40,7 +40,10 @@ enum rf_pr_status {
 	RF_PR_AMBIGUOUS,
 	/* The path failed. The array may have executed the command, or may still do so. */
 	RF_PR_FAILED,
-	/* The wait timed out. Calling again with the same arguments collects the result. */
+	/*
+	 * The wait for the command timed out. Call the function again with the same arguments
+	 * to get the result.
+	 */
 	RF_PR_PENDING,
 };
 
@@ -51,7 +54,10 @@ enum rf_pr_status {
 struct rf_pr_state {
 	unsigned count;
 	uint64_t key[RF_PR_KEYS_MAX];
-	/* The list has one entry for each path if true, or for each key if false. */
+	/*
+	 * If true, the list of keys has one entry for each registered path. If false, each key
+	 * appears only once.
+	 */
 	bool is_per_path;
 	uint32_t generation;
 	bool is_reserved;
@@ -62,7 +68,7 @@ struct rf_pr_state {
 /* Holds the reservation capabilities that the array reports. */
 struct rf_pr_caps {
 	bool reports_types; /* The array reports which reservation types it supports. */
-	/* The array supports "write exclusive, registrants only" as 5. */
+	/* The array supports the reservation type "write exclusive, registrants only". */
 	bool has_required_type;
 	bool aptpl; /* Registrations can persist through a power loss. */
 };
@@ -95,8 +101,10 @@ struct rf_pr_ops {
 	 * waiting.
 	 */
 	bool (*has_urgent_request)(void *dev);
-	/* Return true if a request that is submitted now passes all queues of this host, so
-	 * that the queues hold back no earlier write either. May wait for seconds. */
+	/*
+	 * Return true if a test read passes through all I/O queues of this host, which shows
+	 * that no earlier write is stuck in them. The call may block for seconds.
+	 */
 	bool (*probe_queues)(void *dev);
 	/*
 	 * Return true if the kernel counts no write on the device. Otherwise store the reason
@@ -113,7 +121,11 @@ struct rf_pr_path {
 	uint64_t id;
 	/* `key` is the key that this fencer registered on the path, or 0 if none is known. */
 	uint64_t key;
-	bool is_pending; /* The command in `verb`, `from` and `to` has no response yet. */
+	/*
+	 * The command that `verb`, `from` and `to` describe has been sent on this path and has
+	 * no response yet.
+	 */
+	bool is_pending;
 	enum rf_pr_verb verb;
 	uint64_t from, to;
 };
@@ -125,7 +137,10 @@ struct rf_pr {
 	uint8_t tag;
 	/* A write that has left a host completes or fails within this time (assumption A4). */
 	uint32_t grace_ms;
-	/* An abort whose response cannot be observed is assumed to end within this time. */
+	/*
+	 * If the response to a PREEMPT AND ABORT is lost, the array is assumed to finish the
+	 * command within this time.
+	 */
 	uint32_t abort_ms;
 	/* Cached keys that are older than this must be read again. */
 	uint32_t state_max_age_ms;
@@ -143,18 +158,27 @@ struct rf_pr {
 	/* `unregistered_paths` counts the paths that failed to register at the last check. */
 	unsigned unregistered_paths;
 	/*
-	 * `takeover_key` is the key of the last takeover, which the grace period fields
-	 * describe.
+	 * `takeover_key` is the key of the last takeover. The grace period fields below belong
+	 * to that takeover.
 	 */
 	uint64_t takeover_key;
-	/* An old write may not have been aborted, so the next read starts the grace period. */
+	/*
+	 * A write of an earlier leader may not have been aborted. The takeover must wait for
+	 * the grace period, counted from the next read of the keys.
+	 */
 	bool needs_grace;
 	/* `grace_reason` is the latest reason for the grace period, for the log. */
 	const char *grace_reason;
 	uint64_t grace_end_ms; /* The grace period ends at this time. */
-	/* A takeover returns instead of waiting, and the next call continues it. */
+	/*
+	 * If true, a takeover returns instead of waiting for the grace period, and the next
+	 * call continues the takeover.
+	 */
 	bool is_nonblocking;
-	/* The takeover is waiting for the grace period, which began at `grace_generation`. */
+	/*
+	 * The takeover is waiting for the grace period. `grace_generation` is the PR generation
+	 * at the start of the wait.
+	 */
 	bool is_in_grace;
 	uint32_t grace_generation;
 	bool lacks_abort; /* The array rejected PREEMPT AND ABORT in the last takeover. */
@@ -174,25 +198,40 @@ struct rf_pr {
 	/* Reads try this path first, because it answered the last read. */
 	unsigned preferred_path;
 
-	/* `lost_abort` tracks an abort of this fencer that ended without a clear result. */
+	/* `lost_abort` tracks a PREEMPT AND ABORT of this fencer whose result is unknown. */
 	struct {
-		/* `victim` is the key that the abort preempted, or 0 if there were several. */
+		/*
+		 * `victim` is the key that the command was to remove, or 0 if several such
+		 * commands named different keys.
+		 */
 		uint64_t victim;
 		/* The array may still be executing the abort until this time. */
 		uint64_t until_ms;
 	} lost_abort;
 	/* `unsettled_holder` tracks a reservation holder whose takeover is not finished. */
 	struct {
-		/* `key` is the unsettled key of the holder, or 0 if there is none. */
+		/*
+		 * `key` is the key of the reservation holder while it has the "unsettled" flag,
+		 * or 0 otherwise.
+		 */
 		uint64_t key;
-		uint64_t since_ms; /* The key was first seen at this time. */
-		/* `idle_signals` counts the holder's signals that it has no abort pending. */
+		/* This node first saw the key of the unfinished takeover at this time. */
+		uint64_t since_ms;
+		/*
+		 * `idle_signals` counts the PR generation increments by which the reservation
+		 * holder signals that it has no PREEMPT AND ABORT pending.
+		 */
 		unsigned idle_signals;
 	} unsettled_holder;
-	bool is_released;     /* The last takeover or leadership has ended. */
-	bool is_settling;     /* This takeover has sent a command to mark its key as settled. */
-	bool is_read_only;    /* This takeover has set the read-only flag of the device. */
-	bool may_hide_writes; /* The device has not been idle since the holder's key changed. */
+	bool is_released; /* The last takeover or leadership has ended. */
+	/* This takeover has sent the REGISTER that clears the "unsettled" flag of its key. */
+	bool is_settling;
+	bool is_read_only; /* This takeover has set the read-only flag of the device. */
+	/*
+	 * This host changed the key that holds the reservation, and the device has not been
+	 * idle since. A PREEMPT AND ABORT could miss writes from before the change (drain.c).
+	 */
+	bool may_hide_writes;
 	/* `busy_reason` describes why the device was not idle at the last check. */
 	char busy_reason[64];
 };
@@ -218,7 +257,10 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
  * one.
  */
 void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
-/* End the leadership. The holder keeps its registration (see acquire.c). */
+/*
+ * End this node's leadership. If this host holds the reservation, its key stays registered (see
+ * acquire.c).
+ */
 void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
 /* Store the newest epoch among this volume's keys, or 0 if there is none. Return false if the
  * keys have not been read recently. */
@@ -242,15 +284,16 @@ struct rf_pr_probe {
 	const char *name;
 	/* Path N registers the test key `key` + N (see rf_pr_key_for_test()). */
 	uint64_t key;
-	bool may_register; /* The probe may register test keys. If false, it only reads. */
+	/* If true, the reservation test may register test keys. If false, it only reads. */
+	bool may_register;
 	/* The probe may register even if other keys exist, unless the device is reserved. */
 	bool may_be_in_use;
 	/* Report one finding. `advice` is the suggested action, or NULL if there is none. */
 	void (*report_finding)(enum rf_pr_finding finding, const char *text,
 			       const char *advice);
 	/*
-	 * Report the holder's key, or 0 if the device is not reserved. This callback may be
-	 * NULL.
+	 * Report the key of the reservation holder, or 0 if the device is not reserved. This
+	 * callback may be NULL.
 	 */
 	void (*report_holder)(uint64_t key);
 };
@@ -291,7 +334,7 @@ void rf_pr_describe_scsi_status(unsigned host, unsigned status, const uint8_t *s
 void rf_pr_describe_nvme_status(int r, char *text, size_t bytes);
 
 struct rf_pr_blockdev {
-	char name[64]; /* The name is relative to /dev. */
+	char name[64]; /* The device name is relative to /dev. */
 	uint32_t major, minor;
 	uint64_t diskseq; /* The kernel assigns a new sequence number when a disk reappears. */
 	bool is_nvme;

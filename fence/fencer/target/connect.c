@@ -149,8 +149,8 @@ static bool has_ca_certificate(const char *prefix, const char *directory)
 
 /*
  * Return false if libnbd would accept any certificate for `uri`, because it finds no
- * certificate authority (nbd_set_tls_certificates(3)). An impostor could then confirm an
- * eviction that did not happen.
+ * certificate authority (nbd_set_tls_certificates(3)). A fake server could then falsely confirm
+ * that the previous leader is fenced.
  */
 static bool can_verify_server(const char *uri)
 {

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements the driver `target`, which fences at an NBD server that runs the plugin of
- * fence/nbdkit. If the server opens the data export of an epoch, no older write can reach the
- * disk (EVICT). If the server opens the `shut` export of an epoch, no write of that epoch can
- * reach the disk (REVOKE).
+ * fence/nbdkit. Each request is an NBD handshake:
+ * - EVICT opens the data export of the new epoch. After that, no write of an older epoch can
+ *   reach the disk.
+ * - REVOKE opens the export named `shut` for the current epoch. After that, no write of that
+ *   epoch can reach the disk.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -101,8 +103,8 @@ static void switch_target_epoch(struct target *t, const struct rf_fence_request 
 	if (rc == RF_LINK_OK) {
 		rf_target_make_export_name(t, &c, name);
 		/*
-		 * Record the grant first, because the server may switch even if its reply is
-		 * lost.
+		 * Record the epoch as possibly open before sending the request, because the NBD
+		 * server may switch to the epoch even if its reply is lost.
 		 */
 		t->granted = c;
 		t->newest_epoch = c.epoch > t->newest_epoch ? c.epoch : t->newest_epoch;
@@ -164,8 +166,8 @@ static void close_target_epoch(struct target *t, const struct rf_conn *c,
 }
 
 /*
- * Close any epoch that an earlier incarnation of this node has open on the NBD server, or that
- * a restarted server could resume. The daemon requests this when it joins.
+ * Close any epoch that an earlier run of this node's daemon left open on the NBD server, or
+ * that a restarted server could resume. The daemon requests this when it joins the cluster.
  */
 static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 {
@@ -200,9 +202,9 @@ static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 }
 
 /*
- * Return true if the epoch was never requested from the NBD server, so it can be revoked even
- * while the server is unreachable. Only the first fencer of a daemon's incarnation can know
- * this.
+ * Return true if the epoch was never requested from the NBD server. A REVOKE request then
+ * succeeds even while the server is unreachable. A restarted fencer process always returns
+ * false, because it does not know what the previous process requested.
  */
 static bool was_never_admitted(const struct target *t, const struct rf_fence_request *request)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Monitors the NBD server and reports changes to the daemon.
- *
- * A node must not claim a volume whose server is unreachable or rejects it, because each
- * attempt would use up an epoch. The fencer therefore reports the server's state after the
- * first probe and after every change. A leader grants its epoch again when the server returns,
- * because a restarted server has lost that state.
+ * Monitors the NBD server and reports its state to the daemon, after the first probe and after
+ * every change. The daemon needs the state for two reasons:
+ * - A node must not try to become leader while the server is unreachable or rejects the node,
+ *   because each failed attempt would increment the epoch.
+ * - A leader must repeat its GRANT request when the server returns, because a restarted server
+ *   does not have the epoch open.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@
 #include "fence/fencer/driver.h"
 #include "target.h"
 
-/* A server that does not serve the volume is probed at this interval. */
+/* The NBD server is probed at this interval while it is unreachable or otherwise unusable. */
 #define UNHEALTHY_PROBE_MS 2000u
 /* A working server is probed at this interval, unless a request of the daemon comes first. */
 #define HEALTHY_PROBE_MS 7000u
@@ -29,8 +29,8 @@ static void arm_probe_timer(const struct target *t, uint32_t after_ms)
 }
 
 /*
- * Return the state of the NBD server. Lost writes are reported only after they have ended the
- * current leadership (rf_target_check_epoch_end()).
+ * Return the state of the NBD server. If the server has lost writes while this node leads, the
+ * previous state is returned until rf_target_check_epoch_end() has ended the leadership.
  */
 static enum target_health get_target_health(const struct target *t)
 {
@@ -120,8 +120,8 @@ static bool report_target_health(struct target *t, struct rf_fence_reply *reply)
 }
 
 /*
- * Return the identity of the NBD server. It changes only together with a HELLO, which also
- * carries the server's state.
+ * Return the identity of the NBD server as last reported to the daemon. The identity changes
+ * only when a HELLO message reports it together with the server's state.
  */
 uint64_t rf_target_get_identity(void *state)
 {

@@ -107,7 +107,8 @@ static int poll_link(struct rf_link *l)
 	if (rf_link_should_abort(l))
 		return -1;
 	if (poll(fds, l->yields_to_revoke ? 2 : 1, rf_link_remaining_ms(l)) <= 0)
-		return 0; /* The next call detects an expired deadline. */
+		return 0; /* A poll timeout needs no handling, because the next call of this
+			     function detects the expired deadline. */
 	return rf_link_handle_events(l, l->nbd, fds[0].revents);
 }
 

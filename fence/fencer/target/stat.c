@@ -25,8 +25,8 @@ void rf_target_make_export_name(struct target *t, const struct rf_conn *c,
 		t->keys[0] = t->keys[1];
 	rf_conn_name(first, c, t->keys);
 	/*
-	 * Name the volume's last device, because the server opens it only after it has fenced
-	 * all devices.
+	 * Use the export name of the volume's last device, because the NBD server opens that
+	 * export only after it has fenced all devices.
 	 */
 	rf_numbered_device_name(name, RF_CONN_NAME_BYTES, first,
 				c->kind == RF_CONN_DATA ? t->devices : 1);
@@ -46,8 +46,9 @@ struct rf_conn rf_target_make_conn(const struct target *t, enum rf_conn_kind kin
 }
 
 /*
- * Add a refused_* counter of the NBD server (fence/nbdkit/reject_log.c) to its category.
- * Requests on a connection that the server has cut off count as stale.
+ * Add one refused_* counter of the NBD server (fence/nbdkit/reject_log.c) to the matching
+ * category in the reply. Requests that were refused on an already fenced connection count as
+ * stale.
  */
 static void parse_refused_counter(struct stat_report *r, const char *line)
 {
@@ -108,8 +109,8 @@ static bool parse_stat_report(struct stat_report *r, char *text)
 }
 
 /*
- * End the current epoch if the server has been replaced, because the other nodes know which
- * server enforces this epoch.
+ * End the current epoch if the URI now reaches a different NBD server. The other nodes rely on
+ * the original server to enforce this epoch.
  */
 bool rf_target_record_server(struct target *t, uint64_t server)
 {
@@ -214,7 +215,10 @@ enum rf_link_result rf_target_connect(struct target *t, struct rf_link *l)
 	return rc;
 }
 
-/* If this node does not win the claim, the next probe of the server uses up the connection. */
+/*
+ * If this node does not become leader, the next probe of the NBD server uses and closes this
+ * spare connection.
+ */
 void rf_target_preconnect(void *state)
 {
 	struct target *t = state;
@@ -255,11 +259,14 @@ void rf_target_report_link_error(struct rf_fence_reply *reply, const struct rf_l
 
 /*
  * Set `reply` to STALE and return true if the NBD server or the quorum disks have a newer
- * epoch. If the disks still name this node's epoch although the server has served a newer one,
- * the disks were rolled back, and later claims from them cannot be trusted.
+ * epoch.
  *
- * The reply carries only an epoch that is known to be decided. A vote for the next epoch also
- * supersedes this one, but the daemon waits until its disks show the epoch in the reply.
+ * If the server has served a newer epoch but the disks still show this node's epoch, the disks
+ * were rolled back. Later elections on those disks cannot be trusted.
+ *
+ * The reply contains only an epoch whose election is known to be complete, because the daemon
+ * waits until the quorum disks show that epoch. A Paxos vote for the next epoch also makes this
+ * epoch stale, but that next epoch is not reported.
  */
 static bool explain_stale(const struct stat_report *r, const struct rf_conn *c,
 			  struct rf_fence_reply *reply)

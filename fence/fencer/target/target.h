@@ -19,7 +19,7 @@
 	"intervene. See its log"
 
 #define RF_TARGET_REPLACED_TEXT \
-	"%.60s now leads to a different NBD server, so the epoch has ended"
+	"%.60s now reaches a different NBD server, so the epoch has ended"
 
 /*
  * Keeps a counter increasing although the NBD server resets its own counters when it restarts.
@@ -53,12 +53,19 @@ struct target {
 	/* This connection was opened in advance. It is NULL if there is none. */
 	struct nbd_handle *spare;
 	uint64_t spare_ms; /* The spare connection was opened at this time. */
-	bool evicted;      /* The last request was a successful EVICT. */
+	/*
+	 * The last request was a successful EVICT, so the NBD server has already switched to
+	 * this node's epoch.
+	 */
+	bool evicted;
 	/*
 	 * `newest_epoch` is the highest epoch that this fencer has requested from the server.
 	 */
 	uint64_t newest_epoch;
-	/* `is_first_fencer` is 1 if no other fencer has run in the daemon's incarnation. */
+	/*
+	 * `is_first_fencer` is 1 for the first fencer process since the daemon started, and 0
+	 * for a restarted fencer.
+	 */
 	uint32_t is_first_fencer;
 	/* This timer expires when a probe or a report to the daemon is due. */
 	int timer_fd;
@@ -80,7 +87,9 @@ struct target {
 	uint64_t server;
 	/* `unsafe_reason` explains why the server's setup is unsafe, or is "" if it is safe. */
 	char unsafe_reason[RF_FENCE_TEXT_BYTES];
-	/* `reported_server` is the server identity that the last HELLO reported. */
+	/*
+	 * `reported_server` is the identity of the NBD server as last reported to the daemon.
+	 */
 	uint64_t reported_server;
 	struct monotonic_counter admitted, refused, refused_by[RF_FENCE_REFUSED_COUNT];
 };
@@ -99,8 +108,8 @@ struct stat_report {
 	 */
 	uint32_t can_reach_area;
 	/*
-	 * The disk_* fields describe the quorum disks. The verdict applies to the epoch named
-	 * in the query.
+	 * The disk_* fields hold what the NBD server read from the quorum disks. The verdict
+	 * states who owns the epoch that the query named.
 	 */
 	char disk_verdict[16];
 	bool disk_known;
@@ -118,8 +127,8 @@ struct rf_conn rf_target_make_conn(const struct target *t, enum rf_conn_kind kin
 void rf_target_make_export_name(struct target *t, const struct rf_conn *c,
 				char name[RF_CONN_NAME_BYTES]);
 /*
- * Initialize `l` and start its timeout. If `can_yield` is true, a pending REVOKE also cancels
- * its operations.
+ * Initialize the NBD link `l` and start its timeout. If `can_yield` is true, a pending REVOKE
+ * request also cancels the operations on the link.
  */
 void rf_target_init_link(const struct target *t, struct rf_link *l, bool can_yield);
 /* Open the next connection to the NBD server in advance (rf_driver.expect). */
