@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The server's page cache of a volume is valid only while all writes pass through this server.
+ * Drops the NBD server's page cache of a volume when it may be stale.
  *
- * An epoch that was not used here may have written through another server or another fence.
- * The cache is therefore kept only from one epoch to the next, as in an ordinary failover, and
- * is dropped otherwise. It has no dirty pages then, because each switch syncs the devices.
+ * The cache is valid only while all writes pass through this server. If this server has missed
+ * an epoch, the leader of that epoch may have written through another server or another fence.
+ * The cache is therefore kept only between consecutive epochs, as in an ordinary failover. It
+ * has no dirty pages when it is dropped, because each epoch switch syncs the devices.
  *
- * The first request of an epoch drops the cache, not the switch. At the time of the switch, a
+ * The cache is dropped at the first I/O request of an epoch. At the time of the epoch switch, a
  * previous leader that uses another path may still be writing.
  */
 #include <fcntl.h>

@@ -12,7 +12,10 @@
 /* After a majority of the disks has responded, the remaining disks get this much time. */
 #define MINORITY_WAIT_MS 200u
 
-/* Holds the result of reading the claim region and the owner's slot from one quorum disk. */
+/*
+ * Holds the result of reading one quorum disk: the volume's claim region, and the slot
+ * (heartbeat record) of the epoch's owner.
+ */
 struct disk_result {
 	bool done;
 	int error;
@@ -73,8 +76,9 @@ static int read_claim_region(const struct claim_query *q, uint32_t d, struct dis
 		c->verdict = rf_claim_check(buf, &a->super.id, q->volume, q->owner.epoch,
 					    q->owner.node, q->owner.incarnation, &c->facts);
 	/*
-	 * The quorum area may have moved if the claim region is frozen, or if no record of the
-	 * region is valid because a newer area has overwritten it.
+	 * The cluster may have moved to a new quorum area in two cases: `ringfence change` has
+	 * frozen the claim region against new elections, or no record in the region is valid
+	 * because the new area has overwritten it.
 	 */
 	c->may_have_migrated = !rc && c->facts.unreadable &&
 			       (rf_region_find_freeze(buf, &a->super.id, q->volume) ||
@@ -126,8 +130,8 @@ static struct claim_tally tally_disk_results(const struct claim_query *q)
 			continue;
 		t.done++;
 		/*
-		 * A single valid record on one disk is enough to prove that an epoch has ended
-		 * (claim.h).
+		 * One valid record on one quorum disk is enough to prove that an epoch is
+		 * superseded or released (claim.h).
 		 */
 		t.superseded += !c->error && c->verdict == RF_CLAIM_SUPERSEDED;
 		t.released += !c->error && c->verdict == RF_CLAIM_RELEASED;
@@ -165,8 +169,8 @@ static enum rf_claim_result decide_claim(const struct claim_query *q,
 }
 
 /*
- * Returns true if the query needs no more disks: all disks have responded, or the epoch is
- * owned, superseded or released. Any other result can still change.
+ * Returns true if the result of the query is final. That is the case when all quorum disks have
+ * responded, or when the epoch is known to be owned, superseded or released.
  */
 static bool is_query_final(const struct claim_query *q)
 {
@@ -178,10 +182,12 @@ static bool is_query_final(const struct claim_query *q)
 }
 
 /*
- * Returns true if a majority of the quorum disks has responded. An owner makes its epoch sector
- * and its open slot durable on a majority before it allows writes, and any two majorities share
- * a disk. The remaining disks therefore matter only if a late write has rolled back a record,
- * so the caller waits for them only briefly.
+ * Returns true if a majority of the quorum disks has responded.
+ *
+ * Before a leader allows writes, it writes its epoch sector and its slot (heartbeat record) to
+ * a majority of the disks. Any two majorities share a disk, so this read has seen both records.
+ * The remaining disks matter only if a delayed write has overwritten a record with an older
+ * version, so the caller waits for them only briefly.
  */
 static bool has_majority_result(const struct claim_query *q)
 {
@@ -355,8 +361,8 @@ void rf_claim_read(struct rf_served_area *a, uint32_t volume, const struct rf_ow
 void rf_claim_read_facts(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out)
 {
 	/*
-	 * No record can supersede the highest possible epoch, so the query does not finish
-	 * early and collects the records of all disks.
+	 * Query the highest possible epoch. No record can supersede it, so the query does not
+	 * finish early and collects the records of all disks.
 	 */
 	const struct rf_owner no_owner = {.epoch = UINT64_MAX};
 

@@ -15,20 +15,28 @@ enum rf_claim_result {
 	RF_CLAIM_READ_SUPERSEDED,
 	RF_CLAIM_READ_RELEASED,
 	/*
-	 * The epoch was decided for another owner, or its epoch sector has not been written
-	 * yet.
+	 * Another node or daemon run won the epoch, or the winner has not written the epoch
+	 * sector yet.
 	 */
 	RF_CLAIM_READ_OTHER,
 	RF_CLAIM_READ_UNREADABLE, /* A majority of the quorum disks could not be read. */
-	/* The node owns the epoch, but its slot does not show an open gate. */
+	/*
+	 * The node owns the epoch, but its slot on the quorum disks does not show that it has
+	 * enabled writes (gate open).
+	 */
 	RF_CLAIM_READ_CLOSED,
 };
 
 struct rf_claim_read {
 	enum rf_claim_result result;
-	/* The highest epoch that any readable disk proves to be decided. */
+	/*
+	 * The highest epoch whose election is complete, according to any readable quorum disk.
+	 */
 	uint64_t highest_decided;
-	/* The highest epoch in any ballot, whether it was decided or not. */
+	/*
+	 * The highest epoch in any node's Paxos ballot record, whether or not a node has won
+	 * that epoch.
+	 */
 	uint64_t highest_instance;
 	/* The epoch and owner in the epoch sector that has the highest epoch. */
 	struct rf_owner sector;
@@ -43,12 +51,13 @@ struct rf_claim_read {
 };
 
 /*
- * Checks on disk whether `o` currently owns its epoch of the volume, and stores the result in
- * `out`. The epoch is owned if at least one disk reports OWNED, a majority reports OWNED or
- * OTHER, and no disk reports SUPERSEDED or RELEASED.
- *
- * With `need_open`, the owner's slot (the copy with the highest sequence among a majority) must
- * also show this incarnation with an open gate for the volume.
+ * Checks on the quorum disks whether `o` currently owns its epoch of the volume, and stores the
+ * result in `out`. The epoch is owned if all of these are true:
+ * - At least one disk reports OWNED.
+ * - A majority of the disks reports OWNED or OTHER.
+ * - No disk reports SUPERSEDED or RELEASED.
+ * - With `need_open`, the owner's slot shows the same daemon run (incarnation) and an open gate
+ *   for the volume. The newest copy of the slot among a majority is used.
  *
  * The call waits for a hung disk only while the other disks are inconclusive, and for at most 3
  * seconds.

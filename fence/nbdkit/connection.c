@@ -79,8 +79,9 @@ static void enable_keepalive(int fd)
 
 /*
  * Counts the .open calls that may still come from clients that connected before .after_fork.
- * Their sockets did not inherit the keepalive options. Only these calls scan all file
- * descriptors again, because the scan is expensive with 18 descriptors per volume.
+ * Their sockets did not inherit the keepalive options, so each of these calls searches all file
+ * descriptors for such sockets. Later calls skip the search, which is expensive with 18
+ * descriptors per volume.
  */
 static atomic_int early_opens;
 
@@ -152,7 +153,9 @@ static void *run_shutdown_thread(void *unused)
 		;
 	if (errno != ESHUTDOWN)
 		return unused;
-	/* Repeat, because nbdkit may have accepted another connection just before it stopped.
+	/*
+	 * Close the connections repeatedly, because nbdkit may have accepted another connection
+	 * just before it stopped listening.
 	 */
 	while (!atomic_load(&is_unloading)) {
 		rf_for_each_descriptor(shutdown_client_socket);

@@ -46,8 +46,9 @@ static bool has_volume_name(const struct rf_volume_desc *desc, const char *name)
 }
 
 /*
- * A descriptor keeps only one former name, and a name can be reused for another volume. The
- * volume that this parameter selected at an earlier start therefore takes precedence.
+ * Prefer the volume that this volume= parameter selected at an earlier start of the server. The
+ * name alone is unreliable after a rename, because the volume descriptor keeps only one former
+ * name and another volume can reuse a name.
  */
 int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volume_desc *out)
 {
@@ -108,9 +109,9 @@ static bool is_device_accepted(const struct rf_target *t, const char *id)
 }
 
 /*
- * A storage host often sees the backing device of a LUN that another host formatted, such as a
- * logical volume behind an iSCSI target. Identities of different kinds therefore do not count
- * as a mismatch.
+ * The NBD server often sees the backing device of a LUN that another host formatted, such as a
+ * logical volume behind an iSCSI target. The two hosts then see different kinds of device ID,
+ * for example a WWID and a dm UUID. Only IDs of the same kind are compared.
  */
 bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_volume_desc *desc,
 				  int fd, char id[RF_DEVICE_ID_BYTES])

@@ -56,7 +56,7 @@ struct rf_epoch_lock {
 };
 
 enum rf_epoch_lock_verdict {
-	/* The requester is the owner that is currently being served. */
+	/* The requesting client owns the epoch that the server currently serves. */
 	RF_EPOCH_LOCK_SAME,
 	/*
 	 * The requested epoch is newer than the served epoch and must be checked on the quorum
@@ -64,7 +64,10 @@ enum rf_epoch_lock_verdict {
 	 */
 	RF_EPOCH_LOCK_NEWER,
 	RF_EPOCH_LOCK_STALE, /* The requested epoch is older than the current epoch. */
-	/* The requested epoch belongs to another node or another incarnation. */
+	/*
+	 * The requested epoch belongs to another node, or to another run of the daemon
+	 * (incarnation).
+	 */
 	RF_EPOCH_LOCK_OTHER_OWNER,
 	/* The requester owned the epoch, but the epoch has ended. */
 	RF_EPOCH_LOCK_ALREADY_ENDED,
@@ -93,13 +96,13 @@ void rf_epoch_lock_drain(struct rf_epoch_lock *l);
 struct rf_epoch_lock_view rf_epoch_lock_get_view(struct rf_epoch_lock *l);
 
 /*
- * Switches to owner `o` in the state SERVING or ENDED, after waiting for all writes in flight
- * and syncing them. If `o` has a newer epoch, the caller must have verified it on the quorum
- * disks.
+ * Switches the volume to owner `o` in the state SERVING or ENDED, after waiting for all writes
+ * in flight and syncing them. If `o` has a newer epoch, the caller must have verified it on the
+ * quorum disks.
  *
- * Returns RF_EPOCH_LOCK_SAME if the lock is now in the requested state, or if the epoch to be
- * ended was already replaced by a newer epoch. No older write can then reach the device. Any
- * other verdict means that the switch was refused and nothing changed.
+ * Returns RF_EPOCH_LOCK_SAME on success, after which no older write can reach the device.
+ * Ending an epoch that a newer epoch has already replaced also succeeds. Any other result means
+ * that the switch was refused and nothing changed.
  *
  * *error is set to -errno if the device has lost writes, in this sync or earlier. The served
  * epoch has then ended, and no new owner is accepted (sync.h).

@@ -93,9 +93,9 @@ static bool record_closed_epoch(const struct rf_target *t, const struct rf_volum
 }
 
 /*
- * Returns the refusal reason for a client whose epoch is stale or has another owner on this
- * server. If the quorum disks still show the client as the owner, they were rolled back or
- * replaced, and the server does not accept their state.
+ * Returns the reason for refusing a client whose epoch is stale or has another owner on this
+ * server. If the quorum disks still show the client as the owner, the disks were rolled back or
+ * replaced. The client is then refused with a separate reason.
  */
 static enum rf_refusal classify_stale_epoch(struct rf_target *t, struct rf_volume *v,
 					    const struct rf_owner *o,
@@ -158,9 +158,10 @@ static void *write_close_record(void *arg)
 }
 
 /*
- * Ends an epoch and records that in state-dir. For the epoch that is being served, the record
- * is written in parallel with the data sync, because every handover waits for both. If the
- * server exits after writing only the record, it syncs the data when the request is repeated.
+ * Ends an epoch and records the end in a file in state-dir. For the epoch that is being served,
+ * the file is written in parallel with the data sync, because every leader handover waits for
+ * both. If the server exits after the file but before the sync, it does the sync when the
+ * fencer repeats the request.
  */
 static enum rf_refusal close_volume_epoch(struct rf_target *t, struct rf_volume *v,
 					  const struct rf_owner *o, bool served)
@@ -180,12 +181,12 @@ static enum rf_refusal close_volume_epoch(struct rf_target *t, struct rf_volume 
 }
 
 /*
- * Handles the "shut" export, which ends an epoch. The handshake completes only when no write of
- * that epoch can reach the device.
- *
- * An epoch that this server never served is also ended, so that it cannot be admitted later.
- * The quorum disks must confirm its owner first, or a client could put an arbitrary epoch into
- * the epoch lock. A superseded epoch needs no action, because it can never be admitted.
+ * Handles the export named "shut", which a fencer opens to end an epoch. The handshake
+ * completes only when no write of that epoch can reach the device.
+ * - An epoch that this server never served is also ended, so that it cannot be admitted later.
+ *   The quorum disks must confirm its owner first, or a client could make the server skip to an
+ *   arbitrary epoch.
+ * - A superseded epoch needs no action, because it can never be admitted.
  */
 static enum rf_refusal open_close_export(struct rf_target *t, struct rf_volume *v,
 					 const struct rf_owner *o)
@@ -201,8 +202,8 @@ static enum rf_refusal open_close_export(struct rf_target *t, struct rf_volume *
 		if (r.result != RF_CLAIM_READ_OWNED && r.result != RF_CLAIM_READ_RELEASED)
 			return claim_result_to_refusal(r.result);
 		/*
-		 * The lost writes belong to older epochs, because no write of this epoch was
-		 * ever admitted.
+		 * An earlier sync error does not fail this request. This epoch never wrote
+		 * through this server, so the lost writes belong to older epochs.
 		 */
 		if (rf_sync_get_error(v->sync))
 			return record_closed_epoch(t, v, o) ? RF_REFUSE_NONE : RF_REFUSE_SYNC;
@@ -346,9 +347,10 @@ void rf_export_close(struct rf_export *e)
 	if (e->conn.kind == RF_CONN_DATA) {
 		atomic_fetch_sub(&e->volume->connections, 1);
 		/*
-		 * Record the epoch as unsynced now. The fencer closes its connection before
-		 * clients start to write, so the first write does not have to wait for this
-		 * record.
+		 * Record in state-dir that the epoch may have unsynced writes. The record is
+		 * needed before the first write. The fencer closes its connection before other
+		 * clients start to write, so writing the record now keeps it from delaying that
+		 * write.
 		 */
 		rf_restart_mark_unsynced(e->target, e->volume, &e->owner);
 	}

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The identity of this server as an enforcement point.
+ * Computes the identity of this NBD server. A server can fence only the writes that pass
+ * through it, so the nodes compare identities to check that they all use the same server.
  *
- * A switch at one server does not stop writes that pass through another, so the nodes compare
- * the identities of their servers. The identity must survive a restart and a reboot, and two
- * servers must not share it. It is a hash of
- *
- *   - a random seed in the file `identity` in state-dir,
- *   - the inode number of that file, which differs in a copy of the directory, and
- *   - the machine ID and the firmware's system UUID, which differ in a cloned machine.
+ * The identity must survive a restart and a reboot, and two servers must not share it. It is a
+ * hash of
+ * - a random seed in the file `identity` in state-dir,
+ * - the inode number of that file, which differs in a copy of the directory, and
+ * - the machine ID and the firmware's system UUID, which differ in a cloned machine.
  *
  * Without a usable state-dir, the host name and the device paths replace the file.
  */

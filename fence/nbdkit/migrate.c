@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Switches the server to the new quorum area after `ringfence change`. Epoch locks, connections
- * and export names are not affected. Only the area in which newer epochs are verified changes.
- * Switching late is safe, because a frozen area admits no new epoch. Switching before the new
- * area is populated is not safe (rule AREA_POPULATED).
+ * Switches the NBD server to the new quorum area after `ringfence change`. From then on, the
+ * server verifies new epochs in the new area. Epoch locks, connections and export names are not
+ * affected.
+ *
+ * Switching late is safe, because no node can win an epoch in the old area after the change has
+ * frozen it. Switching is not safe before the epochs have been copied to the new area (rule
+ * AREA_POPULATED).
  */
 #include "plugin.h"
 

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runs a thread that ends an epoch when the claim region shows it as superseded or released.
+ * Runs a thread that ends an epoch when the quorum disks show that a newer epoch exists or that
+ * the leader has given up the epoch.
  *
- * Normally the next leader switches this server. A leader that uses another server or another
- * fence never does, and a hung daemon never ends its own epoch. This thread limits how long the
- * clients of such an epoch can write. It is an extra safeguard and not part of the guarantee,
- * because the server may be unable to read the quorum disks and no node waits for the thread.
+ * Normally the next leader ends the old epoch on this server. That does not happen if the next
+ * leader uses another server or another fence, and a hung daemon does not end its own epoch.
+ * This thread limits how long the clients of such an epoch can write.
+ *
+ * The thread is an extra safeguard and not part of the fencing guarantee, because the server
+ * may be unable to read the quorum disks and no node waits for the thread.
  */
 #include <signal.h>
 #include <time.h>

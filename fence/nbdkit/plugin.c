@@ -287,16 +287,16 @@ static int64_t plugin_get_size(void *handle)
 }
 
 /*
- * Returns the server identity for a data export, and the statistics for a stat export. Fencers
- * poll each volume every second, and the description lets them do so during the handshake,
- * without a full connection.
+ * Returns the NBD export description: the server identity for a data export, and the statistics
+ * for a stat export. Fencers poll each volume every second. They can read the description
+ * during the handshake, which is cheaper than a full connection.
  */
 static const char *plugin_export_description(void *handle)
 {
 	struct rf_export *e = handle;
 	char text[RF_STAT_BYTES];
 
-	/* The fencer uses the identity to check which server it has switched. */
+	/* The fencer uses the identity to check which NBD server has accepted its epoch. */
 	if (e->conn.kind == RF_CONN_DATA) {
 		snprintf(text, sizeof(text), "server=%016" PRIx64, e->volume->identity);
 		return nbdkit_strdup_intern(text);

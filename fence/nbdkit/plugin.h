@@ -54,15 +54,21 @@ enum rf_refusal {
 	RF_REFUSE_AREA, /* The export name belongs to another quorum area. */
 	/* This server does not serve the requested volume or quorum disk. */
 	RF_REFUSE_VOLUME,
-	RF_REFUSE_NODE,       /* The node ID is too large for the area, or the epoch is 0. */
-	RF_REFUSE_STALE,      /* The server has already switched to a newer epoch. */
-	RF_REFUSE_OTHER,      /* The epoch belongs to another node or incarnation. */
+	RF_REFUSE_NODE,  /* The node ID is too large for the area, or the epoch is 0. */
+	RF_REFUSE_STALE, /* The server has already switched to a newer epoch. */
+	/* The epoch belongs to another node, or to another run of the daemon (incarnation). */
+	RF_REFUSE_OTHER,
 	RF_REFUSE_ENDED,      /* The epoch has ended on this server. */
 	RF_REFUSE_SUPERSEDED, /* The quorum disks show that a later epoch exists. */
-	RF_REFUSE_RELEASED,   /* The quorum disks show that the owner has released the epoch. */
+	/* The quorum disks show that the leader has given up (released) the epoch. */
+	RF_REFUSE_RELEASED,
 	/* The quorum disks do not show the client as the owner of the epoch. */
 	RF_REFUSE_NOT_OWNER,
-	RF_REFUSE_CLOSED,     /* The slot of the owner does not show an open gate. */
+	/*
+	 * The owner's slot on the quorum disks does not show that it has enabled writes (gate
+	 * open).
+	 */
+	RF_REFUSE_CLOSED,
 	RF_REFUSE_UNREADABLE, /* The claim region could not be read. */
 	/* The device has lost writes, or a record in state-dir could not be written. */
 	RF_REFUSE_SYNC,
@@ -121,8 +127,8 @@ struct rf_writer {
 	/* Connections are numbered from 1 in the order in which they were opened. */
 	uint64_t serial;
 	/*
-	 * The device's newest_writer value at the last check of this connection, or 0 before
-	 * the first check.
+	 * The value of the device's `newest_writer` when this connection was last checked for
+	 * being replaced, or 0 before the first check.
 	 */
 	atomic_ullong checked_serial;
 	/*
@@ -145,9 +151,9 @@ struct rf_volume {
 	 */
 	uint64_t identity;
 	/*
-	 * The highest epoch that may have been served and ended before this server started.
-	 * UINT64_MAX means that it is unknown because the claim region could not be read
-	 * completely yet.
+	 * The highest epoch that an earlier server process may have served and ended.
+	 * UINT64_MAX means unknown, because the volume's claim region on the quorum disks has
+	 * not been read completely yet.
 	 */
 	atomic_ullong pre_start_epoch;
 	atomic_ullong recorded_epoch; /* The highest epoch that state-dir records as served. */
@@ -159,8 +165,8 @@ struct rf_volume {
 	 */
 	uint64_t synced_epoch;
 	/*
-	 * True if the device identity does not match, but the volume is served because the area
-	 * lacks the STRICT bit.
+	 * True if the device ID differs from the ID recorded at format time. The volume is
+	 * still served, because the quorum area lacks the STRICT flag that would forbid this.
 	 */
 	bool is_wrong_device;
 	struct rf_cache cache;
@@ -307,9 +313,9 @@ void rf_writer_init(struct rf_writer *w);
  */
 bool rf_writer_is_checked(const struct rf_export *e, bool is_write);
 /*
- * Orders the connection relative to the other writers of the device. Returns false if a newer
- * connection has replaced it. The call can block, so make it in the thread of the request and
- * without the epoch lock.
+ * Checks whether this connection may still write to the device. Returns false if the client has
+ * reconnected and a newer connection has replaced this one. The call can block, so make it in
+ * the thread of the request and without the epoch lock.
  */
 bool rf_writer_check(struct rf_export *e);
 
@@ -329,8 +335,9 @@ bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
  */
 struct rf_epoch_lock_view rf_volume_get_view(struct rf_volume *v);
 /*
- * Checks on the quorum disks whether `o` owns the epoch that it requests. If the epoch may have
- * been served before this server started, the owner's slot must also show an open gate.
+ * Checks on the quorum disks whether `o` owns the epoch that it requests. If an earlier server
+ * process may have served the epoch, the owner's slot on the disks must also show that it still
+ * allows writes (gate open).
  */
 void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
 			   struct rf_claim_read *r);

@@ -43,8 +43,8 @@ static enum rf_quorum_verdict check_slot_write(const struct record_write *c)
 	if (!old)
 		return RF_QUORUM_OK;
 	/*
-	 * A delayed write from an earlier incarnation must not overwrite the slot of a later
-	 * incarnation.
+	 * A delayed write from an earlier run of a node's daemon must not overwrite the slot
+	 * (heartbeat record) that a later run has written.
 	 */
 	if (rf_get64(new->generation) < rf_get64(old->generation))
 		return RF_QUORUM_ROLLBACK;
@@ -135,7 +135,10 @@ static enum rf_quorum_verdict check_ballot_write(const struct record_write *c)
 		return RF_QUORUM_INVALID;
 	if (!old || rf_get64(new->instance) > rf_get64(old->instance))
 		return RF_QUORUM_OK;
-	/* A write must never lower the instance, the promise or the vote in a ballot record. */
+	/*
+	 * A write to a node's Paxos ballot record must never lower its instance number, its
+	 * promised ballot or its accepted ballot (vote).
+	 */
 	if (rf_get64(new->instance) < rf_get64(old->instance) ||
 	    rf_get64(new->mbal) < rf_get64(old->mbal) ||
 	    rf_get64(new->bal) < rf_get64(old->bal))
@@ -252,10 +255,10 @@ enum rf_quorum_verdict rf_quorum_check_write(const struct rf_area *a,
 }
 
 /*
- * Checks a write that replaces a corrupt epoch sector. The old epoch is unknown, so the ballots
- * are used instead. A superseded owner must not rewrite its epoch sector (rule RELEASE). An
- * undecided attempt at the next epoch does not supersede the owner, because the sector could
- * otherwise never be repaired.
+ * Checks a write that replaces a corrupt epoch sector. The epoch in that sector is unknown, so
+ * the nodes' Paxos ballot records decide whether the writer's epoch is still current. A former
+ * leader must not rewrite the sector (rule RELEASE). An unfinished election for the next epoch
+ * does not block the write, because the sector could otherwise never be repaired.
  */
 static enum rf_quorum_verdict check_corrupt_epoch_write(const struct rf_area *a, uint32_t d,
 							const struct rf_area_place *p,

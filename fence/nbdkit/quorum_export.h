@@ -32,7 +32,8 @@ enum rf_quorum_verdict {
 	 * The write addresses a superblock, a volume descriptor or an offset outside the area.
 	 */
 	RF_QUORUM_READONLY,
-	RF_QUORUM_NOT_OWN, /* The record belongs to another node or another incarnation. */
+	/* The record belongs to another node, or to another run of the daemon (incarnation). */
+	RF_QUORUM_NOT_OWN,
 	RF_QUORUM_INVALID, /* The data is not a valid record for this position. */
 	/* The write would replace the record on disk with an older version. */
 	RF_QUORUM_ROLLBACK,

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Order the writes of different connections within one epoch.
+ * Rejects late writes from a connection that the client has replaced within one epoch.
  *
  * When a client closes its socket during a network outage, its kernel continues to retransmit
  * the queued requests. They can arrive after the client has reconnected, and would overwrite
- * newer data. A connection is "overtaken" once a connection that was opened later has written
- * to the same device.
+ * newer data.
  *
- * NBD does not identify clients, so an overtaken connection may also be a working connection of
- * a multi-conn client. The difference is that the stream of a closed socket ends. The next
- * write on an overtaken connection therefore waits for the end of the stream, and is refused if
- * the end arrives. With writers=one, it is refused without this test.
+ * A connection is "overtaken" once a connection that was opened later has written to the same
+ * device. NBD does not identify clients, so an overtaken connection may also be a working
+ * connection of a multi-conn client. Only an abandoned connection ends with a TCP FIN. The next
+ * write on an overtaken connection therefore waits briefly for a FIN, and is refused if one
+ * arrives. With writers=one, the write is refused without waiting.
  */
 #include <limits.h>
 #include <sys/socket.h>
@@ -21,8 +21,10 @@
 
 #include "plugin.h"
 
-/* Longer than a delayed ACK or one retransmission on a local network (TCP_DELACK_MAX and
- * TCP_RTO_MIN in include/net/tcp.h). */
+/*
+ * The wait for the client's FIN is longer than a delayed ACK or one retransmission on a local
+ * network (TCP_DELACK_MAX and TCP_RTO_MIN in include/net/tcp.h).
+ */
 #define CLOSE_WAIT_NS 250000000u
 
 /* nbdkit 1.32.5 can abort if two threads reply to a closed socket at once (the assertion in
@@ -38,13 +40,14 @@ void rf_writer_init(struct rf_writer *w)
 }
 
 /*
- * The client's FIN follows all its queued requests, so these must fit into the receive buffer.
- * SO_RCVBUF is limited to net.core.rmem_max and disables autotuning. SO_RCVLOWAT enlarges the
- * buffer up to net.ipv4.tcp_rmem[2] (tcp_set_rcvlowat() in net/ipv4/tcp.c).
- *
- * If the window has already closed, the client learns of the new space only from its next
- * window probe, after 200 ms or more. Peeking at the socket sends a window update at once
- * (tcp_cleanup_rbuf() in net/ipv4/tcp.c).
+ * Enlarges the receive buffer of a socket. The client's FIN arrives only after all its queued
+ * requests, so those requests must fit into the buffer.
+ * - SO_RCVLOWAT enlarges the buffer up to net.ipv4.tcp_rmem[2] (tcp_set_rcvlowat() in
+ *   net/ipv4/tcp.c). SO_RCVBUF is not used, because it is limited to net.core.rmem_max and
+ *   disables autotuning.
+ * - Peeking at the socket sends a window update at once (tcp_cleanup_rbuf() in net/ipv4/tcp.c).
+ *   With a closed window, the client would otherwise learn of the new space only from its next
+ *   window probe, after 200 ms or more.
  */
 static void enlarge_receive_buffer(int fd)
 {

@@ -41,9 +41,10 @@ bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 	pthread_mutex_lock(&v->record_lock);
 	if (atomic_load(&v->recorded_epoch) < o->epoch) {
 		/*
-		 * A failure to write the `.served` file matters only if the file marks this
-		 * same epoch as synced. A file that names an earlier epoch cannot let this
-		 * epoch continue after a restart.
+		 * A failure to mark the epoch as unsynced in the `.served` file is dangerous
+		 * only if the file currently marks this same epoch as synced. The epoch could
+		 * then wrongly continue after a crash. If the file names an earlier epoch, a
+		 * restart ends this epoch anyway.
 		 */
 		is_marked = record_served(t, v, o, RF_SERVED_UNSYNCED) ||
 			    o->epoch != v->synced_epoch;
@@ -62,9 +63,9 @@ bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *
 	if (v->has_served_record)
 		return epoch == v->synced_epoch;
 	/*
-	 * Servers without state-dir and servers of earlier releases write no `.served` file. In
-	 * an area without the STRICT bit their epochs continue, so that an upgrade does not
-	 * stop a service.
+	 * A server without state-dir, or of an earlier ringfence version, writes no `.served`
+	 * file. Its epoch may still continue if the quorum area lacks the STRICT flag, so that
+	 * an upgrade does not stop a service.
 	 */
 	return !rf_target_is_strict(t);
 }

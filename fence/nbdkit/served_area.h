@@ -51,8 +51,8 @@ struct rf_area_place {
 	/* The offset of the record's first byte from the start of the area. */
 	uint64_t base_bytes;
 	/*
-	 * The space reserved for the record: one stride, or one of the two halves of a
-	 * committed state.
+	 * The number of bytes reserved for the record on disk. This is the area's record
+	 * spacing (stride), or the size of one of the two copies for a state record.
 	 */
 	uint64_t buffer_bytes;
 };

@@ -60,9 +60,11 @@ static const char *const claim_result_names[] = {
 };
 
 /*
- * Appends the on-disk status of the volume's epoch. The quorum disks are read for this in two
- * cases. While the volume is idle, a joining node needs to know which epoch could still resume
- * (REVOKE of epoch 0 in fence.h). After a refusal, a node asks about its own epoch.
+ * Appends the status of the volume's epoch on the quorum disks. The disks are read in two
+ * cases:
+ * - The server has served no epoch since it started. A joining node then needs to know which
+ *   epoch could still resume (REVOKE of epoch 0 in fence.h).
+ * - A node that the server has refused asks about its own epoch.
  *
  * Epoch numbers are omitted unless a majority of the disks was read, because incomplete numbers
  * could suggest that no epoch exists.
@@ -153,8 +155,10 @@ size_t rf_stat_format(struct rf_target *target, struct rf_volume *v,
 	append_owner_stat(&t, v);
 	append_write_loss_stat(&t, target, v);
 	append_unsafe_stat(&t, target, v);
-	/* RF_FENCE_PREPARE and RF_FENCE_MOVE pass the ID of a new area in the incarnation
-	 * field. */
+	/*
+	 * For the requests RF_FENCE_PREPARE and RF_FENCE_MOVE, the `incarnation` field of the
+	 * export name carries the ID of the new quorum area.
+	 */
 	if (!requester->epoch && requester->incarnation)
 		append_stat(&t, "reaches=%d\n",
 			    rf_migrate_can_reach(target, requester->incarnation));

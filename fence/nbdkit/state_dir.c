@@ -111,9 +111,9 @@ static size_t format_record_line(char line[LINE_BYTES], enum rf_state_dir_file k
 
 /*
  * Overwrites a state file in place if the new line has the same length, and returns true on
- * success. Every handover waits for two such writes. An overwrite changes one sector, which a
- * disk writes atomically (assumption A1), and fdatasync(2) has no metadata to wait for.
- * Replacing the file would cost two filesystem journal commits.
+ * success. This is faster than replacing the file, which costs two filesystem journal commits,
+ * and every leader handover waits for two such writes. The overwrite is safe because it changes
+ * one sector, which a disk writes atomically (assumption A1).
  */
 static bool overwrite_record(const char *path, enum rf_state_dir_file kind,
 			     const struct rf_owner *o, int error)

@@ -22,8 +22,10 @@ enum rf_state_dir_file {
 	RF_STATE_DIR_FAILED,
 };
 
-/* The `error` of a `.served` record whose epoch may have unsynced writes. Earlier releases
- * ignore this field and write 0. */
+/*
+ * A `.served` file has this value in its `error` field if its epoch may have unsynced writes.
+ * Earlier ringfence versions ignore the field and write 0.
+ */
 #define RF_SERVED_UNSYNCED (-1)
 
 #define RF_STATE_DIR_PATH_BYTES 4096u

@@ -110,9 +110,10 @@ static struct rf_sync_file *lock_sync_file(struct rf_sync *d)
 }
 
 /*
- * Unlocks a sync file and returns the volume's sync error, or 0. An error is stored before the
- * unlock, because the kernel reports it only once per open file. A sync that succeeded still
- * fails if another sync has reported lost writes in the meantime.
+ * Unlocks the file descriptor that a sync has used, and returns the volume's sync error or 0.
+ * An error is stored before the unlock, because the kernel reports it only once per open file.
+ * The function also returns an error if this sync succeeded but a concurrent sync has reported
+ * lost writes.
  */
 static int unlock_sync_file(struct rf_sync *d, struct rf_sync_file *l, int rc)
 {

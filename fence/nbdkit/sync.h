@@ -36,19 +36,22 @@ struct rf_sync {
 	 * sync.c.
 	 */
 	struct rf_sync_file file[RF_SYNC_FILES + 1];
-	/* The index at which the search for an unlocked sync file starts. */
+	/* The next sync starts its search for an unused file descriptor at this index. */
 	atomic_uint next_file;
 	/* The -errno of the first sync failure, or 0 if no sync has failed. */
 	atomic_int error;
 	bool is_block_device; /* True for a block device, and false for a regular file. */
-	/* These link the devices of a volume. The first device holds `error` for all of them.
+	/*
+	 * These pointers link the devices of a volume in a list. The first device stores
+	 * `error` for all of them.
 	 */
 	struct rf_sync *first, *next_device;
 };
 
 /*
- * Opens the sync files for the device `fd`, each with the same shared file lock as `fd`
- * (volume.c). Returns 0 or -errno. Call rf_sync_close() in both cases.
+ * Opens the device `fd` several more times, once for each concurrent sync. Each new descriptor
+ * takes the same shared file lock as `fd` (volume.c). Returns 0 or -errno. Call rf_sync_close()
+ * in both cases.
  */
 int rf_sync_open(struct rf_sync *d, int fd);
 void rf_sync_close(struct rf_sync *d);

@@ -57,8 +57,7 @@ static bool is_same_backing(int a, int b)
 	struct stat x, y;
 
 	if (fstat(a, &x) || fstat(b, &y))
-		return true; /* If fstat() fails, assume that the devices are identical, which
-				is the safe result. */
+		return true; /* Assume the same device, which is the safe result. */
 	if (S_ISBLK(x.st_mode) && S_ISBLK(y.st_mode))
 		return x.st_rdev == y.st_rdev;
 	return x.st_dev == y.st_dev && x.st_ino == y.st_ino;
@@ -115,10 +114,10 @@ static int open_volume_device(struct rf_volume *v, struct rf_device *d, char *er
 			      size_t err_bytes)
 {
 	/*
-	 * The file lock keeps a second server from using the device. The kernel holds it until
-	 * the last system call of this process returns, including hung writes after a kill. The
-	 * lock is first taken exclusively, and then downgraded so that the sync files can share
-	 * it.
+	 * The file lock keeps a second NBD server from using the device. The kernel keeps the
+	 * lock until the last system call of this process returns, including hung writes after
+	 * a kill. The lock is first taken exclusively, and then made shared so that this
+	 * server's additional descriptors for syncing (sync.h) can take it too.
 	 */
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	int rc;
@@ -200,10 +199,12 @@ static int open_volume_devices(struct rf_target *t, struct rf_volume *v,
 }
 
 /*
- * Sets the highest epoch that an earlier server process may have served and ended. Such an
- * epoch resumes only while its owner's slot shows an open gate (claim_read.h), and never if
- * state-dir records its end. An unreadable record could contain any epoch, so the value is set
- * only when the claim region is intact on a majority of the disks.
+ * Sets pre_start_epoch, the highest epoch that an earlier server process may have served and
+ * ended. The value is set only when the claim region is intact on a majority of the quorum
+ * disks, because an unreadable record could contain any epoch.
+ *
+ * An epoch up to this value resumes only if its owner's slot on the quorum disks still shows an
+ * open gate (claim_read.h), and never if state-dir records its end.
  */
 static void set_pre_start_epoch(struct rf_volume *v, const struct rf_claim_read *r)
 {
@@ -252,12 +253,12 @@ static int read_state_record(const struct rf_target *t, const struct rf_volume *
 }
 
 /*
- * Sets the lowest epoch that the volume accepts, from the quorum disks and state-dir and never
- * from a client. If the disks show a lower epoch than state-dir, they were rolled back, and
- * state-dir takes precedence.
- *
- * Unresponsive disks delay the startup only once, not once per volume. They are read again when
- * a client connects. Returns 0, or -errno with a message in `err`.
+ * Sets the lowest epoch that the volume accepts. Returns 0, or -errno with a message in `err`.
+ * - The value comes from the quorum disks and state-dir, never from a client.
+ * - If the disks show a lower epoch than state-dir, they were rolled back, and state-dir takes
+ *   precedence.
+ * - Unresponsive disks delay the startup only once, not once per volume. They are read again
+ *   when a client connects.
  */
 static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 			    size_t err_bytes)
@@ -278,7 +279,7 @@ static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 	if (status == RF_SERVED_UNSYNCED && served.epoch > ended.epoch) {
 		nbdkit_error("volume %s: The previous server did not record a final sync. "
 			     "Epoch %" PRIu64 " may have lost unflushed writes and has ended. "
-					      "Continuing with later epochs only.",
+			     "Continuing with later epochs only.",
 			     v->name, served.epoch);
 		ended = served;
 	}
