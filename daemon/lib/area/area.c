@@ -73,14 +73,21 @@ static bool has_same_geometry(const struct rf_super *a, const struct rf_super *b
 	       a->state_strides == b->state_strides;
 }
 
-/* Encode a superblock without the fields in which the disks of one area may differ. */
+/*
+ * Encode a superblock for comparison, with its per-disk fields (such as the disk index and the
+ * device ID) reset. The result is equal for all disks of one quorum area.
+ */
 static void encode_common_fields(void *record, struct rf_super super)
 {
 	super.disk_index = 0;
 	super.area_offset_bytes = 0;
 	super.place = RF_PLACE_WHOLE;
 	super.seq = 1;
-	super.incompat &= ~RF_INCOMPAT_MOVED; /* A change sets this bit one disk at a time. */
+	/*
+	 * `ringfence change` sets RF_INCOMPAT_MOVED on one disk after the other, so the disks
+	 * may briefly differ in this bit.
+	 */
+	super.incompat &= ~RF_INCOMPAT_MOVED;
 	memset(super.device_id, 0, sizeof(super.device_id));
 	rf_super_encode(record, &super, 0);
 }
@@ -199,9 +206,10 @@ uint64_t rf_area_newest_seq(const struct rf_area *area)
 }
 
 /*
- * `ringfence repair --replace` raises the sequence of the remaining disks, first in all backup
- * superblocks and then in the primaries. A disk that has the new sequence in neither superblock
- * is therefore the replaced one. It must not count, because other nodes count its replacement.
+ * Detect a quorum disk that has been replaced. `ringfence repair --replace` raises the
+ * superblock sequence number on all other disks, first in the backup superblocks and then in
+ * the primaries. A disk that has the new number in neither superblock is therefore the replaced
+ * disk. It must not count toward a majority, because other nodes count its replacement.
  */
 bool rf_area_disk_is_replaced(const struct rf_area_disk *disk, uint64_t newest_seq)
 {
@@ -239,7 +247,10 @@ uint32_t rf_area_drop_replaced(struct rf_area *area)
 bool rf_area_is_standalone(int fd, const struct rf_super *super, uint64_t offset)
 {
 	const struct rf_area_disk disk = {.fd = fd, .offset = offset, .super = *super};
-	/* The temporary area only borrows `fd`, so the area is not closed. */
+	/*
+	 * Do not call rf_area_close() on this temporary area, because that would close the
+	 * caller's `fd`.
+	 */
 	struct rf_area area = {.present = 0};
 
 	return super->incompat == RF_INCOMPAT_CHANGED &&

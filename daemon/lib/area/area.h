@@ -13,7 +13,7 @@
 
 #define RF_AREA_NO_PATH UINT32_MAX
 
-/* One open device that holds a disk of an area. */
+/* An open device that is one of the quorum disks of an area. */
 struct rf_area_disk {
 	int fd;
 	/* The index of the device's path in rf_area.disks, or RF_AREA_NO_PATH. */
@@ -27,43 +27,58 @@ struct rf_area_disk {
 struct rf_area {
 	union {
 		/*
-		 * The superblock of the first disk that was added. Its index, offset, place,
-		 * device ID and sequence number describe only that disk. disk_count is 0 until
-		 * a disk has been added.
+		 * The superblock of the first disk that was added to the area. The per-disk
+		 * fields (disk index, offset, position, device ID and sequence number) describe
+		 * only that disk. super.disk_count is 0 until a disk has been added.
 		 */
 		struct rf_super super;
-		/* The store starts with `super` and adds read and write operations. */
+		/*
+		 * The same superblock together with the disk read and write operations. struct
+		 * rf_store has the superblock as its first member.
+		 */
 		struct rf_store store;
 	};
 
-	/* The arrays are indexed by rf_super.disk_index. */
-	uint32_t present;              /* This mask has one bit for each open disk. */
-	int fd[RF_DISKS_MAX];          /* The descriptor is -1 if the disk is missing. */
+	/* The following per-disk arrays are indexed by rf_super.disk_index. */
+	uint32_t present; /* Bit N is set if quorum disk N is open. */
+	/* The file descriptor of each disk, or -1 if the disk is missing. */
+	int fd[RF_DISKS_MAX];
 	uint64_t offset[RF_DISKS_MAX]; /* The byte offset of the area on each disk. */
 	/* The index of each disk's path in `disks`, or RF_AREA_NO_PATH. */
 	uint32_t path[RF_DISKS_MAX];
 	uint64_t seq[RF_DISKS_MAX]; /* The sequence number of each disk's superblock. */
-	/* The position of the area on each disk, as an RF_PLACE_* value. */
+	/*
+	 * The position of the area on each disk (start, end or whole device), as an RF_PLACE_*
+	 * value.
+	 */
 	uint8_t place[RF_DISKS_MAX];
 	bool is_read_only[RF_DISKS_MAX];
-	/* The disk is an image file that was opened without O_DIRECT. */
+	/* True for each disk that is an image file opened without O_DIRECT. */
 	bool is_buffered[RF_DISKS_MAX];
 
 	/*
-	 * The location of the area in the format of a change record. The entries for missing
-	 * disks are copied from the change record that pointed to this area.
+	 * The disk paths and offsets of this area, in the format that `ringfence change` stores
+	 * in its on-disk change record. The entries for missing disks are copied from the
+	 * change record that pointed to this area.
 	 */
 	struct rf_change_location location;
-	/* No write starts after this time on the boot clock. 0 means no limit. */
+	/* The CLOCK_BOOTTIME time after which no disk write may start. 0 means no limit. */
 	uint64_t write_deadline_ns;
 
-	/* rf_area_open() sets the remaining members. */
+	/* rf_area_open() sets the struct members below. */
 	/* The disk paths, from the caller or from a change record. */
 	struct rf_config_area disks;
-	bool is_redirected; /* The area was found through a change record. */
+	/*
+	 * True if the area was found by following a change record, the on-disk pointer that
+	 * `ringfence change` leaves.
+	 */
+	bool is_redirected;
 	/* The paths in `disks` differ from the paths that the caller gave. */
 	bool is_relocated;
-	/* Leases granted in the old area may not have expired yet. */
+	/*
+	 * True while a `ringfence change` is incomplete, so that leases granted in the old
+	 * quorum area may still be valid.
+	 */
 	bool is_migrating;
 };
 
@@ -78,7 +93,10 @@ enum rf_area_match {
 /* Compare the superblocks of two disks. The result is never RF_AREA_DUPLICATE. */
 enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_super *b);
 
-/* Return the index of the first superblock that matches the most distinct disks. */
+/*
+ * Return the index in `supers` of the superblock that agrees with the largest number of
+ * distinct quorum disks. In a tie, the first such superblock is chosen.
+ */
 unsigned rf_area_pick_reference(const struct rf_super *supers, unsigned count);
 
 /*
@@ -91,10 +109,12 @@ enum rf_area_match rf_area_add_disk(struct rf_area *area, const struct rf_area_d
 bool rf_area_add_device(struct rf_area *area, int fd, const char *path,
 			const struct rf_super *super, uint64_t offset);
 
-/* Return the highest superblock sequence of the disks that are present. */
+/* Return the highest superblock sequence number among the open disks of the area. */
 uint64_t rf_area_newest_seq(const struct rf_area *area);
-/* Return true if `ringfence repair --replace` has replaced this disk. `newest_seq` is the
- * highest superblock sequence of the other disks, or 0 if it is unknown. */
+/*
+ * Return true if `ringfence repair --replace` has replaced this disk. `newest_seq` is the
+ * highest superblock sequence number on the other disks, or 0 if it is unknown.
+ */
 bool rf_area_disk_is_replaced(const struct rf_area_disk *disk, uint64_t newest_seq);
 /* Close the disks that were replaced. Call this after adding all disks. Return one bit for each
  * disk that was closed. */
@@ -103,8 +123,11 @@ uint32_t rf_area_drop_replaced(struct rf_area *area);
 /* Close all disks. The superblock and the paths remain valid. */
 void rf_area_close(struct rf_area *area);
 
-/* Return true if this disk proves that the change that created its area is complete. Such an
- * area may be used without its change record. */
+/*
+ * Return true if the area on this disk was created by a `ringfence change` and its node slots
+ * show that the change is complete. Such an area may be used even if the change record that
+ * points to it is lost.
+ */
 bool rf_area_is_standalone(int fd, const struct rf_super *super, uint64_t offset);
 
 static inline bool rf_area_has_disk(const struct rf_area *area, uint32_t disk)
@@ -127,8 +150,11 @@ static inline uint64_t rf_area_bytes(const struct rf_area *area)
 	return area->super.area_strides * area->super.id.stride_bytes;
 }
 
-/* Return the length of a direct read of one record. It omits the rest of a long stride, where a
- * bad sector must not hide the record. */
+/*
+ * Return the number of bytes to read with O_DIRECT for one record. Each record has a fixed-size
+ * space on disk (a stride). The unused rest of a large stride is not read, so that a bad sector
+ * there cannot make the record unreadable.
+ */
 static inline size_t rf_area_record_read_bytes(const struct rf_area *area)
 {
 	return area->super.sector_bytes > RF_STRIDE_MIN ? area->super.sector_bytes

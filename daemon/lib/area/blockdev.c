@@ -23,7 +23,11 @@ static size_t align_up(size_t bytes, size_t unit)
 
 static struct abbreviation {
 	struct abbreviation *next;
-	unsigned number; /* The number distinguishes paths that have the same ending. */
+	/*
+	 * A unique number, which keeps the abbreviations of two long paths distinct if the
+	 * paths end in the same characters.
+	 */
+	unsigned number;
 	char *name, *path;
 } * abbreviations;
 
@@ -66,7 +70,10 @@ int rf_blockdev_open(const char *name, int flags, bool *is_buffered)
 		return -ENOTBLK;
 	fd = open(path, flags | O_DIRECT | O_CLOEXEC);
 	if (is_buffered) {
-		/* Other hosts write to a block device, so its page cache is never used. */
+		/*
+		 * Always use O_DIRECT for a block device. Other hosts write to the device, so
+		 * this host's page cache could be stale.
+		 */
 		*is_buffered = fd < 0 && errno == EINVAL && exists && S_ISREG(st.st_mode);
 		if (*is_buffered)
 			fd = open(path, flags | O_CLOEXEC);

@@ -11,7 +11,7 @@
 struct rf_blockdev {
 	int fd;
 	bool is_file;          /* The descriptor refers to an image file, not a block device. */
-	uint64_t size_bytes;   /* The size is 0 if the device has no medium. */
+	uint64_t size_bytes;   /* The device size, or 0 if the device has no medium. */
 	uint32_t sector_bytes; /* The logical sector size, which is 512 for a file. */
 };
 
@@ -24,9 +24,9 @@ struct rf_blockdev {
 int rf_blockdev_open(const char *name, int flags, bool *is_buffered);
 
 /*
- * Write an abbreviation for a `path` that does not fit in `name_bytes` (at least 32). The
- * abbreviation ends like the path, and rf_blockdev_open() accepts it for the lifetime of the
- * process. Call this before starting threads. Return 0 or -ENOMEM.
+ * Write a short alias to `name` for a `path` that does not fit in `name_bytes` (at least 32).
+ * The alias ends in the last characters of the path, and rf_blockdev_open() accepts the alias
+ * for the lifetime of the process. Call this before starting threads. Return 0 or -ENOMEM.
  */
 int rf_blockdev_abbreviate(char *name, size_t name_bytes, const char *path);
 

@@ -13,8 +13,11 @@
 #include "multipath.h"
 #include "volumes.h"
 
-/* Open a quorum disk, or its multipath map if `path` is a single path. Both are the same LUN,
- * and all I/O is direct, so the daemon can use either. Return a descriptor or -errno. */
+/*
+ * Open a quorum disk. If `path` is one path of a multipath device, open the multipath map
+ * instead. The substitution is safe because both refer to the same LUN and all I/O bypasses the
+ * page cache. Return a descriptor or -errno.
+ */
 static int open_map_or_device(const char *path, int flags, bool *is_buffered)
 {
 	dev_t device = rf_block_device_number(path);

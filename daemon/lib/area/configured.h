@@ -19,8 +19,11 @@ int rf_area_open_configured(struct rf_area *area, struct rf_area_volumes *volume
 			    const struct rf_config *config, uint32_t index, uint64_t new_area,
 			    char *err, size_t err_bytes);
 
-/* Call rf_area_probe_disk() with the checks of a node. Unless `keep_open` is set, the disk is
- * only read, and disk->fd is -1 on return. */
+/*
+ * Reopen and validate one quorum disk with rf_area_probe_disk(), and also check the disk
+ * against the node's configuration. Unless `keep_open` is set, the disk is only read, and
+ * disk->fd is -1 on return.
+ */
 int rf_area_probe_configured(const struct rf_area *area, const struct rf_config *config,
 			     uint32_t path, uint64_t newest_seq, bool keep_open,
 			     struct rf_area_disk *disk, char *err, size_t err_bytes);

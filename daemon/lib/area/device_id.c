@@ -298,9 +298,9 @@ bool rf_device_has_id(int fd, const char *id, const char *expected_id)
 
 	if (!*id || !*expected_id || rf_device_ids_equal(id, expected_id))
 		return true;
+	/* Only a block device with the expected partition number can match. */
 	if (fstat(fd, &st) != 0 || !S_ISBLK(st.st_mode) ||
-	    !rf_device_whole_disk_id(whole, expected_id,
-				     id)) /* The partition numbers differ. */
+	    !rf_device_whole_disk_id(whole, expected_id, id))
 		return false;
 	snprintf(device, sizeof(device), "/sys/dev/block/%u:%u%s", major(st.st_rdev),
 		 minor(st.st_rdev),
@@ -310,8 +310,8 @@ bool rf_device_has_id(int fd, const char *id, const char *expected_id)
 }
 
 /*
- * The following functions compute the digest of a volume's device list, which the hosts compare
- * (rule SAME_POINT).
+ * The following functions compute a digest of the IDs of a volume's data devices. The hosts
+ * compare their digests to verify that they all use the same devices (rule SAME_POINT).
  */
 
 #define TYPE_LENGTH 4u
@@ -330,7 +330,9 @@ static bool is_global_id(const char *name)
 	return false;
 }
 
-/* The digests are sums, so that they do not depend on the order of the devices. */
+/*
+ * Each digest of a device list is a sum over the devices, so it does not depend on their order.
+ */
 void rf_device_list_add(struct rf_fence_identity *list, const char *id)
 {
 	char name[RF_DEVICE_ID_BYTES];
@@ -343,7 +345,9 @@ void rf_device_list_add(struct rf_fence_identity *list, const char *id)
 		return;
 	length = strlen(name);
 	crc = rf_crc32c(name, length);
-	/* A CRC is linear, so the plain sums of two lists of consecutive LUNs could be equal.
+	/*
+	 * Add a nonlinear function of the CRC. A CRC is linear, so a plain sum of CRCs could be
+	 * equal for two different lists of consecutively numbered LUNs.
 	 */
 	list->device_digest += crc * crc * (2 * crc + 1);
 	list->name_types += rf_crc32c(name, TYPE_LENGTH) + (uint32_t)strcspn(name, "/");

@@ -88,9 +88,10 @@ static uint64_t parse_data_end(const uint8_t *head)
 #define GIB (1ull << 30)
 
 /*
- * Devices are often smaller than a round size by one of these amounts. An LVM volume that takes
- * all free space lacks one 4 MiB extent for metadata. A partition starts at 1 MiB and may leave
- * another 1 MiB for the backup partition table.
+ * The search tries round device sizes minus each of these amounts, because devices are often
+ * slightly smaller than a round size. An LVM volume that takes all free space lacks one 4 MiB
+ * extent for metadata. A partition starts at 1 MiB and may leave another 1 MiB for the backup
+ * partition table.
  */
 static const uint64_t less_bytes[] = {0, 1ull << 20, 2ull << 20, 4ull << 20};
 
@@ -134,8 +135,12 @@ bool rf_former_end_next(struct rf_former_end *e)
 	return true;
 }
 
-#define SEARCH_TIMEOUT_MS 10000 /* The timeout limits the search on a slow device. */
-#define BAD_READS_MAX 4u        /* Each failed read can take a full device timeout. */
+/* The time limit for the whole search, which matters on a slow device. */
+#define SEARCH_TIMEOUT_MS 10000
+/*
+ * The search stops after this many failed reads, because each can take a full device timeout.
+ */
+#define BAD_READS_MAX 4u
 #define CHUNK_BYTES (1u << 20)
 #define SAVED_OFFSETS_MAX 16u
 #define READS_AFTER_MATCH 256u
@@ -148,8 +153,11 @@ const char *rf_grown_offsets_file = "/var/lib/ringfence/places";
 
 struct grown_search {
 	const struct rf_blockdev *dev;
-	uint8_t *buffer; /* The buffer has CHUNK_BYTES. */
-	/* The superblock offset of the area with the highest offset found so far. */
+	uint8_t *buffer; /* A read buffer of CHUNK_BYTES bytes. */
+	/*
+	 * The device offset of the best superblock found so far, which is that of the quorum
+	 * area nearest to the end of the device.
+	 */
 	uint64_t found_at;
 	/* The end offset of the area at found_at, or 0 if no area was found. */
 	uint64_t area_end;
@@ -176,8 +184,8 @@ static bool is_search_exhausted(const struct grown_search *s)
 }
 
 /*
- * Select `record` if it is a superblock that is stored at its recorded offset, and if its area
- * ends after every area found so far.
+ * Make `record` the search result if it is a superblock that is stored at the offset that it
+ * specifies, and if its quorum area ends after every area found so far.
  */
 static void consider_record(struct grown_search *s, const uint8_t *record, uint64_t at)
 {
@@ -227,7 +235,10 @@ static unsigned load_saved_offsets(uint64_t offsets[SAVED_OFFSETS_MAX])
 	return n;
 }
 
-/* The file lists the newest offset first. If the file is full, the oldest offset is dropped. */
+/*
+ * The file of saved area offsets lists the newest offset first. If the file is full, the oldest
+ * offset is dropped.
+ */
 void rf_grown_save_offset(uint64_t offset)
 {
 	uint64_t offsets[SAVED_OFFSETS_MAX];
@@ -239,8 +250,8 @@ void rf_grown_save_offset(uint64_t offset)
 			return;
 	f = fopen(rf_grown_offsets_file, "we");
 	if (!f)
-		return; /* The search can still use the filesystem size and round device sizes.
-			 */
+		return; /* A failure to save the offset is not fatal. A later search for the
+			   area can still try the filesystem size and round device sizes. */
 	fprintf(f, "%" PRIu64 "\n", offset);
 	for (unsigned i = 0; i < n && i < SAVED_OFFSETS_MAX - 1; i++)
 		fprintf(f, "%" PRIu64 "\n", offsets[i]);
@@ -283,7 +294,10 @@ int rf_grown_find_superblock(const struct rf_blockdev *dev, unsigned max_reads, 
 		return -ENOMEM;
 	search_after_data(&s);
 	search_saved_offsets(&s);
-	/* After a match, only the roundest sizes are checked for a later area. */
+	/*
+	 * If an area was already found, try fewer round device sizes. These reads only check
+	 * for another area nearer to the end of the device.
+	 */
 	if (s.area_end && max_reads > READS_AFTER_MATCH)
 		max_reads = READS_AFTER_MATCH;
 	search_round_sizes(&s, max_reads);

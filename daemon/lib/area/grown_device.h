@@ -28,12 +28,22 @@ extern const char *rf_grown_offsets_file;
 
 #define RF_FORMER_END_ALIGN (1ull << 20)
 
-/* An iterator over likely former sizes of a device, the roundest first. */
+/*
+ * An iterator over the sizes that a device may have had before it grew. Multiples of large
+ * powers of two come first.
+ */
 struct rf_former_end {
-	uint64_t size_bytes; /* The current device size. Initialize the other members to 0. */
+	/*
+	 * The current device size. The caller sets this field and initializes all other fields
+	 * to 0.
+	 */
+	uint64_t size_bytes;
 	uint64_t unit_bytes, round_bytes;
 	unsigned less;
-	/* The result, which is a multiple of RF_FORMER_END_ALIGN below size_bytes. */
+	/*
+	 * The candidate size that the iterator returns. It is a multiple of RF_FORMER_END_ALIGN
+	 * and less than size_bytes.
+	 */
 	uint64_t at_bytes;
 };
 

@@ -8,7 +8,10 @@
 
 #include "grown_device.h"
 
-/* A scan reads this much at each end of the device. Few areas are longer. */
+/*
+ * A scan for superblocks reads this many bytes at each end of the device. Few quorum areas are
+ * larger.
+ */
 #define SCAN_BYTES (64ull << 20)
 #define SCAN_CHUNK_BYTES (1u << 20)
 /* A scan stops after this many failed reads, because each can take a full device timeout. */
@@ -17,7 +20,10 @@
 struct area_search {
 	const struct rf_blockdev *dev;
 	struct rf_location *result;
-	/* The first valid superblock that a scan found but did not accept. */
+	/*
+	 * The first valid superblock that the scan rejected as implausible. RF_LOCATE_INSPECT
+	 * uses it if nothing better is found.
+	 */
 	struct rf_location last_resort;
 	int error; /* The negative errno of the first failed read, or 0. */
 };
@@ -45,14 +51,20 @@ static bool has_unknown_features(const struct rf_disk_superblock *sb)
 	       rf_get64(sb->incompat) & ~RF_INCOMPAT_KNOWN;
 }
 
-/* Decode the record that was read at byte `at`, as if it were the only one on the device. */
+/*
+ * Decode the possible superblock that was read at byte `at`, and return the search result that
+ * this record alone would give.
+ */
 static struct rf_location classify_candidate(const void *record, uint64_t at)
 {
 	const struct rf_disk_superblock *sb = record;
 	const bool is_backup = rf_get32(sb->h.part) != 0;
 	struct rf_location loc = {.status = RF_LOCATE_NONE, .verdict_offset = at};
 
-	/* Only a superblock is valid at byte 0, so a wrong kind there is corruption. */
+	/*
+	 * A ringfence record at byte 0 must be a superblock, so another record type there is
+	 * reported as corruption. At other offsets, other record types are ignored.
+	 */
 	if (rf_get32(sb->h.magic) != RF_DISK_MAGIC ||
 	    (at && rf_get16(sb->h.kind) != RF_KIND_SUPERBLOCK))
 		return loc;
@@ -78,9 +90,10 @@ static struct rf_location load_candidate(struct area_search *s, uint64_t at)
 }
 
 /*
- * Record a possible superblock, and return true if the search should stop. A superblock with
- * unknown features also stops the search, because the other superblock may predate those
- * features and would let this release use the area.
+ * Evaluate a possible superblock, and return true if the search should stop. A superblock with
+ * unknown feature bits also stops the search. The other of the primary and backup superblocks
+ * may be older and lack these bits, and this software version would then use an area that it
+ * does not support.
  */
 static bool accept_candidate(struct area_search *s, const struct rf_location *loc)
 {
@@ -153,10 +166,10 @@ static bool try_former_ends(struct area_search *s, enum rf_locate_effort effort)
 }
 
 /*
- * Return true if a superblock that a scan found is likely to belong to the device's real area.
- * A scan also reads user data, which can contain images of areas and abandoned areas. It
- * therefore accepts a superblock only if the area's other, lost superblock belongs at one of
- * the fixed offsets.
+ * Return true if a superblock that a scan found is likely to belong to the device's real quorum
+ * area. A scan also reads user data, which can contain images of areas and abandoned areas. The
+ * superblock is therefore accepted only if its area starts or ends at a position that ringfence
+ * itself would have chosen.
  */
 static bool is_plausible_in_scan(const struct area_search *s, const struct rf_location *loc)
 {
@@ -242,7 +255,10 @@ static bool scan_device_end(struct area_search *s)
 	return scan_range(s, from / RF_STRIDE_MAX * RF_STRIDE_MAX, size);
 }
 
-/* Return true if the first or second stride holds a ringfence record or cannot be read. */
+/*
+ * Return true if either of the first two record positions (strides) on the device holds a
+ * ringfence record or cannot be read.
+ */
 static bool may_start_with_area(struct area_search *s)
 {
 	uint8_t record[RF_RECORD_BYTES] = {0};

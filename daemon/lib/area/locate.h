@@ -21,12 +21,21 @@
 #include "daemon/lib/format/change_record.h"
 
 enum rf_locate_effort {
-	/* Run all steps of the search. Programs that use the area need this level. */
+	/*
+	 * Run all steps of the search for the quorum area. Programs that use the area, such as
+	 * the daemon, need this level.
+	 */
 	RF_LOCATE_NORMAL,
 	RF_LOCATE_NO_SCAN, /* Omit the scan of the first and last 64 MiB. */
-	/* Omit the scan and try fewer former device sizes, because udev probes every device. */
+	/*
+	 * Omit the 64 MiB scans and try fewer former device sizes. This level is for udev,
+	 * which probes every device and must be fast.
+	 */
 	RF_LOCATE_QUICK,
-	/* Try more former device sizes, and accept any superblock as a last resort. */
+	/*
+	 * Search hardest, for diagnostic commands. Try more of the sizes that the device may
+	 * have had before it grew, and accept any valid superblock as a last resort.
+	 */
 	RF_LOCATE_INSPECT,
 };
 
@@ -39,11 +48,12 @@ struct rf_locate_hints {
 };
 
 enum rf_locate_status {
-	RF_LOCATE_NONE,        /* The device holds no quorum area. */
-	RF_LOCATE_PRIMARY,     /* The primary superblock is valid. */
-	RF_LOCATE_BACKUP,      /* Only the backup superblock is valid. */
-	RF_LOCATE_CORRUPT,     /* The device has remains of an area, but no valid superblock. */
-	RF_LOCATE_UNSUPPORTED, /* A superblock has incompatible features of a later release. */
+	RF_LOCATE_NONE,    /* The device holds no quorum area. */
+	RF_LOCATE_PRIMARY, /* The primary superblock is valid. */
+	RF_LOCATE_BACKUP,  /* Only the backup superblock is valid. */
+	RF_LOCATE_CORRUPT, /* The device has remains of an area, but no valid superblock. */
+	/* A superblock has incompatible feature bits from a newer ringfence version. */
+	RF_LOCATE_UNSUPPORTED,
 };
 
 struct rf_location {
@@ -75,8 +85,11 @@ static inline bool rf_location_is_valid(const struct rf_location *loc)
 int rf_locate_area(const struct rf_blockdev *dev, const struct rf_locate_hints *hints,
 		   struct rf_location *loc);
 
-/* Search only for the area that a change record names. The status is NONE, PRIMARY or BACKUP.
- * Return as rf_locate_area(). */
+/*
+ * Search the device only for the quorum area that a change record (written by `ringfence
+ * change`) points to. The resulting status is RF_LOCATE_NONE, RF_LOCATE_PRIMARY or
+ * RF_LOCATE_BACKUP. The return value is that of rf_locate_area().
+ */
 int rf_locate_named_area(const struct rf_blockdev *dev, const struct rf_change_location *where,
 			 struct rf_location *loc);
 

@@ -53,8 +53,9 @@ static void write_blank_records(struct rf_store *to)
 }
 
 /*
- * Copies the slot and mailbox of a node. The slot keeps its state, so that a crashed node does
- * not appear to have left cleanly. Returns NULL or an error message.
+ * Copies a node's slot (its heartbeat record) and mailbox (its stop requests) to the new area.
+ * The slot keeps its joined or left state, so that a crashed node does not appear to have left
+ * cleanly. Returns NULL or an error message.
  */
 static const char *copy_node_records(struct rf_store *from, struct rf_store *to, uint32_t node)
 {
@@ -76,8 +77,9 @@ static const char *copy_node_records(struct rf_store *from, struct rf_store *to,
 }
 
 /*
- * Creates the mailbox of an added node. Maintenance mode applies to the whole cluster and is
- * stored in every mailbox, so it is copied from node 1. Returns NULL or an error message.
+ * Creates the mailbox record of a node that the change adds. The cluster-wide maintenance mode
+ * is stored in every node's mailbox, so it is copied from the mailbox of node 1. Returns NULL
+ * or an error message.
  */
 static const char *init_added_node(struct rf_store *from, struct rf_store *to, uint32_t node)
 {

@@ -97,8 +97,9 @@ static bool is_frozen_for(const struct rf_area_id *id, const uint8_t *region, ui
 }
 
 /*
- * A single node must have frozen a majority of the disks. If a node froze only a minority, its
- * next incarnation could miss the frozen ballots and overwrite them.
+ * The old area counts as frozen (closed to new claims) only if one node has frozen its ballot
+ * records on a majority of the disks. If the node reached only a minority, it could miss the
+ * frozen ballots after a restart and overwrite them.
  */
 uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_id)
 {
@@ -126,9 +127,10 @@ uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_
 }
 
 /*
- * Raises *epoch to the highest epoch that one disk's claim region shows. Returns false if a
- * ballot is unreadable or is frozen for a different new area. An unreadable epoch sector is
- * tolerated, because that sector only repeats what the ballots contain.
+ * Raises *epoch to the highest epoch in one disk's copy of a volume's claim region (the epoch
+ * sector and the Paxos ballot records). Returns false if a ballot is unreadable or was frozen
+ * for a migration to a different new area. An unreadable epoch sector is tolerated, because
+ * that sector only repeats what the ballots contain.
  */
 static bool find_highest_epoch(const struct rf_area_id *id, const uint8_t *region,
 			       uint32_t volume, const uint8_t *new_area_id, uint64_t *epoch)
@@ -153,7 +155,10 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 			    uint32_t volume, struct rf_migrated_state *out)
 {
 	const struct rf_super *s = &from->super;
-	/* This buffer size also fits a claim region. */
+	/*
+	 * The buffer is sized for the state records of all nodes, and is also large enough for
+	 * the volume's claim region.
+	 */
 	size_t states_bytes = 2 * rf_geo_half_bytes(s) * s->id.nodes;
 	uint8_t *buf = rf_store_alloc_buffer(states_bytes);
 	uint32_t good = 0;
@@ -182,8 +187,11 @@ void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old
 		uint32_t good = read_newest_record(
 			from, disks, (struct rf_record_id){RF_KIND_SLOT, 0, n, 0}, &r);
 
-		/* Rule HELD applies to every joined node, because any of them could become
-		 * leader just after this read. */
+		/*
+		 * Wait for the longest time that the kernel of any joined node may delay a
+		 * write (rule HELD). Followers count too, because any of them could become
+		 * leader just after its slot is read.
+		 */
 		if (r.slot.state == RF_SLOT_JOINED)
 			flight_ms = max_u64(flight_ms, r.slot.held_s * 1000ull);
 		if (rf_store_is_majority(from, good) &&

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reads and copies the data that a new quorum area inherits: epochs, committed states and
- * leases.
+ * Reads and copies the data that a new quorum area inherits from the old one during `ringfence
+ * change`: epochs, committed states and leases.
  *
- * Data read from disks that were already frozen is final (rule AREA_FROZEN). A claim, renewal
- * or commit takes effect only after its node has read an intact claim region on a majority of
- * the disks, and a frozen ballot makes that read fail.
+ * The old area is frozen by marking a Paxos ballot record in each volume's claim region. Data
+ * read after the freeze is final (rule AREA_FROZEN). The reason is that a claim, lease renewal
+ * or commit takes effect only after its node has read the claim region on a majority of the
+ * disks, and a frozen ballot makes that read fail.
  */
 #ifndef RF_DAEMON_LIB_AREA_MIGRATE_READ_H
 #define RF_DAEMON_LIB_AREA_MIGRATE_READ_H
@@ -27,15 +28,16 @@ uint32_t rf_store_get(struct rf_store *s, struct rf_record_id at,
 uint32_t rf_store_put(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 		      const void *decoded);
 /*
- * Writes a committed state to the state half `at`, which may belong to any node. The state
+ * Writes a committed state to the state record `at`, which may belong to any node. The state
  * keeps its epoch and version. Returns the mask of disks that were written.
  */
 uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 			    const struct rf_newest_state *state);
 
 /*
- * Returns the mask of disks on which a single node has frozen every volume for the given new
- * area. Returns 0 if no node has done so on a majority of the disks.
+ * Returns the mask of old quorum disks on which one node has frozen its ballot records of all
+ * volumes, which blocks further claims, for the migration to `new_area_id`. Returns 0 if no
+ * node has done so on a majority of the disks.
  */
 uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_id);
 
@@ -53,19 +55,21 @@ struct rf_migrated_state {
 bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t *new_area_id,
 			    uint32_t volume, struct rf_migrated_state *out);
 /*
- * Determines which nodes may hold a lease in the old area, and for how long. A node whose slot
- * is unreadable on a majority of the disks is assumed to have an open gate.
+ * Determines which nodes may still hold a lease in the old quorum area, and for how long. If a
+ * node's slot is unreadable on a majority of the disks, the node is assumed to be able to write
+ * to a volume (its gate counts as open).
  */
 void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old_leases *out);
 
 /*
- * Returns a ballot that starts a claim for the epoch after `epoch` but has no value. Such a
- * ballot records that `epoch` is taken, without superseding that epoch's leader.
+ * Returns a Paxos ballot record for epoch `epoch` + 1 that proposes no leader. In the new area,
+ * this ballot prevents `epoch` from being claimed again, but lets the leader of `epoch`
+ * continue.
  */
 struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, uint64_t seq);
 /*
- * Clears the slot fields that are meaningful only in the old area, such as prevotes and the
- * answer to the change.
+ * Prepares a node's slot for the new quorum area. Clears the fields that are meaningful only in
+ * the old area, such as prevotes and the node's acknowledgement of the change.
  */
 void rf_migrate_convert_slot(struct rf_slot *slot, const struct rf_super *to);
 

@@ -28,7 +28,10 @@ static bool has_uuid_prefix(const char *directory, const char *prefix)
 	       !strncmp(uuid, prefix, strlen(prefix));
 }
 
-/* Finds a device above the one in `directory` whose device-mapper UUID starts with `prefix`. */
+/*
+ * Finds a device-mapper device whose UUID starts with `prefix` among the holders of the block
+ * device with the sysfs path `directory`.
+ */
 static bool find_holder(const char *sys, const char *directory, const char *prefix,
 			struct rf_dm_device *holder)
 {
@@ -52,8 +55,10 @@ static bool find_holder(const char *sys, const char *directory, const char *pref
 	return is_found;
 }
 
-/* Finds the map that holds the device, or the disk that the device is a partition of. Sets
- * `partition` to the number of that partition, or to "". */
+/*
+ * Finds the multipath map that uses the device as a path. For a partition, finds the map of its
+ * whole disk and sets `partition` to the partition number. Otherwise sets `partition` to "".
+ */
 static bool find_whole_map(const char *sys, dev_t device, char partition[8],
 			   struct rf_dm_device *map)
 {
@@ -80,7 +85,10 @@ bool rf_multipath_find_map(const char *sys, dev_t device, struct rf_dm_device *m
 	return find_holder(sys, directory, prefix, map);
 }
 
-/* Finds a gate that was built on a path of this map before the map existed. */
+/*
+ * Finds a ringfence gate device that sits directly on one path of this multipath map, because
+ * the gate was created before the map existed.
+ */
 static bool find_gate_on_path(const char *sys, dev_t map, struct rf_dm_device *gate)
 {
 	char directory[DIRECTORY_BYTES], path[PATH_BYTES];

@@ -18,7 +18,10 @@
 /* A configured device that bypasses its multipath map. */
 struct rf_single_path {
 	char device[256];
-	/* The cause and the remedy, or "" if no device bypasses its map. */
+	/*
+	 * A warning text with the cause and the remedy, or "" if no device bypasses its
+	 * multipath map.
+	 */
 	char text[RF_CTL_TROUBLE_BYTES];
 };
 
@@ -41,7 +44,10 @@ bool rf_multipath_find_map(const char *sys, dev_t device, struct rf_dm_device *m
 bool rf_multipath_is_bypassed(const char *sys, dev_t device, const char *name, char *text,
 			      size_t text_bytes);
 
-/* Returns the number of the block device that `name` leads to, or 0 if it is not one. */
+/*
+ * Returns the major and minor number of the block device at the path `name`, or 0 if the path
+ * is not a block device.
+ */
 dev_t rf_block_device_number(const char *name);
 
 #endif

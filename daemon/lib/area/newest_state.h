@@ -12,21 +12,24 @@
 #include "daemon/lib/format/codec.h"
 
 struct rf_newest_state {
-	uint64_t epoch, version; /* Both are 0 if no state was ever committed. */
+	/* The epoch and version of the state, or 0 if no state was ever committed. */
+	uint64_t epoch, version;
 	uint32_t node, bytes;
-	uint8_t *payload; /* The caller provides this buffer of rf_geo_payload_bytes(). */
+	/* The state's payload. The caller allocates rf_geo_payload_bytes() bytes for it. */
+	uint8_t *payload;
 };
 
 /*
- * Updates `newest` if one state half holds a newer state. `bytes` is the half as read from
- * disk, with a length of rf_geo_half_bytes(). A torn or corrupt half is ignored.
+ * Updates `newest` if one state record contains a newer committed state. Each node has two such
+ * records (halves) per volume. `bytes` is the record as read from disk, with a length of
+ * rf_geo_half_bytes(). A torn or corrupt record is ignored.
  */
 void rf_newest_state_scan_half(struct rf_newest_state *newest, const struct rf_super *super,
 			       uint32_t volume, uint32_t node, uint32_t half,
 			       const uint8_t *bytes);
 /*
- * Updates `newest` from the state halves of all nodes. `states` holds those halves in their
- * on-disk order.
+ * Updates `newest` from one disk's state records of a volume. `states` contains both records
+ * (halves) of every node, in their on-disk order.
  */
 void rf_newest_state_scan_disk(struct rf_newest_state *newest, const struct rf_super *super,
 			       uint32_t volume, const uint8_t *states);

@@ -19,15 +19,17 @@
 _Static_assert(RF_CONFIG_PATH_BYTES == RF_NOTICE_PATH_BYTES, "paths are copied");
 
 /*
- * This internal result means that a superblock shows a change, so the change records must be
- * read first.
+ * This internal error code means that a superblock was marked by `ringfence change`. The change
+ * records, which point to the current area, must be read before the disk is used.
  */
 #define NEEDS_REDIRECT (-EXDEV)
 
 enum open_stage {
-	STAGE_GIVEN_PATHS,    /* The change records have not been read yet. */
-	STAGE_RESOLVED_PATHS, /* Any change records have been followed. */
-	STAGE_AREA_OPEN,      /* The area is open, and one of its disks is being probed. */
+	/* The caller's paths are used, and no change record has been read yet. */
+	STAGE_GIVEN_PATHS,
+	/* The paths are those of the current area, after following any change records. */
+	STAGE_RESOLVED_PATHS,
+	STAGE_AREA_OPEN, /* The area is open, and one of its disks is being probed. */
 };
 
 struct open_context {
@@ -149,7 +151,10 @@ static int report_no_superblock(const struct open_context *ctx, const char *path
 		path, path);
 }
 
-/* Return where the area started when this path was last used, or 0 if it was never used. */
+/*
+ * Return the byte offset of the quorum area when this disk path was last opened, or 0 if it was
+ * never opened.
+ */
 static uint64_t last_offset_of_path(const struct rf_area *area, uint32_t path)
 {
 	for (uint32_t d = 0; d < area->super.disk_count; d++)
@@ -159,8 +164,8 @@ static uint64_t last_offset_of_path(const struct rf_area *area, uint32_t path)
 }
 
 /*
- * Find the area on one disk. After a change, a disk can also hold earlier areas, so the offset
- * in the change record is tried first.
+ * Find the quorum area on one disk. After `ringfence change`, the disk can also contain
+ * obsolete areas, so the offset from the change record is tried first.
  */
 static int locate_on_disk(const struct open_context *ctx, const char *path,
 			  const struct rf_blockdev *dev, struct rf_area_disk *disk)
@@ -184,7 +189,9 @@ static int locate_on_disk(const struct open_context *ctx, const char *path,
 	return 0;
 }
 
-/* Reject a superblock that a change has made obsolete, or that is not known to be current. */
+/*
+ * Reject a superblock whose quorum area `ringfence change` has replaced, or may have replaced.
+ */
 static int check_area_is_current(const struct open_context *ctx, const char *path,
 				 const struct rf_area_disk *disk)
 {
@@ -202,7 +209,10 @@ static int check_area_is_current(const struct open_context *ctx, const char *pat
 		return 0;
 	if (ctx->stage == STAGE_GIVEN_PATHS)
 		return NEEDS_REDIRECT;
-	/* A program keeps using an open area until it switches to the new one. */
+	/*
+	 * Accept a disk of the area that is already open, even if a change is replacing that
+	 * area. The program keeps using the old area until it switches to the new one.
+	 */
 	if (known && rf_uuid_equal(known->id.area, super->id.area) &&
 	    (ctx->stage == STAGE_AREA_OPEN || !(super->incompat & RF_INCOMPAT_MOVED)))
 		return 0;
@@ -220,8 +230,9 @@ static int check_device_fits(const struct open_context *ctx, const char *path,
 	const struct rf_super *super = &disk->super;
 	const uint64_t area_bytes = super->area_strides * super->id.stride_bytes;
 	/*
-	 * An NBD export of the quorum area starts at the area, whatever offset a change has
-	 * given the area on its disk.
+	 * An NBD export of a quorum area contains only the area, which therefore starts at byte
+	 * 0 of the export. The superblock may record another offset after `ringfence change`,
+	 * and that mismatch is not an error.
 	 */
 	const bool is_export = super->changes && !disk->offset && dev->size_bytes == area_bytes;
 
@@ -353,11 +364,12 @@ int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newes
 }
 
 /*
- * Collects why disks are missing. `text` lists the reasons for all disks that may still appear.
- * If there are no such disks, it holds the last permanent error.
+ * Collects the reasons why quorum disks could not be opened. `text` lists all temporary errors,
+ * such as a device that does not exist yet. If there are none, `text` contains the last
+ * permanent error.
  */
 struct missing_disks {
-	int rc; /* The error code is 0 if no disk is missing. */
+	int rc; /* The negative errno to report, or 0 if no disk is missing. */
 	char text[400];
 	bool has_mismatch; /* A disk holds a superblock that does not match the area. */
 };
@@ -380,8 +392,8 @@ static void record_missing_disk(const struct open_context *ctx, struct missing_d
 }
 
 /*
- * Records a replaced disk as missing. Its error code does not override the permanent error of
- * another disk.
+ * Records a disk that `ringfence repair --replace` has replaced as missing. If another disk
+ * already failed with a permanent error, that error code is kept.
  */
 static void record_replaced_disk(const struct open_context *ctx, struct missing_disks *missing,
 				 uint32_t disk)
@@ -398,7 +410,10 @@ static void record_replaced_disk(const struct open_context *ctx, struct missing_
 	snprintf(missing->text + used, sizeof(missing->text) - used, "; %s", ctx->err);
 }
 
-/* Return true if this result for one disk ends the attempt to open the area. */
+/*
+ * Return true if the error from one disk is fatal, so that opening the whole quorum area must
+ * fail.
+ */
 static bool is_fatal_for_area(const struct open_context *ctx, int rc)
 {
 	return rc == NEEDS_REDIRECT || (rc && ctx->area->disks.disks == 1) ||
@@ -406,8 +421,9 @@ static bool is_fatal_for_area(const struct open_context *ctx, int rc)
 }
 
 /*
- * Add the first disk that is found without a scan. Its superblock locates the area on the other
- * disks, so none of them is scanned. Return 0, also if there is no such disk, or a fatal error.
+ * Add the first quorum disk whose superblock can be found without a slow scan of the device.
+ * That superblock shows where the area is on the other disks, so they need no scan either.
+ * Return 0, also if there is no such disk, or a fatal error.
  */
 static int add_reference_disk(struct rf_area *area, const struct open_context *ctx,
 			      uint32_t skipped_paths)
@@ -456,12 +472,18 @@ static int add_listed_disks(struct rf_area *area, const struct open_context *ctx
 	return 0;
 }
 
-/* Add the disks that match one reference disk. If they are a minority and other disks differ
- * from them, start again with one of the other disks as the reference. */
+/*
+ * Add the disks whose superblocks match that of one reference disk. If these disks are not a
+ * majority and other disks have a different superblock, start again with one of the other disks
+ * as the reference.
+ */
 static int add_matching_disks(struct rf_area *area, const struct open_context *ctx,
 			      struct missing_disks *missing)
 {
-	/* This mask has one bit for each path that belongs to a minority. */
+	/*
+	 * One bit for each disk path that was already tried as part of a group that is not a
+	 * majority.
+	 */
 	uint32_t minority = 0;
 
 	for (;;) {

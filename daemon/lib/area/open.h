@@ -23,8 +23,10 @@
 /* Options for opening an area. Every member may be zero. */
 struct rf_area_options {
 	unsigned flags;
-	/* Open the new area of a running change, populated or not, if its rf_uuid_short() has
-	 * this value. */
+	/*
+	 * If a `ringfence change` is in progress and the rf_uuid_short() of its new area equals
+	 * this value, open the new area, even if it does not contain all records yet.
+	 */
 	uint64_t new_area;
 	/* If set, this function opens devices instead of rf_blockdev_open(). */
 	int (*open_device)(const char *path, int flags, bool *is_buffered);
@@ -33,7 +35,10 @@ struct rf_area_options {
 	int (*check_disk)(const void *ctx, const char *path, const struct rf_area_disk *disk,
 			  char *err, size_t err_bytes);
 	const void *ctx;
-	/* Receives the reason for each missing disk of an area with several disks. */
+	/*
+	 * If set, this callback is called with an error message for each disk that cannot be
+	 * opened. It is not called for an area with only one disk.
+	 */
 	void (*on_missing_disk)(const char *reason);
 };
 
@@ -73,14 +78,18 @@ int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newes
 		       char *err, size_t err_bytes);
 
 /*
- * Follow the change records on area->disks, and update area->disks, area->location and the
- * area's migration flags. No disk stays open. Return 0, also if there is no change record, or
- * -ENOENT and a message if this host finds none of the disks.
+ * Resolve area->disks to the current quorum disks by following the change records that
+ * `ringfence change` left on them. Update area->disks, area->location and the area's migration
+ * flags. No disk stays open. Return 0, also if there is no change record, or -ENOENT and a
+ * message if this host finds none of the disks.
  */
 int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *options,
 			  char *err, size_t err_bytes);
 
-/* Return true if a retry can succeed without a change to the disks or the configuration. */
+/*
+ * Return true if an error from opening a quorum area is temporary, so that a retry can succeed
+ * without a change to the disks or the configuration.
+ */
 bool rf_area_error_is_transient(int rc);
 
 #endif

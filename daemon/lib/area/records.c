@@ -173,8 +173,9 @@ const char *record_repair_advice(const struct record *r)
 		return "The other superblock is used instead. A running node rewrites this "
 		       "one, or you can run `ringfence repair`";
 	case RF_KIND_SLOT:
-		return "Other nodes assume that this node is running with open gates. Start "
-		       "ringfenced on this node to rewrite the slot";
+		return "While this slot is unreadable, other nodes assume that its node is "
+		       "running and can write to the volumes. Start ringfenced on this node to "
+		       "rewrite the slot";
 	case RF_KIND_MAILBOX:
 		return "Stop requests cannot reach this node through this disk. The next stop "
 		       "request rewrites the mailbox, or you can run `ringfence repair`";
@@ -191,8 +192,8 @@ const char *record_repair_advice(const struct record *r)
 		       "of the disks. The ballot's node rewrites it if that node is running. "
 		       "Otherwise, stop all nodes and run `ringfence repair --all-stopped`";
 	case RF_KIND_STATE:
-		return "The other half and the state records of other nodes remain usable. The "
-		       "next commit by this node rewrites the record";
+		return "The node's second state record and the state records of other nodes "
+		       "remain usable. The next commit by this node rewrites the record";
 	case RF_KIND_HISTORY:
 		return "Only one history entry is lost. A later leader overwrites it";
 	}
@@ -200,19 +201,23 @@ const char *record_repair_advice(const struct record *r)
 }
 
 /*
- * The highest epoch is the largest that fits in a reservation key. That lasts 17 years at 1,000
- * epochs per second.
+ * The epoch limit is the largest epoch that fits in a persistent reservation key. Reaching it
+ * would take 17 years at 1,000 epochs per second.
  */
 #define EPOCH_LIMIT RF_PR_EPOCH_MAX
 #define BALLOT_LIMIT (RF_PR_EPOCH_MAX << RF_BALLOT_NODE_BITS)
 /*
- * The limit for sequence numbers is high, because they start at a time in microseconds and jump
- * by 2^20 with each incarnation.
+ * The limit for record sequence numbers is high, because valid numbers are large. They start at
+ * the current time in microseconds and jump by 2^20 at each daemon start.
  */
 #define SEQUENCE_LIMIT (RF_COUNT_MAX / 2)
 
 static const struct counter_field {
-	uint16_t kind, offset; /* Kind 0 means that every kind of record has the field. */
+	/*
+	 * The record type and the field's byte offset in the record. Type 0 means that every
+	 * record type has the field.
+	 */
+	uint16_t kind, offset;
 	bool is_epoch;
 	const char *name;
 	uint64_t max;

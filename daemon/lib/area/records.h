@@ -12,7 +12,10 @@ struct record {
 	enum rf_kind kind;
 	uint32_t volume, index, part;
 	uint64_t offset_bytes; /* The offset of the record from the start of the area. */
-	/* The space for the record: one stride, or one half for a state record. */
+	/*
+	 * The disk space reserved for the record. It is one stride (the fixed distance between
+	 * records), or rf_geo_half_bytes() for a state record.
+	 */
 	uint64_t capacity_bytes;
 };
 
@@ -52,8 +55,9 @@ const char *record_verdict_text(enum rf_record_verdict v);
 const char *record_repair_advice(const struct record *r);
 /*
  * Returns the epoch in which an epoch sector or history entry was written, and 0 for other
- * records. These records have a different writer in each epoch, and their sequence numbers
- * restart, so the epoch is compared before the sequence number (ringfence/format.h).
+ * records. Each new leader writes these two record types with its own sequence numbers, which
+ * may be lower than the previous leader's. To find the newer copy, compare this epoch before
+ * the sequence number (ringfence/format.h).
  */
 uint64_t record_epoch(const struct record *r, const void *raw);
 /* Returns true if `a` is newer than `b`. Both must be valid copies of the record `r`. */

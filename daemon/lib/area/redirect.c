@@ -21,9 +21,9 @@ struct redirect_search {
 };
 
 /*
- * Open a path from a change record, and return a descriptor or a negative number. These paths
- * have no checksum, so the size check excludes files in /proc and /sys, whose reads can block
- * or have side effects.
+ * Open a device path that was read from a change record, and return a descriptor or a negative
+ * number. These paths have no checksum, so a corrupt path could name any file. The size check
+ * rejects files in /proc and /sys, whose reads can block or have side effects.
  */
 static int open_named_device(const char *path, int flags)
 {
@@ -43,9 +43,11 @@ static bool read_device_header(const struct rf_blockdev *dev, struct rf_disk_anc
 }
 
 /*
- * The change record follows the superblock at the start of the device, or the backup superblock
- * of an area at its end. Only `ringfence format` puts an area at the end, so that place matters
- * only on a device that the caller has given.
+ * Read the change record of a device. The record is stored in one of two places:
+ * - after the superblock at the start of the device;
+ * - after the backup superblock, if the area is at the end of the device.
+ * The second place is checked only on a device that the caller named (`is_given`), because
+ * `ringfence change` never puts a new area at the end of a device.
  */
 static bool read_change_record(int fd, bool is_given, struct rf_change_record *n)
 {
@@ -88,8 +90,11 @@ static void visit_device(struct redirect_search *s, const char *path, bool is_gi
 		*s->newest = n;
 }
 
-/* Return the disks of an area that were already visited. Their paths in the change record are
- * not opened, because a copy of a disk must not lead to the original. */
+/*
+ * Return a mask of the area's quorum disks that this search has already opened. The paths that
+ * the change record lists for these disks are not opened. Otherwise a command that was given an
+ * image or clone would open the original disk instead.
+ */
 static uint32_t find_visited_disks(const struct redirect_search *s,
 				   const struct rf_change_location *where)
 {
@@ -128,7 +133,7 @@ static void follow_change_records(struct redirect_search *s)
 	}
 }
 
-/* A device is opened for writing only after it was found to hold the area. */
+/* Open a device for writing only after a read-only check has found the quorum area on it. */
 static void collect_area_disks(const struct redirect_search *s,
 			       const struct rf_change_location *where, struct rf_area *area)
 {

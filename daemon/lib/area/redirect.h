@@ -17,7 +17,10 @@
 
 struct rf_redirect {
 	struct rf_change_record record; /* The newest change record that was found. */
-	/* Each area contains the disks that this host could open. */
+	/*
+	 * The quorum areas before and after the change, each with the disks that this host
+	 * could open.
+	 */
 	struct rf_area old_area, new_area;
 	enum rf_migrate_progress progress; /* The migration progress of the new area. */
 };
@@ -36,8 +39,11 @@ bool rf_redirect_find_listed(struct rf_redirect *r, const struct rf_config_area 
 			     unsigned flags);
 void rf_redirect_close(struct rf_redirect *r);
 
-/* Return the area to use. The new area is selected once it is populated, or if its
- * rf_uuid_short() equals `new_area`. */
+/*
+ * Return the quorum area to use during or after a change. The new area is returned once it
+ * contains all epochs and states of the old area, or if its rf_uuid_short() equals `new_area`.
+ * Otherwise the old area is returned.
+ */
 static inline struct rf_area *rf_redirect_current_area(struct rf_redirect *r, uint64_t new_area)
 {
 	return r->progress != RF_PROGRESS_COPIED || new_area == rf_uuid_short(r->record.to.area)

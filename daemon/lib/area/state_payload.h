@@ -12,7 +12,10 @@
 
 #include "ringfence/blob.h"
 
-/* The number of payload bytes that the frame and a full list of work items occupy. */
+/*
+ * The number of payload bytes reserved for the payload's own header and a full list of work
+ * items.
+ */
 #define RF_BLOB_OVERHEAD_BYTES \
 	(sizeof(struct rf_disk_blob) + RF_WORK_MAX * sizeof(struct rf_disk_work))
 #define RF_BLOB_MAX (RF_BLOB_OVERHEAD_BYTES + RF_BLOB_USER_MAX)
@@ -24,7 +27,10 @@ struct rf_work {
 };
 
 struct rf_blob {
-	/* The user's data, which has user_bytes and points into the decoded payload. */
+	/*
+	 * The application's data, which is user_bytes long. The pointer points into the decoded
+	 * payload.
+	 */
 	const uint8_t *user;
 	uint32_t user_bytes;
 	uint64_t repeated;
@@ -59,7 +65,9 @@ enum rf_work_begin_result {
 	RF_WORK_NEW,
 	/* The item was already started in this epoch, so nothing changed. */
 	RF_WORK_ALREADY_BEGUN,
-	/* A previous leader left the item unfinished. The repetition was counted. */
+	/*
+	 * A previous leader left the work item unfinished. Its attempt counter was incremented.
+	 */
 	RF_WORK_REPEATED,
 	RF_WORK_FULL,
 };

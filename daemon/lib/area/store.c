@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Allocates I/O buffers for a store, and reads the migration progress of an area. See store.h.
+ * Allocates I/O buffers for struct rf_store, the blocking interface to the quorum disks, and
+ * reads how far a migration to a new quorum area has progressed.
  */
 #include "store.h"
 

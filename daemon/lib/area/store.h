@@ -11,9 +11,9 @@
 struct rf_store {
 	struct rf_super super;
 	/*
-	 * These operations transfer whole strides and return true on success. `at` is relative
-	 * to the start of the area, and `buf` comes from rf_store_alloc_buffer(). A write is
-	 * durable when it returns.
+	 * The read and write operations transfer whole strides (the fixed space of one record)
+	 * and return true on success. `at` is a byte offset from the start of the area, and
+	 * `buf` comes from rf_store_alloc_buffer(). A write is durable when it returns.
 	 */
 	bool (*read)(struct rf_store *s, uint32_t disk, uint64_t at, void *buf, size_t bytes);
 	bool (*write)(struct rf_store *s, uint32_t disk, uint64_t at, const void *buf,
@@ -43,13 +43,17 @@ enum rf_migrate_progress {
 	RF_PROGRESS_COPIED,
 	/* The new area holds all epochs and committed states of the old area. */
 	RF_PROGRESS_POPULATED,
-	/* The new area is populated, and all leases and writes of the old area have ended. */
+	/*
+	 * The new area contains all data of the old area, all leases of the old area have
+	 * expired, and no write to it is in flight.
+	 */
 	RF_PROGRESS_COMPLETE,
 };
 
 /*
- * Returns the migration progress that the slots of a new area show (rule AREA_POPULATED).
- * Progress is never reversed, so a single disk is sufficient proof.
+ * Returns how far the migration to a new quorum area has progressed, as the nodes have recorded
+ * it in their slots (rule AREA_POPULATED). Progress is never reversed, so a record on a single
+ * disk is sufficient proof.
  */
 enum rf_migrate_progress rf_store_progress(struct rf_store *s);
 

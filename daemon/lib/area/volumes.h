@@ -20,16 +20,20 @@ int rf_area_find_volumes(const struct rf_area *area, struct rf_area_volumes *vol
 			 size_t err_bytes);
 
 /*
- * Check that all data devices of a volume exist, that the first is the one on which the volume
- * was formatted, and that no other is an earlier device or a quorum disk under another name.
+ * Check the data devices of a volume:
+ * - All devices exist.
+ * - The first device is the one on which the volume was formatted.
+ * - No other device is a second name for an earlier device in the list or for a quorum disk.
  * Return 0, or -errno and a message. -EMEDIUMTYPE means that a device is the wrong one.
  */
 int rf_area_check_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
 				 const struct rf_volume_desc *desc, char *err,
 				 size_t err_bytes);
 
-/* Return the name of the volume whose reservation covers device `fd`, or NULL. Only the leader
- * of that volume can write to the device. */
+/*
+ * Return the name of the volume whose persistent reservation covers device `fd`, or NULL. Only
+ * the leader of that volume can write to the device.
+ */
 const char *rf_area_find_reserving_volume(const struct rf_config *c, int fd);
 
 #endif
