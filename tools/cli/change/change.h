@@ -43,8 +43,8 @@ struct change {
 	char path[RF_DISKS_MAX][RF_NOTICE_PATH_BYTES];
 	struct rf_volume_desc old_volumes[RF_VOLUMES_MAX], new_volumes[RF_VOLUMES_MAX];
 	/*
-	 * The sequence number of this command's first change record, and the boot time of its
-	 * latest write.
+	 * The sequence number of this command's first change record, and the CLOCK_BOOTTIME
+	 * time at which the command last wrote the change record.
 	 */
 	uint64_t first_seq, written_ns;
 	/* Another `ringfence change` command has taken over the change record. */
@@ -76,7 +76,10 @@ unsigned change_count_differences(const struct change *c);
 void change_print_plan(const struct change *c, bool dry_run);
 void change_print_state(struct rf_redirect *r);
 
-/* Takes ownership of the change record and writes the record with the given stage. */
+/*
+ * Takes ownership of the on-disk change record, which is the lock between `ringfence change`
+ * commands, and writes the given stage of the change to it.
+ */
 int change_record_acquire(struct change *c, uint32_t stage);
 int change_record_write(struct change *c, uint32_t stage);
 /*
@@ -94,16 +97,26 @@ int new_area_write(struct change *c);
 /* Sets or clears RF_INCOMPAT_MOVED in the superblocks of the old area. */
 int old_area_set_moved(struct change *c, bool moved);
 /*
- * Erases both superblocks of an area, so that no search finds the area. If `keep_header` is
- * set, the device header is preserved, because its change record points to the new area.
+ * Erases both superblocks of a quorum area, so that no search finds the area. If `keep_header`
+ * is set, the header at the start of the device is preserved, because it contains the change
+ * record that points to the new area.
  */
 void erase_area_superblocks(struct rf_area *disk_set, bool keep_header);
-/* Freezes the old area and marks the new area as complete. No daemon may be running. */
+/*
+ * Completes an offline change. Freezes the old quorum area, which blocks further claims in it,
+ * and marks the new area as ready for use. No daemon may be running.
+ */
 int new_area_activate_offline(struct change *c);
-/* Replaces the frozen ballots of the old area, so that nodes can use that area again. */
+/*
+ * Undoes the freeze of the old quorum area by replacing its frozen Paxos ballot records, so
+ * that nodes can claim volumes in that area again.
+ */
 int old_area_unfreeze(struct change *c);
 
-/* Checks in the slots that every joined node can migrate, and that the lease is long enough. */
+/*
+ * Reads the nodes' slots to check that every joined node runs a version that supports
+ * `ringfence change`. Also checks that the lease is long enough for a live change.
+ */
 int node_acks_check_support(struct change *c);
 int node_acks_check_lagging(struct change *c);
 int node_acks_await(struct change *c);
@@ -112,8 +125,8 @@ int node_acks_await_complete(struct change *c);
 
 int change_execute(struct change *c);
 /*
- * Cleans up after an interrupted command. Cancels its change if the change was not yet decided,
- * and otherwise completes the change.
+ * Cleans up after an interrupted `ringfence change`. Cancels the change if it had not reached
+ * its commit point (RF_STAGE_DECIDED), and otherwise completes the change.
  */
 int change_finish_interrupted(struct change *c);
 int change_abandon(struct change *c);

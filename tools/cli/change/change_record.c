@@ -18,7 +18,11 @@
 #include <unistd.h>
 
 #define RENEW_INTERVAL_NS (500 * RF_MS_NS)
-/* The jump exceeds any sequence number that reached only a minority of the disks. */
+/*
+ * A command raises the change record's sequence number by this amount when it takes over the
+ * record. The result exceeds any number that an earlier command wrote only to disks that are
+ * unavailable.
+ */
 #define SEQUENCE_JUMP (1u << 20)
 #define RACE_MS 200u
 
@@ -60,8 +64,9 @@ static int check_no_other_command(struct change *c, uint64_t from_seq, uint64_t 
 }
 
 /*
- * Recreates a lost superblock in the device header. Readers look for a change record only if a
- * superblock shows a change, so the substitute has RF_INCOMPAT_MOVED set.
+ * Recreates a lost superblock in the header at the start of the device. The new superblock has
+ * RF_INCOMPAT_MOVED set, because programs read the change record next to it only if such a bit
+ * is set.
  */
 static void repair_device_header(const struct rf_area *disk_set, uint32_t disk, void *header)
 {
@@ -149,8 +154,9 @@ int change_record_acquire(struct change *c, uint32_t stage)
 	rf_utf8_make_printable(n->host);
 	c->first_seq = n->seq + 1;
 	/*
-	 * If every change record was lost, a value from the clock exceeds all sequence numbers
-	 * that were written before.
+	 * If no change record is readable, the previous sequence number is unknown. Derive the
+	 * new number from the wall clock, so that it exceeds all numbers that were written
+	 * before.
 	 */
 	n->seq = n->seq ? n->seq + SEQUENCE_JUMP : rf_unix_ns() / 16;
 	rc = change_record_write(c, stage);

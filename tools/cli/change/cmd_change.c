@@ -52,8 +52,10 @@ static const struct opt opts[] = {
 		 &request.epsilon, &change_requested},
 	{"history", "K", "Keep K leaderships in the history of each volume (8 to 1024)",
 	 OPT_U32, &request.history, &request.has_history},
-	{"state-bytes", "BYTES", "Set the maximum size of a leader's committed state", OPT_U32,
-	 &request.state_bytes, &request.has_state},
+	{"state-bytes", "BYTES",
+	 "Set the maximum size of the application state that a leader can store on the quorum "
+	 "disks",
+	 OPT_U32, &request.state_bytes, &request.has_state},
 	{"cluster-rename", "NAME", "Rename the cluster (requires --offline)", OPT_TEXT,
 	 &request.cluster, &change_requested},
 	{"offline", NULL, "Make the change while all daemons are stopped", OPT_FLAG,
@@ -107,8 +109,8 @@ static int add_configured_disks(void)
 }
 
 /*
- * Opens an area that has no change record, and treats it as an area whose last change is
- * complete.
+ * Opens a quorum area that has no change record on its disks, and treats it as having no change
+ * in progress.
  */
 static int open_unchanged_area(struct rf_redirect *r, bool write)
 {

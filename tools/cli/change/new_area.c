@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writes the new area for `ringfence change`, and marks, freezes and erases the old area. The
- * new area is built in memory and then written to each disk.
+ * Performs the disk writes of `ringfence change`. Writes the new quorum area, which is first
+ * built in memory. Marks the old area as moved, freezes it to block further claims, and erases
+ * it.
  */
 #include "change.h"
 #include "daemon/lib/sys/clock.h"
@@ -113,8 +114,9 @@ int new_area_write(struct change *c)
 }
 
 /*
- * Sets or clears RF_INCOMPAT_MOVED in one superblock. Preserves the rest of the stride, which
- * may hold the change record. Returns false on failure.
+ * Sets or clears RF_INCOMPAT_MOVED in one superblock. Preserves the bytes that follow the
+ * superblock in the same write, because they may contain the change record. Returns false on
+ * failure.
  */
 static bool set_superblock_moved(struct rf_area *disk_set, uint32_t disk, uint32_t part,
 				 bool moved)
@@ -169,8 +171,9 @@ void erase_area_superblocks(struct rf_area *disk_set, bool keep_header)
 }
 
 /*
- * Freezes one ballot on every disk, as its node would. Each disk's copy keeps its values, and
- * an unreadable copy is left unchanged.
+ * Marks one node's Paxos ballot record as frozen on every disk, which blocks further claims of
+ * the volume. In a live change, the node does this itself. The other fields of each copy are
+ * preserved, and an unreadable copy is left unchanged.
  */
 static void freeze_ballot(struct rf_area *from, const struct record *r, const uint8_t *new_area,
 			  void *buf)
@@ -262,8 +265,9 @@ static void find_highest_ballot(struct rf_store *s, uint32_t volume, struct rf_b
 }
 
 /*
- * Nodes may have claimed epochs on the lost disks, so the new ballots skip to an epoch above
- * all of those (as in rule PROMISE_LOST).
+ * Nodes may have claimed further epochs in the new area before its disks were lost. The ballots
+ * written to the old area therefore skip to an epoch above any that the nodes can have reached
+ * (as in rule PROMISE_LOST).
  */
 int old_area_unfreeze(struct change *c)
 {

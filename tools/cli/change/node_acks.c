@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reads the slots during a change to find out which nodes are running, which nodes accept the
- * change, and which nodes have migrated.
+ * Reads the nodes' slots on the quorum disks during `ringfence change` to find out which nodes
+ * are running, which accept the change, and which have switched to the new area.
  */
 #include "change.h"
 #include "daemon/lib/sys/clock.h"
@@ -9,7 +9,10 @@
 #include <string.h>
 
 #define POLL_MS 20u
-/* A daemon polls the change record at least every 5 s, and then has to query its fences. */
+/*
+ * The time to wait for the nodes to acknowledge a change. A daemon can take 5 s to notice the
+ * change record, and must then check that its fences support the change.
+ */
 #define ACK_TIMEOUT_MS 30000u
 /*
  * A node may reject a change only because it is briefly busy, so the command waits this long
@@ -102,8 +105,10 @@ int node_acks_check_support(struct change *c)
 }
 
 /*
- * A daemon that has lost access to the disks resumes writing at the old offset when access
- * returns, however late that is. Its slot is the only record that such a daemon may exist.
+ * Fails if a node that may still be running could write to disk space that the change reuses. A
+ * daemon that has lost access to the disks resumes writing at the old offset when access
+ * returns, however late that is. The only sign of such a daemon is a slot that is still marked
+ * as joined.
  */
 int node_acks_check_lagging(struct change *c)
 {
@@ -224,8 +229,9 @@ int node_acks_await(struct change *c)
 }
 
 /*
- * Watches the slots and fails if any daemon is running. If a node did not leave cleanly, the
- * watch lasts until its leases and in-flight writes have ended (rules JOIN_WAIT, HELD).
+ * Watches the nodes' slots on the quorum disks and fails if any daemon is running. If a node
+ * did not shut down cleanly, keeps watching until its leases have expired and its in-flight
+ * writes have completed (rules JOIN_WAIT, HELD).
  */
 int node_acks_await_all_stopped(struct change *c, struct rf_area *disk_set)
 {

@@ -138,8 +138,9 @@ static int apply_volume_changes(struct change *c)
 		c->old_volumes[v] = c->new_volumes[v] = t.volume;
 	}
 	/*
-	 * Additions come first, so that a name that this change frees is not reused in the same
-	 * change. Running nodes find their volumes by name.
+	 * Add volumes before removing or renaming any, so that one change cannot give a freed
+	 * name to a new volume. Running nodes find their volumes by name and would confuse the
+	 * two.
 	 */
 	rc = apply_volume_option(c, &c->request->add, add_planned_volume);
 	rc = rc ? rc : apply_volume_option(c, &c->request->rename, rename_planned_volume);
@@ -187,8 +188,8 @@ static int apply_timing_changes(struct rf_timing *t, const struct change_request
 	TIMING_TIMES(X)
 #undef X
 	/*
-	 * The in-flight time must be at least the lease, and the hold time at most the lease.
-	 * Adjust both unless an option sets them.
+	 * The timing rules require inflight_ms >= lease_ms and hold_ms <= lease_ms. If the
+	 * lease changes, adjust these two values unless an option sets them.
 	 */
 	if (!request->timing_given[RF_INFLIGHT] && t->inflight_ms < t->lease_ms)
 		t->inflight_ms = t->lease_ms;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Chooses the disks of the new area and its offset on each disk.
- *
- * On a new disk, the area starts at byte 0. On a disk that holds or held the area, the new area
- * follows the device header, or follows the old area if that space is occupied. Successive
- * changes therefore alternate between two offsets.
+ * Chooses the disks of the new quorum area and its offset on each disk. On a new disk, the area
+ * starts at byte 0. On a disk that was already a quorum disk, the new area is placed directly
+ * after the device header, or directly after the old area if the old area occupies that space.
+ * Successive changes therefore alternate between two offsets.
  */
 #include "change.h"
 #include "daemon/lib/area/device_id.h"
@@ -95,8 +94,8 @@ static int check_existing_disk(const struct disk *d)
 }
 
 /*
- * Fails if an old disk is not the device that was formatted. Otherwise the command could freeze
- * a clone instead of the disk that the nodes use.
+ * Fails if an old quorum disk is not the device that was formatted. Otherwise the command could
+ * disable (freeze) the old area on a clone while the nodes keep using the original disk.
  */
 static int check_old_disk_identities(const struct rf_area *from)
 {

@@ -91,7 +91,8 @@ static struct json_object *build_change_plan_json(const struct change *c)
 }
 
 /*
- * A missing old disk counts as a difference, because a new device may have taken over its path.
+ * An old quorum disk that is missing counts as a difference even if the list of paths is
+ * unchanged, because its path may refer to a new device.
  */
 unsigned change_count_differences(const struct change *c)
 {

@@ -9,7 +9,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A running command rewrites its change record several times within this period. */
+/*
+ * A running `ringfence change` rewrites its change record several times within this period. If
+ * the record stays unchanged for this long, the command is considered interrupted.
+ */
 #define COMMAND_TIMEOUT_MS 1500u
 
 static int roll_back_change(struct change *c)
@@ -52,9 +55,9 @@ static int begin_area_change(struct change *c)
 }
 
 /*
- * Writes the new area and waits for the nodes to accept it. RF_INCOMPAT_MOVED prevents releases
- * without migration support from starting, and the final check detects such a daemon that
- * started just before the bit was set.
+ * Writes the new quorum area and waits for the nodes to accept it. Then sets RF_INCOMPAT_MOVED
+ * in the old area, so that older daemon versions without migration support cannot start. A last
+ * check of the node slots detects such a daemon that started just before the bit was set.
  */
 static int prepare_change(struct change *c)
 {
@@ -100,8 +103,9 @@ int change_execute(struct change *c)
 }
 
 /*
- * Returns true if the change was decided. Frozen ballots also prove the decision, because the
- * decided record may have reached a node through a disk that is unavailable.
+ * Returns true if the change has passed its commit point (RF_STAGE_DECIDED). The change record
+ * may show that stage only on a disk that this command cannot read. Frozen ballots in the old
+ * area therefore count as proof too, because nodes freeze them only after the commit point.
  */
 static bool is_decided(struct rf_redirect *r)
 {
@@ -126,7 +130,10 @@ int change_finish_interrupted(struct change *c)
 	uint32_t ms = COMMAND_TIMEOUT_MS;
 	int rc;
 
-	/* The device header with the change record was lost. */
+	/*
+	 * The area results from an earlier change, but the change record was lost with the
+	 * device header. Write a new record that marks the change as done.
+	 */
 	if (!r->record.seq && r->new_area.store.super.changes) {
 		r->record.from = r->record.to = r->new_area.location;
 		return change_record_acquire(c, RF_STAGE_DONE);
@@ -145,7 +152,8 @@ int change_finish_interrupted(struct change *c)
 	if (rc)
 		return rc;
 	if (r->record.stage != RF_STAGE_DECIDED) {
-		note("The unfinished change was not yet decided. Cancelling it.");
+		note("The unfinished change was not yet decided, so it has had no effect. "
+		     "Cancelling it.");
 		return roll_back_change(c);
 	}
 	if (r->progress != RF_PROGRESS_COMPLETE)
