@@ -14,7 +14,10 @@
 #include "tools/common/tool.h"
 
 #define HISTORY_DEFAULT 64u
-/* This size plus the record and the work list fills two strides of 4096 bytes. */
+/*
+ * The default for --state-bytes. Together with the state record and the list of work items,
+ * this size fills exactly 2 * 4096 bytes.
+ */
 #define STATE_DEFAULT 5088u
 
 static struct {
@@ -66,7 +69,8 @@ static const struct opt opts[] = {
 	 "Keep K leaderships in the history of each volume (8 to 1024, default 64)", OPT_U32,
 	 &options.history, NULL},
 	{"state-bytes", "BYTES",
-	 "Set the maximum size of a leader's committed state (4096 to 65536, default 5088)",
+	 "Set the maximum size of the application state that a leader can store on the quorum "
+	 "disks (4096 to 65536, default 5088)",
 	 OPT_U32, &options.state_bytes, NULL},
 	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &options.dry_run,
 	 NULL},
@@ -182,9 +186,9 @@ int format_parse_drift(struct rf_timing *t, const char *text)
 }
 
 /*
- * Sets the timings from the options. Individual values without --profile modify the profile
- * "san". They disable the automatic choice, because the resulting values must be consistent
- * with each other.
+ * Sets the timings from the options. Timing options without --profile modify the profile "san".
+ * Any timing option disables the automatic choice from the disk latency, because automatic
+ * values could conflict with the given ones.
  */
 static int parse_timing_options(struct format_plan *p)
 {
@@ -284,7 +288,10 @@ static int parse_cluster_options(struct rf_super *s)
 	memcpy(s->cluster_name, options.cluster, strlen(options.cluster) + 1);
 	s->id.nodes = options.nodes;
 	s->history = options.history;
-	/* The field holds a size in bytes until format_plan_layout() converts it to strides. */
+	/*
+	 * state_strides temporarily stores the size in bytes. format_plan_layout() converts it
+	 * to strides, the allocation unit of the quorum area.
+	 */
 	s->state_strides = options.state_bytes;
 	return format_parse_voters(s, options.voters);
 }
@@ -407,7 +414,11 @@ static int format_devices(struct format_plan *p, int argc, char **argv)
 		rc = format_plan_timing(p);
 	if (rc)
 		return rc;
-	if (p->super.place != RF_PLACE_WHOLE) /* The disks also hold volume data. */
+	/*
+	 * Warn only if the quorum disks also store volume data, because the warning concerns
+	 * delayed data writes.
+	 */
+	if (p->super.place != RF_PLACE_WHOLE)
 		warn_about_inflight_time(p->disk, p->disks, p->super.timing.grace_ms);
 	if (votes)
 		note("%s", votes);

@@ -179,7 +179,11 @@ static int wipe_disk(struct disk *d)
 		rc = erase_range(d, copy, stride);
 	if (!rc)
 		rc = erase_range(d, 0, round_down_to_sectors(d, bytes));
-	if (!rc && d->super.changes && d->base_bytes) { /* Erase the device header too. */
+	/*
+	 * After `ringfence change`, a header at byte 0 of the device points to the area. Erase
+	 * that header too.
+	 */
+	if (!rc && d->super.changes && d->base_bytes) {
 		struct disk header = *d;
 
 		header.base_bytes = 0;

@@ -18,7 +18,10 @@ struct format_plan {
 	 */
 	struct rf_super super;
 	uint64_t offset_bytes[RF_DISKS_MAX];
-	/* The location of the data of volume 0, if the area shares its device. */
+	/*
+	 * The offset and size of the data of volume 0, if that volume is on the same device as
+	 * the quorum area.
+	 */
 	uint64_t data_offset_bytes, data_bytes;
 	char names[RF_VOLUMES_MAX][RF_NAME_BYTES];
 	uint8_t uuids[RF_VOLUMES_MAX][RF_UUID_BYTES];
@@ -29,8 +32,11 @@ struct format_plan {
 	uint32_t read_us, write_us;
 	/* No option set any timing, so the timings are derived from the disks. */
 	bool is_timing_automatic;
-	char timing_reason[400]; /* A message that explains the automatic timings. */
-	/* Each entry is true if another user has opened that disk exclusively. */
+	/*
+	 * A message that tells the user which timing profile was chosen automatically, and why.
+	 */
+	char timing_reason[400];
+	/* True for each disk that is mounted or that another program has opened exclusively. */
 	bool in_use[RF_DISKS_MAX];
 	bool force, dry_run;
 };
@@ -44,8 +50,8 @@ int format_parse_quorum(struct rf_super *s, const char *rule);
 /* Generates a random UUID and marks it as version 4, so that other tools recognize it. */
 int format_generate_uuid(uint8_t uuid[RF_UUID_BYTES]);
 /*
- * Computes the stride, sector size and total size of the area from its disks and from the
- * maximum size of a committed state.
+ * Computes the stride (the distance between records), the sector size and the total size of the
+ * quorum area from its disks and from the maximum size of a committed state.
  */
 int format_plan_geometry(struct format_plan *p, uint32_t state_bytes);
 
@@ -56,8 +62,8 @@ int format_plan_geometry(struct format_plan *p, uint32_t state_bytes);
  */
 int format_check_device(const struct disk *d, bool force, bool *in_use);
 /*
- * Watches the slots of an existing area on `d` for four heartbeats. Fails if a node writes its
- * slot.
+ * Watches the node slots of an existing quorum area on `d` for four heartbeat intervals. Fails
+ * if a slot changes, because its node is then running.
  */
 int format_check_no_live_nodes(const struct disk *d);
 
@@ -81,13 +87,16 @@ int format_plan_timing(struct format_plan *p);
  */
 void format_choose_default_timing(struct format_plan *p);
 /*
- * Returns true if a measured latency needs no second measurement. Callers repeat a slow
- * measurement, because a single delay on a busy host does not mean that the disk is slow.
+ * Returns true if a measured disk latency is low enough to accept without measuring again.
+ * Callers repeat a slow measurement, because a single delay on a busy host does not mean that
+ * the disk is slow.
  */
 bool format_is_latency_acceptable(const struct format_plan *p, uint32_t worst_us);
 int format_validate_timing(const struct rf_timing *t, uint32_t worst_us);
-/* Print a warning if the kernel may hold a write on one of the disks for longer than
- * `grace_ms`. */
+/*
+ * Print a warning if the kernel may delay a write to one of the disks, for example by retrying
+ * or queueing it, for longer than `grace_ms`.
+ */
 void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t grace_ms);
 void format_print_plan(const struct format_plan *p);
 

@@ -50,8 +50,9 @@ static int plan_sector_sizes(struct format_plan *p)
 }
 
 /*
- * Converts --state-bytes to strides. Values above RF_BLOB_USER_MAX are reduced instead of
- * rejected, as long as release 0.1.0 accepted them.
+ * Converts --state-bytes to strides, the allocation unit of the quorum area. Version 0.1.0
+ * accepted some values above RF_BLOB_USER_MAX. For compatibility, these values are reduced to
+ * that maximum instead of being rejected.
  */
 static int plan_state_size(struct format_plan *p, uint32_t state_bytes)
 {
@@ -131,8 +132,8 @@ int format_plan_geometry(struct format_plan *p, uint32_t state_bytes)
 int format_plan_layout(struct format_plan *p)
 {
 	/*
-	 * Until the stride size is known, state_strides holds the requested state size in
-	 * bytes.
+	 * The field state_strides contains the requested state size in bytes until
+	 * format_plan_geometry() converts it to strides (allocation units).
 	 */
 	int rc = format_plan_geometry(p, p->super.state_strides);
 	unsigned i;

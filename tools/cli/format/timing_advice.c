@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Derives timing advice from the disks: the default timings of `ringfence format`, and a
- * warning if the grace time is shorter than the time for which the kernel may hold a write.
+ * Chooses the default timings of `ringfence format` from the disks, and warns if the kernel may
+ * delay a write for longer than the grace time.
  *
- * The command cannot see the other hosts or the network, so it chooses short timings only with
- * evidence. Local disks with fast reads and writes get the heartbeat and the timeouts of the
- * profile "fast". The grace and in-flight times always come from the profile "san", because no
- * measurement bounds them, and a value that is too short would lose data, not only a
- * leadership.
+ * The command cannot measure the other hosts or the network, so it chooses short timings only
+ * for local disks with fast reads and writes. These get the heartbeat and the timeouts of the
+ * profile "fast". The grace and in-flight times always come from the profile "san". No
+ * measurement gives an upper limit for them, and a value that is too short would cause data
+ * loss, not only an unnecessary failover.
  */
 #include <stdio.h>
 

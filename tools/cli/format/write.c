@@ -177,7 +177,10 @@ static int erase_old_superblocks(const struct format_plan *p, unsigned disk)
 	rc = disk_write(d, buf, stride, d->base_bytes);
 	if (!rc && d->base_bytes + rf_geo_backup_super(&d->super) + stride <= d->size_bytes)
 		rc = disk_write(d, buf, stride, d->base_bytes + rf_geo_backup_super(&d->super));
-	/* A changed area also has a device header that points to it. */
+	/*
+	 * An area that `ringfence change` created also has a header at byte 0 of the device
+	 * that points to it. Erase that header too.
+	 */
 	if (!rc && d->super.changes)
 		rc = disk_write(d, buf, stride, 0);
 	free(buf);
