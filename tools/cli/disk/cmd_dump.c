@@ -63,8 +63,8 @@ static bool is_unused_record(const struct record *r, const struct merged_record 
 }
 
 /*
- * Returns true if the field belongs to one of a slot's six prevote grants and that grant has no
- * candidate.
+ * Returns true if the field belongs to an unused prevote entry of a node's slot. A slot has six
+ * such entries (grants), and each names a candidate that the node supports in an election.
  */
 static bool is_empty_grant(const struct rf_field *f, const void *raw)
 {
@@ -267,7 +267,7 @@ static int dump_records(const struct disk_set *set, unsigned kinds)
 	if (bad)
 		return fail(RF_EXIT_BAD_DATA,
 			    "%" PRIu64 " records are corrupt or unreadable. Run `ringfence "
-				       "verify` for repair instructions.",
+			    "verify` for repair instructions.",
 			    bad);
 	return 0;
 }

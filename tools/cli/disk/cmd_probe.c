@@ -144,8 +144,8 @@ static bool has_no_other_signature(const char *path)
 }
 
 /*
- * Returns true if ringfence records follow a lost primary superblock. The check uses few reads,
- * because udev probes every device.
+ * Returns true if the device has no primary superblock but has ringfence records just after
+ * that position. The check uses few reads, because udev probes every device.
  */
 static bool has_orphaned_records(struct disk *d)
 {

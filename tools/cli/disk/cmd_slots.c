@@ -35,7 +35,10 @@ static const struct out_col cols[] = {
 	{"ORDER", "order", 0, 0},
 };
 
-/* Adds the JSON keys for an unreadable slot, so that every row has the same keys. */
+/*
+ * Adds placeholder JSON keys for a node whose slot is unreadable, so that every row has the
+ * same keys.
+ */
 static void add_unreadable_slot(struct json_object *o, const char *why)
 {
 	static const char *const keys[] = {"host",       "incarnation_hex", "written_unix_ms",
@@ -102,8 +105,8 @@ static void add_slot_fields(struct json_object *o, const struct rf_slot *s,
 }
 
 /*
- * Adds the stop request in the node's mailbox to the row. `slot` is NULL if the node's slot is
- * unreadable.
+ * Adds the stop request from the node's mailbox record on the quorum disks to the node's output
+ * row. `slot` is NULL if the node's slot is unreadable.
  */
 static void add_stop_request_state(struct json_object *o, struct merge_reader *g,
 				   const struct disk_set *set, uint32_t node,
@@ -120,8 +123,8 @@ static void add_stop_request_state(struct json_object *o, struct merge_reader *g
 }
 
 /*
- * Adds a list of volumes in the form "0:vol0", because readers would mistake a bare number for
- * a count.
+ * Adds a list of volumes to the JSON object in the form "NUMBER:NAME", such as "0:vol0". A user
+ * could mistake a bare volume number for a count of volumes.
  */
 static void add_volume_names(struct json_object *o, const char *key, const struct disk_set *set,
 			     const uint8_t *map)

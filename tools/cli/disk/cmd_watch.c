@@ -222,8 +222,8 @@ static int watch_interactively(void)
 	while (handle_watch_key(screen_read_key(interval_ms)) && !ferror(stdout));
 	screen_end();
 	/*
-	 * Exit without cleanup, because the reader thread may hang on a disk that run_watch()
-	 * would close.
+	 * Exit with _exit() instead of returning. run_watch() would close the disks, but the
+	 * reader thread may still be blocked in a read from one of them.
 	 */
 	fflush(stdout);
 	_exit(ferror(stdout) ? RF_EXIT_IO : 0);

@@ -204,8 +204,9 @@ int disk_write_record(const struct disk *d, const struct record *r, const void *
 	if (bytes < io_unit_bytes(d))
 		bytes = io_unit_bytes(d);
 	/*
-	 * Padding the record to a full sector is safe only if the sector fits in the record's
-	 * stride.
+	 * The write is padded to a full sector. That is safe only if the sector is no larger
+	 * than the space reserved for the record (its stride), because it would otherwise
+	 * overwrite the next record.
 	 */
 	if (bytes > d->super.id.stride_bytes)
 		return -EINVAL;

@@ -58,7 +58,10 @@ struct disk {
 	/* True if `ringfence change` has moved the area from this device to other disks. */
 	bool area_moved;
 
-	/* disk_set_add() sets the role of the device in its disk set. */
+	/*
+	 * Whether the device is a usable quorum disk of its set, and if not, why.
+	 * disk_set_add() sets this field.
+	 */
 	enum disk_role role;
 	/*
 	 * For a DISK_DUPLICATE device, the path of the other device with the same disk index.
@@ -67,13 +70,18 @@ struct disk {
 };
 
 /*
- * The area that a command works on, and the devices that were given for it. `area` provides the
- * superblock, the membership and the majority. It owns a duplicate of each member's descriptor,
- * so disk_close() and disk_reopen_writable() do not affect it. Commands write through `disk`.
+ * The quorum area that a command works on, and the devices that the user specified.
+ * - `area` contains the superblock and the devices that count toward a majority. It has its own
+ *   duplicates of their descriptors, so disk_close() and disk_reopen_writable() do not affect
+ *   it.
+ * - `disk` lists all specified devices. Commands write through these entries.
  */
 struct disk_set {
 	struct rf_area area;
-	/* True if the set accepts disks whose area has moved away (disk_set_open_any()). */
+	/*
+	 * True if the set also accepts former quorum disks, whose area `ringfence change` has
+	 * moved to other disks (disk_set_open_any()).
+	 */
 	bool allow_moved;
 	/*
 	 * The number of devices in the set, including devices that are not members of the area.
@@ -133,8 +141,9 @@ int disk_check_usable(const struct disk *d);
  */
 int disk_read_record(const struct disk *d, const struct record *r, void *buf);
 /*
- * Writes one record durably, in whole sectors. `buf` is a stride-sized buffer from
- * disk_alloc_buffer() that contains the record followed by zeros. Returns 0 or -errno.
+ * Writes one record durably, in whole sectors. `buf` comes from disk_alloc_buffer(), is as
+ * large as the record's space on disk (one stride), and contains the record followed by zeros.
+ * Returns 0 or -errno.
  */
 int disk_write_record(const struct disk *d, const struct record *r, const void *buf);
 /*
@@ -153,8 +162,9 @@ int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned c
 			 uint32_t *worst_us);
 
 /*
- * Add set->disk[set->count], which is open and has a valid superblock, and update the roles of
- * all devices. Return false if the device holds another area. The caller must then close it.
+ * Add the device in set->disk[set->count] to the set, and recompute which devices are members
+ * of the quorum area. The device must be open and have a valid superblock. Return false if it
+ * belongs to another quorum area. The caller must then close the device.
  */
 bool disk_set_add(struct disk_set *set);
 /* Returns the number of devices in the set that are members of the quorum area. */
@@ -162,12 +172,15 @@ static inline unsigned disk_set_count_members(const struct disk_set *set)
 {
 	return (unsigned)__builtin_popcount(set->area.present);
 }
-/* Return true if the set has a member for every disk of the area. */
+/* Return true if the set contains every quorum disk of the area. */
 static inline bool disk_set_is_complete(const struct disk_set *set)
 {
 	return disk_set_count_members(set) == set->area.super.disk_count;
 }
-/* Return the bit of a member in rf_area.present, or 0 for any other device. */
+/*
+ * Return the device's bit in the mask rf_area.present, or 0 if the device is not a member of
+ * the quorum area.
+ */
 static inline uint32_t disk_member_bit(const struct disk *d)
 {
 	return d->role == DISK_MEMBER ? 1u << d->super.disk_index : 0;
@@ -189,7 +202,10 @@ int disk_set_open_any(struct disk_set *set, int argc, char **argv);
  * is usable. This is intended for read-only commands.
  */
 int disk_set_open_available(struct disk_set *set, int argc, char **argv);
-/* Return true if the device has a change record. */
+/*
+ * Return true if the device has a change record, which `ringfence change` writes to point to
+ * the new quorum area.
+ */
 bool disk_has_change_record(const char *path);
 /*
  * Follows the change records on the given disks and returns the paths of the current quorum
@@ -201,20 +217,24 @@ const char *const *disk_resolve_paths(const char *const *paths, unsigned *count)
  * is unfinished.
  */
 int disk_set_check_no_change(const struct disk_set *set);
-/* Returns 0 if every write that has completed so far will survive a `change` of the area.
- * Otherwise prints an error and returns an exit code. Call it after a write, before reporting
- * success. */
+/*
+ * Returns 0 if no concurrent `ringfence change` can discard the writes that this command has
+ * completed on the quorum disks. Otherwise prints an error and returns an exit code. Call this
+ * after a write, before reporting success.
+ */
 int disk_set_check_not_copied(const struct disk_set *set);
 /* Prints a warning if the set contains less than a majority of the quorum disks. */
 void disk_set_warn_minority(const struct disk_set *set);
-/* Close the devices that are not members, and print a note for each. Call this before counting
- * writes toward a majority. */
+/*
+ * Close the devices that are not members of the quorum area, such as duplicates and replaced
+ * disks, and print a note for each. Call this before counting writes toward a majority.
+ */
 void disk_set_drop_nonmembers(struct disk_set *set);
 void disk_set_close(struct disk_set *set);
 
 /*
- * This extra record verdict means that the read failed. Its value is above all verdicts in
- * claim.h.
+ * An additional result of validating a record, which means that the disk read failed. Its value
+ * is above all values of enum rf_record_verdict in claim.h.
  */
 #define RECORD_IO_ERROR 64
 
@@ -274,7 +294,7 @@ bool merge_read_mailbox(struct merge_reader *g, const struct disk_set *set, uint
 			struct rf_mailbox *box);
 /*
  * Returns the stop request that applies to the node in this slot. A request that was addressed
- * to an earlier incarnation has expired and yields RF_ORDER_NONE.
+ * to an earlier run (incarnation) of the node's daemon has expired and yields RF_ORDER_NONE.
  */
 uint32_t merge_effective_order(const struct rf_mailbox *box, const struct rf_slot *slot);
 /* Reads the name of a volume. The name is "volume N" if the volume descriptor is unreadable. */

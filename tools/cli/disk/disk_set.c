@@ -26,8 +26,9 @@ static bool locate_redirected(const struct rf_blockdev *dev, const struct rf_are
 }
 
 /*
- * Update *loc to the current area on this device. Return false if the area has left the device.
- * Only this device is read, because an image must not lead to the disks that are in use.
+ * Update *loc to the current quorum area on this device, using the device's change record.
+ * Return false if the area has moved to other devices. The disks that the record lists are not
+ * opened, because a command that inspects an image must not switch to the live disks.
  */
 static bool disk_follow_redirect(const struct disk *d, const struct rf_blockdev *dev,
 				 struct rf_location *loc)
@@ -56,8 +57,8 @@ const char *const *disk_resolve_paths(const char *const *paths, unsigned *count)
 {
 	static struct found_paths {
 		/*
-		 * The list keeps every result allocated, because open disks point to these
-		 * paths until the program exits.
+		 * The previously returned path list. The lists are never freed, because open
+		 * disks point to these paths until the program exits.
 		 */
 		struct found_paths *before;
 		struct rf_redirect route;
@@ -98,8 +99,10 @@ int disk_set_check_no_change(const struct disk_set *set)
 			     paths[0]);
 }
 
-/* Read the newest change record of the set. Its sequence is 0 if there is none. Return one bit
- * for each member that could be read. */
+/*
+ * Read the newest change record from the quorum disks of the set. Its sequence number is 0 if
+ * there is none. Return a mask of the disks that could be read.
+ */
 static uint32_t read_newest_change_record(const struct disk_set *set,
 					  struct rf_change_record *newest)
 {
@@ -125,8 +128,8 @@ static uint32_t read_newest_change_record(const struct disk_set *set,
 
 /*
  * `ringfence change` writes its change record to a majority of the disks before it copies the
- * area. If a majority shows no such record after a write has completed, every later copy
- * contains that write.
+ * quorum area. If a majority has no such record after this command's write has completed, the
+ * copying has not started yet. Any later copy therefore includes the write.
  */
 int disk_set_check_not_copied(const struct disk_set *set)
 {
@@ -357,8 +360,8 @@ int disk_set_open_any(struct disk_set *set, int argc, char **argv)
 }
 
 /*
- * A completed write is guaranteed to be on only a majority of the disks, so a minority may lack
- * it.
+ * Warn because a completed write is only guaranteed to be on a majority of the quorum disks.
+ * The minority that this command reads may lack the write.
  */
 void disk_set_warn_minority(const struct disk_set *set)
 {

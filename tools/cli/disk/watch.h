@@ -9,7 +9,7 @@
 
 struct json_object;
 
-/* Holds the state of one node, derived from successive reads of its slot. */
+/* The state of one node, derived from successive reads of its slot on the quorum disks. */
 struct watch_node {
 	bool is_readable;
 	bool has_advanced; /* True if the node's slot has changed since the first read. */
@@ -30,14 +30,20 @@ struct watch_volume {
 	char name[RF_NAME_BYTES];
 	bool is_readable;
 	struct rf_epoch epoch;
-	/* The highest epoch that any ballot of the volume refers to. */
-	uint64_t highest_instance;
-	uint32_t candidate;  /* The ID of the node whose ballot has the highest epoch. */
-	bool voted;          /* True if a ballot for the highest epoch contains a vote. */
-	uint32_t unreadable; /* The number of ballots that are unreadable on all disks. */
 	/*
-	 * The CLOCK_BOOTTIME time of the last change to the claim region, or 0 if no change has
-	 * been seen.
+	 * The highest epoch that any node has tried to claim, according to the volume's Paxos
+	 * ballot records.
+	 */
+	uint64_t highest_instance;
+	/* The ID of the node whose ballot record is for the highest epoch. */
+	uint32_t candidate;
+	/* True if a ballot record for the highest epoch proposes an owner (Paxos phase 2). */
+	bool voted;
+	/* The number of the volume's ballot records that are unreadable on all disks. */
+	uint32_t unreadable;
+	/*
+	 * The CLOCK_BOOTTIME time at which the volume's claim region (epoch sector and ballots)
+	 * last changed, or 0 if no change has been seen.
 	 */
 	uint64_t changed_ns;
 	/* A checksum of the claim region that is used to detect changes. */
@@ -45,9 +51,9 @@ struct watch_volume {
 };
 
 /*
- * Holds the latest state that was read from the quorum disks. The reader thread may hang on a
- * disk. The display thread copies this structure under the lock, so it never waits for disk
- * I/O.
+ * The latest state that the reader thread of `ringfence watch` has read from the quorum disks.
+ * The display thread copies this structure under the lock. The lock is never held during disk
+ * I/O, so a hung disk cannot block the display.
  */
 struct watch {
 	pthread_mutex_t lock;
@@ -57,7 +63,10 @@ struct watch {
 	 * latest sample.
 	 */
 	uint64_t readings, start_ns, read_ns;
-	/* The duration of the latest and of the slowest sample of all records. */
+	/*
+	 * The time that reading all records took in the latest sample and in the slowest
+	 * sample.
+	 */
 	uint32_t duration_us, worst_us;
 	/* Nonzero while a sample is in progress. The sample started at busy_ns. */
 	int busy;
