@@ -74,9 +74,9 @@ static void refuse_offline_repairs(struct repair_plan *plan, const char *why)
 
 /*
  * Returns true, with an explanation in `why`, if any node is or may be running. A paused node
- * could resume with the records that it read earlier, and only the administrator can rule that
- * out. Writes of a stopped node can still be in flight, so the function waits for them as a
- * joining node does (rule JOIN_WAIT).
+ * could resume and act on records that it read before the repair, and only the administrator
+ * can rule that out. A stopped node can still have writes in flight, so the function waits for
+ * them, as a starting daemon does (rule JOIN_WAIT).
  */
 static bool find_running_nodes(const struct disk_set *set, char why[REPAIR_REASON_BYTES])
 {
@@ -134,8 +134,9 @@ static const struct repair *find_planned_write(const struct repair_plan *plan,
 
 /*
  * Builds the repair plan again just before writing, and returns an exit code. A node may have
- * joined, voted and left during the liveness check or the confirmation prompt. Writing the old
- * plan could then roll back that node's ballot and break its promise.
+ * started, voted and stopped while the command was checking for running nodes or waiting for
+ * confirmation. The old plan could then overwrite that node's Paxos ballot record with an older
+ * one, which would undo its vote.
  */
 static int revalidate_repair_plan(struct repair_context *w)
 {
@@ -173,7 +174,7 @@ static int fail_repair_write(const struct repair_context *w, const struct repair
 
 /*
  * Writes one repaired record, reads it back and returns an exit code. A state record shares its
- * sector with the start of its payload, so the existing stride is read first.
+ * sector with the start of its payload, so the existing data is read first and preserved.
  */
 static int write_repaired_record(struct repair_context *w, const struct repair *p)
 {
@@ -348,7 +349,7 @@ static int check_repair_options(void)
 	if (above_epoch >= RF_PR_EPOCH_MAX / 2)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "--above %" PRIu64 ": The epoch is out of range. Use the epoch "
-					       "from the log of the NBD server or the daemon.",
+			    "from the log of the NBD server or the daemon.",
 			    above_epoch);
 	options.all_stopped = all_stopped;
 	options.above_epoch = above_epoch;

@@ -37,13 +37,14 @@
 #include "ringfence/reservation.h"
 
 /*
- * New records get a much higher sequence number, because a disk that returns later may hold a
- * higher number than the readable records.
+ * Repaired records get a sequence number that is higher by this amount. A disk that is
+ * unreadable during the repair may contain a higher number than the readable records, and its
+ * copy must not count as newer when the disk returns.
  */
 #define SEQUENCE_JUMP (1ull << 20)
 /*
- * This incarnation is even, so it cannot match that of a daemon, which is always odd. Its bytes
- * spell "repair".
+ * The incarnation (the ID of one daemon run) that repaired records contain. It is even, so it
+ * cannot match a real incarnation, which is always odd. Its bytes spell "repair" in ASCII.
  */
 #define REPAIR_INCARNATION 0x7265706169720000ull
 
@@ -59,14 +60,17 @@ void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
 	bool claims = r->kind == RF_KIND_EPOCH || r->kind == RF_KIND_BALLOT;
 
 	if (!raw || record_check(raw, s, r) != RF_RECORD_OK) {
-		/* A lost epoch sector does not matter, because the ballots limit its epoch. */
+		/*
+		 * Only a lost ballot record can hide a higher epoch. The epoch in a lost epoch
+		 * sector cannot exceed the highest epoch in the ballots.
+		 */
 		l->has_lost_record |= r->kind == RF_KIND_BALLOT;
 		return;
 	}
 	if (record_find_out_of_range(raw, r, NULL)) {
 		/*
-		 * Treat an out-of-range record as lost, because a node may have continued
-		 * counting from its value.
+		 * Treat a record with an out-of-range counter as lost. The highest epoch in use
+		 * is then unknown, because a node may have continued counting from that value.
 		 */
 		l->has_lost_record = true;
 		return;
@@ -80,8 +84,9 @@ void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
 }
 
 /*
- * In a consistent area, no epoch sector, state or history entry has a higher epoch than the
- * highest ballot.
+ * In a consistent area, no epoch sector, committed state or history entry has a higher epoch
+ * than the Paxos ballot records. A higher epoch therefore shows that the ballots were rolled
+ * back.
  */
 bool epoch_scan_shows_rollback(const struct epoch_scan *l)
 {

@@ -8,7 +8,10 @@
 
 /* Collects the highest epochs in the remaining valid records of one volume. */
 struct epoch_scan {
-	/* The highest epoch in any epoch sector, and the highest instance in any ballot. */
+	/*
+	 * The highest epoch in any copy of the epoch sector, and the highest epoch in any Paxos
+	 * ballot record.
+	 */
 	uint64_t sector, ballots;
 	/* The highest epoch in any committed state or history entry. */
 	uint64_t history;
@@ -25,16 +28,19 @@ struct epoch_scan {
 void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
 			   const struct record *r, const void *raw);
 /*
- * Returns true if the ballots were restored from an older copy. The next claim would then reuse
- * an epoch or break earlier promises.
+ * Returns true if the volume's Paxos ballot records were restored from an older copy. The next
+ * claim could then reuse an epoch or contradict earlier votes.
  */
 bool epoch_scan_shows_rollback(const struct epoch_scan *l);
 /*
  * Returns a new epoch that is higher than `above` (0 for no limit) and than any epoch that a
- * node may have entered. Returns 0 if the epoch range is exhausted.
+ * node may have tried to claim. Returns 0 if the epoch range is exhausted.
  */
 uint64_t epoch_scan_next_epoch(const struct epoch_scan *l, uint64_t above, uint64_t unix_ns);
-/* Encodes the epoch sector or a ballot so that it shows `epoch` as decided and released. */
+/*
+ * Encodes the epoch sector or a Paxos ballot record as if a node had won `epoch` and then given
+ * up the leadership.
+ */
 void epoch_scan_encode_claim(void *raw, const struct rf_super *s, const struct record *r,
 			     const struct epoch_scan *l, uint64_t epoch, uint64_t unix_ns);
 

@@ -4,9 +4,10 @@
  * such a counter would produce an invalid record or fail. For example, no epoch can be claimed
  * after the highest epoch.
  *
- * Sequence numbers can be reset while all nodes are stopped. They only order the writes of one
- * incarnation, and a new incarnation continues from the value on disk. Stop requests can be
- * cleared, because they address incarnations that have exited.
+ * While all nodes are stopped, two resets are safe:
+ * - Sequence numbers only order the writes of one daemon run, and the next run continues from
+ *   the value on disk.
+ * - Stop requests address daemon runs that have already exited.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,8 +17,8 @@
 #include "repair.h"
 
 /*
- * Resets the counters of a slot from the wall clock, as a node does when its slot is
- * unreadable.
+ * Resets the counters in a node's slot to values derived from the wall clock, as the node
+ * itself does when its slot is unreadable.
  */
 static void reset_slot_counters(const struct disk_set *set, const void *raw, struct repair *p)
 {
@@ -53,7 +54,10 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 		break;
 	case RF_KIND_SUPERBLOCK:
 	case RF_KIND_VOLUME:
-		/* Nodes never increment the counters in superblocks and volume descriptors. */
+		/*
+		 * No repair is needed, because nodes never increment the counters in
+		 * superblocks and volume descriptors.
+		 */
 		p->verdict = REPAIR_NOTHING;
 		break;
 	default:
@@ -65,9 +69,9 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 }
 
 /*
- * The renumbering preserves the order of the states, because the next leader loads the newest
- * state. All states stay below the new epoch, because a leader loads only states from earlier
- * epochs.
+ * Committed states get new epoch numbers in their original order, because the next leader loads
+ * the state with the highest epoch. All new numbers are below the epoch that the repair starts,
+ * because a leader loads only states from epochs before its own.
  */
 void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
 			   uint64_t rank)

@@ -45,8 +45,9 @@ static void detect_epoch_reuse(struct repair_plan *a, const struct disk_set *set
 {
 	struct repair p = make_epoch_repair(set, volume);
 
+	/* Skip the check if a quorum disk was not specified. It may have the newest records. */
 	if (!disk_set_is_complete(set))
-		return; /* The newest records may be on the disks that were not specified. */
+		return;
 	if (epoch_scan_shows_rollback(l))
 		snprintf(
 			p.reason, sizeof(p.reason),
@@ -112,15 +113,17 @@ static void plan_claim_writes(struct repair_plan *a, const struct disk_set *set,
 	struct repair sector = make_epoch_repair(set, volume), ballot = sector;
 
 	snprintf(ballot.reason, sizeof(ballot.reason),
-		 "The ballot will mark epoch %" PRIu64 " as decided, with no running owner.",
+		 "The Paxos ballot record will mark epoch %" PRIu64
+		 " as decided, with no running owner.",
 		 epoch);
 	for (uint32_t i = 1; i <= set->area.super.id.nodes; i++) {
 		ballot.record = record_locate(&set->area.super, RF_KIND_BALLOT, volume, i, 0);
 		plan_claim_write(a, set, &ballot, l, epoch);
 	}
 	/*
-	 * Write the epoch sector last, as in a normal claim. If the repair is interrupted
-	 * earlier, the next claim finds the decision in the ballots.
+	 * Write the epoch sector after the Paxos ballot records, as a node does when it claims
+	 * a volume. If the repair is interrupted in between, the next node that claims the
+	 * volume finds the new epoch in the ballots.
 	 */
 	snprintf(sector.reason, sizeof(sector.reason),
 		 "The repair starts epoch %" PRIu64

@@ -28,13 +28,18 @@
 struct ballot_tally {
 	bool all_readable;
 	uint32_t bad_node;
-	/* The highest instance in any ballot, and the highest promise in that instance. */
-	uint64_t highest, mbal;
-	struct rf_ballot top; /* The ballot with the highest vote in the highest instance. */
-	uint32_t top_node;
 	/*
-	 * The number of disks that hold the same version of the ballot with the highest vote.
+	 * The highest epoch (Paxos instance) in any ballot record, and the highest ballot
+	 * number that a node has started in that epoch.
 	 */
+	uint64_t highest, mbal;
+	/*
+	 * The ballot record that proposed an owner for the highest epoch with the highest
+	 * ballot number.
+	 */
+	struct rf_ballot top;
+	uint32_t top_node;
+	/* The number of disks that have the same version of the ballot record `top`. */
 	unsigned top_disks;
 	bool differ;
 };
@@ -120,8 +125,8 @@ static bool derive_epoch_record(const struct disk_set *set, struct merge_reader 
 	if (!v->highest) {
 		e->state = RF_EPOCH_NONE;
 		snprintf(why, REPAIR_REASON_BYTES,
-			 "The ballots show that no node has ever voted, so no epoch has had an "
-			 "owner.");
+			 "The Paxos ballot records show that no node has ever voted, so no "
+			 "epoch has had an owner.");
 		return true;
 	}
 	e->state = RF_EPOCH_CLAIMED;
@@ -178,8 +183,9 @@ bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, ui
 	if (sector && sector->epoch == e->epoch && sector->owner == e->owner &&
 	    sector->incarnation == e->incarnation) {
 		/*
-		 * Keep the remaining copy, because it agrees with the ballots and may also
-		 * record a release.
+		 * Keep the surviving copy of the epoch sector instead of the rebuilt one. It
+		 * agrees with the ballots, and it may also show that the owner gave up the
+		 * leadership.
 		 */
 		*e = *sector;
 		return true;

@@ -107,8 +107,8 @@ bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 		return false;
 	if (was_entry_never_used(&s, r->index)) {
 		snprintf(p->reason, sizeof(p->reason),
-			 "The history entry was never used, because no ballot has reached its "
-			 "epoch. It is reset to empty.");
+			 "The history entry was never used, because no node has tried to claim "
+			 "its epoch. It is reset to empty.");
 	} else if (is_current_epoch_entry(&s, r->index, &e) && has_committed_state(&s, &e)) {
 		h.epoch = e.epoch;
 		h.owner = e.owner;

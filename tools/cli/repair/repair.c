@@ -2,10 +2,10 @@
 /*
  * Checks one record on all disks and decides whether and how each copy can be repaired.
  *
- * A protocol step takes effect when a majority of the disks has stored it. If all disks are
- * present and a majority of the copies is valid, the newest valid copy includes every step that
- * took effect. That copy can therefore replace a lost copy, provided that the record's writer
- * is not running.
+ * A write to the quorum area takes effect when a majority of the disks has stored it. Any two
+ * majorities share a disk. If all disks are present and a majority of the copies is valid, the
+ * newest valid copy therefore includes every write that took effect. That copy can replace a
+ * lost copy, provided that the node that writes the record is not running.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -67,8 +67,8 @@ static void plan_copy_from_majority(const struct disk_set *set, const struct mer
 	if (set->area.super.disk_count == 1) {
 		set_repair_verdict(p, REPAIR_REFUSE,
 				   p->record.kind == RF_KIND_BALLOT
-					   ? "The node's ballot is lost, and the area has no "
-					     "other disk with a copy."
+					   ? "The node's Paxos ballot is lost, and the area "
+					     "has no other disk with a copy."
 					   : "The record is lost, and the area has no other "
 					     "disk with a copy.");
 	} else if (!disk_set_is_complete(set)) {
@@ -134,9 +134,9 @@ static void plan_stale_epoch_repair(const struct disk_set *set, struct merge_rea
 }
 
 /*
- * Plans the repair of a slot, state or history record. If its contents cannot be proven, the
- * record is left for its node to rewrite, which does not count as a failure. A state is always
- * left, because the next leader commits the state again on all disks.
+ * Plans the repair of a slot, state or history record. If the correct contents are unknown, the
+ * repair skips the record without failing, because a node rewrites it later. A state record is
+ * always skipped, because the next leader commits the state again on all disks.
  */
 static void plan_self_repairing_record(const struct disk_set *set, struct merge_reader *g,
 				       const struct record *r, const struct merged_record *m,
@@ -153,8 +153,9 @@ static void plan_self_repairing_record(const struct disk_set *set, struct merge_
 }
 
 /*
- * Plans the repair of a mailbox. If no copy can be restored, an empty mailbox is written. This
- * is safe because nodes ignore a corrupt mailbox.
+ * Plans the repair of a mailbox, the record that carries stop requests to a node. If no copy
+ * can be restored, an empty mailbox is written. This is safe because nodes ignore the contents
+ * of a corrupt mailbox anyway.
  */
 static void plan_mailbox_repair(const struct disk_set *set, const struct merged_record *m,
 				struct repair *p)
@@ -167,16 +168,17 @@ static void plan_mailbox_repair(const struct disk_set *set, const struct merged_
 	} else if (p->verdict != REPAIR_WRITE) {
 		rf_mailbox_encode(p->raw, &set->area.super.id, p->record.index,
 				  &(struct rf_mailbox){.seq = 1, .order = RF_ORDER_NONE});
-		set_repair_verdict(p, REPAIR_WRITE,
-				   "The mailbox is reset to empty. Nodes ignore the contents "
-				   "of a corrupt mailbox.");
+		set_repair_verdict(
+			p, REPAIR_WRITE,
+			"The node's mailbox for stop requests is reset to empty. This is safe, "
+			"because nodes ignore the contents of a corrupt mailbox.");
 	}
 	p->is_safe_online = true;
 }
 
 /*
- * All fields of the descriptor except the name can be derived from the disks, in the same way
- * as `ringfence format` derives them.
+ * Only the name in a volume descriptor must come from the user. All other fields are derived
+ * from the disks, as in `ringfence format`.
  */
 void repair_rebuild_volume(const struct disk_set *set, const char *name, struct repair *p)
 {
@@ -197,7 +199,10 @@ void repair_rebuild_volume(const struct disk_set *set, const char *name, struct 
 	}
 	snprintf(desc.name, sizeof(desc.name), "%s", name);
 	if (!v && (s->place != RF_PLACE_WHOLE || s->changes)) {
-		/* After `ringfence change`, the first quorum disk may not be the data device.
+		/*
+		 * Record the quorum disk's ID as the ID of the volume's data device only if the
+		 * area was never changed. After `ringfence change`, the first quorum disk may
+		 * be another device.
 		 */
 		if (!s->changes)
 			memcpy(desc.device_id, d->super.device_id, sizeof(desc.device_id));
@@ -284,8 +289,8 @@ static void plan_record_copy_repair(const struct disk_set *set, struct merge_rea
 	const char *why = explain_foreign_record(g->buf[p->disk], verdict, m->error[p->disk]);
 
 	/*
-	 * After a read error, rewrite the whole stride, because a device remaps a bad sector
-	 * when the sector is written.
+	 * After a read error, rewrite all sectors reserved for the record (its stride), because
+	 * a device remaps a bad sector when the sector is written.
 	 */
 	p->writes_whole_stride = verdict == RECORD_IO_ERROR;
 	if (why) {

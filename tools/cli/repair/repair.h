@@ -23,7 +23,10 @@ enum repair_verdict {
 	REPAIR_NOTHING = 0, /* The record is valid and needs no repair. */
 	/* The correct contents of the record are known and will be written. */
 	REPAIR_WRITE,
-	/* The record is left for a node to rewrite, and it blocks nothing in the meantime. */
+	/*
+	 * The record is not repaired, because a node will rewrite it and the cluster can
+	 * operate until then.
+	 */
 	REPAIR_LEAVE,
 	REPAIR_REFUSE, /* The record cannot be repaired safely. */
 };
@@ -35,15 +38,16 @@ struct repair {
 	/* True if the record can be written while nodes are running. */
 	bool is_safe_online;
 	/*
-	 * True if the record's whole stride is written instead of one sector, which remaps bad
-	 * sectors.
+	 * True if the repair writes all sectors reserved for the record (its stride), not only
+	 * the first. The device then remaps any bad sector among them.
 	 */
 	bool writes_whole_stride;
 	/* True if the repair is refused, but starting a higher epoch would fix the record. */
 	bool needs_new_epoch;
 	/*
-	 * The explanation to show if running nodes prevent the write and the record can be left
-	 * to them. NULL means that the repair is refused instead.
+	 * The reason to print if the record cannot be written because nodes are running, but a
+	 * node will rewrite it later (REPAIR_LEAVE). If NULL, the repair is refused in that
+	 * case.
 	 */
 	const char *fallback_reason;
 	char reason[REPAIR_REASON_BYTES];
@@ -51,8 +55,8 @@ struct repair {
 };
 
 /*
- * Checks one record on all disks and stores one planned repair per disk in `out`. The record is
- * also added to `l`, the epoch scan of its volume.
+ * Checks one record on all disks and stores one planned repair per disk in `out`. Also updates
+ * `l`, which collects the highest epochs of the record's volume.
  */
 void repair_plan_record(const struct disk_set *set, struct merge_reader *g,
 			const struct record *r, struct epoch_scan *l,
@@ -70,16 +74,17 @@ void repair_rebuild_volume(const struct disk_set *set, const char *name, struct 
  */
 void repair_out_of_range(const struct disk_set *set, const void *raw, struct repair *p);
 /*
- * Plans to renumber the state in p->raw to `rank` + 1 epochs below the new `epoch`. A history
- * entry is cleared instead.
+ * Plans to set the epoch of the state record in p->raw to `epoch` - `rank` - 1, where `epoch`
+ * is the new epoch that the repair starts. If the record is a history entry, plans to clear it
+ * instead.
  */
 void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
 			   uint64_t rank);
 
 /*
- * Rebuilds the epoch sector of a volume from its ballots. `sector` is the remaining valid copy,
- * or NULL. Returns true with the rebuilt sector in *e, or false if the ballots prove no owner.
- * In both cases, `why` receives an explanation for the user.
+ * Rebuilds the epoch sector of a volume from its Paxos ballot records. `sector` is a surviving
+ * valid copy, or NULL. Returns true with the rebuilt sector in *e, or false if the ballots do
+ * not determine the epoch's owner. In both cases, `why` receives an explanation for the user.
  */
 bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, uint32_t volume,
 			  const struct rf_epoch *sector, struct rf_epoch *e,

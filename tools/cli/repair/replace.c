@@ -21,8 +21,8 @@
 
 #define POLL_MS 50
 /*
- * Nodes get this long to release a blank disk. They check for blank disks several times a
- * minute (daemon/storage/reopen.c).
+ * The time to wait until all nodes have stopped using the blank replacement disk. Nodes check
+ * for blank disks several times a minute (daemon/storage/reopen.c).
  */
 #define RELEASE_TIMEOUT_MS 60000u
 #define ADOPT_TIMEOUT_MS 30000u
@@ -381,8 +381,9 @@ static int resync_records(struct disk_replacement *j)
 }
 
 /*
- * Clears the copied slot and ballots of each node that started during the copy, because a
- * running node must write these records itself. Returns an exit code.
+ * Erases from the replacement disk the slot and the ballot records of each node that started
+ * during the copy, because a running node must write these records itself. Returns an exit
+ * code.
  */
 static int clear_started_node_records(struct disk_replacement *j)
 {

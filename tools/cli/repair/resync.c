@@ -48,9 +48,11 @@ const void *resync_choose_copy(const struct rf_super *s, const struct record *r,
 }
 
 /*
- * A node abandons a ballot after two lease periods, and its last disk operation after one more
- * (ballot.c, daemon/core/disk_ops.c). The idle time also covers lease expiry and the writes of
- * crashed processes that are still in flight.
+ * The idle time is the longest of three times:
+ * - three lease periods, because a node gives up a Paxos round after two, and the round's last
+ *   disk operation after one more (ballot.c, daemon/core/disk_ops.c);
+ * - the time until a lease has expired;
+ * - the time for which a write of a crashed process can remain in flight.
  */
 uint64_t resync_idle_time_ms(const struct rf_timing *t)
 {

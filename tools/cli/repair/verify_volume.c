@@ -87,9 +87,9 @@ static void verify_ballot_numbers(struct volume_check *w, uint32_t node)
 }
 
 /*
- * Checks that the highest vote for the current epoch matches the owner in the epoch sector.
- * After an epoch is decided, every later ballot for it must contain the same owner (rule
- * ADOPT).
+ * Checks that the Paxos ballot with the highest vote for the current epoch names the same owner
+ * as the epoch sector. After an epoch is decided, every later ballot for it must contain the
+ * same owner (rule ADOPT).
  */
 static void verify_epoch_decision(struct volume_check *w)
 {
@@ -121,8 +121,9 @@ static void verify_epoch_decision(struct volume_check *w)
 }
 
 /*
- * Checks that a ballot has reached the epoch in the epoch sector, because that sector is
- * written only after a vote. The check is skipped if any ballot is unreadable.
+ * Checks that at least one Paxos ballot record has an epoch as high as the epoch sector. This
+ * must be true because a node writes the sector only after it has voted for that epoch. The
+ * check is skipped if any ballot is unreadable.
  */
 static void verify_epoch_has_ballot(struct volume_check *w)
 {
@@ -139,9 +140,9 @@ static void verify_epoch_has_ballot(struct volume_check *w)
 	if (!w->is_epoch_readable || w->epoch.epoch <= highest)
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "The ballots were probably restored from an older copy, so their promises "
-		    "are lost. Stop ringfenced on all nodes, then run `ringfence repair "
-		    "--all-stopped`.",
+		    "The Paxos ballot records were probably restored from an older copy, so "
+		    "the nodes' earlier votes are lost. Stop ringfenced on all nodes, then run "
+		    "`ringfence repair --all-stopped`.",
 		    "The epoch sector contains epoch %" PRIu64
 		    ", but the highest epoch in the ballots is %" PRIu64 ".",
 		    w->epoch.epoch, highest);
@@ -167,8 +168,9 @@ static void verify_epoch_not_stale(struct volume_check *w)
 }
 
 /*
- * Checks that the owner of a released epoch has a closed gate. A leader must close its gate and
- * record that in its slot before it releases the epoch (rule RELEASE).
+ * Checks that a leader that has given up its epoch can no longer write to the volume. The
+ * leader must close its gate device and record that in its slot before it marks the epoch as
+ * released (rule RELEASE).
  */
 static void verify_released_gate(struct volume_check *w)
 {
@@ -202,11 +204,13 @@ static void verify_unique_incarnations(struct volume_check *w)
 			    !w->slot[i].incarnation ||
 			    w->slot[i].incarnation != w->slot[j].incarnation)
 				continue;
-			finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-				    "One daemon wrote two slots, or a running virtual machine "
-				    "was cloned. Restart ringfenced on both nodes.",
-				    "The slot has the same incarnation as the slot of node %u.",
-				    j);
+			finding_add(
+				w->out, w->set, SEV_DAMAGE, 0, &r,
+				"One daemon wrote the slots of two node IDs, or a running "
+				"virtual machine was cloned. Restart ringfenced on both nodes.",
+				"The slot has the same incarnation (daemon run ID) as the slot "
+				"of node %u.",
+				j);
 		}
 }
 
@@ -223,9 +227,10 @@ static void verify_history_entry(struct volume_check *w, const struct record *r,
 			    h->epoch);
 	} else if (w->is_epoch_readable && h->epoch > w->highest_epoch) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
-			    "The claim region is older than the history and may have been "
-			    "restored from a snapshot. Epochs would be reused. Stop ringfenced "
-			    "on all nodes, then run `ringfence repair --all-stopped`.",
+			    "The claim region (epoch sector and ballots) is older than the "
+			    "history and may have been restored from a snapshot. Epochs would "
+			    "be reused. Stop ringfenced on all nodes, then run `ringfence "
+			    "repair --all-stopped`.",
 			    "The history entry contains epoch %" PRIu64
 			    ", but the highest epoch in the claim region is %" PRIu64 ".",
 			    h->epoch, w->highest_epoch);
@@ -267,9 +272,9 @@ static void verify_state_epoch(struct volume_check *w, uint32_t node, uint32_t h
 	    st.epoch <= w->highest_epoch)
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "The claim region is older than the state and may have been restored from "
-		    "a snapshot. Epochs would be reused. Stop ringfenced on all nodes, then "
-		    "run `ringfence repair --all-stopped`.",
+		    "The claim region (epoch sector and ballots) is older than the state and "
+		    "may have been restored from a snapshot. Epochs would be reused. Stop "
+		    "ringfenced on all nodes, then run `ringfence repair --all-stopped`.",
 		    "The state was committed in epoch %" PRIu64
 		    ", but the highest epoch in the claim region is %" PRIu64 ".",
 		    st.epoch, w->highest_epoch);
