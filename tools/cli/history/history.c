@@ -86,7 +86,10 @@ static bool is_volume_selected(const struct disk_set *set, uint32_t v, const cha
 	return !strcmp(p.name, volume);
 }
 
-/* No valid timestamp is earlier than November 2026, when the on-disk format was introduced. */
+/*
+ * The on-disk format was introduced in November 2026, so an earlier timestamp must come from a
+ * wrong clock.
+ */
 #define OLDEST_NS (1793491200ull * 1000000000)
 #define DAY_NS (86400ull * 1000000000)
 
@@ -128,8 +131,8 @@ static void read_slot_hosts(struct history_set *out, const struct disk_set *set)
 }
 
 /*
- * Updates the newest known time from a volume's history. If a node's slot has no host name, the
- * name is taken from the node's history entries.
+ * Updates the newest timestamp seen on the disks from a volume's history entries. Also takes a
+ * node's host name from these entries if the node's slot has none.
  */
 static void collect_entry_times(struct history_set *out, const struct history *p)
 {
@@ -257,8 +260,8 @@ uint64_t history_end_ns(const struct history *p, unsigned n)
 	if (!next || (end && end <= next))
 		return end;
 	/*
-	 * The leader crashed or could not write its end time, so use the start of the next
-	 * leader change instead.
+	 * The leader crashed or could not record when its leadership ended. Use the time at
+	 * which the change to the next leader began instead.
 	 */
 	began = history_change_us(&p->entry[n + 1]) * 1000;
 	return next > began ? next - began : 0;

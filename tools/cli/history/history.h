@@ -12,12 +12,15 @@ struct history {
 	uint32_t volume;
 	/* The volume name, or "volume N" if the volume descriptor is unreadable. */
 	char name[RF_NAME_BYTES];
-	/* The number of history entries, which are sorted by ascending epoch. */
+	/* The number of history entries. The entries are sorted by ascending epoch. */
 	unsigned count;
 	struct rf_history *entry;
 	/* The number of history records that are unreadable on all disks. */
 	unsigned unreadable;
-	/* The number of epochs between the first and the last entry that have no entry. */
+	/*
+	 * The number of epochs that are missing between the oldest and the newest history
+	 * entry.
+	 */
 	uint64_t missing_epochs;
 	bool is_epoch_readable;
 	struct rf_epoch epoch;
@@ -46,7 +49,10 @@ int history_run(int argc, char **argv, const char *volume, uint32_t last,
 
 /* Lists the phases of a leader change in chronological order. */
 enum history_phase {
-	/* The old leader is silent, and no node has started an election yet. */
+	/*
+	 * The phase in which the old leader has stopped responding but no node has started an
+	 * election yet.
+	 */
 	PHASE_SUSPECT = 0,
 	PHASE_PREVOTE,
 	PHASE_CLAIM,

@@ -27,8 +27,8 @@ struct timeline {
 	struct time_span *list;
 	unsigned lanes;
 	/*
-	 * The IDs of the nodes that get a row, because they were leader or have used their
-	 * slot.
+	 * The IDs of the nodes that get a row in the timeline. These nodes were leader or have
+	 * ever joined the cluster.
 	 */
 	uint32_t lane[RF_NODES_MAX];
 	/* The duration of the longest leader change that is shown. */
