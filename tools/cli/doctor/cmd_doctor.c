@@ -18,7 +18,9 @@
 #define LIMIT_MS 60000u
 
 static const char *config_path = RF_CONFIG_PATH;
-/* The doctor state is static because it is too large for the stack. */
+/*
+ * The state of `ringfence doctor` is a static variable because it is too large for the stack.
+ */
 static struct doctor doctor;
 
 static const struct opt opts[] = {
@@ -73,8 +75,8 @@ static bool check_config_and_keys(struct doctor *d)
 }
 
 /*
- * Reports the senders whose datagrams the daemon rejects. Such a sender has a key problem,
- * which must not be mistaken for a network fault.
+ * Reports the hosts whose datagrams the daemon rejects because of their cluster key. Without
+ * this report, a key mismatch would look like a network fault.
  */
 static void report_key_mismatches(const struct control_status *s)
 {
@@ -133,7 +135,7 @@ static void report_volume_leader(const struct rf_ctl_volume *v)
 	if (v->waiting[0])
 		doctor_report(DOCTOR_WARN, "leader", v->name,
 			      "Run `ringfence status` on the other hosts too, because each "
-			      "node knows only part of the reason.",
+			      "node knows only part of the reason why there is no leader.",
 			      "no leader: %s", v->waiting);
 	else if (v->has_leader)
 		doctor_report(DOCTOR_PASS, "leader", v->name, NULL,

@@ -84,7 +84,8 @@ struct layer_search {
 	void (*check)(const struct device_stack *s, const char *device, struct layer_search *f);
 	char *text;
 	size_t bytes;
-	const char *device; /* Holds the kernel name of the layer that is being checked. */
+	/* Holds the kernel name of the block device that is being checked, such as "dm-3". */
+	const char *device;
 	bool is_lower_layer, matched;
 };
 
@@ -108,7 +109,8 @@ static void check_dm_target(void *arg, const char *type, const char *params)
 		    (!strcmp(type, "raid") && !strncmp(params, "raid0 ", 6)))
 			continue;
 		snprintf(what, sizeof(what), "a device-mapper %s device", type);
-		if (!strcmp(type, "raid")) /* The first parameter is the RAID level. */
+		/* The first parameter of a dm-raid table line is the RAID level. */
+		if (!strcmp(type, "raid"))
 			snprintf(what, sizeof(what), "a device-mapper %.*s device",
 				 (int)strcspn(params, " "), params);
 		record_unsafe_layer(arg, what, unsafe_dm_targets[i].why);
@@ -173,8 +175,9 @@ static bool find_partition_parent(const struct device_stack *s, const char *devi
 }
 
 /*
- * Checks a device and the layers below it recursively, until a layer matches. `device` is a
- * sysfs directory whose last component is the kernel name of the device.
+ * Applies the check in `f` to a block device and, recursively, to the devices below it. Stops
+ * at the first device for which the check finds a problem. `device` is the sysfs directory of
+ * the device and ends with its kernel name.
  */
 static void walk_device_layers(const struct device_stack *s, const char *device, unsigned depth,
 			       struct layer_search *f)

@@ -104,8 +104,8 @@ static void check_disk_identity(const struct disk *d)
 					     : "the originally formatted device");
 	else if (!rf_device_has_id(d->fd, d->device_id, recorded_id))
 		doctor_report(DOCTOR_FAIL, "identity", d->path,
-			      "Check that the path does not lead to a snapshot, a clone or the "
-			      "wrong LUN. If this device replaces the original device, run "
+			      "Check that the path does not point to a snapshot, a clone or "
+			      "the wrong LUN. If this device replaces the original device, run "
 			      "`ringfence repair --accept-identity`.",
 			      "The device has the ID '%s', but the quorum area was formatted "
 			      "on device '%s'.",
@@ -224,9 +224,10 @@ static void check_area_matches_config(struct doctor *d, unsigned a, const struct
 }
 
 /*
- * Measures the slowest read in each of three rounds, and stores the lowest and the highest
- * result. The caller fails a disk only on the lowest result, so that one delay on a busy host
- * is not blamed on the disk. Returns 0 or the read error.
+ * Runs three rounds of test reads and takes the slowest read of each round. Stores the lowest
+ * of these three latencies in `*best_us` and the highest in `*worst_us`. The caller reports a
+ * disk as too slow only if even `*best_us` is too high, because a busy host can delay a single
+ * round. Returns 0 or the read error.
  */
 static int measure_read_latency(const struct disk *disk, uint32_t *best_us, uint32_t *worst_us)
 {
@@ -420,8 +421,8 @@ static void check_data_device(const struct rf_config_volume *v,
 	check_disk_writable(&disk);
 	if (!rf_device_has_id(disk.fd, disk.device_id, desc->device_id))
 		doctor_report(DOCTOR_FAIL, "volume", v->name,
-			      "Check that the path does not lead to a snapshot, a clone or the "
-			      "wrong LUN. If this device replaces the original device, run "
+			      "Check that the path does not point to a snapshot, a clone or "
+			      "the wrong LUN. If this device replaces the original device, run "
 			      "`ringfence repair --accept-identity`.",
 			      "%s has the device ID '%s', but the volume was formatted on "
 			      "device '%s'.",
@@ -436,8 +437,9 @@ static void check_additional_devices(const struct rf_config *c,
 				     const struct rf_config_volume *v)
 {
 	/*
-	 * This empty descriptor skips the identity check of the first device, which
-	 * check_data_device() performs.
+	 * The quorum area records the ID of only the first device of a volume, and
+	 * check_data_device() checks that ID. For the other devices, this empty volume
+	 * descriptor disables the ID comparison.
 	 */
 	static const struct rf_volume_desc any;
 	struct disk disk;

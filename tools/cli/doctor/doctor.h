@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the checks of `ringfence doctor`. The checks only read: they write no record, arm no
- * watchdog and send no datagram. The exception is the reservation check, which briefly
- * registers keys on an unused device, because an array may not behave as it reports.
+ * Declares the checks of `ringfence doctor`. The checks write no record, arm no watchdog and
+ * send no datagram. Only the persistent reservation check changes anything. It briefly
+ * registers keys on an unused device, because a storage array may not behave as its reported
+ * capabilities indicate.
  */
 #ifndef RF_TOOLS_CLI_DOCTOR_DOCTOR_H
 #define RF_TOOLS_CLI_DOCTOR_DOCTOR_H
@@ -13,9 +14,9 @@
 
 enum doctor_verdict {
 	DOCTOR_PASS,
-	DOCTOR_WARN, /* The item works, but with a risk or a limitation. */
-	DOCTOR_FAIL, /* The item will not work, or does not protect the data. */
-	DOCTOR_SKIP, /* The item could not be checked. The text gives the reason. */
+	DOCTOR_WARN, /* The checked item works, but with a risk or a limitation. */
+	DOCTOR_FAIL, /* The checked item will not work, or does not protect the data. */
+	DOCTOR_SKIP, /* The check was skipped. The text of the finding gives the reason. */
 	DOCTOR_VERDICTS,
 };
 
@@ -27,8 +28,8 @@ void doctor_report(enum doctor_verdict verdict, const char *check, const char *s
 		   const char *advice, const char *fmt, ...)
 	__attribute__((format(printf, 5, 6)));
 /*
- * Prints the number of findings of each verdict. Returns RF_EXIT_NO if any finding is
- * DOCTOR_FAIL, and RF_EXIT_YES otherwise.
+ * Prints how many checks passed, warned, failed and were skipped. Returns RF_EXIT_NO if any
+ * check failed, and RF_EXIT_YES otherwise.
  */
 int doctor_print_summary(void);
 
@@ -52,8 +53,8 @@ void doctor_check_disks(struct doctor *d);
 /* Checks that each configured volume exists in its area and uses the right devices. */
 void doctor_check_volumes(struct doctor *d);
 /*
- * Checks that the fences of all nodes are compatible, and that the maximum in-flight time below
- * each gate is bounded.
+ * Checks that the fences of all nodes are compatible, and that the kernel cannot delay a write
+ * indefinitely after the write has passed a gate device.
  */
 void doctor_check_fences(struct doctor *d);
 /* Tests the persistent reservation support of each data device. */
@@ -62,7 +63,10 @@ void doctor_check_reservations(struct doctor *d);
 void doctor_check_network(struct doctor *d);
 /* Checks whether the firewall of this host drops multicast heartbeats. */
 void doctor_check_firewall(const struct doctor *d);
-/* Checks the gate module, the watchdog, locked memory and scheduling. */
+/*
+ * Checks the dm-ringfence kernel module, the watchdog, and the daemon's memory locking and
+ * real-time priority.
+ */
 void doctor_check_host(struct doctor *d);
 
 #endif

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements the `ringfence doctor` checks of the fences. The nodes must have compatible
- * fences, and the kernel must not hold a write below a gate for longer than the other nodes
- * wait.
+ * Implements the `ringfence doctor` checks of the fences:
+ * - The nodes must use compatible fences.
+ * - A write that has passed a gate device must not stay queued in the kernel for longer than
+ *   the other nodes wait before they take over.
  */
 #include <errno.h>
 #include <string.h>
@@ -22,8 +23,8 @@ struct host_fence {
 };
 
 /*
- * Reads from the slots which fence each joined node has declared for a volume. Returns the
- * number of entries stored in `host`.
+ * Reads from the nodes' slots on the quorum disk which type of fence each joined node uses for
+ * a volume. Returns the number of entries stored in `host`.
  */
 static unsigned read_host_fences(const struct disk_set *set, uint32_t volume,
 				 struct host_fence host[RF_NODES_MAX])
@@ -43,8 +44,9 @@ static unsigned read_host_fences(const struct disk_set *set, uint32_t volume,
 }
 
 /*
- * Searches for two nodes where a new leader could not stop the writes of a hung node. Returns
- * true and stores the indexes of both nodes if such a pair exists.
+ * Searches for a pair of nodes with incompatible fences. If node `*hung` hangs, node `*leader`
+ * cannot stop its writes when taking over. Returns true and stores both indexes if such a pair
+ * exists.
  */
 static bool find_incompatible_fences(const struct host_fence *host, unsigned n,
 				     unsigned *leader, unsigned *hung)
@@ -83,7 +85,10 @@ static bool has_setting(const struct rf_config_volume *v, const char *key, const
 	return false;
 }
 
-/* Reports each kernel timeout that by itself exceeds `limit_ms`, starting with the longest. */
+/*
+ * Reports each kernel I/O timeout that alone can delay a write for more than `limit_ms`,
+ * starting with the longest timeout.
+ */
 static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum doctor_verdict verdict)
 {
 	char text[RF_FLIGHT_TEXT_BYTES], advice[RF_FLIGHT_TEXT_BYTES];
@@ -101,8 +106,8 @@ static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum doctor_
 }
 
 /*
- * Returns true if the daemon refuses to campaign for the volume because of the maximum
- * in-flight time `f`.
+ * Returns true if the daemon will refuse to become leader of the volume because the kernel can
+ * delay a write for too long. `f` holds that maximum in-flight time.
  */
 static bool is_refused(const struct rf_config_volume *v, const struct rf_flight *f,
 		       uint64_t compat)
@@ -180,8 +185,8 @@ static void report_bypassed_limit(const struct rf_config_volume *v, const char *
 }
 
 /*
- * Checks assumption A4 in ringfence-protocol(7), which requires a bound on the time that a
- * write can stay in flight below a gate.
+ * Checks that there is a limit on how long a write can stay in flight after it has passed the
+ * gate device. This is assumption A4 in ringfence-protocol(7).
  */
 static void check_in_flight_time(const struct rf_config_volume *v, const char *device,
 				 const struct rf_super *super)
@@ -212,8 +217,9 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 }
 
 /*
- * Returns true if the gate is the only fence of a volume. With an additional fence at the
- * storage, late writes are refused there and the in-flight time does not matter.
+ * Returns true if the gate device on the host is the only fence of a volume. If the storage
+ * also fences, it rejects delayed writes, so the time that a write stays in flight does not
+ * matter.
  */
 static bool has_only_gate_fence(const struct rf_config_volume *v)
 {

@@ -12,7 +12,10 @@
 #include "nft_eval.h"
 #include "ringfence/wire.h"
 
-/* The first reload makes firewalld read a service file that was installed after its start. */
+/*
+ * The advice runs `firewall-cmd --reload` twice. The first reload is needed if the ringfence
+ * service file was installed after firewalld started.
+ */
 static const char advice[] =
 	"With firewalld, run `firewall-cmd --reload && "
 	"firewall-cmd --permanent --add-service=ringfence && firewall-cmd --reload`. "

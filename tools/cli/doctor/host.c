@@ -74,9 +74,9 @@ static void check_gate_module(void)
 }
 
 /*
- * Returns true if the gate of a volume is, or will be, a dm-flakey gate. An existing dm-flakey
- * gate decides the result even if dm-ringfence is installed, because Secure Boot may have
- * rejected that module.
+ * Returns true if the gate device of a volume uses, or will use, dm-flakey instead of
+ * dm-ringfence. If a dm-flakey gate already exists, the result is true even if dm-ringfence is
+ * installed, because Secure Boot may have prevented dm-ringfence from loading.
  */
 static bool uses_flakey_gate(const struct rf_config_volume *v)
 {
@@ -100,8 +100,9 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 	const char *why = NULL;
 
 	if (!d->area[v->area].is_usable)
-		return true; /* The unusable area has already been reported, and its lease time
-				is unknown. */
+		return true; /* Skip this check, because it needs the lease time from the quorum
+				area. An earlier check has reported that the area is unusable.
+			      */
 	if (access("/sys/module/dm_flakey", F_OK) && !is_module_listed("dep", "dm-flakey.ko") &&
 	    !is_module_listed("builtin", "dm-flakey.ko"))
 		why = "is not installed for this kernel";
@@ -111,7 +112,8 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 			d->area[v->area].set.area.super.timing.lease_ms, conflict);
 	if (why)
 		doctor_report(DOCTOR_FAIL, "gate", v->name,
-			      "Remove this cause, or install the dm-ringfence module.",
+			      "Fix the problem that prevents the use of dm-flakey, or install "
+			      "the dm-ringfence module.",
 			      "dm-flakey %s", why);
 	else
 		doctor_report(DOCTOR_PASS, "gate", v->name, NULL,
@@ -123,8 +125,9 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 }
 
 /*
- * Returns true if the host is a virtual machine. The boot clock of a paused guest stops, which
- * breaks assumption A4 in ringfence-protocol(7).
+ * Returns true if the host is a virtual machine. CLOCK_BOOTTIME stops while a guest is paused,
+ * so the guest does not notice that its lease has expired. This breaks assumption A4 in
+ * ringfence-protocol(7).
  */
 static bool is_virtual_machine(void)
 {
@@ -169,7 +172,8 @@ static void check_gate_support(const struct doctor *d)
 
 /*
  * Checks whether the hypervisor notifies this guest when its memory is restored from a
- * snapshot. A restored daemon has forgotten its latest Paxos promises; see ringfenced(8).
+ * snapshot. After such a restore, the daemon's memory lacks the Paxos promises that it has made
+ * since the snapshot. See ringfenced(8).
  */
 static void check_vm_rollback_support(void)
 {
@@ -245,8 +249,9 @@ static void check_watchdog_device(const struct doctor *d)
 }
 
 /*
- * Returns 0 if this process may use io_uring, or -errno. The invalid arguments create no ring,
- * and the kernel checks the permission before it checks the arguments.
+ * Returns 0 if this process may use io_uring, or -errno. The test calls io_uring_setup() with
+ * invalid arguments, so that no ring is created. The kernel checks permission first, so EFAULT
+ * or EINVAL means that io_uring is allowed.
  */
 static int probe_io_uring(void)
 {
@@ -258,9 +263,9 @@ static int probe_io_uring(void)
 }
 
 /*
- * Reports whether disk I/O uses io_uring or threads. The status of a running daemon takes
- * precedence, because its container or unit may forbid io_uring even if this process may use
- * it.
+ * Reports whether the daemon uses io_uring or threads for disk I/O. If the daemon is running,
+ * its own status is used instead of a test in this process, because its container or systemd
+ * unit may forbid io_uring.
  */
 static void check_io_uring(const struct doctor *d)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements the `ringfence doctor` checks of the network. The checks send no packets. Each
- * running node records in its slot which nodes it receives, so both directions of a connection
- * can be read from the quorum disks.
+ * running node records in its slot on the quorum disks from which nodes it receives heartbeats.
+ * The slots therefore show whether each direction of a connection works.
  */
 #include <net/if.h>
 #include <stdio.h>
@@ -93,8 +93,8 @@ static bool has_heartbeat_advanced(const struct rf_slot *before, const struct rf
 }
 
 /*
- * Returns true if a node joined between two reads of its slot. Such a node has not had enough
- * time to receive heartbeats.
+ * Returns true if a node joined the cluster between two reads of its slot on the quorum disk.
+ * Such a node may not have received any network heartbeat yet.
  */
 static bool has_joined_since(const struct rf_slot *before, const struct rf_slot *now)
 {
@@ -176,8 +176,8 @@ static void check_peers_connectivity(const struct doctor *d, const struct disk_s
 	for (uint32_t j = 1; j <= s->id.nodes; j++)
 		h->known[j] = read_slot_with_retry(set, j, &h->first[j]);
 	/*
-	 * Wait until every running node has updated its slot and has had time to record missing
-	 * network heartbeats.
+	 * Wait until every running node has had time to notice missing network heartbeats and
+	 * to record them in its slot on the quorum disk.
 	 */
 	tool_sleep_ms(s->timing.suspect_ms + 2 * s->timing.heartbeat_ms);
 	if (!h->known[self] || !read_slot_with_retry(set, self, &h->own_slot) ||
@@ -207,7 +207,7 @@ static void check_peers_connectivity(const struct doctor *d, const struct disk_s
 
 void doctor_check_network(struct doctor *d)
 {
-	/* The sample is static because it is too large for the stack. */
+	/* This copy of all slots is a static variable because it is too large for the stack. */
 	static struct connectivity_sample h;
 
 	check_interfaces(d);

@@ -5,14 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Limits the depth of chain jumps, like NFT_JUMP_STACK_SIZE in the kernel. */
+/*
+ * Limits the nesting of jumps between nftables chains, like NFT_JUMP_STACK_SIZE in the kernel.
+ */
 #define DEPTH_MAX 16u
 
 enum match_result { MATCH_NO, MATCH_MAYBE, MATCH_YES };
 
 /*
- * These flags are the possible outcomes for a packet. VERDICT_CONTINUE proceeds to the next
- * rule, and VERDICT_RETURN returns to the calling chain.
+ * These flags are the possible results of a firewall rule for a packet. VERDICT_CONTINUE
+ * proceeds to the next rule, and VERDICT_RETURN returns to the calling nftables chain.
  */
 enum { VERDICT_ACCEPT = 1, VERDICT_DROP = 2, VERDICT_CONTINUE = 4, VERDICT_RETURN = 8 };
 
@@ -98,7 +100,10 @@ static struct packet_field get_packet_field(const struct nft_packet *p,
 	if (o)
 		return get_payload_field(p, get_json_string(o, "protocol"),
 					 get_json_string(o, "field"));
-	/* A multicast packet is never a reply to a tracked connection and is not translated. */
+	/*
+	 * For connection tracking, a multicast packet is never a reply and is not subject to
+	 * NAT.
+	 */
 	o = get_json_member(left, "ct");
 	if (o && !strcmp(get_json_string(o, "key"), "state"))
 		return FIELD_STRING("new");
@@ -130,7 +135,11 @@ static enum match_result match_string(const char *have, const char *want)
 {
 	size_t len = strlen(want);
 
-	if (*want == '@') /* The contents of a named set are not evaluated. */
+	/*
+	 * The contents of a named nftables set are not evaluated, so the packet may or may not
+	 * match.
+	 */
+	if (*want == '@')
 		return MATCH_MAYBE;
 	if (len && want[len - 1] == '*')
 		return strncmp(have, want, len - 1) ? MATCH_NO : MATCH_YES;
@@ -274,9 +283,11 @@ static unsigned eval_verdict_map(const struct nft_context *r, struct json_object
 }
 
 /*
- * Evaluates an iptables extension, for which nft lists only the name. Sets `*state` for a
- * connection state match. A rule with only a state match is assumed to apply to replies or
- * invalid packets. With further conditions, the rule may also apply to new packets.
+ * Evaluates an iptables extension in a rule. nft lists only the name of the extension, without
+ * its arguments. Sets `*state` if the extension matches on the connection state. The caller
+ * then has to guess the states:
+ * - If the rule has no other condition, it is assumed to match only replies or invalid packets.
+ * - If the rule has other conditions, it may also match new packets.
  */
 static enum match_result eval_xtables_match(struct json_object *xt, bool *state)
 {

@@ -2,9 +2,9 @@
 /*
  * Declares an evaluator that determines whether the firewall drops an incoming multicast
  * heartbeat or IGMP query. The input is the output of `nft -j list ruleset` (see
- * libnftables-json(5)), which includes the rules of iptables-nft. If a condition cannot be
- * evaluated, both outcomes are followed. A packet counts as dropped only if every outcome drops
- * it.
+ * libnftables-json(5)), which includes the rules of iptables-nft. If a rule's condition cannot
+ * be evaluated, the evaluator tries both cases, match and no match. A packet counts as dropped
+ * only if it is dropped in every case.
  */
 #ifndef RF_TOOLS_CLI_DOCTOR_NFT_EVAL_H
 #define RF_TOOLS_CLI_DOCTOR_NFT_EVAL_H

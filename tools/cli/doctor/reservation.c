@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements the `ringfence doctor` check of the persistent reservation support of data
- * devices. The fencer program runs the test with the same driver that it uses in a failover
+ * Implements the `ringfence doctor` check of whether the data devices support persistent
+ * reservations.
+ *
+ * ringfence-fencer runs the test with the same driver that it uses in a failover
  * (fence/fencer/reservation/probe.c). It prints one finding per line, with tabs between
- * verdict, text and advice. The line "HOLDER KEY" names the key that holds the reservation.
- * That key must belong to the leader that the quorum disks record.
+ * verdict, text and advice. The line "HOLDER KEY" gives the key of the reservation holder. That
+ * key must belong to the node that is the leader according to the quorum disks.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -28,8 +30,8 @@
 #define TAKEOVER_S 1u
 
 /*
- * Converts a verdict keyword of the fencer. A warning or failure becomes DOCTOR_SKIP if the
- * volume does not use reservations (`needed` is false).
+ * Converts a verdict in the output of ringfence-fencer to enum doctor_verdict. A warning or
+ * failure becomes DOCTOR_SKIP if the volume does not use reservations (`needed` is false).
  */
 static enum doctor_verdict parse_probe_verdict(const char *keyword, bool needed)
 {
