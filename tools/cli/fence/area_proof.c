@@ -42,8 +42,8 @@ static bool read_history_entry(struct proof_reader *r, uint32_t volume, uint64_t
 }
 
 /*
- * Reads the ballot of `node`, which gives the highest epoch that the node campaigned for. The
- * node cannot have led or written in a higher epoch.
+ * Reads the Paxos ballot record of `node` to find the highest epoch in which the node tried to
+ * become leader. The node cannot have been leader or written data in a higher epoch.
  */
 static void read_node_ballot(struct proof_reader *r, uint32_t node, struct proof_facts *f)
 {
@@ -57,9 +57,11 @@ static void read_node_ballot(struct proof_reader *r, uint32_t node, struct proof
 
 /*
  * Returns true if the leader in history entry `h` fenced all previous leaders at the storage.
- * The entry either records an abort, or the leader was active behind a fence at the storage. A
- * leader writes its entry only after that fence has admitted it, which revokes older epochs
- * even if their leases had already expired.
+ * This is so in two cases:
+ * - The entry records that the storage aborted the previous leader's writes.
+ * - The leader used a fence at the storage. Such a fence rejects all older epochs once it has
+ *   accepted the new epoch, and a leader writes its history entry only after that. This also
+ *   applies if the older leases had already expired.
  */
 static bool has_excluded_others(const struct proof_reader *r, uint32_t volume,
 				const struct rf_history *h)
@@ -107,7 +109,10 @@ static bool was_last_leader(struct proof_reader *r, uint32_t node, uint32_t volu
 	if (!read_majority_record(r, RF_KIND_EPOCH, volume, 0, &sector, sizeof(sector)) ||
 	    sector.owner == node)
 		return true;
-	/* The history has an entry for each epoch that became active. */
+	/*
+	 * A node can win an epoch without ever becoming an active leader. Only active leaders
+	 * write a history entry, so search for the newest entry.
+	 */
 	for (uint64_t e = sector.epoch; e && e + r->set->area.super.history > sector.epoch; e--)
 		if (read_history_entry(r, volume, e, &h))
 			return h.owner == node;
@@ -115,8 +120,8 @@ static bool was_last_leader(struct proof_reader *r, uint32_t node, uint32_t volu
 }
 
 /*
- * Returns false only if the disks show that another node has led the volume after `node`, or
- * that no node has led the volume yet.
+ * Returns true if `node` may have been the most recent leader of the volume. Returns false only
+ * if the quorum disks show a later leader, or show that the volume has never had a leader.
  */
 static bool may_be_last_leader(const struct disk_set *set, uint32_t node, uint32_t volume)
 {
@@ -130,7 +135,10 @@ static bool may_be_last_leader(const struct disk_set *set, uint32_t node, uint32
 	return was_last;
 }
 
-/* Completes the facts in `f` from the claim region and the history of f->volume. */
+/*
+ * Fills in the remaining fields of `f` from the election records (claim region) and the leader
+ * history of f->volume on the quorum disks.
+ */
 static void read_proof_facts(const struct disk_set *set, uint32_t node, struct proof_facts *f)
 {
 	struct proof_reader r = {.set = set};
@@ -221,8 +229,8 @@ static const char *explain_missing_proof(const struct volume_proof *l)
 		return "The node reported the fault unsafe-fence, so a write that has passed "
 		       "its gate may still reach the disk.";
 	if (!rf_fence_has(l->fenced, RF_CAP_DECLARED))
-		return "The node runs a release that does not report its fence, and no later "
-		       "leader has fenced the node at the storage.";
+		return "The node runs a ringfence version that does not report its fence, and "
+		       "no later leader has fenced the node at the storage.";
 	return "Lease expiry does not stop all writes with this fence, and no later leader has "
 	       "fenced the node at the storage that it uses. Let another node with the same "
 	       "fence lead the volume.";

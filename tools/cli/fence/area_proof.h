@@ -18,35 +18,45 @@ struct proofs {
 		 * 0.
 		 */
 		uint32_t volume, excluded_by;
-		/* Holds the epoch of the leader that fenced the node, or 0. */
+		/*
+		 * Holds the epoch of the later leader that fenced the node at the storage, or 0
+		 * if there is none.
+		 */
 		uint64_t epoch;
 		enum proof proof;
-		/* Holds the RF_FENCED_* kind that the node declared in its slot. */
+		/*
+		 * Holds the node's type of fence (RF_FENCED_*), as recorded in its slot on the
+		 * quorum disk.
+		 */
 		uint32_t fenced;
 	} volume[RF_VOLUMES_MAX];
 };
 
 /*
- * Evaluates the proof for each volume that an unresponsive node had open. `old_slot` is the
- * last slot of the incarnation that is being fenced. `current_slot` may belong to a later
- * incarnation.
+ * Determines, for each volume that an unresponsive node had open, whether the node provably
+ * cannot write any more. `old_slot` is the last slot record of the daemon run (incarnation)
+ * that is being fenced. `current_slot` is the slot as it is now, which a restarted daemon may
+ * have rewritten.
  */
 void proofs_collect(struct proofs *p, const struct disk_set *set, uint32_t node,
 		    const struct rf_slot *old_slot, const struct rf_slot *current_slot);
 /*
- * Lists the volumes for which a node that has closed all its volumes still holds a reservation.
- * Each such volume counts as a missing proof.
+ * Lists the volumes on which a node still holds a persistent reservation although it has closed
+ * all its volumes. The node can still write to these volumes, so each is counted in p->missing.
  */
 void proofs_collect_closed(struct proofs *p, const struct disk_set *set, uint32_t node,
 			   const struct rf_slot *slot);
 /*
- * Returns the value of the JSON key "way" of `ringfence fence` for these proofs, which is
- * "aborted", "reset" or "expired".
+ * Returns how the node was stopped: "aborted", "reset" or "expired". `ringfence fence` prints
+ * this value under the JSON key "way".
  */
 const char *proofs_method(const struct proofs *p);
-/* Prints an error to stderr for each volume that lacks a proof. */
+/* Prints an error to stderr for each volume to which the node may still be writing. */
 void proofs_report_missing(const struct proofs *p, const struct disk_set *set, uint32_t node);
-/* Adds the proofs to the JSON object `o` as an array named `key`. */
+/*
+ * Adds an array named `key` to the JSON object `o`. The array shows for each volume why the
+ * node can no longer write.
+ */
 void proofs_add_json(struct json_object *o, const char *key, const struct proofs *p,
 		     const struct disk_set *set);
 

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements `ringfence fence`, `unfence` and `confirm-fenced`, which manage stop requests on
- * the quorum disks.
- *
- * The commands need no local daemon. They write the request, read it back and monitor the slot
- * of the node. `fence` reports success only if it has verified that the node has stopped
- * (tests/CASES, case 1).
+ * the quorum disks. The commands need no local daemon. They write the request, read it back,
+ * and monitor the node's heartbeat record (slot). `fence` reports success only if it has
+ * verified that the node has stopped (tests/CASES, case 1).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -121,8 +119,8 @@ static const char *describe_stop_result(const struct stop_request *s)
 		if (!strcmp(stop_method_name(s), "reset"))
 			return "stopped: the watchdog has reset the host";
 		return s->node_stopped.has_later_incarnation
-			       ? "stopped and restarted: the leases of the fenced incarnation "
-				 "have expired, and a new incarnation of the node has joined"
+			       ? "stopped and restarted: the leases of the fenced daemon have "
+				 "expired, and a new daemon has joined as this node"
 			       : "stopped: the node writes no heartbeats, and its leases and "
 				 "the grace time have expired";
 	case STOP_UNVERIFIED:
@@ -229,9 +227,9 @@ static int fence_in_worker(int argc, char **argv)
 }
 
 /*
- * Checks that a stop request may be withdrawn, and returns an exit code. Under rule ORDER, a
- * request must stay in place until the node has acknowledged it or the incarnation that it
- * names has ended.
+ * Checks that a stop request may be withdrawn, and returns an exit code. The request must stay
+ * on the disks until the node has acknowledged it, or until the daemon run (incarnation) that
+ * it addresses is over (rule ORDER).
  */
 static int check_unfence_allowed(const struct stop_request *s, const struct mailbox_state *box)
 {
@@ -271,7 +269,10 @@ static int unfence_in_area(struct stop_request *s, const char **outcome)
 	*outcome = "no stop request is pending";
 	if (box.stops || box.unreadable)
 		rc = stop_request_write(s, RF_ORDER_NONE, 0);
-	/* fence_ringfence searches this output for the words "stays stopped". */
+	/*
+	 * Keep the words "stays stopped" in this message, because the fence agent
+	 * fence_ringfence searches for them.
+	 */
 	if (!rc && s->slot.state == RF_SLOT_JOINED && (s->slot.health & RF_HEALTH_STOPPED))
 		*outcome = "no stop request is pending, but the node stays stopped until its "
 			   "ringfenced is restarted";

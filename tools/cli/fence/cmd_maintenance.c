@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence maintenance`, which writes the maintenance setting into the mailbox of
- * every node (rule MAINTENANCE). A daemon reads its mailbox before it joins and at each
- * heartbeat, and acknowledges the setting in its slot.
+ * Implements `ringfence maintenance`, which writes the maintenance setting to every node's
+ * request record (mailbox) on the quorum disks (rule MAINTENANCE). A daemon reads its mailbox
+ * before it joins and at each heartbeat. It acknowledges the setting in its heartbeat record
+ * (slot).
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,12 +17,16 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
-/* This timeout applies to each mailbox access and to each read of all slots. */
+/*
+ * Limits the time for one access to a node's mailbox on the quorum disks, and for one read of
+ * all nodes' slots.
+ */
 #define DISK_TIMEOUT_MS 10000u
 #define DURATION_MIN_MS 1000u
 /*
- * A node reads its mailbox at one heartbeat and acknowledges at the next. Two more heartbeats
- * are a margin.
+ * Sets how many heartbeat intervals the command waits for acknowledgements. A node reads the
+ * request from the quorum disk at one heartbeat and acknowledges it at the next. The other two
+ * intervals are a safety margin.
  */
 #define ACK_HEARTBEATS 4u
 
@@ -53,9 +58,9 @@ static void extend_disk_deadline(const struct disk_set *set)
 }
 
 /*
- * Reads the mailbox of a node, and fails unless a majority of its copies is readable. An
- * unreadable mailbox may contain a stop request, so it must not be overwritten. Returns an exit
- * code.
+ * Reads a node's mailbox from the quorum disks, and fails unless it is readable on a majority
+ * of them. An unreadable mailbox must not be overwritten, because it may contain a stop
+ * request. Returns an exit code.
  */
 static int read_mailbox_majority(const struct disk_set *set, uint32_t node,
 				 struct mailbox_state *box)
@@ -94,7 +99,10 @@ static int write_node_maintenance(const struct disk_set *set, uint32_t node,
 
 	if (rc)
 		return rc;
-	/* Rule ORDER requires that a stop request is preserved. */
+	/*
+	 * The same mailbox record also carries stop requests. Copy the newest stop request into
+	 * the new record, so that this write does not cancel it (rule ORDER).
+	 */
 	for (unsigned i = 0; i < box.stops; i++)
 		if (box.stop[i].seq >= mail.seq)
 			mail = box.stop[i];
@@ -109,9 +117,10 @@ static int write_node_maintenance(const struct disk_set *set, uint32_t node,
 }
 
 /*
- * Writes a new maintenance setting to all mailboxes and returns an exit code. The sequence
- * number is at least the current Unix time in milliseconds, so that it still increases after a
- * repair has reset the mailboxes.
+ * Writes a new maintenance setting to the mailbox of every node on the quorum disks, and
+ * returns an exit code. The setting's sequence number is at least the current Unix time in
+ * milliseconds. It therefore exceeds earlier numbers even if `ringfence repair` has reset the
+ * mailboxes.
  */
 static int write_maintenance(const struct disk_set *set, struct rf_maintenance *m)
 {
@@ -129,7 +138,10 @@ static int write_maintenance(const struct disk_set *set, struct rf_maintenance *
 		rc = write_node_maintenance(set, n, m);
 		worst = rc ? rc : worst;
 	}
-	/* A `ringfence change` may have started during the writes. */
+	/*
+	 * Check again that the quorum area is not being replaced, because `ringfence change`
+	 * may have started while the mailboxes were written.
+	 */
 	rc = disk_set_check_not_copied(set);
 	return rc ? rc : worst;
 }
@@ -140,9 +152,10 @@ static bool is_maintenance_active(const struct rf_maintenance *m)
 }
 
 /*
- * Returns whether a node has acknowledged the maintenance setting `on`. `*first_seq` holds the
- * sequence number of the slot at the first read. The slot counts as an answer only after the
- * node has rewritten it.
+ * Returns whether a node has acknowledged that maintenance mode is on or off, as `on`
+ * specifies. The node acknowledges in its slot on the quorum disk. `*first_seq` holds the
+ * slot's sequence number at the first read. The slot is evaluated only after that number has
+ * changed, because older contents may predate the request.
  */
 static enum maintenance_ack read_maintenance_ack(const struct disk_set *set, uint32_t node,
 						 bool on, uint64_t *first_seq)
@@ -240,8 +253,10 @@ static int maintenance_in_area(struct json_object *areas, const struct disk_set 
 	struct rf_maintenance m;
 	int rc = read_latest_maintenance(set, &m), answered;
 
-	/* Starting maintenance mode requires all mailboxes. Ending it is also attempted if some
-	 * mailboxes are unreadable. */
+	/*
+	 * `maintenance on` fails here if the mailbox of any node is unreadable. `maintenance
+	 * off` continues, so that it reaches as many nodes as possible.
+	 */
 	if (rc && action == ACTION_ON)
 		return rc;
 	if (action != ACTION_STATUS)

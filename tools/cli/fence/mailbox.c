@@ -89,7 +89,10 @@ int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]
 		rc = open_mailbox_disk(set, paths[i]);
 		if (rc)
 			last = rc;
-		/* An unreachable disk is tolerated, but a wrong disk is an error. */
+		/*
+		 * Skip a disk that fails with an I/O error. Stop at any other error, such as a
+		 * disk that belongs to another quorum area.
+		 */
 		if (rc && rc != RF_EXIT_IO)
 			break;
 	}
@@ -147,8 +150,9 @@ void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_stat
 }
 
 /*
- * Returns true if a mailbox contains the wanted request. A later stop request for the same
- * incarnation also counts, because rule ORDER allows that replacement.
+ * Returns true if a mailbox record that was read from disk contains the expected request. A
+ * newer stop request for the same daemon run (incarnation) is also accepted, because it may
+ * replace an older request (rule ORDER).
  */
 static bool is_request_stored(const struct rf_mailbox *wanted, const struct rf_mailbox *found)
 {
@@ -167,8 +171,9 @@ static bool report_mailbox_error(const struct disk *d, uint32_t node, uint64_t a
 }
 
 /*
- * Reads one copy of a mailbox and retries after I/O errors, so that an intermittent path
- * failure does not make a stored request appear lost. Returns 0 or the last read error.
+ * Reads a node's mailbox record from one quorum disk. Retries after I/O errors, so that an
+ * intermittent path failure does not make a stored request appear lost. Returns 0 or the last
+ * read error.
  */
 static int read_mailbox_with_retry(const struct disk_set *set, const struct disk *d,
 				   uint32_t node, void *buf, struct rf_mailbox *found,
@@ -233,8 +238,9 @@ unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct r
 		good += write_mailbox_copy(set, &set->disk[i], node, buf, m);
 	free(buf);
 	/*
-	 * If a change of the area has started, the node may already have migrated to the new
-	 * area. It would never read this request, so the write does not count.
+	 * If `ringfence change` has started, the node may already use the new quorum area and
+	 * would never read this request in the old area. In that case, report that no disk
+	 * stored the request.
 	 */
 	return disk_set_check_no_change(set) ? 0 : good;
 }

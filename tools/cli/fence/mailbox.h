@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares direct access to the mailboxes on the quorum disks, which needs no daemon.
- *
- * A request counts as stored on a disk only if the durable write has completed and the record
- * that is read back matches. Each error message names the disk, the record and the cause.
+ * Declares functions that access the mailboxes without a daemon. A mailbox is a record on the
+ * quorum disks through which a node receives requests. A request counts as stored on a disk
+ * only after a durable write has completed and the same record has been read back. Each error
+ * message names the disk, the record and the cause.
  */
 #ifndef RF_TOOLS_CLI_FENCE_MAILBOX_H
 #define RF_TOOLS_CLI_FENCE_MAILBOX_H
@@ -12,18 +12,23 @@
 
 /*
  * Opens the quorum disks of one area for writing. A disk that cannot be opened is reported and
- * skipped. Returns 0 if a majority of the area's disks is open, and an exit code otherwise. The
- * set then contains only members of the area, so disk counts can be compared with
- * rf_area_majority().
+ * skipped. Returns 0 if a majority of the area's disks is open, and an exit code otherwise. On
+ * success, `set` contains only disks that belong to the area, so a count of these disks can be
+ * compared with rf_area_majority().
  */
 int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]);
 
 /* Holds the contents of a node's mailbox, combined from all quorum disks. */
 struct mailbox_state {
-	unsigned readable;   /* Counts the valid copies. */
-	unsigned unreadable; /* Counts the copies that are corrupt or unreadable. */
-	uint64_t seq;        /* Holds the highest sequence number of all valid copies. */
-	/* Counts the copies that contain a stop request. `stop` holds those copies. */
+	unsigned readable; /* Counts the quorum disks on which the mailbox record is valid. */
+	/* Counts the quorum disks on which the mailbox record is corrupt or unreadable. */
+	unsigned unreadable;
+	/* Holds the highest sequence number of the valid mailbox records. */
+	uint64_t seq;
+	/*
+	 * Counts the quorum disks on which the mailbox contains a stop request. `stop` holds
+	 * those records.
+	 */
 	unsigned stops;
 	struct rf_mailbox stop[RF_DISKS_MAX];
 	struct rf_maintenance maintenance; /* Holds the newest maintenance setting. */
@@ -31,20 +36,20 @@ struct mailbox_state {
 void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_state *out);
 
 /*
- * Writes a request to a node's mailbox on every disk. Returns the number of disks on which the
- * request was verified.
+ * Writes a request to a node's mailbox on every quorum disk. Returns the number of disks from
+ * which the request was read back correctly.
  */
 unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct rf_mailbox *m);
 /*
- * Returns the number of disks that currently hold the request `m`, or a later stop request for
- * the same incarnation.
+ * Returns the number of quorum disks that currently store the request `m`, or a newer stop
+ * request for the same daemon run (incarnation).
  */
 unsigned mailbox_count_stored(const struct disk_set *set, uint32_t node,
 			      const struct rf_mailbox *m);
 
 /*
- * Reads the newest copy of a node's slot. Returns false unless a majority of the copies is
- * readable.
+ * Reads a node's slot from all quorum disks and keeps the newest copy. Returns false unless the
+ * slot is readable on a majority of the disks.
  */
 bool mailbox_read_slot(const struct disk_set *set, uint32_t node, struct rf_slot *slot);
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Detects running nodes by reading their slots repeatedly. A single read proves nothing,
- * because the slot of a crashed node looks like a slot that is in use (tests/CASES, case 19). A
- * node is running if the sequence number in its slot changes.
+ * Detects running nodes by repeatedly reading their heartbeat records (slots) on the quorum
+ * disks. A node is running if the sequence number in its slot changes. A single read is not
+ * enough, because a crashed node leaves its slot marked as in use (tests/CASES, case 19).
  */
 #include <stdio.h>
 #include <string.h>
@@ -37,8 +37,8 @@ static void sample_slots(struct slot_snapshot *r, struct liveness_report *a,
 }
 
 /*
- * Updates the liveness of each node from two snapshots of the slots. Returns true if any joined
- * node has rewritten its slot.
+ * Determines which nodes are running by comparing two reads of their slots on the quorum disks.
+ * Returns true if any joined node has rewritten its slot between the reads.
  */
 static bool update_liveness(struct liveness_report *a, const struct slot_snapshot *before,
 			    const struct slot_snapshot *now)
@@ -52,7 +52,10 @@ static bool update_liveness(struct liveness_report *a, const struct slot_snapsho
 		} else if (before->is_readable[i] &&
 			   (before->seq[i] != now->seq[i] ||
 			    before->incarnation[i] != now->incarnation[i])) {
-			/* A node that left cleanly between the reads stays marked as free. */
+			/*
+			 * A node that shuts down cleanly also rewrites its slot, to mark it as
+			 * free. Do not count that node as running.
+			 */
 			moved |= a->liveness[i] != LIVENESS_FREE;
 			if (a->liveness[i] != LIVENESS_FREE)
 				a->liveness[i] = LIVENESS_ALIVE;
@@ -89,8 +92,8 @@ void node_alive_watch(const struct disk_set *set, struct liveness_report *out)
 }
 
 /*
- * The wait equals that of a joining node which finds its own slot in use (rules JOIN_WATCH and
- * JOIN_WAIT).
+ * A starting daemon that finds its own slot marked as in use watches the slot before it takes
+ * the slot over. This function waits equally long (rules JOIN_WATCH and JOIN_WAIT).
  */
 void node_alive_watch_longer(const struct disk_set *set, struct liveness_report *a)
 {

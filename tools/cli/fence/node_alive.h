@@ -9,11 +9,15 @@
 #include "tools/cli/disk/disk.h"
 
 enum node_liveness {
-	LIVENESS_FREE = 0, /* The node left cleanly, or the slot was never used. */
-	LIVENESS_ALIVE,    /* The node rewrote its slot between the reads. */
+	/* The node left the cluster cleanly, or no node has ever used this node ID. */
+	LIVENESS_FREE = 0,
 	/*
-	 * The node is joined but writes no heartbeats. It has crashed, is frozen or has lost
-	 * access to the disks.
+	 * The node is running, because it wrote a disk heartbeat between two reads of its slot.
+	 */
+	LIVENESS_ALIVE,
+	/*
+	 * The node is recorded as a cluster member but writes no disk heartbeats. It has
+	 * crashed, is paused or has lost access to the quorum disks.
 	 */
 	LIVENESS_SILENT,
 	LIVENESS_UNREADABLE, /* The slot is unreadable, so the state of the node is unknown. */
@@ -27,11 +31,15 @@ struct liveness_report {
 	unsigned count[4]; /* Counts the nodes for each value of enum node_liveness. */
 };
 
-/* Watches the slots for four heartbeat intervals, or until a node rewrites its slot. */
+/*
+ * Polls the nodes' slots on the quorum disks for four heartbeat intervals, or until any node
+ * writes a heartbeat.
+ */
 void node_alive_watch(const struct disk_set *set, struct liveness_report *out);
 /*
- * Continues after node_alive_watch() if no running node was found. Watches until the leases and
- * in-flight writes of silent nodes have expired, or until a node rewrites its slot.
+ * Continues polling the slots if node_alive_watch() found no running node. Stops when any node
+ * writes a heartbeat, or when the leases of unresponsive nodes have expired and their writes
+ * can no longer be in flight.
  */
 void node_alive_watch_longer(const struct disk_set *set, struct liveness_report *a);
 /*

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Determines from successive reads of a slot whether an incarnation of a node has stopped. */
+/*
+ * Determines whether one run (incarnation) of a node's daemon has stopped, from successive
+ * reads of the node's slot on the quorum disks.
+ */
 #include "node_stopped.h"
 
 #include <stddef.h>
@@ -52,10 +55,10 @@ enum node_stopped_method node_stopped_check_slot(const struct rf_slot *slot,
 }
 
 /*
- * Returns true if the slot has changed so that the wait for lease expiry must start again. The
- * first write of a later incarnation restarts the wait, because the old incarnation may have
- * renewed its lease until just before that write (tests/CASES, case 18). Further writes of the
- * new incarnation are ignored.
+ * Returns true if a change in the node's slot means that the wait for lease expiry must start
+ * again. If the daemon has restarted, the first slot write of the new daemon restarts the wait,
+ * because the old daemon may have renewed its lease until just before that write (tests/CASES,
+ * case 18). Further writes of the new daemon do not restart the wait.
  */
 static bool has_slot_advanced(struct node_stopped *v, const struct rf_slot *slot)
 {
@@ -87,8 +90,8 @@ enum node_stopped_method node_stopped_update(struct node_stopped *v, const struc
 		return STOP_UNVERIFIED;
 	}
 	/*
-	 * Only a read that began after the expiry counts, because an earlier read may return
-	 * outdated data.
+	 * The lease counts as expired only if this read of the slot was submitted after the
+	 * expiry time. A read that was submitted earlier could miss a last heartbeat.
 	 */
 	return begun_ns >= v->since_ns + v->expiry_ns ? STOP_LEASE_EXPIRED : STOP_UNVERIFIED;
 }

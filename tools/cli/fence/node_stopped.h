@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the logic that determines whether an incarnation of a node has stopped. The logic
- * evaluates reads of the node's slot and performs no I/O.
+ * Declares the logic that determines whether one run (incarnation) of a node's daemon has
+ * stopped. The logic evaluates reads of the node's slot on the quorum disks and performs no
+ * I/O.
  *
- * Lease expiry takes longer for this tool than for a node that claims the next epoch (rule
- * FENCE_EXPIRY). The ballot of a claiming node ends the old leadership at its next renewal.
- * This tool writes no ballot, so a leader that resumes within the hold time may still renew.
- * The slot must therefore stay unchanged for (lease + hold)(1 + drift) + grace. If the slot
- * declares a maximum in-flight time above the grace time, that time replaces the grace time
- * (rule HELD).
+ * This tool must wait longer for lease expiry than a node that takes over (rule FENCE_EXPIRY):
+ * - A node that takes over writes a Paxos ballot, which makes the old leader's next lease
+ *   renewal fail.
+ * - This tool writes no ballot. A paused leader can therefore still renew its lease during the
+ *   hold time, which is the time after expiry for which writes wait for a late renewal.
+ *
+ * The slot must stay unchanged for (lease + hold)(1 + drift) + grace. If the slot records a
+ * maximum in-flight time above the grace time, that time replaces the grace time (rule HELD).
  *
  * This wait proves only that the leases have expired. An application may ignore leases, so
  * volume_proof.h determines for each volume whether writes have stopped.
@@ -31,19 +34,29 @@ enum node_stopped_method {
 };
 
 struct node_stopped {
-	uint64_t incarnation; /* Identifies the incarnation that the stop request names. */
+	/* Identifies the daemon run (incarnation) to which the stop request is addressed. */
+	uint64_t incarnation;
 	uint64_t order_seq;
 	uint64_t expiry_ns;
 	/*
-	 * Hold the last observed sequence number of the slot and the boot time at which it was
-	 * first read.
+	 * `seq` is the latest sequence number that was read from the node's slot. `since_ns` is
+	 * the CLOCK_BOOTTIME time at which that number was first read.
 	 */
 	uint64_t seq, since_ns;
-	/* Holds the newest slot record of the incarnation that is being stopped. */
+	/*
+	 * Holds the newest slot record written by the daemon run (incarnation) that is being
+	 * stopped.
+	 */
 	struct rf_slot last_slot;
-	/* Is true if another incarnation has taken over the slot. */
+	/*
+	 * Is true if another daemon run (incarnation) with the same node ID has written the
+	 * node's slot.
+	 */
 	bool has_later_incarnation;
-	/* Is true if the node reports that a gate has failed to drain. */
+	/*
+	 * Is true if the node reports that in-flight writes did not complete after it closed a
+	 * gate device.
+	 */
 	bool drain_failed;
 };
 
@@ -57,8 +70,8 @@ void node_stopped_begin(struct node_stopped *v, const struct rf_timing *t,
 enum node_stopped_method node_stopped_update(struct node_stopped *v, const struct rf_slot *slot,
 					     uint64_t begun_ns, uint64_t read_ns);
 /*
- * Returns STOP_CLEAN_EXIT or STOP_ACKNOWLEDGED if a single read of the slot shows that the
- * incarnation has stopped, and STOP_UNVERIFIED otherwise.
+ * Returns STOP_CLEAN_EXIT or STOP_ACKNOWLEDGED if a single read of the node's slot shows that
+ * the given daemon run (incarnation) has stopped. Returns STOP_UNVERIFIED otherwise.
  */
 enum node_stopped_method node_stopped_check_slot(const struct rf_slot *slot,
 						 uint64_t incarnation, uint64_t order_seq);

@@ -15,7 +15,10 @@
 
 #define MAX_ATTEMPTS 5u
 
-/* The read is retried, because a slot that the node is writing may appear torn for a moment. */
+/*
+ * Retry the read, because a read that overlaps the node's own write of its slot may return a
+ * torn record.
+ */
 int stop_request_read_slot(struct stop_request *s)
 {
 	for (unsigned i = 0; i < MAX_ATTEMPTS; i++) {
@@ -72,9 +75,10 @@ static bool is_already_acknowledged(struct stop_request *s)
 }
 
 /*
- * Resets s->method to STOP_UNVERIFIED while any volume lacks a proof, because the slot alone is
- * not sufficient for every fence. The proofs are read again once per heartbeat interval,
- * because another node may still take the volume over.
+ * Resets s->method to STOP_UNVERIFIED if the node may still write to any volume. With some
+ * fences, a node can write even though its slot shows that it has stopped. The check is
+ * repeated once per heartbeat interval, because another node may take the volume over and fence
+ * the node at the storage.
  */
 static void check_stop_proofs(struct stop_request *s)
 {
@@ -98,8 +102,8 @@ static void check_stop_proofs(struct stop_request *s)
 }
 
 /*
- * If a new incarnation takes the slot while the request is written, the request is repeated for
- * the new incarnation.
+ * A stop request applies to only one daemon run (incarnation). If the node's daemon restarts
+ * while the request is being written, write another request for the new daemon.
  */
 int stop_request_send(struct stop_request *s)
 {
@@ -166,9 +170,9 @@ static int report_stop_timeout(const struct stop_request *s, bool readable)
 }
 
 /*
- * Checks after a lease expiry that the stop request is still on a majority of the disks. Expiry
- * ends only the current leaderships. The stored request is what prevents the node from leading
- * again if it resumes. Returns an exit code.
+ * Checks, after the node's leases have expired, that the stop request is still stored on a
+ * majority of the quorum disks. Without the stored request, a paused node could resume and
+ * become leader again. Returns an exit code.
  */
 static int check_request_still_stored(struct stop_request *s)
 {
@@ -194,7 +198,10 @@ int stop_request_wait(struct stop_request *s, uint64_t until_ns)
 
 		readable = mailbox_read_slot(&s->set, s->node, &s->slot);
 		s->end_ns = rf_boot_ns();
-		/* A failed read keeps the previous list of missing proofs. */
+		/*
+		 * If the node's slot was unreadable, keep the previous list of volumes to which
+		 * the node may still write.
+		 */
 		if (readable) {
 			s->method = node_stopped_update(&s->node_stopped, &s->slot, begun,
 							s->end_ns);

@@ -20,12 +20,17 @@ struct stop_request {
 	struct node_stopped node_stopped;
 	enum node_stopped_method method;
 	/*
-	 * Holds the proofs for each volume, once the node has stopped or its leases have
-	 * expired.
+	 * Records for each volume whether and why the node can no longer write. It is filled
+	 * once the node has stopped or its leases have expired.
 	 */
 	struct proofs proofs;
-	uint64_t next_check_ns; /* Holds the boot time at which the proofs are read again. */
-	unsigned disks_written; /* Counts the disks on which the request was verified. */
+	/*
+	 * Holds the CLOCK_BOOTTIME time at which `proofs` is next updated from the quorum
+	 * disks.
+	 */
+	uint64_t next_check_ns;
+	/* Counts the quorum disks from which the stop request was read back correctly. */
+	unsigned disks_written;
 	uint64_t begin_ns, end_ns;
 	/* Is true if the request records that an administrator has powered the node off. */
 	bool is_confirmed_off;
@@ -38,13 +43,13 @@ struct stop_request {
  */
 int stop_request_read_slot(struct stop_request *s);
 /*
- * Writes an RF_ORDER_* request for an incarnation of the node. Fails unless a majority of the
- * disks stores the request.
+ * Writes a request of type RF_ORDER_* for one run (incarnation) of the node's daemon. Fails
+ * unless a majority of the quorum disks stores the request.
  */
 int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnation);
 /*
- * Writes a stop request for the current incarnation of the node, unless that incarnation has
- * already stopped.
+ * Writes a stop request for the current run (incarnation) of the node's daemon, unless that
+ * daemon has already stopped.
  */
 int stop_request_send(struct stop_request *s);
 int stop_request_wait(struct stop_request *s, uint64_t until_ns);

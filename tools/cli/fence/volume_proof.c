@@ -15,8 +15,8 @@ static struct rf_fence get_fence(const struct rf_slot *s, uint32_t volume,
 }
 
 /*
- * Returns true if `evidence` proves that the node can no longer write. Lease expiry is always
- * added to the evidence, because the caller has already waited for it.
+ * Returns true if `evidence` proves that the node can no longer write. The node's lease is
+ * always treated as expired, because the caller has already waited for the expiry.
  */
 static bool is_exclusion_proven(const struct proof_facts *f, struct rf_fence_evidence evidence)
 {
@@ -38,9 +38,9 @@ static bool was_aborted(const struct proof_facts *f)
 }
 
 /*
- * Returns true if a later incarnation of the node has closed the volume. Such an incarnation
- * marks the gate as closed in its slot only after it has revoked the old epoch or the host has
- * rebooted (rules EARLIER_GATES and EARLIER_OPEN).
+ * Returns true if the node's daemon has restarted and the new daemon reports the volume as
+ * closed. The new daemon reports this in its slot only after it has revoked the old daemon's
+ * epoch at the fence, or after the host has rebooted (rules EARLIER_GATES and EARLIER_OPEN).
  */
 static bool was_closed_by_next_incarnation(const struct proof_facts *f)
 {
