@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence rebalance`, which hands volumes over until this host leads no more than
- * its share.
- *
- * Volumes move one at a time. Each volume goes to the node that leads the fewest volumes among
- * the nodes with the highest priority. The status is read again after each handover, because
- * other hosts may be rebalancing at the same time.
+ * Implements `ringfence rebalance`, which spreads leadership evenly by handing this host's
+ * surplus volumes over to other nodes. Volumes move one at a time. Among the nodes with the
+ * highest priority, the node that leads the fewest volumes receives the next volume. The status
+ * is read again after each handover, because other hosts may be rebalancing at the same time.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -54,8 +52,9 @@ static bool is_eligible_node(const struct control_status *s, const struct rf_ctl
 }
 
 /*
- * Returns true if a node has the volume configured, which is the case if the node has declared
- * a fence for the volume. Also returns true if the daemon reports no fences at all.
+ * Returns true if the volume is in a node's configuration. This is inferred from the node
+ * having reported a fence for the volume. If the daemon reports no fences at all, every node is
+ * assumed to have the volume.
  */
 static bool node_serves_volume(const struct control_status *s, const struct rf_ctl_node *n,
 			       const struct rf_ctl_volume *v)
@@ -86,8 +85,8 @@ static unsigned count_led_volumes(const struct control_status *s, const uint32_t
 }
 
 /*
- * Returns true if two volumes move together, because they are identical or belong to the same
- * group.
+ * Returns true if a handover of one volume also moves the other, because both are the same
+ * volume or have the same `group` setting in the configuration.
  */
 static bool is_in_same_group(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
 {

@@ -55,7 +55,8 @@ static int run_reload(int argc, char **argv)
 
 	(void)argc;
 	(void)argv;
-	request.timeout_ms = wait_ms ? wait_ms : 1; /* The daemon treats 0 as no time limit. */
+	/* Send 1 ms instead of 0, because the daemon treats a timeout of 0 as unlimited. */
+	request.timeout_ms = wait_ms ? wait_ms : 1;
 	if (!rc)
 		rc = control_query(&request, on_config_change_row, &t);
 	out_bool(doc, "restart_needed", t.restart_count != 0);

@@ -15,7 +15,8 @@ static const char *target;
 
 static const struct opt resign_opts[] = {
 	{"timeout", "TIME",
-	 "Wait at most TIME for the leadership to be released (0 does not wait); default 10s",
+	 "Wait at most TIME until this node has given up the leadership (0 does not wait); "
+	 "default 10s",
 	 OPT_SEC, &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},

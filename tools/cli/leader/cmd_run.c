@@ -185,8 +185,9 @@ static void set_command_environment(const struct run_context *r)
 	setenv_format("RINGFENCE_SEQUENCE", "%" PRIu64, (uint64_t)e->sequence);
 	setenv_format("RINGFENCE_TIMESTAMP", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
 	/*
-	 * Hooks receive different values in RINGFENCE_ROLE and RINGFENCE_TIMESTAMP. A script
-	 * that also runs as a hook can rely on the next two variables instead.
+	 * RINGFENCE_ROLE and RINGFENCE_TIMESTAMP have different values in a hook than under
+	 * `ringfence run`. A script that is used in both places should read RINGFENCE_LEADS and
+	 * RINGFENCE_UNIX_TIME instead.
 	 */
 	setenv_format("RINGFENCE_LEADS", "1");
 	setenv_format("RINGFENCE_UNIX_TIME", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
@@ -220,9 +221,9 @@ static void relay_to_supervisor(const struct run_context *r, int supervisor)
 }
 
 /*
- * Starts the supervisor process, waits for it and returns the exit code. This process keeps its
- * copy of the connection to the daemon, so that the daemon still waits for the command if the
- * supervisor is killed.
+ * Starts the supervisor process, waits for it and returns the exit code. This process also
+ * keeps the connection to the daemon open. If the supervisor were killed and the connection
+ * closed, the daemon would wrongly assume that the command had stopped.
  */
 static int run_supervisor(struct run_context *r, char **argv)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence state`, which reads and writes the data that a leader commits for later
- * leaders. `put` succeeds only when every later leader is certain to find the data. `get`
- * queries the daemon, which reads the quorum disks if it is not the leader. With --device,
- * `get` reads the disks directly.
+ * Implements `ringfence state`, which reads and writes the application data that a leader
+ * stores on the quorum disks for later leaders. `put` succeeds only when every later leader is
+ * certain to find the data. `get` queries the local daemon, which reads the quorum disks if
+ * this node is not the leader. With --device, `get` reads the disks without a daemon.
  */
 #include <errno.h>
 #include <fcntl.h>

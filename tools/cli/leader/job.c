@@ -27,8 +27,8 @@ static void exec_job_command(char **argv, void (*setup)(void *arg), void *arg)
 
 	setpgid(0, 0);
 	/*
-	 * The kernel kills the command if `ringfence run` and its supervisor are killed
-	 * together.
+	 * Have the kernel kill the command when its parent, the supervisor process, dies. This
+	 * covers the case that `ringfence run` is killed at the same time and cannot clean up.
 	 */
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	sigemptyset(&none);
@@ -81,8 +81,8 @@ void job_reap(struct job *j)
 		j->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 	}
 	/*
-	 * The cgroup is checked too, because it also lists processes that another parent has
-	 * adopted.
+	 * Also check the job's cgroup, because it lists the processes of the job that are no
+	 * longer descendants of this process.
 	 */
 	j->all_exited = pid < 0 && errno == ECHILD && rf_tree_is_empty(&j->tree);
 	if (j->all_exited)

@@ -44,9 +44,9 @@ void job_reap(struct job *j);
  */
 void job_signal(const struct job *j, int sig);
 /*
- * Kills the job that the dead child process `starter` had started, and waits until all
- * processes of the job have exited. job_become_subreaper() must have been called before that
- * child was started.
+ * Kills a job after the child process `starter`, which started the job, has died. Waits until
+ * all processes of the job have exited. job_become_subreaper() must have been called before
+ * `starter` was created.
  */
 void job_kill_orphans(pid_t starter);
 int job_exit_code(const struct job *j);

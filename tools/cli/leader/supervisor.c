@@ -32,15 +32,18 @@ struct supervisor {
 	struct ringfence *lease;
 	struct job job;
 	uint64_t kill_after_ns;
-	/* Holds the boot time at which SIGKILL is due, or NEVER until SIGTERM has been sent. */
+	/*
+	 * Holds the CLOCK_BOOTTIME time at which the command gets SIGKILL. The value is NEVER
+	 * until SIGTERM has been sent.
+	 */
 	uint64_t kill_ns;
 	/* Holds the socket to the parent process, or -1 after the parent has exited. */
 	int parent;
 	int children; /* Holds the signalfd for SIGCHLD. */
 	int timer;
 	/*
-	 * This pipe signals a lost lease. The command receives the read end as
-	 * RINGFENCE_LEASE_FD.
+	 * This pipe notifies the command that the lease is lost. The command receives the read
+	 * end as RINGFENCE_LEASE_FD.
 	 */
 	int lost_pipe[2];
 	bool is_lost, is_killed;
@@ -129,8 +132,9 @@ static void check_command_lease(struct supervisor *s)
 }
 
 /*
- * Sends SIGKILL to the job if the kill is due, and returns the boot time for the next call.
- * SIGKILL is repeated, because a process may fork while the process tree is being searched.
+ * Sends SIGKILL to all processes of the command once their time to stop has run out. Returns
+ * the CLOCK_BOOTTIME time at which to call this function again. SIGKILL is sent repeatedly,
+ * because a process may fork while the process tree is being searched.
  */
 static uint64_t kill_if_due(struct supervisor *s)
 {
@@ -185,8 +189,9 @@ static void reap_children(struct supervisor *s)
 }
 
 /*
- * Waits for a child, the parent, the lease or the time `until_ns`. The file descriptor of a
- * lost lease is not polled, because it stays readable.
+ * Waits until a child process exits, the parent sends a message, the lease needs attention, or
+ * the time `until_ns` is reached. After the lease is lost, its file descriptor is no longer
+ * polled, because it stays readable.
  */
 static void wait_for_supervisor_event(const struct supervisor *s, uint64_t until_ns)
 {
