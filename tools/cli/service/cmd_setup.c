@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence setup service`. The command compares the installed files of a service
- * with the requested files, and writes or removes the files that differ. With --remove, no
- * files are requested. All checks run before the first change.
+ * Implements `ringfence setup service`. The command generates the files that the service needs,
+ * compares them with the installed files, and writes or removes the files that differ. With
+ * --remove, it removes the installed files. All checks run before the first change.
  */
 #include <errno.h>
 #include <string.h>
@@ -57,7 +57,10 @@ static struct service installed, wanted;
 static struct file_change {
 	const struct service_file *file;
 	enum file_action action;
-	/* Names a generated unit that must be stopped before the change, or is empty. */
+	/*
+	 * Names a generated systemd unit that must be stopped before the service's files can be
+	 * changed, or is empty.
+	 */
 	char unit_to_stop[UNIT_NAME_BYTES];
 } change[2 * SERVICE_FILES_MAX];
 static unsigned changes;
@@ -91,8 +94,9 @@ static bool is_generated_unit(const char *unit)
 }
 
 /*
- * Returns true for the device, volume group and cutoff units of a volume. Their files may
- * change while the units run, because their stop scripts use recorded state instead of
+ * Returns true for the systemd units that all services of a volume share: the device unit, the
+ * LVM volume group unit and the I/O cutoff unit. Their unit files may be replaced while they
+ * run, because their stop scripts use the state that was saved at the start instead of
  * command-line arguments.
  */
 static bool is_volume_unit(const char *unit, const char *volume)
@@ -185,9 +189,9 @@ static int check_file_changes(void)
 }
 
 /*
- * Stops units, removes files, saves the file list and then writes the new files. In this order,
- * the list always contains every existing file, so --remove can clean up after a failure.
- * Returns an exit code.
+ * Stops units, removes obsolete files, saves the list of the service's files and then writes
+ * the new files. Because of this order, the saved list always covers every file on disk, so
+ * --remove can clean up after a failure. Returns an exit code.
  */
 static int apply_file_changes(void)
 {

@@ -17,8 +17,8 @@
 #include "tools/common/tool.h"
 
 /*
- * This line ends every generated file. Its text must not change, because files that earlier
- * releases wrote would then count as edited.
+ * This checksum line is the last line of every generated file. Do not change its text.
+ * Otherwise `ringfence setup` would treat files from earlier versions as manually edited.
  */
 #define TRAILER "\n# By `ringfence setup`, which keeps a file that was edited. Checksum %08x\n"
 #define TRAILER_BYTES (sizeof(TRAILER) - sizeof("%08x") + 8)

@@ -18,8 +18,8 @@ struct report_list {
 	struct service_report *row;
 	unsigned count;
 	/*
-	 * Is set after the first systemctl timeout, so that the remaining services do not wait
-	 * again.
+	 * Is true after systemctl has timed out once. The remaining services are then not
+	 * queried, so that each does not add another timeout.
 	 */
 	bool systemd_timed_out;
 };
@@ -50,14 +50,18 @@ static void derive_service_state(struct service_report *r, const struct unit_sta
 
 	for (size_t k = 0; k < sizeof(worst_first) / sizeof(*worst_first); k++)
 		for (unsigned n = 0; n < units; n++) {
-			unsigned i = k ? n : units - 1 - n; /* Units stop in reverse order. */
+			/*
+			 * systemd stops the units in the reverse of their start order, so
+			 * search backwards for the unit that is stopping.
+			 */
+			unsigned i = k ? n : units - 1 - n;
 
 			if (strcmp(unit[i].active, worst_first[k].active))
 				continue;
 			r->state = worst_first[k].state;
 			/*
-			 * If the first unit is stopped, this host is a standby and nothing is
-			 * blocked.
+			 * If even the first unit of the service is stopped, this host is a
+			 * standby. No unit is then reported as blocking the service.
 			 */
 			if (i || strcmp(r->state, "stopped"))
 				describe_blocking_unit(r, &unit[i]);

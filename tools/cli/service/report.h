@@ -8,9 +8,15 @@
 
 struct service_report {
 	char name[RF_NAME_BYTES], volume[RF_NAME_BYTES];
-	/* Is "running", "stopped", "starting", "stopping", "failed" or "unknown". */
+	/*
+	 * Holds the state of the service: "running", "stopped", "starting", "stopping",
+	 * "failed" or "unknown".
+	 */
 	const char *state;
-	char unit[UNIT_NAME_BYTES]; /* Names the unit that blocks the service, or is empty. */
+	/*
+	 * Names the systemd unit that keeps the service from starting or stopping, or is empty.
+	 */
+	char unit[UNIT_NAME_BYTES];
 	/* Describes what the blocking unit is doing, or why the state is unknown. */
 	char text[320];
 };

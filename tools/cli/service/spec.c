@@ -13,7 +13,10 @@
 
 #include "spec.h"
 
-#define LVM_NAME_PUNCTUATION "+_.-" /* See VALID NAMES in lvm(8). */
+/*
+ * LVM allows these characters in names, besides letters and digits. See VALID NAMES in lvm(8).
+ */
+#define LVM_NAME_PUNCTUATION "+_.-"
 #define LVM_NAME_MAX 127u
 
 static int check_name_syntax(const char *what, const char *keyword, const char *punctuation,
@@ -138,7 +141,7 @@ static int resolve_mount(struct service_spec *r, unsigned i)
 	while (n && path[n - 1] == '/')
 		n--;
 	/*
-	 * The allowed characters exclude wildcards of find(1) and characters that
+	 * A mount point must not contain characters that find(1) treats as wildcards or that
 	 * /proc/PID/mountinfo escapes.
 	 */
 	rc = check_name_syntax("--mount", path, "/._-+@,=", 255);
@@ -206,7 +209,8 @@ static int resolve_unit_name(struct service_spec *r, unsigned i)
 			    "--unit %s is a template unit. Specify an instance, such as "
 			    "NAME@INSTANCE.service.",
 			    argument);
-	return check_name_syntax("--unit", argument, ":_.-@\\", 240); /* See systemd.unit(5). */
+	/* systemd.unit(5) lists the characters that are valid in a unit name. */
+	return check_name_syntax("--unit", argument, ":_.-@\\", 240);
 }
 
 static int check_service_options(const struct service_spec *r)

@@ -10,7 +10,8 @@
 #include "files.h"
 #include "tools/common/tool.h"
 
-#define SPEC_ITEMS_MAX 16u /* This limit applies separately to mounts, addresses and units. */
+/* A service may have this many mounts, this many addresses and this many systemd units. */
+#define SPEC_ITEMS_MAX 16u
 
 struct service_spec {
 	/*

@@ -15,8 +15,8 @@ struct unit_state {
 	/* Is true if a start or stop job for the unit is running or queued. */
 	bool has_job;
 	/*
-	 * Hold the main PID and the time of the last state change on CLOCK_MONOTONIC. 0 means
-	 * none.
+	 * Hold the unit's main PID and the CLOCK_MONOTONIC time of its last state change. Each
+	 * field is 0 if systemd reports no value.
 	 */
 	uint64_t pid, changed_us;
 };

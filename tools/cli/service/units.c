@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Generates the systemd units of a service. The units form a chain of device, volume group,
- * mounts, address and the administrator's units. Each unit is bound to the preceding unit.
+ * Generates the systemd units of a service. The units start in this order, and each has
+ * BindsTo= on the preceding unit: device, volume group, mounts, IP address, and the
+ * administrator's units.
  *
- * The chain is not ordered against ringfence-leader@.target. The hook that stops that target
- * waits for every unit that is ordered against it, and the next leader waits for the hook. Only
- * the two units that cut off the device and remove the address have that ordering, so a service
- * that hangs while stopping does not delay the next leader.
+ * These units have no After= dependency on ringfence-leader@.target, for this reason:
+ * - When the leadership ends, a hook stops that target, and the next leader waits for the hook.
+ * - The hook waits for every unit that is ordered after the target.
+ * - A service that hangs while stopping would therefore delay the next leader.
+ *
+ * Only two additional units are ordered after the target. They fail all I/O on the device and
+ * remove the IP address.
  */
 #include <ctype.h>
 #include <stdlib.h>
@@ -36,7 +40,10 @@ EMBED(step_volume_group, "volume-group");
 struct unit_chain {
 	const struct service_spec *spec;
 	struct service *service;
-	/* Names the last generated unit, to which the next unit is bound. */
+	/*
+	 * Names the most recently generated unit. The next unit gets a BindsTo= dependency on
+	 * it.
+	 */
 	char last[UNIT_NAME_BYTES];
 };
 
@@ -59,8 +66,8 @@ static void write_quoted_argument(FILE *f, const char *text)
 }
 
 /*
- * Begins the file ringfence-OWNER-STEP.service and binds that unit to the last unit of the
- * chain, if there is one. Returns the stream for the rest of the file.
+ * Begins the unit file ringfence-OWNER-STEP.service, with a BindsTo= dependency on the
+ * previously generated unit if there is one. Returns the stream for the rest of the file.
  */
 static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char *step,
 			     const char *comment)
@@ -174,8 +181,9 @@ static void write_volume_group_unit(struct unit_chain *c)
 }
 
 /*
- * Finishes a generated unit file. `last` is true for the last unit of the chain, which stops
- * directly after the administrator's units and resets their failed state.
+ * Finishes a generated unit file. `last` is true for the generated unit that starts last. That
+ * unit stops directly after the administrator's own units, and runs `systemctl reset-failed` on
+ * them.
  */
 static void end_step_unit(const struct unit_chain *c, FILE *f, bool last)
 {
