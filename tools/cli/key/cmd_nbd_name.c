@@ -123,8 +123,8 @@ static const struct rf_ctl_volume *find_status_volume(const struct control_statu
 }
 
 /*
- * Selects the epoch for the export name and returns an exit code. Quorum and stat exports may
- * use epoch 0, because they cannot write volume data.
+ * Selects the epoch for the NBD export name and returns an exit code. The export types "quorum"
+ * and "stat" may use epoch 0, because they cannot write volume data.
  */
 static int select_connection_epoch(const struct rf_ctl_volume *v, const struct rf_ctl_area *a,
 				   struct rf_conn *conn)
@@ -171,10 +171,11 @@ static void on_device_fence_row(void *at, const union rf_ctl_packet *p)
 }
 
 /*
- * Refuses an export name whose writes would bypass the volume's fence, and returns an exit
- * code. Daemons of earlier releases do not support the query, so their volumes are not checked.
- * `fence = expiry` gets only a warning, because it enforces nothing and earlier releases
- * allowed this use.
+ * Fails if the volume does not use the NBD server as its fence, because writes to that server
+ * would bypass the configured fence. Returns an exit code. There are two exceptions:
+ * - The check is skipped if the daemon is too old to report the fence.
+ * - `fence = expiry` causes only a warning, because it blocks no writes anyway and earlier
+ *   versions allowed this combination.
  */
 static int check_target_fence(const char *volume)
 {

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence rotate-key` in three steps. All hosts accept the new key, then all
- * hosts use it, and finally the old keys are removed.
+ * Implements `ringfence rotate-key`, which replaces the cluster key in three steps:
+ * 1. All hosts accept the new key.
+ * 2. All hosts use the new key.
+ * 3. All hosts remove the old keys.
  *
  * If the command is interrupted at any point, every host accepts every key that is in use. The
- * local host is the first to receive a key and the last to remove one. It therefore has every
- * key of every other host and can restart the rotation.
+ * local host is the first to receive a key and the last to remove a key. It therefore has all
+ * keys that any other host has, and an interrupted rotation can be run again from it.
  */
 #include <errno.h>
 #include <sodium.h>
@@ -83,8 +85,9 @@ static bool host_has_node_id(const struct key_host *h, const char *area_uuid, co
 }
 
 /*
- * Returns true if a node in the status of host `by` is neither part of the rotation nor
- * excluded with --without. Stopped nodes count too, because they would rejoin with the old key.
+ * Returns true if `node`, which host `by` lists in its status, was neither given on the command
+ * line nor excluded with --without. This also applies to stopped nodes, because they would
+ * later start with the old key.
  */
 static bool is_node_unlisted(const struct key_host *by, struct json_object *node)
 {
@@ -102,9 +105,11 @@ static bool is_node_unlisted(const struct key_host *by, struct json_object *node
 }
 
 /*
- * Fails if a node of the cluster is missing from the command line. Host names from the slots
- * are used only for this check and never as destinations, because write access to the quorum
- * disks must not be enough to obtain the key. Returns an exit code.
+ * Fails if a node of the cluster is missing from the command line. Returns an exit code.
+ *
+ * The command never connects to the host names that are stored on the quorum disks. Otherwise
+ * an attacker who can write to those disks could store a host name there and receive the new
+ * key.
  */
 static int check_all_nodes_listed(void)
 {
