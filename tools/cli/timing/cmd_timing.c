@@ -33,7 +33,11 @@ static const struct opt opts[] = {
 struct timing_report {
 	struct rf_timing timing;
 	char cluster[RF_NAME_BYTES];
-	char source[320]; /* A description of where the timings were read. */
+	/*
+	 * Describes the source of the timings for the output, such as the superblock of a
+	 * device.
+	 */
+	char source[320];
 	/* A description of how the disk round-trip time was measured. */
 	char disk_rtt_source[160];
 	uint32_t r_us, rtt_us;

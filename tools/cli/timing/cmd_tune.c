@@ -86,8 +86,9 @@ static void add_sample_statistics(struct json_object *doc, const char *key, stru
 }
 
 /*
- * Adds the estimated number of false failovers for each profile. The JSON key "needless" is the
- * upper limit on the leader changes that the profile would have caused during the measurement.
+ * Adds to the JSON output how many failovers each timing profile would have caused during the
+ * measurement without a real fault. The JSON key "needless" holds an upper limit on that
+ * number.
  */
 static void add_profile_estimates(struct json_object *doc, const struct tuning *p,
 				  const struct measurement *m)
@@ -150,8 +151,8 @@ static long long get_nested_ms(struct json_object *doc, const char *part, const 
 }
 
 /*
- * Formats the first constraint that involves a timing value, or a note if the value has no
- * constraint.
+ * Formats the first timing constraint in which a given timing parameter appears. If the
+ * parameter appears in no constraint, formats an explanatory note instead.
  */
 static void describe_timing_constraint(char text[TIMING_TEXT_BYTES], enum rf_timing_value v,
 				       const struct tuning *p)
@@ -190,8 +191,9 @@ static const struct out_col profile_cols[] = {
 };
 
 /*
- * Prints the false failovers for each profile and the limits of the measurement, because
- * administrators make a long-term choice from a short sample.
+ * Prints how many failovers each timing profile would have caused without a real fault. Also
+ * prints which events the measurement did not cover, because a short measurement can miss rare
+ * delays.
  */
 static void print_profile_estimates(struct json_object *doc, const struct measurement *m)
 {
@@ -210,7 +212,7 @@ static void print_profile_estimates(struct json_object *doc, const struct measur
 		       "may see shorter delays.\n");
 	if (!m->stalls.has_peers)
 		printf("No peer heartbeats were received, so the network was not measured and "
-		       "flash is not proposed.\n");
+		       "the profile flash is not proposed.\n");
 	printf("The estimate covers only events during the measurement. To include bond or "
 	       "spanning tree\n"
 	       "reconvergence, path failover, VM migration or backups, measure on every host "

@@ -12,8 +12,8 @@
 #include "tools/common/tool.h"
 
 /*
- * The pause between reads limits the load on a shared device, and still samples more often than
- * the heartbeat.
+ * The pause between test reads limits the load on a shared device. It is still shorter than a
+ * heartbeat interval.
  */
 #define READ_INTERVAL_MS 5
 #define STATUS_INTERVAL_MS 100
@@ -115,7 +115,9 @@ static void add_metric_delta(struct measurement *m, const struct rf_ctl_metric *
 	else if (r->metric == RF_METRIC_DISK_OPERATION)
 		merge_histogram(&m->stalls.disk, &h, false);
 	else
-		/* Each bucket keeps the highest count of heartbeat gaps from any single peer.
+		/*
+		 * The daemon has one histogram of heartbeat gaps for each peer. For each
+		 * bucket, take the highest count of any peer instead of the sum.
 		 */
 		merge_histogram(&m->stalls.network, &h, true);
 	m->stalls.has_peers |= r->metric == RF_METRIC_PEER_GAP && !is_histogram_empty(&h);

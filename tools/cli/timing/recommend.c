@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Recommends timings and a profile from the measurements of `ringfence tune`.
- *
- * The heartbeat interval must cover four disk round trips and two network round trips. The
- * other timings are multiples of it, in the proportions of the profiles.
+ * Recommends timings and a profile from the measurements of `ringfence tune`. The heartbeat
+ * interval must cover four disk round trips and two network round trips. The other timings are
+ * multiples of the heartbeat interval, with the same ratios as in the predefined timing
+ * profiles.
  */
 #include <string.h>
 
@@ -11,7 +11,10 @@
 
 #define HEARTBEAT_MIN_MS 100u
 #define HEARTBEAT_STEP_MS 50u
-/* This limit keeps the lease, which lasts ten heartbeats, within its maximum of one hour. */
+/*
+ * Limits the proposed heartbeat interval. The lease lasts ten heartbeat intervals and must not
+ * exceed one hour.
+ */
 #define HEARTBEAT_MAX_MS 360000u
 
 uint32_t recommend_disk_rtt_us(uint32_t worst_us)

@@ -27,8 +27,9 @@ bool recommend_timing(struct rf_timing *proposed, const struct rf_timing *curren
 
 /*
  * A false failover is a change of leader without a real fault. The functions below estimate how
- * many each profile would have caused, from histograms of how long the host stalled, the disks
- * did not respond, and no heartbeat arrived from a peer.
+ * many false failovers each timing profile would have caused. They use histograms of three
+ * delays: scheduling delays on the host, disk response times, and gaps between a peer's
+ * heartbeats.
  */
 struct stall_histograms {
 	struct rf_histogram host, disk, network;
@@ -37,8 +38,9 @@ struct stall_histograms {
 };
 
 /*
- * Holds upper limits on the number of false failovers, by cause. One event can count in all
- * three fields, and each delay is rounded up to the limit of its histogram bucket.
+ * Holds upper limits on the number of failovers without a real fault, separately for host, disk
+ * and network delays. The numbers may be too high, because one event can count in all three
+ * fields and each delay is rounded up to the limit of its histogram bucket.
  */
 struct false_failovers {
 	uint64_t host, disk, network;
