@@ -21,7 +21,10 @@ void help_print_commands(void)
 	     "See ringfence-tutorial(7) to get started, and ringfence(8) for the exit codes.");
 }
 
-/* Prints text from the given column on, and indents continuation lines to the description. */
+/*
+ * Prints `text` with word wrapping, starting at `column`. Continuation lines are indented to
+ * the column of the option descriptions.
+ */
 static void print_wrapped(const char *text, int column)
 {
 	while (*text) {
@@ -42,7 +45,10 @@ void help_print_options(const char *heading, const struct opt *options)
 {
 	printf("\n%s:\n", heading);
 	for (const struct opt *o = options; o->name; o++) {
-		/* An alias directly follows the option that it duplicates. */
+		/*
+		 * In the option table, an alias comes directly after the option for which it is
+		 * another name.
+		 */
 		const struct opt *original = o->kind == OPT_ALIAS ? o - 1 : o;
 		char synopsis[64];
 		int column;

@@ -40,7 +40,10 @@ static int flush_results(int rc)
 
 int main(int argc, char **argv)
 {
-	/* `ringfence run` passes its control socket to the program in this variable. */
+	/*
+	 * `ringfence run` sets RINGFENCE_SOCKET for the program that it starts, so that
+	 * ringfence commands in that program use the same control socket.
+	 */
 	const char *socket = getenv("RINGFENCE_SOCKET");
 	const struct command *c;
 	int rc;

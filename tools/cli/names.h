@@ -23,7 +23,7 @@ const char *control_event_name(unsigned event);
 const char *watchdog_state_name(unsigned state);
 /*
  * These functions return the names of the set flags, separated by commas. If no flag is set,
- * they return "none" and "good" respectively.
+ * format_exclusion_methods() returns "none" and format_health_flags() returns "good".
  */
 const char *format_exclusion_methods(char buf[FLAG_NAMES_BYTES], uint32_t methods);
 const char *format_health_flags(char buf[FLAG_NAMES_BYTES], uint32_t health);
@@ -41,7 +41,10 @@ void out_failover_times(struct json_object *o, const struct rf_timing *t, uint32
  * it holds for a disk round trip of r_us.
  */
 void out_timing_rules(struct json_object *o, const struct rf_timing *t, uint32_t r_us);
-/* Adds an array with the numbers of the set bits. The lowest bit has the number `first`. */
+/*
+ * Adds an array to a JSON object that lists the positions of the set bits in a bitmap.
+ * Positions are counted from `first`.
+ */
 void out_bitmap(struct json_object *o, const char *key, const uint8_t *map, uint32_t bits,
 		uint32_t first);
 

@@ -11,7 +11,10 @@
 #include "tools/common/tool.h"
 
 #define OPTS_MAX 48
-/* The getopt value of the first table entry, which is above every character code. */
+/*
+ * getopt_long() returns this value for the first entry of an option table. The value is above
+ * 255, so that it cannot collide with a short option.
+ */
 #define OPT_FIRST 256
 
 static bool help_wanted, version_wanted;
