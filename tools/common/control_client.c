@@ -102,8 +102,9 @@ int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *ar
 }
 
 /*
- * Sends a quick query before a request that has its own timeout, so that a hung daemon is
- * detected without waiting for that timeout. Returns an exit code.
+ * Checks with a quick query that the daemon responds. Callers use this before a request that
+ * may take long, so that a hung daemon is detected without waiting for the timeout of that
+ * request. Returns an exit code.
  */
 static int check_daemon_responds(const struct rf_ctl_request *request)
 {
@@ -281,7 +282,10 @@ int control_volume_status(const char *name, struct control_status *s)
 	return rc;
 }
 
-/* Daemons of all releases mark a missing leader with this fixed prefix in the status row. */
+/*
+ * Every version of the daemon starts the fault text with this fixed prefix if the volume has no
+ * leader.
+ */
 bool control_volume_has_fault(const struct rf_ctl_volume *v)
 {
 	return v->trouble[0] && strncmp(v->trouble, "nobody leads", 12) != 0;

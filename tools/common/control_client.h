@@ -24,7 +24,8 @@ int control_connect(bool quiet);
 int control_fail_unreachable(int error);
 
 /*
- * Opens a connection for a WATCH or RUN request. Returns the file descriptor if the daemon
+ * Opens a long-lived connection to the daemon, either to receive events (WATCH request) or to
+ * run a program under a leadership (RUN request). Returns the file descriptor if the daemon
  * accepts the request, and a negated exit code otherwise.
  */
 int control_open(unsigned verb, const char *volume);
@@ -64,12 +65,25 @@ struct control_status {
 	struct rf_ctl_area *area;
 	struct rf_ctl_volume *volume;
 	struct rf_ctl_node *node;
-	/* Is empty if the daemon is too old to report corrupt records. */
+	/*
+	 * Lists the corrupt records on the quorum disks. The list is empty if the daemon is too
+	 * old to report them.
+	 */
 	struct rf_ctl_damage *damage;
-	struct rf_ctl_key *key; /* Is empty if the daemon is too old to report keys. */
-	/* Is filled by control_get_fences(). It stays empty with an older daemon. */
+	/*
+	 * Lists the daemon's information about cluster keys. The list is empty if the daemon is
+	 * too old to report it.
+	 */
+	struct rf_ctl_key *key;
+	/*
+	 * Lists the fence of each node for each volume. control_get_fences() fills the list,
+	 * unless the daemon is too old to report fences.
+	 */
 	struct rf_ctl_fence *fence;
-	/* Is empty if the daemon is too old to report named values. */
+	/*
+	 * Lists additional status values as pairs of name and value. The list is empty if the
+	 * daemon is too old to report them.
+	 */
 	struct rf_ctl_value *value;
 	/* The services come from service_collect_reports(), not from the daemon. */
 	unsigned services;
@@ -82,8 +96,8 @@ int control_get_status(struct control_status *s);
  */
 int control_volume_status(const char *name, struct control_status *s);
 /*
- * Returns true if the volume has a fault other than a missing leader. The field `waiting`
- * already reports a missing leader.
+ * Returns true if the volume has a fault other than having no leader. That case is excluded
+ * because the status field `waiting` already reports it.
  */
 bool control_volume_has_fault(const struct rf_ctl_volume *v);
 /*

@@ -9,7 +9,10 @@
 #include "prometheus.h"
 #include "tool.h"
 
-/* This limit exceeds the number of rows that all areas and volumes can produce. */
+/*
+ * Limits the number of metric rows that are accepted from the daemon. Even the maximum number
+ * of areas and volumes produces fewer rows.
+ */
 #define ROWS_MAX 262144u
 
 struct metric_family {

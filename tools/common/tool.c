@@ -17,7 +17,8 @@ struct tool tool = {.program = "ringfence", .socket = RF_CTL_PATH, .color = "aut
 static const char *find_errno_specifier(const char *fmt)
 {
 	while ((fmt = strchr(fmt, '%')) && fmt[1] != 'm')
-		fmt += 2; /* Skipping two characters also skips a literal "%%". */
+		fmt += 2; /* Skip the percent sign and the next character, so that "%%m" is not
+			     mistaken for "%m". */
 	return fmt;
 }
 
