@@ -13,7 +13,11 @@
 #include "client.h"
 #include "ringfence/error.h"
 
-#define ROWS_MAX 1000000u /* This limit exceeds the number of rows in any valid reply. */
+/*
+ * Limits the number of rows that are read for one reply of the daemon. No valid reply has this
+ * many rows.
+ */
+#define ROWS_MAX 1000000u
 #define STRINGIFY(number) STRINGIFY_LITERAL(number)
 #define STRINGIFY_LITERAL(text) #text
 

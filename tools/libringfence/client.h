@@ -11,7 +11,10 @@
 
 #include "ringfence/control.h"
 
-/* This timeout lets a command report a hung daemon within one second, even on a busy host. */
+/*
+ * Limits the wait for the daemon's reply. The value lets a command report a hung daemon within
+ * one second, even on a busy host.
+ */
 #define RF_CTL_REPLY_TIMEOUT_MS 800
 
 union rf_ctl_packet {

@@ -14,7 +14,8 @@ struct ringfence {
 	char path[sizeof(((struct sockaddr_un *)NULL)->sun_path)];
 	char volume[RF_NAME_BYTES];
 	/*
-	 * Holds the connection that receives the BEGIN and END events of a leadership, or -1.
+	 * Holds the socket on which the daemon reports that a leadership begins or ends, or -1
+	 * if not connected.
 	 */
 	int run_fd;
 	int timer, epoll;
@@ -24,12 +25,15 @@ struct ringfence {
 	 */
 	bool is_enforced;
 	/*
-	 * Is true if the fence also refuses stale writes when this same host leads the next
-	 * epoch.
+	 * Is true if the fence also rejects writes from an old epoch when the same host becomes
+	 * leader again in a new epoch.
 	 */
 	bool is_drained;
 	bool is_final; /* Is true if the lease deadline can no longer be extended. */
-	/* Holds the BEGIN event of the most recently acquired leadership. */
+	/*
+	 * Holds the event with which the daemon reported the start of the most recently
+	 * acquired leadership.
+	 */
 	struct rf_ctl_event begin_event;
 	uint64_t epoch, incarnation;
 	/*
@@ -39,7 +43,10 @@ struct ringfence {
 	uint64_t deadline_ns, grace_ns;
 	/* Holds the longest remaining lease time that the daemon has reported. */
 	uint64_t longest_lease_ns;
-	/* Holds the boot time at which the lease is queried again. */
+	/*
+	 * Holds the CLOCK_BOOTTIME time at which the library next asks the daemon for the lease
+	 * deadline.
+	 */
 	uint64_t next_query_ns;
 	/* Holds -errno of the last failed exchange with the daemon, or 0. */
 	int socket_error;
@@ -55,10 +62,7 @@ struct rfl_query {
 	 * request plus RF_CTL_REPLY_TIMEOUT_MS.
 	 */
 	bool no_timeout;
-	/*
-	 * Holds the boot time at which the query times out at the latest. 0 means no such
-	 * limit.
-	 */
+	/* Holds an absolute deadline for the query on CLOCK_BOOTTIME, or 0 if there is none. */
 	uint64_t until_ns;
 	rf_ctl_row row;
 	void *arg;

@@ -20,8 +20,9 @@
 #define MS_NS 1000000u
 #define QUERY_INTERVAL_MIN_NS (20 * MS_NS)
 /*
- * An application may use a quarter of the grace time to stop. The remaining time lets its
- * writes complete.
+ * After its lease expires, an application may use a quarter of the grace time to stop. The rest
+ * of the grace time is reserved for its in-flight writes to complete before the next leader
+ * starts.
  */
 #define STOP_SHARE 4u
 /*
@@ -146,7 +147,11 @@ static int mark_lease_lost(struct ringfence *r, const char *why)
 	if (!r->lost)
 		rfl_fail(r, 0, "%s: %s", r->volume, why);
 	r->lost = true;
-	arm_lease_timer(r, 1); /* The expired timer keeps ringfence_fd() readable. */
+	/*
+	 * Let the timerfd expire, so that ringfence_fd() stays readable and the application
+	 * notices the lost leadership.
+	 */
+	arm_lease_timer(r, 1);
 	return 0;
 }
 
@@ -157,10 +162,14 @@ static void copy_volume_row(void *row, const union rf_ctl_packet *p)
 }
 
 /*
- * Returns the boot time until which a lease query may wait for the daemon, or 0 for the normal
- * timeout. Without an enforcing fence, a hung daemon must not block the caller beyond the lease
- * deadline. A caller that queries late may wait for as long as it was late, because the lease
- * may have been renewed many times since the last query.
+ * Returns the CLOCK_BOOTTIME time until which a lease query may wait for the daemon, or 0 for
+ * the normal timeout.
+ * - If a fence rejects stale writes, the normal timeout applies.
+ * - Otherwise the wait ends at the lease deadline, so that the application can stop in time
+ *   even if the daemon hangs.
+ * - If the application calls later than scheduled, the stored deadline may be outdated, because
+ *   the daemon may have renewed the lease since. The query may then wait for as long as the
+ *   call was late.
  */
 static uint64_t get_reply_deadline_ns(const struct ringfence *r, uint64_t now)
 {
@@ -204,8 +213,8 @@ static int refresh_lease(struct ringfence *r)
 }
 
 /*
- * The library must poll the lease, because a hung daemon neither renews the lease nor sends an
- * END event.
+ * The library must poll the lease deadline, because a hung daemon stops renewing the lease
+ * without reporting that the leadership has ended.
  */
 int rfl_check_now(struct ringfence *r)
 {
@@ -248,11 +257,14 @@ int ringfence_check(struct ringfence *r)
 }
 
 /*
- * Updates the stop deadline after the leadership has ended. Without an enforcing fence, the
- * daemon keeps renewing the lease after a voluntary end until the application has stopped. A
- * reservation refuses the application's writes when another host leads, but not if this host
- * leads again. The daemon does not lead again while it waits for the application, and a new
- * incarnation waits for one lease time before it joins.
+ * Updates the time by which the application must stop after the leadership has ended. That time
+ * can move later in two cases:
+ * - No fence rejects stale writes, and the node gave up the leadership voluntarily. The daemon
+ *   then renews the lease until the application has stopped.
+ * - The fence is a persistent reservation. It rejects the application's writes if another host
+ *   leads, so the only risk is that this host becomes leader again. The running daemon does not
+ *   do so while it waits for the application, and a restarted daemon first waits for one lease
+ *   time.
  */
 static void follow_stopping_lease(struct ringfence *r)
 {
@@ -358,7 +370,11 @@ int ringfence_acquire(struct ringfence *r, int timeout_ms)
 			begin_leadership(r, &p.event);
 			return 0;
 		}
-		if (got < 0) { /* The next call connects to the daemon again. */
+		/*
+		 * After an error, close the socket so that the next ringfence_acquire()
+		 * reconnects.
+		 */
+		if (got < 0) {
 			rc = record_socket_error(r, got);
 			close_run_connection(r);
 		} else if (rf_ctl_now_ns() >= end) {
@@ -384,8 +400,7 @@ int ringfence_release(struct ringfence *r)
 	r->deadline_ns = 0;
 	arm_lease_timer(r, 0);
 	if (query_on_connection(r, r->run_fd, &q, &(struct rfl_query){0}))
-		close_run_connection(
-			r); /* Closing the connection also reports the release to the daemon. */
+		close_run_connection(r); /* Closing the socket also reports the release. */
 	return 0;
 }
 

@@ -16,7 +16,10 @@ _Static_assert(RINGFENCE_WORK_MAX == RF_WORK_MAX,
 struct state_reader {
 	uint8_t *bytes;
 	size_t capacity, length;
-	bool is_invalid; /* Is true if a chunk of the state was missing or malformed. */
+	/*
+	 * Is true if a part of the state data in the daemon's reply was missing or malformed.
+	 */
+	bool is_invalid;
 };
 
 static void on_state_chunk(void *arg, const union rf_ctl_packet *p)
@@ -35,8 +38,9 @@ static void on_state_chunk(void *arg, const union rf_ctl_packet *p)
 }
 
 /*
- * Returns the acquired epoch, or 0 if no leadership is acquired. With an epoch, the daemon
- * answers a read only while this host leads that epoch. With 0, any node answers from the
+ * Returns the epoch to put in a read request: the epoch of the acquired leadership, or 0 if
+ * none is acquired. The daemon answers a request with an epoch only while this host is the
+ * leader in that epoch. With epoch 0, the daemon also answers on a follower, by reading the
  * quorum disks.
  */
 static uint64_t get_held_epoch(const struct ringfence *r)
@@ -104,7 +108,10 @@ int ringfence_work_begin(struct ringfence *r, const char *id, const char *text, 
 
 	if (rc)
 		return rc;
-	/* These two reply texts are part of the control protocol. */
+	/*
+	 * The daemon's reply texts "repeated" and "begun before" are part of the control
+	 * protocol and must not change.
+	 */
 	rc = !strcmp(r->error, "repeated")       ? RINGFENCE_REPEATED
 	     : !strcmp(r->error, "begun before") ? RINGFENCE_BEGUN_BEFORE
 						 : RINGFENCE_BEGUN;
