@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# `make install` puts everything where it belongs, and nothing else; what is in
-# the tree to be installed is in its lists; the daemon finds its fencer there.
+# Checks that `make install` installs exactly the expected files, that no installable file in the
+# source tree is left out, and that the installed daemon finds its fencer.
 set -eu
 
 inst=$RF_BUILD/inst
@@ -10,7 +10,7 @@ rm -rf "$inst"
 plugins=/usr/lib/test-nbdkit
 version=$(sed -n 's/^VERSION := //p' Makefile)
 tools/packaging/set-version --check
-# A dry run runs no script: they would make the directory that RF_BUILD names.
+# `make -n` must not run any test script. A script that ran would create the directory RF_BUILD.
 "${MAKE:-make}" -n check-fast RF_BUILD="$inst" >/dev/null
 [ ! -e "$inst" ] || { echo "make -n has run something" && exit 1; }
 ! grep -r --include=Makefile --include='*.mk' '+@MAKE=' Makefile tests tools || { echo "use rf_with_make" && exit 1; }
@@ -71,8 +71,8 @@ rm -rf "$inst.bare"
 	grep 'manual pages are not installed'
 diff <(expected | grep -v usr/share/man/ | sort) <(cd "$inst.bare" && find . -type f -printf '%m %P\n' | sort)
 
-# Units as systemd reads them, with the programs where they are now; how much the
-# exporter may do.
+# Verify the installed units with systemd-analyze, using the paths of this test installation. Also
+# check how tightly the exporter's unit is sandboxed.
 if command -v systemd-analyze >/dev/null; then
 	units=$inst.units
 	rm -rf "$units" && mkdir "$units"
@@ -86,12 +86,12 @@ else
 	echo "units not verified: no systemd-analyze"
 fi
 
-# What is let through is the port of the product.
+# The installed firewall rules must allow the default port of ringfence.
 port=$(sed -n 's/^#define RF_WIRE_PORT_DEFAULT \([0-9]*\)u$/\1/p' include/ringfence/wire.h)
 grep -q "port=\"$port\"" "$inst/usr/lib/firewalld/services/ringfence.xml"
 grep -qx "ports=$port/udp" "$inst/etc/ufw/applications.d/ringfence"
 
-# The catalog as journalctl reads it: every id is in it.
+# journalctl must find every message ID in the installed catalog.
 if command -v journalctl >/dev/null; then
 	root=$inst.catalog
 	rm -rf "$root" && mkdir -p "$root/usr/lib/systemd" "$root/var/lib/systemd/catalog"
