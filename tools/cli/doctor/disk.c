@@ -437,9 +437,9 @@ static void check_additional_devices(const struct rf_config *c,
 				     const struct rf_config_volume *v)
 {
 	/*
-	 * The quorum area records the ID of only the first device of a volume, and
-	 * check_data_device() checks that ID. For the other devices, this empty volume
-	 * descriptor disables the ID comparison.
+	 * With this empty volume descriptor, rf_area_check_volume_devices() does not compare
+	 * the ID of the volume's first device, which check_data_device() already does. It still
+	 * detects a device that is listed twice.
 	 */
 	static const struct rf_volume_desc any;
 	struct disk disk;
