@@ -35,11 +35,11 @@ enum slot_write_result { SLOT_WRITTEN, SLOT_NOT_TRIED, SLOT_RESULT_UNKNOWN, SLOT
 
 /*
  * Writes this node's slot (heartbeat record) to one quorum disk, in a child process. The slot
- * is read first, and must still match `last_crash_ns`, which is the saved protocol state from
+ * is read first, and must still match `previous`, which is the saved protocol state from
  * before this update.
  */
 static enum slot_write_result write_slot_to_disk(const struct area_state *p, uint32_t disk,
-						 const struct rf_core_checkpoint *last_crash_ns,
+						 const struct rf_core_checkpoint *previous,
 						 const uint8_t *record)
 {
 	const struct rf_restart_disk *device = &p->daemon->restart->disk[p->index][disk];
@@ -53,7 +53,7 @@ static enum slot_write_result write_slot_to_disk(const struct area_state *p, uin
 		return SLOT_NOT_TRIED;
 	close_range(4, ~0u, 0);
 	if (preadv(3, &io, 1, at) != (ssize_t)io.iov_len ||
-	    !rf_checkpoint_can_write_slot(last_crash_ns, s, node, disk, io.iov_base))
+	    !rf_checkpoint_can_write_slot(previous, s, node, disk, io.iov_base))
 		return SLOT_NOT_TRIED;
 	memset(io.iov_base, 0, io.iov_len);
 	memcpy(io.iov_base, record, RF_RECORD_BYTES);
@@ -88,8 +88,7 @@ static enum slot_write_result wait_for_slot_writer(pid_t pid, uint64_t until_ns)
  * disks written, or -1 if a write hangs.
  */
 static int write_slot_to_all_disks(const struct area_state *p,
-				   const struct rf_core_checkpoint *last_crash_ns,
-				   uint64_t until_ns)
+				   const struct rf_core_checkpoint *previous, uint64_t until_ns)
 {
 	struct rf_core_checkpoint *core_checkpoint =
 		rf_checkpoint_current_core(p->daemon->restart->checkpoint, p->index);
@@ -102,9 +101,9 @@ static int write_slot_to_all_disks(const struct area_state *p,
 		if (pid[i])
 			continue;
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		_exit(getppid() == holder ? (int)write_slot_to_disk(p, i, last_crash_ns,
-								    core_checkpoint->slot)
-					  : SLOT_NOT_TRIED);
+		_exit(getppid() == holder
+			      ? (int)write_slot_to_disk(p, i, previous, core_checkpoint->slot)
+			      : SLOT_NOT_TRIED);
 	}
 	for (uint32_t i = 0; i < p->area.super.disk_count; i++) {
 		enum slot_write_result result = wait_for_slot_writer(pid[i], until_ns);
@@ -126,7 +125,7 @@ static bool rf_holder_mark_restarting(struct daemon *d, uint32_t areas, uint64_t
 	for (uint32_t a = 0; a < d->areas; a++) {
 		struct rf_core_checkpoint *core_checkpoint = rf_checkpoint_current_core(
 						  d->restart->checkpoint, a),
-					  last_crash_ns = *core_checkpoint;
+					  previous = *core_checkpoint;
 		uint64_t now = rf_boot_ns();
 
 		if (!(areas >> a & 1) || now >= until_ns)
@@ -134,7 +133,7 @@ static bool rf_holder_mark_restarting(struct daemon *d, uint32_t areas, uint64_t
 		rf_checkpoint_mark_restarting(
 			core_checkpoint, &d->area_state[a]->area.super, d->config.node,
 			(uint32_t)((until_ns - now) / RF_MS_NS), rf_unix_ns());
-		if (write_slot_to_all_disks(d->area_state[a], &last_crash_ns, until_ns) < 0)
+		if (write_slot_to_all_disks(d->area_state[a], &previous, until_ns) < 0)
 			return false;
 	}
 	return true;
@@ -145,14 +144,14 @@ static void rf_holder_mark_free(struct daemon *d, uint32_t areas, bool died, uin
 	for (uint32_t a = 0; a < d->areas; a++) {
 		struct rf_core_checkpoint *core_checkpoint = rf_checkpoint_current_core(
 						  d->restart->checkpoint, a),
-					  last_crash_ns = *core_checkpoint;
+					  previous = *core_checkpoint;
 		struct area_state *p = d->area_state[a];
 		const struct rf_super *s = &p->area.super;
 
 		if (!(areas >> a & 1) || !core_checkpoint->resumable ||
 		    !rf_checkpoint_release_slot(core_checkpoint, s, d->config.node, died,
 						rf_unix_ns()) ||
-		    write_slot_to_all_disks(p, &last_crash_ns, until_ns) != (int)s->disk_count)
+		    write_slot_to_all_disks(p, &previous, until_ns) != (int)s->disk_count)
 			continue;
 		if (rf_crash_marker_path(p->crash_marker, d->socket, rf_super_origin(s),
 					 d->config.node))
