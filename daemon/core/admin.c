@@ -80,9 +80,9 @@ void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m)
 }
 
 /*
- * Give up the leadership of all volumes after a shutdown or a stop request. When all writes
- * have drained, the node acknowledges the stop request in its slot on the quorum disks (rule
- * ORDER).
+ * Give up the leadership of all volumes when the daemon shuts down or `ringfence fence` has
+ * asked this node to stop. The node acknowledges such a stop request on the quorum disks after
+ * all its writes have drained (rule ORDER).
  */
 void rf_admin_advance(struct rf_core *c)
 {

@@ -13,8 +13,11 @@ struct volume;
 struct admin {
 	/* This daemon run (incarnation) has halted and ignores all further events. */
 	bool is_halted;
-	bool is_leaving;   /* A shutdown was requested. */
-	bool is_stopped;   /* The node has accepted a stop request (rule ORDER). */
+	bool is_leaving; /* A shutdown was requested. */
+	/*
+	 * The node has accepted a request from `ringfence fence` to stop leading (rule ORDER).
+	 */
+	bool is_stopped;
 	bool is_paused;    /* An administrator has paused campaigning. */
 	bool is_unhealthy; /* The node's health check is failing. */
 	uint32_t priority;
@@ -31,15 +34,15 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 void rf_admin_on_health(struct rf_core *c, bool is_healthy);
 void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m);
 /*
- * Restore the sequence number of the last completed stop request, which the previous daemon run
- * stored in this node's slot on the quorum disks.
+ * Restore the sequence number of the last `ringfence fence` request that this node completed.
+ * The previous daemon stored that number on the quorum disks.
  */
 void rf_admin_restore_stop_seq(struct rf_core *c, uint64_t seq);
 void rf_admin_advance(struct rf_core *c);
 void rf_halt(struct rf_core *c, uint32_t reason);
 /*
- * Log the decision `why` and halt. Call this when another process has taken over this node's
- * slot or reformatted the quorum area.
+ * Log the event `why` and halt this node. Call this when the quorum disks were reformatted, or
+ * when another daemon with the same node ID is writing to them.
  */
 void rf_halt_on_conflict(struct rf_core *c, enum rf_decision_code why, uint64_t a, uint64_t b);
 

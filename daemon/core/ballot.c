@@ -13,10 +13,11 @@
 #include "state.h"
 
 /*
- * A node's generation number increases each time the node joins, and each generation has its
- * own range of ballot sequence numbers. If the generation number on disk is unreadable, the
- * node uses the Unix time in seconds instead. That value stays below the limit of 2^32
- * generations until the year 2106.
+ * These constants divide the sequence numbers of Paxos ballot records into ranges, one for each
+ * generation. A node's generation number increases each time the node joins the cluster.
+ *
+ * If the stored generation number is unreadable, the node uses the Unix time in seconds
+ * instead. That value stays below the limit of 2^32 until the year 2106.
  */
 #define SEQUENCE_BASE (1ull << 60)
 #define SEQUENCE_SPAN (1ull << 28)
@@ -68,13 +69,12 @@ bool rf_ballot_recover(struct rf_core *c, struct volume *v, const uint8_t *recor
 }
 
 /*
- * Choose the first sequence number for the Paxos ballot records of a new daemon run.
+ * Choose the first sequence number for the Paxos ballot records of a newly started daemon.
  *
- * If the disks hold different copies of a ballot, the highest sequence number wins (rule
- * NEWEST). The new numbers must therefore also exceed old copies that this node could not read.
- * To ensure this, they are derived from the node's generation number, which is unique and is
- * durable on a majority of the disks before the node votes. SEQUENCE_BASE is above the numbers
- * that earlier software versions used.
+ * The number must exceed that of every old copy, even an unreadable one, because the copy with
+ * the highest number counts (rule NEWEST). It is therefore derived from the node's join counter
+ * (generation). That counter is unique, and is durable on a majority of the disks before the
+ * node votes. SEQUENCE_BASE is above the numbers that earlier software versions used.
  */
 void rf_ballot_begin_incarnation(struct rf_core *c, struct volume *v, bool is_lost)
 {
@@ -140,8 +140,8 @@ static void start_phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 		seen = v->ballot.record.mbal;
 	if (v->ballot.record.instance != epoch || !RF_RULE(KEEP_VALUE, true)) {
 		/*
-		 * Reset the Paxos ballot for a new epoch, because a proposed owner is valid for
-		 * only one epoch.
+		 * Start with an empty Paxos ballot record, because the owner that the old
+		 * record proposes applies only to the old epoch.
 		 */
 		rf_assert(v->ballot.record.instance <= epoch);
 		v->ballot.record =
@@ -150,8 +150,8 @@ static void start_phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 					   .opened_epoch = v->ballot.record.opened_epoch};
 	}
 	/*
-	 * Record this node's fence in its Paxos ballot, where the next leader reads it (rule
-	 * SAME_POINT).
+	 * Store the identity of this node's NBD server and data devices in its ballot record.
+	 * The next leader needs them to check that it can fence this node (rule SAME_POINT).
 	 */
 	v->ballot.record.fence = v->local.fence.id;
 	s->number = next_ballot_number(c, seen);
@@ -201,8 +201,9 @@ static void handle_epoch_decided(struct rf_core *c, struct volume *v)
 		return;
 	}
 	/*
-	 * Paxos chose another node as the owner of this epoch, although that node may have
-	 * failed. If the owner sends no heartbeats, this node will campaign for the next epoch.
+	 * Another node has won this epoch, because Paxos required this node to adopt an earlier
+	 * proposal. The winner may be dead. If it sends no heartbeats, this node will campaign
+	 * for the next epoch.
 	 */
 	rf_detector_on_adopted_owner(c, v);
 	rf_campaign_abandon(c, v, 0);
@@ -211,9 +212,10 @@ static void handle_epoch_decided(struct rf_core *c, struct volume *v)
 enum ballot_result { BALLOT_ACCEPTED, BALLOT_OUTBID, BALLOT_REGION_UNREADABLE };
 
 /*
- * Check the claim region that was read in a ballot phase. Returns BALLOT_REGION_UNREADABLE if a
- * record is unreadable, and BALLOT_OUTBID if another node has a higher ballot number.
- * is_instance_decided() handles the case of a later epoch.
+ * Check the epoch record and all nodes' Paxos ballots, as read from one quorum disk. Returns
+ * BALLOT_REGION_UNREADABLE if a record is unreadable, BALLOT_OUTBID if another node has a
+ * higher ballot number, and otherwise BALLOT_ACCEPTED. Ballots for later epochs are handled by
+ * is_instance_decided().
  */
 static enum ballot_result examine_ballots(struct rf_core *c, struct volume *v,
 					  const uint8_t *region)
@@ -250,8 +252,9 @@ static void handle_phase_done(struct rf_core *c, struct volume *v)
 		handle_epoch_decided(c, v);
 	} else if (rf_campaign_is_early(c, v)) {
 		/*
-		 * Restart the campaign timers, so that they exclude the time spent waiting for
-		 * the previous leader to release its epoch.
+		 * This node is the target of a handover and must wait for the old leader to
+		 * stop. Restart the election timers, so that this wait does not count as
+		 * election time.
 		 */
 		v->ballot.step.began_ns = c->now;
 		rf_campaign_on_waiting(c, v);
@@ -292,8 +295,8 @@ void rf_ballot_on_written(struct rf_core *c, struct volume *v, const struct disk
 	enum ballot_result found;
 
 	/*
-	 * Remember the disks on which the ballot of Paxos phase 2 is durable. The new leader
-	 * later accepts reads only from these disks (rule PHASE2_DISKS).
+	 * Remember the disks that have stored this node's Paxos phase 2 write. If this node
+	 * wins, it checks the previous leaders using only these disks (rule PHASE2_DISKS).
 	 */
 	if (op->wrote && is_phase_two)
 		v->ballot.phase2_disks |= DISK_BIT(op->disk);
@@ -339,8 +342,8 @@ void rf_ballot_discard_disk(struct volume *v, uint32_t disk)
 }
 
 /*
- * Return true if any read has shown that the epoch of this node's ballot is already decided,
- * and this node does not own it.
+ * Return true if another node or daemon run already owns the epoch that this node is claiming,
+ * or a later epoch.
  */
 static bool is_instance_decided(const struct volume *v)
 {
@@ -370,8 +373,8 @@ void rf_ballot_advance(struct rf_core *c, struct volume *v)
 {
 	run_ballot(c, v);
 	/*
-	 * Write the ballot record only after the switch to the next Paxos phase, so that a disk
-	 * that was still busy with an earlier write receives the newest version.
+	 * Submit the ballot write last, because run_ballot() may have started the next Paxos
+	 * phase and changed the record. A slow disk then skips the outdated version.
 	 */
 	if (!RF_RULE(LATER_STOP, is_instance_decided(v)))
 		rf_push(c, v, OP_BALLOT);

@@ -19,8 +19,8 @@ struct ballot_step {
 	 */
 	uint8_t done, failed;
 	/*
-	 * Of the ballots read in Paxos phase 1, this one has the highest accepted ballot number
-	 * (`bal`). Phase 2 must propose the same owner.
+	 * The ballot with the most recent proposal (highest `bal`) that Paxos phase 1 has read.
+	 * Phase 2 must propose the same node as the owner of the epoch.
 	 */
 	struct rf_ballot best;
 	/* Highest ballot number that another node has started for this epoch. */
@@ -30,7 +30,10 @@ struct ballot_step {
 
 struct ballot {
 	struct rf_ballot record;
-	/* The ballot record is not readable on a majority of the disks (rule PROMISE_LOST). */
+	/*
+	 * This node's Paxos ballot record is lost, because fewer than a majority of the disks
+	 * have a readable copy (rule PROMISE_LOST).
+	 */
 	bool is_lost;
 	struct ballot_step step;
 	/* Bitmap of the quorum disks on which the ballot of Paxos phase 2 is durable. */
@@ -42,7 +45,10 @@ struct ballot {
  * it.
  */
 void rf_ballot_update(struct rf_core *c, struct volume *v);
-/* Note in the ballot record that this node has opened `fence` for its epoch. */
+/*
+ * Record in this node's Paxos ballot that `fence` has granted the node write access for its
+ * epoch.
+ */
 void rf_ballot_declare_open(struct volume *v, struct rf_fence_identity fence);
 /*
  * Restore this node's Paxos promises from an on-disk copy of its ballot. Returns false if the

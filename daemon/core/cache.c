@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Ensures that the host's cached pages of a volume do not outlive an epoch. The fencer flushes
- * the page cache once in each of three stages, and the leadership does not proceed until the
- * flush has completed:
+ * Flushes the host's page cache of a volume when the leadership changes, so that no cached page
+ * of one epoch is used in another. The fencer process flushes once in each of three stages, and
+ * the leadership waits for each flush:
  *
- *   EXCLUDING  before an eviction or a grant lets this host write (rule CACHE_EVICT)
- *   LOADING    after the first grant, when no older leader can write (rule CACHE_OPEN)
- *   CLOSING    after all work has stopped, before the slot is closed (rule CACHE_CLOSE)
+ * - EXCLUDING: before this host gets write access (rule CACHE_EVICT).
+ * - LOADING: after this host has write access and older leaders are fenced (rule CACHE_OPEN).
+ * - CLOSING: after all services have stopped, and before the node reports on the quorum disks
+ *   that it has stopped writing (rule CACHE_CLOSE).
  *
- * The first two flushes overlap with waits for the quorum disks.
+ * The first two flushes run while the node waits for the quorum disks anyway.
  */
 #include "state.h"
 
@@ -60,10 +61,14 @@ void rf_cache_advance(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Handle the result of a page cache flush. BUSY means that the flush is complete but a mounted
- * file system has its own cache. The daemon reports BUSY as a fault, and the node gives up the
- * leadership only in an area with RF_COMPAT_STRICT. A failed flush is retried, except in the
- * LOADING stage, where the node would keep renewing a lease that it cannot use.
+ * Handle the result of a page cache flush.
+ *
+ * BUSY means that the device was flushed, but a file system that is mounted on it still has
+ * cached data. The daemon reports this as a fault. The node also gives up the leadership if the
+ * quorum area has RF_COMPAT_STRICT.
+ *
+ * A failed flush is retried. The exception is a new leader in the LOADING stage, which gives up
+ * because it would keep renewing a lease that it cannot use.
  */
 void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 {
@@ -84,10 +89,10 @@ void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 }
 
 /*
- * Pass the lease deadline to the fencer, which writes the page cache back when the lease
- * expires, even if the daemon hangs (rule CACHE_DEADLINE). This is needed with fence = expiry,
- * because Linux cannot discard a dirty page of a block device and no fence would reject a later
- * writeback.
+ * Ask the fencer process to write back the page cache when the lease expires, even if the
+ * daemon hangs (rule CACHE_DEADLINE). With fence = expiry, nothing would stop a later writeback
+ * from overwriting the next leader's data. Linux cannot discard the dirty pages of a block
+ * device.
  */
 void rf_cache_set_deadline(struct rf_core *c, const struct volume *v)
 {
@@ -96,8 +101,8 @@ void rf_cache_set_deadline(struct rf_core *c, const struct volume *v)
 	if (!RF_RULE(CACHE_DEADLINE, v->local.has_cache && rf_lease_is_unenforced(v)))
 		return;
 	if (v->role == RF_ROLE_CLOSING && is_flush_current(v))
-		return; /* The last page cache flush of this leadership has already been
-			   requested, so no deadline is needed. */
+		return; /* No flush at lease expiry is needed, because the final page cache
+			   flush is already requested. */
 	e = rf_emit(c, RF_DO_FLUSH);
 	e->fence.volume = v->number;
 	e->fence.epoch = v->leadership.epoch;

@@ -10,9 +10,9 @@
 #include "state.h"
 
 /*
- * Return the epoch that this node should claim next (rule NEXT_EPOCH). No Paxos ballot on disk
- * can be for a later epoch, because a ballot for epoch N proves that epoch N - 1 already has an
- * owner.
+ * Return the epoch that this node should claim next, which is the highest decided epoch plus 1
+ * (rule NEXT_EPOCH). No node can be claiming a later epoch, because a node claims epoch N only
+ * after epoch N - 1 has an owner.
  */
 static uint64_t get_next_epoch(const struct volume *v)
 {
@@ -104,9 +104,10 @@ static bool must_refuse_prevote(const struct rf_core *c, const struct volume *v,
 	if (RF_RULE(ONE_VOTE, has_voted_for_other(c, v, r->candidate, r->epoch)))
 		return true;
 	/*
-	 * Refuse the vote if this node could lead and receives heartbeats from more nodes than
-	 * the candidate does. Compare the counts only after this node also suspects the leader.
-	 * Until then, this node's count includes the failed leader and is too high.
+	 * Refuse the vote if this node could lead and is in contact with more nodes than the
+	 * candidate. This test applies only if this node also considers the leader dead. Before
+	 * that, this node still counts the dead leader as a contact, so the comparison would be
+	 * unfair.
 	 */
 	return r->heard_nodes < count_heard_nodes(c) && may_campaign(c, v) &&
 	       rf_is_leaderless(c, v);
@@ -121,7 +122,10 @@ static void count_votes(const struct rf_core *c, const struct volume *v, uint32_
 	for (uint32_t j = 1; j <= c->nodes; j++) {
 		if (RF_RULE(QUORUM, !rf_bit_get(c->super.voters, j - 1)))
 			continue;
-		/* The quorum rule `survivors` counts only nodes with a disk heartbeat. */
+		/*
+		 * With the quorum rule `survivors`, a node counts as a voter only while it
+		 * writes heartbeats to the quorum disks.
+		 */
 		if (survivors && j != c->me && !rf_peer_may_be_alive(c, j))
 			continue;
 		(*n)++;
@@ -147,9 +151,9 @@ static bool is_better_candidate(const struct rf_core *c, const struct volume *v)
 }
 
 /*
- * Abandon this node's campaign in favour of a better candidate, unless this node already has a
- * majority (rule YIELD_VOTE). Otherwise two candidates that started at different times could
- * keep refusing each other, because each holds its own vote.
+ * Abandon this node's campaign if a higher-ranked candidate asks for its vote and this node has
+ * no majority yet (rule YIELD_VOTE). Each candidate votes for itself, so two candidates could
+ * otherwise block each other indefinitely.
  */
 static void yield_to_better_candidate(struct rf_core *c, struct volume *v)
 {
@@ -186,9 +190,9 @@ static void process_prevote(struct rf_core *c, struct volume *v)
 		return;
 	}
 	/*
-	 * Do not vote for a candidate while the current leader appears alive (rule STEADY).
-	 * Keep the candidate's request for one heartbeat interval, because this node may be
-	 * about to suspect the leader too.
+	 * Do not vote for a candidate while the current leader appears alive (rule STEADY). The
+	 * request stays pending for one heartbeat interval, because this node may detect the
+	 * leader's failure slightly later than the candidate did.
 	 */
 	if (RF_RULE(STEADY, !rf_is_leaderless(c, v))) {
 		if (c->now >= r->until_ns)
@@ -215,8 +219,8 @@ void rf_campaign_on_prevote(struct rf_core *c, struct volume *v, uint32_t from, 
 	struct prevote_request *r = &v->request;
 
 	/*
-	 * Answer a repeated request with the same vote, if that vote remains valid long enough
-	 * for a claim (rule PREVOTE_RETRY).
+	 * The candidate has repeated its request, so this node's vote may have been lost. Send
+	 * the vote again, unless it expires too soon to be useful (rule PREVOTE_RETRY).
 	 */
 	if (!by_slot && vote->candidate == from && vote->epoch == epoch &&
 	    vote->round == round) {
@@ -225,7 +229,8 @@ void rf_campaign_on_prevote(struct rf_core *c, struct volume *v, uint32_t from, 
 		return;
 	}
 	if (r->candidate && r->candidate != from && r->heard_nodes >= hears)
-		return; /* A request from an equal or better candidate is already pending. */
+		return; /* Keep the pending vote request, because its sender is in contact with
+			   at least as many nodes. */
 	*r = prevote;
 	process_prevote(c, v);
 }
@@ -253,8 +258,9 @@ void rf_campaign_on_released(struct rf_core *c, struct volume *v, uint32_t from,
 	if (epoch != v->claim.epoch || v->claim.owner != from)
 		return;
 	/*
-	 * Treat the leader's "epoch released" datagram only as a reason to campaign. The Paxos
-	 * ballot still checks the quorum disks.
+	 * The leader reports by datagram that it has given up the volume. Trusting the datagram
+	 * is safe, because it only starts an election, and the election checks the quorum
+	 * disks.
 	 */
 	rf_claim_on_released(v);
 	if (to == c->me)
@@ -276,8 +282,9 @@ void rf_campaign_check_handover(struct rf_core *c, struct volume *v)
 }
 
 /*
- * The leader nominates its handover target by sending a vote with round number 0. No election
- * uses that round number, so earlier software versions ignore the datagram.
+ * Notify the target of a handover that it may start claiming the next epoch. The notification
+ * is a vote with election round 0. No real election uses round 0, so earlier software versions
+ * ignore it.
  */
 void rf_campaign_nominate(struct rf_core *c, struct volume *v)
 {
@@ -290,9 +297,9 @@ void rf_campaign_nominate(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Start claiming the next epoch early, because the leader has nominated this node as its
- * handover target. If the leader needs more than one lease time to stop, this node abandons the
- * claim. It claims again when the leader reports that it has released its epoch.
+ * Start claiming the next epoch while the leader is still stopping, because the leader is
+ * handing the volume over to this node. If stopping takes longer than a lease time, this node
+ * abandons the claim and starts again when the leader has stopped.
  */
 static void handle_nomination(struct rf_core *c, struct volume *v, uint32_t from,
 			      uint64_t epoch)
@@ -421,9 +428,9 @@ static bool is_quorum_unreachable(const struct rf_core *c)
 }
 
 /*
- * Return true if too few voters are reachable and this node is already campaigning for another
- * volume. Hundreds of campaigns that cannot succeed would waste CPU time in a real-time
- * process.
+ * Return true if the election for this volume should be skipped because there is no quorum.
+ * Without a quorum, the node campaigns for only one volume at a time. Hundreds of hopeless
+ * campaigns would waste CPU time in a real-time process.
  */
 static bool is_other_volume_probing(const struct rf_core *c, const struct volume *v)
 {
@@ -439,8 +446,8 @@ static void start_campaign(struct rf_core *c, struct volume *v)
 	if (has_voted_for_other(c, v, c->me, get_next_epoch(v))) {
 		/*
 		 * This node has voted for another candidate, so it postpones its own campaign
-		 * until that vote expires. The delay for this node's rank is added so that the
-		 * voters do not all start at the same time.
+		 * until that vote expires. Each node adds a different delay, based on its rank,
+		 * so that the voters do not all start campaigning together.
 		 */
 		campaign->start_ns = v->vote.until_ns + get_rank_delay_ns(c, v);
 		return;
@@ -495,8 +502,8 @@ static void run_campaign(struct rf_core *c, struct volume *v)
 	count_votes(c, v, &n, &votes);
 	won = campaign->is_handover_target || votes >= rf_majority(n);
 	/*
-	 * With enough votes, allow extra time for a slow disk read, because a new prevote round
-	 * would not help.
+	 * If this node already has enough votes, it is only waiting for a quorum disk read.
+	 * Extend the timeout in that case, because asking for votes again would not help.
 	 */
 	limit = campaign->until_ns + (won ? c->suspect_ns : 0);
 	if (!is_campaign_justified(c, v) || c->now >= limit) {

@@ -20,9 +20,9 @@ struct campaign {
 	/* The leader has handed the volume to this node, which therefore needs no prevotes. */
 	bool is_handover_target;
 	/*
-	 * During a handover, this node pauses its claim for early_epoch between Paxos phases 1
-	 * and 2 until the previous leader has stopped. The pause ends at early_until_ns at the
-	 * latest.
+	 * The epoch that this node is claiming while the old leader is still stopping for a
+	 * handover, and the deadline of that claim. The claim waits after Paxos phase 1 until
+	 * the old leader has stopped.
 	 */
 	uint64_t early_epoch, early_until_ns;
 };
@@ -44,19 +44,21 @@ struct prevote_request {
 
 /* Tracks a handover of the volume to this node. */
 struct handover {
-	/* The last epoch whose owner handed the volume to this node; 0 = none. */
+	/* Epoch of the last leader that handed the volume over to this node; 0 = none. */
 	uint64_t epoch;
 	uint32_t from; /* ID of the node that handed the volume over; 0 = none. */
 	/*
-	 * An epoch that the leader has handed over to this node by datagram, but that this node
-	 * has not yet read from a quorum disk; 0 = none.
+	 * Epoch named in a handover datagram that arrived before this node had read that epoch
+	 * from the quorum disks; 0 = none.
 	 */
 	uint64_t early_epoch;
-	uint32_t early_from; /* ID of the leader that gave up early_epoch. */
+	/* ID of the leader that sent the handover datagram for `early_epoch`. */
+	uint32_t early_from;
 };
 
 /*
- * Identifies the one volume that may campaign while too few voters are reachable for a quorum.
+ * While there is no quorum, the node campaigns for only one volume at a time. This struct
+ * records which volume that is, and until when.
  */
 struct no_quorum {
 	uint64_t until_ns;
@@ -71,8 +73,8 @@ void rf_campaign_on_vote(struct rf_core *c, struct volume *v, uint32_t from, boo
 void rf_campaign_on_released(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch,
 			     uint32_t to);
 /*
- * Accept a pending handover once the quorum disks show the epoch that the handover datagram
- * named.
+ * Process a handover datagram that was postponed because its epoch was unknown, if the quorum
+ * disks have since confirmed that epoch.
  */
 void rf_campaign_check_handover(struct rf_core *c, struct volume *v);
 /*
@@ -86,8 +88,8 @@ void rf_campaign_nominate(struct rf_core *c, struct volume *v);
  */
 bool rf_campaign_is_early(const struct rf_core *c, const struct volume *v);
 /*
- * Restart the campaign's clock, so that its reported duration excludes the wait for the
- * previous leader.
+ * Reset the start time of the election, so that the reported election time excludes the wait
+ * for the old leader to stop.
  */
 void rf_campaign_on_waiting(const struct rf_core *c, struct volume *v);
 void rf_campaign_on_region_read(struct volume *v, uint32_t disk);

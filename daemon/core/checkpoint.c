@@ -9,8 +9,9 @@
 #include "state.h"
 
 /*
- * Return true if the current event has queued a hook for the volume. The daemon stores the
- * checkpoint before it starts queued hooks, so after a crash that hook may never have run.
+ * Return true if a hook for the volume is queued but not started yet. The daemon saves its
+ * state before it starts queued hooks, so a restarted daemon cannot assume that such a hook has
+ * run.
  */
 static bool is_hook_queued(const struct rf_core *c, const struct volume *v)
 {
@@ -53,9 +54,9 @@ bool rf_core_checkpoint(const struct rf_core *c, struct rf_core_checkpoint *chec
 	*checkpoint = (struct rf_core_checkpoint){
 		.incarnation = c->incarnation,
 		/*
-		 * A disk rollback, a failed drain or a stop request is cleared only when the
-		 * node joins again. The next daemon must therefore not resume from this
-		 * checkpoint.
+		 * The next daemon must join the cluster from scratch after a disk rollback, a
+		 * failed drain or `ringfence fence`, because only a new join clears these
+		 * conditions.
 		 */
 		.resumable = !c->admin.is_halted && !c->admin.is_leaving &&
 			     !c->admin.is_stopped && !c->rollback.disks &&
@@ -105,11 +106,11 @@ struct rf_slot rf_checkpoint_decode_slot(const struct rf_core_checkpoint *checkp
 }
 
 /*
- * This node's slot on a quorum disk must not be overwritten if another daemon run or another
- * quorum area wrote it, or if it proves that the disk was rolled back.
+ * Overwrite this node's slot record only if the disk holds a current copy from this daemon run.
+ * Any other content means a duplicate node, a reformat or a rollback of the disk.
  *
  * A slot write with an unknown result may still reach the disk later (rule FAILED_WRITE_BUSY).
- * Such a disk may be written only if it already contains the result of that write.
+ * In that case, the disk must already show that write.
  */
 bool rf_checkpoint_can_write_slot(const struct rf_core_checkpoint *checkpoint,
 				  const struct rf_super *super, uint32_t node, uint32_t disk,
@@ -166,8 +167,8 @@ bool rf_checkpoint_release_slot(struct rf_core_checkpoint *checkpoint,
 		if (RF_RULE(HOLDER_DRAINS, checkpoint->volume[v].open))
 			return false;
 	/*
-	 * After a daemon crash, the node's slot keeps the state "joined", so that the other
-	 * nodes report this node as missing.
+	 * After a daemon crash, keep the state "joined" in the node's on-disk record. The other
+	 * nodes then report this node as missing and not as cleanly stopped.
 	 */
 	s.state = died ? RF_SLOT_JOINED : RF_SLOT_FREE;
 	s.health = (s.health & ~RF_HEALTH_RESTARTING) | (died ? RF_HEALTH_DIED : 0);

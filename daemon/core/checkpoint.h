@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Defines the checkpoint, which lets a restarted daemon continue the same incarnation. The
- * daemon stores the checkpoint before it acts on a state change (rule CHECKPOINT_FIRST), and
- * resume.c restores it. A checkpoint does not survive a reboot. While no daemon runs, the state
- * holder process writes the node's slot with the functions in this header.
+ * Defines the checkpoint, a copy of the protocol state that lets a restarted daemon continue
+ * without rejoining the cluster. The daemon updates the checkpoint before it acts on a state
+ * change (rule CHECKPOINT_FIRST), and resume.c restores it. A checkpoint does not survive a
+ * reboot.
+ *
+ * While no daemon runs, a helper (the state holder process) keeps the checkpoint and uses these
+ * functions to update the node's slot on the quorum disks.
  *
  * A checkpoint can pass from one release to the next, so any change to these structs requires a
  * new RF_CHECKPOINT_VERSION.
@@ -14,8 +17,8 @@
 #include "daemon/lib/format/codec.h"
 
 /*
- * Holds the Paxos promises of this node's ballot. The ballot's fence declaration is not saved,
- * because the restarted daemon reads it from the quorum disks.
+ * Holds the Disk Paxos fields of this node's ballot record. The record also identifies the
+ * node's fence, but the restarted daemon reads that part from the quorum disks.
  */
 struct rf_checkpoint_ballot {
 	uint64_t seq, instance, mbal, bal, value_incarnation;
@@ -52,8 +55,8 @@ struct rf_core_checkpoint {
 	uint64_t incarnation;
 	bool resumable;
 	/*
-	 * Bitmaps of the disks on which a write of the slot, or of any other record, may still
-	 * complete.
+	 * Bitmaps of the quorum disks with a write that may still be in flight. The first is
+	 * for this node's slot record, and the second is for all other records.
 	 */
 	uint8_t slot_in_flight, other_in_flight;
 	/* Sequence number of the slot that is durable on each disk. */
@@ -90,20 +93,20 @@ uint64_t rf_checkpoint_deadline_ns(const struct rf_core_checkpoint *checkpoint,
 				   uint32_t volumes);
 
 /*
- * Return true if no disk write of the exited daemon can still be in flight, so that another
- * process may use the disks. `completed` means that the kernel has finished all I/O of the old
- * process.
+ * Return true if another process may use the quorum disks, because the exited daemon has no
+ * write in flight. Pass `completed` as true if the kernel has finished all I/O of that daemon.
  */
 bool rf_checkpoint_is_quiescent(const struct rf_core_checkpoint *checkpoint, bool completed);
 
 /*
- * The state holder process keeps the checkpoint while no daemon runs. It calls the following
- * functions after the old daemon's disk writes have completed.
+ * The following functions are for the helper that keeps the saved state while no daemon runs
+ * (the state holder process). Call them after the old daemon's disk writes have completed.
  */
 
 /*
- * Return true if the slot may be overwritten on a disk whose current copy is `record`. Call
- * this before rf_checkpoint_mark_restarting() or rf_checkpoint_release_slot().
+ * Return true if it is safe to overwrite this node's slot on `disk`. `record` is the slot as
+ * just read from that disk. Call this before rf_checkpoint_mark_restarting() or
+ * rf_checkpoint_release_slot().
  */
 bool rf_checkpoint_can_write_slot(const struct rf_core_checkpoint *checkpoint,
 				  const struct rf_super *super, uint32_t node, uint32_t disk,

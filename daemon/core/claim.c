@@ -9,8 +9,9 @@ void rf_claim_init(const struct rf_core *c, struct volume *v)
 {
 	v->claim.floor = c->cfg.seen_epochs[v->number];
 	/*
-	 * At startup, one read is enough to detect a rollback of the quorum disks, because no
-	 * read can predate the epoch that this host saw before it started.
+	 * A rollback of the quorum disks normally takes two reads to confirm, because the first
+	 * may race with the write of a new epoch. No such race exists at startup, so count one
+	 * read as already done.
 	 */
 	v->claim.stale_reads = 1;
 	v->claim.read_since_ns = c->now;
@@ -28,8 +29,9 @@ void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch,
 }
 
 /*
- * Skip an old quorum area that is frozen for a migration. An epoch learned here might never be
- * copied to the new area, which would then appear to be rolled back (rule FLOOR).
+ * Learn the highest decided epoch from this node's own Paxos ballot, except during a migration
+ * to a new quorum area. The migration might not copy that epoch, and the new area would then
+ * appear to be rolled back (rule FLOOR).
  */
 void rf_claim_learn_own_ballot(struct rf_core *c, struct volume *v)
 {
@@ -67,7 +69,10 @@ static void learn_epoch_sector(struct rf_core *c, struct volume *v,
 		v->claim.last_cause = RF_CAUSE_NONE;
 		rf_detector_on_epoch_sector(v);
 	}
-	/* Take the owner from the epoch sector only if the ballots have not identified it. */
+	/*
+	 * Use the owner named in the on-disk epoch record if the owner of the epoch is still
+	 * unknown.
+	 */
 	if (v->claim.owner == 0) {
 		v->claim.owner = f->sector_owner;
 		v->claim.owner_incarnation = f->sector_incarnation;
@@ -103,8 +108,8 @@ enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
 	rf_declarations_learn(c, v, region);
 	v->claim.instance = rf_max_u64(v->claim.instance, f.highest_instance);
 	/*
-	 * A ballot for a later epoch proves that the epoch before it was decided, but does not
-	 * identify the owner.
+	 * A Paxos ballot for epoch N proves that epoch N - 1 has an owner, but does not show
+	 * which node that is.
 	 */
 	if (f.highest_decided > v->claim.epoch)
 		rf_claim_learn_decided(c, v, f.highest_decided, 0, 0);
@@ -141,10 +146,12 @@ bool rf_claim_is_readable(const struct rf_core *c, const struct volume *v)
 }
 
 /*
- * Return true if the quorum disks prove that `epoch` was reached. If the owner of an epoch
- * never wrote the epoch sector, the proof is a Paxos ballot that proposes an owner. A ballot
- * without a proposal proves nothing, because it can also come from an old disk copy or from a
- * new attempt at that epoch.
+ * Return true if the quorum disks prove that the volume has reached `epoch`. The proof is
+ * either a decided epoch or a Paxos ballot that proposes an owner. The ballot is needed if the
+ * owner failed before it wrote the epoch sector.
+ *
+ * A ballot without a proposed owner is no proof. It could come from an old disk copy or from a
+ * new attempt to claim that epoch.
  */
 bool rf_claim_knows_epoch(const struct volume *v, uint64_t epoch)
 {
@@ -153,10 +160,10 @@ bool rf_claim_knows_epoch(const struct volume *v, uint64_t epoch)
 }
 
 /*
- * Check that a majority of the quorum disks shows at least the highest epoch that this host has
- * ever seen (rule FLOOR). Epochs never decrease, so disks with a lower epoch were rolled back
- * or contain another quorum area. An election on such disks could assign an epoch twice, or
- * consume epochs without ever producing a leader.
+ * Check that the quorum disks have not fallen behind the highest epoch that this host has seen
+ * (rule FLOOR). Epochs never decrease, so a lower epoch on a majority of the disks means that
+ * they were rolled back or replaced. An election on such disks could assign an epoch twice, or
+ * use up epochs without producing a leader.
  */
 static void check_epoch_floor(struct rf_core *c, struct volume *v)
 {
@@ -173,8 +180,8 @@ static void check_epoch_floor(struct rf_core *c, struct volume *v)
 		return;
 	}
 	/*
-	 * Report a rollback only on the second stale read, because the first may have started
-	 * before the epoch was written.
+	 * Report a rollback when two reads have shown an epoch that is too low. One read is not
+	 * enough, because it may have raced with the write of the newer epoch.
 	 */
 	if (v->claim.stale_reads == 1) {
 		rf_emit_decision(c, v, RF_DECISION_DISK_BEHIND, 0, v->claim.epoch,

@@ -19,13 +19,13 @@ struct claim {
 	uint32_t last_cause; /* Why the previous leadership ended (RF_CAUSE_*); 0 = unknown. */
 	uint64_t instance;   /* Highest Paxos instance (epoch) in any ballot. */
 	/*
-	 * Highest epoch that the fence or an earlier daemon run on this host has seen. A lower
-	 * epoch on the quorum disks indicates a rollback.
+	 * Highest epoch that this host has seen, either at the fence or in an earlier daemon
+	 * run. If the quorum disks show a lower epoch, they were rolled back.
 	 */
 	uint64_t floor;
 	/*
-	 * Number of disk reads that showed a lower epoch than this host has already seen
-	 * (`floor`). At 2, the disks count as rolled back.
+	 * Number of quorum disk reads that returned an epoch below `floor`, the highest epoch
+	 * that this host has seen. Two such reads confirm a rollback.
 	 */
 	uint8_t stale_reads;
 	/* Bitmap of the disks whose claim region has an unreadable record. */
@@ -39,8 +39,9 @@ struct claim {
 
 void rf_claim_init(const struct rf_core *c, struct volume *v);
 /*
- * Update the volume's state from one disk's copy of the claim region. Returns whether this node
- * still owns `epoch`, which is this node's epoch or 0. `region` is NULL if the read failed.
+ * Process the volume's epoch record and Paxos ballots (`region`) as read from one disk.
+ * `region` is NULL if the read failed. `epoch` is the epoch that this node holds, or 0. The
+ * result states whether this node still owns that epoch.
  */
 enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
 					const struct disk_op *op, const uint8_t *region,
@@ -48,20 +49,23 @@ enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
 void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t owner,
 			    uint64_t incarnation);
 /*
- * If this node's own ballot is for a later epoch than the disks show, treat the preceding epoch
- * as decided (rule BALLOT_BEYOND).
+ * Update the highest decided epoch from this node's own Paxos ballot. A ballot for epoch N
+ * implies that epoch N - 1 is decided (rule BALLOT_BEYOND).
  */
 void rf_claim_learn_own_ballot(struct rf_core *c, struct volume *v);
 void rf_claim_on_released(struct volume *v);
 /* Record that this node has finished giving up its leadership of the volume. */
 void rf_claim_on_closed(struct volume *v);
-/* Record that the fence has seen `epoch`, and check that the disks know it (rule FLOOR). */
+/*
+ * Record that the fence has seen `epoch`. The quorum disks count as rolled back if they show a
+ * lower epoch (rule FLOOR).
+ */
 void rf_claim_raise_floor(struct rf_core *c, struct volume *v, uint64_t epoch);
 
 void rf_claim_request_read(struct rf_core *c, struct volume *v);
 /*
- * Request a new read of the claim region, and ignore the reads that completed before the node
- * joined.
+ * Read the volume's epoch and ballots again after this node has joined the cluster, because the
+ * results of earlier reads may be outdated.
  */
 void rf_claim_on_joined(struct rf_core *c, struct volume *v);
 void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,

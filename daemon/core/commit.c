@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Loads and writes a volume's committed state, a small block of data that is replaced as a
- * whole and that every later leader reads.
+ * Loads and writes a volume's committed state. This is a small block of data that a leader
+ * stores on the quorum disks for all later leaders, and always replaces as a whole.
  *
- * To commit, the leader writes its state record and then reads the claim region on a majority
- * of the disks. The commit succeeds only if no disk shows the epoch as superseded. A later
- * leader reads all states after its ballot is durable, so either it sees this write or this
- * leader sees its ballot. A new leader rewrites the loaded state under its own epoch before
- * using it. An unacknowledged write of an older leader therefore cannot appear under a later
- * leader.
+ * To commit, the leader writes the state and then reads the other nodes' Paxos ballots, on a
+ * majority of the disks. The commit fails if a disk shows a newer epoch. A new leader does the
+ * reverse: it writes its ballot and then reads the states. At least one of the two therefore
+ * sees the other's write.
  *
- * Each node has two halves for its state. A write replaces one half while the other keeps the
- * last committed state, so a torn write cannot destroy acknowledged data. The disks can differ
- * in which half is newer, so the node reads both halves from a disk before it writes to that
- * disk.
+ * A new leader rewrites the loaded state under its own epoch before using it. This keeps an
+ * unacknowledged write of an older leader from appearing later.
+ *
+ * Each node has two on-disk buffers (halves) for the state. A write replaces the older half, so
+ * a torn write cannot destroy acknowledged data. The older half can differ between disks, so
+ * the node reads both halves before it first writes to a disk.
  */
 #include <string.h>
 
@@ -30,8 +30,8 @@ static bool is_newer_stamp(struct state_stamp a, struct state_stamp b)
 }
 
 /*
- * Return the index of the older state half on a disk, which can be overwritten without losing
- * the newest durable state.
+ * Return which of this node's two state buffers (halves) on `disk` is older, 0 or 1.
+ * Overwriting that buffer preserves the newest committed state.
  */
 static uint32_t choose_spare_half(const struct commit *commit, uint32_t disk)
 {
@@ -55,9 +55,10 @@ static void write_state_to_disk(struct rf_core *c, struct volume *v, uint32_t di
 	rf_assert(commit->writing && !(commit->submitted & DISK_BIT(disk)));
 	rf_assert(io.data_len <= rf_geo_half_bytes(&c->super));
 	/*
-	 * Count the state write as failed on this disk if an earlier write is still in flight
-	 * there. It also fails if the disk already contains a newer state from this node, which
-	 * means that the other disks were rolled back.
+	 * The commit fails on this disk in two cases:
+	 * - An earlier write is still in flight to the disk.
+	 * - The disk already has a newer state from this node, so the other disks were rolled
+	 *   back.
 	 */
 	if (!is_newer_stamp((struct state_stamp){v->leadership.epoch, commit->version},
 			    commit->own[disk][!half]) ||
@@ -137,8 +138,8 @@ void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uin
 	struct commit *commit = &v->commit;
 
 	/*
-	 * Commits are also allowed during the reconcile hook, which completes unfinished work
-	 * items.
+	 * A new leader may commit before it is fully active, because its reconcile hook must
+	 * record the unfinished work that it completes.
 	 */
 	if (v->role < RF_ROLE_RECONCILING || v->role > RF_ROLE_ACTIVE || commit->writing ||
 	    len > rf_geo_payload_bytes(&c->super) || (len && !data)) {
@@ -207,8 +208,8 @@ static void adopt_half_if_newer(struct rf_core *c, struct volume *v, uint32_t no
 }
 
 /*
- * Record which versions the two halves of this node's state record contain on one disk. The
- * first write to that disk needs them to overwrite the older half.
+ * Remember the versions in this node's two state buffers (halves) on one disk, so that the next
+ * commit overwrites the older buffer.
  */
 static void record_own_halves(struct rf_core *c, struct volume *v, uint32_t disk,
 			      const uint8_t *halves)
@@ -279,9 +280,9 @@ void rf_commit_on_read(struct rf_core *c, struct volume *v, const struct disk_op
 static void read_states(struct rf_core *c, struct volume *v)
 {
 	/*
-	 * Load the state only from disks on which this node's Paxos ballot is durable. If an
-	 * older leader commits to such a disk later, it reads that ballot and reports its
-	 * commit as failed.
+	 * Load the committed state only from disks that have stored this node's Paxos ballot.
+	 * On those disks, an old leader cannot commit after this read, because it would find
+	 * the ballot and fail.
 	 */
 	uint8_t skipped_disks =
 		RF_RULE(STATES_DISKS, true) ? (uint8_t)~v->ballot.phase2_disks : 0;
@@ -311,9 +312,9 @@ static void finish_loading(struct rf_core *c, struct volume *v)
 	}
 #endif
 	/*
-	 * Write the loaded state back under the new epoch, even if the state is empty.
-	 * Otherwise the next leader could load a delayed write of an older leader that this
-	 * leader never saw.
+	 * Write the loaded state back under the new epoch, even if it is empty. The new copy
+	 * outranks any delayed write of an older leader, which the next leader could otherwise
+	 * load.
 	 */
 	write_state(c, v);
 }

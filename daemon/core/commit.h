@@ -17,8 +17,8 @@ struct commit {
 	/* Bitmaps of the disks on which the current load or write has succeeded or failed. */
 	uint8_t done, failed;
 	/*
-	 * Bitmap of the disks from which both halves of this node's state record have been
-	 * read.
+	 * Bitmap of the disks for which this node knows the versions in its two state buffers
+	 * (halves).
 	 */
 	uint8_t known;
 	/* Bitmap of the disks to which the pending write was submitted. */
@@ -30,14 +30,17 @@ struct commit {
 	/* Epoch and version of the newest state found while loading. */
 	struct state_stamp best;
 	/*
-	 * For each disk, the epoch and version that are durable in each half of this node's
-	 * state record; 0 = none.
+	 * Epoch and version of the state in each of this node's two buffers (halves) on each
+	 * disk; 0 = none.
 	 */
 	struct state_stamp own[RF_DISKS_MAX][2];
 	uint32_t length; /* Number of valid bytes in `payload`. */
 	/* Buffer for the state's data, with a capacity of rf_geo_payload_bytes(). */
 	uint8_t *payload;
-	/* Buffer for the record and payload being written, encoded once for each half. */
+	/*
+	 * Write buffer for a commit. It holds two encoded copies of the state, one for each
+	 * on-disk location (half).
+	 */
 	uint8_t *halves;
 };
 

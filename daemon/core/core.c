@@ -17,8 +17,8 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 	rf_claim_raise_floor(c, v, e->fence.ruling_epoch);
 	switch (e->fence.verb) {
 	/*
-	 * The fencer reports that the gate has closed without a request from the daemon. The
-	 * result STALE means that a newer epoch exists.
+	 * The fencer process has cut off this node's write access without being asked to. If
+	 * the result is STALE, the reason is that a newer leader exists.
 	 */
 	case 0:
 		if (e->fence.epoch == v->leadership.epoch && rf_lease_is_active(v)) {
@@ -94,7 +94,7 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 	case RF_EV_CHANGE:
 		rf_migrate_on_event(c, e);
 		break;
-	default: /* Only RF_EV_CAPABILITIES remains. */
+	default: /* The only event kind left is RF_EV_CAPABILITIES. */
 		if (v)
 			rf_declaration_on_report(c, v, e);
 		break;
@@ -119,9 +119,10 @@ static void advance_volume(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Return true if the current event requires work on every volume, because a timer has expired
- * or a condition affects all volumes. Other events advance only their own volume. This keeps
- * the cost of a heartbeat from growing with the square of the number of volumes.
+ * Return true if all volumes must be processed after the current event, because a timer has
+ * expired or a node-wide condition applies. Otherwise only the event's own volume is processed.
+ * Each volume causes events at every heartbeat, so always processing all volumes would have
+ * quadratic cost.
  */
 static bool must_advance_all_volumes(const struct rf_core *c)
 {

@@ -43,9 +43,8 @@ struct rf_core_config {
 	uint64_t unix_ns;
 	uint64_t now_ns; /* Boot clock at startup. */
 	/*
-	 * A previous daemon on this host has exited uncleanly since the last boot. If it
-	 * crashed during its first write to the node's slot, the slot still appears free
-	 * although that write may be in flight.
+	 * A daemon on this host has crashed since the last boot. Its first write to the quorum
+	 * disks may still be in flight, even if the disks show this node ID as unused.
 	 */
 	bool crashed;
 	uint8_t boot_id[RF_UUID_BYTES];
@@ -62,8 +61,8 @@ struct rf_core_config {
 	 */
 	uint64_t seen_epochs[RF_VOLUMES_MAX];
 	/*
-	 * Maximum time for which the state holder process keeps the checkpoint while it waits
-	 * for the daemon to restart; 0 = that process is not running.
+	 * Longest time that a daemon restart may take before the saved state is discarded; 0 =
+	 * no helper process is running to keep that state.
 	 */
 	uint32_t restart_ms;
 	/*
@@ -71,7 +70,10 @@ struct rf_core_config {
 	 * the beginning. The memory must stay valid until the core has resumed.
 	 */
 	const struct rf_core_checkpoint *checkpoint;
-	/* Leases that may still be running in the old quorum area after a migration. */
+	/*
+	 * After a migration to a new quorum area, the leases from the old area that may not
+	 * have expired yet.
+	 */
 	struct rf_old_leases old_leases;
 };
 
@@ -128,8 +130,9 @@ struct rf_event {
 			/* ID of the disk operation, as the core passed it in RF_DO_IO. */
 			uint32_t op;
 			/*
-			 * 0, or the first negative errno of the write and read. -ETIME reports
-			 * a timeout, after which the record stays busy until RF_EV_IO_LATE.
+			 * Result of the I/O: 0, or the negative errno of the first failure.
+			 * After -ETIME (timeout), the core does not access the record on that
+			 * disk until RF_EV_IO_LATE reports the completion.
 			 */
 			int32_t status;
 			/* The operation's write is durable, even if its read failed. */
@@ -175,8 +178,8 @@ struct rf_event {
 			const uint8_t *data;
 			uint32_t len;
 			/*
-			 * RF_CAUSE_* of a handover that a failed health check triggered;
-			 * otherwise 0.
+			 * If a failed health check triggered this handover, the reason
+			 * (RF_CAUSE_*); otherwise 0.
 			 */
 			uint32_t cause;
 		} admin;
@@ -194,8 +197,8 @@ struct rf_event {
 			 */
 			uint8_t answer;
 			/*
-			 * The migration is final, so the node must block all further elections
-			 * and lease renewals in the old quorum area (freeze it).
+			 * The migration to the new quorum area is final. The node must block
+			 * all further elections and lease renewals in the old area.
 			 */
 			bool decided;
 		} change;
@@ -214,8 +217,9 @@ struct rf_event {
 			 */
 			struct rf_fence fence;
 			/*
-			 * Longest time for which this host's kernel may delay a write. The node
-			 * publishes it in its slot on the quorum disks (rule HELD).
+			 * Longest time in seconds for which this host's kernel may delay a data
+			 * write. The node publishes it so that the next leader waits long
+			 * enough (rule HELD).
 			 */
 			uint16_t held_s;
 			/* The volume's data can pass through this host's page cache. */
@@ -239,11 +243,11 @@ enum rf_effect_kind {
 	RF_DO_CANCEL,
 	RF_DO_HOOK, /* Run the hooks of one type. Report the result with RF_EV_HOOK. */
 	RF_DO_SEND, /* Send a datagram. */
-	/* Store a datagram that is sent to all nodes after this process has exited. */
+	/* Prepare the datagram that notifies the other nodes if this daemon exits. */
 	RF_DO_EXIT_MESSAGE,
 	/*
-	 * Flush the page cache. Report the result with RF_EV_FENCE unless the request has a
-	 * deadline.
+	 * Flush the page cache and report the result with RF_EV_FENCE. A request with a
+	 * deadline schedules the flush for that time and gets no reply.
 	 */
 	RF_DO_FLUSH,
 	RF_DO_DECISION, /* Report a decision to the log and to event subscribers. */
@@ -324,7 +328,8 @@ struct rf_effect {
 			uint32_t node;
 			uint64_t epoch;
 			/*
-			 * Values of the two log fields that decision.def names for this code.
+			 * Values of two additional log fields. decision.def defines their keys
+			 * for each type of log event.
 			 */
 			uint64_t a, b;
 		} decision;
@@ -346,8 +351,8 @@ struct rf_effects {
 	/* Array supplied by the caller, with rf_core_effects_max() elements. */
 	struct rf_effect *effect;
 	/*
-	 * The only volume that this call of rf_core_step() may have changed, or RF_NO_VOLUME if
-	 * it may have changed any volume.
+	 * Number of the volume that rf_core_step() has processed, or RF_NO_VOLUME if any volume
+	 * may have changed.
 	 */
 	uint32_t volume;
 };
@@ -402,8 +407,9 @@ struct rf_core_self {
 	bool frozen;
 	bool waits_for_old_area; /* Writes to the old area may still be in flight. */
 	/*
-	 * `seq` is the newest sequence number of this node's slot record. `durable` is the
-	 * newest number that has reached a majority of the quorum disks.
+	 * `incarnation` is the random ID of this daemon run, and `generation` counts the node's
+	 * joins. `seq` is the sequence number of the node's newest disk heartbeat. `durable` is
+	 * the newest such number that has reached a majority of the quorum disks.
 	 */
 	uint64_t incarnation, generation, seq, durable;
 	uint32_t health, disks, disks_good, write_us, read_us, worst_us;
@@ -434,16 +440,18 @@ struct rf_core_volume {
 	uint64_t silent_since_ns;
 	uint64_t since_unix_ns;
 	uint32_t cause, excluded_by, can;
-	/* The leader's fence if another node leads; otherwise all zero. */
+	/* The fence that the leader uses. All zero if this node leads or there is no leader. */
 	struct rf_fence leader_fence;
-	bool is_leader_open; /* The leader declares that its fence has opened for `epoch`. */
+	/* The leader has published that its fence grants it write access for `epoch`. */
+	bool is_leader_open;
 	/* While the leadership is ending, the ID of the handover target; 0 = none. */
 	uint32_t handed_to;
 	/* The node delays its next campaign because its fence or reconcile hook failed. */
 	bool backs_off;
 	/*
-	 * The leader's copy of the volume's state, valid from the reconcile hook on. It holds
-	 * the loaded state or the last write, even if that write was not committed.
+	 * Size and content of the application data that the leader stores on the quorum disks,
+	 * valid once the reconcile hook starts. After a failed commit, this is the data that
+	 * the leader tried to write.
 	 */
 	uint32_t state_bytes;
 	const uint8_t *state;
@@ -458,7 +466,10 @@ struct rf_core_peer {
 	uint64_t net_ns, disk_ns;
 	/* The node has stopped sending heartbeats without leaving cleanly. */
 	bool lost;
-	/* The bitmaps gate_open and hears point into the core's memory. */
+	/*
+	 * Bitmaps of the volumes that the node may write to, and of the nodes whose heartbeats
+	 * it receives. Both point into the core's memory.
+	 */
 	const uint8_t *gate_open;
 	const uint8_t *hears;
 	/* The kind of fence that the node declares for each volume. */
@@ -473,8 +484,8 @@ struct rf_core_peer {
 enum rf_wait_reason {
 	RF_WAIT_NOTHING = 0, /* The volume has a leader, or the reason is unknown. */
 	/*
-	 * This node has stopped leading because `node` sent it a stop request (0 = the
-	 * command-line tool).
+	 * This node was stopped by a request (`ringfence fence`). The field `node` is the ID of
+	 * the sender, or 0 for the command-line tool.
 	 */
 	RF_WAIT_STOPPED,
 	RF_WAIT_LEAVING,
@@ -493,8 +504,8 @@ enum rf_wait_reason {
 	RF_WAIT_HOOK_FAILS,
 	RF_WAIT_GATE_FAILS, /* The fence failed, and this node retries at `until_ns`. */
 	/*
-	 * Only `votes` of `needed` voters are reachable. `node` has been silent since
-	 * `since_ns`.
+	 * There is no quorum. `votes` voters are reachable, but `needed` are required. `node`
+	 * is a missing voter, last seen at `since_ns`.
 	 */
 	RF_WAIT_VOTES,
 	RF_WAIT_ELECTION, /* Enough voters are reachable, and an election is imminent. */
@@ -509,7 +520,10 @@ enum rf_wait_reason {
 	RF_WAIT_DRAIN,
 	/* The work of this node's previous leadership has not stopped yet. */
 	RF_WAIT_WORK_STOP,
-	/* `node` may still write, and this node's fence cannot stop it. */
+	/*
+	 * The previous leader (`node`) may still be writing, and this node is unable to fence
+	 * it.
+	 */
 	RF_WAIT_CANNOT_FENCE,
 	RF_WAIT_COUNT,
 };

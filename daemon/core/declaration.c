@@ -12,10 +12,9 @@
 #include "state.h"
 
 /*
- * A follower that does not yet know all details of the leader's fence rereads them from the
- * quorum disks at these intervals, in heartbeats. The longer interval applies if the leader
- * publishes no server or device identity, for example because it runs an earlier software
- * version.
+ * Intervals, in heartbeats, at which a follower rereads the leader's fence details from the
+ * quorum disks while they are incomplete. The longer interval applies if the leader publishes
+ * neither its NBD server nor its devices, as earlier software versions do.
  */
 #define RECHECK_BEATS 8u
 #define RECHECK_UNKNOWN_BEATS 64u
@@ -44,8 +43,8 @@ void rf_declaration_on_report(struct rf_core *c, struct volume *v, const struct 
 }
 
 /*
- * Give up the leadership if the NBD server has changed since the claim. Other nodes would
- * otherwise fence this node at a server that it does not write to.
+ * Give up the leadership if this node is connected to a different NBD server than when it was
+ * elected. The next leader would otherwise fence this node at the wrong server.
  */
 static void check_server_unchanged(struct rf_core *c, struct volume *v)
 {
@@ -58,9 +57,9 @@ static void check_server_unchanged(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Return true if this node must rewrite its Paxos ballot record now to publish that its fence
- * has opened. Otherwise the node publishes this with its next regular ballot write, which saves
- * one write during a handover.
+ * Return true if this node needs an extra disk write to publish at once that it has obtained
+ * write access. If false, the next regular write of its Paxos ballot carries that information,
+ * which saves one write during a handover.
  */
 static bool must_publish_opening(const struct volume *v)
 {

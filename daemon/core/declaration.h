@@ -10,8 +10,12 @@ struct volume;
 /* Describes this node's fence for a volume, as last reported by RF_EV_CAPABILITIES. */
 struct local_fence {
 	struct rf_fence fence;
-	uint32_t can;    /* Capabilities of the fence (RF_FENCE_CAN_*). */
-	uint16_t held_s; /* Maximum in-flight time of a write below the gate (rule HELD). */
+	uint32_t can; /* Capabilities of the fence (RF_FENCE_CAN_*). */
+	/*
+	 * Longest time in seconds for which the kernel may delay a write that the fence has
+	 * already admitted (rule HELD).
+	 */
+	uint16_t held_s;
 	bool abstains;   /* This node must not campaign for the volume at present. */
 	bool is_failing; /* The volume's fence or device is failing. */
 	bool has_cache;  /* The volume's data can pass through this host's page cache. */
@@ -25,14 +29,20 @@ struct declaration {
 
 struct declarations {
 	struct declaration *node; /* Array indexed by node ID. Index 0 is unused. */
-	/* Highest epoch for which another node declares that its fence has opened. */
+	/*
+	 * Highest epoch in which another node is known to have obtained write access to the
+	 * volume.
+	 */
 	uint64_t opened_epoch;
 };
 
 void rf_declaration_init(const struct rf_core *c, struct volume *v, struct declaration *nodes);
 void rf_declaration_on_report(struct rf_core *c, struct volume *v, const struct rf_event *e);
 void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *region);
-/* Discard the fence declarations read so far, because a new claim must read them again. */
+/*
+ * Forget which fences the other nodes use, so that a new election reads current values from the
+ * quorum disks.
+ */
 void rf_declarations_forget(const struct rf_core *c, struct volume *v);
 /*
  * Store the leader's fence in `fence`. Returns false unless another node owns the epoch and its

@@ -88,8 +88,8 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		break;
 	case OP_OWN_BALLOT:
 		/*
-		 * Also read the next record, to distinguish a failed disk (both records are
-		 * unreadable) from one bad sector.
+		 * Read the neighbouring record as well as this node's ballot. If only the
+		 * ballot is unreadable, the cause is a bad sector and not a failed disk.
 		 */
 		read = rf_geo_ballot(s, io->volume, c->me);
 		length = 2 * s->id.stride_bytes;
@@ -167,8 +167,8 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io
 		.read_len = e->io.read_len,
 		.push = io->push,
 		/*
-		 * The lease time starts before the renewal write is submitted, not when the
-		 * write completes (rule TIME_BEFORE).
+		 * A lease counts from the submission of the renewal write and not from its
+		 * completion (rule TIME_BEFORE).
 		 */
 		.submitted_ns = c->now,
 		.lease_start_ns = io->lease_start_ns ? io->lease_start_ns : c->now,
@@ -208,9 +208,9 @@ void rf_op_reset_read_backoff(struct volume *v)
 }
 
 /*
- * Return the pending disk operation with this ID, or NULL. The ID contains a reuse counter
- * (generation) of the pool entry, which detects a duplicate completion. The counter may wrap
- * around safely, because an entry is reused only after its final completion.
+ * Return the pending disk operation with this ID, or NULL. The ID consists of a pool index and
+ * a reuse counter, so a duplicate completion does not match a reused entry. The counter may
+ * safely wrap around, because an entry is reused only after its I/O has completed.
  */
 static struct disk_op *find_op(struct rf_core *c, uint32_t id)
 {
@@ -332,10 +332,13 @@ static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
 }
 
 /*
- * Return true if the error proves that a write never left the host. ENODEV is not such a proof,
- * because a SCSI command that was sent and requeued fails with it when its device is being
- * deleted (drivers/scsi/scsi_lib.c, scsi_queue_rq). ENXIO comes from io/disk.c for a disk that
- * is not open. The block layer has no status that maps to ENXIO (block/blk-core.c, blk_errors).
+ * Return true if the error proves that a write never left the host.
+ *
+ * ENXIO qualifies. io/disk.c returns it for a disk that is not open, and the block layer never
+ * does (block/blk-core.c, blk_errors).
+ *
+ * ENODEV does not qualify. A SCSI command that was already sent and then requeued fails with
+ * ENODEV while its device is being deleted (drivers/scsi/scsi_lib.c, scsi_queue_rq).
  */
 static bool was_never_submitted(int status)
 {
@@ -384,7 +387,7 @@ void rf_op_on_event(struct rf_core *c, const struct rf_event *e)
 	if (status == 0)
 		rf_detector_on_input(c);
 	completed = *op;
-	if (op->timed_out) { /* This is RF_EV_IO_LATE. The timeout has already been reported. */
+	if (op->timed_out) { /* Its timeout was already reported, so only free the operation. */
 		release_op(c, op, status);
 		return;
 	}
@@ -436,10 +439,9 @@ static void submit_push(struct rf_core *c, struct pushed_record *p)
 		.tag = p->version,
 		.push = p,
 		/*
-		 * The lease time starts when the renewal is first submitted to any disk, even
-		 * for a disk that receives the write later. This is necessary because another
-		 * node may start timing the lease as soon as one disk shows the record (rule
-		 * FIRST_SUBMIT).
+		 * Count the lease from the first submission of this renewal to any disk, even
+		 * if this disk gets the write later. Another node may start waiting for the
+		 * lease to expire as soon as one disk shows the renewal (rule FIRST_SUBMIT).
 		 */
 		.lease_start_ns = RF_RULE(FIRST_SUBMIT, p->since_ns) ? p->since_ns : 0,
 		.data = p->bytes,
@@ -558,9 +560,8 @@ void rf_push_retry(struct rf_core *c)
 	retry_failed_push(c, &c->io.slot);
 	rf_each_volume (c, v) {
 		/*
-		 * Only the owner of the epoch retries a failed write of its Paxos ballot. The
-		 * owner needs the ballot on each disk, because it ignores reads from disks
-		 * without it.
+		 * Retry a failed Paxos ballot write only if this node has won the epoch. A new
+		 * leader can use a disk only after that disk has stored its ballot.
 		 */
 		if (rf_owns_epoch(v))
 			retry_failed_push(c, &v->io.ballot);

@@ -2,10 +2,9 @@
 /*
  * Declares the core's read and write operations on the quorum disks.
  *
- * A record that must reach every disk is called a pushed record. Its content has a version, and
- * the core tracks the version last submitted to each disk. If a write of the record is in
- * flight on a disk, that disk receives the newest content after the write has completed (rule
- * BUSY).
+ * Writing a record to every disk is called pushing it. The core tracks which version of the
+ * record it has submitted to each disk. A disk has at most one write of a record in flight, and
+ * receives the newest version when that write completes (rule BUSY).
  */
 #ifndef RF_DAEMON_CORE_DISK_OPS_H
 #define RF_DAEMON_CORE_DISK_OPS_H
@@ -50,7 +49,10 @@ struct disk_op {
 	uint32_t volume, index;
 	/* Expected size of the read. A shorter read counts as a failure. */
 	uint32_t read_len;
-	/* The record that this operation is replicating to all quorum disks, or NULL. */
+	/*
+	 * If this write is one of the copies of a record that goes to all quorum disks, that
+	 * record; otherwise NULL.
+	 */
 	struct pushed_record *push;
 	uint64_t submitted_ns; /* Time taken just before the operation was submitted. */
 	/* For a lease renewal, the time from which the new lease counts. */
@@ -88,10 +90,14 @@ struct pushed_record {
 struct disk_request {
 	enum op_purpose purpose;
 	uint32_t volume; /* Volume number, or RF_NO_VOLUME. */
-	/* Node ID, half of a state record or history index, depending on the purpose. */
+	/*
+	 * Selects the record to access: a node ID for a slot, 0 or 1 for a state buffer, or a
+	 * position in the history ring.
+	 */
 	uint32_t index;
 	/*
-	 * Record version, epoch or commit ID, which the completion handler receives in op->tag.
+	 * Value that is passed unchanged to the completion handler in op->tag, such as a record
+	 * version, an epoch or a commit ID.
 	 */
 	uint64_t tag;
 	/* For a lease renewal, the submission time of the slot write; 0 = the current time. */
@@ -107,8 +113,8 @@ struct disk_io {
 	struct disk_op *op;
 	uint32_t op_count, next_op;
 	/*
-	 * For each purpose, a bitmap of the disks with a pending operation that belongs to no
-	 * volume.
+	 * Bitmaps of the disks with a pending node-wide operation, indexed by operation type
+	 * (enum op_purpose).
 	 */
 	uint8_t busy[OP_LAST + 1];
 	/* For each node ID, a bitmap of the disks with a pending read of that node's slot. */
@@ -149,8 +155,8 @@ void rf_op_on_event(struct rf_core *c, const struct rf_event *e);
 uint8_t rf_op_pending_writes(const struct volume *v);
 
 /*
- * The next four functions select a volume's record by `purpose`: OP_BALLOT, OP_EPOCH or
- * OP_HISTORY.
+ * In the next four functions, `purpose` selects the volume's Paxos ballot (OP_BALLOT), epoch
+ * sector (OP_EPOCH) or history entry (OP_HISTORY).
  */
 
 /*
@@ -168,8 +174,8 @@ void rf_push(struct rf_core *c, struct volume *v, enum op_purpose purpose);
 void rf_push_rewrite(struct rf_core *c, struct volume *v, enum op_purpose purpose,
 		     uint32_t disk);
 /*
- * Treat a record as durable on all quorum disks, because the daemon wrote it before its
- * restart.
+ * Mark a record as written to all quorum disks without writing it. Use this after a restart,
+ * for a record that the previous daemon has already written.
  */
 void rf_push_assume_durable(const struct rf_core *c, struct volume *v, enum op_purpose purpose);
 

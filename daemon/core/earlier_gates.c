@@ -61,9 +61,9 @@ bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due)
 }
 
 /*
- * Return true if the previous daemon run of this node may still have write access to the
- * volume. Its lease counts as expired, because the node waited longer than any lease when it
- * began to join.
+ * Return true if the previous daemon on this node may have left write access to the volume
+ * open. Its lease has certainly expired, because this node waited for longer than a lease while
+ * joining.
  */
 static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volume *v)
 {
@@ -77,9 +77,9 @@ static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volum
 	if (rf_fence_evaluate(&old, &evidence) != RF_EXCLUSION_UNENFORCED)
 		return false;
 	/*
-	 * The current configuration cannot reach the fence that the previous daemon run used,
-	 * so retrying the revoke request would not help. The node keeps reporting the old gate
-	 * as open only in a quorum area with RF_COMPAT_STRICT.
+	 * The previous daemon used a fence that the current configuration cannot reach, so
+	 * retrying the revocation would not help. With RF_COMPAT_STRICT, keep reporting that
+	 * writes are possible. Otherwise assume that they have stopped.
 	 */
 	if (v->earlier.is_revoked || !v->is_candidate)
 		return c->super.compat & RF_COMPAT_STRICT;
@@ -116,8 +116,8 @@ void rf_earlier_gate_advance(struct rf_core *c, struct volume *v)
 			return;
 		revoke_earlier_gate(c, v);
 		/*
-		 * Read the claim region to find out whether a later leader has already fenced
-		 * the previous daemon run of this node.
+		 * Reread the other nodes' Paxos ballots. They show whether a later leader has
+		 * already cut off the write access that this node's previous daemon left open.
 		 */
 		rf_claim_request_read(c, v);
 		return;

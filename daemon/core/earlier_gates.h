@@ -12,8 +12,8 @@ struct volume;
 
 struct earlier_gate {
 	/*
-	 * The fence that the previous daemon run used (RF_FENCED_*), or RF_FENCED_UNKNOWN if
-	 * its gate was closed.
+	 * Kind of fence (RF_FENCED_*) at which the previous daemon left write access open;
+	 * RF_FENCED_UNKNOWN if it left none open.
 	 */
 	uint32_t kind;
 	bool is_revoking, is_revoked;
@@ -24,13 +24,16 @@ struct earlier_gate {
 	bool is_open;
 };
 
-/* Note which gates are open in the newest record of this node's slot. */
+/*
+ * Determine from this node's on-disk slot record `s` for which volumes the previous daemon
+ * still had write access.
+ */
 void rf_earlier_gates_on_slot(struct rf_core *c, const struct rf_slot *s,
 			      const uint8_t *mailbox);
 void rf_earlier_gates_begin(struct rf_core *c);
 /*
- * If `is_due`, ask the fence to close each gate of the previous daemon run that is not yet
- * confirmed as closed. Returns true when all these requests have succeeded.
+ * Revoke the write access that the previous daemon left open. Requests are sent to the fences
+ * only if `is_due` is set. Returns true when all revocations have succeeded.
  */
 bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due);
 void rf_earlier_gate_on_revoked(struct volume *v, uint32_t result);

@@ -14,8 +14,8 @@ void rf_epoch_sector_update(struct rf_core *c, struct volume *v, uint32_t state)
 	_Alignas(8) uint8_t record[RF_RECORD_BYTES];
 
 	/*
-	 * This node may write CLAIMED to the epoch sector only while it owns the epoch, and
-	 * RELEASED only after it has marked its gate as closed.
+	 * Only the owner of an epoch may mark it as CLAIMED on disk. The owner may mark it as
+	 * RELEASED once it has stopped writing to the volume.
 	 */
 	rf_assert(v->leadership.epoch != 0);
 	rf_assert(state == RF_EPOCH_CLAIMED
@@ -75,10 +75,12 @@ void rf_exclusion_discard_disk(struct volume *v, uint32_t disk)
 }
 
 /*
- * Read the claim region and the slots of all nodes again after Paxos phase 2. Use only disks on
- * which this node's phase 2 ballot is durable (rule PHASE2_DISKS). The old leader's renewal,
- * this ballot and this read each use a majority of the disks, but three majorities need not
- * have a disk in common.
+ * After winning the election, read the epoch, the ballots and all nodes' slots again to find
+ * the nodes that may still write.
+ *
+ * Read only disks that have stored this node's Paxos phase 2 ballot (rule PHASE2_DISKS). The
+ * check needs one disk that has seen the old leader's renewal, this ballot and this read. Three
+ * arbitrary majorities of the disks might have no disk in common.
  */
 static void submit_fresh_reads(struct rf_core *c, struct volume *v)
 {
@@ -134,8 +136,9 @@ static void record_node_slot(struct rf_core *c, struct volume *v, uint32_t node,
 	x->has_switched = !(s->change & RF_CHANGE_COPIED);
 	x->fence_kind = rf_fence_kinds_get(&s->fenced, v->number);
 	/*
-	 * A node publishes one maximum in-flight time of writes for all its volumes. Ignore
-	 * that time for a volume whose storage rejects late writes.
+	 * Each node publishes how long its kernel may delay a write, as one value for all
+	 * volumes. That delay is irrelevant for this volume if its storage rejects a fenced
+	 * node's writes.
 	 */
 	x->held_s = rf_fence_has(x->fence_kind, RF_CAP_ABORTS) ? 0 : s->held_s;
 }
@@ -152,8 +155,8 @@ static void update_blocker(struct rf_core *c, struct volume *v, const uint8_t *s
 }
 
 /*
- * Merge one disk's copy of another node's slot into the exclusion state. The readable copy with
- * the highest sequence number is the one that counts.
+ * Process one disk's copy of another node's slot record, to find out whether that node must be
+ * fenced. If the disks differ, the readable copy with the highest sequence number is used.
  */
 static void merge_slot_copy(struct rf_core *c, struct volume *v, uint32_t node, uint32_t disk,
 			    const uint8_t *record)
@@ -208,8 +211,9 @@ static void mark_excluded(struct rf_core *c, struct volume *v, uint32_t node, ui
 
 #ifdef RF_MUTANT
 /*
- * Use the slot records that were read before the Paxos ballot instead of reading them again.
- * This is unsafe, and happens only in the test build that disables rule FRESH_READ.
+ * Deliberately use outdated copies of the other nodes' slot records, from before the election.
+ * This unsafe code exists only in test builds, to show that the tests detect a violation of
+ * rule FRESH_READ.
  */
 static void use_stale_slot_reads(struct rf_core *c, struct volume *v)
 {
@@ -225,7 +229,8 @@ static void use_stale_slot_reads(struct rf_core *c, struct volume *v)
 #endif
 
 /*
- * Return by how much a host's maximum in-flight time `held_s` exceeds the grace period, or 0.
+ * Return the extra time to wait for a host whose kernel may delay a write for `held_s` seconds.
+ * The result is 0 if the regular grace period after a lease already covers that delay.
  */
 uint64_t rf_extra_inflight_ns(const struct rf_core *c, uint16_t held_s)
 {
@@ -244,9 +249,9 @@ static uint64_t get_lease_expiry_ns(struct rf_core *c, struct volume *v, uint32_
 	const struct peer *p = &c->peer[node];
 	bool readable = rf_is_majority(c, x->readable);
 	/*
-	 * By default, the wait for the old leader's lease starts when this node completed Paxos
-	 * phase 2. Any later renewal would have found this node's ballot and failed. This start
-	 * time is therefore safe even if the old leader's slot is unreadable.
+	 * By default, count the old leader's lease from the time at which this node won the
+	 * election (Paxos phase 2). The old leader cannot have renewed its lease after that.
+	 * This start time is safe even if the old leader's slot record is unreadable.
 	 */
 	uint64_t read_ns = v->exclusion.phase2_ns;
 	uint64_t wait =
@@ -268,8 +273,8 @@ static uint64_t get_lease_expiry_ns(struct rf_core *c, struct volume *v, uint32_
 		wait = c->lease_ns + c->grace_ns;
 #endif
 	/*
-	 * The wait for the old leader's lease starts at the latest when this node completes
-	 * Paxos phase 2.
+	 * The old leader cannot renew after this node has won the election, so the wait for its
+	 * lease never needs to start later than that.
 	 */
 	rf_assert(read_ns <= v->exclusion.phase2_ns || !RF_RULE(SEQUENCE_RESTART, true));
 	return rf_max_u64(read_ns + wait, rf_migrate_old_lease_end(c, node));
@@ -306,11 +311,12 @@ static void classify_nodes(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Treat `node` as fenced if a new record in its slot shows its gate as closed.
+ * Treat `node` as fenced if a new disk heartbeat (slot record) shows that it has stopped
+ * writing. The node cannot start again, because it would first read the disks and find this
+ * node's ballot.
  *
- * One disk is enough if its copy is newer than every copy read after Paxos phase 2. To open its
- * gate again, `node` would have to read the disks and would find this node's ballot. An older
- * copy proves nothing, because its disk may have missed a write.
+ * One disk is enough, but its record must be newer than all copies that this node read after
+ * winning the election. An older record may come from a disk that missed a write.
  */
 void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s)
 {
@@ -324,8 +330,9 @@ void rf_exclusion_on_peer_slot(struct rf_core *c, uint32_t node, const struct rf
 }
 
 /*
- * Treat `node` as fenced if its authenticated datagram confirms a closed gate and names this
- * node's epoch (rule ACKNOWLEDGED).
+ * Treat `node` as fenced if it confirms in an authenticated datagram that it has stopped
+ * writing. The datagram must name this node's epoch, which rules out a replay (rule
+ * ACKNOWLEDGED).
  */
 void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, uint64_t epoch)
 {
@@ -353,9 +360,9 @@ void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t resul
 	v->exclusion.evict_retry_ns = c->now + c->hb_ns;
 	rf_emit_own_decision(c, v, RF_DECISION_EVICT_FAILED, result, 0);
 	/*
-	 * The attempt to fence the old leader at the storage can fail for two reasons. A newer
-	 * epoch may exist, so read the claim region. A delayed write may have reverted the
-	 * epoch sector, so write that sector again.
+	 * The storage did not fence the old leader. Handle two possible causes:
+	 * - Another node has a newer epoch. Read the quorum disks to find out.
+	 * - A delayed write has overwritten this node's epoch sector. Write the sector again.
 	 */
 	rf_claim_request_read(c, v);
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
@@ -423,8 +430,9 @@ void rf_exclusion_check_blocker(struct rf_core *c, struct volume *v)
 		return;
 	rf_assert(!rf_owns_epoch(v));
 	/*
-	 * Allow campaigns again, because the node that could not be fenced seems to have
-	 * stopped writing. This is safe, because the next claim checks that node again.
+	 * This node stopped campaigning because it could not fence a previous leader. Resume if
+	 * that leader seems to have stopped writing. A wrong guess is safe, because the check
+	 * is repeated after the next election.
 	 */
 	if (!v->exclusion.node[v->exclusion.blocker].is_open ||
 	    evaluate_exclusion(c, v, v->exclusion.blocker, true) != RF_EXCLUSION_UNENFORCED) {

@@ -23,8 +23,8 @@ struct node_exclusion {
 	uint8_t readable;
 	bool is_open;
 	/*
-	 * The other node wrote this slot record itself. The record was not copied from the old
-	 * quorum area by a migration.
+	 * The other node has written to this quorum area itself. False if its slot record is
+	 * only a copy that a migration made from the old area.
 	 */
 	bool has_switched;
 	/*
@@ -32,7 +32,8 @@ struct node_exclusion {
 	 * confirm-fenced`).
 	 */
 	bool is_confirmed_off;
-	uint16_t held_s;     /* The node's maximum in-flight time (rule HELD). */
+	/* Longest time in seconds for which the node's kernel may delay a write (rule HELD). */
+	uint16_t held_s;
 	uint32_t fence_kind; /* The fence that the node declares (RF_FENCED_*). */
 	/* Method by which the node was fenced (RF_WAY_*); 0 = not fenced yet. */
 	uint32_t method;
@@ -71,7 +72,10 @@ void rf_exclusion_check_blocker(struct rf_core *c, struct volume *v);
 void rf_exclusion_advance(struct rf_core *c, struct volume *v);
 
 uint64_t rf_extra_inflight_ns(const struct rf_core *c, uint16_t held_s);
-/* Return true if `mailbox` confirms that this incarnation of `node` is powered off. */
+/*
+ * Return true if an administrator has confirmed that the host of `node` is powered off. The
+ * confirmation is in the on-disk record `mailbox`, and must name the daemon run `incarnation`.
+ */
 bool rf_is_confirmed_off(const struct rf_core *c, uint32_t node, const uint8_t *mailbox,
 			 uint64_t incarnation);
 /* Encode the epoch sector for this node's epoch. The next rf_push() writes it. */

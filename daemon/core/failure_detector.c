@@ -58,8 +58,9 @@ void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_
 	rf_assert(e->volume < c->volumes);
 	if (e->epoch > v->claim.epoch) {
 		/*
-		 * If a heartbeat announces an epoch that the quorum disks do not show, its
-		 * sender counts as a live leader for at most one suspect timeout.
+		 * The sender claims to lead in an epoch that this node has not read from the
+		 * quorum disks yet. Accept it as a live leader meanwhile, but for at most one
+		 * suspect timeout.
 		 */
 		if (d->hint_epoch != e->epoch) {
 			d->hint_epoch = e->epoch;
@@ -105,9 +106,9 @@ void rf_detector_check_stall(struct rf_core *c, uint64_t now)
 		return;
 	c->last_input.wakeup_ns = now;
 	/*
-	 * If this daemon was stalled for this long, another host may have joined with the same
-	 * node ID. The node must check its slot before it writes again (rule
-	 * VERIFY_AFTER_STALL).
+	 * The daemon was stalled for longer than the slot timeout, so another host may have
+	 * joined with the same node ID. Check the quorum disks for that before writing to them
+	 * again (rule VERIFY_AFTER_STALL).
 	 */
 	if (now - c->now >= c->super.timing.slot_timeout_ms * RF_MS_NS)
 		rf_slot_require_verification(c, now);
@@ -116,12 +117,12 @@ void rf_detector_check_stall(struct rf_core *c, uint64_t now)
 }
 
 /*
- * If neither a datagram nor a disk completion has arrived for a long time, this node was
- * disconnected and could not see the leader's heartbeats. It therefore restarts the leader's
- * suspect timeout (rule CUT_OFF).
+ * Record that a datagram has arrived or a disk operation has succeeded.
  *
- * It does so only once until the leader's next heartbeat. Otherwise a permanently slow disk
- * would keep this node from ever suspecting a dead leader.
+ * If this ends a long silence, this node was itself disconnected and may have missed the
+ * leader's heartbeats. The leader's failure timeout therefore restarts (rule CUT_OFF). It
+ * restarts at most once between two heartbeats of the leader, so that a slow disk cannot hide a
+ * dead leader indefinitely.
  */
 void rf_detector_on_input(struct rf_core *c)
 {
@@ -181,7 +182,10 @@ void rf_detector_report_leader(struct rf_core *c, struct volume *v)
 	} else if (leader) {
 		v->detector.is_suspected = false;
 	}
-	/* If a new epoch was announced, report its leader only when a disk confirms it. */
+	/*
+	 * A heartbeat has announced a new leader. Delay the log event until a quorum disk
+	 * confirms the new epoch, or until the suspect timeout has passed.
+	 */
 	if (v->detector.hint_epoch > v->claim.epoch &&
 	    c->now - v->detector.hint_ns < c->suspect_ns)
 		return;

@@ -45,18 +45,21 @@ void rf_detector_on_new_epoch(const struct rf_core *c, struct volume *v);
 /* Notify the failure detector that the epoch sector on disk shows a later epoch. */
 void rf_detector_on_epoch_sector(struct volume *v);
 /*
- * Notify the failure detector that this node's Paxos ballot has made another node the owner of
- * the epoch. That node may be dead.
+ * Notify the failure detector that this node has completed an election that another node began,
+ * so that node owns the epoch. The owner may be dead.
  */
 void rf_detector_on_adopted_owner(const struct rf_core *c, struct volume *v);
 /* Notify the failure detector that `node` has written its slot on the quorum disks again. */
 void rf_detector_on_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s);
 void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg_entry *e);
-/* Report that the daemon of `node` is restarting. A suspected leader stays suspected. */
+/*
+ * Notify the failure detector that the daemon of `node` is restarting. This has no effect if
+ * that node is already presumed to have failed.
+ */
 void rf_detector_on_peer_restarting(struct rf_core *c, uint32_t node);
 /*
- * Notify the failure detector that `node` may still be the leader but has not yet switched to
- * this new quorum area.
+ * Notify the failure detector that `node` is still migrating from the old quorum area. Its
+ * missing heartbeats in the new area do not mean that it has failed.
  */
 void rf_detector_on_peer_migrating(struct rf_core *c, uint32_t node);
 void rf_detector_on_joined(struct rf_core *c);

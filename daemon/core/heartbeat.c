@@ -61,15 +61,13 @@ static void fill_prevote(const struct rf_core *c, struct rf_slot *s)
 }
 
 /*
- * Fill in the bitmaps of open gates and led volumes in this node's slot record.
+ * Store in this node's slot record which volumes it leads and which it may write to.
  *
- * The first record of a daemon run marks every gate as possibly open, for two reasons (rule
- * FIRST_OPEN):
- *
- * - If this write is delayed, it can overwrite the record of a later daemon run that found the
- *   slot free. Gates marked as closed would then let other nodes take over too early.
- * - Another host with the same node ID may hold a lease until the join has been verified
- *   (join.c).
+ * The first record after the daemon starts marks all volumes as possibly written, for two
+ * reasons (rule FIRST_OPEN):
+ * - If this write is delayed, it can overwrite the record of a later daemon. It must not make
+ *   the other nodes conclude that the later daemon has stopped writing.
+ * - Another host with the same node ID may hold a lease, until join.c has ruled that out.
  */
 static void fill_gates(struct rf_core *c, struct rf_slot *s)
 {
@@ -95,8 +93,9 @@ static void fill_gates(struct rf_core *c, struct rf_slot *s)
 }
 
 /*
- * Declare each volume's fence in the slot. While a gate is open, declare the fence that it was
- * opened with, even if the configuration has changed (rules SAME_METHOD and HELD).
+ * Store the kind of each volume's fence in this node's slot record. If the configuration
+ * changes while the node has write access, keep publishing the old fence, because the writes
+ * still pass through it (rules SAME_METHOD and HELD).
  */
 static void fill_fences(const struct rf_core *c, struct rf_slot *s)
 {
@@ -125,9 +124,9 @@ static bool are_volumes_idle(const struct rf_core *c)
 }
 
 /*
- * Return true if this node must not mark its slot as free because the quorum disks were rolled
- * back (rule FREE_INTACT). Such disks may show a gate as closed that a failed host left open. A
- * slot that is not free makes the next daemon run wait until all leases have expired.
+ * Return true if the quorum disks were rolled back, so this node must not record a clean
+ * shutdown (rule FREE_INTACT). The disks may have lost the evidence that a failed host can
+ * still write. Without a clean shutdown, the next daemon waits until all leases have expired.
  */
 static bool is_rolled_back(const struct rf_core *c)
 {
@@ -190,8 +189,8 @@ void rf_slot_restore(struct rf_core *c, const struct rf_core_checkpoint *saved)
 {
 	c->slot.record = rf_checkpoint_decode_slot(saved, &c->super, c->me);
 	/*
-	 * Skip one slot sequence number, because the datagram that announced the exit of the
-	 * previous daemon has already used it.
+	 * Skip one heartbeat sequence number. The other nodes have already seen it in the
+	 * datagram that announced the exit of the previous daemon.
 	 */
 	rf_slot_continue_after(c, c->slot.record.seq + 1);
 	rf_push_slot_restore(c, saved->slot, saved->durable);
@@ -208,9 +207,9 @@ void rf_slot_mark_dirty(struct rf_core *c)
 }
 
 /*
- * Return the volume whose claim region is read in the same operation as the slot write, or
- * RF_NO_VOLUME. A volume that is waiting to open its gate has priority. The other volumes are
- * read after the write has completed.
+ * Return the volume whose lease renewal read is chained to the heartbeat write, or
+ * RF_NO_VOLUME. A volume that is waiting for its first lease has priority. The other volumes
+ * use separate reads after the write has completed.
  */
 static uint32_t choose_chained_volume(const struct rf_core *c)
 {
@@ -270,11 +269,11 @@ void rf_slot_require_verification(struct rf_core *c, uint64_t since_ns)
 }
 
 /*
- * Return true if another running daemon with the same node ID is writing this node's slot. Such
- * a daemon has a sequence number close to this node's. Two other cases are harmless:
- *
- * - An older generation means that the disk missed this node's join.
- * - A much lower sequence number is a delayed write of a daemon that crashed while joining.
+ * Return true if the slot record `s` was written by another running daemon with this node's ID.
+ * A record from another daemon is harmless in two cases:
+ * - Its join counter (generation) is lower, so the disk has merely missed this node's writes.
+ * - Its sequence number is much lower, so it is a delayed write of a daemon that crashed while
+ *   joining.
  */
 static bool is_slot_stolen(const struct rf_core *c, const struct rf_slot *s)
 {
@@ -283,10 +282,10 @@ static bool is_slot_stolen(const struct rf_core *c, const struct rf_slot *s)
 }
 
 /*
- * Return true if the quorum area was reformatted while this daemon was running (rule
- * FORMATTED). The proof is that this node's mailbox record belongs to another area on a
- * majority of the disks. The mailbox is used because heartbeats overwrite the slot but never
- * the mailbox.
+ * Return true if the quorum disks were reformatted while this daemon was running (rule
+ * FORMATTED). That is the case if a majority of the disks has a different area ID in this
+ * node's mailbox record. The check uses the mailbox because this node never overwrites that
+ * record.
  */
 static bool detect_reformat(struct rf_core *c, uint32_t disk, enum rf_record_verdict mailbox)
 {
@@ -323,9 +322,9 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *
 	}
 	rf_rollback_check_slot(c, op, read);
 	/*
-	 * After a migration, another quorum area may reuse this area's space on the disk. A
-	 * read then confirms that the slot is still this node's only if it returned a valid
-	 * record of this area.
+	 * Count this disk as proof that no other host has taken over this node ID. If the
+	 * quorum area has ever been migrated, the read must also have returned a valid record,
+	 * because a newer area may be using the same disk space.
 	 */
 	if (op->submitted_ns >= c->slot.verify_since_ns &&
 	    (!c->super.changes || readable || mailbox == RF_RECORD_OK))
@@ -337,12 +336,12 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *
 }
 
 /*
- * Return true if this heartbeat need not read the leader's slot from the quorum disks, because
- * a recent datagram has provided the same information. This keeps the cluster's reads from
- * growing with the square of the number of nodes.
+ * Return true if the leader's recent network heartbeat makes it unnecessary to read its disk
+ * heartbeat. Skipping the read keeps the disk load from growing with the square of the number
+ * of nodes.
  *
- * A node that cannot fence the leader at the storage always reads the slot. Such a node must
- * wait for the leader's lease to expire, and that wait starts at a slot read (exclusion.c).
+ * The read is never skipped if this node cannot fence the leader at the storage. A takeover
+ * must then wait for the lease to expire, and that wait counts from a disk read (exclusion.c).
  */
 static bool can_skip_leader_read(const struct rf_core *c, const struct volume *v)
 {
@@ -376,8 +375,8 @@ static void advance_shutdown(struct rf_core *c)
 		return;
 	}
 	/*
-	 * Request the write that frees the slot only once, so that a hung disk does not make
-	 * this node rewrite its slot continuously on the other disks.
+	 * Record the clean shutdown on the quorum disks only once. If the request were
+	 * repeated, one hung disk would cause continuous writes to the other disks.
 	 */
 	if (!freed && may_free_slot(c))
 		rf_slot_mark_dirty(c);

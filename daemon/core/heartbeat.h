@@ -11,8 +11,8 @@ struct volume;
 struct heartbeat {
 	uint64_t next_ns;
 	/*
-	 * Each heartbeat reads this node's slot and then writes it. The write waits for the
-	 * read until this time at most.
+	 * Time at which the heartbeat is written even if the preceding read of this node's slot
+	 * has not completed.
 	 */
 	uint64_t write_after_ns;
 	/* Number of heartbeats so far, used to select nodes and volumes round robin. */
@@ -24,7 +24,11 @@ struct own_slot {
 	/* Last sequence number used for the slot. The next record has seq + 1. */
 	uint64_t seq;
 	struct rf_slot record; /* The most recently encoded slot record. */
-	/* If nonzero, all writes wait for a slot read that starts at or after this time. */
+	/*
+	 * Time at which a check for a duplicate node ID was requested; 0 = none is pending.
+	 * Quorum disk writes are blocked until reads that started since then have passed the
+	 * check.
+	 */
 	uint64_t verify_since_ns;
 	/*
 	 * Bitmap of the disks that have confirmed, after a stall of this daemon, that the slot
@@ -41,7 +45,7 @@ void rf_heartbeat_advance(struct rf_core *c);
 /* Return the RF_HEALTH_* flags that this node publishes. */
 uint32_t rf_health_flags(const struct rf_core *c);
 
-/* Give the first slot record of this process the sequence number `seq` + 1. */
+/* Continue the sequence numbers of this node's disk heartbeats at `seq` + 1. */
 void rf_slot_continue_after(struct rf_core *c, uint64_t seq);
 void rf_slot_restore(struct rf_core *c, const struct rf_core_checkpoint *saved);
 /*

@@ -7,12 +7,11 @@
 #include "state.h"
 
 /*
- * A node that has lost the leadership stops naming itself as leader in its heartbeats, so that
- * it does not delay a failover.
+ * Return true if this node's heartbeats should name it as the leader of the volume.
  *
- * A node that gives up the leadership voluntarily keeps naming itself for one lease time, or
- * for as long as it renews the lease. If its writes have not drained by then, other nodes take
- * over.
+ * A node that has lost the leadership stops at once, so that it does not delay the failover. A
+ * node that resigns continues while it drains its writes, for one lease time or for as long as
+ * it renews the lease. After that, other nodes may take over.
  */
 bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v)
 {
@@ -23,10 +22,9 @@ bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v)
 }
 
 /*
- * Return the clock value that this node sends in heartbeats. Peers echo the value to prove that
- * their datagrams are recent. The boot clock restarts at each boot, so an offset that is unique
- * to this daemon run is added. An echo recorded during an earlier boot is then rejected (rule
- * INCARNATION_CLOCK).
+ * Return the timestamp for this node's heartbeats. Peers send it back to prove that their
+ * datagrams are not replays. The timestamp is the boot clock plus a random offset for each
+ * daemon run, so that a reply captured before a reboot is rejected (rule INCARNATION_CLOCK).
  */
 uint64_t rf_heartbeat_clock(const struct rf_core *c)
 {
@@ -126,8 +124,8 @@ static void set_send_deadline(struct rf_core *c, uint64_t at_ns)
 void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns)
 {
 	/*
-	 * If the previous slot write has taken longer than a heartbeat interval, send a
-	 * heartbeat with the old sequence number.
+	 * The previous heartbeat datagram is still waiting for its quorum disk write. Send it
+	 * without waiting any longer, so that a slow disk does not stop the network heartbeats.
 	 */
 	if (c->sender.is_pending)
 		emit_heartbeat(c);
@@ -153,12 +151,12 @@ void rf_heartbeat_send_advance(struct rf_core *c)
 }
 
 /*
- * Prepare the datagrams that the host sends to the peers after this daemon has exited (exit
- * messages).
+ * Prepare the datagrams that notify the peers when this daemon has exited. Call this for each
+ * disk heartbeat.
  *
- * They are rebuilt for each slot write. Their sequence number covers that write and the next
- * write by the state holder process, so peers do not mistake either write for a heartbeat of a
- * running daemon.
+ * The datagrams name the last sequence number that this node can write to disk, including one
+ * write by the state holder process after the exit. Peers then do not mistake those writes for
+ * heartbeats of a running daemon.
  */
 void rf_heartbeat_prepare_exit(struct rf_core *c)
 {

@@ -19,8 +19,8 @@ struct heartbeat_sender {
 	uint64_t sent_ns; /* Time at which the last heartbeat datagram was sent. */
 	uint64_t due_ns;  /* Deadline for the next heartbeat datagram; 0 = none. */
 	/*
-	 * An extra heartbeat is sent when the slot with this sequence number is durable; 0 =
-	 * none.
+	 * Sequence number of a disk heartbeat that reports a fault; 0 = none. An extra datagram
+	 * is sent as soon as that write is durable.
 	 */
 	uint64_t urgent_seq;
 };
@@ -29,10 +29,16 @@ struct heartbeat_sender {
 bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v);
 uint64_t rf_heartbeat_clock(const struct rf_core *c);
 void rf_heartbeat_send(struct rf_core *c);
-/* Schedule the datagram of the heartbeat that was due at `due_ns`. */
+/*
+ * Schedule the network heartbeat for the interval that began at `due_ns`. It is normally sent
+ * after the disk heartbeat is written.
+ */
 void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns);
 void rf_heartbeat_send_after_write(struct rf_core *c);
-/* Send a datagram as soon as the slot record `seq`, which reports a fault, is durable. */
+/*
+ * Announce a fault to the peers without delay. The datagram is sent as soon as the disk
+ * heartbeat with sequence number `seq` is durable.
+ */
 void rf_heartbeat_send_on_fault(struct rf_core *c, uint64_t seq);
 void rf_heartbeat_send_on_written(struct rf_core *c, uint64_t seq);
 void rf_heartbeat_send_on_prevote(struct rf_core *c, const struct volume *v);

@@ -6,9 +6,9 @@
 #include "state.h"
 
 /*
- * After each failed attempt to become leader, the node doubles its delay before the next
- * campaign (hold-off), at most this many times. The limit for fence failures is lower, so that
- * the node retries soon after the fence has recovered.
+ * Maximum number of times that the delay between failed attempts to become leader is doubled.
+ * The limit is lower for fence failures than for hook failures, so that the node retries soon
+ * after the fence has recovered.
  */
 #define GATE_DOUBLINGS 3u
 #define HOOK_DOUBLINGS 5u
@@ -57,9 +57,9 @@ void rf_holdoff_on_closing(struct rf_core *c, struct volume *v)
 }
 
 /*
- * After the leadership has ended, wait for at least half of the campaign delay (hold-off)
- * again. The original delay may have elapsed during the drain and the hooks, when no other node
- * could take over yet.
+ * This node has finished giving up the volume, so other nodes can take over from this point.
+ * Ensure that at least half of this node's campaign delay remains, because draining and hooks
+ * may have used it up.
  */
 void rf_holdoff_on_closed(const struct rf_core *c, struct volume *v)
 {
@@ -92,8 +92,8 @@ void rf_holdoff_on_handover(const struct rf_core *c, struct volume *v, uint32_t 
 }
 
 /*
- * Return true if this node resigned or handed the volume over, and the next leader has since
- * failed. This node may then campaign without waiting for its hold-off delay (rule RANK).
+ * Return true if this node gave up the volume voluntarily and the next leader has since failed.
+ * This node may then campaign at once, without first letting the other nodes try (rule RANK).
  */
 static bool has_next_leader_failed(const struct rf_core *c, const struct volume *v)
 {

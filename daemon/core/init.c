@@ -9,10 +9,12 @@ static uint32_t count_ops(const struct rf_core_config *cfg)
 	const struct rf_super *s = &cfg->super;
 
 	/*
-	 * Each disk needs three operations for this node (slot write, slot read, read of all
-	 * slots) and one slot read per peer. It needs ten per volume: region read, renewal,
-	 * fresh region read, fresh slot read, ballot write, ballot read, epoch sector, history,
-	 * state read and commit.
+	 * Reserve enough I/O operations for the worst case. Each quorum disk needs:
+	 * - 3 for this node: write its slot, read its slot, and read all slots.
+	 * - 1 per node, to read that node's slot.
+	 * - 10 per volume: three kinds of claim region read (ordinary, renewal, after an
+	 *   election), slot read after an election, ballot write, ballot read, epoch sector
+	 *   write, history write, state read and state write.
 	 */
 	return s->disk_count * (3 + s->id.nodes + 10 * s->volumes);
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Makes a leader resign if it is on the smaller side of a network partition (rule ISOLATION).
+ * The leader resigns if both conditions hold for the configured isolation time:
  *
- * A leader resigns after the isolation time if it receives datagrams from fewer than half of
- * the nodes that have a disk heartbeat. It does so only if an unreachable node is in contact
- * with more nodes. Without that condition, a total network failure would make every leader
- * resign in turn.
+ * - It receives datagrams from fewer than half of the nodes that write disk heartbeats.
+ * - One of the unreachable nodes is in contact with more nodes than the leader is.
+ *
+ * Without the second condition, a total network failure would make every leader resign in turn.
  */
 #include "state.h"
 
@@ -19,14 +20,17 @@ struct partition {
 	 * including this node.
 	 */
 	uint32_t alive, heard;
-	/* Time of the last slot update of an unreachable, better connected node; 0 = none. */
+	/*
+	 * Time of the last disk heartbeat from the larger side of a network partition; 0 =
+	 * there is no larger side.
+	 */
 	uint64_t larger_side_ns;
 };
 
 /*
- * Return true if this node has no carrier while the peer has one and could lead (rule CARRIER).
- * Clients cannot reach a node without a carrier, so the peer counts as the larger side even in
- * a two-node cluster.
+ * Return true if this node's network link is down, and the peer has a working link and could
+ * lead (rule CARRIER). The peer should then take over even in a two-node cluster, because
+ * clients cannot reach this node.
  */
 static bool has_better_link(const struct rf_core *c, const struct peer *p)
 {
@@ -59,10 +63,10 @@ static struct partition survey_partition(const struct rf_core *c)
 }
 
 /*
- * Return true if the slot records that show a larger network partition may have been written
- * before the network failed (rule PARTITION_ALIVE). If network and disks fail together, for
- * example behind one switch, those records are stale and no other node could take over. A
- * record that was written after the failure is read within two heartbeats.
+ * Return true if it is uncertain whether the nodes on the larger side of the network partition
+ * are still alive (rule PARTITION_ALIVE). They may have lost network and disks together, for
+ * example behind one switch, and could not take over. Only a disk heartbeat seen at least two
+ * intervals after the partition began proves that they are alive.
  */
 static bool is_survey_stale(const struct rf_core *c, const struct partition *s)
 {
@@ -79,8 +83,9 @@ void rf_isolation_tick(struct rf_core *c)
 	bool is_isolated =
 		(is_minority || has_no_carrier) && !RF_RULE(ISOLATION, !s.larger_side_ns);
 	/*
-	 * Use the scheduled time of this heartbeat, because a tiny delay would otherwise
-	 * postpone the resignation by a whole heartbeat.
+	 * Measure the duration of the network partition from the time at which this heartbeat
+	 * was due. With the actual time, slight timer jitter could delay the resignation by a
+	 * whole interval.
 	 */
 	uint64_t due_ns = c->heartbeat.next_ns - c->hb_ns;
 

@@ -54,9 +54,9 @@ static bool is_retry_due(struct rf_core *c, uint64_t *at_ns)
 }
 
 /*
- * Return true if a node's slot record shows that all its gates are closed. After a daemon
- * crash, the record has RF_HEALTH_DIED instead of the state "free". The state holder process,
- * which outlives the daemon, writes that flag (rule CRASH_RECORD).
+ * Return true if a node's slot record shows that the node has no write access to any volume.
+ * That is the case after a clean shutdown. It is also the case after a daemon crash, once the
+ * surviving state holder process has set RF_HEALTH_DIED (rule CRASH_RECORD).
  */
 static bool is_slot_closed(const struct rf_slot *s)
 {
@@ -64,9 +64,9 @@ static bool is_slot_closed(const struct rf_slot *s)
 }
 
 /*
- * Return true if the daemon that wrote this slot record cannot write again. That is certain if
- * it left cleanly, or if it crashed during the current boot of this host, where only one daemon
- * can use a node ID. A daemon with another boot ID might be a stalled duplicate node.
+ * Return true if the daemon that wrote this slot record has certainly exited. Either the record
+ * shows the exit, or the daemon crashed on this host since the last boot. A daemon with a
+ * different boot ID might only be stalled on another host that uses the same node ID.
  */
 static bool is_slot_writer_gone(const struct rf_core *c, const struct rf_slot *s)
 {
@@ -96,8 +96,9 @@ static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *rec
 	j->unclean = !is_slot_closed(&s);
 	j->is_writer_gone = is_slot_writer_gone(c, &s);
 	/*
-	 * Wait for the maximum in-flight time of old writes only if another host last used this
-	 * node ID. On the same host, the node drains the old gate instead (rule EARLIER_GATES).
+	 * If another host last used this node ID, this node must wait for any writes that the
+	 * other kernel has delayed. Writes from this host need no wait, because the node drains
+	 * them (rule EARLIER_GATES).
 	 */
 	j->held_s = memcmp(s.host, c->cfg.host, sizeof(s.host)) ? s.held_s : 0;
 	rf_admin_restore_stop_seq(c, s.order_seq);
@@ -179,18 +180,18 @@ static void finish_slot_reads(struct rf_core *c)
 		j->old_generation = rf_max_u64(j->old_generation, c->cfg.unix_ns / 1000000000);
 	}
 	/*
-	 * This node's slot can appear free although the previous daemon crashed while joining
-	 * and its first write is still in flight (rule CRASHED). The daemon knows whether such
-	 * a crash happened since the host booted. Writes from an earlier boot have ended once
-	 * the uptime exceeds the in-flight time.
+	 * Do not trust an on-disk record of a clean shutdown if a later daemon may have crashed
+	 * with its first write still in flight (rule CRASHED). That is possible if a daemon has
+	 * crashed since the host booted, or if the uptime is less than the maximum in-flight
+	 * time of a write.
 	 */
 	if (RF_RULE(CRASHED,
 		    c->cfg.crashed || c->cfg.now_ns < c->super.timing.inflight_ms * RF_MS_NS))
 		j->unclean = true;
 	/*
-	 * The previous daemon exited as soon as a majority of the disks had its last slot
-	 * record. That write may still be in flight to any disk that does not show the record
-	 * (rule FREE_EVERYWHERE).
+	 * Treat the previous shutdown as unclean if any quorum disk lacks its record. The
+	 * daemon waits for only a majority of the disks before it exits, so the write to the
+	 * others may still be in flight (rule FREE_EVERYWHERE).
 	 */
 	if (RF_RULE(FREE_EVERYWHERE, rf_count_disks(j->newest_disks) < c->disks))
 		j->unclean = true;
@@ -207,16 +208,19 @@ static void poll_own_slot(struct rf_core *c)
 }
 
 /*
- * Check whether this node's slot has changed on one disk during the join (rule JOIN_WATCH). One
- * change may be the earlier incarnation's last write, because at most one write per record and
- * disk is in flight. A second change proves that another daemon is running. Copies on different
- * disks are never compared, because a crashed daemon can leave them different.
+ * Detect another host with this node ID by watching for changes to this node's slot on one disk
+ * (rule JOIN_WATCH). One change is tolerated, because the previous daemon may have had one
+ * write in flight. A second change proves that another daemon is running. Each disk is checked
+ * separately, because a crash can leave different copies on the disks.
  */
 static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf_slot *s)
 {
 	struct join *j = &c->join;
 	struct watched_slot *w = &j->watched[disk];
-	/* A valid slot never has sequence 0, because `ringfence format` writes 1. */
+	/*
+	 * Sequence number 0 means that this is the first read, because on-disk numbers start at
+	 * 1.
+	 */
 	bool first = w->seq == 0;
 
 	if (w->seq == s->seq && w->incarnation == s->incarnation)
@@ -233,8 +237,9 @@ static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf
 		return;
 	}
 	/*
-	 * The slot may have changed because another daemon renewed its lease and then crashed.
-	 * Restart the whole wait, so that this lease expires too.
+	 * The write that changed this node's slot may have been the last lease renewal of
+	 * another daemon. Restart the wait before joining, so that this lease has time to
+	 * expire.
 	 */
 	j->changed_disks |= DISK_BIT(disk);
 	j->until_ns = rf_max_u64(j->until_ns, c->now + get_watch_time_ns(c));
@@ -266,13 +271,13 @@ static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *o
 }
 
 /*
- * Return the time until which another host with the same node ID could still hold a lease (rule
- * JOIN_LEASE_WAIT). That host may have renewed its lease just before this node's first write
- * overwrote the slot on this disk.
+ * Return the time until which another host with the same node ID could hold a lease (rule
+ * JOIN_LEASE_WAIT). Such a host may have renewed its lease just before this node's first write
+ * to `disk`.
  *
- * Two heartbeats are enough if the slot's previous writer is known to be gone and this node
- * wrote within one heartbeat of checking the slot. Another host can then only be joining too,
- * and its final check will see this node's write.
+ * The wait shrinks to two heartbeats if the previous daemon has certainly exited and this node
+ * wrote its slot within one heartbeat of reading it. Another host can then only be joining as
+ * well, and will see this node's write in its final check.
  */
 static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 {
@@ -286,9 +291,9 @@ static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 }
 
 /*
- * Check a last time that the slot on disk still contains the record of this daemon run (rule
- * JOIN_CHECK). This node has written the slot only once, so a later lease renewal by another
- * host with the same node ID would be visible.
+ * Complete the join by checking that no other host has overwritten this node's slot (rule
+ * JOIN_CHECK). This node writes the slot only once while joining, so it cannot have erased the
+ * evidence of a host with the same node ID.
  */
 static void verify_new_slot(struct rf_core *c, const struct disk_op *op,
 			    const struct rf_slot *s)
@@ -316,9 +321,9 @@ void rf_join_on_own_slot(struct rf_core *c, const struct disk_op *op, const uint
 	if (readable && j->stage == JOIN_WATCH && RF_RULE(JOIN_WATCH, j->readable_disks))
 		check_watched_slot(c, op->disk, &s);
 	/*
-	 * The check for another host with this node ID ends only with a slot read that starts
-	 * after the waiting time. This daemon may have been stalled during the wait and missed
-	 * changes of the slot.
+	 * Finish watching for a duplicate node ID with a read that was submitted after the end
+	 * of the wait. Elapsed time alone is not enough, because this daemon may have been
+	 * stalled and missed the other host's writes.
 	 */
 	if (j->stage == JOIN_WATCH && op->submitted_ns >= j->until_ns)
 		j->done |= DISK_BIT(op->disk);
@@ -359,9 +364,9 @@ void rf_join_on_region(struct rf_core *c, struct volume *v, uint32_t disk,
 }
 
 /*
- * Return true when this node has read enough copies of its ballot. If a copy is torn
- * (assumption A1), wait briefly for the remaining disks, because they may complete a majority
- * of readable copies.
+ * Return true if the joining node can stop reading its Paxos ballot record from the quorum
+ * disks. It stops when a majority of the copies is readable or all disks have answered. If a
+ * copy is torn (assumption A1), it waits only briefly for the remaining disks.
  */
 static bool are_promises_known(const struct rf_core *c, const struct volume *v)
 {
@@ -385,8 +390,8 @@ static void run_ballots_stage(struct rf_core *c)
 		return;
 	enter_join_stage(c, JOIN_RECHECK);
 	/*
-	 * The last check before this node writes its slot uses only reads that start from now
-	 * on.
+	 * Ignore reads that are already in flight, so that the final check for a duplicate node
+	 * ID uses current data.
 	 */
 	c->join.until_ns = c->now;
 }

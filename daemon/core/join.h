@@ -27,7 +27,10 @@ enum join_stage {
 	JOIN_WRITE,
 	/* The node waits until any lease of the previous user of its slot has expired. */
 	JOIN_VERIFY,
-	/* A restarted daemon runs this stage instead of all the others (resume.c). */
+	/*
+	 * A restarted daemon continues from its saved state and skips all other join stages
+	 * (resume.c).
+	 */
 	JOIN_RESUME,
 	JOIN_DONE,
 };
@@ -51,7 +54,10 @@ struct join {
 	uint64_t old_incarnation, old_seq, old_generation;
 	/* Generation number of this daemon run, which increases each time the node joins. */
 	uint64_t generation;
-	/* Maximum in-flight time of another host that previously used this node ID. */
+	/*
+	 * If another host last used this node ID, the longest time in seconds for which its
+	 * kernel may delay a write; otherwise 0.
+	 */
 	uint16_t held_s;
 	uint64_t until_ns, began_ns, retry_ns, next_read_ns, joined_ns;
 	/* For each disk, the start time of the last read that showed the slot unchanged. */
@@ -76,8 +82,8 @@ struct volume_join {
 
 void rf_join_init(struct rf_core *c);
 /*
- * Restore the join state from a checkpoint and enter JOIN_RESUME, which must complete by
- * `until_ns`.
+ * Continue from the previous daemon's saved state instead of joining the cluster again.
+ * Resuming fails if it has not completed by `until_ns`.
  */
 void rf_join_restore(struct rf_core *c, const struct rf_core_checkpoint *saved,
 		     uint64_t until_ns);

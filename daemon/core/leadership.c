@@ -1,11 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Manages this node's role on a volume. A leadership begins and ends in these stages:
+ * Manages this node's role on a volume.
  *
- *   claimed -> excluded -> opened -> committed state loaded -> reconcile hook
- *           -> active, promote hook
- *   lost    -> revoke and drain -> cancel all work, demote hook -> flush the page cache
- *           -> slot CLOSED -> epoch RELEASED (if it was not superseded)
+ * After winning an epoch, the node:
+ * 1. fences the previous leaders,
+ * 2. obtains a lease and write access,
+ * 3. loads the committed state and runs the reconcile hook,
+ * 4. becomes the active leader and runs the promote hook.
+ *
+ * When the leadership ends, the node:
+ * 1. revokes its write access and drains its writes,
+ * 2. stops all work and runs the demote hook,
+ * 3. flushes the page cache,
+ * 4. records in its slot on the quorum disks that it has stopped writing,
+ * 5. marks the epoch as released, unless a newer epoch exists.
  */
 #include "state.h"
 
@@ -54,8 +62,9 @@ void rf_leadership_resume(struct volume *v, const struct rf_checkpoint_volume *s
 }
 
 /*
- * Roles are numbered in the order of a leadership. A valid transition advances by one role,
- * abandons a campaign, closes a leadership or stops the node.
+ * The roles are numbered in the order in which a node passes through them to become leader. A
+ * node may advance to the next role, return to follower, start giving up its leadership, or
+ * stop.
  */
 void rf_role_set(struct volume *v, enum rf_role role)
 {
@@ -184,10 +193,10 @@ static void revoke_epoch(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Return the epoch that superseded this node's epoch, or 0 if this node may mark its epoch as
- * released. A Paxos ballot that proposes an owner for the next epoch already counts as
- * superseding. A superseded owner must not write the epoch sector, because it could overwrite
- * the record of the newer owner (rule RELEASE).
+ * Return the newer epoch that has replaced this node's epoch, or 0 if there is none. An epoch
+ * counts as soon as a Paxos ballot proposes an owner for it. If the result is nonzero, this
+ * node must not mark its epoch as released, because that write could overwrite the newer
+ * owner's epoch sector (rule RELEASE).
  */
 static uint64_t get_superseding_epoch(const struct volume *v, enum rf_cause cause)
 {
@@ -243,17 +252,18 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 	if (to)
 		rf_campaign_nominate(c, v);
 	/*
-	 * If the node gives up the leadership voluntarily, its slot record has not changed yet.
-	 * Writing the slot now would only delay the drain of the data writes.
+	 * Skip the immediate heartbeat write if an established leader resigns voluntarily. It
+	 * has nothing new to publish yet, and the write would slow the draining of the data
+	 * writes.
 	 */
 	if (!v->leadership.is_slot_open || !rf_cause_is_voluntary(cause))
 		rf_slot_mark_dirty(c);
 }
 
 /*
- * Handle the fence's reply to a request to revoke this node's write access. OK proves that no
- * write of this epoch is in flight. STALE proves it too, because the fence then admits only a
- * newer epoch (rule DRAIN).
+ * Handle the fence's reply to a request to revoke this node's write access. The results OK and
+ * STALE both prove that all writes of this epoch have drained (rule DRAIN). STALE means that
+ * the fence has already switched to a newer epoch.
  */
 void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,
 			      uint32_t result)
@@ -298,9 +308,9 @@ void rf_leadership_report_drain(struct rf_core *c, struct volume *v, bool is_dra
 }
 
 /*
- * While the leadership ends, stop the services after their writes have drained, or after the
- * grace period if the device hangs. If no fence rejects their writes, stop the services
- * immediately.
+ * Stop the services of a leadership that is ending. Normally this waits until their writes have
+ * drained, but at most for the grace period in case the device hangs. If the volume has no
+ * fence that blocks further writes, the services are stopped immediately.
  */
 static void cancel_work(struct rf_core *c, struct volume *v)
 {
@@ -338,8 +348,8 @@ static void send_close_message(struct rf_core *c, struct volume *v)
 {
 	struct closing *closing = &v->closing;
 	/*
-	 * The CLOSED datagram confirms to the new leader that this node has stopped writing, so
-	 * it names the new leader's epoch (rule ACKNOWLEDGED).
+	 * Confirm to the new leader that this node has stopped writing. The datagram names the
+	 * new leader's epoch, so an old confirmation cannot be replayed (rule ACKNOWLEDGED).
 	 */
 	struct rf_msg m = {.kind = RF_WIRE_CLOSED,
 			   .closed = {closing->superseded_by, (uint16_t)v->number}};

@@ -14,8 +14,8 @@ struct leadership {
 	/* This node's slot shows the gate as open, or will do so after the next write. */
 	bool is_slot_open;
 	/*
-	 * The committed state is loaded. The reconcile hook may still be waiting for a cache
-	 * flush.
+	 * The new leader has loaded the volume's committed state. It starts the reconcile hook
+	 * once the page cache is flushed as well.
 	 */
 	bool is_loaded;
 	struct rf_history history;
@@ -28,7 +28,10 @@ struct closing {
 	bool work_started; /* Hooks or client programs may have run under this leadership. */
 	/* Bitmap of the `demote` and `lost` hooks that are still running. */
 	uint8_t hooks;
-	/* First slot sequence number that shows the gate as closed; 0 = none yet. */
+	/*
+	 * Sequence number of the first disk heartbeat that reports that this node has stopped
+	 * writing; 0 = none yet.
+	 */
 	uint64_t close_seq;
 	uint64_t since_ns, retry_ns;
 	uint64_t superseded_by; /* The epoch that superseded this leadership; 0 = none. */
@@ -58,8 +61,9 @@ void rf_leadership_check(struct rf_core *c, struct volume *v);
 void rf_leadership_on_superseded(struct rf_core *c, struct volume *v);
 void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause, uint32_t to);
 /*
- * Return true if `cause` means that the node gives up the leadership voluntarily. Its
- * heartbeats then continue to name it as the leader while it stops.
+ * Return true if `cause` means that the node gives up the leadership voluntarily. Such a node
+ * keeps announcing itself as the leader until it has stopped, so that no failover interrupts
+ * it.
  */
 bool rf_cause_is_voluntary(enum rf_cause cause);
 void rf_leadership_on_revoked(struct rf_core *c, struct volume *v, uint64_t epoch,

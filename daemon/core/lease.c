@@ -3,9 +3,10 @@
  * Obtains and renews the leader's lease, passes its deadline to the fence, and detects its
  * expiry.
  *
- * To renew, the leader writes its slot with the gate marked open and then reads the claim
- * region, on each disk. The lease counts from just before the slot write was submitted. With
- * several disks, it counts from the latest renewal that has succeeded on a majority.
+ * A renewal has two steps on each quorum disk. The leader writes its slot record, which states
+ * that it has write access. It then reads the epoch sector and the ballots to check that no
+ * newer leader exists. A renewal counts when it has succeeded on a majority of the disks. The
+ * lease starts just before the write was submitted.
  */
 #include "state.h"
 
@@ -18,8 +19,9 @@ bool rf_lease_is_active(const struct volume *v)
 }
 
 /*
- * After a restart of the daemon, use the kind of fence from this node's slot record until the
- * fencer process has reported its capabilities.
+ * Return true if the volume's fence does not block writes after the lease has expired. Just
+ * after a daemon restart, the fencer process has not reported its kind of fence yet, so the
+ * saved kind is used.
  */
 bool rf_lease_is_unenforced(const struct volume *v)
 {
@@ -34,9 +36,9 @@ bool rf_lease_covers_stop(const struct volume *v)
 }
 
 /*
- * Return how long the leader may keep waiting for a renewal after its lease has expired (rule
- * HOLD_ENFORCED). Other nodes may take over during that time, so the result is 0 unless a fence
- * blocks this node's writes meanwhile.
+ * Return how long a leader with an expired lease may keep trying to renew it (rule
+ * HOLD_ENFORCED). The result is 0 if no fence blocks the leader's writes during that time,
+ * because another node may already have taken over.
  */
 static uint64_t get_hold_ns(const struct rf_core *c, const struct volume *v)
 {
@@ -79,8 +81,8 @@ void rf_lease_on_closing(struct volume *v)
 }
 
 /*
- * Request the first lease. It is an ordinary renewal, so the slot shows the gate as open before
- * the gate opens (rule OPEN_BEFORE).
+ * Request the first lease, using the same steps as a renewal. The quorum disks therefore show
+ * this node as a writer before it gets write access (rule OPEN_BEFORE).
  */
 void rf_lease_open(struct rf_core *c, struct volume *v)
 {
@@ -89,8 +91,8 @@ void rf_lease_open(struct rf_core *c, struct volume *v)
 	rf_assert(rf_push_is_durable(c, &v->io.sector) || !RF_RULE(ANNOUNCE, true));
 	v->lease = (struct lease){.margin_min_ns = (int64_t)c->lease_ns};
 	/*
-	 * Send another heartbeat, because peers may have read the claim region before the epoch
-	 * sector was written.
+	 * Send another heartbeat to make the peers read the new epoch. Their last read may have
+	 * been too early to see it.
 	 */
 	rf_heartbeat_send_after_write(c);
 	rf_slot_mark_dirty(c);
@@ -104,9 +106,9 @@ static void send_grant(struct rf_core *c, struct volume *v)
 	    l->deadline_ns <= c->now || (!l->opened && !rf_cache_is_flushed(v)))
 		return;
 	/*
-	 * A fence without deadlines needs only one grant of write access, because it stays open
-	 * until the next leader fences this node. Repeat the grant only after the fencer
-	 * process has failed, because the process then loses its state.
+	 * If the fence does not enforce lease deadlines, write access lasts until the next
+	 * leader fences this node. Such a fence needs a new grant only if the fencer process
+	 * has failed and lost its state.
 	 */
 	if (l->opened && !(v->local.can & RF_FENCE_CAN_DEADLINE) &&
 	    (!l->needs_regrant || !v->local.can))
@@ -192,9 +194,9 @@ void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_
 }
 
 /*
- * Send the grant of write access again after the fencer has reported its capabilities, because
- * the fencer may have restarted and lost its state. A fence without deadlines must accept the
- * grant within two lease times, as for the first grant.
+ * Request write access again, because the fencer process has sent a new report and may have
+ * restarted without its state. If the fence does not enforce deadlines itself, allow two lease
+ * times for the reply.
  */
 void rf_lease_on_fence_report(struct rf_core *c, struct volume *v)
 {
@@ -259,9 +261,9 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 	}
 	if (c->now < l->deadline_ns) {
 		/*
-		 * The lease on the quorum disks is valid, but the fence has not received the
-		 * new deadline in time. After its old deadline plus the hold time, the fence
-		 * has closed permanently.
+		 * Give up the leadership if the lease renewals have not reached the fence in
+		 * time. Although the lease is valid on disk, the fence blocks writes
+		 * permanently once its last deadline and the hold time have passed.
 		 */
 		if (l->fence_deadline_ns && c->now >= l->fence_deadline_ns + c->hold_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);

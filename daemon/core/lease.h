@@ -21,7 +21,8 @@ struct lease {
 	uint64_t fence_deadline_ns;
 	bool granting, opened, hold_logged;
 	/*
-	 * Write access must be granted to the fence again, even if the fence has no deadlines.
+	 * The daemon must request write access again, because the fencer process may have lost
+	 * its state.
 	 */
 	bool needs_regrant;
 	/*
@@ -30,8 +31,9 @@ struct lease {
 	bool covers_stop;
 	int64_t margin_min_ns;
 	/*
-	 * After a restart, these fields hold the fence that the slot declared when the gate
-	 * opened. The restarted daemon may be configured with a different fence.
+	 * The kind of fence and the maximum write delay that the previous daemon published when
+	 * it obtained write access. They are kept after a restart, because the configuration
+	 * may have changed.
 	 */
 	uint32_t restored_fence_kind;
 	uint16_t restored_held_s;

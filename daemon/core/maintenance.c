@@ -28,9 +28,10 @@ void rf_maintenance_on_read(struct rf_core *c, const struct rf_maintenance *m)
 }
 
 /*
- * Return the node that should lead next after this node has given up its epoch, or 0. Normally
- * this is the handover target. If the volume was handed over to this node and this node failed
- * to become active, it is the previous leader (rule HAND_BACK).
+ * Return the node that should take over the volume that this node has just released, or 0.
+ * Normally that is the target of this node's handover. If this node itself received the volume
+ * in a handover and failed to activate it, the volume returns to the previous leader (rule
+ * HAND_BACK).
  */
 static uint32_t find_handover_target(const struct rf_core *c, const struct volume *v)
 {
@@ -42,9 +43,9 @@ static uint32_t find_handover_target(const struct rf_core *c, const struct volum
 	if (!RF_RULE(HAND_BACK, !v->leadership.history.start_unix_ns))
 		return 0;
 	/*
-	 * The target of a handover campaigns without its usual delay (hold-off). After repeated
-	 * failures, this node therefore waits for half of its own delay first, so that two
-	 * failing nodes do not pass the volume back and forth at full speed.
+	 * After repeated failures to activate the volume, wait for half of the retry delay
+	 * before handing it back. The receiver campaigns immediately, so two failing nodes
+	 * would otherwise pass the volume back and forth in a tight loop.
 	 */
 	if (v->holdoff.failures > 1 &&
 	    c->now < v->closing.since_ns / 2 + v->holdoff.until_ns / 2)
@@ -78,8 +79,9 @@ void rf_maintenance_tick(struct rf_core *c)
 }
 
 /*
- * A handover stays pending only in maintenance mode (rule HANDOVER_PENDING). Otherwise an
- * ordinary election replaces it.
+ * In maintenance mode, a handover remains valid until its target takes over (rule
+ * HANDOVER_PENDING). Outside maintenance mode, an ordinary election chooses the leader if the
+ * target does not respond.
  */
 bool rf_maintenance_has_handover(const struct rf_core *c, const struct volume *v)
 {

@@ -42,8 +42,8 @@ void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area)
 }
 
 /*
- * Rewrite the frozen ballot records, which block elections in the old quorum area, once per
- * heartbeat. They then also reach disks that missed or lost an earlier write.
+ * Keep elections blocked in the old quorum area by writing specially marked (frozen) ballot
+ * records. The write is repeated at every heartbeat, in case a disk missed or lost it.
  */
 static void write_frozen_ballots(struct rf_core *c)
 {
@@ -61,9 +61,9 @@ static void write_frozen_ballots(struct rf_core *c)
 }
 
 /*
- * The following functions run in the new quorum area and wait for the leases of the old area.
- * The waits start when this core was initialized, because renewals in the old area were already
- * blocked by then.
+ * After a migration, the following functions determine when the leases from the old quorum area
+ * have expired. They count from the initialization of this core, because no lease in the old
+ * area could be renewed after that.
  */
 
 uint64_t rf_migrate_wait_left_ns(const struct rf_core *c)
@@ -88,9 +88,9 @@ uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node)
 }
 
 /*
- * A node's slot record that was copied from the old quorum area does not prove that its gate is
- * closed. The node may have opened the gate after the copy was made and before the old area was
- * frozen.
+ * Return a node that may still write under a lease from the old quorum area, or 0. Slot records
+ * that the migration copied cannot rule this out, because a node may have obtained write access
+ * after the copy was made.
  */
 uint32_t rf_migrate_old_lease_holder(const struct rf_core *c, const struct volume *v)
 {

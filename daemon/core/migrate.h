@@ -11,8 +11,8 @@ struct migration {
 	uint64_t proposal; /* Short ID of the proposed new area; 0 = none. */
 	uint8_t answer;    /* This node's answer to the proposed migration (enum rf_consent). */
 	/*
-	 * Elections and lease renewals are blocked in this quorum area (it is frozen), because
-	 * `new_area` replaces it.
+	 * A migration is replacing this quorum area with `new_area`, so elections and lease
+	 * renewals are blocked in this area.
 	 */
 	bool is_frozen;
 	uint8_t new_area[RF_UUID_BYTES];
@@ -25,13 +25,13 @@ struct migration {
 
 void rf_migrate_on_event(struct rf_core *c, const struct rf_event *e);
 /*
- * Return true if the claim region contains a frozen ballot, which shows that a new quorum area
- * replaces this area. This node then freezes its own ballots too.
+ * Return true if a ballot record in `region` is marked (frozen) to show that a migration is
+ * replacing this quorum area. This node then marks its own ballots too, which blocks elections.
  */
 bool rf_migrate_detect_freeze(struct rf_core *c, const struct volume *v, const uint8_t *region);
 /*
- * Mark this quorum area as replaced (frozen), because this node's ballot record on disk was
- * frozen by a previous daemon run.
+ * Block elections in this quorum area again after a daemon restart. Call this if this node's
+ * on-disk ballot shows that the area is being replaced by `new_area`.
  */
 void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area);
 

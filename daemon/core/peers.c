@@ -40,9 +40,10 @@ bool rf_peer_is_heard(const struct rf_core *c, uint32_t node)
 }
 
 /*
- * A node whose state is unknown counts as alive for the slot timeout (tests/CASES, case 19).
- * The state is unknown if its slot was never seen to advance, or if its datagrams have stopped
- * and its slot has not been read since.
+ * If this node lacks current information about a peer, assume for one slot timeout that the
+ * peer is alive (tests/CASES, case 19). That applies in two cases:
+ * - This node has never seen a new disk heartbeat from the peer.
+ * - The peer's datagrams have stopped, and its disk heartbeat has not been read since.
  */
 bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node)
 {
@@ -66,10 +67,9 @@ bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node)
 }
 
 /*
- * This test is stricter than rf_peer_may_be_alive(), because it treats a suspected node as
- * dead. The count of votes must allow for such a node being alive. The decisions to delay a
- * campaign or to exchange votes through the quorum disks ignore such a node, so they use this
- * test.
+ * Unlike rf_peer_may_be_alive(), this function treats a node as dead as soon as its suspect
+ * timeout has passed. That is good enough to schedule campaigns and to choose how votes are
+ * exchanged. Do not use it to count voters, because the node may still be alive.
  */
 bool rf_peer_is_alive(const struct rf_core *c, uint32_t node)
 {
@@ -213,8 +213,8 @@ static void copy_slot_fields(struct peer *p, const struct rf_slot *s)
 {
 	p->state = s->state;
 	/*
-	 * Omit the flags RESTARTING and DIED here, because they are tracked separately by slot
-	 * sequence number.
+	 * Do not copy the flags for a restarting or crashed daemon. Each applies to one
+	 * particular heartbeat, so they are tracked separately with its sequence number.
 	 */
 	p->health = s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED);
 	p->priority = s->priority;
@@ -226,8 +226,8 @@ static void copy_slot_fields(struct peer *p, const struct rf_slot *s)
 }
 
 /*
- * Warn if only one of this node and the peer writes through an NBD server. An eviction stops
- * only writes that pass through the same fence.
+ * Warn if the peer writes through an NBD server and this node does not, or the reverse. The two
+ * nodes then cannot fence each other, because their writes take different paths.
  */
 static void compare_fences(struct rf_core *c, uint32_t node, const struct rf_slot *s)
 {
@@ -269,13 +269,12 @@ static void handle_slot_votes(struct rf_core *c, uint32_t node, const struct rf_
 }
 
 /*
- * Return true if a peer's slot record comes from an earlier daemon run (incarnation) than the
- * run that is already known.
+ * Return true if the slot record `s` comes from an earlier run of the peer's daemon than the
+ * run that this node knows. Such a record comes from a disk that missed newer writes, and must
+ * not count as a heartbeat.
  *
- * Each run continues the sequence numbers of the previous run, so a lower number comes from a
- * disk that missed newer writes. Two runs can use the same number if one crashed while joining.
- * The generation number then decides. Otherwise reads that alternate between the two records
- * would look like heartbeats indefinitely.
+ * Sequence numbers continue across runs, so they normally decide. Two runs can share a number
+ * if one crashed while joining. The join counter (generation) then breaks the tie.
  */
 static bool is_earlier_incarnation(const struct peer *p, const struct rf_slot *s)
 {
@@ -302,9 +301,10 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 	}
 	if (s.incarnation != p->incarnation || p->state <= 1) {
 		/*
-		 * Ignore a slot record of an earlier daemon run, unless it is on the same disk
-		 * that showed the newer run. In that case, a second host with the same node ID
-		 * wrote the slot once and exited, and the original daemon is still running.
+		 * Ignore a record from an earlier run of the peer's daemon, because the disk is
+		 * merely out of date. The exception is a disk that has already shown the newer
+		 * run. There, the earlier daemon is still running and has overwritten the
+		 * record of a duplicate node that tried to join.
 		 */
 		if (p->state > 1 && is_earlier_incarnation(p, &s) && disk != p->seq_disk)
 			return;
@@ -363,10 +363,11 @@ bool rf_peer_has_echoed(const struct rf_core *c, const struct peer *p)
 }
 
 /*
- * Return true if a heartbeat appears to be a replay (rule BEHIND_SLOT). A newly started node
- * has no counter history, and could otherwise mistake a dead leader for a live one. A live peer
- * either echoes this node's clock periodically, or reports a sequence number that is within the
- * suspect timeout of its slot on disk.
+ * Return true if a heartbeat datagram appears to be a replay (rule BEHIND_SLOT). A newly
+ * started node has no message counters to compare, so replays could make a dead leader look
+ * alive. The heartbeat is accepted in either of two cases:
+ * - The peer has recently sent back one of this node's timestamps.
+ * - Its sequence number is at most one suspect timeout behind the peer's disk heartbeat.
  */
 static bool is_replayed_heartbeat(const struct rf_core *c, const struct peer *p,
 				  const struct rf_msg *m)
@@ -399,10 +400,10 @@ static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_m
 }
 
 /*
- * Return true if a message other than a heartbeat must be ignored because its sender has sent
- * no recent heartbeat (rule HEARD_FIRST). These messages have no timestamp, so replays could
- * win votes for a dead candidate. A CLOSED message cannot be an old replay, because it names an
- * epoch that this node has just claimed.
+ * Return true if a message must be ignored because its sender has sent no recent heartbeat
+ * (rule HEARD_FIRST). Only heartbeats have timestamps, so other messages could be replayed to
+ * win votes for a dead candidate. CLOSED messages are exempt, because they must name the epoch
+ * that this node has just won.
  */
 static bool is_from_unheard_peer(const struct rf_core *c, const struct peer *p,
 				 const struct rf_msg *m)
@@ -475,9 +476,9 @@ void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
 }
 
 /*
- * Return true if this heartbeat should read the slot of `node`. Nodes that are unreachable over
- * the network are monitored on disk. Nodes that appear dead or have never joined are read only
- * in a full scan, when their votes may be needed.
+ * Return true if this node should read the disk heartbeat (slot) of `node` in the current
+ * interval. That is necessary for a live node that is unreachable over the network. Nodes that
+ * appear dead or have never joined are read only if `is_full_scan` is set.
  */
 static bool needs_slot_scan(const struct rf_core *c, uint32_t node, bool is_full_scan)
 {
@@ -486,8 +487,8 @@ static bool needs_slot_scan(const struct rf_core *c, uint32_t node, bool is_full
 	if (node == c->me || p->read_submitted_ns == c->now)
 		return false;
 	/*
-	 * No read is needed if the node's datagrams arrive and their sequence number advances,
-	 * which rules out replays.
+	 * Skip the disk read if the node's network heartbeats arrive with increasing sequence
+	 * numbers, because they prove that it is alive.
 	 */
 	if (rf_peer_is_heard(c, node) && c->now - p->progress_ns < c->suspect_ns)
 		return false;

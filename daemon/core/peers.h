@@ -28,8 +28,8 @@ struct peer {
 	/* Time of the peer's last accepted heartbeat datagram; 0 = never. */
 	uint64_t heard_ns;
 	/*
-	 * Slot sequence number in the datagram that announced the exit of the peer's daemon; 0
-	 * = no such datagram.
+	 * Heartbeat sequence number at which the peer's daemon exited, as its host reported by
+	 * datagram; 0 = no exit was reported.
 	 */
 	uint64_t died_seq;
 	/*
@@ -41,7 +41,10 @@ struct peer {
 	uint64_t read_submitted_ns;
 	/* Time at which a read of the peer's slot last completed. */
 	uint64_t read_ns;
-	/* The peer's clock value that this node echoes, and the time at which it arrived. */
+	/*
+	 * The peer's latest timestamp, and the time at which it arrived. This node sends the
+	 * timestamp back to prove that its own heartbeats are recent.
+	 */
 	uint64_t clock_ns, clock_at_ns;
 	/* Time at which the peer last echoed this node's clock; 0 = never. */
 	uint64_t echo_at_ns;
@@ -53,7 +56,10 @@ struct peer {
 	uint16_t held_s;
 	char host[RF_HOST_BYTES];
 	bool loss_logged;
-	/* The peer's slot is a copy from the old quorum area (RF_CHANGE_COPIED). */
+	/*
+	 * The peer has not written its slot in this quorum area yet. A migration copied the
+	 * record from the old area (RF_CHANGE_COPIED).
+	 */
 	bool copied;
 };
 

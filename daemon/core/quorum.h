@@ -18,8 +18,9 @@ static inline uint32_t rf_majority(uint32_t n)
 uint32_t rf_count_disks(uint8_t disks);
 bool rf_is_majority(const struct rf_core *c, uint8_t disks);
 /*
- * Return whether an operation has succeeded on a majority of the disks, cannot reach a
- * majority, or is still pending. A disk in both bitmaps counts as done.
+ * Return whether an operation has succeeded on a majority of the disks, has failed, or is still
+ * pending. `done` and `failed` are bitmaps of the disks. A disk that is set in both counts as a
+ * success.
  */
 enum rf_quorum_result rf_disk_quorum_result(const struct rf_core *c, uint8_t done,
 					    uint8_t failed);

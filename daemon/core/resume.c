@@ -11,8 +11,9 @@
 #include "state.h"
 
 /*
- * The results of the previous daemon's last writes are unknown, so they count as failed writes
- * for the grace period (rule FAILED_WRITE_BUSY).
+ * Return a bitmap of the disks that the previous daemon's last writes may still reach. Their
+ * results are unknown, so the disks stay blocked for the grace period, as after a failed write
+ * (rule FAILED_WRITE_BUSY).
  */
 uint8_t rf_resume_pending_disks(const struct rf_core *c)
 {
@@ -76,8 +77,8 @@ static void resume_leadership(struct rf_core *c, struct volume *v,
 	rf_leadership_resume(v, saved);
 	rf_lease_restore(c, v, saved->deadline_ns);
 	/*
-	 * The epoch sector was written before the restart. If a disk lacks it, a renewal
-	 * rewrites it (rule REWRITE).
+	 * Do not write the epoch sector again, because the previous daemon has written it. If a
+	 * disk lacks the sector, the next lease renewal repairs it (rule REWRITE).
 	 */
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
 	rf_push_assume_durable(c, v, OP_EPOCH);
@@ -112,8 +113,8 @@ static void finish_resume(struct rf_core *c)
 	rf_emit_own_decision(c, NULL, RF_DECISION_RESUMED, c->join.generation, c->incarnation);
 	rf_each_volume (c, v) {
 		/*
-		 * The previous daemon may have exited before it wrote the ballot that is in the
-		 * checkpoint.
+		 * Take this node's saved Paxos ballot into account. It may be newer than the
+		 * copies on disk, if the previous daemon exited before writing it.
 		 */
 		rf_claim_learn_own_ballot(c, v);
 		if (RF_RULE(RESUME_OPEN, c->cfg.checkpoint->volume[v->number].open))
@@ -122,8 +123,8 @@ static void finish_resume(struct rf_core *c)
 }
 
 /*
- * If `due`, start a read on the disks that have not answered. Returns true when a majority has
- * answered.
+ * Return true if a majority of the quorum disks has answered (bitmap `done`). Otherwise start a
+ * read on the remaining disks, provided that `due` is set.
  */
 static bool read_until_majority(struct rf_core *c, enum op_purpose purpose, uint32_t volume,
 				uint8_t done, bool due)

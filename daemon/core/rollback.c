@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Detects a quorum disk that returns older records than this incarnation has written or read
- * there. An array snapshot, a restored image or a stale mirror can cause such a rollback
- * (assumptions A2 and A5). The disk may then have lost Paxos promises that no other disk holds.
+ * Detects a quorum disk that returns older records than this daemon has already seen on it. An
+ * array snapshot, a restored image or a stale mirror can cause such a rollback (assumptions A2
+ * and A5). The disk may then have lost Paxos votes that no other disk holds.
  *
- * If a minority of the disks was rolled back, this incarnation stops using them. If a majority
- * was, the node closes its gates, stops claiming, and reports the rollback in its slot and
- * heartbeats. Every node that receives the report does the same. `ringfence repair
- * --all-stopped` recovers by opening an epoch above all that any node has seen.
+ * If a minority of the disks was rolled back, the daemon stops using them. If a majority was
+ * rolled back, the node gives up write access, stops campaigning and notifies the other nodes,
+ * which do the same. To recover, `ringfence repair --all-stopped` sets an epoch that is higher
+ * than any node has seen.
  */
 #include "state.h"
 
@@ -68,12 +68,12 @@ bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk)
 }
 
 /*
- * Return true if an unexpected record in this node's slot is a delayed write and not a rollback
- * of the disk (rule LATE_SLOT).
- *
- * A rollback only restores old records. It cannot produce a record that is newer than the one
- * found at the join, or a record of another daemon run with the same generation number. Such a
- * record comes from a duplicate node, or from a daemon that crashed during its first write.
+ * Return true if an unexpected record in this node's slot is a delayed write and not a disk
+ * rollback (rule LATE_SLOT). A rollback can only restore records that existed earlier. That
+ * excludes two kinds of record:
+ * - A record that is newer than the one this node found when it joined.
+ * - A record with the same join counter (generation) as that one, but from another daemon.
+ * These come from a duplicate node, or from a daemon that crashed during its first write.
  */
 static bool is_late_foreign_write(const struct rf_core *c, const struct rf_slot *s)
 {
@@ -123,10 +123,10 @@ static void check_own_ballot(struct rf_core *c, struct volume *v, const struct d
 }
 
 /*
- * Detect a disk rollback from the other nodes' Paxos ballot records. Their highest epoch and
- * the sum of their sequence numbers never decrease on a healthy disk. If a ballot is
- * unreadable, the comparison starts again, because its node may replace it with a new record
- * for a much later epoch (self_repair.c).
+ * Detect a disk rollback from the other nodes' Paxos ballot records. On a healthy disk, neither
+ * their highest epoch nor the sum of their sequence numbers ever decreases. An unreadable
+ * ballot resets the remembered values, because its node may replace it with an unrelated record
+ * (self_repair.c).
  */
 static void check_other_ballots(struct rf_core *c, struct volume *v, const struct disk_op *op,
 				const uint8_t *region)
@@ -171,8 +171,8 @@ bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct 
 	if (rf_ballot_decode(at, &c->super.id, v->number, c->me, &b) == RF_RECORD_OK)
 		check_own_ballot(c, v, op, &b);
 	/*
-	 * Skip the other ballots during lease renewals. Renewals are frequent, and the leader's
-	 * own ballot already reveals a rollback to an earlier epoch.
+	 * To keep lease renewals cheap, check only this node's own ballot for a rollback. A
+	 * rollback to an earlier epoch always changes the leader's ballot too.
 	 */
 	if (!renews)
 		check_other_ballots(c, v, op, region);

@@ -30,15 +30,15 @@ struct newest_ballots {
 	 */
 	uint64_t instance, seq_sum;
 	/*
-	 * Times at which this node first read the recorded values of its own ballot and of the
-	 * other nodes' ballots.
+	 * Times at which this node first saw the values above, for its own ballot and for the
+	 * other nodes' ballots. Only a read that was submitted later can prove a rollback.
 	 */
 	uint64_t own_ns, others_ns;
 };
 
 struct volume_rollback {
 	struct newest_ballots newest[RF_DISKS_MAX];
-	/* Highest epoch for which some Paxos ballot is known to have proposed an owner. */
+	/* Highest epoch for which this node has seen a Paxos proposal (phase 2). */
 	uint64_t voted;
 };
 

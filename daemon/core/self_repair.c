@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rewrites this node's records in a claim region when they become unreadable.
+ * Repairs this node's Paxos ballot and epoch sector when they become unreadable on a quorum
+ * disk. One unreadable record blocks all lease renewals and elections on that disk.
  *
- * One unreadable record blocks both lease renewals and claims on that disk. Only the record's
- * writer may rewrite it (rule ONE_WRITER), and that node still has the content in memory. A
- * node that finds an unreadable record therefore reports it in its slot and heartbeats. Each
- * node then checks its own ballot and rewrites it if necessary. This takes a few I/O
- * operations, which is less than a lease.
+ * Only the node that wrote a record may rewrite it (rule ONE_WRITER), using its copy in memory.
+ * A node that finds an unreadable record therefore reports the fault in its heartbeats. Every
+ * node then checks its own ballot and rewrites it if necessary. The repair takes a few I/O
+ * operations, so it finishes before the lease expires.
  *
- * A bad sector makes the whole read fail. io/disk.c then reads each record separately and
- * returns zeros for the unreadable one.
+ * If a bad sector makes a whole read fail, io/disk.c reads each record separately and returns
+ * zeros for the unreadable one.
  */
 #include "state.h"
 
@@ -55,8 +55,8 @@ static void rewrite_own_ballot(struct rf_core *c, struct volume *v, uint32_t dis
 	if (v->ballot.is_lost || v->io.busy[OP_BALLOT] & DISK_BIT(disk))
 		return;
 	/*
-	 * If this node has not voted since it joined, write the Paxos ballot record that it
-	 * read when joining, or a blank record.
+	 * Encode the ballot record if this daemon has never written it. The content is the
+	 * ballot that the node read when it joined, or a blank ballot.
 	 */
 	if (!v->io.ballot.version)
 		rf_ballot_update(c, v);
@@ -65,9 +65,9 @@ static void rewrite_own_ballot(struct rf_core *c, struct volume *v, uint32_t dis
 }
 
 /*
- * Rewrite the epoch sector if this node owns the highest known epoch. It is safe if the write
- * is delayed and overwrites the sector of a later owner, because the ballots still show the
- * later epoch.
+ * Repair the epoch sector on `disk` if this node owns the highest known epoch. A delayed repair
+ * may overwrite the sector of a newer leader. That is safe, because the Paxos ballots still
+ * show the newer epoch.
  */
 static void rewrite_epoch_sector(struct rf_core *c, struct volume *v, uint32_t disk)
 {
@@ -82,18 +82,19 @@ static void rewrite_epoch_sector(struct rf_core *c, struct volume *v, uint32_t d
 }
 
 /*
- * Replace this node's Paxos ballot record when it is not readable on a majority of the disks
- * (rule PROMISE_LOST).
+ * Replace this node's Paxos ballot record if fewer than a majority of the disks have a readable
+ * copy (rule PROMISE_LOST).
  *
- * The lost record may contain a promise for an epoch shortly after the one in the epoch sector.
- * The new ballot is for a much later epoch. It proves to all nodes that the earlier epochs have
- * ended (rule BALLOT_BEYOND), so the promise cannot be broken.
+ * The node must not contradict a vote in the lost record. It therefore writes a ballot for a
+ * much later epoch, which ends all elections that it may have voted in (rule BALLOT_BEYOND).
+ * This also deposes the current leader and costs one failover. While the record was unreadable,
+ * no failover was possible at all.
  *
- * - The epoch sector must be readable, because the other ballots may be old.
- * - The new epoch is derived from the wall clock. After another recent loss, the node waits for
- *   the clock, because an epoch ahead of the clock could decrease if it were lost too.
- * - The new ballot supersedes the current leader, which costs one failover. No failover was
- *   possible while the record was unreadable.
+ * The epoch sector must be readable, because the other nodes' ballots may be outdated.
+ *
+ * The new epoch is derived from the wall clock. If a recent repair has put the epoch ahead of
+ * the clock, the node waits for the clock. A further loss could otherwise make the epoch
+ * decrease.
  */
 void rf_self_repair_lost_ballot(struct rf_core *c, struct volume *v)
 {
@@ -119,11 +120,10 @@ void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Reread the claim region once per heartbeat in two cases:
- *
- * - This node's ballot record is lost. Replacing it needs a current read.
- * - The region is corrupt and the volume has no leader. No lease renewal reads the region then,
- *   so the fault report would expire.
+ * Reread a volume's epoch sector and ballots at every heartbeat in two cases:
+ * - This node's ballot is lost, and replacing it requires the current epoch.
+ * - A record is corrupt and the volume has no leader. Nothing else reads the records then, so
+ *   this node would stop reporting the fault.
  */
 void rf_self_repair_tick(struct rf_core *c)
 {

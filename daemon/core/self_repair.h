@@ -22,8 +22,8 @@ struct self_repair {
 };
 
 /*
- * Record in the slot the number of a volume whose claim region has an unreadable record, if
- * there is one.
+ * If a volume has an unreadable ballot or epoch sector, report that volume's number in the disk
+ * heartbeat `s`.
  */
 void rf_self_repair_fill_slot(struct rf_core *c, struct rf_slot *s);
 void rf_self_repair_on_damage(struct rf_core *c, struct volume *v, uint32_t disk,

@@ -48,9 +48,9 @@
 #include "step.h"
 
 /*
- * A newly started daemon begins its sequence numbers this far above the highest number that it
- * has read. The daemon may have missed an old write that reached only a minority of the disks.
- * The gap ensures that such a write never appears to be newer.
+ * A newly started daemon adds this value to the highest sequence number that it has read from
+ * the quorum disks. Its records are then also newer than any old write that reached only disks
+ * it could not read.
  */
 #define SEQUENCE_JUMP (1ull << 20)
 
@@ -105,15 +105,15 @@ struct rf_core {
 	 */
 	uint64_t now, unix_ns;      /* step.c */
 	struct step step;           /* step.c */
-	uint64_t volume_timeout_ns; /* next_timeout.c: earliest volume timer, or 0 */
+	uint64_t volume_timeout_ns; /* next_timeout.c: next timeout of any volume, or 0 */
 
 	/* These members hold the state of this node as a whole. */
-	struct admin admin;         /* admin.c */
-	struct join join;           /* join.c */
-	struct resume resume;       /* resume.c */
-	bool is_old_host_down;      /* earlier_gates.c: the old host has rebooted or is off */
-	struct heartbeat heartbeat; /* heartbeat.c */
-	struct own_slot slot;       /* heartbeat.c */
+	struct admin admin;             /* admin.c */
+	struct join join;               /* join.c */
+	struct resume resume;           /* resume.c */
+	bool is_old_host_down;          /* earlier_gates.c: previous host rebooted or is off */
+	struct heartbeat heartbeat;     /* heartbeat.c */
+	struct own_slot slot;           /* heartbeat.c */
 	struct heartbeat_sender sender; /* heartbeat_send.c */
 	struct maintenance maintenance; /* maintenance.c */
 	bool is_undrained;              /* leadership.c: a revoke or a cache flush has failed */
@@ -165,8 +165,9 @@ static inline uint64_t rf_max_u64(uint64_t a, uint64_t b)
 }
 
 /*
- * Return a sequence number that is higher than that of any lost record. It is derived from the
- * wall clock and grows fast enough to cover the SEQUENCE_JUMP of each join.
+ * Return the sequence number to use if a record's previous number is unreadable. The number is
+ * derived from the wall clock. It grows faster than real sequence numbers do, even though each
+ * join adds SEQUENCE_JUMP.
  */
 static inline uint64_t rf_seq_after_loss(const struct rf_core *c)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Evaluates the CORE_KEY and CORE_VALUE rows of the status key table. This file changes no
- * state.
+ * Reads status values directly from the core's state, as the CORE_KEY and CORE_VALUE entries in
+ * status_keys.def specify. This file changes no state.
  */
 #include "status_values.h"
 #include "state.h"

@@ -41,8 +41,9 @@ void rf_step_set_scope(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Return true if a queued request to open the gate or to fence the old leader must be dropped,
- * because this node lost the leadership later while processing the same event.
+ * Return true if the queued action `e` must be dropped because this node has lost the
+ * leadership since queuing it. This applies to requests for write access and to requests to
+ * fence the old leader.
  */
 static bool is_effect_withdrawn(const struct rf_core *c, const struct rf_effect *e)
 {
@@ -89,8 +90,8 @@ struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind)
 }
 
 /*
- * Queue a log event (decision). The number of log events per input event is limited, and the
- * excess is dropped, so that logging cannot fill the queue that I/O and fence requests need.
+ * Queue a log event. Log events beyond a fixed limit are dropped, so that the queue always has
+ * space for I/O and fence requests.
  */
 void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b)

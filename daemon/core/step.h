@@ -45,8 +45,8 @@ struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind);
 void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b);
 /*
- * Queue a log decision about this node. If `v` is not NULL, the decision includes this node's
- * epoch for that volume.
+ * Queue a log event about this node. If `v` is not NULL, the event includes this node's epoch
+ * for that volume.
  */
 void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 			  uint64_t a, uint64_t b);
@@ -54,8 +54,8 @@ void rf_emit_send(struct rf_core *c, uint32_t to, const struct rf_msg *m);
 void rf_emit_exit_message(struct rf_core *c, enum rf_exit_message which,
 			  const struct rf_msg *m);
 /*
- * Queue a fence request for this node's epoch. If the node has not owned an epoch since it
- * joined, the request applies to the epoch of its previous daemon run.
+ * Queue a request to the volume's fence, on behalf of this node's epoch. If this daemon has
+ * never led the volume, the request applies to the write access of the previous daemon.
  */
 void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
 		   uint64_t deadline_ns);

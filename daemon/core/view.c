@@ -37,9 +37,9 @@ static bool is_waiting_for_drain(const struct volume *v)
 }
 
 /*
- * Return true if the volume has a leader according to the last rf_detector_report_leader().
- * While a later epoch is announced but not yet confirmed by a disk, the previous owner does not
- * count, because it has just left or failed.
+ * Return true if the leader that the failure detector last reported still owns the volume. The
+ * result is false while the report of a new leader awaits confirmation from a quorum disk,
+ * because the previous leader has left or failed.
  */
 static bool has_reported_leader(const struct rf_core *c, const struct volume *v)
 {

@@ -32,7 +32,8 @@ static void explain_votes(const struct rf_core *c, struct rf_core_wait *w)
 			continue;
 		if (c->super.quorum == RF_QUORUM_SURVIVORS && !is_reachable &&
 		    !rf_peer_may_be_alive(c, j))
-			continue; /* The quorum rule `survivors` does not count dead nodes. */
+			continue; /* With the quorum rule `survivors`, dead nodes are not
+				     voters. */
 		all++;
 		w->votes += is_reachable;
 		if (!is_reachable && (!w->node || seen > last)) {
@@ -58,8 +59,8 @@ static void explain_exclusion(const struct rf_core *c, const struct volume *v,
 		}
 	}
 	/*
-	 * If this node is not waiting for a particular previous leader, it is still reading the
-	 * other nodes' slots from the quorum disks.
+	 * A new leader waits either for a previous leader to be fenced, or for the disk reads
+	 * that show which nodes need fencing.
 	 */
 	w->reason = w->node ? RF_WAIT_EXCLUSION : RF_WAIT_DISK;
 }
