@@ -284,7 +284,10 @@ const struct rf_key *rf_keys_find(const struct rf_keys *keys, __u8 id)
 
 void rf_key_print(char text[RF_KEY_PRINT_BYTES], const struct rf_key *key)
 {
-	/* The buffer has 16 bytes because libsodium cannot derive a shorter subkey. */
+	/*
+	 * The key fingerprint needs only 8 bytes, but libsodium cannot derive a subkey that is
+	 * shorter than 16 bytes.
+	 */
 	uint8_t subkey[16];
 
 	crypto_kdf_derive_from_key(subkey, sizeof(subkey), RF_KEY_KDF_PRINT, "rf-print",

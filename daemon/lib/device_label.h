@@ -9,8 +9,9 @@
 #include <stdio.h>
 
 /*
- * Writes the gate or export name for device `number` of a volume, and returns `name`. Device 1
- * uses `first`, and device N uses `first.N`.
+ * Builds the name of the gate device or NBD export for one data device of a volume, stores it
+ * in `name` and returns `name`. Device 1 gets the base name `first` unchanged. Other devices
+ * get their number as a suffix, as in "vol0.2".
  */
 static inline const char *rf_numbered_device_name(char *name, size_t bytes, const char *first,
 						  unsigned number)

@@ -33,8 +33,8 @@ struct rf_disk_blob {
 	__le16 items;      /* Number of work items, at most RF_WORK_MAX. */
 	__le32 user_bytes; /* Size of the application data that follows the work items. */
 	/*
-	 * Number of unfinished work items that a later leader began again, since the area was
-	 * formatted.
+	 * Counts how often a new leader has restarted a work item that an earlier leader left
+	 * unfinished. The count starts when the quorum area is formatted.
 	 */
 	__le64 repeated;
 	__u8 reserved[8];

@@ -102,8 +102,9 @@ static inline enum rf_record_verdict rf_record_check(const void *record,
 }
 
 /*
- * Returns nonzero if the fields of an epoch sector are consistent and in range. A sector that
- * fails this check counts as unreadable even if its checksum is correct.
+ * Returns nonzero if the record that names a volume's current epoch and leader (the epoch
+ * sector) has consistent and valid fields. A record that fails this check counts as unreadable
+ * even if its checksum is correct.
  */
 static inline int rf_epoch_sane(const struct rf_disk_epoch *e, __u32 nodes)
 {
@@ -123,12 +124,12 @@ static inline int rf_superseded_by_sector(__u64 epoch, __u64 sector_epoch)
 }
 
 /*
- * Returns nonzero if a Paxos ballot record proves that `epoch` is superseded (rule SUPERSEDED).
- * Each ballot has one writer and never moves backwards, so it is valid evidence even if a
- * delayed write has reverted the epoch sector.
+ * Returns nonzero if a Paxos ballot record proves that a later epoch has replaced `epoch` (rule
+ * SUPERSEDED). A delayed write can revert the epoch sector to an older epoch. A ballot record
+ * is still reliable then, because only one node writes it and its epoch never decreases.
  *
- * A ballot for epoch + 1 that proposes no owner yet (bal = 0) proves nothing. Any ballot for
- * epoch + 2 or later proves that epoch + 1 has an owner.
+ * A ballot for epoch + 1 is proof only if it proposes an owner (bal is not 0). A ballot for
+ * epoch + 2 or later is always proof, because epoch + 1 must then have an owner.
  */
 static inline int rf_superseded_by_ballot(__u64 epoch, __u64 instance, __u64 bal)
 {
@@ -139,16 +140,16 @@ static inline int rf_superseded_by_ballot(__u64 epoch, __u64 instance, __u64 bal
 
 enum rf_claim_verdict {
 	/*
-	 * The epoch sector names the given node and daemon run as the owner, and no later epoch
-	 * exists.
+	 * The given node and daemon run own the epoch according to the quorum disk, and no
+	 * later epoch exists.
 	 */
 	RF_CLAIM_OWNED = 0,
 	RF_CLAIM_SUPERSEDED, /* A later epoch exists, so this epoch has ended permanently. */
 	/* The owner has drained its writes and permanently released the epoch. */
 	RF_CLAIM_RELEASED,
 	/*
-	 * The epoch is not superseded, but the epoch sector names another owner or an older
-	 * epoch.
+	 * No later epoch exists, but the disk does not confirm the ownership either. It names
+	 * another owner or an older epoch.
 	 */
 	RF_CLAIM_OTHER,
 	/* Ownership cannot be determined because a record is unreadable. */
@@ -161,9 +162,10 @@ struct rf_claim_facts {
 	__u64 sector_incarnation;
 	__u32 sector_owner;
 	__u32 sector_state;
-	__u64 highest_instance; /* Highest Paxos instance (epoch) in any readable ballot. */
-	__u64 highest_decided;  /* Highest epoch that the claim region proves to be decided. */
-	__u32 unreadable;       /* Number of unreadable records in the claim region. */
+	/* Highest epoch for which any readable Paxos ballot record shows an election. */
+	__u64 highest_instance;
+	__u64 highest_decided; /* Highest epoch whose election is known to have completed. */
+	__u32 unreadable;      /* Number of unreadable records in the claim region. */
 };
 
 /* Returns the size in bytes of one volume's claim region (the epoch sector and all ballots). */
@@ -173,14 +175,17 @@ static inline __u64 rf_claim_region_bytes(const struct rf_area_id *id)
 }
 
 /*
- * Checks in one disk's copy of a claim region whether `incarnation` of `node` owns `epoch`.
- * `region` holds rf_claim_region_bytes(id) bytes. `facts` may be NULL.
+ * Checks whether the daemon run `incarnation` of `node` owns `epoch`, according to one quorum
+ * disk. `region` holds the volume's election records from that disk, which are
+ * rf_claim_region_bytes(id) bytes. `facts` may be NULL.
  *
- * SUPERSEDED takes precedence over UNREADABLE, because one readable proof is enough to close a
- * gate. OWNED requires that every record is readable. With several disks, SUPERSEDED on any
- * disk closes the gate. Opening the gate requires OWNED on one disk, and OWNED or OTHER on a
- * majority. That is sufficient because the epoch sector is written only after the decision, and
- * the ballots reveal any later epoch.
+ * The result is SUPERSEDED if any record proves that a later epoch exists, even if other
+ * records are unreadable. OWNED requires that every record is readable.
+ *
+ * With several disks, the caller must block writes if any disk yields SUPERSEDED. It may allow
+ * writes if a majority yields OWNED or OTHER, and at least one disk yields OWNED. One such disk
+ * is enough because the owner is recorded only after it has won the election. The ballots on
+ * the majority would reveal any later epoch.
  */
 static inline enum rf_claim_verdict rf_claim_check(const void *region,
 						   const struct rf_area_id *id, __u32 volume,

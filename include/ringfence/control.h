@@ -80,7 +80,12 @@ enum rf_ctl_verb {
 	RF_CTL_STATE_GET = 10, /* Only root may read the application data with this request. */
 	RF_CTL_STATE_PUT = 11,
 	RF_CTL_WORK_LIST = 12,
-	RF_CTL_WORK_BEGIN = 13, /* The reply's text is "begun", "begun before" or "repeated". */
+	/*
+	 * Records that a work item has begun. The reply's text is "begun" for a new item,
+	 * "begun before" if this leader has already begun it, or "repeated" if a previous
+	 * leader left it unfinished.
+	 */
+	RF_CTL_WORK_BEGIN = 13,
 	RF_CTL_WORK_END = 14,
 	RF_CTL_METRICS = 15, /* Returns one METRIC row for each time series. */
 	/*
@@ -108,8 +113,8 @@ struct rf_ctl_request {
 	__u16 version;
 	__u16 verb;
 	/*
-	 * For HANDOVER, the ID of the next leader. For STATUS and VOLUME, 0 or
-	 * RF_CTL_WHOLE_ROWS.
+	 * In a HANDOVER request, the node ID of the next leader. STATUS and VOLUME requests
+	 * reuse this field for the flag RF_CTL_WHOLE_ROWS.
 	 */
 	__u32 node;
 	/*
@@ -118,16 +123,17 @@ struct rf_ctl_request {
 	 */
 	__u32 timeout_ms;
 	/*
-	 * The epoch to which a QUIET, state or work request applies. For STATUS and VOLUME, 0
-	 * or RF_CTL_WITH_VALUES.
+	 * The epoch of the leadership that the request applies to. STATUS and VOLUME requests
+	 * reuse this field for the flag RF_CTL_WITH_VALUES.
 	 */
 	__u64 epoch;
 	char volume[RF_NAME_BYTES];
 };
 
 /*
- * Requests the full VOLUME row. Clients of the first software version reject a longer row, so
- * without this flag the daemon sends only the first RF_CTL_VOLUME_FIRST_BYTES bytes.
+ * A client sets this flag to receive all of struct rf_ctl_volume. Without the flag, the daemon
+ * sends only the first RF_CTL_VOLUME_FIRST_BYTES bytes, because clients of the first software
+ * version reject a longer packet.
  */
 #define RF_CTL_WHOLE_ROWS 1u
 /*
@@ -221,7 +227,9 @@ struct rf_ctl_daemon {
 
 /* The reasons for rejecting a received datagram. */
 enum rf_reject {
-	/* The datagram is shorter than an envelope or exceeds the maximum size. */
+	/*
+	 * The datagram is too short to hold the protocol header, or exceeds the maximum size.
+	 */
 	RF_REJECT_SHORT = 0,
 	RF_REJECT_MAGIC = 1,
 	RF_REJECT_AREA = 2,   /* The datagram names an unknown quorum area or node. */
@@ -287,7 +295,7 @@ struct rf_ctl_area {
 #define RF_CTL_HEALTH_UNHEARD 0x04000000u
 /* Another node encrypts its datagrams with a cluster key that this node does not have. */
 #define RF_CTL_HEALTH_KEY 0x02000000u
-/* The setup of a volume breaks a condition under which its fence guarantees safety. */
+/* A volume is set up so that its fence cannot guarantee to reject stale writes. */
 #define RF_CTL_HEALTH_UNSAFE 0x01000000u
 /* A quorum disk or a data device is used through one path of a multipath device. */
 #define RF_CTL_HEALTH_SINGLE_PATH 0x00800000u
@@ -304,8 +312,8 @@ enum rf_role {
 	/* The node owns the epoch and is fencing the previous leaders. */
 	RF_ROLE_EXCLUDING = 4,
 	/*
-	 * The node announces on the quorum disks that it will write, obtains its first lease,
-	 * and then opens the write gate.
+	 * The node has won the election and is enabling its writes. It announces this on the
+	 * quorum disks, obtains its first lease, and then asks its fence for write access.
 	 */
 	RF_ROLE_OPENING = 5,
 	RF_ROLE_LOADING = 6, /* The node is reading the committed state. */
@@ -338,8 +346,9 @@ struct rf_ctl_volume {
 		/* On a follower, the time since the leader's last network or disk heartbeat. */
 		__u64 silent_ms;
 		/*
-		 * On the active leader, the grace period that the quorum area allows for writes
-		 * in flight. Earlier software versions send 0.
+		 * How long writes may stay in flight after the lease has expired (the grace
+		 * period). Only the active leader reports this value. Earlier software versions
+		 * send 0.
 		 */
 		__u64 grace_ms;
 	};
@@ -353,8 +362,8 @@ struct rf_ctl_volume {
 	__u8 role; /* This node's role on the volume (enum rf_role). */
 	__u8 suspected, unreadable, has_leader;
 	/*
-	 * High and low halves of the number of requests that the fence has rejected since it
-	 * started.
+	 * Number of requests that the fence has rejected since it started, split into its upper
+	 * and lower 32 bits.
 	 */
 	__u32 refused_hi, refused_lo;
 	char owner_host[RF_HOST_BYTES];
@@ -368,7 +377,8 @@ struct rf_ctl_volume {
 	__u32 work_unfinished;
 	__u32 state_bytes;
 	/*
-	 * Number of unfinished work items that a later leader has restarted (see rf_disk_blob).
+	 * Counts how often a new leader has restarted a work item that an earlier leader left
+	 * unfinished.
 	 */
 	__u64 work_repeated;
 	/*
@@ -391,8 +401,8 @@ struct rf_ctl_volume {
 #define RF_CTL_UNKNOWN 0xffffffffu
 
 /*
- * The daemon sends the committed application data in order, in chunks of this size. The last
- * chunk may be shorter.
+ * The daemon splits the application data that a leader has saved into packets of this size, and
+ * sends them in order. The last packet may be shorter.
  */
 #define RF_CTL_DATA_BYTES 4096u
 struct rf_ctl_data {
@@ -452,13 +462,14 @@ struct rf_ctl_fence {
 };
 
 /*
- * Describes how programs on this host reach one device of a volume in the running
- * configuration.
+ * Gives the path or NBD URI that programs on this host must use to access one data device of a
+ * volume. It reflects the configuration that the daemon has loaded.
  */
 struct rf_ctl_device {
 	struct rf_ctl_head h;
 	/*
-	 * The RF_FENCE_AT_* bit of the fence that protects this path; 0 means fence = expiry.
+	 * Where stale writes to this device are blocked (one RF_FENCE_AT_* bit); 0 means that
+	 * they are not blocked (fence = expiry).
 	 */
 	__u32 at;
 	char path[256]; /* URI of the NBD server, or path of a block device. */
@@ -470,7 +481,10 @@ struct rf_ctl_device {
 struct rf_ctl_key {
 	struct rf_ctl_head h;
 	__u32 area;
-	/* Node whose datagrams are rejected; 0 = the row describes a key of this host. */
+	/*
+	 * ID of the node whose datagrams are rejected because of a key mismatch. 0 means that
+	 * this packet describes one of this host's own cluster keys instead.
+	 */
 	__u32 node;
 	__u32 id;
 	__u32 why; /* Reason for the rejection: RF_REJECT_KEY or RF_REJECT_SEAL. */

@@ -28,9 +28,15 @@
 #define RF_TAKES_FIRST 0x80u
 /* The driver takes the number of devices if the volume has several. */
 #define RF_TAKES_COUNT 0x100u
-/* Only the leader can write to the data device, so that device cannot hold a quorum area. */
+/*
+ * The driver reserves the whole data device for the leader. The device cannot also hold a
+ * quorum area, because all nodes must write to that area.
+ */
 #define RF_RESERVES_DEVICE 0x20u
-/* The driver's first setting is mandatory because it has no default. */
+/*
+ * The configuration file must set the first of the driver's own settings in RF_DRIVERS, such as
+ * `uri`, because that setting has no default.
+ */
 #define RF_NEEDS_SETTING 0x40u
 
 /*

@@ -57,22 +57,23 @@ enum rf_fence_verb {
 	/* Reports the fence's counters and a line of status text. */
 	RF_FENCE_STATUS = 5,
 	/*
-	 * The request types up to this value (GRANT to STATUS) operate on the epoch of a
-	 * leader.
+	 * This value marks the last of the basic request types (GRANT to STATUS), which control
+	 * or query a leader's write access.
 	 */
 	RF_FENCE_VERB_LAST = 5,
 	/*
-	 * Asks whether the fence can switch to a new quorum area. `incarnation` holds
-	 * rf_uuid_short() of the new area.
+	 * Asks whether the fence can switch to a new quorum area. The request reuses the field
+	 * `incarnation` for the shortened UUID of that area (rf_uuid_short()).
 	 */
 	RF_FENCE_PREPARE = 6,
 	/*
-	 * Switches the fence to the new quorum area, after all state has been copied there. An
-	 * open epoch stays open. The request reuses two fields:
+	 * Switches the fence to a new quorum area, after a migration has copied all state
+	 * there. A leader keeps its write access. The request reuses two fields:
 	 *
-	 * - `deadline_ns` holds the grace period of the new area.
-	 * - For the chain driver, which tries several fences, `epoch` holds the setting
-	 *   grant-ms in its upper half and evict-ms in its lower half.
+	 * - `deadline_ns` holds the new area's grace period for writes in flight.
+	 * - `epoch` holds two timeouts in milliseconds for the chain driver, which tries
+	 *   several fences. The upper 32 bits are for GRANT, and the lower 32 bits are for
+	 *   EVICT.
 	 */
 	RF_FENCE_MOVE = 7,
 	/*
@@ -83,21 +84,23 @@ enum rf_fence_verb {
 	RF_FENCE_EXPECT = 8,
 	/*
 	 * Writes back and drops the host's page cache of the volume's devices. The fencer
-	 * handles this request itself, in parallel with the driver's requests. The result BUSY
-	 * means that the flush is complete but a file system is still mounted. Replies with id
-	 * 0 then follow until one reports OK.
+	 * process handles this request itself, in parallel with the requests for its driver.
 	 *
-	 * A FLUSH with `deadline_ns` has no reply. The fencer writes the cache back repeatedly
-	 * from shortly before that time until `grace_ns` after it, unless another FLUSH arrives
-	 * first.
+	 * Without `deadline_ns`, the fencer flushes the cache and replies. BUSY means that the
+	 * flush is complete but a file system is still mounted. The fencer then sends further
+	 * replies with id 0, the last of which reports OK.
+	 *
+	 * With `deadline_ns`, the request only schedules writeback and has no reply. The fencer
+	 * writes the cache back repeatedly, from shortly before the deadline until `grace_ns`
+	 * after it. Another FLUSH request cancels this schedule.
 	 */
 	RF_FENCE_FLUSH = 9,
 };
 
 /*
- * The daemon sets this flag in the page cache FLUSH request at the start of an epoch. The
- * fencer then also drops pages that are mapped or in use. A writeback deadline from an earlier
- * FLUSH request stays in effect.
+ * This flag makes a FLUSH request also drop cached pages that are mapped or in use. The daemon
+ * sets it when a leadership begins. Such a request does not cancel writeback that an earlier
+ * FLUSH request has scheduled.
  */
 #define RF_FENCE_FLUSH_INVALIDATE 0x1u
 
@@ -111,8 +114,8 @@ enum rf_fence_result {
 	RF_FENCE_STALE = 3,
 	RF_FENCE_UNSUPPORTED = 4, /* The driver does not support the operation. */
 	/*
-	 * A program still has the gate device open from an earlier epoch. `text` has the
-	 * details.
+	 * A program opened the gate device during an earlier leadership and has not closed it
+	 * yet. `text` has the details.
 	 */
 	RF_FENCE_BUSY = 5,
 };
@@ -130,7 +133,10 @@ enum rf_fence_result {
  * only to drivers with this flag.
  */
 #define RF_FENCE_CAN_EXPECT 0x8u
-/* The gate enforces only the lease deadline and does not read the claim region itself. */
+/*
+ * The gate device blocks writes only when the lease expires. It does not check the quorum disks
+ * for a newer epoch.
+ */
 #define RF_FENCE_DEADLINE_ONLY 0x800u
 /*
  * The RF_FENCE_AT_* flags identify where the fence is enforced. Other nodes need this
@@ -143,23 +149,25 @@ enum rf_fence_result {
 #define RF_FENCE_AT_ANY (RF_FENCE_AT_GATE | RF_FENCE_AT_STORAGE)
 
 /*
- * The fence works, but the host's setup violates a condition under which the fence is safe. The
- * fencer's status packet (HELLO) gives the cause and the remedy in `text`. The daemon reports a
- * fault. In a quorum area with RF_COMPAT_STRICT, the node also does not campaign.
+ * The fence works, but cannot guarantee to reject stale writes with this host's setup. The
+ * fencer's status packet (HELLO) gives the cause and the remedy in `text`, and the daemon
+ * reports a fault. If the quorum area has the flag RF_COMPAT_STRICT, the node also does not try
+ * to become leader.
  */
 #define RF_FENCE_UNSAFE 0x200u
 
 /*
- * These flags select how the maximum in-flight time (RF_FENCE_HOLDS_S) is handled. With COUNTS,
- * other nodes wait for that time before they take over. With ACCEPTED, the administrator
- * accepts the risk and they do not wait.
+ * The host's kernel may delay a write for up to RF_FENCE_HOLDS_S seconds. With
+ * RF_FENCE_HOLDS_COUNTS, other nodes wait that long before they take over. With
+ * RF_FENCE_HOLDS_ACCEPTED, they do not wait, because the administrator accepts the risk of a
+ * late write.
  */
 #define RF_FENCE_HOLDS_COUNTS 0x80u
 #define RF_FENCE_HOLDS_ACCEPTED 0x100u
 /*
- * The upper 16 bits of `can` hold the maximum time in seconds for which this host's kernel may
- * delay a write below a gate. The value is 0 if that time is within the grace period of the
- * quorum area.
+ * The upper 16 bits of the capability field `can` hold the maximum time, in seconds, for which
+ * this host's kernel may delay a write that has passed the gate device. 0 means that the delay
+ * is within the grace period of the quorum area.
  */
 #define RF_FENCE_HOLDS_SHIFT 16u
 #define RF_FENCE_HOLDS_S(can) ((can) >> RF_FENCE_HOLDS_SHIFT)
@@ -186,7 +194,7 @@ struct rf_fence_request {
 	__u64 epoch;
 	union {
 		__u64 incarnation;
-		/* RF_FENCE_FLUSH_* flags of a FLUSH request without a deadline. */
+		/* Options (RF_FENCE_FLUSH_*) for an immediate flush of the page cache. */
 		__u64 flags;
 		/* How long writeback continues after the deadline of a FLUSH request. */
 		__u64 grace_ns;
@@ -197,13 +205,15 @@ struct rf_fence_request {
 };
 
 /*
- * A reply with verb 0 is an unsolicited notification, and its id gives the type.
+ * The fencer also sends notifications that answer no request. They have verb 0, and the field
+ * `id` selects one of two types.
  *
- * HELLO is the fencer's first packet and is repeated when the fence's state changes. Its result
- * is OK, FAILED (the fence is unusable, so this node should not claim the volume) or BUSY (the
- * state is not known yet, and another HELLO follows).
+ * HELLO reports the state of the fence at startup and after every change. The result OK means
+ * that the fence is usable. FAILED means that it is unusable, so this node should not become
+ * leader. BUSY means that the state is not known yet, and that another HELLO follows.
  *
- * SHUT reports that the fence has closed by itself. `text` gives the reason.
+ * SHUT reports that the fence has blocked this node's writes without a request from the daemon.
+ * `text` gives the reason.
  */
 #define RF_FENCE_HELLO_ID 0u
 #define RF_FENCE_SHUT_ID 1u
@@ -222,8 +232,8 @@ struct rf_fence_reply {
 		/* For STATUS, the number of writes admitted since the fencer started. */
 		__u64 admitted;
 		/*
-		 * In the fencer's status packet (HELLO), the identity of the NBD server or
-		 * array; 0 = unknown.
+		 * Identifies the NBD server or array that enforces the fence; 0 = unknown. This
+		 * field is set in the fencer's status packet (HELLO).
 		 */
 		__u64 identity;
 	};
@@ -231,8 +241,8 @@ struct rf_fence_reply {
 	/* Number of rejected writes, indexed by enum rf_fence_refusal. */
 	__u64 refused_by[RF_FENCE_REFUSED_COUNT];
 	/*
-	 * In the fencer's status packet (HELLO), the name of the driver in use if several
-	 * fences are configured as a chain.
+	 * If several fences are configured as a chain, the name of the fence driver that is in
+	 * use. This field is set in the fencer's status packet (HELLO).
 	 */
 	char driver[16];
 	char text[RF_FENCE_TEXT_BYTES]; /* NUL-terminated message for the user. */

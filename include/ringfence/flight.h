@@ -34,7 +34,11 @@ enum rf_flight_cause {
 	RF_FLIGHT_COMMAND = 2,
 	/* SCSI error handling can add a delay after each attempt of a write. */
 	RF_FLIGHT_RECOVERY = 3,
-	RF_FLIGHT_REMOVAL = 4, /* NVMe delays the removal of a namespace that has no paths. */
+	/*
+	 * After an NVMe namespace loses its last path, the kernel can keep it for a while and
+	 * queue its writes.
+	 */
+	RF_FLIGHT_REMOVAL = 4,
 	RF_FLIGHT_DISCARD = 5, /* The SCSI UNMAP command has a fixed timeout. */
 	RF_FLIGHT_ZEROES = 6,  /* The SCSI WRITE SAME command has a fixed timeout. */
 	RF_FLIGHT_CAUSES = 7,
@@ -64,16 +68,23 @@ enum rf_flight_unbounded {
 
 /* Describes the longest timeout of one kind in a stack of block devices. */
 struct rf_flight_part {
-	__u64 ms;    /* Duration of the timeout; 0 = the stack has no timeout of this kind. */
-	__u32 tries; /* Number of attempts that the duration includes; 0 = not applicable. */
+	__u64 ms; /* Duration of the timeout; 0 = the stack has no timeout of this kind. */
+	/*
+	 * Number of attempts of a write that `ms` covers; 0 if this timeout does not involve
+	 * retries.
+	 */
+	__u32 tries;
 	char device[RF_FLIGHT_NAME_BYTES];
 	/* The sysfs attribute (relative to /sys) or the multipath map that sets the timeout. */
 	char setting[RF_FLIGHT_PATH_BYTES];
 };
 
 struct rf_flight {
-	/* The sum of the known timeouts, or RF_FLIGHT_EVER if one of them is switched off. It
-	 * is an upper bound only if `unbounded` is RF_FLIGHT_BOUNDED. */
+	/*
+	 * The sum of all known timeouts that can delay a write, or RF_FLIGHT_EVER if one of
+	 * them is disabled. A write can take longer than this sum unless the field `unbounded`
+	 * is RF_FLIGHT_BOUNDED.
+	 */
 	__u64 ms;
 	struct rf_flight_part part[RF_FLIGHT_CAUSES];
 	/* Name of the first device with an unbounded in-flight time; empty if there is none. */
@@ -86,8 +97,11 @@ struct rf_flight {
 	char detail[RF_FLIGHT_PATH_BYTES];
 };
 
-/* Store the table of a dm device in `params`, with one line for each target type in it. The
- * line of a multipath target continues with its arguments. Returns 0 or -errno. */
+/*
+ * This callback summarizes the table of a device-mapper device in `params`. It writes one line
+ * with the name of each target type that the table uses. For a multipath target, the line also
+ * contains the target's arguments. Returns 0 or -errno.
+ */
 typedef int (*rf_flight_table)(__u32 major, __u32 minor, char *params, size_t bytes);
 
 /* Compute the in-flight time of a device. `sysfs` is "/sys", or a copy for tests. Returns 0, or
@@ -114,7 +128,7 @@ int rf_flight_below_gate(const char *path, bool is_stock, struct rf_flight *f);
 bool rf_flight_is_unbounded(const struct rf_flight *f);
 /* Return the kind of timeout that contributes most to the in-flight time. */
 enum rf_flight_cause rf_flight_longest(const struct rf_flight *f);
-/* Format a time to follow the word "for": "190 s", "250 ms" or "an unlimited time". */
+/* Format a duration for a message, as "190 s", "250 ms" or "an unlimited time". */
 void rf_flight_time(__u64 ms, char *text, size_t bytes);
 /* Write a description of the timeout `cause` to `text`. */
 void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *text,

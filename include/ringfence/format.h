@@ -51,9 +51,9 @@
 #define RF_DISK_MAGIC 0x434e4652u /* On disk, the magic number reads "RFNC". */
 #define RF_FORMAT_VERSION 1u
 /*
- * A migration writes Paxos ballot records with this format version to the old quorum area
- * (frozen ballots). Readers treat them as unreadable, which blocks all elections and lease
- * renewals there.
+ * A migration to a new quorum area freezes the old area by rewriting Paxos ballot records there
+ * with this format version. Nodes treat such records as unreadable, which blocks all elections
+ * and lease renewals in the old area.
  */
 #define RF_SEAL_VERSION 2u
 #define RF_CRC_OFFSET (RF_RECORD_BYTES - 4u)
@@ -106,31 +106,39 @@ struct rf_disk_header {
 	__u8 cluster[RF_UUID_BYTES];
 	__u8 area[RF_UUID_BYTES];
 	/*
-	 * Node ID, or the ring index of a history entry; 0 in superblock, volume and epoch
+	 * ID of the node that the record belongs to. In a history entry, this is the entry's
+	 * position in the history ring instead. It is 0 in superblock, volume and epoch
 	 * records.
 	 */
 	__le32 index;
 	__le32 volume; /* Volume number; 0 if the record belongs to no volume. */
 	__le64 seq;
-	/* Copy (0 or 1) of a superblock, or half (0 or 1) of a state record; otherwise 0. */
+	/*
+	 * Distinguishes the two copies of a superblock, or the two alternating buffers of a
+	 * state record (0 or 1). It is 0 in all other records.
+	 */
 	__le32 part;
 	__le32 zero;
 } __attribute__((packed));
 
 /*
  * The superblock holds the geometry and timings of the quorum area. Its timings take precedence
- * over the configuration files. When a quorum disk is replaced, the sequence number increases
- * on all disks of the area, so a lower number identifies the replaced disk.
+ * over the configuration files. Replacing a quorum disk increases the superblock's sequence
+ * number on all current disks, so the old disk can be recognized by its lower number.
  *
- * A program rejects an area with an unknown bit in incompat. It only reads an area with an
- * unknown bit in ro_compat, and it ignores unknown bits in compat.
+ * The feature flags work as in ext4. If a program finds an unknown flag in incompat, it rejects
+ * the area. An unknown flag in ro_compat allows only read access. Unknown flags in compat are
+ * ignored.
  */
 /* A host whose kernel may delay a write indefinitely must not become leader. */
 #define RF_COMPAT_HELD 0x1ull
 #define RF_COMPAT_STRICT 0x2ull /* A node whose fence is unsafe does not campaign. */
 /* `ringfence change` created this area to replace an older area. */
 #define RF_INCOMPAT_CHANGED 0x1ull
-/* A new area replaces this area. The change record (notice.h) points to it. */
+/*
+ * This quorum area is obsolete because of a migration. Its change record (notice.h) gives the
+ * location of the new area.
+ */
 #define RF_INCOMPAT_MOVED 0x2ull
 #define RF_INCOMPAT_KNOWN (RF_INCOMPAT_CHANGED | RF_INCOMPAT_MOVED)
 
@@ -164,8 +172,8 @@ struct rf_disk_superblock {
 	__u8 origin[RF_UUID_BYTES];
 	__u8 predecessor[RF_UUID_BYTES];
 	/*
-	 * Location of the data of volume 0, which cannot be derived from the position of a
-	 * migrated area.
+	 * Offset and size of the data of volume 0. They are stored explicitly because, after a
+	 * migration, they cannot be derived from the position of the quorum area.
 	 */
 	__le64 data_offset_bytes, data_bytes;
 	/* Number of migrations since the original area was formatted. */
@@ -195,8 +203,8 @@ struct rf_disk_superblock {
 #define RF_FENCED_LAST 6u
 
 /*
- * A prevote that a node grants through its slot, for candidates that the network does not
- * reach.
+ * A node's permission for a candidate to start an election (a prevote). The node publishes it
+ * on the quorum disks if it cannot reach the candidate over the network.
  */
 struct rf_disk_grant {
 	__le64 epoch;
@@ -233,8 +241,9 @@ struct rf_disk_slot {
 	/* Sequence number of the last stop request that the node completed. */
 	__le64 order_seq;
 	/*
-	 * A candidate uses the want_* fields to request prevotes from nodes that it cannot
-	 * reach over the network. There is no request if want_round is 0.
+	 * Before an election, a candidate asks the other nodes for permission (a prevote). The
+	 * want_* fields carry this request over the quorum disks to nodes that the network does
+	 * not reach. There is no request if want_round is 0.
 	 */
 	__le64 want_epoch;
 	__le32 want_round;
@@ -250,7 +259,10 @@ struct rf_disk_slot {
 	 * of the value for volume v.
 	 */
 	__u8 fenced[RF_FENCED_BITS][RF_VOLUMES_MAX / 8];
-	/* 1 + the number of a volume whose claim region has an unreadable record; 0 = none. */
+	/*
+	 * Identifies a volume that has an unreadable election record. The value is the volume
+	 * number plus 1, or 0 if there is no such volume.
+	 */
 	__le16 damaged;
 	/*
 	 * Maximum in-flight time of a write below this host's gates, in seconds; 0 = within the
@@ -270,9 +282,15 @@ struct rf_disk_slot {
 } __attribute__((packed));
 
 #define RF_CHANGE_ABLE 0x1u /* The node's daemon supports migration to a new area. */
-/* The slot is a copy from the old area, and its node has not written to the new area yet. */
+/*
+ * A migration copied this heartbeat record (slot) from the old quorum area. Its node has not
+ * written to the new area yet.
+ */
 #define RF_CHANGE_COPIED 0x2u
-/* All leases of the old area have expired, and no write to that area is in flight. */
+/*
+ * All leases from the quorum area that was in use before the migration have expired, and no
+ * write to that area is in flight.
+ */
 #define RF_CHANGE_SETTLED 0x4u
 
 /* A node's answer to a proposed migration to a new quorum area. */
@@ -282,7 +300,11 @@ enum rf_consent {
 	RF_CONSENT_NO_DISKS = 2,  /* The node cannot reach all disks of the new area. */
 	RF_CONSENT_NO_CONFIG = 3, /* The node's configuration is invalid for the new area. */
 	RF_CONSENT_NO_FENCE = 4,  /* One of the node's fences cannot switch to the new area. */
-	RF_CONSENT_NO_STATE = 5,  /* The daemon cannot pass its state to a restarted process. */
+	/*
+	 * The migration requires a restart of the daemon, and the daemon cannot preserve its
+	 * state across that restart.
+	 */
+	RF_CONSENT_NO_STATE = 5,
 	/*
 	 * Switching to the new quorum area would take so long that the node's lease could
 	 * expire.
@@ -301,8 +323,8 @@ enum rf_consent {
 #define RF_HEALTH_STOPPED 0x20u   /* The node has accepted a stop request. */
 #define RF_HEALTH_UNDRAINED 0x40u /* One of the node's gates failed to drain. */
 /*
- * The node found an unreadable record in a claim region. The slot field `damaged` names the
- * volume.
+ * The node found an unreadable election record on the quorum disks. The field `damaged` in its
+ * heartbeat record (slot) identifies the volume.
  */
 #define RF_HEALTH_DAMAGED 0x80u
 /* The node detected a rollback: the quorum disks return older records than were written. */
@@ -343,15 +365,18 @@ struct rf_disk_mailbox {
 	 * The maintenance request applies to the whole quorum area, so it is written to the
 	 * mailbox record of every node.
 	 */
-	/* The maintenance request with the highest number is valid; 0 = none was ever made. */
+	/*
+	 * Sequence number of the request for maintenance mode; 0 = there has been none. If the
+	 * records of the nodes differ, the request with the highest number applies.
+	 */
 	__le64 maintenance_seq;
 	__le64 maintenance_unix_ns; /* Start time of the maintenance. */
 	/* Duration of the maintenance; 0 = an administrator ended it. */
 	__le32 maintenance_ms;
 	char maintenance_reason[RF_REASON_BYTES];
 	/*
-	 * 1 if an administrator has confirmed that the host of the daemon run named in this
-	 * record is powered off.
+	 * 1 if an administrator has confirmed that the node's host is powered off. The
+	 * confirmation applies only to the daemon run (incarnation) that this record names.
 	 */
 	__le32 confirmed_off;
 	__u8 reserved[268];
@@ -373,7 +398,10 @@ struct rf_disk_volume {
 	__le32 crc;
 } __attribute__((packed));
 
-/* The epoch sector announces the current epoch of a volume and its owner. */
+/*
+ * The epoch sector is the on-disk record that holds a volume's current epoch and the node that
+ * won it.
+ */
 struct rf_disk_epoch {
 	struct rf_disk_header h;
 	__le64 epoch;
@@ -386,12 +414,16 @@ struct rf_disk_epoch {
 } __attribute__((packed));
 
 /*
- * A node writes this value to the field `server` of its ballot if the reservations of other
- * nodes are not visible on its host.
+ * A node publishes this value as its storage identity (the ballot field `server`) if its host
+ * cannot see the persistent reservations of other nodes. Reservations then cannot fence between
+ * this node and the others.
  */
 #define RF_SERVER_SEPARATE 0xffffffffffffffffull
 
-/* A ballot is one node's Disk Paxos block for a volume. Each epoch is one Paxos instance. */
+/*
+ * A ballot record holds one node's Disk Paxos state for the leader election of one volume. Each
+ * epoch is decided by a separate run (instance) of Paxos.
+ */
 struct rf_disk_ballot {
 	struct rf_disk_header h;
 	/* The epoch that this Paxos ballot is for; 0 = the node has never voted. */
@@ -407,8 +439,8 @@ struct rf_disk_ballot {
 	__le32 value_node;
 	__le32 zero;
 	/*
-	 * If a migration has frozen this ballot to block elections, the UUID of the new quorum
-	 * area; otherwise zero.
+	 * The UUID of the new quorum area, if a migration has frozen this record to block
+	 * elections in the old area. Otherwise the field is zero.
 	 */
 	__u8 successor[RF_UUID_BYTES];
 	/*
@@ -419,21 +451,25 @@ struct rf_disk_ballot {
 	/* Digest of the names of the data devices, independent of their order. */
 	__le64 device_digest;
 	/*
-	 * Digest of the types of identifier by which this host names the data devices. Two
-	 * digests of device names are comparable only if these types match.
+	 * Hash of the types of identifier that this host uses for the data devices. The
+	 * device_digest values of two nodes can be compared only if this hash is equal.
 	 */
 	__le32 name_types;
 	__le32 device_count; /* Number of data devices; 0 = unknown. */
-	__le64 opened_epoch; /* An epoch in which this node's fence has opened; 0 = none. */
+	/*
+	 * The last epoch for which this node has recorded that it obtained write access as
+	 * leader; 0 = none.
+	 */
+	__le64 opened_epoch;
 	__u8 reserved[356];
 	__le32 crc;
 } __attribute__((packed));
 
 /*
- * A state record holds the data that a leader has committed. Each node has two halves of P
- * strides per volume and writes them alternately. The payload follows the record at byte 512 of
- * the half, so one write stores both, and payload_crc detects a torn write. The half with the
- * highest (epoch, version) among all nodes is the current state.
+ * A state record holds the data that a leader has committed. For each volume, each node has two
+ * buffers (halves) of P strides and writes them alternately. A buffer contains this record,
+ * followed by the data at byte 512. One write stores both, and payload_crc detects a torn
+ * write. The current state is in the buffer with the highest (epoch, version) among all nodes.
  */
 struct rf_disk_state {
 	struct rf_disk_header h;
@@ -468,8 +504,8 @@ struct rf_disk_history {
 	__le32 excluded_by;
 	char host[RF_HOST_BYTES];
 	/*
-	 * Why the leadership ended, if the first software version does not know the cause and
-	 * would reject it in end_cause; 0 = none.
+	 * Why the leadership ended, for causes that were added after the first software
+	 * version; 0 = see end_cause. That version would reject these causes in end_cause.
 	 */
 	__le32 end_reason;
 	__u8 reserved[292];
@@ -511,9 +547,9 @@ enum rf_cause {
 	 */
 	RF_CAUSE_WATCHDOG = 14,
 	/*
-	 * The first software version treats a history entry as corrupt if end_cause contains
-	 * one of the following causes. These causes are therefore stored in end_reason, and
-	 * end_cause is set to RF_CAUSE_HANDOVER.
+	 * The causes below were added after the first software version, which treats a history
+	 * entry with such an end_cause as corrupt. A history entry therefore stores them in
+	 * end_reason, and sets end_cause to RF_CAUSE_HANDOVER.
 	 */
 	/* The leader handed the volume over because a health check failed. */
 	RF_CAUSE_UNHEALTHY = 15,

@@ -130,8 +130,9 @@
  */
 #define RF_GATE_STOCK_TARGET "flakey"
 /*
- * A gate that is built from dm-flakey consists of two stacked devices, and the name of the
- * lower device has this suffix. The name is unique, because volume names cannot contain "+".
+ * A gate that is built from dm-flakey consists of two stacked devices. The lower device is
+ * named after the gate, with this suffix. That name cannot collide with another gate, because
+ * volume names cannot contain "+".
  */
 #define RF_GATE_STOCK_SUFFIX "+lease"
 #define RF_GATE_STOCK_LEASE_MS_MIN 10000u
@@ -155,7 +156,11 @@ enum rf_gate_state {
 	RF_GATE_OPENING,
 	RF_GATE_OPEN,
 	RF_GATE_HOLDING,
-	RF_GATE_SHUTTING, /* The gate's status shows this state as "draining". */
+	/*
+	 * The gate rejects new writes, but earlier writes are still in flight. `dmsetup status`
+	 * shows "draining".
+	 */
+	RF_GATE_SHUTTING,
 	RF_GATE_SHUT,
 	RF_GATE_STATES,
 };

@@ -38,10 +38,14 @@
 #include "limits.h"
 
 #define RF_KEY_BYTES 32u
-#define RF_CONN_NAME_BYTES 192u /* Size of an NBD connection name, including the NUL. */
+/* Maximum size of a signed NBD export name, including the NUL. */
+#define RF_CONN_NAME_BYTES 192u
 #define RF_KEY_KDF_NBD 1u
 #define RF_KEY_KDF_PRINT 3u
-/* This subkey encrypts datagrams. Its derivation context is "rf-wire1". */
+/*
+ * ID of the subkey that encrypts datagrams. libsodium derives it from the cluster key with the
+ * context string "rf-wire1".
+ */
 #define RF_KEY_KDF_WIRE 2u
 
 struct rf_key {

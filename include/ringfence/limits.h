@@ -19,8 +19,8 @@
 #define RF_STRIDE_MAX 65536u
 #define RF_STATE_PAYLOAD_MIN 4096u /* Minimum capacity of the committed state, in bytes. */
 /*
- * Maximum size of each of the two halves of a state record, in strides (the distance between
- * two records).
+ * Maximum size of one on-disk buffer for a leader's committed state. The unit is the stride,
+ * which is the distance between two records.
  */
 #define RF_STATE_STRIDES_MAX 64u
 
@@ -34,8 +34,8 @@
 #define RF_HISTORY_MIN 8u
 #define RF_HISTORY_MAX 1024u
 /*
- * Maximum number of prevotes that a node can publish at the same time in its slot on the quorum
- * disks.
+ * Maximum number of election permissions (prevotes) that a node can grant through the quorum
+ * disks at the same time.
  */
 #define RF_SLOT_GRANTS 6u
 
@@ -52,16 +52,18 @@
 #define RF_COUNT_MAX (1ull << 62)
 
 /*
- * If a node's ballot is lost, the next epoch must be higher than any epoch that the ballot
- * could have been for (rule PROMISE_LOST). That epoch is the number of sixteenths of a second
- * since 2020, so that it also increases after repeated losses. Reservation keys can hold such
- * epochs until the year 3100.
+ * If a node's Paxos ballot record is lost, the next epoch must be higher than any epoch that
+ * the record could have contained (rule PROMISE_LOST). The node derives that epoch from the
+ * wall clock, as the number of sixteenths of a second since 2020. The epoch therefore also
+ * increases after repeated losses. It fits in a reservation key until the year 3100.
  *
- * A lost ballot is ahead of the other records by one epoch for each crash between a decision
- * and its announcement, which is assumed to be less than RF_EPOCH_NEAR. If the epochs have
- * already reached the clock because of a recent loss, the node waits for the clock to advance.
- * If the clock is more than RF_EPOCH_SOON behind, it is considered wrong, and the node skips
- * RF_EPOCH_JUMP epochs instead.
+ * The lost record is assumed to be fewer than RF_EPOCH_NEAR epochs ahead of the remaining
+ * records. It gets one epoch ahead each time that a node crashes between winning an election
+ * and recording the result.
+ *
+ * After a recent loss, the clock may not yield a high enough epoch yet, and the node then
+ * waits. If the clock is more than RF_EPOCH_SOON epochs behind, the node considers it wrong and
+ * adds RF_EPOCH_JUMP to the highest known epoch instead.
  */
 #define RF_EPOCH_NEAR 8u
 #define RF_EPOCH_SOON (64u * 16)

@@ -43,7 +43,7 @@
 	X(LEASE_RENEWALS, "lease_renewals_total", c, v, "result", "",                        \
 	  "Number of timely lease renewals, late renewals and expired leases.")              \
 	X(RENEWAL_DURATION, "lease_renewal_duration_seconds", h, v, "", "",                  \
-	  "Duration of lease renewals, measured from the submission of the slot write.")     \
+	  "Duration of lease renewals, measured from the start of the quorum disk write.")   \
 	X(LEASE_MARGIN_MIN, "lease_margin_min_seconds", t, v, "", "",                        \
 	  "Shortest remaining lease time at any renewal in the current epoch.")              \
 	X(SEND_FAILURES, "heartbeat_send_failures_total", c, d, "", "",                      \
@@ -72,7 +72,7 @@
 	X(WORK_REPEATED, "work_repeated_total", c, v, "", "",                                \
 	  "Number of work items that were begun again after a leader change.")               \
 	X(WATCHDOG_ARMED, "watchdog_armed", g, d, "", "",                                    \
-	  "1 if a watchdog will reset this host when the daemon or a drain hangs.")          \
+	  "1 if a watchdog will reset this host when the daemon or in-flight writes hang.")  \
 	X(LOOP_DELAY, "loop_delay_seconds", h, d, "", "",                                    \
 	  "Delay between the due time of a timer and its handling by the daemon.")           \
 	X(HOOK_RUNS, "hook_runs_total", c, v, "event", "result",                             \

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Defines the change record, with which ringfence-change(8) points from an old quorum area to
- * the new area that replaces it.
+ * Defines the change record. When ringfence-change(8) migrates a cluster to a new quorum area,
+ * it writes this record so that programs can find the new area from the old one.
  *
- * The device header (struct rf_disk_anchor) is the stride in which programs first search for a
- * superblock. It is the first stride of the device, or the last stride of an area at the end of
- * the device. The change record follows the superblock in that stride, on every disk of both
- * areas. The copy with the highest sequence number is valid.
+ * The record is stored on every disk of both areas, directly after the superblock that programs
+ * read first. Together they form the device header (struct rf_disk_anchor). The header occupies
+ * the first stride of the device, or the last stride of an area at the end of the device. If
+ * the copies differ, the one with the highest sequence number is valid.
  *
- * The change record is only a pointer. The frozen ballots of the old area guarantee that at
- * most one new area replaces it.
+ * The change record only gives a location. It does not prevent two concurrent migrations. The
+ * frozen Paxos ballots in the old area guarantee that at most one new area replaces it.
  */
 #ifndef RINGFENCE_NOTICE_H
 #define RINGFENCE_NOTICE_H
@@ -17,8 +17,8 @@
 #include "format.h"
 
 /*
- * A change record links two quorum areas, so h.area in its header holds the UUID of the area
- * that was first formatted.
+ * A change record belongs to both the old and the new quorum area. The area UUID in its header
+ * is therefore that of the original area, which `ringfence format` created.
  */
 #define RF_KIND_NOTICE 9u
 #define RF_NOTICE_PATH_BYTES 256u
@@ -26,11 +26,14 @@
 #define RF_STAGE_BEGUN 1u    /* `ringfence change` is writing the new area. */
 #define RF_STAGE_PROPOSED 2u /* The nodes report whether they can switch to the new area. */
 /*
- * The nodes block elections and lease renewals in the old quorum area (freeze it) and switch to
- * the new area.
+ * The migration is committed. The nodes block elections and lease renewals in the old quorum
+ * area and switch to the new area.
  */
 #define RF_STAGE_DECIDED 3u
-/* Only the area in `to` is valid. After a cancelled change, `to` describes the old area. */
+/*
+ * The migration has ended, and the field `to` describes the only valid quorum area. If the
+ * migration was cancelled, that is the old area.
+ */
 #define RF_STAGE_DONE 4u
 
 struct rf_disk_site {
@@ -45,8 +48,9 @@ struct rf_disk_notice {
 	struct rf_disk_header h;
 	__le32 stage; /* Progress of the change (RF_STAGE_*). */
 	/*
-	 * Time from the last possible lease renewal in the old quorum area until all its leases
-	 * have expired and its writes have ended.
+	 * How long nodes must wait after lease renewals in the old quorum area were blocked.
+	 * After this time, all leases from that area have expired and all writes to it have
+	 * completed.
 	 */
 	__le32 settle_ms;
 	/* Random ID of the `ringfence change` process that wrote this record. */

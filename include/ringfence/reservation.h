@@ -68,9 +68,9 @@ static inline bool rf_pr_key_ours(__u64 key, __u8 tag)
 }
 
 /*
- * Returns a test key for `ringfence doctor`. The low 8 bits are zero so that the caller can
- * number the paths of a host. Bit 47 is zero so that the caller can derive a key that is not
- * registered.
+ * Returns a reservation key with which `ringfence doctor` tests a device. The low 8 bits are
+ * zero, so that the caller can add a path number. Bit 47 is also zero, so that the caller can
+ * set it to get a key that is not registered.
  */
 static inline __u64 rf_pr_key_for_test(__u64 random)
 {

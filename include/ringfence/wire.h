@@ -98,24 +98,32 @@ struct rf_wire_heartbeat {
 	 */
 	__le64 slot_seq;
 	/*
-	 * The sender's clock, with an offset that is unique to its daemon run. Receivers echo
-	 * this value to prove that their datagrams are recent.
+	 * The sender's timestamp, plus an offset that differs for each daemon run. Other nodes
+	 * send this value back in their heartbeats, which proves that those heartbeats are
+	 * recent.
 	 */
 	__le64 clock_ns;
-	__le64 echo_ns; /* The last clock_ns that the sender received from node `echo`. */
+	/*
+	 * The latest timestamp (clock_ns) that the sender received from the node in the field
+	 * `echo`.
+	 */
+	__le64 echo_ns;
 	/* Time between receiving the echoed clock value and sending this datagram. */
 	__le32 echo_held_us;
 	__le16 echo; /* ID of the node whose clock is echoed; 0 = no echo. */
 	/*
-	 * Index and total number of the datagrams, if the heartbeat's entries do not fit in
-	 * one.
+	 * A heartbeat with many volumes is split into several datagrams. `part` is the index of
+	 * this datagram, and `parts` is their number.
 	 */
 	__u8 part, parts;
 	__le32 health; /* RF_HEALTH_* flags of the sender. */
 	__le32 priority;
 	/* Bit i-1 is set if the sender receives heartbeats from node i. */
 	__u8 hears[RF_NODES_MAX / 8];
-	/* There is one entry for each announced volume, m.count in total. */
+	/*
+	 * One entry for each volume that this heartbeat reports. The message header (m.count)
+	 * gives the number of entries.
+	 */
 	struct rf_wire_entry entries[];
 } __attribute__((packed));
 

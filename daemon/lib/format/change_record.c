@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Encodes and decodes frozen ballots and change records. See change_record.h. */
+/*
+ * Encodes and decodes the on-disk records that `ringfence change` writes when it migrates a
+ * cluster to a new quorum area. See change_record.h.
+ */
 #include "change_record.h"
 #include "codec_bytes.h"
 #include "utf8.h"

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Encodes and decodes the records that `ringfence change` adds to the disks: frozen ballots and
- * change records. These functions perform no I/O.
+ * Encodes and decodes the two kinds of record that `ringfence change` writes when it migrates a
+ * cluster to a new quorum area. A frozen ballot blocks elections in the old area. A change
+ * record points from the old area to the new area. These functions perform no I/O.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_CHANGE_RECORD_H
 #define RF_DAEMON_LIB_FORMAT_CHANGE_RECORD_H
@@ -21,19 +22,21 @@ static inline bool rf_uuid_equal(const uint8_t *a, const uint8_t *b)
 uint64_t rf_uuid_short(const uint8_t *uuid);
 
 /*
- * Converts an encoded Paxos ballot into a frozen ballot, which blocks elections in the old
- * quorum area and contains the UUID of the new area.
+ * Marks an encoded Paxos ballot record as frozen, and stores the UUID of the new quorum area in
+ * it. A frozen ballot blocks all further elections in the old quorum area.
  */
 void rf_ballot_freeze(void *record, const uint8_t *new_area);
 /*
- * Decodes a frozen ballot into `out`. Returns a pointer to the new area's UUID inside `record`,
- * or NULL if the record is not a valid frozen ballot.
+ * Decodes a Paxos ballot record that a migration to a new quorum area has frozen to block
+ * elections. Returns a pointer to the new area's UUID inside `record`, or NULL if the record is
+ * invalid or not frozen.
  */
 const uint8_t *rf_ballot_decode_frozen(const void *record, const struct rf_area_id *id,
 				       uint32_t volume, uint32_t node, struct rf_ballot *out);
 /*
- * Returns the new area's UUID from the first frozen ballot in a claim region, or NULL if no
- * ballot is frozen.
+ * Searches the election records of a volume (its claim region) for a ballot that a migration
+ * has frozen. Returns the UUID of the new quorum area that the first such ballot names, or NULL
+ * if there is none.
  */
 const uint8_t *rf_region_find_freeze(const void *region, const struct rf_area_id *id,
 				     uint32_t volume);
@@ -45,7 +48,10 @@ struct rf_change_location {
 };
 
 struct rf_change_record {
-	/* The cluster UUID, and the UUID of the area that was first formatted. */
+	/*
+	 * The UUID of the cluster, and the UUID of the original quorum area that `ringfence
+	 * format` created.
+	 */
 	struct rf_area_id id;
 	uint64_t seq, command;
 	uint32_t stage, settle_ms;
@@ -54,34 +60,36 @@ struct rf_change_record {
 };
 
 /*
- * Encodes a change record into a device header (struct rf_disk_anchor), and leaves the header's
- * superblock unchanged.
+ * Writes a change record, which points to a new quorum area, into the buffer `device_header`
+ * (struct rf_disk_anchor). The superblock in the same buffer stays unchanged.
  */
 void rf_change_record_encode(void *device_header, const struct rf_change_record *in);
 /*
- * Decodes the change record in a device header. Returns false if the header has no valid change
- * record.
+ * Decodes the change record, which points to a new quorum area, from the buffer
+ * `device_header`. Returns false if the buffer contains no valid change record.
  */
 bool rf_change_record_decode(const void *device_header, struct rf_change_record *out);
 
 /*
- * The leases of the old area that a node in the new area must wait for (rule OLD_LEASES). The
- * times count from the start of the daemon.
+ * After a migration to a new quorum area, leases from the old area may still be valid. This
+ * structure describes how long a node must wait for them (rule OLD_LEASES). Both durations
+ * count from the start of the daemon.
  */
 struct rf_old_leases {
 	/*
-	 * Bitmap of the nodes that may have had write access when lease renewals in the old
-	 * quorum area were blocked.
+	 * Bitmap of the nodes that may still hold a lease from the old quorum area. These nodes
+	 * may have had write access when the migration blocked lease renewals there.
 	 */
 	uint8_t open[RF_NODES_MAX / 8];
 	/*
-	 * Time from the start of the daemon for which nodes with a lease in the old quorum area
-	 * may still write data.
+	 * Nodes with a lease from the old quorum area may still write data until this many
+	 * milliseconds after the start of the daemon.
 	 */
 	uint32_t expiry_ms;
 	/*
-	 * Time from the start of the daemon until the old leases have expired and no write to
-	 * the old quorum area can be in flight. 0 means that no wait is needed.
+	 * This many milliseconds after the start of the daemon, all leases from the old quorum
+	 * area have expired and all writes to that area have completed. 0 means that no wait is
+	 * needed.
 	 */
 	uint32_t quiesce_ms;
 };

@@ -3,10 +3,11 @@
  * Encodes and decodes disk records and network messages, and computes the offsets of records.
  * These functions perform no I/O.
  *
- * An encoder zeroes the record first and always succeeds. It asserts that its input is valid. A
- * decoder treats its input as untrusted, and checks the record header (claim.h), every count,
- * every enum and every code word. It leaves *out unchanged unless it returns RF_RECORD_OK, or 0
- * for a message.
+ * An encoder asserts that its input is valid, zeroes the record first and always succeeds.
+ *
+ * A decoder treats its input as untrusted. It checks the record header (claim.h) and every
+ * count, enum and state code. On success, it fills in *out and returns RF_RECORD_OK for a
+ * record, or 0 for a message. On failure, *out stays unchanged.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_CODEC_H
 #define RF_DAEMON_LIB_FORMAT_CODEC_H
@@ -28,7 +29,10 @@ struct rf_timing {
 };
 
 struct rf_super {
-	/* The cluster and area UUIDs, the number of nodes, and the stride size. */
+	/*
+	 * The UUIDs of the cluster and the quorum area, the number of nodes, and the distance
+	 * in bytes between two on-disk records (the stride).
+	 */
 	struct rf_area_id id;
 	char cluster_name[RF_NAME_BYTES];
 	char device_id[RF_DEVICE_ID_BYTES];
@@ -44,8 +48,9 @@ struct rf_super {
 };
 
 /*
- * Returns the UUID of the area that was first formatted, which no change alters. Export names,
- * gates and each host's state files use this UUID.
+ * Returns the UUID of the original quorum area that `ringfence format` created. This UUID stays
+ * the same when `ringfence change` migrates to a new area, so NBD export names, gate devices
+ * and each host's state files use it.
  */
 static inline const uint8_t *rf_super_origin(const struct rf_super *s)
 {
@@ -81,13 +86,14 @@ struct rf_slot {
 	struct rf_grant grants[RF_SLOT_GRANTS];
 	struct rf_fence_kinds fenced;
 	/*
-	 * One plus the number of a volume with an unreadable claim region, or 0 if there is
-	 * none.
+	 * Identifies a volume that has an unreadable election record. The value is the volume
+	 * number plus 1, or 0 if there is no such volume.
 	 */
 	uint16_t damaged;
 	/*
-	 * Longest time for which this host's kernel may delay a write that the gate has already
-	 * admitted. 0 means no longer than the grace time.
+	 * Maximum time in seconds for which this host's kernel may delay a write that has
+	 * already passed the gate device. 0 means that the delay is within the grace period of
+	 * the quorum area.
 	 */
 	uint16_t held_s;
 	uint32_t restart_ms;
@@ -102,10 +108,11 @@ struct rf_maintenance {
 };
 
 /*
- * Returns the remaining time of maintenance mode according to this host's wall clock. If the
- * clock is behind the start time, the result is limited to the requested duration. If it is
- * behind by more than that duration, the result is 0, so that maintenance does not begin again
- * at every daemon start.
+ * Returns the remaining time of maintenance mode according to this host's wall clock. The
+ * result is at most the requested duration, even if this clock is slow.
+ *
+ * Returns 0 if the start time is more than that duration in the future. Otherwise a host with a
+ * wrong clock would enter maintenance mode again at every daemon start.
  */
 static inline uint64_t rf_maintenance_left_ns(const struct rf_maintenance *m, uint64_t unix_ns)
 {
@@ -137,7 +144,9 @@ struct rf_epoch {
 };
 
 /*
- * Identifies the NBD server and the data devices of a node's fence. See struct rf_disk_ballot.
+ * Identifies the NBD server that a node writes through and the data devices that it writes to,
+ * so that other nodes can check whether they use the same ones. struct rf_disk_ballot describes
+ * the fields.
  */
 struct rf_fence_identity {
 	uint64_t server, device_digest;
@@ -184,7 +193,10 @@ union rf_decoded_record {
 	struct rf_history history;
 };
 
-/* Identifies one record within an area by the header fields that differ between records. */
+/*
+ * Identifies one record within a quorum area. The members match the fields of the same name in
+ * the record's header.
+ */
 struct rf_record_id {
 	uint16_t kind;
 	uint32_t volume, index, part;
@@ -235,21 +247,22 @@ RF_CODEC(epoch, rf_epoch, RF_AT(RF_KIND_EPOCH, volume, 0, 0), uint32_t volume)
 RF_CODEC(ballot, rf_ballot, RF_AT(RF_KIND_BALLOT, volume, node, 0), uint32_t volume,
 	 uint32_t node)
 /*
- * The state codec covers only the record. rf_state_payload_is_valid() checks the payload that
- * follows it.
+ * rf_state_encode() and rf_state_decode() handle only the fixed-size part of a state record.
+ * Use rf_state_payload_is_valid() to check the data that follows it on disk.
  */
 RF_CODEC(state, rf_state, RF_AT(RF_KIND_STATE, volume, node, half), uint32_t volume,
 	 uint32_t node, uint32_t half)
 /*
- * The index of a history entry is its epoch modulo the history length. An unused entry has
- * epoch 0.
+ * The leadership history of a volume is a ring buffer on disk. The entry for an epoch is at
+ * index (epoch modulo ring size). An unused entry has epoch 0.
  */
 RF_CODEC(history, rf_history, RF_AT(RF_KIND_HISTORY, volume, index, 0), uint32_t volume,
 	 uint32_t index)
 
 /*
- * Returns true if the payload of a state matches its length and checksum. `half` is the state
- * half as read from disk, and `s` is its decoded record.
+ * Returns true if the data that a leader committed matches the length and checksum in its state
+ * record. `half` is the buffer that was read from disk, with the record followed by the data.
+ * `s` is the decoded record.
  */
 bool rf_state_payload_is_valid(const void *half, size_t half_bytes, const struct rf_state *s);
 
@@ -259,30 +272,41 @@ uint64_t rf_geo_slot(const struct rf_super *s, uint32_t node);
 uint64_t rf_geo_mailbox(const struct rf_super *s, uint32_t node);
 uint64_t rf_geo_volume(const struct rf_super *s, uint32_t volume);
 /*
- * Returns the offset of a volume's claim region, which is also the offset of its epoch sector.
+ * Returns the byte offset of a volume's election records (its claim region). The first of these
+ * records is the epoch sector.
  */
 uint64_t rf_geo_region(const struct rf_super *s, uint32_t volume);
 uint64_t rf_geo_ballot(const struct rf_super *s, uint32_t volume, uint32_t node);
 uint64_t rf_geo_history(const struct rf_super *s, uint32_t volume, uint32_t index);
 uint64_t rf_geo_state(const struct rf_super *s, uint32_t volume, uint32_t node, uint32_t half);
 uint64_t rf_geo_backup_super(const struct rf_super *s);
-/* Returns the size of the whole quorum area in strides, including the backup superblock. */
+/*
+ * Returns the size of the whole quorum area, including the backup superblock. The unit is the
+ * stride, which is the distance between two records.
+ */
 uint64_t rf_geo_strides(const struct rf_super *s);
 uint64_t rf_geo_region_bytes(const struct rf_super *s);
 /*
- * Returns an epoch above any that a lost ballot could have referred to. `seen` is the highest
- * epoch in the remaining records.
+ * Returns an epoch that is safe to use after a Paxos ballot record was lost. The result is
+ * higher than any epoch that the lost record could have contained. `seen` is the highest epoch
+ * in the remaining records.
  */
 uint64_t rf_epoch_after_loss(uint64_t seen, uint64_t unix_ns);
 /*
- * Returns true if the caller should wait before calling rf_epoch_after_loss(). That is the case
- * if `seen` is close to the epoch derived from the clock, so that the clock will soon provide a
- * higher epoch.
+ * After the loss of a Paxos ballot record, rf_epoch_after_loss() derives a new epoch from the
+ * wall clock. Returns true if the caller should wait first, because that epoch is not yet
+ * safely above `seen` (the highest known epoch) but soon will be.
  */
 bool rf_epoch_must_wait_for_clock(uint64_t seen, uint64_t unix_ns);
-/* Returns the total size in bytes of the slot and mailbox records of all nodes. */
+/*
+ * Returns the size in bytes of the disk range that holds the heartbeat records (slots) and
+ * request records (mailboxes) of all nodes.
+ */
 uint64_t rf_geo_slots_bytes(const struct rf_super *s);
-/* Returns the size in bytes of one of the two halves of a state record. */
+/*
+ * Returns the size in bytes of one buffer for a leader's committed state. Each node has two
+ * such buffers (halves) on disk per volume, and writes them alternately.
+ */
 uint64_t rf_geo_half_bytes(const struct rf_super *s);
 /* Returns the maximum size in bytes of the data in a state record. */
 uint32_t rf_geo_payload_bytes(const struct rf_super *s);

@@ -133,8 +133,9 @@ static bool node_exists(const struct rf_area_id *id, uint32_t node)
 }
 
 /*
- * Returns true if the slot state is consistent. A free slot must have no open gate, and a
- * joined slot must have an incarnation.
+ * Returns true if the state in a node's heartbeat record (slot) is consistent with the other
+ * fields. A free slot must not report write access to any volume. A slot in use must contain
+ * the ID of a daemon run (incarnation).
  */
 static bool is_slot_state_valid(const struct rf_slot *s)
 {
@@ -158,8 +159,9 @@ static bool is_mailbox_valid(const struct rf_mailbox *m, const struct rf_area_id
 }
 
 /*
- * Returns true if a ballot is consistent. An accepted ballot number (bal) must have a value,
- * and must not exceed the highest ballot number entered (mbal).
+ * Returns true if a Paxos ballot record is consistent. If the record contains a proposal (bal
+ * is not 0), it must name the proposed leader. The proposal's ballot number must also not
+ * exceed the highest ballot number that the node has started (mbal).
  */
 static bool is_ballot_valid(const struct rf_ballot *b, const struct rf_area_id *id)
 {
@@ -254,7 +256,11 @@ void rf_record_encode(void *record, const struct rf_area_id *id, struct rf_recor
 	rf_record_set_crc(record);
 }
 
-/* Runs rf_record_check(), and also checks the header fields `part` and `zero`. */
+/*
+ * Validates the header and checksum of a record. In addition to rf_record_check(), this
+ * function checks that the header has the expected copy number (`part`) and that its padding is
+ * zero.
+ */
 static enum rf_record_verdict check_record_header(const void *record,
 						  const struct rf_area_id *id,
 						  struct rf_record_id at)

@@ -81,8 +81,8 @@ void rf_super_encode(void *record, const struct rf_super *in, uint32_t part)
 }
 
 /*
- * This function accepts both the primary and the backup superblock. The caller checks h.part if
- * the difference matters.
+ * This function accepts both the primary and the backup superblock. To distinguish them, the
+ * caller can read the copy number (`part`) in the record header.
  */
 enum rf_record_verdict rf_super_decode(const void *record, struct rf_super *out)
 {

@@ -21,8 +21,8 @@ static const struct fence_kind {
 	[RF_FENCED_RESERVATION_GATE] = {"reservation+gate", RESERVATION | GATE},
 	[RF_FENCED_TARGET] = {"target", TARGET},
 	/*
-	 * With target+gate, the gate protects direct writes to the LUN. Writes to the NBD
-	 * server do not pass through the gate.
+	 * A node with the fence "target+gate" has two write paths. The host's gate device
+	 * checks direct writes to the LUN, and the NBD server checks writes over NBD.
 	 */
 	[RF_FENCED_TARGET_GATE] = {"target+gate", TARGET | GATE | RF_CAP_TWO_PATHS},
 };

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The capabilities of each kind of fence.
+ * Describes the capabilities of each kind of fence.
  *
- * A slot stores the kind of a node's fence (RF_FENCED_*), and a fencer reports where it
- * enforces (RF_FENCE_AT_*). Only the drivers and fence_caps.c name these values. All other code
- * asks for the capability that it depends on, so a new kind needs one new row in the table.
+ * Each node publishes its kind of fence (RF_FENCED_*) on the quorum disks, and each fencer
+ * process reports where it blocks writes (RF_FENCE_AT_*). Only the fence drivers and
+ * fence_caps.c use these constants directly. All other code tests for a capability, so a new
+ * kind of fence needs only a new table row in fence_caps.c.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_FENCE_CAPS_H
 #define RF_DAEMON_LIB_FORMAT_FENCE_CAPS_H
@@ -18,15 +19,21 @@
  */
 enum rf_fence_cap {
 	/*
-	 * The node serves the volume and publishes which fence it uses. A kind of fence that
-	 * this software version does not know has only this capability.
+	 * The node uses the volume and has published its kind of fence. If this software
+	 * version does not know that kind, this is the only capability bit that is set.
 	 */
 	RF_CAP_DECLARED = 1u << 0,
-	/* The administrator has chosen to rely on the lease alone. */
+	/*
+	 * Nothing blocks stale writes. The administrator relies on programs to stop writing
+	 * when the lease expires.
+	 */
 	RF_CAP_ADVISORY = 1u << 1,
 	/* The fence rejects stale writes. */
 	RF_CAP_ENFORCES = 1u << 2,
-	/* A later leader can abort the node's writes at the storage. */
+	/*
+	 * A new leader can make the array or NBD server abort the writes of a node that uses
+	 * this fence.
+	 */
 	RF_CAP_ABORTS = 1u << 3,
 	/* The fence admits no write after the lease has expired. */
 	RF_CAP_DEADLINE = 1u << 4,
@@ -36,8 +43,8 @@ enum rf_fence_cap {
 	 */
 	RF_CAP_DRAINS = 1u << 5,
 	/*
-	 * The fence is safe only if other nodes wait for the maximum in-flight time of writes
-	 * that this node publishes (rule HELD).
+	 * The node publishes how long its writes can stay in flight. The fence is safe only if
+	 * other nodes wait that long before they take over (rule HELD).
 	 */
 	RF_CAP_DECLARES_INFLIGHT = 1u << 6,
 	/* Writes pass through a mapped device that the fence creates on the host. */
@@ -49,8 +56,8 @@ enum rf_fence_cap {
 	 * need access to the device. */
 	RF_CAP_USES_SERVER = 1u << 9,
 	/*
-	 * The fence consists of a gate and an NBD server, and each write passes through only
-	 * one of them (rule BOTH_PATHS).
+	 * The node has two write paths, one through its gate device and one through an NBD
+	 * server. Both paths must be blocked to fence the node (rule BOTH_PATHS).
 	 */
 	RF_CAP_TWO_PATHS = 1u << 10,
 };
@@ -58,12 +65,15 @@ enum rf_fence_cap {
 /* Return true if the RF_FENCED_* value `kind` has at least one of the capabilities `caps`. */
 bool rf_fence_has(uint32_t kind, uint32_t caps);
 /*
- * Return true if a fencer with the RF_FENCE_CAN_* and RF_FENCE_AT_* bits `can` has at least one
- * of the capabilities `caps`.
+ * Return true if a fencer process has at least one of the capabilities `caps`. `can` holds the
+ * RF_FENCE_CAN_* and RF_FENCE_AT_* flags that the fencer reported.
  */
 bool rf_fencer_has(uint32_t can, uint32_t caps);
 
-/* Return the RF_FENCED_* value that a node declares for the `can` bits of its fencer. */
+/*
+ * Convert the flags that a fencer process reported (`can`) into the kind of fence (RF_FENCED_*)
+ * that the node publishes on the quorum disks.
+ */
 uint32_t rf_fence_kind_from_can(uint32_t can);
 /* Return the name of a kind for output, or "unknown" if this release does not define it. */
 const char *rf_fence_kind_name(uint32_t kind);

@@ -6,8 +6,8 @@
 #include "ringfence/rule.h"
 
 /*
- * Hosts can know one LUN by names of different types, so the digests are compared only if the
- * name types are equal.
+ * Two hosts can identify the same LUN by different types of identifier. The hashes of their
+ * device identifiers are therefore compared only if both hosts use the same types.
  */
 bool rf_fence_devices_differ(const struct rf_fence_identity *a,
 			     const struct rf_fence_identity *b)
@@ -18,14 +18,18 @@ bool rf_fence_devices_differ(const struct rf_fence_identity *a,
 	       (a->name_types == b->name_types && a->device_digest != b->device_digest);
 }
 
-/* Return true if the writes that `old` admits pass the enforcement point of `fence`. */
+/*
+ * Return true if `fence` can block the writes of a previous leader that uses the fence `old`.
+ * This requires that both nodes write through the same NBD server, or that the previous leader
+ * writes directly to a LUN that `fence` reserves.
+ */
 static bool shares_enforcement_point(const struct rf_fence *fence, const struct rf_fence *old)
 {
 	bool uses_server = rf_fence_has(fence->kind, RF_CAP_USES_SERVER);
 
 	/*
-	 * If the old leader uses a kind of fence that this software version does not know, the
-	 * path of its writes is unknown.
+	 * If this software version does not know the previous leader's kind of fence, assume
+	 * that its writes cannot be blocked.
 	 */
 	if (rf_fence_has(old->kind, RF_CAP_DECLARED) &&
 	    !rf_fence_has(old->kind, RF_CAP_ADVISORY | RF_CAP_ENFORCES))
@@ -37,7 +41,10 @@ static bool shares_enforcement_point(const struct rf_fence *fence, const struct 
 		return false;
 	if (!rf_fence_has(old->kind, RF_CAP_DECLARED))
 		return true;
-	/* A reservation rejects every host that writes to the LUN, whatever its fence is. */
+	/*
+	 * Both nodes must use an NBD server, or neither. A persistent reservation blocks every
+	 * host that writes directly to the LUN, regardless of that host's own fence.
+	 */
 	if (RF_RULE(SAME_METHOD, rf_fence_has(old->kind, RF_CAP_USES_SERVER) != uses_server))
 		return false;
 	return !RF_RULE(SAME_POINT, fence->id.server && old->id.server &&
@@ -51,8 +58,9 @@ bool rf_fence_aborts(const struct rf_fence *leader, const struct rf_fence *old)
 }
 
 /*
- * Return true if the fence `by` has revoked the writes that pass `old`. A fence at the storage
- * can be revoked only through the same NBD server or reservation.
+ * Return true if a revoke that the fence `by` confirmed also applies to a node that uses the
+ * fence `old`. If `old` is enforced at the storage, both must use the same NBD server or
+ * reservation. Otherwise both must be of the same kind.
  */
 static bool is_revoked(const struct rf_fence *old, const struct rf_fence *by)
 {
@@ -63,15 +71,15 @@ static bool is_revoked(const struct rf_fence *old, const struct rf_fence *by)
 }
 
 /*
- * Return true if the next leader may open its gate although the old leader has not been stopped
- * yet.
+ * Return true if the next leader may enable its own writes without first blocking those of the
+ * previous leader.
  */
 static bool is_fenced_later(const struct rf_fence *old, const struct rf_fence *next)
 {
 	/*
-	 * When the next leader opens a fence at the array or NBD server, that fence also starts
-	 * to reject all older epochs. A next leader with fence = expiry was configured to rely
-	 * on the lease alone.
+	 * This is allowed in two cases. An array or NBD server that both leaders use rejects
+	 * all older epochs as soon as it grants access to the next leader. With fence = expiry,
+	 * the administrator has chosen to rely on the lease alone.
 	 */
 	return next && (shares_enforcement_point(next, old) ||
 			rf_fence_has(next->kind, RF_CAP_ADVISORY));

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides whether a previous leader is excluded, which means that it has been fenced.
- * rf_fence_evaluate() is the only function that makes this decision. The core, the join and
- * teardown code, `ringfence fence`, status and doctor collect the evidence and call it. The
- * result depends only on the capabilities of the declared fences.
+ * Decides whether a previous leader has been fenced (excluded).
+ *
+ * Only rf_fence_evaluate() makes this decision. Its callers collect the evidence. They are the
+ * protocol core, the join and teardown code, and the commands fence, status and doctor. The
+ * function considers the capabilities of each node's fence, not the name of its driver.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_FENCE_VERDICT_H
 #define RF_DAEMON_LIB_FORMAT_FENCE_VERDICT_H
@@ -15,7 +16,10 @@
 struct rf_fence {
 	uint32_t kind; /* The kind is an RF_FENCED_* value. */
 	struct rf_fence_identity id;
-	/* A condition of the fence, such as a bounded in-flight time, does not hold. */
+	/*
+	 * The host's setup makes the fence unsafe, for example because writes can stay in
+	 * flight indefinitely.
+	 */
 	bool is_unsafe;
 };
 
@@ -28,11 +32,15 @@ struct rf_fence_evidence {
 	 * NULL.
 	 */
 	const struct rf_fence *aborted_by;
-	/* The next leader's fence, which is about to open, or NULL. */
+	/* The fence of the node that is about to become leader, or NULL. */
 	const struct rf_fence *next;
-	/* The node's lease, the clock drift and the node's in-flight time have passed. */
+	/*
+	 * The node's lease has expired, and the additional waits for clock drift and for its
+	 * writes in flight are over.
+	 */
 	bool is_expired;
-	bool is_superseded; /* A later leader has finished fencing the earlier leaders. */
+	/* Another leader has taken over since, and has already fenced all earlier leaders. */
+	bool is_superseded;
 	/* The node's host was reset or rebooted, or is confirmed to be powered off. */
 	bool is_host_down;
 };
@@ -42,32 +50,40 @@ enum rf_exclusion {
 	RF_EXCLUSION_PENDING, /* The node's lease may still be running. */
 	/* The node's fence has no deadline, and no other fence stops its writes. */
 	RF_EXCLUSION_UNENFORCED,
-	/* The next leader may open its gate, but the node may still write. */
+	/*
+	 * The next leader may start to write, although it is not proven that the previous
+	 * leader's writes have stopped.
+	 */
 	RF_EXCLUSION_SUFFICIENT,
 	RF_EXCLUSION_PROVEN, /* No write of the node can reach the medium. */
 };
 
 /*
- * Return true if the new leader's fence, `leader`, can abort at the storage every write that
- * the previous leader's fence, `old`, admits. If an earlier software version publishes no kind
- * or identity for its fence, that value is assumed to match.
+ * Return true if the new leader can make the storage abort all writes of the previous leader.
+ * `leader` and `old` are the fences of these two nodes. Earlier software versions do not
+ * publish the kind or identity of their fence. A missing value is assumed to match.
  */
 bool rf_fence_aborts(const struct rf_fence *leader, const struct rf_fence *old);
-/* Return true if both identities name their devices and the two lists differ. */
+/*
+ * Return true if two nodes are known to use different data devices for a volume. Return false
+ * if either node has not published its devices.
+ */
 bool rf_fence_devices_differ(const struct rf_fence_identity *a,
 			     const struct rf_fence_identity *b);
 
 enum rf_exclusion rf_fence_evaluate(const struct rf_fence *old,
 				    const struct rf_fence_evidence *e);
 /*
- * Return how completely a next leader with the fence `next` can fence a hung node that uses the
- * fence `old`.
+ * Predict how completely a hung leader would be fenced in a failover, after its lease has
+ * expired. `old` is the fence of the hung leader, and `next` is the fence of the node that
+ * takes over.
  */
 enum rf_exclusion rf_fence_evaluate_takeover(const struct rf_fence *old,
 					     const struct rf_fence *next);
 /*
- * Return false if a node with the fence kind `hangs` can still write after its daemon has hung
- * and a node with the fence `leader` has taken over.
+ * Return true if a failover stops the writes of a leader whose daemon hangs. `hangs` is the
+ * kind of fence of that leader, and `leader` is the kind of fence of the node that takes over.
+ * The result is also true if either node has not published its kind of fence.
  */
 bool rf_fenced_stops(uint32_t leader, uint32_t hangs);
 

@@ -7,8 +7,9 @@
 #include "codec.h"
 
 /*
- * The next four functions return the stride numbers D, C, H and T of the layout in
- * ringfence/format.h.
+ * The next four functions return where the volume records, the election records, the history
+ * and the state records begin. The unit is the stride, which is the distance between two
+ * records. ringfence/format.h calls these positions D, C, H and T.
  */
 static uint64_t first_volume_stride(const struct rf_super *s)
 {

@@ -13,14 +13,15 @@
 #define RESPONSE_MIN_MS 350u
 #define US_NS 1000u
 
-_Static_assert(sizeof(struct rf_timing) == RF_TIMING_VALUES * sizeof(uint32_t), "its values");
+_Static_assert(sizeof(struct rf_timing) == RF_TIMING_VALUES * sizeof(uint32_t),
+	       "struct rf_timing must have one uint32_t for each enum rf_timing_value");
 _Static_assert(offsetof(struct rf_timing, inflight_ms) == RF_INFLIGHT * sizeof(uint32_t),
-	       "order");
+	       "struct rf_timing must have the same order as enum rf_timing_value");
 
 /*
- * Each profile lists its values in the order of enum rf_timing_value. The grace and in-flight
- * times do not shrink with the other timeouts, because the typical write latency does not bound
- * the worst case.
+ * Each timing profile lists its values in the order of enum rf_timing_value. The two limits for
+ * writes in flight (grace_ms and inflight_ms) stay long even in the fastest profile, because a
+ * fast disk can still delay a single write.
  */
 const struct rf_timing_profile rf_timing_profiles[RF_PROFILES] = {
 	[RF_PROFILE_FLASH] = {"flash", {10, 30, 250, 200, 150, 30, 1000, 2000, 10000}},
@@ -94,8 +95,8 @@ static bool are_values_in_range(const struct rf_timing *t)
 }
 
 /*
- * Both sides of the rule are multiplied by 1000, so that a disk round trip in microseconds can
- * be added to values in milliseconds.
+ * The comparison is done in microseconds, because the disk latency is in microseconds and the
+ * timings are in milliseconds.
  */
 bool rf_timing_rule_holds(enum rf_timing_rule rule, const struct rf_timing *t,
 			  uint32_t worst_r_us)
@@ -123,8 +124,9 @@ enum rf_timing_rule rf_timing_check(const struct rf_timing *t, uint32_t worst_r_
 }
 
 /*
- * The other nodes suspect the leader one suspect timeout after its last heartbeat. That
- * heartbeat can be up to one heartbeat interval older than the start of the leader's pause.
+ * The other nodes start a failover when the leader has sent no heartbeat for the suspect
+ * timeout. Subtract one heartbeat interval, because the leader may pause just before its next
+ * heartbeat is due.
  */
 uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t)
 {
@@ -133,9 +135,9 @@ uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t)
 }
 
 /*
- * The lease starts at the last renewal, which can be one heartbeat interval before the disk
- * stopped responding. After the lease expires, the leader still waits for the hold time (rule
- * HOLD).
+ * A leader survives a disk outage for the length of the lease, plus the time for which it
+ * queues writes after the lease has expired (rule HOLD). Subtract one heartbeat interval,
+ * because the last renewal may be that old when the outage begins.
  */
 uint32_t rf_timing_tolerated_disk_ms(const struct rf_timing *t)
 {
@@ -144,8 +146,8 @@ uint32_t rf_timing_tolerated_disk_ms(const struct rf_timing *t)
 }
 
 /*
- * The isolation timeout starts when the other nodes have been silent for the suspect timeout
- * (rule ISOLATION).
+ * A leader that is cut off from the network first needs the suspect timeout to detect this. It
+ * then waits for the isolation timeout before it resigns (rule ISOLATION).
  */
 uint32_t rf_timing_tolerated_partition_ms(const struct rf_timing *t)
 {
@@ -163,7 +165,8 @@ uint32_t rf_timing_response_timeout_ms(const struct rf_timing *t)
  */
 uint64_t rf_timing_expiry_ns(const struct rf_timing *t)
 {
-	_Static_assert(RF_MS_NS == PPM, "a ppm of a millisecond is a nanosecond");
+	_Static_assert(RF_MS_NS == PPM, "the drift calculation assumes that one millionth of a "
+					"millisecond is one nanosecond");
 	rf_assert(t->lease_ms <= VALUE_MS_MAX && t->grace_ms <= VALUE_MS_MAX);
 	rf_assert(t->epsilon_ppm <= EPSILON_PPM_MAX);
 	return RF_MS_NS * ((uint64_t)t->lease_ms + t->grace_ms) +
@@ -187,7 +190,10 @@ uint64_t rf_timing_failover_expiry_ns(const struct rf_timing *t, uint32_t r_us, 
 	return (elected > expired ? elected : expired) + US_NS * (uint64_t)r_us;
 }
 
-/* The estimate counts one PREEMPT command as one disk round trip. */
+/*
+ * The failover estimate adds one disk round trip for the PREEMPT command that fences the
+ * previous leader at the storage.
+ */
 uint64_t rf_timing_failover_target_ns(const struct rf_timing *t, uint32_t r_us, uint32_t rtt_us)
 {
 	return RF_MS_NS * ((uint64_t)t->suspect_ms + t->heartbeat_ms) +

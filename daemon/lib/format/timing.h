@@ -86,8 +86,10 @@ enum rf_timing_rule {
 };
 
 /*
- * Describes the timing rule `left op times * right + trips * disk round trip`, where op is ">="
- * or "<=". If `right` is RF_TIMING_VALUES, the bound is the constant `times`.
+ * Describes one constraint between two timings, such as "lease >= 3 * heartbeat + 2 * disk
+ * round trip". In this example, `left` is the lease, `op` is ">=", `times` is 3, `right` is the
+ * heartbeat and `trips` is 2. If `right` is RF_TIMING_VALUES, `left` is compared with the
+ * constant `times`.
  */
 struct rf_timing_row {
 	enum rf_timing_value left;
@@ -113,32 +115,33 @@ bool rf_timing_rule_holds(enum rf_timing_rule rule, const struct rf_timing *t,
 enum rf_timing_rule rf_timing_check(const struct rf_timing *t, uint32_t worst_r_us);
 
 /*
- * These functions return the longest fault that a leader survives: a pause of its host, an
- * unresponsive disk, and a network partition in which the other nodes still reach each other.
- * Lost network heartbeats alone do not end a leadership, because the slots also carry
- * heartbeats.
+ * These functions return how long an outage can last before the leader loses its leadership.
+ * They cover a pause of its host, an unresponsive disk, and a network partition that isolates
+ * the leader while the other nodes still reach each other. A complete network outage causes no
+ * failover, because nodes also send heartbeats through the quorum disks.
  */
 uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t);
 uint32_t rf_timing_tolerated_disk_ms(const struct rf_timing *t);
 uint32_t rf_timing_tolerated_partition_ms(const struct rf_timing *t);
 
 /*
- * Returns the suspect timeout, but at least 350 ms. This timeout is for operations that do not
- * become faster with shorter timings. An array needs 100 to 200 ms for the commands of a
- * takeover, and brief delays should not be logged.
+ * Returns a timeout for responses, which is the larger of the suspect timeout and 350 ms. The
+ * minimum exists because an array needs 100 to 200 ms for the commands of a takeover, however
+ * short the timings are. It also keeps brief delays out of the log.
  */
 uint32_t rf_timing_response_timeout_ms(const struct rf_timing *t);
 
 /*
- * Returns how long a node must wait, after it first reads a slot's sequence number, until the
- * corresponding lease and grace time have passed. The result allows for the maximum clock
- * drift.
+ * Returns how long a node must wait after it first sees a leader's latest lease renewal on
+ * disk, until that leader can no longer write. The result is the sum of the lease, the maximum
+ * clock drift and the grace period for writes in flight.
  */
 uint64_t rf_timing_expiry_ns(const struct rf_timing *t);
 
 /*
- * These functions return the worst failover time after a crash, by lease expiry and with a
- * fence at the storage. `r_us` is one disk round trip, and `rtt_us` is one network round trip.
+ * These functions return the worst-case failover time after a leader crashes. The first applies
+ * if the new leader waits for the lease to expire, and the second if it fences the old leader
+ * at the storage. `r_us` and `rtt_us` are the round-trip times of the disk and the network.
  */
 uint64_t rf_timing_failover_expiry_ns(const struct rf_timing *t, uint32_t r_us,
 				      uint32_t rtt_us);

@@ -43,15 +43,15 @@ static struct {
 	 * increase, so head - tail is the number of buffered bytes.
 	 */
 	size_t head, tail;
-	/* Number of bytes of the ring buffer that are being written to the log. */
+	/* Number of buffered bytes that the current write to the log covers. */
 	size_t chunk_bytes;
 	bool is_failing; /* The last write to the log failed. */
 	uint64_t lost;   /* Total number of dropped lines. */
 	/* Number of dropped lines that a "lines lost" notice has already reported. */
 	uint64_t reported;
 	/*
-	 * The number of dropped lines that the buffered "lines lost" notice reports, or 0 if
-	 * the ring buffer contains no such notice.
+	 * After it drops lines, the logger queues a "lines lost" message. This field holds the
+	 * count in that message until the message is written, and is otherwise 0.
 	 */
 	uint64_t notice_lines;
 	/* Position in the ring buffer at which the "lines lost" notice ends. */
@@ -150,8 +150,8 @@ void rf_log_redirect(int fd, enum rf_log_level level)
 	if (fd < 0)
 		fd = open_default_output(&logger.format);
 	/*
-	 * Keep the number of the log descriptor, because an asynchronous write may still use
-	 * it. dup3() below points that number to the new destination.
+	 * An asynchronous write may still use the log's file descriptor, so do not close it.
+	 * Redirect it to the new destination with dup3() instead.
 	 */
 	if (logger.fd <= STDERR_FILENO) {
 		logger.fd = fd;
@@ -325,8 +325,8 @@ static void handle_write_error(void)
 	if (!ring_consume(logger.chunk_bytes))
 		return;
 	/*
-	 * Do not count the dropped "lines lost" notice as a lost line, because it is logged
-	 * again later.
+	 * The logger's own "lines lost" message was among the dropped lines. Exclude that
+	 * message from the count, because it is logged again later.
 	 */
 	logger.lost--;
 	logger.notice_lines = 0;

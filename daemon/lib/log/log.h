@@ -57,9 +57,9 @@ const char *rf_log_level_name(enum rf_log_level level);
  */
 void rf_log_grow_ring(size_t bytes);
 /*
- * Pass all further output to the writer `start`. NULL restores synchronous writes after the
- * event loop has stopped. A write that is still in progress is then repeated, so its lines can
- * appear twice. Use rf_log_is_idle() to avoid that.
+ * Make the logger write asynchronously through the callback `start`. Pass NULL to return to
+ * synchronous writes after the event loop has stopped. Wait for rf_log_is_idle() first, because
+ * otherwise the lines of an unfinished write can appear twice.
  */
 void rf_log_set_async_writer(rf_log_writer start, void *arg);
 /*

@@ -39,9 +39,9 @@ extern const struct rf_fault_type rf_fault_types[RF_FAULT_COUNT];
 extern const char *const rf_fault_variant_causes[RF_FAULT_VARIANT_COUNT];
 
 /*
- * Return the fault whose name is `cause`, or NULL if there is none. NULL is not an error,
- * because a daemon can also report a fault variant, a reason for a missing leader, or a fault
- * that was added in a later version.
+ * Look up a fault by its name. Return NULL if the fault table has no such entry. Callers must
+ * accept NULL, because a daemon can report other names too: a variant of a fault, the reason
+ * why a volume has no leader, or a fault of a later software version.
  */
 const struct rf_fault_type *rf_fault_find_type(const char *cause);
 /* Return the name of a single health flag, or NULL if the flag is not defined. */

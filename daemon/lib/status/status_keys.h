@@ -8,7 +8,10 @@
 
 #include "ringfence/control.h"
 
-/* The kinds of JSON object in the status. The elements of a list are named after the list. */
+/*
+ * The kinds of JSON object in the status output. An object inside a JSON list has the name of
+ * that list, so RF_STATUS_VOLUMES describes one element of "volumes".
+ */
 enum rf_status_object {
 	RF_STATUS_ROOT,
 	RF_STATUS_DAEMON,
@@ -47,8 +50,8 @@ enum rf_status_type {
 };
 
 /*
- * Return true if the daemon can send a value of this type by name over the control socket
- * (struct rf_ctl_value).
+ * Return true if a status value of this type fits in struct rf_ctl_value, the key-value packet
+ * that the daemon sends over the control socket.
  */
 static inline bool rf_status_type_is_sendable(enum rf_status_type type)
 {
@@ -75,8 +78,9 @@ struct rf_status_value {
 #define RF_STATUS_MEMBER_SCHEMA number
 
 /*
- * Return the rf_ctl_value.row_kind for a kind of JSON object, or 0 if the daemon sends no named
- * values (CORE_KEY) for such objects.
+ * Convert a kind of JSON object (area, volume or node) into the matching row type of the
+ * control protocol. Return 0 for other objects, for which the daemon sends no key-value
+ * packets.
  */
 static inline uint32_t rf_status_row_kind(enum rf_status_object object)
 {

@@ -15,8 +15,9 @@ enum rf_writers {
 };
 
 /*
- * Returns the widest set of users that can write to the file or to any directory above it.
- * Unless the result is RF_WRITERS_ROOT, `why` names the path and the permission responsible.
+ * Checks the permissions of a file and of all its parent directories, and returns the least
+ * restrictive result. If users other than root can write, `why` receives a message that names
+ * the offending path and its owner or mode.
  */
 enum rf_writers rf_check_file_writers(const char *path, char *why, size_t bytes);
 

@@ -62,7 +62,10 @@ struct rf_helper_server {
 	void *ctx;
 	void *reply; /* The reply buffer is zeroed before each request and after each packet. */
 	size_t reply_bytes;
-	/* Handles a request by filling in `reply` and, from index 0, `fd`. */
+	/*
+	 * This callback handles one request. It writes the response to `reply`, and stores any
+	 * descriptors to send at the start of the array `fd`.
+	 */
 	void (*handle)(struct rf_helper_server *server,
 		       const struct rf_helper_request *request);
 	/*

@@ -122,8 +122,8 @@ pid_t rf_tree_fork(const struct rf_tree *t)
 	if (pid == 0 && *t->cgroup)
 		(void)!write_cgroup_file(t, "cgroup.procs",
 					 /*
-					  * If joining the cgroup fails, the child can still be
-					  * found through /proc.
+					  * Ignore a failure to join the cgroup, because a scan
+					  * of /proc still finds the child.
 					  */
 					 "0");
 	return pid;

@@ -12,8 +12,8 @@
  */
 int rf_uevents_open(void);
 /*
- * Reads all pending uevents. Returns true if `wanted` accepts any of them, or if `lost` is set
- * and the socket dropped events.
+ * Reads all pending uevents, and returns true if the callback `wanted` returns true for any of
+ * them. If `lost` is true, an overflow of the socket buffer also counts as a match.
  */
 bool rf_uevents_drain(int fd, bool (*wanted)(const char *event, size_t bytes), bool lost);
 /*
