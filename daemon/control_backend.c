@@ -130,7 +130,10 @@ static bool send_volume_row(struct daemon *d, uint32_t volume, rf_control_row_fn
 				     context.area, context.volume, row, client);
 }
 
-/* Sends one row per volume and joined node, with the kind of fence that the node uses. */
+/*
+ * Sends the client one status row for each volume and each node that has joined the cluster.
+ * The row shows which kind of fence that node uses for the volume.
+ */
 static void send_fence_rows(const struct daemon *d, rf_control_row_fn row, void *client)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
@@ -153,9 +156,9 @@ static void send_fence_rows(const struct daemon *d, rf_control_row_fn row, void 
 }
 
 /*
- * Returns the configured fence that determines how programs reach the volume's data, for
- * example through the NBD server or the gate device, or NULL. If a volume has several fences,
- * its LUN is only as safe as the weakest fence that may be in force.
+ * Returns the configured fence that determines how programs access the volume's data, for
+ * example through the NBD server or the gate device. Returns NULL if there is none. If a volume
+ * has several fences, this order of precedence assumes the weakest one that may be in force.
  */
 static const struct rf_driver_facts *find_data_path_fence(const struct rf_config_volume *v)
 {

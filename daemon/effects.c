@@ -41,15 +41,15 @@ static int effect_submit_io(void *ctx, const struct rf_effect *e)
 	};
 
 	/*
-	 * If this virtual machine was restored from a snapshot, drop the disk request. The
-	 * protocol core then waits for a completion that never arrives, and so cannot act on
-	 * its stale state.
+	 * If this virtual machine was restored from a snapshot, the daemon's state is stale, so
+	 * drop the disk request. The request never completes, which keeps the election protocol
+	 * from acting on that state.
 	 */
 	if (rf_vm_rollback_detected(p->daemon))
 		return 0;
 	/*
-	 * Any write cancels the mark that this node left the area cleanly, because the write
-	 * can reach the disk even after the daemon has exited.
+	 * After submitting a write, the daemon no longer counts as cleanly shut down, because
+	 * the write could still reach the quorum disk after the daemon has exited.
 	 */
 	p->left_cleanly &= !r.write_len;
 	return rf_disks_submit(p->disks, &r);
@@ -87,8 +87,9 @@ static int effect_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
 }
 
 /*
- * Notifies the fencer process that this node is about to fence the previous leader. The fencer
- * can prepare while this node makes the three quorum disk writes that claim the leadership.
+ * Notifies the fencer process that this node is about to fence the previous leader. This gives
+ * the fencer time to prepare while this node claims the leadership, which takes three writes to
+ * the quorum disks.
  */
 static void send_evict_hint(const struct daemon *d, const struct volume_state *m,
 			    uint64_t epoch)
@@ -130,8 +131,9 @@ static int effect_run_hook(void *ctx, const struct rf_effect *e)
 		rf_leader_state_load(d, volume, e->hook.epoch);
 	if (rf_leader_state_sync_hooks(d, volume) != 0)
 		/*
-		 * Do not run the hook if its input (the volume's committed state and list of
-		 * unfinished work) could not be sent to the hook runner.
+		 * Do not run the hook if its input could not be sent to the hook runner
+		 * process. The input is the application state and the list of unfinished work
+		 * that are stored for the volume.
 		 */
 		return -EAGAIN;
 	return rf_hook_dispatch_leadership(d, volume, e);
@@ -152,7 +154,7 @@ static int effect_send_message(void *ctx, const struct rf_effect *e)
 }
 
 _Static_assert(RF_EXIT_MESSAGES == RF_EXIT_MESSAGE_KINDS,
-	       "each kind of exit message needs a buffer");
+	       "RF_EXIT_MESSAGES must equal RF_EXIT_MESSAGE_KINDS");
 
 static void effect_set_exit_message(void *ctx, const struct rf_effect *e)
 {
@@ -167,9 +169,10 @@ static void effect_set_exit_message(void *ctx, const struct rf_effect *e)
 }
 
 /*
- * Formats the device= and area= fields for the log line of a protocol decision, and returns
- * `text`. device= is included if the decision concerns one disk. area= is included if the
- * daemon has several quorum areas and the decision concerns no particular volume.
+ * Writes the optional device= and area= fields of a protocol log line to `text`, and returns
+ * `text`.
+ * - device= is written if the line is about one quorum disk.
+ * - area= is written if the daemon has several quorum areas and the line names no volume.
  */
 static const char *format_decision_location(const struct area_state *p,
 					    const struct rf_decision *s, char *text,

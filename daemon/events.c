@@ -32,8 +32,8 @@
 /* Longest interval between two status requests to a fencer. */
 #define FENCE_POLL_MAX_MS 5000u
 /*
- * Timeout of a status request to a fencer process. It is longer than the time that the fencer
- * itself waits for the NBD server.
+ * Timeout of a status request to a fencer process. The fencer may have to query the NBD server
+ * to answer, so this timeout is longer than the fencer's timeout for that query.
  */
 #define FENCE_POLL_TIMEOUT_NS 7000000000ull
 #define FENCE_ERROR_LOG_INTERVAL_NS 10000000000ull
@@ -167,8 +167,8 @@ static void log_fence_error(struct daemon *d, uint32_t volume, const struct rf_f
 }
 
 /*
- * For each volume, the newer epoch that the fence reported when it last rejected a request as
- * stale (RF_FENCE_STALE).
+ * A fence rejects a request with an old epoch (RF_FENCE_STALE) and reports its current epoch.
+ * This array holds the last epoch reported in that way for each volume.
  */
 static uint64_t fence_newest_epoch[RF_CONFIG_VOLUMES_MAX];
 
@@ -178,7 +178,7 @@ static void on_fence_newer_epoch(void *owner, uint32_t volume, uint64_t epoch)
 	fence_newest_epoch[volume] = epoch;
 }
 
-/* An entry is true while a status request to the volume's fencer awaits its reply. */
+/* True for each volume whose fencer has not yet answered the last status request. */
 static bool fence_poll_pending[RF_CONFIG_VOLUMES_MAX];
 
 /*
@@ -227,8 +227,9 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 			return;
 		rf_hook_dispatch_gate_refused(d, volume, r->refused);
 		/*
-		 * Skip the epoch check for a fencer of an earlier ringfence version, because
-		 * its status reply contains no epoch.
+		 * Compare the fence's epoch with the daemon's only if the fencer reports one.
+		 * Fencers of earlier ringfence versions, which also cannot flush, report no
+		 * epoch.
 		 */
 		if (rf_fencer_can_flush(m->fencer))
 			rf_fence_mismatch_check_view(m, r->epoch);
@@ -245,9 +246,10 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 }
 
 /*
- * Marks the fence as unavailable because the kernel may delay a write indefinitely. If this
- * host failed, no other node could know when it is safe to take over. This node keeps a
- * leadership that it already has, but does not campaign for a new one.
+ * Marks the volume's fence as unavailable because the kernel may delay a write indefinitely. If
+ * this host failed, such a write could land at any time, so no other node could safely take
+ * over. If this node already leads the volume, it remains the leader, but it enters no new
+ * election.
  */
 static void set_unbounded_inflight_fault(struct volume_state *m)
 {
@@ -271,8 +273,8 @@ static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_
 	m->fences_at_storage = rf_status_fences_at_storage(driver, capabilities);
 	m->fence.kind = rf_fence_kind_from_can(capabilities);
 	/*
-	 * If the NBD server is unreachable, the fencer reports no server ID, so keep the last
-	 * known ID.
+	 * Keep the last known ID of the NBD server if the fencer reports none, which happens
+	 * while the server is unreachable.
 	 */
 	if (hello->identity)
 		m->fence.id.server = hello->identity;
@@ -306,8 +308,8 @@ static void on_fencer_failure(void *owner, uint32_t volume, const char *driver,
 				    "ringfence-target.service on the storage host."
 				  : "This host cannot lead the volume. Run `ringfence doctor`.";
 	/*
-	 * Do not campaign without a working fence. This node would win the election, fail to
-	 * open its gate device, and only waste an epoch number.
+	 * Keep this node out of elections while its fence does not work. If it won, it could
+	 * not enable writes to the volume and would only waste an epoch number.
 	 */
 	m->fence_unavailable = true;
 	m->capabilities = 0;
@@ -322,7 +324,10 @@ static void on_fencer_exit(void *owner, uint32_t volume)
 	if (rf_fencers_handle_exit(d, volume))
 		snprintf(m->fence_error, sizeof(m->fence_error), "the fencer process exited");
 	m->fence_advice = "The daemon restarts the fencer automatically.";
-	/* The fence stays unavailable until the new fencer has reported its capabilities. */
+	/*
+	 * The volume's fence is unavailable until a new fencer process has started and reported
+	 * its capabilities.
+	 */
 	m->fence_unavailable = true;
 	m->capabilities = 0;
 	rf_volume_update_eligibility(m);
@@ -341,9 +346,8 @@ static bool is_role_stable(const struct volume_state *m)
 }
 
 /*
- * Returns the interval between status requests to the fencer processes. Detecting a hung fencer
- * takes up to two intervals, which must be shorter than the delay after which the daemon
- * reports a fault.
+ * Returns the interval between status requests to the fencer processes. It is less than half of
+ * the delay for reporting a fault, because detecting a hung fencer takes up to two intervals.
  */
 static uint64_t fence_poll_interval_ns(const struct daemon *d)
 {

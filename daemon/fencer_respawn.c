@@ -27,7 +27,10 @@ struct rf_fencers {
 	struct daemon *daemon;
 	struct rf_helper_client client;
 	struct rf_helper_slot slot[RF_CONFIG_VOLUMES_MAX];
-	/* The reply of ringfence-start: 0 if both descriptors are attached, or -errno. */
+	/*
+	 * The result from the helper process ringfence-start: 0 if it started a fencer and sent
+	 * the fencer's socket and pidfd, or -errno.
+	 */
 	int32_t spawn_rc;
 	struct {
 		uint64_t started_ns;
@@ -86,8 +89,9 @@ static void serve_spawn_requests(void *daemon, int socket)
 }
 
 /*
- * Resets what the daemon knows about a volume's page cache after a new fencer process has
- * started. The protocol core is updated when the fencer sends its first message (HELLO).
+ * After a new fencer process has started, determines again whether the volume has a page cache
+ * that the fencer can flush, and clears the volume's page cache fault. The protocol core is
+ * updated later, when the fencer sends its startup message (HELLO).
  */
 static void reset_cache_state(struct daemon *d, uint32_t volume)
 {

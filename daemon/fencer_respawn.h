@@ -6,10 +6,11 @@
  * which is forked at startup, therefore starts the new fencer and passes its socket to the
  * daemon. The restart delay grows if a fencer crashes repeatedly.
  *
- * A fencer's state is lost when it exits, so the fence counts as unavailable until the new
- * fencer has sent its first message (HELLO). The new fencer also closes a gate device that the
- * old one left open. The protocol core repeats its request to revoke the epoch until it gets an
- * answer (rule DRAIN), and the fence drivers answer from the actual state of the fence.
+ * A fencer's state is lost when it exits. The daemon recovers as follows:
+ * - The fence is unavailable until the new fencer has sent its startup message (HELLO).
+ * - If the old fencer left the gate device open for writes, the new fencer closes it.
+ * - An unanswered request to block writes is repeated until it is answered (rule DRAIN). The
+ *   new fencer answers from the actual state of the fence.
  */
 #ifndef RF_DAEMON_FENCER_RESPAWN_H
 #define RF_DAEMON_FENCER_RESPAWN_H
@@ -23,8 +24,9 @@ struct rf_fence_request;
 struct rf_fencer_ops;
 
 /*
- * Forks the fencers. The areas must be open. `ops` receives the fencers' replies, with the
- * daemon as its owner. Returns RF_EXIT_YES, or logs the error and returns an exit code.
+ * Starts one fencer process per volume. The quorum areas must already be open. The callbacks in
+ * `ops` receive the fencers' replies, with `daemon` as their first argument. Returns
+ * RF_EXIT_YES, or logs the error and returns an exit code.
  */
 int rf_fencers_start(struct daemon *daemon, const struct rf_fencer_ops *ops);
 void rf_fencers_attach(struct daemon *daemon); /* Registers the fencers with the event loop. */
@@ -35,16 +37,17 @@ void rf_fencers_attach(struct daemon *daemon); /* Registers the fencers with the
 bool rf_fencers_handle_exit(struct daemon *daemon, uint32_t volume);
 void rf_fencers_stop(struct daemon *daemon);
 /*
- * Replaces a fencer process of the previous ringfence version that is still running after an
- * upgrade. Call this after this node has stopped leading the volume, so that its next
- * leadership is protected by the current version.
+ * Restarts the volume's fencer process if it still runs the ringfence version from before an
+ * upgrade. Call this after this node has stopped leading the volume. The current version then
+ * protects the volume when this node leads it again.
  */
 void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume);
 /* Sends RF_FENCE_FLUSH to the fencer of a volume. Returns 0 or -errno. */
 int rf_fencers_flush(struct daemon *d, uint32_t volume, const struct rf_fence_request *request);
 /*
- * Passes the fencer's reply to a page cache flush to the protocol core. Also sets or clears the
- * fault "a filesystem on the volume is still mounted".
+ * Handles the fencer's reply to a request to flush the volume's page cache. Passes the result
+ * to the protocol core, and sets or clears the fault "a filesystem on the volume is still
+ * mounted".
  */
 void rf_fencers_handle_flush_reply(struct daemon *d, uint32_t volume,
 				   const struct rf_fence_reply *reply);

@@ -176,9 +176,9 @@ static void print_config_key(void *arg, const struct rf_config_key_change *key)
 }
 
 /*
- * Implements --check-config and returns the exit code. The check fails if a semicolon cuts a
- * health command short. The daemon itself still starts with such a file, because earlier
- * versions accepted it.
+ * Implements --check-config and returns the exit code. The check fails if a health command
+ * contains an unquoted semicolon, which turns the rest of the line into a comment. A normal
+ * start only warns about this, because earlier versions accepted it.
  */
 static int run_config_check(struct daemon *d, const struct options *o)
 {
@@ -186,9 +186,9 @@ static int run_config_check(struct daemon *d, const struct options *o)
 		return RF_EXIT_CONFIG;
 	rf_config_show(&d->config, print_config_key, NULL);
 	printf("%s: %s\n", o->config,
-	       d->config.has_truncated_command
-		       ? "not good: a health command is cut off at a semicolon, see the warning"
-		       : "good");
+	       d->config.has_truncated_command ? "not good: A health check command is cut off "
+						 "at a semicolon. See the warning above."
+					       : "good");
 	return d->config.has_truncated_command ? RF_EXIT_NO : RF_EXIT_YES;
 }
 
@@ -211,10 +211,11 @@ static void on_control_or_hooks_ready(struct rf_op *op, int res, bool more)
 }
 
 /*
- * Returns true if the shutdown waits only for replies from storage, which may never arrive. The
- * daemon can then exit safely. A fence in the NBD server or the array refuses late writes
- * without the daemon. If the release of a volume is not written to the quorum disks, the other
- * nodes wait for the lease to expire.
+ * Returns true if the shutdown is waiting only for storage, which may never respond. The daemon
+ * can then exit safely, for two reasons:
+ * - The NBD server or the array rejects stale writes even without the daemon.
+ * - If the daemon could not record the release of a volume on the quorum disks, the other nodes
+ *   wait for its lease to expire.
  */
 static bool waits_only_for_storage(const struct daemon *d)
 {
@@ -347,9 +348,9 @@ static void set_realtime_priority(struct daemon *d)
 }
 
 /*
- * Raises the limit on open files and returns an exit code. The minimum covers the daemon's own
- * descriptors, plus an old and a new one for each disk and fencer. Clients use the descriptors
- * above that minimum.
+ * Raises RLIMIT_NOFILE and returns an exit code. The daemon needs its fixed descriptors and two
+ * for each disk and fencer, because an old one stays open while it is replaced. The remaining
+ * descriptors are for clients of the control socket.
  */
 static int raise_file_limit(const struct daemon *d)
 {
@@ -378,8 +379,9 @@ static void on_log_written(struct rf_op *op, int res, bool more)
 }
 
 /*
- * Waits up to a second for the log to be written. It does not wait if this virtual machine was
- * restored from a snapshot, because running the event loop would also submit stale disk writes.
+ * Waits up to a second for pending log messages to be written. The wait is skipped if this
+ * virtual machine was restored from a snapshot, because the event loop would then also submit
+ * disk writes from before the snapshot.
  */
 static void flush_log(struct daemon *d)
 {
@@ -459,8 +461,9 @@ static int run_daemon(struct daemon *d)
 }
 
 /*
- * Saves in local files the highest epochs that this host has seen. Also removes the crash
- * marker file of each quorum area that this node left cleanly or never wrote to.
+ * Saves the highest epochs that this host has seen in local files. Also removes the file that
+ * would indicate a crash at the next start, for each quorum area that the daemon left cleanly
+ * or never wrote to.
  */
 static void save_host_state(struct daemon *d)
 {

@@ -11,9 +11,9 @@
 #include "daemon/node/daemon.h"
 
 /*
- * Opens the areas, forks the helper processes and creates all modules. Returns RF_EXIT_YES, or
- * logs the error and returns an exit code. If daemon->leaving is set afterwards, the daemon was
- * asked to exit while it waited, and nothing was started.
+ * Opens the quorum areas, forks the helper processes and creates all modules. Returns
+ * RF_EXIT_YES, or logs the error and returns an exit code. If a stop signal arrives while the
+ * function waits, it sets daemon->leaving and starts nothing.
  */
 int rf_daemon_start(struct daemon *daemon, const char *config_path, const char *socket);
 
@@ -38,8 +38,8 @@ void rf_events_observe_disk(void *area_state, uint32_t disk, int status, bool la
 /* Decrypts a datagram and passes its message to the core. */
 void rf_events_on_datagram(void *daemon, const uint8_t *data, size_t len);
 /*
- * Records that all clients (`ringfence run` and libringfence) have stopped working under a
- * leadership epoch that is ending.
+ * Records that all clients (`ringfence run` and libringfence) have stopped using a volume that
+ * this node is releasing. `epoch` is the epoch in which this node led the volume.
  */
 void rf_events_on_control_quiet(void *daemon, uint32_t volume, uint64_t epoch);
 extern const struct rf_fencer_ops rf_events_fencer_ops;

@@ -126,8 +126,9 @@ static int fail_area_open(int rc, const char *err)
 }
 
 /*
- * Opens one configured area and returns RF_EXIT_YES or an exit code. If the storage is not
- * available yet, sets *must_wait, writes the reason to `err` and returns RF_EXIT_YES.
+ * Opens one configured quorum area and returns RF_EXIT_YES or an exit code. Storage that has
+ * not appeared yet is not an error. In that case the function sets *must_wait and writes the
+ * reason to `err`.
  */
 static int open_area(struct daemon *d, uint32_t index, bool *must_wait, char *err,
 		     size_t err_bytes)
@@ -193,9 +194,9 @@ static int open_areas(struct daemon *d, const char *socket)
 }
 
 /*
- * Creates the crash marker, a local file that a clean shutdown removes. Returns true if the
- * previous run of the daemon crashed. The marker also detects a crash that left no trace on the
- * quorum disks (rule CRASHED).
+ * Returns true if the previous run of the daemon crashed, and creates the crash marker for this
+ * run. The marker is a local file that a clean shutdown removes, so it reveals even a crash
+ * that left no trace on the quorum disks (rule CRASHED).
  */
 static bool begin_incarnation(struct area_state *p, const char *socket)
 {
@@ -211,16 +212,16 @@ static bool begin_incarnation(struct area_state *p, const char *socket)
 		       err);
 	p->crashed = crashed;
 	/*
-	 * This run has not written to the quorum disks yet, so only an earlier crash makes the
-	 * state unclean.
+	 * This daemon has not written to the quorum disks yet. An exit at this point counts as
+	 * a clean shutdown, unless the previous run crashed.
 	 */
 	p->left_cleanly = !crashed;
 	return crashed;
 }
 
 /*
- * Loads the highest epochs that this host has seen into `seen`. Call this after
- * begin_incarnation(), which creates the directory.
+ * Reads from a local file the highest epoch that this host has seen for each volume, and stores
+ * them in `seen`. Call this after begin_incarnation(), which creates the file's directory.
  */
 static void load_seen_epochs(struct area_state *p, const char *socket, uint64_t *seen)
 {
@@ -242,12 +243,12 @@ static void load_seen_epochs(struct area_state *p, const char *socket, uint64_t 
 }
 
 /*
- * Limits on the buffers for concurrent requests to the quorum disks. There are three buffer
- * sizes:
- * - Small: single records, such as a node's slot and a volume's epoch sector, history entry or
- *   ballot, and this node's slot pair.
- * - Medium: a volume's claim region reads, lease renewals, ballots and state commits.
- * - Large: a read of all nodes' slots or of all committed states.
+ * Memory limits for the buffers of concurrent requests to the quorum disks. There are three
+ * buffer sizes:
+ * - Small buffers hold one or two records, such as a node's heartbeat or a volume's epoch.
+ * - Medium buffers hold the election records of one volume. Elections, lease renewals and
+ *   commits of application state use them.
+ * - Large buffers hold the heartbeats of all nodes, or all committed application states.
  *
  * With very many nodes and volumes, the limits reduce the number of buffers, down to what one
  * volume needs on each disk. A request that finds no free buffer fails with -EBUSY and is
@@ -274,8 +275,8 @@ static int create_disk_queue(struct area_state *p, struct iovec *memory)
 		.record_bytes = s->id.stride_bytes,
 		.small_bytes = 2 * s->id.stride_bytes,
 		/*
-		 * The number of small disk requests includes, per volume, one for next_leader.c
-		 * and one for health/handover_history.c.
+		 * Of the five small requests per volume, one is for next_leader.c and one for
+		 * health/handover_history.c.
 		 */
 		.small = disks * (5 + s->id.nodes + 5 * volumes),
 		.medium_bytes = (uint32_t)rf_geo_region_bytes(s),
@@ -319,8 +320,8 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 		if (volume == UINT32_MAX)
 			continue;
 		/*
-		 * Every configured volume is a candidate for leadership here. hooks/dispatch.c
-		 * prevents campaigns for a volume with priority 0.
+		 * Register this node as a candidate for every configured volume. If the volume
+		 * has priority 0, hooks/dispatch.c later keeps the node out of its elections.
 		 */
 		rf_bit_set(cfg.candidate, i, true);
 		if (rf_leader_state_open(d->volume_state[volume].state,

@@ -35,8 +35,8 @@
  */
 #define ATTEMPTS_MAX 3u
 /*
- * The hook runner can have six unanswered requests per volume: a cancel request and the events
- * pre-campaign, reconcile, promote, lost and demote.
+ * Maximum number of requests per volume that can await a reply from the hook runner: one cancel
+ * request, and one for each of the hooks pre-campaign, reconcile, promote, lost and demote.
  */
 #define UNANSWERED_PER_VOLUME 6u
 
@@ -49,8 +49,8 @@ struct unanswered {
 	uint32_t attempts;
 	bool is_cancelled;
 	/*
-	 * True if the request was not sent again after a restart of the hook runner, and must
-	 * be reported as failed.
+	 * True if the hook runner was restarted and this request will not be repeated. The
+	 * request must then be reported as failed.
 	 */
 	bool is_dropped;
 };
@@ -64,7 +64,8 @@ struct rf_hooks {
 	struct rf_hooks_setup setup;
 	struct unanswered *unanswered; /* The unanswered requests, oldest first. */
 	/*
-	 * Used and allocated entries of `unanswered`. A capacity of 0 disables runner restarts.
+	 * The number of used and of allocated entries in `unanswered`. If `capacity` is 0, a
+	 * hook runner that dies is not restarted.
 	 */
 	uint32_t count, capacity;
 	/* Time of the runner's last restart, or 0 if there was none. */
@@ -216,8 +217,8 @@ uint32_t rf_hooks_version(void)
 void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
 {
 	/*
-	 * Kill the hook runner that this daemon has just started. It has received no event yet,
-	 * so at most a health check is interrupted.
+	 * Kill this daemon's own hook runner, because the previous daemon's runner replaces it.
+	 * The killed runner has not run any hook yet, so at most a health check is interrupted.
 	 */
 	kill(h->pid, SIGKILL);
 	stop_runner(h);
@@ -254,8 +255,8 @@ static void remember_request(struct rf_hooks *h, const struct hook_request *q)
 }
 
 /*
- * Returns true if the hook runner's reply `r` answers the request `q`. One reply can answer
- * several cancel requests of a volume, because the runner merges them.
+ * Returns true if `r` is the hook runner's reply to the request `q`. A reply to a cancel
+ * request also answers all earlier cancel requests for the same volume.
  */
 static bool is_answered_by(const struct hook_request *q, const struct hook_reply *r)
 {
@@ -279,8 +280,11 @@ int rf_hooks_fd(const struct rf_hooks *h)
 	return h->fd;
 }
 
-/* Returns the result of a send, 0 or -errno. A runner that has just died is not an error if
- * it will be restarted, because its replacement receives the request. */
+/*
+ * Returns `rc`, the result of sending a request to the hook runner (0 or -errno). If the runner
+ * has just died and will be restarted, returns 0 instead, because the request is sent again to
+ * the new runner.
+ */
 static int check_sent(const struct rf_hooks *h, int rc)
 {
 	return h->capacity && (rc == -EPIPE || rc == -ECONNRESET) ? 0 : rc;
@@ -318,8 +322,8 @@ int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
 	int rc = send_request(h, &q);
 
 	/*
-	 * Count the unfinished hook events that must survive a daemon restart. Health checks
-	 * are not counted, because the next daemon starts its own.
+	 * Count the unfinished hook events, so that a restarted daemon can wait for them.
+	 * Health checks are not counted, because a restarted daemon runs new checks.
 	 */
 	h->pending += !rc && !call->is_health_check;
 	return rc;
@@ -396,8 +400,9 @@ static void repeat_unanswered(struct rf_hooks *h)
 }
 
 /*
- * Reports as failed the hook events that were dropped when the hook runner restarted. The
- * callback can add requests to the list, so the search starts again after each report.
+ * Reports a failure for each hook event that is not repeated after a restart of the hook
+ * runner. The callback for a failure can change the list, so the loop then starts again at the
+ * first entry.
  */
 static void report_dropped(struct rf_hooks *h)
 {
@@ -417,10 +422,13 @@ static void report_dropped(struct rf_hooks *h)
 }
 
 /*
- * Starts a new hook runner. Returns false on failure. The new socket gets the descriptor number
- * of the old one, because the state holder process (restart/holder.c) also uses that number. No
- * old script is still running, because the parent process of each script kept the old socket
- * open until the script exited.
+ * Starts a new hook runner, and returns false on failure.
+ *
+ * The socket to the new runner reuses the old descriptor number, because the state holder
+ * process (restart/holder.c) also uses that number.
+ *
+ * All scripts of the old runner have exited by now. Their parent processes held the old socket
+ * open, and the daemon calls this function only after that socket has closed.
  */
 static bool restart_runner(struct rf_hooks *h)
 {
@@ -431,7 +439,10 @@ static bool restart_runner(struct rf_hooks *h)
 	h->dead_pid = h->pid;
 	fd = fork_runner(h, &h->setup, is_too_soon ? RESTART_DELAY_MS : 0);
 	if (fd < 0) {
-		h->dead_pid = 0; /* rf_hooks_stop() reaps the old runner. */
+		/*
+		 * h->pid still refers to the old hook runner, so rf_hooks_stop() will reap it.
+		 */
+		h->dead_pid = 0;
 		return false;
 	}
 	dup3(fd, h->fd, O_CLOEXEC);

@@ -10,8 +10,8 @@
  * - An event is complete when all processes that it started have exited.
  * - If the runner dies, its scripts are killed. After rf_hooks_enable_restart(), a new runner
  *   then repeats the unfinished leadership events.
- * - If no runner can be started, `on_quiet` is never called. This node's slot on the quorum
- *   disk then keeps showing the volume as open, so the other nodes wait for the lease to
+ * - If no runner can be started, the daemon cannot confirm that a volume's scripts have exited
+ *   (`on_quiet`). It then cannot release the volume, and the other nodes wait for its lease to
  *   expire.
  * - The runner terminates all events and exits when both the daemon and its state holder
  *   process have exited.
@@ -32,8 +32,8 @@
 struct rf_hooks;
 
 /*
- * The [hooks] and [health] settings with the user already resolved, because a user lookup can
- * block.
+ * The [hooks] and [health] settings, with the user and group IDs of the hook user. The IDs are
+ * looked up in advance, because a lookup can block.
  */
 struct rf_hooks_setup {
 	struct rf_hooks_config config;
@@ -60,8 +60,9 @@ struct rf_hooks_call {
 	 */
 	bool is_notification;
 	/*
-	 * True to run the health check `[health] leader-command` instead of hook scripts, in
-	 * parallel with other events. is_notification must also be set.
+	 * If true, the hook runner runs the volume's health check (`[health] leader-command`)
+	 * instead of hook scripts. The check runs in parallel with other events. The caller
+	 * must also set is_notification.
 	 */
 	bool is_health_check;
 	uint32_t node, leader, prev_leader; /* Node IDs, where 0 means no node. */
@@ -83,8 +84,8 @@ struct rf_hooks_ops {
 	void (*on_done)(void *ctx, uint32_t volume, uint32_t hook, uint64_t epoch,
 			int32_t status);
 	/*
-	 * Reports that a cancellation is complete: the scripts of all leadership events that
-	 * were submitted before rf_hooks_cancel() have exited.
+	 * Reports that rf_hooks_cancel() has completed. The scripts of all cancelled hook
+	 * events have then exited.
 	 */
 	void (*on_quiet)(void *ctx, uint32_t volume, uint64_t epoch);
 	/*
@@ -95,7 +96,10 @@ struct rf_hooks_ops {
 	void (*on_health)(void *ctx, bool passed);
 	/* Reports that the runner died and was not restarted. */
 	void (*on_runner_exit)(void *ctx);
-	/* A new runner has started. Call rf_hooks_set_state() again for each volume. */
+	/*
+	 * Reports that the hook runner was restarted. The callback must send each volume's
+	 * state to the new runner with rf_hooks_set_state().
+	 */
 	void (*on_runner_restart)(void *ctx);
 };
 
@@ -106,8 +110,8 @@ struct rf_hooks_ops {
 int rf_hooks_prepare(struct rf_hooks_setup *setup, const struct rf_hooks_config *config,
 		     char *err, size_t err_bytes);
 /*
- * The prefix of an output line that reports a script which was not run because it is unsafe or
- * unreadable.
+ * If a hook script is not run because it is unsafe or unreadable, the message about it begins
+ * with this prefix.
  */
 #define RF_HOOKS_REFUSED "refused: "
 
@@ -117,8 +121,8 @@ int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config
 /* Allocates the memory that is needed to restart a runner that dies. Returns 0 or -ENOMEM. */
 int rf_hooks_enable_restart(struct rf_hooks *hooks, uint32_t volumes);
 /*
- * Sets the configuration for events that start after this call. Returns 0, or -errno if the
- * runner keeps the old configuration.
+ * Sends a new configuration to the hook runner. It applies to hooks that start after this call.
+ * Returns 0, or -errno on failure, in which case the old configuration stays in effect.
  */
 int rf_hooks_configure(struct rf_hooks *hooks, const struct rf_hooks_setup *setup);
 /* Stops the hook runner and all its scripts, and waits until they have exited. */
@@ -145,8 +149,9 @@ int rf_hooks_set_state(struct rf_hooks *hooks, uint32_t volume, const void *stat
  */
 #define RF_HOOKS_STATE_MAX 131072u
 /*
- * Notifies the hook runner that a demote event will follow when the volume's in-flight writes
- * have drained. The runner can query systemd in the meantime.
+ * Notifies the hook runner that the volume's demote hook will run as soon as the in-flight
+ * writes have completed. To save time, the runner can already query systemd for the
+ * dependencies of the volume's unit.
  */
 void rf_hooks_prepare_demote(struct rf_hooks *hooks, uint32_t volume, const char *name,
 			     uint64_t epoch);
@@ -165,8 +170,8 @@ uint32_t rf_hooks_version(void);
 uint32_t rf_hooks_pending_count(const struct rf_hooks *hooks);
 bool rf_hooks_is_alive(const struct rf_hooks *hooks);
 /*
- * Replaces this daemon's runner, which must not have received an event yet, with the runner of
- * the previous daemon.
+ * Takes over the previous daemon's hook runner after a restart, and kills the runner that this
+ * daemon started. Call this before submitting any hook event.
  */
 void rf_hooks_adopt(struct rf_hooks *hooks, int fd, uint32_t pending);
 /*

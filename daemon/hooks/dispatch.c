@@ -25,7 +25,8 @@
 #define PRE_CAMPAIGN_RETRY_NS 2000000000u
 
 static struct {
-	bool counted;     /* The fence's count of refused writes has been read at least once. */
+	/* True once the daemon has read how many writes the volume's fence has rejected. */
+	bool counted;
 	bool is_pending;  /* The pre-campaign hook is running. */
 	bool is_approved; /* The pre-campaign hook has succeeded. */
 	uint64_t retry_at_ns;
@@ -148,8 +149,9 @@ void rf_hook_dispatch_decision(struct daemon *d, uint32_t volume, const struct r
 		rf_hooks_prepare_demote(d->hooks, volume, d->config.volume[volume].name,
 					s->epoch);
 	/*
-	 * Run the `fenced` hook only if the previous leader's writes were aborted or its lease
-	 * expired. A node that stopped writing by itself was not fenced.
+	 * Run the `fenced` hook only if the previous leader was stopped by force, which means
+	 * that its writes were aborted or its lease expired. The hook does not run if that node
+	 * stopped writing voluntarily.
 	 */
 	if (s->code != RF_DECISION_NODE_EXCLUDED || !(s->a & (RF_WAY_ABORTED | RF_WAY_EXPIRED)))
 		return;
@@ -205,8 +207,9 @@ void rf_hook_dispatch_health(struct daemon *d, uint32_t volume)
 }
 
 /*
- * Sets whether this node refrains from campaigning for a volume. With priority 0 the node never
- * campaigns, regardless of the pre-campaign hook.
+ * Keeps this node out of the elections for a volume if `on` is true, and admits it again
+ * otherwise. A node with priority 0 always stays out, even if its pre-campaign hook has
+ * succeeded.
  */
 static void set_abstaining(struct daemon *d, uint32_t volume, bool on)
 {
@@ -232,8 +235,8 @@ static void run_pre_campaign_hook(struct daemon *d, uint32_t volume)
 
 	rf_volume_core_view(m, &v);
 	/*
-	 * A successful result of the pre-campaign hook is discarded as soon as the volume has a
-	 * leader.
+	 * The approval of the pre-campaign hook is valid for one election, so discard it when
+	 * the volume has a leader.
 	 */
 	if (v.has_leader && hook_state[volume].is_approved) {
 		hook_state[volume].is_approved = false;

@@ -10,8 +10,8 @@ struct area_state;
 struct rf_fault_report;
 
 /*
- * The hook events that the daemon creates without a request from the protocol core. Their
- * numbers continue those of enum rf_hook.
+ * The hook events that the daemon triggers itself, in addition to those that the protocol core
+ * requests (enum rf_hook). The values of the two enums do not overlap.
  */
 enum rf_hook_event {
 	RF_HOOK_EVENT_LEADER_CHANGE = RF_HOOK_LAST + 1,

@@ -57,7 +57,7 @@ static bool format_permission_hint(const char *line, char *advice, size_t bytes)
 		if (prctl(PR_CAPBSET_READ, rights[i].capability, 0, 0, 0) == 0)
 			strcat(files, rights[i].file);
 	snprintf(advice, bytes,
-		 "If this hook runs chroot, modprobe or reboot, it lacks a capability. See "
+		 "This hook lacks a capability that chroot, modprobe or reboot needs. See "
 		 "RIGHTS OF HOOKS in ringfence-hooks(7) for these drop-in files:%s",
 		 files);
 	return *files;
@@ -187,8 +187,8 @@ static void run_event_process(void *arg)
 	dup2(e->out, 1);
 	dup2(e->out, 2);
 	/*
-	 * All source descriptors have higher numbers than these fixed targets, so no dup2()
-	 * call overwrites the source of a later one.
+	 * Move the descriptors to the fixed numbers that scripts expect. They all have higher
+	 * numbers at this point, so no dup2() call closes a descriptor that is still needed.
 	 */
 	dup_to_fd(e->lease, RF_HOOKS_LEASE_FD);
 	dup_to_fd(e->state, RF_HOOKS_STATE_FD);
@@ -226,8 +226,8 @@ static void close_fds(const int *fd, int n)
 }
 
 /*
- * Closes, in a newly forked child, the hook runner's ends of the pipes of all jobs. The child
- * needs those descriptor numbers for other files.
+ * Closes the job pipes that a newly forked child has inherited from the hook runner. The child
+ * needs their descriptor numbers for other files.
  */
 static void close_job_pipes(const struct hook_job *own)
 {
@@ -249,8 +249,9 @@ __attribute__((noreturn)) static void run_job_child(struct hook_job *own, struct
 }
 
 /*
- * Creates a job's pipes for output, exit status and lease, and its state and work files. Stores
- * the scripts' ends in `e`. Returns 0 or -errno.
+ * Creates the descriptors for a job's scripts and stores them in `e`. They are three pipes
+ * (output, exit status and end of the lease) and two files (the volume's application state and
+ * its list of unfinished work). Returns 0 or -errno.
  */
 static int open_job_fds(struct hook_job *j, struct job_fds *e, const struct rf_hooks_call *call)
 {
@@ -425,9 +426,9 @@ static void enforce_job_timeouts(struct hook_job *j, bool health)
 		j->killed = true;
 	}
 	/*
-	 * Send SIGKILL again at every poll, because a process of the script may have forked
-	 * since the last signal. If the job's subreaper process was itself killed, its PID is
-	 * invalid and only the cgroup identifies the remaining processes.
+	 * Repeat SIGKILL until all processes of the script have exited, because one of them may
+	 * have forked in the meantime. If their supervising parent (the subreaper) has exited
+	 * too, find them by their cgroup instead of by its PID.
 	 */
 	if (j->reaper_exited ? !rf_tree_is_empty(&j->tree) : j->killed)
 		rf_tree_signal(&j->tree, j->reaper_exited ? 0 : j->reaper, 0, SIGKILL);

@@ -12,9 +12,9 @@
 #include "client.h"
 
 /*
- * The version of the packet format between the daemon and the hook runner. After an upgrade,
- * the runner can be older than the daemon. A change of packet size needs no new version number,
- * because rf_hooks_version() includes the sizes.
+ * The version of the packet format between the daemon and the hook runner, which can still run
+ * an older program after an upgrade. Increase it for a format change that leaves the packet
+ * sizes unchanged. rf_hooks_version() detects size changes by itself.
  */
 #define HOOK_PACKETS_VERSION 1u
 
@@ -29,16 +29,21 @@ enum hook_verb {
 
 struct hook_request {
 	uint32_t verb;
-	struct rf_hooks_call call; /* HOOK_CANCEL uses only the volume and the epoch. */
+	/* The hook event to run. A cancel request sets only the volume and the epoch. */
+	struct rf_hooks_call call;
 };
 
 /*
- * The request HOOK_SET_STATE sends a volume's committed state and list of unfinished work,
- * which its later hook scripts receive.
+ * The header of a HOOK_SET_STATE request. The request gives the hook runner a volume's
+ * application state and list of unfinished work. The runner passes both to the volume's hook
+ * scripts.
  */
 struct hook_state_packet {
 	uint32_t verb, volume;
-	/* Sizes of the state and the work list, which follow this header in that order. */
+	/*
+	 * Sizes in bytes of the application state and of the list of unfinished work. Both
+	 * follow this header, in that order.
+	 */
 	uint32_t state_bytes, work_bytes;
 };
 
@@ -88,7 +93,7 @@ struct hook_reply {
 #define RF_HOOKS_WORK_FD 21
 /* The event's exit status is reported on this descriptor. Scripts do not use it. */
 #define RF_HOOKS_STATUS_FD 22
-/* Number of descriptors that the runner needs to start one event. */
+/* Number of file descriptors that the hook runner needs to start the scripts of one event. */
 #define RF_HOOKS_FILES 32
 
 struct rf_tree;
@@ -109,9 +114,10 @@ __attribute__((noreturn)) void rf_hooks_reaper_main(pid_t runner, struct rf_tree
 __attribute__((noreturn)) void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd);
 
 /*
- * Runs the scripts of one event in sorted order, or the health command if `call` is NULL. The
- * calling process must lead its process group and have its output redirected. It exits with the
- * first non-zero status of a script, or with 126 if a script or directory was refused.
+ * Runs the scripts of one hook event in sorted order, or the health command if `call` is NULL.
+ * The caller must be a process group leader and must have redirected its output. The process
+ * exits with the status of the first script that failed, or with 126 if a script or directory
+ * is unsafe or unreadable.
  */
 __attribute__((noreturn)) void rf_hooks_event_main(const struct rf_hooks_setup *setup,
 						   const struct rf_hooks_call *call);

@@ -70,9 +70,9 @@ void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree, void (*event)(void
 	if (pid < 0)
 		_exit(1);
 	/*
-	 * Keep the hook runner's socket open in this process. The daemon starts a new runner
-	 * only after the socket has closed, and so never while scripts of a dead runner still
-	 * run.
+	 * Keep the socket between the hook runner and the daemon open in this process. If the
+	 * runner dies, the socket then stays open until its scripts have exited. The daemon
+	 * waits for the socket to close before it starts a new runner.
 	 */
 	close_range(RF_HOOKS_SOCKET_FD + 1, RF_HOOKS_STATUS_FD - 1, 0);
 	close_range(RF_HOOKS_STATUS_FD + 1, ~0u, 0);

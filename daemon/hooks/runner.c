@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * The hook runner, a process with normal priority that starts, supervises and terminates the
- * user's scripts. Requests from the daemon wait in one FIFO queue. A request to cancel a
- * volume's hooks waits in the same queue. When it reaches the front, all earlier leadership
- * hooks of that volume have therefore exited.
+ * user's scripts. All requests from the daemon wait in one FIFO queue, including requests to
+ * cancel a volume's hooks. A cancel request is therefore answered only after the volume's
+ * earlier leadership hooks, such as promote, have exited.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -114,8 +114,8 @@ static void cancel_volume_hooks(const struct hook_request *q)
 			i++;
 		} else if (e->verb == HOOK_CANCEL) {
 			/*
-			 * Drop an older cancel request, because the reply to the new one also
-			 * answers it.
+			 * Drop the volume's older cancel request. The daemon accepts one reply
+			 * for both the older and the new request.
 			 */
 			queue_remove(i);
 		} else {
@@ -127,9 +127,9 @@ static void cancel_volume_hooks(const struct hook_request *q)
 }
 
 /*
- * Returns true if a new run of `[health] leader-command` must not be queued, because one is
- * already queued or the previous run is still being killed. In the second case the new run is
- * reported as failed.
+ * Returns true if a requested health check of a volume must be skipped. There are two cases:
+ * - A check of the volume is already queued.
+ * - The previous check is still being killed. The skipped check is then reported as failed.
  */
 static bool is_check_redundant(const struct rf_hooks_call *c)
 {
@@ -167,8 +167,8 @@ static bool has_earlier_entry(uint32_t i)
 }
 
 /*
- * Completes queue entry i if it needs no process, because it is a cancel request or has no
- * script. Returns true if the entry was completed.
+ * Completes entry i of the request queue if there is nothing to run for it. This applies to a
+ * cancel request and to an event without scripts. Returns true if the entry was completed.
  */
 static bool try_complete_without_job(uint32_t i)
 {
@@ -201,9 +201,9 @@ static bool try_start_job(const struct rf_hooks_call *c)
 }
 
 /*
- * Starts or stops the volume's systemd unit over D-Bus instead of running the hook script that
- * would do so. Returns true if that completed the hook event. Each queue entry is tried only
- * once, because hundreds of entries may be waiting for their turn to run.
+ * If the only script of a hook event just starts or stops the volume's systemd unit, does that
+ * directly over D-Bus, which is faster. Returns true if the event is then complete. This is
+ * tried only once per event, because the queue may hold hundreds of events.
  */
 static bool try_systemd_shortcut(uint32_t i)
 {
@@ -222,8 +222,8 @@ static bool try_systemd_shortcut(uint32_t i)
 	    !rf_systemd_unit_is_independent(template, c) || !report_without_running(c, 0))
 		return false;
 	/*
-	 * The hook was already reported as complete, so the daemon gives up the leadership
-	 * while systemd is still stopping the unit.
+	 * Stop the systemd unit after reporting the hook as complete. No other unit is ordered
+	 * after this unit, so the daemon can release the volume without waiting for the stop.
 	 */
 	c->hook = HOOK_ANSWERED;
 	return rf_systemd_unit_stop(template, c);
@@ -240,9 +240,9 @@ static void handle_demote_hint(const struct hook_demote_hint *q)
 }
 
 /*
- * Completes all queued requests that need no process, then starts at most one job. Returns true
- * if it started a job. Starting only one keeps events without scripts from waiting behind many
- * forks.
+ * Completes all queued requests that have no script to run, then starts the scripts of at most
+ * one event. Returns true if it started any. The limit of one keeps a long series of forks from
+ * delaying the requests without scripts.
  */
 static bool advance_queue(void)
 {
@@ -274,8 +274,8 @@ static void replace_buffer(void **old, uint32_t *bytes, const void *data, uint32
 		memcpy(copy, data, n);
 	*old = copy;
 	/*
-	 * Store the size even if the allocation failed. create_sealed_memfd() then fails, so no
-	 * hook runs without its data.
+	 * Store the size even if the allocation failed. A size without a buffer makes
+	 * create_sealed_memfd() fail, which keeps hooks from running with missing input.
 	 */
 	*bytes = n;
 }
@@ -331,7 +331,8 @@ static void read_daemon_requests(void)
 	if (n == 0 || (errno != EAGAIN && errno != EINTR))
 		rf_runner.daemon_gone = true;
 	/*
-	 * Prepare for an announced demote event only if no hook event is waiting in the queue.
+	 * The daemon has announced that a demote hook will run soon. Prepare for it only if the
+	 * queue is empty, so that no other hook is delayed.
 	 */
 	else if (hint.verb && !rf_runner.count)
 		handle_demote_hint(&hint);
@@ -381,8 +382,8 @@ static int poll_timeout_ms(void)
 			at_ns = earlier_ns(at_ns, now + CHECK_MS * 1000000ull);
 	}
 	/*
-	 * Poll if a queued request has no running job, because its reply to the daemon may be
-	 * waiting for space in the socket.
+	 * Wake up again soon if a queued request has no running job. The reply to that request
+	 * may have found the socket to the daemon full, and must then be sent again.
 	 */
 	for (uint32_t i = 0; i < rf_runner.count; i++)
 		if (!find_running_job(&queue_entry(i)->call))
@@ -485,7 +486,7 @@ void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd)
 		while (!rf_runner.daemon_gone && advance_queue())
 			read_daemon_requests();
 		run_health_check_if_due();
-		/* A failed send to the daemon may have shown that the daemon has exited. */
+		/* Do not wait if one of the calls above found that the daemon has exited. */
 		if (!rf_runner.daemon_gone)
 			wait_for_runner_events();
 	}

@@ -20,14 +20,15 @@
 #define JOBS_MAX 97
 #define QUEUE_MAX 1024
 /*
- * The rest of the request queue is reserved for cancel requests, which must never be refused.
+ * Maximum number of queue entries for requests to run hooks. The remaining entries are reserved
+ * for cancel requests, which must always be accepted.
  */
 #define QUEUE_RUNS_MAX 512
 #define QUEUE_NOTIFY_MAX 256
 
 /*
- * A special hook number. It marks a queued event whose completion was already reported to the
- * daemon.
+ * This value replaces the hook number of a queued event once the event was reported as
+ * complete, so that the daemon gets no second report.
  */
 #define HOOK_ANSWERED UINT32_MAX
 
@@ -76,8 +77,8 @@ struct rf_runner {
 	uint16_t order[QUEUE_MAX]; /* Indexes of the queue entries in use, oldest first. */
 	bool used[QUEUE_MAX];
 	/*
-	 * True for a queue entry that has scripts and no earlier event to wait for. It starts
-	 * when the job table has space.
+	 * True for each queued event that is ready to run its scripts and waits only for a free
+	 * entry in the job table.
 	 */
 	bool ready[QUEUE_MAX];
 	/*
@@ -97,8 +98,8 @@ struct rf_runner {
 	uint64_t health_ns; /* Time of the next run of the health command. */
 	bool health_reported;
 	/*
-	 * True if a reload removed the health command. The runner then reports one passed
-	 * check, which clears an earlier failure.
+	 * True if a configuration reload has removed the health command. The hook runner then
+	 * reports a successful check once, so that the daemon clears any earlier failure.
 	 */
 	bool health_needs_reset;
 };
@@ -150,9 +151,9 @@ void rf_jobs_supervise(void);
 bool rf_systemd_unit_start(const char *template, const struct rf_hooks_call *call);
 bool rf_systemd_unit_stop(const char *template, const struct rf_hooks_call *call);
 /*
- * Returns true if no other systemd unit is ordered after the volume's unit, so that the daemon
- * need not wait for the unit to stop. The result is cached for a second, which allows the query
- * to be made in advance, while the volume's writes drain.
+ * Returns true if no other systemd unit is ordered after the volume's unit. The daemon can then
+ * release the volume without waiting for the unit to stop. The result is cached for one second,
+ * so that the caller can query systemd in advance.
  */
 bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_call *call);
 

@@ -106,8 +106,9 @@ static void build_hook_environment(const struct rf_hooks_setup *setup,
 	set_env_number("SEQUENCE", c->sequence);
 	set_env_time("TIMESTAMP", c->unix_ns);
 	/*
-	 * RINGFENCE_LEADS and RINGFENCE_UNIX_TIME have the same format in hooks and under
-	 * `ringfence run`. RINGFENCE_ROLE and RINGFENCE_TIMESTAMP do not.
+	 * These two variables are for scripts that run both as a hook and under `ringfence
+	 * run`. Unlike RINGFENCE_ROLE and RINGFENCE_TIMESTAMP, they have the same format in
+	 * both cases.
 	 */
 	set_env_number("LEADS", !strcmp(c->role, "leader"));
 	set_env_number("UNIX_TIME", c->unix_ns / 1000000000u);

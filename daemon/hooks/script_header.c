@@ -55,8 +55,9 @@ static bool is_event_name(const char *name)
 }
 
 /*
- * Returns true if `event` is in the list. Also returns true if the list contains an unknown
- * name, because an unnecessary run is safer than a missed one.
+ * Returns true if `event` is in the list of events that a script's header declares. An unknown
+ * name in the list matches every event, because running a script unnecessarily is safer than
+ * skipping it.
  */
 static bool is_event_listed(char *list, const char *event)
 {
@@ -72,8 +73,8 @@ static bool is_event_listed(char *list, const char *event)
 }
 
 /*
- * Returns true if the line consists of one absolute path that does not exist. A malformed line
- * does not prevent the script from running.
+ * Returns true if the path in a script's "ringfence-needs" header line does not exist. Returns
+ * false if the line is anything other than one absolute path, so that the script still runs.
  */
 static bool is_required_path_missing(char *line)
 {
@@ -136,8 +137,9 @@ bool rf_hooks_is_executable(const char *path)
 }
 
 /*
- * Counting of an event's scripts stops at the value MANY. An unreadable or unsafe path also
- * counts as MANY, so that a process is started for the event and reports the problem.
+ * MANY means that a hook event has more than one script. It is also used if a script is
+ * unreadable or unsafe, so that the runner starts a process for the event, which reports the
+ * problem.
  */
 #define MANY 2u
 struct script_matches {

@@ -17,8 +17,8 @@
 /* The runner is blocked during a D-Bus call, so the timeout is short. */
 #define BUS_TIMEOUT_MS 100u
 /*
- * Time for which D-Bus is not used after a failure, so that not every volume waits for the
- * timeout.
+ * After a D-Bus failure, the hook runner avoids D-Bus for this long. Otherwise it would wait
+ * for the D-Bus timeout once per volume.
  */
 #define BUS_BACKOFF_MS 5000u
 #define DEPENDENCY_CACHE_MS 1000u
@@ -66,8 +66,9 @@ static bool disconnect_bus(void)
 }
 
 /*
- * Connects to the system bus and returns true when the connection is ready. The handshake is
- * awaited here, because a method call would wait for it beyond the call's timeout.
+ * Connects to the system bus and returns true when the connection is ready. This function
+ * completes the D-Bus handshake with its own timeout. Otherwise the first method call would
+ * wait for the handshake and ignore its timeout.
  */
 static bool connect_bus(void)
 {
@@ -160,8 +161,9 @@ static bool apply_to_instance(int (*action)(const char *unit), const char *templ
 }
 
 /*
- * Applies `action` to the volume's unit under both its plain and its escaped name, because
- * other units may be bound to either. Returns true if every call returned 0.
+ * Calls `action` for the volume's systemd unit. If systemd escaping changes the volume's name,
+ * calls it for both spellings of the unit name, because other units may depend on either.
+ * Returns true if every call returned 0.
  */
 static bool apply_to_units(int (*action)(const char *unit), const char *template,
 			   const struct rf_hooks_call *call)
@@ -181,13 +183,13 @@ static bool apply_to_units(int (*action)(const char *unit), const char *template
 static struct unit_stop_state {
 	uint64_t epoch;
 	/*
-	 * Expiry time of the cached result that no other systemd unit is ordered after the
-	 * volume's unit.
+	 * Until this time, the runner assumes that no other systemd unit is ordered after the
+	 * volume's unit, and does not query systemd again.
 	 */
 	uint64_t independent_until_ns;
 	/*
-	 * True if the systemd unit was already stopped for the hook event `lost`. It is not
-	 * stopped again for `demote`, because systemd would have to load the unit again.
+	 * True if the `lost` hook has already stopped the volume's systemd unit. The `demote`
+	 * hook then skips the stop, for which systemd would have to load the unit again.
 	 */
 	bool stopped;
 } stop_states[RF_VOLUMES_MAX];

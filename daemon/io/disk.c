@@ -20,8 +20,8 @@ struct disk_io {
 	/* Number of operations of this request that the kernel has not completed. */
 	uint8_t pending;
 	/*
-	 * Progress of a failed read that is being retried one record at a time: the number of
-	 * bytes retried so far, and the number of those bytes that were unreadable.
+	 * A failed read is retried one record at a time. `retry_offset` is the number of bytes
+	 * retried so far, and `lost_bytes` is how many of them were unreadable.
 	 */
 	uint32_t retry_offset, lost_bytes;
 	uint64_t read_offset;
@@ -30,14 +30,17 @@ struct disk_io {
 };
 
 /*
- * An open quorum disk. Its descriptor must stay open while a request uses it. For a write with
- * a linked read, the kernel resolves the descriptor number only when the read starts. By then a
- * reused number could refer to another disk.
+ * An open quorum disk. Its descriptor must stay open until all of its requests have completed,
+ * because the kernel looks up the descriptor of a linked read only after the write. If the
+ * number were reused by then, the read could go to another disk.
  */
 struct disk_device {
 	int fd; /* The descriptor, or -1 if the disk is missing. */
 	uint32_t in_flight;
-	/* The disk was reopened, so this descriptor is closed after its last request. */
+	/*
+	 * True if the disk was reopened with a new descriptor. This old descriptor is closed
+	 * when its last request has completed.
+	 */
 	bool is_replaced;
 };
 #define REPLACED_DEVICES_MAX 8u
@@ -78,9 +81,9 @@ static void notify_observer(struct rf_disks *d, uint32_t disk, int status, bool 
 }
 
 /*
- * Sets the timeout timer to this request's deadline if that is earlier. The timer is not
- * updated when a request completes in time. It may therefore fire with nothing to do, but no
- * completion has to search for the next deadline.
+ * Makes sure that the timeout timer fires no later than the deadline of request `r`. The timer
+ * stays armed when the request completes in time. An occasional unnecessary wakeup is cheaper
+ * than a search for the next deadline at every completion.
  */
 static void arm_disk_deadline(struct rf_disks *d, const struct disk_io *r)
 {

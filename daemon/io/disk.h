@@ -32,35 +32,34 @@ struct rf_disks_config {
 	int fd[RF_DISKS_MAX];
 	uint64_t offset[RF_DISKS_MAX]; /* Byte offset of the area on each device. */
 	/*
-	 * Size in bytes of one on-disk record (a stride). A failed read is retried in units of
-	 * this size.
+	 * Size in bytes of one record on the quorum disk. A failed read is retried one record
+	 * at a time.
 	 */
 	uint32_t record_bytes;
 	/*
-	 * For each of the three buffer sizes: the longest read in bytes, and the number of
-	 * requests in the pool.
+	 * The pool has small, medium and large requests. For each class, the *_bytes field is
+	 * the size of the read buffer, and the other field is the number of requests.
 	 */
 	uint32_t small_bytes, small;
 	uint32_t medium_bytes, medium;
 	uint32_t large_bytes, large;
-	/*
-	 * The longest write in bytes. Every request, whatever its read size, has a buffer for
-	 * such a write.
-	 */
+	/* Size in bytes of the write buffer, which is the same for all requests in the pool. */
 	uint32_t write_bytes;
 };
 
 /*
- * Reports the completion of a disk request. `status` is 0, the first -errno of the write and
- * the read, or -ETIME. `wrote` is true if the write is durable. `late` is true if the request
- * was already reported with -ETIME.
+ * Reports the completion of a disk request.
+ * - `status` is 0 on success, -ETIME after a timeout, or the -errno of the first failure.
+ * - `wrote` is true if the written data is on stable storage.
+ * - `late` is true if this request timed out earlier and has now completed.
  */
 typedef void (*rf_disks_done_fn)(void *owner, uint32_t op, uint32_t disk, int status,
 				 bool wrote, const uint8_t *data, size_t len, bool late);
 
 /*
- * A disk request: a write, a read, or a write followed by a read. `op` is passed only to this
- * request's `done` callback, so different callers can use the same numbers.
+ * A disk request: a write, a read, or a write followed by a read. `op` is a number that the
+ * caller chooses to identify the request. It is passed back to `done` and need not be unique
+ * across callers.
  */
 struct rf_disk_request {
 	rf_disks_done_fn done;
@@ -79,9 +78,9 @@ typedef void (*rf_disks_observer_fn)(void *owner, uint32_t disk, int status, boo
 				     uint64_t took_ns);
 
 /*
- * Allocates all requests and buffers of an area. The caller must pass *memory to
- * rf_loop_register_memory() at position `index`. `observer` may be NULL, and `owner` is passed
- * to every callback. Returns 0 or -ENOMEM.
+ * Allocates the pool of disk requests for one quorum area, and returns its buffer memory in
+ * *memory. The caller must register that memory as entry `index` of rf_loop_register_memory().
+ * `observer` may be NULL. `owner` is passed to every callback. Returns 0 or -ENOMEM.
  */
 int rf_disks_open(struct rf_disks **disks, struct rf_loop *loop,
 		  const struct rf_disks_config *config, unsigned index,

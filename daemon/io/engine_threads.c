@@ -24,8 +24,8 @@
 
 #define THREADS_PER_FILE 8u
 /*
- * The maximum number of I/O threads is sized for two descriptors per quorum disk (before and
- * after a reopen) and one for the log.
+ * Maximum number of I/O threads. It allows THREADS_PER_FILE threads for the log and for each
+ * descriptor of a quorum disk. A disk that was reopened can have two descriptors.
  */
 #define THREADS_MAX ((2 * RF_AREAS_MAX * RF_DISKS_MAX + 1) * THREADS_PER_FILE)
 /*
@@ -51,7 +51,9 @@ struct thread_pool {
 	pthread_cond_t work_available;
 	struct op_list pending, completed;
 	unsigned count;
-	/* Number of operations that are running or may start, each of which needs a thread. */
+	/*
+	 * Number of worker threads that are needed for the running and the runnable operations.
+	 */
 	unsigned needed;
 	bool stop;
 	struct {
@@ -136,13 +138,16 @@ static void post_completion(struct thread_pool *t, struct rf_op *op, int res)
 
 	op->job.res = res;
 	list_append(&t->completed, op);
-	/* The write fails only if the eventfd is full, and then it is already readable. */
+	/*
+	 * Wake up the event loop. An error can be ignored, because it means that the eventfd
+	 * counter is at its maximum and the loop wakes up anyway.
+	 */
 	(void)!write(t->event, &one, sizeof(one));
 }
 
 /*
- * Posts the result of a job. Returns the linked read if the job was a complete write, otherwise
- * NULL (rule WRITE_THEN_READ).
+ * Passes the result of an I/O job to the event loop. If the job was a write that succeeded in
+ * full, returns the read that must follow it (rule WRITE_THEN_READ). Otherwise returns NULL.
  */
 static struct rf_op *complete_job(struct thread_pool *t, struct rf_op *op, int res)
 {

@@ -109,10 +109,10 @@ static int uring_register_memory(struct rf_loop *l, const struct iovec *memory, 
 }
 
 /*
- * Registers `fd` with the ring, so that the file stays open until all of the ring's I/O has
- * completed. A process can be reaped while its direct I/O is still in flight. The kernel
- * releases registered files only after the last request (io_ring_exit_work() and
- * io_ring_ctx_free() in io_uring/io_uring.c).
+ * Registers `fd` with io_uring, so that the file stays open until all of the ring's I/O has
+ * completed, even if the process exits. Another process can use this to wait for the I/O.
+ * Waiting for the exit is not enough, because direct I/O can still be in flight then. See
+ * io_ring_exit_work() and io_ring_ctx_free() in the kernel's io_uring/io_uring.c.
  */
 static int uring_hold_file(struct rf_loop *l, int fd)
 {

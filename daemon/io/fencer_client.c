@@ -19,9 +19,9 @@
 #define PENDING_REQUESTS_MAX 16u
 #define STOP_TIMEOUT_MS 4000
 /*
- * A flag in the restart checkpoint which shows that the fencer supports RF_FENCE_FLUSH. The
- * checkpoint layout cannot change, so the flag is stored in the unused field `refused` of the
- * fencer's saved first message (HELLO).
+ * This flag records that the fencer supports RF_FENCE_FLUSH, in the state that is saved for a
+ * daemon restart. The layout of that state cannot change, so the flag reuses the field
+ * `refused` of the saved HELLO message, which is otherwise unused.
  */
 #define CHECKPOINT_CAN_FLUSH 1u
 
@@ -239,9 +239,10 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
 		if (f->pending[i].id == r->id && f->pending[i].verb == r->verb) {
 			/*
-			 * Replace the epoch in the fencer's reply with the epoch of the
-			 * request, by which the caller matches replies. The two differ if the
-			 * fence rejected the request as stale and returned its own newer epoch.
+			 * The caller matches replies to requests by epoch, so set the reply's
+			 * epoch to the request's. A fence that rejects a request as stale
+			 * replies with its own, newer epoch, which is reported separately
+			 * first.
 			 */
 			if (r->result == RF_FENCE_STALE && f->ops.on_newer_epoch)
 				f->ops.on_newer_epoch(f->ops.owner, f->volume, r->epoch);
@@ -251,8 +252,9 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 			expected = true;
 		}
 	/*
-	 * Drop a fencer's reply that arrives after the timeout. The exception is a successful
-	 * reply to a request to revoke an epoch, which still proves that no write is in flight.
+	 * Drop a reply from the fencer if its request has already timed out. A late
+	 * confirmation that writes are blocked (RF_FENCE_REVOKE) is still delivered, because it
+	 * proves that no write is in flight.
 	 */
 	if (expected || r->verb == 0 || (r->verb == RF_FENCE_FLUSH && !r->id) ||
 	    (r->verb == RF_FENCE_REVOKE && r->result == RF_FENCE_OK))

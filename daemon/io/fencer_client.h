@@ -4,11 +4,11 @@
  * of one volume.
  *
  * - A fencer may block, so each request has a timeout after which it is reported as failed.
- * - If a request to revoke an epoch succeeds after its timeout, the reply is still delivered,
- *   because it proves that no write is in flight.
+ * - A late confirmation that writes are blocked (RF_FENCE_REVOKE) is still delivered, because
+ *   it proves that no write is in flight.
  * - After a fencer has exited, requests fail immediately until a new fencer is running
- *   (fencer_respawn.h). If the lease deadline that was last set at the fence passes before
- *   then, this node stops leading the volume.
+ *   (fencer_respawn.h). The lease cannot be extended at the fence during that time. If it
+ *   expires there, this node stops leading the volume.
  */
 #ifndef RF_DAEMON_IO_FENCER_CLIENT_H
 #define RF_DAEMON_IO_FENCER_CLIENT_H
@@ -24,8 +24,9 @@ struct rf_fencer;
 struct rf_fencer_ops {
 	void *owner;
 	/*
-	 * Delivers a reply from the fencer. A reply with verb 0 answers no request. It reports
-	 * that the gate device has closed by itself and refuses writes.
+	 * Delivers a message from the fencer, normally the reply to a request. If `verb` is 0,
+	 * the message is an unsolicited report that the gate device has started to reject
+	 * writes.
 	 */
 	void (*on_reply)(void *owner, uint32_t volume, const struct rf_fence_reply *reply);
 	/*
@@ -33,8 +34,9 @@ struct rf_fencer_ops {
 	 */
 	void (*on_newer_epoch)(void *owner, uint32_t volume, uint64_t epoch);
 	/*
-	 * Delivers the fencer's startup message (HELLO), which lists its capabilities. The
-	 * result is OK, or BUSY if the fencer will send another HELLO.
+	 * Delivers the fencer's startup message (HELLO), which lists its capabilities. Its
+	 * `result` is RF_FENCE_OK if the fence is ready. RF_FENCE_BUSY means that the fence is
+	 * not ready yet and another HELLO will follow.
 	 */
 	void (*on_hello)(void *owner, uint32_t volume, const struct rf_fence_reply *hello);
 	/*
@@ -57,8 +59,9 @@ struct rf_fencer_checkpoint {
 };
 
 /*
- * These functions return false if the fencer process does not support RF_FENCE_FLUSH, because
- * it is of an earlier ringfence version and kept running through an upgrade.
+ * The next two functions return true if the fencer process can flush the page cache
+ * (RF_FENCE_FLUSH). A fencer that still runs an earlier ringfence version after an upgrade
+ * cannot.
  */
 bool rf_fencer_can_flush(const struct rf_fencer *fencer);
 bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoint);

@@ -20,8 +20,11 @@
 #include "loop.h"
 
 struct rf_helper_ops {
-	/* Handles the packet in the reply buffer. `request` is NULL if no request is
-	 * outstanding. The client closes fd[] afterwards, so set an entry to -1 to keep it. */
+	/*
+	 * Handles a packet from the helper process, which is in the client's reply buffer.
+	 * `request` is the request that it answers, or NULL if there is none. fd[] holds the
+	 * received descriptors, which are closed afterwards. To keep one, set its entry to -1.
+	 */
 	void (*on_reply)(void *ctx, const struct rf_helper_request *request,
 			 int fd[RF_HELPER_FDS]);
 	/* Called once when the helper has exited. All pending requests are dropped. */
@@ -35,7 +38,10 @@ struct rf_helper_ops {
 	uint64_t timeout_ns;
 };
 
-/* The state of the request for one key. Only the client accesses these fields. */
+/*
+ * One entry of the request table, indexed by request key. The fields are private to
+ * helper_client.c.
+ */
 struct rf_helper_slot {
 	struct rf_helper_request request;
 	enum { RF_HELPER_IDLE, RF_HELPER_QUEUED, RF_HELPER_SENT } state;
@@ -88,9 +94,9 @@ void rf_helper_client_adopt(struct rf_helper_client *client, int socket);
 void rf_helper_client_attach(struct rf_helper_client *client, struct rf_loop *loop);
 
 /*
- * Queues a request to be sent after delay_ns, in place of an unsent one with the same key.
- * Returns 0, -EBUSY if a request with this key awaits its reply, -EPIPE if the helper has
- * exited, or -EINVAL if the key is out of range.
+ * Queues a request that is sent to the helper process after delay_ns. It replaces a queued
+ * request with the same key. Returns 0, -EBUSY if a request with this key awaits its reply,
+ * -EPIPE if the helper has exited, or -EINVAL if the key is out of range.
  */
 int rf_helper_client_submit(struct rf_helper_client *client, struct rf_helper_request request,
 			    uint64_t delay_ns);
@@ -103,15 +109,17 @@ static inline bool rf_helper_client_is_running(const struct rf_helper_client *cl
 }
 
 /*
- * Runs one round of a client that has no event loop. Waits until the client has work, one of
- * the caller's descriptors is ready, or the boot clock reaches until_ns. fds[0] is reserved for
- * the client, and the caller fills in the others.
+ * Sends requests and handles replies once, for a caller without an event loop. Blocks until
+ * there is something to send or receive, a descriptor in `fds` is ready, or CLOCK_BOOTTIME
+ * reaches until_ns. The caller must leave fds[0] free for this function.
  */
 void rf_helper_client_poll(struct rf_helper_client *client, struct pollfd *fds, nfds_t count,
 			   uint64_t until_ns);
 
-/* Kills the helper without waiting for it, because it may be blocked in the kernel. The event
- * loop of an attached client must not run again. */
+/*
+ * Kills the helper process. Does not wait for it, because it may be blocked in the kernel. If
+ * the client is attached to an event loop, that loop must not run afterwards.
+ */
 void rf_helper_client_stop(struct rf_helper_client *client);
 /* Kills the helper, and waits for its exit unless it is still working on a request. */
 void rf_helper_client_stop_and_wait(struct rf_helper_client *client);

@@ -114,9 +114,9 @@ void rf_loop_set_timer(struct rf_loop *l, struct rf_timer *t, uint64_t at_ns)
 	if (!at_ns)
 		return;
 	/*
-	 * Treat an expiry time in the past as now, so that the timer is not counted as late in
-	 * the statistics. Never fire the timer in the current round of the event loop, because
-	 * a timer that rearms itself could starve the I/O completions.
+	 * Move an expiry time in the past to now, so that the statistics do not count the timer
+	 * as late. Also delay the timer until the next round of the event loop. Otherwise a
+	 * timer that keeps rearming itself could starve I/O completions.
 	 */
 	now = rf_loop_clock_ns();
 	if (at_ns < now)
@@ -208,8 +208,8 @@ static int wait_for_events(struct rf_loop *l, uint64_t at_ns)
 }
 
 /*
- * Invokes the callbacks of all queued completions. If a callback finds the submission queue
- * full, more completions can be appended, and they are handled in the same pass.
+ * Invokes the callbacks of all queued completions. The queue can grow during the loop, because
+ * a callback that finds io_uring's submission queue full collects further completions.
  */
 static void dispatch_completions(struct rf_loop *l)
 {

@@ -33,7 +33,7 @@ typedef void (*rf_op_done_fn)(struct rf_op *op, int res, bool more);
 struct rf_op {
 	rf_op_done_fn done;
 	void *owner;
-	/* Only the event loop's backend (io_uring or threads) uses this field and `job`. */
+	/* `flags` and `job` are private to the event loop's backend (io_uring or threads). */
 	uint32_t flags;
 	struct rf_job {
 		/* `linked` is the operation that runs after this one has succeeded. */
@@ -54,9 +54,9 @@ struct rf_timer {
 };
 
 /*
- * Creates an event loop that can queue `entries` operations between two submissions. Returns 0,
- * or -errno with a message in `err`. After success, `err` is empty or states why io_uring is
- * unavailable (uring_probe.h).
+ * Creates an event loop whose submission queue holds `entries` operations. Returns 0, or -errno
+ * with a message in `err`. If the loop falls back from io_uring to threads, returns 0 with the
+ * reason in `err` (uring_probe.h). Otherwise `err` is empty on success.
  */
 int rf_loop_open(struct rf_loop **loop, unsigned entries, char *err, size_t err_bytes);
 void rf_loop_close(struct rf_loop *loop);
@@ -100,7 +100,10 @@ int rf_loop_hold_file(struct rf_loop *loop, int fd);
 /* Gives all I/O threads this SCHED_RR priority, and checks for new threads every second. */
 void rf_uring_set_worker_priority(struct rf_loop *loop, int priority);
 
-/* The write or the read of a disk request. `data` must point into registered memory. */
+/*
+ * Describes one disk write or read. `data` must be within a buffer that was passed to
+ * rf_loop_register_memory().
+ */
 struct rf_disk_part {
 	struct rf_op *op;
 	void *data;

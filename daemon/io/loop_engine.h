@@ -66,7 +66,10 @@ struct rf_loop {
 	struct rf_completion {
 		struct rf_op *op;
 		int res;
-		/* RF_COMPLETION_MORE and flags that are private to the engine. */
+		/*
+		 * Holds RF_COMPLETION_MORE if a multishot operation remains armed. The other
+		 * bits are private to the I/O engine.
+		 */
 		uint32_t flags;
 	} * queue;
 	unsigned queue_max, queued;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Gives the daemon's I/O threads its real-time priority.
+ * Raises the daemon's I/O threads to real-time priority.
  *
- * io_uring submits from worker threads to devices without DM_TARGET_NOWAIT, such as
- * dm-multipath and dm-crypt. New threads have normal priority because of SCHED_RESET_ON_FORK,
- * so a busy host would delay a lease renewal.
+ * io_uring uses worker threads for devices that lack DM_TARGET_NOWAIT, such as dm-multipath and
+ * dm-crypt. These threads start with normal priority, because the daemon sets
+ * SCHED_RESET_ON_FORK. On a busy host, they could then delay a lease renewal.
  */
 #include <dirent.h>
 #include <sched.h>

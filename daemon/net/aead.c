@@ -14,18 +14,20 @@
 #define KEYS_BYTES (RF_KEYS_MAX * sizeof(struct rf_key))
 
 /*
- * The anti-replay window for one run (incarnation) of a sending daemon: the highest datagram
- * counter received, and a bitmap of the last 64 counters.
+ * The anti-replay window for one sender. It holds the highest datagram counter received and a
+ * bitmap of the last 64 counters. `incarnation` identifies the run of the sender's daemon to
+ * which they belong.
  */
 struct replay_window {
 	uint64_t incarnation, highest, seen;
 };
 
 /*
- * The two anti-replay windows of a sending node. One is for the daemon run (incarnation) that
- * the node's slot on the quorum disk names. The other is for the most recent other incarnation.
- * Replayed datagrams of old incarnations therefore cannot displace the window of the current
- * one.
+ * The two anti-replay windows for a node. Each run of the node's daemon has its own ID
+ * (incarnation).
+ * - `current` is for the run that is recorded on the quorum disk.
+ * - `other` is for the most recently seen other run.
+ * Datagrams that are replayed from old runs therefore cannot overwrite `current`.
  */
 struct sender_windows {
 	struct replay_window current, other;
@@ -266,7 +268,8 @@ int rf_aead_decrypt(struct rf_aead *s, const uint8_t *datagram, size_t len, uint
 	if (out->incarnation == s->area[area].incarnation)
 		return 1; /* Multicast has looped this node's own datagram back. */
 	/*
-	 * Reject a datagram that has this node's ID but comes from another run of the daemon.
+	 * Reject a datagram that carries this node's ID but was sent by another daemon process,
+	 * such as an earlier run on this host.
 	 */
 	if (out->from == s->area[area].node)
 		return reject_datagram(reject, RF_REJECT_LIFE);

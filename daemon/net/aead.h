@@ -19,8 +19,8 @@ struct rf_aead;
 
 /*
  * Creates the state for datagram encryption. `incarnation` identifies this run of the daemon.
- * `salt` is a random value that goes into a nonce if the kernel cannot supply random bytes.
- * Returns 0 or -errno.
+ * `salt` is a random fallback value for nonces, which is used if the kernel cannot supply
+ * random bytes. Returns 0 or -errno.
  */
 int rf_aead_create(struct rf_aead **aead, uint64_t incarnation, uint64_t salt);
 void rf_aead_free(struct rf_aead *aead);
@@ -63,15 +63,19 @@ struct rf_datagram_info {
  */
 void rf_aead_expect_duplicates(struct rf_aead *aead, bool expected);
 /*
- * Decrypts a datagram into message[RF_MESSAGE_BYTES]. Returns 0 on success, 1 for this node's
- * own datagram or an expected duplicate, or -1 with the reason in *reject. After RF_REJECT_KEY
- * or RF_REJECT_SEAL, `out` holds the unauthenticated area, sender and key ID.
+ * Decrypts a datagram into message[RF_MESSAGE_BYTES]. Returns:
+ * - 0 on success.
+ * - 1 if the datagram is this node's own or an expected duplicate, and must be ignored.
+ * - -1 if it is rejected, with the reason in *reject.
+ * After an unknown key (RF_REJECT_KEY) or failed authentication (RF_REJECT_SEAL), `out` holds
+ * the area, sender and key ID that the datagram claims.
  */
 int rf_aead_decrypt(struct rf_aead *aead, const uint8_t *datagram, size_t len, uint8_t *message,
 		    struct rf_datagram_info *out, enum rf_reject *reject);
 /*
- * Continues to send with the previous daemon's identity (incarnation) after a restart. `count`
- * must be at least the last datagram counter that the previous daemon used.
+ * After a restart, makes this daemon send datagrams with the previous daemon's ID
+ * (incarnation), so that other nodes see the same sender. `count` must be at least the last
+ * datagram counter that the previous daemon used.
  */
 void rf_aead_resume(struct rf_aead *aead, unsigned area, uint64_t incarnation, uint64_t count);
 uint64_t rf_aead_counter(const struct rf_aead *aead);

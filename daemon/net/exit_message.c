@@ -11,8 +11,8 @@
 #include "ringfence/limits.h"
 
 /*
- * Buffer size for the datagram that announces the daemon's exit. It is twice the size of a
- * heartbeat without volume entries.
+ * Buffer size for the datagram that announces the daemon's exit. That datagram is a heartbeat
+ * that lists no volumes, and needs about half of this size.
  */
 #define EXIT_MESSAGE_BYTES 256u
 
@@ -23,7 +23,10 @@
  */
 struct rf_exit_messages {
 	struct message_buffers {
-		/* Number of the valid copy (1 or 2), or 0 if there is no message. */
+		/*
+		 * Selects the valid buffer: 1 for copy[0], 2 for copy[1], or 0 if no message is
+		 * stored.
+		 */
 		atomic_uint newest;
 		struct exit_datagram {
 			size_t len;
@@ -37,8 +40,8 @@ struct rf_exit_messages {
 	} paths[2];
 	int fd[2];
 	/*
-	 * This pointer is valid in the daemon, but not in the state holder process that shares
-	 * this struct.
+	 * Only the daemon may use this pointer. The state holder process shares this struct,
+	 * but not the memory that `net` points to.
 	 */
 	const struct rf_net *net;
 };

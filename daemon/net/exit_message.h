@@ -28,8 +28,9 @@ int rf_exit_message_create(struct rf_exit_messages **messages);
  */
 void rf_exit_message_set_net(struct rf_exit_messages *messages, const struct rf_net *net);
 /*
- * Replaces the stored datagram that announces a crash or a restart. A length of 0 removes the
- * datagram, for use after this node has left the quorum area.
+ * Stores the datagram that is sent to the other nodes if the daemon crashes or restarts,
+ * replacing the previous one. Pass a length of 0 to remove it after this node has left the
+ * quorum area.
  */
 void rf_exit_message_set(struct rf_exit_messages *messages, unsigned area, unsigned kind,
 			 const uint8_t *datagram, size_t len);

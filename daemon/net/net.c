@@ -24,8 +24,8 @@ struct destination {
 	int interface;
 	bool is_multicast; /* A multicast destination is used only while its group is joined. */
 	/*
-	 * Index of the interface on which the multicast group is joined. It is 0 if no
-	 * interface is configured or the group is not joined.
+	 * Index of the network interface on which the socket has joined the multicast group. It
+	 * is 0 before the join, and if the routing table chooses the interface.
 	 */
 	unsigned ifindex;
 	bool joined, failing, join_failure_logged, no_carrier;

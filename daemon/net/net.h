@@ -51,9 +51,9 @@ int rf_net_open(struct rf_net **net, struct rf_loop *loop, const struct rf_net_c
 /* Closes the sockets. The event loop must already be closed. */
 void rf_net_close(struct rf_net *net);
 /*
- * Returns true if rf_net_set_peers() can apply this peer list at run time. The list must fit
- * the capacity that was allocated for `config` and use only address families that have a
- * socket.
+ * Returns true if the daemon can switch to this peer list without a restart
+ * (rf_net_set_peers()). The list must fit in the memory that was allocated at startup, and a
+ * socket must be open for each address family in it.
  */
 bool rf_net_can_set_peers(const struct rf_net_config *config, const union rf_net_addr *peer,
 			  uint32_t peers);

@@ -43,8 +43,9 @@ static int set_socket_options(int fd, int family, int ttl)
 }
 
 /*
- * Returns the multicast group as a bind address, so that the socket receives no unicast. A
- * link-local IPv6 group also needs its interface as the scope.
+ * Returns the address of the multicast group for bind(2). A socket that is bound to it receives
+ * no unicast datagrams. For a link-local IPv6 group, the scope ID is set to the configured
+ * interface.
  */
 static union rf_net_addr group_bind_address(int family, const struct rf_net_config *c)
 {
@@ -71,8 +72,9 @@ static int bind_address(int fd, union rf_net_addr a, uint16_t port)
 }
 
 /*
- * A daemon reserves its UDP port for unicast by binding an abstract Unix socket (unix(7)). Like
- * the port, that socket belongs to the network namespace and disappears when the process exits.
+ * Only one daemon on a host can receive unicast on a UDP port, so it binds an abstract Unix
+ * socket as a lock (unix(7)). Like the port, that socket belongs to the network namespace and
+ * is released when the process exits.
  */
 bool rf_udp_claim_unicast(struct rf_udp *u, int family, uint16_t port)
 {

@@ -14,8 +14,8 @@
 
 struct rf_udp {
 	/*
-	 * The UDP socket and the socket that holds the unicast reservation. Each is -1 if
-	 * closed.
+	 * `fd` is the UDP socket. `claim_fd` is a Unix socket that acts as a lock, so that no
+	 * other daemon uses the port for unicast. Each is -1 if closed.
 	 */
 	int fd, claim_fd;
 };
@@ -25,8 +25,9 @@ struct rf_udp {
 	"different [network] port for one of the two clusters."
 
 /*
- * Opens the socket. If `peers` is false, unicast on the port is left to other daemons. Returns
- * 0, or -errno with a message in `err`.
+ * Opens the UDP socket. If `peers` is false, this daemon uses only multicast, and another
+ * daemon on the host can use the port for unicast. Returns 0, or -errno with a message in
+ * `err`.
  */
 int rf_udp_open(struct rf_udp *udp, int family, const struct rf_net_config *config, bool peers,
 		char *err, size_t err_bytes);

@@ -14,7 +14,8 @@ struct config_diff {
 	const struct rf_config *old_config, *new_config;
 	rf_config_change_fn report;
 	void *arg;
-	bool include_unchanged; /* Also report the keys whose values are equal. */
+	/* If true, every configuration key is reported, not only the changed ones. */
+	bool include_unchanged;
 };
 
 /*
@@ -50,8 +51,8 @@ struct list_buffer {
 	char text[RF_CONFIG_VALUE_BYTES];
 	size_t used;
 	/*
-	 * If set, each list item is reported separately instead of being joined in `text`, so
-	 * that no item is truncated.
+	 * If not NULL, each item of the list is reported on its own. Otherwise the items are
+	 * joined in `text`, which may truncate them.
 	 */
 	const struct config_diff *report_each;
 	const struct config_key *key;
@@ -166,8 +167,8 @@ static uint32_t load_integer(const char *at, size_t bytes)
 }
 
 /*
- * Returns the value of a fence setting as text. A setting that is not configured defaults to
- * its first choice.
+ * Returns the value of a fence setting as text. If the setting is not configured, returns its
+ * default, which is the first of its allowed values, or "" if it has none.
  */
 static const char *fence_setting_value(const struct rf_config_volume *v,
 				       const struct config_key *k)
@@ -237,8 +238,9 @@ static void compare_key(const struct config_diff *d, const struct config_key *k)
 	    k->type == TYPE_DISK_CHOICE) {
 		format_disk_param_key(b, k, d->new_config);
 		/*
-		 * A reload never changes a key that repeats a superblock parameter, because
-		 * rf_config_check_superblock() requires it to match the quorum disk.
+		 * Keys that are also stored in the superblock are never reported as changed.
+		 * rf_config_check_superblock() rejects any value that differs from the quorum
+		 * disk.
 		 */
 		if (d->include_unchanged)
 			report_key(d, k, NULL, b, b);

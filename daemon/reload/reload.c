@@ -60,7 +60,11 @@ struct rf_reload {
 	struct rf_helper_client client;
 	struct rf_helper_slot slot; /* Only one reload runs at a time. */
 	bool is_queued;
-	uint32_t applied, needs_restart; /* Numbers of changed keys in the current reload. */
+	/*
+	 * The number of changed keys that this reload has applied, and the number that need a
+	 * daemon restart.
+	 */
+	uint32_t applied, needs_restart;
 	struct reload_packet packet;
 };
 
@@ -92,9 +96,9 @@ static void send_config_warning(void *arg, const char *line)
 }
 
 /*
- * Returns true if the new peer list can be applied at run time. It must fit the existing
- * sockets and capacity. The other [network] keys must be unchanged, because applying only the
- * peers could cut this node off until it restarts.
+ * Returns true if the daemon can switch to the new peer list without a restart. The list must
+ * fit the allocated memory and the open sockets. The other [network] keys must be unchanged,
+ * because new peers with an old port or group could isolate this node.
  */
 static bool are_peers_reloadable(const struct reload_helper *h)
 {
@@ -202,8 +206,8 @@ static int load_and_validate(struct reload_helper *h, struct reloaded_config *f,
 }
 
 /*
- * Copies the reloadable settings into the result for the daemon and into the helper's copy of
- * the running configuration.
+ * Copies the settings that can change without a restart into `f`, which is sent to the daemon.
+ * Also updates this helper process's copy of the running configuration.
  */
 static void merge_reloadable_keys(struct reload_helper *h, struct reloaded_config *f)
 {
@@ -234,8 +238,8 @@ static void handle_reload_request(struct rf_helper_server *server,
 				  const struct rf_helper_request *q)
 {
 	/*
-	 * Build the reload result in its own buffer, because each warning that is sent to the
-	 * daemon overwrites the reply buffer.
+	 * Build the result of the reload in a separate buffer. The reply buffer is reused for
+	 * each warning that is sent to the daemon in the meantime.
 	 */
 	static struct reloaded_config f;
 	struct reload_helper *h = server->ctx;

@@ -17,9 +17,9 @@
 #include "checkpoint.h"
 
 /*
- * Returns true for a fencer argument that depends on the quorum area. Such arguments are left
- * out of the hash that detects changed fence settings, because a running fencer can switch to a
- * new area (RF_FENCE_MOVE).
+ * Returns true for a fencer argument that depends on the quorum area. A restarted daemon
+ * ignores these arguments when it checks for changed fence settings, because a running fencer
+ * can switch to a new quorum area (RF_FENCE_MOVE).
  */
 static bool is_area_argument(const char *arg)
 {
@@ -46,8 +46,9 @@ void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
 }
 
 /*
- * Returns the byte offset, in the restart checkpoint, of the two copies of an area's protocol
- * state. For area == d->areas, returns the total size of the checkpoint.
+ * Returns the byte offset at which a quorum area's protocol state is stored in the restart
+ * checkpoint. The state is stored twice. If `area` is d->areas, returns the total size of the
+ * checkpoint.
  */
 static size_t core_checkpoint_offset(const struct daemon *d, uint32_t area)
 {
@@ -156,9 +157,9 @@ void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
 		    is_volume_taken(taken, k->control.client[i].volume))
 			callback(&k->control.client[i].fd, arg);
 	/*
-	 * Pass a fencer process to the next daemon only if its volume is open for writes on
-	 * this node. For the other volumes, the next daemon starts a new fencer of its own
-	 * version.
+	 * The next daemon inherits only the fencer processes of volumes that this node can
+	 * currently write to. For the other volumes it starts new fencers, which then run the
+	 * current ringfence version.
 	 */
 	for (uint32_t i = 0; i < k->volumes; i++) {
 		struct rf_fencer_checkpoint *f = &k->volume[i].fencer;

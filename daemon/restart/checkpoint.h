@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Defines the checkpoint, the state that outlives the daemon during a restart. It is a memfd
- * that the daemon shares with its state holder process (holder.c), and it contains no cluster
- * keys. The next daemon may be of another ringfence version, and ignores a checkpoint whose
- * layout version it does not know. Descriptor fields hold numbers from the descriptor table
- * that the daemon and the state holder share, or -1.
+ * Defines the checkpoint, which is the state that one daemon passes to the next across a
+ * restart.
+ *
+ * - The checkpoint is a memfd. The state holder process (holder.c) keeps it while no daemon
+ *   runs.
+ * - It contains no cluster keys.
+ * - The next daemon may be of another ringfence version. It ignores a checkpoint with an
+ *   unknown layout version.
+ * - File descriptor numbers in it are valid in the daemon and in the state holder, which share
+ *   one descriptor table. -1 means no descriptor.
  */
 #ifndef RF_DAEMON_RESTART_CHECKPOINT_H
 #define RF_DAEMON_RESTART_CHECKPOINT_H
@@ -23,11 +28,14 @@
 #define RF_CHECKPOINT_VERSION 1u
 
 struct rf_saved_volume {
-	/* Index into rf_daemon_checkpoint.area, and the volume's number in that area. */
+	/*
+	 * `area` is the volume's quorum area, as an index into rf_daemon_checkpoint.area.
+	 * `number` is the volume's number within that area.
+	 */
 	uint32_t area, number;
 	/* The leader that was last reported to hooks, or 0 for none. */
 	uint32_t leader;
-	bool enforced;     /* True if a fencer enforces the fence of this volume. */
+	bool enforced;     /* True if the volume needs a fencer process to block its writes. */
 	uint64_t sequence; /* Sequence number of the volume's last hook event. */
 	/* Hash of the arguments with which the volume's fencer was started. */
 	uint8_t fence_digest[16];
@@ -67,8 +75,9 @@ _Static_assert(sizeof(struct rf_daemon_checkpoint) == 48 + 32 * RF_AREAS_MAX + 1
 	       "a change of layout requires a new RF_CHECKPOINT_VERSION");
 
 /*
- * The messages by which the state holder process passes the checkpoint to the next daemon, in
- * the order of the exchange. They must stay identical in all ringfence versions.
+ * The message types for passing the saved state (checkpoint) from the state holder process to a
+ * restarted daemon. They are listed in the order in which they are sent, and must be the same
+ * in all ringfence versions.
  */
 enum rf_handoff_type {
 	/*
@@ -77,13 +86,13 @@ enum rf_handoff_type {
 	 */
 	RF_HANDOFF_OFFER = 1,
 	/*
-	 * The new daemon lists the quorum areas and volumes that it takes over. An empty list
-	 * means that it does not use the checkpoint.
+	 * The restarted daemon replies with the quorum areas and volumes that it takes over. An
+	 * empty list means that it rejects the saved state.
 	 */
 	RF_HANDOFF_TAKE,
 	/*
-	 * The state holder process passes one file descriptor. `index` is the number under
-	 * which the checkpoint refers to it.
+	 * The state holder process passes one file descriptor. `index` is the descriptor's old
+	 * number, which is stored in the checkpoint.
 	 */
 	RF_HANDOFF_FD,
 	/*
@@ -92,8 +101,8 @@ enum rf_handoff_type {
 	 */
 	RF_HANDOFF_COMPLETE,
 	/*
-	 * The state holder process has closed a volume that the new daemon did not take over.
-	 * `index` is area * RF_VOLUMES_MAX + volume number.
+	 * The state holder process reports that it has stopped all use of a volume that the new
+	 * daemon did not take over. `index` is area * RF_VOLUMES_MAX + volume number.
 	 */
 	RF_HANDOFF_CLOSED,
 };
@@ -108,15 +117,16 @@ struct rf_handoff {
 };
 
 /*
- * State that a daemon shares with its own state holder process but does not pass to the next
- * daemon.
+ * Restart data in memory that the daemon shares with its state holder process. Unlike the
+ * checkpoint, this data is not passed to the next daemon.
  */
 struct rf_restart {
 	struct rf_daemon_checkpoint *checkpoint;
 	int checkpoint_fd;
 	/*
-	 * Two files next to the control socket: SOCKET.restart, a socket to which the next
-	 * daemon connects, and SOCKET.lock, which the systemd unit checks.
+	 * Descriptors of two files that are named after the control socket. `listen` is
+	 * SOCKET.restart, to which the next daemon connects to receive the saved state. `lock`
+	 * is SOCKET.lock, a lock file that the systemd unit checks.
 	 */
 	int listen, lock;
 	/*
@@ -125,8 +135,8 @@ struct rf_restart {
 	 */
 	int io_done_pipe[2];
 	/*
-	 * True if the event loop could not tie io_done_pipe to its I/O. End of file on the pipe
-	 * then does not prove that all I/O has completed.
+	 * True if the I/O engine could not keep io_done_pipe open until all I/O has completed.
+	 * Writes may then still be in flight when the pipe reaches end of file.
 	 */
 	bool io_done_unreliable;
 	/* An eventfd that signals that the daemon has replaced itself with execve(2). */
@@ -141,8 +151,8 @@ struct rf_restart {
 	/* True if another daemon is expected to start after this one exits. */
 	bool restart_expected;
 	/*
-	 * True if the state holder process must close this node's volumes after a crash, even
-	 * if no new daemon is expected.
+	 * True if the state holder process must block writes to this node's volumes and release
+	 * them after a daemon crash, even if the daemon will not be restarted.
 	 */
 	bool needs_teardown;
 	/* True if the daemon exited deliberately for a restart. */
@@ -152,8 +162,8 @@ struct rf_restart {
 	 */
 	const char *no_resume_reason;
 	/*
-	 * Number of volumes that this daemon did not take over and that the previous daemon's
-	 * state holder process has yet to close.
+	 * Number of volumes that the previous daemon's state holder process is still releasing,
+	 * because this daemon did not take them over.
 	 */
 	uint32_t holder_volume_count;
 	/* Only the daemon uses the following fields. */
@@ -177,8 +187,8 @@ struct rf_core_checkpoint *rf_checkpoint_next_core(const struct rf_daemon_checkp
 struct rf_checkpoint_volume *rf_checkpoint_leadership(const struct rf_daemon_checkpoint *k,
 						      uint32_t volume);
 /*
- * Calls `callback` with a pointer to each saved file descriptor of the areas and volumes in
- * `taken`, or to every saved descriptor if `taken` is NULL.
+ * Calls `callback` for each file descriptor in the checkpoint, with a pointer to its number. If
+ * `taken` is not NULL, only the quorum areas and volumes in that set are included.
  */
 void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
 			       const struct rf_handoff_set *taken,
@@ -197,29 +207,31 @@ const char *rf_restart_path(const struct daemon *d, const char *suffix);
 bool rf_wait_readable(int fd, uint64_t until_ns);
 
 /*
- * Replaces the daemon with a new instance of its own program, which opens the area
- * `new_area_id` if that is not 0.
+ * Restarts the daemon with execve(2). If new_area_id is not 0, the restarted daemon switches to
+ * the new quorum area with that ID.
  */
 
 __attribute__((noreturn)) void rf_reexec(struct rf_restart *r, uint64_t new_area_id);
 
 /*
- * Receives the previous daemon's checkpoint from its waiting state holder process into
- * d->restart. If d->restart is NULL, rejects the checkpoint instead. Returns RF_EXIT_YES or an
- * exit code.
+ * Receives the previous daemon's saved state from the state holder process, and stores it in
+ * d->restart. If d->restart is NULL, notifies that process that the state will not be used.
+ * Returns RF_EXIT_YES or an exit code.
  */
 int rf_restore_from_holder(struct daemon *d);
 
 /* Starts the state holder process. Returns its process ID or -errno. */
 pid_t rf_holder_start(struct daemon *d);
 /*
- * Closes the volumes that this node led and the next daemon did not take over. Clears a
- * volume's `open` flag once its closing is confirmed. Runs in the state holder process.
+ * Blocks writes and stops the clients and hooks of each volume that this node led and that no
+ * new daemon took over. Clears the volume's `open` flag in the checkpoint when that has
+ * succeeded. Runs in the state holder process.
  */
 void rf_teardown(struct daemon *d, const struct rf_handoff_set *taken, enum rf_cause cause);
 /*
- * Disarms the watchdog. Call this only when every volume either has no write in flight and a
- * closed gate device, or has been passed to the next daemon.
+ * Disarms the watchdog. Call this only if each volume is in one of these states:
+ * - Its gate device rejects writes, and no write is in flight.
+ * - The next daemon has taken it over.
  */
 void rf_teardown_disarm_watchdog(struct rf_restart *r);
 

@@ -34,9 +34,9 @@
 enum slot_write_result { SLOT_WRITTEN, SLOT_NOT_TRIED, SLOT_RESULT_UNKNOWN, SLOT_WRITE_HUNG };
 
 /*
- * Writes this node's slot (heartbeat record) to one quorum disk, in a child process. The slot
- * is read first, and must still match `previous`, which is the saved protocol state from
- * before this update.
+ * Writes this node's slot (heartbeat record) to one quorum disk. Runs in a child process. It
+ * first reads the slot, and writes only if the slot matches `previous`, the last state that was
+ * saved for this node.
  */
 static enum slot_write_result write_slot_to_disk(const struct area_state *p, uint32_t disk,
 						 const struct rf_core_checkpoint *previous,
@@ -75,8 +75,8 @@ static enum slot_write_result wait_for_slot_writer(pid_t pid, uint64_t until_ns)
 		return WIFEXITED(status) ? (enum slot_write_result)WEXITSTATUS(status)
 					 : SLOT_RESULT_UNKNOWN;
 	/*
-	 * Kill the hung child process. It reads the slot from the quorum disk before it writes,
-	 * and must not start the write if that read completes late.
+	 * Kill the child process, which is blocked on the quorum disk. If it is still in its
+	 * initial read, it could otherwise issue a stale write much later.
 	 */
 	kill(pid, SIGKILL);
 	return SLOT_WRITE_HUNG;
@@ -171,7 +171,8 @@ struct state_holder {
 	int daemon_pidfd;
 	uint32_t areas; /* Bit mask of the areas that the daemon had joined. */
 	/*
-	 * Bit mask of the quorum areas whose nodes have been notified that the daemon crashed.
+	 * Bit mask of the quorum areas in which the daemon's crash has been announced to the
+	 * other nodes.
 	 */
 	uint32_t death_announced;
 	/* True if a write of this process to a quorum disk hangs. */
@@ -208,7 +209,7 @@ static int compare_fds(const void *a, const void *b)
 
 /*
  * Closes all descriptors that the state holder process does not need, including the daemon's
- * io_uring. The daemon's exit did not close them, because the two processes share one
+ * io_uring. They are still open after the daemon's exit, because the two processes shared one
  * descriptor table.
  */
 static void close_unheld_fds(struct state_holder *s)
@@ -257,9 +258,9 @@ static void send_exit_messages(struct state_holder *s, uint32_t areas,
 }
 
 /*
- * Sets the deadline for the daemon's restart. Returns NULL if the next daemon may resume from
- * the saved state, or else the reason why not. If a new daemon fails while it is resuming, that
- * does not count as another crash and does not extend the deadline.
+ * Returns NULL if the next daemon may resume from the saved state, or else the reason why it
+ * may not. Also sets the deadline by which that daemon must start. A daemon that fails while
+ * resuming leaves the deadline and the crash count unchanged.
  */
 static const char *check_resumable(struct state_holder *s)
 {
@@ -354,15 +355,16 @@ static bool offer_checkpoint(struct state_holder *s)
 		return true;
 	rf_checkpoint_for_each_fd(s->checkpoint, &m.taken, send_handoff_fd, s);
 	/*
-	 * Disarm and close the watchdog instead of passing it on. Only one process can have it
-	 * open, and the next daemon may be configured without a watchdog.
+	 * Disarm and close the watchdog instead of passing it to the next daemon, which may be
+	 * configured without one. If that daemon needs the watchdog, it can open the device
+	 * only after this close.
 	 */
 	rf_teardown_disarm_watchdog(s->shared);
 	if (!send_handoff(s, RF_HANDOFF_COMPLETE, 0, -1))
 		return false;
 	/*
-	 * This daemon now owns the saved state, so stop offering it to any other daemon (rule
-	 * ONE_PROCESS).
+	 * The new daemon now owns the saved state. Close the restart socket, so that no second
+	 * daemon can receive that state (rule ONE_PROCESS).
 	 */
 	s->taken = m.taken;
 	close_held_fd(&s->shared->listen, NULL);
@@ -403,9 +405,9 @@ static const char *wait_for_next_daemon(struct state_holder *s)
 }
 
 /*
- * Marks this node's slots on the quorum disks as free, which shows that the node has left. If
- * the result of an earlier write is unknown, this first waits for the grace time, during which
- * that write could still reach the disk (rule FREE_IDLE).
+ * Records on the quorum disks that this node has left the cluster, by marking its slots
+ * (heartbeat records) as free. If an earlier write may still be in flight, first waits for the
+ * grace time, which is the longest time that a write may take (rule FREE_IDLE).
  */
 static void release_slots(struct state_holder *s, uint32_t areas)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Restarts the daemon with execve(2), without help from a service manager. The state holder
- * process shares the daemon's descriptor table until execve(2) has completed. It is therefore
- * the new program, not the old one, that notifies the state holder.
+ * Restarts the daemon with execve(2), without help from a service manager. The new program
+ * notifies the state holder process of the restart. The old program cannot do so, because it
+ * shares its descriptor table with that process until execve(2) has completed.
  */
 #include "daemon/lib/sys/nofile_limit.h"
 #include "daemon/lib/log/log.h"
@@ -20,8 +20,8 @@
 #include <unistd.h>
 
 /*
- * This environment variable passes the state holder process's eventfd and the ID of the new
- * quorum area across execve(2).
+ * This environment variable passes two values across execve(2): the eventfd that notifies the
+ * state holder process, and the ID of the new quorum area.
  */
 #define REEXEC_VARIABLE "RINGFENCE_REPLACES"
 #define OOM_FILE "/proc/self/oom_score_adj"
@@ -103,7 +103,7 @@ void rf_reexec(struct rf_restart *r, uint64_t new_area_id)
 		execv("/proc/self/exe", startup.argv);
 	rf_log(RF_LOG_ERR,
 	       "change: Failed to re-execute ringfenced: %s. The daemon exits. Start "
-	       "ringfenced again to complete the change.",
+	       "ringfenced again to complete the change of the quorum area.",
 	       rf_error_text(errno));
 	_exit(RF_EXIT_AGAIN);
 }

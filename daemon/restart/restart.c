@@ -26,14 +26,14 @@
 #define IDLE_POLL_NS RF_MS_NS
 #define IDLE_TIMEOUT_NS (2000 * RF_MS_NS)
 /*
- * Longest wait for the daemon to become idle before it re-executes itself. The wait is short,
- * because no lease is renewed during it.
+ * Maximum time to wait for running operations to finish before the daemon restarts with
+ * execve(2). It is short, because leases are not renewed during this wait.
  */
 #define IN_PLACE_TIMEOUT_NS (10 * RF_MS_NS)
 /*
- * An upper bound on the number of datagrams sent since the state was last saved. After a
- * restart, the daemon advances its datagram counter by this number, so that no value is used
- * twice.
+ * A restarted daemon adds this number to the saved datagram counter, so that it never reuses a
+ * counter value. The previous daemon cannot have sent more datagrams than this after it last
+ * saved the counter.
  */
 #define DATAGRAMS_PER_STEP (1u << 16)
 
@@ -43,8 +43,12 @@ static struct {
 	struct rf_handoff handoff;
 	struct rf_timer exit_timer;
 	uint64_t exit_deadline_ns, idle_timeout_ns, new_area_id;
-	bool is_requested;        /* True after SIGUSR2 was received. */
-	bool expects_stop_signal; /* True between SIGUSR2 and the next stop signal. */
+	bool is_requested; /* True after SIGUSR2 was received. */
+	/*
+	 * True if the next stop signal must be ignored, because a service manager sends one
+	 * after SIGUSR2.
+	 */
+	bool expects_stop_signal;
 } restart_state;
 
 /*
@@ -89,10 +93,10 @@ static bool is_restarted_after_crash(const struct daemon *d)
 static const char *find_no_resume_reason(const struct daemon *d)
 {
 	if (d->helper_died || d->heartbeat_lost || d->vm_rolled_back)
-		return "a helper process failure, lost heartbeat or VM rollback requires a "
-		       "full restart";
+		return "a helper process failed, the heartbeat was lost or the VM was rolled "
+		       "back";
 	if (d->restart->holder_volume_count)
-		return "a volume of the previous configuration is not closed yet";
+		return "the previous daemon's volumes are still being released";
 	for (uint32_t i = 0; i < d->config.volumes; i++)
 		if (d->volume_state[i].is_fencer_hung)
 			return "a fencer is not responding";
@@ -130,8 +134,8 @@ int rf_restart_begin(struct daemon *d)
 		return code;
 	save_daemon_state(d);
 	/*
-	 * If this daemon fails while it is resuming, a further daemon may still resume before
-	 * the restart deadline.
+	 * If this daemon fails while it is resuming from the saved state, the next daemon may
+	 * try again until the restart deadline.
 	 */
 	r->restart_expected = r->checkpoint->restart_deadline_ns != 0;
 	r->holder_pid = rf_holder_start(d);
@@ -257,10 +261,11 @@ static void finish_resume_if_done(struct daemon *d)
 	d->restart->checkpoint->restart_deadline_ns = 0;
 	d->restart->restart_expected = is_restarted_after_crash(d);
 	/*
-	 * After a crash, the state holder process closes this node's volumes only if both
-	 * conditions hold:
-	 * - The restart socket is open, so that the next daemon can wait for it to finish.
-	 * - No watchdog is armed, which would reset the host instead.
+	 * After a daemon crash, the state holder process releases this node's volumes only if
+	 * both conditions hold:
+	 * - The restart socket is open. The next daemon uses it to wait until the release is
+	 *   complete.
+	 * - The watchdog is not armed. An armed watchdog resets the host instead.
 	 */
 	d->restart->needs_teardown = d->restart->listen >= 0 && d->restart->watchdog < 0;
 	restart_state.last_holder =

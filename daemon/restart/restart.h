@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Restart without failover: the incarnation, its leaderships and its sessions pass from one
- * daemon to the next. ringfence-internals(7) describes the design.
+ * Restarts the daemon without a failover. The new daemon keeps the old daemon's identity, the
+ * volumes that it leads and its client connections. ringfence-internals(7) describes the
+ * design.
  *
  *   restart.c     updates the checkpoint in the running daemon and chooses when to exit
  *   checkpoint.c  lays out the checkpoint
@@ -18,10 +19,10 @@
 #include "daemon/node/daemon.h"
 
 /*
- * Takes over the previous daemon's state if its state holder process is waiting, and starts a
- * state holder process for this daemon. The quorum areas must be open and the hook runner
- * started. Returns RF_EXIT_YES or an exit code, and sets d->leaving if a stop signal arrived
- * meanwhile.
+ * Takes over the previous daemon's saved state, if there is any, and starts the process that
+ * will hold this daemon's state during a restart. Call this after opening the quorum areas and
+ * starting the hook runner. Returns RF_EXIT_YES or an exit code. Sets d->leaving if a stop
+ * signal arrives during the call.
  */
 int rf_restart_begin(struct daemon *d);
 /*
@@ -30,13 +31,13 @@ int rf_restart_begin(struct daemon *d);
  */
 int rf_restart_decline(struct daemon *d);
 /*
- * Copies the previous daemon's identity (incarnation) and protocol state for a quorum area into
- * the configuration of the protocol core. Also continues its datagram counter.
+ * Copies the previous daemon's ID (incarnation) and protocol state for one quorum area into
+ * `cfg`. Also restores the counter of sent datagrams.
  */
 void rf_restart_restore_area(struct area_state *p, struct rf_core_config *cfg);
 /*
- * The next two functions return the part of the restart checkpoint that belongs to a fencer or
- * to the control socket, or NULL if there is no checkpoint.
+ * The next two functions return where the state of a volume's fencer, or of the control socket,
+ * is saved for a restart. They return NULL if no state is saved.
  */
 struct rf_fencer_checkpoint *rf_restart_fencer_checkpoint(const struct daemon *d,
 							  uint32_t volume);
@@ -46,8 +47,8 @@ struct rf_control_checkpoint *rf_restart_control_checkpoint(const struct daemon 
  */
 bool rf_restart_gate_was_open(const struct daemon *d, uint32_t volume);
 /*
- * Starts to resume from the previous daemon's saved state. `resumed` is called once when
- * clients can be served, which is immediately if there is no saved state.
+ * Starts to resume from the previous daemon's saved state, and calls `resumed` when the daemon
+ * is ready to serve clients. If there is no saved state, it calls `resumed` immediately.
  */
 void rf_restart_attach(struct daemon *d, void (*resumed)(struct daemon *d));
 
@@ -73,8 +74,10 @@ bool rf_restart_is_left_to_holder(const struct area_state *p, uint32_t number);
  * shuts down normally. Repeated calls are ignored.
  */
 bool rf_restart_request_exit(struct daemon *d);
-/* Returns true for the first stop signal after SIGUSR2. The caller ignores that signal, because
- * a service manager sends both. */
+/*
+ * Returns true if the caller must ignore a stop signal because it is the first one after
+ * SIGUSR2. A service manager sends both signals for one restart.
+ */
 bool rf_restart_absorb_stop_signal(void);
 /*
  * Returns the reason why a restart without failover is not possible now, or NULL if it is
@@ -82,8 +85,9 @@ bool rf_restart_absorb_stop_signal(void);
  */
 const char *rf_restart_blocker(struct daemon *d);
 /*
- * Restarts the daemon with execve(2). If new_area_id is not 0, the new daemon opens that new
- * area. The function does not return if the event loop does not exist yet.
+ * Restarts the daemon with execve(2). If new_area_id is not 0, the restarted daemon switches to
+ * the new quorum area with that ID. If the event loop exists, the function returns and the
+ * restart follows shortly. Otherwise the restart is immediate.
  */
 void rf_restart_in_place(struct daemon *d, uint64_t new_area_id);
 /* Records the process settings for a later execve(2). Call this first in main(). */
@@ -92,7 +96,10 @@ void rf_reexec_init(char **argv);
 uint64_t rf_reexec_new_area_id(void);
 /* Reaps the exited helper processes that this daemon inherited across execve(2). */
 void rf_reexec_reap_children(void);
-/* Disables the restart for a normal shutdown, in which the daemon closes its volumes itself. */
+/*
+ * Prepares for a normal shutdown, in which the daemon releases its volumes and leaves no saved
+ * state for a next daemon.
+ */
 void rf_restart_discard(struct daemon *d);
 
 #endif

@@ -164,9 +164,9 @@ static void match_areas(struct restore_context *a, const struct rf_daemon_checkp
 }
 
 /*
- * Maps the volumes in the saved state to the configured volumes. A volume that is open for
- * writes is not taken over if its fence settings have changed. Returns true if every volume
- * keeps its index.
+ * Finds the configured volume for each volume in the previous daemon's saved state. Skips a
+ * volume if this node can currently write to it and its fence settings have changed. Returns
+ * true if every volume has the same index as before.
  */
 static bool match_volumes(struct restore_context *a, const struct rf_daemon_checkpoint *current)
 {
@@ -191,9 +191,9 @@ static bool match_volumes(struct restore_context *a, const struct rf_daemon_chec
 }
 
 /*
- * Selects the parts of the checkpoint to take over. Returns NULL, or the reason why nothing can
- * be taken over. An idle hook runner is not taken over, so that a new one runs with the current
- * program and privileges.
+ * Selects the parts of the previous daemon's saved state to take over. Returns NULL on success,
+ * or the reason why no part can be used. The old hook runner is kept only if hooks are still
+ * running. Otherwise a new runner with the current program and privileges replaces it.
  */
 static const char *select_restorable_state(struct restore_context *a, uint32_t version,
 					   int file)
@@ -214,11 +214,11 @@ static const char *select_restorable_state(struct restore_context *a, uint32_t v
 	same = match_volumes(a, r->checkpoint);
 	a->taken.hooks = a->old->hooks_pending != 0;
 	if (a->taken.hooks && (!same || a->old->hooks_version != rf_hooks_version()))
-		return "hooks are still running, and the list of volumes or the ringfence "
-		       "version has changed";
+		return "hooks of the previous daemon are still running, and the list of "
+		       "volumes or the ringfence version has changed";
 	return a->taken.areas ? NULL
-			      : "none of the previous quorum areas is still configured, or "
-				"they were changed without this node";
+			      : "all of its quorum areas were removed from the configuration "
+				"or were reconfigured without this node";
 }
 
 static void receive_handoff_fd(int32_t *fd, void *ctx)
@@ -254,9 +254,9 @@ static void restore_volume(struct restore_context *a, uint32_t i)
 }
 
 /*
- * Leaves a volume that this daemon does not take over to the state holder process, which closes
- * it. The protocol core ends the leadership without running hooks. The state holder's report
- * that the volume is closed replaces the fencer's confirmation that the epoch is revoked.
+ * Lets the state holder process release a volume that this daemon does not take over. The
+ * daemon then gives up the leadership without running hooks. It waits for the state holder,
+ * instead of the fencer, to confirm that writes to the volume are blocked.
  */
 static void leave_volume_to_holder(struct restore_context *a, uint32_t i)
 {
@@ -282,8 +282,8 @@ static void restore_area_checkpoint(struct restore_context *a, uint32_t i)
 	       rf_core_checkpoint_bytes(a->old->area[i].volumes));
 	p->is_switching = core_checkpoint->incarnation && is_new_area_of(p, &a->old->area[i]);
 	/*
-	 * The saved protocol state must not be resumed until this node has switched to the new
-	 * quorum area.
+	 * While this node is switching to a new quorum area, its saved state still describes
+	 * the old area, so a restarted daemon must not resume from it.
 	 */
 	core_checkpoint->resumable &= !p->is_switching;
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Closes the volumes that an exited daemon led and that no new daemon has taken over. This runs
- * in the state holder process, in the same order as in the daemon. It first closes the gate
- * devices (rule GATE_FIRST), then stops client sessions and hooks. A volume that does not close
- * in time stays marked as open in this node's slot on the quorum disk, so the other nodes wait
- * for its lease to expire.
+ * Releases the volumes that an exited daemon led and that no new daemon has taken over. This
+ * code runs in the state holder process.
+ *
+ * Like the daemon, it first blocks writes by closing the gate devices (rule GATE_FIRST), and
+ * then stops clients and hooks. If that takes too long, the volume stays marked as in use on
+ * the quorum disk, and the other nodes wait for its lease to expire.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -30,7 +31,10 @@ struct teardown {
 	bool runner_died;
 	struct {
 		bool must_close, answered, drained, has_active_session;
-		/* The hook runner has completed the cancel request and the demote event. */
+		/*
+		 * `cancelled` is true once the volume's running hooks have exited. `demoted` is
+		 * true once its demote hook has finished.
+		 */
 		bool cancelled, demoted;
 	} volume[RF_CONFIG_VOLUMES_MAX];
 };
@@ -57,8 +61,9 @@ static void send_revoke(struct teardown *w, uint32_t i)
 }
 
 /*
- * Waits for the fencer to confirm that the epoch is revoked, until `ms` after the start of the
- * teardown. Only that reply proves that no write is in flight any more (rule PROVEN).
+ * Waits for the fencer to confirm that it has blocked the volume's writes. Only this
+ * confirmation proves that no write is in flight (rule PROVEN). The wait ends `ms` milliseconds
+ * after w->start_ns at the latest.
  */
 static void wait_for_drain(struct teardown *w, uint32_t i, uint32_t ms)
 {
@@ -108,8 +113,8 @@ void rf_teardown_disarm_watchdog(struct rf_restart *r)
 }
 
 /*
- * Returns true if the volume's fence lets another node abort this host's writes, so that no
- * watchdog reset is needed.
+ * Returns true if another node can abort this host's writes to the volume at the storage. The
+ * watchdog then need not reset this host to stop them.
  */
 static bool can_be_aborted(const struct teardown *w, uint32_t i)
 {
@@ -121,9 +126,10 @@ static bool can_be_aborted(const struct teardown *w, uint32_t i)
 }
 
 /*
- * Closes the gate devices and waits for their in-flight writes to drain. The wait is limited to
- * the grace time, so that a hung device does not delay stopping the services. Disarms the
- * watchdog if all volumes are safe.
+ * Blocks new writes by closing the gate devices, and waits for in-flight writes to complete.
+ * The wait is limited to the grace time, so that a hung device does not delay stopping the
+ * services. Disarms the watchdog if every volume's writes have completed or can be aborted by
+ * another node.
  */
 static void close_gates(struct teardown *w)
 {
@@ -160,8 +166,8 @@ static void end_session(struct teardown *w, struct rf_client_checkpoint *s)
 }
 
 /*
- * Waits for a client to stop using the volume, then closes its connection. Any input means that
- * the client has stopped, because it can only confirm that (the message QUIET) or disconnect.
+ * Waits for a client to stop using the volume, then closes its connection. The input is not
+ * parsed, because the client can only confirm that it has stopped (QUIET) or disconnect.
  */
 static void wait_for_session(struct teardown *w, struct rf_client_checkpoint *s,
 			     uint64_t until_ns)

@@ -38,9 +38,9 @@ static ssize_t kernel_write(int fd, const void *data, size_t len)
 }
 
 /*
- * Reads a sysfs attribute of the watchdog. The legacy device /dev/watchdog has no sysfs
- * directory of its own. It is either an alias of watchdog0 or belongs to ipmi_watchdog, which
- * only exposes its module parameters.
+ * Reads a sysfs attribute of the watchdog, and returns false if it does not exist. The legacy
+ * device /dev/watchdog has no sysfs directory. For that device, the function tries watchdog0
+ * and then the module parameters of ipmi_watchdog.
  */
 static bool kernel_read_attribute(const char *device, const char *name, char *out, size_t bytes)
 {
@@ -87,12 +87,11 @@ static int reject_software_watchdog(const struct rf_watchdog *w, const struct er
 
 /*
  * Reads the watchdog's state from sysfs, because opening the device would arm it. Returns 0, or
- * -ENOTSUP for a software watchdog if hardware is required.
+ * -ENOTSUP if it is a software watchdog and `needs_hardware` is set.
  *
- * A watchdog that is absent from sysfs, such as ipmi_watchdog, is taken to be inactive. Its
- * driver does not use the kernel's watchdog core, so nothing pets it while it is closed. If it
- * were active, it would have reset the host. The daemon must later disarm such a device with
- * the magic close, or it stays armed.
+ * A watchdog without a sysfs entry, such as ipmi_watchdog, is assumed to be stopped. The kernel
+ * does not pet such a device while it is closed, so a running one would already have reset the
+ * host. With this assumption, the daemon disarms the device again if its setup fails.
  */
 static int read_watchdog_sysfs(struct rf_watchdog *w, const struct error_buffer *m,
 			       bool needs_hardware)
@@ -178,7 +177,10 @@ int rf_watchdog_open(struct rf_watchdog *w, const struct rf_watchdog_ops *ops,
 	rc = query_watchdog_support(w, &m, needs_hardware);
 	if (!rc)
 		rc = set_watchdog_timeout(w, &m, timeout_s);
-	/* A watchdog that was already running must not be disarmed (tests/CASES, case 16). */
+	/*
+	 * If the setup failed, close the watchdog. Leave it armed if it was already running
+	 * before the daemon opened it (tests/CASES, case 16).
+	 */
 	if (rc)
 		rf_watchdog_close(w, !w->was_active);
 	return rc;

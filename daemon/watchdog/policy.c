@@ -185,8 +185,9 @@ void rf_watchdog_on_fence_request(const struct volume_state *m, uint32_t verb, u
 	if (verb == RF_FENCE_GRANT)
 		g->maybe_open = true;
 	/*
-	 * Time the drain of writes only if the fence has ever been ready. Otherwise no write
-	 * has passed through it, and an unanswered request to close it must not reset the host.
+	 * Start measuring how long in-flight writes take to complete, because exceeding the
+	 * limit resets the host. Skip this if the fence has never been ready, since no write
+	 * can be in flight then.
 	 */
 	if (verb == RF_FENCE_REVOKE && !g->draining_ns && (m->capabilities || g->maybe_open)) {
 		g->maybe_open = true;
@@ -314,9 +315,8 @@ void rf_watchdog_attach(struct daemon *d)
 }
 
 /*
- * Returns true if every gate device is known to be closed, with no write in flight. If the
- * previous daemon crashed, the state of its gates is unknown until this node has joined the
- * cluster.
+ * Returns true if every gate device is known to reject writes and to have none in flight. After
+ * a daemon crash, that is unknown until this node has rejoined the cluster.
  */
 static bool are_all_gates_drained(const struct daemon *d)
 {

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides when to pet the watchdog, so that a host whose writes do not drain is reset. The
- * watchdog is petted only while every volume meets one of these conditions:
+ * Decides when to pet the watchdog, so that a host is reset if its writes outlast its lease.
+ * The watchdog is petted only while every volume meets one of these conditions:
  * - This node has a valid lease for it.
- * - Its lease has expired, but the hold time, during which writes are queued, has not.
- * - Its gate device is closed and no write is in flight.
+ * - Its lease has just expired, and new writes are still being queued (the hold time).
+ * - Its gate device rejects writes, and no write is in flight.
  *
- * The other nodes assume that a drain takes at most the grace time (assumption A4). If it takes
- * longer, the daemon saves the reason durably and stops petting. Petting resumes if the writes
- * drain before the reset.
+ * The other nodes assume that in-flight writes complete within the grace time (assumption A4).
+ * If they take longer, the daemon saves the reason to a file and stops petting. Petting resumes
+ * if the writes complete before the reset.
  *
- * A volume that is fenced at the storage never causes a reset. No node waits for its drain, and
- * a storage outage must not reset all hosts.
+ * A volume never causes a reset if the NBD server or the array rejects its stale writes. No
+ * node waits for those writes, and a storage outage must not reset all hosts.
  */
 #ifndef RF_DAEMON_WATCHDOG_POLICY_H
 #define RF_DAEMON_WATCHDOG_POLICY_H
@@ -42,8 +42,9 @@ struct rf_watchdog_policy {
 	char text[RF_WATCHDOG_TEXT_BYTES], last_reset[RF_WATCHDOG_TEXT_BYTES];
 	struct rf_watchdog_gate {
 		/*
-		 * True from the request to open the gate device until the fencer confirms that
-		 * it is closed.
+		 * True if the gate device may accept writes. Set when the daemon asks the
+		 * fencer to open the gate, and cleared when the fencer confirms that it is
+		 * closed.
 		 */
 		bool maybe_open;
 		/*
@@ -86,8 +87,9 @@ int rf_watchdog_save_reset_reason(const char *path, const char *boot_id, const c
 bool rf_watchdog_load_reset_reason(const char *path, const char *boot_id,
 				   char text[RF_WATCHDOG_TEXT_BYTES], uint64_t *unix_ns);
 /*
- * Records in the on-disk history that a watchdog reset ended this node's last leadership of the
- * volume that `why` names. Call this before the event loop runs.
+ * Records in the leadership history on the quorum disks that a watchdog reset ended this node's
+ * leadership of a volume. `why` is the saved reason for the reset, which begins with the
+ * volume's name. Call this before the event loop runs.
  */
 void rf_watchdog_record_in_history(struct daemon *d, const char *why, uint64_t unix_ns);
 /*

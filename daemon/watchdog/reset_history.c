@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Records a watchdog reset in the leadership history on the quorum disks, so that it is visible
- * from every host. After the reboot, the daemon completes the history entry of its interrupted
- * leadership. No other node writes that entry, and the protocol does not read it.
+ * Records a watchdog reset in the leadership history on the quorum disks, so that every host
+ * can see it. After the reboot, the daemon adds the reset to the entry of the leadership that
+ * was interrupted. This is safe, because no other node writes that entry and elections do not
+ * read it.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -43,9 +44,9 @@ static bool write_ring_entry(const struct history_ring *r, const struct rf_histo
 }
 
 /*
- * Finds this node's newest leadership in the on-disk history. Returns true if it has no end
- * time and began before the watchdog reset. A leadership that began after the reset was
- * interrupted by something else.
+ * Finds the history entry for the last time that this node led the volume. Returns true if the
+ * watchdog reset interrupted that leadership, which means that it began before the reset and
+ * has no end time.
  */
 static bool find_unfinished_leadership(const struct history_ring *r, uint64_t unix_ns,
 				       struct rf_history *newest)

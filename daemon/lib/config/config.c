@@ -112,7 +112,7 @@ static int parse_key(struct config_parser *p, const char *name, const char *valu
 	if (i == rf_config_keys_count)
 		return report_unknown_key(p, name);
 	before = rf_parse_key_location(p, p->volume, i);
-	/* A list key may be repeated, which appends to the list. */
+	/* A key that takes a list may appear several times. Each line adds to the list. */
 	if (before->line && rf_config_keys[i].type != TYPE_LIST)
 		return parse_error(p, "Duplicate key %s. It is already set at %s:%u.", name,
 				   p->config->file[before->file], before->line);
@@ -236,13 +236,14 @@ static char *read_config_line(char *line, int capacity, void *arg)
 	p->has_semicolon_comment = rf_normalize_line(line);
 	if (*line == '[')
 		begin_section(p, line);
-	strcat(line, "\n"); /* The newline fits, because longer lines were rejected above. */
+	/* The buffer has space for the newline, because the line length was checked above. */
+	strcat(line, "\n");
 	return line;
 }
 
 /*
- * Returns true if a [health] value is the path of a program and contains a space. Such a value
- * keeps its quotes for the shell.
+ * Returns true if a value in [health] is the path of an executable file and contains a space.
+ * The quotes around such a path must be kept, or the shell would split it.
  */
 static bool needs_quotes(const struct config_parser *p, const char *text)
 {
@@ -250,8 +251,8 @@ static bool needs_quotes(const struct config_parser *p, const char *text)
 }
 
 /*
- * Returns true if the key holds a shell command. A semicolon in it starts a comment, although
- * the user may have meant a second command.
+ * Returns true if the configuration key holds a shell command. The parser warns about a
+ * semicolon in such a value, because it starts a comment and does not separate commands.
  */
 static bool is_command(const struct config_parser *p, const char *name)
 {
@@ -312,9 +313,10 @@ static int parse_config_text(struct config_parser *p, const char *name, const ch
 #define FILE_MAX_BYTES (1u << 20)
 
 /*
- * Checks which users can modify a configuration file, because its commands run as root. Warns
- * if a non-root user or group can, which may be intentional. Returns -EPERM if all users can,
- * otherwise 0.
+ * Checks the write permissions of a configuration file and its directories, because the
+ * commands in it run as root. Returns -EPERM if any user can write there or the check fails,
+ * and 0 otherwise. If one other user or group can write, only logs a warning, because that may
+ * be intentional.
  */
 static int check_config_permissions(struct config_parser *p, const char *path, FILE *f)
 {
@@ -336,7 +338,8 @@ static int check_config_permissions(struct config_parser *p, const char *path, F
 		return 0;
 	default:
 		snprintf(p->err, p->err_bytes,
-			 "The configuration is refused because its commands run as root: %s",
+			 "Unsafe permissions on the configuration, whose commands run as root: "
+			 "%s",
 			 why);
 		return -EPERM;
 	}
@@ -382,7 +385,7 @@ static int is_dropin(const struct dirent *e)
 
 static int compare_dirent_names(const struct dirent **a, const struct dirent **b)
 {
-	/* The order must not depend on the locale. */
+	/* Use strcmp(), so that drop-in files are read in the same order in every locale. */
 	return strcmp((*a)->d_name, (*b)->d_name);
 }
 

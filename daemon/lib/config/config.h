@@ -20,7 +20,10 @@
 #define RF_CONFIG_VALUE_BYTES 200u
 #define RF_CONFIG_FILES_MAX 64u
 #define RF_CONFIG_VOLUMES_MAX 256u
-/* Maximum number of devices on a host, not counting the first device of each volume. */
+/*
+ * Maximum number of additional devices across all volumes of a host. The first device of a
+ * volume does not count as additional.
+ */
 #define RF_CONFIG_EXTRA_DEVICES_MAX 256u
 #define RF_CONFIG_GATE_BYTES (RF_NAME_BYTES + 12)
 #define RF_CONFIG_SETTINGS_MAX 5u
@@ -33,8 +36,8 @@ struct rf_config_location {
 };
 
 /*
- * A driver-specific setting that is passed to the fencer as KEY=VALUE. The key has no prefix,
- * so nbd-uri becomes "uri".
+ * A setting for a fence driver, which is passed to the fencer process as KEY=VALUE. KEY is the
+ * configuration key without its prefix. For example, nbd-uri becomes "uri".
  */
 struct rf_config_setting {
 	char key[24];
@@ -76,8 +79,9 @@ struct rf_config_volume {
 enum rf_config_watchdog { RF_WATCHDOG_OFF, RF_WATCHDOG_AUTOMATIC, RF_WATCHDOG_REQUIRED };
 
 /*
- * The parameters that are stored in the superblock of the quorum area. The configuration may
- * repeat them, and rf_config_check_superblock() then requires the same values.
+ * The parameters that are stored in the superblock of the quorum area. They are optional in the
+ * configuration file. If one is set there, it must match the superblock
+ * (rf_config_check_superblock()).
  */
 enum rf_config_disk_param {
 	RF_DISK_PARAM_HEARTBEAT,
@@ -104,8 +108,8 @@ struct rf_config {
 
 	char key_file[RF_CONFIG_PATH_BYTES]; /* Path of the key file, which is never empty. */
 	/*
-	 * True if a semicolon in a health command was parsed as a comment. --check-config then
-	 * fails.
+	 * True if a health check command was cut off at a semicolon, which starts a comment.
+	 * `ringfenced --check-config` then fails.
 	 */
 	bool has_truncated_command;
 
@@ -124,7 +128,10 @@ struct rf_config {
 
 	struct {
 		uint32_t within_ms, crash_window_ms;
-		/* Whether a restart is expected after a crash, as an RF_AFTER_CRASH_* value. */
+		/*
+		 * The setting `[restart] after-crash`, as an RF_AFTER_CRASH_* value. It states
+		 * whether a service manager restarts the daemon after a crash.
+		 */
 		uint8_t after_crash;
 	} restart;
 
@@ -167,15 +174,16 @@ const char *rf_config_gate(const struct rf_config_volume *v, uint32_t i, char *n
 const struct rf_driver_facts *rf_config_find_fence(const struct rf_config_volume *v,
 						   uint32_t caps);
 /*
- * Checks for an unsafe list of fences, in which some writes to the volume can bypass one of the
- * fences. Returns a message with the cause and the remedy, or NULL if the list is safe.
+ * Checks whether the volume's fences can safely be combined. They cannot if some writes would
+ * bypass one of them. Returns NULL if they can, or else a message with the cause and the
+ * remedy.
  */
 const char *rf_config_unsafe_fence(const struct rf_config_volume *v);
 /* Returns the value of a fence setting of the volume, or "" if it is not set. */
 const char *rf_config_setting(const struct rf_config_volume *v, const char *setting);
 /*
- * Returns true if one of the volume's fences supports the setting. For example, `fence = gate`
- * supports "reads".
+ * Returns true if `setting` applies to one of the volume's fences. The name has no prefix. For
+ * example, "reads" (the key gate-reads) applies to `fence = gate`.
  */
 bool rf_config_has_fence_setting(const struct rf_config_volume *v, const char *setting);
 
@@ -205,8 +213,8 @@ typedef void (*rf_config_change_fn)(void *arg, const struct rf_config_key_change
 void rf_config_diff(const struct rf_config *old_config, const struct rf_config *new_config,
 		    rf_config_change_fn change, void *arg);
 /*
- * Calls `key` for every key, with its effective value in `to`. An unset key has its default
- * value or "none".
+ * Calls the callback `key` once for every configuration key, with the key's value in the field
+ * `to`. A key that is not set is reported with its default value, or as "none".
  */
 void rf_config_show(const struct rf_config *config, rf_config_change_fn key, void *arg);
 /*

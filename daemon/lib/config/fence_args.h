@@ -6,9 +6,8 @@
 #include "config.h"
 
 /*
- * The maximum number of command line arguments of a fencer process. The sum counts the fence
- * settings, the fence names, seven fixed parameters, the devices, the quorum disks, and the
- * common arguments that the caller adds.
+ * Maximum number of command line arguments of a fencer process. It is an upper bound on the
+ * fence settings, fence names, devices and quorum disks, plus the fixed arguments.
  */
 #define RF_FENCE_ARGS_MAX                                                                      \
 	(RF_CONFIG_SETTINGS_MAX + RF_CONFIG_FENCES_MAX * (RF_DEVICES_MAX + RF_DISKS_MAX + 8) + \

@@ -83,10 +83,14 @@ enum config_key_type {
 	TYPE_NUMBER,
 	TYPE_DURATION,
 	TYPE_LIST,
-	TYPE_CHOICE, /* The key takes a name from `choices`. Its index is stored in one byte. */
+	/* The value must be one of `choices`. The field stores its index in one byte. */
+	TYPE_CHOICE,
 	TYPE_DISK_MS,
 	TYPE_DISK_NUMBER,
-	/* The key takes a name from `choices`. Its index plus 1 is stored. */
+	/*
+	 * A superblock parameter whose value must be one of `choices`. The field stores its
+	 * index plus 1.
+	 */
 	TYPE_DISK_CHOICE,
 	TYPE_FENCE_SETTING, /* The value is passed to a fence driver. */
 };
@@ -123,8 +127,8 @@ int rf_value_set_name(struct config_parser *p, const char *key, const char *valu
 		      size_t bytes);
 
 /*
- * Returns the location at which key i of rf_config_keys was set, for volume `v` if it is a
- * volume key. The line is 0 if the key was not set.
+ * Returns the file and line that set the key rf_config_keys[i]. The line is 0 if the key was
+ * not set. For a key of a [volume] section, `v` selects the volume.
  */
 struct rf_config_location *rf_parse_key_location(struct config_parser *p,
 						 const struct rf_config_volume *v, size_t i);

@@ -31,8 +31,8 @@ struct rf_net_config {
 	char interface[RF_NET_INTERFACES_MAX][16];
 	union rf_net_addr peer[RF_NET_PEERS_MAX];
 	/*
-	 * Number of peers to allocate space for, so that a reload can add peers. The daemon
-	 * sets this field.
+	 * Number of peers for which memory is allocated, including spare entries for peers that
+	 * a reload adds. The daemon sets this field, not the configuration file.
 	 */
 	uint32_t peers_max;
 	uint16_t port; /* The UDP port in host byte order. */
@@ -45,8 +45,8 @@ struct rf_net_config {
 /* The settings of the [hooks] and [health] sections. */
 struct rf_hooks_config {
 	/*
-	 * The hook directory. Its scripts run first, then those in the subdirectory named after
-	 * the volume.
+	 * The directory with the hook scripts for all volumes. They run before a volume's own
+	 * scripts, which are in a subdirectory with the volume's name.
 	 */
 	char dir[RF_HOOKS_PATH_BYTES];
 	/* The user that runs hooks, or "" for the daemon's user. */

@@ -27,8 +27,8 @@ static struct rf_config_location key_location(struct config_parser *p,
 }
 
 /*
- * Returns the location of a volume's key, or of its section header if the key is not set. The
- * two can be in different files.
+ * Returns the file and line that set a key of a volume. If the key is not set, returns the file
+ * and line of the [volume] header. A drop-in file can set the key, so the two files may differ.
  */
 static struct rf_config_location volume_key_location(struct config_parser *p,
 						     const struct rf_config_volume *v,
@@ -245,9 +245,9 @@ static int assign_fence_settings(struct config_parser *p, struct rf_config_volum
 }
 
 /*
- * Rejects `gate-flight = refuse` if the volume has several fences. That setting can keep the
- * gate device closed. Writes pass through the gate device even while another fence protects the
- * volume, so the volume would be unusable.
+ * Rejects `gate-flight = refuse` if the volume has several fences. With that setting, the gate
+ * device may reject all writes. Programs always write through the gate device, so the volume
+ * would be unusable even if another fence protects it.
  */
 static int check_gate_flight_setting(struct config_parser *p, const struct rf_config_volume *v)
 {
@@ -382,9 +382,10 @@ static bool is_quorum_disk(const struct rf_config *c, const char *path)
 }
 
 /*
- * Checks a volume's second or later device. The volume uses all of that device, so the device
- * must not be a quorum disk or belong to another volume. The name of its device-mapper gate
- * must be unique.
+ * Validates an additional device of a volume, which is any device but the first.
+ * - The device must not be a quorum disk or belong to another volume, because this volume uses
+ *   all of it.
+ * - The name of the device-mapper gate on top of it must be unique.
  */
 static int check_extra_device(struct config_parser *p, const struct rf_config_volume *v,
 			      uint32_t i)
@@ -416,8 +417,9 @@ static int check_extra_device(struct config_parser *p, const struct rf_config_vo
 }
 
 /*
- * Checks that all volumes of a group are in one quorum area. They then have the same voting
- * nodes and the same timings, and every host lists them in the same order.
+ * Checks that all volumes of a group, which share a leader, are in one quorum area. This
+ * ensures that they have the same voting nodes and timeouts, and that all hosts process them in
+ * the same order.
  */
 static int check_volume_group(struct config_parser *p, const struct rf_config_volume *v)
 {

@@ -157,12 +157,12 @@ static int set_addr(struct config_parser *p, const char *key, const char *value,
 }
 
 /*
- * Returns the length of the first device path in a list. Paths in /dev/disk/by-label and
- * by-path can contain spaces and commas. A space or comma therefore ends a path only in these
- * cases:
- * - Another path follows.
- * - The value ends.
- * - It is a comma that is followed by a space or another comma.
+ * Returns the length of the first device path in a list. Spaces and commas separate paths, but
+ * can also occur within paths in /dev/disk/by-label and by-path. They count as a separator only
+ * in these cases:
+ * - A slash or a quote follows, which starts the next path.
+ * - Nothing follows.
+ * - A comma is followed by a space or another comma.
  */
 static size_t path_length(const char *value)
 {
@@ -173,9 +173,9 @@ static size_t path_length(const char *value)
 
 		n += strcspn(value + n, " \t,");
 		gap = strspn(value + n, " \t,");
+		/* strchr() also matches the terminating NUL, so the loop stops at the end. */
 		if (strchr("/\"'", value[n + gap]) || (gap > 1 && value[n] == ','))
-			return n; /* The end of the value also gets here, because strchr()
-				     matches the terminating NUL. */
+			return n;
 		n += gap;
 	}
 }
