@@ -41,9 +41,9 @@ void rf_client_send_done(struct client *k, uint32_t code, const char *format, ..
 	vsnprintf(d.text, sizeof(d.text), format, ap);
 	va_end(ap);
 	k->rows = 0;
+	/* Disconnect a client that sends requests but does not read the replies. */
 	if (rf_client_send(k, &d, sizeof(d)) < 0)
-		k->is_disconnected =
-			true; /* The client sent a request but does not read the reply. */
+		k->is_disconnected = true;
 }
 
 bool rf_client_send_row(void *client, void *row, size_t bytes)

@@ -19,13 +19,15 @@ struct client {
 	uint32_t lost_events, rows;
 	bool is_disconnected; /* A send failed permanently, so the connection will be closed. */
 	/*
-	 * The client set RF_CTL_WHOLE_ROWS, so it receives each volume's status row at its full
-	 * size.
+	 * True if the client asked for complete volume rows in status replies
+	 * (RF_CTL_WHOLE_ROWS). Other clients receive only the first RF_CTL_VOLUME_FIRST_BYTES
+	 * of each row.
 	 */
 	bool wants_full_rows;
 	/*
-	 * The client's last status request asked for the additional status values that are sent
-	 * by name (RF_CTL_WITH_VALUES).
+	 * True if the client's last status request also asked for the status values that have
+	 * no field in the fixed-size rows (RF_CTL_WITH_VALUES). They are sent as key-value
+	 * pairs.
 	 */
 	bool wants_values;
 	/*
@@ -45,29 +47,31 @@ struct client {
 	/* ID of the node that should become leader after a HANDOVER. */
 	uint32_t handover_target;
 	/*
-	 * The epoch of the leadership that this node gave up for the client's HANDOVER request.
-	 * If it is not 0, the client is waiting for the next leader to become active.
+	 * While a `ringfence handover` client waits for the next leader to become active, this
+	 * is the epoch in which this node was the leader. Otherwise it is 0.
 	 */
 	uint64_t released_epoch;
 	/* Boot-clock time at which the pending request times out. 0 means no timeout. */
 	uint64_t wait_deadline_ns;
 	/*
-	 * If true, the client's next request stays unread in its socket, because the committed
-	 * state of `deferred_volume` is being changed or read.
+	 * True while the server postpones reading the client's next request. The request must
+	 * wait for another read or change of the committed state of the volume
+	 * `deferred_volume`.
 	 */
 	bool is_deferred;
 	uint32_t deferred_volume;
 	/*
-	 * The remaining fields apply only to clients that run work while this node is the
-	 * leader (RUN request). These are `ringfence run` and programs that use libringfence.
-	 * Other comments call them all `ringfence run` clients.
+	 * The remaining fields apply only to `ringfence run` clients, which run a command while
+	 * this node is the leader (RUN request). Programs that do so through libringfence also
+	 * count as `ringfence run` clients.
 	 */
 	/*
-	 * The client was told to start its command (BEGIN) and has not yet confirmed that the
-	 * command has stopped (QUIET).
+	 * True if the daemon has asked the client to start its command (BEGIN), and the client
+	 * has not yet confirmed that the command has stopped (QUIET).
 	 */
 	bool begun;
-	bool has_pending_event; /* `pending_event` still has to be sent to the client. */
+	/* True if the event in `pending_event` has not been sent to the client yet. */
+	bool has_pending_event;
 	uint64_t epoch;
 	struct rf_ctl_event pending_event;
 };
@@ -103,8 +107,8 @@ struct rf_control {
 /* ---- client.c ---- */
 
 /*
- * Make the control descriptor readable, so that the event loop calls rf_control_dispatch().
- * Callbacks into the daemon are made only from that function.
+ * Wake the event loop, so that it calls rf_control_dispatch(). The control server calls back
+ * into the daemon only from that function.
  */
 void rf_control_wake(struct rf_control *control);
 /* Set the timer to the earliest deadline of all pending requests. */
@@ -123,7 +127,7 @@ bool rf_client_send_row(void *client, void *row, size_t bytes);
  */
 int rf_client_send(struct client *k, const void *packet, size_t bytes);
 /*
- * Try to send the pending event that tells a `ringfence run` client to start (BEGIN) or stop
+ * Try to send the pending event that asks a `ringfence run` client to start (BEGIN) or stop
  * (END) its command. The newest such event is never dropped. It stays pending until the socket
  * accepts it.
  */
@@ -140,7 +144,9 @@ void rf_client_start_wait(struct rf_control *c, struct client *k,
 
 /* ---- saved_clients.c ---- */
 
-/* Update the client's entry in the restart checkpoint. Call this after each change to a client.
+/*
+ * Save a client in the checkpoint from which a restarted daemon restores its connections. Call
+ * this after each change to a client.
  */
 void rf_client_save_checkpoint(struct rf_control *c, const struct client *k);
 /* Restore the clients of the previous daemon from the checkpoint. Returns 0 or -errno. */
@@ -165,8 +171,8 @@ void rf_client_accept(struct rf_control *c);
  */
 void rf_client_begin_if_leader(struct rf_control *c, struct client *k);
 /*
- * Return true if a node in this role has a leadership that it can give up, because it owns or
- * still uses an epoch.
+ * Return true if a node in this role can resign or hand over, because it has won the election
+ * for the volume and has not finished releasing the volume.
  */
 bool rf_role_holds_epoch(enum rf_role role);
 void rf_control_report_quiet(struct rf_control *c);

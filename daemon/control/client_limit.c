@@ -15,27 +15,28 @@
 #include "client.h"
 #include "daemon/lib/sys/clock.h"
 
-/* The send buffer is large enough for a complete STATUS reply. */
+/* Size of the send buffer of each client socket. It holds a complete status reply. */
 #define SEND_BUFFER_BYTES (4 << 20)
 /* This number of connections is reserved for root. */
 #define ROOT_RESERVED_SLOTS 8u
 /*
- * A client counts as idle after this time without a request. A working client sends its request
- * at once, or within a second if the daemon is slow.
+ * A control client counts as idle after this time without a request, and may then be
+ * disconnected at the connection limit. Normal clients send a request within a second of
+ * connecting.
  */
 #define IDLE_TIMEOUT_NS 3000000000ull
 
 void rf_client_close(struct rf_control *c, struct client *k)
 {
 	/*
-	 * If a `ringfence run` client disconnects, its command counts as stopped. Wake the
-	 * server, which may be waiting for that command.
+	 * The daemon may be waiting for the command of this `ringfence run` client to stop. A
+	 * disconnect counts as that stop, so wake the control server to report it.
 	 */
 	if (k->begun)
 		rf_control_wake(c);
 	/*
-	 * close() removes a descriptor from the epoll set only if no other process shares the
-	 * open file. See epoll(7).
+	 * Remove the socket from the epoll set explicitly. close() does not do that while
+	 * another process has a copy of the descriptor. See epoll(7).
 	 */
 	epoll_ctl(c->epoll, EPOLL_CTL_DEL, k->fd, NULL);
 	close(k->fd);

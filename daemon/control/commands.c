@@ -52,8 +52,8 @@ static void serve_quiet(struct rf_control *c, struct client *k, const struct rf_
 	if (!k->run || q->epoch != k->epoch) {
 		rf_client_send_done(
 			k, RF_EXIT_BAD_VALUE,
-			"Invalid request: the client reported that its command has stopped "
-			"(QUIET), but was not asked to start one in epoch %llu.",
+			"Invalid request: the client reported that its command for epoch %llu "
+			"has stopped, but ringfenced did not ask it to start that command.",
 			(unsigned long long)q->epoch);
 		return;
 	}
@@ -119,8 +119,8 @@ static void serve_pause(struct rf_control *c, struct client *k, const struct rf_
 	if (r < 0)
 		rf_client_send_done(k, RF_EXIT_IO,
 				    "This node is now %s, but the change will not survive a "
-				    "daemon restart. Failed to update the pause marker next to "
-				    "the control socket: %s.",
+				    "daemon restart. Failed to update the pause marker file "
+				    "next to the control socket: %s.",
 				    q->verb == RF_CTL_PAUSE ? "paused" : "resumed",
 				    rf_error_text(-r));
 	else

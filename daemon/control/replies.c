@@ -199,8 +199,8 @@ bool rf_control_awaits_next_leader(const struct rf_control *c, uint32_t volume)
 }
 
 /*
- * Return true if the new leader is the node that the handover request asked for. If the request
- * named no node, any leader other than the local node is accepted.
+ * Return true if the new leader `node` satisfies the client's handover request. It must be the
+ * requested node, or any other node than this one if the client requested none.
  */
 static bool is_requested_leader(const struct client *k, uint32_t node, uint32_t own_node)
 {

@@ -23,8 +23,9 @@ static void save_client(struct rf_control *c, const struct client *k, bool survi
 	s->epoch = begin_unsent ? 0 : k->epoch;
 	s->begun = k->begun && !begin_unsent;
 	/*
-	 * A valid descriptor marks the checkpoint entry as used. Store the descriptor last, so
-	 * that a crash cannot leave a half-written entry that appears valid.
+	 * Store the client's descriptor last, because a restarted daemon restores every
+	 * checkpoint entry that has a descriptor. A crash then cannot make it restore a
+	 * half-written entry.
 	 */
 	__atomic_store_n(&s->fd, k->fd, __ATOMIC_RELEASE);
 }

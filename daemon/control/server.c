@@ -105,7 +105,7 @@ int rf_control_fd(const struct rf_control *c)
 static void handle_client_events(struct rf_control *c, struct client *k, uint32_t events)
 {
 	if (k->fd < 0)
-		return; /* The client was closed earlier in this batch of events. */
+		return; /* Ignore epoll events for a connection that has just been closed. */
 	if (events & EPOLLOUT)
 		rf_client_flush_pending(c, k);
 	if (k->is_deferred)

@@ -26,8 +26,8 @@
 #ifndef RF_CONTROL_CLIENTS_MAX
 #define RF_CONTROL_CLIENTS_MAX 320u
 /*
- * The limit for long-lived clients (`ringfence events`, `ringfence run`) allows one client per
- * volume, plus a reserve.
+ * The maximum number of long-lived clients (`ringfence events`, `ringfence run`). It is enough
+ * for one client on each of the 256 possible volumes, and 32 more.
  */
 #define RF_CONTROL_SUBSCRIBERS_MAX 288u
 #endif
@@ -45,8 +45,9 @@ struct rf_control_role_info {
 	/* The ID of this node, and the reason why it became leader (RF_CAUSE_*). */
 	uint32_t node, cause;
 	/*
-	 * The values that `ringfence run` receives when it may start its command. They are 0
-	 * unless this node is the leader.
+	 * The leader's epoch, the ID of this daemon run (incarnation) and the lease deadline. A
+	 * `ringfence run` client receives them when it may start its command. They are 0 unless
+	 * this node is the leader.
 	 */
 	uint64_t epoch, incarnation, deadline_ns;
 };
@@ -61,8 +62,8 @@ struct rf_control_checkpoint {
 	struct rf_client_checkpoint {
 		uint64_t epoch;
 		/*
-		 * An fd of -1 marks an unused entry. A volume of -1 means all volumes, or no
-		 * subscription.
+		 * The client's socket (-1 if this entry is unused), and the index of the volume
+		 * that the client subscribed to (-1 for all volumes or no subscription).
 		 */
 		int32_t fd, volume;
 		bool is_root, watch, run, begun;
@@ -90,8 +91,9 @@ struct rf_control_ops {
 	uint32_t (*pick_handover_target)(void *ctx, uint32_t volume, uint32_t *node,
 					 char text[RF_CTL_TEXT_BYTES]);
 	/*
-	 * Send the status rows. `volume` is -1 for the complete status, RF_CONTROL_FENCES for
-	 * the fence rows, or the index of a single volume.
+	 * Send the reply to a status request, as a series of rows. `volume` selects the
+	 * content: a volume index for that volume, -1 for the complete status, or
+	 * RF_CONTROL_FENCES for the state of the fences.
 	 */
 	void (*status)(void *ctx, int volume, rf_control_row_fn row, void *client);
 	/*
@@ -133,8 +135,11 @@ struct rf_control_ops {
 	 */
 	int (*reload)(void *ctx);
 	/*
-	 * These callbacks send the metrics, the corrupt records on the quorum disks, and the
-	 * cluster keys with any key mismatches. A NULL callback produces an empty reply.
+	 * These callbacks answer three requests:
+	 * - `metrics` sends the daemon's metrics.
+	 * - `damage` lists the corrupt records on the quorum disks.
+	 * - `keys` lists the cluster keys, and the nodes that use a different key.
+	 * A NULL callback produces an empty reply.
 	 */
 	rf_control_rows_fn *metrics, *damage, *keys;
 	/*
@@ -165,12 +170,12 @@ int rf_control_fd(const struct rf_control *control);
 void rf_control_dispatch(struct rf_control *control);
 
 /*
- * Describes a change of this node's role or of the volume's leader. rf_control_on_role_change()
- * then does the following:
+ * Describes a change of this node's role for a volume, or a change of the volume's leader. With
+ * this information, rf_control_on_role_change() does the following:
  * - It notifies the clients that subscribed to events.
  * - It answers pending requests to resign.
  * - If this node became the active leader, it lets `ringfence run` clients start their
- *   commands. Only these clients need `incarnation` and `deadline_ns`.
+ *   commands. The fields `incarnation` and `deadline_ns` are used only for that.
  */
 struct rf_control_role_change {
 	uint32_t volume, node, prev_node, cause;
@@ -196,17 +201,18 @@ void rf_control_broadcast_event(struct rf_control *control, struct rf_ctl_event 
 void rf_control_finish_commit(struct rf_control *control, uint32_t volume, uint32_t code,
 			      const char *text);
 /*
- * Report that the volume's state has been read from disk. The server calls ops.read_state again
- * to answer each waiting client.
+ * Notify the control server that the volume's committed state has been read from the quorum
+ * disks. The server then answers each waiting client through the callback ops.read_state.
  */
 void rf_control_finish_read(struct rf_control *control, uint32_t volume);
 /* Send one result row, or the final reply, to all clients that wait for a RELOAD. */
 void rf_control_send_reload_row(struct rf_control *control, const struct rf_ctl_change *row);
 void rf_control_finish_reload(struct rf_control *control, uint32_t code, const char *text);
 /*
- * Ask the volume's `ringfence run` clients to stop their commands, because this node may no
- * longer write in `epoch`. An epoch of 0 means any epoch. rf_control_dispatch() calls
- * ops.on_quiet once all commands have stopped, even if there were no such clients.
+ * Ask the volume's `ringfence run` clients to stop their commands, because this node's
+ * leadership in `epoch` is ending. An epoch of 0 means any epoch. Once no command is running,
+ * rf_control_dispatch() notifies the daemon through the callback ops.on_quiet. It also does so
+ * if the volume had no such clients.
  */
 void rf_control_cancel(struct rf_control *control, uint32_t volume, uint64_t epoch);
 

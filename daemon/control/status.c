@@ -43,7 +43,10 @@ uint32_t rf_status_clamp_count(uint64_t count)
 	return count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
 }
 
-/* Describe what a joining node waits for, and for how long (tests/CASES, case 28). */
+/*
+ * Write into an area's status row why this node has not joined the cluster yet, and the
+ * remaining wait if it is known (tests/CASES, case 28).
+ */
 static void describe_join_wait(struct rf_ctl_area *row, const struct rf_core_self *self,
 			       uint64_t now_ns)
 {
@@ -91,7 +94,10 @@ void rf_status_fill_area(struct rf_ctl_area *row, const struct rf_core *core,
 	describe_join_wait(row, &self, now_ns);
 }
 
-/* Return true if `driver` names a driver that has one of the capabilities `caps`. */
+/*
+ * Return true if the fence driver with the name `driver` has at least one of the capability
+ * flags in `caps`.
+ */
 static bool driver_has_cap(const char *driver, uint32_t caps)
 {
 	const struct rf_driver_facts *f = driver ? rf_driver_facts(driver) : NULL;
@@ -100,8 +106,9 @@ static bool driver_has_cap(const char *driver, uint32_t caps)
 }
 
 /*
- * If the volume has several fences, `can` is the union of their capabilities. A capability in
- * `can` may belong to another fence, so check the active driver as well.
+ * Check the capabilities of the active fence driver as well as the flags in `can`. If the
+ * volume has several fences, `can` combines the flags of all of them, including inactive
+ * fences.
  */
 bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 {
@@ -156,8 +163,9 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 	    rf_status_fences_at_storage(driver, can))
 		return false;
 	/*
-	 * The fencer reports a gate device as unsafe only if a write below it can take longer
-	 * than the reported maximum in-flight time. In that case, no upper limit is known.
+	 * Warn of an unlimited delay if the fencer process reports the gate device as unsafe.
+	 * That report means that the kernel can delay a write for longer than the stated
+	 * maximum in-flight time, so the real limit is unknown.
 	 */
 	if (can & RF_FENCE_UNSAFE && rf_fencer_has(can, RF_CAP_MAPS_DEVICE) &&
 	    s != RF_FENCE_HOLDS_EVER) {
@@ -308,7 +316,7 @@ void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
 
 #define CORE_VALUE(object, key, ...)                          \
 	_Static_assert(sizeof(key) <= RF_CTL_VALUE_KEY_BYTES, \
-		       key " is too long for a VALUE row");
+		       key " is too long for the key field of a status value");
 #include "daemon/lib/status/status_keys.def"
 
 struct value_sender {

@@ -16,21 +16,23 @@ struct rf_status_volume_info {
 	const char *name, *driver;
 	uint32_t node; /* ID of this node. */
 	/*
-	 * Index of the volume's quorum area in the status reply, and the volume's number in
-	 * that area.
+	 * `area` is the position of the volume's quorum area in the status reply. `volume` is
+	 * the volume's number within that area.
 	 */
 	uint32_t area, volume;
 	/* Number of writes that the fence has rejected since it started. */
 	uint64_t refused;
 	/*
-	 * Maximum in-flight time of a write in seconds, which other nodes wait for (rule HELD).
+	 * The longest time in seconds for which this host's kernel may delay a write to the
+	 * volume. Other nodes wait this long before they take over (rule HELD).
 	 */
 	uint16_t max_inflight_s;
 };
 
 /*
- * Fill one status row of an area, a volume or a node. These functions set only `kind` in the
- * row header. rf_client_send_row() completes the header.
+ * Fill in the row of a status reply that describes a quorum area, a volume or a node. In the
+ * row's header, these functions set only the row type (`kind`). rf_client_send_row() sets the
+ * other header fields.
  */
 void rf_status_fill_area(struct rf_ctl_area *row, const struct rf_core *core,
 			 const struct rf_super *super, uint32_t node, uint64_t now_ns);
@@ -41,9 +43,10 @@ void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
 			 const struct rf_super *super, uint32_t area, uint32_t node,
 			 uint64_t now_ns);
 /*
- * Send the status values that the daemon reports by name (CORE_KEY in status_keys.def) for one
- * area, volume or node. The callback `row` is called once per value. `index` is as for
- * rf_core_visit_status(). Returns false if the client has disconnected.
+ * Send a control client the protocol core's key-value status entries (CORE_KEY in
+ * status_keys.def) for one area, volume or node. `index` selects the volume or node, as in
+ * rf_core_visit_status(). The callback `row` sends each entry. Returns false if the client has
+ * disconnected.
  */
 bool rf_status_send_values(const struct rf_core *core, enum rf_status_object object,
 			   uint32_t area, uint32_t index, rf_control_row_fn row, void *client);
@@ -61,20 +64,23 @@ bool rf_status_fences_at_storage(const char *driver, uint32_t can);
  */
 const char *rf_status_describe_fence(const char *driver, uint32_t can);
 /*
- * Describe a mismatch between the fence of another node and the fence of this host (both
- * RF_FENCED_*). Returns false, without writing `text`, if each node can fence the other or this
- * host has only an advisory fence.
+ * Write a warning to `text` and return true if another node and this host use different fence
+ * types (RF_FENCED_*), so that one of them cannot block the other's writes. Otherwise return
+ * false. There is no warning if this host's fence is only advisory.
  */
 bool rf_status_describe_mismatch(char *text, size_t bytes, uint32_t node, const char *host,
 				 uint32_t peer_fence, uint32_t local_fence);
 /*
- * Return how many seconds other nodes must wait for writes that have passed this host's gate
- * device but that the kernel may still delay (rule HELD).
- * - The result is 0 if the storage itself rejects late writes.
- * - RF_FENCE_HOLDS_EVER means that the delay has no limit. This host then cannot become leader.
- * - In a quorum area formatted by an earlier version (see `compat`), an unlimited delay gives 0
- *   and only a warning, unless the configuration requests otherwise. An upgrade would otherwise
- *   stop a running service.
+ * Return how many seconds other nodes must wait before they take over from this host. The wait
+ * covers writes that have passed this host's gate device but are still delayed in the kernel
+ * (rule HELD).
+ *
+ * The result is 0 if the storage itself rejects late writes. It is RF_FENCE_HOLDS_EVER if the
+ * delay has no limit, and this host then cannot become leader.
+ *
+ * Quorum areas that an earlier version formatted (see `compat`) are an exception, so that an
+ * upgrade does not stop a running service. There, an unlimited delay gives 0 and only causes a
+ * warning, unless the configuration requests the strict behavior.
  */
 uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat);
 /*

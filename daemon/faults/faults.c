@@ -15,9 +15,9 @@
 #define REPORT_DELAY_MIN_MS 2000u
 #define LEADERLESS_PREFIX "no leader: "
 /*
- * Do not change this prefix. Clients use it to recognize the fault "no leader" in a status row.
- * They cannot use the cause field, because some reasons for a missing leader have the same name
- * as another fault.
+ * Do not change this message prefix, because clients use it to recognize the fault "no leader"
+ * in a status reply. The cause field is ambiguous, because a reason for a missing leader can
+ * have the same name as a different fault.
  */
 #define LEADERLESS_ROW_PREFIX "nobody leads: "
 
@@ -81,8 +81,8 @@ void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon 
 }
 
 /*
- * Return true if one of the active `faults` is the reason why the volume has no leader. The
- * missing leader is then not reported as a separate fault.
+ * Return true if an active fault in `faults` already explains why the volume has no leader. In
+ * that case, the daemon reports only that fault and omits the fault "no leader".
  */
 static bool is_wait_explained(enum rf_wait_reason why, uint64_t faults)
 {
@@ -165,7 +165,7 @@ static void describe_fence_failure(struct rf_fault_report *r, const struct volum
 	else
 		snprintf(r->text, sizeof(r->text),
 			 "Cannot reach %s, or the fencer process is not responding. Writes may "
-			 "hang. Check %s. If that works, restart ringfenced.",
+			 "hang. Check %s. If you find no fault there, restart ringfenced.",
 			 r->device,
 			 rf_fencer_has(m->capabilities, RF_CAP_USES_SERVER)
 				 ? "ringfence-target.service on the storage host"
@@ -224,16 +224,17 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume
 
 	set_report_device(r, get_volume_config(m)->device);
 	/*
-	 * The message for a fence mismatch already states the consequence, so append nothing.
+	 * If this node and the leader use different fences, use the stored message unchanged,
+	 * because it already states the consequence.
 	 */
 	if (text == m->unsafe[RF_UNSAFE_MISMATCH]) {
 		snprintf(r->text, sizeof(r->text), "%s", text);
 		return;
 	}
 	snprintf(r->text, sizeof(r->text), "%.*s. %s", length_without_period(text), text,
-		 rf_unsafe_is_refused(m)
-			 ? "Until then, this node does not campaign."
-			 : "Until then, a stale write can reach the volume after a failover.");
+		 rf_unsafe_is_refused(m) ? "Until this is fixed, this node does not campaign."
+					 : "Until this is fixed, a stale write can reach the "
+					   "volume after a failover.");
 }
 
 static void describe_undrained(struct rf_fault_report *r, const struct volume_state *m)
@@ -348,12 +349,13 @@ static void describe_maintenance(struct rf_fault_report *r, const struct volume_
 }
 
 /*
- * The functions that detect and describe one fault. A fault is checked either per quorum area
- * or per volume. Both checks are NULL if the protocol core detects the fault and sets its
- * health flag.
+ * This table holds the functions that detect and describe each fault.
  *
- * `describe` is optional. It receives a report that is filled in from the fault table, and can
- * change the cause and the message.
+ * A fault has either a check function for the quorum area or one for the volume. It has neither
+ * if the protocol core detects the fault and reports it through a health flag.
+ *
+ * The optional function `describe` can replace the default cause and message from
+ * fault_table.def.
  */
 static const struct fault_detector {
 	/* A fault of the quorum area affects all volumes in that area. */
@@ -476,8 +478,8 @@ uint32_t rf_faults_get_health(const struct area_state *p)
 			faults |= run_volume_detectors(m);
 	rf_core_self(rf_node_core(p->node), &self);
 	/*
-	 * Recompute the health flags FENCE and UNSAFE from the active faults. The values in the
-	 * protocol core can be one heartbeat interval old.
+	 * Recompute the health flags for a failed fence and an unsafe fence from the active
+	 * faults. The protocol core's copy of these flags can be one heartbeat interval old.
 	 */
 	health = self.health & ~(RF_HEALTH_FENCE | RF_HEALTH_UNSAFE);
 	for (unsigned i = 0; i < RF_FAULT_COUNT; i++)

@@ -27,8 +27,9 @@ struct rf_fault_report {
 };
 
 /*
- * Return the maximum delay until a fault is reported. The delay equals the suspect timeout. It
- * is at least two seconds, so that short interruptions are not reported.
+ * Return the maximum delay in milliseconds until a fault is reported. This is the area's
+ * suspect timeout or two seconds, whichever is longer, so that short interruptions are not
+ * reported.
  */
 uint32_t rf_faults_report_delay_ms(const struct area_state *area_state);
 /* Return this node's health flags in an area: RF_HEALTH_* and RF_CTL_HEALTH_*. */
@@ -37,8 +38,9 @@ uint32_t rf_faults_get_health(const struct area_state *area_state);
 /* Return the active faults of a volume as a set of RF_FAULT_BIT(). */
 uint64_t rf_faults_detect(const struct daemon *daemon, uint32_t volume);
 /*
- * Detect the faults of an area, then those of one of its volumes. A loop over all volumes uses
- * these two functions to check each area only once.
+ * These two functions are the steps of rf_faults_detect(). The first returns the faults of a
+ * quorum area, and the second adds those of one volume. A loop over many volumes can thus check
+ * the area only once.
  */
 uint64_t rf_faults_detect_area(const struct area_state *area_state);
 uint64_t rf_faults_detect_volume(const struct volume_state *volume, uint64_t area_faults);

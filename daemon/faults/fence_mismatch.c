@@ -7,15 +7,15 @@
 #include "fence_mismatch.h"
 
 /*
- * Report that the leader's SCSI reservation is not visible only after this many status replies
- * in a row from the fencer process lack it. The first reply may date from before the leader
- * registered its key.
+ * A follower reports a fault when the leader's SCSI reservation is missing from this many
+ * consecutive status replies of its fencer process. One reply is not enough, because the leader
+ * may not have registered its key yet.
  */
 #define MISSES_MAX 3u
 
 /*
- * For each volume, the number of consecutive status replies from the fencer process that did
- * not show the reservation of the leader of `epoch`.
+ * Counts, for each volume, how many times in a row the fencer process did not see the leader's
+ * SCSI reservation. `epoch` identifies the leadership that the count applies to.
  */
 static struct reservation_view {
 	uint64_t epoch;
@@ -67,8 +67,8 @@ void rf_fence_mismatch_check(struct volume_state *m)
 
 	rf_volume_core_view(m, &v);
 	/*
-	 * Without a leader, keep the last mismatch message. It explains why this node does not
-	 * take over the volume.
+	 * While the volume has no leader, keep any message about a fence mismatch with the
+	 * previous leader. That message explains why this node does not take over.
 	 */
 	if (!v.has_leader)
 		return;

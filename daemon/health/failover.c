@@ -145,9 +145,9 @@ static uint32_t choose_failover_target(struct daemon *d, uint32_t volume)
 			d, volume,
 			"the limit handovers-per-hour is reached (see `ringfence history`)");
 	else if (v.unreadable)
-		set_no_handover_reason(d, volume,
-				       "an unreadable record prevents other nodes from "
-				       "claiming it (run `ringfence verify`)");
+		set_no_handover_reason(
+			d, volume,
+			"a record on the quorum disks is unreadable (run `ringfence verify`)");
 	else
 		return node;
 	return 0;
@@ -261,8 +261,8 @@ static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
 			if (u->volume[i].leader.epoch && d->config.hooks.leader_command[0])
 				rf_hook_dispatch_health(d, i);
 			/*
-			 * Clear the failed-check fault if a configuration reload has removed
-			 * the key `leader-command`.
+			 * A configuration reload has removed the health check `leader-command`,
+			 * so clear the fault that its last failure caused.
 			 */
 			else if (d->volume_state[i].is_service_failing)
 				rf_failover_on_role_change(d, i);

@@ -38,14 +38,15 @@ static struct {
 } fault_state[RF_CONFIG_VOLUMES_MAX];
 
 /*
- * Return how long a volume must be without a leader for the reason `why` before that is
- * reported as a fault. For RF_WAIT_NOTHING, return how long it must have a leader before the
+ * Return the delay before the fault "no leader" is reported. `why` is the reason why the volume
+ * has no leader. If the volume has a leader (RF_WAIT_NOTHING), return the delay before the
  * fault is cleared.
  *
- * More than a full lease is allowed in these cases:
- * - The node waits for the previous leader or for its own claim, as in a normal failover.
- * - The volume has not had a leader yet, because the hosts may still be starting.
- * - A hook or the fence has failed, because the volume briefly has a leader during each retry.
+ * The delay is longer than a lease in these cases:
+ * - This node is in a normal step of a failover, such as waiting for the previous leader.
+ * - The volume has not had a leader yet. The other hosts may still be starting.
+ * - A hook or the fence keeps failing. Each retry gives the volume a leader for a moment, which
+ *   must not clear the fault.
  */
 static uint64_t leaderless_threshold_ns(const struct volume_state *m, uint32_t volume,
 					enum rf_wait_reason why)
@@ -58,8 +59,9 @@ static uint64_t leaderless_threshold_ns(const struct volume_state *m, uint32_t v
 			   m->leaderless_reason == RF_WAIT_GATE_FAILS;
 
 	/*
-	 * Report a lost quorum at once, because the missing voters have already been silent for
-	 * the suspect timeout.
+	 * If too few nodes are reachable for an election, report the missing leader at once.
+	 * The daemon has already waited for the suspect timeout before it counted those nodes
+	 * as unreachable.
 	 */
 	if (why == RF_WAIT_VOTES && fault_state[volume].was_led)
 		return 0;
@@ -68,8 +70,8 @@ static uint64_t leaderless_threshold_ns(const struct volume_state *m, uint32_t v
 	if (why == RF_WAIT_NOTHING || slow[why] || !fault_state[volume].was_led)
 		return LEADERLESS_MARGIN_NS + rf_timing_expiry_ns(t);
 	/*
-	 * Use 7/8 of the response timeout, so that the fault is reported before that timeout
-	 * has passed.
+	 * Wait for 7/8 of the response timeout. The remaining eighth is a margin, so that the
+	 * missing leader is always reported within that timeout.
 	 */
 	return rf_timing_response_timeout_ms(t) * RF_MS_NS / 8 * 7;
 }
@@ -87,9 +89,9 @@ static void update_leaderless_state(struct daemon *d, uint32_t volume, uint64_t 
 	}
 	elapsed_ns = now_ns - fault_state[volume].since_ns;
 	/*
-	 * Count the leader as stable only after twice the response timeout. The leader named on
-	 * disk may have crashed before this daemon started, and detecting that takes up to one
-	 * response timeout.
+	 * Record that the volume has had a leader once that leader has lasted for twice the
+	 * response timeout. A newly started daemon may find a leader on the quorum disks that
+	 * has already crashed, and needs up to one response timeout to detect the crash.
 	 */
 	if (w.reason == RF_WAIT_NOTHING &&
 	    elapsed_ns > 2 * rf_timing_response_timeout_ms(&m->area_state->area.super.timing) *
@@ -101,9 +103,9 @@ static void update_leaderless_state(struct daemon *d, uint32_t volume, uint64_t 
 	else if (w.reason != m->leaderless_reason &&
 		 !(fault_state[volume].reported & RF_FAULT_BIT(RF_FAULT_LEADERLESS)))
 		/*
-		 * The reason for the missing leader has changed, and the old reason was
-		 * reported only through a different fault. Forget the old reason, so that it is
-		 * not reported when that fault clears.
+		 * Forget the previous reason why the volume had no leader, because it does not
+		 * apply any more. Another fault has been reported in its place. If the reason
+		 * were kept, it would be reported when that other fault clears.
 		 */
 		m->leaderless_reason = RF_WAIT_NOTHING;
 }
@@ -199,9 +201,9 @@ static bool has_nothing_to_report(const struct daemon *d)
 }
 
 /*
- * Make the fault timer fire on time as soon as there is something to report. An idle daemon
- * lets this timer fire late to save wakeups. That delays no report, because every fault begins
- * with an event, and this function runs after each iteration of the event loop.
+ * Remove the slack from the timer that checks for faults if there is something to report. An
+ * idle daemon gives the timer slack to save wakeups. The slack delays no report, because every
+ * fault begins with an event and this function runs after each iteration of the event loop.
  */
 static void check_faults_after_round(void *daemon)
 {
@@ -210,10 +212,11 @@ static void check_faults_after_round(void *daemon)
 }
 
 /*
- * Return how late the fault timer may fire while the daemon is idle. The result is 0 if
- * heartbeats wake the daemon often enough anyway. The delay must stay short, because the timer
- * also polls unicast_fallback.c, which treats a long gap between polls as a stall of the
- * daemon.
+ * Return the slack, in nanoseconds, of the timer that checks for faults in an idle daemon. The
+ * slack is 0 if heartbeats wake the daemon often enough anyway.
+ *
+ * Keep the slack short. The same timer runs the multicast check in unicast_fallback.c, which
+ * would mistake a long gap for a stall of the daemon.
  */
 static uint64_t fault_timer_slack_ns(const struct area_state *p)
 {

@@ -18,7 +18,11 @@ static struct history_scan {
 	struct rf_handover_history *handovers;
 	rf_handover_history_done_fn done;
 	uint64_t epoch;
-	uint32_t left; /* Number of records in the history ring that have not been read yet. */
+	/*
+	 * Number of records of the volume's on-disk leadership history that this scan has not
+	 * read yet.
+	 */
+	uint32_t left;
 	uint32_t disk; /* Index of the quorum disk that the scan reads. */
 	/*
 	 * Bitmap of the quorum disks on which a read of a history record has not completed yet.

@@ -28,10 +28,10 @@ bool rf_check_results_add(struct rf_check_results *v, const struct rf_hooks_conf
 }
 
 /*
- * A peer must stay healthier than this host for longer than `lag_ns`, because hosts run their
- * health checks at different times. For example, a shared gateway fails for all hosts, but the
- * peer appears healthy until its next check. When the gateway recovers, this host appears
- * unhealthy until its own next check. Neither case should cause a handover.
+ * Hosts run their health checks at different times, so a peer can briefly appear healthier than
+ * this host. For example, when a shared gateway fails, the peer appears healthy until its next
+ * check. To avoid a useless handover, the difference must last for `lag_ns`, the time that a
+ * new check result needs to be produced and to reach this host.
  */
 bool rf_check_results_are_worse(const struct rf_check_results *v,
 				const struct rf_hooks_config *c, uint64_t peer_unhealthy_ns,

@@ -25,15 +25,15 @@ struct rf_check_results {
 	 */
 	uint64_t failing_since_ns;
 	/*
-	 * The start of the series of failed checks that reached the configured failure
-	 * threshold, or 0 if the threshold is not reached.
+	 * If the health check has failed often enough to require a handover, this is the time
+	 * at which that series of failures began. Otherwise it is 0.
 	 */
 	uint64_t threshold_since_ns;
 };
 
 /*
- * Record the result of one health check. Returns true if this check failed and the configured
- * number of failures within the configured time window is reached.
+ * Record the result of one run of a health check. Returns true if this run failed and the check
+ * has now failed the configured number of times within the configured time window.
  */
 bool rf_check_results_add(struct rf_check_results *results,
 			  const struct rf_hooks_config *config, bool passed, uint64_t now_ns);

@@ -28,8 +28,8 @@
 
 enum mismatch_kind {
 	/*
-	 * Valid datagrams also arrive with this node ID, so the rejected datagrams come from
-	 * another host that uses the same ID.
+	 * Two hosts use the same node ID. The datagrams of one host are valid, and those of the
+	 * other host are rejected because of their key.
 	 */
 	MISMATCH_FOREIGN_SENDER,
 	/* Both hosts have a key with this ID, but the keys differ. */
@@ -49,7 +49,10 @@ static struct peer_mismatch {
 	 * one (0 if none).
 	 */
 	uint64_t count, first_ns, last_ns;
-	/* Time since which valid datagrams also arrive from this node, or 0 if none arrive. */
+	/*
+	 * Boot-clock time since which valid datagrams arrive with the same node ID as the
+	 * rejected datagrams, or 0 if no valid datagrams arrive.
+	 */
 	uint64_t also_accepted_ns;
 	/* Time since which the peer lacks this host's key, or 0 if it has the key. */
 	uint64_t peer_lacks_key_ns;
@@ -80,9 +83,9 @@ static bool is_peer_heard(const struct area_state *p, uint32_t node)
 }
 
 /*
- * Return the number of nodes whose datagrams this node receives, including this node itself.
- * Peers count in the same manner for their slots on the quorum disk, so the numbers can be
- * compared.
+ * Return the number of nodes from which this node receives valid datagrams, plus one for
+ * itself. The result is compared with the number of such nodes that a peer lists in its slot on
+ * the quorum disk.
  */
 static uint32_t count_heard_nodes(const struct area_state *p)
 {
@@ -94,8 +97,8 @@ static uint32_t count_heard_nodes(const struct area_state *p)
 }
 
 /*
- * Format the advice on which key file to copy. The node that receives from fewer peers is
- * assumed to have the wrong key.
+ * Write advice on the direction in which to copy the key file between this host and a peer. The
+ * host that receives valid datagrams from fewer nodes is assumed to have the wrong key.
  */
 static void format_key_copy_advice(char *text, size_t bytes, const struct area_state *p,
 				   uint32_t peer_hears)
@@ -134,8 +137,9 @@ static enum mismatch_kind classify_mismatch(const struct area_state *p, uint32_t
 	if (rf_keys_find(p->daemon->keys, s->key_id))
 		return MISMATCH_SAME_ID;
 	/*
-	 * Use the peer's slot on the quorum disk only if this node has seen the peer update it.
-	 * An unchanged slot may be stale or belong to a cloned disk.
+	 * The peer's slot on the quorum disk shows whether the peer accepts this node's
+	 * datagrams. Rely on the slot only if this node has seen it change, because it could
+	 * otherwise be stale or come from a cloned disk.
 	 */
 	return peer.disk_ns && rf_bit_get(peer.hears, p->daemon->config.node - 1)
 		       ? MISMATCH_MISSING_LOCALLY
@@ -157,9 +161,9 @@ static void describe_key_mismatch(char text[RF_CTL_KEY_TEXT_BYTES], const struct
 	switch (classify_mismatch(p, node, s)) {
 	case MISMATCH_FOREIGN_SENDER:
 		snprintf(text, bytes,
-			 "Another host uses this node ID with a different key (key %u), while "
-			 "the real node is reachable. Check for a clone of this cluster on the "
-			 "same network.",
+			 "Another host uses this node ID with a different key (key %u). The "
+			 "cluster member with that ID is still reachable. Check for a clone of "
+			 "this cluster on the same network.",
 			 s->key_id);
 		break;
 	case MISMATCH_SAME_ID:

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reports the daemon's status and watchdog keep-alives to systemd. While the node is joining,
- * the status names what it waits for, and the start timeout is extended so that systemd does
- * not treat the wait as a hang (tests/CASES, case 28).
+ * Sends the daemon's status text and watchdog keep-alives to systemd. While the node is joining
+ * the cluster, the status text gives the reason for the wait. The daemon also extends systemd's
+ * start timeout, so that the wait is not treated as a hang (tests/CASES, case 28).
  */
 #include <inttypes.h>
 #include <stdarg.h>

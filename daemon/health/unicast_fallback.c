@@ -28,21 +28,23 @@ static struct fallback_peer {
 	/* Source address of the peer's last datagram. The family is 0 if none has arrived. */
 	union rf_net_addr address;
 	/*
-	 * The incarnation and sequence number in the peer's slot on the quorum disk at the
-	 * previous poll, and the time at which the slot last changed.
+	 * These fields detect whether the peer is running. They hold the daemon run ID
+	 * (incarnation) and heartbeat sequence number last read from its slot on the quorum
+	 * disk, and the time of their last change.
 	 */
 	uint64_t incarnation, seq, slot_changed_ns;
 	/*
-	 * The peer has received datagrams from this node, and neither daemon has restarted or
-	 * stalled since then.
+	 * True if the peer has received datagrams from this node since the last restart or
+	 * stall of either daemon.
 	 */
 	bool is_stable;
 	/* Time since which the peer reports that it receives nothing from this node, or 0. */
 	uint64_t not_receiving_ns;
 	bool unicast, reported;
 	/*
-	 * While unicast is in use, the time at which multicast is tested again. During that
-	 * test, the time at which the test ends.
+	 * The time of the next step in the fallback. While this node sends unicast to the peer,
+	 * the next step is to try multicast alone again. During such a trial, it is the end of
+	 * the trial.
 	 */
 	uint64_t until_ns;
 	uint64_t backoff_ns;
@@ -155,16 +157,18 @@ static bool update_peer_fallback(const struct area_state *p, uint32_t node, uint
 	if (q->unicast && q->not_receiving_ns && now_ns - q->not_receiving_ns >= REAPPLY_NS) {
 		q->not_receiving_ns = now_ns;
 		/*
-		 * The peer still receives nothing. Apply the unicast list again, because a
-		 * configuration reload may have removed the peer from it.
+		 * The peer receives nothing even by unicast. Pass the list of unicast peers to
+		 * the network layer again, because a configuration reload may have reset that
+		 * list.
 		 */
 		return true;
 	}
 	if (q->unicast && now_ns >= q->until_ns) {
 		q->unicast = false;
 		/*
-		 * Test multicast without unicast. The fault is cleared if the peer still
-		 * receives datagrams at the end of the test.
+		 * Stop sending unicast to the peer for a trial period, to test whether
+		 * multicast works again. If the peer keeps receiving datagrams, the multicast
+		 * fault is cleared.
 		 */
 		q->until_ns = now_ns + loss_report_delay_ns(p) + LOSS_THRESHOLD_NS;
 		return true;
@@ -186,7 +190,10 @@ static void apply_unicast_peers(struct daemon *d)
 	if (!rf_net_can_set_peers(&d->config.net, to, count))
 		return;
 	rf_net_set_peers(d->net, to, count);
-	/* A datagram that arrives by both multicast and unicast must not count as a replay. */
+	/*
+	 * Datagrams can now arrive twice, by multicast and by unicast. Do not count the second
+	 * copy as a replay attack.
+	 */
 	rf_aead_expect_duplicates(d->aead, true);
 }
 

@@ -86,8 +86,10 @@ void rf_metrics_on_decision(struct rf_metrics_volume *v, const struct rf_decisio
 
 void rf_metrics_on_leader(struct rf_metrics_volume *v, uint32_t leader, uint64_t epoch)
 {
-	/* A leader that was briefly unknown and returns with the same epoch is not a leader
-	 * change. */
+	/*
+	 * Count a leader change only for a new epoch. This node may briefly lose track of a
+	 * leader and then see it again in the same epoch.
+	 */
 	if (!leader || epoch == v->leader_epoch)
 		return;
 	v->leader_epoch = epoch;
@@ -120,8 +122,9 @@ void rf_metrics_on_fence_request(struct rf_metrics_volume *v, uint32_t verb, uin
 	} else if (verb == RF_FENCE_REVOKE) {
 		v->granted = false;
 		/*
-		 * Forget the pending request for write access. If the fence confirms that
-		 * request after access was revoked, the gate must not be reported as open.
+		 * Write access is being revoked, so forget any unanswered request for it.
+		 * Otherwise a late confirmation of that request would make the metrics show the
+		 * gate as open.
 		 */
 		v->requested_epoch = 0;
 	}

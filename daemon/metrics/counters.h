@@ -25,8 +25,8 @@ enum rf_hook_result { RF_HOOK_SUCCEEDED, RF_HOOK_FAILED, RF_HOOK_KILLED, RF_HOOK
 
 #define RF_METRICS_HOOKS_MAX 12u
 /*
- * The request types (verbs) of the fencer process are numbered from 1. Index 0 is used to count
- * how often a gate device closed without a request.
+ * Size of the counter arrays that are indexed by the type (verb) of a request to the fencer
+ * process. The types start at 1. Index 0 counts how often a gate device closed by itself.
  */
 #define RF_METRICS_VERBS (RF_FENCE_VERB_LAST + 1u)
 #define RF_METRICS_RESULTS (RF_FENCE_BUSY + 1u)
@@ -53,8 +53,9 @@ struct rf_metrics_volume {
 	uint64_t leader_lost_ns;
 	uint64_t lease_ns; /* The lease deadline at the previous update. */
 	/*
-	 * The epoch and deadline of the last request to the fence for write access (grant), and
-	 * the deadline of the last such request that the fence confirmed.
+	 * `requested_epoch` and `requested_ns` are the epoch and lease deadline for which the
+	 * daemon last asked the fence for write access. `granted_ns` is the lease deadline that
+	 * the fence last confirmed.
 	 */
 	uint64_t requested_epoch, requested_ns, granted_ns;
 	bool granted;

@@ -3,10 +3,11 @@
  * The daemon's part of `ringfence change`, which migrates a cluster to a new quorum area.
  * ringfence-internals(7) describes the design.
  *
- *   monitor.c    detects the change record, answers it, freezes the old area and restarts
- *   preflight.c  runs the checks that can block, in the helper process ringfence-scout
- *   startup.c    moves the restarted daemon to the new area before it resumes
- *   switch.c     writes this node's records to the new area; the simulator runs it too
+ * - monitor.c detects a proposed change on the quorum disks and accepts or rejects it. It then
+ *   stops elections in the old area (the freeze) and restarts the daemon.
+ * - preflight.c runs the checks that can block, in the helper process ringfence-scout.
+ * - startup.c moves the restarted daemon to the new area before it resumes.
+ * - switch.c writes this node's records to the new area. The simulator also uses this file.
  */
 #ifndef RF_DAEMON_MIGRATE_MIGRATE_H
 #define RF_DAEMON_MIGRATE_MIGRATE_H
@@ -33,9 +34,10 @@ void rf_migrate_attach(struct daemon *d);
 void rf_migrate_on_fence_reply(struct daemon *d, uint32_t volume,
 			       const struct rf_fence_reply *r);
 /*
- * Returns true if client requests must wait until the daemon has restarted in the new quorum
- * area. The old area is frozen, so a request to commit state would fail there. If the restart
- * does not happen in time, the client poll `poll` is submitted again.
+ * Returns true if control clients must wait because the daemon is about to restart in a new
+ * quorum area. The old area is frozen, so their requests to commit state would fail. `poll` is
+ * the event loop operation that waits for client requests. It is resubmitted if the restart
+ * takes too long.
  */
 bool rf_migrate_defer_clients(struct rf_op *poll);
 /*
@@ -59,8 +61,8 @@ struct rf_preflight_report {
 		RF_PREFLIGHT_PROPOSED,
 		RF_PREFLIGHT_DECIDED,
 		/*
-		 * The old quorum area accepts no new leaders (it is frozen), so the daemon can
-		 * migrate with its leaderships.
+		 * The old quorum area is frozen, so no node can win an election there. The
+		 * daemon can move to the new area and remain the leader of its volumes.
 		 */
 		RF_PREFLIGHT_FROZEN,
 		/*
@@ -69,8 +71,8 @@ struct rf_preflight_report {
 		 */
 		RF_PREFLIGHT_POPULATED,
 		/*
-		 * The new quorum area is in use and contains a request that this run of the
-		 * daemon must stop.
+		 * The cluster already uses the new quorum area, and that area contains a
+		 * request for this daemon to stop, such as one from `ringfence fence`.
 		 */
 		RF_PREFLIGHT_FENCED,
 	} stage;

@@ -25,8 +25,9 @@
 #define POLL_MAX_MS 5000u
 #define REQUEST_TIMEOUT_NS (10000 * RF_MS_NS)
 /*
- * Delay between the decision to change the quorum area and the freeze of the old area. It lets
- * all nodes see the decision and finish committing their state.
+ * Once a move to a new quorum area is final, the daemon waits this long before it blocks
+ * elections and commits in the old area (the freeze). In that time, all nodes can learn of the
+ * move and finish their commits.
  */
 #define FREEZE_DELAY_NS (40 * RF_MS_NS)
 #define DEFER_CLIENTS_NS (300 * RF_MS_NS)
@@ -36,8 +37,8 @@ static struct change_monitor {
 	struct rf_timer timer;
 	uint32_t busy_disks; /* The mask of disks on which a header read is in flight. */
 	/*
-	 * Sequence number of the last on-disk change record that the helper process
-	 * ringfence-scout has examined and that needs no action.
+	 * `ringfence change` writes its progress to a record on the quorum disks. This is the
+	 * sequence number of the last such record that was examined and required no action.
 	 */
 	uint64_t known_seq;
 	uint64_t seen_seq;
@@ -45,14 +46,17 @@ static struct change_monitor {
 	struct rf_preflight_report report;
 	enum rf_consent ack;
 	uint64_t decided_ns;
-	/* The daemon has sent itself SIGTERM. A second signal would force an immediate exit. */
+	/*
+	 * True if the daemon has sent itself SIGTERM to shut down. It must not send the signal
+	 * again, because a second SIGTERM forces an immediate exit.
+	 */
 	bool is_stopping;
 } monitors[RF_AREAS_MAX];
 
 static struct fence_migration {
 	/*
-	 * The migration request that the fencer process has not yet accepted, or 0 if there is
-	 * none.
+	 * The type of the request that switches the volume's fence to a new quorum area, until
+	 * the fencer process has accepted it. 0 means that there is no such request.
 	 */
 	uint32_t verb;
 	/* Short ID of the quorum area that the request to the fencer refers to. */
@@ -190,8 +194,9 @@ static void handle_change_decided(struct change_monitor *w)
 }
 
 /*
- * Restarts the daemon in the new quorum area. If this node has been requested to stop (fenced),
- * the daemon exits instead, because it must not rejoin by itself (rule ORDER).
+ * Restarts the daemon in the new quorum area. If this node was ordered to stop, for example by
+ * `ringfence fence`, the daemon exits instead. Such a node must not rejoin the cluster by
+ * itself (rule ORDER).
  */
 static void restart_into_new_area(struct change_monitor *w)
 {
@@ -201,9 +206,10 @@ static void restart_into_new_area(struct change_monitor *w)
 	rf_core_self(rf_node_core(w->area_state->node), &self);
 	if (self.health & RF_HEALTH_STOPPED || w->report.stage == RF_PREFLIGHT_FENCED) {
 		w->is_stopping = true;
-		rf_log(RF_LOG_WARNING, "change: The quorum area has moved, but this node has a "
-				       "stop request, so ringfenced exits instead of "
-				       "migrating. Start ringfenced again to rejoin.");
+		rf_log(RF_LOG_WARNING,
+		       "change: The quorum area has moved, but this node has a stop request "
+		       "(see `ringfence fence`), so ringfenced exits instead of migrating. "
+		       "Start ringfenced again to rejoin.");
 		kill(getpid(), SIGTERM);
 	} else if (w->report.stage == RF_PREFLIGHT_POPULATED) {
 		rf_restart_in_place(d, 0);
@@ -273,8 +279,9 @@ static void read_device_headers(struct change_monitor *w, uint64_t now_ns)
 		    rf_disks_device(w->area_state->disks, q.disk, &base) < 0)
 			continue;
 		/*
-		 * Read offsets count from the start of the quorum area, which is at `base`. The
-		 * device header is therefore at -base.
+		 * Read the backup superblock if the quorum area is at the end of the device,
+		 * otherwise the start of the device. Offsets are relative to the area, which
+		 * begins at byte `base`, so the start of the device is at offset -base.
 		 */
 		q.read_offset = s->place == RF_PLACE_END ? rf_geo_backup_super(s) : 0 - base;
 		w->busy_disks |= (uint32_t)(rf_disks_submit(w->area_state->disks, &q) == 0)

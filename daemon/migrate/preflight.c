@@ -36,9 +36,10 @@
 const char *rf_preflight_config_path;
 
 /*
- * Returns true if the configuration file has the same node ID, volumes and fences as the
- * running daemon. Otherwise this node would lose its leaderships when the daemon restarts. `d`
- * is this helper process's copy of the daemon state, into which the file has been loaded again.
+ * Returns true if the configuration file still has the node ID, volumes and fences of the
+ * running daemon. If they differ, a restart would end this node's leaderships. `d->config`
+ * holds the file as this helper process has just read it, and `running` is the configuration in
+ * use.
  */
 static bool matches_running_config(const struct daemon *d, const struct rf_config *running)
 {
@@ -81,7 +82,7 @@ static enum rf_consent check_daemon_can_start(struct daemon *d, struct rf_prefli
 	return opened ? RF_CONSENT_YES
 		      : NACK(s, RF_CONSENT_NO_CONFIG,
 			     "%s lists no quorum disk from which the new area can be found. "
-			     "Check `area` in that file",
+			     "Check the key `area` in that file",
 			     rf_preflight_config_path);
 }
 

@@ -49,9 +49,10 @@ static const char *switch_area_at_startup(struct area_state *p, struct rf_redire
 	if (!r->old_area.present)
 		return "the old quorum area is unreadable";
 	/*
-	 * Give the writes to the new quorum area a deadline (rule VERIFY_AFTER_STALL). Another
-	 * daemon with this node ID, or a later change that reuses this disk space, first waits
-	 * for longer than that. A stalled write therefore cannot overwrite their records.
+	 * Set a deadline for the writes to the new quorum area, so that a stalled write cannot
+	 * overwrite newer records (rule VERIFY_AFTER_STALL). Another daemon with this node ID
+	 * waits past that deadline before it writes. So does a later `ringfence change` that
+	 * reuses the disk space.
 	 */
 	r->new_area.write_deadline_ns = rf_boot_ns() + p->old_leases.quiesce_ms * RF_MS_NS;
 	return rf_switch_area(&r->old_area.store, &r->new_area.store, d->config.node,

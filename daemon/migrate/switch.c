@@ -32,9 +32,9 @@ bool rf_switch_can_read_old_area(struct rf_store *from, uint32_t disks,
 }
 
 /*
- * Writes the highest epoch of the old quorum area to this node's Paxos ballot record in the new
- * area. If an earlier run of the daemon left a higher ballot there, it is kept, because a
- * ballot must never decrease.
+ * Carries a volume's highest epoch over to the new quorum area, by writing it to this node's
+ * Paxos ballot record there. If that record already holds a higher epoch, the record keeps it,
+ * because ballots must never decrease.
  */
 static void migrate_epoch(struct area_switch *x, uint32_t volume, uint64_t epoch)
 {
@@ -50,10 +50,10 @@ static void migrate_epoch(struct area_switch *x, uint32_t volume, uint64_t epoch
 }
 
 /*
- * Writes the volume's newest committed state to the new quorum area. Each node has two state
- * records, and this uses record 1, because `ringfence change` may have copied the state to
- * record 0. A commit that was interrupted by the freeze of the old area either takes effect at
- * this point or never.
+ * Copies the volume's newest committed state to the new quorum area. The copy goes into the
+ * second of this node's two state records, because `ringfence change` may have used the first.
+ * If the freeze of the old area interrupted a commit, this copy decides whether that commit
+ * takes effect.
  */
 static void migrate_state(struct area_switch *x, uint32_t volume,
 			  const struct rf_newest_state *state)
@@ -70,8 +70,9 @@ static void migrate_state(struct area_switch *x, uint32_t volume,
 }
 
 /*
- * Updates the epoch sector and the history entry of this node's leadership in the new quorum
- * area. The leadership may have begun or ended after `ringfence change` copied the old area.
+ * Records this node's leadership of a volume in the new quorum area, in the sector that names
+ * the volume's owner and in the history. `ringfence change` has copied both records from the
+ * old area, but the leadership may have begun or ended since then.
  */
 static void migrate_leadership(struct area_switch *x, uint32_t volume, uint64_t newest)
 {
@@ -112,9 +113,10 @@ static bool migrate_volume(struct area_switch *x, uint32_t volume)
 }
 
 /*
- * Writes this node's slot (its heartbeat record) in the new quorum area. The sequence number
- * and generation continue from the slot that `ringfence change` copied there. A later run of
- * the daemon may find only that copy, and its values must still exceed those written here.
+ * Writes this node's heartbeat record (slot) in the new quorum area. `copy` is the slot that
+ * `ringfence change` placed there. The counters `seq` and `generation` are derived from `copy`,
+ * because a restarted daemon may find only that copy and must still choose higher values than
+ * those written here.
  */
 static void migrate_slot(struct area_switch *x, const struct rf_slot *copy)
 {
@@ -136,8 +138,8 @@ static void migrate_slot(struct area_switch *x, const struct rf_slot *copy)
 	checkpoint->slot_in_flight =
 		(uint8_t)(((1u << x->to->super.disk_count) - 1) & ~x->good_disks);
 	/*
-	 * Mark the disks with a failed write as busy, because that write may still be in flight
-	 * (rule FAILED_WRITE_BUSY).
+	 * A failed write may still reach the disk later. Mark the affected disks as having a
+	 * write in flight (rule FAILED_WRITE_BUSY).
 	 */
 	checkpoint->other_in_flight = checkpoint->slot_in_flight;
 }
@@ -162,11 +164,12 @@ const char *rf_switch_area(struct rf_store *from, struct rf_store *to, uint32_t 
 
 	checkpoint->resumable = false;
 	if (rf_has_stop_request(from, node, checkpoint->incarnation))
-		return "this node has a stop request";
+		return "this node has a stop request (see `ringfence fence`)";
 	x.good_disks = rf_store_get(to, (struct rf_record_id){RF_KIND_SLOT, 0, node, 0}, &copy);
 	if (!rf_store_is_majority(to, x.good_disks))
 		return "this node's slot in the new area is unreadable. If the error persists, "
-		       "start another node, or see --abandon in ringfence-change(8)";
+		       "start ringfenced on another node, or see --abandon in "
+		       "ringfence-change(8)";
 	if (!(copy.slot.change & RF_CHANGE_COPIED))
 		return "this node's slot in the new area is already in use";
 	for (uint32_t v = 0; v < from->super.volumes; v++) {

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Migrates a running node from a frozen quorum area, in which no volume can be claimed any
- * more, to the new area. Each node writes only its own records, so no node waits for another. A
- * node writes its Paxos ballots and committed states first and its slot (heartbeat record)
- * last. A slot that a node wrote itself therefore proves that the new area holds all required
- * state (rule AREA_POPULATED).
+ * Migrates a running node to a new quorum area. The old area is already frozen, so no node can
+ * win an election there.
+ *
+ * Each node writes only its own records, so no node waits for another. A node writes its Paxos
+ * ballots and committed states first, and its heartbeat record (slot) last. Once a node has
+ * written its slot, the new area is therefore known to hold all required state (rule
+ * AREA_POPULATED).
  */
 #ifndef RF_DAEMON_MIGRATE_SWITCH_H
 #define RF_DAEMON_MIGRATE_SWITCH_H
@@ -20,9 +22,9 @@ bool rf_switch_can_read_old_area(struct rf_store *from, uint32_t disks,
 				 const uint8_t *new_area_id);
 
 /*
- * Returns true if the node's mailbox record on the quorum disks holds a stop request for this
- * run of its daemon (incarnation). A node must not escape such a request by migrating to a new
- * area (rule ORDER).
+ * Returns true if the quorum disks hold a request for this run of the node's daemon
+ * (incarnation) to stop, such as one from `ringfence fence`. The node must then not migrate,
+ * because it would keep running in the new area despite the request (rule ORDER).
  */
 bool rf_has_stop_request(struct rf_store *s, uint32_t node, uint64_t incarnation);
 

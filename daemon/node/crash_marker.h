@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The crash marker is a file that shows whether the previous daemon run (incarnation) on this
- * host left its quorum area cleanly.
+ * The crash marker is a file that shows that the previous daemon on this host crashed. The
+ * daemon creates the file before it joins a quorum area. It removes the file after it has left,
+ * when a majority of the disks show its heartbeat record (slot) as FREE.
  *
- * A daemon may crash during its first write to its slot on the quorum disk. The slot then still
- * reads FREE, although the write may complete later, so the next daemon cannot detect the crash
- * from the disk. The daemon therefore creates the marker before it joins, and removes it only
- * after its slot is FREE on a majority of the disks.
+ * The slot alone cannot show every crash. If a daemon crashes during its first write to the
+ * slot, the slot still reads FREE, although that write may complete later.
  *
- * The marker is next to the control socket, in a directory that is emptied at boot. A write
- * from before a reboot needs no marker, because its maximum in-flight time expires (join.c,
- * rule CRASHED).
+ * The marker is next to the control socket, in a directory that is emptied at boot. No marker
+ * is needed after a reboot, because the maximum in-flight time of an earlier write expires
+ * (join.c, rule CRASHED).
  */
 #ifndef RF_DAEMON_NODE_CRASH_MARKER_H
 #define RF_DAEMON_NODE_CRASH_MARKER_H

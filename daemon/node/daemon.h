@@ -40,7 +40,10 @@ struct area_state {
 	struct rf_state_reader *state_reader;
 	/* The disk heartbeat of this node has stopped, and that has been logged. */
 	bool heartbeat_stall_logged;
-	/* The fault message if a running peer receives no multicast from this node, or "". */
+	/*
+	 * The message that reports a running peer that receives no multicast from this node. It
+	 * is empty if there is no such peer.
+	 */
 	char multicast_fault[RF_CTL_TROUBLE_BYTES];
 	struct rf_single_path single_path;
 	/* Boot-clock time until which a key mismatch is reported as a fault (key_mismatch.h).
@@ -65,13 +68,13 @@ struct area_state {
 	 */
 	bool crashed;
 	/*
-	 * This node's slot on the quorum disks is FREE or was never written, so no disk write
-	 * of this daemon run can still be pending.
+	 * True if this node has left the quorum area or never wrote to it. Its slot on the
+	 * quorum disks is then unused, and no disk write of this daemon can still be in flight.
 	 */
 	bool left_cleanly;
 	/*
-	 * The node is migrating to a new quorum area (`ringfence change`) and still uses the
-	 * daemon run ID (incarnation) from the old area.
+	 * True while the node migrates to a new quorum area (`ringfence change`). During that
+	 * time, the daemon keeps the run ID (incarnation) under which it joined the old area.
 	 */
 	bool is_switching;
 	struct rf_old_leases old_leases;
@@ -97,9 +100,12 @@ struct volume_state {
 	 * startup message (HELLO).
 	 */
 	uint32_t capabilities;
-	/* The fence that this node declares to the other nodes. */
+	/* The fence that this node uses for the volume, as announced to the other nodes. */
 	struct rf_fence fence;
-	/* Seconds that other nodes wait for in-flight writes after the lease (rule HELD). */
+	/*
+	 * The longest time in seconds for which this host's kernel may delay a write to the
+	 * volume. Other nodes wait this long after this node's lease has expired (rule HELD).
+	 */
 	uint16_t max_inflight_s;
 	char driver[16];
 	uint64_t refused;
@@ -109,7 +115,10 @@ struct volume_state {
 	 * devices.
 	 */
 	bool has_cache;
-	/* The fence rejects writes at the storage. The value is kept if the fencer exits. */
+	/*
+	 * True if the array or NBD server itself rejects stale writes to the volume. The flag
+	 * keeps its value if the fencer process exits.
+	 */
 	bool fences_at_storage;
 	/*
 	 * The fencer process has not confirmed that the fence works, so this node may be unable
@@ -130,16 +139,19 @@ struct volume_state {
 	 * but has no other effect.
 	 */
 	bool fence_status_overdue;
-	/* Why the volume has had no leader for longer than a failover takes. */
+	/*
+	 * The reason that the fault "no leader" reports. It is RF_WAIT_NOTHING until the volume
+	 * has been without a leader for longer than a normal failover takes.
+	 */
 	enum rf_wait_reason leaderless_reason;
 	/* The role, epoch and leader that were last reported to clients and hooks. */
 	enum rf_role role;
 	uint64_t epoch;
 	uint32_t leader;
 	/*
-	 * The epoch whose commands and hooks are being stopped because the leadership ended.
-	 * The two flags below show whether the `ringfence run` clients and the hooks have
-	 * finished.
+	 * When a leadership ends, the daemon stops its `ringfence run` commands and its hooks.
+	 * `cancel_epoch` is the epoch of that leadership. `control_quiet` is set once the
+	 * commands have stopped, and `hooks_quiet` once the hooks have stopped.
 	 */
 	uint64_t cancel_epoch;
 	bool control_quiet, hooks_quiet;
@@ -152,7 +164,10 @@ struct volume_state {
 	bool abstains;
 	/* The health check leader-command is failing in the current leadership. */
 	bool is_service_failing;
-	/* Why a failing health check has not caused a handover, or NULL if none is due. */
+	/*
+	 * If a failed health check requires a handover that is not possible, this text gives
+	 * the reason. Otherwise it is NULL.
+	 */
 	const char *no_handover_reason;
 	struct rf_group_link group;
 };

@@ -13,10 +13,10 @@ bool rf_decision_is_repeat(struct rf_repeat_filter *r, const struct rf_decision 
 			   uint32_t *rounds)
 {
 	/*
-	 * The protocol core reports these decisions again in each election round.
-	 * RF_DECISION_CAMPAIGN must be first, because its counter is used as the number of
-	 * rounds. RF_DECISION_QUORUM can repeat too, because a node that has enough votes can
-	 * still lose the Paxos ballot on the quorum disks.
+	 * This array lists the log events (decisions) that the protocol core repeats in each
+	 * round of a failing election. Reaching a quorum is one of them, because a node with
+	 * enough votes can still lose the Paxos ballot. Keep RF_DECISION_CAMPAIGN first,
+	 * because the first counter is used as the number of rounds.
 	 */
 	static const uint32_t kinds[RF_REPEATS_KINDS] = {
 		RF_DECISION_CAMPAIGN, RF_DECISION_CAMPAIGN_OVER, RF_DECISION_GRANT_VOTE,

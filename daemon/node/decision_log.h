@@ -17,8 +17,8 @@
 /* Tracks the repeated election decisions of one volume. */
 struct rf_repeat_filter {
 	/*
-	 * For each decision that repeats in election rounds, how often it has occurred since
-	 * the last unrelated decision.
+	 * One counter for each type of log event (decision) that repeats in every election
+	 * round. Any other decision above the debug level resets the counters.
 	 */
 	uint32_t count[RF_REPEATS_KINDS];
 };

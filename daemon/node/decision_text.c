@@ -20,8 +20,9 @@ static const struct decision_info decision_table[RF_DECISION_COUNT] = {
 #define LEVEL_w 'w'
 #define LEVEL_e 'e'
 /*
- * decision.def writes an unused log field as "". The macro stringifies that argument, so the
- * name of an unused field starts with a double quote.
+ * Build a table entry from each line of decision.def. `a` and `b` are the names of two log
+ * fields. An unused field is written as "" there, so its stringified name in this table starts
+ * with a double quote.
  */
 #define RF_DECISION(code, name, level, a, b, words) \
 	[RF_DECISION_##code] = {#name, #a, #b, words, LEVEL_##level},

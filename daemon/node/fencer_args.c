@@ -23,8 +23,8 @@ void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint3
 	a->count = 0;
 	rf_fence_args_add(a, "%s", rf_helper_path("ringfence-fencer"));
 	/*
-	 * The "chain" driver, which combines several fences, waits for each fence as long as
-	 * the daemon waits for the fencer process.
+	 * Several fences are combined by the "chain" driver. Give that driver the same timeouts
+	 * for each fence that the daemon uses for the whole fencer process.
 	 */
 	if (chain) {
 		rf_fence_args_add(a, "chain");

@@ -7,13 +7,15 @@
 #include "daemon/lib/config/fence_args.h"
 
 /*
- * Return true if at least one fence of the volume can block writes. The fencer process must
- * then prove that write access has ended when an epoch is revoked.
+ * Return true if at least one fence of the volume can block writes. When this node stops
+ * leading such a volume, the daemon needs the fencer process to confirm that writes are
+ * blocked.
  */
 bool rf_fencer_is_needed(const struct rf_config_volume *volume);
 /*
- * Build the command-line arguments of the fencer process. `first` is true if no earlier fencer
- * process of this daemon run (incarnation) can have opened the gate device.
+ * Build the command-line arguments of a volume's fencer process. `first` is true for the first
+ * fencer process of this daemon run (incarnation). It is false if an earlier fencer process may
+ * have opened the gate device for writes.
  */
 void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint32_t volume,
 			  bool first);
@@ -22,9 +24,9 @@ bool rf_fencer_has_cache(const struct rf_config_volume *volume);
 /*
  * Append the arguments that name the devices whose page cache the fencer process flushes.
  *
- * These arguments must stay out of rf_fencer_build_args(). A restarted daemon keeps its
- * leadership only if the digest of the arguments from that function is unchanged, so adding
- * arguments there would end the leadership during an upgrade.
+ * Do not move these arguments into rf_fencer_build_args(). A restarted daemon compares a hash
+ * of that function's output with the hash from the previous daemon, and gives up its leadership
+ * if they differ. New arguments there would therefore cause a failover during an upgrade.
  */
 void rf_fencer_add_cache_args(struct rf_fence_args *a, const struct daemon *d, uint32_t volume);
 

@@ -9,8 +9,9 @@
 #define for_each_in_group(first, m) for (struct volume_state *m = (first); m; m = m->group.next)
 
 /*
- * Each pointer is the first volume of the group that is in the named condition, or NULL if no
- * volume is.
+ * Summarizes the state of a volume group on this node. Each pointer refers to the first volume
+ * in one state, or is NULL if there is none. For example, `not_owned` is the first volume that
+ * this node does not own.
  */
 struct group_summary {
 	const struct volume_state *ineligible, *not_owned, *not_ready, *closing, *active;
@@ -91,8 +92,8 @@ static void release_grouped_volume(struct volume_state *m, const struct volume_s
 
 	rf_volume_core_view(m, &v);
 	/*
-	 * Skip a volume with an unreadable record on the quorum disks. The protocol core keeps
-	 * that leadership, because no other node could take over.
+	 * Do not release a volume that has an unreadable record on the quorum disks. No other
+	 * node could take it over, so the protocol core would refuse the release.
 	 */
 	if (!owns_volume(&v) || v.unreadable)
 		return;

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps the volumes of a group on the same leader. Each volume has its own epoch, claim and
- * fence, so data safety does not depend on this module. It applies these rules:
+ * Keeps the volumes of a group on the same leader. Each volume has its own election and fence,
+ * so data safety does not depend on this module. It applies these rules:
  *
  * - The node campaigns for the group's first volume (the lowest number in the area) only if it
- *   could take all of them.
+ *   is able to lead all volumes of the group.
  * - It campaigns for the other volumes only while it owns the first.
- * - No volume becomes active until all are open and reconciled.
+ * - No volume becomes active until all volumes are writable and their reconcile hooks have
+ *   succeeded.
  * - If one volume is lost or handed over, the others are released too.
  */
 #ifndef RF_DAEMON_NODE_GROUP_H
@@ -30,8 +31,8 @@ struct rf_group_link {
 	 */
 	const struct volume_state *blocked_by;
 	/*
-	 * The epoch in which the reconcile hook succeeded, or 0. The success is reported to the
-	 * protocol core only when all volumes of the group are ready.
+	 * The epoch in which the volume's reconcile hook succeeded, or 0. The daemon delays
+	 * activating the volume until this hook has succeeded for all volumes of the group.
 	 */
 	uint64_t reconciled_epoch;
 	/*

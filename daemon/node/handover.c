@@ -54,7 +54,7 @@ uint32_t rf_handover_check_target(void *ctx, uint32_t volume, uint32_t node,
 	rf_volume_core_view(m, &v);
 	if (v.unreadable) {
 		snprintf(text, RF_CTL_TEXT_BYTES,
-			 "Cannot release %s: a record in its claim region is unreadable, so no "
+			 "Cannot release %s: one of its election records is unreadable, so no "
 			 "other node could take over. Run `ringfence verify`.",
 			 volume_name(m));
 		return RF_EXIT_AGAIN;
@@ -89,12 +89,12 @@ static uint32_t count_volumes_led_by(const struct area_state *p, uint32_t node)
 }
 
 /*
- * Candidates for a handover are compared in this order:
- * 1. The node declares a fence for the volume. A node without one runs an older daemon or does
- *    not use the volume.
- * 2. The node has the higher priority.
- * 3. The node is healthy.
- * 4. The node leads fewer volumes, which spreads the load.
+ * Candidates for a handover are ranked by these criteria, the most important first:
+ * 1. A node that has announced a fence for the volume is preferred. A node without one runs an
+ *    older daemon or does not use the volume.
+ * 2. A node with a higher priority is preferred.
+ * 3. A healthy node is preferred.
+ * 4. A node that leads fewer volumes is preferred, which spreads the load.
  */
 bool rf_handover_is_better(const struct volume_state *m, uint32_t node, uint32_t other)
 {

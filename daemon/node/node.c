@@ -45,8 +45,9 @@ struct rf_node *rf_node_init(void *memory, const struct rf_core_config *cfg,
 			     const struct rf_effect_ops *ops)
 {
 	/*
-	 * The failure queue has twice the maximum number of actions (effects) per event,
-	 * because handling a failure event can request further actions that also fail.
+	 * Size the queue of failed actions for twice as many actions as the protocol core can
+	 * request for one event. When the core handles a failure, it can request further
+	 * actions that also fail.
 	 */
 	uint32_t max = 2 * rf_core_effects_max(cfg);
 	struct rf_node *n = memory;
@@ -77,9 +78,9 @@ static uint32_t effect_fence_verb(enum rf_effect_kind kind)
 }
 
 /*
- * Return true if an action (effect) of the protocol core must be performed even after an
- * earlier action has failed. This applies to all actions that revoke write access or only
- * notify this host.
+ * The protocol core requests a list of actions (effects) for each event. Return true if an
+ * action of this kind must still be performed after an earlier action in the list has failed.
+ * Examples are disk I/O, logging and revoking write access.
  */
 static bool is_unconditional_effect(enum rf_effect_kind kind)
 {
@@ -130,9 +131,10 @@ static void queue_failure_event(struct rf_node *n, const struct rf_effect *e,
 	struct rf_event *ev;
 
 	/*
-	 * Some actions (effects) have no failure event. In particular, a failure to stop the
-	 * leader's hooks and commands (RF_DO_CANCEL) must not look like a completion. The
-	 * node's slot on the quorum disks then stays OPEN, and the other nodes keep waiting.
+	 * For these actions (effects), the protocol core is not notified of a failure. This
+	 * matters most for stopping the leader's hooks and commands (RF_DO_CANCEL), where the
+	 * core could mistake a notification for success. Without one, this node's slot on the
+	 * quorum disks keeps showing that it may write, and the other nodes keep waiting.
 	 */
 	if (e->kind == RF_DO_SEND || e->kind == RF_DO_EXIT_MESSAGE ||
 	    e->kind == RF_DO_DECISION || e->kind == RF_DO_HALT || e->kind == RF_DO_CANCEL ||
@@ -167,9 +169,10 @@ static void queue_failure_event(struct rf_node *n, const struct rf_effect *e,
 }
 
 /*
- * Return true if the restart checkpoint must be saved before the actions (effects) that the
- * protocol core has requested are performed. That is the case if a disk write starts or has
- * completed, a leadership ends, or a hook starts.
+ * Return true if the daemon must save its state for a restart (the checkpoint) before it
+ * performs the actions that the protocol core has just requested. A restarted daemon must know
+ * about each disk write that started or completed, each leadership that ended, and each hook
+ * that started.
  */
 static bool needs_checkpoint(const struct rf_node *n, const struct rf_event *event)
 {

@@ -27,7 +27,10 @@ struct rf_effect_ops {
 	int (*cancel)(void *ctx, const struct rf_effect *e);
 	int (*hook)(void *ctx, const struct rf_effect *e);
 	int (*send)(void *ctx, const struct rf_effect *e);
-	/* Replace the message that is sent to the peers when the daemon exits. */
+	/*
+	 * Update the prepared datagram (exit message) that notifies the other nodes if this
+	 * daemon exits.
+	 */
 	void (*set_exit_message)(void *ctx, const struct rf_effect *e);
 	void (*log_decision)(void *ctx, const struct rf_decision *d);
 	void (*halt)(void *ctx, uint32_t reason);

@@ -93,8 +93,9 @@ void rf_seen_epochs_update(struct rf_seen_epochs *s, uint32_t volume, uint64_t e
 	if (volume >= s->volumes || epoch <= s->epoch[volume])
 		return;
 	/*
-	 * An epoch above RF_PR_EPOCH_MAX can only come from a corrupt record. Do not store it,
-	 * because the corrected epoch after `ringfence repair` would then look like a rollback.
+	 * Ignore an epoch above the valid maximum, because it can only come from a corrupt
+	 * record. If it were stored, the lower epoch that `ringfence repair` writes would be
+	 * mistaken for a rollback of the quorum disk.
 	 */
 	if (epoch > RF_PR_EPOCH_MAX)
 		return;

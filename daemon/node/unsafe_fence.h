@@ -3,9 +3,9 @@
  * Tracks setups in which a fence operates but cannot guarantee that stale writes are rejected.
  * Such a setup is reported as the fault "unsafe-fence".
  *
- * In a quorum area with RF_COMPAT_STRICT, the node also does not campaign for the volume. In an
- * area formatted by an earlier version, the fault is only reported, because an upgrade must not
- * stop a running service. In both cases, a node that is already the leader remains the leader.
+ * The fault also prevents the node from campaigning for the volume, if the quorum area has the
+ * flag RF_COMPAT_STRICT. Areas formatted by earlier versions lack that flag, so that an upgrade
+ * does not stop a running service. The fault never ends an existing leadership.
  */
 #ifndef RF_DAEMON_NODE_UNSAFE_FENCE_H
 #define RF_DAEMON_NODE_UNSAFE_FENCE_H
@@ -22,7 +22,10 @@ enum rf_unsafe_source {
 	RF_UNSAFE_CONFIG, /* The configuration combines fences in an unsafe way. */
 	/* The fencer process reported that its fence is unsafe (RF_FENCE_UNSAFE). */
 	RF_UNSAFE_DRIVER,
-	/* The page cache flush found a mounted file system on the device. */
+	/*
+	 * A file system is mounted on the volume's device. The fencer process detects this when
+	 * it flushes the page cache.
+	 */
 	RF_UNSAFE_CACHE,
 	RF_UNSAFE_SEPARATE, /* The leader's reservation is not visible from this host. */
 	/*

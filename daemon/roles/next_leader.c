@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Detects when the next leader has become active after a handover. It polls the history record
- * of the new epoch, which a leader writes only when it becomes active. Heartbeats are not
- * sufficient, because they show only that the leader's gate may be open, and its reconcile hook
- * can still fail.
+ * Detects when the next leader has become active after a handover. This module polls the quorum
+ * disks for the history record that a new leader writes when it becomes active. Heartbeats
+ * cannot be used for this. They show only that the new leader may have write access, and at
+ * that point its reconcile hook can still fail.
  */
 #include <errno.h>
 #include <stdlib.h>

@@ -63,9 +63,9 @@ static void start_state_read(struct area_state *p, uint32_t volume)
 	for (uint32_t d = 0; d < p->area.super.disk_count; d++)
 		submit_state_read(p, d);
 	/*
-	 * The reads may have failed immediately. Use the timer to check that in the next
-	 * iteration of the event loop, because the reply must not be sent from within the
-	 * request callback.
+	 * Fire the timer at once, in case the disk reads have already failed. The timer
+	 * callback then sends the error to the client. That reply must not be sent from here,
+	 * because the control server is still handling the request.
 	 */
 	rf_loop_set_timer(p->daemon->loop, &l->timer, rf_loop_clock_ns());
 }
@@ -121,8 +121,9 @@ void rf_follower_state_init(struct area_state *p)
 }
 
 /*
- * Handle a completed disk read. A read that belongs to an earlier request can complete at any
- * time, and only marks its disk as available again.
+ * Handle the completion of a state read from one quorum disk. If the read was started for an
+ * earlier client request, its data is ignored and the disk only becomes available for new
+ * reads.
  */
 static void on_state_read(void *owner, uint32_t op, uint32_t disk, int status, bool wrote,
 			  const uint8_t *data, size_t len, bool late)

@@ -200,7 +200,7 @@ static uint32_t read_state_as_follower(struct daemon *d, uint32_t volume,
 			      name);
 	return answer(text, RF_EXIT_YES,
 		      "This node does not lead %s, so the state was read from the quorum "
-		      "disks. The leader may not have acknowledged it.",
+		      "disks. It may include an unacknowledged change.",
 		      name);
 }
 
@@ -277,8 +277,8 @@ static uint32_t begin_work_item(struct daemon *d, uint32_t volume,
 	memcpy(w.id, arg->id, sizeof(w.id));
 	memcpy(w.text, arg->text, sizeof(w.text));
 	/*
-	 * libringfence compares the replies "begun before" and "repeated", so they must not
-	 * change.
+	 * Do not change the reply texts "begun before" and "repeated", because libringfence
+	 * matches them exactly.
 	 */
 	switch (rf_work_begin(&b, &w)) {
 	case RF_WORK_FULL:
@@ -355,7 +355,8 @@ static uint32_t commit_exit_code(struct daemon *d, uint32_t volume, bool committ
 			      "acknowledged. The next leader may or may not see the change.");
 	return answer(text, RF_EXIT_IO,
 		      "Failed to write the change to the quorum disks in time. It is not "
-		      "committed, but a later leader may still see it. Try again.");
+		      "committed, but it may have reached a disk, so a later leader may still "
+		      "see it. Try again.");
 }
 
 void rf_leader_state_finish_commit(struct daemon *d, uint32_t volume, bool committed)

@@ -38,7 +38,9 @@ struct rf_leader_state {
 	struct rf_newest_state newest;
 	struct rf_blob disk_blob;
 	int disk_error; /* The -errno from reading or decoding the state on disk, or 0. */
-	/* The result of the disk read is being sent to the waiting clients. */
+	/*
+	 * True while the daemon sends the state that it read from disk to the waiting clients.
+	 */
 	bool is_replying;
 	/*
 	 * A client has requested this volume's state, but the read must wait for another read

@@ -7,9 +7,9 @@
 #define MS_NS 1000000ull
 
 /*
- * A daemon restart is requested only after the heartbeat has stalled for two lease lengths. A
- * disk operation times out after one lease length, so a hung disk is identified as the cause
- * before that.
+ * The disk heartbeat must stall for two lease lengths before the daemon asks to be restarted.
+ * Disk operations time out after one lease length. The daemon thus has time to recognize a hung
+ * disk, which a restart would not fix.
  */
 void rf_heartbeat_progress_init(struct rf_heartbeat_progress *p, uint32_t disks,
 				uint32_t suspect_ms, uint32_t lease_ms)
@@ -85,13 +85,14 @@ bool rf_heartbeat_needs_probe(const struct rf_heartbeat_progress *p, uint32_t di
 }
 
 /*
- * Returns true if the disk is not the cause of a stalled heartbeat. There are two cases:
+ * Returns true if this disk works, so that a stalled heartbeat must be caused by the daemon.
+ * The disk counts as working in two cases:
  * - No operation on the disk is overdue, and none failed recently.
- * - None of the daemon's operations has succeeded for a long time, but a helper process can
- *   read the disk. The daemon is then losing I/O completions.
+ * - All of the daemon's operations have hung for a long time, but a helper process can read the
+ *   disk. The daemon is then losing I/O completions.
  *
- * The result is false for a disk whose reads succeed while its writes hang, as on a full thin
- * pool.
+ * A disk whose reads succeed while its writes hang, as on a full thin pool, does not count as
+ * working.
  */
 static bool is_disk_responsive(const struct rf_heartbeat_progress *p,
 			       const struct rf_heartbeat_progress_disk *d, uint64_t now_ns)

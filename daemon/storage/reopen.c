@@ -22,9 +22,9 @@
 #define RECHECK_INTERVAL_NS 15000000000ull
 
 /*
- * In a request to the helper process, the field `key` identifies a configured quorum disk path.
- * The field `value` is the device number of the block device that the daemon has open for that
- * path, or 0.
+ * Builds the `key` field of a request to the helper process that reopens quorum disks. The key
+ * combines the index of the area with the index of the disk's configured path. The request's
+ * `value` field is the device number that the daemon has open for that path, or 0.
  */
 #define REQUEST_KEY(area, path) (RF_DISKS_MAX * (area) + (path))
 #define REQUEST_IN_USE 0x1u /* The daemon has the disk open, so the helper only checks it. */
@@ -41,8 +41,8 @@ struct reopen_reply {
 	uint64_t offset;
 	char text[TEXT_BYTES];
 	/*
-	 * The daemon has only a single path of the disk open, and the descriptor in this reply
-	 * refers to the multipath device that contains that path.
+	 * True if the daemon should switch to a multipath device. The daemon has one of the
+	 * underlying paths open, and this reply carries a descriptor for the multipath device.
 	 */
 	bool is_map;
 	struct rf_single_path single_path;
@@ -189,9 +189,9 @@ static bool is_disk_lost(const struct rf_reopen *r, uint32_t area, uint32_t disk
 }
 
 /*
- * Returns true if the configured device path may refer to quorum disk number `disk`. If the
- * disk was open before, only its last path qualifies. Otherwise any path qualifies that no
- * other disk uses.
+ * Returns true if the configured device with the index `path` could be the missing quorum disk
+ * number `disk`. A disk that was open before is expected at the same device path. A disk that
+ * was never open can be at any configured path that no other disk uses.
  */
 static bool path_may_be_disk(const struct rf_area *a, uint32_t path, uint32_t disk)
 {
@@ -344,11 +344,13 @@ static void on_open_reply(void *ctx, const struct rf_helper_request *q, int fd[R
 		rf_heartbeat_progress_on_probe(p->heartbeat, used, rf_loop_clock_ns());
 	if (*fd < 0)
 		return;
+	/*
+	 * Keep the old descriptor if the disk has recovered by itself. The replacement also
+	 * fails while the disk has too many hung requests, and a later check then retries it.
+	 */
 	if (!(is_disk_lost(r, p->index, f->disk) || (f->is_map && f->disk == used)) ||
 	    rf_disks_replace(p->disks, f->disk, *fd, f->offset) != 0)
-		return; /* Either the disk works again without reopening, or it has too many
-			   hung requests to replace its descriptor now. A later check retries
-			   the replacement. */
+		return;
 	*fd = -1;
 	rf_log(RF_LOG_INFO, "quorum disk %u reopened: %s%s", f->disk, p->area.disks.disk[path],
 	       f->is_map ? ", through its multipath map" : "");

@@ -3,15 +3,16 @@
  * Reopens a quorum disk that was missing at startup, or that the kernel removed, when the
  * device appears again.
  *
- * Opening a device can block for minutes, so a helper process that is forked at startup does
- * it. The helper checks the cluster, area, device ID and geometry as at startup
+ * Opening a device can block for minutes, so a helper process opens it. The helper is forked at
+ * startup. It verifies the disk's cluster, area, device ID and geometry
  * (daemon/lib/area/open.h), and passes the descriptor to the daemon. The protocol core then
- * reads the disk's current contents. The helper also checks the open disks periodically, and
- * the daemon drops a disk that has become blank or has shrunk.
+ * reads the disk's current contents.
  *
- * The same periodic check detects multipath maps. If a map appears above an open quorum disk,
- * the daemon switches to the map. A configured device that bypasses its map is stored in
- * area_state->single_path.
+ * The helper also checks the open disks periodically:
+ * - If a disk has become blank or has shrunk, the daemon stops using it.
+ * - If a disk has become a path of a multipath device, the daemon switches to that device.
+ * - If the configuration names a single path of a multipath device, that path is recorded in
+ *   area_state->single_path.
  */
 #ifndef RF_DAEMON_STORAGE_REOPEN_H
 #define RF_DAEMON_STORAGE_REOPEN_H

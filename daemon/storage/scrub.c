@@ -16,8 +16,8 @@
 #define SCRUB_IO_TIMEOUT_NS 10000000000ull
 #define LOGGED_FINDINGS_MAX 8u
 /*
- * A corrupt superblock or volume descriptor is rechecked this many times at the heartbeat
- * interval.
+ * After the scrub finds a corrupt superblock or volume descriptor, this many rereads of it
+ * follow quickly, one per heartbeat interval.
  */
 #define FAST_RETRIES 16u
 /*
@@ -158,9 +158,9 @@ static void on_repair_written(void *owner, uint32_t op, uint32_t disk, int statu
 }
 
 /*
- * Rewrites a superblock or volume descriptor from the cached copy. The write includes the
- * padding up to the next record (the stride), because a device cannot update part of an
- * unreadable physical sector.
+ * Repairs a corrupt superblock or volume descriptor by writing the valid copy that the daemon
+ * keeps in memory. The write also covers the padding after the record, because an unreadable
+ * physical sector can only be overwritten as a whole.
  */
 static void rewrite_constant_record(struct area_state *p, const struct rf_scrub_finding *f)
 {
@@ -188,9 +188,10 @@ static void rewrite_constant_record(struct area_state *p, const struct rf_scrub_
 }
 
 /*
- * Rewrites the corrupt superblocks and volume descriptors of a disk. The caller has just read a
- * valid record of this area from the disk, which proves that the disk still belongs to the
- * area. Records of another cluster are never overwritten.
+ * Repairs the corrupt superblocks and volume descriptors on one disk, except records that
+ * belong to another cluster. Call this only directly after reading a valid record of this
+ * quorum area from the disk. That read proves that the disk has not been reused for something
+ * else.
  */
 static void repair_constant_records(struct area_state *p, uint32_t disk)
 {
@@ -341,9 +342,9 @@ static void scrub_next_range(struct area_state *p)
 }
 
 /*
- * Reads a record again that the scrub found corrupt. For a superblock or volume descriptor,
- * every second read fetches the backup superblock or the start of the quorum area instead. That
- * read shows whether the disk still belongs to this area and may be repaired.
+ * Rereads one of the records that the scrub found corrupt. A superblock or volume descriptor
+ * may be repaired only if the disk still belongs to this quorum area. To verify that, every
+ * second call for such a record reads the start of the area or the backup superblock instead.
  */
 static void recheck_finding(struct area_state *p)
 {

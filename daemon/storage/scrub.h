@@ -29,19 +29,27 @@ struct area_state;
 #define RF_SCRUB_FINDINGS_MAX 64u
 
 struct rf_scrub_finding {
-	/* The number of the record within its area, as for record_at(). */
+	/*
+	 * The position of the corrupt record among all records of the quorum area (see
+	 * record_at()).
+	 */
 	uint64_t record_index;
 	struct record record;
 	/* bad_reads counts the consecutive reads that found the record corrupt. */
 	uint8_t disk, bad_reads;
 	/*
-	 * How often this record has been read again. recheck_finding() uses the count to
-	 * alternate between this record and a record that identifies the disk.
+	 * Counts the rereads of this corrupt record. recheck_finding() uses the count to
+	 * alternate between reading the record and verifying that the disk still belongs to the
+	 * quorum area.
 	 */
 	uint8_t recheck_step;
 	/* The result of the check, as an enum rf_record_verdict or RF_SCRUB_* value. */
 	uint8_t verdict;
-	const char *out_of_range; /* The name of a counter that is out of range, or NULL. */
+	/*
+	 * If a counter in the record has an impossibly high value, this is the counter's name.
+	 * Otherwise it is NULL.
+	 */
+	const char *out_of_range;
 };
 #define RF_SCRUB_UNREADABLE 64u /* The device failed to read the record. */
 #define RF_SCRUB_TORN 65u       /* The payload of a state record does not match its checksum. */
@@ -49,7 +57,10 @@ struct rf_scrub_finding {
 struct rf_scrub {
 	struct rf_timer timer;
 	uint64_t next; /* The number of the next record to scrub. */
-	/* The scrub has read every record once, and continues at its slow rate. */
+	/*
+	 * True once the scrub has read every record after startup. Later passes run more
+	 * slowly.
+	 */
 	bool first_pass_done;
 	/* The ID that distinguishes the current read from earlier reads. */
 	uint32_t read_id;

@@ -117,8 +117,8 @@ static void start_probing(struct startup_wait *w, void (*serve)(void *daemon, in
 }
 
 /*
- * This callback does nothing, because the code that waits for a probe checks by itself whether
- * the helper process has exited.
+ * Ignores the exit of the helper process that probes the quorum disks. probe_storage_once()
+ * detects the exit without this callback.
  */
 static void ignore_probe_exit(void *ctx, bool had_pending)
 {
@@ -127,8 +127,8 @@ static void ignore_probe_exit(void *ctx, bool had_pending)
 }
 
 /*
- * This callback does nothing, because the code that waits for a probe reads the result directly
- * from the reply buffer.
+ * Ignores a reply from the helper process that probes the quorum disks. probe_storage_once()
+ * reads the result directly from the reply buffer.
  */
 static void ignore_probe_reply(void *ctx, const struct rf_helper_request *q,
 			       int fd[RF_HELPER_FDS])
@@ -310,9 +310,9 @@ static int reject_reload(void *ctx)
 }
 
 /*
- * Opens the control socket for the time in which the daemon waits for its quorum disks.
- * Requests that only a leader can serve need no handlers, because the server rejects them on a
- * node that is not the leader.
+ * Opens the control socket, so that clients can query the status while the daemon waits for its
+ * quorum disks. Callbacks that only a leader needs stay NULL, because the control server
+ * rejects those requests on any other node.
  */
 static int open_startup_control(struct startup_wait *w, const char *socket)
 {

@@ -4,10 +4,10 @@
  * connections, so clients that send one byte at a time could occupy all connections
  * indefinitely.
  *
- * A new connection is never rejected. At the limit, the exporter takes the address with the
- * most connections and closes the one whose request has been running longest. Health checks and
- * scrapes take only milliseconds, so they succeed even if they share an address with many slow
- * clients.
+ * A new connection is never rejected. At the limit, the exporter closes an existing connection
+ * instead. It finds the client address with the most connections, and closes that address's
+ * connection with the oldest request. Health checks and scrapes take only milliseconds, so they
+ * succeed even if they share an address with many slow clients.
  */
 #ifndef RF_TOOLS_EXPORTER_CLIENT_LIMIT_H
 #define RF_TOOLS_EXPORTER_CLIENT_LIMIT_H

@@ -111,9 +111,9 @@ static void await_daemon(long long until)
 }
 
 /*
- * Wait for the condition on one connection to the daemon, and return an exit code.
- * *daemon_exited is set if the connection was lost. The daemon also closes its connections when
- * the quorum disks that it was waiting for appear.
+ * Connect to the daemon, wait for the requested leadership state, and return an exit code.
+ * *daemon_exited is set if the connection was lost. That can also happen without an exit,
+ * because a starting daemon closes its connections when its missing quorum disks appear.
  */
 static int wait_on_connection(const char *volume, long long until, bool *daemon_exited)
 {

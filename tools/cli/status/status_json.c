@@ -15,8 +15,8 @@
 #include "tools/cli/service/report.h"
 
 /*
- * For each kind of JSON object, the C type of the variable `row` that the expressions in
- * status_keys.def use.
+ * status_keys.def computes each JSON value from a variable named `row`. These macros give the C
+ * type of that variable for each kind of JSON object.
  */
 #define ROW_ROOT struct control_status
 #define ROW_DAEMON struct rf_ctl_daemon
@@ -35,8 +35,8 @@
 struct object_source {
 	enum rf_status_object object;
 	/*
-	 * The row of the daemon's reply that this JSON object describes. Its type is
-	 * ROW_<object>.
+	 * The part of the daemon's status reply that this JSON object describes, such as one
+	 * volume. The ROW_* macro for `object` gives its C type.
 	 */
 	const void *row;
 	/* The daemon's complete reply, or NULL for an event. */
@@ -98,7 +98,10 @@ static bool is_value_of(const struct rf_ctl_value *value, const struct object_so
 	}
 }
 
-/* Replace `value` if the daemon has sent a value with the same key for this object. */
+/*
+ * The daemon can send a status value as a key-value pair in addition to its fixed-size rows. If
+ * it sent such a pair for this JSON key and object, overwrite `value` with it.
+ */
 static void apply_named_value(struct rf_status_value *value, const struct object_source *source)
 {
 	for (unsigned i = 0; source->status && i < source->status->values; i++) {
@@ -115,7 +118,10 @@ static void apply_named_value(struct rf_status_value *value, const struct object
 
 static void add_table_keys(struct json_object *o, const struct object_source *source);
 
-/* Return row `i` of the array that holds the elements of a list, or NULL after the last row. */
+/*
+ * Return the data for element `i` of a JSON list, such as the volumes or the nodes, from the
+ * daemon's status reply. Returns NULL after the last element.
+ */
 static const void *get_list_row(const struct control_status *s, enum rf_status_object list,
 				unsigned i)
 {
@@ -141,8 +147,9 @@ static const void *get_list_row(const struct control_status *s, enum rf_status_o
 }
 
 /*
- * Return true if a row of the daemon's reply belongs in this JSON list. The check is needed
- * because some arrays of the reply contain the rows of several lists.
+ * Return true if an entry of the daemon's status reply belongs in the JSON list that is being
+ * built. For example, the reply has one array for the fences of all volumes, but each volume
+ * lists only its own fences.
  */
 static bool is_in_list(const struct object_source *element, const struct object_source *parent)
 {
@@ -184,7 +191,7 @@ static void add_incarnation(struct json_object *o, const struct rf_status_value 
 		out_null(o, hex_key);
 }
 
-/* Add one key of the table to the object `o`. */
+/* Add one key from status_keys.def, with its value, to the JSON object `o`. */
 static void add_table_key(struct json_object *o, const struct object_source *source,
 			  enum rf_status_type type, struct rf_status_value v)
 {
@@ -214,8 +221,8 @@ static void add_table_key(struct json_object *o, const struct object_source *sou
 		out_uuid(o, v.key, v.uuid);
 		break;
 	/*
-	 * A nested JSON object that is not a list element always takes its values from the
-	 * status row that describes the daemon.
+	 * A nested JSON object outside a list describes the daemon itself, so its values come
+	 * from the daemon's part of the status reply.
 	 */
 	case RF_STATUS_TYPE_OBJECT:
 		add_table_keys(
@@ -234,7 +241,10 @@ static void add_table_key(struct json_object *o, const struct object_source *sou
 	}
 }
 
-/* Add all keys that the table lists for the object, in the order of the table. */
+/*
+ * Add to the JSON object `o` all keys that status_keys.def defines for its kind, in the order
+ * of that file.
+ */
 static void add_table_keys(struct json_object *o, const struct object_source *source)
 {
 	const struct control_status *status = source->status;

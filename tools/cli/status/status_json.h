@@ -10,14 +10,17 @@ struct json_object;
 
 /* Return the timings of an area's status row as a struct rf_timing. */
 struct rf_timing timing_from_area_row(const struct rf_ctl_area *a);
-/* Add the keys of one row of `s` to `o`. A volume is added without its list of fences. */
+/*
+ * Add the status of one volume or node to the JSON object `o`. `s` is the daemon's complete
+ * status reply. json_volume() omits the volume's list of fences.
+ */
 void json_volume(struct json_object *o, const struct control_status *s,
 		 const struct rf_ctl_volume *v);
 void json_node(struct json_object *o, const struct control_status *s,
 	       const struct rf_ctl_node *n);
 /*
- * Print one line for each key of this host with its fingerprint, and one for each node with a
- * key mismatch.
+ * Print the fingerprint of each cluster key on this host. Also print one line for each node
+ * that uses a different key.
  */
 void print_key_notes(const struct control_status *s);
 /*
