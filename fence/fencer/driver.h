@@ -26,17 +26,16 @@ struct rf_driver {
 	int (*start)(void **state, char *const *params, char *err, size_t err_bytes);
 	/*
 	 * Do the part of the driver's initialization that may block. This optional callback
-	 * runs once, before the first request.
-	 *
-	 * If the callback exists, the fencer first sends the daemon a capability message
-	 * (HELLO) with the result BUSY. A later HELLO reports whether the driver is usable,
-	 * based on `get_caps` or `read_event`.
+	 * runs once, before the first request. Before the call, the fencer reports to the
+	 * daemon that the driver is still starting (HELLO with the result BUSY). A second HELLO
+	 * later reports whether the driver is usable, as `get_caps` or `read_event` indicates.
 	 */
 	void (*begin)(void *state);
 	/*
-	 * Return the capabilities that the driver has on this host, and explain any restriction
-	 * in `text`. This optional callback runs after `begin` and after each STATUS. The
-	 * fencer reports a change to the daemon in a new HELLO.
+	 * Return the RF_FENCE_CAN_* bits that the driver supports with the actual device. If
+	 * the device restricts the driver, store the reason in `text`. This optional callback
+	 * runs after `begin` and after each STATUS request. The fencer reports any change to
+	 * the daemon.
 	 */
 	uint32_t (*get_caps)(void *state, char *text, size_t bytes);
 	/*
@@ -45,9 +44,9 @@ struct rf_driver {
 	 */
 	uint64_t (*get_identity)(void *state);
 	/*
-	 * Start the slow part of a request early, so that the waits for several devices
-	 * overlap. This optional callback runs before `serve`, which must still do the whole
-	 * request. Returns false on failure.
+	 * Start a request on one device without waiting for it to complete, so that a volume's
+	 * devices work in parallel. This callback is optional. `serve` is called afterwards and
+	 * must work whether or not the request was started here. Returns false on failure.
 	 */
 	bool (*prepare)(void *state, const struct rf_fence_request *request);
 	/*
@@ -56,21 +55,18 @@ struct rf_driver {
 	 */
 	void (*expect)(void *state);
 	/*
-	 * Serve a request, and set the result, error, epoch, text and counters of `reply`. The
-	 * caller has preset the result to FAILED and the epoch to that of the request.
+	 * Execute a request of the daemon and store the outcome in `reply`. On entry, `reply`
+	 * has the result FAILED and the epoch of the request.
 	 */
 	void (*serve)(void *state, const struct rf_fence_request *request,
 		      struct rf_fence_reply *reply);
 	/*
-	 * Report changes of the fence that the daemon did not request. Both callbacks are
-	 * optional.
-	 *
-	 * `event_fd` returns a descriptor that becomes readable when the fence may have
-	 * changed.
-	 *
-	 * `read_event` returns true if `reply` must be sent to the daemon. If the fence has
-	 * closed, it sets the epoch and text (SHUT in fence.h). If the capabilities have
-	 * changed, it sets the ID, result and capabilities (HELLO in fence.h).
+	 * These two optional callbacks report events, such as a fence that closes by itself.
+	 * `event_fd` returns a descriptor that becomes readable when an event may have
+	 * occurred. `read_event` then returns true if it has filled in `reply` for the daemon:
+	 * - If the fence has closed, it sets the epoch and the text (SHUT in fence.h).
+	 * - If the capabilities have changed, it sets the ID, the result and the capabilities
+	 *   (HELLO in fence.h).
 	 */
 	int (*event_fd)(void *state);
 	bool (*read_event)(void *state, struct rf_fence_reply *reply);

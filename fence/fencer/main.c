@@ -31,8 +31,11 @@ static const struct rf_driver *const drivers[] = {
 
 #define CAPS_NOT_SENT UINT32_MAX
 
-static uint32_t sent_caps; /* The fencer last reported these capabilities to the daemon. */
-/* The fencer last reported this ID of the enforcing device or server to the daemon. */
+/* `sent_caps` holds the capability bits that were last sent to the daemon. */
+static uint32_t sent_caps;
+/*
+ * `sent_identity` holds the ID of the fence's device or NBD server, as last sent to the daemon.
+ */
 static uint64_t sent_identity;
 
 static struct rf_fence_reply make_driver_reply(const struct rf_driver *d)
@@ -134,8 +137,8 @@ static void serve_request(const struct rf_driver *d, void *state,
 	r.result = RF_FENCE_FAILED;
 	d->serve(state, request, &r);
 	/*
-	 * If the device or server that enforces the fence has changed, report the change before
-	 * the reply. The daemon then knows which device or server the reply refers to.
+	 * If a different device or NBD server now enforces the fence, notify the daemon before
+	 * sending the reply. Otherwise the daemon would attribute the reply to the old one.
 	 */
 	if (d->get_identity && d->get_identity(state) != sent_identity)
 		send_hello_if_changed(d, state);
@@ -168,8 +171,8 @@ static int run_driver(const struct rf_driver *d, char *const *params)
 		if (request.verb != RF_FENCE_STATUS)
 			continue;
 		/*
-		 * Check the driver's capabilities after a STATUS request, because no urgent
-		 * request is in progress then.
+		 * Use the daemon's STATUS requests as an occasion to check whether the driver's
+		 * capabilities have changed. At that point, the check delays no urgent request.
 		 */
 		send_hello_if_changed(d, state);
 		wait_for_input(d, state, 0);

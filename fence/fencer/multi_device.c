@@ -25,7 +25,8 @@ struct multi_device {
 	unsigned count;
 	struct device_instance device[RF_DEVICES_MAX];
 	/*
-	 * The fences of all devices are open for this epoch. It is 0 if they are not all open.
+	 * `granted_epoch` is the epoch for which every device of the volume accepts writes, or
+	 * 0 if any device does not.
 	 */
 	uint64_t granted_epoch;
 	/* This epoll descriptor combines the event descriptors of all devices. */
@@ -38,8 +39,9 @@ static bool is_device_param(const char *param)
 }
 
 /*
- * Return the number of device= parameters, or 0 with a message in `err` if there are too many.
- * Return 1 if there are none, so that the driver reports the missing parameter.
+ * Return the number of driver instances to start, which is one for each device= parameter.
+ * Without such a parameter, return 1, so that the driver itself reports the error. If there are
+ * too many parameters, return 0 with a message in `err`.
  */
 static unsigned count_devices(char *const *params, char *err, size_t err_bytes)
 {
@@ -195,12 +197,13 @@ static void copy_device_reply(const struct multi_device *all, unsigned i,
 }
 
 /*
- * Return the severity of one device's reply. The most severe reply becomes the reply for the
- * volume.
- * - STALE in response to REVOKE ranks below a failure, because it proves that the writes of
- *   this device have drained.
- * - An error of rf_error_forbids_leading() ranks above other errors. If it were hidden, the
- *   node could lead with the volume's next fence.
+ * Rank the reply of one device. The reply with the highest rank is sent to the daemon for the
+ * whole volume. From highest to lowest, the ranks are:
+ * - STALE (a newer epoch exists), for any request but REVOKE
+ * - an error that forbids this node to lead with any fence (rf_error_forbids_leading())
+ * - any other error
+ * - STALE for a REVOKE request, which still proves that the device has no write in flight
+ * - success
  */
 static unsigned get_reply_severity(uint32_t verb, const struct rf_fence_reply *r)
 {
@@ -267,8 +270,9 @@ bool rf_multi_device_prepare(void *state, const struct rf_fence_request *request
 }
 
 /*
- * Serve a request on every device, even if one of them fails. Stop early only if a device
- * reports a newer epoch for a request other than REVOKE.
+ * Execute a request on every device of the volume, even if one device fails. If a device
+ * reports a newer epoch, skip the remaining devices. A REVOKE request always goes to all
+ * devices.
  */
 void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
 			   struct rf_fence_reply *reply)

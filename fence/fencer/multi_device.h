@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Turns a single-device driver into a driver for a volume with several devices. The driver is
- * instantiated once for each device=PATH, with the extra parameter position=N, starting at 1.
+ * Runs a fence driver for a volume that has several devices. One instance of the driver is
+ * started for each device=PATH, with the extra parameter position=N, starting at 1.
  *
- * Requests go to the devices in the given order, so two competing hosts meet at the first
- * device. A request succeeds only if it succeeds on every device. If the fence of one device
- * closes by itself, the whole volume is reported as closed.
+ * Requests go to the devices in the configured order. If two hosts try to take over at once,
+ * the conflict therefore shows on the first device. A request succeeds only if it succeeds on
+ * every device. If the fence of one device closes by itself, the whole volume is reported as
+ * closed.
  */
 #ifndef RF_FENCE_FENCER_MULTI_DEVICE_H
 #define RF_FENCE_FENCER_MULTI_DEVICE_H
@@ -42,9 +43,10 @@ int rf_multi_device_run_command(int (*command)(char *const *params,
 				char *const *params, struct rf_fence_reply *reply);
 
 /*
- * Return true if a GRANT request that failed with this error forbids this host to lead, even
- * with another fence of the volume. EBADE means that a reservation rejects this host's writes.
- * EINPROGRESS means that a write of an older epoch may still be in flight.
+ * Return true if this error of a GRANT request makes it unsafe for this host to lead, so that
+ * the volume's other fences must not be used as a fallback.
+ * - EBADE means that a reservation rejects this host's writes.
+ * - EINPROGRESS means that a write of an older epoch may still be in flight.
  */
 static inline bool rf_error_forbids_leading(int error)
 {

@@ -12,13 +12,18 @@
 #include "page_cache.h"
 
 /*
- * cachestat(2) has the same number on all architectures, relative to other recent system calls.
+ * Older headers lack the system call number of cachestat(2). On every architecture, it is 17
+ * above that of pidfd_open(2).
  */
 #ifndef SYS_cachestat
 #define SYS_cachestat (SYS_pidfd_open + 17)
 #endif
 
-#define INVALIDATE_BYTES ((size_t)1 << 30) /* A single write must cover less than 2 GiB. */
+/*
+ * The cache is invalidated in chunks of this size, because Linux limits one write call to less
+ * than 2 GiB.
+ */
+#define INVALIDATE_BYTES ((size_t)1 << 30)
 
 /*
  * Write back all dirty pages and ignore write errors. A page is clean after a failed write, and
@@ -74,11 +79,14 @@ long long rf_page_cache_count(const char *path)
 }
 
 /*
- * BLKFLSBUF and POSIX_FADV_DONTNEED skip every page that is mapped, locked or referenced
- * (mm/truncate.c, invalidate_mapping_pages). A direct write is the only operation that removes
- * such pages: it calls invalidate_inode_pages2_range() before it touches the caller's buffer
- * (block/fops.c, blkdev_direct_write; mm/filemap.c, generic_file_direct_write in Linux 6.1).
- * The buffer here is unreadable, so each write fails with EFAULT and transfers nothing.
+ * Drop even the mapped, locked and referenced pages of a device, by issuing direct writes that
+ * are certain to fail. BLKFLSBUF and POSIX_FADV_DONTNEED skip such pages (mm/truncate.c,
+ * invalidate_mapping_pages).
+ *
+ * A direct write drops them with invalidate_inode_pages2_range() before it reads the caller's
+ * buffer (block/fops.c, blkdev_direct_write; mm/filemap.c, generic_file_direct_write in Linux
+ * 6.1). The buffer is mapped with PROT_NONE, so the write then fails with EFAULT and changes
+ * nothing on the device.
  */
 static int invalidate_range(int fd, off_t bytes)
 {

@@ -23,7 +23,7 @@ struct rf_param {
 	uint32_t *number, min, max;
 	/* This callback parses any other type and returns false for an invalid value. */
 	bool (*parse)(void *ctx, const char *value);
-	/* The parser sets this flag if the parameter was given. */
+	/* The parser sets `given` to true if the parameter is on the command line. */
 	bool given;
 };
 

@@ -16,9 +16,9 @@ struct rf_worker {
 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-/* The worker threads wait on this condition. */
+/* Idle worker threads sleep on this condition variable until they get a job. */
 static pthread_cond_t work_requested = PTHREAD_COND_INITIALIZER;
-/* rf_workers_wait() waits on this condition. */
+/* This condition variable is signalled when any worker completes a job. */
 static pthread_cond_t work_completed;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 static unsigned completions, completions_seen;

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds cgroup I/O limits on the devices of a stack.
+ * Finds cgroup I/O limits on the devices of a block device stack. Such a limit can delay a
+ * write indefinitely, because the kernel throttles a write again at each lower device
+ * (blk-core.c, submit_bio_noacct).
  *
- * A remapped write is throttled again at each lower device, without a time limit (blk-core.c,
- * submit_bio_noacct). systemd applies IOWriteBandwidthMax= for a mapped device to the device
- * below it (src/core/cgroup.c, lookup_block_device), so such limits are easy to set by
- * accident.
+ * It is easy to limit a lower device by accident. When IOWriteBandwidthMax= names a dm device,
+ * systemd sets the limit on the underlying device (src/core/cgroup.c, lookup_block_device).
  */
 #include <dirent.h>
 #include <stdio.h>
@@ -21,10 +21,11 @@
 static const struct limit_file {
 	const char *name;
 	/*
-	 * A line of the limit file that contains all of these strings sets no limit on writes.
+	 * These strings, such as "wbps=max", mean "unlimited". A line of the cgroup file does
+	 * not throttle writes if it contains all of them.
 	 */
 	const char *inactive[2];
-	/* The file belongs to cgroup v1, which can also throttle the root cgroup. */
+	/* True for a cgroup v1 file. Unlike v2, cgroup v1 can also throttle the root cgroup. */
 	bool is_v1;
 } limit_files[] = {
 	{"io.max", {"wbps=max", "wiops=max"}, false},
@@ -40,7 +41,10 @@ struct throttle_search {
 	struct rf_flight *f;
 };
 
-/* Return true if the whole disk `number` is part of the stack at `dir`, and store its name. */
+/*
+ * Search the device at the sysfs directory `dir` and its lower devices for the disk whose
+ * MAJOR:MINOR is `number`. If the disk is found, store its name and return true.
+ */
 static bool find_in_stack(const char *dir, const char *number, unsigned depth,
 			  char name[RF_FLIGHT_NAME_BYTES])
 {
@@ -86,8 +90,11 @@ static bool check_limit_file(struct throttle_search *s, const char *dir,
 	return true;
 }
 
-/* A cgroup without limit files does not have the I/O controller, and neither do its children.
- * The mount point and "unified" (the hybrid layout of systemd) are always searched. */
+/*
+ * Search the cgroup `dir` and its children for I/O limits. The children are skipped if `dir`
+ * has no limit files, because the I/O controller is then disabled for them. The search always
+ * descends into the cgroup mount point and into systemd's directory "unified".
+ */
 static void check_cgroup_tree(struct throttle_search *s, const char *dir, unsigned depth)
 {
 	bool descend = !depth || !strcmp(rf_walk_basename(dir), "unified");

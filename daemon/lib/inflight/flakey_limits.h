@@ -29,8 +29,8 @@ static inline const char *rf_flakey_unsupported_reason(const char *device, uint3
 	if (conflict)
 		return "does not support gate-refuse-as = conflict";
 	/*
-	 * A 32-bit jiffies counter wraps within months, and dm-flakey would then accept writes
-	 * again.
+	 * dm-flakey measures time with the kernel's jiffies counter. On a 32-bit host, that
+	 * counter wraps within months, and a closed gate would then accept writes again.
 	 */
 	if (sizeof(long) < 8)
 		return "is unsafe on a 32-bit host, where it would reopen by itself";

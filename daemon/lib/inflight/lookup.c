@@ -31,8 +31,8 @@ static int list_dm_targets(const struct dm_ioctl *io, char *text, size_t bytes)
 			is_listed |= !strncmp(line, t->target_type, strlen(t->target_type)) &&
 				     line[strlen(t->target_type)] == ' ';
 		/*
-		 * Truncating the table arguments is safe, because only the multipath features
-		 * (queue_if_no_path) are needed, and they come first.
+		 * Keep only the start of a multipath table's arguments. The caller needs only
+		 * the feature queue_if_no_path, which is listed near the start.
 		 */
 		if (!is_listed)
 			used += (size_t)snprintf(text + used, bytes - used, "%s %.512s\n",

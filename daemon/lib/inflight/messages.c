@@ -6,7 +6,7 @@
 
 #include "walk.h"
 
-#define USE_STORAGE_FENCE "Use fence = reservation, gate or fence = target"
+#define USE_STORAGE_FENCE "Use `fence = reservation, gate` or `fence = target`"
 
 bool rf_flight_is_unbounded(const struct rf_flight *f)
 {
@@ -86,8 +86,8 @@ const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, s
 	case RF_FLIGHT_BOUNDED:
 		break;
 	/*
-	 * A device whose driver has no known timeout does not support persistent reservations,
-	 * so the advice is to fence at an NBD server.
+	 * Recommend fencing at an NBD server. A reservation is not an option, because devices
+	 * with an unknown driver do not support persistent reservations.
 	 */
 	case RF_UNBOUNDED_DRIVER:
 		snprintf(text, bytes, "the driver of %.20s has no known I/O timeout", device);
@@ -110,20 +110,20 @@ const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, s
 		return USE_STORAGE_FENCE;
 	case RF_UNBOUNDED_LINK:
 		snprintf(text, bytes, "the SRP link of %.20s has no timeout", device);
-		return "Set fast_io_fail_tmo, or use fence = reservation, gate";
+		return "Set fast_io_fail_tmo or use `fence = reservation, gate`";
 	case RF_UNBOUNDED_TOO_LONG:
 		snprintf(text, bytes, "the timeouts of %.20s add up to more than 18 hours",
 			 device);
-		return "Shorten them, or use fence = reservation, gate";
+		return "Shorten the timeouts or use `fence = reservation, gate`";
 	case RF_UNBOUNDED_CGROUP:
 		snprintf(text, bytes, "a cgroup throttles writes to %.16s (%.32s)", device,
 			 rf_walk_basename(f->detail));
-		return "Remove the limit, or use fence = reservation, gate";
+		return "Remove the limit, or use `fence = reservation, gate`";
 	case RF_UNBOUNDED_UNREADABLE:
 		snprintf(text, bytes, "the settings of %.20s cannot be read", device);
 		return USE_STORAGE_FENCE;
 	}
 	snprintf(text, bytes, "a timeout or retry limit of %.20s is switched off",
 		 f->part[rf_flight_longest(f)].device);
-	return "Set a limit, or use fence = reservation, gate";
+	return "Set a limit, or use `fence = reservation, gate`";
 }

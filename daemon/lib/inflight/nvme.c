@@ -10,8 +10,8 @@
 #include "walk.h"
 
 /*
- * Return the maximum in-flight time of one NVMe path. `disk` is nvmeCnN, or the hidden path
- * nvmeScCnN of a shared namespace.
+ * Return the maximum in-flight time of a write on one NVMe path. `disk` is the sysfs directory
+ * of a namespace, such as nvme0n1, or of one path of a multipath namespace, such as nvme0c1n1.
  */
 static uint64_t measure_nvme_path(struct inflight_walk *w, const char *disk,
 				  const char *controller)
@@ -58,11 +58,13 @@ static uint64_t measure_controller_paths(struct inflight_walk *w, const char *co
 }
 
 /*
- * Record that native NVMe multipath has no bound on the in-flight time. It queues a write
- * without a timer while every path is in an unusable ANA state (multipath.c,
- * nvme_ns_head_submit_bio). Even without ANA and with a single path, it resubmits a write after
- * each path error with a new retry count (nvme_failover_req). The returned sum assumes that
- * each path fails once.
+ * Record that native NVMe multipath can delay a write indefinitely, for two reasons
+ * (multipath.c):
+ * - It queues the write without a timeout while no path has a usable ANA state
+ *   (nvme_ns_head_submit_bio).
+ * - It resubmits the write after each path error and resets the retry count
+ *   (nvme_failover_req). This also happens without ANA and with a single path.
+ * Return an estimate of the delay, which assumes that each path fails only once.
  */
 static uint64_t measure_shared_namespace(struct inflight_walk *w, const char *head,
 					 const char *subsystem)

@@ -24,9 +24,10 @@
 #define RESET_SETTLE_MS 10000u
 
 /*
- * Error handling escalates through its steps, and tests the device for up to eh_timeout after
- * each (scsi_error.c, scsi_eh_ready_devs). When eh_deadline has passed, the current step
- * finishes and the host reset follows (scsi_host_eh_past_deadline).
+ * Return how long SCSI error handling can delay a command. The kernel tries an abort and then
+ * several kinds of reset, and tests the device for up to eh_timeout after each step
+ * (scsi_error.c, scsi_eh_ready_devs). Once eh_deadline has passed, the kernel finishes the
+ * current step and skips to the host reset (scsi_host_eh_past_deadline).
  */
 static uint64_t measure_error_recovery(struct inflight_walk *w, const char *disk,
 				       const char *device, const char *host, uint32_t tries)
@@ -91,8 +92,8 @@ static void check_host_driver(struct inflight_walk *w, const char *disk, const c
 }
 
 /*
- * Return the sum of the timeouts of the disk's sysfs ancestors, which are the remote port or
- * session and the SCSI host.
+ * Return the sum of the timeouts of the FC remote port or iSCSI session and of the SCSI host
+ * through which the disk is attached. These are parents of the disk in sysfs.
  */
 static uint64_t measure_scsi_transport(struct inflight_walk *w, const char *disk,
 				       const char *device, uint32_t tries)

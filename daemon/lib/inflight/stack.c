@@ -69,10 +69,10 @@ static uint64_t measure_multipath_queueing(struct inflight_walk *w, const char *
  * Return how long the dm device at `dir` can delay a write, not counting its lower devices.
  * `slaves` is the number of lower devices.
  *
- * The delay of dm-multipath can be unlimited. It requeues a write after every path error while
- * it has a valid path or queueing is on, and does not count the attempts (dm-mpath.c,
- * multipath_end_io). multipathd reinstates any path that passes TEST UNIT READY, even if writes
- * fail on that path.
+ * dm-multipath can delay a write indefinitely. It retries the write after every path error,
+ * without a retry limit, as long as a path is active or queue_if_no_path is set (dm-mpath.c,
+ * multipath_end_io). The active paths may never run out, because multipathd reinstates any path
+ * that passes TEST UNIT READY, even if writes fail on that path.
  */
 static uint64_t measure_dm_mapping(struct inflight_walk *w, const char *dir, bool is_multipath,
 				   unsigned slaves)

@@ -134,8 +134,8 @@ uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded 
 				  const char *device, const char *detail)
 {
 	/*
-	 * Keep the first recorded reason for an unlimited in-flight time, unless that reason is
-	 * only an unreadable setting.
+	 * Only one reason for an unlimited in-flight time is reported, normally the first. The
+	 * vague reason "a setting is unreadable" is replaced by any later reason.
 	 */
 	if (f->unbounded && f->unbounded != RF_UNBOUNDED_UNREADABLE)
 		return 0;

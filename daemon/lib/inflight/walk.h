@@ -46,15 +46,18 @@ bool rf_walk_read_attribute(char *text, size_t bytes, const char *dir, const cha
  * UNLIMITED_MS. Returns false if the attribute cannot be read.
  */
 bool rf_walk_read_ms(const char *dir, const char *name, uint64_t unit_ms, uint64_t *ms);
-/* Read a number of retries. Returns the number of attempts, or 0 if it is unlimited. */
+/*
+ * Read a retry limit from sysfs. Return the total number of attempts (retries plus one), or 0
+ * if retries are unlimited.
+ */
 uint32_t rf_walk_read_attempts(const char *dir, const char *name);
 /* Read how long the transport object at `dir` waits for a lost link. Returns the name of the
  * attribute that applies, or NULL if there is none. */
 const char *rf_walk_read_link_ms(const char *dir, uint64_t *ms);
 
 /*
- * Record the timeout `ms` in the result if it is the longest so far for this `cause`. Returns
- * `ms`.
+ * Record that `device` can delay a write by `ms` for the reason `cause`. The result keeps only
+ * the longest delay for each reason. Returns `ms`.
  */
 __attribute__((format(printf, 6, 7))) uint64_t rf_walk_record_timeout(
 	struct inflight_walk *w, enum rf_flight_cause cause, const char *device, uint64_t ms,
@@ -62,8 +65,8 @@ __attribute__((format(printf, 6, 7))) uint64_t rf_walk_record_timeout(
 /* Record and return the link timeout of the transport object at `dir`; 0 if it has none. */
 uint64_t rf_walk_record_link(struct inflight_walk *w, const char *class, const char *dir);
 /*
- * Record that `device` can delay a write without a time limit. Only the first such device is
- * recorded. Returns 0.
+ * Record in `f` that `device` can delay a write indefinitely. If several devices can, `f` names
+ * the first. Always returns 0, so that the caller adds nothing to its sum of timeouts.
  */
 uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
 				  const char *device, const char *detail);

@@ -28,11 +28,14 @@
  */
 struct flush_work {
 	/*
-	 * `request` is the FLUSH request that waits for the flusher thread. Its verb is 0 if no
-	 * request is waiting.
+	 * `request` is the daemon's FLUSH request that the flusher thread has yet to serve. Its
+	 * request type (`verb`) is 0 if there is no such request.
 	 */
 	struct rf_fence_request request;
-	/* The thread must write back the cache once, without sending a reply. */
+	/*
+	 * If true, the flusher thread must write back and drop the page cache once. The daemon
+	 * expects no reply for this.
+	 */
 	bool write_back;
 	bool stop;
 	/* These fields hold the deadline and the grace period of this node's current lease. */
@@ -49,8 +52,9 @@ static struct flusher_state {
 	pthread_mutex_t lock; /* This lock protects `work`. */
 	struct flush_work work;
 	/*
-	 * While a filesystem is reported as mounted, these hold the time of the next check and
-	 * the check interval.
+	 * After reporting a mounted filesystem to the daemon, the flusher checks repeatedly
+	 * whether it has been unmounted. These fields hold the time of the next check and the
+	 * interval.
 	 */
 	uint64_t recheck_ns, recheck_interval_ns;
 } flusher = {.lock = PTHREAD_MUTEX_INITIALIZER};
@@ -80,12 +84,12 @@ static int drop_device(const struct rf_stack_device *device, void *reply)
 }
 
 /*
- * Drop the mapped and in-use pages of a device if any cached pages remain.
+ * Drop the pages that a normal cache drop leaves behind because they are mapped or in use.
  *
- * If the kernel cannot count the pages, assume that some remain, except on a disk with
- * partitions. Dropping opens the disk for writing, which makes udev reread the partition table
- * (src/udev/udev-watch.c in systemd). The partitions would then disappear briefly while the
- * service starts.
+ * If the kernel cannot count a device's cached pages, the pages are dropped as a precaution. A
+ * disk with partitions is exempt from that precaution. The drop opens the disk for writing, so
+ * udev would reread the partition table (src/udev/udev-watch.c in systemd), and the partitions
+ * would disappear briefly while the service starts.
  */
 static int invalidate_device(const struct rf_stack_device *device, void *reply)
 {
@@ -145,7 +149,10 @@ static void send_flush_reply(const struct rf_fence_reply *reply)
 		;
 }
 
-/* Set the result to BUSY if a file system is mounted, and plan the next check. */
+/*
+ * Check whether a filesystem on the volume is still mounted. If so, set `reply` to BUSY and
+ * schedule another check.
+ */
 static void check_mounts(struct rf_fence_reply *reply)
 {
 	uint64_t *interval = &flusher.recheck_interval_ns;
@@ -177,10 +184,11 @@ static void serve_flush(const struct rf_fence_request *request)
 }
 
 /*
- * Return a copy of the flusher's pending work and mark the work as taken. In the copy,
- * next_pass_ns is set only if a writeback is due. The last writeback of a lease is scheduled
- * after the grace period. It therefore also runs on a host that was paused until after the
- * lease and the grace period.
+ * Remove the pending work from the shared state and return it for the flusher thread. In the
+ * result, next_pass_ns is nonzero only if a writeback is due now.
+ *
+ * Writebacks repeat until one has started after the end of the lease and the grace period. A
+ * host that was paused for that whole time therefore still runs a final writeback.
  */
 static struct flush_work take_flush_work(uint64_t now_ns)
 {
@@ -236,8 +244,8 @@ static void *run_flusher_thread(void *unused)
 			make_flush_reply(&(struct rf_fence_request){0});
 
 		/*
-		 * Before the lease deadline, write back dirty pages but keep the cache, because
-		 * the lease may still be renewed.
+		 * While the lease is valid, only write back dirty pages, because this node may
+		 * remain the leader. After the lease deadline, also drop the cache.
 		 */
 		if (work.next_pass_ns && now_ns < work.deadline_ns)
 			visit_all_stacks(write_back_device, &unsolicited);
@@ -254,8 +262,8 @@ static void *run_flusher_thread(void *unused)
 }
 
 /*
- * Schedule a writeback for the time when the next lease renewal is overdue, so that few dirty
- * pages remain at the deadline.
+ * Schedule a page cache writeback halfway to the lease deadline, so that few dirty pages remain
+ * if the lease expires. A timely lease renewal postpones the writeback.
  */
 static void schedule_lease_writeback(struct flush_work *work,
 				     const struct rf_fence_request *request)
@@ -322,8 +330,9 @@ int rf_flusher_start(char **params)
 }
 
 /*
- * Stop the flusher thread. Wait for it only if a writeback for the current lease is still
- * scheduled, because the thread may be blocked on a hung device.
+ * Stop the flusher thread. If a writeback is still scheduled for the current lease, wait for
+ * the thread to finish. Otherwise return at once, because the thread may be blocked on a hung
+ * device.
  */
 void rf_flusher_stop(void)
 {

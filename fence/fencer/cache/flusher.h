@@ -10,12 +10,15 @@
 
 #include "ringfence/fence.h"
 
-/* Remove the parameters cache=PATH from `params` and start the thread if there are any.
- * Returns 0 or -errno. */
+/*
+ * Start the thread that flushes the page cache, if `params` contains any cache=PATH parameter.
+ * These parameters are removed from `params`. Returns 0 or -errno.
+ */
 int rf_flusher_start(char **params);
 /*
- * Pass a request to the flusher without blocking. Call this for every request. Returns true if
- * the flusher has consumed the request, or false if the driver must serve it.
+ * Show a request of the daemon to the page cache flusher, which must see every request. This
+ * does not block. Returns true if the flusher will answer the request, or false if the fence
+ * driver must answer it.
  */
 bool rf_flusher_handle_request(const struct rf_fence_request *request);
 /*

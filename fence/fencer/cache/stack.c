@@ -16,7 +16,10 @@
 #include "stack.h"
 
 #define SYSFS_BLOCK_DIR "/sys/class/block/"
-/* tools/cli/service/steps/device creates dm devices with this prefix. */
+/*
+ * The service units create dm devices whose names start with this prefix
+ * (tools/cli/service/steps/device).
+ */
 #define SERVICE_MAP_PREFIX "ringfence-"
 
 struct stack_walk {
@@ -56,7 +59,9 @@ static void walk_upper_device(struct stack_walk *w, const char *name)
 		walk_device(w, &device);
 }
 
-/* Walk the devices in a sysfs directory whose names start with `prefix`. Returns their number.
+/*
+ * Visit each block device that is listed in /sys/class/block/`name`/`subdirectory` and has a
+ * name starting with `prefix`. Returns the number of such devices.
  */
 static unsigned walk_directory(struct stack_walk *w, const char *name, const char *subdirectory,
 			       const char *prefix)
@@ -107,7 +112,10 @@ int rf_stack_walk(const char *path, rf_stack_visitor visit, void *ctx)
 	device.number = st.st_rdev;
 	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(st.st_rdev),
 		 minor(st.st_rdev));
-	/* Without sysfs, only the device itself can be visited. */
+	/*
+	 * If sysfs is unavailable, the partitions and stacked devices cannot be found, so visit
+	 * only the given device.
+	 */
 	if (!realpath(link, target)) {
 		device.name = path;
 		return visit(&device, ctx);

@@ -20,13 +20,12 @@ struct rf_stack_device {
 typedef int (*rf_stack_visitor)(const struct rf_stack_device *device, void *ctx);
 
 /*
- * Call `visit` for the block device `path`, its partitions and the devices stacked on them.
- * Returns the first result that is not 0.
+ * Call `visit` for the block device `path`, its partitions and the devices stacked on them. The
+ * walk continues after an error. Returns the first error, or 0.
  * - Upper devices come first, because their writeback can dirty a lower device.
- * - Gate devices and the dm devices of the service units are skipped. They are replaced for
- *   each epoch, which fails while they are open.
+ * - Gates and the dm devices that the service units create are skipped. They are replaced for
+ *   each epoch, and opening them here could make the replacement fail.
  * - If `path` is missing or is not a block device, nothing is visited.
- * - A failure on one device does not stop the walk.
  */
 int rf_stack_walk(const char *path, rf_stack_visitor visit, void *ctx);
 

@@ -26,8 +26,9 @@ static uint32_t merge_capabilities(void)
 }
 
 /*
- * Return a running fence that reports an unsafe setup, or NULL. An unsafe gate device is
- * ignored while another fence of the volume rejects late writes at the storage.
+ * Return a running fence that reports its setup as unsafe, or NULL if there is none. A gate's
+ * report is ignored if a reservation or NBD server also protects the volume, because the
+ * storage then rejects any write that was delayed below the gate.
  */
 static const struct chain_method *find_unsafe_method(void)
 {
@@ -50,9 +51,9 @@ static uint32_t get_chain_caps(void)
 }
 
 /*
- * Return the name of the volume's first working fence, or "none". A reservation or an NBD
- * server takes precedence over a gate. While this node leads, only fences that granted the
- * current epoch are considered.
+ * Return the name of the fence to report as active, or "none" if no fence works. A reservation
+ * or an NBD server is preferred to a gate. Otherwise the configured order decides. On the
+ * leader, a fence counts only if it has accepted the GRANT for the current epoch.
  */
 static const char *get_active_method_name(void)
 {

@@ -1,28 +1,31 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Combines several fences for one volume:
+ * Combines several fences for one volume into a chain:
  *
- *   ringfence-fencer chain [evict-ms=N] [grant-ms=N] driver=NAME KEY=VALUE... driver=...
+ *     ringfence-fencer chain [evict-ms=N] [grant-ms=N] driver=NAME KEY=VALUE... driver=...
  *
  * Each fence, called a method in this code, runs in its own fencer process, so a hung device
- * delays no other fence. The chain never blocks. It forwards requests as follows:
+ * delays no other fence. The chain never blocks. It forwards the daemon's requests as follows:
+ * - EVICT (fence the previous leader) goes to the fences in order until one succeeds.
+ * - GRANT (allow this node's writes) goes to the fences in order. At least one fence must
+ *   accept it. So must every fence that can drain, which means wait for its writes in flight. A
+ *   fence that enforces no lease deadline gets one GRANT per epoch. A failed fence still gets
+ *   the later GRANT requests of the epoch, but the chain does not wait for its reply.
+ * - REVOKE (block this node's writes) goes to all fences at once. It succeeds when every fence
+ *   that can drain has drained.
+ * - If any fence replies STALE (a newer epoch exists), the chain replies STALE.
  *
- * - EVICT goes to the fences in the given order until one succeeds.
- * - GRANT goes to the fences in the given order. It succeeds if at least one fence and every
- *   fence that can drain have granted. A fence without deadlines is asked once per epoch. A
- *   fence that failed is offered each later grant of the epoch, but is not waited for.
- * - REVOKE goes to all fences at once. It succeeds when every fence that can drain has drained.
- * - A STALE reply from any fence becomes the reply of the chain.
+ * If the chain includes a reservation, it refuses EVICT and GRANT while this host's gate may
+ * have writes of an older epoch in flight. GRANT also fails if the reservation fence does not
+ * respond or finds an older write.
  *
- * With a reservation, EVICT and GRANT are refused until the gate of every older epoch has
- * drained, and GRANT fails if the reservation does not respond or finds an older write. Both
- * requests are also refused until every fence has reported its capabilities. Otherwise a
- * leadership could rely on the last fence only because the first is slow to start.
+ * The chain refuses EVICT and GRANT until every fence has reported its capabilities. Otherwise
+ * a node could lead without its preferred fence just because that fence is slow to start.
  *
- * If a fence fails, exits or times out, the chain removes its capabilities and sends the daemon
- * a new HELLO. The fence is used again after a delay, or when a late reply shows that it works.
- * A fence that exited is restarted with increasing delays. It counts for a running leadership
- * only after the new process has granted the epoch.
+ * If a fence fails, exits or times out, the chain sends the daemon a new capability message
+ * (HELLO) without that fence. The fence is used again after a delay, or when a late reply shows
+ * that it works. A fence that exited is restarted with increasing delays. It protects the
+ * current leader again once the new process has accepted a GRANT.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -71,9 +74,9 @@ static void handle_daemon_request(void)
 }
 
 /*
- * Handle a reply from a fence for which no request of the daemon is waiting. The reply is late,
- * or answers a GRANT that was sent without waiting for the result. If the fence reports a newer
- * epoch, end the current leadership.
+ * Handle a fence's reply that the chain is not waiting for. Either the request has timed out,
+ * or it was a GRANT that the chain sent in the background. If the reply shows that a newer
+ * epoch exists, notify the daemon, which then stops leading.
  */
 static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
 {
@@ -96,15 +99,16 @@ static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
 }
 
 /*
- * Handle the capability message (HELLO) of one fence. Send the daemon a new HELLO even if the
- * combined capabilities are unchanged, because that makes a leading daemon repeat its GRANT
- * request.
+ * Handle the capability message (HELLO) of one fence, and always send the daemon a new HELLO. A
+ * leading daemon responds by repeating its GRANT request, which a restarted fence needs to
+ * learn the epoch.
  */
 static void handle_method_hello(struct chain_method *m, const struct rf_fence_reply *r)
 {
 	/*
-	 * The first HELLO message of a fence lists the capabilities of its driver even if the
-	 * driver failed to start.
+	 * Take the ability to drain writes from the fence's first capability message (HELLO).
+	 * That message lists everything that the driver supports, even if the driver failed to
+	 * start.
 	 */
 	if (!m->hello_received)
 		m->can_drain = r->can & RF_FENCE_CAN_DRAIN;
@@ -123,7 +127,8 @@ static void handle_method_exit(unsigned i)
 {
 	struct chain_method *m = &rf_chain.method[i];
 
-	if (!m->failed) /* A fence that failed has already reported its own error. */
+	/* Do not log the exit if the fence has already reported why it failed. */
+	if (!m->failed)
 		rf_chain_log_error("The fencer process for the %s fence exited unexpectedly",
 				   m->name);
 	close(m->fd);
@@ -155,7 +160,10 @@ static void handle_method_reply(unsigned i)
 		handle_method_hello(m, &r);
 	} else if (r.verb == 0) {
 		m->granted_epoch = 0;
-		/* Notify the daemon that the fence has closed without a request. */
+		/*
+		 * The fence has closed by itself and blocks writes. Forward this event to the
+		 * daemon.
+		 */
 		rf_chain_send_reply(&r);
 	} else {
 		j = rf_chain_job_find(i, &r);
@@ -167,9 +175,9 @@ static void handle_method_reply(unsigned i)
 }
 
 /*
- * Put a failed fence back into use, and send the daemon a new capability message (HELLO). A
- * leader then repeats its GRANT request. A follower tries the fence when it next becomes
- * leader.
+ * Treat a failed fence as working again, and report that to the daemon in a capability message
+ * (HELLO). If this node leads, the daemon repeats its GRANT request, which tests the fence.
+ * Otherwise the fence is tested when this node next becomes leader.
  */
 static void retry_degraded_method(struct chain_method *m)
 {

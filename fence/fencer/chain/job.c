@@ -12,8 +12,9 @@
 /* This time limit applies to the daemon's VERIFY and STATUS requests. */
 #define QUERY_TIMEOUT_MS 1500u
 /*
- * The time limit for a REVOKE request is longer than that of any driver, because even a late
- * confirmation that the writes have drained is useful (rule DRAIN).
+ * The chain waits this long for the replies to a REVOKE request. The limit exceeds the timeout
+ * of every driver, because the daemon can use even a late confirmation that no write is in
+ * flight (rule DRAIN).
  */
 #define DRAIN_TIMEOUT_MS 6000u
 
@@ -38,7 +39,8 @@ static void finish_chain_job(struct chain_job *j, enum rf_fence_result result)
 	j->reply.id = j->request.id;
 	j->reply.result = result;
 	if (result == RF_FENCE_OK)
-		j->reply.error = 0; /* Discard the error of a fence that was tried earlier. */
+		j->reply.error = 0; /* The request succeeded, so clear any error from a fence
+				       that failed. */
 	else if (!*j->reply.text)
 		rf_reply_set_text(&j->reply, "No fence of this volume supports the request");
 	if (j->request.verb == RF_FENCE_GRANT && result == RF_FENCE_OK)
@@ -58,9 +60,9 @@ static bool applies_to_method(const struct chain_job *j, const struct chain_meth
 }
 
 /*
- * Return true if the daemon's request must wait for the reply of this fence. A lease renewal
- * waits only for fences that enforce a deadline or can drain writes, because the data passes
- * through them. The other fences must not delay the renewal.
+ * Return true if the chain must wait for this fence before it answers the daemon. It always
+ * must, except for a lease renewal. A renewal waits only for fences in the data path, which are
+ * those that enforce the lease deadline or can drain writes.
  */
 static bool must_wait_for_method(const struct chain_job *j, const struct chain_method *m)
 {
@@ -75,11 +77,10 @@ static void offer_grant(const struct chain_job *j, struct chain_method *m)
 }
 
 /*
- * Return true if the daemon's GRANT request has succeeded. All of these must be true:
- * - Every fence that can drain writes has granted the epoch, because the data passes through
- *   it.
- * - At least one fence has granted the epoch. The driver `none` always does.
- * - No fence has failed with an error that forbids this host to lead.
+ * Return true if the daemon's GRANT request has succeeded, which requires all of the following:
+ * - Every fence in the data path (every fence that can drain writes) has accepted the epoch.
+ * - At least one fence has accepted the epoch. The driver `none` always accepts it.
+ * - No fence has reported an error that makes leading unsafe (rf_error_forbids_leading()).
  */
 static bool is_grant_complete(const struct chain_job *j)
 {
@@ -110,7 +111,10 @@ static uint64_t get_method_timeout_ms(const struct chain_job *j)
 	return (evict ? rf_chain.evict_ms : rf_chain.grant_ms) / (n ? n : 1);
 }
 
-/* Send an EVICT or GRANT to the next fence in order, or finish the job if no fence is left. */
+/*
+ * Forward the daemon's EVICT or GRANT request to the next fence of the chain. If no fence is
+ * left, send the result to the daemon.
+ */
 static void advance_sequential_job(struct chain_job *j)
 {
 	bool evict = j->request.verb == RF_FENCE_EVICT;
@@ -143,12 +147,12 @@ static void advance_sequential_job(struct chain_job *j)
 }
 
 /*
- * Return true if the daemon's request needs a reply from this fence.
- * - VERIFY and STATUS need a reply from every fence.
- * - REVOKE needs a reply from every fence that can drain writes, even if that fence has failed
- *   or has not started yet. This also covers gates that an earlier run of the daemon left open
- *   (rule EARLIER_GATES).
- * - If no fence can drain writes, only the working fences must reply.
+ * Return true if the chain needs a reply from this fence before it can answer the daemon.
+ * - For VERIFY and STATUS, every fence must reply.
+ * - For REVOKE, every fence that can drain writes must reply, even if it has failed or is still
+ *   starting. An earlier run of the daemon may have left such a fence open (rule
+ *   EARLIER_GATES).
+ * - For REVOKE in a chain where no fence can drain writes, every working fence must reply.
  */
 static bool is_reply_required(const struct chain_job *j, const struct chain_method *m)
 {
@@ -162,9 +166,8 @@ static bool is_reply_required(const struct chain_job *j, const struct chain_meth
 }
 
 /*
- * Return the index of the working fence at the storage (reservation or NBD server), or -1 if
- * there is none. A STATUS reply reports the epoch of this fence. A reservation takes
- * precedence.
+ * Return the index of a working reservation fence, or else of a working NBD server fence, or -1
+ * if there is neither. The chain's STATUS reply reports the epoch of the returned fence.
  */
 static int find_storage_method(void)
 {
@@ -219,8 +222,9 @@ static void advance_chain_job(struct chain_job *j)
 }
 
 /*
- * Add the counters and the message of one fence to the chain's reply. The message of a failed
- * fence replaces an earlier message. For EVICT, the message of the last fence is kept.
+ * Merge the reply of one fence into the chain's reply to the daemon. The counters are added up.
+ * The first message text is kept, unless a later fence reports a failure or the request is an
+ * EVICT.
  */
 static void merge_method_reply(struct chain_job *j, const struct chain_method *m,
 			       const struct rf_fence_reply *r)
@@ -265,9 +269,9 @@ void rf_chain_job_handle_timeout(struct chain_job *j)
 				  rf_chain.method[i].name);
 		j->reply.error = ETIMEDOUT;
 		/*
-		 * If the reservation fence timed out, this host may be registered while a
-		 * PREEMPT AND ABORT is still pending. Older writes may then still be active, so
-		 * the host must not lead with another fence.
+		 * A timeout of the reservation fence forbids this host to lead, even with
+		 * another fence. Its PREEMPT AND ABORT may still be running, so the previous
+		 * leader's writes may still reach the disk.
 		 */
 		if (j->request.verb == RF_FENCE_GRANT &&
 		    rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE))
@@ -324,8 +328,9 @@ static void cancel_pending_grants(void)
 }
 
 /*
- * Apply the timeouts of the new quorum area. The grace period is also written to the
- * command-line arguments of each fence, so that a restarted fencer process uses the new value.
+ * Switch the chain to the timeouts of a new quorum area, which a MOVE request carries. Also
+ * update the grace-ms argument of each fence, so that a restarted fencer process uses the new
+ * grace period.
  */
 static void update_chain_timings(const struct rf_fence_request *request)
 {
@@ -343,9 +348,9 @@ static void update_chain_timings(const struct rf_fence_request *request)
 }
 
 /*
- * Return true if the reservation must not be taken yet, because this host's gate may still have
- * writes of an older epoch in flight. Registering a key would let those writes reach the disk.
- * The function sends such a gate another REVOKE request, so that a later attempt can succeed.
+ * Return true if the volume uses a reservation and this host's gate may still have writes of an
+ * older epoch in flight. The reservation must then wait, because registering a key would let
+ * those writes reach the disk. The gate is sent another REVOKE request to drain the writes.
  */
 static bool has_older_gate(const struct rf_fence_request *request)
 {
@@ -378,7 +383,8 @@ void rf_chain_job_start(const struct rf_fence_request *request)
 		if (!rf_chain.job[i].request.verb)
 			j = &rf_chain.job[i];
 	if (!j)
-		return; /* The daemon treats a request without a reply as failed. */
+		return; /* Drop the request, because all job entries are in use. The daemon
+			   treats the missing reply as a failure. */
 	memset(j, 0, sizeof(*j));
 	j->request = *request;
 	j->reply.epoch = request->epoch;
@@ -402,8 +408,8 @@ void rf_chain_job_start(const struct rf_fence_request *request)
 	if (is_sequential_job(j) && has_older_gate(request)) {
 		j->reply.error = EBUSY;
 		rf_reply_set_text(&j->reply,
-				  "Cannot take the reservation: the gate of an older epoch has "
-				  "not drained. Check the paths of the device");
+				  "Cannot take the reservation: the gate may have old writes "
+				  "in flight. Check the paths of the device");
 		finish_chain_job(j, RF_FENCE_FAILED);
 		return;
 	}

@@ -19,13 +19,13 @@
 enum method_result { RESULT_PENDING, RESULT_OK, RESULT_FAILED, RESULT_NOT_SENT };
 
 struct chain_job {
-	/* The job is unused if the verb (the type of the request) is 0. */
+	/* `request` is the daemon's request. Its type (`verb`) is 0 if this entry is unused. */
 	struct rf_fence_request request;
 	struct rf_fence_reply reply; /* `reply` accumulates the reply to the daemon. */
 	enum method_result result[METHODS_MAX];
 	/*
-	 * EVICT and GRANT requests go to one fence after the other. This is the index of the
-	 * current fence.
+	 * This is the index of the fence that is handling the request. It applies to EVICT and
+	 * GRANT, which go to one fence at a time.
 	 */
 	unsigned current_method;
 	uint64_t deadline_ms;
@@ -37,7 +37,8 @@ struct chain {
 	struct chain_job job[JOBS_MAX];
 	/* The daemon's time limits for EVICT and GRANT are divided among the fences. */
 	uint32_t evict_ms, grant_ms;
-	uint64_t epoch; /* `epoch` is the granted epoch, or 0 after it was revoked. */
+	/* `epoch` is the epoch in which this node may write, or 0 if there is none. */
+	uint64_t epoch;
 	uint32_t reported_caps;
 	const char *reported_name;
 	bool hello_sent, reported_alive, daemon_closed;
@@ -56,13 +57,16 @@ void rf_chain_send_reply(struct rf_fence_reply *r);
 void rf_chain_update_hello(void);
 void rf_chain_log_error(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /*
- * Report to the daemon, in a HELLO message with the last error text, that the volume's fences
- * are unusable.
+ * Notify the daemon that no fence of the volume is usable. The notification is a capability
+ * message (HELLO) that contains the last logged error.
  */
 void rf_chain_send_failure(int error);
 
 void rf_chain_job_start(const struct rf_fence_request *request);
-/* Return the job that is waiting for this reply of a fence, or NULL. */
+/*
+ * Return the pending request of the daemon to which the fence's reply `r` belongs, or NULL if
+ * there is none.
+ */
 struct chain_job *rf_chain_job_find(unsigned method, const struct rf_fence_reply *r);
 void rf_chain_job_handle_reply(struct chain_job *j, unsigned method,
 			       const struct rf_fence_reply *r);

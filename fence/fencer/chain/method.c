@@ -88,8 +88,9 @@ void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply 
 		m->unrevoked_epoch = 0;
 	else if (!is_drained && !r->epoch && !m->unrevoked_epoch)
 		/*
-		 * A gate that an earlier run of the daemon left open has not drained. Its epoch
-		 * is unknown, so assume the lowest epoch.
+		 * The gate may still have writes in flight from an earlier run of the daemon.
+		 * Their epoch is unknown, so record epoch 1, which counts as older than any
+		 * later epoch.
 		 */
 		m->unrevoked_epoch = 1;
 }

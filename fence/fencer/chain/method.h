@@ -20,7 +20,10 @@ struct chain_method {
 	pid_t pid;
 	/* `fd` is the socket to the fence's process, or -1 if the process has exited. */
 	int fd;
-	/* `failed` means that the fence reported itself as unusable. */
+	/*
+	 * `hello_received` is true once the fence has reported its capabilities. `failed` is
+	 * true if it reported that it is unusable.
+	 */
 	bool hello_received, failed;
 	/*
 	 * The last request to this fence failed, so the fence is temporarily treated as not
@@ -33,19 +36,20 @@ struct chain_method {
 	 */
 	bool can_drain;
 	/*
-	 * A GRANT request to this fence is outstanding, but no request of the daemon waits for
-	 * the reply.
+	 * True while the fence has not answered a GRANT request that the chain sent in the
+	 * background, without waiting for the result.
 	 */
 	bool grant_offered;
 	/*
-	 * The last GRANT request failed with an error that forbids this host to lead, even with
-	 * another fence.
+	 * True if the fence's last GRANT request failed in a way that makes leading unsafe, for
+	 * example because an older write may be in flight. No other fence can then take its
+	 * place.
 	 */
 	bool forbids_leading;
 	uint32_t can;
 	/*
-	 * `identity` identifies the device or server that enforces this fence, as the fence
-	 * last reported it. It is 0 if unknown.
+	 * `identity` is the ID of the device or NBD server that enforces this fence, or 0 if
+	 * the fence has not reported one.
 	 */
 	uint64_t identity;
 	/*
@@ -54,8 +58,8 @@ struct chain_method {
 	 */
 	char unsafe_reason[RF_FENCE_TEXT_BYTES];
 	/*
-	 * `unrevoked_epoch` is the newest epoch whose writes the gate may admit, or 0 if there
-	 * is none.
+	 * `unrevoked_epoch` is the newest epoch for which this fence may still pass writes or
+	 * have writes in flight. It is 0 once the fence is closed and drained.
 	 */
 	uint64_t unrevoked_epoch;
 	/* `granted_epoch` is the epoch that the fence has granted, or 0 if there is none. */

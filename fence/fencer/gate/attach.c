@@ -13,7 +13,10 @@ static bool is_serving_epoch(const struct rf_dm_status *s)
 			      s->state == RF_GATE_HOLDING);
 }
 
-/* Describe the epoch that a gate serves. A dm-flakey gate does not store its epoch number. */
+/*
+ * Return "epoch N" for use in a message about an open gate. For a dm-flakey gate, which does
+ * not store its epoch number, return "an epoch".
+ */
 static const char *format_gate_epoch(const struct rf_dm_status *s)
 {
 	static char text[32];

@@ -41,10 +41,11 @@ bool rf_gate_wait_unused(const char *name, uint64_t until_ms)
 /*
  * Drop every cached page of a device, even a mapped or locked page. Returns 0 or -errno.
  *
- * The closed gate fails the writeback of dirty pages, and the kernel then marks them clean. The
- * cache is invalidated twice, because one invalidation silently keeps a page that a concurrent
- * writer dirties during the call. The second invalidation either drops that page or returns an
- * error.
+ * Dirty pages are discarded, because the closed gate fails their writeback and the kernel then
+ * marks them clean.
+ *
+ * The invalidation runs twice. The first run can miss a page without reporting an error, if a
+ * program dirties the page at that moment. The second run drops that page or returns an error.
  */
 static int drop_all_pages(const char *path)
 {
@@ -70,13 +71,13 @@ static const char *try_to_empty_holder(const char *holder, unsigned depth)
 }
 
 /*
- * Make one attempt to empty the page cache of a dm device and of the partition maps and logical
- * volumes on it. Returns NULL on success, or the reason for the failure.
+ * Try once to empty the page cache of a dm device and of the dm devices stacked on it, such as
+ * partitions and logical volumes. Returns NULL on success, or the reason for the failure.
  *
- * The cache of a filesystem or of another kind of stacked device cannot be emptied from below.
- * Such users are detected because they open the device exclusively, except for loop devices,
- * which are checked separately. A device with a stacked dm device on it cannot have another
- * exclusive user.
+ * The attempt fails if a filesystem or a device other than dm uses the device, because their
+ * caches cannot be emptied from here. An exclusive open detects such a user. Loop devices do
+ * not open exclusively and are checked separately. The test is skipped if a dm device is
+ * stacked on the device, because that dm device is then the only exclusive user.
  */
 static const char *try_to_empty_cache(const struct rf_dm_status *s, unsigned depth)
 {

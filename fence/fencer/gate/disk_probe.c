@@ -22,7 +22,8 @@ struct disk_probe {
  */
 static struct pending_probe {
 	char *path;
-	struct rf_worker *worker; /* The worker is NULL if the entry is unused. */
+	/* `worker` is the thread that reads the disk, or NULL if this entry is unused. */
+	struct rf_worker *worker;
 } pending_probes[2 * RF_DISKS_MAX];
 
 static void read_probe_block(void *arg)
@@ -46,8 +47,8 @@ static void free_disk_probe(void *arg)
 }
 
 /*
- * Start a read of the disk in a worker thread. Return NULL if memory or a thread is
- * unavailable, in which case the disk is assumed to respond.
+ * Start a test read of a quorum disk in a worker thread, and return the worker. Return NULL if
+ * the thread cannot be created. The caller then treats the disk as responding.
  */
 static struct rf_worker *start_disk_probe(const char *path)
 {
@@ -67,8 +68,10 @@ static struct rf_worker *start_disk_probe(const char *path)
 	return w;
 }
 
-/* Remove the read of `path` from the list. Returns its worker if the read is still pending, or
- * NULL. Also frees the entries of all completed reads. */
+/*
+ * Return the worker that is still reading the disk `path` from an earlier call, or NULL if
+ * there is none. That read is removed from `pending_probes`, as are all completed reads.
+ */
 static struct rf_worker *take_pending_probe(const char *path)
 {
 	struct rf_worker *found = NULL;

@@ -5,11 +5,13 @@
 #include "daemon/lib/area/area.h"
 
 /*
- * Find the quorum disks that respond to a read, even if with an error. The wait is limited,
- * because Linux may keep a request to a dead disk for minutes.
- * - After a majority has responded, the other disks get a quarter of `lease_ms` (0 = unknown),
- *   and at most a second.
- * - A disk whose read from an earlier call is still pending gets no extra time.
+ * Send a test read to each quorum disk and record in `responded` which disks answer. A read
+ * error counts as an answer.
+ *
+ * The wait is limited, because a read from a dead disk can hang for minutes. Once a majority
+ * has answered, the other disks get a quarter of `lease_ms` (0 if unknown), but at most one
+ * second. A disk that is still busy with the read of an earlier call does not get this extra
+ * time.
  */
 void rf_gate_probe_disks(const struct rf_config_area *a, uint32_t lease_ms,
 			 bool responded[RF_DISKS_MAX]);

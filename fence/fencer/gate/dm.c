@@ -18,7 +18,10 @@
 #include "fence/fencer/worker.h"
 #include "ringfence/error.h"
 
-/* A table swap waits this long for reads in flight on a drained gate. */
+/*
+ * Replacing the dm table of a closed gate waits at most this long for reads in flight to
+ * complete.
+ */
 #define RELOAD_MS 2000u
 #define SWAP_POLL_MS 20u
 
@@ -33,8 +36,8 @@
 /* `last_error` holds the last warning or error that libdevmapper logged. */
 static char last_error[160];
 /*
- * `task_create_errno` keeps the errno of the first dm_task_create() failure. libdevmapper
- * queries the kernel only once, and later calls fail without an errno.
+ * `task_create_errno` holds the errno of the first failed dm_task_create(). It is saved because
+ * libdevmapper remembers the failure, and fails later calls without setting errno.
  */
 static int task_create_errno = ENOMEM;
 
@@ -398,10 +401,12 @@ static bool is_gate_replaced(const char *name, const struct rf_dm_table *old)
 }
 
 /*
- * Run the table swap in a worker thread, because the ioctl can hang after the new table is
- * live. The ioctl also destroys the old table (dm-ioctl.c, do_resume), and a dm-ringfence
- * target then waits uninterruptibly for its quorum disk reads. The ioctl holds no lock at that
- * point, so this function can return while the worker still waits.
+ * Swap the dm table in a worker thread, and return as soon as the new table is live.
+ *
+ * The ioctl itself can hang for longer, because it also destroys the old table (dm-ioctl.c,
+ * do_resume). The old dm-ringfence target then waits uninterruptibly for its reads of the
+ * quorum disks. Leaving the worker in that wait is safe, because the ioctl holds no lock by
+ * then.
  */
 int rf_dm_swap_gate(const char *name, uint32_t limit_ms)
 {

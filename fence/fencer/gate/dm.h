@@ -27,10 +27,11 @@ struct rf_dm_table {
 struct rf_dm_status {
 	bool exists;        /* A dm device with this name exists. */
 	bool has_gate_uuid; /* The UUID of the device has the ringfence prefix. */
-	bool is_gate;       /* The live table of the device is that of a gate. */
+	/* The device's live dm table shows that the device is a ringfence gate. */
+	bool is_gate;
 	/*
-	 * The gate is built on a dm-flakey device (flakey_gate.h), and `state` comes from the
-	 * table of that device.
+	 * True if the gate uses dm-flakey instead of dm-ringfence (flakey_gate.h). `state` is
+	 * then derived from the dm-flakey table.
 	 */
 	bool is_flakey;
 	bool is_suspended;
@@ -61,22 +62,24 @@ bool rf_dm_parse_revoke_reply(const char *response, uint32_t *in_flight);
  */
 int rf_dm_get_status(const char *name, struct rf_dm_status *s, char *err, size_t err_bytes);
 /*
- * Create the dm device. If it `exists`, replace the table of a drained dm-ringfence gate
- * instead. Returns 0, or -errno with a message in `err`.
+ * Create a dm device with `table`. If `exists` is true, replace the table of the existing
+ * device, which must be a closed dm-ringfence gate with no write in flight. Returns 0, or
+ * -errno with a message in `err`.
  */
 int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *table, bool exists,
 	       char *err, size_t err_bytes);
 /*
- * Replace the table of an internal dm device that is in use. First preload the new table, then
- * swap it in. If the swap returns 0, no request of the old table is in flight. If it returns
- * -ETIMEDOUT, requests are still in flight and the old table stays live.
+ * These two functions replace the table of a dm device while it is in use. rf_dm_preload()
+ * loads the new table as the inactive table, and rf_dm_swap_table() makes it live. The swap
+ * returns 0 once all I/O through the old table has completed. It returns -ETIMEDOUT if that
+ * takes longer than `limit_ms`, and the old table then stays live.
  */
 int rf_dm_preload(const char *name, const struct rf_dm_table *table);
 int rf_dm_swap_table(const char *name, uint32_t limit_ms);
 /*
- * Swap the table like rf_dm_swap_table(), but for a dm-ringfence gate. Returns as soon as the
- * new table is live, even if a quorum disk still blocks a read of the old table. The old gate
- * must be drained, or the arguments of the two tables must differ.
+ * Make the preloaded table of a dm-ringfence gate live. Unlike rf_dm_swap_table(), this does
+ * not wait for the old table's reads of a hung quorum disk. To detect that the swap is done, it
+ * needs either an old gate that is closed and drained, or a new table with different arguments.
  */
 int rf_dm_swap_gate(const char *name, uint32_t limit_ms);
 /* Discard the table that rf_dm_preload() loaded. */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements the driver `gate`, which fences in this host's kernel. The dm-ringfence target
- * reads the claim region itself and enforces the epoch (ringfence/gate.h). This driver loads
- * the table and forwards grants. Without that module, the driver builds the gate from dm-flakey
- * (flakey_gate.h).
+ * Implements the driver `gate`, which blocks stale writes in this host's kernel with a dm
+ * device. The driver loads the dm table and passes the daemon's GRANT requests to the kernel.
+ * The dm-ringfence target checks the epoch against the quorum disks itself (ringfence/gate.h).
+ * If that module is missing, the driver builds the gate from dm-flakey (flakey_gate.h).
  *
- * One table serves one epoch (rule ONE_EPOCH). The table for a new epoch is loaded only if the
- * device is not open. Otherwise the driver reports the users of the device.
+ * Each epoch gets a new dm table (rule ONE_EPOCH). If a program or mount still uses the gate
+ * device, the driver refuses to load the new table and lists the users in its reply.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -47,10 +47,11 @@ static int create_gate_epoll(struct gate *g)
 }
 
 /*
- * Set up a wakeup for the moment when the gate closes without a request, for example at its
- * deadline. dm-ringfence raises a dm event, whereas a dm-flakey gate needs a timer. Subscribe
- * to dm events only when necessary, because every lease renewal of a dm-flakey gate on this
- * host wakes all subscribers.
+ * Arrange for the fencer to wake up when the gate closes by itself, for example at the lease
+ * deadline. A dm-ringfence gate raises a dm event for this. A dm-flakey gate needs a timer.
+ *
+ * The fencer listens for dm events only while a dm-ringfence gate is open. Otherwise each lease
+ * renewal of any dm-flakey gate on this host would wake it.
  */
 static void arm_gate_events(struct gate *g)
 {
@@ -115,9 +116,9 @@ static void revoke_gate(struct gate *g, const struct rf_fence_request *request,
 		return;
 	g->epoch = 0;
 	/*
-	 * A REVOKE request has nothing to close if the gate does not exist, has never been
-	 * open, or serves a later epoch. The table for a later epoch is loaded only after the
-	 * writes of the older epoch have drained.
+	 * The REVOKE request succeeds at once if the gate does not exist, has never been open,
+	 * or serves a later epoch. In the last case, the writes of the revoked epoch had
+	 * completed before the later epoch began.
 	 */
 	if ((!s.is_gate && !s.is_flakey) || (s.state == RF_GATE_CLOSED && !s.epoch) ||
 	    (request->epoch && s.epoch > request->epoch)) {
@@ -126,8 +127,8 @@ static void revoke_gate(struct gate *g, const struct rf_fence_request *request,
 		return;
 	}
 	/*
-	 * Close the gate and wait for its writes even if the gate's epoch is older than the
-	 * epoch in the REVOKE request.
+	 * Close the gate and wait for its writes in flight. A REVOKE request also applies to a
+	 * gate that is open for an older epoch than the one requested.
 	 */
 	rf_gate_drain(g, &s, reply);
 }
@@ -187,8 +188,8 @@ static int grant_flakey_gate(struct gate *g, const struct rf_fence_request *requ
 	r = s.is_flakey ? rf_flakey_gate_grant(&g->flakey_gate, &s, request, g->table.lease_ms)
 			: -ESHUTDOWN;
 	/*
-	 * The gate has closed. Make its timer expire now, so that the daemon is notified and
-	 * ends the leadership.
+	 * If the gate has already closed, clear its deadline. The fencer's timer then fires at
+	 * once and notifies the daemon, which stops leading.
 	 */
 	if (r == -ESHUTDOWN)
 		g->flakey_gate.until_ns = 0;
@@ -214,9 +215,9 @@ static void try_grant(struct gate *g, const struct rf_fence_request *request, ui
 }
 
 /*
- * Serve a GRANT request. If programs still have the gate device open from an older epoch, wait
- * briefly for them to close it, because a refusal ends the new leadership. Most of the time
- * until the lease deadline is left for opening the gate.
+ * Open the gate for the epoch of a GRANT request, or renew its lease. If programs still use the
+ * gate device from an older epoch, wait briefly for them to close it, because a failed GRANT
+ * makes this node stop leading. The wait takes at most a third of the remaining lease.
  */
 static void grant_gate(struct gate *g, const struct rf_fence_request *request,
 		       struct rf_fence_reply *reply)
@@ -265,9 +266,10 @@ static uint32_t gate_get_caps(void *state, char *text, size_t bytes)
 	struct gate *g = state;
 
 	/*
-	 * If the quorum area was unreadable at startup, read the grace period from it now. With
-	 * flight=refuse, the gate is reported as unusable until the grace period is known, so
-	 * no GRANT request would arrive and trigger this read.
+	 * Retry reading the grace period from the quorum area if that failed at startup. The
+	 * retry cannot wait for the next GRANT request. With gate-flight = refuse, the gate
+	 * counts as unusable while the grace period is unknown, so the daemon would never send
+	 * that request.
 	 */
 	if (!g->table.grace_ms && g->inflight.mode == RF_INFLIGHT_REFUSE)
 		rf_gate_make_table(g, 0, &ignored);
@@ -361,8 +363,9 @@ static bool gate_read_event(void *state, struct rf_fence_reply *reply)
 		return false;
 	reply->epoch = g->epoch;
 	/*
-	 * Report STALE if a newer epoch exists. The daemon then does not write a release record
-	 * for its old epoch to the quorum disks (rule RELEASE).
+	 * Report STALE if the gate closed because a newer epoch exists. This stops the daemon
+	 * from writing to the quorum disks that it has released its outdated epoch (rule
+	 * RELEASE).
 	 */
 	reply->result = s.is_gate && !strcmp(s.close_reason, "superseded") ? RF_FENCE_STALE
 									   : RF_FENCE_OK;

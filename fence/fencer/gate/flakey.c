@@ -26,9 +26,10 @@ uint64_t rf_flakey_now_ns(void)
 }
 
 /*
- * Build the dm-flakey table. Without any feature, dm-flakey fails reads as well as writes. The
- * feature count 0 must be explicit, because some kernels fail nothing if it is omitted
- * (dm-flakey.c, parse_features).
+ * Build the dm-flakey table. When the gate is closed, the feature error_writes fails only
+ * writes, and an empty feature list fails both reads and writes. The empty list must be written
+ * as "0", because some kernels fail no I/O at all if it is omitted (dm-flakey.c,
+ * parse_features).
  */
 void rf_flakey_build_table(const struct rf_flakey *f, struct rf_dm_table *table)
 {
@@ -42,8 +43,8 @@ void rf_flakey_build_table(const struct rf_flakey *f, struct rf_dm_table *table)
 }
 
 /*
- * Return true if the features of a dm-flakey table make writes fail. Kernels that support
- * error_reads print both features instead of the count 0.
+ * Return true if the feature list of a dm-flakey table makes writes fail. An empty list ("0")
+ * fails all I/O. Newer kernels print that list as error_reads and error_writes.
  */
 static bool fails_writes(const char *features)
 {
@@ -91,9 +92,11 @@ static int check_live_table(const char *name, const struct rf_flakey *f)
 }
 
 /*
- * Lock the gate's dm-flakey device and verify that its table is still `f`. Returns the locked
- * descriptor or -errno. Without the lock, a fencer process that was paused during a lease
- * renewal could reopen a gate that a newer fencer process has reported as closed and drained.
+ * Lock the gate's dm-flakey device with flock(), and check that its live table still equals
+ * `f`. Returns the locked descriptor or -errno.
+ *
+ * The lock guards against an old fencer process that was paused during a lease renewal. When
+ * that process resumes, it could otherwise reopen a gate that a newer fencer has closed.
  */
 static int lock_flakey_device(const char *name, const struct rf_flakey *f)
 {
@@ -119,8 +122,8 @@ static int preload_flakey_table(const char *name, const struct rf_flakey *f)
 }
 
 /*
- * Make the preloaded table live and read it back, because the swap also succeeds if another
- * process has cleared the preloaded table.
+ * Make the preloaded dm table live, and then verify the live table. The check is needed because
+ * the kernel also reports success if another process has discarded the preloaded table.
  */
 static int swap_flakey_table(const char *name, struct rf_flakey *f,
 			     const struct rf_flakey *next, uint32_t limit_ms)
@@ -137,10 +140,10 @@ static int swap_flakey_table(const char *name, struct rf_flakey *f,
  * Preload a dm-flakey table that admits writes until `deadline_ns` at the latest. Returns 0 or
  * -errno.
  *
- * dm-flakey takes a duration that counts from the load. If this process is paused just before
- * the load, the duration ends after the deadline. The clock is therefore checked again after
- * the load, while the table is not live yet. A pause after that check only shortens the time
- * for writes.
+ * The table holds a duration, which starts when the table is loaded. If this process were
+ * paused just before the load, writes would be admitted past the deadline. The function
+ * therefore checks the clock again after the load, before the table becomes live. A pause after
+ * that check is harmless, because the duration is already running.
  */
 static int preload_until(const char *name, struct rf_flakey *f, uint64_t deadline_ns,
 			 uint64_t *until_ns)
@@ -188,7 +191,10 @@ int rf_flakey_close(const char *name, struct rf_flakey *f, uint32_t end_s, uint3
 	next.up_s = 0;
 	next.end_s = end_s;
 	r = preload_flakey_table(name, &next);
-	/* A table cannot name a LUN that has been removed, so fall back to dm-error. */
+	/*
+	 * Loading the dm-flakey table fails if the LUN has been removed. Close the gate with a
+	 * dm-error table in that case.
+	 */
 	if (r && end_s == RF_FLAKEY_REVOKED) {
 		*next.data = 0;
 		r = preload_flakey_table(name, &next);

@@ -60,8 +60,8 @@ static void derive_gate_state(const struct rf_flakey_gate *k, struct rf_dm_statu
 		s->state = f->end_s == RF_FLAKEY_NEVER_OPENED && !k->epoch ? RF_GATE_CLOSED
 									   : RF_GATE_SHUT;
 	/*
-	 * A gate that is past its deadline is reported as still draining, because only a dm
-	 * table swap proves that no write is in flight.
+	 * After its deadline, the gate rejects new writes, but earlier writes may still be in
+	 * flight. Report it as draining until a dm table swap has waited for those writes.
 	 */
 	else
 		s->state = !changed && rf_flakey_now_ns() < until_ns ? RF_GATE_OPEN
@@ -211,9 +211,9 @@ int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 }
 
 /*
- * Replace the dm-flakey table even if the gate is already closed. An earlier fencer process may
- * have been paused just before opening the gate. Replacing the table under the device lock
- * prevents that process from opening it.
+ * Close the gate and wait for its writes by replacing the dm-flakey table. This is done even if
+ * the gate is already closed, because an earlier fencer process may be paused just before
+ * opening it. That process then finds a changed table and leaves the gate closed.
  */
 int rf_flakey_gate_drain(struct rf_flakey_gate *k, uint32_t limit_ms)
 {

@@ -21,7 +21,10 @@ struct rf_flakey_gate {
 	const char *name;
 	char lease_name[RF_GATE_NAME_BYTES];
 	struct rf_flakey live; /* `live` is the live table as of the last status read. */
-	/* The following fields describe the table and the epoch that this process opened. */
+	/*
+	 * The following fields hold the dm-flakey table that this process last loaded, the
+	 * epoch for which it opened the gate, and the time until which writes pass.
+	 */
 	struct rf_flakey loaded;
 	uint64_t epoch, until_ns;
 };
@@ -34,8 +37,8 @@ void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_r
 int rf_flakey_gate_get_status(struct rf_flakey_gate *k, struct rf_dm_status *s, char *err,
 			      size_t err_bytes);
 /*
- * Return true if the gate maps the data that `t` describes. The size is ignored if the device
- * is open.
+ * Return true if the existing gate maps the same device, offset and size as the table `t`. A
+ * different size is accepted if `is_open` is true, which means that the gate device is in use.
  */
 bool rf_flakey_gate_matches(const struct rf_flakey_gate *k, const struct rf_gate_table *t,
 			    bool is_open);
@@ -46,8 +49,9 @@ bool rf_flakey_gate_matches(const struct rf_flakey_gate *k, const struct rf_gate
 int rf_flakey_gate_load(struct rf_flakey_gate *k, const struct rf_gate_table *t,
 			const struct rf_dm_status *s, char *err, size_t err_bytes);
 /*
- * Open or renew the gate. Returns 0, an error of the `grant` message in ringfence/gate.h, or
- * -ETIMEDOUT if I/O to the lower device hangs.
+ * Open the gate for an epoch or extend its deadline. Returns 0 or -errno. -ETIMEDOUT means that
+ * I/O to the lower device hangs. The other errors are the same as for dm-ringfence (see the
+ * `grant` message in ringfence/gate.h).
  */
 int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 			 const struct rf_fence_request *q, uint32_t lease_ms);

@@ -13,10 +13,10 @@
 /*
  * Convert a maximum in-flight time to seconds for the daemon.
  *
- * RF_FENCE_HOLDS_EVER (unlimited) prevents this node from becoming leader, even in a quorum
- * area without RF_COMPAT_STRICT. It is therefore returned only if a device timeout is switched
- * off. Any other device stack without a time limit reports the sum of its known timeouts, so
- * that a running cluster keeps its leader.
+ * The result is RF_FENCE_HOLDS_EVER (unlimited) only if a device timeout is switched off. That
+ * value always prevents this node from becoming leader, even in a quorum area without
+ * RF_COMPAT_STRICT. If the time is unlimited for another reason, the result is the sum of the
+ * known timeouts, so that a running cluster is not left without a leader.
  */
 static uint32_t to_inflight_seconds(uint64_t ms)
 {
@@ -58,9 +58,9 @@ uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can)
 }
 
 /*
- * Log a change of the maximum in-flight time. The warning states that it applies only without a
- * reservation, because the gate driver does not know the volume's other fences. The daemon logs
- * any resulting fault.
+ * Log that the maximum in-flight time has changed. A long time is harmless if a reservation
+ * also protects the volume. The gate driver does not know the volume's other fences, so the
+ * warning mentions this exception. The daemon decides whether to raise a fault.
  */
 static void log_inflight_result(const struct rf_gate_inflight *g, const char *gate,
 				const struct rf_flight *f)

@@ -2,10 +2,12 @@
 /*
  * Reports to the daemon how long a write can stay in flight in the devices below a gate.
  *
- * Before other nodes take over from an unresponsive host, they wait for its lease deadline and
- * then for the longer of two times: the grace period (rule GRACE) and this in-flight time (rule
- * HELD). If the in-flight time has no limit, a gate alone is unsafe. The setting gate-flight
- * selects whether the node then still leads.
+ * Other nodes need this time to take over safely from an unresponsive leader. They first wait
+ * until its lease has expired. They then wait for the grace period (rule GRACE) or for the
+ * in-flight time (rule HELD), whichever is longer.
+ *
+ * If the in-flight time has no limit, a gate alone is unsafe. The setting gate-flight decides
+ * whether such a node may become leader.
  */
 #ifndef RF_FENCE_FENCER_GATE_INFLIGHT_H
 #define RF_FENCE_FENCER_GATE_INFLIGHT_H
@@ -25,8 +27,8 @@ struct rf_gate_inflight {
 		RF_INFLIGHT_REFUSE
 	} mode;
 	/*
-	 * `inflight_s` is the sum of the device timeouts if it exceeds the grace period, or 0
-	 * otherwise.
+	 * `inflight_s` is the maximum in-flight time of a write, in seconds. It is 0 if that
+	 * time is within the grace period.
 	 */
 	uint32_t inflight_s;
 	bool is_unbounded;
@@ -42,8 +44,9 @@ struct rf_gate_inflight {
 void rf_gate_inflight_assess(struct rf_gate_inflight *g, const struct rf_flight *f,
 			     uint32_t grace_ms);
 /*
- * Return the capability word `can` with the maximum in-flight time encoded in it. Return 0
- * (fence unusable) if that time is too long and gate-flight = refuse is set.
+ * Add the maximum in-flight time to the capability bits `can`, and return the result for the
+ * daemon. If the time exceeds the grace period and gate-flight = refuse is set, return 0, which
+ * marks the fence as unusable.
  */
 uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can);
 /*

@@ -187,9 +187,11 @@ bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence
 }
 
 /*
- * Return true if dm-flakey must be used because dm-ringfence is missing. Querying the kernel
- * runs modprobe, so a known missing module is checked only in sysfs. If neither target is
- * found, return false and let the table load report the error.
+ * Return true if the dm-ringfence module is missing, so that the gate must use dm-flakey. If
+ * dm-flakey is missing too, return false, and loading the dm table reports the error.
+ *
+ * Asking the kernel for a missing target runs modprobe. If the module was missing at the last
+ * call, only /sys/module is checked.
  */
 static bool is_module_missing(bool was_missing)
 {
@@ -221,9 +223,9 @@ static int choose_gate_target(enum rf_gate_module wanted, const struct rf_gate_t
 }
 
 /*
- * Read the quorum area on every call, because disks can disappear and the area can be
- * reformatted. The path of a hung disk is replaced with an invalid path, so that the disk is
- * treated as absent and does not block the read.
+ * Build the gate's dm table. The quorum area is read again each time, because disks can
+ * disappear and the area can be reformatted. A hung quorum disk would block that read, so it is
+ * given a path that does not exist and counts as absent.
  */
 bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply *reply)
 {
@@ -252,8 +254,8 @@ bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply
 		r = -EINVAL;
 	}
 	/*
-	 * Switch to the disks of the new area, because the old disks may be removed while this
-	 * fencer runs.
+	 * If the quorum area has moved to other disks, remember their paths. The administrator
+	 * may remove the old disks while this fencer runs.
 	 */
 	if (!r && area.is_relocated && !(options.flags & RF_AREA_PREFER_GIVEN) && !new_area)
 		g->disks = area.disks;
@@ -265,8 +267,9 @@ bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply
 }
 
 /*
- * Return true if a gate that has never served an epoch can keep its table. With module=auto, a
- * dm-flakey gate that is in use stays a dm-flakey gate.
+ * Return true if the existing dm table of a gate can be used for the next epoch. The gate must
+ * not have served an epoch yet. With module=auto, a dm-flakey gate that is in use is kept even
+ * if dm-ringfence has become available.
  */
 static bool is_table_reusable(struct gate *g, const struct rf_dm_status *s)
 {
@@ -353,8 +356,9 @@ bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply 
 	if ((s.is_gate || s.is_flakey) && !rf_gate_drain(g, &s, reply))
 		return false;
 	/*
-	 * Check again whether a process has opened the dm-flakey gate in the meantime.
-	 * dm-ringfence does this check in the kernel (rule ONE_EPOCH).
+	 * Read the open count again, because a process may have opened the dm-flakey gate
+	 * device while it drained. A dm-ringfence gate makes this check in the kernel (rule
+	 * ONE_EPOCH).
 	 */
 	if (s.is_flakey && !rf_gate_get_status(g, &s, reply))
 		return false;

@@ -28,12 +28,13 @@ struct gate {
 	struct rf_gate_inflight inflight;
 	uint8_t area_uuid[RF_UUID_BYTES];
 	/*
-	 * The gate was last opened for this epoch and this daemon run (incarnation). The epoch
-	 * is 0 if the gate is not open.
+	 * These fields hold the epoch for which the gate is open, and the run of the daemon
+	 * (incarnation) that requested it. `epoch` is 0 while the gate is closed.
 	 */
 	uint64_t epoch, incarnation;
 	enum rf_gate_module module; /* `module` is the configured choice of dm target. */
-	bool is_flakey;             /* The last table that the driver built uses dm-flakey. */
+	/* True if the gate uses dm-flakey, and false if it uses dm-ringfence. */
+	bool is_flakey;
 	struct rf_flakey_gate flakey_gate;
 	int events_fd; /* This epoll descriptor combines `control_fd` and `timer_fd`. */
 	int control_fd, timer_fd;
@@ -62,15 +63,18 @@ void rf_gate_report_busy(struct gate *g, const struct rf_dm_status *s,
  */
 bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply);
 /*
- * Ensure that the gate device exists and has a dm table that has never been open for an epoch.
- * If the gate is about to be opened, also empty its page cache. `grant_by_ms` is the time limit
- * for emptying the cache (rf_fencer_now_ms()), or 0 if the gate stays closed.
+ * Create the gate device if necessary, and give it a dm table that no epoch has used yet.
+ * Returns false on failure.
+ *
+ * Pass 0 as `grant_by_ms` if the gate is to stay closed. Otherwise the gate's page cache is
+ * also emptied, and `grant_by_ms` is the deadline for that (rf_fencer_now_ms()).
  */
 bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply);
 
 /*
- * Build g->table from the current quorum area, or from `new_area` (rf_uuid_short()) if that is
- * not 0. On failure, return false and store the error in `reply`.
+ * Build the gate's dm table in g->table. `new_area` is 0 to use the current quorum area, or the
+ * short ID (rf_uuid_short()) of the area to which the cluster is moving. On failure, return
+ * false and store the error in `reply`.
  */
 bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply *reply);
 /*

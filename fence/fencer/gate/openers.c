@@ -25,9 +25,8 @@ __attribute__((format(printf, 3, 4))) static void append_opener(char *text, size
 }
 
 /*
- * Append the mount points of the device to `text`. Return the number of openers that they
- * account for, which is 1 for any number of mounts because a filesystem opens its device only
- * once.
+ * Append the mount points of the device to `text`. Return 1 if the device is mounted, or 0
+ * otherwise. Several mounts count as one user, because a filesystem opens its device only once.
  */
 static int add_mounts(const struct rf_dm_status *s, char *text, size_t bytes)
 {
@@ -150,8 +149,8 @@ void rf_dm_describe_openers(const struct rf_dm_status *s, char *text, size_t byt
 	found += add_holders(s, text, bytes);
 	found += add_loop_devices(s, text, bytes);
 	/*
-	 * Search the processes only if necessary, because scanning every descriptor on the host
-	 * delays the failover.
+	 * Scan /proc only if mounts and stacked devices do not explain the device's open count.
+	 * The scan is slow and delays the failover.
 	 */
 	if (found < s->open_count)
 		add_processes(s, text, bytes);

@@ -99,7 +99,8 @@ static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, 
 		return rf_errmsg(err, err_bytes, r, "%.80s: Failed to get the device size: %s",
 				 t->device, rf_error_text(-r));
 	/*
-	 * The volume record describes only the first device. Further devices are used in full.
+	 * The data offset and size on the quorum disks apply only to the volume's first device.
+	 * On any further device, the gate maps the whole device.
 	 */
 	*offset = t->position > 1 ? 0 : rf_get64(v->data_offset_bytes);
 	bytes = t->position > 1 ? 0 : rf_get64(v->data_bytes);
@@ -151,9 +152,10 @@ static void append_table_uuid(struct rf_gate_table *t, const __u8 *u)
 }
 
 /*
- * List the quorum disks in the order of the given paths, or in index order after `ringfence
- * change`. The order must be reproducible, so that a restarted fencer recognizes the dm table
- * that the previous fencer loaded.
+ * Append one quorum disk to the dm table, with the offset of the volume's claim region. The
+ * disks are listed in the configured order, or by disk index if `ringfence change` has moved
+ * the area. A fixed order lets a restarted fencer recognize the table that the previous fencer
+ * process loaded.
  */
 static void append_claim_region(struct rf_gate_table *t, const struct rf_area *a,
 				uint32_t position)
@@ -163,7 +165,10 @@ static void append_claim_region(struct rf_gate_table *t, const struct rf_area *a
 	if (d >= 0 && rf_area_has_disk(a, (uint32_t)d))
 		append_table_device(t, a->location.path[d],
 				    a->offset[d] + rf_geo_region(&a->super, t->volume));
-	/* List an absent disk too, because the kernel computes the majority over all disks. */
+	/*
+	 * Write a placeholder for a missing quorum disk, because the kernel needs the total
+	 * number of disks to compute a majority.
+	 */
 	else
 		append_table_text(t, RF_GATE_ABSENT " 0 ");
 }
@@ -232,7 +237,10 @@ static bool matches_by_position(const char *loaded, const char *current, bool is
 
 		if (was_absent && !is_absent && !is_open)
 			return false;
-		/* Skip the offset argument of a quorum disk that the table marks as absent. */
+		/*
+		 * If either dm table lists this quorum disk as absent, ignore the disk's device
+		 * and offset in the comparison.
+		 */
 		if (was_absent || is_absent) {
 			next_table_token(&loaded, &u, &m);
 			next_table_token(&current, &v, &n);
@@ -300,9 +308,11 @@ static bool has_all_regions(const struct table_parts *p, const struct table_part
 }
 
 /*
- * The tables are compared in two ways. The comparison as sets accepts a table of an earlier
- * release, which may list the quorum disks in another order. The comparison by position handles
- * the case that one disk has returned and another has become absent.
+ * Compare the quorum disks of two dm tables, and accept the loaded table if either test passes:
+ * - The first test ignores the order of the disks, which can differ in a table that an earlier
+ *   release loaded.
+ * - The second test compares the disks one by one in order. It covers the case that one disk
+ *   has come back while another has gone missing.
  */
 bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open)
 {

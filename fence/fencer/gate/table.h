@@ -36,10 +36,10 @@ int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *area, char
 		       size_t err_bytes);
 
 /*
- * Return true if a gate that has not served an epoch can keep its dm table `loaded`, although a
- * new table would be `current`. The tables may differ only in the order of the quorum disks and
- * in which disks are absent. A disk that has returned requires a new table, unless a process
- * has the gate device open.
+ * Return true if an unused gate can keep its dm table `loaded` instead of getting the newly
+ * built table `current`. The two tables may differ in the order of the quorum disks and in
+ * which disks are missing. If a missing disk has come back, the table is kept only while the
+ * gate device is in use (`is_open`).
  */
 bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open);
 

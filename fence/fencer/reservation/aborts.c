@@ -1,23 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Preempts older keys, and tracks the aborts that the array may still be working on.
+ * Preempts the reservation keys of older epochs, and tracks PREEMPT AND ABORT commands that may
+ * still be running on the array.
  *
- * An array removes the victim's key first and then waits for the victim's commands, without a
- * limit (core_scsi3_pro_preempt() and core_tmr_drain_state_list() in drivers/target/). A slow
- * abort therefore means that an old write is still active, although the keys look clean on all
- * other paths.
+ * An array first removes the preempted key, and then waits without a time limit for the
+ * commands of that host (core_scsi3_pro_preempt() and core_tmr_drain_state_list() in
+ * drivers/target/). While the abort runs, an old write is therefore still active although its
+ * key is no longer listed.
  *
- * The key of a host with a pending abort must not be preempted either. Linux's target holds a
- * reference to a registration for as long as a command of that registration runs.
- * __core_scsi3_free_registration() spins until the last reference is gone, with
- * dev_reservation_lock held. Every other command spins on that lock in
- * target_check_reservation(), until no CPU is left to complete the abort.
+ * A host whose own PREEMPT AND ABORT is still running must not be preempted, because that can
+ * lock up Linux's SCSI target:
+ * 1. The running command holds a reference to its host's registration.
+ * 2. To remove that registration, __core_scsi3_free_registration() spins on the reference while
+ *    it holds dev_reservation_lock.
+ * 3. Every other command spins on that lock in target_check_reservation(), until no CPU is left
+ *    to complete the abort.
  */
 #include "ringfence/rule.h"
 #include "commands.h"
 
 /*
- * Return the path on which this process registered the key that holds the reservation, or -1.
+ * Return the index of a path on which this fencer registered the reservation holder's key.
+ * Return -1 if this fencer is not the holder.
  */
 static int find_holder_path(const struct rf_pr *p)
 {
@@ -45,9 +49,9 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 	if (p->ops->has_orphaned_abort(p->dev))
 		return "The PREEMPT AND ABORT of an earlier fencer on this host is pending";
 	/*
-	 * If the key to preempt is still registered, the fencer need not wait for its failed
-	 * PREEMPT AND ABORT. It can repeat the command, and success then proves that the old
-	 * writes have ended.
+	 * After a PREEMPT AND ABORT with an unknown result, wait only if the key to remove has
+	 * disappeared. If that key is still registered, the command can simply be repeated, and
+	 * its success proves that the old writes have ended.
 	 */
 	if (now_ms < p->lost_abort.until_ms &&
 	    !(p->lost_abort.victim && rf_pr_has_key(p, p->lost_abort.victim)))
@@ -71,9 +75,9 @@ static bool is_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 }
 
 /*
- * Return true if `status` means that the array does not implement PREEMPT AND ABORT. Some
- * arrays return an unspecific error instead, which is recognized because the key to preempt is
- * still registered.
+ * Return true if the `status` of a PREEMPT AND ABORT shows that the array does not support the
+ * command. Some arrays return only a generic error. Such an error counts as "not supported" if
+ * the key `victim` is still registered afterwards.
  */
 static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
 {
@@ -86,14 +90,14 @@ static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_st
 }
 
 /*
- * Preempt the key `victim` on the first path that accepts the command. Return the reason why
- * the takeover must wait for the grace period, or NULL if it need not wait.
+ * Remove the key `victim` with PREEMPT AND ABORT, trying each path in turn. Return NULL if the
+ * takeover can go on at once, or else the reason why it must wait for the grace period.
  *
- * Only a successful PREEMPT AND ABORT proves that the writes of the preempted host have ended.
- * After an error or a conflict, the key may be gone while the writes are still active.
+ * Only a successful command proves that the writes of the preempted host have ended. After an
+ * error or a reservation conflict, those writes may be active even if the key is gone.
  *
- * A reservation conflict means that the key is already gone, or that this path may not preempt.
- * Linux's target rejects a session whose initiator name holds the reservation through an
+ * A conflict means that the key was already removed, or that the array refuses the command on
+ * this path. Linux's target refuses it if the same initiator holds the reservation through an
  * earlier session.
  */
 static const char *preempt_key(struct rf_pr *p, uint64_t own_key, uint64_t victim)
@@ -104,7 +108,10 @@ static const char *preempt_key(struct rf_pr *p, uint64_t own_key, uint64_t victi
 		if (p->path[i].key != own_key)
 			continue;
 		if (rf_pr_is_aborting(p))
-			/* The caller retries after the pending abort has completed. */
+			/*
+			 * An earlier PREEMPT AND ABORT is still running. The caller tries this
+			 * key again later.
+			 */
 			return NULL;
 		s = rf_pr_send(p, i, RF_PR_PREEMPT_ABORT, own_key, victim);
 		if (s == RF_PR_OK || (s == RF_PR_PENDING && RF_RULE(PR_OWN_ABORT, true)))
@@ -134,9 +141,9 @@ static void preempt_if_older(struct rf_pr *p, uint64_t own_key, uint64_t key)
 }
 
 /*
- * Preempt the reservation holder last. Preempting the holder transfers the reservation to this
- * host, and Linux's NVMe target reports success for any further preempt by the holder without
- * executing it (nvmet_pr_preempt()).
+ * Preempt all keys of older epochs, and the reservation holder's key last. Preempting the
+ * holder makes this host the holder. From then on, Linux's NVMe target would ignore this host's
+ * preempt commands but report success (nvmet_pr_preempt()).
  */
 void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key)
 {

@@ -1,24 +1,26 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Takes over a device with a persistent reservation of the type "write exclusive, registrants
- * only". Only the leader's key is registered, once on each path. The fencer relies on the keys
- * that the array reports and never on the status of a command, because a command can succeed
- * and still return an error.
+ * only". Only the leader's key is registered, once on each path. A command can take effect and
+ * still return an error, so the fencer verifies each takeover by reading the keys.
  *
- * A takeover on one path needs four commands: REGISTER, PREEMPT AND ABORT, a read that verifies
- * the result, and a REGISTER that marks the key as settled. The read is READ FULL STATUS or the
- * NVMe reservation report, or two commands if the array supports neither. A follower reads the
- * keys periodically, so it already knows which keys to preempt. Outdated keys cost another
- * round but are safe, because PREEMPT names the key to remove.
+ * A takeover on one path has four steps:
+ * 1. REGISTER this host's key with the "unsettled" bit, which marks a takeover in progress.
+ * 2. PREEMPT AND ABORT the older key.
+ * 3. Read the keys with READ FULL STATUS or the NVMe reservation report. An array that supports
+ *    neither needs two commands.
+ * 4. REGISTER the key again without the "unsettled" bit (drain.c).
  *
- * No epoch is granted while an older write may be in flight. A host can write only if it is
- * registered or the device is not reserved. For each old registration, the takeover therefore
- * either aborts its writes or waits for the grace period, counted from the first read that does
- * not list the registration. This is safe under two conditions:
+ * A follower reads the keys periodically, so it already knows which keys to preempt. If that
+ * list is outdated, the steps are repeated. This is safe, because PREEMPT removes only the key
+ * that it names.
  *
- * - A key carries the "unsettled" bit until its takeover has been verified (drain.c). A node
- *   that finds an unsettled key of another fencer waits for the grace period.
- * - No node removes a registration whose writes may be in flight. See rf_pr_unregister_stale().
+ * The new leader must not write while an older write may be in flight. A host can write only if
+ * it is registered or the device is not reserved. For each old registration, the takeover
+ * therefore either aborts its writes or waits for the grace period. The wait starts with the
+ * first read that shows the registration gone. This relies on two rules:
+ * - A node that finds an "unsettled" key of another fencer waits for the grace period.
+ * - No node unregisters its key while its writes may be in flight (rf_pr_unregister_stale()).
  *
  * The fencer never sends REGISTER AND IGNORE EXISTING KEY or CLEAR. The holder never
  * unregisters, because that would release the reservation and let every host write.
@@ -37,8 +39,9 @@ static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
 	unsigned registered = 0;
 
 	/*
-	 * A path that was registered in this epoch is not registered again. If it has lost its
-	 * key, another node has preempted the key.
+	 * On paths that already have a key of this epoch, only change the key in place. If such
+	 * a key is gone, another node has preempted it, and registering it again would undo
+	 * that fencing.
 	 */
 	rf_pr_change_key(p, own_key ^ RF_PR_UNSETTLED, own_key);
 	for (unsigned i = 0; i < p->path_count; i++)
@@ -55,9 +58,9 @@ static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
 }
 
 /*
- * Return true if this process registered `key` for the current epoch, or became leader with
- * that key. In both cases, this process knows which PREEMPT AND ABORT commands of that takeover
- * are unconfirmed.
+ * Return true if `key` comes from a takeover by this fencer process, either the current one or
+ * the one that made this node leader. This process already tracks any unconfirmed PREEMPT AND
+ * ABORT of such a takeover.
  */
 static bool is_own_takeover_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
@@ -68,10 +71,9 @@ static bool is_own_takeover_key(const struct rf_pr *p, uint64_t key, uint64_t ow
 }
 
 /*
- * Require a wait for the grace period if a registered key has the "unsettled" flag and belongs
- * to another node or to an earlier fencer process. The flag marks an unfinished takeover. The
- * hosts that were preempted in that takeover may still have writes in flight, even after the
- * key is removed.
+ * Make the takeover wait for the grace period if another node or an earlier fencer process left
+ * a takeover unfinished. Such a takeover shows as a key with the "unsettled" flag. The hosts
+ * that it preempted may still have writes in flight, which removing that key does not abort.
  */
 static void check_unsettled_keys(struct rf_pr *p, uint64_t own_key)
 {
@@ -86,9 +88,10 @@ static void check_unsettled_keys(struct rf_pr *p, uint64_t own_key)
 }
 
 /*
- * Linux's SCSI target tags every write with the key of the reservation holder (see drain.c).
- * While this host holds the reservation, a PREEMPT AND ABORT of another host's key therefore
- * aborts none of that host's writes.
+ * Make the takeover wait for the grace period if another host is registered while this host
+ * holds the reservation. PREEMPT AND ABORT cannot abort that host's writes on Linux's SCSI
+ * target. The target files every write under the holder's key, and aborts only the writes under
+ * the preempted key (see drain.c).
  */
 static void check_other_registrants(struct rf_pr *p)
 {
@@ -112,8 +115,9 @@ static void send_reserve(struct rf_pr *p, uint64_t own_key)
 }
 
 /*
- * Update the cached keys after rf_pr_register() has replaced this host's key `before` with
- * `own_key`, so that the takeover does not try to preempt the old key.
+ * Replace this host's previous key `before` with `own_key` in the cached list of keys, once
+ * every path has been registered with the new key. Otherwise the takeover would try to preempt
+ * a key that no longer exists.
  */
 static void update_replaced_keys(struct rf_pr *p, uint64_t own_key, uint64_t before)
 {
@@ -122,13 +126,12 @@ static void update_replaced_keys(struct rf_pr *p, uint64_t own_key, uint64_t bef
 	for (unsigned i = 0; i < p->path_count; i++)
 		if (p->path[i].key == before)
 			return;
+	/*
+	 * rf_pr_key_same() ignores the "unsettled" flag, which may have been cleared since the
+	 * keys were read.
+	 */
 	for (unsigned i = 0; i < p->state.count; i++)
-		if (rf_pr_key_same(p->state.key[i],
-				   /*
-				    * Ignore the key's "unsettled" flag, which may have been
-				    * cleared since the read.
-				    */
-				   before))
+		if (rf_pr_key_same(p->state.key[i], before))
 			p->state.key[i] = own_key;
 	if (rf_pr_key_same(p->state.holder, before))
 		p->state.holder = own_key;
@@ -155,7 +158,8 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 	if (RF_RULE(PR_FREE, !p->state.is_reserved))
 		rf_pr_require_grace(p, "the device was not reserved");
 	rf_pr_preempt_older(p, own_key);
-	p->state_read_ms = 0; /* The cached keys are outdated, even if the next read fails. */
+	/* Mark the cached keys as outdated now, in case the read below fails. */
+	p->state_read_ms = 0;
 	if (rf_pr_is_aborting(p) || !rf_pr_read_state(p))
 		return false;
 	/* If this host was preempted in the meantime, none of its paths is registered. */
@@ -168,8 +172,9 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 	if (p->needs_grace) /* Add one millisecond, because the clock value is rounded down. */
 		p->grace_end_ms = p->ops->now_ms(p->dev) + p->grace_ms + 1;
 	/*
-	 * If the device is still not reserved, the grace period must start again. A RESERVE
-	 * command that got no response may still be executed later.
+	 * If the device is still not reserved, any host can keep writing, so the grace period
+	 * must start again after the next read of the keys. The reservation may appear at any
+	 * time, because the array may yet execute an unanswered RESERVE command.
 	 */
 	p->needs_grace = !p->state.is_reserved;
 	return true;
@@ -178,9 +183,9 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 /*
  * Wait for the grace period. Return false if the wait is interrupted.
  *
- * The wait restarts if the PR generation changes (SPC-4, 5.13.4). Such a change can be a
- * delayed PREEMPT whose response was lost. That command may have removed the key of a host that
- * this node has never seen and whose writes are still in flight.
+ * The PR generation (SPC-4, 5.13.4) is saved so that the takeover can restart the wait if the
+ * generation changes. A change may mean that the array has executed a delayed PREEMPT. The host
+ * that was preempted may be unknown to this node and still have writes in flight.
  */
 static bool wait_for_grace(struct rf_pr *p)
 {
@@ -247,8 +252,9 @@ static bool wait_for_aborts(struct rf_pr *p, struct rf_pr_result *a)
 }
 
 /*
- * Return the key to register. A fencer process that was restarted while this node leads reuses
- * the key that holds the reservation, because a key must not change while writes are in flight.
+ * Return the key to register for this takeover. If a key of the same node and epoch already
+ * holds the reservation, as after a restart of the fencer, return that key unchanged. The
+ * holder's key must not change while writes are in flight.
  */
 static uint64_t choose_key(const struct rf_pr *p)
 {
@@ -292,17 +298,17 @@ static bool refresh_pr_state(struct rf_pr *p, struct rf_pr_result *a)
 }
 
 /*
- * Make the device read-only on this host for the takeover. Return true if this call set the
- * flag, in which case earlier writes may still be in flight.
+ * Set the device read-only on this host during the takeover. Return true if this call changed
+ * the flag. The caller must then wait for writes that were already in flight.
  *
- * Without the flag, a deadlock is possible on Linux's iSCSI target:
- * 1. After REGISTER, the target accepts this host's writes and tags them with the key of the
+ * Blocking writes keeps the device idle while this host changes its key. It also avoids a
+ * deadlock on Linux's iSCSI target:
+ * 1. After REGISTER, the target accepts this host's writes, but files them under the key of the
  *    old reservation holder.
- * 2. This host's PREEMPT AND ABORT of that key therefore selects its own writes.
- * 3. The abort waits for an acknowledgement that only the receive thread of the same session
- *    could process (core_tmr_drain_state_list() in drivers/target/target_core_tmr.c).
- *
- * The flag also keeps the device idle while this host changes its key.
+ * 2. This host's PREEMPT AND ABORT of the old key therefore aborts this host's own writes.
+ * 3. The abort blocks the session's receive thread, and waits for an acknowledgement that only
+ *    that thread could process (core_tmr_drain_state_list() in
+ *    drivers/target/target_core_tmr.c).
  */
 static bool block_writers(struct rf_pr *p)
 {
@@ -374,15 +380,16 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 		return;
 	if (rf_pr_key_same(p->held_key, own_key)) {
 		/*
-		 * This node already holds the reservation for the epoch. rf_pr_monitor() checks
-		 * it periodically.
+		 * This node already holds the reservation for the epoch, so no command is
+		 * needed. rf_pr_monitor() detects a loss of the reservation.
 		 */
 		rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved");
 		return;
 	}
 	/*
-	 * Discard the state of an earlier takeover. If that takeover was not finished, its key
-	 * on the array still has the "unsettled" flag, so that information is not lost.
+	 * For a new epoch, reset the grace period of the previous takeover. This is safe even
+	 * if that takeover was unfinished, because its "unsettled" key on the array then
+	 * triggers a new wait.
 	 */
 	if (p->takeover_key != own_key) {
 		p->takeover_key = own_key;
@@ -390,7 +397,10 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 		p->grace_end_ms = 0;
 	}
 	p->commands = 0;
-	/* The array may have been upgraded or replaced since the last takeover. */
+	/*
+	 * Forget which commands the array rejected in the last takeover, because the array may
+	 * have been upgraded or replaced.
+	 */
 	p->registration_refused = p->lacks_abort = false;
 	p->is_released = false;
 	if (!rf_pr_refresh_paths(p, a))

@@ -49,8 +49,9 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 	uint64_t now_ms = p->ops->now_ms(p->dev);
 
 	/*
-	 * The key to preempt was still registered, so the earlier PREEMPT AND ABORT with the
-	 * unknown result had not been executed.
+	 * Stop waiting for an earlier unconfirmed PREEMPT AND ABORT of the same key. This
+	 * result shows that the key was still registered, so the array never executed the
+	 * earlier command.
 	 */
 	if ((status == RF_PR_OK || status == RF_PR_UNSUPPORTED) &&
 	    p->lost_abort.victim == victim)
@@ -63,8 +64,9 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 }
 
 /*
- * Track a reservation holder whose takeover is not finished (p->unsettled_holder). Call this
- * after reading the keys. `previous` holds the result of the read before.
+ * Update p->unsettled_holder after each read of the keys. It records since when the reservation
+ * holder has been in an unfinished takeover, and how often the holder has signalled that it has
+ * no abort pending. `previous` is the result of the preceding read.
  */
 static void track_unsettled_holder(struct rf_pr *p, const struct rf_pr_state *previous)
 {
@@ -90,7 +92,10 @@ bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms)
 	return true;
 }
 
-/* Record the result of a command whose sender had stopped waiting for it. */
+/*
+ * Record the result of a reservation command that completed after the fencer had stopped
+ * waiting for it.
+ */
 static void record_late_result(struct rf_pr *p, struct rf_pr_path *w, enum rf_pr_status s)
 {
 	w->is_pending = false;
@@ -210,9 +215,9 @@ static bool replace_path_key(struct rf_pr *p, unsigned path, uint64_t from, uint
 }
 
 /*
- * Return true if a path may replace `key` with `own_key`. That applies to an older key of this
- * node and to a test key of `ringfence doctor`. The array rejects the replacement if another
- * host registered the test key.
+ * Return true if this host may try to replace the registered `key` with `own_key`. This is
+ * allowed for an older key of this node, and for a test key of `ringfence doctor`. If the test
+ * key belongs to another host, the attempt fails harmlessly.
  */
 static bool is_own_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
@@ -222,8 +227,9 @@ static bool is_own_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_k
 }
 
 /*
- * Replace an older key of this node with REGISTER, which keeps the reservation if that key
- * holds it. Only keys that are known to be older are replaced.
+ * Register `own_key` on one path, and return true on success. If the path still has an older
+ * key of this node, replace that key. A reservation that the older key holds passes to the new
+ * key.
  */
 bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 {
@@ -247,7 +253,10 @@ bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 	}
 	if (before && replace_path_key(p, path, 0, own_key, &s))
 		return true;
-	/* An earlier command may have registered the key although it returned an error. */
+	/*
+	 * Test whether the path already has the key, by replacing the key with itself. An
+	 * earlier REGISTER may have taken effect although it returned an error.
+	 */
 	return replace_path_key(p, path, own_key, own_key, &s);
 }
 
@@ -360,10 +369,11 @@ bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_res
 }
 
 /*
- * Remove this node's stale key only after the new leader holds the reservation and has finished
- * its takeover. Until then, this host's writes may be in flight, and the new leader needs the
- * key to abort them. The reservation holder never unregisters, because that would release the
- * reservation and every host could write.
+ * Unregister this node's key after it has lost the leadership.
+ *
+ * The key stays until a new leader holds the reservation and has finished its takeover. The new
+ * leader needs the key to abort this host's writes in flight. The key also stays while it holds
+ * the reservation, because removing it would release the reservation and let every host write.
  */
 void rf_pr_unregister_stale(struct rf_pr *p)
 {

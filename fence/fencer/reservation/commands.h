@@ -7,9 +7,10 @@
 
 #define RF_PR_WAIT_MS 7000u /* A request fails after it has waited this long for the array. */
 /*
- * A reservation holder signals that it has no PREEMPT AND ABORT pending by incrementing the PR
- * generation. Another node must see this many increments, because a single one can come from a
- * takeover that is still in progress.
+ * A node waits for this many signals before it preempts a reservation holder whose takeover is
+ * unfinished. With each signal, the holder increments the PR generation to show that it has no
+ * PREEMPT AND ABORT pending. One increment is not enough, because the holder's takeover
+ * commands also increment the generation.
  */
 #define RF_PR_IDLE_SIGNALS_NEEDED 2u
 
@@ -39,9 +40,9 @@ bool rf_pr_collect_pending(struct rf_pr *p, unsigned path);
  */
 void rf_pr_submit_register(struct rf_pr *p, unsigned path, uint64_t own_key);
 /*
- * Send one reservation command, and repeat it while the array reports that it was not executed.
- * Nothing is sent while a PREEMPT AND ABORT is pending. Only that command can return
- * RF_PR_PENDING.
+ * Send one reservation command and return its status. The command is repeated after a unit
+ * attention or a busy status. No command is sent while a PREEMPT AND ABORT is still running.
+ * The status RF_PR_PENDING (no response yet) occurs only for PREEMPT AND ABORT.
  */
 enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb verb, uint64_t own,
 			     uint64_t other);
@@ -63,8 +64,8 @@ bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key);
 /* Return true if a PREEMPT AND ABORT of this fencer has no response yet. */
 bool rf_pr_is_aborting(struct rf_pr *p);
 /*
- * Record the result of a PREEMPT AND ABORT. If the result is unknown, the array is assumed to
- * keep executing the command for p->abort_ms.
+ * Record the result of a PREEMPT AND ABORT. If the command failed without a clear result,
+ * assume that it may keep running on the array for another p->abort_ms milliseconds.
  */
 void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_status status);
 /* Sleep between two polls of the array. Return false instead if `end_ms` has passed or a more
@@ -91,15 +92,18 @@ void rf_pr_report_not_acquired(const struct rf_pr *p, struct rf_pr_result *a);
 /* Preempt every older key. Require the grace period if an abort is not confirmed. */
 void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key);
 /*
- * Signal to the other nodes that this host has no PREEMPT AND ABORT pending. This applies only
- * while this host holds the reservation and its takeover is not finished. The signal is a
- * REGISTER with an unchanged key, which increments the PR generation.
+ * Show the other nodes that this host has no PREEMPT AND ABORT pending, so that they may
+ * preempt it. To do so, register the same key again, which increments the PR generation. The
+ * signal is sent only if this host holds the reservation but has not finished its takeover.
  */
 void rf_pr_signal_no_abort(struct rf_pr *p);
 /* Return a description of an abort that the array may still be working on, or NULL. */
 const char *rf_pr_find_pending_abort(struct rf_pr *p);
 
-/* Wait up to `limit_ms` for a moment with no write in flight. Return true if there was one. */
+/*
+ * Wait up to `limit_ms` until this host has no write in flight on the device. Return false if
+ * the wait times out or is interrupted.
+ */
 bool rf_pr_wait_idle(struct rf_pr *p, unsigned limit_ms);
 /*
  * Return true if no earlier write of this host is queued or in flight. Otherwise store the
@@ -107,20 +111,23 @@ bool rf_pr_wait_idle(struct rf_pr *p, unsigned limit_ms);
  */
 bool rf_pr_drain(struct rf_pr *p, struct rf_pr_result *a);
 void rf_pr_report_busy(const struct rf_pr *p, struct rf_pr_result *a);
-/* Replace the key on each path that has `from`. Return RF_PR_CONFLICT if a session is no longer
- * registered, another error if a path did not confirm the change, or RF_PR_OK. */
+/*
+ * Change the registered key from `from` to `to` on every path that has `from`. Return RF_PR_OK
+ * on success, RF_PR_CONFLICT if a path has lost its registration, or another error if a path
+ * did not confirm the change.
+ */
 enum rf_pr_status rf_pr_change_key(struct rf_pr *p, uint64_t from, uint64_t to);
 /*
- * Finish a verified takeover by clearing the "unsettled" flag in this host's key, if the device
- * is idle. Return true if this node may start to write. `*key` is then the key that holds the
- * reservation, and does not change while this node leads.
+ * Complete a takeover by clearing the "unsettled" flag (takeover in progress) in this host's
+ * key. The flag is cleared only while no write is in flight. Return true if this node may start
+ * to write. `*key` then holds the final key of this leadership.
  */
 bool rf_pr_settle_key(struct rf_pr *p, uint64_t *key);
 
 /*
- * Return the number of keys in the last read, plus one for the key of the reservation holder.
- * An array without READ FULL STATUS reports the holder in a second command, so that key may be
- * missing from the list.
+ * Return the number of keys from the last read, counting the reservation holder's key as an
+ * extra entry. The holder's key can be missing from the list of registered keys, because an
+ * array without READ FULL STATUS reports the two in separate commands.
  */
 static inline unsigned rf_pr_count_state_keys(const struct rf_pr *p)
 {

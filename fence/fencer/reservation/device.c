@@ -39,7 +39,11 @@ struct rf_pr_dev {
 	bool (*has_urgent_request)(void);
 	struct rf_pr_dev_path *path[RF_PR_PATHS_MAX];
 	unsigned path_count;
-	struct rf_pr_queue_probe *probe; /* The queue probe is NULL until its first use. */
+	/*
+	 * `probe` tests whether the device's I/O queues are moving. It is NULL until first
+	 * needed.
+	 */
+	struct rf_pr_queue_probe *probe;
 	/* `sent` counts the commands that may have changed a key or the reservation. */
 	unsigned sent;
 	uint64_t new_path_until_ms;
@@ -292,9 +296,9 @@ static bool has_alternative_path(const struct rf_pr_dev *d, const struct rf_pr_d
 }
 
 /*
- * Send commands on one path at a time from now on if the array was very slow to answer
- * concurrent commands. Ignore a command that failed or took long enough for a kernel retry,
- * because that indicates a path problem instead.
+ * Detect an array that is very slow when several paths register at once, and then register one
+ * path at a time. A command that failed, or that took long enough for a kernel retry, is
+ * ignored because it points to a path problem.
  */
 static void detect_serialization(struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {
@@ -368,8 +372,9 @@ static void dev_submit_command(void *dev, uint64_t id, enum rf_pr_verb verb, uin
 }
 
 /*
- * Return true if a read of the keys was started on this path after this host's last command,
- * and its result has not been used yet.
+ * Return true if this path has a recent read of the keys whose result can still be collected.
+ * The result is usable only if this host has sent no other reservation command since the read
+ * began.
  */
 static bool is_read_pending(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
 {

@@ -16,10 +16,16 @@ struct rf_pr_job {
 	enum rf_pr_verb verb;
 	uint64_t own, other;
 	uint64_t started_ms, duration_ms;
-	/* `sequence` is the number of commands sent to the device when the job started. */
+	/*
+	 * `sequence` is the device's count of reservation commands when this job started. It
+	 * shows whether a later command has made the job's result outdated.
+	 */
 	unsigned sequence;
 	bool collected; /* The result of this job has already been returned to the caller. */
-	/* The command may have overlapped with a command on another path. */
+	/*
+	 * True if another path may have been running a reservation command at the same time as
+	 * this job.
+	 */
 	bool was_concurrent;
 	enum rf_pr_status status;
 	struct rf_pr_state state;

@@ -23,9 +23,9 @@
  */
 #define DRAIN_MS 2000u
 /*
- * Before it clears the "unsettled" flag of its key, a takeover waits this long for this host's
- * writes to complete. This shorter limit applies if the takeover can also continue with the
- * flag set.
+ * A takeover waits this long for this host's writes to complete before it clears the
+ * "unsettled" flag of its key. The wait can be short when the node is able to lead with the
+ * flag still set.
  */
 #define SETTLE_MS 250u
 
@@ -58,9 +58,10 @@ bool rf_pr_drain(struct rf_pr *p, struct rf_pr_result *a)
 		return true;
 	} else if (rf_pr_read_state(p) && !p->state.is_reserved) {
 		/*
-		 * The device is not reserved, so it already accepts this host's writes and
-		 * registering changes nothing for them. The writes may come from a running
-		 * service whose volume has just been switched to fence = reservation.
+		 * Writes are still in flight, but the takeover may go on because the device is
+		 * not reserved. Those writes reach the disk whether or not this host registers.
+		 * This happens when the volume of a running service is switched to fence =
+		 * reservation.
 		 */
 		return true;
 	}
@@ -147,9 +148,10 @@ bool rf_pr_settle_key(struct rf_pr *p, uint64_t *key)
 	if (!RF_RULE(PR_KEY_CHANGE, p->may_hide_writes) || rf_pr_wait_idle(p, SETTLE_MS))
 		return true;
 	/*
-	 * A program began a write while the key was being changed, so a later PREEMPT AND ABORT
-	 * could miss that write. Set the key's "unsettled" flag again, which makes the next
-	 * leader wait for the grace period.
+	 * A program started a write while the key was being changed. The array may have filed
+	 * the write under the old key, where a later PREEMPT AND ABORT would miss it. Set the
+	 * "unsettled" flag in the key again, so that the next leader waits for the grace
+	 * period.
 	 */
 	rf_pr_change_key(p, settled, unsettled);
 	rf_pr_read_state(p);

@@ -23,9 +23,13 @@
 #define GRACE_MS 2000u
 /* ABORT_MS is Linux's default timeout for a SCSI or NVMe command. */
 #define ABORT_MS 30000u
-/* Checks run this many times faster while a path needs a key added or removed. */
+/*
+ * The reservation is checked this many times more often while a path still has to be registered
+ * or unregistered.
+ */
 #define FAST_CHECK_DIVISOR 10u
-#define STATE_MAX_AGE_CHECKS 5u /* The cached keys are used for this many check intervals. */
+/* The cached list of keys expires after this many periodic checks (check-ms). */
+#define STATE_MAX_AGE_CHECKS 5u
 
 struct reservation {
 	struct rf_pr pr;
@@ -59,9 +63,10 @@ static int parse_reservation_params(struct reservation *r, char *const *params, 
 }
 
 /*
- * Schedule the next check of the reservation. Use a short interval if a path is unregistered,
- * because a returning path needs the key before multipath sends data to it. Also use it while a
- * stale key awaits removal.
+ * Schedule the next check of the reservation. The interval is shorter in two cases:
+ * - This node leads and a path is unregistered. A path that comes back needs the key before
+ *   multipath sends writes to it.
+ * - This node has lost the leadership and still has to unregister its key.
  */
 static void arm_check_timer(struct reservation *r)
 {
@@ -219,8 +224,9 @@ static void acquire_and_log(struct reservation *r, uint64_t epoch, struct rf_pr_
 }
 
 /*
- * Start the takeover without waiting for the grace period, so that the waits of several LUNs
- * overlap. Consecutive waits could exceed the time limit of a takeover.
+ * Start the takeover of one LUN, but return instead of waiting for the grace period. The grace
+ * periods of a volume's LUNs then run in parallel. One after the other, they could exceed the
+ * daemon's timeout for the request.
  */
 static bool pr_prepare(void *state, const struct rf_fence_request *request)
 {

@@ -148,7 +148,10 @@ bool rf_pr_read_through(const char *device)
 	ssize_t n = fd < 0 ? -1 : pread(fd, block, 4096, 0);
 	bool was_submitted;
 
-	/* EINVAL means that the logical blocks are larger than 4096 bytes. */
+	/*
+	 * A direct read of 4096 bytes fails with EINVAL if the device has larger logical
+	 * blocks. Retry with a larger read.
+	 */
 	if (fd >= 0 && n < 0 && errno == EINVAL)
 		n = pread(fd, block, BLOCK_BYTES, 0);
 	was_submitted = fd >= 0 && (n >= 0 || (errno != EINVAL && errno != ENOMEM));
@@ -190,8 +193,9 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 	struct flock lock = make_abort_lock(is_pending ? F_RDLCK : F_UNLCK);
 
 	/*
-	 * A failure to lock is tolerated. The next fencer process still sees the unfinished
-	 * takeover in the key and waits for the abort (rule PR_OTHER_ABORT).
+	 * Ignore a failure to set the lock. Even without it, the next fencer process waits for
+	 * the pending abort, because the "unsettled" flag of the key shows an unfinished
+	 * takeover (rule PR_OTHER_ABORT).
 	 */
 	(void)fcntl(fd, F_OFD_SETLK, &lock);
 }

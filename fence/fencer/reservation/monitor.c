@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Maintains the reservation after a takeover (acquire.c). This file checks the keys
- * periodically, registers paths that return, and handles the end of a leadership.
+ * periodically, registers paths that come back, and handles the end of a leadership.
  *
- * Only a takeover may register a path again whose key has disappeared. Such a key was
- * preempted, and restoring it would let this host write again.
+ * If this host's key has disappeared, another node has preempted it. The periodic check never
+ * registers such a key again, because that would let a fenced host write. Only a new takeover
+ * does.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -103,7 +104,8 @@ static bool report_lost_reservation(struct rf_pr *p, struct rf_pr_result *a)
 	a->epoch = rf_pr_key_epoch(own_key);
 	rf_pr_unregister_stale(p);
 	for (unsigned i = 0; !p->has_stale_key && i < p->path_count; i++)
-		p->path[i].key = 0; /* The next takeover must register each path again. */
+		p->path[i].key = 0; /* Mark every path as unregistered, so that the next
+				       takeover registers it again. */
 	return true;
 }
 
@@ -144,8 +146,8 @@ static bool is_session_unregistered(struct rf_pr *p, uint64_t own_key)
 }
 
 /*
- * Forget the keys that have been preempted. Otherwise the next takeover would waste a command
- * on each path by trying to replace them.
+ * Mark a path as unregistered if the array no longer lists its key. Otherwise the next takeover
+ * would first try to replace the missing key, which wastes one command on each path.
  */
 static void clear_preempted_keys(struct rf_pr *p)
 {
@@ -175,15 +177,16 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	if (is_held_by_other(p, own_key))
 		return report_lost_reservation(p, a);
 	/*
-	 * Clear the key's "unsettled" flag on the paths that were too slow to do so during the
-	 * takeover.
+	 * Some paths may have responded too slowly during the takeover and still have the key
+	 * with the "unsettled" flag. Give them the final key now.
 	 */
 	if (!(own_key & RF_PR_UNSETTLED) &&
 	    rf_pr_change_key(p, own_key | RF_PR_UNSETTLED, own_key) == RF_PR_CONFLICT)
 		return rf_pr_read_state(p) && report_lost_reservation(p, a);
 	/*
-	 * Read the keys again after registering a path. This node may have been preempted since
-	 * the last read, and no other node would notice its new registration as quickly.
+	 * After registering a path, check at once that this node still holds the reservation.
+	 * If another node took over just before, the new registration wrongly lets this host
+	 * write, and this node is the first that can detect it.
 	 */
 	if (register_missing_paths(p, own_key) && rf_pr_read_state(p) &&
 	    is_held_by_other(p, own_key))

@@ -24,7 +24,10 @@
 enum { RREGA_REGISTER = 0, RREGA_UNREGISTER = 1, RREGA_REPLACE = 2 };
 /* This CPTPL value keeps the registration through a power loss. */
 #define CPTPL_PERSIST (3u << 30)
-/* The "do not retry" bit distinguishes an NVMe status from an enum pr_status. */
+/*
+ * This is the "do not retry" bit of an NVMe status. A result with this bit set is a raw NVMe
+ * status, because the kernel's enum pr_status never sets it.
+ */
 #define STATUS_DNR 0x4000
 #define OPCODE_RESV_REPORT 0x0e
 #define REPORT_EXTENDED 1u
@@ -110,8 +113,8 @@ enum rf_pr_status rf_pr_nvme_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 {
 	struct pr_reservation res = {.key = own, .type = PR_WRITE_EXCLUSIVE_REG_ONLY};
 	/*
-	 * For a preempt, old_key is this host's key and new_key is the key to remove, although
-	 * the kernel's pr.rst suggests otherwise.
+	 * In struct pr_preempt, old_key is this host's own key and new_key is the key to
+	 * remove. The kernel documentation (pr.rst) is misleading on this point.
 	 */
 	struct pr_preempt pre = {
 		.old_key = own, .new_key = other, .type = PR_WRITE_EXCLUSIVE_REG_ONLY};

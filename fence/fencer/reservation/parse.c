@@ -223,8 +223,9 @@ enum rf_pr_status rf_pr_decode_scsi_status(unsigned host, unsigned status, const
 }
 
 /*
- * A positive result is a status and not an errno. Linux 6.1 returns the raw NVMe status. Later
- * kernels return an enum pr_status, in which 2 means any I/O error and not "invalid field".
+ * Classify the result of an NVMe reservation ioctl. A positive `r` is the raw NVMe status on
+ * Linux 6.1, and an enum pr_status on later kernels. The value 2 is therefore ambiguous. It is
+ * "invalid field" as an NVMe status, but a generic I/O error as an enum pr_status.
  */
 enum rf_pr_status rf_pr_decode_nvme_status(int r, int error)
 {

@@ -2,14 +2,17 @@
 /*
  * Tests how a device handles persistent reservations, for `ringfence doctor`.
  *
- * The reported capabilities are not reliable. Some arrays reject commands that they claim to
- * support, and some return an error for a command that they executed. The probe therefore
- * registers one test key on each path and sends the commands of a takeover with an unregistered
- * key. An array that compares keys returns a reservation conflict. With two paths, the probe
- * also preempts the test key of the second path.
+ * The probe sends real commands, because the capabilities that arrays report are unreliable.
+ * Some arrays reject commands that they claim to support, and some return an error for a
+ * command that they executed.
  *
- * The probe reserves nothing and names no foreign key, so it blocks no writes. It registers
- * nothing on a reserved device, because a registration would let this host write.
+ * The probe registers a test key on each path. It then sends the commands of a takeover with a
+ * deliberately wrong key, which a correct array rejects with a reservation conflict. If there
+ * are two paths, it also preempts the test key of the second path from the first.
+ *
+ * The probe blocks no writes, because it never reserves the device or touches another host's
+ * key. On a reserved device it registers nothing, because a registration would let this host
+ * write.
  */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -20,7 +23,10 @@
 
 #define ATTEMPTS 5u
 #define TEXT_BYTES 320
-/* Inverting this bit of a test key gives a key that is never registered. */
+/*
+ * The probe flips this bit of its test key to get a deliberately wrong key, which is not
+ * registered on any path.
+ */
 #define UNUSED_KEY_BIT 0x800000000000ull
 
 struct probe_run {

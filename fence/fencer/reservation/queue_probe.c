@@ -54,8 +54,8 @@ bool rf_pr_queue_probe_run(struct rf_pr_queue_probe *probe, unsigned limit_ms,
 	uint64_t end_ms = rf_fencer_now_ms() + limit_ms;
 
 	/*
-	 * Start a new test read. A read from an earlier call cannot show that writes which were
-	 * queued after it have left the queues.
+	 * Let any earlier test read finish, and then start a new one. Only a read that starts
+	 * now is queued behind all writes that this host has issued so far.
 	 */
 	if (!wait_for_read(probe, end_ms, is_urgent))
 		return false;

@@ -41,8 +41,8 @@ enum rf_pr_status {
 	/* The path failed. The array may have executed the command, or may still do so. */
 	RF_PR_FAILED,
 	/*
-	 * The wait for the command timed out. Call the function again with the same arguments
-	 * to get the result.
+	 * The array has not responded yet. To keep waiting for the result, call run_command()
+	 * again with the same arguments.
 	 */
 	RF_PR_PENDING,
 };
@@ -122,8 +122,8 @@ struct rf_pr_path {
 	/* `key` is the key that this fencer registered on the path, or 0 if none is known. */
 	uint64_t key;
 	/*
-	 * The command that `verb`, `from` and `to` describe has been sent on this path and has
-	 * no response yet.
+	 * True while a command on this path has no response yet. `verb` is the type of that
+	 * command, and `from` and `to` are its two keys.
 	 */
 	bool is_pending;
 	enum rf_pr_verb verb;
@@ -158,21 +158,21 @@ struct rf_pr {
 	/* `unregistered_paths` counts the paths that failed to register at the last check. */
 	unsigned unregistered_paths;
 	/*
-	 * `takeover_key` is the key of the last takeover. The grace period fields below belong
-	 * to that takeover.
+	 * `takeover_key` is the key that the current or most recent takeover registers. The
+	 * fields below track the grace period of that takeover.
 	 */
 	uint64_t takeover_key;
 	/*
-	 * A write of an earlier leader may not have been aborted. The takeover must wait for
-	 * the grace period, counted from the next read of the keys.
+	 * True if the takeover must wait for the grace period, because a write of an earlier
+	 * leader may still be in flight. The wait starts at the next read of the keys.
 	 */
 	bool needs_grace;
 	/* `grace_reason` is the latest reason for the grace period, for the log. */
 	const char *grace_reason;
 	uint64_t grace_end_ms; /* The grace period ends at this time. */
 	/*
-	 * If true, a takeover returns instead of waiting for the grace period, and the next
-	 * call continues the takeover.
+	 * If true, a takeover does not sleep during the grace period. It returns early, and a
+	 * later call resumes it.
 	 */
 	bool is_nonblocking;
 	/*
@@ -183,8 +183,8 @@ struct rf_pr {
 	uint32_t grace_generation;
 	bool lacks_abort; /* The array rejected PREEMPT AND ABORT in the last takeover. */
 	/*
-	 * A stale key of this node stays registered until the new leader has finished its
-	 * takeover.
+	 * True if this node has lost the leadership but still has to unregister its key. It
+	 * does so once the new leader has finished its takeover.
 	 */
 	bool has_stale_key;
 	bool is_unsupported;       /* The device does not support persistent reservations. */
@@ -201,8 +201,8 @@ struct rf_pr {
 	/* `lost_abort` tracks a PREEMPT AND ABORT of this fencer whose result is unknown. */
 	struct {
 		/*
-		 * `victim` is the key that the command was to remove, or 0 if several such
-		 * commands named different keys.
+		 * `victim` is the key that the unconfirmed PREEMPT AND ABORT was meant to
+		 * remove. It is 0 if commands for several different keys are unconfirmed.
 		 */
 		uint64_t victim;
 		/* The array may still be executing the abort until this time. */
@@ -218,18 +218,23 @@ struct rf_pr {
 		/* This node first saw the key of the unfinished takeover at this time. */
 		uint64_t since_ms;
 		/*
-		 * `idle_signals` counts the PR generation increments by which the reservation
-		 * holder signals that it has no PREEMPT AND ABORT pending.
+		 * `idle_signals` counts how often the reservation holder has signalled that it
+		 * has no PREEMPT AND ABORT pending. Each signal is an increment of the PR
+		 * generation.
 		 */
 		unsigned idle_signals;
 	} unsettled_holder;
-	bool is_released; /* The last takeover or leadership has ended. */
+	/*
+	 * True if this node has stopped leading, or given up its takeover, and has not started
+	 * a new takeover.
+	 */
+	bool is_released;
 	/* This takeover has sent the REGISTER that clears the "unsettled" flag of its key. */
 	bool is_settling;
 	bool is_read_only; /* This takeover has set the read-only flag of the device. */
 	/*
-	 * This host changed the key that holds the reservation, and the device has not been
-	 * idle since. A PREEMPT AND ABORT could miss writes from before the change (drain.c).
+	 * True if this host may have writes in flight from before it changed the reservation
+	 * holder's key. A PREEMPT AND ABORT of the new key could miss those writes (drain.c).
 	 */
 	bool may_hide_writes;
 	/* `busy_reason` describes why the device was not idle at the last check. */
@@ -253,8 +258,8 @@ struct rf_pr_result {
  */
 void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
 /*
- * Read the keys from the array, and store in `a` whether the key of `epoch` is still the only
- * one.
+ * Read the keys from the array and check that this node's key for `epoch` is still the only
+ * registered key. Store the result in `a`.
  */
 void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
 /*
@@ -282,11 +287,17 @@ struct rf_pr_probe {
 	const struct rf_pr_ops *ops;
 	void *dev;
 	const char *name;
-	/* Path N registers the test key `key` + N (see rf_pr_key_for_test()). */
+	/*
+	 * `key` is the test key for the first path. Each further path uses the next higher
+	 * number (see rf_pr_key_for_test()).
+	 */
 	uint64_t key;
 	/* If true, the reservation test may register test keys. If false, it only reads. */
 	bool may_register;
-	/* The probe may register even if other keys exist, unless the device is reserved. */
+	/*
+	 * If true, test keys are registered even when the device already has other keys. They
+	 * are never registered on a reserved device.
+	 */
 	bool may_be_in_use;
 	/* Report one finding. `advice` is the suggested action, or NULL if there is none. */
 	void (*report_finding)(enum rf_pr_finding finding, const char *text,

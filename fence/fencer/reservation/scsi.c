@@ -32,8 +32,8 @@
 
 #define TIMEOUT_MS 30000u
 /*
- * PREEMPT AND ABORT gets a much longer timeout, because after a timeout the host cannot learn
- * when the abort ends.
+ * PREEMPT AND ABORT gets a much longer timeout than other commands. Its response is the only
+ * sign that the aborted writes have ended, and a timeout would lose that response.
  */
 #define ABORT_TIMEOUT_MS 600000u
 /*

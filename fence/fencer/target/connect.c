@@ -85,8 +85,9 @@ static int poll_attempts(struct connect_race *r, struct rf_link *l)
 
 	for (unsigned i = 0; i < r->started; i++) {
 		/*
-		 * A fast server completes its greeting within nbd_aio_connect_uri(), and no
-		 * poll event follows.
+		 * Check the connection state before polling. If the server was fast,
+		 * nbd_aio_connect_uri() has already read its greeting, and poll() would report
+		 * nothing.
 		 */
 		if (r->nbd[i] && nbd_aio_is_negotiating(r->nbd[i]))
 			return (int)i;

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements the driver `target`, which fences at an NBD server that runs the plugin of
- * fence/nbdkit. Each request is an NBD handshake:
- * - EVICT opens the data export of the new epoch. After that, no write of an older epoch can
- *   reach the disk.
- * - REVOKE opens the export named `shut` for the current epoch. After that, no write of that
- *   epoch can reach the disk.
+ * fence/nbdkit. The driver sends each request as an NBD handshake, with the request encoded in
+ * the export name:
+ * - EVICT asks for the data export of the new epoch. The server then blocks all writes of older
+ *   epochs.
+ * - REVOKE asks for the special export `shut` of the current epoch. The server then blocks all
+ *   writes of that epoch.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -79,8 +80,8 @@ static bool is_granted_epoch(const struct target *t, const struct rf_fence_reque
 }
 
 /*
- * Serve GRANT and EVICT by making the NBD server switch to the requested epoch. A GRANT that
- * directly follows an EVICT needs no request to the server.
+ * Make the NBD server switch to the epoch of a GRANT or EVICT request. A GRANT right after a
+ * successful EVICT succeeds without contacting the server, which has already switched.
  */
 static void switch_target_epoch(struct target *t, const struct rf_fence_request *request,
 				struct rf_fence_reply *reply)
@@ -166,8 +167,9 @@ static void close_target_epoch(struct target *t, const struct rf_conn *c,
 }
 
 /*
- * Close any epoch that an earlier run of this node's daemon left open on the NBD server, or
- * that a restarted server could resume. The daemon requests this when it joins the cluster.
+ * Close any epoch that an earlier run of this node's daemon left open on the NBD server. This
+ * includes an epoch that a restarted server would reopen from the quorum disks. The daemon
+ * requests this when it joins the cluster.
  */
 static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 {
@@ -202,8 +204,8 @@ static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 }
 
 /*
- * Return true if the epoch was never requested from the NBD server. A REVOKE request then
- * succeeds even while the server is unreachable. A restarted fencer process always returns
+ * Return true if this node is certain that it never asked the NBD server to open the epoch.
+ * Revoking the epoch then needs no connection to the server. A restarted fencer always returns
  * false, because it does not know what the previous process requested.
  */
 static bool was_never_admitted(const struct target *t, const struct rf_fence_request *request)

@@ -29,8 +29,9 @@ static void arm_probe_timer(const struct target *t, uint32_t after_ms)
 }
 
 /*
- * Return the state of the NBD server. If the server has lost writes while this node leads, the
- * previous state is returned until rf_target_check_epoch_end() has ended the leadership.
+ * Return the state of the NBD server to report to the daemon. If the server has lost writes
+ * while this node leads, keep reporting the previous state for now. The loss is reported once
+ * rf_target_check_epoch_end() has ended the leadership.
  */
 static enum target_health get_target_health(const struct target *t)
 {
@@ -120,8 +121,8 @@ static bool report_target_health(struct target *t, struct rf_fence_reply *reply)
 }
 
 /*
- * Return the identity of the NBD server as last reported to the daemon. The identity changes
- * only when a HELLO message reports it together with the server's state.
+ * Return the ID of the NBD server as last reported to the daemon. A newly seen ID is held back
+ * until the fencer reports it together with that server's state in a HELLO message.
  */
 uint64_t rf_target_get_identity(void *state)
 {

@@ -60,7 +60,9 @@ int rf_link_remaining_ms(const struct rf_link *l)
 {
 	uint64_t now = rf_fencer_now_ms();
 
-	/* The result fits in an int, because driver.c limits a request to ten minutes. */
+	/*
+	 * The remaining milliseconds fit in an int, because timeout-ms is at most ten minutes.
+	 */
 	return now < l->deadline_ms ? (int)(l->deadline_ms - now) : 0;
 }
 
@@ -126,14 +128,16 @@ static bool wait_for_nbd_completion(struct rf_link *l, const struct nbd_completi
 static enum rf_link_result negotiate_export(struct rf_link *l, const char *name, bool go)
 {
 	/*
-	 * The result is static, because libnbd can call the completion while the handle is
-	 * being closed. The fencer runs only one request at a time.
+	 * The completion record is static, because libnbd may still run the callback after this
+	 * function has returned, when the connection is closed. One record is enough, because
+	 * the fencer runs one request at a time.
 	 */
 	static struct nbd_completion o;
 	nbd_completion_callback cb = {.callback = on_nbd_completion, .user_data = &o};
 
 	memset(&o, 0, sizeof(o));
-	nbd_set_full_info(l->nbd, true); /* Request the export's description too. */
+	/* Ask for the NBD export description, in which the server sends its status text. */
+	nbd_set_full_info(l->nbd, true);
 	if (nbd_set_export_name(l->nbd, name) ||
 	    (go ? nbd_aio_opt_go : nbd_aio_opt_info)(l->nbd, cb)) {
 		rf_link_store_nbd_error(l);

@@ -68,8 +68,10 @@ int rf_link_handle_events(struct rf_link *l, struct nbd_handle *nbd, short reven
 /* Store the last error of libnbd in `l`. */
 void rf_link_store_nbd_error(struct rf_link *l);
 
-/* Return the identity of the server that accepted rf_link_probe_export() for a data export, or
- * 0 if the server is too old to have one. */
+/*
+ * Return the ID that the NBD server sent during the last successful rf_link_probe_export() of a
+ * data export. Return 0 if the server's plugin is too old to send an ID.
+ */
 uint64_t rf_link_server_identity(const struct rf_link *l);
 
 #endif

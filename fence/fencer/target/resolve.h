@@ -17,7 +17,7 @@
 void rf_resolve_select_address(unsigned address_index);
 /* Return the number of cached addresses, or 0 if no name has been resolved. */
 unsigned rf_resolve_count_addresses(void);
-/* Return true if a lookup was requested and no address is known yet. */
+/* Return true while the fencer is waiting for DNS and has no address for the NBD server yet. */
 bool rf_resolve_is_pending(void);
 /* Return a descriptor that becomes readable when a DNS lookup has completed. */
 int rf_resolve_event_fd(void);

@@ -25,8 +25,9 @@ void rf_target_make_export_name(struct target *t, const struct rf_conn *c,
 		t->keys[0] = t->keys[1];
 	rf_conn_name(first, c, t->keys);
 	/*
-	 * Use the export name of the volume's last device, because the NBD server opens that
-	 * export only after it has fenced all devices.
+	 * For a volume with several devices, request the export of the last device. The NBD
+	 * server fences all devices before it opens that export, so one request covers the
+	 * volume.
 	 */
 	rf_numbered_device_name(name, RF_CONN_NAME_BYTES, first,
 				c->kind == RF_CONN_DATA ? t->devices : 1);
@@ -46,9 +47,9 @@ struct rf_conn rf_target_make_conn(const struct target *t, enum rf_conn_kind kin
 }
 
 /*
- * Add one refused_* counter of the NBD server (fence/nbdkit/reject_log.c) to the matching
- * category in the reply. Requests that were refused on an already fenced connection count as
- * stale.
+ * Parse one refused_* line of the NBD server's status (fence/nbdkit/reject_log.c), and add the
+ * count to the matching category of refusals. I/O that was refused because its connection had
+ * been fenced belongs to the category "stale".
  */
 static void parse_refused_counter(struct stat_report *r, const char *line)
 {
@@ -109,8 +110,9 @@ static bool parse_stat_report(struct stat_report *r, char *text)
 }
 
 /*
- * End the current epoch if the URI now reaches a different NBD server. The other nodes rely on
- * the original server to enforce this epoch.
+ * Record the ID of the NBD server that answered. If a different server than before answers at
+ * the URI, return false and end this node's leadership. The other nodes would still fence this
+ * epoch at the original server.
  */
 bool rf_target_record_server(struct target *t, uint64_t server)
 {
@@ -123,9 +125,9 @@ bool rf_target_record_server(struct target *t, uint64_t server)
 }
 
 /*
- * Read the status export through `l`, which must be in the negotiation phase and is closed
- * afterwards. If `subject` is not NULL, the server also checks the epoch of `subject` against
- * the quorum disks.
+ * Read the NBD server's status into `r`, and close the connection `l`. The connection must
+ * still be in the NBD negotiation phase. If `subject` is not NULL, the server also reports
+ * whether the quorum disks confirm the epoch in `subject`.
  */
 static enum rf_link_result read_stat_export(struct target *t, struct rf_link *l,
 					    const struct rf_conn *subject,
@@ -193,8 +195,9 @@ static void record_reachability(struct target *t, const struct rf_link *l,
 }
 
 /*
- * Use the connection that was opened in advance, and return false if there is none. An old
- * connection is discarded, because its server may have failed without closing it.
+ * Move the spare connection to the NBD server, which was opened in advance, into `l`. Return
+ * false if there is no usable spare. A spare that is too old is closed, because the server may
+ * have failed unnoticed.
  */
 static bool take_spare_connection(struct target *t, struct rf_link *l)
 {
@@ -216,8 +219,8 @@ enum rf_link_result rf_target_connect(struct target *t, struct rf_link *l)
 }
 
 /*
- * If this node does not become leader, the next probe of the NBD server uses and closes this
- * spare connection.
+ * Open a spare connection to the NBD server to speed up an expected takeover. If this node does
+ * not become leader, the next periodic probe uses the connection and closes it.
  */
 void rf_target_preconnect(void *state)
 {
@@ -258,15 +261,15 @@ void rf_target_report_link_error(struct rf_fence_reply *reply, const struct rf_l
 }
 
 /*
- * Set `reply` to STALE and return true if the NBD server or the quorum disks have a newer
- * epoch.
+ * Check whether this node's epoch is outdated according to the NBD server's status `r`. If so,
+ * set `reply` to STALE and return true.
  *
- * If the server has served a newer epoch but the disks still show this node's epoch, the disks
- * were rolled back. Later elections on those disks cannot be trusted.
+ * If the server has served a newer epoch than the quorum disks show, the disks were rolled
+ * back, and later elections on them cannot be trusted.
  *
- * The reply contains only an epoch whose election is known to be complete, because the daemon
- * waits until the quorum disks show that epoch. A Paxos vote for the next epoch also makes this
- * epoch stale, but that next epoch is not reported.
+ * The reply names a newer epoch only if its election is complete, because the daemon then waits
+ * for that epoch to appear on the quorum disks. An election that is still in progress also
+ * makes this node's epoch stale, but its epoch is not named.
  */
 static bool explain_stale(const struct stat_report *r, const struct rf_conn *c,
 			  struct rf_fence_reply *reply)

@@ -22,7 +22,8 @@
 	"%.60s now reaches a different NBD server, so the epoch has ended"
 
 /*
- * Keeps a counter increasing although the NBD server resets its own counters when it restarts.
+ * Holds a running total of one counter of the NBD server. The total keeps growing when a
+ * restart of the server resets the counter.
  */
 struct monotonic_counter {
 	uint64_t last, base;
@@ -41,8 +42,11 @@ enum target_health {
 
 struct target {
 	const char *uri, *key_path;
-	/* Entry 0 holds the keys in use, and entry 1 is for reloading
-	 * (daemon/lib/sys/secret.h). */
+	/*
+	 * `keys` points to two sets of cluster keys in protected memory
+	 * (daemon/lib/sys/secret.h). The first set is in use. The second is a buffer for
+	 * rereading the key file.
+	 */
 	struct rf_keys *keys;
 	__u8 area[RF_UUID_BYTES];
 	uint32_t volume, node, timeout_ms;
@@ -108,8 +112,9 @@ struct stat_report {
 	 */
 	uint32_t can_reach_area;
 	/*
-	 * The disk_* fields hold what the NBD server read from the quorum disks. The verdict
-	 * states who owns the epoch that the query named.
+	 * The disk_* fields hold what the NBD server read from the quorum disks. `disk_verdict`
+	 * is the server's result for the queried epoch, for example "owned" if the querying
+	 * node won it, or "superseded".
 	 */
 	char disk_verdict[16];
 	bool disk_known;
@@ -121,14 +126,14 @@ struct stat_report {
 struct rf_conn rf_target_make_conn(const struct target *t, enum rf_conn_kind kind,
 				   uint64_t incarnation, uint64_t epoch);
 /*
- * Build the signed export name for `c`. The key file is read again, because the keys may have
- * been rotated. If it cannot be read, the previous keys are used.
+ * Build the signed NBD export name that requests the connection `c`. Each call rereads the key
+ * file to pick up rotated keys, and keeps the previous keys if the file is unreadable.
  */
 void rf_target_make_export_name(struct target *t, const struct rf_conn *c,
 				char name[RF_CONN_NAME_BYTES]);
 /*
- * Initialize the NBD link `l` and start its timeout. If `can_yield` is true, a pending REVOKE
- * request also cancels the operations on the link.
+ * Initialize the NBD connection state `l` and start its timeout. If `can_yield` is true,
+ * operations on the connection are cancelled as soon as the daemon sends a REVOKE request.
  */
 void rf_target_init_link(const struct target *t, struct rf_link *l, bool can_yield);
 /* Open the next connection to the NBD server in advance (rf_driver.expect). */
@@ -142,8 +147,8 @@ enum rf_link_result rf_target_read_stat(struct target *t, struct stat_report *r,
 enum rf_link_result rf_target_fetch_stat(struct target *t, bool can_yield,
 					 struct stat_report *r, struct rf_link *l);
 /*
- * Check that the NBD server can open the quorum area whose rf_uuid_short() is `area`. The
- * server switches to that area as soon as the migration allows it.
+ * Check that the NBD server can open the new quorum area before the cluster moves to it. `area`
+ * is the short ID of that area (rf_uuid_short()). The server later switches over by itself.
  */
 void rf_target_check_area(struct target *t, uint64_t area, struct rf_fence_reply *reply);
 /*
@@ -158,8 +163,10 @@ void rf_target_report_link_error(struct rf_fence_reply *reply, const struct rf_l
  */
 void rf_target_explain_refusal(struct target *t, struct rf_link *l, const struct rf_conn *c,
 			       struct rf_fence_reply *reply);
-/* Record the identity of the server that answered. Returns false if another server has
- * replaced the one that the daemon knows, which ends the current epoch. */
+/*
+ * Record the ID of the NBD server that answered. If it differs from the ID reported to the
+ * daemon, end this node's leadership and return false.
+ */
 bool rf_target_record_server(struct target *t, uint64_t server);
 /*
  * The following four functions in monitor.c implement rf_driver.begin, .event_fd, .read_event
