@@ -44,7 +44,9 @@ void rf_gate_map_slow(struct rf_gate *g, struct bio *bio)
 	u64 now;
 
 	spin_lock_irqsave(&g->lock, flags);
-	/* The bio is admitted now, because the lease was renewed after the check in map(). */
+	/*
+	 * Check the lease again, because it may have been renewed since map() refused the bio.
+	 */
 	if (admit_bio(g, bio)) {
 		spin_unlock_irqrestore(&g->lock, flags);
 		rf_gate_submit(bio);

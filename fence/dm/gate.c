@@ -48,8 +48,9 @@ static void close_gate(struct rf_gate *g, enum rf_gate_why why)
 }
 
 /*
- * Start queueing new writes if the lease deadline has passed. The queued writes wait a limited
- * time for a lease renewal in the same epoch (rule HOLD).
+ * If the lease has expired, stop passing writes to the device and queue them instead. The
+ * queued writes are submitted if the lease is renewed in the same epoch within the hold time,
+ * and fail otherwise (rule HOLD).
  */
 void rf_gate_expire(struct rf_gate *g, u64 now)
 {
@@ -74,8 +75,8 @@ static void try_open_gate(struct rf_gate *g, u64 now, bool owned)
 	    min(g->granted_ns, g->verified_ns + g->lease_ns) <= now)
 		return;
 	/*
-	 * The gate opens for the first time only if the epoch sector on at least one quorum
-	 * disk names this node as the owner (claim.h).
+	 * Before the first write of an epoch, at least one quorum disk must name this node as
+	 * the epoch's owner in its epoch sector (claim.h).
 	 */
 	if (g->state == RF_GATE_OPENING && !owned)
 		return;
@@ -98,8 +99,9 @@ static void abort_opening(struct rf_gate *g, u64 now, int error)
 }
 
 /*
- * Wait until no CPU is admitting a bio. The RCU grace period is expedited, because other nodes
- * wait for the drain and it happens only once per table.
+ * Wait for an RCU grace period, so that no CPU is still passing a bio through the closed gate.
+ * The expedited variant is used because other nodes are waiting to take over. Its cost is
+ * acceptable, because this happens only once per dm table.
  */
 static void quiesce_work(struct work_struct *work)
 {
@@ -152,7 +154,8 @@ static void evaluate_disk_reads(struct rf_gate *g, u64 epoch, u64 incarnation,
 }
 
 /*
- * Open, renew or close the gate according to the claim region reads. The caller holds g->lock.
+ * Open the gate, extend its deadline or close it, depending on whether the quorum disks still
+ * show this node as the owner of the epoch. The caller holds g->lock.
  */
 static void apply_claim_summary(struct rf_gate *g, u64 now, const struct rf_claim_summary *f)
 {
@@ -271,8 +274,9 @@ static int check_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u
 	if (g->state != RF_GATE_CLOSED)
 		return epoch == g->epoch && incarnation == g->incarnation ? 0 : -EBUSY;
 	/*
-	 * Refuse the grant while a process still has the device open from the previous dm
-	 * table, because its writes belong to an older epoch (rule ONE_EPOCH).
+	 * Refuse to open the gate while a process that opened the device under the previous dm
+	 * table still has it open. That process's writes belong to an older epoch (rule
+	 * ONE_EPOCH).
 	 */
 	if (g->has_old_openers && disk_openers(rf_gate_get_disk(g)))
 		return -EBUSY;
@@ -303,8 +307,9 @@ static bool accept_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns,
 }
 
 /*
- * Return the result of the grant that arrived at time `since`: 0, -errno, or 1 if it is still
- * pending.
+ * Return the result of the daemon's request to open the gate (a grant), which arrived at time
+ * `since`. The result is 0 if the gate is open, -errno if opening failed, or 1 if the request
+ * is still pending.
  */
 static int get_grant_result(struct rf_gate *g, u64 since)
 {
@@ -313,7 +318,7 @@ static int get_grant_result(struct rf_gate *g, u64 since)
 	spin_lock_irq(&g->lock);
 	if (g->state == RF_GATE_OPEN)
 		r = 0;
-	/* The gate may have opened and passed its deadline before this function ran. */
+	/* The gate may have opened and its lease may already have expired again. */
 	else if (rf_gate_has_ended(g))
 		r = g->why == RF_GATE_WHY_EXPIRED ? -ETIME : get_ended_errno(g);
 	else if (g->failed_ns >= since)
@@ -393,8 +398,8 @@ void rf_gate_presuspend(struct dm_target *ti)
 }
 
 /*
- * Close the gate after a suspend, when all writes have completed and the filesystems above are
- * frozen.
+ * Close the gate when device-mapper has suspended the device. At this point, all writes have
+ * completed and the filesystems on the device are frozen.
  */
 void rf_gate_postsuspend(struct dm_target *ti)
 {

@@ -72,20 +72,23 @@ struct rf_disk {
 	unsigned int bio_count, page_count;
 	atomic_t pending; /* `pending` counts the outstanding bios of the current read. */
 	atomic_t failed;
-	/* `read` is an enum rf_disk_read. The last bio of a read sets RF_READ_DONE. */
+	/*
+	 * The progress of the current read of this disk, as an enum rf_disk_read. The
+	 * completion of the read's last bio sets RF_READ_DONE.
+	 */
 	int read;
 	/* The current read of this disk has already been counted as timed out. */
 	bool timeout_counted;
 	/* The last read showed this node as the owner in the disk's epoch sector. */
 	bool owned;
 	/*
-	 * The last read of this disk showed that another node or daemon run owns the gate's
-	 * epoch.
+	 * True if the last read of this disk showed a different owner for the gate's epoch.
+	 * That owner is another node, or another run of this node's daemon.
 	 */
 	bool foreign;
 	/* The current read was submitted at this time (rule TIME_BEFORE). */
 	u64 submitted_ns;
-	/* `confirmed_ns` is the submission time of the last read that showed no newer epoch. */
+	/* The time at which the last read that confirmed the gate's epoch was submitted. */
 	u64 confirmed_ns;
 	/*
 	 * `evaluated_ns` is the submission time of the last completed read, even if it failed.
@@ -104,8 +107,9 @@ struct rf_gate {
 	 */
 	u64 deadline_ns;
 	/*
-	 * `coarse_limit_ns` is a quarter of the lease before deadline_ns, or 0 if the gate is
-	 * not open.
+	 * Until this time, the cheaper coarse clock is accurate enough to check bio completions
+	 * against the deadline. It is a quarter of the lease before deadline_ns, or 0 if the
+	 * gate is not open.
 	 */
 	u64 coarse_limit_ns;
 	struct block_device *bdev;
@@ -121,11 +125,14 @@ struct rf_gate {
 	enum rf_gate_why why;
 	u64 epoch, incarnation;
 	u64 granted_ns; /* `granted_ns` is the deadline that the daemon granted. */
-	/* A majority of disks confirmed the epoch in reads submitted at this time or later. */
+	/*
+	 * The most recent time at which the epoch is known to have been current. A majority of
+	 * the quorum disks confirmed the epoch in reads that were submitted at this time or
+	 * later.
+	 */
 	u64 verified_ns;
 	/*
-	 * The gate may open only after quorum disk reads that were submitted at this time or
-	 * later have confirmed the epoch.
+	 * Quorum disk reads that were submitted before this time are too old to open the gate.
 	 */
 	u64 min_verified_ns;
 	/* The last attempt to open the gate failed at this time, with `failed_error`. */
@@ -136,8 +143,8 @@ struct rf_gate {
 	u64 highest_epoch;
 	bool suspended, has_old_openers, resumed, dying, check_now;
 	/*
-	 * A dm suspend closed the gate while it was open, so the next dm table may continue the
-	 * same epoch.
+	 * True if the gate was still open when device-mapper suspended it. The gate of the next
+	 * dm table may then continue the same epoch.
 	 */
 	bool can_pass_epoch;
 	bool quiesced; /* The gate is closed, and no CPU is still admitting a bio. */
@@ -171,8 +178,8 @@ struct rf_gate {
  */
 int rf_gate_init(struct rf_gate *g);
 /*
- * Close and tear down the gate. This sleeps until all claim region reads have completed, which
- * the fencer does not wait for.
+ * Close and tear down the gate. This sleeps until all reads of the quorum disks have completed.
+ * The fencer process does not wait for this teardown.
  */
 void rf_gate_exit(struct rf_gate *g);
 /*
@@ -209,8 +216,9 @@ static inline bool rf_gate_has_ended(const struct rf_gate *g)
 void rf_gate_register(struct rf_gate *g);
 void rf_gate_unregister(struct rf_gate *g);
 /*
- * Take over the open epoch from the device's previous dm table, if that is allowed. Call this
- * at the first resume of a table.
+ * Continue the epoch of the gate in the device's previous dm table, if that gate was open and
+ * the table was replaced only to switch to a new quorum area. Call this at the first resume of
+ * a table.
  */
 void rf_gate_inherit_epoch(struct rf_gate *g);
 
@@ -227,12 +235,15 @@ void rf_gate_send_event(struct work_struct *work);
 void rf_gate_sum_counters(struct rf_gate *g, struct rf_counters *sum);
 
 /*
- * Admit and count a bio if the deadline has not passed. Returns true if the bio was admitted.
+ * Let a bio pass and count it as in flight, unless the lease deadline has passed. Returns true
+ * if the bio may pass.
  *
- * The check and the count happen in one RCU read-side section. One RCU grace period after the
- * deadline was cleared, every admitted bio has therefore been counted. The check uses the
- * precise clock. The coarse clock is as old as the last tick, and a tick can be delayed without
- * limit by disabled interrupts or a descheduled virtual CPU.
+ * The check and the count happen in one RCU read-side section. To close the gate, it is
+ * therefore enough to clear the deadline and wait for one RCU grace period. After that, the
+ * counters include every bio that has passed.
+ *
+ * The check uses the precise clock. The coarse clock advances only at a timer tick, and
+ * disabled interrupts or a descheduled virtual CPU can delay a tick without limit.
  */
 static inline bool rf_gate_enter(struct rf_gate *g)
 {
@@ -247,12 +258,12 @@ static inline bool rf_gate_enter(struct rf_gate *g)
 }
 
 /*
- * Count an admitted bio as finished. Returns true if the bio completed after the deadline.
+ * Count a bio that passed the gate as finished. Returns true if the bio completed after the
+ * lease deadline.
  *
- * The function uses the cheaper coarse clock while that clock shows at least a quarter of the
- * lease left, and the precise clock otherwise. The coarse clock misses a late completion only
- * if timekeeping stalls for a quarter of the lease. Even then, the write was admitted before
- * the deadline.
+ * To save time, the function reads the precise clock only if the coarse clock shows less than a
+ * quarter of the lease left. It can therefore miss a late completion if the coarse clock stalls
+ * for a quarter of the lease. Even such a write passed the gate before the deadline.
  */
 static inline bool rf_gate_leave(struct rf_gate *g)
 {
@@ -281,13 +292,14 @@ static inline void rf_gate_remap(struct rf_gate *g, struct bio *bio)
 extern bool rf_root_cgroup;
 
 /*
- * Submit an admitted and remapped bio in the root cgroup, which a NULL css selects.
+ * Submit a bio that has passed the gate to the lower device. A write is moved to the root
+ * cgroup (a NULL css), which io.max, io.latency and io.cost do not throttle. In any other
+ * cgroup, the I/O limits of a lower device could delay the write indefinitely
+ * (submit_bio_noacct() in blk-core.c). Limits on the gate device itself still work, because
+ * they apply before map().
  *
- * In any other cgroup, the I/O limits of a lower device could delay the write indefinitely
- * (submit_bio_noacct() in blk-core.c). io.max, io.latency and io.cost do not throttle the root
- * cgroup. Limits on the gate device itself still work, because they apply before map().
- *
- * DM_MAPIO_REMAPPED cannot be used, because dm_submit_bio_remap() restores the original cgroup.
+ * The bio is submitted here instead of returning DM_MAPIO_REMAPPED, because
+ * dm_submit_bio_remap() would restore the original cgroup.
  */
 static inline void rf_gate_submit(struct bio *bio)
 {
@@ -314,7 +326,10 @@ struct rf_claim_summary {
 	bool superseded, foreign, owned, complete;
 };
 
-/* Evaluate a completed read for `epoch` and `incarnation`, and add the result to `f`. */
+/*
+ * Check whether a completed read of one quorum disk shows this node and daemon run
+ * (`incarnation`) as the owner of `epoch`. Add the result to the summary `f`.
+ */
 void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
 			   struct rf_claim_summary *f);
 /*

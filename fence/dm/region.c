@@ -155,8 +155,9 @@ void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
 	out->superseded |= verdict == RF_CLAIM_SUPERSEDED || verdict == RF_CLAIM_RELEASED;
 	d->owned = verdict == RF_CLAIM_OWNED;
 	/*
-	 * Another owner in the epoch sector is a conflict only if the sector has the gate's
-	 * epoch. An older epoch only means that this disk has not been updated yet.
+	 * If the epoch sector names another owner, that is a conflict only if the sector has
+	 * the same epoch as the gate. A sector with an older epoch names the previous leader,
+	 * because this disk has not been updated yet.
 	 */
 	d->foreign = verdict == RF_CLAIM_OTHER && f.sector_epoch == epoch;
 	if (d->owned || (verdict == RF_CLAIM_OTHER && !d->foreign))
@@ -166,9 +167,10 @@ void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
 }
 
 /*
- * Return the latest time t such that a majority of the disks confirmed the epoch in reads
- * submitted at t or later. A newer epoch is written to a majority, so any majority includes a
- * disk that shows it. The epoch was therefore not superseded at time t.
+ * Return the most recent time at which the gate's epoch is known to have been current. This is
+ * the latest time t for which a majority of the disks confirmed the epoch in reads submitted at
+ * t or later. A new leader writes its epoch to a majority of the disks, and any two majorities
+ * overlap. One of these reads would therefore have seen an epoch that was elected before t.
  */
 u64 rf_disks_get_verified_ns(const struct rf_disk *disks, unsigned int count)
 {

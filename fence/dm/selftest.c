@@ -6,7 +6,10 @@
 #include "gate.h"
 
 #define NODES 3u
-/* This is the largest 32-bit epoch, so the tests with later epochs detect truncation. */
+/*
+ * The tests use the largest 32-bit value as the epoch, so that EPOCH + 1 reveals code that
+ * truncates epochs to 32 bits.
+ */
 #define EPOCH 0xffffffffull
 #define INCARNATION 0x1122334455667788ull
 

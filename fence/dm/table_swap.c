@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Pass an open epoch from one table of a device to the next after the quorum area has changed.
+ * Keeps a gate open when its dm table is replaced because the cluster has moved to a new quorum
+ * area. The gate of the new table continues the epoch of the old one.
  *
  * Device-mapper suspends the old table, resumes the new one, and only then destroys the old one
- * (do_resume() in dm-ioctl.c). Bios wait during the swap, so no write is rejected and the
- * openers see only one epoch (rule ONE_EPOCH). The new table defers writes until it has read
- * its own claim regions. Its deadline is not later than the one that was granted to the old
- * table.
+ * (do_resume() in dm-ioctl.c). Bios wait during the swap, so no write is rejected, and
+ * processes that have the device open stay in one epoch (rule ONE_EPOCH). The new gate queues
+ * writes until it has confirmed the epoch in the new quorum area. The swap never extends the
+ * lease.
  */
 #include "gate.h"
 
@@ -29,7 +30,8 @@ void rf_gate_unregister(struct rf_gate *g)
 
 /*
  * Return true if gate `g` replaces gate `old` because the cluster moves to a new quorum area.
- * Two quorum areas share a cluster ID only as the result of `ringfence change`.
+ * The two gates then have the same cluster ID but different area IDs, which only `ringfence
+ * change` can cause.
  */
 static bool is_migrated_table(const struct rf_gate *g, const struct rf_gate *old)
 {
@@ -54,8 +56,9 @@ static void take_over_epoch(struct rf_gate *g, struct rf_gate *old)
 	rf_gate_sum_counters(old, &sum);
 	spin_lock_irq(&g->lock);
 	/*
-	 * Continue the epoch only if the new gate is still in its initial state, CLOSED. In any
-	 * other state, a revoke message has already ended the new gate.
+	 * Continue the old table's epoch only if the new gate is still in its initial state,
+	 * CLOSED. Any other state means that a revoke message has already closed the new gate
+	 * permanently.
 	 */
 	if (g->state == RF_GATE_CLOSED) {
 		*this_cpu_ptr(g->counters) = sum;

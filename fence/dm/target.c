@@ -209,8 +209,8 @@ static int target_ctr(struct dm_target *ti, unsigned int argc, char **argv)
 	if (argc < RF_GATE_WORDS_MIN)
 		return reject_table(ti, "Too few arguments");
 	/*
-	 * This error text is the default. Each failure other than an allocation sets its own
-	 * text.
+	 * Preset the error text for failed allocations. Every other failure below replaces it
+	 * with its own text.
 	 */
 	ti->error = "Cannot allocate memory for the gate";
 	g = kzalloc(sizeof(*g), GFP_KERNEL);

@@ -2,13 +2,14 @@
 /*
  * Drops the NBD server's page cache of a volume when it may be stale.
  *
- * The cache is valid only while all writes pass through this server. If this server has missed
- * an epoch, the leader of that epoch may have written through another server or another fence.
- * The cache is therefore kept only between consecutive epochs, as in an ordinary failover. It
- * has no dirty pages when it is dropped, because each epoch switch syncs the devices.
+ * The cache is valid only while all writes pass through this server. If the server did not
+ * serve an epoch, the leader of that epoch may have written to the device by another route. The
+ * cache is therefore kept only if the new epoch directly follows the last one served, as in an
+ * ordinary failover. Dropping the cache loses no data, because each epoch switch syncs the
+ * devices.
  *
- * The cache is dropped at the first I/O request of an epoch. At the time of the epoch switch, a
- * previous leader that uses another path may still be writing.
+ * The cache is dropped at the first I/O request of the new epoch. The epoch switch itself would
+ * be too early, because the previous leader may then still be writing by the other route.
  */
 #include <fcntl.h>
 
@@ -22,9 +23,9 @@ void rf_cache_init(struct rf_cache *cache)
 }
 
 /*
- * Drops the cached pages of a volume. POSIX_FADV_DONTNEED skips pages that are in use
- * (mapping_evict_folio() in mm/truncate.c), so reads on the connections of earlier epochs must
- * wait during the call.
+ * Drops the cached pages of a volume. Reads on connections of earlier epochs are blocked
+ * meanwhile, because POSIX_FADV_DONTNEED would skip the pages that they use
+ * (mapping_evict_folio() in mm/truncate.c).
  */
 static void drop_volume_pages(struct rf_volume *v)
 {

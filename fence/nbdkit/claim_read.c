@@ -76,9 +76,11 @@ static int read_claim_region(const struct claim_query *q, uint32_t d, struct dis
 		c->verdict = rf_claim_check(buf, &a->super.id, q->volume, q->owner.epoch,
 					    q->owner.node, q->owner.incarnation, &c->facts);
 	/*
-	 * The cluster may have moved to a new quorum area in two cases: `ringfence change` has
-	 * frozen the claim region against new elections, or no record in the region is valid
-	 * because the new area has overwritten it.
+	 * Two findings suggest that `ringfence change` has moved the cluster to a new quorum
+	 * area:
+	 * - The volume's election records (the claim region) are marked as frozen.
+	 * - All of these records are invalid, possibly because the new area has overwritten
+	 *   them.
 	 */
 	c->may_have_migrated = !rc && c->facts.unreadable &&
 			       (rf_region_find_freeze(buf, &a->super.id, q->volume) ||
@@ -101,8 +103,8 @@ static void read_disk_result(const struct claim_query *q, uint32_t path, struct 
 		int disk = rf_served_open_path(q->served, path);
 
 		/*
-		 * The volume count of a new area comes from disk, so the new area may lack a
-		 * volume that the old area had.
+		 * Check the volume number, because after `ringfence change` the new quorum area
+		 * may have fewer volumes than the old one.
 		 */
 		c->error = disk >= 0 && q->volume < q->area->super.volumes
 				   ? read_claim_region(q, (uint32_t)disk, c)
@@ -130,8 +132,9 @@ static struct claim_tally tally_disk_results(const struct claim_query *q)
 			continue;
 		t.done++;
 		/*
-		 * One valid record on one quorum disk is enough to prove that an epoch is
-		 * superseded or released (claim.h).
+		 * A single quorum disk is enough to prove that a newer epoch exists or that the
+		 * leader has given up its epoch. No majority is needed for these two results
+		 * (claim.h).
 		 */
 		t.superseded += !c->error && c->verdict == RF_CLAIM_SUPERSEDED;
 		t.released += !c->error && c->verdict == RF_CLAIM_RELEASED;
@@ -169,8 +172,9 @@ static enum rf_claim_result decide_claim(const struct claim_query *q,
 }
 
 /*
- * Returns true if the result of the query is final. That is the case when all quorum disks have
- * responded, or when the epoch is known to be owned, superseded or released.
+ * Returns true if waiting for more quorum disks cannot change the result. That is the case when
+ * all disks have responded, or when the responses so far prove that the node owns the epoch,
+ * that a newer epoch exists, or that the leader has given up the epoch.
  */
 static bool is_query_final(const struct claim_query *q)
 {
@@ -182,12 +186,13 @@ static bool is_query_final(const struct claim_query *q)
 }
 
 /*
- * Returns true if a majority of the quorum disks has responded.
+ * Returns true if a majority of the quorum disks has responded. The caller then waits only
+ * briefly for the remaining disks.
  *
- * Before a leader allows writes, it writes its epoch sector and its slot (heartbeat record) to
- * a majority of the disks. Any two majorities share a disk, so this read has seen both records.
- * The remaining disks matter only if a delayed write has overwritten a record with an older
- * version, so the caller waits for them only briefly.
+ * A majority is normally enough. A leader writes its epoch sector and its heartbeat record
+ * (slot) to a majority of the disks before it allows writes, and any two majorities overlap.
+ * The remaining disks matter only if a delayed write has replaced one of these records with an
+ * older version.
  */
 static bool has_majority_result(const struct claim_query *q)
 {
@@ -361,8 +366,8 @@ void rf_claim_read(struct rf_served_area *a, uint32_t volume, const struct rf_ow
 void rf_claim_read_facts(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out)
 {
 	/*
-	 * Query the highest possible epoch. No record can supersede it, so the query does not
-	 * finish early and collects the records of all disks.
+	 * Ask about the highest possible epoch, so that the read waits for all quorum disks.
+	 * With a lower epoch, it could stop at the first disk that shows a newer one.
 	 */
 	const struct rf_owner no_owner = {.epoch = UINT64_MAX};
 

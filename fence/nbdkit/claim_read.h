@@ -15,14 +15,15 @@ enum rf_claim_result {
 	RF_CLAIM_READ_SUPERSEDED,
 	RF_CLAIM_READ_RELEASED,
 	/*
-	 * Another node or daemon run won the epoch, or the winner has not written the epoch
-	 * sector yet.
+	 * The quorum disks do not name the requester as the epoch's owner. Either another node
+	 * or another run of the same daemon won the epoch, or the winner has not recorded its
+	 * ownership yet.
 	 */
 	RF_CLAIM_READ_OTHER,
 	RF_CLAIM_READ_UNREADABLE, /* A majority of the quorum disks could not be read. */
 	/*
-	 * The node owns the epoch, but its slot on the quorum disks does not show that it has
-	 * enabled writes (gate open).
+	 * The node owns the epoch, but its heartbeat record (slot) on the quorum disks does not
+	 * show that it currently allows writes to the volume.
 	 */
 	RF_CLAIM_READ_CLOSED,
 };
@@ -38,7 +39,9 @@ struct rf_claim_read {
 	 * that epoch.
 	 */
 	uint64_t highest_instance;
-	/* The epoch and owner in the epoch sector that has the highest epoch. */
+	/*
+	 * The highest epoch that any disk's epoch sector records, and the owner of that epoch.
+	 */
 	struct rf_owner sector;
 	uint32_t sector_state; /* The RF_EPOCH_* state of the newest epoch sector. */
 	/* True if the quorum area may have been replaced by a new area. */
@@ -52,12 +55,13 @@ struct rf_claim_read {
 
 /*
  * Checks on the quorum disks whether `o` currently owns its epoch of the volume, and stores the
- * result in `out`. The epoch is owned if all of these are true:
- * - At least one disk reports OWNED.
- * - A majority of the disks reports OWNED or OTHER.
- * - No disk reports SUPERSEDED or RELEASED.
- * - With `need_open`, the owner's slot shows the same daemon run (incarnation) and an open gate
- *   for the volume. The newest copy of the slot among a majority is used.
+ * result in `out`. `o` owns the epoch if all of these are true:
+ * - At least one disk names `o` as the owner (OWNED).
+ * - A majority of the disks is readable and shows no newer epoch (OWNED or OTHER).
+ * - No disk shows a newer epoch (SUPERSEDED) or that the epoch was given up (RELEASED).
+ * - If `need_open` is set, the owner's heartbeat record (slot) comes from the same daemon run
+ *   and shows that writes to the volume are enabled. The newest copy of the slot among a
+ *   majority of the disks is used.
  *
  * The call waits for a hung disk only while the other disks are inconclusive, and for at most 3
  * seconds.

@@ -78,16 +78,17 @@ static void enable_keepalive(int fd)
 }
 
 /*
- * Counts the .open calls that may still come from clients that connected before .after_fork.
- * Their sockets did not inherit the keepalive options, so each of these calls searches all file
- * descriptors for such sockets. Later calls skip the search, which is expensive with 18
- * descriptors per volume.
+ * The number of upcoming .open calls that must enable TCP keepalive themselves. Clients that
+ * connected before .after_fork did not inherit the option from the listening socket, so these
+ * calls search all file descriptors for their sockets. The count limits how often that happens,
+ * because the search is expensive with 18 descriptors per volume.
  */
 static atomic_int early_opens;
 
 /*
- * Adds the pending connections of a listening socket to early_opens. For a listening socket,
- * tcpi_unacked is the length of the accept queue (tcp_get_info() in net/ipv4/tcp.c).
+ * Adds the clients that are waiting in a listening socket's accept queue to early_opens,
+ * because their sockets lack TCP keepalive. For a listening socket, tcpi_unacked is the length
+ * of that queue (tcp_get_info() in net/ipv4/tcp.c).
  */
 static void count_early_connections(int fd)
 {

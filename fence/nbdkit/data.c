@@ -21,8 +21,9 @@ static int reject_fenced_request(struct rf_export *e, enum rf_refusal why)
 }
 
 /*
- * Admits a write request and holds the epoch lock until end_write_request(). `kind` selects the
- * refusal counter to use if the epoch has ended. Returns 0 or -ESHUTDOWN.
+ * Checks that the connection's epoch may still write. On success, returns 0 and holds the epoch
+ * lock until end_write_request(), so the epoch cannot change during the request. Otherwise
+ * returns -ESHUTDOWN. If the epoch has ended, the refusal is counted under the reason `kind`.
  */
 static int begin_write_request(struct rf_export *e, enum rf_refusal kind)
 {
@@ -47,9 +48,9 @@ static int begin_write_request(struct rf_export *e, enum rf_refusal kind)
 }
 
 /*
- * Releases the epoch lock and returns the result of the request. If the device has lost writes,
- * the result is -EIO. The lost data may belong to any earlier request, so the client must not
- * get an error that suggests a retry.
+ * Releases the epoch lock and returns the result of the request. If the request failed and the
+ * device has lost writes, the error is replaced with -EIO. The lost data may belong to any
+ * earlier request, so retrying this request would not restore it.
  */
 static int end_write_request(struct rf_export *e, int rc)
 {

@@ -46,9 +46,10 @@ static bool has_volume_name(const struct rf_volume_desc *desc, const char *name)
 }
 
 /*
- * Prefer the volume that this volume= parameter selected at an earlier start of the server. The
- * name alone is unreliable after a rename, because the volume descriptor keeps only one former
- * name and another volume can reuse a name.
+ * Finds the volume that a volume= parameter refers to. If state-dir records which volume the
+ * parameter selected at an earlier start, that volume is preferred to a match by name. Names
+ * are unreliable after a rename, because the quorum area keeps only one former name per volume
+ * and another volume can reuse a name.
  */
 int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volume_desc *out)
 {

@@ -114,8 +114,8 @@ static enum rf_epoch_lock_verdict sync_and_switch(struct rf_epoch_lock *l,
 						  struct rf_sync *d, int *error)
 {
 	/*
-	 * Skip the sync if the devices were synced when the previous epoch ended and no write
-	 * was admitted since (rule SWITCH).
+	 * Skip the sync if nothing can be dirty. That is the case if the devices were synced at
+	 * the end of the previous epoch and have not been written since (rule SWITCH).
 	 */
 	*error = l->synced ? rf_sync_get_error(d) : rf_sync_all_devices(d);
 	l->synced = !*error && to == RF_EPOCH_LOCK_ENDED;
@@ -137,10 +137,12 @@ static enum rf_epoch_lock_verdict switch_epoch_locked(struct rf_epoch_lock *l,
 {
 	enum rf_epoch_lock_verdict v = rf_epoch_lock_compare(&l->current, o);
 
+	/*
+	 * A request to end an old epoch succeeds without any action. The switch to the newer
+	 * epoch has already waited for the old epoch's writes.
+	 */
 	if (v == RF_EPOCH_LOCK_STALE && to == RF_EPOCH_LOCK_ENDED)
-		return RF_EPOCH_LOCK_SAME; /* The epoch to end has been replaced by a newer
-					      epoch, and that switch already waited for its
-					      writes. */
+		return RF_EPOCH_LOCK_SAME;
 	if (v == RF_EPOCH_LOCK_NEWER)
 		return sync_and_switch(l, o, to, d, error);
 	if ((v == RF_EPOCH_LOCK_SAME || v == RF_EPOCH_LOCK_ALREADY_ENDED) &&

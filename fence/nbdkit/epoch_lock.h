@@ -44,8 +44,8 @@ struct rf_epoch_lock {
 	/* The current state and owner. Changing them requires the write lock. */
 	struct rf_epoch_lock_view current;
 	/*
-	 * True if the epoch has ended and no request was admitted since the last sync. Changing
-	 * the flag requires the write lock.
+	 * True if the epoch has ended and all its writes have been synced, so the next epoch
+	 * switch needs no sync. Changing the flag requires the write lock.
 	 */
 	bool synced;
 	pthread_mutex_t view_lock;
@@ -96,16 +96,16 @@ void rf_epoch_lock_drain(struct rf_epoch_lock *l);
 struct rf_epoch_lock_view rf_epoch_lock_get_view(struct rf_epoch_lock *l);
 
 /*
- * Switches the volume to owner `o` in the state SERVING or ENDED, after waiting for all writes
- * in flight and syncing them. If `o` has a newer epoch, the caller must have verified it on the
- * quorum disks.
+ * Waits for all writes in flight, syncs them, and then switches the volume to owner `o`. `to`
+ * is SERVING to let `o` write, or ENDED to end its epoch. If `o` has a newer epoch, the caller
+ * must have verified it on the quorum disks.
  *
  * Returns RF_EPOCH_LOCK_SAME on success, after which no older write can reach the device.
  * Ending an epoch that a newer epoch has already replaced also succeeds. Any other result means
  * that the switch was refused and nothing changed.
  *
- * *error is set to -errno if the device has lost writes, in this sync or earlier. The served
- * epoch has then ended, and no new owner is accepted (sync.h).
+ * The caller must also check *error, which is -errno if the device has lost writes, in this
+ * sync or earlier. In that case the current epoch ends and no new owner is accepted (sync.h).
  */
 enum rf_epoch_lock_verdict rf_epoch_lock_switch(struct rf_epoch_lock *l,
 						const struct rf_owner *o,

@@ -93,9 +93,10 @@ static bool record_closed_epoch(const struct rf_target *t, const struct rf_volum
 }
 
 /*
- * Returns the reason for refusing a client whose epoch is stale or has another owner on this
- * server. If the quorum disks still show the client as the owner, the disks were rolled back or
- * replaced. The client is then refused with a separate reason.
+ * Returns the reason for refusing a client when this server has already seen a newer epoch, or
+ * another owner of the client's epoch. If the quorum disks still name the client as the current
+ * owner, they must have been rolled back or replaced, and the reason is
+ * RF_REFUSE_DISK_ROLLBACK.
  */
 static enum rf_refusal classify_stale_epoch(struct rf_target *t, struct rf_volume *v,
 					    const struct rf_owner *o,
@@ -131,8 +132,9 @@ static enum rf_refusal open_data_export(struct rf_target *t, struct rf_volume *v
 	if (r.result != RF_CLAIM_READ_OWNED)
 		return claim_result_to_refusal(r.result);
 	/*
-	 * If the epoch may have lost writes in a server restart, end it. The owner's fencer
-	 * detects this, and the nodes elect a leader again.
+	 * End the epoch if a restart of this server may have lost some of its acknowledged
+	 * writes. The leader's fencer process notices that the epoch has ended, and the nodes
+	 * hold a new election.
 	 */
 	if (!rf_restart_allows_epoch(t, v, o->epoch))
 		return rf_volume_end_epoch(t, v, o) ? RF_REFUSE_ENDED : RF_REFUSE_SYNC;
@@ -158,10 +160,10 @@ static void *write_close_record(void *arg)
 }
 
 /*
- * Ends an epoch and records the end in a file in state-dir. For the epoch that is being served,
- * the file is written in parallel with the data sync, because every leader handover waits for
- * both. If the server exits after the file but before the sync, it does the sync when the
- * fencer repeats the request.
+ * Ends an epoch. This requires a sync of the volume's data and a record of the end in
+ * state-dir. If the epoch is the one being served, both run in parallel to shorten a leader
+ * handover. It is safe if the server exits with only the record written, because the fencer
+ * then repeats its request and the sync is done at that time.
  */
 static enum rf_refusal close_volume_epoch(struct rf_target *t, struct rf_volume *v,
 					  const struct rf_owner *o, bool served)
@@ -181,12 +183,14 @@ static enum rf_refusal close_volume_epoch(struct rf_target *t, struct rf_volume 
 }
 
 /*
- * Handles the export named "shut", which a fencer opens to end an epoch. The handshake
- * completes only when no write of that epoch can reach the device.
- * - An epoch that this server never served is also ended, so that it cannot be admitted later.
- *   The quorum disks must confirm its owner first, or a client could make the server skip to an
- *   arbitrary epoch.
- * - A superseded epoch needs no action, because it can never be admitted.
+ * Handles a fencer's request to end an epoch, which it makes by opening the export named
+ * "shut". The NBD handshake completes only when no write of that epoch can reach the device.
+ *
+ * Two cases apply to an epoch that this server has not served yet:
+ * - If the quorum disks show a newer epoch, no action is needed, because the server will never
+ *   accept the requested one.
+ * - Otherwise the epoch is ended, so that it cannot start writing later. The quorum disks must
+ *   confirm its owner first, or a client could make the server skip to an arbitrary epoch.
  */
 static enum rf_refusal open_close_export(struct rf_target *t, struct rf_volume *v,
 					 const struct rf_owner *o)
@@ -202,8 +206,8 @@ static enum rf_refusal open_close_export(struct rf_target *t, struct rf_volume *
 		if (r.result != RF_CLAIM_READ_OWNED && r.result != RF_CLAIM_READ_RELEASED)
 			return claim_result_to_refusal(r.result);
 		/*
-		 * An earlier sync error does not fail this request. This epoch never wrote
-		 * through this server, so the lost writes belong to older epochs.
+		 * End the epoch even though an earlier sync has failed. This epoch never wrote
+		 * through this server, so only older epochs have lost writes.
 		 */
 		if (rf_sync_get_error(v->sync))
 			return record_closed_epoch(t, v, o) ? RF_REFUSE_NONE : RF_REFUSE_SYNC;
@@ -226,9 +230,9 @@ static struct rf_volume *find_served_volume(struct rf_target *t, uint32_t number
 }
 
 /*
- * Selects the quorum disk for a quorum export. The volume field of the export name holds the
- * disk number, which is ignored if the area has only one disk. Returns false if the disk is not
- * available.
+ * Selects the quorum disk that a client wants to access over NBD. `number` is the disk index,
+ * which the export name carries in its volume field. It is ignored if the area has only one
+ * disk. Returns false if the disk is not available.
  */
 static bool bind_quorum_disk(struct rf_export *e, struct rf_served_area *a, uint32_t number)
 {
@@ -347,10 +351,9 @@ void rf_export_close(struct rf_export *e)
 	if (e->conn.kind == RF_CONN_DATA) {
 		atomic_fetch_sub(&e->volume->connections, 1);
 		/*
-		 * Record in state-dir that the epoch may have unsynced writes. The record is
-		 * needed before the first write. The fencer closes its connection before other
-		 * clients start to write, so writing the record now keeps it from delaying that
-		 * write.
+		 * Record in state-dir that the epoch may have unsynced writes. The first write
+		 * would otherwise have to wait for this record. Now is a good time, because the
+		 * fencer closes its own connection before the other clients start to write.
 		 */
 		rf_restart_mark_unsynced(e->target, e->volume, &e->owner);
 	}

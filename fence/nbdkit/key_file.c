@@ -55,9 +55,10 @@ static int load_key_file(const struct rf_target *t, char *err, size_t err_bytes)
 }
 
 /*
- * nbdkit switches to the user of its -u option only after this function, and does not pass that
- * user to the plugin. A key file that root does not own is therefore read as its owner.
- * rf_key_file_after_fork() later checks that the owner is the server's user.
+ * This function runs before nbdkit drops root privileges for its -u option, and the plugin
+ * cannot find out which user that will be. The function therefore reads the key file with the
+ * user ID of the file's owner. rf_key_file_after_fork() later checks that the owner is root or
+ * the server's user.
  */
 int rf_key_file_open(const struct rf_target *t, char *err, size_t err_bytes)
 {
@@ -72,7 +73,7 @@ int rf_key_file_open(const struct rf_target *t, char *err, size_t err_bytes)
 	 */
 	if (!keys || rf_secret_set_inherited(keys, KEYS_BYTES, true)) {
 		snprintf(err, err_bytes,
-			 "Failed to allocate memory for the cluster keys that is excluded from "
+			 "Failed to allocate memory for the cluster keys and exclude it from "
 			 "core dumps.");
 		return -ENOMEM;
 	}

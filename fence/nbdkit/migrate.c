@@ -4,9 +4,8 @@
  * server verifies new epochs in the new area. Epoch locks, connections and export names are not
  * affected.
  *
- * Switching late is safe, because no node can win an epoch in the old area after the change has
- * frozen it. Switching is not safe before the epochs have been copied to the new area (rule
- * AREA_POPULATED).
+ * The server must wait until the epochs have been copied to the new area (rule AREA_POPULATED).
+ * Any later time is safe, because the change blocks all further elections in the old area.
  */
 #include "plugin.h"
 
@@ -21,7 +20,8 @@
 #include "daemon/lib/area/redirect.h"
 
 /*
- * The time to wait for another thread that is checking for a new area and may hang on a disk.
+ * Only one thread at a time checks for a new quorum area. Other threads wait at most this many
+ * seconds for it, because it may hang on a disk.
  */
 #define WAIT_S 2
 

@@ -287,16 +287,20 @@ static int64_t plugin_get_size(void *handle)
 }
 
 /*
- * Returns the NBD export description: the server identity for a data export, and the statistics
- * for a stat export. Fencers poll each volume every second. They can read the description
- * during the handshake, which is cheaper than a full connection.
+ * Returns the NBD export description. For a data export, this is the server's identity. For the
+ * statistics (stat) export, it is the statistics text itself. Fencers poll the statistics of
+ * each volume every second, and reading them during the NBD handshake is cheaper than a full
+ * connection.
  */
 static const char *plugin_export_description(void *handle)
 {
 	struct rf_export *e = handle;
 	char text[RF_STAT_BYTES];
 
-	/* The fencer uses the identity to check which NBD server has accepted its epoch. */
+	/*
+	 * Report this server's identity, so that the fencer can check which NBD server it has
+	 * connected to.
+	 */
 	if (e->conn.kind == RF_CONN_DATA) {
 		snprintf(text, sizeof(text), "server=%016" PRIx64, e->volume->identity);
 		return nbdkit_strdup_intern(text);
@@ -427,7 +431,8 @@ static int plugin_pwrite(void *handle, const void *buf, uint32_t count, uint64_t
 static int plugin_zero(void *handle, uint32_t count, uint64_t offset, uint32_t flags)
 {
 	/*
-	 * For a quorum export, nbdkit falls back to plugin_pwrite(), which validates the write.
+	 * Zero requests are not supported for a quorum disk. nbdkit then writes the zeros
+	 * through plugin_pwrite(), which validates every write to the quorum area.
 	 */
 	if (!is_data_export(handle))
 		return finish_nbd_request(-EOPNOTSUPP);

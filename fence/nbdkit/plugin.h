@@ -65,8 +65,8 @@ enum rf_refusal {
 	/* The quorum disks do not show the client as the owner of the epoch. */
 	RF_REFUSE_NOT_OWNER,
 	/*
-	 * The owner's slot on the quorum disks does not show that it has enabled writes (gate
-	 * open).
+	 * The client owns the epoch, but its heartbeat record (slot) on the quorum disks does
+	 * not show that it currently allows writes to the volume.
 	 */
 	RF_REFUSE_CLOSED,
 	RF_REFUSE_UNREADABLE, /* The claim region could not be read. */
@@ -85,8 +85,8 @@ enum rf_refusal {
 	RF_REFUSE_QUORUM_INVALID,
 	RF_REFUSE_QUORUM_ROLLBACK,
 	/*
-	 * The epoch is stale, but the quorum disks show it as current because they were rolled
-	 * back.
+	 * This server has seen a newer epoch, but the quorum disks show the client's epoch as
+	 * current. The disks must have been rolled back, for example to a snapshot.
 	 */
 	RF_REFUSE_DISK_ROLLBACK,
 	/* A write arrived on a connection that a newer connection has replaced. */
@@ -105,8 +105,8 @@ struct rf_device {
 	uint64_t offset_bytes, bytes;
 	struct rf_sync sync;
 	/*
-	 * The highest serial number of a connection that has written to the device, or 0 if
-	 * none has.
+	 * The serial number of the most recently opened connection that has written to the
+	 * device, or 0 if no connection has written.
 	 */
 	atomic_ullong newest_writer;
 };
@@ -127,8 +127,9 @@ struct rf_writer {
 	/* Connections are numbered from 1 in the order in which they were opened. */
 	uint64_t serial;
 	/*
-	 * The value of the device's `newest_writer` when this connection was last checked for
-	 * being replaced, or 0 before the first check.
+	 * The device's `newest_writer` at the last check of whether a newer connection has
+	 * replaced this one, or 0 before the first check. The check is repeated when
+	 * `newest_writer` increases.
 	 */
 	atomic_ullong checked_serial;
 	/*
@@ -151,9 +152,9 @@ struct rf_volume {
 	 */
 	uint64_t identity;
 	/*
-	 * The highest epoch that an earlier server process may have served and ended.
-	 * UINT64_MAX means unknown, because the volume's claim region on the quorum disks has
-	 * not been read completely yet.
+	 * An upper bound for the epochs that this server may have served before it was
+	 * restarted. The bound is read from the quorum disks. It is UINT64_MAX until the
+	 * volume's election records have been read completely.
 	 */
 	atomic_ullong pre_start_epoch;
 	atomic_ullong recorded_epoch; /* The highest epoch that state-dir records as served. */
@@ -161,12 +162,14 @@ struct rf_volume {
 	/* True if state-dir contained a `.served` file for the volume at startup. */
 	bool has_served_record;
 	/*
-	 * The epoch that the previous server process synced at shutdown, or 0 if there is none.
+	 * The epoch whose writes the previous server process synced at a clean shutdown, or 0
+	 * if there is none. That epoch may continue after the restart.
 	 */
 	uint64_t synced_epoch;
 	/*
-	 * True if the device ID differs from the ID recorded at format time. The volume is
-	 * still served, because the quorum area lacks the STRICT flag that would forbid this.
+	 * True if the device's ID differs from the ID that `ringfence format` recorded. Such a
+	 * device is served only if the quorum area was formatted by an earlier release, which
+	 * did not set the STRICT flag.
 	 */
 	bool is_wrong_device;
 	struct rf_cache cache;
@@ -244,13 +247,15 @@ struct rf_served_area *rf_migrate_current_area(struct rf_target *t);
 /* Switches to the new quorum area if `ringfence change` has created and populated one. */
 void rf_migrate_refresh_area(struct rf_target *t);
 /*
- * Returns true if the area with this rf_uuid_short() value is the current area, or is a
- * proposed area whose disks the server can all open.
+ * Returns true if this server can use the quorum area whose ID has the rf_uuid_short() value
+ * `area`. That must be either the current area, or a new area from `ringfence change` whose
+ * disks the server can all open.
  */
 bool rf_migrate_can_reach(struct rf_target *t, uint64_t area);
 /*
- * Calls rf_claim_read() on the current quorum area, or rf_claim_read_facts() if `o` is NULL.
- * The read is repeated on the new area if the area has moved.
+ * Reads from the quorum disks whether `o` owns its epoch (rf_claim_read()). If `o` is NULL,
+ * reads only the highest epochs (rf_claim_read_facts()). If the read shows that the quorum area
+ * has moved, it is repeated on the new area.
  */
 void rf_migrate_read_claim(struct rf_target *t, uint32_t volume, const struct rf_owner *o,
 			   bool need_open, struct rf_claim_read *out);
@@ -288,8 +293,9 @@ bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_vol
 				  int fd, char id[RF_DEVICE_ID_BYTES]);
 
 /*
- * Records in state-dir that the epoch may have unsynced writes. Call this before the first
- * write. Returns false if the epoch must not write.
+ * Records in state-dir that the epoch may have unsynced writes, so that a crash of the server
+ * is detected at the next start. Call this before the first write. Returns false if the record
+ * is needed but could not be written. The write must then be refused.
  */
 bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 			      const struct rf_owner *o);
@@ -308,8 +314,9 @@ void rf_cache_validate(struct rf_volume *v, uint64_t epoch);
 
 void rf_writer_init(struct rf_writer *w);
 /*
- * Returns true if the connection may write or flush without calling rf_writer_check(). The
- * caller must hold the epoch lock.
+ * Returns true if the connection is already known not to have been replaced by a reconnect. The
+ * write or flush can then skip the slower rf_writer_check(). The caller must hold the epoch
+ * lock.
  */
 bool rf_writer_is_checked(const struct rf_export *e, bool is_write);
 /*
@@ -335,13 +342,16 @@ bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
  */
 struct rf_epoch_lock_view rf_volume_get_view(struct rf_volume *v);
 /*
- * Checks on the quorum disks whether `o` owns the epoch that it requests. If an earlier server
- * process may have served the epoch, the owner's slot on the disks must also show that it still
- * allows writes (gate open).
+ * Checks on the quorum disks whether `o` owns the epoch that it requests. An epoch from before
+ * this server's start may already have been ended. For such an epoch, the owner's heartbeat
+ * record (slot) must also show that the owner still allows writes.
  */
 void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
 			   struct rf_claim_read *r);
-/* Sets pre_start_epoch from a read of the claim region if that value is still unknown. */
+/*
+ * Sets v->pre_start_epoch, the upper bound for epochs from before this server's start, from the
+ * quorum disk read `r`. Does nothing if the bound is already known.
+ */
 void rf_volume_update_bound(struct rf_volume *v, const struct rf_claim_read *r);
 
 /*
@@ -383,8 +393,9 @@ unsigned long long rf_reject_log_total(const struct rf_reject_counters *t);
 /* The size of the stat export in bytes. */
 #define RF_STAT_BYTES 4096u
 /*
- * Formats the text of the stat export and pads it with newlines. If requester->epoch is not 0,
- * the text includes the on-disk status of that epoch. Returns the length without the padding.
+ * Formats the volume's statistics, which clients read from the stat export, and pads the text
+ * with newlines. If requester->epoch is not 0, the text also reports what the quorum disks show
+ * for that epoch. Returns the length without the padding.
  */
 size_t rf_stat_format(struct rf_target *t, struct rf_volume *v,
 		      const struct rf_owner *requester, char text[RF_STAT_BYTES]);

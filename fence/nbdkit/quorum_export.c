@@ -66,8 +66,8 @@ static enum rf_quorum_verdict check_mailbox_write(const struct record_write *c)
 }
 
 /*
- * A history entry starts with the same fields as the epoch sector, so check_owned_write() can
- * check both.
+ * check_owned_write() handles both history entries and epoch sectors, so the two record types
+ * must have their common fields at the same offsets.
  */
 _Static_assert(offsetof(struct rf_disk_history, epoch) == offsetof(struct rf_disk_epoch, epoch),
 	       "epoch");
@@ -75,8 +75,9 @@ _Static_assert(offsetof(struct rf_disk_history, owner) == offsetof(struct rf_dis
 	       "owner");
 
 /*
- * Checks a write to a record that names the owner of an epoch. `is_valid` is the result of the
- * caller's checks of the remaining fields.
+ * Checks a write to an epoch sector or a history entry. The client must be the epoch owner that
+ * the record names, and the epoch must not decrease. `is_valid` is false if the caller has
+ * found an invalid value in the record's other fields.
  */
 static enum rf_quorum_verdict check_owned_write(const struct record_write *c, bool is_valid)
 {
@@ -136,8 +137,9 @@ static enum rf_quorum_verdict check_ballot_write(const struct record_write *c)
 	if (!old || rf_get64(new->instance) > rf_get64(old->instance))
 		return RF_QUORUM_OK;
 	/*
-	 * A write to a node's Paxos ballot record must never lower its instance number, its
-	 * promised ballot or its accepted ballot (vote).
+	 * A write must never roll back a node's Paxos ballot record. The epoch under election
+	 * (instance) must not decrease. Within one epoch, the highest ballot number that the
+	 * node has promised (mbal) or voted for (bal) must not decrease either.
 	 */
 	if (rf_get64(new->instance) < rf_get64(old->instance) ||
 	    rf_get64(new->mbal) < rf_get64(old->mbal) ||
@@ -217,8 +219,9 @@ static uint64_t get_record_seq(const void *record)
 }
 
 /*
- * Returns true if the write would lower the sequence number of the record. Epoch sectors and
- * history entries are compared only within one epoch, because each owner uses its own counter.
+ * Returns true if the write would lower the sequence number of the record. For epoch sectors
+ * and history entries, the result is false if the two epochs differ. Each leader numbers these
+ * records with its own counter, so the numbers are then not comparable.
  */
 static bool is_seq_lower(const struct rf_area_place *p, const void *new, const void *old)
 {
@@ -243,8 +246,8 @@ enum rf_quorum_verdict rf_quorum_check_write(const struct rf_area *a,
 	if (!is_record_valid(a, p, buf))
 		return RF_QUORUM_INVALID;
 	/*
-	 * If the existing record is corrupt, ignore its contents. Only the checks that depend
-	 * on the record's position apply.
+	 * If the record on disk is corrupt, do not compare the write with it. The checks that
+	 * the client may write a record at this position still apply.
 	 */
 	if (old && !is_record_valid(a, p, old))
 		c.old = NULL;
@@ -255,10 +258,10 @@ enum rf_quorum_verdict rf_quorum_check_write(const struct rf_area *a,
 }
 
 /*
- * Checks a write that replaces a corrupt epoch sector. The epoch in that sector is unknown, so
- * the nodes' Paxos ballot records decide whether the writer's epoch is still current. A former
- * leader must not rewrite the sector (rule RELEASE). An unfinished election for the next epoch
- * does not block the write, because the sector could otherwise never be repaired.
+ * Checks a write that replaces a corrupt epoch sector. A former leader must not rewrite the
+ * sector (rule RELEASE). The corrupt sector cannot show which epoch is current, so the nodes'
+ * Paxos ballot records are used instead. The write is allowed during an unfinished election for
+ * the next epoch, because the sector could otherwise never be repaired.
  */
 static enum rf_quorum_verdict check_corrupt_epoch_write(const struct rf_area *a, uint32_t d,
 							const struct rf_area_place *p,
@@ -289,8 +292,8 @@ static pthread_mutex_t *get_record_lock(const struct rf_area *a, uint32_t d,
 					const struct rf_area_place *p)
 {
 	/*
-	 * With buffered I/O, the kernel can report the error of one write to a different write
-	 * (sync.h), so all records of the disk share one lock.
+	 * If the disk uses buffered I/O, serialize all writes to it with one lock. The kernel
+	 * could otherwise report the failure of one write to a concurrent write (sync.h).
 	 */
 	uint64_t record = a->is_buffered[d] ? 0 : p->base_bytes / a->super.id.stride_bytes;
 

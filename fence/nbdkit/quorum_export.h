@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The quorum export gives nodes access to the quorum area over NBD and validates each write:
- *
+ * The quorum export gives nodes access to the quorum area over NBD. It validates each write, so
+ * that a node cannot overwrite another node's records or roll a record back:
  * - Superblocks and volume descriptors are read-only.
- * - Only node N may write slot N, with the incarnation of its connection. The sequence and the
- *   generation must not decrease.
- * - Any node, or the ringfence command on its host, may write any mailbox in its own name. A
- *   stop request cannot be withdrawn.
- * - Only the owner named in the record may write an epoch sector. The epoch must not decrease,
- *   an epoch cannot change its owner, and RELEASED cannot return to CLAIMED.
- * - Only node N may write ballot N. The instance, the promise and the vote must not decrease.
- * - Only node N may write state N, with a complete payload. The epoch and the version must not
+ * - A slot (heartbeat record) may be written only by its node, and must name the same daemon
+ *   run (incarnation) as the connection. Its sequence and generation numbers must not decrease.
+ * - A mailbox may be written by any node, or by the ringfence command on that node's host, if
+ *   the record names that node as the sender. A stop request cannot be withdrawn.
+ * - An epoch sector may be written only by the owner that it names. The epoch must not
+ *   decrease, an epoch cannot change its owner, and RELEASED cannot return to CLAIMED.
+ * - A Paxos ballot record may be written only by its node. Its instance number and its promised
+ *   and accepted ballot numbers must not decrease.
+ * - A state record may be written only by its node, with a complete payload. The epoch and the
+ *   version must not decrease.
+ * - A history entry may be written only by the owner that it names. The epoch must not
  *   decrease.
- * - Only the owner named in the record may write a history entry. The epoch must not decrease.
  *
- * A write covers exactly one record. It starts at the record and consists of whole sectors, up
- * to one stride or, for a state, one half including the payload. A connection with incarnation
- * 0 may write for any incarnation of its node.
+ * A write must start at a record, consist of whole sectors, and stay within the space that is
+ * reserved for that record. A connection with incarnation 0 may write for any daemon run of its
+ * node.
  */
 #ifndef RF_FENCE_NBDKIT_QUORUM_EXPORT_H
 #define RF_FENCE_NBDKIT_QUORUM_EXPORT_H

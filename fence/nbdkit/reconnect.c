@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rejects late writes from a connection that the client has replaced within one epoch.
- *
- * When a client closes its socket during a network outage, its kernel continues to retransmit
- * the queued requests. They can arrive after the client has reconnected, and would overwrite
+ * Rejects late writes from a client's old connection after the client has reconnected in the
+ * same epoch. When a client closes its socket during a network outage, its kernel continues to
+ * retransmit the queued requests. They can arrive after the reconnect, and would overwrite
  * newer data.
  *
  * A connection is "overtaken" once a connection that was opened later has written to the same
- * device. NBD does not identify clients, so an overtaken connection may also be a working
- * connection of a multi-conn client. Only an abandoned connection ends with a TCP FIN. The next
- * write on an overtaken connection therefore waits briefly for a FIN, and is refused if one
- * arrives. With writers=one, the write is refused without waiting.
+ * device. An overtaken connection is either abandoned, or is one of several working connections
+ * of a multi-conn client. NBD does not identify clients, so the server distinguishes the two
+ * cases by the TCP FIN that ends an abandoned connection. The next write on an overtaken
+ * connection waits briefly, and is refused if a FIN arrives. With writers=one, the write is
+ * refused without waiting.
  */
 #include <limits.h>
 #include <sys/socket.h>
@@ -27,8 +27,11 @@
  */
 #define CLOSE_WAIT_NS 250000000u
 
-/* nbdkit 1.32.5 can abort if two threads reply to a closed socket at once (the assertion in
- * raw_send_socket(), server/connections.c). Refused requests therefore return one by one. */
+/*
+ * Replies to refused requests are spaced by this interval. nbdkit 1.32.5 can abort if two
+ * threads reply to a closed socket at once (the assertion in raw_send_socket(),
+ * server/connections.c).
+ */
 #define REPLY_SPACING_NS 10000000
 
 void rf_writer_init(struct rf_writer *w)

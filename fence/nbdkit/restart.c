@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides whether an epoch may continue after a restart of the server.
+ * Decides whether an epoch may continue after a restart of the NBD server.
  *
- * A write is acknowledged when it is in the page cache. After a power cut it may be gone. After
- * a crash of the server, a writeback error may have been reported to no process. If the epoch
- * continued, a flush by a reconnected client would succeed for data that is not on the medium.
+ * The server acknowledges a write as soon as the data is in the page cache. A power cut can
+ * lose that data, and after a server crash a writeback error can go unnoticed. If the epoch
+ * continued, the client could reconnect and flush successfully although its data is lost.
  *
- * The `.served` file therefore marks its epoch as unsynced before the first write, and only a
- * clean shutdown with a successful sync clears the mark.
+ * The server therefore marks the epoch as unsynced in its `.served` file before the first
+ * write. Only a clean shutdown with a successful sync clears the mark.
  */
 #include <inttypes.h>
 
@@ -41,10 +41,10 @@ bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 	pthread_mutex_lock(&v->record_lock);
 	if (atomic_load(&v->recorded_epoch) < o->epoch) {
 		/*
-		 * A failure to mark the epoch as unsynced in the `.served` file is dangerous
-		 * only if the file currently marks this same epoch as synced. The epoch could
-		 * then wrongly continue after a crash. If the file names an earlier epoch, a
-		 * restart ends this epoch anyway.
+		 * Mark the epoch as unsynced in the `.served` file. If that fails, writes can
+		 * usually proceed, because the file still names an earlier epoch and a restart
+		 * then ends this one. Writes must be refused only if the file marks this same
+		 * epoch as synced, because the epoch would then wrongly continue after a crash.
 		 */
 		is_marked = record_served(t, v, o, RF_SERVED_UNSYNCED) ||
 			    o->epoch != v->synced_epoch;
@@ -63,9 +63,10 @@ bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *
 	if (v->has_served_record)
 		return epoch == v->synced_epoch;
 	/*
-	 * A server without state-dir, or of an earlier ringfence version, writes no `.served`
-	 * file. Its epoch may still continue if the quorum area lacks the STRICT flag, so that
-	 * an upgrade does not stop a service.
+	 * There is no `.served` file, so it is unknown whether the previous server synced its
+	 * writes. That server had no state-dir or was an earlier release. Let the epoch
+	 * continue only in a quorum area that an earlier release formatted (no STRICT flag), so
+	 * that an upgrade does not stop a service.
 	 */
 	return !rf_target_is_strict(t);
 }

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 /*
- * One read tolerates this many bad sectors. The limit exists because each bad sector can take a
- * full device timeout.
+ * A read of several records gives up after this many bad sectors, because each bad sector can
+ * take a full device timeout.
  */
 #define BAD_SECTORS_MAX 4u
 
@@ -135,7 +135,10 @@ static struct rf_area_place state_record_at(const struct rf_super *super,
 	return p;
 }
 
-/* This function inverts the area layout that is described at the top of format.h. */
+/*
+ * Returns the record that contains a byte offset of the quorum area. The calculation must match
+ * the layout that is described at the top of format.h.
+ */
 struct rf_area_place rf_served_record_at(const struct rf_super *super, uint64_t offset_bytes)
 {
 	uint64_t s = offset_bytes / super->id.stride_bytes, first = s, n = super->id.nodes;

@@ -51,8 +51,8 @@ struct rf_area_place {
 	/* The offset of the record's first byte from the start of the area. */
 	uint64_t base_bytes;
 	/*
-	 * The number of bytes reserved for the record on disk. This is the area's record
-	 * spacing (stride), or the size of one of the two copies for a state record.
+	 * The number of bytes reserved for the record on disk. This is one stride (the fixed
+	 * distance between records), except for a state record, which also holds a payload.
 	 */
 	uint64_t buffer_bytes;
 };
@@ -61,8 +61,11 @@ struct rf_area_place rf_served_record_at(const struct rf_super *super, uint64_t 
 
 /* Return true if the error concerns the medium and not the path to the device. */
 bool rf_served_is_bad_sector(int rc);
-/* Read adjacent records. A record in a bad sector is returned as zeros, so it fails its check
- * like a corrupt one. Return 0, or -errno if too few records were readable. */
+/*
+ * Read several consecutive records from one quorum disk. A record in a bad sector is returned
+ * as zeros, so the caller sees it as corrupt. Return 0, or -errno if too few records were
+ * readable.
+ */
 int rf_served_read_records(const struct rf_area *area, uint32_t disk, void *buf, size_t bytes,
 			   uint64_t offset_bytes);
 

@@ -60,14 +60,13 @@ static const char *const claim_result_names[] = {
 };
 
 /*
- * Appends the status of the volume's epoch on the quorum disks. The disks are read in two
- * cases:
- * - The server has served no epoch since it started. A joining node then needs to know which
- *   epoch could still resume (REVOKE of epoch 0 in fence.h).
- * - A node that the server has refused asks about its own epoch.
+ * Appends what the quorum disks show about the volume's epoch. This is needed in two cases:
+ * - The server has served no epoch since it started. A node that joins the cluster must then
+ *   learn which earlier epoch could still resume writing (REVOKE of epoch 0 in fence.h).
+ * - The server has refused a node, and that node asks whether its epoch is still current.
  *
- * Epoch numbers are omitted unless a majority of the disks was read, because incomplete numbers
- * could suggest that no epoch exists.
+ * Epoch numbers are reported only if a majority of the disks was read. A minority could wrongly
+ * suggest that no epoch exists.
  */
 static void append_disk_stat(struct stat_buffer *t, struct rf_target *target,
 			     struct rf_volume *v, const struct rf_owner *requester)
@@ -121,10 +120,9 @@ static void append_unsafe_stat(struct stat_buffer *t, const struct rf_target *ta
 			       const struct rf_volume *v)
 {
 	if (v->is_wrong_device)
-		append_stat(t,
-			    "unsafe=The NBD server's device is not the one that was formatted. "
-			    "Correct "
-			    "volume= there, or add accept-device= as its log shows.\n");
+		append_stat(t, "unsafe=The NBD server's device is not the one that was "
+			       "formatted. Correct volume= on the server, or add "
+			       "accept-device= as its log shows.\n");
 	else if (!target->state_dir && !rf_target_is_strict(target))
 		append_stat(
 			t, "unsafe=The NBD server has no state-dir, so it cannot detect writes "
@@ -156,8 +154,9 @@ size_t rf_stat_format(struct rf_target *target, struct rf_volume *v,
 	append_write_loss_stat(&t, target, v);
 	append_unsafe_stat(&t, target, v);
 	/*
-	 * For the requests RF_FENCE_PREPARE and RF_FENCE_MOVE, the `incarnation` field of the
-	 * export name carries the ID of the new quorum area.
+	 * Before the cluster moves to a new quorum area, the fencer asks whether this server
+	 * can open that area (RF_FENCE_PREPARE and RF_FENCE_MOVE). It passes the area's ID in
+	 * the `incarnation` field of the export name.
 	 */
 	if (!requester->epoch && requester->incarnation)
 		append_stat(&t, "reaches=%d\n",

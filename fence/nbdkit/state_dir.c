@@ -244,8 +244,9 @@ int rf_state_dir_write(const struct rf_target *t, const struct rf_volume *v,
 }
 
 /*
- * Formats the volume= parameter for the `.name` record. The record is a symbolic link with the
- * parameter as its target, because a link is created and read in one system call.
+ * Formats the volume= parameter as NAME:PATH for the volume's `.name` file in state-dir. That
+ * file is a symbolic link with this text as its target, because a link is created and read in
+ * one system call.
  */
 static void format_parameter(const struct rf_volume *v, char text[RF_STATE_DIR_PATH_BYTES])
 {

@@ -23,8 +23,8 @@ enum rf_state_dir_file {
 };
 
 /*
- * A `.served` file has this value in its `error` field if its epoch may have unsynced writes.
- * Earlier ringfence versions ignore the field and write 0.
+ * This value in the `error` field of a `.served` file means that the epoch may have unsynced
+ * writes. Earlier ringfence versions do not use the field and always write 0.
  */
 #define RF_SERVED_UNSYNCED (-1)
 
@@ -56,11 +56,14 @@ int rf_state_dir_write(const struct rf_target *t, const struct rf_volume *v,
 int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
 		      enum rf_state_dir_file kind, struct rf_owner *o, int *error);
 
-/* Record that the volume= parameter of `v` selects v->number. Returns 0 or -errno. */
+/*
+ * Record in state-dir which volume number the volume= parameter of `v` refers to, so that the
+ * volume is found again after a rename. Returns 0 or -errno.
+ */
 int rf_state_dir_bind(const struct rf_target *t, const struct rf_volume *v);
 /*
- * Returns true if the volume= parameter of `v` selected this volume number at an earlier start
- * of the server.
+ * Returns true if state-dir records that the volume= parameter of `v` referred to volume
+ * `number` when the server ran before.
  */
 bool rf_state_dir_is_bound(const struct rf_target *t, const struct rf_volume *v,
 			   uint32_t number);

@@ -110,10 +110,10 @@ static struct rf_sync_file *lock_sync_file(struct rf_sync *d)
 }
 
 /*
- * Unlocks the file descriptor that a sync has used, and returns the volume's sync error or 0.
- * An error is stored before the unlock, because the kernel reports it only once per open file.
- * The function also returns an error if this sync succeeded but a concurrent sync has reported
- * lost writes.
+ * Finishes a sync with the result `rc` and unlocks the file descriptor that it used. A failure
+ * is stored before the unlock, because the kernel will not report it to the next user of the
+ * descriptor. Returns the volume's first sync error or 0, so a successful sync also fails if a
+ * concurrent sync has detected lost writes.
  */
 static int unlock_sync_file(struct rf_sync *d, struct rf_sync_file *l, int rc)
 {
@@ -138,9 +138,10 @@ int rf_sync_all_devices(struct rf_sync *first)
 }
 
 /*
- * Returns true if the filesystem rejected only this write for lack of space, and no earlier
- * write was lost. The errno does not distinguish these cases, so the function syncs a spare
- * open file, which receives its own writeback errors.
+ * Returns true if a write failed for lack of space and all earlier writes are intact. ENOSPC
+ * and EDQUOT can also report a failed writeback of earlier data. To distinguish the two cases,
+ * the function syncs a spare open file of the same device, because the kernel reports a
+ * writeback error to each open file separately.
  */
 static bool is_harmless_enospc(struct rf_sync *d, int error)
 {

@@ -32,8 +32,9 @@ struct rf_sync_file {
 
 struct rf_sync {
 	/*
-	 * The open files for syncs. The last file is reserved for is_harmless_enospc() in
-	 * sync.c.
+	 * The device is opened several times, so that each concurrent sync has its own open
+	 * file. The last entry is reserved for checking whether an ENOSPC error lost earlier
+	 * writes (is_harmless_enospc() in sync.c).
 	 */
 	struct rf_sync_file file[RF_SYNC_FILES + 1];
 	/* The next sync starts its search for an unused file descriptor at this index. */

@@ -56,8 +56,9 @@ static bool is_same_backing(int a, int b)
 {
 	struct stat x, y;
 
+	/* If fstat() fails, it is safer to treat the two devices as the same. */
 	if (fstat(a, &x) || fstat(b, &y))
-		return true; /* Assume the same device, which is the safe result. */
+		return true;
 	if (S_ISBLK(x.st_mode) && S_ISBLK(y.st_mode))
 		return x.st_rdev == y.st_rdev;
 	return x.st_dev == y.st_dev && x.st_ino == y.st_ino;
@@ -114,10 +115,10 @@ static int open_volume_device(struct rf_volume *v, struct rf_device *d, char *er
 			      size_t err_bytes)
 {
 	/*
-	 * The file lock keeps a second NBD server from using the device. The kernel keeps the
-	 * lock until the last system call of this process returns, including hung writes after
-	 * a kill. The lock is first taken exclusively, and then made shared so that this
-	 * server's additional descriptors for syncing (sync.h) can take it too.
+	 * Lock the device, so that a second NBD server cannot use it. If this process is
+	 * killed, the kernel keeps the lock until its hung writes have returned. The lock
+	 * starts as exclusive to detect another server. It is then downgraded to shared,
+	 * because this server's additional descriptors for syncing (sync.h) must hold it too.
 	 */
 	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	int rc;
@@ -168,8 +169,8 @@ static int check_device_identity(const struct rf_target *t, struct rf_volume *v,
 			    id, desc->device_id, id);
 	if (rf_target_is_strict(t))
 		return -EMEDIUMTYPE;
-	nbdkit_error("%s Continuing, because the quorum area was formatted before this check "
-		     "existed.",
+	nbdkit_error("%s Continuing with this device, because the quorum area was formatted "
+		     "before this check existed.",
 		     err);
 	v->is_wrong_device = true;
 	return 0;
@@ -199,12 +200,13 @@ static int open_volume_devices(struct rf_target *t, struct rf_volume *v,
 }
 
 /*
- * Sets pre_start_epoch, the highest epoch that an earlier server process may have served and
- * ended. The value is set only when the claim region is intact on a majority of the quorum
- * disks, because an unreadable record could contain any epoch.
+ * Sets pre_start_epoch, an upper bound for the epochs that this server may have served before
+ * it was restarted. The bound is set only if the volume's election records are intact on a
+ * majority of the quorum disks, because an unreadable record could contain any epoch.
  *
- * An epoch up to this value resumes only if its owner's slot on the quorum disks still shows an
- * open gate (claim_read.h), and never if state-dir records its end.
+ * An epoch up to this bound may have been ended before the restart. It may resume only if
+ * state-dir does not record its end and its owner's heartbeat record still shows that writes
+ * are enabled (claim_read.h).
  */
 static void set_pre_start_epoch(struct rf_volume *v, const struct rf_claim_read *r)
 {
@@ -222,8 +224,8 @@ void rf_volume_update_bound(struct rf_volume *v, const struct rf_claim_read *r)
 }
 
 /*
- * A single read serves both the ownership check and the update of pre_start_epoch, because the
- * waiting client has a timeout.
+ * Read the quorum disks only once, because the client is waiting and may time out. The result
+ * is used both to check the epoch's owner and to set pre_start_epoch.
  */
 void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
 			   struct rf_claim_read *r)
@@ -253,12 +255,14 @@ static int read_state_record(const struct rf_target *t, const struct rf_volume *
 }
 
 /*
- * Sets the lowest epoch that the volume accepts. Returns 0, or -errno with a message in `err`.
- * - The value comes from the quorum disks and state-dir, never from a client.
- * - If the disks show a lower epoch than state-dir, they were rolled back, and state-dir takes
- *   precedence.
- * - Unresponsive disks delay the startup only once, not once per volume. They are read again
- *   when a client connects.
+ * Sets the lowest epoch that the volume accepts after the server starts. Returns 0, or -errno
+ * with a message in `err`.
+ *
+ * The value comes from the quorum disks and state-dir, never from a client. If the disks show a
+ * lower epoch than state-dir, they were rolled back, so the epoch from state-dir is used.
+ *
+ * If the disks do not respond for one volume, they are skipped for the remaining volumes to
+ * keep the startup short. They are read again when a client connects.
  */
 static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 			    size_t err_bytes)
@@ -277,8 +281,9 @@ static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 	v->has_served_record = served.epoch != 0;
 	v->synced_epoch = status == RF_SERVED_UNSYNCED ? 0 : served.epoch;
 	if (status == RF_SERVED_UNSYNCED && served.epoch > ended.epoch) {
-		nbdkit_error("volume %s: The previous server did not record a final sync. "
-			     "Epoch %" PRIu64 " may have lost unflushed writes and has ended. "
+		nbdkit_error("volume %s: The previous server process did not record a final "
+			     "sync at shutdown. Epoch %" PRIu64
+			     " may have lost unflushed writes and has ended. "
 			     "Continuing with later epochs only.",
 			     v->name, served.epoch);
 		ended = served;

@@ -84,8 +84,8 @@ static void encode_common_fields(void *record, struct rf_super super)
 	super.place = RF_PLACE_WHOLE;
 	super.seq = 1;
 	/*
-	 * `ringfence change` sets RF_INCOMPAT_MOVED on one disk after the other, so the disks
-	 * may briefly differ in this bit.
+	 * Ignore the flag that marks the quorum area as replaced. `ringfence change` sets the
+	 * flag on one disk at a time, so the disks may briefly differ in it.
 	 */
 	super.incompat &= ~RF_INCOMPAT_MOVED;
 	memset(super.device_id, 0, sizeof(super.device_id));
@@ -206,10 +206,11 @@ uint64_t rf_area_newest_seq(const struct rf_area *area)
 }
 
 /*
- * Detect a quorum disk that has been replaced. `ringfence repair --replace` raises the
- * superblock sequence number on all other disks, first in the backup superblocks and then in
- * the primaries. A disk that has the new number in neither superblock is therefore the replaced
- * disk. It must not count toward a majority, because other nodes count its replacement.
+ * Detect a quorum disk that `ringfence repair --replace` has replaced. The command raises the
+ * superblock sequence number on every disk except the replaced one, first in the backup
+ * superblocks and then in the primaries. A disk was therefore replaced if both of its
+ * superblocks still have an old number. Such a disk must not count toward a majority, because
+ * other nodes count its replacement.
  */
 bool rf_area_disk_is_replaced(const struct rf_area_disk *disk, uint64_t newest_seq)
 {

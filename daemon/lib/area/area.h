@@ -27,14 +27,15 @@ struct rf_area_disk {
 struct rf_area {
 	union {
 		/*
-		 * The superblock of the first disk that was added to the area. The per-disk
-		 * fields (disk index, offset, position, device ID and sequence number) describe
-		 * only that disk. super.disk_count is 0 until a disk has been added.
+		 * The superblock of the quorum area, as read from the first disk that was
+		 * opened. The fields that differ between disks (disk index, offset, position,
+		 * device ID and sequence number) are valid only for that disk. super.disk_count
+		 * is 0 until a disk has been added.
 		 */
 		struct rf_super super;
 		/*
-		 * The same superblock together with the disk read and write operations. struct
-		 * rf_store has the superblock as its first member.
+		 * The area as a struct rf_store, which combines the superblock with functions
+		 * that read and write the disks. `store.super` shares its memory with `super`.
 		 */
 		struct rf_store store;
 	};
@@ -57,9 +58,9 @@ struct rf_area {
 	bool is_buffered[RF_DISKS_MAX];
 
 	/*
-	 * The disk paths and offsets of this area, in the format that `ringfence change` stores
-	 * in its on-disk change record. The entries for missing disks are copied from the
-	 * change record that pointed to this area.
+	 * The path of each quorum disk and the offset of the area on it. The format is that of
+	 * a change record, the on-disk pointer from an old quorum area to a new one. If a disk
+	 * is missing, its entry is copied from the change record that pointed to this area.
 	 */
 	struct rf_change_location location;
 	/* The CLOCK_BOOTTIME time after which no disk write may start. 0 means no limit. */
@@ -76,8 +77,8 @@ struct rf_area {
 	/* The paths in `disks` differ from the paths that the caller gave. */
 	bool is_relocated;
 	/*
-	 * True while a `ringfence change` is incomplete, so that leases granted in the old
-	 * quorum area may still be valid.
+	 * True while `ringfence change` is still moving the cluster to a new quorum area.
+	 * During that time, a leader may still hold a valid lease from the old area.
 	 */
 	bool is_migrating;
 };
@@ -94,8 +95,9 @@ enum rf_area_match {
 enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_super *b);
 
 /*
- * Return the index in `supers` of the superblock that agrees with the largest number of
- * distinct quorum disks. In a tie, the first such superblock is chosen.
+ * Choose the reference superblock when the disks disagree. Return the index in `supers` of the
+ * superblock that most quorum disks match, counting each disk once. In a tie, the lowest index
+ * is returned.
  */
 unsigned rf_area_pick_reference(const struct rf_super *supers, unsigned count);
 
@@ -105,7 +107,10 @@ unsigned rf_area_pick_reference(const struct rf_super *supers, unsigned count);
  */
 enum rf_area_match rf_area_add_disk(struct rf_area *area, const struct rf_area_disk *disk,
 				    const char *path);
-/* Add a disk with a duplicate of `fd`. Return false if it was not added. */
+/*
+ * Add an open device to the area as a quorum disk. The area keeps a duplicate of `fd`, so the
+ * caller still owns `fd`. Return false if the disk was not added.
+ */
 bool rf_area_add_device(struct rf_area *area, int fd, const char *path,
 			const struct rf_super *super, uint64_t offset);
 
@@ -124,9 +129,9 @@ uint32_t rf_area_drop_replaced(struct rf_area *area);
 void rf_area_close(struct rf_area *area);
 
 /*
- * Return true if the area on this disk was created by a `ringfence change` and its node slots
- * show that the change is complete. Such an area may be used even if the change record that
- * points to it is lost.
+ * Return true if the quorum area on this disk is the result of a completed `ringfence change`,
+ * according to the nodes' heartbeat records (slots). Such an area may be used even if the
+ * change record, which points from the old area to this one, is lost.
  */
 bool rf_area_is_standalone(int fd, const struct rf_super *super, uint64_t offset);
 
@@ -151,9 +156,9 @@ static inline uint64_t rf_area_bytes(const struct rf_area *area)
 }
 
 /*
- * Return the number of bytes to read with O_DIRECT for one record. Each record has a fixed-size
- * space on disk (a stride). The unused rest of a large stride is not read, so that a bad sector
- * there cannot make the record unreadable.
+ * Return the number of bytes to read with O_DIRECT for one record. This can be less than the
+ * space that is reserved for the record on disk (the stride). The padding is skipped, so that a
+ * bad sector in the padding cannot make the record unreadable.
  */
 static inline size_t rf_area_record_read_bytes(const struct rf_area *area)
 {
@@ -161,7 +166,10 @@ static inline size_t rf_area_record_read_bytes(const struct rf_area *area)
 							: RF_STRIDE_MIN;
 }
 
-/* Return the index of the open disk at area->disks.disk[path], or -1 if there is none. */
+/*
+ * Convert an index into the path list (area->disks) to the index of the quorum disk that was
+ * opened through that path. Return -1 if no open disk uses the path.
+ */
 int rf_area_disk_of_path(const struct rf_area *area, uint32_t path);
 
 /*

@@ -24,8 +24,8 @@ static size_t align_up(size_t bytes, size_t unit)
 static struct abbreviation {
 	struct abbreviation *next;
 	/*
-	 * A unique number, which keeps the abbreviations of two long paths distinct if the
-	 * paths end in the same characters.
+	 * A serial number that is part of the short alias of a long path. It keeps two aliases
+	 * distinct if their paths end in the same characters.
 	 */
 	unsigned number;
 	char *name, *path;

@@ -16,17 +16,19 @@ struct rf_blockdev {
 };
 
 /*
- * Open the path `name` with `flags`, O_DIRECT and O_CLOEXEC. If `is_buffered` is not NULL, a
- * file on a file system without direct I/O is opened without O_DIRECT, and *is_buffered reports
- * that. Return the descriptor or -errno. The error is -ENOTBLK if it is neither a block device
- * nor a regular file.
+ * Open the path `name` with `flags`, O_DIRECT and O_CLOEXEC. Return the descriptor or -errno.
+ * -ENOTBLK means that the path is neither a block device nor a regular file.
+ *
+ * Pass `is_buffered` to allow buffered I/O for a file whose file system lacks direct I/O.
+ * *is_buffered is then true if the file was opened without O_DIRECT.
  */
 int rf_blockdev_open(const char *name, int flags, bool *is_buffered);
 
 /*
- * Write a short alias to `name` for a `path` that does not fit in `name_bytes` (at least 32).
- * The alias ends in the last characters of the path, and rf_blockdev_open() accepts the alias
- * for the lifetime of the process. Call this before starting threads. Return 0 or -ENOMEM.
+ * Create a short alias for a path that is too long for a buffer, and store the alias in `name`.
+ * `name_bytes` is the buffer size and must be at least 32. The alias has the form
+ * "[N]...END-OF-PATH". rf_blockdev_open() accepts it in place of the path until the process
+ * exits. Call this before starting threads. Return 0 or -ENOMEM.
  */
 int rf_blockdev_abbreviate(char *name, size_t name_bytes, const char *path);
 

@@ -8,21 +8,23 @@
 #include "volumes.h"
 
 /*
- * Open config->area[index] and look up its volumes. See rf_area_options for `new_area`. Return
- * as rf_area_open(), except that a device without an area is -EBADMSG. In addition:
+ * Open the quorum area config->area[index] and look up its volumes. `new_area` is described in
+ * struct rf_area_options.
  *
- *   -EMEDIUMTYPE  the cluster name or the identity of a device is wrong
- *   -EINVAL       the node ID or a setting contradicts the superblock
- *   -ESRCH        the area has no volume with a configured name
+ * Return 0 or -errno. The errors are those of rf_area_open(), with these differences:
+ * - -EBADMSG is also returned if a device holds no quorum area.
+ * - -EMEDIUMTYPE also means that the cluster name or the ID of a device is wrong.
+ * - -EINVAL also means that the node ID or a setting contradicts the superblock.
+ * - -ESRCH means that a configured volume does not exist in the area.
  */
 int rf_area_open_configured(struct rf_area *area, struct rf_area_volumes *volumes,
 			    const struct rf_config *config, uint32_t index, uint64_t new_area,
 			    char *err, size_t err_bytes);
 
 /*
- * Reopen and validate one quorum disk with rf_area_probe_disk(), and also check the disk
- * against the node's configuration. Unless `keep_open` is set, the disk is only read, and
- * disk->fd is -1 on return.
+ * Open one quorum disk again, and check that it still belongs to the area and matches the
+ * node's configuration file. The result is that of rf_area_probe_disk(). With `keep_open`, the
+ * disk stays open in disk->fd. Otherwise it is only read and then closed, and disk->fd is -1.
  */
 int rf_area_probe_configured(const struct rf_area *area, const struct rf_config *config,
 			     uint32_t path, uint64_t newest_seq, bool keep_open,

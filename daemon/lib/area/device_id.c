@@ -137,8 +137,9 @@ static void format_hex(char *out, size_t capacity, const uint8_t *bytes, size_t 
 }
 
 /*
- * Formats a VPD designator as the kernel does, or as udev does if it is vendor-specific. The
- * result is empty if the designator does not name the logical unit.
+ * Converts one identifier (designator) from SCSI VPD page 0x83 to text. Standard types use the
+ * kernel's format, and the vendor-specific type uses udev's format. The text is empty if the
+ * identifier names a port or the SCSI target instead of the logical unit.
  */
 static void format_designator(char out[NAME_BYTES], const uint8_t *d, const char *model)
 {
@@ -254,8 +255,9 @@ static bool scsi_disk_has_id(const char *disk, const char *expected_id)
 }
 
 /*
- * Returns true if one path of a multipath map has `expected_id`. Unlike the map, a path shows
- * the LUN's ID in the kernel's format.
+ * Returns true if `disk`, which is one path of a multipath map, has the device ID
+ * `expected_id`. The path is checked because sysfs shows the LUN's WWID in the kernel's format
+ * only for the paths, not for the map.
  */
 static bool path_has_id(const char *disk, const char *expected_id)
 {
@@ -331,7 +333,8 @@ static bool is_global_id(const char *name)
 }
 
 /*
- * Each digest of a device list is a sum over the devices, so it does not depend on their order.
+ * Adds a device to the checksum (digest) of a list of devices. The digest is a sum of one value
+ * per device, so the order of the devices does not matter.
  */
 void rf_device_list_add(struct rf_fence_identity *list, const char *id)
 {

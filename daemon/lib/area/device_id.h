@@ -30,8 +30,8 @@ bool rf_device_ids_equal(const char *a, const char *b);
 void rf_device_canonical_name(char name[RF_DEVICE_ID_BYTES], const char *id);
 
 /*
- * Write `expected_id` without its partition number to `disk`. Return false if `id` has a
- * different partition number.
+ * Store the ID of the whole disk in `disk`, by removing the partition number from
+ * `expected_id`. Return false if `id` and `expected_id` have different partition numbers.
  */
 bool rf_device_whole_disk_id(char disk[RF_DEVICE_ID_BYTES], const char *expected_id,
 			     const char *id);
@@ -44,8 +44,9 @@ bool rf_device_page83_has_id(const uint8_t *page, size_t bytes, const char *mode
 			     const char *expected_id);
 
 /*
- * Add a device, given by its ID from rf_device_id(), to the digest of a device list. A device
- * without a globally unique ID only increases the count.
+ * Add a device ID from rf_device_id() to the checksum (digest) that hosts compare to verify
+ * that they use the same devices. A device whose ID may differ between hosts is counted, but
+ * its ID is left out of the checksum.
  */
 void rf_device_list_add(struct rf_fence_identity *list, const char *id);
 /*

@@ -72,7 +72,10 @@ static uint64_t parse_lvm_end(const uint8_t *label)
 	return rf_little_endian(label + header + LVM_ID_BYTES, 8);
 }
 
-/* Return where the ext or XFS file system or the LVM volume in `head` ends, or 0 if unknown. */
+/*
+ * Return the size in bytes that an ext or XFS superblock or an LVM label records, or 0 if none
+ * is found. `head` holds the first bytes of the device.
+ */
 static uint64_t parse_data_end(const uint8_t *head)
 {
 	uint64_t end = parse_ext_end(head + EXT_AT);
@@ -88,16 +91,17 @@ static uint64_t parse_data_end(const uint8_t *head)
 #define GIB (1ull << 30)
 
 /*
- * The search tries round device sizes minus each of these amounts, because devices are often
- * slightly smaller than a round size. An LVM volume that takes all free space lacks one 4 MiB
- * extent for metadata. A partition starts at 1 MiB and may leave another 1 MiB for the backup
- * partition table.
+ * Devices are often slightly smaller than a round size, so the search for the former end of a
+ * device also subtracts each of these amounts from every round size. An LVM volume that takes
+ * all free space lacks one 4 MiB extent for metadata. A partition starts at 1 MiB and may leave
+ * another 1 MiB for the backup partition table.
  */
 static const uint64_t less_bytes[] = {0, 1ull << 20, 2ull << 20, 4ull << 20};
 
 /*
- * Advances to the next round size, and returns false after the last. The sequence lists the odd
- * multiples of a power-of-two unit and then halves the unit, so no size occurs twice.
+ * Advances to the next round size that the device may have had before it grew, and returns
+ * false after the last. The roundest sizes come first, and each size occurs once. For a 7 GiB
+ * device, the order is 4 GiB, then 2 and 6 GiB, then 1, 3 and 5 GiB, and so on.
  */
 static bool next_round_size(struct rf_former_end *e)
 {
@@ -145,8 +149,11 @@ bool rf_former_end_next(struct rf_former_end *e)
 #define SAVED_OFFSETS_MAX 16u
 #define READS_AFTER_MATCH 256u
 
-/* mke2fs omits a last block group, and mkfs.xfs a last allocation group, that would be too
- * small. Each leaves less than 16 MiB of the device unused. */
+/*
+ * The number of bytes to search for the quorum area after the end of a filesystem. A filesystem
+ * can end up to 16 MiB early, because mke2fs and mkfs.xfs omit a last block group or allocation
+ * group that would be too small.
+ */
 #define AFTER_DATA_BYTES (32u << 20)
 
 const char *rf_grown_offsets_file = "/var/lib/ringfence/places";
@@ -155,8 +162,8 @@ struct grown_search {
 	const struct rf_blockdev *dev;
 	uint8_t *buffer; /* A read buffer of CHUNK_BYTES bytes. */
 	/*
-	 * The device offset of the best superblock found so far, which is that of the quorum
-	 * area nearest to the end of the device.
+	 * The device offset of the superblock that the search has selected so far. If there are
+	 * several quorum areas, the one nearest to the end of the device is selected.
 	 */
 	uint64_t found_at;
 	/* The end offset of the area at found_at, or 0 if no area was found. */
@@ -184,8 +191,10 @@ static bool is_search_exhausted(const struct grown_search *s)
 }
 
 /*
- * Make `record` the search result if it is a superblock that is stored at the offset that it
- * specifies, and if its quorum area ends after every area found so far.
+ * Select `record` as the search result if it meets these conditions:
+ * - It is a valid superblock of a quorum area that was formatted at the end of a device.
+ * - It was read from the offset that its own fields specify.
+ * - Its area is nearer to the end of the device than any area found so far.
  */
 static void consider_record(struct grown_search *s, const uint8_t *record, uint64_t at)
 {
@@ -295,8 +304,8 @@ int rf_grown_find_superblock(const struct rf_blockdev *dev, unsigned max_reads, 
 	search_after_data(&s);
 	search_saved_offsets(&s);
 	/*
-	 * If an area was already found, try fewer round device sizes. These reads only check
-	 * for another area nearer to the end of the device.
+	 * If a quorum area was already found, limit the number of further reads. Their only
+	 * purpose is to detect another area that is nearer to the end of the device.
 	 */
 	if (s.area_end && max_reads > READS_AFTER_MATCH)
 		max_reads = READS_AFTER_MATCH;

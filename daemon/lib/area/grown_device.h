@@ -13,10 +13,12 @@
 #include "blockdev.h"
 
 /*
- * Search for a primary or backup superblock of an area that was formatted at the end of `dev`,
- * and try at most `max_reads` round sizes. If there are several areas, select the last, because
- * a later format may have left an older area before it. Return 1 and set *at to the offset of
- * the superblock. If there is none, return 0, or -errno if a read failed.
+ * Search a device that has grown for the quorum area at its former end. `max_reads` limits how
+ * many round sizes are tried as the former device size. If there are several areas, the one
+ * nearest to the end is selected, because the others may be left over from an earlier format.
+ *
+ * Return 1 and set *at to the offset of the primary or backup superblock. If none is found,
+ * return 0, or -errno if a read failed.
  */
 int rf_grown_find_superblock(const struct rf_blockdev *dev, unsigned max_reads, uint64_t *at);
 

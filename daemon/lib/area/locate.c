@@ -21,8 +21,9 @@ struct area_search {
 	const struct rf_blockdev *dev;
 	struct rf_location *result;
 	/*
-	 * The first valid superblock that the scan rejected as implausible. RF_LOCATE_INSPECT
-	 * uses it if nothing better is found.
+	 * The first superblock that was valid but at an unlikely position for a quorum area.
+	 * Diagnostic commands (RF_LOCATE_INSPECT) use it if the search finds no other
+	 * superblock.
 	 */
 	struct rf_location last_resort;
 	int error; /* The negative errno of the first failed read, or 0. */
@@ -52,8 +53,8 @@ static bool has_unknown_features(const struct rf_disk_superblock *sb)
 }
 
 /*
- * Decode the possible superblock that was read at byte `at`, and return the search result that
- * this record alone would give.
+ * Decode the data that was read at byte `at` as a superblock. The status in the result is one
+ * of: no superblock, valid primary, valid backup, corrupt or unsupported.
  */
 static struct rf_location classify_candidate(const void *record, uint64_t at)
 {
@@ -62,8 +63,9 @@ static struct rf_location classify_candidate(const void *record, uint64_t at)
 	struct rf_location loc = {.status = RF_LOCATE_NONE, .verdict_offset = at};
 
 	/*
-	 * A ringfence record at byte 0 must be a superblock, so another record type there is
-	 * reported as corruption. At other offsets, other record types are ignored.
+	 * Ignore data that is not a ringfence superblock. The exception is byte 0, where a
+	 * superblock is the only valid ringfence record, so another record type there is
+	 * reported as corruption.
 	 */
 	if (rf_get32(sb->h.magic) != RF_DISK_MAGIC ||
 	    (at && rf_get16(sb->h.kind) != RF_KIND_SUPERBLOCK))
@@ -90,10 +92,10 @@ static struct rf_location load_candidate(struct area_search *s, uint64_t at)
 }
 
 /*
- * Evaluate a possible superblock, and return true if the search should stop. A superblock with
- * unknown feature bits also stops the search. The other of the primary and backup superblocks
- * may be older and lack these bits, and this software version would then use an area that it
- * does not support.
+ * Record a possible superblock as the search result, and return true if the search should stop.
+ * The search stops at a valid superblock, and also at a superblock with unknown feature bits.
+ * Continuing could find an older copy of that superblock without these bits, and this release
+ * would then use a quorum area that it does not support.
  */
 static bool accept_candidate(struct area_search *s, const struct rf_location *loc)
 {
@@ -112,8 +114,8 @@ static bool try_offset(struct area_search *s, uint64_t at)
 }
 
 /*
- * Return the offset that `ringfence format` would choose for the area `known` on this device at
- * its current size.
+ * Return the byte offset at which `ringfence format` would place a quorum area on this device
+ * today. `known` is a superblock that gives the area's size and position (start or end).
  */
 static uint64_t expected_offset(const struct area_search *s, const struct rf_super *known)
 {
@@ -183,8 +185,9 @@ static bool is_plausible_in_scan(const struct area_search *s, const struct rf_lo
 }
 
 /*
- * Return true if an undecodable superblock is stored at the offset that its own fields specify.
- * An image of an area inside user data fails this test.
+ * Return true if a superblock that failed validation was read from the offset that its own
+ * fields specify. This distinguishes a corrupt real superblock from a copy in user data, such
+ * as a disk image, which is at a different offset.
  */
 static bool is_at_own_offset(const struct rf_disk_superblock *sb, uint64_t at)
 {
@@ -210,7 +213,10 @@ static bool scan_record(struct area_search *s, const uint8_t *record, uint64_t a
 	return false;
 }
 
-/* If the chunk cannot be read in one piece, read the first record of each stride separately. */
+/*
+ * Scan one chunk of the device for a superblock, and return true if the search should stop. If
+ * reading the whole chunk fails, read each possible superblock position separately.
+ */
 static bool scan_chunk(struct area_search *s, uint8_t *chunk, uint64_t at, unsigned *bad_reads)
 {
 	const ssize_t n = rf_blockdev_read(s->dev, chunk, SCAN_CHUNK_BYTES, at);
@@ -298,8 +304,9 @@ static void prefer_primary(struct area_search *s)
 }
 
 /*
- * Return true if the device still has other records of the area `known`. This distinguishes a
- * quorum disk that lost both superblocks from a blank replacement disk.
+ * Return true if the device holds a valid volume descriptor or mailbox record of the quorum
+ * area that `known` describes. This distinguishes a quorum disk that lost both superblocks from
+ * a blank replacement disk.
  */
 static bool has_other_records(struct area_search *s, const struct rf_super *known,
 			      uint64_t offset)

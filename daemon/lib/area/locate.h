@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The search for the quorum area on one device. Every program uses this search, so that the
- * daemon, the fences and the tool find the same area.
+ * Searches one device for the quorum area. The daemon, the fences and the ringfence command all
+ * use this search, so they find the same area.
  *
- * An area has a primary superblock in its first stride and a backup in its last. The search
- * uses the first valid superblock in these places:
+ * An area has a primary superblock at its start and a backup superblock at its end. The search
+ * uses the first valid superblock that it finds in these places:
+ * 1. the offsets that the caller suggests (struct rf_locate_hints);
+ * 2. the start of the device, then its end;
+ * 3. the offsets where the device may have ended before it grew (grown_device.h);
+ * 4. anywhere in the first and the last 64 MiB.
  *
- *   1. the places that the caller's hints name;
- *   2. the start of the device, then its last stride;
- *   3. the places where the device may have ended before it grew (grown_device.h);
- *   4. the first and the last 64 MiB. The first 64 MiB are scanned before step 3 if the
- *      device starts with remains of an area.
- *
- * If that superblock is a backup and its primary is valid, the primary is used.
+ * If the device starts with remains of an area, the first 64 MiB are scanned before step 3. If
+ * the search finds a backup superblock whose primary is valid, it uses the primary.
  */
 #ifndef RF_DAEMON_LIB_AREA_LOCATE_H
 #define RF_DAEMON_LIB_AREA_LOCATE_H
@@ -59,9 +58,9 @@ enum rf_locate_status {
 struct rf_location {
 	enum rf_locate_status status;
 	/*
-	 * If a valid superblock was found, these members hold it and the byte offset of the
-	 * area. The offset differs from super.area_offset_bytes if the device is a copy or an
-	 * NBD export.
+	 * The valid superblock that was found, if any, and the byte offset of the quorum area
+	 * on this device. On a copy of the device or an NBD export, this offset can differ from
+	 * the one that the superblock records (super.area_offset_bytes).
 	 */
 	struct rf_super super;
 	uint64_t offset;
@@ -93,8 +92,11 @@ int rf_locate_area(const struct rf_blockdev *dev, const struct rf_locate_hints *
 int rf_locate_named_area(const struct rf_blockdev *dev, const struct rf_change_location *where,
 			 struct rf_location *loc);
 
-/* Call rf_locate_named_area() for `fd`. Return true and set *super and *offset if it finds the
- * area. Return false if it does not, also after a read error. */
+/*
+ * Return true if the open device `fd` holds the quorum area that `where` identifies, and store
+ * the area's superblock and byte offset in *super and *offset. Return false if the area is not
+ * found or a read fails.
+ */
 bool rf_locate_confirm_area(int fd, const struct rf_change_location *where,
 			    struct rf_super *super, uint64_t *offset);
 

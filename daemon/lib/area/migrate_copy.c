@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Fills a new quorum area with a copy of the old area's records. Each node adds its later
- * updates when it migrates. See migrate_read.h.
+ * Fills a new quorum area with a copy of the old area's records during `ringfence change`. The
+ * nodes keep writing to the old area after this copy, so each node transfers its newer data
+ * when it switches to the new area. See migrate_read.h.
  */
 #include "migrate_read.h"
 
@@ -64,12 +65,14 @@ static const char *copy_node_records(struct rf_store *from, struct rf_store *to,
 	union rf_decoded_record t;
 
 	if (!rf_store_is_majority(from, rf_store_get(from, slot, &t)))
-		return "a slot is unreadable. Run `ringfence verify` for details";
+		return "a node's slot (heartbeat record) is unreadable. Run `ringfence verify` "
+		       "for details";
 	rf_migrate_convert_slot(&t.slot, &to->super);
 	t.slot.change |= RF_CHANGE_COPIED;
 	rf_store_put(to, RF_ALL_DISKS, slot, &t);
 	if (!rf_store_is_majority(from, rf_store_get(from, mailbox, &t)))
-		return "a mailbox is unreadable. Run `ringfence verify` for details";
+		return "a node's mailbox record is unreadable. Run `ringfence verify` for "
+		       "details";
 	if (t.mailbox.from > to->super.id.nodes)
 		t.mailbox.from = 0;
 	rf_store_put(to, RF_ALL_DISKS, mailbox, &t);
@@ -89,7 +92,8 @@ static const char *init_added_node(struct rf_store *from, struct rf_store *to, u
 	if (!rf_store_is_majority(
 		    from,
 		    rf_store_get(from, (struct rf_record_id){RF_KIND_MAILBOX, 0, 1, 0}, &t)))
-		return "a mailbox is unreadable. Run `ringfence verify` for details";
+		return "a node's mailbox record is unreadable. Run `ringfence verify` for "
+		       "details";
 	mailbox.maintenance = t.mailbox.maintenance;
 	rf_store_put(to, RF_ALL_DISKS, (struct rf_record_id){RF_KIND_MAILBOX, 0, node, 0},
 		     &mailbox);
@@ -152,8 +156,8 @@ const char *rf_migrate_copy_area(struct rf_store *from, struct rf_store *to)
 		copy_history(from, to, v);
 		why = rf_migrate_read_volume(from, RF_ALL_DISKS, to->super.id.area, v, &l)
 			      ? copy_claims(from, to, v, &l)
-			      : "ballots or committed states are unreadable. Run `ringfence "
-				"verify` for details";
+			      : "a volume's ballot or state records are unreadable. Run "
+				"`ringfence verify` for details";
 		free(l.state.payload);
 	}
 	return why;

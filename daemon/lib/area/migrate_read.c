@@ -97,9 +97,10 @@ static bool is_frozen_for(const struct rf_area_id *id, const uint8_t *region, ui
 }
 
 /*
- * The old area counts as frozen (closed to new claims) only if one node has frozen its ballot
- * records on a majority of the disks. If the node reached only a minority, it could miss the
- * frozen ballots after a restart and overwrite them.
+ * A node freezes the old quorum area, which blocks further elections there, by marking its own
+ * Paxos ballot records. The freeze counts only if the marks of a single node are on a majority
+ * of the disks. With fewer disks, that node could miss its marks after a restart and overwrite
+ * them.
  */
 uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_id)
 {
@@ -127,10 +128,10 @@ uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_
 }
 
 /*
- * Raises *epoch to the highest epoch in one disk's copy of a volume's claim region (the epoch
- * sector and the Paxos ballot records). Returns false if a ballot is unreadable or was frozen
- * for a migration to a different new area. An unreadable epoch sector is tolerated, because
- * that sector only repeats what the ballots contain.
+ * Raises *epoch to the highest epoch in one disk's election records of a volume (the epoch
+ * sector and the Paxos ballot records). Returns false if a ballot record is unreadable, or was
+ * frozen by a `ringfence change` to a different new area. An unreadable epoch sector is not an
+ * error, because the ballot records contain the same information.
  */
 static bool find_highest_epoch(const struct rf_area_id *id, const uint8_t *region,
 			       uint32_t volume, const uint8_t *new_area_id, uint64_t *epoch)
@@ -188,9 +189,9 @@ void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old
 			from, disks, (struct rf_record_id){RF_KIND_SLOT, 0, n, 0}, &r);
 
 		/*
-		 * Wait for the longest time that the kernel of any joined node may delay a
-		 * write (rule HELD). Followers count too, because any of them could become
-		 * leader just after its slot is read.
+		 * Each node publishes how long its kernel may delay a write. Use the maximum
+		 * over all nodes that have joined the cluster (rule HELD). Followers are
+		 * included, because a follower could become leader just after its slot is read.
 		 */
 		if (r.slot.state == RF_SLOT_JOINED)
 			flight_ms = max_u64(flight_ms, r.slot.held_s * 1000ull);

@@ -3,10 +3,10 @@
  * Reads and copies the data that a new quorum area inherits from the old one during `ringfence
  * change`: epochs, committed states and leases.
  *
- * The old area is frozen by marking a Paxos ballot record in each volume's claim region. Data
- * read after the freeze is final (rule AREA_FROZEN). The reason is that a claim, lease renewal
- * or commit takes effect only after its node has read the claim region on a majority of the
- * disks, and a frozen ballot makes that read fail.
+ * The old area is first frozen, so that this data can no longer change (rule AREA_FROZEN). To
+ * freeze it, a node marks its Paxos ballot record in each volume's election records (the claim
+ * region). Every election, lease renewal and state commit must read the claim region from a
+ * majority of the disks, and fails if it finds a marked record.
  */
 #ifndef RF_DAEMON_LIB_AREA_MIGRATE_READ_H
 #define RF_DAEMON_LIB_AREA_MIGRATE_READ_H
@@ -28,22 +28,23 @@ uint32_t rf_store_get(struct rf_store *s, struct rf_record_id at,
 uint32_t rf_store_put(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 		      const void *decoded);
 /*
- * Writes a committed state to the state record `at`, which may belong to any node. The state
- * keeps its epoch and version. Returns the mask of disks that were written.
+ * Writes a copy of a committed state, with its epoch and version unchanged, to the state record
+ * `at`. That record may belong to a node other than the one that committed the state. Returns
+ * the mask of disks that were written.
  */
 uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 			    const struct rf_newest_state *state);
 
 /*
- * Returns the mask of old quorum disks on which one node has frozen its ballot records of all
- * volumes, which blocks further claims, for the migration to `new_area_id`. Returns 0 if no
- * node has done so on a majority of the disks.
+ * Returns the mask of disks on which the old quorum area is frozen (closed to elections) for
+ * the move to the area `new_area_id`. A disk counts if one node has marked its ballot records
+ * of all volumes on it. Returns 0 unless the same node has marked a majority of the disks.
  */
 uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_id);
 
 /* The data that one volume inherits from the old area. */
 struct rf_migrated_state {
-	uint64_t epoch; /* The highest epoch that may have been decided. */
+	uint64_t epoch; /* The highest epoch that a node may have won in the old area. */
 	struct rf_newest_state state;
 };
 
@@ -55,21 +56,22 @@ struct rf_migrated_state {
 bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t *new_area_id,
 			    uint32_t volume, struct rf_migrated_state *out);
 /*
- * Determines which nodes may still hold a lease in the old quorum area, and for how long. If a
- * node's slot is unreadable on a majority of the disks, the node is assumed to be able to write
- * to a volume (its gate counts as open).
+ * Determines which nodes may still hold a lease in the old quorum area, and for how long. A
+ * node is assumed to hold a lease and to be writing unless its heartbeat record (slot) is
+ * readable on a majority of the disks and shows otherwise.
  */
 void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old_leases *out);
 
 /*
- * Returns a Paxos ballot record for epoch `epoch` + 1 that proposes no leader. In the new area,
- * this ballot prevents `epoch` from being claimed again, but lets the leader of `epoch`
- * continue.
+ * Returns the Paxos ballot record that carries `epoch` over to a new quorum area. The record
+ * shows an election for `epoch` + 1 that has started but has no candidate. No node can then win
+ * `epoch` a second time, and the current leader of `epoch` stays leader.
  */
 struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, uint64_t seq);
 /*
- * Prepares a node's slot for the new quorum area. Clears the fields that are meaningful only in
- * the old area, such as prevotes and the node's acknowledgement of the change.
+ * Prepares a node's heartbeat record (slot) for the new quorum area. Clears the fields that
+ * apply only to the old area, such as the node's support for election candidates and its answer
+ * to the `ringfence change` request.
  */
 void rf_migrate_convert_slot(struct rf_slot *slot, const struct rf_super *to);
 

@@ -86,8 +86,9 @@ bool rf_multipath_find_map(const char *sys, dev_t device, struct rf_dm_device *m
 }
 
 /*
- * Finds a ringfence gate device that sits directly on one path of this multipath map, because
- * the gate was created before the map existed.
+ * Finds a ringfence gate (a device-mapper device that fences writes) that is stacked on a
+ * single path of this multipath map instead of on the map. That happens if the gate was created
+ * before the map existed.
  */
 static bool find_gate_on_path(const char *sys, dev_t map, struct rf_dm_device *gate)
 {

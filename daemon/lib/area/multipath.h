@@ -37,9 +37,10 @@ struct rf_dm_device {
 bool rf_multipath_find_map(const char *sys, dev_t device, struct rf_dm_device *map);
 
 /*
- * Checks whether ringfence bypasses a multipath map when it uses `device`, which the
- * configuration calls `name`. That is so if the device is a path, or if it is a map and a gate
- * was built on one of its paths. Returns true if so, with the cause and the remedy in `text`.
+ * Returns true if I/O to `device` would use a single path instead of the multipath map. That is
+ * the case if `device` is itself a path, or if `device` is a map and ringfence's gate device is
+ * stacked on one of its paths. `text` then receives the cause and the remedy, and refers to the
+ * device by its configured `name`.
  */
 bool rf_multipath_is_bypassed(const char *sys, dev_t device, const char *name, char *text,
 			      size_t text_bytes);

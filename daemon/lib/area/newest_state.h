@@ -20,9 +20,10 @@ struct rf_newest_state {
 };
 
 /*
- * Updates `newest` if one state record contains a newer committed state. Each node has two such
- * records (halves) per volume. `bytes` is the record as read from disk, with a length of
- * rf_geo_half_bytes(). A torn or corrupt record is ignored.
+ * Replaces `newest` with the committed state in one state record, if that state is newer. A
+ * torn or corrupt record is ignored. Each node has two state records per volume, and `half`
+ * selects one of them. `bytes` points to the rf_geo_half_bytes() bytes that were read from
+ * disk.
  */
 void rf_newest_state_scan_half(struct rf_newest_state *newest, const struct rf_super *super,
 			       uint32_t volume, uint32_t node, uint32_t half,

@@ -16,20 +16,29 @@
 #include "redirect.h"
 #include "ringfence/error.h"
 
-_Static_assert(RF_CONFIG_PATH_BYTES == RF_NOTICE_PATH_BYTES, "paths are copied");
+_Static_assert(RF_CONFIG_PATH_BYTES == RF_NOTICE_PATH_BYTES,
+	       "configuration and change record must use the same path size");
 
 /*
- * This internal error code means that a superblock was marked by `ringfence change`. The change
- * records, which point to the current area, must be read before the disk is used.
+ * This internal error code means that `ringfence change` has flagged the disk's superblock, so
+ * the quorum area may have moved. The caller must first read the change records, which point to
+ * the current area.
  */
 #define NEEDS_REDIRECT (-EXDEV)
 
 enum open_stage {
-	/* The caller's paths are used, and no change record has been read yet. */
+	/*
+	 * The disks are opened by the paths that the caller gave. Whether `ringfence change`
+	 * has moved the quorum area has not been checked yet.
+	 */
 	STAGE_GIVEN_PATHS,
 	/* The paths are those of the current area, after following any change records. */
 	STAGE_RESOLVED_PATHS,
-	STAGE_AREA_OPEN, /* The area is open, and one of its disks is being probed. */
+	/*
+	 * The quorum area is already open, and one of its disks is being opened and checked
+	 * again.
+	 */
+	STAGE_AREA_OPEN,
 };
 
 struct open_context {
@@ -190,7 +199,8 @@ static int locate_on_disk(const struct open_context *ctx, const char *path,
 }
 
 /*
- * Reject a superblock whose quorum area `ringfence change` has replaced, or may have replaced.
+ * Check that a disk belongs to the current quorum area. Fail if `ringfence change` has moved
+ * the cluster to another area, or if such a move cannot be ruled out.
  */
 static int check_area_is_current(const struct open_context *ctx, const char *path,
 				 const struct rf_area_disk *disk)
@@ -210,8 +220,9 @@ static int check_area_is_current(const struct open_context *ctx, const char *pat
 	if (ctx->stage == STAGE_GIVEN_PATHS)
 		return NEEDS_REDIRECT;
 	/*
-	 * Accept a disk of the area that is already open, even if a change is replacing that
-	 * area. The program keeps using the old area until it switches to the new one.
+	 * Accept the disk if it belongs to the quorum area that this program already has open,
+	 * even while `ringfence change` is replacing that area. The program needs the old area
+	 * until it switches to the new one.
 	 */
 	if (known && rf_uuid_equal(known->id.area, super->id.area) &&
 	    (ctx->stage == STAGE_AREA_OPEN || !(super->incompat & RF_INCOMPAT_MOVED)))
@@ -230,9 +241,9 @@ static int check_device_fits(const struct open_context *ctx, const char *path,
 	const struct rf_super *super = &disk->super;
 	const uint64_t area_bytes = super->area_strides * super->id.stride_bytes;
 	/*
-	 * An NBD export of a quorum area contains only the area, which therefore starts at byte
-	 * 0 of the export. The superblock may record another offset after `ringfence change`,
-	 * and that mismatch is not an error.
+	 * Do not report an offset mismatch for an NBD export of a quorum area. The export
+	 * contains only the area, so the area starts at byte 0. After `ringfence change`, the
+	 * superblock may record a nonzero offset, which refers to the underlying device.
 	 */
 	const bool is_export = super->changes && !disk->offset && dev->size_bytes == area_bytes;
 
@@ -392,8 +403,9 @@ static void record_missing_disk(const struct open_context *ctx, struct missing_d
 }
 
 /*
- * Records a disk that `ringfence repair --replace` has replaced as missing. If another disk
- * already failed with a permanent error, that error code is kept.
+ * Counts a disk as missing because `ringfence repair --replace` has replaced it. If another
+ * disk has already failed with a permanent error, that error code is kept and this disk's
+ * message is appended.
  */
 static void record_replaced_disk(const struct open_context *ctx, struct missing_disks *missing,
 				 uint32_t disk)
@@ -473,16 +485,16 @@ static int add_listed_disks(struct rf_area *area, const struct open_context *ctx
 }
 
 /*
- * Add the disks whose superblocks match that of one reference disk. If these disks are not a
- * majority and other disks have a different superblock, start again with one of the other disks
- * as the reference.
+ * Add the largest usable group of quorum disks. The function picks one disk as the reference
+ * and adds all disks whose superblocks match it. If that group is not a majority and some disks
+ * did not match, it tries again with one of those disks as the reference.
  */
 static int add_matching_disks(struct rf_area *area, const struct open_context *ctx,
 			      struct missing_disks *missing)
 {
 	/*
-	 * One bit for each disk path that was already tried as part of a group that is not a
-	 * majority.
+	 * One bit for each disk path that belonged to an earlier group of matching disks, which
+	 * was too small for a majority.
 	 */
 	uint32_t minority = 0;
 
@@ -561,9 +573,10 @@ static bool location_has_path(const struct rf_change_location *where, const char
 }
 
 /*
- * Return true if the paths of the missing disks should be taken from the change record instead
- * of from `paths`. A given path that the record does not contain is normally kept, because it
- * may be this host's name for a missing disk.
+ * Decide which paths to use for the quorum disks that could not be opened. Return true for the
+ * paths that `ringfence change` stored on disk (the change record), and false for the caller's
+ * `paths`. A caller's path that the record does not list is normally kept, because this host
+ * may know the missing disk by that name.
  */
 static bool needs_record_paths(const struct rf_config_area *paths, const struct rf_redirect *r,
 			       const struct rf_area *found, unsigned flags)

@@ -5,27 +5,34 @@
 
 #include "area.h"
 
-/* Fail unless the paths name every disk, and fail if one of them holds a wrong disk. Without
- * this flag, a majority of paths is enough, and a wrong disk counts as missing. */
+/*
+ * Require a path for every quorum disk, and fail if a path leads to a device that does not
+ * belong to the area. Without this flag, paths for a majority of the disks are enough, and such
+ * a device counts as a missing disk.
+ */
 #define RF_AREA_EXACT 0x1u
-/* Accept a disk that can only be read, and a file without direct I/O. */
+/* Also accept read-only disks, and image files that do not support O_DIRECT. */
 #define RF_AREA_ANY_ACCESS 0x2u
 /* Do not open for writing. udev probes a device again whenever a writer closes it. */
 #define RF_AREA_READ_ONLY 0x4u
 /*
- * Do not open the paths in a change record if the given paths form a majority. Use this flag
- * when a disk hangs.
+ * If the caller's paths lead to a majority of the quorum disks, do not also open the paths that
+ * `ringfence change` stored on disk. This avoids blocking on a disk that hangs.
  */
 #define RF_AREA_PREFER_GIVEN 0x8u
-/* Use the path in the change record for each missing disk, whatever the given paths are. */
+/*
+ * If a quorum disk cannot be opened, always remember it under the path that `ringfence change`
+ * stored on disk, even if the caller gave a different path.
+ */
 #define RF_AREA_PREFER_RECORD 0x10u
 
 /* Options for opening an area. Every member may be zero. */
 struct rf_area_options {
 	unsigned flags;
 	/*
-	 * If a `ringfence change` is in progress and the rf_uuid_short() of its new area equals
-	 * this value, open the new area, even if it does not contain all records yet.
+	 * Selects the new quorum area of an unfinished `ringfence change`, by the
+	 * rf_uuid_short() of its ID. That area is then opened even if it does not contain all
+	 * records yet.
 	 */
 	uint64_t new_area;
 	/* If set, this function opens devices instead of rf_blockdev_open(). */
@@ -52,15 +59,16 @@ int rf_area_append_long_path(struct rf_config_area *paths, const char *path, cha
 			     size_t err_bytes);
 
 /*
- * Open the area that `paths` hold, or to which their change records lead. Return 0 if a
- * majority of its disks is open. `err` then explains the missing disks, and is empty if there
- * are none. Otherwise close all disks, and return a message and the error of open() or read(),
- * or:
+ * Open the quorum area on the disks in `paths`. If `ringfence change` has moved the area,
+ * follow the change records on these disks and open the new area.
  *
+ * Return 0 if a majority of the disks is open. `err` then explains the missing disks, and is
+ * empty if there are none. On failure, close all disks, write a message to `err`, and return
+ * the -errno of open() or read() or one of these:
  *   -ENOMEDIUM    the device holds no area
  *   -EBADMSG      the superblocks are corrupt or unsupported, or the change record is lost
  *   -EMEDIUMTYPE  the disk belongs to another area, is a copy, or is listed twice
- *   -ESTALE       the disk was replaced, or the area has left it
+ *   -ESTALE       the disk was replaced, or the area has moved to other disks
  *   -ENOSPC       the device is shorter than the area
  *   -EROFS        the area has features that this release may only read
  *   -EINVAL       the device type, the sector size or the number of paths is wrong
@@ -69,19 +77,22 @@ int rf_area_open(struct rf_area *area, const struct rf_config_area *paths,
 		 const struct rf_area_options *options, char *err, size_t err_bytes);
 
 /*
- * Open area->disks.disk[path] again, and check that it is a disk of `area`, which is not
- * modified. See rf_area_disk_is_replaced() for `newest_seq`. Return as rf_area_open(). After
- * success, the caller owns disk->fd. After failure, disk->fd is -1.
+ * Open one quorum disk again and check that it still belongs to `area`. `path` is an index into
+ * area->disks, and `area` is not modified. `newest_seq` is the highest superblock sequence
+ * number on the other disks, which reveals a replaced disk. Return 0 or an error of
+ * rf_area_open(). After success, the caller owns disk->fd. After failure, disk->fd is -1.
  */
 int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newest_seq,
 		       const struct rf_area_options *options, struct rf_area_disk *disk,
 		       char *err, size_t err_bytes);
 
 /*
- * Resolve area->disks to the current quorum disks by following the change records that
- * `ringfence change` left on them. Update area->disks, area->location and the area's migration
- * flags. No disk stays open. Return 0, also if there is no change record, or -ENOENT and a
- * message if this host finds none of the disks.
+ * Replace the paths in area->disks with those of the current quorum disks, if `ringfence
+ * change` has moved the area. The new paths come from the change records on the listed disks.
+ * area->location and the migration flags are updated too, and no disk stays open.
+ *
+ * Return 0 on success or if the area has not moved. Return -ENOENT and a message if this host
+ * finds none of the current disks.
  */
 int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *options,
 			  char *err, size_t err_bytes);

@@ -173,9 +173,9 @@ const char *record_repair_advice(const struct record *r)
 		return "The other superblock is used instead. A running node rewrites this "
 		       "one, or you can run `ringfence repair`";
 	case RF_KIND_SLOT:
-		return "While this slot is unreadable, other nodes assume that its node is "
-		       "running and can write to the volumes. Start ringfenced on this node to "
-		       "rewrite the slot";
+		return "While this slot is unreadable, other nodes assume that the node that "
+		       "owns it is running and can write to the volumes. Start ringfenced on "
+		       "that node to rewrite the slot";
 	case RF_KIND_MAILBOX:
 		return "Stop requests cannot reach this node through this disk. The next stop "
 		       "request rewrites the mailbox, or you can run `ringfence repair`";
@@ -184,13 +184,13 @@ const char *record_repair_advice(const struct record *r)
 		       "running node rewrites it, or `ringfence repair` copies it from another "
 		       "disk";
 	case RF_KIND_EPOCH:
-		return "No node can claim this volume unless the record is valid on a majority "
-		       "of the disks. A running leader rewrites it. Otherwise, stop all nodes "
-		       "and run `ringfence repair --all-stopped`";
+		return "No node can become leader of this volume unless the record is valid on "
+		       "a majority of the disks. A running leader rewrites it. Otherwise, stop "
+		       "all nodes and run `ringfence repair --all-stopped`";
 	case RF_KIND_BALLOT:
-		return "No node can claim this volume unless the record is valid on a majority "
-		       "of the disks. The ballot's node rewrites it if that node is running. "
-		       "Otherwise, stop all nodes and run `ringfence repair --all-stopped`";
+		return "No node can become leader of this volume unless the record is valid on "
+		       "a majority of the disks. Its owner rewrites it if running. Otherwise, "
+		       "stop all nodes and run `ringfence repair --all-stopped`";
 	case RF_KIND_STATE:
 		return "The node's second state record and the state records of other nodes "
 		       "remain usable. The next commit by this node rewrites the record";
@@ -207,15 +207,16 @@ const char *record_repair_advice(const struct record *r)
 #define EPOCH_LIMIT RF_PR_EPOCH_MAX
 #define BALLOT_LIMIT (RF_PR_EPOCH_MAX << RF_BALLOT_NODE_BITS)
 /*
- * The limit for record sequence numbers is high, because valid numbers are large. They start at
- * the current time in microseconds and jump by 2^20 at each daemon start.
+ * A record sequence number above this limit is reported as out of range. The limit is high
+ * because normal values are large. They start at the current time in microseconds and jump by
+ * 2^20 at each daemon start.
  */
 #define SEQUENCE_LIMIT (RF_COUNT_MAX / 2)
 
 static const struct counter_field {
 	/*
-	 * The record type and the field's byte offset in the record. Type 0 means that every
-	 * record type has the field.
+	 * `kind` is the record type that contains the counter, or 0 if all record types do.
+	 * `offset` is the counter's byte offset in the record.
 	 */
 	uint16_t kind, offset;
 	bool is_epoch;

@@ -22,8 +22,9 @@ struct record {
 #define RECORD_NAME_BYTES 64
 
 /*
- * Returns the position of a record. `index` is a node ID or history index, and `part` selects
- * the superblock copy or state half. Arguments that do not apply to the kind must be 0.
+ * Returns the position of a record in the quorum area. `index` is a node ID or the number of a
+ * history entry. `part` selects the primary or backup superblock, or one of a node's two state
+ * records. Pass 0 for arguments that this kind of record does not use.
  */
 struct record record_locate(const struct rf_super *s, enum rf_kind kind, uint32_t volume,
 			    uint32_t index, uint32_t part);
@@ -55,14 +56,18 @@ const char *record_verdict_text(enum rf_record_verdict v);
 const char *record_repair_advice(const struct record *r);
 /*
  * Returns the epoch in which an epoch sector or history entry was written, and 0 for other
- * records. Each new leader writes these two record types with its own sequence numbers, which
- * may be lower than the previous leader's. To find the newer copy, compare this epoch before
- * the sequence number (ringfence/format.h).
+ * records. To find the newer of two copies, compare this epoch first and the sequence number
+ * second (ringfence/format.h). The sequence number alone is not enough for these two record
+ * types, because each leader uses its own counter, which may be lower than the previous
+ * leader's.
  */
 uint64_t record_epoch(const struct record *r, const void *raw);
 /* Returns true if `a` is newer than `b`. Both must be valid copies of the record `r`. */
 bool record_is_newer(const struct record *r, const void *a, const void *b);
-/* Returns the epoch or Paxos instance that a valid record refers to, or 0 if there is none. */
+/*
+ * Returns the epoch number that a valid record contains, or 0 if its type has none. For a Paxos
+ * ballot record, this is the epoch that is being elected.
+ */
 uint64_t record_referenced_epoch(const void *raw, const struct record *r);
 /*
  * Checks a valid record for a counter that is too high to result from normal operation and

@@ -43,11 +43,13 @@ static bool read_device_header(const struct rf_blockdev *dev, struct rf_disk_anc
 }
 
 /*
- * Read the change record of a device. The record is stored in one of two places:
- * - after the superblock at the start of the device;
- * - after the backup superblock, if the area is at the end of the device.
- * The second place is checked only on a device that the caller named (`is_given`), because
- * `ringfence change` never puts a new area at the end of a device.
+ * Read a device's change record, which `ringfence change` writes to point to the new quorum
+ * area. The record follows the superblock at the start of the device. If the area is at the end
+ * of the device, the record follows the backup superblock instead.
+ *
+ * The end is checked only if the caller listed the device (`is_given`). Any other device was
+ * found through a change record, and `ringfence change` never puts a new area at the end of a
+ * device.
  */
 static bool read_change_record(int fd, bool is_given, struct rf_change_record *n)
 {
@@ -91,9 +93,9 @@ static void visit_device(struct redirect_search *s, const char *path, bool is_gi
 }
 
 /*
- * Return a mask of the area's quorum disks that this search has already opened. The paths that
- * the change record lists for these disks are not opened. Otherwise a command that was given an
- * image or clone would open the original disk instead.
+ * Return a mask of the area's quorum disks that this search has already opened. The caller does
+ * not open these disks again by the paths that are stored on disk. A command that was given an
+ * image or clone would otherwise open the original disk.
  */
 static uint32_t find_visited_disks(const struct redirect_search *s,
 				   const struct rf_change_location *where)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Follows change records (ringfence/notice.h) from any current or former disk of a quorum area
- * to the area's current disks. This is needed once a superblock has an incompatible feature
- * bit.
+ * Finds the current disks of a quorum area that `ringfence change` has moved, starting from any
+ * current or former disk. The command leaves a pointer to the new area on each disk, the change
+ * record (ringfence/notice.h). An incompatible feature bit in the superblock indicates that the
+ * record must be read.
  */
 #ifndef RF_DAEMON_LIB_AREA_REDIRECT_H
 #define RF_DAEMON_LIB_AREA_REDIRECT_H
@@ -10,8 +11,9 @@
 #include "area.h"
 
 /*
- * If this directory has a link with the same base name as a path in a change record, this host
- * uses the link instead of that path.
+ * An administrator can create links in this directory if this host names the quorum disks
+ * differently. A link replaces the path with the same base name that `ringfence change` stored
+ * on disk.
  */
 #define RF_DISK_LINKS "/etc/ringfence/disks"
 
@@ -40,9 +42,9 @@ bool rf_redirect_find_listed(struct rf_redirect *r, const struct rf_config_area 
 void rf_redirect_close(struct rf_redirect *r);
 
 /*
- * Return the quorum area to use during or after a change. The new area is returned once it
- * contains all epochs and states of the old area, or if its rf_uuid_short() equals `new_area`.
- * Otherwise the old area is returned.
+ * Return the quorum area to use during or after `ringfence change`. This is the old area until
+ * all epochs and committed states have been copied, and the new area from then on. A caller can
+ * select the new area earlier by passing the rf_uuid_short() of its ID in `new_area`.
  */
 static inline struct rf_area *rf_redirect_current_area(struct rf_redirect *r, uint64_t new_area)
 {

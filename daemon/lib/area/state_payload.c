@@ -154,7 +154,8 @@ enum rf_work_begin_result rf_work_begin(struct rf_blob *b, const struct rf_work 
 	w->unix_ns = work->unix_ns;
 	w->node = work->node;
 	/*
-	 * The counter saturates, because a work item with 0 attempts makes the payload invalid.
+	 * Stop counting at UINT32_MAX. A wraparound to 0 attempts would make the stored list of
+	 * work items invalid.
 	 */
 	w->attempts += w->attempts < UINT32_MAX;
 	if (*work->text)

@@ -44,8 +44,8 @@ enum rf_migrate_progress {
 	/* The new area holds all epochs and committed states of the old area. */
 	RF_PROGRESS_POPULATED,
 	/*
-	 * The new area contains all data of the old area, all leases of the old area have
-	 * expired, and no write to it is in flight.
+	 * The move to the new quorum area is complete. All data has been copied, all leases
+	 * from the old area have expired, and no write to the old area is in flight.
 	 */
 	RF_PROGRESS_COMPLETE,
 };

@@ -34,8 +34,9 @@ static bool is_same_lun(int fd, const char *path)
 }
 
 /*
- * Checks whether device `i` of a volume is also an earlier device of that volume or a quorum
- * disk. Returns the path of that other device, or NULL.
+ * Checks whether data device `i` of a volume is the same LUN as a quorum disk, or as a device
+ * that precedes it in the volume's device list. Returns the path of the duplicate, or NULL if
+ * there is none.
  */
 static const char *find_duplicate_device(const struct rf_config *c,
 					 const struct rf_config_volume *v, uint32_t i, int fd)

@@ -23,8 +23,10 @@ int rf_area_find_volumes(const struct rf_area *area, struct rf_area_volumes *vol
  * Check the data devices of a volume:
  * - All devices exist.
  * - The first device is the one on which the volume was formatted.
- * - No other device is a second name for an earlier device in the list or for a quorum disk.
- * Return 0, or -errno and a message. -EMEDIUMTYPE means that a device is the wrong one.
+ * - Each further device is a different LUN from the quorum disks and from the devices that
+ *   precede it in the list.
+ *
+ * Return 0, or -errno and a message. -EMEDIUMTYPE means that a path leads to the wrong device.
  */
 int rf_area_check_volume_devices(const struct rf_config *c, const struct rf_config_volume *v,
 				 const struct rf_volume_desc *desc, char *err,

@@ -15,8 +15,8 @@
 
 #define HISTORY_DEFAULT 64u
 /*
- * The default for --state-bytes. Together with the state record and the list of work items,
- * this size fills exactly 2 * 4096 bytes.
+ * The default for --state-bytes. It is chosen so that the application's state, the record
+ * header and the list of work items together fill exactly two 4096-byte blocks.
  */
 #define STATE_DEFAULT 5088u
 
@@ -37,8 +37,9 @@ static const struct opt opts[] = {
 	 &options.cluster, NULL},
 	{"nodes", "N", "Allow node IDs from 1 to N (required, at most 128)", OPT_U32,
 	 &options.nodes, NULL},
-	{"volumes", "V[:NAMES]", "Create V volumes, optionally with names separated by commas",
-	 OPT_TEXT, &options.volumes, NULL},
+	{"volumes", "V[:NAMES]",
+	 "Create V volumes; NAMES is an optional comma-separated list of their names", OPT_TEXT,
+	 &options.volumes, NULL},
 	{"volume", "NAME", "Create a volume with this name (repeatable)", OPT_LIST,
 	 &options.names, NULL},
 	{"reserve", "PLACE",
@@ -66,8 +67,8 @@ static const struct opt opts[] = {
 	{"voters", "IDS", "Set the IDs of the voting nodes, such as 1-3,5; default all",
 	 OPT_TEXT, &options.voters, NULL},
 	{"history", "K",
-	 "Keep K leaderships in the history of each volume (8 to 1024, default 64)", OPT_U32,
-	 &options.history, NULL},
+	 "Keep the last K leader terms in the history of each volume (8 to 1024, default 64)",
+	 OPT_U32, &options.history, NULL},
 	{"state-bytes", "BYTES",
 	 "Set the maximum size of the application state that a leader can store on the quorum "
 	 "disks (4096 to 65536, default 5088)",
@@ -186,9 +187,10 @@ int format_parse_drift(struct rf_timing *t, const char *text)
 }
 
 /*
- * Sets the timings from the options. Timing options without --profile modify the profile "san".
- * Any timing option disables the automatic choice from the disk latency, because automatic
- * values could conflict with the given ones.
+ * Sets the timings from the command-line options. Options for single timings override the
+ * values of --profile, or of the profile "san" if none is given. The timings are chosen from
+ * the measured disk latency only if no timing option is given, because automatic values could
+ * conflict with the user's values.
  */
 static int parse_timing_options(struct format_plan *p)
 {
@@ -289,8 +291,9 @@ static int parse_cluster_options(struct rf_super *s)
 	s->id.nodes = options.nodes;
 	s->history = options.history;
 	/*
-	 * state_strides temporarily stores the size in bytes. format_plan_layout() converts it
-	 * to strides, the allocation unit of the quorum area.
+	 * Store the state size in bytes for now, although the field normally counts strides
+	 * (the allocation unit of the quorum area). The stride is not known until
+	 * format_plan_layout() runs and converts the value.
 	 */
 	s->state_strides = options.state_bytes;
 	return format_parse_voters(s, options.voters);
@@ -415,8 +418,9 @@ static int format_devices(struct format_plan *p, int argc, char **argv)
 	if (rc)
 		return rc;
 	/*
-	 * Warn only if the quorum disks also store volume data, because the warning concerns
-	 * delayed data writes.
+	 * Warn if the kernel can delay writes to these disks for too long. Only delayed writes
+	 * of volume data are a risk, so skip the warning if the disks hold nothing but the
+	 * quorum area.
 	 */
 	if (p->super.place != RF_PLACE_WHOLE)
 		warn_about_inflight_time(p->disk, p->disks, p->super.timing.grace_ms);

@@ -55,11 +55,11 @@ static int check_no_live_nodes(const struct liveness_report *a)
 		return 0;
 	}
 	if (worst == LIVENESS_ALIVE)
-		return fail(
-			RF_EXIT_UNSAFE,
-			"Refusing to wipe a quorum area that is in use by %s. Stop ringfenced "
-			"there first. --force erases the area while the daemon is running.",
-			nodes);
+		return fail(RF_EXIT_UNSAFE,
+			    "Refusing to wipe a quorum area that is in use by %s. Stop "
+			    "ringfenced there first. To erase the area while the daemon is "
+			    "running, use --force.",
+			    nodes);
 	return fail(
 		RF_EXIT_UNSAFE,
 		"Refusing to wipe the quorum area, because %s may still be running: the slot "

@@ -33,7 +33,8 @@ struct format_plan {
 	/* No option set any timing, so the timings are derived from the disks. */
 	bool is_timing_automatic;
 	/*
-	 * A message that tells the user which timing profile was chosen automatically, and why.
+	 * A message for the user that names the automatically chosen timing profile and gives
+	 * the reason.
 	 */
 	char timing_reason[400];
 	/* True for each disk that is mounted or that another program has opened exclusively. */
@@ -68,9 +69,9 @@ int format_check_device(const struct disk *d, bool force, bool *in_use);
 int format_check_no_live_nodes(const struct disk *d);
 
 /*
- * Computes the offset and size of the data of volume 0 on a device of `size_bytes`, whose area
- * starts at `offset_bytes`. Leaves the outputs unchanged if a newly formatted area has the
- * whole device.
+ * Computes the byte range that volume 0 uses for data when it shares a device with the quorum
+ * area. The device has `size_bytes`, and the area starts at `offset_bytes`. The outputs are
+ * left unchanged if the area was formatted to use the whole device.
  */
 void format_get_data_range(const struct rf_super *super, uint64_t size_bytes,
 			   uint64_t offset_bytes, uint64_t *data_offset_bytes,
@@ -79,7 +80,10 @@ void format_get_data_range(const struct rf_super *super, uint64_t size_bytes,
  * Computes the geometry of the area and its offset on each disk. Fails if a disk is too small.
  */
 int format_plan_layout(struct format_plan *p);
-/* Measures the read latency of the disks, then checks every timing rule. */
+/*
+ * Measures the read latency of the quorum disks, then checks that the lease and the other
+ * timings are consistent with each other and with that latency.
+ */
 int format_plan_timing(struct format_plan *p);
 /*
  * Chooses the timings from the latencies measured so far. Does nothing if an option set any
@@ -87,8 +91,8 @@ int format_plan_timing(struct format_plan *p);
  */
 void format_choose_default_timing(struct format_plan *p);
 /*
- * Returns true if a measured disk latency is low enough to accept without measuring again.
- * Callers repeat a slow measurement, because a single delay on a busy host does not mean that
+ * Returns true if the measured disk latency `worst_us` is low enough for the planned timings.
+ * If it is not, callers measure again, because a single delay on a busy host does not mean that
  * the disk is slow.
  */
 bool format_is_latency_acceptable(const struct format_plan *p, uint32_t worst_us);

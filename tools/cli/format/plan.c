@@ -50,9 +50,9 @@ static int plan_sector_sizes(struct format_plan *p)
 }
 
 /*
- * Converts --state-bytes to strides, the allocation unit of the quorum area. Version 0.1.0
- * accepted some values above RF_BLOB_USER_MAX. For compatibility, these values are reduced to
- * that maximum instead of being rejected.
+ * Converts the --state-bytes value to strides, the allocation unit of the quorum area. A value
+ * that is slightly above the maximum (RF_BLOB_USER_MAX) is reduced to the maximum instead of
+ * being rejected, because version 0.1.0 accepted such values.
  */
 static int plan_state_size(struct format_plan *p, uint32_t state_bytes)
 {
@@ -132,8 +132,9 @@ int format_plan_geometry(struct format_plan *p, uint32_t state_bytes)
 int format_plan_layout(struct format_plan *p)
 {
 	/*
-	 * The field state_strides contains the requested state size in bytes until
-	 * format_plan_geometry() converts it to strides (allocation units).
+	 * At this point, state_strides still holds the --state-bytes value in bytes.
+	 * format_plan_geometry() converts it to strides, the allocation unit of the quorum
+	 * area.
 	 */
 	int rc = format_plan_geometry(p, p->super.state_strides);
 	unsigned i;

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Chooses the default timings of `ringfence format` from the disks, and warns if the kernel may
- * delay a write for longer than the grace time.
+ * Chooses the default timings of `ringfence format` from the measured disk latency. Also warns
+ * if the kernel may delay a write for longer than the grace time, which is the extra time that
+ * nodes wait after a lease has expired.
  *
- * The command cannot measure the other hosts or the network, so it chooses short timings only
- * for local disks with fast reads and writes. These get the heartbeat and the timeouts of the
- * profile "fast". The grace and in-flight times always come from the profile "san". No
- * measurement gives an upper limit for them, and a value that is too short would cause data
- * loss, not only an unnecessary failover.
+ * The command cannot measure the other hosts or the network. It therefore uses the short
+ * heartbeat and timeouts of the profile "fast" only for local disks with fast reads and writes.
+ *
+ * The grace time and the maximum in-flight time of a write always come from the slower profile
+ * "san". A measurement cannot give an upper limit for them. If they were too short, the result
+ * would be data loss, not just an unnecessary failover.
  */
 #include <stdio.h>
 
@@ -79,8 +81,9 @@ static void explain_default_timing(struct format_plan *p, const char *networked,
 	else
 		snprintf(text, bytes,
 			 "Using the timings of profile fast, because the disks respond within "
-			 "%.3f ms. The grace and in-flight times are those of profile san. If "
-			 "another host or the network can stall for %u ms, use --profile san.",
+			 "%.3f ms. The grace and in-flight times, which allow for delayed "
+			 "writes, are those of profile san. If another host or the network can "
+			 "stall for %u ms, use --profile san.",
 			 ms, rf_timing_tolerated_pause_ms(&p->super.timing));
 }
 
@@ -119,8 +122,8 @@ void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t 
 	}
 	rf_flight_time(worst.ms, time, sizeof(time));
 	note("With fence = gate, Linux may hold a write for %s on %s, but the grace time is %u "
-	     "ms. Other nodes wait for the longer time before they take over from an "
-	     "unresponsive host. Run `ringfence doctor` for the settings that shorten this "
-	     "time.",
+	     "ms. Other nodes wait for the longer of these two times before they take over "
+	     "from an unresponsive host. Run `ringfence doctor` for the settings that shorten "
+	     "the write delay.",
 	     time, path, grace_ms);
 }

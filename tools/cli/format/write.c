@@ -161,8 +161,8 @@ static int write_initial_superblock(const struct format_plan *p, unsigned disk, 
 }
 
 /*
- * Erases the superblocks of an area that --force overwrites. They may be outside the new area,
- * where a later search would find them.
+ * Erases the superblocks of the existing quorum area when --force formats over it. The new area
+ * may not overwrite them, and a later search of the device could then find the old area.
  */
 static int erase_old_superblocks(const struct format_plan *p, unsigned disk)
 {
