@@ -36,17 +36,20 @@ struct change_request {
 
 struct change {
 	const struct change_request *request;
-	/* The old area, the new area, and the change record as it was last written. */
+	/*
+	 * Holds the disks of the old and the new quorum area, and the change record (the
+	 * on-disk record of the change's progress) that this command last wrote.
+	 */
 	struct rf_redirect redirect;
 	struct format_plan plan; /* The superblock, disks and offsets of the new area. */
 	uint8_t place[RF_DISKS_MAX];
 	char path[RF_DISKS_MAX][RF_NOTICE_PATH_BYTES];
 	struct rf_volume_desc old_volumes[RF_VOLUMES_MAX], new_volumes[RF_VOLUMES_MAX];
-	/*
-	 * The sequence number of this command's first change record, and the CLOCK_BOOTTIME
-	 * time at which the command last wrote the change record.
+	/* The lowest sequence number that this command can have written to the change record.
 	 */
-	uint64_t first_seq, written_ns;
+	uint64_t first_seq;
+	/* The CLOCK_BOOTTIME time at which this command last wrote the change record. */
+	uint64_t written_ns;
 	/* Another `ringfence change` command has taken over the change record. */
 	bool superseded;
 };
@@ -77,8 +80,8 @@ void change_print_plan(const struct change *c, bool dry_run);
 void change_print_state(struct rf_redirect *r);
 
 /*
- * Takes ownership of the on-disk change record, which is the lock between `ringfence change`
- * commands, and writes the given stage of the change to it.
+ * Acquires the on-disk change record, which acts as a lock so that only one `ringfence change`
+ * runs at a time. Writes `stage` to the record as the progress of the change.
  */
 int change_record_acquire(struct change *c, uint32_t stage);
 int change_record_write(struct change *c, uint32_t stage);
@@ -94,22 +97,25 @@ int change_record_await_idle(struct change *c, uint32_t ms);
 uint64_t change_record_offset(const struct rf_area *disk_set, uint32_t disk);
 
 int new_area_write(struct change *c);
-/* Sets or clears RF_INCOMPAT_MOVED in the superblocks of the old area. */
+/*
+ * Sets or clears the superblock flag that marks the old quorum area as moved
+ * (RF_INCOMPAT_MOVED). Releases without `ringfence change` reject an area with this flag.
+ */
 int old_area_set_moved(struct change *c, bool moved);
 /*
- * Erases both superblocks of a quorum area, so that no search finds the area. If `keep_header`
- * is set, the header at the start of the device is preserved, because it contains the change
+ * Erases both superblocks of a quorum area, so that the area is no longer detected on its
+ * disks. `keep_header` preserves the first block of each device, which contains the change
  * record that points to the new area.
  */
 void erase_area_superblocks(struct rf_area *disk_set, bool keep_header);
 /*
- * Completes an offline change. Freezes the old quorum area, which blocks further claims in it,
- * and marks the new area as ready for use. No daemon may be running.
+ * Completes a change of the quorum area while all daemons are stopped. Freezes the old area, so
+ * that no leader can be elected in it, and marks the new area as ready for use.
  */
 int new_area_activate_offline(struct change *c);
 /*
- * Undoes the freeze of the old quorum area by replacing its frozen Paxos ballot records, so
- * that nodes can claim volumes in that area again.
+ * Makes the old quorum area usable for leader elections again after an abandoned change.
+ * Overwrites the Paxos ballot records that the change had marked as frozen.
  */
 int old_area_unfreeze(struct change *c);
 

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writes the change record, which also serves as a lock between `ringfence change` commands.
+ * Writes the change record, which stores the progress of `ringfence change` on the quorum disks
+ * and acts as a lock against a second such command.
  *
- * The record identifies its command. That command rewrites the record twice a second and checks
- * it before every other write. If two commands start together, at most one continues, unless
- * one of them stalls between a check and a write. Even then, only one new area can replace the
- * old area (rule AREA_FROZEN).
+ * The record contains the ID of the command that holds the lock. The command rewrites the
+ * record twice a second and verifies the ID before each of its other disk writes. If two
+ * commands start together, at most one continues, unless one stalls between verifying the ID
+ * and writing. Even then, only one new area can replace the old area (rule AREA_FROZEN).
  */
 #include "change.h"
 #include "daemon/lib/sys/clock.h"
@@ -19,9 +20,9 @@
 
 #define RENEW_INTERVAL_NS (500 * RF_MS_NS)
 /*
- * A command raises the change record's sequence number by this amount when it takes over the
- * record. The result exceeds any number that an earlier command wrote only to disks that are
- * unavailable.
+ * When `ringfence change` acquires the change record, it adds this amount to the record's
+ * sequence number. The new record then counts as newest even if a disk that is currently
+ * unavailable holds a later record of the previous command.
  */
 #define SEQUENCE_JUMP (1u << 20)
 #define RACE_MS 200u
@@ -64,9 +65,9 @@ static int check_no_other_command(struct change *c, uint64_t from_seq, uint64_t 
 }
 
 /*
- * Recreates a lost superblock in the header at the start of the device. The new superblock has
- * RF_INCOMPAT_MOVED set, because programs read the change record next to it only if such a bit
- * is set.
+ * Recreates the superblock in the first block of the device if that superblock is invalid. Sets
+ * the "area has moved" flag (RF_INCOMPAT_MOVED), because programs look for the change record in
+ * that block only if the superblock has an incompatible-feature flag.
  */
 static void repair_device_header(const struct rf_area *disk_set, uint32_t disk, void *header)
 {
@@ -154,9 +155,8 @@ int change_record_acquire(struct change *c, uint32_t stage)
 	rf_utf8_make_printable(n->host);
 	c->first_seq = n->seq + 1;
 	/*
-	 * If no change record is readable, the previous sequence number is unknown. Derive the
-	 * new number from the wall clock, so that it exceeds all numbers that were written
-	 * before.
+	 * The new change record needs a higher sequence number than all earlier ones. If no
+	 * earlier record is readable, derive the number from the wall clock.
 	 */
 	n->seq = n->seq ? n->seq + SEQUENCE_JUMP : rf_unix_ns() / 16;
 	rc = change_record_write(c, stage);

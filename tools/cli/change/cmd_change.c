@@ -34,7 +34,8 @@ static const struct opt opts[] = {
 	 "Rename a volume, keeping the old name as an alias (repeatable)", OPT_LIST,
 	 &request.rename, &change_requested},
 	{"volume-grow", "NAME",
-	 "Extend a volume to the end of its device, also when the device grows (repeatable)",
+	 "Make a volume always extend to the end of its device, even if the device is enlarged "
+	 "later (repeatable)",
 	 OPT_LIST, &request.grow, &change_requested},
 	{"profile", "NAME", "Use a timing profile: " RF_PROFILE_NAMES, OPT_TEXT,
 	 &request.profile, &change_requested},
@@ -50,8 +51,9 @@ static const struct opt opts[] = {
 		{"drift", "DRIFT",
 		 "Set the maximum clock drift between hosts, such as 1% or 10000ppm", OPT_TEXT,
 		 &request.epsilon, &change_requested},
-	{"history", "K", "Keep K leaderships in the history of each volume (8 to 1024)",
-	 OPT_U32, &request.history, &request.has_history},
+	{"history", "K",
+	 "Keep the last K leader terms in the history of each volume (8 to 1024)", OPT_U32,
+	 &request.history, &request.has_history},
 	{"state-bytes", "BYTES",
 	 "Set the maximum size of the application state that a leader can store on the quorum "
 	 "disks",
@@ -62,14 +64,16 @@ static const struct opt opts[] = {
 	 &request.offline, NULL},
 	{"finish", NULL, "Complete or cancel a change whose command was interrupted", OPT_FLAG,
 	 &finish, NULL},
-	{"abandon", NULL, "Return to the old area if the new disks were lost during a change",
+	{"abandon", NULL,
+	 "Return to the old quorum area if the new quorum disks were lost during a change",
 	 OPT_FLAG, &abandon, NULL},
 	{"config", "FILE",
 	 "Read the quorum disk paths from FILE if no DEVICE is given; default " RF_CONFIG_PATH,
 	 OPT_TEXT, &config_path, NULL},
 	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &dry_run, NULL},
 	{"force", NULL,
-	 "Overwrite data on a new disk, and treat an unresponsive node as powered off",
+	 "Overwrite existing data on a new quorum disk, and treat an unresponsive node as "
+	 "powered off",
 	 OPT_FLAG, &request.force, NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{0},
@@ -109,8 +113,8 @@ static int add_configured_disks(void)
 }
 
 /*
- * Opens a quorum area that has no change record on its disks, and treats it as having no change
- * in progress.
+ * Opens the quorum area if `ringfence change` has left no record on its disks. The area is then
+ * reported as having no change in progress.
  */
 static int open_unchanged_area(struct rf_redirect *r, bool write)
 {
@@ -126,9 +130,9 @@ static int open_unchanged_area(struct rf_redirect *r, bool write)
 				  "area. Specify the quorum disk itself.",
 				  d->path);
 		if (!rc && d->role == DISK_DIFFERENT) {
-			note("%s: The superblock differs from that of the other quorum disks, "
-			     "so this disk is not used. Compare the disks with `ringfence dump "
-			     "--record superblock`.",
+			note("%s: Ignoring this quorum disk, because its superblock differs "
+			     "from that of the other quorum disks. Compare the disks with "
+			     "`ringfence dump --record superblock`.",
 			     d->path);
 			continue;
 		}
@@ -171,9 +175,10 @@ static int open_current_area(struct rf_redirect *r, bool write)
 			    __builtin_popcount(disk_set->present),
 			    disk_set->store.super.disk_count);
 	if (write && disk_set->store.super.ro_compat)
-		return fail(RF_EXIT_BAD_DATA,
-			    "The quorum area has features that this release can only read. Use "
-			    "a newer release of ringfence.");
+		return fail(
+			RF_EXIT_BAD_DATA,
+			"Cannot change the quorum area, because it uses features that this "
+			"release supports only for reading. Use a newer release of ringfence.");
 	return 0;
 }
 
@@ -216,8 +221,9 @@ static int run_change(int argc, char **argv)
 	if (abandon && (change_requested || finish || !request.offline || !request.force))
 		return fail(RF_EXIT_USAGE,
 			    "--abandon requires --offline --force and cannot be combined with "
-			    "other changes. It discards the state committed on the new disks, "
-			    "and those disks must never be attached again.");
+			    "other changes. It returns to the old quorum disks and discards "
+			    "any application state that was committed on the new disks. Never "
+			    "attach the new disks again afterwards.");
 	for (int i = 0; i < argc && !rc; i++)
 		rc = add_device_arg(argv[i]);
 	rc = argc ? rc : add_configured_disks();

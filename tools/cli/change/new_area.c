@@ -114,9 +114,9 @@ int new_area_write(struct change *c)
 }
 
 /*
- * Sets or clears RF_INCOMPAT_MOVED in one superblock. Preserves the bytes that follow the
- * superblock in the same write, because they may contain the change record. Returns false on
- * failure.
+ * Sets or clears the "area has moved" flag (RF_INCOMPAT_MOVED) in one superblock. The rest of
+ * the superblock's disk block is preserved, because it may contain the change record. Returns
+ * false on failure.
  */
 static bool set_superblock_moved(struct rf_area *disk_set, uint32_t disk, uint32_t part,
 				 bool moved)
@@ -171,9 +171,9 @@ void erase_area_superblocks(struct rf_area *disk_set, bool keep_header)
 }
 
 /*
- * Marks one node's Paxos ballot record as frozen on every disk, which blocks further claims of
- * the volume. In a live change, the node does this itself. The other fields of each copy are
- * preserved, and an unreadable copy is left unchanged.
+ * Sets the "frozen" mark in one node's Paxos ballot record on every disk, so that no new leader
+ * of the volume can be elected in the old area. Other fields and unreadable copies are left
+ * unchanged. Only an offline change needs this, because running nodes set the mark themselves.
  */
 static void freeze_ballot(struct rf_area *from, const struct record *r, const uint8_t *new_area,
 			  void *buf)
@@ -229,9 +229,9 @@ int new_area_activate_offline(struct change *c)
 	if (!current || !rf_store_is_majority(&r->new_area.store,
 					      rf_store_get(&r->new_area.store, first, &t)))
 		return fail(RF_EXIT_AGAIN,
-			    "Failed to activate the new quorum area, because it is unreadable "
-			    "or lacks recent records of the old area. Start ringfenced on any "
-			    "node to complete the change.");
+			    "Failed to activate the new quorum area. It is unreadable, or the "
+			    "latest records of the old area have not been copied to it. Start "
+			    "ringfenced on any node to complete the change.");
 	t.slot.change |= RF_CHANGE_SETTLED;
 	t.slot.seq++;
 	if (!rf_store_is_majority(&r->new_area.store,
@@ -265,9 +265,9 @@ static void find_highest_ballot(struct rf_store *s, uint32_t volume, struct rf_b
 }
 
 /*
- * Nodes may have claimed further epochs in the new area before its disks were lost. The ballots
- * written to the old area therefore skip to an epoch above any that the nodes can have reached
- * (as in rule PROMISE_LOST).
+ * Nodes may have elected leaders in the new area before its disks were lost, and their epochs
+ * must not be reused. The old area therefore continues with an epoch far above any that the
+ * nodes can have reached (as in rule PROMISE_LOST).
  */
 int old_area_unfreeze(struct change *c)
 {
@@ -285,9 +285,10 @@ int old_area_unfreeze(struct change *c)
 					 (struct rf_record_id){RF_KIND_BALLOT, v, n, 0},
 					 &b) != (1u << s->super.disk_count) - 1)
 				return fail(RF_EXIT_IO,
-					    "Cannot abandon the change: failed to unfreeze the "
-					    "old quorum area on every disk. Make all old "
-					    "quorum disks writable and run the command again.");
+					    "Cannot abandon the change: failed to reactivate "
+					    "the old quorum area, because a write to one of "
+					    "its disks failed. Make all old quorum disks "
+					    "writable and run the command again.");
 		}
 	}
 	return 0;

@@ -15,8 +15,8 @@
  */
 #define ACK_TIMEOUT_MS 30000u
 /*
- * A node may reject a change only because it is briefly busy, so the command waits this long
- * for a new answer.
+ * The time to wait for a node to accept a change that it has rejected. The rejection may be
+ * temporary, because a busy node also rejects changes.
  */
 #define TRANSIENT_NACK_MS 6000u
 #define LEASE_MIN_MS 1000u
@@ -105,10 +105,9 @@ int node_acks_check_support(struct change *c)
 }
 
 /*
- * Fails if a node that may still be running could write to disk space that the change reuses. A
- * daemon that has lost access to the disks resumes writing at the old offset when access
- * returns, however late that is. The only sign of such a daemon is a slot that is still marked
- * as joined.
+ * Fails if an unresponsive node could later overwrite the new quorum area. A daemon that has
+ * lost access to the disks resumes writing at its old offsets whenever access returns. Every
+ * node whose slot does not show a clean shutdown could be in that state.
  */
 int node_acks_check_lagging(struct change *c)
 {
@@ -124,11 +123,11 @@ int node_acks_check_lagging(struct change *c)
 					     "removed. Stop ringfenced on that node. If "
 					     "ringfenced is not running there, use --force.");
 		if (is_node_joined(n) && reuses && monitor.slot[n].change & RF_CHANGE_COPIED)
-			return fail_for_node(n,
-					     "missed the previous change and could overwrite "
-					     "disk space that this change reuses. Bring that "
-					     "node back into the cluster first. If ringfenced "
-					     "is not running there, use --force.");
+			return fail_for_node(
+				n, "missed the previous change of the quorum area. It could "
+				   "still write to the area's earlier location, which this "
+				   "change reuses. Bring that node back into the cluster "
+				   "first. If ringfenced is not running there, use --force.");
 	}
 	return 0;
 }
@@ -139,8 +138,9 @@ static uint32_t node_silence_timeout_ms(const struct rf_timing *t)
 }
 
 /*
- * Evaluates the answer of node `n` to the proposed change. Returns 0 if the node accepts or is
- * not running, -1 if its answer is still pending, and otherwise an exit code.
+ * Checks whether node `n` has accepted the proposed change of the quorum area. Returns 0 if the
+ * node has accepted or is not running, and -1 if it has not answered yet. Returns an exit code
+ * if the change cannot proceed.
  */
 static int check_node_ack(const struct change *c, uint32_t n)
 {
@@ -199,8 +199,8 @@ static int check_running_voters(const struct rf_super *s)
 	if (running < needed)
 		return fail(RF_EXIT_UNSAFE,
 			    "Only %u of %u voters are running, so no leader could be elected "
-			    "after the change. List the running nodes with --voters, and add "
-			    "the others when they are running.",
+			    "after the change. Set --voters to the IDs of the running nodes, "
+			    "and add the other voters after they have started.",
 			    running, voters);
 	if (running == needed && running < voters)
 		note("Only %u of %u voters are running. Failover is not possible until another "
@@ -229,8 +229,8 @@ int node_acks_await(struct change *c)
 }
 
 /*
- * Watches the nodes' slots on the quorum disks and fails if any daemon is running. If a node
- * did not shut down cleanly, keeps watching until its leases have expired and its in-flight
+ * Fails if any daemon is still updating its slot on the quorum disks. If a node did not shut
+ * down cleanly, watches the slots until that node's leases have expired and its in-flight
  * writes have completed (rules JOIN_WAIT, HELD).
  */
 int node_acks_await_all_stopped(struct change *c, struct rf_area *disk_set)
@@ -270,8 +270,8 @@ int node_acks_await_complete(struct change *c)
 		rc = poll_slot_monitor(c, &r->new_area);
 		r->progress = rf_store_progress(&r->new_area.store);
 		if (r->progress == RF_PROGRESS_POPULATED && was != r->progress)
-			note("The new quorum area is in use. Waiting %.1f s for the leases and "
-			     "writes of the old area to end.",
+			note("The new quorum area is in use. Waiting %.1f s for leases from "
+			     "the old area to expire and for in-flight writes to complete.",
 			     r->record.settle_ms / 1000.0);
 		if (!rc && monitor_elapsed_ms() > ACK_TIMEOUT_MS + 3ull * r->record.settle_ms)
 			rc = fail(

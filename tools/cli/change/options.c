@@ -35,10 +35,11 @@ static int check_volume_name_free(struct change *c, const char *name,
 			    "underscores or hyphens.",
 			    name, RF_NAME_BYTES - 1);
 	if (v && v != owner)
-		return fail(RF_EXIT_BAD_VALUE,
-			    "The name '%s' is already in use as the current or previous name "
-			    "of volume '%s'. Choose another name.",
-			    name, v->name);
+		return fail(
+			RF_EXIT_BAD_VALUE,
+			"The name '%s' is already in use. It is the name of volume '%s', or an "
+			"alias that the volume kept when it was renamed. Choose another name.",
+			name, v->name);
 	return 0;
 }
 
@@ -60,7 +61,10 @@ static int add_planned_volume(struct change *c, const char *name)
 	return format_generate_uuid(v->uuid);
 }
 
-/* Removes a volume by giving it an invalid name, which no configuration can refer to. */
+/*
+ * Marks a volume as removed by appending "(removed:N)" to its name. Such a name is invalid in a
+ * configuration file, so no node can use the volume.
+ */
 static int remove_planned_volume(struct change *c, const char *name)
 {
 	struct rf_volume_desc *v = find_planned_volume(c, name);
@@ -105,9 +109,10 @@ static int grow_planned_volume(struct change *c, const char *name)
 	    (!c->request->force || !change_old_super(c)->changes))
 		return fail(RF_EXIT_UNSAFE,
 			    "Volume '%s' cannot grow, because it would overwrite the quorum "
-			    "area at the end of its device. Move the area with --disks, update "
-			    "`area` in every configuration, run `ringfence wipe` on the "
-			    "device, then repeat this command with --force.",
+			    "area at the end of its device. First move the quorum area to "
+			    "other disks with --disks, and update the `area` setting in every "
+			    "configuration file. Then run `ringfence wipe` on the volume's "
+			    "device and repeat this command with --force.",
 			    name);
 	v->data_bytes = 0;
 	return 0;
@@ -138,9 +143,9 @@ static int apply_volume_changes(struct change *c)
 		c->old_volumes[v] = c->new_volumes[v] = t.volume;
 	}
 	/*
-	 * Add volumes before removing or renaming any, so that one change cannot give a freed
-	 * name to a new volume. Running nodes find their volumes by name and would confuse the
-	 * two.
+	 * Process added volumes first, so that a new volume cannot take the name of a volume
+	 * that the same command removes or renames. Running nodes look up volumes by name and
+	 * would mistake the new volume for the old one.
 	 */
 	rc = apply_volume_option(c, &c->request->add, add_planned_volume);
 	rc = rc ? rc : apply_volume_option(c, &c->request->rename, rename_planned_volume);
@@ -152,8 +157,8 @@ static int apply_volume_changes(struct change *c)
 }
 
 /*
- * Applies --nodes and --voters. If all nodes were voters and --voters is not given, all nodes
- * of the new area are voters.
+ * Applies the --nodes and --voters options to the new superblock. Without --voters, a cluster
+ * in which every node votes keeps that property, so added nodes become voters.
  */
 static int apply_node_changes(struct rf_super *s, const struct change_request *request)
 {
@@ -188,8 +193,9 @@ static int apply_timing_changes(struct rf_timing *t, const struct change_request
 	TIMING_TIMES(X)
 #undef X
 	/*
-	 * The timing rules require inflight_ms >= lease_ms and hold_ms <= lease_ms. If the
-	 * lease changes, adjust these two values unless an option sets them.
+	 * The maximum in-flight time must be at least as long as the lease, and the hold time
+	 * must not exceed the lease. Adjust both to the new lease, unless the user has set them
+	 * explicitly.
 	 */
 	if (!request->timing_given[RF_INFLIGHT] && t->inflight_ms < t->lease_ms)
 		t->inflight_ms = t->lease_ms;

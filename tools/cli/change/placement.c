@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Chooses the disks of the new quorum area and its offset on each disk. On a new disk, the area
- * starts at byte 0. On a disk that was already a quorum disk, the new area is placed directly
- * after the device header, or directly after the old area if the old area occupies that space.
- * Successive changes therefore alternate between two offsets.
+ * starts at byte 0. On an existing quorum disk, the new area must not overlap the old one. It
+ * is placed before the old area if it fits there, and otherwise after it.
  */
 #include "change.h"
 #include "daemon/lib/area/device_id.h"
@@ -94,8 +93,9 @@ static int check_existing_disk(const struct disk *d)
 }
 
 /*
- * Fails if an old quorum disk is not the device that was formatted. Otherwise the command could
- * disable (freeze) the old area on a clone while the nodes keep using the original disk.
+ * Fails if a disk of the old quorum area has a different device identity than the one recorded
+ * in its superblock. Such a disk may be a clone, and the change would then disable the clone
+ * while the nodes keep using the original.
  */
 static int check_old_disk_identities(const struct rf_area *from)
 {
@@ -178,8 +178,8 @@ static int choose_area_offset(struct change *c, unsigned i)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s: Not enough space for the new quorum area: it needs %" PRIu64
 			    " KiB, but only %" PRIu64
-			    " KiB are free. Reduce --history, which saves %" PRIu64
-			    " KiB per entry, or choose other --disks.",
+			    " KiB are free. Choose other devices with --disks, or reduce "
+			    "--history. Each history entry takes %" PRIu64 " KiB.",
 			    d->path, bytes >> 10, (before > after ? before : after) >> 10,
 			    stride * c->plan.super.volumes >> 10);
 	c->plan.offset_bytes[i] = bytes <= before                 ? first
@@ -204,8 +204,8 @@ int placement_plan(struct change *c)
 	    rf_blob_user_max(rf_geo_payload_bytes(&c->plan.super)) < state)
 		return fail(RF_EXIT_UNSAFE,
 			    "--state-bytes cannot be reduced while daemons run, because a "
-			    "leader could commit a state that does not fit. Stop all daemons "
-			    "and use --offline.");
+			    "leader could meanwhile commit application state that exceeds the "
+			    "new limit. Stop all daemons and use --offline.");
 	for (unsigned i = 0; i < c->plan.disks && !rc; i++)
 		rc = choose_area_offset(c, i);
 	rc = rc ? rc : node_acks_check_lagging(c);

@@ -91,8 +91,8 @@ static struct json_object *build_change_plan_json(const struct change *c)
 }
 
 /*
- * An old quorum disk that is missing counts as a difference even if the list of paths is
- * unchanged, because its path may refer to a new device.
+ * A missing quorum disk counts as one changed setting, even if the disk paths stay the same.
+ * The user may have attached a replacement device under the same path.
  */
 unsigned change_count_differences(const struct change *c)
 {
@@ -110,9 +110,10 @@ static void print_change_impact(const struct change *c, uint32_t settle_ms)
 
 	putchar('\n');
 	if (!c->request->offline)
-		printf("Leaders keep writing during the change. For %.1f s after the switch, "
-		       "no node can join,\n`ringfence fence` is rejected, and a failover waits "
-		       "for the old lease to expire.\n",
+		printf("Leaders keep writing during the change. For %.1f s after the switch to "
+		       "the new area:\n  - Nodes cannot join the cluster.\n  - `ringfence "
+		       "fence` is rejected.\n  - A failover waits until the previous leader's "
+		       "lease has expired.\n",
 		       settle_ms / 1000.0);
 	if (c->plan.super.id.nodes < change_old_super(c)->id.nodes)
 		printf("History entries of nodes with an ID above %u will be deleted.\n",
@@ -158,9 +159,11 @@ static const char *change_stage_name(const struct rf_redirect *r)
 void change_print_state(struct rf_redirect *r)
 {
 	static const struct out_col pairs[] = {
-		{"Cluster", "cluster", 0, 0},      {"Quorum disks", "disks", OUT_LIST, 0},
-		{"Changes made", "changes", 0, 0}, {"Under way", "under_way", 0, 0},
-		{"Last command on", "host", 0, 0},
+		{"Cluster", "cluster", 0, 0},
+		{"Quorum disks", "disks", OUT_LIST, 0},
+		{"Completed changes", "changes", 0, 0},
+		{"Change in progress", "under_way", 0, 0},
+		{"Last command ran on host", "host", 0, 0},
 	};
 	const struct rf_area *disk_set = rf_redirect_current_area(r, 0);
 	struct json_object *doc = out_doc();

@@ -28,8 +28,8 @@ static int roll_back_change(struct change *c)
 }
 
 /*
- * Marks the change as done and invalidates the old area. No delayed write can reach the old
- * area by this time, so the next change may reuse its space.
+ * Marks the change as done and erases the superblocks of the old quorum area. All in-flight
+ * writes to the old area have completed by now, so a later change may reuse its disk space.
  */
 static int clean_up_old_area(struct change *c)
 {
@@ -55,9 +55,9 @@ static int begin_area_change(struct change *c)
 }
 
 /*
- * Writes the new quorum area and waits for the nodes to accept it. Then sets RF_INCOMPAT_MOVED
- * in the old area, so that older daemon versions without migration support cannot start. A last
- * check of the node slots detects such a daemon that started just before the bit was set.
+ * Writes the new quorum area and waits for the nodes to accept it. Then marks the old area as
+ * moved (RF_INCOMPAT_MOVED), which prevents releases without `ringfence change` from starting.
+ * Finally reads the node slots again, in case a daemon of such a release started just before.
  */
 static int prepare_change(struct change *c)
 {
@@ -103,9 +103,10 @@ int change_execute(struct change *c)
 }
 
 /*
- * Returns true if the change has passed its commit point (RF_STAGE_DECIDED). The change record
- * may show that stage only on a disk that this command cannot read. Frozen ballots in the old
- * area therefore count as proof too, because nodes freeze them only after the commit point.
+ * Returns true if the change has passed its commit point (RF_STAGE_DECIDED) and must be
+ * completed. The change record alone is not sufficient, because its newest copy may be on an
+ * unreadable disk. A frozen old area also proves the commit, because nodes freeze the area only
+ * after that point.
  */
 static bool is_decided(struct rf_redirect *r)
 {
@@ -131,8 +132,8 @@ int change_finish_interrupted(struct change *c)
 	int rc;
 
 	/*
-	 * The area results from an earlier change, but the change record was lost with the
-	 * device header. Write a new record that marks the change as done.
+	 * The superblock shows that the area was changed before, but the change record in the
+	 * first block of the device is lost. Recreate the record and mark that change as done.
 	 */
 	if (!r->record.seq && r->new_area.store.super.changes) {
 		r->record.from = r->record.to = r->new_area.location;
@@ -152,7 +153,7 @@ int change_finish_interrupted(struct change *c)
 	if (rc)
 		return rc;
 	if (r->record.stage != RF_STAGE_DECIDED) {
-		note("The unfinished change was not yet decided, so it has had no effect. "
+		note("The unfinished change was not yet committed, so it has had no effect. "
 		     "Cancelling it.");
 		return roll_back_change(c);
 	}
@@ -168,8 +169,9 @@ int change_abandon(struct change *c)
 
 	if (r->progress != RF_PROGRESS_COPIED)
 		return fail(RF_EXIT_UNSAFE,
-			    "Nothing to abandon: the newest quorum area is already in use. To "
-			    "restore the previous settings, make another change.");
+			    "Nothing to abandon: no change is waiting to switch to a new "
+			    "quorum area. To undo a change that has taken effect, run "
+			    "`ringfence change` with the previous settings.");
 	rc = change_record_await_idle(c, COMMAND_TIMEOUT_MS);
 	rc = rc ? rc : change_record_acquire(c, r->record.stage);
 	rc = rc ? rc : node_acks_await_all_stopped(c, &r->old_area);

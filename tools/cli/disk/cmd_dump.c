@@ -63,8 +63,8 @@ static bool is_unused_record(const struct record *r, const struct merged_record 
 }
 
 /*
- * Returns true if the field belongs to an unused prevote entry of a node's slot. A slot has six
- * such entries (grants), and each names a candidate that the node supports in an election.
+ * Returns true if the field belongs to an unused "grant" entry of a node's slot. Each of the
+ * six grant entries can name a candidate that the node supports in a leader election.
  */
 static bool is_empty_grant(const struct rf_field *f, const void *raw)
 {

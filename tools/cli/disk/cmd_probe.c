@@ -22,9 +22,9 @@ static const struct opt opts[] = {
 };
 
 /*
- * Prints one property for udev. Whitespace and quotes would end the value, so they are replaced
- * with '_'. No other escaping is needed, because the decoder validates names and this program
- * generates all other values.
+ * Prints one KEY=value property for udev. Replaces whitespace and quotes with '_', because udev
+ * would treat them as the end of the value. Other special characters cannot occur, because
+ * names from the disk are validated when they are read.
  */
 static void print_udev_property(const char *key, const char *value)
 {
@@ -144,8 +144,9 @@ static bool has_no_other_signature(const char *path)
 }
 
 /*
- * Returns true if the device has no primary superblock but has ringfence records just after
- * that position. The check uses few reads, because udev probes every device.
+ * Returns true if the device appears to hold a quorum area whose primary superblock was
+ * destroyed. Looks for ringfence records at a few offsets near the start only, because udev
+ * runs this check on every device.
  */
 static bool has_orphaned_records(struct disk *d)
 {

@@ -36,8 +36,8 @@ static const struct out_col cols[] = {
 };
 
 /*
- * Adds placeholder JSON keys for a node whose slot is unreadable, so that every row has the
- * same keys.
+ * Fills in the JSON row of a node whose slot is unreadable. Unknown values are null, so that
+ * all rows have the same keys.
  */
 static void add_unreadable_slot(struct json_object *o, const char *why)
 {
@@ -57,8 +57,8 @@ static void add_unreadable_slot(struct json_object *o, const char *why)
 }
 
 /*
- * Adds the node's fence type for each volume as "fences", and a list without duplicates for the
- * table as "fence".
+ * Adds a node's fence types to its JSON row. The key "fences" has one entry per volume. The key
+ * "fence" names each type once and is shown in the text table.
  */
 static void add_slot_fences(struct json_object *o, const struct rf_slot *s, uint32_t volumes)
 {
@@ -105,8 +105,9 @@ static void add_slot_fields(struct json_object *o, const struct rf_slot *s,
 }
 
 /*
- * Adds the stop request from the node's mailbox record on the quorum disks to the node's output
- * row. `slot` is NULL if the node's slot is unreadable.
+ * Adds to a node's output row whether the node has been asked to stop. Such requests are stored
+ * in the node's mailbox record on the quorum disks. `slot` is NULL if the node's slot is
+ * unreadable.
  */
 static void add_stop_request_state(struct json_object *o, struct merge_reader *g,
 				   const struct disk_set *set, uint32_t node,

@@ -45,8 +45,8 @@ static struct {
 } view;
 
 /*
- * Returns the time between disk reads, which is the heartbeat interval (at least 100 ms) or the
- * refresh interval, whichever is shorter.
+ * Returns the interval at which `ringfence watch` reads the disks. It reads once per cluster
+ * heartbeat, but at most every 100 ms, and at least once per screen refresh.
  */
 static uint32_t sample_interval_ms(void)
 {
@@ -106,8 +106,9 @@ static const char help_text[] =
 	"\n"
 	"  AGE      Time since this host saw the node's slot change\n"
 	"  BEAT     Time between the node's last two disk heartbeats\n"
-	"  GATES    Gates last reported open; a silent node's gates may still be open\n"
-	"  CLAIM    Whether a node is claiming the next epoch\n"
+	"  GATES    Volumes that the node last reported as open for its writes\n"
+	"           (they may still be open if the node has stopped responding)\n"
+	"  CLAIM    Whether a node is trying to become the leader of the next epoch\n"
 	"  WRITE, READ, WORST  Quorum disk latencies that the node measured\n";
 
 static void print_watch_header(struct json_object *doc)

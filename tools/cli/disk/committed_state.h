@@ -11,17 +11,23 @@
 #include "tools/common/tool.h"
 
 struct committed_state {
-	/* The newest state record. Its node is 0 if no state was ever committed. */
+	/*
+	 * The newest on-disk record of the volume's application state. Its node ID is 0 if no
+	 * leader has ever committed a state.
+	 */
 	struct rf_newest_state newest;
-	/* The decoded state, which points into newest.payload. */
+	/*
+	 * The decoded application state. It points into the buffer newest.payload and owns no
+	 * memory.
+	 */
 	struct rf_blob blob;
 };
 
 /*
- * Reads the newest state of a volume from the given quorum disks. The leader may not have
- * acknowledged that state yet. Prints any error and returns an exit code: the codes of
- * disk_set_open(), 105 for an unknown volume, or 65 for an invalid state. Always call
- * committed_state_free() afterwards.
+ * Reads the newest application state of a volume from the given quorum disks. The commit that
+ * wrote this state may still be in progress. Prints any error and returns an exit code:
+ * RF_EXIT_NO_SUCH for an unknown volume, RF_EXIT_BAD_DATA for an invalid state, or a code from
+ * disk_set_open(). Always call committed_state_free() afterwards.
  */
 int committed_state_read(struct committed_state *state, const struct opt_list *devices,
 			 const char *volume);

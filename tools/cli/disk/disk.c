@@ -18,7 +18,10 @@
 #include "ringfence/error.h"
 #include "tools/common/tool.h"
 
-/* Image files use 4 KiB sectors, because an image may later be copied to any device. */
+/*
+ * The sector size assumed for image files. 4 KiB also works if the image is later copied to a
+ * device with 512-byte sectors.
+ */
 #define FILE_SECTOR 4096u
 
 static size_t round_up(size_t bytes, uint32_t to)
@@ -204,9 +207,8 @@ int disk_write_record(const struct disk *d, const struct record *r, const void *
 	if (bytes < io_unit_bytes(d))
 		bytes = io_unit_bytes(d);
 	/*
-	 * The write is padded to a full sector. That is safe only if the sector is no larger
-	 * than the space reserved for the record (its stride), because it would otherwise
-	 * overwrite the next record.
+	 * Reject the write if a sector is larger than the disk space reserved for one record.
+	 * Records are written in whole sectors, so the write would overwrite the next record.
 	 */
 	if (bytes > d->super.id.stride_bytes)
 		return -EINVAL;

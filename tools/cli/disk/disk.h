@@ -2,9 +2,9 @@
 /*
  * Gives commands direct access to a quorum area on devices, image files and snapshots.
  *
- * The area is located at the start or the end of a device. If the primary superblock is
- * unreadable, the backup is searched for. Up to five disks of one area form a set. When their
- * copies of a record differ, the newest valid copy is used.
+ * The area is at the start or the end of a device. If its primary superblock is unreadable, the
+ * code searches for the backup superblock. A "disk set" groups up to five disks of one area.
+ * Each disk holds a copy of every record, and readers use the newest valid copy.
  */
 #ifndef RF_TOOLS_CLI_DISK_DISK_H
 #define RF_TOOLS_CLI_DISK_DISK_H
@@ -22,15 +22,16 @@ enum locate_result {
 };
 
 /*
- * Describes how a device relates to the quorum area of its disk set. Only members count toward
- * a majority.
+ * Describes whether a device given to a command is a usable disk of the quorum area
+ * (DISK_MEMBER), and if not, why. Only usable disks count toward a majority.
  */
 enum disk_role {
 	DISK_UNUSED, /* The device has not been added to a quorum area. */
 	DISK_MEMBER,
 	DISK_FOREIGN, /* The device holds a different quorum area. */
 	/*
-	 * The device's superblock has other settings, such as timings, than the member disks.
+	 * The settings in the device's superblock, such as the timings, differ from those of
+	 * the other quorum disks.
 	 */
 	DISK_DIFFERENT,
 	DISK_DUPLICATE, /* Another device in the set has the same quorum disk index. */
@@ -70,17 +71,16 @@ struct disk {
 };
 
 /*
- * The quorum area that a command works on, and the devices that the user specified.
- * - `area` contains the superblock and the devices that count toward a majority. It has its own
- *   duplicates of their descriptors, so disk_close() and disk_reopen_writable() do not affect
- *   it.
+ * Holds the devices that the user specified and the quorum area found on them.
  * - `disk` lists all specified devices. Commands write through these entries.
+ * - `area` contains the superblock and only the usable quorum disks. It has its own file
+ *   descriptors, so disk_close() and disk_reopen_writable() do not affect it.
  */
 struct disk_set {
 	struct rf_area area;
 	/*
-	 * True if the set also accepts former quorum disks, whose area `ringfence change` has
-	 * moved to other disks (disk_set_open_any()).
+	 * True if a device is accepted even though `ringfence change` has moved its quorum area
+	 * to other disks. disk_set_open_any() sets this flag.
 	 */
 	bool allow_moved;
 	/*
@@ -104,13 +104,14 @@ struct disk_set {
  */
 void *disk_alloc_buffer(size_t bytes);
 /*
- * Opens a device or image file with `flags`, and with O_DIRECT where that is supported. Prints
- * any error and returns exit code 0, 74 or 77.
+ * Opens a device or image file with `flags`, adding O_DIRECT where it is supported. Returns 0,
+ * or prints an error and returns RF_EXIT_IO or RF_EXIT_PERMISSION.
  */
 int disk_open(struct disk *d, const char *path, int flags);
 /*
- * Reopens a device for writing and keeps the located area. `exclusive` prevents the device from
- * being mounted while it is open. Prints any error and returns exit code 0, 74 or 77.
+ * Reopens a device for writing, without searching for its quorum area again. `exclusive`
+ * prevents the device from being mounted while it is open. Returns 0, or prints an error and
+ * returns RF_EXIT_IO or RF_EXIT_PERMISSION.
  */
 int disk_reopen_writable(struct disk *d, bool exclusive);
 void disk_close(struct disk *d);
@@ -141,9 +142,9 @@ int disk_check_usable(const struct disk *d);
  */
 int disk_read_record(const struct disk *d, const struct record *r, void *buf);
 /*
- * Writes one record durably, in whole sectors. `buf` comes from disk_alloc_buffer(), is as
- * large as the record's space on disk (one stride), and contains the record followed by zeros.
- * Returns 0 or -errno.
+ * Writes one record durably, in whole sectors. Returns 0 or -errno. `buf` must come from
+ * disk_alloc_buffer() and contain the record, padded with zeros to the size of the disk space
+ * reserved for it.
  */
 int disk_write_record(const struct disk *d, const struct record *r, const void *buf);
 /*
@@ -162,9 +163,9 @@ int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned c
 			 uint32_t *worst_us);
 
 /*
- * Add the device in set->disk[set->count] to the set, and recompute which devices are members
- * of the quorum area. The device must be open and have a valid superblock. Return false if it
- * belongs to another quorum area. The caller must then close the device.
+ * Adds a device to the set and decides again which devices are usable quorum disks. The caller
+ * must have opened the device in set->disk[set->count] and found a valid superblock. Returns
+ * false if the device belongs to another quorum area, and the caller must then close it.
  */
 bool disk_set_add(struct disk_set *set);
 /* Returns the number of devices in the set that are members of the quorum area. */
@@ -185,7 +186,10 @@ static inline uint32_t disk_member_bit(const struct disk *d)
 {
 	return d->role == DISK_MEMBER ? 1u << d->super.disk_index : 0;
 }
-/* Returns a clause that explains a disk role, for use after "because" in a message. */
+/*
+ * Returns text that explains why a device is or is not used as a quorum disk, such as "it was
+ * given twice". Messages print it after "because".
+ */
 const char *disk_role_text(enum disk_role role);
 /* Return the first device with the role DISK_DUPLICATE, or NULL if there is none. */
 const struct disk *disk_set_find_duplicate(const struct disk_set *set);
@@ -208,8 +212,8 @@ int disk_set_open_available(struct disk_set *set, int argc, char **argv);
  */
 bool disk_has_change_record(const char *path);
 /*
- * Follows the change records on the given disks and returns the paths of the current quorum
- * disks. Returns `paths` if no change record redirects to other disks.
+ * Returns the paths of the current quorum disks. If `ringfence change` has moved the area away
+ * from the disks in `paths`, the new paths come from the change record on those disks.
  */
 const char *const *disk_resolve_paths(const char *const *paths, unsigned *count);
 /*
@@ -218,9 +222,9 @@ const char *const *disk_resolve_paths(const char *const *paths, unsigned *count)
  */
 int disk_set_check_no_change(const struct disk_set *set);
 /*
- * Returns 0 if no concurrent `ringfence change` can discard the writes that this command has
- * completed on the quorum disks. Otherwise prints an error and returns an exit code. Call this
- * after a write, before reporting success.
+ * Checks that this command's writes cannot be lost because a concurrent `ringfence change` has
+ * already copied the quorum area. Call this after writing and before reporting success. Returns
+ * 0, or prints an error and returns an exit code.
  */
 int disk_set_check_not_copied(const struct disk_set *set);
 /* Prints a warning if the set contains less than a majority of the quorum disks. */
@@ -233,8 +237,8 @@ void disk_set_drop_nonmembers(struct disk_set *set);
 void disk_set_close(struct disk_set *set);
 
 /*
- * An additional result of validating a record, which means that the disk read failed. Its value
- * is above all values of enum rf_record_verdict in claim.h.
+ * The validation result for a record that could not be read because of an I/O error. It extends
+ * enum rf_record_verdict (claim.h) and is higher than all its values.
  */
 #define RECORD_IO_ERROR 64
 
@@ -261,8 +265,8 @@ struct readahead {
 };
 
 /*
- * Holds one record buffer per disk. The `raw` field of a merged_record points into these
- * buffers.
+ * Holds the buffers for reading the copies of a record, one buffer per quorum disk. The result
+ * of a read (merged_record.raw) points into these buffers.
  */
 struct merge_reader {
 	void *buf[RF_DISKS_MAX];
@@ -293,8 +297,8 @@ bool merge_read_slot(struct merge_reader *g, const struct disk_set *set, uint32_
 bool merge_read_mailbox(struct merge_reader *g, const struct disk_set *set, uint32_t node,
 			struct rf_mailbox *box);
 /*
- * Returns the stop request that applies to the node in this slot. A request that was addressed
- * to an earlier run (incarnation) of the node's daemon has expired and yields RF_ORDER_NONE.
+ * Returns the stop request in a node's mailbox record if it applies to the daemon that wrote
+ * `slot`. Returns RF_ORDER_NONE if the daemon has restarted since the request was made.
  */
 uint32_t merge_effective_order(const struct rf_mailbox *box, const struct rf_slot *slot);
 /* Reads the name of a volume. The name is "volume N" if the volume descriptor is unreadable. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Manages the set of devices that a command inspects. The code in daemon/lib/area finds the
- * area and decides which devices are its members. A set also keeps devices that a node would
- * reject, such as images, duplicates and replaced disks, and it does not require a majority.
+ * Opens and tracks the devices that a command inspects. The daemon's code (daemon/lib/area)
+ * decides which of them are usable quorum disks. Unlike the daemon, a command also keeps
+ * images, duplicates and replaced disks open, and it can work without a majority of the disks.
  */
 #include <fcntl.h>
 #include <stdlib.h>
@@ -26,9 +26,9 @@ static bool locate_redirected(const struct rf_blockdev *dev, const struct rf_are
 }
 
 /*
- * Update *loc to the current quorum area on this device, using the device's change record.
- * Return false if the area has moved to other devices. The disks that the record lists are not
- * opened, because a command that inspects an image must not switch to the live disks.
+ * Updates *loc if `ringfence change` has moved the quorum area to another offset on this
+ * device. Returns false if the area has moved to other devices. Those devices are not opened,
+ * because a command that inspects an image must not switch to the live disks.
  */
 static bool disk_follow_redirect(const struct disk *d, const struct rf_blockdev *dev,
 				 struct rf_location *loc)
@@ -57,8 +57,8 @@ const char *const *disk_resolve_paths(const char *const *paths, unsigned *count)
 {
 	static struct found_paths {
 		/*
-		 * The previously returned path list. The lists are never freed, because open
-		 * disks point to these paths until the program exits.
+		 * Links to the result of the previous call. Results are never freed, because
+		 * open disks refer to their path strings until the program exits.
 		 */
 		struct found_paths *before;
 		struct rf_redirect route;
@@ -127,9 +127,9 @@ static uint32_t read_newest_change_record(const struct disk_set *set,
 }
 
 /*
- * `ringfence change` writes its change record to a majority of the disks before it copies the
- * quorum area. If a majority has no such record after this command's write has completed, the
- * copying has not started yet. Any later copy therefore includes the write.
+ * `ringfence change` announces itself with a change record on a majority of the disks before it
+ * copies the quorum area. If that record is still absent after this command's write, the copy
+ * has not started and will include the write.
  */
 int disk_set_check_not_copied(const struct disk_set *set)
 {
@@ -137,11 +137,12 @@ int disk_set_check_not_copied(const struct disk_set *set)
 	uint32_t readable = read_newest_change_record(set, &n);
 
 	if (readable != set->area.present && !rf_store_is_majority(&set->area.store, readable))
-		return fail(RF_EXIT_IO,
-			    "%s: Failed to read the change record from a majority of the "
-			    "quorum disks, so a concurrent `ringfence change` could undo this "
-			    "command. Fix the disks and run the command again.",
-			    set->disk[0].path);
+		return fail(
+			RF_EXIT_IO,
+			"%s: Failed to read the change record from a majority of the quorum "
+			"disks. If `ringfence change` is running, the writes of this command "
+			"may be lost. Fix the disks and run the command again.",
+			set->disk[0].path);
 	if (!n.seq ||
 	    (n.stage == RF_STAGE_DONE && rf_uuid_equal(n.to.area, set->area.super.id.area)))
 		return 0;
@@ -149,8 +150,8 @@ int disk_set_check_not_copied(const struct disk_set *set)
 		return disk_set_check_no_change(set);
 	return fail(
 		RF_EXIT_AGAIN,
-		"%s: The quorum area is being changed, and the change can undo this command. "
-		"Run the command again after `ringfence change --finish` has returned.",
+		"%s: The quorum area is being changed, so the writes of this command may be "
+		"lost. Run the command again after `ringfence change --finish` has returned.",
 		set->disk[0].path);
 }
 
@@ -211,8 +212,9 @@ static enum disk_role offer_disk_to_area(struct rf_area *area, const struct disk
 }
 
 /*
- * Rebuilds the quorum area from all devices in the set. As in the daemon, the settings that
- * most disks share take precedence, so adding a device can change the roles of earlier devices.
+ * Decides again which devices in the set are usable quorum disks. If their superblock settings
+ * differ, the most common settings win, as in the daemon. Adding a device can therefore make an
+ * earlier device unusable.
  */
 static void assemble_set_area(struct disk_set *set)
 {
@@ -237,8 +239,8 @@ static void assemble_set_area(struct disk_set *set)
 		const struct disk *owner = member[d->super.disk_index];
 
 		/*
-		 * A device with the same disk index as a member is a duplicate, even if its
-		 * superblock settings differ.
+		 * If two devices claim to be the same quorum disk (same index), report the
+		 * unused one as a duplicate, even if its superblock settings also differ.
 		 */
 		d->duplicate_of = owner && owner != d ? owner->path : NULL;
 		if (d->duplicate_of)
@@ -274,7 +276,7 @@ const char *disk_role_text(enum disk_role role)
 	case DISK_MEMBER:
 		return "it is a disk of the area";
 	case DISK_FOREIGN:
-		return "it holds another area";
+		return "it belongs to a different quorum area";
 	case DISK_DIFFERENT:
 		return "its superblock differs from that of the other quorum disks";
 	case DISK_DUPLICATE:
@@ -360,8 +362,8 @@ int disk_set_open_any(struct disk_set *set, int argc, char **argv)
 }
 
 /*
- * Warn because a completed write is only guaranteed to be on a majority of the quorum disks.
- * The minority that this command reads may lack the write.
+ * With less than a majority of the quorum disks, the output may be stale. A write completes
+ * once a majority has it, so all of the available disks may have missed it.
  */
 void disk_set_warn_minority(const struct disk_set *set)
 {

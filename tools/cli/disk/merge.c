@@ -85,8 +85,9 @@ static void merge_record_copy(struct merge_reader *g, const struct disk_set *set
 }
 
 /*
- * Returns true if two disks have the same version of a record. Superblocks are compared only by
- * sequence number, because each superblock identifies its own disk.
+ * Returns true if two disks have the same version of a record. For superblocks, only the
+ * sequence numbers are compared, because fields such as the disk index always differ between
+ * disks.
  */
 static bool are_copies_equal(const struct record *r, const void *a, const void *b)
 {

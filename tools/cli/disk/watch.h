@@ -18,8 +18,8 @@ struct watch_node {
 	uint32_t order;
 	bool is_order_readable;
 	/*
-	 * The CLOCK_BOOTTIME time at which the current sequence number of the slot was first
-	 * read.
+	 * The CLOCK_BOOTTIME time at which this command last saw the node's slot change, or
+	 * first read the slot if it has not changed.
 	 */
 	uint64_t seen_ns;
 	/* The time between the last two changes of the slot, or 0 if it is unknown. */
@@ -35,9 +35,12 @@ struct watch_volume {
 	 * ballot records.
 	 */
 	uint64_t highest_instance;
-	/* The ID of the node whose ballot record is for the highest epoch. */
+	/* The ID of the node that has tried to become leader in the highest epoch. */
 	uint32_t candidate;
-	/* True if a ballot record for the highest epoch proposes an owner (Paxos phase 2). */
+	/*
+	 * True if the election for the highest epoch has reached Paxos phase 2, in which a node
+	 * proposes the leader.
+	 */
 	bool voted;
 	/* The number of the volume's ballot records that are unreadable on all disks. */
 	uint32_t unreadable;
@@ -68,7 +71,10 @@ struct watch {
 	 * sample.
 	 */
 	uint32_t duration_us, worst_us;
-	/* Nonzero while a sample is in progress. The sample started at busy_ns. */
+	/*
+	 * Nonzero while the reader thread is reading the quorum disks. busy_ns is the time at
+	 * which it started.
+	 */
 	int busy;
 	uint64_t busy_ns;
 	struct watch_node node[RF_NODES_MAX + 1];

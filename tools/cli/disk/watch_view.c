@@ -173,9 +173,8 @@ static void add_watch_node_row(struct json_object *a, const struct watch *w, uin
 	out_text(o, "state", node_liveness_name(w, n, now));
 	out_int_if(o, "age_ms", used, (int64_t)((now - n->seen_ns) / 1000000));
 	/*
-	 * If the node's slot has not changed since `ringfence watch` started, the time of its
-	 * last heartbeat is unknown. The age is then the time since the start, which is a lower
-	 * limit.
+	 * If the node has written no heartbeat since `ringfence watch` started, the reported
+	 * age is the time since that start. The last heartbeat may be much older.
 	 */
 	out_bool(o, "age_is_lower_bound", used && !n->has_advanced);
 	out_int_if(o, "beat_ms", used && n->heartbeat_ns, (int64_t)(n->heartbeat_ns / 1000000));

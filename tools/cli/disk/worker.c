@@ -61,7 +61,9 @@ static int wait_for_worker(pid_t pid)
 	}
 	if (WIFEXITED(status))
 		return WEXITSTATUS(status);
-	/* If the output pipe was closed, as with `| head`, exit with SIGPIPE like the worker.
+	/*
+	 * The worker gets SIGPIPE if the output pipe is closed, as with `| head`. That is not
+	 * an error, so exit silently with the same signal.
 	 */
 	if (WTERMSIG(status) == SIGPIPE)
 		raise(SIGPIPE);

@@ -19,8 +19,7 @@ static bool phases;
 static const struct opt opts[] = {
 	{"volume", "NAME", "Show only the volume with this name or number", OPT_TEXT, &volume,
 	 NULL},
-	{"last", "N", "Show only the newest N leaderships of each volume", OPT_U32, &last,
-	 NULL},
+	{"last", "N", "Show only the last N leader terms of each volume", OPT_U32, &last, NULL},
 	{"phases", NULL, "Show the duration of each phase of each leader change", OPT_FLAG,
 	 &phases, NULL},
 	{0},
@@ -153,11 +152,13 @@ static void print_history_notes(const struct history *p)
 	for (unsigned n = 0; n < p->count; n++)
 		if (p->entry[n].end_cause == RF_CAUSE_WATCHDOG)
 			printf("epoch %" PRIu64 ", node %u: The watchdog reset the host "
-						"because the writes to %s did not drain.\n",
+						"because the writes to %s did not drain (they "
+						"were still in flight at the deadline).\n",
 			       p->entry[n].epoch, p->entry[n].owner, p->name);
 	if (p->missing_epochs)
-		printf("%" PRIu64 " epochs in this range have no entry, because they were "
-				  "claimed but their owner never became active.\n",
+		printf("%" PRIu64
+		       " epochs in this range have no entry, because the node that was elected "
+		       "in each of them never became the active leader.\n",
 		       p->missing_epochs);
 	if (p->unreadable)
 		printf("%u history entries are corrupt or unreadable.\n", p->unreadable);

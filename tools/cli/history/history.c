@@ -99,7 +99,9 @@ uint64_t history_valid_time_ns(uint64_t unix_ns)
 
 	if (unix_ns < OLDEST_NS)
 		return 0;
-	/* Reject a time more than one day in the future, unless this host's clock is not set.
+	/*
+	 * Reject a timestamp that is more than one day in the future. Skip this check if the
+	 * local clock is itself implausibly early.
 	 */
 	return now < OLDEST_NS || unix_ns < now + DAY_NS ? unix_ns : 0;
 }
@@ -131,8 +133,8 @@ static void read_slot_hosts(struct history_set *out, const struct disk_set *set)
 }
 
 /*
- * Updates the newest timestamp seen on the disks from a volume's history entries. Also takes a
- * node's host name from these entries if the node's slot has none.
+ * Collects two things from a volume's history entries: the newest timestamp, and the host names
+ * of nodes whose slots contain no host name.
  */
 static void collect_entry_times(struct history_set *out, const struct history *p)
 {
@@ -254,14 +256,14 @@ uint64_t history_end_ns(const struct history *p, unsigned n)
 		return end;
 	next = history_valid_time_ns(p->entry[n + 1].start_unix_ns);
 	/*
-	 * A paused node records the end of its leadership only when it resumes. An end time
-	 * after the start of the next leadership is therefore ignored.
+	 * Use the recorded end time only if it precedes the start of the next leader. A leader
+	 * that was paused records its end time when it resumes, which can be much later.
 	 */
 	if (!next || (end && end <= next))
 		return end;
 	/*
-	 * The leader crashed or could not record when its leadership ended. Use the time at
-	 * which the change to the next leader began instead.
+	 * The leader recorded no usable end time, for example because it crashed. Estimate it
+	 * as the next leader's start time minus the duration of the leader change.
 	 */
 	began = history_change_us(&p->entry[n + 1]) * 1000;
 	return next > began ? next - began : 0;

@@ -18,8 +18,8 @@ struct history {
 	/* The number of history records that are unreadable on all disks. */
 	unsigned unreadable;
 	/*
-	 * The number of epochs that are missing between the oldest and the newest history
-	 * entry.
+	 * The number of epochs that have no history entry, counted between the oldest and the
+	 * newest entry.
 	 */
 	uint64_t missing_epochs;
 	bool is_epoch_readable;
@@ -30,8 +30,8 @@ struct history_set {
 	unsigned count;
 	struct history *list;
 	/*
-	 * The newest valid wall-clock time in the records that were read. The timeline ends at
-	 * this time.
+	 * The newest plausible wall-clock timestamp found on the quorum disks. `ringfence
+	 * timeline` ends its time axis there.
 	 */
 	uint64_t newest_ns;
 	uint32_t nodes;
@@ -75,19 +75,20 @@ uint64_t history_change_us(const struct rf_history *h);
  */
 uint64_t history_valid_time_ns(uint64_t unix_ns);
 /*
- * Returns the wall-clock time at which leadership `n` ended. If the leader recorded no end time
- * or recorded it late, the result is the start of the next leader change. Returns 0 if the time
- * is unknown.
+ * Returns the wall-clock time at which the leader of history entry `n` stopped leading, or 0 if
+ * it is unknown. If the recorded end time is missing or too late, returns the time at which the
+ * change to the next leader began.
  */
 uint64_t history_end_ns(const struct history *p, unsigned n);
 /*
- * Returns the name of the reason why leadership `n` ended. The name is "leads" for the current
- * leadership, and "no-word" or "unknown" if the leader recorded no reason.
+ * Returns a keyword for why the leader of history entry `n` stopped leading, or "leads" if it
+ * is still the leader. If it recorded no reason, returns "no-word" if another leader followed,
+ * and otherwise "unknown".
  */
 const char *history_end_reason(const struct history *p, unsigned n);
 /*
- * Returns true if leadership `n` is the newest entry, has no end time, and is still claimed in
- * the epoch sector.
+ * Returns true if history entry `n` describes the current leader. The entry must be the newest,
+ * have no end time, and match the epoch that the epoch sector shows as claimed.
  */
 bool history_is_leading(const struct history *p, unsigned n);
 #endif

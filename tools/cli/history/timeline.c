@@ -21,8 +21,8 @@ static void append_span(struct timeline *t, struct time_span s)
 }
 
 /*
- * Returns the first valid timestamp in leadership `n` or a later leadership, or the newest time
- * on the disks if there is none.
+ * Returns the first plausible start or end time in the history, searching forward from entry
+ * `n`. If there is none, returns the newest timestamp found on the quorum disks.
  */
 static uint64_t first_known_time_ns(const struct timeline *t, unsigned n)
 {

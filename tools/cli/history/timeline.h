@@ -27,8 +27,8 @@ struct timeline {
 	struct time_span *list;
 	unsigned lanes;
 	/*
-	 * The IDs of the nodes that get a row in the timeline. These nodes were leader or have
-	 * ever joined the cluster.
+	 * The node ID for each row of the timeline. Every node that has ever joined the cluster
+	 * or been leader gets a row.
 	 */
 	uint32_t lane[RF_NODES_MAX];
 	/* The duration of the longest leader change that is shown. */

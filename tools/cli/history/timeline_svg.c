@@ -27,8 +27,8 @@
 #define BARS_WIDTH (PAGE_WIDTH - BARS_LEFT - BARS_RIGHT)
 
 /*
- * The colours for nodes (by ID) and phases (in chronological order) avoid placing red next to
- * green.
+ * The colours of the nodes, in order of node ID, and of the phases of a leader change. Red and
+ * green are never adjacent, because colour-blind readers confuse them.
  */
 static const char *const node_colors[] = {"#3b6fb6", "#d9822b", "#3a9a8c", "#8e5ea2",
 					  "#b8a02a", "#5a6b7d", "#c2527c", "#6b8e23"};
@@ -113,7 +113,10 @@ static void format_node_label(char out[RF_HOST_BYTES + 24], const struct history
 		snprintf(out, RF_HOST_BYTES + 24, "node %u", node);
 	else if (strlen(host) <= HOST_MAX_CHARS)
 		snprintf(out, RF_HOST_BYTES + 24, "%s", host);
-	/* The domain can be omitted, because the node ID is shown next to the host name. */
+	/*
+	 * Shorten a long host name by dropping its domain. The node ID next to the name keeps
+	 * the label unambiguous.
+	 */
 	else if (first <= HOST_MAX_CHARS)
 		snprintf(out, RF_HOST_BYTES + 24, "%.*s", (int)first, host);
 	else
@@ -285,8 +288,8 @@ static void draw_phases(const struct svg_page *p, const struct timeline *t,
 }
 
 /*
- * Draws the row for one leader change: the epoch, start time, new leader, cause, phases and
- * exclusion method.
+ * Draws the row for one leader change. It shows the epoch, the start time, the new leader, the
+ * cause, the duration of each phase, and how the previous leader was fenced.
  */
 static void draw_leader_change(struct svg_page *p, const struct timeline *t, unsigned n)
 {

@@ -92,8 +92,9 @@ static void record_unreadable_range(struct disk_image *c, uint64_t at, size_t by
 }
 
 /*
- * Copies a range of the area to the image. If the read fails, the range is read again one
- * stride at a time, so that only the bad strides are lost. Returns an exit code.
+ * Copies a range of the quorum area to the image file and returns an exit code. After a read
+ * error, retries in record-sized blocks, so that only the unreadable blocks are missing from
+ * the image.
  */
 static int copy_image_chunk(struct disk_image *c, char *buf, size_t bytes, uint64_t at)
 {
@@ -208,9 +209,10 @@ static void print_report_section(const char *name, const struct command_handler 
 }
 
 /*
- * Prints the report. `verify` runs on the original devices, where its second pass can filter
- * out the effects of concurrent writes. The other commands run on the images, so that their
- * output matches the files that accompany the report.
+ * Prints the report that accompanies the images. `ringfence verify` runs on the original
+ * devices, because it must reread a record to distinguish corruption from a concurrent write.
+ * The slots, history and dump sections are read from the images, so that they match those
+ * files.
  */
 static void print_report(const struct disk_set *set, struct disk_image *copies, char **devices)
 {

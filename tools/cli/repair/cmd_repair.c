@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence repair`, which rewrites corrupt records whose correct contents can be
- * proven. For every corrupt record, it reports whether the record can be repaired and why.
+ * Implements `ringfence repair`, which rewrites a corrupt record if its correct contents can be
+ * derived with certainty from other records or disks. The command explains each repair and each
+ * refusal.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -26,13 +27,16 @@ static const struct opt opts[] = {
 	 "Initialize this blank device as the replacement for the missing quorum disk",
 	 OPT_TEXT, &replacement_path, NULL},
 	{"accept-identity", NULL,
-	 "Accept the devices as replacements for the devices that were originally formatted",
+	 "Record the identities (WWIDs) of these devices after they have permanently replaced "
+	 "the original quorum disks",
 	 OPT_FLAG, &accept_identity, NULL},
 	{"dry-run", NULL, "Show the planned repairs without writing anything", OPT_FLAG,
 	 &dry_run, NULL},
 	{"all-stopped", NULL, "Confirm that ringfenced is stopped on every host of the cluster",
 	 OPT_FLAG, &all_stopped, NULL},
-	{"above", "EPOCH", "Start a new epoch above EPOCH after a rollback of the quorum disks",
+	{"above", "EPOCH",
+	 "Continue with an epoch higher than EPOCH after the quorum disks were restored from "
+	 "an older copy",
 	 OPT_U64, &above_epoch, NULL},
 	{"name", "N=NAME",
 	 "Recreate the lost descriptor of volume N with this name; may be repeated", OPT_LIST,
@@ -73,10 +77,10 @@ static void refuse_offline_repairs(struct repair_plan *plan, const char *why)
 }
 
 /*
- * Returns true, with an explanation in `why`, if any node is or may be running. A paused node
- * could resume and act on records that it read before the repair, and only the administrator
- * can rule that out. A stopped node can still have writes in flight, so the function waits for
- * them, as a starting daemon does (rule JOIN_WAIT).
+ * Returns true if any node is or may be running, and writes an explanation to `why`. An
+ * unresponsive node counts as running unless the administrator confirms that it is stopped,
+ * because it could resume and act on records from before the repair. The function then also
+ * waits for that node's in-flight writes (rule JOIN_WAIT).
  */
 static bool find_running_nodes(const struct disk_set *set, char why[REPAIR_REASON_BYTES])
 {
@@ -133,10 +137,9 @@ static const struct repair *find_planned_write(const struct repair_plan *plan,
 }
 
 /*
- * Builds the repair plan again just before writing, and returns an exit code. A node may have
- * started, voted and stopped while the command was checking for running nodes or waiting for
- * confirmation. The old plan could then overwrite that node's Paxos ballot record with an older
- * one, which would undo its vote.
+ * Builds the repair plan again just before writing, and returns an exit code. The first plan
+ * may be stale, because a node can start, vote and stop while the command waits. Writing the
+ * stale plan would erase that node's Paxos vote.
  */
 static int revalidate_repair_plan(struct repair_context *w)
 {
@@ -173,8 +176,9 @@ static int fail_repair_write(const struct repair_context *w, const struct repair
 }
 
 /*
- * Writes one repaired record, reads it back and returns an exit code. A state record shares its
- * sector with the start of its payload, so the existing data is read first and preserved.
+ * Writes one repaired record, verifies it by reading it back, and returns an exit code. A state
+ * record is followed by application data in the same sector, so that sector is updated by
+ * read-modify-write.
  */
 static int write_repaired_record(struct repair_context *w, const struct repair *p)
 {
@@ -348,8 +352,9 @@ static int check_repair_options(void)
 			"--above requires --all-stopped. Stop ringfenced on all hosts first.");
 	if (above_epoch >= RF_PR_EPOCH_MAX / 2)
 		return fail(RF_EXIT_BAD_VALUE,
-			    "--above %" PRIu64 ": The epoch is out of range. Use the epoch "
-			    "from the log of the NBD server or the daemon.",
+			    "--above %" PRIu64
+			    ": The epoch is too large. Specify the highest epoch that appears "
+			    "in the logs of the NBD server and the daemons.",
 			    above_epoch);
 	options.all_stopped = all_stopped;
 	options.above_epoch = above_epoch;

@@ -126,8 +126,7 @@ static int accept_verified_disk(struct disk_set *set)
 	if (d->found == FOUND_NOTHING)
 		return disk_check_usable(d);
 	if (d->found == FOUND_DAMAGED)
-		return RF_EXIT_NO; /* add_unusable_disk_finding() reports the corrupt
-				      superblock. */
+		return RF_EXIT_NO; /* The caller reports the corrupt superblock. */
 	if (cluster && strcmp(cluster, d->super.cluster_name))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s: The quorum area belongs to cluster '%s', not '%s'. Check the "

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence repair --accept-identity`. A quorum area records the identity of the
- * device on which it was formatted, so that nodes reject a snapshot or a wrong LUN. Only the
- * administrator can know that another device has permanently replaced it, for example after a
- * migration, a restore or a WWID change.
+ * Implements `ringfence repair --accept-identity`, which records a new device identity (WWID)
+ * in the quorum area. Nodes reject a disk whose identity differs from the recorded one, because
+ * it may be a snapshot or the wrong LUN. Only the administrator knows whether the difference is
+ * intended, for example after a storage migration or a restore.
  *
- * Nodes may keep running, because they check the identity only when they open a disk. Each
- * superblock and the volume descriptor are single sectors, so they stay valid during the
- * update.
+ * Nodes may keep running, because they check the identity only when they open a disk. They
+ * never read a half-written record, because each updated record fits in one sector.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,8 +54,9 @@ static int update_superblock_identity(struct disk *d)
 }
 
 /*
- * Returns true if volume 0 shares a device with the quorum area and the identity of that device
- * has changed. `ringfence format` always places such a volume on the first quorum disk.
+ * Returns true if the data of volume 0 is stored on a quorum disk whose device identity has
+ * changed. Only the first quorum disk is checked, because `ringfence format` puts volume data
+ * on no other.
  */
 static bool has_volume_device_changed(const struct disk_set *set, struct rf_volume_desc *desc)
 {

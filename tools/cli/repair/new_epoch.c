@@ -2,49 +2,51 @@
 /*
  * Chooses and encodes a new, higher epoch for a volume while all nodes are stopped.
  *
- * If a ballot is lost on every disk, the promises of its node are unknown, and no node can
- * safely continue in any Paxos instance that this node may have entered. (The node recovers by
- * itself if it returns and an epoch sector is left; see daemon/core/self_repair.c.) `ringfence
- * repair` therefore writes an epoch F above all such instances as decided and released, with an
- * incarnation that no daemon can have. The result equals that of a node that claimed F and left
- * at once, with two differences.
+ * Each epoch is one Paxos instance. If a node's ballot record is lost on every disk, its votes
+ * are unknown, so every epoch in which it may have voted is unsafe to continue. (The node
+ * recovers by itself if it returns and an epoch sector is left; see daemon/core/self_repair.c.)
+ * `ringfence repair` therefore skips to a higher epoch F. It writes the records as if a node
+ * had won F and resigned at once, using a daemon run ID (incarnation) that no real daemon can
+ * have. This differs from a real election in two ways.
  *
- * 1. The repair skips Paxos phase 1, which looks for a value that was already chosen in F (rule
- *    ADOPT). This is safe if no node ever entered F. A node enters epoch e only after e-1 was
- *    decided, so F is chosen as follows:
- *    - If all ballots are readable, no node was above their highest instance x, and the epoch
- *      sector is not above x either. F is x + 1.
- *    - A lost ballot can exceed all remaining records only by epochs of its own node that left
- *      no committed state and no history entry. Without the epoch sector there may be many of
- *      these, because a node whose fence fails claims up to three epochs per second.
- *      rf_epoch_after_loss() therefore uses the time in sixteenths of a second, which no area
- *      can have reached.
- *    A leader makes its epoch sector durable before it opens a gate, switches an NBD server or
- *    takes a reservation. An epoch that was only voted for is thus known only to nodes, and all
- *    nodes are stopped.
- * 2. Epoch F-1 was never decided, although instance F implies that it was (rule BALLOT_BEYOND).
- *    This is harmless, because the next claim finds F decided and claims F+1.
+ * 1. The repair skips Paxos phase 1, which checks whether F already has an owner (rule ADOPT).
+ *    This is safe if no node has ever tried to claim F. A node tries an epoch only after the
+ *    previous one was decided, so F is chosen as follows:
+ *    - If all ballots are readable, F is their highest epoch plus 1. Neither a node nor the
+ *      epoch sector can be ahead of the ballots.
+ *    - If a ballot is lost, its node may have claimed epochs that left no committed state and
+ *      no history entry. If the epoch sector is lost too, there may be many, because a node
+ *      whose fence fails claims up to three epochs per second. rf_epoch_after_loss() therefore
+ *      derives F from the wall clock at 16 epochs per second, which no cluster can have
+ *      reached.
+ *    A leader writes the epoch sector durably before it opens a gate, switches an NBD server or
+ *    takes a reservation. An epoch that never reached the sector is therefore known only to the
+ *    nodes, which are all stopped.
+ * 2. Epoch F-1 was never decided, although a ballot for F normally implies that it was (rule
+ *    BALLOT_BEYOND). This is harmless, because the next candidate finds F decided and claims
+ *    F+1.
  *
  * A component that returns with an old epoch is still fenced. Gates, lease renewals and claims
- * read the claim region and find that F supersedes them. An NBD connection is served until the
- * next leader switches the server. The slots are unchanged, so the next leader waits for any
- * open gate, as it does after a crash.
+ * read the epoch sector and the ballots, and find the newer epoch F. An NBD connection is
+ * served until the next leader switches the server. The node slots are unchanged, so the next
+ * leader waits for any gate that is still open, as it does after a crash.
  *
- * The repair waits for writes in flight as a joining node does (rule JOIN_WAIT). An even later
- * write could roll back one record, but any other record that contains F is sufficient.
+ * The repair first waits for in-flight writes, as a joining node does (rule JOIN_WAIT). A write
+ * that arrives even later could roll back one record, but F remains in effect as long as any
+ * other record contains it.
  */
 #include "new_epoch.h"
 #include "ringfence/reservation.h"
 
 /*
- * Repaired records get a sequence number that is higher by this amount. A disk that is
- * unreadable during the repair may contain a higher number than the readable records, and its
- * copy must not count as newer when the disk returns.
+ * The amount that a repair adds to the sequence number of a record. A disk that is unreadable
+ * during the repair may hold a later version of the record. The large step ensures that the
+ * repaired version still counts as newest when that disk returns.
  */
 #define SEQUENCE_JUMP (1ull << 20)
 /*
- * The incarnation (the ID of one daemon run) that repaired records contain. It is even, so it
- * cannot match a real incarnation, which is always odd. Its bytes spell "repair" in ASCII.
+ * The placeholder for the daemon run ID (incarnation) in repaired records. Real IDs are always
+ * odd, so this even value never matches a daemon. Its bytes spell "repair" in ASCII.
  */
 #define REPAIR_INCARNATION 0x7265706169720000ull
 
@@ -61,16 +63,18 @@ void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
 
 	if (!raw || record_check(raw, s, r) != RF_RECORD_OK) {
 		/*
-		 * Only a lost ballot record can hide a higher epoch. The epoch in a lost epoch
-		 * sector cannot exceed the highest epoch in the ballots.
+		 * If a Paxos ballot record is lost, the highest epoch in use is unknown. A lost
+		 * epoch sector does not have this effect, because its epoch also appears in a
+		 * ballot or is lower.
 		 */
 		l->has_lost_record |= r->kind == RF_KIND_BALLOT;
 		return;
 	}
 	if (record_find_out_of_range(raw, r, NULL)) {
 		/*
-		 * Treat a record with an out-of-range counter as lost. The highest epoch in use
-		 * is then unknown, because a node may have continued counting from that value.
+		 * Treat a record with an implausibly large counter as lost. A node may have
+		 * derived its epochs from the bad value, so the highest epoch in use is
+		 * unknown.
 		 */
 		l->has_lost_record = true;
 		return;
@@ -84,9 +88,9 @@ void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
 }
 
 /*
- * In a consistent area, no epoch sector, committed state or history entry has a higher epoch
- * than the Paxos ballot records. A higher epoch therefore shows that the ballots were rolled
- * back.
+ * A node writes each new epoch to its Paxos ballot record before any other record. If another
+ * record has a higher epoch than all ballots, the ballots must have been restored from an older
+ * copy.
  */
 bool epoch_scan_shows_rollback(const struct epoch_scan *l)
 {

@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts a higher epoch for a volume whose claim region has lost a record. The code does no
- * I/O, so that the simulator can run it. */
+/*
+ * Moves a volume to a higher epoch after its epoch sector or a Paxos ballot record was lost.
+ * The code does no I/O, so that the simulator can run it.
+ */
 #ifndef RF_TOOLS_CLI_REPAIR_NEW_EPOCH_H
 #define RF_TOOLS_CLI_REPAIR_NEW_EPOCH_H
 
 #include "daemon/lib/area/records.h"
 
-/* Collects the highest epochs in the remaining valid records of one volume. */
+/*
+ * Holds the highest epoch found in each kind of record of one volume. Corrupt records are not
+ * included.
+ */
 struct epoch_scan {
 	/*
 	 * The highest epoch in any copy of the epoch sector, and the highest epoch in any Paxos
@@ -33,8 +38,9 @@ void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
  */
 bool epoch_scan_shows_rollback(const struct epoch_scan *l);
 /*
- * Returns a new epoch that is higher than `above` (0 for no limit) and than any epoch that a
- * node may have tried to claim. Returns 0 if the epoch range is exhausted.
+ * Returns a new epoch that is higher than any epoch that a node may have tried to claim. The
+ * result is also higher than `above`, which may be 0. Returns 0 if no higher epoch number is
+ * left.
  */
 uint64_t epoch_scan_next_epoch(const struct epoch_scan *l, uint64_t above, uint64_t unix_ns);
 /*

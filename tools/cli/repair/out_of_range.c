@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Repairs records that have a valid checksum but a counter at or near its maximum. Incrementing
- * such a counter would produce an invalid record or fail. For example, no epoch can be claimed
- * after the highest epoch.
+ * Repairs records that have a valid checksum but a counter at or near its maximum. Nodes cannot
+ * increment such a counter. If it is the epoch, for example, no new leader can be elected.
  *
- * While all nodes are stopped, two resets are safe:
- * - Sequence numbers only order the writes of one daemon run, and the next run continues from
- *   the value on disk.
- * - Stop requests address daemon runs that have already exited.
+ * While all nodes are stopped, two kinds of data can be reset safely:
+ * - Sequence numbers, because they only order the writes of one daemon run. The next run
+ *   continues from the value on disk.
+ * - Stop requests, because the daemons that they were sent to have already exited.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,8 +16,8 @@
 #include "repair.h"
 
 /*
- * Resets the counters in a node's slot to values derived from the wall clock, as the node
- * itself does when its slot is unreadable.
+ * Resets the out-of-range counters in a node's slot. The new values are derived from the wall
+ * clock. A node uses the same method when it finds its own slot unreadable.
  */
 static void reset_slot_counters(const struct disk_set *set, const void *raw, struct repair *p)
 {
@@ -55,8 +54,8 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 	case RF_KIND_SUPERBLOCK:
 	case RF_KIND_VOLUME:
 		/*
-		 * No repair is needed, because nodes never increment the counters in
-		 * superblocks and volume descriptors.
+		 * A very large counter is harmless in a superblock or a volume descriptor,
+		 * because nodes never increment it.
 		 */
 		p->verdict = REPAIR_NOTHING;
 		break;
@@ -69,9 +68,9 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 }
 
 /*
- * Committed states get new epoch numbers in their original order, because the next leader loads
- * the state with the highest epoch. All new numbers are below the epoch that the repair starts,
- * because a leader loads only states from epochs before its own.
+ * Renumbering must preserve the order of the committed application states, because the next
+ * leader loads the one with the highest epoch. The numbers must also be below the repair's new
+ * epoch, because a leader loads only states from earlier epochs.
  */
 void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
 			   uint64_t rank)

@@ -37,15 +37,18 @@ static struct repair make_epoch_repair(const struct disk_set *set, uint32_t volu
 }
 
 /*
- * Adds a repair if all records are valid but the next claim would reuse an earlier epoch, as it
- * would after a rollback.
+ * Plans a new, higher epoch if the next election would reuse an epoch number. This happens when
+ * the quorum disks were restored from an older copy, even though every record is valid.
  */
 static void detect_epoch_reuse(struct repair_plan *a, const struct disk_set *set,
 			       uint32_t volume, const struct epoch_scan *l, uint64_t above)
 {
 	struct repair p = make_epoch_repair(set, volume);
 
-	/* Skip the check if a quorum disk was not specified. It may have the newest records. */
+	/*
+	 * Epoch reuse can be detected only with all quorum disks, because a missing disk may
+	 * have the newest records.
+	 */
 	if (!disk_set_is_complete(set))
 		return;
 	if (epoch_scan_shows_rollback(l))
@@ -57,8 +60,8 @@ static void detect_epoch_reuse(struct repair_plan *a, const struct disk_set *set
 			l->ballots, l->sector > l->history ? l->sector : l->history);
 	else if (above && l->ballots <= above)
 		snprintf(p.reason, sizeof(p.reason),
-			 "The highest epoch in the ballots is %" PRIu64
-			 ", but --above requires an epoch higher than %" PRIu64 ".",
+			 "The highest epoch in the Paxos ballot records is %" PRIu64
+			 ", so a new epoch is needed to exceed the --above value %" PRIu64 ".",
 			 l->ballots, above);
 	else
 		return;
@@ -66,8 +69,9 @@ static void detect_epoch_reuse(struct repair_plan *a, const struct disk_set *set
 }
 
 /*
- * Returns true if a new epoch would repair the volume. Returns false if a record of the claim
- * region must not be overwritten, or if a quorum disk is missing.
+ * Returns true if the volume has damage that skipping to a higher epoch would repair. Returns
+ * false if a quorum disk is missing, or if the epoch sector or a Paxos ballot record must not
+ * be overwritten.
  */
 static bool needs_new_epoch(const struct repair_plan *a, uint32_t volume)
 {
@@ -95,7 +99,10 @@ static void drop_claim_repairs(struct repair_plan *a, uint32_t volume)
 	a->count = kept;
 }
 
-/* Plans to write one record of the claim region with the new epoch on all disks. */
+/*
+ * Plans to overwrite the epoch sector or one Paxos ballot record on all disks, so that it
+ * contains the new epoch.
+ */
 static void plan_claim_write(struct repair_plan *a, const struct disk_set *set,
 			     struct repair *p, const struct epoch_scan *l, uint64_t epoch)
 {
@@ -113,8 +120,8 @@ static void plan_claim_writes(struct repair_plan *a, const struct disk_set *set,
 	struct repair sector = make_epoch_repair(set, volume), ballot = sector;
 
 	snprintf(ballot.reason, sizeof(ballot.reason),
-		 "The Paxos ballot record will mark epoch %" PRIu64
-		 " as decided, with no running owner.",
+		 "The Paxos ballot record is rewritten to mark epoch %" PRIu64
+		 " as already used, so that the next leader gets a higher epoch.",
 		 epoch);
 	for (uint32_t i = 1; i <= set->area.super.id.nodes; i++) {
 		ballot.record = record_locate(&set->area.super, RF_KIND_BALLOT, volume, i, 0);

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rebuilds the epoch sector of a volume from its ballots while all nodes are stopped.
+ * Rebuilds a volume's epoch sector, which names the current epoch and its owner, from the Paxos
+ * ballot records. All nodes must be stopped, and all ballots must be readable.
  *
- * All ballots must be readable. Let x be their highest instance. The epoch sector cannot have
- * been above x, because its writer has a ballot for that epoch or a later epoch. There are four
- * cases:
+ * Let x be the highest epoch in the ballots. The lost sector cannot have held a higher epoch,
+ * because a node writes its ballot before the sector. There are four cases:
  *
- * - If x is 0, no node ever voted, so no epoch had an owner. The state is NONE.
- * - If the highest vote (bal) in x is on a majority of the disks and no promise (mbal) in x is
- *   higher, its value is chosen. A higher ballot would have to adopt that value, and a lower
- *   ballot would abort.
- * - If x has promises but no votes, x-1 was decided (rule NEXT_EPOCH). Its ballots may be
- *   overwritten, but its history entry identifies the owner, because only the owner writes that
- *   entry.
- * - In any other case, the outcome of x is still open, and the sector cannot be rebuilt.
+ * - If x is 0, no node ever voted. The sector is rebuilt without an owner.
+ * - If the highest vote for x (Paxos phase 2, `bal`) is on a majority of the disks and no node
+ *   has started a higher ballot (phase 1, `mbal`), that vote names the owner of x. Any higher
+ *   ballot would have to adopt the same owner, and any lower ballot would abort.
+ * - If x has only reached phase 1, epoch x-1 was decided (rule NEXT_EPOCH). The votes for x-1
+ *   may be overwritten, so its owner is taken from the history entry, which only the owner
+ *   writes.
+ * - Otherwise, the election for x is undecided, and the sector cannot be rebuilt.
  *
- * The sector is written as CLAIMED. This is always safe, because the next leader then waits for
- * the owner as it would after a crash.
+ * The rebuilt sector shows the epoch as still claimed. This is always safe, because the next
+ * leader then waits for the owner as it would after a crash.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -28,18 +28,17 @@
 struct ballot_tally {
 	bool all_readable;
 	uint32_t bad_node;
+	/* The highest epoch in any Paxos ballot record. */
+	uint64_t highest;
+	/* The highest ballot number that any node has started in that epoch (Paxos phase 1). */
+	uint64_t mbal;
 	/*
-	 * The highest epoch (Paxos instance) in any ballot record, and the highest ballot
-	 * number that a node has started in that epoch.
-	 */
-	uint64_t highest, mbal;
-	/*
-	 * The ballot record that proposed an owner for the highest epoch with the highest
-	 * ballot number.
+	 * The leading vote in the election for the highest epoch. This is the Paxos phase 2
+	 * record with the highest ballot number.
 	 */
 	struct rf_ballot top;
 	uint32_t top_node;
-	/* The number of disks that have the same version of the ballot record `top`. */
+	/* The number of quorum disks that hold the leading vote (`top`). */
 	unsigned top_disks;
 	bool differ;
 };
@@ -136,7 +135,8 @@ static bool derive_epoch_record(const struct disk_set *set, struct merge_reader 
 		e->incarnation = v->top.value_incarnation;
 		snprintf(why, REPAIR_REASON_BYTES,
 			 "The ballot of node %u decides epoch %" PRIu64
-			 " for node %u, and no higher ballot exists.",
+			 " for node %u. No later vote exists, so that node is the owner of the "
+			 "epoch.",
 			 v->top_node, e->epoch, e->owner);
 		return true;
 	}
@@ -144,14 +144,15 @@ static bool derive_epoch_record(const struct disk_set *set, struct merge_reader 
 	    find_owner_in_history(set, g, volume, v->highest - 1, e)) {
 		snprintf(why, REPAIR_REASON_BYTES,
 			 "The attempts to claim epoch %" PRIu64 " prove that epoch %" PRIu64
-			 " was decided. Its history entry shows node %u as the owner.",
+			 " was decided, because elections run in order. The history entry of "
+			 "the decided epoch shows node %u as the owner.",
 			 v->highest, e->epoch, e->owner);
 		return true;
 	}
 	snprintf(why, REPAIR_REASON_BYTES,
 		 "The owner of epoch %" PRIu64
-		 " cannot be determined, because the ballots do not show a final vote on a "
-		 "majority of the disks.",
+		 " cannot be determined, because the Paxos ballot records do not show a "
+		 "completed election on a majority of the disks.",
 		 v->highest);
 	return false;
 }
@@ -183,9 +184,9 @@ bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, ui
 	if (sector && sector->epoch == e->epoch && sector->owner == e->owner &&
 	    sector->incarnation == e->incarnation) {
 		/*
-		 * Keep the surviving copy of the epoch sector instead of the rebuilt one. It
-		 * agrees with the ballots, and it may also show that the owner gave up the
-		 * leadership.
+		 * Prefer the surviving copy of the epoch sector if it names the same epoch and
+		 * owner as the rebuilt one. Only the surviving copy can show that the owner has
+		 * resigned.
 		 */
 		*e = *sector;
 		return true;
@@ -193,8 +194,8 @@ bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, ui
 	if (sector && sector->epoch >= e->epoch) {
 		snprintf(why, REPAIR_REASON_BYTES,
 			 "The remaining copy of the epoch sector contains epoch %" PRIu64
-			 ", which contradicts the ballots. They decide epoch %" PRIu64
-			 " for node %u.",
+			 ", which contradicts the Paxos ballot records. According to those "
+			 "records, epoch %" PRIu64 " belongs to node %u.",
 			 sector->epoch, e->epoch, e->owner);
 		return false;
 	}

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Rebuilds a history entry that is lost on every disk, while all nodes are stopped.
+ * Rebuilds an entry of the leader history that is lost on every disk. All nodes must be
+ * stopped.
  *
- * A leader writes its entry when it becomes active, so an entry can be rebuilt in two cases:
+ * The history is a ring indexed by epoch, and each leader writes its entry when it becomes
+ * active. An entry can be rebuilt in two cases:
  *
- * - If no ballot has reached the entry's first epoch, the entry was never used and is reset to
- *   empty.
- * - If the entry belongs to the currently claimed epoch and the owner committed a state in that
- *   epoch, the owner was active. The host name and the start time come from the slot and the
- *   epoch sector. The cause and the durations are lost.
+ * - If no election has reached an epoch that maps to this ring position, the entry was never
+ *   used and is reset to empty.
+ * - If the entry is for the current epoch and its owner has committed application state in that
+ *   epoch, the owner was an active leader. Its host name is taken from its slot, and the start
+ *   time from the epoch sector. The cause and the durations of the leader change are lost.
  *
  * For all other entries, the leader cannot be determined.
  */
@@ -64,8 +66,8 @@ static bool was_entry_never_used(const struct history_source *s, uint32_t index)
 }
 
 /*
- * Returns true if the owner committed a state in its epoch. Every leader does so before it
- * becomes active (rule RECOMMIT).
+ * Returns true if the owner of epoch `e` has committed application state in that epoch. Every
+ * new leader does so before it becomes active (rule RECOMMIT).
  */
 static bool has_committed_state(const struct history_source *s, const struct rf_epoch *e)
 {
@@ -117,7 +119,9 @@ bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 		copy_owner_host(&s, &e, &h);
 		snprintf(p->reason, sizeof(p->reason),
 			 "The epoch sector and the committed state show that node %u led epoch "
-			 "%" PRIu64 ". The entry is rebuilt without its cause and durations.",
+			 "%" PRIu64
+			 ". The history entry is rebuilt without its cause and durations, "
+			 "because the details of that leader change are lost.",
 			 h.owner, h.epoch);
 	} else {
 		return false;

@@ -2,10 +2,10 @@
 /*
  * Checks one record on all disks and decides whether and how each copy can be repaired.
  *
- * A write to the quorum area takes effect when a majority of the disks has stored it. Any two
- * majorities share a disk. If all disks are present and a majority of the copies is valid, the
- * newest valid copy therefore includes every write that took effect. That copy can replace a
- * lost copy, provided that the node that writes the record is not running.
+ * A lost copy is restored from the newest valid copy if three conditions hold: all disks are
+ * present, a majority of the copies is valid, and the node that writes the record is stopped.
+ * That copy includes every completed write, because each write reaches a majority of the disks
+ * and any two majorities share a disk.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -81,9 +81,10 @@ static void plan_copy_from_majority(const struct disk_set *set, const struct mer
 				   "remaining copies may be stale.");
 	} else {
 		memcpy(p->raw, m->raw, RF_RECORD_BYTES);
-		set_repair_verdict(p, REPAIR_WRITE,
-				   "The record is restored from the newest copy on the other "
-				   "disks, which form a majority.");
+		set_repair_verdict(
+			p, REPAIR_WRITE,
+			"A majority of the quorum disks has valid copies. The record is "
+			"restored from the newest copy on the other disks.");
 	}
 }
 
@@ -134,9 +135,9 @@ static void plan_stale_epoch_repair(const struct disk_set *set, struct merge_rea
 }
 
 /*
- * Plans the repair of a slot, state or history record. If the correct contents are unknown, the
- * repair skips the record without failing, because a node rewrites it later. A state record is
- * always skipped, because the next leader commits the state again on all disks.
+ * Plans the repair of a node slot, state record or history entry. Nodes rewrite these records
+ * in normal operation, so one that cannot be restored is skipped without an error. State
+ * records are always skipped, because the next leader commits the state again on all disks.
  */
 static void plan_self_repairing_record(const struct disk_set *set, struct merge_reader *g,
 				       const struct record *r, const struct merged_record *m,
@@ -177,8 +178,8 @@ static void plan_mailbox_repair(const struct disk_set *set, const struct merged_
 }
 
 /*
- * Only the name in a volume descriptor must come from the user. All other fields are derived
- * from the disks, as in `ringfence format`.
+ * The user supplies only the name of the volume. The other fields of the volume descriptor are
+ * derived from the disks, as in `ringfence format`.
  */
 void repair_rebuild_volume(const struct disk_set *set, const char *name, struct repair *p)
 {
@@ -200,9 +201,9 @@ void repair_rebuild_volume(const struct disk_set *set, const char *name, struct 
 	snprintf(desc.name, sizeof(desc.name), "%s", name);
 	if (!v && (s->place != RF_PLACE_WHOLE || s->changes)) {
 		/*
-		 * Record the quorum disk's ID as the ID of the volume's data device only if the
-		 * area was never changed. After `ringfence change`, the first quorum disk may
-		 * be another device.
+		 * `ringfence format` put the data of volume 0 on the first quorum disk, so that
+		 * disk's device identity is also the volume's. After `ringfence change`, this
+		 * may no longer be true, so the identity is left empty.
 		 */
 		if (!s->changes)
 			memcpy(desc.device_id, d->super.device_id, sizeof(desc.device_id));
@@ -324,8 +325,10 @@ void repair_plan_record(const struct disk_set *set, struct merge_reader *g,
 		out[i].record = *r;
 		plan_record_copy_repair(set, g, r, &m, &out[i]);
 		good &= out[i].verdict == REPAIR_NOTHING;
-		/* Planning a repair reads other records into the buffers, so reload this
-		 * record. */
+		/*
+		 * Read the record again, because planning its repair may have reused the read
+		 * buffers for other records.
+		 */
 		if (m.verdict[i] != RF_RECORD_OK)
 			merge_read(g, set, r, &m);
 	}

@@ -4,12 +4,13 @@
  *
  *   plan.c             builds the list of repairs for a whole area
  *   repair.c           decides how one record can be repaired
- *   rebuild_epoch.c    derives a lost epoch record from the ballots
+ *   rebuild_epoch.c    derives a lost epoch sector from the Paxos ballot records
  *   rebuild_history.c  derives a lost history entry from other records
  *   out_of_range.c     resets counters that are near their maximum
- *   new_epoch.c        starts a higher epoch if the claim region cannot be rebuilt
- *   identity.c         implements --accept-identity
- *   replace.c          implements --replace, with the rules of resync.c
+ *   new_epoch.c        skips to a higher epoch if the current one cannot be recovered
+ *   identity.c         records new device identities (--accept-identity)
+ *   replace.c          initializes a replacement quorum disk (--replace)
+ *   resync.c           selects the records to copy to a replacement disk
  */
 #ifndef RF_TOOLS_CLI_REPAIR_REPAIR_H
 #define RF_TOOLS_CLI_REPAIR_REPAIR_H
@@ -42,12 +43,15 @@ struct repair {
 	 * the first. The device then remaps any bad sector among them.
 	 */
 	bool writes_whole_stride;
-	/* True if the repair is refused, but starting a higher epoch would fix the record. */
+	/*
+	 * True if the record cannot be restored, but can be overwritten if the volume skips to
+	 * a higher epoch.
+	 */
 	bool needs_new_epoch;
 	/*
-	 * The reason to print if the record cannot be written because nodes are running, but a
-	 * node will rewrite it later (REPAIR_LEAVE). If NULL, the repair is refused in that
-	 * case.
+	 * The explanation to print if the repair is skipped because nodes are running
+	 * (REPAIR_LEAVE). It is set for records that a node will rewrite by itself. If it is
+	 * NULL, running nodes cause the repair to be refused instead.
 	 */
 	const char *fallback_reason;
 	char reason[REPAIR_REASON_BYTES];
@@ -55,16 +59,16 @@ struct repair {
 };
 
 /*
- * Checks one record on all disks and stores one planned repair per disk in `out`. Also updates
- * `l`, which collects the highest epochs of the record's volume.
+ * Checks one record on all disks and stores the planned repair for each disk in `out`. Also
+ * adds the record's epoch to `l`, which tracks the highest epochs seen for the volume.
  */
 void repair_plan_record(const struct disk_set *set, struct merge_reader *g,
 			const struct record *r, struct epoch_scan *l,
 			struct repair out[RF_DISKS_MAX]);
 
 /*
- * Plans to recreate a volume descriptor that is lost on all disks. The repair stays refused if
- * `name` is NULL.
+ * Plans to recreate a volume descriptor that is lost on all disks. `name` is the volume name
+ * from the --name option. If it is NULL, the repair is refused.
  */
 void repair_rebuild_volume(const struct disk_set *set, const char *name, struct repair *p);
 
@@ -74,9 +78,9 @@ void repair_rebuild_volume(const struct disk_set *set, const char *name, struct 
  */
 void repair_out_of_range(const struct disk_set *set, const void *raw, struct repair *p);
 /*
- * Plans to set the epoch of the state record in p->raw to `epoch` - `rank` - 1, where `epoch`
- * is the new epoch that the repair starts. If the record is a history entry, plans to clear it
- * instead.
+ * Plans the repair of a state record or history entry (p->raw) whose epoch is out of range. A
+ * history entry is cleared. A state record is renumbered to just below the repair's new
+ * `epoch`. `rank` is the number of newer states, which keeps the states in order.
  */
 void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
 			   uint64_t rank);

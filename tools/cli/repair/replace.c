@@ -21,8 +21,9 @@
 
 #define POLL_MS 50
 /*
- * The time to wait until all nodes have stopped using the blank replacement disk. Nodes check
- * for blank disks several times a minute (daemon/storage/reopen.c).
+ * The maximum time to wait for nodes that still write to the replacement device, because they
+ * had it open as a quorum disk before it was blanked. Nodes check for blank disks several times
+ * a minute (daemon/storage/reopen.c).
  */
 #define RELEASE_TIMEOUT_MS 60000u
 #define ADOPT_TIMEOUT_MS 30000u
@@ -43,8 +44,9 @@ struct disk_replacement {
 };
 
 /*
- * Returns a superblock sequence number that is higher than that of all disks. Nodes recognize a
- * replaced disk by its lower number (daemon/lib/area/area.c).
+ * Returns a superblock sequence number that is higher than that of any current quorum disk. The
+ * disk being replaced keeps its lower number, so nodes reject it if it returns
+ * (daemon/lib/area/area.c).
  */
 static uint64_t next_superblock_seq(const struct disk_set *set)
 {
@@ -52,9 +54,9 @@ static uint64_t next_superblock_seq(const struct disk_set *set)
 }
 
 /*
- * Fails if a source disk is not a member of the area. Every source disk receives the new
- * superblock sequence number, which would make a replaced disk valid again. Returns an exit
- * code.
+ * Fails if any disk to copy from is not a current quorum disk, and returns an exit code. This
+ * command updates the superblock of every source disk, so a disk that was replaced earlier
+ * would wrongly become valid again.
  */
 static int reject_nonmembers(const struct disk_set *set)
 {
@@ -212,7 +214,8 @@ static int wait_until_unused(struct disk_replacement *j)
 	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	uint32_t node_id, last = 0;
 
-	note("%s: Waiting until no node has written to the device for %" PRIu64 " ms.",
+	note("%s: Checking that no node uses this device. Waiting for %" PRIu64
+	     " ms without any write to it.",
 	     j->disk.path, wait);
 	poll_node_liveness(j, true);
 	find_writing_node(j, seen, buf);
@@ -264,10 +267,10 @@ static int write_replacement_super(const struct disk *d, const struct rf_super *
 }
 
 /*
- * Writes the new superblock sequence number to the remaining disks, so that nodes reject the
- * old disk if it returns. All backup superblocks are written before any primary. After an
- * interruption, no remaining disk can then be mistaken for a replaced disk
- * (daemon/lib/area/area.c). Returns an exit code.
+ * Raises the superblock sequence number on the remaining quorum disks, so that nodes reject the
+ * replaced disk if it returns. Returns an exit code. Updates the backup superblocks on all
+ * disks before any primary. This order prevents nodes from rejecting a good disk if the command
+ * is interrupted (daemon/lib/area/area.c).
  */
 static int bump_remaining_superblocks(struct disk_replacement *j)
 {
@@ -381,9 +384,9 @@ static int resync_records(struct disk_replacement *j)
 }
 
 /*
- * Erases from the replacement disk the slot and the ballot records of each node that started
- * during the copy, because a running node must write these records itself. Returns an exit
- * code.
+ * Handles nodes that started while the records were being copied to the replacement disk. Their
+ * slots and Paxos ballot records are erased from that disk, because a running node must write
+ * these itself. Returns an exit code.
  */
 static int clear_started_node_records(struct disk_replacement *j)
 {

@@ -2,24 +2,25 @@
 /*
  * Defines which records are copied to a replacement quorum disk while nodes are running.
  *
- * A write takes effect when it is on a majority of the disks, and the lost disk may have been
- * part of that majority. The new disk must therefore hold every such write before it counts
- * toward a majority itself.
+ * A write is complete when it is on a majority of the disks, and the lost disk may have been
+ * part of that majority. The new disk must therefore hold every completed write before it
+ * counts toward a majority. This is ensured as follows:
  *
- * The new disk has no superblock during the copy, so no node uses it. Before the copy, no node
- * has used it or the old disk for resync_idle_time_ms(). Every write that relied on the old
- * disk is then complete and is also on another disk, so the newest copy among a majority of the
- * remaining disks includes it. A write during the copy reaches a majority without the new disk,
- * which then behaves like any disk that missed some writes. Nodes that start during the copy
- * find no superblock and write nothing that the copy could overwrite.
+ * - The copy starts after no node has used the old or the new disk for resync_idle_time_ms().
+ *   Every write that involved the old disk is then complete and is also on a remaining disk.
+ * - The newest copy among a majority of the remaining disks is used, so it includes those
+ *   writes.
+ * - The new disk has no superblock during the copy, so no node writes to it, not even a node
+ *   that starts meanwhile. Concurrent writes reach a majority without the new disk, which then
+ *   behaves like any disk that missed some writes.
  *
- * As an extra safeguard, the ballots of running nodes are left invalid. Each node rewrites its
- * ballots when it starts to use the disk (daemon/core/self_repair.c), and the disk does not
- * count until all nodes have done so (rule UNREADABLE_STOP). A node that still uses the old
- * device through another path thus keeps the new disk from counting.
+ * As an extra safeguard, the Paxos ballot records of running nodes are not copied. Each node
+ * writes its own when it starts to use the new disk (daemon/core/self_repair.c). The disk
+ * counts toward a majority only when all nodes have done so (rule UNREADABLE_STOP). It
+ * therefore does not count while any node still uses the old device through another path.
  *
- * The ballots of stopped nodes are copied, because no node would rewrite them. States are
- * always copied, because an unreadable state is treated as one that was never acknowledged.
+ * The ballots of stopped nodes are copied, because no node would rewrite them. Application
+ * state is always copied, because nodes treat an unreadable state as an incomplete commit.
  */
 #include "resync.h"
 #include "daemon/lib/format/timing.h"
@@ -48,11 +49,11 @@ const void *resync_choose_copy(const struct rf_super *s, const struct record *r,
 }
 
 /*
- * The idle time is the longest of three times:
- * - three lease periods, because a node gives up a Paxos round after two, and the round's last
- *   disk operation after one more (ballot.c, daemon/core/disk_ops.c);
- * - the time until a lease has expired;
- * - the time for which a write of a crashed process can remain in flight.
+ * The replacement disk must be idle for the longest of these times:
+ * - Three lease periods. A node abandons a Paxos round after two periods, and the round's last
+ *   disk operation times out after one more (ballot.c, daemon/core/disk_ops.c).
+ * - The time after which a lease has certainly expired.
+ * - The maximum time that a write of a crashed process can remain in flight.
  */
 uint64_t resync_idle_time_ms(const struct rf_timing *t)
 {

@@ -9,16 +9,15 @@
 #include "daemon/lib/area/records.h"
 
 /*
- * Returns the copy of a record to write to the new disk, or NULL if the record must stay
- * invalid there. `copy` has one entry per remaining disk, which is NULL if the record or its
- * state payload is unreadable. `is_writer_alive` is true if the node that writes the record is
- * running.
+ * Chooses which copy of a record to write to the replacement quorum disk. Returns NULL if none
+ * may be written. `copy` has one entry per remaining disk, and an entry is NULL if that disk's
+ * copy is unreadable. `is_writer_alive` is true if the node that owns the record is running.
  */
 const void *resync_choose_copy(const struct rf_super *s, const struct record *r,
 			       const void *const copy[], unsigned copies, bool is_writer_alive);
 /*
- * Returns the time in milliseconds for which no node may have used the replacement disk before
- * the copy starts.
+ * Returns how long the replacement quorum disk must be idle before records are copied to it, in
+ * milliseconds.
  */
 uint64_t resync_idle_time_ms(const struct rf_timing *t);
 

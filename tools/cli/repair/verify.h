@@ -8,7 +8,8 @@
 enum severity {
 	SEV_NOTE = 0, /* The finding is informational and does not affect the exit code. */
 	/*
-	 * The device holds another area, or is not the device on which the area was formatted.
+	 * The device is the wrong one. It holds a different quorum area, or its identity
+	 * differs from the one recorded in the superblock.
 	 */
 	SEV_FOREIGN,
 	SEV_DAMAGE,
@@ -18,7 +19,8 @@ enum severity {
 struct finding {
 	enum severity severity;
 	/*
-	 * The index of the affected disk in the set, or -1 if no disk of the set is affected.
+	 * The index in disk_set.disk of the disk that has the problem, or -1 if the finding
+	 * concerns none of those disks.
 	 */
 	int disk;
 	/* The path of the affected device, or NULL if the finding concerns the whole area. */

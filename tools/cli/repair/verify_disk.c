@@ -34,7 +34,7 @@ static void verify_device_identity(const struct disk_set *set, struct findings *
 			    "This is normal for an image file. Nodes must use the device on "
 			    "which the area was formatted.",
 			    "The area was formatted on device '%s', but this is %s without an "
-			    "identity.",
+			    "identity (WWID or serial number).",
 			    recorded_id, d->is_block_device ? "a device" : "an image");
 	}
 }
@@ -76,8 +76,9 @@ static void verify_sector_sizes(const struct disk_set *set, struct findings *out
 			    "Records of different nodes could share a sector and overwrite "
 			    "each other. Move the area to a device with smaller sectors, or "
 			    "reformat it.",
-			    "The area was formatted for %u-byte sectors and %u-byte strides, "
-			    "but the device has %u-byte logical and %u-byte physical sectors.",
+			    "The area was formatted for %u-byte sectors with records %u bytes "
+			    "apart, but the device has %u-byte logical and %u-byte physical "
+			    "sectors.",
 			    d->super.sector_bytes, d->super.id.stride_bytes, d->logical_bytes,
 			    d->physical_bytes);
 	}
@@ -120,7 +121,7 @@ static void verify_against_other_disks(const struct disk_set *set, struct findin
 
 /*
  * Checks that the primary and backup superblocks of a disk match. They are always written
- * together and differ only in their part number.
+ * together and may differ only in the field that marks one as the backup.
  */
 static void verify_superblock_copies(const struct disk_set *set, struct findings *out, int i)
 {

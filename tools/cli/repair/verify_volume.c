@@ -67,8 +67,8 @@ static void load_node_slots(struct volume_check *w)
 }
 
 /*
- * Checks that the ballot numbers in a node's ballot record contain that node's ID (rule
- * BALLOT_UNIQUE).
+ * Checks that a node has used only its own Paxos ballot numbers. Each number encodes a node ID,
+ * so that two nodes never use the same number (rule BALLOT_UNIQUE).
  */
 static void verify_ballot_numbers(struct volume_check *w, uint32_t node)
 {
@@ -82,14 +82,15 @@ static void verify_ballot_numbers(struct volume_check *w, uint32_t node)
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
 		    "Two hosts used the same node ID, or a program other than ringfenced wrote "
 		    "this record. Check node-id in the configuration of every host.",
-		    "Ballot number %" PRIu64 " or %" PRIu64 " belongs to another node.",
+		    "This node's Paxos record contains ballot numbers %" PRIu64 " and %" PRIu64
+		    ", and at least one of them belongs to another node.",
 		    b->mbal, b->bal);
 }
 
 /*
- * Checks that the Paxos ballot with the highest vote for the current epoch names the same owner
- * as the epoch sector. After an epoch is decided, every later ballot for it must contain the
- * same owner (rule ADOPT).
+ * Checks that the epoch sector and the Paxos ballot records name the same owner for the current
+ * epoch. Only the vote with the highest ballot number is compared, because it must name the
+ * elected owner (rule ADOPT).
  */
 static void verify_epoch_decision(struct volume_check *w)
 {
@@ -121,9 +122,9 @@ static void verify_epoch_decision(struct volume_check *w)
 }
 
 /*
- * Checks that at least one Paxos ballot record has an epoch as high as the epoch sector. This
- * must be true because a node writes the sector only after it has voted for that epoch. The
- * check is skipped if any ballot is unreadable.
+ * Checks that the epoch sector is not ahead of all Paxos ballot records. A node always votes
+ * for an epoch before it writes that epoch to the sector. The check is skipped if any ballot is
+ * unreadable.
  */
 static void verify_epoch_has_ballot(struct volume_check *w)
 {
@@ -149,9 +150,9 @@ static void verify_epoch_has_ballot(struct volume_check *w)
 }
 
 /*
- * Adds a note if the epoch sector is older than the ballots. A delayed write of an earlier
- * leader can roll the sector back, and the current owner repairs it automatically (rule
- * REWRITE).
+ * Adds an informational finding if the epoch sector has an older epoch than the Paxos ballot
+ * records prove. A delayed write of an earlier leader can cause this. The current leader
+ * rewrites the sector automatically (rule REWRITE).
  */
 static void verify_epoch_not_stale(struct volume_check *w)
 {
@@ -187,7 +188,7 @@ static void verify_released_gate(struct volume_check *w)
 		    "The next leader will not wait for this node's writes. Stop ringfenced on "
 		    "that node before another node becomes leader, and report this as a bug.",
 		    "The epoch is released, but the slot of its owner, node %u, shows an open "
-		    "gate.",
+		    "gate, so that node may still be able to write to the volume.",
 		    owner);
 }
 

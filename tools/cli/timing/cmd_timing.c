@@ -25,8 +25,9 @@ static const struct opt opts[] = {
 	{"explain", NULL, "Also explain each timing and show each constraint", OPT_FLAG,
 	 &explain, NULL},
 	{"rtt", "TIME",
-	 "Assume this network round-trip time instead of the measured time or 1ms", OPT_MS,
-	 &rtt_ms, &rtt_given},
+	 "Calculate with this network round-trip time; otherwise the measured time is used, or "
+	 "1ms if there is none",
+	 OPT_MS, &rtt_ms, &rtt_given},
 	{0},
 };
 
@@ -57,7 +58,7 @@ static void print_timing_text(const struct timing_report *s, struct json_object 
 		       explain ? "   " : "", explain ? time->meaning : "");
 	}
 	printf("%-14s %8.4g %%\n", "epsilon", (double)s->timing.epsilon_ppm / 10000);
-	printf("%-14s %8.3f ms   %s\n", "R round trip", (double)s->r_us / 1000,
+	printf("%-14s %8.3f ms   %s\n", "disk latency R", (double)s->r_us / 1000,
 	       s->disk_rtt_source);
 	printf("%-14s %8.3f ms   %s\n\n", "network", (double)s->rtt_us / 1000, s->rtt_source);
 	for (int rule = RF_TIMING_ZERO; explain && rule < RF_TIMING_RULES; rule++) {
@@ -70,7 +71,7 @@ static void print_timing_text(const struct timing_report *s, struct json_object 
 	       explain ? "\n" : "",
 	       (long long)json_object_get_int64(
 		       json_object_object_get(doc, "failover_expiry_ms")));
-	printf("worst failover after a crash, fenced by storage:   %lld ms\n",
+	printf("worst failover after a crash, with storage fence:  %lld ms\n",
 	       (long long)json_object_get_int64(
 		       json_object_object_get(doc, "failover_target_ms")));
 }

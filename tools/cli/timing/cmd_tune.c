@@ -21,7 +21,9 @@ static bool grace_given;
 
 static const struct opt opts[] = {
 	{"for", "TIME", "Measure for this duration; default 10s", OPT_SEC, &duration_ms, NULL},
-	{"grace", "TIME", "Use this grace time in the proposal, because it cannot be measured",
+	{"grace", "TIME",
+	 "Set the grace time of the proposal: the longest time that a write can stay in flight "
+	 "in the drivers and the transport",
 	 OPT_MS, &grace_ms, &grace_given},
 	{0},
 };
@@ -61,7 +63,7 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 	if (!p->current_source[0]) {
 		rf_timing_profile("san", &p->current);
 		snprintf(p->current_source, sizeof(p->current_source),
-			 "profile san, because the device has no quorum area");
+			 "defaults of profile san, because the device has no quorum area");
 	}
 	return 0;
 }
@@ -86,9 +88,9 @@ static void add_sample_statistics(struct json_object *doc, const char *key, stru
 }
 
 /*
- * Adds to the JSON output how many failovers each timing profile would have caused during the
- * measurement without a real fault. The JSON key "needless" holds an upper limit on that
- * number.
+ * Adds to the JSON output an estimate of false failovers for each timing profile. A false
+ * failover is one that the measured delays would have caused on healthy nodes. The JSON key
+ * "needless" holds the total, which is an upper limit.
  */
 static void add_profile_estimates(struct json_object *doc, const struct tuning *p,
 				  const struct measurement *m)
@@ -151,8 +153,8 @@ static long long get_nested_ms(struct json_object *doc, const char *part, const 
 }
 
 /*
- * Formats the first timing constraint in which a given timing parameter appears. If the
- * parameter appears in no constraint, formats an explanatory note instead.
+ * Formats the explanation that is printed next to a proposed timing value. This is the first
+ * constraint that involves the value, or a fixed description if there is no such constraint.
  */
 static void describe_timing_constraint(char text[TIMING_TEXT_BYTES], enum rf_timing_value v,
 				       const struct tuning *p)
@@ -178,8 +180,8 @@ static void print_timing_comparison(struct json_object *doc, const struct tuning
 	}
 	printf("worst failover after a crash\n%-16s %9lld ms %9lld ms\n%-16s %9lld ms %9lld "
 	       "ms\n",
-	       "  by expiry", get_nested_ms(doc, "now", "failover_expiry_ms"),
-	       get_nested_ms(doc, "proposed", "failover_expiry_ms"), "  by storage",
+	       "  lease expiry", get_nested_ms(doc, "now", "failover_expiry_ms"),
+	       get_nested_ms(doc, "proposed", "failover_expiry_ms"), "  storage fence",
 	       get_nested_ms(doc, "now", "failover_target_ms"),
 	       get_nested_ms(doc, "proposed", "failover_target_ms"));
 }
@@ -208,11 +210,13 @@ static void print_profile_estimates(struct json_object *doc, const struct measur
 	else
 		printf("No profile tolerates the measured delays.\n");
 	if (!m->from_daemon)
-		printf("The daemon is not running on this host. It has real-time priority and "
-		       "may see shorter delays.\n");
+		printf("The daemon is not running on this host, so this command measured its "
+		       "own scheduling delays.\nThe daemon runs at real-time priority and may "
+		       "see shorter delays.\n");
 	if (!m->stalls.has_peers)
-		printf("No peer heartbeats were received, so the network was not measured and "
-		       "the profile flash is not proposed.\n");
+		printf("No peer heartbeats were received, so the network was not measured. The "
+		       "'flash' timing\nprofile is never recommended without a network "
+		       "measurement.\n");
 	printf("The estimate covers only events during the measurement. To include bond or "
 	       "spanning tree\n"
 	       "reconvergence, path failover, VM migration or backups, measure on every host "
@@ -228,10 +232,10 @@ static void print_tuning_text(const struct tuning *p, struct measurement *m)
 	print_sample_statistics("device reads", &m->reads);
 	print_sample_statistics("daemon disk operations", &m->disk);
 	print_sample_statistics("network round trips", &m->rtt);
-	printf("Round-trip times used: disk %.3f ms (%u times the worst), network %.3f ms "
-	       "(%s)\n\n",
+	printf("Round-trip times used: disk %.3f ms (%u times the worst measured), network "
+	       "%.3f ms (%s)\n\n",
 	       (double)p->r_us / 1000, RECOMMEND_HEADROOM, (double)p->rtt_us / 1000,
-	       p->rtt_measured ? "the worst" : "assumed: nothing was measured");
+	       p->rtt_measured ? "the worst measured" : "assumed: nothing was measured");
 	print_profile_estimates(doc, m);
 	printf("Current timings: %s\n", p->current_source);
 	print_timing_comparison(doc, p);

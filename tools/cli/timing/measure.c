@@ -12,8 +12,8 @@
 #include "tools/common/tool.h"
 
 /*
- * The pause between test reads limits the load on a shared device. It is still shorter than a
- * heartbeat interval.
+ * The pause between two test reads. It limits the load on a shared device, but still samples
+ * the disk more often than the daemon writes heartbeats.
  */
 #define READ_INTERVAL_MS 5
 #define STATUS_INTERVAL_MS 100
@@ -116,8 +116,8 @@ static void add_metric_delta(struct measurement *m, const struct rf_ctl_metric *
 		merge_histogram(&m->stalls.disk, &h, false);
 	else
 		/*
-		 * The daemon has one histogram of heartbeat gaps for each peer. For each
-		 * bucket, take the highest count of any peer instead of the sum.
+		 * Combine the per-peer histograms of heartbeat gaps by taking the maximum of
+		 * each bucket. A sum would count a single network outage once for every peer.
 		 */
 		merge_histogram(&m->stalls.network, &h, true);
 	m->stalls.has_peers |= r->metric == RF_METRIC_PEER_GAP && !is_histogram_empty(&h);
@@ -184,7 +184,10 @@ int measure_latencies(struct measurement *m, const struct disk *disk, unsigned d
 	while (!rc && (now = rf_boot_ms()) - begin < duration_ms) {
 		if (now - polled >= STATUS_INTERVAL_MS) {
 			polled = now;
-			/* Without a device, the daemon is the only source of measurements. */
+			/*
+			 * An unreachable daemon is an error only if no device was given,
+			 * because there is then nothing to measure.
+			 */
 			if (sample_daemon_status(m) && !disks)
 				rc = control_fail_unreachable(0);
 		}

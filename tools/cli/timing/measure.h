@@ -24,7 +24,9 @@ struct measurement {
 	struct samples rtt;
 	struct stall_histograms stalls;
 	bool has_daemon;
-	/* True if stalls.host holds the daemon's scheduling delays instead of this command's.
+	/*
+	 * True if the scheduling delays in stalls.host were measured by the daemon. False if
+	 * this command measured its own.
 	 */
 	bool from_daemon;
 };

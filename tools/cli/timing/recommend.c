@@ -12,8 +12,8 @@
 #define HEARTBEAT_MIN_MS 100u
 #define HEARTBEAT_STEP_MS 50u
 /*
- * Limits the proposed heartbeat interval. The lease lasts ten heartbeat intervals and must not
- * exceed one hour.
+ * The longest heartbeat interval that is proposed. The proposed lease is ten heartbeat
+ * intervals, and a lease must not exceed one hour.
  */
 #define HEARTBEAT_MAX_MS 360000u
 

@@ -13,14 +13,15 @@
 #define RECOMMEND_HEADROOM 2u
 
 /*
- * Returns the disk round-trip time to plan for, which is the worst measured latency times
- * RECOMMEND_HEADROOM.
+ * Returns the disk latency on which the proposed timings are based. This is the worst measured
+ * latency multiplied by a safety factor (RECOMMEND_HEADROOM).
  */
 uint32_t recommend_disk_rtt_us(uint32_t worst_us);
 /*
- * Computes proposed timings. The grace time and the clock drift cannot be measured and are
- * copied from `current`. `r_us` comes from recommend_disk_rtt_us(). Returns false if the disk
- * is too slow for any valid timings, and *proposed then holds the closest values.
+ * Computes the timings that `ringfence tune` proposes for the disk latency `r_us` and the
+ * network round-trip time `rtt_us`. The grace time and the clock drift cannot be measured and
+ * are copied from `current`. Returns false if the disk is too slow for any valid timings.
+ * *proposed then holds the closest values.
  */
 bool recommend_timing(struct rf_timing *proposed, const struct rf_timing *current,
 		      uint32_t r_us, uint32_t rtt_us);
@@ -38,9 +39,9 @@ struct stall_histograms {
 };
 
 /*
- * Holds upper limits on the number of failovers without a real fault, separately for host, disk
- * and network delays. The numbers may be too high, because one event can count in all three
- * fields and each delay is rounded up to the limit of its histogram bucket.
+ * Holds the estimated number of failovers that delays would have caused on healthy nodes,
+ * separately for host, disk and network delays. The numbers are upper limits, because delays
+ * are rounded up and one event can count in all three fields.
  */
 struct false_failovers {
 	uint64_t host, disk, network;
