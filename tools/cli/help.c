@@ -46,8 +46,8 @@ void help_print_options(const char *heading, const struct opt *options)
 	printf("\n%s:\n", heading);
 	for (const struct opt *o = options; o->name; o++) {
 		/*
-		 * In the option table, an alias comes directly after the option for which it is
-		 * another name.
+		 * If this entry is an alias, the option that it refers to is the previous entry
+		 * in the table.
 		 */
 		const struct opt *original = o->kind == OPT_ALIAS ? o - 1 : o;
 		char synopsis[64];

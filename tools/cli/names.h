@@ -31,14 +31,15 @@ const char *format_health_flags(char buf[FLAG_NAMES_BYTES], uint32_t health);
 /* Adds one key for each timing parameter to a JSON object. */
 void out_timing(struct json_object *o, const struct rf_timing *t);
 /*
- * Adds the worst-case failover times for a disk round trip of r_us and a network round trip of
- * rtt_us to a JSON object.
+ * Computes the worst-case failover times and adds them to a JSON object. `r_us` is the disk
+ * latency and `rtt_us` is the network round-trip time, both in microseconds.
  */
 void out_failover_times(struct json_object *o, const struct rf_timing *t, uint32_t r_us,
 			uint32_t rtt_us);
 /*
- * Adds the array "inequalities", which lists each timing constraint with its values and whether
- * it holds for a disk round trip of r_us.
+ * Adds the array "inequalities" to a JSON object. Each element describes one constraint that
+ * the timing settings must satisfy, and states whether they do so at a disk latency of `r_us`
+ * microseconds.
  */
 void out_timing_rules(struct json_object *o, const struct rf_timing *t, uint32_t r_us);
 /*

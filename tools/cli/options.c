@@ -12,8 +12,8 @@
 
 #define OPTS_MAX 48
 /*
- * getopt_long() returns this value for the first entry of an option table. The value is above
- * 255, so that it cannot collide with a short option.
+ * getopt_long() identifies a long option by this value plus the option's index in its table.
+ * The value is above 255, so that it cannot collide with the character of a short option.
  */
 #define OPT_FIRST 256
 
@@ -155,7 +155,7 @@ static const char *describe_expected_value(enum opt_kind kind)
 	case OPT_LIST:
 		return "Use this option at most 256 times.";
 	default:
-		return "Specify a non-negative integer within the range of this option.";
+		return "Specify a non-negative integer that is not too large for this option.";
 	}
 }
 

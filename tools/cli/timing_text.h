@@ -6,8 +6,9 @@
 #include "daemon/lib/format/timing.h"
 
 /*
- * Each row defines one timing: its enum value, its structure member and JSON key, its option of
- * `ringfence format`, its display name, its symbol and its description.
+ * Lists the timing parameters, one per row. The columns are the enum value, the structure
+ * member (also used as the JSON key), the option of `ringfence format`, the display name, the
+ * symbol in formulas, and the description.
  */
 #define TIMING_TIMES(X)                                                                    \
 	X(RF_HEARTBEAT, heartbeat_ms, "heartbeat", "heartbeat", "HB ",                     \

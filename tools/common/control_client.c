@@ -102,9 +102,8 @@ int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *ar
 }
 
 /*
- * Checks with a quick query that the daemon responds. Callers use this before a request that
- * may take long, so that a hung daemon is detected without waiting for the timeout of that
- * request. Returns an exit code.
+ * Sends a quick query to check that the daemon responds, and returns an exit code. Callers do
+ * this before a request with a long timeout, so that they detect a hung daemon early.
  */
 static int check_daemon_responds(const struct rf_ctl_request *request)
 {
@@ -283,8 +282,8 @@ int control_volume_status(const char *name, struct control_status *s)
 }
 
 /*
- * Every version of the daemon starts the fault text with this fixed prefix if the volume has no
- * leader.
+ * A volume without a leader is recognized by the start of its fault text. All versions of the
+ * daemon use the same words for this fault.
  */
 bool control_volume_has_fault(const struct rf_ctl_volume *v)
 {

@@ -24,9 +24,9 @@ int control_connect(bool quiet);
 int control_fail_unreachable(int error);
 
 /*
- * Opens a long-lived connection to the daemon, either to receive events (WATCH request) or to
- * run a program under a leadership (RUN request). Returns the file descriptor if the daemon
- * accepts the request, and a negated exit code otherwise.
+ * Opens a long-lived connection to the daemon. A WATCH request subscribes to events. A RUN
+ * request registers a program that runs only while this host is the leader. Returns the file
+ * descriptor if the daemon accepts the request, and a negated exit code otherwise.
  */
 int control_open(unsigned verb, const char *volume);
 /*
@@ -76,8 +76,8 @@ struct control_status {
 	 */
 	struct rf_ctl_key *key;
 	/*
-	 * Lists the fence of each node for each volume. control_get_fences() fills the list,
-	 * unless the daemon is too old to report fences.
+	 * Lists which type of fence each node uses for each volume. The list is filled by
+	 * control_get_fences(), and stays empty if the daemon is too old to report fences.
 	 */
 	struct rf_ctl_fence *fence;
 	/*
@@ -85,24 +85,27 @@ struct control_status {
 	 * daemon is too old to report them.
 	 */
 	struct rf_ctl_value *value;
-	/* The services come from service_collect_reports(), not from the daemon. */
+	/*
+	 * Lists the state of the systemd services on this host. The daemon does not report
+	 * them, so the caller gets the list from service_collect_reports().
+	 */
 	unsigned services;
 	struct service_report *service;
 };
 int control_get_status(struct control_status *s);
 /*
- * Gets the status of one volume, which fills only s->volume[0] and its values. Returns an exit
- * code.
+ * Gets the status of a single volume from the daemon. Only s->volume[0] and that volume's
+ * entries in s->value are filled. Returns an exit code.
  */
 int control_volume_status(const char *name, struct control_status *s);
 /*
- * Returns true if the volume has a fault other than having no leader. That case is excluded
- * because the status field `waiting` already reports it.
+ * Returns true if the volume has a fault. A missing leader does not count as a fault here,
+ * because the status reports it separately in the field `waiting`.
  */
 bool control_volume_has_fault(const struct rf_ctl_volume *v);
 /*
- * Adds the fence that each node has declared for each volume to the status, if the daemon
- * supports that query.
+ * Asks the daemon which type of fence each node uses for each volume, and stores the answer in
+ * s->fence. Does nothing if the daemon is too old for this query.
  */
 void control_get_fences(struct control_status *s);
 void control_status_free(struct control_status *s);

@@ -25,7 +25,8 @@ enum opt_kind {
 	OPT_MS,    /* Stores a duration as uint32_t milliseconds. A unit is required. */
 	/* Stores a duration as uint32_t milliseconds. A number without a unit means seconds. */
 	OPT_SEC,
-	OPT_ALIAS, /* Marks an alternative name of the preceding option. See OPT_FORMERLY. */
+	/* The entry is an alias of the previous option in the table. See OPT_FORMERLY. */
+	OPT_ALIAS,
 };
 
 struct opt_list {
@@ -51,8 +52,8 @@ struct opt {
 #define OPT_FORMERLY(former) .name = former, .kind = OPT_ALIAS
 
 /*
- * Holds the options and the function of a command. An entry in commands.def registers the
- * handler.
+ * Describes how a subcommand is implemented: its options and the function that runs it. Each
+ * handler must be listed in commands.def.
  */
 struct command_handler {
 	const struct opt *opts; /* Is NULL if the command has no options. */

@@ -85,8 +85,9 @@ int rf_ctl_send(int fd, struct rf_ctl_request *q, const void *data, size_t bytes
 		n = sendmsg(fd, &m, MSG_NOSIGNAL);
 	while (n < 0 && errno == EINTR);
 	if (n < 0 && (errno == EPIPE || errno == ECONNRESET))
-		return 0; /* The daemon may have sent an error reply before closing, which the
-			     caller still has to read. */
+		return 0; /* Report success although the daemon has closed the connection. The
+			     daemon may have sent an error reply first, and the caller must
+			     still read that reply. */
 	return n < 0 ? -errno : 0; /* A SOCK_SEQPACKET socket never sends a partial packet. */
 }
 
@@ -210,7 +211,10 @@ int rf_ctl_read_reply(int fd, long long timeout_ms, rf_ctl_row row, void *arg,
 		}
 		if (row)
 			row(arg, &p);
-		/* Rows that have already arrived are read even after the timeout. */
+		/*
+		 * Once the timeout has expired, continue with a timeout of 0, so that reply
+		 * packets that have already arrived are still read.
+		 */
 		if (timeout_ms >= 0)
 			left = until > client_now_ms() ? until - client_now_ms() : 0;
 	}

@@ -12,8 +12,8 @@
 #include "ringfence/control.h"
 
 /*
- * Limits the wait for the daemon's reply. The value lets a command report a hung daemon within
- * one second, even on a busy host.
+ * Sets how long a client waits for the daemon's reply. The timeout is somewhat below one
+ * second, so that a command can report a hung daemon within a second even on a busy host.
  */
 #define RF_CTL_REPLY_TIMEOUT_MS 800
 

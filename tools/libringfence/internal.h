@@ -25,14 +25,14 @@ struct ringfence {
 	 */
 	bool is_enforced;
 	/*
-	 * Is true if the fence also rejects writes from an old epoch when the same host becomes
-	 * leader again in a new epoch.
+	 * Is true if the fence rejects the writes of an old epoch even when this same host has
+	 * become the leader again in a newer epoch.
 	 */
 	bool is_drained;
 	bool is_final; /* Is true if the lease deadline can no longer be extended. */
 	/*
-	 * Holds the event with which the daemon reported the start of the most recently
-	 * acquired leadership.
+	 * Holds the daemon's event that announced that this host became the leader, as received
+	 * by the latest ringfence_acquire().
 	 */
 	struct rf_ctl_event begin_event;
 	uint64_t epoch, incarnation;
@@ -41,7 +41,10 @@ struct ringfence {
 	 * remain set after the lease is lost.
 	 */
 	uint64_t deadline_ns, grace_ns;
-	/* Holds the longest remaining lease time that the daemon has reported. */
+	/*
+	 * Holds the largest remaining lease time seen in any reply of the daemon. It serves as
+	 * an estimate of the full lease time.
+	 */
 	uint64_t longest_lease_ns;
 	/*
 	 * Holds the CLOCK_BOOTTIME time at which the library next asks the daemon for the lease
@@ -58,8 +61,8 @@ struct rfl_query {
 	const void *data; /* Points to a payload that is sent after the request, or is NULL. */
 	size_t bytes;
 	/*
-	 * If true, the query waits indefinitely. Otherwise the limit is the timeout of the
-	 * request plus RF_CTL_REPLY_TIMEOUT_MS.
+	 * If true, the query waits indefinitely for the daemon's reply. Otherwise it waits for
+	 * the timeout that the request specifies, plus RF_CTL_REPLY_TIMEOUT_MS.
 	 */
 	bool no_timeout;
 	/* Holds an absolute deadline for the query on CLOCK_BOOTTIME, or 0 if there is none. */

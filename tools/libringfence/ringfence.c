@@ -20,9 +20,9 @@
 #define MS_NS 1000000u
 #define QUERY_INTERVAL_MIN_NS (20 * MS_NS)
 /*
- * After its lease expires, an application may use a quarter of the grace time to stop. The rest
- * of the grace time is reserved for its in-flight writes to complete before the next leader
- * starts.
+ * The grace time is the period between the expiry of a lease and the start of the next leader.
+ * An application may use the first quarter of it to stop. The rest is reserved for the
+ * application's in-flight writes to complete.
  */
 #define STOP_SHARE 4u
 /*
@@ -126,8 +126,8 @@ static void arm_lease_timer(struct ringfence *r, uint64_t at_ns)
 }
 
 /*
- * Schedules the next lease query after half of the remaining lease time, and never after the
- * lease deadline.
+ * Schedules the next request to the daemon for the current lease deadline. The request is due
+ * when half of the remaining lease time has passed, and at the latest when the lease expires.
  */
 static void schedule_lease_query(struct ringfence *r)
 {
@@ -148,8 +148,8 @@ static int mark_lease_lost(struct ringfence *r, const char *why)
 		rfl_fail(r, 0, "%s: %s", r->volume, why);
 	r->lost = true;
 	/*
-	 * Let the timerfd expire, so that ringfence_fd() stays readable and the application
-	 * notices the lost leadership.
+	 * Make the timerfd expire immediately. This keeps ringfence_fd() readable, so that the
+	 * application's poll() wakes up and notices the lost leadership.
 	 */
 	arm_lease_timer(r, 1);
 	return 0;
@@ -162,14 +162,14 @@ static void copy_volume_row(void *row, const union rf_ctl_packet *p)
 }
 
 /*
- * Returns the CLOCK_BOOTTIME time until which a lease query may wait for the daemon, or 0 for
- * the normal timeout.
- * - If a fence rejects stale writes, the normal timeout applies.
- * - Otherwise the wait ends at the lease deadline, so that the application can stop in time
+ * Returns how long to wait for the daemon when asking it for the lease deadline. The result is
+ * an absolute CLOCK_BOOTTIME time, or 0 to use the normal timeout.
+ * - If a fence rejects stale writes, the normal timeout is safe.
+ * - Otherwise the wait ends when the lease expires, so that the application can stop in time
  *   even if the daemon hangs.
- * - If the application calls later than scheduled, the stored deadline may be outdated, because
- *   the daemon may have renewed the lease since. The query may then wait for as long as the
- *   call was late.
+ * - If the application calls the library late, the known lease deadline may have passed
+ *   although the daemon has renewed the lease. The daemon then gets as much time to answer as
+ *   the call was late.
  */
 static uint64_t get_reply_deadline_ns(const struct ringfence *r, uint64_t now)
 {
@@ -181,8 +181,8 @@ static uint64_t get_reply_deadline_ns(const struct ringfence *r, uint64_t now)
 }
 
 /*
- * Queries the daemon and updates the lease deadline. Returns this node's role in the acquired
- * epoch, or -errno.
+ * Asks the daemon for the current lease deadline and stores it. Returns this node's role
+ * (RF_ROLE_*) in the epoch that the application acquired, or -errno.
  */
 static int refresh_lease(struct ringfence *r)
 {
@@ -213,8 +213,8 @@ static int refresh_lease(struct ringfence *r)
 }
 
 /*
- * The library must poll the lease deadline, because a hung daemon stops renewing the lease
- * without reporting that the leadership has ended.
+ * Asks the daemon whether the lease is still valid. Waiting for an event from the daemon is not
+ * enough, because a hung daemon lets the lease expire without sending any event.
  */
 int rfl_check_now(struct ringfence *r)
 {
@@ -257,14 +257,14 @@ int ringfence_check(struct ringfence *r)
 }
 
 /*
- * Updates the time by which the application must stop after the leadership has ended. That time
- * can move later in two cases:
- * - No fence rejects stale writes, and the node gave up the leadership voluntarily. The daemon
- *   then renews the lease until the application has stopped.
- * - The fence is a persistent reservation. It rejects the application's writes if another host
- *   leads, so the only risk is that this host becomes leader again. The running daemon does not
- *   do so while it waits for the application, and a restarted daemon first waits for one lease
- *   time.
+ * Updates the deadline by which the application must stop after the leadership has ended. The
+ * deadline can be extended in two cases:
+ * - The node gave up the leadership voluntarily, and no fence rejects stale writes. The daemon
+ *   then keeps renewing the lease until the application has stopped.
+ * - The fence is a persistent reservation. While another host leads, the storage rejects the
+ *   application's writes, so they are dangerous only if this host becomes leader again. A
+ *   running daemon waits for the application to stop before it does so, and a restarted daemon
+ *   waits for one lease time.
  */
 static void follow_stopping_lease(struct ringfence *r)
 {
@@ -296,9 +296,9 @@ uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
 }
 
 /*
- * Shuts down the event connection, even if a forked process still holds the file descriptor. In
- * that case, close() alone would not notify the daemon, and the socket would stay readable in
- * the epoll set. See "Questions and answers" in epoll(7).
+ * Closes the connection on which the daemon reports leadership changes. close() alone is not
+ * enough if a forked process still holds the file descriptor: the daemon would not notice, and
+ * epoll would keep reporting the socket. See "Questions and answers" in epoll(7).
  */
 static void close_run_connection(struct ringfence *r)
 {
@@ -400,7 +400,9 @@ int ringfence_release(struct ringfence *r)
 	r->deadline_ns = 0;
 	arm_lease_timer(r, 0);
 	if (query_on_connection(r, r->run_fd, &q, &(struct rfl_query){0}))
-		close_run_connection(r); /* Closing the socket also reports the release. */
+		close_run_connection(
+			r); /* The release request failed, so close the connection. The daemon
+			       treats that as a release of the leadership too. */
 	return 0;
 }
 

@@ -38,10 +38,10 @@ static void on_state_chunk(void *arg, const union rf_ctl_packet *p)
 }
 
 /*
- * Returns the epoch to put in a read request: the epoch of the acquired leadership, or 0 if
- * none is acquired. The daemon answers a request with an epoch only while this host is the
- * leader in that epoch. With epoch 0, the daemon also answers on a follower, by reading the
- * quorum disks.
+ * Returns the epoch to send to the daemon when reading the state or the work list. If the
+ * application has acquired the leadership, this is its epoch, and the read fails once that
+ * leadership has ended. Otherwise it is 0, which lets the daemon answer even on a follower by
+ * reading the quorum disks.
  */
 static uint64_t get_held_epoch(const struct ringfence *r)
 {
@@ -63,9 +63,9 @@ int ringfence_state_get(struct ringfence *r, void *bytes, size_t capacity, size_
 }
 
 /*
- * Sends an update of the state or the work list. The request names the acquired epoch, so that
- * a program from an older leadership cannot modify the state of a newer leadership. Returns 0
- * or -errno.
+ * Sends an update of the stored application state or of the list of unfinished work to the
+ * daemon. The request includes the epoch that the application acquired, so that the daemon can
+ * reject updates from an earlier leadership. Returns 0 or -errno.
  */
 static int send_state_update(struct ringfence *r, uint32_t verb, const void *data, size_t bytes,
 			     int timeout_ms)
@@ -109,8 +109,8 @@ int ringfence_work_begin(struct ringfence *r, const char *id, const char *text, 
 	if (rc)
 		return rc;
 	/*
-	 * The daemon's reply texts "repeated" and "begun before" are part of the control
-	 * protocol and must not change.
+	 * The strings compared below are status values that the daemon sends in its reply text.
+	 * They are part of the control protocol and must not be reworded.
 	 */
 	rc = !strcmp(r->error, "repeated")       ? RINGFENCE_REPEATED
 	     : !strcmp(r->error, "begun before") ? RINGFENCE_BEGUN_BEFORE

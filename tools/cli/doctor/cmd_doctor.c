@@ -65,7 +65,7 @@ static bool check_config_and_keys(struct doctor *d)
 		for (unsigned i = 0; i < keys.count; i++) {
 			rf_key_print(fingerprint, &keys.key[i]);
 			doctor_report(DOCTOR_PASS, "key", d->config.key_file, NULL,
-				      "The file contains %u accepted keys. Key %u has the "
+				      "The key file contains %u cluster keys. Key %u has the "
 				      "fingerprint %s%s.",
 				      keys.count, keys.key[i].id, fingerprint,
 				      i ? "" : " and is used to encrypt outgoing datagrams");
@@ -75,8 +75,8 @@ static bool check_config_and_keys(struct doctor *d)
 }
 
 /*
- * Reports the hosts whose datagrams the daemon rejects because of their cluster key. Without
- * this report, a key mismatch would look like a network fault.
+ * Reports each host whose network heartbeats the daemon rejects because the two hosts use
+ * different cluster keys. Without this report, a key mismatch would look like a network fault.
  */
 static void report_key_mismatches(const struct control_status *s)
 {
@@ -105,8 +105,8 @@ static void report_disk_heartbeat(const struct rf_ctl_area *a)
 }
 
 /*
- * Reports the health flags of this node in one area (column HEALTH of `ringfence status`) and
- * the active fault of each volume in that area.
+ * Reports this node's health problems in one quorum area, as column HEALTH of `ringfence
+ * status` shows them. Also reports the current fault, if any, of each volume in that area.
  */
 static void report_node_health(const struct doctor *d, uint32_t area)
 {
@@ -134,8 +134,8 @@ static void report_volume_leader(const struct rf_ctl_volume *v)
 {
 	if (v->waiting[0])
 		doctor_report(DOCTOR_WARN, "leader", v->name,
-			      "Run `ringfence status` on the other hosts too, because each "
-			      "node knows only part of the reason why there is no leader.",
+			      "Run `ringfence status` on the other hosts too. They may report "
+			      "further reasons why the volume has no leader.",
 			      "no leader: %s", v->waiting);
 	else if (v->has_leader)
 		doctor_report(DOCTOR_PASS, "leader", v->name, NULL,
@@ -176,10 +176,11 @@ static void check_daemon_status(struct doctor *d)
 		report_node_health(d, i);
 	}
 	if (d->status.areas && d->status.area[0].health & RF_CTL_HEALTH_HELPER)
-		doctor_report(DOCTOR_WARN, "helper", tool.socket,
-			      "Check the log of ringfenced to see which function is "
-			      "unavailable. Restart ringfenced at a convenient time.",
-			      "A helper process of ringfenced has exited unexpectedly.");
+		doctor_report(
+			DOCTOR_WARN, "helper", tool.socket,
+			"Check the log of ringfenced to see which helper process exited and "
+			"what no longer works. Restart ringfenced at a convenient time.",
+			"A helper process of ringfenced has exited unexpectedly.");
 	report_key_mismatches(&d->status);
 	for (unsigned i = 0; i < d->status.volumes; i++)
 		report_volume_leader(&d->status.volume[i]);

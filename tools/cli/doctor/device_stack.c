@@ -18,7 +18,7 @@ static const char reason_mirrored[] = "Hosts may read different data from the mi
 static const char reason_cached[] =
 	"Written data may stay in a cache that other hosts cannot read";
 static const char reason_exclusive[] = "Only one host at a time may assemble the array";
-static const char reason_remapped[] = "Only this host knows where the blocks are stored";
+static const char reason_remapped[] = "The block mapping is known only to this host";
 
 /*
  * Lists the device-mapper targets that are unsafe below a quorum disk. Other targets (linear,
@@ -152,9 +152,9 @@ static void check_layer_scheduler(const struct device_stack *s, const char *devi
 }
 
 /*
- * Stores the sysfs directory of the disk that contains a partition in `disk`, because a
- * partition has the same lower layers as its disk. Returns false if `device` is not a
- * partition.
+ * Finds the whole disk that contains the partition `device`, and stores the disk's sysfs
+ * directory in `disk`. The layers below a partition are those below its disk. Returns false if
+ * `device` is not a partition.
  */
 static bool find_partition_parent(const struct device_stack *s, const char *device, char *disk,
 				  size_t bytes)
@@ -175,9 +175,9 @@ static bool find_partition_parent(const struct device_stack *s, const char *devi
 }
 
 /*
- * Applies the check in `f` to a block device and, recursively, to the devices below it. Stops
- * at the first device for which the check finds a problem. `device` is the sysfs directory of
- * the device and ends with its kernel name.
+ * Checks a block device and, recursively, the devices on which it is stacked, until a problem
+ * is found. `f` specifies the check and receives the result. `device` is the sysfs directory of
+ * the device, and its last component must be the kernel name, such as dm-3.
  */
 static void walk_device_layers(const struct device_stack *s, const char *device, unsigned depth,
 			       struct layer_search *f)

@@ -10,14 +10,17 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Receives the type and the parameter string of one target in a device-mapper table. */
+/*
+ * This callback is called for each line of a device-mapper table, with the target type (such as
+ * "linear") and the target's parameters.
+ */
 typedef void (*dm_target_callback)(void *arg, const char *type, const char *params);
 
 struct device_stack {
 	const char *sys; /* Holds the mount point of sysfs, normally "/sys". */
 	/*
-	 * Calls each() for every target of the named device-mapper device. Returns false if the
-	 * table cannot be read.
+	 * Reads the table of the device-mapper device `name`, and calls the callback `each` for
+	 * every target in the table. Returns false if the table cannot be read.
 	 */
 	bool (*targets)(const char *name, dm_target_callback each, void *arg);
 };

@@ -24,7 +24,10 @@
 #include "tools/cli/disk/worker.h"
 #include "daemon/lib/area/configured.h"
 
-/* The I/O scheduler is checked only if the heartbeat interval is shorter than this limit. */
+/*
+ * `ringfence doctor` warns about the I/O scheduler of a quorum disk only if the heartbeat
+ * interval is shorter than this number of milliseconds.
+ */
 #define FAST_HEARTBEAT_MS 100u
 #define LATENCY_READS 64u
 
@@ -115,8 +118,8 @@ static void check_disk_identity(const struct disk *d)
 	if (d->super.area_offset_bytes != d->base_bytes)
 		doctor_report(DOCTOR_FAIL, "identity", d->path,
 			      "Check whether the device was resized or copied.",
-			      "The quorum area was found at byte %llu, but it was formatted at "
-			      "byte %llu.",
+			      "The quorum area was found at byte %llu of the device, but it "
+			      "was originally created at byte %llu.",
 			      (unsigned long long)d->base_bytes,
 			      (unsigned long long)d->super.area_offset_bytes);
 }
@@ -149,9 +152,9 @@ static void check_disk_layers(const struct disk *d)
 }
 
 /*
- * Warns about the I/O scheduler mq-deadline on a quorum disk with frequent heartbeats. That
- * scheduler dispatches no request of a lower priority class while a request of the daemon is in
- * flight. See dd_dispatch_request() in the kernel's block/mq-deadline.c.
+ * Warns if a quorum disk uses the I/O scheduler mq-deadline and heartbeats are frequent. The
+ * daemon's I/O has a high priority, and mq-deadline holds back all lower-priority I/O while a
+ * heartbeat is in flight. See dd_dispatch_request() in the kernel's block/mq-deadline.c.
  */
 static void check_io_scheduler(const struct disk *d)
 {
@@ -224,10 +227,10 @@ static void check_area_matches_config(struct doctor *d, unsigned a, const struct
 }
 
 /*
- * Runs three rounds of test reads and takes the slowest read of each round. Stores the lowest
- * of these three latencies in `*best_us` and the highest in `*worst_us`. The caller reports a
- * disk as too slow only if even `*best_us` is too high, because a busy host can delay a single
- * round. Returns 0 or the read error.
+ * Measures the read latency of a quorum disk in three rounds. The result of a round is its
+ * slowest read. `*best_us` receives the result of the fastest round, and `*worst_us` that of
+ * the slowest round. A busy host can delay a single round, so the caller uses `*best_us` to
+ * decide whether the disk is too slow. Returns 0 or the read error.
  */
 static int measure_read_latency(const struct disk *disk, uint32_t *best_us, uint32_t *worst_us)
 {
@@ -267,20 +270,22 @@ static void check_disk_latency(const struct doctor *d, unsigned area, const stru
 		doctor_report(DOCTOR_FAIL, "latency", disk->path,
 			      "Use a faster disk, or set longer timings with `ringfence "
 			      "change`. `ringfence timing --explain` shows the requirements.",
-			      "The read latency of %.1f ms is too high for the timings of the "
-			      "area: %s",
+			      "The read latency of %.1f ms is too high for the cluster's "
+			      "timing settings. This constraint is violated: %s",
 			      best / 1000.0, text);
 	} else if (worst / 1000 > t->lease_ms / 3) {
 		doctor_report(DOCTOR_WARN, "latency", disk->path,
 			      "Find the cause of the slow I/O, or set longer timings with "
 			      "`ringfence change`.",
-			      "The slowest I/O took %.1f ms, which is more than a third of the "
-			      "lease time (%u ms).",
+			      "The slowest I/O on this quorum disk took %.1f ms, which is more "
+			      "than a third of the lease time (%u ms). Such delays can cost "
+			      "the leader its lease.",
 			      worst / 1000.0, t->lease_ms);
 	} else {
 		doctor_report(DOCTOR_PASS, "latency", disk->path, NULL,
-			      "The slowest of %u reads took %.1f ms, and the slowest known I/O "
-			      "took %.1f ms. The lease time is %u ms.",
+			      "In the best test round, the slowest of %u reads took %.1f ms. "
+			      "The slowest I/O seen by this test or by ringfenced took %.1f "
+			      "ms. The lease time is %u ms.",
 			      LATENCY_READS, best / 1000.0, worst / 1000.0, t->lease_ms);
 	}
 }
@@ -375,8 +380,8 @@ static struct rf_config_area resolve_current_disks(const struct rf_config_area *
 			      "Set `area` in the configuration to the quorum disks that "
 			      "`ringfence change` shows.",
 			      "The quorum area has moved to other disks, but the configuration "
-			      "still names the old disks. This node finds the area only while "
-			      "the old disks are readable.");
+			      "still names the old disks. If the old disks become unreadable, "
+			      "this node can no longer find the quorum area.");
 	return area.disks;
 }
 
@@ -398,8 +403,8 @@ void doctor_check_disks(struct doctor *d)
 		if (rf_config_check_superblock(&d->config, a, &d->area[a].set.area.super, err,
 					       sizeof(err)))
 			doctor_report(DOCTOR_FAIL, "timing", NULL,
-				      "The value on the quorum disk takes precedence. Correct "
-				      "the configuration.",
+				      "Change the configuration file to match the value on the "
+				      "quorum disk, which takes precedence.",
 				      "%s", err);
 		if (c->disks != d->area[a].set.area.super.disk_count)
 			doctor_report(
@@ -437,9 +442,9 @@ static void check_additional_devices(const struct rf_config *c,
 				     const struct rf_config_volume *v)
 {
 	/*
-	 * With this empty volume descriptor, rf_area_check_volume_devices() does not compare
-	 * the ID of the volume's first device, which check_data_device() already does. It still
-	 * detects a device that is listed twice.
+	 * The purpose of the call to rf_area_check_volume_devices() below is to detect a device
+	 * that is listed twice. Passing an empty volume descriptor skips its check of the first
+	 * device's ID, which check_data_device() performs.
 	 */
 	static const struct rf_volume_desc any;
 	struct disk disk;
@@ -450,8 +455,8 @@ static void check_additional_devices(const struct rf_config *c,
 			continue;
 		check_disk_writable(&disk);
 		doctor_report(DOCTOR_PASS, "volume", v->name, NULL,
-			      "%s is device %u of %u of the volume.", rf_config_device(c, v, i),
-			      i + 1, v->devices);
+			      "%s is device %u of %u in this multi-device volume.",
+			      rf_config_device(c, v, i), i + 1, v->devices);
 		disk_close(&disk);
 	}
 	if (v->devices > 1 &&
@@ -482,7 +487,7 @@ void doctor_check_volumes(struct doctor *d)
 			doctor_report(DOCTOR_WARN, "fence", v->name,
 				      "Configure fence = gate, reservation or target for this "
 				      "volume.",
-				      "The fence is advisory only, so stale writes from a "
-				      "previous leader are not refused.");
+				      "The fence is advisory only. Nothing prevents a previous "
+				      "leader from writing to this volume.");
 	}
 }

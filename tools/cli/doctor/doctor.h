@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the checks of `ringfence doctor`. The checks write no record, arm no watchdog and
- * send no datagram. Only the persistent reservation check changes anything. It briefly
- * registers keys on an unused device, because a storage array may not behave as its reported
- * capabilities indicate.
+ * Declares the checks of `ringfence doctor`. The checks do not write to the quorum disks, arm
+ * the watchdog or send packets. Only the test of persistent reservations changes anything: it
+ * briefly registers keys on an unused device. A real test is needed because a storage array may
+ * report capabilities that do not work.
  */
 #ifndef RF_TOOLS_CLI_DOCTOR_DOCTOR_H
 #define RF_TOOLS_CLI_DOCTOR_DOCTOR_H
@@ -42,7 +42,10 @@ struct doctor {
 	 */
 	bool in_use;
 	struct {
-		/* Is true if at least one quorum disk of the area is open in `set`. */
+		/*
+		 * Is true if at least one disk of this quorum area could be opened. `set` holds
+		 * the open disks.
+		 */
 		bool is_usable;
 		struct disk_set set;
 	} area[RF_AREAS_MAX];
@@ -53,8 +56,8 @@ void doctor_check_disks(struct doctor *d);
 /* Checks that each configured volume exists in its area and uses the right devices. */
 void doctor_check_volumes(struct doctor *d);
 /*
- * Checks that the fences of all nodes are compatible, and that the kernel cannot delay a write
- * indefinitely after the write has passed a gate device.
+ * Checks that each node's fence can stop the writes of every other node. For gate devices, also
+ * checks that kernel timeouts limit how long an accepted write can take to reach the disk.
  */
 void doctor_check_fences(struct doctor *d);
 /* Tests the persistent reservation support of each data device. */

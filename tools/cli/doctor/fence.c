@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements the `ringfence doctor` checks of the fences:
- * - The nodes must use compatible fences.
- * - A write that has passed a gate device must not stay queued in the kernel for longer than
- *   the other nodes wait before they take over.
+ * Implements two `ringfence doctor` checks of the fences:
+ * - Each node's fence must be able to stop the writes of every other node.
+ * - A write that a gate device has accepted must complete or fail before another node takes
+ *   over. The kernel's I/O timeouts must therefore be shorter than the time that the other
+ *   nodes wait.
  */
 #include <errno.h>
 #include <string.h>
@@ -23,8 +24,9 @@ struct host_fence {
 };
 
 /*
- * Reads from the nodes' slots on the quorum disk which type of fence each joined node uses for
- * a volume. Returns the number of entries stored in `host`.
+ * Finds out which type of fence each cluster member uses for a volume, by reading the nodes'
+ * heartbeat records (slots) on the quorum disks. Returns the number of entries stored in
+ * `host`.
  */
 static unsigned read_host_fences(const struct disk_set *set, uint32_t volume,
 				 struct host_fence host[RF_NODES_MAX])
@@ -44,9 +46,10 @@ static unsigned read_host_fences(const struct disk_set *set, uint32_t volume,
 }
 
 /*
- * Searches for a pair of nodes with incompatible fences. If node `*hung` hangs, node `*leader`
- * cannot stop its writes when taking over. Returns true and stores both indexes if such a pair
- * exists.
+ * Searches for two nodes with incompatible fences, which means that one node could not stop the
+ * writes of the other in a failover. If there is such a pair, returns true and stores two
+ * indexes into `host`: `*leader` for the node that would take over, and `*hung` for the node
+ * that could keep writing.
  */
 static bool find_incompatible_fences(const struct host_fence *host, unsigned n,
 				     unsigned *leader, unsigned *hung)
@@ -69,12 +72,12 @@ static void compare_host_fences(const struct disk_set *set, const char *name, ui
 			      "Node %u (%s) uses this fence: %s", host[i].node, host[i].name,
 			      rf_fence_kind_name(host[i].fenced));
 	if (find_incompatible_fences(host, n, &a, &b))
-		doctor_report(DOCTOR_WARN, "fence", name,
-			      "Configure the same fence on every host.",
-			      "If node %u hangs (fence: %s), node %u (fence: %s) cannot stop "
-			      "its writes.",
-			      host[b].node, rf_fence_kind_name(host[b].fenced), host[a].node,
-			      rf_fence_kind_name(host[a].fenced));
+		doctor_report(
+			DOCTOR_WARN, "fence", name, "Configure the same fence on every host.",
+			"If node %u hangs (fence: %s), node %u (fence: %s) cannot stop its "
+			"writes when taking over, because the two fences are incompatible.",
+			host[b].node, rf_fence_kind_name(host[b].fenced), host[a].node,
+			rf_fence_kind_name(host[a].fenced));
 }
 
 static bool has_setting(const struct rf_config_volume *v, const char *key, const char *value)
@@ -86,8 +89,8 @@ static bool has_setting(const struct rf_config_volume *v, const char *key, const
 }
 
 /*
- * Reports each kernel I/O timeout that alone can delay a write for more than `limit_ms`,
- * starting with the longest timeout.
+ * Reports the kernel I/O timeouts that are too long, starting with the longest. A timeout is
+ * too long if it can delay a write for more than `limit_ms` even without the other timeouts.
  */
 static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum doctor_verdict verdict)
 {
@@ -107,7 +110,8 @@ static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum doctor_
 
 /*
  * Returns true if the daemon will refuse to become leader of the volume because the kernel can
- * delay a write for too long. `f` holds that maximum in-flight time.
+ * delay a write for too long. `f` holds the longest possible delay, and `compat` holds the
+ * feature flags of the quorum area.
  */
 static bool is_refused(const struct rf_config_volume *v, const struct rf_flight *f,
 		       uint64_t compat)
@@ -134,12 +138,13 @@ static void report_unbounded(const struct rf_config_volume *v, const char *devic
 			      cause);
 		return;
 	}
-	doctor_report(verdict, "grace", v->name, remedy,
-		      "The kernel may hold a write below %s indefinitely, because %s. %s.",
-		      device, cause,
-		      is_refused(v, f, compat)
-			      ? "This node does not campaign for leadership"
-			      : "A stale write can reach the disk after a failover");
+	doctor_report(
+		verdict, "grace", v->name, remedy,
+		"The kernel may hold a write below %s indefinitely, because %s. %s.", device,
+		cause,
+		is_refused(v, f, compat)
+			? "This node does not campaign to become the leader of this volume"
+			: "A stale write can reach the disk after a failover");
 	if (f->unbounded == RF_UNBOUNDED_CGROUP)
 		doctor_report(verdict, "grace", NULL, NULL,
 			      "The cgroup I/O limit is set in %s.", f->detail);
@@ -150,13 +155,14 @@ static void report_unbounded(const struct rf_config_volume *v, const char *devic
 static void report_long_inflight(const struct rf_config_volume *v, const char *device,
 				 struct rf_flight *f, const struct rf_super *super)
 {
-	const char *consequence = "Other nodes wait that long if this host stops responding";
+	const char *consequence = "Other nodes wait that long before they take over if this "
+				  "host stops responding";
 	bool refused = is_refused(v, f, super->compat);
 	enum doctor_verdict verdict = refused ? DOCTOR_FAIL : DOCTOR_WARN;
 	char time[32];
 
 	if (refused)
-		consequence = "This node does not campaign for leadership";
+		consequence = "This node does not campaign to become the leader of this volume";
 	else if (has_setting(v, "flight", "warn"))
 		consequence = "A stale write can reach the disk after a failover";
 	rf_flight_time(f->ms, time, sizeof(time));
@@ -169,8 +175,9 @@ static void report_long_inflight(const struct rf_config_volume *v, const char *d
 }
 
 /*
- * Warns that a cgroup I/O limit on the underlying device has no effect. The dm-ringfence module
- * submits writes in the root cgroup, which an administrator may not expect.
+ * Warns if a cgroup I/O limit is set on the device below a gate device. Such a limit has no
+ * effect on writes through the gate, because the dm-ringfence module submits them in the root
+ * cgroup.
  */
 static void report_bypassed_limit(const struct rf_config_volume *v, const char *device)
 {
@@ -209,17 +216,18 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 	if (f.ms > super->timing.grace_ms)
 		report_long_inflight(v, device, &f, super);
 	else
-		doctor_report(DOCTOR_PASS, "grace", v->name, NULL,
-			      "The kernel holds a write for at most %s below %s, and the grace "
-			      "time is %u ms.",
-			      time, device, super->timing.grace_ms);
+		doctor_report(
+			DOCTOR_PASS, "grace", v->name, NULL,
+			"The kernel can delay a write for at most %s in the layers below %s. "
+			"The grace time, which a failover allows for such writes, is %u ms.",
+			time, device, super->timing.grace_ms);
 	report_bypassed_limit(v, device);
 }
 
 /*
- * Returns true if the gate device on the host is the only fence of a volume. If the storage
- * also fences, it rejects delayed writes, so the time that a write stays in flight does not
- * matter.
+ * Returns true if a volume is fenced only by a gate device on the host. Only then must the time
+ * that a write stays in flight be limited, because a fence at the storage would reject a
+ * delayed write.
  */
 static bool has_only_gate_fence(const struct rf_config_volume *v)
 {

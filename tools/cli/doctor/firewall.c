@@ -13,8 +13,9 @@
 #include "ringfence/wire.h"
 
 /*
- * The advice runs `firewall-cmd --reload` twice. The first reload is needed if the ringfence
- * service file was installed after firewalld started.
+ * The suggested firewalld command contains `firewall-cmd --reload` twice. The first reload
+ * makes firewalld read the definition of the ringfence service, which may have been installed
+ * after firewalld started. The second activates the new rule.
  */
 static const char advice[] =
 	"With firewalld, run `firewall-cmd --reload && "
@@ -112,6 +113,7 @@ void doctor_check_firewall(const struct doctor *d)
 			      "The rules of iptables-legacy were not checked. List them with "
 			      "`iptables-legacy-save`.");
 	else if (!some)
-		doctor_report(DOCTOR_PASS, "firewall", NULL, NULL,
-			      "No firewall rule on this host was found to drop heartbeats.");
+		doctor_report(
+			DOCTOR_PASS, "firewall", NULL, NULL,
+			"The check found no firewall rule on this host that drops heartbeats.");
 }

@@ -74,9 +74,10 @@ static void check_gate_module(void)
 }
 
 /*
- * Returns true if the gate device of a volume uses, or will use, dm-flakey instead of
- * dm-ringfence. If a dm-flakey gate already exists, the result is true even if dm-ringfence is
- * installed, because Secure Boot may have prevented dm-ringfence from loading.
+ * Returns true if the gate device of a volume is, or will be, implemented with the kernel's
+ * dm-flakey target instead of the dm-ringfence module. An existing dm-flakey gate counts even
+ * if dm-ringfence is installed, because Secure Boot may have prevented that module from
+ * loading.
  */
 static bool uses_flakey_gate(const struct rf_config_volume *v)
 {
@@ -100,9 +101,9 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 	const char *why = NULL;
 
 	if (!d->area[v->area].is_usable)
-		return true; /* Skip this check, because it needs the lease time from the quorum
-				area. An earlier check has reported that the area is unusable.
-			      */
+		return true; /* The dm-flakey check needs the lease time from the quorum area.
+				Skip the check, because the area is unusable, which has already
+				been reported. */
 	if (access("/sys/module/dm_flakey", F_OK) && !is_module_listed("dep", "dm-flakey.ko") &&
 	    !is_module_listed("builtin", "dm-flakey.ko"))
 		why = "is not installed for this kernel";
@@ -116,11 +117,12 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 			      "the dm-ringfence module.",
 			      "dm-flakey %s", why);
 	else
-		doctor_report(DOCTOR_PASS, "gate", v->name, NULL,
-			      "The gate uses dm-flakey from the standard kernel. It closes at "
-			      "the lease deadline even if the daemon hangs or crashes. It does "
-			      "not verify epochs on the quorum disks, and does not count time "
-			      "during which this host is suspended.");
+		doctor_report(
+			DOCTOR_PASS, "gate", v->name, NULL,
+			"The gate device uses dm-flakey from the standard kernel. It blocks "
+			"writes when the lease expires, even if the daemon hangs or crashes. "
+			"Unlike dm-ringfence, it does not verify epochs on the quorum disks, "
+			"and its lease timer stops while this host is suspended.");
 	return !why;
 }
 
@@ -171,9 +173,9 @@ static void check_gate_support(const struct doctor *d)
 }
 
 /*
- * Checks whether the hypervisor notifies this guest when its memory is restored from a
- * snapshot. After such a restore, the daemon's memory lacks the Paxos promises that it has made
- * since the snapshot. See ringfenced(8).
+ * Checks whether the hypervisor notifies this virtual machine when it is restored from a memory
+ * snapshot. A daemon that does not notice the restore has forgotten the Paxos promises that it
+ * made after the snapshot, and could break them. See ringfenced(8).
  */
 static void check_vm_rollback_support(void)
 {
@@ -223,8 +225,8 @@ static void check_watchdog_device(const struct doctor *d)
 		doctor_report(
 			DOCTOR_WARN, "watchdog", NULL,
 			"Set mode = automatic in the [watchdog] section of the configuration.",
-			"The watchdog is off. This host is not reset if a gate fails to drain "
-			"or the kernel hangs.");
+			"The watchdog is off. Nothing resets this host if the kernel hangs or "
+			"if in-flight writes do not complete after a loss of leadership.");
 		return;
 	}
 	if (stat(device, &st) || !S_ISCHR(st.st_mode)) {
@@ -242,8 +244,8 @@ static void check_watchdog_device(const struct doctor *d)
 			      d->status.daemon.watchdog_text);
 	if (d->has_status && d->status.daemon.watchdog_last[0])
 		doctor_report(DOCTOR_WARN, "watchdog", device,
-			      "Check the logs of the previous boot to find out why writes "
-			      "could not be stopped.",
+			      "Check the logs of the previous boot to find out why this host "
+			      "could not stop its writes before the watchdog reset.",
 			      "The watchdog has previously reset this host: %s",
 			      d->status.daemon.watchdog_last);
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements the `ringfence doctor` checks of the network. The checks send no packets. Each
- * running node records in its slot on the quorum disks from which nodes it receives heartbeats.
- * The slots therefore show whether each direction of a connection works.
+ * Implements the `ringfence doctor` checks of the network, without sending any packets. Each
+ * running node writes to the quorum disks a list of the nodes whose network heartbeats it
+ * receives. Comparing these lists shows whether a connection works in each direction.
  */
 #include <net/if.h>
 #include <stdio.h>
@@ -93,8 +93,9 @@ static bool has_heartbeat_advanced(const struct rf_slot *before, const struct rf
 }
 
 /*
- * Returns true if a node joined the cluster between two reads of its slot on the quorum disk.
- * Such a node may not have received any network heartbeat yet.
+ * Returns true if a node has only just joined the cluster, which is detected by comparing two
+ * reads of its record (slot) on the quorum disks. Such a node may not have received any network
+ * heartbeat yet.
  */
 static bool has_joined_since(const struct rf_slot *before, const struct rf_slot *now)
 {
@@ -118,7 +119,8 @@ static void check_peer_connectivity(const struct doctor *d, uint32_t j,
 {
 	const char *advice =
 		has_key_mismatch(d, j)
-			? "The nodes use different keys. See the finding of the check \"key\"."
+			? "The two nodes use different cluster keys. See the result of the "
+			  "\"key\" check in this report."
 			: "Check for a firewall that drops UDP, and for a bridge or switch "
 			  "that uses IGMP snooping without a querier. Run `ringfence doctor` "
 			  "on the other node to check its key. To use unicast instead, set "
@@ -176,8 +178,8 @@ static void check_peers_connectivity(const struct doctor *d, const struct disk_s
 	for (uint32_t j = 1; j <= s->id.nodes; j++)
 		h->known[j] = read_slot_with_retry(set, j, &h->first[j]);
 	/*
-	 * Wait until every running node has had time to notice missing network heartbeats and
-	 * to record them in its slot on the quorum disk.
+	 * Give every running node enough time to notice that network heartbeats are missing,
+	 * and to write that information to the quorum disks.
 	 */
 	tool_sleep_ms(s->timing.suspect_ms + 2 * s->timing.heartbeat_ms);
 	if (!h->known[self] || !read_slot_with_retry(set, self, &h->own_slot) ||

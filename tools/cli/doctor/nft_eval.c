@@ -41,9 +41,9 @@ static const char *get_json_string(struct json_object *o, const char *key)
 }
 
 /*
- * Holds the value of a packet field that a rule tests. `known` is false if the value cannot be
- * determined. `text` is NULL if the packet has no such field, in which case the rule does not
- * match.
+ * Holds the value that the simulated packet has in a field that a firewall rule tests, such as
+ * the destination port. `known` is false if the value cannot be determined. `text` is NULL if
+ * the packet has no such field, in which case the rule does not match.
  */
 struct packet_field {
 	bool known;
@@ -101,8 +101,8 @@ static struct packet_field get_packet_field(const struct nft_packet *p,
 		return get_payload_field(p, get_json_string(o, "protocol"),
 					 get_json_string(o, "field"));
 	/*
-	 * For connection tracking, a multicast packet is never a reply and is not subject to
-	 * NAT.
+	 * Evaluate conntrack conditions as the kernel would for a multicast packet, which never
+	 * counts as a reply and is not subject to NAT.
 	 */
 	o = get_json_member(left, "ct");
 	if (o && !strcmp(get_json_string(o, "key"), "state"))
@@ -136,8 +136,8 @@ static enum match_result match_string(const char *have, const char *want)
 	size_t len = strlen(want);
 
 	/*
-	 * The contents of a named nftables set are not evaluated, so the packet may or may not
-	 * match.
+	 * A value that starts with "@" refers to a named nftables set. This code does not read
+	 * the contents of sets, so it cannot determine whether the packet matches.
 	 */
 	if (*want == '@')
 		return MATCH_MAYBE;
@@ -193,8 +193,9 @@ static enum match_result match_value(const struct packet_field *v, struct json_o
 }
 
 /*
- * Returns true if a condition compares the input interface with "lo". A heartbeat from another
- * host never arrives on the loopback interface, even if its interface is unknown.
+ * Returns true if a firewall condition tests whether the input interface is "lo". Heartbeats
+ * from other hosts never arrive on the loopback interface, so this test can be evaluated even
+ * if the real input interface is unknown.
  */
 static bool is_loopback_match(struct json_object *left, struct json_object *right)
 {
@@ -283,9 +284,9 @@ static unsigned eval_verdict_map(const struct nft_context *r, struct json_object
 }
 
 /*
- * Evaluates an iptables extension in a rule. nft lists only the name of the extension, without
- * its arguments. Sets `*state` if the extension matches on the connection state. The caller
- * then has to guess the states:
+ * Evaluates an iptables extension in a firewall rule. nft lists only the name of the extension,
+ * without its arguments. For the extensions "conntrack" and "state", this function sets
+ * `*state`, and the caller has to guess which connection states the rule matches:
  * - If the rule has no other condition, it is assumed to match only replies or invalid packets.
  * - If the rule has other conditions, it may also match new packets.
  */

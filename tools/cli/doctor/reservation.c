@@ -3,10 +3,11 @@
  * Implements the `ringfence doctor` check of whether the data devices support persistent
  * reservations.
  *
- * ringfence-fencer runs the test with the same driver that it uses in a failover
- * (fence/fencer/reservation/probe.c). It prints one finding per line, with tabs between
- * verdict, text and advice. The line "HOLDER KEY" gives the key of the reservation holder. That
- * key must belong to the node that is the leader according to the quorum disks.
+ * The program ringfence-fencer runs the test, with the same code that it uses in a failover
+ * (see fence/fencer/reservation/probe.c). Each line of its output is one finding, with tabs
+ * between verdict, text and advice. An additional line, consisting of the word HOLDER and a
+ * key, identifies the current reservation holder. This file checks that the holder is the
+ * leader that the quorum disks name.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,8 +31,9 @@
 #define TAKEOVER_S 1u
 
 /*
- * Converts a verdict in the output of ringfence-fencer to enum doctor_verdict. A warning or
- * failure becomes DOCTOR_SKIP if the volume does not use reservations (`needed` is false).
+ * Converts a result keyword of the reservation test, such as "PASS", to enum doctor_verdict. If
+ * the volume does not use reservations (`needed` is false), warnings and failures do not matter
+ * and become DOCTOR_SKIP.
  */
 static enum doctor_verdict parse_probe_verdict(const char *keyword, bool needed)
 {
@@ -112,9 +114,9 @@ static uint64_t probe_reservations(const char *device, bool needed, const char *
 }
 
 /*
- * Returns the reservation key that the active leader of a volume must hold according to the
- * quorum disks. Returns 0 if no node leads the volume with a reservation, or if the records are
- * unreadable.
+ * Reads the current leader of a volume from the quorum disks, and returns the persistent
+ * reservation key that this leader should hold. Returns 0 if the volume has no active leader
+ * that uses reservations, or if the records are unreadable.
  */
 static uint64_t read_leader_key(const struct disk_set *set, uint32_t volume)
 {

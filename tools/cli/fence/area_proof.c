@@ -20,8 +20,9 @@ struct proof_reader {
 };
 
 /*
- * Decodes the newest copy of a record. Returns false unless a majority of the copies is
- * readable, because a single disk may have missed a write.
+ * Reads a record from all quorum disks and decodes the newest copy. Returns true only if a
+ * majority of the copies is readable, because a minority of the disks may have missed the
+ * latest write.
  */
 static bool read_majority_record(struct proof_reader *r, enum rf_kind kind, uint32_t volume,
 				 uint32_t index, void *decoded, size_t bytes)
@@ -43,7 +44,7 @@ static bool read_history_entry(struct proof_reader *r, uint32_t volume, uint64_t
 
 /*
  * Reads the Paxos ballot record of `node` to find the highest epoch in which the node tried to
- * become leader. The node cannot have been leader or written data in a higher epoch.
+ * become leader. All writes of the node belong to that epoch or an earlier one.
  */
 static void read_node_ballot(struct proof_reader *r, uint32_t node, struct proof_facts *f)
 {
@@ -56,12 +57,12 @@ static void read_node_ballot(struct proof_reader *r, uint32_t node, struct proof
 }
 
 /*
- * Returns true if the leader in history entry `h` fenced all previous leaders at the storage.
- * This is so in two cases:
+ * Returns true if the leader history entry `h` shows that the storage rejects the writes of all
+ * earlier leaders. This is so in two cases:
  * - The entry records that the storage aborted the previous leader's writes.
- * - The leader used a fence at the storage. Such a fence rejects all older epochs once it has
- *   accepted the new epoch, and a leader writes its history entry only after that. This also
- *   applies if the older leases had already expired.
+ * - The entry's leader used a fence at the storage. A leader writes its entry after the fence
+ *   has accepted its epoch, and from then on the fence rejects all older epochs. This holds
+ *   even if the takeover followed the expiry of the old lease.
  */
 static bool has_excluded_others(const struct proof_reader *r, uint32_t volume,
 				const struct rf_history *h)
@@ -75,9 +76,9 @@ static bool has_excluded_others(const struct proof_reader *r, uint32_t volume,
 }
 
 /*
- * Searches the history for the newest epoch in which another node became the leader and fenced
- * `node` at the storage. Stores the entry in f->excluding_entry, whose epoch is 0 if none is
- * found.
+ * Searches the leader history for the most recent takeover in which another node made the
+ * storage reject the writes of `node`. Stores that history entry in f->excluding_entry. The
+ * epoch of the stored entry is 0 if there was no such takeover.
  */
 static void find_excluding_epoch(struct proof_reader *r, uint32_t node, struct proof_facts *f)
 {
@@ -110,8 +111,8 @@ static bool was_last_leader(struct proof_reader *r, uint32_t node, uint32_t volu
 	    sector.owner == node)
 		return true;
 	/*
-	 * A node can win an epoch without ever becoming an active leader. Only active leaders
-	 * write a history entry, so search for the newest entry.
+	 * The winner of the latest election may have failed before it started to lead. The last
+	 * node that really led the volume is the one with the newest history entry.
 	 */
 	for (uint64_t e = sector.epoch; e && e + r->set->area.super.history > sector.epoch; e--)
 		if (read_history_entry(r, volume, e, &h))
@@ -120,8 +121,8 @@ static bool was_last_leader(struct proof_reader *r, uint32_t node, uint32_t volu
 }
 
 /*
- * Returns true if `node` may have been the most recent leader of the volume. Returns false only
- * if the quorum disks show a later leader, or show that the volume has never had a leader.
+ * Returns true unless the quorum disks prove that `node` was not the last leader of the volume.
+ * They prove this if they show a later leader, or show that the volume has never had a leader.
  */
 static bool may_be_last_leader(const struct disk_set *set, uint32_t node, uint32_t volume)
 {
@@ -136,8 +137,9 @@ static bool may_be_last_leader(const struct disk_set *set, uint32_t node, uint32
 }
 
 /*
- * Fills in the remaining fields of `f` from the election records (claim region) and the leader
- * history of f->volume on the quorum disks.
+ * Reads from the quorum disks the facts that are needed to decide whether `node` can still
+ * write to the volume f->volume, and stores them in `f`. The facts come from the election
+ * records and the leader history.
  */
 static void read_proof_facts(const struct disk_set *set, uint32_t node, struct proof_facts *f)
 {
@@ -226,14 +228,16 @@ static const char *explain_missing_proof(const struct volume_proof *l)
 	if (rf_fence_has(l->fenced, RF_CAP_ADVISORY))
 		return "The fence of this volume does not refuse stale writes.";
 	if (rf_fence_has(l->fenced, RF_CAP_DECLARES_INFLIGHT))
-		return "The node reported the fault unsafe-fence, so a write that has passed "
-		       "its gate may still reach the disk.";
+		return "The node reported that its fence is unsafe (fault unsafe-fence). A "
+		       "write that its gate device has already accepted may still reach the "
+		       "disk.";
 	if (!rf_fence_has(l->fenced, RF_CAP_DECLARED))
-		return "The node runs a ringfence version that does not report its fence, and "
-		       "no later leader has fenced the node at the storage.";
-	return "Lease expiry does not stop all writes with this fence, and no later leader has "
-	       "fenced the node at the storage that it uses. Let another node with the same "
-	       "fence lead the volume.";
+		return "The node's fence type is unknown, because its ringfence version does "
+		       "not report it. No later leader has made the storage reject the node's "
+		       "writes.";
+	return "With this type of fence, the node can still write after its lease has expired, "
+	       "until a new leader fences it at the same storage. Let another node with the "
+	       "same fence take over the volume.";
 }
 
 void proofs_report_missing(const struct proofs *p, const struct disk_set *set, uint32_t node)

@@ -14,13 +14,13 @@ struct proofs {
 	unsigned count, missing;
 	struct volume_proof {
 		/*
-		 * `excluded_by` is the ID of the leader that fenced the node at the storage, or
-		 * 0.
+		 * `excluded_by` is the node ID of the later leader that made the storage reject
+		 * the stopped node's writes, or 0 if no leader did.
 		 */
 		uint32_t volume, excluded_by;
 		/*
-		 * Holds the epoch of the later leader that fenced the node at the storage, or 0
-		 * if there is none.
+		 * Holds the epoch of the later leader that made the storage reject the stopped
+		 * node's writes, or 0 if no leader did.
 		 */
 		uint64_t epoch;
 		enum proof proof;
@@ -33,22 +33,24 @@ struct proofs {
 };
 
 /*
- * Determines, for each volume that an unresponsive node had open, whether the node provably
- * cannot write any more. `old_slot` is the last slot record of the daemon run (incarnation)
- * that is being fenced. `current_slot` is the slot as it is now, which a restarted daemon may
- * have rewritten.
+ * Checks, for each volume that an unresponsive node had open, whether there is proof that the
+ * node can no longer write. `old_slot` is the last heartbeat record (slot) written by the
+ * daemon that is being fenced. `current_slot` is the node's present record, which may come from
+ * a restarted daemon.
  */
 void proofs_collect(struct proofs *p, const struct disk_set *set, uint32_t node,
 		    const struct rf_slot *old_slot, const struct rf_slot *current_slot);
 /*
- * Lists the volumes on which a node still holds a persistent reservation although it has closed
- * all its volumes. The node can still write to these volumes, so each is counted in p->missing.
+ * Finds the volumes to which a cleanly stopped node can still write, because it still holds
+ * their persistent reservation. Counts each such volume in p->missing, the number of volumes
+ * without proof that writes have stopped.
  */
 void proofs_collect_closed(struct proofs *p, const struct disk_set *set, uint32_t node,
 			   const struct rf_slot *slot);
 /*
- * Returns how the node was stopped: "aborted", "reset" or "expired". `ringfence fence` prints
- * this value under the JSON key "way".
+ * Returns how the node's writes were stopped: "aborted" (by a fence at the storage), "reset"
+ * (by the watchdog) or "expired" (by lease expiry). `ringfence fence` prints this value under
+ * the JSON key "way".
  */
 const char *proofs_method(const struct proofs *p);
 /* Prints an error to stderr for each volume to which the node may still be writing. */

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence attach` and `ringfence detach`, which create and remove the gate of a
- * volume without the daemon.
- *
- * The command performs the same checks as the daemon at startup, and then executes the fencer
- * for this single operation. The kernel enforces the permissions.
+ * Implements `ringfence attach` and `ringfence detach`, which create and remove the gate device
+ * of a volume without the daemon. Both commands run the daemon's startup checks and then
+ * execute ringfence-fencer to do the work. They check no privileges themselves, because the
+ * kernel does.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -75,8 +75,8 @@ static int find_node_by_host(struct stop_request *s, const char *host)
 	if (hits == 1)
 		return 0;
 	return hits ? fail(RF_EXIT_BAD_VALUE,
-			   "%s: The host name is ambiguous, because the slots of %u nodes "
-			   "contain it. Specify the node ID.",
+			   "%s: The host name is ambiguous, because %u nodes have it. Specify "
+			   "the node ID.",
 			   host, hits)
 		    : fail(RF_EXIT_NO_SUCH,
 			   "%s: No node has this host name in the quorum area on %s. Run "
@@ -111,18 +111,20 @@ static const char *describe_stop_result(const struct stop_request *s)
 	case STOP_CLEAN_EXIT:
 		return "stopped: the node left the cluster cleanly";
 	case STOP_ACKNOWLEDGED:
-		return "stopped: the node acknowledged the stop request, closed and drained "
-		       "all its gates, and stopped the programs that ran under its leaderships";
+		return "stopped: the node acknowledged the stop request, blocked new writes, "
+		       "completed its in-flight writes, and stopped the programs that it ran "
+		       "as leader";
 	case STOP_LEASE_EXPIRED:
 		if (!strcmp(stop_method_name(s), "aborted"))
 			return "stopped: a later leader has fenced the node at the storage";
 		if (!strcmp(stop_method_name(s), "reset"))
 			return "stopped: the watchdog has reset the host";
 		return s->node_stopped.has_later_incarnation
-			       ? "stopped and restarted: the leases of the fenced daemon have "
-				 "expired, and a new daemon has joined as this node"
-			       : "stopped: the node writes no heartbeats, and its leases and "
-				 "the grace time have expired";
+			       ? "stopped and restarted: the leases of the old daemon have "
+				 "expired, and a new daemon has joined the cluster with the "
+				 "same node ID"
+			       : "stopped: the node writes no heartbeats, its leases have "
+				 "expired, and the grace time for in-flight writes has passed";
 	case STOP_UNVERIFIED:
 		break;
 	}
@@ -227,9 +229,9 @@ static int fence_in_worker(int argc, char **argv)
 }
 
 /*
- * Checks that a stop request may be withdrawn, and returns an exit code. The request must stay
- * on the disks until the node has acknowledged it, or until the daemon run (incarnation) that
- * it addresses is over (rule ORDER).
+ * Checks whether `ringfence unfence` may clear a stop request, and returns an exit code. The
+ * request must stay on the quorum disks until the node has acknowledged it, or until the daemon
+ * instance to which it was sent has exited (rule ORDER).
  */
 static int check_unfence_allowed(const struct stop_request *s, const struct mailbox_state *box)
 {
@@ -318,8 +320,8 @@ static int confirm_in_area(struct stop_request *s, const char **outcome)
 
 	s->begin_ns = s->end_ns = rf_boot_ns();
 	if (rc == RF_EXIT_CANNOT_TELL) {
-		*outcome = "confirmed manually; no stop request was written, because the slot "
-			   "of the node is unreadable";
+		*outcome = "confirmed manually; no stop request was written, because the "
+			   "node's heartbeat record (slot) is unreadable";
 		return 0;
 	}
 	first = s->slot;
@@ -337,8 +339,8 @@ static int confirm_in_area(struct stop_request *s, const char **outcome)
 	*outcome = "confirmed manually; the node had already left the cluster cleanly";
 	if (first.state == RF_SLOT_FREE)
 		return 0;
-	*outcome = "confirmed manually, not verified; a stop request was written in case the "
-		   "node resumes";
+	*outcome = "confirmed manually, not verified; a stop request was written, so the node "
+		   "will stop if it turns out to be only paused";
 	s->is_confirmed_off = true;
 	return stop_request_write(s, RF_ORDER_STOP, s->slot.incarnation);
 }

@@ -18,8 +18,8 @@
 #include "tools/common/tool.h"
 
 /*
- * Limits the time for one access to a node's mailbox on the quorum disks, and for one read of
- * all nodes' slots.
+ * Sets the timeout for each step of quorum disk I/O. A step either accesses one node's request
+ * record (mailbox) or reads the heartbeat records (slots) of all nodes.
  */
 #define DISK_TIMEOUT_MS 10000u
 #define DURATION_MIN_MS 1000u
@@ -40,9 +40,9 @@ static enum maintenance_action action;
 static struct stop_request_set requests;
 
 static const struct opt opts[] = {
-	{"for", "TIME", "End maintenance mode automatically after TIME (on only); 1s to 24h",
+	{"for", "TIME", "With `on`, end maintenance mode automatically after TIME; 1s to 24h",
 	 OPT_MS, &duration_ms, &duration_given},
-	{"reason", "TEXT", "Show TEXT as the reason in status output and logs (on only)",
+	{"reason", "TEXT", "With `on`, show TEXT as the reason in status output and logs",
 	 OPT_TEXT, &reason, NULL},
 	{"config", "FILE",
 	 "Use the quorum disks configured in FILE if no DEVICE is given; "
@@ -100,8 +100,9 @@ static int write_node_maintenance(const struct disk_set *set, uint32_t node,
 	if (rc)
 		return rc;
 	/*
-	 * The same mailbox record also carries stop requests. Copy the newest stop request into
-	 * the new record, so that this write does not cancel it (rule ORDER).
+	 * The maintenance setting and stop requests share one record on the quorum disks. Copy
+	 * the newest stop request into the new record, so that writing the setting does not
+	 * cancel the request (rule ORDER).
 	 */
 	for (unsigned i = 0; i < box.stops; i++)
 		if (box.stop[i].seq >= mail.seq)
@@ -117,10 +118,10 @@ static int write_node_maintenance(const struct disk_set *set, uint32_t node,
 }
 
 /*
- * Writes a new maintenance setting to the mailbox of every node on the quorum disks, and
- * returns an exit code. The setting's sequence number is at least the current Unix time in
- * milliseconds. It therefore exceeds earlier numbers even if `ringfence repair` has reset the
- * mailboxes.
+ * Writes a new maintenance setting to every node's request record (mailbox) on the quorum
+ * disks, and returns an exit code. A new setting needs a higher sequence number than all
+ * earlier settings. The number is therefore at least the current Unix time in milliseconds,
+ * which works even if `ringfence repair` has erased the earlier numbers.
  */
 static int write_maintenance(const struct disk_set *set, struct rf_maintenance *m)
 {
@@ -139,8 +140,9 @@ static int write_maintenance(const struct disk_set *set, struct rf_maintenance *
 		worst = rc ? rc : worst;
 	}
 	/*
-	 * Check again that the quorum area is not being replaced, because `ringfence change`
-	 * may have started while the mailboxes were written.
+	 * `ringfence change` may have started to copy the quorum area while the maintenance
+	 * setting was being written. The copy could then lack the setting, so check for that
+	 * again.
 	 */
 	rc = disk_set_check_not_copied(set);
 	return rc ? rc : worst;
@@ -152,10 +154,10 @@ static bool is_maintenance_active(const struct rf_maintenance *m)
 }
 
 /*
- * Returns whether a node has acknowledged that maintenance mode is on or off, as `on`
- * specifies. The node acknowledges in its slot on the quorum disk. `*first_seq` holds the
- * slot's sequence number at the first read. The slot is evaluated only after that number has
- * changed, because older contents may predate the request.
+ * Reads a node's heartbeat record (slot) on the quorum disks, and returns whether the node has
+ * applied the maintenance setting `on`. The first record that is read may be older than the
+ * request. Its sequence number is therefore kept in `*first_seq`, and only a record with a
+ * different number counts as an answer.
  */
 static enum maintenance_ack read_maintenance_ack(const struct disk_set *set, uint32_t node,
 						 bool on, uint64_t *first_seq)
@@ -239,11 +241,12 @@ static int report_maintenance(struct json_object *o, const struct disk_set *set,
 			       "returns.\n",
 			       n);
 		if (answer[n] == ACK_DISAGREES)
-			rc = fail(RF_EXIT_NO,
-				  "%s: Node %u has not applied the maintenance setting. "
-				  "Upgrade ringfenced on that node or correct its clock, then "
-				  "run the command again.",
-				  set->disk[0].path, n);
+			rc = fail(
+				RF_EXIT_NO,
+				"%s: Node %u has not applied the maintenance setting. Its "
+				"ringfenced may be too old, or its clock may be wrong. Upgrade "
+				"ringfenced or correct the clock, then run the command again.",
+				set->disk[0].path, n);
 	}
 	return rc;
 }

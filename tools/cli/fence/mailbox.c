@@ -150,9 +150,9 @@ void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_stat
 }
 
 /*
- * Returns true if a mailbox record that was read from disk contains the expected request. A
- * newer stop request for the same daemon run (incarnation) is also accepted, because it may
- * replace an older request (rule ORDER).
+ * Returns true if the request `found`, which was read from a quorum disk, matches the request
+ * `wanted`. A newer stop request for the same daemon instance also matches, because it may
+ * replace an older one (rule ORDER).
  */
 static bool is_request_stored(const struct rf_mailbox *wanted, const struct rf_mailbox *found)
 {
@@ -207,9 +207,9 @@ static bool verify_mailbox_copy(const struct disk_set *set, const struct disk *d
 		return report_mailbox_error(
 			d, node, at,
 			"The record that was read back differs from the written request",
-			found.order == RF_ORDER_STOP
-				? "it holds a stop request for another incarnation"
-				: "it holds no stop request");
+			found.order == RF_ORDER_STOP ? "the disk holds a stop request for a "
+						       "different run of the node's daemon"
+						     : "the disk holds no stop request");
 	return true;
 }
 
@@ -238,8 +238,8 @@ unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct r
 		good += write_mailbox_copy(set, &set->disk[i], node, buf, m);
 	free(buf);
 	/*
-	 * If `ringfence change` has started, the node may already use the new quorum area and
-	 * would never read this request in the old area. In that case, report that no disk
+	 * If `ringfence change` is replacing the quorum area, the node may have switched to the
+	 * new area already and would never see this request. In that case, report that no disk
 	 * stored the request.
 	 */
 	return disk_set_check_no_change(set) ? 0 : good;

@@ -11,10 +11,10 @@
 #include "tools/cli/disk/disk.h"
 
 /*
- * Opens the quorum disks of one area for writing. A disk that cannot be opened is reported and
+ * Opens the disks of one quorum area for writing. A disk that cannot be opened is reported and
  * skipped. Returns 0 if a majority of the area's disks is open, and an exit code otherwise. On
- * success, `set` contains only disks that belong to the area, so a count of these disks can be
- * compared with rf_area_majority().
+ * success, every disk in `set` is verified to belong to the area, so callers can count these
+ * disks towards a majority.
  */
 int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]);
 
@@ -26,8 +26,8 @@ struct mailbox_state {
 	/* Holds the highest sequence number of the valid mailbox records. */
 	uint64_t seq;
 	/*
-	 * Counts the quorum disks on which the mailbox contains a stop request. `stop` holds
-	 * those records.
+	 * `stops` is the number of quorum disks that hold a stop request for the node, and
+	 * `stop` holds the request from each of these disks.
 	 */
 	unsigned stops;
 	struct rf_mailbox stop[RF_DISKS_MAX];
@@ -54,8 +54,9 @@ unsigned mailbox_count_stored(const struct disk_set *set, uint32_t node,
 bool mailbox_read_slot(const struct disk_set *set, uint32_t node, struct rf_slot *slot);
 
 /*
- * Records the current disk operation, so that the parent of a worker process can name the
- * operation if the worker hangs in the kernel.
+ * This callback is called before disk I/O, with the device and a description of the operation.
+ * If the I/O hangs in the kernel, the parent process uses this information in its error
+ * message.
  */
 extern void (*mailbox_set_activity)(const char *path, const char *what);
 

@@ -75,7 +75,8 @@ static void watch_slots(const struct disk_set *set, struct liveness_report *out,
 	out->nodes = set->area.super.id.nodes;
 	merge_init(&g, set);
 	sample_slots(&first, out, &g, set);
-	note("Watching the slots for %u ms to detect running nodes.", limit_ms);
+	note("Watching the quorum disks for heartbeats for %u ms to detect running nodes.",
+	     limit_ms);
 	do {
 		tool_sleep_ms(POLL_MS);
 		out->watched_ms += POLL_MS;
@@ -92,8 +93,9 @@ void node_alive_watch(const struct disk_set *set, struct liveness_report *out)
 }
 
 /*
- * A starting daemon that finds its own slot marked as in use watches the slot before it takes
- * the slot over. This function waits equally long (rules JOIN_WATCH and JOIN_WAIT).
+ * Before a node is considered stopped, its heartbeat record (slot) must stay unchanged for some
+ * time. This function waits as long as a starting daemon does before it reuses a slot that is
+ * still marked as in use (rules JOIN_WATCH and JOIN_WAIT).
  */
 void node_alive_watch_longer(const struct disk_set *set, struct liveness_report *a)
 {

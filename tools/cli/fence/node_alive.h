@@ -37,9 +37,9 @@ struct liveness_report {
  */
 void node_alive_watch(const struct disk_set *set, struct liveness_report *out);
 /*
- * Continues polling the slots if node_alive_watch() found no running node. Stops when any node
- * writes a heartbeat, or when the leases of unresponsive nodes have expired and their writes
- * can no longer be in flight.
+ * Keeps watching the quorum disks for heartbeats after node_alive_watch() has found no running
+ * node. Returns as soon as any node writes a heartbeat. Otherwise waits until the leases of
+ * unresponsive nodes have expired and their in-flight writes must have finished.
  */
 void node_alive_watch_longer(const struct disk_set *set, struct liveness_report *a);
 /*

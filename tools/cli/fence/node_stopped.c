@@ -55,10 +55,10 @@ enum node_stopped_method node_stopped_check_slot(const struct rf_slot *slot,
 }
 
 /*
- * Returns true if a change in the node's slot means that the wait for lease expiry must start
- * again. If the daemon has restarted, the first slot write of the new daemon restarts the wait,
- * because the old daemon may have renewed its lease until just before that write (tests/CASES,
- * case 18). Further writes of the new daemon do not restart the wait.
+ * Returns true if the node's heartbeat record (slot) shows new activity, so that the wait for
+ * its lease to expire must start again. If the node's daemon has restarted, only the first
+ * heartbeat of the new daemon counts as activity. The old daemon may have renewed its lease
+ * until just before that heartbeat, but not later (tests/CASES, case 18).
  */
 static bool has_slot_advanced(struct node_stopped *v, const struct rf_slot *slot)
 {
@@ -90,8 +90,9 @@ enum node_stopped_method node_stopped_update(struct node_stopped *v, const struc
 		return STOP_UNVERIFIED;
 	}
 	/*
-	 * The lease counts as expired only if this read of the slot was submitted after the
-	 * expiry time. A read that was submitted earlier could miss a last heartbeat.
+	 * Compare the lease expiry with the time at which the read of the node's heartbeat
+	 * record started, not the time at which it completed. A read that started before the
+	 * expiry could have missed a last heartbeat.
 	 */
 	return begun_ns >= v->since_ns + v->expiry_ns ? STOP_LEASE_EXPIRED : STOP_UNVERIFIED;
 }

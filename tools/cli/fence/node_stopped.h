@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the logic that determines whether one run (incarnation) of a node's daemon has
- * stopped. The logic evaluates reads of the node's slot on the quorum disks and performs no
- * I/O.
+ * Declares the logic that determines whether one instance (incarnation) of a node's daemon has
+ * stopped. The logic evaluates reads of the node's heartbeat record (slot) and performs no I/O.
  *
- * This tool must wait longer for lease expiry than a node that takes over (rule FENCE_EXPIRY):
- * - A node that takes over writes a Paxos ballot, which makes the old leader's next lease
- *   renewal fail.
- * - This tool writes no ballot. A paused leader can therefore still renew its lease during the
- *   hold time, which is the time after expiry for which writes wait for a late renewal.
+ * The node's leases count as expired when its slot has been unchanged for (lease + hold)(1 +
+ * drift) + grace (rule FENCE_EXPIRY). The hold time is the period after expiry in which writes
+ * wait for a late lease renewal. If the slot records a maximum in-flight time above the grace
+ * time, that time replaces the grace time (rule HELD).
  *
- * The slot must stay unchanged for (lease + hold)(1 + drift) + grace. If the slot records a
- * maximum in-flight time above the grace time, that time replaces the grace time (rule HELD).
+ * A node that takes over can wait less, because it writes a Paxos ballot that makes the old
+ * leader's next renewal fail. This tool writes no ballot, so a paused leader could still renew
+ * its lease during the hold time.
  *
- * This wait proves only that the leases have expired. An application may ignore leases, so
+ * The wait proves only that the leases have expired. An application may ignore leases, so
  * volume_proof.h determines for each volume whether writes have stopped.
  */
 #ifndef RF_TOOLS_CLI_FENCE_NODE_STOPPED_H
@@ -39,8 +38,9 @@ struct node_stopped {
 	uint64_t order_seq;
 	uint64_t expiry_ns;
 	/*
-	 * `seq` is the latest sequence number that was read from the node's slot. `since_ns` is
-	 * the CLOCK_BOOTTIME time at which that number was first read.
+	 * These fields measure how long the node has written no heartbeat. `seq` is the
+	 * sequence number of its latest heartbeat on the quorum disks. `since_ns` is the
+	 * CLOCK_BOOTTIME time at which that heartbeat was first seen.
 	 */
 	uint64_t seq, since_ns;
 	/*
@@ -64,8 +64,9 @@ uint64_t node_stopped_expiry_ns(const struct rf_timing *t, uint16_t held_s);
 void node_stopped_begin(struct node_stopped *v, const struct rf_timing *t,
 			const struct rf_slot *slot, uint64_t order_seq, uint64_t read_ns);
 /*
- * Evaluates one read of the slot, which was submitted at `begun_ns` and completed at `read_ns`.
- * Returns how the node has stopped, or STOP_UNVERIFIED.
+ * Determines from a new read of the node's heartbeat record (slot) whether the node has
+ * stopped. The read started at `begun_ns` and completed at `read_ns`. Returns how the node has
+ * stopped, or STOP_UNVERIFIED if it may still be running.
  */
 enum node_stopped_method node_stopped_update(struct node_stopped *v, const struct rf_slot *slot,
 					     uint64_t begun_ns, uint64_t read_ns);

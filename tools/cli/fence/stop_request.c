@@ -29,8 +29,8 @@ int stop_request_read_slot(struct stop_request *s)
 	return fail(
 		RF_EXIT_CANNOT_TELL,
 		"%s: Failed to read the slot of node %u at byte %" PRIu64
-		". The state and the incarnation of the node are unknown, so no stop request "
-		"can be written. Power the node off, then run `ringfence confirm-fenced`.",
+		". A stop request cannot be written without the information in this heartbeat "
+		"record. Power the node off, then run `ringfence confirm-fenced`.",
 		s->set.disk[0].path, s->node,
 		s->set.disk[0].base_bytes + rf_geo_slot(&s->set.area.super, s->node));
 }
@@ -75,10 +75,10 @@ static bool is_already_acknowledged(struct stop_request *s)
 }
 
 /*
- * Resets s->method to STOP_UNVERIFIED if the node may still write to any volume. With some
- * fences, a node can write even though its slot shows that it has stopped. The check is
- * repeated once per heartbeat interval, because another node may take the volume over and fence
- * the node at the storage.
+ * Checks that a node that appears to have stopped really cannot write to any volume, which some
+ * fences do not guarantee. If the node may still write, resets s->method to STOP_UNVERIFIED.
+ * The check is repeated once per heartbeat interval, because a new leader may fence the node at
+ * the storage in the meantime.
  */
 static void check_stop_proofs(struct stop_request *s)
 {
@@ -147,12 +147,12 @@ static int report_stop_timeout(const struct stop_request *s, bool readable)
 			    s->set.disk[0].path, s->node);
 	if (s->proofs.missing) {
 		proofs_report_missing(&s->proofs, &s->set, s->node);
-		return fail(
-			RF_EXIT_CANNOT_TELL,
-			"Node %u is NOT verified to have stopped. It is no longer a leader, "
-			"but its applications may still be writing. If the causes above cannot "
-			"be removed, power the node off and run `ringfence confirm-fenced %u`.",
-			s->node, s->node);
+		return fail(RF_EXIT_CANNOT_TELL,
+			    "Node %u is NOT verified to have stopped. It is no longer a "
+			    "leader, but its applications may still be writing to the volumes "
+			    "listed above. If you cannot fix the listed problems, power the "
+			    "node off and run `ringfence confirm-fenced %u`.",
+			    s->node, s->node);
 	}
 	if (s->node_stopped.drain_failed)
 		return fail(
@@ -162,8 +162,9 @@ static int report_stop_timeout(const struct stop_request *s, bool readable)
 			s->node, s->node);
 	return fail(RF_EXIT_TIMED_OUT,
 		    "Timed out waiting for node %u to acknowledge stop request %" PRIu64
-		    ". Its slot has not been unchanged for the required %" PRIu64
-		    " ms, so the node may still be writing. The request remains in effect. "
+		    ". The node counts as stopped only after it has written no heartbeat for "
+		    "%" PRIu64
+		    " ms, so it may still be writing. The request remains in effect. "
 		    "Wait longer, or power the node off and run `ringfence confirm-fenced %u`.",
 		    s->node, s->order.seq, (uint64_t)(s->node_stopped.expiry_ns / RF_MS_NS),
 		    s->node);
@@ -199,8 +200,9 @@ int stop_request_wait(struct stop_request *s, uint64_t until_ns)
 		readable = mailbox_read_slot(&s->set, s->node, &s->slot);
 		s->end_ns = rf_boot_ns();
 		/*
-		 * If the node's slot was unreadable, keep the previous list of volumes to which
-		 * the node may still write.
+		 * Update the result only if the node's heartbeat record (slot) could be read.
+		 * Otherwise keep the previous list of volumes to which the node may still
+		 * write.
 		 */
 		if (readable) {
 			s->method = node_stopped_update(&s->node_stopped, &s->slot, begun,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the state of a stop request for a node, in one quorum area and across all areas of a
- * command.
+ * Declares the structures and functions that track a request to stop a node. A command sends a
+ * separate request in each quorum area.
  */
 #ifndef RF_TOOLS_CLI_FENCE_STOP_REQUEST_H
 #define RF_TOOLS_CLI_FENCE_STOP_REQUEST_H
@@ -15,13 +15,17 @@ struct stop_request {
 	struct disk_set set;
 	uint32_t node;
 	struct rf_slot slot;
-	/* Holds the request that was written. Its `seq` is 0 if no request was needed. */
+	/*
+	 * Holds the stop request that was written to the quorum disks. Its sequence number
+	 * `seq` is 0 if no request had to be written.
+	 */
 	struct rf_mailbox order;
 	struct node_stopped node_stopped;
 	enum node_stopped_method method;
 	/*
-	 * Records for each volume whether and why the node can no longer write. It is filled
-	 * once the node has stopped or its leases have expired.
+	 * Holds, for each volume, the proof that the node can no longer write, or the fact that
+	 * there is no proof. The field is valid once the node has stopped or its leases have
+	 * expired.
 	 */
 	struct proofs proofs;
 	/*
@@ -43,8 +47,9 @@ struct stop_request {
  */
 int stop_request_read_slot(struct stop_request *s);
 /*
- * Writes a request of type RF_ORDER_* for one run (incarnation) of the node's daemon. Fails
- * unless a majority of the quorum disks stores the request.
+ * Writes a request to the quorum disks, addressed to one instance (incarnation) of the node's
+ * daemon. `order` is the request type, such as RF_ORDER_STOP. Succeeds only if a majority of
+ * the disks stores the request.
  */
 int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnation);
 /*

@@ -15,8 +15,9 @@ static struct rf_fence get_fence(const struct rf_slot *s, uint32_t volume,
 }
 
 /*
- * Returns true if `evidence` proves that the node can no longer write. The node's lease is
- * always treated as expired, because the caller has already waited for the expiry.
+ * Returns true if `evidence` proves that the node being fenced can no longer write to the
+ * volume. The function assumes that the node's lease has expired, because the caller has
+ * already waited for that.
  */
 static bool is_exclusion_proven(const struct proof_facts *f, struct rf_fence_evidence evidence)
 {
@@ -39,8 +40,9 @@ static bool was_aborted(const struct proof_facts *f)
 
 /*
  * Returns true if the node's daemon has restarted and the new daemon reports the volume as
- * closed. The new daemon reports this in its slot only after it has revoked the old daemon's
- * epoch at the fence, or after the host has rebooted (rules EARLIER_GATES and EARLIER_OPEN).
+ * closed. This proves that writes under the old daemon's epoch have stopped. A new daemon
+ * reports a volume as closed only once the fence rejects the old epoch or the host has rebooted
+ * (rules EARLIER_GATES and EARLIER_OPEN).
  */
 static bool was_closed_by_next_incarnation(const struct proof_facts *f)
 {

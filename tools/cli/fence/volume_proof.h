@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the proofs that an unresponsive node, whose leases have expired, can no longer write
- * to a volume.
- *
- * Lease expiry is sufficient only if the node writes through a gate device, because its kernel
- * then enforces the lease. With a fence at the storage or with no fence, one of these proofs is
- * needed:
+ * Declares the logic that decides whether an unresponsive node can still write to a volume
+ * after its leases have expired. If the node writes through a gate device, it cannot, because
+ * its kernel enforces the lease. With a fence at the storage or with no fence, one of these
+ * proofs is needed:
  * - A later leader has fenced all previous leaders at the storage.
  * - The node's daemon has restarted, and the new daemon has closed the volume.
  * - The leader history records that a watchdog has reset the host.
@@ -51,15 +49,16 @@ struct proof_facts {
 	 * epoch of the entry is 0 if there is no such leader. */
 	struct rf_history excluding_entry;
 	/*
-	 * Is true if `owner` is valid. `owner` is the slot of the leader in `excluding_entry`,
-	 * and is valid only if that leader's daemon has not restarted since.
+	 * `owner` holds the heartbeat record (slot) of the later leader that fenced the node.
+	 * `owner_known` is true if that record is valid, which requires that the leader's
+	 * daemon has not restarted since the takeover.
 	 */
 	bool owner_known;
 	struct rf_slot owner;
 	/*
-	 * `id` identifies the fence, such as the NBD server, that the fenced node used.
-	 * `owner_id` identifies the fence of the later leader. Both come from the nodes' Paxos
-	 * ballot records.
+	 * These fields identify the fence, such as a particular NBD server, that each of two
+	 * nodes used. `id` belongs to the node being fenced, and `owner_id` to the later
+	 * leader. Both come from the nodes' Paxos ballot records.
 	 */
 	struct rf_fence_identity id, owner_id;
 	bool was_reset;
@@ -71,8 +70,9 @@ struct proof_facts {
  */
 enum proof proof_evaluate(const struct proof_facts *f);
 /*
- * Returns true if a node with this RF_FENCED_* kind can still write after it has closed the
- * volume, until another node takes the volume over at the storage.
+ * Returns true if the fence type `kind` (RF_FENCED_*) lets a node keep writing after it has
+ * closed the volume. With such a fence, the storage accepts the node's writes until another
+ * node takes over.
  */
 bool proof_needs_takeover(uint32_t kind);
 /* Returns the name of a proof for JSON output, such as "aborted" or "none". */

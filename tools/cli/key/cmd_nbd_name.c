@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence nbd-name`, which prints the signed export name that this node uses to
- * connect to the NBD server (ringfence/key.h). The area, volume, epoch and incarnation come
- * from the daemon unless options override them.
+ * Implements `ringfence nbd-name`, which prints the export name that this node needs to connect
+ * to the NBD server. The name is signed with the cluster key (ringfence/key.h). It identifies
+ * the quorum area, volume, epoch and daemon instance (incarnation). These values come from the
+ * local daemon unless options override them.
  */
 #include <errno.h>
 #include <ini.h>
@@ -31,10 +32,11 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &kind_text, NULL},
 	{"device", "N", "Select a device of the volume, counted from 1; default 1", OPT_U32,
 	 &device, NULL},
-	{"epoch", "E", "Use this epoch instead of the epoch that this node owns", OPT_U64,
-	 &epoch, &epoch_given},
-	{"incarnation", "HEX", "Use this incarnation instead of that of the local daemon",
-	 OPT_HEX64, &incarnation, &incarnation_given},
+	{"epoch", "E", "Use this epoch instead of the epoch in which this node is the leader",
+	 OPT_U64, &epoch, &epoch_given},
+	{"incarnation", "HEX",
+	 "Use this daemon instance ID (incarnation) instead of the local daemon's", OPT_HEX64,
+	 &incarnation, &incarnation_given},
 	{"node", "N", "Use this node ID instead of the local node ID", OPT_U32, &node,
 	 &node_given},
 	{"key-file", "FILE",
@@ -75,9 +77,9 @@ static int on_key_file_setting(void *user, const char *section, const char *name
 }
 
 /*
- * Reads the key file path from the daemon's configuration, including conf.d. If the
- * configuration is invalid, the key-file setting of the main file is still used. Returns an
- * exit code.
+ * Gets the path of the key file from the daemon's configuration file and its conf.d directory.
+ * If the configuration has errors, falls back to the key-file setting in the main configuration
+ * file. Returns an exit code.
  */
 static int read_configured_key_path(char path[4096])
 {
@@ -137,7 +139,8 @@ static int select_connection_epoch(const struct rf_ctl_volume *v, const struct r
 		return 0;
 	return fail(RF_EXIT_NO,
 		    "%s: Node %u of cluster '%s' does not own epoch %llu (the owner is node "
-		    "%u). Run this command on the leader, or specify an epoch with --epoch.",
+		    "%u), so it is not the leader of this volume. Run this command on the "
+		    "leader, or specify an epoch with --epoch.",
 		    v->name, conn->node, a->cluster, (unsigned long long)v->epoch, v->owner);
 }
 
@@ -171,11 +174,12 @@ static void on_device_fence_row(void *at, const union rf_ctl_packet *p)
 }
 
 /*
- * Fails if the volume does not use the NBD server as its fence, because writes to that server
- * would bypass the configured fence. Returns an exit code. There are two exceptions:
+ * Checks that the NBD server is the configured fence of the volume, and returns an exit code.
+ * With any other fence, writes through the NBD server would bypass that fence. There are two
+ * exceptions:
  * - The check is skipped if the daemon is too old to report the fence.
- * - `fence = expiry` causes only a warning, because it blocks no writes anyway and earlier
- *   versions allowed this combination.
+ * - `fence = expiry` causes only a warning, because that setting blocks no writes anyway and
+ *   earlier versions allowed it.
  */
 static int check_target_fence(const char *volume)
 {
@@ -187,8 +191,9 @@ static int check_target_fence(const char *volume)
 	    rf_fencer_has(at, RF_CAP_USES_SERVER))
 		return 0;
 	if (!at) {
-		note("%s: With fence = expiry, a change of leader does not drain the NBD "
-		     "server, so old writes may reach the device late. Set fence = target.",
+		note("%s: With fence = expiry, a new leader does not wait for the previous "
+		     "leader's writes on the NBD server, so stale writes may reach the device "
+		     "after a failover. Set fence = target.",
 		     volume);
 		return 0;
 	}

@@ -5,9 +5,9 @@
  * 2. All hosts use the new key.
  * 3. All hosts remove the old keys.
  *
- * If the command is interrupted at any point, every host accepts every key that is in use. The
- * local host is the first to receive a key and the last to remove a key. It therefore has all
- * keys that any other host has, and an interrupted rotation can be run again from it.
+ * The hosts can still communicate if the command is interrupted at any point. The local host
+ * receives a new key first and removes an old key last, so it always has every key that is in
+ * use. An interrupted rotation can therefore be repeated from the local host.
  */
 #include <errno.h>
 #include <sodium.h>
@@ -28,8 +28,8 @@ static uint32_t timeout_ms = 60000;
 static bool dry_run;
 
 static const struct opt opts[] = {
-	{"storage", "HOST", "Also update this storage host; may be repeated", OPT_LIST,
-	 &storage_hosts, NULL},
+	{"storage", "HOST", "Also replace the key on this NBD server host; may be repeated",
+	 OPT_LIST, &storage_hosts, NULL},
 	{"without", "NODE", "Skip this node, which does not get the new key; may be repeated",
 	 OPT_LIST, &skipped_nodes, NULL},
 	{"ssh", "COMMAND", "Run remote commands with COMMAND; default ssh", OPT_TEXT, &ssh,
@@ -85,9 +85,9 @@ static bool host_has_node_id(const struct key_host *h, const char *area_uuid, co
 }
 
 /*
- * Returns true if `node`, which host `by` lists in its status, was neither given on the command
- * line nor excluded with --without. This also applies to stopped nodes, because they would
- * later start with the old key.
+ * Returns true if the command line omits a cluster node, neither naming its host nor excluding
+ * it with --without. `node` is a row of the status that host `by` reported. Stopped nodes count
+ * too, because they would later start with the old key.
  */
 static bool is_node_unlisted(const struct key_host *by, struct json_object *node)
 {
@@ -137,9 +137,9 @@ static bool contains_key(const struct rf_keys *keys, const struct rf_key *key)
 }
 
 /*
- * Checks that a host's key file contains the active key and no key outside `known`. This shows
- * that the host belongs to the cluster and that no other rotation is running. Returns an exit
- * code.
+ * Checks that a host's key file contains `active_key`, and that all its keys are among the
+ * expected keys in `known`. An unexpected key means that the host belongs to another cluster or
+ * that another key rotation is running. Returns an exit code.
  */
 static int check_host_key_file(const struct key_host *h, const struct rf_key *active_key,
 			       const struct rf_keys *known)
@@ -232,8 +232,8 @@ static bool is_local_host(const struct key_host *h)
 }
 
 /*
- * Installs `keys` on all hosts and returns an exit code. `known` contains every key that a host
- * may have at this point.
+ * Replaces the contents of the key file on every host with `keys`, and returns an exit code.
+ * Fails if a host's file contains a key that is not among the expected keys in `known`.
  */
 static int distribute_keys(const struct rf_keys *keys, const struct rf_keys *known)
 {
@@ -243,7 +243,10 @@ static int distribute_keys(const struct rf_keys *keys, const struct rf_keys *kno
 	for (unsigned i = 0; i < hosts && !rc; i++) {
 		struct key_host *h = &host[(i + local_last) % hosts];
 
-		/* Skip the local host if it was also given on the command line. */
+		/*
+		 * The local host is always the first entry of the host list. If the command
+		 * line names it again, skip the duplicate.
+		 */
 		if (h != host && is_local_host(h))
 			continue;
 		rc = check_host_key_file(h, &keys->key[0], known);
@@ -323,8 +326,8 @@ static int run_rotate_key(int argc, char **argv)
 	if (!rc)
 		rc = check_rotation_possible(&old);
 	if (!rc && dry_run)
-		note("Dry run: All hosts responded, and every node is accounted for. No key "
-		     "was changed.");
+		note("Dry run: All hosts responded, and every node is accounted for (listed on "
+		     "the command line or skipped). No key was changed.");
 	return rc || dry_run ? rc : rotate_cluster_key(&old);
 }
 

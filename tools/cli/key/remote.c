@@ -22,9 +22,9 @@
 #define POLL_MS 10
 
 /*
- * This shell script atomically replaces a key file. Its format arguments are the path and the
- * number of keys. The script counts the lines, because a broken connection looks like a normal
- * end of input.
+ * This shell script atomically replaces a key file with its standard input. It is a printf
+ * format that takes the path and the number of keys. The script checks that it has received one
+ * line per key, because a broken ssh connection looks like a normal end of input.
  */
 #define REPLACE_FILE_SCRIPT                                                         \
 	"set -e; umask 077; f=$(readlink -e '%s'); new=$(mktemp \"$f.XXXXXX\"); "   \
@@ -105,8 +105,9 @@ bool run_with_keys(char *const *argv, const struct rf_keys *keys, uint32_t timeo
 }
 
 /*
- * Runs a shell script on a host and returns the result of run_and_capture(). On the local host,
- * `ringfence` in the script runs the current executable.
+ * Runs a shell script on a host. Returns a file descriptor for the script's captured output, or
+ * -1 on failure. On the local host, the command `ringfence` in the script refers to this
+ * executable instead of the one in PATH.
  */
 __attribute__((format(printf, 3, 4))) static int run_on_host(const struct key_host *h,
 							     const struct rf_keys *input,
@@ -221,7 +222,7 @@ int remote_install_keys(struct key_host *h, const struct rf_keys *keys)
 	if (rc || daemon_has_keys(h, keys))
 		return rc;
 	return fail(RF_EXIT_CONFIG,
-		    "%s: The daemon did not load the keys from %s, so it uses another key "
-		    "file. Specify that file as HOST:FILE.",
+		    "%s: The daemon did not load the keys from %s. It is probably configured "
+		    "with another key file. Specify that file as HOST:FILE.",
 		    h->name, h->file);
 }

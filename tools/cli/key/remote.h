@@ -34,7 +34,10 @@ int remote_read_keys(const struct key_host *h, struct rf_keys *keys);
  */
 int remote_install_keys(struct key_host *h, const struct rf_keys *keys);
 int remote_query_status(struct key_host *h);
-/* Returns row `i` of the named list in the host's status, or NULL if there is no such row. */
+/*
+ * Returns element `i` of the array named `list` in the host's `ringfence --json status` output,
+ * or NULL if there is no such element.
+ */
 struct json_object *remote_status_row(const struct key_host *h, const char *list, size_t i);
 /*
  * Returns the value of a key in a status row as a string, or an empty string if the value is

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence rebalance`, which spreads leadership evenly by handing this host's
- * surplus volumes over to other nodes. Volumes move one at a time. Among the nodes with the
- * highest priority, the node that leads the fewest volumes receives the next volume. The status
- * is read again after each handover, because other hosts may be rebalancing at the same time.
+ * Implements `ringfence rebalance`, which evens out the number of volumes that each node leads
+ * by handing volumes over from this host to other nodes.
+ *
+ * Volumes move one at a time. Each goes to a node with the highest priority, and among those to
+ * the node that leads the fewest volumes. The cluster status is read again after each handover,
+ * because other hosts may be rebalancing at the same time.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -52,9 +54,9 @@ static bool is_eligible_node(const struct control_status *s, const struct rf_ctl
 }
 
 /*
- * Returns true if the volume is in a node's configuration. This is inferred from the node
- * having reported a fence for the volume. If the daemon reports no fences at all, every node is
- * assumed to have the volume.
+ * Returns true if node `n` has volume `v` in its configuration. A node reports a fence type for
+ * each of its volumes, so this function looks for that report. If the local daemon provides no
+ * such reports at all, every node is assumed to have the volume.
  */
 static bool node_serves_volume(const struct control_status *s, const struct rf_ctl_node *n,
 			       const struct rf_ctl_volume *v)
@@ -85,8 +87,8 @@ static unsigned count_led_volumes(const struct control_status *s, const uint32_t
 }
 
 /*
- * Returns true if a handover of one volume also moves the other, because both are the same
- * volume or have the same `group` setting in the configuration.
+ * Returns true if two volumes always move together in a handover. That is the case if they have
+ * the same `group` setting in the configuration, or are the same volume.
  */
 static bool is_in_same_group(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
 {
@@ -216,8 +218,8 @@ static int run_rebalance(int argc, char **argv)
 	if (!tool.json && json_object_array_length(moves))
 		out_table(moves, cols, OUT_COLUMN_COUNT(cols));
 	else if (!tool.json && !rc)
-		note("No volume needs to move, because this host leads no more than its "
-		     "share.");
+		note("No volume needs to move, because this host leads no more than its share "
+		     "of the volumes.");
 	out_end(doc);
 	free(planned);
 	control_status_free(&s);

@@ -24,7 +24,7 @@ static const struct opt resign_opts[] = {
 
 static const struct opt handover_opts[] = {
 	{"to", "NODE",
-	 "Hand over to this node ID or host name instead of the best node by priority and "
+	 "Hand over to this node ID or host name instead of choosing a node by priority and "
 	 "health",
 	 OPT_TEXT, &target, NULL},
 	{"timeout", "TIME",

@@ -94,7 +94,10 @@ static int fail_with_library_error(const struct ringfence *lease)
 static int open_lease(struct run_context *r)
 {
 	struct rf_ctl_request unused;
-	/* The request is built only to validate the volume name. */
+	/*
+	 * control_init_request() is called only because it validates the volume name. The
+	 * resulting request is never sent.
+	 */
 	int rc = control_init_request(&unused, RF_CTL_RUN, r->volume);
 
 	if (rc)
@@ -185,9 +188,10 @@ static void set_command_environment(const struct run_context *r)
 	setenv_format("RINGFENCE_SEQUENCE", "%" PRIu64, (uint64_t)e->sequence);
 	setenv_format("RINGFENCE_TIMESTAMP", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
 	/*
-	 * RINGFENCE_ROLE and RINGFENCE_TIMESTAMP have different values in a hook than under
-	 * `ringfence run`. A script that is used in both places should read RINGFENCE_LEADS and
-	 * RINGFENCE_UNIX_TIME instead.
+	 * Hooks also receive RINGFENCE_ROLE and RINGFENCE_TIMESTAMP, but with different values
+	 * than `ringfence run` sets. A script that runs both as a hook and under `ringfence
+	 * run` should read RINGFENCE_LEADS and RINGFENCE_UNIX_TIME, which mean the same in
+	 * both.
 	 */
 	setenv_format("RINGFENCE_LEADS", "1");
 	setenv_format("RINGFENCE_UNIX_TIME", "%" PRIu64, (uint64_t)e->unix_ns / 1000000000);
@@ -221,9 +225,10 @@ static void relay_to_supervisor(const struct run_context *r, int supervisor)
 }
 
 /*
- * Starts the supervisor process, waits for it and returns the exit code. This process also
- * keeps the connection to the daemon open. If the supervisor were killed and the connection
- * closed, the daemon would wrongly assume that the command had stopped.
+ * Starts the supervisor process that runs the user's command, waits for it and returns the exit
+ * code. Both processes keep the connection to the daemon open, because the daemon takes a
+ * closed connection to mean that the command has stopped. Killing the supervisor alone
+ * therefore does not close the connection.
  */
 static int run_supervisor(struct run_context *r, char **argv)
 {

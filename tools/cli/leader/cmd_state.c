@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements `ringfence state`, which reads and writes the application data that a leader
- * stores on the quorum disks for later leaders. `put` succeeds only when every later leader is
- * certain to find the data. `get` queries the local daemon, which reads the quorum disks if
- * this node is not the leader. With --device, `get` reads the disks without a daemon.
+ * stores on the quorum disks for later leaders.
+ *
+ * `ringfence state put` succeeds only when every later leader is certain to find the data.
+ * `ringfence state get` requests the data from the local daemon, which reads the quorum disks
+ * if this node is not the leader. With --device, the command reads the disks directly.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -30,7 +32,8 @@ static const struct opt opts[] = {
 	{"epoch", "EPOCH", "Exit with 110 unless this host is the leader in EPOCH", OPT_U64,
 	 &epoch, NULL},
 	{"timeout", "TIME",
-	 "Wait at most TIME for the commit, then exit with 124 (put only); default 10s",
+	 "With `put`, wait at most TIME until the state is stored, then exit with 124; default "
+	 "10s",
 	 OPT_SEC, &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
@@ -87,7 +90,7 @@ static int get_state_from_disk(const char *volume)
 	if (!rc)
 		note("%s: This state has epoch %" PRIu64 " and version %" PRIu64
 		     ", and was written by node %u. It was read directly from the disks, so "
-		     "that leader may not have acknowledged it.",
+		     "the write may never have been confirmed to the application.",
 		     volume, k.newest.epoch, k.newest.version, k.newest.node);
 	if (!rc)
 		rc = write_state_to_stdout(k.blob.user, k.blob.user_bytes);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements `ringfence work`, which maintains the list of operations that a leader has begun
- * but not finished. The list is stored with the committed state on the quorum disks. The next
- * leader receives the list in its reconcile hook.
+ * but not finished. The list is stored on the quorum disks, together with the data of
+ * `ringfence state`. After a failover, the list is passed to the new leader's recovery script
+ * (the reconcile hook).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,8 +28,8 @@ static const struct opt opts[] = {
 	{"epoch", "EPOCH", "Exit with 110 unless this host is the leader in EPOCH", OPT_U64,
 	 &epoch, NULL},
 	{"timeout", "TIME",
-	 "Wait at most TIME for the commit, then exit with 124 (begin and end only); default "
-	 "10s",
+	 "With `begin` or `end`, wait at most TIME until the change is stored, then exit with "
+	 "124; default 10s",
 	 OPT_SEC, &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},

@@ -27,8 +27,9 @@ static void exec_job_command(char **argv, void (*setup)(void *arg), void *arg)
 
 	setpgid(0, 0);
 	/*
-	 * Have the kernel kill the command when its parent, the supervisor process, dies. This
-	 * covers the case that `ringfence run` is killed at the same time and cannot clean up.
+	 * Have the kernel kill the user's command when its parent, the supervisor process,
+	 * dies. Normally the main process of `ringfence run` would kill the command in that
+	 * case, but both processes may be killed at once.
 	 */
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	sigemptyset(&none);
@@ -81,8 +82,9 @@ void job_reap(struct job *j)
 		j->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 	}
 	/*
-	 * Also check the job's cgroup, because it lists the processes of the job that are no
-	 * longer descendants of this process.
+	 * Having no child processes left does not prove that the user's command has exited
+	 * completely. Also check its cgroup, which may contain processes that are no longer
+	 * descendants of this process.
 	 */
 	j->all_exited = pid < 0 && errno == ECHILD && rf_tree_is_empty(&j->tree);
 	if (j->all_exited)
@@ -93,7 +95,10 @@ void job_signal(const struct job *j, int sig)
 {
 	pid_t group = j->leader_exited ? 0 : j->leader;
 
-	/* Signal the process group atomically first, and then the processes that left it. */
+	/*
+	 * First signal the command's whole process group with a single kill(). Then signal each
+	 * descendant that has left the group.
+	 */
 	if (group)
 		kill(-group, sig);
 	rf_tree_signal(&j->tree, getpid(), group, sig);

@@ -44,9 +44,9 @@ void job_reap(struct job *j);
  */
 void job_signal(const struct job *j, int sig);
 /*
- * Kills a job after the child process `starter`, which started the job, has died. Waits until
- * all processes of the job have exited. job_become_subreaper() must have been called before
- * `starter` was created.
+ * Kills the remaining processes of a command whose parent, the process `starter`, has died, and
+ * waits until they have all exited. The caller must have called job_become_subreaper() before
+ * it forked `starter`, so that it inherits the orphaned processes.
  */
 void job_kill_orphans(pid_t starter);
 int job_exit_code(const struct job *j);

@@ -73,8 +73,9 @@ static void pass_lost_pipe(void *supervisor)
 }
 
 /*
- * Prepares the supervisor process and starts the command. The supervisor blocks all signals,
- * because the parent forwards the signals for the command over a socket. Returns 0 or -errno.
+ * Sets up the supervisor process and starts the user's command. Returns 0 or -errno. The
+ * supervisor blocks all signals. Signals that are meant for the command reach the supervisor as
+ * messages on a socket from its parent process.
  */
 static int start_command(struct supervisor *s, char **argv)
 {
@@ -98,8 +99,9 @@ static int start_command(struct supervisor *s, char **argv)
 }
 
 /*
- * Requests real-time priority if data safety depends on killing the command in time, so that
- * CPU load cannot delay the kill. The request may be denied.
+ * Tries to get real-time priority, so that CPU load cannot delay killing the user's command
+ * when the lease is lost. This is done only if the fence alone does not stop the command's
+ * writes. A failure to get the priority is ignored.
  */
 static void raise_priority(struct ringfence *lease)
 {
@@ -132,9 +134,9 @@ static void check_command_lease(struct supervisor *s)
 }
 
 /*
- * Sends SIGKILL to all processes of the command once their time to stop has run out. Returns
- * the CLOCK_BOOTTIME time at which to call this function again. SIGKILL is sent repeatedly,
- * because a process may fork while the process tree is being searched.
+ * Sends SIGKILL to all processes of the user's command if they have missed the deadline for
+ * stopping. Returns the CLOCK_BOOTTIME time at which to call this function again. SIGKILL is
+ * sent repeatedly, because a process may fork while the process tree is being searched.
  */
 static uint64_t kill_if_due(struct supervisor *s)
 {
@@ -144,12 +146,10 @@ static uint64_t kill_if_due(struct supervisor *s)
 	if (s->is_killed || now_ns >= s->kill_ns || now_ns >= stop_ns) {
 		job_signal(&s->job, SIGKILL);
 		if (!s->is_killed && now_ns < s->kill_ns)
-			report_to_parent(
-				s, false,
-				"The command was killed before --kill-after had passed, "
-				"because "
-				"the lease has expired and the fence may not refuse its "
-				"writes.");
+			report_to_parent(s, false,
+					 "The command was killed before --kill-after had "
+					 "passed. The lease has expired, and the fence might "
+					 "not block further writes by the command.");
 		s->is_killed = true;
 		return now_ns + KILL_RETRY_NS;
 	}
@@ -189,9 +189,9 @@ static void reap_children(struct supervisor *s)
 }
 
 /*
- * Waits until a child process exits, the parent sends a message, the lease needs attention, or
- * the time `until_ns` is reached. After the lease is lost, its file descriptor is no longer
- * polled, because it stays readable.
+ * Waits until a child process exits, the parent sends a message, libringfence signals a lease
+ * event, or the time `until_ns` is reached. After the lease is lost, the libringfence file
+ * descriptor stays readable, so it is left out of poll() to avoid a busy loop.
  */
 static void wait_for_supervisor_event(const struct supervisor *s, uint64_t until_ns)
 {

@@ -24,7 +24,8 @@ static const struct opt opts[] = {
 	{"vg", "GROUP", "Activate this LVM volume group on the volume's devices", OPT_TEXT,
 	 &spec.group, NULL},
 	{"mount", "PATH",
-	 "Mount a filesystem on PATH; for several, repeat as LV:PATH or DEVICE-NUMBER:PATH",
+	 "Mount a filesystem on PATH; for several filesystems, repeat the option with LV:PATH "
+	 "or DEVICE-NUMBER:PATH",
 	 OPT_LIST, &spec.mounts, NULL},
 	{"mount-options", "LIST", "Pass these options to mount -o", OPT_TEXT,
 	 &spec.mount_options, NULL},
@@ -32,7 +33,8 @@ static const struct opt opts[] = {
 	 "Add this service IP address, with its prefix length; may be repeated", OPT_LIST,
 	 &spec.addresses, NULL},
 	{"interface", "NAME",
-	 "Add the addresses to this interface; default the interface in their network",
+	 "Add the IP addresses to this interface; default the interface that is in the same "
+	 "subnet",
 	 OPT_TEXT, &spec.interface, NULL},
 	{"unit", "UNIT", "Run this systemd service; may be repeated", OPT_LIST, &spec.units,
 	 NULL},
@@ -58,8 +60,8 @@ static struct file_change {
 	const struct service_file *file;
 	enum file_action action;
 	/*
-	 * Names a generated systemd unit that must be stopped before the service's files can be
-	 * changed, or is empty.
+	 * Holds the name of a generated systemd unit that must be stopped before this file is
+	 * changed. The string is empty if no unit has to be stopped.
 	 */
 	char unit_to_stop[UNIT_NAME_BYTES];
 } change[2 * SERVICE_FILES_MAX];
@@ -94,10 +96,10 @@ static bool is_generated_unit(const char *unit)
 }
 
 /*
- * Returns true for the systemd units that all services of a volume share: the device unit, the
- * LVM volume group unit and the I/O cutoff unit. Their unit files may be replaced while they
- * run, because their stop scripts use the state that was saved at the start instead of
- * command-line arguments.
+ * Returns true if `unit` is one of the systemd units that all services on a volume share. These
+ * units provide the devices, activate the LVM volume group, and cut off I/O when the leadership
+ * ends. Their unit files can safely be replaced while they run, because their stop scripts use
+ * state that was saved at the start, not arguments from the unit file.
  */
 static bool is_volume_unit(const char *unit, const char *volume)
 {
@@ -153,8 +155,8 @@ static int check_unit_can_change(struct file_change *c)
 	}
 	if (!service_has_file(&installed, c->file->path))
 		return fail(RF_EXIT_NO,
-			    "%s is already running outside the service. Stop it first with "
-			    "`systemctl stop %s`.",
+			    "%s is already running outside the control of ringfence. Stop it "
+			    "first with `systemctl stop %s`.",
 			    u.name, u.name);
 	return fail(RF_EXIT_NO,
 		    "Cannot change %s while it is %s. First hand volume %s over to another "
@@ -189,9 +191,9 @@ static int check_file_changes(void)
 }
 
 /*
- * Stops units, removes obsolete files, saves the list of the service's files and then writes
- * the new files. Because of this order, the saved list always covers every file on disk, so
- * --remove can clean up after a failure. Returns an exit code.
+ * Installs the files of a service and returns an exit code. The steps are: stop units, remove
+ * obsolete files, save the list of the service's files, and write the new files. The list is
+ * saved before the files are written, so that --remove finds every file even after a failure.
  */
 static int apply_file_changes(void)
 {
@@ -241,8 +243,8 @@ static void print_setup_advice(void)
 	for (const struct file_change *c = change; c < change + changes; c++)
 		if (c->action == FILE_ACTION_REMOVE && service_file_unit(c->file, unit) &&
 		    !is_generated_unit(unit))
-			note("%s no longer depends on the leadership of %s. Make sure that the "
-			     "unit does not start at boot.",
+			note("%s no longer depends on the leadership of %s, so it can run on "
+			     "any host. Make sure that the unit does not start at boot.",
 			     unit, installed.volume);
 	if (!removing)
 		note("Run the same command on every host. Service %s starts when a host next "

@@ -80,8 +80,10 @@ enum file_state service_file_state(const struct service_file *f)
 	return state;
 }
 
-/* Reads the next line of a unit file that is not a comment, a description or empty. Returns
- * false at the end of the file. */
+/*
+ * Reads the next line of a systemd unit file, skipping comments, empty lines and Description=
+ * lines. Returns false at the end of the file.
+ */
 static bool read_unit_setting(FILE *in, char **line, size_t *capacity)
 {
 	while (getline(line, capacity, in) > 0)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the generated files of a service. SERVICES_DIR/NAME lists the files of each service.
- * Files that belong to a volume are listed by every service on that volume, and are removed
- * with the last service. Each file ends with a checksum, so that manual edits are detected.
+ * Declares the functions that manage the files that `ringfence setup service` generates. Each
+ * service has a list of its files in SERVICES_DIR/NAME. A file that several services on a
+ * volume share appears in each of their lists, and is removed with the last of these services.
+ * Each generated file ends with a checksum, so that manual edits are detected.
  */
 #ifndef RF_TOOLS_CLI_SERVICE_FILES_H
 #define RF_TOOLS_CLI_SERVICE_FILES_H
@@ -47,9 +48,9 @@ void service_file_end(struct service *s, FILE *text);
 void service_free(struct service *s);
 
 /*
- * Compares a file with its installed copy. FILE_DIFFERS means that the installed copy has other
- * contents but was not edited. FILE_EDITED means that the checksum is wrong or the file is
- * unreadable.
+ * Compares a newly generated file with the installed file. Returns FILE_DIFFERS if the
+ * installed file is an unedited generated file with other contents. Returns FILE_EDITED if the
+ * installed file is unreadable, or if its checksum shows that it was edited manually.
  */
 enum file_state service_file_state(const struct service_file *f);
 /* Returns true if a unit file differs from its installed copy only in comments and

@@ -18,8 +18,8 @@ struct report_list {
 	struct service_report *row;
 	unsigned count;
 	/*
-	 * Is true after systemctl has timed out once. The remaining services are then not
-	 * queried, so that each does not add another timeout.
+	 * Is true once a call of systemctl has failed or timed out. The remaining services are
+	 * then skipped, because each of their queries could time out as well.
 	 */
 	bool systemd_timed_out;
 };
@@ -60,8 +60,9 @@ static void derive_service_state(struct service_report *r, const struct unit_sta
 				continue;
 			r->state = worst_first[k].state;
 			/*
-			 * If even the first unit of the service is stopped, this host is a
-			 * standby. No unit is then reported as blocking the service.
+			 * If the first unit in the start order is stopped, the service is
+			 * simply not meant to run on this host, which is a standby. Do not
+			 * report that unit as blocking the service.
 			 */
 			if (i || strcmp(r->state, "stopped"))
 				describe_blocking_unit(r, &unit[i]);
@@ -86,7 +87,8 @@ static void add_service_report(const struct service *s, void *arg)
 		if (service_file_unit(&s->file[i], unit[units].name))
 			units++;
 	if (!units) {
-		strcpy(r->text, "The file of this service in " SERVICES_DIR " lists no unit");
+		strcpy(r->text,
+		       "The service's file list in " SERVICES_DIR " names no systemd unit");
 		return;
 	}
 	all->systemd_timed_out =

@@ -52,8 +52,9 @@ static int check_direct_device(const struct service_spec *r)
 	for (uint32_t i = 0; i < area->disks; i++)
 		if (!strcmp(area->disk[i], v->device))
 			return fail(RF_EXIT_CONFIG,
-				    "%s holds the quorum area, and with fence = %s a "
-				    "filesystem could overwrite that area. Use fence = gate.",
+				    "%s holds the quorum area as well as the volume's data. "
+				    "With fence = %s, a filesystem on this device could "
+				    "overwrite the quorum area. Use fence = gate.",
 				    v->device, v->fence);
 	if (!rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE))
 		note("Volume %s has fence = %s. A paused host or a delayed write can then "
@@ -156,8 +157,8 @@ static int resolve_mount(struct service_spec *r, unsigned i)
 	for (unsigned k = 0; !rc && k < i; k++) {
 		if (!strcmp(r->mount[k].device, r->mount[i].device))
 			rc = fail(RF_EXIT_BAD_VALUE,
-				  "--mount %s: The same device is already mounted on %s. "
-				  "Select another device with --mount %s:%s.",
+				  "--mount %s: Another --mount option already mounts this "
+				  "device on %s. Select another device with --mount %s:%s.",
 				  argument, r->mount[k].directory, r->group ? "LV" : "NUMBER",
 				  directory);
 		else if (is_path_prefix(directory, r->mount[k].directory))
@@ -218,8 +219,8 @@ static int check_service_options(const struct service_spec *r)
 	int rc = 0;
 
 	if (!r->mounts.count && !r->addresses.count && !r->units.count && !r->group)
-		return fail(RF_EXIT_USAGE, "The service is empty. Specify at least one of "
-					   "--vg, --mount, --address and --unit.");
+		return fail(RF_EXIT_USAGE, "The service has nothing to start. Specify at least "
+					   "one of --vg, --mount, --address and --unit.");
 	if (r->mounts.count > SPEC_ITEMS_MAX || r->addresses.count > SPEC_ITEMS_MAX ||
 	    r->units.count > SPEC_ITEMS_MAX)
 		return fail(RF_EXIT_BAD_VALUE,
@@ -281,9 +282,9 @@ int spec_check_addresses(const struct service_spec *r)
 		for (unsigned i = 0; i < r->addresses.count; i++)
 			if (is_same_ip_address(a->ifa_addr, r->addresses.item[i]))
 				rc = fail(RF_EXIT_UNSAFE,
-					  "--address %s is already assigned to %s, and this "
-					  "host would lose it at a leader change. Use a "
-					  "dedicated address for the service.",
+					  "--address %s is already assigned to %s. A service "
+					  "address moves with the leader, so this host would "
+					  "lose it. Use a dedicated address for the service.",
 					  r->addresses.item[i], a->ifa_name);
 	freeifaddrs(all);
 	return rc;

@@ -4,13 +4,13 @@
  * BindsTo= on the preceding unit: device, volume group, mounts, IP address, and the
  * administrator's units.
  *
- * These units have no After= dependency on ringfence-leader@.target, for this reason:
- * - When the leadership ends, a hook stops that target, and the next leader waits for the hook.
- * - The hook waits for every unit that is ordered after the target.
- * - A service that hangs while stopping would therefore delay the next leader.
+ * When the leadership ends, a hook stops ringfence-leader@.target, and the next leader waits
+ * for that hook. Stopping the target waits for every unit that has After= on it. The units
+ * above therefore have no such dependency, so that a service that hangs while stopping cannot
+ * delay the next leader.
  *
- * Only two additional units are ordered after the target. They fail all I/O on the device and
- * remove the IP address.
+ * Two additional units do have After= on the target. When they stop, one makes all I/O on the
+ * device fail and the other removes the IP address.
  */
 #include <ctype.h>
 #include <stdlib.h>
@@ -19,8 +19,8 @@
 #include "spec.h"
 
 /*
- * A clean shutdown allows this time for unmounting, in addition to the stop timeout of the
- * administrator's units.
+ * When a host shuts down, a service gets this many seconds to unmount its filesystems. This
+ * time is added to the time that its applications get to stop (--stop-timeout).
  */
 #define UNMOUNT_SECONDS 10u
 
@@ -123,8 +123,9 @@ static void write_cutoff_unit(const struct service_spec *r, struct service *s)
 }
 
 /*
- * Writes the arguments of the `device` script. The script gets the device paths from the
- * daemon, and needs the configuration file only to find the key.
+ * Writes the command-line arguments with which a unit calls the helper script steps/device. The
+ * arguments contain no device paths, because the script gets them from the daemon. The script
+ * needs the configuration file only to find the cluster key.
  */
 static void write_device_arguments(FILE *f, const struct service_spec *r)
 {
@@ -145,7 +146,8 @@ static void write_device_unit(struct unit_chain *c)
 		"Description=Devices of ringfence volume %1$s in /dev/ringfence/%1$s\n"
 		"Requires=ringfence-is-leader@%1$s.service\n"
 		"After=ringfence-is-leader@%1$s.service\n"
-		"# After= is omitted so that this unit and the cutoff unit stop in parallel.\n"
+		"# There is no After= on the cutoff unit, so that both units stop in "
+		"parallel.\n"
 		"BindsTo=ringfence-%1$s-cutoff.service\n" ONESHOT
 		"OOMScoreAdjust=-1000\nTimeoutStartSec=60\nExecStart=" STEPS_DIR "/device ",
 		c->spec->volume);
@@ -181,16 +183,17 @@ static void write_volume_group_unit(struct unit_chain *c)
 }
 
 /*
- * Finishes a generated unit file. `last` is true for the generated unit that starts last. That
- * unit stops directly after the administrator's own units, and runs `systemctl reset-failed` on
- * them.
+ * Finishes a generated unit file. `last` is true for the last generated unit in the start
+ * order, which stops directly after the administrator's application units. That unit runs
+ * `systemctl reset-failed` on them, because they are expected to fail when the fence rejects
+ * their writes.
  */
 static void end_step_unit(const struct unit_chain *c, FILE *f, bool last)
 {
 	if (last && c->spec->units.count) {
-		fputs("# A unit may fail when the fence refuses its writes. That failure is "
-		      "expected.\n"
-		      "ExecStop=-systemctl reset-failed",
+		fputs("# The application's units are expected to fail when the fence rejects "
+		      "their writes,\n# so their failed state is cleared.\nExecStop=-systemctl "
+		      "reset-failed",
 		      f);
 		for (unsigned i = 0; i < c->spec->units.count; i++)
 			write_quoted_argument(f, c->spec->unit[i]);
