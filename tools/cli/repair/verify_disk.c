@@ -31,8 +31,9 @@ static void verify_device_identity(const struct disk_set *set, struct findings *
 			recorded_id, d->device_id);
 	} else if (recorded_id[0] && !d->device_id[0]) {
 		finding_add(out, set, d->is_block_device ? SEV_FOREIGN : SEV_NOTE, i, NULL,
-			    "This is normal for an image file. Nodes must use the device on "
-			    "which the area was formatted.",
+			    d->is_block_device ? "This device may be a copy. Give the nodes "
+						 "the device on which the area was formatted."
+					       : "This is normal for an image file.",
 			    "The area was formatted on device '%s', but this is %s without an "
 			    "identity (WWID or serial number).",
 			    recorded_id, d->is_block_device ? "a device" : "an image");
