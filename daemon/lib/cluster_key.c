@@ -135,8 +135,9 @@ static int add_key(const struct key_file_parser *t, struct rf_keys *keys, const 
 	int id = parse_key_id(&p);
 
 	if (id < 0 || !is_blank_char(*p))
-		return report_key_file_error(
-			t, -EINVAL, "Invalid line: expected `ID HEX` with an ID from 0 to 255");
+		return report_key_file_error(t, -EINVAL,
+					     "Invalid line: expected `ID HEX`, a key ID from 0 "
+					     "to 255 followed by the key in hex digits");
 	while (is_blank_char(*p))
 		p++;
 	if (keys->count == RF_KEYS_MAX)

@@ -35,13 +35,13 @@
 	X(LEADER_CHANGES, "leader_changes_seen_total", c, v, "", "",                         \
 	  "Number of leader changes observed since the daemon started.")                     \
 	X(ELECTIONS, "elections_total", c, v, "result", "",                                  \
-	  "Number of election campaigns of this node, by result.")                           \
+	  "Number of attempts of this node to become the leader, by result.")                \
 	X(ELECTION_DURATION, "election_duration_seconds", h, v, "", "",                      \
 	  "Time from the start of a campaign until this node won the epoch.")                \
 	X(LEASE_REMAINING, "lease_remaining_seconds", t, v, "", "",                          \
 	  "Remaining time of this node's lease. Negative while writes wait for a renewal.")  \
 	X(LEASE_RENEWALS, "lease_renewals_total", c, v, "result", "",                        \
-	  "Number of timely lease renewals, late renewals and expired leases.")              \
+	  "Number of lease renewals, by result: on time, late, or lease expired.")           \
 	X(RENEWAL_DURATION, "lease_renewal_duration_seconds", h, v, "", "",                  \
 	  "Duration of lease renewals, measured from the start of the quorum disk write.")   \
 	X(LEASE_MARGIN_MIN, "lease_margin_min_seconds", t, v, "", "",                        \
@@ -68,9 +68,9 @@
 	X(FAILOVER_DURATION, "failover_duration_seconds", h, v, "", "",                      \
 	  "Time from the previous leader's last heartbeat until this node became leader.")   \
 	X(WORK_UNFINISHED, "work_unfinished", g, v, "", "",                                  \
-	  "Number of unfinished work items in the leader's committed state.")                \
+	  "Number of unfinished work items, as recorded with `ringfence work`.")             \
 	X(WORK_REPEATED, "work_repeated_total", c, v, "", "",                                \
-	  "Number of work items that were begun again after a leader change.")               \
+	  "Number of work items (`ringfence work`) restarted after a leader change.")        \
 	X(WATCHDOG_ARMED, "watchdog_armed", g, d, "", "",                                    \
 	  "1 if a watchdog will reset this host when the daemon or in-flight writes hang.")  \
 	X(LOOP_DELAY, "loop_delay_seconds", h, d, "", "",                                    \
@@ -90,7 +90,7 @@
 	X(DISK_OPERATION, "disk_operation_seconds", h, a, "", "",                            \
 	  "Duration of operations on the quorum disks.")                                     \
 	X(HEALTH, "health", g, a, "reason", "",                                              \
-	  "1 for each flag that `ringfence status` shows as HEALTH of this node.")           \
+	  "1 for each active health flag of this node. The label names the flag.")           \
 	X(FENCE_FAILING, "fence_failing", g, v, "", "",                                      \
 	  "1 if this host has failed to use the volume's fence.")                            \
 	X(DISK_INFO, "quorum_disk_info", g, k, "disk", "",                                   \

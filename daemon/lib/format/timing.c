@@ -38,23 +38,24 @@ const struct rf_timing_row rf_timing_rules[RF_TIMING_RULES] = {
 			 "a value of zero or more than an hour is almost certainly a mistake"},
 	[RF_TIMING_LEASE] =
 		{RF_LEASE, ">=", 3, RF_HEARTBEAT, 2,
-		 "the leader must renew in time after two lost heartbeats on a slow disk"},
+		 "the lease must outlast two lost heartbeats and a slow disk write"},
 	[RF_TIMING_SUSPECT] = {RF_SUSPECT, ">=", 2, RF_HEARTBEAT, 0,
 			       "one lost heartbeat must not start a failover"},
 	[RF_TIMING_SUSPECT_MAX] =
 		{RF_SUSPECT, "<=", 1, RF_LEASE, 0,
 		 "a failed leader must be suspected before its lease expires"},
-	[RF_TIMING_ISOLATION] =
-		{RF_ISOLATION, ">=", 1, RF_SUSPECT, 0,
-		 "an isolated leader must not resign before other nodes could suspect it"},
-	[RF_TIMING_HOLD] = {RF_HOLD, "<=", 1, RF_LEASE, 0,
-			    "writes must not be held longer than other nodes wait for a lease"},
+	[RF_TIMING_ISOLATION] = {RF_ISOLATION, ">=", 1, RF_SUSPECT, 0,
+				 "a leader without network must wait for the suspect timeout "
+				 "before it resigns"},
+	[RF_TIMING_HOLD] =
+		{RF_HOLD, "<=", 1, RF_LEASE, 0,
+		 "writes must not wait for a late lease renewal longer than the lease time"},
 	[RF_TIMING_SLOT] =
 		{RF_SLOT_TIMEOUT, ">=", 2, RF_HEARTBEAT, 0,
-		 "a running node must write its slot at least once within the timeout"},
+		 "a running node must write a disk heartbeat within the slot timeout"},
 	[RF_TIMING_INFLIGHT] =
 		{RF_INFLIGHT, ">=", 1, RF_LEASE, 0,
-		 "the gate of a crashed daemon passes writes until its lease expires"},
+		 "after a daemon crashes, its host can still write until the lease expires"},
 	[RF_TIMING_EPSILON] = {RF_DRIFT, "<=", EPSILON_PPM_MAX, RF_TIMING_VALUES, 0,
 			       "a clock with a larger drift is faulty"},
 };

@@ -10,9 +10,9 @@ const char *rf_voters_warning(const struct rf_super *s)
 		return NULL;
 	if (voters == 2)
 		return "The cluster has two voters, and the quorum rule 'majority' requires "
-		       "both. If either node is down, no failover is possible. Set --quorum "
-		       "survivors with `ringfence format` or `ringfence change`, or add a "
-		       "third voter.";
+		       "the votes of both nodes to elect a leader. If either node is down, no "
+		       "failover is possible. Set --quorum survivors with `ringfence format` "
+		       "or `ringfence change`, or add a third voter.";
 	return "The cluster has only one voter. If that node is down, no failover is possible. "
 	       "Add more with the --voters option of `ringfence format` or `ringfence change`.";
 }

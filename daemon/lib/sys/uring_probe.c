@@ -46,8 +46,8 @@ static const char *explain_uring_denial(const struct rf_uring_policy *h)
 		       "kernel.io_uring_disabled=0`";
 	if (h->disabled == 1)
 		return "io_uring is restricted to root and one group, because "
-		       "kernel.io_uring_disabled is 1. Set that sysctl to 0, or run in the "
-		       "group kernel.io_uring_group";
+		       "kernel.io_uring_disabled is 1. Set that sysctl to 0, or add the user "
+		       "to the group whose ID is in kernel.io_uring_group";
 	return h->has_seccomp_filter ? SECCOMP_ADVICE
 				     : "Access to io_uring is denied, but not by a sysctl or a "
 				       "seccomp filter. Check the audit log for a denial by a "
