@@ -162,8 +162,9 @@ void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
 	    !rf_helper_client_is_running(&d->fencers->client))
 		return;
 	rf_log(RF_LOG_INFO,
-	       "fencer volume=%s: Replacing the fencer process of the previous ringfence "
-	       "version, because this node no longer leads the volume.",
+	       "fencer volume=%s: The fencer process still runs the previous ringfence "
+	       "version. This node no longer leads the volume, so the daemon now replaces that "
+	       "process. No action is needed.",
 	       d->config.volume[volume].name);
 	d->fencers->volume[volume].is_retired = true;
 	rf_fencer_shutdown(fencer);

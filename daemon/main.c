@@ -186,9 +186,10 @@ static int run_config_check(struct daemon *d, const struct options *o)
 		return RF_EXIT_CONFIG;
 	rf_config_show(&d->config, print_config_key, NULL);
 	printf("%s: %s\n", o->config,
-	       d->config.has_truncated_command ? "not good: A health check command is cut off "
-						 "at a semicolon. See the warning above."
-					       : "good");
+	       d->config.has_truncated_command
+		       ? "not good: A health check command is incomplete, because a semicolon "
+			 "in it starts a comment. See the warning above."
+		       : "good");
 	return d->config.has_truncated_command ? RF_EXIT_NO : RF_EXIT_YES;
 }
 
@@ -242,9 +243,10 @@ static void on_shutdown_timer(struct rf_timer *t, uint64_t now_ns)
 		rf_loop_set_timer(d->loop, t, now_ns + SHUTDOWN_POLL_NS);
 		return;
 	}
-	rf_log(RF_LOG_ERR, "Exiting although not every volume was closed. The other nodes must "
-			   "wait for this node's lease to expire before they take over. See "
-			   "the earlier log messages for the cause.");
+	rf_log(RF_LOG_ERR,
+	       "The daemon exits although it could not cleanly release every volume. The other "
+	       "nodes must wait for this node's lease to expire before they take over. See the "
+	       "earlier log messages for the cause.");
 	rf_loop_stop(d->loop);
 }
 

@@ -106,10 +106,11 @@ static int register_area(struct daemon *d, struct area_state *p)
 	for (uint32_t i = 0; i < d->areas; i++)
 		if (!memcmp(d->area_state[i]->area.super.id.area, p->area.super.id.area,
 			    RF_UUID_BYTES))
-			return rf_log_fatal(RF_EXIT_CONFIG,
-					    "The configuration refers to one quorum area by "
-					    "two different device lists. Set the same `area` "
-					    "for all volumes of that quorum area.");
+			return rf_log_fatal(
+				RF_EXIT_CONFIG,
+				"Two volumes use the same quorum area but list different "
+				"device paths for it. Give the key \"area\" the same value in "
+				"all volumes of that quorum area.");
 	if (p->area.super.id.nodes > d->config.net.peers_max)
 		d->config.net.peers_max = p->area.super.id.nodes;
 	d->area_state[d->areas++] = p;
@@ -232,8 +233,8 @@ static void load_seen_epochs(struct area_state *p, const char *socket, uint64_t 
 			    s->volumes, err, sizeof(err));
 	if (err[0])
 		rf_log(RF_LOG_WARNING,
-		       "%s. At its next start, the daemon cannot detect a quorum disk that was "
-		       "rolled back to a snapshot or backup.",
+		       "%s. The daemon continues, but at its next start it cannot detect "
+		       "whether a quorum disk was rolled back to a snapshot or backup.",
 		       err);
 	memcpy(seen, p->seen_epochs.epoch, sizeof(p->seen_epochs.epoch));
 	rf_seen_epochs_save(&p->seen_epochs);

@@ -254,7 +254,8 @@ static void run_pre_campaign_hook(struct daemon *d, uint32_t volume)
 	 */
 	c.is_notification = false;
 	if (submit_hook_call(d, &c,
-			     "%s has no leader, and this node requests approval to campaign",
+			     "%s has no leader, and the pre-campaign hook decides whether this "
+			     "node may try to become leader",
 			     c.volume_name) != 0)
 		rf_hook_on_pre_campaign_done(d, volume, RF_HOOK_EVENT_PRE_CAMPAIGN, -EIO);
 }
@@ -269,7 +270,7 @@ void rf_hook_on_pre_campaign_done(struct daemon *d, uint32_t volume, uint32_t ho
 	if (status) {
 		rf_log(RF_LOG_INFO,
 		       "pre-campaign volume=%s status=%d: The pre-campaign hook failed, so "
-		       "this node does not campaign. The hook runs again in 2 s.",
+		       "this node does not try to become leader. The hook runs again in 2 s.",
 		       d->config.volume[volume].name, status);
 		return;
 	}

@@ -57,8 +57,9 @@ static bool format_permission_hint(const char *line, char *advice, size_t bytes)
 		if (prctl(PR_CAPBSET_READ, rights[i].capability, 0, 0, 0) == 0)
 			strcat(files, rights[i].file);
 	snprintf(advice, bytes,
-		 "This hook lacks a capability that chroot, modprobe or reboot needs. See "
-		 "RIGHTS OF HOOKS in ringfence-hooks(7) for these drop-in files:%s",
+		 "Hooks run without a capability that chroot, modprobe or reboot needs. To "
+		 "grant it, install a systemd drop-in. See RIGHTS OF HOOKS in "
+		 "ringfence-hooks(7) for these drop-in files:%s",
 		 files);
 	return *files;
 }

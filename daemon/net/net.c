@@ -124,10 +124,11 @@ static void handle_join_failure(struct rf_net *n, struct destination *t, int err
 	if (t->join_failure_logged)
 		return;
 	t->join_failure_logged = true;
-	log_net_event(n, true,
-		      "Failed to join multicast group %s: %s. No heartbeats use this path "
-		      "until a retry succeeds. Check the interface and its routes.",
-		      format_destination(n, t, name, sizeof(name)), rf_error_text(-error));
+	log_net_event(
+		n, true,
+		"Failed to join multicast group %s: %s. The daemon keeps retrying and cannot "
+		"use this group for heartbeats until then. Check the interface and its routes.",
+		format_destination(n, t, name, sizeof(name)), rf_error_text(-error));
 }
 
 /* Joins a multicast group if it is not joined yet. Returns true if the group is joined. */

@@ -126,7 +126,7 @@ static void send_key_change(void *arg, const struct rf_config_key_change *c)
 
 static void format_key_ids(char text[256], const struct rf_keys *keys)
 {
-	int n = snprintf(text, 256, "encrypt with %u, accept", keys->key[0].id);
+	int n = snprintf(text, 256, "encrypt with key %u, accept key IDs", keys->key[0].id);
 
 	for (unsigned i = 0; i < keys->count && n > 0 && n < 256; i++)
 		n += snprintf(text + n, 256 - (size_t)n, "%s %u", i ? "," : "",

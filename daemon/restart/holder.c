@@ -270,9 +270,11 @@ static const char *check_resumable(struct state_holder *s)
 
 	for (uint32_t a = 0; a < k->areas; a++)
 		if (s->areas >> a & 1 && !rf_checkpoint_current_core(k, a)->resumable)
-			return "this node must rejoin the cluster without its saved state";
+			return "its saved state is not usable, as this node has not joined the "
+			       "cluster or must rejoin it";
 	if (!s->shared->restart_expected)
-		return "no automatic restart is expected (see [restart] after-crash)";
+		return "no automatic restart is expected after a crash (see after-crash in "
+		       "section [restart] of ringfence.conf)";
 	if (s->shared->no_resume_reason || k->restart_deadline_ns)
 		return s->shared->no_resume_reason;
 	k->restart_deadline_ns =
@@ -468,8 +470,8 @@ static void hold_daemon_state(struct state_holder *s)
 	if (why)
 		rf_log(RF_LOG_ERR,
 		       "restart-failed node=%u msg=\"ringfenced exited and cannot resume "
-		       "because %s. This node closes its gates and releases its volumes. It "
-		       "rejoins the cluster when ringfenced next starts.\"",
+		       "because %s. This node stops writes to its volumes and releases them. "
+		       "It rejoins the cluster when ringfenced next starts.\"",
 		       s->checkpoint->node, why);
 	teardown_remaining(s);
 }

@@ -92,9 +92,12 @@ static bool is_restarted_after_crash(const struct daemon *d)
  */
 static const char *find_no_resume_reason(const struct daemon *d)
 {
-	if (d->helper_died || d->heartbeat_lost || d->vm_rolled_back)
-		return "a helper process failed, the heartbeat was lost or the VM was rolled "
-		       "back";
+	if (d->helper_died)
+		return "a helper process of ringfenced has failed";
+	if (d->heartbeat_lost)
+		return "this node's heartbeat on the quorum disks has stalled";
+	if (d->vm_rolled_back)
+		return "this virtual machine was restored from a snapshot";
 	if (d->restart->holder_volume_count)
 		return "the previous daemon's volumes are still being released";
 	for (uint32_t i = 0; i < d->config.volumes; i++)
@@ -140,9 +143,9 @@ int rf_restart_begin(struct daemon *d)
 	r->restart_expected = r->checkpoint->restart_deadline_ns != 0;
 	r->holder_pid = rf_holder_start(d);
 	if (r->holder_pid < 0)
-		return fail_restart_setup(
-			"Failed to start the state holder process ringfence-will",
-			-r->holder_pid);
+		return fail_restart_setup("Failed to start the helper process ringfence-will, "
+					  "which keeps the daemon's state during a restart",
+					  -r->holder_pid);
 	if (r->restart_expected)
 		open_restart_listener(d);
 	return RF_EXIT_YES;
@@ -407,7 +410,8 @@ const char *rf_restart_blocker(struct daemon *d)
 
 	if (!r->holder_pid || waitpid(r->holder_pid, NULL, WNOHANG) != 0) {
 		r->holder_pid = 0;
-		return "the state holder process ringfence-will has exited";
+		return "the helper process ringfence-will, which keeps the daemon's state "
+		       "during a restart, has exited";
 	}
 	for (uint32_t a = 0; a < d->areas; a++)
 		if (!rf_checkpoint_current_core(r->checkpoint, a)->resumable)
@@ -431,7 +435,9 @@ bool rf_restart_request_exit(struct daemon *d)
 		return true;
 	restart_state.is_requested = restart_state.expects_stop_signal = true;
 	why = !d->restart || d->restart->listen < 0
-		      ? "the restart socket is not open (see [restart] within)"
+		      ? "the restart socket is not open, so the next daemon cannot receive the "
+			"saved state (check that the key \"within\" in section [restart] is "
+			"not 0)"
 		      : rf_restart_blocker(d);
 	if (why) {
 		rf_log(RF_LOG_WARNING,

@@ -93,8 +93,8 @@ static int connect_to_holder(const struct daemon *d)
  */
 static uint32_t receive_handoff(struct restore_context *a, struct rf_handoff *m, int *fd)
 {
-	static const char status_text[] =
-		"waiting for ringfence-will to close the volumes of the previous daemon";
+	static const char status_text[] = "waiting for ringfence-will, a helper process of the "
+					  "previous daemon, to release that daemon's volumes";
 	struct signalfd_siginfo info;
 
 	*fd = -1;
@@ -214,11 +214,11 @@ static const char *select_restorable_state(struct restore_context *a, uint32_t v
 	same = match_volumes(a, r->checkpoint);
 	a->taken.hooks = a->old->hooks_pending != 0;
 	if (a->taken.hooks && (!same || a->old->hooks_version != rf_hooks_version()))
-		return "hooks of the previous daemon are still running, and the list of "
-		       "volumes or the ringfence version has changed";
+		return "the list of volumes or the ringfence version has changed while hook "
+		       "scripts of the previous daemon are still running";
 	return a->taken.areas ? NULL
-			      : "all of its quorum areas were removed from the configuration "
-				"or were reconfigured without this node";
+			      : "every quorum area that the previous daemon used was removed "
+				"from the configuration or was reconfigured without this node";
 }
 
 static void receive_handoff_fd(int32_t *fd, void *ctx)

@@ -258,9 +258,10 @@ static void finish_volume_teardown(struct teardown *w, uint32_t i, enum rf_cause
 		       "before they take over.\"",
 		       name, w->checkpoint->node, l->epoch,
 		       w->volume[i].drained
-			       ? "A hook or a client session of the volume did not exit in time"
-			       : "The volume's gate did not drain, so writes may still be in "
-				 "flight");
+			       ? "A hook script or a program that uses this node's leadership "
+				 "of the volume did not exit before the timeout"
+			       : "Writes that the fence's gate device had already accepted did "
+				 "not complete and may still reach the volume");
 	else
 		rf_log(RF_LOG_INFO, "closed volume=%s node=%u epoch=%" PRIu64 " cause=%s", name,
 		       w->checkpoint->node, l->epoch, rf_cause_name(cause));

@@ -93,8 +93,9 @@ static void stop_petting(struct rf_watchdog_policy *g, const char *why)
 	snprintf(g->text, sizeof(g->text), "%s", why);
 	rc = rf_watchdog_save_reset_reason(RF_WATCHDOG_RESET_FILE, g->boot_id, why);
 	rf_log(RF_LOG_ERR,
-	       "watchdog: Volume %s. The daemon has stopped petting the watchdog, which resets "
-	       "this host within %u s unless the gate drains.",
+	       "watchdog: Volume %s, so stale writes could still reach it. The daemon has "
+	       "stopped petting the watchdog, which resets this host within %u s unless writes "
+	       "to the volume are blocked and all pending writes complete.",
 	       why, g->device.timeout_s);
 	if (rc)
 		rf_log(RF_LOG_ERR,
@@ -105,8 +106,9 @@ static void stop_petting(struct rf_watchdog_policy *g, const char *why)
 
 static void resume_petting(struct rf_watchdog_policy *g)
 {
-	rf_log(RF_LOG_WARNING, "watchdog: Petting resumed, because every volume has a valid "
-			       "lease or a drained gate. The host will not be reset.");
+	rf_log(RF_LOG_WARNING,
+	       "watchdog: Petting resumed, because every volume now has a valid lease or is "
+	       "closed with no writes in flight. The host will not be reset.");
 	unlink(RF_WATCHDOG_RESET_FILE);
 	g->text[0] = 0;
 	g->unsafe = false;
@@ -244,8 +246,8 @@ static int handle_missing_watchdog(struct daemon *d, const char *why)
 	}
 	snprintf(d->watchdog->text, sizeof(d->watchdog->text), "%s", why);
 	rf_log(RF_LOG_WARNING,
-	       "watchdog: %s. Continuing without a watchdog, so this host is not reset if a "
-	       "gate does not drain or the kernel hangs.",
+	       "watchdog: %s. Continuing without a watchdog, so this host is not reset if the "
+	       "kernel hangs or if writes remain in flight after it loses leadership.",
 	       why);
 	return RF_EXIT_YES;
 }
@@ -260,8 +262,9 @@ static void log_watchdog_armed(const struct rf_watchdog_policy *g, const char *d
 	       device, w->identity, w->timeout_s);
 	if (w->is_software)
 		rf_log(RF_LOG_WARNING,
-		       "watchdog: \"%s\" is a software watchdog. It resets this host if a gate "
-		       "does not drain, but not if the kernel hangs.",
+		       "watchdog: \"%s\" is a software watchdog. It resets this host if writes "
+		       "remain in flight after a loss of leadership, but not if the kernel "
+		       "hangs.",
 		       w->identity);
 	if (w->timeout_s > 2 * wanted_s)
 		rf_log(RF_LOG_WARNING,
@@ -341,9 +344,9 @@ void rf_watchdog_stop(struct daemon *d)
 		return;
 	if (!clean)
 		rf_log(RF_LOG_ERR,
-		       "watchdog: Not every gate is known to be closed and drained, so the "
-		       "watchdog stays armed. It resets this host within %u s unless you start "
-		       "ringfenced again.",
+		       "watchdog: Writes to a volume may still be possible or in flight, so "
+		       "the watchdog stays armed. It resets this host within %u s unless you "
+		       "start ringfenced again.",
 		       g->device.timeout_s);
 	rf_watchdog_close(&g->device, clean);
 }

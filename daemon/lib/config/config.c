@@ -338,8 +338,8 @@ static int check_config_permissions(struct config_parser *p, const char *path, F
 		return 0;
 	default:
 		snprintf(p->err, p->err_bytes,
-			 "Unsafe permissions on the configuration, whose commands run as root: "
-			 "%s",
+			 "The configuration has unsafe permissions, which could let another "
+			 "user run commands as root: %s",
 			 why);
 		return -EPERM;
 	}

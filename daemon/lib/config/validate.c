@@ -87,8 +87,8 @@ static int add_area(struct config_parser *p, struct rf_config_volume *v,
 					return parse_error_at(
 						p, volume_key_location(p, v, "area"),
 						"volume %s: %s is also in another quorum area. "
-						"Volumes of one area need identical disk "
-						"lists.",
+						"Volumes that share a quorum disk must list "
+						"the same disks in the key \"area\".",
 						v->name, disk[j]);
 	}
 	if (c->areas == RF_AREAS_MAX)
@@ -115,11 +115,11 @@ static int finish_area(struct config_parser *p, struct rf_config_volume *v)
 		p->area_disk_count[i] = 1;
 	}
 	if (p->area_disk_count[i] % 2 == 0)
-		return parse_error_at(
-			p, volume_key_location(p, v, "area"),
-			"volume %s: area lists %u quorum disks. The number must be 1, 3 or 5, "
-			"because half of an even number is not a majority.",
-			v->name, p->area_disk_count[i]);
+		return parse_error_at(p, volume_key_location(p, v, "area"),
+				      "volume %s: The key \"area\" lists %u quorum disks. List "
+				      "1, 3 or 5 disks, because an even number can split into "
+				      "halves that both lack a majority.",
+				      v->name, p->area_disk_count[i]);
 	return add_area(p, v, p->area_disk[i], p->area_disk_count[i]);
 }
 
@@ -254,10 +254,11 @@ static int check_gate_flight_setting(struct config_parser *p, const struct rf_co
 	for (uint32_t k = 0; k < v->settings; k++)
 		if (v->fences > 1 && !strcmp(v->setting[k].key, "flight") &&
 		    !strcmp(v->setting[k].value, "refuse"))
-			return parse_error_at(p, volume_key_location(p, v, "gate-flight"),
-					      "volume %s: gate-flight = refuse is valid only "
-					      "if gate is the only fence. Remove the line.",
-					      v->name);
+			return parse_error_at(
+				p, volume_key_location(p, v, "gate-flight"),
+				"volume %s: gate-flight = refuse is valid only with fence = "
+				"gate and no other fence. Remove the gate-flight line.",
+				v->name);
 	return 0;
 }
 
@@ -265,8 +266,8 @@ static int finish_gate(struct config_parser *p, struct rf_config_volume *v)
 {
 	if (*v->gate && !rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 		return parse_error_at(p, volume_key_location(p, v, "gate"),
-				      "volume %s: gate is not used by fence = %s. Remove the "
-				      "line or change the fence.",
+				      "volume %s: The key \"gate\" is not used by fence = %s. "
+				      "Remove the line or change the fence.",
 				      v->name, v->fence);
 	if (!*v->gate && rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 		memcpy(v->gate, v->name, sizeof(v->gate));
@@ -324,8 +325,9 @@ const char *rf_config_unsafe_fence(const struct rf_config_volume *v)
 	if (!rf_config_find_fence(v, RF_CAP_USES_SERVER) ||
 	    !rf_config_find_fence(v, RF_CAP_MAPS_DEVICE | RF_CAP_RESERVES_DEVICE))
 		return NULL;
-	return "writes to the NBD server bypass the gate and the reservation, and other writes "
-	       "bypass the NBD server. Set fence = target, or remove target from the list";
+	return "writes to the NBD server bypass the gate device and the reservation, and "
+	       "direct writes bypass the NBD server. Set fence = target, or remove target from "
+	       "the list";
 }
 
 static int finish_fence(struct config_parser *p, struct rf_config_volume *v)
@@ -398,10 +400,11 @@ static int check_extra_device(struct config_parser *p, const struct rf_config_vo
 	for (const struct rf_config_volume *w = c->volume; w < c->volume + c->volumes; w++) {
 		for (uint32_t k = 0; k < (w == v ? i : w->devices); k++)
 			if (!strcmp(rf_config_device(c, w, k), path))
-				return parse_error_at(p, v->location,
-						      "volume %s: %s is already device %u of "
-						      "volume %s. List each device only once.",
-						      v->name, path, k + 1, w->name);
+				return parse_error_at(
+					p, v->location,
+					"volume %s: %s is already listed as device %u of "
+					"volume %s. List each device only once.",
+					v->name, path, k + 1, w->name);
 		if (!strcmp(w->gate, gate))
 			return parse_error_at(p, v->location,
 					      "volume %s: %s and volume %s both use the gate "
