@@ -50,11 +50,11 @@ static void serve_run(struct rf_control *c, struct client *k, const struct rf_ct
 static void serve_quiet(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
 	if (!k->run || q->epoch != k->epoch) {
-		rf_client_send_done(
-			k, RF_EXIT_BAD_VALUE,
-			"Invalid request: the client reported that its command for epoch %llu "
-			"has stopped, but ringfenced did not ask it to start that command.",
-			(unsigned long long)q->epoch);
+		rf_client_send_done(k, RF_EXIT_BAD_VALUE,
+				    "Invalid request: a `ringfence run` client reported that "
+				    "its program for epoch %llu has stopped, but ringfenced "
+				    "never asked the client to start that program.",
+				    (unsigned long long)q->epoch);
 		return;
 	}
 	k->begun = false;
@@ -107,7 +107,8 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 				    rf_error_text(-r));
 	} else if (!q->timeout_ms) {
 		rf_client_send_done(k, RF_EXIT_YES, "%s%s",
-				    picks_target ? "being released" : "", k->target_name);
+				    picks_target ? "the leadership is being released" : "",
+				    k->target_name);
 	}
 	rf_control_arm_timer(c);
 }
@@ -119,8 +120,8 @@ static void serve_pause(struct rf_control *c, struct client *k, const struct rf_
 	if (r < 0)
 		rf_client_send_done(k, RF_EXIT_IO,
 				    "This node is now %s, but the change will not survive a "
-				    "daemon restart. Failed to update the pause marker file "
-				    "next to the control socket: %s.",
+				    "daemon restart. Failed to update the pause file in the "
+				    "control socket's directory: %s.",
 				    q->verb == RF_CTL_PAUSE ? "paused" : "resumed",
 				    rf_error_text(-r));
 	else
@@ -190,7 +191,8 @@ const char *rf_request_validate(const struct rf_ctl_request *q, ssize_t n)
 		       "protocol.";
 	if (q->version != RF_CTL_VERSION)
 		return "The client and ringfenced use different versions of the control "
-		       "protocol. Restart the older one after upgrading it.";
+		       "protocol. Install the same ringfence release for both, then restart "
+		       "the program that you upgraded.";
 	if (q->verb < 1 || q->verb > RF_CTL_VERB_LAST)
 		return "This version of ringfenced does not support the request. Upgrade and "
 		       "restart ringfenced.";

@@ -59,7 +59,8 @@ static void describe_join_wait(struct rf_ctl_area *row, const struct rf_core_sel
 	else if (self->join_until_ns > now_ns)
 		snprintf(row->waiting, sizeof(row->waiting),
 			 "joining: Checking for another %" PRId64
-			 " ms that no other daemon uses this node's slot.",
+			 " ms that no other daemon uses this node's heartbeat slot on the "
+			 "quorum disk.",
 			 ms_between(self->join_until_ns, now_ns));
 	else
 		copy_status_text(row->waiting, sizeof(row->waiting),
@@ -123,23 +124,27 @@ const char *rf_status_describe_fence(const char *driver, uint32_t can)
 		if (driver_has_cap(driver, RF_CAP_USES_SERVER))
 			return "target: The NBD server rejects stale writes.";
 		if (can & RF_FENCE_CAN_DRAIN)
-			return "storage and host gate: The array rejects stale writes.";
-		return "storage: The array rejects stale writes from other hosts. On this "
-		       "host, only the demote hook stops programs that still write after the "
-		       "leadership has ended.";
+			return "storage and host gate: The array rejects stale writes from "
+			       "other hosts, and a device-mapper device (the gate) blocks "
+			       "stale writes on this host.";
+		return "storage: The array rejects stale writes from other hosts. Nothing "
+		       "blocks writes from this host after its leadership ends, so the demote "
+		       "hook must stop the programs that write.";
 	}
 	if (can & RF_FENCE_DEADLINE_ONLY)
-		return "host gate (dm-flakey): The gate closes when the lease expires, but "
-		       "does not check the quorum disks. A paused or suspended machine can "
-		       "still write stale data.";
+		return "host gate (dm-flakey): The gate closes when the lease expires and then "
+		       "blocks this host's writes. It does not check the quorum disks, so a "
+		       "paused or suspended machine can still write stale data.";
 	if ((can & RF_FENCE_CAN_DEADLINE) && (can & RF_FENCE_CAN_DRAIN))
-		return "host gate: The gate rejects stale writes, but a paused or migrated "
-		       "virtual machine can still write stale data.";
+		return "host gate: A device-mapper device on this host (the gate) rejects "
+		       "stale writes, but a paused or migrated virtual machine can still write "
+		       "stale data.";
 	if (can & RF_FENCE_CAN_DEADLINE)
-		return "host gate without drain: Writes that are in flight when the gate "
-		       "closes may still complete during the grace time.";
-	return "The fencer has not reported its capabilities yet, so a failover relies only on "
-	       "lease expiry.";
+		return "host gate without drain: The gate device blocks new writes when the "
+		       "lease expires, but does not wait for writes in flight. They may still "
+		       "complete during the grace time before a takeover.";
+	return "The helper process ringfence-fencer has not yet reported whether it can block "
+	       "stale writes, so a failover relies only on lease expiry.";
 }
 
 uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat)
@@ -170,8 +175,9 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 	if (can & RF_FENCE_UNSAFE && rf_fencer_has(can, RF_CAP_MAPS_DEVICE) &&
 	    s != RF_FENCE_HOLDS_EVER) {
 		snprintf(text, bytes,
-			 "%s: The kernel may delay a write below the gate indefinitely. Run "
-			 "`ringfence doctor`.",
+			 "%s: The kernel may delay a write below the gate indefinitely. The "
+			 "gate device blocks only new writes, so a delayed write can complete "
+			 "after a failover. Run `ringfence doctor`.",
 			 gate);
 		return true;
 	}
@@ -183,13 +189,14 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 		snprintf(others, sizeof(others),
 			 "Other nodes wait only for the grace time of %u ms", grace_ms);
 	else if (s == RF_FENCE_HOLDS_EVER)
-		snprintf(others, sizeof(others), "This node therefore does not campaign");
+		snprintf(others, sizeof(others),
+			 "This node therefore does not campaign for leadership");
 	else
 		snprintf(others, sizeof(others),
 			 "Other nodes wait that long before they take over");
 	snprintf(text, bytes,
-		 "%s: The kernel may delay a write below the gate %s. %s. Run `ringfence "
-		 "doctor`.",
+		 "%s: The kernel may delay a write below the gate %s. %s. The gate device "
+		 "blocks only new writes. Run `ringfence doctor`.",
 		 gate, time, others);
 	return true;
 }

@@ -43,7 +43,9 @@ static void format_group_wait(char *text, size_t bytes, const struct daemon *d,
 	const struct rf_config_volume *by =
 		&d->config.volume[m->group.blocked_by - d->volume_state];
 
-	snprintf(text, bytes, "This node %s volume %s, which is in the same group (%s).",
+	snprintf(text, bytes,
+		 "This node %s volume %s, which is in the same group (%s). One node must lead "
+		 "all volumes of a group.",
 		 m == m->group.first ? "cannot take over" : "does not lead", by->name,
 		 by->group);
 }
@@ -164,8 +166,9 @@ static void describe_fence_failure(struct rf_fault_report *r, const struct volum
 			 toupper((unsigned char)m->fence_advice[0]), m->fence_advice + 1);
 	else
 		snprintf(r->text, sizeof(r->text),
-			 "Cannot reach %s, or the fencer process is not responding. Writes may "
-			 "hang. Check %s. If you find no fault there, restart ringfenced.",
+			 "Cannot reach %s, or the ringfence-fencer process is not responding. "
+			 "Writes to the volume may hang. Check %s. If you find no fault there, "
+			 "restart ringfenced.",
 			 r->device,
 			 rf_fencer_has(m->capabilities, RF_CAP_USES_SERVER)
 				 ? "ringfence-target.service on the storage host"
@@ -232,9 +235,10 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume
 		return;
 	}
 	snprintf(r->text, sizeof(r->text), "%.*s. %s", length_without_period(text), text,
-		 rf_unsafe_is_refused(m) ? "Until this is fixed, this node does not campaign."
-					 : "Until this is fixed, a stale write can reach the "
-					   "volume after a failover.");
+		 rf_unsafe_is_refused(m)
+			 ? "Until this is fixed, this node does not campaign for leadership."
+			 : "Until this is fixed, a stale write can reach the "
+			   "volume after a failover.");
 }
 
 static void describe_undrained(struct rf_fault_report *r, const struct volume_state *m)

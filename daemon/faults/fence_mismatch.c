@@ -45,7 +45,7 @@ static void describe_fence_mismatch(char *text, size_t bytes, const struct volum
 	else if (leader->id.server == RF_SERVER_SEPARATE)
 		snprintf(text, bytes,
 			 "Node %u does not see the reservations of the other hosts, %s. "
-			 "Connect all hosts to the same target or gateway",
+			 "Connect all hosts to the LUN through the same target or gateway",
 			 v->owner, get_consequence(m));
 	else if (leader->kind == m->fence.kind)
 		snprintf(text, bytes,
@@ -97,8 +97,8 @@ void rf_fence_mismatch_check_view(struct volume_state *m, uint64_t visible)
 	if (visible < v.epoch)
 		snprintf(text, sizeof(text),
 			 "The reservation of node %u is not visible on this host, so the hosts "
-			 "do not share reservations. Connect all hosts to the same target or "
-			 "gateway",
+			 "do not share reservations and cannot fence each other. Connect all "
+			 "hosts to the LUN through the same target or gateway",
 			 v.owner);
 	if (rf_unsafe_set(m, RF_UNSAFE_SEPARATE, text))
 		rf_volume_update_eligibility(m);

@@ -54,7 +54,8 @@ const char *rf_leaderless_reason_name(enum rf_wait_reason why)
 static const char *describe_voter_state(const struct rf_core_peer *peer)
 {
 	if (peer->health & RF_HEALTH_STOPPED)
-		return "was stopped by a stop request. Restart ringfenced there";
+		return "was ordered to stop (see `ringfence fence`). Restart ringfenced on "
+		       "that node";
 	return peer->state == RF_SLOT_JOINED ? "has not responded" : "has not joined";
 }
 
@@ -86,11 +87,12 @@ static const char *fixed_reason_text(enum rf_wait_reason why)
 	case RF_WAIT_PAUSED:
 		return "This node is paused. Run `ringfence resume` to let it campaign.";
 	case RF_WAIT_UNHEALTHY:
-		return "This node does not campaign because its health command fails. Run the "
-		       "command manually.";
+		return "This node does not campaign for leadership because its health command "
+		       "fails. Run the `command` of the [health] section manually to find the "
+		       "cause.";
 	case RF_WAIT_ROLLBACK:
-		return "The quorum disks were rolled back and contain older records than were "
-		       "written. Run `ringfence doctor`.";
+		return "The quorum disks were rolled back and have lost recent writes, for "
+		       "example because a snapshot was restored. Run `ringfence doctor`.";
 	case RF_WAIT_DAMAGED:
 		return "A record on the quorum disks is corrupt or unreadable. Run `ringfence "
 		       "verify`.";
@@ -125,7 +127,7 @@ static void describe_stop_request(char *text, size_t bytes, const struct rf_core
 		snprintf(by, sizeof(by), "node %u%s%.40s%s", from, peer.host[0] ? " (" : "",
 			 peer.host, peer.host[0] ? ")" : "");
 	snprintf(text, bytes,
-		 "This node was stopped by a stop request from %s. Find out why, then restart "
+		 "This node was fenced by a stop request from %s. Find out why, then restart "
 		 "ringfenced on this host.",
 		 by);
 }
@@ -140,8 +142,8 @@ static void describe_abstention(char *text, size_t bytes, const struct rf_leader
 		snprintf(text, bytes, "%s",
 			 a->priority
 				 ? "The pre-campaign hook does not allow this node to campaign."
-				 : "This node does not campaign for the volume because it has "
-				   "priority = 0.");
+				 : "This node never campaigns to lead the volume because its "
+				   "configuration has priority = 0 for the volume.");
 }
 
 void rf_leaderless_describe(char *text, size_t bytes, const struct rf_core *core,
@@ -162,14 +164,15 @@ void rf_leaderless_describe(char *text, size_t bytes, const struct rf_core *core
 		break;
 	case RF_WAIT_HOOK_FAILS:
 		snprintf(text, bytes,
-			 "The reconcile hook failed on this node, which retries at %s. Check "
-			 "the log. Run `ringfence resume` to retry now.",
+			 "The reconcile hook failed on this node. The node tries to become "
+			 "leader again at %s. Check the log. Run `ringfence resume` to retry "
+			 "now.",
 			 format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_GATE_FAILS:
 		snprintf(text, bytes,
-			 "The fence (%s) failed on this node, which retries at %s. Check the "
-			 "log. Run `ringfence resume` to retry now.",
+			 "The fence (%s) failed on this node. The node tries to become leader "
+			 "again at %s. Check the log. Run `ringfence resume` to retry now.",
 			 a->driver, format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_MAINTENANCE:
@@ -180,8 +183,8 @@ void rf_leaderless_describe(char *text, size_t bytes, const struct rf_core *core
 		break;
 	case RF_WAIT_HOLDOFF:
 		snprintf(text, bytes,
-			 "This node resigned and does not campaign until %s, so that another "
-			 "node can take over.",
+			 "This node resigned as leader and does not campaign until %s, so that "
+			 "another node can take over.",
 			 format_wall_time(at, a, w.until_ns));
 		break;
 	case RF_WAIT_EXCLUSION:
@@ -191,9 +194,9 @@ void rf_leaderless_describe(char *text, size_t bytes, const struct rf_core *core
 		break;
 	case RF_WAIT_CANNOT_FENCE:
 		snprintf(text, bytes,
-			 "Node %u may still be writing through a fence that this node does not "
-			 "share. Restore that node, or power it off and run `ringfence "
-			 "confirm-fenced --force %u`.",
+			 "Node %u may still be writing, and this node's fence cannot block "
+			 "those writes. Bring that node back online, or power it off and run "
+			 "`ringfence confirm-fenced --force %u`.",
 			 w.node, w.node);
 		break;
 	case RF_WAIT_FENCE:

@@ -141,9 +141,9 @@ static uint32_t choose_failover_target(struct daemon *d, uint32_t volume)
 			"no other node is known to be healthier (see `ringfence nodes`)");
 	else if (rf_handover_history_count(&u->volume[volume].handovers, now) >=
 		 d->config.hooks.health_handovers)
-		set_no_handover_reason(
-			d, volume,
-			"the limit handovers-per-hour is reached (see `ringfence history`)");
+		set_no_handover_reason(d, volume,
+				       "the limit handovers-per-hour in the configuration is "
+				       "reached (`ringfence history` lists the handovers)");
 	else if (v.unreadable)
 		set_no_handover_reason(
 			d, volume,
@@ -165,9 +165,9 @@ static void start_health_handover(struct daemon *d, uint32_t volume, uint32_t no
 				       .cause = cause}};
 
 	rf_log(RF_LOG_WARNING,
-	       "unhealthy volume=%s cause=%s to=%u failures=%u msg=\"The [health] %s fails on "
-	       "this node, so the volume is being handed over. Run the command manually to "
-	       "find the cause.\"",
+	       "unhealthy volume=%s cause=%s to=%u failures=%u msg=\"The health check fails on "
+	       "this node, so the volume is being handed over. To find the cause, run the `%s` "
+	       "of the [health] section manually.\"",
 	       d->config.volume[volume].name, rf_cause_name(cause), node,
 	       d->config.hooks.health_failures,
 	       leader->failover_due ? "leader-command" : "command");

@@ -161,9 +161,10 @@ static void describe_key_mismatch(char text[RF_CTL_KEY_TEXT_BYTES], const struct
 	switch (classify_mismatch(p, node, s)) {
 	case MISMATCH_FOREIGN_SENDER:
 		snprintf(text, bytes,
-			 "Another host uses this node ID with a different key (key %u). The "
-			 "cluster member with that ID is still reachable. Check for a clone of "
-			 "this cluster on the same network.",
+			 "Another host uses this node ID with a different authentication key "
+			 "(key %u). The real node with that ID is still reachable, so the "
+			 "sender is not part of this cluster. Check for a clone of this "
+			 "cluster on the same network.",
 			 s->key_id);
 		break;
 	case MISMATCH_SAME_ID:
@@ -180,10 +181,9 @@ static void describe_key_mismatch(char text[RF_CTL_KEY_TEXT_BYTES], const struct
 		break;
 	case MISMATCH_MISSING_ON_PEER:
 		snprintf(text, bytes,
-			 "That node rejects the datagrams of this host because a key rotation "
-			 "is incomplete. Append the line for key %u in %.200s to the key file "
-			 "of "
-			 "that node, then run `ringfence reload` there.",
+			 "The remote node rejects the datagrams of this host because a key "
+			 "rotation is incomplete. Append the line for key %u in %.200s to the "
+			 "key file of that node, then run `ringfence reload` there.",
 			 keys->key[0].id, file);
 		break;
 	default:

@@ -131,9 +131,9 @@ static void set_multicast_fault(struct area_state *p, uint32_t node)
 						      : (const void *)&q->address.in.sin_addr,
 		  at, sizeof(at));
 	snprintf(p->multicast_fault, sizeof(p->multicast_fault),
-		 "Node %u (%s) at %s does not receive multicast from this host, which now uses "
-		 "unicast. Check for a firewall, or a switch or bridge that snoops IGMP "
-		 "without a querier. Run `ringfence doctor`.",
+		 "Node %u (%s) at %s does not receive multicast from this host, so this host "
+		 "switched to unicast. Check for a firewall, or a switch or bridge that snoops "
+		 "IGMP without a querier. Run `ringfence doctor`.",
 		 node, view.host, at);
 }
 

@@ -20,8 +20,8 @@ static bool stop_after_rollback(struct daemon *d)
 	if (!d->vm_rolled_back)
 		rf_log(RF_LOG_ERR,
 		       "restored: This virtual machine was restored from a snapshot that "
-		       "includes its memory, so the state of ringfenced is stale. Closing all "
-		       "gates and exiting. %s",
+		       "includes its memory, so the state of ringfenced is stale. ringfenced "
+		       "revokes this node's write access to all volumes and exits. %s",
 		       d->sd_watchdog_ns ? "systemd will restart ringfenced."
 					 : "Start ringfenced again.");
 	d->vm_rolled_back = true;

@@ -183,7 +183,9 @@ static void handle_change_decided(struct change_monitor *w)
 
 	if (!w->decided_ns) {
 		rf_log(RF_LOG_INFO,
-		       "change: The change is decided. Freezing the old quorum area on %s.",
+		       "change: The change is decided, so the nodes will switch to the new "
+		       "quorum area. Freezing the old quorum area on %s to prevent further "
+		       "elections there.",
 		       w->area_state->area.disks.disk[0]);
 		w->decided_ns = now;
 		is_deferring = true;
@@ -208,8 +210,9 @@ static void restart_into_new_area(struct change_monitor *w)
 		w->is_stopping = true;
 		rf_log(RF_LOG_WARNING,
 		       "change: The quorum area has moved, but this node has a stop request "
-		       "(see `ringfence fence`), so ringfenced exits instead of migrating. "
-		       "Start ringfenced again to rejoin.");
+		       "from `ringfence fence` or from another node. ringfenced therefore "
+		       "exits instead of switching to the new quorum area. Start ringfenced "
+		       "again to rejoin.");
 		kill(getpid(), SIGTERM);
 	} else if (w->report.stage == RF_PREFLIGHT_POPULATED) {
 		rf_restart_in_place(d, 0);
@@ -350,13 +353,14 @@ void rf_migrate_describe_status(const struct area_state *p, char *text, size_t b
 	rf_core_self(rf_node_core(p->node), &self);
 	if (self.frozen || w->report.stage >= RF_PREFLIGHT_DECIDED)
 		snprintf(text, bytes,
-			 "a change of the quorum area is decided, but this node has not "
-			 "switched to the new area yet. Run `ringfence change` to see the "
+			 "`ringfence change` has committed to a new quorum area, but this node "
+			 "has not switched to it yet. Run `ringfence change` to see the "
 			 "progress");
 	else if (w->report.stage == RF_PREFLIGHT_PROPOSED)
 		snprintf(
 			text, bytes,
-			"a change of the quorum area is proposed but not yet decided%s",
+			"`ringfence change` has proposed a new quorum area and is waiting for "
+			"the nodes to accept it%s",
 			w->ack > RF_CONSENT_YES
 				? ". This node rejects the change, and its log gives the reason"
 				: "");

@@ -81,8 +81,8 @@ static enum rf_consent check_daemon_can_start(struct daemon *d, struct rf_prefli
 		return RF_CONSENT_NO_CONFIG;
 	return opened ? RF_CONSENT_YES
 		      : NACK(s, RF_CONSENT_NO_CONFIG,
-			     "%s lists no quorum disk from which the new area can be found. "
-			     "Check the key `area` in that file",
+			     "None of the quorum disks listed in %s belongs or points to the "
+			     "new quorum area. Check the key `area` in that file",
 			     rf_preflight_config_path);
 }
 

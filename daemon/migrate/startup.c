@@ -34,8 +34,9 @@ static const char *switch_area_at_startup(struct area_state *p, struct rf_redire
 	const struct daemon *d = p->daemon;
 
 	if (!rf_uuid_equal(r->record.to.area, p->area.super.id.area) || !r->new_area.present)
-		return "the on-disk record of `ringfence change` was modified during the "
-		       "restart, or the new quorum disks are unavailable";
+		return "the new quorum disks are unavailable, or the progress record that "
+		       "`ringfence change` keeps on the quorum disks changed while ringfenced "
+		       "restarted";
 	if (r->progress == RF_PROGRESS_COMPLETE)
 		return p->is_switching ? "`ringfence change` completed before this node had "
 					 "switched to the new quorum area"
@@ -43,8 +44,8 @@ static const char *switch_area_at_startup(struct area_state *p, struct rf_redire
 	load_old_leases(p, r);
 	if (!p->is_switching)
 		return r->progress == RF_PROGRESS_COPIED
-			       ? "the restarted daemon has no saved state to migrate to the "
-				 "new quorum area"
+			       ? "ringfenced restarted without the saved state that it needs "
+				 "to keep its leaderships in the new quorum area"
 			       : NULL;
 	if (!r->old_area.present)
 		return "the old quorum area is unreadable";

@@ -164,14 +164,15 @@ const char *rf_switch_area(struct rf_store *from, struct rf_store *to, uint32_t 
 
 	checkpoint->resumable = false;
 	if (rf_has_stop_request(from, node, checkpoint->incarnation))
-		return "this node has a stop request (see `ringfence fence`)";
+		return "this node has a stop request, which orders it to leave the cluster "
+		       "(see `ringfence fence`)";
 	x.good_disks = rf_store_get(to, (struct rf_record_id){RF_KIND_SLOT, 0, node, 0}, &copy);
 	if (!rf_store_is_majority(to, x.good_disks))
-		return "this node's slot in the new area is unreadable. If the error persists, "
-		       "start ringfenced on another node, or see --abandon in "
-		       "ringfence-change(8)";
+		return "this node's heartbeat slot in the new quorum area is unreadable. If "
+		       "the error persists, start ringfenced on another node, or see --abandon "
+		       "in ringfence-change(8)";
 	if (!(copy.slot.change & RF_CHANGE_COPIED))
-		return "this node's slot in the new area is already in use";
+		return "this node's heartbeat slot in the new quorum area is already in use";
 	for (uint32_t v = 0; v < from->super.volumes; v++) {
 		if (!migrate_volume(&x, v))
 			return "the old quorum area is unreadable";

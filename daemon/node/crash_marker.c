@@ -63,8 +63,8 @@ bool rf_crash_marker_create(char path[RF_CRASH_MARKER_BYTES], const char *socket
 	err[0] = 0;
 	if (!rf_crash_marker_path(path, socket, area, node)) {
 		snprintf(err, err_len,
-			 "The control socket path %s is too long to store a crash marker next "
-			 "to it",
+			 "Cannot create the marker file that detects a daemon crash, because "
+			 "the control socket path %s is too long",
 			 socket);
 		path[0] = 0;
 		return true;

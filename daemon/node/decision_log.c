@@ -63,8 +63,9 @@ void rf_log_decision(const struct rf_decision *d, const char *volume, const char
 
 	if (rounds)
 		rf_log(RF_LOG_INFO,
-		       "campaigns volume=%s rounds=%u: The repeated election attempts have "
-		       "ended. Only the first one was logged.",
+		       "campaigns volume=%s rounds=%u: This node made repeated attempts to "
+		       "become leader and is no longer retrying. Only the first attempt was "
+		       "logged.",
 		       volume, rounds);
 	if (extra_fields)
 		snprintf(line + n, sizeof(line) - n, "%s", extra_fields);

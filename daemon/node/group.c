@@ -136,9 +136,9 @@ static void warn_if_group_incomplete(struct volume_state *first,
 	} else if (now >= *at) {
 		*at = UINT64_MAX;
 		rf_log(RF_LOG_WARNING,
-		       "group %s: Volume %s cannot be promoted until this node also owns "
-		       "volume %s. Run `ringfence status`, and check that all hosts configure "
-		       "the same group.",
+		       "group %s: This node won the election for volume %s, but cannot "
+		       "activate it until it also wins volume %s of the same group. Run "
+		       "`ringfence status`, and check that all hosts configure the same group.",
 		       volume_config(first)->group, volume_config(first)->name,
 		       volume_config(not_owned)->name);
 	}

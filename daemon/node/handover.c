@@ -33,7 +33,7 @@ const char *rf_handover_ineligible_reason(const struct area_state *p, uint32_t n
 	if (peer.health & RF_HEALTH_RESTARTING)
 		return "is restarting its daemon";
 	if (peer.health & RF_HEALTH_STOPPED)
-		return "was stopped by a stop request (restart ringfenced there)";
+		return "was ordered to stop (see `ringfence fence`; restart ringfenced there)";
 	if (peer.health & RF_HEALTH_PAUSED)
 		return "is paused (run `ringfence resume` there)";
 	if (peer.health & RF_HEALTH_BARRED)

@@ -200,7 +200,7 @@ static uint32_t read_state_as_follower(struct daemon *d, uint32_t volume,
 			      name);
 	return answer(text, RF_EXIT_YES,
 		      "This node does not lead %s, so the state was read from the quorum "
-		      "disks. It may include an unacknowledged change.",
+		      "disks. It may include a change that the leader has not committed yet.",
 		      name);
 }
 
@@ -282,11 +282,11 @@ static uint32_t begin_work_item(struct daemon *d, uint32_t volume,
 	 */
 	switch (rf_work_begin(&b, &w)) {
 	case RF_WORK_FULL:
-		return answer(
-			text, RF_EXIT_AGAIN,
-			"Cannot begin another work item because the limit of %u unfinished "
-			"items is reached. Run `ringfence work list` and end some of them.",
-			RF_WORK_MAX);
+		return answer(text, RF_EXIT_AGAIN,
+			      "Cannot begin another work item because the limit of %u "
+			      "unfinished items is reached. List them with `ringfence work "
+			      "list`, and close completed items with `ringfence work end`.",
+			      RF_WORK_MAX);
 	case RF_WORK_ALREADY_BEGUN:
 		return answer(text, RF_EXIT_YES, "begun before");
 	case RF_WORK_NEW:
@@ -354,9 +354,9 @@ static uint32_t commit_exit_code(struct daemon *d, uint32_t volume, bool committ
 			      "This node lost the leadership before the change was "
 			      "acknowledged. The next leader may or may not see the change.");
 	return answer(text, RF_EXIT_IO,
-		      "Failed to write the change to the quorum disks in time. It is not "
-		      "committed, but it may have reached a disk, so a later leader may still "
-		      "see it. Try again.");
+		      "Failed to write the state change to the quorum disks before the "
+		      "timeout. The change is not committed, but it may have reached a disk, "
+		      "so a later leader may still see it. Try again.");
 }
 
 void rf_leader_state_finish_commit(struct daemon *d, uint32_t volume, bool committed)

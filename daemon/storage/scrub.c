@@ -58,15 +58,17 @@ static struct rf_scrub_finding *lookup_finding(struct rf_scrub *s, uint64_t n, u
 void rf_scrub_describe(const struct rf_scrub_finding *f, char *text, size_t bytes)
 {
 	char name[RECORD_NAME_BYTES];
-	const char *problem = f->verdict == RF_SCRUB_UNREADABLE ? "unreadable (I/O error)"
-			      : f->verdict == RF_SCRUB_TORN     ? "corrupt (torn payload)"
-							    : record_verdict_text(f->verdict);
+	const char *problem =
+		f->verdict == RF_SCRUB_UNREADABLE ? "unreadable (I/O error)"
+		: f->verdict == RF_SCRUB_TORN
+			? "corrupt (torn payload: the data does not match its checksum)"
+			: record_verdict_text(f->verdict);
 
 	record_name(name, &f->record);
 	if (f->out_of_range)
 		snprintf(text, bytes,
-			 "The record '%s' has an out-of-range %s counter. Stop all nodes, then "
-			 "run `ringfence repair --all-stopped`.",
+			 "The record '%s' is corrupt: it has an out-of-range %s counter. Stop "
+			 "ringfenced on all nodes, then run `ringfence repair --all-stopped`.",
 			 name, f->out_of_range);
 	else
 		snprintf(text, bytes, "The record '%s' is %s. %s.", name, problem,

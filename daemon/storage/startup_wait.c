@@ -182,7 +182,8 @@ bool rf_storage_contradicts_config(struct daemon *d)
 	}
 	if (a.rc)
 		fprintf(stderr,
-			"The configuration was not compared with the quorum disks: %s\n",
+			"The check is incomplete because the configuration was not compared "
+			"with the quorum disks: %s\n",
 			a.text);
 	return false;
 }

@@ -57,15 +57,16 @@ void rf_timing_monitor_check(struct area_state *p)
 	f->good_checks = fits ? f->good_checks + 1 : 0;
 	if (!fits && !p->timings_too_short) {
 		p->timings_too_short = true;
-		report_timing_state(p, "timing-misfit",
-				    "The quorum disk is too slow for the timings. The lease "
-				    "must be at least 3 heartbeat intervals plus twice the "
-				    "disk latency. A healthy leader may lose its lease. Run "
-				    "`ringfence tune` to find suitable timings.");
+		report_timing_state(
+			p, "timing-misfit",
+			"The quorum disk is too slow for the lease time, so a healthy leader "
+			"may lose its lease. The lease must be at least 3 heartbeat intervals "
+			"plus twice the disk latency. Run `ringfence tune` to find suitable "
+			"lease and heartbeat times.");
 	} else if (p->timings_too_short && f->good_checks >= CHECKS_TO_RECOVER) {
 		p->timings_too_short = false;
 		report_timing_state(p, "timing-fits",
-				    "The quorum disk is fast enough for the timings again.");
+				    "The quorum disk is fast enough for the lease time again.");
 	}
 	f->worst_us = 0;
 }

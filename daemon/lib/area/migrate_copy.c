@@ -71,8 +71,8 @@ static const char *copy_node_records(struct rf_store *from, struct rf_store *to,
 	t.slot.change |= RF_CHANGE_COPIED;
 	rf_store_put(to, RF_ALL_DISKS, slot, &t);
 	if (!rf_store_is_majority(from, rf_store_get(from, mailbox, &t)))
-		return "a node's mailbox record is unreadable. Run `ringfence verify` for "
-		       "details";
+		return "a node's mailbox (the record for stop and maintenance requests) is "
+		       "unreadable. Run `ringfence verify` for details";
 	if (t.mailbox.from > to->super.id.nodes)
 		t.mailbox.from = 0;
 	rf_store_put(to, RF_ALL_DISKS, mailbox, &t);
@@ -92,8 +92,8 @@ static const char *init_added_node(struct rf_store *from, struct rf_store *to, u
 	if (!rf_store_is_majority(
 		    from,
 		    rf_store_get(from, (struct rf_record_id){RF_KIND_MAILBOX, 0, 1, 0}, &t)))
-		return "a node's mailbox record is unreadable. Run `ringfence verify` for "
-		       "details";
+		return "a node's mailbox (the record for stop and maintenance requests) is "
+		       "unreadable. Run `ringfence verify` for details";
 	mailbox.maintenance = t.mailbox.maintenance;
 	rf_store_put(to, RF_ALL_DISKS, (struct rf_record_id){RF_KIND_MAILBOX, 0, node, 0},
 		     &mailbox);
@@ -138,7 +138,8 @@ static const char *copy_claims(struct rf_store *from, struct rf_store *to, uint3
 	if (!rf_store_put_state(to, RF_ALL_DISKS,
 				(struct rf_record_id){RF_KIND_STATE, volume, holder, 0},
 				&l->state))
-		return "a committed state is larger than --state-bytes. Choose a larger value";
+		return "the application state stored for a volume is larger than "
+		       "--state-bytes. Choose a larger value";
 	return NULL;
 }
 
@@ -156,8 +157,8 @@ const char *rf_migrate_copy_area(struct rf_store *from, struct rf_store *to)
 		copy_history(from, to, v);
 		why = rf_migrate_read_volume(from, RF_ALL_DISKS, to->super.id.area, v, &l)
 			      ? copy_claims(from, to, v, &l)
-			      : "a volume's ballot or state records are unreadable. Run "
-				"`ringfence verify` for details";
+			      : "a volume's election records or application state records are "
+				"unreadable. Run `ringfence verify` for details";
 		free(l.state.payload);
 	}
 	return why;

@@ -124,19 +124,17 @@ bool rf_multipath_is_bypassed(const char *sys, dev_t device, const char *name, c
 			 "outage. Configure /dev/mapper/%s instead and restart ringfenced",
 			 name, other.name);
 	else if (find_whole_map(sys, device, partition, &other))
-		snprintf(
-			text, text_bytes,
-			"%s is on one path of a multipath device, so losing that path causes "
-			"an "
-			"outage. Run `kpartx -a /dev/mapper/%s` and configure its partition %s",
-			name, other.name, partition);
+		snprintf(text, text_bytes,
+			 "%s is a partition on one path of a multipath device, so losing that "
+			 "path causes an outage. Run `kpartx -a /dev/mapper/%s`, then "
+			 "configure partition %s of that multipath device instead",
+			 name, other.name, partition);
 	else if (find_gate_on_path(sys, device, &other))
 		snprintf(text, text_bytes,
 			 "The gate %s uses one path of %s, so losing that path causes an "
-			 "outage. "
-			 "The gate is rebuilt when this node next becomes leader: hand the "
-			 "volume "
-			 "over and back",
+			 "outage. The gate is the device-mapper device that blocks stale "
+			 "writes. To rebuild it on all paths, hand the volume over to another "
+			 "node and back",
 			 other.name, name);
 	else
 		return false;

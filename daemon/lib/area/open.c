@@ -153,11 +153,11 @@ static int report_no_superblock(const struct open_context *ctx, const char *path
 				  "%s: No quorum area found. The device is the wrong one or is "
 				  "not formatted. Check it with `ringfence verify %s`",
 				  path, path);
-	return open_error(
-		ctx, -ENOMEDIUM,
-		"%s: The disk is blank and has no quorum area. If it replaces a failed quorum "
-		"disk, run `ringfence repair --replace %s` followed by the other quorum disks",
-		path, path);
+	return open_error(ctx, -ENOMEDIUM,
+			  "%s: The disk is blank and has no quorum area. If it replaces a "
+			  "failed quorum disk, run `ringfence repair --replace %s DISK...`, "
+			  "where DISK... are the other quorum disks",
+			  path, path);
 }
 
 /*
@@ -230,8 +230,9 @@ static int check_area_is_current(const struct open_context *ctx, const char *pat
 	if (!known && rf_area_is_standalone(disk->fd, super, disk->offset))
 		return 0;
 	return open_error(ctx, -EBADMSG,
-			  "%s: The quorum area was changed, but the change record that locates "
-			  "the new area is lost. Set `area` to the current quorum disks",
+			  "%s: The quorum area was changed with `ringfence change`, but the "
+			  "record of its new location is lost. Set `area` in the configuration "
+			  "to the current quorum disks",
 			  path);
 }
 
@@ -299,8 +300,8 @@ static int check_write_features(const struct open_context *ctx, const char *path
 	if (ctx->options->flags & RF_AREA_ANY_ACCESS)
 		return 0;
 	return open_error(ctx, -EROFS,
-			  "%s: The quorum area has features %#" PRIx64
-			  " that this release can only read. Use a newer ringfence",
+			  "%s: The quorum area uses format features (flags %#" PRIx64
+			  ") that this release can only read, not write. Use a newer ringfence",
 			  path, disk->super.ro_compat);
 }
 

@@ -173,27 +173,31 @@ const char *record_repair_advice(const struct record *r)
 		return "The other superblock is used instead. A running node rewrites this "
 		       "one, or you can run `ringfence repair`";
 	case RF_KIND_SLOT:
-		return "While this slot is unreadable, other nodes assume that the node that "
-		       "owns it is running and can write to the volumes. Start ringfenced on "
-		       "that node to rewrite the slot";
+		return "While this heartbeat slot is unreadable, other nodes assume that its "
+		       "node is running and can write to the volumes. Start ringfenced on that "
+		       "node to rewrite the slot";
 	case RF_KIND_MAILBOX:
-		return "Stop requests cannot reach this node through this disk. The next stop "
-		       "request rewrites the mailbox, or you can run `ringfence repair`";
+		return "The mailbox is the record through which a node receives stop requests "
+		       "(see `ringfence fence`). They cannot reach that node through this "
+		       "disk. The next stop request rewrites the mailbox, or you can run "
+		       "`ringfence repair`";
 	case RF_KIND_VOLUME:
-		return "A node cannot start without a readable copy of this descriptor. A "
-		       "running node rewrites it, or `ringfence repair` copies it from another "
-		       "disk";
+		return "A node cannot start without a readable copy of this volume descriptor. "
+		       "A running node rewrites it automatically. If no node is running, run "
+		       "`ringfence repair` to copy it from another disk";
 	case RF_KIND_EPOCH:
 		return "No node can become leader of this volume unless the record is valid on "
 		       "a majority of the disks. A running leader rewrites it. Otherwise, stop "
 		       "all nodes and run `ringfence repair --all-stopped`";
 	case RF_KIND_BALLOT:
-		return "No node can become leader of this volume unless the record is valid on "
-		       "a majority of the disks. Its owner rewrites it if running. Otherwise, "
-		       "stop all nodes and run `ringfence repair --all-stopped`";
+		return "No node can become leader of this volume unless this election record "
+		       "is valid on a majority of the disks. If the record's node is running, "
+		       "it rewrites the record. Otherwise, stop all nodes and run `ringfence "
+		       "repair --all-stopped`";
 	case RF_KIND_STATE:
-		return "The node's second state record and the state records of other nodes "
-		       "remain usable. The next commit by this node rewrites the record";
+		return "Each node stores the application state in two records. The node's "
+		       "other record and the records of other nodes remain usable. The node "
+		       "rewrites this record when it next commits the state";
 	case RF_KIND_HISTORY:
 		return "Only one history entry is lost. A later leader overwrites it";
 	}

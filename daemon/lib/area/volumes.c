@@ -136,11 +136,12 @@ static int report_missing_volume(const struct rf_area *a, const char *disk, cons
 {
 	for (uint32_t v = 0; v < a->super.volumes; v++)
 		if (!all[v].name[0])
-			return rf_errmsg(err, err_bytes, -ESRCH,
-					 "%s: Volume '%s' was not found, and the descriptor of "
-					 "volume %u is unreadable. If that is the same volume, "
-					 "run `ringfence repair --name %u=%s %s`",
-					 disk, name, v, v, name, disk);
+			return rf_errmsg(
+				err, err_bytes, -ESRCH,
+				"%s: Volume '%s' was not found, but the record with the name "
+				"of volume %u is unreadable. If that is the same volume, "
+				"restore its name with `ringfence repair --name %u=%s %s`",
+				disk, name, v, v, name, disk);
 	return rf_errmsg(err, err_bytes, -ESRCH,
 			 "%s: The quorum area has no volume named '%s'. Run `ringfence dump` "
 			 "to list its volumes",

@@ -59,8 +59,8 @@ static void print_watchdog_notes(const struct rf_ctl_daemon *d)
 	if (d->watchdog == RF_CTL_WATCHDOG_NONE)
 		printf("watchdog: none: %s\n", d->watchdog_text);
 	if (d->watchdog == RF_CTL_WATCHDOG_SOFT)
-		puts("watchdog: soft: A software watchdog cannot reset this host if the kernel "
-		     "hangs.");
+		puts("watchdog: soft: This host uses a software watchdog, which cannot reset "
+		     "the host if the kernel hangs.");
 	if (d->watchdog == RF_CTL_WATCHDOG_FIRING)
 		printf("watchdog: This host is about to be reset: %s\n", d->watchdog_text);
 	if (d->watchdog_last[0])

@@ -316,7 +316,8 @@ void print_key_notes(const struct control_status *s)
 
 		if (k->node) {
 			format_key_sender(sender, s, k);
-			printf("%s: datagrams refused: %s\n", sender, k->text);
+			printf("%s: datagrams refused because of a key mismatch: %s\n", sender,
+			       k->text);
 		} else {
 			printf("key %u: fingerprint %s\n", k->id, k->print);
 		}
