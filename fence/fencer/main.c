@@ -188,8 +188,8 @@ static void print_fencer_usage(FILE *f)
 	fprintf(f,
 		"usage: ringfence-fencer [--attach | --detach | --examine] DRIVER "
 		"[KEY=VALUE]...\n\nOperate the fence of one volume. ringfenced starts this "
-		"program for each volume.\nWithout an option, descriptor %d must be a socket "
-		"to the daemon.\n\ndrivers:\n",
+		"program for each volume.\nWithout an option, file descriptor %d must be a "
+		"socket to ringfenced.\n\ndrivers:\n",
 		RF_FENCE_FD);
 	for (i = 0; i < sizeof(drivers) / sizeof(*drivers); i++)
 		fputs(drivers[i]->help, f);

@@ -34,7 +34,8 @@ static void none_serve(void *state, const struct rf_fence_request *request,
 		return;
 	}
 	reply->result = RF_FENCE_OK;
-	rf_reply_set_text(reply, "With fence = expiry, only the lease protects the volume");
+	rf_reply_set_text(reply, "With fence = expiry, only the lease protects the volume: an "
+				 "old leader must stop writing by itself");
 }
 
 static void none_stop(void *state)

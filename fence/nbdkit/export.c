@@ -86,7 +86,8 @@ static bool record_closed_epoch(const struct rf_target *t, const struct rf_volum
 
 	if (rc)
 		nbdkit_error("volume %s: Failed to record the end of epoch %" PRIu64
-			     " in %s: %s. The request to end the epoch is refused. Check the "
+			     " in %s: %s. The server refuses the node's request to end the "
+			     "epoch and revoke its write access. Check the "
 			     "permissions and free space of the directory.",
 			     v->name, o->epoch, t->state_dir, rf_error_text(-rc));
 	return !rc;

@@ -93,7 +93,8 @@ static bool hash_seed(crypto_generichash_state *hash, const char *directory)
 		rc = hash_file(hash, path, true);
 	if (rc)
 		nbdkit_error(
-			"%s: Failed to store the server identity: %s. Continuing with an "
+			"%s: Failed to store the server identity, by which nodes recognize "
+			"this NBD server: %s. Continuing with an "
 			"identity that is based on the host name. Make the directory writable.",
 			path, rf_error_text(-rc));
 	return !rc;

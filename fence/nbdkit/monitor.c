@@ -77,7 +77,7 @@ int rf_monitor_start(struct rf_target *t)
 	is_running = !rc;
 	if (rc)
 		nbdkit_error("Failed to start the thread that monitors the quorum disks for "
-			     "ended epochs: %s",
+			     "leader changes: %s",
 			     rf_error_text(rc));
 	return rc ? -1 : 0;
 }

@@ -49,12 +49,14 @@ static const char *get_refusal_hint(enum rf_refusal why)
 	switch (why) {
 	case RF_REFUSE_DISK_ROLLBACK:
 		return " msg=\"The quorum disks show this stale epoch as current, so they were "
-		       "rolled back or hold another area. Stop ringfenced on all nodes. Then "
+		       "rolled back or hold another quorum area. Stop ringfenced on all nodes. "
+		       "Then "
 		       "run `ringfence repair --all-stopped --above EPOCH`, where EPOCH is the "
 		       "value of the field 'current' in this line.\"";
 	case RF_REFUSE_UNREADABLE:
-		return " msg=\"The claim region on the quorum disks is corrupt or unreadable. "
-		       "New epochs are refused until the affected record is rewritten. If this "
+		return " msg=\"The claim region (the leader election records) on the quorum "
+		       "disks is corrupt or unreadable. New leaders are refused until the "
+		       "affected record is rewritten. If this "
 		       "continues, run `ringfence verify`.\"";
 	default:
 		return "";

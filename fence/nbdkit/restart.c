@@ -25,7 +25,8 @@ static bool record_served(const struct rf_target *t, const struct rf_volume *v,
 
 	if (rc)
 		nbdkit_error("volume %s: Failed to record epoch %" PRIu64
-			     " in %s: %s. The epoch will not survive a restart of this server. "
+			     " in %s: %s. If this server restarts, the current leader cannot "
+			     "continue to write in this epoch. "
 			     "Check the permissions and free space of the directory.",
 			     v->name, o->epoch, t->state_dir, rf_error_text(-rc));
 	return !rc;

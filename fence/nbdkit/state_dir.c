@@ -85,7 +85,8 @@ int rf_state_dir_open(const struct rf_target *t, char *err, size_t err_bytes)
 			 t->state_dir, rf_error_text(-rc));
 	else if (t->state_dir && access(t->state_dir, W_OK | X_OK))
 		nbdkit_error("state-dir=%s: The directory is not writable: %s. Continuing, but "
-			     "requests to end an epoch will fail. Make the directory writable "
+			     "requests to end an epoch (revoke a leader's write access) will "
+			     "fail. Make the directory writable "
 			     "for the server's user.",
 			     t->state_dir, rf_error_text(errno));
 	return rc;

@@ -169,8 +169,8 @@ static int check_device_identity(const struct rf_target *t, struct rf_volume *v,
 			    id, desc->device_id, id);
 	if (rf_target_is_strict(t))
 		return -EMEDIUMTYPE;
-	nbdkit_error("%s Continuing with this device, because the quorum area was formatted "
-		     "before this check existed.",
+	nbdkit_error("%s Continuing with this device, because the quorum area was formatted by "
+		     "an earlier release that did not enforce device identities.",
 		     err);
 	v->is_wrong_device = true;
 	return 0;
@@ -238,7 +238,8 @@ static int read_state_record(const struct rf_target *t, const struct rf_volume *
 			     enum rf_state_dir_file kind, struct rf_owner *o, int *status,
 			     char *err, size_t err_bytes)
 {
-	char path[RF_STATE_DIR_PATH_BYTES] = "the volume's file in state-dir";
+	char path[RF_STATE_DIR_PATH_BYTES] =
+		"the volume's state file in the state-dir directory";
 	int rc = rf_state_dir_read(t, v, kind, o, status);
 
 	if (rc >= 0)
@@ -247,8 +248,8 @@ static int read_state_record(const struct rf_target *t, const struct rf_volume *
 	if (rc == -EINVAL)
 		return REPORT_VOLUME_ERROR(
 			v, err, err_bytes, rc,
-			"The state file %s is corrupt. Make sure that no client of an older "
-			"epoch is still running, then remove the file and restart the server.",
+			"The state file %s is corrupt. Make sure that no former leader is "
+			"still using the volume, then remove the file and restart the server.",
 			path);
 	return REPORT_VOLUME_ERROR(v, err, err_bytes, rc, "Failed to read %s: %s", path,
 				   rf_error_text(-rc));
@@ -283,8 +284,8 @@ static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 	if (status == RF_SERVED_UNSYNCED && served.epoch > ended.epoch) {
 		nbdkit_error("volume %s: The previous server process did not record a final "
 			     "sync at shutdown. Epoch %" PRIu64
-			     " may have lost unflushed writes and has ended. "
-			     "Continuing with later epochs only.",
+			     " may have lost unflushed writes and has ended. The server "
+			     "accepts writes again after the next leader election.",
 			     v->name, served.epoch);
 		ended = served;
 	}
@@ -357,7 +358,7 @@ static int start_volume(struct rf_target *t, struct rf_volume *v, char *err, siz
 	rc = rf_epoch_lock_init(&v->epoch_lock);
 	if (rc)
 		return REPORT_VOLUME_ERROR(v, err, err_bytes, rc,
-					   "Failed to initialize the epoch lock: %s",
+					   "Failed to initialize an internal thread lock: %s",
 					   rf_error_text(-rc));
 	rc = rf_write_loss_load(t, v);
 	if (rc)

@@ -33,7 +33,7 @@ static inline const char *rf_flakey_unsupported_reason(const char *device, uint3
 	 * counter wraps within months, and a closed gate would then accept writes again.
 	 */
 	if (sizeof(long) < 8)
-		return "is unsafe on a 32-bit host, where it would reopen by itself";
+		return "is unsafe on a 32-bit host, where it can accept stale writes again";
 	/* dm-flakey passes zone resets even while it fails writes (dm-flakey.c, flakey_map). */
 	if (!stat(device, &st) &&
 	    rf_sysfs_read_line(zoned, sizeof(zoned), "/sys/dev/block/%u:%u/queue/zoned",

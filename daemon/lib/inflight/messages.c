@@ -37,11 +37,11 @@ void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *
 		   size_t bytes)
 {
 	static const char *const descriptions[RF_FLIGHT_CAUSES] = {
-		[RF_FLIGHT_QUEUE] = "queue_if_no_path can hold a write",
-		[RF_FLIGHT_LINK] = "a lost link can hold a write",
+		[RF_FLIGHT_QUEUE] = "queue_if_no_path can delay a write",
+		[RF_FLIGHT_LINK] = "a lost link can delay a write",
 		[RF_FLIGHT_COMMAND] = "a command can be pending",
 		[RF_FLIGHT_RECOVERY] = "SCSI error handling can run",
-		[RF_FLIGHT_REMOVAL] = "a namespace without a path can hold a write",
+		[RF_FLIGHT_REMOVAL] = "loss of all NVMe paths can delay a write",
 		[RF_FLIGHT_DISCARD] = "a discard can be pending",
 		[RF_FLIGHT_ZEROES] = "a write-zeroes command can be pending",
 	};
@@ -99,7 +99,7 @@ const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, s
 	case RF_UNBOUNDED_STACKED:
 		snprintf(text, bytes, "%.20s (%s%.15s) can queue a write indefinitely", device,
 			 *f->detail ? "dm-" : "stacked device", f->detail);
-		return "Put the gate on the LUN itself, or use fence = target";
+		return "Use the LUN itself as the device, or use fence = target";
 	case RF_UNBOUNDED_MULTIPATH:
 		snprintf(text, bytes, "multipath device %.20s can retry a write indefinitely",
 			 device);

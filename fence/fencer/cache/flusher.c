@@ -110,7 +110,7 @@ static int check_unmounted(const struct rf_stack_device *device, void *reply)
 	if (!rf_stack_is_mounted(device))
 		return 0;
 	rf_reply_set_text(reply,
-			  "%.40s is mounted while this node does not lead, so its cache can "
+			  "%.40s is mounted while this node is not leader, so its cache can "
 			  "become stale. Unmount it, and mount it only on the leader",
 			  device->path);
 	return -EBUSY;

@@ -283,8 +283,9 @@ int rf_chain_run(char *const *params)
 	for (unsigned i = 0; i < rf_chain.method_count && !rc; i++)
 		rc = rf_method_start(&rf_chain.method[i]);
 	if (rc) {
-		rf_chain_log_error("Failed to start the chain of fences: %s",
-				   rf_error_text(-rc));
+		rf_chain_log_error(
+			"Failed to start the fencer processes for this volume's fences: %s",
+			rf_error_text(-rc));
 		rf_chain_send_failure(-rc);
 		return 1;
 	}

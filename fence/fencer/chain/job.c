@@ -42,7 +42,8 @@ static void finish_chain_job(struct chain_job *j, enum rf_fence_result result)
 		j->reply.error = 0; /* The request succeeded, so clear any error from a fence
 				       that failed. */
 	else if (!*j->reply.text)
-		rf_reply_set_text(&j->reply, "No fence of this volume supports the request");
+		rf_reply_set_text(&j->reply, "No fence of this volume supports the operation "
+					     "that ringfenced requested");
 	if (j->request.verb == RF_FENCE_GRANT && result == RF_FENCE_OK)
 		rf_chain.epoch = j->request.epoch;
 	rf_chain_update_hello();
@@ -314,9 +315,9 @@ static void cancel_pending_grants(void)
 {
 	for (unsigned k = 0; k < JOBS_MAX; k++)
 		if (rf_chain.job[k].request.verb == RF_FENCE_GRANT) {
-			rf_reply_set_text(
-				&rf_chain.job[k].reply,
-				"The grant was cancelled because the epoch was revoked");
+			rf_reply_set_text(&rf_chain.job[k].reply,
+					  "Write access was not enabled, because this node's "
+					  "leadership ended first");
 			finish_chain_job(&rf_chain.job[k], RF_FENCE_FAILED);
 		}
 	rf_chain.epoch = 0;
@@ -407,9 +408,9 @@ void rf_chain_job_start(const struct rf_fence_request *request)
 	}
 	if (is_sequential_job(j) && has_older_gate(request)) {
 		j->reply.error = EBUSY;
-		rf_reply_set_text(&j->reply,
-				  "Cannot take the reservation: the gate may have old writes "
-				  "in flight. Check the paths of the device");
+		rf_reply_set_text(&j->reply, "Cannot take the reservation: this host's gate "
+					     "device may have old writes in flight from an "
+					     "earlier epoch. Check the paths of the device");
 		finish_chain_job(j, RF_FENCE_FAILED);
 		return;
 	}

@@ -38,15 +38,18 @@ static int attach_device(char *const *params, struct rf_fence_reply *reply)
 	if (reply->error || !rf_gate_get_status(&g, &s, reply))
 		return -(int)reply->error;
 	if (is_serving_epoch(&s)) {
-		rf_reply_set_text(reply, "/dev/mapper/%.60s already exists and serves %s",
+		rf_reply_set_text(reply,
+				  "Nothing to attach: the gate device /dev/mapper/%.60s "
+				  "already exists and serves %s",
 				  g.name, format_gate_epoch(&s));
 		return 0;
 	}
 	if (!rf_gate_attach(&g, 0, reply))
 		return -(int)reply->error;
-	rf_reply_set_text(
-		reply, "/dev/mapper/%.60s is attached. It rejects writes until this host leads",
-		g.name);
+	rf_reply_set_text(reply,
+			  "/dev/mapper/%.60s is attached. It rejects writes until this host is "
+			  "the leader",
+			  g.name);
 	return 0;
 }
 
@@ -94,7 +97,8 @@ static int detach_device(char *const *params, struct rf_fence_reply *reply)
 		       -EEXIST;
 	if (is_serving_epoch(&s) && s.open_count <= 0)
 		return rf_reply_set_text(reply,
-					 "Cannot remove gate %.60s, which serves %s. Run "
+					 "Cannot remove gate %.60s, which serves %s. This host "
+					 "is the leader. Run "
 					 "`ringfence resign` first",
 					 g.name, format_gate_epoch(&s)),
 		       -EBUSY;

@@ -16,7 +16,7 @@
 #define RETRY_MS 20u
 /* DEPTH_MAX limits the depth of the devices that are stacked on a gate. */
 #define DEPTH_MAX 8u
-#define HAS_OWN_CACHE "is mounted or held by a device"
+#define HAS_OWN_CACHE "is mounted or held by a stacked device"
 
 static bool should_stop_waiting(uint64_t until_ms)
 {

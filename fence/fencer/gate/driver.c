@@ -145,10 +145,10 @@ static void explain_grant_failure(struct gate *g, int r, struct rf_fence_reply *
 	if (r == -ESTALE) {
 		reply->result = RF_FENCE_STALE;
 		reply->epoch = s.highest_epoch;
-		rf_reply_set_text(
-			reply,
-			"gate %.60s refused a stale grant: the current epoch is %" PRIu64,
-			g->name, s.highest_epoch);
+		rf_reply_set_text(reply,
+				  "gate %.60s refused to enable writes for a stale epoch: the "
+				  "current epoch is %" PRIu64,
+				  g->name, s.highest_epoch);
 	} else if (r == -EBUSY && s.open_count > 0) {
 		rf_gate_report_busy(g, &s, reply);
 	} else if (r == -ETIMEDOUT) {
@@ -158,11 +158,13 @@ static void explain_grant_failure(struct gate *g, int r, struct rf_fence_reply *
 				  g->name);
 	} else if (r == -EIO && !s.is_flakey) {
 		rf_reply_set_text(reply,
-				  "gate %.60s: Failed to read the claim region on a majority "
-				  "of quorum disks. Run `ringfence verify`",
+				  "gate %.60s: Failed to read the election records on a "
+				  "majority of quorum disks. Run `ringfence verify`",
 				  g->name);
 	} else if (r == -ESHUTDOWN) {
-		rf_reply_set_text(reply, "gate %.60s has already closed by itself, reason: %s",
+		rf_reply_set_text(reply,
+				  "gate %.60s has already closed by itself and rejects writes, "
+				  "reason: %s",
 				  g->name, get_close_reason(&s));
 	}
 }
@@ -420,8 +422,9 @@ const struct rf_driver rf_driver_gate = {
 		"    refuse-as=offline|conflict\n"
 		"                       Select the error for refused I/O (default offline)\n"
 		"    flight=wait|warn|refuse\n"
-		"                       Select the policy for a maximum in-flight time that\n"
-		"                       exceeds the grace period (default: set by the area)\n",
+		"                       Select what to do if the kernel can delay a write for\n"
+		"                       longer than the grace period (default: set by the\n"
+		"                       quorum area)\n",
 	.can = rf_can_gate,
 	.start = start_gate_devices,
 	.begin = rf_multi_device_begin,

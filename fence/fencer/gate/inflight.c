@@ -36,11 +36,13 @@ void rf_gate_inflight_assess(struct rf_gate_inflight *g, const struct rf_flight 
 	if (g->is_unbounded) {
 		const char *remedy = rf_flight_explain_unbounded(f, cause, sizeof(cause));
 
-		snprintf(g->text, sizeof(g->text), "Below the gate, %s. %.55s", cause, remedy);
+		snprintf(g->text, sizeof(g->text), "Late writes possible: %s. %.55s", cause,
+			 remedy);
 	} else if (g->inflight_s) {
 		rf_flight_time(f->ms, time, sizeof(time));
 		snprintf(g->text, sizeof(g->text),
-			 "The kernel may hold a write below the gate for %s, which exceeds the "
+			 "The kernel may delay a write that has passed the fence's gate device "
+			 "for %s, which exceeds the "
 			 "grace period of %u ms",
 			 time, grace_ms);
 	}
@@ -70,14 +72,14 @@ static void log_inflight_result(const struct rf_gate_inflight *g, const char *ga
 
 	if (!*g->text) {
 		fprintf(stderr,
-			"ringfence-fencer: gate %s: The grace period now covers the maximum "
-			"in-flight time of a write.\n",
+			"ringfence-fencer: gate %s: The grace period now covers the longest "
+			"time that the kernel can delay a write. No action is needed.\n",
 			gate);
 		return;
 	}
 	fprintf(stderr,
-		"ringfence-fencer: gate %s: %s. This applies only while no reservation "
-		"protects the volume.\n",
+		"ringfence-fencer: gate %s: %s. This is a risk only while no persistent "
+		"reservation protects the volume.\n",
 		gate, g->text);
 	if (f->unbounded && f->unbounded != RF_UNBOUNDED_TOO_LONG)
 		return;

@@ -173,7 +173,7 @@ bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence
 				  "gate %.60s %s, but %u writes are still in flight. Check the "
 				  "device and its paths",
 				  g->name,
-				  s->is_flakey ? "closes at its deadline" : "is closed",
+				  s->is_flakey ? "closes at lease expiry" : "is closed",
 				  reply->in_flight);
 	else if (r == -EWOULDBLOCK && s->is_flakey)
 		rf_reply_set_text(reply,
@@ -219,7 +219,8 @@ static int choose_gate_target(enum rf_gate_module wanted, const struct rf_gate_t
 	*is_flakey = false;
 	return rf_errmsg(
 		err, err_bytes, -EOPNOTSUPP, "A dm-flakey gate %s. %s " RF_GATE_MODULE, why,
-		wanted == RF_MODULE_AUTO ? "Install the module" : "Remove gate-module and use");
+		wanted == RF_MODULE_AUTO ? "Install the module"
+					 : "Remove the gate-module setting and use the module");
 }
 
 /*
@@ -326,8 +327,8 @@ static bool empty_gate_cache(struct gate *g, const struct rf_dm_status *s, uint6
 	rf_dm_describe_openers(s, users, sizeof(users));
 	reply->result = RF_FENCE_BUSY;
 	reply->error = EBUSY;
-	rf_reply_set_text(reply, "gate %.30s %s from before this epoch. Close it:%s", g->name,
-			  obstacle, users);
+	rf_reply_set_text(reply, "gate %.30s %s from before this epoch. Stop its users:%s",
+			  g->name, obstacle, users);
 	return false;
 }
 

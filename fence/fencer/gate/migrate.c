@@ -29,7 +29,8 @@ static bool make_table_for_area(struct gate *g, uint64_t new_area, uint64_t area
 	if (made && g->table.area != area)
 		rf_gate_set_error(
 			reply, -ENOENT,
-			"The gate cannot find the new quorum area through its quorum disks");
+			"The fence's gate device cannot switch to the new quorum area, because "
+			"its current quorum disks do not point to that area");
 	return made && g->table.area == area;
 }
 
@@ -45,7 +46,8 @@ void rf_gate_prepare_migration(const struct gate *g, uint64_t new_area,
 	if (trial.table.lease_ms < RF_GATE_LEASE_MS_MIN ||
 	    trial.table.lease_ms > RF_GATE_LEASE_MS_MAX)
 		rf_reply_set_text(reply,
-				  "The new lease is invalid for a gate, which needs a lease of "
+				  "The new lease is invalid for the fence's gate device, which "
+				  "needs a lease of "
 				  "%u to %u ms",
 				  RF_GATE_LEASE_MS_MIN, RF_GATE_LEASE_MS_MAX);
 	else if (s.is_gate && !s.is_flakey &&

@@ -155,5 +155,6 @@ void rf_dm_describe_openers(const struct rf_dm_status *s, char *text, size_t byt
 	if (found < s->open_count)
 		add_processes(s, text, bytes);
 	if (!text[0])
-		append_opener(text, bytes, " a memory mapping, or a user in another namespace");
+		append_opener(text, bytes,
+			      " a memory mapping, or a process or mount in another namespace");
 }

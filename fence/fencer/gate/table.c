@@ -55,7 +55,8 @@ static int read_area_timings(struct rf_gate_table *t, const struct rf_super *sup
 		t->check_ms = t->lease_ms / 4;
 	if (t->check_ms < RF_GATE_CHECK_MS_MIN || t->check_ms > t->lease_ms)
 		return rf_errmsg(err, err_bytes, -EINVAL,
-				 "The gate's check interval of %u ms is invalid. It must be "
+				 "The gate device's interval for reading the quorum disks, %u "
+				 "ms, is invalid. It must be "
 				 "between %u ms and the lease, %u ms",
 				 t->check_ms, RF_GATE_CHECK_MS_MIN, t->lease_ms);
 	return 0;
@@ -87,7 +88,7 @@ static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, 
 	if (t->volume >= a->super.volumes || t->node > a->super.id.nodes)
 		return rf_errmsg(err, err_bytes, -EINVAL,
 				 "The quorum area has only %u volumes and %u nodes, but the "
-				 "gate is for volume %u, node %u",
+				 "fence's gate device is configured for volume %u, node %u",
 				 a->super.volumes, a->super.id.nodes, t->volume, t->node);
 	if (read_first_valid_record(a, record, t->volume))
 		return rf_errmsg(err, err_bytes, -ENODATA,

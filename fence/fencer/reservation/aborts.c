@@ -47,7 +47,8 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 	if (rf_pr_is_aborting(p))
 		return "This host's PREEMPT AND ABORT is pending";
 	if (p->ops->has_orphaned_abort(p->dev))
-		return "The PREEMPT AND ABORT of an earlier fencer on this host is pending";
+		return "The PREEMPT AND ABORT of an earlier fencer process on this host is "
+		       "pending";
 	/*
 	 * After a PREEMPT AND ABORT with an unknown result, wait only if the key to remove has
 	 * disappeared. If that key is still registered, the command can simply be repeated, and

@@ -347,7 +347,7 @@ bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_res
 	if (epoch > rf_pr_key_epoch(own_key)) {
 		rf_pr_set_result(a, RF_FENCE_STALE, ESTALE,
 				 "A key of the newer epoch %" PRIu64
-				 " is registered on the device",
+				 " is registered on the device, so this node's epoch is stale",
 				 epoch);
 		a->epoch = epoch;
 		return false;
@@ -403,10 +403,11 @@ void rf_pr_report_not_acquired(const struct rf_pr *p, struct rf_pr_result *a)
 				 "The device does not support persistent reservations. Use "
 				 "another fence");
 	else if (p->registration_refused)
-		rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
-				 "REGISTER failed on all %u paths (commands=%u). Check the "
-				 "paths and run `ringfence doctor`",
-				 p->path_count, p->commands);
+		rf_pr_set_result(
+			a, RF_FENCE_UNCERTAIN, EIO,
+			"REGISTER failed on all %u paths (reservation commands=%u). Check the "
+			"paths and run `ringfence doctor`",
+			p->path_count, p->commands);
 	else if (p->is_state_valid)
 		rf_pr_set_result(a, RF_FENCE_UNCERTAIN,
 				 p->state.is_reserved && !rf_pr_key_same(p->state.holder,
@@ -414,7 +415,8 @@ void rf_pr_report_not_acquired(const struct rf_pr *p, struct rf_pr_result *a)
 					 ? EBADE
 					 : EAGAIN,
 				 "Failed to become the only registrant: %u keys are "
-				 "registered, the holder is 0x%016" PRIx64 " (commands=%u)",
+				 "registered, the holder is 0x%016" PRIx64
+				 " (reservation commands=%u)",
 				 p->state.count, p->state.is_reserved ? p->state.holder : 0,
 				 p->commands);
 	else

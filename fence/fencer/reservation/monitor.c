@@ -49,7 +49,8 @@ void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	if (!rf_pr_read_state(p)) {
 		if (p->is_unsupported && !held)
 			rf_pr_set_result(a, RF_FENCE_OK, 0,
-					 "No epoch was granted, because the device does not "
+					 "This node has no write access to revoke, because the "
+					 "device does not "
 					 "support persistent reservations");
 		else
 			rf_pr_report_not_acquired(p, a);

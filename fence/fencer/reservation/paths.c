@@ -87,7 +87,8 @@ static int collect_dm_paths(struct path_search *f, const char *dir, unsigned dep
 	snprintf(slaves, sizeof(slaves), "%s/slaves", dir);
 	d = opendir(slaves);
 	if (!d)
-		return report_path_error(f, -errno, "Failed to list the lower devices", slaves);
+		return report_path_error(
+			f, -errno, "Failed to list the underlying devices in sysfs", slaves);
 	while (!r && (e = readdir(d))) {
 		if (*e->d_name == '.')
 			continue;
@@ -98,7 +99,7 @@ static int collect_dm_paths(struct path_search *f, const char *dir, unsigned dep
 	if (!r && n > 1 && strncmp(uuid, "mpath-", 6))
 		return report_path_error(f, -EINVAL,
 					 "The device spans several LUNs, but a reservation "
-					 "covers one. List the LUNs in `device =`",
+					 "covers only one LUN. List the LUNs in `device =`",
 					 dir);
 	return r;
 }

@@ -258,7 +258,8 @@ static bool probe_abort_support(const struct probe_run *r, unsigned path)
 
 	if (s == RF_PR_UNSUPPORTED || (s == RF_PR_AMBIGUOUS && plain == RF_PR_CONFLICT))
 		report_probe_finding(r, RF_PR_FINDING_WARN,
-				     "Each takeover waits for the grace period. Set the grace "
+				     "A new leader must wait for the grace period before it "
+				     "writes. Set the grace "
 				     "period to the longest time that a write can take",
 				     "The array does not support PREEMPT AND ABORT (%s)",
 				     describe_pr_status(s));
@@ -383,7 +384,8 @@ void rf_pr_probe_device(const struct rf_pr_probe *t)
 		report_probe_finding(
 			&r, RF_PR_FINDING_SKIP, NULL,
 			"The reservation commands were not tested, because the device is "
-			"reserved and a test key would let this host write");
+			"reserved and registering a test key would let this host bypass the "
+			"fence");
 	else if (t->may_register && (!r.state.count || t->may_be_in_use))
 		run_active_probes(&r);
 	else if (t->may_register)

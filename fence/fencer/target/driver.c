@@ -125,7 +125,7 @@ static void switch_target_epoch(struct target *t, const struct rf_fence_request 
 		return;
 	t->evicted = request->verb == RF_FENCE_EVICT;
 	reply->result = RF_FENCE_OK;
-	rf_reply_set_text(reply, "The NBD server serves epoch %" PRIu64,
+	rf_reply_set_text(reply, "The NBD server accepts writes for epoch %" PRIu64,
 			  (uint64_t)request->epoch);
 }
 
@@ -154,7 +154,9 @@ static void close_target_epoch(struct target *t, const struct rf_conn *c,
 	}
 	if (rc == RF_LINK_OK) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_set_text(reply, "The NBD server drained and closed epoch %" PRIu64,
+		rf_reply_set_text(reply,
+				  "The NBD server has completed pending writes and rejects new "
+				  "ones for epoch %" PRIu64,
 				  (uint64_t)c->epoch);
 	} else if (rc == RF_LINK_REFUSED) {
 		rf_target_explain_refusal(t, &l, c, reply);
@@ -186,9 +188,9 @@ static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 	if (!strcmp(r.state, "idle")) {
 		if (!r.disk_known) {
 			reply->error = EAGAIN;
-			rf_reply_set_text(reply,
-					  "The NBD server is idle and cannot read the last "
-					  "epoch from the quorum disks. Check its log");
+			rf_reply_set_text(reply, "The NBD server has served no leader since it "
+						 "started and cannot read the last epoch from "
+						 "the quorum disks. Check its log");
 			return;
 		}
 		r.node = r.disk_node;
@@ -200,7 +202,8 @@ static void close_earlier_epochs(struct target *t, struct rf_fence_reply *reply)
 		return;
 	}
 	reply->result = RF_FENCE_OK;
-	rf_reply_set_text(reply, "The NBD server has no open epoch of node %" PRIu32, t->node);
+	rf_reply_set_text(reply, "The NBD server already accepts no writes from node %" PRIu32,
+			  t->node);
 }
 
 /*
@@ -223,7 +226,9 @@ static void revoke_target_epoch(struct target *t, const struct rf_fence_request 
 		close_earlier_epochs(t, reply);
 	} else if (was_never_admitted(t, request)) {
 		reply->result = RF_FENCE_OK;
-		rf_reply_set_text(reply, "Epoch %" PRIu64 " was never opened on the NBD server",
+		rf_reply_set_text(reply,
+				  "Epoch %" PRIu64 " never had write access on the NBD server, "
+						   "so there is nothing to revoke",
 				  (uint64_t)request->epoch);
 	} else {
 		close_target_epoch(t, &c, reply);

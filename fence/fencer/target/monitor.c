@@ -73,7 +73,9 @@ void rf_target_check_epoch_end(struct target *t, const struct stat_report *r)
 			 r->write_loss);
 	else
 		snprintf(t->end_reason, sizeof(t->end_reason),
-			 "The NBD server has closed epoch %" PRIu64, r->epoch);
+			 "The NBD server now rejects writes because it has closed epoch "
+			 "%" PRIu64,
+			 r->epoch);
 }
 
 static bool report_epoch_end(struct target *t, struct rf_fence_reply *reply)

@@ -47,7 +47,8 @@ bool rf_link_should_abort(struct rf_link *l)
 	if ((l->yields_to_revoke && rf_fencer_has_urgent_request()) ||
 	    (l->yields_to_any && rf_fencer_has_request())) {
 		set_link_error(l, EINTR,
-			       "The NBD operation was cancelled for a more urgent request");
+			       "The NBD operation was cancelled because ringfenced sent a more "
+			       "urgent fence request");
 		return true;
 	}
 	if (rf_fencer_now_ms() < l->deadline_ms)

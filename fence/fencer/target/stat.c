@@ -161,7 +161,7 @@ static enum rf_link_result read_stat_export(struct target *t, struct rf_link *l,
 	if (rc == RF_LINK_OK && r->devices < t->devices)
 		snprintf(t->unreachable_reason, sizeof(t->unreachable_reason),
 			 "%.60s serves only %u of the %u devices of this volume. List all in "
-			 "volume= on the server",
+			 "the server's volume parameter",
 			 t->uri, r->devices, t->devices);
 	rf_link_close(l);
 	return rc;
@@ -291,13 +291,13 @@ static bool explain_stale(const struct stat_report *r, const struct rf_conn *c,
 		rf_reply_set_text(reply,
 				  "The NBD server has served epoch %" PRIu64
 				  "%s, but the quorum disk has epoch %" PRIu64
-				  ". The disk was rolled back or holds another area",
-				  current_epoch, has_other_owner ? " for another owner" : "",
+				  ". The disk was rolled back or holds another quorum area",
+				  current_epoch, has_other_owner ? " for another leader" : "",
 				  (uint64_t)c->epoch);
 	else if (current_epoch <= c->epoch)
 		rf_reply_set_text(reply,
 				  "The NBD server found that epoch %" PRIu64
-				  " is superseded on the quorum disk",
+				  " is superseded by a newer election on the quorum disk",
 				  (uint64_t)c->epoch);
 	else
 		rf_reply_set_text(reply,
@@ -318,8 +318,8 @@ void rf_target_explain_refusal(struct target *t, struct rf_link *l, const struct
 	if (rc != RF_LINK_OK) {
 		rf_reply_set_text(reply,
 				  "The NBD server rejected epoch %" PRIu64
-				  " and the status query. Check that its key, quorum area and "
-				  "volume match this node",
+				  " and the status query. Check that the server and this node "
+				  "use the same cluster key, quorum area and volume",
 				  (uint64_t)c->epoch);
 	} else if (explain_stale(&r, c, reply)) {
 		return;
@@ -328,11 +328,11 @@ void rf_target_explain_refusal(struct target *t, struct rf_link *l, const struct
 		rf_reply_set_text(reply, RF_TARGET_WRITE_LOSS_TEXT, r.write_loss);
 	} else if (!strcmp(r.disk_verdict, "unreadable")) {
 		reply->error = EAGAIN;
-		rf_reply_set_text(
-			reply,
-			"The NBD server failed to read the claim region for epoch %" PRIu64
-			". If this persists, run `ringfence verify`",
-			(uint64_t)c->epoch);
+		rf_reply_set_text(reply,
+				  "The NBD server failed to read the election records on the "
+				  "quorum disks to check epoch %" PRIu64
+				  ". If this persists, run `ringfence verify`",
+				  (uint64_t)c->epoch);
 	} else {
 		rf_reply_set_text(reply,
 				  "The NBD server rejected epoch %" PRIu64

@@ -14,9 +14,9 @@
 #include "ringfence/fence.h"
 #include "ringfence/key.h"
 
-#define RF_TARGET_WRITE_LOSS_TEXT                                                         \
-	"The NBD server's device lost writes (%s). The server rejects clients until you " \
-	"intervene. See its log"
+#define RF_TARGET_WRITE_LOSS_TEXT                                                           \
+	"The NBD server's device lost writes (%s). The server rejects clients. Follow the " \
+	"recovery steps in its log"
 
 #define RF_TARGET_REPLACED_TEXT \
 	"%.60s now reaches a different NBD server, so the epoch has ended"
