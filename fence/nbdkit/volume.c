@@ -284,8 +284,8 @@ static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 	if (status == RF_SERVED_UNSYNCED && served.epoch > ended.epoch) {
 		nbdkit_error("volume %s: The previous server process did not record a final "
 			     "sync at shutdown. Epoch %" PRIu64
-			     " may have lost unflushed writes and has ended. The server "
-			     "accepts writes again after the next leader election.",
+			     " may have lost unflushed writes and has ended. Continuing, but "
+			     "writes are accepted only after the next leader election.",
 			     v->name, served.epoch);
 		ended = served;
 	}
