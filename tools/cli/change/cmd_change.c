@@ -20,8 +20,10 @@ static const struct opt opts[] = {
 	 &request.has_nodes},
 	{"voters", "IDS", "Set the IDs of the voting nodes, such as 1-3,5", OPT_TEXT,
 	 &request.voters, &change_requested},
-	{"quorum", "RULE", "Set the quorum rule: majority or survivors", OPT_TEXT,
-	 &request.quorum, &change_requested},
+	{"quorum", "RULE",
+	 "Set whose majority elects a leader: majority (of all voters) or survivors (of the "
+	 "voters that still write disk heartbeats)",
+	 OPT_TEXT, &request.quorum, &change_requested},
 	{"disks", "DEVICES",
 	 "Move the area to these 1, 3 or 5 quorum disks, separated by commas", OPT_TEXT,
 	 &request.disks, &change_requested},
@@ -34,8 +36,8 @@ static const struct opt opts[] = {
 	 "Rename a volume, keeping the old name as an alias (repeatable)", OPT_LIST,
 	 &request.rename, &change_requested},
 	{"volume-grow", "NAME",
-	 "Make a volume always extend to the end of its device, even if the device is enlarged "
-	 "later (repeatable)",
+	 "Let a volume use all space up to the end of its device, including space that is "
+	 "added to the device later (repeatable)",
 	 OPT_LIST, &request.grow, &change_requested},
 	{"profile", "NAME", "Use a timing profile: " RF_PROFILE_NAMES, OPT_TEXT,
 	 &request.profile, &change_requested},
@@ -51,9 +53,8 @@ static const struct opt opts[] = {
 		{"drift", "DRIFT",
 		 "Set the maximum clock drift between hosts, such as 1% or 10000ppm", OPT_TEXT,
 		 &request.epsilon, &change_requested},
-	{"history", "K",
-	 "Keep the last K leader terms in the history of each volume (8 to 1024)", OPT_U32,
-	 &request.history, &request.has_history},
+	{"history", "K", "Keep the last K leaders in the history of each volume (8 to 1024)",
+	 OPT_U32, &request.history, &request.has_history},
 	{"state-bytes", "BYTES",
 	 "Set the maximum size of the application state that a leader can store on the quorum "
 	 "disks",
@@ -72,8 +73,8 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &config_path, NULL},
 	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &dry_run, NULL},
 	{"force", NULL,
-	 "Overwrite existing data on a new quorum disk, and treat an unresponsive node as "
-	 "powered off",
+	 "Overwrite existing data on a new quorum disk, and assume that nodes which do not "
+	 "respond are powered off",
 	 OPT_FLAG, &request.force, NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{0},
@@ -126,8 +127,9 @@ static int open_unchanged_area(struct rf_redirect *r, bool write)
 		    (d->super.incompat &&
 		     !rf_area_is_standalone(d->fd, &d->super, d->base_bytes)))
 			rc = fail(RF_EXIT_BAD_DATA,
-				  "%s: This device is a copy or an NBD export of the quorum "
-				  "area. Specify the quorum disk itself.",
+				  "%s: This device is a copy or an NBD export of a quorum "
+				  "disk, so it cannot be used to change the quorum area. "
+				  "Specify the original quorum disk.",
 				  d->path);
 		if (!rc && d->role == DISK_DIFFERENT) {
 			note("%s: Ignoring this quorum disk, because its superblock differs "
@@ -175,10 +177,10 @@ static int open_current_area(struct rf_redirect *r, bool write)
 			    __builtin_popcount(disk_set->present),
 			    disk_set->store.super.disk_count);
 	if (write && disk_set->store.super.ro_compat)
-		return fail(
-			RF_EXIT_BAD_DATA,
-			"Cannot change the quorum area, because it uses features that this "
-			"release supports only for reading. Use a newer release of ringfence.");
+		return fail(RF_EXIT_BAD_DATA,
+			    "Cannot change the quorum area, because it uses newer features "
+			    "that this release supports only for reading, not for writing. Use "
+			    "a newer release of ringfence.");
 	return 0;
 }
 
@@ -199,9 +201,10 @@ static int plan_and_change(struct change *c)
 	if (!tool.json)
 		change_print_plan(c, dry_run);
 	if (!dry_run && change_count_differences(c)) {
-		rc = prompt_for_confirmation(
-			yes, "\nApply this change? Releases that do not have `ringfence "
-			     "change` cannot use the quorum area afterwards.");
+		rc = prompt_for_confirmation(yes,
+					     "\nAfter this change, older ringfence releases "
+					     "(those without the `ringfence change` command) "
+					     "cannot use the quorum area. Apply this change?");
 		rc = rc ? rc : change_execute(c);
 	}
 	if (!rc && tool.json)
@@ -219,11 +222,12 @@ static int run_change(int argc, char **argv)
 			    memchr(request.timing_given, 1, sizeof(request.timing_given));
 	write = (change_requested || finish || abandon) && !dry_run;
 	if (abandon && (change_requested || finish || !request.offline || !request.force))
-		return fail(RF_EXIT_USAGE,
-			    "--abandon requires --offline --force and cannot be combined with "
-			    "other changes. It returns to the old quorum disks and discards "
-			    "any application state that was committed on the new disks. Never "
-			    "attach the new disks again afterwards.");
+		return fail(
+			RF_EXIT_USAGE,
+			"--abandon requires --offline --force and cannot be combined with "
+			"other changes. With --abandon, the cluster returns to the old quorum "
+			"disks and loses any application state that leaders have saved on the "
+			"new disks. Never attach the new disks again afterwards.");
 	for (int i = 0; i < argc && !rc; i++)
 		rc = add_device_arg(argv[i]);
 	rc = argc ? rc : add_configured_disks();

@@ -229,9 +229,9 @@ int new_area_activate_offline(struct change *c)
 	if (!current || !rf_store_is_majority(&r->new_area.store,
 					      rf_store_get(&r->new_area.store, first, &t)))
 		return fail(RF_EXIT_AGAIN,
-			    "Failed to activate the new quorum area. It is unreadable, or the "
-			    "latest records of the old area have not been copied to it. Start "
-			    "ringfenced on any node to complete the change.");
+			    "Failed to activate the new quorum area, because it is unreadable "
+			    "or does not yet contain the latest records of the old area. Start "
+			    "ringfenced on any node. The daemon then completes the change.");
 	t.slot.change |= RF_CHANGE_SETTLED;
 	t.slot.seq++;
 	if (!rf_store_is_majority(&r->new_area.store,
@@ -285,10 +285,10 @@ int old_area_unfreeze(struct change *c)
 					 (struct rf_record_id){RF_KIND_BALLOT, v, n, 0},
 					 &b) != (1u << s->super.disk_count) - 1)
 				return fail(RF_EXIT_IO,
-					    "Cannot abandon the change: failed to reactivate "
-					    "the old quorum area, because a write to one of "
-					    "its disks failed. Make all old quorum disks "
-					    "writable and run the command again.");
+					    "Cannot abandon the change, because a write to one "
+					    "of the old quorum disks failed. Make all old "
+					    "quorum disks writable, then repeat `ringfence "
+					    "change --abandon --offline --force`.");
 		}
 	}
 	return 0;

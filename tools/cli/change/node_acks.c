@@ -97,9 +97,10 @@ int node_acks_check_support(struct change *c)
 					    "--offline to make the change without daemons.");
 	if (lease_ms < LEASE_MIN_MS)
 		return fail(RF_EXIT_UNSAFE,
-			    "The lease of %u ms is too short for a live change, because each "
-			    "daemon must restart within one lease (minimum %u ms). Stop all "
-			    "daemons and use --offline.",
+			    "The lease of %u ms is too short for a change while the daemons "
+			    "run (minimum %u ms). The change restarts each daemon, and a "
+			    "leader's lease could expire during that restart. Stop all daemons "
+			    "and use --offline.",
 			    lease_ms, LEASE_MIN_MS);
 	return 0;
 }
@@ -124,10 +125,10 @@ int node_acks_check_lagging(struct change *c)
 					     "ringfenced is not running there, use --force.");
 		if (is_node_joined(n) && reuses && monitor.slot[n].change & RF_CHANGE_COPIED)
 			return fail_for_node(
-				n, "missed the previous change of the quorum area. It could "
-				   "still write to the area's earlier location, which this "
-				   "change reuses. Bring that node back into the cluster "
-				   "first. If ringfenced is not running there, use --force.");
+				n, "missed the previous change of the quorum area, so it could "
+				   "still write to the disk space that this change reuses. Let "
+				   "the node rejoin the cluster, then repeat the change. If "
+				   "ringfenced is not running on the node, use --force.");
 	}
 	return 0;
 }
@@ -147,10 +148,13 @@ static int check_node_ack(const struct change *c, uint32_t n)
 	static const char *const why[RF_CONSENTS] = {
 		[RF_CONSENT_NO_DISKS] = "it cannot access all quorum disks",
 		[RF_CONSENT_NO_CONFIG] = "its configuration is not valid for the new area",
-		[RF_CONSENT_NO_FENCE] = "one of its fences cannot switch to the new area",
-		[RF_CONSENT_NO_STATE] = "its daemon must be restarted first",
-		[RF_CONSENT_NO_TIME] = "its disks are too slow for a live change with this "
-				       "lease (use --offline)",
+		[RF_CONSENT_NO_FENCE] =
+			"one of its fences cannot switch to the new quorum area",
+		[RF_CONSENT_NO_STATE] = "its daemon cannot restart without giving up its "
+					"volumes, which the change requires",
+		[RF_CONSENT_NO_TIME] =
+			"its quorum disks are too slow to complete the change before the lease "
+			"expires (stop all daemons and use --offline)",
 	};
 	const struct rf_slot *s = &monitor.slot[n];
 	const struct rf_timing *t = &change_old_super(c)->timing;
@@ -176,8 +180,9 @@ static int check_node_ack(const struct change *c, uint32_t n)
 			why[answer]);
 	return monitor_elapsed_ms() < ACK_TIMEOUT_MS + 2ull * t->heartbeat_ms
 		       ? -1
-		       : fail_for_node(n, "did not acknowledge the change in time. Check "
-					  "whether a quorum disk hangs on that node.");
+		       : fail_for_node(
+				 n, "did not acknowledge the change before the timeout. Check "
+				    "whether I/O to a quorum disk hangs on this node's host.");
 }
 
 static int check_running_voters(const struct rf_super *s)
@@ -199,8 +204,9 @@ static int check_running_voters(const struct rf_super *s)
 	if (running < needed)
 		return fail(RF_EXIT_UNSAFE,
 			    "Only %u of %u voters are running, so no leader could be elected "
-			    "after the change. Set --voters to the IDs of the running nodes, "
-			    "and add the other voters after they have started.",
+			    "after the change. List only running nodes in --voters. Start the "
+			    "other nodes, then make them voters with a second `ringfence "
+			    "change --voters`.",
 			    running, voters);
 	if (running == needed && running < voters)
 		note("Only %u of %u voters are running. Failover is not possible until another "
@@ -270,8 +276,9 @@ int node_acks_await_complete(struct change *c)
 		rc = poll_slot_monitor(c, &r->new_area);
 		r->progress = rf_store_progress(&r->new_area.store);
 		if (r->progress == RF_PROGRESS_POPULATED && was != r->progress)
-			note("The new quorum area is in use. Waiting %.1f s for leases from "
-			     "the old area to expire and for in-flight writes to complete.",
+			note("The new quorum area is in use. Waiting %.1f s until all leader "
+			     "leases that were granted before the change have expired and "
+			     "in-flight writes have completed.",
 			     r->record.settle_ms / 1000.0);
 		if (!rc && monitor_elapsed_ms() > ACK_TIMEOUT_MS + 3ull * r->record.settle_ms)
 			rc = fail(

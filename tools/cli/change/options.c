@@ -107,13 +107,15 @@ static int grow_planned_volume(struct change *c, const char *name)
 		return fail_no_such_volume(name);
 	if (v->data_bytes && !v->data_offset_bytes &&
 	    (!c->request->force || !change_old_super(c)->changes))
-		return fail(RF_EXIT_UNSAFE,
-			    "Volume '%s' cannot grow, because it would overwrite the quorum "
-			    "area at the end of its device. First move the quorum area to "
-			    "other disks with --disks, and update the `area` setting in every "
-			    "configuration file. Then run `ringfence wipe` on the volume's "
-			    "device and repeat this command with --force.",
-			    name);
+		return fail(
+			RF_EXIT_UNSAFE,
+			"Volume '%s' cannot grow, because it would overwrite the quorum area "
+			"at the end of its device. To grow the volume:\n  1. Move the quorum "
+			"area to other disks with `ringfence change --disks`.\n  2. Update the "
+			"`area` setting in every configuration file.\n  3. Erase the old "
+			"quorum area with `ringfence wipe` on the volume's device.\n  4. "
+			"Repeat `ringfence change --volume-grow` with --force.",
+			name);
 	v->data_bytes = 0;
 	return 0;
 }

@@ -86,8 +86,9 @@ static int check_existing_disk(const struct disk *d)
 	if (d->super.place == RF_PLACE_END)
 		return fail(
 			RF_EXIT_UNSAFE,
-			"%s: The quorum area is at the end of a volume, where there is no "
-			"space for a new area. Move the area to other devices with --disks.",
+			"%s: A change writes a new quorum area next to the current one. The "
+			"current area is at the end of a volume, where there is no space for a "
+			"new area. Move the area to other devices with --disks.",
 			d->path);
 	return 0;
 }
@@ -109,8 +110,9 @@ static int check_old_disk_identities(const struct rf_area *from)
 		    !rf_device_has_id(from->fd[d], id, s.device_id))
 			return fail(RF_EXIT_UNSAFE,
 				    "%s: This is not the device on which the quorum area was "
-				    "formatted. If it permanently replaces that device, run "
-				    "`ringfence repair --accept-identity`.",
+				    "formatted. It may be a clone or a snapshot. If it "
+				    "permanently replaces the original device, run `ringfence "
+				    "repair --accept-identity`.",
 				    from->location.path[d]);
 	}
 	return 0;
@@ -204,8 +206,8 @@ int placement_plan(struct change *c)
 	    rf_blob_user_max(rf_geo_payload_bytes(&c->plan.super)) < state)
 		return fail(RF_EXIT_UNSAFE,
 			    "--state-bytes cannot be reduced while daemons run, because a "
-			    "leader could meanwhile commit application state that exceeds the "
-			    "new limit. Stop all daemons and use --offline.");
+			    "leader could save more application state during the change than "
+			    "the new limit allows. Stop all daemons and use --offline.");
 	for (unsigned i = 0; i < c->plan.disks && !rc; i++)
 		rc = choose_area_offset(c, i);
 	rc = rc ? rc : node_acks_check_lagging(c);

@@ -50,17 +50,17 @@ static const struct out_col area_properties[] = {
 	{"quorum rule", "quorum", 0, 0},
 	{"disks", "disks", OUT_LIST, 0},
 	{"volumes", "volumes", OUT_LIST, 0},
-	{"data to the device's end", "volumes_to_end", OUT_LIST, 0},
+	{"volumes that fill their device", "volumes_to_end", OUT_LIST, 0},
 	{"history entries", "history", 0, 0},
-	{"state (bytes)", "state_max_bytes", 0, 0},
+	{"application state (bytes)", "state_max_bytes", 0, 0},
 	{"sector", "sector_bytes", OUT_BYTES, 0},
 	{"area", "area_bytes", OUT_BYTES, 0},
 #define X(value, member, option, name, symbol, meaning) {name, #member, OUT_MS, 0},
 	TIMING_TIMES(X)
 #undef X
 		{"drift (ppm)", "epsilon_ppm", 0, 0},
-	{"worst failover, expiry", "failover_expiry_ms", OUT_MS, 0},
-	{"worst failover, target", "failover_target_ms", OUT_MS, 0},
+	{"worst failover, expiry of lease", "failover_expiry_ms", OUT_MS, 0},
+	{"worst failover, storage fence", "failover_target_ms", OUT_MS, 0},
 };
 
 static struct json_object *build_change_plan_json(const struct change *c)

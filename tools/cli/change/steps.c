@@ -90,8 +90,9 @@ int change_execute(struct change *c)
 	c->redirect.record.settle_ms = old.quiesce_ms;
 	rc = change_record_write(c, RF_STAGE_DECIDED);
 	if (!rc)
-		note("The change is decided. The daemons will complete it even if this command "
-		     "is interrupted.");
+		note("The change is decided, which means that it is recorded on the quorum "
+		     "disks. The daemons will complete it even if `ringfence change` is "
+		     "interrupted.");
 	rc = rc                    ? rc
 	     : c->request->offline ? new_area_activate_offline(c)
 				   : node_acks_await_complete(c);
@@ -153,7 +154,7 @@ int change_finish_interrupted(struct change *c)
 	if (rc)
 		return rc;
 	if (r->record.stage != RF_STAGE_DECIDED) {
-		note("The unfinished change was not yet committed, so it has had no effect. "
+		note("The unfinished change was interrupted before it had any effect. "
 		     "Cancelling it.");
 		return roll_back_change(c);
 	}
@@ -169,9 +170,10 @@ int change_abandon(struct change *c)
 
 	if (r->progress != RF_PROGRESS_COPIED)
 		return fail(RF_EXIT_UNSAFE,
-			    "Nothing to abandon: no change is waiting to switch to a new "
-			    "quorum area. To undo a change that has taken effect, run "
-			    "`ringfence change` with the previous settings.");
+			    "Nothing to abandon: --abandon applies only to a change that has "
+			    "stopped just before the switch to the new quorum area. To undo a "
+			    "change that has taken effect, run `ringfence change` with the "
+			    "previous settings.");
 	rc = change_record_await_idle(c, COMMAND_TIMEOUT_MS);
 	rc = rc ? rc : change_record_acquire(c, r->record.stage);
 	rc = rc ? rc : node_acks_await_all_stopped(c, &r->old_area);

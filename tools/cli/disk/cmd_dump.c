@@ -21,8 +21,10 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &record_filter, NULL},
 	{"hex", NULL, "Show the offset, name and raw bytes of each field", OPT_FLAG, &show_hex,
 	 NULL},
-	{"unused", NULL, "Also show state and history records that were never used", OPT_FLAG,
-	 &show_unused, NULL},
+	{"unused", NULL,
+	 "Also show the empty records that are reserved for application state and leader "
+	 "history",
+	 OPT_FLAG, &show_unused, NULL},
 	{0},
 };
 

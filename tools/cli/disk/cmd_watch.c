@@ -98,18 +98,16 @@ static struct json_object *build_watch_snapshot(void)
 }
 
 static const char help_text[] =
-	"\n"
-	"  q        Quit                        s      Select the next sort order\n"
-	"  h or ?   Show or hide this help      r      Reverse the sort order\n"
-	"  + or -   Double or halve interval    space  Refresh now\n"
-	"  j or k   Scroll down or up (also with the arrow keys)\n"
-	"\n"
-	"  AGE      Time since this host saw the node's slot change\n"
-	"  BEAT     Time between the node's last two disk heartbeats\n"
-	"  GATES    Volumes that the node last reported as open for its writes\n"
-	"           (they may still be open if the node has stopped responding)\n"
-	"  CLAIM    Whether a node is trying to become the leader of the next epoch\n"
-	"  WRITE, READ, WORST  Quorum disk latencies that the node measured\n";
+	"\n  q        Quit                        s      Select the next sort order\n  h or ?  "
+	" Show or hide this help      r      Reverse the sort order\n  + or -   Double or "
+	"halve interval    space  Refresh now\n  j or k   Scroll down or up (also with the "
+	"arrow keys)\n\n  AGE      Time since this host saw a new disk heartbeat from the "
+	"node\n  BEAT     Time between the node's last two disk heartbeats\n  GATES    Volumes "
+	"to which the node may write, according to its last report\n           (it may still "
+	"be able to write after it has stopped responding)\n  CLAIM    Election in progress: "
+	"node N \"tries\" (phase 1) or \"votes in\"\n           (phase 2) the epoch shown. "
+	"Ballots are the nodes' election records.\n  WRITE, READ, WORST  Quorum disk latencies "
+	"that the node measured\n";
 
 static void print_watch_header(struct json_object *doc)
 {

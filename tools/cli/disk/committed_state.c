@@ -43,8 +43,9 @@ static int read_state_records(struct committed_state *k, const struct disk_set *
 		}
 	free(half);
 	if (unread)
-		note("Failed to read %u state records. A newer committed state may exist in "
-		     "these records.",
+		note("Failed to read %u state records from the quorum disks. They may contain "
+		     "newer application state than the readable records. Check the disks with "
+		     "`ringfence verify`.",
 		     unread);
 	return unread && !k->newest.node
 		       ? fail(RF_EXIT_IO, "Failed to read the committed state from the quorum "

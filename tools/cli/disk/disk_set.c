@@ -137,22 +137,22 @@ int disk_set_check_not_copied(const struct disk_set *set)
 	uint32_t readable = read_newest_change_record(set, &n);
 
 	if (readable != set->area.present && !rf_store_is_majority(&set->area.store, readable))
-		return fail(
-			RF_EXIT_IO,
-			"%s: Failed to read the change record from a majority of the quorum "
-			"disks. If `ringfence change` is running, the writes of this command "
-			"may be lost. Fix the disks and run the command again.",
-			set->disk[0].path);
+		return fail(RF_EXIT_IO,
+			    "%s: Failed to read the change record from a majority of the "
+			    "quorum disks, so it is unknown whether `ringfence change` is "
+			    "moving the quorum area. If it is, the update that you requested "
+			    "may be lost. Fix the disks, then repeat your command.",
+			    set->disk[0].path);
 	if (!n.seq ||
 	    (n.stage == RF_STAGE_DONE && rf_uuid_equal(n.to.area, set->area.super.id.area)))
 		return 0;
 	if (n.stage == RF_STAGE_DECIDED && rf_uuid_equal(n.to.area, set->area.super.id.area))
 		return disk_set_check_no_change(set);
-	return fail(
-		RF_EXIT_AGAIN,
-		"%s: The quorum area is being changed, so the writes of this command may be "
-		"lost. Run the command again after `ringfence change --finish` has returned.",
-		set->disk[0].path);
+	return fail(RF_EXIT_AGAIN,
+		    "%s: The quorum area is being changed, so the update that you requested "
+		    "may be lost. Wait until `ringfence change --finish` has returned, then "
+		    "repeat your command.",
+		    set->disk[0].path);
 }
 
 int disk_locate(struct disk *d, bool deep)
@@ -274,7 +274,7 @@ const char *disk_role_text(enum disk_role role)
 {
 	switch (role) {
 	case DISK_MEMBER:
-		return "it is a disk of the area";
+		return "it is a disk of the quorum area";
 	case DISK_FOREIGN:
 		return "it belongs to a different quorum area";
 	case DISK_DIFFERENT:
@@ -286,7 +286,7 @@ const char *disk_role_text(enum disk_role role)
 	case DISK_UNUSED:
 		break;
 	}
-	return "it was not added to the area";
+	return "it was not recognized as a disk of the quorum area";
 }
 
 int disk_check_usable(const struct disk *d)

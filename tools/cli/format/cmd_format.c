@@ -38,12 +38,13 @@ static const struct opt opts[] = {
 	{"nodes", "N", "Allow node IDs from 1 to N (required, at most 128)", OPT_U32,
 	 &options.nodes, NULL},
 	{"volumes", "V[:NAMES]",
-	 "Create V volumes; NAMES is an optional comma-separated list of their names", OPT_TEXT,
+	 "Create V volumes, optionally with comma-separated names, such as 2:db,logs", OPT_TEXT,
 	 &options.volumes, NULL},
 	{"volume", "NAME", "Create a volume with this name (repeatable)", OPT_LIST,
 	 &options.names, NULL},
 	{"reserve", "PLACE",
-	 "Place the area at the start or end of a volume, or on a whole device; default start",
+	 "Place the quorum area at the start or end of a data device, or give it the whole "
+	 "device (start, end or whole); default start",
 	 OPT_TEXT, &options.reserve, NULL},
 	{"profile", "NAME",
 	 "Use a timing profile: " RF_PROFILE_NAMES
@@ -62,12 +63,14 @@ static const struct opt opts[] = {
 	{"drift", "DRIFT", "Set the maximum clock drift between hosts, such as 1% or 10000ppm",
 	 OPT_TEXT, &options.epsilon, NULL},
 	{OPT_FORMERLY("epsilon")},
-	{"quorum", "RULE", "Set the quorum rule: majority or survivors; default majority",
+	{"quorum", "RULE",
+	 "Set whose majority elects a leader: majority (of all voters) or survivors (of the "
+	 "voters that still write disk heartbeats); default majority",
 	 OPT_TEXT, &options.quorum, NULL},
 	{"voters", "IDS", "Set the IDs of the voting nodes, such as 1-3,5; default all",
 	 OPT_TEXT, &options.voters, NULL},
 	{"history", "K",
-	 "Keep the last K leader terms in the history of each volume (8 to 1024, default 64)",
+	 "Keep the last K leaders in the history of each volume (8 to 1024, default 64)",
 	 OPT_U32, &options.history, NULL},
 	{"state-bytes", "BYTES",
 	 "Set the maximum size of the application state that a leader can store on the quorum "

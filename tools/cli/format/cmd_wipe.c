@@ -60,13 +60,14 @@ static int check_no_live_nodes(const struct liveness_report *a)
 			    "ringfenced there first. To erase the area while the daemon is "
 			    "running, use --force.",
 			    nodes);
-	return fail(
-		RF_EXIT_UNSAFE,
-		"Refusing to wipe the quorum area, because %s may still be running: the slot "
-		"%s and did not change for %u ms. The node may have crashed, stalled or lost "
-		"its storage paths. If ringfenced is not running there, use --force.",
-		nodes, worst == LIVENESS_SILENT ? "was not released cleanly" : "is unreadable",
-		a->watched_ms);
+	return fail(RF_EXIT_UNSAFE,
+		    "Refusing to wipe the quorum area, because %s may still be running: the "
+		    "heartbeat slot on the quorum disk %s and did not change for %u ms. The "
+		    "node may have crashed, stalled or lost its storage paths. If ringfenced "
+		    "is not running on the node, use --force.",
+		    nodes,
+		    worst == LIVENESS_SILENT ? "shows no clean shutdown" : "is unreadable",
+		    a->watched_ms);
 }
 
 static int check_device_not_in_use(const struct disk *d)

@@ -63,8 +63,8 @@ static int plan_state_size(struct format_plan *p, uint32_t state_bytes)
 		return fail(RF_EXIT_BAD_VALUE, "Invalid --state-bytes %u: expected %u to %u.",
 			    state_bytes, RF_STATE_PAYLOAD_MIN, RF_BLOB_USER_MAX);
 	if (state_bytes > RF_BLOB_USER_MAX) {
-		note("--state-bytes %u exceeds the maximum size of a committed state. Using %u "
-		     "bytes.",
+		note("--state-bytes %u exceeds the maximum size of the application state that "
+		     "a leader can store. Using %u bytes.",
 		     state_bytes, RF_BLOB_USER_MAX);
 		state_bytes = RF_BLOB_USER_MAX;
 	}
@@ -157,8 +157,9 @@ int format_validate_timing(const struct rf_timing *t, uint32_t worst_us)
 	timing_format_rule(rule_text, rule, NULL, 0);
 	timing_format_rule(numbers, rule, t, worst_us);
 	return fail(RF_EXIT_BAD_VALUE,
-		    "Invalid timings: the rule '%s' is violated (%s). Choose another --profile "
-		    "or change one of these values.",
+		    "Invalid timings: the rule '%s' is violated (%s). Choose another "
+		    "--profile, or change a timing that appears in the rule. See "
+		    "ringfence-timing(7) for the rules.",
 		    rule_text, numbers);
 }
 
@@ -316,8 +317,8 @@ static const struct out_col plan_pairs[] = {
 	{"Drift (ppm)", "epsilon_ppm", 0, 0},
 	{"Worst read measured", "measured_read_us", OUT_US, 0},
 	{"Worst write measured", "measured_write_us", OUT_US, 0},
-	{"Worst failover, expiry", "failover_expiry_ms", OUT_MS, 0},
-	{"Worst failover, target", "failover_target_ms", OUT_MS, 0},
+	{"Worst failover, expiry of lease", "failover_expiry_ms", OUT_MS, 0},
+	{"Worst failover, storage fence", "failover_target_ms", OUT_MS, 0},
 };
 
 static const struct out_col disk_cols[] = {

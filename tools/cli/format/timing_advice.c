@@ -68,23 +68,24 @@ static void explain_default_timing(struct format_plan *p, const char *networked,
 
 	if (networked)
 		snprintf(text, bytes,
-			 "Using the timings of profile san, because the storage paths to "
-			 "%.100s may take seconds to recover from a failure. If they recover "
-			 "faster, use --profile fast.",
+			 "Using the timings of profile san (long timeouts), because the "
+			 "storage paths to %.100s may take seconds to recover from a failure. "
+			 "If they recover faster, use --profile fast.",
 			 networked);
 	else if (worst_us > FAST_DISK_US)
 		snprintf(text, bytes,
-			 "Using the timings of profile san, because a disk took %.3f ms to "
-			 "respond. Run `ringfence tune` for a longer measurement and a "
-			 "recommendation.",
+			 "Using the timings of profile san (long timeouts), because a disk "
+			 "took %.3f ms to respond. Run `ringfence tune` for a longer "
+			 "measurement and a recommendation.",
 			 ms);
 	else
-		snprintf(text, bytes,
-			 "Using the timings of profile fast, because the disks respond within "
-			 "%.3f ms. The grace and in-flight times, which allow for delayed "
-			 "writes, are those of profile san. If another host or the network can "
-			 "stall for %u ms, use --profile san.",
-			 ms, rf_timing_tolerated_pause_ms(&p->super.timing));
+		snprintf(
+			text, bytes,
+			"Using the timings of profile fast (short timeouts), because the disks "
+			"respond within %.3f ms. For safety, the waits for delayed writes "
+			"(--grace and --in-flight) keep the longer values of profile san. If a "
+			"host or the network can stall for %u ms, use --profile san.",
+			ms, rf_timing_tolerated_pause_ms(&p->super.timing));
 }
 
 void format_choose_default_timing(struct format_plan *p)
@@ -117,13 +118,15 @@ void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t 
 	if (rf_flight_is_unbounded(&worst)) {
 		const char *remedy = rf_flight_explain_unbounded(&worst, cause, sizeof(cause));
 
-		note("fence = gate alone is unsafe on %s, because %s. %s", path, cause, remedy);
+		note("fence = gate alone is unsafe on %s, because %s. A delayed write of a "
+		     "previous leader could reach the disk after a failover. %s",
+		     path, cause, remedy);
 		return;
 	}
 	rf_flight_time(worst.ms, time, sizeof(time));
-	note("With fence = gate, Linux may hold a write for %s on %s, but the grace time is %u "
-	     "ms. Other nodes wait for the longer of these two times before they take over "
-	     "from an unresponsive host. Run `ringfence doctor` for the settings that shorten "
-	     "the write delay.",
+	note("With fence = gate, Linux may delay a write for %s on %s, but the grace time is "
+	     "%u ms. Other nodes wait for the longer of these two times before they take over "
+	     "from an unresponsive host, so a failover takes longer. Run `ringfence doctor` to "
+	     "see which settings shorten the write delay.",
 	     time, path, grace_ms);
 }

@@ -252,8 +252,9 @@ static int check_write_latency(struct format_plan *p, unsigned disk)
 	format_choose_default_timing(p);
 	rc = format_validate_timing(&p->super.timing, best);
 	if (rc)
-		note("%s: Durable writes are too slow for these timings. Formatting has "
-		     "stopped, and the device has no quorum area.",
+		note("%s: Synchronous writes to this device are too slow for the chosen "
+		     "timings. Formatting has stopped, and the device has no quorum area. Run "
+		     "`ringfence format` again with longer timings or a faster device.",
 		     p->disk[disk].path);
 	return rc;
 }

@@ -19,7 +19,7 @@ static bool phases;
 static const struct opt opts[] = {
 	{"volume", "NAME", "Show only the volume with this name or number", OPT_TEXT, &volume,
 	 NULL},
-	{"last", "N", "Show only the last N leader terms of each volume", OPT_U32, &last, NULL},
+	{"last", "N", "Show only the last N leaders of each volume", OPT_U32, &last, NULL},
 	{"phases", NULL, "Show the duration of each phase of each leader change", OPT_FLAG,
 	 &phases, NULL},
 	{0},
@@ -122,7 +122,9 @@ static struct json_object *add_volume_history(struct json_object *a, const struc
 static void print_current_epoch(const struct history *p)
 {
 	if (!p->is_epoch_readable)
-		printf("%s: the epoch sector is unreadable\n", p->name);
+		printf("%s: The current leader is unknown, because the epoch record on the "
+		       "quorum disks is unreadable.\n",
+		       p->name);
 	else if (p->epoch.state == RF_EPOCH_NONE)
 		printf("%s: no node has ever been the leader", p->name);
 	else
@@ -152,13 +154,12 @@ static void print_history_notes(const struct history *p)
 	for (unsigned n = 0; n < p->count; n++)
 		if (p->entry[n].end_cause == RF_CAUSE_WATCHDOG)
 			printf("epoch %" PRIu64 ", node %u: The watchdog reset the host "
-						"because the writes to %s did not drain (they "
-						"were still in flight at the deadline).\n",
+			       "because the writes to %s did not drain (they "
+			       "had not completed before the timeout).\n",
 			       p->entry[n].epoch, p->entry[n].owner, p->name);
 	if (p->missing_epochs)
-		printf("%" PRIu64
-		       " epochs in this range have no entry, because the node that was elected "
-		       "in each of them never became the active leader.\n",
+		printf("%" PRIu64 " epochs in this range have no entry. In each of them, a "
+				  "node won the election but never started to act as leader.\n",
 		       p->missing_epochs);
 	if (p->unreadable)
 		printf("%u history entries are corrupt or unreadable.\n", p->unreadable);

@@ -28,8 +28,8 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &svg, NULL},
 	{"volume", "NAME", "Show only the volume with this name or number", OPT_TEXT, &volume,
 	 NULL},
-	{"last", "N", "Show the newest N leaderships of each volume; default 30", OPT_U32,
-	 &last, NULL},
+	{"last", "N", "Show the last N leaders of each volume; default 30", OPT_U32, &last,
+	 NULL},
 	{0},
 };
 
@@ -134,6 +134,9 @@ static void print_leader_changes(const struct timeline *t, unsigned width)
 		       duration);
 		print_phase_bar(t, h, width > 60 ? width - 32 : 28);
 	}
+	printf("\nPhases: s detect the failure, p ask for votes, c win the election,\n"
+	       "        x fence the old leader, o allow writes, r load the state and "
+	       "recover\n");
 }
 
 static void print_volume_timeline(const struct timeline *t)
@@ -142,7 +145,7 @@ static void print_volume_timeline(const struct timeline *t)
 	unsigned i, width = bar_width();
 
 	if (!p->count) {
-		printf("%s: no leadership is recorded\n", p->name);
+		printf("%s: the history has no record of a leader\n", p->name);
 		return;
 	}
 	printf("%s: epoch %" PRIu64 ", %s%s\n", p->name, p->entry[p->count - 1].epoch,

@@ -35,8 +35,8 @@ static const char *const node_colors[] = {"#3b6fb6", "#d9822b", "#3a9a8c", "#8e5
 static const char *const phase_colors[PHASE_COUNT] = {"#9aa3ad", "#e3b23c", "#3b6fb6",
 						      "#8e5ea2", "#3a9a8c", "#74b266"};
 static const char *const phase_labels[PHASE_COUNT] = {
-	"suspect: old leader silent",  "prevote",       "claim: Disk Paxos",
-	"exclude: old leader stopped", "open the gate", "load state, reconcile"};
+	"detect the failure",   "ask for votes", "win the election",
+	"fence the old leader", "allow writes",  "load state, recover"};
 
 struct svg_page {
 	FILE *f;
@@ -307,7 +307,7 @@ static void draw_leader_change(struct svg_page *p, const struct timeline *t, uns
 	format_node_label(label, t->all, h->owner);
 	draw_text(p, 142, p->y + 19.5, "name", "start", label);
 	if (h->cause == RF_CAUSE_SILENCE && n)
-		snprintf(label, sizeof(label), "silence; previous: %s",
+		snprintf(label, sizeof(label), "old leader silent: %s",
 			 history_end_reason(t->history, n - 1));
 	else
 		snprintf(label, sizeof(label), "%s", rf_cause_name(h->cause));
@@ -327,11 +327,12 @@ static void draw_unused_epochs(struct svg_page *p, uint64_t from, uint64_t to)
 		return;
 	if (from == to)
 		snprintf(label, sizeof(label),
-			 "epoch %" PRIu64 ": claimed, but the owner never became active", from);
+			 "epoch %" PRIu64 ": the elected node never started to act as leader",
+			 from);
 	else
 		snprintf(label, sizeof(label),
 			 "epochs %" PRIu64 " to %" PRIu64
-			 ": claimed, but the owners never became active",
+			 ": the elected nodes never started to act as leader",
 			 from, to);
 	draw_text(p, 76, p->y + 15, "soft", "start", label);
 	p->y += ROW_HEIGHT - 8;
@@ -387,15 +388,15 @@ static void draw_volume_header(struct svg_page *p, const struct timeline *t)
 	else
 		snprintf(label, sizeof(label), "%s",
 			 v->is_epoch_readable ? "no node has ever been the leader"
-					      : "epoch sector unreadable");
+					      : "epoch record unreadable");
 	draw_text(p, after_name > MARGIN_LEFT ? after_name : MARGIN_LEFT, p->y + 20, "sub",
 		  "start", label);
 	if (v->count) {
 		timeline_format_duration(median, t->median_us);
 		timeline_format_duration(longest, t->longest_us);
 		snprintf(label, sizeof(label),
-			 "%u leaderships; leader change: median %s, longest %s", v->count,
-			 median, longest);
+			 "%u leaders; duration of change: median %s, max. %s", v->count, median,
+			 longest);
 		draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, p->y + 20, "sub", "end", label);
 	}
 	p->y += 40;
