@@ -10,22 +10,22 @@
  * member (also used as the JSON key), the option of `ringfence format`, the display name, the
  * symbol in formulas, and the description.
  */
-#define TIMING_TIMES(X)                                                                    \
-	X(RF_HEARTBEAT, heartbeat_ms, "heartbeat", "heartbeat", "HB ",                     \
-	  "interval between a node's disk heartbeats")                                     \
-	X(RF_SUSPECT, suspect_ms, "suspect", "suspect", "S ",                              \
-	  "time without heartbeats before a leader is suspected")                          \
-	X(RF_LEASE, lease_ms, "lease", "lease", "L ",                                      \
-	  "time for which a leader may write after a renewal")                             \
-	X(RF_GRACE, grace_ms, "grace", "grace", "G ",                                      \
-	  "maximum time for writes to drain after a gate closes")                          \
-	X(RF_HOLD, hold_ms, "hold", "hold", "",                                            \
-	  "time for which writes wait for a late lease renewal")                           \
-	X(RF_ISOLATION, isolation_ms, "isolation", "isolation", "",                        \
-	  "time before an isolated leader resigns")                                        \
-	X(RF_SLOT_TIMEOUT, slot_timeout_ms, "slot-timeout", "slot timeout", "",            \
-	  "time for which a node monitors a slot that was not released before reusing it") \
-	X(RF_INFLIGHT, inflight_ms, "in-flight", "in-flight", "",                          \
+#define TIMING_TIMES(X)                                                          \
+	X(RF_HEARTBEAT, heartbeat_ms, "heartbeat", "heartbeat", "HB ",           \
+	  "interval between a node's disk heartbeats")                           \
+	X(RF_SUSPECT, suspect_ms, "suspect", "suspect", "S ",                    \
+	  "time without heartbeats before a leader is suspected")                \
+	X(RF_LEASE, lease_ms, "lease", "lease", "L ",                            \
+	  "time for which a leader may write after it renews its lease")         \
+	X(RF_GRACE, grace_ms, "grace", "grace", "G ",                            \
+	  "maximum time for writes to finish after the fence blocks new writes") \
+	X(RF_HOLD, hold_ms, "hold", "hold", "",                                  \
+	  "maximum time that writes are delayed if a lease renewal is late")     \
+	X(RF_ISOLATION, isolation_ms, "isolation", "isolation", "",              \
+	  "time before an isolated leader resigns")                              \
+	X(RF_SLOT_TIMEOUT, slot_timeout_ms, "slot-timeout", "slot timeout", "",  \
+	  "time without heartbeats before a crashed node's ID can be reused")    \
+	X(RF_INFLIGHT, inflight_ms, "in-flight", "in-flight", "",                \
 	  "maximum time for which a crashed daemon's writes stay in flight")
 
 struct timing_parameter {

@@ -28,11 +28,15 @@ static uint32_t node, device = 1;
 static bool epoch_given, incarnation_given, node_given, config_given;
 
 static const struct opt opts[] = {
-	{"kind", "KIND", "Select the export type: data, quorum, stat or shut; default data",
+	{"kind", "KIND",
+	 "Select the export type: data (the volume), quorum (the quorum area), stat (server "
+	 "status) or shut (ends the epoch on the server); default data",
 	 OPT_TEXT, &kind_text, NULL},
 	{"device", "N", "Select a device of the volume, counted from 1; default 1", OPT_U32,
 	 &device, NULL},
-	{"epoch", "E", "Use this epoch instead of the epoch in which this node is the leader",
+	{"epoch", "E",
+	 "Create the export name for this epoch instead of the epoch that this node currently "
+	 "leads",
 	 OPT_U64, &epoch, &epoch_given},
 	{"incarnation", "HEX",
 	 "Use this daemon instance ID (incarnation) instead of the local daemon's", OPT_HEX64,

@@ -35,12 +35,13 @@ static const struct opt opts[] = {
 	{"all-stopped", NULL, "Confirm that ringfenced is stopped on every host of the cluster",
 	 OPT_FLAG, &all_stopped, NULL},
 	{"above", "EPOCH",
-	 "Continue with an epoch higher than EPOCH after the quorum disks were restored from "
-	 "an older copy",
+	 "Make the next leader's epoch higher than EPOCH; use this after the quorum disks were "
+	 "restored from an older copy",
 	 OPT_U64, &above_epoch, NULL},
 	{"name", "N=NAME",
-	 "Recreate the lost descriptor of volume N with this name; may be repeated", OPT_LIST,
-	 &names, NULL},
+	 "Recreate the lost on-disk record of volume number N with the volume name NAME; may "
+	 "be repeated",
+	 OPT_LIST, &names, NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{0},
 };

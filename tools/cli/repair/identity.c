@@ -142,8 +142,9 @@ int repair_accept_identity(struct disk_set *set, bool dry_run)
 
 	if (moved && !disk_set_is_complete(set))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "Volume '%s' is stored on one of these devices, so its descriptor "
-			    "must be updated on every disk. Specify all %u quorum disks.",
+			    "Volume '%s' is stored on one of these devices, so the record that "
+			    "describes the volume must be updated on every quorum disk. "
+			    "Specify all %u quorum disks.",
 			    desc.name, set->area.super.disk_count);
 	if (tool.json) {
 		doc = out_doc();

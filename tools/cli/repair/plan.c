@@ -52,16 +52,17 @@ static void detect_epoch_reuse(struct repair_plan *a, const struct disk_set *set
 	if (!disk_set_is_complete(set))
 		return;
 	if (epoch_scan_shows_rollback(l))
-		snprintf(
-			p.reason, sizeof(p.reason),
-			"The highest epoch in the ballots is %" PRIu64
-			", but the epoch sector, a state or the history contains epoch %" PRIu64
-			". The ballots were restored from an older copy.",
-			l->ballots, l->sector > l->history ? l->sector : l->history);
+		snprintf(p.reason, sizeof(p.reason),
+			 "The election records (ballots) were restored from an older copy. "
+			 "Their highest epoch is %" PRIu64
+			 ", but other records of the volume already "
+			 "contain epoch %" PRIu64 ".",
+			 l->ballots, l->sector > l->history ? l->sector : l->history);
 	else if (above && l->ballots <= above)
 		snprintf(p.reason, sizeof(p.reason),
-			 "The highest epoch in the Paxos ballot records is %" PRIu64
-			 ", so a new epoch is needed to exceed the --above value %" PRIu64 ".",
+			 "The highest epoch in the election records (ballots) is %" PRIu64
+			 ". A new epoch is needed, because --above requires an epoch higher "
+			 "than %" PRIu64 ".",
 			 l->ballots, above);
 	else
 		return;
@@ -120,7 +121,7 @@ static void plan_claim_writes(struct repair_plan *a, const struct disk_set *set,
 	struct repair sector = make_epoch_repair(set, volume), ballot = sector;
 
 	snprintf(ballot.reason, sizeof(ballot.reason),
-		 "The Paxos ballot record is rewritten to mark epoch %" PRIu64
+		 "The node's election record (ballot) is rewritten to mark epoch %" PRIu64
 		 " as already used, so that the next leader gets a higher epoch.",
 		 epoch);
 	for (uint32_t i = 1; i <= set->area.super.id.nodes; i++) {

@@ -124,8 +124,8 @@ static bool derive_epoch_record(const struct disk_set *set, struct merge_reader 
 	if (!v->highest) {
 		e->state = RF_EPOCH_NONE;
 		snprintf(why, REPAIR_REASON_BYTES,
-			 "The Paxos ballot records show that no node has ever voted, so no "
-			 "epoch has had an owner.");
+			 "The election records (ballots) show that no node has ever voted, so "
+			 "the volume has never had a leader.");
 		return true;
 	}
 	e->state = RF_EPOCH_CLAIMED;
@@ -133,26 +133,28 @@ static bool derive_epoch_record(const struct disk_set *set, struct merge_reader 
 		e->epoch = v->highest;
 		e->owner = v->top.value_node;
 		e->incarnation = v->top.value_incarnation;
-		snprintf(why, REPAIR_REASON_BYTES,
-			 "The ballot of node %u decides epoch %" PRIu64
-			 " for node %u. No later vote exists, so that node is the owner of the "
-			 "epoch.",
-			 v->top_node, e->epoch, e->owner);
+		snprintf(
+			why, REPAIR_REASON_BYTES,
+			"The election record (ballot) of node %u assigns epoch %" PRIu64
+			" to node %u. No later vote exists, so the elected node is restored as "
+			"the leader of that epoch.",
+			v->top_node, e->epoch, e->owner);
 		return true;
 	}
 	if (!v->top.bal && v->highest > 1 &&
 	    find_owner_in_history(set, g, volume, v->highest - 1, e)) {
 		snprintf(why, REPAIR_REASON_BYTES,
-			 "The attempts to claim epoch %" PRIu64 " prove that epoch %" PRIu64
-			 " was decided, because elections run in order. The history entry of "
-			 "the decided epoch shows node %u as the owner.",
+			 "Nodes have started an election for epoch %" PRIu64
+			 ", so the election for epoch %" PRIu64
+			 " must have finished. The leader history shows that node %u won the "
+			 "finished election.",
 			 v->highest, e->epoch, e->owner);
 		return true;
 	}
 	snprintf(why, REPAIR_REASON_BYTES,
-		 "The owner of epoch %" PRIu64
-		 " cannot be determined, because the Paxos ballot records do not show a "
-		 "completed election on a majority of the disks.",
+		 "The leader of epoch %" PRIu64
+		 " cannot be determined, because the election records (ballots) do not show a "
+		 "completed election on a majority of the quorum disks.",
 		 v->highest);
 	return false;
 }
@@ -174,8 +176,8 @@ bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, ui
 	tally_ballots(&v, set, g, volume);
 	if (!v.all_readable) {
 		snprintf(why, REPAIR_REASON_BYTES,
-			 "The ballot of node %u is lost, so the epoch sector cannot be rebuilt "
-			 "from the ballots.",
+			 "The election record (ballot) of node %u is lost, so the record of "
+			 "the current epoch and its leader cannot be rebuilt.",
 			 v.bad_node);
 		return false;
 	}
@@ -192,11 +194,12 @@ bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, ui
 		return true;
 	}
 	if (sector && sector->epoch >= e->epoch) {
-		snprintf(why, REPAIR_REASON_BYTES,
-			 "The remaining copy of the epoch sector contains epoch %" PRIu64
-			 ", which contradicts the Paxos ballot records. According to those "
-			 "records, epoch %" PRIu64 " belongs to node %u.",
-			 sector->epoch, e->epoch, e->owner);
+		snprintf(
+			why, REPAIR_REASON_BYTES,
+			"The remaining copy of the current-epoch record contains epoch %" PRIu64
+			", which contradicts the election records (ballots). According to the "
+			"election records, epoch %" PRIu64 " belongs to node %u.",
+			sector->epoch, e->epoch, e->owner);
 		return false;
 	}
 	e->unix_ns = e->epoch ? rf_unix_ns() : 0;

@@ -109,8 +109,9 @@ bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 		return false;
 	if (was_entry_never_used(&s, r->index)) {
 		snprintf(p->reason, sizeof(p->reason),
-			 "The history entry was never used, because no node has tried to claim "
-			 "its epoch. It is reset to empty.");
+			 "This leader history entry was never used, because no election has "
+			 "been held for its epoch. The entry is reset to empty, and nothing is "
+			 "lost.");
 	} else if (is_current_epoch_entry(&s, r->index, &e) && has_committed_state(&s, &e)) {
 		h.epoch = e.epoch;
 		h.owner = e.owner;
@@ -118,8 +119,8 @@ bool repair_rebuild_history(const struct disk_set *set, struct merge_reader *g,
 		h.start_unix_ns = e.unix_ns;
 		copy_owner_host(&s, &e, &h);
 		snprintf(p->reason, sizeof(p->reason),
-			 "The epoch sector and the committed state show that node %u led epoch "
-			 "%" PRIu64
+			 "The current-epoch record and the saved application state show that "
+			 "node %u led epoch %" PRIu64
 			 ". The history entry is rebuilt without its cause and durations, "
 			 "because the details of that leader change are lost.",
 			 h.owner, h.epoch);

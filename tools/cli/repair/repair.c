@@ -67,8 +67,8 @@ static void plan_copy_from_majority(const struct disk_set *set, const struct mer
 	if (set->area.super.disk_count == 1) {
 		set_repair_verdict(p, REPAIR_REFUSE,
 				   p->record.kind == RF_KIND_BALLOT
-					   ? "The node's Paxos ballot is lost, and the area "
-					     "has no other disk with a copy."
+					   ? "The node's election record (ballot) is lost, and "
+					     "the area has no other disk with a copy."
 					   : "The record is lost, and the area has no other "
 					     "disk with a copy.");
 	} else if (!disk_set_is_complete(set)) {
@@ -164,8 +164,10 @@ static void plan_mailbox_repair(const struct disk_set *set, const struct merged_
 	if (set->area.super.disk_count > 1)
 		plan_copy_from_majority(set, m, p);
 	if (!disk_set_is_complete(set)) {
-		set_repair_verdict(p, REPAIR_LEAVE,
-				   "The next stop request for this node rewrites the mailbox.");
+		set_repair_verdict(
+			p, REPAIR_LEAVE,
+			"The node's mailbox, the record that receives stop requests, is not "
+			"repaired now. The next `ringfence fence` for this node rewrites it.");
 	} else if (p->verdict != REPAIR_WRITE) {
 		rf_mailbox_encode(p->raw, &set->area.super.id, p->record.index,
 				  &(struct rf_mailbox){.seq = 1, .order = RF_ORDER_NONE});
@@ -212,8 +214,9 @@ void repair_rebuild_volume(const struct disk_set *set, const char *name, struct 
 	}
 	rf_volume_encode(p->raw, &s->id, v, &desc);
 	p->is_safe_online = true;
-	set_repair_verdict(p, REPAIR_WRITE,
-			   "The volume descriptor is recreated with the name from --name.");
+	set_repair_verdict(
+		p, REPAIR_WRITE,
+		"The record that describes the volume is recreated with the name from --name.");
 }
 
 static void plan_lost_record_repair(const struct disk_set *set, struct merge_reader *g,
@@ -235,28 +238,30 @@ static void plan_lost_record_repair(const struct disk_set *set, struct merge_rea
 		plan_epoch_repair(set, g, r, m, p);
 		break;
 	case RF_KIND_SLOT:
-		plan_self_repairing_record(
-			set, g, r, m,
-			"The node rewrites its slot when ringfenced starts on its host. Until "
-			"then, the node counts as possibly running, and a new leader waits for "
-			"its lease to expire.",
-			p);
+		plan_self_repairing_record(set, g, r, m,
+					   "The node rewrites its heartbeat slot on the quorum "
+					   "disk when ringfenced starts on its host. Until "
+					   "then, the node counts as possibly running, and a "
+					   "new leader waits for the node's lease to expire.",
+					   p);
 		break;
 	case RF_KIND_MAILBOX:
 		plan_mailbox_repair(set, m, p);
 		break;
 	case RF_KIND_STATE:
-		plan_self_repairing_record(set, g, r, m,
-					   "The node rewrites this state record at its next "
-					   "commit. Until then, a new leader loads the "
-					   "committed state from the remaining state records.",
-					   p);
+		plan_self_repairing_record(
+			set, g, r, m,
+			"The node rewrites this record the next time that it saves application "
+			"state (`ringfence state put`). Until then, a new leader loads the "
+			"state from the remaining records.",
+			p);
 		break;
 	case RF_KIND_HISTORY:
 		plan_self_repairing_record(
 			set, g, r, m,
-			"The history entry cannot be recovered. A later leader overwrites it "
-			"when the history ring reaches this position again.",
+			"This entry of the leader history cannot be recovered. No action is "
+			"needed, because a later leader overwrites the entry when the history "
+			"wraps around.",
 			p);
 		break;
 	}

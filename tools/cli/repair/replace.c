@@ -214,8 +214,8 @@ static int wait_until_unused(struct disk_replacement *j)
 	void *buf = disk_alloc_buffer(RF_STRIDE_MIN);
 	uint32_t node_id, last = 0;
 
-	note("%s: Checking that no node uses this device. Waiting for %" PRIu64
-	     " ms without any write to it.",
+	note("%s: Checking that no node uses this device. The repair continues when no node "
+	     "has written to the device for %" PRIu64 " ms.",
 	     j->disk.path, wait);
 	poll_node_liveness(j, true);
 	find_writing_node(j, seen, buf);
@@ -410,8 +410,8 @@ static int clear_started_node_records(struct disk_replacement *j)
 	}
 	free(zeros);
 	return rc ? disk_fail_io(&j->disk, rc,
-				 "Failed to clear the records of a running node on the "
-				 "replacement disk")
+				 "Failed to erase the outdated copies of a running node's "
+				 "heartbeat and election records from the replacement disk")
 		  : 0;
 }
 

@@ -113,8 +113,9 @@ static void verify_against_other_disks(const struct disk_set *set, struct findin
 				    "One of the two disks is stale. Erase the stale disk with "
 				    "`ringfence wipe`, then resynchronize it with `ringfence "
 				    "repair --replace`.",
-				    "The superblock differs from that of %s in the timings, "
-				    "the quorum rule, the voters or the number of disks.",
+				    "The superblock differs from that of %s in the cluster "
+				    "settings (timings, quorum rule, voting nodes or number of "
+				    "quorum disks).",
 				    set->disk[j].path);
 		}
 	}
@@ -248,8 +249,8 @@ static void verify_state_payload(const struct disk_set *set, struct findings *ou
 		       set->disk[disk].base_bytes + r->offset_bytes) &&
 	    !rf_state_payload_is_valid(half, bytes, &s)) {
 		finding_add(out, set, SEV_DAMAGE, disk, r, record_repair_advice(r),
-			    "The state payload of %u bytes is torn or corrupt (version %" PRIu64
-			    " of epoch %" PRIu64 ").",
+			    "The saved application state (%u bytes, version %" PRIu64
+			    " of epoch %" PRIu64 ") is incompletely written or corrupt.",
 			    s.length_bytes, s.version, s.epoch);
 	}
 	free(half);

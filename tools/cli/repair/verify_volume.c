@@ -79,12 +79,14 @@ static void verify_ballot_numbers(struct volume_check *w, uint32_t node)
 		return;
 	if (BALLOT_NODE(b->mbal) == node && (!b->bal || BALLOT_NODE(b->bal) == node))
 		return;
-	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "Two hosts used the same node ID, or a program other than ringfenced wrote "
-		    "this record. Check node-id in the configuration of every host.",
-		    "This node's Paxos record contains ballot numbers %" PRIu64 " and %" PRIu64
-		    ", and at least one of them belongs to another node.",
-		    b->mbal, b->bal);
+	finding_add(
+		w->out, w->set, SEV_DAMAGE, 0, &r,
+		"Two hosts used the same node ID, or a program other than ringfenced wrote "
+		"this record. Check node-id in the configuration of every host.",
+		"This node's election record (ballot) contains the proposal numbers %" PRIu64
+		" and %" PRIu64
+		", but at least one of these numbers is reserved for another node.",
+		b->mbal, b->bal);
 }
 
 /*
@@ -115,8 +117,10 @@ static void verify_epoch_decision(struct volume_check *w)
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
 		    "An epoch with two owners can cause a split brain. Stop ringfenced on all "
 		    "nodes, save the area with `ringfence image`, and report this as a bug.",
-		    "The ballot assigns epoch %" PRIu64 " to node %u (%016" PRIx64
-		    "), but the epoch sector assigns it to node %u (%016" PRIx64 ").",
+		    "The election record (ballot) assigns epoch %" PRIu64
+		    " to node %u (daemon run ID %016" PRIx64
+		    "), but the current-epoch record assigns it to node %u (daemon run ID "
+		    "%016" PRIx64 ").",
 		    w->epoch.epoch, top->value_node, top->value_incarnation, w->epoch.owner,
 		    w->epoch.incarnation);
 }
@@ -141,11 +145,11 @@ static void verify_epoch_has_ballot(struct volume_check *w)
 	if (!w->is_epoch_readable || w->epoch.epoch <= highest)
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "The Paxos ballot records were probably restored from an older copy, so "
-		    "the nodes' earlier votes are lost. Stop ringfenced on all nodes, then run "
-		    "`ringfence repair --all-stopped`.",
-		    "The epoch sector contains epoch %" PRIu64
-		    ", but the highest epoch in the ballots is %" PRIu64 ".",
+		    "The election records (ballots) were probably restored from an older copy, "
+		    "so the nodes' earlier votes are lost. Stop ringfenced on all nodes, then "
+		    "run `ringfence repair --all-stopped`.",
+		    "The current-epoch record contains epoch %" PRIu64
+		    ", but the highest epoch in the election records (ballots) is %" PRIu64 ".",
 		    w->epoch.epoch, highest);
 }
 
@@ -162,9 +166,11 @@ static void verify_epoch_not_stale(struct volume_check *w)
 		return;
 	finding_add(
 		w->out, w->set, SEV_NOTE, 0, &r,
-		"No action is needed. The current or next leader rewrites the epoch sector.",
-		"The epoch sector contains epoch %" PRIu64
-		", but a ballot proves that epoch %" PRIu64 " was decided.",
+		"No action is needed. The current or next leader updates the current-epoch "
+		"record.",
+		"The current-epoch record is out of date. It contains epoch %" PRIu64
+		", but the election records (ballots) show that a leader was elected for epoch "
+		"%" PRIu64 ".",
 		w->epoch.epoch, w->highest_epoch - 1);
 }
 
@@ -184,12 +190,13 @@ static void verify_released_gate(struct volume_check *w)
 	if (w->slot[owner].incarnation != w->epoch.incarnation ||
 	    !rf_bit_get(w->slot[owner].gate_open, w->volume))
 		return;
-	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "The next leader will not wait for this node's writes. Stop ringfenced on "
-		    "that node before another node becomes leader, and report this as a bug.",
-		    "The epoch is released, but the slot of its owner, node %u, shows an open "
-		    "gate, so that node may still be able to write to the volume.",
-		    owner);
+	finding_add(
+		w->out, w->set, SEV_DAMAGE, 0, &r,
+		"The next leader will not wait for this node's writes. Stop ringfenced on "
+		"that node before another node becomes leader, and report this as a bug.",
+		"Node %u has given up the leadership, but its heartbeat record shows that its "
+		"writes are not blocked, so the node may still be able to write to the volume.",
+		owner);
 }
 
 static void verify_unique_incarnations(struct volume_check *w)
@@ -209,8 +216,9 @@ static void verify_unique_incarnations(struct volume_check *w)
 				w->out, w->set, SEV_DAMAGE, 0, &r,
 				"One daemon wrote the slots of two node IDs, or a running "
 				"virtual machine was cloned. Restart ringfenced on both nodes.",
-				"The slot has the same incarnation (daemon run ID) as the slot "
-				"of node %u.",
+				"This node's heartbeat record has the same daemon run ID "
+				"(incarnation) as the record of node %u, but each run ID must "
+				"be unique.",
 				j);
 		}
 }
@@ -223,17 +231,17 @@ static void verify_history_entry(struct volume_check *w, const struct record *r,
 	if (h->epoch % w->set->area.super.history != r->index) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
 			    "Only the history is affected. Report this as a bug.",
-			    "The history entry for epoch %" PRIu64
-			    " is at the wrong position in the ring.",
+			    "The entry for epoch %" PRIu64
+			    " is stored at the wrong position in the leader history.",
 			    h->epoch);
 	} else if (w->is_epoch_readable && h->epoch > w->highest_epoch) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
-			    "The claim region (epoch sector and ballots) is older than the "
-			    "history and may have been restored from a snapshot. Epochs would "
-			    "be reused. Stop ringfenced on all nodes, then run `ringfence "
-			    "repair --all-stopped`.",
-			    "The history entry contains epoch %" PRIu64
-			    ", but the highest epoch in the claim region is %" PRIu64 ".",
+			    "The election records are older than the leader history and may "
+			    "have been restored from a snapshot. New leaders would reuse old "
+			    "epochs. Stop ringfenced on all nodes, then run `ringfence repair "
+			    "--all-stopped`.",
+			    "The leader history contains epoch %" PRIu64
+			    ", but the highest epoch in the election records is %" PRIu64 ".",
 			    h->epoch, w->highest_epoch);
 	} else if (w->is_epoch_readable && h->epoch == w->epoch.epoch &&
 		   (h->owner != w->epoch.owner || h->incarnation != w->epoch.incarnation)) {
@@ -242,7 +250,7 @@ static void verify_history_entry(struct volume_check *w, const struct record *r,
 			    "on all nodes, save the area with `ringfence image`, and report "
 			    "this as a bug.",
 			    "The history entry shows that node %u led epoch %" PRIu64
-			    ", but the epoch sector assigns that epoch to node %u.",
+			    ", but the current-epoch record assigns that epoch to node %u.",
 			    h->owner, h->epoch, w->epoch.owner);
 	}
 }
@@ -273,11 +281,11 @@ static void verify_state_epoch(struct volume_check *w, uint32_t node, uint32_t h
 	    st.epoch <= w->highest_epoch)
 		return;
 	finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-		    "The claim region (epoch sector and ballots) is older than the state and "
-		    "may have been restored from a snapshot. Epochs would be reused. Stop "
-		    "ringfenced on all nodes, then run `ringfence repair --all-stopped`.",
-		    "The state was committed in epoch %" PRIu64
-		    ", but the highest epoch in the claim region is %" PRIu64 ".",
+		    "The election records are older than the saved application state and may "
+		    "have been restored from a snapshot. New leaders would reuse old epochs. "
+		    "Stop ringfenced on all nodes, then run `ringfence repair --all-stopped`.",
+		    "The application state was saved in epoch %" PRIu64
+		    ", but the highest epoch in the election records is %" PRIu64 ".",
 		    st.epoch, w->highest_epoch);
 }
 

@@ -22,8 +22,8 @@ static bool grace_given;
 static const struct opt opts[] = {
 	{"for", "TIME", "Measure for this duration; default 10s", OPT_SEC, &duration_ms, NULL},
 	{"grace", "TIME",
-	 "Set the grace time of the proposal: the longest time that a write can stay in flight "
-	 "in the drivers and the transport",
+	 "Use this grace time in the proposed timings; it is the longest time that a write can "
+	 "stay in flight in the drivers and the transport",
 	 OPT_MS, &grace_ms, &grace_given},
 	{0},
 };
@@ -44,7 +44,7 @@ static void on_current_timing_row(void *arg, const union rf_ctl_packet *row)
 		return;
 	p->current = timing_from_area_row(a);
 	snprintf(p->current_source, sizeof(p->current_source),
-		 "the area of cluster '%s' (daemon)", a->cluster);
+		 "read from the local daemon for cluster '%s'", a->cluster);
 }
 
 static int read_current_timing(struct tuning *p, const struct disk *disk, unsigned disks)
@@ -55,15 +55,16 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 		if (disk[i].found != FOUND_GOOD && disk[i].found != FOUND_COPY)
 			continue;
 		p->current = disk[i].super.timing;
-		snprintf(p->current_source, sizeof(p->current_source), "the area on %.120s",
-			 disk[i].path);
+		snprintf(p->current_source, sizeof(p->current_source),
+			 "read from the quorum area on %.120s", disk[i].path);
 	}
 	if (!disks)
 		return control_query(&request, on_current_timing_row, p);
 	if (!p->current_source[0]) {
 		rf_timing_profile("san", &p->current);
 		snprintf(p->current_source, sizeof(p->current_source),
-			 "defaults of profile san, because the device has no quorum area");
+			 "defaults of the timing profile san, because the device has no quorum "
+			 "area");
 	}
 	return 0;
 }
@@ -202,7 +203,8 @@ static void print_profile_estimates(struct json_object *doc, const struct measur
 	const char *recommended =
 		json_object_get_string(json_object_object_get(doc, "carried"));
 
-	printf("Estimated false failovers during the measurement, by cause (upper limits)\n");
+	printf("Maximum number of unnecessary failovers that the measured delays could "
+	       "cause,\nfor each timing profile and source of delay:\n");
 	out_table(json_object_object_get(doc, "profiles"), profile_cols,
 		  OUT_COLUMN_COUNT(profile_cols));
 	if (recommended)
@@ -232,8 +234,8 @@ static void print_tuning_text(const struct tuning *p, struct measurement *m)
 	print_sample_statistics("device reads", &m->reads);
 	print_sample_statistics("daemon disk operations", &m->disk);
 	print_sample_statistics("network round trips", &m->rtt);
-	printf("Round-trip times used: disk %.3f ms (%u times the worst measured), network "
-	       "%.3f ms (%s)\n\n",
+	printf("The proposed timings assume these round-trip times:\n  disk %.3f ms (%u times "
+	       "the worst measured), network %.3f ms (%s)\n\n",
 	       (double)p->r_us / 1000, RECOMMEND_HEADROOM, (double)p->rtt_us / 1000,
 	       p->rtt_measured ? "the worst measured" : "assumed: nothing was measured");
 	print_profile_estimates(doc, m);
