@@ -67,7 +67,7 @@ static void check_disk_sector_sizes(const struct disk *d)
 			      "The area was formatted on a device with smaller sectors. "
 			      "Reformat the area on this device with `ringfence format`.",
 			      "The device has logical sectors of %u bytes, but the quorum area "
-			      "is written in units of %u bytes.",
+			      "was formatted for sectors of %u bytes.",
 			      d->logical_bytes, s->sector_bytes);
 	else if (d->is_block_device && d->physical_bytes > s->id.stride_bytes)
 		doctor_report(DOCTOR_FAIL, "sectors", d->path,
@@ -271,7 +271,8 @@ static void check_disk_latency(const struct doctor *d, unsigned area, const stru
 			      "Use a faster disk, or set longer timings with `ringfence "
 			      "change`. `ringfence timing --explain` shows the requirements.",
 			      "The read latency of %.1f ms is too high for the cluster's "
-			      "timing settings. This constraint is violated: %s",
+			      "timing settings. With this latency, the settings violate the "
+			      "following rule: %s",
 			      best / 1000.0, text);
 	} else if (worst / 1000 > t->lease_ms / 3) {
 		doctor_report(DOCTOR_WARN, "latency", disk->path,
@@ -283,9 +284,9 @@ static void check_disk_latency(const struct doctor *d, unsigned area, const stru
 			      worst / 1000.0, t->lease_ms);
 	} else {
 		doctor_report(DOCTOR_PASS, "latency", disk->path, NULL,
-			      "In the best test round, the slowest of %u reads took %.1f ms. "
-			      "The slowest I/O seen by this test or by ringfenced took %.1f "
-			      "ms. The lease time is %u ms.",
+			      "The slowest of %u reads took %.1f ms in the fastest of three "
+			      "test runs. The slowest I/O in any test run or in ringfenced "
+			      "took %.1f ms. The lease time is %u ms.",
 			      LATENCY_READS, best / 1000.0, worst / 1000.0, t->lease_ms);
 	}
 }
@@ -369,7 +370,9 @@ static struct rf_config_area resolve_current_disks(const struct rf_config_area *
 
 	area = (struct rf_area){.disks = *configured};
 	for (uint32_t i = 0; i < configured->disks && !has_change_record; i++) {
-		worker_set_activity(configured->disk[i], "reading the change record");
+		worker_set_activity(
+			configured->disk[i],
+			"checking whether the quorum area has moved to other disks");
 		has_change_record = disk_has_change_record(configured->disk[i]);
 	}
 	if (has_change_record &&
@@ -402,10 +405,11 @@ void doctor_check_disks(struct doctor *d)
 		check_voter_count(&d->area[a].set.area.super);
 		if (rf_config_check_superblock(&d->config, a, &d->area[a].set.area.super, err,
 					       sizeof(err)))
-			doctor_report(DOCTOR_FAIL, "timing", NULL,
-				      "Change the configuration file to match the value on the "
-				      "quorum disk, which takes precedence.",
-				      "%s", err);
+			doctor_report(
+				DOCTOR_FAIL, "timing", NULL,
+				"Correct this setting in the configuration file. The value "
+				"that is stored on the quorum disk takes precedence.",
+				"%s", err);
 		if (c->disks != d->area[a].set.area.super.disk_count)
 			doctor_report(
 				DOCTOR_FAIL, "area", c->disk[0],
@@ -487,7 +491,8 @@ void doctor_check_volumes(struct doctor *d)
 			doctor_report(DOCTOR_WARN, "fence", v->name,
 				      "Configure fence = gate, reservation or target for this "
 				      "volume.",
-				      "The fence is advisory only. Nothing prevents a previous "
-				      "leader from writing to this volume.");
+				      "The fence is advisory only, which means that it rejects "
+				      "no I/O. Nothing prevents a previous leader from writing "
+				      "to this volume.");
 	}
 }

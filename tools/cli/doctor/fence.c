@@ -140,10 +140,11 @@ static void report_unbounded(const struct rf_config_volume *v, const char *devic
 	}
 	doctor_report(
 		verdict, "grace", v->name, remedy,
-		"The kernel may hold a write below %s indefinitely, because %s. %s.", device,
-		cause,
+		"The kernel may delay a write in the layers below %s indefinitely, because %s. "
+		"%s.",
+		device, cause,
 		is_refused(v, f, compat)
-			? "This node does not campaign to become the leader of this volume"
+			? "This node therefore refuses to become the leader of this volume"
 			: "A stale write can reach the disk after a failover");
 	if (f->unbounded == RF_UNBOUNDED_CGROUP)
 		doctor_report(verdict, "grace", NULL, NULL,
@@ -155,21 +156,22 @@ static void report_unbounded(const struct rf_config_volume *v, const char *devic
 static void report_long_inflight(const struct rf_config_volume *v, const char *device,
 				 struct rf_flight *f, const struct rf_super *super)
 {
-	const char *consequence = "Other nodes wait that long before they take over if this "
-				  "host stops responding";
+	const char *consequence = "If this host stops responding, other nodes delay the "
+				  "failover until such a write can no longer be in flight";
 	bool refused = is_refused(v, f, super->compat);
 	enum doctor_verdict verdict = refused ? DOCTOR_FAIL : DOCTOR_WARN;
 	char time[32];
 
 	if (refused)
-		consequence = "This node does not campaign to become the leader of this volume";
+		consequence = "This node therefore refuses to become the leader of this volume";
 	else if (has_setting(v, "flight", "warn"))
 		consequence = "A stale write can reach the disk after a failover";
 	rf_flight_time(f->ms, time, sizeof(time));
 	doctor_report(
 		verdict, "grace", v->name,
 		"Shorten the timeouts that are listed below, or use fence = reservation, gate.",
-		"The kernel may hold a write below %s for %s, but the grace time is %u ms. %s.",
+		"The kernel may delay a write in the layers below %s for %s, but the grace "
+		"time that a failover allows for in-flight writes is %u ms. %s.",
 		device, time, super->timing.grace_ms, consequence);
 	report_timeouts(f, super->timing.grace_ms, verdict);
 }
@@ -185,9 +187,11 @@ static void report_bypassed_limit(const struct rf_config_volume *v, const char *
 
 	if (!rf_flight_below_gate(device, true, &f) && f.unbounded == RF_UNBOUNDED_CGROUP)
 		doctor_report(DOCTOR_WARN, "grace", v->name,
-			      "Set the I/O limit on the gate device instead.",
-			      "The cgroup I/O limit for %s in %s does not apply to writes "
-			      "through the gate.",
+			      "Set the I/O limit on the fence's gate device (the volume's "
+			      "device in /dev/mapper) instead.",
+			      "The cgroup I/O limit for %s in %s does not apply to this "
+			      "volume's writes, because the fence's gate device submits them "
+			      "in the root cgroup.",
 			      f.untold, f.detail);
 }
 
@@ -216,11 +220,11 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 	if (f.ms > super->timing.grace_ms)
 		report_long_inflight(v, device, &f, super);
 	else
-		doctor_report(
-			DOCTOR_PASS, "grace", v->name, NULL,
-			"The kernel can delay a write for at most %s in the layers below %s. "
-			"The grace time, which a failover allows for such writes, is %u ms.",
-			time, device, super->timing.grace_ms);
+		doctor_report(DOCTOR_PASS, "grace", v->name, NULL,
+			      "The kernel can delay a write for at most %s in the layers below "
+			      "%s. This is within the grace time of %u ms that a failover "
+			      "allows for in-flight writes.",
+			      time, device, super->timing.grace_ms);
 	report_bypassed_limit(v, device);
 }
 

@@ -117,12 +117,12 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 			      "the dm-ringfence module.",
 			      "dm-flakey %s", why);
 	else
-		doctor_report(
-			DOCTOR_PASS, "gate", v->name, NULL,
-			"The gate device uses dm-flakey from the standard kernel. It blocks "
-			"writes when the lease expires, even if the daemon hangs or crashes. "
-			"Unlike dm-ringfence, it does not verify epochs on the quorum disks, "
-			"and its lease timer stops while this host is suspended.");
+		doctor_report(DOCTOR_PASS, "gate", v->name, NULL,
+			      "The fence's gate device uses dm-flakey from the standard "
+			      "kernel. It blocks writes when the leader's lease expires, even "
+			      "if ringfenced hangs or crashes. Unlike the dm-ringfence module, "
+			      "dm-flakey does not check the leader's epoch against the quorum "
+			      "disks, and its lease timer stops while this host is suspended.");
 	return !why;
 }
 
@@ -163,13 +163,15 @@ static void check_gate_support(const struct doctor *d)
 	if (access("/dev/mapper/control", F_OK) != 0)
 		doctor_report(DOCTOR_FAIL, "gate", "/dev/mapper/control",
 			      "Run `modprobe dm-mod`.",
-			      "Device-mapper is not available, so no gate can be created.");
+			      "Device-mapper is not available, so the gate device, which "
+			      "blocks stale writes, cannot be created.");
 	if (is_virtual_machine())
 		doctor_report(DOCTOR_WARN, "gate", NULL,
 			      "Use a fence at the storage (fence = target or fence = "
 			      "reservation, gate).",
-			      "This host is a virtual machine. If it is paused and resumed, it "
-			      "can still write through its gate after its lease has expired.");
+			      "This host is a virtual machine. If it is paused and resumed, "
+			      "fence = gate alone may not stop it from writing to the volume "
+			      "after its lease has expired.");
 }
 
 /*
@@ -186,8 +188,9 @@ static void check_vm_rollback_support(void)
 	rf_vmgen_open(&v, RF_VMGEN_CLOCK);
 	doctor_report(v.page ? DOCTOR_PASS : DOCTOR_WARN, "machine", NULL,
 		      "Stop ringfenced before you take a snapshot that includes memory.",
-		      "This host is a virtual machine. Its hypervisor %s the guest when the "
-		      "guest is restored from a snapshot.",
+		      "This host is a virtual machine. Its hypervisor %s the guest when a "
+		      "memory snapshot is restored. Without this notification, ringfenced "
+		      "would continue with outdated election state.",
 		      v.page ? "notifies" : "may not notify");
 	rf_vmgen_close(&v);
 }
@@ -244,8 +247,8 @@ static void check_watchdog_device(const struct doctor *d)
 			      d->status.daemon.watchdog_text);
 	if (d->has_status && d->status.daemon.watchdog_last[0])
 		doctor_report(DOCTOR_WARN, "watchdog", device,
-			      "Check the logs of the previous boot to find out why this host "
-			      "could not stop its writes before the watchdog reset.",
+			      "The watchdog resets a host that cannot stop its writes. Check "
+			      "the logs of the previous boot for the cause.",
 			      "The watchdog has previously reset this host: %s",
 			      d->status.daemon.watchdog_last);
 }
@@ -315,8 +318,8 @@ static void check_daemon_scheduling(const struct rf_ctl_daemon *r, uint32_t hear
 	doctor_report(r->loop_delay_max_us / 1000 < heartbeat_ms ? DOCTOR_PASS : DOCTOR_WARN,
 		      "scheduling", NULL,
 		      "Check for other load on this host that delays ringfenced.",
-		      "The event loop of ringfenced was delayed by at most %.1f ms. The "
-		      "heartbeat interval is %u ms.",
+		      "The longest scheduling delay that ringfenced has measured is %.1f ms. "
+		      "It should stay below the heartbeat interval of %u ms.",
 		      r->loop_delay_max_us / 1000.0, heartbeat_ms);
 }
 

@@ -26,11 +26,12 @@ static void check_interface_mtu(const char *name)
 		return;
 	have = (unsigned)strtoul(text, NULL, 10);
 	if (have < need)
-		doctor_report(
-			DOCTOR_WARN, "mtu", name, "Raise the MTU on every node and switch.",
-			"The MTU is %u bytes, so packets of up to %u bytes are fragmented. One "
-			"lost fragment causes the loss of a whole datagram.",
-			have, RF_DATAGRAM_BYTES + UDP4_BYTES);
+		doctor_report(DOCTOR_WARN, "mtu", name,
+			      "Raise the MTU on every node and switch.",
+			      "The MTU is %u bytes, but ringfenced sends packets of up to %u "
+			      "bytes. Packets above the MTU are fragmented, and one lost "
+			      "fragment causes the loss of the whole packet.",
+			      have, RF_DATAGRAM_BYTES + UDP4_BYTES);
 	else
 		doctor_report(DOCTOR_PASS, "mtu", name, NULL,
 			      "The MTU is %u bytes, and %u bytes are needed.", have, need);

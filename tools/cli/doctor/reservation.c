@@ -143,7 +143,7 @@ static void check_reservation_holder(const struct disk_set *set, uint32_t volume
 				     const char *device, uint64_t holder)
 {
 	uint64_t leader = read_leader_key(set, volume);
-	char found[48] = "no reservation";
+	char found[64] = "no persistent reservation";
 
 	if (leader && holder != HOLDER_UNKNOWN && !rf_pr_key_same(holder, leader)) {
 		sleep(TAKEOVER_S);
@@ -160,15 +160,16 @@ static void check_reservation_holder(const struct disk_set *set, uint32_t volume
 		return;
 	}
 	if (holder)
-		snprintf(found, sizeof(found), "a reservation by key %016" PRIx64, holder);
-	doctor_report(
-		DOCTOR_FAIL, "reservation", device,
-		"Attach all hosts to the same LUN through targets that share persistent "
-		"reservations, or use another fence.",
-		"Node %u leads epoch %" PRIu64
-		", but this host sees %s. A failover to this host would not fence node %u.",
-		rf_pr_key_node(leader), (uint64_t)rf_pr_key_epoch(leader), found,
-		rf_pr_key_node(leader));
+		snprintf(found, sizeof(found), "a reservation with the other key %016" PRIx64,
+			 holder);
+	doctor_report(DOCTOR_FAIL, "reservation", device,
+		      "Attach all hosts to the same LUN through targets that share persistent "
+		      "reservations, or use another fence.",
+		      "Node %u leads epoch %" PRIu64
+		      " as the current leader, but this host sees %s on the device. A failover "
+		      "to this host would therefore not fence node %u.",
+		      rf_pr_key_node(leader), (uint64_t)rf_pr_key_epoch(leader), found,
+		      rf_pr_key_node(leader));
 }
 
 void doctor_check_reservations(struct doctor *d)

@@ -129,7 +129,8 @@ static bool may_be_last_leader(const struct disk_set *set, uint32_t node, uint32
 	struct proof_reader r = {.set = set};
 	bool was_last;
 
-	mailbox_set_activity(set->disk[0].path, "reading the history");
+	mailbox_set_activity(set->disk[0].path,
+			     "reading the leader history from the quorum disks");
 	merge_init(&r.merge, set);
 	was_last = was_last_leader(&r, node, volume);
 	merge_free(&r.merge);
@@ -146,7 +147,8 @@ static void read_proof_facts(const struct disk_set *set, uint32_t node, struct p
 	struct proof_reader r = {.set = set};
 	struct rf_history own;
 
-	mailbox_set_activity(set->disk[0].path, "reading the history");
+	mailbox_set_activity(set->disk[0].path,
+			     "reading the leader history from the quorum disks");
 	merge_init(&r.merge, set);
 	read_node_ballot(&r, node, f);
 	if (f->claims_known && f->claimed_epoch) {
@@ -226,18 +228,19 @@ static void get_volume_name(char name[RF_NAME_BYTES], const struct disk_set *set
 static const char *explain_missing_proof(const struct volume_proof *l)
 {
 	if (rf_fence_has(l->fenced, RF_CAP_ADVISORY))
-		return "The fence of this volume does not refuse stale writes.";
+		return "The fence that is configured for this volume does not refuse stale "
+		       "writes, so nothing stops a previous leader from writing.";
 	if (rf_fence_has(l->fenced, RF_CAP_DECLARES_INFLIGHT))
-		return "The node reported that its fence is unsafe (fault unsafe-fence). A "
-		       "write that its gate device has already accepted may still reach the "
-		       "disk.";
+		return "The node reported the fault unsafe-fence. A write that passed its "
+		       "fence before the lease expired may still be in flight and reach the "
+		       "disk later.";
 	if (!rf_fence_has(l->fenced, RF_CAP_DECLARED))
 		return "The node's fence type is unknown, because its ringfence version does "
-		       "not report it. No later leader has made the storage reject the node's "
-		       "writes.";
-	return "With this type of fence, the node can still write after its lease has expired, "
-	       "until a new leader fences it at the same storage. Let another node with the "
-	       "same fence take over the volume.";
+		       "not report it. No other node has since taken over the volume and "
+		       "fenced the node at the storage.";
+	return "This type of fence does not block writes when the node's lease expires. The "
+	       "storage rejects them only after a new leader has fenced the node. Let another "
+	       "node that uses the same fence and storage take over the volume.";
 }
 
 void proofs_report_missing(const struct proofs *p, const struct disk_set *set, uint32_t node)

@@ -120,9 +120,9 @@ static const char *describe_stop_result(const struct stop_request *s)
 		if (!strcmp(stop_method_name(s), "reset"))
 			return "stopped: the watchdog has reset the host";
 		return s->node_stopped.has_later_incarnation
-			       ? "stopped and restarted: the leases of the old daemon have "
-				 "expired, and a new daemon has joined the cluster with the "
-				 "same node ID"
+			       ? "stopped and restarted: the node's previous ringfenced "
+				 "process has lost all its leases, and a new ringfenced "
+				 "process has joined the cluster with the same node ID"
 			       : "stopped: the node writes no heartbeats, its leases have "
 				 "expired, and the grace time for in-flight writes has passed";
 	case STOP_UNVERIFIED:
@@ -237,9 +237,9 @@ static int check_unfence_allowed(const struct stop_request *s, const struct mail
 {
 	if (box->readable < rf_area_majority(&s->set.area))
 		return fail(RF_EXIT_CANNOT_TELL,
-			    "Failed to read the mailbox of node %u on %u quorum disks, so it "
-			    "is unknown whether a stop request is pending. Run `ringfence "
-			    "verify` to check the disks.",
+			    "Failed to read the record that stores stop requests for node %u "
+			    "(its mailbox) on %u quorum disks, so it is unknown whether a stop "
+			    "request is pending. Run `ringfence verify` to check the disks.",
 			    s->node, box->unreadable);
 	for (unsigned i = 0; i < box->stops; i++) {
 		const struct rf_mailbox *m = &box->stop[i];
@@ -276,8 +276,8 @@ static int unfence_in_area(struct stop_request *s, const char **outcome)
 	 * fence_ringfence searches for them.
 	 */
 	if (!rc && s->slot.state == RF_SLOT_JOINED && (s->slot.health & RF_HEALTH_STOPPED))
-		*outcome = "no stop request is pending, but the node stays stopped until its "
-			   "ringfenced is restarted";
+		*outcome = "no stop request is pending, but the node stays stopped and cannot "
+			   "become a leader until you restart ringfenced on it";
 	return rc;
 }
 
@@ -320,8 +320,8 @@ static int confirm_in_area(struct stop_request *s, const char **outcome)
 
 	s->begin_ns = s->end_ns = rf_boot_ns();
 	if (rc == RF_EXIT_CANNOT_TELL) {
-		*outcome = "confirmed manually; no stop request was written, because the "
-			   "node's heartbeat record (slot) is unreadable";
+		*outcome = "power-off confirmed manually; no stop request was written, because "
+			   "the node's heartbeat record on the quorum disks is unreadable";
 		return 0;
 	}
 	first = s->slot;

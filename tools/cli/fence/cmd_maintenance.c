@@ -70,8 +70,9 @@ static int read_mailbox_majority(const struct disk_set *set, uint32_t node,
 	if (box->readable >= rf_area_majority(&set->area))
 		return 0;
 	return fail(RF_EXIT_CANNOT_TELL,
-		    "%s: Failed to read the mailbox of node %u on a majority of the quorum "
-		    "disks. Run `ringfence verify` to check the disks.",
+		    "%s: Failed to read the record that stores maintenance requests for node "
+		    "%u (its mailbox) on a majority of the quorum disks. Run `ringfence "
+		    "verify` to check the disks.",
 		    set->disk[0].path, node);
 }
 

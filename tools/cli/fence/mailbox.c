@@ -119,7 +119,8 @@ static int read_mailbox_copy(const struct disk_set *set, const struct disk *d, u
 {
 	int rc;
 
-	mailbox_set_activity(d->path, "reading a mailbox");
+	mailbox_set_activity(
+		d->path, "reading a node's stop or maintenance request from the quorum disk");
 	rc = disk_read(d, buf, RF_RECORD_BYTES, mailbox_offset(set, d, node));
 	*verdict = rc ? RECORD_IO_ERROR : rf_mailbox_decode(buf, &set->area.super.id, node, m);
 	return rc;
@@ -165,8 +166,8 @@ static bool is_request_stored(const struct rf_mailbox *wanted, const struct rf_m
 static bool report_mailbox_error(const struct disk *d, uint32_t node, uint64_t at,
 				 const char *what, const char *why)
 {
-	fail(RF_EXIT_IO, "%s: Mailbox of node %u at byte %" PRIu64 ": %s: %s.", d->path, node,
-	     at, what, why);
+	fail(RF_EXIT_IO, "%s: Request record (mailbox) of node %u at byte %" PRIu64 ": %s: %s.",
+	     d->path, node, at, what, why);
 	return false;
 }
 
@@ -207,9 +208,10 @@ static bool verify_mailbox_copy(const struct disk_set *set, const struct disk *d
 		return report_mailbox_error(
 			d, node, at,
 			"The record that was read back differs from the written request",
-			found.order == RF_ORDER_STOP ? "the disk holds a stop request for a "
-						       "different run of the node's daemon"
-						     : "the disk holds no stop request");
+			found.order == RF_ORDER_STOP
+				? "the disk holds a stop request for an earlier or later "
+				  "ringfenced process on the node"
+				: "the disk holds no stop request");
 	return true;
 }
 
@@ -221,7 +223,8 @@ static bool write_mailbox_copy(const struct disk_set *set, const struct disk *d,
 
 	memset(buf, 0, set->area.super.id.stride_bytes);
 	rf_mailbox_encode(buf, &set->area.super.id, node, m);
-	mailbox_set_activity(d->path, "writing a mailbox");
+	mailbox_set_activity(d->path,
+			     "writing a node's stop or maintenance request to the quorum disk");
 	rc = disk_write(d, buf, set->area.super.sector_bytes, at);
 	if (rc)
 		return report_mailbox_error(d, node, at, "Failed to write the request",
@@ -263,7 +266,8 @@ bool mailbox_read_slot(const struct disk_set *set, uint32_t node, struct rf_slot
 	struct merged_record m;
 	bool ok;
 
-	mailbox_set_activity(set->disk[0].path, "reading a slot");
+	mailbox_set_activity(set->disk[0].path,
+			     "reading a node's heartbeat record from the quorum disks");
 	merge_init(&g, set);
 	ok = merge_read_slot(&g, set, node, &m, slot);
 	merge_free(&g);

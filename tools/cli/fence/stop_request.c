@@ -26,13 +26,12 @@ int stop_request_read_slot(struct stop_request *s)
 			return 0;
 		tool_sleep_ms(s->set.area.super.timing.heartbeat_ms);
 	}
-	return fail(
-		RF_EXIT_CANNOT_TELL,
-		"%s: Failed to read the slot of node %u at byte %" PRIu64
-		". A stop request cannot be written without the information in this heartbeat "
-		"record. Power the node off, then run `ringfence confirm-fenced`.",
-		s->set.disk[0].path, s->node,
-		s->set.disk[0].base_bytes + rf_geo_slot(&s->set.area.super, s->node));
+	return fail(RF_EXIT_CANNOT_TELL,
+		    "%s: Failed to read the heartbeat record (slot) of node %u at byte %" PRIu64
+		    ". A stop request cannot be written without this record. Power the node "
+		    "off, then run `ringfence confirm-fenced`.",
+		    s->set.disk[0].path, s->node,
+		    s->set.disk[0].base_bytes + rf_geo_slot(&s->set.area.super, s->node));
 }
 
 int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnation)
@@ -141,10 +140,11 @@ int stop_request_send(struct stop_request *s)
 static int report_stop_timeout(const struct stop_request *s, bool readable)
 {
 	if (!readable)
-		return fail(RF_EXIT_CANNOT_TELL,
-			    "%s: The slot of node %u has become unreadable, so it is unknown "
-			    "whether the node has stopped.",
-			    s->set.disk[0].path, s->node);
+		return fail(
+			RF_EXIT_CANNOT_TELL,
+			"%s: The heartbeat record (slot) of node %u on the quorum disks has "
+			"become unreadable, so it is unknown whether the node has stopped.",
+			s->set.disk[0].path, s->node);
 	if (s->proofs.missing) {
 		proofs_report_missing(&s->proofs, &s->set, s->node);
 		return fail(RF_EXIT_CANNOT_TELL,
@@ -155,17 +155,17 @@ static int report_stop_timeout(const struct stop_request *s, bool readable)
 			    s->node, s->node);
 	}
 	if (s->node_stopped.drain_failed)
-		return fail(
-			RF_EXIT_TIMED_OUT,
-			"Node %u has failed to drain a volume, so its writes may still reach "
-			"the disk. Power the node off, then run `ringfence confirm-fenced %u`.",
-			s->node, s->node);
+		return fail(RF_EXIT_TIMED_OUT,
+			    "Node %u has failed to complete its in-flight I/O on a volume, so "
+			    "its writes may still reach the disk. Power the node off, then run "
+			    "`ringfence confirm-fenced %u`.",
+			    s->node, s->node);
 	return fail(RF_EXIT_TIMED_OUT,
 		    "Timed out waiting for node %u to acknowledge stop request %" PRIu64
-		    ". The node counts as stopped only after it has written no heartbeat for "
-		    "%" PRIu64
-		    " ms, so it may still be writing. The request remains in effect. "
-		    "Wait longer, or power the node off and run `ringfence confirm-fenced %u`.",
+		    ". The node may still be writing. Without an acknowledgement, it counts as "
+		    "stopped only after it has written no heartbeat for %" PRIu64
+		    " ms. The request remains in effect. Wait longer, or power the node off "
+		    "and run `ringfence confirm-fenced %u`.",
 		    s->node, s->order.seq, (uint64_t)(s->node_stopped.expiry_ns / RF_MS_NS),
 		    s->node);
 }
