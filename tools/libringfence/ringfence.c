@@ -358,8 +358,8 @@ int ringfence_acquire(struct ringfence *r, int timeout_ms)
 
 	if (r->held)
 		return rfl_fail(r, -EALREADY,
-				"%s: The leadership is already acquired. Call "
-				"ringfence_release() first",
+				"%s: This handle has already acquired the leadership. Call "
+				"ringfence_release() before acquiring it again",
 				r->volume);
 	if (r->run_fd < 0)
 		rc = open_run_connection(r);

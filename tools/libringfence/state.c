@@ -56,7 +56,9 @@ int ringfence_state_get(struct ringfence *r, void *bytes, size_t capacity, size_
 	int rc = rfl_query_daemon(r, &q, &query);
 
 	if (!rc && g.is_invalid)
-		rc = rfl_fail(r, -EPROTO, "%s: The daemon sent an incomplete or invalid state",
+		rc = rfl_fail(r, -EPROTO,
+			      "%s: Failed to read the application state, because the reply "
+			      "from ringfenced is incomplete or invalid",
 			      r->volume);
 	*length = rc ? 0 : g.length;
 	return rc;

@@ -218,8 +218,8 @@ static int run_rebalance(int argc, char **argv)
 	if (!tool.json && json_object_array_length(moves))
 		out_table(moves, cols, OUT_COLUMN_COUNT(cols));
 	else if (!tool.json && !rc)
-		note("No volume needs to move, because this host leads no more than its share "
-		     "of the volumes.");
+		note("No volume needs to move. The volumes are spread evenly enough that this "
+		     "host leads no more than its share.");
 	out_end(doc);
 	free(planned);
 	control_status_free(&s);

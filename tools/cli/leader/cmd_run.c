@@ -36,8 +36,8 @@ static bool wait_limited;
 
 static const struct opt opts[] = {
 	{"timeout", "TIME",
-	 "Wait at most TIME for the leadership, then exit with 124; default no limit", OPT_SEC,
-	 &wait_ms, &wait_limited},
+	 "Exit with status 124 if this host is not the leader within TIME; default no limit",
+	 OPT_SEC, &wait_ms, &wait_limited},
 	{OPT_FORMERLY("wait")},
 	{"kill-after", "TIME", "Send SIGKILL to the command TIME after SIGTERM; default 10s",
 	 OPT_SEC, &grace_ms, NULL},
@@ -252,8 +252,8 @@ static int run_supervisor(struct run_context *r, char **argv)
 		return WEXITSTATUS(status);
 	job_kill_orphans(pid);
 	return fail(128 + WTERMSIG(status),
-		    "%s: The supervisor of the command was killed by signal %d, so the command "
-		    "was killed as well.",
+		    "%s: The `ringfence run` process that monitors the lease was killed by "
+		    "signal %d, so the program that it had started was killed as well.",
 		    r->volume, WTERMSIG(status));
 }
 

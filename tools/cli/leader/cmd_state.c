@@ -29,11 +29,10 @@ static const struct opt opts[] = {
 	{"device", "DEVICE",
 	 "Read this quorum disk instead of querying the daemon (get only); may be repeated",
 	 OPT_LIST, &devices, NULL},
-	{"epoch", "EPOCH", "Exit with 110 unless this host is the leader in EPOCH", OPT_U64,
-	 &epoch, NULL},
+	{"epoch", "EPOCH", "Exit with status 110 unless this host is the leader in EPOCH",
+	 OPT_U64, &epoch, NULL},
 	{"timeout", "TIME",
-	 "With `put`, wait at most TIME until the state is stored, then exit with 124; default "
-	 "10s",
+	 "With `put`, exit with status 124 if the state is not stored within TIME; default 10s",
 	 OPT_SEC, &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
@@ -88,9 +87,10 @@ static int get_state_from_disk(const char *volume)
 	int rc = committed_state_read(&k, &devices, volume);
 
 	if (!rc)
-		note("%s: This state has epoch %" PRIu64 " and version %" PRIu64
-		     ", and was written by node %u. It was read directly from the disks, so "
-		     "the write may never have been confirmed to the application.",
+		note("%s: The application state has epoch %" PRIu64 " and version %" PRIu64
+		     ", and was written by node %u. It was read directly from the quorum "
+		     "disks, so it may come from a write that was never reported to the "
+		     "application as successful.",
 		     volume, k.newest.epoch, k.newest.version, k.newest.node);
 	if (!rc)
 		rc = write_state_to_stdout(k.blob.user, k.blob.user_bytes);

@@ -25,11 +25,11 @@ static const struct opt opts[] = {
 	{"device", "DEVICE",
 	 "Read this quorum disk instead of querying the daemon (list only); may be repeated",
 	 OPT_LIST, &devices, NULL},
-	{"epoch", "EPOCH", "Exit with 110 unless this host is the leader in EPOCH", OPT_U64,
-	 &epoch, NULL},
+	{"epoch", "EPOCH", "Exit with status 110 unless this host is the leader in EPOCH",
+	 OPT_U64, &epoch, NULL},
 	{"timeout", "TIME",
-	 "With `begin` or `end`, wait at most TIME until the change is stored, then exit with "
-	 "124; default 10s",
+	 "With `begin` or `end`, exit with status 124 if the change is not stored within TIME; "
+	 "default 10s",
 	 OPT_SEC, &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},

@@ -147,9 +147,10 @@ static uint64_t kill_if_due(struct supervisor *s)
 		job_signal(&s->job, SIGKILL);
 		if (!s->is_killed && now_ns < s->kill_ns)
 			report_to_parent(s, false,
-					 "The command was killed before --kill-after had "
-					 "passed. The lease has expired, and the fence might "
-					 "not block further writes by the command.");
+					 "The program started by `ringfence run` was killed "
+					 "before --kill-after elapsed. The leader lease has "
+					 "expired, so another host may take over, and the "
+					 "fence might not block this program's writes.");
 		s->is_killed = true;
 		return now_ns + KILL_RETRY_NS;
 	}

@@ -19,13 +19,14 @@ static bool dry_run, removing, force;
 
 static const struct opt opts[] = {
 	{"volume", "VOLUME",
-	 "Run the service on the leader of VOLUME; default the only configured volume",
+	 "Run the service on the leader of VOLUME (required if there are several volumes); "
+	 "default the only configured volume",
 	 OPT_TEXT, &spec.volume, NULL},
 	{"vg", "GROUP", "Activate this LVM volume group on the volume's devices", OPT_TEXT,
 	 &spec.group, NULL},
 	{"mount", "PATH",
-	 "Mount a filesystem on PATH; for several filesystems, repeat the option with LV:PATH "
-	 "or DEVICE-NUMBER:PATH",
+	 "Mount a filesystem on PATH; may be repeated. Use LV:PATH to select a logical volume, "
+	 "or NUMBER:PATH to select one of the volume's devices, counted from 1",
 	 OPT_LIST, &spec.mounts, NULL},
 	{"mount-options", "LIST", "Pass these options to mount -o", OPT_TEXT,
 	 &spec.mount_options, NULL},
@@ -33,8 +34,8 @@ static const struct opt opts[] = {
 	 "Add this service IP address, with its prefix length; may be repeated", OPT_LIST,
 	 &spec.addresses, NULL},
 	{"interface", "NAME",
-	 "Add the IP addresses to this interface; default the interface that is in the same "
-	 "subnet",
+	 "Add the service IP addresses to this network interface; default the interface that "
+	 "already has an address in their subnet",
 	 OPT_TEXT, &spec.interface, NULL},
 	{"unit", "UNIT", "Run this systemd service; may be repeated", OPT_LIST, &spec.units,
 	 NULL},
@@ -159,8 +160,8 @@ static int check_unit_can_change(struct file_change *c)
 			    "first with `systemctl stop %s`.",
 			    u.name, u.name);
 	return fail(RF_EXIT_NO,
-		    "Cannot change %s while it is %s. First hand volume %s over to another "
-		    "host, or run `systemctl stop ringfence-%s.target`.",
+		    "Cannot change the systemd unit %s while it is %s. First hand volume %s "
+		    "over to another host, or run `systemctl stop ringfence-%s.target`.",
 		    u.name, u.active, installed.volume, installed.name);
 }
 
@@ -243,8 +244,9 @@ static void print_setup_advice(void)
 	for (const struct file_change *c = change; c < change + changes; c++)
 		if (c->action == FILE_ACTION_REMOVE && service_file_unit(c->file, unit) &&
 		    !is_generated_unit(unit))
-			note("%s no longer depends on the leadership of %s, so it can run on "
-			     "any host. Make sure that the unit does not start at boot.",
+			note("%s no longer depends on this host being the leader of volume %s, "
+			     "so nothing prevents it from running on several hosts at once. "
+			     "Make sure that the unit does not start at boot.",
 			     unit, installed.volume);
 	if (!removing)
 		note("Run the same command on every host. Service %s starts when a host next "
@@ -275,7 +277,8 @@ static int load_named_service(int argc, char **argv)
 		return 0;
 	errno = -rc;
 	return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO,
-		    SERVICES_DIR "/%s: Failed to read the file list of the service: %m.",
+		    SERVICES_DIR "/%s: Failed to read this file, which lists the files that "
+				 "`ringfence setup` created for the service: %m.",
 		    spec.name);
 }
 

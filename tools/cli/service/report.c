@@ -88,7 +88,8 @@ static void add_service_report(const struct service *s, void *arg)
 			units++;
 	if (!units) {
 		strcpy(r->text,
-		       "The service's file list in " SERVICES_DIR " names no systemd unit");
+		       "The service state is unknown, because no systemd unit is listed in the "
+		       "service's file in " SERVICES_DIR);
 		return;
 	}
 	all->systemd_timed_out =

@@ -52,14 +52,16 @@ static int check_direct_device(const struct service_spec *r)
 	for (uint32_t i = 0; i < area->disks; i++)
 		if (!strcmp(area->disk[i], v->device))
 			return fail(RF_EXIT_CONFIG,
-				    "%s holds the quorum area as well as the volume's data. "
-				    "With fence = %s, a filesystem on this device could "
-				    "overwrite the quorum area. Use fence = gate.",
+				    "%s holds the quorum area (the leader election records) as "
+				    "well as the volume's data. With fence = %s, a filesystem "
+				    "on this device could overwrite those records. Use fence = "
+				    "gate in the volume's configuration.",
 				    v->device, v->fence);
 	if (!rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE))
-		note("Volume %s has fence = %s. A paused host or a delayed write can then "
-		     "conflict with the next leader and corrupt the filesystem. Use fence = "
-		     "gate.",
+		note("Volume %s has fence = %s, which does not make the disk reject writes "
+		     "from a former leader. A host that resumes after a pause, or a delayed "
+		     "write, could corrupt the filesystem. Use fence = gate in the volume's "
+		     "configuration.",
 		     v->name, v->fence);
 	return 0;
 }
@@ -91,9 +93,9 @@ static int resolve_service_volume(struct service_spec *r)
 	if (r->data_path == DATA_PATH_NBD &&
 	    rf_config_find_fence(v, RF_CAP_MAPS_DEVICE | RF_CAP_RESERVES_DEVICE))
 		return fail(RF_EXIT_CONFIG,
-			    "Volume %s has fence = %s, but writes to the NBD server bypass "
-			    "every other fence. Use fence = target alone, or remove target "
-			    "from the list.",
+			    "Volume %s has fence = %s. The fence 'target' sends writes through "
+			    "an NBD server, where the other listed fences cannot block them. "
+			    "Use fence = target alone, or remove 'target' from the list.",
 			    v->name, v->fence);
 	return r->data_path == DATA_PATH_LUN ? check_direct_device(r) : 0;
 }
@@ -157,8 +159,9 @@ static int resolve_mount(struct service_spec *r, unsigned i)
 	for (unsigned k = 0; !rc && k < i; k++) {
 		if (!strcmp(r->mount[k].device, r->mount[i].device))
 			rc = fail(RF_EXIT_BAD_VALUE,
-				  "--mount %s: Another --mount option already mounts this "
-				  "device on %s. Select another device with --mount %s:%s.",
+				  "--mount %s: Another --mount option already mounts the same "
+				  "device on %s. Specify a different device for each "
+				  "filesystem, in the form --mount %s:%s.",
 				  argument, r->mount[k].directory, r->group ? "LV" : "NUMBER",
 				  directory);
 		else if (is_path_prefix(directory, r->mount[k].directory))
@@ -342,8 +345,9 @@ int spec_check_programs(const struct service_spec *r)
 	snprintf(hook, sizeof(hook), "%s/50-systemd", r->config.hooks.dir);
 	if (access(hook, X_OK))
 		rc = fail(RF_EXIT_CONFIG,
-			  "%s: The hook that starts the units is not executable: %m. Restore "
-			  "this hook from the ringfence package.",
+			  "%s: Cannot execute this hook script, which starts the systemd units "
+			  "when this host becomes the leader: %m. Restore the script from the "
+			  "ringfence package.",
 			  hook);
 	if (r->config.hooks.user[0] && strcmp(r->config.hooks.user, "root"))
 		note("Hooks run as user %s. Make sure that this user may start and stop "

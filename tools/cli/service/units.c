@@ -93,14 +93,13 @@ static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char
 static void write_cutoff_unit(const struct service_spec *r, struct service *s)
 {
 	struct unit_chain alone = {r, s, ""};
-	FILE *f = begin_step_unit(&alone, r->volume, "cutoff",
-				  "# When the leadership ends, this unit fails all I/O on the "
-				  "devices of the volume, so that\n"
-				  "# the next leader does not have to wait for the services on "
-				  "this host. If this host is\n"
-				  "# still the leader, as during a reboot, the unit keeps the "
-				  "leadership until the services\n"
-				  "# have stopped cleanly.\n");
+	FILE *f = begin_step_unit(
+		&alone, r->volume, "cutoff",
+		"# When this host loses the leadership, this unit makes all I/O to the "
+		"volume's devices\n# fail, so that the next leader does not have to wait for "
+		"the services on this host.\n# If the unit is stopped while this host is still "
+		"the leader, as during a reboot, the\n# host remains the leader until the "
+		"services have stopped cleanly.\n");
 
 	fprintf(f,
 		"Description=I/O cutoff for ringfence volume "
@@ -146,8 +145,8 @@ static void write_device_unit(struct unit_chain *c)
 		"Description=Devices of ringfence volume %1$s in /dev/ringfence/%1$s\n"
 		"Requires=ringfence-is-leader@%1$s.service\n"
 		"After=ringfence-is-leader@%1$s.service\n"
-		"# There is no After= on the cutoff unit, so that both units stop in "
-		"parallel.\n"
+		"# This unit is not ordered after ringfence-%1$s-cutoff.service, so that both\n"
+		"# units stop in parallel.\n"
 		"BindsTo=ringfence-%1$s-cutoff.service\n" ONESHOT
 		"OOMScoreAdjust=-1000\nTimeoutStartSec=60\nExecStart=" STEPS_DIR "/device ",
 		c->spec->volume);
@@ -256,11 +255,10 @@ static void write_address_units(struct unit_chain *c)
 	end_step_unit(c, f, true);
 
 	f = begin_step_unit(&branch, r->name, "announce",
-			    "# This unit announces the addresses to the network while the "
-			    "service starts. When it\n"
-			    "# stops, it removes the addresses immediately, so that a service "
-			    "that hangs cannot\n"
-			    "# keep them from the next leader.\n");
+			    "# This unit announces the service IP addresses to the network "
+			    "while the service starts.\n# Stopping this unit removes the "
+			    "addresses immediately, so that the next leader can\n# use them "
+			    "even if the service hangs on this host.\n");
 	fprintf(f,
 		"Description=IP address announcements for ringfence service %s\n"
 		"After=ringfence-leader@%s.target\n\n[Service]\nRemainAfterExit=yes\n",
