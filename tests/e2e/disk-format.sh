@@ -114,7 +114,7 @@ before=$(checksum_file "$LAB_DISKS/plan")
 expect_exit 0 make_area --dry-run "$LAB_DEV"
 [ "$(checksum_file "$LAB_DISKS/plan")" = "$before" ] || lab_fail "--dry-run wrote"
 for word in Stride Area Lease Isolation Slot In-flight 'Worst failover, expiry' \
-	'Worst failover, target' 'superblock copy' 'claim regions' DATA-FROM; do
+	'Worst failover, storage fence' 'superblock copy' 'claim regions' DATA-FROM; do
 	expect_output "$word"
 done
 expect_exit 0 make_area --dry-run --voters 1,3 "$LAB_DEV"

@@ -108,7 +108,7 @@ fresh
 was=$(sector)
 tear $epoch
 expect_exit 0 rf repair "$x"
-expect_output 'The ballot of node 1 decides epoch 11 for node 1'
+expect_output 'record .ballot. of node 1 assigns epoch 11 to node 1'
 [ "$(sector)" = "$was" ] || lab_fail "the sector says $(sector), it said $was"
 expect_exit 0 rf verify "$x"
 # Turned back by a slow winner: the same.
@@ -120,7 +120,7 @@ fresh
 seed "$x" ballot 0 1 instance=12 mbal=257 bal=0 value_node=0 value_incarnation=0
 tear $epoch
 expect_exit 0 rf repair "$x"
-expect_output 'attempts to claim epoch 12 prove that epoch 11 was decided'
+expect_output 'election for epoch 12, so the election for epoch 11 must have finished'
 [ "$(sector)" = "$was" ] || lab_fail "with an attempt, then $(sector)"
 # The same without the entry; a ballot above the vote; a lost ballot: not certain.
 tear $epoch
@@ -129,14 +129,14 @@ later 'epoch of volume 0' '^left: .*history 11' 13
 fresh
 seed "$x" ballot 0 2 instance=11 mbal=514 bal=0 value_node=0 value_incarnation=0
 tear $epoch
-later 'epoch of volume 0' 'owner of epoch .* cannot be determined' 12
+later 'epoch of volume 0' 'leader of epoch .* cannot be determined' 12
 fresh
 tear $epoch
 tear $ballot2
-later 'epoch of volume 0' 'ballot of node 2 is lost' "$beyond"
+later 'epoch of volume 0' 'record .ballot. of node 2 is lost' "$beyond"
 fresh
 tear $ballot1
-later 'ballot of node 1' 'ballot is lost, and the area has no other disk' "$beyond"
+later 'ballot of node 1' 'record .ballot. is lost, and the area has no other disk' "$beyond"
 fresh
 tear $volume
 refused 'volume of volume 0' --all-stopped
@@ -185,7 +185,7 @@ seed "$x" state 0 1 epoch=11 version=3 seq=9
 was=$(entry 11)
 tear $((history + 11))
 expect_exit 0 rf repair --all-stopped "$x"
-expect_output 'committed state show that node .* rebuilt without its cause and durations'
+expect_output 'saved application state show that node .* rebuilt without its cause and durations'
 [ "$(entry 11)" = "$was" ] || lab_fail "history 11: $(entry 11), it was $was"
 expect_exit 0 rf verify "$x"
 expect_exit 0 rf history "$x"

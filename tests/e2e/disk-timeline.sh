@@ -10,7 +10,7 @@ image=$LAB_DISKS/area
 truncate -s 32M "$image"
 expect_exit 0 make_area "$image"
 expect_exit 0 rf timeline "$image"
-expect_output '^vol0: no leadership is recorded$'
+expect_output '^vol0: the history has no record of a leader$'
 expect_exit 0 rf timeline --svg "$LAB/empty.svg" "$image"
 grep -q 'no node has ever been the leader' "$LAB/empty.svg" || lab_fail "the picture of nothing says nothing"
 

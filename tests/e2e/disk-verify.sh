@@ -115,13 +115,13 @@ seed_past "$x"
 expect_exit 0 rf verify "$x"
 seed "$x" ballot 0 1 instance=0 mbal=0 bal=0 value_node=0 value_incarnation=0
 expect_exit 1 rf verify "$x"
-expect_output 'epoch of volume 0.*contains epoch 11, but the highest epoch in the ballots is 0'
+expect_output 'epoch of volume 0.*contains epoch 11, but the highest epoch in the election records .ballots. is 0'
 fresh
 seed_past "$x"
 seed "$x" slot 0 1 generation=1 incarnation=$((1000 + 16 + 11)) gate_open=1 state=0x892f902b
 seed "$x" epoch 0 0 state=0x96ab1c72
 expect_exit 1 rf verify "$x"
-expect_output 'is released, but the slot of its owner, node 1, shows an open gate'
+expect_output 'Node 1 has given up the leadership, but its heartbeat record shows that its writes are not blocked'
 
 # JSON has every key, also of a finding without a record.
 fresh

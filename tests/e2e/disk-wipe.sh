@@ -85,7 +85,7 @@ unchanged --cluster
 # A slot that a crash left, as long as it is silent: perhaps alive.
 seed "$image" slot 0 2 state=0x892f902b incarnation=77 host=san-b generation=1
 expect_exit 107 rf wipe "$image"
-expect_output 'node 2 \(san-b\) may still be running: the slot was not released cleanly'
+expect_output 'node 2 \(san-b\) may still be running: the heartbeat slot on the quorum disk shows no clean shutdown'
 expect_exit 0 rf verify "$image"
 # Two readings: a slot that moves is alive.
 (
@@ -105,7 +105,7 @@ expect_exit 0 rf verify "$image"
 seed "$image" slot 0 2 state=0x59c3a61d
 write_bytes "$image" $((4096 + 300)) torn
 expect_exit 107 rf wipe "$image"
-expect_output 'node 1 may still be running: the slot is unreadable'
+expect_output 'node 1 may still be running: the heartbeat slot on the quorum disk is unreadable'
 expect_exit 0 rf wipe --force "$image"
 expect_output ': Erased the quorum area'
 expect_exit 2 rf verify "$image"

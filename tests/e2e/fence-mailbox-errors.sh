@@ -32,12 +32,12 @@ victim=$LAB_LEADER
 
 lab_path_fail 1 write
 expect_exit 74 rf fence "$victim" --wait "$path"
-expect_output "^ringfence fence: $path: Mailbox of node $victim at byte [0-9]+: Failed to write the request: "
+expect_output "^ringfence fence: $path: Request record \(mailbox\) of node $victim at byte [0-9]+: Failed to write the request: "
 expect_output "NOT stopped"
 no_order
 lab_path_repair 1
 expect_exit 74 rf fence "$victim" --wait "$liar"
-expect_output "^ringfence fence: $liar: Mailbox of node $victim at byte [0-9]+: The record that was read back (is invalid|differs)"
+expect_output "^ringfence fence: $liar: Request record \(mailbox\) of node $victim at byte [0-9]+: The record that was read back (is invalid|differs)"
 no_order
 lab_path_fail 1 read
 expect_exit 74 rf fence "$victim" --wait "$path"

@@ -33,11 +33,11 @@ limits 30 5
 as_scsi --version >"$LAB/out" 2>&1 || lab_skip "no mounts in a namespace of its own here"
 
 as_scsi doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-expect_output "^WARN grace +vol0: The kernel may hold a write below $LAB_AREA for 1200 s, but the grace time is 200 ms. Other nodes wait"
+expect_output "^WARN grace +vol0: The kernel may delay a write in the layers below $LAB_AREA for 1200 s, but the grace time .* is 200 ms. .* other nodes delay the failover"
 expect_output '^WARN grace +sdx: .*for 180 s \(6 attempts\)'
 expect_output 'echo SECONDS > /sys/block/sdx/device/timeout'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
-expect_output 'may hold a write for 1200 s on .* the grace time is 2000 ms. Other nodes wait'
+expect_output 'may delay a write for 1200 s on .* the grace time is 2000 ms. Other nodes wait'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x --grace 1200000ms "$LAB_AREA" >"$LAB/out" 2>&1
 silent 'fence = gate'
 expect_exit 0 as_scsi tune --for 1 "$LAB_AREA"
@@ -48,14 +48,14 @@ session=$LAB/sys/devices/host0/target/iscsi_session/target
 mkdir -p "$session"
 say 120 >"$session/recovery_tmo"
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
-expect_output 'profile san, because the storage paths to .* use --profile fast'
+expect_output 'profile san .long timeouts., because the storage paths to .* use --profile fast'
 expect_output '^Suspect +3500 ms'
 rm -r "$LAB/sys/devices/host0/target/iscsi_session"
 
 # Without end: that protects nobody.
 limits 30 -1
 as_scsi doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-expect_output '^FAIL grace +vol0: The kernel may hold a write below .* indefinitely.*This node does not campaign'
+expect_output '^FAIL grace +vol0: The kernel may delay a write in the layers below .* indefinitely.*This node therefore refuses to become the leader'
 expect_output 'echo RETRIES > /sys/class/scsi_disk/0:0:0:0/max_retries'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
 expect_output 'fence = gate alone is unsafe on .* is switched off'
@@ -67,7 +67,7 @@ silent ' grace '
 
 # The loop device as it is: no driver says how long it may take.
 "$LAB_BIN/ringfence" doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-expect_output '^FAIL grace +vol0: .* has no known I/O timeout. This node does not campaign'
+expect_output '^FAIL grace +vol0: .* has no known I/O timeout. This node therefore refuses to become the leader'
 expect_output 'Use fence = target'
 sed 's/^fence = .*/&\ngate-flight = warn/' "$LAB/node1.conf" >"$LAB/warn.conf"
 "$LAB_BIN/ringfence" doctor --config "$LAB/warn.conf" >"$LAB/out" 2>&1

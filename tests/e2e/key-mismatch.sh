@@ -21,7 +21,7 @@ refused() {
 }
 shows() {
 	tool "$1" status >"$LAB/out"
-	grep -Eq "^node $2 \([^)]+\) at (10.99.0.|fd99::)$2: datagrams refused: .*$3" "$LAB/out" &&
+	grep -Eq "^node $2 \([^)]+\) at (10.99.0.|fd99::)$2: datagrams refused because of a key mismatch: .*$3" "$LAB/out" &&
 		grep -Eq ' other-key(,.*)?$' "$LAB/out"
 }
 says() { # NODE WHOM TEXT: its log, status and doctor
@@ -72,7 +72,7 @@ step() {
 step 1
 step 2
 says 3 1 "A key rotation is incomplete. Append the line for key 1 from that node to $LAB/own3 on this host"
-says 1 3 "That node rejects .* key rotation is incomplete. Append the line for key 1 in $LAB/own1 to the key file of that node"
+says 1 3 "The remote node rejects .* key rotation is incomplete. Append the line for key 1 in $LAB/own1 to the key file of that node"
 tool 1 status | grep -q no-multicast && lab_fail "the network is blamed"
 step 3
 [ "$(wc -l <"$LAB/own1")" = 1 ] && cmp "$LAB/own1" "$LAB/new.key" || lab_fail "left: $(cut -c 1-8 "$LAB/own1")"

@@ -139,11 +139,11 @@ must 5 "the signal reloads" said2 'reload: \[volume vol0\] priority = 0, was 100
 cat "$LAB/key.new" >>"$LAB/key"
 expect_exit 0 tool 1 reload
 expect_exit 0 tool 2 reload
-shown '[auth] keys in the file' | grep -q 'accept 0, 9' || lab_fail "keys: $(cat "$LAB/out")"
+shown '[auth] keys in the file' | grep -q 'accept key IDs 0, 9' || lab_fail "keys: $(cat "$LAB/out")"
 cat "$LAB/key.new" >"$LAB/key"
 expect_exit 0 tool 1 reload
 expect_exit 0 tool 2 reload
-says 'encrypt with 9'
+says 'encrypt with key 9'
 seals() {
 	tool 1 --json metrics 2>/dev/null | grep -c seal
 }

@@ -48,7 +48,7 @@ one_life() {
 }
 ended() { # how the history says that the leadership of an epoch ended
 	"$LAB_BIN/ringfence" history "$LAB_DEV" >"$LAB/history"
-	sed -n 's/^epoch \([0-9]*\), node 1: The watchdog reset the host because the writes to vol0 did not drain\.$/\1/p' "$LAB/history"
+	sed -n 's/^epoch \([0-9]*\), node 1: The watchdog reset the host because the writes to vol0 did not drain (.*)\.$/\1/p' "$LAB/history"
 }
 one_life
 must 8 "it leads again" lab_find_leader

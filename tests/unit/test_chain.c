@@ -547,8 +547,9 @@ static void one_method_cannot_start(void **state)
 	(void)state;
 	start(GATES, "eF", "g", NULL);
 	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_OK);
-	assert_string_equal(ask(RF_FENCE_EVICT, 6).text,
-			    "No fence of this volume supports the request");
+	assert_string_equal(
+		ask(RF_FENCE_EVICT, 6).text,
+		"No fence of this volume supports the operation that ringfenced requested");
 }
 
 static void no_method_can_start(void **state)
@@ -571,7 +572,8 @@ static void invalid_timeout_is_rejected(void **state)
 	for (unsigned i = 0; i < sizeof(bad) / sizeof(*bad); i++) {
 		patience = bad[i];
 		assert_string_equal(launch("e", "g", NULL).text,
-				    "Failed to start the chain of fences: Invalid argument");
+				    "Failed to start the fencer processes for this volume's "
+				    "fences: Invalid argument");
 		assert_int_equal(end(NULL), -1); /* with an error */
 	}
 }

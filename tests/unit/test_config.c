@@ -363,12 +363,12 @@ static const struct {
 	 "c:4: volume v: No quorum disk is configured. Set area, or set device to a device "
 	 "that contains the quorum area."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/a /b\nfence=expiry\n",
-	 "c:5: volume v: area lists 2 quorum disks. The number must be 1, 3 or 5, because half "
-	 "of an even number is not a majority."},
+	 "c:5: volume v: The key \"area\" lists 2 quorum disks. List 1, 3 or 5 disks, because "
+	 "an even number can split into halves that both lack a majority."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/a\nfence=expiry\n"
 	 "[volume w]\narea=/b /a /c\nfence=expiry\n",
-	 "c:8: volume w: /a is also in another quorum area. Volumes of one area need identical "
-	 "disk lists."},
+	 "c:8: volume w: /a is also in another quorum area. Volumes that share a quorum disk "
+	 "must list the same disks in the key \"area\"."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=magic\n",
 	 "c:6: volume v: Unknown fence \"magic\". Use reservation, target, gate or expiry."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=none\n", /* a driver */
@@ -379,7 +379,8 @@ static const struct {
 	 "c:7: volume v: nbd-uri is not used by fence = expiry. Remove the line or change the "
 	 "fence."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=expiry\ngate=g\n",
-	 "c:7: volume v: gate is not used by fence = expiry. Remove the line or change the "
+	 "c:7: volume v: The key \"gate\" is not used by fence = expiry. Remove the line or "
+	 "change the "
 	 "fence."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/a\nfence=gate\n",
 	 "c:6: volume v: fence = gate requires the key device."},
@@ -403,8 +404,8 @@ static const struct {
 	 "change the fence."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\n"
 	 "fence=reservation gate\ngate-flight=refuse\n",
-	 "c:8: volume v: gate-flight = refuse is valid only if gate is the only fence. Remove "
-	 "the line."},
+	 "c:8: volume v: gate-flight = refuse is valid only with fence = gate and no other "
+	 "fence. Remove the gate-flight line."},
 	{"[volume v]\ngate-reads = maybe\n",
 	 "c:2: Invalid gate-reads \"maybe\". The value must be one of pass, refuse."},
 	{GOOD "[watchdog]\ndevice = /dev/watchdog0\n",
@@ -530,7 +531,8 @@ static void reads_dropins_in_order(void **state)
 	put("conf.d/30-c.conf", "\n[volume v]\ngate = g\n"); /* what does not fit shows later */
 	assert_int_equal(load(), -EINVAL);
 	snprintf(expect, sizeof(expect),
-		 "%s/conf.d/30-c.conf:3: volume v: gate is not used by fence = expiry. Remove "
+		 "%s/conf.d/30-c.conf:3: volume v: The key \"gate\" is not used by fence = "
+		 "expiry. Remove "
 		 "the line or change the fence.",
 		 dir);
 	assert_string_equal(err, expect);

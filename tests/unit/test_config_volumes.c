@@ -59,8 +59,9 @@ static void rejects_overlapping_devices(void **state)
 {
 	(void)state;
 	refused("device = /a, b", "\"b\". The value must be an absolute path");
-	refused("device = /a /b /a", "/a is already device 1 of volume v");
-	refused("device = /a /b\n[volume w]\ndevice = /b", "already device 1 of volume w");
+	refused("device = /a /b /a", "/a is already listed as device 1 of volume v");
+	refused("device = /a /b\n[volume w]\ndevice = /b",
+		"already listed as device 1 of volume w");
 	refused("device = /a /q\narea = /q", "/q is a quorum disk");
 	refused("device = /a /b\n[volume v.2]\ndevice = /c\nfence = gate",
 		"both use the gate name v.2");

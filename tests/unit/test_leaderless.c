@@ -65,8 +65,8 @@ static void missing_votes(void **state)
 	about.stable_text = false;
 	c->peer[2].health = RF_HEALTH_STOPPED;
 	says(c, "votes",
-	     "1 of 2 votes required for a quorum are available. Node 2 (san-b) was stopped by "
-	     "a stop request. Restart ringfenced there");
+	     "1 of 2 votes required for a quorum are available. Node 2 (san-b) was ordered to "
+	     "stop (see `ringfence fence`). Restart ringfenced on that node");
 }
 
 /* Votes come and go over the network meanwhile, again and again. */
@@ -112,14 +112,16 @@ static void fence_reasons(void **state)
 	says(c, "abstains", "The pre-campaign hook does not allow this node to campaign.");
 	about.priority = 0;
 	says(c, "abstains",
-	     "This node does not campaign for the volume because it has priority = 0.");
+	     "This node never campaigns to lead the volume because its configuration has "
+	     "priority = 0 for the volume.");
 	about.priority = 1;
 	v->local.abstains = false;
 	v->holdoff.failures = 2;
 	v->closing.cause = RF_CAUSE_GATE;
 	v->holdoff.until_ns = c->now + 60 * S_NS;
 	says(c, "fence-fails",
-	     "The fence (target) failed on this node, which retries at 00:54:21. Check the "
+	     "The fence (target) failed on this node. The node tries to become leader again "
+	     "at 00:54:21. Check the "
 	     "log. Run `ringfence resume` to retry now.");
 }
 
@@ -130,12 +132,14 @@ static void a_hook_that_fails(void **state)
 
 	v->holdoff.until_ns = c->now + 60 * S_NS;
 	says(c, "others-first",
-	     "This node resigned and does not campaign until 00:54:21, so that another node "
+	     "This node resigned as leader and does not campaign until 00:54:21, so that "
+	     "another node "
 	     "can take over.");
 	v->holdoff.failures = 1;
 	v->closing.cause = RF_CAUSE_RECONCILE;
 	says(c, "hook-fails",
-	     "The reconcile hook failed on this node, which retries at 00:54:21. Check the "
+	     "The reconcile hook failed on this node. The node tries to become leader again "
+	     "at 00:54:21. Check the "
 	     "log. Run `ringfence resume` to retry now.");
 }
 
@@ -149,7 +153,8 @@ static void records_on_the_disks(void **state)
 	     "A record on the quorum disks is corrupt or unreadable. Run `ringfence verify`.");
 	c->rollback.is_fatal = true;
 	says(c, "disk-put-back",
-	     "The quorum disks were rolled back and contain older records than were written. "
+	     "The quorum disks were rolled back and have lost recent writes, for example "
+	     "because a snapshot was restored. "
 	     "Run `ringfence doctor`.");
 	c->rollback.is_fatal = false;
 	v->claim.unreadable = 0;
@@ -166,11 +171,11 @@ static void stop_request_names_sender(void **state)
 
 	c->admin.is_stopped = true;
 	says(c, "stopped",
-	     "This node was stopped by a stop request from `ringfence fence`. Find out why, "
+	     "This node was fenced by a stop request from `ringfence fence`. Find out why, "
 	     "then restart ringfenced on this host.");
 	c->admin.stop_from = 2;
 	says(c, "stopped",
-	     "This node was stopped by a stop request from node 2 (san-b). Find out why, then "
+	     "This node was fenced by a stop request from node 2 (san-b). Find out why, then "
 	     "restart ringfenced on this host.");
 }
 
@@ -180,8 +185,8 @@ static void operator_settings(void **state)
 
 	c->admin.is_unhealthy = true;
 	says(c, "barred",
-	     "This node does not campaign because its health command fails. Run the command "
-	     "manually.");
+	     "This node does not campaign for leadership because its health command fails. "
+	     "Run the `command` of the [health] section manually to find the cause.");
 	c->admin.is_paused = true;
 	says(c, "paused", "This node is paused. Run `ringfence resume` to let it campaign.");
 	c->admin.is_leaving = true;

@@ -362,7 +362,8 @@ static void assert_disk_rollback(const struct rf_fence_reply *r, uint64_t rules,
 	assert_int_equal(r->epoch, rules);
 	assert_non_null(strstr(r->text, "epoch 100"));
 	assert_non_null(strstr(r->text, disk));
-	assert_non_null(strstr(r->text, "The disk was rolled back or holds another area"));
+	assert_non_null(
+		strstr(r->text, "The disk was rolled back or holds another quorum area"));
 }
 
 /* An array snapshot, put back under a running target: the next claim comes from it. */
