@@ -8,7 +8,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 STRING = r'"((?:[^"\\\n]|\\.)*)"'
 # Adjacent literals form one message, also if a format macro of <inttypes.h> separates them.
-TOKEN = re.compile(rf"/\*(?P<comment>.*?)\*/|'(?:[^'\\]|\\.)'|(?P<message>{STRING}(?:[\s\\]*(?:PRI\w+|{STRING}))*)", re.S)
+TOKEN = re.compile(rf"/\*(?P<comment>.*?)\*/|'(?:[^'\\]|\\.)'|(?P<message>{STRING}(?:[\s\\]*(?:PRI\w+|{STRING}))*)",
+                   re.S)
 
 
 @dataclass(frozen=True)

@@ -8,8 +8,8 @@
 
 #include "uevents.h"
 
-#define KERNEL_GROUP 1u /* The kernel sends uevents to this netlink group. udev uses group 2. \
-			 */
+/* The kernel sends uevents to this netlink group. udev uses group 2. */
+#define KERNEL_GROUP 1u
 #define EVENT_BYTES 8192
 
 int rf_uevents_open(void)

@@ -228,7 +228,7 @@ static void revoke_target_epoch(struct target *t, const struct rf_fence_request 
 		reply->result = RF_FENCE_OK;
 		rf_reply_set_text(reply,
 				  "Epoch %" PRIu64 " never had write access on the NBD server, "
-						   "so there is nothing to revoke",
+				  "so there is nothing to revoke",
 				  (uint64_t)request->epoch);
 	} else {
 		close_target_epoch(t, &c, reply);

@@ -160,8 +160,8 @@ static enum rf_link_result read_stat_export(struct target *t, struct rf_link *l,
 	}
 	if (rc == RF_LINK_OK && r->devices < t->devices)
 		snprintf(t->unreachable_reason, sizeof(t->unreachable_reason),
-			 "%.60s serves only %u of the %u devices of this volume. List all in "
-			 "the server's volume parameter",
+			 "%.60s serves only %u of the %u devices. List all in the server's "
+			 "volume parameter",
 			 t->uri, r->devices, t->devices);
 	rf_link_close(l);
 	return rc;

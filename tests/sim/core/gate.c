@@ -13,8 +13,8 @@
 #include "oracle.h"
 #include "sim.h"
 
-#define WRITE_DROPPED 0x10000u /* Marks a write that is dropped before it reaches the medium. \
-				*/
+/* Marks a write that is dropped before it reaches the medium. */
+#define WRITE_DROPPED 0x10000u
 /* Run IDs start at 1, so no daemon waits for a reply with this ID. */
 #define NO_RUN_ID 0u
 

@@ -159,7 +159,7 @@ static void print_history_notes(const struct history *p)
 			       p->entry[n].epoch, p->entry[n].owner, p->name);
 	if (p->missing_epochs)
 		printf("%" PRIu64 " epochs in this range have no entry. In each of them, a "
-				  "node won the election but never started to act as leader.\n",
+		       "node won the election but never started to act as leader.\n",
 		       p->missing_epochs);
 	if (p->unreadable)
 		printf("%u history entries are corrupt or unreadable.\n", p->unreadable);
