@@ -43,7 +43,7 @@ never 1 "a node that was told to stop leads" lab_is_leader "$victim"
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
 expect_output '"order_sequence": null'
 expect_exit 0 rf unfence "$victim" "$LAB_AREA"
-expect_output 'restarted'
+expect_output 'until you restart ringfenced'
 expect_exit 0 rf --json slots "$LAB_AREA"
 ! grep -q '"order": "stop"' "$LAB/out" || lab_fail "an order still stands"
 lab_stop_node "$victim"

@@ -33,7 +33,7 @@ static void reports_weakest_fence(void **state)
 	begins("target", STORAGE | RF_FENCE_CAN_DRAIN, "target: ");
 	begins("gate", GATE, "host gate: ");
 	begins("gate", RF_FENCE_CAN_DEADLINE, "host gate without drain: ");
-	begins("reservation", 0, "The fencer has not reported");
+	begins("reservation", 0, "The helper process ringfence-fencer has not yet reported");
 }
 
 /* Rule PROVEN: a reservation that was not verified counts for nothing, whatever it could do. */

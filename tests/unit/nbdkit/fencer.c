@@ -462,7 +462,7 @@ static void test_corrupt_ballot(void **state)
 	r = call_fencer(&two, RF_FENCE_EVICT, 2, B, 2);
 	assert_int_equal(r.result, RF_FENCE_FAILED);
 	assert_int_equal(r.error, EAGAIN);
-	assert_non_null(strstr(r.text, "claim region"));
+	assert_non_null(strstr(r.text, "election records"));
 	lab_ballot(&lab, -1, 4, 0, 0);
 	assert_int_equal(call_fencer(&two, RF_FENCE_EVICT, 2, B, 2).result, RF_FENCE_OK);
 	stop_fencer(&two);
