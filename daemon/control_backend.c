@@ -156,9 +156,10 @@ static void send_fence_rows(const struct daemon *d, rf_control_row_fn row, void 
 }
 
 /*
- * Returns the configured fence that determines how programs access the volume's data, for
- * example through the NBD server or the gate device. Returns NULL if there is none. If a volume
- * has several fences, this order of precedence assumes the weakest one that may be in force.
+ * Return the configured fence that determines how programs access the volume's data, or NULL if
+ * there is none. If the volume has several fences, prefer the NBD server, then a device-mapper
+ * gate, then an advisory fence, then any other enforcing fence. This order assumes that the
+ * weakest configured protection may be the one in use.
  */
 static const struct rf_driver_facts *find_data_path_fence(const struct rf_config_volume *v)
 {

@@ -40,8 +40,8 @@ struct client {
 	uint32_t waiting_verb;
 	uint32_t wait_volume;
 	/*
-	 * The name of the node that the daemon chose as the next leader, for the reply to a
-	 * HANDOVER request. It is empty if the client chose the node.
+	 * The text " to NAME" for the reply to a HANDOVER request, where NAME is the node that
+	 * the daemon chose as the next leader. It is empty if the client chose the node.
 	 */
 	char target_name[RF_HOST_BYTES + 24];
 	/* ID of the node that should become leader after a HANDOVER. */
@@ -184,8 +184,9 @@ bool rf_verb_modifies_state(uint32_t verb);
 void rf_client_serve_state_request(struct rf_control *c, struct client *k,
 				   const struct rf_ctl_request *q, size_t data_bytes);
 /*
- * Return true if the client's next request must stay unread in its socket, because a state
- * operation on the same volume is in progress.
+ * Return true if the client's next request must stay unread in its socket for now. That is the
+ * case if the request reads or commits a volume's state (application data on the quorum disks)
+ * while another request of the same kind is in progress for that volume.
  */
 bool rf_client_must_defer(struct rf_control *c, struct client *k);
 

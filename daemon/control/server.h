@@ -148,8 +148,9 @@ struct rf_control_ops {
 	 */
 	void (*devices)(void *ctx, uint32_t volume, rf_control_row_fn row, void *client);
 	/*
-	 * The restart checkpoint, or NULL. The server restores its clients from the checkpoint
-	 * when it opens, and then keeps the checkpoint up to date.
+	 * The list of clients that is preserved across a daemon restart, or NULL.
+	 * rf_control_open() restores the clients of the control socket from this list, and the
+	 * control server then keeps the list up to date.
 	 */
 	struct rf_control_checkpoint *checkpoint;
 };
@@ -197,7 +198,10 @@ void rf_control_on_next_leader(struct rf_control *control, uint32_t volume, uint
  * the fields sequence, unix_ns and lost.
  */
 void rf_control_broadcast_event(struct rf_control *control, struct rf_ctl_event *event);
-/* Report the result of the volume's pending state change to the client that requested it. */
+/*
+ * Report the result of a commit of the volume's state (application data on the quorum disks) to
+ * the client that requested the commit.
+ */
 void rf_control_finish_commit(struct rf_control *control, uint32_t volume, uint32_t code,
 			      const char *text);
 /*
@@ -226,8 +230,9 @@ bool rf_control_is_idle(const struct rf_control *control);
  */
 void rf_control_save_all_clients(struct rf_control *control);
 /*
- * After a daemon restart, send the start events (BEGIN) that the previous daemon had not yet
- * delivered to `ringfence run` clients. Call this once the node's roles have been restored.
+ * After a daemon restart, send the BEGIN events that the previous daemon had not yet delivered.
+ * A BEGIN event makes a `ringfence run` client start its command. Call this once the node's
+ * roles have been restored.
  */
 void rf_control_on_resumed(struct rf_control *control);
 

@@ -48,7 +48,8 @@ bool rf_client_must_defer(struct rf_control *c, struct client *k)
 	    k->watch || k->run || k->waiting_verb || !rf_verb_uses_state(q.verb) ||
 	    (!k->is_root && q.verb != RF_CTL_WORK_LIST) ||
 	    !memchr(q.volume, 0, sizeof(q.volume)))
-		return false; /* Other requests and invalid requests are never deferred. */
+		return false; /* Only a valid, permitted request for a volume's stored state can
+				 be deferred. */
 	v = c->ops.find_volume(c->ops.ctx, q.volume);
 	if (v < 0 || (uint32_t)v >= RF_CONTROL_VOLUMES_MAX ||
 	    !(rf_verb_modifies_state(q.verb) ? c->volume[v].pending : c->volume[v].reading))
@@ -107,7 +108,10 @@ void rf_client_serve_state_request(struct rf_control *c, struct client *k,
 	}
 }
 
-/* Resume reading requests from the clients that were deferred for this volume. */
+/*
+ * Resume reading requests from the clients that had to wait until a read or commit of this
+ * volume's state on the quorum disks had finished.
+ */
 static void resume_deferred_clients(struct rf_control *c, uint32_t volume)
 {
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {

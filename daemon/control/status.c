@@ -107,9 +107,9 @@ static bool driver_has_cap(const char *driver, uint32_t caps)
 }
 
 /*
- * Check the capabilities of the active fence driver as well as the flags in `can`. If the
- * volume has several fences, `can` combines the flags of all of them, including inactive
- * fences.
+ * Return true if the volume's active fence makes the array or NBD server reject stale writes.
+ * The capability flags in `can` are not enough to decide this, because they combine all fences
+ * of the volume, including inactive ones. The active driver must have the capability too.
  */
 bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 {
@@ -162,15 +162,16 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 {
 	uint32_t s = RF_FENCE_HOLDS_S(can);
 	const char *gate = can & RF_FENCE_DEADLINE_ONLY ? "host gate (dm-flakey)" : "host gate";
-	char time[32] = "indefinitely", others[96];
+	char time[32] = "indefinitely";
 
 	if (!driver_has_cap(driver, RF_CAP_ENFORCES) ||
 	    rf_status_fences_at_storage(driver, can))
 		return false;
 	/*
-	 * Warn of an unlimited delay if the fencer process reports the gate device as unsafe.
-	 * That report means that the kernel can delay a write for longer than the stated
-	 * maximum in-flight time, so the real limit is unknown.
+	 * Warn that a write may be delayed indefinitely if the fencer process reports the gate
+	 * (the device-mapper device that blocks stale writes) as unsafe. That report means that
+	 * the kernel can delay a write for longer than the stated maximum in-flight time, so
+	 * the real limit is unknown.
 	 */
 	if (can & RF_FENCE_UNSAFE && rf_fencer_has(can, RF_CAP_MAPS_DEVICE) &&
 	    s != RF_FENCE_HOLDS_EVER) {
@@ -186,18 +187,23 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 	if (s != RF_FENCE_HOLDS_EVER)
 		snprintf(time, sizeof(time), "for %u s", s);
 	if (!peers_wait)
-		snprintf(others, sizeof(others),
-			 "Other nodes wait only for the grace time of %u ms", grace_ms);
+		snprintf(text, bytes,
+			 "%s: The kernel may delay a write below the gate %s. Other nodes wait "
+			 "only for the grace time of %u ms. The gate device blocks only new "
+			 "writes. Run `ringfence doctor`.",
+			 gate, time, grace_ms);
 	else if (s == RF_FENCE_HOLDS_EVER)
-		snprintf(others, sizeof(others),
-			 "This node therefore does not campaign for leadership");
+		snprintf(text, bytes,
+			 "%s: The kernel may delay a write below the gate indefinitely. This "
+			 "node therefore does not campaign for leadership. The gate device "
+			 "blocks only new writes. Run `ringfence doctor`.",
+			 gate);
 	else
-		snprintf(others, sizeof(others),
-			 "Other nodes wait that long before they take over");
-	snprintf(text, bytes,
-		 "%s: The kernel may delay a write below the gate %s. %s. The gate device "
-		 "blocks only new writes. Run `ringfence doctor`.",
-		 gate, time, others);
+		snprintf(text, bytes,
+			 "%s: The kernel may delay a write below the gate %s. Other nodes wait "
+			 "that long before they take over. The gate device blocks only new "
+			 "writes. Run `ringfence doctor`.",
+			 gate, time);
 	return true;
 }
 
@@ -323,7 +329,7 @@ void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
 
 #define CORE_VALUE(object, key, ...)                          \
 	_Static_assert(sizeof(key) <= RF_CTL_VALUE_KEY_BYTES, \
-		       key " is too long for the key field of a status value");
+		       "The name of this status key exceeds RF_CTL_VALUE_KEY_BYTES: " key);
 #include "daemon/lib/status/status_keys.def"
 
 struct value_sender {

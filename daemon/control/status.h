@@ -7,7 +7,10 @@
 #include "daemon/lib/status/status_keys.h"
 #include "server.h"
 
-/* Information about a volume that the daemon has and the protocol core does not. */
+/*
+ * Holds the details of a volume that `ringfence status` needs but that the election code
+ * (daemon/core) does not know, such as the names of the volume and its fence driver.
+ */
 struct rf_status_volume_info {
 	/*
 	 * Names of the volume and its fence driver. The driver "expiry" means that there is no

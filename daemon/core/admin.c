@@ -20,8 +20,8 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	bool leads = v && rf_owns_epoch(v);
 
 	/*
-	 * Refuse to resign or hand over while the claim region is unreadable, because no other
-	 * node could take over.
+	 * Refuse to resign or hand over while the volume's election records on the quorum disks
+	 * are unreadable, because no other node could take over.
 	 */
 	if (leads && !rf_claim_is_readable(c, v) && e->admin.verb <= RF_ADMIN_HANDOVER) {
 		rf_emit_own_decision(c, v, RF_DECISION_RELEASE_REFUSED, v->claim.unreadable, 0);

@@ -21,7 +21,11 @@ struct admin {
 	bool is_paused;    /* An administrator has paused campaigning. */
 	bool is_unhealthy; /* The node's health check is failing. */
 	uint32_t priority;
-	uint64_t stop_seq; /* Sequence number of the last completed stop request. */
+	/*
+	 * Sequence number of the last `ringfence fence` request that this node has completed by
+	 * giving up all its volumes.
+	 */
+	uint64_t stop_seq;
 	/* Sequence number of the stop request in progress; 0 = none. */
 	uint64_t pending_stop_seq;
 	/* ID of the node that sent the stop request; 0 = the command-line tool. */

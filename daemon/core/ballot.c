@@ -373,8 +373,9 @@ void rf_ballot_advance(struct rf_core *c, struct volume *v)
 {
 	run_ballot(c, v);
 	/*
-	 * Submit the ballot write last, because run_ballot() may have started the next Paxos
-	 * phase and changed the record. A slow disk then skips the outdated version.
+	 * Write this node's Paxos ballot record after run_ballot(), which may have started the
+	 * next phase and changed the record. A slow disk that has not received the previous
+	 * version yet then gets only the new version, which saves one write.
 	 */
 	if (!RF_RULE(LATER_STOP, is_instance_decided(v)))
 		rf_push(c, v, OP_BALLOT);

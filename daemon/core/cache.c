@@ -64,11 +64,12 @@ void rf_cache_advance(struct rf_core *c, struct volume *v)
  * Handle the result of a page cache flush.
  *
  * BUSY means that the device was flushed, but a file system that is mounted on it still has
- * cached data. The daemon reports this as a fault. The node also gives up the leadership if the
- * quorum area has RF_COMPAT_STRICT.
+ * cached data. The daemon reports this as a fault. If the quorum area is in strict mode
+ * (RF_COMPAT_STRICT), the node also gives up the leadership.
  *
- * A failed flush is retried. The exception is a new leader in the LOADING stage, which gives up
- * because it would keep renewing a lease that it cannot use.
+ * If the flush fails while a new leader is loading the volume's stored state, the node gives up
+ * the leadership, because it would keep renewing a lease that it cannot use. Any other failed
+ * flush is retried.
  */
 void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 {
@@ -101,8 +102,9 @@ void rf_cache_set_deadline(struct rf_core *c, const struct volume *v)
 	if (!RF_RULE(CACHE_DEADLINE, v->local.has_cache && rf_lease_is_unenforced(v)))
 		return;
 	if (v->role == RF_ROLE_CLOSING && is_flush_current(v))
-		return; /* No flush at lease expiry is needed, because the final page cache
-			   flush is already requested. */
+		return; /* The node is giving up the volume and has already requested an
+			   immediate page cache flush, so do not schedule another for the lease
+			   expiry. */
 	e = rf_emit(c, RF_DO_FLUSH);
 	e->fence.volume = v->number;
 	e->fence.epoch = v->leadership.epoch;

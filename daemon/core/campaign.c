@@ -229,8 +229,9 @@ void rf_campaign_on_prevote(struct rf_core *c, struct volume *v, uint32_t from, 
 		return;
 	}
 	if (r->candidate && r->candidate != from && r->heard_nodes >= hears)
-		return; /* Keep the pending vote request, because its sender is in contact with
-			   at least as many nodes. */
+		return; /* Ignore the new vote request, because the candidate of the pending
+			   request is in contact with at least as many nodes as the new
+			   candidate. */
 	*r = prevote;
 	process_prevote(c, v);
 }

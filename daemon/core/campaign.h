@@ -14,7 +14,10 @@ struct campaign {
 	uint64_t resend_ns; /* Time at which the prevote request is sent again. */
 	uint64_t epoch;     /* The epoch that this node wants to claim. */
 	uint32_t round;
-	/* Bitmap of the disks whose claim region was read during this campaign. */
+	/*
+	 * Bitmap of the quorum disks from which the volume's election records were read during
+	 * this attempt to become leader.
+	 */
 	uint8_t read_done;
 	uint8_t votes[RF_NODES_MAX / 8];
 	/* The leader has handed the volume to this node, which therefore needs no prevotes. */
@@ -29,7 +32,11 @@ struct campaign {
 
 /* Describes the prevote that this node has granted for a volume. */
 struct vote {
-	uint32_t candidate; /* ID of the node that received the prevote; 0 = none. */
+	/*
+	 * ID of the candidate to which this node gave its permission to start an election
+	 * (prevote); 0 = none.
+	 */
+	uint32_t candidate;
 	uint64_t epoch, until_ns;
 	uint32_t round;
 };
@@ -52,7 +59,10 @@ struct handover {
 	 * from the quorum disks; 0 = none.
 	 */
 	uint64_t early_epoch;
-	/* ID of the leader that sent the handover datagram for `early_epoch`. */
+	/*
+	 * ID of the leader whose handover datagram arrived before this node had read that
+	 * leader's epoch from the quorum disks.
+	 */
 	uint32_t early_from;
 };
 

@@ -54,9 +54,10 @@ bool rf_core_checkpoint(const struct rf_core *c, struct rf_core_checkpoint *chec
 	*checkpoint = (struct rf_core_checkpoint){
 		.incarnation = c->incarnation,
 		/*
-		 * The next daemon must join the cluster from scratch after a disk rollback, a
-		 * failed drain or `ringfence fence`, because only a new join clears these
-		 * conditions.
+		 * The next daemon cannot resume from this checkpoint if a quorum disk has
+		 * reverted to older data, if waiting for in-flight writes has failed, or if
+		 * `ringfence fence` has stopped this node. Only joining the cluster from
+		 * scratch clears these conditions.
 		 */
 		.resumable = !c->admin.is_halted && !c->admin.is_leaving &&
 			     !c->admin.is_stopped && !c->rollback.disks &&
@@ -106,11 +107,13 @@ struct rf_slot rf_checkpoint_decode_slot(const struct rf_core_checkpoint *checkp
 }
 
 /*
- * Overwrite this node's slot record only if the disk holds a current copy from this daemon run.
- * Any other content means a duplicate node, a reformat or a rollback of the disk.
+ * Allow overwriting this node's heartbeat record (slot) only if the disk holds a current copy
+ * from this daemon run. Any other content means a duplicate node, a reformat or a rollback of
+ * the disk.
  *
- * A slot write with an unknown result may still reach the disk later (rule FAILED_WRITE_BUSY).
- * In that case, the disk must already show that write.
+ * If the last slot write has an unknown result, allow the overwrite only if that write is
+ * visible on the disk. Otherwise it could arrive later and replace the new record (rule
+ * FAILED_WRITE_BUSY).
  */
 bool rf_checkpoint_can_write_slot(const struct rf_core_checkpoint *checkpoint,
 				  const struct rf_super *super, uint32_t node, uint32_t disk,

@@ -44,7 +44,7 @@ struct rf_checkpoint_volume {
 	struct rf_history history;
 	/* Why the leadership is ending (RF_CAUSE_*); 0 = it is not ending. */
 	uint32_t cause;
-	bool open;         /* The volume's gate may be open. */
+	bool open;         /* The fence may still allow this node to write to the volume. */
 	bool work_started; /* Hooks or client programs may have run under this leadership. */
 	/* The node is the active leader, and its promote hook has been started. */
 	bool active;
@@ -81,7 +81,10 @@ static inline size_t rf_core_checkpoint_bytes(uint32_t volumes)
 	       volumes * sizeof(struct rf_checkpoint_volume);
 }
 
-/* Return the decoded slot record of the checkpoint. */
+/*
+ * Decode and return this node's heartbeat record (slot) from the state that was saved for a
+ * daemon restart.
+ */
 struct rf_slot rf_checkpoint_decode_slot(const struct rf_core_checkpoint *checkpoint,
 					 const struct rf_super *super, uint32_t node);
 
@@ -112,16 +115,17 @@ bool rf_checkpoint_can_write_slot(const struct rf_core_checkpoint *checkpoint,
 				  const struct rf_super *super, uint32_t node, uint32_t disk,
 				  const uint8_t *record);
 /*
- * Update the checkpoint's slot record to announce a restart that takes at most `ms`
- * milliseconds.
+ * Update the saved copy of this node's heartbeat record (slot) in `checkpoint`, so that the
+ * record announces a daemon restart of at most `ms` milliseconds.
  */
 void rf_checkpoint_mark_restarting(struct rf_core_checkpoint *checkpoint,
 				   const struct rf_super *super, uint32_t node, uint32_t ms,
 				   uint64_t unix_ns);
 /*
- * Mark the checkpoint's slot record as free, or as crashed if `died` is set (rule
- * CRASH_RECORD). The checkpoint cannot be resumed afterwards. Returns false and changes nothing
- * if a gate is open or a write is in flight.
+ * Mark the saved copy of this node's heartbeat record (slot) in `checkpoint` as free, or as
+ * crashed if `died` is set (rule CRASH_RECORD). No daemon can resume from the checkpoint
+ * afterwards. Returns false and changes nothing if the node may still have write access to a
+ * volume, or if a write is in flight.
  */
 bool rf_checkpoint_release_slot(struct rf_core_checkpoint *checkpoint,
 				const struct rf_super *super, uint32_t node, bool died,

@@ -29,9 +29,12 @@ void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch,
 }
 
 /*
- * Learn the highest decided epoch from this node's own Paxos ballot, except during a migration
- * to a new quorum area. The migration might not copy that epoch, and the new area would then
- * appear to be rolled back (rule FLOOR).
+ * If this node's own Paxos ballot is for epoch N, then epoch N - 1 was decided, so record that
+ * epoch as known.
+ *
+ * Skip this during a migration to a new quorum area, because the migration might not copy that
+ * epoch. This node would then find a lower epoch in the new area than it knows, and wrongly
+ * report a disk rollback (rule FLOOR).
  */
 void rf_claim_learn_own_ballot(struct rf_core *c, struct volume *v)
 {
@@ -137,8 +140,9 @@ void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 }
 
 /*
- * Return true if the whole claim region is readable on a majority of the disks, as a claim
- * requires (rule UNREADABLE_STOP).
+ * Return true if all election records of the volume (the epoch sector and every node's ballot)
+ * are readable on a majority of the disks. No node can win an election otherwise (rule
+ * UNREADABLE_STOP).
  */
 bool rf_claim_is_readable(const struct rf_core *c, const struct volume *v)
 {
@@ -231,8 +235,9 @@ void rf_claim_advance(struct rf_core *c, struct volume *v)
 		return;
 	}
 	/*
-	 * Read the claim region as soon as a read is requested. Repeat the read once per
-	 * heartbeat until a majority of the disks has answered.
+	 * Read the volume's election records immediately after rf_claim_request_read() was
+	 * called. Repeat the read once per heartbeat until a majority of the disks has
+	 * answered.
 	 */
 	if (v->claim.read_since_ns != c->now && c->now < c->heartbeat.next_ns)
 		return;

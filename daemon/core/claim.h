@@ -28,7 +28,10 @@ struct claim {
 	 * that this host has seen. Two such reads confirm a rollback.
 	 */
 	uint8_t stale_reads;
-	/* Bitmap of the disks whose claim region has an unreadable record. */
+	/*
+	 * Bitmap of the quorum disks on which one of the volume's election records (the epoch
+	 * sector or a ballot) is unreadable.
+	 */
 	uint8_t unreadable;
 	/* Bitmap of the disks whose epoch sector was readable at the last read. */
 	uint8_t sector_readable;

@@ -55,10 +55,10 @@ static void write_state_to_disk(struct rf_core *c, struct volume *v, uint32_t di
 	rf_assert(commit->writing && !(commit->submitted & DISK_BIT(disk)));
 	rf_assert(io.data_len <= rf_geo_half_bytes(&c->super));
 	/*
-	 * The commit fails on this disk in two cases:
+	 * Writing the volume's application state to this disk fails in two cases:
 	 * - An earlier write is still in flight to the disk.
-	 * - The disk already has a newer state from this node, so the other disks were rolled
-	 *   back.
+	 * - The disk already has a newer state from this node. The node loaded the newest state
+	 *   from a majority of the disks, so those disks must have been rolled back.
 	 */
 	if (!is_newer_stamp((struct state_stamp){v->leadership.epoch, commit->version},
 			    commit->own[disk][!half]) ||
@@ -138,8 +138,9 @@ void rf_commit_put(struct rf_core *c, struct volume *v, const uint8_t *data, uin
 	struct commit *commit = &v->commit;
 
 	/*
-	 * A new leader may commit before it is fully active, because its reconcile hook must
-	 * record the unfinished work that it completes.
+	 * A new leader may commit the volume's application state before it is fully active. Its
+	 * recovery script (the reconcile hook) completes work items that the previous leader
+	 * left unfinished, and must be able to record them as done.
 	 */
 	if (v->role < RF_ROLE_RECONCILING || v->role > RF_ROLE_ACTIVE || commit->writing ||
 	    len > rf_geo_payload_bytes(&c->super) || (len && !data)) {
@@ -208,8 +209,9 @@ static void adopt_half_if_newer(struct rf_core *c, struct volume *v, uint32_t no
 }
 
 /*
- * Remember the versions in this node's two state buffers (halves) on one disk, so that the next
- * commit overwrites the older buffer.
+ * Each node has two buffers (halves) on each disk for the volume's application state, and
+ * writes them alternately. Remember which state version each of this node's buffers on `disk`
+ * holds, so that the next commit overwrites the older one.
  */
 static void record_own_halves(struct rf_core *c, struct volume *v, uint32_t disk,
 			      const uint8_t *halves)
@@ -296,7 +298,10 @@ static void finish_loading(struct rf_core *c, struct volume *v)
 	struct commit *commit = &v->commit;
 
 	commit->loading = false;
-	/* A state from this epoch or a later one shows that another leader has taken over. */
+	/*
+	 * If the application state that was loaded from the quorum disks was written in this
+	 * node's epoch or a later one, another leader has taken over.
+	 */
 	if (commit->best.epoch >= v->leadership.epoch) {
 		rf_leadership_on_superseded(c, v);
 		return;

@@ -14,11 +14,15 @@ struct state_stamp {
 
 struct commit {
 	bool loading, writing, is_put;
-	/* Bitmaps of the disks on which the current load or write has succeeded or failed. */
+	/*
+	 * Bitmaps of the quorum disks on which the current read or write of the volume's
+	 * application state has succeeded or failed.
+	 */
 	uint8_t done, failed;
 	/*
-	 * Bitmap of the disks for which this node knows the versions in its two state buffers
-	 * (halves).
+	 * This node writes the volume's application state alternately to two buffers on each
+	 * disk. This is a bitmap of the disks for which the node knows which version each
+	 * buffer holds.
 	 */
 	uint8_t known;
 	/* Bitmap of the disks to which the pending write was submitted. */
@@ -27,11 +31,14 @@ struct commit {
 	/* Version of the last attempted write. A version is never reused within an epoch. */
 	uint64_t version;
 	uint64_t committed; /* Version of the last committed write. */
-	/* Epoch and version of the newest state found while loading. */
+	/*
+	 * Epoch and version of the newest application state that this node has found on the
+	 * quorum disks while taking over the volume.
+	 */
 	struct state_stamp best;
 	/*
-	 * Epoch and version of the state in each of this node's two buffers (halves) on each
-	 * disk; 0 = none.
+	 * This node writes the volume's application state alternately to two buffers on each
+	 * disk. These are the epoch and version of the copy in each buffer; 0 = none.
 	 */
 	struct state_stamp own[RF_DISKS_MAX][2];
 	uint32_t length; /* Number of valid bytes in `payload`. */

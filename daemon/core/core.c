@@ -52,8 +52,9 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 {
 	/*
-	 * Fence, hook, work-stopped and capability events all have the volume number as their
-	 * first field.
+	 * `e->fence.volume` is also valid for RF_EV_HOOK, RF_EV_WORK_STOPPED and
+	 * RF_EV_CAPABILITIES, because their members of the event union also start with the
+	 * volume number.
 	 */
 	struct volume *v = find_volume(c, e->fence.volume);
 
@@ -94,7 +95,8 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 	case RF_EV_CHANGE:
 		rf_migrate_on_event(c, e);
 		break;
-	default: /* The only event kind left is RF_EV_CAPABILITIES. */
+	/* This handles RF_EV_CAPABILITIES, the only event kind without a case label. */
+	default:
 		if (v)
 			rf_declaration_on_report(c, v, e);
 		break;

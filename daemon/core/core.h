@@ -43,8 +43,9 @@ struct rf_core_config {
 	uint64_t unix_ns;
 	uint64_t now_ns; /* Boot clock at startup. */
 	/*
-	 * A daemon on this host has crashed since the last boot. Its first write to the quorum
-	 * disks may still be in flight, even if the disks show this node ID as unused.
+	 * A daemon on this host has crashed since the last boot. The quorum disks may show this
+	 * node ID as unused, but that is not reliable. The crashed daemon may have been
+	 * joining, and the write that marks the ID as used may still be in flight.
 	 */
 	bool crashed;
 	uint8_t boot_id[RF_UUID_BYTES];
@@ -84,11 +85,21 @@ enum rf_event_kind {
 	/* The kernel has completed a disk operation that timed out earlier. */
 	RF_EV_IO_LATE,
 	RF_EV_MESSAGE, /* An authenticated datagram has arrived. */
-	/* The fencer has answered a request, or reports that the fence closed by itself. */
+	/*
+	 * The fencer process has answered a request, or reports that the fence has started to
+	 * block writes without being asked to.
+	 */
 	RF_EV_FENCE,
-	RF_EV_HOOK,         /* A hook has finished. */
-	RF_EV_WORK_STOPPED, /* All work under the leadership has stopped after RF_DO_CANCEL. */
-	/* An administrator has issued a command, or the daemon is shutting down. */
+	RF_EV_HOOK, /* A hook has finished. */
+	/*
+	 * This event reports that the hooks and client programs of an ending leadership have
+	 * stopped, as the core requested with RF_DO_CANCEL.
+	 */
+	RF_EV_WORK_STOPPED,
+	/*
+	 * This event delivers an administrative command (enum rf_admin), such as resign, pause
+	 * or shut down.
+	 */
 	RF_EV_ADMIN,
 	RF_EV_HEALTH, /* The health check has returned a result. */
 	/* The capabilities or the availability of a volume's fence have been reported. */
@@ -113,7 +124,10 @@ enum rf_admin {
 	 * RF_DECISION_STATE_COMMITTED or RF_DECISION_STATE_REFUSED.
 	 */
 	RF_ADMIN_STATE_PUT = 6,
-	/* Set this node's election priority to the value in the field `node`. */
+	/*
+	 * Set this node's election priority. This command has no node ID argument, so the
+	 * event's field `node` carries the new priority instead.
+	 */
 	RF_ADMIN_PRIORITY = 7,
 	RF_ADMIN_LAST = 7,
 };
@@ -135,7 +149,10 @@ struct rf_event {
 			 * disk until RF_EV_IO_LATE reports the completion.
 			 */
 			int32_t status;
-			/* The operation's write is durable, even if its read failed. */
+			/*
+			 * A disk operation can be a write followed by a read. This flag is true
+			 * if the write is durable, even if the read then failed.
+			 */
 			bool wrote;
 			/*
 			 * The `len` bytes that were read. They need to stay valid only during
@@ -152,7 +169,10 @@ struct rf_event {
 		} message;
 		struct {
 			uint32_t volume;
-			/* The answered request (RF_FENCE_*); 0 = the fence closed by itself. */
+			/*
+			 * The request (RF_FENCE_*) that the fencer has answered; 0 = the fence
+			 * has started to block writes without a request.
+			 */
 			uint32_t verb;
 			uint64_t epoch;
 			/* Result of the request (enum rf_fence_result). */
@@ -229,7 +249,11 @@ struct rf_event {
 };
 
 enum rf_effect_kind {
-	RF_DO_REVOKE = 1, /* Close and drain the fence. Report the result with RF_EV_FENCE. */
+	/*
+	 * Make the fence block this node's new writes and wait for those in flight. Report the
+	 * result with RF_EV_FENCE.
+	 */
+	RF_DO_REVOKE = 1,
 	/*
 	 * Stop this daemon run. The core has already requested the closing of the write gates
 	 * of all volumes.
@@ -237,7 +261,10 @@ enum rf_effect_kind {
 	RF_DO_HALT,
 	RF_DO_IO,    /* Write to a quorum disk, read from it, or write and then read. */
 	RF_DO_EVICT, /* Abort the writes of older epochs at the array or NBD server. */
-	/* Open the fence or extend its deadline. Report the result with RF_EV_FENCE. */
+	/*
+	 * Make the fence allow this node's writes, or extend the deadline until which it allows
+	 * them. Report the result with RF_EV_FENCE.
+	 */
 	RF_DO_GRANT,
 	/* Stop all work under this leadership. Report completion with RF_EV_WORK_STOPPED. */
 	RF_DO_CANCEL,
@@ -250,12 +277,19 @@ enum rf_effect_kind {
 	 * deadline schedules the flush for that time and gets no reply.
 	 */
 	RF_DO_FLUSH,
-	RF_DO_DECISION, /* Report a decision to the log and to event subscribers. */
+	/*
+	 * Report a protocol event from decision.def, such as a won election, to the log and to
+	 * event subscribers.
+	 */
+	RF_DO_DECISION,
 	RF_DO_LAST = RF_DO_DECISION,
 };
 
 enum rf_hook {
-	/* If the reconcile hook fails, the node gives up the leadership. */
+	/*
+	 * The reconcile hook is the recovery script that a new leader runs before it becomes
+	 * active. If the hook fails, the node gives up the leadership.
+	 */
 	RF_HOOK_RECONCILE = 1,
 	RF_HOOK_PROMOTE = 2,
 	RF_HOOK_DEMOTE = 3,
@@ -365,8 +399,8 @@ size_t rf_core_bytes(const struct rf_core_config *config);
 uint32_t rf_core_effects_max(const struct rf_core_config *config);
 
 /*
- * Return the size of the largest disk read that the core can request. The largest write is one
- * half of a state record (rf_geo_half_bytes()).
+ * Return the size in bytes of the largest quorum disk read that rf_core_step() can request. The
+ * largest write is one copy of a volume's application state, whose size is rf_geo_half_bytes().
  */
 size_t rf_core_io_max(const struct rf_core_config *config);
 
@@ -405,7 +439,11 @@ struct rf_core_self {
 	 * here.
 	 */
 	bool frozen;
-	bool waits_for_old_area; /* Writes to the old area may still be in flight. */
+	/*
+	 * After a migration to a new quorum area, this flag is true while writes to the
+	 * previous quorum area may still be in flight.
+	 */
+	bool waits_for_old_area;
 	/*
 	 * `incarnation` is the random ID of this daemon run, and `generation` counts the node's
 	 * joins. `seq` is the sequence number of the node's newest disk heartbeat. `durable` is
@@ -431,7 +469,10 @@ struct rf_core_volume {
 	uint64_t epoch, owner_incarnation;
 	uint32_t owner;
 	bool has_leader, suspected, unreadable;
-	/* The leadership is ending, and waits only for the fence to confirm the drain. */
+	/*
+	 * The leadership is ending, and waits only for the fence to confirm that this node's
+	 * in-flight writes to the volume have completed.
+	 */
 	bool undrained;
 	/* The leadership is ending, and waits only for writes to the quorum disks. */
 	bool unwritten;
@@ -449,9 +490,10 @@ struct rf_core_volume {
 	/* The node delays its next campaign because its fence or reconcile hook failed. */
 	bool backs_off;
 	/*
-	 * Size and content of the application data that the leader stores on the quorum disks,
-	 * valid once the reconcile hook starts. After a failed commit, this is the data that
-	 * the leader tried to write.
+	 * Size and content of the application data that the leader stores on the quorum disks.
+	 * Both are valid once the new leader has loaded the data and starts its recovery script
+	 * (the reconcile hook). After a failed commit, this is the data that the leader tried
+	 * to write.
 	 */
 	uint32_t state_bytes;
 	const uint8_t *state;
@@ -482,7 +524,8 @@ struct rf_core_peer {
  * Details are in the fields of struct rf_core_wait.
  */
 enum rf_wait_reason {
-	RF_WAIT_NOTHING = 0, /* The volume has a leader, or the reason is unknown. */
+	/* The volume has a leader, or this node does not know why it has none. */
+	RF_WAIT_NOTHING = 0,
 	/*
 	 * This node was stopped by a request (`ringfence fence`). The field `node` is the ID of
 	 * the sender, or 0 for the command-line tool.
@@ -493,10 +536,13 @@ enum rf_wait_reason {
 	RF_WAIT_UNHEALTHY, /* This node's health check is failing. */
 	/* This node's configuration or fence does not allow it to lead the volume. */
 	RF_WAIT_ABSTAINS,
-	RF_WAIT_ROLLBACK,   /* The quorum disks were rolled back. */
-	RF_WAIT_DAMAGED,    /* A record in the claim region is unreadable. */
+	RF_WAIT_ROLLBACK, /* The quorum disks were rolled back. */
+	/* One of the volume's election records on the quorum disks is unreadable. */
+	RF_WAIT_DAMAGED,
 	RF_WAIT_LAST_EPOCH, /* The epoch has reached the maximum that a record can store. */
-	/* Maintenance mode reserves the volume for `node` until `until_ns`. */
+	/*
+	 * Maintenance mode reserves the leadership of the volume for `node` until `until_ns`.
+	 */
 	RF_WAIT_MAINTENANCE,
 	/* This node gave up the volume and lets other nodes campaign first until `until_ns`. */
 	RF_WAIT_HOLDOFF,
@@ -515,7 +561,7 @@ enum rf_wait_reason {
 	 * `until_ns`.
 	 */
 	RF_WAIT_EXCLUSION,
-	RF_WAIT_FENCE, /* This node is waiting for its fence to open. */
+	RF_WAIT_FENCE, /* This node is waiting for its fence to allow writes to the volume. */
 	/* Writes of this node's previous leadership are still in flight. */
 	RF_WAIT_DRAIN,
 	/* The work of this node's previous leadership has not stopped yet. */
@@ -530,7 +576,11 @@ enum rf_wait_reason {
 struct rf_core_wait {
 	enum rf_wait_reason reason;
 	uint32_t node, votes, needed;
-	uint64_t since_ns, until_ns; /* Start and expected end of the wait; 0 = unknown. */
+	/*
+	 * Start and expected end of the condition that keeps the volume without a leader; 0 =
+	 * unknown.
+	 */
+	uint64_t since_ns, until_ns;
 };
 
 void rf_core_wait(const struct rf_core *core, uint32_t volume, struct rf_core_wait *out);

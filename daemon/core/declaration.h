@@ -21,7 +21,10 @@ struct local_fence {
 	bool has_cache;  /* The volume's data can pass through this host's page cache. */
 };
 
-/* Holds the fence identity from the newest ballot of another node. */
+/*
+ * Records which server and devices one peer node uses to fence the volume. The values come from
+ * that peer's newest Paxos ballot on the quorum disks.
+ */
 struct declaration {
 	uint64_t ballot_seq, ballot_epoch;
 	struct rf_fence_identity fence;
@@ -45,8 +48,9 @@ void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *r
  */
 void rf_declarations_forget(const struct rf_core *c, struct volume *v);
 /*
- * Store the leader's fence in `fence`. Returns false unless another node owns the epoch and its
- * slot shows the gate as open.
+ * Store a description of the fence that the volume's leader uses in `fence`. Returns false
+ * unless the leader is another node whose disk heartbeat shows that it has write access to the
+ * volume.
  */
 bool rf_declaration_of_leader(const struct rf_core *c, const struct volume *v,
 			      struct rf_fence *fence);

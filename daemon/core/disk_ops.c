@@ -48,9 +48,9 @@ uint8_t rf_op_pending_writes(const struct volume *v)
 }
 
 /*
- * Compute the write and read ranges of a disk operation from its purpose. The read follows the
- * write (rule WRITE_THEN_READ). By default, an operation for a volume reads that volume's claim
- * region.
+ * Compute the byte ranges that a disk operation writes and reads from its type (`io->purpose`).
+ * The read follows the write (rule WRITE_THEN_READ). By default, an operation for a volume
+ * reads that volume's election records (the epoch sector and all ballots).
  */
 static void set_io_offsets(const struct rf_core *c, const struct disk_request *io,
 			   struct rf_effect *e)
@@ -88,8 +88,8 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		break;
 	case OP_OWN_BALLOT:
 		/*
-		 * Read the neighbouring record as well as this node's ballot. If only the
-		 * ballot is unreadable, the cause is a bad sector and not a failed disk.
+		 * Read this node's ballot together with the next record on the disk. If only
+		 * the ballot is unreadable, the cause is a bad sector and not a failed disk.
 		 */
 		read = rf_geo_ballot(s, io->volume, c->me);
 		length = 2 * s->id.stride_bytes;
@@ -106,7 +106,7 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		read = rf_geo_state(s, io->volume, 1, 0);
 		length = 2 * rf_geo_half_bytes(s) * c->nodes;
 		break;
-	default: /* OP_REGION, OP_RENEW and OP_FRESH_REGION only read the claim region. */
+	default: /* All other operation types only read the volume's election records. */
 		break;
 	}
 	e->io.write_offset = write;
@@ -358,8 +358,9 @@ static void free_op(struct rf_core *c, struct disk_op *op)
 
 /*
  * Free a completed disk operation, unless it is a failed write. A failed path may still deliver
- * that write within the grace period (assumption A4). The record stays busy for that time, so
- * that the stale write cannot overwrite a newer one.
+ * that write within the grace period (assumption A4). The operation therefore stays allocated
+ * for that time and blocks further writes to the same on-disk record, which the stale write
+ * could otherwise overwrite.
  */
 static void release_op(struct rf_core *c, struct disk_op *op, int status)
 {
@@ -387,7 +388,11 @@ void rf_op_on_event(struct rf_core *c, const struct rf_event *e)
 	if (status == 0)
 		rf_detector_on_input(c);
 	completed = *op;
-	if (op->timed_out) { /* Its timeout was already reported, so only free the operation. */
+	/*
+	 * This disk operation has completed after its timeout was reported, so ignore the
+	 * result and only release the operation.
+	 */
+	if (op->timed_out) {
 		release_op(c, op, status);
 		return;
 	}

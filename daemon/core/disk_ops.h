@@ -22,18 +22,41 @@ enum op_purpose {
 	OP_OWN_SLOT,
 	OP_PEER_SLOT,  /* Read the slot of another node. */
 	OP_OWN_BALLOT, /* Read this node's ballot to check whether it is corrupt. */
-	OP_REGION,     /* Read a claim region to find the leader or to prepare a campaign. */
-	OP_RENEW,      /* Read a claim region after a slot write, to renew a lease. */
-	/* Write this node's slot, then read the claim region of one volume that it leads. */
+	/*
+	 * This operation reads a volume's election records (the claim region), to find the
+	 * leader or to prepare for an election.
+	 */
+	OP_REGION,
+	/*
+	 * This operation renews a lease. After the leader has written its disk heartbeat, it
+	 * reads the volume's election records to check that it is still the leader.
+	 */
+	OP_RENEW,
+	/*
+	 * This operation writes this node's heartbeat record (slot), and then reads the
+	 * election records of one volume that the node leads.
+	 */
 	OP_SLOT,
 	/* Read the slot records of all nodes, when joining or after winning an epoch. */
 	OP_SLOTS,
-	OP_FRESH_REGION, /* Read a claim region again after ballot phase 2. */
-	OP_BALLOT,       /* Write this node's ballot, then read the claim region. */
-	OP_EPOCH,        /* Write the epoch sector. */
-	OP_HISTORY,      /* Write a history entry. */
-	OP_STATES,       /* Read the committed state records of all nodes for a volume. */
-	OP_COMMIT,       /* Write this node's state record, then read the claim region. */
+	/*
+	 * This operation reads a volume's election records again after this node has won the
+	 * election (Paxos phase 2).
+	 */
+	OP_FRESH_REGION,
+	/*
+	 * This operation writes this node's Paxos ballot, and then reads the volume's epoch
+	 * sector and all nodes' ballots.
+	 */
+	OP_BALLOT,
+	OP_EPOCH,   /* Write the epoch sector. */
+	OP_HISTORY, /* Write a history entry. */
+	OP_STATES,  /* Read the committed state records of all nodes for a volume. */
+	/*
+	 * This operation writes a volume's application state, and then reads the volume's
+	 * election records to check that this node is still the leader.
+	 */
+	OP_COMMIT,
 	OP_LAST = OP_COMMIT,
 };
 
@@ -65,16 +88,26 @@ struct disk_op {
 	uint64_t tag;
 };
 
-/* Tracks a record that the core writes to every quorum disk. */
+/*
+ * Holds a record that this node must write to every quorum disk, and tracks which version of
+ * the record each disk has received.
+ */
 struct pushed_record {
 	enum op_purpose purpose; /* Type of the operations that write this record. */
 	uint32_t volume, index;
-	/* Time at which the current content was encoded; 0 = not tracked. */
+	/*
+	 * Time at which the newest version of this on-disk record was encoded; 0 = not tracked.
+	 */
 	uint64_t since_ns;
-	/* Version of the newest content; 0 = there is no content yet. */
+	/*
+	 * Newest version of the record that must be written to the quorum disks; 0 = there is
+	 * nothing to write yet.
+	 */
 	uint64_t version;
-	uint64_t submitted[RF_DISKS_MAX]; /* Version last submitted to each disk. */
-	uint64_t durable[RF_DISKS_MAX];   /* Newest version that is durable on each disk. */
+	/* For each quorum disk, the version of the record whose write was last submitted. */
+	uint64_t submitted[RF_DISKS_MAX];
+	/* For each quorum disk, the newest version of the record that is durably stored. */
+	uint64_t durable[RF_DISKS_MAX];
 	/* Time at which the durable write completed on each disk. */
 	uint64_t durable_ns[RF_DISKS_MAX];
 	/* Bitmap of the disks whose last write failed and is retried at a heartbeat. */
@@ -83,9 +116,9 @@ struct pushed_record {
 };
 
 /*
- * Describes a disk operation to start. disk_ops.c derives the offsets from the purpose. The
- * completion handler receives the data that was read (NULL on failure) and the volume (NULL if
- * the operation concerns no volume).
+ * Describes a disk operation to start. disk_ops.c derives the disk offsets from the operation
+ * type in the field `purpose`. The completion handler receives the data that was read (NULL on
+ * failure) and the volume (NULL if the operation concerns no volume).
  */
 struct disk_request {
 	enum op_purpose purpose;
@@ -100,7 +133,10 @@ struct disk_request {
 	 * version, an epoch or a commit ID.
 	 */
 	uint64_t tag;
-	/* For a lease renewal, the submission time of the slot write; 0 = the current time. */
+	/*
+	 * If this operation renews a lease, the time from which the renewed lease counts. That
+	 * is when the leader submitted its disk heartbeat write. 0 = use the current time.
+	 */
 	uint64_t lease_start_ns;
 	/* The record that is being replicated to all quorum disks, or NULL. */
 	struct pushed_record *push;
@@ -117,9 +153,15 @@ struct disk_io {
 	 * (enum op_purpose).
 	 */
 	uint8_t busy[OP_LAST + 1];
-	/* For each node ID, a bitmap of the disks with a pending read of that node's slot. */
+	/*
+	 * For each node ID, a bitmap of the disks with a pending read of that node's heartbeat
+	 * record (slot).
+	 */
 	uint8_t peer_busy[RF_NODES_MAX + 1];
-	/* This node's slot. The version is the slot's sequence number. */
+	/*
+	 * Tracks the writes of this node's heartbeat record (slot). `slot.version` is the
+	 * sequence number of the heartbeat.
+	 */
 	struct pushed_record slot;
 	uint32_t write_us, read_us, worst_us;
 	uint32_t health; /* RF_HEALTH_* flags for slow and failing disks. */
@@ -131,7 +173,10 @@ struct disk_io {
 };
 
 struct volume_io {
-	/* For each purpose, a bitmap of the disks with a pending operation for this volume. */
+	/*
+	 * Bitmaps of the disks with a pending operation for this volume, indexed by operation
+	 * type (enum op_purpose).
+	 */
 	uint8_t busy[OP_LAST + 1];
 	/* Earliest time at which a new leader retries a failed read. */
 	uint64_t read_retry_ns;
@@ -185,14 +230,22 @@ void rf_push_assume_durable(const struct rf_core *c, struct volume *v, enum op_p
  */
 
 void rf_push_slot_request(struct rf_core *c, uint64_t seq);
-/* Return true if some disk needs the requested slot version and is ready for the write. */
+/*
+ * Return true if some disk is ready for a write and still needs the version of this node's
+ * heartbeat record (slot) that was passed to rf_push_slot_request().
+ */
 bool rf_push_slot_is_due(struct rf_core *c);
 void rf_push_slot_update(struct rf_core *c, const uint8_t *record);
 /*
- * Write this node's slot, and then read the claim region of `volume` unless it is RF_NO_VOLUME.
+ * Write this node's heartbeat record (slot) to the quorum disks. Then read the election records
+ * of `volume`, unless it is RF_NO_VOLUME.
  */
 void rf_push_slot(struct rf_core *c, uint32_t volume);
-/* Restore the slot record and its durable sequence number on each disk from a checkpoint. */
+/*
+ * After a daemon restart, restore the in-memory copy of this node's heartbeat record (slot).
+ * `durable` holds, for each disk, the sequence number of the newest heartbeat stored there.
+ * This function writes nothing to the disks.
+ */
 void rf_push_slot_restore(struct rf_core *c, const uint8_t *record, const uint64_t *durable);
 
 /*

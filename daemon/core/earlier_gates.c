@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Closes the write gates that a previous daemon run of this node left open (rule
- * EARLIER_GATES).
+ * Revokes the write access to volumes that the previous daemon on this node did not give up
+ * (rule EARLIER_GATES). Such write access is called an open gate.
  *
- * While the node joins, it asks the fence of each such volume to revoke write access. If a
- * fence does not answer, the node may assume that the gate has closed only if that fence
- * enforces a deadline. Otherwise the node reports the gate as open in its slot on the quorum
- * disks, and repeats the request until it succeeds (rule EARLIER_OPEN).
+ * While the node joins, it sends a revoke request to the fence of each such volume. If the
+ * fence does not answer, there are two cases:
+ * - The fence enforces a deadline. The node may assume that the access has expired.
+ * - The fence has no deadline. The node reports in its disk heartbeat that it may still write,
+ *   and repeats the request until it succeeds (rule EARLIER_OPEN).
  */
 #include <string.h>
 
@@ -61,9 +62,9 @@ bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due)
 }
 
 /*
- * Return true if the previous daemon on this node may have left write access to the volume
- * open. Its lease has certainly expired, because this node waited for longer than a lease while
- * joining.
+ * Return true if the fence may still allow writes to the volume that the previous daemon on
+ * this node had enabled. That daemon's lease has certainly expired during the join, but not
+ * every fence blocks writes when the lease expires.
  */
 static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volume *v)
 {
@@ -77,9 +78,10 @@ static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volum
 	if (rf_fence_evaluate(&old, &evidence) != RF_EXCLUSION_UNENFORCED)
 		return false;
 	/*
-	 * The previous daemon used a fence that the current configuration cannot reach, so
-	 * retrying the revocation would not help. With RF_COMPAT_STRICT, keep reporting that
-	 * writes are possible. Otherwise assume that they have stopped.
+	 * The previous daemon obtained write access through a fence that the current
+	 * configuration cannot reach, so this daemon can never revoke that access. In strict
+	 * mode (RF_COMPAT_STRICT), keep reporting that this host may write to the volume.
+	 * Otherwise assume that its writes have stopped.
 	 */
 	if (v->earlier.is_revoked || !v->is_candidate)
 		return c->super.compat & RF_COMPAT_STRICT;

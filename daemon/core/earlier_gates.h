@@ -18,8 +18,8 @@ struct earlier_gate {
 	uint32_t kind;
 	bool is_revoking, is_revoked;
 	/*
-	 * The gate of the previous daemon run may still be open, so this node reports it as
-	 * open on the quorum disks.
+	 * The write access that the previous daemon had to the volume may still be in effect,
+	 * so this node reports on the quorum disks that it may be writing.
 	 */
 	bool is_open;
 };
@@ -32,14 +32,15 @@ void rf_earlier_gates_on_slot(struct rf_core *c, const struct rf_slot *s,
 			      const uint8_t *mailbox);
 void rf_earlier_gates_begin(struct rf_core *c);
 /*
- * Revoke the write access that the previous daemon left open. Requests are sent to the fences
- * only if `is_due` is set. Returns true when all revocations have succeeded.
+ * Revoke the write access to volumes that the previous daemon did not give up. The caller sets
+ * `is_due` when it is time to send or repeat the requests to the fences. Otherwise this
+ * function only checks the results. Returns true when all revocations have succeeded.
  */
 bool rf_earlier_gates_revoke(struct rf_core *c, bool is_due);
 void rf_earlier_gate_on_revoked(struct volume *v, uint32_t result);
 /*
- * Determine which gates of the previous daemon run may still be open. The node must report them
- * as open in its slot on the quorum disks.
+ * Determine for which volumes the previous daemon's write access may still be in effect. The
+ * node must report in its disk heartbeat that it may be writing to those volumes.
  */
 void rf_earlier_gates_evaluate(struct rf_core *c);
 bool rf_earlier_gates_are_open(const struct rf_core *c);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Fences the previous leaders after this node has won an epoch. The node opens its gate only
- * when it is certain that no older owner can write (rule EXCLUSION). This file also writes the
- * epoch sector, which announces the new owner.
+ * Fences the previous leaders after this node has won an election. The node enables its own
+ * writes to the volume only when it is certain that no previous leader can write (rule
+ * EXCLUSION). This file also writes the epoch sector, the on-disk record that announces the new
+ * leader.
  */
 #include <string.h>
 
@@ -75,12 +76,13 @@ void rf_exclusion_discard_disk(struct volume *v, uint32_t disk)
 }
 
 /*
- * After winning the election, read the epoch, the ballots and all nodes' slots again to find
- * the nodes that may still write.
+ * After winning the election, read the epoch, the ballots and all nodes' disk heartbeats again
+ * to find the nodes that may still write.
  *
  * Read only disks that have stored this node's Paxos phase 2 ballot (rule PHASE2_DISKS). The
- * check needs one disk that has seen the old leader's renewal, this ballot and this read. Three
- * arbitrary majorities of the disks might have no disk in common.
+ * reason is that one and the same disk must take part in three operations: the old leader's
+ * last lease renewal, the ballot write and this read. Each operation reaches only a majority of
+ * the disks, and three arbitrary majorities might have no disk in common.
  */
 static void submit_fresh_reads(struct rf_core *c, struct volume *v)
 {
@@ -258,8 +260,9 @@ static uint64_t get_lease_expiry_ns(struct rf_core *c, struct volume *v, uint32_
 		c->expiry_ns + rf_extra_inflight_ns(c, readable ? x->held_s : p->held_s);
 
 	/*
-	 * Each lease renewal rewrites the old leader's slot. If the slot is unchanged since an
-	 * earlier read, the wait for the lease to expire can start at that read.
+	 * Each lease renewal changes the old leader's heartbeat record on disk. If that record
+	 * is unchanged since an earlier read, the last renewal came before that read. The lease
+	 * time can then be counted from that read, which shortens the wait.
 	 */
 	if (readable && p->disk_seq == x->seq && p->incarnation == x->incarnation &&
 	    p->disk_seq_ns < read_ns)
@@ -273,8 +276,8 @@ static uint64_t get_lease_expiry_ns(struct rf_core *c, struct volume *v, uint32_
 		wait = c->lease_ns + c->grace_ns;
 #endif
 	/*
-	 * The old leader cannot renew after this node has won the election, so the wait for its
-	 * lease never needs to start later than that.
+	 * The old leader cannot renew its lease after this node has won the election. The
+	 * countdown to the lease expiry therefore starts no later than the election win.
 	 */
 	rf_assert(read_ns <= v->exclusion.phase2_ns || !RF_RULE(SEQUENCE_RESTART, true));
 	return rf_max_u64(read_ns + wait, rf_migrate_old_lease_end(c, node));
@@ -291,9 +294,9 @@ static void classify_nodes(struct rf_core *c, struct volume *v)
 		struct node_exclusion *x = &v->exclusion.node[j];
 		bool readable = rf_is_majority(c, x->readable);
 		/*
-		 * If the other node's slot record is older than a copy that was read earlier,
-		 * the disk was rolled back. Such a record does not prove that the node's gate
-		 * is closed.
+		 * If the heartbeat record of node `j` is older than a copy that was read
+		 * earlier, the disk was rolled back. Such a record does not prove that node `j`
+		 * has given up its write access.
 		 */
 		bool is_stale = RF_RULE(SLOT_ROLLBACK, x->seq < c->peer[j].disk_seq);
 
@@ -311,9 +314,9 @@ static void classify_nodes(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Treat `node` as fenced if a new disk heartbeat (slot record) shows that it has stopped
- * writing. The node cannot start again, because it would first read the disks and find this
- * node's ballot.
+ * Treat `node` as fenced if its new disk heartbeat shows that it has stopped writing to the
+ * volume. That node cannot resume writing, because it must first read the quorum disks, where
+ * it would find this node's newer ballot.
  *
  * One disk is enough, but its record must be newer than all copies that this node read after
  * winning the election. An older record may come from a disk that missed a write.
@@ -374,8 +377,8 @@ static void request_eviction(struct rf_core *c, struct volume *v)
 	    v->exclusion.evicted || c->now < v->exclusion.evict_retry_ns)
 		return;
 	/*
-	 * The epoch sector must be durable first, because the NBD server verifies the eviction
-	 * against it.
+	 * Do not ask the storage to fence the old leader until this node's new epoch is durable
+	 * on the quorum disks. The NBD server reads the epoch there to verify the request.
 	 */
 	if (!rf_push_is_durable(c, &v->io.sector) || !rf_cache_is_flushed(v))
 		return;
@@ -384,8 +387,9 @@ static void request_eviction(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Return the fence that `node` uses. The kind of fence comes from the node's slot, and the
- * identity of the server and devices from its Paxos ballot record.
+ * Return the fence that `node` uses. The kind of fence comes from the node's disk heartbeat.
+ * The identity of the NBD server or devices that the fence acts on comes from the node's Paxos
+ * ballot record.
  */
 static struct rf_fence get_node_fence(const struct volume *v, uint32_t node)
 {
@@ -475,8 +479,8 @@ static bool are_all_excluded(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Reread the slots of the nodes that are not fenced yet, to detect early that they have closed
- * their gates.
+ * Reread the disk heartbeats of the nodes that are not fenced yet. If a node reports that it
+ * has given up its write access, this node need not wait for that node's lease to expire.
  */
 static void poll_open_nodes(struct rf_core *c, struct volume *v)
 {

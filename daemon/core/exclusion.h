@@ -18,7 +18,8 @@ struct node_exclusion {
 	 */
 	uint64_t seq, incarnation;
 	/*
-	 * Bitmap of the disks on which the other node's slot was readable after Paxos phase 2.
+	 * Bitmap of the disks on which the heartbeat record of the node to be fenced was
+	 * readable after this node won the election (Paxos phase 2).
 	 */
 	uint8_t readable;
 	bool is_open;
@@ -28,27 +29,42 @@ struct node_exclusion {
 	 */
 	bool has_switched;
 	/*
-	 * An administrator has confirmed that the other node's host is powered off (`ringfence
-	 * confirm-fenced`).
+	 * An administrator has confirmed with `ringfence confirm-fenced` that the host of the
+	 * node to be fenced is powered off.
 	 */
 	bool is_confirmed_off;
 	/* Longest time in seconds for which the node's kernel may delay a write (rule HELD). */
 	uint16_t held_s;
-	uint32_t fence_kind; /* The fence that the node declares (RF_FENCED_*). */
+	/*
+	 * Kind of fence (RF_FENCED_*) that the node uses for the volume, according to its disk
+	 * heartbeat.
+	 */
+	uint32_t fence_kind;
 	/* Method by which the node was fenced (RF_WAY_*); 0 = not fenced yet. */
 	uint32_t method;
-	/* If the node's gate may be open, the time by which its lease has certainly expired. */
+	/*
+	 * If the node to be fenced may still have write access, the time by which its lease has
+	 * certainly expired.
+	 */
 	uint64_t until_ns;
 };
 
 struct exclusion {
 	struct node_exclusion *node; /* Array indexed by node ID. Index 0 is unused. */
-	/* Bitmaps of the disks whose slots and claim region were read after ballot phase 2. */
+	/*
+	 * Bitmaps of the disks from which all nodes' heartbeat records (`fresh_slots`) and the
+	 * volume's election records (`fresh_region`) were read after this node won the
+	 * election.
+	 */
 	uint8_t fresh_slots, fresh_region;
 	bool evicting, evicted;
 	/* Union of the RF_WAY_* methods by which the other nodes were fenced. */
 	uint32_t excluded_by;
-	uint32_t blocker; /* ID of a node that the last claim could not fence; 0 = none. */
+	/*
+	 * ID of a node that this node failed to fence in its last attempt to take over the
+	 * volume; 0 = none.
+	 */
+	uint32_t blocker;
 	uint64_t phase2_ns, poll_ns, evict_retry_ns;
 };
 
@@ -65,7 +81,8 @@ void rf_exclusion_on_closed(struct rf_core *c, struct volume *v, uint32_t node, 
 void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t result);
 void rf_exclusion_discard_disk(struct volume *v, uint32_t disk);
 /*
- * Allow campaigns again once the node that the last claim could not fence is known to have
+ * If a takeover of the volume failed because this node could not fence another node, this node
+ * stops trying to become leader. Allow new attempts once that other node is known to have
  * stopped writing.
  */
 void rf_exclusion_check_blocker(struct rf_core *c, struct volume *v);
@@ -78,7 +95,11 @@ uint64_t rf_extra_inflight_ns(const struct rf_core *c, uint16_t held_s);
  */
 bool rf_is_confirmed_off(const struct rf_core *c, uint32_t node, const uint8_t *mailbox,
 			 uint64_t incarnation);
-/* Encode the epoch sector for this node's epoch. The next rf_push() writes it. */
+/*
+ * Prepare a new version of the epoch sector, the on-disk record that names the volume's leader
+ * and epoch. This changes only memory. The caller writes the record to the quorum disks with
+ * rf_push().
+ */
 void rf_epoch_sector_update(struct rf_core *c, struct volume *v, uint32_t state);
 
 #endif

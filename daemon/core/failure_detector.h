@@ -16,7 +16,10 @@ struct volume;
 struct last_input {
 	/* Time of the last received datagram or successful disk operation. */
 	uint64_t received_ns;
-	/* Time at which this node's last stall ended; 0 = it has never stalled. */
+	/*
+	 * Time at which this daemon last continued after it had not run for a long time, for
+	 * example because its host was paused; 0 = this has never happened.
+	 */
 	uint64_t wakeup_ns;
 };
 
@@ -24,13 +27,18 @@ struct failure_detector {
 	/* Start of the suspect timeout, normally the time of the leader's last heartbeat. */
 	uint64_t seen_ns;
 	/*
-	 * Time at which the leader's suspect timeout was last restarted because this node
-	 * itself was disconnected (rule CUT_OFF).
+	 * This node suspects the leader when a timer expires without a heartbeat. The timer is
+	 * restarted if this node itself was disconnected (rule CUT_OFF). This field holds the
+	 * time of the last such restart.
 	 */
 	uint64_t extended_ns;
 	/* An epoch that a heartbeat announced but that no disk has confirmed yet. */
 	uint64_t hint_epoch;
-	uint64_t hint_ns; /* Time at which hint_epoch was first announced. */
+	/*
+	 * Time at which another node's heartbeat first announced an epoch (`hint_epoch`) that
+	 * the quorum disks have not confirmed yet.
+	 */
+	uint64_t hint_ns;
 	bool is_suspected;
 	/* ID of the leader that was last reported; 0 = no leader, or LEADER_NOT_REPORTED. */
 	uint32_t leader;
@@ -45,8 +53,8 @@ void rf_detector_on_new_epoch(const struct rf_core *c, struct volume *v);
 /* Notify the failure detector that the epoch sector on disk shows a later epoch. */
 void rf_detector_on_epoch_sector(struct volume *v);
 /*
- * Notify the failure detector that this node has completed an election that another node began,
- * so that node owns the epoch. The owner may be dead.
+ * Notify the failure detector that this node has completed an election that another node began.
+ * The winner of such an election is the node that began it, and that node may be dead.
  */
 void rf_detector_on_adopted_owner(const struct rf_core *c, struct volume *v);
 /* Notify the failure detector that `node` has written its slot on the quorum disks again. */

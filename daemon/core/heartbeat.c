@@ -10,8 +10,8 @@
 
 #define STOLEN_SEQ_WINDOW 8u
 /*
- * Maximum number of heartbeats between reads of the slot of a leader that is reachable over the
- * network.
+ * A follower reads the leader's disk heartbeat at least once in this many heartbeat intervals,
+ * even while the leader is reachable over the network.
  */
 #define LEADER_READ_HEARTBEATS 8u
 
@@ -207,9 +207,10 @@ void rf_slot_mark_dirty(struct rf_core *c)
 }
 
 /*
- * Return the volume whose lease renewal read is chained to the heartbeat write, or
- * RF_NO_VOLUME. A volume that is waiting for its first lease has priority. The other volumes
- * use separate reads after the write has completed.
+ * To renew a lease, the leader writes its disk heartbeat and then reads the volume's election
+ * records. For one volume, both steps are combined in a single disk operation. Return that
+ * volume, or RF_NO_VOLUME. A volume that is waiting for its first lease has priority. The other
+ * volumes use separate reads after the write has completed.
  */
 static uint32_t choose_chained_volume(const struct rf_core *c)
 {
@@ -283,9 +284,9 @@ static bool is_slot_stolen(const struct rf_core *c, const struct rf_slot *s)
 
 /*
  * Return true if the quorum disks were reformatted while this daemon was running (rule
- * FORMATTED). That is the case if a majority of the disks has a different area ID in this
- * node's mailbox record. The check uses the mailbox because this node never overwrites that
- * record.
+ * FORMATTED). The check uses this node's mailbox, the on-disk record in which other hosts leave
+ * requests, because this node never overwrites that record. A different area ID in the mailbox
+ * on a majority of the disks indicates a reformat.
  */
 static bool detect_reformat(struct rf_core *c, uint32_t disk, enum rf_record_verdict mailbox)
 {
@@ -322,9 +323,10 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *
 	}
 	rf_rollback_check_slot(c, op, read);
 	/*
-	 * Count this disk as proof that no other host has taken over this node ID. If the
-	 * quorum area has ever been migrated, the read must also have returned a valid record,
-	 * because a newer area may be using the same disk space.
+	 * This node's heartbeat record was just read from this disk, and no other host has
+	 * overwritten it. Count the disk as proof that no other host uses this node ID. If the
+	 * quorum area has ever been migrated, also require a valid record, because a newer area
+	 * may be using the same disk space.
 	 */
 	if (op->submitted_ns >= c->slot.verify_since_ns &&
 	    (!c->super.changes || readable || mailbox == RF_RECORD_OK))

@@ -11,8 +11,9 @@ struct volume;
 struct heartbeat {
 	uint64_t next_ns;
 	/*
-	 * Time at which the heartbeat is written even if the preceding read of this node's slot
-	 * has not completed.
+	 * The node reads its heartbeat record on disk before each rewrite, to detect a
+	 * duplicate node ID or a disk rollback. At this time, it requests the write even if
+	 * that read has not completed.
 	 */
 	uint64_t write_after_ns;
 	/* Number of heartbeats so far, used to select nodes and volumes round robin. */
@@ -23,7 +24,8 @@ struct heartbeat {
 struct own_slot {
 	/* Last sequence number used for the slot. The next record has seq + 1. */
 	uint64_t seq;
-	struct rf_slot record; /* The most recently encoded slot record. */
+	/* The heartbeat record that this node most recently prepared for the quorum disks. */
+	struct rf_slot record;
 	/*
 	 * Time at which a check for a duplicate node ID was requested; 0 = none is pending.
 	 * Quorum disk writes are blocked until reads that started since then have passed the
@@ -55,8 +57,8 @@ void rf_slot_restore(struct rf_core *c, const struct rf_core_checkpoint *saved);
 void rf_slot_mark_dirty(struct rf_core *c);
 void rf_slot_push(struct rf_core *c);
 /*
- * Block all writes until a majority of the quorum disks shows that no other host has taken over
- * this node's slot (rule VERIFY_AFTER_STALL).
+ * Block this node's writes to the quorum disks until a majority of them shows that no other
+ * host has overwritten this node's heartbeat record (rule VERIFY_AFTER_STALL).
  */
 void rf_slot_require_verification(struct rf_core *c, uint64_t since_ns);
 void rf_slot_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Builds and sends heartbeat datagrams. A datagram normally follows the slot write, so that it
- * can report the new sequence number, but a leader also sends one if the write is slow. This
- * file also prepares the exit messages, which the host sends after the daemon has exited.
+ * Builds and sends heartbeat datagrams. A datagram is normally sent after the disk heartbeat is
+ * written, so that it can report the new sequence number. A leader also sends one if that write
+ * is slow. This file also prepares the exit messages, which a helper process sends to the other
+ * nodes after the daemon has exited.
  */
 #include "state.h"
 

@@ -25,7 +25,10 @@ struct heartbeat_sender {
 	uint64_t urgent_seq;
 };
 
-/* Return true if the heartbeats name this node as the leader of the volume. */
+/*
+ * Return true if this node should announce itself as the leader of the volume in the heartbeat
+ * datagrams that it sends.
+ */
 bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v);
 uint64_t rf_heartbeat_clock(const struct rf_core *c);
 void rf_heartbeat_send(struct rf_core *c);

@@ -57,9 +57,10 @@ void rf_holdoff_on_closing(struct rf_core *c, struct volume *v)
 }
 
 /*
- * This node has finished giving up the volume, so other nodes can take over from this point.
- * Ensure that at least half of this node's campaign delay remains, because draining and hooks
- * may have used it up.
+ * A node that gives up a volume waits for some time before it tries to become leader again, so
+ * that other nodes get the first chance. They can take over only from now on, but draining
+ * writes and running hooks may have used up the waiting time. Extend it so that at least half
+ * remains.
  */
 void rf_holdoff_on_closed(const struct rf_core *c, struct volume *v)
 {

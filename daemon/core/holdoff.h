@@ -21,8 +21,8 @@ void rf_holdoff_on_active(struct volume *v);
 void rf_holdoff_on_closing(struct rf_core *c, struct volume *v);
 void rf_holdoff_on_closed(const struct rf_core *c, struct volume *v);
 /*
- * Cancel the campaign delay that failed attempts to become leader have caused, because the
- * fault may have been fixed.
+ * After failed attempts to become leader, this node waits before it tries again. Cancel that
+ * wait. Call this when the cause of the failures may have been fixed.
  */
 void rf_holdoff_on_recovery(struct volume *v);
 /*

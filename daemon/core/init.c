@@ -31,7 +31,10 @@ static size_t get_arena_bytes(const struct rf_core_config *cfg)
 	return 5 * RF_MESSAGE_BYTES + 48 * (size_t)cfg->super.volumes + RF_MESSAGE_BYTES;
 }
 
-/* Holds the byte offsets of the arrays in a core's memory. */
+/*
+ * struct rf_core and its arrays (peers, volumes, disk operations and buffers) share one memory
+ * block. This struct holds the byte offset of each array in that block.
+ */
 struct layout {
 	size_t peers, volumes, ops, queue, arena, first_volume;
 	/*
@@ -39,7 +42,8 @@ struct layout {
 	 * block.
 	 */
 	size_t exclusions, declarations, payload, halves, volume_bytes;
-	size_t bytes; /* Total size of the core's memory. */
+	/* Total size in bytes of the memory block for struct rf_core and all its arrays. */
+	size_t bytes;
 };
 
 /* Return the offset `*end`, and advance `*end` by `bytes`, rounded up to a cache line. */

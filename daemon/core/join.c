@@ -43,7 +43,8 @@ static void enter_join_stage(struct rf_core *c, enum join_stage stage)
 }
 
 /*
- * Return true at most once per heartbeat interval. `*at_ns` holds the time of the next retry.
+ * Limit a repeated action to once per heartbeat interval. Returns true if the time `*at_ns` has
+ * been reached, and then sets `*at_ns` to one interval from now.
  */
 static bool is_retry_due(struct rf_core *c, uint64_t *at_ns)
 {
@@ -123,13 +124,13 @@ void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
 }
 
 /*
- * Return how long a joining node monitors its slot if the previous daemon did not leave
- * cleanly. The time must cover:
+ * Return how long a joining node monitors its heartbeat record (slot) on the quorum disks if
+ * the previous daemon did not leave cleanly. The time must cover:
  *
- * - the slot timeout, within which another host with this node ID would write the slot,
+ * - the slot timeout, within which another host with this node ID would write the record,
  * - the in-flight time of the previous daemon's writes, and
- * - the expiry and drain of the previous daemon's gates, in case they cannot be closed on
- *   request (rule EARLIER_GATES).
+ * - the time until the previous daemon's write access to volumes expires and its last data
+ *   writes complete, in case that access cannot be revoked on request (rule EARLIER_GATES).
  */
 static uint64_t get_watch_time_ns(const struct rf_core *c)
 {
@@ -149,8 +150,8 @@ static void begin_watch(struct rf_core *c)
 			   RF_RULE(OLD_AREA_WAIT, true) ? rf_migrate_wait_left_ns(c) : 0);
 
 	/*
-	 * The node must not write its slot before it has checked that no other host uses the
-	 * slot.
+	 * The node must not write its heartbeat record before it has checked that no other host
+	 * uses the same node ID.
 	 */
 	rf_assert(!c->io.slot.version);
 	c->join.until_ns = c->now + wait;
@@ -171,7 +172,11 @@ static void finish_slot_reads(struct rf_core *c)
 	struct join *j = &c->join;
 	bool known = rf_is_majority(c, j->readable_disks);
 
-	/* An unreadable slot is never treated as free, and its sequence number is lost. */
+	/*
+	 * If this node's heartbeat record is unreadable, assume that the node ID may still be
+	 * in use. The record's counters are lost, so continue with values derived from the wall
+	 * clock to keep the counters increasing.
+	 */
 	if (!known) {
 		j->unclean = true;
 		j->is_writer_gone = false;
@@ -180,18 +185,19 @@ static void finish_slot_reads(struct rf_core *c)
 		j->old_generation = rf_max_u64(j->old_generation, c->cfg.unix_ns / 1000000000);
 	}
 	/*
-	 * Do not trust an on-disk record of a clean shutdown if a later daemon may have crashed
-	 * with its first write still in flight (rule CRASHED). That is possible if a daemon has
-	 * crashed since the host booted, or if the uptime is less than the maximum in-flight
-	 * time of a write.
+	 * The disks may show a clean shutdown although another daemon was started after it and
+	 * crashed while joining. That daemon's write, which marks the node ID as used, may
+	 * still be in flight (rule CRASHED). Assume this case if a daemon has crashed since the
+	 * host booted, or if the uptime is less than the maximum in-flight time of a write.
 	 */
 	if (RF_RULE(CRASHED,
 		    c->cfg.crashed || c->cfg.now_ns < c->super.timing.inflight_ms * RF_MS_NS))
 		j->unclean = true;
 	/*
-	 * Treat the previous shutdown as unclean if any quorum disk lacks its record. The
-	 * daemon waits for only a majority of the disks before it exits, so the write to the
-	 * others may still be in flight (rule FREE_EVERYWHERE).
+	 * Treat the previous shutdown as unclean unless every quorum disk holds the last record
+	 * that the previous daemon wrote. A daemon waits for only a majority of the disks
+	 * before it exits, so its write to the others may still be in flight (rule
+	 * FREE_EVERYWHERE).
 	 */
 	if (RF_RULE(FREE_EVERYWHERE, rf_count_disks(j->newest_disks) < c->disks))
 		j->unclean = true;
@@ -237,9 +243,9 @@ static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf
 		return;
 	}
 	/*
-	 * The write that changed this node's slot may have been the last lease renewal of
-	 * another daemon. Restart the wait before joining, so that this lease has time to
-	 * expire.
+	 * This node's heartbeat record on disk has changed although this daemon has not written
+	 * it yet. The change may be the last lease renewal of another daemon, so postpone
+	 * joining until that lease has expired.
 	 */
 	j->changed_disks |= DISK_BIT(disk);
 	j->until_ns = rf_max_u64(j->until_ns, c->now + get_watch_time_ns(c));
@@ -247,9 +253,11 @@ static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf
 }
 
 /*
- * Check the slot again just before the first write, because draining the gates and reading the
- * ballots may have taken a long time (rule JOIN_RECHECK). If the slot has changed, the node
- * watches it again. If it is unreadable (`s` is NULL), another host may be writing it.
+ * Check this node's heartbeat record again just before the first write to it (rule
+ * JOIN_RECHECK). The earlier check for a duplicate node ID may be outdated, because revoking
+ * old write access and reading the ballots can take a long time. If the record has changed, the
+ * node repeats the period of monitoring it. If it is unreadable (`s` is NULL), another host may
+ * be writing it.
  */
 static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *op,
 				      const struct rf_slot *s)
@@ -272,12 +280,14 @@ static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *o
 
 /*
  * Return the time until which another host with the same node ID could hold a lease (rule
- * JOIN_LEASE_WAIT). Such a host may have renewed its lease just before this node's first write
- * to `disk`.
+ * JOIN_LEASE_WAIT). Such a host may have renewed its lease just before this node first wrote
+ * its heartbeat record to `disk`.
  *
- * The wait shrinks to two heartbeats if the previous daemon has certainly exited and this node
- * wrote its slot within one heartbeat of reading it. Another host can then only be joining as
- * well, and will see this node's write in its final check.
+ * A wait of two heartbeat intervals is enough if both of these conditions hold:
+ * - The previous daemon has certainly exited.
+ * - This node wrote the record within one heartbeat interval of reading it.
+ * Another host with this ID can then only be joining as well. It will detect the conflict when
+ * it rereads the record at the end of its join.
  */
 static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 {
@@ -321,9 +331,10 @@ void rf_join_on_own_slot(struct rf_core *c, const struct disk_op *op, const uint
 	if (readable && j->stage == JOIN_WATCH && RF_RULE(JOIN_WATCH, j->readable_disks))
 		check_watched_slot(c, op->disk, &s);
 	/*
-	 * Finish watching for a duplicate node ID with a read that was submitted after the end
-	 * of the wait. Elapsed time alone is not enough, because this daemon may have been
-	 * stalled and missed the other host's writes.
+	 * A joining node monitors its heartbeat record until `until_ns` to detect another host
+	 * with the same node ID. Only a read that was submitted after that time completes the
+	 * check. Elapsed time alone is not enough, because this daemon may have been stalled
+	 * and missed the other host's writes.
 	 */
 	if (j->stage == JOIN_WATCH && op->submitted_ns >= j->until_ns)
 		j->done |= DISK_BIT(op->disk);

@@ -15,7 +15,10 @@ enum join_stage {
 	 * that no other host writes it.
 	 */
 	JOIN_WATCH,
-	/* The node closes and drains the gates that its previous daemon run left open. */
+	/*
+	 * The node revokes any write access to volumes that its previous daemon did not give
+	 * up, and waits for the writes in flight.
+	 */
 	JOIN_REVOKE,
 	JOIN_BALLOTS, /* The node reads its own Paxos ballot records from the quorum disks. */
 	/* The node checks that no other host has taken its slot in the meantime. */
@@ -25,7 +28,10 @@ enum join_stage {
 	 * disks.
 	 */
 	JOIN_WRITE,
-	/* The node waits until any lease of the previous user of its slot has expired. */
+	/*
+	 * The node waits until any lease of a daemon that previously used the same node ID has
+	 * expired.
+	 */
 	JOIN_VERIFY,
 	/*
 	 * A restarted daemon continues from its saved state and skips all other join stages
@@ -43,16 +49,25 @@ struct join {
 	 */
 	uint8_t done, failed;
 	bool unclean, unreadable;
-	/* The slot's last writer has left cleanly, or has crashed on this host. */
+	/*
+	 * The daemon that last used this node ID has shut down cleanly, or has crashed on this
+	 * host.
+	 */
 	bool is_writer_gone;
-	/* Bitmap of the disks whose copy of the slot changed while the node watched it. */
+	/*
+	 * Bitmap of the disks on which this node's heartbeat record changed while this node was
+	 * monitoring it before joining the cluster.
+	 */
 	uint8_t changed_disks;
 	struct watched_slot {
 		/* Last values read from the slot on one disk; seq 0 = not read yet. */
 		uint64_t seq, incarnation;
 	} watched[RF_DISKS_MAX];
 	uint64_t old_incarnation, old_seq, old_generation;
-	/* Generation number of this daemon run, which increases each time the node joins. */
+	/*
+	 * Number of this daemon run. It is higher than the number of every earlier daemon run
+	 * that joined the cluster with this node ID.
+	 */
 	uint64_t generation;
 	/*
 	 * If another host last used this node ID, the longest time in seconds for which its
@@ -71,12 +86,19 @@ struct join {
 	uint8_t readable_disks;
 	/* Bitmap of the disks that hold the newest slot record. */
 	uint8_t newest_disks;
-	char host[RF_HOST_BYTES]; /* Host name in this node's slot at the last read. */
+	/*
+	 * Name of the host that last wrote this node's heartbeat record on disk. It is reported
+	 * if another host uses the same node ID.
+	 */
+	char host[RF_HOST_BYTES];
 };
 
-/* Tracks the reads of this node's ballot for one volume during the join. */
+/*
+ * Tracks the reads of this node's Paxos ballot for one volume while the node joins the cluster.
+ */
 struct volume_join {
-	uint8_t done;     /* Bitmap of the disks whose claim region has been read. */
+	/* Bitmap of the disks from which the volume's election records have been read. */
+	uint8_t done;
 	uint8_t readable; /* Bitmap of the disks on which this node's ballot was readable. */
 };
 

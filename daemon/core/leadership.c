@@ -36,8 +36,9 @@ static void write_history_entry(struct rf_core *c, struct volume *v)
 	rf_history_encode(record, &c->super.id, v->number, index, h);
 	rf_push_update(c, v, OP_HISTORY, index, record);
 	/*
-	 * Write the history entry immediately, because a node that is shutting down may leave
-	 * the quorum area while handling this same event.
+	 * Submit the write of the leadership history record now. If the daemon is shutting
+	 * down, it may stop using the quorum disks before the current call of rf_core_step()
+	 * returns, so a deferred write would be lost.
 	 */
 	rf_push(c, v, OP_HISTORY);
 }
@@ -75,7 +76,10 @@ void rf_role_set(struct volume *v, enum rf_role role)
 		   (old_role == RF_ROLE_CANDIDATE || old_role == RF_ROLE_CLAIMING ||
 		    old_role == RF_ROLE_CLOSING)) ||
 		  (role == RF_ROLE_CLOSING && rf_owns_epoch(v)));
-	/* The gate must be marked as closed before the node becomes a follower. */
+	/*
+	 * A node may become a follower only after it has stopped reporting write access to the
+	 * volume in its disk heartbeat.
+	 */
 	rf_assert(role != RF_ROLE_FOLLOWER || !v->leadership.is_slot_open);
 	v->role = role;
 }
@@ -207,8 +211,8 @@ static uint64_t get_superseding_epoch(const struct volume *v, enum rf_cause caus
 }
 
 /*
- * End the leadership if any disk read has shown a later epoch. For each event, this check runs
- * before all other work on the volume.
+ * End the leadership if any disk read has shown a later epoch. Whenever rf_core_step() advances
+ * a volume, this check runs first.
  */
 void rf_leadership_check(struct rf_core *c, struct volume *v)
 {
@@ -228,7 +232,11 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 {
 	bool work_started = v->role >= RF_ROLE_RECONCILING;
 
-	/* Only a running ballot needs to be aborted. A prevote campaign stops by itself. */
+	/*
+	 * If this node is still writing Paxos ballots to win the volume, abort that election. A
+	 * node that is only asking its peers for permission to start an election stops by
+	 * itself.
+	 */
 	if (v->role == RF_ROLE_CLAIMING)
 		rf_campaign_abandon(c, v, c->hb_ns);
 	if (!rf_owns_epoch(v))
@@ -252,9 +260,9 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 	if (to)
 		rf_campaign_nominate(c, v);
 	/*
-	 * Skip the immediate heartbeat write if an established leader resigns voluntarily. It
-	 * has nothing new to publish yet, and the write would slow the draining of the data
-	 * writes.
+	 * Write the disk heartbeat immediately to publish that the leadership is ending. Skip
+	 * this if a leader with write access resigns voluntarily. Its heartbeat record does not
+	 * change yet, and the extra write would delay the data writes that it must wait for.
 	 */
 	if (!v->leadership.is_slot_open || !rf_cause_is_voluntary(cause))
 		rf_slot_mark_dirty(c);
@@ -384,8 +392,9 @@ static void close_slot(struct rf_core *c, struct volume *v)
 	struct closing *closing = &v->closing;
 
 	/*
-	 * Mark the gate as closed only after all writes have drained and all work has stopped
-	 * (rule DRAIN).
+	 * Report in the disk heartbeat that this node has given up write access only after all
+	 * its writes to the volume have completed, and its hooks and client programs have
+	 * stopped (rule DRAIN).
 	 */
 	if (RF_RULE(DRAIN, !closing->drained) || !closing->work_stopped || closing->hooks ||
 	    !rf_cache_is_flushed(v))
