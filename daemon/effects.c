@@ -169,10 +169,11 @@ static void effect_set_exit_message(void *ctx, const struct rf_effect *e)
 }
 
 /*
- * Writes the optional device= and area= fields of a protocol log line to `text`, and returns
- * `text`.
- * - device= is written if the line is about one quorum disk.
- * - area= is written if the daemon has several quorum areas and the line names no volume.
+ * Formats the fields that identify the disk or quorum area in a log message from the election
+ * protocol. Returns `text`, which receives the fields and may be empty.
+ * - The device field is added if the message is about one quorum disk.
+ * - The area field is added if the daemon has several quorum areas and the message names no
+ *   volume.
  */
 static const char *format_decision_location(const struct area_state *p,
 					    const struct rf_decision *s, char *text,

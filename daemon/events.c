@@ -254,10 +254,9 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 static void set_unbounded_inflight_fault(struct volume_state *m)
 {
 	m->fence_unavailable = true;
-	snprintf(
-		m->fence_error, sizeof(m->fence_error),
-		"the kernel may delay a write below the gate indefinitely, even after the "
-		"fence's gate device closes, so no node could safely take over from this host");
+	snprintf(m->fence_error, sizeof(m->fence_error),
+		 "the gate device cannot stop all writes, because the kernel may delay a write "
+		 "below the gate indefinitely. No node could safely take over from this host");
 	m->fence_advice = "Run `ringfence doctor` for the cause, or accept the risk by setting "
 			  "gate-flight = warn in ringfence.conf.";
 }

@@ -129,8 +129,8 @@ void rf_fencers_handle_flush_reply(struct daemon *d, uint32_t volume,
 	if (has_failed && !*was_logged)
 		rf_log(RF_LOG_WARNING,
 		       "fencer volume=%s: Failed to flush the page cache of the volume: %s. "
-		       "This node cannot acquire or release the volume until a flush succeeds. "
-		       "Check the device and its paths.",
+		       "This node cannot become the leader or finish stepping down until a "
+		       "flush succeeds. Check the device and its paths.",
 		       d->config.volume[volume].name, reply->text);
 	*was_logged = has_failed;
 	if (!has_failed && rf_unsafe_set(m, RF_UNSAFE_CACHE,
@@ -290,7 +290,10 @@ void rf_fencers_attach(struct daemon *d)
 		rf_fencer_attach(d->volume_state[i].fencer, d->loop);
 }
 
-/* Stops ringfence-start before the fencers, so that no fencer is restarted. */
+/*
+ * Stops the fencer processes, which control write access to each volume. The helper process
+ * that launches them (ringfence-start) is stopped first, so that no fencer is restarted.
+ */
 void rf_fencers_stop(struct daemon *d)
 {
 	struct rf_fencers *f = d->fencers;

@@ -11,11 +11,16 @@ struct leadership {
 	/* The last epoch that this node has owned since it joined; 0 = none. */
 	uint64_t epoch;
 	uint64_t stage_ns; /* Start time of the leadership's current stage. */
-	/* This node's slot shows the gate as open, or will do so after the next write. */
+	/*
+	 * True if this node's heartbeat record on the quorum disks (its slot) announces that
+	 * the node may write to the volume, or will announce that after the next heartbeat
+	 * write.
+	 */
 	bool is_slot_open;
 	/*
-	 * The new leader has loaded the volume's committed state. It starts the reconcile hook
-	 * once the page cache is flushed as well.
+	 * True once this node, as the new leader, has read the application state that earlier
+	 * leaders committed to the quorum disks. The reconcile hook (the user's recovery
+	 * script) starts when this is true and the volume's page cache has been flushed.
 	 */
 	bool is_loaded;
 	struct rf_history history;

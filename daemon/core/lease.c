@@ -36,9 +36,11 @@ bool rf_lease_covers_stop(const struct volume *v)
 }
 
 /*
- * Return how long a leader with an expired lease may keep trying to renew it (rule
- * HOLD_ENFORCED). The result is 0 if no fence blocks the leader's writes during that time,
- * because another node may already have taken over.
+ * Return how long a leader may keep trying to renew its lease after the lease has expired (rule
+ * HOLD_ENFORCED).
+ *
+ * This extra time is safe only if a fence blocks the leader's writes, because another node may
+ * already have taken over. Without such a fence, the result is 0.
  */
 static uint64_t get_hold_ns(const struct rf_core *c, const struct volume *v)
 {
@@ -184,7 +186,10 @@ void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_
 		v->lease.covers_stop = false;
 		return;
 	}
-	/* Do not renew if the claim region is unreadable or if the epoch has been released. */
+	/*
+	 * Do not count this disk towards the lease renewal if the volume's election records on
+	 * it are unreadable, or if they show that the leadership was released.
+	 */
 	if (verdict == RF_CLAIM_UNREADABLE || verdict == RF_CLAIM_RELEASED)
 		return;
 	if (verdict == RF_CLAIM_OTHER && rf_lease_is_active(v))
@@ -261,9 +266,10 @@ void rf_lease_advance(struct rf_core *c, struct volume *v)
 	}
 	if (c->now < l->deadline_ns) {
 		/*
-		 * Give up the leadership if the lease renewals have not reached the fence in
-		 * time. Although the lease is valid on disk, the fence blocks writes
-		 * permanently once its last deadline and the hold time have passed.
+		 * Give up the leadership if the fence has not accepted a lease renewal in time,
+		 * even though the lease on the quorum disks is valid. After its last accepted
+		 * deadline, the fence waits only hold_ns for a renewal. It then blocks this
+		 * leader's writes permanently.
 		 */
 		if (l->fence_deadline_ns && c->now >= l->fence_deadline_ns + c->hold_ns)
 			rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);

@@ -9,7 +9,10 @@ struct disk_op;
 struct volume;
 
 struct lease {
-	/* First slot sequence number that shows the gate as open. */
+	/*
+	 * Sequence number of this node's first disk heartbeat that announces that the node may
+	 * write to the volume.
+	 */
 	uint64_t open_seq;
 	/* For each disk, the start time of the last successful renewal. */
 	uint64_t renewed_ns[RF_DISKS_MAX];
@@ -40,13 +43,19 @@ struct lease {
 };
 
 /*
- * Return true if this node owns the epoch, reports its gate as open on the quorum disks, and
- * renews the lease.
+ * Return true if this node has won the volume's current epoch, announces on the quorum disks
+ * that it may write to the volume, and renews its lease.
  */
 bool rf_lease_is_active(const struct volume *v);
-/* Return true if the leadership has ended, but the lease is renewed until the work stops. */
+/*
+ * Return true if this node is stepping down as leader, but keeps renewing its lease until the
+ * hooks and services that use the volume have stopped.
+ */
 bool rf_lease_covers_stop(const struct volume *v);
-/* Return true if this node renews the lease, either as the leader or while its work stops. */
+/*
+ * Return true if this node renews the volume's lease. It does so as the leader, and also while
+ * it steps down and waits for the hooks and services that use the volume to stop.
+ */
 bool rf_lease_is_renewed(const struct volume *v);
 /*
  * Return true if the volume has no fence that would reject a write after the lease has expired.

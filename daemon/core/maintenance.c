@@ -28,10 +28,11 @@ void rf_maintenance_on_read(struct rf_core *c, const struct rf_maintenance *m)
 }
 
 /*
- * Return the node that should take over the volume that this node has just released, or 0.
- * Normally that is the target of this node's handover. If this node itself received the volume
- * in a handover and failed to activate it, the volume returns to the previous leader (rule
- * HAND_BACK).
+ * Return the node that should lead the volume next, after this node has given up the
+ * leadership. Returns 0 if there is no such node.
+ * - If this node stepped down for a handover, the result is the node chosen for that handover.
+ * - If another node handed the volume to this node and the activation failed here, the result
+ *   is that other node (rule HAND_BACK).
  */
 static uint32_t find_handover_target(const struct rf_core *c, const struct volume *v)
 {

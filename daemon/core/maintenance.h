@@ -9,8 +9,8 @@ struct volume;
 
 struct maintenance {
 	/*
-	 * The newest maintenance request that this node has read from its mailbox record on the
-	 * quorum disks.
+	 * The administrator's newest request to turn maintenance mode on or off. `ringfence
+	 * maintenance` writes the request to the quorum disks, and this node reads it there.
 	 */
 	struct rf_maintenance request;
 	uint64_t until_ns;

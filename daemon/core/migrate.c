@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements the protocol steps of a migration to a new quorum area. A node freezes the old
- * area by making its ballots unreadable, so that no claim, renewal or commit can succeed there.
- * The daemon then restarts and resumes its incarnation in the new area
- * (daemon/migrate/switch.h).
+ * Implements the protocol steps that move a running cluster from one quorum area (the on-disk
+ * election data) to a new one.
+ *
+ * First, each node freezes the old area. It overwrites its Paxos ballot records there with a
+ * marker that is not a valid ballot, so that no election, lease renewal or commit can succeed.
+ * The daemon then restarts and continues in the new area with its saved state, without joining
+ * again (daemon/migrate/switch.h).
  */
 #include "state.h"
 #include <string.h>
@@ -79,7 +82,11 @@ static bool are_old_leases_running(const struct rf_core *c)
 	return c->now < c->cfg.now_ns + c->cfg.old_leases.expiry_ms * RF_MS_NS;
 }
 
-/* The wait uses the lease time of the old area, because the new area may have a shorter one. */
+/*
+ * After a migration to a new quorum area, a lease that was granted in the old area expires
+ * according to the old area's lease time. The new area's lease time may be shorter, so it must
+ * not be used.
+ */
 uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node)
 {
 	return RF_RULE(OLD_LEASES, rf_bit_get(c->cfg.old_leases.open, node - 1))
@@ -88,9 +95,12 @@ uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node)
 }
 
 /*
- * Return a node that may still write under a lease from the old quorum area, or 0. Slot records
- * that the migration copied cannot rule this out, because a node may have obtained write access
- * after the copy was made.
+ * After a migration to a new quorum area, return a node that may still write under a lease from
+ * the old area, or 0 if there is none.
+ *
+ * The migration copied each node's heartbeat record to the new area. Such a copy does not prove
+ * that the node has no write access, because the node may have obtained access after the copy
+ * was made.
  */
 uint32_t rf_migrate_old_lease_holder(const struct rf_core *c, const struct volume *v)
 {
@@ -103,8 +113,9 @@ uint32_t rf_migrate_old_lease_holder(const struct rf_core *c, const struct volum
 }
 
 /*
- * Do not suspect a leader that has not switched to the new area yet. No node could take over
- * before its old lease expires anyway.
+ * During a migration to a new quorum area, do not treat a leader as failed merely because it
+ * has not started to use the new area. No node could take over anyway until that leader's lease
+ * in the old area expires.
  */
 static void wait_for_migrating_owners(struct rf_core *c)
 {

@@ -9,7 +9,11 @@ struct volume;
 
 struct migration {
 	uint64_t proposal; /* Short ID of the proposed new area; 0 = none. */
-	uint8_t answer;    /* This node's answer to the proposed migration (enum rf_consent). */
+	/*
+	 * Whether this node accepts the proposed migration to a new quorum area (enum
+	 * rf_consent).
+	 */
+	uint8_t answer;
 	/*
 	 * A migration is replacing this quorum area with `new_area`, so elections and lease
 	 * renewals are blocked in this area.
@@ -17,8 +21,8 @@ struct migration {
 	bool is_frozen;
 	uint8_t new_area[RF_UUID_BYTES];
 	/*
-	 * Time at which this node next rewrites the ballot records that block elections in the
-	 * old area.
+	 * While a migration replaces this quorum area, each node blocks elections here by
+	 * writing a marker into its ballot records. This is the time of the next such write.
 	 */
 	uint64_t write_ns;
 };
@@ -35,14 +39,20 @@ bool rf_migrate_detect_freeze(struct rf_core *c, const struct volume *v, const u
  */
 void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area);
 
-/* Return how long writes to the old area may still be in flight. */
+/*
+ * After a migration to a new quorum area, return how much longer writes that were issued under
+ * a lease from the previous area may be in flight. The result is in nanoseconds.
+ */
 uint64_t rf_migrate_wait_left_ns(const struct rf_core *c);
 /*
  * Return the time at which the lease of `node` in the old area expires, or 0 if the node has
  * none.
  */
 uint64_t rf_migrate_old_lease_end(const struct rf_core *c, uint32_t node);
-/* Return a node that may still write under a lease of the old area, or 0. */
+/*
+ * After a migration to a new quorum area, return a node that may still write to the volume
+ * under a lease from the previous area. Returns 0 if there is none.
+ */
 uint32_t rf_migrate_old_lease_holder(const struct rf_core *c, const struct volume *v);
 
 void rf_migrate_advance(struct rf_core *c);

@@ -22,7 +22,7 @@ static void scan_volume_timeouts(const struct rf_core *c, const struct volume *v
 		/* These deadlines apply while the node is becoming leader. */
 		v->io.read_retry_ns, v->exclusion.poll_ns, v->exclusion.evict_retry_ns,
 		v->leadership.stage_ns + 2 * c->lease_ns,
-		/* These deadlines apply while the node leads or closes its leadership. */
+		/* These deadlines apply while this node is the leader or is stepping down. */
 		v->lease.deadline_ns, v->lease.deadline_ns + c->hold_ns, v->flush.retry_ns,
 		v->closing.retry_ns, v->closing.since_ns + c->grace_ns};
 

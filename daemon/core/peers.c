@@ -12,7 +12,11 @@
 
 #include "state.h"
 
-/* Maximum number of slots of unreachable nodes that are read per heartbeat. */
+/*
+ * A node that is unreachable over the network is monitored by reading its heartbeat record
+ * (slot) from the quorum disks. This is the maximum number of such nodes that are checked per
+ * heartbeat interval.
+ */
 #define SCANS_PER_HEARTBEAT 4u
 
 void rf_peers_init(struct rf_core *c, struct peer *peers)
@@ -86,8 +90,9 @@ void rf_peers_fill_heard(struct rf_core *c, uint8_t *hears)
 }
 
 /*
- * Return true if the peer's host has reported that its daemon exited, and no later slot write
- * contradicts that report.
+ * Return true if the peer's daemon is known to have exited. A helper process on the peer's host
+ * reports the exit, by datagram or on the quorum disks. A newer heartbeat from the peer cancels
+ * that report.
  */
 bool rf_peer_has_died(const struct peer *p)
 {
@@ -213,8 +218,9 @@ static void copy_slot_fields(struct peer *p, const struct rf_slot *s)
 {
 	p->state = s->state;
 	/*
-	 * Do not copy the flags for a restarting or crashed daemon. Each applies to one
-	 * particular heartbeat, so they are tracked separately with its sequence number.
+	 * Store the peer's health flags, except for "restarting" and "crashed". Those two flags
+	 * are valid only until the peer's next heartbeat, so they are stored separately, as the
+	 * sequence number of the heartbeat that carried them.
 	 */
 	p->health = s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED);
 	p->priority = s->priority;
@@ -301,10 +307,12 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 	}
 	if (s.incarnation != p->incarnation || p->state <= 1) {
 		/*
-		 * Ignore a record from an earlier run of the peer's daemon, because the disk is
-		 * merely out of date. The exception is a disk that has already shown the newer
-		 * run. There, the earlier daemon is still running and has overwritten the
-		 * record of a duplicate node that tried to join.
+		 * Ignore a heartbeat record from an earlier run of the peer's daemon, because
+		 * it normally means that this disk is out of date.
+		 *
+		 * Accept the record if the same disk has already shown a later run. In that
+		 * case, a second host tried to join with the same node ID. The original daemon
+		 * is still running and has overwritten that host's record.
 		 */
 		if (p->state > 1 && is_earlier_incarnation(p, &s) && disk != p->seq_disk)
 			return;
@@ -320,8 +328,8 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 		p->seq_disk = (uint8_t)disk;
 	}
 	/*
-	 * The peer's daemon has crashed, and the state holder process on its host has recorded
-	 * the crash in the slot (rule CRASH_RECORD).
+	 * The peer's daemon has crashed. A helper process that outlives the daemon has marked
+	 * the crash in the peer's heartbeat record on the quorum disks (rule CRASH_RECORD).
 	 */
 	if (s.health & RF_HEALTH_DIED)
 		handle_peer_death(c, node, s.seq);
@@ -390,8 +398,9 @@ static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_m
 	record_progress(c, p, m->heartbeat.slot_seq);
 	rf_rollback_on_peer_health(c, from, p->health);
 	/*
-	 * The peer's heartbeat reports a corrupt claim region but does not name the volume.
-	 * Read the peer's slot from the quorum disks to find the volume.
+	 * The peer's network heartbeat reports corrupt election records, but does not name the
+	 * affected volume. The peer's heartbeat record on the quorum disks names it, so read
+	 * that record.
 	 */
 	if (p->health & RF_HEALTH_DAMAGED && m->heartbeat.slot_seq > p->disk_seq)
 		rf_peer_read_slot(c, from);
@@ -468,7 +477,7 @@ void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
 		rf_exclusion_on_closed(c, &c->volume[m.closed.volume], from, m.closed.epoch);
 		break;
 	case RF_WIRE_RELEASED:
-	default: /* The decoder rejects all other message kinds. */
+	default: /* The decoder accepts only the message kinds that this switch lists. */
 		rf_campaign_on_released(c, &c->volume[m.released.volume], from,
 					m.released.epoch, m.released.to);
 		break;
@@ -477,8 +486,11 @@ void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
 
 /*
  * Return true if this node should read the disk heartbeat (slot) of `node` in the current
- * interval. That is necessary for a live node that is unreachable over the network. Nodes that
- * appear dead or have never joined are read only if `is_full_scan` is set.
+ * interval. A node whose network heartbeats show progress is never read. Any other node is read
+ * in these cases:
+ * - It may be alive, or was alive until recently.
+ * - Its slot has not been read successfully yet.
+ * - `is_full_scan` is set.
  */
 static bool needs_slot_scan(const struct rf_core *c, uint32_t node, bool is_full_scan)
 {
@@ -538,9 +550,9 @@ void rf_peers_scan(struct rf_core *c)
 }
 
 /*
- * Return the number of live nodes from which node `j` receives heartbeats. Candidates are
- * ranked by this number. A node that has just failed is not counted, even if the last bitmap
- * that `j` published still lists it.
+ * Return the number of live nodes from which node `j` receives heartbeats, including `j`
+ * itself. Election candidates are ranked by this number. A node that has just failed is not
+ * counted, even if `j` still reports that it receives that node's heartbeats.
  */
 static uint32_t count_heard_live_nodes(const struct rf_core *c, uint32_t j)
 {

@@ -14,8 +14,10 @@ struct peer {
 	uint64_t incarnation, generation;
 	/* Newest sequence number of the peer's slot that was read from a disk. */
 	uint64_t disk_seq;
-	uint8_t seq_disk;     /* Index of the disk from which disk_seq was read. */
-	uint64_t disk_seq_ns; /* Time at which disk_seq was first read. */
+	/* Index of the quorum disk that supplied the peer's newest disk heartbeat. */
+	uint8_t seq_disk;
+	/* Time at which this node first read the peer's newest disk heartbeat. */
+	uint64_t disk_seq_ns;
 	/* Newest slot sequence number, from either a disk or a heartbeat datagram. */
 	uint64_t seq;
 	/* Time at which the peer's sequence number last increased; 0 = never. */
@@ -33,8 +35,9 @@ struct peer {
 	 */
 	uint64_t died_seq;
 	/*
-	 * Slot sequence number of the peer's announced restart, and the deadline for that
-	 * restart.
+	 * restart_seq is the sequence number of the heartbeat in which the peer announced a
+	 * restart of its daemon. restart_ns is the time until which this node waits for the
+	 * peer to return.
 	 */
 	uint64_t restart_seq, restart_ns;
 	/* Time at which the last read of the peer's slot was submitted. */
@@ -48,7 +51,11 @@ struct peer {
 	uint64_t clock_ns, clock_at_ns;
 	/* Time at which the peer last echoed this node's clock; 0 = never. */
 	uint64_t echo_at_ns;
-	/* Volume and round of the last prevote request in the peer's slot. */
+	/*
+	 * Before an election, a candidate asks the other nodes for support (a prevote). This
+	 * identifies the volume and round of the last such request that the peer made through
+	 * the quorum disks.
+	 */
 	uint64_t last_slot_prevote;
 	uint8_t gate_open[RF_VOLUMES_MAX / 8];
 	uint8_t hears[RF_NODES_MAX / 8];
@@ -57,8 +64,9 @@ struct peer {
 	char host[RF_HOST_BYTES];
 	bool loss_logged;
 	/*
-	 * The peer has not written its slot in this quorum area yet. A migration copied the
-	 * record from the old area (RF_CHANGE_COPIED).
+	 * True if the peer has not written a heartbeat to this quorum area yet. Its heartbeat
+	 * record here is only a copy that a migration made from the previous quorum area
+	 * (RF_CHANGE_COPIED).
 	 */
 	bool copied;
 };
@@ -82,8 +90,9 @@ bool rf_peer_is_heard(const struct rf_core *c, uint32_t node);
  */
 bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node);
 /*
- * Like rf_peer_may_be_alive(), but return false if the node's last slot update is older than
- * the suspect timeout.
+ * Return true if `node` counts as alive. Unlike rf_peer_may_be_alive(), this returns false as
+ * soon as the node's last heartbeat is older than the suspect timeout, even if its failure is
+ * not confirmed yet.
  */
 bool rf_peer_is_alive(const struct rf_core *c, uint32_t node);
 /*

@@ -1,19 +1,22 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Resumes an incarnation from its checkpoint in a restarted daemon, instead of joining again
- * (checkpoint.h). To the other nodes, the restart looks like a short stall. An ordinary lease
- * renewal determines whether the node is still the leader.
+ * Lets a restarted daemon continue from the state that the previous daemon saved
+ * (checkpoint.h), instead of joining the cluster again. To the other nodes, the restart looks
+ * like a short stall. An ordinary lease renewal determines whether the node is still the
+ * leader.
  *
  * The caller guarantees that the old process has exited and that the kernel has completed its
- * writes (rule ONE_PROCESS). This file reads the slots, claim regions and committed states
- * before the core writes or grants anything.
+ * writes (rule ONE_PROCESS). The new daemon writes nothing and grants no write access until it
+ * has read the heartbeats, election records and committed application state from the quorum
+ * disks.
  */
 #include "state.h"
 
 /*
- * Return a bitmap of the disks that the previous daemon's last writes may still reach. Their
- * results are unknown, so the disks stay blocked for the grace period, as after a failed write
- * (rule FAILED_WRITE_BUSY).
+ * After a daemon restart, return a bitmap of the quorum disks on which a write of the previous
+ * daemon may still complete. This daemon does not write to those disks until the grace time
+ * (the longest time that a write may stay in flight) has passed. A failed write is handled in
+ * the same way (rule FAILED_WRITE_BUSY).
  */
 uint8_t rf_resume_pending_disks(const struct rf_core *c)
 {
@@ -141,7 +144,11 @@ void rf_resume_advance(struct rf_core *c)
 	bool all = read_until_majority(c, OP_SLOTS, RF_NO_VOLUME, j->done, due);
 
 	rf_assert(!c->io.slot.version);
-	if (due) /* Retry the reads frequently, because the lease is running out. */
+	/*
+	 * A restarted daemon cannot renew its leases until it has read the quorum disks, so
+	 * retry those reads frequently.
+	 */
+	if (due)
 		rf_join_schedule_read(c, c->now + c->hb_ns / 8);
 	rf_each_volume (c, v) {
 		all &= read_until_majority(c, OP_REGION, v->number, v->join.done, due);

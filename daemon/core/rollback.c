@@ -58,9 +58,10 @@ static void handle_disk_rollback(struct rf_core *c, struct volume *about, uint32
 }
 
 /*
- * Return true if the core may use this quorum disk. A rolled-back disk is normally not used. If
- * a majority was rolled back, all disks stay in use so that this node can report the rollback
- * to the other nodes through them.
+ * Return true if this node may use the quorum disk. A disk that was rolled back to older
+ * contents, for example from a snapshot, is normally not used. If a majority of the disks was
+ * rolled back, all disks stay in use, so that this node can report the rollback to the other
+ * nodes through them.
  */
 bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk)
 {
@@ -68,12 +69,18 @@ bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk)
 }
 
 /*
- * Return true if an unexpected record in this node's slot is a delayed write and not a disk
- * rollback (rule LATE_SLOT). A rollback can only restore records that existed earlier. That
- * excludes two kinds of record:
- * - A record that is newer than the one this node found when it joined.
- * - A record with the same join counter (generation) as that one, but from another daemon.
- * These come from a duplicate node, or from a daemon that crashed during its first write.
+ * This node has read its own heartbeat record (slot) and found contents that it did not write.
+ * Return true if the cause is a delayed write by another daemon, and not a rollback of the disk
+ * to older contents (rule LATE_SLOT).
+ *
+ * A rollback can only restore a record that existed before this node joined. The write is
+ * therefore a delayed one in two cases:
+ * - The record is newer than the record found at the join.
+ * - The record has the same join counter (generation) as the record found at the join, but a
+ *   different daemon wrote it.
+ *
+ * The writer is a host with a duplicate node ID, or a daemon that crashed during its first
+ * write.
  */
 static bool is_late_foreign_write(const struct rf_core *c, const struct rf_slot *s)
 {

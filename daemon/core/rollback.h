@@ -19,8 +19,9 @@ struct rollback {
 };
 
 /*
- * Summarizes the newest ballots of a volume that were read from one disk, to detect a later
- * rollback.
+ * The highest counters seen in a volume's Paxos ballot records on one quorum disk. They never
+ * decrease in normal operation, so lower values in a later read show that the disk was rolled
+ * back to older contents.
  */
 struct newest_ballots {
 	uint64_t own_seq; /* Highest sequence number of this node's ballot. */
@@ -30,8 +31,9 @@ struct newest_ballots {
 	 */
 	uint64_t instance, seq_sum;
 	/*
-	 * Times at which this node first saw the values above, for its own ballot and for the
-	 * other nodes' ballots. Only a read that was submitted later can prove a rollback.
+	 * own_ns is the time at which this node first read the current own_seq. others_ns is
+	 * the same for `instance` and seq_sum. Lower values prove a disk rollback only if their
+	 * read was submitted after that time.
 	 */
 	uint64_t own_ns, others_ns;
 };
@@ -45,13 +47,17 @@ struct volume_rollback {
 bool rf_rollback_is_disk_usable(const struct rf_core *c, uint32_t disk);
 void rf_rollback_check_slot(struct rf_core *c, const struct disk_op *op, const uint8_t *record);
 /*
- * Check a claim region for signs of a rollback. Returns false if its disk was rolled back and
- * must not count.
+ * Check whether a volume's election records, as read from one quorum disk, are older than
+ * records seen there before. Returns false if the disk was rolled back and must not count
+ * towards a majority.
  */
 bool rf_rollback_check_region(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			      const uint8_t *region);
 void rf_rollback_on_peer_health(struct rf_core *c, uint32_t node, uint32_t health);
-/* Close all gates, stop claiming epochs, and notify the other nodes of the rollback. */
+/*
+ * Handle a rollback of the quorum disks to older contents. This node blocks its writes to all
+ * volumes, stops running for leader, and notifies the other nodes.
+ */
 void rf_rollback_stop_leading(struct rf_core *c);
 
 #endif

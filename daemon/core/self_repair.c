@@ -85,16 +85,18 @@ static void rewrite_epoch_sector(struct rf_core *c, struct volume *v, uint32_t d
  * Replace this node's Paxos ballot record if fewer than a majority of the disks have a readable
  * copy (rule PROMISE_LOST).
  *
- * The node must not contradict a vote in the lost record. It therefore writes a ballot for a
- * much later epoch, which ends all elections that it may have voted in (rule BALLOT_BEYOND).
- * This also deposes the current leader and costs one failover. While the record was unreadable,
- * no failover was possible at all.
+ * The lost record may have held a vote, which the node must not contradict. The node therefore
+ * writes a ballot for a much later epoch, which ends all elections that it may have voted in
+ * (rule BALLOT_BEYOND). This deposes the current leader and costs one failover. Without the
+ * repair, no failover is possible at all.
  *
- * The epoch sector must be readable, because the other nodes' ballots may be outdated.
+ * The repair needs the record of the current epoch (the epoch sector), because the other nodes'
+ * ballots may be outdated.
  *
- * The new epoch is derived from the wall clock. If a recent repair has put the epoch ahead of
- * the clock, the node waits for the clock. A further loss could otherwise make the epoch
- * decrease.
+ * The new epoch is derived from the wall clock. If an earlier repair chose an epoch that is
+ * still ahead of the clock, the node waits until the clock has caught up. Otherwise, if the
+ * records were lost again, the next repair could derive an epoch from the clock that is lower
+ * than one already used.
  */
 void rf_self_repair_lost_ballot(struct rf_core *c, struct volume *v)
 {
@@ -120,10 +122,11 @@ void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v)
 }
 
 /*
- * Reread a volume's epoch sector and ballots at every heartbeat in two cases:
- * - This node's ballot is lost, and replacing it requires the current epoch.
- * - A record is corrupt and the volume has no leader. Nothing else reads the records then, so
- *   this node would stop reporting the fault.
+ * Reread a volume's election records (epoch sector and ballots) at every heartbeat in two
+ * cases:
+ * - This node's ballot is lost. Replacing it requires the current epoch.
+ * - A record is corrupt and the volume has no leader. The corruption is reported only while
+ *   recent reads confirm it, and without a leader no lease renewal reads the records.
  */
 void rf_self_repair_tick(struct rf_core *c)
 {
@@ -136,9 +139,14 @@ void rf_self_repair_on_damage(struct rf_core *c, struct volume *v, uint32_t disk
 			      bool sector_lost)
 {
 	if (c->join.stage != JOIN_DONE || c->slot.foreign_disks & DISK_BIT(disk))
-		return; /* Do not repair during the join, or on a disk that was reformatted. */
+		return; /* Do not repair corrupt election records while this node is still
+			   joining the cluster, or on a disk that was reformatted. */
 	rf_assert(v->claim.unreadable & DISK_BIT(disk));
-	/* Report new corruption immediately, because the leader's lease is running out. */
+	/*
+	 * Notify the other nodes of newly found corrupt election records immediately. The
+	 * leader may be unable to renew its lease until the node that owns the record has
+	 * rewritten it.
+	 */
 	if (!is_region_damaged(c, v)) {
 		rf_slot_mark_dirty(c);
 		rf_heartbeat_send_on_fault(c, c->io.slot.version);

@@ -11,7 +11,8 @@ struct disk_op;
 struct volume;
 
 struct self_repair {
-	uint64_t damaged_ns; /* Last time that the claim region had an unreadable record. */
+	/* Last time at which one of the volume's election records was unreadable. */
+	uint64_t damaged_ns;
 	/* Last time that this node read its own ballot to check for corruption. */
 	uint64_t checked_ns;
 	/*
@@ -31,8 +32,9 @@ void rf_self_repair_on_damage(struct rf_core *c, struct volume *v, uint32_t disk
 void rf_self_repair_on_intact(struct volume *v);
 void rf_self_repair_lost_ballot(struct rf_core *c, struct volume *v);
 /*
- * Read this node's ballot to check it, because some node found an unreadable record in the
- * claim region.
+ * Read this node's Paxos ballot record to check whether it is corrupt. This is called when any
+ * node finds an unreadable election record of the volume, because each node must repair its own
+ * ballot.
  */
 void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v);
 void rf_self_repair_on_ballot_read(struct rf_core *c, struct volume *v,

@@ -48,9 +48,9 @@
 #include "step.h"
 
 /*
- * A newly started daemon adds this value to the highest sequence number that it has read from
- * the quorum disks. Its records are then also newer than any old write that reached only disks
- * it could not read.
+ * A newly started daemon continues its sequence numbers at the highest number that it has read
+ * from the quorum disks, plus SEQUENCE_JUMP. A disk that it could not read may hold a somewhat
+ * higher number, and the jump makes the new records supersede that one too.
  */
 #define SEQUENCE_JUMP (1ull << 20)
 
@@ -58,7 +58,10 @@ struct volume {
 	uint32_t number;   /* init.c */
 	bool is_candidate; /* init.c */
 
-	/* These members hold the state that this node observes on the disks and the fence. */
+	/*
+	 * These members track the volume's disk I/O, its election records, its leader's
+	 * liveness, and the fences that the nodes use for it.
+	 */
 	struct volume_io io;              /* disk_ops.c */
 	struct claim claim;               /* claim.c */
 	struct failure_detector detector; /* failure_detector.c */
@@ -103,29 +106,43 @@ struct rf_core {
 	/*
 	 * These members describe the event that is being processed. `now` is on the boot clock.
 	 */
-	uint64_t now, unix_ns;      /* step.c */
-	struct step step;           /* step.c */
-	uint64_t volume_timeout_ns; /* next_timeout.c: next timeout of any volume, or 0 */
+	uint64_t now, unix_ns; /* step.c */
+	struct step step;      /* step.c */
+	/* Time of the earliest timeout of any volume, or 0. Set in next_timeout.c. */
+	uint64_t volume_timeout_ns;
 
 	/* These members hold the state of this node as a whole. */
-	struct admin admin;             /* admin.c */
-	struct join join;               /* join.c */
-	struct resume resume;           /* resume.c */
-	bool is_old_host_down;          /* earlier_gates.c: previous host rebooted or is off */
+	struct admin admin;   /* admin.c */
+	struct join join;     /* join.c */
+	struct resume resume; /* resume.c */
+	/*
+	 * True if the host that last ran this node ID has since rebooted, or is confirmed to be
+	 * powered off. Set in earlier_gates.c.
+	 */
+	bool is_old_host_down;
 	struct heartbeat heartbeat;     /* heartbeat.c */
 	struct own_slot slot;           /* heartbeat.c */
 	struct heartbeat_sender sender; /* heartbeat_send.c */
 	struct maintenance maintenance; /* maintenance.c */
-	bool is_undrained;              /* leadership.c: a revoke or a cache flush has failed */
+	/*
+	 * True if this node failed to revoke its own write access to a volume or to flush the
+	 * volume's page cache, so writes may still be pending. Set in leadership.c.
+	 */
+	bool is_undrained;
 
 	/* These members hold the state of the quorum disks. */
-	struct disk_io io;          /* disk_ops.c */
-	struct rollback rollback;   /* rollback.c */
-	bool is_damaged;            /* self_repair.c: a claim region is partly unreadable */
+	struct disk_io io;        /* disk_ops.c */
+	struct rollback rollback; /* rollback.c */
+	/*
+	 * True if an election record of any volume is unreadable on a quorum disk. Set in
+	 * self_repair.c.
+	 */
+	bool is_damaged;
 	struct migration migration; /* migrate.c */
 
 	/* These members hold the observed state of the other nodes and the network. */
-	struct peer *peer;            /* peers.c: array indexed by node ID, from 1 */
+	/* The state of each other node, indexed by node ID from 1. Maintained in peers.c. */
+	struct peer *peer;
 	struct last_input last_input; /* failure_detector.c */
 	struct isolation isolation;   /* isolation.c */
 	struct no_quorum no_quorum;   /* campaign.c */
@@ -144,7 +161,10 @@ static inline uint32_t rf_next_other_node(const struct rf_core *c, uint32_t afte
 	return j <= c->nodes ? j : 0;
 }
 
-/* Return true if this node owns the epoch and has not begun to close its leadership. */
+/*
+ * Return true if this node has won the volume's current epoch and has not begun to step down as
+ * leader.
+ */
 static inline bool rf_owns_epoch(const struct volume *v)
 {
 	return v->role >= RF_ROLE_EXCLUDING && v->role <= RF_ROLE_ACTIVE;
@@ -165,9 +185,10 @@ static inline uint64_t rf_max_u64(uint64_t a, uint64_t b)
 }
 
 /*
- * Return the sequence number to use if a record's previous number is unreadable. The number is
- * derived from the wall clock. It grows faster than real sequence numbers do, even though each
- * join adds SEQUENCE_JUMP.
+ * Return the sequence number for rewriting an on-disk record whose previous number is
+ * unreadable. The result is derived from the wall clock and exceeds the lost number. This holds
+ * because it grows faster than normal sequence numbers, even though they increase by
+ * SEQUENCE_JUMP at every start of a daemon.
  */
 static inline uint64_t rf_seq_after_loss(const struct rf_core *c)
 {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the queue in which the core collects its effects while it processes one event (a
- * step).
+ * The election protocol code performs no I/O itself. While it processes one event (a step), it
+ * queues actions (effects) for the daemon to perform, such as disk writes and datagrams. This
+ * file declares that queue.
  */
 #ifndef RF_DAEMON_CORE_STEP_H
 #define RF_DAEMON_CORE_STEP_H
@@ -16,7 +17,10 @@ struct step {
 	struct rf_effect *queue;
 	/* Current and maximum number of requested actions (effects) in the queue. */
 	uint32_t count, capacity;
-	/* Current and maximum number of RF_DO_DECISION effects in the queue. */
+	/*
+	 * Current and maximum number of requests to log a protocol decision (RF_DO_DECISION)
+	 * among the actions queued for the current event.
+	 */
 	uint32_t decisions, decisions_max;
 	/* Buffer for the datagrams that are sent in response to the current event. */
 	uint8_t *arena;
@@ -54,8 +58,9 @@ void rf_emit_send(struct rf_core *c, uint32_t to, const struct rf_msg *m);
 void rf_emit_exit_message(struct rf_core *c, enum rf_exit_message which,
 			  const struct rf_msg *m);
 /*
- * Queue a request to the volume's fence, on behalf of this node's epoch. If this daemon has
- * never led the volume, the request applies to the write access of the previous daemon.
+ * Queue a request to the volume's fence, such as granting or revoking write access, for this
+ * node's epoch. If this daemon has never led the volume, the request can only be a revoke. It
+ * then removes any write access that this node's previous daemon left behind.
  */
 void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
 		   uint64_t deadline_ns);

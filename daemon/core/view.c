@@ -37,9 +37,10 @@ static bool is_waiting_for_drain(const struct volume *v)
 }
 
 /*
- * Return true if the leader that the failure detector last reported still owns the volume. The
- * result is false while the report of a new leader awaits confirmation from a quorum disk,
- * because the previous leader has left or failed.
+ * Return true if the node that the failure detector last reported as leader is also the
+ * volume's owner according to the quorum disks. The two differ briefly after a leader change,
+ * until this node has read the new owner from a disk. The result is false during that time,
+ * because the owner that is on record has left or failed.
  */
 static bool has_reported_leader(const struct rf_core *c, const struct volume *v)
 {

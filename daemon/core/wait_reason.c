@@ -46,7 +46,10 @@ static void explain_votes(const struct rf_core *c, struct rf_core_wait *w)
 	w->reason = w->votes < w->needed ? RF_WAIT_VOTES : RF_WAIT_ELECTION;
 }
 
-/* Report the unfenced node whose gate may stay open the longest. */
+/*
+ * Fill in `w` with the reason why a newly elected leader cannot write yet. If several other
+ * nodes are not fenced yet, name the node that may keep its write access the longest.
+ */
 static void explain_exclusion(const struct rf_core *c, const struct volume *v,
 			      struct rf_core_wait *w)
 {

@@ -43,11 +43,16 @@ static void format_group_wait(char *text, size_t bytes, const struct daemon *d,
 	const struct rf_config_volume *by =
 		&d->config.volume[m->group.blocked_by - d->volume_state];
 
-	snprintf(text, bytes,
-		 "This node %s volume %s, which is in the same group (%s). One node must lead "
-		 "all volumes of a group.",
-		 m == m->group.first ? "cannot take over" : "does not lead", by->name,
-		 by->group);
+	if (m == m->group.first)
+		snprintf(text, bytes,
+			 "This node cannot take over volume %s, which is in the same group "
+			 "(%s). One node must lead all volumes of a group.",
+			 by->name, by->group);
+	else
+		snprintf(text, bytes,
+			 "This node does not lead volume %s, which is in the same group (%s). "
+			 "One node must lead all volumes of a group.",
+			 by->name, by->group);
 }
 
 void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon *d,
@@ -144,7 +149,8 @@ static void describe_leaderless(struct rf_fault_report *r, const struct volume_s
 	rf_faults_format_wait_reason(r->text + n, sizeof(r->text) - n, d,
 				     (uint32_t)(m - d->volume_state), false);
 	if (!r->text[n])
-		snprintf(r->text + n, sizeof(r->text) - n, "This node is retrying.");
+		snprintf(r->text + n, sizeof(r->text) - n,
+			 "This node is retrying the activation of the volume as its leader.");
 }
 
 static bool is_fence_failing(const struct volume_state *m)
@@ -167,12 +173,12 @@ static void describe_fence_failure(struct rf_fault_report *r, const struct volum
 	else
 		snprintf(r->text, sizeof(r->text),
 			 "Cannot reach %s, or the ringfence-fencer process is not responding. "
-			 "Writes to the volume may hang. Check %s. If you find no fault there, "
+			 "Writes to the volume may hang. %s If you find no fault there, "
 			 "restart ringfenced.",
 			 r->device,
 			 rf_fencer_has(m->capabilities, RF_CAP_USES_SERVER)
-				 ? "ringfence-target.service on the storage host"
-				 : "the device and its paths");
+				 ? "Check ringfence-target.service on the storage host."
+				 : "Check the device and its paths.");
 }
 
 static bool is_quorum_disk_failing(const struct area_state *p)
@@ -227,8 +233,8 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume
 
 	set_report_device(r, get_volume_config(m)->device);
 	/*
-	 * If this node and the leader use different fences, use the stored message unchanged,
-	 * because it already states the consequence.
+	 * The message about a fence that differs from the leader's fence already states its
+	 * consequence, so do not append the general warning about unsafe fences to it.
 	 */
 	if (text == m->unsafe[RF_UNSAFE_MISMATCH]) {
 		snprintf(r->text, sizeof(r->text), "%s", text);
@@ -336,18 +342,22 @@ static bool has_helper_died(const struct area_state *p)
 static void describe_maintenance(struct rf_fault_report *r, const struct volume_state *m)
 {
 	struct rf_core_self self;
-	char until[32] = "the maintenance period ends";
+	char until[32];
 	struct tm tm;
 	time_t end;
 
 	rf_core_self(rf_node_core(m->area_state->node), &self);
 	end = (time_t)((self.maintenance->unix_ns / RF_MS_NS + self.maintenance->ms) / 1000);
-	if (localtime_r(&end, &tm))
-		strftime(until, sizeof(until), "%F %T", &tm);
-	snprintf(r->text, sizeof(r->text),
-		 "Maintenance mode disables failover until %s, or until you run `ringfence "
-		 "maintenance off`. Reason: %s",
-		 until, self.maintenance->reason);
+	if (localtime_r(&end, &tm) && strftime(until, sizeof(until), "%F %T", &tm))
+		snprintf(r->text, sizeof(r->text),
+			 "Maintenance mode disables failover until %s, or until you run "
+			 "`ringfence maintenance off`. Reason: %s",
+			 until, self.maintenance->reason);
+	else
+		snprintf(r->text, sizeof(r->text),
+			 "Maintenance mode disables failover until the maintenance period "
+			 "ends, or until you run `ringfence maintenance off`. Reason: %s",
+			 self.maintenance->reason);
 	for (char *quote = r->text; (quote = strchr(quote, '"'));)
 		*quote = '\''; /* A double quote would terminate msg="..." in the log. */
 }

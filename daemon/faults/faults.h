@@ -20,7 +20,9 @@ struct volume_state;
 /* The description of one active fault. */
 struct rf_fault_report {
 	const char *cause; /* The name of the fault, as a string constant. */
-	/* The affected path or address, truncated at the front. It is empty if there is none.
+	/*
+	 * The device path or server address that has the fault, or "" if there is none. If it
+	 * is too long, its beginning is cut off.
 	 */
 	char device[RF_CTL_DEVICE_BYTES];
 	char text[RF_CTL_TROUBLE_BYTES]; /* The message, with the problem and the remedy. */

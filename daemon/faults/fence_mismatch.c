@@ -25,8 +25,8 @@ static struct reservation_view {
 static const char *get_consequence(const struct volume_state *m)
 {
 	return m->area_state->area.super.compat & RF_COMPAT_STRICT
-		       ? "so this node cannot take over if that node fails"
-		       : "so its writes can continue after a failover";
+		       ? "so this node cannot take over the volume if the leader fails"
+		       : "so its writes can continue after this node replaces it as leader";
 }
 
 static void describe_fence_mismatch(char *text, size_t bytes, const struct volume_state *m,
@@ -67,8 +67,9 @@ void rf_fence_mismatch_check(struct volume_state *m)
 
 	rf_volume_core_view(m, &v);
 	/*
-	 * While the volume has no leader, keep any message about a fence mismatch with the
-	 * previous leader. That message explains why this node does not take over.
+	 * While the volume has no leader, keep any warning that this node's fence configuration
+	 * differs from that of the last leader. The warning explains why this node does not
+	 * take over.
 	 */
 	if (!v.has_leader)
 		return;

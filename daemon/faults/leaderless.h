@@ -18,7 +18,11 @@ struct rf_leaderless_context {
 	/* The configured priority. With 0, this node never campaigns for the volume. */
 	uint32_t priority;
 	uint64_t now_ns, unix_ns;
-	/* Omit values that change every second, so that successive messages can be compared. */
+	/*
+	 * If true, the explanation of why the volume has no leader omits values that change
+	 * every second, such as durations. The caller can then compare two explanations to
+	 * detect a real change.
+	 */
 	bool stable_text;
 };
 

@@ -185,8 +185,8 @@ static void on_recent_handovers_read(struct daemon *d, uint32_t volume, int stat
 
 	if (node && status)
 		set_no_handover_reason(d, volume,
-				       "its history cannot be read from the quorum disk (run "
-				       "`ringfence verify`)");
+				       "the volume's handover history cannot be read from the "
+				       "quorum disk (run `ringfence verify`)");
 	else if (node)
 		start_health_handover(d, volume, node);
 }

@@ -70,8 +70,9 @@ static uint64_t leaderless_threshold_ns(const struct volume_state *m, uint32_t v
 	if (why == RF_WAIT_NOTHING || slow[why] || !fault_state[volume].was_led)
 		return LEADERLESS_MARGIN_NS + rf_timing_expiry_ns(t);
 	/*
-	 * Wait for 7/8 of the response timeout. The remaining eighth is a margin, so that the
-	 * missing leader is always reported within that timeout.
+	 * A volume without a leader must be reported within rf_timing_response_timeout_ms(),
+	 * which is the suspect timeout but at least 350 ms. Report it after 7/8 of that time,
+	 * to leave a margin.
 	 */
 	return rf_timing_response_timeout_ms(t) * RF_MS_NS / 8 * 7;
 }
@@ -89,9 +90,10 @@ static void update_leaderless_state(struct daemon *d, uint32_t volume, uint64_t 
 	}
 	elapsed_ns = now_ns - fault_state[volume].since_ns;
 	/*
-	 * Record that the volume has had a leader once that leader has lasted for twice the
-	 * response timeout. A newly started daemon may find a leader on the quorum disks that
-	 * has already crashed, and needs up to one response timeout to detect the crash.
+	 * Set was_led, which makes a later loss of the leader be reported sooner, only after a
+	 * leader has lasted for two response timeouts. A newly started daemon may find a leader
+	 * on the quorum disks that has already crashed, and it needs up to one response timeout
+	 * to detect the crash.
 	 */
 	if (w.reason == RF_WAIT_NOTHING &&
 	    elapsed_ns > 2 * rf_timing_response_timeout_ms(&m->area_state->area.super.timing) *
@@ -201,9 +203,10 @@ static bool has_nothing_to_report(const struct daemon *d)
 }
 
 /*
- * Remove the slack from the timer that checks for faults if there is something to report. An
- * idle daemon gives the timer slack to save wakeups. The slack delays no report, because every
- * fault begins with an event and this function runs after each iteration of the event loop.
+ * Make the timer that checks for faults fire on time as soon as there is something to report.
+ * An idle daemon lets this timer fire late (slack) to save wakeups. Every fault begins with an
+ * event, and this function runs after each iteration of the event loop, so the slack is removed
+ * before it can delay a report.
  */
 static void check_faults_after_round(void *daemon)
 {

@@ -70,8 +70,9 @@ static bool count_history_entry(struct history_scan *w, const struct volume_stat
 	if (rf_history_decode(record, &super->id, m->number,
 			      (uint32_t)(w->epoch % super->history), &h) != RF_RECORD_OK) {
 		/*
-		 * Count a corrupt history record towards the handover limit, because it may
-		 * have described a handover.
+		 * The on-disk record of this past leadership is corrupt. That leadership may
+		 * have ended in a handover, so count it towards the configured limit
+		 * handovers-per-hour.
 		 */
 		rf_handover_history_add(w->handovers, e);
 		return true;

@@ -18,7 +18,7 @@
  * failed.
  */
 struct rf_check_results {
-	/* Times of the latest failures, newest first. Unused entries are 0. */
+	/* Times at which the health check last failed, newest first. Unused entries are 0. */
 	uint64_t failed_ns[RF_HEALTH_FAILURES_MAX];
 	/*
 	 * Time of the first failure since the check last passed, or 0 if the latest run passed.

@@ -19,11 +19,12 @@
  */
 #define REPORT_DELAY_NS 3000000000ull
 /*
- * The log message about a key mismatch is delayed by up to this time, until the sender's host
- * name has been read from its slot on the quorum disk.
+ * A warning that a peer encrypts its datagrams with a different cluster key should include the
+ * peer's host name. This is the longest time that the warning waits for that name to be read
+ * from the quorum disk.
  */
 #define HOST_NAME_WAIT_NS 15000000000ull
-/* The same kind of mismatch is logged at most once per node within this interval. */
+/* Each kind of cluster key mismatch with a peer is logged at most once within this interval. */
 #define LOG_INTERVAL_NS 600000000000ull
 
 enum mismatch_kind {
@@ -32,7 +33,9 @@ enum mismatch_kind {
 	 * other host are rejected because of their key.
 	 */
 	MISMATCH_FOREIGN_SENDER,
-	/* Both hosts have a key with this ID, but the keys differ. */
+	/*
+	 * Both hosts have an encryption key with the same key ID, but the key contents differ.
+	 */
 	MISMATCH_SAME_ID,
 	/* The peer accepts this host's key but encrypts with a key that this host lacks. */
 	MISMATCH_MISSING_LOCALLY,
@@ -50,11 +53,15 @@ static struct peer_mismatch {
 	 */
 	uint64_t count, first_ns, last_ns;
 	/*
-	 * Boot-clock time since which valid datagrams arrive with the same node ID as the
-	 * rejected datagrams, or 0 if no valid datagrams arrive.
+	 * Boot-clock time since which this node accepts some datagrams with the peer's node ID
+	 * while it rejects others because of their encryption key. This suggests that two hosts
+	 * use that ID. The value is 0 if no datagrams are accepted.
 	 */
 	uint64_t also_accepted_ns;
-	/* Time since which the peer lacks this host's key, or 0 if it has the key. */
+	/*
+	 * Time since which the peer lacks the cluster key that this host encrypts datagrams
+	 * with, or 0 if the peer has that key.
+	 */
 	uint64_t peer_lacks_key_ns;
 	uint64_t logged_ns[MISMATCH_KINDS];
 	uint32_t reject_reason;
@@ -84,8 +91,8 @@ static bool is_peer_heard(const struct area_state *p, uint32_t node)
 
 /*
  * Return the number of nodes from which this node receives valid datagrams, plus one for
- * itself. The result is compared with the number of such nodes that a peer lists in its slot on
- * the quorum disk.
+ * itself. If two hosts have different cluster keys, the host with the lower number is assumed
+ * to have the wrong key.
  */
 static uint32_t count_heard_nodes(const struct area_state *p)
 {
@@ -137,9 +144,9 @@ static enum mismatch_kind classify_mismatch(const struct area_state *p, uint32_t
 	if (rf_keys_find(p->daemon->keys, s->key_id))
 		return MISMATCH_SAME_ID;
 	/*
-	 * The peer's slot on the quorum disk shows whether the peer accepts this node's
-	 * datagrams. Rely on the slot only if this node has seen it change, because it could
-	 * otherwise be stale or come from a cloned disk.
+	 * The peer's heartbeat record on the quorum disk shows whether the peer accepts this
+	 * node's datagrams. Rely on the record only if this node has seen it change, because it
+	 * could otherwise be stale or come from a cloned disk.
 	 */
 	return peer.disk_ns && rf_bit_get(peer.hears, p->daemon->config.node - 1)
 		       ? MISMATCH_MISSING_LOCALLY
@@ -150,7 +157,7 @@ static void describe_key_mismatch(char text[RF_CTL_KEY_TEXT_BYTES], const struct
 				  uint32_t node, const struct peer_mismatch *s)
 {
 	const struct rf_keys *keys = p->daemon->keys;
-	char fingerprint[RF_KEY_PRINT_BYTES], advice[RF_CTL_KEY_TEXT_BYTES - 80];
+	char fingerprint[RF_KEY_PRINT_BYTES], advice[RF_CTL_KEY_TEXT_BYTES - 100];
 	const char *file = p->daemon->config.key_file;
 	const size_t bytes = RF_CTL_KEY_TEXT_BYTES;
 	struct rf_core_peer peer;
@@ -188,14 +195,15 @@ static void describe_key_mismatch(char text[RF_CTL_KEY_TEXT_BYTES], const struct
 		break;
 	default:
 		snprintf(text, bytes,
-			 "That node uses key %u, and the two hosts have no key in common. %s",
+			 "A peer's cluster key differs. That node uses key %u, and the two "
+			 "hosts have no key in common. %s",
 			 s->key_id, advice);
 	}
 }
 
 /*
- * Log a mismatch that has lasted for REPORT_DELAY_NS. Each kind of mismatch is logged once, and
- * again after every LOG_INTERVAL_NS.
+ * Log that this host and a peer use different cluster keys, once that has lasted for
+ * REPORT_DELAY_NS. Each kind of key mismatch is logged again after every LOG_INTERVAL_NS.
  */
 static void log_key_mismatch(struct area_state *p, uint32_t node, struct peer_mismatch *s,
 			     uint64_t since_ns)
@@ -253,9 +261,10 @@ void rf_key_mismatch_on_accepted(struct daemon *d, const struct rf_datagram_info
 	struct rf_core_peer peer;
 
 	rf_core_peer(rf_node_core(p->node), u->from, &peer);
+	/* The peer's cluster key matches again if none of its datagrams was rejected recently.
+	 */
 	if (now - s->last_ns > p->area.super.timing.suspect_ms * RF_MS_NS)
-		s->last_ns =
-			0; /* No datagram was rejected recently, so the mismatch is resolved. */
+		s->last_ns = 0;
 	if (u->key_id == d->keys->key[0].id || rf_bit_get(peer.hears, d->config.node - 1)) {
 		s->peer_lacks_key_ns = 0;
 		return;
@@ -294,7 +303,10 @@ static bool send_local_key_rows(const struct daemon *d, rf_control_row_fn row, v
 	return true;
 }
 
-/* Return true if the mismatch still exists and should appear in the status. */
+/*
+ * Return true if this host and `node` still use different cluster keys, so that the status
+ * should report the mismatch.
+ */
 static bool is_mismatch_active(const struct area_state *p, uint32_t node,
 			       const struct peer_mismatch *s)
 {

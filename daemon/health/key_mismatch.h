@@ -22,8 +22,9 @@ void rf_key_mismatch_on_rejected(struct daemon *d, const struct rf_datagram_info
  */
 void rf_key_mismatch_on_accepted(struct daemon *d, const struct rf_datagram_info *from);
 /*
- * Return true if this node and `node` have a key mismatch in either direction. Missing
- * heartbeats between them then do not indicate a network fault.
+ * Return true if this node or `node` rejects the other's datagrams because their encryption
+ * keys (cluster keys) differ. Missing heartbeats between the two nodes then do not indicate a
+ * network fault.
  */
 bool rf_key_mismatch_is_recent(const struct area_state *p, uint32_t node);
 /*

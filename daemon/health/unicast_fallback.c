@@ -42,14 +42,17 @@ static struct fallback_peer {
 	uint64_t not_receiving_ns;
 	bool unicast, reported;
 	/*
-	 * The time of the next step in the fallback. While this node sends unicast to the peer,
-	 * the next step is to try multicast alone again. During such a trial, it is the end of
-	 * the trial.
+	 * While this node sends unicast to a peer that missed its multicast, this is the time
+	 * at which it tries multicast alone again. During that trial, this is the time at which
+	 * the trial ends.
 	 */
 	uint64_t until_ns;
 	uint64_t backoff_ns;
 } fallback_peers[RF_AREAS_MAX][RF_NODES_MAX + 1];
-/* The fallback is disabled if the configuration already lists unicast peers. */
+/*
+ * True if this node may switch to unicast for peers that do not receive its multicast. It is
+ * false if the configuration already lists unicast peers.
+ */
 static bool is_enabled;
 
 void rf_unicast_fallback_on_datagram(const struct daemon *d, uint32_t area, uint32_t node)
@@ -63,8 +66,9 @@ void rf_unicast_fallback_on_datagram(const struct daemon *d, uint32_t area, uint
 }
 
 /*
- * Update the fallback state of a peer from its slot on the quorum disk. The slot shows whether
- * the peer is alive and receives the datagrams of this node.
+ * Check whether a peer is alive but does not receive this node's datagrams, in which case it
+ * may need unicast instead of multicast. Both facts come from the peer's heartbeat record on
+ * the quorum disk.
  */
 static void update_peer_reception(const struct area_state *p, uint32_t node,
 				  uint64_t poll_gap_ns, uint64_t now_ns)
@@ -138,8 +142,8 @@ static void set_multicast_fault(struct area_state *p, uint32_t node)
 }
 
 /*
- * Start or stop unicast for one peer. Returns true if the list of unicast peers must be applied
- * again.
+ * Start or stop sending unicast to one peer that does not receive this node's multicast.
+ * Returns true if the caller must pass the list of unicast peers to the network layer again.
  */
 static bool update_peer_fallback(const struct area_state *p, uint32_t node, uint64_t now_ns)
 {

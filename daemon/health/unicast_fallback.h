@@ -14,7 +14,10 @@
 struct daemon;
 
 void rf_unicast_fallback_attach(struct daemon *daemon);
-/* Check which peers need unicast. Call this several times per second. */
+/*
+ * Switch to unicast for each live peer that does not receive this node's multicast datagrams.
+ * Call this several times per second.
+ */
 void rf_unicast_fallback_poll(struct daemon *daemon, uint64_t now_ns);
 /*
  * Record the source address of an authenticated datagram from `node`. Call this from the event

@@ -26,7 +26,10 @@
 #include "ringfence/error.h"
 
 #define SEND_BUFFER_BYTES (4 << 20)
-/* If the hook runner dies within STABLE_NS of its last restart, the next restart is delayed. */
+/*
+ * If the process that runs the hook scripts (the hook runner) dies within STABLE_NS of its last
+ * restart, the next restart is delayed.
+ */
 #define STABLE_NS 10000000000ull
 #define RESTART_DELAY_MS 500
 /*
@@ -49,8 +52,9 @@ struct unanswered {
 	uint32_t attempts;
 	bool is_cancelled;
 	/*
-	 * True if the hook runner was restarted and this request will not be repeated. The
-	 * request must then be reported as failed.
+	 * True if the process that runs hooks died before it finished this hook, and the hook
+	 * will not be run again because it was cancelled or has reached ATTEMPTS_MAX. The hook
+	 * must then be reported as failed.
 	 */
 	bool is_dropped;
 };
@@ -58,9 +62,17 @@ struct unanswered {
 struct rf_hooks {
 	struct rf_hooks_ops ops;
 	int fd;
-	pid_t pid; /* Process ID of the runner, or 0 if an earlier daemon started it. */
+	/*
+	 * ID of the process that runs hook scripts (the hook runner), or 0 if an earlier daemon
+	 * started that process.
+	 */
+	pid_t pid;
 	bool died;
-	uint32_t pending; /* Number of events whose completion the runner has not reported. */
+	/*
+	 * Number of hooks that were submitted to the hook runner process and have not been
+	 * reported as complete.
+	 */
+	uint32_t pending;
 	struct rf_hooks_setup setup;
 	struct unanswered *unanswered; /* The unanswered requests, oldest first. */
 	/*
@@ -68,9 +80,9 @@ struct rf_hooks {
 	 * hook runner that dies is not restarted.
 	 */
 	uint32_t count, capacity;
-	/* Time of the runner's last restart, or 0 if there was none. */
+	/* Time at which the hook runner process was last restarted, or 0 if it never was. */
 	uint64_t restarted_ns;
-	/* Process ID of the previous runner until it is reaped, otherwise 0. */
+	/* ID of a hook runner process that has died but has not been reaped yet, or 0. */
 	pid_t dead_pid;
 };
 
@@ -94,7 +106,10 @@ static int resolve_hook_user(struct rf_hooks_setup *s, char *err, size_t bytes)
 	s->gid = p->pw_gid;
 	s->groups = RF_HOOKS_GROUPS_MAX;
 	if (getgrouplist(p->pw_name, p->pw_gid, s->group, &s->groups) < 0)
-		/* The user has too many groups, so only the first ones are used. */
+		/*
+		 * The account that runs the hook scripts has too many supplementary groups. The
+		 * scripts get only the first RF_HOOKS_GROUPS_MAX of them.
+		 */
 		s->groups = RF_HOOKS_GROUPS_MAX;
 	return 0;
 }
@@ -117,7 +132,10 @@ __attribute__((noreturn)) static void become_runner(const struct rf_hooks_setup 
 	rf_hooks_runner_main(setup, RF_HOOKS_SOCKET_FD);
 }
 
-/* Forks a runner that begins to work after delay_ms. Returns its socket, or -errno. */
+/*
+ * Forks the process that runs hook scripts (the hook runner), which begins to work after
+ * delay_ms. Returns a socket connected to that process, or -errno.
+ */
 static int fork_runner(struct rf_hooks *h, const struct rf_hooks_setup *setup, int delay_ms)
 {
 	int pair[2];
@@ -184,8 +202,9 @@ int rf_hooks_enable_restart(struct rf_hooks *h, uint32_t volumes)
 }
 
 /*
- * Makes the runner terminate all its jobs and exit, and waits for that. This uses shutdown(),
- * because io_uring may keep the socket open after close().
+ * Stops the process that runs hook scripts, and waits until it has terminated its scripts and
+ * exited. That process exits when its socket to the daemon closes. shutdown() is needed for
+ * this, because io_uring may keep the socket open after close().
  */
 static void stop_runner(struct rf_hooks *h)
 {
@@ -281,9 +300,9 @@ int rf_hooks_fd(const struct rf_hooks *h)
 }
 
 /*
- * Returns `rc`, the result of sending a request to the hook runner (0 or -errno). If the runner
- * has just died and will be restarted, returns 0 instead, because the request is sent again to
- * the new runner.
+ * Returns `rc`, the result (0 or -errno) of sending a request to the process that runs hook
+ * scripts. If that process has just died and will be restarted, returns 0 instead, because the
+ * request is then sent again to the new process.
  */
 static int check_sent(const struct rf_hooks *h, int rc)
 {
@@ -400,9 +419,9 @@ static void repeat_unanswered(struct rf_hooks *h)
 }
 
 /*
- * Reports a failure for each hook event that is not repeated after a restart of the hook
- * runner. The callback for a failure can change the list, so the loop then starts again at the
- * first entry.
+ * After the process that runs hook scripts has been restarted, the daemon resubmits most
+ * unfinished hooks. This function reports the remaining ones as failed. The failure callback
+ * can change the list of hooks, so the loop starts again at the first entry after each report.
  */
 static void report_dropped(struct rf_hooks *h)
 {
@@ -422,13 +441,15 @@ static void report_dropped(struct rf_hooks *h)
 }
 
 /*
- * Starts a new hook runner, and returns false on failure.
+ * Starts a new hook runner (the process that runs hook scripts), and returns false on failure.
  *
- * The socket to the new runner reuses the old descriptor number, because the state holder
- * process (restart/holder.c) also uses that number.
+ * The socket to the new runner reuses the old descriptor number. The helper process that
+ * preserves the daemon's descriptors across a restart (restart/holder.c) refers to the socket
+ * by that number.
  *
- * All scripts of the old runner have exited by now. Their parent processes held the old socket
- * open, and the daemon calls this function only after that socket has closed.
+ * All scripts of the old runner have exited by now. Each script has a supervising process that
+ * holds the old socket open, and the daemon calls this function only after that socket has
+ * closed.
  */
 static bool restart_runner(struct rf_hooks *h)
 {

@@ -10,11 +10,11 @@
  * - An event is complete when all processes that it started have exited.
  * - If the runner dies, its scripts are killed. After rf_hooks_enable_restart(), a new runner
  *   then repeats the unfinished leadership events.
- * - If no runner can be started, the daemon cannot confirm that a volume's scripts have exited
- *   (`on_quiet`). It then cannot release the volume, and the other nodes wait for its lease to
- *   expire.
- * - The runner terminates all events and exits when both the daemon and its state holder
- *   process have exited.
+ * - If no runner can be started, the daemon cannot confirm that a volume's scripts have exited,
+ *   which the callback `on_quiet` normally reports. It then cannot hand over the leadership,
+ *   and the other nodes wait for its lease to expire.
+ * - A helper process keeps the runner alive while the daemon restarts. When both the daemon and
+ *   that helper have exited, the runner terminates all scripts and exits.
  */
 #ifndef RF_DAEMON_HOOKS_CLIENT_H
 #define RF_DAEMON_HOOKS_CLIENT_H
@@ -49,7 +49,7 @@ struct rf_hooks_setup {
  * fields are NUL-terminated.
  */
 struct rf_hooks_call {
-	uint32_t volume; /* The caller's index for the volume. */
+	uint32_t volume; /* Index of the volume in the daemon's list of configured volumes. */
 	/*
 	 * A number by which the caller identifies the hook event. It is passed back to on_done.
 	 */
@@ -94,7 +94,7 @@ struct rf_hooks_ops {
 	 */
 	void (*on_line)(void *ctx, bool warning, const char *from, const char *text);
 	void (*on_health)(void *ctx, bool passed);
-	/* Reports that the runner died and was not restarted. */
+	/* Reports that the process that runs hook scripts has died and was not restarted. */
 	void (*on_runner_exit)(void *ctx);
 	/*
 	 * Reports that the hook runner was restarted. The callback must send each volume's
@@ -118,7 +118,10 @@ int rf_hooks_prepare(struct rf_hooks_setup *setup, const struct rf_hooks_config 
 /* Forks the hook runner. Returns 0, or -errno with a message in `err`. */
 int rf_hooks_start(struct rf_hooks **hooks, const struct rf_hooks_config *config,
 		   const struct rf_hooks_ops *ops, char *err, size_t err_bytes);
-/* Allocates the memory that is needed to restart a runner that dies. Returns 0 or -ENOMEM. */
+/*
+ * Allocates the memory that is needed to restart the hook runner (the process that runs hook
+ * scripts) if it dies. Returns 0 or -ENOMEM.
+ */
 int rf_hooks_enable_restart(struct rf_hooks *hooks, uint32_t volumes);
 /*
  * Sends a new configuration to the hook runner. It applies to hooks that start after this call.
@@ -134,8 +137,8 @@ void rf_hooks_stop(struct rf_hooks *hooks);
 int rf_hooks_fd(const struct rf_hooks *hooks);
 void rf_hooks_dispatch(struct rf_hooks *hooks);
 /*
- * Submits an event to the runner. No callback is invoked during this call. Returns 0, or -errno
- * if the event was not submitted.
+ * Asks the hook runner process to run the scripts of one hook, such as promote. No callback is
+ * invoked during this call. Returns 0, or -errno if the request was not submitted.
  */
 int rf_hooks_run(struct rf_hooks *hooks, const struct rf_hooks_call *call);
 /*
@@ -166,7 +169,7 @@ int rf_hooks_cancel(struct rf_hooks *hooks, uint32_t volume, uint64_t epoch);
 
 /* Returns the version of the runner's packet format. */
 uint32_t rf_hooks_version(void);
-/* Returns the number of events that have not completed. */
+/* Returns the number of submitted hooks whose scripts are still queued or running. */
 uint32_t rf_hooks_pending_count(const struct rf_hooks *hooks);
 bool rf_hooks_is_alive(const struct rf_hooks *hooks);
 /*
@@ -175,8 +178,9 @@ bool rf_hooks_is_alive(const struct rf_hooks *hooks);
  */
 void rf_hooks_adopt(struct rf_hooks *hooks, int fd, uint32_t pending);
 /*
- * Replaces the callbacks for the hook runner's replies. The state holder process uses this to
- * receive the replies after the daemon has exited. ops->on_health may be NULL.
+ * Replaces the callbacks that receive the results and output of hook scripts. After the daemon
+ * has exited, the helper process that holds its state for a restart calls this to receive them
+ * instead. ops->on_health may be NULL.
  */
 void rf_hooks_redirect(struct rf_hooks *hooks, const struct rf_hooks_ops *ops);
 

@@ -263,8 +263,12 @@ static void run_pre_campaign_hook(struct daemon *d, uint32_t volume)
 void rf_hook_on_pre_campaign_done(struct daemon *d, uint32_t volume, uint32_t hook,
 				  int32_t status)
 {
+	/*
+	 * A hook that only notifies, such as leader-change, needs no further handling. The
+	 * output and exit status of its scripts are only logged.
+	 */
 	if (hook != RF_HOOK_EVENT_PRE_CAMPAIGN)
-		return; /* The output and status of a notification event are only logged. */
+		return;
 	hook_state[volume].is_pending = false;
 	hook_state[volume].retry_at_ns = rf_loop_clock_ns() + PRE_CAMPAIGN_RETRY_NS;
 	if (status) {

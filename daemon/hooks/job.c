@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Jobs of the hook runner. A job is one running event or health check. This file starts it,
- * forwards its output, enforces its time limit and reports its result to the daemon.
+ * Manages the jobs of the hook runner process. A job is one run of a health check, or of the
+ * scripts for one hook such as promote. This file starts a job, forwards its output, enforces
+ * its time limit and reports its result to the daemon.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -125,8 +126,8 @@ static void split_output_lines(struct hook_job *j, const char *data, size_t n)
 }
 
 /*
- * Reads a limited amount of a job's output per call, so that a hook that writes continuously
- * cannot keep the runner from enforcing timeouts.
+ * Reads the output of a running hook script or health check. The amount per call is limited, so
+ * that a script that writes continuously cannot keep this process from enforcing timeouts.
  */
 static void rf_job_read_output(struct hook_job *j)
 {
@@ -165,7 +166,10 @@ static int create_sealed_memfd(const char *name, const void *bytes, uint32_t n)
 	return fd;
 }
 
-/* The descriptors that the process of a hook event inherits. An unused descriptor is -1. */
+/*
+ * The file descriptors that are passed to the child process that runs a hook's scripts. An
+ * unused descriptor is -1.
+ */
 struct job_fds {
 	const struct rf_hooks_call *call;
 	int out, status, lease, state, work;
@@ -283,8 +287,9 @@ static int open_job_fds(struct hook_job *j, struct job_fds *e, const struct rf_h
 		.work = k ? create_sealed_memfd("ringfence-work", k->work, k->work_bytes) : -1};
 	if (k && (e->state < 0 || e->work < 0))
 		/*
-		 * Fail the hook event if the files with the volume's committed state and
-		 * unfinished work could not be created.
+		 * The input files for the hook's scripts (the volume's committed state and its
+		 * list of unfinished work) could not be created. Return an error, so that the
+		 * scripts do not run without them.
 		 */
 		return -EMFILE;
 	return 0;
@@ -303,8 +308,8 @@ static void signal_lease_lost(struct hook_job *j)
 		return;
 	(void)!write(j->lease_fd, "", 1);
 	/*
-	 * When the lease ends, a script that reads the lease pipe gets one byte and then end of
-	 * file.
+	 * Hook scripts inherit a pipe that notifies them when this node loses its lease. A
+	 * script that reads the pipe then gets one byte, followed by end of file.
 	 */
 	close(j->lease_fd);
 	j->lease_fd = -1;

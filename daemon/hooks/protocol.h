@@ -18,7 +18,10 @@
  */
 #define HOOK_PACKETS_VERSION 1u
 
-/* The requests to the runner. Each is one struct in one packet on a SOCK_SEQPACKET socket. */
+/*
+ * The requests that the daemon sends to the process that runs hook scripts. Each request is one
+ * struct in one packet on a SOCK_SEQPACKET socket.
+ */
 enum hook_verb {
 	HOOK_RUN = 1,
 	HOOK_CANCEL = 2,
@@ -29,7 +32,10 @@ enum hook_verb {
 
 struct hook_request {
 	uint32_t verb;
-	/* The hook event to run. A cancel request sets only the volume and the epoch. */
+	/*
+	 * For HOOK_RUN, this describes the hook to run. HOOK_CANCEL, which stops a volume's
+	 * queued and running leadership hooks, sets only the volume and the epoch.
+	 */
 	struct rf_hooks_call call;
 };
 
@@ -54,8 +60,9 @@ struct hook_setup_packet {
 };
 
 /*
- * The request HOOK_PREPARE_DEMOTE announces that a demote event will follow. A hook runner of
- * an earlier ringfence version ignores the request, because it does not know this packet size.
+ * The packet for HOOK_PREPARE_DEMOTE, which gives the process that runs hook scripts advance
+ * notice of a demote hook. After an upgrade, that process may still run an earlier ringfence
+ * version. It then ignores the packet, because it knows no request of this struct's size.
  */
 struct hook_demote_hint {
 	uint32_t verb, volume;
@@ -91,7 +98,10 @@ struct hook_reply {
 #define RF_HOOKS_SOCKET_FD 3
 #define RF_HOOKS_STATE_FD 20
 #define RF_HOOKS_WORK_FD 21
-/* The event's exit status is reported on this descriptor. Scripts do not use it. */
+/*
+ * The process that supervises a hook's scripts writes their exit status to this file
+ * descriptor, for the hook runner to read. The scripts themselves do not use it.
+ */
 #define RF_HOOKS_STATUS_FD 22
 /* Number of file descriptors that the hook runner needs to start the scripts of one event. */
 #define RF_HOOKS_FILES 32
@@ -143,9 +153,11 @@ bool rf_hooks_is_unit_only(const struct rf_hooks_setup *setup, const struct rf_h
 
 /*
  * Checks that a hook script or directory is safe to run. The path and all its parent
- * directories must belong to root or to this process's user, and must not be writable by other
- * users. Returns 0, or -EPERM with a message in `err` that names the path and the permission
- * bit.
+ * directories must belong to root or to the user that started the daemon, and must not be
+ * group-writable or world-writable. There are two exceptions for parent directories: a sticky
+ * one may be writable by all, and one with group root may be group-writable.
+ *
+ * Returns 0, or -EPERM with a message in `err` that names the path and its owner or mode.
  */
 static inline int rf_hooks_check_permissions(const char *path, char *err, size_t err_bytes)
 {

@@ -77,8 +77,9 @@ void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree, void (*event)(void
 	close_range(RF_HOOKS_SOCKET_FD + 1, RF_HOOKS_STATUS_FD - 1, 0);
 	close_range(RF_HOOKS_STATUS_FD + 1, ~0u, 0);
 	/*
-	 * Leave the runner's process group, so that signals to that group do not kill the
-	 * subreaper.
+	 * This process supervises a hook's scripts and must outlive its parent, the hook
+	 * runner. Leave the parent's process group, so that a signal to that group does not
+	 * kill this process.
 	 */
 	setpgid(0, 0);
 	reap_until_empty(pid, tree, &signals);

@@ -21,7 +21,10 @@
 #include "daemon/lib/sys/clock.h"
 #include "runner.h"
 
-/* Polling interval while a job is being killed or a reply waits to be sent. */
+/*
+ * Polling interval while a hook script or health check is being killed, or while a reply to the
+ * daemon waits to be sent.
+ */
 #define CHECK_MS 20
 
 static struct hook_request *queue_entry(uint32_t i)
@@ -50,8 +53,9 @@ static void queue_append(const struct hook_request *q)
 }
 
 /*
- * Returns true if two events must run one after the other. Each volume has separate sequences
- * for leadership events, notifications and health checks.
+ * Returns true if two hooks or health checks must run one after the other. That is the case if
+ * they are for the same volume and of the same class. The classes are leadership hooks (such as
+ * promote), notification hooks (such as leader-change) and health checks.
  */
 static bool is_same_lane(const struct rf_hooks_call *a, const struct rf_hooks_call *b)
 {
@@ -114,8 +118,9 @@ static void cancel_volume_hooks(const struct hook_request *q)
 			i++;
 		} else if (e->verb == HOOK_CANCEL) {
 			/*
-			 * Drop the volume's older cancel request. The daemon accepts one reply
-			 * for both the older and the new request.
+			 * An earlier request to cancel this volume's hooks is still queued.
+			 * Remove it, because the daemon treats the reply to the new cancel
+			 * request as the reply to both.
 			 */
 			queue_remove(i);
 		} else {
@@ -195,8 +200,9 @@ static bool try_start_job(const struct rf_hooks_call *c)
 		return false;
 	r = rf_job_start(&rf_runner.job[index], c);
 	if (r == -EMFILE && has_running_jobs())
-		return false; /* No descriptors are free. Retry the hook event when another job
-				 has exited. */
+		return false; /* This process has run out of file descriptors. Leave the hook in
+				 the queue, and retry when a running hook has exited and freed
+				 some. */
 	return r == 0 || report_without_running(c, -EIO);
 }
 
@@ -222,8 +228,9 @@ static bool try_systemd_shortcut(uint32_t i)
 	    !rf_systemd_unit_is_independent(template, c) || !report_without_running(c, 0))
 		return false;
 	/*
-	 * Stop the systemd unit after reporting the hook as complete. No other unit is ordered
-	 * after this unit, so the daemon can release the volume without waiting for the stop.
+	 * Report the demote or lost hook as complete first, and then stop the volume's systemd
+	 * unit. No other unit is ordered after that unit, so the daemon can give up the
+	 * leadership without waiting for the unit to stop.
 	 */
 	c->hook = HOOK_ANSWERED;
 	return rf_systemd_unit_stop(template, c);
@@ -274,8 +281,9 @@ static void replace_buffer(void **old, uint32_t *bytes, const void *data, uint32
 		memcpy(copy, data, n);
 	*old = copy;
 	/*
-	 * Store the size even if the allocation failed. A size without a buffer makes
-	 * create_sealed_memfd() fail, which keeps hooks from running with missing input.
+	 * Store the length of the data even if malloc() failed. create_sealed_memfd() later
+	 * fails on a NULL buffer with a nonzero length. Hook scripts then do not run at all,
+	 * instead of running with an empty input file.
 	 */
 	*bytes = n;
 }
@@ -294,7 +302,10 @@ static void handle_state_packet(const struct hook_state_packet *k, size_t n)
 
 static void handle_setup_packet(const struct rf_hooks_setup *setup)
 {
-	/* Running events are not affected, because they were forked with the old settings. */
+	/*
+	 * The new configuration does not affect hook scripts that are already running, because
+	 * their processes were forked with a copy of the old one.
+	 */
 	static struct rf_hooks_setup now;
 	const char *old_command = rf_runner.setup->config.health_command;
 	bool removed = *old_command && !*setup->config.health_command;
@@ -470,7 +481,10 @@ void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd)
 	rf_runner.setup = setup;
 	rf_runner.fd = fd;
 	init_runner_process();
-	/* The runner exits only when its socket to the daemon is closed. */
+	/*
+	 * Ignore termination signals. This process, which runs the hook scripts, exits only
+	 * when its socket to the daemon is closed.
+	 */
 	signal(SIGTERM, SIG_IGN);
 	signal(SIGINT, SIG_IGN);
 	signal(SIGPIPE, SIG_IGN);

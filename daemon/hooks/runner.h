@@ -27,15 +27,18 @@
 #define QUEUE_NOTIFY_MAX 256
 
 /*
- * This value replaces the hook number of a queued event once the event was reported as
- * complete, so that the daemon gets no second report.
+ * Marks a queued hook that has already been reported to the daemon as complete, so that it is
+ * not reported twice. The mark is stored in the `hook` field of struct rf_hooks_call.
  */
 #define HOOK_ANSWERED UINT32_MAX
 
 struct hook_job {
 	pid_t reaper; /* Process ID of the job's subreaper, or 0 if this table entry is free. */
 	struct rf_tree tree;
-	/* Pipe on which the subreaper reports the event's wait status, or -1 if closed. */
+	/*
+	 * Pipe that delivers the waitpid() status of the process that runs the hook's scripts,
+	 * or -1 if the pipe is closed.
+	 */
 	int status_fd;
 	/*
 	 * Write end of the pipe that notifies the scripts when the lease ends, or -1 after that
@@ -47,21 +50,33 @@ struct hook_job {
 	uint64_t epoch;
 	int output_fd; /* Pipe with the scripts' output, or -1 if closed. */
 	int32_t status;
-	/* The event's main process has exited. Its descendants may still run. */
+	/*
+	 * True if the main process of this hook or health check has exited. Its descendants may
+	 * still run.
+	 */
 	bool exited;
-	/* The subreaper has exited, so normally no process of the job remains. */
+	/*
+	 * True if the process that supervises and reaps this hook's scripts has exited.
+	 * Normally, none of the hook's processes then remains.
+	 */
 	bool reaper_exited;
 	/*
 	 * All processes of the job have exited, and only the report to the daemon is pending.
 	 */
 	bool is_finished;
-	/* -ETIME or -ECANCELED if the runner terminated the job, otherwise 0. */
+	/*
+	 * The reason why this hook or health check was terminated: -ETIME for a timeout,
+	 * -ECANCELED for a cancellation, or 0 if it was not terminated.
+	 */
 	int32_t kill_reason;
 	bool killed;
 	uint64_t deadline_ns, kill_ns;
 	uint64_t rate_window_end_ns;
 	uint32_t lines, dropped;
-	/* True if the advice about missing Linux capabilities has been logged for this job. */
+	/*
+	 * True if this run of a hook has already caused the log message that its script may
+	 * lack Linux capabilities.
+	 */
 	bool hint_logged;
 	size_t len;
 	char from[RF_NAME_BYTES + 24];
@@ -82,7 +97,8 @@ struct rf_runner {
 	 */
 	bool ready[QUEUE_MAX];
 	/*
-	 * True if the runner has tried to handle the queue entry over D-Bus, without a script
+	 * True for each queued hook for which this process has already tried to start or stop
+	 * the volume's systemd unit directly over D-Bus, instead of running the script
 	 * (systemd_unit.c).
 	 */
 	bool tried_systemd[QUEUE_MAX];
