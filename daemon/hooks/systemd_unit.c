@@ -14,7 +14,10 @@
 
 #include "runner.h"
 
-/* The runner is blocked during a D-Bus call, so the timeout is short. */
+/*
+ * The timeout for D-Bus calls to systemd is short, because the process that runs the hook
+ * scripts can do nothing else during a call.
+ */
 #define BUS_TIMEOUT_MS 100u
 /*
  * After a D-Bus failure, the hook runner avoids D-Bus for this long. Otherwise it would wait
@@ -40,7 +43,10 @@ static struct {
 	SD_BUS_FUNCTION(close_unref);
 } sd;
 
-/* The connection stays open. It subscribes to no signals, so no messages accumulate. */
+/*
+ * The connection to the D-Bus system bus stays open between calls. It subscribes to no D-Bus
+ * signals, so no unread messages accumulate.
+ */
 static sd_bus *system_bus;
 static uint64_t retry_at_ns;
 
@@ -183,8 +189,9 @@ static bool apply_to_units(int (*action)(const char *unit), const char *template
 static struct unit_stop_state {
 	uint64_t epoch;
 	/*
-	 * Until this time, the runner assumes that no other systemd unit is ordered after the
-	 * volume's unit, and does not query systemd again.
+	 * Expiry time of a cached answer from systemd: no other unit is ordered after the unit
+	 * that runs while this node leads the volume. systemd is not queried again before this
+	 * time.
 	 */
 	uint64_t independent_until_ns;
 	/*

@@ -32,8 +32,9 @@ struct rf_disks_config {
 	int fd[RF_DISKS_MAX];
 	uint64_t offset[RF_DISKS_MAX]; /* Byte offset of the area on each device. */
 	/*
-	 * Size in bytes of one record on the quorum disk. A failed read is retried one record
-	 * at a time.
+	 * Distance in bytes from the start of one record on the quorum disk to the start of the
+	 * next (the stride). A read that fails with a medium error is retried in pieces of this
+	 * size.
 	 */
 	uint32_t record_bytes;
 	/*

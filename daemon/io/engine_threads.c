@@ -58,7 +58,11 @@ struct thread_pool {
 	bool stop;
 	struct {
 		pthread_t id;
-		int fd; /* The descriptor that the thread is working on, or -1 if it is idle. */
+		/*
+		 * The file descriptor on which this worker thread is performing blocking I/O,
+		 * or -1 if the thread is idle.
+		 */
+		int fd;
 	} thread[THREADS_MAX];
 };
 
@@ -112,7 +116,10 @@ static unsigned count_threads_on_fd(const struct thread_pool *t, int fd)
 	return n;
 }
 
-/* Returns true if the descriptor has at least THREADS_PER_FILE running or queued jobs. */
+/*
+ * Returns true if at least THREADS_PER_FILE I/O operations on the file descriptor `fd` are
+ * running in worker threads or are waiting for a thread.
+ */
 static bool is_fd_saturated(const struct thread_pool *t, int fd)
 {
 	unsigned n = count_threads_on_fd(t, fd);
@@ -123,7 +130,11 @@ static bool is_fd_saturated(const struct thread_pool *t, int fd)
 	return n >= THREADS_PER_FILE;
 }
 
-/* Removes and returns the oldest job whose descriptor is below its thread limit, or NULL. */
+/*
+ * Removes and returns the oldest queued I/O operation that may start, or returns NULL. An
+ * operation may start if fewer than THREADS_PER_FILE worker threads are busy with its file
+ * descriptor.
+ */
 static struct rf_op *dequeue_job(struct thread_pool *t)
 {
 	for (struct rf_op **at = &t->pending.first; *at; at = &(*at)->job.next)

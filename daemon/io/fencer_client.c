@@ -239,10 +239,10 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 	for (uint32_t i = 0; i < PENDING_REQUESTS_MAX; i++)
 		if (f->pending[i].id == r->id && f->pending[i].verb == r->verb) {
 			/*
-			 * The caller matches replies to requests by epoch, so set the reply's
-			 * epoch to the request's. A fence that rejects a request as stale
-			 * replies with its own, newer epoch, which is reported separately
-			 * first.
+			 * The daemon matches a fencer's reply to its request by epoch, so copy
+			 * the request's epoch into the reply. If the fencer rejected the
+			 * request as stale, the reply contains a newer epoch. Pass that epoch
+			 * to the on_newer_epoch callback before overwriting it.
 			 */
 			if (r->result == RF_FENCE_STALE && f->ops.on_newer_epoch)
 				f->ops.on_newer_epoch(f->ops.owner, f->volume, r->epoch);

@@ -66,8 +66,8 @@ struct rf_fencer_checkpoint {
 bool rf_fencer_can_flush(const struct rf_fencer *fencer);
 bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoint);
 /*
- * Makes the client record the fencer's state in `checkpoint` from now on. `checkpoint` may be
- * NULL.
+ * Sets the struct in which the daemon keeps its state for this fencer process up to date, so
+ * that a restarted daemon can take the process over. `checkpoint` may be NULL.
  */
 void rf_fencer_set_checkpoint(struct rf_fencer *fencer,
 			      struct rf_fencer_checkpoint *checkpoint);

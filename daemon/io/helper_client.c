@@ -92,8 +92,8 @@ static struct rf_helper_slot *find_oldest_sent(const struct rf_helper_client *c)
 }
 
 /*
- * Passes a helper's reply to the on_reply callback. The request's table entry is freed first,
- * so that the callback can submit a new request with the same key.
+ * Passes a reply from a helper process to the on_reply callback. The request's entry in the
+ * request table is freed first, so that the callback can reuse the entry for a new request.
  */
 static void dispatch_reply(struct rf_helper_client *c, int fd[RF_HELPER_FDS])
 {
@@ -102,12 +102,18 @@ static void dispatch_reply(struct rf_helper_client *c, int fd[RF_HELPER_FDS])
 
 	if (s && !(c->ops->is_partial && c->ops->is_partial(c->reply)))
 		s->state = RF_HELPER_IDLE;
-	/* The helper has consumed a request, so the socket may have space again. */
+	/*
+	 * A reply shows that the helper process has read a request. The socket that carries the
+	 * requests may have space again, so cancel any delay before the next send.
+	 */
 	c->retry_ns = 0;
 	c->ops->on_reply(c->ctx, s ? &request : NULL, fd);
 }
 
-/* Closes the socket and drops all requests. Returns true if one was pending. */
+/*
+ * Closes the daemon's socket to a helper process, and drops all queued and unanswered requests
+ * to that process. Returns true if any request was dropped.
+ */
 static bool disconnect_helper(struct rf_helper_client *c)
 {
 	bool had_pending = false;

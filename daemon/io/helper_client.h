@@ -39,8 +39,8 @@ struct rf_helper_ops {
 };
 
 /*
- * One entry of the request table, indexed by request key. The fields are private to
- * helper_client.c.
+ * One entry in the table of requests to a helper process. The sender of a request chooses its
+ * table index (the request's `key`). The fields are private to helper_client.c.
  */
 struct rf_helper_slot {
 	struct rf_helper_request request;
@@ -55,8 +55,8 @@ struct rf_helper_slot {
 
 struct rf_helper_client {
 	/*
-	 * The module that uses this client sets the following fields, and zeroes the rest of
-	 * the struct.
+	 * A module that sends requests to a helper process must set the following fields, and
+	 * must zero the rest of this struct.
 	 */
 	const struct rf_helper_ops *ops;
 	void *ctx;
@@ -75,7 +75,10 @@ struct rf_helper_client {
 	struct rf_helper process;
 	bool is_connected;
 	uint64_t sent; /* Number of requests sent so far. */
-	/* Earliest time for the next send, after the socket to the helper was full. */
+	/*
+	 * Earliest time at which the daemon tries again to send a request to the helper
+	 * process, after a send failed because the socket was full.
+	 */
 	uint64_t retry_ns;
 	/* Time of the next attempt to reap a helper that has closed its socket. */
 	uint64_t reap_ns;
@@ -88,9 +91,16 @@ struct rf_helper_client {
  * client has not exited yet, or -errno. */
 int rf_helper_client_start(struct rf_helper_client *client, const char *name,
 			   void (*work)(void *arg, int socket), void *arg);
-/* Takes over a socket to a process that is not a child. Does nothing if `socket` is -1. */
+/*
+ * Connects `client` to a helper process that is already running, such as one started before the
+ * daemon restarted. `socket` is an open connection to that process. Does nothing if `socket` is
+ * -1.
+ */
 void rf_helper_client_adopt(struct rf_helper_client *client, int socket);
-/* Hands the client to the event loop. Call once, before or after the helper is started. */
+/*
+ * Registers the connection to a helper process with the event loop, which then handles its
+ * replies and timeouts. Call this once, before or after the process is started.
+ */
 void rf_helper_client_attach(struct rf_helper_client *client, struct rf_loop *loop);
 
 /*
@@ -121,7 +131,10 @@ void rf_helper_client_poll(struct rf_helper_client *client, struct pollfd *fds, 
  * the client is attached to an event loop, that loop must not run afterwards.
  */
 void rf_helper_client_stop(struct rf_helper_client *client);
-/* Kills the helper, and waits for its exit unless it is still working on a request. */
+/*
+ * Kills the helper process that `client` is connected to. Waits for the process to exit, unless
+ * it still has an unanswered request and so may be blocked in the kernel.
+ */
 void rf_helper_client_stop_and_wait(struct rf_helper_client *client);
 
 #endif

@@ -82,7 +82,10 @@ const struct rf_histogram *rf_loop_delay_histogram(const struct rf_loop *loop);
  * next round, after that round's completions.
  */
 void rf_loop_set_timer(struct rf_loop *loop, struct rf_timer *timer, uint64_t at_ns);
-/* Sets the single callback that runs after each round, before the loop sleeps. */
+/*
+ * Sets the callback that the event loop calls at the end of each iteration, before it sleeps.
+ * There is only one such callback.
+ */
 void rf_loop_set_after_round(struct rf_loop *loop, void (*call)(void *owner), void *owner);
 
 /*
@@ -92,8 +95,8 @@ void rf_loop_set_after_round(struct rf_loop *loop, void (*call)(void *owner), vo
 int rf_loop_register_memory(struct rf_loop *loop, const struct iovec *memory, unsigned count);
 
 /*
- * Keeps a file open until the kernel has completed all I/O of this loop, even if the process
- * exits first. Call this at most once. Returns 0 or -errno.
+ * Keeps the file `fd` open until the kernel has completed all I/O that the event loop
+ * submitted, even if the process exits first. Call this at most once. Returns 0 or -errno.
  */
 int rf_loop_hold_file(struct rf_loop *loop, int fd);
 

@@ -61,7 +61,8 @@ extern const struct rf_loop_engine rf_engine_uring, rf_engine_threads;
 
 struct rf_loop {
 	const struct rf_loop_engine *engine;
-	void *state;             /* Private state of the engine. */
+	/* Private state of the event loop's I/O backend (io_uring or worker threads). */
+	void *state;
 	struct rf_timer *timers; /* The armed timers, sorted by expiry time. */
 	struct rf_completion {
 		struct rf_op *op;

@@ -76,8 +76,9 @@ static int check_key_file_access(const struct key_file_parser *t, const struct s
 					     "Run `chmod 600` on the file",
 					     (unsigned)st->st_mode & 0777);
 	if (st->st_size == 0)
-		return report_key_file_error(
-			t, -ENODATA, "The file is empty. Create a key with `ringfence keygen`");
+		return report_key_file_error(t, -ENODATA,
+					     "The file is empty. Remove it, then create a key "
+					     "with `ringfence keygen`");
 	if (st->st_size > KEY_FILE_BYTES)
 		return report_key_file_error(
 			t, -EINVAL, "The file is larger than %u bytes, so it is not a key file",
@@ -149,9 +150,9 @@ static int add_key(const struct key_file_parser *t, struct rf_keys *keys, const 
 			t, -EINVAL, "Key ID %d is used twice. Give one of the keys another ID",
 			id);
 	if (!parse_key_hex(&p, key->bytes))
-		return report_key_file_error(t, -EINVAL,
-					     "Invalid key %d: expected %u hex digits", id,
-					     2 * RF_KEY_BYTES);
+		return report_key_file_error(
+			t, -EINVAL, "Invalid cluster key with ID %d: expected %u hex digits",
+			id, 2 * RF_KEY_BYTES);
 	while (is_blank_char(*p))
 		p++;
 	if (*p && *p != '#')
@@ -262,10 +263,11 @@ int rf_keys_load(struct rf_keys *keys, const char *path, char *err, size_t err_b
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 	if (fd < 0)
 		return report_key_file_error(
-			&t, -errno, "Failed to open the file: %s%s", rf_error_text(errno),
-			errno == ENOENT
-				? ". Copy it from another node, or run `ringfence keygen`"
-				: "");
+			&t, -errno,
+			errno == ENOENT ? "Failed to open the file: %s. Copy the key file from "
+					  "another node, or run `ringfence keygen`"
+					: "Failed to open the file: %s",
+			rf_error_text(errno));
 	rc = load_keys_from_fd(&t, keys, fd);
 	close(fd);
 	if (rc)

@@ -67,7 +67,11 @@ struct rf_area {
 	uint64_t write_deadline_ns;
 
 	/* rf_area_open() sets the struct members below. */
-	/* The disk paths, from the caller or from a change record. */
+	/*
+	 * The device file names of the quorum disks. They come from the caller or, if
+	 * `ringfence change` has moved the quorum area, from the list that the command stored
+	 * on disk.
+	 */
 	struct rf_config_area disks;
 	/*
 	 * True if the area was found by following a change record, the on-disk pointer that
@@ -86,7 +90,10 @@ struct rf_area {
 enum rf_area_match {
 	RF_AREA_SAME,
 	RF_AREA_OTHER, /* The disk belongs to another area or has another geometry. */
-	/* The disk belongs to the area, but settings such as the timings differ. */
+	/*
+	 * The disk belongs to the same quorum area, but its superblock has different settings,
+	 * such as timings, than the superblock that it was compared with.
+	 */
 	RF_AREA_DIFFERENT,
 	RF_AREA_DUPLICATE, /* The area already has an open disk with this disk's index. */
 };

@@ -300,7 +300,11 @@ bool rf_device_has_id(int fd, const char *id, const char *expected_id)
 
 	if (!*id || !*expected_id || rf_device_ids_equal(id, expected_id))
 		return true;
-	/* Only a block device with the expected partition number can match. */
+	/*
+	 * The two device IDs differ, but may be different names for the same disk. That is
+	 * possible only if `fd` is a block device and both IDs have the same partition number,
+	 * or none.
+	 */
 	if (fstat(fd, &st) != 0 || !S_ISBLK(st.st_mode) ||
 	    !rf_device_whole_disk_id(whole, expected_id, id))
 		return false;

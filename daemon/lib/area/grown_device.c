@@ -99,9 +99,9 @@ static uint64_t parse_data_end(const uint8_t *head)
 static const uint64_t less_bytes[] = {0, 1ull << 20, 2ull << 20, 4ull << 20};
 
 /*
- * Advances to the next round size that the device may have had before it grew, and returns
- * false after the last. The roundest sizes come first, and each size occurs once. For a 7 GiB
- * device, the order is 4 GiB, then 2 and 6 GiB, then 1, 3 and 5 GiB, and so on.
+ * Advances to the next guess at the size that a device had before it grew. Returns false if no
+ * guess is left. Multiples of large powers of two are tried first, and each size is tried once.
+ * For a 7 GiB device, the order is 4 GiB, then 2 and 6 GiB, then 1, 3 and 5 GiB, and so on.
  */
 static bool next_round_size(struct rf_former_end *e)
 {
@@ -258,9 +258,13 @@ void rf_grown_save_offset(uint64_t offset)
 		if (offsets[i] == offset)
 			return;
 	f = fopen(rf_grown_offsets_file, "we");
+	/*
+	 * A failure to save the disk offset of the quorum area is not fatal. If the device
+	 * grows, the area can still be searched for at the end of the filesystem and at likely
+	 * former device sizes.
+	 */
 	if (!f)
-		return; /* A failure to save the offset is not fatal. A later search for the
-			   area can still try the filesystem size and round device sizes. */
+		return;
 	fprintf(f, "%" PRIu64 "\n", offset);
 	for (unsigned i = 0; i < n && i < SAVED_OFFSETS_MAX - 1; i++)
 		fprintf(f, "%" PRIu64 "\n", offsets[i]);

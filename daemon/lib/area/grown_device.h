@@ -13,9 +13,10 @@
 #include "blockdev.h"
 
 /*
- * Search a device that has grown for the quorum area at its former end. `max_reads` limits how
- * many round sizes are tried as the former device size. If there are several areas, the one
- * nearest to the end is selected, because the others may be left over from an earlier format.
+ * Search a device that has grown for the quorum area, which is still where the device used to
+ * end. The former size is unknown, so the search tries at most `max_reads` likely sizes, such
+ * as whole numbers of GiB. If there are several areas, the one nearest to the end is selected,
+ * because the others may be left over from an earlier format.
  *
  * Return 1 and set *at to the offset of the primary or backup superblock. If none is found,
  * return 0, or -errno if a read failed.
@@ -43,13 +44,16 @@ struct rf_former_end {
 	uint64_t unit_bytes, round_bytes;
 	unsigned less;
 	/*
-	 * The candidate size that the iterator returns. It is a multiple of RF_FORMER_END_ALIGN
-	 * and less than size_bytes.
+	 * The current guess at the size that the device had before it grew. It is a multiple of
+	 * 1 MiB and is less than the present device size.
 	 */
 	uint64_t at_bytes;
 };
 
-/* Advance the iterator. Return false after the last size. */
+/*
+ * Store in e->at_bytes the next guess at the size that the device had before it grew. Return
+ * false if no guess is left.
+ */
 bool rf_former_end_next(struct rf_former_end *e);
 
 #endif

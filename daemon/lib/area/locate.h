@@ -21,11 +21,15 @@
 
 enum rf_locate_effort {
 	/*
-	 * Run all steps of the search for the quorum area. Programs that use the area, such as
-	 * the daemon, need this level.
+	 * Search the device for the quorum area without skipping any search step. Programs that
+	 * use the area, such as the daemon, must search this thoroughly.
 	 */
 	RF_LOCATE_NORMAL,
-	RF_LOCATE_NO_SCAN, /* Omit the scan of the first and last 64 MiB. */
+	/*
+	 * Search for the quorum area without scanning the first and last 64 MiB of the device
+	 * for its superblock.
+	 */
+	RF_LOCATE_NO_SCAN,
 	/*
 	 * Omit the 64 MiB scans and try fewer former device sizes. This level is for udev,
 	 * which probes every device and must be fast.

@@ -80,9 +80,9 @@ static const char *copy_node_records(struct rf_store *from, struct rf_store *to,
 }
 
 /*
- * Creates the mailbox record of a node that the change adds. The cluster-wide maintenance mode
- * is stored in every node's mailbox, so it is copied from the mailbox of node 1. Returns NULL
- * or an error message.
+ * Creates the mailbox (the on-disk record for stop and maintenance requests) of a node that
+ * `ringfence change` adds to the cluster. Every mailbox stores the cluster-wide maintenance
+ * mode, so the mode is copied from the mailbox of node 1. Returns NULL or an error message.
  */
 static const char *init_added_node(struct rf_store *from, struct rf_store *to, uint32_t node)
 {
@@ -101,8 +101,9 @@ static const char *init_added_node(struct rf_store *from, struct rf_store *to, u
 }
 
 /*
- * Copies the history of a volume. Entries of removed nodes are dropped, because a record with
- * an unknown node ID is invalid.
+ * Copies the list of a volume's past leaders from the old quorum area to the new one. Entries
+ * of nodes that are being removed from the cluster are dropped, because a record with an
+ * unknown node ID is invalid.
  */
 static void copy_history(struct rf_store *from, struct rf_store *to, uint32_t volume)
 {

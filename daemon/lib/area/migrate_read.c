@@ -157,8 +157,9 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 {
 	const struct rf_super *s = &from->super;
 	/*
-	 * The buffer is sized for the state records of all nodes, and is also large enough for
-	 * the volume's claim region.
+	 * One buffer serves two reads from the quorum disk. It is sized for the larger one, the
+	 * application state that all nodes have stored for the volume. The smaller read fetches
+	 * the volume's election records (epoch and ballots).
 	 */
 	size_t states_bytes = 2 * rf_geo_half_bytes(s) * s->id.nodes;
 	uint8_t *buf = rf_store_alloc_buffer(states_bytes);

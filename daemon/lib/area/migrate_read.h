@@ -42,7 +42,10 @@ uint32_t rf_store_put_state(struct rf_store *s, uint32_t disks, struct rf_record
  */
 uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_id);
 
-/* The data that one volume inherits from the old area. */
+/*
+ * The highest epoch and the newest committed application state of one volume, which `ringfence
+ * change` carries over from the old quorum area to the new one.
+ */
 struct rf_migrated_state {
 	uint64_t epoch; /* The highest epoch that a node may have won in the old area. */
 	struct rf_newest_state state;

@@ -15,7 +15,10 @@ struct rf_newest_state {
 	/* The epoch and version of the state, or 0 if no state was ever committed. */
 	uint64_t epoch, version;
 	uint32_t node, bytes;
-	/* The state's payload. The caller allocates rf_geo_payload_bytes() bytes for it. */
+	/*
+	 * The contents of the newest application state that a leader committed for the volume.
+	 * The caller allocates rf_geo_payload_bytes() bytes for this buffer.
+	 */
 	uint8_t *payload;
 };
 

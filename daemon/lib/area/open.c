@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Opens a quorum area: validates each disk, follows change records, and requires a majority of
- * the disks.
+ * Opens a quorum area, validates each of its disks, and requires a majority of the disks. If
+ * `ringfence change` has moved the area, it is opened at the new location that is recorded on
+ * the old disks.
  */
 #include "open.h"
 
@@ -32,7 +33,10 @@ enum open_stage {
 	 * has moved the quorum area has not been checked yet.
 	 */
 	STAGE_GIVEN_PATHS,
-	/* The paths are those of the current area, after following any change records. */
+	/*
+	 * The disks are opened by the device file names of the quorum area's current location.
+	 * Any move of the area by `ringfence change` has already been taken into account.
+	 */
 	STAGE_RESOLVED_PATHS,
 	/*
 	 * The quorum area is already open, and one of its disks is being opened and checked
@@ -494,8 +498,9 @@ static int add_matching_disks(struct rf_area *area, const struct open_context *c
 			      struct missing_disks *missing)
 {
 	/*
-	 * One bit for each disk path that belonged to an earlier group of matching disks, which
-	 * was too small for a majority.
+	 * A bitmask of the disks that must not be picked as the reference for comparing
+	 * superblocks. A previous iteration of the loop below found that too few superblocks
+	 * agree with theirs to form a majority.
 	 */
 	uint32_t minority = 0;
 

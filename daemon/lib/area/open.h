@@ -21,8 +21,9 @@
  */
 #define RF_AREA_PREFER_GIVEN 0x8u
 /*
- * If a quorum disk cannot be opened, always remember it under the path that `ringfence change`
- * stored on disk, even if the caller gave a different path.
+ * Selects the device name that is kept for retrying a quorum disk that cannot be opened. With
+ * this flag, it is always the name that `ringfence change` stored on disk, even if the caller
+ * gave a different name.
  */
 #define RF_AREA_PREFER_RECORD 0x10u
 
@@ -30,14 +31,17 @@
 struct rf_area_options {
 	unsigned flags;
 	/*
-	 * Selects the new quorum area of an unfinished `ringfence change`, by the
-	 * rf_uuid_short() of its ID. That area is then opened even if it does not contain all
-	 * records yet.
+	 * To open the new quorum area of an unfinished `ringfence change`, set this field to
+	 * rf_uuid_short() of that area's UUID. The area is then opened even if it does not
+	 * contain all records yet.
 	 */
 	uint64_t new_area;
 	/* If set, this function opens devices instead of rf_blockdev_open(). */
 	int (*open_device)(const char *path, int flags, bool *is_buffered);
-	/* Checks a disk in addition to the common checks. Returns 0, or -errno and a message.
+	/*
+	 * Optional callback that lets the caller apply its own checks to each quorum disk that
+	 * is opened. Returns 0 to accept the disk, or -errno with a message in `err` to reject
+	 * it.
 	 */
 	int (*check_disk)(const void *ctx, const char *path, const struct rf_area_disk *disk,
 			  char *err, size_t err_bytes);

@@ -219,8 +219,9 @@ const char *record_repair_advice(const struct record *r)
 
 static const struct counter_field {
 	/*
-	 * `kind` is the record type that contains the counter, or 0 if all record types do.
-	 * `offset` is the counter's byte offset in the record.
+	 * Each row describes one on-disk counter, such as an epoch, that is checked against an
+	 * upper limit. `kind` is the record type that contains the counter, or 0 if all record
+	 * types do. `offset` is the counter's byte offset in the record.
 	 */
 	uint16_t kind, offset;
 	bool is_epoch;
@@ -292,13 +293,13 @@ const char *record_verdict_text(enum rf_record_verdict v)
 	case RF_RECORD_BAD_MAGIC:
 		return "not a ringfence record";
 	case RF_RECORD_BAD_VERSION:
-		return "in an unknown format or has an invalid field";
+		return "a record with an unknown format or an invalid field";
 	case RF_RECORD_BAD_CRC:
 		return "corrupt or torn (bad CRC32C)";
 	case RF_RECORD_FOREIGN:
-		return "from another cluster or quorum area";
+		return "a record from another cluster or quorum area";
 	case RF_RECORD_MISPLACED:
-		return "valid but stored at the wrong offset";
+		return "a valid record, but stored at the wrong offset";
 	}
 	return "unknown";
 }

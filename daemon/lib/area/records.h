@@ -47,7 +47,10 @@ enum rf_record_verdict record_decode(const void *raw, const struct rf_super *s,
  * Returns the sequence number from the header of a raw record, without validating the record.
  */
 uint64_t record_seq(const void *raw);
-/* Returns a phrase that completes the sentence "The record is ...". */
+/*
+ * Returns the result of validating an on-disk record as text for messages, for example "not a
+ * ringfence record". The text completes the sentence "The record is ...".
+ */
 const char *record_verdict_text(enum rf_record_verdict v);
 /*
  * Returns a static message that states the consequence and the remedy if this record is

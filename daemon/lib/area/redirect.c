@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Follows change records from any disk of a quorum area to the area's current disks. */
+/*
+ * Finds the current disks of a quorum area that `ringfence change` has moved, by reading the
+ * pointer to the new location that the command leaves on each disk.
+ */
 #include "redirect.h"
 
 #include <fcntl.h>

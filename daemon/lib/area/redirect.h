@@ -18,22 +18,34 @@
 #define RF_DISK_LINKS "/etc/ringfence/disks"
 
 struct rf_redirect {
-	struct rf_change_record record; /* The newest change record that was found. */
+	/*
+	 * `ringfence change` writes a record with the old and new location of the quorum area
+	 * to each quorum disk. This is the newest such record on the disks that were read.
+	 */
+	struct rf_change_record record;
 	/*
 	 * The quorum areas before and after the change, each with the disks that this host
 	 * could open.
 	 */
 	struct rf_area old_area, new_area;
-	enum rf_migrate_progress progress; /* The migration progress of the new area. */
+	/*
+	 * How far `ringfence change` has progressed in moving the cluster to the new quorum
+	 * area.
+	 */
+	enum rf_migrate_progress progress;
 };
 
 #define RF_REDIRECT_WRITE 0x1u /* Open the disks for writing. */
-/* Open only the given paths, not the paths in a change record. */
+/*
+ * Open only the devices that the caller listed. Do not open the additional devices whose names
+ * `ringfence change` stored on disk.
+ */
 #define RF_REDIRECT_LOCAL 0x2u
 
 /*
- * Find the newest change record and open its areas. Return false if none of the paths has a
- * change record. Call rf_redirect_close() in either case.
+ * Search the devices in `paths` for the newest record of a move of the quorum area by
+ * `ringfence change`, and open both the old and the new area. Return false if no device has
+ * such a record. Call rf_redirect_close() in either case.
  */
 bool rf_redirect_find(struct rf_redirect *r, const char *const *paths, unsigned count,
 		      unsigned flags);

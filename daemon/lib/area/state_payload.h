@@ -13,8 +13,8 @@
 #include "ringfence/blob.h"
 
 /*
- * The number of payload bytes reserved for the payload's own header and a full list of work
- * items.
+ * The number of bytes in a volume's committed state that are not available for user data. They
+ * hold a header and the longest possible list of unfinished jobs (see `ringfence work`).
  */
 #define RF_BLOB_OVERHEAD_BYTES \
 	(sizeof(struct rf_disk_blob) + RF_WORK_MAX * sizeof(struct rf_disk_work))
@@ -63,10 +63,14 @@ struct rf_work *rf_work_find(struct rf_blob *blob, const char *id);
 
 enum rf_work_begin_result {
 	RF_WORK_NEW,
-	/* The item was already started in this epoch, so nothing changed. */
+	/*
+	 * The job was already recorded as started in this leader's epoch, so the list of
+	 * unfinished jobs is unchanged.
+	 */
 	RF_WORK_ALREADY_BEGUN,
 	/*
-	 * A previous leader left the work item unfinished. Its attempt counter was incremented.
+	 * A previous leader started the same job and did not finish it. The stored count of
+	 * attempts to run the job was incremented.
 	 */
 	RF_WORK_REPEATED,
 	RF_WORK_FULL,
@@ -76,7 +80,10 @@ enum rf_work_begin_result {
  * description keeps the stored description.
  */
 enum rf_work_begin_result rf_work_begin(struct rf_blob *blob, const struct rf_work *work);
-/* Removes a finished work item. Returns false if no item has this ID. */
+/*
+ * Removes a finished job from the list of jobs that a leader has recorded as started (see
+ * `ringfence work`). Returns false if no job has this ID.
+ */
 bool rf_work_end(struct rf_blob *blob, const char *id);
 
 /*

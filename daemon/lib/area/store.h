@@ -41,7 +41,10 @@ void *rf_store_alloc_buffer(size_t bytes);
 enum rf_migrate_progress {
 	/* No node has migrated to the new area yet, so the area must not be used. */
 	RF_PROGRESS_COPIED,
-	/* The new area holds all epochs and committed states of the old area. */
+	/*
+	 * At this stage of `ringfence change`, the epoch and the committed application state of
+	 * every volume have been copied from the old quorum area to the new one.
+	 */
 	RF_PROGRESS_POPULATED,
 	/*
 	 * The move to the new quorum area is complete. All data has been copied, all leases

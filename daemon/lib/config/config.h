@@ -106,7 +106,10 @@ struct rf_config {
 
 	struct rf_net_config net;
 
-	char key_file[RF_CONFIG_PATH_BYTES]; /* Path of the key file, which is never empty. */
+	/*
+	 * Path of the file with the cluster's secret keys. The path is never an empty string.
+	 */
+	char key_file[RF_CONFIG_PATH_BYTES];
 	/*
 	 * True if a health check command was cut off at a semicolon, which starts a comment.
 	 * `ringfenced --check-config` then fails.
@@ -182,8 +185,9 @@ const char *rf_config_unsafe_fence(const struct rf_config_volume *v);
 /* Returns the value of a fence setting of the volume, or "" if it is not set. */
 const char *rf_config_setting(const struct rf_config_volume *v, const char *setting);
 /*
- * Returns true if `setting` applies to one of the volume's fences. The name has no prefix. For
- * example, "reads" (the key gate-reads) applies to `fence = gate`.
+ * Returns true if one of the volume's fences accepts the given setting. Pass the setting
+ * without the fence name that precedes it in the configuration file, for example "reads" for
+ * `gate-reads`.
  */
 bool rf_config_has_fence_setting(const struct rf_config_volume *v, const char *setting);
 
@@ -201,8 +205,8 @@ int rf_config_load(struct rf_config *config, const char *path, rf_config_warn_fn
 int rf_config_parse(struct rf_config *config, const char *name, const char *text, size_t len,
 		    rf_config_warn_fn warn, void *arg, char *err, size_t err_bytes);
 /*
- * A key whose value differs between two configurations. is_reloadable is true if a running
- * daemon can apply the change.
+ * A setting whose value differs between the old and the new version of the configuration file.
+ * is_reloadable is true if a running daemon can apply the new value.
  */
 struct rf_config_key_change {
 	bool is_reloadable;
@@ -213,8 +217,9 @@ typedef void (*rf_config_change_fn)(void *arg, const struct rf_config_key_change
 void rf_config_diff(const struct rf_config *old_config, const struct rf_config *new_config,
 		    rf_config_change_fn change, void *arg);
 /*
- * Calls the callback `key` once for every configuration key, with the key's value in the field
- * `to`. A key that is not set is reported with its default value, or as "none".
+ * Lists the whole configuration by calling the function `key` once per setting. The function
+ * receives a struct rf_config_key_change whose member `to` holds the setting's value. A setting
+ * that is not set is reported with its default value, or as "none".
  */
 void rf_config_show(const struct rf_config *config, rf_config_change_fn key, void *arg);
 /*

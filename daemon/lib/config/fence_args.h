@@ -23,8 +23,8 @@ struct rf_fence_args {
 void rf_fence_args_add(struct rf_fence_args *a, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 /*
- * Appends the arguments for the fence `f` of a volume. `number` is the volume's number in its
- * area.
+ * Appends to the command line `a` the arguments that ringfence-fencer needs to operate the
+ * fence `f` of a volume. `number` is the volume's index in its quorum area.
  */
 void rf_fence_args_add_driver(struct rf_fence_args *a, const struct rf_config *c,
 			      const struct rf_config_volume *v, const struct rf_driver_facts *f,

@@ -88,7 +88,9 @@ bool rf_normalize_line(char *line)
 	if (cut)
 		*cut = 0;
 	/*
-	 * A semicolon in the first column is kept, because it makes the whole line a comment.
+	 * Escape the remaining semicolons in the configuration line, so that the INI parser
+	 * does not treat them as the start of a comment. A semicolon in the first column is not
+	 * escaped, because that line really is a comment.
 	 */
 	for (char *c = line + (*line != 0); *c; c++)
 		if (*c == ';')

@@ -45,7 +45,10 @@ struct config_parser {
 	 */
 	struct rf_config_location key_location[RF_CONFIG_KEYS_MAX];
 	struct rf_config_location volume_key_location[RF_CONFIG_VOLUMES_MAX][16];
-	/* The `area` paths of each volume, until rf_parse_finish() groups them into areas. */
+	/*
+	 * The quorum disks that each volume lists in its `area` setting. They are kept here
+	 * until rf_parse_finish() assigns volumes with the same disks to one quorum area.
+	 */
 	char area_disk[RF_CONFIG_VOLUMES_MAX][RF_DISKS_MAX][RF_CONFIG_PATH_BYTES];
 	uint8_t area_disk_count[RF_CONFIG_VOLUMES_MAX];
 };
@@ -92,7 +95,11 @@ enum config_key_type {
 	 * index plus 1.
 	 */
 	TYPE_DISK_CHOICE,
-	TYPE_FENCE_SETTING, /* The value is passed to a fence driver. */
+	/*
+	 * A configuration setting of this type is passed on to the driver of the volume's
+	 * fence.
+	 */
+	TYPE_FENCE_SETTING,
 };
 
 struct config_key {

@@ -305,8 +305,8 @@ static int check_required_setting(struct config_parser *p, const struct rf_confi
 }
 
 /*
- * Checks that the volume has the device and the settings that the fence `f` requires. Returns 0
- * or -EINVAL.
+ * Checks that a volume's configuration contains everything that the fence `f` needs, such as
+ * the `device` setting. Returns 0 or -EINVAL.
  */
 static int check_fence_requirements(struct config_parser *p, const struct rf_config_volume *v,
 				    const struct rf_driver_facts *f)
@@ -327,7 +327,7 @@ const char *rf_config_unsafe_fence(const struct rf_config_volume *v)
 		return NULL;
 	return "writes to the NBD server bypass the gate device and the reservation, and "
 	       "direct writes bypass the NBD server. Set fence = target, or remove target from "
-	       "the list";
+	       "`fence`";
 }
 
 static int finish_fence(struct config_parser *p, struct rf_config_volume *v)
@@ -406,10 +406,11 @@ static int check_extra_device(struct config_parser *p, const struct rf_config_vo
 					"volume %s. List each device only once.",
 					v->name, path, k + 1, w->name);
 		if (!strcmp(w->gate, gate))
-			return parse_error_at(p, v->location,
-					      "volume %s: %s and volume %s both use the gate "
-					      "name %s. Set gate = NAME for one volume.",
-					      v->name, path, w->name, gate);
+			return parse_error_at(
+				p, v->location,
+				"volume %s: %s and volume %s both use the gate name %s for "
+				"their device-mapper devices. Set gate = NAME for one volume.",
+				v->name, path, w->name, gate);
 	}
 	if (is_quorum_disk(c, path))
 		return parse_error_at(p, v->location,

@@ -340,9 +340,12 @@ static int set_disk_param(struct config_parser *p, const struct config_key *k,
 		r = set_number(p, k->name, value, k->min, k->max, &n);
 	else
 		r = set_choice(p, k->name, value, k->choices, &n);
+	/*
+	 * `n` is the zero-based position of the configured word in the list of allowed words.
+	 * The superblock stores it as an RF_QUORUM_* value, and those values start at 1.
+	 */
 	if (k->type == TYPE_DISK_CHOICE)
-		n++; /* Convert the index of the choice to an RF_QUORUM_* value, which counts
-			from 1. */
+		n++;
 	p->config->disk_param[k->offset].value = n;
 	p->config->disk_param[k->offset].location = p->location;
 	return r;

@@ -28,7 +28,7 @@ static const struct fence_kind {
 };
 
 _Static_assert(sizeof(fence_kinds) / sizeof(*fence_kinds) == RF_FENCED_LAST + 1,
-	       "every kind of fence needs a row");
+	       "the array fence_kinds must have an entry for every RF_FENCED_* value");
 
 static const struct fence_kind *get_fence_kind(uint32_t kind)
 {

@@ -19,8 +19,8 @@
  */
 enum rf_fence_cap {
 	/*
-	 * The node uses the volume and has published its kind of fence. If this software
-	 * version does not know that kind, this is the only capability bit that is set.
+	 * The node uses the volume and has published which kind of fence it has. A kind of
+	 * fence that this software version does not know gets this capability bit and no other.
 	 */
 	RF_CAP_DECLARED = 1u << 0,
 	/*
@@ -75,7 +75,10 @@ bool rf_fencer_has(uint32_t can, uint32_t caps);
  * that the node publishes on the quorum disks.
  */
 uint32_t rf_fence_kind_from_can(uint32_t can);
-/* Return the name of a kind for output, or "unknown" if this release does not define it. */
+/*
+ * Return the display name of a kind of fence (an RF_FENCED_* value), or "unknown" if this
+ * version of ringfence does not know the value.
+ */
 const char *rf_fence_kind_name(uint32_t kind);
 
 #endif

@@ -42,8 +42,10 @@ static bool shares_enforcement_point(const struct rf_fence *fence, const struct 
 	if (!rf_fence_has(old->kind, RF_CAP_DECLARED))
 		return true;
 	/*
-	 * Both nodes must use an NBD server, or neither. A persistent reservation blocks every
-	 * host that writes directly to the LUN, regardless of that host's own fence.
+	 * The new leader's fence can block the previous leader only if both write through an
+	 * NBD server, or both write directly to the LUN. In the direct case, the previous
+	 * leader's kind of fence does not matter, because a persistent reservation blocks every
+	 * host.
 	 */
 	if (RF_RULE(SAME_METHOD, rf_fence_has(old->kind, RF_CAP_USES_SERVER) != uses_server))
 		return false;
@@ -77,9 +79,10 @@ static bool is_revoked(const struct rf_fence *old, const struct rf_fence *by)
 static bool is_fenced_later(const struct rf_fence *old, const struct rf_fence *next)
 {
 	/*
-	 * This is allowed in two cases. An array or NBD server that both leaders use rejects
-	 * all older epochs as soon as it grants access to the next leader. With fence = expiry,
-	 * the administrator has chosen to rely on the lease alone.
+	 * The next leader may enable its writes without first blocking the previous leader in
+	 * two cases. In the first, both use one array or NBD server, which rejects all older
+	 * epochs as soon as it grants access to the next leader. In the second, the
+	 * administrator has set fence = expiry to rely on the lease alone.
 	 */
 	return next && (shares_enforcement_point(next, old) ||
 			rf_fence_has(next->kind, RF_CAP_ADVISORY));

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Decides whether a previous leader has been fenced (excluded).
+ * Decides whether a previous leader has been fenced, that is, prevented from writing.
  *
- * Only rf_fence_evaluate() makes this decision. Its callers collect the evidence. They are the
- * protocol core, the join and teardown code, and the commands fence, status and doctor. The
- * function considers the capabilities of each node's fence, not the name of its driver.
+ * Only rf_fence_evaluate() makes this decision, from evidence that its callers collect. It is
+ * called by the protocol core, by the code that joins the cluster or cleans up after the daemon
+ * has exited, and by the commands fence, status and doctor. The function considers the
+ * capabilities of each node's fence, not the name of its driver.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_FENCE_VERDICT_H
 #define RF_DAEMON_LIB_FORMAT_FENCE_VERDICT_H
@@ -14,7 +15,7 @@
 
 /* The fence of one node for one volume, as that node declares it. */
 struct rf_fence {
-	uint32_t kind; /* The kind is an RF_FENCED_* value. */
+	uint32_t kind; /* The kind of fence that the node uses, as an RF_FENCED_* value. */
 	struct rf_fence_identity id;
 	/*
 	 * The host's setup makes the fence unsafe, for example because writes can stay in
@@ -39,7 +40,10 @@ struct rf_fence_evidence {
 	 * writes in flight are over.
 	 */
 	bool is_expired;
-	/* Another leader has taken over since, and has already fenced all earlier leaders. */
+	/*
+	 * After the node in question was the leader, another leader took over and fenced all
+	 * earlier leaders.
+	 */
 	bool is_superseded;
 	/* The node's host was reset or rebooted, or is confirmed to be powered off. */
 	bool is_host_down;
@@ -48,7 +52,10 @@ struct rf_fence_evidence {
 /* The degrees to which a node is fenced, from weakest to strongest. */
 enum rf_exclusion {
 	RF_EXCLUSION_PENDING, /* The node's lease may still be running. */
-	/* The node's fence has no deadline, and no other fence stops its writes. */
+	/*
+	 * The node may still be able to write. Its own fence does not block all writes
+	 * automatically when its lease expires, and no other node's fence has blocked them.
+	 */
 	RF_EXCLUSION_UNENFORCED,
 	/*
 	 * The next leader may start to write, although it is not proven that the previous

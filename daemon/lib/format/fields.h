@@ -43,8 +43,8 @@ enum rf_field_type {
 	RF_FIELD_NODES,   /* The field is a bitmap in which bit 0 is node 1. */
 	RF_FIELD_VOLUMES, /* The field is a bitmap in which bit 0 is volume 0. */
 	/*
-	 * Fields of the following types exist only on disk and have no member in the decoded
-	 * structure.
+	 * RF_FIELD_ZERO and RF_FIELD_RESERVED describe unused bytes of an on-disk record. These
+	 * bytes have no member in the C struct into which the record is decoded.
 	 */
 	RF_FIELD_ZERO, /* The field must be zero. */
 	/* The field is written as zero and is reserved for a compatible feature. */

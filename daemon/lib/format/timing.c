@@ -40,24 +40,27 @@ const struct rf_timing_row rf_timing_rules[RF_TIMING_RULES] = {
 		{RF_LEASE, ">=", 3, RF_HEARTBEAT, 2,
 		 "the lease must outlast two lost heartbeats and a slow disk write"},
 	[RF_TIMING_SUSPECT] = {RF_SUSPECT, ">=", 2, RF_HEARTBEAT, 0,
-			       "one lost heartbeat must not start a failover"},
+			       "one lost heartbeat must not start a failover, so the failure "
+			       "detection timeout must cover two heartbeat intervals"},
 	[RF_TIMING_SUSPECT_MAX] =
 		{RF_SUSPECT, "<=", 1, RF_LEASE, 0,
 		 "a failed leader must be suspected before its lease expires"},
-	[RF_TIMING_ISOLATION] = {RF_ISOLATION, ">=", 1, RF_SUSPECT, 0,
-				 "a leader without network must wait for the suspect timeout "
-				 "before it resigns"},
+	[RF_TIMING_ISOLATION] =
+		{RF_ISOLATION, ">=", 1, RF_SUSPECT, 0,
+		 "a leader without network must wait for the suspect timeout before it "
+		 "resigns, because other nodes need that long to detect a failure"},
 	[RF_TIMING_HOLD] =
 		{RF_HOLD, "<=", 1, RF_LEASE, 0,
 		 "writes must not wait for a late lease renewal longer than the lease time"},
-	[RF_TIMING_SLOT] =
-		{RF_SLOT_TIMEOUT, ">=", 2, RF_HEARTBEAT, 0,
-		 "a running node must write a disk heartbeat within the slot timeout"},
+	[RF_TIMING_SLOT] = {RF_SLOT_TIMEOUT, ">=", 2, RF_HEARTBEAT, 0,
+			    "a running node must write a disk heartbeat within the slot "
+			    "timeout, or it is considered dead"},
 	[RF_TIMING_INFLIGHT] =
 		{RF_INFLIGHT, ">=", 1, RF_LEASE, 0,
 		 "after a daemon crashes, its host can still write until the lease expires"},
 	[RF_TIMING_EPSILON] = {RF_DRIFT, "<=", EPSILON_PPM_MAX, RF_TIMING_VALUES, 0,
-			       "a clock with a larger drift is faulty"},
+			       "the allowed clock drift is at most 10%, because a clock with a "
+			       "larger drift is faulty"},
 };
 
 /*
@@ -125,9 +128,9 @@ enum rf_timing_rule rf_timing_check(const struct rf_timing *t, uint32_t worst_r_
 }
 
 /*
- * The other nodes start a failover when the leader has sent no heartbeat for the suspect
- * timeout. Subtract one heartbeat interval, because the leader may pause just before its next
- * heartbeat is due.
+ * Returns the longest time for which a leader can pause without causing a failover. The other
+ * nodes start a failover after suspect_ms without a heartbeat. The result is one heartbeat
+ * interval shorter, because the pause may begin just before a heartbeat is due.
  */
 uint32_t rf_timing_tolerated_pause_ms(const struct rf_timing *t)
 {

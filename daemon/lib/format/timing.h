@@ -34,6 +34,10 @@ enum rf_profile {
 	RF_PROFILE_MULTIPATH,
 	RF_PROFILES,
 };
+/*
+ * The names of the timing profiles that the option --profile accepts, for help texts and error
+ * messages.
+ */
 #define RF_PROFILE_NAMES "flash, fast, san or multipath"
 
 /*
@@ -73,7 +77,11 @@ static inline uint32_t rf_timing_get(const struct rf_timing *t, enum rf_timing_v
 
 enum rf_timing_rule {
 	RF_TIMING_OK = 0,
-	RF_TIMING_ZERO, /* Every value must be above zero, and every time at most one hour. */
+	/*
+	 * This rule requires that all timing settings are greater than zero, and that no
+	 * duration exceeds one hour.
+	 */
+	RF_TIMING_ZERO,
 	RF_TIMING_LEASE,
 	RF_TIMING_SUSPECT,
 	RF_TIMING_SUSPECT_MAX,

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Look up the in-flight time of a device of this host by its path; see ringfence/flight.h. */
+/*
+ * Determines how long this host's kernel can delay a write to a block device, given the
+ * device's file name. See ringfence/flight.h.
+ */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/dm-ioctl.h>

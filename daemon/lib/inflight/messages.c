@@ -38,12 +38,12 @@ void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *
 {
 	static const char *const descriptions[RF_FLIGHT_CAUSES] = {
 		[RF_FLIGHT_QUEUE] = "queue_if_no_path can delay a write",
-		[RF_FLIGHT_LINK] = "a lost link can delay a write",
-		[RF_FLIGHT_COMMAND] = "a command can be pending",
-		[RF_FLIGHT_RECOVERY] = "SCSI error handling can run",
+		[RF_FLIGHT_LINK] = "a lost link to the storage can delay a write",
+		[RF_FLIGHT_COMMAND] = "an unanswered I/O command can delay a write",
+		[RF_FLIGHT_RECOVERY] = "SCSI error handling can delay a write",
 		[RF_FLIGHT_REMOVAL] = "loss of all NVMe paths can delay a write",
-		[RF_FLIGHT_DISCARD] = "a discard can be pending",
-		[RF_FLIGHT_ZEROES] = "a write-zeroes command can be pending",
+		[RF_FLIGHT_DISCARD] = "a discard command to the storage can stay in flight",
+		[RF_FLIGHT_ZEROES] = "a write-zeroes command to the storage can stay in flight",
 	};
 	const struct rf_flight_part *p = &f->part[cause];
 	char time[32], tries[32] = "";
@@ -112,7 +112,8 @@ const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, s
 		snprintf(text, bytes, "the SRP link of %.20s has no timeout", device);
 		return "Set fast_io_fail_tmo or use `fence = reservation, gate`";
 	case RF_UNBOUNDED_TOO_LONG:
-		snprintf(text, bytes, "the timeouts of %.20s add up to more than 18 hours",
+		snprintf(text, bytes,
+			 "the I/O timeouts of %.20s total more than the supported 18 hours",
 			 device);
 		return "Shorten the timeouts or use `fence = reservation, gate`";
 	case RF_UNBOUNDED_CGROUP:
@@ -123,7 +124,7 @@ const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, s
 		snprintf(text, bytes, "the settings of %.20s cannot be read", device);
 		return USE_STORAGE_FENCE;
 	}
-	snprintf(text, bytes, "a timeout or retry limit of %.20s is switched off",
+	snprintf(text, bytes, "an I/O timeout or retry limit of device %.20s is switched off",
 		 f->part[rf_flight_longest(f)].device);
-	return "Set a limit, or use `fence = reservation, gate`";
+	return "Limit the I/O time, or use `fence = reservation, gate`";
 }

@@ -26,7 +26,10 @@ enum log_format {
 	 * Each line starts with <N>, which journald reads as the level. journald adds the time.
 	 */
 	FORMAT_LEVEL_PREFIX,
-	/* Lines are buffered with the <N> prefix and sent as native journal entries. */
+	/*
+	 * Log lines are sent to journald in its native protocol. While a line waits in the
+	 * buffer, it starts with its syslog priority, for example "<6>".
+	 */
 	FORMAT_JOURNAL,
 };
 
@@ -46,7 +49,7 @@ static struct {
 	/* Number of buffered bytes that the current write to the log covers. */
 	size_t chunk_bytes;
 	bool is_failing; /* The last write to the log failed. */
-	uint64_t lost;   /* Total number of dropped lines. */
+	uint64_t lost;   /* Total number of log lines that were dropped instead of written. */
 	/* Number of dropped lines that a "lines lost" notice has already reported. */
 	uint64_t reported;
 	/*
@@ -54,7 +57,10 @@ static struct {
 	 * count in that message until the message is written, and is otherwise 0.
 	 */
 	uint64_t notice_lines;
-	/* Position in the ring buffer at which the "lines lost" notice ends. */
+	/*
+	 * After it drops log lines, the logger queues a "lines lost" message. This is the
+	 * position in the log's ring buffer at which that message ends.
+	 */
 	size_t notice_end;
 	char *ring;
 	size_t capacity;                   /* Size of the ring in bytes, a power of two. */
@@ -226,7 +232,11 @@ static void ring_put(const char *data, size_t len)
  */
 static size_t format_journal_entry(const char *line, size_t len)
 {
-	/* A line that was buffered before the log was redirected has no <N> prefix. */
+	/*
+	 * A log line normally starts with its syslog priority, such as "<6>". A line that was
+	 * buffered before the log switched to the journal has no such prefix, so it is sent
+	 * with the priority "info".
+	 */
 	if (len < 4 || line[0] != '<' || line[2] != '>')
 		return rf_journal_format_entry(logger.entry, sizeof(logger.entry), RF_LOG_INFO,
 					       line, len - 1);

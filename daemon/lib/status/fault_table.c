@@ -7,7 +7,7 @@
 
 #define FAULT(id, cause, ...)                                  \
 	_Static_assert(sizeof(cause) <= RF_METRIC_LABEL_BYTES, \
-		       cause " is too long for a label");
+		       "a fault name is too long for a Prometheus metric label: " cause);
 #define FAULT_VARIANT FAULT
 #include "fault_table.def"
 

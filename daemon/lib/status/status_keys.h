@@ -36,15 +36,23 @@ enum rf_status_type {
 	 */
 	RF_STATUS_TYPE_U64,
 	/*
-	 * The 64-bit ID of one daemon run (incarnation). The JSON also contains it as a decimal
-	 * and a hexadecimal string, under the key name plus "_str" and "_hex".
+	 * The 64-bit ID of one daemon run (incarnation). `ringfence --json status` prints such
+	 * a field NAME three times: as a number, as a decimal string NAME_str, and as a
+	 * hexadecimal string NAME_hex.
 	 */
 	RF_STATUS_TYPE_INCARNATION,
 	RF_STATUS_TYPE_BOOL,
 	RF_STATUS_TYPE_TEXT,
 	RF_STATUS_TYPE_UUID,
-	RF_STATUS_TYPE_OBJECT, /* A nested object. The value is its enum rf_status_object. */
-	/* A list. The value is the enum rf_status_object of its elements. */
+	/*
+	 * The status field is a nested JSON object. In status_keys.def, the column `value`
+	 * holds the object's type (enum rf_status_object).
+	 */
+	RF_STATUS_TYPE_OBJECT,
+	/*
+	 * The status field is a JSON array. In status_keys.def, the column `value` holds the
+	 * type of its elements (enum rf_status_object).
+	 */
 	RF_STATUS_TYPE_LIST,
 	RF_STATUS_TYPE_SCHEMA, /* The schema version, which out_doc() adds to every document. */
 };
@@ -58,11 +66,19 @@ static inline bool rf_status_type_is_sendable(enum rf_status_type type)
 	return type <= RF_STATUS_TYPE_TEXT;
 }
 
-/* The value of one key. The type of the key determines which member is used. */
+/*
+ * The value of one field of the JSON status output. The field's type determines whether
+ * `number`, `text` or `uuid` holds the value.
+ */
 struct rf_status_value {
 	const char *key;
-	bool is_known;   /* If false, the key is printed as null. */
-	uint64_t number; /* A negative INT is stored in two's complement. */
+	/* False if the status field has no value. The JSON output then shows null. */
+	bool is_known;
+	/*
+	 * The value of a numeric or boolean status field. A negative integer is stored in two's
+	 * complement.
+	 */
+	uint64_t number;
 	const char *text;
 	const uint8_t *uuid;
 };

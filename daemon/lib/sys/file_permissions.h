@@ -9,15 +9,22 @@
 #include <stddef.h>
 
 enum rf_writers {
-	RF_WRITERS_ROOT,     /* Only root, or the user that started the daemon, can write. */
-	RF_WRITERS_NON_ROOT, /* Another user or a group can write. */
-	RF_WRITERS_WORLD,    /* Any user can write, or the permissions cannot be determined. */
+	/* Only root, or the user that started the daemon, can modify the checked file. */
+	RF_WRITERS_ROOT,
+	/*
+	 * A group, or a user other than root and the daemon's user, can modify the checked
+	 * file.
+	 */
+	RF_WRITERS_NON_ROOT,
+	/* Any user can modify the checked file, or its permissions cannot be determined. */
+	RF_WRITERS_WORLD,
 };
 
 /*
- * Checks the permissions of a file and of all its parent directories, and returns the least
- * restrictive result. If users other than root can write, `why` receives a message that names
- * the offending path and its owner or mode.
+ * Returns which users can modify or replace a file: only root, some other users, or all users.
+ * The permissions of the file and of all its parent directories are checked, and the most
+ * permissive ones decide. If users other than root can write, `why` receives a message that
+ * names the offending path and its owner or mode.
  */
 enum rf_writers rf_check_file_writers(const char *path, char *why, size_t bytes);
 
