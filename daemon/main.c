@@ -63,8 +63,9 @@ void rf_assert_failed(const char *what, const char *file, int line)
 {
 	rf_log_set_async_writer(NULL, NULL);
 	rf_log(RF_LOG_ERR,
-	       "Internal error: assertion failed: %s (%s:%d). The daemon aborts, and its gates "
-	       "close when their leases expire. Please report this bug.",
+	       "Internal error: assertion failed: %s (%s:%d). The daemon aborts. Its gate "
+	       "devices will reject this host's writes to the shared volumes when the leases "
+	       "expire. Please report this bug.",
 	       what, file, line);
 	abort();
 }
@@ -382,8 +383,8 @@ static void on_log_written(struct rf_op *op, int res, bool more)
 
 /*
  * Waits up to a second for pending log messages to be written. The wait is skipped if this
- * virtual machine was restored from a snapshot, because the event loop would then also submit
- * disk writes from before the snapshot.
+ * virtual machine was restored from a snapshot. Waiting runs the event loop, which would also
+ * submit stale disk writes that were queued before the snapshot.
  */
 static void flush_log(struct daemon *d)
 {

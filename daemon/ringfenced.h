@@ -22,7 +22,10 @@ int rf_daemon_start(struct daemon *daemon, const char *config_path, const char *
  * protocol core.
  */
 
-/* Handles the wake-up timer of one area. */
+/*
+ * Sends a timer tick to the election state machine of one quorum area, so that it can handle
+ * the timeouts and periodic work that are due.
+ */
 void rf_events_on_timer(struct rf_timer *timer, uint64_t now_ns);
 /*
  * Requests the status of each fence, and compares the measured latencies with the configured

@@ -276,7 +276,8 @@ static int create_disk_queue(struct area_state *p, struct iovec *memory)
 		.record_bytes = s->id.stride_bytes,
 		.small_bytes = 2 * s->id.stride_bytes,
 		/*
-		 * Of the five small requests per volume, one is for next_leader.c and one for
+		 * The pool of small quorum disk I/O buffers has five buffers per volume and
+		 * disk. One of the five is for next_leader.c, and one is for
 		 * health/handover_history.c.
 		 */
 		.small = disks * (5 + s->id.nodes + 5 * volumes),

@@ -51,7 +51,11 @@ struct rf_metrics_volume {
 	 * Time at which the previous leader was last seen, or 0 if no failover is in progress.
 	 */
 	uint64_t leader_lost_ns;
-	uint64_t lease_ns; /* The lease deadline at the previous update. */
+	/*
+	 * The last recorded deadline of this node's lease on the volume. A later deadline is
+	 * counted as a lease renewal.
+	 */
+	uint64_t lease_ns;
 	/*
 	 * `requested_epoch` and `requested_ns` are the epoch and lease deadline for which the
 	 * daemon last asked the fence for write access. `granted_ns` is the lease deadline that

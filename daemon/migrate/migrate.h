@@ -61,8 +61,9 @@ struct rf_preflight_report {
 		RF_PREFLIGHT_PROPOSED,
 		RF_PREFLIGHT_DECIDED,
 		/*
-		 * The old quorum area is frozen, so no node can win an election there. The
-		 * daemon can move to the new area and remain the leader of its volumes.
+		 * `ringfence change` has stopped all elections in the quorum area that it is
+		 * replacing. The daemon can now switch to the replacement area and remain the
+		 * leader of its volumes.
 		 */
 		RF_PREFLIGHT_FROZEN,
 		/*
@@ -84,7 +85,9 @@ struct rf_preflight_report {
 /* The path of the configuration file that the restarted daemon will read. */
 extern const char *rf_preflight_config_path;
 /*
- * Runs the helper process ringfence-scout, which sends reports until no change is in progress.
+ * Runs the helper process ringfence-scout while `ringfence change` migrates the cluster to a
+ * new quorum area. The process reports the stage of the migration to the daemon, and exits when
+ * the migration is complete or cancelled.
  */
 void rf_preflight_main(void *area_state, int socket);
 

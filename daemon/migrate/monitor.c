@@ -35,7 +35,11 @@
 static struct change_monitor {
 	struct area_state *area_state;
 	struct rf_timer timer;
-	uint32_t busy_disks; /* The mask of disks on which a header read is in flight. */
+	/*
+	 * Bit mask of the quorum disks whose device header is currently being read, to detect a
+	 * migration by `ringfence change`.
+	 */
+	uint32_t busy_disks;
 	/*
 	 * `ringfence change` writes its progress to a record on the quorum disks. This is the
 	 * sequence number of the last such record that was examined and required no action.
@@ -357,13 +361,13 @@ void rf_migrate_describe_status(const struct area_state *p, char *text, size_t b
 			 "has not switched to it yet. Run `ringfence change` to see the "
 			 "progress");
 	else if (w->report.stage == RF_PREFLIGHT_PROPOSED)
-		snprintf(
-			text, bytes,
-			"`ringfence change` has proposed a new quorum area and is waiting for "
-			"the nodes to accept it%s",
-			w->ack > RF_CONSENT_YES
-				? ". This node rejects the change, and its log gives the reason"
-				: "");
+		snprintf(text, bytes, "%s",
+			 w->ack > RF_CONSENT_YES
+				 ? "`ringfence change` has proposed a new quorum area and is "
+				   "waiting for the nodes to accept it. This node rejects the "
+				   "change, and its log gives the reason"
+				 : "`ringfence change` has proposed a new quorum area and is "
+				   "waiting for the nodes to accept it");
 	else if (self.waits_for_old_area)
 		snprintf(text, bytes,
 			 "the quorum area was changed, and the leases of the old area have not "

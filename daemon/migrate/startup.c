@@ -14,8 +14,8 @@
 #include <string.h>
 
 /*
- * Determines which leases of the old area may still be running. If the old area is unreadable,
- * every node is assumed to hold a lease.
+ * Determines which leases may still be valid in the quorum area that `ringfence change` is
+ * replacing. If that area is unreadable, every node is assumed to hold a lease.
  */
 static void load_old_leases(struct area_state *p, struct rf_redirect *r)
 {
@@ -34,9 +34,8 @@ static const char *switch_area_at_startup(struct area_state *p, struct rf_redire
 	const struct daemon *d = p->daemon;
 
 	if (!rf_uuid_equal(r->record.to.area, p->area.super.id.area) || !r->new_area.present)
-		return "the new quorum disks are unavailable, or the progress record that "
-		       "`ringfence change` keeps on the quorum disks changed while ringfenced "
-		       "restarted";
+		return "either the new quorum disks are unavailable, or `ringfence change` "
+		       "selected a different quorum area while ringfenced was restarting";
 	if (r->progress == RF_PROGRESS_COMPLETE)
 		return p->is_switching ? "`ringfence change` completed before this node had "
 					 "switched to the new quorum area"

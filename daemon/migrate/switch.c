@@ -10,8 +10,8 @@ struct area_switch {
 	uint32_t node;
 	struct rf_core_checkpoint *checkpoint;
 	/*
-	 * Bit mask of the disks on which the old quorum area is frozen, so that no node can
-	 * claim a volume there.
+	 * Bit mask of the old quorum disks on which `ringfence change` has stopped elections,
+	 * so that no node can become a volume's leader through them.
 	 */
 	uint32_t frozen_disks;
 	/* The mask of disks in the new area on which no operation has failed. */

@@ -40,8 +40,9 @@ struct rf_exit_messages {
 	} paths[2];
 	int fd[2];
 	/*
-	 * Only the daemon may use this pointer. The state holder process shares this struct,
-	 * but not the memory that `net` points to.
+	 * Only the daemon may use the `net` pointer. The helper process that announces the
+	 * daemon's exit (the state holder) shares this struct, but not the memory that `net`
+	 * points to.
 	 */
 	const struct rf_net *net;
 };

@@ -35,8 +35,8 @@ void rf_exit_message_set_net(struct rf_exit_messages *messages, const struct rf_
 void rf_exit_message_set(struct rf_exit_messages *messages, unsigned area, unsigned kind,
 			 const uint8_t *datagram, size_t len);
 /*
- * Returns the IPv4 and the IPv6 socket, for use in the state holder process. An absent socket
- * is -1.
+ * Returns the IPv4 and IPv6 sockets on which a helper process (the state holder) notifies the
+ * other nodes that the daemon has exited. An absent socket is -1.
  */
 int *rf_exit_message_sockets(struct rf_exit_messages *messages);
 void rf_exit_message_send(struct rf_exit_messages *messages, unsigned area, unsigned kind);

@@ -12,7 +12,11 @@ struct rf_link_monitor {
 	struct rf_loop *loop;
 	struct rf_op op;
 	int fd;
-	/* Reports a change. `ifindex` is 0 if an address changed or the change is unknown. */
+	/*
+	 * This callback runs when a network interface appears, disappears or changes its
+	 * carrier state. `ifindex` is 0 if an IP address changed or the affected interface is
+	 * unknown.
+	 */
 	void (*on_change)(void *owner, unsigned ifindex, bool carrier);
 	void *owner;
 };

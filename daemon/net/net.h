@@ -62,9 +62,11 @@ void rf_net_set_peers(struct rf_net *net, const union rf_net_addr *peer, uint32_
 void rf_net_send(struct rf_net *net, const uint8_t *data, size_t len);
 
 /*
- * The next three functions let the state holder process send without the event loop. They
- * return the current destinations (at most RF_NET_PATHS_MAX), the IPv4 and IPv6 sockets (-1 if
- * absent), and the header for sendmsg(2).
+ * After the daemon exits, a helper process (the state holder) sends datagrams to notify the
+ * other nodes. The next three functions return what that process needs:
+ * - the current destinations (at most RF_NET_PATHS_MAX)
+ * - the IPv4 and IPv6 sockets (-1 if absent)
+ * - the message header for sendmsg(2)
  */
 uint32_t rf_net_get_paths(const struct rf_net *net, struct rf_net_path *path);
 void rf_net_get_sockets(const struct rf_net *net, int fd[2]);

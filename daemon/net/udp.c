@@ -94,7 +94,10 @@ bool rf_udp_claim_unicast(struct rf_udp *u, int family, uint16_t port)
 	n = errno;
 	if (fd >= 0)
 		close(fd);
-	/* If the reservation cannot be checked, assume that the port is free. */
+	/*
+	 * Only EADDRINUSE shows that another daemon holds the lock for this UDP port. After any
+	 * other error, assume that the port is free.
+	 */
 	return n != EADDRINUSE;
 }
 

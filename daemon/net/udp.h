@@ -32,8 +32,8 @@ struct rf_udp {
 int rf_udp_open(struct rf_udp *udp, int family, const struct rf_net_config *config, bool peers,
 		char *err, size_t err_bytes);
 /*
- * Reserves unicast on the port for this daemon. Returns false if another process has reserved
- * it.
+ * Takes a host-wide lock so that no other ringfence daemon uses this UDP port for unicast
+ * datagrams. Returns false if another process holds the lock.
  */
 bool rf_udp_claim_unicast(struct rf_udp *udp, int family, uint16_t port);
 void rf_udp_close(struct rf_udp *udp);

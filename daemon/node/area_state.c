@@ -9,7 +9,8 @@
 void rf_area_dispatch(struct area_state *p, struct rf_event *e)
 {
 	/*
-	 * Take the event's timestamp here, so that it is never earlier than the event itself
+	 * Read the clock just before the event is passed to the election protocol. A time that
+	 * was read earlier could predate the I/O completion or datagram that the event reports
 	 * (rule TIME_AFTER).
 	 */
 	e->now_ns = rf_loop_clock_ns();

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Manages the marker file that shows whether this node left its area cleanly. See
- * crash_marker.h.
+ * Manages the marker file that lets a starting daemon detect that the previous daemon on this
+ * host crashed. A clean shutdown removes the file. See crash_marker.h.
  */
 #include <errno.h>
 #include <fcntl.h>

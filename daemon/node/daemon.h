@@ -46,7 +46,9 @@ struct area_state {
 	 */
 	char multicast_fault[RF_CTL_TROUBLE_BYTES];
 	struct rf_single_path single_path;
-	/* Boot-clock time until which a key mismatch is reported as a fault (key_mismatch.h).
+	/*
+	 * Until this CLOCK_BOOTTIME time, the daemon reports the fault that another node's
+	 * datagrams use a different cluster encryption key (key_mismatch.h).
 	 */
 	uint64_t key_mismatch_until_ns;
 	/* The measured disk latency is too high for the timings of the area. */
@@ -140,8 +142,9 @@ struct volume_state {
 	 */
 	bool fence_status_overdue;
 	/*
-	 * The reason that the fault "no leader" reports. It is RF_WAIT_NOTHING until the volume
-	 * has been without a leader for longer than a normal failover takes.
+	 * Why the volume has no leader, as shown in the "no leader" fault. The value is
+	 * RF_WAIT_NOTHING until the volume has been without a leader for longer than a normal
+	 * failover takes.
 	 */
 	enum rf_wait_reason leaderless_reason;
 	/* The role, epoch and leader that were last reported to clients and hooks. */
@@ -158,9 +161,15 @@ struct volume_state {
 	/* Sequence number of the volume's hook events. */
 	uint64_t sequence;
 	struct rf_leader_state *state;
-	/* The message if a device of the volume is missing (storage/volume_wait.h), or "". */
+	/*
+	 * The error message that is shown to the administrator while a data device of the
+	 * volume is missing (storage/volume_wait.h). It is empty if no device is missing.
+	 */
 	char device_missing[RF_CTL_TEXT_BYTES];
-	/* This node must not campaign, because of the pre-campaign hook or priority = 0. */
+	/*
+	 * True if this node must not try to become the volume's leader, because its priority is
+	 * 0 or the configured pre-campaign hook script has not yet succeeded.
+	 */
 	bool abstains;
 	/* The health check leader-command is failing in the current leadership. */
 	bool is_service_failing;
@@ -190,7 +199,8 @@ struct daemon {
 	struct rf_reload *reload;
 	struct rf_reopen *reopen;
 	/*
-	 * Waits for missing volume devices. It is NULL if all devices were present at startup.
+	 * The state of the module that waits for missing data devices to appear. The pointer is
+	 * NULL if all devices were present at startup.
 	 */
 	struct rf_volume_wait *volume_wait;
 	struct rf_fencers *fencers;
@@ -238,15 +248,17 @@ struct daemon {
 void rf_area_dispatch(struct area_state *area_state, struct rf_event *event);
 void rf_dispatch_to_all_areas(struct daemon *daemon, const struct rf_event *event);
 /*
- * Notify the core of the fence's capabilities and of whether this node may campaign for the
- * volume.
+ * Notify the election state machine (the protocol core) of what the volume's fence can do, and
+ * of whether this node may try to become the volume's leader.
  */
 void rf_volume_update_eligibility(struct volume_state *volume);
 /* Get the core's current view of a volume. */
 void rf_volume_core_view(const struct volume_state *volume, struct rf_core_volume *view);
 /*
- * Return the longest time, over all areas, until a gate device is certain to be closed if the
- * lease is not renewed. This is the sum of the timings lease_ms, hold_ms and grace_ms.
+ * Return the longest time that a gate device can take to block all writes to its volume once
+ * lease renewals stop. This is lease_ms + hold_ms + grace_ms: the lease, the time for which new
+ * writes are queued, and the time for writes in flight. The result is the maximum over all
+ * quorum areas.
  */
 uint64_t rf_max_lease_expiry_ms(const struct daemon *daemon);
 /*

@@ -14,7 +14,10 @@
 
 #define RF_REPEATS_KINDS 5u
 
-/* Tracks the repeated election decisions of one volume. */
+/*
+ * Counts the log events that recur each time a volume's election fails and is retried, so that
+ * they do not flood the log.
+ */
 struct rf_repeat_filter {
 	/*
 	 * One counter for each type of log event (decision) that repeats in every election
@@ -23,14 +26,20 @@ struct rf_repeat_filter {
 	uint32_t count[RF_REPEATS_KINDS];
 };
 
-/* Count a decision, and return true if it is a repetition. If the decision ends a series of
- * repeated campaigns, *rounds is their number, otherwise 0. */
+/*
+ * Count a protocol log event (decision), and return true if it only repeats an event of an
+ * earlier election attempt. If the event ends a series of two or more attempts, *rounds is set
+ * to their number. Otherwise *rounds is 0.
+ */
 bool rf_decision_is_repeat(struct rf_repeat_filter *r, const struct rf_decision *d,
 			   uint32_t *rounds);
 
-/* Log a decision, and copy its line to `text`. `extra_fields` contains additional fields, such
- * as " device=/dev/sda". Repetitions are logged at debug level. `extra_fields`, `repeats` and
- * `text` can be NULL. */
+/*
+ * Log an event of the election protocol (a decision), and copy the log line to `text`.
+ * `extra_fields` is added to the line, for example " device=/dev/sda". The counters in
+ * `repeats` detect events that recur in every election attempt, which are logged at debug
+ * level. `extra_fields`, `repeats` and `text` can be NULL.
+ */
 void rf_log_decision(const struct rf_decision *d, const char *volume, const char *extra_fields,
 		     struct rf_repeat_filter *repeats, char *text, size_t text_bytes);
 

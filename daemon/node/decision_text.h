@@ -1,21 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Formats a decision of the protocol core as one line. The log, events and scenario tests all
- * use this format:
+ * Formats an event of the election protocol (a decision) as one line. The log, the event stream
+ * and the scenario tests all use this format:
  *
  *   excluded volume=vol0 node=2 epoch=7 ways=closed+expired took_ms=12
  *
  * The field `volume` holds the volume's name, or its number if no name is given. It is omitted
- * if the decision concerns the whole node. `node` and `epoch` are omitted if they are 0. The
- * two fields from decision.def follow. Milliseconds have three decimals unless they are whole.
- * Incarnations have 16 hex digits. This module depends only on core headers.
+ * if the event concerns the whole node. `node` and `epoch` are omitted if they are 0. Up to two
+ * more fields follow, which decision.def names for each type of event (above, `ways` and
+ * `took_ms`). Milliseconds have three decimals unless they are whole. Incarnations (IDs of
+ * daemon runs) have 16 hex digits. This module depends only on the headers of the protocol
+ * core.
  */
 #ifndef RF_DAEMON_NODE_DECISION_TEXT_H
 #define RF_DAEMON_NODE_DECISION_TEXT_H
 
 #include "daemon/core/core.h"
 
-/* This buffer size is sufficient for any formatted decision. */
+/* A buffer of this size holds the log line of any election protocol event (decision). */
 #define RF_DECISION_BYTES 320u
 
 /*

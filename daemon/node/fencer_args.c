@@ -23,8 +23,9 @@ void rf_fencer_build_args(struct rf_fence_args *a, const struct daemon *d, uint3
 	a->count = 0;
 	rf_fence_args_add(a, "%s", rf_helper_path("ringfence-fencer"));
 	/*
-	 * Several fences are combined by the "chain" driver. Give that driver the same timeouts
-	 * for each fence that the daemon uses for the whole fencer process.
+	 * If a volume has several fences, the "chain" driver combines them in one fencer
+	 * process. The daemon has timeouts for requests to that process. Pass those values to
+	 * the driver, which applies them to each fence.
 	 */
 	if (chain) {
 		rf_fence_args_add(a, "chain");

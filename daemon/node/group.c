@@ -64,8 +64,8 @@ static struct group_summary summarize_group(struct volume_state *first)
 }
 
 /*
- * Return the volume that prevents this node from leading the group, or NULL if the node can
- * lead the group now or later.
+ * The volumes of a group must all have the same leader. Return the volume that prevents this
+ * node from leading its group, or NULL if the node can lead the group now or later.
  */
 static const struct volume_state *find_group_blocker(const struct volume_state *first,
 						     const struct group_summary *s)

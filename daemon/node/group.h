@@ -26,28 +26,35 @@ struct rf_group_link {
 	 */
 	struct volume_state *first, *next;
 	/*
-	 * The other volume of the group that prevents this node from campaigning for this
-	 * volume, or NULL.
+	 * The volumes of a group must all have the same leader. This field points to another
+	 * volume of the group that keeps this node from trying to lead this volume, or is NULL.
 	 */
 	const struct volume_state *blocked_by;
 	/*
-	 * The epoch in which the volume's reconcile hook succeeded, or 0. The daemon delays
-	 * activating the volume until this hook has succeeded for all volumes of the group.
+	 * The epoch in which the volume's reconcile hook (the script that a new leader runs
+	 * before it becomes active) succeeded, or 0. Volumes that are grouped to share one
+	 * leader become active only after this hook has succeeded for all of them.
 	 */
 	uint64_t reconciled_epoch;
 	/*
-	 * The time at which to warn that this node has won only some volumes of the group, or
-	 * 0. This field is used only in the group's first volume.
+	 * The time at which to warn that this node leads only some volumes of a group, which
+	 * should all have the same leader. 0 means that no warning is due. Only the group's
+	 * first volume uses this field.
 	 */
 	uint64_t warn_at_ns;
 	bool is_updating;
 };
 
-/* Apply the group rules to all volumes of an area. Call this after each core event. */
+/*
+ * Keep each configured group of volumes in a quorum area on one leader, by allowing or blocking
+ * campaigns and releasing volumes. Call this after each event that the election protocol
+ * handles.
+ */
 void rf_groups_update(struct area_state *area_state);
 /*
- * Record that a volume's reconcile hook has succeeded. Returns true if the volume is in a
- * group. This module then reports the result to the core once the whole group is ready.
+ * Record the success of a volume's reconcile hook, the script that a new leader runs before it
+ * becomes active. Returns true if the volume belongs to a group of volumes that share one
+ * leader. In that case, this module activates the volume later, when the whole group is ready.
  */
 bool rf_group_handle_reconciled(struct volume_state *volume, uint64_t epoch);
 

@@ -33,9 +33,10 @@ const char *rf_handover_ineligible_reason(const struct area_state *p, uint32_t n
 	if (peer.health & RF_HEALTH_RESTARTING)
 		return "is restarting its daemon";
 	if (peer.health & RF_HEALTH_STOPPED)
-		return "was ordered to stop (see `ringfence fence`; restart ringfenced there)";
+		return "was ordered to stop by `ringfence fence` (restart ringfenced on that "
+		       "node)";
 	if (peer.health & RF_HEALTH_PAUSED)
-		return "is paused (run `ringfence resume` there)";
+		return "is paused (run `ringfence resume` on that node)";
 	if (peer.health & RF_HEALTH_BARRED)
 		return "is failing its health check";
 	if (peer.health & RF_HEALTH_WRITE_FAILING)

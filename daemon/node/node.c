@@ -131,10 +131,11 @@ static void queue_failure_event(struct rf_node *n, const struct rf_effect *e,
 	struct rf_event *ev;
 
 	/*
-	 * For these actions (effects), the protocol core is not notified of a failure. This
-	 * matters most for stopping the leader's hooks and commands (RF_DO_CANCEL), where the
-	 * core could mistake a notification for success. Without one, this node's slot on the
-	 * quorum disks keeps showing that it may write, and the other nodes keep waiting.
+	 * The election state machine (the protocol core) gets no event when one of the actions
+	 * listed below fails to start. This matters most for RF_DO_CANCEL, which stops the
+	 * leader's hooks and commands, because any event could be taken to mean that they have
+	 * stopped. With no event, this node's record on the quorum disks still shows that it
+	 * may write, so the other nodes keep waiting.
 	 */
 	if (e->kind == RF_DO_SEND || e->kind == RF_DO_EXIT_MESSAGE ||
 	    e->kind == RF_DO_DECISION || e->kind == RF_DO_HALT || e->kind == RF_DO_CANCEL ||
@@ -212,9 +213,9 @@ static void step_and_apply(struct rf_node *n, const struct rf_event *event)
 }
 
 /*
- * Feed the queued failure events back into the core. The number per call is limited, so that
- * persistent failures cannot cause an endless loop. The remaining events wait for the next
- * dispatch.
+ * Deliver the queued events that notify the election state machine (the protocol core) that an
+ * action it requested has failed. Each call delivers a limited number, so that persistent
+ * failures cannot cause an endless loop. The remaining events stay queued for the next call.
  */
 static void dispatch_failure_events(struct rf_node *n, uint64_t now_ns)
 {

@@ -25,7 +25,10 @@ static uint64_t read_pause_marker(const char *path)
 	 */
 	if (lstat(path, &st) != 0 || (st.st_uid != 0 && st.st_uid != geteuid()))
 		return 0;
-	/* Set the lowest bit so that an mtime of 0 is not mistaken for "not paused". */
+	/*
+	 * The marker file's mtime is returned as the time at which the node was paused, and 0
+	 * means "not paused". Set the lowest bit so that the result is never 0.
+	 */
 	return ((uint64_t)st.st_mtim.tv_sec * 1000000000u + (uint64_t)st.st_mtim.tv_nsec) | 1;
 }
 

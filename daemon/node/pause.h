@@ -14,7 +14,10 @@
 
 struct daemon;
 
-/* Read the pause marker next to `socket`. Call this before the event loop starts. */
+/*
+ * Check for the marker file that `ringfence pause` leaves next to the control socket, so that a
+ * paused node stays paused after a daemon restart. Call this before the event loop starts.
+ */
 void rf_pause_open(struct daemon *daemon, const char *socket);
 /*
  * Pause or resume this node in all areas, and create or remove the marker. Returns 0, or -errno

@@ -105,8 +105,9 @@ void rf_seen_epochs_update(struct rf_seen_epochs *s, uint32_t volume, uint64_t e
 }
 
 /*
- * Replace the persistent file atomically. Returns 0 or -errno. The daemon and its helper use
- * different suffixes for the temporary file, so that they can save concurrently.
+ * Atomically replace the file in /var/lib/ringfence that stores the highest epoch seen for each
+ * volume. Returns 0 or -errno. The daemon and its helper process use different suffixes for the
+ * temporary file, so that they can save concurrently.
  */
 static int write_persistent_file(const struct rf_seen_epochs *s, const char *suffix)
 {

@@ -51,8 +51,9 @@ struct list_buffer {
 	char text[RF_CONFIG_VALUE_BYTES];
 	size_t used;
 	/*
-	 * If not NULL, each item of the list is reported on its own. Otherwise the items are
-	 * joined in `text`, which may truncate them.
+	 * If `report_each` is set, each item of a list-valued configuration setting is reported
+	 * separately through it. If it is NULL, the items are joined in `text`, which may
+	 * truncate them.
 	 */
 	const struct config_diff *report_each;
 	const struct config_key *key;
@@ -238,9 +239,9 @@ static void compare_key(const struct config_diff *d, const struct config_key *k)
 	    k->type == TYPE_DISK_CHOICE) {
 		format_disk_param_key(b, k, d->new_config);
 		/*
-		 * Keys that are also stored in the superblock are never reported as changed.
-		 * rf_config_check_superblock() rejects any value that differs from the quorum
-		 * disk.
+		 * A reload never lists a setting as changed if the setting is also stored in
+		 * the quorum disk's superblock. rf_config_check_superblock() rejects a
+		 * configuration whose value differs from the superblock.
 		 */
 		if (d->include_unchanged)
 			report_key(d, k, NULL, b, b);

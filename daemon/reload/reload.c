@@ -78,8 +78,8 @@ struct reload_helper {
 };
 
 /*
- * Sends the daemon one configuration warning or one changed key, before the final result of the
- * reload.
+ * Sends one warning or one changed setting from the helper process that reads the configuration
+ * file to the daemon. The final result of the reload follows in a later packet.
  */
 static void send_partial_reply(struct reload_helper *h, enum reload_packet_kind kind)
 {
@@ -126,11 +126,14 @@ static void send_key_change(void *arg, const struct rf_config_key_change *c)
 
 static void format_key_ids(char text[256], const struct rf_keys *keys)
 {
-	int n = snprintf(text, 256, "encrypt with key %u, accept key IDs", keys->key[0].id);
+	char ids[192] = "";
+	int n = 0;
 
-	for (unsigned i = 0; i < keys->count && n > 0 && n < 256; i++)
-		n += snprintf(text + n, 256 - (size_t)n, "%s %u", i ? "," : "",
+	for (unsigned i = 0; i < keys->count && n >= 0 && n < (int)sizeof(ids); i++)
+		n += snprintf(ids + n, sizeof(ids) - (size_t)n, "%s%u", i ? ", " : "",
 			      keys->key[i].id);
+	snprintf(text, 256, "datagrams: encrypt with key %u, accept key IDs %s",
+		 keys->key[0].id, ids);
 }
 
 static void send_auth_key_change(struct reload_helper *h, const struct rf_keys *keys)
@@ -142,7 +145,7 @@ static void send_auth_key_change(struct reload_helper *h, const struct rf_keys *
 	    !memcmp(keys->key, running->key, keys->count * sizeof(keys->key[0])))
 		return;
 	r->applied = true;
-	snprintf(r->key, sizeof(r->key), "[auth] keys in the file");
+	snprintf(r->key, sizeof(r->key), "[auth] keys in the file (cluster encryption keys)");
 	format_key_ids(r->from, running);
 	format_key_ids(r->to, keys);
 	send_partial_reply(h, RELOAD_CHANGE);
@@ -267,8 +270,9 @@ static void serve_reload_requests(void *daemon, int socket)
 	if (!h || !(h->loaded = calloc(1, sizeof(*h->loaded))))
 		return;
 	/*
-	 * The helper process does not inherit the daemon's cluster keys. It loads them now, so
-	 * that a reload can detect a changed key file.
+	 * The helper process that reloads the configuration does not inherit the daemon's
+	 * cluster encryption keys. It loads them when it starts, so that a later reload can
+	 * detect a changed key file.
 	 */
 	rf_keys_load(d->keys, d->config.key_file, (char[512]){0}, 512);
 	h->daemon = d;
@@ -440,7 +444,10 @@ void rf_reload_attach(struct daemon *d)
 	rf_helper_client_attach(&d->reload->client, d->loop);
 }
 
-/* Stops the helper without waiting for it, because it may be blocked in a read. */
+/*
+ * Stops the helper process that reads the configuration file. Does not wait for that process to
+ * exit, because it may be blocked in a read.
+ */
 void rf_reload_stop(struct daemon *d)
 {
 	rf_helper_client_stop(&d->reload->client);

@@ -20,7 +20,10 @@ struct area_state;
  * created. Returns 0 or -errno.
  */
 int rf_reload_start(struct daemon *daemon, const char *config_path);
-/* Registers the helper with the event loop. */
+/*
+ * Makes the event loop receive the replies of the helper process that reads the configuration
+ * file.
+ */
 void rf_reload_attach(struct daemon *daemon);
 /*
  * Starts a reload for a client, which receives the result through rf_control_finish_reload().

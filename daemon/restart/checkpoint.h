@@ -59,8 +59,9 @@ struct rf_daemon_checkpoint {
 	struct rf_saved_area {
 		uint8_t id[RF_UUID_BYTES];
 		/*
-		 * Offset of the two copies of the area's protocol state. One copy stays intact
-		 * if the daemon dies while writing the other.
+		 * The byte offset, in the memory file that is saved for a daemon restart, of
+		 * this quorum area's election and lease state. Two copies are stored there, so
+		 * that one stays intact if the daemon dies while writing the other.
 		 */
 		uint64_t offset;
 		uint32_t volumes;
@@ -81,18 +82,21 @@ _Static_assert(sizeof(struct rf_daemon_checkpoint) == 48 + 32 * RF_AREAS_MAX + 1
  */
 enum rf_handoff_type {
 	/*
-	 * The state holder process offers the memfd with the checkpoint. `index` is
-	 * RF_CHECKPOINT_VERSION.
+	 * The process that keeps the old daemon's saved state (the state holder) sends the new
+	 * daemon a memfd that contains this state. The message's `index` field carries the
+	 * layout version, RF_CHECKPOINT_VERSION.
 	 */
 	RF_HANDOFF_OFFER = 1,
 	/*
-	 * The restarted daemon replies with the quorum areas and volumes that it takes over. An
-	 * empty list means that it rejects the saved state.
+	 * The new daemon replies to the process that offered the old daemon's saved state. The
+	 * reply lists the quorum areas and volumes whose state the new daemon accepts. An empty
+	 * list rejects the saved state.
 	 */
 	RF_HANDOFF_TAKE,
 	/*
-	 * The state holder process passes one file descriptor. `index` is the descriptor's old
-	 * number, which is stored in the checkpoint.
+	 * The process that keeps the old daemon's state (the state holder) passes one of that
+	 * daemon's file descriptors to the new daemon. `index` is the number under which the
+	 * saved state refers to the descriptor.
 	 */
 	RF_HANDOFF_FD,
 	/*
@@ -110,15 +114,24 @@ enum rf_handoff_type {
 struct rf_handoff {
 	uint32_t type, index;
 	struct rf_handoff_set {
-		uint32_t areas; /* Bit mask of the areas that are taken over. */
-		uint32_t hooks; /* Non-zero if the hook runner is taken over. */
+		/*
+		 * Bit mask of the quorum areas whose state the restarted daemon takes over from
+		 * the previous daemon.
+		 */
+		uint32_t areas;
+		/*
+		 * Non-zero if the restarted daemon keeps the previous daemon's process for
+		 * running hook scripts.
+		 */
+		uint32_t hooks;
 		uint8_t volumes[RF_CONFIG_VOLUMES_MAX / 8];
 	} taken;
 };
 
 /*
- * Restart data in memory that the daemon shares with its state holder process. Unlike the
- * checkpoint, this data is not passed to the next daemon.
+ * This structure is in memory that the daemon shares with the helper process that outlives it
+ * during a restart (the state holder). The structure itself is not passed to the restarted
+ * daemon. Only the saved state that `checkpoint` points to is passed on.
  */
 struct rf_restart {
 	struct rf_daemon_checkpoint *checkpoint;
@@ -148,7 +161,7 @@ struct rf_restart {
 		int fd;
 		uint64_t offset;
 	} disk[RF_AREAS_MAX][RF_DISKS_MAX];
-	/* True if another daemon is expected to start after this one exits. */
+	/* True if ringfenced is expected to be restarted after this daemon process exits. */
 	bool restart_expected;
 	/*
 	 * True if the state holder process must block writes to this node's volumes and release
@@ -162,15 +175,19 @@ struct rf_restart {
 	 */
 	const char *no_resume_reason;
 	/*
-	 * Number of volumes that the previous daemon's state holder process is still releasing,
-	 * because this daemon did not take them over.
+	 * The number of volumes that this daemon did not take over after a restart, and for
+	 * which a helper process of the previous daemon (the state holder) is still blocking
+	 * writes and stopping hooks.
 	 */
 	uint32_t holder_volume_count;
 	/* Only the daemon uses the following fields. */
 	uint8_t holder_volumes[RF_AREAS_MAX][RF_VOLUMES_MAX / 8];
 	/* Maps the previous daemon's area indexes to this daemon's. */
 	uint32_t area_by_old_index[RF_AREAS_MAX];
-	/* The connection to the previous state holder process. */
+	/*
+	 * The connection to the helper process that kept the previous daemon's state during the
+	 * restart (the state holder).
+	 */
 	struct rf_helper old_holder;
 	pid_t holder_pid;
 };
@@ -223,9 +240,10 @@ int rf_restore_from_holder(struct daemon *d);
 /* Starts the state holder process. Returns its process ID or -errno. */
 pid_t rf_holder_start(struct daemon *d);
 /*
- * Blocks writes and stops the clients and hooks of each volume that this node led and that no
- * new daemon took over. Clears the volume's `open` flag in the checkpoint when that has
- * succeeded. Runs in the state holder process.
+ * Cleans up after the daemon has exited. For each volume that this node led and that no
+ * restarted daemon took over, it blocks writes and stops the clients and hooks. On success, it
+ * records in the saved state that this node has stopped using the volume. Runs in the helper
+ * process that outlives the daemon (the state holder).
  */
 void rf_teardown(struct daemon *d, const struct rf_handoff_set *taken, enum rf_cause cause);
 /*

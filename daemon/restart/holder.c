@@ -75,8 +75,9 @@ static enum slot_write_result wait_for_slot_writer(pid_t pid, uint64_t until_ns)
 		return WIFEXITED(status) ? (enum slot_write_result)WEXITSTATUS(status)
 					 : SLOT_RESULT_UNKNOWN;
 	/*
-	 * Kill the child process, which is blocked on the quorum disk. If it is still in its
-	 * initial read, it could otherwise issue a stale write much later.
+	 * The child process that updates this node's heartbeat record has timed out on the
+	 * quorum disk, so kill it. The child reads before it writes. If it is stuck in that
+	 * read and is left running, it could write an outdated record much later.
 	 */
 	kill(pid, SIGKILL);
 	return SLOT_WRITE_HUNG;
@@ -117,8 +118,8 @@ static int write_slot_to_all_disks(const struct area_state *p,
 }
 
 /*
- * Records in this node's slot on the quorum disks that the daemon is restarting, for each area
- * in the bit mask. Returns false if a write has not completed by until_ns.
+ * Marks this node as restarting in its heartbeat record (slot) on the quorum disks, for each
+ * quorum area in the bit mask `areas`. Returns false if a write has not completed by until_ns.
  */
 static bool rf_holder_mark_restarting(struct daemon *d, uint32_t areas, uint64_t until_ns)
 {
@@ -169,7 +170,8 @@ struct state_holder {
 	struct rf_restart *shared;
 	struct rf_daemon_checkpoint *checkpoint;
 	int daemon_pidfd;
-	uint32_t areas; /* Bit mask of the areas that the daemon had joined. */
+	/* Bit mask of the quorum areas of which the daemon was a member when it exited. */
+	uint32_t areas;
 	/*
 	 * Bit mask of the quorum areas in which the daemon's crash has been announced to the
 	 * other nodes.
@@ -177,8 +179,14 @@ struct state_holder {
 	uint32_t death_announced;
 	/* True if a write of this process to a quorum disk hangs. */
 	bool has_hung_write;
-	struct rf_helper next_daemon; /* The connection to the next daemon. */
-	/* The areas and volumes that the next daemon has taken over. */
+	/*
+	 * The connection to the restarted daemon on this host, which receives the saved state.
+	 */
+	struct rf_helper next_daemon;
+	/*
+	 * The quorum areas and volumes whose saved state the restarted daemon on this host has
+	 * accepted.
+	 */
 	struct rf_handoff_set taken;
 };
 
@@ -189,8 +197,9 @@ struct fd_list {
 };
 
 /*
- * Adds a descriptor to the list if it is still open, and sets it to -1 otherwise. The daemon
- * may have died between closing a descriptor and updating the checkpoint.
+ * Adds the file descriptor *fd to the list of descriptors that stay open for the restarted
+ * daemon. If the descriptor is already closed, sets *fd to -1 instead. This happens if the old
+ * daemon died after closing a descriptor but before updating its saved state.
  */
 static void add_held_fd(int32_t *fd, void *list)
 {
@@ -270,8 +279,8 @@ static const char *check_resumable(struct state_holder *s)
 
 	for (uint32_t a = 0; a < k->areas; a++)
 		if (s->areas >> a & 1 && !rf_checkpoint_current_core(k, a)->resumable)
-			return "its saved state is not usable, as this node has not joined the "
-			       "cluster or must rejoin it";
+			return "the daemon's saved state is not usable, as this node has not "
+			       "joined the cluster or must rejoin it";
 	if (!s->shared->restart_expected)
 		return "no automatic restart is expected after a crash (see after-crash in "
 		       "section [restart] of ringfence.conf)";
@@ -334,9 +343,9 @@ static void send_handoff_fd(int32_t *fd, void *holder)
 }
 
 /*
- * Offers the saved state to the new daemon that has connected. Returns false if that daemon
- * disconnects or belongs to another user. The state holder process then waits for another
- * daemon.
+ * Offers the exited daemon's saved state to a newly started daemon that has connected. Returns
+ * false if the new daemon disconnects or belongs to another user. The caller then waits for
+ * another connection.
  */
 static bool offer_checkpoint(struct state_holder *s)
 {
@@ -376,8 +385,8 @@ static bool offer_checkpoint(struct state_holder *s)
 }
 
 /*
- * Waits for the next daemon. Returns NULL if one has taken over, or else the reason why none
- * has.
+ * Waits for ringfenced to be restarted on this host and to take over the exited daemon's saved
+ * state. Returns NULL on success, or a text that explains why no daemon took over the state.
  */
 static const char *wait_for_next_daemon(struct state_holder *s)
 {

@@ -20,8 +20,10 @@
 #include <unistd.h>
 
 /*
- * This environment variable passes two values across execve(2): the eventfd that notifies the
- * state holder process, and the ID of the new quorum area.
+ * When the daemon re-executes itself, this environment variable passes two values to the new
+ * program:
+ * - an eventfd that wakes the helper process that keeps the daemon's state (the state holder)
+ * - the ID of the quorum area to migrate to
  */
 #define REEXEC_VARIABLE "RINGFENCE_REPLACES"
 #define OOM_FILE "/proc/self/oom_score_adj"

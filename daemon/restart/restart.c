@@ -43,10 +43,12 @@ static struct {
 	struct rf_handoff handoff;
 	struct rf_timer exit_timer;
 	uint64_t exit_deadline_ns, idle_timeout_ns, new_area_id;
-	bool is_requested; /* True after SIGUSR2 was received. */
+	/* True after SIGUSR2 has asked the daemon to exit for a restart without a failover. */
+	bool is_requested;
 	/*
-	 * True if the next stop signal must be ignored, because a service manager sends one
-	 * after SIGUSR2.
+	 * True if the next stop signal must be ignored. A service manager that restarts the
+	 * daemon sends its usual stop signal after the restart request (SIGUSR2), and that
+	 * signal must not turn the restart into a shutdown.
 	 */
 	bool expects_stop_signal;
 } restart_state;
@@ -99,7 +101,8 @@ static const char *find_no_resume_reason(const struct daemon *d)
 	if (d->vm_rolled_back)
 		return "this virtual machine was restored from a snapshot";
 	if (d->restart->holder_volume_count)
-		return "the previous daemon's volumes are still being released";
+		return "this node is still stopping writes to volumes that the previous daemon "
+		       "led";
 	for (uint32_t i = 0; i < d->config.volumes; i++)
 		if (d->volume_state[i].is_fencer_hung)
 			return "a fencer is not responding";
@@ -264,10 +267,11 @@ static void finish_resume_if_done(struct daemon *d)
 	d->restart->checkpoint->restart_deadline_ns = 0;
 	d->restart->restart_expected = is_restarted_after_crash(d);
 	/*
-	 * After a daemon crash, the state holder process releases this node's volumes only if
-	 * both conditions hold:
-	 * - The restart socket is open. The next daemon uses it to wait until the release is
-	 *   complete.
+	 * After a daemon crash, a surviving helper process (the state holder) blocks writes to
+	 * this node's volumes and gives up their leadership. It does so only if both conditions
+	 * hold:
+	 * - The Unix socket on which a restarted daemon contacts that process is open. The
+	 *   restarted daemon uses it to wait for the cleanup to finish.
 	 * - The watchdog is not armed. An armed watchdog resets the host instead.
 	 */
 	d->restart->needs_teardown = d->restart->listen >= 0 && d->restart->watchdog < 0;

@@ -4,14 +4,14 @@
  * volumes that it leads and its client connections. ringfence-internals(7) describes the
  * design.
  *
- *   restart.c     updates the checkpoint in the running daemon and chooses when to exit
- *   checkpoint.c  lays out the checkpoint
- *   holder.c      holds the checkpoint between two daemons and notifies the other nodes
- *   teardown.c    closes the gates, sessions and hooks that no daemon takes over
- *   restore.c     takes over the checkpoint in the next daemon; core/resume.c continues
- *   reexec.c      restarts the daemon in its own process, for a migration
+ * - restart.c keeps the saved state (checkpoint) up to date and chooses when to exit.
+ * - checkpoint.c defines the layout of the checkpoint.
+ * - holder.c keeps the checkpoint while no daemon runs, and notifies the other nodes.
+ * - teardown.c blocks writes and stops clients and hooks if no new daemon takes over.
+ * - restore.c loads the checkpoint in the new daemon. core/resume.c then resumes the protocol.
+ * - reexec.c restarts the daemon with execve(2), for a migration to a new quorum area.
  *
- * These functions have no effect unless rf_restart_begin() was called.
+ * The functions in this header have no effect unless rf_restart_begin() was called.
  */
 #ifndef RF_DAEMON_RESTART_RESTART_H
 #define RF_DAEMON_RESTART_RESTART_H
@@ -26,8 +26,9 @@
  */
 int rf_restart_begin(struct daemon *d);
 /*
- * Notifies a waiting state holder process that this daemon cannot take over the saved state,
- * because the quorum areas cannot be opened. Returns RF_EXIT_YES or an exit code.
+ * Declines the previous daemon's saved state, because this daemon cannot open the quorum areas.
+ * The helper process that keeps that state, if there is one, then stops waiting for a restart.
+ * Returns RF_EXIT_YES or an exit code.
  */
 int rf_restart_decline(struct daemon *d);
 /*
@@ -43,7 +44,8 @@ struct rf_fencer_checkpoint *rf_restart_fencer_checkpoint(const struct daemon *d
 							  uint32_t volume);
 struct rf_control_checkpoint *rf_restart_control_checkpoint(const struct daemon *d);
 /*
- * Returns true if the daemon before this restart left the volume's gate device open for writes.
+ * Returns true if the volume's gate device was accepting writes when the previous daemon exited
+ * for this restart.
  */
 bool rf_restart_gate_was_open(const struct daemon *d, uint32_t volume);
 /*
@@ -63,8 +65,9 @@ void rf_restart_save_checkpoint(struct area_state *p);
  */
 void rf_restart_after_step(struct area_state *p);
 /*
- * Returns true if the previous state holder process is closing this volume, so the daemon must
- * not operate its fence.
+ * Returns true if a helper process of the previous daemon (the state holder) is still blocking
+ * writes to this volume after a restart. Until it finishes, this daemon must not send requests
+ * to the volume's fence.
  */
 bool rf_restart_is_left_to_holder(const struct area_state *p, uint32_t number);
 
@@ -90,7 +93,10 @@ const char *rf_restart_blocker(struct daemon *d);
  * restart follows shortly. Otherwise the restart is immediate.
  */
 void rf_restart_in_place(struct daemon *d, uint64_t new_area_id);
-/* Records the process settings for a later execve(2). Call this first in main(). */
+/*
+ * Records the daemon's initial arguments, systemd notification socket and OOM score adjustment,
+ * so that they can be restored when the daemon re-executes itself. Call this first in main().
+ */
 void rf_reexec_init(char **argv);
 /* Returns the new_area_id that the previous daemon passed to rf_restart_in_place(), or 0. */
 uint64_t rf_reexec_new_area_id(void);

@@ -38,7 +38,11 @@ struct restore_context {
 	 * to NO_INDEX.
 	 */
 	uint32_t area[RF_AREAS_MAX], volume[RF_CONFIG_VOLUMES_MAX];
-	bool broken; /* True if an expected descriptor was not received. */
+	/*
+	 * True if a file descriptor of the previous daemon was not received during the restart,
+	 * although the saved state lists it.
+	 */
+	bool broken;
 };
 
 /*
@@ -93,8 +97,9 @@ static int connect_to_holder(const struct daemon *d)
  */
 static uint32_t receive_handoff(struct restore_context *a, struct rf_handoff *m, int *fd)
 {
-	static const char status_text[] = "waiting for ringfence-will, a helper process of the "
-					  "previous daemon, to release that daemon's volumes";
+	static const char status_text[] =
+		"waiting for ringfence-will, a helper process of the previous daemon, to stop "
+		"this node's writes to the volumes that the previous daemon led";
 	struct signalfd_siginfo info;
 
 	*fd = -1;
@@ -164,9 +169,10 @@ static void match_areas(struct restore_context *a, const struct rf_daemon_checkp
 }
 
 /*
- * Finds the configured volume for each volume in the previous daemon's saved state. Skips a
- * volume if this node can currently write to it and its fence settings have changed. Returns
- * true if every volume has the same index as before.
+ * Maps each volume in the previous daemon's saved state to its index in the current
+ * configuration. A volume is not taken over if this node can currently write to it and its
+ * fence settings have changed. Returns true if every volume has the same configuration index as
+ * before the restart.
  */
 static bool match_volumes(struct restore_context *a, const struct rf_daemon_checkpoint *current)
 {
@@ -191,9 +197,11 @@ static bool match_volumes(struct restore_context *a, const struct rf_daemon_chec
 }
 
 /*
- * Selects the parts of the previous daemon's saved state to take over. Returns NULL on success,
- * or the reason why no part can be used. The old hook runner is kept only if hooks are still
- * running. Otherwise a new runner with the current program and privileges replaces it.
+ * Selects which quorum areas and volumes to take over from the previous daemon's saved state.
+ * Returns NULL on success, or the reason why none of the state can be used.
+ *
+ * The previous daemon's process for running hook scripts is kept only if hooks are still
+ * running. Otherwise it is replaced, so that the new daemon's executable and privileges apply.
  */
 static const char *select_restorable_state(struct restore_context *a, uint32_t version,
 					   int file)
@@ -254,9 +262,10 @@ static void restore_volume(struct restore_context *a, uint32_t i)
 }
 
 /*
- * Lets the state holder process release a volume that this daemon does not take over. The
- * daemon then gives up the leadership without running hooks. It waits for the state holder,
- * instead of the fencer, to confirm that writes to the volume are blocked.
+ * Handles a volume that the previous daemon led and that this daemon cannot resume. A helper
+ * process of the previous daemon (the state holder) blocks writes to the volume. This daemon
+ * waits for confirmation from that process instead of from the fencer, and gives up the
+ * leadership without running hooks.
  */
 static void leave_volume_to_holder(struct restore_context *a, uint32_t i)
 {
@@ -333,8 +342,9 @@ static int reply_to_offer(struct restore_context *a, const char *refusal)
 		       "node releases its volumes and rejoins the cluster.",
 		       refusal);
 		/*
-		 * Wait for the state holder process to exit, because until then it may write
-		 * this node's slot on the quorum disks.
+		 * Wait for the previous daemon's helper process (the state holder) to exit,
+		 * because until then it may write this node's heartbeat record on the quorum
+		 * disks.
 		 */
 		receive_handoff(a, &m, &none);
 		return RF_EXIT_YES;

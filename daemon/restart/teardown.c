@@ -26,7 +26,10 @@
 struct teardown {
 	struct daemon *daemon;
 	struct rf_daemon_checkpoint *checkpoint;
-	/* Start time of the teardown. It also serves as a unique ID for the fence requests. */
+	/*
+	 * The time at which the cleanup after the daemon's exit began. The value also serves as
+	 * a unique ID for the fence requests that block writes.
+	 */
 	uint64_t start_ns;
 	bool runner_died;
 	struct {
@@ -254,7 +257,8 @@ static void finish_volume_teardown(struct teardown *w, uint32_t i, enum rf_cause
 	if (l->open)
 		rf_log(RF_LOG_ERR,
 		       "undrained volume=%s node=%u epoch=%" PRIu64
-		       " msg=\"%s. The other nodes must wait for this node's lease to expire "
+		       " msg=\"This node failed to stop using the volume after the daemon "
+		       "exited. %s. The other nodes must wait for this node's lease to expire "
 		       "before they take over.\"",
 		       name, w->checkpoint->node, l->epoch,
 		       w->volume[i].drained
@@ -263,8 +267,11 @@ static void finish_volume_teardown(struct teardown *w, uint32_t i, enum rf_cause
 			       : "Writes that the fence's gate device had already accepted did "
 				 "not complete and may still reach the volume");
 	else
-		rf_log(RF_LOG_INFO, "closed volume=%s node=%u epoch=%" PRIu64 " cause=%s", name,
-		       w->checkpoint->node, l->epoch, rf_cause_name(cause));
+		rf_log(RF_LOG_INFO,
+		       "closed volume=%s node=%u epoch=%" PRIu64
+		       " cause=%s msg=\"This node has stopped using the volume after the "
+		       "daemon exited.\"",
+		       name, w->checkpoint->node, l->epoch, rf_cause_name(cause));
 }
 
 void rf_teardown(struct daemon *d, const struct rf_handoff_set *taken, enum rf_cause cause)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Serves requests for a volume's committed state and work list, and passes changes to the
- * protocol core.
+ * Serves client requests to read or change the data that a volume's leader stores on the quorum
+ * disks for the next leader. That data is an application-defined state and a list of unfinished
+ * work. The protocol core writes the changes to the disks.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -41,8 +42,8 @@ static void decode_committed_state(struct daemon *d, uint32_t volume, uint32_t b
 		memset(&k->blob, 0, sizeof(k->blob));
 	k->needs_hook_update = true;
 	/*
-	 * Send the new state to the process that runs the hooks. If that fails, it is retried
-	 * before the next hook runs.
+	 * Send the volume's newly committed application state and work list to the process that
+	 * runs the hook scripts. If sending fails, it is retried before the next hook runs.
 	 */
 	rf_leader_state_sync_hooks(d, volume);
 }
@@ -75,14 +76,16 @@ void rf_leader_state_load(struct daemon *d, uint32_t volume, uint64_t epoch)
 	if (k->decode_error)
 		rf_log(RF_LOG_ERR,
 		       "state volume=%s epoch=%" PRIu64
-		       ": The committed state (%u bytes) %s. Hooks receive an empty state, and "
-		       "this node does not overwrite the stored state. %s",
+		       ": Failed to decode the volume's committed state (%u bytes). Hooks "
+		       "receive an empty state, and this node does not overwrite the stored "
+		       "state. %s",
 		       d->config.volume[volume].name, epoch, v.state_bytes,
-		       k->decode_error == -EPROTONOSUPPORT ? "was written by a newer version"
-							   : "has an invalid format",
 		       k->decode_error == -EPROTONOSUPPORT
-			       ? "Upgrade ringfence on this node."
-			       : "Inspect it with `ringfence dump --record state`.");
+			       ? "The stored state was written by a newer version of "
+				 "ringfence. "
+				 "Upgrade ringfence on this node."
+			       : "The stored state has an invalid format. Inspect it with "
+				 "`ringfence dump --record state`.");
 }
 
 static bool is_state_leader(struct daemon *d, uint32_t volume, struct rf_core_volume *v)
@@ -95,8 +98,9 @@ static bool is_state_leader(struct daemon *d, uint32_t volume, struct rf_core_vo
 }
 
 /*
- * Check that this node leads the volume with a valid lease and a readable state. A non-zero
- * `epoch` must be the current epoch. Returns 0, or an exit code with the reason in `text`.
+ * Check that this node leads the volume with a valid lease, and that it could decode the
+ * application state stored for the volume. A non-zero `epoch` must be the current epoch.
+ * Returns 0, or an exit code with the reason in `text`.
  */
 static uint32_t check_state_access(struct daemon *d, uint32_t volume, uint64_t epoch,
 				   char text[RF_CTL_TEXT_BYTES])
@@ -232,10 +236,14 @@ static uint32_t commit_state(struct daemon *d, uint32_t volume, const struct rf_
 	struct rf_event e = {.kind = RF_EV_ADMIN};
 
 	k->next_bytes = (uint32_t)rf_blob_encode(k->next, k->capacity, b);
-	/* Encoding cannot fail here, because the callers have checked the size of the state. */
+	/*
+	 * Encoding should never fail, because the callers have checked that the application
+	 * state and the work list fit into the record on the quorum disks.
+	 */
 	if (!k->next_bytes)
 		return answer(text, RF_EXIT_BAD_VALUE,
-			      "Internal error: the state does not fit into its record.");
+			      "Internal error: the volume's application state and work list do "
+			      "not fit into their record on the quorum disks.");
 	k->is_committing = true;
 	e.admin.verb = RF_ADMIN_STATE_PUT;
 	e.admin.volume = m->number;

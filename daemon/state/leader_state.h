@@ -16,7 +16,10 @@ struct daemon;
 struct area_state;
 
 struct rf_leader_state {
-	/* The committed payload, and the payload that is being committed. */
+	/*
+	 * Both buffers hold a volume's encoded application state and work list. `committed` is
+	 * the version on the quorum disks, and `next` is the version that is being written.
+	 */
 	uint8_t *committed, *next;
 	uint32_t capacity, next_bytes;
 	/*
@@ -24,12 +27,20 @@ struct rf_leader_state {
 	 * if it has not loaded the state.
 	 */
 	uint64_t epoch;
-	int decode_error;    /* The -errno from decoding `committed`, or 0 on success. */
-	struct rf_blob blob; /* The decoded form of `committed`. */
-	/* The current state still has to be sent to the process that runs the hooks. */
+	int decode_error; /* The -errno from decoding `committed`, or 0 on success. */
+	/* The volume's application state and work list, decoded from the `committed` buffer. */
+	struct rf_blob blob;
+	/*
+	 * True if the volume's latest application state and work list have not yet been sent to
+	 * the process that runs the hook scripts.
+	 */
 	bool needs_hook_update;
 	bool is_committing;
-	char reply_text[24]; /* The reply to send to the client when the commit succeeds. */
+	/*
+	 * The reply that the client receives once its change to the application state or work
+	 * list is stored on the quorum disks.
+	 */
+	char reply_text[24];
 	/*
 	 * The remaining fields hold the state that a follower has read from disk
 	 * (follower_state.c).
@@ -74,11 +85,14 @@ void rf_leader_state_load(struct daemon *daemon, uint32_t volume, uint64_t epoch
 /* Finish the pending state change with the result from the core, and reply to the client. */
 void rf_leader_state_finish_commit(struct daemon *daemon, uint32_t volume, bool committed);
 /*
- * Send the volume's current state to the process that runs the hooks, unless that process
- * already has it. Returns 0 or -errno.
+ * Send the volume's application state and list of unfinished work to the process that runs the
+ * hook scripts, unless that process already has them. Returns 0 or -errno.
  */
 int rf_leader_state_sync_hooks(struct daemon *daemon, uint32_t volume);
-/* Fill in the state size and the work counters of a volume's status row. */
+/*
+ * Fill in three fields of a volume's status: the size of the application state that the leader
+ * has stored, and the counts of unfinished and of repeated work items.
+ */
 void rf_leader_state_fill_status(struct daemon *daemon, uint32_t volume,
 				 struct rf_ctl_volume *row);
 

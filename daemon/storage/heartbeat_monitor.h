@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Logs when this node's disk heartbeat stalls. If a restart of the daemon would help
- * (heartbeat_progress.h), the monitor also stops the systemd watchdog notifications.
+ * This module logs when this node's heartbeat writes to the quorum disks stall. If a restart of
+ * the daemon would help (see heartbeat_progress.h), it also stops the watchdog notifications to
+ * systemd, so that systemd restarts the daemon.
  */
 #ifndef RF_DAEMON_STORAGE_HEARTBEAT_MONITOR_H
 #define RF_DAEMON_STORAGE_HEARTBEAT_MONITOR_H

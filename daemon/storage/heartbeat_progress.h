@@ -29,8 +29,9 @@ struct rf_heartbeat_progress {
 		uint64_t last_success_ns; /* The time of the last successful operation. */
 		uint64_t last_failure_ns; /* The time of the last failed operation. */
 		/*
-		 * The time at which a helper process first succeeded in reading the disk during
-		 * the current heartbeat stall, or 0.
+		 * While this node's heartbeat writes are not completing, a separate process
+		 * (ringfence-open) tests whether the disk is readable. This is the time of its
+		 * first successful read since the writes stalled, or 0.
 		 */
 		uint64_t probe_ok_ns;
 	} disk[RF_DISKS_MAX];

@@ -33,8 +33,9 @@
 
 struct reopen_reply {
 	/*
-	 * The result of the helper's check is 0 or a negative errno. On success, the reply can
-	 * include an open descriptor for the disk.
+	 * 0 if the helper process ringfence-open found the quorum disk usable, or else a
+	 * negative errno. On success, the reply can include an open file descriptor for the
+	 * disk.
 	 */
 	int32_t rc;
 	uint32_t disk;
@@ -69,8 +70,8 @@ struct rf_reopen {
 };
 
 /*
- * The state of the helper process. For each quorum disk path, it stores the sequence number of
- * the superblock that it last read.
+ * The private data of ringfence-open, the helper process that reopens and checks quorum disks.
+ * For each disk path, it stores the sequence number of the superblock that was last read.
  */
 struct superblock_seqs {
 	struct daemon *daemon;
@@ -89,7 +90,8 @@ static uint64_t newest_superblock_seq(const struct superblock_seqs *seen, uint32
 
 /*
  * Flushes the highest epochs that this node has seen to the local disk, so that they survive a
- * reboot. The helper does this because the daemon must not block on a disk.
+ * reboot. This runs in the helper process ringfence-open, because the daemon must not block on
+ * a disk.
  */
 static void persist_seen_epochs(void *ctx, const struct rf_helper_request *q)
 {
@@ -103,8 +105,8 @@ static void persist_seen_epochs(void *ctx, const struct rf_helper_request *q)
 		return;
 	}
 	/*
-	 * The helper was forked before the daemon opened the file of seen epochs, so the helper
-	 * opens the file itself.
+	 * This helper process was forked before the daemon opened the local file that stores
+	 * each volume's highest known epoch, so the process must open that file itself.
 	 */
 	rf_seen_epochs_open(&p->seen_epochs, p->daemon->socket, rf_super_origin(s),
 			    p->daemon->config.node, s->volumes, err, sizeof(err));
@@ -229,7 +231,10 @@ static void request_disk_probe(struct rf_reopen *r, uint32_t area, uint32_t path
 	rf_helper_client_submit(&r->client, q, 0);
 }
 
-/* Asks the helper to reopen each lost disk of an area. Returns true if any disk is lost. */
+/*
+ * Asks the helper process ringfence-open to reopen each missing or failed disk of a quorum
+ * area. Returns true if the area has such a disk.
+ */
 static bool probe_lost_disks(struct rf_reopen *r, uint32_t area)
 {
 	const struct rf_area *a = &r->daemon->area_state[area]->area;
@@ -345,15 +350,18 @@ static void on_open_reply(void *ctx, const struct rf_helper_request *q, int fd[R
 	if (*fd < 0)
 		return;
 	/*
-	 * Keep the old descriptor if the disk has recovered by itself. The replacement also
-	 * fails while the disk has too many hung requests, and a later check then retries it.
+	 * Switch to the newly opened file descriptor only if the quorum disk is still lost or
+	 * is now reached through multipath. The switch fails while the disk has too many hung
+	 * requests. A later check then retries it.
 	 */
 	if (!(is_disk_lost(r, p->index, f->disk) || (f->is_map && f->disk == used)) ||
 	    rf_disks_replace(p->disks, f->disk, *fd, f->offset) != 0)
 		return;
 	*fd = -1;
-	rf_log(RF_LOG_INFO, "quorum disk %u reopened: %s%s", f->disk, p->area.disks.disk[path],
-	       f->is_map ? ", through its multipath map" : "");
+	rf_log(RF_LOG_INFO,
+	       f->is_map ? "quorum disk %u reopened: %s, through the disk's multipath map"
+			 : "quorum disk %u reopened: %s",
+	       f->disk, p->area.disks.disk[path]);
 	r->failures[p->index][f->disk] = 0;
 	p->area.path[f->disk] = path;
 	rf_scrub_restart(p);

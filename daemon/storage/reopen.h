@@ -24,11 +24,14 @@ struct daemon;
 struct area_state;
 
 /*
- * Forks the helper. Call this after the areas are open and before their disks are attached to
- * the event loop. Returns 0 or -errno.
+ * Forks ringfence-open, the helper process that reopens lost quorum disks. Call this after the
+ * quorum disks are opened and before they are attached to the event loop. Returns 0 or -errno.
  */
 int rf_reopen_start(struct daemon *daemon);
-/* Attaches the helper to the event loop, and immediately tries to open the missing disks. */
+/*
+ * Registers the helper process that reopens quorum disks with the event loop, and immediately
+ * asks it to open the missing disks.
+ */
 void rf_reopen_attach(struct daemon *daemon);
 /* Records the result of a disk operation. A disk that fails repeatedly is reopened. */
 void rf_reopen_on_io_result(struct area_state *area_state, uint32_t disk, int status);

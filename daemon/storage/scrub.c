@@ -286,8 +286,9 @@ static void on_scrub_read(void *owner, uint32_t op, uint32_t disk, int status, b
 static uint64_t record_read_bytes(const struct rf_super *super, const struct record *r)
 {
 	/*
-	 * A volume's state is stored in two alternating copies (halves). If a copy is too large
-	 * for one scrub read, only its header record is checked, without the payload.
+	 * A volume's application state is stored in two copies that are written alternately. If
+	 * a copy is larger than the read buffer of this background corruption check, only the
+	 * copy's header is checked.
 	 */
 	return r->capacity_bytes <= rf_geo_region_bytes(super) ? r->capacity_bytes
 							       : super->id.stride_bytes;

@@ -107,8 +107,8 @@ static void init_probe_client(struct startup_wait *w, const struct rf_helper_ops
 }
 
 /*
- * Starts the helper process and requests a first probe of the quorum disks. Does nothing if the
- * helper is already running.
+ * Starts the helper process ringfence-look, and asks it to check whether the quorum disks can
+ * be opened. Does nothing if that process is already running.
  */
 static void start_probing(struct startup_wait *w, void (*serve)(void *daemon, int socket))
 {
@@ -117,8 +117,8 @@ static void start_probing(struct startup_wait *w, void (*serve)(void *daemon, in
 }
 
 /*
- * Ignores the exit of the helper process that probes the quorum disks. probe_storage_once()
- * detects the exit without this callback.
+ * This callback runs when the helper process that probes the quorum disks exits. It is empty
+ * because probe_storage_once() detects the exit by itself.
  */
 static void ignore_probe_exit(void *ctx, bool had_pending)
 {
@@ -334,7 +334,10 @@ static int open_startup_control(struct startup_wait *w, const char *socket)
 	return rc ? rf_log_fatal_errno(rc, err) : RF_EXIT_YES;
 }
 
-/* Stores the reason for waiting, and logs it only if it has changed. */
+/*
+ * Stores the reason why the starting daemon is still waiting for the quorum disks, and logs the
+ * reason if it has changed.
+ */
 static void set_wait_reason(struct startup_wait *w, const char *why)
 {
 	if (!strcmp(w->reason, why))

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Waits for the data devices of volumes. Opening a device can hang, so a helper process repeats
- * the check. See volume_wait.h.
+ * Waits for the missing data devices of volumes to appear. A helper process periodically tries
+ * to open and identify the devices, because opening a device can hang.
  */
 #include <errno.h>
 #include <stdio.h>

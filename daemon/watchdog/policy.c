@@ -115,9 +115,10 @@ static void resume_petting(struct rf_watchdog_policy *g)
 }
 
 /*
- * Pauses the node and releases its volumes, because `mode = required` forbids leading without a
- * working watchdog (tests/CASES, case 16). This runs after every failed pet, because an
- * administrator may have resumed the node.
+ * Pauses this node and gives up the leadership of all volumes, because `mode = required`
+ * forbids leading without a working watchdog (tests/CASES, case 16). This runs each time a
+ * keepalive to the watchdog device fails, because an administrator may have resumed the node in
+ * the meantime.
  */
 static void pause_and_resign(struct daemon *d)
 {
@@ -134,7 +135,8 @@ static void pause_and_resign(struct daemon *d)
 	rf_log(RF_LOG_ERR, "watchdog: The watchdog does not work and [watchdog] mode = "
 			   "required, so this node releases all volumes and pauses. Fix the "
 			   "watchdog, then run `ringfence resume`.");
-	rf_pause_set(d, true); /* Pause before resigning, or the node would campaign again. */
+	/* Mark the node as paused before it resigns, or it would try to become leader again. */
+	rf_pause_set(d, true);
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		e.admin.volume = d->volume_state[i].number;
 		rf_area_dispatch(d->volume_state[i].area_state, &e);
@@ -292,7 +294,9 @@ int rf_watchdog_start(struct daemon *d)
 	if (rf_watchdog_load_reset_reason(RF_WATCHDOG_RESET_FILE, g->boot_id, g->last_reset,
 					  &unix_ns)) {
 		rf_log(RF_LOG_WARNING,
-		       "watchdog: This host was reset by the watchdog because volume %s.",
+		       "watchdog: This host was reset by the watchdog because volume %s. "
+		       "ringfenced allows such a reset when writes to a volume may outlast "
+		       "this node's lease.",
 		       g->last_reset);
 		rf_watchdog_record_in_history(d, g->last_reset, unix_ns);
 	}
@@ -338,7 +342,10 @@ void rf_watchdog_stop(struct daemon *d)
 	bool clean = d->volume_state && are_all_gates_drained(d);
 
 	if (clean)
-		/* The reason for the last reset has been reported and is no longer needed. */
+		/*
+		 * Remove the file that explains the last watchdog reset of this host. The
+		 * reason was logged at startup and is not needed again.
+		 */
 		unlink(RF_WATCHDOG_RESET_FILE);
 	if (g->device.fd < 0)
 		return;

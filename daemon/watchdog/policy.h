@@ -35,7 +35,11 @@ struct rf_watchdog_policy {
 	struct rf_watchdog device;
 	struct rf_timer timer;
 	uint64_t interval_ns;
-	bool unsafe; /* True while petting is stopped. `text` holds the reason. */
+	/*
+	 * True while the daemon deliberately sends no keepalives to the watchdog, so that the
+	 * host will be reset. `text` holds the reason.
+	 */
+	bool unsafe;
 	/* True if the last attempt to pet failed, which has been logged. */
 	bool pet_failure_logged;
 	char boot_id[40];
@@ -101,12 +105,15 @@ uint32_t rf_watchdog_timeout_s(uint32_t lease_ms, uint32_t grace_ms);
 int rf_watchdog_start(struct daemon *d);
 void rf_watchdog_attach(struct daemon *d); /* Starts the timer that pets the watchdog. */
 /*
- * The next two functions track the requests to a volume's fence and its replies, to determine
- * how long a drain takes.
+ * The next two functions track the requests to a volume's fence and its replies. They measure
+ * how long the writes in flight take to complete after the fence is asked to block new writes.
  */
 void rf_watchdog_on_fence_request(const struct volume_state *m, uint32_t verb, uint64_t now_ns);
 void rf_watchdog_on_fence_reply(const struct volume_state *m, uint32_t verb, uint32_t result);
-/* Closes the watchdog, and disarms it only if every gate is closed and drained. */
+/*
+ * Closes the watchdog device. The watchdog is disarmed only if this host's writes to every
+ * volume are blocked and none is still in flight.
+ */
 void rf_watchdog_stop(struct daemon *d);
 void rf_watchdog_fill_status(const struct daemon *d, struct rf_ctl_daemon *row);
 

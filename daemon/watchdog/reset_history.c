@@ -94,7 +94,10 @@ void rf_watchdog_record_in_history(struct daemon *d, const char *why, uint64_t u
 					 .buffer = buffer};
 		size_t n = strlen(name);
 
-		/* The reset reason begins with the name of the volume that did not drain. */
+		/*
+		 * The saved reason for the watchdog reset begins with the name of the volume
+		 * whose writes did not stop in time.
+		 */
 		if (!strncmp(why, name, n) && why[n] == ' ')
 			mark_ended_by_watchdog(&r, name, unix_ns);
 	}

@@ -109,7 +109,10 @@ bool rf_watchdog_load_reset_reason(const char *path, const char *boot_id,
 	if (!space || !space[1])
 		return false;
 	*space = 0;
-	/* The file was written during this boot, so no reset has happened. */
+	/*
+	 * If the saved reason carries the current boot ID, the watchdog has not reset the host
+	 * since the reason was saved.
+	 */
 	if (!strcmp(line, boot_id))
 		return false;
 	snprintf(text, RF_WATCHDOG_TEXT_BYTES, "%.*s", (int)RF_WATCHDOG_TEXT_BYTES - 1,

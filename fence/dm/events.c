@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-only
-/* Report the state of a gate to user space: uevents, and the sums of the per-CPU counters. */
+/*
+ * Report the state of a gate (the device-mapper target that blocks writes without a valid
+ * lease) to user space. This file sends uevents and sums the per-CPU I/O counters.
+ */
 #include "gate.h"
 
 #include <linux/kobject.h>
@@ -33,7 +36,8 @@ void rf_gate_send_event(struct work_struct *work)
 	memalloc_noio_restore(noio);
 }
 
-/* clang-format off */ /* The formatter does not know for_each_possible_cpu(). */
+/* Disable source code formatting, which does not treat for_each_possible_cpu() as a loop. */
+/* clang-format off */
 void rf_gate_sum_counters(struct rf_gate *g, struct rf_counters *sum)
 {
 	const struct rf_counters *c;

@@ -64,8 +64,9 @@ void rf_gate_expire(struct rf_gate *g, u64 now)
 }
 
 /*
- * Open the gate, or reopen it for the same epoch, if a recent read of the quorum disks has
- * confirmed that the granted epoch is still current.
+ * Start or resume passing writes through this device-mapper target (the gate). This requires a
+ * recent read of the quorum disks to confirm that the leadership term (epoch) that the daemon
+ * granted is still the current one.
  */
 static void try_open_gate(struct rf_gate *g, u64 now, bool owned)
 {
@@ -176,7 +177,10 @@ static void apply_claim_summary(struct rf_gate *g, u64 now, const struct rf_clai
 		close_gate(g, RF_GATE_WHY_EXPIRED);
 }
 
-/* Start the claim region reads that are due. Return the time of the next read, or U64_MAX. */
+/*
+ * Start the due reads of the volume's election records (the claim region) on each quorum disk,
+ * which show whether another node has taken over. Return the time of the next read, or U64_MAX.
+ */
 static u64 start_reads(struct rf_gate *g, u64 now, enum rf_gate_state state,
 		       u64 min_verified_ns, bool read_now)
 {
@@ -285,8 +289,9 @@ static int check_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns, u
 }
 
 /*
- * Record the epoch and deadline that the daemon has granted. Return true if the gate must
- * confirm the epoch on the quorum disks before it opens.
+ * Record the leadership term (epoch) and the lease deadline for which the daemon has allowed
+ * writes. Return true if this device-mapper target must confirm the epoch on the quorum disks
+ * before it passes writes.
  */
 static bool accept_grant(struct rf_gate *g, u64 now, u64 epoch, u64 deadline_ns,
 			 u64 incarnation)
@@ -318,7 +323,10 @@ static int get_grant_result(struct rf_gate *g, u64 since)
 	spin_lock_irq(&g->lock);
 	if (g->state == RF_GATE_OPEN)
 		r = 0;
-	/* The gate may have opened and its lease may already have expired again. */
+	/*
+	 * The request for write access can also fail because its epoch has already ended, for
+	 * example if the lease expired before the waiting caller woke up.
+	 */
 	else if (rf_gate_has_ended(g))
 		r = g->why == RF_GATE_WHY_EXPIRED ? -ETIME : get_ended_errno(g);
 	else if (g->failed_ns >= since)
@@ -414,7 +422,10 @@ void rf_gate_postsuspend(struct dm_target *ti)
 	spin_unlock_irq(&g->lock);
 }
 
-/* Device-mapper also calls this function when it cancels a suspend. */
+/*
+ * Resume the target. Device-mapper calls this function on a normal resume and also when it
+ * cancels a suspend.
+ */
 void rf_gate_resume(struct dm_target *ti)
 {
 	struct rf_gate *g = ti->private;
@@ -475,7 +486,10 @@ void rf_gate_exit(struct rf_gate *g)
 	for (i = 0; i < g->disk_count; i++)
 		if (g->disks[i].dev)
 			rf_disk_wait(&g->disks[i]);
-	/* No work item restarts the timer after the gate has drained. */
+	/*
+	 * Cancelling the target's timer is final here. All I/O has completed, so the workqueue
+	 * will not restart the timer.
+	 */
 	hrtimer_cancel(&g->timer);
 	free_gate_resources(g);
 }

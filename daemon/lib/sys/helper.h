@@ -78,7 +78,11 @@ struct rf_helper_server {
 	 * These descriptors are sent with the reply and then closed. -1 marks an unused entry.
 	 */
 	int fd[RF_HELPER_FDS];
-	bool has_failed; /* The helper process failed to send a reply to the daemon. */
+	/*
+	 * True if this helper process, which runs blocking operations for the daemon, failed to
+	 * send a reply on its socket.
+	 */
+	bool has_failed;
 };
 
 /* Answers requests in order, until the daemon closes the socket or a reply cannot be sent. */

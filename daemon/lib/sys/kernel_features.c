@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Checks for the newest system calls that have no fallback. The kernel versions are from the
- * manual pages of the calls.
+ * Checks that the kernel provides three recent system calls for which ringfence has no
+ * fallback. The Linux versions are from the manual pages of the calls.
  *
- *   close_range         5.9   keeps hooks and helpers from inheriting disks and sockets
- *   pidfd_open          5.3   is needed to kill a hung hook or fencer
- *   pidfd_send_signal   5.1   is needed for the same purpose
+ * - close_range(2), from Linux 5.9, keeps child processes from inheriting disks and sockets.
+ * - pidfd_open(2), from Linux 5.3, and pidfd_send_signal(2), from Linux 5.1, are needed to kill
+ *   a hung hook script or fencer process.
  *
- * Other features are older (IPV6_MULTICAST_ALL 4.20, MADV_WIPEONFORK 4.14, RWF_DSYNC 4.7) or
- * optional (io_uring, clone3, cgroup.kill, diskseq).
+ * Other kernel features are not checked. Some are older: IPV6_MULTICAST_ALL (4.20),
+ * MADV_WIPEONFORK (4.14) and RWF_DSYNC (4.7). The rest are optional: io_uring, clone3,
+ * cgroup.kill and diskseq.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -15,8 +15,8 @@
  */
 int rf_nofile_limit_raise(unsigned need, char *err, size_t err_bytes);
 /*
- * Restores the original soft limit. Call this in a child process before it executes a user's
- * program.
+ * Restores the original soft limit on open files (RLIMIT_NOFILE). Call this in a child process
+ * before it executes a user's program.
  */
 void rf_nofile_limit_restore(void);
 

@@ -17,15 +17,18 @@
 #define RF_TREE_PATH_BYTES 512u
 
 struct rf_tree {
-	/* The directory of the tree's cgroup, or "" if no cgroup could be created. */
+	/*
+	 * The directory of the cgroup that contains the tracked process and its descendants, or
+	 * "" if no cgroup could be created.
+	 */
 	char cgroup[RF_TREE_PATH_BYTES];
 };
 
 /* Creates a cgroup with this name below the caller's cgroup, if the host allows it. */
 void rf_tree_create(struct rf_tree *tree, const char *name);
 /*
- * Initializes `tree` with an existing cgroup of this name. Another process in the caller's
- * cgroup must have created that cgroup.
+ * Sets up `tree` to track the processes in the existing cgroup `name`, which is a child of the
+ * caller's cgroup. Use this when another process has already called rf_tree_create().
  */
 void rf_tree_find(struct rf_tree *tree, const char *name);
 /*
@@ -40,9 +43,12 @@ pid_t rf_tree_fork(const struct rf_tree *tree);
  * cost depends on the size of the tree, not on the number of processes on the host.
  */
 void rf_tree_signal(const struct rf_tree *tree, pid_t root, pid_t except_pgid, int sig);
-/* Returns true if the tree's cgroup has no processes, or if the tree has no cgroup. */
+/*
+ * Returns true if the cgroup that tracks a process and its descendants has no processes left.
+ * Also returns true if no such cgroup could be created.
+ */
 bool rf_tree_is_empty(const struct rf_tree *tree);
-/* Removes the tree's cgroup, which must be empty. */
+/* Removes the cgroup that tracked a process and its descendants. The cgroup must be empty. */
 void rf_tree_destroy(struct rf_tree *tree);
 
 #endif

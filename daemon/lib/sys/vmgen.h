@@ -22,7 +22,10 @@
 struct rf_vmgen {
 	/* The VMClock page, or NULL if the device or its generation counter is missing. */
 	const volatile uint8_t *page;
-	/* The value of the generation counter when the page was opened. */
+	/*
+	 * The hypervisor's VM generation counter at the time /dev/vmclock0 was opened. A
+	 * different value later means that this virtual machine was restored from a snapshot.
+	 */
 	uint64_t initial_generation;
 	int uevent_fd; /* The uevent socket, or -1 if uevents are unavailable. */
 };
@@ -38,7 +41,10 @@ void rf_vmgen_close(struct rf_vmgen *v);
  * can be called before every disk write.
  */
 bool rf_vmgen_has_changed(const struct rf_vmgen *v);
-/* Reads all pending events from v->uevent_fd. Returns true if one of them reports a restore. */
+/*
+ * Reads all pending kernel uevents. Returns true if one of them reports that this virtual
+ * machine was restored from a snapshot.
+ */
 bool rf_vmgen_drain_uevents(const struct rf_vmgen *v);
 
 #endif
