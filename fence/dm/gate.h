@@ -58,8 +58,9 @@ struct rf_io {
 enum rf_disk_read { RF_READ_IDLE, RF_READ_BUSY, RF_READ_DONE };
 
 /*
- * Holds one disk's copy of the claim region. Only the work item accesses the fields, except
- * `read`.
+ * Holds the state for reading the volume's election records (its claim region) from one quorum
+ * disk. Only the gate's state machine (rf_gate.work) evaluates the reads. The bio completion
+ * handler signals a finished read through the field `read`.
  */
 struct rf_disk {
 	struct rf_gate *gate;
@@ -88,10 +89,14 @@ struct rf_disk {
 	bool foreign;
 	/* The current read was submitted at this time (rule TIME_BEFORE). */
 	u64 submitted_ns;
-	/* The time at which the last read that confirmed the gate's epoch was submitted. */
+	/*
+	 * The submission time of the last read of this quorum disk that showed this node's
+	 * leadership epoch as still current.
+	 */
 	u64 confirmed_ns;
 	/*
-	 * `evaluated_ns` is the submission time of the last completed read, even if it failed.
+	 * The submission time of the last read of this quorum disk whose result has been
+	 * evaluated, even if that read failed.
 	 */
 	u64 evaluated_ns;
 };
@@ -107,9 +112,9 @@ struct rf_gate {
 	 */
 	u64 deadline_ns;
 	/*
-	 * Until this time, the cheaper coarse clock is accurate enough to check bio completions
-	 * against the deadline. It is a quarter of the lease before deadline_ns, or 0 if the
-	 * gate is not open.
+	 * Before this time, a completing bio is certain to be within the lease, so only the
+	 * cheap coarse clock is read. The value is deadline_ns minus a quarter of the lease, or
+	 * 0 while writes are not allowed.
 	 */
 	u64 coarse_limit_ns;
 	struct block_device *bdev;
@@ -124,7 +129,8 @@ struct rf_gate {
 	enum rf_gate_state state;
 	enum rf_gate_why why;
 	u64 epoch, incarnation;
-	u64 granted_ns; /* `granted_ns` is the deadline that the daemon granted. */
+	/* The daemon has allowed this host to write to the volume until this time. */
+	u64 granted_ns;
 	/*
 	 * The most recent time at which the epoch is known to have been current. A majority of
 	 * the quorum disks confirmed the epoch in reads that were submitted at this time or
@@ -132,10 +138,13 @@ struct rf_gate {
 	 */
 	u64 verified_ns;
 	/*
-	 * Quorum disk reads that were submitted before this time are too old to open the gate.
+	 * Writes are allowed only after reads of the quorum disks confirm that this node is the
+	 * leader. Reads that were submitted before this time do not count.
 	 */
 	u64 min_verified_ns;
-	/* The last attempt to open the gate failed at this time, with `failed_error`. */
+	/*
+	 * The last attempt to enable writes failed at this time, with the error `failed_error`.
+	 */
 	u64 failed_ns;
 	int failed_error;
 	u64 hold_end_ns;
@@ -152,12 +161,19 @@ struct rf_gate {
 	unsigned int deferred_count;
 	struct bio_list deferred;
 
-	/* Only the work item updates these counters of claim region reads. */
+	/*
+	 * These fields count the reads of the election records on the quorum disks, and the
+	 * failed reads. Only the gate's state machine (`work`) updates them.
+	 */
 	u64 checks, check_errors;
 	u64 lease_ns, interval_ns, hold_ns;
 	u32 node, volume;
 	struct rf_area_id id;
-	struct list_head list; /* `list` links the gate into the list in table_swap.c. */
+	/*
+	 * Links all dm-ringfence targets on this host, so that a new dm table can find the
+	 * table that it replaces (table_swap.c).
+	 */
+	struct list_head list;
 	struct dm_target *ti;
 	struct dm_dev *dev;
 	/* This queue runs the state machine, which must never block on I/O. */
@@ -173,13 +189,14 @@ struct rf_gate {
 };
 
 /*
- * Initialize a zeroed gate whose settings and disks are filled in. May sleep. Returns 0 or
- * -ENOMEM.
+ * Initialize the state of a dm-ringfence target. `g` must be zeroed except for the settings and
+ * quorum disks from the dm table. May sleep. Returns 0 or -ENOMEM.
  */
 int rf_gate_init(struct rf_gate *g);
 /*
- * Close and tear down the gate. This sleeps until all reads of the quorum disks have completed.
- * The fencer process does not wait for this teardown.
+ * Block all writes and tear down the state of a dm-ringfence target. The calling thread sleeps
+ * until all reads of the quorum disks have completed. The fencer therefore replaces dm tables
+ * from a worker thread.
  */
 void rf_gate_exit(struct rf_gate *g);
 /*
@@ -188,8 +205,8 @@ void rf_gate_exit(struct rf_gate *g);
  */
 int rf_gate_grant(struct rf_gate *g, u64 epoch, u64 deadline_ns, u64 incarnation);
 /*
- * Close the gate permanently and sleep up to `wait_ms` for writes in flight. Returns true if
- * the gate has drained.
+ * Make this dm-ringfence target reject all further writes, and sleep up to `wait_ms` for the
+ * writes in flight. Returns true if no write is in flight any more.
  */
 bool rf_gate_revoke(struct rf_gate *g, unsigned int wait_ms);
 void rf_gate_request_check(struct rf_gate *g);
@@ -216,15 +233,17 @@ static inline bool rf_gate_has_ended(const struct rf_gate *g)
 void rf_gate_register(struct rf_gate *g);
 void rf_gate_unregister(struct rf_gate *g);
 /*
- * Continue the epoch of the gate in the device's previous dm table, if that gate was open and
- * the table was replaced only to switch to a new quorum area. Call this at the first resume of
- * a table.
+ * Let a new dm table take over the permission to write (the epoch) from the table that it
+ * replaces. This happens only if the old table allowed writes and was replaced to switch to a
+ * new quorum area. Call this at the first resume of a table.
  */
 void rf_gate_inherit_epoch(struct rf_gate *g);
 
 /*
- * Handle a bio that map() could not admit. The bio is queued until the lease is renewed,
- * failed, or submitted if the gate has reopened.
+ * Handle a bio that map() found no valid lease for. There are three outcomes:
+ * - If the lease has been renewed in the meantime, the bio is submitted.
+ * - If a late renewal is still possible, the bio is queued.
+ * - Otherwise the bio fails.
  */
 void rf_gate_map_slow(struct rf_gate *g, struct bio *bio);
 void rf_gate_release_deferred(struct work_struct *work);
@@ -276,7 +295,10 @@ static inline bool rf_gate_leave(struct rf_gate *g)
 		late = ktime_get_boottime_ns() >= READ_ONCE(g->deadline_ns);
 	this_cpu_inc(g->counters->finished);
 	preempt_enable();
-	/* A closing gate may be waiting for this bio to complete. */
+	/*
+	 * Writes are blocked, so the state machine may be waiting for the last bio in flight.
+	 * Wake it up.
+	 */
 	if (unlikely(!coarse_limit))
 		queue_work(g->wq, &g->work);
 	return late;
@@ -319,7 +341,7 @@ void rf_disk_exit(struct rf_disk *d);
 /* Submit a read of the claim region, unless one is pending. Call this in process context. */
 void rf_disk_submit(struct rf_disk *d, u64 now_ns);
 
-/* Holds the combined result of the claim region reads on all disks. */
+/* Holds the combined result of reading a volume's election records from all quorum disks. */
 struct rf_claim_summary {
 	u64 highest_epoch;
 	unsigned int finished, errors;
@@ -328,7 +350,8 @@ struct rf_claim_summary {
 
 /*
  * Check whether a completed read of one quorum disk shows this node and daemon run
- * (`incarnation`) as the owner of `epoch`. Add the result to the summary `f`.
+ * (`incarnation`) as the owner of `epoch`. Add the result to `f`, which accumulates the results
+ * of all quorum disks.
  */
 void rf_disk_evaluate_read(struct rf_disk *d, u64 epoch, u64 incarnation,
 			   struct rf_claim_summary *f);

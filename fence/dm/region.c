@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
- * Reads the claim regions from the quorum disks.
+ * Reads a volume's election records (its claim region) from each quorum disk, so that
+ * dm-ringfence can check that this node is still the leader.
  *
- * The bios and buffers are preallocated, because the gate is on the memory reclaim path. A hung
- * read cannot be cancelled. It keeps its buffers until it completes, and the disk is not read
- * again before then. A read confirms the epoch only as of its submission time, so a hung disk
- * can never extend the gate's deadline.
+ * The bios and buffers are preallocated, because writeback during memory reclaim can depend on
+ * these reads. A hung read cannot be cancelled. It keeps its buffers until it completes, and
+ * the disk is not read again before then. A read confirms the leadership only as of its
+ * submission time, so a hung disk can never extend the time for which writes are allowed.
  */
 #include <linux/highmem.h>
 #include <linux/mm.h>
@@ -20,8 +21,9 @@ static size_t region_bytes(const struct rf_gate *g)
 }
 
 /*
- * Complete one bio of a claim region read, in any context. The gate cannot be freed during this
- * call, because rf_disk_wait() waits for the read.
+ * Handle the completion of one bio of a quorum disk read. This may run in interrupt context.
+ * The target's state (struct rf_gate) cannot be freed during this call, because rf_disk_wait()
+ * waits for the read.
  */
 static void claim_read_end_io(struct bio *bio)
 {
@@ -38,7 +40,10 @@ static void claim_read_end_io(struct bio *bio)
 	 * rf_disk_wait() takes the same lock, so the gate cannot be freed before then.
 	 */
 	spin_lock_irqsave(&g->wait.lock, flags);
-	/* Publish the data. Pairs with the acquire loads of d->read. */
+	/*
+	 * Make the sectors read from the quorum disk visible to other CPUs before marking the
+	 * read as done. Pairs with smp_load_acquire() of d->read.
+	 */
 	smp_store_release(&d->read, RF_READ_DONE);
 	queue_work(g->wq, &g->work);
 	wake_up_locked(&g->wait);
@@ -60,8 +65,8 @@ static void fill_claim_bio(struct rf_disk *d, struct bio *bio, size_t at)
 }
 
 /*
- * Submit the read of one claim region. This is a separate work item, because submitting can
- * block on a hung device.
+ * Submit the bios that read the volume's election records from one quorum disk. This runs in
+ * its own work item, because submitting can block on a hung device.
  */
 static void submit_work(struct work_struct *work)
 {
@@ -117,11 +122,12 @@ int rf_disk_init(struct rf_gate *g, struct rf_disk *d)
 /* The lower device owns the bios and the buffer until the read has completed. */
 void rf_disk_wait(struct rf_disk *d)
 {
-	/* Pairs with the release in claim_read_end_io(). */
+	/* This smp_load_acquire() pairs with the smp_store_release() in claim_read_end_io(). */
 	wait_event(d->gate->wait, smp_load_acquire(&d->read) != RF_READ_BUSY);
 	/*
-	 * Lock and unlock the wait queue to wait for claim_read_end_io(), which may still be
-	 * using the gate.
+	 * claim_read_end_io() may still be using d->gate, which the caller is about to free.
+	 * That function holds the wait queue's spinlock until it is done, so taking the lock
+	 * once waits for it.
 	 */
 	spin_lock_irq(&d->gate->wait.lock);
 	spin_unlock_irq(&d->gate->wait.lock);

@@ -56,9 +56,9 @@ static void take_over_epoch(struct rf_gate *g, struct rf_gate *old)
 	rf_gate_sum_counters(old, &sum);
 	spin_lock_irq(&g->lock);
 	/*
-	 * Continue the old table's epoch only if the new gate is still in its initial state,
-	 * CLOSED. Any other state means that a revoke message has already closed the new gate
-	 * permanently.
+	 * Take over the old table's epoch only if the new table is still in its initial state
+	 * (RF_GATE_CLOSED). If the new table has left that state, a revoke message has disabled
+	 * its writes permanently, and they must stay disabled.
 	 */
 	if (g->state == RF_GATE_CLOSED) {
 		*this_cpu_ptr(g->counters) = sum;

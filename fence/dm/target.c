@@ -284,7 +284,10 @@ static int target_end_io(struct dm_target *ti, struct bio *bio, blk_status_t *er
 	if (!io->counted)
 		return DM_ENDIO_DONE;
 	io->counted = false;
-	/* Report a bio that completes after the deadline as failed (rule DEADLINE). */
+	/*
+	 * Report a bio as failed if it completes after this node's lease has expired (rule
+	 * DEADLINE).
+	 */
 	if (unlikely(rf_gate_leave(g)) && !*error) {
 		*error = g->refusal_status;
 		this_cpu_inc(g->counters->late);

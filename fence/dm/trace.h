@@ -8,8 +8,11 @@
 #include <linux/tracepoint.h>
 
 /*
- * For rf_grant, `ns` is the requested deadline and `code` is the result. For rf_shut, `ns` is
- * the current time and `code` is the reason for closing.
+ * Defines the fields of two tracepoints:
+ * - rf_grant traces the daemon's request to allow writes. `ns` is the requested lease deadline,
+ *   and `code` is the result.
+ * - rf_shut traces the moment at which writes are blocked permanently. `ns` is the current
+ *   time, and `code` is the reason.
  */
 DECLARE_EVENT_CLASS(rf_epoch,
 		    TP_PROTO(dev_t dev, u64 epoch, u64 ns, int code),

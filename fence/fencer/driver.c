@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Provides helper functions for all fence drivers and the chain. See driver.h. */
+/*
+ * Provides the clock and reply formatting helpers that all parts of the fencer use. See
+ * driver.h.
+ */
 #include <stdarg.h>
 #include <stdio.h>
 #include <time.h>

@@ -71,8 +71,8 @@ struct rf_driver {
 	int (*event_fd)(void *state);
 	bool (*read_event)(void *state, struct rf_fence_reply *reply);
 	/*
-	 * Close the fence for the current epoch within a few seconds, and free the driver's
-	 * state. This callback runs after the daemon has exited.
+	 * End this node's write access for the current epoch within a few seconds, and free the
+	 * driver's state. This callback runs after the daemon has exited.
 	 */
 	void (*stop)(void *state);
 	/*

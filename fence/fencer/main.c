@@ -284,10 +284,10 @@ static const struct manual_command {
 	const char *unsupported_text;
 } manual_commands[] = {
 	{"--attach", get_attach_command,
-	 "does not create a device, so --attach is not supported"},
+	 "This fence driver does not create a device, so --attach is not supported"},
 	{"--detach", get_detach_command,
-	 "does not create a device, so --detach is not supported"},
-	{"--examine", get_examine_command, "does not support --examine"},
+	 "This fence driver does not create a device, so --detach is not supported"},
+	{"--examine", get_examine_command, "This fence driver does not support --examine"},
 };
 
 static const struct manual_command *find_manual_command(int argc, char **argv)
@@ -306,7 +306,7 @@ static int run_manual_command(const struct rf_driver *d, const struct manual_com
 	int rc;
 
 	if (!command->get_handler(d)) {
-		fprintf(stderr, "ringfence-fencer: driver %s %s\n", d->name,
+		fprintf(stderr, "ringfence-fencer: driver %s: %s\n", d->name,
 			command->unsupported_text);
 		return RF_EXIT_CONFIG;
 	}

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Applies one leadership to all devices of a volume. See multi_device.h. */
+/*
+ * Fences all devices of a volume together, so that the volume's leader can write to all of
+ * them. See multi_device.h.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -58,8 +61,9 @@ static unsigned count_devices(char *const *params, char *err, size_t err_bytes)
 }
 
 /*
- * Build the parameters for device `i` by dropping the other device= parameters and adding
- * position=N.
+ * Build the parameter list for the fence driver instance that handles device `i` of the volume.
+ * Copy `params` without the device= entries of the other devices. Add position=N, where N is
+ * the device's number in the volume, starting at 1.
  */
 static char *const *build_device_params(struct device_instance *d, unsigned i,
 					char *const *params)
@@ -235,7 +239,8 @@ static void serve_device(struct multi_device *all, unsigned i,
 }
 
 /*
- * Open the gates of all devices. If one gate fails, close the gates that were already opened.
+ * Enable this node's writes on all devices of the volume. If that fails on one device, block
+ * writes again on the devices that were already enabled.
  */
 static void grant_all_devices(struct multi_device *all, const struct rf_fence_request *request,
 			      struct rf_fence_reply *reply)

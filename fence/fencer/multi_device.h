@@ -35,8 +35,9 @@ bool rf_multi_device_read_event(void *state, struct rf_fence_reply *reply);
 void rf_multi_device_stop(void *state);
 
 /*
- * Run an attach or detach command for each device until one fails. The message for the last
- * device is stored in `reply`, and the earlier messages are printed to stdout.
+ * Run `command`, which creates or removes the fence's dm device, for each data device of the
+ * volume until one fails. The message for the last device is stored in `reply`, and the earlier
+ * messages are printed to stdout.
  */
 int rf_multi_device_run_command(int (*command)(char *const *params,
 					       struct rf_fence_reply *reply),

@@ -16,18 +16,32 @@
 struct rf_param {
 	const char *key; /* A NULL key ends the table. */
 	bool required;
-	const char **text; /* `text` receives a string, which must not be empty. */
-	const char **path; /* `path` receives a path, which must be absolute. */
+	/*
+	 * For a string parameter, the parser stores the value in `*text`. An empty value is
+	 * invalid.
+	 */
+	const char **text;
+	/*
+	 * For a path parameter, the parser stores the value in `*path`. A relative path is
+	 * invalid.
+	 */
+	const char **path;
 	/* `uuid` receives RF_UUID_BYTES bytes, given as hexadecimal digits. */
 	uint8_t *uuid;
 	uint32_t *number, min, max;
-	/* This callback parses any other type and returns false for an invalid value. */
+	/*
+	 * This callback parses a parameter value that is not a string, path, UUID or number. It
+	 * returns false if the value is invalid.
+	 */
 	bool (*parse)(void *ctx, const char *value);
 	/* The parser sets `given` to true if the parameter is on the command line. */
 	bool given;
 };
 
-/* Expands to the table entries that identify the quorum area, the volume and this node. */
+/*
+ * Expands to the entries of a struct rf_param array for the required driver parameters area=,
+ * volume= and node=.
+ */
 #define RF_PARAMS_VOLUME_ID(area, volume, node)                                 \
 	{.key = "area", .uuid = (area), .required = true},                      \
 		{.key = "volume",                                               \

@@ -23,8 +23,9 @@
 #define PASSES_PER_GRACE 8u
 
 /*
- * Holds the work that the fencer's main thread passes to the flusher thread. Times are on the
- * boot clock.
+ * Holds the pending requests for the flusher thread, which writes back and drops the page cache
+ * of the volume's devices. The fencer's main thread adds the requests. Times use
+ * CLOCK_BOOTTIME.
  */
 struct flush_work {
 	/*
@@ -84,12 +85,13 @@ static int drop_device(const struct rf_stack_device *device, void *reply)
 }
 
 /*
- * Drop the pages that a normal cache drop leaves behind because they are mapped or in use.
+ * Force a device's remaining pages out of the page cache. rf_page_cache_drop() has already run,
+ * but it skips pages that are mapped or in use.
  *
- * If the kernel cannot count a device's cached pages, the pages are dropped as a precaution. A
- * disk with partitions is exempt from that precaution. The drop opens the disk for writing, so
- * udev would reread the partition table (src/udev/udev-watch.c in systemd), and the partitions
- * would disappear briefly while the service starts.
+ * If the kernel cannot count the cached pages, the device is invalidated as a precaution,
+ * unless it has partitions. Invalidating opens the disk for writing, so udev would reread the
+ * partition table (src/udev/udev-watch.c in systemd). The partitions would then disappear
+ * briefly while the service starts.
  */
 static int invalidate_device(const struct rf_stack_device *device, void *reply)
 {
@@ -150,8 +152,9 @@ static void send_flush_reply(const struct rf_fence_reply *reply)
 }
 
 /*
- * Check whether a filesystem on the volume is still mounted. If so, set `reply` to BUSY and
- * schedule another check.
+ * Check whether a filesystem on the volume is still mounted, because flushing the device cannot
+ * empty that filesystem's cache. If so, set the result of the FLUSH reply for the daemon to
+ * BUSY, and schedule another check.
  */
 static void check_mounts(struct rf_fence_reply *reply)
 {

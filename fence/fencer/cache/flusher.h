@@ -16,9 +16,10 @@
  */
 int rf_flusher_start(char **params);
 /*
- * Show a request of the daemon to the page cache flusher, which must see every request. This
- * does not block. Returns true if the flusher will answer the request, or false if the fence
- * driver must answer it.
+ * Pass a request from ringfenced to the thread that flushes the page cache. Call this for every
+ * request type, because a REVOKE can also trigger a writeback. This does not block. Returns
+ * true if the request is a FLUSH, which needs no further handling, or false if the fence driver
+ * must answer the request.
  */
 bool rf_flusher_handle_request(const struct rf_fence_request *request);
 /*

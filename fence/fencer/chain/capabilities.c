@@ -26,9 +26,11 @@ static uint32_t merge_capabilities(void)
 }
 
 /*
- * Return a running fence that reports its setup as unsafe, or NULL if there is none. A gate's
- * report is ignored if a reservation or NBD server also protects the volume, because the
- * storage then rejects any write that was delayed below the gate.
+ * Return a running fence that reports its setup as unsafe, or NULL if there is none.
+ *
+ * The `gate` fence (a dm device on this host) reports this if the kernel can delay a write
+ * without limit. That report is ignored if a reservation or NBD server also protects the
+ * volume, because the storage then rejects the late write.
  */
 static const struct chain_method *find_unsafe_method(void)
 {

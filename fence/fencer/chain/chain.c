@@ -74,9 +74,9 @@ static void handle_daemon_request(void)
 }
 
 /*
- * Handle a fence's reply that the chain is not waiting for. Either the request has timed out,
- * or it was a GRANT that the chain sent in the background. If the reply shows that a newer
- * epoch exists, notify the daemon, which then stops leading.
+ * Handle a fence's reply that no pending request of the daemon is waiting for. Either the
+ * request has timed out, or it was a GRANT (allow writes) that was sent in the background. If
+ * the reply shows that a newer epoch exists, notify the daemon, which then stops leading.
  */
 static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
 {
@@ -106,9 +106,9 @@ static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
 static void handle_method_hello(struct chain_method *m, const struct rf_fence_reply *r)
 {
 	/*
-	 * Take the ability to drain writes from the fence's first capability message (HELLO).
-	 * That message lists everything that the driver supports, even if the driver failed to
-	 * start.
+	 * Record whether this fence can wait for its writes in flight. Use only the fence's
+	 * first capability message (HELLO), because that message lists everything that the
+	 * driver supports, even if the driver failed to start.
 	 */
 	if (!m->hello_received)
 		m->can_drain = r->can & RF_FENCE_CAN_DRAIN;
@@ -161,8 +161,8 @@ static void handle_method_reply(unsigned i)
 	} else if (r.verb == 0) {
 		m->granted_epoch = 0;
 		/*
-		 * The fence has closed by itself and blocks writes. Forward this event to the
-		 * daemon.
+		 * The fence reports that it has started to block writes without being asked,
+		 * for example because the lease expired. Forward the report to the daemon.
 		 */
 		rf_chain_send_reply(&r);
 	} else {

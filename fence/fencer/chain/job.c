@@ -12,9 +12,9 @@
 /* This time limit applies to the daemon's VERIFY and STATUS requests. */
 #define QUERY_TIMEOUT_MS 1500u
 /*
- * The chain waits this long for the replies to a REVOKE request. The limit exceeds the timeout
- * of every driver, because the daemon can use even a late confirmation that no write is in
- * flight (rule DRAIN).
+ * The fencer waits this long for a volume's fences to answer a REVOKE request (block this
+ * node's writes). The limit exceeds the timeout of every driver, because the daemon can use
+ * even a late confirmation that no write is in flight (rule DRAIN).
  */
 #define DRAIN_TIMEOUT_MS 6000u
 
@@ -27,9 +27,9 @@ static bool forward_to_method(struct chain_job *j, unsigned i)
 		return true;
 	j->result[i] = RESULT_FAILED;
 	j->reply.error = EPIPE;
-	rf_reply_set_text(&j->reply, "%s: The fencer process %s", m->name,
-			  rf_method_is_alive(m) ? "does not accept requests"
-						: "has failed or exited");
+	rf_reply_set_text(&j->reply, "%s: %s", m->name,
+			  rf_method_is_alive(m) ? "The fencer process does not accept requests"
+						: "The fencer process has failed or exited");
 	return false;
 }
 
@@ -38,9 +38,12 @@ static void finish_chain_job(struct chain_job *j, enum rf_fence_result result)
 	j->reply.verb = j->request.verb;
 	j->reply.id = j->request.id;
 	j->reply.result = result;
+	/*
+	 * The daemon's request can succeed even if one of the volume's fences failed. Do not
+	 * report that fence's error code in a successful reply.
+	 */
 	if (result == RF_FENCE_OK)
-		j->reply.error = 0; /* The request succeeded, so clear any error from a fence
-				       that failed. */
+		j->reply.error = 0;
 	else if (!*j->reply.text)
 		rf_reply_set_text(&j->reply, "No fence of this volume supports the operation "
 					     "that ringfenced requested");
@@ -113,8 +116,9 @@ static uint64_t get_method_timeout_ms(const struct chain_job *j)
 }
 
 /*
- * Forward the daemon's EVICT or GRANT request to the next fence of the chain. If no fence is
- * left, send the result to the daemon.
+ * Forward the daemon's EVICT (fence the previous leader) or GRANT (allow this node's writes)
+ * request to the volume's next fence, in the configured order. If no fence is left, send the
+ * result to the daemon.
  */
 static void advance_sequential_job(struct chain_job *j)
 {
@@ -168,7 +172,8 @@ static bool is_reply_required(const struct chain_job *j, const struct chain_meth
 
 /*
  * Return the index of a working reservation fence, or else of a working NBD server fence, or -1
- * if there is neither. The chain's STATUS reply reports the epoch of the returned fence.
+ * if there is neither. When the daemon requests the volume's fence status, the reply contains
+ * the epoch of the returned fence.
  */
 static int find_storage_method(void)
 {
@@ -308,8 +313,8 @@ struct chain_job *rf_chain_job_find(unsigned i, const struct rf_fence_reply *r)
 }
 
 /*
- * Fail all pending GRANT requests and forget the granted epoch, because the daemon has sent a
- * REVOKE request.
+ * Fail all pending requests to allow this node's writes (GRANT), and forget the epoch in which
+ * writes were allowed. Call this when the daemon asks the fencer to block the writes (REVOKE).
  */
 static void cancel_pending_grants(void)
 {
@@ -329,9 +334,9 @@ static void cancel_pending_grants(void)
 }
 
 /*
- * Switch the chain to the timeouts of a new quorum area, which a MOVE request carries. Also
- * update the grace-ms argument of each fence, so that a restarted fencer process uses the new
- * grace period.
+ * Adopt new timeouts when the daemon reports that the volume has moved to a new quorum area (a
+ * MOVE request). Also update the grace-ms argument of each fence, so that a restarted fencer
+ * process uses the new grace period.
  */
 static void update_chain_timings(const struct rf_fence_request *request)
 {

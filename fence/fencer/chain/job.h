@@ -24,8 +24,9 @@ struct chain_job {
 	struct rf_fence_reply reply; /* `reply` accumulates the reply to the daemon. */
 	enum method_result result[METHODS_MAX];
 	/*
-	 * This is the index of the fence that is handling the request. It applies to EVICT and
-	 * GRANT, which go to one fence at a time.
+	 * The index in rf_chain.method[] of the fence that is handling the request. It is used
+	 * for the requests that go to one fence at a time: EVICT (fence the previous leader)
+	 * and GRANT (allow this node's writes).
 	 */
 	unsigned current_method;
 	uint64_t deadline_ms;
@@ -35,7 +36,10 @@ struct chain {
 	struct chain_method method[METHODS_MAX];
 	unsigned method_count;
 	struct chain_job job[JOBS_MAX];
-	/* The daemon's time limits for EVICT and GRANT are divided among the fences. */
+	/*
+	 * The total time limits for fencing the previous leader and for allowing this node's
+	 * writes. If the volume has several fences, each gets an equal share.
+	 */
 	uint32_t evict_ms, grant_ms;
 	/* `epoch` is the epoch in which this node may write, or 0 if there is none. */
 	uint64_t epoch;
@@ -47,7 +51,8 @@ struct chain {
 extern struct chain rf_chain;
 
 /*
- * Send a reply to the daemon, with the chain's capabilities and the name of the active fence.
+ * Send a reply to the daemon. Add the combined capabilities of all fences of the volume, and
+ * the name of the active fence.
  */
 void rf_chain_send_reply(struct rf_fence_reply *r);
 /*

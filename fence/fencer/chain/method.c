@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tracks the state of one fence in a chain. See method.h. */
+/* Tracks the state of each fence of a volume that uses several fences. See method.h. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -11,7 +11,10 @@
 #include "ringfence/error.h"
 #include "ringfence/restart.h"
 
-/* A failed fence is retried after this delay, which doubles with each failure. */
+/*
+ * After a fence driver fails a request, it counts as not working for a delay between these two
+ * limits. The delay doubles with each consecutive failure.
+ */
 #define DEGRADED_MIN_MS 2000u
 #define DEGRADED_MAX_MS 60000u
 
@@ -88,9 +91,9 @@ void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply 
 		m->unrevoked_epoch = 0;
 	else if (!is_drained && !r->epoch && !m->unrevoked_epoch)
 		/*
-		 * The gate may still have writes in flight from an earlier run of the daemon.
-		 * Their epoch is unknown, so record epoch 1, which counts as older than any
-		 * later epoch.
+		 * Blocking this host's writes failed at startup, so writes from an earlier run
+		 * of the daemon may still be in flight. Their epoch is unknown, so set
+		 * unrevoked_epoch to 1, which counts as older than any later epoch.
 		 */
 		m->unrevoked_epoch = 1;
 }

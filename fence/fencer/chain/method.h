@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Declares the state of one fence in a chain, and the functions that start and stop its
- * process. This code calls such a fence a method.
+ * A volume can use several fences, and each runs in its own child process. This header declares
+ * the state of one such fence (called a method in this code), and the functions that start and
+ * stop its process.
  */
 #ifndef RF_FENCE_FENCER_CHAIN_METHOD_H
 #define RF_FENCE_FENCER_CHAIN_METHOD_H
@@ -36,14 +37,14 @@ struct chain_method {
 	 */
 	bool can_drain;
 	/*
-	 * True while the fence has not answered a GRANT request that the chain sent in the
-	 * background, without waiting for the result.
+	 * True while this fence has not answered a request to allow this node's writes (GRANT)
+	 * that was sent in the background, without waiting for the result.
 	 */
 	bool grant_offered;
 	/*
-	 * True if the fence's last GRANT request failed in a way that makes leading unsafe, for
-	 * example because an older write may be in flight. No other fence can then take its
-	 * place.
+	 * True if this fence failed to allow this node's writes in a way that makes leading
+	 * unsafe, for example because an older write may be in flight. The node must then not
+	 * lead, even if the volume's other fences work.
 	 */
 	bool forbids_leading;
 	uint32_t can;
@@ -58,8 +59,10 @@ struct chain_method {
 	 */
 	char unsafe_reason[RF_FENCE_TEXT_BYTES];
 	/*
-	 * `unrevoked_epoch` is the newest epoch for which this fence may still pass writes or
-	 * have writes in flight. It is 0 once the fence is closed and drained.
+	 * The newest epoch for which this fence's gate device (a dm device on this host) may
+	 * still pass writes or have writes in flight. It is 0 once the device blocks writes and
+	 * none is in flight. It is always 0 for a fence without such a device
+	 * (RF_CAP_MAPS_DEVICE).
 	 */
 	uint64_t unrevoked_epoch;
 	/* `granted_epoch` is the epoch that the fence has granted, or 0 if there is none. */
@@ -88,7 +91,11 @@ void rf_method_restart(struct chain_method *m);
  * consecutive failure.
  */
 void rf_method_mark_degraded(struct chain_method *m);
-/* Update `forbids_leading` and `unrevoked_epoch` from a reply of the fence. */
+/*
+ * Record two facts from a fence's reply: whether a failure makes it unsafe for this node to
+ * lead (`forbids_leading`), and which epoch may still have writes in flight
+ * (`unrevoked_epoch`).
+ */
 void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply *r);
 /*
  * Record that a fence has completed a request successfully, so it is treated as working again.

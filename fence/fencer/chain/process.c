@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts and stops the process of each fence in a chain. The simulator replaces this file. */
+/*
+ * Starts and stops one child process for each fence of a volume that uses several fences. The
+ * simulator replaces this file.
+ */
 #include <errno.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -16,7 +19,8 @@ int rf_method_start(struct chain_method *m)
 	int fds[2], rc;
 	pid_t pid;
 
-	if (m->pid > 0) /* Reap the previous process of this fence. */
+	/* Each fence runs in a child process. On a restart, reap the child that exited. */
+	if (m->pid > 0)
 		waitpid(m->pid, NULL, WNOHANG);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds))
 		return -errno;

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Empties the page cache of a closed gate. See cache.h. */
+/*
+ * Empties the page cache of a gate (the dm device that blocks a non-leader's writes) before
+ * writes are enabled, so that a new leader uses no stale data. See cache.h.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -14,9 +17,12 @@
 
 #define POLL_US 2000u
 #define RETRY_MS 20u
-/* DEPTH_MAX limits the depth of the devices that are stacked on a gate. */
+/*
+ * The page cache is emptied for at most this many levels of stacked dm devices, such as
+ * partitions and logical volumes.
+ */
 #define DEPTH_MAX 8u
-#define HAS_OWN_CACHE "is mounted or held by a stacked device"
+#define HAS_OWN_CACHE "is mounted or held by another device, so its cache may be stale"
 
 static bool should_stop_waiting(uint64_t until_ms)
 {
@@ -57,7 +63,10 @@ static int drop_all_pages(const char *path)
 
 static const char *try_to_empty_cache(const struct rf_dm_status *s, unsigned depth);
 
-/* Empty the cache of the device `holder` (dm-N), which is stacked on the gate. */
+/*
+ * Empty the page cache of the stacked device `holder` (dm-N), such as a partition or logical
+ * volume. Returns NULL on success, or the reason for the failure.
+ */
 static const char *try_to_empty_holder(const char *holder, unsigned depth)
 {
 	char name[NAME_MAX], err[RF_FENCE_TEXT_BYTES];
@@ -104,9 +113,11 @@ static const char *try_to_empty_cache(const struct rf_dm_status *s, unsigned dep
 	snprintf(path, sizeof(path), "/dev/dm-%u", s->minor);
 	fd = open(path, O_RDONLY | O_CLOEXEC | (has_holders ? 0 : O_EXCL));
 	if (fd < 0)
-		return errno == EBUSY ? HAS_OWN_CACHE : "may have cached pages";
+		return errno == EBUSY ? HAS_OWN_CACHE
+				      : "rejects writes: Failed to access the device's stale "
+					"page cache";
 	if (drop_all_pages(path))
-		obstacle = "may have dirty pages";
+		obstacle = "rejects writes: Failed to drop the device's stale page cache";
 	close(fd);
 	return obstacle;
 }

@@ -85,7 +85,7 @@ static int run_dm_task(struct dm_task *t)
 	return e ? -e : -EIO;
 }
 
-static int report_dm_error(int r, const char *action, const char *name, char *err,
+static int report_dm_error(int r, const char *failure, const char *name, char *err,
 			   size_t err_bytes)
 {
 	const char *detail = last_error;
@@ -93,11 +93,11 @@ static int report_dm_error(int r, const char *action, const char *name, char *er
 	if (r == -ENXIO)
 		return r;
 	if (r == -EINVAL && strstr(last_error, "nknown target"))
-		detail = "Check that the module " RF_GATE_MODULE " is installed";
+		detail = "Install the missing kernel module " RF_GATE_MODULE;
 	if (r == -EACCES || r == -EPERM)
 		detail = "Device-mapper requires CAP_SYS_ADMIN";
-	snprintf(err, err_bytes, "gate %.40s: Failed to %s: %s%s%.90s", name, action,
-		 rf_error_text(-r), *detail ? ". " : "", detail);
+	snprintf(err, err_bytes, "gate %.40s: %s: %s%s%.90s", name, failure, rf_error_text(-r),
+		 *detail ? ". " : "", detail);
 	return r;
 }
 
@@ -111,8 +111,9 @@ int rf_dm_get_status(const char *name, struct rf_dm_status *s, char *err, size_t
 
 	memset(s, 0, sizeof(*s));
 	if (!t)
-		return report_dm_error(-task_create_errno, "read the device-mapper status",
-				       name, err, err_bytes);
+		return report_dm_error(-task_create_errno,
+				       "Failed to read the device-mapper status", name, err,
+				       err_bytes);
 	dm_task_no_flush(t);
 	r = run_dm_task(t);
 	if (!r && !dm_task_get_info(t, &info))
@@ -133,8 +134,8 @@ int rf_dm_get_status(const char *name, struct rf_dm_status *s, char *err, size_t
 	}
 	dm_task_destroy(t);
 	return r == -ENXIO || !r ? 0
-				 : report_dm_error(r, "read the device-mapper status", name,
-						   err, err_bytes);
+				 : report_dm_error(r, "Failed to read the device-mapper status",
+						   name, err, err_bytes);
 }
 
 int rf_dm_get_table(const char *name, struct rf_dm_table *table)
@@ -252,12 +253,14 @@ int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *tab
 	int r = load_dm_table(exists ? DM_DEVICE_RELOAD : DM_DEVICE_CREATE, name, uuid, table);
 
 	if (r)
-		return report_dm_error(r, "load the table (see the kernel log)", name, err,
-				       err_bytes);
+		return report_dm_error(r,
+				       "Failed to load the table of the dm device (see dmesg)",
+				       name, err, err_bytes);
 	if (exists) {
 		r = rf_dm_swap_gate(name, RELOAD_MS);
 		if (r)
-			report_dm_error(r, "resume the device", name, err, err_bytes);
+			report_dm_error(r, "Failed to resume the dm device", name, err,
+					err_bytes);
 	}
 	dm_mknodes(name);
 	return r;
@@ -267,7 +270,8 @@ int rf_dm_remove(const char *name, char *err, size_t err_bytes)
 {
 	int r = run_simple_task(DM_DEVICE_REMOVE, name);
 
-	return r && r != -ENXIO ? report_dm_error(r, "remove the device", name, err, err_bytes)
+	return r && r != -ENXIO ? report_dm_error(r, "Failed to remove the dm device", name,
+						  err, err_bytes)
 				: 0;
 }
 
@@ -378,7 +382,8 @@ struct swap_job {
 };
 
 /*
- * Swap the table in a worker thread. This must not call libdevmapper, which is not thread-safe.
+ * Replace the live table of a dm device with its preloaded table. This function runs in a
+ * worker thread, so it must not call libdevmapper, which is not thread-safe.
  */
 static void run_swap_job(void *arg)
 {

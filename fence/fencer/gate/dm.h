@@ -25,8 +25,12 @@ struct rf_dm_table {
 };
 
 struct rf_dm_status {
-	bool exists;        /* A dm device with this name exists. */
-	bool has_gate_uuid; /* The UUID of the device has the ringfence prefix. */
+	bool exists; /* A dm device with this name exists. */
+	/*
+	 * True if the dm UUID of the device starts with RF_GATE_UUID_PREFIX, which marks a
+	 * device that ringfence created.
+	 */
+	bool has_gate_uuid;
 	/* The device's live dm table shows that the device is a ringfence gate. */
 	bool is_gate;
 	/*
@@ -43,7 +47,10 @@ struct rf_dm_status {
 	uint64_t refused_by[RF_FENCE_REFUSED_COUNT];
 };
 
-/* Parse the status parameters of a gate into `s`, which must be zeroed. */
+/*
+ * Parse the KEY=VALUE fields that `dmsetup status` shows for a dm-ringfence target. Store the
+ * values in `s`, which must be zeroed.
+ */
 void rf_dm_status_parse(struct rf_dm_status *s, const char *params);
 /*
  * Convert a 64-bit kernel counter to the 32 bits of a reply. Large values saturate, so they
@@ -77,9 +84,12 @@ int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *tab
 int rf_dm_preload(const char *name, const struct rf_dm_table *table);
 int rf_dm_swap_table(const char *name, uint32_t limit_ms);
 /*
- * Make the preloaded table of a dm-ringfence gate live. Unlike rf_dm_swap_table(), this does
- * not wait for the old table's reads of a hung quorum disk. To detect that the swap is done, it
- * needs either an old gate that is closed and drained, or a new table with different arguments.
+ * Make the preloaded table of a dm-ringfence device live. Unlike rf_dm_swap_table(), this does
+ * not wait for the old table's reads of a hung quorum disk.
+ *
+ * Instead, it polls until the device shows the initial state (RF_GATE_CLOSED) or different
+ * table arguments. If both tables have the same arguments, revoke and drain the old table
+ * first, so that its state differs from that of the new table.
  */
 int rf_dm_swap_gate(const char *name, uint32_t limit_ms);
 /* Discard the table that rf_dm_preload() loaded. */

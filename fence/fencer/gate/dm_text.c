@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Parse the status line and the message responses of a gate, and format table lines. This file
- * does not need libdevmapper. */
+/*
+ * Parses the status line and the message responses of the dm-ringfence target, and formats the
+ * lines of device-mapper tables. This file does not need libdevmapper.
+ */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -17,7 +19,10 @@ static enum rf_gate_state parse_gate_state(const char *token)
 	for (i = 0; i < RF_GATE_STATES; i++)
 		if (!strcmp(names[i], token))
 			return (enum rf_gate_state)i;
-	/* Treat an unknown state as open, because the gate may be admitting writes. */
+	/*
+	 * The kernel module reported an unknown state name. To be safe, assume that the device
+	 * still accepts writes.
+	 */
 	return RF_GATE_OPEN;
 }
 

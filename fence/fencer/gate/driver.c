@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements the driver `gate`, which blocks stale writes in this host's kernel with a dm
- * device. The driver loads the dm table and passes the daemon's GRANT requests to the kernel.
- * The dm-ringfence target checks the epoch against the quorum disks itself (ringfence/gate.h).
- * If that module is missing, the driver builds the gate from dm-flakey (flakey_gate.h).
+ * Implements the fence driver `gate`. It puts a dm device on top of the volume, which blocks
+ * this host's writes unless the host is the leader.
  *
- * Each epoch gets a new dm table (rule ONE_EPOCH). If a program or mount still uses the gate
- * device, the driver refuses to load the new table and lists the users in its reply.
+ * The driver loads the dm table and passes the daemon's permission to write (GRANT) to the
+ * kernel. The kernel module dm-ringfence then checks the epoch against the quorum disks
+ * (ringfence/gate.h). If that module is missing, the driver uses dm-flakey (flakey_gate.h).
+ *
+ * Each epoch gets a new dm table (rule ONE_EPOCH). If a program or mount still uses the dm
+ * device, the driver refuses to load the new table and lists them in its reply.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -23,8 +25,9 @@
 #include "ringfence/error.h"
 
 /*
- * Before it opens the gate for a new epoch, the driver waits this long for a program such as
- * udev to close the device.
+ * Writes cannot be enabled for a new epoch while a program still has the fence's dm device open
+ * from an older epoch. The driver waits this long for such a program, for example udev, to
+ * close the device.
  */
 #define OPENER_WAIT_MS 1000u
 #define GRANT_ATTEMPTS 3u
@@ -116,9 +119,9 @@ static void revoke_gate(struct gate *g, const struct rf_fence_request *request,
 		return;
 	g->epoch = 0;
 	/*
-	 * The REVOKE request succeeds at once if the gate does not exist, has never been open,
-	 * or serves a later epoch. In the last case, the writes of the revoked epoch had
-	 * completed before the later epoch began.
+	 * The request to block an epoch's writes succeeds at once if the fence's dm device does
+	 * not exist, has never allowed writes, or already belongs to a later epoch. In the last
+	 * case, the writes of the older epoch completed before the later epoch began.
 	 */
 	if ((!s.is_gate && !s.is_flakey) || (s.state == RF_GATE_CLOSED && !s.epoch) ||
 	    (request->epoch && s.epoch > request->epoch)) {
@@ -268,10 +271,10 @@ static uint32_t gate_get_caps(void *state, char *text, size_t bytes)
 	struct gate *g = state;
 
 	/*
-	 * Retry reading the grace period from the quorum area if that failed at startup. The
-	 * retry cannot wait for the next GRANT request. With gate-flight = refuse, the gate
-	 * counts as unusable while the grace period is unknown, so the daemon would never send
-	 * that request.
+	 * Retry reading the grace period from the quorum area if that failed at startup. With
+	 * the setting gate-flight = refuse, this fence is unusable while the grace period is
+	 * unknown. The daemon then never asks to enable writes, so nothing else would repeat
+	 * the read.
 	 */
 	if (!g->table.grace_ms && g->inflight.mode == RF_INFLIGHT_REFUSE)
 		rf_gate_make_table(g, 0, &ignored);
@@ -290,9 +293,11 @@ static void verify_gate(struct gate *g, const struct rf_fence_request *request,
 
 	if (!rf_gate_get_status(g, &s, reply))
 		return;
-	rf_reply_set_text(
-		reply, "gate %.60s is %s, epoch %" PRIu64 ", %" PRIu64 " writes in flight",
-		g->name, s.is_gate ? state_names[s.state] : "absent", s.epoch, s.in_flight);
+	rf_reply_set_text(reply,
+			  "The fence's dm device %.60s is %s, epoch %" PRIu64 ", %" PRIu64
+			  " writes in flight",
+			  g->name, s.is_gate ? state_names[s.state] : "absent", s.epoch,
+			  s.in_flight);
 	if (request->verb == RF_FENCE_STATUS) {
 		reply->epoch = s.epoch;
 		reply->result = RF_FENCE_OK;
@@ -334,8 +339,8 @@ static void gate_serve(void *state, const struct rf_fence_request *request,
 	case RF_FENCE_EVICT:
 		reply->result = RF_FENCE_UNSUPPORTED;
 		reply->error = EOPNOTSUPP;
-		rf_reply_set_text(reply, "A gate blocks only the writes of its own host, so it "
-					 "cannot fence other nodes");
+		rf_reply_set_text(reply, "The fence driver `gate` cannot fence other nodes, "
+					 "because it blocks only the writes of its own host");
 		break;
 	default:
 		verify_gate(g, request, reply);
@@ -349,8 +354,9 @@ static int gate_event_fd(void *state)
 }
 
 /*
- * Handle a device-mapper event or the expiry of the timer. Return true, and fill in `reply`, if
- * the open gate has closed by itself.
+ * Handle a device-mapper event, or the timer for the lease deadline of a dm-flakey device.
+ * Return true, and fill in `reply`, if the fence's dm device has stopped accepting writes
+ * without a request from the daemon.
  */
 static bool gate_read_event(void *state, struct rf_fence_reply *reply)
 {
@@ -365,8 +371,8 @@ static bool gate_read_event(void *state, struct rf_fence_reply *reply)
 		return false;
 	reply->epoch = g->epoch;
 	/*
-	 * Report STALE if the gate closed because a newer epoch exists. This stops the daemon
-	 * from writing to the quorum disks that it has released its outdated epoch (rule
+	 * Report STALE if the kernel blocked writes because a newer epoch exists. The daemon
+	 * then skips writing a release record for its outdated epoch to the quorum disks (rule
 	 * RELEASE).
 	 */
 	reply->result = s.is_gate && !strcmp(s.close_reason, "superseded") ? RF_FENCE_STALE
@@ -408,23 +414,24 @@ static int start_gate_devices(void **state, char *const *params, char *err, size
 
 const struct rf_driver rf_driver_gate = {
 	.name = "gate",
-	.help = "  gate                 Fence with a device-mapper gate in this host's kernel\n"
+	.help = "  gate                 Block this host's writes with a device-mapper device\n"
+		"                       (the gate) unless the host is the leader\n"
 		"    name=NAME          Create the gate as /dev/mapper/NAME\n"
 		"    device=PATH        Protect this data device (repeatable)\n"
 		"    disk=PATH          Read this quorum disk (repeatable)\n"
 		"    area=HEX           Set the ID of the quorum area (32 hexadecimal digits)\n"
 		"    volume=N node=N    Set the volume number and the node ID\n"
-		"    check-ms=N         Read the claim region at this interval (default "
-		"lease/4)\n"
+		"    check-ms=N         Check the quorum disks for a new leader at this\n"
+		"                       interval (default lease/4)\n"
 		"    module=auto|ringfence|flakey\n"
 		"                       Select the device-mapper target (default auto)\n"
-		"    reads=refuse|pass  Refuse or pass reads while closed (default pass)\n"
+		"    reads=refuse|pass  Refuse or pass reads on a non-leader (default pass)\n"
 		"    refuse-as=offline|conflict\n"
 		"                       Select the error for refused I/O (default offline)\n"
 		"    flight=wait|warn|refuse\n"
 		"                       Select what to do if the kernel can delay a write for\n"
-		"                       longer than the grace period (default: set by the\n"
-		"                       quorum area)\n",
+		"                       longer than a new leader waits after lease expiry\n"
+		"                       (default: set by the quorum area)\n",
 	.can = rf_can_gate,
 	.start = start_gate_devices,
 	.begin = rf_multi_device_begin,

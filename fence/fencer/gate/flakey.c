@@ -11,7 +11,10 @@
 
 #include "flakey.h"
 
-/* The deadline calculation allows this much time for loading a dm table. */
+/*
+ * The time for which dm-flakey passes writes starts when its table is loaded. That time is
+ * shortened by this allowance for the load, so that writes stop before the lease expires.
+ */
 #define LOAD_NS 100000000ull
 /* dm-flakey measures time in jiffies, so the deadline gets a margin of two ticks at HZ=100. */
 #define TICKS_NS 20000000ull

@@ -42,8 +42,8 @@ struct rf_flakey {
 uint64_t rf_flakey_now_ns(void);
 void rf_flakey_build_table(const struct rf_flakey *f, struct rf_dm_table *table);
 /*
- * Read the live table into `f`. A table that the fencer did not create is treated as
- * permanently open. Returns 0 or -errno.
+ * Read the active dm table of the dm-flakey device `name` into `f`. If the fencer did not
+ * create that table, assume that it accepts writes without a time limit. Returns 0 or -errno.
  */
 int rf_flakey_read_table(const char *name, struct rf_flakey *f);
 
@@ -61,8 +61,9 @@ int rf_flakey_read_table(const char *name, struct rf_flakey *f);
 int rf_flakey_open(const char *name, struct rf_flakey *f, uint64_t deadline_ns,
 		   uint32_t limit_ms, uint64_t *until_ns);
 /*
- * Reject all writes and wait until none is in flight. `end_s` is RF_FLAKEY_NEVER_OPENED or
- * RF_FLAKEY_REVOKED.
+ * Make the dm-flakey device reject all writes, and wait until none is in flight. The new dm
+ * table stores `end_s` in place of a deadline, to record why writes are rejected. Pass
+ * RF_FLAKEY_NEVER_OPENED (no epoch has started) or RF_FLAKEY_REVOKED (the epoch has ended).
  */
 int rf_flakey_close(const char *name, struct rf_flakey *f, uint32_t end_s, uint32_t limit_ms);
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Builds a gate from dm-flakey and dm-linear. See flakey_gate.h. */
+/*
+ * Uses dm-flakey and dm-linear to build a gate, which is a dm device that blocks this host's
+ * writes unless the host is the leader. See flakey_gate.h.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -25,8 +28,9 @@ void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_r
 }
 
 /*
- * Build the upper table with two linear segments. The kernel forwards ioctls through a table
- * with a single target (dm.c, dm_prepare_ioctl), so an SG_IO write would bypass a closed gate.
+ * Build the table of the dm-linear device that is stacked on the dm-flakey device. The table
+ * has two segments to block ioctls. With a single segment, the kernel would forward ioctls
+ * (dm.c, dm_prepare_ioctl), and an SG_IO write could bypass the fence.
  */
 static void build_linear_table(struct rf_dm_table *table, const struct rf_dm_status *lease,
 			       uint64_t sectors)
@@ -118,8 +122,8 @@ static int create_flakey_gate(const struct rf_flakey_gate *k, const struct rf_ga
 
 	if (t->sectors <= HEAD_SECTORS)
 		return rf_errmsg(err, err_bytes, -EINVAL,
-				 "%.60s is too small for a gate, which needs more than 64 KiB. "
-				 "Check that it is the right device",
+				 "%.60s is too small to be fenced with dm-flakey, which needs "
+				 "more than 64 KiB. Check that it is the right device",
 				 t->device);
 	snprintf(closed.data, sizeof(closed.data), "%s", t->data);
 	snprintf(uuid, sizeof(uuid), "%s" RF_GATE_STOCK_SUFFIX, t->uuid);
@@ -170,9 +174,9 @@ static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uin
 	if (now >= k->until_ns)
 		return -ESHUTDOWN;
 	/*
-	 * Extend the gate's deadline only if it moves by at least a quarter of the lease. Each
-	 * extension is a dm table swap, which blocks new I/O until the I/O in flight has
-	 * completed.
+	 * Extend the time for which dm-flakey passes writes only if it grows by at least a
+	 * quarter of the lease. Each extension replaces the dm table, which blocks new I/O
+	 * until the I/O in flight has completed.
 	 */
 	if (deadline_ns < k->until_ns + lease_ms * MS_NS / 4)
 		return 0;
@@ -182,8 +186,8 @@ static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uin
 		return r;
 	if (rf_flakey_now_ns() >= k->until_ns)
 		/*
-		 * The old deadline passed before the table swap finished, so writes may already
-		 * have failed.
+		 * The previous lease expired before the dm table with the renewed lease became
+		 * active, so writes may already have failed.
 		 */
 		return -ESHUTDOWN;
 	k->until_ns = until_ns;

@@ -20,10 +20,11 @@
 struct rf_flakey_gate {
 	const char *name;
 	char lease_name[RF_GATE_NAME_BYTES];
-	struct rf_flakey live; /* `live` is the live table as of the last status read. */
+	/* The active dm table of the dm-flakey device, as last read from the kernel. */
+	struct rf_flakey live;
 	/*
 	 * The following fields hold the dm-flakey table that this process last loaded, the
-	 * epoch for which it opened the gate, and the time until which writes pass.
+	 * epoch for which this process enabled writes, and the time until which writes pass.
 	 */
 	struct rf_flakey loaded;
 	uint64_t epoch, until_ns;
@@ -55,7 +56,10 @@ int rf_flakey_gate_load(struct rf_flakey_gate *k, const struct rf_gate_table *t,
  */
 int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 			 const struct rf_fence_request *q, uint32_t lease_ms);
-/* Close the gate. Returns 0 when it has drained, or -errno. */
+/*
+ * Make the dm-flakey device reject writes, and wait up to `limit_ms` for the writes in flight.
+ * Returns 0 once none is in flight, or -errno.
+ */
 int rf_flakey_gate_drain(struct rf_flakey_gate *k, uint32_t limit_ms);
 /* Remove the gate device, whichever target it uses, and its lease device if there is one. */
 int rf_flakey_gate_remove(const struct rf_flakey_gate *k, const struct rf_dm_status *s,

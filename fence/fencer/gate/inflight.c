@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reports the maximum in-flight time of the devices below a gate to the daemon. See inflight.h.
+ * Reports to the daemon how long the kernel can delay a write after the fence's dm device has
+ * passed it to the lower devices. See inflight.h.
  */
 #include <stdio.h>
 #include <string.h>
@@ -11,12 +12,14 @@
 #define CHECK_INTERVAL_MS 10000u
 
 /*
- * Convert a maximum in-flight time to seconds for the daemon.
+ * Convert the longest time that the kernel can delay a write to seconds, for the daemon.
  *
- * The result is RF_FENCE_HOLDS_EVER (unlimited) only if a device timeout is switched off. That
- * value always prevents this node from becoming leader, even in a quorum area without
- * RF_COMPAT_STRICT. If the time is unlimited for another reason, the result is the sum of the
- * known timeouts, so that a running cluster is not left without a leader.
+ * If a device timeout is switched off, return RF_FENCE_HOLDS_EVER (unlimited). That value
+ * always prevents this node from becoming leader, even if the quorum area lacks the flag for
+ * strict safety checks (RF_COMPAT_STRICT).
+ *
+ * In all other cases, return the sum of the known timeouts, even if the real delay could be
+ * longer. This avoids leaving a running cluster without a leader.
  */
 static uint32_t to_inflight_seconds(uint64_t ms)
 {
@@ -72,8 +75,9 @@ static void log_inflight_result(const struct rf_gate_inflight *g, const char *ga
 
 	if (!*g->text) {
 		fprintf(stderr,
-			"ringfence-fencer: gate %s: The grace period now covers the longest "
-			"time that the kernel can delay a write. No action is needed.\n",
+			"ringfence-fencer: gate %s: The kernel can no longer delay a write for "
+			"longer than a new leader waits after lease expiry (the grace period). "
+			"No action is needed.\n",
 			gate);
 		return;
 	}
@@ -85,8 +89,10 @@ static void log_inflight_result(const struct rf_gate_inflight *g, const char *ga
 		return;
 	rf_flight_say(f, longest, cause, sizeof(cause));
 	rf_flight_advise(f, longest, advice, sizeof(advice));
-	fprintf(stderr, "ringfence-fencer: gate %s: %s. To shorten this time, %s\n", gate,
-		cause, advice);
+	fprintf(stderr,
+		"ringfence-fencer: gate %s: %s. To shorten the time that the kernel can delay "
+		"a write, %s\n",
+		gate, cause, advice);
 }
 
 void rf_gate_inflight_update(struct rf_gate_inflight *g, const char *gate, const char *device,
@@ -100,8 +106,8 @@ void rf_gate_inflight_update(struct rf_gate_inflight *g, const char *gate, const
 		return;
 	r = rf_flight_below_gate(device, is_flakey, &f);
 	/*
-	 * Keep the last in-flight time if the device was removed, because writes to it may
-	 * still be pending in the kernel.
+	 * If the data device was removed, keep the previous estimate of how long the kernel can
+	 * delay a write, because writes to that device may still be pending.
 	 */
 	if (r && g->next_check_ms)
 		return;

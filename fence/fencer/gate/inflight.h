@@ -33,20 +33,25 @@ struct rf_gate_inflight {
 	uint32_t inflight_s;
 	bool is_unbounded;
 	/*
-	 * `text` is the warning for the daemon that the in-flight time exceeds the grace
-	 * period, or "" if it does not.
+	 * A warning for the daemon that the kernel can delay a write for longer than a new
+	 * leader waits after lease expiry (the grace period). It is "" if there is no such
+	 * risk.
 	 */
 	char text[RF_FENCE_TEXT_BYTES];
-	uint64_t next_check_ms; /* The device timeouts are read again at this time. */
+	/*
+	 * The time at which to reread the I/O timeouts of the data device and the devices below
+	 * it.
+	 */
+	uint64_t next_check_ms;
 };
 
 /* Compare the maximum in-flight time `f` with the grace period, and store the result in `g`. */
 void rf_gate_inflight_assess(struct rf_gate_inflight *g, const struct rf_flight *f,
 			     uint32_t grace_ms);
 /*
- * Add the maximum in-flight time to the capability bits `can`, and return the result for the
- * daemon. If the time exceeds the grace period and gate-flight = refuse is set, return 0, which
- * marks the fence as unusable.
+ * Return the capability word for the daemon. Its low bits are the flags `can`, and its high
+ * bits hold the longest time that the kernel can delay a write. If that time exceeds the grace
+ * period and gate-flight = refuse is set, return 0, which marks the fence as unusable.
  */
 uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can);
 /*

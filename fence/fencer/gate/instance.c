@@ -114,7 +114,7 @@ int rf_gate_parse_params(struct gate *g, char *const *params, char *err, size_t 
 		{.key = "refuse-as", .parse = parse_refuse_as_param},
 		{.key = "flight", .parse = parse_flight_param},
 		{.key = "module", .parse = parse_module_param},
-		/* The gate ignores key-file, which only network drivers use. */
+		/* Accept and ignore key-file, which only network drivers use. */
 		{.key = "key-file"},
 		{.key = NULL},
 	};
@@ -169,16 +169,18 @@ bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence
 	}
 	rf_gate_set_error(reply, r, "");
 	if (r == -ETIMEDOUT)
-		rf_reply_set_text(reply,
-				  "gate %.60s %s, but %u writes are still in flight. Check the "
-				  "device and its paths",
-				  g->name,
-				  s->is_flakey ? "closes at lease expiry" : "is closed",
-				  reply->in_flight);
+		rf_reply_set_text(
+			reply,
+			s->is_flakey
+				? "gate %.40s blocks new writes at lease expiry, but %u writes "
+				  "are still in flight. Check the device and its paths"
+				: "gate %.40s blocks new writes, but %u writes are still in "
+				  "flight. Check the device and its paths",
+			g->name, reply->in_flight);
 	else if (r == -EWOULDBLOCK && s->is_flakey)
 		rf_reply_set_text(reply,
-				  "gate %.60s is locked by another process. Check for a "
-				  "stopped ringfence-fencer",
+				  "The dm device %.50s is locked by another process. Check for "
+				  "a ringfence-fencer that is suspended (state T in ps)",
 				  g->flakey_gate.lease_name);
 	else
 		rf_reply_set_text(reply, "gate %.60s: Failed to revoke the epoch: %s", g->name,
@@ -220,13 +222,15 @@ static int choose_gate_target(enum rf_gate_module wanted, const struct rf_gate_t
 	return rf_errmsg(
 		err, err_bytes, -EOPNOTSUPP, "A dm-flakey gate %s. %s " RF_GATE_MODULE, why,
 		wanted == RF_MODULE_AUTO ? "Install the module"
-					 : "Remove the gate-module setting and use the module");
+					 : "Set gate-module to auto and install the module");
 }
 
 /*
- * Build the gate's dm table. The quorum area is read again each time, because disks can
- * disappear and the area can be reformatted. A hung quorum disk would block that read, so it is
- * given a path that does not exist and counts as absent.
+ * Build the table for the fence's dm device. The quorum area is read again each time, because
+ * disks can disappear and the area can be reformatted.
+ *
+ * A hung quorum disk would block that read. The path of such a disk is therefore replaced with
+ * a nonexistent path, so that the disk counts as absent.
  */
 bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply *reply)
 {
@@ -268,9 +272,10 @@ bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply
 }
 
 /*
- * Return true if the existing dm table of a gate can be used for the next epoch. The gate must
- * not have served an epoch yet. With module=auto, a dm-flakey gate that is in use is kept even
- * if dm-ringfence has become available.
+ * Return true if the fence's dm device can keep its current table for the next epoch. The
+ * caller must check that the table has never allowed writes. If the dm target is chosen
+ * automatically (module=auto), a dm-flakey device that is in use is kept even if dm-ringfence
+ * has become available.
  */
 static bool is_table_reusable(struct gate *g, const struct rf_dm_status *s)
 {
@@ -327,8 +332,7 @@ static bool empty_gate_cache(struct gate *g, const struct rf_dm_status *s, uint6
 	rf_dm_describe_openers(s, users, sizeof(users));
 	reply->result = RF_FENCE_BUSY;
 	reply->error = EBUSY;
-	rf_reply_set_text(reply, "gate %.30s %s from before this epoch. Stop its users:%s",
-			  g->name, obstacle, users);
+	rf_reply_set_text(reply, "gate %.30s %s. Stop its users:%s", g->name, obstacle, users);
 	return false;
 }
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Finds, creates and drains the gate of one device, for the driver and for the attach and
- * detach commands.
+ * Manages one gate, which is the dm device that blocks this host's writes to a data device
+ * unless the host is the leader. The fence driver `gate` and the commands `ringfence attach`
+ * and `ringfence detach` use these functions.
  */
 #ifndef RF_FENCE_FENCER_GATE_INSTANCE_H
 #define RF_FENCE_FENCER_GATE_INSTANCE_H
@@ -28,8 +29,8 @@ struct gate {
 	struct rf_gate_inflight inflight;
 	uint8_t area_uuid[RF_UUID_BYTES];
 	/*
-	 * These fields hold the epoch for which the gate is open, and the run of the daemon
-	 * (incarnation) that requested it. `epoch` is 0 while the gate is closed.
+	 * These fields hold the epoch for which the dm device allows writes, and the run of the
+	 * daemon (incarnation) that requested this. `epoch` is 0 while writes are blocked.
 	 */
 	uint64_t epoch, incarnation;
 	enum rf_gate_module module; /* `module` is the configured choice of dm target. */
@@ -41,7 +42,7 @@ struct gate {
 };
 
 int rf_gate_parse_params(struct gate *g, char *const *params, char *err, size_t err_bytes);
-/* Parse only the parameters that determine the name of the gate. */
+/* Parse only the driver parameters that determine the name of the fence's dm device. */
 int rf_gate_parse_name(struct gate *g, char *const *params, char *err, size_t err_bytes);
 
 /* Set `reply` to FAILED with the message `text`. `r` is 0 or -errno. */
@@ -52,14 +53,14 @@ void rf_gate_set_error(struct rf_fence_reply *reply, int r, const char *text);
  */
 bool rf_gate_get_status(struct gate *g, struct rf_dm_status *s, struct rf_fence_reply *reply);
 /*
- * Set `reply` to BUSY, with a list of the users that still have the gate open from an older
- * epoch.
+ * Set `reply` to BUSY, and list the mounts, stacked devices and processes that have kept the
+ * fence's dm device open since an older epoch.
  */
 void rf_gate_report_busy(struct gate *g, const struct rf_dm_status *s,
 			 struct rf_fence_reply *reply);
 /*
- * Close the gate and wait for its writes. Return true if no write is in flight and none can be
- * admitted. `s` must be the current status.
+ * Make the fence's dm device reject new writes, and wait for the writes in flight. Return true
+ * if both succeeded. `s` must hold the device's current status from rf_gate_get_status().
  */
 bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence_reply *reply);
 /*
@@ -78,14 +79,18 @@ bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply 
  */
 bool rf_gate_make_table(struct gate *g, uint64_t new_area, struct rf_fence_reply *reply);
 /*
- * Serve RF_FENCE_PREPARE and RF_FENCE_MOVE, which switch the gate to a new quorum area
+ * Handle the daemon's requests to switch the fence's dm device to a new quorum area.
+ * RF_FENCE_PREPARE checks that the switch is possible, and RF_FENCE_MOVE performs it
  * (migrate.c).
  */
 void rf_gate_prepare_migration(const struct gate *g, uint64_t new_area,
 			       struct rf_fence_reply *reply);
 void rf_gate_migrate(struct gate *g, uint64_t area, struct rf_fence_reply *reply);
 
-/* Implement rf_driver.attach and rf_driver.detach for gates (attach.c). */
+/*
+ * Create (`ringfence attach`) or remove (`ringfence detach`) the dm devices that fence a volume
+ * on this host, without a daemon (attach.c).
+ */
 int rf_gate_attach_command(char *const *params, struct rf_fence_reply *reply);
 int rf_gate_detach_command(char *const *params, struct rf_fence_reply *reply);
 

@@ -11,8 +11,9 @@
 #include <errno.h>
 
 /*
- * Build the gate's table for the quorum area `area`. An open gate keeps its dm target type.
- * Return false on failure.
+ * Build a table for the fence's dm device that uses the quorum area `area`. If the device
+ * currently allows writes, keep its dm target type (dm-ringfence or dm-flakey). Return false on
+ * failure.
  */
 static bool make_table_for_area(struct gate *g, uint64_t new_area, uint64_t area,
 				struct rf_fence_reply *reply)
@@ -71,8 +72,9 @@ static int swap_gate_table(struct gate *g)
 }
 
 /*
- * Switch an open gate to the new quorum area. A closed gate needs no change, because the next
- * grant builds a new table.
+ * Switch the fence's dm device to the new quorum area if the device currently allows writes.
+ * Otherwise do nothing, because the device gets a new dm table anyway when this node next
+ * becomes leader.
  */
 void rf_gate_migrate(struct gate *g, uint64_t area, struct rf_fence_reply *reply)
 {

@@ -63,8 +63,9 @@ static int read_area_timings(struct rf_gate_table *t, const struct rf_super *sup
 }
 
 /*
- * Return true if the data range overlaps the quorum area. dm-ringfence also rejects an overlap,
- * but dm-flakey cannot detect it.
+ * Return true if the volume's data, which starts at byte `offset` of the data device, overlaps
+ * the quorum area. The kernel rejects such an overlap only with dm-ringfence, so the fencer
+ * must check it in case dm-flakey is used.
  */
 static bool covers_area(const struct rf_gate_table *t, const struct rf_area *a, uint64_t offset)
 {
@@ -139,7 +140,11 @@ static void append_table_device(struct rf_gate_table *t, const char *path, uint6
 {
 	struct stat st = {0};
 
-	stat(path, &st); /* If stat() fails, the kernel rejects the resulting device 0:0. */
+	/*
+	 * If stat() fails, `st` stays zeroed and the dm table gets the device number 0:0.
+	 * Loading that table then fails, so no error check is needed here.
+	 */
+	stat(path, &st);
 	append_table_text(t, "%u:%u %" PRIu64 " ", major(st.st_rdev), minor(st.st_rdev),
 			  offset / SECTOR);
 }
@@ -239,8 +244,8 @@ static bool matches_by_position(const char *loaded, const char *current, bool is
 		if (was_absent && !is_absent && !is_open)
 			return false;
 		/*
-		 * If either dm table lists this quorum disk as absent, ignore the disk's device
-		 * and offset in the comparison.
+		 * If the loaded or the newly built dm table marks this quorum disk as absent,
+		 * do not compare the disk's device and offset between the two tables.
 		 */
 		if (was_absent || is_absent) {
 			next_table_token(&loaded, &u, &m);
@@ -252,9 +257,12 @@ static bool matches_by_position(const char *loaded, const char *current, bool is
 	return true;
 }
 
-/* Holds the parts of a table line. Each claim region is the text "DEVICE OFFSET". */
+/*
+ * Holds the arguments of a dm-ringfence table, split into parts. Each entry of `region` is the
+ * text "DEVICE OFFSET", which locates the volume's election records on one quorum disk.
+ */
 struct table_parts {
-	/* `head_bytes` is the length of the fixed arguments before the claim regions. */
+	/* The length of the dm table's argument text up to the list of quorum disks. */
 	size_t head_bytes;
 	unsigned regions;
 	struct {
@@ -309,11 +317,12 @@ static bool has_all_regions(const struct table_parts *p, const struct table_part
 }
 
 /*
- * Compare the quorum disks of two dm tables, and accept the loaded table if either test passes:
- * - The first test ignores the order of the disks, which can differ in a table that an earlier
- *   release loaded.
- * - The second test compares the disks one by one in order. It covers the case that one disk
- *   has come back while another has gone missing.
+ * Compare the dm table in the kernel (`loaded`) with a newly built table (`current`). All
+ * arguments except the quorum disks must be equal. The disks must match in one of two ways:
+ * - As sets, ignoring their order, because an earlier release may have loaded them in a
+ *   different order.
+ * - By position, skipping absent disks. This accepts the case that one disk has come back while
+ *   another has gone missing.
  */
 bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open)
 {

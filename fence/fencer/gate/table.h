@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Builds the device-mapper table line of a gate from the quorum area. */
+/*
+ * Builds the device-mapper table for the dm device that fences a volume on this host. The
+ * settings come from the quorum area.
+ */
 #ifndef RF_FENCE_FENCER_GATE_TABLE_H
 #define RF_FENCE_FENCER_GATE_TABLE_H
 
@@ -30,16 +33,19 @@ struct rf_gate_table {
 	char params[RF_GATE_PARAMS_BYTES];
 };
 
-/* Fill in the table from an open area. This blocks as long as a disk does. Return 0, or -errno
- * and a message. */
+/*
+ * Build the dm table `t` for the fence's dm device from the opened quorum area `area`. This
+ * reads the quorum disks, so it blocks if a disk hangs. Returns 0, or -errno with a message in
+ * `err`.
+ */
 int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *area, char *err,
 		       size_t err_bytes);
 
 /*
- * Return true if an unused gate can keep its dm table `loaded` instead of getting the newly
- * built table `current`. The two tables may differ in the order of the quorum disks and in
- * which disks are missing. If a missing disk has come back, the table is kept only while the
- * gate device is in use (`is_open`).
+ * Return true if a dm-ringfence device that has never allowed writes can keep its table
+ * `loaded` instead of getting the newly built table `current`. The two tables may differ in the
+ * order of the quorum disks and in which disks are missing. If a missing disk has come back,
+ * the old table is kept only if a program has the device open (`is_open`).
  */
 bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open);
 
