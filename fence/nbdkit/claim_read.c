@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads a volume's claim region from all quorum disks in parallel and combines the results. */
+/*
+ * Determines which node owns a volume's epoch. Reads the volume's election records (its claim
+ * region) from all quorum disks in parallel and combines the results.
+ */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +16,8 @@
 #define MINORITY_WAIT_MS 200u
 
 /*
- * Holds the result of reading one quorum disk: the volume's claim region, and the slot
- * (heartbeat record) of the epoch's owner.
+ * Holds the result of reading one quorum disk. The read covers the volume's election records
+ * (claim region) and the heartbeat record (slot) of the node that owns the epoch.
  */
 struct disk_result {
 	bool done;
@@ -366,8 +369,9 @@ void rf_claim_read(struct rf_served_area *a, uint32_t volume, const struct rf_ow
 void rf_claim_read_facts(struct rf_served_area *a, uint32_t volume, struct rf_claim_read *out)
 {
 	/*
-	 * Ask about the highest possible epoch, so that the read waits for all quorum disks.
-	 * With a lower epoch, it could stop at the first disk that shows a newer one.
+	 * rf_claim_read() may return as soon as one quorum disk shows a newer epoch than the
+	 * one passed in. Pass the highest possible epoch, which no disk can exceed, so that the
+	 * call waits for all disks.
 	 */
 	const struct rf_owner no_owner = {.epoch = UINT64_MAX};
 

@@ -46,10 +46,13 @@ struct rf_claim_read {
 	uint32_t sector_state; /* The RF_EPOCH_* state of the newest epoch sector. */
 	/* True if the quorum area may have been replaced by a new area. */
 	bool may_have_migrated;
-	/* The number of disks that form a majority in the area that was read. */
+	/* The number of quorum disks that are needed for a majority. */
 	unsigned majority;
 	unsigned disks_read;
-	/* The number of disks on which every record of the claim region is valid. */
+	/*
+	 * The number of quorum disks on which all of the volume's election records (epoch
+	 * sector and ballots) are valid.
+	 */
 	unsigned disks_intact;
 };
 

@@ -53,7 +53,10 @@ static bool has_volume_name(const struct rf_volume_desc *desc, const char *name)
  */
 int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volume_desc *out)
 {
-	/* The descriptors are read once and cached for all volumes. */
+	/*
+	 * Caches the on-disk volume descriptors of the quorum area, so that each is read only
+	 * once even if the server has several volumes.
+	 */
 	static struct rf_volume_desc known[RF_VOLUMES_MAX];
 	const struct rf_volume_desc *match = NULL;
 	int rc = -ENOENT;

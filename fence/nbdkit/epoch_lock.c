@@ -114,8 +114,9 @@ static enum rf_epoch_lock_verdict sync_and_switch(struct rf_epoch_lock *l,
 						  struct rf_sync *d, int *error)
 {
 	/*
-	 * Skip the sync if nothing can be dirty. That is the case if the devices were synced at
-	 * the end of the previous epoch and have not been written since (rule SWITCH).
+	 * Flush the volume's devices to stable storage before the epoch changes. Skip the flush
+	 * if the previous epoch already ended with one, because nothing has been written since
+	 * (rule SWITCH).
 	 */
 	*error = l->synced ? rf_sync_get_error(d) : rf_sync_all_devices(d);
 	l->synced = !*error && to == RF_EPOCH_LOCK_ENDED;

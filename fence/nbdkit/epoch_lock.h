@@ -41,7 +41,10 @@ struct rf_epoch_lock_view {
 
 struct rf_epoch_lock {
 	pthread_rwlock_t lock;
-	/* The current state and owner. Changing them requires the write lock. */
+	/*
+	 * The volume's current epoch, the node that owns it, and whether that node may write.
+	 * Changing this field requires `lock` to be held for writing.
+	 */
 	struct rf_epoch_lock_view current;
 	/*
 	 * True if the epoch has ended and all its writes have been synced, so the next epoch
@@ -49,7 +52,10 @@ struct rf_epoch_lock {
 	 */
 	bool synced;
 	pthread_mutex_t view_lock;
-	/* A copy of the current state for threads that must not wait for writes in flight. */
+	/*
+	 * A copy of `current` (the volume's epoch, its owner and its state). Threads read this
+	 * copy if they must not block behind writes in flight.
+	 */
 	struct rf_epoch_lock_view view;
 	/* The number of epoch switches that are waiting for writes to complete. */
 	atomic_uint waiting;
@@ -59,8 +65,8 @@ enum rf_epoch_lock_verdict {
 	/* The requesting client owns the epoch that the server currently serves. */
 	RF_EPOCH_LOCK_SAME,
 	/*
-	 * The requested epoch is newer than the served epoch and must be checked on the quorum
-	 * disks.
+	 * The client requests a newer epoch than the NBD server's current one. The server must
+	 * first verify the new epoch on the quorum disks.
 	 */
 	RF_EPOCH_LOCK_NEWER,
 	RF_EPOCH_LOCK_STALE, /* The requested epoch is older than the current epoch. */
@@ -75,7 +81,10 @@ enum rf_epoch_lock_verdict {
 
 int rf_epoch_lock_init(struct rf_epoch_lock *l);
 void rf_epoch_lock_destroy(struct rf_epoch_lock *l);
-/* Sets the initial state of the lock. Call this only at startup, before any client connects. */
+/*
+ * Sets the initial epoch, owner and state in the epoch lock, which controls who may write to a
+ * volume. Call this only at startup, before any client connects.
+ */
 void rf_epoch_lock_set(struct rf_epoch_lock *l, const struct rf_epoch_lock_view *v);
 
 bool rf_owner_equal(const struct rf_owner *a, const struct rf_owner *b);
@@ -92,7 +101,10 @@ void rf_epoch_lock_leave(struct rf_epoch_lock *l);
 /* Wait until all requests that were admitted before this call have completed. */
 void rf_epoch_lock_drain(struct rf_epoch_lock *l);
 
-/* Returns a copy of the current state and owner without waiting for writes in flight. */
+/*
+ * Returns a copy of the volume's current epoch, the node that owns it, and whether that node
+ * may write. Does not wait for writes in flight.
+ */
 struct rf_epoch_lock_view rf_epoch_lock_get_view(struct rf_epoch_lock *l);
 
 /*

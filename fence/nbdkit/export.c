@@ -111,8 +111,9 @@ static enum rf_refusal classify_stale_epoch(struct rf_target *t, struct rf_volum
 }
 
 /*
- * Admits a data connection. The first connection of a newer epoch switches the volume to that
- * epoch if the quorum disks confirm its owner (rule SWITCH).
+ * Decides whether an NBD client may open a volume's data. If the client presents a newer epoch,
+ * the server switches the volume to that epoch, provided that the quorum disks show the
+ * client's node as the epoch's owner (rule SWITCH).
  */
 static enum rf_refusal open_data_export(struct rf_target *t, struct rf_volume *v,
 					const struct rf_owner *o)
@@ -161,10 +162,12 @@ static void *write_close_record(void *arg)
 }
 
 /*
- * Ends an epoch. This requires a sync of the volume's data and a record of the end in
- * state-dir. If the epoch is the one being served, both run in parallel to shorten a leader
- * handover. It is safe if the server exits with only the record written, because the fencer
- * then repeats its request and the sync is done at that time.
+ * Ends an epoch in two steps: sync the volume's data, and write to a file in the server's state
+ * directory that the epoch has ended.
+ *
+ * For the epoch that is currently being served, the two steps run in parallel to shorten a
+ * leader handover. A crash after the file write but before the sync is safe, because the fencer
+ * then repeats its request, which syncs the data.
  */
 static enum rf_refusal close_volume_epoch(struct rf_target *t, struct rf_volume *v,
 					  const struct rf_owner *o, bool served)
@@ -207,8 +210,9 @@ static enum rf_refusal open_close_export(struct rf_target *t, struct rf_volume *
 		if (r.result != RF_CLAIM_READ_OWNED && r.result != RF_CLAIM_READ_RELEASED)
 			return claim_result_to_refusal(r.result);
 		/*
-		 * End the epoch even though an earlier sync has failed. This epoch never wrote
-		 * through this server, so only older epochs have lost writes.
+		 * A sync of the volume has failed earlier, so some writes were lost. They all
+		 * belong to older epochs, because the epoch that the client wants to end never
+		 * wrote through this server. The request to end it can therefore succeed.
 		 */
 		if (rf_sync_get_error(v->sync))
 			return record_closed_epoch(t, v, o) ? RF_REFUSE_NONE : RF_REFUSE_SYNC;
@@ -352,9 +356,10 @@ void rf_export_close(struct rf_export *e)
 	if (e->conn.kind == RF_CONN_DATA) {
 		atomic_fetch_sub(&e->volume->connections, 1);
 		/*
-		 * Record in state-dir that the epoch may have unsynced writes. The first write
-		 * would otherwise have to wait for this record. Now is a good time, because the
-		 * fencer closes its own connection before the other clients start to write.
+		 * Before an epoch's first write, the server must record in its state directory
+		 * that unsynced data may exist. Do that when a data connection closes, so that
+		 * the first write is not delayed. The fencer opens and closes one such
+		 * connection before the other clients start to write.
 		 */
 		rf_restart_mark_unsynced(e->target, e->volume, &e->owner);
 	}

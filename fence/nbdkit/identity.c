@@ -30,7 +30,10 @@
 
 #define SEED_BYTES 16u
 
-/* Add the start of a file to the hash, and optionally its inode number. Returns 0 or -errno. */
+/*
+ * Adds the first 128 bytes of the file `path`, and optionally its inode number, to the hash
+ * from which the NBD server's unique ID is derived. Returns 0 or -errno.
+ */
 static int hash_file(crypto_generichash_state *hash, const char *path, bool with_inode)
 {
 	unsigned char content[128];
@@ -53,8 +56,11 @@ static int hash_file(crypto_generichash_state *hash, const char *path, bool with
 	return rc;
 }
 
-/* Create the seed file atomically, because servers of different volumes may share the
- * directory. Returns 0, also if another server created the file first, or -errno. */
+/*
+ * Creates the file with the random seed from which the NBD server's unique ID is derived. The
+ * file is created atomically, because several nbdkit processes may share the directory. Returns
+ * 0, also if another process created the file first, or -errno.
+ */
 static int create_seed(const char *directory, const char *path)
 {
 	char temp[RF_STATE_DIR_PATH_BYTES + 8], text[2 * SEED_BYTES + 1];

@@ -27,7 +27,10 @@
 
 struct migrated_area {
 	struct rf_served_area served;
-	/* The previous area is never freed, because a hung read may still use it. */
+	/*
+	 * The in-memory state of the quorum area that was in use before the migration. This
+	 * memory is never freed, because a hung disk read may still use it.
+	 */
 	struct rf_served_area *old_area;
 };
 

@@ -456,8 +456,8 @@ static int plugin_flush(void *handle, uint32_t flags)
 {
 	(void)flags;
 	/*
-	 * A quorum export needs no flush, because each write is durable before it is
-	 * acknowledged.
+	 * Only exports of volume data need a flush. On an export of a quorum disk, each write
+	 * is durable before it is acknowledged.
 	 */
 	return is_data_export(handle) ? finish_nbd_request(rf_data_flush(handle)) : 0;
 }

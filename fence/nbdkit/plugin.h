@@ -49,7 +49,11 @@
 enum rf_refusal {
 	RF_REFUSE_NONE = 0,
 	RF_REFUSE_NAME, /* The export name is malformed. */
-	RF_REFUSE_KEY,  /* The export name is signed with an unknown key. */
+	/*
+	 * The client signed the NBD export name with a cluster key that is not in this server's
+	 * key file.
+	 */
+	RF_REFUSE_KEY,
 	RF_REFUSE_MAC,  /* The signature of the export name is invalid. */
 	RF_REFUSE_AREA, /* The export name belongs to another quorum area. */
 	/* This server does not serve the requested volume or quorum disk. */
@@ -58,7 +62,11 @@ enum rf_refusal {
 	RF_REFUSE_STALE, /* The server has already switched to a newer epoch. */
 	/* The epoch belongs to another node, or to another run of the daemon (incarnation). */
 	RF_REFUSE_OTHER,
-	RF_REFUSE_ENDED,      /* The epoch has ended on this server. */
+	/*
+	 * The NBD server has already ended the client's epoch and accepts no more writes for
+	 * it.
+	 */
+	RF_REFUSE_ENDED,
 	RF_REFUSE_SUPERSEDED, /* The quorum disks show that a later epoch exists. */
 	/* The quorum disks show that the leader has given up (released) the epoch. */
 	RF_REFUSE_RELEASED,
@@ -69,8 +77,12 @@ enum rf_refusal {
 	 * not show that it currently allows writes to the volume.
 	 */
 	RF_REFUSE_CLOSED,
-	RF_REFUSE_UNREADABLE, /* The claim region could not be read. */
-	/* The device has lost writes, or a record in state-dir could not be written. */
+	/* The volume's election records could not be read from the quorum disks. */
+	RF_REFUSE_UNREADABLE,
+	/*
+	 * The server refuses the client because it failed to store something durably: either
+	 * the volume's data, or a file in the server's state directory.
+	 */
 	RF_REFUSE_SYNC,
 	/* A write request arrived on a connection whose epoch has ended. */
 	RF_REFUSE_WRITE,
@@ -120,16 +132,17 @@ struct rf_cache {
 };
 
 /*
- * Tracks the order of a data connection relative to the other connections that write to the
- * same device.
+ * Holds the state that detects whether a client has reconnected. Once a newer connection has
+ * replaced this one, late writes from this connection are refused.
  */
 struct rf_writer {
 	/* Connections are numbered from 1 in the order in which they were opened. */
 	uint64_t serial;
 	/*
-	 * The device's `newest_writer` at the last check of whether a newer connection has
-	 * replaced this one, or 0 before the first check. The check is repeated when
-	 * `newest_writer` increases.
+	 * Avoids checking on every write whether a reconnect has replaced this connection. The
+	 * field holds the serial number of the device's newest writing connection at the last
+	 * check, or 0 before the first check. The check is repeated only when an even newer
+	 * connection has written.
 	 */
 	atomic_ullong checked_serial;
 	/*
@@ -157,13 +170,18 @@ struct rf_volume {
 	 * volume's election records have been read completely.
 	 */
 	atomic_ullong pre_start_epoch;
-	atomic_ullong recorded_epoch; /* The highest epoch that state-dir records as served. */
+	/*
+	 * The highest epoch for which this NBD server has accepted clients, according to the
+	 * files in its state directory.
+	 */
+	atomic_ullong recorded_epoch;
 	pthread_mutex_t record_lock;
 	/* True if state-dir contained a `.served` file for the volume at startup. */
 	bool has_served_record;
 	/*
-	 * The epoch whose writes the previous server process synced at a clean shutdown, or 0
-	 * if there is none. That epoch may continue after the restart.
+	 * The epoch whose writes the previous nbdkit process synced when it shut down cleanly,
+	 * or 0 if there is none. No data of that epoch was lost, so its leader may keep writing
+	 * after the restart.
 	 */
 	uint64_t synced_epoch;
 	/*
@@ -175,7 +193,8 @@ struct rf_volume {
 	struct rf_cache cache;
 	struct rf_epoch_lock epoch_lock;
 	/*
-	 * The sync state of the first device, which holds the sync error of the whole volume.
+	 * Points to the fdatasync() state of the volume's first device. A failed flush of any
+	 * device of the volume is recorded there.
 	 */
 	struct rf_sync *sync;
 	struct rf_write_loss write_loss;
@@ -213,8 +232,9 @@ struct rf_target {
 };
 
 /*
- * Returns true if the quorum area has the STRICT bit, which requires the server to refuse
- * unsafe setups.
+ * Returns true if the quorum area was formatted with the STRICT flag. The NBD server must then
+ * refuse an unsafe configuration, such as a data device other than the one that `ringfence
+ * format` recorded.
  */
 static inline bool rf_target_is_strict(const struct rf_target *t)
 {
@@ -226,13 +246,24 @@ struct rf_export {
 	struct rf_target *target;
 	struct rf_conn conn;
 	struct rf_owner owner;
-	/* The volume of a data, shut or stat export. It is NULL for a quorum export. */
+	/*
+	 * The volume that the client connected to. It is NULL if the client connected to a
+	 * quorum disk instead.
+	 */
 	struct rf_volume *volume;
-	struct rf_device *device;   /* The device of the volume that the export name selects. */
-	const struct rf_area *area; /* The quorum area that a quorum export serves. */
-	/* The index of the quorum disk that a quorum export serves. */
+	struct rf_device *device; /* The device of the volume that the export name selects. */
+	/*
+	 * If the client connected to a quorum disk, this is the quorum area that the disk
+	 * belongs to.
+	 */
+	const struct rf_area *area;
+	/* If the client connected to a quorum disk, this is the index of that disk. */
 	uint32_t disk;
-	struct rf_writer writer; /* The write ordering state, which only data exports use. */
+	/*
+	 * Used to refuse late writes on this connection after the client has reconnected. Only
+	 * connections to a volume's data use it.
+	 */
+	struct rf_writer writer;
 };
 
 /*
@@ -300,12 +331,16 @@ bool rf_descriptor_matches_device(const struct rf_target *t, const struct rf_vol
 bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 			      const struct rf_owner *o);
 /*
- * Returns false if the epoch must end because it may have lost acknowledged writes before this
- * server started.
+ * Returns true if the leader of `epoch` may keep writing after a restart of the NBD server.
+ * Returns false if the previous server process may have lost writes that it had acknowledged to
+ * that leader. The epoch must then end.
  */
 bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *v,
 			     uint64_t epoch);
-/* At a clean shutdown, sync the volume and record that its epoch may continue. */
+/*
+ * Prepares for a clean shutdown of the NBD server. Syncs the volume and records that no data
+ * was lost, so that the current leader may keep writing after the server restarts.
+ */
 void rf_restart_prepare(const struct rf_target *t, struct rf_volume *v);
 
 void rf_cache_init(struct rf_cache *cache);
@@ -337,20 +372,24 @@ void rf_volume_stop(struct rf_volume *v);
 bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
 			 const struct rf_owner *o);
 /*
- * Returns the state and owner of the volume's epoch lock. An epoch that has lost writes is
- * reported as ended.
+ * Returns the volume's current epoch, the node that owns it, and whether that node may write.
+ * If acknowledged writes failed to reach the device, the epoch is reported as ended.
  */
 struct rf_epoch_lock_view rf_volume_get_view(struct rf_volume *v);
 /*
- * Checks on the quorum disks whether `o` owns the epoch that it requests. An epoch from before
- * this server's start may already have been ended. For such an epoch, the owner's heartbeat
- * record (slot) must also show that the owner still allows writes.
+ * Checks on the quorum disks whether the client `o` (a node and its requested epoch) owns that
+ * epoch.
+ *
+ * If the epoch began before this NBD server started, a previous server process may already have
+ * ended it. In that case, the node's heartbeat record (slot) must also show that the node still
+ * allows writes.
  */
 void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
 			   struct rf_claim_read *r);
 /*
- * Sets v->pre_start_epoch, the upper bound for epochs from before this server's start, from the
- * quorum disk read `r`. Does nothing if the bound is already known.
+ * Sets v->pre_start_epoch to the highest epoch that could have existed when this NBD server
+ * started. The value is derived from `r`, the result of reading the quorum disks. Does nothing
+ * if the value is already set.
  */
 void rf_volume_update_bound(struct rf_volume *v, const struct rf_claim_read *r);
 
@@ -383,14 +422,17 @@ void rf_shutdown_stop_thread(void);
 
 const char *rf_refusal_name(enum rf_refusal why);
 /*
- * Counts a refusal and logs it, at most once per second for each reason. `current` is the
- * current epoch of the volume.
+ * Counts a client connection or request that the NBD server has refused, and logs it at most
+ * once per second for each reason. `current` is the current epoch of the volume.
  */
 void rf_reject_log(struct rf_reject_counters *t, enum rf_refusal why, const char *volume,
 		   const struct rf_conn *conn, uint64_t current);
 unsigned long long rf_reject_log_total(const struct rf_reject_counters *t);
 
-/* The size of the stat export in bytes. */
+/*
+ * The size in bytes of the "stat" export, a read-only NBD export that contains a volume's
+ * status as text.
+ */
 #define RF_STAT_BYTES 4096u
 /*
  * Formats the volume's statistics, which clients read from the stat export, and pads the text

@@ -219,9 +219,12 @@ static uint64_t get_record_seq(const void *record)
 }
 
 /*
- * Returns true if the write would lower the sequence number of the record. For epoch sectors
- * and history entries, the result is false if the two epochs differ. Each leader numbers these
- * records with its own counter, so the numbers are then not comparable.
+ * Returns true if the record `new` has a lower sequence number than the on-disk record `old`
+ * that it would overwrite.
+ *
+ * Records that a leader writes (the current-epoch record and history entries) are compared only
+ * if `new` and `old` have the same epoch. Each leader uses its own counter, so numbers from
+ * different epochs are not comparable.
  */
 static bool is_seq_lower(const struct rf_area_place *p, const void *new, const void *old)
 {
@@ -258,10 +261,12 @@ enum rf_quorum_verdict rf_quorum_check_write(const struct rf_area *a,
 }
 
 /*
- * Checks a write that replaces a corrupt epoch sector. A former leader must not rewrite the
- * sector (rule RELEASE). The corrupt sector cannot show which epoch is current, so the nodes'
- * Paxos ballot records are used instead. The write is allowed during an unfinished election for
- * the next epoch, because the sector could otherwise never be repaired.
+ * Checks a write that replaces a corrupt epoch sector, the record of a volume's current epoch
+ * and leader. The nodes' Paxos ballot records are used to find the current epoch instead.
+ *
+ * The write is refused if it comes from a former leader (rule RELEASE). An unfinished election
+ * for the next epoch does not make the writer a former leader. Otherwise the sector could never
+ * be repaired.
  */
 static enum rf_quorum_verdict check_corrupt_epoch_write(const struct rf_area *a, uint32_t d,
 							const struct rf_area_place *p,

@@ -31,12 +31,17 @@ enum rf_quorum_verdict {
 	/* The write does not consist of whole sectors of exactly one record. */
 	RF_QUORUM_SHAPE,
 	/*
-	 * The write addresses a superblock, a volume descriptor or an offset outside the area.
+	 * The client's write is refused because it targets a read-only part of the quorum disk:
+	 * a superblock, a volume descriptor or an offset outside the quorum area.
 	 */
 	RF_QUORUM_READONLY,
 	/* The record belongs to another node, or to another run of the daemon (incarnation). */
 	RF_QUORUM_NOT_OWN,
-	RF_QUORUM_INVALID, /* The data is not a valid record for this position. */
+	/*
+	 * The client's write is refused because its data is not a valid record for the quorum
+	 * disk offset that it targets.
+	 */
+	RF_QUORUM_INVALID,
 	/* The write would replace the record on disk with an older version. */
 	RF_QUORUM_ROLLBACK,
 };

@@ -50,9 +50,10 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 		return "The PREEMPT AND ABORT of an earlier fencer process on this host is "
 		       "pending";
 	/*
-	 * After a PREEMPT AND ABORT with an unknown result, wait only if the key to remove has
-	 * disappeared. If that key is still registered, the command can simply be repeated, and
-	 * its success proves that the old writes have ended.
+	 * A PREEMPT AND ABORT with an unknown result may still be aborting the preempted host's
+	 * writes. Wait for the command only if that host's reservation key has disappeared. If
+	 * the key is still registered, the command can simply be repeated, and its success
+	 * proves that the preempted host has no writes in flight.
 	 */
 	if (now_ms < p->lost_abort.until_ms &&
 	    !(p->lost_abort.victim && rf_pr_has_key(p, p->lost_abort.victim)))
@@ -66,8 +67,9 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 }
 
 /*
- * Return true if `key` must be preempted. This includes a test key that `ringfence doctor` left
- * behind, because any registered key lets its host write.
+ * Return true if the persistent reservation key `key` must be removed with a PREEMPT command.
+ * This applies to keys of older epochs. It also applies to a test key that `ringfence doctor`
+ * left behind, because any registered key lets its host write.
  */
 static bool is_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {

@@ -39,9 +39,10 @@ static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
 	unsigned registered = 0;
 
 	/*
-	 * On paths that already have a key of this epoch, only change the key in place. If such
-	 * a key is gone, another node has preempted it, and registering it again would undo
-	 * that fencing.
+	 * Some paths may already be registered with this epoch's reservation key. On those
+	 * paths, replace that key with `own_key`, but never create a new registration. If the
+	 * key has disappeared, another node has preempted this host, and a new registration
+	 * would undo that fencing.
 	 */
 	rf_pr_change_key(p, own_key ^ RF_PR_UNSETTLED, own_key);
 	for (unsigned i = 0; i < p->path_count; i++)
@@ -58,9 +59,9 @@ static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
 }
 
 /*
- * Return true if `key` comes from a takeover by this fencer process, either the current one or
- * the one that made this node leader. This process already tracks any unconfirmed PREEMPT AND
- * ABORT of such a takeover.
+ * Return true if this fencer process registered the reservation key `key` itself, either in the
+ * takeover that is running or in the takeover that made this node leader. In both cases the
+ * process already tracks any PREEMPT AND ABORT that the array has not confirmed.
  */
 static bool is_own_takeover_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
@@ -88,10 +89,12 @@ static void check_unsettled_keys(struct rf_pr *p, uint64_t own_key)
 }
 
 /*
- * Make the takeover wait for the grace period if another host is registered while this host
- * holds the reservation. PREEMPT AND ABORT cannot abort that host's writes on Linux's SCSI
- * target. The target files every write under the holder's key, and aborts only the writes under
- * the preempted key (see drain.c).
+ * Make the takeover wait for the grace period (the maximum duration of a write) if this host
+ * holds the reservation and a second host is also registered.
+ *
+ * On Linux's SCSI target (LIO), PREEMPT AND ABORT cannot abort the second host's writes. LIO
+ * tags every write with the reservation holder's key, but aborts only writes that are tagged
+ * with the preempted key (see drain.c).
  */
 static void check_other_registrants(struct rf_pr *p)
 {
@@ -127,8 +130,9 @@ static void update_replaced_keys(struct rf_pr *p, uint64_t own_key, uint64_t bef
 		if (p->path[i].key == before)
 			return;
 	/*
-	 * rf_pr_key_same() ignores the "unsettled" flag, which may have been cleared since the
-	 * keys were read.
+	 * Update the cached reservation keys. Compare them with rf_pr_key_same(), which ignores
+	 * the "unsettled" bit (takeover in progress). This host may have cleared that bit since
+	 * the cache was filled, so an exact comparison could miss its key.
 	 */
 	for (unsigned i = 0; i < p->state.count; i++)
 		if (rf_pr_key_same(p->state.key[i], before))
@@ -158,11 +162,17 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 	if (RF_RULE(PR_FREE, !p->state.is_reserved))
 		rf_pr_require_grace(p, "the device was not reserved");
 	rf_pr_preempt_older(p, own_key);
-	/* Mark the cached keys as outdated now, in case the read below fails. */
+	/*
+	 * Mark the cached list of reservation keys as outdated first, so that the list is not
+	 * reused if rereading it from the array fails.
+	 */
 	p->state_read_ms = 0;
 	if (rf_pr_is_aborting(p) || !rf_pr_read_state(p))
 		return false;
-	/* If this host was preempted in the meantime, none of its paths is registered. */
+	/*
+	 * If the array does not list this host's reservation key, another node has removed it
+	 * with PREEMPT. Mark all paths as unregistered.
+	 */
 	if (!rf_pr_has_key(p, own_key))
 		for (unsigned i = 0; i < p->path_count; i++)
 			p->path[i].key = 0;
@@ -181,11 +191,12 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 }
 
 /*
- * Wait for the grace period. Return false if the wait is interrupted.
+ * Wait for the grace period, in which the writes of fenced hosts complete or fail. Return false
+ * if the wait is interrupted.
  *
- * The PR generation (SPC-4, 5.13.4) is saved so that the takeover can restart the wait if the
- * generation changes. A change may mean that the array has executed a delayed PREEMPT. The host
- * that was preempted may be unknown to this node and still have writes in flight.
+ * The array's PR generation counter (SPC-4, 5.13.4) is saved, and the caller restarts the wait
+ * if the counter changes. A change may mean that a delayed PREEMPT has just fenced another
+ * host. That host, which this node may never have seen, needs a full grace period too.
  */
 static bool wait_for_grace(struct rf_pr *p)
 {
@@ -208,25 +219,27 @@ static void complete_takeover(struct rf_pr *p, uint64_t own_key, bool waited,
 		registered += p->path[i].key == own_key;
 	p->held_key = own_key;
 	p->takeover_commands = p->commands;
-	rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved on %u of %u paths, commands=%u%s%s",
+	rf_pr_set_result(a, RF_FENCE_OK, 0,
+			 "The device is reserved on %u of %u paths, commands=%u%s%s",
 			 registered, p->path_count, p->commands,
 			 waited ? "; waited for the grace period because " : "",
 			 waited ? p->grace_reason : "");
 }
 
 /*
- * Store the reason for a failed takeover in `a`. The error EINPROGRESS (an older write may be
- * in flight) prevents this node from leading with another fence of the volume.
+ * Store in `a` why the takeover of the reservation failed. The error is EINPROGRESS if a former
+ * leader's write may still be in flight. After that error, this node must not become leader,
+ * even if another fence of the volume succeeds.
  */
 static void report_takeover_failure(struct rf_pr *p, struct rf_pr_result *a)
 {
 	const char *pending = rf_pr_find_pending_abort(p);
 
 	if (pending)
-		rf_pr_set_result(
-			a, RF_FENCE_FAILED, EINPROGRESS,
-			"%s, so an older write may still reach the disk. Check the array",
-			pending);
+		rf_pr_set_result(a, RF_FENCE_FAILED, EINPROGRESS,
+				 "%s, so a former leader's write may still reach the disk. "
+				 "Check the array's log",
+				 pending);
 	else
 		rf_pr_report_not_acquired(p, a);
 }
@@ -252,9 +265,9 @@ static bool wait_for_aborts(struct rf_pr *p, struct rf_pr_result *a)
 }
 
 /*
- * Return the key to register for this takeover. If a key of the same node and epoch already
- * holds the reservation, as after a restart of the fencer, return that key unchanged. The
- * holder's key must not change while writes are in flight.
+ * Return the reservation key that this host registers to take over the device. If a key of the
+ * same node and epoch already holds the reservation, as after a restart of the fencer, return
+ * that key unchanged. The reservation holder's key must not change while writes are in flight.
  */
 static uint64_t choose_key(const struct rf_pr *p)
 {
@@ -286,8 +299,8 @@ static bool has_fresh_state(const struct rf_pr *p)
 }
 
 /*
- * Read the keys unless the cached list is recent. On failure, return false and store the error
- * in `a`.
+ * Read the reservation keys from the array, unless the cached list is recent. On failure,
+ * return false and store the error in `a`.
  */
 static bool refresh_pr_state(struct rf_pr *p, struct rf_pr_result *a)
 {
@@ -340,9 +353,10 @@ static void run_takeover_rounds(struct rf_pr *p, struct rf_pr_result *a)
 		if (p->ops->now_ms(p->dev) < p->grace_end_ms) {
 			if (wait_for_grace(p))
 				continue;
-			rf_pr_set_result(a, RF_FENCE_FAILED, EAGAIN,
-					 "The takeover was interrupted while it waited for the "
-					 "grace period");
+			rf_pr_set_result(
+				a, RF_FENCE_FAILED, EAGAIN,
+				"The takeover was interrupted while it waited for the grace "
+				"period, which lets the writes of a former leader finish");
 			return;
 		}
 		p->is_in_grace = false;
@@ -360,7 +374,10 @@ static void run_takeover_rounds(struct rf_pr *p, struct rf_pr_result *a)
 		report_takeover_failure(p, a);
 }
 
-/* Wait for the response to this fencer's abort. Return false if it does not arrive. */
+/*
+ * Wait for the array to answer a PREEMPT AND ABORT command that this fencer has sent. Return
+ * false if the wait times out or is interrupted.
+ */
 static bool wait_for_own_abort(struct rf_pr *p)
 {
 	uint64_t end_ms = p->is_nonblocking ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
@@ -387,9 +404,10 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 		return;
 	}
 	/*
-	 * For a new epoch, reset the grace period of the previous takeover. This is safe even
-	 * if that takeover was unfinished, because its "unsettled" key on the array then
-	 * triggers a new wait.
+	 * A takeover for a new epoch discards any wait for old writes (grace period) that the
+	 * previous takeover had started. This is safe. If the previous takeover did not finish,
+	 * its reservation key on the array is still marked "unsettled", and that mark starts a
+	 * new wait.
 	 */
 	if (p->takeover_key != own_key) {
 		p->takeover_key = own_key;

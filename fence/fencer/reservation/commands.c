@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sends reservation commands and evaluates the keys, for acquire.c and monitor.c. */
+/*
+ * Sends persistent reservation commands to the array, and decides from the registered keys
+ * whether this node may lead. acquire.c and monitor.c use these functions.
+ */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -49,9 +52,9 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 	uint64_t now_ms = p->ops->now_ms(p->dev);
 
 	/*
-	 * Stop waiting for an earlier unconfirmed PREEMPT AND ABORT of the same key. This
-	 * result shows that the key was still registered, so the array never executed the
-	 * earlier command.
+	 * If this PREEMPT AND ABORT succeeded or was rejected as unsupported, the reservation
+	 * key `victim` was still registered. The array therefore never executed an earlier,
+	 * unconfirmed PREEMPT AND ABORT of that key, so stop waiting for the earlier command.
 	 */
 	if ((status == RF_PR_OK || status == RF_PR_UNSUPPORTED) &&
 	    p->lost_abort.victim == victim)
@@ -64,9 +67,10 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 }
 
 /*
- * Update p->unsettled_holder after each read of the keys. It records since when the reservation
- * holder has been in an unfinished takeover, and how often the holder has signalled that it has
- * no abort pending. `previous` is the result of the preceding read.
+ * Track a node that holds the reservation but has not finished taking over the device.
+ * p->unsettled_holder records when that state was first seen, and how often the node has since
+ * signalled that it has no PREEMPT AND ABORT command running. Call this after each read of the
+ * reservation keys. `previous` is the result of the preceding read.
  */
 static void track_unsettled_holder(struct rf_pr *p, const struct rf_pr_state *previous)
 {
@@ -254,8 +258,10 @@ bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 	if (before && replace_path_key(p, path, 0, own_key, &s))
 		return true;
 	/*
-	 * Test whether the path already has the key, by replacing the key with itself. An
-	 * earlier REGISTER may have taken effect although it returned an error.
+	 * Test whether this path is already registered with the reservation key `own_key`. A
+	 * REGISTER that replaces the key with itself succeeds only in that case. The test is
+	 * needed because an earlier REGISTER may have taken effect although it returned an
+	 * error.
 	 */
 	return replace_path_key(p, path, own_key, own_key, &s);
 }
@@ -297,7 +303,10 @@ static bool has_foreign_holder(const struct rf_pr *p)
 					!rf_pr_key_ours(p->state.holder, p->tag));
 }
 
-/* Return the highest epoch among the registered keys and `own_key`. */
+/*
+ * Each ringfence reservation key encodes an epoch. Return the highest epoch found in `own_key`
+ * and in this volume's keys on the array.
+ */
 static uint64_t get_newest_epoch(const struct rf_pr *p, uint64_t own_key)
 {
 	uint64_t epoch = rf_pr_key_epoch(own_key);
@@ -318,7 +327,10 @@ bool rf_pr_get_visible_epoch(const struct rf_pr *p, uint64_t *epoch)
 	       p->ops->now_ms(p->dev) - p->state_read_ms < p->state_max_age_ms / 2;
 }
 
-/* Return another node that is registered with the epoch of `own_key`, or 0 if there is none. */
+/*
+ * Each ringfence reservation key encodes a node ID and an epoch. Return the ID of another node
+ * whose key on the array has the same epoch as `own_key`, or 0 if there is none.
+ */
 static uint32_t find_rival_node(const struct rf_pr *p, uint64_t own_key)
 {
 	for (unsigned i = 0; i < rf_pr_count_state_keys(p); i++) {

@@ -7,14 +7,17 @@
 
 #define RF_PR_WAIT_MS 7000u /* A request fails after it has waited this long for the array. */
 /*
- * A node waits for this many signals before it preempts a reservation holder whose takeover is
- * unfinished. With each signal, the holder increments the PR generation to show that it has no
- * PREEMPT AND ABORT pending. One increment is not enough, because the holder's takeover
- * commands also increment the generation.
+ * A reservation holder with an unfinished takeover shows that it has no PREEMPT AND ABORT
+ * pending by incrementing the array's PR generation counter. Another node waits for this many
+ * increments before it preempts the holder. One increment is not enough, because the holder's
+ * normal takeover commands also increment the counter.
  */
 #define RF_PR_IDLE_SIGNALS_NEEDED 2u
 
-/* Make the takeover wait for the grace period. `why` is the reason for the log. */
+/*
+ * Make this node wait for the grace period (the maximum duration of a write) before it
+ * completes its takeover of the reservation. `why` explains the wait and appears in the log.
+ */
 static inline void rf_pr_require_grace(struct rf_pr *p, const char *why)
 {
 	p->needs_grace = true;
@@ -72,7 +75,7 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
  * urgent request is waiting. */
 bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms);
 
-/* Return true if the last read of the keys listed `key`. */
+/* Return true if the array listed the reservation key `key` when the keys were last read. */
 bool rf_pr_has_key(const struct rf_pr *p, uint64_t key);
 /* Return true if `own_key` holds the reservation and no other key is registered. */
 bool rf_pr_is_sole_registrant(const struct rf_pr *p, uint64_t own_key);
@@ -89,12 +92,19 @@ void rf_pr_unregister_stale(struct rf_pr *p);
 /* Store in `a` why this host could not obtain or read the reservation. */
 void rf_pr_report_not_acquired(const struct rf_pr *p, struct rf_pr_result *a);
 
-/* Preempt every older key. Require the grace period if an abort is not confirmed. */
+/*
+ * Remove the reservation keys of all older epochs with PREEMPT AND ABORT. If the array does not
+ * confirm an abort, make this node wait for the grace period (the maximum duration of a write)
+ * before it writes.
+ */
 void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key);
 /*
- * Show the other nodes that this host has no PREEMPT AND ABORT pending, so that they may
- * preempt it. To do so, register the same key again, which increments the PR generation. The
- * signal is sent only if this host holds the reservation but has not finished its takeover.
+ * Signal to the other nodes that this host has no PREEMPT AND ABORT pending. They delay
+ * preempting this host while such a command may be running.
+ *
+ * The signal is a REGISTER that keeps the same reservation key. It only increments the array's
+ * PR generation counter, which the other nodes watch. The signal is sent only if this host
+ * holds the reservation but has not finished its takeover.
  */
 void rf_pr_signal_no_abort(struct rf_pr *p);
 /* Return a description of an abort that the array may still be working on, or NULL. */
@@ -118,9 +128,10 @@ void rf_pr_report_busy(const struct rf_pr *p, struct rf_pr_result *a);
  */
 enum rf_pr_status rf_pr_change_key(struct rf_pr *p, uint64_t from, uint64_t to);
 /*
- * Complete a takeover by clearing the "unsettled" flag (takeover in progress) in this host's
- * key. The flag is cleared only while no write is in flight. Return true if this node may start
- * to write. `*key` then holds the final key of this leadership.
+ * Complete the takeover of a device by clearing the "unsettled" bit (takeover in progress) in
+ * this host's 64-bit reservation key. The bit is cleared only while no write is in flight.
+ * Return true if this node may start to write. `*key` then holds the key that this node keeps
+ * while it leads.
  */
 bool rf_pr_settle_key(struct rf_pr *p, uint64_t *key);
 

@@ -372,8 +372,9 @@ static void dev_submit_command(void *dev, uint64_t id, enum rf_pr_verb verb, uin
 }
 
 /*
- * Return true if this path has a recent read of the keys whose result can still be collected.
- * The result is usable only if this host has sent no other reservation command since the read
+ * Return true if a command to read the reservation keys was recently started on this path and
+ * the caller can use its result instead of sending a new one. The result must not have been
+ * collected yet, and this host must not have sent another reservation command since the read
  * began.
  */
 static bool is_read_pending(const struct rf_pr_dev *d, const struct rf_pr_dev_path *p)
@@ -385,8 +386,8 @@ static bool is_read_pending(const struct rf_pr_dev *d, const struct rf_pr_dev_pa
 }
 
 /*
- * Read the keys through one path. If that path does not respond, start the read on all other
- * paths at once, because paths often fail together.
+ * Read the persistent reservation keys through one path to the array. If that path does not
+ * respond, start the read on all other paths at once, because paths often fail together.
  */
 static enum rf_pr_status dev_read_state(void *dev, uint64_t id, struct rf_pr_state *state,
 					unsigned *commands)

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Declares one path of a real device, and the SCSI and NVMe commands for a path. */
+/*
+ * Declares the state kept for each I/O path to a SCSI or NVMe device, and the functions that
+ * send reservation commands through such a path.
+ */
 #ifndef RF_FENCE_FENCER_RESERVATION_DEVICE_H
 #define RF_FENCE_FENCER_RESERVATION_DEVICE_H
 
@@ -21,10 +24,14 @@ struct rf_pr_job {
 	 * shows whether a later command has made the job's result outdated.
 	 */
 	unsigned sequence;
-	bool collected; /* The result of this job has already been returned to the caller. */
 	/*
-	 * True if another path may have been running a reservation command at the same time as
-	 * this job.
+	 * True if the caller has already received the result of this reservation command or
+	 * read.
+	 */
+	bool collected;
+	/*
+	 * True if this reservation command may have overlapped in time with a reservation
+	 * command sent through another path to the same device.
 	 */
 	bool was_concurrent;
 	enum rf_pr_status status;

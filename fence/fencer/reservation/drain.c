@@ -23,9 +23,9 @@
  */
 #define DRAIN_MS 2000u
 /*
- * A takeover waits this long for this host's writes to complete before it clears the
- * "unsettled" flag of its key. The wait can be short when the node is able to lead with the
- * flag still set.
+ * The last step of a takeover clears the "unsettled" bit (takeover in progress) in this host's
+ * reservation key. That step waits this long for this host's writes to complete. The wait can
+ * be short, because the node can often lead with the bit still set.
  */
 #define SETTLE_MS 250u
 
@@ -58,10 +58,10 @@ bool rf_pr_drain(struct rf_pr *p, struct rf_pr_result *a)
 		return true;
 	} else if (rf_pr_read_state(p) && !p->state.is_reserved) {
 		/*
-		 * Writes are still in flight, but the takeover may go on because the device is
-		 * not reserved. Those writes reach the disk whether or not this host registers.
-		 * This happens when the volume of a running service is switched to fence =
-		 * reservation.
+		 * This host still has writes in flight. Registering its key would normally let
+		 * those old writes reach the disk. An unreserved device accepts them anyway, so
+		 * the takeover adds no risk and may continue. This happens when the volume of a
+		 * running service is switched to fence = reservation.
 		 */
 		return true;
 	}
@@ -77,7 +77,10 @@ static enum rf_pr_status change_key_on_path(struct rf_pr *p, unsigned path, uint
 	if (!RF_RULE(PR_IN_PLACE, true))
 		return rf_pr_register(p, path, to) ? RF_PR_OK : RF_PR_FAILED;
 	s = rf_pr_send(p, path, RF_PR_REGISTER, from, to);
-	/* An earlier REGISTER may have changed the key although its response was lost. */
+	/*
+	 * The path may already have the new reservation key, if an earlier REGISTER succeeded
+	 * but its response was lost. Test for that by replacing the new key with itself.
+	 */
 	if (s == RF_PR_CONFLICT || s == RF_PR_AMBIGUOUS)
 		s = rf_pr_send(p, path, RF_PR_REGISTER, to, to);
 	if (s == RF_PR_OK)
@@ -110,7 +113,11 @@ static bool awaits_response(const struct rf_pr *p)
 	return false;
 }
 
-/* Read the keys until `key` holds the reservation. Return false if that does not happen. */
+/*
+ * Return true if the array reports the reservation key `key` as the holder and as the only
+ * registered key. While a command of this host is unanswered, keep polling the array for up to
+ * RF_PR_WAIT_MS.
+ */
 static bool confirm_holder(struct rf_pr *p, uint64_t key)
 {
 	uint64_t end_ms = p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
@@ -148,10 +155,10 @@ bool rf_pr_settle_key(struct rf_pr *p, uint64_t *key)
 	if (!RF_RULE(PR_KEY_CHANGE, p->may_hide_writes) || rf_pr_wait_idle(p, SETTLE_MS))
 		return true;
 	/*
-	 * A program started a write while the key was being changed. The array may have filed
-	 * the write under the old key, where a later PREEMPT AND ABORT would miss it. Set the
-	 * "unsettled" flag in the key again, so that the next leader waits for the grace
-	 * period.
+	 * A program started a write while this host was changing its reservation key. The array
+	 * may have tagged the write with the old key, so a later PREEMPT AND ABORT of the new
+	 * key would not abort it. Mark the key as "unsettled" (takeover in progress) again. The
+	 * next leader then waits long enough for the write to finish.
 	 */
 	rf_pr_change_key(p, settled, unsettled);
 	rf_pr_read_state(p);

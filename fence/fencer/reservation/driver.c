@@ -24,11 +24,14 @@
 /* ABORT_MS is Linux's default timeout for a SCSI or NVMe command. */
 #define ABORT_MS 30000u
 /*
- * The reservation is checked this many times more often while a path still has to be registered
- * or unregistered.
+ * The normal interval between reservation checks (check-ms) is divided by this number while a
+ * path still has to be registered or unregistered.
  */
 #define FAST_CHECK_DIVISOR 10u
-/* The cached list of keys expires after this many periodic checks (check-ms). */
+/*
+ * The cached list of the array's reservation keys expires after this many check intervals
+ * (check-ms).
+ */
 #define STATE_MAX_AGE_CHECKS 5u
 
 struct reservation {
@@ -48,8 +51,9 @@ static int parse_reservation_params(struct reservation *r, char *const *params, 
 	struct rf_param table[] = {
 		{.key = "device", .path = &r->device, .required = true},
 		/*
-		 * The parameter position= is ignored, because all devices of a volume use the
-		 * same key.
+		 * The parameter position= gives the index of the device within its volume. This
+		 * driver ignores it, because all devices of a volume use the same reservation
+		 * key.
 		 */
 		{.key = "position"},
 		RF_PARAMS_VOLUME_ID(r->area, &r->volume, &r->pr.node),
@@ -193,7 +197,12 @@ static bool pr_read_event(void *state, struct rf_fence_reply *reply)
 
 	if (r->uevent_fd >= 0 && rf_pr_has_new_disk(r->uevent_fd)) {
 		rf_pr_dev_expect_new_path(r->pr.dev);
-		due |= r->pr.held_key != 0; /* A leader must register a new path immediately. */
+		/*
+		 * The new disk may be a new path to the array. A leader must register its
+		 * reservation key on that path immediately, or the array rejects writes sent
+		 * through it.
+		 */
+		due |= r->pr.held_key != 0;
 	}
 	if (!due)
 		return false;
@@ -224,9 +233,9 @@ static void acquire_and_log(struct reservation *r, uint64_t epoch, struct rf_pr_
 }
 
 /*
- * Start the takeover of one LUN, but return instead of waiting for the grace period. The grace
- * periods of a volume's LUNs then run in parallel. One after the other, they could exceed the
- * daemon's timeout for the request.
+ * Start to take over the reservation of one LUN, but do not wait for old writes to finish (the
+ * grace period). This lets the waits for all LUNs of a volume overlap. Sequential waits could
+ * exceed the daemon's timeout for the request.
  */
 static bool pr_prepare(void *state, const struct rf_fence_request *request)
 {
@@ -263,7 +272,9 @@ static void report_reservation_status(struct reservation *r, struct rf_fence_rep
 				  p->path_count, rf_pr_key_node(p->state.holder),
 				  (uint64_t)rf_pr_key_epoch(p->state.holder), p->state.count,
 				  p->takeover_commands,
-				  p->lacks_abort ? ", PREEMPT AND ABORT is not supported" : "");
+				  p->lacks_abort
+					  ? "; this array does not support PREEMPT AND ABORT"
+					  : "");
 }
 
 static void pr_serve(void *state, const struct rf_fence_request *request,

@@ -18,6 +18,7 @@
 #include <fnmatch.h>
 #include <limits.h>
 #include <linux/fs.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,10 +32,16 @@
 #define BLOCK_BYTES 65536u /* This size is a multiple of every logical block size. */
 #define ABORT_LOCK_BYTE 0x5246
 
-static void set_busy_reason(struct rf_pr_activity *a, const char *name, const char *state)
+__attribute__((format(printf, 2, 3))) static void set_busy_reason(struct rf_pr_activity *a,
+								  const char *fmt, ...)
 {
-	if (!*a->busy_reason)
-		snprintf(a->busy_reason, sizeof(a->busy_reason), "%.24s %s", name, state);
+	va_list ap;
+
+	if (*a->busy_reason)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(a->busy_reason, sizeof(a->busy_reason), fmt, ap);
+	va_end(ap);
 }
 
 static bool has_sysfs_value(const char *dir, const char *file, const char *value)
@@ -61,13 +68,13 @@ static void read_request_counters(struct rf_pr_activity *a, const char *dir, con
 	    !rf_sysfs_read_line(inflight, sizeof(inflight), "%s/inflight", dir) ||
 	    sscanf(stat, "%*s %*s %*s %*s %*s %*s %*s %*s %u", &requests) != 1 ||
 	    sscanf(inflight, "%u %u", &reads, &writes) != 2)
-		set_busy_reason(a, name, "has no readable I/O statistics");
+		set_busy_reason(a, "%.24s has no readable I/O statistics", name);
 	else if (writes)
-		set_busy_reason(a, name, "has writes in flight");
+		set_busy_reason(a, "%.24s has writes in flight", name);
 	else if (requests > reads)
-		set_busy_reason(a, name, "has queued requests");
+		set_busy_reason(a, "%.24s has queued requests", name);
 	else if (has_sysfs_value(dir, "dm/suspended", "1"))
-		set_busy_reason(a, name, "is suspended");
+		set_busy_reason(a, "%.24s is suspended", name);
 }
 
 /*
@@ -130,7 +137,7 @@ void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 	memset(activity, 0, sizeof(*activity));
 	snprintf(link, sizeof(link), "%s/dev/block/%u:%u", sysfs, major, minor);
 	if (!realpath(link, dir)) {
-		set_busy_reason(activity, "the device", "is missing in sysfs");
+		set_busy_reason(activity, "the device is missing in sysfs");
 		return;
 	}
 	name = strrchr(dir, '/') + 1;
@@ -193,9 +200,10 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 	struct flock lock = make_abort_lock(is_pending ? F_RDLCK : F_UNLCK);
 
 	/*
-	 * Ignore a failure to set the lock. Even without it, the next fencer process waits for
-	 * the pending abort, because the "unsettled" flag of the key shows an unfinished
-	 * takeover (rule PR_OTHER_ABORT).
+	 * This file lock shows a restarted fencer that a PREEMPT AND ABORT is pending. A
+	 * failure to set the lock is harmless. The restarted fencer also waits for the command
+	 * because this host's reservation key is still marked as an unfinished takeover (rule
+	 * PR_OTHER_ABORT).
 	 */
 	(void)fcntl(fd, F_OFD_SETLK, &lock);
 }

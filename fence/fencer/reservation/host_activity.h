@@ -47,7 +47,10 @@ bool rf_pr_is_abort_marked(int fd);
 
 struct rf_pr_queue_probe;
 
-/* Create a queue probe for `device`. Return NULL if memory or a thread is unavailable. */
+/*
+ * Create a probe that uses test reads to check whether the I/O queues of `device` are stuck.
+ * Return NULL if memory or a thread is unavailable.
+ */
 struct rf_pr_queue_probe *rf_pr_queue_probe_create(const char *device);
 /* Return true if a new read completes within `limit_ms` and before `is_urgent` returns true. */
 bool rf_pr_queue_probe_run(struct rf_pr_queue_probe *probe, unsigned limit_ms,

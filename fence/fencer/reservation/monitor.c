@@ -110,7 +110,10 @@ static bool report_lost_reservation(struct rf_pr *p, struct rf_pr_result *a)
 	return true;
 }
 
-/* Register the paths that are new or have returned. Return true if a path received the key. */
+/*
+ * Register this host's reservation key on the paths that are new or have come back. Return true
+ * if at least one path was registered.
+ */
 static bool register_missing_paths(struct rf_pr *p, uint64_t own_key)
 {
 	bool filled = false;
@@ -186,8 +189,8 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 		return rf_pr_read_state(p) && report_lost_reservation(p, a);
 	/*
 	 * After registering a path, check at once that this node still holds the reservation.
-	 * If another node took over just before, the new registration wrongly lets this host
-	 * write, and this node is the first that can detect it.
+	 * Another node may have fenced this host just before. The new registration would then
+	 * undo the fencing, and this node can detect that sooner than any other.
 	 */
 	if (register_missing_paths(p, own_key) && rf_pr_read_state(p) &&
 	    is_held_by_other(p, own_key))

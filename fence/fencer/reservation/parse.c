@@ -366,7 +366,10 @@ void rf_pr_describe_nvme_status(int r, char *text, size_t bytes)
 {
 	unsigned code = (unsigned)r & NVME_CODE;
 
-	/* The first two cases are values of the kernel's enum pr_status. */
+	/*
+	 * `r` is not always an NVMe status. The linux/pr.h ioctls return the kernel's enum
+	 * pr_status, where 0x10000 and above are path errors and 2 is a generic I/O error.
+	 */
 	if (r >= 0x10000)
 		snprintf(text, bytes, "path or transport error");
 	else if (r == NVME_BAD_FIELD)

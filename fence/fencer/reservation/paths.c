@@ -238,6 +238,9 @@ bool rf_pr_is_new_disk_event(const char *event, size_t bytes)
 
 bool rf_pr_has_new_disk(int fd)
 {
-	/* Treat lost uevents as a new disk, because their content is unknown. */
+	/*
+	 * Also return true if uevents were lost, because one of them may have announced a new
+	 * disk.
+	 */
 	return rf_uevents_drain(fd, rf_pr_is_new_disk_event, true);
 }

@@ -127,10 +127,13 @@ static void report_capabilities(const struct probe_run *r)
 				? NULL
 				: "Enable APTPL on the array if possible. Without it, no host "
 				  "is fenced after a power loss until a leader registers again",
-			"The device %s. Keys %s a power loss (APTPL)",
-			caps.reports_types ? "supports 'write exclusive, registrants only'"
-					   : "does not report its reservation types",
-			caps.aptpl ? "can survive" : "do not survive");
+			"%s. %s",
+			caps.reports_types
+				? "The device supports 'write exclusive, registrants only'"
+				: "The device does not report which reservation types it "
+				  "supports",
+			caps.aptpl ? "Keys can survive a power loss (APTPL)"
+				   : "Keys do not survive a power loss (APTPL)");
 }
 
 static void report_keys(const struct probe_run *r)
@@ -241,10 +244,12 @@ static void probe_key_conflict(const struct probe_run *r, unsigned path)
 			r, RF_PR_FINDING_PASS, NULL,
 			"The array rejects a wrong key with a reservation conflict");
 	else
-		report_probe_finding(r, RF_PR_FINDING_WARN, NULL,
-				     "The array rejects a wrong key, but not with a "
-				     "reservation conflict (REGISTER: %s, PREEMPT: %s)",
-				     describe_pr_status(reg), describe_pr_status(pre));
+		report_probe_finding(
+			r, RF_PR_FINDING_WARN, NULL,
+			"The array rejects a wrong key, but not with a reservation conflict "
+			"(REGISTER: %s, PREEMPT: %s). The test sent an incorrect reservation "
+			"key on purpose, and the array returned a nonstandard error",
+			describe_pr_status(reg), describe_pr_status(pre));
 }
 
 /* Test and report whether the array supports PREEMPT AND ABORT. Return true if it does. */
@@ -294,14 +299,16 @@ static void probe_preemption(struct probe_run *r, unsigned path, unsigned victim
 			describe_pr_status(s),
 			is_key_listed(r, get_test_key(r, victim))
 				? "the preempted key is still registered"
-				: "the preempting key was removed too");
+				: "the array also removed the key of the path that sent the "
+				  "PREEMPT");
 	else
 		report_probe_finding(
 			r, s == RF_PR_OK ? RF_PR_FINDING_PASS : RF_PR_FINDING_WARN, NULL,
-			"PREEMPT%s removed the test key of a second path (%s). That path %s",
+			"PREEMPT%s removed the test key of a second path (%s). %s",
 			abort ? " AND ABORT" : "", describe_pr_status(s),
-			ua == RF_PR_ATTENTION ? "received a unit attention"
-					      : "received no unit attention");
+			ua == RF_PR_ATTENTION ? "That path received a unit attention"
+					      : "The array sent that path no unit attention to "
+						"report the loss of its key");
 }
 
 static void probe_second_path(struct probe_run *r, unsigned path, bool abort)

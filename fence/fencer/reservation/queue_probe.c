@@ -7,7 +7,11 @@
 #include "fence/fencer/worker.h"
 #include "host_activity.h"
 
-#define URGENT_MS 50u /* A waiting probe checks for a more urgent request at this interval. */
+/*
+ * While the fencer waits for its test read of the device, it checks at this interval whether
+ * the daemon has sent a more urgent request.
+ */
+#define URGENT_MS 50u
 
 struct rf_pr_queue_probe {
 	struct rf_worker *worker;

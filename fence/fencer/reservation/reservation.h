@@ -22,12 +22,22 @@
 #define RF_PR_ERROR_BYTES 128u
 
 enum rf_pr_verb {
-	/* Replace the key `own` (0 = unregistered) with the key `other`. */
+	/*
+	 * REGISTER replaces the path's current reservation key `own` (0 = unregistered) with
+	 * the new key, which is passed in the argument `other`.
+	 */
 	RF_PR_REGISTER,
 	RF_PR_RESERVE, /* Reserve the device with the key `own`. */
-	/* Remove the key `other`, using this host's registered key `own`. */
+	/*
+	 * PREEMPT removes the registrations that have the reservation key `other`, normally a
+	 * former leader's key. `own` is this host's registered key.
+	 */
 	RF_PR_PREEMPT,
-	RF_PR_PREEMPT_ABORT, /* Preempt the key `other` and abort the commands of its host. */
+	/*
+	 * PREEMPT AND ABORT removes the reservation key `other`, and also aborts the
+	 * outstanding commands of the host that registered it.
+	 */
+	RF_PR_PREEMPT_ABORT,
 };
 
 enum rf_pr_status {
@@ -122,8 +132,9 @@ struct rf_pr_path {
 	/* `key` is the key that this fencer registered on the path, or 0 if none is known. */
 	uint64_t key;
 	/*
-	 * True while a command on this path has no response yet. `verb` is the type of that
-	 * command, and `from` and `to` are its two keys.
+	 * True while a reservation command on this path has no response yet. `verb` is the type
+	 * of that command. `from` is the path's current reservation key, and `to` is the key
+	 * that the command registers or preempts.
 	 */
 	bool is_pending;
 	enum rf_pr_verb verb;
@@ -142,7 +153,10 @@ struct rf_pr {
 	 * command within this time.
 	 */
 	uint32_t abort_ms;
-	/* Cached keys that are older than this must be read again. */
+	/*
+	 * The cached list of reservation keys must be read from the array again when it is
+	 * older than this.
+	 */
 	uint32_t state_max_age_ms;
 
 	struct rf_pr_path path[RF_PR_PATHS_MAX];
@@ -151,15 +165,16 @@ struct rf_pr {
 	uint64_t state_read_ms;
 	bool is_state_valid;
 	/*
-	 * `held_key` is the verified key of the current leadership, or 0 if this node does not
-	 * lead.
+	 * `held_key` is the reservation key with which this node holds the device, as confirmed
+	 * by the array. It is 0 if this node does not lead.
 	 */
 	uint64_t held_key;
 	/* `unregistered_paths` counts the paths that failed to register at the last check. */
 	unsigned unregistered_paths;
 	/*
-	 * `takeover_key` is the key that the current or most recent takeover registers. The
-	 * fields below track the grace period of that takeover.
+	 * `takeover_key` is the reservation key that this node registers in its current or most
+	 * recent attempt to take over the device. The next fields track how long that attempt
+	 * must wait for a former leader's writes to finish (the grace period).
 	 */
 	uint64_t takeover_key;
 	/*
@@ -183,8 +198,9 @@ struct rf_pr {
 	uint32_t grace_generation;
 	bool lacks_abort; /* The array rejected PREEMPT AND ABORT in the last takeover. */
 	/*
-	 * True if this node has lost the leadership but still has to unregister its key. It
-	 * does so once the new leader has finished its takeover.
+	 * True if this node has lost the leadership but its reservation key is still registered
+	 * on the array. The node unregisters the key once the new leader has finished its
+	 * takeover.
 	 */
 	bool has_stale_key;
 	bool is_unsupported;       /* The device does not support persistent reservations. */
@@ -195,7 +211,10 @@ struct rf_pr {
 	unsigned takeover_commands;
 	/* `next_session_check` selects the path whose session the next check tests. */
 	unsigned next_session_check;
-	/* Reads try this path first, because it answered the last read. */
+	/*
+	 * The index of the I/O path that answered the last read of the reservation keys. The
+	 * next read tries that path first.
+	 */
 	unsigned preferred_path;
 
 	/* `lost_abort` tracks a PREEMPT AND ABORT of this fencer whose result is unknown. */
@@ -208,14 +227,20 @@ struct rf_pr {
 		/* The array may still be executing the abort until this time. */
 		uint64_t until_ms;
 	} lost_abort;
-	/* `unsettled_holder` tracks a reservation holder whose takeover is not finished. */
+	/*
+	 * `unsettled_holder` tracks a node that has obtained the reservation but has not yet
+	 * finished fencing the previous leader.
+	 */
 	struct {
 		/*
-		 * `key` is the key of the reservation holder while it has the "unsettled" flag,
-		 * or 0 otherwise.
+		 * `key` is the holder's reservation key if that key has the "unsettled" bit,
+		 * which marks a takeover in progress. Otherwise `key` is 0.
 		 */
 		uint64_t key;
-		/* This node first saw the key of the unfinished takeover at this time. */
+		/*
+		 * The time at which this node first saw that the current reservation holder had
+		 * not finished taking over the device.
+		 */
 		uint64_t since_ms;
 		/*
 		 * `idle_signals` counts how often the reservation holder has signalled that it
@@ -231,10 +256,15 @@ struct rf_pr {
 	bool is_released;
 	/* This takeover has sent the REGISTER that clears the "unsettled" flag of its key. */
 	bool is_settling;
-	bool is_read_only; /* This takeover has set the read-only flag of the device. */
 	/*
-	 * True if this host may have writes in flight from before it changed the reservation
-	 * holder's key. A PREEMPT AND ABORT of the new key could miss those writes (drain.c).
+	 * True if the fencer has set the block device read-only, to block this host's writes
+	 * while it takes over the reservation.
+	 */
+	bool is_read_only;
+	/*
+	 * True if this host has changed its key while holding the reservation, and writes sent
+	 * before the change may still be in flight. The array may have tagged those writes with
+	 * the old key, so a PREEMPT AND ABORT of the new key could miss them (drain.c).
 	 */
 	bool may_hide_writes;
 	/* `busy_reason` describes why the device was not idle at the last check. */
@@ -267,12 +297,15 @@ void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
  * acquire.c).
  */
 void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a);
-/* Store the newest epoch among this volume's keys, or 0 if there is none. Return false if the
- * keys have not been read recently. */
+/*
+ * Store in `epoch` the highest epoch that is encoded in this volume's reservation keys on the
+ * array, or 0 if there is no such key. Return false if the keys have not been read recently.
+ */
 bool rf_pr_get_visible_epoch(const struct rf_pr *p, uint64_t *epoch);
 /*
- * Read the keys. On the leader, also register new paths and preempt older keys. Call this
- * periodically. Return true, with the reason in `a`, if this node has lost the reservation.
+ * Read the persistent reservation keys from the array. On the leader, also register new paths
+ * and preempt the keys of older epochs. Call this periodically. Return true, with the reason in
+ * `a`, if this node has lost the reservation.
  */
 bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a);
 
@@ -288,8 +321,9 @@ struct rf_pr_probe {
 	void *dev;
 	const char *name;
 	/*
-	 * `key` is the test key for the first path. Each further path uses the next higher
-	 * number (see rf_pr_key_for_test()).
+	 * `key` is the temporary reservation key that the test registers on the first I/O path
+	 * of the device. Each further path uses the next higher number (see
+	 * rf_pr_key_for_test()).
 	 */
 	uint64_t key;
 	/* If true, the reservation test may register test keys. If false, it only reads. */
@@ -392,7 +426,11 @@ void rf_pr_dev_wait_for_each_path(struct rf_pr_dev *dev);
  * a path even before multipathd has added it.
  */
 void rf_pr_dev_expect_new_path(struct rf_pr_dev *dev);
-/* Return true, with cause and remedy in `text`, if the kernel does not count the writes. */
+/*
+ * Return true if the kernel's I/O statistics (queue/iostats in sysfs) are disabled for the
+ * device, so that the fencer cannot see writes in flight. `text` then holds the cause and the
+ * remedy.
+ */
 bool rf_pr_dev_lacks_iostats(const struct rf_pr_dev *dev, char *text, size_t bytes);
 
 #endif

@@ -22,7 +22,10 @@
 #define ATTEMPT_DELAY_MS 250u
 
 struct connect_race {
-	/* A handle is NULL if its attempt has failed or has not started. */
+	/*
+	 * One libnbd handle for each attempt to connect to an address of the NBD server. An
+	 * entry is NULL if that attempt has failed or has not started.
+	 */
 	struct nbd_handle *nbd[ATTEMPTS_MAX];
 	unsigned started, address_count;
 	uint64_t next_ms;

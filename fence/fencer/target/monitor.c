@@ -18,7 +18,10 @@
 
 /* The NBD server is probed at this interval while it is unreachable or otherwise unusable. */
 #define UNHEALTHY_PROBE_MS 2000u
-/* A working server is probed at this interval, unless a request of the daemon comes first. */
+/*
+ * The fencer checks a healthy NBD server after this much idle time. Each request from the
+ * daemon restarts the interval.
+ */
 #define HEALTHY_PROBE_MS 7000u
 
 static void arm_probe_timer(const struct target *t, uint32_t after_ms)
@@ -29,9 +32,9 @@ static void arm_probe_timer(const struct target *t, uint32_t after_ms)
 }
 
 /*
- * Return the state of the NBD server to report to the daemon. If the server has lost writes
- * while this node leads, keep reporting the previous state for now. The loss is reported once
- * rf_target_check_epoch_end() has ended the leadership.
+ * Return the health of the NBD server to report to the daemon. If the server reports data loss
+ * (lost writes) while this node leads, return the health that was last reported. The data loss
+ * is reported only after rf_target_check_epoch_end() has ended the leadership.
  */
 static enum target_health get_target_health(const struct target *t)
 {

@@ -18,16 +18,23 @@ struct rf_link {
 	int error;              /* `error` holds the errno of the last error. */
 	/* An operation is cancelled if rf_fencer_has_urgent_request() returns true. */
 	bool yields_to_revoke;
-	/* An operation is cancelled if any request of the daemon is waiting. */
+	/*
+	 * If true, a running NBD operation is cancelled as soon as the daemon sends the fencer
+	 * any new request.
+	 */
 	bool yields_to_any;
-	/* Set this deadline, on the rf_fencer_now_ms() clock, before each operation. */
+	/*
+	 * The time at which an NBD connect, handshake or read times out, on the
+	 * rf_fencer_now_ms() clock. The caller must set it before each such operation.
+	 */
 	uint64_t deadline_ms;
 };
 
 enum rf_link_result {
 	RF_LINK_OK = 0,
-	RF_LINK_REFUSED,     /* The server rejected the request. */
-	RF_LINK_UNREACHABLE, /* The request was not sent. */
+	RF_LINK_REFUSED, /* The server rejected the request. */
+	/* The NBD server could not be reached, so nothing was sent to it. */
+	RF_LINK_UNREACHABLE,
 	/* The request got no reply, and the server may still execute it. */
 	RF_LINK_NO_REPLY,
 };

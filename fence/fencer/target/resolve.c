@@ -56,9 +56,9 @@ static void *run_resolver_thread(void *name)
 	int rc = call_libc_getaddrinfo(name, NULL, &hints, &found);
 
 	pthread_mutex_lock(&resolver.lock);
+	/* If the lookup of the NBD server's host name failed, keep its cached IP addresses. */
 	if (!rc)
-		store_addresses(
-			found); /* After a failed lookup, the old addresses stay in use. */
+		store_addresses(found);
 	resolver.is_resolving = false;
 	resolver.refresh_ms = rf_fencer_now_ms() + (rc ? RETRY_MS : CACHE_TTL_MS);
 	pthread_mutex_unlock(&resolver.lock);

@@ -110,9 +110,10 @@ static bool parse_stat_report(struct stat_report *r, char *text)
 }
 
 /*
- * Record the ID of the NBD server that answered. If a different server than before answers at
- * the URI, return false and end this node's leadership. The other nodes would still fence this
- * epoch at the original server.
+ * Record the ID of the NBD server that answered. If the URI now leads to a different server
+ * than before, return false and end this node's leadership. The other nodes may still reach the
+ * original server, and fencing this node there would not stop its writes through the new
+ * server.
  */
 bool rf_target_record_server(struct target *t, uint64_t server)
 {
@@ -267,9 +268,9 @@ void rf_target_report_link_error(struct rf_fence_reply *reply, const struct rf_l
  * If the server has served a newer epoch than the quorum disks show, the disks were rolled
  * back, and later elections on them cannot be trusted.
  *
- * The reply names a newer epoch only if its election is complete, because the daemon then waits
- * for that epoch to appear on the quorum disks. An election that is still in progress also
- * makes this node's epoch stale, but its epoch is not named.
+ * An election for a newer epoch makes this node's epoch stale even before it completes.
+ * However, the reply includes the newer epoch's number only if the election is complete,
+ * because the daemon then waits for that number to appear on the quorum disks.
  */
 static bool explain_stale(const struct stat_report *r, const struct rf_conn *c,
 			  struct rf_fence_reply *reply)

@@ -52,14 +52,24 @@ struct target {
 	uint32_t volume, node, timeout_ms;
 	/* `devices` is the number of devices in the volume, or 0 if it was not given. */
 	uint32_t devices;
-	/* `granted` is the epoch of this node that may be open on the server. */
-	struct rf_conn granted;
-	/* This connection was opened in advance. It is NULL if there is none. */
-	struct nbd_handle *spare;
-	uint64_t spare_ms; /* The spare connection was opened at this time. */
 	/*
-	 * The last request was a successful EVICT, so the NBD server has already switched to
-	 * this node's epoch.
+	 * `granted` identifies the epoch in which the NBD server may currently accept this
+	 * node's writes.
+	 */
+	struct rf_conn granted;
+	/*
+	 * A spare connection to the NBD server, opened early so that the next fence request
+	 * does not have to wait for a connect. It is NULL if there is none.
+	 */
+	struct nbd_handle *spare;
+	/*
+	 * The time at which the fencer opened the spare NBD connection, which it keeps ready
+	 * for the next fence request.
+	 */
+	uint64_t spare_ms;
+	/*
+	 * True if the daemon's last request was an EVICT (fence the previous leader) and it
+	 * succeeded. The NBD server has then already switched to this node's epoch.
 	 */
 	bool evicted;
 	/*
@@ -84,7 +94,7 @@ struct target {
 	 * it succeeded.
 	 */
 	char unreachable_reason[RF_FENCE_TEXT_BYTES];
-	/* The server has been probed at least once. */
+	/* True once the fencer has run its first health check of the NBD server. */
 	bool was_probed;
 	enum target_health reported_health;
 	/* `server` is the server's identity in its last status report, or 0 if unknown. */
@@ -143,7 +153,10 @@ enum rf_link_result rf_target_connect(struct target *t, struct rf_link *l);
 /* Connect through the initialized link `l` and read the status export. */
 enum rf_link_result rf_target_read_stat(struct target *t, struct stat_report *r,
 					struct rf_link *l);
-/* Initialize `l`, connect and read the status export. */
+/*
+ * Initialize the NBD connection `l`, connect to the NBD server, and read the server's status
+ * report into `r`.
+ */
 enum rf_link_result rf_target_fetch_stat(struct target *t, bool can_yield,
 					 struct stat_report *r, struct rf_link *l);
 /*
@@ -158,14 +171,15 @@ void rf_target_check_area(struct target *t, uint64_t area, struct rf_fence_reply
 void rf_target_report_link_error(struct rf_fence_reply *reply, const struct rf_link *l,
 				 enum rf_link_result rc);
 /*
- * Read the status export after a rejected handshake, and store the reason in `reply`. This
- * closes `l`.
+ * Find out why the NBD server rejected a handshake on the connection `l`, by reading the
+ * server's status report. Store the reason in `reply` and close `l`.
  */
 void rf_target_explain_refusal(struct target *t, struct rf_link *l, const struct rf_conn *c,
 			       struct rf_fence_reply *reply);
 /*
- * Record the ID of the NBD server that answered. If it differs from the ID reported to the
- * daemon, end this node's leadership and return false.
+ * Record the ID of the NBD server that answered. If the fencer has earlier reported a different
+ * server ID to the daemon, the server was replaced. In that case, end this node's leadership
+ * and return false.
  */
 bool rf_target_record_server(struct target *t, uint64_t server);
 /*
@@ -177,8 +191,9 @@ int rf_target_event_fd(void *state);
 bool rf_target_read_event(void *state, struct rf_fence_reply *reply);
 uint64_t rf_target_get_identity(void *state);
 /*
- * Schedule the next probe, or an immediate report if the server's state has changed. Call this
- * after each request.
+ * Set the timer for the next health check of the NBD server. If the server's health or ID has
+ * changed, make the timer expire at once, so that the fencer reports the change to the daemon.
+ * Call this after each request from the daemon.
  */
 void rf_target_arm_monitor(const struct target *t);
 /* Set t->end_reason if the status report shows that the server has ended the granted epoch. */
