@@ -42,10 +42,15 @@ bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 	pthread_mutex_lock(&v->record_lock);
 	if (atomic_load(&v->recorded_epoch) < o->epoch) {
 		/*
-		 * Mark the epoch as unsynced in the `.served` file. If that fails, writes can
-		 * usually proceed, because the file still names an earlier epoch and a restart
-		 * then ends this one. Writes must be refused only if the file marks this same
-		 * epoch as synced, because the epoch would then wrongly continue after a crash.
+		 * Before the epoch's first write, record in the volume's `.served` file that
+		 * the epoch has unsynced data. The record prevents the epoch from continuing
+		 * after a server crash.
+		 *
+		 * If the file cannot be updated, its old content decides whether the write is
+		 * safe. An older epoch in the file is safe, because a restarted server then
+		 * rejects the current epoch. If the file shows the current epoch as synced, the
+		 * write must be refused, because the epoch would wrongly continue after a
+		 * crash.
 		 */
 		is_marked = record_served(t, v, o, RF_SERVED_UNSYNCED) ||
 			    o->epoch != v->synced_epoch;
@@ -64,10 +69,11 @@ bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *
 	if (v->has_served_record)
 		return epoch == v->synced_epoch;
 	/*
-	 * There is no `.served` file, so it is unknown whether the previous server synced its
-	 * writes. That server had no state-dir or was an earlier release. Let the epoch
-	 * continue only in a quorum area that an earlier release formatted (no STRICT flag), so
-	 * that an upgrade does not stop a service.
+	 * The volume has no `.served` state file, because the previous NBD server process had
+	 * no state-dir or ran an older software version. It is therefore unknown whether that
+	 * process synced its writes. Reject the leader's epoch, unless an older version
+	 * formatted the quorum area (no STRICT flag). The exception keeps an upgrade from
+	 * stopping a service.
 	 */
 	return !rf_target_is_strict(t);
 }

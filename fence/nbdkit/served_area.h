@@ -30,7 +30,11 @@ struct rf_served_area {
 	struct rf_served_path path[RF_DISKS_MAX];
 };
 
-/* Open the area. See rf_area_open() for the result and rf_area_options for `new_area`. */
+/*
+ * Opens the quorum area on the disks in `paths`. A nonzero `new_area` is the shortened UUID of
+ * the area that an unfinished `ringfence change` is creating, and selects that area. Returns
+ * the result of rf_area_open().
+ */
 int rf_served_open(struct rf_served_area *served, const struct rf_config_area *paths,
 		   uint64_t new_area, char *err, size_t err_bytes);
 /* Reset the locks and counters. After a fork, the threads that held them no longer exist

@@ -75,8 +75,9 @@ static void append_disk_stat(struct stat_buffer *t, struct rf_target *target,
 	struct rf_claim_read r;
 
 	/*
-	 * Fencers request the statistics regularly, so this read also retries quorum disks that
-	 * were unreadable at startup.
+	 * Read the volume's election records from the quorum disks. Fencers poll the NBD
+	 * server's status regularly, and each poll runs this code. Disks that were unreadable
+	 * when the server started are therefore retried without a separate timer.
 	 */
 	if (requester->epoch)
 		rf_migrate_read_claim(target, v->number, requester, false, &r);
@@ -154,9 +155,10 @@ size_t rf_stat_format(struct rf_target *target, struct rf_volume *v,
 	append_write_loss_stat(&t, target, v);
 	append_unsafe_stat(&t, target, v);
 	/*
-	 * Before the cluster moves to a new quorum area, the fencer asks whether this server
-	 * can open that area (RF_FENCE_PREPARE and RF_FENCE_MOVE). It passes the area's ID in
-	 * the `incarnation` field of the export name.
+	 * Before the cluster moves to a new quorum area, the fencer asks whether the NBD server
+	 * can open that area (RF_FENCE_PREPARE and RF_FENCE_MOVE). The fencer encodes its
+	 * request in the NBD export name. For this question, it sends epoch 0 and puts the
+	 * area's ID in place of the ID of the daemon run (`incarnation`).
 	 */
 	if (!requester->epoch && requester->incarnation)
 		append_stat(&t, "reaches=%d\n",

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * The server stores the state that must survive a restart in state-dir. Each volume has small
- * files that are named AREA-NUMBER with these suffixes:
+ * The NBD server keeps the state that must survive a restart in the directory that its
+ * state-dir parameter names. Each volume has several small files there. A file name consists of
+ * the quorum area's ID, the volume number and one of these suffixes:
  *
  * - .shut holds the last epoch that was ended on request.
- * - .served holds the newest epoch that was allowed to write, and whether it is synced.
+ * - .served holds the newest epoch that was allowed to write, and whether all writes of that
+ *   epoch have been synced to the device.
  * - .name holds the volume= parameter under which the volume was last served.
  * - .failed marks that writes were lost. It remains until an administrator removes it.
  */
@@ -62,8 +64,8 @@ int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
  */
 int rf_state_dir_bind(const struct rf_target *t, const struct rf_volume *v);
 /*
- * Returns true if state-dir records that the volume= parameter of `v` referred to volume
- * `number` when the server ran before.
+ * Returns true if an earlier run of the NBD server served volume `number` under the name that
+ * `v` has in its volume= parameter. The answer comes from the volume's `.name` file.
  */
 bool rf_state_dir_is_bound(const struct rf_target *t, const struct rf_volume *v,
 			   uint32_t number);

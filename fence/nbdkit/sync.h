@@ -37,7 +37,10 @@ struct rf_sync {
 	 * writes (is_harmless_enospc() in sync.c).
 	 */
 	struct rf_sync_file file[RF_SYNC_FILES + 1];
-	/* The next sync starts its search for an unused file descriptor at this index. */
+	/*
+	 * Each concurrent sync of the device needs its own descriptor from the array `file`.
+	 * The next sync tries the entry at this index first.
+	 */
 	atomic_uint next_file;
 	/* The -errno of the first sync failure, or 0 if no sync has failed. */
 	atomic_int error;

@@ -200,13 +200,14 @@ static int open_volume_devices(struct rf_target *t, struct rf_volume *v,
 }
 
 /*
- * Sets pre_start_epoch, an upper bound for the epochs that this server may have served before
- * it was restarted. The bound is set only if the volume's election records are intact on a
- * majority of the quorum disks, because an unreadable record could contain any epoch.
+ * Sets pre_start_epoch to the highest epoch that the NBD server can have served before its last
+ * restart. The value is set only if the volume's election records are intact on a majority of
+ * the quorum disks, because an unreadable record could contain any epoch.
  *
- * An epoch up to this bound may have been ended before the restart. It may resume only if
- * state-dir does not record its end and its owner's heartbeat record still shows that writes
- * are enabled (claim_read.h).
+ * The server may have revoked the write access of any such epoch before the restart. It
+ * therefore accepts writes of such an epoch again only under two conditions (claim_read.h):
+ * - No file in state-dir records that the epoch was revoked.
+ * - The heartbeat record of the epoch's leader still shows that its writes are enabled.
  */
 static void set_pre_start_epoch(struct rf_volume *v, const struct rf_claim_read *r)
 {
@@ -224,8 +225,9 @@ void rf_volume_update_bound(struct rf_volume *v, const struct rf_claim_read *r)
 }
 
 /*
- * Read the quorum disks only once, because the client is waiting and may time out. The result
- * is used both to check the epoch's owner and to set pre_start_epoch.
+ * Checks on the quorum disks whether a connecting NBD client owns the epoch that it presents.
+ * The same read also determines the highest epoch from before the server's start
+ * (pre_start_epoch). A second read is avoided because the client is waiting and may time out.
  */
 void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struct rf_owner *o,
 			   struct rf_claim_read *r)
@@ -238,8 +240,7 @@ static int read_state_record(const struct rf_target *t, const struct rf_volume *
 			     enum rf_state_dir_file kind, struct rf_owner *o, int *status,
 			     char *err, size_t err_bytes)
 {
-	char path[RF_STATE_DIR_PATH_BYTES] =
-		"the volume's state file in the state-dir directory";
+	char path[RF_STATE_DIR_PATH_BYTES] = "(unknown path)";
 	int rc = rf_state_dir_read(t, v, kind, o, status);
 
 	if (rc >= 0)
@@ -326,8 +327,9 @@ bool rf_volume_end_epoch(const struct rf_target *t, struct rf_volume *v,
 }
 
 /*
- * start_volume() returns this value if `ringfence change` may have removed or renamed the
- * volume.
+ * start_volume() returns VOLUME_ABSENT if the quorum area has no volume of the configured name
+ * and `ringfence change` has modified the area. The volume was probably removed or renamed, so
+ * the NBD server starts without it.
  */
 #define VOLUME_ABSENT 1
 
@@ -342,13 +344,16 @@ static int start_volume(struct rf_target *t, struct rf_volume *v, char *err, siz
 
 	if (rc == -ENOENT && t->initial.area.super.changes)
 		return VOLUME_ABSENT;
+	if (rc == -EIO)
+		return REPORT_VOLUME_ERROR(
+			v, err, err_bytes, rc,
+			"The quorum area has no volume of that name among its readable volume "
+			"records, but some records are unreadable. Run `ringfence verify`.");
 	if (rc)
 		return REPORT_VOLUME_ERROR(
-			v, err, err_bytes, rc, "The quorum area has no volume of that name%s",
-			rc == -EIO ? ", but some volume descriptors are unreadable. Run "
-				     "`ringfence verify`."
-				   : ". Run `ringfence dump --record superblock DEVICE` to "
-				     "list the volumes.");
+			v, err, err_bytes, rc,
+			"The quorum area has no volume of that name. Run `ringfence dump "
+			"--record superblock DEVICE` to list the volumes.");
 	rc = open_volume_devices(t, v, &desc, err, err_bytes);
 	if (rc)
 		return rc;

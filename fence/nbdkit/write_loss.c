@@ -18,11 +18,12 @@ void rf_write_loss_format_advice(const struct rf_target *t, const struct rf_volu
 
 	if (v->write_loss.recorded && rf_state_dir_get_path(t, v, RF_STATE_DIR_FAILED, path))
 		snprintf(text, bytes,
-			 "Check the device and its data, remove %s, and restart this server.",
+			 "Check the volume's device and data, remove %s, and restart "
+			 "nbdkit.",
 			 path);
 	else
 		snprintf(text, bytes,
-			 "Check the device and its data, and restart this server.");
+			 "Check the volume's device and data, and restart nbdkit.");
 }
 
 static void log_write_loss(const struct rf_target *t, const struct rf_volume *v,
@@ -44,7 +45,10 @@ static void record_write_loss(const struct rf_target *t, struct rf_volume *v)
 				    rf_sync_get_error(v->sync));
 
 	l->recorded = t->state_dir && !rc;
-	/* Record the end of the epoch too, so that it cannot resume after `.failed` is removed.
+	/*
+	 * The `.failed` file blocks the volume only until an administrator removes it. Record
+	 * in a second file that the epoch has ended, so that the leader whose writes were lost
+	 * cannot continue to write after that removal.
 	 */
 	if (!rc)
 		rc = rf_state_dir_write(t, v, RF_STATE_DIR_CLOSED, &l->owner, 0);
@@ -84,6 +88,6 @@ int rf_write_loss_load(const struct rf_target *t, struct rf_volume *v)
 	rf_sync_set_error(v->sync, error < 0 ? error : -EIO);
 	l->logged = true;
 	l->recorded = true;
-	log_write_loss(t, v, ", before this server started");
+	log_write_loss(t, v, " (the loss occurred before nbdkit was restarted)");
 	return 0;
 }

@@ -18,7 +18,10 @@ struct rf_volume;
 
 struct rf_write_loss {
 	pthread_mutex_t lock;
-	/* True if the write loss has been logged and, where possible, recorded in state-dir. */
+	/*
+	 * True if the NBD server has already logged that the device lost acknowledged writes,
+	 * and has tried to record this in the volume's `.failed` file.
+	 */
 	bool logged;
 	atomic_bool recorded; /* True if the volume's `.failed` file exists in state-dir. */
 	/* The epoch and owner that were being served when the write loss was detected. */

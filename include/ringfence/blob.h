@@ -21,7 +21,8 @@
 
 /* Maximum size of the application data in bytes. A quorum area may allow less. */
 #define RF_BLOB_USER_MAX 65536u
-#define RF_WORK_MAX 16u /* Maximum number of unfinished work items per volume. */
+/* Maximum number of unfinished application jobs (work items) that a volume can record. */
+#define RF_WORK_MAX 16u
 /* Size of a work item ID, including the NUL. An ID consists of letters, digits and . _ : - */
 #define RF_WORK_ID_BYTES 40u
 /* Size of a work item's description (one line, no control characters), including the NUL. */
@@ -30,7 +31,11 @@
 struct rf_disk_blob {
 	__u8 magic[8]; /* Always contains RF_BLOB_MAGIC. */
 	__le16 version;
-	__le16 items;      /* Number of work items, at most RF_WORK_MAX. */
+	/*
+	 * Number of unfinished application jobs (work items) that follow this header, at most
+	 * RF_WORK_MAX.
+	 */
+	__le16 items;
 	__le32 user_bytes; /* Size of the application data that follows the work items. */
 	/*
 	 * Counts how often a new leader has restarted a work item that an earlier leader left
@@ -42,11 +47,11 @@ struct rf_disk_blob {
 
 struct rf_disk_work {
 	__le64 epoch;   /* Epoch of the leader that most recently began this work item. */
-	__le64 unix_ns; /* Wall-clock time at which the work item was most recently begun. */
-	__le32 node;    /* ID of the node that most recently began the work item. */
+	__le64 unix_ns; /* Wall-clock time at which a leader last began this application job. */
+	__le32 node;    /* ID of the node that last began this application job as leader. */
 	/*
-	 * Number of times that the work item was begun. More than 1 means that a leader did not
-	 * finish it.
+	 * Number of times that a leader began this application job. More than 1 means that an
+	 * earlier leader left the job unfinished.
 	 */
 	__le32 times;
 	__u8 id[RF_WORK_ID_BYTES];

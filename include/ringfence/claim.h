@@ -145,18 +145,27 @@ enum rf_claim_verdict {
 	 */
 	RF_CLAIM_OWNED = 0,
 	RF_CLAIM_SUPERSEDED, /* A later epoch exists, so this epoch has ended permanently. */
-	/* The owner has drained its writes and permanently released the epoch. */
+	/*
+	 * The leader of the checked epoch has completed its outstanding writes and given up the
+	 * leadership. The epoch can never write again.
+	 */
 	RF_CLAIM_RELEASED,
 	/*
-	 * No later epoch exists, but the disk does not confirm the ownership either. It names
-	 * another owner or an older epoch.
+	 * The quorum disk does not confirm that the given node owns the given epoch, because it
+	 * names another node or an older epoch. The disk shows no newer epoch either.
 	 */
 	RF_CLAIM_OTHER,
-	/* Ownership cannot be determined because a record is unreadable. */
+	/*
+	 * The check cannot determine which node owns the epoch, because one of the volume's
+	 * election records on the quorum disk is unreadable.
+	 */
 	RF_CLAIM_UNREADABLE,
 };
 
-/* A summary of one claim region, which rf_claim_check() fills in for reports and counters. */
+/*
+ * Summarizes the election records of one volume on one quorum disk. rf_claim_check() fills in
+ * the summary for reports and counters.
+ */
 struct rf_claim_facts {
 	__u64 sector_epoch;
 	__u64 sector_incarnation;
@@ -165,7 +174,8 @@ struct rf_claim_facts {
 	/* Highest epoch for which any readable Paxos ballot record shows an election. */
 	__u64 highest_instance;
 	__u64 highest_decided; /* Highest epoch whose election is known to have completed. */
-	__u32 unreadable;      /* Number of unreadable records in the claim region. */
+	/* Number of the volume's election records that are unreadable on this quorum disk. */
+	__u32 unreadable;
 };
 
 /* Returns the size in bytes of one volume's claim region (the epoch sector and all ballots). */

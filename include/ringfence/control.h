@@ -34,7 +34,11 @@
 
 enum rf_ctl_verb {
 	RF_CTL_STATUS = 1, /* Returns a DAEMON row, followed by AREA, VOLUME and NODE rows. */
-	RF_CTL_VOLUME = 2, /* Returns the VOLUME row of request.volume. */
+	/*
+	 * Requests the status of the volume named in request.volume. The daemon replies with
+	 * one VOLUME packet.
+	 */
+	RF_CTL_VOLUME = 2,
 	/*
 	 * Subscribes to the events of request.volume, or of all volumes if the name is empty.
 	 */
@@ -95,13 +99,16 @@ enum rf_ctl_verb {
 	 * number.
 	 */
 	RF_CTL_RELOAD = 16,
-	/* Returns one DAMAGE row for each problem found on a quorum disk. */
+	/*
+	 * Requests the problems found on the quorum disks. The daemon replies with one DAMAGE
+	 * packet for each problem.
+	 */
 	RF_CTL_DAMAGE = 17,
 	/* Returns one FENCE row for each volume on each participating node. */
 	RF_CTL_FENCES = 18,
 	/*
-	 * Returns one KEY row for each cluster key of this host, and for each node that uses a
-	 * different key.
+	 * Requests the status of the cluster keys. The daemon replies with one KEY packet for
+	 * each key of this host, and one for each node that uses a different key.
 	 */
 	RF_CTL_KEYS = 19,
 	RF_CTL_DEVICES = 20, /* Returns one DEVICE row for each device of request.volume. */
@@ -276,8 +283,9 @@ struct rf_ctl_area {
  */
 #define RF_CTL_HEALTH_STILL 0x40000000u
 /*
- * This node repeatedly fails to become the active leader, because its reconcile hook or its
- * fence fails.
+ * This node repeatedly wins an election but fails to start working as leader. Either its fence
+ * fails, or the administrator's recovery script that runs at each takeover (the reconcile hook)
+ * fails.
  */
 #define RF_CTL_HEALTH_FRUITLESS 0x20000000u
 /*
@@ -285,8 +293,8 @@ struct rf_ctl_area {
  */
 #define RF_CTL_HEALTH_HELPER 0x10000000u
 /*
- * This node cannot use the fence of a volume. The field `weakest` of the VOLUME row gives the
- * reason.
+ * This node cannot use the fence of a volume. The daemon's status reply for that volume
+ * describes the reason in a text field (`weakest`).
  */
 #define RF_CTL_HEALTH_FENCE 0x08000000u
 /*
@@ -352,7 +360,11 @@ struct rf_ctl_volume {
 		 */
 		__u64 grace_ms;
 	};
-	__u32 area; /* Index of the volume's AREA row. */
+	/*
+	 * Identifies the volume's quorum area by its position in the list of areas in the
+	 * daemon's status reply.
+	 */
+	__u32 area;
 	__u32 volume;
 	__u32 owner; /* ID of the node that owns the epoch; 0 = none. */
 	__u32 cause; /* Cause of the last leader change (RF_CAUSE_*). */
@@ -433,7 +445,7 @@ struct rf_ctl_node {
 	__s64 net_age_ms, disk_age_ms;
 	__u32 rtt_us; /* Network round-trip time to the node; 0 = unknown. */
 	__u32 priority;
-	__u32 gates_open; /* Number of volumes on which the node's gate may be open. */
+	__u32 gates_open; /* Number of volumes on which the node possibly has write access. */
 	/* Number of nodes from which the node reports receiving heartbeats. */
 	__u32 hears;
 };
@@ -446,8 +458,13 @@ struct rf_ctl_value {
 	struct rf_ctl_head h;
 	/* Type of the object that the value describes: RF_CTL_ROW_AREA, _VOLUME or _NODE. */
 	__u32 row_kind;
-	__u32 area;     /* Index of the AREA row that the value belongs to. */
-	__u32 index;    /* Volume number or node ID; 0 for an area. */
+	__u32 area; /* Index of the AREA row that the value belongs to. */
+	/*
+	 * Identifies the object that the value describes. This is the volume number for a
+	 * volume and the node ID for a node. It is unused (0) for a quorum area, which `area`
+	 * identifies.
+	 */
+	__u32 index;
 	__u32 is_known; /* 0 if the value is unknown (null in JSON). */
 	/* A numeric value, in two's complement if signed; 0 for a text value. */
 	__u64 number;
@@ -482,12 +499,17 @@ struct rf_ctl_key {
 	struct rf_ctl_head h;
 	__u32 area;
 	/*
-	 * ID of the node whose datagrams are rejected because of a key mismatch. 0 means that
-	 * this packet describes one of this host's own cluster keys instead.
+	 * If this entry of the key status describes another node whose datagrams are rejected
+	 * because of a different cluster key, the ID of that node. If the entry describes one
+	 * of this host's own keys, 0.
 	 */
 	__u32 node;
 	__u32 id;
-	__u32 why; /* Reason for the rejection: RF_REJECT_KEY or RF_REJECT_SEAL. */
+	/*
+	 * Why the node's datagrams are rejected: their cluster key ID is unknown
+	 * (RF_REJECT_KEY), or they fail authentication (RF_REJECT_SEAL).
+	 */
+	__u32 why;
 	/* Number of rejected datagrams, and the time since the last one. */
 	__u64 refused, age_ms;
 	char print[24]; /* Fingerprint of a cluster key of this host. */

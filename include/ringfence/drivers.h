@@ -16,17 +16,22 @@
  * The RF_TAKES_* flags select the arguments that the daemon passes to a driver, in addition to
  * the area, volume and node.
  */
-#define RF_TAKES_GATE 0x1u   /* The driver takes the name of the gate device that it creates. */
+/* The daemon passes the fence driver the name for the block device that the driver creates. */
+#define RF_TAKES_GATE 0x1u
 #define RF_TAKES_DEVICE 0x2u /* The driver requires the path of the data device. */
-#define RF_TAKES_DISKS 0x4u  /* The driver takes the paths of the quorum disks. */
-#define RF_TAKES_KEYS 0x8u   /* The driver takes the path of the cluster key file. */
+/* The daemon passes the paths of the quorum disks to the fence driver as arguments. */
+#define RF_TAKES_DISKS 0x4u
+#define RF_TAKES_KEYS 0x8u /* The driver takes the path of the cluster key file. */
 #define RF_TAKES_GRACE 0x10u
 /*
- * The driver takes a flag that distinguishes the first start of the volume's fencer process
- * from a restart.
+ * The daemon passes the argument `first=1` to the fence driver when it starts the volume's
+ * fencer process for the first time, but not when it restarts that process.
  */
 #define RF_TAKES_FIRST 0x80u
-/* The driver takes the number of devices if the volume has several. */
+/*
+ * If a volume has several data devices, the daemon passes their number to the fence driver in
+ * the argument `devices=`.
+ */
 #define RF_TAKES_COUNT 0x100u
 /*
  * The driver reserves the whole data device for the leader. The device cannot also hold a

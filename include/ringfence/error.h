@@ -40,7 +40,7 @@ static inline const char *rf_error_text(int error)
 	case ETIME:
 		return "Timer expired (deadline passed)";
 	case ESTALE:
-		return "Stale file handle (superseded)";
+		return "Stale file handle (superseded by newer cluster state)";
 	case ESHUTDOWN:
 		return "Cannot send after transport endpoint shutdown (closed)";
 	}

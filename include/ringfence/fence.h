@@ -57,8 +57,8 @@ enum rf_fence_verb {
 	/* Reports the fence's counters and a line of status text. */
 	RF_FENCE_STATUS = 5,
 	/*
-	 * This value marks the last of the basic request types (GRANT to STATUS), which control
-	 * or query a leader's write access.
+	 * The daemon keeps metrics for the fencer request types up to this value (GRANT to
+	 * STATUS), and sizes its arrays of counters with it.
 	 */
 	RF_FENCE_VERB_LAST = 5,
 	/*
@@ -108,7 +108,10 @@ enum rf_fence_result {
 	RF_FENCE_OK = 0,
 	/* The operation had no effect. `error` holds the errno value. */
 	RF_FENCE_FAILED = 1,
-	/* The operation may have taken effect. Send VERIFY to find out. */
+	/*
+	 * The fencer does not know whether the daemon's request took effect. The daemon can
+	 * find out with an RF_FENCE_VERIFY request.
+	 */
 	RF_FENCE_UNCERTAIN = 2,
 	/* The fence is already at a newer epoch, which is returned in `epoch`. */
 	RF_FENCE_STALE = 3,
@@ -127,10 +130,12 @@ enum rf_fence_result {
 /* The driver can abort the writes of older epochs at the storage and verify the result. */
 #define RF_FENCE_CAN_EVICT 0x1u
 #define RF_FENCE_CAN_DEADLINE 0x2u /* The fence closes by itself at the lease deadline. */
-#define RF_FENCE_CAN_DRAIN 0x4u    /* The driver's REVOKE waits for writes in flight. */
+/* With this capability, a fence driver waits for writes in flight when it revokes access. */
+#define RF_FENCE_CAN_DRAIN 0x4u
 /*
- * The driver wants advance notice of a claim (RF_FENCE_EXPECT). The daemon sends that request
- * only to drivers with this flag.
+ * A fence driver sets this flag to be notified when its node starts an election, so that it can
+ * prepare to fence the old leader. The daemon sends the notification (RF_FENCE_EXPECT) only to
+ * drivers with this flag.
  */
 #define RF_FENCE_CAN_EXPECT 0x8u
 /*
@@ -182,8 +187,13 @@ enum rf_fence_refusal {
 	RF_FENCE_REFUSED_STALE = 0,
 	RF_FENCE_REFUSED_SUPERSEDED = 1, /* The quorum disks show that a later epoch exists. */
 	RF_FENCE_REFUSED_EXPIRED = 2,    /* The write arrived after the lease deadline. */
-	RF_FENCE_REFUSED_REVOKED = 3,    /* The epoch of the write was revoked or released. */
-	RF_FENCE_REFUSED_CLOSED = 4,     /* The gate was never opened. */
+	/*
+	 * The fence rejected the write because the writer's leadership had ended. Its write
+	 * access was revoked, or it gave up the leadership voluntarily.
+	 */
+	RF_FENCE_REFUSED_REVOKED = 3,
+	/* The fence rejected the write because it had not yet been granted write access. */
+	RF_FENCE_REFUSED_CLOSED = 4,
 	RF_FENCE_REFUSED_COUNT = 5,
 };
 
@@ -196,7 +206,10 @@ struct rf_fence_request {
 		__u64 incarnation;
 		/* Options (RF_FENCE_FLUSH_*) for an immediate flush of the page cache. */
 		__u64 flags;
-		/* How long writeback continues after the deadline of a FLUSH request. */
+		/*
+		 * In a request that schedules writeback of the volume's page cache
+		 * (RF_FENCE_FLUSH), how long the fencer keeps writing back after `deadline_ns`.
+		 */
 		__u64 grace_ns;
 	};
 	__u64 deadline_ns; /* Absolute deadline on CLOCK_BOOTTIME; 0 = no deadline. */
@@ -229,7 +242,10 @@ struct rf_fence_reply {
 	__u32 can;       /* Capabilities of the driver (RF_FENCE_CAN_*). */
 	__u32 in_flight; /* Number of writes still in flight after a failed REVOKE. */
 	union {
-		/* For STATUS, the number of writes admitted since the fencer started. */
+		/*
+		 * In the reply to a STATUS request, the number of writes that the fence has let
+		 * through since the fencer process started.
+		 */
 		__u64 admitted;
 		/*
 		 * Identifies the NBD server or array that enforces the fence; 0 = unknown. This

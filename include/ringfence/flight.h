@@ -18,7 +18,10 @@
 #include <stddef.h>
 
 #define RF_FLIGHT_EVER (~(__u64)0)
-/* Longest in-flight time of a write that a node can publish in its slot on the quorum disks. */
+/*
+ * Each node publishes on the quorum disks how long its kernel may delay a write. This is the
+ * largest time that the on-disk field can represent.
+ */
 #define RF_FLIGHT_MS_MAX 65534000u
 #define RF_FLIGHT_NAME_BYTES 64u
 #define RF_FLIGHT_PATH_BYTES 256u
@@ -56,11 +59,19 @@ enum rf_flight_unbounded {
 	RF_UNBOUNDED_HYPERVISOR = 2,
 	/* The stack contains md, or a device-mapper target that may queue writes. */
 	RF_UNBOUNDED_STACKED = 3,
-	/* The stack contains dm-multipath with more than one path. */
+	/*
+	 * The block device is, or is built on, a dm-multipath device that can retry a write
+	 * without limit. This applies with several paths, and also with one path and a queueing
+	 * timeout, because each reinstated path restarts that timeout.
+	 */
 	RF_UNBOUNDED_MULTIPATH = 4,
 	RF_UNBOUNDED_NVME_MULTIPATH = 5,
-	RF_UNBOUNDED_LINK = 6,     /* Both link timeouts of an SRP port are disabled. */
-	RF_UNBOUNDED_TOO_LONG = 7, /* The sum of the timeouts exceeds RF_FLIGHT_MS_MAX. */
+	RF_UNBOUNDED_LINK = 6, /* Both link timeouts of an SRP port are disabled. */
+	/*
+	 * The I/O timeouts of the device and its lower layers add up to more than a node can
+	 * publish on the quorum disks (RF_FLIGHT_MS_MAX, about 18 hours).
+	 */
+	RF_UNBOUNDED_TOO_LONG = 7,
 	/* A cgroup throttles writes with io.max, io.latency or io.cost. */
 	RF_UNBOUNDED_CGROUP = 8,
 	RF_UNBOUNDED_UNREADABLE = 9,
@@ -68,10 +79,14 @@ enum rf_flight_unbounded {
 
 /* Describes the longest timeout of one kind in a stack of block devices. */
 struct rf_flight_part {
-	__u64 ms; /* Duration of the timeout; 0 = the stack has no timeout of this kind. */
 	/*
-	 * Number of attempts of a write that `ms` covers; 0 if this timeout does not involve
-	 * retries.
+	 * Duration of this I/O timeout; 0 = neither the block device nor a device below it has
+	 * such a timeout.
+	 */
+	__u64 ms;
+	/*
+	 * If the kernel retries a write after this timeout, the number of attempts. `ms` is
+	 * then the total for all attempts. 0 means that no retries are involved.
 	 */
 	__u32 tries;
 	char device[RF_FLIGHT_NAME_BYTES];
@@ -91,8 +106,8 @@ struct rf_flight {
 	char untold[RF_FLIGHT_NAME_BYTES];
 	enum rf_flight_unbounded unbounded;
 	/*
-	 * The driver, device-mapper target or cgroup file that makes the time unbounded; may be
-	 * empty.
+	 * Name of the driver, device-mapper target or cgroup file that can delay a write
+	 * indefinitely; may be empty.
 	 */
 	char detail[RF_FLIGHT_PATH_BYTES];
 };
@@ -133,7 +148,10 @@ void rf_flight_time(__u64 ms, char *text, size_t bytes);
 /* Write a description of the timeout `cause` to `text`. */
 void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
 		   size_t bytes);
-/* Write the command that shortens the timeout `cause` to `text`. */
+/*
+ * Formats advice on how an administrator can shorten the I/O timeout that `cause` selects. The
+ * advice contains the command to run and is stored in `text`.
+ */
 void rf_flight_advise(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
 		      size_t bytes);
 /*

@@ -76,14 +76,24 @@ enum rf_kind {
  * all zeros and from all ones. The codec asserts this.
  */
 #define RF_SLOT_FREE 0x59c3a61du /* The node left cleanly, or the slot was never used. */
-/* A daemon is using the slot, or the last daemon that used it did not leave cleanly. */
+/*
+ * In a node's heartbeat record (slot), this state means that the node's daemon is running, or
+ * that it stopped without a clean shutdown.
+ */
 #define RF_SLOT_JOINED 0x892f902bu
-#define RF_EPOCH_NONE 0x3d95e26bu    /* The volume has never had a leader. */
-#define RF_EPOCH_CLAIMED 0xc8764bb5u /* The epoch has an owner, whose gate may be open. */
-/* The owner has drained its writes and left, so the next leader need not wait. */
+#define RF_EPOCH_NONE 0x3d95e26bu /* The volume has never had a leader. */
+/* A node has won the election for this epoch and possibly has write access to the volume. */
+#define RF_EPOCH_CLAIMED 0xc8764bb5u
+/*
+ * The leader of this epoch has completed its outstanding writes and given up the leadership, so
+ * the next leader need not wait for a lease to expire.
+ */
 #define RF_EPOCH_RELEASED 0x96ab1c72u
 #define RF_ORDER_NONE 0x6e1bd347u
-/* The node must close all gates, acknowledge the request and stop leading. */
+/*
+ * A stop request orders a node to block its writes to all volumes, acknowledge that it has done
+ * so, and stop being leader.
+ */
 #define RF_ORDER_STOP 0xa3f82c99u
 
 /* The superblock selects one of these quorum rules for elections. */
@@ -148,15 +158,20 @@ struct rf_disk_superblock {
 	/* WWID or serial number of the disk that this copy was written for; may be empty. */
 	char device_id[RF_DEVICE_ID_BYTES];
 	__le64 compat, ro_compat, incompat;
-	__le64 area_offset_bytes; /* Offset of the area's first stride on the device. */
+	__le64 area_offset_bytes; /* Offset on the device at which the quorum area starts. */
 	__le64 area_strides;
 	__le64 created_unix_s;
 	__le32 stride_bytes;
 	/* Size of a record write, which is the logical sector size at format time. */
 	__le32 sector_bytes;
 	__le16 nodes, volumes;
-	__le16 history;       /* Number of history entries per volume (K). */
-	__le16 state_strides; /* Number of strides in each half of a state record (P). */
+	__le16 history; /* Number of history entries per volume (K). */
+	/*
+	 * Size of each of the two buffers in which a node stores a volume's application state.
+	 * The unit is stride_bytes, the distance between records. ringfence-format(5) calls
+	 * this size P.
+	 */
+	__le16 state_strides;
 	__u8 disk_index, disk_count;
 	__u8 place;  /* Position of the area on the device (RF_PLACE_*). */
 	__u8 quorum; /* Quorum rule for elections (RF_QUORUM_*). */
@@ -195,7 +210,8 @@ struct rf_disk_superblock {
 #define RF_FENCED_UNKNOWN 0u
 /* No fence is enforced. Programs must stop writing when the leadership ends. */
 #define RF_FENCED_EXPIRY 1u
-#define RF_FENCED_GATE 2u /* Writes pass the gate in the host's kernel. */
+/* A device-mapper device on the host (the gate) checks each write and rejects stale ones. */
+#define RF_FENCED_GATE 2u
 #define RF_FENCED_RESERVATION 3u
 #define RF_FENCED_RESERVATION_GATE 4u
 #define RF_FENCED_TARGET 5u /* All writes pass an NBD server that checks their epoch. */
@@ -210,7 +226,8 @@ struct rf_disk_grant {
 	__le64 epoch;
 	__le32 round;
 	__le16 volume;
-	__u8 candidate; /* ID of the node that receives the prevote; 0 = unused entry. */
+	/* ID of the candidate node that is permitted to start an election; 0 = unused entry. */
+	__u8 candidate;
 	__u8 zero;
 } __attribute__((packed));
 
@@ -222,11 +239,12 @@ struct rf_disk_slot {
 	__le64 generation;
 	__u8 boot_id[RF_UUID_BYTES];
 	char host[RF_HOST_BYTES];
-	__le32 state;  /* Whether the slot is in use (RF_SLOT_*). */
+	/* Whether a daemon has joined the cluster with this node ID (RF_SLOT_*). */
+	__le32 state;
 	__le32 health; /* RF_HEALTH_* flags of the node. */
 	/* Wall-clock time of the write, for display only. */
 	__le64 unix_ns;
-	/* Bit v is set if this node's gate for volume v may be open. */
+	/* Bit v is set if this node possibly has write access to volume v. */
 	__u8 gate_open[RF_VOLUMES_MAX / 8];
 	/* Bit v is set if this node claims or leads volume v. */
 	__u8 leads[RF_VOLUMES_MAX / 8];
@@ -251,8 +269,8 @@ struct rf_disk_slot {
 	__le16 zero;
 	struct rf_disk_grant grants[RF_SLOT_GRANTS];
 	/*
-	 * Earlier software versions do not know the remaining fields of the slot and leave them
-	 * zero.
+	 * The fields from here to the checksum were added to the node's heartbeat record later.
+	 * Older software versions write zero to them.
 	 */
 	/*
 	 * The RF_FENCED_* value of each volume, stored as bit planes. Bit v of plane p is bit p
@@ -299,7 +317,11 @@ enum rf_consent {
 	RF_CONSENT_YES = 1,
 	RF_CONSENT_NO_DISKS = 2,  /* The node cannot reach all disks of the new area. */
 	RF_CONSENT_NO_CONFIG = 3, /* The node's configuration is invalid for the new area. */
-	RF_CONSENT_NO_FENCE = 4,  /* One of the node's fences cannot switch to the new area. */
+	/*
+	 * The node refuses the migration, because one of its fences cannot use the proposed new
+	 * quorum area.
+	 */
+	RF_CONSENT_NO_FENCE = 4,
 	/*
 	 * The migration requires a restart of the daemon, and the daemon cannot preserve its
 	 * state across that restart.
@@ -320,8 +342,11 @@ enum rf_consent {
 #define RF_HEALTH_READ_FAILING 0x8u
 /* A disk operation took longer than a third of the lease. */
 #define RF_HEALTH_SLOW_DISK 0x10u
-#define RF_HEALTH_STOPPED 0x20u   /* The node has accepted a stop request. */
-#define RF_HEALTH_UNDRAINED 0x40u /* One of the node's gates failed to drain. */
+/* The node has accepted a request, sent through the quorum disks, to stop writing and leading.
+ */
+#define RF_HEALTH_STOPPED 0x20u
+/* The node has blocked new writes to a volume, but earlier writes did not complete in time. */
+#define RF_HEALTH_UNDRAINED 0x40u
 /*
  * The node found an unreadable election record on the quorum disks. The field `damaged` in its
  * heartbeat record (slot) identifies the volume.
@@ -329,7 +354,10 @@ enum rf_consent {
 #define RF_HEALTH_DAMAGED 0x80u
 /* The node detected a rollback: the quorum disks return older records than were written. */
 #define RF_HEALTH_WENT_BACK 0x100u
-/* The node's daemon has crashed. In a slot, the flag also means that all gates are closed. */
+/*
+ * The node's daemon has crashed. If the flag is in the node's heartbeat record on the quorum
+ * disks, it also confirms that the node's writes to all volumes are blocked.
+ */
 #define RF_HEALTH_DIED 0x200u
 #define RF_HEALTH_NO_LINK 0x400u /* None of the node's heartbeat interfaces has a carrier. */
 /* The node's daemon has exited and is expected to restart. */
@@ -390,7 +418,7 @@ struct rf_disk_volume {
 	char device_id[RF_DEVICE_ID_BYTES];
 	__u8 uuid[RF_UUID_BYTES];
 	__le64 data_offset_bytes; /* Offset of the data on the volume's device. */
-	/* Size of the data; 0 = up to the end of the device. */
+	/* Size of the volume's user data on its device; 0 = up to the end of the device. */
 	__le64 data_bytes;
 	/* Name of the volume before its last rename. Lookups by this name still succeed. */
 	char former_name[RF_NAME_BYTES];
@@ -445,7 +473,7 @@ struct rf_disk_ballot {
 	__u8 successor[RF_UUID_BYTES];
 	/*
 	 * The next fields identify the fence through which this node writes if it becomes
-	 * leader. Earlier releases leave them zero.
+	 * leader. Older software versions leave these fields zero.
 	 */
 	__le64 server; /* Identity of the NBD server; 0 = none or unknown. */
 	/* Digest of the names of the data devices, independent of their order. */
@@ -473,7 +501,11 @@ struct rf_disk_ballot {
  */
 struct rf_disk_state {
 	struct rf_disk_header h;
-	__le64 epoch; /* Epoch of the leader that wrote this state; 0 = the half is unused. */
+	/*
+	 * Epoch of the leader that wrote this copy of the application state; 0 = this buffer
+	 * holds no state.
+	 */
+	__le64 epoch;
 	__le64 version;
 	__le32 length_bytes;
 	__le32 payload_crc; /* CRC32C of the payload's length_bytes bytes. */
@@ -504,8 +536,9 @@ struct rf_disk_history {
 	__le32 excluded_by;
 	char host[RF_HOST_BYTES];
 	/*
-	 * Why the leadership ended, for causes that were added after the first software
-	 * version; 0 = see end_cause. That version would reject these causes in end_cause.
+	 * Why the leadership ended, if the cause is one that the first software version does
+	 * not know. That version would treat such a cause in `end_cause` as corruption, so this
+	 * separate field holds it. If this field is 0, `end_cause` holds the cause.
 	 */
 	__le32 end_reason;
 	__u8 reserved[292];
@@ -518,13 +551,17 @@ enum rf_cause {
 	RF_CAUSE_FIRST = 1, /* The volume had no previous leader. */
 	/* The previous leader stopped sending both network and disk heartbeats. */
 	RF_CAUSE_SILENCE = 2,
-	RF_CAUSE_RELEASED = 3,   /* The previous leader released its epoch. */
+	/*
+	 * The previous leader gave up the leadership voluntarily and recorded this on the
+	 * quorum disks.
+	 */
+	RF_CAUSE_RELEASED = 3,
 	RF_CAUSE_HANDOVER = 4,   /* The leader handed the volume over to a specific node. */
 	RF_CAUSE_RESIGNED = 5,   /* An administrator asked the leader to resign. */
 	RF_CAUSE_SUPERSEDED = 6, /* The leader found a later epoch. */
 	/*
-	 * The leader failed to renew its lease before the lease and the additional hold time
-	 * had expired.
+	 * The leader's lease expired. The leader also failed to renew the lease during the
+	 * following period in which writes wait for a late renewal (the hold time).
 	 */
 	RF_CAUSE_EXPIRED = 7,
 	/*
@@ -534,9 +571,17 @@ enum rf_cause {
 	RF_CAUSE_ORDERED = 8,
 	/* The leader was on the smaller side of a network partition. */
 	RF_CAUSE_ISOLATED = 9,
-	RF_CAUSE_RECONCILE = 10, /* The reconcile hook failed. */
-	RF_CAUSE_GATE = 11,      /* The gate failed to open, or closed by itself. */
-	RF_CAUSE_SHUTDOWN = 12,  /* The daemon shut down. */
+	/*
+	 * The administrator's recovery script that runs when a node takes over a volume (the
+	 * reconcile hook) failed.
+	 */
+	RF_CAUSE_RECONCILE = 10,
+	/*
+	 * The leader's fence failed to enable writes to the volume, or later blocked them
+	 * without a request from the daemon.
+	 */
+	RF_CAUSE_GATE = 11,
+	RF_CAUSE_SHUTDOWN = 12, /* The daemon shut down. */
 	/*
 	 * Another daemon with the same node ID is writing this node's slot on the quorum disks.
 	 */
@@ -547,9 +592,10 @@ enum rf_cause {
 	 */
 	RF_CAUSE_WATCHDOG = 14,
 	/*
-	 * The causes below were added after the first software version, which treats a history
-	 * entry with such an end_cause as corrupt. A history entry therefore stores them in
-	 * end_reason, and sets end_cause to RF_CAUSE_HANDOVER.
+	 * The first software version does not know the following causes. It would treat a
+	 * history entry as corrupt if the field `end_cause` held one of them. For
+	 * compatibility, a history entry stores these causes in the newer field `end_reason`,
+	 * and stores RF_CAUSE_HANDOVER in `end_cause`.
 	 */
 	/* The leader handed the volume over because a health check failed. */
 	RF_CAUSE_UNHEALTHY = 15,
@@ -564,7 +610,7 @@ enum rf_cause {
  */
 /* The other node's slot on the quorum disks showed that its write gate was closed. */
 #define RF_WAY_CLOSED 0x1u
-/* The node confirmed that it has closed and drained its gate. */
+/* The fenced node confirmed that it has blocked new writes and completed all earlier ones. */
 #define RF_WAY_ACKNOWLEDGED 0x2u
 /* The array or NBD server confirmed that the node's writes are aborted. */
 #define RF_WAY_ABORTED 0x4u

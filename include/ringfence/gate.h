@@ -4,8 +4,12 @@
  * interface between the kernel module (fence/dm) and its fence driver (fence/fencer/gate).
  *
  * A gate maps a device like dm-linear, but admits a write only while this node owns an epoch
- * and the lease deadline has not passed. The gate reads the claim region itself, so it does not
+ * (a numbered term of leadership) and the lease deadline has not passed. The gate reads the
+ * volume's election records on the quorum disks (the claim region) itself, so it does not
  * depend on the daemon behaving correctly.
+ *
+ * An incarnation is the ID of one run of a node's daemon. To hold a write means to queue it
+ * until the lease is renewed. While the gate does this, it is in the state "holding".
  *
  * The table is one line. Numbers are decimal, and a sector is 512 bytes.
  *
@@ -114,7 +118,10 @@
 #define RF_GATE_VERSION_MINOR 3
 #define RF_GATE_VERSION_PATCH 0
 
-/* Number of table arguments before the list of claim regions, from DEVICE to DISKS. */
+/*
+ * Number of fixed arguments (DEVICE to DISKS) in the device-mapper table line of the
+ * "ringfence" target. The list of quorum disks follows these arguments.
+ */
 #define RF_GATE_FIXED_WORDS 12
 #define RF_GATE_WORDS_MIN (RF_GATE_FIXED_WORDS + 2)
 

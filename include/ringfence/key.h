@@ -54,7 +54,11 @@ struct rf_key {
 };
 
 struct rf_keys {
-	unsigned count; /* Number of keys, at least 1 after a successful load. */
+	/*
+	 * Number of cluster keys that were read from the key file, at least 1 after a
+	 * successful load.
+	 */
+	unsigned count;
 	struct rf_key key[RF_KEYS_MAX];
 };
 

@@ -28,78 +28,78 @@
  *
  * `label` and `label2` name additional labels, or are empty.
  */
-#define RF_METRICS(X)                                                                        \
-	X(HAS_LEADER, "has_leader", g, v, "", "", "1 if the volume has a known leader.")     \
-	X(IS_LEADER, "is_leader", g, v, "", "", "1 if this node leads the volume.")          \
-	X(EPOCH, "epoch", g, v, "", "", "Highest known epoch of the volume.")                \
-	X(LEADER_CHANGES, "leader_changes_seen_total", c, v, "", "",                         \
-	  "Number of leader changes observed since the daemon started.")                     \
-	X(ELECTIONS, "elections_total", c, v, "result", "",                                  \
-	  "Number of attempts of this node to become the leader, by result.")                \
-	X(ELECTION_DURATION, "election_duration_seconds", h, v, "", "",                      \
-	  "Time from the start of a campaign until this node won the epoch.")                \
-	X(LEASE_REMAINING, "lease_remaining_seconds", t, v, "", "",                          \
-	  "Remaining time of this node's lease. Negative while writes wait for a renewal.")  \
-	X(LEASE_RENEWALS, "lease_renewals_total", c, v, "result", "",                        \
-	  "Number of lease renewals, by result: on time, late, or lease expired.")           \
-	X(RENEWAL_DURATION, "lease_renewal_duration_seconds", h, v, "", "",                  \
-	  "Duration of lease renewals, measured from the start of the quorum disk write.")   \
-	X(LEASE_MARGIN_MIN, "lease_margin_min_seconds", t, v, "", "",                        \
-	  "Shortest remaining lease time at any renewal in the current epoch.")              \
-	X(SEND_FAILURES, "heartbeat_send_failures_total", c, d, "", "",                      \
-	  "Number of datagrams that the daemon failed to send.")                             \
-	X(PEER_RTT, "peer_rtt_seconds", h, p, "", "", "Network round-trip time to a peer.")  \
-	X(PEER_LAST_SEEN, "peer_last_seen_seconds", t, p, "source", "",                      \
-	  "Time since the last network or disk heartbeat of a peer.")                        \
-	X(MESSAGES_REJECTED, "messages_rejected_total", c, d, "reason", "",                  \
-	  "Number of received datagrams that were rejected, by reason.")                     \
-	X(QUORUM, "quorum", g, a, "of", "what",                                              \
-	  "Total, available and required number of voting nodes and quorum disks.")          \
-	X(DISK_ERRORS, "disk_errors_total", c, a, "kind", "disk",                            \
-	  "Number of quorum disk operations that failed or timed out.")                      \
-	X(GATE_OPEN, "gate_open", g, v, "", "",                                              \
-	  "1 if this node has been granted write access and it has not been revoked.")       \
-	X(GATE_REQUESTS, "gate_requests_total", c, v, "verdict", "",                         \
-	  "Number of writes that the fence admitted or rejected.")                           \
-	X(GATE_REFUSED, "gate_refused_total", c, v, "reason", "",                            \
-	  "Number of requests that the fence rejected, by reason.")                          \
-	X(FENCE_OPERATIONS, "fence_operations_total", c, v, "way", "result",                 \
-	  "Number of fence operations, by operation and result.")                            \
-	X(FAILOVER_DURATION, "failover_duration_seconds", h, v, "", "",                      \
-	  "Time from the previous leader's last heartbeat until this node became leader.")   \
-	X(WORK_UNFINISHED, "work_unfinished", g, v, "", "",                                  \
-	  "Number of unfinished work items, as recorded with `ringfence work`.")             \
-	X(WORK_REPEATED, "work_repeated_total", c, v, "", "",                                \
-	  "Number of work items (`ringfence work`) restarted after a leader change.")        \
-	X(WATCHDOG_ARMED, "watchdog_armed", g, d, "", "",                                    \
-	  "1 if a watchdog will reset this host when the daemon or in-flight writes hang.")  \
-	X(LOOP_DELAY, "loop_delay_seconds", h, d, "", "",                                    \
-	  "Delay between the due time of a timer and its handling by the daemon.")           \
-	X(HOOK_RUNS, "hook_runs_total", c, v, "event", "result",                             \
-	  "Number of hook runs, by event and result.")                                       \
-	X(DAMAGED, "damaged_records", g, a, "disk", "",                                      \
-	  "Number of corrupt or unreadable records found so far on a quorum disk.")          \
-	X(HEARTBEAT_AGE, "heartbeat_age_seconds", t, a, "", "",                              \
-	  "Time since this node last wrote its slot to a majority of the quorum disks.")     \
-	X(WAITING, "waiting", g, v, "reason", "",                                            \
-	  "1 while the volume has no leader. The label gives the reason.")                   \
-	X(VOLUME_INFO, "volume_info", g, n, "cluster", "",                                   \
-	  "Always 1. The labels give the volume's cluster, quorum area and this node's ID.") \
-	X(PEER_GAP, "peer_gap_seconds", h, p, "", "",                                        \
-	  "Interval between consecutive datagrams from a peer.")                             \
-	X(DISK_OPERATION, "disk_operation_seconds", h, a, "", "",                            \
-	  "Duration of operations on the quorum disks.")                                     \
-	X(HEALTH, "health", g, a, "reason", "",                                              \
-	  "1 for each active health flag of this node. The label names the flag.")           \
-	X(FENCE_FAILING, "fence_failing", g, v, "", "",                                      \
-	  "1 if this host has failed to use the volume's fence.")                            \
-	X(DISK_INFO, "quorum_disk_info", g, k, "disk", "",                                   \
-	  "Always 1. The labels give the number and the device of a quorum disk.")           \
-	X(DISK_ACCESS, "disk_access_info", g, d, "by", "",                                   \
-	  "Always 1. The label shows whether disk I/O uses io_uring or threads.")            \
-	X(TROUBLE, "trouble", g, v, "cause", "device",                                       \
-	  "1 while this node detects a fault on the volume.")                                \
-	X(HEALTH_HANDOVERS, "health_handovers_total", c, v, "reason", "",                    \
+#define RF_METRICS(X)                                                                         \
+	X(HAS_LEADER, "has_leader", g, v, "", "", "1 if the volume has a known leader.")      \
+	X(IS_LEADER, "is_leader", g, v, "", "", "1 if this node leads the volume.")           \
+	X(EPOCH, "epoch", g, v, "", "", "Highest known epoch of the volume.")                 \
+	X(LEADER_CHANGES, "leader_changes_seen_total", c, v, "", "",                          \
+	  "Number of leader changes observed since the daemon started.")                      \
+	X(ELECTIONS, "elections_total", c, v, "result", "",                                   \
+	  "Number of attempts of this node to become the leader, by result.")                 \
+	X(ELECTION_DURATION, "election_duration_seconds", h, v, "", "",                       \
+	  "Time from the start of a campaign until this node won the epoch.")                 \
+	X(LEASE_REMAINING, "lease_remaining_seconds", t, v, "", "",                           \
+	  "Remaining time of this node's lease. Negative while writes wait for a renewal.")   \
+	X(LEASE_RENEWALS, "lease_renewals_total", c, v, "result", "",                         \
+	  "Number of lease renewals, by result: on time, late, or lease expired.")            \
+	X(RENEWAL_DURATION, "lease_renewal_duration_seconds", h, v, "", "",                   \
+	  "Duration of lease renewals, measured from the start of the quorum disk write.")    \
+	X(LEASE_MARGIN_MIN, "lease_margin_min_seconds", t, v, "", "",                         \
+	  "Shortest remaining lease time at any renewal in the current epoch.")               \
+	X(SEND_FAILURES, "heartbeat_send_failures_total", c, d, "", "",                       \
+	  "Number of datagrams that the daemon failed to send.")                              \
+	X(PEER_RTT, "peer_rtt_seconds", h, p, "", "", "Network round-trip time to a peer.")   \
+	X(PEER_LAST_SEEN, "peer_last_seen_seconds", t, p, "source", "",                       \
+	  "Time since the last network or disk heartbeat of a peer.")                         \
+	X(MESSAGES_REJECTED, "messages_rejected_total", c, d, "reason", "",                   \
+	  "Number of received datagrams that were rejected, by reason.")                      \
+	X(QUORUM, "quorum", g, a, "of", "what",                                               \
+	  "Total, available and required number of voting nodes and quorum disks.")           \
+	X(DISK_ERRORS, "disk_errors_total", c, a, "kind", "disk",                             \
+	  "Number of quorum disk operations that failed or timed out.")                       \
+	X(GATE_OPEN, "gate_open", g, v, "", "",                                               \
+	  "1 if this node has been granted write access and it has not been revoked.")        \
+	X(GATE_REQUESTS, "gate_requests_total", c, v, "verdict", "",                          \
+	  "Number of writes that the fence admitted or rejected.")                            \
+	X(GATE_REFUSED, "gate_refused_total", c, v, "reason", "",                             \
+	  "Number of requests that the fence rejected, by reason.")                           \
+	X(FENCE_OPERATIONS, "fence_operations_total", c, v, "way", "result",                  \
+	  "Number of fence operations, by operation and result.")                             \
+	X(FAILOVER_DURATION, "failover_duration_seconds", h, v, "", "",                       \
+	  "Time from the previous leader's last heartbeat until this node became leader.")    \
+	X(WORK_UNFINISHED, "work_unfinished", g, v, "", "",                                   \
+	  "Number of unfinished work items, as recorded with `ringfence work`.")              \
+	X(WORK_REPEATED, "work_repeated_total", c, v, "", "",                                 \
+	  "Number of work items (`ringfence work`) restarted after a leader change.")         \
+	X(WATCHDOG_ARMED, "watchdog_armed", g, d, "", "",                                     \
+	  "1 if a watchdog will reset this host when the daemon or in-flight writes hang.")   \
+	X(LOOP_DELAY, "loop_delay_seconds", h, d, "", "",                                     \
+	  "Delay between the due time of a timer and its handling by the daemon.")            \
+	X(HOOK_RUNS, "hook_runs_total", c, v, "event", "result",                              \
+	  "Number of hook runs, by event and result.")                                        \
+	X(DAMAGED, "damaged_records", g, a, "disk", "",                                       \
+	  "Number of corrupt or unreadable records found so far on a quorum disk.")           \
+	X(HEARTBEAT_AGE, "heartbeat_age_seconds", t, a, "", "",                               \
+	  "Time since this node last wrote its heartbeat to a majority of the quorum disks.") \
+	X(WAITING, "waiting", g, v, "reason", "",                                             \
+	  "1 while the volume has no leader. The label gives the reason.")                    \
+	X(VOLUME_INFO, "volume_info", g, n, "cluster", "",                                    \
+	  "Always 1. The labels give the volume's cluster, quorum area and this node's ID.")  \
+	X(PEER_GAP, "peer_gap_seconds", h, p, "", "",                                         \
+	  "Interval between consecutive datagrams from a peer.")                              \
+	X(DISK_OPERATION, "disk_operation_seconds", h, a, "", "",                             \
+	  "Duration of operations on the quorum disks.")                                      \
+	X(HEALTH, "health", g, a, "reason", "",                                               \
+	  "1 for each active health flag of this node. The label names the flag.")            \
+	X(FENCE_FAILING, "fence_failing", g, v, "", "",                                       \
+	  "1 if this host has failed to use the volume's fence.")                             \
+	X(DISK_INFO, "quorum_disk_info", g, k, "disk", "",                                    \
+	  "Always 1. The labels give the number and the device of a quorum disk.")            \
+	X(DISK_ACCESS, "disk_access_info", g, d, "by", "",                                    \
+	  "Always 1. The label shows whether disk I/O uses io_uring or threads.")             \
+	X(TROUBLE, "trouble", g, v, "cause", "device",                                        \
+	  "1 while this node detects a fault on the volume.")                                 \
+	X(HEALTH_HANDOVERS, "health_handovers_total", c, v, "reason", "",                     \
 	  "Number of handovers that this node started after a failed health check.")
 
 enum rf_metric {

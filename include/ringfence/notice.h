@@ -17,8 +17,9 @@
 #include "format.h"
 
 /*
- * A change record belongs to both the old and the new quorum area. The area UUID in its header
- * is therefore that of the original area, which `ringfence format` created.
+ * The record of this kind (the change record) tracks a migration from an old to a new quorum
+ * area. Its header needs an area UUID that stays the same across migrations. It uses the UUID
+ * of the cluster's very first area, which `ringfence format` created.
  */
 #define RF_KIND_NOTICE 9u
 #define RF_NOTICE_PATH_BYTES 256u
@@ -38,15 +39,15 @@
 
 struct rf_disk_site {
 	__u8 area[RF_UUID_BYTES];
-	/* Offset of the area's first stride on each quorum disk. */
+	/* Offset at which the quorum area starts on each quorum disk. */
 	__le64 offset_bytes[RF_DISKS_MAX];
-	/* Distance from the area's first stride to its backup superblock. */
+	/* Distance from the start of the quorum area to its backup superblock. */
 	__le64 copy_bytes;
 } __attribute__((packed));
 
 struct rf_disk_notice {
 	struct rf_disk_header h;
-	__le32 stage; /* Progress of the change (RF_STAGE_*). */
+	__le32 stage; /* Progress of the migration to the new quorum area (RF_STAGE_*). */
 	/*
 	 * How long nodes must wait after lease renewals in the old quorum area were blocked.
 	 * After this time, all leases from that area have expired and all writes to it have

@@ -58,7 +58,10 @@ static inline bool rf_pr_key_same(__u64 a, __u64 b)
 	return !((a ^ b) & ~RF_PR_UNSETTLED);
 }
 
-/* Returns true if `key` is a valid ringfence key for the volume with this tag. */
+/*
+ * Returns true if `key` is a persistent reservation key that ringfence uses for a given volume.
+ * `tag` is the 8-bit hash that identifies that volume within the key.
+ */
 static inline bool rf_pr_key_ours(__u64 key, __u8 tag)
 {
 	__u32 node = rf_pr_key_node(key);

@@ -54,15 +54,22 @@ struct rf_wire_envelope {
 	 * The sender's datagram counter, which is also bytes 8 to 15 of the encryption nonce.
 	 */
 	__le64 counter;
-	/* A random value, which is also bytes 16 to 23 of the encryption nonce. */
+	/*
+	 * A random value that forms bytes 16 to 23 of the nonce with which the datagram is
+	 * encrypted.
+	 */
 	__le64 salt;
 } __attribute__((packed));
 
 enum rf_wire_kind {
 	RF_WIRE_HEARTBEAT = 1, /* The sender is alive and lists the volumes that it leads. */
-	/* The sender asks for permission to claim an epoch of a volume. */
+	/*
+	 * The sender of the datagram asks the other nodes for permission to start a leader
+	 * election for a volume.
+	 */
 	RF_WIRE_PREVOTE = 2,
-	RF_WIRE_VOTE = 3, /* The sender answers a prevote request. */
+	/* The datagram grants or refuses a candidate's request to start a leader election. */
+	RF_WIRE_VOTE = 3,
 	/*
 	 * The sender has seen that another node claimed a newer epoch. It has closed its write
 	 * gate and drained its writes.
@@ -80,8 +87,10 @@ struct rf_wire_message {
 } __attribute__((packed));
 
 /* A heartbeat entry gives the sender's role on a volume as one of these values. */
-#define RF_WIRE_ROLE_CLAIMED 1u /* The sender owns the epoch, but its gate is not open. */
-#define RF_WIRE_ROLE_LEADER 2u  /* The sender owns the epoch, and its gate may be open. */
+/* The heartbeat's sender has won the volume's election, but its writes are not enabled. */
+#define RF_WIRE_ROLE_CLAIMED 1u
+/* The heartbeat's sender has won the volume's election and possibly has write access. */
+#define RF_WIRE_ROLE_LEADER 2u
 
 struct rf_wire_entry {
 	__le64 epoch;
@@ -104,11 +113,15 @@ struct rf_wire_heartbeat {
 	 */
 	__le64 clock_ns;
 	/*
-	 * The latest timestamp (clock_ns) that the sender received from the node in the field
-	 * `echo`.
+	 * Each heartbeat returns the latest timestamp (clock_ns) that its sender received from
+	 * one other node. This field holds that timestamp, and the field `echo` holds that
+	 * node's ID.
 	 */
 	__le64 echo_ns;
-	/* Time between receiving the echoed clock value and sending this datagram. */
+	/*
+	 * Time from the arrival of another node's timestamp (echo_ns) until this heartbeat,
+	 * which returns the timestamp, was sent.
+	 */
 	__le32 echo_held_us;
 	__le16 echo; /* ID of the node whose clock is echoed; 0 = no echo. */
 	/*

@@ -70,7 +70,6 @@ void help_print_command(const struct command *c, const struct opt *global_option
 	if (c->handler->opts)
 		help_print_options("Options", c->handler->opts);
 	help_print_options("Global options", global_options);
-	printf("\nExample:\n  # %s.\n  ringfence %s%s%s\n\nSee ringfence-%s(8).\n",
-	       c->example_purpose, c->name, *c->example_args ? " " : "", c->example_args,
-	       c->name);
+	printf("\nExample:\n  # %s.\n  %s\n\nSee ringfence-%s(8).\n", c->example_purpose,
+	       c->example_command, c->name);
 }

@@ -65,7 +65,7 @@ struct command {
 	const struct command_handler *handler;
 	const char *name, *args;
 	unsigned min_args, max_args;
-	const char *brief, *example_purpose, *example_args;
+	const char *brief, *example_purpose, *example_command;
 };
 
 struct tool {

@@ -4,13 +4,13 @@
  * beside the old one and records the decision to use it. The daemons complete the change, even
  * if the command exits (daemon/migrate).
  *
- *   options.c        applies the options to the superblock and volumes of the new area
- *   placement.c      checks the disks of the new area and chooses its offset on each
- *   report.c         prints the plan and the progress
- *   new_area.c       writes the new area, and marks and freezes the old one
- *   node_acks.c      reads the acknowledgements of the nodes from their slots
- *   change_record.c  writes the change record, which also excludes a concurrent command
- *   steps.c          runs these steps in order
+ * - options.c applies the options to the superblock and volumes of the new area.
+ * - placement.c checks the disks of the new area and chooses its offset on each disk.
+ * - report.c prints the plan and the progress.
+ * - new_area.c writes the new area, and blocks elections in the old area.
+ * - node_acks.c reads from the quorum disks whether the nodes accept the change.
+ * - change_record.c writes the on-disk progress record, which also locks out other commands.
+ * - steps.c runs these steps in order.
  *
  * Functions that return int print any error and return an exit code.
  */
@@ -45,7 +45,10 @@ struct change {
 	uint8_t place[RF_DISKS_MAX];
 	char path[RF_DISKS_MAX][RF_NOTICE_PATH_BYTES];
 	struct rf_volume_desc old_volumes[RF_VOLUMES_MAX], new_volumes[RF_VOLUMES_MAX];
-	/* The lowest sequence number that this command can have written to the change record.
+	/*
+	 * `ringfence change` tracks its progress in a record on the quorum disks, and numbers
+	 * each update. This process numbers its updates from first_seq, so records with a lower
+	 * number predate it.
 	 */
 	uint64_t first_seq;
 	/* The CLOCK_BOOTTIME time at which this command last wrote the change record. */
@@ -91,7 +94,8 @@ int change_record_write(struct change *c, uint32_t stage);
  */
 int change_record_renew(struct change *c);
 /*
- * Watches the change record for `ms` milliseconds. Fails if another command updates the record.
+ * Checks that no other `ringfence change` command is running, by watching the progress record
+ * on the quorum disks for `ms` milliseconds. Fails if another command updates the record.
  */
 int change_record_await_idle(struct change *c, uint32_t ms);
 uint64_t change_record_offset(const struct rf_area *disk_set, uint32_t disk);
@@ -99,7 +103,8 @@ uint64_t change_record_offset(const struct rf_area *disk_set, uint32_t disk);
 int new_area_write(struct change *c);
 /*
  * Sets or clears the superblock flag that marks the old quorum area as moved
- * (RF_INCOMPAT_MOVED). Releases without `ringfence change` reject an area with this flag.
+ * (RF_INCOMPAT_MOVED). Old software versions that do not support `ringfence change` refuse to
+ * open an area with this flag.
  */
 int old_area_set_moved(struct change *c, bool moved);
 /*

@@ -41,8 +41,8 @@ static bool read_device_header(const struct rf_area *disk_set, uint32_t disk, vo
 }
 
 /*
- * Fails if any disk has a change record from another command with a sequence number of at least
- * `from_seq`.
+ * Detects a concurrent `ringfence change` command. Fails if the progress record on any quorum
+ * disk was written by another command and has a sequence number of at least `from_seq`.
  */
 static int check_no_other_command(struct change *c, uint64_t from_seq, uint64_t command)
 {
@@ -65,9 +65,10 @@ static int check_no_other_command(struct change *c, uint64_t from_seq, uint64_t 
 }
 
 /*
- * Recreates the superblock in the first block of the device if that superblock is invalid. Sets
- * the "area has moved" flag (RF_INCOMPAT_MOVED), because programs look for the change record in
- * that block only if the superblock has an incompatible-feature flag.
+ * Rebuilds an invalid superblock in the first block of a device whose quorum area has moved to
+ * another offset. That block also holds the record that points to the area's current location.
+ * Programs read this pointer only if the superblock has an incompatible-feature flag, so the
+ * rebuilt superblock gets the flag RF_INCOMPAT_MOVED.
  */
 static void repair_device_header(const struct rf_area *disk_set, uint32_t disk, void *header)
 {

@@ -21,8 +21,8 @@ static const struct opt opts[] = {
 	{"voters", "IDS", "Set the IDs of the voting nodes, such as 1-3,5", OPT_TEXT,
 	 &request.voters, &change_requested},
 	{"quorum", "RULE",
-	 "Set whose majority elects a leader: majority (of all voters) or survivors (of the "
-	 "voters that still write disk heartbeats)",
+	 "Set the rule for electing a leader: majority (more than half of all voters) or "
+	 "survivors (more than half of the voters that still write disk heartbeats)",
 	 OPT_TEXT, &request.quorum, &change_requested},
 	{"disks", "DEVICES",
 	 "Move the area to these 1, 3 or 5 quorum disks, separated by commas", OPT_TEXT,
@@ -114,8 +114,9 @@ static int add_configured_disks(void)
 }
 
 /*
- * Opens the quorum area if `ringfence change` has left no record on its disks. The area is then
- * reported as having no change in progress.
+ * Opens the quorum area directly from the given devices, and reports that no change is in
+ * progress. This is the fallback for disks on which `ringfence change` has never stored a
+ * pointer to the area's current location.
  */
 static int open_unchanged_area(struct rf_redirect *r, bool write)
 {

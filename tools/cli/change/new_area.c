@@ -284,11 +284,12 @@ int old_area_unfreeze(struct change *c)
 			if (rf_store_put(s, RF_ALL_DISKS,
 					 (struct rf_record_id){RF_KIND_BALLOT, v, n, 0},
 					 &b) != (1u << s->super.disk_count) - 1)
-				return fail(RF_EXIT_IO,
-					    "Cannot abandon the change, because a write to one "
-					    "of the old quorum disks failed. Make all old "
-					    "quorum disks writable, then repeat `ringfence "
-					    "change --abandon --offline --force`.");
+				return fail(
+					RF_EXIT_IO,
+					"Cannot abandon the change of the quorum area, because "
+					"a write to one of the old quorum disks failed. Make "
+					"all old quorum disks writable, then repeat `ringfence "
+					"change --abandon --offline --force`.");
 		}
 	}
 	return 0;

@@ -71,8 +71,9 @@ static bool is_node_joined(uint32_t node)
 	return monitor.slot[node].state != RF_SLOT_FREE;
 }
 
+/* Reports an error about a node. `text` must start with %u and %s for its ID and host name. */
 #define fail_for_node(node, text, ...) \
-	fail(RF_EXIT_UNSAFE, "Node %u (%s) " text, node, monitor.slot[node].host, ##__VA_ARGS__)
+	fail(RF_EXIT_UNSAFE, text, node, monitor.slot[node].host, ##__VA_ARGS__)
 
 int node_acks_check_support(struct change *c)
 {
@@ -83,14 +84,16 @@ int node_acks_check_support(struct change *c)
 		count += is_node_joined(n);
 		if (!monitor.slot[n].state)
 			return fail(RF_EXIT_BAD_DATA,
-				    "The slot of node %u is unreadable, so the change cannot "
-				    "start. Run `ringfence verify` for details.",
+				    "Cannot change the quorum area, because the heartbeat "
+				    "record (slot) of node %u is unreadable. Run `ringfence "
+				    "verify` for details.",
 				    n);
 		if (is_node_joined(n) && !(monitor.slot[n].change & RF_CHANGE_ABLE))
 			return fail_for_node(
-				n, "has joined with a release that does not support `ringfence "
-				   "change`. Upgrade or stop that node. If it is permanently "
-				   "gone, stop all daemons and use --offline.");
+				n,
+				"Node %u (%s) has joined with a release of ringfence that is "
+				"too old for `ringfence change`. Upgrade or stop that node. If "
+				"it is permanently gone, stop all daemons and use --offline.");
 	}
 	if (!count)
 		return fail(RF_EXIT_UNSAFE, "No daemon is running in this cluster. Use "
@@ -119,16 +122,17 @@ int node_acks_check_lagging(struct change *c)
 	start_slot_monitor(&c->redirect.old_area);
 	for (uint32_t n = 1; n <= monitor.nodes && !c->request->force; n++) {
 		if (is_node_joined(n) && n > c->plan.super.id.nodes)
-			return fail_for_node(n,
-					     "has not left the cluster, so its ID cannot be "
-					     "removed. Stop ringfenced on that node. If "
-					     "ringfenced is not running there, use --force.");
+			return fail_for_node(
+				n, "Node %u (%s) has not left the cluster, so its ID cannot be "
+				   "removed. Stop ringfenced on that node. If ringfenced is "
+				   "not running there, use --force.");
 		if (is_node_joined(n) && reuses && monitor.slot[n].change & RF_CHANGE_COPIED)
 			return fail_for_node(
-				n, "missed the previous change of the quorum area, so it could "
-				   "still write to the disk space that this change reuses. Let "
-				   "the node rejoin the cluster, then repeat the change. If "
-				   "ringfenced is not running on the node, use --force.");
+				n, "Node %u (%s) missed the previous change of the quorum "
+				   "area, so it could still write to the disk space that this "
+				   "change reuses. Let the node rejoin the cluster, then "
+				   "repeat the change. If ringfenced is not running on the "
+				   "node, use --force.");
 	}
 	return 0;
 }
@@ -146,15 +150,18 @@ static uint32_t node_silence_timeout_ms(const struct rf_timing *t)
 static int check_node_ack(const struct change *c, uint32_t n)
 {
 	static const char *const why[RF_CONSENTS] = {
-		[RF_CONSENT_NO_DISKS] = "it cannot access all quorum disks",
-		[RF_CONSENT_NO_CONFIG] = "its configuration is not valid for the new area",
+		[RF_CONSENT_NO_DISKS] =
+			"The node cannot access all disks of the new quorum area",
+		[RF_CONSENT_NO_CONFIG] =
+			"The node's configuration is not valid for the new area",
 		[RF_CONSENT_NO_FENCE] =
-			"one of its fences cannot switch to the new quorum area",
-		[RF_CONSENT_NO_STATE] = "its daemon cannot restart without giving up its "
-					"volumes, which the change requires",
+			"One of the node's fences cannot switch to the new quorum area",
+		[RF_CONSENT_NO_STATE] =
+			"Switching to the new quorum area requires a daemon restart, and the "
+			"node cannot remain leader of its volumes during a restart",
 		[RF_CONSENT_NO_TIME] =
-			"its quorum disks are too slow to complete the change before the lease "
-			"expires (stop all daemons and use --offline)",
+			"The node's quorum disks are too slow to switch to the new quorum area "
+			"before the lease expires (stop all daemons and use --offline)",
 	};
 	const struct rf_slot *s = &monitor.slot[n];
 	const struct rf_timing *t = &change_old_super(c)->timing;
@@ -168,21 +175,21 @@ static int check_node_ack(const struct change *c, uint32_t n)
 	if (!monitor.is_alive[n])
 		return monitor_elapsed_ms() < node_silence_timeout_ms(t) ? -1 : 0;
 	if (n > c->plan.super.id.nodes)
-		return fail_for_node(n, "is running, so its ID cannot be removed. Stop "
-					"ringfenced on that node first.");
+		return fail_for_node(n, "Node %u (%s) is running, so its ID cannot be removed. "
+					"Stop ringfenced on that node first.");
 	if (answer == RF_CONSENT_YES)
 		return 0;
 	if (answer &&
 	    (answer <= RF_CONSENT_NO_CONFIG || monitor_elapsed_ms() > TRANSIENT_NACK_MS))
-		return fail_for_node(
-			n,
-			"rejected the change because %s. See the log of that node for details.",
-			why[answer]);
+		return fail_for_node(n,
+				     "Node %u (%s) rejected the change of the quorum area. %s. "
+				     "See the log of that node for details.",
+				     why[answer]);
 	return monitor_elapsed_ms() < ACK_TIMEOUT_MS + 2ull * t->heartbeat_ms
 		       ? -1
-		       : fail_for_node(
-				 n, "did not acknowledge the change before the timeout. Check "
-				    "whether I/O to a quorum disk hangs on this node's host.");
+		       : fail_for_node(n, "Node %u (%s) did not acknowledge the change of the "
+					  "quorum area before the timeout. Check whether I/O "
+					  "to a quorum disk hangs on that node.");
 }
 
 static int check_running_voters(const struct rf_super *s)
@@ -249,13 +256,16 @@ int node_acks_await_all_stopped(struct change *c, struct rf_area *disk_set)
 	rf_migrate_read_leases(&disk_set->store, RF_ALL_DISKS, &old);
 	for (uint32_t n = 1; n <= monitor.nodes; n++)
 		ms = is_node_joined(n) && old.quiesce_ms > ms ? old.quiesce_ms : ms;
-	note("Watching the slots for %u ms to verify that no daemon is running.", ms);
+	note("Watching the heartbeats on the quorum disks for %u ms to verify that no daemon "
+	     "is running.",
+	     ms);
 	while (!rc && !monitor.alive_count && monitor_elapsed_ms() < ms)
 		rc = poll_slot_monitor(c, disk_set);
 	for (uint32_t n = 1; n <= monitor.nodes && !rc; n++)
 		if (monitor.is_alive[n])
-			rc = fail_for_node(n, "is running. Stop ringfenced on all nodes, or "
-					      "run the command without --offline.");
+			rc = fail_for_node(
+				n, "Node %u (%s) is running. Stop ringfenced on all nodes, or "
+				   "run `ringfence change` without --offline.");
 	return rc;
 }
 

@@ -195,8 +195,9 @@ static int apply_timing_changes(struct rf_timing *t, const struct change_request
 	TIMING_TIMES(X)
 #undef X
 	/*
-	 * The maximum in-flight time must be at least as long as the lease, and the hold time
-	 * must not exceed the lease. Adjust both to the new lease, unless the user has set them
+	 * Two timings depend on the lease. The maximum in-flight time must be at least as long
+	 * as the lease. The time for which writes wait for a late lease renewal (hold_ms) must
+	 * not exceed the lease. Adjust both to the new lease, unless the user has set them
 	 * explicitly.
 	 */
 	if (!request->timing_given[RF_INFLIGHT] && t->inflight_ms < t->lease_ms)

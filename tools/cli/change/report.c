@@ -50,7 +50,7 @@ static const struct out_col area_properties[] = {
 	{"quorum rule", "quorum", 0, 0},
 	{"disks", "disks", OUT_LIST, 0},
 	{"volumes", "volumes", OUT_LIST, 0},
-	{"volumes that fill their device", "volumes_to_end", OUT_LIST, 0},
+	{"volumes that extend to the end of their device", "volumes_to_end", OUT_LIST, 0},
 	{"history entries", "history", 0, 0},
 	{"application state (bytes)", "state_max_bytes", 0, 0},
 	{"sector", "sector_bytes", OUT_BYTES, 0},
@@ -59,8 +59,8 @@ static const struct out_col area_properties[] = {
 	TIMING_TIMES(X)
 #undef X
 		{"drift (ppm)", "epsilon_ppm", 0, 0},
-	{"worst failover, expiry of lease", "failover_expiry_ms", OUT_MS, 0},
-	{"worst failover, storage fence", "failover_target_ms", OUT_MS, 0},
+	{"worst failover, expiry of the old lease awaited", "failover_expiry_ms", OUT_MS, 0},
+	{"worst failover time with a storage fence", "failover_target_ms", OUT_MS, 0},
 };
 
 static struct json_object *build_change_plan_json(const struct change *c)
@@ -91,8 +91,9 @@ static struct json_object *build_change_plan_json(const struct change *c)
 }
 
 /*
- * A missing quorum disk counts as one changed setting, even if the disk paths stay the same.
- * The user may have attached a replacement device under the same path.
+ * Returns the number of settings that differ between the current and the requested quorum area.
+ * A missing quorum disk adds one difference, even if the disk paths stay the same, because the
+ * user may have attached a replacement device under the same path.
  */
 unsigned change_count_differences(const struct change *c)
 {
@@ -163,7 +164,7 @@ void change_print_state(struct rf_redirect *r)
 		{"Quorum disks", "disks", OUT_LIST, 0},
 		{"Completed changes", "changes", 0, 0},
 		{"Change in progress", "under_way", 0, 0},
-		{"Last command ran on host", "host", 0, 0},
+		{"Host of the last `ringfence change`", "host", 0, 0},
 	};
 	const struct rf_area *disk_set = rf_redirect_current_area(r, 0);
 	struct json_object *doc = out_doc();

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runs the steps of a change in order. Until the change record reaches RF_STAGE_DECIDED, the
- * change has no effect and can be cancelled. From that stage on, the daemons complete the
- * change even without this command.
+ * Runs the steps with which `ringfence change` replaces the quorum area. Until the progress
+ * record on the disks reaches RF_STAGE_DECIDED, the replacement has no effect and can be
+ * cancelled. From that stage on, the daemons complete it even if the command exits.
  */
 #include "change.h"
 
@@ -56,8 +56,9 @@ static int begin_area_change(struct change *c)
 
 /*
  * Writes the new quorum area and waits for the nodes to accept it. Then marks the old area as
- * moved (RF_INCOMPAT_MOVED), which prevents releases without `ringfence change` from starting.
- * Finally reads the node slots again, in case a daemon of such a release started just before.
+ * moved (RF_INCOMPAT_MOVED). Old daemon versions that cannot migrate to a new area refuse to
+ * start when they see this mark. Finally reads the nodes' heartbeat records again, in case such
+ * a daemon started just before the mark was set.
  */
 static int prepare_change(struct change *c)
 {
@@ -142,7 +143,10 @@ int change_finish_interrupted(struct change *c)
 	}
 	if (r->record.stage == RF_STAGE_DONE)
 		return 0;
-	/* The last write of the interrupted command may still be in flight. */
+	/*
+	 * Wait longer, because the last disk write of the interrupted `ringfence change`
+	 * process may still be in flight.
+	 */
 	if (!is_decided(r))
 		ms += change_old_super(c)->timing.inflight_ms;
 	note("Found an unfinished change from host %s. Waiting %u ms to check whether its "

@@ -193,8 +193,8 @@ static int list_slots(const struct disk_set *set)
 		json_object_put(doc);
 	}
 	return bad ? fail(RF_EXIT_BAD_DATA,
-			  "%u slots are corrupt or unreadable. Run `ringfence verify` for "
-			  "repair instructions.",
+			  "%u node heartbeat records (slots) are corrupt or unreadable. Run "
+			  "`ringfence verify` for repair instructions.",
 			  bad)
 		   : 0;
 }

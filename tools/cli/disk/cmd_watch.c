@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Implements `ringfence watch`, a live view of the slots, gates, claims and latencies on the
- * quorum disks. A separate thread reads the disks, so the display and the keys keep working
- * while a disk hangs.
+ * Implements `ringfence watch`, a live view of the nodes' heartbeats, write access, elections
+ * and disk latencies, as recorded on the quorum disks. A separate thread reads the disks, so
+ * the display and the keyboard keep working while a disk hangs.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -28,8 +28,10 @@ static const char *sort_key = "node";
 static const struct opt opts[] = {
 	{"interval", "TIME", "Set the refresh interval, 100ms to 1min; default 1s", OPT_SEC,
 	 &interval_ms, NULL},
-	{"sort", "KEY", "Sort the nodes by node, age, worst or host", OPT_TEXT, &sort_key,
-	 NULL},
+	{"sort", "KEY",
+	 "Sort the nodes by node, age, worst or host (node ID, age of the last disk heartbeat, "
+	 "worst disk latency or host name)",
+	 OPT_TEXT, &sort_key, NULL},
 	{"once", NULL, "Read the disks for one interval, print the result and exit", OPT_FLAG,
 	 &once, NULL},
 	{0},
