@@ -282,8 +282,9 @@ int control_volume_status(const char *name, struct control_status *s)
 }
 
 /*
- * A volume without a leader is recognized by the start of its fault text. All versions of the
- * daemon use the same words for this fault.
+ * Returns true if the daemon reports a fault for the volume, other than that the volume has no
+ * leader. The daemon describes the fault in v->trouble. In all versions, that text starts with
+ * the same fixed words if the volume has no leader.
  */
 bool control_volume_has_fault(const struct rf_ctl_volume *v)
 {

@@ -21,7 +21,10 @@
 #include "tools/common/tool.h"
 
 #define DEFAULT_LISTEN_ADDRESS "127.0.0.1:9847"
-/* Several threads are needed, because a hung daemon blocks a thread for up to one second. */
+/*
+ * The number of threads that serve HTTP requests. Several are needed, because each request
+ * queries ringfenced and waits up to one second if the daemon hangs.
+ */
 #define HTTP_THREADS 4u
 #define IDLE_TIMEOUT_S 5u
 
@@ -153,7 +156,10 @@ static enum MHD_Result on_http_request(void *arg, struct MHD_Connection *c, cons
 		*upload_bytes = 0;
 		return MHD_YES;
 	}
-	/* The first call delivers only the headers. The response is queued in the next call. */
+	/*
+	 * libmicrohttpd calls this handler at least twice for each HTTP request. The first call
+	 * delivers only the request headers, so the response is queued in a later call.
+	 */
 	if (!*state) {
 		*state = &tool;
 		return MHD_YES;

@@ -167,9 +167,9 @@ static void copy_volume_row(void *row, const union rf_ctl_packet *p)
  * - If a fence rejects stale writes, the normal timeout is safe.
  * - Otherwise the wait ends when the lease expires, so that the application can stop in time
  *   even if the daemon hangs.
- * - If the application calls the library late, the known lease deadline may have passed
- *   although the daemon has renewed the lease. The daemon then gets as much time to answer as
- *   the call was late.
+ * - If the application calls the library late, the cached lease deadline may have passed
+ *   although the daemon has renewed the lease. The wait then lasts as long as the delay. For
+ *   example, a query that is 2 s overdue waits up to 2 s.
  */
 static uint64_t get_reply_deadline_ns(const struct ringfence *r, uint64_t now)
 {
@@ -261,10 +261,10 @@ int ringfence_check(struct ringfence *r)
  * deadline can be extended in two cases:
  * - The node gave up the leadership voluntarily, and no fence rejects stale writes. The daemon
  *   then keeps renewing the lease until the application has stopped.
- * - The fence is a persistent reservation. While another host leads, the storage rejects the
- *   application's writes, so they are dangerous only if this host becomes leader again. A
- *   running daemon waits for the application to stop before it does so, and a restarted daemon
- *   waits for one lease time.
+ * - The fence is a persistent reservation. The storage then rejects the application's writes
+ *   until this host becomes leader again. A running daemon does not become leader before the
+ *   application has stopped, and a restarted daemon first waits for one lease time. Each reply
+ *   from the daemon therefore gives the application one more lease time.
  */
 static void follow_stopping_lease(struct ringfence *r)
 {

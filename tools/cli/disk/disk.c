@@ -217,7 +217,8 @@ int disk_write_record(const struct disk *d, const struct record *r, const void *
 
 const char *disk_strerror(int error)
 {
-	return error == DISK_BEYOND_END ? "beyond the end of the device (truncated?)"
+	return error == DISK_BEYOND_END ? "The requested data is beyond the end of the device, "
+					  "which may be truncated"
 					: rf_error_text(-error);
 }
 

@@ -187,8 +187,8 @@ static inline uint32_t disk_member_bit(const struct disk *d)
 	return d->role == DISK_MEMBER ? 1u << d->super.disk_index : 0;
 }
 /*
- * Returns text that explains why a device is or is not used as a quorum disk, such as "it was
- * given twice". Messages print it after "because".
+ * Returns text that explains why a device is or is not used as a quorum disk, such as "the same
+ * disk was given twice". Messages print the text after "because".
  */
 const char *disk_role_text(enum disk_role role);
 /* Return the first device with the role DISK_DUPLICATE, or NULL if there is none. */
@@ -227,7 +227,10 @@ int disk_set_check_no_change(const struct disk_set *set);
  * 0, or prints an error and returns an exit code.
  */
 int disk_set_check_not_copied(const struct disk_set *set);
-/* Prints a warning if the set contains less than a majority of the quorum disks. */
+/*
+ * Prints a warning if the devices that the command has opened (`set`) are less than a majority
+ * of the cluster's quorum disks.
+ */
 void disk_set_warn_minority(const struct disk_set *set);
 /*
  * Close the devices that are not members of the quorum area, such as duplicates and replaced

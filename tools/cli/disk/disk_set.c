@@ -127,9 +127,10 @@ static uint32_t read_newest_change_record(const struct disk_set *set,
 }
 
 /*
- * `ringfence change` announces itself with a change record on a majority of the disks before it
- * copies the quorum area. If that record is still absent after this command's write, the copy
- * has not started and will include the write.
+ * Checks that a write to the quorum area, such as a stop request, cannot be lost because
+ * `ringfence change` is moving the area. `ringfence change` writes a change record to a
+ * majority of the disks before it copies the area. If that record is still absent after the
+ * caller's write, the copy has not started and will include the write.
  */
 int disk_set_check_not_copied(const struct disk_set *set)
 {
@@ -274,19 +275,20 @@ const char *disk_role_text(enum disk_role role)
 {
 	switch (role) {
 	case DISK_MEMBER:
-		return "it is a disk of the quorum area";
+		return "the device is one of the cluster's quorum disks";
 	case DISK_FOREIGN:
-		return "it belongs to a different quorum area";
+		return "the disk belongs to a different quorum area";
 	case DISK_DIFFERENT:
-		return "its superblock differs from that of the other quorum disks";
+		return "the disk's superblock differs from that of the other quorum disks";
 	case DISK_DUPLICATE:
-		return "it was given twice";
+		return "the same disk was given twice";
 	case DISK_REPLACED:
-		return "it was replaced and the nodes no longer read it";
+		return "the disk was replaced by another quorum disk and the nodes no longer "
+		       "read it";
 	case DISK_UNUSED:
 		break;
 	}
-	return "it was not recognized as a disk of the quorum area";
+	return "the device was not recognized as a disk of the quorum area";
 }
 
 int disk_check_usable(const struct disk *d)

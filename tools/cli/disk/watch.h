@@ -12,17 +12,25 @@ struct json_object;
 /* The state of one node, derived from successive reads of its slot on the quorum disks. */
 struct watch_node {
 	bool is_readable;
-	bool has_advanced; /* True if the node's slot has changed since the first read. */
+	/*
+	 * True if the node has updated its heartbeat record (slot) on the quorum disks since
+	 * `ringfence watch` started.
+	 */
+	bool has_advanced;
 	const char *error;
 	struct rf_slot slot;
 	uint32_t order;
 	bool is_order_readable;
 	/*
-	 * The CLOCK_BOOTTIME time at which this command last saw the node's slot change, or
-	 * first read the slot if it has not changed.
+	 * The CLOCK_BOOTTIME time at which `ringfence watch` last saw the node's heartbeat
+	 * record (slot) change. Until the first change, this is the time at which the record
+	 * was first read.
 	 */
 	uint64_t seen_ns;
-	/* The time between the last two changes of the slot, or 0 if it is unknown. */
+	/*
+	 * The time between the node's last two heartbeats on the quorum disks, or 0 if it is
+	 * unknown.
+	 */
 	uint64_t heartbeat_ns;
 };
 
@@ -49,7 +57,10 @@ struct watch_volume {
 	 * last changed, or 0 if no change has been seen.
 	 */
 	uint64_t changed_ns;
-	/* A checksum of the claim region that is used to detect changes. */
+	/*
+	 * A checksum of the volume's election records (epoch sector and Paxos ballots). A
+	 * different checksum in the next sample shows that these records have changed.
+	 */
 	uint64_t fingerprint;
 };
 
@@ -83,7 +94,10 @@ struct watch {
 
 enum watch_sort { SORT_NODE = 0, SORT_AGE, SORT_WORST, SORT_HOST, SORT_LAST = SORT_HOST };
 
-/* Reads all slots and claim regions once. The lock is not held during disk I/O. */
+/*
+ * Reads every node's heartbeat record and every volume's election records from the quorum disks
+ * once, and stores the result in `w`. w->lock is not held during disk I/O.
+ */
 void watch_read(struct watch *w);
 /* Returns the sampled state as a JSON document. `w` must be locked or be a private copy. */
 struct json_object *watch_build_json(const struct watch *w, enum watch_sort sort, bool reverse);

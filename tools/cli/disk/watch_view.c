@@ -95,7 +95,8 @@ static void sample_volume(struct watch_volume *v, struct merge_reader *g,
 }
 
 /*
- * Reads all slots and claim regions into a private copy of the state, so that the display
+ * Reads every node's heartbeat record and every volume's election records from the quorum disks
+ * into `c`. `c` is the reader thread's private copy of the data to display, so the display
  * thread never waits for a disk.
  */
 static void sample_area(struct watch *c)

@@ -62,8 +62,9 @@ static int wait_for_worker(pid_t pid)
 	if (WIFEXITED(status))
 		return WEXITSTATUS(status);
 	/*
-	 * The worker gets SIGPIPE if the output pipe is closed, as with `| head`. That is not
-	 * an error, so exit silently with the same signal.
+	 * The child process that runs the command gets SIGPIPE if its output pipe is closed, as
+	 * with `| head`. That is not an error, so the parent process exits silently with the
+	 * same signal.
 	 */
 	if (WTERMSIG(status) == SIGPIPE)
 		raise(SIGPIPE);

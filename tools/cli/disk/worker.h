@@ -16,8 +16,8 @@
  */
 int worker_run(int (*work)(int argc, char **argv), int argc, char **argv, uint32_t first_ms);
 /*
- * Extends the worker's deadline to the given CLOCK_BOOTTIME time. Call this only in the worker
- * process.
+ * Postpones the time at which worker_run() considers its child process hung and kills it. `ns`
+ * is the new CLOCK_BOOTTIME deadline. Call this only in the child process.
  */
 void worker_extend_deadline(uint64_t ns);
 /*

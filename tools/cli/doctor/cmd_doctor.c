@@ -66,9 +66,11 @@ static bool check_config_and_keys(struct doctor *d)
 			rf_key_print(fingerprint, &keys.key[i]);
 			doctor_report(DOCTOR_PASS, "key", d->config.key_file, NULL,
 				      "The key file contains %u cluster keys. Key %u has the "
-				      "fingerprint %s%s.",
+				      "fingerprint %s.%s",
 				      keys.count, keys.key[i].id, fingerprint,
-				      i ? "" : " and is used to encrypt outgoing datagrams");
+				      i ? ""
+					: " This cluster key encrypts the datagrams that this "
+					  "node sends.");
 		}
 	explicit_bzero(&keys, sizeof(keys));
 	return true;
@@ -203,7 +205,8 @@ static int run_doctor_checks(int argc, char **argv)
 	doctor_check_network(&doctor);
 	worker_set_activity("firewall", "reading the firewall rules");
 	doctor_check_firewall(&doctor);
-	worker_set_activity("host", "checking the kernel and the watchdog");
+	worker_set_activity("host",
+			    "doctor was checking this host's kernel modules and watchdog");
 	doctor_check_host(&doctor);
 	return doctor_print_summary();
 }

@@ -17,8 +17,10 @@
 static const char reason_mirrored[] = "Hosts may read different data from the mirror copies";
 static const char reason_cached[] =
 	"Written data may stay in a cache that other hosts cannot read";
-static const char reason_exclusive[] = "Only one host at a time may assemble the array";
-static const char reason_remapped[] = "The block mapping is known only to this host";
+static const char reason_exclusive[] =
+	"A software RAID (md) array must not be assembled on several hosts at once";
+static const char reason_remapped[] =
+	"Only this host knows where the device stores each block on the shared disk";
 
 /*
  * Lists the device-mapper targets that are unsafe below a quorum disk. Other targets (linear,
@@ -96,7 +98,10 @@ static void record_unsafe_layer(struct layer_search *f, const char *what, const 
 			 "The device is stacked on %.40s, which is %s on this host. %s.",
 			 f->device, what, why);
 	else if (!f->matched)
-		snprintf(f->text, f->bytes, "The device is %s on this host. %s.", what, why);
+		snprintf(f->text, f->bytes,
+			 "The device is %s on this host. %s, so the device is unsafe as a "
+			 "quorum disk.",
+			 what, why);
 	f->matched = true;
 }
 

@@ -101,10 +101,11 @@ static void check_disk_identity(const struct disk *d)
 
 	if (!recorded_id[0] || !d->device_id[0])
 		doctor_report(DOCTOR_SKIP, "identity", d->path, NULL,
-			      "The device identity cannot be checked, because %s has no WWID "
-			      "or serial number.",
-			      recorded_id[0] ? "this device"
-					     : "the originally formatted device");
+			      recorded_id[0] ? "The device identity cannot be checked, because "
+					       "this device has no WWID or serial number."
+					     : "The device identity cannot be checked, because "
+					       "the device on which the quorum area was "
+					       "formatted had no WWID or serial number.");
 	else if (!rf_device_has_id(d->fd, d->device_id, recorded_id))
 		doctor_report(DOCTOR_FAIL, "identity", d->path,
 			      "Check that the path does not point to a snapshot, a clone or "
@@ -135,7 +136,9 @@ static void check_disk_layers(const struct disk *d)
 
 	if (fstat(d->fd, &st) || !S_ISBLK(st.st_mode))
 		return;
-	worker_set_activity(d->path, "inspecting the underlying devices");
+	worker_set_activity(
+		d->path,
+		"doctor was checking the block devices on which this quorum disk is stacked");
 	if (device_stack_is_unsafe(&host_device_stack, major(st.st_rdev), minor(st.st_rdev),
 				   text, sizeof(text)))
 		doctor_report(DOCTOR_FAIL, "layers", d->path,
@@ -489,8 +492,10 @@ void doctor_check_volumes(struct doctor *d)
 		check_additional_devices(&d->config, v);
 		if (!rf_config_find_fence(v, RF_CAP_ENFORCES))
 			doctor_report(DOCTOR_WARN, "fence", v->name,
-				      "Configure fence = gate, reservation or target for this "
-				      "volume.",
+				      "Configure a fence that rejects stale writes for this "
+				      "volume: `fence = gate` (in this host's kernel), `fence "
+				      "= reservation` (persistent reservations) or `fence = "
+				      "target` (at the NBD server).",
 				      "The fence is advisory only, which means that it rejects "
 				      "no I/O. Nothing prevents a previous leader from writing "
 				      "to this volume.");

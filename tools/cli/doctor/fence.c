@@ -144,7 +144,8 @@ static void report_unbounded(const struct rf_config_volume *v, const char *devic
 		"%s.",
 		device, cause,
 		is_refused(v, f, compat)
-			? "This node therefore refuses to become the leader of this volume"
+			? "This node therefore refuses to become the leader of this volume, "
+			  "because a delayed write could reach the disk after a failover"
 			: "A stale write can reach the disk after a failover");
 	if (f->unbounded == RF_UNBOUNDED_CGROUP)
 		doctor_report(verdict, "grace", NULL, NULL,

@@ -52,9 +52,10 @@ static void check_gate_module(void)
 			      "dm-ringfence",
 			      "Load the dm-ringfence module that belongs to this version of "
 			      "ringfence.",
-			      "The kernel module is loaded and has version %s%s.", text,
+			      "The kernel module is loaded and has version %s.%s", text,
 			      strcmp(text, RF_VERSION)
-				      ? ", but ringfence has version " RF_VERSION
+				      ? " The module's version differs from that of the "
+					"ringfence command, which is " RF_VERSION "."
 				      : "");
 	else if (access("/sys/module/dm_ringfence", F_OK) == 0)
 		doctor_report(DOCTOR_PASS, "gate", "dm-ringfence", NULL,
@@ -100,13 +101,19 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 	bool conflict = !strcmp(rf_config_setting(v, "refuse-as"), "conflict");
 	const char *why = NULL;
 
+	/*
+	 * Whether dm-flakey can block stale writes depends on the lease time, which is stored
+	 * in the quorum area. An unusable area has already been reported, so skip this check.
+	 */
 	if (!d->area[v->area].is_usable)
-		return true; /* The dm-flakey check needs the lease time from the quorum area.
-				Skip the check, because the area is unusable, which has already
-				been reported. */
+		return true;
 	if (access("/sys/module/dm_flakey", F_OK) && !is_module_listed("dep", "dm-flakey.ko") &&
-	    !is_module_listed("builtin", "dm-flakey.ko"))
-		why = "is not installed for this kernel";
+	    !is_module_listed("builtin", "dm-flakey.ko")) {
+		doctor_report(DOCTOR_FAIL, "gate", v->name,
+			      "Install the dm-flakey module or the dm-ringfence module.",
+			      "The dm-flakey module is not installed for the running kernel.");
+		return false;
+	}
 	for (uint32_t i = 0; i < v->devices && !why; i++)
 		why = rf_flakey_unsupported_reason(
 			rf_config_device(&d->config, v, i),
@@ -167,8 +174,9 @@ static void check_gate_support(const struct doctor *d)
 			      "blocks stale writes, cannot be created.");
 	if (is_virtual_machine())
 		doctor_report(DOCTOR_WARN, "gate", NULL,
-			      "Use a fence at the storage (fence = target or fence = "
-			      "reservation, gate).",
+			      "Use a fence that rejects stale writes at the storage. Set "
+			      "either `fence = target` for an NBD server, or `fence = "
+			      "reservation, gate` for a LUN with persistent reservations.",
 			      "This host is a virtual machine. If it is paused and resumed, "
 			      "fence = gate alone may not stop it from writing to the volume "
 			      "after its lease has expired.");
@@ -235,8 +243,9 @@ static void check_watchdog_device(const struct doctor *d)
 	if (stat(device, &st) || !S_ISCHR(st.st_mode)) {
 		doctor_report(required ? DOCTOR_FAIL : DOCTOR_WARN, "watchdog", device,
 			      "Load the driver for the hardware watchdog of this host.",
-			      "The watchdog device does not exist%s.",
-			      required ? ", but the configuration requires a watchdog" : "");
+			      required ? "The watchdog device does not exist, but the "
+					 "configuration requires a watchdog."
+				       : "The watchdog device does not exist.");
 		return;
 	}
 	report_watchdog_state(device, strcmp(name + 1, "watchdog") ? name + 1 : "watchdog0");

@@ -124,8 +124,8 @@ static void check_peer_connectivity(const struct doctor *d, uint32_t j,
 			  "\"key\" check in this report."
 			: "Check for a firewall that drops UDP, and for a bridge or switch "
 			  "that uses IGMP snooping without a querier. Run `ringfence doctor` "
-			  "on the other node to check its key. To use unicast instead, set "
-			  "`peers` in the [network] section.";
+			  "on both nodes to check that they use the same cluster key. To use "
+			  "unicast instead of multicast, set `peers` in the [network] section.";
 	uint32_t i = d->config.node;
 	bool receives_peer = rf_bit_get(self->hears, j - 1),
 	     peer_receives = rf_bit_get(peer->hears, i - 1);
@@ -210,7 +210,10 @@ static void check_peers_connectivity(const struct doctor *d, const struct disk_s
 
 void doctor_check_network(struct doctor *d)
 {
-	/* This copy of all slots is a static variable because it is too large for the stack. */
+	/*
+	 * This copy of every node's heartbeat record is static because it is too large for the
+	 * stack.
+	 */
 	static struct connectivity_sample h;
 
 	check_interfaces(d);

@@ -160,8 +160,8 @@ static void check_reservation_holder(const struct disk_set *set, uint32_t volume
 		return;
 	}
 	if (holder)
-		snprintf(found, sizeof(found), "a reservation with the other key %016" PRIx64,
-			 holder);
+		snprintf(found, sizeof(found),
+			 "a reservation with a non-leader key %016" PRIx64, holder);
 	doctor_report(DOCTOR_FAIL, "reservation", device,
 		      "Attach all hosts to the same LUN through targets that share persistent "
 		      "reservations, or use another fence.",

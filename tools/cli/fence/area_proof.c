@@ -231,9 +231,9 @@ static const char *explain_missing_proof(const struct volume_proof *l)
 		return "The fence that is configured for this volume does not refuse stale "
 		       "writes, so nothing stops a previous leader from writing.";
 	if (rf_fence_has(l->fenced, RF_CAP_DECLARES_INFLIGHT))
-		return "The node reported the fault unsafe-fence. A write that passed its "
-		       "fence before the lease expired may still be in flight and reach the "
-		       "disk later.";
+		return "The node reported the fault unsafe-fence, which means that its kernel "
+		       "can delay writes for too long. A write that the node issued while it "
+		       "was still the leader may be in flight and reach the disk later.";
 	if (!rf_fence_has(l->fenced, RF_CAP_DECLARED))
 		return "The node's fence type is unknown, because its ringfence version does "
 		       "not report it. No other node has since taken over the volume and "

@@ -116,15 +116,17 @@ static const char *describe_stop_result(const struct stop_request *s)
 		       "as leader";
 	case STOP_LEASE_EXPIRED:
 		if (!strcmp(stop_method_name(s), "aborted"))
-			return "stopped: a later leader has fenced the node at the storage";
+			return "stopped: the node can no longer write, because a new leader "
+			       "has fenced it at the storage";
 		if (!strcmp(stop_method_name(s), "reset"))
 			return "stopped: the watchdog has reset the host";
 		return s->node_stopped.has_later_incarnation
 			       ? "stopped and restarted: the node's previous ringfenced "
 				 "process has lost all its leases, and a new ringfenced "
 				 "process has joined the cluster with the same node ID"
-			       : "stopped: the node writes no heartbeats, its leases have "
-				 "expired, and the grace time for in-flight writes has passed";
+			       : "stopped: the node is considered stopped because it writes no "
+				 "heartbeats, its leases have expired, and the grace time for "
+				 "in-flight writes has passed";
 	case STOP_UNVERIFIED:
 		break;
 	}
@@ -339,8 +341,8 @@ static int confirm_in_area(struct stop_request *s, const char **outcome)
 	*outcome = "confirmed manually; the node had already left the cluster cleanly";
 	if (first.state == RF_SLOT_FREE)
 		return 0;
-	*outcome = "confirmed manually, not verified; a stop request was written, so the node "
-		   "will stop if it turns out to be only paused";
+	*outcome = "the node's power-off was confirmed manually, not verified; a stop request "
+		   "was written, so the node will stop if it turns out to be only paused";
 	s->is_confirmed_off = true;
 	return stop_request_write(s, RF_ORDER_STOP, s->slot.incarnation);
 }

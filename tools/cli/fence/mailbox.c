@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writes requests to the mailboxes on the quorum disks, and verifies each write by reading it
- * back.
+ * Sends stop and maintenance requests to a node through its mailbox, a record on each quorum
+ * disk that the node's daemon reads regularly. Each write is verified by reading it back.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -119,8 +119,8 @@ static int read_mailbox_copy(const struct disk_set *set, const struct disk *d, u
 {
 	int rc;
 
-	mailbox_set_activity(
-		d->path, "reading a node's stop or maintenance request from the quorum disk");
+	mailbox_set_activity(d->path, "the command was reading a node's stop or maintenance "
+				      "request from the quorum disk");
 	rc = disk_read(d, buf, RF_RECORD_BYTES, mailbox_offset(set, d, node));
 	*verdict = rc ? RECORD_IO_ERROR : rf_mailbox_decode(buf, &set->area.super.id, node, m);
 	return rc;
@@ -198,7 +198,9 @@ static bool verify_mailbox_copy(const struct disk_set *set, const struct disk *d
 	int rc = read_mailbox_with_retry(set, d, node, buf, &found, &verdict);
 
 	if (rc)
-		return report_mailbox_error(d, node, at, "Failed to read the request back",
+		return report_mailbox_error(d, node, at,
+					    "Failed to read the stop or maintenance request "
+					    "back from the quorum disk after writing it",
 					    disk_strerror(rc));
 	if (verdict != RF_RECORD_OK)
 		return report_mailbox_error(d, node, at,
@@ -209,8 +211,8 @@ static bool verify_mailbox_copy(const struct disk_set *set, const struct disk *d
 			d, node, at,
 			"The record that was read back differs from the written request",
 			found.order == RF_ORDER_STOP
-				? "the disk holds a stop request for an earlier or later "
-				  "ringfenced process on the node"
+				? "the disk holds a stop request that is addressed to a "
+				  "different run of ringfenced on that node"
 				: "the disk holds no stop request");
 	return true;
 }
@@ -223,8 +225,8 @@ static bool write_mailbox_copy(const struct disk_set *set, const struct disk *d,
 
 	memset(buf, 0, set->area.super.id.stride_bytes);
 	rf_mailbox_encode(buf, &set->area.super.id, node, m);
-	mailbox_set_activity(d->path,
-			     "writing a node's stop or maintenance request to the quorum disk");
+	mailbox_set_activity(d->path, "the command was writing a node's stop or maintenance "
+				      "request to the quorum disk");
 	rc = disk_write(d, buf, set->area.super.sector_bytes, at);
 	if (rc)
 		return report_mailbox_error(d, node, at, "Failed to write the request",
@@ -241,9 +243,10 @@ unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct r
 		good += write_mailbox_copy(set, &set->disk[i], node, buf, m);
 	free(buf);
 	/*
-	 * If `ringfence change` is replacing the quorum area, the node may have switched to the
-	 * new area already and would never see this request. In that case, report that no disk
-	 * stored the request.
+	 * If `ringfence change` is replacing the quorum area, the node may already read only
+	 * the new area. It would never see the stop or maintenance request that was just
+	 * written to the old area. Return 0 in that case, so that the caller treats the request
+	 * as not delivered.
 	 */
 	return disk_set_check_no_change(set) ? 0 : good;
 }

@@ -18,12 +18,25 @@
  */
 int mailbox_open(struct disk_set *set, unsigned count, const char *const paths[]);
 
-/* Holds the contents of a node's mailbox, combined from all quorum disks. */
+/*
+ * Holds the stop and maintenance requests for one node, combined from all quorum disks. Each
+ * disk stores these requests in a per-node record, the mailbox.
+ */
 struct mailbox_state {
-	unsigned readable; /* Counts the quorum disks on which the mailbox record is valid. */
-	/* Counts the quorum disks on which the mailbox record is corrupt or unreadable. */
+	/*
+	 * Counts the quorum disks on which the node's record for stop and maintenance requests
+	 * (mailbox) is valid.
+	 */
+	unsigned readable;
+	/*
+	 * Counts the quorum disks on which the node's record for stop and maintenance requests
+	 * (mailbox) is corrupt or unreadable.
+	 */
 	unsigned unreadable;
-	/* Holds the highest sequence number of the valid mailbox records. */
+	/*
+	 * Holds the highest sequence number in any valid copy of the node's record for stop and
+	 * maintenance requests (mailbox).
+	 */
 	uint64_t seq;
 	/*
 	 * `stops` is the number of quorum disks that hold a stop request for the node, and
@@ -31,13 +44,17 @@ struct mailbox_state {
 	 */
 	unsigned stops;
 	struct rf_mailbox stop[RF_DISKS_MAX];
-	struct rf_maintenance maintenance; /* Holds the newest maintenance setting. */
+	/*
+	 * Holds the newest request from `ringfence maintenance`, which turns maintenance mode
+	 * on or off.
+	 */
+	struct rf_maintenance maintenance;
 };
 void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_state *out);
 
 /*
- * Writes a request to a node's mailbox on every quorum disk. Returns the number of disks from
- * which the request was read back correctly.
+ * Writes a stop or maintenance request to the node's request record (mailbox) on every quorum
+ * disk. Returns the number of disks from which the request was read back correctly.
  */
 unsigned mailbox_write(const struct disk_set *set, uint32_t node, const struct rf_mailbox *m);
 /*

@@ -26,8 +26,8 @@ enum node_stopped_method {
 	/* The node acknowledged the stop request, and all its gates are closed and drained. */
 	STOP_ACKNOWLEDGED,
 	/*
-	 * The slot has been unchanged for so long that the node's leases have expired. Expiry
-	 * alone does not prove that writes have stopped.
+	 * The node has written no heartbeat to the quorum disks for so long that its leases
+	 * have expired. Expiry alone does not prove that its writes have stopped.
 	 */
 	STOP_LEASE_EXPIRED,
 };
@@ -49,8 +49,8 @@ struct node_stopped {
 	 */
 	struct rf_slot last_slot;
 	/*
-	 * Is true if another daemon run (incarnation) with the same node ID has written the
-	 * node's slot.
+	 * Is true if another daemon run (incarnation) with the same node ID has written a
+	 * heartbeat to the quorum disks, for example after a restart.
 	 */
 	bool has_later_incarnation;
 	/*

@@ -29,8 +29,8 @@ struct stop_request {
 	 */
 	struct proofs proofs;
 	/*
-	 * Holds the CLOCK_BOOTTIME time at which `proofs` is next updated from the quorum
-	 * disks.
+	 * Holds the CLOCK_BOOTTIME time at which the quorum disks are next searched for proof
+	 * that the node can no longer write to its volumes.
 	 */
 	uint64_t next_check_ns;
 	/* Counts the quorum disks from which the stop request was read back correctly. */

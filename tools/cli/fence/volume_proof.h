@@ -15,7 +15,11 @@
 
 enum proof {
 	PROOF_NONE = 0,
-	PROOF_NOT_OPEN, /* The node did not have the volume open. */
+	/*
+	 * The node cannot write to the volume, because its last heartbeat shows its fence as
+	 * closed or because it never tried to become the volume's leader.
+	 */
+	PROOF_NOT_OPEN,
 	/*
 	 * The gate device in the node's kernel stopped accepting writes when the lease expired.
 	 */
@@ -49,9 +53,9 @@ struct proof_facts {
 	 * epoch of the entry is 0 if there is no such leader. */
 	struct rf_history excluding_entry;
 	/*
-	 * `owner` holds the heartbeat record (slot) of the later leader that fenced the node.
-	 * `owner_known` is true if that record is valid, which requires that the leader's
-	 * daemon has not restarted since the takeover.
+	 * `owner` holds the heartbeat record of the new leader, which took the volume over from
+	 * the node being stopped and fenced it at the storage. `owner_known` is true if `owner`
+	 * is valid. It is false if the new leader's daemon has restarted since the takeover.
 	 */
 	bool owner_known;
 	struct rf_slot owner;
@@ -75,7 +79,10 @@ enum proof proof_evaluate(const struct proof_facts *f);
  * node takes over.
  */
 bool proof_needs_takeover(uint32_t kind);
-/* Returns the name of a proof for JSON output, such as "aborted" or "none". */
+/*
+ * Returns the JSON name of `p`, the kind of proof that a fenced node can no longer write to a
+ * volume. Examples are "aborted" and "none".
+ */
 const char *proof_name(enum proof p);
 
 #endif

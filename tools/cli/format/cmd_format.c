@@ -64,8 +64,9 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &options.epsilon, NULL},
 	{OPT_FORMERLY("epsilon")},
 	{"quorum", "RULE",
-	 "Set whose majority elects a leader: majority (of all voters) or survivors (of the "
-	 "voters that still write disk heartbeats); default majority",
+	 "Choose the votes needed to elect a leader: majority (more than half of all voters) "
+	 "or survivors (more than half of the voters that still write disk heartbeats); "
+	 "default majority",
 	 OPT_TEXT, &options.quorum, NULL},
 	{"voters", "IDS", "Set the IDs of the voting nodes, such as 1-3,5; default all",
 	 OPT_TEXT, &options.voters, NULL},
@@ -387,7 +388,10 @@ static int confirm_and_format(struct format_plan *p)
 		format_print_plan(p);
 	rc = prompt_for_confirmation(options.yes, "\nFormat the quorum area? Existing data in "
 						  "the space shown above will be lost.");
-	/* With --force, a device that is in use cannot be opened exclusively. */
+	/*
+	 * Open each device exclusively, unless it is in use and --force was given. An exclusive
+	 * open of a device that is in use would fail.
+	 */
 	for (i = 0; i < p->disks && !rc; i++)
 		rc = disk_reopen_writable(&p->disk[i], !p->in_use[i]);
 	if (!rc)

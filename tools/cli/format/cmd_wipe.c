@@ -49,9 +49,11 @@ static int check_no_live_nodes(const struct liveness_report *a)
 		return 0;
 	node_alive_format_list(a, worst, nodes, sizeof(nodes));
 	if (force) {
-		note("Continuing because of --force, although %s %s.", nodes,
-		     worst == LIVENESS_ALIVE ? "can still be seen writing to the quorum area"
-					     : "may still be running");
+		note(worst == LIVENESS_ALIVE ? "Continuing because of --force, although %s can "
+					       "still be seen writing to the quorum area."
+					     : "Continuing because of --force, although %s may "
+					       "still be running.",
+		     nodes);
 		return 0;
 	}
 	if (worst == LIVENESS_ALIVE)
@@ -61,12 +63,13 @@ static int check_no_live_nodes(const struct liveness_report *a)
 			    "running, use --force.",
 			    nodes);
 	return fail(RF_EXIT_UNSAFE,
-		    "Refusing to wipe the quorum area, because %s may still be running: the "
-		    "heartbeat slot on the quorum disk %s and did not change for %u ms. The "
-		    "node may have crashed, stalled or lost its storage paths. If ringfenced "
-		    "is not running on the node, use --force.",
+		    "Refusing to wipe the quorum area, because %s may still be running: %s and "
+		    "did not change for %u ms. The node may have crashed, stalled or lost its "
+		    "storage paths. If ringfenced is not running on the node, use --force.",
 		    nodes,
-		    worst == LIVENESS_SILENT ? "shows no clean shutdown" : "is unreadable",
+		    worst == LIVENESS_SILENT
+			    ? "the heartbeat slot on the quorum disk shows no clean shutdown"
+			    : "the heartbeat slot on the quorum disk is unreadable",
 		    a->watched_ms);
 }
 

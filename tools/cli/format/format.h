@@ -86,8 +86,8 @@ int format_plan_layout(struct format_plan *p);
  */
 int format_plan_timing(struct format_plan *p);
 /*
- * Chooses the timings from the latencies measured so far. Does nothing if an option set any
- * timing.
+ * Chooses the cluster's timings (heartbeat, lease and so on) from the disk latencies measured
+ * so far. Does nothing if the user specified a timing on the command line.
  */
 void format_choose_default_timing(struct format_plan *p);
 /*

@@ -88,13 +88,15 @@ static int plan_disk_offset(struct format_plan *p, unsigned i)
 	uint64_t rest = p->super.place == RF_PLACE_WHOLE ? 0 : DATA_ALIGN_BYTES;
 
 	if (size < head + rest)
-		return fail(RF_EXIT_BAD_VALUE,
-			    "%s: The device is too small: it has %" PRIu64
-			    " bytes, but the quorum area needs %" PRIu64
-			    "%s. Use a larger device, or reduce --nodes, --volumes, --history "
-			    "or --state-bytes.",
-			    p->disk[i].path, p->disk[i].size_bytes, head,
-			    rest ? " plus 1 MiB for data" : "");
+		return fail(
+			RF_EXIT_BAD_VALUE,
+			"%s: The device is too small: it has %" PRIu64
+			" bytes, but the quorum area needs %" PRIu64
+			".%s Use a larger device, or reduce --nodes, --volumes, --history or "
+			"--state-bytes.",
+			p->disk[i].path, p->disk[i].size_bytes, head,
+			rest ? " The device also needs at least 1 MiB for the volume's data."
+			     : "");
 	p->offset_bytes[i] = p->super.place == RF_PLACE_END ? size - area : 0;
 	return 0;
 }
@@ -317,8 +319,8 @@ static const struct out_col plan_pairs[] = {
 	{"Drift (ppm)", "epsilon_ppm", 0, 0},
 	{"Worst read measured", "measured_read_us", OUT_US, 0},
 	{"Worst write measured", "measured_write_us", OUT_US, 0},
-	{"Worst failover, expiry of lease", "failover_expiry_ms", OUT_MS, 0},
-	{"Worst failover, storage fence", "failover_target_ms", OUT_MS, 0},
+	{"Worst failover, expiry of lease awaited", "failover_expiry_ms", OUT_MS, 0},
+	{"Worst failover, storage fence used", "failover_target_ms", OUT_MS, 0},
 };
 
 static const struct out_col disk_cols[] = {

@@ -25,10 +25,9 @@ static void report_format_obstacle(const struct disk *d, unsigned *count, bool f
 {
 	++*count;
 	if (force)
-		note("%s: Ignored because of --force: the device %s%s.", d->path, what, detail);
+		note("%s: Ignored because of --force: %s%s.", d->path, what, detail);
 	else
-		fail(0, "%s: Refusing to overwrite the device, because it %s%s.", d->path, what,
-		     detail);
+		fail(0, "%s: Refusing to overwrite: %s%s.", d->path, what, detail);
 }
 
 static void report_signature(const struct disk *d, blkid_probe pr, unsigned *count, bool force)
@@ -39,7 +38,8 @@ static void report_signature(const struct disk *d, blkid_probe pr, unsigned *cou
 	if (!blkid_probe_lookup_value(pr, "PTTYPE", &type, NULL)) {
 		blkid_probe_lookup_value(pr, "PTMAGIC_OFFSET", &offset, NULL);
 		snprintf(text, sizeof(text), "%s, signature at byte %s", type, offset);
-		report_format_obstacle(d, count, force, "holds a partition table: ", text);
+		report_format_obstacle(d, count, force,
+				       "The device holds a partition table: ", text);
 		return;
 	}
 	if (blkid_probe_lookup_value(pr, "TYPE", &type, NULL))
@@ -48,7 +48,7 @@ static void report_signature(const struct disk *d, blkid_probe pr, unsigned *cou
 	blkid_probe_lookup_value(pr, "USAGE", &usage, NULL);
 	snprintf(text, sizeof(text), "%s (%s), signature at byte %s", type,
 		 usage ? usage : "unknown use", offset);
-	report_format_obstacle(d, count, force, "holds data: ", text);
+	report_format_obstacle(d, count, force, "The device holds data: ", text);
 }
 
 static blkid_probe create_blkid_probe(const char *path)
@@ -80,9 +80,11 @@ static int check_signatures(const struct disk *d, unsigned *count, bool force)
 		blkid_reset_probe(pr);
 		rc = blkid_do_safeprobe(pr);
 		if (rc == -2)
-			report_format_obstacle(d, count, force,
-					       "holds conflicting signatures of several types",
-					       " (list them with wipefs)");
+			report_format_obstacle(
+				d, count, force,
+				"The device holds conflicting filesystem, RAID or partition "
+				"table signatures. Run wipefs on the device to list them",
+				"");
 		rc = rc == -1 ? -1 : 0;
 	}
 	blkid_free_probe(pr);
@@ -101,15 +103,16 @@ static void check_existing_area(const struct disk *d, unsigned *count, bool forc
 	if (d->found == FOUND_NOTHING)
 		return;
 	if (d->found == FOUND_DAMAGED) {
-		report_format_obstacle(d, count, force, "holds a corrupt ringfence superblock",
-				       "");
+		report_format_obstacle(d, count, force,
+				       "The device holds a corrupt ringfence superblock", "");
 		return;
 	}
 	if (gmtime_r(&t, &tm))
 		strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%SZ", &tm);
 	snprintf(text, sizeof(text), "cluster '%s', %u nodes, %u volumes, created %s",
 		 d->super.cluster_name, d->super.id.nodes, d->super.volumes, when);
-	report_format_obstacle(d, count, force, "already holds a quorum area: ", text);
+	report_format_obstacle(d, count, force,
+			       "The device already holds a quorum area: ", text);
 }
 
 static uint64_t sum_slot_sequences(const struct disk *d, void *buf)
@@ -233,15 +236,17 @@ static void check_block_device_use(const struct disk *d, unsigned *count, bool f
 	if (fstat(d->fd, &st))
 		return;
 	if (find_mount_point(&st, user, sizeof(user)))
-		report_format_obstacle(d, count, force, "is in use: mounted on ", user);
+		report_format_obstacle(d, count, force, "The device is in use: mounted on ",
+				       user);
 	if (is_swap_device(&st))
-		report_format_obstacle(d, count, force, "is in use as swap", "");
+		report_format_obstacle(d, count, force, "The device is in use as swap", "");
 	if (find_device_holder(&st, user, sizeof(user)))
-		report_format_obstacle(d, count, force, "is in use: held by ", user);
+		report_format_obstacle(d, count, force,
+				       "The device is in use by another block device: ", user);
 	*in_use = is_opened_exclusively(d->path);
 	if (*in_use && *count == before)
 		report_format_obstacle(
-			d, count, force, "is in use: ",
+			d, count, force, "The device is in use: ",
 			"another program has opened it or one of its partitions exclusively");
 }
 
@@ -268,10 +273,14 @@ static void check_image_file_use(const struct disk *d, unsigned *count, bool for
 	struct dirent *e;
 
 	while (real && dir && (e = readdir(dir)))
-		if (!strncmp(e->d_name, "loop", 4) && is_backing_file(e->d_name, real))
-			report_format_obstacle(d, count, force,
-					       "is in use as the backing file of /dev/",
-					       e->d_name);
+		if (!strncmp(e->d_name, "loop", 4) && is_backing_file(e->d_name, real)) {
+			char loop[sizeof("/dev/") + sizeof(e->d_name)];
+
+			snprintf(loop, sizeof(loop), "/dev/%s", e->d_name);
+			report_format_obstacle(
+				d, count, force,
+				"The image file is in use as the backing file of ", loop);
+		}
 	if (dir)
 		closedir(dir);
 	free(real);

@@ -88,8 +88,16 @@ struct chunk_iterator {
 	unsigned disk;
 	bool with_superblocks; /* If false, the superblocks are left as zeros. */
 	uint64_t next;         /* The index of the next record to encode. */
-	uint64_t at_bytes;     /* The offset of the next chunk from the start of the area. */
-	size_t bytes;          /* The length of the current chunk. */
+	/*
+	 * The offset, from the start of the new quorum area, of the next part of the area to
+	 * generate.
+	 */
+	uint64_t at_bytes;
+	/*
+	 * The length of `chunk`, the part of the new quorum area that is being written or
+	 * verified.
+	 */
+	size_t bytes;
 	char *chunk;
 };
 
@@ -131,7 +139,7 @@ static uint64_t chunk_disk_offset(const struct chunk_iterator *w)
 static int fail_format_io(const struct format_plan *p, unsigned disk, const char *what,
 			  uint64_t at, int rc)
 {
-	int code = disk_fail_io(&p->disk[disk], rc, "Failed to %s at byte %" PRIu64, what, at);
+	int code = disk_fail_io(&p->disk[disk], rc, "%s at byte %" PRIu64, what, at);
 
 	return fail(code,
 		    "%s: The device has no usable quorum area. Fix the device and run "
@@ -157,7 +165,7 @@ static int write_initial_superblock(const struct format_plan *p, unsigned disk, 
 	at += r.offset_bytes;
 	rc = disk_write(&p->disk[disk], buf, p->super.id.stride_bytes, at);
 	free(buf);
-	return rc ? fail_format_io(p, disk, "write a superblock", at, rc) : 0;
+	return rc ? fail_format_io(p, disk, "Failed to write a superblock", at, rc) : 0;
 }
 
 /*
@@ -184,7 +192,9 @@ static int erase_old_superblocks(const struct format_plan *p, unsigned disk)
 	if (!rc && d->super.changes)
 		rc = disk_write(d, buf, stride, 0);
 	free(buf);
-	return rc ? fail_format_io(p, disk, "erase the old superblock", d->base_bytes, rc) : 0;
+	return rc ? fail_format_io(p, disk, "Failed to erase the old superblock", d->base_bytes,
+				   rc)
+		  : 0;
 }
 
 static int write_initial_records(const struct format_plan *p, unsigned disk)
@@ -196,7 +206,8 @@ static int write_initial_records(const struct format_plan *p, unsigned disk)
 	while (!rc && next_area_chunk(&w)) {
 		rc = disk_write(&p->disk[disk], w.chunk, w.bytes, chunk_disk_offset(&w));
 		if (rc)
-			rc = fail_format_io(p, disk, "write", chunk_disk_offset(&w), rc);
+			rc = fail_format_io(p, disk, "Failed to write the quorum area",
+					    chunk_disk_offset(&w), rc);
 	}
 	free(w.chunk);
 	return rc;
@@ -225,7 +236,7 @@ static int measure_format_writes(const struct format_plan *p, unsigned disk, uin
 			*worst_us = took > UINT32_MAX ? UINT32_MAX : (uint32_t)took;
 	}
 	free(buf);
-	return rc ? fail_format_io(p, disk, "write", at, rc) : 0;
+	return rc ? fail_format_io(p, disk, "Failed to write the quorum area", at, rc) : 0;
 }
 
 /*
@@ -271,7 +282,7 @@ static int verify_formatted_disk(const struct format_plan *p, unsigned disk)
 	while (!rc && next_area_chunk(&w)) {
 		rc = disk_read(&p->disk[disk], buf, w.bytes, chunk_disk_offset(&w));
 		if (rc)
-			rc = fail_format_io(p, disk, "read back the quorum area",
+			rc = fail_format_io(p, disk, "Failed to read back the quorum area",
 					    chunk_disk_offset(&w), rc);
 		else if (memcmp(buf, w.chunk, w.bytes))
 			rc = fail(RF_EXIT_IO,
@@ -304,8 +315,8 @@ static int format_disk_records(struct format_plan *p, unsigned disk)
 static int sync_formatted_disk(const struct format_plan *p, unsigned disk)
 {
 	if (fsync(p->disk[disk].fd))
-		return fail_format_io(p, disk, "flush the quorum area", p->offset_bytes[disk],
-				      -errno);
+		return fail_format_io(p, disk, "Failed to flush the quorum area",
+				      p->offset_bytes[disk], -errno);
 	return 0;
 }
 

@@ -395,8 +395,8 @@ static void draw_volume_header(struct svg_page *p, const struct timeline *t)
 		timeline_format_duration(median, t->median_us);
 		timeline_format_duration(longest, t->longest_us);
 		snprintf(label, sizeof(label),
-			 "%u leaders; duration of change: median %s, max. %s", v->count, median,
-			 longest);
+			 "%u successive leaders; a leader change took %s (median), %s (max.)",
+			 v->count, median, longest);
 		draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, p->y + 20, "sub", "end", label);
 	}
 	p->y += 40;
@@ -424,7 +424,8 @@ static void draw_page_header(struct svg_page *p, const struct disk_set *set,
 		 set->area.super.cluster_name);
 	draw_text(p, 24, 30, "sub", "start", label);
 	timeline_format_tick(when, all->newest_ns, 86400000000000ull);
-	snprintf(label, sizeof(label), "quorum disk records up to %s ", when);
+	snprintf(label, sizeof(label), "The newest record on the quorum disks is from %s ",
+		 when);
 	timeline_format_tick(when, all->newest_ns, 1000000000);
 	snprintf(label + strlen(label), sizeof(label) - strlen(label), "%s UTC", when);
 	draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, 30, "sub", "end", label);

@@ -28,8 +28,9 @@ static uint32_t timeout_ms = 60000;
 static bool dry_run;
 
 static const struct opt opts[] = {
-	{"storage", "HOST", "Also replace the key on this NBD server host; may be repeated",
-	 OPT_LIST, &storage_hosts, NULL},
+	{"storage", "HOST",
+	 "Also replace the cluster key on this NBD server host; may be repeated", OPT_LIST,
+	 &storage_hosts, NULL},
 	{"without", "NODE", "Skip this node, which does not get the new key; may be repeated",
 	 OPT_LIST, &skipped_nodes, NULL},
 	{"ssh", "COMMAND", "Run remote commands with COMMAND; default ssh", OPT_TEXT, &ssh,
@@ -43,13 +44,13 @@ static const struct opt opts[] = {
 };
 
 static struct rf_config config;
-/* The hosts whose keys are rotated. The first entry is the local host. */
+/* The hosts on which the cluster key is replaced. The first entry is the local host. */
 static struct key_host *host;
 static unsigned hosts;
 
 /*
- * Adds a host to the rotation. `given` is HOST or HOST:FILE, or NULL for the local host.
- * Returns an exit code.
+ * Adds a host to the list of hosts on which the cluster key is replaced. `given` is HOST or
+ * HOST:FILE, or NULL for the local host. Returns an exit code.
  */
 static int add_key_host(const char *given, bool node)
 {
@@ -85,9 +86,10 @@ static bool host_has_node_id(const struct key_host *h, const char *area_uuid, co
 }
 
 /*
- * Returns true if the command line omits a cluster node, neither naming its host nor excluding
- * it with --without. `node` is a row of the status that host `by` reported. Stopped nodes count
- * too, because they would later start with the old key.
+ * Returns true if the user forgot a cluster node in the arguments of `ringfence rotate-key`.
+ * Each node must be listed as a host or excluded with --without. This also applies to stopped
+ * nodes, which would later start with the old cluster key. `node` is a row of the status that
+ * host `by` reported.
  */
 static bool is_node_unlisted(const struct key_host *by, struct json_object *node)
 {

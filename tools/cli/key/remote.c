@@ -72,8 +72,8 @@ static bool wait_for_success(pid_t pid, uint32_t timeout_ms)
 }
 
 /*
- * Runs a program with the keys as its standard input. Returns a file descriptor for its
- * captured output, or -1 if the program failed.
+ * Runs a program and passes the cluster keys in `input` on its standard input. Returns a file
+ * descriptor for its captured output, or -1 if the program failed.
  */
 static int run_and_capture(char *const *argv, const struct rf_keys *input, uint32_t timeout_ms)
 {
@@ -162,8 +162,9 @@ int remote_query_status(struct key_host *h)
 	if (remote_status_row(h, "keys", 0))
 		return 0;
 	return fail(RF_EXIT_CANNOT_TELL,
-		    "%s: The daemon does not report its keys. It is still waiting for its "
-		    "quorum disks, or it is an older release that must be upgraded.",
+		    "%s: The daemon does not report its keys for cluster authentication. It is "
+		    "still waiting for its quorum disks, or it is an older release that must "
+		    "be upgraded.",
 		    h->name);
 }
 

@@ -29,8 +29,9 @@ struct key_host {
 
 int remote_read_keys(const struct key_host *h, struct rf_keys *keys);
 /*
- * Replaces the host's key file atomically and durably. On a node, the function also reloads the
- * daemon and verifies that it uses these keys. Returns an exit code.
+ * Writes the cluster keys in `keys` to the host's key file, atomically and durably. On a
+ * cluster node, the function also reloads the daemon and verifies that it uses the new keys.
+ * Returns an exit code.
  */
 int remote_install_keys(struct key_host *h, const struct rf_keys *keys);
 int remote_query_status(struct key_host *h);
@@ -46,8 +47,8 @@ struct json_object *remote_status_row(const struct key_host *h, const char *list
 const char *remote_row_text(struct json_object *row, const char *key);
 
 /*
- * Runs a local program with the keys as its standard input. Returns false if the program failed
- * or timed out.
+ * Runs a local program and passes the cluster keys on its standard input. Returns false if the
+ * program failed or timed out.
  */
 bool run_with_keys(char *const *argv, const struct rf_keys *keys, uint32_t timeout_ms);
 

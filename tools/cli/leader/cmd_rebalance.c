@@ -165,9 +165,9 @@ static void add_move_row(struct json_object *moves, const struct rf_ctl_volume *
 }
 
 /*
- * Hands over the surplus volumes and adds each move to `moves`. If a handover fails, the
- * daemon's reason is printed and the next volume is tried. Returns 0 or the exit code of the
- * last failure.
+ * Hands volumes over from this host to nodes that have a higher priority or lead fewer volumes,
+ * and adds each move to `moves`. If a handover fails, the daemon's reason is printed and the
+ * next volume is tried. Returns 0 or the exit code of the last failure.
  */
 static int rebalance_volumes(struct control_status *s, uint32_t *planned,
 			     struct json_object *moves)

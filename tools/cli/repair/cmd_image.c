@@ -166,9 +166,9 @@ static void print_report_header(const struct disk_set *set)
 
 	if (gmtime_r(&now, &tm))
 		strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%SZ", &tm);
-	printf("ringfence " RF_VERSION
-	       ", format %u: image of the quorum area of cluster '%s'\n",
-	       RF_FORMAT_VERSION, set->area.super.cluster_name);
+	printf("ringfence %s (on-disk format version %u) created this image of the quorum area "
+	       "of cluster '%s'.\n",
+	       RF_VERSION, RF_FORMAT_VERSION, set->area.super.cluster_name);
 	printf("created %s", when);
 	if (!uname(&u))
 		printf(" on %s, %s %s %s", rf_utf8_make_printable(u.nodename), u.sysname,
@@ -209,10 +209,10 @@ static void print_report_section(const char *name, const struct command_handler 
 }
 
 /*
- * Prints the report that accompanies the images. `ringfence verify` runs on the original
- * devices, because it must reread a record to distinguish corruption from a concurrent write.
- * The slots, history and dump sections are read from the images, so that they match those
- * files.
+ * Prints the diagnostic report of `ringfence image`, which copies each quorum disk's area to an
+ * image file. The report's `verify` section reads the original devices, because it must reread
+ * a record to distinguish corruption from a concurrent write. The `slots`, `history` and `dump`
+ * sections read the image files, so that they match those files.
  */
 static void print_report(const struct disk_set *set, struct disk_image *copies, char **devices)
 {

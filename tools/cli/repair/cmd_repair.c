@@ -272,8 +272,9 @@ static int report_repair_result(struct repair_context *w, int rc)
 		     "%u records were not repaired. See the reasons in the list of records.",
 		     w->plan.total[REPAIR_REFUSE]);
 	if (w->plan.total[REPAIR_WRITE] && !tool.json)
-		printf("%u records %s\n", w->plan.total[REPAIR_WRITE],
-		       dry_run ? "would be written" : "written and read back");
+		printf(dry_run ? "%u records would be written\n"
+			       : "%u records written and read back from the quorum disks\n",
+		       w->plan.total[REPAIR_WRITE]);
 	return rc;
 }
 

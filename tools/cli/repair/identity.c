@@ -103,9 +103,9 @@ static void report_accepted_disk(struct json_object *list, const struct disk *d,
 	struct json_object *o = list ? out_row(list) : NULL;
 
 	if (!o) {
-		printf("%s: %s the device identity '%s' in place of '%s'.\n", d->path,
-		       dry_run ? "Would accept" : "Accepting", d->device_id,
-		       d->super.device_id);
+		printf(dry_run ? "%s: Would accept the device identity '%s' in place of '%s'.\n"
+			       : "%s: Accepting the device identity '%s' in place of '%s'.\n",
+		       d->path, d->device_id, d->super.device_id);
 		return;
 	}
 	out_text(o, "device", d->path);

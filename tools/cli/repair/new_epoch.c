@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Chooses and encodes a new, higher epoch for a volume while all nodes are stopped.
+ * Lets `ringfence repair` move a volume to a new, higher epoch while all nodes are stopped.
  *
- * Each epoch is one Paxos instance. If a node's ballot record is lost on every disk, its votes
- * are unknown, so every epoch in which it may have voted is unsafe to continue. (The node
- * recovers by itself if it returns and an epoch sector is left; see daemon/core/self_repair.c.)
- * `ringfence repair` therefore skips to a higher epoch F. It writes the records as if a node
- * had won F and resigned at once, using a daemon run ID (incarnation) that no real daemon can
- * have. This differs from a real election in two ways.
+ * An epoch is the term of one leader, and one Paxos instance elects that leader. The quorum
+ * disks hold each node's votes in a ballot record, and the latest result in the epoch sector.
+ * A gate is a device that blocks the writes of a node that is not the leader.
+ *
+ * If a node's ballot record is lost on every disk, its votes are unknown. Every epoch in which
+ * it may have voted is then unsafe to continue. (The node recovers by itself if it returns and
+ * an epoch sector is left; see daemon/core/self_repair.c.) The repair therefore skips to a
+ * higher epoch F. It writes the records as if a node had won F and resigned at once, using a
+ * daemon run ID (incarnation) that no real daemon can have.
+ *
+ * This differs from a real election in two ways.
  *
  * 1. The repair skips Paxos phase 1, which checks whether F already has an owner (rule ADOPT).
  *    This is safe if no node has ever tried to claim F. A node tries an epoch only after the
@@ -28,8 +33,8 @@
  *
  * A component that returns with an old epoch is still fenced. Gates, lease renewals and claims
  * read the epoch sector and the ballots, and find the newer epoch F. An NBD connection is
- * served until the next leader switches the server. The node slots are unchanged, so the next
- * leader waits for any gate that is still open, as it does after a crash.
+ * served until the next leader switches the server. The nodes' heartbeat records are unchanged,
+ * so the next leader waits for any gate that is still open, as it does after a crash.
  *
  * The repair first waits for in-flight writes, as a joining node does (rule JOIN_WAIT). A write
  * that arrives even later could roll back one record, but F remains in effect as long as any
@@ -63,9 +68,9 @@ void epoch_scan_add_record(struct epoch_scan *l, const struct rf_super *s,
 
 	if (!raw || record_check(raw, s, r) != RF_RECORD_OK) {
 		/*
-		 * If a Paxos ballot record is lost, the highest epoch in use is unknown. A lost
-		 * epoch sector does not have this effect, because its epoch also appears in a
-		 * ballot or is lower.
+		 * If a Paxos ballot record is lost, the highest epoch in use is unknown. Losing
+		 * the record of the current leader (epoch sector) does not have this effect,
+		 * because its epoch is never higher than the highest epoch in the ballots.
 		 */
 		l->has_lost_record |= r->kind == RF_KIND_BALLOT;
 		return;

@@ -18,7 +18,10 @@ struct epoch_scan {
 	 * ballot record.
 	 */
 	uint64_t sector, ballots;
-	/* The highest epoch in any committed state or history entry. */
+	/*
+	 * The highest epoch in the leader history or in any application state that a leader has
+	 * stored on the quorum disks.
+	 */
 	uint64_t history;
 	uint64_t seq; /* The highest sequence number in the claim region. */
 	/*

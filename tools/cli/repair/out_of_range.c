@@ -16,8 +16,9 @@
 #include "repair.h"
 
 /*
- * Resets the out-of-range counters in a node's slot. The new values are derived from the wall
- * clock. A node uses the same method when it finds its own slot unreadable.
+ * Resets counters in a node's heartbeat record (slot) that are so large that they could
+ * overflow. The new values are derived from the wall clock. A node uses the same method when it
+ * finds its own record unreadable.
  */
 static void reset_slot_counters(const struct disk_set *set, const void *raw, struct repair *p)
 {
@@ -40,8 +41,9 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 	if (!name)
 		return;
 	snprintf(p->reason, sizeof(p->reason),
-		 "The record's %s is out of range (%" PRIu64 ") and must be reset.", name,
-		 value);
+		 "The quorum disk record's %s is out of range (%" PRIu64
+		 "). `ringfence repair` must reset it.",
+		 name, value);
 	p->verdict = REPAIR_WRITE;
 	switch (p->record.kind) {
 	case RF_KIND_SLOT:
@@ -68,9 +70,10 @@ void repair_out_of_range(const struct disk_set *set, const void *raw, struct rep
 }
 
 /*
- * Renumbering must preserve the order of the committed application states, because the next
- * leader loads the one with the highest epoch. The numbers must also be below the repair's new
- * epoch, because a leader loads only states from earlier epochs.
+ * Gives a stored application state a valid epoch in place of its out-of-range epoch. The states
+ * must keep their order, because the next leader loads the one with the highest epoch. Their
+ * epochs must also be below `epoch`, at which `ringfence repair` restarts the volume, because a
+ * leader loads only states from earlier epochs.
  */
 void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
 			   uint64_t rank)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Builds the repair plan for a quorum area. It first plans each record separately. If the claim
- * region of a volume cannot be rebuilt from the remaining records, it plans a new, higher epoch
- * (new_epoch.h).
+ * Builds the repair plan for a quorum area. Each record is first planned separately. If a
+ * volume's election records (epoch sector and Paxos ballots) cannot be rebuilt from the intact
+ * records, the plan moves the volume to a new, higher epoch (new_epoch.h).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -190,7 +190,8 @@ static void append_all_stopped_hint(struct repair_plan *a, uint32_t volume)
 		if (p->needs_new_epoch && p->record.volume == volume)
 			snprintf(p->reason + used, sizeof(p->reason) - used,
 				 " Stop ringfenced on all hosts, then use --all-stopped to "
-				 "continue with a new, higher epoch.");
+				 "continue with a new, higher epoch for the volume's leader "
+				 "elections.");
 	}
 }
 

@@ -38,7 +38,10 @@ struct ballot_tally {
 	 */
 	struct rf_ballot top;
 	uint32_t top_node;
-	/* The number of quorum disks that hold the leading vote (`top`). */
+	/*
+	 * The number of quorum disks that hold `top`, the Paxos vote with the highest ballot
+	 * number.
+	 */
 	unsigned top_disks;
 	bool differ;
 };

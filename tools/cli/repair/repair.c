@@ -203,9 +203,10 @@ void repair_rebuild_volume(const struct disk_set *set, const char *name, struct 
 	snprintf(desc.name, sizeof(desc.name), "%s", name);
 	if (!v && (s->place != RF_PLACE_WHOLE || s->changes)) {
 		/*
-		 * `ringfence format` put the data of volume 0 on the first quorum disk, so that
-		 * disk's device identity is also the volume's. After `ringfence change`, this
-		 * may no longer be true, so the identity is left empty.
+		 * `ringfence format` puts the data of volume 0 on the first quorum disk, so the
+		 * rebuilt volume descriptor gets that disk's identity (WWID or serial number).
+		 * If `ringfence change` has moved the quorum area, the data may be on another
+		 * device, so desc.device_id stays empty.
 		 */
 		if (!s->changes)
 			memcpy(desc.device_id, d->super.device_id, sizeof(desc.device_id));

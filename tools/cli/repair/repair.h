@@ -78,9 +78,10 @@ void repair_rebuild_volume(const struct disk_set *set, const char *name, struct 
  */
 void repair_out_of_range(const struct disk_set *set, const void *raw, struct repair *p);
 /*
- * Plans the repair of a state record or history entry (p->raw) whose epoch is out of range. A
- * history entry is cleared. A state record is renumbered to just below the repair's new
- * `epoch`. `rank` is the number of newer states, which keeps the states in order.
+ * Plans the repair of a stored application state or a leader history entry (p->raw) whose epoch
+ * is out of range. A history entry is cleared. A state gets a valid epoch below `epoch`, at
+ * which the volume restarts. `rank` is the number of states that are newer than this one. A
+ * higher rank gives a lower epoch, so the states keep their order.
  */
 void repair_renumber_epoch(const struct disk_set *set, struct repair *p, uint64_t epoch,
 			   uint64_t rank);

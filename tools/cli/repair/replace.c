@@ -29,8 +29,12 @@
 #define ADOPT_TIMEOUT_MS 30000u
 
 struct disk_replacement {
-	const struct disk_set *set; /* The remaining quorum disks. */
-	struct disk disk;           /* The replacement device. */
+	/*
+	 * The quorum disks that are not being replaced. Their records are copied to the
+	 * replacement device.
+	 */
+	const struct disk_set *set;
+	struct disk disk; /* The replacement device. */
 	/* The superblock that will be written to the replacement device. */
 	struct rf_super super;
 	struct merge_reader merge;
@@ -54,8 +58,9 @@ static uint64_t next_superblock_seq(const struct disk_set *set)
 }
 
 /*
- * Fails if any disk to copy from is not a current quorum disk, and returns an exit code. This
- * command updates the superblock of every source disk, so a disk that was replaced earlier
+ * Checks that every disk from which a replacement quorum disk is filled is a current quorum
+ * disk. Returns an exit code. Nodes recognize a retired disk by the old sequence number in its
+ * superblock. A replacement raises that number on every source disk, so a retired source disk
  * would wrongly become valid again.
  */
 static int reject_nonmembers(const struct disk_set *set)
@@ -82,8 +87,9 @@ static int choose_missing_disk_index(struct disk_replacement *j)
 			    j->set->area.super.cluster_name, j->set->area.super.disk_count);
 	if (!rf_area_has_majority(&j->set->area))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "The quorum area has %u disks, and a majority is needed as the "
-			    "source. Specify all remaining quorum disks.",
+			    "The quorum area has %u disks, and the replacement disk must be "
+			    "copied from a majority of them. Specify all quorum disks except "
+			    "the one that you are replacing.",
 			    j->set->area.super.disk_count);
 	j->super = j->set->area.super;
 	j->super.disk_index = (uint8_t)i;

@@ -33,9 +33,10 @@ static void verify_device_identity(const struct disk_set *set, struct findings *
 		finding_add(out, set, d->is_block_device ? SEV_FOREIGN : SEV_NOTE, i, NULL,
 			    d->is_block_device ? "This device may be a copy. Give the nodes "
 						 "the device on which the area was formatted."
-					       : "This is normal for an image file.",
-			    "The area was formatted on device '%s', but this is %s without an "
-			    "identity (WWID or serial number).",
+					       : "No action is needed, because an image file "
+						 "never has a WWID or serial number.",
+			    "The quorum area was formatted on device '%s'. It is now on %s "
+			    "that has no WWID or serial number to compare.",
 			    recorded_id, d->is_block_device ? "a device" : "an image");
 	}
 }

@@ -192,8 +192,9 @@ static void verify_released_gate(struct volume_check *w)
 		return;
 	finding_add(
 		w->out, w->set, SEV_DAMAGE, 0, &r,
-		"The next leader will not wait for this node's writes. Stop ringfenced on "
-		"that node before another node becomes leader, and report this as a bug.",
+		"The next leader will not wait for the previous leader's writes to complete. "
+		"Stop ringfenced on the previous leader before another node takes over, and "
+		"report this as a bug.",
 		"Node %u has given up the leadership, but its heartbeat record shows that its "
 		"writes are not blocked, so the node may still be able to write to the volume.",
 		owner);
@@ -214,8 +215,9 @@ static void verify_unique_incarnations(struct volume_check *w)
 				continue;
 			finding_add(
 				w->out, w->set, SEV_DAMAGE, 0, &r,
-				"One daemon wrote the slots of two node IDs, or a running "
-				"virtual machine was cloned. Restart ringfenced on both nodes.",
+				"One daemon wrote heartbeats under two node IDs, or a running "
+				"virtual machine was cloned. Restart ringfenced on the two "
+				"nodes that have these IDs.",
 				"This node's heartbeat record has the same daemon run ID "
 				"(incarnation) as the record of node %u, but each run ID must "
 				"be unique.",
@@ -230,7 +232,8 @@ static void verify_history_entry(struct volume_check *w, const struct record *r,
 		return;
 	if (h->epoch % w->set->area.super.history != r->index) {
 		finding_add(w->out, w->set, SEV_DAMAGE, 0, r,
-			    "Only the history is affected. Report this as a bug.",
+			    "The misplaced entry affects only the list of past leaders that "
+			    "`ringfence history` shows. Report this as a bug.",
 			    "The entry for epoch %" PRIu64
 			    " is stored at the wrong position in the leader history.",
 			    h->epoch);

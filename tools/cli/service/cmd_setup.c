@@ -43,8 +43,10 @@ static const struct opt opts[] = {
 	 OPT_SEC, &spec.stop_ms, NULL},
 	{"config", "FILE", "Read the node configuration from FILE", OPT_TEXT, &spec.config_path,
 	 NULL},
-	{"dry-run", NULL, "Print the files without changing anything", OPT_FLAG, &dry_run,
-	 NULL},
+	{"dry-run", NULL,
+	 "Print the systemd units and other files that would be generated, without changing "
+	 "anything",
+	 OPT_FLAG, &dry_run, NULL},
 	{"remove", NULL, "Remove the files of the service, but keep its data", OPT_FLAG,
 	 &removing, NULL},
 	{"force", NULL, "Replace or remove files even if they were edited", OPT_FLAG, &force,

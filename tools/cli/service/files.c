@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Generates, compares, writes and removes the files of a service. */
+/*
+ * Generates, compares, writes and removes the systemd units and scripts with which `ringfence
+ * setup service` runs an application on the leader of a volume.
+ */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -22,8 +22,8 @@
 struct service_file {
 	char path[512];
 	/*
-	 * Holds the contents of the file. It is NULL after service_load(), which reads only the
-	 * paths.
+	 * Holds the contents of the generated unit file or script. It is NULL after
+	 * service_load(), which reads only the paths.
 	 */
 	char *text;
 	size_t bytes;
@@ -32,7 +32,10 @@ struct service_file {
 struct service {
 	char name[RF_NAME_BYTES], volume[RF_NAME_BYTES];
 	unsigned files;
-	/* Holds the files, with the units in their start order. */
+	/*
+	 * Holds the files that `ringfence setup service` generates for this service. The
+	 * systemd unit files among them are in the order in which the units start.
+	 */
 	struct service_file file[SERVICE_FILES_MAX];
 };
 
@@ -60,21 +63,30 @@ bool service_file_has_same_settings(const struct service_file *f);
  * the file belongs to no .service unit. */
 bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES]);
 bool service_has_file(const struct service *s, const char *path);
-/* Returns true if a service other than `name` also lists the file. */
+/*
+ * Returns true if the generated file `f` also belongs to a service other than `name`, according
+ * to the per-service lists of files in SERVICES_DIR.
+ */
 bool service_file_is_shared(const struct service_file *f, const char *name);
 
 /* These functions write or remove one file. They print any error and return an exit code. */
 int service_file_write(const struct service_file *f);
 int service_file_remove(const char *path);
 /*
- * Writes the file list of a service, or removes the list if the service has no files. Returns
- * an exit code.
+ * Writes the paths of the files that were generated for a service to SERVICES_DIR/NAME, or
+ * removes that list if the service has no files. Returns an exit code.
  */
 int service_save(const struct service *s);
 
-/* Reads the file list of the named service. Returns 0 or -errno. */
+/*
+ * Reads the paths of the files that were generated for the named service from
+ * SERVICES_DIR/NAME. Returns 0 or -errno.
+ */
 int service_load(struct service *s, const char *name);
-/* Calls `visit` for every service on this host, in alphabetical order. */
+/*
+ * Calls `visit` for every service that `ringfence setup service` has created on this host, in
+ * alphabetical order.
+ */
 void service_for_each(void (*visit)(const struct service *s, void *arg), void *arg);
 
 #endif

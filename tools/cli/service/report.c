@@ -60,9 +60,10 @@ static void derive_service_state(struct service_report *r, const struct unit_sta
 				continue;
 			r->state = worst_first[k].state;
 			/*
-			 * If the first unit in the start order is stopped, the service is
-			 * simply not meant to run on this host, which is a standby. Do not
-			 * report that unit as blocking the service.
+			 * A ringfence service is a chain of systemd units that start one after
+			 * another. If even the first unit is stopped, this host is a standby on
+			 * which the service is not meant to run. Do not report that unit as
+			 * blocking the service.
 			 */
 			if (i || strcmp(r->state, "stopped"))
 				describe_blocking_unit(r, &unit[i]);

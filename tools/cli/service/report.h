@@ -17,7 +17,10 @@ struct service_report {
 	 * Names the systemd unit that keeps the service from starting or stopping, or is empty.
 	 */
 	char unit[UNIT_NAME_BYTES];
-	/* Describes what the blocking unit is doing, or why the state is unknown. */
+	/*
+	 * Describes the activity of the systemd unit that keeps the service from starting or
+	 * stopping. If the service's state is "unknown", this text gives the reason.
+	 */
 	char text[320];
 };
 

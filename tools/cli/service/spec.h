@@ -10,7 +10,10 @@
 #include "files.h"
 #include "tools/common/tool.h"
 
-/* A service may have this many mounts, this many addresses and this many systemd units. */
+/*
+ * The maximum number of mounts, of IP addresses and of systemd units that one `ringfence setup
+ * service` command accepts. The limit applies to each kind separately.
+ */
 #define SPEC_ITEMS_MAX 16u
 
 struct service_spec {
@@ -35,7 +38,10 @@ struct service_spec {
 
 /* Reads the configuration and validates the options. Returns an exit code. */
 int spec_resolve(struct service_spec *r);
-/* Checks that the programs which the units run are installed. Returns an exit code. */
+/*
+ * Checks that the programs that the service's generated systemd units will run are installed.
+ * Returns an exit code.
+ */
 int spec_check_programs(const struct service_spec *r);
 /* Checks that no service address is already assigned to this host. Returns an exit code. */
 int spec_check_addresses(const struct service_spec *r);

@@ -24,6 +24,10 @@
  */
 #define UNMOUNT_SECONDS 10u
 
+/*
+ * Embeds the script tools/cli/service/steps/`file` in the program as the NUL-terminated string
+ * `name`.
+ */
 #define EMBED(name, file)                                                          \
 	__asm__(".pushsection .rodata\n.global " #name "\n.hidden " #name          \
 		"\n.balign 8\n" #name ":\n.incbin \"tools/cli/service/steps/" file \
@@ -41,8 +45,8 @@ struct unit_chain {
 	const struct service_spec *spec;
 	struct service *service;
 	/*
-	 * Names the most recently generated unit. The next unit gets a BindsTo= dependency on
-	 * it.
+	 * Names the systemd unit that begin_step_unit() generated last. The next unit gets a
+	 * BindsTo= dependency on it, so the units of a service form a chain.
 	 */
 	char last[UNIT_NAME_BYTES];
 };
@@ -66,8 +70,10 @@ static void write_quoted_argument(FILE *f, const char *text)
 }
 
 /*
- * Begins the unit file ringfence-OWNER-STEP.service, with a BindsTo= dependency on the
- * previously generated unit if there is one. Returns the stream for the rest of the file.
+ * Begins the systemd unit file ringfence-OWNER-STEP.service for one step in starting a service.
+ * `owner` is the name of the volume or service, and `step` names the step, such as "device".
+ * The unit gets a BindsTo= dependency on the unit of the previous step, if there is one.
+ * Returns the stream for the rest of the file.
  */
 static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char *step,
 			     const char *comment)
@@ -122,9 +128,10 @@ static void write_cutoff_unit(const struct service_spec *r, struct service *s)
 }
 
 /*
- * Writes the command-line arguments with which a unit calls the helper script steps/device. The
- * arguments contain no device paths, because the script gets them from the daemon. The script
- * needs the configuration file only to find the cluster key.
+ * Writes the arguments "start VOLUME CONFIG" for the script steps/device, which a generated
+ * systemd unit runs to make the volume's block devices available. The script gets the device
+ * paths from the daemon. It needs the configuration file only to find the cluster key, which
+ * authenticates this host to an NBD server.
  */
 static void write_device_arguments(FILE *f, const struct service_spec *r)
 {

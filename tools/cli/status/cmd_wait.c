@@ -68,11 +68,13 @@ static int poll_until_condition(int fd, const char *volume, long long until)
 			control_note_waiting(volume);
 		if (has_timeout && rf_boot_ms() >= until)
 			return fail(RF_EXIT_TIMED_OUT,
-				    "%s: Timed out after %u ms waiting for %s.", volume,
-				    timeout_ms,
-				    want_leader ? "this host to become the leader"
-				    : want_any  ? "a leader"
-						: "this host to stop leading");
+				    want_leader ? "%s: Timed out after %u ms waiting for this "
+						  "host to become the leader."
+				    : want_any
+					    ? "%s: Timed out after %u ms waiting for a leader."
+					    : "%s: Timed out after %u ms waiting for this host "
+					      "to stop leading.",
+				    volume, timeout_ms);
 		rc = rf_ctl_receive(fd, &p, next_poll_timeout_ms(until));
 		while (rc > 0)
 			rc = rf_ctl_receive(fd, &p, 0);

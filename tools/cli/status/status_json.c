@@ -31,12 +31,15 @@
 #define ROW_SERVICES struct service_report
 #define ROW_EVENT struct rf_ctl_event
 
-/* The data from which one JSON object is generated. */
+/*
+ * Selects the part of the daemon's status reply, such as one volume or one node, that is
+ * converted into one object of the JSON output.
+ */
 struct object_source {
 	enum rf_status_object object;
 	/*
-	 * The part of the daemon's status reply that this JSON object describes, such as one
-	 * volume. The ROW_* macro for `object` gives its C type.
+	 * Points to the status data to convert to JSON, such as one volume. Its C type depends
+	 * on `object` and is defined by the ROW_* macros.
 	 */
 	const void *row;
 	/* The daemon's complete reply, or NULL for an event. */
@@ -221,8 +224,9 @@ static void add_table_key(struct json_object *o, const struct object_source *sou
 		out_uuid(o, v.key, v.uuid);
 		break;
 	/*
-	 * A nested JSON object outside a list describes the daemon itself, so its values come
-	 * from the daemon's part of the status reply.
+	 * Volumes, nodes and similar items always appear in JSON arrays. An object that is
+	 * directly the value of a key describes the daemon, so it is filled from
+	 * status->daemon.
 	 */
 	case RF_STATUS_TYPE_OBJECT:
 		add_table_keys(

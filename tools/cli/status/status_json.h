@@ -24,8 +24,8 @@ void json_node(struct json_object *o, const struct control_status *s,
  */
 void print_key_notes(const struct control_status *s);
 /*
- * format_key_sender() names the node in a key mismatch row, as in "node 3 (san-c) at
- * 192.0.2.3". It needs a buffer of this size.
+ * The buffer size for format_key_sender(). That function describes a node whose datagrams are
+ * rejected because it uses a different cluster key, as in "node 3 (san-c) at 192.0.2.3".
  */
 #define KEY_SENDER_BYTES (RF_HOST_BYTES + 80)
 void format_key_sender(char text[KEY_SENDER_BYTES], const struct control_status *s,

@@ -139,7 +139,9 @@ static int read_timing_from_disks(int argc, char **argv, struct timing_report *s
 	memcpy(s->cluster, set.area.super.cluster_name, sizeof(s->cluster));
 	snprintf(s->source, sizeof(s->source), "the superblock on %.200s", argv[0]);
 	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
-		 "slowest of %u test reads; writes may be slower", MEASURE_READS);
+		 "latency of the slowest of %u test reads from each quorum disk; writes may be "
+		 "slower",
+		 MEASURE_READS);
 	for (i = 0; i < set.count && !rc; i++) {
 		rc = disk_measure_latency(&set.disk[i], set.disk[i].base_bytes, MEASURE_READS,
 					  &us);
@@ -160,7 +162,7 @@ static void read_timing_from_area_row(const struct rf_ctl_area *a, struct timing
 	s->timing = timing_from_area_row(a);
 	memcpy(s->cluster, a->cluster, sizeof(s->cluster));
 	snprintf(s->source, sizeof(s->source),
-		 "the quorum disk's superblock, as reported by the local daemon");
+		 "the local daemon, which read the timings from the quorum disks");
 	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
 		 "slowest disk operation that the daemon has measured");
 	s->r_us = a->worst_us;

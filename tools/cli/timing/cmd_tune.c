@@ -30,7 +30,11 @@ static const struct opt opts[] = {
 
 struct tuning {
 	struct rf_timing current, proposed;
-	char current_source[160]; /* A description of where the current timings were read. */
+	/*
+	 * Text for the user that names the source of the cluster's current timings: the local
+	 * daemon, a quorum disk, or the built-in defaults.
+	 */
+	char current_source[160];
 	uint32_t r_us, rtt_us;
 	bool rtt_measured, fits, current_fits;
 };
@@ -44,7 +48,7 @@ static void on_current_timing_row(void *arg, const union rf_ctl_packet *row)
 		return;
 	p->current = timing_from_area_row(a);
 	snprintf(p->current_source, sizeof(p->current_source),
-		 "read from the local daemon for cluster '%s'", a->cluster);
+		 "The local daemon reported the timings of cluster '%s'.", a->cluster);
 }
 
 static int read_current_timing(struct tuning *p, const struct disk *disk, unsigned disks)
@@ -56,15 +60,15 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 			continue;
 		p->current = disk[i].super.timing;
 		snprintf(p->current_source, sizeof(p->current_source),
-			 "read from the quorum area on %.120s", disk[i].path);
+			 "The timings were read from %.120s.", disk[i].path);
 	}
 	if (!disks)
 		return control_query(&request, on_current_timing_row, p);
 	if (!p->current_source[0]) {
 		rf_timing_profile("san", &p->current);
 		snprintf(p->current_source, sizeof(p->current_source),
-			 "defaults of the timing profile san, because the device has no quorum "
-			 "area");
+			 "These are the defaults of the timing profile san, because the "
+			 "device has no quorum area.");
 	}
 	return 0;
 }
@@ -166,7 +170,8 @@ static void describe_timing_constraint(char text[TIMING_TEXT_BYTES], enum rf_tim
 			return;
 		}
 	snprintf(text, TIMING_TEXT_BYTES,
-		 "not measured; the maximum time that a write can be in flight");
+		 "The grace time is not measured. It must cover the longest time that a write "
+		 "can be in flight.");
 }
 
 static void print_timing_comparison(struct json_object *doc, const struct tuning *p)

@@ -49,9 +49,10 @@ struct false_failovers {
 struct false_failovers estimate_false_failovers(const struct rf_timing *t,
 						const struct stall_histograms *q);
 /*
- * Returns the fastest profile that would have caused no false failover, or RF_PROFILES if there
- * is none. `r_us` is the disk round-trip time to plan for. The flash profile is considered only
- * if the network was measured.
+ * Returns the fastest timing profile (predefined set of timeouts) that would have caused no
+ * false failover with the measured delays, or RF_PROFILES if there is none. `r_us` is the disk
+ * round-trip time to plan for. The profile "flash", which has the shortest timeouts, is
+ * considered only if network delays were measured.
  */
 enum rf_profile recommend_profile(const struct stall_histograms *q, uint32_t r_us);
 
