@@ -116,8 +116,8 @@ static const char *describe_stop_result(const struct stop_request *s)
 		       "as leader";
 	case STOP_LEASE_EXPIRED:
 		if (!strcmp(stop_method_name(s), "aborted"))
-			return "stopped: the node can no longer write, because a new leader "
-			       "has fenced it at the storage";
+			return "stopped: a new leader has fenced the node at the storage, so "
+			       "the node can no longer write";
 		if (!strcmp(stop_method_name(s), "reset"))
 			return "stopped: the watchdog has reset the host";
 		return s->node_stopped.has_later_incarnation
