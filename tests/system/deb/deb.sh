@@ -48,8 +48,8 @@ expect_exit 0 in_root ringfenced --version
 said_of "$version"
 expect_exit 0 in_root ringfence --help
 said_of '^  status '
-expect_exit 0 in_root sh -c 'truncate -s 64M /tmp/area && ringfence format --cluster c --nodes 3 \
-	--volume v --profile fast --yes /tmp/area && ringfence verify /tmp/area; rm -f /tmp/area'
+expect_exit 0 in_root sh -c 'truncate -s 64M /var/tmp/rf-area.img && ringfence format --cluster c --nodes 3 \
+	--volume v --profile fast --yes /var/tmp/rf-area.img && ringfence verify /var/tmp/rf-area.img; rm -f /var/tmp/rf-area.img'
 expect_exit 0 in_root nbdkit ringfence --dump-plugin
 said_of '^name=ringfence'
 expect_exit 0 in_root sh -c 'env -i /usr/lib/ocf/resource.d/ringfence/volume meta-data'

@@ -9,7 +9,7 @@ lab_use container
 disks_begin unshare systemd-sysusers
 machine_root
 mkdir "$MACHINE/mnt/src"
-cp -a "$LAB_ROOT"/{Makefile,daemon,fence,include,tests,tools} "$MACHINE/mnt/src/"
+cp -a "$LAB_ROOT"/{Makefile,daemon,fence,include,man,tests,tools} "$MACHINE/mnt/src/"
 unit=$MACHINE/usr/local/lib/systemd/system/ringfenced.service
 rights=/etc/systemd/system/ringfenced.service.d
 
