@@ -120,7 +120,7 @@ static bool send_volume_row(struct daemon *d, uint32_t volume, rf_control_row_fn
 	if (m->fence_error[0])
 		snprintf(r.weakest, sizeof(r.weakest), "%s: %s", r.driver, m->fence_error);
 	else if (m->fence_status_overdue)
-		snprintf(r.weakest, sizeof(r.weakest), "%s: not responding", r.driver);
+		snprintf(r.weakest, sizeof(r.weakest), "%s: no answer", r.driver);
 	rf_faults_format_wait_reason(r.waiting, sizeof(r.waiting), d, volume, false);
 	memcpy(r.group, d->config.volume[volume].group, sizeof(r.group));
 	fill_worst_fault(&r, d, volume);

@@ -132,8 +132,9 @@ const char *rf_status_describe_fence(const char *driver, uint32_t can)
 		       "hook must stop the programs that write.";
 	}
 	if (can & RF_FENCE_DEADLINE_ONLY)
-		return "host gate (dm-flakey): The gate closes when the lease expires and then "
-		       "blocks this host's writes. It does not check the quorum disks, so a "
+		return "stock host gate (dm-flakey): The gate closes when the lease expires "
+		       "and then "
+		       "blocks this host's writes. It does not read the quorum disks, so a "
 		       "paused or suspended machine can still write stale data.";
 	if ((can & RF_FENCE_CAN_DEADLINE) && (can & RF_FENCE_CAN_DRAIN))
 		return "host gate: A device-mapper device on this host (the gate) rejects "
@@ -143,7 +144,8 @@ const char *rf_status_describe_fence(const char *driver, uint32_t can)
 		return "host gate without drain: The gate device blocks new writes when the "
 		       "lease expires, but does not wait for writes in flight. They may still "
 		       "complete during the grace time before a takeover.";
-	return "The helper process ringfence-fencer has not yet reported whether it can block "
+	return "the fencer has not said what it can do: The helper process ringfence-fencer "
+	       "has not yet reported whether it can block "
 	       "stale writes, so a failover relies only on lease expiry.";
 }
 
@@ -161,7 +163,8 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 				 bool peers_wait, uint32_t grace_ms)
 {
 	uint32_t s = RF_FENCE_HOLDS_S(can);
-	const char *gate = can & RF_FENCE_DEADLINE_ONLY ? "host gate (dm-flakey)" : "host gate";
+	const char *gate =
+		can & RF_FENCE_DEADLINE_ONLY ? "stock host gate (dm-flakey)" : "host gate";
 	char time[32] = "indefinitely";
 
 	if (!driver_has_cap(driver, RF_CAP_ENFORCES) ||
@@ -177,7 +180,7 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 	    s != RF_FENCE_HOLDS_EVER) {
 		snprintf(text, bytes,
 			 "%s: The kernel may delay a write below the gate indefinitely. The "
-			 "gate device blocks only new writes, so a delayed write can complete "
+			 "gate blocks only new writes, so a delayed write can complete "
 			 "after a failover. Run `ringfence doctor`.",
 			 gate);
 		return true;
@@ -189,19 +192,19 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 	if (!peers_wait)
 		snprintf(text, bytes,
 			 "%s: The kernel may delay a write below the gate %s. Other nodes wait "
-			 "only for the grace time of %u ms. The gate device blocks only new "
+			 "only for the grace time of %u ms. The gate blocks only new "
 			 "writes. Run `ringfence doctor`.",
 			 gate, time, grace_ms);
 	else if (s == RF_FENCE_HOLDS_EVER)
 		snprintf(text, bytes,
 			 "%s: The kernel may delay a write below the gate indefinitely. This "
-			 "node therefore does not campaign for leadership. The gate device "
+			 "node therefore does not campaign for leadership. The gate "
 			 "blocks only new writes. Run `ringfence doctor`.",
 			 gate);
 	else
 		snprintf(text, bytes,
 			 "%s: The kernel may delay a write below the gate %s. Other nodes wait "
-			 "that long before they take over. The gate device blocks only new "
+			 "that long before they take over. The gate blocks only new "
 			 "writes. Run `ringfence doctor`.",
 			 gate, time);
 	return true;

@@ -124,6 +124,10 @@ static void send_key_change(void *arg, const struct rf_config_key_change *c)
 	send_partial_reply(h, RELOAD_CHANGE);
 }
 
+/*
+ * Formats the ID of the key that encrypts datagrams, and the IDs of all accepted keys. The
+ * format is a released value in the JSON output of `ringfence reload`, and must not change.
+ */
 static void format_key_ids(char text[256], const struct rf_keys *keys)
 {
 	char ids[192] = "";
@@ -132,8 +136,7 @@ static void format_key_ids(char text[256], const struct rf_keys *keys)
 	for (unsigned i = 0; i < keys->count && n >= 0 && n < (int)sizeof(ids); i++)
 		n += snprintf(ids + n, sizeof(ids) - (size_t)n, "%s%u", i ? ", " : "",
 			      keys->key[i].id);
-	snprintf(text, 256, "datagrams: encrypt with key %u, accept key IDs %s",
-		 keys->key[0].id, ids);
+	snprintf(text, 256, "%u seals, accepted %s", keys->key[0].id, ids);
 }
 
 static void send_auth_key_change(struct reload_helper *h, const struct rf_keys *keys)
@@ -145,7 +148,7 @@ static void send_auth_key_change(struct reload_helper *h, const struct rf_keys *
 	    !memcmp(keys->key, running->key, keys->count * sizeof(keys->key[0])))
 		return;
 	r->applied = true;
-	snprintf(r->key, sizeof(r->key), "[auth] keys in the file (cluster encryption keys)");
+	snprintf(r->key, sizeof(r->key), "[auth] keys in the file");
 	format_key_ids(r->from, running);
 	format_key_ids(r->to, keys);
 	send_partial_reply(h, RELOAD_CHANGE);

@@ -141,7 +141,9 @@ expect_exit 0 tool 1 reload
 expect_exit 0 tool 2 reload
 shown '[auth] keys in the file' | grep -q 'accept key IDs 0, 9' || lab_fail "keys: $(cat "$LAB/out")"
 cat "$LAB/key.new" >"$LAB/key"
-expect_exit 0 tool 1 reload
+expect_exit 0 tool 1 --json reload
+json_true 'any(.changes[]; .key == "[auth] keys in the file" and .from == "0 seals, accepted 0, 9" and
+	.to == "9 seals, accepted 9")' <"$LAB/out" || lab_fail "released values: $(cat "$LAB/out")"
 expect_exit 0 tool 2 reload
 says 'encrypt with key 9'
 seals() {

@@ -33,7 +33,8 @@ static void reports_weakest_fence(void **state)
 	begins("target", STORAGE | RF_FENCE_CAN_DRAIN, "target: ");
 	begins("gate", GATE, "host gate: ");
 	begins("gate", RF_FENCE_CAN_DEADLINE, "host gate without drain: ");
-	begins("reservation", 0, "The helper process ringfence-fencer has not yet reported");
+	begins("gate", GATE | RF_FENCE_DEADLINE_ONLY, "stock host gate (dm-flakey): ");
+	begins("reservation", 0, "the fencer has not said what it can do: ");
 }
 
 /* Rule PROVEN: a reservation that was not verified counts for nothing, whatever it could do. */

@@ -161,7 +161,7 @@ static unsigned add_slot_row(struct json_object *a, struct merge_reader *g,
 	if (good)
 		add_slot_fields(o, &slot, &set->area.super);
 	else
-		add_unreadable_slot(o, merge_verdict_text(m.verdict[0], m.error[0]));
+		add_unreadable_slot(o, merge_verdict_label(m.verdict[0], m.error[0]));
 	add_stop_request_state(o, g, set, node, good ? &slot : NULL);
 	if (good && !tool.json) {
 		add_volume_names(o, "gates_open_on", set, slot.gate_open);

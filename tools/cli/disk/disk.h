@@ -289,6 +289,9 @@ void merge_read(struct merge_reader *g, const struct disk_set *set, const struct
 bool merge_has_majority(const struct disk_set *set, const struct merged_record *m);
 const char *merge_verdict_text(unsigned verdict, int error);
 
+/* Returns the released JSON value of a verdict with --json, otherwise merge_verdict_text(). */
+const char *merge_verdict_label(unsigned verdict, int error);
+
 /*
  * Reads a record from all disks and decodes the newest valid copy into the structure for its
  * kind (codec.h). `m` may be NULL. Returns false if no disk has a valid copy.

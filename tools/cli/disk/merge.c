@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/cli/output.h"
 #include "disk.h"
 
 void merge_init(struct merge_reader *g, const struct disk_set *set)
@@ -127,6 +128,25 @@ const char *merge_verdict_text(unsigned verdict, int error)
 	if (verdict != RECORD_IO_ERROR)
 		return record_verdict_text(verdict);
 	return disk_strerror(error);
+}
+
+const char *merge_verdict_label(unsigned verdict, int error)
+{
+	const char *text = merge_verdict_text(verdict, error);
+
+	switch (verdict) {
+	case RF_RECORD_BAD_VERSION:
+		return out_label("of an unknown format, or a field breaks a rule of the format",
+				 text);
+	case RF_RECORD_BAD_CRC:
+		return out_label("torn or damaged (bad CRC32C)", text);
+	case RF_RECORD_FOREIGN:
+		return out_label("of another cluster or area", text);
+	case RF_RECORD_MISPLACED:
+		return out_label("a good record that belongs elsewhere", text);
+	default:
+		return text;
+	}
 }
 
 bool merge_decode(struct merge_reader *g, const struct disk_set *set, const struct record *r,

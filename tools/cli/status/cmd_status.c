@@ -79,6 +79,26 @@ static void print_paused_note(const struct rf_ctl_daemon *d)
 }
 
 /*
+ * Prints the protection that the fence of a volume gives. The daemon's text contains labels
+ * that are released JSON values, so this function rewords the unclear labels for the user.
+ */
+static void print_fence_protection(const struct rf_ctl_volume *v)
+{
+	static const char *const omitted[] = {"stock ",
+					      "the fencer has not said what it can do: "};
+	const char *text = v->weakest, *colon = strchr(text, ':');
+
+	if (colon && !strcmp(colon, ": no answer")) {
+		printf("%s: %.*s: not responding\n", v->name, (int)(colon - text), text);
+		return;
+	}
+	for (size_t i = 0; i < sizeof(omitted) / sizeof(*omitted); i++)
+		if (!strncmp(text, omitted[i], strlen(omitted[i])))
+			text += strlen(omitted[i]);
+	printf("%s: %s\n", v->name, text);
+}
+
+/*
  * Print a volume's most serious fault and the limitations of its fence. The fault "no leader"
  * is omitted because it is printed on a separate line. The limitations are omitted if the fence
  * itself has failed.
@@ -90,7 +110,7 @@ static void print_fence_notes(const struct rf_ctl_volume *v)
 	if (control_volume_has_fault(v))
 		printf("%s: %s: %s\n", v->name, v->trouble_word, v->trouble);
 	if (v->weakest[0] && !fails)
-		printf("%s: %s\n", v->name, v->weakest);
+		print_fence_protection(v);
 }
 
 static void print_service_note(const struct service_report *r)

@@ -100,8 +100,9 @@ static struct json_object *build_timing_json(const struct timing_report *s)
 static void select_network_rtt(struct timing_report *s, uint32_t measured_us)
 {
 	s->rtt_us = rtt_given ? rtt_ms * 1000 : measured_us ? measured_us : RTT_ASSUMED_US;
-	s->rtt_source = rtt_given     ? "set with --rtt"
-			: measured_us ? "highest current heartbeat round-trip time"
+	s->rtt_source = rtt_given     ? out_label("as told by --rtt", "set with --rtt")
+			: measured_us ? out_label("worst latest round trip of a heartbeat",
+						  "highest current heartbeat round-trip time")
 				      : "assumed: nothing was measured";
 }
 
@@ -139,8 +140,9 @@ static int read_timing_from_disks(int argc, char **argv, struct timing_report *s
 	memcpy(s->cluster, set.area.super.cluster_name, sizeof(s->cluster));
 	snprintf(s->source, sizeof(s->source), "the superblock on %.200s", argv[0]);
 	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
-		 "latency of the slowest of %u test reads from each quorum disk; writes may be "
-		 "slower",
+		 tool.json ? "worst of %u reads now; writes may be slower"
+			   : "latency of the slowest of %u test reads from each quorum disk; "
+			     "writes may be slower",
 		 MEASURE_READS);
 	for (i = 0; i < set.count && !rc; i++) {
 		rc = disk_measure_latency(&set.disk[i], set.disk[i].base_bytes, MEASURE_READS,
@@ -161,10 +163,12 @@ static void read_timing_from_area_row(const struct rf_ctl_area *a, struct timing
 	memset(s, 0, sizeof(*s));
 	s->timing = timing_from_area_row(a);
 	memcpy(s->cluster, a->cluster, sizeof(s->cluster));
-	snprintf(s->source, sizeof(s->source),
-		 "the local daemon, which read the timings from the quorum disks");
-	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
-		 "slowest disk operation that the daemon has measured");
+	snprintf(s->source, sizeof(s->source), "%s",
+		 out_label("the superblock, as the daemon of this host read it",
+			   "the local daemon, which read the timings from the quorum disks"));
+	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source), "%s",
+		 out_label("worst operation the daemon has seen",
+			   "slowest disk operation that the daemon has measured"));
 	s->r_us = a->worst_us;
 }
 

@@ -48,7 +48,9 @@ static void on_current_timing_row(void *arg, const union rf_ctl_packet *row)
 		return;
 	p->current = timing_from_area_row(a);
 	snprintf(p->current_source, sizeof(p->current_source),
-		 "The local daemon reported the timings of cluster '%s'.", a->cluster);
+		 tool.json ? "the area of cluster '%s' (daemon)"
+			   : "The local daemon reported the timings of cluster '%s'.",
+		 a->cluster);
 }
 
 static int read_current_timing(struct tuning *p, const struct disk *disk, unsigned disks)
@@ -60,15 +62,20 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 			continue;
 		p->current = disk[i].super.timing;
 		snprintf(p->current_source, sizeof(p->current_source),
-			 "The timings were read from %.120s.", disk[i].path);
+			 tool.json ? "the area on %.120s"
+				   : "The timings were read from %.120s.",
+			 disk[i].path);
 	}
 	if (!disks)
 		return control_query(&request, on_current_timing_row, p);
 	if (!p->current_source[0]) {
 		rf_timing_profile("san", &p->current);
-		snprintf(p->current_source, sizeof(p->current_source),
-			 "These are the defaults of the timing profile san, because the "
-			 "device has no quorum area.");
+		snprintf(
+			p->current_source, sizeof(p->current_source), "%s",
+			out_label(
+				"profile san: no area there yet",
+				"These are the defaults of the timing profile san, because the "
+				"device has no quorum area."));
 	}
 	return 0;
 }
