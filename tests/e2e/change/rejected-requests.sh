@@ -24,7 +24,7 @@ refused() {
 
 refused 0 'Nothing to change' --nodes 3
 refused 0 'worst failover, expiry' --lease 5s --dry-run
-expect_exit 0 change --json --lease 5s --dry-run
+expect_exit 0 change --json --lease 5s --suspect 500ms --dry-run
 expect_output '"what": "worst failover, expiry"'
 expect_output '"what": "worst failover, target"'
 refused 2 'Invalid timings' --lease 100ms
