@@ -8,6 +8,7 @@
 #include "decision_text.h"
 #include "daemon/lib/log/log.h"
 #include "decision_log.h"
+#include "ringfence/error.h"
 
 bool rf_decision_is_repeat(struct rf_repeat_filter *r, const struct rf_decision *d,
 			   uint32_t *rounds)
@@ -71,7 +72,10 @@ void rf_log_decision(const struct rf_decision *d, const char *volume, const char
 		snprintf(line + n, sizeof(line) - n, "%s", extra_fields);
 	if (text)
 		snprintf(text, text_bytes, "%s", line);
-	if (level <= RF_LOG_WARNING)
+	if (d->code == RF_DECISION_DISK_ERROR)
+		rf_log(level, "%s msg=\"%s: %s\"", line, rf_error_text((int)d->b),
+		       rf_decision_description(d->code));
+	else if (level <= RF_LOG_WARNING)
 		rf_log(level, "%s msg=\"%s\"", line, rf_decision_description(d->code));
 	else
 		rf_log(level, "%s", line);
