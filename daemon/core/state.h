@@ -108,8 +108,8 @@ struct rf_core {
 	 */
 	uint64_t now, unix_ns; /* step.c */
 	struct step step;      /* step.c */
-	/* Time of the earliest timeout of any volume, or 0. Set in next_timeout.c. */
-	uint64_t volume_timeout_ns;
+	/* Time of the earliest timeout of any volume, or 0. */
+	uint64_t volume_timeout_ns; /* next_timeout.c */
 
 	/* These members hold the state of this node as a whole. */
 	struct admin admin;   /* admin.c */
@@ -117,32 +117,29 @@ struct rf_core {
 	struct resume resume; /* resume.c */
 	/*
 	 * True if the host that last ran this node ID has since rebooted, or is confirmed to be
-	 * powered off. Set in earlier_gates.c.
+	 * powered off.
 	 */
-	bool is_old_host_down;
+	bool is_old_host_down;          /* earlier_gates.c */
 	struct heartbeat heartbeat;     /* heartbeat.c */
 	struct own_slot slot;           /* heartbeat.c */
 	struct heartbeat_sender sender; /* heartbeat_send.c */
 	struct maintenance maintenance; /* maintenance.c */
 	/*
 	 * True if this node failed to revoke its own write access to a volume or to flush the
-	 * volume's page cache, so writes may still be pending. Set in leadership.c.
+	 * volume's page cache, so writes may still be pending.
 	 */
-	bool is_undrained;
+	bool is_undrained; /* leadership.c */
 
 	/* These members hold the state of the quorum disks. */
 	struct disk_io io;        /* disk_ops.c */
 	struct rollback rollback; /* rollback.c */
-	/*
-	 * True if an election record of any volume is unreadable on a quorum disk. Set in
-	 * self_repair.c.
-	 */
-	bool is_damaged;
+	/* True if an election record of any volume is unreadable on a quorum disk. */
+	bool is_damaged;            /* self_repair.c */
 	struct migration migration; /* migrate.c */
 
 	/* These members hold the observed state of the other nodes and the network. */
-	/* The state of each other node, indexed by node ID from 1. Maintained in peers.c. */
-	struct peer *peer;
+	/* The state of each other node, indexed by node ID from 1. */
+	struct peer *peer;            /* peers.c */
 	struct last_input last_input; /* failure_detector.c */
 	struct isolation isolation;   /* isolation.c */
 	struct no_quorum no_quorum;   /* campaign.c */
