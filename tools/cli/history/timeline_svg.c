@@ -394,8 +394,7 @@ static void draw_volume_header(struct svg_page *p, const struct timeline *t)
 	if (v->count) {
 		timeline_format_duration(median, t->median_us);
 		timeline_format_duration(longest, t->longest_us);
-		snprintf(label, sizeof(label),
-			 "%u successive leaders; a leader change took %s (median), %s (max.)",
+		snprintf(label, sizeof(label), "%u leader changes: median %s, longest %s",
 			 v->count, median, longest);
 		draw_text(p, PAGE_WIDTH - MARGIN_RIGHT, p->y + 20, "sub", "end", label);
 	}
