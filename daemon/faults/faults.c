@@ -172,9 +172,8 @@ static void describe_fence_failure(struct rf_fault_report *r, const struct volum
 			 toupper((unsigned char)m->fence_advice[0]), m->fence_advice + 1);
 	else
 		snprintf(r->text, sizeof(r->text),
-			 "Cannot reach %s, or the ringfence-fencer process is not responding. "
-			 "Writes to the volume may hang. %s If you find no fault there, "
-			 "restart ringfenced.",
+			 "Cannot reach %s, or the fencer process is not responding. Writes may "
+			 "hang. %s Otherwise restart ringfenced.",
 			 r->device,
 			 rf_fencer_has(m->capabilities, RF_CAP_USES_SERVER)
 				 ? "Check ringfence-target.service on the storage host."

@@ -23,7 +23,7 @@ expect_exit 107 change --nodes 4
 expect_output 'Node 3 \(elder\) has joined with a release'
 lab_stop_node 3
 expect_exit 107 change --hold 100ms
-expect_output 'one of its fences'
+expect_output "One of the node's fences cannot switch"
 lab_node 3
 must 10 "a change that was given up keeps nobody out" node_is 3 true
 for i in 1 2 3; do
