@@ -260,7 +260,18 @@ majority_lost() {
 	lab_node "$LAB_LEADER"
 }
 
+# has_followed_for NODE MS: succeed if the node has been a follower for MS without interruption.
+has_followed_for() {
+	tool "$1" --json status | json_true '.volumes[0].role == "follower"' || FOLLOWS_SINCE=$(now_ms)
+	[ $(($(now_ms) - FOLLOWS_SINCE)) -gt "$2" ]
+}
+
 hook_fails() {
+	# The previous fault has restarted a daemon. Until a daemon has known a leader for two suspect
+	# timeouts, it assumes that the cluster is starting, and reports "no leader" only after a lease.
+	FOLLOWS_SINCE=$(now_ms)
+	must 30 "node $OTHER knows an established leader" has_followed_for "$OTHER" $((2 * SUSPECT_MS + 1000))
+	before
 	WRITABLE=$NOBODY
 	touch "$LAB/refuse"
 	expect_exit 0 tool "$LAB_LEADER" resign "$LAB_VOLUME"
