@@ -95,6 +95,14 @@ static int uring_open(struct rf_loop *l, unsigned entries)
 		rc = -ENOSYS;
 	else if (!l->queue || !u->buffer_memory)
 		rc = -ENOMEM;
+	else
+		/*
+		 * A child that inherited the mappings would keep the ring alive after this
+		 * process has exited, together with every socket on which a request is pending.
+		 * A helper process would then never see its socket close. See
+		 * io_uring_ring_dontfork() in liburing's src/setup.c.
+		 */
+		rc = io_uring_ring_dontfork(&u->ring);
 	if (rc < 0) {
 		free(l->queue);
 		uring_close(l);

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Kills the hook runner and checks that it is restarted. The leadership must continue, an
 # interrupted hook must run again with the committed state, and demote must run at the next
-# handover.
+# handover. A restarted runner must exit when its daemon is killed.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry
@@ -44,4 +44,10 @@ must 5 "the interrupted demote runs again" has_run "demote $old kept" 2
 rm "$LAB/hold-demote"
 must 10 "the other node leads" lab_is_leader $new
 must 5 "the epoch is released" lab_has_logged "$old" " released "
+
+# This runner was forked after the daemon had created its io_uring.
+runner=$(find_runner "$old") || lab_fail "node $old has no hook runner"
+LAB_PIDS+=("$runner")
+lab_kill_with_holder "$old"
+must 5 "the restarted runner exits after its daemon" lab_has_exited "$runner"
 say "hooks-runner: restarted while idle and during demote"
