@@ -30,7 +30,8 @@ none_left() { ! pidof rf-writer ringfenced ringfence-fencer >/dev/null; }
 # Remove everything that the previous test has left in the VM.
 node_reset() {
 	dmsetup resume low 2>/dev/null
-	node_signal CONT rf-writer ringfenced ringfence-fencer
+	# A running daemon would restart the helper processes that are killed before it.
+	node_signal STOP ringfenced
 	node_signal KILL rf-writer ringfenced ringfence-fencer
 	nft flush ruleset
 	rm -f /tmp/daemon.*
