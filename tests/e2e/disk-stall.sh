@@ -39,9 +39,9 @@ lab_check
 # Storage that hangs for good holds up no shutdown: neither who leads nor who follows waits for it.
 for i in 1 2 3; do
 	lab_path_stall $i
-	kill -TERM "${LAB_DAEMON[$i]}"
+	lab_signal TERM $i >/dev/null
 done
 for i in 1 2 3; do
-	must 8 "the daemon of node $i ends while its disk hangs" lab_has_exited "${LAB_DAEMON[$i]}"
+	must 8 "the daemon of node $i ends while its disk hangs" lab_has_daemon_exited $i
 	lab_path_resume $i
 done

@@ -46,6 +46,11 @@ lab_is_daemon_running() {
 	lab_is_running "${LAB_DAEMON[$1]}"
 }
 
+# lab_has_daemon_exited NODE: succeed if the daemon of the node has exited.
+lab_has_daemon_exited() {
+	lab_has_exited "${LAB_DAEMON[$1]}"
+}
+
 # lab_signal SIGNAL NODE: signal the daemon, and print a mark (see lab_mark) taken just before.
 lab_signal() {
 	"$LAB_BIN/rf-mark" "$(kill -l "$1")" "${LAB_DAEMON[$2]}"

@@ -126,17 +126,24 @@ lab_socket() {
 	say /tmp/node.sock
 }
 
+# The process ID stays in the VM. On the host, that number belongs to an unrelated process, which a
+# test must not signal by mistake.
 lab_spawn_daemon() {
-	LAB_DAEMON[$1]=$(vm_run "$1" 30 "node_daemon $LAB/node$1") || lab_fail "node $1 starts no daemon"
+	vm_run "$1" 30 "node_daemon $LAB/node$1" || lab_fail "node $1 starts no daemon"
+	LAB_DAEMON[$1]=in-vm
 }
 
 lab_is_daemon_running() {
-	vm_run "$1" 10 "kill -0 ${LAB_DAEMON[$1]}"
+	vm_run "$1" 10 "node_signal_daemon 0"
+}
+
+lab_has_daemon_exited() {
+	vm_run "$1" 10 'test -s /tmp/daemon.end'
 }
 
 lab_signal() {
 	lab_mark
-	vm_run "$2" 10 "kill -$1 ${LAB_DAEMON[$2]}" || lab_fail "no signal $1 to the daemon of node $2"
+	vm_run "$2" 10 "node_signal_daemon $1" || lab_fail "no signal $1 to the daemon of node $2"
 }
 
 lab_signal_holder() {
@@ -145,13 +152,13 @@ lab_signal_holder() {
 
 lab_kill_node() {
 	LAB_MARK=$(lab_signal KILL "$1")
-	must 2 "the daemon of node $1 is gone" vm_run "$1" 10 'test -s /tmp/daemon.end'
+	must 2 "the daemon of node $1 is gone" lab_has_daemon_exited "$1"
 	unset "LAB_DAEMON[$1]"
 }
 
 lab_stop_node() {
-	vm_run "$1" 10 "kill -TERM ${LAB_DAEMON[$1]}"
-	must 4 "the daemon of node $1 ends after TERM" vm_run "$1" 10 'test -s /tmp/daemon.end'
+	vm_run "$1" 10 "node_signal_daemon TERM"
+	must 4 "the daemon of node $1 ends after TERM" lab_has_daemon_exited "$1"
 	vm_run "$1" 10 'test "$(cat /tmp/daemon.end)" = 0' || lab_fail "the daemon of node $1 left with an error"
 	unset "LAB_DAEMON[$1]"
 }
@@ -207,7 +214,7 @@ lab_writer() {
 	local i=$1
 	shift
 	vm_run "$i" 20 "node_writer $LAB/write$i --blocks $LAB_BLOCKS --pause-us 5000 $*" || lab_fail "writer of node $i"
-	LAB_WRITER[$i]=1
+	LAB_WRITER[$i]=in-vm
 }
 
 lab_stop_writers() {

@@ -50,8 +50,8 @@ node_wipe() {
 		dd if=/tmp/mark of=/dev/mapper/low bs=4096 seek=$(($(size) / 8 - 1)) oflag=direct 2>/dev/null
 }
 
-# node_daemon PATH: start the daemon with PATH.conf and PATH.log, and print its process ID. Its
-# exit status is written to /tmp/daemon.end.
+# node_daemon PATH: start the daemon with PATH.conf and PATH.log. Its process ID is written to
+# /tmp/daemon.pid, and its exit status to /tmp/daemon.end.
 node_daemon() {
 	rm -f /tmp/daemon.*
 	(
@@ -59,8 +59,9 @@ node_daemon() {
 		echo $? >/tmp/daemon.end
 	) </dev/null >/dev/null 2>&1 &
 	while [ ! -s /tmp/daemon.pid ]; do usleep 10000; done
-	cat /tmp/daemon.pid
 }
+
+node_signal_daemon() { kill "-$1" "$(cat /tmp/daemon.pid)"; }
 
 # node_writer LOG [OPTION...]: start a writer that writes through the gate.
 node_writer() {
