@@ -52,6 +52,13 @@ CALL(int, io_uring_queue_init_params, unsigned entries, struct io_uring *u,
 	return 0;
 }
 
+/* The simulated ring has no mappings that a child could inherit. */
+CALL(int, io_uring_ring_dontfork, struct io_uring *u)
+{
+	(void)u;
+	return 0;
+}
+
 CALL(void, io_uring_queue_exit, struct io_uring *u)
 {
 	(void)u;
