@@ -129,7 +129,13 @@ fault_fencer() { # its fencer alone dies: the one that comes after it shuts the 
 	done
 	[ -n "$killed" ] || { not_ok "node $old has no fencer process"; return; }
 	wait_leader "kill -9 of the fencer alone" 30000 $old
-	is "kill -9 of the fencer alone: the gate shut" shut "$(is_shut $old && echo shut)"
+	# The new fencer drains the gate. If the application has closed the device by then, the fencer
+	# also loads the table for the next epoch, whose state is "closed" (gate_begin()).
+	if is_shut $old || over $old; then
+		ok "kill -9 of the fencer alone: the gate rejects writes ($(field state gate$old))"
+	else
+		not_ok "kill -9 of the fencer alone: gate$old is $(dmsetup status gate$old)"
+	fi
 }
 fault_freeze() { # the daemon alone stops; its fencer goes on
 	pid=$(node_pid $old)
