@@ -46,10 +46,6 @@ refused() {
 knows() {
 	tool "$LAB_LEADER" nodes | grep -Eq "^ *$1 .*$2"
 }
-# hears NODE PEER
-hears() {
-	tool "$1" --json nodes | json_true ".nodes[] | select(.node == $2) | .net_age_ms != null" >/dev/null
-}
 # best NODE: nobody is named, and the best one takes it.
 best() {
 	expect_exit 0 tool "$LAB_LEADER" handover "$LAB_VOLUME"
@@ -78,7 +74,7 @@ must 5 "node $to is missed" lab_has_logged "$LAB_LEADER" " peer-lost node=$to "
 refused $to "is \(not responding\|unavailable because its daemon crashed\)"
 lab_node $to
 # A node ignores a handover until it has accepted a heartbeat of the leader (rule HEARD_FIRST).
-must 15 "node $to hears the leader" hears $to "$LAB_LEADER"
+must 15 "node $to hears the leader" lab_has_heard $to "$LAB_LEADER"
 must 15 "node $to is good again" tool "$LAB_LEADER" handover "$LAB_VOLUME" --to $to
 must 3 "node $to leads, nobody else does" lab_is_leader $to
 LAB_LEADER=$to

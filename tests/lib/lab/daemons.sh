@@ -151,6 +151,11 @@ lab_knows_leader() {
 	tool "$1" leader "$LAB_VOLUME" | grep -q "^node $2 "
 }
 
+# lab_has_heard NODE PEER: succeed if the node has received a datagram from the peer.
+lab_has_heard() {
+	tool "$1" --json nodes | json_true ".nodes[] | select(.node == $2) | .net_age_ms != null" >/dev/null
+}
+
 # lab_epoch NODE [VOLUME]: print the current epoch according to the node.
 lab_epoch() {
 	tool "$1" --json leader "${2:-$LAB_VOLUME}" | sed -n 's/.*"epoch": *\([0-9]*\).*/\1/p' | head -n 1
