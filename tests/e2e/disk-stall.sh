@@ -36,7 +36,7 @@ lab_path_resume_late "$leader"
 must 5 "the stalled node knows" lab_has_logged "$leader" ' (superseded|losing|lease-held) '
 lab_check
 
-# Storage that hangs for good holds up no shutdown: neither who leads nor who follows waits for it.
+# A disk that hangs permanently must not delay the shutdown of the leader or of a follower.
 for i in 1 2 3; do
 	lab_path_stall $i
 	lab_signal TERM $i >/dev/null

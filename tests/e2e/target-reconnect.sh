@@ -59,7 +59,7 @@ lines=$(lab_count_log_lines "$fenced")
 lab_node "$fenced"
 must 8 "it joins again" lab_has_logged_since "$fenced" "$lines" ' joined '
 must 8 "the leader sees its new incarnation" knows_joined "$leader" "$fenced"
-must 8 "it has received a heartbeat of the leader" lab_has_heard "$fenced" "$leader"
+must 8 "it has received a heartbeat of the leader (rule HEARD_FIRST)" lab_has_heard "$fenced" "$leader"
 must 8 "a handover to it" tool "$leader" handover "$LAB_VOLUME" --to "$fenced"
 must 8 "it leads" lab_is_leader "$fenced"
 expect_exit 0 put "$(name_of "$fenced")"
