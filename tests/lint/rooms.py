@@ -62,15 +62,19 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/history", "disk"),
     ("tools/cli/fence", "disk"),
     ("tools/cli/leader", "disk"),
-    ("tools/cli/key", "tools/cli daemon/lib/config"),
-    ("tools/cli/service", "tools/cli daemon/lib/config"),
+    ("tools/cli/hosts", "tools/cli daemon/lib/config"),
+    ("tools/cli/key", "hosts"),
+    ("tools/cli/service", "hosts"),
     ("tools/cli/status", "service"),
     ("tools/cli/format", "fence daemon/lib/inflight"),
     ("tools/cli/doctor", "fence status daemon/lib/inflight"),
     ("tools/cli/timing", "format status"),
     ("tools/cli/repair", "format history"),
     ("tools/cli/change", "format"),
-    ("tools/cli/main.c", "change doctor key leader repair timing"),
+    ("tools/cli/move", "leader status"),
+    ("tools/cli/cluster", "doctor key timing"),
+    ("tools/cli/lifecycle", "change doctor"),
+    ("tools/cli/main.c", "cluster lifecycle move repair"),
 ]
 
 # Files of these rooms may call each other as they like.
