@@ -26,7 +26,7 @@ struct config_diff {
 static bool is_key_reloadable(const struct config_key *k)
 {
 	return k->section == SECTION_HOOKS || k->section == SECTION_HEALTH ||
-	       k->section == SECTION_LOG ||
+	       k->section == SECTION_LOG || k->parse_item == rf_value_add_host ||
 	       (k->section == SECTION_NETWORK && !strcmp(k->name, "peers")) ||
 	       (k->section == SECTION_VOLUME && !strcmp(k->name, "priority"));
 }
@@ -101,6 +101,9 @@ static void format_list(struct list_buffer *w, const struct rf_config *c,
 	else if (v)
 		for (uint32_t i = 0; i < c->area[v->area].disks; i++)
 			append_list_item(w, c->area[v->area].disk[i]);
+	else if (k->parse_item == rf_value_add_host)
+		for (uint32_t i = 0; i < c->hosts; i++)
+			append_list_item(w, c->host[i]);
 	else if (!strcmp(k->name, "peers"))
 		append_addresses(w, c->net.peer, c->net.peers);
 	else if (!strcmp(k->name, "multicast"))
@@ -132,6 +135,11 @@ static bool is_same_net_list(const struct rf_net_config *a, const struct rf_net_
 		return a->groups == b->groups && !memcmp(a->group, b->group, sizeof(a->group));
 	return a->interfaces == b->interfaces &&
 	       !memcmp(a->interface, b->interface, sizeof(a->interface));
+}
+
+static bool is_same_host_list(const struct rf_config *a, const struct rf_config *b)
+{
+	return a->hosts == b->hosts && !memcmp(a->host, b->host, sizeof(a->host));
 }
 
 static bool is_same_disk_list(const struct rf_config_area *a, const struct rf_config_area *b)
@@ -224,7 +232,9 @@ static void compare_list(const struct config_diff *d, const struct config_key *k
 {
 	struct list_buffer a = {.used = 0}, b = {.used = 0};
 
-	if (is_same_net_list(&d->old_config->net, &d->new_config->net, k))
+	if (k->parse_item == rf_value_add_host
+		    ? is_same_host_list(d->old_config, d->new_config)
+		    : is_same_net_list(&d->old_config->net, &d->new_config->net, k))
 		return;
 	format_list(&a, d->old_config, k, NULL);
 	format_list(&b, d->new_config, k, NULL);

@@ -33,6 +33,8 @@ struct reloaded_config {
 	/* True if the descriptor of the log file is attached to this packet. */
 	bool log_to_file;
 	char log_file[RF_CONFIG_PATH_BYTES];
+	uint32_t hosts;
+	char host[RF_NODES_MAX][RF_HOST_BYTES];
 	bool peers_reloadable;
 	uint32_t peers;
 	union rf_net_addr peer[RF_NET_PEERS_MAX];
@@ -226,6 +228,9 @@ static void merge_reloadable_keys(struct reload_helper *h, struct reloaded_confi
 			running->volume[i].priority = loaded->volume[now].priority;
 		f->priority[i] = running->volume[i].priority;
 	}
+	f->hosts = running->hosts = loaded->hosts;
+	memcpy(f->host, loaded->host, sizeof(f->host));
+	memcpy(running->host, loaded->host, sizeof(running->host));
 	f->peers_reloadable = are_peers_reloadable(h);
 	f->peers = loaded->net.peers;
 	memcpy(f->peer, loaded->net.peer, sizeof(f->peer));
@@ -353,6 +358,8 @@ static void apply_reload(struct rf_reload *r, const struct reloaded_config *f, i
 	rf_log_redirect(f->log_to_file ? log_fd : -1, f->log_level);
 	*d->keys = f->keys;
 	rf_aead_set_keys(d->aead, &f->keys);
+	d->config.hosts = f->hosts;
+	memcpy(d->config.host, f->host, sizeof(d->config.host));
 	if (f->peers_reloadable)
 		apply_peers(d, f);
 	apply_hook_config(d, f);

@@ -286,8 +286,8 @@ static const struct {
 } errors[] = {
 	{"", "c: [cluster] name is missing. Set it to the cluster name that was given to "
 	     "`ringfence format`."},
-	{"[cluster]\nname=x\n",
-	 "c: [cluster] node-id is missing. Give each host a unique ID, starting at 1."},
+	{"[cluster]\nname=x\n", "c: [cluster] node-id is missing. Give each host a unique ID, "
+				"starting at 1, or list all host names in [cluster] hosts."},
 	{"[cluster]\nname=x\nnode-id=1\n",
 	 "c: No volume is configured. Add a [volume NAME] section."},
 	{"name = x\n", "c:1: Key \"name\" appears before any [section] header."},

@@ -103,6 +103,9 @@ enum { RF_AFTER_CRASH_AUTO, RF_AFTER_CRASH_YES, RF_AFTER_CRASH_NO };
 struct rf_config {
 	char cluster[RF_NAME_BYTES];
 	uint32_t node;
+	/* The entries of `[cluster] hosts`. The host at index i has the node ID i + 1. */
+	uint32_t hosts;
+	char host[RF_NODES_MAX][RF_HOST_BYTES];
 
 	struct rf_net_config net;
 
@@ -160,6 +163,11 @@ struct rf_config {
  */
 typedef void (*rf_config_warn_fn)(void *arg, const char *line);
 
+/*
+ * Returns the node ID of a host in `[cluster] hosts`, or 0 if the name is unknown or ambiguous.
+ * Case is ignored, and a short name matches a fully qualified one.
+ */
+uint32_t rf_config_find_host(const struct rf_config *config, const char *name);
 /* Returns the index of the named volume, or config->volumes if there is no such volume. */
 uint32_t rf_config_find_volume(const struct rf_config *config, const char *name);
 /*

@@ -126,6 +126,7 @@ extern const char *const rf_quorum_mode_names[];
 
 int rf_value_set(struct config_parser *p, const struct config_key *k, const char *value);
 int rf_value_add_group(struct config_parser *p, const char *key, const char *item);
+int rf_value_add_host(struct config_parser *p, const char *key, const char *item);
 int rf_value_add_peer(struct config_parser *p, const char *key, const char *item);
 int rf_value_add_interface(struct config_parser *p, const char *key, const char *item);
 int rf_value_add_area_disk(struct config_parser *p, const char *key, const char *item);
@@ -139,6 +140,12 @@ int rf_value_set_name(struct config_parser *p, const char *key, const char *valu
  */
 struct rf_config_location *rf_parse_key_location(struct config_parser *p,
 						 const struct rf_config_volume *v, size_t i);
+
+/*
+ * Sets the node ID to the position of this host in `[cluster] hosts`, unless node-id is set.
+ * Returns 0 or -EINVAL.
+ */
+int rf_parse_derive_node_id(struct config_parser *p, struct rf_config_location hosts_at);
 
 /*
  * Validates the configuration as a whole and fills in the defaults that depend on other keys.

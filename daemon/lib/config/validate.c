@@ -501,10 +501,14 @@ int rf_parse_finish(struct config_parser *p)
 		return parse_error_at(p, no_location,
 				      "[cluster] name is missing. Set it to the cluster name "
 				      "that was given to `ringfence format`.");
+	if (c->hosts &&
+	    rf_parse_derive_node_id(p, key_location(p, NULL, SECTION_CLUSTER, "hosts")) < 0)
+		return -EINVAL;
 	if (!c->node)
-		return parse_error_at(p, no_location,
-				      "[cluster] node-id is missing. Give each host a unique "
-				      "ID, starting at 1.");
+		return parse_error_at(
+			p, no_location,
+			"[cluster] node-id is missing. Give each host a unique "
+			"ID, starting at 1, or list all host names in [cluster] hosts.");
 	if (!c->volumes)
 		return parse_error_at(p, no_location,
 				      "No volume is configured. Add a [volume NAME] section.");
