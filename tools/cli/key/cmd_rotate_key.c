@@ -22,7 +22,7 @@
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
-static const char *config_path = RF_CONFIG_PATH, *ssh = "ssh";
+static const char *config_path = RF_CONFIG_PATH;
 static struct opt_list storage_hosts, skipped_nodes;
 static uint32_t timeout_ms = 60000;
 static bool dry_run;
@@ -33,8 +33,7 @@ static const struct opt opts[] = {
 	 &storage_hosts, NULL},
 	{"without", "NODE", "Skip this node, which does not get the new key; may be repeated",
 	 OPT_LIST, &skipped_nodes, NULL},
-	{"ssh", "COMMAND", "Run remote commands with COMMAND; default ssh", OPT_TEXT, &ssh,
-	 NULL},
+	{HOSTS_OPT_SSH},
 	{"timeout", "TIME", "Limit the run time of each command on a host; default 60s",
 	 OPT_SEC, &timeout_ms, NULL},
 	{"dry-run", NULL, "Check all hosts without changing any key", OPT_FLAG, &dry_run, NULL},
@@ -59,7 +58,7 @@ static int add_key_host(const char *given, bool node)
 
 	*h = (struct key_host){.name = given ? given : "this host",
 			       .file = colon ? colon + 1 : config.key_file,
-			       .ssh = given ? ssh : NULL,
+			       .is_local = !given,
 			       .timeout_ms = timeout_ms,
 			       .is_node = node};
 	if (colon)

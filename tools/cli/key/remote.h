@@ -12,11 +12,18 @@
 #include <stdint.h>
 
 #include "ringfence/key.h"
+#include "tools/cli/hosts/hosts.h"
+
+#define KEYS_TEXT_BYTES (RF_KEYS_MAX * (2 * RF_KEY_BYTES + 5) + 1)
+
+/* Formats keys as the contents of a key file. Returns the length of the text. */
+size_t keys_to_text(const struct rf_keys *keys, char text[KEYS_TEXT_BYTES]);
+/* Parses the contents of a key file. Returns false if they are invalid. */
+bool keys_from_text(struct rf_keys *keys, const char *text);
 
 struct key_host {
 	const char *name, *file;
-	/* The shell command that connects to the host, or NULL for the local host. */
-	const char *ssh;
+	bool is_local;
 	uint32_t timeout_ms;
 	/*
 	 * True for a cluster node. False for a storage host, which needs neither ringfenced nor

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists the hosts of a cluster, and asks for confirmation before a command changes them. */
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "daemon/lib/format/utf8.h"
+#include "hosts.h"
+
+const struct host *hosts_local(void)
+{
+	static char name[RF_HOST_BYTES + 1];
+	static const struct host local = {.name = name, .is_local = true};
+
+	if (!*name && !gethostname(name, sizeof(name) - 1))
+		rf_utf8_make_printable(name);
+	return &local;
+}
+
+void hosts_list(const struct rf_config *config, struct host_list *list)
+{
+	list->count = 0;
+	for (uint32_t node = 1; node <= config->hosts; node++)
+		list->host[list->count++] =
+			(struct host){config->host[node - 1], node, node == config->node};
+	if (config->node > config->hosts)
+		list->host[list->count++] =
+			(struct host){hosts_local()->name, config->node, true};
+}
+
+int hosts_confirm(bool yes, const char *question)
+{
+	char answer[16] = "";
+
+	if (yes)
+		return 0;
+	if (!should_prompt(false))
+		return fail(
+			RF_EXIT_USAGE,
+			"The command cannot ask for confirmation without a terminal or with "
+			"--json. Nothing was changed. Add --yes to confirm.");
+	fflush(stdout);
+	fprintf(stderr, "%s [y/N] ", question);
+	if (fgets(answer, sizeof(answer), stdin) &&
+	    (!strcasecmp(answer, "y\n") || !strcasecmp(answer, "yes\n")))
+		return 0;
+	return fail(RF_EXIT_NO, "Cancelled. Nothing was changed.");
+}

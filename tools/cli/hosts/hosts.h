@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists the hosts of a cluster, and runs commands on this host or on another one through ssh.
+ */
+#ifndef RF_TOOLS_CLI_HOSTS_HOSTS_H
+#define RF_TOOLS_CLI_HOSTS_HOSTS_H
+
+#include <json-c/json.h>
+
+#include "daemon/lib/config/config.h"
+#include "tools/common/tool.h"
+
+struct host {
+	const char *name;
+	uint32_t node; /* The node ID, or 0 if it is unknown. */
+	bool is_local;
+};
+
+struct host_list {
+	uint32_t count;
+	struct host host[RF_NODES_MAX + 1];
+};
+
+/*
+ * Lists the entries of `[cluster] hosts` in the order of their node IDs. The list always
+ * contains this host, and contains no other host if the key is not set. The names point into
+ * `config`.
+ */
+void hosts_list(const struct rf_config *config, struct host_list *list);
+/* Returns this host, with its host name and without a node ID. */
+const struct host *hosts_local(void);
+
+/* The shell command that connects to a host. It receives the host name and a command line. */
+extern const char *hosts_ssh_command;
+#define HOSTS_OPT_SSH                                                                    \
+	.name = "ssh", .arg = "COMMAND", .kind = OPT_TEXT, .target = &hosts_ssh_command, \
+	.help = "Run remote commands with COMMAND; default ssh"
+
+struct host_command {
+	/*
+	 * The program and its arguments, terminated by NULL. Each argument arrives unchanged.
+	 * On this host, the program "ringfence" is this executable with the same --socket.
+	 */
+	const char *const *argv;
+	/* The data for standard input, or NULL. Pass secrets here and never in `argv`. */
+	const void *input;
+	size_t input_bytes;
+	/* The time limit. On a terminal, a remote command gets extra time for a password. */
+	uint32_t timeout_ms;
+	/* If true, standard error is captured. Otherwise the user sees it. */
+	bool captures_errors;
+};
+#define HOST_ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+/* The output of a command. After host_run(), both strings are valid and may be empty. */
+struct host_output {
+	char *text, *errors;
+	size_t bytes; /* The length of `text`. */
+};
+
+#define HOST_TIMED_OUT (-1)
+#define HOST_NOT_FOUND 127   /* The exit status if the program is not installed. */
+#define HOST_UNREACHABLE 255 /* The exit status if ssh itself has failed (ssh(1)). */
+
+/*
+ * Runs a command and returns its exit status, 128 plus the number of a fatal signal, or
+ * HOST_TIMED_OUT. After a timeout, a remote command may still be running. Standard output is
+ * discarded if `output` is NULL. ssh can ask for a password or a host key only on a terminal.
+ */
+int host_run(const struct host *host, const struct host_command *command,
+	     struct host_output *output);
+/* Erases and frees the strings in `output`. */
+void host_output_free(struct host_output *output);
+/*
+ * Runs a command like host_run() and parses its output, skipping the lines that login scripts
+ * print first. Sets *document to NULL if the output contains no JSON object.
+ */
+int host_run_json(const struct host *host, const struct host_command *command,
+		  struct json_object **document);
+/*
+ * Prints "HOST: Failed to ACTION" with the cause and the advice for a nonzero result of
+ * host_run(). Returns the exit code for the calling command.
+ */
+int host_report_failure(const struct host *host, int status, const char *action);
+
+/* Returns a descriptor of an in-memory file with mode 0600 that contains `data`. */
+int hosts_create_memory_file(const void *data, size_t bytes);
+/* Returns `text` as one word for a POSIX shell. The caller frees the result. */
+char *hosts_quote_for_shell(const char *text);
+
+/*
+ * Asks a question that the user answers with yes or no. Returns 0 if `yes` is set or the user
+ * agrees, and RF_EXIT_NO if the user declines. Without a terminal or with --json, the function
+ * prints that --yes is required and returns RF_EXIT_USAGE.
+ */
+int hosts_confirm(bool yes, const char *question);
+
+#endif
