@@ -310,6 +310,11 @@ struct rf_disk_slot {
  * write to that area is in flight.
  */
 #define RF_CHANGE_SETTLED 0x4u
+/*
+ * The node's daemon accepts status reports (RF_WIRE_REPORT in wire.h). This flag is unrelated
+ * to migration. It is stored in the field `change`, whose unknown bits all versions ignore.
+ */
+#define RF_CHANGE_REPORTS 0x8u
 
 /* A node's answer to a proposed migration to a new quorum area. */
 enum rf_consent {
