@@ -7,7 +7,6 @@
 
 #include "assert.h"
 
-#define VALUE_MS_MAX 3600000u   /* A timing value above one hour is treated as a mistake. */
 #define EPSILON_PPM_MAX 100000u /* The maximum clock drift is 10%. */
 #define PPM 1000000u
 #define RESPONSE_MIN_MS 350u
@@ -92,7 +91,7 @@ static bool are_values_in_range(const struct rf_timing *t)
 	for (uint32_t v = 0; v < RF_TIMING_VALUES; v++) {
 		uint32_t value = rf_timing_get(t, v);
 
-		if (!value || (v != RF_DRIFT && value > VALUE_MS_MAX))
+		if (!value || (v != RF_DRIFT && value > RF_TIMING_MS_MAX))
 			return false;
 	}
 	return true;
@@ -171,7 +170,7 @@ uint64_t rf_timing_expiry_ns(const struct rf_timing *t)
 {
 	_Static_assert(RF_MS_NS == PPM, "the drift calculation assumes that one millionth of a "
 					"millisecond is one nanosecond");
-	rf_assert(t->lease_ms <= VALUE_MS_MAX && t->grace_ms <= VALUE_MS_MAX);
+	rf_assert(t->lease_ms <= RF_TIMING_MS_MAX && t->grace_ms <= RF_TIMING_MS_MAX);
 	rf_assert(t->epsilon_ppm <= EPSILON_PPM_MAX);
 	return RF_MS_NS * ((uint64_t)t->lease_ms + t->grace_ms) +
 	       (uint64_t)t->lease_ms * t->epsilon_ppm;

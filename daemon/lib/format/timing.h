@@ -25,6 +25,8 @@
 #include "codec.h"
 
 #define RF_MS_NS 1000000ull
+/* A timing value above one hour is treated as a mistake. */
+#define RF_TIMING_MS_MAX 3600000u
 
 /* The timing profiles, from the fastest failover to the slowest. */
 enum rf_profile {

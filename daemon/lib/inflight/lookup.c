@@ -14,6 +14,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "transport.h"
 #include "walk.h"
 
 #define TABLE_BYTES_MIN (16u << 10)
@@ -80,13 +81,32 @@ static int read_dm_table(__u32 major, __u32 minor, char *text, size_t bytes)
 	return r;
 }
 
-static int find_inflight_by_path(const char *path, struct stat *st, struct rf_flight *f)
+static int stat_block_device(const char *path, struct stat *st)
 {
-	memset(f, 0, sizeof(*f));
 	if (stat(path, st))
 		return -errno;
-	if (!S_ISBLK(st->st_mode))
-		return -ENOTBLK;
+	return S_ISBLK(st->st_mode) ? 0 : -ENOTBLK;
+}
+
+int rf_transport_of(const char *path, struct rf_transport *t)
+{
+	struct stat st;
+	int rc = stat_block_device(path, &st);
+
+	memset(t, 0, sizeof(*t));
+	if (rc)
+		return rc;
+	return rf_transport_find("/sys", major(st.st_rdev), minor(st.st_rdev), read_dm_table,
+				 t);
+}
+
+static int find_inflight_by_path(const char *path, struct stat *st, struct rf_flight *f)
+{
+	int rc = stat_block_device(path, st);
+
+	memset(f, 0, sizeof(*f));
+	if (rc)
+		return rc;
 	return rf_flight_find("/sys", major(st->st_rdev), minor(st->st_rdev), read_dm_table, f);
 }
 

@@ -77,6 +77,7 @@ static uint64_t measure_shared_namespace(struct inflight_walk *w, const char *he
 
 	rf_walk_record_unbounded(w->result, RF_UNBOUNDED_NVME_MULTIPATH, head, "");
 	sscanf(rf_walk_basename(head), "nvme%un%u", &s, &n);
+	w->is_in_nvme_multipath = true;
 	while (d && (e = readdir(d)))
 		if (!strncmp(e->d_name, "nvme", 4) && e->d_name[4] &&
 		    !e->d_name[4 + strspn(e->d_name + 4, "0123456789")] &&
@@ -84,6 +85,7 @@ static uint64_t measure_shared_namespace(struct inflight_walk *w, const char *he
 			ms = add_saturating(ms, measure_controller_paths(w, controller, s, n));
 	if (d)
 		closedir(d);
+	w->is_in_nvme_multipath = false;
 	if (rf_walk_read_ms(head, "delayed_removal_secs", 1000, &removal_ms))
 		ms = add_saturating(
 			ms, rf_walk_record_timeout(w, RF_FLIGHT_REMOVAL, head, removal_ms, 0,

@@ -86,8 +86,10 @@ static uint64_t measure_dm_mapping(struct inflight_walk *w, const char *dir, boo
 		rf_walk_record_unbounded(w->result, RF_UNBOUNDED_MULTIPATH, name, "");
 	if (!rf_walk_read_attribute(table, sizeof(table), dir, "dev") ||
 	    sscanf(table, "%u:%u", &major, &minor) != 2 || !w->read_table ||
-	    w->read_table(major, minor, table, sizeof(table)))
+	    w->read_table(major, minor, table, sizeof(table))) {
+		w->has_unreadable_table = true;
 		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, name, "");
+	}
 	if (is_multipath) {
 		uint64_t ms = strstr(table, "queue_if_no_path")
 				      ? measure_multipath_queueing(w, name)
@@ -130,6 +132,7 @@ static uint64_t measure_device_stack(struct inflight_walk *w, const char *device
 	rf_walk_get_whole_disk(dir, device_dir);
 	rf_walk_read_attribute(uuid, sizeof(uuid), dir, "dm/uuid");
 	is_multipath = !strncmp(uuid, "mpath-", 6);
+	w->has_dm_multipath |= is_multipath;
 	d = rf_walk_join_path(slaves, dir, "slaves") ? opendir(slaves) : NULL;
 	while (d && (e = readdir(d))) {
 		uint64_t slave_ms = 0;
@@ -151,21 +154,28 @@ static uint64_t measure_device_stack(struct inflight_walk *w, const char *device
 	return add_saturating(ms, measure_dm_mapping(w, dir, is_multipath, count));
 }
 
-int rf_flight_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_table table,
-		   struct rf_flight *f)
+int rf_walk_device(struct inflight_walk *w, const char *sysfs, __u32 major, __u32 minor)
 {
-	char root[PATH_MAX], link[PATH_MAX + 32], dir[PATH_MAX];
-	struct inflight_walk w = {.sysfs = root, .read_table = table, .result = f};
+	char link[PATH_MAX + 40], dir[PATH_MAX];
+	struct rf_flight *f = w->result;
 
 	memset(f, 0, sizeof(*f));
-	if (!realpath(sysfs, root))
+	if (!realpath(sysfs, w->sysfs))
 		return -errno;
-	snprintf(link, sizeof(link), "%s/dev/block/%u:%u", root, major, minor);
+	snprintf(link, sizeof(link), "%s/dev/block/%u:%u", w->sysfs, major, minor);
 	if (!realpath(link, dir))
 		return -errno;
-	f->ms = measure_device_stack(&w, dir, 0);
+	f->ms = measure_device_stack(w, dir, 0);
 	if (f->ms > RF_FLIGHT_MS_MAX && f->ms != UNLIMITED_MS)
 		rf_walk_record_unbounded(f, RF_UNBOUNDED_TOO_LONG,
 					 f->part[rf_flight_longest(f)].device, "");
 	return 0;
+}
+
+int rf_flight_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_table table,
+		   struct rf_flight *f)
+{
+	struct inflight_walk w = {.read_table = table, .result = f};
+
+	return rf_walk_device(&w, sysfs, major, minor);
 }

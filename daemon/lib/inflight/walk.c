@@ -126,6 +126,8 @@ uint64_t rf_walk_record_link(struct inflight_walk *w, const char *class, const c
 
 	if (!setting)
 		return 0;
+	if (w->on_link)
+		w->on_link(w, class, dir, setting, ms);
 	return rf_walk_record_timeout(w, RF_FLIGHT_LINK, dir, ms, 0, "class/%s/%.60s/%s", class,
 				      rf_walk_basename(dir), setting);
 }

@@ -12,10 +12,19 @@
 #define UNLIMITED_MS RF_FLIGHT_EVER
 
 struct inflight_walk {
-	const char *sysfs;
+	char sysfs[PATH_MAX];
 	rf_flight_table read_table;
 	struct rf_flight *result;
+	/* If set, this callback receives each transport object and its link timeout. */
+	void (*on_link)(struct inflight_walk *w, const char *class, const char *dir,
+			const char *setting, uint64_t ms);
+	void *ctx;
+	bool has_dm_multipath, has_unreadable_table;
+	bool is_in_nvme_multipath; /* True while the paths of an NVMe namespace are visited. */
 };
+
+/* Walk a device and all devices below it, and fill in w->result. Returns 0 or -errno. */
+int rf_walk_device(struct inflight_walk *w, const char *sysfs, __u32 major, __u32 minor);
 
 /* Add two durations. The sum saturates at UNLIMITED_MS. */
 static inline uint64_t add_saturating(uint64_t a, uint64_t b)

@@ -1,36 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Implements `ringfence format`, which creates a quorum area. */
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/random.h>
-#include <time.h>
 
-#include "daemon/lib/area/device_id.h"
 #include "daemon/lib/format/voters.h"
 #include "format.h"
 #include "tools/cli/timing_text.h"
 #include "tools/common/tool.h"
 
-#define HISTORY_DEFAULT 64u
-/*
- * The default for --state-bytes. It is chosen so that the application's state, the record
- * header and the list of work items together fill exactly two 4096-byte blocks.
- */
-#define STATE_DEFAULT 5088u
-
-static struct {
-	const char *cluster, *volumes, *reserve, *profile, *quorum, *epsilon, *voters;
-	struct opt_list names;
-	struct rf_timing timing;
-	bool given[RF_DRIFT]; /* Each entry is true if an option set that timing value. */
-	uint32_t nodes, history, state_bytes;
-	bool dry_run, force, yes;
-} options = {.reserve = "start",
-	     .quorum = "majority",
-	     .history = HISTORY_DEFAULT,
-	     .state_bytes = STATE_DEFAULT};
+static struct format_request options = FORMAT_REQUEST_DEFAULTS;
+static bool is_confirmed;
 
 static const struct opt opts[] = {
 	{"cluster", "NAME", "Set the name of the cluster (required)", OPT_TEXT,
@@ -48,7 +27,7 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &options.reserve, NULL},
 	{"profile", "NAME",
 	 "Use a timing profile: " RF_PROFILE_NAMES
-	 " (chosen from the measured disk latency if omitted)",
+	 " (if omitted, the timings follow from the storage and the platform)",
 	 OPT_TEXT, &options.profile, NULL},
 #define X(value, member, option, name, symbol, meaning) \
 	{option,                                        \
@@ -81,321 +60,20 @@ static const struct opt opts[] = {
 	 NULL},
 	{"force", NULL, "Overwrite existing data, even if the device is in use", OPT_FLAG,
 	 &options.force, NULL},
-	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &options.yes, NULL},
+	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &is_confirmed, NULL},
 	{0},
 };
 
-static int add_volume_name(struct format_plan *p, const char *name)
-{
-	uint32_t v;
-
-	if (!is_valid_name(name))
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid volume name '%s': use 1 to %u letters, digits, dots, "
-			    "underscores or hyphens.",
-			    name, RF_NAME_BYTES - 1);
-	for (v = 0; v < p->super.volumes; v++)
-		if (!strcmp(p->names[v], name))
-			return fail(RF_EXIT_BAD_VALUE, "The volume name '%s' is listed twice.",
-				    name);
-	if (p->super.volumes == RF_VOLUMES_MAX)
-		return fail(RF_EXIT_BAD_VALUE, "A quorum area can have at most %u volumes.",
-			    RF_VOLUMES_MAX);
-	memcpy(p->names[p->super.volumes++], name, strlen(name) + 1);
-	return 0;
-}
-
-static int add_named_volumes(struct format_plan *p, char *names, uint32_t count)
-{
-	char *save = NULL, *name;
-	int rc = 0;
-
-	for (name = strtok_r(names, ",", &save); name && !rc; name = strtok_r(NULL, ",", &save))
-		rc = add_volume_name(p, name);
-	if (!rc && p->super.volumes != count)
-		return fail(
-			RF_EXIT_BAD_VALUE,
-			"Invalid --volumes: the count is %u, but the number of names is %u.",
-			count, p->super.volumes);
-	return rc;
-}
-
-static int add_numbered_volumes(struct format_plan *p, uint32_t count)
-{
-	char name[RF_NAME_BYTES];
-	uint32_t v;
-	int rc = 0;
-
-	for (v = 0; v < count && !rc; v++) {
-		snprintf(name, sizeof(name), "vol%u", v);
-		rc = add_volume_name(p, name);
-	}
-	return rc;
-}
-
-static int parse_volumes_option(struct format_plan *p)
-{
-	char text[4096], *names;
-	uint64_t count;
-
-	if (!options.volumes || strlen(options.volumes) >= sizeof(text))
-		return fail(
-			RF_EXIT_USAGE,
-			"No volumes were specified. Use --volume NAME or --volumes V[:NAMES].");
-	memcpy(text, options.volumes, strlen(options.volumes) + 1);
-	names = strchr(text, ':');
-	if (names)
-		*names++ = 0;
-	if (!parse_u64(text, 10, &count) || !count || count > RF_VOLUMES_MAX)
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid --volumes '%s': expected a count of 1 to %u, optionally "
-			    "followed by :NAME,NAME...",
-			    options.volumes, RF_VOLUMES_MAX);
-	return names ? add_named_volumes(p, names, (uint32_t)count)
-		     : add_numbered_volumes(p, (uint32_t)count);
-}
-
-static int parse_volume_names(struct format_plan *p)
-{
-	unsigned i;
-	int rc = 0;
-
-	if (!options.names.count)
-		return parse_volumes_option(p);
-	if (options.volumes)
-		return fail(RF_EXIT_USAGE, "--volume and --volumes cannot be used together.");
-	for (i = 0; i < options.names.count && !rc; i++)
-		rc = add_volume_name(p, options.names.item[i]);
-	return rc;
-}
-
-int format_parse_drift(struct rf_timing *t, const char *text)
-{
-	char *end;
-	double v;
-
-	if (!text)
-		return 0;
-	v = strtod(text, &end);
-	if (!strcmp(end, "%"))
-		v *= 10000;
-	else if (strcmp(end, "ppm"))
-		v = -1;
-	if (!(v >= 1 && v <= 100000))
-		return fail(
-			RF_EXIT_BAD_VALUE,
-			"Invalid --drift '%s': expected 1ppm to 10%%, such as 1%% or 10000ppm.",
-			text);
-	t->epsilon_ppm = (uint32_t)(v + 0.5);
-	return 0;
-}
-
-/*
- * Sets the timings from the command-line options. Options for single timings override the
- * values of --profile, or of the profile "san" if none is given. The timings are chosen from
- * the measured disk latency only if no timing option is given, because automatic values could
- * conflict with the user's values.
- */
-static int parse_timing_options(struct format_plan *p)
-{
-	struct rf_timing *t = &p->super.timing;
-
-	if (!rf_timing_profile(options.profile ? options.profile : "san", t))
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid --profile '%s': expected " RF_PROFILE_NAMES ".",
-			    options.profile);
-	p->is_timing_automatic =
-		!options.profile && !memchr(options.given, 1, sizeof(options.given));
-#define X(value, member, option, name, symbol, meaning) \
-	if (options.given[value])                       \
-		t->member = options.timing.member;
-	TIMING_TIMES(X)
-#undef X
-	return format_parse_drift(t, options.epsilon);
-}
-
-static int parse_reserve_and_quorum(struct rf_super *s)
-{
-	if (!strcmp(options.reserve, "start"))
-		s->place = RF_PLACE_START;
-	else if (!strcmp(options.reserve, "end"))
-		s->place = RF_PLACE_END;
-	else if (!strcmp(options.reserve, "whole"))
-		s->place = RF_PLACE_WHOLE;
-	else
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid --reserve '%s': expected start, end or whole.",
-			    options.reserve);
-	return format_parse_quorum(s, options.quorum);
-}
-
-int format_parse_quorum(struct rf_super *s, const char *rule)
-{
-	if (!strcmp(rule, "majority"))
-		s->quorum = RF_QUORUM_MAJORITY;
-	else if (!strcmp(rule, "survivors"))
-		s->quorum = RF_QUORUM_SURVIVORS;
-	else
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid --quorum '%s': expected majority or survivors.", rule);
-	return 0;
-}
-
-/*
- * Adds one item of --voters, which is N or N-M, to the voters. Returns false if the item is
- * invalid.
- */
-static bool add_voter_range(struct rf_super *s, char *item)
-{
-	char *dash = strchr(item, '-');
-	uint64_t from, to;
-
-	if (dash)
-		*dash++ = 0;
-	if (!parse_u64(item, 10, &from) || !parse_u64(dash ? dash : item, 10, &to) || !from ||
-	    from > to || to > s->id.nodes)
-		return false;
-	for (; from <= to; from++)
-		rf_bit_set(s->voters, (uint32_t)from - 1, true);
-	return true;
-}
-
-int format_parse_voters(struct rf_super *s, const char *ids)
-{
-	char text[1024], *save = NULL, *item;
-	bool good;
-
-	snprintf(text, sizeof(text), "1-%u", s->id.nodes);
-	if (ids)
-		snprintf(text, sizeof(text), "%s", ids);
-	item = strtok_r(text, ",", &save);
-	good = item != NULL;
-	for (; item && good; item = strtok_r(NULL, ",", &save))
-		good = add_voter_range(s, item);
-	return good ? 0
-		    : fail(RF_EXIT_BAD_VALUE,
-			   "Invalid --voters '%s': expected node IDs up to %u, such as 1-3,5.",
-			   ids ? ids : "", s->id.nodes);
-}
-
-static int parse_cluster_options(struct rf_super *s)
-{
-	if (!options.cluster || !is_valid_name(options.cluster))
-		return fail(options.cluster ? RF_EXIT_BAD_VALUE : RF_EXIT_USAGE,
-			    "Missing or invalid --cluster NAME: use 1 to %u letters, digits, "
-			    "dots, underscores or hyphens.",
-			    RF_NAME_BYTES - 1);
-	if (!options.nodes || options.nodes > RF_NODES_MAX)
-		return fail(options.nodes ? RF_EXIT_BAD_VALUE : RF_EXIT_USAGE,
-			    "Missing or invalid --nodes N: expected 1 to %u.", RF_NODES_MAX);
-	if (options.history < RF_HISTORY_MIN || options.history > RF_HISTORY_MAX)
-		return fail(RF_EXIT_BAD_VALUE, "Invalid --history %u: expected %u to %u.",
-			    options.history, RF_HISTORY_MIN, RF_HISTORY_MAX);
-	memcpy(s->cluster_name, options.cluster, strlen(options.cluster) + 1);
-	s->id.nodes = options.nodes;
-	s->history = options.history;
-	/*
-	 * Store the state size in bytes for now, although the field normally counts strides
-	 * (the allocation unit of the quorum area). The stride is not known until
-	 * format_plan_layout() runs and converts the value.
-	 */
-	s->state_strides = options.state_bytes;
-	return format_parse_voters(s, options.voters);
-}
-
-int format_generate_uuid(uint8_t uuid[RF_UUID_BYTES])
-{
-	if (getrandom(uuid, RF_UUID_BYTES, 0) != RF_UUID_BYTES)
-		return fail(RF_EXIT_AGAIN, "Failed to get random numbers: %m");
-	uuid[6] = (uint8_t)((uuid[6] & 0x0f) | 0x40);
-	uuid[8] = (uint8_t)((uuid[8] & 0x3f) | 0x80);
-	return 0;
-}
-
-static int generate_area_identity(struct format_plan *p)
-{
-	uint32_t v;
-	int rc = format_generate_uuid(p->super.id.cluster);
-
-	if (!rc)
-		rc = format_generate_uuid(p->super.id.area);
-	for (v = 0; v < p->super.volumes && !rc; v++)
-		rc = format_generate_uuid(p->uuids[v]);
-	p->super.created_unix_s = (uint64_t)time(NULL);
-	p->super.seq = 1;
-	p->super.compat = RF_COMPAT_HELD | RF_COMPAT_STRICT;
-	return rc;
-}
-
-static int parse_format_options(struct format_plan *p)
-{
-	int rc = parse_cluster_options(&p->super);
-
-	if (!rc)
-		rc = parse_volume_names(p);
-	if (!rc)
-		rc = parse_reserve_and_quorum(&p->super);
-	if (!rc)
-		rc = parse_timing_options(p);
-	if (!rc)
-		rc = format_validate_timing(&p->super.timing, 0);
-	return rc ? rc : generate_area_identity(p);
-}
-
-static int check_disk_not_repeated(const struct format_plan *p, const struct disk *d)
-{
-	unsigned i;
-
-	for (i = 0; i < p->disks; i++)
-		if (!strcmp(p->disk[i].path, d->path) ||
-		    (d->device_id[0] && p->disk[i].device_id[0] &&
-		     rf_device_has_id(d->fd, d->device_id, p->disk[i].device_id)))
-			return fail(
-				RF_EXIT_BAD_VALUE,
-				"%s and %s are the same device. List each device only once.",
-				p->disk[i].path, d->path);
-	return 0;
-}
-
-/*
- * Opens a device read-only and checks that it may be formatted. A device that fails the checks
- * is never opened for writing.
- */
-static int open_disk_to_format(struct format_plan *p, const char *path)
-{
-	struct disk *d = &p->disk[p->disks];
-	int rc = disk_open(d, path, O_RDONLY);
-
-	if (rc)
-		return rc;
-	rc = check_disk_not_repeated(p, d);
-	if (!rc)
-		rc = disk_locate(d, true);
-	if (!rc)
-		rc = format_check_device(d, p->force, &p->in_use[p->disks]);
-	if (!rc)
-		rc = format_check_no_live_nodes(d);
-	p->disks++;
-	return rc;
-}
-
 static int confirm_and_format(struct format_plan *p)
 {
-	unsigned i;
 	int rc;
 
-	if (should_prompt(options.yes))
+	if (should_prompt(is_confirmed))
 		format_print_plan(p);
-	rc = prompt_for_confirmation(options.yes, "\nFormat the quorum area? Existing data in "
-						  "the space shown above will be lost.");
-	/*
-	 * Open each device exclusively, unless it is in use and --force was given. An exclusive
-	 * open of a device that is in use would fail.
-	 */
-	for (i = 0; i < p->disks && !rc; i++)
-		rc = disk_reopen_writable(&p->disk[i], !p->in_use[i]);
+	rc = prompt_for_confirmation(is_confirmed, "\nFormat the quorum area? Existing data in "
+						   "the space shown above will be lost.");
 	if (!rc)
-		rc = format_write_area(p);
+		rc = format_execute(p);
 	if (rc)
 		return rc;
 	if (*p->timing_reason)
@@ -411,19 +89,10 @@ static int confirm_and_format(struct format_plan *p)
 	return 0;
 }
 
-static int format_devices(struct format_plan *p, int argc, char **argv)
+static int format_devices(struct format_plan *p)
 {
 	const char *votes = rf_voters_warning(&p->super);
-	int rc = 0;
 
-	while ((int)p->disks < argc && !rc)
-		rc = open_disk_to_format(p, argv[p->disks]);
-	if (!rc)
-		rc = format_plan_layout(p);
-	if (!rc)
-		rc = format_plan_timing(p);
-	if (rc)
-		return rc;
 	/*
 	 * Warn if the kernel can delay writes to these disks for too long. Only delayed writes
 	 * of volume data are a risk, so skip the warning if the disks hold nothing but the
@@ -433,6 +102,8 @@ static int format_devices(struct format_plan *p, int argc, char **argv)
 		warn_about_inflight_time(p->disk, p->disks, p->super.timing.grace_ms);
 	if (votes)
 		note("%s", votes);
+	for (unsigned i = 0; p->is_timing_derived && i < TIMING_REASONS; i++)
+		note("%s", p->derived.reason[i]);
 	if (*p->timing_reason && options.dry_run)
 		note("%s", p->timing_reason);
 	if (!options.dry_run)
@@ -448,18 +119,10 @@ static int run_format(int argc, char **argv)
 
 	if (!p)
 		return fail(RF_EXIT_AGAIN, "Out of memory.");
-	if (argc != 1 && argc != 3 && argc != 5) {
-		free(p);
-		return fail(RF_EXIT_USAGE, "Expected 1, 3 or 5 devices, but got %d.", argc);
-	}
-	p->super.disk_count = (uint8_t)argc;
-	p->force = options.force;
-	p->dry_run = options.dry_run;
-	rc = parse_format_options(p);
+	rc = format_prepare(p, &options, (const char *const *)argv, (unsigned)argc);
 	if (!rc)
-		rc = format_devices(p, argc, argv);
-	while (p->disks)
-		disk_close(&p->disk[--p->disks]);
+		rc = format_devices(p);
+	format_close(p);
 	free(p);
 	return rc;
 }

@@ -7,7 +7,36 @@
 #ifndef RF_TOOLS_CLI_FORMAT_FORMAT_H
 #define RF_TOOLS_CLI_FORMAT_FORMAT_H
 
+#include "derive.h"
 #include "tools/cli/disk/disk.h"
+#include "tools/common/tool.h"
+
+#define FORMAT_HISTORY_DEFAULT 64u
+/*
+ * The default for --state-bytes. It is chosen so that the application's state, the record
+ * header and the list of work items together fill exactly two 4096-byte blocks.
+ */
+#define FORMAT_STATE_DEFAULT 5088u
+
+/* Describes the area to create. The members correspond to the options of `ringfence format`. */
+struct format_request {
+	const char *cluster, *volumes, *reserve, *profile, *quorum, *epsilon, *voters;
+	struct opt_list names;
+	struct rf_timing timing;
+	bool given[RF_DRIFT]; /* Each entry is true if an option set that timing value. */
+	uint32_t nodes, history, state_bytes;
+	bool dry_run, force;
+	/*
+	 * The facts from which to derive the timings if no profile or timing is given. With
+	 * NULL, the timings are derived only if a quorum disk is on a SAN.
+	 */
+	const struct timing_site *site;
+};
+#define FORMAT_REQUEST_DEFAULTS                                                              \
+	{                                                                                    \
+		.reserve = "start", .quorum = "majority", .history = FORMAT_HISTORY_DEFAULT, \
+		.state_bytes = FORMAT_STATE_DEFAULT                                          \
+	}
 
 struct format_plan {
 	unsigned disks;
@@ -30,8 +59,12 @@ struct format_plan {
 	 * measured.
 	 */
 	uint32_t read_us, write_us;
-	/* No option set any timing, so the timings are derived from the disks. */
+	/* True if the timings are chosen from the measured latency of the disks. */
 	bool is_timing_automatic;
+	/* True if the timings are those of `derived`, which follow from the settings of a SAN.
+	 */
+	bool is_timing_derived;
+	struct derived_timing derived;
 	/*
 	 * A message for the user that names the automatically chosen timing profile and gives
 	 * the reason.
@@ -41,6 +74,24 @@ struct format_plan {
 	bool in_use[RF_DISKS_MAX];
 	bool force, dry_run;
 };
+
+/*
+ * Checks that the devices may be overwritten, and plans the area. It writes nothing. Call
+ * format_close() afterwards, also after an error.
+ */
+int format_prepare(struct format_plan *p, const struct format_request *r,
+		   const char *const *paths, unsigned count);
+/* Writes and verifies the planned area, without asking for confirmation. */
+int format_execute(struct format_plan *p);
+void format_close(struct format_plan *p);
+
+/*
+ * Collects the facts about the quorum disks, and about the data devices and heartbeat
+ * interfaces that the configuration names for them. Returns true if a device is on a SAN.
+ */
+bool format_inspect_site(struct timing_site *site, const struct disk *disk, unsigned disks);
+/* Replaces automatic timings with derived ones. See format_request.site. */
+void format_derive_timing(struct format_plan *p, const struct timing_site *site);
 
 /*
  * These functions parse --drift, --voters and --quorum. If `ids` is NULL, all nodes are voters.

@@ -285,6 +285,10 @@ static struct json_object *build_format_plan_json(const struct format_plan *p)
 	out_timing(doc, &s->timing);
 	if (p->is_timing_automatic)
 		out_text(doc, "timing_reason", p->timing_reason);
+	if (p->is_timing_derived)
+		out_format(doc, "timing_reason", "%s %s %s", p->derived.reason[REASON_SUSPECT],
+			   p->derived.reason[REASON_LEASE],
+			   p->derived.reason[REASON_IN_FLIGHT]);
 	out_int(doc, "measured_read_us", p->read_us);
 	out_int_if(doc, "measured_write_us", p->write_us, p->write_us);
 	out_failover_times(doc, &s->timing, r_us, RTT_ASSUMED_US);

@@ -24,19 +24,32 @@
  */
 #define FAST_DISK_US 3000u
 
-/*
- * Returns the path of the first disk that is behind a storage network or multipath, or NULL. A
- * latency measurement cannot show how long such a disk is unavailable after a link failure.
- */
-static const char *find_networked_disk(const struct format_plan *p)
+bool format_inspect_site(struct timing_site *site, const struct disk *disk, unsigned disks)
 {
-	struct rf_flight f;
+	timing_site_init(site);
+	for (unsigned i = 0; i < disks; i++)
+		timing_site_add_device(site, disk[i].path);
+	return rf_transport_is_san(&site->storage);
+}
 
-	for (unsigned i = 0; i < p->disks; i++)
-		if (!rf_flight_of(p->disk[i].path, &f) &&
-		    (f.part[RF_FLIGHT_LINK].ms || f.part[RF_FLIGHT_QUEUE].ms))
-			return p->disk[i].path;
-	return NULL;
+/* Sets the timings of the plan, but keeps the value of --drift. */
+static void set_default_timing(struct format_plan *p, struct rf_timing t)
+{
+	t.epsilon_ppm = p->super.timing.epsilon_ppm;
+	p->super.timing = t;
+}
+
+void format_derive_timing(struct format_plan *p, const struct timing_site *site)
+{
+	struct timing_site local;
+
+	if (!p->is_timing_automatic ||
+	    (!site && !format_inspect_site(&local, p->disk, p->disks)))
+		return;
+	timing_derive(site ? site : &local, &p->derived);
+	set_default_timing(p, p->derived.timing);
+	p->is_timing_automatic = false;
+	p->is_timing_derived = true;
 }
 
 /*
@@ -59,20 +72,13 @@ bool format_is_latency_acceptable(const struct format_plan *p, uint32_t worst_us
 	       (!p->is_timing_automatic || worst_us <= FAST_DISK_US);
 }
 
-static void explain_default_timing(struct format_plan *p, const char *networked,
-				   uint32_t worst_us)
+static void explain_default_timing(struct format_plan *p, uint32_t worst_us)
 {
 	char *text = p->timing_reason;
 	const size_t bytes = sizeof(p->timing_reason);
 	double ms = (double)worst_us / 1000;
 
-	if (networked)
-		snprintf(text, bytes,
-			 "Using the timings of profile san (long timeouts), because the "
-			 "storage paths to %.100s may take seconds to recover from a failure. "
-			 "If they recover faster, use --profile fast.",
-			 networked);
-	else if (worst_us > FAST_DISK_US)
+	if (worst_us > FAST_DISK_US)
 		snprintf(text, bytes,
 			 "Using the timings of profile san (long timeouts), because a disk "
 			 "took %.3f ms to respond. Run `ringfence tune` for a longer "
@@ -91,15 +97,13 @@ static void explain_default_timing(struct format_plan *p, const char *networked,
 void format_choose_default_timing(struct format_plan *p)
 {
 	uint32_t worst_us = p->read_us > p->write_us ? p->read_us : p->write_us;
-	const char *networked;
 
 	if (!p->is_timing_automatic)
 		return;
-	networked = find_networked_disk(p);
-	p->super.timing = networked || worst_us > FAST_DISK_US
-				  ? rf_timing_profiles[RF_PROFILE_SAN].timing
-				  : fast_disk_timing();
-	explain_default_timing(p, networked, worst_us);
+	set_default_timing(p, worst_us > FAST_DISK_US
+				      ? rf_timing_profiles[RF_PROFILE_SAN].timing
+				      : fast_disk_timing());
+	explain_default_timing(p, worst_us);
 }
 
 void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t grace_ms)

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Estimates the outage for each kind of fault. ringfence-timing(7) has the formulas. */
+#include <sys/param.h>
+
+#include "names.h"
+#include "outages.h"
+#include "output.h"
+
+#define ROUNDING_MS 100u
+
+static void add_outage(struct json_object *rows, const char *fault, const char *text,
+		       bool is_failover, uint64_t ms)
+{
+	struct json_object *o = out_row(rows);
+
+	out_text(o, "fault", fault);
+	out_text(o, "text", text);
+	out_bool(o, "failover", is_failover);
+	out_int(o, "outage_ms", (int64_t)roundup(ms, ROUNDING_MS));
+}
+
+void outages_add(struct json_object *doc, const struct outage_inputs *in)
+{
+	const struct rf_timing *t = in->timing;
+	struct json_object *rows = out_array(doc, "outages");
+	uint64_t takeover_ms =
+		rf_timing_failover_target_ns(t, in->disk_us, RTT_ASSUMED_US) / RF_MS_NS;
+	uint64_t expiry_ms =
+		rf_timing_failover_expiry_ns(t, in->disk_us, RTT_ASSUMED_US) / RF_MS_NS;
+	uint64_t host_ms = (in->waits_for_lease ? expiry_ms : takeover_ms) + in->fence_wait_ms;
+	uint64_t storage_ms =
+		MAX(host_ms, takeover_ms + t->lease_ms + t->hold_ms + in->fence_wait_ms);
+	bool is_path_fatal = in->path_failover_ms > rf_timing_tolerated_disk_ms(t);
+
+	add_outage(rows, "host", "The leader loses power or freezes", true, host_ms);
+	if (in->path_failover_ms)
+		add_outage(rows, "path", "One storage path fails", is_path_fatal,
+			   is_path_fatal ? storage_ms : in->path_failover_ms);
+	add_outage(rows, "storage", "The leader loses all storage paths", true, storage_ms);
+	add_outage(rows, "network", "The heartbeat network fails for all hosts", false, 0);
+}
+
+void outages_print(struct json_object *doc)
+{
+	static const struct out_col cols[] = {
+		{"FAULT", "text", 0, 0},
+		{"FAILOVER", "failover", OUT_YESNO, 0},
+		{"WRITES STOP FOR UP TO", "outage_ms", OUT_MS, true},
+	};
+
+	out_table(json_object_object_get(doc, "outages"), cols, OUT_COLUMN_COUNT(cols));
+}

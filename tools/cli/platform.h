@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Detects the properties of this host that can delay its heartbeats. */
+#ifndef RF_TOOLS_CLI_PLATFORM_H
+#define RF_TOOLS_CLI_PLATFORM_H
+
+#include <net/if.h>
+#include <stdbool.h>
+
+enum platform {
+	PLATFORM_BARE_METAL,
+	PLATFORM_VIRTUAL,
+	PLATFORM_EMULATED,
+};
+
+enum platform platform_detect(void);
+/*
+ * Looks up the interface through which this host reaches a numeric IP address. No packet is
+ * sent. Returns false if the address is invalid or has no route.
+ */
+bool platform_find_route(const char *address, char interface[IF_NAMESIZE]);
+/*
+ * Returns true if two interfaces are the same, or are stacked on a common interface, as two
+ * VLANs on one bond are. `sysfs` is "/sys", or a copy for tests.
+ */
+bool platform_shares_link(const char *sysfs, const char *a, const char *b);
+
+#endif
