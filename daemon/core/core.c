@@ -136,11 +136,7 @@ static bool must_advance_all_volumes(const struct rf_core *c)
 
 static void advance_core(struct rf_core *c)
 {
-	/*
-	 * A node that is still joining can halt at once. A node that has joined first marks its
-	 * slot on the quorum disks as free.
-	 */
-	if (c->admin.is_leaving && c->join.stage < JOIN_RESUME) {
+	if (c->admin.is_leaving && c->join.stage < JOIN_RESUME && rf_join_must_abort(c)) {
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
 		return;
 	}

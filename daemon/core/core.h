@@ -28,6 +28,23 @@
 
 struct rf_core;
 
+/* Describes how this host's daemon ended before the current boot (node/crash_marker.h). */
+enum rf_previous_boot {
+	RF_BOOT_UNKNOWN = 0, /* The host has no record that survives a reboot. */
+	RF_BOOT_CLEAN,       /* The daemon left the area cleanly, or never wrote to it. */
+	RF_BOOT_CRASHED,     /* The daemon did not leave the area. */
+};
+
+/* The reasons why a node has not joined yet. node/decision_text.c describes each reason. */
+enum rf_join_reason {
+	RF_JOIN_FOR_DISKS = 0,
+	RF_JOIN_FOR_OLD_WRITES,
+	RF_JOIN_FOR_OLD_GATES,
+	RF_JOIN_FOR_OLD_LEASE,
+	RF_JOIN_FOR_SLOT_CHECK,
+	RF_JOIN_REASONS,
+};
+
 struct rf_core_config {
 	/* Superblock of the first disk. The other disks have the same settings. */
 	struct rf_super super;
@@ -48,6 +65,7 @@ struct rf_core_config {
 	 * joining, and the write that marks the ID as used may still be in flight.
 	 */
 	bool crashed;
+	enum rf_previous_boot previous_boot;
 	uint8_t boot_id[RF_UUID_BYTES];
 	char host[RF_HOST_BYTES];
 	/* Election priority of this node. Nodes with a higher priority campaign first. */
@@ -454,11 +472,11 @@ struct rf_core_self {
 	/* Bitmap of the failing or rolled-back disks. Bit 0 is the first disk. */
 	uint32_t disks_bad;
 	/*
-	 * While the node is joining, the time at which its current wait ends; 0 = the node is
-	 * waiting for I/O.
+	 * While the node is joining, the time at which all of its remaining waits will have
+	 * ended; 0 = the node is waiting for I/O.
 	 */
 	uint64_t join_until_ns;
-	uint32_t join_stage; /* Current stage of joining (enum join_stage in join.h). */
+	enum rf_join_reason join_reason; /* Reason for the current wait. */
 	/* The maintenance request, valid if RF_HEALTH_MAINTENANCE is set. */
 	const struct rf_maintenance *maintenance;
 };

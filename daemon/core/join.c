@@ -8,6 +8,9 @@
 
 #include "state.h"
 
+/* Interval at which a joining node logs its remaining wait. */
+#define COUNTDOWN_LOG_NS (15000 * RF_MS_NS)
+
 void rf_join_init(struct rf_core *c)
 {
 	c->join.began_ns = c->now;
@@ -30,6 +33,11 @@ void rf_join_restore(struct rf_core *c, const struct rf_core_checkpoint *saved,
 void rf_join_schedule_read(struct rf_core *c, uint64_t at_ns)
 {
 	c->join.next_read_ns = at_ns;
+}
+
+static uint64_t subtract_or_zero(uint64_t a, uint64_t b)
+{
+	return a > b ? a - b : 0;
 }
 
 static void enter_join_stage(struct rf_core *c, enum join_stage stage)
@@ -75,6 +83,25 @@ static bool is_slot_writer_gone(const struct rf_core *c, const struct rf_slot *s
 	       (c->cfg.crashed && !memcmp(s->boot_id, c->cfg.boot_id, sizeof(s->boot_id)));
 }
 
+/*
+ * Return how long the slot had been unused when this daemon started, or 0 if that is unknown.
+ * If an earlier boot of this host wrote the record, the result is the uptime (rule
+ * BOOT_REMAINDER). A clone has the same name and files as a host that may still be running, so
+ * the result is also limited to the age of the record (rule CLONE_AGE).
+ */
+static uint64_t get_unused_time_ns(const struct rf_core *c, const struct rf_slot *s)
+{
+	const struct rf_core_config *cfg = &c->cfg;
+	bool is_own = !memcmp(s->host, cfg->host, sizeof(s->host)) &&
+		      (cfg->previous_boot == RF_BOOT_CRASHED || is_slot_closed(s));
+	uint64_t age_ns = s->unix_ns ? subtract_or_zero(cfg->unix_ns, s->unix_ns) : 0;
+
+	if (!RF_RULE(BOOT_REMAINDER, is_own) || cfg->crashed ||
+	    !memcmp(s->boot_id, cfg->boot_id, sizeof(s->boot_id)))
+		return 0;
+	return RF_RULE(CLONE_AGE, age_ns < cfg->now_ns) ? age_ns : cfg->now_ns;
+}
+
 static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
 {
 	struct join *j = &c->join;
@@ -96,6 +123,7 @@ static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *rec
 	j->old_generation = s.generation;
 	j->unclean = !is_slot_closed(&s);
 	j->is_writer_gone = is_slot_writer_gone(c, &s);
+	j->unused_ns = get_unused_time_ns(c, &s);
 	/*
 	 * If another host last used this node ID, this node must wait for any writes that the
 	 * other kernel has delayed. Writes from this host need no wait, because the node drains
@@ -131,23 +159,46 @@ void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
  * - the in-flight time of the previous daemon's writes, and
  * - the time until the previous daemon's write access to volumes expires and its last data
  *   writes complete, in case that access cannot be revoked on request (rule EARLIER_GATES).
+ *
+ * The last two times started `unused_ns` ago.
  */
-static uint64_t get_watch_time_ns(const struct rf_core *c)
+static uint64_t get_watch_time_ns(const struct rf_core *c, uint64_t unused_ns)
 {
 	const struct rf_timing *t = &c->super.timing;
-	uint64_t ms = rf_max_u64(t->slot_timeout_ms, t->inflight_ms);
+	uint64_t writes_ns = rf_max_u64(c->expiry_ns + rf_extra_inflight_ns(c, c->join.held_s),
+					t->inflight_ms * RF_MS_NS);
 
 	if (!RF_RULE(JOIN_WAIT, true))
 		return 0;
-	return rf_max_u64(c->expiry_ns + rf_extra_inflight_ns(c, c->join.held_s),
-			  ms * RF_MS_NS);
+	return rf_max_u64(t->slot_timeout_ms * RF_MS_NS,
+			  subtract_or_zero(writes_ns, unused_ns));
 }
 
-static void begin_watch(struct rf_core *c)
+/*
+ * Return how much longer a write from before this host's boot may be in flight although the
+ * slot is free (rules CRASHED and CLEAN_BOOT).
+ */
+static uint64_t get_boot_wait_ns(const struct rf_core *c)
 {
-	uint64_t wait =
-		rf_max_u64(get_watch_time_ns(c),
-			   RF_RULE(OLD_AREA_WAIT, true) ? rf_migrate_wait_left_ns(c) : 0);
+	if (RF_RULE(CLEAN_BOOT, c->cfg.previous_boot == RF_BOOT_CLEAN) ||
+	    !RF_RULE(CRASHED, true))
+		return 0;
+	return subtract_or_zero(c->super.timing.inflight_ms * RF_MS_NS, c->cfg.now_ns);
+}
+
+/*
+ * Return the time between the first slot write and the final read (rule JOIN_LEASE_WAIT). The
+ * short wait is one heartbeat interval plus a margin that exceeds the largest clock drift.
+ */
+static uint64_t get_verify_time_ns(const struct rf_core *c, bool is_short)
+{
+	return RF_RULE(JOIN_LEASE_WAIT, !is_short) ? c->expiry_ns : c->hb_ns + c->hb_ns / 4;
+}
+
+static void begin_watch(struct rf_core *c, uint64_t watch_ns)
+{
+	uint64_t wait = rf_max_u64(
+		watch_ns, RF_RULE(OLD_AREA_WAIT, true) ? rf_migrate_wait_left_ns(c) : 0);
 
 	/*
 	 * The node must not write its heartbeat record before it has checked that no other host
@@ -156,7 +207,9 @@ static void begin_watch(struct rf_core *c)
 	rf_assert(!c->io.slot.version);
 	c->join.until_ns = c->now + wait;
 	enter_join_stage(c, JOIN_WATCH);
-	rf_emit_own_decision(c, NULL, RF_DECISION_JOIN_WAIT, wait, c->join.old_generation);
+	rf_emit_own_decision(c, NULL, RF_DECISION_JOIN_WAIT,
+			     wait + get_verify_time_ns(c, c->join.is_writer_gone),
+			     c->join.old_generation);
 }
 
 static void begin_ballot_reads(struct rf_core *c)
@@ -187,11 +240,9 @@ static void finish_slot_reads(struct rf_core *c)
 	/*
 	 * The disks may show a clean shutdown although another daemon was started after it and
 	 * crashed while joining. That daemon's write, which marks the node ID as used, may
-	 * still be in flight (rule CRASHED). Assume this case if a daemon has crashed since the
-	 * host booted, or if the uptime is less than the maximum in-flight time of a write.
+	 * still be in flight (rule CRASHED).
 	 */
-	if (RF_RULE(CRASHED,
-		    c->cfg.crashed || c->cfg.now_ns < c->super.timing.inflight_ms * RF_MS_NS))
+	if (RF_RULE(CRASHED, c->cfg.crashed))
 		j->unclean = true;
 	/*
 	 * Treat the previous shutdown as unclean unless every quorum disk holds the last record
@@ -202,7 +253,10 @@ static void finish_slot_reads(struct rf_core *c)
 	if (RF_RULE(FREE_EVERYWHERE, rf_count_disks(j->newest_disks) < c->disks))
 		j->unclean = true;
 	if (j->unclean || RF_RULE(OLD_AREA_WAIT, rf_migrate_wait_left_ns(c)))
-		begin_watch(c);
+		begin_watch(c,
+			    get_watch_time_ns(c, known && !j->unreadable ? j->unused_ns : 0));
+	else if (get_boot_wait_ns(c))
+		begin_watch(c, get_boot_wait_ns(c));
 	else
 		begin_ballot_reads(c);
 }
@@ -248,7 +302,7 @@ static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf
 	 * joining until that lease has expired.
 	 */
 	j->changed_disks |= DISK_BIT(disk);
-	j->until_ns = rf_max_u64(j->until_ns, c->now + get_watch_time_ns(c));
+	j->until_ns = rf_max_u64(j->until_ns, c->now + get_watch_time_ns(c, 0));
 	j->done = 0;
 }
 
@@ -270,7 +324,7 @@ static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *o
 	if (RF_RULE(JOIN_RECHECK, !same)) {
 		check_watched_slot(c, op->disk, s);
 		if (!c->admin.is_halted && j->changed_disks & DISK_BIT(op->disk))
-			begin_watch(c);
+			begin_watch(c, get_watch_time_ns(c, 0));
 		return;
 	}
 	j->is_writer_gone &= s != NULL;
@@ -283,7 +337,7 @@ static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *o
  * JOIN_LEASE_WAIT). Such a host may have renewed its lease just before this node first wrote
  * its heartbeat record to `disk`.
  *
- * A wait of two heartbeat intervals is enough if both of these conditions hold:
+ * A short wait is enough if both of these conditions hold:
  * - The previous daemon has certainly exited.
  * - This node wrote the record within one heartbeat interval of reading it.
  * Another host with this ID can then only be joining as well. It will detect the conflict when
@@ -297,7 +351,7 @@ static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 
 	rf_assert(written_ns >= j->checked_ns[disk] &&
 		  c->io.slot.durable[disk] == c->io.slot.version);
-	return written_ns + (RF_RULE(JOIN_LEASE_WAIT, !quick) ? c->expiry_ns : 2 * c->hb_ns);
+	return written_ns + get_verify_time_ns(c, quick);
 }
 
 /*
@@ -483,6 +537,9 @@ static void run_read_stage(struct rf_core *c)
 static void run_watch_stage(struct rf_core *c)
 {
 	poll_own_slot(c);
+	/* Submit the read that ends the watch as soon as the time has passed. */
+	if (c->now < c->join.until_ns && c->join.next_read_ns > c->join.until_ns)
+		c->join.next_read_ns = c->join.until_ns;
 	if (c->now >= c->join.until_ns && rf_is_majority(c, c->join.done))
 		begin_revoke(c);
 }
@@ -519,6 +576,80 @@ static void run_verify_stage(struct rf_core *c)
 		poll_own_slot(c);
 }
 
+/* Return the time at which the final read is due on a majority of the disks. */
+static uint64_t get_verify_end_ns(const struct rf_core *c)
+{
+	uint64_t end_ns[RF_DISKS_MAX] = {0};
+
+	/* The number of disks is odd, so the majority value is the median. */
+	for (uint32_t d = 0; d < c->disks; d++)
+		end_ns[d] = c->join.written_ns[d] ? get_old_lease_end_ns(c, d) : UINT64_MAX;
+	return rf_majority_value(end_ns, c->disks);
+}
+
+uint64_t rf_join_expected_ns(const struct rf_core *c)
+{
+	const struct join *j = &c->join;
+
+	if (j->stage == JOIN_RESUME)
+		return j->until_ns;
+	if (j->stage == JOIN_VERIFY && c->now < get_verify_end_ns(c))
+		return get_verify_end_ns(c);
+	if ((j->stage != JOIN_WATCH && j->stage != JOIN_REVOKE) || c->now >= j->until_ns)
+		return 0;
+	return j->until_ns + get_verify_time_ns(c, j->is_writer_gone);
+}
+
+enum rf_join_reason rf_join_wait_reason(const struct rf_core *c)
+{
+	const struct join *j = &c->join;
+	uint8_t short_disks = 0;
+
+	if (!rf_join_expected_ns(c) || j->stage == JOIN_RESUME)
+		return RF_JOIN_FOR_DISKS;
+	if (j->stage != JOIN_VERIFY)
+		return j->stage == JOIN_WATCH ? RF_JOIN_FOR_OLD_WRITES : RF_JOIN_FOR_OLD_GATES;
+	for (uint32_t d = 0; d < c->disks; d++)
+		if (j->written_ns[d] &&
+		    get_old_lease_end_ns(c, d) < j->written_ns[d] + c->expiry_ns)
+			short_disks |= DISK_BIT(d);
+	return rf_is_majority(c, short_disks) ? RF_JOIN_FOR_SLOT_CHECK : RF_JOIN_FOR_OLD_LEASE;
+}
+
+/* Log the remaining time when a long wait begins, and periodically while it lasts. */
+static void log_countdown(struct rf_core *c)
+{
+	struct join *j = &c->join;
+	enum rf_join_reason reason = rf_join_wait_reason(c);
+
+	if (reason == RF_JOIN_FOR_DISKS || reason == RF_JOIN_FOR_SLOT_CHECK ||
+	    (reason == j->logged_reason && c->now < j->next_log_ns))
+		return;
+	/* A fence normally replies at once, so its timeout matters only after the grace period.
+	 */
+	if (reason == RF_JOIN_FOR_OLD_GATES && j->until_ns - c->now > c->lease_ns)
+		return;
+	j->logged_reason = reason;
+	j->next_log_ns = c->now + COUNTDOWN_LOG_NS;
+	rf_emit_own_decision(c, NULL, RF_DECISION_JOIN_COUNTDOWN,
+			     rf_join_expected_ns(c) - c->now, reason);
+}
+
+/*
+ * The first slot record shows every gate as open, and only a node that has joined may free the
+ * slot. A node that has written that record therefore completes a join that is about to end
+ * (rule JOIN_THEN_LEAVE).
+ */
+bool rf_join_must_abort(struct rf_core *c)
+{
+	struct join *j = &c->join;
+
+	if (!j->abort_ns)
+		j->abort_ns = c->now + 4 * c->hb_ns;
+	return !RF_RULE(JOIN_THEN_LEAVE, j->stage >= JOIN_WRITE) ||
+	       rf_max_u64(c->now, rf_join_expected_ns(c)) >= j->abort_ns;
+}
+
 /*
  * Run the current join stage. Run each newly entered stage immediately, because no event may
  * arrive to trigger it.
@@ -536,4 +667,6 @@ void rf_join_advance(struct rf_core *c)
 		before = c->join.stage;
 		stage[before](c);
 	}
+	if (c->join.stage < JOIN_RESUME)
+		log_countdown(c);
 }

@@ -74,6 +74,16 @@ struct join {
 	 * kernel may delay a write; otherwise 0.
 	 */
 	uint16_t held_s;
+	/*
+	 * Time for which the slot had already been unused when this daemon started (rule
+	 * BOOT_REMAINDER); 0 = unknown.
+	 */
+	uint64_t unused_ns;
+	/* Reason in the last countdown log event, and the time at which the next one is due. */
+	enum rf_join_reason logged_reason;
+	uint64_t next_log_ns;
+	/* Latest time at which a requested shutdown ends the join; 0 = none was requested. */
+	uint64_t abort_ns;
 	uint64_t until_ns, began_ns, retry_ns, next_read_ns, joined_ns;
 	/* For each disk, the start time of the last read that showed the slot unchanged. */
 	uint64_t checked_ns[RF_DISKS_MAX];
@@ -115,6 +125,15 @@ void rf_join_on_own_slot(struct rf_core *c, const struct disk_op *op, const uint
 void rf_join_on_region(struct rf_core *c, struct volume *v, uint32_t disk,
 		       const uint8_t *region);
 void rf_join_complete(struct rf_core *c);
+/*
+ * Return the time at which the node will have joined if the disks respond promptly. Returns 0
+ * if the node has joined or is waiting for the disks. While the node resumes after a restart,
+ * the result is the deadline for resuming.
+ */
+uint64_t rf_join_expected_ns(const struct rf_core *c);
+enum rf_join_reason rf_join_wait_reason(const struct rf_core *c);
+/* Return true if a joining node that was asked to shut down must halt now. */
+bool rf_join_must_abort(struct rf_core *c);
 void rf_join_advance(struct rf_core *c);
 
 #endif

@@ -52,6 +52,7 @@ static uint64_t get_join_timeout_ns(const struct rf_core *c)
 	take_earlier_time(c, &at, j->retry_ns);
 	take_earlier_time(c, &at, j->next_read_ns);
 	take_earlier_time(c, &at, j->until_ns);
+	take_earlier_time(c, &at, j->abort_ns);
 	return at == UINT64_MAX ? c->now + RF_MS_NS : at;
 }
 

@@ -21,8 +21,8 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.write_us = c->io.write_us,
 		.read_us = c->io.read_us,
 		.worst_us = c->io.worst_us,
-		.join_until_ns = c->join.stage == JOIN_DONE ? 0 : c->join.until_ns,
-		.join_stage = c->join.stage,
+		.join_until_ns = rf_join_expected_ns(c),
+		.join_reason = rf_join_wait_reason(c),
 		.maintenance = &c->maintenance.request,
 	};
 }

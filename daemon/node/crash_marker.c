@@ -5,13 +5,16 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "crash_marker.h"
 #include "ringfence/error.h"
+#include "seen_epochs.h"
 
 bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 			  const uint8_t area[RF_UUID_BYTES], uint32_t node)
@@ -81,5 +84,59 @@ bool rf_crash_marker_create(char path[RF_CRASH_MARKER_BYTES], const char *socket
 void rf_crash_marker_remove(const char *path)
 {
 	if (path[0])
+		unlink(path);
+}
+
+/* Format the path of the persistent marker. Returns false unless this is the main daemon. */
+static bool format_persistent_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
+				   const uint8_t area[RF_UUID_BYTES], uint32_t node)
+{
+	return !strcmp(socket, RF_CTL_PATH) &&
+	       rf_crash_marker_path(path, RF_PERSISTENT_DIR "/", area, node);
+}
+
+/*
+ * Flush a file or directory. Returns true if it will survive a reboot. An overlay does not
+ * qualify, because containers and live systems discard its upper layer.
+ */
+static bool make_durable(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct statfs fs;
+	bool is_durable;
+
+	if (fd < 0)
+		return false;
+	is_durable = fsync(fd) == 0 && fstatfs(fd, &fs) == 0 && fs.f_type != TMPFS_MAGIC &&
+		     (uint32_t)fs.f_type != RAMFS_MAGIC && fs.f_type != OVERLAYFS_SUPER_MAGIC;
+	close(fd);
+	return is_durable;
+}
+
+enum rf_previous_boot rf_persistent_marker_create(const char *socket,
+						  const uint8_t area[RF_UUID_BYTES],
+						  uint32_t node)
+{
+	char path[RF_CRASH_MARKER_BYTES];
+	bool is_durable;
+	int rc;
+
+	if (!format_persistent_path(path, socket, area, node))
+		return RF_BOOT_UNKNOWN;
+	rc = create_marker_file(path);
+	/* A new directory entry needs a flush of the directory as well (fsync(2)). */
+	is_durable = make_durable(path) && make_durable(RF_PERSISTENT_DIR);
+	if (rc == -EEXIST)
+		return RF_BOOT_CRASHED;
+	return rc == 0 && is_durable ? RF_BOOT_CLEAN : RF_BOOT_UNKNOWN;
+}
+
+/* The removal needs no flush, because a marker that reappears only delays the next join. */
+void rf_persistent_marker_remove(const char *socket, const uint8_t area[RF_UUID_BYTES],
+				 uint32_t node)
+{
+	char path[RF_CRASH_MARKER_BYTES];
+
+	if (format_persistent_path(path, socket, area, node))
 		unlink(path);
 }

@@ -7,9 +7,9 @@
  * The slot alone cannot show every crash. If a daemon crashes during its first write to the
  * slot, the slot still reads FREE, although that write may complete later.
  *
- * The marker is next to the control socket, in a directory that is emptied at boot. No marker
- * is needed after a reboot, because the maximum in-flight time of an earlier write expires
- * (join.c, rule CRASHED).
+ * The marker is next to the control socket, in a directory that is emptied at boot. The host's
+ * main daemon keeps a second marker in /var/lib/ringfence, the persistent marker. After a
+ * reboot, its absence shows that no write of the previous boot is in flight (rule CLEAN_BOOT).
  */
 #ifndef RF_DAEMON_NODE_CRASH_MARKER_H
 #define RF_DAEMON_NODE_CRASH_MARKER_H
@@ -18,6 +18,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "daemon/core/core.h"
 #include "ringfence/limits.h"
 
 #define RF_CRASH_MARKER_BYTES 256u
@@ -36,5 +37,17 @@ bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 			  const uint8_t area[RF_UUID_BYTES], uint32_t node);
 /* Remove the crash marker after this node has left the quorum area cleanly. */
 void rf_crash_marker_remove(const char *path);
+
+/*
+ * Durably create the persistent marker, and return what its previous state shows. Returns
+ * RF_BOOT_UNKNOWN if this daemon cannot keep a marker that survives a reboot. This can block on
+ * a disk, so do not call it while the event loop runs.
+ */
+enum rf_previous_boot rf_persistent_marker_create(const char *socket,
+						  const uint8_t area[RF_UUID_BYTES],
+						  uint32_t node);
+/* Remove the persistent marker. Call this only if no write of this host can be in flight. */
+void rf_persistent_marker_remove(const char *socket, const uint8_t area[RF_UUID_BYTES],
+				 uint32_t node);
 
 #endif

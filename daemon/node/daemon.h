@@ -75,6 +75,11 @@ struct area_state {
 	 */
 	bool left_cleanly;
 	/*
+	 * True if this daemon may remove the persistent crash marker at a clean exit. The
+	 * marker of an earlier daemon must stay until this node has joined and left.
+	 */
+	bool owns_persistent_marker;
+	/*
 	 * True while the node migrates to a new quorum area (`ringfence change`). During that
 	 * time, the daemon keeps the run ID (incarnation) under which it joined the old area.
 	 */

@@ -13,7 +13,6 @@
 #include "ringfence/reservation.h"
 #include "seen_epochs.h"
 
-#define PERSISTENT_DIR "/var/lib/ringfence"
 /*
  * The file has one fixed-length line "VOLUME EPOCH" per volume, so that a single write updates
  * one volume.
@@ -71,8 +70,8 @@ void rf_seen_epochs_open(struct rf_seen_epochs *s, const char *socket,
 	*s = (struct rf_seen_epochs){.volumes = volumes};
 	err[0] = 0;
 	if (!strcmp(socket, RF_CTL_PATH))
-		format_epochs_path(s->persistent_path, PERSISTENT_DIR,
-				   (int)strlen(PERSISTENT_DIR), area, node);
+		format_epochs_path(s->persistent_path, RF_PERSISTENT_DIR,
+				   (int)strlen(RF_PERSISTENT_DIR), area, node);
 	fd = s->persistent_path[0] ? open(s->persistent_path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
 				   : -1;
 	if (fd >= 0) {

@@ -19,6 +19,7 @@
 
 #include "ringfence/limits.h"
 
+#define RF_PERSISTENT_DIR "/var/lib/ringfence"
 #define RF_SEEN_PATH_BYTES 256u
 
 struct rf_seen_epochs {

@@ -157,6 +157,7 @@ static void rf_holder_mark_free(struct daemon *d, uint32_t areas, bool died, uin
 		if (rf_crash_marker_path(p->crash_marker, d->socket, rf_super_origin(s),
 					 d->config.node))
 			rf_crash_marker_remove(p->crash_marker);
+		rf_persistent_marker_remove(d->socket, rf_super_origin(s), d->config.node);
 		rf_log(RF_LOG_INFO, "left node=%u area=%s", d->config.node,
 		       d->config.area[a].disk[0]);
 	}

@@ -145,6 +145,8 @@ struct fault_mix {
 	 * may then be overwritten with older ones, but no stale write may reach a volume.
 	 */
 	bool forgets_crash;
+	/* Hosts cannot keep a crash marker across a reboot. */
+	bool is_diskless;
 	/* Daemons may be paused for so long that another host takes their node ID. */
 	bool allows_id_theft;
 	/* This is the probability that all hosts lose power when a duplicate node starts. */

@@ -121,7 +121,7 @@ static void free_slot(struct sim *w, struct host *h)
 				       UNIX_START_NS + w->now)) {
 		trace(w, "stand-in of n%u says free on disks %x", h->id, disks);
 		write_slot(w, h, disks);
-		h->crashed = disks != (1u << w->super.disk_count) - 1;
+		h->crashed = h->has_marker = disks != (1u << w->super.disk_count) - 1;
 		holder_end(h);
 	} else if (w->now >= s->until) {
 		holder_end(h);

@@ -129,7 +129,7 @@ static void port_log_decision(void *ctx, const struct rf_decision *d)
 		h->joined_at = w->now;
 	}
 	if (d->code == RF_DECISION_LEFT)
-		h->crashed = false;
+		h->crashed = h->has_marker = false;
 	oracle_decision(w, h, d);
 	record_seen_epoch(h, d);
 	if (w->listen)
@@ -186,12 +186,17 @@ static void build_core_config(struct sim *w, struct host *h, struct rf_core_conf
 	memcpy(cfg->seen_epochs, h->seen_epochs, sizeof(cfg->seen_epochs));
 	memcpy(h->persisted_epochs, h->seen_epochs, sizeof(h->persisted_epochs));
 	cfg->crashed = h->crashed && h->crashed_area == w->area && !w->mix.forgets_crash;
+	if (!w->mix.is_diskless)
+		cfg->previous_boot = h->has_marker && h->crashed_area == w->area
+					     ? RF_BOOT_CRASHED
+					     : RF_BOOT_CLEAN;
+	h->has_marker = true;
 	cfg->priority = h->priority;
 	h->crashed = true; /* The daemon counts as crashed until it reports a clean exit. */
 	h->area = h->crashed_area = w->area;
 	memcpy(cfg->boot_id, &h->boot, sizeof(h->boot));
 	cfg->boot_id[8] = (uint8_t)h->index;
-	snprintf(cfg->host, sizeof(cfg->host), "host%u", h->index);
+	snprintf(cfg->host, sizeof(cfg->host), "host%u", h->is_clone ? h->id - 1 : h->index);
 	for (uint32_t v = 0; v < w->super.volumes && !h->bystander; v++) {
 		rf_bit_set(cfg->candidate, v, true);
 		cfg->can[v] = can[w->mix.fence[v]];

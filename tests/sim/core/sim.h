@@ -223,6 +223,10 @@ struct host {
 	/* Counts daemon starts, so that events for a dead process can be dropped. */
 	uint32_t run_id;
 	bool alive, is_duplicate, absent, halted, joined, stopped, crashed;
+	/* The persistent crash marker exists. Unlike `crashed`, it survives a reboot. */
+	bool has_marker;
+	/* This duplicate host has the same name as the host whose node ID it uses. */
+	bool is_clone;
 	/* The host's configuration contains no volume of the area. */
 	bool bystander;
 	/* These identify the areas of the current incarnation and of the crashed one. */

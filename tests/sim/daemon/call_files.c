@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <linux/fs.h>
+#include <linux/magic.h>
 #include <linux/watchdog.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "calls.h"
@@ -127,6 +129,14 @@ CALL(int, rename, const char *from, const char *to)
 CALL(int, fsync, int fd)
 {
 	(void)fd;
+	return 0;
+}
+
+/* Reports a persistent file system, wherever the files of the run are stored. */
+CALL(int, fstatfs, int fd, struct statfs *fs)
+{
+	(void)fd;
+	*fs = (struct statfs){.f_type = EXT4_SUPER_MAGIC};
 	return 0;
 }
 

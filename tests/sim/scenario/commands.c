@@ -67,6 +67,9 @@ static void cmd_cluster(struct script *s)
 	t = &a.timing;
 	if (profile && !rf_timing_profile(profile, t))
 		fail(s, "no such profile: %s", profile);
+	t->heartbeat_ms = (uint32_t)option_number(s, "heartbeat", t->heartbeat_ms);
+	t->suspect_ms = (uint32_t)option_number(s, "suspect", t->suspect_ms);
+	t->lease_ms = (uint32_t)option_number(s, "lease", t->lease_ms);
 	t->grace_ms = (uint32_t)option_number(s, "grace", t->grace_ms);
 	t->hold_ms = (uint32_t)option_number(s, "hold", t->hold_ms);
 	t->inflight_ms = (uint32_t)option_number(s, "inflight", t->inflight_ms);
@@ -76,6 +79,7 @@ static void cmd_cluster(struct script *s)
 	choose_direct_program(s, fence, &a);
 	if (!writes || strcmp(writes, "on"))
 		a.write_every_ns = 1ull << 60;
+	a.is_diskless = option_number(s, "diskless", 0);
 	a.has_restarts = option_number(s, "restarts", 0);
 	a.other_server = (uint8_t)option_number(s, "other-server", 0);
 	a.declares_fences = option_number(s, "strict", 0);
@@ -122,6 +126,8 @@ static void cmd_duplicate_node(struct script *s)
 	struct host *h = &s->w->host[s->w->hosts - 1];
 
 	h->id = parse_host(s, next_word(s, "a node"))->id;
+	h->is_clone = option_number(s, "clone", 0);
+	h->has_marker |= h->is_clone;
 	h->absent = false;
 	host_start(s->w, h);
 }
