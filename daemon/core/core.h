@@ -526,6 +526,8 @@ struct rf_core_peer {
 	uint64_t net_ns, disk_ns;
 	/* The node has stopped sending heartbeats without leaving cleanly. */
 	bool lost;
+	/* The node's slot showed that its daemon accepts status reports (RF_WIRE_REPORT). */
+	bool accepts_reports;
 	/*
 	 * Bitmaps of the volumes that the node may write to, and of the nodes whose heartbeats
 	 * it receives. Both point into the core's memory.

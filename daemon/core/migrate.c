@@ -137,7 +137,7 @@ void rf_migrate_fill_slot(const struct rf_core *c, struct rf_slot *s)
 {
 	s->asked = c->migration.proposal;
 	s->answer = c->migration.answer;
-	s->change = RF_CHANGE_ABLE;
+	s->change = RF_CHANGE_ABLE | RF_CHANGE_REPORTS;
 	if (c->super.changes && !rf_migrate_wait_left_ns(c))
 		s->change |= RF_CHANGE_SETTLED;
 }

@@ -124,6 +124,7 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.net_ns = me ? c->now : p->heard_ns,
 		.disk_ns = me ? c->now : p->progress_ns,
 		.lost = p->loss_logged && p->state == RF_SLOT_JOINED,
+		.accepts_reports = me || p->accepts_reports,
 		.gate_open = me ? s->gate_open : p->gate_open,
 		.hears = me ? s->hears : p->hears,
 		.fenced = me ? &s->fenced : &p->fenced,
