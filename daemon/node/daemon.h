@@ -184,6 +184,10 @@ struct volume_state {
 	 */
 	const char *no_handover_reason;
 	struct rf_group_link group;
+	/* Describes the failed systemd unit of a service on this leader, or is empty. */
+	char service_fault[RF_CTL_TEXT_BYTES];
+	/* Number of services that are installed on this host for the volume. */
+	uint32_t services;
 };
 
 struct daemon {
@@ -244,6 +248,8 @@ struct daemon {
 	 * `volume` is the volume that may have changed, as returned by rf_node_dispatch().
 	 */
 	void (*after_step)(struct area_state *area_state, uint32_t volume);
+	/* Describes why clients cannot reach the services on this host, or is empty. */
+	char gateway_fault[RF_CTL_TEXT_BYTES];
 };
 
 /*
