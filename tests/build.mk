@@ -46,7 +46,7 @@ SYSTEM_SUITES := check-fuzz check-no-io-uring check-agents check-alerts check-fa
 	check-scenario-mutants check-sim check-sim-daemon check-sim-reservation check-model
 
 # `make check-long` runs all remaining suites.
-LONG_SUITES := check-change check-upgrade check-fault-reporting demo-db check-rpm check-firewall \
+LONG_SUITES := check-change check-upgrade check-fault-reporting demo-db demo-san check-rpm check-firewall \
 	check-container check-services-upgrade check-services-examples check-services-vm \
 	check-services-zfs check-vm check-san check-multi-lun check-stale-writes check-nvme check-oldest-kernel \
 	check-vm-debug check-debian-stable torture torture-e2e torture-operations soak \

@@ -55,6 +55,7 @@ _TABLE: list[tuple[str, str]] = [
 
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", ""),
+    ("tools/demo/san", "tools/libringfence"),
     ("tools/common", "libringfence daemon/lib/format"),
     ("tools/exporter", "common"),
     ("tools/cli", "daemon/lib/status common"),

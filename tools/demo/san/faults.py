@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The faults and operations of the demonstration. Each starts on a protected cluster and returns a remark."""
+import json
+import os
+import re
+import time
+from collections.abc import Callable
+from typing import Any
+
+from client import Client
+from lab import A, ARRAY, B, LAN, NETWORKS, PATH1, PATH2, TAIL, WORK, Failure, Guest, wait_until, wwid
+
+CONFIG = "/etc/ringfence/ringfence.conf"
+# A new leader must write within this time after the suspect timeout.
+TAKEOVER_LIMIT_S = 1
+# After an orderly shutdown, a host must join within this time after it has found its storage.
+JOIN_LIMIT_S = 2
+
+
+def require(condition: object, message: str) -> None:
+    if not condition:
+        raise Failure(message)
+
+
+def query(host: Guest, command: str) -> Any:
+    return json.loads(host.attempt(f"ringfence --json {command} 2>/dev/null").stdout)
+
+
+def wait_until_protected() -> None:
+    for host in (A, B):
+        host.wait_for("ringfence status --check")
+
+
+def wait_until_unprotected(host: Guest) -> None:
+    host.wait_for("ringfence status | head -n 1 | grep 'NOT protected'")
+
+
+def read_last_sector() -> bytes:
+    with open(WORK / "data.lun", "rb") as medium:
+        medium.seek(-512, os.SEEK_END)
+        return medium.read()
+
+
+class Trial:
+    """The state of the cluster before one fault, and the time limits that the fault has exceeded."""
+
+    def __init__(self, client: Client) -> None:
+        self.client = client
+        self.leader = client.wait_for_write()
+        self.standby = B if self.leader is A else A
+        self.epoch = query(self.leader, "leader vol0")["epoch"]
+        self.exceeded: list[str] = []
+
+    def check_time(self, what: str, seconds: float, limit: float) -> str:
+        remark = f"{what} after {seconds:.2f} s (limit {limit:.2f} s)"
+        if seconds > limit:
+            self.exceeded.append(remark)
+        return remark
+
+    def require_same_leader(self) -> str:
+        self.client.wait_for_write()
+        wait_until_protected()
+        require(query(self.leader, "leader vol0")["epoch"] == self.epoch, "The fault caused a failover.")
+        return "no failover"
+
+    def time_takeover(self, inject: Callable[[], None]) -> str:
+        suspect = query(self.standby, "timing")["timing"]["suspect_ms"] / 1000
+        self.standby.run("systemd-run --nice=-20 --service-type=exec /srv/rf-demo-probe vol0 /dev/mapper/vol0")
+        before, start = read_last_sector(), time.monotonic()
+        inject()
+        wait_until("the standby writes", lambda: read_last_sector() != before, interval=0.01)
+        remark = self.check_time("first write", time.monotonic() - start, suspect + TAKEOVER_LIMIT_S)
+        self.client.wait_for_write(self.standby)
+        wait_until_unprotected(self.standby)
+        return remark
+
+    def reboot(self, *hosts: Guest) -> str:
+        boots = [host.run("cat /proc/sys/kernel/random/boot_id").strip() for host in hosts]
+        for host in hosts:
+            host.attempt("systemctl reboot")
+            host.disconnect()
+        for host, boot in zip(hosts, boots):
+            host.wait_for(f"! grep {boot} /proc/sys/kernel/random/boot_id")
+        wait_until_protected()
+        for host in hosts:
+            shutdown = host.run("journalctl -b -1 -o cat").rpartition("System is rebooting")[2]
+            require("Stopped open-iscsi" in shutdown, f"{host.name} did not log its shutdown.")
+            errors = re.findall(r".*(?:Failed with result|Cannot dismantle|I/O error|unhealthy).*", shutdown)
+            require(not errors, f"The shutdown of {host.name} was not clean: {errors}")
+        return self.check_time("joined", max(map(measure_join, hosts)), JOIN_LIMIT_S)
+
+
+def measure_join(host: Guest) -> float:
+    """Return the seconds from opening the quorum area to joining it, according to the journal of this boot."""
+    log = host.run("journalctl -b -u ringfenced -o short-monotonic")
+    opened, joined = (float(re.findall(rf"^\[ *([\d.]+)\] \S+ \S+ {event} ", log, re.M)[0])
+                      for event in ("area", "joined"))
+    return joined - opened
+
+
+def power_off_leader(trial: Trial) -> str:
+    remark = trial.time_takeover(trial.leader.power_off)
+    trial.leader.power_on()
+    return remark
+
+
+def pause_leader(trial: Trial) -> str:
+    remark = trial.time_takeover(lambda: trial.leader.control("stop"))
+    trial.leader.disconnect()
+    trial.leader.control("cont")
+    return remark
+
+
+def cut_active_path(trial: Trial) -> str:
+    """Cut the path that carries the leader's I/O to the quorum LUN."""
+    disk = re.findall(r"status=active\n.*? (sd\w+) ", trial.leader.run("multipathd show map quorum topology"))[0]
+    path = PATH1 if NETWORKS[PATH1] in trial.leader.run(f"udevadm info -q property /dev/{disk}") else PATH2
+    trial.leader.cut(path)
+    wait_until_unprotected(trial.standby)
+    trial.leader.wait_for("[ $(multipathd show topology | grep -c 'failed faulty') = 2 ]")
+    trial.client.wait_for_write()
+    trial.leader.connect(path)
+    return trial.require_same_leader()
+
+
+def cut_path_with_area_named(name: str) -> Callable[[Trial], str]:
+    def inject(trial: Trial) -> str:
+        for host in (trial.standby, trial.leader):
+            host.run(f"sed -i 's,^area = .*,area = {name},' {CONFIG} && grep {name} {CONFIG} && "
+                     "systemctl restart ringfenced")
+            wait_until_protected()
+        return cut_active_path(Trial(trial.client))
+    return inject
+
+
+def cut_leader(*networks: int) -> Callable[[Trial], str]:
+    def inject(trial: Trial) -> str:
+        trial.leader.disconnect()
+        trial.leader.cut(*networks)
+        trial.client.wait_for_write(trial.standby)
+        wait_until_unprotected(trial.standby)
+        trial.leader.connect(*networks)
+        return "failover"
+    return inject
+
+
+def cut_array(seconds: int) -> None:
+    ARRAY.cut(PATH1, PATH2)
+    time.sleep(seconds)
+    ARRAY.connect(PATH1, PATH2)
+
+
+def stall_array(trial: Trial) -> str:
+    cut_array(15)
+    return trial.require_same_leader()
+
+
+def lose_array(trial: Trial) -> str:
+    cut_array(100)
+    start = time.monotonic()
+    trial.client.wait_for_write()
+    return f"resumed {time.monotonic() - start:.1f} s after its return"
+
+
+def move_service(trial: Trial) -> str:
+    trial.leader.run("echo unsynced >/srv/data/note && ringfence move data")
+    trial.client.wait_for_write(trial.standby)
+    trial.standby.run("grep unsynced /srv/data/note && dmesg | grep 'XFS.*Ending' | tail -n 1 | grep 'clean mount'")
+    return "clean unmount"
+
+
+def kill_service(trial: Trial) -> str:
+    trial.leader.run("systemctl kill -s KILL my")
+    trial.client.wait_for_write(trial.standby)
+    return "failover"
+
+
+def grow_lun(trial: Trial) -> str:
+    old_size = (WORK / "data.lun").stat().st_size
+    size = 2 * old_size - TAIL
+    ARRAY.control("block_resize", device="data", size=size)
+    trial.leader.run("ringfence grow data")
+    require(int(trial.leader.run("findmnt -bno SIZE /srv/data")) > old_size, "The filesystem did not grow.")
+    for host in (A, B):
+        require(int(host.run("blockdev --getsize64 /dev/mapper/vol0")) == size, f"{host.name}: The gate did not grow.")
+    return trial.require_same_leader()
+
+
+FAULTS: dict[str, tuple[str, Callable[[Trial], str]]] = {
+    "power": ("Leader powered off", power_off_leader),
+    "pause": ("Leader paused", pause_leader),
+    "path": ("One path cut", cut_active_path),
+    "path-wwn": ("One path cut, area by WWN", cut_path_with_area_named(f"/dev/disk/by-id/wwn-0x{wwid('quorum')[1:]}")),
+    "storage": ("Both paths of the leader cut", cut_leader(PATH1, PATH2)),
+    "stall": ("Array unreachable for 15 s", stall_array),
+    "array": ("Array unreachable for 100 s", lose_array),
+    "lan": ("Leader's LAN cut", cut_leader(LAN)),
+    "reboot": ("Leader rebooted", lambda trial: trial.reboot(trial.leader)),
+    "reboot-next": ("Next leader rebooted", lambda trial: trial.reboot(trial.leader)),
+    "reboot-both": ("Both hosts rebooted", lambda trial: trial.reboot(A, B)),
+    "grow": ("LUN grown", grow_lun),
+    "move": ("Planned move", move_service),
+    "service": ("Service killed", kill_service),
+}
