@@ -28,6 +28,7 @@ INCLUDEDIR ?= $(PREFIX)/include
 MANDIR ?= $(PREFIX)/share/man
 COMPLETIONDIR ?= $(PREFIX)/share/bash-completion/completions
 DATADIR ?= $(PREFIX)/share/ringfence
+DOCDIR ?= $(PREFIX)/share/doc/ringfence
 OCFDIR ?= $(PREFIX)/lib/ocf/resource.d
 
 # ---- where this variant is built ----
@@ -133,12 +134,13 @@ $(B)/obj/tests/unit/%.o: RF_PKGS += cmocka
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all help check-unit check-install lint install clean dist tests
+.PHONY: all help check-unit check-install lint install uninstall clean dist tests
 
 # ---- on a fresh machine, these goals install the package groups of tools/packaging/bootstrap ----
 
 rf_packages_demo := demo
 rf_packages_demo-db := services
+rf_packages_demo-san := san
 rf_packages_check := check
 rf_packages_check-system := all
 rf_packages_check-long := long
@@ -254,7 +256,12 @@ install: all install-lib install-man
 	$(call rf_install,0755,$(PLUGINDIR),$(PLUGINS:%=$(B)/lib/%.so))
 	$(call rf_install,0644,$(DATADIR),$(addprefix tools/integration/grafana/,ringfence-alerts.yml ringfence-dashboard.json))
 	$(call rf_install,0644,$(COMPLETIONDIR),tools/integration/completion/ringfence)
+	$(call rf_install,0644,$(DOCDIR),README.md)
+	$(call rf_install,0644,$(DATADIR),tools/packaging/ringfence.conf.example)
 	$(if $(DESTDIR),,@tools/integration/agents/link '$(OCFDIR)' '$(SBINDIR)')
+
+uninstall:
+	$(rf_with_make) tools/packaging/uninstall '$(DESTDIR)' '$(SYSCONFDIR)' '$(OCFDIR)' '$(SBINDIR)'
 
 check-install: all
 	$(rf_with_make) tests/lib/run install tests/lint/install.sh
@@ -271,8 +278,10 @@ help:
 	@echo 'all            Build the daemon, the tools, the fencer and the nbdkit plugin (default)'
 	@echo 'man            Build the manual pages in build/man (needs pandoc; part of all if it is installed)'
 	@echo 'install        Install programs and pages (DESTDIR, PREFIX, SBINDIR, LIBEXECDIR, PLUGINDIR)'
+	@echo 'uninstall      Remove the installed files; pass the same variables as for install'
 	@echo 'deb, rpm       Build packages in build/deb or build/rpm'
 	@echo 'demo           Show three nodes surviving three faults (root); demo-db does so with PostgreSQL'
+	@echo 'demo-san       Set up two emulated hosts on an iSCSI array and inject faults (root)'
 	@echo 'lint           Check structure, style and the manual, and run static analysis'
 	@echo 'check-fast     Run the unit tests and short simulations'
 	@echo 'check          Run lint and all tests that need no cluster manager, database or VM (root)'

@@ -27,6 +27,8 @@ expected() {
 		echo "644 usr/lib/$f"
 	done
 	echo "644 usr/share/doc/libringfence-dev/examples/example.c"
+	echo "644 usr/share/doc/ringfence/README.md"
+	echo "644 usr/share/ringfence/ringfence.conf.example"
 	echo "755 usr/sbin/ringfence-exporter"
 	echo "755 usr/bin/ringfence"
 	for f in tools/integration/grafana/*; do echo "644 usr/share/ringfence/${f##*/}"; done
@@ -105,3 +107,12 @@ else
 	echo "catalog not compiled: no journalctl"
 fi
 ! grep -r '@[A-Z]*DIR@' "$inst" || { echo "a path was not put in" && exit 1; }
+
+# `make uninstall` removes everything except the administrator's files, and can be repeated.
+echo '# edited' >>"$inst/etc/ringfence/hooks.d/50-systemd"
+touch "$inst/etc/ringfence/key" "$inst/usr/bin/other"
+for _ in 1 2; do
+	"${MAKE:-make}" -s uninstall DESTDIR="$inst" PREFIX=/usr PLUGINDIR=$plugins
+done
+diff <(printf '%s\n' etc/ringfence/{hooks.d/50-systemd,key} usr/bin/other) <(find "$inst" ! -type d -printf '%P\n' | sort)
+[ -z "$(find "$inst/usr" -name '*ringfence*')" ] || { echo "make uninstall left directories behind." && exit 1; }

@@ -29,6 +29,15 @@ BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(liburing) >= 2.3
 BuildRequires:  pkgconfig(nbdkit)
 BuildRequires:  pkgconfig(smartcols)
+Requires:       device-mapper
+Requires:       e2fsprogs
+Requires:       (iproute or iproute2)
+Requires:       iputils
+Requires:       kmod
+Requires:       openssh-clients
+Requires:       util-linux
+Requires:       xfsprogs
+Recommends:     libndp
 Recommends:     systemd
 OrderWithRequires: systemd
 
