@@ -223,7 +223,12 @@ const char *out_value(struct json_object *v, enum out_style style, char *buf, si
 	case OUT_MS:
 		return format_duration_ms(json_object_get_int64(v), buf, bytes);
 	case OUT_US:
-		snprintf(buf, bytes, "%.3f ms", (double)json_object_get_int64(v) / 1000);
+		if (json_object_get_int64(v) >= 1000000)
+			snprintf(buf, bytes, "%.1f s",
+				 (double)json_object_get_int64(v) / 1000000);
+		else
+			snprintf(buf, bytes, "%.3f ms",
+				 (double)json_object_get_int64(v) / 1000);
 		return buf;
 	case OUT_BYTES:
 		return format_byte_size(json_object_get_int64(v), buf, bytes);

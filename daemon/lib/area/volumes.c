@@ -51,15 +51,44 @@ static const char *find_duplicate_device(const struct rf_config *c,
 	return NULL;
 }
 
-static int check_first_device_id(const struct rf_config_volume *v,
+/* Returns the quorum disk that has the device ID `wanted`, or NULL. It sends no I/O to the
+ * disks. */
+static const char *find_quorum_disk_by_id(const struct rf_config_area *area, const char *wanted)
+{
+	for (uint32_t i = 0; i < area->disks; i++) {
+		int fd = open(area->disk[i], O_PATH | O_CLOEXEC);
+		char id[RF_DEVICE_ID_BYTES] = "";
+		bool matches;
+
+		if (fd < 0)
+			continue;
+		rf_device_id(id, fd);
+		matches = *id && rf_device_has_id(fd, id, wanted);
+		close(fd);
+		if (matches)
+			return area->disk[i];
+	}
+	return NULL;
+}
+
+int rf_area_check_data_device_id(const struct rf_config *c, const struct rf_config_volume *v,
 				 const struct rf_volume_desc *desc, int fd, char *err,
 				 size_t err_bytes)
 {
 	char id[RF_DEVICE_ID_BYTES] = "";
+	const char *shared;
 
 	rf_device_id(id, fd);
 	if (rf_device_has_id(fd, id, desc->device_id))
 		return 0;
+	shared = find_quorum_disk_by_id(&c->area[v->area], desc->device_id);
+	if (shared)
+		return rf_errmsg(err, err_bytes, -EMEDIUMTYPE,
+				 "volume %s: The quorum disk %s was formatted to hold the data "
+				 "too, but `device` names another LUN. If the quorum disk "
+				 "holds no data, repeat `ringfence format` with `--reserve "
+				 "whole --force`. Otherwise correct `device`",
+				 v->name, shared);
 	return rf_errmsg(
 		err, err_bytes, -EMEDIUMTYPE,
 		"volume %s: %s has the device ID '%s', but the volume was formatted on '%s'. "
@@ -82,7 +111,7 @@ int rf_area_check_volume_devices(const struct rf_config *c, const struct rf_conf
 					 "volume %s: Failed to open the data device %s: %s",
 					 v->name, path, rf_error_text(errno));
 		if (!i)
-			rc = check_first_device_id(v, desc, fd, err, err_bytes);
+			rc = rf_area_check_data_device_id(c, v, desc, fd, err, err_bytes);
 		else if ((other = find_duplicate_device(c, v, i, fd)))
 			rc = rf_errmsg(err, err_bytes, -EMEDIUMTYPE,
 				       "volume %s: %s is the same device as %s. Remove it from "

@@ -38,4 +38,12 @@ int rf_area_check_volume_devices(const struct rf_config *c, const struct rf_conf
  */
 const char *rf_area_find_reserving_volume(const struct rf_config *c, int fd);
 
+/*
+ * Checks that `fd`, the first device of a volume, is the device on which the volume was
+ * formatted. Returns 0, or -EMEDIUMTYPE with the cause and the remedy in `err`.
+ */
+int rf_area_check_data_device_id(const struct rf_config *c, const struct rf_config_volume *v,
+				 const struct rf_volume_desc *desc, int fd, char *err,
+				 size_t err_bytes);
+
 #endif

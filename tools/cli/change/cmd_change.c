@@ -4,15 +4,13 @@
  * describes the other steps.
  */
 #include "change.h"
-#include "daemon/lib/config/config.h"
+#include "tools/cli/disk/default_disks.h"
 #include "tools/cli/timing_text.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 static struct change_request request;
-static const char *config_path = RF_CONFIG_PATH;
 static bool change_requested, dry_run, yes, finish, abandon;
 
 static const struct opt opts[] = {
@@ -68,9 +66,7 @@ static const struct opt opts[] = {
 	{"abandon", NULL,
 	 "Return to the old quorum area if the new quorum disks were lost during a change",
 	 OPT_FLAG, &abandon, NULL},
-	{"config", "FILE",
-	 "Read the quorum disk paths from FILE if no DEVICE is given; default " RF_CONFIG_PATH,
-	 OPT_TEXT, &config_path, NULL},
+	{OPT_DISK_CONFIG},
 	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &dry_run, NULL},
 	{"force", NULL,
 	 "Overwrite existing data on a new quorum disk, and assume that nodes which do not "
@@ -90,27 +86,6 @@ static int add_device_arg(const char *path)
 {
 	device_args.path[device_args.count] = device_args.text[device_args.count];
 	return placement_absolute_path(device_args.path[device_args.count++], path);
-}
-
-static int add_configured_disks(void)
-{
-	static struct rf_config config;
-	char err[512];
-	int rc = rf_config_load(&config, config_path, NULL, NULL, err, sizeof(err));
-
-	if (rc)
-		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG,
-			    "Failed to load the configuration. Fix it, or give the quorum "
-			    "disks as arguments. Cause: %s",
-			    err);
-	if (config.areas != 1)
-		return fail(RF_EXIT_USAGE,
-			    "%s defines %u quorum areas. Give the quorum disks of one area as "
-			    "arguments.",
-			    config_path, config.areas);
-	for (uint32_t i = 0; i < config.area[0].disks && !rc; i++)
-		rc = add_device_arg(config.area[0].disk[i]);
-	return rc;
 }
 
 /*
@@ -210,6 +185,10 @@ static int plan_and_change(struct change *c)
 	}
 	if (!rc && tool.json)
 		change_print_plan(c, dry_run);
+	if (!rc && request.grow.count)
+		note("--volume-grow only removes the size limit of a volume from the quorum "
+		     "area. After you have enlarged a LUN, run `ringfence grow` to use the new "
+		     "space.");
 	return rc;
 }
 
@@ -217,7 +196,7 @@ static int run_change(int argc, char **argv)
 {
 	static struct change c = {.request = &request};
 	bool write;
-	int rc = 0;
+	int rc;
 
 	change_requested |= request.has_nodes || request.has_history || request.has_state ||
 			    memchr(request.timing_given, 1, sizeof(request.timing_given));
@@ -229,9 +208,9 @@ static int run_change(int argc, char **argv)
 			"other changes. With --abandon, the cluster returns to the old quorum "
 			"disks and loses any application state that leaders have saved on the "
 			"new disks. Never attach the new disks again afterwards.");
+	rc = disk_use_configured(&argc, &argv);
 	for (int i = 0; i < argc && !rc; i++)
 		rc = add_device_arg(argv[i]);
-	rc = argc ? rc : add_configured_disks();
 	rc = rc ? rc : open_current_area(&c.redirect, write);
 	if (!rc && write) {
 		rc = abandon ? change_abandon(&c) : change_finish_interrupted(&c);

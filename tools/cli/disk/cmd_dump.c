@@ -10,6 +10,7 @@
 #include "disk.h"
 #include "field.h"
 #include "tools/cli/output.h"
+#include "default_disks.h"
 #include "tools/common/tool.h"
 
 static const char *record_filter = "all";
@@ -25,6 +26,7 @@ static const struct opt opts[] = {
 	 "Also show the empty records that are reserved for application state and leader "
 	 "history",
 	 OPT_FLAG, &show_unused, NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -285,6 +287,9 @@ static int run_dump(int argc, char **argv)
 			    "--record %s: Invalid record type. Use superblock, slots, mailbox, "
 			    "claims, state, history or all.",
 			    record_filter);
+	rc = disk_use_default(&argc, &argv);
+	if (rc)
+		return rc;
 	rc = disk_set_open_available(&set, argc, argv);
 	if (!rc)
 		rc = dump_records(&set, kinds);

@@ -4,17 +4,25 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
 
 #include "disk.h"
 #include "daemon/lib/format/fence_caps.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
+#include "default_disks.h"
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/format/timing.h"
 #include "tools/cli/names.h"
+
+#define POLL_MS 20u
 
 static bool show_all;
 
 static const struct opt opts[] = {
 	{"all", NULL, "Also show slots that were never used", OPT_FLAG, &show_all, NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -41,10 +49,10 @@ static const struct out_col cols[] = {
  */
 static void add_unreadable_slot(struct json_object *o, const char *why)
 {
-	static const char *const keys[] = {"host",       "incarnation_hex", "written_unix_ms",
-					   "gates_open", "leads",           "hears",
-					   "fence",      "fences",          "write_us",
-					   "read_us",    "worst_us",        "priority"};
+	static const char *const keys[] = {
+		"host",     "incarnation_hex", "written_unix_ms", "gates_open", "leads",
+		"hears",    "fence",           "fences",          "write_us",   "read_us",
+		"worst_us", "priority",        "silent"};
 	size_t i;
 
 	out_text(o, "state", "unreadable");
@@ -145,8 +153,53 @@ static void add_volume_names(struct json_object *o, const char *key, const struc
 	merge_free(&g);
 }
 
+/*
+ * Returns true if a joined node has stopped writing its slot. An old timestamp is no proof,
+ * because the clocks of the hosts may differ. Such a slot is therefore polled until `until_ns`.
+ */
+static bool is_slot_silent(const struct disk_set *set, uint32_t node,
+			   const struct rf_slot *slot, uint64_t until_ns)
+{
+	long long age_s = (long long)time(NULL) - (long long)(slot->unix_ns / 1000000000);
+	struct merge_reader g;
+	struct rf_slot again;
+	bool has_changed;
+
+	if (slot->state != RF_SLOT_JOINED ||
+	    llabs(age_s) <= set->area.super.timing.suspect_ms / 1000 + 1)
+		return false;
+	merge_init(&g, set);
+	for (;;) {
+		bool is_last_read = rf_boot_ns() >= until_ns;
+
+		has_changed =
+			merge_read_slot(&g, set, node, NULL, &again) && again.seq != slot->seq;
+		if (has_changed || is_last_read)
+			break;
+		tool_sleep_ms(POLL_MS);
+	}
+	merge_free(&g);
+	return !has_changed;
+}
+
+/* Adds the values that only the table shows. A silent node is neither healthy nor a leader. */
+static void add_slot_table_values(struct json_object *o, const struct disk_set *set,
+				  const struct rf_slot *slot, bool is_silent)
+{
+	char flags[FLAG_NAMES_BYTES];
+
+	add_volume_names(o, "gates_open_on", set, slot->gate_open);
+	if (!is_silent) {
+		add_volume_names(o, "leads_on", set, slot->leads);
+		return;
+	}
+	out_null(o, "hears");
+	out_format(o, "health", "silent%s%s", slot->health ? "," : "",
+		   slot->health ? format_health_flags(flags, slot->health) : "");
+}
+
 static unsigned add_slot_row(struct json_object *a, struct merge_reader *g,
-			     const struct disk_set *set, uint32_t node)
+			     const struct disk_set *set, uint32_t node, uint64_t until_ns)
 {
 	struct json_object *o;
 	struct rf_slot slot;
@@ -163,9 +216,12 @@ static unsigned add_slot_row(struct json_object *a, struct merge_reader *g,
 	else
 		add_unreadable_slot(o, merge_verdict_label(m.verdict[0], m.error[0]));
 	add_stop_request_state(o, g, set, node, good ? &slot : NULL);
-	if (good && !tool.json) {
-		add_volume_names(o, "gates_open_on", set, slot.gate_open);
-		add_volume_names(o, "leads_on", set, slot.leads);
+	if (good) {
+		bool is_silent = is_slot_silent(set, node, &slot, until_ns);
+
+		out_bool(o, "silent", is_silent);
+		if (!tool.json)
+			add_slot_table_values(o, set, &slot, is_silent);
 	}
 	return !good;
 }
@@ -173,6 +229,7 @@ static unsigned add_slot_row(struct json_object *a, struct merge_reader *g,
 static int list_slots(const struct disk_set *set)
 {
 	struct json_object *doc = out_doc(), *a;
+	uint64_t until_ns = rf_boot_ns() + 2 * RF_MS_NS * set->area.super.timing.heartbeat_ms;
 	unsigned bad = 0;
 	struct merge_reader g;
 	uint32_t node;
@@ -184,7 +241,7 @@ static int list_slots(const struct disk_set *set)
 	merge_set_readahead(&g, rf_geo_slot(&set->area.super, 1),
 			    rf_geo_volume(&set->area.super, 0));
 	for (node = 1; node <= set->area.super.id.nodes; node++)
-		bad += add_slot_row(a, &g, set, node);
+		bad += add_slot_row(a, &g, set, node, until_ns);
 	merge_free(&g);
 	if (tool.json) {
 		out_print(doc);
@@ -202,8 +259,11 @@ static int list_slots(const struct disk_set *set)
 static int run_slots(int argc, char **argv)
 {
 	struct disk_set set;
-	int rc = disk_set_open_available(&set, argc, argv);
+	int rc = disk_use_default(&argc, &argv);
 
+	if (rc)
+		return rc;
+	rc = disk_set_open_available(&set, argc, argv);
 	if (!rc)
 		rc = list_slots(&set);
 	disk_set_close(&set);

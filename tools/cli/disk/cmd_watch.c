@@ -15,6 +15,7 @@
 
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
+#include "default_disks.h"
 #include "watch.h"
 
 #define INTERVAL_MIN_MS 100u
@@ -34,6 +35,7 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &sort_key, NULL},
 	{"once", NULL, "Read the disks for one interval, print the result and exit", OPT_FLAG,
 	 &once, NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -289,6 +291,9 @@ static int run_watch(int argc, char **argv)
 	struct disk_set set;
 	int rc = check_watch_options();
 
+	if (rc)
+		return rc;
+	rc = disk_use_default(&argc, &argv);
 	if (rc)
 		return rc;
 	rc = disk_set_open_available(&set, argc, argv);

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -22,6 +23,8 @@
 #include "tools/cli/timing_text.h"
 #include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
+#include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/inflight/transport.h"
 #include "daemon/lib/area/configured.h"
 
 /*
@@ -251,11 +254,36 @@ static int measure_read_latency(const struct disk *disk, uint32_t *best_us, uint
 	return rc;
 }
 
+/*
+ * Compares the lease with the duration of a path failover. Returns that duration, or 0 if it is
+ * unknown or the device has no multipath.
+ */
+static uint64_t check_path_failover(const struct disk *disk)
+{
+	uint32_t lease_ms = disk->super.timing.lease_ms;
+	struct rf_transport t;
+	bool fits;
+
+	if (rf_transport_of(disk->path, &t) || !t.is_multipath || !t.link_failure_ms ||
+	    t.has_unknown_timeout)
+		return 0;
+	fits = t.link_failure_ms + disk->super.timing.heartbeat_ms < lease_ms;
+	doctor_report(fits ? DOCTOR_PASS : DOCTOR_WARN, "timing", disk->path,
+		      "The loss of one path can cause a failover. Run `ringfence tune`, and "
+		      "apply its proposal with `ringfence change`.",
+		      "A path failover takes up to %g s (%s), and the lease is %g s.",
+		      (double)t.link_failure_ms / 1000, t.settings, lease_ms / 1000.0);
+	return t.link_failure_ms;
+}
+
 static void check_disk_latency(const struct doctor *d, unsigned area, const struct disk *disk)
 {
 	const struct rf_timing *t = &disk->super.timing;
 	char text[TIMING_TEXT_BYTES];
 	uint32_t best, worst;
+	/* A lease that is designed for a path failover may be only twice as long as the slowest
+	 * I/O. */
+	bool expects_stalls = check_path_failover(disk) > t->lease_ms / 3;
 	int rc = measure_read_latency(disk, &best, &worst);
 	enum rf_timing_rule rule;
 
@@ -277,7 +305,7 @@ static void check_disk_latency(const struct doctor *d, unsigned area, const stru
 			      "timing settings. With this latency, the settings violate the "
 			      "following rule: %s",
 			      best / 1000.0, text);
-	} else if (worst / 1000 > t->lease_ms / 3) {
+	} else if (worst / 1000 > t->lease_ms / (expects_stalls ? 2 : 3)) {
 		doctor_report(DOCTOR_WARN, "latency", disk->path,
 			      "Find the cause of the slow I/O, or set longer timings with "
 			      "`ringfence change`.",
@@ -423,25 +451,49 @@ void doctor_check_disks(struct doctor *d)
 	}
 }
 
-static void check_data_device(const struct rf_config_volume *v,
+/* Warns if the gate of device `i` ends at least 1 MiB before the end of that device. */
+static void check_gate_size(const struct rf_config_volume *v, uint32_t i,
+			    const struct disk *disk, uint64_t offset_bytes)
+{
+	char name[RF_CONFIG_GATE_BYTES], path[RF_CONFIG_GATE_BYTES + 16], sectors[32];
+	unsigned long long gate_bytes;
+	dev_t gate;
+
+	if (!rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
+		return;
+	snprintf(path, sizeof(path), "/dev/mapper/%s",
+		 rf_config_gate(v, i, name, sizeof(name)));
+	gate = rf_block_device_number(path);
+	if (!gate || !rf_sysfs_read_line(sectors, sizeof(sectors), "/sys/dev/block/%u:%u/size",
+					 major(gate), minor(gate)))
+		return;
+	gate_bytes = strtoull(sectors, NULL, 10) * 512;
+	if (gate_bytes && offset_bytes + gate_bytes + (1u << 20) <= disk->size_bytes)
+		doctor_report(DOCTOR_WARN, "size", v->name,
+			      "Run `ringfence grow` to use the new space.",
+			      "The gate %s has %llu MiB, but %s has space for %llu MiB.", path,
+			      gate_bytes >> 20, disk->path,
+			      (unsigned long long)(disk->size_bytes - offset_bytes) >> 20);
+}
+
+static void check_data_device(const struct rf_config *c, const struct rf_config_volume *v,
 			      const struct rf_volume_desc *desc)
 {
 	struct disk disk;
+	char err[1024];
 
 	if (!v->device[0] || open_disk_to_check(&disk, v->device))
 		return;
 	check_disk_writable(&disk);
-	if (!rf_device_has_id(disk.fd, disk.device_id, desc->device_id))
-		doctor_report(DOCTOR_FAIL, "volume", v->name,
-			      "Check that the path does not point to a snapshot, a clone or "
-			      "the wrong LUN. If this device replaces the original device, run "
-			      "`ringfence repair --accept-identity`.",
-			      "%s has the device ID '%s', but the volume was formatted on "
-			      "device '%s'.",
-			      v->device, disk.device_id, desc->device_id);
+	if (rf_area_check_data_device_id(c, v, desc, disk.fd, err, sizeof(err)))
+		doctor_report(DOCTOR_FAIL, "volume", v->name, NULL, "%s.", err);
 	else
 		doctor_report(DOCTOR_PASS, "volume", v->name, NULL,
 			      "The volume uses %s with fence = %s.", v->device, v->fence);
+	/* A volume with a fixed size at offset 0 is followed by the quorum area and cannot
+	 * grow. */
+	if (!desc->data_bytes || desc->data_offset_bytes)
+		check_gate_size(v, 0, &disk, desc->data_offset_bytes);
 	disk_close(&disk);
 }
 
@@ -464,6 +516,7 @@ static void check_additional_devices(const struct rf_config *c,
 		doctor_report(DOCTOR_PASS, "volume", v->name, NULL,
 			      "%s is device %u of %u in this multi-device volume.",
 			      rf_config_device(c, v, i), i + 1, v->devices);
+		check_gate_size(v, i, &disk, 0);
 		disk_close(&disk);
 	}
 	if (v->devices > 1 &&
@@ -488,7 +541,7 @@ void doctor_check_volumes(struct doctor *d)
 				"The quorum area on %s has no readable volume with this name.",
 				d->area[v->area].set.disk[0].path);
 		else
-			check_data_device(v, &desc);
+			check_data_device(&d->config, v, &desc);
 		check_additional_devices(&d->config, v);
 		if (!rf_config_find_fence(v, RF_CAP_ENFORCES))
 			doctor_report(DOCTOR_WARN, "fence", v->name,

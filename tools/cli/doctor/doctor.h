@@ -71,5 +71,8 @@ void doctor_check_firewall(const struct doctor *d);
  * real-time priority.
  */
 void doctor_check_host(struct doctor *d);
+/* Returns true if dm-ringfence or dm-flakey can provide a gate for `device`. It reports
+ * nothing. */
+bool doctor_is_gate_available(const char *device, uint32_t lease_ms);
 
 #endif

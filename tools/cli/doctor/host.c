@@ -20,6 +20,7 @@
 #include "daemon/lib/sys/vmgen.h"
 #include "daemon/lib/inflight/flakey_limits.h"
 #include "daemon/lib/sys/sysfs.h"
+#include "tools/cli/platform.h"
 #include "tools/common/tool.h"
 
 #define WATCHDOG_DEFAULT "/dev/watchdog0"
@@ -39,6 +40,26 @@ static bool is_module_listed(const char *list, const char *file)
 	if (f)
 		fclose(f);
 	return found;
+}
+
+static bool is_flakey_available(void)
+{
+	return !access("/sys/module/dm_flakey", F_OK) ||
+	       is_module_listed("dep", "dm-flakey.ko") ||
+	       is_module_listed("builtin", "dm-flakey.ko");
+}
+
+static bool is_own_module_available(void)
+{
+	return !access("/sys/module/dm_ringfence", F_OK) ||
+	       is_module_listed("dep", "dm-ringfence.ko");
+}
+
+bool doctor_is_gate_available(const char *device, uint32_t lease_ms)
+{
+	return is_own_module_available() ||
+	       (is_flakey_available() &&
+		!rf_flakey_unsupported_reason(device, lease_ms, false));
 }
 
 static void check_gate_module(void)
@@ -88,8 +109,7 @@ static bool uses_flakey_gate(const struct rf_config_volume *v)
 	if (*wanted && strcmp(wanted, "auto"))
 		return !strcmp(wanted, RF_GATE_STOCK_TARGET);
 	snprintf(lease, sizeof(lease), "/dev/mapper/%s" RF_GATE_STOCK_SUFFIX, v->gate);
-	return !access(lease, F_OK) || (access("/sys/module/dm_ringfence", F_OK) &&
-					!is_module_listed("dep", "dm-ringfence.ko"));
+	return !access(lease, F_OK) || !is_own_module_available();
 }
 
 /*
@@ -107,8 +127,7 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 	 */
 	if (!d->area[v->area].is_usable)
 		return true;
-	if (access("/sys/module/dm_flakey", F_OK) && !is_module_listed("dep", "dm-flakey.ko") &&
-	    !is_module_listed("builtin", "dm-flakey.ko")) {
+	if (!is_flakey_available()) {
 		doctor_report(DOCTOR_FAIL, "gate", v->name,
 			      "Install the dm-flakey module or the dm-ringfence module.",
 			      "The dm-flakey module is not installed for the running kernel.");
@@ -133,27 +152,9 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 	return !why;
 }
 
-/*
- * Returns true if the host is a virtual machine. CLOCK_BOOTTIME stops while a guest is paused,
- * so the guest does not notice that its lease has expired. This breaks assumption A4 in
- * ringfence-protocol(7).
- */
-static bool is_virtual_machine(void)
-{
-	char line[4096];
-	bool found = false;
-	FILE *f = fopen("/proc/cpuinfo", "re");
-
-	while (f && !found && fgets(line, sizeof(line), f))
-		found = !strncmp(line, "flags", 5) && strstr(line, " hypervisor");
-	if (f)
-		fclose(f);
-	return found;
-}
-
 static void check_gate_support(const struct doctor *d)
 {
-	bool any = false, needs_module = false;
+	bool any = false, needs_module = false, relies_on_clock = false;
 
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
@@ -161,6 +162,7 @@ static void check_gate_support(const struct doctor *d)
 		if (!rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
 			continue;
 		any = true;
+		relies_on_clock |= !rf_config_find_fence(v, RF_CAP_ABORTS);
 		needs_module |= !uses_flakey_gate(v) || !check_flakey_gate(d, v);
 	}
 	if (!any)
@@ -172,7 +174,11 @@ static void check_gate_support(const struct doctor *d)
 			      "Run `modprobe dm-mod`.",
 			      "Device-mapper is not available, so the gate device, which "
 			      "blocks stale writes, cannot be created.");
-	if (is_virtual_machine())
+	/*
+	 * CLOCK_BOOTTIME stops while a guest is paused, so the guest does not notice that its
+	 * lease has expired. This breaks assumption A4 in ringfence-protocol(7).
+	 */
+	if (relies_on_clock && platform_detect() != PLATFORM_BARE_METAL)
 		doctor_report(DOCTOR_WARN, "gate", NULL,
 			      "Use a fence that rejects stale writes at the storage. Set "
 			      "either `fence = target` for an NBD server, or `fence = "
@@ -191,7 +197,7 @@ static void check_vm_rollback_support(void)
 {
 	struct rf_vmgen v;
 
-	if (!is_virtual_machine())
+	if (platform_detect() == PLATFORM_BARE_METAL)
 		return;
 	rf_vmgen_open(&v, RF_VMGEN_CLOCK);
 	doctor_report(v.page ? DOCTOR_PASS : DOCTOR_WARN, "machine", NULL,
@@ -224,6 +230,28 @@ static void report_watchdog_state(const char *device, const char *name)
 			   : "");
 }
 
+static bool is_every_volume_fenced_by_storage(const struct rf_config *c)
+{
+	for (uint32_t i = 0; i < c->volumes; i++)
+		if (!rf_config_find_fence(&c->volume[i], RF_CAP_ABORTS))
+			return false;
+	return true;
+}
+
+static void report_watchdog_off(const struct rf_config *c)
+{
+	if (is_every_volume_fenced_by_storage(c))
+		doctor_report(DOCTOR_PASS, "watchdog", NULL, NULL,
+			      "The watchdog is off. It is not needed, because the storage "
+			      "fences every volume.");
+	else
+		doctor_report(
+			DOCTOR_WARN, "watchdog", NULL,
+			"Set mode = automatic in the [watchdog] section of the configuration.",
+			"The watchdog is off. Nothing resets this host if the kernel hangs or "
+			"if in-flight writes do not complete after a loss of leadership.");
+}
+
 static void check_watchdog_device(const struct doctor *d)
 {
 	const char *device =
@@ -233,11 +261,7 @@ static void check_watchdog_device(const struct doctor *d)
 	struct stat st;
 
 	if (d->config.watchdog == RF_WATCHDOG_OFF) {
-		doctor_report(
-			DOCTOR_WARN, "watchdog", NULL,
-			"Set mode = automatic in the [watchdog] section of the configuration.",
-			"The watchdog is off. Nothing resets this host if the kernel hangs or "
-			"if in-flight writes do not complete after a loss of leadership.");
+		report_watchdog_off(&d->config);
 		return;
 	}
 	if (stat(device, &st) || !S_ISCHR(st.st_mode)) {

@@ -74,7 +74,7 @@ static void check_interfaces(const struct doctor *d)
 {
 	for (uint32_t i = 0; i < d->config.net.interfaces; i++)
 		check_interface(d, d->config.net.interface[i]);
-	if (!d->config.net.interfaces)
+	if (!d->config.net.interfaces && !d->config.net.peers)
 		doctor_report(DOCTOR_WARN, "interface", NULL,
 			      "Set `interface` in the [network] section of the configuration.",
 			      "No network interface is configured, so the routing table "

@@ -6,10 +6,11 @@
 #include "daemon/lib/format/voters.h"
 #include "format.h"
 #include "tools/cli/timing_text.h"
+#include "tools/cli/disk/default_disks.h"
 #include "tools/common/tool.h"
 
 static struct format_request options = FORMAT_REQUEST_DEFAULTS;
-static bool is_confirmed;
+static bool is_confirmed, has_reserve_option;
 
 static const struct opt opts[] = {
 	{"cluster", "NAME", "Set the name of the cluster (required)", OPT_TEXT,
@@ -22,9 +23,9 @@ static const struct opt opts[] = {
 	{"volume", "NAME", "Create a volume with this name (repeatable)", OPT_LIST,
 	 &options.names, NULL},
 	{"reserve", "PLACE",
-	 "Place the quorum area at the start or end of a data device, or give it the whole "
-	 "device (start, end or whole); default start",
-	 OPT_TEXT, &options.reserve, NULL},
+	 "Place the quorum area at the start or end of the data device, or use whole for a "
+	 "separate quorum LUN; default start",
+	 OPT_TEXT, &options.reserve, &has_reserve_option},
 	{"profile", "NAME",
 	 "Use a timing profile: " RF_PROFILE_NAMES
 	 " (if omitted, the timings follow from the storage and the platform)",
@@ -61,6 +62,7 @@ static const struct opt opts[] = {
 	{"force", NULL, "Overwrite existing data, even if the device is in use", OPT_FLAG,
 	 &options.force, NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &is_confirmed, NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -100,6 +102,11 @@ static int format_devices(struct format_plan *p)
 	 */
 	if (p->super.place != RF_PLACE_WHOLE)
 		warn_about_inflight_time(p->disk, p->disks, p->super.timing.grace_ms);
+	if (!has_reserve_option)
+		note("%s will hold both the quorum area and the data of volume %s. If this "
+		     "device is a separate quorum LUN, as fence = reservation requires, format "
+		     "it with --reserve whole instead.",
+		     p->disk[0].path, p->names[0]);
 	if (votes)
 		note("%s", votes);
 	for (unsigned i = 0; p->is_timing_derived && i < TIMING_REASONS; i++)
@@ -119,7 +126,9 @@ static int run_format(int argc, char **argv)
 
 	if (!p)
 		return fail(RF_EXIT_AGAIN, "Out of memory.");
-	rc = format_prepare(p, &options, (const char *const *)argv, (unsigned)argc);
+	rc = disk_config_path ? disk_require_config() : 0;
+	if (!rc)
+		rc = format_prepare(p, &options, (const char *const *)argv, (unsigned)argc);
 	if (!rc)
 		rc = format_devices(p);
 	format_close(p);

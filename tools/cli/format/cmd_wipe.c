@@ -14,6 +14,8 @@
 
 #include "tools/cli/fence/node_alive.h"
 #include "tools/cli/output.h"
+#include "daemon/lib/format/fence_caps.h"
+#include "tools/cli/fence/mailbox.h"
 #include "tools/common/tool.h"
 
 static const char *cluster;
@@ -224,6 +226,22 @@ static void print_wipe_result(const struct disk_set *set)
 	out_end(doc);
 }
 
+/* Returns true if the slot of any node names a reservation as the fence of a volume. */
+static bool has_used_reservations(const struct disk_set *set)
+{
+	struct rf_slot slot;
+
+	for (uint32_t node = 1; node <= set->area.super.id.nodes; node++) {
+		if (!mailbox_read_slot(set, node, &slot))
+			continue;
+		for (uint32_t v = 0; v < set->area.super.volumes; v++)
+			if (rf_fence_has(rf_fence_kinds_get(&slot.fenced, v),
+					 RF_CAP_RESERVES_DEVICE))
+				return true;
+	}
+	return false;
+}
+
 static int run_wipe(int argc, char **argv)
 {
 	struct disk_set set;
@@ -233,6 +251,11 @@ static int run_wipe(int argc, char **argv)
 	if (rc)
 		return rc;
 	rc = check_wipe_allowed(&set);
+	if (!rc && has_used_reservations(&set))
+		note("Wiping the quorum area does not release the persistent reservation of "
+		     "the data device, so other hosts still cannot write to it. Use `ringfence "
+		     "remove %s` instead, or see ringfence-reservation(7).",
+		     set.area.super.cluster_name);
 	if (!rc && !dry_run)
 		rc = prompt_for_confirmation(
 			yes,

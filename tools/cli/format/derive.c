@@ -8,14 +8,13 @@
 
 /* A stall of this length, of the storage or of the network, is always tolerated. */
 #define STALL_MIN_MS 15000u
-/* The stall that is assumed if the settings are unknown. It equals the lease of `multipath`. */
-#define STALL_UNKNOWN_MS 60000u
+/* The stall that is assumed if the settings are unknown: the default SCSI command timeout. */
+#define STALL_UNKNOWN_MS 30000u
 /* A leader without storage blocks a failover for a whole lease, so the lease is limited. */
 #define STALL_MAX_MS 180000u
-/* multipathd tests a failed path at this interval by default (polling_interval). */
-#define PATH_CHECK_MS 5000u
-/* The time for the lease renewals before and after a stall. */
-#define RENEWAL_MS 5000u
+/* This margin covers three heartbeats, or one default polling_interval of multipathd. */
+#define MARGIN_MS 5000u
+#define HOLD_MS 1000u
 #define SHARED_LINK_SUSPECT_MS 5000u
 #define HEARTBEATS_PER_SUSPECT 5u
 
@@ -64,7 +63,9 @@ void timing_site_add_heartbeat(struct timing_site *site, const char *interface_o
 {
 	char heartbeat[IF_NAMESIZE] = "", storage[IF_NAMESIZE];
 
-	if (!resolve_interface(interface_or_address, interface_or_address, heartbeat))
+	/* Only storage that is reached over IP can share a link with the heartbeats. */
+	if (!site->storage.portals ||
+	    !resolve_interface(interface_or_address, interface_or_address, heartbeat))
 		return;
 	site->heartbeat_links++;
 	for (unsigned i = 0; i < site->storage.portals; i++) {
@@ -121,14 +122,15 @@ static bool has_unknown_settings(const struct timing_site *site)
 }
 
 /*
- * The lease alone must cover a stall, because a dm-flakey gate cannot hold writes. The slot
- * timeout must cover it too, because a node that cannot read the disk considers a silent peer
- * dead after that time (rule ALIVE_UNTIL_READ).
+ * A lease renewal is a write and a read, and each can stall (RF_TIMING_LEASE). The hold time
+ * does not count, because a dm-flakey gate cannot hold writes. The slot timeout must also cover
+ * a stall, because a node that cannot read the disk considers a silent peer dead after that
+ * time (rule ALIVE_UNTIL_READ).
  */
 static void derive_lease(const struct timing_site *site, struct derived_timing *d)
 {
 	const struct rf_transport *s = &site->storage;
-	uint32_t ms = s->is_multipath ? (uint32_t)MIN(s->link_failure_ms, UINT32_MAX) : 0;
+	uint32_t ms = s->is_multipath ? (uint32_t)MIN(s->link_failure_ms, RF_TIMING_MS_MAX) : 0;
 	char cause[200] = "The storage has no second path to wait for";
 
 	if (has_unknown_settings(site)) {
@@ -142,10 +144,11 @@ static void derive_lease(const struct timing_site *site, struct derived_timing *
 			 ms / 1000, s->settings);
 	}
 	ms = MIN(MAX(ms, STALL_MIN_MS), STALL_MAX_MS);
-	d->timing.slot_timeout_ms = ms + PATH_CHECK_MS;
-	d->timing.lease_ms = ms + PATH_CHECK_MS + RENEWAL_MS;
-	d->timing.hold_ms = RENEWAL_MS;
-	d->timing.isolation_ms = (site->shared_links ? ms : STALL_MIN_MS) + RENEWAL_MS;
+	d->stall_ms = ms;
+	d->timing.slot_timeout_ms = ms + MARGIN_MS;
+	d->timing.lease_ms = 2 * ms + MARGIN_MS;
+	d->timing.hold_ms = HOLD_MS;
+	d->timing.isolation_ms = (site->shared_links ? ms : STALL_MIN_MS) + MARGIN_MS;
 	snprintf(d->reason[REASON_LEASE], TIMING_REASON_BYTES,
 		 "The lease is %u s, to outlast a storage stall of %u s. %s.%s",
 		 d->timing.lease_ms / 1000, ms / 1000, cause,

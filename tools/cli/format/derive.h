@@ -41,6 +41,7 @@ struct derived_timing {
 	struct rf_timing timing;
 	/* How long I/O stalls when one path fails; 0 if unknown or if there is no multipath. */
 	uint32_t path_failover_ms;
+	uint32_t stall_ms; /* The storage stall for which the timings are designed. */
 	char reason[TIMING_REASONS][TIMING_REASON_BYTES]; /* Complete sentences for the user. */
 };
 

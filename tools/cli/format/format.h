@@ -85,11 +85,6 @@ int format_prepare(struct format_plan *p, const struct format_request *r,
 int format_execute(struct format_plan *p);
 void format_close(struct format_plan *p);
 
-/*
- * Collects the facts about the quorum disks, and about the data devices and heartbeat
- * interfaces that the configuration names for them. Returns true if a device is on a SAN.
- */
-bool format_inspect_site(struct timing_site *site, const struct disk *disk, unsigned disks);
 /* Replaces automatic timings with derived ones. See format_request.site. */
 void format_derive_timing(struct format_plan *p, const struct timing_site *site);
 

@@ -12,6 +12,7 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 #include "tools/cli/timing_text.h"
+#include "tools/cli/outages.h"
 #include "tools/cli/names.h"
 
 #define DATA_ALIGN_BYTES (1ull << 20)
@@ -292,6 +293,10 @@ static struct json_object *build_format_plan_json(const struct format_plan *p)
 	out_int(doc, "measured_read_us", p->read_us);
 	out_int_if(doc, "measured_write_us", p->write_us, p->write_us);
 	out_failover_times(doc, &s->timing, r_us, RTT_ASSUMED_US);
+	outages_add(doc,
+		    &(struct outage_inputs){.timing = &s->timing,
+					    .disk_us = r_us,
+					    .path_failover_ms = p->derived.path_failover_ms});
 	add_plan_disks(p, doc);
 	add_plan_volumes(p, doc);
 	add_plan_layout(s, doc);
@@ -361,6 +366,8 @@ void format_print_plan(const struct format_plan *p)
 		return;
 	}
 	out_pairs(doc, plan_pairs, OUT_COLUMN_COUNT(plan_pairs));
+	puts("\nWith a fence at the storage (reservation or target):");
+	outages_print(doc);
 	putchar('\n');
 	out_table(json_object_object_get(doc, "disks"), disk_cols, OUT_COLUMN_COUNT(disk_cols));
 	putchar('\n');

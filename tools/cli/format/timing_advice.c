@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Chooses the default timings of `ringfence format` from the measured disk latency. Also warns
- * if the kernel may delay a write for longer than the grace time, which is the extra time that
- * nodes wait after a lease has expired.
+ * Chooses the default timings of `ringfence format` from the measured disk latency, unless they
+ * are derived for a SAN (derive.h). Also warns if the kernel may delay a write for longer than
+ * the grace time, which is the extra time that nodes wait after a lease has expired.
  *
  * The command cannot measure the other hosts or the network. It therefore uses the short
  * heartbeat and timeouts of the profile "fast" only for local disks with fast reads and writes.
@@ -16,6 +16,7 @@
 #include "daemon/lib/format/timing.h"
 #include "format.h"
 #include "ringfence/flight.h"
+#include "site.h"
 #include "tools/common/tool.h"
 
 /*
@@ -23,14 +24,6 @@
  * is at least 4 ms, and they can spend seconds on recovering a sector.
  */
 #define FAST_DISK_US 3000u
-
-bool format_inspect_site(struct timing_site *site, const struct disk *disk, unsigned disks)
-{
-	timing_site_init(site);
-	for (unsigned i = 0; i < disks; i++)
-		timing_site_add_device(site, disk[i].path);
-	return rf_transport_is_san(&site->storage);
-}
 
 /* Sets the timings of the plan, but keeps the value of --drift. */
 static void set_default_timing(struct format_plan *p, struct rf_timing t)
@@ -44,7 +37,7 @@ void format_derive_timing(struct format_plan *p, const struct timing_site *site)
 	struct timing_site local;
 
 	if (!p->is_timing_automatic ||
-	    (!site && !format_inspect_site(&local, p->disk, p->disks)))
+	    (!site && !site_inspect_disks(&local, p->disk, p->disks)))
 		return;
 	timing_derive(site ? site : &local, &p->derived);
 	set_default_timing(p, p->derived.timing);
@@ -117,7 +110,7 @@ void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t 
 			worst = f;
 			path = disk[i].path;
 		}
-	if (worst.ms <= grace_ms)
+	if (worst.ms <= grace_ms || site_has_storage_fence(path))
 		return;
 	if (rf_flight_is_unbounded(&worst)) {
 		const char *remedy = rf_flight_explain_unbounded(&worst, cause, sizeof(cause));
@@ -128,9 +121,10 @@ void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t 
 		return;
 	}
 	rf_flight_time(worst.ms, time, sizeof(time));
-	note("With fence = gate, Linux may delay a write for %s on %s, but the grace time is "
+	note("With fence = gate alone, Linux may delay a write for %s on %s, but the grace "
+	     "time is "
 	     "%u ms. Other nodes wait for the longer of these two times before they take over "
-	     "from an unresponsive host, so a failover takes longer. Run `ringfence doctor` to "
-	     "see which settings shorten the write delay.",
+	     "from an unresponsive host, so a failover takes longer. This does not apply to "
+	     "`fence = reservation, gate` or `fence = target`.",
 	     time, path, grace_ms);
 }

@@ -10,6 +10,7 @@
 #include "tools/cli/output.h"
 #include "history.h"
 #include "tools/common/tool.h"
+#include "tools/cli/disk/default_disks.h"
 #include "tools/cli/names.h"
 
 static const char *volume;
@@ -22,6 +23,7 @@ static const struct opt opts[] = {
 	{"last", "N", "Show only the last N leaders of each volume", OPT_U32, &last, NULL},
 	{"phases", NULL, "Show the duration of each phase of each leader change", OPT_FLAG,
 	 &phases, NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -197,7 +199,9 @@ static int print_history(const struct disk_set *set, const struct history_set *a
 
 static int run_history(int argc, char **argv)
 {
-	return history_run(argc, argv, volume, last, print_history);
+	int rc = disk_use_default(&argc, &argv);
+
+	return rc ? rc : history_run(argc, argv, volume, last, print_history);
 }
 
 const struct command_handler cmd_history = {.opts = opts, .run = run_history};

@@ -14,6 +14,7 @@
 #include "daemon/lib/format/names.h"
 #include "tools/cli/output.h"
 #include "timeline.h"
+#include "tools/cli/disk/default_disks.h"
 #include "tools/common/tool.h"
 
 #define LAST_DEFAULT 30u
@@ -30,6 +31,7 @@ static const struct opt opts[] = {
 	 NULL},
 	{"last", "N", "Show the last N leaders of each volume; default 30", OPT_U32, &last,
 	 NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -262,9 +264,11 @@ static int output_timelines(const struct disk_set *set, const struct history_set
 
 static int run_timeline(int argc, char **argv)
 {
+	int rc = disk_use_default(&argc, &argv);
+
 	if (!last)
 		return fail(RF_EXIT_BAD_VALUE, "--last 0: Invalid value. The minimum is 1.");
-	return history_run(argc, argv, volume, last, output_timelines);
+	return rc ? rc : history_run(argc, argv, volume, last, output_timelines);
 }
 
 const struct command_handler cmd_timeline = {.opts = opts, .run = run_timeline};

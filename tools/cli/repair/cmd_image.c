@@ -19,6 +19,7 @@
 #include "daemon/lib/format/utf8.h"
 #include "tools/cli/disk/disk.h"
 #include "tools/cli/output.h"
+#include "tools/cli/disk/default_disks.h"
 #include "tools/common/tool.h"
 
 #define HOLE_BYTES 4096u
@@ -34,6 +35,7 @@ static const struct opt opts[] = {
 	 "FILE.txt; required",
 	 OPT_TEXT, &image_path, NULL},
 	{"force", NULL, "Overwrite existing output files", OPT_FLAG, &force, NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -295,16 +297,18 @@ static int print_image_result(const struct disk_set *set, const struct disk_imag
 
 static int run_image(int argc, char **argv)
 {
-	struct disk_image *copies = check_alloc(calloc(RF_DISKS_MAX, sizeof(*copies)));
+	struct disk_image *copies;
 	struct disk_set set;
 	unsigned i;
 	int rc;
 
-	if (!image_path || !*image_path || strlen(image_path) > PATH_BYTES - 16) {
-		free(copies);
+	if (!image_path || !*image_path || strlen(image_path) > PATH_BYTES - 16)
 		return fail(RF_EXIT_USAGE,
 			    "--to FILE is required. Specify the path of the image file.");
-	}
+	rc = disk_use_default(&argc, &argv);
+	if (rc)
+		return rc;
+	copies = check_alloc(calloc(RF_DISKS_MAX, sizeof(*copies)));
 	rc = disk_set_open_available(&set, argc, argv);
 	for (i = 0; i < set.count && !rc; i++)
 		rc = create_disk_image(&copies[i], &set, i);

@@ -14,6 +14,7 @@
 #include "tools/cli/output.h"
 #include "repair.h"
 #include "ringfence/reservation.h"
+#include "tools/cli/disk/default_disks.h"
 #include "tools/common/tool.h"
 
 static bool dry_run, all_stopped, yes, accept_identity;
@@ -43,6 +44,7 @@ static const struct opt opts[] = {
 	 "be repeated",
 	 OPT_LIST, &names, NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -370,6 +372,13 @@ static int run_repair(int argc, char **argv)
 	struct repair_context w;
 	int rc = check_repair_options();
 
+	if (rc)
+		return rc;
+	if (replacement_path && !argc)
+		return fail(RF_EXIT_USAGE,
+			    "--replace cannot determine from the configuration which quorum "
+			    "disk to replace. Give the quorum disks that remain as arguments.");
+	rc = disk_use_default(&argc, &argv);
 	if (rc)
 		return rc;
 	rc = disk_set_open(&w.set, argc, argv);

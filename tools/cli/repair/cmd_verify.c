@@ -14,6 +14,7 @@
 
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
+#include "tools/cli/disk/default_disks.h"
 #include "verify.h"
 
 #define RECHECK_DELAY_MS 200
@@ -23,6 +24,7 @@ static const char *cluster;
 static const struct opt opts[] = {
 	{"cluster", "NAME", "Require the quorum area to belong to this cluster", OPT_TEXT,
 	 &cluster, NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -210,8 +212,10 @@ static int run_verify(int argc, char **argv)
 {
 	struct findings f, unusable;
 	struct disk_set set;
-	int rc;
+	int rc = disk_use_default(&argc, &argv);
 
+	if (rc)
+		return rc;
 	findings_init(&f);
 	findings_init(&unusable);
 	rc = open_disks_to_verify(&set, &unusable, argc, argv);

@@ -13,6 +13,9 @@
 #include "tools/cli/status/status_json.h"
 #include "tools/cli/timing_text.h"
 #include "tools/common/tool.h"
+#include "tools/cli/disk/default_disks.h"
+#include "tools/cli/outages.h"
+#include "tools/cli/format/site.h"
 #include "tools/cli/names.h"
 
 #define MEASURE_READS 64u
@@ -28,6 +31,7 @@ static const struct opt opts[] = {
 	 "Calculate with this network round-trip time; otherwise the measured time is used, or "
 	 "1ms if there is none",
 	 OPT_MS, &rtt_ms, &rtt_given},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -43,6 +47,10 @@ struct timing_report {
 	char disk_rtt_source[160];
 	uint32_t r_us, rtt_us;
 	const char *rtt_source;
+	/* The duration of a past storage stall that does not count as latency; 0 if there was
+	 * none. */
+	uint32_t stall_us;
+	struct timing_site site;
 };
 
 static void print_timing_text(const struct timing_report *s, struct json_object *doc)
@@ -74,11 +82,18 @@ static void print_timing_text(const struct timing_report *s, struct json_object 
 	printf("worst failover after a crash, with storage fence:  %lld ms\n",
 	       (long long)json_object_get_int64(
 		       json_object_object_get(doc, "failover_target_ms")));
+	puts("\nWith a fence at the storage (reservation or target):");
+	outages_print(doc);
+	if (s->stall_us)
+		printf("\nThe quorum disk has stalled for %.1f s since the daemon started. R "
+		       "does not include that stall.\n",
+		       s->stall_us / 1e6);
 }
 
 static struct json_object *build_timing_json(const struct timing_report *s)
 {
 	struct json_object *doc = out_doc();
+	struct derived_timing derived;
 
 	out_text(doc, "cluster", s->cluster);
 	out_text(doc, "source", s->source);
@@ -89,6 +104,11 @@ static struct json_object *build_timing_json(const struct timing_report *s)
 	out_int(doc, "rtt_us", s->rtt_us);
 	out_text(doc, "rtt_source", s->rtt_source);
 	out_failover_times(doc, &s->timing, s->r_us, s->rtt_us);
+	out_int_if(doc, "stall_us", s->stall_us, s->stall_us);
+	timing_derive(&s->site, &derived);
+	outages_add(doc, &(struct outage_inputs){.timing = &s->timing,
+						 .disk_us = s->r_us,
+						 .path_failover_ms = derived.path_failover_ms});
 	out_timing_rules(doc, &s->timing, s->r_us);
 	return doc;
 }
@@ -136,6 +156,7 @@ static int read_timing_from_disks(int argc, char **argv, struct timing_report *s
 
 	if (rc)
 		return rc;
+	site_inspect_disks(&s->site, set.disk, set.count);
 	s->timing = set.area.super.timing;
 	memcpy(s->cluster, set.area.super.cluster_name, sizeof(s->cluster));
 	snprintf(s->source, sizeof(s->source), "the superblock on %.200s", argv[0]);
@@ -158,6 +179,17 @@ static int read_timing_from_disks(int argc, char **argv, struct timing_report *s
 	return rc;
 }
 
+/*
+ * Returns true if the daemon's slowest disk operation was an outage or a path failover, and not
+ * the latency of a slow disk. An operation that outlasts the lease is always an outage.
+ */
+static bool was_storage_stall(const struct rf_ctl_area *a)
+{
+	uint32_t ms = a->worst_us / 1000;
+
+	return ms > a->lease_ms || (ms > a->suspect_ms && !(a->health & RF_CTL_HEALTH_MISFIT));
+}
+
 static void read_timing_from_area_row(const struct rf_ctl_area *a, struct timing_report *s)
 {
 	memset(s, 0, sizeof(*s));
@@ -170,6 +202,12 @@ static void read_timing_from_area_row(const struct rf_ctl_area *a, struct timing
 		 out_label("worst operation the daemon has seen",
 			   "slowest disk operation that the daemon has measured"));
 	s->r_us = a->worst_us;
+	if (!was_storage_stall(a))
+		return;
+	s->r_us = a->write_us > a->read_us ? a->write_us : a->read_us;
+	s->stall_us = s->r_us < a->worst_us ? a->worst_us : 0;
+	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
+		 "latest disk operation of the daemon");
 }
 
 static uint32_t worst_rtt_us(const struct control_status *status, uint32_t area)
@@ -191,6 +229,7 @@ static int report_daemon_timings(void)
 
 	for (i = 0; i < status.areas; i++) {
 		read_timing_from_area_row(&status.area[i], &s);
+		site_inspect_area(&s.site, s.cluster, i);
 		select_network_rtt(&s, worst_rtt_us(&status, i));
 		one = print_timing_report(&s);
 		rc = rc ? rc : one;
@@ -202,8 +241,10 @@ static int report_daemon_timings(void)
 static int run_timing(int argc, char **argv)
 {
 	struct timing_report s = {.r_us = 0};
-	int rc;
+	int rc = disk_use_default_or_daemon(&argc, &argv);
 
+	if (rc)
+		return rc;
 	if (!argc)
 		return report_daemon_timings();
 	select_network_rtt(&s, 0);

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "tools/cli/format/format.h"
 #include "measure.h"
@@ -14,6 +15,8 @@
 #include "tools/cli/status/status_json.h"
 #include "tools/cli/timing_text.h"
 #include "tools/common/tool.h"
+#include "tools/cli/disk/default_disks.h"
+#include "tools/cli/format/site.h"
 #include "tools/cli/names.h"
 
 static uint32_t duration_ms = 10000, grace_ms;
@@ -25,6 +28,7 @@ static const struct opt opts[] = {
 	 "Use this grace time in the proposed timings; it is the longest time that a write can "
 	 "stay in flight in the drivers and the transport",
 	 OPT_MS, &grace_ms, &grace_given},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -37,6 +41,9 @@ struct tuning {
 	char current_source[160];
 	uint32_t r_us, rtt_us;
 	bool rtt_measured, fits, current_fits;
+	bool is_san; /* If this is false, `derived` is zero. */
+	struct timing_site site;
+	struct derived_timing derived;
 };
 
 static void on_current_timing_row(void *arg, const union rf_ctl_packet *row)
@@ -47,6 +54,7 @@ static void on_current_timing_row(void *arg, const union rf_ctl_packet *row)
 	if (row->h.kind != RF_CTL_ROW_AREA || p->current_source[0])
 		return;
 	p->current = timing_from_area_row(a);
+	p->is_san = site_inspect_area(&p->site, a->cluster, 0);
 	snprintf(p->current_source, sizeof(p->current_source),
 		 tool.json ? "the area of cluster '%s' (daemon)"
 			   : "The local daemon reported the timings of cluster '%s'.",
@@ -68,6 +76,7 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 	}
 	if (!disks)
 		return control_query(&request, on_current_timing_row, p);
+	p->is_san = site_inspect_disks(&p->site, disk, disks);
 	if (!p->current_source[0]) {
 		rf_timing_profile("san", &p->current);
 		snprintf(
@@ -108,7 +117,8 @@ static void add_profile_estimates(struct json_object *doc, const struct tuning *
 				  const struct measurement *m)
 {
 	struct json_object *a = out_array(doc, "profiles"), *o;
-	enum rf_profile recommended = recommend_profile(&m->stalls, p->r_us);
+	enum rf_profile recommended =
+		recommend_profile(&m->stalls, MAX(p->r_us, p->derived.stall_ms * 1000));
 
 	for (int i = 0; i < RF_PROFILES; i++) {
 		struct false_failovers n =
@@ -139,6 +149,8 @@ static struct json_object *build_tuning_json(const struct tuning *p, struct meas
 	out_bool(doc, "rtt_measured", p->rtt_measured);
 	out_text(doc, "now_source", p->current_source);
 	out_bool(doc, "now_fits", p->current_fits);
+	out_int_if(doc, "path_failover_ms", p->derived.path_failover_ms,
+		   p->derived.path_failover_ms);
 	out_bool(doc, "fits", p->fits);
 	add_timing_object(doc, "now", p, &p->current);
 	add_timing_object(doc, "proposed", p, &p->proposed);
@@ -210,7 +222,8 @@ static const struct out_col profile_cols[] = {
  * prints which events the measurement did not cover, because a short measurement can miss rare
  * delays.
  */
-static void print_profile_estimates(struct json_object *doc, const struct measurement *m)
+static void print_profile_estimates(struct json_object *doc, const struct tuning *p,
+				    const struct measurement *m)
 {
 	const char *recommended =
 		json_object_get_string(json_object_object_get(doc, "carried"));
@@ -219,7 +232,9 @@ static void print_profile_estimates(struct json_object *doc, const struct measur
 	       "cause,\nfor each timing profile and source of delay:\n");
 	out_table(json_object_object_get(doc, "profiles"), profile_cols,
 		  OUT_COLUMN_COUNT(profile_cols));
-	if (recommended)
+	if (p->is_san)
+		printf("On a SAN, use the proposed timings below instead of a profile.\n");
+	else if (recommended)
 		printf("Recommended profile: ringfence format --profile %s ...\n", recommended);
 	else
 		printf("No profile tolerates the measured delays.\n");
@@ -246,11 +261,19 @@ static void print_tuning_text(const struct tuning *p, struct measurement *m)
 	print_sample_statistics("device reads", &m->reads);
 	print_sample_statistics("daemon disk operations", &m->disk);
 	print_sample_statistics("network round trips", &m->rtt);
-	printf("The proposed timings assume these round-trip times:\n  disk %.3f ms (%u times "
+	printf("The proposed timings assume these round-trip times:\n  disk %.3f ms (up to %u "
+	       "times "
 	       "the worst measured), network %.3f ms (%s)\n\n",
 	       (double)p->r_us / 1000, RECOMMEND_HEADROOM, (double)p->rtt_us / 1000,
 	       p->rtt_measured ? "the worst measured" : "assumed: nothing was measured");
-	print_profile_estimates(doc, m);
+	print_profile_estimates(doc, p, m);
+	if (p->is_san) {
+		puts("The proposal is based on these defaults, and is longer where the "
+		     "measurement requires it:");
+		for (unsigned i = 0; i < TIMING_REASONS; i++)
+			printf("  %s\n", p->derived.reason[i]);
+		putchar('\n');
+	}
 	printf("Current timings: %s\n", p->current_source);
 	print_timing_comparison(doc, p);
 	printf("\nSet the timings with `ringfence change`, or when you format a quorum area:\n "
@@ -260,6 +283,15 @@ static void print_tuning_text(const struct tuning *p, struct measurement *m)
 		       rf_timing_get(&p->proposed, v));
 	printf(" ...\n");
 	json_object_put(doc);
+}
+
+static void propose_san_timing(struct tuning *p, const struct measurement *m, uint32_t worst_us)
+{
+	timing_derive(&p->site, &p->derived);
+	/* A path failover does not take longer under load, so it needs no headroom. */
+	p->r_us = MAX(worst_us, MIN(p->r_us, p->derived.stall_ms * 1000));
+	p->fits = recommend_san_timing(&p->proposed, &p->derived.timing, &p->current,
+				       &m->stalls, p->r_us);
 }
 
 static int recommend_and_report(struct tuning *p, struct measurement *m)
@@ -276,7 +308,10 @@ static int recommend_and_report(struct tuning *p, struct measurement *m)
 	p->r_us = recommend_disk_rtt_us(worst);
 	p->rtt_measured = m->rtt.count != 0;
 	p->rtt_us = p->rtt_measured ? m->rtt.worst_us : RTT_ASSUMED_US;
-	p->fits = recommend_timing(&p->proposed, &p->current, p->r_us, p->rtt_us);
+	if (p->is_san)
+		propose_san_timing(p, m, worst);
+	else
+		p->fits = recommend_timing(&p->proposed, &p->current, p->r_us, p->rtt_us);
 	p->current_fits = rf_timing_check(&p->current, p->r_us) == RF_TIMING_OK;
 	if (tool.json)
 		out_print(build_tuning_json(p, m));
@@ -298,7 +333,7 @@ static int run_tune(int argc, char **argv)
 	struct tuning p = {.r_us = 0};
 	struct measurement m = {.has_daemon = false};
 	unsigned opened = 0;
-	int rc = 0;
+	int rc = disk_use_default_or_daemon(&argc, &argv);
 
 	while (!rc && opened < (unsigned)argc) {
 		rc = disk_open(&disk[opened], argv[opened], O_RDONLY);

@@ -6,6 +6,7 @@
  * profiles.
  */
 #include <string.h>
+#include <sys/param.h>
 
 #include "recommend.h"
 
@@ -86,6 +87,25 @@ enum rf_profile recommend_profile(const struct stall_histograms *q, uint32_t r_u
 			break;
 	}
 	return i;
+}
+
+bool recommend_san_timing(struct rf_timing *proposed, const struct rf_timing *derived,
+			  const struct rf_timing *current, const struct stall_histograms *q,
+			  uint32_t r_us)
+{
+	struct rf_timing t = *derived;
+
+	while (estimate_false_failovers(&t, q).host && 2 * t.suspect_ms <= t.isolation_ms) {
+		t.suspect_ms *= 2;
+		t.heartbeat_ms *= 2;
+	}
+	t.lease_ms = MAX(t.lease_ms, 3 * t.heartbeat_ms + 2 * (r_us / 1000 + 1));
+	t.slot_timeout_ms = MAX(t.slot_timeout_ms, t.lease_ms / 2);
+	t.inflight_ms = MAX(t.inflight_ms, MAX(current->inflight_ms, t.lease_ms));
+	t.grace_ms = current->grace_ms;
+	t.epsilon_ppm = current->epsilon_ppm;
+	*proposed = t;
+	return rf_timing_check(proposed, r_us) == RF_TIMING_OK;
 }
 
 bool is_histogram_empty(const struct rf_histogram *h)

@@ -56,6 +56,14 @@ struct false_failovers estimate_false_failovers(const struct rf_timing *t,
  */
 enum rf_profile recommend_profile(const struct stall_histograms *q, uint32_t r_us);
 
+/*
+ * Computes the proposal for a SAN. It starts from the `derived` timings, and lengthens them
+ * only as far as the measurements require. See recommend_timing() for `current` and the result.
+ */
+bool recommend_san_timing(struct rf_timing *proposed, const struct rf_timing *derived,
+			  const struct rf_timing *current, const struct stall_histograms *q,
+			  uint32_t r_us);
+
 bool is_histogram_empty(const struct rf_histogram *h);
 /*
  * Subtracts an earlier snapshot from a histogram, leaving only the samples that were added

@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Takes the quorum disks from the configuration. See default_disks.h. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "default_disks.h"
+#include "disk.h"
+#include "tools/common/control_client.h"
+
+const char *disk_config_path;
+
+static struct {
+	bool is_loaded;
+	int error;
+	char text[512];
+	struct rf_config config;
+} file;
+
+const struct rf_config *disk_config(void)
+{
+	if (!file.is_loaded)
+		file.error = rf_config_load(
+			&file.config, disk_config_path ? disk_config_path : RF_CONFIG_PATH,
+			NULL, NULL, file.text, sizeof(file.text));
+	file.is_loaded = true;
+	return file.error ? NULL : &file.config;
+}
+
+int disk_require_config(void)
+{
+	if (disk_config())
+		return 0;
+	return fail(file.error == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG,
+		    "Failed to load the configuration. Fix it, or give the quorum disks as "
+		    "arguments. Cause: %s",
+		    file.text);
+}
+
+int disk_use_configured(int *argc, char ***argv)
+{
+	static char *paths[RF_DISKS_MAX + 1];
+	struct rf_config_area *area = &file.config.area[0];
+	int rc;
+
+	if (*argc)
+		return 0;
+	rc = disk_require_config();
+	if (rc)
+		return rc;
+	if (file.config.areas != 1)
+		return fail(RF_EXIT_USAGE,
+			    "%s defines %u quorum areas. Give the quorum disks of one area as "
+			    "arguments.",
+			    file.config.file[0], file.config.areas);
+	for (uint32_t i = 0; i < area->disks; i++)
+		paths[i] = area->disk[i];
+	*argc = (int)area->disks;
+	*argv = paths;
+	return 0;
+}
+
+int disk_use_default(int *argc, char ***argv)
+{
+	const char *const *current;
+	unsigned count;
+	int rc;
+
+	if (*argc)
+		return 0;
+	if (!disk_config_path && !disk_config() && file.error == -ENOENT)
+		return fail(RF_EXIT_USAGE, "No DEVICE was given, and " RF_CONFIG_PATH
+					   " does not exist. Give the quorum disks as "
+					   "arguments, or use --config.");
+	rc = disk_use_configured(argc, argv);
+	if (rc)
+		return rc;
+	count = (unsigned)*argc;
+	current = disk_resolve_paths((const char *const *)*argv, &count);
+	memmove(*argv, current, count * sizeof(*current));
+	(*argv)[count] = NULL;
+	*argc = (int)count;
+	return 0;
+}
+
+int disk_use_default_or_daemon(int *argc, char ***argv)
+{
+	int fd;
+
+	if (*argc || disk_config_path)
+		return disk_use_default(argc, argv);
+	if (!disk_config())
+		return 0;
+	fd = control_connect(true);
+	if (fd < 0)
+		return disk_use_default(argc, argv);
+	close(fd);
+	return 0;
+}
