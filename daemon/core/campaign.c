@@ -293,6 +293,12 @@ void rf_campaign_nominate(struct rf_core *c, struct volume *v)
 						   .epoch = v->leadership.epoch + 1};
 
 	rf_assert(v->role == RF_ROLE_CLOSING && nomination.candidate);
+	/* The target accepts the handover only after a heartbeat (rule HEARD_FIRST). */
+	if (RF_RULE(HANDOVER_HEARD,
+		    !rf_bit_get(c->peer[nomination.candidate].hears, c->me - 1)))
+		rf_heartbeat_send(c);
+	/* The slot shows whether the target has left in the meantime (rule TARGET_LEFT). */
+	rf_peer_read_slot(c, nomination.candidate);
 	if (RF_RULE(EARLY_BALLOT, v->leadership.epoch < RF_COUNT_MAX))
 		grant_vote(c, v, &nomination);
 }
@@ -357,6 +363,12 @@ void rf_campaign_on_waiting(const struct rf_core *c, struct volume *v)
 	v->campaign.began_ns = c->now;
 }
 
+void rf_campaign_withdraw_nomination(struct volume *v)
+{
+	if (!v->vote.round)
+		v->vote.candidate = 0;
+}
+
 void rf_campaign_on_closed(struct volume *v)
 {
 	v->campaign.start_ns = 0;
@@ -385,6 +397,14 @@ static bool needs_slot_votes(const struct rf_core *c)
 	return false;
 }
 
+static bool has_live_peer(const struct rf_core *c)
+{
+	rf_each_other (c, j)
+		if (rf_peer_is_alive(c, j))
+			return true;
+	return false;
+}
+
 /*
  * Return how long this node delays its campaign so that better candidates can start first. Each
  * better candidate adds a quarter of a heartbeat interval, or three intervals if votes are
@@ -394,6 +414,8 @@ static uint64_t get_rank_delay_ns(struct rf_core *c, const struct volume *v)
 {
 	uint64_t step = needs_slot_votes(c) ? 3 * c->hb_ns : c->hb_ns / 4;
 
+	if (RF_RULE(SOLE_SURVIVOR, !has_live_peer(c)))
+		return 0;
 	return (RF_RULE(RANK, true) ? rf_peers_rank(c, v) : 0) * step +
 	       c->hb_ns / 512 * rf_random(c, 64);
 }

@@ -111,5 +111,7 @@ void rf_campaign_on_closed(struct volume *v);
 void rf_campaign_discard_disk(struct volume *v, uint32_t disk);
 void rf_campaign_abandon(struct rf_core *c, struct volume *v, uint64_t wait_ns);
 void rf_campaign_advance(struct rf_core *c, struct volume *v);
+/* Cancel the vote that rf_campaign_nominate() gave to the target of a handover. */
+void rf_campaign_withdraw_nomination(struct volume *v);
 
 #endif

@@ -21,14 +21,7 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 	 * the result is STALE, the reason is that a newer leader exists.
 	 */
 	case 0:
-		if (e->fence.epoch == v->leadership.epoch && rf_lease_is_active(v)) {
-			rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, 0, e->fence.result);
-			rf_leadership_lose(c, v,
-					   e->fence.result == RF_FENCE_STALE
-						   ? RF_CAUSE_SUPERSEDED
-						   : RF_CAUSE_GATE,
-					   0);
-		}
+		rf_lease_on_fence_closed(c, v, e->fence.epoch, e->fence.result);
 		break;
 	case RF_FENCE_GRANT:
 		rf_lease_on_granted(c, v, e->fence.epoch, e->fence.result);

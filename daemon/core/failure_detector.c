@@ -21,6 +21,8 @@ void rf_detector_init(struct volume *v)
 void rf_detector_on_new_epoch(const struct rf_core *c, struct volume *v)
 {
 	restart_timeout(c, v);
+	v->detector.recovery_ns = v->detector.announced_clock_ns = 0;
+	v->detector.has_given_up = false;
 }
 
 void rf_detector_on_epoch_sector(struct volume *v)
@@ -66,12 +68,31 @@ void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_
 			d->hint_epoch = e->epoch;
 			d->hint_ns = c->now;
 		}
+		d->has_given_up = false;
 		if (!RF_RULE(HINT, c->now - d->hint_ns >= c->suspect_ns))
 			restart_timeout(c, v);
 		rf_claim_request_read(c, v);
 	} else if (e->epoch == v->claim.epoch && v->claim.owner == from &&
 		   v->claim.owner_incarnation == c->peer[from].incarnation) {
 		restart_timeout(c, v);
+		d->recovery_ns = 0;
+		d->has_given_up = false;
+		d->announced_clock_ns =
+			rf_max_u64(d->announced_clock_ns, c->peer[from].clock_ns);
+	}
+}
+
+void rf_detector_check_given_up(struct rf_core *c, uint32_t from, const struct rf_msg *m)
+{
+	/* A volume that is missing from one part of a heartbeat may be in another part. */
+	if (!(m->heartbeat.health & RF_HEALTH_WRITE_FAILING) || m->heartbeat.parts != 1)
+		return;
+	rf_each_volume (c, v) {
+		struct failure_detector *d = &v->detector;
+
+		if (v->claim.owner == from && d->hint_epoch <= v->claim.epoch &&
+		    d->announced_clock_ns && m->heartbeat.clock_ns > d->announced_clock_ns)
+			d->has_given_up = true;
 	}
 }
 
@@ -122,18 +143,24 @@ void rf_detector_check_stall(struct rf_core *c, uint64_t now)
  * If this ends a long silence, this node was itself disconnected and may have missed the
  * leader's heartbeats. The leader's failure timeout therefore restarts (rule CUT_OFF). It
  * restarts at most once between two heartbeats of the leader, so that a slow disk cannot hide a
- * dead leader indefinitely.
+ * dead leader indefinitely. After a long silence, the leader gets more time, because hosts do
+ * not reconnect simultaneously (rule SLOW_RECOVERY).
  */
 void rf_detector_on_input(struct rf_core *c)
 {
-	bool was_cut_off = c->now - c->last_input.received_ns > c->hb_ns + c->suspect_ns / 2;
+	uint64_t silent_ns = c->now - c->last_input.received_ns;
+	uint64_t recovery_ns = (silent_ns < c->lease_ns ? silent_ns : c->lease_ns) / 4;
+	bool was_cut_off = silent_ns > c->hb_ns + c->suspect_ns / 2;
 
 	c->last_input.received_ns = c->now;
 	if (!RF_RULE(CUT_OFF, was_cut_off && c->join.stage == JOIN_DONE))
 		return;
-	rf_each_volume (c, v)
-		if (v->detector.seen_ns != v->detector.extended_ns)
-			v->detector.seen_ns = v->detector.extended_ns = c->now;
+	rf_each_volume (c, v) {
+		if (v->detector.seen_ns == v->detector.extended_ns)
+			continue;
+		v->detector.seen_ns = v->detector.extended_ns = c->now;
+		v->detector.recovery_ns = c->now + recovery_ns;
+	}
 }
 
 /*
@@ -161,9 +188,11 @@ bool rf_is_leaderless(const struct rf_core *c, const struct volume *v)
 		if (p->state == RF_SLOT_FREE || (p->state == RF_SLOT_JOINED &&
 						 p->incarnation != v->claim.owner_incarnation))
 			return c->now - v->detector.seen_ns >= c->hb_ns;
-		if (rf_peer_has_died(p))
+		if (rf_peer_has_died(p) || RF_RULE(GIVEN_UP, v->detector.has_given_up))
 			return true;
 	}
+	if (RF_RULE(SLOW_RECOVERY, c->now < v->detector.recovery_ns))
+		return false;
 	return !RF_RULE(SUSPECT, c->now - v->detector.seen_ns < c->suspect_ns);
 }
 

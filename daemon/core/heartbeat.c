@@ -384,6 +384,8 @@ static void advance_shutdown(struct rf_core *c)
 		rf_slot_mark_dirty(c);
 	if (!freed || rf_slot_durable_seq(c) < c->slot.record.seq)
 		return;
+	if (RF_RULE(LEAVE_NOTICE, true))
+		rf_heartbeat_send(c);
 	rf_emit_own_decision(c, NULL, RF_DECISION_LEFT, c->join.generation, 0);
 	rf_halt(c, RF_CAUSE_SHUTDOWN);
 }

@@ -72,6 +72,9 @@ static void emit_heartbeat(struct rf_core *c)
 	m.heartbeat.priority = c->admin.priority;
 	m.heartbeat.parts = (uint8_t)(parts ? parts : 1);
 	rf_peers_fill_heard(c, m.heartbeat.hears);
+	/* A node that has freed its slot no longer lists itself (rule LEAVE_NOTICE). */
+	if (c->slot.record.state == RF_SLOT_FREE)
+		rf_bit_set(m.heartbeat.hears, c->me - 1, false);
 	choose_echo_peer(c, &m);
 	rf_each_volume (c, v) {
 		if (!rf_heartbeat_announces(c, v))
@@ -142,6 +145,12 @@ void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns)
 void rf_heartbeat_send_on_prevote(struct rf_core *c, const struct volume *v)
 {
 	if (RF_RULE(ANSWER, rf_heartbeat_announces(c, v)))
+		set_send_deadline(c, c->sender.sent_ns + c->hb_ns / 8);
+}
+
+void rf_heartbeat_send_on_new_peer(struct rf_core *c)
+{
+	if (RF_RULE(GREET, c->sender.sent_ns))
 		set_send_deadline(c, c->sender.sent_ns + c->hb_ns / 8);
 }
 

@@ -371,6 +371,21 @@ static void send_close_message(struct rf_core *c, struct volume *v)
 	rf_emit_send(c, 0, &m);
 }
 
+/*
+ * Release the volume to any node, including this one, if the target of the handover has left
+ * the cluster (rule TARGET_LEFT).
+ */
+static void drop_absent_target(struct rf_core *c, struct volume *v)
+{
+	uint32_t to = v->closing.handover_to;
+
+	if (!RF_RULE(TARGET_LEFT, to && c->peer[to].state == RF_SLOT_FREE))
+		return;
+	v->closing.handover_to = 0;
+	rf_campaign_withdraw_nomination(v);
+	rf_holdoff_on_handover(c, v, c->me);
+}
+
 static void finish_closing(struct rf_core *c, struct volume *v)
 {
 	struct closing *closing = &v->closing;
@@ -379,6 +394,7 @@ static void finish_closing(struct rf_core *c, struct volume *v)
 			     c->now - closing->since_ns);
 	rf_claim_on_closed(v);
 	rf_holdoff_on_closed(c, v);
+	drop_absent_target(c, v);
 	rf_role_set(v, RF_ROLE_FOLLOWER);
 	rf_campaign_on_closed(v);
 	v->leadership.history.end_unix_ns = c->unix_ns;

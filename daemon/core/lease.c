@@ -246,6 +246,23 @@ void rf_lease_on_granted(struct rf_core *c, struct volume *v, uint64_t epoch, ui
 	}
 }
 
+void rf_lease_on_fence_closed(struct rf_core *c, struct volume *v, uint64_t epoch,
+			      uint32_t result)
+{
+	bool is_stale = result == RF_FENCE_STALE;
+
+	if (epoch != v->leadership.epoch || !rf_lease_is_active(v))
+		return;
+	/* A gate that closes after the lease has expired works correctly. The disks have
+	 * failed. */
+	if (!is_stale && v->lease.opened && c->now >= v->lease.deadline_ns) {
+		rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
+		return;
+	}
+	rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, 0, result);
+	rf_leadership_lose(c, v, is_stale ? RF_CAUSE_SUPERSEDED : RF_CAUSE_GATE, 0);
+}
+
 void rf_lease_advance(struct rf_core *c, struct volume *v)
 {
 	struct lease *l = &v->lease;

@@ -71,6 +71,9 @@ void rf_lease_on_renewal(struct rf_core *c, struct volume *v, const struct disk_
 void rf_lease_on_fence_report(struct rf_core *c, struct volume *v);
 void rf_lease_on_granted(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t result);
 void rf_lease_on_closing(struct volume *v);
+/* End the leadership because the fence has started to block writes without a request. */
+void rf_lease_on_fence_closed(struct rf_core *c, struct volume *v, uint64_t epoch,
+			      uint32_t result);
 void rf_lease_advance(struct rf_core *c, struct volume *v);
 
 #endif

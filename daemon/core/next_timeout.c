@@ -17,8 +17,9 @@ static void scan_volume_timeouts(const struct rf_core *c, const struct volume *v
 	const struct campaign *campaign = &v->campaign;
 	const uint64_t times[] = {
 		/* These deadlines apply to a follower or a candidate. */
-		v->detector.seen_ns + c->suspect_ns, v->holdoff.until_ns, campaign->start_ns,
-		campaign->resend_ns, campaign->until_ns, campaign->until_ns + c->suspect_ns,
+		v->detector.seen_ns + c->suspect_ns, v->detector.recovery_ns,
+		v->holdoff.until_ns, campaign->start_ns, campaign->resend_ns,
+		campaign->until_ns, campaign->until_ns + c->suspect_ns,
 		/* These deadlines apply while the node is becoming leader. */
 		v->io.read_retry_ns, v->exclusion.poll_ns, v->exclusion.evict_retry_ns,
 		v->leadership.stage_ns + 2 * c->lease_ns,

@@ -195,6 +195,8 @@ static void start_peer_incarnation(struct rf_core *c, uint32_t node, const struc
 			   .seq = s->seq,
 			   .first_ns = c->now,
 			   .read_submitted_ns = p->read_submitted_ns};
+	if (c->join.stage == JOIN_DONE && s->state == RF_SLOT_JOINED)
+		rf_heartbeat_send_on_new_peer(c);
 	if (known && c->join.stage == JOIN_DONE && s->state == RF_SLOT_JOINED)
 		rf_emit_decision(c, NULL, RF_DECISION_PEER_INCARNATION, node, 0, s->incarnation,
 				 s->generation);
@@ -391,6 +393,8 @@ static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_m
 {
 	struct peer *p = &c->peer[from];
 
+	if (!p->clock_at_ns)
+		rf_heartbeat_send_on_new_peer(c);
 	p->health = m->heartbeat.health;
 	p->priority = m->heartbeat.priority;
 	memcpy(p->hears, m->heartbeat.hears, sizeof(p->hears));
@@ -401,12 +405,14 @@ static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_m
 	/*
 	 * The peer's network heartbeat reports corrupt election records, but does not name the
 	 * affected volume. The peer's heartbeat record on the quorum disks names it, so read
-	 * that record.
+	 * that record. Also read it to confirm that the peer has left (rule LEAVE_NOTICE).
 	 */
-	if (p->health & RF_HEALTH_DAMAGED && m->heartbeat.slot_seq > p->disk_seq)
+	if ((p->health & RF_HEALTH_DAMAGED || !rf_bit_get(p->hears, from - 1)) &&
+	    m->heartbeat.slot_seq > p->disk_seq)
 		rf_peer_read_slot(c, from);
 	for (uint32_t k = 0; k < m->heartbeat.count; k++)
 		rf_detector_on_heartbeat(c, from, &m->heartbeat.entries[k]);
+	rf_detector_check_given_up(c, from, m);
 }
 
 /*
@@ -486,9 +492,24 @@ void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
 }
 
 /*
+ * Return true if the peer's slot should be read again because it declared no fence for a volume
+ * that this node uses (rule LATE_FENCE). The interval grows with the number of nodes, so these
+ * reads add at most one operation per disk and heartbeat.
+ */
+static bool is_declaration_read_due(const struct rf_core *c, const struct peer *p)
+{
+	if (c->now - p->read_submitted_ns < (c->nodes - 1) * c->hb_ns)
+		return false;
+	rf_each_volume (c, v)
+		if (v->local.fence.kind && !rf_fence_kinds_get(&p->fenced, v->number))
+			return true;
+	return false;
+}
+
+/*
  * Return true if this node should read the disk heartbeat (slot) of `node` in the current
- * interval. A node whose network heartbeats show progress is never read. Any other node is read
- * in these cases:
+ * interval. A node whose network heartbeats show progress is read only to learn its fences.
+ * Any other node is read in these cases:
  * - It may be alive, or was alive until recently.
  * - Its slot has not been read successfully yet.
  * - `is_full_scan` is set.
@@ -504,7 +525,7 @@ static bool needs_slot_scan(const struct rf_core *c, uint32_t node, bool is_full
 	 * numbers, because they prove that it is alive.
 	 */
 	if (rf_peer_is_heard(c, node) && c->now - p->progress_ns < c->suspect_ns)
-		return false;
+		return RF_RULE(LATE_FENCE, is_declaration_read_due(c, p));
 	if (is_full_scan || rf_peer_may_be_alive(c, node) || p->state <= 1)
 		return true;
 	return p->state == RF_SLOT_JOINED && p->progress_ns &&

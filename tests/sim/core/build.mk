@@ -63,6 +63,8 @@ check-sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile repair
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile replace --outcomes
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile servers
+	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile reboots
+	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile split
 
 check-sim-short: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..50 --jobs 2

@@ -592,6 +592,42 @@ static void profile_direct(struct fault_mix *a, struct rng *r)
 	a->kill_join_ppm = a->kill_state_ppm = 0;
 }
 
+/* Reboots hosts after shutdowns and crashes, while their writes are still in flight. */
+static void profile_reboots(struct fault_mix *a, struct rng *r)
+{
+	if (rng_below(r, 2))
+		profile_births(a, r);
+	else
+		profile_ghosts(a, r);
+	a->forgets_crash = false;
+	a->is_diskless = rng_below(r, 4) == 0;
+	a->reboot_ppm = 500000;
+	a->weight[F_REBOOT] = 4;
+	a->restart_max_ns = rng_scale(r, 10 * MS, 2ull * a->timing.inflight_ms * MS);
+}
+
+/* Runs two hosts with a fence at the storage, a short suspect timeout and a long lease. */
+static void profile_split(struct fault_mix *a, struct rng *r)
+{
+	struct rf_timing *t = &a->timing;
+
+	one_volume(a, 2, 1);
+	t->heartbeat_ms = (uint32_t)rng_range(r, 100, 1000);
+	t->suspect_ms = 5 * t->heartbeat_ms;
+	t->lease_ms = (uint32_t)rng_range(r, 20000, 60000);
+	t->grace_ms = (uint32_t)rng_range(r, 2000, 10000);
+	t->hold_ms = (uint32_t)rng_range(r, 5000, t->lease_ms / 2);
+	t->isolation_ms = t->slot_timeout_ms = 20000;
+	t->inflight_ms = 2 * t->lease_ms;
+	swarm_latency(a, r);
+	memset(a->torn_disk, 0, sizeof(a->torn_disk));
+	a->fence[0] = FENCE_TARGET;
+	a->write_every_ns = t->heartbeat_ms * MS;
+	a->reboot_ppm = 300000;
+	a->fault_every_ns = rng_scale(r, 2000 * MS, 30000 * MS);
+	a->faults_ns = 10 * MS * t->lease_ms;
+}
+
 /* Profiles that have found more bugs have a higher weight. */
 static const struct {
 	const char *name;
@@ -609,6 +645,7 @@ static const struct {
 	{"theftjoin", profile_theftjoin, 3}, {"rollback", profile_rollback, 0},
 	{"repair", profile_repair, 0},       {"replace", profile_replace, 0},
 	{"servers", profile_servers, 0},     {"direct", profile_direct, 0},
+	{"reboots", profile_reboots, 0},     {"split", profile_split, 0},
 };
 
 #define PROFILES (sizeof(profiles) / sizeof(profiles[0]))

@@ -147,6 +147,8 @@ struct fault_mix {
 	bool forgets_crash;
 	/* Hosts cannot keep a crash marker across a reboot. */
 	bool is_diskless;
+	/* Probability that a host reboots before its daemon starts again. */
+	uint32_t reboot_ppm;
 	/* Daemons may be paused for so long that another host takes their node ID. */
 	bool allows_id_theft;
 	/* This is the probability that all hosts lose power when a duplicate node starts. */

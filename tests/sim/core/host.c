@@ -470,8 +470,11 @@ void host_handle_event(struct sim *w, const struct sim_event *e)
 		if (h->alive && h->run_id == e->b)
 			host_kill(w, h);
 	} else if (e->kind == EV_START) {
-		if (!h->alive && e->b == h->run_id)
-			host_start(w, h);
+		if (h->alive || e->b != h->run_id)
+			return;
+		if (w->mix.reboot_ppm && rng_ppm(&w->rng, w->mix.reboot_ppm))
+			host_reboot(w, h);
+		host_start(w, h);
 	} else if (h->alive && h->run_id == e->run_id) {
 		if (h->paused_until > w->now) {
 			struct sim_event later = *e;
