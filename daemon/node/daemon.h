@@ -188,6 +188,8 @@ struct volume_state {
 	char service_fault[RF_CTL_TEXT_BYTES];
 	/* Number of services that are installed on this host for the volume. */
 	uint32_t services;
+	/* This node leads, but a service is still starting or was stopped on purpose. */
+	bool is_service_down;
 };
 
 struct daemon {
