@@ -92,6 +92,9 @@ void rf_leadership_on_campaign(struct rf_core *c, struct volume *v)
 {
 	bool released = v->claim.epoch == 0 || v->claim.state == RF_EPOCH_RELEASED ||
 			v->campaign.is_handover_target;
+	/* The outage of a leader that has lost its disks began at its last disk heartbeat. */
+	uint64_t seen_ns = v->detector.has_given_up ? c->peer[v->claim.owner].progress_ns
+						    : v->detector.seen_ns;
 
 	v->leadership.history = (struct rf_history){
 		.prev_epoch = v->claim.epoch,
@@ -100,9 +103,7 @@ void rf_leadership_on_campaign(struct rf_core *c, struct volume *v)
 			 : v->campaign.is_handover_target ? RF_CAUSE_HANDOVER
 			 : released                       ? RF_CAUSE_RELEASED
 							  : RF_CAUSE_SILENCE,
-		.suspect_us = released || !v->detector.seen_ns
-				      ? 0
-				      : rf_ns_to_us(c->now - v->detector.seen_ns)};
+		.suspect_us = released || !seen_ns ? 0 : rf_ns_to_us(c->now - seen_ns)};
 }
 
 void rf_leadership_begin(struct rf_core *c, struct volume *v)
