@@ -9,7 +9,7 @@ UDEVRULESDIR ?= $(PREFIX)/lib/udev/rules.d
 CATALOGDIR ?= $(PREFIX)/lib/systemd/catalog
 SYSCONFDIR ?= /etc
 
-RF_UNITS := ringfenced.service ringfence-exporter.service ringfence-leader@.target \
+RF_UNITS := ringfenced.service ringfence-gates.service ringfence-exporter.service ringfence-leader@.target \
 	ringfence-is-leader@.service ringfence-is-not-leader@.service ringfence-target.service
 
 # $(call rf_install_paths,DIRECTORY,NAME,FILE) installs FILE as DIRECTORY/NAME and replaces
