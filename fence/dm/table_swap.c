@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-only
 /*
  * Keeps a gate open when its dm table is replaced because the cluster has moved to a new quorum
- * area. The gate of the new table continues the epoch of the old one.
+ * area or the volume has grown. The gate of the new table continues the epoch of the old one.
  *
  * Device-mapper suspends the old table, resumes the new one, and only then destroys the old one
  * (do_resume() in dm-ioctl.c). Bios wait during the swap, so no write is rejected, and
@@ -31,14 +31,15 @@ void rf_gate_unregister(struct rf_gate *g)
 /*
  * Return true if gate `g` replaces gate `old` because the cluster moves to a new quorum area.
  * The two gates then have the same cluster ID but different area IDs, which only `ringfence
- * change` can cause.
+ * change` can cause. Also return true if `g` maps the same data with a greater length.
  */
-static bool is_migrated_table(const struct rf_gate *g, const struct rf_gate *old)
+static bool continues_table(const struct rf_gate *g, const struct rf_gate *old)
 {
 	return rf_gate_get_disk(g) == rf_gate_get_disk(old) && g->bdev == old->bdev &&
 	       g->offset == old->offset && g->node == old->node && g->volume == old->volume &&
 	       !memcmp(g->id.cluster, old->id.cluster, RF_UUID_BYTES) &&
-	       memcmp(g->id.area, old->id.area, RF_UUID_BYTES);
+	       (memcmp(g->id.area, old->id.area, RF_UUID_BYTES) ||
+		(g->begin == old->begin && g->ti->len > old->ti->len));
 }
 
 static void take_over_epoch(struct rf_gate *g, struct rf_gate *old)
@@ -79,7 +80,7 @@ void rf_gate_inherit_epoch(struct rf_gate *g)
 
 	mutex_lock(&gates_lock);
 	list_for_each_entry(old, &gates, list)
-		if (is_migrated_table(g, old))
+		if (continues_table(g, old))
 			take_over_epoch(g, old);
 	mutex_unlock(&gates_lock);
 }

@@ -405,7 +405,9 @@ static int target_message(struct dm_target *ti, unsigned int argc, char **argv, 
 	}
 	if (argc == 1 && !strcasecmp(argv[0], RF_GATE_MOVABLE))
 		return 0;
-	DMWARN("Unknown message: expected grant, revoke, check or movable");
+	if (argc == 1 && !strcasecmp(argv[0], RF_GATE_GROWABLE))
+		return 0;
+	DMWARN("Unknown message: expected grant, revoke, check, movable or growable");
 	return -EINVAL;
 }
 

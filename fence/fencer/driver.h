@@ -31,6 +31,9 @@ struct rf_driver {
 	 * later reports whether the driver is usable, as `get_caps` or `read_event` indicates.
 	 */
 	void (*begin)(void *state);
+	/* Do background work. This optional callback runs after each reply to a STATUS request.
+	 */
+	void (*maintain)(void *state);
 	/*
 	 * Return the RF_FENCE_CAN_* bits that the driver supports with the actual device. If
 	 * the device restricts the driver, store the reason in `text`. This optional callback

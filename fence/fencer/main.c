@@ -12,11 +12,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "fence/fencer/cache/flusher.h"
 #include "fence/fencer/chain/chain.h"
+#include "fence/fencer/reservation/removal.h"
 #include "driver.h"
 #include "requests.h"
 #include "ringfence/control.h"
@@ -170,6 +172,8 @@ static int run_driver(const struct rf_driver *d, char *const *params)
 		serve_request(d, state, &request);
 		if (request.verb != RF_FENCE_STATUS)
 			continue;
+		if (d->maintain)
+			d->maintain(state);
 		/*
 		 * Use the daemon's STATUS requests as an occasion to check whether the driver's
 		 * capabilities have changed. At that point, the check delays no urgent request.
@@ -186,7 +190,7 @@ static void print_fencer_usage(FILE *f)
 	unsigned i;
 
 	fprintf(f,
-		"usage: ringfence-fencer [--attach | --detach | --examine] DRIVER "
+		"usage: ringfence-fencer [OPTION] DRIVER "
 		"[KEY=VALUE]...\n\nOperate the fence of one volume. ringfenced starts this "
 		"program for each volume.\nWithout an option, file descriptor %d must be a "
 		"socket to ringfenced.\n\ndrivers:\n",
@@ -203,6 +207,7 @@ static void print_fencer_usage(FILE *f)
 	      "  --detach             Remove the gate device given by name= and exit\n"
 	      "  --examine            Test the fence and exit (for driver reservation, give\n"
 	      "                       device=PATH and try=no|idle|always)\n"
+	      "  --release            Remove the volume's reservation and keys, and exit\n"
 	      "  --help               Show this help\n"
 	      "  --version            Show the version\n",
 	      f);
@@ -278,6 +283,11 @@ static command_fn get_examine_command(const struct rf_driver *d)
 	return d->examine;
 }
 
+static command_fn get_release_command(const struct rf_driver *d)
+{
+	return d == &rf_driver_reservation ? rf_pr_release_command : NULL;
+}
+
 static const struct manual_command {
 	const char *option;
 	command_fn (*get_handler)(const struct rf_driver *d);
@@ -288,6 +298,7 @@ static const struct manual_command {
 	{"--detach", get_detach_command,
 	 "This fence driver does not create a device, so --detach is not supported"},
 	{"--examine", get_examine_command, "This fence driver does not support --examine"},
+	{"--release", get_release_command, "This fence driver does not support --release"},
 };
 
 static const struct manual_command *find_manual_command(int argc, char **argv)
@@ -354,6 +365,11 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	ignore_signals();
+	/*
+	 * A takeover waits for the fencer, so it must not queue behind udev or applications.
+	 * Threads inherit the value. Without CAP_SYS_NICE, the priority stays unchanged.
+	 */
+	(void)setpriority(PRIO_PROCESS, 0, PRIO_MIN);
 	rc = rf_flusher_start(argv + 2);
 	if (rc) {
 		fprintf(stderr,

@@ -150,6 +150,14 @@ void rf_multi_device_begin(void *state)
 		all->driver->begin(all->device[i].state);
 }
 
+void rf_multi_device_maintain(void *state)
+{
+	struct multi_device *all = state;
+
+	for (unsigned i = 0; i < all->count; i++)
+		all->driver->maintain(all->device[i].state);
+}
+
 void rf_multi_device_stop(void *state)
 {
 	struct multi_device *all = state;

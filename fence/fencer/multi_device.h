@@ -26,6 +26,7 @@ int rf_multi_device_start(const struct rf_driver *driver, void **state, char *co
  * rf_multi_device_start() created.
  */
 void rf_multi_device_begin(void *state);
+void rf_multi_device_maintain(void *state);
 uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes);
 bool rf_multi_device_prepare(void *state, const struct rf_fence_request *request);
 void rf_multi_device_serve(void *state, const struct rf_fence_request *request,
@@ -35,7 +36,7 @@ bool rf_multi_device_read_event(void *state, struct rf_fence_reply *reply);
 void rf_multi_device_stop(void *state);
 
 /*
- * Run `command`, which creates or removes the fence's dm device, for each data device of the
+ * Run `command`, such as the creation of a gate, for each data device of the
  * volume until one fails. The message for the last device is stored in `reply`, and the earlier
  * messages are printed to stdout.
  */

@@ -86,6 +86,8 @@
  *	field `checks` shows when the read has completed.
  *   movable
  *	Does nothing. Versions before 1.2, which cannot switch areas, return EINVAL.
+ *   growable
+ *	Does nothing. Versions that cannot continue an epoch in a longer table return EINVAL.
  *
  * `dmsetup status` prints these fields in this order. Later versions may append fields.
  *
@@ -153,6 +155,7 @@
 #define RF_GATE_REVOKE "revoke"
 #define RF_GATE_CHECK "check"
 #define RF_GATE_MOVABLE "movable"
+#define RF_GATE_GROWABLE "growable"
 #define RF_GATE_REVOKE_WAIT_MS 1000u
 #define RF_GATE_REVOKE_WAIT_MS_MAX 10000u
 #define RF_GATE_DRAINED "drained"

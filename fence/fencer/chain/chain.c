@@ -37,6 +37,7 @@
 #include <unistd.h>
 
 #include "chain.h"
+#include "daemon/lib/format/fence_caps.h"
 #include "fence/fencer/cache/flusher.h"
 #include "fence/fencer/driver.h"
 #include "job.h"
@@ -224,6 +225,28 @@ static bool parse_ms_param(const char *param, const char *key, uint32_t *to)
 	return !strncmp(param, key, n) && sscanf(param + n, "%" SCNu32, to) == 1 && *to;
 }
 
+/* Return the method whose driver has the RF_CAP_* bit `cap`, or NULL. */
+static struct chain_method *find_method_with(uint32_t cap)
+{
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		const struct rf_driver_facts *f = rf_driver_facts(rf_chain.method[i].name);
+
+		if (f && rf_fencer_has(f->can, cap))
+			return &rf_chain.method[i];
+	}
+	return NULL;
+}
+
+/* Keep the gate from warning about late writes that a reservation rejects. */
+static void announce_reservation_to_gate(void)
+{
+	struct chain_method *gate = find_method_with(RF_CAP_MAPS_DEVICE);
+
+	if (gate && find_method_with(RF_CAP_RESERVES_DEVICE) &&
+	    gate->arg_count < RF_METHOD_ARGS_MAX)
+		gate->argv[2 + gate->arg_count++] = "reserved=1";
+}
+
 static int parse_chain_params(char *const *params)
 {
 	struct chain_method *m = NULL;
@@ -253,6 +276,7 @@ static int parse_chain_params(char *const *params)
 			m->argv[2 + m->arg_count++] = *params;
 		}
 	}
+	announce_reservation_to_gate();
 	return rf_chain.method_count ? 0 : -EINVAL;
 }
 

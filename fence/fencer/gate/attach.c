@@ -3,9 +3,14 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include "fence/fencer/multi_device.h"
 #include "instance.h"
+
+#define LOCK_WAIT_MS 10000u
+#define LOCK_POLL_US 10000u
 
 static bool is_serving_epoch(const struct rf_dm_status *s)
 {
@@ -105,12 +110,31 @@ static int detach_device(char *const *params, struct rf_fence_reply *reply)
 	return remove_gate(&g, &s, reply);
 }
 
+/*
+ * Run `command` for each device while no fencer changes a gate in the background (upkeep.c).
+ * The lock only avoids spurious errors, so the command also runs if a hung fencer holds it.
+ */
+static int run_without_upkeep(int (*command)(char *const *params, struct rf_fence_reply *reply),
+			      char *const *params, struct rf_fence_reply *reply)
+{
+	uint64_t end_ms = rf_fencer_now_ms() + LOCK_WAIT_MS;
+	int lock, rc;
+
+	rf_dm_events_open(&lock);
+	while (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) && rf_fencer_now_ms() < end_ms)
+		usleep(LOCK_POLL_US);
+	rc = rf_multi_device_run_command(command, params, reply);
+	if (lock >= 0)
+		close(lock);
+	return rc;
+}
+
 int rf_gate_attach_command(char *const *params, struct rf_fence_reply *reply)
 {
-	return rf_multi_device_run_command(attach_device, params, reply);
+	return run_without_upkeep(attach_device, params, reply);
 }
 
 int rf_gate_detach_command(char *const *params, struct rf_fence_reply *reply)
 {
-	return rf_multi_device_run_command(detach_device, params, reply);
+	return run_without_upkeep(detach_device, params, reply);
 }

@@ -366,13 +366,23 @@ static int resume_with_timeout(const char *name, uint32_t limit_ms, uint32_t ude
 	return r == -EINTR || r == -EINVAL ? -ETIMEDOUT : r;
 }
 
-int rf_dm_swap_table(const char *name, uint32_t limit_ms)
+static int swap_or_discard(const char *name, uint32_t limit_ms, uint32_t udev)
 {
-	int r = resume_with_timeout(name, limit_ms, UDEV_HIDDEN_FLAGS);
+	int r = resume_with_timeout(name, limit_ms, udev);
 
 	if (r)
 		rf_dm_clear_inactive_table(name);
 	return r;
+}
+
+int rf_dm_swap_table(const char *name, uint32_t limit_ms)
+{
+	return swap_or_discard(name, limit_ms, UDEV_HIDDEN_FLAGS);
+}
+
+int rf_dm_swap_visible_table(const char *name, uint32_t limit_ms)
+{
+	return swap_or_discard(name, limit_ms, 0);
 }
 
 struct swap_job {
@@ -401,7 +411,7 @@ static bool is_gate_replaced(const char *name, const struct rf_dm_table *old)
 	if (rf_dm_get_table(name, &live) || rf_dm_get_status(name, &s, err, sizeof(err)))
 		return false;
 	return s.is_gate && !s.is_suspended &&
-	       (s.state == RF_GATE_CLOSED ||
+	       (s.state == RF_GATE_CLOSED || live.target[0].sectors != old->target[0].sectors ||
 		strcmp(live.target[0].params, old->target[0].params) != 0);
 }
 

@@ -83,6 +83,8 @@ int rf_dm_load(const char *name, const char *uuid, const struct rf_dm_table *tab
  */
 int rf_dm_preload(const char *name, const struct rf_dm_table *table);
 int rf_dm_swap_table(const char *name, uint32_t limit_ms);
+/* Work like rf_dm_swap_table(), but let udev probe the device and keep its links. */
+int rf_dm_swap_visible_table(const char *name, uint32_t limit_ms);
 /*
  * Make the preloaded table of a dm-ringfence device live. Unlike rf_dm_swap_table(), this does
  * not wait for the old table's reads of a hung quorum disk.

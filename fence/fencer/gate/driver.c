@@ -201,16 +201,31 @@ static int grant_flakey_gate(struct gate *g, const struct rf_fence_request *requ
 	return r;
 }
 
+/*
+ * Get the gate ready for a new epoch. A dm-flakey table refers to no quorum disk, so a gate
+ * that was prepared on the standby needs no disk read. A dm-ringfence table must list the
+ * quorum disks that are present now.
+ */
+static bool prepare_new_epoch(struct gate *g, uint64_t until_ms, struct rf_fence_reply *reply)
+{
+	if (!g->is_flakey || !rf_gate_is_table_current(g))
+		return rf_gate_attach(g, until_ms, reply);
+	rf_gate_update_size(g);
+	g->is_table_applied = rf_gate_apply_table(g, until_ms, reply);
+	return g->is_table_applied;
+}
+
 static void try_grant(struct gate *g, const struct rf_fence_request *request, uint64_t until_ms,
 		      struct rf_fence_reply *reply)
 {
 	bool renewal = request->epoch == g->epoch && request->incarnation == g->incarnation;
 	int r;
 
-	if (!renewal && !rf_gate_attach(g, until_ms, reply))
+	if (!renewal && !prepare_new_epoch(g, until_ms, reply))
 		return;
 	r = g->is_flakey ? grant_flakey_gate(g, request, reply) : grant_module_gate(g, request);
 	if (r) {
+		g->is_table_applied &= renewal;
 		explain_grant_failure(g, r, reply);
 		return;
 	}
@@ -244,8 +259,8 @@ static void grant_gate(struct gate *g, const struct rf_fence_request *request,
 
 /*
  * Close any gate that an earlier run of the daemon left open, and then create the volume's gate
- * device in the closed state. If the device cannot be created yet, the first GRANT request
- * tries again and reports the error.
+ * device in the closed state. If the device cannot be created yet, rf_gate_maintain() and the
+ * first GRANT request try again.
  */
 static void gate_begin(void *state)
 {
@@ -259,6 +274,12 @@ static void gate_begin(void *state)
 		rf_gate_drain(g, &s, &reply);
 	if (!rf_gate_attach(g, 0, &reply))
 		fprintf(stderr, "ringfence-fencer: %s\n", reply.text);
+}
+
+static void gate_maintain(void *state)
+{
+	rf_gate_maintain(state);
+	arm_gate_events(state);
 }
 
 /*
@@ -402,6 +423,7 @@ static int start_gate_devices(void **state, char *const *params, char *err, size
 		.can = rf_can_gate,
 		.start = gate_start,
 		.begin = gate_begin,
+		.maintain = gate_maintain,
 		.get_caps = gate_get_caps,
 		.serve = gate_serve,
 		.event_fd = gate_event_fd,
@@ -428,6 +450,8 @@ const struct rf_driver rf_driver_gate = {
 		"    reads=refuse|pass  Refuse or pass reads on a non-leader (default pass)\n"
 		"    refuse-as=offline|conflict\n"
 		"                       Select the error for refused I/O (default offline)\n"
+		"    reserved=1         Log no warnings about delayed writes, because a\n"
+		"                       reservation rejects them\n"
 		"    flight=wait|warn|refuse\n"
 		"                       Select what to do if the kernel can delay a write for\n"
 		"                       longer than a new leader waits after lease expiry\n"
@@ -435,6 +459,7 @@ const struct rf_driver rf_driver_gate = {
 	.can = rf_can_gate,
 	.start = start_gate_devices,
 	.begin = rf_multi_device_begin,
+	.maintain = rf_multi_device_maintain,
 	.get_caps = rf_multi_device_get_caps,
 	.serve = rf_multi_device_serve,
 	.event_fd = rf_multi_device_event_fd,

@@ -166,24 +166,18 @@ static void trigger_change_uevent(const struct rf_dm_status *s)
 	fclose(f);
 }
 
-static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uint32_t lease_ms)
+/* Replace the dm-flakey table of an open gate with one that lasts until k->deadline_ns. */
+static int reload_open_lease(struct rf_flakey_gate *k, uint64_t sectors, uint32_t limit_ms)
 {
-	uint64_t now = rf_flakey_now_ns(), until_ns;
+	struct rf_flakey next = k->loaded;
+	uint64_t until_ns;
 	int r;
 
-	if (now >= k->until_ns)
-		return -ESHUTDOWN;
-	/*
-	 * Extend the time for which dm-flakey passes writes only if it grows by at least a
-	 * quarter of the lease. Each extension replaces the dm table, which blocks new I/O
-	 * until the I/O in flight has completed.
-	 */
-	if (deadline_ns < k->until_ns + lease_ms * MS_NS / 4)
-		return 0;
-	r = rf_flakey_open(k->lease_name, &k->loaded, deadline_ns,
-			   (uint32_t)((k->until_ns - now) / MS_NS), &until_ns);
+	next.sectors = sectors;
+	r = rf_flakey_open(k->lease_name, &next, k->deadline_ns, limit_ms, &until_ns);
 	if (r)
 		return r;
+	k->loaded = next;
 	if (rf_flakey_now_ns() >= k->until_ns)
 		/*
 		 * The previous lease expired before the dm table with the renewed lease became
@@ -194,6 +188,49 @@ static int renew_flakey_gate(struct rf_flakey_gate *k, uint64_t deadline_ns, uin
 	return 0;
 }
 
+static int renew_flakey_gate(struct rf_flakey_gate *k, uint32_t lease_ms)
+{
+	uint64_t now = rf_flakey_now_ns();
+
+	if (now >= k->until_ns)
+		return -ESHUTDOWN;
+	/*
+	 * Extend the time for which dm-flakey passes writes only if it grows by at least a
+	 * quarter of the lease. Each extension replaces the dm table, which blocks new I/O
+	 * until the I/O in flight has completed.
+	 */
+	if (k->deadline_ns < k->until_ns + lease_ms * MS_NS / 4)
+		return 0;
+	return reload_open_lease(k, k->loaded.sectors, (uint32_t)((k->until_ns - now) / MS_NS));
+}
+
+static int grow_lease_device(struct rf_flakey_gate *k, uint64_t sectors, uint32_t limit_ms)
+{
+	struct rf_flakey closed = k->live;
+
+	if (k->live.sectors >= sectors)
+		return 0;
+	if (k->epoch)
+		return reload_open_lease(k, sectors, limit_ms);
+	closed.sectors = sectors;
+	return rf_flakey_close(k->lease_name, &closed, RF_FLAKEY_NEVER_OPENED, limit_ms);
+}
+
+int rf_flakey_gate_grow(struct rf_flakey_gate *k, uint64_t sectors, uint32_t limit_ms)
+{
+	char err[RF_FENCE_TEXT_BYTES];
+	struct rf_dm_status lease;
+	struct rf_dm_table table;
+	int r = grow_lease_device(k, sectors, limit_ms);
+
+	r = r ? r : rf_dm_get_status(k->lease_name, &lease, err, sizeof(err));
+	if (r)
+		return r;
+	build_linear_table(&table, &lease, sectors);
+	r = rf_dm_preload(k->name, &table);
+	return r ? r : rf_dm_swap_visible_table(k->name, limit_ms);
+}
+
 int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 			 const struct rf_fence_request *q, uint32_t lease_ms)
 {
@@ -201,8 +238,9 @@ int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 
 	if (q->deadline_ns > rf_flakey_now_ns() + lease_ms * MS_NS)
 		return -ERANGE;
+	k->deadline_ns = q->deadline_ns;
 	if (s->is_gate && s->state == RF_GATE_OPEN && k->epoch == q->epoch)
-		return renew_flakey_gate(k, q->deadline_ns, lease_ms);
+		return renew_flakey_gate(k, lease_ms);
 	if (!s->is_gate || s->state != RF_GATE_CLOSED)
 		return -ESHUTDOWN;
 	k->loaded = k->live;

@@ -2,7 +2,8 @@
 /*
  * Builds a gate without the dm-ringfence module, from two devices:
  *
- * - NAME is a dm-linear device that never changes. Filesystems, udev and LVM use this device.
+ * - NAME is a dm-linear device that changes only to grow. Filesystems, udev and LVM use this
+ * device.
  * - NAME+lease is a dm-flakey device (flakey.h). The fencer replaces its table to renew or
  *   close the gate.
  *
@@ -28,6 +29,7 @@ struct rf_flakey_gate {
 	 */
 	struct rf_flakey loaded;
 	uint64_t epoch, until_ns;
+	uint64_t deadline_ns; /* The lease deadline of the latest grant. */
 };
 
 void rf_flakey_gate_init(struct rf_flakey_gate *k, const char *name, bool gate_reads);
@@ -61,6 +63,11 @@ int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
  * Returns 0 once none is in flight, or -errno.
  */
 int rf_flakey_gate_drain(struct rf_flakey_gate *k, uint32_t limit_ms);
+/*
+ * Extend a gate that is open or has never been open to `sectors`, without changing its state.
+ * Returns 0 or -errno. After a failure, the gate works with its old size.
+ */
+int rf_flakey_gate_grow(struct rf_flakey_gate *k, uint64_t sectors, uint32_t limit_ms);
 /* Remove the gate device, whichever target it uses, and its lease device if there is one. */
 int rf_flakey_gate_remove(const struct rf_flakey_gate *k, const struct rf_dm_status *s,
 			  char *err, size_t err_bytes);

@@ -63,9 +63,7 @@ uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can)
 }
 
 /*
- * Log that the maximum in-flight time has changed. A long time is harmless if a reservation
- * also protects the volume. The gate driver does not know the volume's other fences, so the
- * warning mentions this exception. The daemon decides whether to raise a fault.
+ * Log that the maximum in-flight time has changed. The daemon decides whether to raise a fault.
  */
 static void log_inflight_result(const struct rf_gate_inflight *g, const char *gate,
 				const struct rf_flight *f)
@@ -81,10 +79,7 @@ static void log_inflight_result(const struct rf_gate_inflight *g, const char *ga
 			gate);
 		return;
 	}
-	fprintf(stderr,
-		"ringfence-fencer: gate %s: %s. This is a risk only while no persistent "
-		"reservation protects the volume.\n",
-		gate, g->text);
+	fprintf(stderr, "ringfence-fencer: gate %s: %s.\n", gate, g->text);
 	if (f->unbounded && f->unbounded != RF_UNBOUNDED_TOO_LONG)
 		return;
 	rf_flight_say(f, longest, cause, sizeof(cause));
@@ -120,6 +115,7 @@ void rf_gate_inflight_update(struct rf_gate_inflight *g, const char *gate, const
 	}
 	g->next_check_ms = now_ms + CHECK_INTERVAL_MS;
 	rf_gate_inflight_assess(g, &f, grace_ms);
-	if (strcmp(g->text, before.text) != 0)
+	if ((!g->is_reserved || g->mode == RF_INFLIGHT_REFUSE) &&
+	    strcmp(g->text, before.text) != 0)
 		log_inflight_result(g, gate, &f);
 }

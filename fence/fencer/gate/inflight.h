@@ -26,6 +26,8 @@ struct rf_gate_inflight {
 		RF_INFLIGHT_WARN,
 		RF_INFLIGHT_REFUSE
 	} mode;
+	/* 1 if a reservation also protects the volume, so the array rejects a late write. */
+	uint32_t is_reserved;
 	/*
 	 * `inflight_s` is the maximum in-flight time of a write, in seconds. It is 0 if that
 	 * time is within the grace period.

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/multipath.h"
 #include "daemon/lib/device_label.h"
 #include "daemon/lib/inflight/flakey_limits.h"
 #include "daemon/lib/sys/errmsg.h"
@@ -114,6 +115,7 @@ int rf_gate_parse_params(struct gate *g, char *const *params, char *err, size_t 
 		{.key = "refuse-as", .parse = parse_refuse_as_param},
 		{.key = "flight", .parse = parse_flight_param},
 		{.key = "module", .parse = parse_module_param},
+		{.key = "reserved", .number = &g->inflight.is_reserved, .max = 1},
 		/* Accept and ignore key-file, which only network drivers use. */
 		{.key = "key-file"},
 		{.key = NULL},
@@ -289,6 +291,7 @@ static bool is_table_reusable(struct gate *g, const struct rf_dm_status *s)
 	if (s->is_flakey)
 		return rf_flakey_gate_matches(&g->flakey_gate, &g->table, is_open);
 	return !rf_dm_get_table(g->name, &live) &&
+	       (is_open || live.target[0].sectors == g->table.sectors) &&
 	       rf_gate_table_is_reusable(live.target[0].params, g->table.params, is_open);
 }
 
@@ -336,13 +339,13 @@ static bool empty_gate_cache(struct gate *g, const struct rf_dm_status *s, uint6
 	return false;
 }
 
-bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply)
+bool rf_gate_apply_table(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply)
 {
 	char err[RF_FENCE_TEXT_BYTES] = "";
 	struct rf_dm_status s;
 	int r;
 
-	if (!rf_gate_make_table(g, 0, reply) || !rf_gate_get_status(g, &s, reply))
+	if (!rf_gate_get_status(g, &s, reply))
 		return false;
 	if (s.exists && !s.is_gate) {
 		rf_gate_set_error(reply, -EEXIST, "");
@@ -374,4 +377,19 @@ bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply 
 	r = load_gate_table(g, &s, err, sizeof(err));
 	rf_gate_set_error(reply, r, err);
 	return !r;
+}
+
+bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply)
+{
+	g->is_table_applied =
+		rf_gate_make_table(g, 0, reply) && rf_gate_apply_table(g, grant_by_ms, reply);
+	return g->is_table_applied;
+}
+
+bool rf_gate_is_table_current(const struct gate *g)
+{
+	if (g->is_flakey && g->module == RF_MODULE_AUTO && !is_module_missing(true))
+		return false;
+	return g->is_table_applied &&
+	       g->table.device_number == rf_block_device_number(g->table.device);
 }

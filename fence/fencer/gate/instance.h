@@ -25,6 +25,10 @@ struct gate {
 	const char *first_name;
 	char name[RF_GATE_NAME_BYTES]; /* `name` is the name of this gate's dm device. */
 	struct rf_gate_table table;
+	/* True if the gate was set up from `table`, and the quorum area has not moved since. */
+	bool is_table_applied;
+	/* rf_gate_maintain() has failed and does nothing until this time; 0 = no failure. */
+	uint64_t upkeep_retry_ms;
 	struct rf_config_area disks; /* `disks` holds the paths of the quorum disks. */
 	struct rf_gate_inflight inflight;
 	uint8_t area_uuid[RF_UUID_BYTES];
@@ -71,6 +75,14 @@ bool rf_gate_drain(struct gate *g, const struct rf_dm_status *s, struct rf_fence
  * also emptied, and `grant_by_ms` is the deadline for that (rf_fencer_now_ms()).
  */
 bool rf_gate_attach(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply);
+/* Work like rf_gate_attach(), but use g->table as it is and read no quorum disk. */
+bool rf_gate_apply_table(struct gate *g, uint64_t grant_by_ms, struct rf_fence_reply *reply);
+/* Return true if g->table still has the right quorum area, data device and dm target. */
+bool rf_gate_is_table_current(const struct gate *g);
+/* Extend g->table if the data device has grown. The gate itself is not changed (upkeep.c). */
+void rf_gate_update_size(struct gate *g);
+/* Create, reset or grow the gate if necessary. Call this periodically (upkeep.c). */
+void rf_gate_maintain(struct gate *g);
 
 /*
  * Build the gate's dm table in g->table. `new_area` is 0 to use the current quorum area, or the

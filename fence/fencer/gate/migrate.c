@@ -73,8 +73,7 @@ static int swap_gate_table(struct gate *g)
 
 /*
  * Switch the fence's dm device to the new quorum area if the device currently allows writes.
- * Otherwise do nothing, because the device gets a new dm table anyway when this node next
- * becomes leader.
+ * Otherwise only mark the dm table as outdated, so that it is rebuilt before the next epoch.
  */
 void rf_gate_migrate(struct gate *g, uint64_t area, struct rf_fence_reply *reply)
 {
@@ -82,6 +81,7 @@ void rf_gate_migrate(struct gate *g, uint64_t area, struct rf_fence_reply *reply
 	struct rf_dm_status s;
 	int r = 0;
 
+	g->is_table_applied &= loaded.area == area;
 	if (!g->epoch || loaded.area == area) {
 		reply->result = RF_FENCE_OK;
 		return;

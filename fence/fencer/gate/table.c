@@ -13,6 +13,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/errmsg.h"
 #include "ringfence/error.h"
 #include "table.h"
@@ -96,6 +97,7 @@ static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, 
 				 "Failed to read the record of volume %u from the quorum area. "
 				 "Run `ringfence verify`",
 				 t->volume);
+	t->device_number = rf_block_device_number(t->device);
 	r = get_data_device_size(t->device, &size);
 	if (r)
 		return rf_errmsg(err, err_bytes, r, "%.80s: Failed to get the device size: %s",
@@ -113,6 +115,8 @@ static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, 
 				 "right device",
 				 t->device, size);
 	t->sectors = (bytes ? bytes : size - *offset) / SECTOR;
+	t->offset_sectors = *offset / SECTOR;
+	t->extends_to_end = !bytes;
 	if (covers_area(t, a, *offset))
 		return rf_errmsg(err, err_bytes, -EINVAL,
 				 "The volume's data on %.60s would overlap the quorum area. "

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "daemon/lib/area/open.h"
 #include "ringfence/gate.h"
@@ -26,8 +27,11 @@ struct rf_gate_table {
 	/* rf_gate_table_make() sets the following fields. */
 	uint64_t area; /* `area` is the rf_uuid_short() of the quorum area. */
 	bool check_by_lease;
-	uint64_t sectors;
-	char data[48]; /* `data` holds "MAJOR:MINOR OFFSET" as the kernel prints it. */
+	/* The gate maps `sectors` sectors of this device, starting at `offset_sectors`. */
+	dev_t device_number;
+	uint64_t offset_sectors, sectors;
+	bool extends_to_end; /* The volume has no fixed size, so it grows with its device. */
+	char data[48];       /* `data` holds "MAJOR:MINOR OFFSET" as the kernel prints it. */
 	uint32_t lease_ms, hold_ms, grace_ms;
 	char uuid[64]; /* `uuid` is the UUID of the dm device. */
 	char params[RF_GATE_PARAMS_BYTES];
