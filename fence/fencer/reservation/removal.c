@@ -121,7 +121,7 @@ int rf_pr_remove_keys(struct rf_pr_removal *r, char *err, size_t err_bytes)
 		if (step > 2 * ROUNDS)
 			return rf_errmsg(err, err_bytes, -EIO,
 					 "Failed to remove the reservation key 0x%016" PRIx64
-					 ". Check the paths and the array's log",
+					 ". Check the paths, or try on another host",
 					 key);
 		if (step % 2)
 			preempt_remaining_keys(r, step / 2);

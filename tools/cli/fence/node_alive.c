@@ -65,7 +65,7 @@ static bool update_liveness(struct liveness_report *a, const struct slot_snapsho
 }
 
 static void watch_slots(const struct disk_set *set, struct liveness_report *out,
-			uint32_t limit_ms)
+			uint32_t limit_ms, bool until_first)
 {
 	struct slot_snapshot first = {.is_readable = {0}}, now = {.is_readable = {0}};
 	struct merge_reader g;
@@ -81,7 +81,8 @@ static void watch_slots(const struct disk_set *set, struct liveness_report *out,
 		tool_sleep_ms(POLL_MS);
 		out->watched_ms += POLL_MS;
 		sample_slots(&now, out, &g, set);
-	} while (!update_liveness(out, &first, &now) && out->watched_ms < limit_ms);
+	} while (!(update_liveness(out, &first, &now) && until_first) &&
+		 out->watched_ms < limit_ms);
 	merge_free(&g);
 	for (i = 1; i <= out->nodes; i++)
 		out->count[out->liveness[i]]++;
@@ -89,7 +90,12 @@ static void watch_slots(const struct disk_set *set, struct liveness_report *out,
 
 void node_alive_watch(const struct disk_set *set, struct liveness_report *out)
 {
-	watch_slots(set, out, 4 * set->area.super.timing.heartbeat_ms);
+	watch_slots(set, out, 4 * set->area.super.timing.heartbeat_ms, true);
+}
+
+void node_alive_watch_all(const struct disk_set *set, struct liveness_report *out)
+{
+	watch_slots(set, out, 4 * set->area.super.timing.heartbeat_ms, false);
 }
 
 /*
@@ -104,7 +110,7 @@ void node_alive_watch_longer(const struct disk_set *set, struct liveness_report 
 
 	ms = ms > t->inflight_ms ? ms : t->inflight_ms;
 	if (!a->count[LIVENESS_ALIVE])
-		watch_slots(set, a, ms > t->slot_timeout_ms ? ms : t->slot_timeout_ms);
+		watch_slots(set, a, ms > t->slot_timeout_ms ? ms : t->slot_timeout_ms, true);
 }
 
 void node_alive_format_list(const struct liveness_report *a, enum node_liveness liveness,

@@ -36,6 +36,8 @@ struct liveness_report {
  * writes a heartbeat.
  */
 void node_alive_watch(const struct disk_set *set, struct liveness_report *out);
+/* Works like node_alive_watch(), but does not return early, so it finds every running node. */
+void node_alive_watch_all(const struct disk_set *set, struct liveness_report *out);
 /*
  * Keeps watching the quorum disks for heartbeats after node_alive_watch() has found no running
  * node. Returns as soon as any node writes a heartbeat. Otherwise waits until the leases of

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Declares the parts of `ringfence grow` and `ringfence remove`. Both commands consist of
+ * steps. The command runs each step on the hosts by calling itself there with --step.
+ *
+ * Unless stated otherwise, a function prints any error and returns an exit code.
+ */
+#ifndef RF_TOOLS_CLI_LIFECYCLE_LIFECYCLE_H
+#define RF_TOOLS_CLI_LIFECYCLE_LIFECYCLE_H
+
+#include "tools/cli/hosts/hosts.h"
+
+/* The time limit for a step or a program. Stopping a service can take minutes. */
+#define LIFECYCLE_TIMEOUT_MS 600000u
+
+/* common.c */
+
+int lifecycle_load_config(struct rf_config *config, const char *path);
+/* Runs a program and discards its standard output. `action` completes "Failed to". */
+int lifecycle_run(const struct host *host, const char *action, const char *const *argv);
+
+/* grow_device.c */
+
+/* Returns the size of a block device in bytes, or 0 if it is unknown. Prints nothing. */
+uint64_t grow_get_device_bytes(const char *path);
+/* Makes the kernel read the size of a LUN on every path, and resizes its multipath map. */
+int grow_rescan_device(const char *path);
+
+/* grow_content.c */
+
+/*
+ * Grows the gate or linear map on device `i` of a volume that this host leads, and then the
+ * filesystem or physical volume on it. The volume's data starts at `offset_bytes`.
+ */
+int grow_volume_content(const struct rf_config *config, const struct rf_config_volume *v,
+			uint32_t i, uint64_t offset_bytes);
+
+struct removal {
+	struct rf_config config;
+	const char *config_path;
+	/* The names or node IDs of the hosts on which ringfenced is known not to run. */
+	struct opt_list down;
+};
+
+/* remove_host.c */
+
+/* Checks that the caller may remove the cluster, and that the socket is that of its daemon. */
+int remove_check_host(const struct removal *r);
+int remove_check_no_daemon(const struct removal *r);
+int remove_pause_node(const struct removal *r);
+/* Stops the services and the daemon, and removes the units and the gates. */
+int remove_stop_host(const struct removal *r);
+/* Deletes the key, and then the configuration. */
+int remove_delete_files(const struct removal *r);
+
+/* remove_storage.c */
+
+/* Returns true if r->down contains the node ID or the host name. */
+bool remove_is_down(const struct removal *r, uint32_t node, const char *name);
+/* Checks that every node of the cluster has left, is down, or is among `hosts`. */
+int remove_check_storage(const struct removal *r, const struct host_list *hosts);
+/*
+ * Releases the reservations and wipes the quorum areas. Refuses if a node writes heartbeats, or
+ * if a node that has not left is neither down nor among the hosts that were `stopped`.
+ */
+int remove_clear_storage(const struct removal *r, const struct host_list *stopped);
+
+#endif

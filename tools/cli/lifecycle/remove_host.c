@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Implements the steps of `ringfence remove` that change one host. Each can be repeated. */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/sysfs.h"
+#include "lifecycle.h"
+#include "tools/cli/service/files.h"
+#include "tools/common/control_client.h"
+
+#define DAEMON_UNIT "ringfenced.service"
+#define EXIT_WAIT_MS 120000
+#define EXIT_POLL_MS 50u
+
+static bool is_daemon_listening(void)
+{
+	int fd = control_connect(true);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
+/* Stores the process ID of the cluster's daemon, or 0 if no daemon is running. */
+static int find_cluster_daemon(const struct removal *r, pid_t *pid)
+{
+	struct control_status status = {0};
+	int rc = is_daemon_listening() ? control_get_status(&status) : 0;
+
+	if (rc)
+		return rc;
+	*pid = (pid_t)status.daemon.pid;
+	if (status.areas && *status.area->cluster &&
+	    strcmp(status.area->cluster, r->config.cluster))
+		rc = fail(RF_EXIT_BAD_VALUE,
+			  "%s: The running ringfenced belongs to cluster '%s', not '%s'. Check "
+			  "--config and --socket.",
+			  hosts_local()->name, status.area->cluster, r->config.cluster);
+	control_status_free(&status);
+	return rc;
+}
+
+int remove_check_no_daemon(const struct removal *r)
+{
+	if (!is_daemon_listening())
+		return 0;
+	return fail(RF_EXIT_UNSAFE,
+		    "%s: ringfenced is still running. Stop it, or use --config if its "
+		    "configuration is not %s.",
+		    hosts_local()->name, r->config_path);
+}
+
+int remove_check_host(const struct removal *r)
+{
+	pid_t pid;
+
+	if (geteuid())
+		return fail(RF_EXIT_PERMISSION, "%s: This command must run as root.",
+			    hosts_local()->name);
+	return find_cluster_daemon(r, &pid);
+}
+
+int remove_pause_node(const struct removal *r)
+{
+	struct rf_ctl_request request;
+
+	(void)r;
+	if (!is_daemon_listening())
+		return 0;
+	control_init_request(&request, RF_CTL_PAUSE, "");
+	return control_query(&request, NULL, NULL);
+}
+
+static bool is_process_running(pid_t pid)
+{
+	char line[128];
+	const char *name_end;
+
+	if (!rf_sysfs_read_line(line, sizeof(line), "/proc/%d/stat", (int)pid))
+		return false;
+	name_end = strrchr(line, ')');
+	return !name_end || strncmp(name_end, ") Z", 3);
+}
+
+/* Returns true if the process is a ringfenced. The daemon may be in another PID namespace. */
+static bool is_daemon_process(pid_t pid)
+{
+	char name[32];
+
+	return rf_sysfs_read_line(name, sizeof(name), "/proc/%d/comm", (int)pid) &&
+	       !strcmp(name, "ringfenced");
+}
+
+/* Stops a daemon that systemd does not manage, and waits until it has exited. */
+static int stop_unmanaged_daemon(const struct removal *r)
+{
+	long long end_ms = rf_boot_ms() + EXIT_WAIT_MS;
+	pid_t pid = 0;
+	int rc = find_cluster_daemon(r, &pid);
+
+	if (rc || !pid)
+		return rc;
+	if (is_daemon_process(pid) && !kill(pid, SIGTERM))
+		for (; rf_boot_ms() < end_ms; tool_sleep_ms(EXIT_POLL_MS))
+			if (!is_process_running(pid))
+				return 0;
+	return fail(RF_EXIT_AGAIN,
+		    "%s: Failed to stop ringfenced (process %d). Check its log, and stop it "
+		    "manually.",
+		    hosts_local()->name, (int)pid);
+}
+
+/* Returns true if ringfenced.service runs the configuration that is being removed. */
+static bool is_managed_by_systemd(const struct removal *r)
+{
+	struct unit_state unit = {.name = DAEMON_UNIT};
+	pid_t pid = 0;
+
+	if (!systemd_is_running() ||
+	    (systemctl_show(&unit, 1, 60) && strcmp(unit.load, "loaded")))
+		return false;
+	return !strcmp(r->config_path, RF_CONFIG_PATH) ||
+	       (!find_cluster_daemon(r, &pid) && pid && unit.pid == (uint64_t)pid);
+}
+
+struct service_removal {
+	const struct removal *removal;
+	int result;
+};
+
+static void remove_service_units(const struct service *s, void *arg)
+{
+	struct service_removal *state = arg;
+	const struct rf_config *config = &state->removal->config;
+
+	if (!state->result && rf_config_find_volume(config, s->volume) < config->volumes)
+		state->result = lifecycle_run(hosts_local(), "remove the units of a service",
+					      HOST_ARGV("ringfence", "setup", "--remove",
+							"--force", "--local", "--config",
+							state->removal->config_path, "--",
+							"service", s->name));
+}
+
+/* Without the reservation, a leftover mount on a fenced host could write its stale cache. */
+static int check_reserved_devices_unused(const struct removal *r)
+{
+	const struct rf_config *c = &r->config;
+
+	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
+		for (uint32_t i = 0;
+		     i < v->devices && rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE); i++) {
+			int fd = open(rf_config_device(c, v, i), O_RDONLY | O_EXCL | O_CLOEXEC);
+
+			if (fd >= 0)
+				close(fd);
+			else if (errno == EBUSY)
+				return fail(
+					RF_EXIT_UNSAFE,
+					"%s: %s is still mounted or held by another device. "
+					"Find its users with `lsblk` and remove them.",
+					hosts_local()->name, rf_config_device(c, v, i));
+		}
+	return 0;
+}
+
+int remove_stop_host(const struct removal *r)
+{
+	struct service_removal services = {.removal = r};
+	bool is_managed = is_managed_by_systemd(r);
+	/* The unit stops the services first, while they can still write their data. */
+	int rc = is_managed ? lifecycle_run(hosts_local(), "stop " DAEMON_UNIT,
+					    HOST_ARGV("systemctl", "--quiet", "disable",
+						      "--now", DAEMON_UNIT))
+			    : 0;
+
+	rc = rc ?: stop_unmanaged_daemon(r);
+	if (rc)
+		return rc;
+	if (is_managed || !strcmp(r->config_path, RF_CONFIG_PATH))
+		service_for_each(remove_service_units, &services);
+	return services.result ?: lifecycle_run(hosts_local(), "remove the gates", HOST_ARGV("ringfence", "detach", "--all", "--config", r->config_path)) ?: check_reserved_devices_unused(r);
+}
+
+static int delete_cluster_file(const char *path)
+{
+	if (!unlink(path) || errno == ENOENT)
+		return 0;
+	return fail(RF_EXIT_IO, "%s: Failed to delete %s: %m.", hosts_local()->name, path);
+}
+
+int remove_delete_files(const struct removal *r)
+{
+	char marker[512];
+	int rc;
+
+	/* Otherwise the daemon of a new cluster would start paused (daemon/node/pause.c). */
+	snprintf(marker, sizeof(marker), "%s.paused", tool.socket);
+	rc = remove_check_no_daemon(r) ?: delete_cluster_file(marker) ?: delete_cluster_file(r->config.key_file);
+	for (uint32_t i = r->config.files; !rc && i--;)
+		rc = delete_cluster_file(r->config.file[i]);
+	return rc;
+}
