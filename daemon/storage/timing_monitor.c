@@ -17,7 +17,12 @@
  * The warning that the quorum disks are too slow is cleared after this many consecutive checks
  * with acceptable latency.
  */
-#define CHECKS_TO_RECOVER 12u
+#define CHECKS_TO_RECOVER 2u
+/*
+ * One slow operation is a stall, such as a path failover, which the lease is meant to cover.
+ * The warning needs a second one before this many checks with acceptable latency have passed.
+ */
+#define CHECKS_TO_FORGET 6u
 
 void rf_timing_monitor_on_io(struct area_state *p)
 {
@@ -54,8 +59,11 @@ void rf_timing_monitor_check(struct area_state *p)
 	struct rf_timing_monitor *f = p->timing;
 	bool fits = rf_timing_check(&p->area.super.timing, f->worst_us) == RF_TIMING_OK;
 
+	/* A period in which no operation has completed is no evidence of either kind. */
+	if (!f->worst_us)
+		return;
 	f->good_checks = fits ? f->good_checks + 1 : 0;
-	if (!fits && !p->timings_too_short) {
+	if (!fits && f->was_slow && !p->timings_too_short) {
 		p->timings_too_short = true;
 		report_timing_state(
 			p, "timing-misfit",
@@ -68,5 +76,6 @@ void rf_timing_monitor_check(struct area_state *p)
 		report_timing_state(p, "timing-fits",
 				    "The quorum disk is fast enough for the lease time again.");
 	}
+	f->was_slow = !fits || (f->was_slow && f->good_checks < CHECKS_TO_FORGET);
 	f->worst_us = 0;
 }

@@ -18,6 +18,7 @@ struct rf_timing_monitor {
 	uint32_t worst_us;
 	/* The number of consecutive checks in which the disk latency was acceptable. */
 	uint32_t good_checks;
+	bool was_slow; /* A recent check has found a latency that is too high. */
 };
 
 /* Updates the heartbeat progress after an operation on a quorum disk has completed. */
