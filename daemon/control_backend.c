@@ -16,6 +16,7 @@
 #include "daemon/io/sd_notify.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/rows.h"
+#include "daemon/faults/cluster_view.h"
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
@@ -114,6 +115,7 @@ static bool send_volume_row(struct daemon *d, uint32_t volume, rf_control_row_fn
 		.max_inflight_s = m->max_inflight_s,
 	};
 	struct rf_ctl_volume r;
+	struct rf_verdict verdict;
 
 	rf_status_fill_volume(&r, rf_node_core(m->area_state->node), &m->area_state->area.super,
 			      &context, rf_loop_clock_ns());
@@ -125,7 +127,9 @@ static bool send_volume_row(struct daemon *d, uint32_t volume, rf_control_row_fn
 	memcpy(r.group, d->config.volume[volume].group, sizeof(r.group));
 	fill_worst_fault(&r, d, volume);
 	rf_leader_state_fill_status(d, volume, &r);
+	rf_get_volume_verdict(&verdict, m);
 	return row(client, &r, sizeof(r)) &&
+	       rf_status_send_verdict(&verdict, &r, row, client) &&
 	       rf_status_send_values(rf_node_core(m->area_state->node), RF_STATUS_VOLUMES,
 				     context.area, context.volume, row, client);
 }
@@ -199,6 +203,24 @@ static void send_device_rows(void *ctx, uint32_t volume, rf_control_row_fn row, 
 	}
 }
 
+static bool send_node_row(const struct area_state *p, uint32_t node, uint64_t now_ns,
+			  rf_control_row_fn row, void *client)
+{
+	struct rf_value_sender to = {RF_STATUS_NODES, p->index, node, row, client, false};
+	char problem[RF_WIRE_FAULT_BYTES];
+	struct rf_ctl_node r;
+
+	rf_status_fill_node(&r, rf_node_core(p->node), &p->area.super, p->index, node, now_ns);
+	if (node == p->daemon->config.node)
+		r.disk_age_ms = (int64_t)(rf_heartbeat_age_ns(p) / RF_MS_NS);
+	if (!row(client, &r, sizeof(r)))
+		return false;
+	rf_get_node_problem(problem, p, node);
+	rf_status_send_value(&to, RF_STATUS_VALUE("problem", TEXT, problem, problem[0]));
+	return !to.has_failed && rf_status_send_values(rf_node_core(p->node), RF_STATUS_NODES,
+						       p->index, node, row, client);
+}
+
 static void backend_send_status(void *ctx, int volume, rf_control_row_fn row, void *client)
 {
 	struct daemon *d = ctx;
@@ -231,22 +253,10 @@ static void backend_send_status(void *ctx, int volume, rf_control_row_fn row, vo
 	for (uint32_t i = 0; i < d->config.volumes; i++)
 		if (!send_volume_row(d, i, row, client))
 			return;
-	for (uint32_t i = 0; i < d->areas; i++) {
-		struct area_state *p = d->area_state[i];
-
-		for (uint32_t n = 1; n <= p->area.super.id.nodes; n++) {
-			struct rf_ctl_node r;
-
-			rf_status_fill_node(&r, rf_node_core(p->node), &p->area.super, i, n,
-					    now);
-			if (n == d->config.node)
-				r.disk_age_ms = (int64_t)(rf_heartbeat_age_ns(p) / RF_MS_NS);
-			if (!row(client, &r, sizeof(r)) ||
-			    !rf_status_send_values(rf_node_core(p->node), RF_STATUS_NODES, i, n,
-						   row, client))
+	for (uint32_t i = 0; i < d->areas; i++)
+		for (uint32_t n = 1; n <= d->area_state[i]->area.super.id.nodes; n++)
+			if (!send_node_row(d->area_state[i], n, now, row, client))
 				return;
-		}
-	}
 }
 
 static int backend_handle_admin(void *ctx, uint32_t verb, uint32_t volume, uint32_t node)

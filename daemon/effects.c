@@ -139,17 +139,20 @@ static int effect_run_hook(void *ctx, const struct rf_effect *e)
 	return rf_hook_dispatch_leadership(d, volume, e);
 }
 
-static int effect_send_message(void *ctx, const struct rf_effect *e)
+void rf_effects_send_message(struct area_state *p, const uint8_t *message, size_t bytes)
 {
-	struct area_state *p = ctx;
 	uint8_t datagram[RF_DATAGRAM_BYTES];
 	size_t len = 0;
 
 	if (!rf_vm_rollback_detected(p->daemon))
-		len = rf_aead_encrypt(p->daemon->aead, p->index, datagram, e->send.data,
-				      e->send.len);
+		len = rf_aead_encrypt(p->daemon->aead, p->index, datagram, message, bytes);
 	if (len)
 		rf_net_send(p->daemon->net, datagram, len);
+}
+
+static int effect_send_message(void *ctx, const struct rf_effect *e)
+{
+	rf_effects_send_message(ctx, e->send.data, e->send.len);
 	return 0;
 }
 

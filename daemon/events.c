@@ -18,6 +18,7 @@
 #include "daemon/metrics/counters.h"
 #include "daemon/faults/faults.h"
 #include "daemon/faults/fence_mismatch.h"
+#include "daemon/faults/reports.h"
 #include "daemon/watchdog/policy.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
@@ -111,8 +112,13 @@ void rf_events_on_datagram(void *owner, const uint8_t *data, size_t len)
 		rf_key_mismatch_on_rejected(d, &u, why);
 	if (rc != 0)
 		return;
-	rf_unicast_fallback_on_datagram(d, u.area, u.from);
 	p = d->area_state[u.area];
+	if (u.len && message[0] == RF_WIRE_REPORT) {
+		if (!rf_reports_receive(p, &u, message))
+			d->rejected[RF_REJECT_FORM]++;
+		return;
+	}
+	rf_unicast_fallback_on_datagram(d, u.area, u.from);
 	if (is_vote_for_other_node(p, message, u.len))
 		return;
 	e.message.from = u.from;

@@ -15,6 +15,8 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "daemon/faults/path_monitor.h"
+#include "daemon/faults/reports.h"
 #include "daemon/lib/sys/kernel_features.h"
 #include "daemon/lib/sys/secret.h"
 #include "daemon/control/server.h"
@@ -414,6 +416,8 @@ static void attach_to_loop(struct daemon *d)
 	rf_migrate_attach(d);
 	rf_reopen_attach(d);
 	rf_volume_wait_attach(d);
+	rf_path_monitor_attach(d);
+	rf_reports_attach(d, rf_effects_send_message);
 	rf_reload_attach(d);
 	main_loop.poll_timer = (struct rf_timer){.fire = rf_events_on_poll_timer, .owner = d};
 	rf_loop_set_timer(d->loop, &main_loop.poll_timer, rf_loop_clock_ns());
@@ -488,8 +492,10 @@ static void stop_subsystems(struct daemon *d)
 	rf_hooks_stop(d->hooks);
 	rf_reopen_stop(d);
 	rf_volume_wait_stop(d);
+	rf_path_monitor_stop();
 	rf_reload_stop(d);
 	rf_loop_close(d->loop);
+	rf_reports_free();
 	rf_sd_notify_close();
 }
 

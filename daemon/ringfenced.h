@@ -53,6 +53,9 @@ extern const struct rf_hooks_ops rf_events_hooks_ops;
  * other actions.
  */
 void rf_effects_get_ops(struct area_state *area_state, struct rf_effect_ops *ops);
+/* Encrypts a message and sends it to all nodes of the area. */
+void rf_effects_send_message(struct area_state *area_state, const uint8_t *message,
+			     size_t bytes);
 
 /* The callbacks that serve the control socket. Their context must be the daemon. */
 extern const struct rf_control_ops rf_control_backend_ops;

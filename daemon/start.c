@@ -12,6 +12,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "daemon/faults/path_monitor.h"
+#include "daemon/faults/reports.h"
 #include "daemon/roles/roles.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/area/grown_device.h"
@@ -366,6 +368,7 @@ static int start_helpers(struct daemon *d, const char *config_path)
 	int code = start_hooks(d);
 
 	if (!code && (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
+		      rf_path_monitor_start(d) != 0 || rf_reports_create(d) != 0 ||
 		      rf_reload_start(d, config_path) != 0 ||
 		      rf_exit_message_create(&d->exit_messages) != 0))
 		code = rf_log_fatal(RF_EXIT_AGAIN,

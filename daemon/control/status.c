@@ -146,7 +146,7 @@ const char *rf_status_describe_fence(const char *driver, uint32_t can)
 		       "complete during the grace time before a takeover.";
 	return "the fencer has not said what it can do: The helper process ringfence-fencer "
 	       "has not yet reported whether it can block "
-	       "stale writes, so a failover relies only on lease expiry.";
+	       "stale writes.";
 }
 
 uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat)
@@ -262,6 +262,13 @@ static const char *node_host_name(const struct rf_core *core, const struct rf_su
 	return peer.host;
 }
 
+void rf_status_set_driver(struct rf_ctl_volume *row, const char *fences)
+{
+	const char *list = fences ? fences : "";
+
+	snprintf(row->driver, sizeof(row->driver), "%.*s", (int)strcspn(list, ", \t"), list);
+}
+
 void rf_status_fill_volume(struct rf_ctl_volume *row, const struct rf_core *core,
 			   const struct rf_super *super,
 			   const struct rf_status_volume_info *info, uint64_t now_ns)
@@ -297,13 +304,12 @@ void rf_status_fill_volume(struct rf_ctl_volume *row, const struct rf_core *core
 	row->refused_lo = (uint32_t)info->refused;
 	copy_status_text(row->owner_host, sizeof(row->owner_host),
 			 node_host_name(core, super, v.owner));
-	copy_status_text(row->driver, sizeof(row->driver), info->driver);
+	rf_status_set_driver(row, info->driver);
 	if (!describe_peer_fence_mismatch(row, core, super, info) &&
-	    !rf_status_describe_inflight(row->weakest, sizeof(row->weakest), info->driver,
-					 v.can, info->max_inflight_s != 0,
-					 super->timing.grace_ms))
+	    !rf_status_describe_inflight(row->weakest, sizeof(row->weakest), row->driver, v.can,
+					 info->max_inflight_s != 0, super->timing.grace_ms))
 		copy_status_text(row->weakest, sizeof(row->weakest),
-				 rf_status_describe_fence(info->driver, v.can));
+				 rf_status_describe_fence(row->driver, v.can));
 }
 
 void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
@@ -335,39 +341,61 @@ void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
 		       "The name of this status key exceeds RF_CTL_VALUE_KEY_BYTES: " key);
 #include "daemon/lib/status/status_keys.def"
 
-struct value_sender {
-	struct rf_ctl_value packet;
-	rf_control_row_fn row;
-	void *client;
-	bool is_connected;
-};
-
-static void send_value_row(void *ctx, struct rf_status_value value)
+void rf_status_send_value(void *ctx, struct rf_status_value value)
 {
-	struct value_sender *sender = ctx;
-	struct rf_ctl_value packet = sender->packet;
+	struct rf_value_sender *to = ctx;
+	struct rf_ctl_value packet = {.h.kind = RF_CTL_ROW_VALUE,
+				      .row_kind = rf_status_row_kind(to->object),
+				      .area = to->area,
+				      .index = to->index,
+				      .is_known = value.is_known,
+				      .number = value.number};
 
-	packet.is_known = value.is_known;
-	packet.number = value.number;
 	copy_status_text(packet.key, sizeof(packet.key), value.key);
 	copy_status_text(packet.text, sizeof(packet.text), value.text);
-	if (sender->is_connected)
-		sender->is_connected = sender->row(sender->client, &packet, sizeof(packet));
+	if (!to->has_failed)
+		to->has_failed = !to->row(to->client, &packet, sizeof(packet));
 }
 
 bool rf_status_send_values(const struct rf_core *core, enum rf_status_object object,
 			   uint32_t area, uint32_t index, rf_control_row_fn row, void *client)
 {
-	struct value_sender sender = {
-		.packet = {.h.kind = RF_CTL_ROW_VALUE,
-			   .row_kind = rf_status_row_kind(object),
-			   .area = area,
-			   .index = index},
-		.row = row,
-		.client = client,
-		.is_connected = true,
+	struct rf_value_sender to = {object, area, index, row, client, false};
+
+	rf_core_visit_status(core, object, index, rf_status_send_value, &to);
+	return !to.has_failed;
+}
+
+bool rf_status_send_verdict(const struct rf_verdict *v, const struct rf_ctl_volume *volume,
+			    rf_control_row_fn row, void *client)
+{
+	struct rf_value_sender to = {
+		RF_STATUS_VOLUMES, volume->area, volume->volume, row, client, false};
+	const struct rf_status_value values[] = {
+		RF_STATUS_VALUE("protected", BOOL, v->level == RF_PROTECTION_FULL, true),
+		RF_STATUS_VALUE("protection", TEXT, rf_protection_name(v->level), true),
+		RF_STATUS_VALUE("protection_cause", TEXT, v->cause, v->cause[0]),
+		RF_STATUS_VALUE("protection_text", TEXT, v->text, true),
+		RF_STATUS_VALUE("standby", INT, v->standby, v->standby),
 	};
 
-	rf_core_visit_status(core, object, index, send_value_row, &sender);
-	return sender.is_connected;
+	for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++)
+		rf_status_send_value(&to, values[i]);
+	return !to.has_failed;
+}
+
+void rf_status_send_verdict_metrics(const struct rf_verdict *v, const char *volume,
+				    rf_control_row_fn row, void *client)
+{
+	struct rf_ctl_metric r = {.h = {RF_CTL_MAGIC, RF_CTL_VERSION, RF_CTL_ROW_METRIC},
+				  .metric = RF_METRIC_PROTECTED,
+				  .value = v->level == RF_PROTECTION_FULL};
+
+	copy_status_text(r.volume, sizeof(r.volume), volume);
+	row(client, &r, sizeof(r));
+	r.metric = RF_METRIC_PROTECTION;
+	r.value = 1;
+	copy_status_text(r.label, sizeof(r.label), rf_protection_name(v->level));
+	copy_status_text(r.label2, sizeof(r.label2), v->cause[0] ? v->cause : "none");
+	row(client, &r, sizeof(r));
 }

@@ -4,6 +4,7 @@
 #define RF_DAEMON_CONTROL_STATUS_H
 
 #include "daemon/core/core.h"
+#include "daemon/lib/status/protection.h"
 #include "daemon/lib/status/status_keys.h"
 #include "server.h"
 
@@ -53,6 +54,29 @@ void rf_status_fill_node(struct rf_ctl_node *row, const struct rf_core *core,
  */
 bool rf_status_send_values(const struct rf_core *core, enum rf_status_object object,
 			   uint32_t area, uint32_t index, rf_control_row_fn row, void *client);
+
+/* The object that named status values describe, and the client that receives them. */
+struct rf_value_sender {
+	enum rf_status_object object;
+	uint32_t area, index;
+	rf_control_row_fn row;
+	void *client;
+	bool has_failed; /* The client has disconnected. */
+};
+
+/* Send one named value. `sender` is a struct rf_value_sender. */
+void rf_status_send_value(void *sender, struct rf_status_value value);
+/* Send the verdict of a volume as named values. Return false if the client has disconnected. */
+bool rf_status_send_verdict(const struct rf_verdict *verdict,
+			    const struct rf_ctl_volume *volume, rf_control_row_fn row,
+			    void *client);
+void rf_status_send_verdict_metrics(const struct rf_verdict *verdict, const char *volume,
+				    rf_control_row_fn row, void *client);
+/*
+ * Store the name of a volume's fence. Until the fencer has reported the fence in effect,
+ * `fences` is the configured list, and its first entry is used.
+ */
+void rf_status_set_driver(struct rf_ctl_volume *row, const char *fences);
 /*
  * Convert a counter for a 32-bit field. The result saturates at UINT32_MAX instead of wrapping.
  */

@@ -11,6 +11,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/timing.h"
 #include "leaderless.h"
+#include "path_monitor.h"
 
 #define REPORT_DELAY_MIN_MS 2000u
 #define LEADERLESS_PREFIX "no leader: "
@@ -313,6 +314,25 @@ static void describe_single_path(struct rf_fault_report *r, const struct volume_
 	snprintf(r->text, sizeof(r->text), "%s", m->area_state->single_path.text);
 }
 
+static bool has_lost_path(const struct volume_state *m)
+{
+	return rf_path_monitor_get(m, RF_LUN_DATA)->degraded_device ||
+	       rf_path_monitor_get(m, RF_LUN_QUORUM)->degraded_device;
+}
+
+static void describe_lost_path(struct rf_fault_report *r, const struct volume_state *m)
+{
+	const struct rf_path_state *s = rf_path_monitor_get(m, RF_LUN_DATA);
+
+	if (!s->degraded_device)
+		s = rf_path_monitor_get(m, RF_LUN_QUORUM);
+	set_report_device(r, s->degraded_device);
+	snprintf(r->text, sizeof(r->text),
+		 "%s has %u of %u paths. Run `multipath -ll` or `nvme list-subsys`, and repair "
+		 "the connection. If you removed a path on purpose, restart ringfenced.",
+		 r->device, s->degraded.working, s->degraded.total);
+}
+
 static bool has_multicast_loss(const struct area_state *p)
 {
 	return p->multicast_fault[0];
@@ -385,6 +405,7 @@ static const struct fault_detector {
 	[RF_FAULT_HOST_CHECK] = {NULL, NULL, describe_failed_check},
 	[RF_FAULT_NODE_SILENT] = {has_silent_node, NULL, describe_silent_node},
 	[RF_FAULT_SINGLE_PATH] = {has_single_path, NULL, describe_single_path},
+	[RF_FAULT_PATH_LOST] = {NULL, has_lost_path, describe_lost_path},
 	[RF_FAULT_MULTICAST_LOSS] = {has_multicast_loss, NULL, describe_multicast_loss},
 	[RF_FAULT_KEY_MISMATCH] = {has_key_mismatch, NULL, NULL},
 	[RF_FAULT_TIMINGS_TOO_SHORT] = {are_timings_too_short, NULL, NULL},

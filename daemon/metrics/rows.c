@@ -5,6 +5,8 @@
 
 #include "counters.h"
 #include "daemon/control/server.h"
+#include "daemon/control/status.h"
+#include "daemon/faults/cluster_view.h"
 #include "daemon/storage/heartbeat_monitor.h"
 #include "daemon/storage/scrub.h"
 #include "daemon/lib/format/names.h"
@@ -185,6 +187,21 @@ static void emit_fault_metrics(struct metric_writer *t, const struct daemon *d, 
 	}
 }
 
+static void emit_protection_metrics(struct metric_writer *t, const struct volume_state *m)
+{
+	static const char *const uses[RF_LUN_USES] = {"data", "quorum"};
+	struct rf_verdict verdict;
+
+	rf_get_volume_verdict(&verdict, m);
+	rf_status_send_verdict_metrics(&verdict, t->volume, t->row, t->client);
+	for (unsigned use = 0; use < RF_LUN_USES; use++) {
+		const struct rf_path_count *paths = &rf_path_monitor_get(m, use)->sum;
+
+		emit_metric_2_labels(t, RF_METRIC_PATHS, uses[use], "good", paths->working);
+		emit_metric_2_labels(t, RF_METRIC_PATHS, uses[use], "all", paths->total);
+	}
+}
+
 static void emit_volume_metrics(struct metric_writer *t, struct daemon *d, uint32_t volume,
 				uint64_t now_ns)
 {
@@ -207,6 +224,7 @@ static void emit_volume_metrics(struct metric_writer *t, struct daemon *d, uint3
 	emit_gate_refusals(t, v);
 	emit_fence_metrics(t, v);
 	emit_fault_metrics(t, d, volume);
+	emit_protection_metrics(t, m);
 	emit_histogram(t, RF_METRIC_FAILOVER_DURATION, &v->failover);
 	emit_hook_metrics(t, v);
 	for (uint32_t i = 0; i < 2; i++)

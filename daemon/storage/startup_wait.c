@@ -17,6 +17,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/io/helper_client.h"
 #include "daemon/control/server.h"
+#include "daemon/control/status.h"
 #include "daemon/io/sd_notify.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
@@ -209,6 +210,12 @@ static void startup_get_role(void *ctx, uint32_t volume, struct rf_control_role_
 		.node = ((struct startup_wait *)ctx)->daemon->config.node};
 }
 
+static const struct rf_verdict startup_verdict = {
+	.level = RF_PROTECTION_DOWN,
+	.cause = "no-storage",
+	.text = "this host cannot reach the quorum disks. Check its storage paths.",
+};
+
 static bool send_startup_volume_row(const struct startup_wait *w, uint32_t volume,
 				    rf_control_row_fn row, void *client)
 {
@@ -222,9 +229,19 @@ static bool send_startup_volume_row(const struct startup_wait *w, uint32_t volum
 	};
 
 	memcpy(r.name, v->name, sizeof(r.name));
-	snprintf(r.driver, sizeof(r.driver), "%s", v->fence);
+	rf_status_set_driver(&r, v->fence);
 	snprintf(r.waiting, sizeof(r.waiting), "this node is waiting for its quorum disks");
-	return row(client, &r, sizeof(r));
+	return row(client, &r, sizeof(r)) &&
+	       rf_status_send_verdict(&startup_verdict, &r, row, client);
+}
+
+static void startup_send_metrics(void *ctx, rf_control_row_fn row, void *client)
+{
+	const struct rf_config *c = &((struct startup_wait *)ctx)->daemon->config;
+
+	for (uint32_t i = 0; i < c->volumes; i++)
+		rf_status_send_verdict_metrics(&startup_verdict, c->volume[i].name, row,
+					       client);
 }
 
 static bool send_startup_area_row(const struct startup_wait *w, uint32_t area,
@@ -236,6 +253,7 @@ static bool send_startup_area_row(const struct startup_wait *w, uint32_t area,
 		.node = c->node,
 		.disks = (uint8_t)c->area[area].disks,
 		.quorum_rule = RF_QUORUM_MAJORITY,
+		.health = RF_CTL_HEALTH_NO_STORAGE,
 	};
 
 	memcpy(r.cluster, c->cluster, sizeof(r.cluster));
@@ -322,6 +340,7 @@ static int open_startup_control(struct startup_wait *w, const char *socket)
 					   .volume_name = startup_volume_name,
 					   .get_role = startup_get_role,
 					   .status = startup_send_status,
+					   .metrics = startup_send_metrics,
 					   .admin = startup_handle_admin,
 					   .read_state = reject_state_read,
 					   .change_state = reject_state_change,

@@ -307,6 +307,10 @@ struct rf_ctl_area {
 #define RF_CTL_HEALTH_UNSAFE 0x01000000u
 /* A quorum disk or a data device is used through one path of a multipath device. */
 #define RF_CTL_HEALTH_SINGLE_PATH 0x00800000u
+/* A quorum disk or a data device has lost one of its paths. */
+#define RF_CTL_HEALTH_PATH_LOST 0x00400000u
+/* The daemon has started and is waiting for its quorum disks to appear. */
+#define RF_CTL_HEALTH_NO_STORAGE 0x00200000u
 
 /*
  * The role of this node on a volume. The values are in the order in which a leadership passes

@@ -100,7 +100,13 @@
 	X(TROUBLE, "trouble", g, v, "cause", "device",                                        \
 	  "1 while this node detects a fault on the volume.")                                 \
 	X(HEALTH_HANDOVERS, "health_handovers_total", c, v, "reason", "",                     \
-	  "Number of handovers that this node started after a failed health check.")
+	  "Number of handovers that this node started after a failed health check.")          \
+	X(PROTECTED, "protected", g, v, "", "",                                               \
+	  "1 if a standby can take over the volume and no host has a fault.")                 \
+	X(PROTECTION, "protection_info", g, v, "level", "cause",                              \
+	  "Always 1. The labels give the volume's level of protection and the reason.")       \
+	X(PATHS, "paths", g, v, "of", "what",                                                 \
+	  "Working and expected paths from this host to the data devices and quorum disks.")
 
 enum rf_metric {
 #define RF_METRIC_ID(id, ...) RF_METRIC_##id,

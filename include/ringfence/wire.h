@@ -179,6 +179,46 @@ struct rf_wire_released {
 	__le16 to;
 } __attribute__((packed));
 
+/*
+ * A status report describes the sender's condition for `count` consecutive volumes. It serves
+ * only status and metrics, so it is not one of the protocol's messages (enum rf_wire_kind).
+ * Nodes send reports only while all running nodes have the slot flag RF_CHANGE_REPORTS. A
+ * receiver ignores unknown flags and any bytes after the last volume.
+ */
+#define RF_WIRE_REPORT 0x80u
+#define RF_WIRE_REPORT_VOLUMES 24u
+#define RF_WIRE_FAULT_BYTES 24u
+
+#define RF_WIRE_FAULT_SEVERE 0x1u /* The fault prevents service or a safe takeover. */
+#define RF_WIRE_ACTIVE 0x2u       /* The sender is the active leader. */
+#define RF_WIRE_SERVICE_DOWN 0x4u /* The sender leads, but a service is not running. */
+
+struct rf_wire_condition {
+	/* Name of the most serious fault, or "". A receiver can show a name that is new to it.
+	 */
+	char fault[RF_WIRE_FAULT_BYTES];
+	/* Why the sender cannot take over (daemon/faults/obstacle.def); 0 = it can. */
+	__u8 obstacle;
+	__u8 flags;
+	__u8 fence;         /* The fence in effect (RF_FENCED_*). */
+	__u8 services;      /* Number of services that are installed for the volume. */
+	__le16 join_left_s; /* Remaining wait of a joining sender; 0 = none or unknown. */
+	/* The paths of all data devices, followed by those of all quorum disks. */
+	struct {
+		__le16 working, total;
+		__u8 has_one_path_map; /* 1 if a multipath map contains only one path. */
+	} __attribute__((packed)) paths[2];
+} __attribute__((packed));
+
+struct rf_wire_report {
+	__u8 kind; /* Always RF_WIRE_REPORT. */
+	__u8 count;
+	__le16 first; /* Number of the first volume. */
+	struct rf_wire_condition volume[RF_WIRE_REPORT_VOLUMES];
+} __attribute__((packed));
+
+_Static_assert(sizeof(struct rf_wire_condition) == 40, "condition");
+_Static_assert(sizeof(struct rf_wire_report) <= RF_MESSAGE_BYTES, "report");
 _Static_assert(sizeof(struct rf_wire_envelope) == 48, "envelope");
 _Static_assert(sizeof(struct rf_wire_entry) == 12, "entry");
 _Static_assert(sizeof(struct rf_wire_heartbeat) == 60, "heartbeat");

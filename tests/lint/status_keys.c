@@ -47,6 +47,7 @@ static struct key {
 #define KEY_ROW(of, key, type, unit, null, meaning, core) \
 	{RF_STATUS_##of, RF_STATUS_TYPE_##type, key, unit, null, meaning, .is_from_core = core},
 #define KEY(of, key, type, value, condition, ...) KEY_ROW(of, key, type, __VA_ARGS__, false)
+#define DAEMON_KEY(of, key, type, ...) KEY_ROW(of, key, type, __VA_ARGS__, true)
 #define CORE_KEY(of, key, type, value, condition, ...) KEY_ROW(of, key, type, __VA_ARGS__, true)
 #include "daemon/lib/status/status_keys.def"
 };
@@ -160,7 +161,7 @@ static void add_core_values(struct control_status *s)
 static void look_at_status(void)
 {
 	struct rf_ctl_area area[2] = {{.waiting = "x"},
-				      {.joined = 1, .node = 1, .incarnation = 1}};
+				      {.joined = 1, .node = 1, .nodes = 1, .incarnation = 1}};
 	struct rf_ctl_volume volume[2] = {{.role = RF_ROLE_FOLLOWER},
 					  {.role = RF_ROLE_ACTIVE,
 					   .area = 1,

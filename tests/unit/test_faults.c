@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "daemon/faults/faults.h"
+#include "daemon/faults/path_monitor.h"
 #include "daemon/node/daemon.h"
 #include "support.h"
 
@@ -16,6 +17,13 @@ static struct area_state area;
 static struct volume_state volumes[2];
 static struct rf_core_self core_self;
 static bool is_peer_lost;
+static struct rf_path_state paths[2][RF_LUN_USES];
+
+const struct rf_path_state *rf_path_monitor_get(const struct volume_state *m,
+						enum rf_lun_use use)
+{
+	return &paths[m->number][use];
+}
 
 const struct rf_core *rf_node_core(const struct rf_node *node)
 {
@@ -52,6 +60,7 @@ static int reset_daemon(void **state)
 
 	(void)state;
 	is_peer_lost = false;
+	memset(paths, 0, sizeof(paths));
 	core_self = (struct rf_core_self){.disks = 1, .maintenance = &maintenance};
 	area = (struct area_state){.daemon = &daemon_state, .joined = true};
 	area.area.super.id.nodes = 3;
@@ -88,6 +97,9 @@ static void inject_fault(enum rf_fault fault)
 		break;
 	case RF_FAULT_NODE_SILENT:
 		is_peer_lost = true;
+		break;
+	case RF_FAULT_PATH_LOST:
+		paths[1][RF_LUN_QUORUM].degraded_device = "/dev/mapper/quorum";
 		break;
 	case RF_FAULT_SINGLE_PATH:
 		strcpy(area.single_path.text, "Use the multipath device.");

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* `ringfence nodes` lists the nodes with the age of their last network and disk heartbeats. */
+#include <string.h>
+
 #include "tools/cli/output.h"
 #include "status_json.h"
 #include "tools/common/tool.h"
@@ -30,12 +32,32 @@ static bool should_list_node(const struct rf_ctl_node *n)
 	       (n->state && n->state != RF_SLOT_FREE);
 }
 
-static void add_node_row(struct json_object *o, const struct control_status *s,
+/* Show a node's problem in the table, because its slot and its health flags can be outdated. */
+static void merge_problem_into_row(struct json_object *o, const char *problem, bool has_flags)
+{
+	const char *health = json_object_get_string(json_object_object_get(o, "health"));
+
+	if (json_object_get_boolean(json_object_object_get(o, "silent")))
+		out_text(o, "state", "joined,silent");
+	if (!strcmp(problem, "joining"))
+		out_text(o, "state", problem);
+	if (!strstr(health, problem))
+		out_format(o, "health", "%s%s%s", problem, has_flags ? "," : "",
+			   has_flags ? health : "");
+}
+
+static void add_node_row(struct json_object *list, const struct control_status *s,
 			 const struct rf_ctl_node *n)
 {
+	struct json_object *o = out_row(list);
+	const char *problem;
+
 	json_node(o, s, n);
-	if (!tool.json && json_object_get_boolean(json_object_object_get(o, "silent")))
-		out_text(o, "state", "joined,silent");
+	problem = json_object_get_string(json_object_object_get(o, "problem")) ?: "";
+	if (!should_list_node(n) && strcmp(problem, "joining"))
+		json_object_array_del_idx(list, json_object_array_length(list) - 1, 1);
+	else if (!tool.json)
+		merge_problem_into_row(o, problem, n->health);
 }
 
 static int run_nodes(int argc, char **argv)
@@ -52,8 +74,7 @@ static int run_nodes(int argc, char **argv)
 	doc = out_doc();
 	a = out_array(doc, "nodes");
 	for (i = 0; i < s.nodes; i++)
-		if (should_list_node(&s.node[i]))
-			add_node_row(out_row(a), &s, &s.node[i]);
+		add_node_row(a, &s, &s.node[i]);
 	if (tool.json) {
 		out_print(doc);
 	} else {

@@ -15,15 +15,19 @@
 #include "tools/cli/service/report.h"
 #include "status_json.h"
 #include "tools/common/tool.h"
+#include "verdict_lines.h"
 
 #define REDRAW_MS 1000
 
-static bool watch;
+static bool watch, check;
 
 static const struct opt opts[] = {
 	{"watch", NULL,
 	 "Refresh the status every second and on each event until interrupted (-w)", OPT_FLAG,
 	 &watch, NULL},
+	{"check", NULL,
+	 "Print only the verdicts, and exit like a monitoring plugin (0 if protected)",
+	 OPT_FLAG, &check, NULL},
 	{0},
 };
 
@@ -173,6 +177,8 @@ static void print_status(const struct control_status *s)
 			out_print(doc);
 		return;
 	}
+	print_verdict_lines(doc);
+	putchar('\n');
 	out_table(json_object_object_get(doc, "areas"), area_cols, OUT_COLUMN_COUNT(area_cols));
 	putchar('\n');
 	out_table(json_object_object_get(doc, "volumes"), volume_cols,
@@ -189,18 +195,49 @@ static bool all_volumes_have_leader(const struct control_status *s)
 	return true;
 }
 
+/* Query the daemon and the services. Return an exit code. The caller frees s->service. */
+static int collect_status(struct control_status *s)
+{
+	int rc = control_get_status(s);
+
+	if (!rc && tool.json)
+		control_get_fences(s);
+	if (!rc)
+		s->service = service_collect_reports(&s->services);
+	return rc;
+}
+
+static enum plugin_state run_as_plugin(void)
+{
+	enum plugin_state state = PLUGIN_UNKNOWN;
+	struct control_status s;
+
+	if (!collect_status(&s)) {
+		struct json_object *doc = json_status(&s);
+
+		state = get_plugin_state(doc);
+		if (tool.json)
+			out_print(json_object_get(doc));
+		else
+			print_plugin_lines(doc);
+		json_object_put(doc);
+	} else if (!tool.json) {
+		puts("UNKNOWN: Failed to query ringfenced on this host. Run `ringfence "
+		     "status`.");
+	}
+	free(s.service);
+	control_status_free(&s);
+	return state;
+}
+
 static int query_and_print_status(bool *has_leaders)
 {
 	struct control_status s;
-	int rc = control_get_status(&s);
+	int rc = collect_status(&s);
 
-	if (!rc && tool.json)
-		control_get_fences(&s);
-	if (!rc) {
-		s.service = service_collect_reports(&s.services);
+	if (!rc)
 		print_status(&s);
-		free(s.service);
-	}
+	free(s.service);
 	*has_leaders = all_volumes_have_leader(&s);
 	control_status_free(&s);
 	return rc;
@@ -247,6 +284,10 @@ static int run_status(int argc, char **argv)
 
 	(void)argc;
 	(void)argv;
+	if (check && watch)
+		return fail(RF_EXIT_USAGE, "Specify only one of --check and --watch.");
+	if (check)
+		return run_as_plugin();
 	rc = watch ? watch_status() : query_and_print_status(&has_leaders);
 	return rc || has_leaders ? rc : RF_EXIT_NOBODY_LEADS;
 }

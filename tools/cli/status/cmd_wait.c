@@ -50,6 +50,16 @@ static int next_poll_timeout_ms(long long until)
 }
 
 /*
+ * Return true if `ringfence wait` should keep waiting while the daemon is not running. With
+ * --not-leader, the command fails at once instead. A crashed daemon may have left its gate
+ * device open, so this host may still be able to write.
+ */
+static bool should_wait_for_daemon(long long until)
+{
+	return !want_not_leader && (!has_timeout || rf_boot_ms() < until);
+}
+
+/*
  * Query the volume's status until the condition is met or the timeout expires. Events on `fd`
  * only trigger the next query. Returns an exit code.
  */
@@ -78,6 +88,9 @@ static int poll_until_condition(int fd, const char *volume, long long until)
 		rc = rf_ctl_receive(fd, &p, next_poll_timeout_ms(until));
 		while (rc > 0)
 			rc = rf_ctl_receive(fd, &p, 0);
+		/* The caller reconnects, so a closed connection is not an error yet. */
+		if (rc == -EPIPE && should_wait_for_daemon(until))
+			return RF_EXIT_UNREACHABLE;
 		if (rc < 0)
 			return control_fail_unreachable(rc);
 	}
@@ -90,16 +103,6 @@ static bool is_daemon_down(void)
 	if (fd >= 0)
 		close(fd);
 	return fd == -ENOENT || fd == -ECONNREFUSED;
-}
-
-/*
- * Return true if `ringfence wait` should keep waiting while the daemon is not running. With
- * --not-leader, the command fails at once instead. A crashed daemon may have left its gate
- * device open, so this host may still be able to write.
- */
-static bool should_wait_for_daemon(long long until)
-{
-	return !want_not_leader && (!has_timeout || rf_boot_ms() < until);
 }
 
 static void await_daemon(long long until)

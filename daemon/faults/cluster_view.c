@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Collects the input of the protection verdict. See cluster_view.h. */
+#include <stdio.h>
+
+#include "cluster_view.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/node/daemon.h"
+#include "faults.h"
+#include "own_condition.h"
+#include "reports.h"
+
+static bool is_heartbeat_current(const struct area_state *p, uint64_t at_ns)
+{
+	return at_ns && rf_loop_clock_ns() - at_ns <
+				rf_timing_response_timeout_ms(&p->area.super.timing) * RF_MS_NS;
+}
+
+/* Return why a peer is not running, or RF_OBSTACLE_NONE if it sends heartbeats. */
+static enum rf_obstacle find_absence(const struct area_state *p,
+				     const struct rf_core_peer *peer)
+{
+	if (peer->state != RF_SLOT_JOINED)
+		return RF_OBSTACLE_ABSENT;
+	if (peer->health & RF_HEALTH_DIED ||
+	    (!is_heartbeat_current(p, peer->net_ns) && !is_heartbeat_current(p, peer->disk_ns)))
+		return RF_OBSTACLE_SILENT;
+	return RF_OBSTACLE_NONE;
+}
+
+/* Derive the condition of a running peer from its heartbeats, for lack of a report. */
+static void infer_condition(struct rf_condition *c, const struct area_state *p,
+			    const struct rf_core_peer *peer, uint32_t number)
+{
+	*c = (struct rf_condition){.fence = (uint8_t)rf_fence_kinds_get(peer->fenced, number)};
+	if (peer->health & RF_HEALTH_STOPPED)
+		c->obstacle = RF_OBSTACLE_STOPPED;
+	else if (peer->disk_ns && !is_heartbeat_current(p, peer->disk_ns))
+		c->obstacle = RF_OBSTACLE_NO_STORAGE;
+	else if (peer->health & RF_HEALTH_FENCE)
+		c->obstacle = RF_OBSTACLE_FENCE;
+	else if (peer->health & RF_HEALTH_PAUSED)
+		c->obstacle = RF_OBSTACLE_PAUSED;
+	else if (peer->health & RF_HEALTH_BARRED)
+		c->obstacle = RF_OBSTACLE_UNHEALTHY;
+	else if (!peer->priority)
+		c->obstacle = RF_OBSTACLE_PRIORITY;
+	for (unsigned i = 0; i < RF_FAULT_COUNT && !c->fault[0]; i++)
+		if (peer->health & rf_fault_types[i].health_flag)
+			snprintf(c->fault, sizeof(c->fault), "%s", rf_fault_types[i].cause);
+}
+
+static void view_peer_condition(struct rf_verdict_node *n, const struct area_state *p,
+				const struct rf_core_peer *peer, uint32_t node, uint32_t number)
+{
+	struct rf_condition *c = &n->condition;
+	bool has_report = rf_reports_get(c, p, node, number);
+	enum rf_obstacle absence = find_absence(p, peer);
+
+	n->is_known |= has_report;
+	if (has_report && c->obstacle == RF_OBSTACLE_JOINING)
+		return;
+	if (absence) {
+		*c = (struct rf_condition){.obstacle = absence};
+		return;
+	}
+	n->is_cut_off = !is_heartbeat_current(p, peer->net_ns) ||
+			!rf_bit_get(peer->hears, p->daemon->config.node - 1);
+	n->lacks_report = !has_report || !is_heartbeat_current(p, peer->net_ns);
+	if (n->lacks_report)
+		infer_condition(c, p, peer, number);
+	if (peer->health & RF_HEALTH_RESTARTING)
+		c->obstacle = RF_OBSTACLE_RESTARTING;
+}
+
+static void view_node(struct rf_verdict_node *n, const struct area_state *p, uint32_t node,
+		      uint32_t number)
+{
+	const struct rf_config *config = &p->daemon->config;
+	struct rf_core_peer peer;
+	const char *host;
+
+	rf_core_peer(rf_node_core(p->node), node, &peer);
+	host = !peer.host[0] && node <= config->hosts ? config->host[node - 1] : peer.host;
+	*n = (struct rf_verdict_node){.is_known = host[0] || peer.incarnation,
+				      .is_voter = rf_bit_get(p->area.super.voters, node - 1)};
+	if (host[0])
+		snprintf(n->host, sizeof(n->host), "%.*s", (int)sizeof(n->host) - 1, host);
+	else
+		snprintf(n->host, sizeof(n->host), "node %u", node);
+	if (node == config->node)
+		rf_get_own_condition(&n->condition, p, number, rf_faults_detect_area(p));
+	else
+		view_peer_condition(n, p, &peer, node, number);
+}
+
+void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state *m)
+{
+	const struct area_state *p = m->area_state;
+	struct rf_verdict_input in = {.nodes = p->area.super.id.nodes,
+				      .self = p->daemon->config.node,
+				      .needs_majority =
+					      p->area.super.quorum == RF_QUORUM_MAJORITY};
+	struct rf_core_volume v;
+
+	rf_volume_core_view(m, &v);
+	in.leader = v.has_leader ? v.owner : 0;
+	for (uint32_t node = 1; node <= in.nodes; node++)
+		view_node(&in.node[node], p, node, m->number);
+	rf_verdict_decide(verdict, &in);
+}
+
+void rf_get_node_problem(char name[RF_WIRE_FAULT_BYTES], const struct area_state *p,
+			 uint32_t node)
+{
+	struct rf_verdict_node n;
+
+	name[0] = 0;
+	/* A node does not read the slots of its peers before it has joined. */
+	if (!p->joined && node != p->daemon->config.node)
+		return;
+	for (uint32_t number = 0; number < p->area.super.volumes && !name[0]; number++) {
+		enum rf_obstacle o;
+
+		view_node(&n, p, node, number);
+		o = n.condition.obstacle;
+		snprintf(name, RF_WIRE_FAULT_BYTES, "%s",
+			 o && o != RF_OBSTACLE_PRIORITY && o != RF_OBSTACLE_NO_VOLUME
+				 ? rf_obstacle_name(o)
+			 : n.is_cut_off ? "no-network"
+					: n.condition.fault);
+	}
+}

@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Encodes and decodes the contents of status reports. See condition.h. */
+#include "condition.h"
+#include "daemon/lib/format/codec_bytes.h"
+
+void rf_condition_encode(struct rf_wire_condition *out, const struct rf_condition *in)
+{
+	*out = (struct rf_wire_condition){
+		.obstacle = (uint8_t)in->obstacle,
+		.flags = (in->is_fault_severe ? RF_WIRE_FAULT_SEVERE : 0) |
+			 (in->is_active ? RF_WIRE_ACTIVE : 0) |
+			 (in->is_service_down ? RF_WIRE_SERVICE_DOWN : 0),
+		.fence = in->fence,
+		.services = in->services,
+		.join_left_s = put16(in->join_left_s),
+	};
+	put_text(out->fault, in->fault, sizeof(out->fault));
+	for (unsigned use = 0; use < RF_LUN_USES; use++) {
+		out->paths[use].working = put16(in->paths[use].working);
+		out->paths[use].total = put16(in->paths[use].total);
+		out->paths[use].has_one_path_map = in->paths[use].has_one_path_map;
+	}
+}
+
+void rf_condition_decode(struct rf_condition *out, const struct rf_wire_condition *in)
+{
+	*out = (struct rf_condition){
+		.obstacle =
+			in->obstacle < RF_OBSTACLE_COUNT ? in->obstacle : RF_OBSTACLE_UNKNOWN,
+		.is_fault_severe = in->flags & RF_WIRE_FAULT_SEVERE,
+		.is_active = in->flags & RF_WIRE_ACTIVE,
+		.is_service_down = in->flags & RF_WIRE_SERVICE_DOWN,
+		.fence = in->fence <= RF_FENCED_LAST ? in->fence : RF_FENCED_UNKNOWN,
+		.services = in->services,
+		.join_left_s = rf_get16(in->join_left_s),
+	};
+	/* The name is shown on terminals and in metric labels, so restrict its characters. */
+	for (size_t i = 0; i < sizeof(in->fault) - 1 && in->fault[i]; i++)
+		out->fault[i] = strchr("abcdefghijklmnopqrstuvwxyz0123456789", in->fault[i])
+					? in->fault[i]
+					: '-';
+	for (unsigned use = 0; use < RF_LUN_USES; use++)
+		out->paths[use] = (struct rf_path_count){rf_get16(in->paths[use].working),
+							 rf_get16(in->paths[use].total),
+							 in->paths[use].has_one_path_map};
+}
+
+bool rf_report_is_valid(const void *message, size_t len, uint32_t volumes)
+{
+	const struct rf_wire_report *r = message;
+	const size_t header = offsetof(struct rf_wire_report, volume);
+
+	return len >= header && r->count <= RF_WIRE_REPORT_VOLUMES &&
+	       len >= header + r->count * sizeof(r->volume[0]) &&
+	       (uint32_t)rf_get16(r->first) + r->count <= volumes;
+}

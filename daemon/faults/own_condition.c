@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Determines this node's condition for a volume. See own_condition.h. */
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "daemon/node/daemon.h"
+#include "faults.h"
+#include "own_condition.h"
+
+static enum rf_obstacle find_area_obstacle(const struct area_state *p,
+					   const struct rf_core_self *self)
+{
+	if (p->daemon->leaving)
+		return RF_OBSTACLE_LEAVING;
+	if (self->halted || self->health & RF_HEALTH_STOPPED)
+		return RF_OBSTACLE_STOPPED;
+	if (p->heartbeat_stall_logged ||
+	    (self->disks_good <= self->disks / 2 && !(self->health & RF_HEALTH_WENT_BACK)))
+		return RF_OBSTACLE_NO_STORAGE;
+	return self->joined ? RF_OBSTACLE_NONE : RF_OBSTACLE_JOINING;
+}
+
+/* Return the first obstacle that applies. Those that also stop a leader are checked first. */
+static enum rf_obstacle find_volume_obstacle(const struct volume_state *m,
+					     const struct rf_core_self *self)
+{
+	const struct daemon *d = m->area_state->daemon;
+	struct rf_core_volume v;
+
+	if (m->device_missing[0] || rf_path_monitor_get(m, RF_LUN_DATA)->has_unreachable_device)
+		return RF_OBSTACLE_NO_DEVICE;
+	if (m->fence_unavailable || m->fence_error[0])
+		return RF_OBSTACLE_FENCE;
+	if (self->paused)
+		return RF_OBSTACLE_PAUSED;
+	if (self->health & RF_HEALTH_BARRED)
+		return RF_OBSTACLE_UNHEALTHY;
+	if (!d->config.volume[m - d->volume_state].priority)
+		return RF_OBSTACLE_PRIORITY;
+	rf_volume_core_view(m, &v);
+	return v.backs_off ? RF_OBSTACLE_BACKOFF : RF_OBSTACLE_NONE;
+}
+
+static bool is_group_blocked(const struct volume_state *m, const struct rf_core_self *self)
+{
+	for (const struct volume_state *other = m->group.first; other;
+	     other = other->group.next)
+		if (other != m &&
+		    (find_volume_obstacle(other, self) || rf_unsafe_is_refused(other)))
+			return true;
+	return false;
+}
+
+/* Return true if a fault keeps this node from serving or taking over the volume. */
+static bool is_fault_severe(enum rf_fault fault, const struct rf_core_volume *v)
+{
+	/* A minority of the quorum disks may fail. The loss of the majority is an obstacle. */
+	if (fault == RF_FAULT_QUORUM_DISK)
+		return false;
+	return rf_fault_types[fault].level == RF_FAULT_LEVEL_ERROR ||
+	       fault == RF_FAULT_SERVICE_CHECK || fault == RF_FAULT_MAINTENANCE ||
+	       (fault == RF_FAULT_CORRUPT_RECORD && v->unreadable);
+}
+
+/* Store the first severe fault of the set or, if there is none, its first fault. */
+static void summarize_faults(struct rf_condition *c, uint64_t faults,
+			     const struct rf_core_volume *v)
+{
+	/* Each node determines from its own view whether a leader or a peer is missing. */
+	faults &= ~(RF_FAULT_BIT(RF_FAULT_LEADERLESS) | RF_FAULT_BIT(RF_FAULT_NODE_SILENT));
+	for (; faults && !c->is_fault_severe; faults &= faults - 1) {
+		enum rf_fault fault = (enum rf_fault)__builtin_ctzll(faults);
+
+		c->is_fault_severe = is_fault_severe(fault, v);
+		if (c->is_fault_severe || !c->fault[0])
+			snprintf(c->fault, sizeof(c->fault), "%s", rf_fault_types[fault].cause);
+	}
+}
+
+/* Return the fence in effect. A list of fences can have fallen back to lease expiry. */
+static uint8_t get_effective_fence(const struct volume_state *m)
+{
+	const struct rf_driver_facts *driver = rf_driver_facts(m->driver);
+
+	return driver && rf_fencer_has(driver->can, RF_CAP_ENFORCES) ? (uint8_t)m->fence.kind
+								     : RF_FENCED_EXPIRY;
+}
+
+void rf_get_own_condition(struct rf_condition *c, const struct area_state *p, uint32_t number,
+			  uint64_t area_faults)
+{
+	uint64_t now_ns = rf_loop_clock_ns();
+	const struct volume_state *m;
+	struct rf_core_volume v;
+	struct rf_core_self self;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	*c = (struct rf_condition){.obstacle = find_area_obstacle(p, &self)};
+	if (self.join_until_ns > now_ns)
+		c->join_left_s = (uint16_t)MIN((self.join_until_ns - now_ns) / 1000000000u + 1,
+					       UINT16_MAX);
+	if (p->config_index[number] == UINT32_MAX) {
+		c->obstacle = c->obstacle ?: RF_OBSTACLE_NO_VOLUME;
+		return;
+	}
+	m = &p->daemon->volume_state[p->config_index[number]];
+	c->obstacle = c->obstacle ?: find_volume_obstacle(m, &self);
+	if (!c->obstacle && is_group_blocked(m, &self))
+		c->obstacle = RF_OBSTACLE_GROUP;
+	rf_volume_core_view(m, &v);
+	summarize_faults(c, rf_faults_detect_volume(m, area_faults), &v);
+	c->is_active = v.role == RF_ROLE_ACTIVE;
+	c->fence = get_effective_fence(m);
+	c->services = (uint8_t)MIN(m->services, UINT8_MAX);
+	for (unsigned use = 0; use < RF_LUN_USES; use++)
+		c->paths[use] = rf_path_monitor_get(m, use)->sum;
+}

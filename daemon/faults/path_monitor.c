@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Polls the storage paths through a helper process. See path_monitor.h. */
+#include <string.h>
+#include <unistd.h>
+
+#include "daemon/io/helper_client.h"
+#include "daemon/lib/log/log.h"
+#include "daemon/node/daemon.h"
+#include "path_monitor.h"
+
+#define PATH_POLL_NS 2000000000ull
+/* A device without visible paths gets some only if it is replaced, so it is polled rarely. */
+#define NO_PATHS_POLL_NS 60000000000ull
+/* A request key is the index of an area, or RF_AREAS_MAX plus the index of a volume. */
+#define PATH_KEYS (RF_AREAS_MAX + RF_CONFIG_VOLUMES_MAX)
+
+_Static_assert(RF_DISKS_MAX <= RF_DEVICES_MAX, "A reply must have space for all quorum disks");
+
+struct path_reply {
+	struct rf_path_count count[RF_DEVICES_MAX];
+	bool is_device_missing;
+};
+
+static struct {
+	struct rf_helper_client client;
+	struct rf_helper_slot slot[PATH_KEYS];
+	struct path_reply reply;
+	struct rf_path_state state[PATH_KEYS];
+} path_monitor;
+
+/* Store the names of the devices that a request key stands for, and return their number. */
+static uint32_t list_monitored_devices(const struct daemon *d, uint32_t key,
+				       const char *name[RF_DEVICES_MAX])
+{
+	const struct rf_config_volume *v;
+	uint32_t n = 0;
+
+	if (key < RF_AREAS_MAX) {
+		const struct rf_config_area *area = &d->area_state[key]->area.disks;
+
+		for (; n < area->disks; n++)
+			name[n] = area->disk[n];
+		return n;
+	}
+	v = &d->config.volume[key - RF_AREAS_MAX];
+	for (; n < v->devices && !rf_config_find_fence(v, RF_CAP_USES_SERVER); n++)
+		name[n] = rf_config_device(&d->config, v, n);
+	return n;
+}
+
+static void handle_path_request(struct rf_helper_server *server,
+				const struct rf_helper_request *q)
+{
+	const char *name[RF_DEVICES_MAX];
+	uint32_t devices = list_monitored_devices(server->ctx, q->key, name);
+	struct path_reply *reply = server->reply;
+
+	for (uint32_t i = 0; i < devices; i++) {
+		dev_t device = rf_block_device_number(name[i]);
+
+		if (device)
+			reply->count[i] = rf_count_paths("/sys", device, rf_read_map_status);
+		else if (access(name[i], F_OK))
+			reply->is_device_missing = true;
+	}
+}
+
+static void serve_path_requests(void *daemon, int socket)
+{
+	struct path_reply reply;
+
+	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
+						   .ctx = daemon,
+						   .reply = &reply,
+						   .reply_bytes = sizeof(reply),
+						   .handle = handle_path_request});
+}
+
+void rf_path_state_update(struct rf_path_state *s, const struct rf_path_count *count,
+			  const char *const *name, uint32_t devices)
+{
+	s->sum = (struct rf_path_count){0};
+	s->degraded_device = NULL;
+	s->has_unreachable_device = false;
+	for (uint32_t i = 0; i < devices; i++) {
+		struct rf_path_count c = count[i];
+
+		if (c.working > s->most_working[i])
+			s->most_working[i] = c.working;
+		if (c.total < s->most_working[i])
+			c.total = s->most_working[i];
+		s->sum.working += c.working;
+		s->sum.total += c.total;
+		s->sum.has_one_path_map |= c.has_one_path_map;
+		s->has_unreachable_device |= c.total && !c.working;
+		if (c.total > 1 && c.working < c.total && !s->degraded_device) {
+			s->degraded_device = name[i];
+			s->degraded = c;
+		}
+	}
+}
+
+static void on_path_reply(void *daemon, const struct rf_helper_request *q,
+			  int fd[RF_HELPER_FDS])
+{
+	struct rf_path_state *s = &path_monitor.state[q->key];
+	const char *name[RF_DEVICES_MAX];
+	uint32_t devices = list_monitored_devices(daemon, q->key, name);
+
+	(void)fd;
+	rf_path_state_update(s, path_monitor.reply.count, name, devices);
+	rf_helper_client_submit(&path_monitor.client, *q,
+				s->sum.total || path_monitor.reply.is_device_missing
+					? PATH_POLL_NS
+					: NO_PATHS_POLL_NS);
+}
+
+static void on_path_helper_exit(void *daemon, bool had_pending)
+{
+	(void)had_pending;
+	rf_log(RF_LOG_WARNING, "The helper process ringfence-paths has exited, so lost storage "
+			       "paths are not detected. Restart ringfenced.");
+	((struct daemon *)daemon)->helper_died = true;
+	memset(path_monitor.state, 0, sizeof(path_monitor.state));
+}
+
+const struct rf_path_state *rf_path_monitor_get(const struct volume_state *m,
+						enum rf_lun_use use)
+{
+	const struct area_state *p = m->area_state;
+
+	return &path_monitor.state[use == RF_LUN_QUORUM
+					   ? p->index
+					   : RF_AREAS_MAX + p->config_index[m->number]];
+}
+
+int rf_path_monitor_start(struct daemon *d)
+{
+	static const struct rf_helper_ops ops = {.on_reply = on_path_reply,
+						 .on_exit = on_path_helper_exit};
+
+	path_monitor.client =
+		(struct rf_helper_client){.ops = &ops,
+					  .ctx = d,
+					  .reply = &path_monitor.reply,
+					  .reply_bytes = sizeof(path_monitor.reply),
+					  .slot = path_monitor.slot,
+					  .slots = RF_AREAS_MAX + d->config.volumes};
+	return rf_helper_client_start(&path_monitor.client, "ringfence-paths",
+				      serve_path_requests, d);
+}
+
+void rf_path_monitor_attach(struct daemon *d)
+{
+	rf_helper_client_attach(&path_monitor.client, d->loop);
+	for (uint32_t key = 0; key < path_monitor.client.slots; key++)
+		if (key < d->areas || key >= RF_AREAS_MAX)
+			rf_helper_client_submit(&path_monitor.client,
+						(struct rf_helper_request){.key = key}, 0);
+}
+
+void rf_path_monitor_stop(void)
+{
+	rf_helper_client_stop(&path_monitor.client);
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Sends this node's status reports and stores those of its peers. See reports.h. */
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "daemon/lib/format/codec_bytes.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/node/daemon.h"
+#include "faults.h"
+#include "own_condition.h"
+#include "reports.h"
+
+#define CHANGE_POLL_NS (250 * RF_MS_NS)
+/* An unchanged report is repeated after this time, or after two heartbeat intervals. */
+#define REPEAT_MIN_MS 2000u
+#define REPEATS_UNTIL_STALE 4u
+
+struct stored_report {
+	struct rf_wire_condition condition;
+	uint64_t incarnation;
+	uint64_t at_ns; /* Time at which the report was received or sent; 0 = never. */
+};
+
+static struct {
+	struct rf_timer timer;
+	rf_report_send_fn send;
+	struct area_reports {
+		struct stored_report *report; /* One element for each node and volume. */
+		bool has_received; /* A peer has sent a report, so it also accepts them. */
+		bool has_new_peer; /* A peer has started and needs this node's report. */
+	} area[RF_AREAS_MAX];
+} reports;
+
+static struct stored_report *find_stored_report(const struct area_state *p, uint32_t node,
+						uint32_t number)
+{
+	return &reports.area[p->index].report[(node - 1) * p->area.super.volumes + number];
+}
+
+static uint64_t get_repeat_ns(const struct area_state *p)
+{
+	return MAX(REPEAT_MIN_MS, 2 * p->area.super.timing.heartbeat_ms) * RF_MS_NS;
+}
+
+static bool is_report_time_current(const struct area_state *p, uint64_t at_ns)
+{
+	return at_ns && rf_loop_clock_ns() - at_ns < REPEATS_UNTIL_STALE * get_repeat_ns(p);
+}
+
+/*
+ * Return true if a peer accepts reports and no running peer would reject them. Every datagram
+ * reaches all nodes, and earlier versions count a report as a malformed datagram.
+ */
+static bool may_send_reports(const struct area_state *p)
+{
+	bool has_receiver = reports.area[p->index].has_received;
+	struct rf_core_peer peer;
+
+	for (uint32_t node = 1; node <= p->area.super.id.nodes; node++) {
+		if (node == p->daemon->config.node)
+			continue;
+		rf_core_peer(rf_node_core(p->node), node, &peer);
+		if (peer.accepts_reports)
+			has_receiver = true;
+		else if (peer.state == RF_SLOT_JOINED && is_report_time_current(p, peer.net_ns))
+			return false;
+	}
+	return has_receiver;
+}
+
+/* Send the report for the volumes from number `first` on, if it has changed or is due. */
+static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t now_ns)
+{
+	struct stored_report *sent = find_stored_report(p, p->daemon->config.node, first);
+	struct rf_wire_report r = {
+		.kind = RF_WIRE_REPORT,
+		.count = (uint8_t)MIN(p->area.super.volumes - first, RF_WIRE_REPORT_VOLUMES),
+		.first = put16((uint16_t)first),
+	};
+	bool is_due =
+		reports.area[p->index].has_new_peer || now_ns - sent->at_ns >= get_repeat_ns(p);
+	uint64_t area_faults = rf_faults_detect_area(p);
+	struct rf_condition c;
+
+	for (uint32_t i = 0; i < r.count; i++) {
+		rf_get_own_condition(&c, p, first + i, area_faults);
+		rf_condition_encode(&r.volume[i], &c);
+		is_due |= memcmp(&sent[i].condition, &r.volume[i], sizeof(r.volume[i])) != 0;
+		sent[i].condition = r.volume[i];
+	}
+	if (!is_due)
+		return;
+	sent->at_ns = now_ns;
+	reports.send(p, (const uint8_t *)&r,
+		     offsetof(struct rf_wire_report, volume) + r.count * sizeof(r.volume[0]));
+}
+
+static void on_report_timer(struct rf_timer *t, uint64_t now_ns)
+{
+	struct daemon *d = t->owner;
+
+	for (uint32_t i = 0; i < d->areas; i++) {
+		struct area_state *p = d->area_state[i];
+
+		if (p->halted || p->resuming || !may_send_reports(p))
+			continue;
+		for (uint32_t first = 0; first < p->area.super.volumes;
+		     first += RF_WIRE_REPORT_VOLUMES)
+			send_report_if_due(p, first, now_ns);
+		reports.area[i].has_new_peer = false;
+	}
+	rf_loop_set_timer(d->loop, t, now_ns + CHANGE_POLL_NS);
+}
+
+/*
+ * Return true if a report comes from the daemon run that the peer's slot names. A joining
+ * daemon has not written its slot yet, so its report counts while no other run is alive.
+ */
+static bool is_from_current_run(const struct area_state *p, uint32_t node,
+				const struct stored_report *r)
+{
+	struct rf_core_peer peer;
+
+	rf_core_peer(rf_node_core(p->node), node, &peer);
+	return r->incarnation == peer.incarnation ||
+	       (r->condition.obstacle == RF_OBSTACLE_JOINING &&
+		r->at_ns > MAX(peer.net_ns, peer.disk_ns));
+}
+
+bool rf_reports_receive(const struct area_state *p, const struct rf_datagram_info *from,
+			const uint8_t *message)
+{
+	const struct rf_wire_report *r = (const void *)message;
+
+	if (!rf_report_is_valid(message, from->len, p->area.super.volumes))
+		return false;
+	if (from->from == p->daemon->config.node)
+		return true;
+	reports.area[p->index].has_received = true;
+	for (uint32_t i = 0; i < r->count; i++) {
+		struct stored_report *old =
+			find_stored_report(p, from->from, rf_get16(r->first) + i);
+		struct stored_report new = {r->volume[i], from->incarnation,
+					    rf_loop_clock_ns()};
+
+		/* A replay from an earlier run must not displace the report of the current run.
+		 */
+		if (old->incarnation != new.incarnation &&
+		    is_report_time_current(p, old->at_ns) &&
+		    is_from_current_run(p, from->from, old) &&
+		    !is_from_current_run(p, from->from, &new))
+			continue;
+		reports.area[p->index].has_new_peer |= old->incarnation != new.incarnation;
+		*old = new;
+	}
+	return true;
+}
+
+bool rf_reports_get(struct rf_condition *c, const struct area_state *p, uint32_t node,
+		    uint32_t number)
+{
+	const struct stored_report *r = find_stored_report(p, node, number);
+
+	if (!is_report_time_current(p, r->at_ns) || !is_from_current_run(p, node, r))
+		return false;
+	rf_condition_decode(c, &r->condition);
+	return true;
+}
+
+int rf_reports_create(const struct daemon *d)
+{
+	for (uint32_t i = 0; i < d->areas; i++) {
+		const struct rf_super *s = &d->area_state[i]->area.super;
+
+		reports.area[i].report =
+			calloc((size_t)s->id.nodes * s->volumes, sizeof(struct stored_report));
+		if (!reports.area[i].report)
+			return -ENOMEM;
+	}
+	return 0;
+}
+
+void rf_reports_attach(struct daemon *d, rf_report_send_fn send)
+{
+	uint32_t heartbeat_ms = UINT32_MAX;
+
+	for (uint32_t i = 0; i < d->areas; i++)
+		heartbeat_ms =
+			MIN(heartbeat_ms, d->area_state[i]->area.super.timing.heartbeat_ms);
+	reports.send = send;
+	/* The slack lets the timer share the wakeups of the heartbeat. */
+	reports.timer = (struct rf_timer){
+		.fire = on_report_timer, .owner = d, .slack_ns = heartbeat_ms * RF_MS_NS};
+	rf_loop_set_timer(d->loop, &reports.timer, rf_loop_clock_ns());
+}
+
+void rf_reports_free(void)
+{
+	for (uint32_t i = 0; i < RF_AREAS_MAX; i++)
+		free(reports.area[i].report);
+}

@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides whether a volume is protected. See verdict.h.
+ *
+ * Each check_*() function returns true if it has found a problem and has stored its cause and
+ * text in the verdict.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "daemon/lib/format/fence_verdict.h"
+#include "daemon/lib/status/fault_table.h"
+#include "verdict.h"
+
+#define for_each_node(in, n)                                                                  \
+	for (const struct rf_verdict_node *n = (in)->node + 1; n <= (in)->node + (in)->nodes; \
+	     n++)
+
+static const struct {
+	const char *cause;
+	bool stops_leader;
+	const char *text;
+} obstacles[RF_OBSTACLE_COUNT] = {
+#define OBSTACLE(id, cause, stops_leader, text) {cause, stops_leader, text},
+#include "obstacle.def"
+};
+
+static const char *const lun_names[RF_LUN_USES] = {"data device", "quorum disk"};
+
+const char *rf_obstacle_name(enum rf_obstacle obstacle)
+{
+	return obstacles[obstacle].cause;
+}
+
+/* Store the cause and the text of a verdict, and return true. */
+__attribute__((format(printf, 3, 4))) static bool set_verdict_reason(struct rf_verdict *v,
+								     const char *cause,
+								     const char *format, ...)
+{
+	va_list ap;
+
+	snprintf(v->cause, sizeof(v->cause), "%s", cause);
+	va_start(ap, format);
+	vsnprintf(v->text, sizeof(v->text), format, ap);
+	va_end(ap);
+	return true;
+}
+
+static bool report_obstacle(struct rf_verdict *v, const struct rf_verdict_node *n,
+			    enum rf_obstacle obstacle)
+{
+	if (obstacle == RF_OBSTACLE_JOINING && n->condition.join_left_s)
+		return set_verdict_reason(v, obstacles[obstacle].cause,
+					  "%s %s Its wait ends in %u s.", n->host,
+					  obstacles[obstacle].text, n->condition.join_left_s);
+	return set_verdict_reason(v, obstacles[obstacle].cause, "%s %s", n->host,
+				  obstacles[obstacle].text);
+}
+
+static bool has_node_fault(const struct rf_verdict_node *n, enum rf_fault fault)
+{
+	return !strcmp(n->condition.fault, rf_fault_types[fault].cause);
+}
+
+static bool report_node_fault(struct rf_verdict *v, const struct rf_verdict_node *n)
+{
+	const struct rf_condition *c = &n->condition;
+
+	if (has_node_fault(n, RF_FAULT_MAINTENANCE))
+		return set_verdict_reason(v, c->fault,
+					  "maintenance mode disables failover. Run `ringfence "
+					  "maintenance off` to end it.");
+	if (has_node_fault(n, RF_FAULT_SERVICE_CHECK))
+		return set_verdict_reason(v, c->fault,
+					  "a service has failed on %s. `ringfence status` on "
+					  "that host shows the details.",
+					  n->host);
+	for (unsigned use = 0; has_node_fault(n, RF_FAULT_PATH_LOST) && use < RF_LUN_USES;
+	     use++)
+		if (c->paths[use].working < c->paths[use].total)
+			return set_verdict_reason(v, c->fault,
+						  "%s has %u of %u paths to the %s. Check the "
+						  "storage connections of that host.",
+						  n->host, c->paths[use].working,
+						  c->paths[use].total, lun_names[use]);
+	return set_verdict_reason(
+		v, c->fault,
+		"%s reports the fault `%s`. `ringfence status` on that host shows the details.",
+		n->host, c->fault);
+}
+
+/* Return true if the node takes part in elections, even if it cannot lead the volume. */
+static bool is_participating(const struct rf_verdict_node *n)
+{
+	enum rf_obstacle o = n->condition.obstacle;
+
+	return !obstacles[o].stops_leader || o == RF_OBSTACLE_NO_DEVICE ||
+	       o == RF_OBSTACLE_FENCE;
+}
+
+static bool check_leader_serves(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *self = &in->node[in->self],
+				     *leader = &in->node[in->leader];
+	const struct rf_condition *c = &leader->condition;
+
+	if (self->condition.obstacle == RF_OBSTACLE_JOINING ||
+	    (!in->leader && !is_participating(self)))
+		return report_obstacle(v, self, self->condition.obstacle);
+	if (!in->leader)
+		return set_verdict_reason(v, "no-leader", "the volume has no leader.");
+	if (obstacles[c->obstacle].stops_leader)
+		return report_obstacle(v, leader, c->obstacle);
+	if (has_node_fault(leader, RF_FAULT_SERVICE_CHECK))
+		return report_node_fault(v, leader);
+	if (!c->is_active && !leader->lacks_report)
+		return set_verdict_reason(v, "leader-change",
+					  "%s is still taking over or releasing the volume.",
+					  leader->host);
+	return c->is_service_down &&
+	       set_verdict_reason(v, "service-down",
+				  "a service on %s is stopped or still starting.",
+				  leader->host);
+}
+
+static bool check_leader_fault(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *leader = &in->node[in->leader];
+
+	return leader->condition.is_fault_severe && report_node_fault(v, leader);
+}
+
+/* Check whether anything keeps the node `n` from replacing the leader safely. */
+static bool check_takeover(struct rf_verdict *v, const struct rf_verdict_node *n,
+			   const struct rf_verdict_node *leader)
+{
+	const struct rf_condition *c = &n->condition;
+
+	if (c->obstacle)
+		return report_obstacle(v, n, c->obstacle);
+	if (c->is_fault_severe)
+		return report_node_fault(v, n);
+	if (c->services < leader->condition.services && !n->lacks_report)
+		return report_obstacle(v, n, RF_OBSTACLE_NO_SERVICE);
+	if (rf_fence_has(c->fence, RF_CAP_ADVISORY))
+		return set_verdict_reason(v, "unenforced",
+					  "no fence rejects stale writes when %s takes over. "
+					  "Run `ringfence doctor`.",
+					  n->host);
+	return !rf_fenced_stops(c->fence, leader->condition.fence) &&
+	       set_verdict_reason(v, "unenforced",
+				  "the fence of %s cannot block the writes of %s. Configure "
+				  "the same fence on all hosts.",
+				  n->host, leader->host);
+}
+
+/* Find a standby. If there is none, prefer the reason of a node that is meant to be one. */
+static bool check_standby_exists(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *leader = &in->node[in->leader], *closest = NULL;
+
+	for_each_node (in, n) {
+		if (n == leader || !n->is_known)
+			continue;
+		if (!check_takeover(v, n, leader)) {
+			v->standby = (uint32_t)(n - in->node);
+			return false;
+		}
+		if (!closest || closest->condition.obstacle == RF_OBSTACLE_PRIORITY ||
+		    closest->condition.obstacle == RF_OBSTACLE_NO_VOLUME)
+			closest = n;
+	}
+	if (closest)
+		return check_takeover(v, closest, leader);
+	return set_verdict_reason(v, "no-standby", "no other host has joined the cluster.");
+}
+
+/* Check that the nodes that remain after the loss of the leader have a quorum (rule QUORUM). */
+static bool check_survivor_quorum(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	uint32_t voters = 0, votes = 0, needed;
+
+	for_each_node (in, n) {
+		voters += n->is_voter;
+		votes += n->is_voter && n != &in->node[in->leader] && is_participating(n);
+	}
+	needed = in->needs_majority ? voters / 2 + 1 : 1;
+	return votes < needed &&
+	       set_verdict_reason(
+		       v, "no-quorum",
+		       "without %s, an election would get %u of %u required votes. %s",
+		       in->node[in->leader].host, votes, needed,
+		       voters > needed ? "Run `ringfence nodes` to find the missing voters."
+		       : voters > 1    ? "Run `ringfence change --quorum survivors`."
+				       : "Add voters with `ringfence change --voters`.");
+}
+
+/* Check for a failed node other than the standby. A node that has left cleanly is no fault. */
+static bool check_other_nodes(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	for_each_node (in, n) {
+		enum rf_obstacle o = n->condition.obstacle;
+
+		if (obstacles[o].stops_leader && o != RF_OBSTACLE_ABSENT &&
+		    o != RF_OBSTACLE_LEAVING && o != RF_OBSTACLE_JOINING)
+			return report_obstacle(v, n, o);
+	}
+	return false;
+}
+
+static bool check_heartbeat_network(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *self = &in->node[in->self];
+
+	for_each_node (in, n)
+		if (n->is_cut_off)
+			return set_verdict_reason(v, "no-network",
+						  "network heartbeats do not pass between %s "
+						  "and %s. Check the network and the "
+						  "firewall.",
+						  (n < self ? n : self)->host,
+						  (n < self ? self : n)->host);
+	return false;
+}
+
+/* Return the position of a node's fault in the fault table. Unknown faults come last. */
+static size_t get_fault_rank(const struct rf_verdict_node *n)
+{
+	const struct rf_fault_type *type = rf_fault_find_type(n->condition.fault);
+
+	return type ? (size_t)(type - rf_fault_types) : RF_FAULT_COUNT;
+}
+
+static bool check_node_faults(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *worst = NULL;
+
+	for_each_node (in, n)
+		if (n->condition.fault[0] &&
+		    (!worst || get_fault_rank(n) < get_fault_rank(worst)))
+			worst = n;
+	if (!worst)
+		return false;
+	/* Lost multicast is only a symptom if unicast does not pass either. */
+	return (has_node_fault(worst, RF_FAULT_MULTICAST_LOSS) &&
+		check_heartbeat_network(v, in)) ||
+	       report_node_fault(v, worst);
+}
+
+static bool check_missing_reports(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	for_each_node (in, n)
+		if (n->lacks_report)
+			return set_verdict_reason(v, "no-report",
+						  "%s has not reported its paths and faults. "
+						  "If this persists, upgrade ringfence "
+						  "on all hosts.",
+						  n->host);
+	return false;
+}
+
+/*
+ * Check for a path that has been missing since its host started. That host cannot know of the
+ * path, but another host has more paths, or a multipath map has only one. Nodes that never
+ * lead, such as a tiebreaker, may have fewer paths by design.
+ */
+static bool check_lun_redundancy(struct rf_verdict *v, const struct rf_verdict_input *in,
+				 enum rf_lun_use use)
+{
+	const struct rf_verdict_node *best = &in->node[in->leader];
+
+	for_each_node (in, n)
+		if (n->condition.paths[use].working > best->condition.paths[use].working)
+			best = n;
+	for_each_node (in, n) {
+		const struct rf_path_count *paths = &n->condition.paths[use];
+		unsigned most = best->condition.paths[use].working;
+
+		if (!paths->total || (n->condition.obstacle && n != &in->node[in->leader]))
+			continue;
+		if (paths->working < most)
+			return set_verdict_reason(v, "path-missing",
+						  "%s has %u of %u paths to the %s, compared "
+						  "with %s. Check the storage connections.",
+						  n->host, paths->working, most, lun_names[use],
+						  best->host);
+		if (paths->has_one_path_map)
+			return set_verdict_reason(
+				v, "path-missing",
+				"the multipath map of the %s on %s has only one path. Check "
+				"the storage connections of that host.",
+				lun_names[use], n->host);
+	}
+	return false;
+}
+
+static bool check_path_redundancy(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	return check_lun_redundancy(v, in, RF_LUN_DATA) ||
+	       check_lun_redundancy(v, in, RF_LUN_QUORUM);
+}
+
+static void describe_protection(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *standby = &in->node[v->standby];
+	unsigned paths = standby->condition.paths[RF_LUN_DATA].working;
+
+	if (paths > 1 && paths == in->node[in->leader].condition.paths[RF_LUN_DATA].working)
+		set_verdict_reason(v, "", "%s can take over. %u of %u paths on both.",
+				   standby->host, paths, paths);
+	else
+		set_verdict_reason(v, "", "%s can take over.", standby->host);
+}
+
+void rf_verdict_decide(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	static const struct {
+		bool (*finds_problem)(struct rf_verdict *v, const struct rf_verdict_input *in);
+		enum rf_protection level;
+	} checks[] = {
+		{check_leader_serves, RF_PROTECTION_DOWN},
+		{check_leader_fault, RF_PROTECTION_NONE},
+		{check_standby_exists, RF_PROTECTION_NONE},
+		{check_survivor_quorum, RF_PROTECTION_NONE},
+		{check_other_nodes, RF_PROTECTION_DEGRADED},
+		{check_node_faults, RF_PROTECTION_DEGRADED},
+		{check_heartbeat_network, RF_PROTECTION_DEGRADED},
+		{check_missing_reports, RF_PROTECTION_DEGRADED},
+		{check_path_redundancy, RF_PROTECTION_DEGRADED},
+	};
+
+	*v = (struct rf_verdict){.level = RF_PROTECTION_FULL};
+	for (size_t i = 0; !v->level && i < sizeof(checks) / sizeof(*checks); i++)
+		if (checks[i].finds_problem(v, in))
+			v->level = checks[i].level;
+	if (v->level >= RF_PROTECTION_NONE)
+		v->standby = 0;
+	if (v->level == RF_PROTECTION_FULL)
+		describe_protection(v, in);
+}

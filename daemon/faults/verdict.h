@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides whether a volume is protected, that is, whether it would survive the next fault.
+ * Status, `status --check` and the metrics all show the result of rf_verdict_decide(). The
+ * function treats all nodes alike, so hosts with the same information reach the same verdict.
+ */
+#ifndef RF_DAEMON_FAULTS_VERDICT_H
+#define RF_DAEMON_FAULTS_VERDICT_H
+
+#include "condition.h"
+#include "daemon/lib/status/protection.h"
+
+struct rf_verdict_node {
+	struct rf_condition condition;
+	char host[41]; /* The name in messages. Two names and a remedy must fit in one text. */
+	bool is_known; /* A host has used this node ID, or is configured to use it. */
+	bool is_voter;
+	/* The node runs, but its heartbeats or those of the local node do not pass the network.
+	 */
+	bool is_cut_off;
+	/* The node runs without a current report, so `condition` shows only its health flags.
+	 */
+	bool lacks_report;
+};
+
+struct rf_verdict_input {
+	uint32_t nodes, self;
+	uint32_t leader;                               /* Node ID of the leader; 0 = none. */
+	bool needs_majority;                           /* The quorum rule is `majority`. */
+	struct rf_verdict_node node[RF_NODES_MAX + 1]; /* The index is the node ID. */
+};
+
+void rf_verdict_decide(struct rf_verdict *verdict, const struct rf_verdict_input *input);
+const char *rf_obstacle_name(enum rf_obstacle obstacle);
+
+#endif

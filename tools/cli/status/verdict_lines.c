@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Prints the first lines of `ringfence status`. See verdict_lines.h. */
+#include <stdio.h>
+#include <string.h>
+
+#include "daemon/lib/status/protection.h"
+#include "tools/cli/output.h"
+#include "verdict_lines.h"
+
+/* Return the text of a key, or "" if it is null. */
+static const char *get_key_text(struct json_object *o, const char *key)
+{
+	return json_object_get_string(json_object_object_get(o, key)) ?: "";
+}
+
+/* Return an element of the list under `key`, or NULL after the last one. */
+static struct json_object *get_list_element(struct json_object *o, const char *key, size_t i)
+{
+	return json_object_array_get_idx(json_object_object_get(o, key), i);
+}
+
+static bool has_protection_level(struct json_object *volume, enum rf_protection level)
+{
+	return !strcmp(get_key_text(volume, "protection"), rf_protection_name(level));
+}
+
+static enum plugin_state get_volume_state(struct json_object *volume)
+{
+	if (!*get_key_text(volume, "protection"))
+		return PLUGIN_UNKNOWN;
+	if (has_protection_level(volume, RF_PROTECTION_FULL))
+		return PLUGIN_OK;
+	return has_protection_level(volume, RF_PROTECTION_DEGRADED) ? PLUGIN_WARNING
+								    : PLUGIN_CRITICAL;
+}
+
+static void print_verdict_line(const char *prefix, const char *name, struct json_object *volume)
+{
+	const char *host = get_key_text(volume, "leader_host"),
+		   *text = get_key_text(volume, "protection_text");
+	enum plugin_state state = get_volume_state(volume);
+
+	if (state == PLUGIN_UNKNOWN)
+		printf("%sThe protection of %s is unknown, because the running daemon is an "
+		       "earlier version. Restart ringfenced.\n",
+		       prefix, name);
+	else if (has_protection_level(volume, RF_PROTECTION_DOWN))
+		printf("%s%s is NOT protected: %s\n", prefix, name, text);
+	else
+		printf("%s%s runs on %s. %s: %s\n", prefix, name, *host ? host : "another host",
+		       state == PLUGIN_OK ? "Protected" : "NOT protected", text);
+}
+
+static void print_volume_verdict(const char *prefix, struct json_object *status,
+				 struct json_object *volume)
+{
+	const char *name = get_key_text(volume, "volume");
+	struct json_object *service;
+	bool has_service = false;
+
+	for (size_t i = 0; (service = get_list_element(status, "services", i)); i++) {
+		if (strcmp(get_key_text(service, "on_volume"), name))
+			continue;
+		print_verdict_line(prefix, get_key_text(service, "service"), volume);
+		has_service = true;
+	}
+	if (!has_service)
+		print_verdict_line(prefix, name, volume);
+}
+
+void print_verdict_lines(struct json_object *status)
+{
+	struct json_object *volume;
+
+	for (size_t i = 0; (volume = get_list_element(status, "volumes", i)); i++)
+		print_volume_verdict("", status, volume);
+}
+
+void print_plugin_lines(struct json_object *status)
+{
+	static const char *const prefixes[] = {"OK: ", "WARNING: ", "CRITICAL: ", "UNKNOWN: "};
+	struct json_object *volume;
+
+	for (int state = PLUGIN_UNKNOWN; state >= PLUGIN_OK; state--)
+		for (size_t i = 0; (volume = get_list_element(status, "volumes", i)); i++)
+			if ((int)get_volume_state(volume) == state)
+				print_volume_verdict(prefixes[state], status, volume);
+}
+
+enum plugin_state get_plugin_state(struct json_object *status)
+{
+	enum plugin_state worst = PLUGIN_OK;
+	struct json_object *volume;
+
+	for (size_t i = 0; (volume = get_list_element(status, "volumes", i)); i++)
+		if (get_volume_state(volume) > worst)
+			worst = get_volume_state(volume);
+	return worst;
+}
