@@ -231,7 +231,7 @@ static void effect_log_decision(void *ctx, const struct rf_decision *s)
 		rf_leader_state_finish_commit(d, volume,
 					      s->code == RF_DECISION_STATE_COMMITTED);
 	if (s->code == RF_DECISION_LEFT) {
-		p->left_cleanly = true;
+		p->left_cleanly = p->owns_persistent_marker = true;
 		rf_exit_message_set(d->exit_messages, p->index, RF_EXIT_MESSAGE_DIED, NULL, 0);
 	}
 	if (s->code == RF_DECISION_JOIN_REFUSED)

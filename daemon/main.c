@@ -475,9 +475,14 @@ static int run_daemon(struct daemon *d)
 static void save_host_state(struct daemon *d)
 {
 	for (uint32_t i = 0; i < d->areas; i++) {
-		if (d->area_state[i]->left_cleanly)
-			rf_crash_marker_remove(d->area_state[i]->crash_marker);
-		rf_seen_epochs_save(&d->area_state[i]->seen_epochs);
+		const struct area_state *p = d->area_state[i];
+
+		if (p->left_cleanly)
+			rf_crash_marker_remove(p->crash_marker);
+		if (p->left_cleanly && p->owns_persistent_marker)
+			rf_persistent_marker_remove(d->socket, rf_super_origin(&p->area.super),
+						    d->config.node);
+		rf_seen_epochs_save(&p->seen_epochs);
 	}
 }
 

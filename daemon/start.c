@@ -315,6 +315,9 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 	cfg.seed = d->incarnation ^ p->index;
 	read_host_identity(&cfg);
 	cfg.crashed = begin_incarnation(p, socket);
+	cfg.previous_boot =
+		rf_persistent_marker_create(socket, rf_super_origin(s), d->config.node);
+	p->owns_persistent_marker = cfg.previous_boot != RF_BOOT_CRASHED;
 	load_seen_epochs(p, socket, cfg.seen_epochs);
 	cfg.priority = rf_area_priority(p);
 	cfg.old_leases = p->old_leases;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/node/decision_text.h"
 #include "daemon/core/status_values.h"
 #include "daemon/lib/format/fence_verdict.h"
 #include "daemon/lib/format/timing.h"
@@ -56,12 +57,11 @@ static void describe_join_wait(struct rf_ctl_area *row, const struct rf_core_sel
 		copy_status_text(row->waiting, sizeof(row->waiting),
 				 "stopped: This node no longer takes part in the cluster. "
 				 "Check the log, then restart ringfenced.");
-	else if (self->join_until_ns > now_ns)
+	else if (self->join_until_ns > now_ns && self->join_reason != RF_JOIN_FOR_DISKS)
 		snprintf(row->waiting, sizeof(row->waiting),
-			 "joining: Checking for another %" PRId64
-			 " ms that no other daemon uses this node's heartbeat slot on the "
-			 "quorum disk.",
-			 ms_between(self->join_until_ns, now_ns));
+			 "joining: Waiting for another %" PRId64 " s. %s",
+			 ms_between(self->join_until_ns, now_ns) / 1000 + 1,
+			 rf_join_reason_text(self->join_reason));
 	else
 		copy_status_text(row->waiting, sizeof(row->waiting),
 				 "joining: Waiting for the quorum disks to respond.");

@@ -32,7 +32,7 @@ lab_kill_with_holder 1
 from=$(heard_lines)
 lab_node 1
 must 8 "a start that waits says for what" heard_since "$from" \
-	'^STATUS=joining: Checking for another [0-9]+ ms that no other daemon uses this node.s heartbeat slot on the quorum disk\.$'
+	'^STATUS=joining: Waiting for another [0-9]+ s\. [A-Z].*\.$'
 must 8 "and asks for time" heard_since "$from" '^EXTEND_TIMEOUT_USEC=1[5-9][0-9]{6}$'
 must 12 "READY of the next incarnation" heard_since "$from" '^READY=1$'
 [ "$(where "$from" '^STATUS=joining')" -lt "$(where "$from" '^READY=1')" ] ||
