@@ -182,7 +182,7 @@ def grow_lun(trial: Trial) -> str:
     trial.leader.run("ringfence grow data")
     require(int(trial.leader.run("findmnt -bno SIZE /srv/data")) > old_size, "The filesystem did not grow.")
     for host in (A, B):
-        require(int(host.run("blockdev --getsize64 /dev/mapper/vol0")) == size, f"{host.name}: The gate did not grow.")
+        host.wait_for(f"[ $(blockdev --getsize64 /dev/mapper/vol0) = {size} ]")
     return trial.require_same_leader()
 
 

@@ -74,6 +74,8 @@ class Guest:
             "etc/multipath.conf": f"multipaths {{\n{aliases}}}\n",
             "etc/multipath/wwids": "".join(f"/{wwid(lun)}/\n" for lun in LUNS),
             "etc/apt/sources.list": "deb [trusted=yes] file:/srv/packages ./\n",
+            # QEMU loads the initramfs from outside the guest, and rebuilding it takes many minutes.
+            "etc/initramfs-tools/update-initramfs.conf": "update_initramfs=no\n",
             "etc/systemd/system/my.service": "[Service]\nExecStart=/srv/rf-demo-service /srv/data\n",
             "etc/ssh/ssh_known_hosts": (WORK / "known_hosts").read_text(),
             "root/.ssh/authorized_keys": (WORK / "id_ed25519.pub").read_text(),
