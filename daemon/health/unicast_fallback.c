@@ -38,9 +38,12 @@ static struct fallback_peer {
 	 * stall of either daemon.
 	 */
 	bool is_stable;
+	bool is_alive; /* The peer still updates its slot. */
 	/* Time since which the peer reports that it receives nothing from this node, or 0. */
 	uint64_t not_receiving_ns;
 	bool unicast, reported;
+	/* True if the peer received datagrams again after the switch to unicast. */
+	bool has_unicast_helped;
 	/*
 	 * While this node sends unicast to a peer that missed its multicast, this is the time
 	 * at which it tries multicast alone again. During that trial, this is the time at which
@@ -90,6 +93,13 @@ static void update_peer_reception(const struct area_state *p, uint32_t node,
 		q->is_stable = false;
 	else if (hears && view.seq != q->seq)
 		q->is_stable = true;
+	if (q->unicast && hears && is_alive)
+		q->has_unicast_helped = true;
+	else if (!q->reported || !is_alive || (q->unicast && now_ns >= q->until_ns))
+		q->has_unicast_helped = false;
+	/* A peer that has stopped is reported by another fault, and the network is not the
+	 * cause. */
+	q->is_alive = is_alive;
 	q->incarnation = view.incarnation;
 	q->seq = view.seq;
 	q->slot_changed_ns = view.disk_ns;
@@ -134,6 +144,14 @@ static void set_multicast_fault(struct area_state *p, uint32_t node)
 		  q->address.sa.sa_family == AF_INET6 ? (const void *)&q->address.in6.sin6_addr
 						      : (const void *)&q->address.in.sin_addr,
 		  at, sizeof(at));
+	if (!q->has_unicast_helped) {
+		snprintf(p->multicast_fault, sizeof(p->multicast_fault),
+			 "Node %u (%s) at %s receives no network heartbeats from this host, "
+			 "which now also tries unicast. Check the cables, switches and "
+			 "firewalls between the hosts. Run `ringfence doctor`.",
+			 node, view.host, at);
+		return;
+	}
 	snprintf(p->multicast_fault, sizeof(p->multicast_fault),
 		 "Node %u (%s) at %s does not receive multicast from this host, so this host "
 		 "switched to unicast. Check for a firewall, or a switch or bridge that snoops "
@@ -217,7 +235,8 @@ void rf_unicast_fallback_poll(struct daemon *d, uint64_t now_ns)
 				continue;
 			update_peer_reception(p, n, now_ns - last_poll_ns, now_ns);
 			changed |= update_peer_fallback(p, n, now_ns);
-			if (fallback_peers[a][n].reported && !p->multicast_fault[0])
+			if (fallback_peers[a][n].reported && fallback_peers[a][n].is_alive &&
+			    !p->multicast_fault[0])
 				set_multicast_fault(p, n);
 		}
 	}

@@ -61,6 +61,7 @@ struct unanswered {
 
 struct rf_hooks {
 	struct rf_hooks_ops ops;
+	rf_monitor_fn *on_monitor;
 	int fd;
 	/*
 	 * ID of the process that runs hook scripts (the hook runner), or 0 if an earlier daemon
@@ -250,7 +251,13 @@ void rf_hooks_adopt(struct rf_hooks *h, int fd, uint32_t pending)
 void rf_hooks_redirect(struct rf_hooks *h, const struct rf_hooks_ops *ops)
 {
 	h->ops = *ops;
+	h->on_monitor = NULL;
 	h->capacity = h->count = 0;
+}
+
+void rf_hooks_subscribe_monitor(struct rf_hooks *h, rf_monitor_fn *on_report)
+{
+	h->on_monitor = on_report;
 }
 
 uint32_t rf_hooks_pending_count(const struct rf_hooks *h)
@@ -397,6 +404,11 @@ static void handle_runner_reply(struct rf_hooks *h, const struct hook_reply *r)
 		break;
 	case HOOK_LINE:
 		o->on_line(o->ctx, r->status != 0, r->from, r->text);
+		break;
+	case HOOK_MONITOR:
+		if (h->on_monitor)
+			h->on_monitor(o->ctx, &(struct rf_monitor_report){r->hook, r->epoch,
+									  r->from, r->text});
 		break;
 	case HOOK_HEALTH:
 		if (o->on_health)

@@ -25,6 +25,7 @@
 #include <sys/types.h>
 
 #include "daemon/lib/config/sections.h"
+#include "monitor.h"
 
 #define RF_HOOKS_LINE_BYTES 400u
 #define RF_HOOKS_GROUPS_MAX 32
@@ -128,6 +129,8 @@ int rf_hooks_enable_restart(struct rf_hooks *hooks, uint32_t volumes);
  * Returns 0, or -errno on failure, in which case the old configuration stays in effect.
  */
 int rf_hooks_configure(struct rf_hooks *hooks, const struct rf_hooks_setup *setup);
+/* Sets the callback for the reports of the service monitor. It receives rf_hooks_ops.ctx. */
+void rf_hooks_subscribe_monitor(struct rf_hooks *hooks, rf_monitor_fn *on_report);
 /* Stops the hook runner and all its scripts, and waits until they have exited. */
 void rf_hooks_stop(struct rf_hooks *hooks);
 /*

@@ -70,7 +70,14 @@ struct hook_demote_hint {
 	char volume_name[RF_NAME_BYTES];
 };
 
-enum hook_reply_kind { HOOK_DONE = 1, HOOK_QUIET = 2, HOOK_LINE = 3, HOOK_HEALTH = 4 };
+enum hook_reply_kind {
+	HOOK_DONE = 1,
+	HOOK_QUIET = 2,
+	HOOK_LINE = 3,
+	HOOK_HEALTH = 4,
+	/* Carries a struct rf_monitor_report in the fields hook, epoch, from and text. */
+	HOOK_MONITOR = 5,
+};
 
 struct hook_reply {
 	uint32_t kind, volume, hook;

@@ -377,12 +377,12 @@ static uint64_t earlier_ns(uint64_t a, uint64_t b)
 	return a < b ? a : b;
 }
 
-static int poll_timeout_ms(void)
+static int poll_timeout_ms(uint64_t at_ns)
 {
-	uint64_t at_ns = UINT64_MAX, now = rf_runner_now_ns();
+	uint64_t now = rf_runner_now_ns();
 
 	if (*rf_runner.setup->config.health_command && !rf_runner.job[HEALTH_JOB].reaper)
-		at_ns = rf_runner.health_ns;
+		at_ns = earlier_ns(at_ns, rf_runner.health_ns);
 	for (int i = 0; i < JOBS_MAX; i++) {
 		const struct hook_job *j = &rf_runner.job[i];
 
@@ -426,11 +426,11 @@ static nfds_t collect_poll_fds(struct pollfd p[2 * JOBS_MAX + 2])
 	return n;
 }
 
-static void wait_for_runner_events(void)
+static void wait_for_runner_events(uint64_t until_ns)
 {
 	struct pollfd p[2 * JOBS_MAX + 2];
 
-	if (poll(p, collect_poll_fds(p), poll_timeout_ms()) < 0 && errno != EINTR)
+	if (poll(p, collect_poll_fds(p), poll_timeout_ms(until_ns)) < 0 && errno != EINTR)
 		/* Avoid a busy loop if poll() fails for lack of memory or a lowered file limit.
 		 */
 		poll(NULL, 0, CHECK_MS);
@@ -454,7 +454,7 @@ __attribute__((noreturn)) static void terminate_all_and_exit(void)
 		for (int i = 0; i < JOBS_MAX; i++)
 			alive = alive || rf_runner.job[i].reaper;
 		if (alive)
-			wait_for_runner_events();
+			wait_for_runner_events(UINT64_MAX);
 	}
 	_exit(0);
 }
@@ -502,7 +502,7 @@ void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd)
 		run_health_check_if_due();
 		/* Do not wait if one of the calls above found that the daemon has exited. */
 		if (!rf_runner.daemon_gone)
-			wait_for_runner_events();
+			wait_for_runner_events(rf_monitor_supervise());
 	}
 	terminate_all_and_exit();
 }

@@ -6,12 +6,11 @@
  * daemon would lock the library in memory.
  */
 #include <ctype.h>
-#include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <systemd/sd-bus.h>
 
+#include "daemon/lib/sys/systemd_bus.h"
 #include "runner.h"
 
 /*
@@ -26,22 +25,6 @@
 #define BUS_BACKOFF_MS 5000u
 #define DEPENDENCY_CACHE_MS 1000u
 #define UNIT_BYTES 256u
-#define SYSTEMD "org.freedesktop.systemd1"
-#define SYSTEMD_PATH "/org/freedesktop/systemd1"
-
-/* The functions of sd-bus(3), resolved with dlsym(3). The header supplies only their types. */
-#define SD_BUS_FUNCTION(name) typeof(sd_bus_##name) *name
-static struct {
-	SD_BUS_FUNCTION(open_system);
-	SD_BUS_FUNCTION(set_method_call_timeout);
-	SD_BUS_FUNCTION(is_ready);
-	SD_BUS_FUNCTION(process);
-	SD_BUS_FUNCTION(wait);
-	SD_BUS_FUNCTION(path_encode);
-	SD_BUS_FUNCTION(get_property_strv);
-	SD_BUS_FUNCTION(call_method);
-	SD_BUS_FUNCTION(close_unref);
-} sd;
 
 /*
  * The connection to the D-Bus system bus stays open between calls. It subscribes to no D-Bus
@@ -50,47 +33,10 @@ static struct {
 static sd_bus *system_bus;
 static uint64_t retry_at_ns;
 
-#define FIND(library, name) (sd.name = dlsym(library, "sd_bus_" #name))
-
-static bool load_libsystemd(void)
-{
-	void *l = sd.close_unref ? NULL : dlopen("libsystemd.so.0", RTLD_NOW);
-
-	if (!l)
-		return sd.close_unref;
-	return FIND(l, open_system) && FIND(l, set_method_call_timeout) && FIND(l, is_ready) &&
-	       FIND(l, process) && FIND(l, wait) && FIND(l, path_encode) &&
-	       FIND(l, get_property_strv) && FIND(l, call_method) && FIND(l, close_unref);
-}
-
 static bool disconnect_bus(void)
 {
-	if (system_bus)
-		system_bus = sd.close_unref(system_bus);
+	rf_bus_close(&system_bus);
 	retry_at_ns = rf_runner_deadline_ns(BUS_BACKOFF_MS);
-	return false;
-}
-
-/*
- * Connects to the system bus and returns true when the connection is ready. This function
- * completes the D-Bus handshake with its own timeout. Otherwise the first method call would
- * wait for the handshake and ignore its timeout.
- */
-static bool connect_bus(void)
-{
-	uint64_t until_ns = rf_runner_deadline_ns(BUS_TIMEOUT_MS), now;
-	int r;
-
-	if (!system_bus && (!load_libsystemd() || sd.open_system(&system_bus) < 0 ||
-			    sd.set_method_call_timeout(system_bus, BUS_TIMEOUT_MS * 1000) < 0))
-		return false;
-	while ((r = sd.process(system_bus, NULL)) >= 0 &&
-	       (now = rf_runner_now_ns()) < until_ns) {
-		if (!r && sd.is_ready(system_bus) > 0)
-			return true;
-		if (!r && sd.wait(system_bus, (until_ns - now) / 1000) < 0)
-			break;
-	}
 	return false;
 }
 
@@ -102,11 +48,11 @@ static bool connect_bus(void)
 static int has_dependent_units(const char *unit)
 {
 	char *path = NULL, **before = NULL;
-	int r = sd.path_encode(SYSTEMD_PATH "/unit", unit, &path), any = 0;
+	int r = rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", unit, &path), any = 0;
 
 	if (r >= 0)
-		r = sd.get_property_strv(system_bus, SYSTEMD, path, SYSTEMD ".Unit", "Before",
-					 NULL, &before);
+		r = rf_bus.get_property_strv(system_bus, RF_SYSTEMD, path, RF_SYSTEMD ".Unit",
+					     "Before", NULL, &before);
 	for (char **name = before; name && *name; name++) {
 		any |= strcmp(*name, "shutdown.target") != 0;
 		free(*name);
@@ -122,8 +68,9 @@ static int has_dependent_units(const char *unit)
  */
 static int call_manager(const char *method, const char *unit)
 {
-	int r = sd.call_method(system_bus, SYSTEMD, SYSTEMD_PATH, SYSTEMD ".Manager", method,
-			       NULL, NULL, "ss", unit, "replace");
+	int r = rf_bus.call_method(system_bus, RF_SYSTEMD, RF_SYSTEMD_PATH,
+				   RF_SYSTEMD ".Manager", method, NULL, NULL, "ss", unit,
+				   "replace");
 
 	return r < 0 ? r : 0;
 }
@@ -178,7 +125,7 @@ static bool apply_to_units(int (*action)(const char *unit), const char *template
 
 	if (!strchr(template, '@') || rf_runner_now_ns() < retry_at_ns)
 		return false;
-	if (!connect_bus())
+	if (!rf_bus_connect(&system_bus, RF_BUS_SYSTEM, BUS_TIMEOUT_MS))
 		return disconnect_bus();
 	escape_unit_name(escaped, call->volume_name);
 	return apply_to_instance(action, template, call->volume_name) &&

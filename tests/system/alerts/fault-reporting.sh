@@ -301,7 +301,7 @@ host_cut() {
 	local cut=$((LAB_LEADER == 1 ? 2 : 1))
 	lab_cut "$cut"
 	WITHIN_MS=$BY_DISK_MS
-	told "host cut off" "$LAB_LEADER" no-multicast "Node $cut .*does not receive multicast from this host.*ringfence doctor" \
+	told "host cut off" "$LAB_LEADER" no-multicast "Node $cut .*receives no network heartbeats from this host.*ringfence doctor" \
 		"RingfenceMulticastLost .*can be written" "- the volume is led and written as before"
 	lab_heal "$cut"
 }

@@ -3,7 +3,6 @@
  * Generates, compares, writes and removes the systemd units and scripts with which `ringfence
  * setup service` runs an application on the leader of a volume.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -116,18 +115,6 @@ bool service_file_has_same_settings(const struct service_file *f)
 	return !has_installed && !has_wanted;
 }
 
-bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES])
-{
-	const char *name = f->path + strlen(UNITS_DIR "/"), *end, *type;
-
-	if (strncmp(f->path, UNITS_DIR "/", strlen(UNITS_DIR "/")))
-		return false;
-	end = strstr(name, ".d/") ?: strchr(name, 0);
-	snprintf(unit, UNIT_NAME_BYTES, "%.*s", (int)(end - name), name);
-	type = strrchr(unit, '.');
-	return type && !strcmp(type, ".service");
-}
-
 static int fail_file_operation(const char *verb, const char *path)
 {
 	return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO, "Failed to %s %s: %m.",
@@ -190,50 +177,17 @@ int service_save(const struct service *s)
 		"# Lists the files of this service for `ringfence status` and `ringfence setup "
 		"--remove`.\nvolume %s\n",
 		s->volume);
+	if (s->is_monitored)
+		fprintf(text, "failover %s\n", service_failover_name(s->failover));
+	for (unsigned i = 0; i < s->gateways; i++)
+		fprintf(text, "network %s %s\n", s->gateway[i].interface,
+			s->gateway[i].address);
 	for (unsigned i = 0; i < s->files; i++)
 		fprintf(text, "%s\n", s->file[i].path);
 	fclose(text);
 	rc = service_file_write(&list);
 	free(list.text);
 	return rc;
-}
-
-int service_load(struct service *s, const char *name)
-{
-	char line[sizeof(s->file[0].path)];
-	FILE *in;
-	int rc;
-
-	memset(s, 0, sizeof(*s));
-	snprintf(s->name, sizeof(s->name), "%.*s", (int)sizeof(s->name) - 1, name);
-	snprintf(line, sizeof(line), SERVICES_DIR "/%s", s->name);
-	in = fopen(line, "re");
-	if (!in)
-		return -errno;
-	while (s->files < SERVICE_FILES_MAX && fgets(line, sizeof(line), in)) {
-		line[strcspn(line, "\r\n")] = 0;
-		if (line[0] == '/')
-			strcpy(s->file[s->files++].path, line);
-		else if (!strncmp(line, "volume ", 7) && is_valid_name(line + 7))
-			strcpy(s->volume, line + 7);
-	}
-	rc = ferror(in) ? -errno : 0;
-	fclose(in);
-	return rc;
-}
-
-void service_for_each(void (*visit)(const struct service *s, void *arg), void *arg)
-{
-	struct dirent **entry = NULL;
-	int n = scandir(SERVICES_DIR, &entry, NULL, alphasort);
-	struct service s;
-
-	for (int i = 0; i < n; i++) {
-		if (is_valid_name(entry[i]->d_name) && !service_load(&s, entry[i]->d_name))
-			visit(&s, arg);
-		free(entry[i]);
-	}
-	free(entry);
 }
 
 bool service_has_file(const struct service *s, const char *path)

@@ -11,33 +11,8 @@
 #include <stdbool.h>
 #include <stdio.h>
 
-#include "ringfence/limits.h"
+#include "daemon/lib/sys/service_list.h"
 #include "systemctl.h"
-
-#define SERVICES_DIR "/etc/ringfence/services"
-#define STEPS_DIR "/etc/ringfence/steps"
-#define UNITS_DIR "/etc/systemd/system"
-#define SERVICE_FILES_MAX 64u
-
-struct service_file {
-	char path[512];
-	/*
-	 * Holds the contents of the generated unit file or script. It is NULL after
-	 * service_load(), which reads only the paths.
-	 */
-	char *text;
-	size_t bytes;
-};
-
-struct service {
-	char name[RF_NAME_BYTES], volume[RF_NAME_BYTES];
-	unsigned files;
-	/*
-	 * Holds the files that `ringfence setup service` generates for this service. The
-	 * systemd unit files among them are in the order in which the units start.
-	 */
-	struct service_file file[SERVICE_FILES_MAX];
-};
 
 enum file_state { FILE_ABSENT, FILE_SAME, FILE_DIFFERS, FILE_EDITED };
 
@@ -59,9 +34,6 @@ enum file_state service_file_state(const struct service_file *f);
 /* Returns true if a unit file differs from its installed copy only in comments and
  * descriptions. Such a file can be replaced while the unit runs. */
 bool service_file_has_same_settings(const struct service_file *f);
-/* Stores the name of the .service unit that a unit file or drop-in belongs to. Returns false if
- * the file belongs to no .service unit. */
-bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES]);
 bool service_has_file(const struct service *s, const char *path);
 /*
  * Returns true if the generated file `f` also belongs to a service other than `name`, according
@@ -77,16 +49,5 @@ int service_file_remove(const char *path);
  * removes that list if the service has no files. Returns an exit code.
  */
 int service_save(const struct service *s);
-
-/*
- * Reads the paths of the files that were generated for the named service from
- * SERVICES_DIR/NAME. Returns 0 or -errno.
- */
-int service_load(struct service *s, const char *name);
-/*
- * Calls `visit` for every service that `ringfence setup service` has created on this host, in
- * alphabetical order.
- */
-void service_for_each(void (*visit)(const struct service *s, void *arg), void *arg);
 
 #endif

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define UNIT_NAME_BYTES 256u
+#include "daemon/lib/sys/service_list.h"
 
 /* Holds the properties of a systemd unit. See org.freedesktop.systemd1(5). */
 struct unit_state {

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The service monitor process. See monitor.h. */
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/service_state.h"
+#include "monitor.h"
+#include "runner.h"
+
+#define PROBE_TIMEOUT_MS 500
+/* A gateway is unreachable if all probes have failed for this time. */
+#define GATEWAY_SILENCE_MS 3000
+#define GATEWAYS_MAX 64u
+#define LEADER_TARGET "ringfence-leader@"
+
+/* Holds the probe results, so that a gateway of several services is probed once per round. */
+static struct gateway_history {
+	struct rf_gateway gateway;
+	uint64_t round;
+	long long silent_since_ms; /* Is 0 if the last probe succeeded. */
+} gateway_history[GATEWAYS_MAX];
+
+struct monitor_round {
+	uint64_t number, query_ns;
+	sd_bus *bus;
+	bool has_timed_out;
+	char volume[RF_NAME_BYTES]; /* Names the volume whose services are being queried. */
+};
+
+static void send_finding(const struct monitor_round *round, enum rf_monitor_finding finding,
+			 const char *volume, const char *text)
+{
+	struct hook_reply r = {.kind = HOOK_MONITOR, .hook = finding, .epoch = round->query_ns};
+
+	snprintf(r.from, sizeof(r.from), "%s", volume);
+	snprintf(r.text, sizeof(r.text), "%s", text);
+	while (!rf_runner_reply(&r))
+		poll(NULL, 0, RF_MONITOR_INTERVAL_MS);
+}
+
+static struct gateway_history *find_gateway_history(const struct rf_gateway *g)
+{
+	struct gateway_history *oldest = gateway_history;
+
+	for (struct gateway_history *h = oldest; h < gateway_history + GATEWAYS_MAX; h++) {
+		if (!memcmp(&h->gateway, g, sizeof(*g)))
+			return h;
+		if (h->round < oldest->round)
+			oldest = h;
+	}
+	*oldest = (struct gateway_history){.gateway = *g};
+	return oldest;
+}
+
+static bool is_gateway_silent(const struct rf_gateway *g, uint64_t round)
+{
+	struct gateway_history *h = find_gateway_history(g);
+
+	if (h->round != round)
+		h->silent_since_ms = rf_gateway_probe(g, PROBE_TIMEOUT_MS) ? 0 : h->silent_since_ms ?: rf_boot_ms();
+	h->round = round;
+	return h->silent_since_ms && rf_boot_ms() - h->silent_since_ms >= GATEWAY_SILENCE_MS;
+}
+
+static void check_service_network(const struct service *s, void *ctx)
+{
+	const struct monitor_round *round = ctx;
+	char text[RF_HOOKS_LINE_BYTES];
+
+	send_finding(round, RF_MONITOR_INSTALLED, s->volume, "");
+	for (const struct rf_gateway *g = s->gateway; g < s->gateway + s->gateways; g++) {
+		if (!is_gateway_silent(g, round->number))
+			continue;
+		if (g->address[0])
+			snprintf(text, sizeof(text),
+				 "The gateway %s of service %s does not reply on %s. Check the "
+				 "network of this host.",
+				 g->address, s->name, g->interface);
+		else
+			snprintf(text, sizeof(text),
+				 "The interface %s of service %s is down. Check the network of "
+				 "this host.",
+				 g->interface, s->name);
+		send_finding(round, RF_MONITOR_UNREACHABLE, s->volume, text);
+	}
+}
+
+static void check_service_units(const struct service *s, void *ctx)
+{
+	struct monitor_round *round = ctx;
+	char text[RF_SERVICE_TEXT_BYTES];
+	enum rf_service_state state;
+
+	if (round->has_timed_out || strcmp(s->volume, round->volume))
+		return;
+	state = rf_service_query(round->bus, s, text);
+	if (state == RF_SERVICE_UNKNOWN)
+		round->has_timed_out = true;
+	else if (state == RF_SERVICE_STARTING)
+		send_finding(round, RF_MONITOR_STARTING, s->volume, "");
+	else if (state == RF_SERVICE_STOPPED)
+		send_finding(round, RF_MONITOR_STOPPED, s->volume, "");
+	else if (state == RF_SERVICE_FAILED && s->failover & SERVICE_FAILOVER_UNIT)
+		send_finding(round, RF_MONITOR_FAILED, s->volume, text);
+	else if (state != RF_SERVICE_RUNNING && s->is_monitored)
+		send_finding(round, RF_MONITOR_DEGRADED, s->volume, text);
+}
+
+static void on_leader_target(const struct rf_bus_unit *u, void *ctx)
+{
+	struct monitor_round *round = ctx;
+
+	snprintf(round->volume, sizeof(round->volume), "%.*s",
+		 (int)(strlen(u->name) - strlen(LEADER_TARGET ".target")),
+		 u->name + strlen(LEADER_TARGET));
+	if (!strcmp(u->job, "stop")) {
+		send_finding(round, RF_MONITOR_TARGET_STOPPING, round->volume, "");
+	} else if (!strcmp(u->active, "active")) {
+		send_finding(round, RF_MONITOR_TARGET_ACTIVE, round->volume, "");
+		service_for_each(check_service_units, round);
+	}
+}
+
+static void run_monitor_round(uint64_t number)
+{
+	struct monitor_round round = {.number = number};
+
+	service_for_each(check_service_network, &round);
+	round.query_ns = rf_boot_ns();
+	if (!rf_bus_connect(&round.bus, RF_BUS_DIRECT, RF_MONITOR_TIMEOUT_MS) ||
+	    rf_bus_list_units(round.bus, (char *[]){LEADER_TARGET "*.target", NULL}, true,
+			      on_leader_target, &round) < 0)
+		round.has_timed_out = true;
+	rf_bus_close(&round.bus);
+	send_finding(&round, round.has_timed_out ? RF_MONITOR_TIMED_OUT : RF_MONITOR_COMPLETE,
+		     "", "");
+}
+
+__attribute__((noreturn)) static void run_monitor(pid_t runner)
+{
+	prctl(PR_SET_NAME, "ringfence-check");
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
+	for (uint64_t number = 1; getppid() == runner && !rf_runner.daemon_gone; number++) {
+		run_monitor_round(number);
+		poll(NULL, 0, RF_MONITOR_INTERVAL_MS);
+	}
+	_exit(0);
+}
+
+uint64_t rf_monitor_supervise(void)
+{
+	static uint64_t next_ns;
+	static pid_t monitor;
+	const struct rf_hooks_config *c = &rf_runner.setup->config;
+	pid_t runner;
+
+	if (rf_runner_now_ns() < next_ns)
+		return next_ns;
+	if (access("/run/systemd/system", F_OK))
+		return next_ns = UINT64_MAX;
+	next_ns = rf_runner_deadline_ns(RF_MONITOR_INTERVAL_MS);
+	if (monitor > 0 && !waitpid(monitor, NULL, WNOHANG))
+		return next_ns;
+	monitor = 0;
+	/* The administrator's own checks need the monitor to detect an orderly stop. */
+	if (!*c->health_command && !*c->leader_command && access(SERVICES_DIR, F_OK))
+		return next_ns;
+	runner = getpid();
+	monitor = fork();
+	if (!monitor)
+		run_monitor(runner);
+	return next_ns;
+}
