@@ -1,15 +1,233 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `ringfence move` is reserved, and fails until its implementation is added. */
-#include <sysexits.h>
+/*
+ * Implements `ringfence move`. The host on which the command runs opens all ssh connections, so
+ * the other hosts need no access to each other.
+ */
+#include <string.h>
 
+#include "daemon/lib/format/names.h"
+#include "daemon/lib/sys/clock.h"
+#include "steps.h"
 #include "tools/cli/output.h"
-#include "tools/common/tool.h"
+#include "tools/cli/service/all_hosts.h"
+#include "tools/cli/service/await.h"
+
+#define CHECK_TIMEOUT_MS 60000
+
+static const char *wanted_host, *step, *config_path = RF_CONFIG_PATH;
+static uint32_t timeout_ms = SERVICE_START_MS;
+static bool has_ssh_option;
+
+static const struct opt opts[] = {
+	{"to", "HOST", "Move to this host name or node ID instead of the best standby",
+	 OPT_TEXT, &wanted_host, NULL},
+	{"timeout", "TIME",
+	 "Wait at most TIME each for the stop, the handover and the start; default 300s",
+	 OPT_SEC, &timeout_ms, NULL},
+	{HOSTS_OPT_SSH, .given = &has_ssh_option},
+	{"config", "FILE", "Read the list of hosts from FILE", OPT_TEXT, &config_path, NULL},
+	{"step", "STEP",
+	 "Run only one step, without ssh: release on the leader, or await on the new leader",
+	 OPT_TEXT, &step, NULL},
+	{0},
+};
+
+struct move_plan {
+	const char *name; /* Names the service or volume as the user gave it. */
+	struct rf_ctl_volume volume;
+	struct host from, to;
+	bool uses_ssh;
+};
+
+static struct rf_config move_config;
+
+static int find_moved_volume(const struct control_status *s, struct move_plan *p)
+{
+	static struct service service;
+	const char *volume = is_valid_name(p->name) && !service_load(&service, p->name)
+				     ? service.volume
+				     : p->name;
+
+	/* Other hosts pass the volume's name, so a volume takes precedence over a service. */
+	for (unsigned i = 0; i < s->volumes; i++)
+		if (!strcmp(s->volume[i].name, p->name) ||
+		    (!p->volume.name[0] && !strcmp(s->volume[i].name, volume)))
+			p->volume = s->volume[i];
+	if (p->volume.name[0])
+		return 0;
+	return fail(
+		RF_EXIT_NO_SUCH,
+		"This host has no service or volume '%s'. Run `ringfence status` to list them.",
+		p->name);
+}
+
+static struct host describe_move_host(uint32_t node, const char *name, uint32_t own_node)
+{
+	return (struct host){node <= move_config.hosts ? move_config.host[node - 1] : name,
+			     node, node == own_node};
+}
+
+static int plan_move(const struct control_status *s, struct move_plan *p)
+{
+	uint32_t listed, own_node = s->area[p->volume.area].node;
+	const struct rf_ctl_node *target;
+	char number[12];
+	int rc;
+
+	if (!p->volume.has_leader || !p->volume.owner)
+		return fail(RF_EXIT_NOBODY_LEADS,
+			    "Cannot move %s, because volume %s has no leader. Run `ringfence "
+			    "status`.",
+			    p->name, p->volume.name);
+	service_load_hosts(&move_config, config_path);
+	listed = wanted_host ? rf_config_find_host(&move_config, wanted_host) : 0;
+	snprintf(number, sizeof(number), "%u", listed);
+	rc = move_select_target(s, &p->volume, listed ? number : wanted_host, &target);
+	if (rc)
+		return rc;
+	p->from = describe_move_host(p->volume.owner, p->volume.owner_host, own_node);
+	p->to = describe_move_host(target->node, target->host, own_node);
+	p->uses_ssh = !step && (move_config.hosts || has_ssh_option);
+	if (!p->from.is_local && !p->uses_ssh)
+		return fail(RF_EXIT_NO, "This host does not lead %s. Run the command on %s%s.",
+			    p->volume.name, p->from.name, step ? "" : ", or add `--ssh ssh`");
+	return 0;
+}
+
+/* Lists the description files of the volume's services on a host, one per line. */
+static int list_host_services(const struct host *host, const char *volume,
+			      struct host_output *output)
+{
+	char line[RF_NAME_BYTES + 8];
+	struct host_command command = {
+		.argv = HOST_ARGV("grep", "-rlsxF", "--exclude=*~", line, SERVICES_DIR),
+		.timeout_ms = CHECK_TIMEOUT_MS};
+	int status;
+
+	snprintf(line, sizeof(line), "volume %s", volume);
+	status = host_run(host, &command, output);
+	/* grep exits with 1 if no file matches, and with 2 if the directory does not exist. */
+	if (status >= 0 && status <= 2)
+		return 0;
+	return fail(host_report_failure(host, status, "list the services"),
+		    "Nothing was stopped. To move without ssh, run `ringfence move %s --step "
+		    "release` on the leader.",
+		    volume);
+}
+
+static int check_target_services(const struct move_plan *p)
+{
+	struct host_output from = {0}, to = {0};
+	int rc = list_host_services(&p->from, p->volume.name, &from)
+			 ?: list_host_services(&p->to, p->volume.name, &to);
+
+	for (const char *line = from.text; !rc && (line = strstr(line, SERVICES_DIR "/"));
+	     line++) {
+		size_t bytes = strcspn(line, "\n");
+
+		if (!memmem(to.text, to.bytes, line, bytes + 1))
+			rc = fail(RF_EXIT_CONFIG,
+				  "Cannot move %s, because service %.*s is not installed on "
+				  "%s. Nothing was stopped. Run `ringfence setup service` for "
+				  "that host.",
+				  p->name, (int)(bytes - sizeof(SERVICES_DIR)),
+				  line + sizeof(SERVICES_DIR), p->to.name);
+	}
+	host_output_free(&from);
+	host_output_free(&to);
+	return rc;
+}
+
+static int run_remote_step(const struct move_plan *p, const struct host *host, const char *name,
+			   const char *action)
+{
+	char node[12], time[16];
+	struct host_command command = {.argv = HOST_ARGV("ringfence", "move", "--step", name,
+							 "--to", node, "--timeout", time, "--",
+							 p->volume.name),
+				       .timeout_ms = 2 * (timeout_ms + SERVICE_START_MS),
+				       .captures_errors = true};
+	struct host_output output;
+	int status;
+
+	snprintf(node, sizeof(node), "%u", p->to.node);
+	snprintf(time, sizeof(time), "%ums", timeout_ms);
+	status = host_run(host, &command, &output);
+	service_relay_messages(host, output.errors);
+	host_output_free(&output);
+	return status ? service_relay_failure(host, status, action) : 0;
+}
+
+static void print_move_result(const struct move_plan *p, bool is_verified, long long took_ms)
+{
+	struct json_object *doc = out_doc();
+
+	out_text(doc, "volume", p->volume.name);
+	out_text(doc, "from", p->from.name);
+	out_text(doc, "to", p->to.name);
+	out_bool(doc, "changed", p->from.node != p->to.node);
+	out_bool(doc, "verified", is_verified);
+	out_int(doc, "duration_ms", took_ms);
+	out_end(doc);
+	if (tool.json || tool.quiet)
+		return;
+	if (p->from.node == p->to.node)
+		printf("%s is already on %s.\n", p->name, p->to.name);
+	else if (is_verified)
+		printf("%s runs on %s. The move from %s took %.1f s.\n", p->name, p->to.name,
+		       p->from.name, (double)took_ms / 1000);
+	else
+		printf("%s was handed over to %s in %.1f s. Run `ringfence status` on that "
+		       "host to check that the services start.\n",
+		       p->name, p->to.name, (double)took_ms / 1000);
+}
+
+static int execute_move(const struct move_plan *p)
+{
+	int rc = p->uses_ssh ? check_target_services(p) : 0;
+	long long start_ms = rf_boot_ms();
+
+	if (rc)
+		return rc;
+	if (!step)
+		note("Stopping the services of %s on %s.", p->volume.name, p->from.name);
+	rc = p->from.is_local ? move_release_volume(p->volume.name, p->to.node, timeout_ms)
+			      : run_remote_step(p, &p->from, "release", "hand the volume over");
+	if (!rc && p->uses_ssh) {
+		note("%s now leads %s. Waiting for the services to start.", p->to.name,
+		     p->volume.name);
+		rc = p->to.is_local
+			     ? move_await_services(p->volume.name, timeout_ms)
+			     : run_remote_step(p, &p->to, "await", "wait for the services");
+	}
+	if (!rc)
+		print_move_result(p, p->uses_ssh, rf_boot_ms() - start_ms);
+	return rc;
+}
 
 static int run_move(int argc, char **argv)
 {
+	struct move_plan plan = {.name = argv[0]};
+	struct control_status s;
+	int rc;
+
 	(void)argc;
-	(void)argv;
-	return EX_UNAVAILABLE;
+	if (step && strcmp(step, "release") && strcmp(step, "await"))
+		return fail(RF_EXIT_BAD_VALUE, "--step %s: Invalid step. Use release or await.",
+			    step);
+	if (!timeout_ms)
+		return fail(RF_EXIT_BAD_VALUE, "--timeout must be greater than 0.");
+	rc = control_get_status(&s) ?: find_moved_volume(&s, &plan);
+	if (!rc && step && !strcmp(step, "await")) {
+		rc = move_await_services(plan.volume.name, timeout_ms);
+	} else if (!rc && !(rc = plan_move(&s, &plan))) {
+		if (plan.from.node == plan.to.node)
+			print_move_result(&plan, false, 0);
+		else
+			rc = execute_move(&plan);
+	}
+	control_status_free(&s);
+	return rc;
 }
 
-const struct command_handler cmd_move = {.run = run_move};
+const struct command_handler cmd_move = {.opts = opts, .run = run_move};

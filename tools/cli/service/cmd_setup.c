@@ -8,14 +8,23 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "all_hosts.h"
+#include "await.h"
+#include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "spec.h"
 #include "tools/cli/output.h"
+#include "tools/common/control_client.h"
 
 #define SYSTEMCTL_TIMEOUT_S 30
+#define LEADER_TIMEOUT_MS 180000
 
 static struct service_spec spec = {.config_path = RF_CONFIG_PATH, .stop_ms = 30000};
-static bool dry_run, removing, force;
+static bool dry_run, removing, force, is_local, is_check_only, skips_start;
+/* Describes what the command did on this host. */
+static struct {
+	bool has_changed, is_leader, is_running;
+} outcome;
 
 static const struct opt opts[] = {
 	{"volume", "VOLUME",
@@ -30,6 +39,9 @@ static const struct opt opts[] = {
 	 OPT_LIST, &spec.mounts, NULL},
 	{"mount-options", "LIST", "Pass these options to mount -o", OPT_TEXT,
 	 &spec.mount_options, NULL},
+	{"mkfs", "TYPE",
+	 "Create an xfs or ext4 filesystem for each --mount whose device is blank", OPT_TEXT,
+	 &spec.mkfs, NULL},
 	{"address", "ADDRESS",
 	 "Add this service IP address, with its prefix length; may be repeated", OPT_LIST,
 	 &spec.addresses, NULL},
@@ -41,6 +53,19 @@ static const struct opt opts[] = {
 	 NULL},
 	{"stop-timeout", "TIME", "Kill a unit that has not stopped after TIME; default 30s",
 	 OPT_SEC, &spec.stop_ms, NULL},
+	{"failover", "FAULTS",
+	 "Fail over after these faults: unit, network, all or none (a new service uses all)",
+	 OPT_TEXT, &spec.failover, NULL},
+	{"gateway", "ADDRESS",
+	 "Test the network with this address instead of the interface's gateway", OPT_TEXT,
+	 &spec.gateway, NULL},
+	{"no-start", NULL, "Install the service without starting it", OPT_FLAG, &skips_start,
+	 NULL},
+	{"local", NULL, "Change only this host, even if the configuration lists other hosts",
+	 OPT_FLAG, &is_local, NULL},
+	{HOSTS_OPT_SSH},
+	{"check", NULL, "Check the hosts without changing anything", OPT_FLAG, &is_check_only,
+	 NULL},
 	{"config", "FILE", "Read the node configuration from FILE", OPT_TEXT, &spec.config_path,
 	 NULL},
 	{"dry-run", NULL,
@@ -59,6 +84,7 @@ enum file_action { FILE_ACTION_KEEP, FILE_ACTION_WRITE, FILE_ACTION_REMOVE };
 static const char *const action_names[] = {"keep", "write", "remove"};
 
 static struct service installed, wanted;
+static bool is_installed;
 static struct file_change {
 	const struct service_file *file;
 	enum file_action action;
@@ -175,7 +201,7 @@ static int check_file_changes(void)
 	if (geteuid())
 		return fail(RF_EXIT_PERMISSION, "This command must run as root. Use --dry-run "
 						"to show the files without root.");
-	rc = removing ? 0 : spec_check_programs(&spec);
+	rc = removing ? 0 : spec_check_programs(&spec) ?: spec_check_gateways(&spec, &installed, &wanted);
 	for (struct file_change *c = change; !rc && c < change + changes; c++) {
 		if (c->action == FILE_ACTION_KEEP)
 			continue;
@@ -202,6 +228,11 @@ static int apply_file_changes(void)
 {
 	int rc = 0;
 
+	outcome.has_changed = installed.is_monitored != wanted.is_monitored ||
+			      installed.failover != wanted.failover ||
+			      memcmp(installed.gateway, wanted.gateway, sizeof(wanted.gateway));
+	for (unsigned i = 0; i < changes; i++)
+		outcome.has_changed |= change[i].action != FILE_ACTION_KEEP;
 	for (unsigned i = 0; !rc && i < changes; i++)
 		if (change[i].unit_to_stop[0])
 			rc = systemctl_run("stop", change[i].unit_to_stop);
@@ -220,7 +251,11 @@ static void print_file_changes(void)
 	struct json_object *doc = out_doc(), *files;
 
 	out_text(doc, "service", wanted.name);
-	out_bool(doc, "dry_run", dry_run);
+	out_bool(doc, "dry_run", dry_run || is_check_only);
+	out_bool(doc, "changed", outcome.has_changed);
+	out_text(doc, "leader", outcome.is_leader ? hosts_local()->name : NULL);
+	out_bool(doc, "running", outcome.is_running);
+	out_array(doc, "hosts");
 	files = out_array(doc, "files");
 	for (const struct file_change *c = change; c < change + changes; c++) {
 		struct json_object *row = out_row(files);
@@ -239,6 +274,24 @@ static void print_file_changes(void)
 	fflush(stdout);
 }
 
+static void print_failover_settings(void)
+{
+	if (!wanted.is_monitored)
+		note("A failed unit or network does not cause a failover of service %s. Add "
+		     "--failover all to change that.",
+		     wanted.name);
+	if (wanted.failover & SERVICE_FAILOVER_UNIT &&
+	    (outcome.is_leader || !spec.config.hosts))
+		note("Service %s moves to another host if one of its units fails.",
+		     wanted.name);
+	for (unsigned i = 0; i < wanted.gateways; i++)
+		if (wanted.gateway[i].address[0])
+			note("Service %s leaves this host if the gateway %s stops replying on "
+			     "%s.",
+			     wanted.name, wanted.gateway[i].address,
+			     wanted.gateway[i].interface);
+}
+
 static void print_setup_advice(void)
 {
 	char unit[UNIT_NAME_BYTES];
@@ -251,6 +304,17 @@ static void print_setup_advice(void)
 			     "Make sure that the unit does not start at boot.",
 			     unit, installed.volume);
 	if (!removing)
+		print_failover_settings();
+	if (removing || spec.config.hosts)
+		return;
+	if (outcome.is_running)
+		note("Service %s runs on this host. Run the same command on every other host.",
+		     wanted.name);
+	else if (spec.mkfs && !outcome.is_leader)
+		note("Run the same command on every host. It creates the filesystem only on "
+		     "the leader of %s.",
+		     wanted.volume);
+	else
 		note("Run the same command on every host. Service %s starts when a host next "
 		     "becomes the leader of %s. To start it now, run `systemctl start "
 		     "ringfence-%s.target` on the leader.",
@@ -272,9 +336,7 @@ static int load_named_service(int argc, char **argv)
 			    spec.name, RF_NAME_BYTES - 1);
 	strcpy(wanted.name, spec.name);
 	rc = service_load(&installed, spec.name);
-	if (rc == -ENOENT && removing)
-		return fail(RF_EXIT_NO_SUCH, "Service '%s' does not exist in " SERVICES_DIR ".",
-			    spec.name);
+	is_installed = !rc;
 	if (!rc || rc == -ENOENT)
 		return 0;
 	errno = -rc;
@@ -284,25 +346,98 @@ static int load_named_service(int argc, char **argv)
 		    spec.name);
 }
 
+/* Returns true if the command creates filesystems or starts the service. */
+static bool needs_leader(void)
+{
+	return !removing && !dry_run && !is_check_only &&
+	       (spec.mkfs || (spec.config.hosts && !skips_start && systemd_is_running()));
+}
+
+static int start_service_target(void)
+{
+	struct unit_state target = {0};
+	struct host_command start = {
+		.argv = HOST_ARGV("systemctl", "start", "--no-block", target.name),
+		.timeout_ms = SERVICE_START_MS};
+	int rc;
+
+	snprintf(target.name, sizeof(target.name), "ringfence-%s.target", wanted.name);
+	if (!outcome.has_changed)
+		outcome.has_changed = !systemctl_show(&target, 1, SYSTEMCTL_TIMEOUT_S) ||
+				      strcmp(target.active, "active");
+	rc = host_run(hosts_local(), &start, NULL);
+	if (rc)
+		return host_report_failure(hosts_local(), rc, "start the service");
+	rc = service_await_running(&wanted, rf_boot_ms() + SERVICE_START_MS);
+	outcome.is_running = !rc;
+	return rc;
+}
+
+/* Creates the filesystems and starts the service if this host leads. Returns an exit code. */
+static int activate_on_leader(void)
+{
+	struct rf_ctl_volume row;
+	unsigned created = 0;
+	int rc = control_get_volume(wanted.volume, &row);
+
+	/* A standby that is still joining does not need to know the leader. */
+	if (!rc && row.role != RF_ROLE_JOINING)
+		rc = service_await_leader(wanted.volume, rf_boot_ms() + LEADER_TIMEOUT_MS,
+					  &row);
+	if (rc || row.role != RF_ROLE_ACTIVE)
+		return rc;
+	outcome.is_leader = true;
+	if (spec.mkfs)
+		rc = spec_create_filesystems(&spec, &wanted, &created);
+	outcome.has_changed |= created > 0;
+	return rc || skips_start ? rc : start_service_target();
+}
+
+static int setup_this_host(void)
+{
+	bool applies = !dry_run && !is_check_only;
+	int rc = removing ? 0 : spec_plan_failover(&spec, &installed, &wanted);
+
+	if (rc)
+		return rc;
+	if (removing && !is_installed)
+		return fail(RF_EXIT_NO_SUCH, "Service '%s' does not exist in " SERVICES_DIR ".",
+			    spec.name);
+	if (!removing)
+		spec_generate_files(&spec, &wanted);
+	plan_file_changes();
+	if (!dry_run)
+		rc = check_file_changes();
+	if (!rc && applies)
+		rc = apply_file_changes();
+	if (!rc && needs_leader())
+		rc = activate_on_leader();
+	if (!rc)
+		print_file_changes();
+	if (!rc && applies)
+		print_setup_advice();
+	service_free(&wanted);
+	return rc;
+}
+
 static int run_setup(int argc, char **argv)
 {
+	struct rf_ctl_volume row = {0};
 	int rc = load_named_service(argc, argv);
 
 	if (!rc && !removing)
 		rc = spec_resolve(&spec);
 	if (rc)
 		return rc;
-	if (!removing)
-		spec_generate_files(&spec, &wanted);
-	plan_file_changes();
-	if (!dry_run)
-		rc = check_file_changes() ?: apply_file_changes();
-	if (!rc)
-		print_file_changes();
-	if (!rc && !dry_run)
-		print_setup_advice();
-	service_free(&wanted);
-	return rc;
+	if (removing && !is_local)
+		service_load_hosts(&spec.config, spec.config_path);
+	if (!spec.config.hosts || is_local || dry_run)
+		return setup_this_host();
+	if (needs_leader())
+		rc = service_await_leader(spec.volume, rf_boot_ms() + LEADER_TIMEOUT_MS, &row);
+	return rc
+		       ?: setup_all_hosts(&(struct setup_request){&spec, opts, row.owner,
+								  removing, is_check_only});
 }
 
 const struct command_handler cmd_setup = {.opts = opts, .run = run_setup};

@@ -6,13 +6,16 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "files.h"
 #include "report.h"
+#include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
-#define SYSTEMCTL_TIMEOUT_S 2
+#define SYSTEMCTL_TIMEOUT_S 5
 
 struct report_list {
 	struct service_report *row;
@@ -72,6 +75,25 @@ static void derive_service_state(struct service_report *r, const struct unit_sta
 	r->state = "running";
 }
 
+static void on_volume_role_row(void *is_standby, const union rf_ctl_packet *p)
+{
+	if (p->h.kind == RF_CTL_ROW_VOLUME)
+		*(bool *)is_standby = p->volume.role != RF_ROLE_ACTIVE;
+}
+
+/* Returns true on a standby whose devices, which are removed last, no longer exist. */
+static bool is_idle_standby(const char *volume)
+{
+	char devices[sizeof("/dev/ringfence/") + RF_NAME_BYTES];
+	struct rf_ctl_request request;
+	bool is_standby = false;
+
+	snprintf(devices, sizeof(devices), "/dev/ringfence/%s", volume);
+	if (access(devices, F_OK) && !control_init_request(&request, RF_CTL_VOLUME, volume))
+		control_query_quiet(&request, on_volume_role_row, &is_standby);
+	return is_standby;
+}
+
 static void add_service_report(const struct service *s, void *arg)
 {
 	struct unit_state unit[SERVICE_FILES_MAX] = {0};
@@ -93,10 +115,15 @@ static void add_service_report(const struct service *s, void *arg)
 		       "service's file in " SERVICES_DIR);
 		return;
 	}
+	if (is_idle_standby(s->volume)) {
+		r->state = "stopped";
+		return;
+	}
 	all->systemd_timed_out =
 		all->systemd_timed_out || !systemctl_show(unit, units, SYSTEMCTL_TIMEOUT_S);
 	if (all->systemd_timed_out)
-		strcpy(r->text, "`systemctl show` failed or timed out");
+		strcpy(r->text, "systemd did not reply in time. The service may still be "
+				"running. Try again.");
 	else
 		derive_service_state(r, unit, units);
 }

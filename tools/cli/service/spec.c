@@ -40,6 +40,18 @@ static void on_spec_config_warning(void *arg, const char *line)
 	note_verbose("%s", line);
 }
 
+void service_load_hosts(struct rf_config *config, const char *path)
+{
+	char err[512];
+
+	if (!rf_config_load(config, path, on_spec_config_warning, NULL, err, sizeof(err)))
+		return;
+	config->hosts = 0;
+	if (!access(path, F_OK))
+		note("The other hosts are unknown, because the configuration is unusable: %s",
+		     err);
+}
+
 static int check_direct_device(const struct service_spec *r)
 {
 	const struct rf_config_volume *v = r->configured;
@@ -109,6 +121,9 @@ static int resolve_mount_source(struct service_spec *r, unsigned i, const char *
 	char *device = r->mount[i].device;
 	uint64_t n = 1;
 
+	if (r->group && r->mkfs && !*source)
+		return fail(RF_EXIT_USAGE, "--mkfs with --vg needs the name of the logical "
+					   "volume. Use --mount LV:PATH.");
 	if (r->group) {
 		snprintf(device, sizeof(r->mount[i].device), "/dev/%s%s%s", r->group,
 			 *source ? "/" : "", source);
@@ -234,6 +249,13 @@ static int check_service_options(const struct service_spec *r)
 		return fail(RF_EXIT_USAGE, "--interface requires --address.");
 	if (r->mount_options && !r->mounts.count)
 		return fail(RF_EXIT_USAGE, "--mount-options requires --mount.");
+	if (r->gateway && !r->addresses.count)
+		return fail(RF_EXIT_USAGE, "--gateway requires --address.");
+	if (r->mkfs && !r->mounts.count)
+		return fail(RF_EXIT_USAGE, "--mkfs requires --mount.");
+	if (r->mkfs && strcmp(r->mkfs, "xfs") && strcmp(r->mkfs, "ext4"))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--mkfs %s: Invalid filesystem type. Use xfs or ext4.", r->mkfs);
 	if (!r->stop_ms)
 		return fail(RF_EXIT_BAD_VALUE, "--stop-timeout must be greater than 0.");
 	if (r->group)
@@ -328,6 +350,8 @@ int spec_check_programs(const struct service_spec *r)
 		{r->data_path == DATA_PATH_NBD && !is_program_installed("nbdfuse"),
 		 "nbd-client", "nbd-client"},
 		{r->data_path == DATA_PATH_LUN, "dmsetup", "dmsetup"},
+		{r->mkfs && !strcmp(r->mkfs, "xfs"), "mkfs.xfs", "xfsprogs"},
+		{r->mkfs && !strcmp(r->mkfs, "ext4"), "mkfs.ext4", "e2fsprogs"},
 		{r->group != NULL, "vgchange", "lvm2"},
 		{r->addresses.count > 0, "ip", "iproute2"},
 		{has_address_family(r, AF_INET), "arping", "iputils-arping"},
@@ -339,7 +363,7 @@ int spec_check_programs(const struct service_spec *r)
 	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
 		if (all[i].needed && !is_program_installed(all[i].program))
 			rc = fail(RF_EXIT_CONFIG,
-				  "The units need the program %s, which is not installed. "
+				  "The service needs the program %s, which is not installed. "
 				  "Install it (Debian package: %s).",
 				  all[i].program, all[i].package);
 	snprintf(hook, sizeof(hook), "%s/50-systemd", r->config.hooks.dir);

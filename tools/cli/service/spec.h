@@ -22,6 +22,7 @@ struct service_spec {
 	 * given.
 	 */
 	const char *name, *volume, *config_path, *group, *interface, *mount_options;
+	const char *mkfs, *failover, *gateway;
 	struct opt_list mounts, addresses, units;
 	uint32_t stop_ms;
 
@@ -36,6 +37,8 @@ struct service_spec {
 	char unit[SPEC_ITEMS_MAX][UNIT_NAME_BYTES];
 };
 
+/* Reads a configuration for its list of hosts. The list is empty if the file is unusable. */
+void service_load_hosts(struct rf_config *config, const char *path);
 /* Reads the configuration and validates the options. Returns an exit code. */
 int spec_resolve(struct service_spec *r);
 /*
@@ -45,6 +48,19 @@ int spec_resolve(struct service_spec *r);
 int spec_check_programs(const struct service_spec *r);
 /* Checks that no service address is already assigned to this host. Returns an exit code. */
 int spec_check_addresses(const struct service_spec *r);
+/*
+ * Sets the faults that cause a failover, and the gateways to test. Without --failover, an
+ * installed service keeps its setting. Returns an exit code.
+ */
+int spec_plan_failover(const struct service_spec *r, const struct service *installed,
+		       struct service *s);
+/* Checks that the gateways reply. One that was not given with --gateway is dropped if it does
+ * not. Returns an exit code. */
+int spec_check_gateways(const struct service_spec *r, const struct service *installed,
+			struct service *s);
+/* Creates the missing filesystems on this leader and counts them. Returns an exit code. */
+int spec_create_filesystems(const struct service_spec *r, const struct service *s,
+			    unsigned *created);
 void spec_generate_files(const struct service_spec *r, struct service *s);
 
 #endif

@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Waits for the leader of a volume and for its services. See await.h. */
+#include "await.h"
+#include "daemon/lib/format/names.h"
+#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/service_state.h"
+#include "tools/common/control_client.h"
+#include "tools/common/tool.h"
+
+#define POLL_MS 250
+#define BUS_TIMEOUT_MS 5000
+
+int service_await_leader(const char *volume, long long until_ms, struct rf_ctl_volume *row)
+{
+	int rc;
+
+	while (!(rc = control_get_volume(volume, row))) {
+		if (row->role == RF_ROLE_ACTIVE ||
+		    (row->has_leader && row->role == RF_ROLE_FOLLOWER))
+			break;
+		if (rf_boot_ms() >= until_ms)
+			return fail(RF_EXIT_NOBODY_LEADS,
+				    "Timed out while waiting for a leader of volume %s. Run "
+				    "`ringfence status` to find the cause.",
+				    volume);
+		tool_sleep_ms(POLL_MS);
+	}
+	return rc;
+}
+
+static enum rf_service_state query_service_once(const struct service *s, char *text)
+{
+	sd_bus *bus = NULL;
+	enum rf_service_state state = rf_bus_connect(&bus, RF_BUS_DIRECT, BUS_TIMEOUT_MS)
+					      ? rf_service_query(bus, s, text)
+					      : RF_SERVICE_UNKNOWN;
+
+	rf_bus_close(&bus);
+	return state;
+}
+
+int service_await_running(const struct service *s, long long until_ms)
+{
+	enum rf_service_state previous = RF_SERVICE_UNKNOWN;
+	char text[RF_SERVICE_TEXT_BYTES] = "";
+	struct rf_ctl_volume row;
+	int rc;
+
+	while (!(rc = control_get_volume(s->volume, &row))) {
+		enum rf_service_state state = query_service_once(s, text);
+
+		/* Require the same state twice, to notice a program that exits immediately. */
+		if (state == previous && state == RF_SERVICE_RUNNING)
+			break;
+		if (state == previous &&
+		    (state == RF_SERVICE_FAILED || state == RF_SERVICE_DEGRADED))
+			return fail(RF_EXIT_NO, "%s", text);
+		if (row.role != RF_ROLE_ACTIVE)
+			return fail(RF_EXIT_NO,
+				    "Service %s did not start, because this host no longer "
+				    "leads volume %s. Run `ringfence status`.",
+				    s->name, s->volume);
+		if (rf_boot_ms() >= until_ms)
+			return fail(RF_EXIT_TIMED_OUT,
+				    "Timed out while waiting for service %s to start. Run "
+				    "`ringfence status` to follow its progress.",
+				    s->name);
+		previous = state;
+		tool_sleep_ms(POLL_MS);
+	}
+	return rc;
+}
