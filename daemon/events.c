@@ -453,12 +453,7 @@ void rf_events_on_control_quiet(void *owner, uint32_t volume, uint64_t epoch)
 
 static void on_health_result(void *owner, bool passed)
 {
-	struct daemon *d = owner;
-	struct rf_event e = {.kind = RF_EV_HEALTH};
-
-	e.health.is_healthy = passed;
-	rf_dispatch_to_all_areas(d, &e);
-	rf_failover_on_host_check(d, passed);
+	rf_failover_on_host_check(owner, passed);
 }
 
 static void on_hook_runner_exit(void *owner)

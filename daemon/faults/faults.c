@@ -267,6 +267,20 @@ static void describe_failed_check(struct rf_fault_report *r, const struct volume
 			 " The volume is not handed over because %s.", m->no_handover_reason);
 }
 
+static void describe_service_check(struct rf_fault_report *r, const struct volume_state *m)
+{
+	if (m->service_fault[0])
+		snprintf(r->text, sizeof(r->text), "%s", m->service_fault);
+	describe_failed_check(r, m);
+}
+
+static void describe_host_check(struct rf_fault_report *r, const struct volume_state *m)
+{
+	if (m->area_state->daemon->gateway_fault[0])
+		snprintf(r->text, sizeof(r->text), "%s", m->area_state->daemon->gateway_fault);
+	describe_failed_check(r, m);
+}
+
 /*
  * Return the next node ID above `node` whose node has joined the cluster but no longer sends
  * heartbeats, or 0 if there is none.
@@ -401,8 +415,8 @@ static const struct fault_detector {
 	[RF_FAULT_QUORUM_DISK] = {is_quorum_disk_failing, NULL, describe_quorum_disk},
 	[RF_FAULT_UNSAFE_FENCE] = {NULL, is_fence_unsafe, describe_unsafe_fence},
 	[RF_FAULT_UNDRAINED] = {NULL, NULL, describe_undrained},
-	[RF_FAULT_SERVICE_CHECK] = {NULL, is_service_check_failing, describe_failed_check},
-	[RF_FAULT_HOST_CHECK] = {NULL, NULL, describe_failed_check},
+	[RF_FAULT_SERVICE_CHECK] = {NULL, is_service_check_failing, describe_service_check},
+	[RF_FAULT_HOST_CHECK] = {NULL, NULL, describe_host_check},
 	[RF_FAULT_NODE_SILENT] = {has_silent_node, NULL, describe_silent_node},
 	[RF_FAULT_SINGLE_PATH] = {has_single_path, NULL, describe_single_path},
 	[RF_FAULT_PATH_LOST] = {NULL, has_lost_path, describe_lost_path},

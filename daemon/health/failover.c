@@ -373,8 +373,9 @@ static void apply_unit_findings(struct volume_state *m, struct leader_health *le
 	leader->was_target_active |= is_active || f->found & FOUND(TARGET_STOPPING);
 	leader->is_volume_stopped = leader->was_target_active && !is_active;
 	leader->is_service_stopped = leader->is_volume_stopped || f->found & FOUND(STOPPED);
-	leader->have_units_run |= is_active && f->services &&
-				  !(f->found & (down | FOUND(STARTING) | FOUND(STOPPED)));
+	m->is_service_down =
+		f->services && (!is_active || f->found & (down | FOUND(DOWN) | FOUND(STOPPED)));
+	leader->have_units_run |= f->services && !m->is_service_down;
 	leader->down_rounds = f->found & down ? leader->down_rounds + 1 : 0;
 	leader->failed_rounds = f->found & FOUND(FAILED) ? leader->failed_rounds + 1 : 0;
 	strcpy(m->service_fault,
@@ -459,6 +460,7 @@ void rf_failover_on_role_change(struct daemon *d, uint32_t volume)
 				       .since_ns = rf_loop_clock_ns(),
 				       .start_ns = rf_loop_clock_ns()};
 	m->service_fault[0] = 0;
+	m->is_service_down = m->services && m->role == RF_ROLE_ACTIVE;
 	m->is_service_failing = false;
 	m->no_handover_reason = NULL;
 }

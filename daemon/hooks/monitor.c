@@ -73,17 +73,21 @@ static void check_service_network(const struct service *s, void *ctx)
 	char text[RF_HOOKS_LINE_BYTES];
 
 	send_finding(round, RF_MONITOR_INSTALLED, s->volume, "");
-	for (const struct rf_gateway *g = s->gateway; g < s->gateway + s->gateways; g++) {
+	for (unsigned i = 0; i < s->gateways; i++) {
+		const struct rf_gateway *g = &s->gateway[i];
+
 		if (!is_gateway_silent(g, round->number))
 			continue;
 		if (g->address[0])
 			snprintf(text, sizeof(text),
-				 "The gateway %s of service %s does not reply on %s. Check the "
+				 "The gateway %.45s of service %s does not reply on %.15s. "
+				 "Check the "
 				 "network of this host.",
 				 g->address, s->name, g->interface);
 		else
 			snprintf(text, sizeof(text),
-				 "The interface %s of service %s is down. Check the network of "
+				 "The interface %.15s of service %s is down. Check the network "
+				 "of "
 				 "this host.",
 				 g->interface, s->name);
 		send_finding(round, RF_MONITOR_UNREACHABLE, s->volume, text);
@@ -101,14 +105,14 @@ static void check_service_units(const struct service *s, void *ctx)
 	state = rf_service_query(round->bus, s, text);
 	if (state == RF_SERVICE_UNKNOWN)
 		round->has_timed_out = true;
-	else if (state == RF_SERVICE_STARTING)
-		send_finding(round, RF_MONITOR_STARTING, s->volume, "");
 	else if (state == RF_SERVICE_STOPPED)
 		send_finding(round, RF_MONITOR_STOPPED, s->volume, "");
 	else if (state == RF_SERVICE_FAILED && s->failover & SERVICE_FAILOVER_UNIT)
 		send_finding(round, RF_MONITOR_FAILED, s->volume, text);
-	else if (state != RF_SERVICE_RUNNING && s->is_monitored)
+	else if (state >= RF_SERVICE_DEGRADED && s->is_monitored)
 		send_finding(round, RF_MONITOR_DEGRADED, s->volume, text);
+	else if (state != RF_SERVICE_RUNNING)
+		send_finding(round, RF_MONITOR_DOWN, s->volume, "");
 }
 
 static void on_leader_target(const struct rf_bus_unit *u, void *ctx)

@@ -18,8 +18,8 @@ enum rf_monitor_finding {
 	RF_MONITOR_UNREACHABLE,
 	RF_MONITOR_TARGET_ACTIVE, /* The state of ringfence-leader@VOLUME.target. */
 	RF_MONITOR_TARGET_STOPPING,
-	RF_MONITOR_STARTING, /* The state of a service; see enum rf_service_state. */
-	RF_MONITOR_STOPPED,
+	RF_MONITOR_DOWN,    /* A service is starting, or has failed but is not monitored. */
+	RF_MONITOR_STOPPED, /* For this and the next two, see enum rf_service_state. */
 	RF_MONITOR_DEGRADED,
 	RF_MONITOR_FAILED,
 	/* One of these findings ends each round. */

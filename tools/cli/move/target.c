@@ -26,7 +26,7 @@ static const char *find_move_obstacle(const struct control_status *s,
 
 	if (n->state != RF_SLOT_JOINED)
 		return "it has not joined the cluster";
-	if (n->disk_age_ms < 0 || n->disk_age_ms >= s->area[n->area].timing.suspect_ms)
+	if (n->disk_age_ms < 0 || n->disk_age_ms >= s->area[n->area].suspect_ms)
 		return "it sends no disk heartbeats";
 	if (!n->priority)
 		return "it has priority = 0";
