@@ -389,7 +389,7 @@ static const struct {
 	 "fence."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=reservation\n",
 	 "c:5: volume v: fence = reservation cannot be used on quorum disk /a. Give the area "
-	 "its own device."},
+	 "its own device, formatted with --reserve whole."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/a\nfence=reservation\n",
 	 "c:6: volume v: fence = reservation requires the key device."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\nfence=expiry, gate\n",

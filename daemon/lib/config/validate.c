@@ -288,7 +288,8 @@ static int check_reserved_device(struct config_parser *p, const struct rf_config
 		if (!strcmp(a->disk[i], v->device))
 			return parse_error_at(p, volume_key_location(p, v, "device"),
 					      "volume %s: fence = %s cannot be used on quorum "
-					      "disk %s. Give the area its own device.",
+					      "disk %s. Give the area its own device, "
+					      "formatted with --reserve whole.",
 					      v->name, f->word, v->device);
 	return 0;
 }

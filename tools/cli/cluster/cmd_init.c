@@ -1,15 +1,309 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `ringfence init` is reserved, and fails until its implementation is added. */
-#include <sysexits.h>
+/* Implements `ringfence init`, which creates a cluster and starts its first host. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
 
+#include "daemon/lib/area/multipath.h"
+#include "init_plan.h"
+#include "join_data.h"
 #include "tools/cli/output.h"
-#include "tools/common/tool.h"
+
+static struct {
+	const char *hosts, *data, *volume, *fence, *profile, *join_file;
+	struct opt_list quorum_disks;
+	uint32_t port;
+	bool has_port, yes;
+} options = {.volume = "vol0", .port = RF_CONFIG_PORT};
+
+static const struct opt opts[] = {
+	{"hosts", "HOSTS",
+	 "List all hosts as NAME[=ADDRESS],... with this host first (required)", OPT_TEXT,
+	 &options.hosts, NULL},
+	{"data", "DEVICE", "Protect this shared device (required)", OPT_TEXT, &options.data,
+	 NULL},
+	{"quorum-disk", "DEVICE",
+	 "Store the heartbeats on this empty shared device (repeatable for 3 or 5 devices)",
+	 OPT_LIST, &options.quorum_disks, NULL},
+	{"volume", "NAME", "Set the name of the volume; default vol0", OPT_TEXT,
+	 &options.volume, NULL},
+	{"fence", "FENCE",
+	 "Use this fence instead of the strongest safe one: 'reservation,gate', reservation, "
+	 "gate or expiry",
+	 OPT_TEXT, &options.fence, NULL},
+	{"profile", "NAME",
+	 "Use a timing profile instead of derived timings: " RF_PROFILE_NAMES, OPT_TEXT,
+	 &options.profile, NULL},
+	{"port", "PORT", "Send heartbeats to this UDP port; default 7411", OPT_U32,
+	 &options.port, &options.has_port},
+	{"join-file", "FILE",
+	 "Write the key and the configuration to FILE, for joining without ssh", OPT_TEXT,
+	 &options.join_file, NULL},
+	INSTALL_OPTIONS,
+	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &options.yes, NULL},
+	{0},
+};
+
+static int parse_init_options(struct init_plan *p, const char *cluster)
+{
+	unsigned disks = options.quorum_disks.count;
+	struct rf_timing timing;
+
+	p->cluster = cluster;
+	p->volume = options.volume;
+	p->profile = options.profile;
+	p->port = options.port;
+	if (!options.hosts || !options.data)
+		return fail(RF_EXIT_USAGE, "--hosts and --data are required. `ringfence init "
+					   "--help` shows an example.");
+	if (!is_valid_name(cluster) || !is_valid_name(p->volume))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid name '%s': use 1 to %u letters, digits, dots, underscores "
+			    "or hyphens.",
+			    is_valid_name(cluster) ? p->volume : cluster, RF_NAME_BYTES - 1);
+	if (disks > RF_DISKS_MAX || (disks && disks % 2 == 0))
+		return fail(RF_EXIT_USAGE, "Expected 1, 3 or 5 quorum disks, but got %u.",
+			    disks);
+	if (!p->port || p->port > UINT16_MAX)
+		return fail(RF_EXIT_BAD_VALUE, "Invalid --port %u: expected 1 to 65535.",
+			    p->port);
+	if (p->profile && !rf_timing_profile(p->profile, &timing))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --profile '%s': expected " RF_PROFILE_NAMES ".",
+			    p->profile);
+	if (options.fence && !(p->fence = fence_find_choice(options.fence)))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --fence '%s': expected 'reservation,gate', reservation, "
+			    "gate or expiry.",
+			    options.fence);
+	return members_parse(&p->members, options.hosts, hosts_local()->name);
+}
+
+static int open_init_devices(struct init_plan *p)
+{
+	static struct lun quorum[RF_DISKS_MAX];
+	int rc = lun_open(&p->data, options.data);
+
+	for (unsigned i = 0; i < options.quorum_disks.count && !rc; i++)
+		rc = lun_open(&quorum[i], options.quorum_disks.item[i]);
+	p->quorum = options.quorum_disks.count ? quorum : &p->data;
+	p->quorum_disks = options.quorum_disks.count ?: 1;
+	return rc;
+}
+
+static bool has_configured_hosts(const struct init_plan *p)
+{
+	for (uint32_t i = 0; i < p->members.count; i++) {
+		const struct member *m = &p->members.member[i];
+
+		if (rf_config_find_host(&p->config, m->name) != i + 1 ||
+		    (*m->address && !members_is_peer(&p->config.net, m->address)))
+			return false;
+	}
+	return p->members.count == p->config.hosts;
+}
+
+static bool has_configured_disks(const struct init_plan *p, const struct rf_config_area *area)
+{
+	for (unsigned i = 0; i < p->quorum_disks; i++)
+		if (rf_block_device_number(area->disk[i]) !=
+		    rf_block_device_number(p->quorum[i].disk.path))
+			return false;
+	return p->quorum_disks == area->disks;
+}
+
+/* Returns the argument that contradicts the existing configuration, or NULL if none does. */
+static const char *find_conflicting_option(const struct init_plan *p)
+{
+	const struct rf_config *c = &p->config;
+	const struct rf_config_volume *v = c->volume + rf_config_find_volume(c, p->volume);
+
+	if (strcmp(c->cluster, p->cluster))
+		return "the cluster name";
+	if (!has_configured_hosts(p))
+		return "--hosts";
+	if (v == c->volume + c->volumes)
+		return "--volume";
+	if (rf_block_device_number(v->device) != rf_block_device_number(options.data))
+		return "--data";
+	if (!has_configured_disks(p, &c->area[v->area]))
+		return "--quorum-disk";
+	if (p->fence && p->fence != fence_find_choice(v->fence))
+		return "--fence";
+	return options.has_port && p->port != c->net.port ? "--port" : NULL;
+}
+
+/* Checks that the existing cluster is the requested one, and reads its timings. */
+static int check_existing_cluster(const struct init_plan *p, struct rf_timing *timing)
+{
+	const struct rf_config *c = &p->config;
+	const char *conflict = find_conflicting_option(p);
+	struct rf_timing wanted;
+	struct disk_set set;
+	int rc;
+
+	if (conflict)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s: This host already belongs to cluster '%s', and %s does not "
+			    "match its configuration. Nothing was changed. Repeat the original "
+			    "options, or start again after `ringfence remove %s`.",
+			    RF_CONFIG_PATH, c->cluster, conflict, c->cluster);
+	rc = cluster_open_area(&set, c, c->volume[rf_config_find_volume(c, p->volume)].area);
+	if (rc)
+		return rc;
+	*timing = set.area.super.timing;
+	disk_set_close(&set);
+	if (p->profile && rf_timing_profile(p->profile, &wanted) &&
+	    memcmp(&wanted, timing, sizeof(wanted)))
+		note("The cluster keeps its timings, which differ from --profile %s. Use "
+		     "`ringfence change` to change them.",
+		     p->profile);
+	return 0;
+}
+
+/* Generates a cluster key. If a valid key file exists, it is kept and keys->count is 0. */
+static int prepare_cluster_key(const char *path, struct rf_keys *keys)
+{
+	char err[512];
+
+	if (!access(path, F_OK)) {
+		if (rf_keys_load(keys, path, err, sizeof(err)))
+			return fail(RF_EXIT_CONFIG, "%s", err);
+		keys->count = 0;
+		return 0;
+	}
+	*keys = (struct rf_keys){.count = 1};
+	if (getrandom(keys->key[0].bytes, RF_KEY_BYTES, 0) != RF_KEY_BYTES)
+		return fail(RF_EXIT_AGAIN, "Failed to get random bytes for the key: %m");
+	return 0;
+}
+
+static int confirm_and_write_area(struct init_plan *p)
+{
+	char uuid[37];
+	int rc = hosts_confirm(options.yes, "Create this cluster?");
+
+	/* The devices may have come into use while the question was open. */
+	rc = rc ?: init_check_devices(p);
+	out_uuid_text(uuid, p->format.super.id.area);
+	rc = rc ?: install_file(INIT_PENDING_PATH, uuid, 0600, NULL);
+	if (rc)
+		return rc;
+	install_record_change("area");
+	rc = format_execute(&p->format);
+	if (rc)
+		return fail(rc, "Formatting did not finish. Correct the cause, and repeat "
+				"`ringfence init`, not `ringfence format`.");
+	install_print("Formatted and verified the quorum area.");
+	return 0;
+}
+
+/*
+ * Plans and writes a new cluster. The configuration comes last. Until it exists, no daemon can
+ * have used the area, so a repeated command can safely format it again.
+ */
+static int create_cluster(struct init_plan *p, struct rf_timing *timing)
+{
+	struct rf_keys keys = {0};
+	int rc = init_make_plan(p) ?: prepare_cluster_key(p->config.key_file, &keys);
+
+	if (!rc) {
+		init_report_plan(p);
+		if (install.dry_run)
+			install_record_change("area");
+		else
+			rc = confirm_and_write_area(p);
+	}
+	*timing = p->format.super.timing;
+	format_close(&p->format);
+	if (!rc && keys.count)
+		rc = install_key_file(p->config.key_file, &keys);
+	explicit_bzero(&keys, sizeof(keys));
+	return rc ?: install_file(RF_CONFIG_PATH, p->config_text, 0644, "configuration");
+}
+
+static void print_join_step(const struct init_plan *p)
+{
+	const char *self = p->members.member[p->members.local_node - 1].name;
+	const char *others = p->members.count > 2
+				     ? "each other host"
+				     : p->members.member[2 - p->members.local_node].name;
+	char instruction[256], command[1024];
+	char *operand = hosts_quote_for_shell(options.join_file ?: self);
+
+	snprintf(instruction, sizeof(instruction),
+		 options.join_file ? "copy the join file, which contains the key, and run on %s"
+				   : "run on %s",
+		 others);
+	snprintf(command, sizeof(command), "ringfence join %s%s",
+		 options.join_file ? "--file " : "", operand);
+	install_print_next_step(instruction, command);
+	free(operand);
+}
+
+static int start_first_host(const struct init_plan *p, const struct rf_timing *timing)
+{
+	int rc = 0;
+
+	install_record_identity(&p->config);
+	if (!install.dry_run)
+		unlink(INIT_PENDING_PATH);
+	if (options.join_file && install.dry_run && access(RF_CONFIG_PATH, F_OK))
+		install_record_change("join-file");
+	else if (options.join_file)
+		rc = join_data_write_file(options.join_file);
+	rc = rc ?: install_start_daemon();
+	if (rc || install.dry_run)
+		return rc;
+	if (install.no_start && !install_is_daemon_running())
+		install_print("Start ringfenced on this host before the next step.");
+	else
+		rc = install_wait_until_ready(&p->config, timing);
+	if (!rc)
+		print_join_step(p);
+	return rc;
+}
+
+static int initialize_host(struct init_plan *p)
+{
+	const char *first = p->members.member[0].name;
+	struct rf_timing timing;
+	bool is_configured;
+	int rc = install_load_config(&p->config, &is_configured);
+
+	/* With this rule, only one host formats when the same command runs on all hosts at
+	 * once. */
+	if (!rc && !is_configured && p->members.local_node != 1)
+		return fail(RF_EXIT_UNSAFE,
+			    "Only the first host in --hosts creates the cluster. Nothing was "
+			    "changed. After `ringfence init` has run on %s, run `ringfence "
+			    "join %s` on this host.",
+			    first, first);
+	rc = rc ?: install_check_startable(is_configured);
+	if (!rc && options.join_file)
+		rc = join_data_check_destination(options.join_file);
+	rc = rc ?: open_init_devices(p);
+	if (!rc)
+		rc = is_configured ? check_existing_cluster(p, &timing)
+				   : create_cluster(p, &timing);
+	return rc ?: start_first_host(p, &timing);
+}
 
 static int run_init(int argc, char **argv)
 {
+	static struct init_plan plan;
+	int rc = parse_init_options(&plan, argv[0]);
+
 	(void)argc;
-	(void)argv;
-	return EX_UNAVAILABLE;
+	if (rc)
+		return rc;
+	rc = install_begin();
+	out_null(install.doc, "plan");
+	rc = rc ?: initialize_host(&plan);
+	free(plan.config_text);
+	return install_end(rc);
 }
 
-const struct command_handler cmd_init = {.run = run_init};
+const struct command_handler cmd_init = {.opts = opts, .run = run_init};

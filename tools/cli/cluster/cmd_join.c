@@ -1,15 +1,225 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* `ringfence join` is reserved, and fails until its implementation is added. */
-#include <sysexits.h>
+/* Implements `ringfence join`, which adds this host to a running cluster. */
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
+#include "fence_choice.h"
+#include "heartbeats.h"
+#include "join_data.h"
+#include "luns.h"
 #include "tools/cli/output.h"
-#include "tools/common/tool.h"
+
+#define FETCH_MS 120000u
+
+static const char *join_file;
+static bool is_export;
+
+static const struct opt opts[] = {
+	{"file", "FILE",
+	 "Read the key and the configuration from FILE instead of a host; - is standard input",
+	 OPT_TEXT, &join_file, NULL},
+	{"export", NULL, "Print the join file of this host's cluster, including the key",
+	 OPT_FLAG, &is_export, NULL},
+	{HOSTS_OPT_SSH},
+	INSTALL_OPTIONS,
+	{0},
+};
+
+struct join {
+	struct join_data data;
+	/* The existing configuration of this host if is_configured is set, or else the new one.
+	 */
+	struct rf_config config;
+	bool is_configured;
+	struct disk_set area;
+	bool is_live[RF_NODES_MAX + 1];
+};
+
+static int print_join_data(void)
+{
+	struct json_object *doc;
+	int rc;
+
+	if (isatty(STDOUT_FILENO))
+		return fail(RF_EXIT_USAGE,
+			    "The join data contains the cluster key and is not printed on a "
+			    "terminal. Redirect the output to a file that only root can read.");
+	doc = out_doc();
+	rc = join_data_export(doc);
+	if (rc)
+		json_object_put(doc);
+	else
+		out_print(doc);
+	return rc;
+}
+
+static int fetch_join_data(struct join_data *data, const char *name)
+{
+	const struct host_command command = {.argv = HOST_ARGV("ringfence", "join", "--export"),
+					     .timeout_ms = FETCH_MS};
+	const struct host host = {.name = name};
+	int rc, status = host_run_json(&host, &command, &data->doc);
+
+	data->source = name;
+	if (!status)
+		return join_data_parse(data);
+	rc = host_report_failure(&host, status, "fetch the key and the configuration");
+	if (status == HOST_UNREACHABLE)
+		note("To join without ssh, repeat `ringfence init` on %s with --join-file "
+		     "FILE, copy the file to this host, and run `ringfence join --file FILE`.",
+		     name);
+	return rc;
+}
+
+static int read_join_file(struct join_data *data)
+{
+	data->source = join_file;
+	if (!strcmp(join_file, "-")) {
+		data->source = "standard input";
+		data->doc = json_object_from_fd(STDIN_FILENO);
+	} else if (access(join_file, R_OK)) {
+		return fail(RF_EXIT_IO, "%s: Failed to read the join file: %m", join_file);
+	} else {
+		data->doc = json_object_from_file(join_file);
+	}
+	return join_data_parse(data);
+}
+
+/* Checks that this host has no configuration or key of another cluster. */
+static int check_existing_files(struct join *j)
+{
+	const struct rf_config *wanted = &j->data.config;
+	struct rf_keys keys;
+	char err[512];
+	int rc = install_load_config(&j->config, &j->is_configured);
+
+	if (rc)
+		return rc;
+	if (!j->is_configured)
+		j->config = *wanted;
+	if (strcmp(j->config.cluster, wanted->cluster) || j->config.node != wanted->node)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s: This host is already node %u of cluster '%s'. Nothing was "
+			    "changed. If that configuration is obsolete, stop ringfenced and "
+			    "remove the file and the key.",
+			    RF_CONFIG_PATH, j->config.node, j->config.cluster);
+	/* The key of a member may be newer than that in a join file, because of `rotate-key`.
+	 */
+	if (j->is_configured || access(wanted->key_file, F_OK))
+		return 0;
+	if (rf_keys_load(&keys, wanted->key_file, err, sizeof(err)) ||
+	    memcmp(keys.key, j->data.keys.key, sizeof(keys.key[0])))
+		rc = fail(RF_EXIT_UNSAFE,
+			  "%s: The file exists, but it is unusable or contains a different "
+			  "key. Nothing was changed. If no cluster needs that key, remove the "
+			  "file and run the command again.",
+			  wanted->key_file);
+	explicit_bzero(&keys, sizeof(keys));
+	return rc;
+}
+
+static int check_data_devices(const struct rf_config *c, uint32_t lease_ms)
+{
+	int rc = 0;
+
+	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
+		for (uint32_t i = 0; i < v->devices && !rc; i++) {
+			const char *device = rf_config_device(c, v, i);
+
+			rc = lun_check_unused(device)
+				     ?: fence_check_on_joining_host(v, device, lease_ms);
+		}
+	return rc;
+}
+
+/*
+ * Writes the missing files. The configuration comes last, because its presence lets the daemon
+ * start at the next boot.
+ */
+static int install_join_files(const struct join *j)
+{
+	char *text;
+	int rc = 0;
+
+	if (access(j->config.key_file, F_OK))
+		rc = install_key_file(j->config.key_file, &j->data.keys);
+	if (rc || !j->is_configured)
+		return rc
+			       ?: install_file(RF_CONFIG_PATH, j->data.config_text, 0644,
+					       "configuration");
+	text = install_read_file(RF_CONFIG_PATH);
+	if (text && strcmp(text, j->data.config_text))
+		note("%s differs from the configuration from %s, and was not replaced.",
+		     RF_CONFIG_PATH, j->data.source);
+	free(text);
+	return 0;
+}
+
+static int start_and_verify_standby(const struct join *j)
+{
+	int rc = install_start_daemon();
+
+	if (rc || install.dry_run)
+		return rc;
+	if (install.no_start && !install_is_daemon_running()) {
+		install_print_next_step(
+			"start the daemon, and repeat `ringfence join` to test the heartbeats",
+			"ringfenced");
+		return 0;
+	}
+	rc = install_wait_until_ready(&j->config, &j->area.area.super.timing);
+	for (uint32_t node = 1; node <= RF_NODES_MAX && !rc; node++)
+		if (j->is_live[node] && node != j->config.node)
+			rc = heartbeats_verify(&j->area, &j->config, node);
+	if (!rc)
+		install_print_next_step("set up a service on the leader. Omit --mkfs if the "
+					"LUN has a filesystem",
+					"ringfence setup service NAME --mkfs xfs --mount "
+					"DIRECTORY --address ADDRESS/PREFIX --unit UNIT");
+	return rc;
+}
+
+static int join_cluster(struct join *j)
+{
+	int rc = check_existing_files(j);
+
+	install_record_identity(&j->data.config);
+	rc = rc ?: install_check_startable(j->is_configured);
+	rc = rc ?: join_data_compare_devices(&j->data);
+	rc = rc ?: join_data_compare_areas(&j->data, &j->config);
+	rc = rc ?: cluster_open_area(&j->area, &j->config, 0);
+	if (rc)
+		return rc;
+	rc = heartbeats_find_live_nodes(&j->area, &j->config, j->is_live);
+	if (!rc && !j->is_configured)
+		rc = check_data_devices(&j->config, j->area.area.super.timing.lease_ms);
+	if (!rc)
+		install_print("This host sees the LUNs of cluster '%s'. Its node ID is %u.",
+			      j->config.cluster, j->config.node);
+	rc = rc ?: install_join_files(j);
+	rc = rc ?: start_and_verify_standby(j);
+	disk_set_close(&j->area);
+	return rc;
+}
 
 static int run_join(int argc, char **argv)
 {
-	(void)argc;
-	(void)argv;
-	return EX_UNAVAILABLE;
+	static struct join j;
+	int rc;
+
+	if (argc + !!join_file + is_export != 1)
+		return fail(RF_EXIT_USAGE,
+			    "Specify exactly one of HOST, --file and --export. For example, "
+			    "run `ringfence join a` if `ringfence init` ran on the host a.");
+	if (is_export)
+		return print_join_data();
+	rc = install_begin();
+	if (!rc)
+		rc = argc ? fetch_join_data(&j.data, argv[0]) : read_join_file(&j.data);
+	rc = rc ?: join_cluster(&j);
+	json_object_put(j.data.doc);
+	return install_end(rc);
 }
 
-const struct command_handler cmd_join = {.run = run_join};
+const struct command_handler cmd_join = {.opts = opts, .run = run_join};

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests which fences work for a data device, and chooses the strongest. */
+#include <signal.h>
+#include <string.h>
+
+#include "fence_choice.h"
+#include "ringfence/flight.h"
+#include "tools/cli/doctor/array_test.h"
+#include "tools/cli/platform.h"
+#include "tools/common/tool.h"
+
+#define NO_GATE_MODULE                                                                       \
+	"The gate needs the kernel module dm-flakey or dm-ringfence, and neither is usable " \
+	"on this host. Install one of them for the running kernel. See dm-ringfence(7)."
+
+enum { CHOICE_BOTH, CHOICE_RESERVATION, CHOICE_GATE, CHOICE_EXPIRY, CHOICE_COUNT };
+
+static const struct fence_choice fence_choices[CHOICE_COUNT] = {
+	{"reservation, gate",
+	 "The array and the host's kernel both refuse the writes of a former leader.", true,
+	 true},
+	{"reservation", "The array refuses the writes of a former leader.", true, false},
+	{"gate",
+	 "Only the host's kernel refuses the writes of a former leader. A paused virtual "
+	 "machine can still corrupt the data.",
+	 false, true},
+	{"expiry",
+	 "NOT ENFORCED: Nothing refuses the writes of a former leader, so a frozen host can "
+	 "corrupt the data.",
+	 false, false},
+};
+
+static bool equals_ignoring_spaces(const char *a, const char *b)
+{
+	for (;; a++, b++) {
+		a += strspn(a, " ");
+		b += strspn(b, " ");
+		if (!*a || *a != *b)
+			return *a == *b;
+	}
+}
+
+const struct fence_choice *fence_find_choice(const char *list)
+{
+	for (unsigned i = 0; i < CHOICE_COUNT; i++)
+		if (equals_ignoring_spaces(list, fence_choices[i].list))
+			return &fence_choices[i];
+	return NULL;
+}
+
+/* Returns why a fence cannot work with these facts, or NULL if it can. */
+static const char *explain_unusable_fence(const struct fence_facts *f,
+					  const struct fence_choice *c)
+{
+	if (c->has_reservation && !f->has_reservations)
+		return "The device did not pass the reservation test. Enable persistent "
+		       "reservations for the LUN on the array.";
+	if (c->has_reservation && !f->has_quorum_disk)
+		return "A reservation lets only the leader write to this LUN, so the "
+		       "heartbeats need a LUN of their own. Map an empty LUN of 16 MiB to all "
+		       "hosts, and specify it with --quorum-disk.";
+	if (c->has_gate && !f->has_gate_module)
+		return NO_GATE_MODULE;
+	if (c->has_gate && !c->has_reservation && !f->is_inflight_bounded)
+		return "A gate alone is unsafe, because the kernel can delay a write to this "
+		       "device indefinitely. Use a LUN with persistent reservations. See "
+		       "dm-ringfence(7).";
+	if (!c->has_gate && !f->has_quorum_disk)
+		return "Without a gate, a filesystem on this device would overwrite the quorum "
+		       "area. Map an empty LUN of 16 MiB to all hosts, and specify it with "
+		       "--quorum-disk.";
+	return NULL;
+}
+
+const struct fence_choice *fence_choose(const struct fence_facts *f,
+					const struct fence_choice *requested,
+					const char **refusal)
+{
+	const struct fence_choice *c = requested;
+
+	if (!c && f->has_reservations)
+		c = &fence_choices[f->has_gate_module ? CHOICE_BOTH : CHOICE_RESERVATION];
+	if (c) {
+		*refusal = explain_unusable_fence(f, c);
+		return *refusal ? NULL : c;
+	}
+	*refusal = NULL;
+	if (explain_unusable_fence(f, &fence_choices[CHOICE_GATE]))
+		*refusal = "No enforced fence works, because the device did not pass the "
+			   "reservation test and a gate alone cannot protect it. Enable "
+			   "persistent reservations for the LUN on the array. To run without "
+			   "protection against stale writes, add --fence expiry.";
+	else if (f->is_virtual)
+		*refusal = "The device did not pass the reservation test, and a gate alone "
+			   "does not protect against a paused or migrated virtual machine. "
+			   "Enable persistent reservations for the LUN, or add --fence gate to "
+			   "accept this risk.";
+	return *refusal ? NULL : &fence_choices[CHOICE_GATE];
+}
+
+static void print_array_problems(const struct array_test *t, const char *device)
+{
+	for (const struct array_finding *f = t->finding; f < t->finding + t->findings; f++)
+		if (f->verdict == DOCTOR_WARN && *f->advice)
+			note("%s: Reservation test: %s. %s.", device, f->text, f->advice);
+		else if (f->verdict == DOCTOR_WARN || f->verdict == DOCTOR_FAIL)
+			note("%s: Reservation test: %s.", device, f->text);
+		else
+			note_verbose("%s: Reservation test: %s.", device, f->text);
+}
+
+/* Runs the array test. Fails if the test did not finish or if the device has keys. */
+static int test_unreserved_device(struct array_test *t, const char *device,
+				  enum array_test_mode mode)
+{
+	sigset_t blocked, before;
+	bool has_keys;
+
+	/* An interrupted test would leave its keys on the LUN. The fencer inherits the mask. */
+	sigemptyset(&blocked);
+	sigaddset(&blocked, SIGINT);
+	sigaddset(&blocked, SIGTERM);
+	sigaddset(&blocked, SIGHUP);
+	sigaddset(&blocked, SIGPIPE);
+	sigprocmask(SIG_BLOCK, &blocked, &before);
+	array_test_run(t, device, mode);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	if (t->is_incomplete || (!t->has_failed && t->holder == ARRAY_HOLDER_UNKNOWN)) {
+		print_array_problems(t, device);
+		return fail(RF_EXIT_AGAIN,
+			    "%s: The reservation test did not finish. Run the command again.",
+			    device);
+	}
+	/* An active test that neither fails nor registers has found other keys. */
+	has_keys = mode == ARRAY_IF_IDLE && !t->has_failed && !t->has_register;
+	if (t->holder == ARRAY_HOLDER_UNKNOWN || (!t->holder && !has_keys))
+		return 0;
+	return fail(
+		RF_EXIT_UNSAFE,
+		"%s: The LUN has persistent reservation keys, so another cluster may be using "
+		"it. Nothing was written. List the keys with `sg_persist --in --read-keys %s`. "
+		"If they are obsolete, remove them as ringfence-init(8) describes.",
+		device, device);
+}
+
+int fence_check_no_keys(const char *device, bool dry_run)
+{
+	struct array_test t;
+
+	return test_unreserved_device(&t, device, dry_run ? ARRAY_READ_ONLY : ARRAY_IF_IDLE);
+}
+
+int fence_test_device(struct fence_facts *f, const char *device, bool dry_run)
+{
+	struct rf_flight flight;
+	struct array_test t;
+	int rc = test_unreserved_device(&t, device, dry_run ? ARRAY_READ_ONLY : ARRAY_IF_IDLE);
+
+	if (rc)
+		return rc;
+	print_array_problems(&t, device);
+	f->has_reservations = !t.has_failed && (t.has_register || dry_run);
+	f->lacks_abort = t.has_register && !t.has_abort;
+	f->has_gate_module = doctor_is_gate_available(device, UINT32_MAX);
+	f->is_virtual = platform_detect() != PLATFORM_BARE_METAL;
+	f->is_inflight_bounded = !rf_flight_below_gate(device, true, &flight) &&
+				 !rf_flight_is_unbounded(&flight);
+	f->inflight_ms = f->is_inflight_bounded ? (uint32_t)flight.ms : 0;
+	return 0;
+}
+
+int fence_check_on_joining_host(const struct rf_config_volume *v, const char *device,
+				uint32_t lease_ms)
+{
+	struct array_test t;
+
+	if (rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) &&
+	    !doctor_is_gate_available(device, lease_ms))
+		return fail(RF_EXIT_UNSAFE, "volume %s: " NO_GATE_MODULE, v->name);
+	if (!rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE))
+		return 0;
+	array_test_run(&t, device, ARRAY_READ_ONLY);
+	print_array_problems(&t, device);
+	if (t.has_failed || t.holder == ARRAY_HOLDER_UNKNOWN)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s: Persistent reservations do not work from this host, so it "
+			    "could not fence the leader. Check the access rights of this host "
+			    "on the array.",
+			    device);
+	if (!t.holder)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s: This host does not see the reservation of a leader. Wait "
+			    "until `ringfence status` on the other host shows a leader. If it "
+			    "does, attach all hosts through array ports that share persistent "
+			    "reservations.",
+			    device);
+	return 0;
+}

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checks the devices of a new cluster, and plans its fence, quorum area and configuration. */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "daemon/lib/inflight/flakey_limits.h"
+#include "init_plan.h"
+#include "tools/cli/doctor/doctor.h"
+#include "tools/cli/fence/mailbox.h"
+
+static void read_pending_area(struct init_plan *p)
+{
+	char *text = install_read_file(INIT_PENDING_PATH);
+	size_t bytes = 0;
+
+	p->is_resumed = text &&
+			!sodium_hex2bin(p->pending_area, RF_UUID_BYTES, text, strlen(text), "-",
+					&bytes, NULL) &&
+			bytes == RF_UUID_BYTES;
+	free(text);
+}
+
+/* Finds the name of another host that has used the area on a device. Returns false if none has.
+ */
+static bool find_area_member(const char *path, struct rf_slot *slot)
+{
+	struct disk_set set;
+	bool is_found = false;
+
+	if (disk_set_open_any(&set, 1, (char **)&path))
+		return false;
+	for (uint32_t node = 1; node <= set.area.super.id.nodes && !is_found; node++)
+		is_found = mailbox_read_slot(&set, node, slot) && *slot->host &&
+			   strcmp(slot->host, hosts_local()->name);
+	disk_set_close(&set);
+	return is_found;
+}
+
+static int check_no_foreign_area(struct disk *d, const uint8_t *own_area)
+{
+	struct rf_slot slot;
+	int rc = disk_locate(d, false);
+
+	if (rc || (d->found != FOUND_GOOD && d->found != FOUND_COPY) ||
+	    (own_area && !memcmp(d->super.id.area, own_area, RF_UUID_BYTES)))
+		return rc;
+	return fail(RF_EXIT_UNSAFE,
+		    "%s: The device already holds the quorum area of cluster '%s'. Nothing was "
+		    "written. To add this host to that cluster, run `ringfence join %s`. If "
+		    "the cluster no longer exists, erase the area with `ringfence wipe`.",
+		    d->path, d->super.cluster_name,
+		    find_area_member(d->path, &slot) ? slot.host : "HOST");
+}
+
+static int check_quorum_lun(struct init_plan *p, struct lun *lun)
+{
+	const uint8_t *own_area = p->is_resumed ? p->pending_area : NULL;
+	int rc;
+
+	if (lun != &p->data && lun_is_same(lun, &p->data))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s and %s are on the same LUN. Specify a separate LUN of 16 MiB "
+			    "or more with --quorum-disk.",
+			    p->data.disk.path, lun->disk.path);
+	for (const struct lun *other = p->quorum; other < lun; other++)
+		if (lun_is_same(lun, other))
+			return fail(RF_EXIT_BAD_VALUE,
+				    "%s and %s are on the same LUN. Use a separate LUN for "
+				    "each quorum disk.",
+				    other->disk.path, lun->disk.path);
+	rc = check_no_foreign_area(&lun->disk, own_area);
+	rc = rc ?: lun_check_blank(&lun->disk, own_area);
+	return rc ?: lun_check_unused(lun->disk.path);
+}
+
+int init_check_devices(struct init_plan *p)
+{
+	int rc = 0;
+
+	for (unsigned i = 0; i < p->quorum_disks && !rc; i++)
+		rc = check_quorum_lun(p, &p->quorum[i]);
+	if (rc || p->quorum == &p->data)
+		return rc;
+	return check_no_foreign_area(&p->data.disk, NULL)
+		       ?: lun_check_unused(p->data.disk.path);
+}
+
+static int plan_cluster_fence(struct init_plan *p)
+{
+	const char *refusal;
+	int rc = 0;
+
+	p->facts.has_quorum_disk = p->quorum != &p->data;
+	for (unsigned i = 0; i < p->quorum_disks && !rc; i++)
+		rc = fence_check_no_keys(p->quorum[i].disk.path, install.dry_run);
+	rc = rc ?: fence_test_device(&p->facts, p->data.disk.path, install.dry_run);
+	if (rc)
+		return rc;
+	p->fence = fence_choose(&p->facts, p->fence, &refusal);
+	return p->fence ? 0 : fail(RF_EXIT_UNSAFE, "%s: %s", p->data.disk.path, refusal);
+}
+
+static void inspect_cluster_site(struct init_plan *p, struct timing_site *site)
+{
+	char multicast[IF_NAMESIZE], unicast[IF_NAMESIZE];
+	const char *peer = p->members.member[1].address;
+
+	timing_site_init(site);
+	site->lacks_abort = p->fence->has_reservation && p->facts.lacks_abort;
+	timing_site_add_device(site, p->data.disk.path);
+	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks; i++)
+		timing_site_add_device(site, p->quorum[i].disk.path);
+	timing_site_add_heartbeat(site, peer);
+	/* Do not send multicast into a network other than the one between the hosts. */
+	p->has_multicast = platform_find_route(RF_WIRE_GROUP4_DEFAULT, multicast) &&
+			   platform_find_route(peer, unicast) && !strcmp(multicast, unicast);
+}
+
+static int plan_cluster_area(struct init_plan *p)
+{
+	struct format_request r = FORMAT_REQUEST_DEFAULTS;
+	const char *paths[RF_DISKS_MAX] = {0};
+	const bool was_quiet = tool.quiet;
+	struct timing_site site;
+	int rc;
+
+	inspect_cluster_site(p, &site);
+	for (unsigned i = 0; i < p->quorum_disks; i++)
+		paths[i] = p->quorum[i].disk.path;
+	r.cluster = p->cluster;
+	r.nodes = p->members.count;
+	r.names = (struct opt_list){1, {p->volume}};
+	r.reserve = p->facts.has_quorum_disk ? "whole" : "start";
+	r.quorum = "survivors";
+	r.profile = p->profile;
+	r.site = &site;
+	/*
+	 * init_check_devices() has shown that the devices hold nothing but the unfinished area.
+	 * Suppress the notes about --force, which is not an option of this command.
+	 */
+	r.force = p->is_resumed;
+	tool.quiet |= p->is_resumed;
+	rc = format_prepare(&p->format, &r, paths, p->quorum_disks);
+	tool.quiet = was_quiet;
+	if (p->is_resumed)
+		memcpy(p->format.super.id.area, p->pending_area, RF_UUID_BYTES);
+	return rc;
+}
+
+static int check_gate_limits(const struct init_plan *p)
+{
+	const char *why = rf_flakey_unsupported_reason(p->data.disk.path,
+						       p->format.super.timing.lease_ms, false);
+
+	if (!p->fence->has_gate || !why ||
+	    doctor_is_gate_available(p->data.disk.path, p->format.super.timing.lease_ms))
+		return 0;
+	return fail(RF_EXIT_UNSAFE,
+		    "%s: The gate cannot be used, because dm-flakey %s. Install dm-ringfence "
+		    "on all hosts, or change --profile or --fence.",
+		    p->data.disk.path, why);
+}
+
+static void write_network_section(FILE *out, const struct init_plan *p)
+{
+	fputs("\n[network]\n# The heartbeat addresses of all hosts. They work without "
+	      "multicast.\n",
+	      out);
+	for (uint32_t i = 0; i < p->members.count; i++)
+		fprintf(out, "peers = %s  # %s\n", p->members.member[i].address,
+			p->members.member[i].name);
+	if (p->has_multicast)
+		fputs("multicast = " RF_WIRE_GROUP4_DEFAULT "\n", out);
+	if (p->port != RF_CONFIG_PORT)
+		fprintf(out, "port = %u\n", p->port);
+}
+
+static int plan_cluster_config(struct init_plan *p)
+{
+	size_t bytes, column = 0;
+	FILE *out = check_alloc(open_memstream(&p->config_text, &bytes));
+	char err[1024];
+
+	fprintf(out,
+		"# Created by `ringfence init`. This file is the same on all hosts.\n"
+		"# See ringfence.conf(5).\n\n[cluster]\nname = %s\n"
+		"# The position of a host in this list is its node ID. Do not reorder the "
+		"list.",
+		p->cluster);
+	for (uint32_t i = 0; i < p->members.count; i++) {
+		column += (size_t)fprintf(
+			out, "%s%s", column ? ", " : "\nhosts = ", p->members.member[i].name);
+		if (column > 72)
+			column = 0;
+	}
+	fputc('\n', out);
+	write_network_section(out, p);
+	fprintf(out, "\n[volume %s]\ndevice = %s\n", p->volume, p->data.shared_path);
+	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks; i++)
+		fprintf(out, "area = %s\n", p->quorum[i].shared_path);
+	fprintf(out, "fence = %s\n", p->fence->list);
+	if (fclose(out))
+		check_alloc(NULL);
+	if (rf_config_parse(&p->config, RF_CONFIG_PATH, p->config_text, bytes, NULL, NULL, err,
+			    sizeof(err)))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "The options result in an invalid configuration: %s", err);
+	return 0;
+}
+
+/* The gate is named after the volume, and a multipath alias may already have that name. */
+static int check_gate_name(const struct init_plan *p)
+{
+	char path[RF_CONFIG_PATH_BYTES];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "/dev/mapper/%s", p->volume);
+	if (!p->fence->has_gate || stat(path, &st))
+		return 0;
+	return fail(RF_EXIT_BAD_VALUE,
+		    "%s already exists, but the fenced device of the volume needs that name. "
+		    "Choose another name with --volume.",
+		    path);
+}
+
+int init_make_plan(struct init_plan *p)
+{
+	int rc;
+
+	read_pending_area(p);
+	rc = init_check_devices(p);
+	rc = rc ?: members_resolve(&p->members);
+	rc = rc ?: plan_cluster_fence(p);
+	rc = rc ?: check_gate_name(p);
+	rc = rc ?: plan_cluster_area(p);
+	rc = rc ?: check_gate_limits(p);
+	return rc ?: plan_cluster_config(p);
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Plans a new cluster for `ringfence init`. Functions that return int print any error and
+ * return an exit code. */
+#ifndef RF_TOOLS_CLI_CLUSTER_INIT_PLAN_H
+#define RF_TOOLS_CLI_CLUSTER_INIT_PLAN_H
+
+#include "fence_choice.h"
+#include "install.h"
+#include "luns.h"
+#include "members.h"
+#include "tools/cli/format/format.h"
+
+/*
+ * This file holds the UUID of the area from before the first write to a quorum disk until the
+ * configuration is written. A repeated `init` may overwrite only the area with that UUID.
+ */
+#define INIT_PENDING_PATH INSTALL_DIRECTORY "/init-pending"
+
+struct init_plan {
+	/* The caller fills in the request. `profile` and `fence` are NULL to choose them. */
+	const char *cluster, *volume, *profile;
+	const struct fence_choice *fence;
+	uint32_t port;
+	struct member_list members;
+	struct lun data;
+	/* The devices for the quorum area. Without --quorum-disk, this is the data device. */
+	struct lun *quorum;
+	unsigned quorum_disks;
+
+	/* True if an interrupted `init` on this host has begun to write the area
+	 * `pending_area`. */
+	bool is_resumed;
+	uint8_t pending_area[RF_UUID_BYTES];
+	struct fence_facts facts;
+	bool has_multicast;
+	struct format_plan format;
+	char *config_text;
+	struct rf_config config;
+};
+
+/* Tests the devices and completes the plan. It writes no file and no sector. */
+int init_make_plan(struct init_plan *p);
+/* Checks that the devices are unused, and that formatting would overwrite no data. */
+int init_check_devices(struct init_plan *p);
+/* Prints the plan, and adds it to the JSON result. */
+void init_report_plan(const struct init_plan *p);
+
+#endif

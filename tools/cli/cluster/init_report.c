@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Shows the plan of `ringfence init` as text or JSON. */
+#include <blkid.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "init_plan.h"
+#include "tools/cli/outages.h"
+#include "tools/cli/output.h"
+#include "tools/cli/timing_text.h"
+
+#define TITLE_COLUMNS 13
+#define TEXT_COLUMNS 66u
+
+/* Prints one item of the plan, and wraps its text beside the title. */
+__attribute__((format(printf, 2, 3))) static void print_plan_item(const char *title,
+								  const char *format, ...)
+{
+	char text[1024];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(text, sizeof(text), format, ap);
+	va_end(ap);
+	for (const char *line = text; *line; title = "") {
+		const char *end = line + strlen(line);
+
+		if (strlen(line) > TEXT_COLUMNS)
+			end = memrchr(line, ' ', TEXT_COLUMNS + 1) ?: strchrnul(line, ' ');
+		install_print("%-*s%.*s", TITLE_COLUMNS, title, (int)(end - line), line);
+		line = end + strspn(end, " ");
+	}
+}
+
+static void report_planned_hosts(const struct init_plan *p, struct json_object *plan)
+{
+	struct json_object *rows = out_array(plan, "hosts");
+
+	for (uint32_t i = 0; i < p->members.count; i++) {
+		const struct member *m = &p->members.member[i];
+		struct json_object *row = out_row(rows);
+
+		out_text(row, "name", m->name);
+		out_text(row, "address", m->address);
+		print_plan_item(i ? "" : "Hosts", "%s at %s%s", m->name, m->address,
+				i ? "" : " (this host)");
+	}
+	out_bool(plan, "multicast", p->has_multicast);
+	print_plan_item("Heartbeats", "UDP port %u, by unicast%s", p->port,
+			p->has_multicast ? " and multicast" : "");
+}
+
+static void report_planned_lun(const char *title, const struct lun *lun,
+			       struct json_object *row)
+{
+	char size[32], paths[32] = "";
+	struct rf_transport transport;
+
+	rf_transport_of(lun->disk.path, &transport);
+	if (transport.links)
+		snprintf(paths, sizeof(paths), ", %u path%s", transport.links,
+			 transport.links == 1 ? "" : "s");
+	out_text(row, "path", lun->shared_path);
+	out_int(row, "size_bytes", (int64_t)lun->disk.size_bytes);
+	out_int_if(row, "paths", transport.links, transport.links);
+	print_plan_item(title, "%s (%s%s)", lun->disk.path,
+			out_value(json_object_object_get(row, "size_bytes"), OUT_BYTES, size,
+				  sizeof(size)),
+			paths);
+}
+
+static void report_data_contents(const struct init_plan *p, struct json_object *row)
+{
+	blkid_probe probe = blkid_new_probe_from_filename(p->data.disk.path);
+	const char *type = NULL;
+
+	if (probe && !blkid_probe_enable_partitions(probe, 1) && !blkid_do_safeprobe(probe) &&
+	    blkid_probe_lookup_value(probe, "TYPE", &type, NULL))
+		blkid_probe_lookup_value(probe, "PTTYPE", &type, NULL);
+	out_text(row, "contents", type);
+	if (type)
+		print_plan_item("",
+				"The device contains %s, which is kept. Make sure that no "
+				"other host has mounted it.",
+				type);
+	else if (p->facts.has_quorum_disk)
+		print_plan_item("", "Nothing is written to this device.");
+	blkid_free_probe(probe);
+}
+
+static void report_planned_storage(const struct init_plan *p, struct json_object *plan)
+{
+	struct json_object *data = out_object(plan, "data"),
+			   *rows = out_array(plan, "quorum_disks");
+
+	report_planned_lun("Data", &p->data, data);
+	report_data_contents(p, data);
+	for (unsigned i = 0; i < p->quorum_disks; i++)
+		report_planned_lun(i ? "" : "Quorum disk", &p->quorum[i], out_row(rows));
+	out_text(plan, "placement", p->facts.has_quorum_disk ? "whole" : "start");
+	print_plan_item("", "No data was found. The quorum area will use %s.",
+			p->facts.has_quorum_disk ? "the whole device"
+						 : "the start of the data device");
+	out_text(plan, "quorum", "survivors");
+	print_plan_item("Quorum rule", "survivors: The last running host can lead alone.");
+	out_text(plan, "fence", p->fence->list);
+	print_plan_item("Fence", "%s: %s", p->fence->list, p->fence->protection);
+	if (p->fence->has_reservation)
+		print_plan_item("", install.dry_run
+					    ? "The array reports support for reservations. A "
+					      "dry run does not test the commands."
+					    : "The array passed the reservation test.");
+	if (p->fence->has_reservation && !p->facts.has_gate_module)
+		print_plan_item(
+			"", "There is no gate, because dm-flakey is not usable on this host.");
+}
+
+static void report_planned_timing(const struct init_plan *p, struct json_object *plan)
+{
+	const struct format_plan *f = &p->format;
+	struct outage_inputs in = {.timing = &f->super.timing,
+				   .disk_us = f->read_us,
+				   .path_failover_ms = f->derived.path_failover_ms,
+				   .waits_for_lease = !p->fence->has_reservation};
+	struct json_object *timing = out_object(plan, "timing"),
+			   *reasons = out_array(plan, "timing_reasons");
+
+#define X(value, member, option, name, symbol, meaning) \
+	out_int(timing, #member, in.timing->member);
+	TIMING_TIMES(X)
+#undef X
+	if (!f->is_timing_derived)
+		print_plan_item("Timings", "The profile %s was requested.", p->profile);
+	for (unsigned i = 0; f->is_timing_derived && i < TIMING_REASONS; i++) {
+		json_object_array_add(reasons, json_object_new_string(f->derived.reason[i]));
+		print_plan_item(i ? "" : "Timings", "%s", f->derived.reason[i]);
+	}
+	if (p->fence->has_reservation)
+		in.fence_wait_ms = p->facts.lacks_abort ? in.timing->grace_ms : 0;
+	else if (p->fence->has_gate)
+		in.fence_wait_ms = p->facts.inflight_ms;
+	outages_add(plan, &in);
+}
+
+void init_report_plan(const struct init_plan *p)
+{
+	struct json_object *plan = out_object(install.doc, "plan");
+
+	out_text(plan, "volume", p->volume);
+	print_plan_item("Cluster", "%s, with the volume %s", p->cluster, p->volume);
+	report_planned_hosts(p, plan);
+	report_planned_storage(p, plan);
+	report_planned_timing(p, plan);
+	if (tool.json || tool.quiet)
+		return;
+	putchar('\n');
+	outages_print(plan);
+	puts("After a failover, the service also needs time to start.\n");
+}

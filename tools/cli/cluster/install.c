@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writes the files of `ringfence init` and `ringfence join`, and builds their result. */
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "install.h"
+#include "tools/cli/key/remote.h"
+#include "tools/cli/output.h"
+
+#define LOCK_PATH "/run/ringfence-init.lock"
+
+struct install install;
+
+int install_begin(void)
+{
+	static const char *const unknown[] = {"cluster", "host", "node", "role", "next"};
+	/* The lock is held until the process exits. */
+	static int lock_fd;
+
+	install.doc = out_doc();
+	out_bool(install.doc, "changed", false);
+	out_array(install.doc, "changes");
+	out_bool(install.doc, "dry_run", install.dry_run);
+	for (size_t i = 0; i < sizeof(unknown) / sizeof(*unknown); i++)
+		out_null(install.doc, unknown[i]);
+	if (geteuid())
+		return fail(RF_EXIT_PERMISSION, "Permission denied. Run this command as root.");
+	/* Disable core dumps, because they would contain the cluster key. */
+	prctl(PR_SET_DUMPABLE, 0);
+	umask(022);
+	lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	if (lock_fd < 0)
+		return fail(RF_EXIT_IO, "%s: Failed to open the lock file: %m", LOCK_PATH);
+	if (flock(lock_fd, LOCK_EX | LOCK_NB))
+		return fail(RF_EXIT_AGAIN, "Another `ringfence init` or `ringfence join` is "
+					   "running on this host. Wait until it has finished.");
+	return 0;
+}
+
+int install_end(int rc)
+{
+	if (!rc && install.dry_run)
+		install_print("Dry run: The checks passed. Nothing was changed.");
+	else if (!rc &&
+		 !json_object_get_boolean(json_object_object_get(install.doc, "changed")))
+		install_print("This host was already set up. Nothing was changed.");
+	out_end(install.doc);
+	return rc;
+}
+
+void install_print(const char *format, ...)
+{
+	va_list ap;
+
+	if (tool.json || tool.quiet)
+		return;
+	va_start(ap, format);
+	vprintf(format, ap);
+	va_end(ap);
+	putchar('\n');
+	fflush(stdout);
+}
+
+void install_record_change(const char *change)
+{
+	out_bool(install.doc, "changed", true);
+	json_object_array_add(json_object_object_get(install.doc, "changes"),
+			      json_object_new_string(change));
+}
+
+void install_record_identity(const struct rf_config *config)
+{
+	out_text(install.doc, "cluster", config->cluster);
+	out_text(install.doc, "host", hosts_local()->name);
+	out_int(install.doc, "node", config->node);
+}
+
+void install_print_next_step(const char *instruction, const char *command)
+{
+	out_text(install.doc, "next", command);
+	install_print("\nNext, %s:\n    %s", instruction, command);
+}
+
+char *install_read_file(const char *path)
+{
+	FILE *in = fopen(path, "re");
+	size_t capacity = 0;
+	char *text = NULL;
+	int error;
+
+	if (!in)
+		return NULL;
+	errno = ENODATA;
+	if (getdelim(&text, &capacity, 0, in) < 0 || ferror(in)) {
+		free(text);
+		text = NULL;
+	}
+	error = errno;
+	fclose(in);
+	errno = error;
+	return text;
+}
+
+/* Flushes the directory that contains `path`. Returns false with errno set on failure. */
+static bool sync_parent_directory(const char *path)
+{
+	char *copy = check_alloc(strdup(path));
+	int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool is_synced = fd >= 0 && !fsync(fd);
+
+	if (fd >= 0)
+		close(fd);
+	free(copy);
+	return is_synced;
+}
+
+static int replace_file_atomically(const char *path, const char *text, mode_t mode)
+{
+	char temporary[PATH_MAX + 8];
+	int fd, rc = 0;
+
+	if (mkdir(INSTALL_DIRECTORY, 0755) ? errno != EEXIST
+					   : !sync_parent_directory(INSTALL_DIRECTORY))
+		return fail(RF_EXIT_IO, "%s: Failed to create the directory: %m",
+			    INSTALL_DIRECTORY);
+	snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
+	fd = mkostemp(temporary, O_CLOEXEC);
+	if (fd < 0)
+		return fail(RF_EXIT_IO,
+			    "%s: Failed to create the file: %m. Check its directory, and run "
+			    "the command again.",
+			    path);
+	if (fchmod(fd, mode) || dprintf(fd, "%s", text) < 0 || fsync(fd) ||
+	    rename(temporary, path) || !sync_parent_directory(path)) {
+		rc = fail(RF_EXIT_IO,
+			  "%s: Failed to write the file: %m. Check its directory, and run the "
+			  "command again.",
+			  path);
+		unlink(temporary);
+	}
+	close(fd);
+	return rc;
+}
+
+int install_file(const char *path, const char *text, mode_t mode, const char *change)
+{
+	char *current = install_read_file(path);
+	bool is_current = current && !strcmp(current, text);
+	int rc;
+
+	free(current);
+	if (is_current)
+		return 0;
+	rc = install.dry_run ? 0 : replace_file_atomically(path, text, mode);
+	if (!rc && change) {
+		install_record_change(change);
+		install_print("%s %s.", install.dry_run ? "Would write" : "Wrote", path);
+	}
+	return rc;
+}
+
+int install_key_file(const char *path, const struct rf_keys *keys)
+{
+	char text[KEYS_TEXT_BYTES];
+	int rc;
+
+	keys_to_text(keys, text);
+	rc = install_file(path, text, 0600, "key");
+	explicit_bzero(text, sizeof(text));
+	return rc;
+}
+
+int install_load_config(struct rf_config *config, bool *exists)
+{
+	char err[1024];
+
+	*exists = !access(RF_CONFIG_PATH, F_OK) || errno != ENOENT;
+	if (!*exists || !rf_config_load(config, RF_CONFIG_PATH, NULL, NULL, err, sizeof(err)))
+		return 0;
+	fail(0, "%s", err);
+	return fail(RF_EXIT_CONFIG, "The configuration of this host is invalid. Correct or "
+				    "remove it, and run the command again.");
+}

@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Creates and checks the data that a host needs to join a cluster. */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "daemon/lib/area/device_id.h"
+#include "join_data.h"
+#include "luns.h"
+#include "tools/cli/key/remote.h"
+#include "tools/cli/output.h"
+
+#define JOIN_FORMAT "ringfence-join-1"
+
+typedef int (*join_device_visitor)(struct json_object *devices, const char *path);
+
+int cluster_open_area(struct disk_set *set, const struct rf_config *config, uint32_t area)
+{
+	unsigned count = config->area[area].disks;
+	const char *configured[RF_DISKS_MAX] = {0}, *const * paths;
+	char err[1024];
+	int rc;
+
+	for (unsigned i = 0; i < count; i++)
+		configured[i] = config->area[area].disk[i];
+	paths = disk_resolve_paths(configured, &count);
+	rc = disk_set_open(set, (int)count, (char **)paths);
+	if (rc)
+		return fail(rc,
+			    "The quorum area of cluster '%s' is not usable on this host. Check "
+			    "that the array presents the same LUNs to all hosts.",
+			    config->cluster);
+	if (!rf_config_check_superblock(config, area, &set->area.super, err, sizeof(err)))
+		return 0;
+	disk_set_close(set);
+	return fail(RF_EXIT_CONFIG, "%s", err);
+}
+
+/* Appends the UUID that each quorum area had when it was formatted. A migration preserves it.
+ */
+static int list_area_uuids(const struct rf_config *config, struct json_object *array)
+{
+	for (uint32_t i = 0; i < config->areas; i++) {
+		struct disk_set set;
+		char uuid[37];
+		int rc = cluster_open_area(&set, config, i);
+
+		if (rc)
+			return rc;
+		out_uuid_text(uuid, rf_super_origin(&set.area.super));
+		json_object_array_add(array, json_object_new_string(uuid));
+		disk_set_close(&set);
+	}
+	return 0;
+}
+
+static int visit_join_devices(const struct rf_config *c, join_device_visitor visit,
+			      struct json_object *devices)
+{
+	int rc = 0;
+
+	for (uint32_t v = 0; v < c->volumes; v++)
+		for (uint32_t i = 0; i < c->volume[v].devices && !rc; i++)
+			rc = visit(devices, rf_config_device(c, &c->volume[v], i));
+	for (uint32_t a = 0; a < c->areas; a++)
+		for (uint32_t i = 0; i < c->area[a].disks && !rc; i++)
+			rc = visit(devices, c->area[a].disk[i]);
+	return rc;
+}
+
+static int export_device_identity(struct json_object *devices, const char *path)
+{
+	struct json_object *row;
+	struct disk d;
+	int rc = disk_open(&d, path, O_RDONLY);
+
+	if (rc)
+		return rc;
+	row = out_object(devices, path);
+	out_text(row, "id", d.device_id);
+	out_int(row, "size_bytes", (int64_t)d.size_bytes);
+	disk_close(&d);
+	return 0;
+}
+
+static int export_config_and_keys(struct json_object *doc, struct rf_config *config)
+{
+	char err[1024], key_text[KEYS_TEXT_BYTES], *text = install_read_file(RF_CONFIG_PATH);
+	struct rf_keys keys;
+	int rc;
+
+	if (!text)
+		return fail(RF_EXIT_CONFIG,
+			    "%s: Failed to read %s: %m. Run `ringfence init` on %s first, or "
+			    "join through another host.",
+			    hosts_local()->name, RF_CONFIG_PATH, hosts_local()->name);
+	out_text(doc, "config", text);
+	rc = rf_config_parse(config, RF_CONFIG_PATH, text, strlen(text), NULL, NULL, err,
+			     sizeof(err));
+	free(text);
+	if (rc || rf_keys_load(&keys, config->key_file, err, sizeof(err)))
+		return fail(RF_EXIT_CONFIG, "%s: %s", hosts_local()->name, err);
+	keys_to_text(&keys, key_text);
+	out_text(doc, "keys", key_text);
+	explicit_bzero(key_text, sizeof(key_text));
+	explicit_bzero(&keys, sizeof(keys));
+	return 0;
+}
+
+int join_data_export(struct json_object *doc)
+{
+	static struct rf_config config;
+	int rc;
+
+	out_text(doc, "format", JOIN_FORMAT);
+	rc = export_config_and_keys(doc, &config);
+	if (!rc)
+		rc = visit_join_devices(&config, export_device_identity,
+					out_object(doc, "devices"));
+	return rc ? rc : list_area_uuids(&config, out_array(doc, "areas"));
+}
+
+static bool is_join_document(struct json_object *doc)
+{
+	return !strcmp(remote_row_text(doc, "format"), JOIN_FORMAT);
+}
+
+int join_data_check_destination(const char *path)
+{
+	struct json_object *doc;
+	struct stat st;
+	bool is_join_file;
+
+	if (lstat(path, &st))
+		return 0;
+	doc = S_ISREG(st.st_mode) ? json_object_from_file(path) : NULL;
+	is_join_file = is_join_document(doc) || (S_ISREG(st.st_mode) && !st.st_size);
+	json_object_put(doc);
+	if (is_join_file)
+		return 0;
+	return fail(RF_EXIT_UNSAFE,
+		    "%s exists and is not a join file. Specify another path with --join-file.",
+		    path);
+}
+
+int join_data_write_file(const char *path)
+{
+	struct json_object *doc = out_doc();
+	int rc = join_data_export(doc);
+
+	if (!rc)
+		rc = install_file(path,
+				  json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY),
+				  0600, "join-file");
+	json_object_put(doc);
+	return rc;
+}
+
+int join_data_parse(struct join_data *data)
+{
+	struct rf_config *c = &data->config;
+	char err[1024];
+
+	if (!is_join_document(data->doc) ||
+	    !keys_from_text(&data->keys, remote_row_text(data->doc, "keys")))
+		return fail(RF_EXIT_BAD_DATA,
+			    "%s: The join data is invalid or incomplete. Use the same release "
+			    "of ringfence on all hosts, and create a join file with `ringfence "
+			    "init --join-file`.",
+			    data->source);
+	data->config_text = remote_row_text(data->doc, "config");
+	if (rf_config_parse(c, "ringfence.conf", data->config_text, strlen(data->config_text),
+			    NULL, NULL, err, sizeof(err)))
+		return fail(RF_EXIT_CONFIG,
+			    "The configuration from %s is not valid on this host: %s",
+			    data->source, err);
+	if (c->node != rf_config_find_host(c, hosts_local()->name))
+		return fail(RF_EXIT_CONFIG,
+			    "The configuration from %s sets node-id, so it is valid on only "
+			    "one host. Replace that line with `hosts = NAME, NAME` in the "
+			    "order of the node IDs, and try again.",
+			    data->source);
+	return 0;
+}
+
+static int compare_open_device(const struct disk *d, struct json_object *expected)
+{
+	uint64_t bytes =
+		(uint64_t)json_object_get_int64(json_object_object_get(expected, "size_bytes"));
+	const char *id = remote_row_text(expected, "id");
+
+	if (!*id != !*d->device_id || !rf_device_has_id(d->fd, d->device_id, id))
+		return fail(RF_EXIT_UNSAFE,
+			    "%s is a different LUN on this host. Its ID is '%s', but the "
+			    "cluster uses '%s'. Map the same LUN to all hosts.",
+			    d->path, d->device_id, id);
+	if (*id)
+		return lun_check_multipath(d->path);
+	if (bytes != d->size_bytes)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s is a different LUN on this host. It has %" PRIu64
+			    " bytes, but the cluster's LUN has %" PRIu64
+			    ". Map the same LUN to all hosts.",
+			    d->path, d->size_bytes, bytes);
+	note("%s: The device has no WWID or serial number, so only its size was compared. "
+	     "Check that this path refers to the same device on all hosts.",
+	     d->path);
+	return 0;
+}
+
+static int compare_device_identity(struct json_object *devices, const char *path)
+{
+	struct disk d;
+	int rc;
+
+	if (access(path, F_OK))
+		return fail(RF_EXIT_IO,
+			    "%s: Failed to find the LUN on this host: %m. Map the LUN to this "
+			    "host on the array, log in or rescan, and check that `multipath "
+			    "-ll` shows the same WWIDs on all hosts.",
+			    path);
+	rc = disk_open(&d, path, O_RDONLY);
+	if (rc)
+		return rc;
+	rc = compare_open_device(&d, json_object_object_get(devices, path));
+	disk_close(&d);
+	return rc;
+}
+
+int join_data_compare_devices(const struct join_data *data)
+{
+	return visit_join_devices(&data->config, compare_device_identity,
+				  json_object_object_get(data->doc, "devices"));
+}
+
+int join_data_compare_areas(const struct join_data *data, const struct rf_config *config)
+{
+	struct json_object *expected = json_object_object_get(data->doc, "areas");
+	struct json_object *found = check_alloc(json_object_new_array());
+	int rc = list_area_uuids(config, found);
+
+	/* Drop-in files can add further areas, which follow those of the main file. */
+	if (!rc && config->areas > data->config.areas)
+		json_object_array_del_idx(found, data->config.areas,
+					  config->areas - data->config.areas);
+	if (!rc && !json_object_equal(found, expected))
+		rc = fail(RF_EXIT_UNSAFE,
+			  "%s: The quorum area is not the one that %s describes. The device is "
+			  "a different LUN, or it was formatted again. Check the LUN mapping, "
+			  "and join with current data.",
+			  config->area[0].disk[0], data->source);
+	json_object_put(found);
+	return rc;
+}

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Names and checks the shared devices of a new cluster. */
+#include <blkid.h>
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemon/lib/area/device_id.h"
+#include "daemon/lib/area/multipath.h"
+#include "luns.h"
+#include "tools/common/tool.h"
+
+/* The length of the blank check at each end of a device. It exceeds any area that init creates.
+ */
+#define BLANK_BYTES (64ull << 20)
+/* The longest path that fits into a line of the configuration together with its key. */
+#define SHARED_PATH_MAX 185u
+
+static bool is_configurable_path(const char *path)
+{
+	return *path == '/' && strlen(path) <= SHARED_PATH_MAX && !strpbrk(path, " \t\r\n,\"'");
+}
+
+/*
+ * Multipath aliases such as mpatha are assigned by each host, and so are kernel names. udev
+ * derives the following links from the device itself. dm-uuid- comes first, because wwn- and
+ * scsi- refer to a single path until the multipath map exists.
+ */
+static bool find_shared_path(dev_t device, char path[RF_CONFIG_PATH_BYTES])
+{
+	static const char *const prefixes[] = {"dm-uuid-",   "wwn-",        "nvme-eui.",
+					       "nvme-uuid.", "scsi-[1238]", "virtio-"};
+	bool is_found = false;
+
+	for (size_t i = 0; !is_found && i < sizeof(prefixes) / sizeof(*prefixes); i++) {
+		char pattern[64];
+		glob_t links = {0};
+
+		snprintf(pattern, sizeof(pattern), "/dev/disk/by-id/%s*", prefixes[i]);
+		glob(pattern, 0, NULL, &links);
+		for (size_t k = 0; !is_found && k < links.gl_pathc; k++) {
+			is_found = rf_block_device_number(links.gl_pathv[k]) == device &&
+				   is_configurable_path(links.gl_pathv[k]);
+			if (is_found)
+				snprintf(path, RF_CONFIG_PATH_BYTES, "%s", links.gl_pathv[k]);
+		}
+		globfree(&links);
+	}
+	return is_found;
+}
+
+int lun_check_multipath(const char *path)
+{
+	struct rf_dm_device map;
+
+	if (!rf_multipath_find_map("/sys", rf_block_device_number(path), &map))
+		return 0;
+	return fail(RF_EXIT_UNSAFE,
+		    "%s: The device is a single path of a multipath device, so the loss of "
+		    "that path would cause an outage. Use /dev/mapper/%s instead.",
+		    path, map.name);
+}
+
+int lun_open(struct lun *lun, const char *path)
+{
+	int rc = disk_open(&lun->disk, path, O_RDONLY);
+
+	if (rc)
+		return rc;
+	if (!lun->disk.is_block_device)
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s is not a block device. Specify a LUN that all hosts share.",
+			    path);
+	snprintf(lun->shared_path, sizeof(lun->shared_path), "%s", path);
+	if (!find_shared_path(rf_block_device_number(path), lun->shared_path) &&
+	    !is_configurable_path(path))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: The configuration cannot contain this path. Use an absolute "
+			    "path of at most %u bytes without spaces, commas or quotes.",
+			    path, SHARED_PATH_MAX);
+	return lun_check_multipath(path);
+}
+
+int lun_check_unused(const char *path)
+{
+	/* Mounts, swap, md and device-mapper all claim a device exclusively (open(2), O_EXCL).
+	 */
+	int fd = open(path, O_RDONLY | O_EXCL | O_CLOEXEC);
+
+	if (fd >= 0) {
+		close(fd);
+		return 0;
+	}
+	if (errno != EBUSY)
+		return fail(RF_EXIT_IO, "%s: Failed to open the device: %m", path);
+	return fail(RF_EXIT_UNSAFE,
+		    "%s: The device is mounted or in use on this host. `lsblk %s` shows how it "
+		    "is used. Unmount or deactivate it on all hosts, remove it from "
+		    "/etc/fstab, and run the command again.",
+		    path, path);
+}
+
+static dev_t find_whole_disk(const struct lun *lun)
+{
+	dev_t whole, device = rf_block_device_number(lun->disk.path);
+
+	return blkid_devno_to_wholedisk(device, NULL, 0, &whole) ? device : whole;
+}
+
+bool lun_is_same(const struct lun *a, const struct lun *b)
+{
+	char x[RF_DEVICE_ID_BYTES], y[RF_DEVICE_ID_BYTES];
+
+	rf_device_whole_disk_id(x, a->disk.device_id, a->disk.device_id);
+	rf_device_whole_disk_id(y, b->disk.device_id, b->disk.device_id);
+	return find_whole_disk(a) == find_whole_disk(b) || (*x && !strcasecmp(x, y));
+}
+
+static bool is_blank_record(const char *record, const uint8_t *own_area)
+{
+	static const char zeros[RF_RECORD_BYTES];
+	struct rf_disk_header header;
+
+	memcpy(&header, record, sizeof(header));
+	return !memcmp(record, zeros, sizeof(zeros)) ||
+	       (own_area && le32toh(header.magic) == RF_DISK_MAGIC &&
+		!memcmp(header.area, own_area, RF_UUID_BYTES));
+}
+
+static int refuse_device_with_data(const struct disk *d, uint64_t at)
+{
+	return fail(RF_EXIT_UNSAFE,
+		    "%s: The device contains data at byte %" PRIu64
+		    ", so it cannot hold the quorum area. Nothing was written. `wipefs %s` "
+		    "lists known contents without erasing them. Specify an empty LUN of 16 MiB "
+		    "or more with --quorum-disk.",
+		    d->path, at, d->path);
+}
+
+int lun_check_blank(const struct disk *d, const uint8_t *own_area)
+{
+	char *chunk = disk_alloc_buffer(DISK_READ_MAX);
+	int rc = 0;
+
+	for (uint64_t at = 0; at < d->size_bytes && !rc; at += DISK_READ_MAX) {
+		size_t bytes;
+
+		if (at == BLANK_BYTES && d->size_bytes > 2 * BLANK_BYTES)
+			at = d->size_bytes - BLANK_BYTES;
+		bytes = d->size_bytes - at < DISK_READ_MAX ? d->size_bytes - at : DISK_READ_MAX;
+		rc = disk_read(d, chunk, bytes, at);
+		if (rc)
+			rc = disk_fail_io(d, rc, "Failed to read at byte %" PRIu64, at);
+		for (size_t i = 0; i < bytes && !rc; i += RF_RECORD_BYTES)
+			if (!is_blank_record(chunk + i, own_area))
+				rc = refuse_device_with_data(d, at + i);
+	}
+	free(chunk);
+	return rc;
+}

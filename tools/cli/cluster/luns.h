@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Names and checks the shared devices of a new cluster. Functions that return int print any
+ * error and return an exit code. */
+#ifndef RF_TOOLS_CLI_CLUSTER_LUNS_H
+#define RF_TOOLS_CLI_CLUSTER_LUNS_H
+
+#include "daemon/lib/config/config.h"
+#include "tools/cli/disk/disk.h"
+
+struct lun {
+	struct disk disk; /* The open device. Messages use the name that the user has given. */
+	/* The name for the configuration. If the device has a WWID, it is valid on every host.
+	 */
+	char shared_path[RF_CONFIG_PATH_BYTES];
+};
+
+/* Opens a block device for reading. A single path of a multipath device is refused. */
+int lun_open(struct lun *lun, const char *path);
+/* Fails if I/O to the device would bypass its multipath map. */
+int lun_check_multipath(const char *path);
+/* Fails if the device is mounted or otherwise in use on this host. */
+int lun_check_unused(const char *path);
+/* Returns true if two devices are the same LUN, or parts of the same LUN. */
+bool lun_is_same(const struct lun *a, const struct lun *b);
+/*
+ * Fails unless the start and the end of the device contain only zeros. If `own_area` is not
+ * NULL, records of the quorum area with that UUID are also accepted.
+ */
+int lun_check_blank(const struct disk *d, const uint8_t *own_area);
+
+#endif
