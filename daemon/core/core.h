@@ -35,7 +35,7 @@ enum rf_previous_boot {
 	RF_BOOT_CRASHED,     /* The daemon did not leave the area. */
 };
 
-/* The reasons why a node has not joined yet. node/decision_text.c describes each reason. */
+/* The reasons why a node has not joined yet. rf_join_reason_text() describes each reason. */
 enum rf_join_reason {
 	RF_JOIN_FOR_DISKS = 0,
 	RF_JOIN_FOR_OLD_WRITES,
@@ -603,6 +603,8 @@ struct rf_core_wait {
 	uint64_t since_ns, until_ns;
 };
 
+/* Return a sentence that explains why a node has not joined yet. */
+const char *rf_join_reason_text(enum rf_join_reason reason);
 void rf_core_wait(const struct rf_core *core, uint32_t volume, struct rf_core_wait *out);
 void rf_core_self(const struct rf_core *core, struct rf_core_self *out);
 void rf_core_volume(const struct rf_core *core, uint32_t volume, struct rf_core_volume *out);

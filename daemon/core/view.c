@@ -136,3 +136,21 @@ const char *rf_core_slot_host(const struct rf_core *c)
 {
 	return c->join.host;
 }
+
+const char *rf_join_reason_text(enum rf_join_reason reason)
+{
+	static const char *const texts[RF_JOIN_REASONS] = {
+		[RF_JOIN_FOR_DISKS] = "The quorum disks have not responded yet.",
+		[RF_JOIN_FOR_OLD_WRITES] =
+			"Writes of this node's previous daemon may still be in flight.",
+		[RF_JOIN_FOR_OLD_GATES] =
+			"The fence has not yet revoked the previous daemon's write access.",
+		[RF_JOIN_FOR_OLD_LEASE] =
+			"Any lease of another host with this node ID must expire first.",
+		[RF_JOIN_FOR_SLOT_CHECK] =
+			"The daemon is checking that no other host uses this node ID.",
+	};
+
+	rf_assert(reason < RF_JOIN_REASONS);
+	return texts[reason];
+}

@@ -52,25 +52,11 @@ bool rf_decision_has_disk(uint32_t code)
 	return code < RF_DECISION_COUNT && !strcmp(decision_table[code].a, "disk");
 }
 
-static const struct {
-	const char *name, *text;
-} join_reasons[RF_JOIN_REASONS] = {
-	[RF_JOIN_FOR_DISKS] = {"disks", "The quorum disks have not responded yet."},
-	[RF_JOIN_FOR_OLD_WRITES] =
-		{"old-writes", "Writes of this node's previous daemon may still be in flight."},
-	[RF_JOIN_FOR_OLD_GATES] =
-		{"old-gates",
-		 "The fence has not yet revoked the previous daemon's write access."},
-	[RF_JOIN_FOR_OLD_LEASE] =
-		{"old-lease", "Any lease of another host with this node ID must expire first."},
-	[RF_JOIN_FOR_SLOT_CHECK] =
-		{"slot-check", "The daemon is checking that no other host uses this node ID."},
+static const char *const join_reasons[RF_JOIN_REASONS] = {
+	[RF_JOIN_FOR_DISKS] = "disks",           [RF_JOIN_FOR_OLD_WRITES] = "old-writes",
+	[RF_JOIN_FOR_OLD_GATES] = "old-gates",   [RF_JOIN_FOR_OLD_LEASE] = "old-lease",
+	[RF_JOIN_FOR_SLOT_CHECK] = "slot-check",
 };
-
-const char *rf_join_reason_text(enum rf_join_reason reason)
-{
-	return join_reasons[reason].text;
-}
 
 struct line_buffer {
 	char *at;
@@ -154,8 +140,7 @@ static void append_decision_field(struct line_buffer *l, const char *name, uint6
 	} else if (has_prefix(name, "fenced")) {
 		append_to_line(l, "%s", rf_fence_kind_name((uint32_t)value));
 	} else if (has_prefix(name, "waits_for")) {
-		append_to_line(l, "%s",
-			       value < RF_JOIN_REASONS ? join_reasons[value].name : "?");
+		append_to_line(l, "%s", value < RF_JOIN_REASONS ? join_reasons[value] : "?");
 	} else if (has_prefix(name, "way")) {
 		rf_format_exclusion_methods(text, sizeof(text), (uint32_t)value);
 		append_to_line(l, "%s", text);

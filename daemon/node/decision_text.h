@@ -43,7 +43,4 @@ bool rf_decision_has_disk(uint32_t code);
  */
 void rf_format_exclusion_methods(char *out, size_t bytes, uint32_t methods);
 
-/* Return a sentence that explains why a node has not joined yet. */
-const char *rf_join_reason_text(enum rf_join_reason reason);
-
 #endif
