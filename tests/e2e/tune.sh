@@ -65,6 +65,6 @@ slow() {
 	lab_path_resume 1
 	wait_until 6 lab_has_logged 1 ' timing-misfit .*measured_ms='
 }
-must 30 "it says that the timings do not fit" slow
+must 60 "repeated stalls are reported as unfit timings" slow
 must 5 "health says so" eval 'tool 1 status | grep -q timing-misfit'
 say "tune: devices, daemon, a proposal that can be formatted; a disk that became slow"

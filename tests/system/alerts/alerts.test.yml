@@ -591,3 +591,42 @@ tests:
               summary: 'a handed vol0 over because a health check failed: unhealthy'
               description: 'Run `ringfence status` to see the new leader. Run `journalctl -u ringfenced | grep health` on a to see the output of the check.'
       - {eval_time: 20m, alertname: RingfenceHealthHandover}
+
+  - name: an unprotected volume raises one alert, even if the cause changes
+    interval: 1m
+    input_series:
+      - {series: 'ringfence_volume_info{volume="vol0",instance="a",area="x",cluster="prod",node="1"}', values: '1x8'}
+      - {series: 'ringfence_volume_info{volume="vol0",instance="b",area="x",cluster="prod",node="2"}', values: '1x8'}
+      - {series: 'ringfence_volume_info{volume="vol0",instance="c",area="y",cluster="test",node="1"}', values: '1x8'}
+      - {series: 'ringfence_is_leader{volume="vol0",instance="a"}', values: '1x8'}
+      - {series: 'ringfence_lease_remaining_seconds{volume="vol0",instance="a"}', values: '9x8'}
+      - {series: 'ringfence_protected{volume="vol0",instance="a"}', values: '1 0 0 0 1'}
+      - {series: 'ringfence_protected{volume="vol0",instance="b"}', values: '1 0 0 0 1'}
+      - {series: 'ringfence_protected{volume="vol0",instance="c"}', values: '1x8'}
+      - {series: 'ringfence_protection_info{volume="vol0",instance="a",level="unprotected",cause="joining"}', values: '_ 1 stale'}
+      - {series: 'ringfence_protection_info{volume="vol0",instance="a",level="degraded",cause="path-lost"}', values: '_ _ 1 1 stale'}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: RingfenceNotProtected}
+      - eval_time: 3m
+        alertname: RingfenceNotProtected
+        exp_alerts:
+          - exp_labels: {severity: warning, area: x, cluster: prod, volume: vol0}
+            exp_annotations:
+              writable: vol0 can be written now.
+              summary: 'volume vol0 of cluster prod is not protected, so the next fault can cause an outage'
+              description: 'Cause: path-lost. Run `ringfence status`. Its first lines name the host and the remedy.'
+      - {eval_time: 4m, alertname: RingfenceNotProtected}
+
+  - name: a daemon that waits for its storage raises the alert without knowing its area
+    interval: 1m
+    input_series:
+      - {series: 'ringfence_protected{volume="vol0",instance="a"}', values: '0x4'}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: RingfenceNotProtected
+        exp_alerts:
+          - exp_labels: {severity: warning, volume: vol0}
+            exp_annotations:
+              writable: It is not known whether the volumes can be written.
+              summary: 'volume vol0 is not protected, so the next fault can cause an outage'
+              description: 'Run `ringfence status`. Its first lines name the host and the remedy.'

@@ -69,6 +69,23 @@ groups:
             Waiting for:{{ range . }} {{ .Labels.reason }} ({{ .Value }} hosts){{ end }}. {{ end -}}
             Run `ringfence status` on each host to see the reason and the remedy. To check the quorum disks without a daemon, run `ringfence verify DEVICE`.
 
+      - alert: RingfenceNotProtected
+        # The cause is not a label, so a changing cause does not restart the waiting time.
+        expr: >
+          min by (area, cluster, volume) (
+          ringfence_protected * on (job, instance, volume) group_left (area, cluster) ringfence_volume_info
+          or on (job, instance, volume) ringfence_protected) == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          writable: *writable
+          summary: "volume {{ $labels.volume }}{{ with $labels.cluster }} of cluster {{ . }}{{ end }} is not protected, so the next fault can cause an outage"
+          description: >-
+            {{ with printf "count by (cause) (ringfence_protection_info{volume='%s',level!='protected'} and on (job, instance, volume) ringfence_volume_info{area='%s'})" $labels.volume $labels.area | query -}}
+            Cause:{{ range sortByLabel "cause" . }} {{ .Labels.cause }}{{ end }}. {{ end -}}
+            Run `ringfence status`. Its first lines name the host and the remedy.
+
       - alert: RingfenceTwoLeaders
         # Count nodes instead of scrape targets, because one node can be scraped twice.
         expr: >

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the protection verdict and the encoding of the status reports that feed it. */
+#include "daemon/faults/verdict.h"
+#include "daemon/lib/status/fault_table.h"
+#include "support.h"
+
+static struct rf_verdict_input in;
+static struct rf_condition *const a = &in.node[1].condition, *const b = &in.node[2].condition,
+				  *const c = &in.node[3].condition;
+
+/* Host a leads, and b is its standby. Host c exists only if a test sets in.nodes to 3. */
+static int reset_cluster(void **state)
+{
+	(void)state;
+	in = (struct rf_verdict_input){.nodes = 2, .leader = 1};
+	for (unsigned n = 1; n <= 3; n++)
+		in.node[n] = (struct rf_verdict_node){
+			.host = {(char)('a' + n - 1)},
+			.is_known = true,
+			.is_voter = true,
+			.condition = {.fence = RF_FENCED_RESERVATION_GATE,
+				      .is_active = n == 1,
+				      .paths = {{2, 2, false}, {2, 2, false}}},
+		};
+	return 0;
+}
+
+/* Assert the verdict on a and on b. Each host gets the other's condition through a report. */
+static void assert_verdict(enum rf_protection level, const char *cause, const char *text)
+{
+	for (in.self = 1; in.self <= 2; in.self++) {
+		struct rf_verdict_input view = in;
+		struct rf_wire_condition wire;
+		struct rf_verdict v;
+
+		rf_condition_encode(&wire, &in.node[3 - in.self].condition);
+		rf_condition_decode(&view.node[3 - in.self].condition, &wire);
+		rf_verdict_decide(&v, &view);
+		assert_string_equal(v.cause, cause);
+		assert_int_equal(v.level, level);
+		assert_int_equal(v.standby != 0, level <= RF_PROTECTION_DEGRADED);
+		if (!strstr(v.text, text) || v.text[strlen(v.text) - 1] != '.')
+			fail_msg("unexpected text: %s", v.text);
+	}
+}
+
+static void leader_must_serve_the_volume(void **state)
+{
+	(void)state;
+	a->obstacle = RF_OBSTACLE_PAUSED;
+	assert_verdict(RF_PROTECTION_FULL, "", "b can take over. 2 of 2 paths on both.");
+	a->is_service_down = true;
+	assert_verdict(RF_PROTECTION_DOWN, "service-down", "on a");
+	a->is_active = false;
+	assert_verdict(RF_PROTECTION_DOWN, "leader-change", "a is still");
+	strcpy(a->fault, "service-fails");
+	assert_verdict(RF_PROTECTION_DOWN, "service-fails", "failed on a");
+	a->obstacle = RF_OBSTACLE_NO_DEVICE;
+	assert_verdict(RF_PROTECTION_DOWN, "no-device", "a cannot reach");
+	in.leader = 0;
+	assert_verdict(RF_PROTECTION_DOWN, "no-leader", "no leader");
+}
+
+static void every_obstacle_disqualifies_the_standby(void **state)
+{
+	(void)state;
+	memset(in.node[2].host, 'b', sizeof(in.node[2].host) - 1);
+	/* A joining host does not know the leader, so its own verdict has another level. */
+	for (b->obstacle = RF_OBSTACLE_UNKNOWN; b->obstacle < RF_OBSTACLE_COUNT; b->obstacle++)
+		if (b->obstacle != RF_OBSTACLE_JOINING)
+			assert_verdict(RF_PROTECTION_NONE, rf_obstacle_name(b->obstacle),
+				       in.node[2].host);
+}
+
+static void every_fault_on_any_host_counts(void **state)
+{
+	for (unsigned node = 1; node <= 3; node++)
+		for (unsigned i = 0; i <= RF_FAULT_COUNT; i++) {
+			const char *name = i < RF_FAULT_COUNT ? rf_fault_types[i].cause
+							      : "of-a-later-version";
+
+			if (node == 1 && i == RF_FAULT_SERVICE_CHECK)
+				continue;
+			reset_cluster(state);
+			in.nodes = node == 3 ? 3 : 2;
+			strcpy(in.node[node].condition.fault, name);
+			assert_verdict(RF_PROTECTION_DEGRADED, name, "`ringfence ");
+			in.node[node].condition.is_fault_severe = true;
+			assert_verdict(node == 3 ? RF_PROTECTION_DEGRADED : RF_PROTECTION_NONE,
+				       name, "`ringfence ");
+		}
+}
+
+static void standby_needs_the_services_and_a_fence(void **state)
+{
+	(void)state;
+	a->services = 2;
+	b->services = 1;
+	assert_verdict(RF_PROTECTION_NONE, "no-service", "b lacks a service");
+	b->services = 2;
+	a->fence = RF_FENCED_TARGET;
+	assert_verdict(RF_PROTECTION_NONE, "unenforced", "cannot block the writes of a");
+	a->fence = b->fence = RF_FENCED_EXPIRY;
+	assert_verdict(RF_PROTECTION_NONE, "unenforced", "no fence rejects");
+}
+
+static void survivors_need_a_quorum(void **state)
+{
+	(void)state;
+	in.needs_majority = true;
+	assert_verdict(RF_PROTECTION_NONE, "no-quorum", "--quorum survivors");
+	in.nodes = 3;
+	*c = (struct rf_condition){.obstacle = RF_OBSTACLE_PRIORITY,
+				   .paths[RF_LUN_QUORUM] = {1, 1, false}};
+	assert_verdict(RF_PROTECTION_FULL, "", "b can take over");
+	c->obstacle = RF_OBSTACLE_SILENT;
+	assert_verdict(RF_PROTECTION_NONE, "no-quorum", "1 of 2 required votes");
+	in.needs_majority = false;
+	assert_verdict(RF_PROTECTION_DEGRADED, "node-silent", "c is not responding");
+	c->obstacle = RF_OBSTACLE_ABSENT;
+	assert_verdict(RF_PROTECTION_FULL, "", "b can take over");
+	in.node[2].is_voter = in.node[3].is_voter = false;
+	assert_verdict(RF_PROTECTION_NONE, "no-quorum", "--voters");
+}
+
+static void lost_and_missing_paths_count(void **state)
+{
+	(void)state;
+	b->paths[RF_LUN_QUORUM] = (struct rf_path_count){1, 1, true};
+	assert_verdict(RF_PROTECTION_DEGRADED, "path-missing",
+		       "b has 1 of 2 paths to the quorum disk");
+	a->paths[RF_LUN_QUORUM] = b->paths[RF_LUN_QUORUM];
+	assert_verdict(RF_PROTECTION_DEGRADED, "path-missing", "only one path");
+	a->paths[RF_LUN_DATA].working = 1;
+	strcpy(a->fault, "path-lost");
+	assert_verdict(RF_PROTECTION_DEGRADED, "path-lost",
+		       "a has 1 of 2 paths to the data device");
+}
+
+static void unknown_condition_is_not_protected(void **state)
+{
+	(void)state;
+	in.node[2].lacks_report = true;
+	assert_verdict(RF_PROTECTION_DEGRADED, "no-report", "b has not reported");
+}
+
+static void malformed_reports_are_harmless(void **state)
+{
+	struct rf_wire_report r = {.kind = RF_WIRE_REPORT, .count = 2};
+
+	(void)state;
+	for (size_t len = 0; len <= sizeof(r); len++)
+		assert_int_equal(rf_report_is_valid(&r, len, 2), len >= 84);
+	assert_false(rf_report_is_valid(&r, sizeof(r), 1));
+	memset(&r, 0xff, sizeof(r));
+	r.count = 1;
+	assert_false(rf_report_is_valid(&r, sizeof(r), RF_VOLUMES_MAX));
+	rf_condition_decode(b, &r.volume[0]);
+	assert_int_equal(b->obstacle, RF_OBSTACLE_UNKNOWN);
+	assert_int_equal(b->fence, RF_FENCED_UNKNOWN);
+	assert_string_equal(b->fault, "-----------------------");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(leader_must_serve_the_volume, reset_cluster),
+		cmocka_unit_test_setup(every_obstacle_disqualifies_the_standby, reset_cluster),
+		cmocka_unit_test_setup(every_fault_on_any_host_counts, reset_cluster),
+		cmocka_unit_test_setup(standby_needs_the_services_and_a_fence, reset_cluster),
+		cmocka_unit_test_setup(survivors_need_a_quorum, reset_cluster),
+		cmocka_unit_test_setup(lost_and_missing_paths_count, reset_cluster),
+		cmocka_unit_test_setup(unknown_condition_is_not_protected, reset_cluster),
+		cmocka_unit_test_setup(malformed_reports_are_harmless, reset_cluster),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
