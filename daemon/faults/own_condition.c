@@ -110,6 +110,7 @@ void rf_get_own_condition(struct rf_condition *c, const struct area_state *p, ui
 	rf_volume_core_view(m, &v);
 	summarize_faults(c, rf_faults_detect_volume(m, area_faults), &v);
 	c->is_active = v.role == RF_ROLE_ACTIVE;
+	c->is_service_down = m->is_service_down;
 	c->fence = get_effective_fence(m);
 	c->services = (uint8_t)MIN(m->services, UINT8_MAX);
 	for (unsigned use = 0; use < RF_LUN_USES; use++)

@@ -10,8 +10,8 @@
 
 #include "daemon_sim.h"
 
-/* A daemon has helper processes to open disks, start fencers and read the configuration. */
-#define HELPERS 3u
+/* Helper processes open disks, count paths, start fencers and read the configuration. */
+#define HELPERS 4u
 #define HEAL_NS (20 * SECOND_NS) /* Each fault is cleared after this time. */
 
 /* These faults exist only in the daemon simulator and not in tests/sim/core. */

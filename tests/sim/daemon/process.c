@@ -240,7 +240,8 @@ void days_sent(const uint8_t *message, size_t len)
 {
 	const struct rf_effect e = {.kind = RF_DO_SEND, .send = {.data = message, .len = len}};
 
-	oracle_sent(test_env, running->host, &e);
+	if (message[0] != RF_WIRE_REPORT)
+		oracle_sent(test_env, running->host, &e);
 }
 
 void days_exit_message(const uint8_t *datagram, size_t len)

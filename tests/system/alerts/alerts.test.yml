@@ -248,7 +248,7 @@ tests:
             exp_annotations:
               writable: It is not known whether the volumes can be written.
               summary: 'a: multicast from this host does not reach all nodes'
-              description: 'Volumes can be written, because the host has switched to unicast. Check for a firewall, or a switch or bridge that snoops IGMP without a querier. Run `ringfence doctor`.'
+              description: 'The host has switched to unicast, and `ringfence status` shows whether that works. Check for a firewall, or a switch or bridge that snoops IGMP without a querier. Run `ringfence doctor`.'
       - {eval_time: 7m, alertname: RingfenceMulticastLost}
 
   - name: the only quorum disk is dead
@@ -580,7 +580,7 @@ tests:
             exp_annotations:
               writable: It is not known whether the volumes can be written.
               summary: 'a leads vol0, but its service check fails'
-              description: 'The volume can be written. Run `ringfence status` on a to see why the volume was not handed over. Run the configured leader-command manually to find the cause.'
+              description: 'The volume can be written. Run `ringfence status` on a to see why the volume was not handed over. Check the unit that it names, or run the configured leader-command manually.'
       - {eval_time: 4m, alertname: RingfenceServiceFails}
       - eval_time: 4m
         alertname: RingfenceHealthHandover

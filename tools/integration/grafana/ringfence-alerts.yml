@@ -256,7 +256,7 @@ groups:
         annotations:
           writable: *writable
           summary: "{{ $labels.instance }}: multicast from this host does not reach all nodes"
-          description: "Volumes can be written, because the host has switched to unicast. Check for a firewall, or a switch or bridge that snoops IGMP without a querier. Run `ringfence doctor`."
+          description: "The host has switched to unicast, and `ringfence status` shows whether that works. Check for a firewall, or a switch or bridge that snoops IGMP without a querier. Run `ringfence doctor`."
 
       - alert: RingfenceMessagesRejected
         expr: sum by (instance, reason) (rate(ringfence_messages_rejected_total{reason=~"key|seal|replay"}[5m])) > 1
@@ -290,7 +290,7 @@ groups:
         annotations:
           writable: *writable
           summary: "{{ $labels.instance }} leads {{ $labels.volume }}, but its service check fails"
-          description: "The volume can be written. Run `ringfence status` on {{ $labels.instance }} to see why the volume was not handed over. Run the configured leader-command manually to find the cause."
+          description: "The volume can be written. Run `ringfence status` on {{ $labels.instance }} to see why the volume was not handed over. Check the unit that it names, or run the configured leader-command manually."
 
       - alert: RingfenceHealthHandover
         expr: increase(ringfence_health_handovers_total[15m]) > 0
