@@ -43,15 +43,6 @@ silent 'fence = gate'
 expect_exit 0 as_scsi tune --for 1 "$LAB_AREA"
 expect_output 'for 1200 s on .* the grace time is 200 ms'
 
-# Reached over a link, which may be away for a while: patience, also for a quick disk.
-session=$LAB/sys/devices/host0/target/iscsi_session/target
-mkdir -p "$session"
-say 120 >"$session/recovery_tmo"
-as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
-expect_output 'profile san .long timeouts., because the storage paths to .* use --profile fast'
-expect_output '^Suspect +3500 ms'
-rm -r "$LAB/sys/devices/host0/target/iscsi_session"
-
 # Without end: that protects nobody.
 limits 30 -1
 as_scsi doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1

@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "daemon/lib/inflight/transport.h"
 #include "fence/fencer/gate/inflight.h"
 #include "ringfence/flight.h"
 
@@ -116,6 +117,14 @@ static struct rf_flight find(unsigned major, unsigned minor)
 
 	assert_int_equal(rf_flight_find(sysfs, major, minor, table, &f), 0);
 	return f;
+}
+
+static struct rf_transport find_transport(unsigned major, unsigned minor)
+{
+	struct rf_transport t;
+
+	assert_int_equal(rf_transport_find(sysfs, major, minor, table, &t), 0);
+	return t;
 }
 
 static void dm(const char *name, const char *minor, const char *uuid)
@@ -280,10 +289,12 @@ static void a_remote_port(void **state)
 	file("devices/host1/rport-1:0-2/fc_remote_ports/rport-1:0-2/fast_io_fail_tmo", "off");
 	f = find(8, 0);
 	assert_int_equal(f.part[RF_FLIGHT_LINK].ms, 60000);
+	assert_int_equal(find_transport(8, 0).link_failure_ms, 60000);
 	assert_non_null(strstr(f.part[RF_FLIGHT_LINK].setting, "dev_loss_tmo"));
 	file("devices/host1/rport-1:0-2/fc_remote_ports/rport-1:0-2/fast_io_fail_tmo", "5");
 	f = find(8, 0);
 	assert_int_equal(f.part[RF_FLIGHT_LINK].ms, 5000);
+	assert_int_equal(find_transport(8, 0).link_failure_ms, 5000);
 	assert_int_equal(f.ms, SCSI_MS + 5000);
 }
 
@@ -464,6 +475,7 @@ static void a_controller_in_this_host(void **state)
 /* Two controllers of one subsystem; the namespace itself has no limits. */
 static void a_shared_namespace(void **state)
 {
+	struct rf_transport t;
 	struct rf_flight f;
 
 	(void)state;
@@ -493,6 +505,16 @@ static void a_shared_namespace(void **state)
 	assert_int_equal(f.part[RF_FLIGHT_LINK].ms, 600000);
 	assert_int_equal(f.ms, 1240000);
 	assert_unsafe(f, RF_UNBOUNDED_NVME_MULTIPATH, 1240, "nvme0n1");
+	assert_true(find_transport(259, 1).has_unknown_timeout);
+	file("devices/fabrics/nvme1/kato", "5");
+	file("devices/fabrics/nvme2/kato", "8");
+	file("devices/fabrics/nvme2/address", "traddr=192.0.2.9,trsvcid=4420,host_iface=eth2");
+	t = find_transport(259, 1);
+	assert_true(t.is_multipath && !t.has_unknown_timeout);
+	assert_int_equal(t.link_failure_ms, 16000);
+	assert_int_equal(t.queue_ms, 600000);
+	assert_string_equal(t.portal[0].address, "192.0.2.9");
+	assert_string_equal(t.portal[0].interface, "eth2");
 	file("devices/fabrics/nvme2/fast_io_fail_tmo", "5");
 	file("devices/subsys/nvme-subsys0/nvme0n1/delayed_removal_secs", "7");
 	assert_int_equal(find(259, 1).ms, 652000);

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the timings that are derived from the platform and from the settings of a SAN. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "ringfence/gate.h"
+#include "tools/cli/format/derive.h"
+#include "tools/cli/timing/recommend.h"
+
+static const struct rf_transport iscsi = {.links = 2,
+					  .is_multipath = true,
+					  .link_failure_ms = 15000,
+					  .settings = "iSCSI",
+					  .command_ms = 30000};
+
+static struct derived_timing derive_with(struct timing_site site, const struct rf_transport *t)
+{
+	struct derived_timing d;
+
+	timing_site_add_transport(&site, t);
+	timing_derive(&site, &d);
+	return d;
+}
+
+static uint32_t derive_suspect_ms(enum platform platform, unsigned links, unsigned shared)
+{
+	struct timing_site site = {
+		.platform = platform, .heartbeat_links = links, .shared_links = shared};
+	struct rf_transport t = iscsi;
+
+	t.portals = 2;
+	return derive_with(site, &t).timing.suspect_ms;
+}
+
+static void suspect_follows_platform_and_links(void **state)
+{
+	(void)state;
+	assert_int_equal(derive_suspect_ms(PLATFORM_BARE_METAL, 1, 0), 500);
+	assert_int_equal(derive_suspect_ms(PLATFORM_VIRTUAL, 1, 0), 2000);
+	assert_int_equal(derive_suspect_ms(PLATFORM_EMULATED, 1, 0), 5000);
+	assert_int_equal(derive_suspect_ms(PLATFORM_BARE_METAL, 1, 1), 5000);
+	assert_int_equal(derive_suspect_ms(PLATFORM_BARE_METAL, 2, 1), 500);
+	assert_int_equal(derive_suspect_ms(PLATFORM_BARE_METAL, 0, 0), 5000);
+}
+
+static void every_result_is_valid_during_a_stall(void **state)
+{
+	struct rf_transport t = iscsi;
+
+	(void)state;
+	for (int p = PLATFORM_BARE_METAL; p <= PLATFORM_EMULATED; p++)
+		for (uint64_t s = 0; s <= UINT32_MAX; s = 2 * s + 1) {
+			struct derived_timing d;
+
+			t.link_failure_ms = s * 1000;
+			d = derive_with((struct timing_site){.platform = p}, &t);
+			assert_true(d.stall_ms >= 15000 && (d.stall_ms >= s * 1000 || s > 180));
+			assert_int_equal(rf_timing_check(&d.timing, d.stall_ms * 1000),
+					 RF_TIMING_OK);
+			assert_true(d.timing.lease_ms >= RF_GATE_STOCK_LEASE_MS_MIN);
+			assert_true(d.timing.slot_timeout_ms > d.stall_ms);
+			assert_true(d.timing.isolation_ms > 15000);
+		}
+}
+
+static void unknown_settings_lengthen_the_timings(void **state)
+{
+	struct timing_site site = {0};
+	struct rf_transport t = iscsi;
+	struct derived_timing d = derive_with(site, &t);
+
+	(void)state;
+	assert_int_equal(d.timing.lease_ms, 35000);
+	assert_int_equal(d.timing.inflight_ms, 45000);
+	t.queue_ms = RF_FLIGHT_EVER;
+	assert_int_equal(derive_with(site, &t).timing.inflight_ms, 120000);
+	timing_site_add_device(&site, "/dev/null");
+	d = derive_with(site, &iscsi);
+	assert_int_equal(d.timing.lease_ms, 65000);
+	assert_int_equal(d.timing.inflight_ms, 120000);
+	assert_int_equal(d.path_failover_ms, 0);
+}
+
+static void single_path_lengthens_only_in_flight(void **state)
+{
+	struct rf_transport t = iscsi;
+	struct derived_timing d;
+
+	(void)state;
+	t.is_multipath = false;
+	t.link_failure_ms = 130000;
+	d = derive_with((struct timing_site){0}, &t);
+	assert_int_equal(d.timing.lease_ms, 35000);
+	assert_int_equal(d.timing.inflight_ms, 160000);
+}
+
+static void tune_agrees_unless_it_measured_delays(void **state)
+{
+	struct rf_timing derived = derive_with((struct timing_site){0}, &iscsi).timing,
+			 proposed;
+	struct stall_histograms stalls = {0};
+
+	(void)state;
+	assert_true(recommend_san_timing(&proposed, &derived, &derived, &stalls, 15000000));
+	assert_memory_equal(&proposed, &derived, sizeof(derived));
+	stalls.host.bucket[RF_METRIC_BOUNDS] = 1;
+	assert_true(recommend_san_timing(&proposed, &derived, &derived, &stalls, 40000000));
+	assert_true(proposed.suspect_ms > derived.suspect_ms && proposed.lease_ms > 80000);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(suspect_follows_platform_and_links),
+		cmocka_unit_test(every_result_is_valid_during_a_stall),
+		cmocka_unit_test(unknown_settings_lengthen_the_timings),
+		cmocka_unit_test(single_path_lengthens_only_in_flight),
+		cmocka_unit_test(tune_agrees_unless_it_measured_delays),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
