@@ -28,8 +28,9 @@ void outages_add(struct json_object *doc, const struct outage_inputs *in)
 	uint64_t expiry_ms =
 		rf_timing_failover_expiry_ns(t, in->disk_us, RTT_ASSUMED_US) / RF_MS_NS;
 	uint64_t host_ms = (in->waits_for_lease ? expiry_ms : takeover_ms) + in->fence_wait_ms;
-	uint64_t storage_ms =
-		MAX(host_ms, takeover_ms + t->lease_ms + t->hold_ms + in->fence_wait_ms);
+	/* No suspect timeout follows when a leader gives up (rule GIVEN_UP). */
+	uint64_t storage_ms = MAX(host_ms, takeover_ms - t->suspect_ms + t->lease_ms +
+						   t->hold_ms + in->fence_wait_ms);
 	bool is_path_fatal = in->path_failover_ms > rf_timing_tolerated_disk_ms(t);
 
 	add_outage(rows, "host", "The leader loses power or freezes", true, host_ms);

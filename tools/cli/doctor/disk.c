@@ -18,6 +18,7 @@
 #include "daemon/lib/area/device_id.h"
 #include "daemon/lib/area/volumes.h"
 #include "daemon/lib/area/multipath.h"
+#include "daemon/lib/area/path_count.h"
 #include "daemon/lib/format/voters.h"
 #include "ringfence/error.h"
 #include "tools/cli/timing_text.h"
@@ -192,6 +193,24 @@ static void check_disk_writable(const struct disk *d)
 			      "The device is write-protected.");
 }
 
+static void check_working_paths(const char *path, dev_t device)
+{
+	struct rf_path_count n = rf_count_paths("/sys", device, rf_read_map_status);
+	enum doctor_verdict verdict = DOCTOR_PASS;
+
+	if (!n.total)
+		return;
+	if (n.working < n.total || n.has_one_path_map)
+		verdict = n.working ? DOCTOR_WARN : DOCTOR_FAIL;
+	doctor_report(verdict, "multipath", path,
+		      "Restore the missing paths. `multipath -ll` or `nvme list-subsys` shows "
+		      "their state.",
+		      "%u of %u storage paths work.%s", n.working, n.total,
+		      n.has_one_path_map
+			      ? " A multipath device with only one path has no redundancy."
+			      : "");
+}
+
 static void check_multipath(const char *path)
 {
 	dev_t device = rf_block_device_number(path);
@@ -199,6 +218,8 @@ static void check_multipath(const char *path)
 
 	if (device && rf_multipath_is_bypassed("/sys", device, path, text, sizeof(text)))
 		doctor_report(DOCTOR_FAIL, "multipath", path, NULL, "%s", text);
+	else if (device)
+		check_working_paths(path, device);
 }
 
 static void check_area_matches_config(struct doctor *d, unsigned a, const struct disk *disk)

@@ -152,9 +152,10 @@ static void derive_lease(const struct timing_site *site, struct derived_timing *
 	snprintf(d->reason[REASON_LEASE], TIMING_REASON_BYTES,
 		 "The lease is %u s, to outlast a storage stall of %u s. %s.%s",
 		 d->timing.lease_ms / 1000, ms / 1000, cause,
-		 d->path_failover_ms > ms ? " A failed path can therefore cause a failover. "
-					    "Set fast_io_fail_tmo in multipath.conf."
-					  : "");
+		 d->path_failover_ms >= d->timing.lease_ms
+			 ? " A failed path can therefore cause a failover. "
+			   "Set fast_io_fail_tmo in multipath.conf."
+			 : "");
 }
 
 /*
