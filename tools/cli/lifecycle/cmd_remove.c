@@ -33,7 +33,7 @@ static const struct opt opts[] = {
 	{0},
 };
 
-enum { STEP_CHECK, STEP_PAUSE, STEP_STOP, STEP_DELETE, STEP_COUNT };
+enum { STEP_CHECK, STEP_PAUSE, STEP_SERVICES, STEP_STOP, STEP_DELETE, STEP_COUNT };
 
 static const struct removal_step {
 	const char *name, *action;
@@ -42,10 +42,11 @@ static const struct removal_step {
 } steps[STEP_COUNT] = {
 	[STEP_CHECK] = {"check", "check the host", NULL, remove_check_host},
 	[STEP_PAUSE] = {"pause", "pause the node", NULL, remove_pause_node},
-	[STEP_STOP] =
-		{"stop", "stop the node",
-		 "Stopping the services and the daemon, and removing the units and gates.",
-		 remove_stop_host},
+	[STEP_SERVICES] = {"services", "stop the services", "Stopping the services.",
+			   remove_stop_services},
+	[STEP_STOP] = {"stop", "stop the node",
+		       "Stopping the daemon, and removing the units and gates.",
+		       remove_stop_host},
 	[STEP_DELETE] = {"delete", "delete the files",
 			 "Deleting the key and the configuration.", remove_delete_files},
 };
@@ -123,8 +124,12 @@ static void print_removal_plan(const struct rf_config *c)
 
 static int execute_removal(void)
 {
-	/* All nodes are paused first, so that none takes over when the leader stops. */
-	int rc = run_step_on_hosts(&steps[STEP_PAUSE]) ?: run_step_on_hosts(&steps[STEP_STOP]);
+	/*
+	 * All nodes are paused first, so that none takes over. The services stop before any
+	 * daemon, because a leader that has lost its voters could no longer let them write
+	 * their data.
+	 */
+	int rc = run_step_on_hosts(&steps[STEP_PAUSE]) ?: run_step_on_hosts(&steps[STEP_SERVICES]) ?: run_step_on_hosts(&steps[STEP_STOP]);
 
 	if (!rc && !local_only)
 		rc = remove_clear_storage(&removal, &hosts);

@@ -48,7 +48,8 @@ struct removal {
 int remove_check_host(const struct removal *r);
 int remove_check_no_daemon(const struct removal *r);
 int remove_pause_node(const struct removal *r);
-/* Stops the services and the daemon, and removes the units and the gates. */
+int remove_stop_services(const struct removal *r);
+/* Stops the daemon, and removes the units and the gates. */
 int remove_stop_host(const struct removal *r);
 /* Deletes the key, and then the configuration. */
 int remove_delete_files(const struct removal *r);

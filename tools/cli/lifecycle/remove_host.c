@@ -127,6 +127,12 @@ static bool is_managed_by_systemd(const struct removal *r)
 	       (!find_cluster_daemon(r, &pid) && pid && unit.pid == (uint64_t)pid);
 }
 
+int remove_stop_services(const struct removal *r)
+{
+	return is_managed_by_systemd(r) ? systemctl_run("stop", "ringfence-leader@*.target")
+					: 0;
+}
+
 struct service_removal {
 	const struct removal *removal;
 	int result;
@@ -171,7 +177,6 @@ int remove_stop_host(const struct removal *r)
 {
 	struct service_removal services = {.removal = r};
 	bool is_managed = is_managed_by_systemd(r);
-	/* The unit stops the services first, while they can still write their data. */
 	int rc = is_managed ? lifecycle_run(hosts_local(), "stop " DAEMON_UNIT,
 					    HOST_ARGV("systemctl", "--quiet", "disable",
 						      "--now", DAEMON_UNIT))
