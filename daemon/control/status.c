@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "daemon/node/decision_text.h"
 #include "daemon/core/status_values.h"
 #include "daemon/lib/format/fence_verdict.h"
 #include "daemon/lib/format/timing.h"

@@ -82,8 +82,9 @@ static uint8_t get_effective_fence(const struct volume_state *m)
 {
 	const struct rf_driver_facts *driver = rf_driver_facts(m->driver);
 
-	return driver && rf_fencer_has(driver->can, RF_CAP_ENFORCES) ? (uint8_t)m->fence.kind
-								     : RF_FENCED_EXPIRY;
+	return driver && rf_fencer_has(driver->can, RF_CAP_ENFORCES)
+		       ? (uint8_t)m->fence.kind
+		       : (uint8_t)rf_fence_kind_from_can(0);
 }
 
 void rf_get_own_condition(struct rf_condition *c, const struct area_state *p, uint32_t number,

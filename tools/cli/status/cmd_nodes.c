@@ -2,6 +2,7 @@
 /* `ringfence nodes` lists the nodes with the age of their last network and disk heartbeats. */
 #include <string.h>
 
+#include "daemon/lib/status/fault_table.h"
 #include "tools/cli/output.h"
 #include "status_json.h"
 #include "tools/common/tool.h"
@@ -32,6 +33,18 @@ static bool should_list_node(const struct rf_ctl_node *n)
 	       (n->state && n->state != RF_SLOT_FREE);
 }
 
+/*
+ * Return true if heartbeats carry this problem as a health flag. The table then shows only the
+ * flag, because handovers depend on it, and a status report can arrive earlier or later.
+ */
+static bool is_heartbeat_flag(const char *problem)
+{
+	for (uint32_t flag = RF_HEALTH_PAUSED; flag <= RF_HEALTH_MAINTENANCE; flag <<= 1)
+		if (!strcmp(rf_health_flag_name(flag) ?: "", problem))
+			return true;
+	return false;
+}
+
 /* Show a node's problem in the table, because its slot and its health flags can be outdated. */
 static void merge_problem_into_row(struct json_object *o, const char *problem, bool has_flags)
 {
@@ -41,7 +54,7 @@ static void merge_problem_into_row(struct json_object *o, const char *problem, b
 		out_text(o, "state", "joined,silent");
 	if (!strcmp(problem, "joining"))
 		out_text(o, "state", problem);
-	if (!strstr(health, problem))
+	if (!is_heartbeat_flag(problem) && !strstr(health, problem))
 		out_format(o, "health", "%s%s%s", problem, has_flags ? "," : "",
 			   has_flags ? health : "");
 }
