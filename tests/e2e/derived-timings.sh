@@ -56,7 +56,7 @@ run_doctor() {
 	on_san ringfence doctor --config "$conf" >"$LAB/out" 2>&1
 }
 expect_json() {
-	json_true "$1" <"$LAB/out" || lab_fail "$1 is false for: $(cat "$LAB/out")"
+	json_true "$1" <"$LAB/out" >/dev/null || lab_fail "$1 is false for: $(cat "$LAB/out")"
 }
 reject_output() {
 	! grep -Eq -- "$1" "$LAB/out" || lab_fail "unexpected '$1' in: $(cat "$LAB/out")"

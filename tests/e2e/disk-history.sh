@@ -22,12 +22,12 @@ expect_exit 0 rf verify "$image"
 expect_exit 0 rf history "$image"
 expect_output '^vol0: epoch 11, claimed by node 1$'
 expect_output '^ *1 +1 san-a .*first +resigned +64.000 ms none'
-expect_output '^ *5 +2 san-b .*silence +superseded +1879.000 ms expired'
+expect_output '^ *5 +2 san-b .*silence +superseded +1.9 s expired'
 expect_output '^ *7 +1 san-a .*released +no-word'
 expect_output '^ *11 +1 san-a +2026-11-30 06:43:21Z +- released +leads'
 expect_output '^1 epochs in this range have no entry'
 expect_exit 0 rf history --phases --volume vol0 "$image"
-expect_output '^ *5 +2 silence +1879.000 ms 361.000 ms 388.000 ms 55.000 ms 1043.000 ms 6.000 ms +26.000 ms'
+expect_output '^ *5 +2 silence +1.9 s 361.000 ms 388.000 ms 55.000 ms +1.0 s 6.000 ms +26.000 ms'
 ! grep -q spare "$LAB/out" || lab_fail "--volume shows the other one"
 expect_exit 0 rf history --last 2 --volume 0 "$image"
 [ "$(grep -c san- "$LAB/out")" = 2 ] || lab_fail "--last 2: $(cat "$LAB/out")"

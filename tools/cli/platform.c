@@ -12,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/sysfs.h"
 #include "platform.h"
 
 #define LOWER_PREFIX "lower_"
@@ -32,6 +31,17 @@ enum platform platform_detect(void)
 	return memcmp(reg, "TCGTCGTCGTCG", sizeof(reg)) ? PLATFORM_VIRTUAL : PLATFORM_EMULATED;
 }
 #else
+static bool first_line_contains(const char *path, const char *text)
+{
+	FILE *f = fopen(path, "re");
+	char line[128];
+	bool found = f && fgets(line, sizeof(line), f) && strstr(line, text);
+
+	if (f)
+		fclose(f);
+	return found;
+}
+
 /* Without CPUID, only the firmware identifies a guest. Emulation cannot be distinguished. */
 enum platform platform_detect(void)
 {
@@ -51,11 +61,9 @@ enum platform platform_detect(void)
 		{"/sys/class/dmi/id/product_name", "OpenStack"},
 		{"/sys/class/dmi/id/product_name", "Google Compute Engine"},
 	};
-	char line[128];
 
 	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
-		if (rf_sysfs_read_line(line, sizeof(line), "%s", signs[i].file) &&
-		    strstr(line, signs[i].text))
+		if (first_line_contains(signs[i].file, signs[i].text))
 			return PLATFORM_VIRTUAL;
 	return PLATFORM_BARE_METAL;
 }

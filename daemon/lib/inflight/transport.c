@@ -123,7 +123,7 @@ static void add_transport_link(struct inflight_walk *w, const char *class, const
 int rf_transport_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_table table,
 		      struct rf_transport *t)
 {
-	struct rf_flight f;
+	struct rf_flight f = {0};
 	struct inflight_walk w = {
 		.read_table = table, .result = &f, .on_link = add_transport_link, .ctx = t};
 	const struct rf_flight_part *command = &f.part[RF_FLIGHT_COMMAND];

@@ -102,7 +102,8 @@ static int format_devices(struct format_plan *p)
 	 */
 	if (p->super.place != RF_PLACE_WHOLE)
 		warn_about_inflight_time(p->disk, p->disks, p->super.timing.grace_ms);
-	if (!has_reserve_option)
+	/* A device without an ID, such as an image file, is not a LUN. */
+	if (!has_reserve_option && p->disk[0].device_id[0])
 		note("%s will hold both the quorum area and the data of volume %s. If this "
 		     "device is a separate quorum LUN, as fence = reservation requires, format "
 		     "it with --reserve whole instead.",
