@@ -380,7 +380,8 @@ static void drop_absent_target(struct rf_core *c, struct volume *v)
 {
 	uint32_t to = v->closing.handover_to;
 
-	if (!RF_RULE(TARGET_LEFT, to && c->peer[to].state == RF_SLOT_FREE))
+	if (v->closing.superseded_by ||
+	    !RF_RULE(TARGET_LEFT, to && c->peer[to].state == RF_SLOT_FREE))
 		return;
 	v->closing.handover_to = 0;
 	rf_campaign_withdraw_nomination(v);

@@ -91,6 +91,7 @@ void oracle_live_sent(struct sim *w, struct host *h, const struct rf_effect *e)
 			     (unsigned long long)m.vote.epoch);
 	*v = (struct vote_seen){.epoch = m.vote.epoch,
 				.at = w->now,
+				.is_nomination = !m.vote.round,
 				.candidate = m.vote.candidate,
 				.run_id = h->run_id};
 }
@@ -119,6 +120,14 @@ void oracle_live_decision(struct sim *w, struct host *h, const struct rf_decisio
 			report_violation(w, "live",
 					 "n%u joins on host %u while it lives on host %u",
 					 h->id, h->index, other->index);
+	}
+	/* A release that names no node withdraws the nomination (rule TARGET_LEFT). */
+	if (d->code == RF_DECISION_RELEASED && !d->a) {
+		struct vote_seen *v =
+			&w->oracles->vote[h->index * w->oracles->volumes + d->volume];
+
+		if (v->is_nomination)
+			v->candidate = 0;
 	}
 	if (d->code == RF_DECISION_LOSING || d->code == RF_DECISION_ACTIVE)
 		count_failed_promotion(w, h, d);
