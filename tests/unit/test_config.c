@@ -36,6 +36,7 @@ void rf_assert_failed(const char *what, const char *file, int line)
 	"[cluster]\n"                                                             \
 	"  name = prod.eu-1\n"                                                    \
 	"\tnode-id = 7\n"                                                         \
+	"hosts = node-a, node-b\n"                                                \
 	"[network]\n"                                                             \
 	"multicast = 239.1.2.3, [ff15::7]:9000\n"                                 \
 	"interface = eth0 eth1\n"                                                 \
