@@ -64,7 +64,7 @@ class Trial:
         return "no failover"
 
     def time_takeover(self, inject: Callable[[], None]) -> str:
-        suspect = query(self.standby, "timing")["timing"]["suspect_ms"] / 1000
+        suspect = query(self.standby, "timing")["suspect_ms"] / 1000
         self.standby.run("systemd-run --nice=-20 --service-type=exec /srv/rf-demo-probe vol0 /dev/mapper/vol0")
         before, start = read_last_sector(), time.monotonic()
         inject()
@@ -91,10 +91,10 @@ class Trial:
 
 
 def measure_join(host: Guest) -> float:
-    """Return the seconds from opening the quorum area to joining it, according to the journal of this boot."""
+    """Return the seconds until the join, from the version line that the daemon logs after opening its storage."""
     log = host.run("journalctl -b -u ringfenced -o short-monotonic")
     opened, joined = (float(re.findall(rf"^\[ *([\d.]+)\] \S+ \S+ {event} ", log, re.M)[0])
-                      for event in ("area", "joined"))
+                      for event in ("ringfenced", "joined"))
     return joined - opened
 
 
