@@ -98,6 +98,13 @@ E2E_TESTS := \
 	tests/e2e/command-timeouts.sh \
 	tests/e2e/tune.sh \
 	tests/e2e/doctor.sh \
+	tests/e2e/remove.sh \
+	tests/e2e/init.sh \
+	tests/e2e/join-host.sh \
+	tests/e2e/verdict.sh \
+	tests/e2e/persistent-marker.sh \
+	tests/e2e/derived-timings.sh \
+	tests/e2e/default-disks.sh \
 	tests/e2e/write-checker.sh \
 	tests/e2e/leaderless-reasons.sh
 

@@ -69,6 +69,9 @@ $(call rf_unit_test,daemon,test_leaderless.c core_joined.c support.c)
 $(call rf_unit_test,daemon,test_watchdog.c support.c)
 $(call rf_unit_test,daemon,test_watchdog_policy.c)
 $(B)/tests/watchdog-policy: private LDLIBS += -Wl,--wrap=unlink
+$(call rf_unit_test,daemon,test_verdict.c support.c)
+$(call rf_unit_test,daemon,test_path_count.c support.c)
+$(call rf_unit_test,daemon,test_timing_monitor.c support.c)
 
 $(call rf_unit_test,fencer,test_chain.c)
 $(call rf_unit_test,fencer,test_multi_device.c)
@@ -88,6 +91,7 @@ $(call rf_unit_test,fencer,test_pr_scsi.c)
 $(B)/tests/pr-scsi: private LDLIBS += -Wl,--wrap=ioctl
 $(call rf_unit_test,fencer,test_pr_stale.c pr_target.c)
 $(call rf_unit_test,fencer,test_pr_probe.c pr_target.c)
+$(call rf_unit_test,fencer,test_pr_removal.c pr_target.c)
 
 $(call rf_unit_test,cli,test_cli.c)
 $(call rf_unit_test,cli,test_status_json.c)
@@ -100,5 +104,7 @@ $(call rf_unit_test,cli,test_cli_errors.c)
 $(call rf_unit_test,cli,test_nft_eval.c)
 $(call rf_unit_test,cli,test_node_stopped.c)
 $(call rf_unit_test,cli,test_fence_proof.c)
+$(call rf_unit_test,cli,test_cluster_setup.c)
+$(call rf_unit_test,cli,test_derive.c)
 
 $(call rf_unit_test,library,test_library.c)

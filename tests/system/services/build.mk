@@ -4,7 +4,8 @@
 .PHONY: check-services check-services-examples check-services-upgrade check-services-vm check-services-zfs
 
 check-services: all
-	@RF_SIDE_BY_SIDE=2 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh
+	@RF_SIDE_BY_SIDE=3 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh \
+		tests/system/services/failover.sh
 
 # check-services-examples tests a container and a libvirt guest. check-services-vm tests each
 # fence, LVM and NFS in a virtual machine.
