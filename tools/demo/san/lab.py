@@ -20,7 +20,7 @@ NETWORKS = ("192.0.2", "198.51.100", "203.0.113")
 GATEWAY = "192.0.2.254"
 # The data LUN ends with this many bytes that are too few for a filesystem block; see probe.c.
 TAIL = 1024
-LUNS = {"data": (1 << 30) + TAIL, "quorum": 64 << 20}
+LUNS = {"data": (1 << 30) + TAIL, "quorum": 16 << 20}
 # Address randomization and CPU mitigations are slow under emulation, and a busy emulator delays timers.
 KERNEL_OPTIONS = "root=/dev/vda rw console=ttyS0 net.ifnames=0 quiet norandmaps mitigations=off no_timer_check"
 # A thread of the target can spin until another one has run (__core_scsi3_free_registration() in
