@@ -31,7 +31,8 @@ struct put_seen { /* Records a host's last state write for a volume. */
 	uint64_t epoch, version, value;
 };
 
-struct vote_seen { /* Records a node's last vote for a volume. */
+struct vote_seen {          /* Records a node's last vote for a volume. */
+	bool is_nomination; /* The vote named the target of a handover. */
 	uint64_t epoch, at;
 	uint32_t candidate, run_id;
 };
