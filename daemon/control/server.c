@@ -214,11 +214,12 @@ void rf_control_close(struct rf_control *c)
 {
 	if (!c)
 		return;
+	/* Remove the socket first, so that a client cannot reconnect to the closing server. */
+	if (c->path[0])
+		unlink(c->path);
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
 		if (c->client[i].fd >= 0)
 			close(c->client[i].fd);
-	if (c->path[0])
-		unlink(c->path);
 	if (c->listen >= 0)
 		close(c->listen);
 	if (c->spare_fd >= 0)

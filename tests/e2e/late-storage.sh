@@ -25,8 +25,12 @@ expect_exit 75 tool 1 state get "$LAB_VOLUME"
 from=$(heard_lines)
 must 8 "the watchdog is fed" heard_since "$from" '^WATCHDOG=1$'
 [ "$(grep -c 'late: Failed to open the quorum disk' "$LAB/node1.log")" = 1 ] || lab_fail "not said once"
+tool 1 wait "$LAB_VOLUME" --leader --timeout 60s >"$LAB/wait.log" 2>&1 &
+waiter=$!
+must 30 "the command wait is connected" grep -q Waiting "$LAB/wait.log"
 ln -s "$disk" "$LAB/late"
 must 8 "it starts when the disk is there" lab_is_leader 1
+wait $waiter && ! grep -qv Waiting "$LAB/wait.log" || lab_fail "wait reports an error: $(cat "$LAB/wait.log")"
 lab_stop_node 1
 
 # A device that is there, and its bytes are not: nbd without a server.

@@ -9,7 +9,7 @@ hears() {
 	[ "$(tool "$1" --json nodes | jq ".nodes[] | select(.node == $1) | .hears")" = "$2" ]
 }
 health() {
-	tool "$1" status | grep -q "$2"
+	tool "$1" status | grep -q "^lab .*$2"
 }
 
 lab_begin 3

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_require_programs jq
-lab_begin 2 --quorum survivors --suspect 1500ms --isolation 60s --lease 60s --inflight 60s
+lab_begin 2 --quorum survivors --volume other --suspect 1500ms --isolation 60s --lease 60s --inflight 60s
 LAB_HOST=([1]=a [2]=b)
 lab_path 1
 lab_path 2
@@ -58,6 +58,10 @@ expect_exit 2 tool 1 --json status --check
 expect_exit 0 tool 2 resume
 await_protected
 
+expect_exit 0 tool 1 maintenance on --for 1h --reason test --config "$LAB/node1.conf"
+await_on_both unprotected maintenance 'maintenance mode disables failover'
+expect_exit 0 tool 1 maintenance off --config "$LAB/node1.conf"
+
 lab_path_stall 2
 await_on_both unprotected no-storage 'b cannot reach the quorum disks'
 must 30 "the table of nodes shows the lost storage" lists_standby_as no-storage
@@ -82,6 +86,11 @@ expect_exit 0 tool 2 resume
 
 lab_stop_node 2
 await_verdict 1 unprotected absent 'b has not joined'
+
+LAB_VOLUME=other LAB_DATA='' LAB_FENCE=expiry lab_conf 2 | sed '/^device/d' >"$LAB/node2.conf"
+lab_node 2
+await_verdict 1 unprotected no-volume 'b does not have this volume'
+lab_stop_node 2
 
 # The quorum disk appears only after the daemon has started.
 lab_conf 2 | sed "s|^area = .*|area = $LAB/late|; \$a priority = 0" >"$LAB/node2.conf"

@@ -171,16 +171,23 @@ int control_get_volume(const char *name, struct rf_ctl_volume *row)
 	return rc;
 }
 
+int control_get_volume_quiet(const char *name, struct rf_ctl_volume *row)
+{
+	struct volume_reply reply = {.to = row};
+	struct rf_ctl_request request;
+	int rc = control_init_request(&request, RF_CTL_VOLUME, name);
+
+	request.node = RF_CTL_WHOLE_ROWS;
+	if (!rc)
+		rc = control_query_quiet(&request, on_volume_row, &reply);
+	return rc || reply.rows ? rc : RF_EXIT_NO_SUCH;
+}
+
 void control_note_waiting(const char *name)
 {
-	struct rf_ctl_volume v = {.role = RF_ROLE_ACTIVE};
-	struct volume_reply reply = {.to = &v};
-	struct rf_ctl_request request;
+	struct rf_ctl_volume v;
 
-	if (control_init_request(&request, RF_CTL_VOLUME, name))
-		return;
-	request.node = RF_CTL_WHOLE_ROWS;
-	if (control_query_quiet(&request, on_volume_row, &reply) || v.role == RF_ROLE_ACTIVE)
+	if (control_get_volume_quiet(name, &v) || v.role == RF_ROLE_ACTIVE)
 		return;
 	if (v.role > RF_ROLE_CLAIMING && v.role < RF_ROLE_ACTIVE)
 		note("%s: Waiting for this host to finish taking over the volume.", name);

@@ -51,6 +51,8 @@ int control_query_data(struct rf_ctl_request *request, const void *data, size_t 
 int control_init_request(struct rf_ctl_request *request, unsigned verb, const char *volume);
 /* Gets the status row of one volume from the daemon. Returns an exit code. */
 int control_get_volume(const char *name, struct rf_ctl_volume *row);
+/* Does the same, but prints no message if the query fails. */
+int control_get_volume_quiet(const char *name, struct rf_ctl_volume *row);
 
 /*
  * Prints why this host is not yet the leader of a volume. Prints nothing if this host is the

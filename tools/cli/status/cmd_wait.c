@@ -59,6 +59,29 @@ static bool should_wait_for_daemon(long long until)
 	return !want_not_leader && (!has_timeout || rf_boot_ms() < until);
 }
 
+/* Return the exit code for a closed connection. It is no error if the command reconnects. */
+static int report_closed_connection(long long until)
+{
+	return should_wait_for_daemon(until) ? RF_EXIT_UNREACHABLE
+					     : control_fail_unreachable(-EPIPE);
+}
+
+/*
+ * Get the volume's status and return an exit code. If the daemon does not answer, the event
+ * connection `fd` shows whether the daemon hangs or has closed its socket.
+ */
+static int query_watched_volume(int fd, const char *volume, long long until,
+				struct rf_ctl_volume *v)
+{
+	int rc = control_get_volume_quiet(volume, v);
+
+	if (rc != RF_EXIT_UNREACHABLE)
+		return rc ? control_get_volume(volume, v) : 0;
+	if (poll(&(struct pollfd){.fd = fd}, 1, CONNECT_MS) > 0)
+		return report_closed_connection(until);
+	return control_fail_unreachable(0);
+}
+
 /*
  * Query the volume's status until the condition is met or the timeout expires. Events on `fd`
  * only trigger the next query. Returns an exit code.
@@ -71,7 +94,7 @@ static int poll_until_condition(int fd, const char *volume, long long until)
 	int rc;
 
 	for (;; reported = true) {
-		rc = control_get_volume(volume, &v);
+		rc = query_watched_volume(fd, volume, until, &v);
 		if (rc || is_condition_met(&v))
 			return rc;
 		if (want_leader && !reported)
@@ -88,9 +111,8 @@ static int poll_until_condition(int fd, const char *volume, long long until)
 		rc = rf_ctl_receive(fd, &p, next_poll_timeout_ms(until));
 		while (rc > 0)
 			rc = rf_ctl_receive(fd, &p, 0);
-		/* The caller reconnects, so a closed connection is not an error yet. */
-		if (rc == -EPIPE && should_wait_for_daemon(until))
-			return RF_EXIT_UNREACHABLE;
+		if (rc == -EPIPE)
+			return report_closed_connection(until);
 		if (rc < 0)
 			return control_fail_unreachable(rc);
 	}
