@@ -28,7 +28,7 @@ static struct {
 	struct rf_path_state state[PATH_KEYS];
 } path_monitor;
 
-/* Store the names of the devices that a request key stands for, and return their number. */
+/* Store the names of the devices that a request key selects, and return their number. */
 static uint32_t list_monitored_devices(const struct daemon *d, uint32_t key,
 				       const char *name[RF_DEVICES_MAX])
 {
