@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "core_harness.h"
+#include "daemon/faults/path_monitor.h"
 #include "daemon/control/server.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"
@@ -35,6 +36,16 @@ const struct rf_core *rf_node_core(const struct rf_node *node)
 {
 	(void)node;
 	return core;
+}
+
+const struct rf_path_state *rf_path_monitor_get(const struct volume_state *m,
+						enum rf_lun_use use)
+{
+	static const struct rf_path_state no_paths;
+
+	(void)m;
+	(void)use;
+	return &no_paths;
 }
 
 uint64_t rf_loop_clock_ns(void)
