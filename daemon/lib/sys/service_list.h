@@ -59,7 +59,7 @@ int service_load(struct service *s, const char *name);
  */
 void service_for_each(void (*visit)(const struct service *s, void *arg), void *arg);
 
-/* Returns the value of the option --failover that stands for these SERVICE_FAILOVER_* bits. */
+/* Returns the value of the option --failover that selects these SERVICE_FAILOVER_* bits. */
 const char *service_failover_name(unsigned failover);
 /* Parses a value of the option --failover. Returns false if it is invalid. */
 bool service_failover_parse(const char *name, unsigned *failover);

@@ -35,6 +35,8 @@ refusals() {
 	setup 2 'would hide' service app --vg data --mount a:/a/b --mount b:/a
 	setup 2 'add --vg' service app --mount lv:/a
 	setup 2 prefix service app --address 192.0.2.20
+	setup 2 'Invalid value' service app --unit app --failover often
+	setup 69 'does not reply' service app --address 192.0.2.20/24 --gateway 192.0.2.99
 	setup 107 'dedicated address' service app --address "192.0.2.$HOST/24"
 	setup 1 'running outside' service app --unit systemd-journald
 	setup 105 'does not exist' --remove app
@@ -68,6 +70,7 @@ first_start() {
 	expect_exit 0 on 2 ringfence setup "${app[@]}"
 	expect_exit 1 on "$HOST" systemctl start ringfence-app.target
 	expect "status says what is missing" status_says "$HOST" 'app: failed: .*mount.service: No filesystem'
+	must 30 "the daemon reports the fault" status_says "$HOST" 'mount.service is not running'
 	expect_exit 0 on "$HOST" sh -ec 'mkfs.xfs -q /dev/ringfence/vol0/1; systemctl start ringfence-app.target
 		echo kept | dd of=/srv/app/kept conv=fsync'
 }
@@ -136,6 +139,11 @@ s.send(b"x")'
 
 removal() {
 	setup 0 '^keep' "${app[@]}"
+	expect "a missing gateway is reported" grep -q 'no default gateway' "$LAB/out"
+	# A service from an earlier release has no failover settings, and does not get any.
+	on "$HOST" sed -i '/^failover\|^network/d' /etc/ringfence/services/app
+	setup 0 'does not cause a failover' "${app[@]}"
+	setup 0 'gateway 192.0.2.100' "${app[@]}" --failover all --gateway 192.0.2.100
 	setup 1 'is active' "${app[@]}" --interface eth0
 	setup 1 'is active' --remove app
 	setup 0 '^keep .*vol0-device' service second --address 198.51.100.1/32 --interface eth1

@@ -380,8 +380,9 @@ static int activate_on_leader(void)
 	unsigned created = 0;
 	int rc = control_get_volume(wanted.volume, &row);
 
-	/* A standby that is still joining does not need to know the leader. */
-	if (!rc && row.role != RF_ROLE_JOINING)
+	/* Without --mkfs, a joining host need not wait, because a takeover starts the service.
+	 */
+	if (!rc && (spec.mkfs || row.role != RF_ROLE_JOINING))
 		rc = service_await_leader(wanted.volume, rf_boot_ms() + LEADER_TIMEOUT_MS,
 					  &row);
 	if (rc || row.role != RF_ROLE_ACTIVE)
