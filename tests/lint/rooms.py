@@ -74,7 +74,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/change", "format"),
     ("tools/cli/move", "service"),
     ("tools/cli/cluster", "doctor format key"),
-    ("tools/cli/lifecycle", "change doctor"),
+    ("tools/cli/lifecycle", "fence service"),
     ("tools/cli/main.c", "change cluster leader lifecycle move repair timing"),
 ]
 

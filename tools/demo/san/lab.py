@@ -76,7 +76,7 @@ class Guest:
             "etc/apt/sources.list": "deb [trusted=yes] file:/srv/packages ./\n",
             # QEMU loads the initramfs from outside the guest, and rebuilding it takes many minutes.
             "etc/initramfs-tools/update-initramfs.conf": "update_initramfs=no\n",
-            "etc/systemd/system/my.service": "[Service]\nExecStart=/srv/rf-demo-service /srv/data\n",
+            "etc/systemd/system/my.service": "[Service]\nExecStart=/srv/rf-demo-service /srv/data %H\n",
             "etc/ssh/ssh_known_hosts": (WORK / "known_hosts").read_text(),
             "root/.ssh/authorized_keys": (WORK / "id_ed25519.pub").read_text(),
         }
@@ -186,6 +186,8 @@ def create_network() -> None:
         run("ip", "link", "set", f"switch{n}", "address", f"52:54:00:00:{n:02}:fe")
         for guest in (A, B, ARRAY):
             run("ip", "tuntap", "add", f"{guest.name}{n}", "mode", "tap")
+            # A disconnected port would otherwise answer ARP requests for the gateway.
+            run("ip", "link", "set", f"{guest.name}{n}", "arp", "off")
             guest.connect(n)
     run("ip", "address", "add", f"{GATEWAY}/24", "dev", f"switch{LAN}")
 

@@ -22,7 +22,7 @@ static void serve_request(int sock, int file, const char *host)
 	if (n < 0)
 		err(1, "Failed to receive a request");
 	/* The leading newline separates this line from a line that a power failure cut off. */
-	n = snprintf(line, sizeof(line), "\n%.*s %s\n", (int)n, request, host);
+	n = snprintf(line, sizeof(line), "\n%.*s %.64s\n", (int)n, request, host);
 	if (write(file, line, (size_t)n) != n || fsync(file))
 		err(1, "Failed to append a line");
 	if (sendto(sock, line, (size_t)n, 0, (void *)&client, size) < 0)
@@ -33,20 +33,17 @@ int main(int argc, char **argv)
 {
 	struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(PORT)};
 	int sock = socket(AF_INET, SOCK_DGRAM, 0), directory, file;
-	char host[65];
 
-	if (argc != 2)
-		errx(64, "usage: rf-demo-service DIRECTORY");
+	if (argc != 3)
+		errx(64, "usage: rf-demo-service DIRECTORY HOST");
 	directory = open(argv[1], O_RDONLY | O_DIRECTORY);
 	if (directory < 0)
 		err(1, "%s: Failed to open the directory", argv[1]);
 	file = openat(directory, "lines", O_WRONLY | O_CREAT | O_APPEND, 0644);
 	if (file < 0 || fsync(directory))
 		err(1, "%s/lines: Failed to create the file", argv[1]);
-	if (gethostname(host, sizeof(host)))
-		err(1, "Failed to read the host name");
 	if (sock < 0 || bind(sock, (void *)&address, sizeof(address)))
 		err(1, "Failed to listen on UDP port %d", PORT);
 	for (;;)
-		serve_request(sock, file, host);
+		serve_request(sock, file, argv[2]);
 }
