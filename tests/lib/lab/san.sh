@@ -20,6 +20,7 @@ lab_use qemu san-writers
 SLOW=${RF_SAN_SLOW:-2} # This factor multiplies all durations, because emulation is slow.
 SAN_NAME=san           # This is the name of the initramfs and its directory.
 SAN_GUEST=sanhost      # The nodes run this script from tests/vm/guest.
+SAN_NODE_MB=320        # This is the memory of a node, which must hold the initramfs twice.
 SECOND=                # If this is not empty, tgtd serves the additional volume vol1.
 # If this is not empty, the target persists reservations, at one disk write per command.
 MEMORY=rf.memory
@@ -113,7 +114,7 @@ boot_node() {
 	args+=" -netdev socket,id=n,mcast=239.255.99.2:$RF_PORT,localaddr=127.0.0.1"
 	args+=" -device virtio-net-pci,netdev=n,id=nic,mac=52:54:00:00:01:0$1"
 	open_command_line "$1"
-	vm_boot "$1" "$SAN_GUEST" 320 "rf.node=$1 ${SECOND:+rf.plain}" "$args $(print_serial_args "$1")"
+	vm_boot "$1" "$SAN_GUEST" "$SAN_NODE_MB" "rf.node=$1 ${SECOND:+rf.plain}" "$args $(print_serial_args "$1")"
 }
 
 # is_node_ready NODE: succeed once the node has its disks and accepts commands.
