@@ -629,6 +629,18 @@ static void older_gate_prevents_registration(void **state)
 	assert_string_equal(r.text, "eA: served 4"); /* It never saw the first EVICT. */
 }
 
+static void standby_drains_older_gate(void **state)
+{
+	(void)state;
+	start(BOTH, "eA", "gAQ", NULL);
+	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_OK);
+	assert_int_equal(result(RF_FENCE_REVOKE, 5), RF_FENCE_FAILED);
+	assert_int_equal(result(RF_FENCE_STATUS, 0), RF_FENCE_OK);
+	/* The gate answers this request after the repeated revoke. */
+	assert_int_equal(result(RF_FENCE_VERIFY, 7), RF_FENCE_OK);
+	assert_int_equal(result(RF_FENCE_EVICT, 7), RF_FENCE_OK);
+}
+
 static void status_has_the_epoch_of_the_storage(void **state)
 {
 	struct rf_fence_reply r;
@@ -676,6 +688,7 @@ int main(int argc, char **argv)
 		TEST(older_write_prevents_leading),
 		TEST(silent_reservation_prevents_leading),
 		TEST(older_gate_prevents_registration),
+		TEST(standby_drains_older_gate),
 		TEST(status_has_the_epoch_of_the_storage),
 		TEST(status_fails_without_a_fresh_view),
 		cmocka_unit_test(invalid_timeout_is_rejected),

@@ -381,6 +381,24 @@ static bool has_older_gate(const struct rf_fence_request *request)
 	return RF_RULE(CHAIN_OLD_GATE, found);
 }
 
+/*
+ * Repeat a revoke that a gate has not confirmed. The daemon stops asking once the reservation
+ * shows a newer epoch. The gate would then stay undrained and delay this host's next takeover.
+ */
+static void repeat_unconfirmed_revoke(const struct rf_fence_request *status)
+{
+	struct rf_fence_request revoke = {.magic = RF_FENCE_MAGIC,
+					  .verb = RF_FENCE_REVOKE,
+					  .node = status->node,
+					  .volume = status->volume};
+
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		revoke.epoch = rf_chain.method[i].unrevoked_epoch;
+		if (revoke.epoch && revoke.epoch == rf_chain.revoked_epoch)
+			rf_method_send(&rf_chain.method[i], &revoke);
+	}
+}
+
 void rf_chain_job_start(const struct rf_fence_request *request)
 {
 	struct chain_job *j = NULL;
@@ -399,12 +417,16 @@ void rf_chain_job_start(const struct rf_fence_request *request)
 		(request->verb == RF_FENCE_REVOKE ? DRAIN_TIMEOUT_MS : QUERY_TIMEOUT_MS);
 	for (unsigned i = 0; i < METHODS_MAX; i++)
 		j->result[i] = RESULT_NOT_SENT;
-	if (request->verb == RF_FENCE_REVOKE)
+	if (request->verb == RF_FENCE_REVOKE) {
 		cancel_pending_grants();
+		rf_chain.revoked_epoch = request->epoch;
+	}
 	if (request->verb == RF_FENCE_MOVE)
 		update_chain_timings(request);
 	for (unsigned i = 0; i < rf_chain.method_count && !is_sequential_job(j); i++)
 		forward_to_method(j, i);
+	if (request->verb == RF_FENCE_STATUS && !rf_chain.epoch)
+		repeat_unconfirmed_revoke(request);
 	if (is_sequential_job(j) && !rf_chain.hello_sent) {
 		rf_reply_set_text(&j->reply, "Not all fences of this volume have started yet. "
 					     "The node will try again");

@@ -43,6 +43,7 @@ struct chain {
 	uint32_t evict_ms, grant_ms;
 	/* `epoch` is the epoch in which this node may write, or 0 if there is none. */
 	uint64_t epoch;
+	uint64_t revoked_epoch; /* The epoch of the daemon's last REVOKE request, or 0. */
 	uint32_t reported_caps;
 	const char *reported_name;
 	bool hello_sent, reported_alive, daemon_closed;
