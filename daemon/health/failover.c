@@ -471,6 +471,10 @@ static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
 	struct rf_failover *u = d->failover;
 	uint64_t interval_ns = d->config.hooks.health_interval_ms * RF_MS_NS, left_ns;
 
+	/* A restarted daemon resumes its leaderships without reporting a role change. */
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		if (d->volume_state[i].role == RF_ROLE_ACTIVE && !u->volume[i].leader.epoch)
+			rf_failover_on_role_change(d, i);
 	if (now_ns - u->last_check_ns >= interval_ns) {
 		u->last_check_ns = now_ns;
 		for (uint32_t i = 0; i < d->config.volumes; i++)

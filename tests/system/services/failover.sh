@@ -144,13 +144,16 @@ orderly_stops() {
 	expect_exit 0 on "$HOST" sh -ec 'sed -i "/^.health/,\$d" /etc/ringfence/ringfence.conf; ringfence reload'
 }
 
+# The checks must continue in a leadership that a restarted daemon has resumed.
 failed_unit() {
+	expect_exit 0 on "$HOST" systemctl restart ringfenced
 	await_protection
 	run "$HOST" 0 keep "${data[@]}" --local --failover network
 	on "$HOST" systemctl kill --kill-whom=main -s USR1 app
 	must 30 "the fault is reported without a failover" status_says "$HOST" 'app.service is not running'
-	run "$HOST" 0 keep "${data[@]}" --local --failover all
+	expect_exit 0 on "$HOST" systemctl start app
 	await_protection
+	run "$HOST" 0 keep "${data[@]}" --local --failover all
 	pause_standby
 	on "$HOST" systemctl kill -s KILL app
 	must 30 "status names the obstacle" status_says "$HOST" "not handed over .*node $OTHER is paused"
