@@ -253,9 +253,12 @@ void rf_lease_on_fence_closed(struct rf_core *c, struct volume *v, uint64_t epoc
 
 	if (epoch != v->leadership.epoch || !rf_lease_is_active(v))
 		return;
-	/* A gate that closes after the lease has expired works correctly. The disks have
-	 * failed. */
-	if (!is_stale && v->lease.opened && c->now >= v->lease.deadline_ns) {
+	/*
+	 * If renewals have stopped, the disks have failed and the gate works correctly. A
+	 * dm-flakey gate can close several seconds before the deadline, so half a lease without
+	 * a renewal is enough.
+	 */
+	if (!is_stale && v->lease.opened && c->now + c->lease_ns / 2 >= v->lease.deadline_ns) {
 		rf_leadership_lose(c, v, RF_CAUSE_EXPIRED, 0);
 		return;
 	}
