@@ -198,8 +198,9 @@ static void set_fencer_hung(struct volume_state *m, bool is_hung)
 	m->is_fencer_hung = is_hung;
 	if (is_hung && !m->fence_error[0]) {
 		memcpy(m->fence_error, text, sizeof(text));
-		m->fence_advice = "This node cannot acquire or cleanly release the volume. "
-				  "Restart ringfenced.";
+		m->fence_advice =
+			"It may be waiting for the storage, so check the device and its paths "
+			"first. If they work and this fault remains, restart ringfenced.";
 	} else if (!is_hung && !strcmp(m->fence_error, text)) {
 		m->fence_error[0] = 0;
 	}
