@@ -12,6 +12,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/config/config.h"
 #include "daemon/lib/format/timing.h"
+#include "tools/cli/node_arg.h"
 #include "tools/cli/output.h"
 #include "stop_request.h"
 #include "tools/common/tool.h"
@@ -60,42 +61,18 @@ static const struct opt confirm_opts[] = {
 
 static struct stop_request_set requests;
 
-static int find_node_by_host(struct stop_request *s, const char *host)
-{
-	unsigned hits = 0;
-
-	for (uint32_t n = 1; n <= s->set.area.super.id.nodes; n++) {
-		struct rf_slot slot;
-
-		if (mailbox_read_slot(&s->set, n, &slot) && !strcmp(slot.host, host)) {
-			s->node = n;
-			hits++;
-		}
-	}
-	if (hits == 1)
-		return 0;
-	return hits ? fail(RF_EXIT_BAD_VALUE,
-			   "%s: The host name is ambiguous, because %u nodes have it. Specify "
-			   "the node ID.",
-			   host, hits)
-		    : fail(RF_EXIT_NO_SUCH,
-			   "%s: No node has this host name in the quorum area on %s. Run "
-			   "`ringfence slots` to list the nodes.",
-			   host, s->set.disk[0].path);
-}
-
 static int resolve_node_argument(struct stop_request *s, const char *name)
 {
+	const uint32_t nodes = s->set.area.super.id.nodes;
+	struct rf_host_match match = {.wanted = name};
+	struct rf_slot slot;
 	uint64_t id;
+	bool is_id = parse_u64(name, 10, &id);
 
-	if (!parse_u64(name, 10, &id))
-		return find_node_by_host(s, name);
-	if (id < 1 || id > s->set.area.super.id.nodes)
-		return fail(RF_EXIT_NO_SUCH,
-			    "%s: Invalid node ID. The quorum area on %s has nodes 1 to %u.",
-			    name, s->set.disk[0].path, s->set.area.super.id.nodes);
-	s->node = (uint32_t)id;
-	return 0;
+	for (uint32_t n = 1; !is_id && n <= nodes; n++)
+		if (mailbox_read_slot(&s->set, n, &slot))
+			rf_host_match_add(&match, n, slot.host);
+	return node_arg_resolve(&match, nodes, &s->node);
 }
 
 static const char *stop_method_name(const struct stop_request *s)

@@ -22,9 +22,10 @@ void hosts_list(const struct rf_config *config, struct host_list *list)
 {
 	list->count = 0;
 	for (uint32_t node = 1; node <= config->hosts; node++)
-		list->host[list->count++] =
-			(struct host){config->host[node - 1], node, node == config->node};
-	if (config->node > config->hosts)
+		if (*config->host[node - 1])
+			list->host[list->count++] = (struct host){config->host[node - 1], node,
+								  node == config->node};
+	if (config->node > config->hosts || (config->node && !*config->host[config->node - 1]))
 		list->host[list->count++] =
 			(struct host){hosts_local()->name, config->node, true};
 }

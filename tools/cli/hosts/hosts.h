@@ -21,9 +21,9 @@ struct host_list {
 };
 
 /*
- * Lists the entries of `[cluster] hosts` in the order of their node IDs. The list always
- * contains this host, and contains no other host if the key is not set. The names point into
- * `config`.
+ * Lists the entries of `[cluster] hosts` in the order of their node IDs, without retired IDs.
+ * The list always contains this host, and contains no other host if the key is not set. The
+ * names point into `config`.
  */
 void hosts_list(const struct rf_config *config, struct host_list *list);
 /* Returns this host, with its host name and without a node ID. */

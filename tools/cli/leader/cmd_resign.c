@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "tools/cli/node_arg.h"
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
@@ -62,28 +63,6 @@ static int find_volume_area(const struct control_status *s, const char *volume)
 	return -1;
 }
 
-static int find_target_by_host(const struct control_status *s, uint32_t area, uint32_t *node)
-{
-	unsigned i, hits = 0;
-
-	for (i = 0; i < s->nodes; i++)
-		if (s->node[i].area == area && !strcmp(s->node[i].host, target)) {
-			*node = s->node[i].node;
-			hits++;
-		}
-	if (hits == 1)
-		return 0;
-	if (hits)
-		return fail(RF_EXIT_BAD_VALUE,
-			    "--to %s: The host name is ambiguous, because %u nodes have it. "
-			    "Specify the node ID.",
-			    target, hits);
-	return fail(
-		RF_EXIT_NO_SUCH,
-		"--to %s: No node has this host name. Run `ringfence nodes` to list the nodes.",
-		target);
-}
-
 static int resolve_handover_target(const char *volume, uint32_t *node)
 {
 	struct control_status s;
@@ -104,7 +83,7 @@ static int resolve_handover_target(const char *volume, uint32_t *node)
 	area = find_volume_area(&s, volume);
 	rc = area < 0 ? fail(RF_EXIT_NO_SUCH, "Volume '%s' is not configured on this host.",
 			     volume)
-		      : find_target_by_host(&s, (uint32_t)area, node);
+		      : node_arg_from_status(&s, (uint32_t)area, target, node);
 	control_status_free(&s);
 	return rc;
 }
