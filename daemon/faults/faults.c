@@ -347,14 +347,28 @@ static void describe_lost_path(struct rf_fault_report *r, const struct volume_st
 		 r->device, s->degraded.working, s->degraded.total);
 }
 
-static bool has_multicast_loss(const struct area_state *p)
+/*
+ * Return the message that another module maintains for a fault, which is empty unless the fault
+ * is active. Return NULL if the fault is not reported in this way.
+ */
+static const char *get_stored_message(const struct area_state *p, enum rf_fault fault)
 {
-	return p->multicast_fault[0];
-}
-
-static void describe_multicast_loss(struct rf_fault_report *r, const struct volume_state *m)
-{
-	snprintf(r->text, sizeof(r->text), "%s", m->area_state->multicast_fault);
+	switch (fault) {
+	case RF_FAULT_LOCAL_NETWORK:
+		return p->local_network_fault;
+	case RF_FAULT_MULTICAST_LOSS:
+		return p->multicast_fault;
+	case RF_FAULT_NO_NETWORK:
+		return p->network_fault;
+	case RF_FAULT_MEMORY_LIMIT:
+		return p->daemon->memory_fault;
+	case RF_FAULT_RUN_FULL:
+		return p->daemon->run_fault;
+	case RF_FAULT_HOST_RENAMED:
+		return p->daemon->name_fault;
+	default:
+		return NULL;
+	}
 }
 
 static bool has_key_mismatch(const struct area_state *p)
@@ -369,7 +383,7 @@ static bool are_timings_too_short(const struct area_state *p)
 
 static bool has_helper_died(const struct area_state *p)
 {
-	return p->daemon->helper_died;
+	return p->daemon->helper_died || p->daemon->is_helper_restarting;
 }
 
 static void describe_maintenance(struct rf_fault_report *r, const struct volume_state *m)
@@ -399,7 +413,8 @@ static void describe_maintenance(struct rf_fault_report *r, const struct volume_
  * This table holds the functions that detect and describe each fault.
  *
  * A fault has either a check function for the quorum area or one for the volume. It has neither
- * if the protocol core detects the fault and reports it through a health flag.
+ * if the protocol core detects the fault and reports it through a health flag, or if
+ * get_stored_message() covers it.
  *
  * The optional function `describe` can replace the default cause and message from
  * fault_table.def.
@@ -420,7 +435,6 @@ static const struct fault_detector {
 	[RF_FAULT_NODE_SILENT] = {has_silent_node, NULL, describe_silent_node},
 	[RF_FAULT_SINGLE_PATH] = {has_single_path, NULL, describe_single_path},
 	[RF_FAULT_PATH_LOST] = {NULL, has_lost_path, describe_lost_path},
-	[RF_FAULT_MULTICAST_LOSS] = {has_multicast_loss, NULL, describe_multicast_loss},
 	[RF_FAULT_KEY_MISMATCH] = {has_key_mismatch, NULL, NULL},
 	[RF_FAULT_TIMINGS_TOO_SHORT] = {are_timings_too_short, NULL, NULL},
 	[RF_FAULT_HELPER_DIED] = {has_helper_died, NULL, NULL},
@@ -435,11 +449,13 @@ uint64_t rf_faults_detect_area(const struct area_state *p)
 	rf_core_self(rf_node_core(p->node), &self);
 	for (unsigned i = 0; i < RF_FAULT_COUNT; i++) {
 		const struct fault_detector *detector = &detectors[i];
+		const char *message = get_stored_message(p, i);
 
 		if (detector->is_active_on_volume)
 			continue;
-		if (detector->is_active_in_area ? detector->is_active_in_area(p)
-						: self.health & rf_fault_types[i].health_flag)
+		if (message                       ? message[0] != 0
+		    : detector->is_active_in_area ? detector->is_active_in_area(p)
+						  : self.health & rf_fault_types[i].health_flag)
 			faults |= RF_FAULT_BIT(i);
 	}
 	return faults;
@@ -478,10 +494,12 @@ void rf_faults_describe(struct rf_fault_report *r, const struct daemon *d, uint3
 			enum rf_fault fault)
 {
 	const struct rf_fault_type *type = &rf_fault_types[fault];
+	const char *message =
+		get_stored_message(d->volume_state[volume].area_state, fault) ?: type->message;
 
 	*r = (struct rf_fault_report){.cause = type->cause};
-	if (type->message)
-		snprintf(r->text, sizeof(r->text), "%s", type->message);
+	if (message)
+		snprintf(r->text, sizeof(r->text), "%s", message);
 	if (detectors[fault].describe)
 		detectors[fault].describe(r, &d->volume_state[volume]);
 }
@@ -513,6 +531,22 @@ static bool has_failed_promotion(const struct area_state *p)
 	return false;
 }
 
+uint32_t rf_faults_get_health_flag(enum rf_fault fault)
+{
+	switch (fault) {
+	case RF_FAULT_FENCE:
+		return RF_CTL_HEALTH_FENCE;
+	/* Released versions set no flag for these faults, and the flags are an interface. */
+	case RF_FAULT_LEADERLESS:
+	case RF_FAULT_QUORUM_DISK:
+	case RF_FAULT_SERVICE_CHECK:
+	case RF_FAULT_NODE_SILENT:
+		return 0;
+	default:
+		return rf_fault_types[fault].health_flag ?: RF_CTL_HEALTH_FAULT;
+	}
+}
+
 uint32_t rf_faults_get_health(const struct area_state *p)
 {
 	const struct daemon *d = p->daemon;
@@ -532,9 +566,7 @@ uint32_t rf_faults_get_health(const struct area_state *p)
 	health = self.health & ~(RF_HEALTH_FENCE | RF_HEALTH_UNSAFE);
 	for (unsigned i = 0; i < RF_FAULT_COUNT; i++)
 		if (faults & RF_FAULT_BIT(i))
-			health |= rf_fault_types[i].health_flag;
-	if (faults & RF_FAULT_BIT(RF_FAULT_FENCE))
-		health |= RF_CTL_HEALTH_FENCE;
+			health |= rf_faults_get_health_flag(i);
 	if (p->heartbeat_stall_logged)
 		health |= RF_CTL_HEALTH_STILL;
 	if (has_failed_promotion(p))

@@ -34,6 +34,8 @@ struct rf_fault_report {
  * reported.
  */
 uint32_t rf_faults_report_delay_ms(const struct area_state *area_state);
+/* Return the health flag that is set while a fault is active, or 0. */
+uint32_t rf_faults_get_health_flag(enum rf_fault fault);
 /* Return this node's health flags in an area: RF_HEALTH_* and RF_CTL_HEALTH_*. */
 uint32_t rf_faults_get_health(const struct area_state *area_state);
 

@@ -243,7 +243,8 @@ static bool check_node_faults(struct rf_verdict *v, const struct rf_verdict_inpu
 	if (!worst)
 		return false;
 	/* Lost multicast is only a symptom if unicast does not pass either. */
-	return (has_node_fault(worst, RF_FAULT_MULTICAST_LOSS) &&
+	return ((has_node_fault(worst, RF_FAULT_MULTICAST_LOSS) ||
+		 has_node_fault(worst, RF_FAULT_NO_NETWORK)) &&
 		check_heartbeat_network(v, in)) ||
 	       report_node_fault(v, worst);
 }

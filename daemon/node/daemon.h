@@ -45,6 +45,8 @@ struct area_state {
 	 * is empty if there is no such peer.
 	 */
 	char multicast_fault[RF_CTL_TROUBLE_BYTES];
+	/* The messages of the faults `local-network` and `no-network`; "" = not active. */
+	char local_network_fault[RF_CTL_TROUBLE_BYTES], network_fault[RF_CTL_TROUBLE_BYTES];
 	struct rf_single_path single_path;
 	/*
 	 * Until this CLOCK_BOOTTIME time, the daemon reports the fault that another node's
@@ -245,6 +247,11 @@ struct daemon {
 	bool memory_locked, realtime, leaving;
 	/* A helper process has exited, and only a daemon restart replaces it. */
 	bool helper_died;
+	/* A helper process has exited, and the daemon is trying to restart it. */
+	bool is_helper_restarting;
+	/* The messages of the faults that host_monitor.c detects; "" = not active. */
+	char memory_fault[RF_CTL_TROUBLE_BYTES], run_fault[RF_CTL_TROUBLE_BYTES],
+		name_fault[RF_CTL_TROUBLE_BYTES];
 	/*
 	 * Called after the protocol core has processed an event, to notify clients and hooks.
 	 * `volume` is the volume that may have changed, as returned by rf_node_dispatch().

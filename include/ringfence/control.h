@@ -311,6 +311,12 @@ struct rf_ctl_area {
 #define RF_CTL_HEALTH_PATH_LOST 0x00400000u
 /* The daemon has started and is waiting for its quorum disks to appear. */
 #define RF_CTL_HEALTH_NO_STORAGE 0x00200000u
+/* The network setup of this host does not match the configuration. */
+#define RF_CTL_HEALTH_LOCAL_NETWORK 0x00100000u
+/* Network heartbeats to or from a running node are lost. */
+#define RF_CTL_HEALTH_NO_NETWORK 0x00080000u
+/* The node has a fault for which no other flag exists. */
+#define RF_CTL_HEALTH_FAULT 0x00010000u
 
 /*
  * The role of this node on a volume. The values are in the order in which a leadership passes

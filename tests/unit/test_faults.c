@@ -67,10 +67,10 @@ static int reset_daemon(void **state)
 	area.area.path[0] = UINT32_MAX;
 	volumes[0] = (struct volume_state){.area_state = &area};
 	volumes[1] = (struct volume_state){.area_state = &area, .number = 1};
+	memset(&daemon_state, 0, sizeof(daemon_state));
 	daemon_state.config.volumes = 2;
 	daemon_state.config.node = 1;
 	daemon_state.volume_state = volumes;
-	daemon_state.helper_died = false;
 	return 0;
 }
 
@@ -107,6 +107,21 @@ static void inject_fault(enum rf_fault fault)
 	case RF_FAULT_MULTICAST_LOSS:
 		strcpy(area.multicast_fault, "Node 2 does not receive multicast.");
 		break;
+	case RF_FAULT_LOCAL_NETWORK:
+		strcpy(area.local_network_fault, "Check this host.");
+		break;
+	case RF_FAULT_NO_NETWORK:
+		strcpy(area.network_fault, "Check this host.");
+		break;
+	case RF_FAULT_MEMORY_LIMIT:
+		strcpy(area.daemon->memory_fault, "Check this host.");
+		break;
+	case RF_FAULT_RUN_FULL:
+		strcpy(area.daemon->run_fault, "Check this host.");
+		break;
+	case RF_FAULT_HOST_RENAMED:
+		strcpy(area.daemon->name_fault, "Check this host.");
+		break;
 	case RF_FAULT_KEY_MISMATCH:
 		area.key_mismatch_until_ns = UINT64_MAX;
 		break;
@@ -137,7 +152,7 @@ static void every_fault_is_detected_and_described(void **state)
 		if (rf_faults_detect(&daemon_state, 1) != RF_FAULT_BIT(i))
 			fail_msg("%s is not detected, or not as the only fault", type->cause);
 		assert_int_equal(rf_faults_get_health(&area),
-				 i == RF_FAULT_FENCE ? RF_CTL_HEALTH_FENCE : type->health_flag);
+				 type->health_flag ?: rf_faults_get_health_flag(i));
 
 		rf_faults_describe(&report, &daemon_state, 1, i);
 		assert_string_equal(report.cause,
