@@ -42,6 +42,21 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 	}
 }
 
+/*
+ * The next heartbeat writes this node's new name to its slot. A peer's new name needs a read,
+ * because slots are not polled while the network works. A joining node keeps its name, because
+ * it compares that name with the previous contents of its slot.
+ */
+static void handle_rename(struct rf_core *c, const struct rf_event *e)
+{
+	if (c->join.stage != JOIN_DONE)
+		return;
+	if (e->rename.node == c->me)
+		__builtin_memcpy(c->cfg.host, e->rename.host, sizeof(c->cfg.host));
+	else
+		rf_peer_read_slot(c, e->rename.node);
+}
+
 static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 {
 	/*
@@ -84,6 +99,9 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 		break;
 	case RF_EV_LINK:
 		rf_isolation_on_link(c, e->link.up);
+		break;
+	case RF_EV_RENAME:
+		handle_rename(c, e);
 		break;
 	case RF_EV_CHANGE:
 		rf_migrate_on_event(c, e);

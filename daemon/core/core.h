@@ -124,7 +124,8 @@ enum rf_event_kind {
 	RF_EV_CAPABILITIES,
 	RF_EV_LINK,   /* The host's network link has gone down or come up. */
 	RF_EV_CHANGE, /* A migration to a new quorum area is proposed or decided. */
-	RF_EV_LAST = RF_EV_CHANGE,
+	RF_EV_RENAME, /* The host name of this node or of a peer has changed. */
+	RF_EV_LAST = RF_EV_RENAME,
 };
 
 enum rf_admin {
@@ -227,6 +228,11 @@ struct rf_event {
 		struct {
 			bool up;
 		} link;
+		struct {
+			uint32_t node;
+			/* RF_HOST_BYTES with this node's new name. Unused for a peer. */
+			const char *host;
+		} rename;
 		struct {
 			uint8_t new_area[RF_UUID_BYTES];
 			/*
