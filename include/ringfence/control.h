@@ -315,6 +315,10 @@ struct rf_ctl_area {
 #define RF_CTL_HEALTH_LOCAL_NETWORK 0x00100000u
 /* Network heartbeats to or from a running node are lost. */
 #define RF_CTL_HEALTH_NO_NETWORK 0x00080000u
+/* Another program has overwritten the quorum area on a disk. */
+#define RF_CTL_HEALTH_OVERWRITTEN 0x00040000u
+/* The writes of a running node do not appear on this node's quorum disks. */
+#define RF_CTL_HEALTH_NOT_SHARED 0x00020000u
 /* The node has a fault for which no other flag exists. */
 #define RF_CTL_HEALTH_FAULT 0x00010000u
 
