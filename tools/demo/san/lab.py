@@ -208,7 +208,8 @@ def start() -> None:
     for host in (A, B):
         host.wait_for("true")
         host.run(f"iscsiadm -m discovery -t st -p {NETWORKS[PATH1]}.{ARRAY.number} && "
-                 "iscsiadm -m node -o update -n node.startup -v automatic && iscsiadm -m node -l && apt-get update")
+                 "iscsiadm -m node -o update -n node.startup -v automatic && systemctl restart open-iscsi")
+        host.run("apt-get update")
     for host in (A, B):
         host.wait_for("[ $(multipathd show topology | grep -c 'active ready') = 4 ]")
 
