@@ -189,11 +189,11 @@ static int run_config_check(struct daemon *d, const struct options *o)
 		return RF_EXIT_CONFIG;
 	rf_config_show(&d->config, print_config_key, NULL);
 	printf("%s: %s\n", o->config,
-	       d->config.has_truncated_command
+	       d->config.has_ambiguous_value
 		       ? "not good: A health check command is incomplete, because a semicolon "
 			 "in it starts a comment. See the warning above."
 		       : "good");
-	return d->config.has_truncated_command ? RF_EXIT_NO : RF_EXIT_YES;
+	return d->config.has_ambiguous_value ? RF_EXIT_NO : RF_EXIT_YES;
 }
 
 static void on_control_or_hooks_ready(struct rf_op *op, int res, bool more)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/config/address.h"
 #include "daemon/lib/config/parse.h"
 #include "daemon/lib/log/log.h"
 
@@ -76,20 +77,21 @@ static void append_list_item(struct list_buffer *w, const char *item)
 		w->used += (size_t)n < capacity ? (size_t)n : capacity - 1;
 }
 
-static void append_addresses(struct list_buffer *w, const union rf_net_addr *a, uint32_t count)
+/* Appends an address. `name` is its host name, its zone or "". */
+static void append_address(struct list_buffer *w, const union rf_net_addr *a, const char *name)
 {
-	for (uint32_t i = 0; i < count; i++) {
-		bool is_ipv6 = a[i].sa.sa_family == AF_INET6;
-		char host[INET6_ADDRSTRLEN] = "?", item[INET6_ADDRSTRLEN + 8];
+	char host[INET6_ADDRSTRLEN], item[RF_CONFIG_PATH_BYTES];
+	unsigned port = ntohs(a->in.sin_port);
 
-		inet_ntop(a[i].sa.sa_family,
-			  is_ipv6 ? (const void *)&a[i].in6.sin6_addr
-				  : (const void *)&a[i].in.sin_addr,
-			  host, sizeof(host));
-		snprintf(item, sizeof(item), is_ipv6 ? "[%s]:%u" : "%s:%u", host,
-			 ntohs(is_ipv6 ? a[i].in6.sin6_port : a[i].in.sin_port));
-		append_list_item(w, item);
-	}
+	rf_address_format(a, host);
+	if (a->sa.sa_family != AF_INET6)
+		snprintf(item, sizeof(item), "%.199s:%u", *name ? name : host, port);
+	else if (a->in6.sin6_scope_id)
+		snprintf(item, sizeof(item), "[%s%%%u]:%u", host, a->in6.sin6_scope_id, port);
+	else
+		snprintf(item, sizeof(item), "[%s%s%.15s]:%u", host, *name ? "%" : "", name,
+			 port);
+	append_list_item(w, item);
 }
 
 static void format_list(struct list_buffer *w, const struct rf_config *c,
@@ -103,11 +105,13 @@ static void format_list(struct list_buffer *w, const struct rf_config *c,
 			append_list_item(w, c->area[v->area].disk[i]);
 	else if (k->parse_item == rf_value_add_host)
 		for (uint32_t i = 0; i < c->hosts; i++)
-			append_list_item(w, c->host[i]);
+			append_list_item(w, *c->host[i] ? c->host[i] : "-");
 	else if (!strcmp(k->name, "peers"))
-		append_addresses(w, c->net.peer, c->net.peers);
+		for (uint32_t i = 0; i < c->net.peers; i++)
+			append_address(w, &c->net.peer[i], c->net.peer_name[i]);
 	else if (!strcmp(k->name, "multicast"))
-		append_addresses(w, c->net.group, c->net.groups);
+		for (uint32_t i = 0; i < c->net.groups; i++)
+			append_address(w, &c->net.group[i], "");
 	else
 		for (uint32_t i = 0; i < c->net.interfaces; i++)
 			append_list_item(w, c->net.interface[i]);
@@ -130,7 +134,8 @@ static bool is_same_net_list(const struct rf_net_config *a, const struct rf_net_
 			     const struct config_key *k)
 {
 	if (!strcmp(k->name, "peers"))
-		return a->peers == b->peers && !memcmp(a->peer, b->peer, sizeof(a->peer));
+		return a->peers == b->peers && !memcmp(a->peer, b->peer, sizeof(a->peer)) &&
+		       !memcmp(a->peer_name, b->peer_name, sizeof(a->peer_name));
 	if (!strcmp(k->name, "multicast"))
 		return a->groups == b->groups && !memcmp(a->group, b->group, sizeof(a->group));
 	return a->interfaces == b->interfaces &&

@@ -334,9 +334,6 @@ static const struct {
 	{"[network]\nmulticast = 239.0.0.1 239.0.0.2\n",
 	 "c:2: Invalid multicast \"239.0.0.2\". Only one IPv4 group and one IPv6 group are "
 	 "allowed."},
-	{"[network]\npeers = node2\n",
-	 "c:2: Invalid peers \"node2\". The value must be a numeric address, such as "
-	 "192.0.2.7, 192.0.2.7:7411 or [2001:db8::7]:7411."},
 	{"[network]\npeers = 239.0.0.1\n",
 	 "c:2: Invalid peers \"239.0.0.1\". Peers must have unicast addresses. For a multicast "
 	 "group, set multicast = 239.0.0.1."},
@@ -347,7 +344,7 @@ static const struct {
 	{"[hooks]\ntimeout = 5\n",
 	 "c:2: Invalid timeout \"5\". The duration needs a unit: ms, s, min or h."},
 	{"[hooks]\ntimeout = 5 d\n",
-	 "c:2: Invalid timeout \"5 d\". The duration needs a unit: ms, s, min or h."},
+	 "c:2: Invalid timeout \"5 d\". The unit is unknown. Use ms, s, min or h."},
 	{"[hooks]\ntimeout = soon\n", "c:2: Invalid timeout \"soon\". The value must be a "
 				      "duration, such as 500 ms, 10 s or 2 min."},
 	{"[hooks]\ntimeout = 1ms\n",

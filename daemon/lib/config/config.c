@@ -117,7 +117,9 @@ static int parse_key(struct config_parser *p, const char *name, const char *valu
 		return parse_error(p, "Duplicate key %s. It is already set at %s:%u.", name,
 				   p->config->file[before->file], before->line);
 	*before = p->location;
-	return rf_value_set(p, &rf_config_keys[i], value);
+	if (rf_value_set(p, &rf_config_keys[i], value) < 0)
+		return -EINVAL;
+	return rf_parse_semicolon_comment(p, &rf_config_keys[i]);
 }
 
 uint32_t rf_config_find_volume(const struct rf_config *c, const char *name)
@@ -181,6 +183,9 @@ static int begin_section(struct config_parser *p, const char *line)
 	p->section = SECTION_NONE;
 	if (!end)
 		return parse_error(p, "Invalid section header: the closing ']' is missing.");
+	if (end[strcspn(end, "=#")] == '=')
+		parse_ambiguous(p, "The setting after the section header is not used. Move it "
+				   "to a line of its own.");
 	line += 1 + strspn(line + 1, " \t");
 	while (end > line && (end[-1] == ' ' || end[-1] == '\t'))
 		end--;
@@ -233,7 +238,7 @@ static char *read_config_line(char *line, int capacity, void *arg)
 	}
 	memcpy(line, from, len);
 	line[len] = 0;
-	p->has_semicolon_comment = rf_normalize_line(line);
+	rf_normalize_line(line, p->semicolon_comment);
 	if (*line == '[')
 		begin_section(p, line);
 	/* The buffer has space for the newline, because the line length was checked above. */
@@ -270,14 +275,13 @@ static int on_ini_key(void *arg, const char *section, const char *name, const ch
 	rf_normalize_unescape(text);
 	memcpy(unquoted, text, sizeof(unquoted));
 	rf_normalize_unquote(unquoted);
-	if (p->has_semicolon_comment && !strcmp(text, unquoted) && is_command(p, name)) {
-		p->config->has_truncated_command = true;
-		rf_parse_warn(p, p->location,
-			      "%s: The text after the semicolon in \"%s ;\" is a comment and "
-			      "does not run. Put all commands in one pair of quotes, or begin "
-			      "the comment with #.",
-			      name, text);
-	}
+	if (*p->semicolon_comment && !strcmp(text, unquoted) && is_command(p, name))
+		parse_ambiguous(
+			p,
+			"%s: The text after the semicolon in \"%s ;\" is a comment and "
+			"does not run. Put all commands in one pair of quotes, or begin "
+			"the comment with #.",
+			name, text);
 	return !p->failed && !parse_key(p, name, needs_quotes(p, unquoted) ? text : unquoted);
 }
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Parses the configuration, which ringfence.conf(5) describes, into one struct. The struct
- * contains no pointers, and every list has a fixed limit. Addresses must be numeric, so the
- * parser never queries DNS.
+ * contains no pointers, and every list has a fixed limit. The parser never queries DNS.
  */
 #ifndef RF_DAEMON_LIB_CONFIG_CONFIG_H
 #define RF_DAEMON_LIB_CONFIG_CONFIG_H
@@ -103,7 +102,9 @@ enum { RF_AFTER_CRASH_AUTO, RF_AFTER_CRASH_YES, RF_AFTER_CRASH_NO };
 struct rf_config {
 	char cluster[RF_NAME_BYTES];
 	uint32_t node;
-	/* The entries of `[cluster] hosts`. The host at index i has the node ID i + 1. */
+	bool is_node_derived; /* True if the node ID comes from `[cluster] hosts`. */
+	/* The entries of `[cluster] hosts`. The host at index i has the node ID i + 1. The name
+	 * of an unused ID is "". */
 	uint32_t hosts;
 	char host[RF_NODES_MAX][RF_HOST_BYTES];
 
@@ -114,10 +115,10 @@ struct rf_config {
 	 */
 	char key_file[RF_CONFIG_PATH_BYTES];
 	/*
-	 * True if a health check command was cut off at a semicolon, which starts a comment.
-	 * `ringfenced --check-config` then fails.
+	 * True if a line probably does not do what its author meant. The daemon starts, as
+	 * earlier releases did, but `ringfenced --check-config` fails.
 	 */
-	bool has_truncated_command;
+	bool has_ambiguous_value;
 
 	uint32_t areas, volumes;
 	struct rf_config_area area[RF_AREAS_MAX];

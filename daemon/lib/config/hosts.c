@@ -6,33 +6,17 @@
 #include <unistd.h>
 
 #include "daemon/lib/format/utf8.h"
+#include "host_match.h"
 #include "parse.h"
-
-/*
- * Returns true if one name is the other name without its domain. Two names in different domains
- * do not match.
- */
-static bool matches_short_name(const char *a, const char *b)
-{
-	size_t length = strcspn(a, ".");
-
-	return length == strcspn(b, ".") && !strncasecmp(a, b, length) &&
-	       (!a[length] || !b[length]);
-}
 
 uint32_t rf_config_find_host(const struct rf_config *c, const char *name)
 {
-	uint32_t node = 0, matches = 0;
+	struct rf_host_match m = {.wanted = name};
 
-	for (uint32_t i = 0; i < c->hosts; i++) {
-		if (!strcasecmp(c->host[i], name))
-			return i + 1;
-		if (matches_short_name(c->host[i], name)) {
-			node = i + 1;
-			matches++;
-		}
-	}
-	return matches == 1 ? node : 0;
+	for (uint32_t i = 0; i < c->hosts; i++)
+		if (*c->host[i])
+			rf_host_match_add(&m, i + 1, c->host[i]);
+	return m.is_ambiguous ? 0 : m.node;
 }
 
 int rf_value_add_host(struct config_parser *p, const char *key, const char *item)
@@ -42,8 +26,12 @@ int rf_value_add_host(struct config_parser *p, const char *key, const char *item
 	if (c->hosts == RF_NODES_MAX)
 		return parse_error(p, "%s has too many entries. The maximum is %u.", key,
 				   RF_NODES_MAX);
+	if (!strcmp(item, "-")) {
+		c->hosts++;
+		return 0;
+	}
 	for (uint32_t i = 0; i < c->hosts; i++)
-		if (!strcasecmp(c->host[i], item) || matches_short_name(c->host[i], item))
+		if (rf_host_similarity(c->host[i], item))
 			return parse_error(
 				p,
 				"%s lists the same host twice, as \"%s\" and \"%s\". "
@@ -67,6 +55,7 @@ int rf_parse_derive_node_id(struct config_parser *p, struct rf_config_location h
 			"entry of [cluster] hosts. Correct the list or the host "
 			"name, or set [cluster] node-id on this host.",
 			name);
+	c->is_node_derived = !c->node;
 	if (!c->node)
 		c->node = node;
 	if (node && node != c->node)

@@ -3,6 +3,7 @@
  * Normalizes configuration lines that were written by other editors or on other systems.
  * Ambiguous input is left unchanged, so that the value parser rejects it.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "parse.h"
@@ -18,6 +19,7 @@ static const struct {
 } unicode_replacements[] = {
 	{"\xc2\xa0", " "},      /* U+00A0, the no-break space */
 	{"\xe2\x80\xaf", " "},  /* U+202F, the narrow no-break space */
+	{"\xe2\x80\x8b", ""},   /* U+200B, the zero-width space */
 	{"\xef\xbb\xbf", ""},   /* U+FEFF, the byte order mark */
 	{"\xe2\x80\x9c", "\""}, /* typographic quotes */
 	{"\xe2\x80\x9d", "\""}, {"\xe2\x80\x9e", "\""},
@@ -77,14 +79,14 @@ static char *find_comment(char *line)
 	return NULL;
 }
 
-bool rf_normalize_line(char *line)
+void rf_normalize_line(char *line, char semicolon_comment[RF_CONFIG_VALUE_BYTES])
 {
 	char *cut;
-	bool semicolon;
 
 	replace_unicode(line);
 	cut = find_comment(line);
-	semicolon = cut && *cut == ';' && cut[strspn(cut, "; \t")];
+	snprintf(semicolon_comment, RF_CONFIG_VALUE_BYTES, "%s",
+		 cut && *cut == ';' ? cut + strspn(cut, "; \t") : "");
 	if (cut)
 		*cut = 0;
 	/*
@@ -95,7 +97,6 @@ bool rf_normalize_line(char *line)
 	for (char *c = line + (*line != 0); *c; c++)
 		if (*c == ';')
 			*c = ESCAPED_SEMICOLON;
-	return semicolon;
 }
 
 void rf_normalize_unescape(char *value)

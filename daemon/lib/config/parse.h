@@ -20,6 +20,7 @@ enum config_section {
 	SECTION_COUNT
 };
 
+#define RF_LIST_SEPARATORS " \t,;"
 #define RF_CONFIG_KEYS_MAX 64 /* Maximum number of rows in rf_config_keys. */
 
 struct config_parser {
@@ -36,8 +37,8 @@ struct config_parser {
 	struct rf_config_volume *volume;
 	const char *text; /* The input that has not been read yet. */
 	size_t text_left;
-	/* True if a comment that began with a semicolon was removed from the current line. */
-	bool has_semicolon_comment;
+	/* The comment of the current line if it began with a semicolon, or "". */
+	char semicolon_comment[RF_CONFIG_VALUE_BYTES];
 
 	/*
 	 * The location at which each key was set, for detecting duplicates. Each volume has its
@@ -63,15 +64,18 @@ void rf_parse_warn(struct config_parser *p, struct rf_config_location at, const 
 		   ...) __attribute__((format(printf, 3, 4)));
 #define parse_error_at(p, ...) rf_parse_error(p, __VA_ARGS__)
 #define parse_error(p, ...) rf_parse_error(p, (p)->location, __VA_ARGS__)
+/* Warns about the current line and makes `ringfenced --check-config` fail. */
+#define parse_ambiguous(p, ...) \
+	((p)->config->has_ambiguous_value = true, rf_parse_warn(p, (p)->location, __VA_ARGS__))
 
 /* Returns the reason why the text cannot be read line by line, or NULL if it can. */
 const char *rf_normalize_check_encoding(const char *text, size_t len);
 /*
  * Normalizes a line in place. Replaces Unicode spaces and typographic quotes, and removes a
  * trailing carriage return and a trailing comment. Escapes semicolons, at which inih would cut
- * the line. Returns true if the removed comment began with a semicolon and was not empty.
+ * the line. Stores the removed comment if it began with a semicolon, and otherwise "".
  */
-bool rf_normalize_line(char *line);
+void rf_normalize_line(char *line, char semicolon_comment[RF_CONFIG_VALUE_BYTES]);
 /* Restores the escaped semicolons in a value that inih has returned. */
 void rf_normalize_unescape(char *value);
 /* Removes a pair of quotes that encloses the whole value. */
@@ -133,6 +137,9 @@ int rf_value_add_area_disk(struct config_parser *p, const char *key, const char 
 int rf_value_add_device(struct config_parser *p, const char *key, const char *item);
 int rf_value_set_name(struct config_parser *p, const char *key, const char *value, char *to,
 		      size_t bytes);
+
+/* Checks whether the comment after the value of `k` continues a list. Returns 0 or -EINVAL. */
+int rf_parse_semicolon_comment(struct config_parser *p, const struct config_key *k);
 
 /*
  * Returns the file and line that set the key rf_config_keys[i]. The line is 0 if the key was

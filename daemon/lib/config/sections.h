@@ -14,10 +14,12 @@
 #define RF_NET_GROUPS_MAX 2u /* There is at most one IPv4 and one IPv6 multicast group. */
 #define RF_NET_INTERFACES_MAX 8u
 #define RF_NET_PEERS_MAX RF_NODES_MAX
+#define RF_NET_NAME_BYTES 200u
 #define RF_HOOKS_PATH_BYTES 256u
 
 union rf_net_addr {
-	/* An IPv4 or IPv6 address, according to sa.sa_family. The port is always set. */
+	/* An IPv4 or IPv6 address, according to sa.sa_family. in.sin_port holds the port for
+	 * every family. */
 	struct sockaddr sa;
 	struct sockaddr_in in;
 	struct sockaddr_in6 in6;
@@ -30,6 +32,11 @@ struct rf_net_config {
 	/* If no interface is listed, the routing table selects one. */
 	char interface[RF_NET_INTERFACES_MAX][16];
 	union rf_net_addr peer[RF_NET_PEERS_MAX];
+	/*
+	 * The part of each peer that is resolved at run time, or "". It is a host name if the
+	 * family is AF_UNSPEC, and otherwise the interface (zone) of a link-local address.
+	 */
+	char peer_name[RF_NET_PEERS_MAX][RF_NET_NAME_BYTES];
 	/*
 	 * Number of peers for which memory is allocated, including spare entries for peers that
 	 * a reload adds. The daemon sets this field, not the configuration file.

@@ -41,21 +41,28 @@ static struct rf_config_location volume_key_location(struct config_parser *p,
 
 static void set_default_port(union rf_net_addr *a, uint16_t port)
 {
-	if (a->sa.sa_family == AF_INET && !a->in.sin_port)
+	if (!a->in.sin_port)
 		a->in.sin_port = htons(port);
-	else if (a->sa.sa_family == AF_INET6 && !a->in6.sin6_port)
-		a->in6.sin6_port = htons(port);
 }
 
-static void finish_network(struct rf_config *c)
+static void finish_network(struct config_parser *p)
 {
+	struct rf_config *c = p->config;
+
 	if (!c->net.groups && !c->net.peers) {
 		c->net.group[0].in.sin_family = AF_INET;
 		inet_pton(AF_INET, RF_WIRE_GROUP4_DEFAULT, &c->net.group[0].in.sin_addr);
 		c->net.groups = 1;
 	}
-	for (uint32_t i = 0; i < c->net.groups; i++)
+	for (uint32_t i = 0; i < c->net.groups; i++) {
 		set_default_port(&c->net.group[i], c->net.port);
+		if (ntohs(c->net.group[i].in.sin_port) != c->net.port)
+			rf_parse_warn(
+				p, key_location(p, NULL, SECTION_NETWORK, "multicast"),
+				"multicast: Heartbeats are sent to port %u, but this host "
+				"listens on port %u. Set the port with the key \"port\".",
+				ntohs(c->net.group[i].in.sin_port), c->net.port);
+	}
 	for (uint32_t i = 0; i < c->net.peers; i++)
 		set_default_port(&c->net.peer[i], c->net.port);
 }
@@ -206,8 +213,8 @@ static int parse_fence_list(struct config_parser *p, struct rf_config_volume *v)
 	for (char *c = v->fence; *c; c++)
 		*c = (char)tolower((unsigned char)*c);
 	memcpy(text, v->fence, sizeof(text));
-	for (char *fence_name = strtok_r(text, ", \t", &save); fence_name && !r;
-	     fence_name = strtok_r(NULL, ", \t", &save))
+	for (char *fence_name = strtok_r(text, RF_LIST_SEPARATORS, &save); fence_name && !r;
+	     fence_name = strtok_r(NULL, RF_LIST_SEPARATORS, &save))
 		r = add_fence(p, v, fence_name);
 	if (!r && !v->fences)
 		r = parse_error_at(p, volume_key_location(p, v, "fence"),
@@ -438,7 +445,8 @@ static int check_volume_group(struct config_parser *p, const struct rf_config_vo
 			return parse_error_at(
 				p, w->location,
 				"group %s: Volumes %s and %s are in different quorum areas. "
-				"Format all volumes of a group in one area.",
+				"Add all volumes of a group to one area with `ringfence change "
+				"--volume-add`.",
 				v->group, v->name, w->name);
 		alone = false;
 	}
@@ -522,7 +530,7 @@ int rf_parse_finish(struct config_parser *p)
 		snprintf(c->watchdog_device, sizeof(c->watchdog_device), "/dev/watchdog0");
 	if (finish_health(p, &c->hooks) < 0)
 		return -EINVAL;
-	finish_network(c);
+	finish_network(p);
 	c->log_level = (uint8_t)level_values[c->log_level];
 	for (uint32_t i = 0; i < c->volumes; i++)
 		if (finish_area(p, &c->volume[i]) < 0 || finish_fence(p, &c->volume[i]) < 0)

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Parses and validates the value of one configuration key, and stores it in its field. */
 #include <errno.h>
-#include <netdb.h>
+#include <net/if.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "address.h"
 #include "parse.h"
 
 static int set_text(struct config_parser *p, const char *key, const char *value, char *to,
@@ -40,6 +41,13 @@ int rf_value_set_name(struct config_parser *p, const char *key, const char *valu
 
 static int set_path(struct config_parser *p, const char *key, const char *value, char *to)
 {
+	const char *second = *value ? strstr(value + 1, "/dev/") : NULL;
+
+	if (second && strchr(RF_LIST_SEPARATORS ":|+", second[-1]))
+		return parse_error(p,
+				   "Invalid %s \"%s\". The value contains several paths. If "
+				   "the key takes a list, separate them with commas.",
+				   key, value);
 	if (*value && *value != '/')
 		return parse_error(p, "Invalid %s \"%s\". The value must be an absolute path.",
 				   key, value);
@@ -54,6 +62,11 @@ static int set_number(struct config_parser *p, const char *key, const char *valu
 
 	errno = 0;
 	n = strtoull(value, &end, 10);
+	if (end > value && *end && strchr(".,' _", *end) && end[1] >= '0' && end[1] <= '9')
+		return parse_error(p,
+				   "Invalid %s \"%s\". The value must be one whole number, "
+				   "without separators.",
+				   key, value);
 	if (*value < '0' || *value > '9' || *end)
 		return parse_error(p, "Invalid %s \"%s\". The value must be a number.", key,
 				   value);
@@ -64,6 +77,19 @@ static int set_number(struct config_parser *p, const char *key, const char *valu
 	return 0;
 }
 
+/* Returns why `rest`, the text after the number of a duration, is not a valid unit. */
+static const char *explain_invalid_unit(const char *rest)
+{
+	if (!*rest)
+		return "The duration needs a unit: ms, s, min or h.";
+	if (*rest == ',')
+		return "A comma is ambiguous. Use a decimal point and no thousands separator, "
+		       "as in 1.5 s or 1500 ms.";
+	if (rest[strcspn(rest, "0123456789")])
+		return "Write one number without separators and one unit, as in 90 s.";
+	return "The unit is unknown. Use ms, s, min or h.";
+}
+
 static int set_duration(struct config_parser *p, const char *key, const char *value,
 			uint32_t min_ms, uint32_t max_ms, uint32_t *to_ms)
 {
@@ -71,6 +97,7 @@ static int set_duration(struct config_parser *p, const char *key, const char *va
 		const char *unit;
 		unsigned ms;
 	} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"min", 60000}, {"h", 3600000}};
+	const char *point = strchr(value, '.');
 	char *end;
 	double n = strtod(value, &end);
 
@@ -83,7 +110,7 @@ static int set_duration(struct config_parser *p, const char *key, const char *va
 				   "Invalid %s \"%s\". The value must be a duration, such as "
 				   "500 ms, 10 s or 2 min.",
 				   key, value);
-	end += strspn(end, " ");
+	end += strspn(end, " \t");
 	for (size_t i = 0; i < sizeof(units) / sizeof(*units); i++) {
 		/* The duration 0 needs no unit. */
 		if ((n > 0 || *end) && strcasecmp(end, units[i].unit))
@@ -93,10 +120,16 @@ static int set_duration(struct config_parser *p, const char *key, const char *va
 				p, "Invalid %s \"%s\". The value must be from %u ms to %u ms.",
 				key, value, min_ms, max_ms);
 		*to_ms = (uint32_t)(n * units[i].ms + 0.5);
+		/* The author of 30.000 ms probably means 30 seconds. */
+		if ((units[i].ms == 1 && point && strspn(point + 1, "0123456789") == 3) ||
+		    (n > 0 && !*to_ms))
+			parse_ambiguous(p,
+					"%s: \"%s\" is read as %u ms. Write whole milliseconds "
+					"without a thousands separator.",
+					key, value, *to_ms);
 		return 0;
 	}
-	return parse_error(p, "Invalid %s \"%s\". The duration needs a unit: ms, s, min or h.",
-			   key, value);
+	return parse_error(p, "Invalid %s \"%s\". %s", key, value, explain_invalid_unit(end));
 }
 
 static int set_choice(struct config_parser *p, const char *key, const char *value,
@@ -116,53 +149,20 @@ static int set_choice(struct config_parser *p, const char *key, const char *valu
 			   all);
 }
 
-/*
- * Parses ADDRESS, ADDRESS:PORT, [IPV6] or [IPV6]:PORT. Host names are rejected, so that DNS
- * cannot delay the daemon or redirect its traffic.
- */
 static int set_addr(struct config_parser *p, const char *key, const char *value,
-		    union rf_net_addr *to)
+		    union rf_net_addr *to, char name[RF_NET_NAME_BYTES])
 {
-	struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
-				 .ai_socktype = SOCK_DGRAM},
-			*found;
-	char host[128];
-	const char *port = NULL, *end;
-	size_t len = strlen(value);
+	const char *why = rf_address_parse(value, to, name);
 
-	if (*value == '[' && (end = strchr(value, ']'))) {
-		len = (size_t)(end - value) - 1;
-		if (end[1] == ':')
-			port = end + 2;
-		else if (end[1])
-			len = sizeof(host);
-		value++;
-	} else if ((end = strchr(value, ':')) && !strchr(end + 1, ':')) {
-		len = (size_t)(end - value);
-		port = end + 1;
-	}
-	if (len < sizeof(host)) {
-		memcpy(host, value, len);
-		host[len] = 0;
-	}
-	if (len >= sizeof(host) || getaddrinfo(host, port, &hints, &found))
-		return parse_error(p,
-				   "Invalid %s \"%s\". The value must be a numeric address, "
-				   "such as 192.0.2.7, 192.0.2.7:7411 or [2001:db8::7]:7411.",
-				   key, value);
-	memset(to, 0, sizeof(*to));
-	memcpy(to, found->ai_addr, found->ai_addrlen);
-	freeaddrinfo(found);
-	return 0;
+	return why ? parse_error(p, "Invalid %s \"%s\". %s", key, value, why) : 0;
 }
 
 /*
- * Returns the length of the first device path in a list. Spaces and commas separate paths, but
- * can also occur within paths in /dev/disk/by-label and by-path. They count as a separator only
- * in these cases:
+ * Returns the length of the first device path in a list. Separators can also occur within
+ * paths in /dev/disk/by-label and by-path, so they end a path only in these cases:
  * - A slash or a quote follows, which starts the next path.
  * - Nothing follows.
- * - A comma is followed by a space or another comma.
+ * - A comma or semicolon is followed by another separator.
  */
 static size_t path_length(const char *value)
 {
@@ -171,12 +171,25 @@ static size_t path_length(const char *value)
 	for (;;) {
 		size_t gap;
 
-		n += strcspn(value + n, " \t,");
-		gap = strspn(value + n, " \t,");
+		n += strcspn(value + n, RF_LIST_SEPARATORS);
+		gap = strspn(value + n, RF_LIST_SEPARATORS);
 		/* strchr() also matches the terminating NUL, so the loop stops at the end. */
-		if (strchr("/\"'", value[n + gap]) || (gap > 1 && value[n] == ','))
+		if (strchr("/\"'", value[n + gap]) || (gap > 1 && strchr(",;", value[n])))
 			return n;
 		n += gap;
+	}
+}
+
+/* Returns true if a list begins with a comma or semicolon, or has two of them in a row. */
+static bool has_empty_entry(const char *list)
+{
+	for (;; list++) {
+		list += strspn(list, " \t");
+		if (*list == ',' || *list == ';')
+			return true;
+		list += strcspn(list, ",;");
+		if (!*list)
+			return false;
 	}
 }
 
@@ -186,9 +199,13 @@ static int parse_list(struct config_parser *p, const char *key, const char *valu
 	char item[RF_CONFIG_VALUE_BYTES];
 	bool any = false;
 
-	while (*(value += strspn(value, " \t,"))) {
-		size_t n = parse_item == rf_value_add_device ? path_length(value)
-							     : strcspn(value, " \t,");
+	if (parse_item == rf_value_add_host && has_empty_entry(value))
+		return parse_error(p, "%s has an empty entry. Write - for an unused node ID.",
+				   key);
+	while (*(value += strspn(value, RF_LIST_SEPARATORS))) {
+		size_t n = parse_item == rf_value_add_device
+				   ? path_length(value)
+				   : strcspn(value, RF_LIST_SEPARATORS);
 		int r;
 
 		if (n >= sizeof(item))
@@ -206,25 +223,24 @@ static int parse_list(struct config_parser *p, const char *key, const char *valu
 	return any ? 0 : parse_error(p, "The value of %s is empty.", key);
 }
 
-static bool is_multicast(const union rf_net_addr *a)
-{
-	if (a->sa.sa_family == AF_INET)
-		return IN_MULTICAST(ntohl(a->in.sin_addr.s_addr));
-	return IN6_IS_ADDR_MULTICAST(&a->in6.sin6_addr);
-}
-
 int rf_value_add_group(struct config_parser *p, const char *key, const char *item)
 {
 	struct rf_config *c = p->config;
+	char name[RF_NET_NAME_BYTES];
 	union rf_net_addr a;
-	int r = set_addr(p, key, item, &a);
+	int r = set_addr(p, key, item, &a, name);
 
 	if (r < 0)
 		return r;
-	if (!is_multicast(&a))
+	if (!rf_address_is_multicast(&a))
 		return parse_error(p,
 				   "Invalid %s \"%s\". The value must be a multicast address, "
 				   "such as 239.255.74.11.",
+				   key, item);
+	if (*name && !(a.in6.sin6_scope_id = if_nametoindex(name)))
+		return parse_error(p,
+				   "Invalid %s \"%s\". The interface does not exist. Remove "
+				   "the zone and set the key \"interface\".",
 				   key, item);
 	for (uint32_t i = 0; i < c->net.groups; i++)
 		if (c->net.group[i].sa.sa_family == a.sa.sa_family)
@@ -240,15 +256,40 @@ int rf_value_add_group(struct config_parser *p, const char *key, const char *ite
 	return 0;
 }
 
+static bool is_placeholder_peer(const union rf_net_addr *a, const char *name)
+{
+	if (a->sa.sa_family == AF_INET)
+		return a->in.sin_addr.s_addr == INADDR_ANY ||
+		       a->in.sin_addr.s_addr == INADDR_BROADCAST;
+	if (a->sa.sa_family == AF_INET6)
+		return IN6_IS_ADDR_UNSPECIFIED(&a->in6.sin6_addr);
+	return !strcasecmp(name, "none");
+}
+
+static void check_ipv6_peer(struct config_parser *p, const char *item, const struct in6_addr *a)
+{
+	if (IN6_IS_ADDR_LINKLOCAL(a) && !strchr(item, '%'))
+		rf_parse_warn(p, p->location,
+			      "peers: The link-local address %s has no zone, so the kernel can "
+			      "choose the wrong interface. Add one, as in fe80::7%%eth0.",
+			      item);
+	if (*item != '[' && strtoul(strrchr(item, ':') + 1, NULL, 10) == p->config->net.port)
+		parse_ambiguous(p,
+				"peers: The last number of %s is part of the address, not a "
+				"port. Write [ADDRESS]:PORT or [ADDRESS].",
+				item);
+}
+
 int rf_value_add_peer(struct config_parser *p, const char *key, const char *item)
 {
 	struct rf_config *c = p->config;
+	char name[RF_NET_NAME_BYTES];
 	union rf_net_addr a;
-	int r = set_addr(p, key, item, &a);
+	int r = set_addr(p, key, item, &a, name);
 
 	if (r < 0)
 		return r;
-	if (is_multicast(&a))
+	if (rf_address_is_multicast(&a))
 		return parse_error(p,
 				   "Invalid %s \"%s\". Peers must have unicast addresses. For "
 				   "a multicast group, set multicast = %s.",
@@ -256,6 +297,12 @@ int rf_value_add_peer(struct config_parser *p, const char *key, const char *item
 	if (c->net.peers == RF_NET_PEERS_MAX)
 		return parse_error(p, "%s has too many entries. The maximum is %u.", key,
 				   RF_NET_PEERS_MAX);
+	if (is_placeholder_peer(&a, name))
+		return parse_error(p, "Invalid %s \"%s\". Each entry must identify one host.",
+				   key, item);
+	if (a.sa.sa_family == AF_INET6)
+		check_ipv6_peer(p, item, &a.in6.sin6_addr);
+	memcpy(c->net.peer_name[c->net.peers], name, sizeof(name));
 	c->net.peer[c->net.peers++] = a;
 	return 0;
 }
@@ -263,7 +310,14 @@ int rf_value_add_peer(struct config_parser *p, const char *key, const char *item
 int rf_value_add_interface(struct config_parser *p, const char *key, const char *item)
 {
 	struct rf_config *c = p->config;
+	char name[RF_NET_NAME_BYTES];
+	union rf_net_addr a;
 
+	if (!rf_address_parse(item, &a, name) && a.sa.sa_family != AF_UNSPEC)
+		parse_ambiguous(
+			p,
+			"%s: %s is an address. Write the name of the interface, such as eth0.",
+			key, item);
 	if (strchr(item, '/'))
 		return parse_error(
 			p,

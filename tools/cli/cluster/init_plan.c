@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/config/host_match.h"
 #include "daemon/lib/inflight/flakey_limits.h"
 #include "init_plan.h"
 #include "tools/cli/doctor/doctor.h"
@@ -33,7 +34,7 @@ static bool find_area_member(const char *path, struct rf_slot *slot)
 		return false;
 	for (uint32_t node = 1; node <= set.area.super.id.nodes && !is_found; node++)
 		is_found = mailbox_read_slot(&set, node, slot) && *slot->host &&
-			   strcmp(slot->host, hosts_local()->name);
+			   !rf_host_similarity(slot->host, hosts_local()->name);
 	disk_set_close(&set);
 	return is_found;
 }

@@ -175,7 +175,9 @@ int join_data_parse(struct join_data *data)
 	if (rf_config_parse(c, "ringfence.conf", data->config_text, strlen(data->config_text),
 			    NULL, NULL, err, sizeof(err)))
 		return fail(RF_EXIT_CONFIG,
-			    "The configuration from %s is not valid on this host: %s",
+			    "The configuration from %s is not valid on this host: %s If this "
+			    "host replaces another, first run `ringfence retire NODE "
+			    "--replace-with HOST` on a member.",
 			    data->source, err);
 	if (c->node != rf_config_find_host(c, hosts_local()->name))
 		return fail(RF_EXIT_CONFIG,

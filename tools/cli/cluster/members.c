@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/config/address.h"
 #include "members.h"
 #include "tools/common/tool.h"
 
@@ -27,9 +28,9 @@ static bool is_shareable_address(const union rf_net_addr *a)
 	       !IN6_IS_ADDR_LINKLOCAL(v6) && !IN6_IS_ADDR_MULTICAST(v6);
 }
 
-static bool look_up_address(const char *name, int flags, union rf_net_addr *a)
+static bool look_up_address(const char *name, union rf_net_addr *a)
 {
-	const struct addrinfo hints = {.ai_flags = flags, .ai_socktype = SOCK_DGRAM};
+	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
 	struct addrinfo *all;
 	bool is_found = false;
 
@@ -53,7 +54,8 @@ static void set_member_address(struct member *m, const union rf_net_addr *a)
 /* Adds NAME[=ADDRESS] to the list. `names` holds the same names for rf_config_find_host(). */
 static int add_member(struct member_list *list, struct rf_config *names, char *item)
 {
-	const char *name = strsep(&item, "=");
+	const char *name = strsep(&item, "="), *why;
+	char zone[RF_NET_NAME_BYTES];
 	union rf_net_addr a;
 
 	if (list->count == RF_NODES_MAX)
@@ -69,7 +71,11 @@ static int add_member(struct member_list *list, struct rf_config *names, char *i
 	if (rf_config_find_host(names, name))
 		return fail(RF_EXIT_BAD_VALUE, "Invalid --hosts: The host %s is listed twice.",
 			    name);
-	if (item && !look_up_address(item, AI_NUMERICHOST, &a))
+	if (item && (why = rf_address_parse(item, &a, zone)))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --hosts: '%s' is not a numeric unicast address. %s", item,
+			    why);
+	if (item && (*zone || a.in.sin_port || !is_shareable_address(&a)))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "Invalid --hosts: '%s' is not a numeric unicast address that other "
 			    "hosts can reach.",
@@ -87,8 +93,8 @@ int members_parse(struct member_list *list, const char *text, const char *local_
 	char *copy = check_alloc(strdup(text)), *save = NULL;
 	int rc = 0;
 
-	for (char *item = strtok_r(copy, ", ", &save); item && !rc;
-	     item = strtok_r(NULL, ", ", &save))
+	for (char *item = strtok_r(copy, ",; ", &save); item && !rc;
+	     item = strtok_r(NULL, ",; ", &save))
 		rc = add_member(list, names, item);
 	list->local_node = rf_config_find_host(names, local_name);
 	free(names);
@@ -113,7 +119,7 @@ static int resolve_member(struct member *m, union rf_net_addr *source)
 	union rf_net_addr a;
 	int fd, rc = 0;
 
-	if (!look_up_address(*m->address ? m->address : m->name, 0, &a))
+	if (!look_up_address(*m->address ? m->address : m->name, &a))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s: The host name does not resolve to a usable address. Add the "
 			    "host to DNS or /etc/hosts, or write %s=ADDRESS in --hosts.",
