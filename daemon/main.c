@@ -32,6 +32,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
+#include "daemon/reload/peer_names.h"
 #include "daemon/reload/reload.h"
 #include "daemon/restart/restart.h"
 #include "daemon/watchdog/policy.h"
@@ -41,7 +42,7 @@
 #include "daemon/health/health.h"
 #include "daemon/health/failover.h"
 #include "ringfence/error.h"
-#include "daemon/health/unicast_fallback.h"
+#include "daemon/health/network_probe.h"
 #include "daemon/migrate/migrate.h"
 
 #define RR_PRIORITY 1
@@ -189,10 +190,9 @@ static int run_config_check(struct daemon *d, const struct options *o)
 		return RF_EXIT_CONFIG;
 	rf_config_show(&d->config, print_config_key, NULL);
 	printf("%s: %s\n", o->config,
-	       d->config.has_ambiguous_value
-		       ? "not good: A health check command is incomplete, because a semicolon "
-			 "in it starts a comment. See the warning above."
-		       : "good");
+	       d->config.has_ambiguous_value ? "not good: A line is ambiguous and may not have "
+					       "the intended effect. See the warning above."
+					     : "good");
 	return d->config.has_ambiguous_value ? RF_EXIT_NO : RF_EXIT_YES;
 }
 
@@ -426,7 +426,8 @@ static void attach_to_loop(struct daemon *d)
 	rf_heartbeat_attach(d);
 	rf_fault_notify_attach(d);
 	rf_failover_attach(d);
-	rf_unicast_fallback_attach(d);
+	rf_peer_names_attach(d);
+	rf_network_probe_attach(d);
 	rf_vm_rollback_attach(d);
 }
 
@@ -499,6 +500,8 @@ static void stop_subsystems(struct daemon *d)
 	rf_volume_wait_stop(d);
 	rf_path_monitor_stop();
 	rf_reload_stop(d);
+	rf_peer_names_stop();
+	rf_network_probe_stop();
 	rf_loop_close(d->loop);
 	rf_reports_free();
 	rf_sd_notify_close();

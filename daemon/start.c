@@ -26,6 +26,8 @@
 #include "daemon/net/exit_message.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/counters.h"
+#include "daemon/health/network_probe.h"
+#include "daemon/reload/peer_names.h"
 #include "daemon/reload/reload.h"
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
@@ -370,10 +372,11 @@ static int start_helpers(struct daemon *d, const char *config_path)
 {
 	int code = start_hooks(d);
 
-	if (!code && (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
-		      rf_path_monitor_start(d) != 0 || rf_reports_create(d) != 0 ||
-		      rf_reload_start(d, config_path) != 0 ||
-		      rf_exit_message_create(&d->exit_messages) != 0))
+	if (!code &&
+	    (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
+	     rf_path_monitor_start(d) != 0 || rf_reports_create(d) != 0 ||
+	     rf_reload_start(d, config_path) != 0 || rf_peer_names_start(d) != 0 ||
+	     rf_network_probe_start(d) != 0 || rf_exit_message_create(&d->exit_messages) != 0))
 		code = rf_log_fatal(RF_EXIT_AGAIN,
 				    "Failed to fork the daemon's helper processes. Check the "
 				    "memory and process limits of the service.");

@@ -11,7 +11,7 @@
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "health.h"
-#include "unicast_fallback.h"
+#include "network_faults.h"
 
 #define FAULT_POLL_NS 100000000ull
 /* A missing leader is reported after the expected failover time plus this margin. */
@@ -170,7 +170,7 @@ static void on_fault_timer(struct rf_timer *t, uint64_t now_ns)
 	struct daemon *d = t->owner;
 	uint64_t area_faults[RF_AREAS_MAX];
 
-	rf_unicast_fallback_poll(d, now_ns);
+	rf_network_faults_poll(d, now_ns);
 	collect_area_faults(d, area_faults);
 	for (uint32_t i = 0; i < d->config.volumes && !d->leaving; i++) {
 		update_leaderless_state(d, i, now_ns);
@@ -199,7 +199,7 @@ static bool has_nothing_to_report(const struct daemon *d)
 			    fault_state[i].reported)
 			return false;
 	}
-	return rf_unicast_fallback_is_idle(d);
+	return rf_network_faults_is_idle(d);
 }
 
 /*

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Falls back to unicast when multicast stops working. See unicast_fallback.h. */
-#include <arpa/inet.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "daemon/lib/format/timing.h"
@@ -11,11 +9,6 @@
 #include "key_mismatch.h"
 #include "unicast_fallback.h"
 
-/*
- * Multicast counts as broken if a peer receives nothing from this node for this time. A shorter
- * gap may only mean that the peer is starting or briefly stalled.
- */
-#define LOSS_THRESHOLD_NS 3000000000ull
 #define REAPPLY_NS 16000000000ull
 /*
  * After this time on unicast, the node tests whether multicast works again. The time doubles
@@ -38,12 +31,13 @@ static struct fallback_peer {
 	 * stall of either daemon.
 	 */
 	bool is_stable;
-	bool is_alive; /* The peer still updates its slot. */
 	/* Time since which the peer reports that it receives nothing from this node, or 0. */
 	uint64_t not_receiving_ns;
 	bool unicast, reported;
 	/* True if the peer received datagrams again after the switch to unicast. */
 	bool has_unicast_helped;
+	/* True if the running peer received nothing by unicast either. */
+	bool has_unicast_failed;
 	/*
 	 * While this node sends unicast to a peer that missed its multicast, this is the time
 	 * at which it tries multicast alone again. During that trial, this is the time at which
@@ -52,11 +46,12 @@ static struct fallback_peer {
 	uint64_t until_ns;
 	uint64_t backoff_ns;
 } fallback_peers[RF_AREAS_MAX][RF_NODES_MAX + 1];
-/*
- * True if this node may switch to unicast for peers that do not receive its multicast. It is
- * false if the configuration already lists unicast peers.
- */
-static bool is_enabled;
+
+/* Return true unless the configuration, which a reload can change, lists unicast peers. */
+static bool is_fallback_enabled(const struct daemon *d)
+{
+	return !d->config.net.peers;
+}
 
 void rf_unicast_fallback_on_datagram(const struct daemon *d, uint32_t area, uint32_t node)
 {
@@ -97,9 +92,6 @@ static void update_peer_reception(const struct area_state *p, uint32_t node,
 		q->has_unicast_helped = true;
 	else if (!q->reported || !is_alive || (q->unicast && now_ns >= q->until_ns))
 		q->has_unicast_helped = false;
-	/* A peer that has stopped is reported by another fault, and the network is not the
-	 * cause. */
-	q->is_alive = is_alive;
 	q->incarnation = view.incarnation;
 	q->seq = view.seq;
 	q->slot_changed_ns = view.disk_ns;
@@ -130,33 +122,27 @@ static bool is_peer_not_receiving(const struct area_state *p, const struct fallb
 		return now_ns - q->not_receiving_ns + loss_report_delay_ns(p) >=
 		       rf_faults_report_delay_ms(p) * RF_MS_NS;
 	return now_ns - q->not_receiving_ns >=
-	       LOSS_THRESHOLD_NS + p->area.super.timing.heartbeat_ms * RF_MS_NS;
+	       RF_LOSS_THRESHOLD_NS + p->area.super.timing.heartbeat_ms * RF_MS_NS;
 }
 
-static void set_multicast_fault(struct area_state *p, uint32_t node)
+const union rf_net_addr *rf_unicast_fallback_get_address(const struct area_state *p,
+							 uint32_t node)
 {
 	const struct fallback_peer *q = &fallback_peers[p->index][node];
-	char at[INET6_ADDRSTRLEN] = "?";
-	struct rf_core_peer view;
 
-	rf_core_peer(rf_node_core(p->node), node, &view);
-	inet_ntop(q->address.sa.sa_family,
-		  q->address.sa.sa_family == AF_INET6 ? (const void *)&q->address.in6.sin6_addr
-						      : (const void *)&q->address.in.sin_addr,
-		  at, sizeof(at));
-	if (!q->has_unicast_helped) {
-		snprintf(p->multicast_fault, sizeof(p->multicast_fault),
-			 "Node %u (%s) at %s receives no network heartbeats from this host, "
-			 "which now also tries unicast. Check the cables, switches and "
-			 "firewalls between the hosts. Run `ringfence doctor`.",
-			 node, view.host, at);
-		return;
-	}
-	snprintf(p->multicast_fault, sizeof(p->multicast_fault),
-		 "Node %u (%s) at %s does not receive multicast from this host, so this host "
-		 "switched to unicast. Check for a firewall, or a switch or bridge that snoops "
-		 "IGMP without a querier. Run `ringfence doctor`.",
-		 node, view.host, at);
+	return q->reported && is_fallback_enabled(p->daemon) ? &q->address : NULL;
+}
+
+bool rf_unicast_fallback_has_helped(const struct area_state *p, uint32_t node)
+{
+	return fallback_peers[p->index][node].has_unicast_helped;
+}
+
+static void reset_fallback_peer(struct fallback_peer *q)
+{
+	const union rf_net_addr address = q->address;
+
+	*q = (struct fallback_peer){.address = address};
 }
 
 /*
@@ -167,6 +153,15 @@ static bool update_peer_fallback(const struct area_state *p, uint32_t node, uint
 {
 	struct fallback_peer *q = &fallback_peers[p->index][node];
 
+	/* The end of a complete outage does not show that multicast is broken. */
+	if (q->has_unicast_failed && !q->not_receiving_ns) {
+		reset_fallback_peer(q);
+		return true;
+	}
+	if (q->unicast && q->not_receiving_ns && !q->has_unicast_helped &&
+	    now_ns >= q->until_ns - q->backoff_ns + loss_report_delay_ns(p) +
+			      RF_LOSS_THRESHOLD_NS)
+		q->has_unicast_failed = true;
 	if (!q->unicast && is_peer_not_receiving(p, q, now_ns) && q->address.sa.sa_family) {
 		q->unicast = true;
 		q->backoff_ns = q->reported && q->backoff_ns < MULTICAST_RETRY_MAX_NS
@@ -192,7 +187,7 @@ static bool update_peer_fallback(const struct area_state *p, uint32_t node, uint
 		 * multicast works again. If the peer keeps receiving datagrams, the multicast
 		 * fault is cleared.
 		 */
-		q->until_ns = now_ns + loss_report_delay_ns(p) + LOSS_THRESHOLD_NS;
+		q->until_ns = now_ns + loss_report_delay_ns(p) + RF_LOSS_THRESHOLD_NS;
 		return true;
 	}
 	if (q->reported && !q->unicast && !q->not_receiving_ns && now_ns >= q->until_ns)
@@ -224,20 +219,16 @@ void rf_unicast_fallback_poll(struct daemon *d, uint64_t now_ns)
 	static uint64_t last_poll_ns;
 	bool changed = false;
 
-	if (!is_enabled)
+	if (!is_fallback_enabled(d))
 		return;
 	for (uint32_t a = 0; a < d->areas; a++) {
-		struct area_state *p = d->area_state[a];
+		const struct area_state *p = d->area_state[a];
 
-		p->multicast_fault[0] = 0;
 		for (uint32_t n = 1; n <= p->area.super.id.nodes && p->joined; n++) {
 			if (n == d->config.node)
 				continue;
 			update_peer_reception(p, n, now_ns - last_poll_ns, now_ns);
 			changed |= update_peer_fallback(p, n, now_ns);
-			if (fallback_peers[a][n].reported && fallback_peers[a][n].is_alive &&
-			    !p->multicast_fault[0])
-				set_multicast_fault(p, n);
 		}
 	}
 	if (changed)
@@ -247,7 +238,7 @@ void rf_unicast_fallback_poll(struct daemon *d, uint64_t now_ns)
 
 bool rf_unicast_fallback_is_idle(const struct daemon *d)
 {
-	for (uint32_t a = 0; a < d->areas && is_enabled; a++)
+	for (uint32_t a = 0; a < d->areas && is_fallback_enabled(d); a++)
 		for (uint32_t n = 1; n <= d->area_state[a]->area.super.id.nodes; n++) {
 			struct rf_core_peer view;
 
@@ -260,7 +251,10 @@ bool rf_unicast_fallback_is_idle(const struct daemon *d)
 	return true;
 }
 
-void rf_unicast_fallback_attach(struct daemon *d)
+void rf_unicast_fallback_reset(const struct area_state *p)
 {
-	is_enabled = d->config.net.groups && !d->config.net.peers;
+	for (uint32_t n = 1; n <= p->area.super.id.nodes; n++)
+		reset_fallback_peer(&fallback_peers[p->index][n]);
+	if (is_fallback_enabled(p->daemon))
+		apply_unicast_peers(p->daemon);
 }

@@ -11,9 +11,23 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct daemon;
+/*
+ * Multicast counts as broken if a peer receives nothing from this node for this time. A shorter
+ * gap may only mean that the peer is starting or briefly stalled.
+ */
+#define RF_LOSS_THRESHOLD_NS 3000000000ull
 
-void rf_unicast_fallback_attach(struct daemon *daemon);
+struct area_state;
+struct daemon;
+union rf_net_addr;
+
+/* Return to multicast alone, and forget the losses that were observed in the area. */
+void rf_unicast_fallback_reset(const struct area_state *area_state);
+/* Return the address of a node that misses this node's multicast, or NULL for other nodes. */
+const union rf_net_addr *rf_unicast_fallback_get_address(const struct area_state *area_state,
+							 uint32_t node);
+/* Return true if the node received heartbeats again after the switch to unicast. */
+bool rf_unicast_fallback_has_helped(const struct area_state *area_state, uint32_t node);
 /*
  * Switch to unicast for each live peer that does not receive this node's multicast datagrams.
  * Call this several times per second.

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/config/address.h"
 #include "link_monitor.h"
 #include "ringfence/error.h"
 #include "udp.h"
@@ -38,7 +39,8 @@ struct rf_net {
 	struct rf_net_counts counts;
 	struct rf_udp udp4, udp6;
 	struct rf_link_monitor link_monitor;
-	bool link_down; /* The carrier state that was last reported to the daemon. */
+	bool link_down;      /* The carrier state that was last reported to the daemon. */
+	uint64_t generation; /* See rf_net_get_generation(). */
 	struct rf_timer refresh_timer;
 	struct destination *destination;
 	/* The first `groups` destinations are multicast groups, and the rest are peers. */
@@ -60,13 +62,9 @@ __attribute__((format(printf, 3, 4))) static void log_net_event(struct rf_net *n
 static const char *format_destination(const struct rf_net *n, const struct destination *t,
 				      char *out, size_t bytes)
 {
-	char host[INET6_ADDRSTRLEN] = "?";
-	bool is_ipv6 = t->path.to.sa.sa_family == AF_INET6;
+	char host[INET6_ADDRSTRLEN];
 
-	inet_ntop(t->path.to.sa.sa_family,
-		  is_ipv6 ? (const void *)&t->path.to.in6.sin6_addr
-			  : (const void *)&t->path.to.in.sin_addr,
-		  host, sizeof(host));
+	rf_address_format(&t->path.to, host);
 	snprintf(out, bytes, "%s%s%s", host, t->interface >= 0 ? " on " : "",
 		 t->interface >= 0 ? n->config.interface[t->interface] : "");
 	return out;
@@ -218,6 +216,7 @@ static void on_interface_change(void *owner, unsigned ifindex, bool carrier)
 	struct rf_net *n = owner;
 	uint64_t at = rf_loop_clock_ns() + LINK_DEBOUNCE_NS;
 
+	n->generation++;
 	for (uint32_t i = 0; i < n->groups; i++)
 		if (ifindex && n->destination[i].ifindex == ifindex)
 			n->destination[i].no_carrier = !carrier;
@@ -302,6 +301,11 @@ void rf_net_send(struct rf_net *n, const uint8_t *data, size_t len)
 	}
 }
 
+uint64_t rf_net_get_generation(const struct rf_net *n)
+{
+	return n->generation;
+}
+
 void rf_net_get_counts(const struct rf_net *n, struct rf_net_counts *out)
 {
 	*out = n->counts;
@@ -318,11 +322,24 @@ static void add_destination(struct rf_net *n, const union rf_net_addr *to, bool 
 	};
 }
 
+/* Returns true if peer i is listed earlier. The receiver would count a copy as a replay. */
+static bool is_duplicate_peer(const struct rf_net_config *c, uint32_t i)
+{
+	size_t bytes = c->peer[i].sa.sa_family == AF_INET6 ? sizeof(c->peer[i].in6)
+							   : sizeof(c->peer[i].in);
+
+	for (uint32_t k = 0; k < i; k++)
+		if (!memcmp(&c->peer[k], &c->peer[i], bytes))
+			return true;
+	return false;
+}
+
 static void add_peer_destinations(struct rf_net *n, const struct rf_net_config *c)
 {
 	n->destinations = n->groups;
 	for (uint32_t i = 0; i < c->peers; i++)
-		add_destination(n, &c->peer[i], false, -1);
+		if (c->peer[i].sa.sa_family != AF_UNSPEC && !is_duplicate_peer(c, i))
+			add_destination(n, &c->peer[i], false, -1);
 }
 
 static void add_destinations(struct rf_net *n, const struct rf_net_config *c)
@@ -345,10 +362,16 @@ static bool contains_family(const union rf_net_addr *a, uint32_t count, int fami
 	return false;
 }
 
+/* Returns true if a peer has the family, or is a host name that may resolve to it. */
+static bool has_peer_family(const struct rf_net_config *c, int family)
+{
+	return contains_family(c->peer, c->peers, family) ||
+	       contains_family(c->peer, c->peers, AF_UNSPEC);
+}
+
 static bool has_family(const struct rf_net_config *c, int family)
 {
-	return contains_family(c->group, c->groups, family) ||
-	       contains_family(c->peer, c->peers, family);
+	return contains_family(c->group, c->groups, family) || has_peer_family(c, family);
 }
 
 static int open_sockets(struct rf_net *n, const struct rf_net_config *c, char *err, size_t size)
@@ -356,11 +379,14 @@ static int open_sockets(struct rf_net *n, const struct rf_net_config *c, char *e
 	int rc = 0;
 
 	if (has_family(c, AF_INET))
-		rc = rf_udp_open(&n->udp4, AF_INET, c,
-				 contains_family(c->peer, c->peers, AF_INET), err, size);
-	if (!rc && has_family(c, AF_INET6))
-		rc = rf_udp_open(&n->udp6, AF_INET6, c,
-				 contains_family(c->peer, c->peers, AF_INET6), err, size);
+		rc = rf_udp_open(&n->udp4, AF_INET, c, has_peer_family(c, AF_INET), err, size);
+	if (rc || !has_family(c, AF_INET6))
+		return rc;
+	rc = rf_udp_open(&n->udp6, AF_INET6, c, has_peer_family(c, AF_INET6), err, size);
+	/* Host names also work on a kernel without IPv6. */
+	if (rc == -EAFNOSUPPORT && !contains_family(c->group, c->groups, AF_INET6) &&
+	    !contains_family(c->peer, c->peers, AF_INET6))
+		return 0;
 	return rc;
 }
 
@@ -417,7 +443,8 @@ bool rf_net_can_set_peers(const struct rf_net_config *c, const union rf_net_addr
 	bool is_possible = peers <= (c->peers > c->peers_max ? c->peers : c->peers_max);
 
 	for (uint32_t i = 0; i < peers; i++)
-		is_possible &= has_family(c, peer[i].sa.sa_family);
+		is_possible &= peer[i].sa.sa_family == AF_UNSPEC ||
+			       has_family(c, peer[i].sa.sa_family);
 	return is_possible;
 }
 
@@ -425,6 +452,7 @@ void rf_net_set_peers(struct rf_net *n, const union rf_net_addr *peer, uint32_t 
 {
 	memcpy(n->config.peer, peer, peers * sizeof(*peer));
 	n->config.peers = peers;
+	n->generation++;
 	add_peer_destinations(n, &n->config);
 	if ((contains_family(peer, peers, AF_INET) &&
 	     !rf_udp_claim_unicast(&n->udp4, AF_INET, n->config.port)) ||

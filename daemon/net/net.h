@@ -57,7 +57,10 @@ void rf_net_close(struct rf_net *net);
  */
 bool rf_net_can_set_peers(const struct rf_net_config *config, const union rf_net_addr *peer,
 			  uint32_t peers);
+/* Replaces the unicast destinations. Entries of the family AF_UNSPEC are skipped. */
 void rf_net_set_peers(struct rf_net *net, const union rf_net_addr *peer, uint32_t peers);
+/* Returns a number that increases whenever an interface, an address or the peers change. */
+uint64_t rf_net_get_generation(const struct rf_net *net);
 /* Sends a datagram to all destinations without blocking. */
 void rf_net_send(struct rf_net *net, const uint8_t *data, size_t len);
 

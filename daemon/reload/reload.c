@@ -19,6 +19,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "daemon/storage/scrub.h"
+#include "peer_names.h"
 #include "reload.h"
 #include "ringfence/error.h"
 
@@ -36,8 +37,7 @@ struct reloaded_config {
 	uint32_t hosts;
 	char host[RF_NODES_MAX][RF_HOST_BYTES];
 	bool peers_reloadable;
-	uint32_t peers;
-	union rf_net_addr peer[RF_NET_PEERS_MAX];
+	struct rf_net_config net;
 	/*
 	 * This array is indexed by a volume's position in the running configuration, not in the
 	 * new file.
@@ -213,6 +213,13 @@ static int load_and_validate(struct reload_helper *h, struct reloaded_config *f,
 	return rc;
 }
 
+static void copy_peers(struct rf_net_config *to, const struct rf_net_config *from)
+{
+	to->peers = from->peers;
+	memcpy(to->peer, from->peer, sizeof(to->peer));
+	memcpy(to->peer_name, from->peer_name, sizeof(to->peer_name));
+}
+
 /*
  * Copies the settings that can change without a restart into `f`, which is sent to the daemon.
  * Also updates this helper process's copy of the running configuration.
@@ -232,12 +239,9 @@ static void merge_reloadable_keys(struct reload_helper *h, struct reloaded_confi
 	memcpy(f->host, loaded->host, sizeof(f->host));
 	memcpy(running->host, loaded->host, sizeof(running->host));
 	f->peers_reloadable = are_peers_reloadable(h);
-	f->peers = loaded->net.peers;
-	memcpy(f->peer, loaded->net.peer, sizeof(f->peer));
-	if (f->peers_reloadable) {
-		running->net.peers = loaded->net.peers;
-		memcpy(running->net.peer, loaded->net.peer, sizeof(running->net.peer));
-	}
+	f->net = loaded->net;
+	if (f->peers_reloadable)
+		copy_peers(&running->net, &loaded->net);
 	f->log_level = running->log_level = loaded->log_level;
 	running->hooks = loaded->hooks;
 	memcpy(f->log_file, loaded->log_file, sizeof(f->log_file));
@@ -333,9 +337,8 @@ static void apply_priorities(struct daemon *d, const struct reloaded_config *f)
 
 static void apply_peers(struct daemon *d, const struct reloaded_config *f)
 {
-	d->config.net.peers = f->peers;
-	memcpy(d->config.net.peer, f->peer, sizeof(d->config.net.peer));
-	rf_net_set_peers(d->net, f->peer, f->peers);
+	copy_peers(&d->config.net, &f->net);
+	rf_peer_names_reload(d);
 	rf_update_duplicate_filter(d);
 }
 

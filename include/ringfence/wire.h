@@ -217,6 +217,15 @@ struct rf_wire_report {
 	struct rf_wire_condition volume[RF_WIRE_REPORT_VOLUMES];
 } __attribute__((packed));
 
+/*
+ * The size of the largest IP packet that a node sends: a full status report with the IPv6 and
+ * UDP headers. Receivers accept more (RF_MESSAGE_BYTES).
+ */
+#define RF_WIRE_PACKET_BYTES                                                          \
+	(40u + 8u + sizeof(struct rf_wire_envelope) + sizeof(struct rf_wire_report) + \
+	 RF_WIRE_TAG_BYTES)
+
+_Static_assert(RF_WIRE_PACKET_BYTES <= 1280, "A packet must fit the minimum MTU of RFC 8200");
 _Static_assert(sizeof(struct rf_wire_condition) == 40, "condition");
 _Static_assert(sizeof(struct rf_wire_report) <= RF_MESSAGE_BYTES, "report");
 _Static_assert(sizeof(struct rf_wire_envelope) == 48, "envelope");
@@ -228,8 +237,8 @@ _Static_assert(sizeof(struct rf_wire_closed) == 16, "closed");
 _Static_assert(sizeof(struct rf_wire_released) == 16, "released");
 _Static_assert(sizeof(struct rf_wire_heartbeat) +
 			       RF_HEARTBEAT_ENTRIES * sizeof(struct rf_wire_entry) <=
-		       RF_MESSAGE_BYTES,
-	       "A heartbeat must fit in one message");
+		       sizeof(struct rf_wire_report),
+	       "A heartbeat must fit in RF_WIRE_PACKET_BYTES");
 _Static_assert(sizeof(struct rf_wire_envelope) + RF_MESSAGE_BYTES + RF_WIRE_TAG_BYTES <=
 		       RF_DATAGRAM_BYTES,
 	       "A message must fit in one datagram");

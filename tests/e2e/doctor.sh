@@ -115,8 +115,11 @@ printf '[watchdog]\nmode = required\ndevice = %s/no-dog\n' "$LAB" >"$LAB/dog"
 cat "$LAB/node1.conf" "$LAB/dog" >"$LAB/wrong.conf"
 expect_exit 1 doctor 1 --config "$LAB/wrong.conf"
 expect_output '^FAIL watchdog +.*no-dog: .* does not exist, but the configuration requires'
-in_node 1 ip link set eth0 mtu 1300
+in_node 1 ip link set eth0 mtu 1280
 expect_exit 0 doctor 1 --config "$LAB/node1.conf"
-expect_output '^WARN mtu +eth0: The MTU is 1300 bytes'
+expect_output '^PASS mtu +eth0: The MTU is 1280 bytes'
+in_node 1 ip link set eth0 mtu 1000
+expect_exit 0 doctor 1 --config "$LAB/node1.conf"
+expect_output '^WARN mtu +eth0: The MTU is 1000 bytes'
 lab_attach_loop "$LAB_DISKS/shared" --read-only
 wrong "^FAIL device +$LAB_LOOP: The device is write-protected" "s,^area = .*,area = $LAB_LOOP,"

@@ -16,7 +16,7 @@
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "daemon/health/health.h"
-#include "daemon/health/unicast_fallback.h"
+#include "daemon/health/network_faults.h"
 
 #define S_NS 1000000000ull
 
@@ -93,13 +93,13 @@ void rf_hook_dispatch_fault(struct daemon *daemon, uint32_t volume,
 	(void)account;
 }
 
-void rf_unicast_fallback_poll(struct daemon *daemon, uint64_t now_ns)
+void rf_network_faults_poll(struct daemon *daemon, uint64_t now_ns)
 {
 	(void)daemon;
 	(void)now_ns;
 }
 
-bool rf_unicast_fallback_is_idle(const struct daemon *daemon)
+bool rf_network_faults_is_idle(const struct daemon *daemon)
 {
 	(void)daemon;
 	return true;

@@ -10,70 +10,63 @@
 #include <string.h>
 
 #include "doctor.h"
-#include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/config/address.h"
+#include "daemon/lib/config/net_check.h"
 #include "tools/cli/fence/mailbox.h"
 #include "tools/common/tool.h"
 
-#define UDP4_BYTES 28u /* These constants are the combined sizes of the IP and UDP headers. */
-#define UDP6_BYTES 48u
+/* The findings that were printed, because several destinations can share an interface. */
+struct printed_findings {
+	uint32_t count;
+	struct rf_net_finding finding[RF_NET_INTERFACES_MAX + RF_NET_PEERS_MAX];
+};
 
-static void check_interface_mtu(const char *name)
+static void check_interface_mtu(const struct rf_netif *n)
 {
-	unsigned need = RF_DATAGRAM_BYTES + UDP6_BYTES, have;
-	char text[32];
-
-	if (!rf_sysfs_read_line(text, sizeof(text), "/sys/class/net/%s/mtu", name))
-		return;
-	have = (unsigned)strtoul(text, NULL, 10);
-	if (have < need)
-		doctor_report(DOCTOR_WARN, "mtu", name,
+	if (n->mtu < RF_WIRE_PACKET_BYTES)
+		doctor_report(DOCTOR_WARN, "mtu", n->name,
 			      "Raise the MTU on every node and switch.",
-			      "The MTU is %u bytes, but ringfenced sends packets of up to %u "
+			      "The MTU is %u bytes, but ringfenced sends packets of up to %zu "
 			      "bytes. Packets above the MTU are fragmented, and one lost "
 			      "fragment causes the loss of the whole packet.",
-			      have, RF_DATAGRAM_BYTES + UDP4_BYTES);
+			      n->mtu, RF_WIRE_PACKET_BYTES);
 	else
-		doctor_report(DOCTOR_PASS, "mtu", name, NULL,
-			      "The MTU is %u bytes, and %u bytes are needed.", have, need);
+		doctor_report(DOCTOR_PASS, "mtu", n->name, NULL,
+			      "The MTU is %u bytes, and %zu bytes are needed.", n->mtu,
+			      RF_WIRE_PACKET_BYTES);
 }
 
-static void check_interface(const struct doctor *d, const char *name)
+static void print_net_finding(void *arg, const struct rf_net_finding *f)
 {
-	char text[32];
-	unsigned flags;
+	struct printed_findings *printed = arg;
 
-	if (!rf_sysfs_read_line(text, sizeof(text), "/sys/class/net/%s/flags", name)) {
-		doctor_report(
-			DOCTOR_FAIL, "interface", name,
-			"Correct `interface` in the [network] section of the configuration.",
-			"The network interface does not exist.");
-		return;
-	}
-	flags = (unsigned)strtoul(text, NULL, 16);
-	if (!(flags & IFF_UP))
-		doctor_report(DOCTOR_FAIL, "interface", name,
-			      "Bring the interface up with `ip link set INTERFACE up`.",
-			      "The network interface is down.");
-	else if (d->config.net.groups && !(flags & IFF_MULTICAST))
-		doctor_report(DOCTOR_FAIL, "interface", name,
-			      "Use another interface, or list the other nodes under `peers` in "
-			      "the [network] section.",
-			      "The network interface does not support multicast.");
-	else if (rf_sysfs_read_line(text, sizeof(text), "/sys/class/net/%s/carrier", name) &&
-		 !strcmp(text, "0"))
-		doctor_report(DOCTOR_FAIL, "interface", name,
-			      "Check the cable and the switch port.",
-			      "The network interface has no carrier.");
-	else
-		doctor_report(DOCTOR_PASS, "interface", name, NULL,
-			      "The network interface is up.");
-	check_interface_mtu(name);
+	for (uint32_t i = 0; i < printed->count; i++)
+		if (printed->finding[i].netif.index == f->netif.index &&
+		    printed->finding[i].state >= f->state &&
+		    !strcmp(printed->finding[i].text, f->text))
+			return;
+	printed->finding[printed->count++] = *f;
+	doctor_report(f->state == RF_NET_UNUSABLE ? DOCTOR_FAIL
+		      : f->state                  ? DOCTOR_WARN
+						  : DOCTOR_PASS,
+		      "interface", *f->netif.name ? f->netif.name : NULL,
+		      f->state ? f->advice : NULL, "%s", f->text);
+	if (f->netif.index)
+		check_interface_mtu(&f->netif);
 }
 
 static void check_interfaces(const struct doctor *d)
 {
-	for (uint32_t i = 0; i < d->config.net.interfaces; i++)
-		check_interface(d, d->config.net.interface[i]);
+	static struct printed_findings printed;
+	static struct rf_net_config net;
+
+	printed.count = 0;
+	net = d->config.net;
+	for (uint32_t i = 0; i < net.peers; i++)
+		if (net.peer[i].sa.sa_family == AF_UNSPEC &&
+		    !rf_address_resolve(net.peer_name[i], AF_UNSPEC, &net.peer[i]))
+			net.peer_name[i][0] = 0;
+	rf_net_check(&net, print_net_finding, &printed);
 	if (!d->config.net.interfaces && !d->config.net.peers)
 		doctor_report(DOCTOR_WARN, "interface", NULL,
 			      "Set `interface` in the [network] section of the configuration.",
@@ -122,10 +115,15 @@ static void check_peer_connectivity(const struct doctor *d, uint32_t j,
 		has_key_mismatch(d, j)
 			? "The two nodes use different cluster keys. See the result of the "
 			  "\"key\" check in this report."
-			: "Check for a firewall that drops UDP, and for a bridge or switch "
-			  "that uses IGMP snooping without a querier. Run `ringfence doctor` "
-			  "on both nodes to check that they use the same cluster key. To use "
-			  "unicast instead of multicast, set `peers` in the [network] section.";
+		: !d->config.net.groups
+			? "Run `ringfence doctor` on both nodes. Check that `peers` on the "
+			  "sender lists the current address of the receiver, that both use the "
+			  "same port and cluster key, and that no firewall drops UDP."
+			: "Run `ringfence doctor` on both nodes to check their interfaces, "
+			  "firewalls and cluster keys. If those pass, check for a bridge or "
+			  "switch that uses IGMP snooping without a querier. If the network "
+			  "does not forward multicast, as in most clouds, set `peers` in the "
+			  "[network] section.";
 	uint32_t i = d->config.node;
 	bool receives_peer = rf_bit_get(self->hears, j - 1),
 	     peer_receives = rf_bit_get(peer->hears, i - 1);

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checks the interfaces and routes of this host in a helper process. See network_probe.h. */
+#include <errno.h>
+#include <sys/mman.h>
+
+#include "daemon/io/helper_client.h"
+#include "daemon/lib/log/log.h"
+#include "daemon/node/daemon.h"
+#include "daemon/reload/peer_names.h"
+#include "network_probe.h"
+
+#define PROBE_INTERVAL_NS 1000000000ull
+
+static struct {
+	struct rf_helper_client client;
+	struct rf_helper_slot slot;
+	/* The helper process reads this shared memory while a request is pending. */
+	struct rf_net_config *config;
+	struct rf_net_finding finding;
+	/* The time and the network state at the start of the last check. */
+	uint64_t started_ns, net_generation;
+} probe;
+
+static void keep_worst_finding(void *arg, const struct rf_net_finding *f)
+{
+	struct rf_net_finding *worst = arg;
+
+	if (f->state <= worst->state)
+		return;
+	/* A problem of an interface is more specific than the missing route that it causes. */
+	if (worst->netif.name[0] && !f->netif.name[0])
+		worst->state = f->state;
+	else
+		*worst = *f;
+}
+
+static void handle_probe_request(struct rf_helper_server *server,
+				 const struct rf_helper_request *q)
+{
+	(void)q;
+	rf_net_check(probe.config, keep_worst_finding, server->reply);
+}
+
+static void serve_probe_requests(void *daemon, int socket)
+{
+	struct rf_net_finding reply;
+	struct rf_helper_server server = {.socket = socket,
+					  .ctx = daemon,
+					  .reply = &reply,
+					  .reply_bytes = sizeof(reply),
+					  .handle = handle_probe_request};
+
+	rf_helper_serve(&server);
+}
+
+/* The finding stays in the reply buffer, from which the next poll returns it. */
+static void on_probe_reply(void *daemon, const struct rf_helper_request *q,
+			   int fd[RF_HELPER_FDS])
+{
+	(void)daemon;
+	(void)q;
+	(void)fd;
+}
+
+static void on_probe_exit(void *daemon, bool had_pending)
+{
+	(void)had_pending;
+	probe.finding.state = RF_NET_USABLE;
+	rf_log(RF_LOG_WARNING, "The helper process ringfence-net exited. Interfaces and routes "
+			       "are not checked until you restart ringfenced.");
+	((struct daemon *)daemon)->helper_died = true;
+}
+
+const struct rf_net_finding *rf_network_probe_poll(const struct daemon *d, bool has_loss,
+						   uint64_t now_ns)
+{
+	uint64_t generation = rf_net_get_generation(d->net);
+	bool is_due = generation != probe.net_generation ||
+		      ((has_loss || probe.finding.state) &&
+		       now_ns >= probe.started_ns + PROBE_INTERVAL_NS);
+
+	if (is_due && !rf_helper_client_is_pending(&probe.client, 0)) {
+		rf_peer_names_get_config(d, probe.config);
+		probe.started_ns = now_ns;
+		if (!rf_helper_client_submit(&probe.client, (struct rf_helper_request){0}, 0))
+			probe.net_generation = generation;
+	}
+	return &probe.finding;
+}
+
+int rf_network_probe_start(struct daemon *d)
+{
+	static const struct rf_helper_ops ops = {.on_reply = on_probe_reply,
+						 .on_exit = on_probe_exit};
+
+	probe.config = mmap(NULL, sizeof(*probe.config), PROT_READ | PROT_WRITE,
+			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (probe.config == MAP_FAILED)
+		return -errno;
+	probe.client = (struct rf_helper_client){.ops = &ops,
+						 .ctx = d,
+						 .reply = &probe.finding,
+						 .reply_bytes = sizeof(probe.finding),
+						 .slot = &probe.slot,
+						 .slots = 1};
+	return rf_helper_client_start(&probe.client, "ringfence-net", serve_probe_requests, d);
+}
+
+void rf_network_probe_attach(struct daemon *d)
+{
+	rf_helper_client_attach(&probe.client, d->loop);
+}
+
+void rf_network_probe_stop(void)
+{
+	rf_helper_client_stop(&probe.client);
+}
