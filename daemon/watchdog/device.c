@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <linux/watchdog.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/ioctl.h>
@@ -15,6 +16,8 @@
 #include "daemon/lib/sys/sysfs.h"
 #include "device.h"
 #include "ringfence/error.h"
+
+#define LONGEST_MINIMUM_S 600u
 
 static int kernel_open(const char *device)
 {
@@ -85,9 +88,17 @@ static int reject_software_watchdog(const struct rf_watchdog *w, const struct er
 		w->identity);
 }
 
+static int reject_alarm_only(const struct rf_watchdog *w, const struct error_buffer *m)
+{
+	return watchdog_error(m, -ENOTSUP,
+			      "\"%s\" only raises an alarm and does not reset the host",
+			      w->identity);
+}
+
 /*
  * Reads the watchdog's state from sysfs, because opening the device would arm it. Returns 0, or
- * -ENOTSUP if it is a software watchdog and `needs_hardware` is set.
+ * -ENOTSUP if it only raises an alarm, or if it is a software watchdog and `needs_hardware` is
+ * set.
  *
  * A watchdog without a sysfs entry, such as ipmi_watchdog, is assumed to be stopped. The kernel
  * does not pet such a device while it is closed, so a running one would already have reset the
@@ -106,12 +117,15 @@ static int read_watchdog_sysfs(struct rf_watchdog *w, const struct error_buffer 
 		return 0;
 	snprintf(w->identity, sizeof(w->identity), "%.32s", text);
 	w->is_software = is_software_watchdog(text);
+	if (w->ops->read_attribute(m->device, "options", text, sizeof(text)) &&
+	    strtoul(text, NULL, 0) & WDIOF_ALARMONLY)
+		return reject_alarm_only(w, m);
 	return needs_hardware && w->is_software ? reject_software_watchdog(w, m) : 0;
 }
 
 /*
  * Reads the watchdog's identity and options, and returns 0 or -errno. A device is not rejected
- * because of its option flags, since ipmi_watchdog reports no options but supports every ioctl
+ * for missing option flags, since ipmi_watchdog reports no options but supports every ioctl
  * that the daemon uses.
  */
 static int query_watchdog_support(struct rf_watchdog *w, const struct error_buffer *m,
@@ -127,15 +141,31 @@ static int query_watchdog_support(struct rf_watchdog *w, const struct error_buff
 	snprintf(w->identity, sizeof(w->identity), "%.32s", (const char *)info.identity);
 	w->is_software = is_software_watchdog(w->identity);
 	w->cannot_disarm |= info.options && !(info.options & WDIOF_MAGICCLOSE);
+	if (info.options & WDIOF_ALARMONLY)
+		return reject_alarm_only(w, m);
 	return needs_hardware && w->is_software ? reject_software_watchdog(w, m) : 0;
+}
+
+/*
+ * Sets the shortest timeout of at least want_s that the device accepts, and returns 0 or
+ * -errno. The kernel does not round up to a driver's minimum, but fails with EINVAL. iTCO_wdt
+ * needs up to 5 s, and diag288_wdt needs 15 s (drivers/watchdog).
+ */
+static int request_shortest_timeout(const struct rf_watchdog *w, uint32_t want_s)
+{
+	int rc;
+
+	do
+		rc = w->ops->ioctl(w->fd, WDIOC_SETTIMEOUT, &(int){(int)want_s});
+	while (rc == -EINVAL && want_s++ < LONGEST_MINIMUM_S);
+	return rc;
 }
 
 static int set_watchdog_timeout(struct rf_watchdog *w, const struct error_buffer *m,
 				uint32_t want_s)
 {
-	int s = (int)want_s, rc;
+	int s = 0, rc = request_shortest_timeout(w, want_s);
 
-	rc = w->ops->ioctl(w->fd, WDIOC_SETTIMEOUT, &s);
 	if (!rc)
 		rc = w->ops->ioctl(w->fd, WDIOC_GETTIMEOUT, &s);
 	if (rc == -ENOTTY || rc == -EOPNOTSUPP)

@@ -29,6 +29,8 @@ static struct fake {
 	const char *identity;
 	uint32_t options;
 	int least_s, timeout_s;
+	int refuses_below_s;
+	bool has_options_file;
 	int set_error, pet_error;
 	/* what was done to it */
 	bool running, open, magic;
@@ -60,6 +62,8 @@ static int fake_ioctl(int fd, unsigned long request, void *arg)
 	case WDIOC_SETTIMEOUT:
 		if (dev.set_error)
 			return dev.set_error;
+		if (*s < dev.refuses_below_s)
+			return -EINVAL;
 		dev.timeout_s = *s < dev.least_s ? dev.least_s : *s;
 		return 0;
 	case WDIOC_GETTIMEOUT:
@@ -96,6 +100,10 @@ static bool fake_attribute(const char *device, const char *name, char *out, size
 						    : "inactive";
 
 	(void)device;
+	if (!strcmp(name, "options")) {
+		snprintf(out, bytes, "0x%x", dev.options);
+		return dev.has_options_file;
+	}
 	if (dev.module && !strcmp(name, "nowayout")) {
 		snprintf(out, bytes, dev.nowayout ? "Y" : "N");
 		return true;
@@ -254,6 +262,35 @@ static void driver_outside_watchdog_core(void **state)
 	assert_false(dev.running | dev.open);
 }
 
+static void refused_timeout_is_raised(void **state)
+{
+	struct rf_watchdog w;
+	char err[160];
+
+	(void)state;
+	make("diag288");
+	dev.refuses_below_s = 15;
+	assert_int_equal(open_it(&w, true, err), 0);
+	assert_int_equal(w.timeout_s, 15);
+}
+
+static void alarm_only_is_rejected(void **state)
+{
+	struct rf_watchdog w;
+	char err[160];
+
+	(void)state;
+	/* If sysfs shows the options, even a device with nowayout must stay disarmed. */
+	for (int has_file = 0; has_file <= 1; has_file++) {
+		make("iamt_wdt");
+		dev.options |= WDIOF_ALARMONLY;
+		dev.nowayout = dev.has_options_file = has_file;
+		assert_int_equal(open_it(&w, false, err), -ENOTSUP);
+		assert_non_null(strstr(err, "only raises an alarm"));
+		assert_false(dev.running || dev.open);
+	}
+}
+
 static void device_adjusts_timeout(void **state)
 {
 	struct rf_watchdog w;
@@ -384,6 +421,8 @@ int main(void)
 		cmocka_unit_test(probing_never_disarms),
 		cmocka_unit_test(driver_outside_watchdog_core),
 		cmocka_unit_test(device_adjusts_timeout),
+		cmocka_unit_test(refused_timeout_is_raised),
+		cmocka_unit_test(alarm_only_is_rejected),
 		cmocka_unit_test(pets_only_while_led_or_drained),
 		cmocka_unit_test(no_reset_for_storage_fence),
 		cmocka_unit_test(fires_after_lease_and_grace),

@@ -4,6 +4,7 @@
  * memory and scheduling.
  */
 #include <errno.h>
+#include <linux/watchdog.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -213,12 +214,22 @@ static void check_vm_rollback_support(void)
 static void report_watchdog_state(const char *device, const char *name)
 {
 	char identity[64] = "?", state[32] = "?", nowayout[8] = "0", seconds[16] = "?";
+	char options[16] = "0";
 	bool soft;
 
 	rf_sysfs_read_line(identity, sizeof(identity), "/sys/class/watchdog/%s/identity", name);
 	rf_sysfs_read_line(state, sizeof(state), "/sys/class/watchdog/%s/state", name);
 	rf_sysfs_read_line(nowayout, sizeof(nowayout), "/sys/class/watchdog/%s/nowayout", name);
 	rf_sysfs_read_line(seconds, sizeof(seconds), "/sys/class/watchdog/%s/timeout", name);
+	rf_sysfs_read_line(options, sizeof(options), "/sys/class/watchdog/%s/options", name);
+	if (strtoul(options, NULL, 0) & WDIOF_ALARMONLY) {
+		doctor_report(
+			DOCTOR_FAIL, "watchdog", device,
+			"Set [watchdog] device to another device in /sys/class/watchdog.",
+			"The watchdog \"%s\" only raises an alarm and does not reset the host.",
+			identity);
+		return;
+	}
 	soft = !strncasecmp(identity, "soft", 4);
 	doctor_report(soft ? DOCTOR_WARN : DOCTOR_PASS, "watchdog", device,
 		      "Load the driver for the hardware watchdog of this host.",
