@@ -11,6 +11,7 @@
 #include "doctor.h"
 #include "ringfence/key.h"
 #include "tools/cli/status/status_json.h"
+#include "tools/common/prometheus.h"
 #include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
 #include "tools/cli/names.h"
@@ -106,14 +107,46 @@ static void report_disk_heartbeat(const struct rf_ctl_area *a)
 		      a->node);
 }
 
+static void report_volume_fault(const char *volume, const char *cause, const char *text)
+{
+	const struct rf_fault_type *type = rf_fault_find_type(cause);
+	bool fence = type && type->check == RF_FAULT_CHECK_FENCE;
+
+	doctor_report(fence ? DOCTOR_FAIL : DOCTOR_WARN, fence ? "fence" : "health", volume,
+		      NULL, "%s", text);
+}
+
+/* Reports all faults of a volume. The status has only the first, and the metrics have the rest.
+ */
+static void report_volume_faults(const struct rf_ctl_volume *v,
+				 const struct metric_rows *metrics)
+{
+	report_volume_fault(v->name, v->trouble_word, v->trouble);
+	for (size_t i = 0; i < metrics->count; i++) {
+		const struct rf_ctl_metric *m = &metrics->row[i];
+		char text[RF_CTL_TROUBLE_BYTES];
+
+		if (m->metric != RF_METRIC_TROUBLE || !m->value ||
+		    strcmp(m->volume, v->name) != 0 || !strcmp(m->label, v->trouble_word))
+			continue;
+		snprintf(text, sizeof(text),
+			 "The fault `%s` is also active. Run `journalctl -u ringfenced -g "
+			 "degraded` "
+			 "for its cause and remedy.",
+			 m->label);
+		report_volume_fault(v->name, m->label, text);
+	}
+}
+
 /*
  * Reports this node's health problems in one quorum area, as column HEALTH of `ringfence
- * status` shows them. Also reports the current fault, if any, of each volume in that area.
+ * status` shows them. Also reports the active faults of each volume in that area.
  */
 static void report_node_health(const struct doctor *d, uint32_t area)
 {
 	uint32_t flags = d->status.area[area].health & ~RF_CTL_HEALTH_STILL;
 	char health_text[FLAG_NAMES_BYTES];
+	struct metric_rows metrics = {0};
 
 	if (flags)
 		doctor_report(DOCTOR_WARN, "health", d->status.area[area].cluster,
@@ -122,14 +155,14 @@ static void report_node_health(const struct doctor *d, uint32_t area)
 			      format_health_flags(health_text, flags));
 	for (unsigned i = 0; i < d->status.volumes; i++) {
 		const struct rf_ctl_volume *v = &d->status.volume[i];
-		const struct rf_fault_type *type = rf_fault_find_type(v->trouble_word);
-		bool fence = type && type->check == RF_FAULT_CHECK_FENCE;
 
-		if (control_volume_has_fault(v) && v->area == area)
-			doctor_report(fence ? DOCTOR_FAIL : DOCTOR_WARN,
-				      fence ? "fence" : "health", v->name, NULL, "%s",
-				      v->trouble);
+		if (!control_volume_has_fault(v) || v->area != area)
+			continue;
+		if (!metrics.count)
+			prometheus_query(&metrics, true);
+		report_volume_faults(v, &metrics);
 	}
+	prometheus_free(&metrics);
 }
 
 static void report_volume_leader(const struct rf_ctl_volume *v)
