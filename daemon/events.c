@@ -459,11 +459,11 @@ static void on_health_result(void *owner, bool passed)
 
 static void on_hook_runner_exit(void *owner)
 {
-	((struct daemon *)owner)->helper_died = true;
+	((struct daemon *)owner)->is_helper_restarting = true;
 	rf_log(RF_LOG_ERR,
-	       "hook-runner: The hook runner exited and could not be restarted. Hooks no "
-	       "longer run, and when this node releases a volume, the other nodes must wait "
-	       "for its lease to expire. Restart ringfenced.");
+	       "hook-runner: The hook runner exited and could not be restarted. No hook "
+	       "runs until a retry succeeds. Check the memory and process limits of the "
+	       "service.");
 }
 
 static void on_hook_runner_restart(void *owner)

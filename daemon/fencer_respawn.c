@@ -175,14 +175,6 @@ bool rf_fencers_handle_exit(struct daemon *d, uint32_t volume)
 	struct rf_fencers *f = d->fencers;
 	const char *name = d->config.volume[volume].name;
 
-	if (!rf_helper_client_is_running(&f->client)) {
-		rf_log(RF_LOG_ERR,
-		       "fencer volume=%s: The fencer exited and cannot be restarted because "
-		       "ringfence-start is not running. Fence operations on this volume are "
-		       "unavailable. Restart ringfenced.",
-		       name);
-		return true;
-	}
 	schedule_respawn(f, volume);
 	if (f->volume[volume].is_retired)
 		return false;
@@ -220,16 +212,6 @@ static void on_spawn_reply(void *ctx, const struct rf_helper_request *q, int fd[
 	rf_log(RF_LOG_WARNING, "fencer volume=%s: The fencer was restarted.", name);
 }
 
-static void on_spawn_helper_exit(void *ctx, bool had_pending)
-{
-	struct rf_fencers *f = ctx;
-
-	(void)had_pending;
-	rf_log(RF_LOG_WARNING, "The helper process ringfence-start exited. The daemon can no "
-			       "longer restart a fencer that crashes. Restart ringfenced.");
-	f->daemon->helper_died = true;
-}
-
 static int start_volume_fencer(struct daemon *d, uint32_t i, const struct rf_fencer_ops *from)
 {
 	struct rf_fencer_ops ops = *from;
@@ -257,8 +239,7 @@ static int start_volume_fencer(struct daemon *d, uint32_t i, const struct rf_fen
 
 int rf_fencers_start(struct daemon *d, const struct rf_fencer_ops *ops)
 {
-	static const struct rf_helper_ops helper_ops = {.on_reply = on_spawn_reply,
-							.on_exit = on_spawn_helper_exit};
+	static const struct rf_helper_ops helper_ops = {.on_reply = on_spawn_reply};
 	struct rf_fencers *f = d->fencers = calloc(1, sizeof(*f));
 	int code = RF_EXIT_YES;
 

@@ -38,6 +38,7 @@
 #include "daemon/watchdog/policy.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
+#include "host_monitor.h"
 #include "daemon/storage/startup_wait.h"
 #include "daemon/health/health.h"
 #include "daemon/health/failover.h"
@@ -48,7 +49,7 @@
 #define RR_PRIORITY 1
 #define SHUTDOWN_POLL_NS 200000000u
 #define LOG_FLUSH_TIMEOUT_NS 1000000000u
-#define BASE_FILES 38u
+#define BASE_FILES 39u
 
 static struct daemon the_daemon;
 static struct {
@@ -429,6 +430,7 @@ static void attach_to_loop(struct daemon *d)
 	rf_peer_names_attach(d);
 	rf_network_probe_attach(d);
 	rf_vm_rollback_attach(d);
+	rf_host_monitor_attach(d);
 }
 
 /*
@@ -496,6 +498,7 @@ static void stop_subsystems(struct daemon *d)
 	rf_fencers_stop(d);
 	rf_control_close(d->control);
 	rf_hooks_stop(d->hooks);
+	rf_host_monitor_stop();
 	rf_reopen_stop(d);
 	rf_volume_wait_stop(d);
 	rf_path_monitor_stop();

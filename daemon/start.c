@@ -22,7 +22,7 @@
 #include "daemon/storage/scrub.h"
 #include "daemon/storage/timing_monitor.h"
 #include "daemon/storage/volume_wait.h"
-#include "daemon/lib/format/utf8.h"
+#include "daemon/node/host_name.h"
 #include "daemon/net/exit_message.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/counters.h"
@@ -34,6 +34,7 @@
 #include "daemon/watchdog/policy.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
+#include "host_monitor.h"
 #include "daemon/storage/startup_wait.h"
 #include "daemon/health/failover.h"
 #include "daemon/migrate/migrate.h"
@@ -41,18 +42,12 @@
 #define LOOP_ENTRIES 256u
 #define NO_MEMORY_TEXT "Failed to start the daemon: Cannot allocate memory"
 
-static void read_host_identity(struct rf_core_config *cfg)
+static void parse_boot_id(struct rf_core_config *cfg)
 {
 	char text[64] = "";
 	FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
 	unsigned n = 0;
 
-	gethostname(cfg->host, sizeof(cfg->host) - 1);
-	/*
-	 * Replace unprintable characters in the host name, as other nodes do when they read it
-	 * from the quorum disk.
-	 */
-	rf_utf8_make_printable(cfg->host);
 	if (f && fgets(text, sizeof(text), f))
 		for (char *c = text; *c && n < 2 * RF_UUID_BYTES; c++) {
 			int digit = *c >= '0' && *c <= '9'   ? *c - '0'
@@ -315,7 +310,8 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 
 	cfg.unix_ns = rf_unix_ns();
 	cfg.seed = d->incarnation ^ p->index;
-	read_host_identity(&cfg);
+	rf_host_name_read(cfg.host);
+	parse_boot_id(&cfg);
 	cfg.crashed = begin_incarnation(p, socket);
 	cfg.previous_boot =
 		rf_persistent_marker_create(socket, rf_super_origin(s), d->config.node);
@@ -372,11 +368,11 @@ static int start_helpers(struct daemon *d, const char *config_path)
 {
 	int code = start_hooks(d);
 
-	if (!code &&
-	    (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
-	     rf_path_monitor_start(d) != 0 || rf_reports_create(d) != 0 ||
-	     rf_reload_start(d, config_path) != 0 || rf_peer_names_start(d) != 0 ||
-	     rf_network_probe_start(d) != 0 || rf_exit_message_create(&d->exit_messages) != 0))
+	if (!code && (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
+		      rf_host_monitor_start(d) != 0 || rf_path_monitor_start(d) != 0 ||
+		      rf_reports_create(d) != 0 || rf_reload_start(d, config_path) != 0 ||
+		      rf_peer_names_start(d) != 0 || rf_network_probe_start(d) != 0 ||
+		      rf_exit_message_create(&d->exit_messages) != 0))
 		code = rf_log_fatal(RF_EXIT_AGAIN,
 				    "Failed to fork the daemon's helper processes. Check the "
 				    "memory and process limits of the service.");
@@ -460,8 +456,7 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	d->after_step = rf_role_notify;
 	d->metrics = &metrics;
 	d->watchdog = &policy;
-	gethostname(d->host, sizeof(d->host) - 1);
-	rf_utf8_make_printable(d->host);
+	rf_host_name_read(d->host);
 	d->volume_state = alloc_volume_states(d->config.volumes);
 	if (!d->volume_state || rf_next_leader_init(d) != 0 || rf_failover_init(d) != 0 ||
 	    rf_metrics_open(d->metrics, d->config.volumes, d->config.areas) != 0 ||
@@ -471,6 +466,8 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	/* Avoid 0 as the ID of this daemon run (incarnation), because 0 means "none". */
 	d->incarnation |= 1;
 	code = open_areas(d, socket);
+	if (!code && !d->leaving)
+		code = rf_host_name_check_node_id(d);
 	if (!code && !d->leaving)
 		code = start_helpers(d, config_path);
 	if (d->leaving)

@@ -115,15 +115,6 @@ static void on_path_reply(void *daemon, const struct rf_helper_request *q,
 					: NO_PATHS_POLL_NS);
 }
 
-static void on_path_helper_exit(void *daemon, bool had_pending)
-{
-	(void)had_pending;
-	rf_log(RF_LOG_WARNING, "The helper process ringfence-paths has exited, so lost storage "
-			       "paths are not detected. Restart ringfenced.");
-	((struct daemon *)daemon)->helper_died = true;
-	memset(path_monitor.state, 0, sizeof(path_monitor.state));
-}
-
 const struct rf_path_state *rf_path_monitor_get(const struct volume_state *m,
 						enum rf_lun_use use)
 {
@@ -136,8 +127,7 @@ const struct rf_path_state *rf_path_monitor_get(const struct volume_state *m,
 
 int rf_path_monitor_start(struct daemon *d)
 {
-	static const struct rf_helper_ops ops = {.on_reply = on_path_reply,
-						 .on_exit = on_path_helper_exit};
+	static const struct rf_helper_ops ops = {.on_reply = on_path_reply};
 
 	path_monitor.client =
 		(struct rf_helper_client){.ops = &ops,

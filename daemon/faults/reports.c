@@ -10,6 +10,7 @@
 #include "faults.h"
 #include "own_condition.h"
 #include "reports.h"
+#include "ringfence/claim.h"
 
 #define CHANGE_POLL_NS (250 * RF_MS_NS)
 /* An unchanged report is repeated after this time, or after two heartbeat intervals. */
@@ -69,6 +70,14 @@ static bool may_send_reports(const struct area_state *p)
 	return has_receiver;
 }
 
+static uint32_t get_host_sum(const struct area_state *p, uint32_t node)
+{
+	struct rf_core_peer peer;
+
+	rf_core_peer(rf_node_core(p->node), node, &peer);
+	return rf_crc32c(peer.host, strlen(peer.host));
+}
+
 /* Send the report for the volumes from number `first` on, if it has changed or is due. */
 static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t now_ns)
 {
@@ -77,6 +86,7 @@ static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t no
 		.kind = RF_WIRE_REPORT,
 		.count = (uint8_t)MIN(p->area.super.volumes - first, RF_WIRE_REPORT_VOLUMES),
 		.first = put16((uint16_t)first),
+		.host_sum = put32(get_host_sum(p, p->daemon->config.node)),
 	};
 	bool is_due =
 		reports.area[p->index].has_new_peer || now_ns - sent->at_ns >= get_repeat_ns(p);
@@ -128,7 +138,7 @@ static bool is_from_current_run(const struct area_state *p, uint32_t node,
 		r->at_ns > MAX(peer.net_ns, peer.disk_ns));
 }
 
-bool rf_reports_receive(const struct area_state *p, const struct rf_datagram_info *from,
+bool rf_reports_receive(struct area_state *p, const struct rf_datagram_info *from,
 			const uint8_t *message)
 {
 	const struct rf_wire_report *r = (const void *)message;
@@ -154,6 +164,9 @@ bool rf_reports_receive(const struct area_state *p, const struct rf_datagram_inf
 		reports.area[p->index].has_new_peer |= old->incarnation != new.incarnation;
 		*old = new;
 	}
+	if (!rf_get16(r->first) && rf_get32(r->host_sum) != get_host_sum(p, from->from))
+		rf_area_dispatch(
+			p, &(struct rf_event){.kind = RF_EV_RENAME, .rename.node = from->from});
 	return true;
 }
 

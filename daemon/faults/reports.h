@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Exchanges status reports (RF_WIRE_REPORT) with the other nodes. Reports serve only status and
- * metrics. They never reach the protocol core, so they cannot influence an election.
+ * metrics. Their only effect on the protocol core is a read of the slot of a renamed host.
  */
 #ifndef RF_DAEMON_FAULTS_REPORTS_H
 #define RF_DAEMON_FAULTS_REPORTS_H
@@ -21,8 +21,8 @@ void rf_reports_attach(struct daemon *daemon, rf_report_send_fn send);
 void rf_reports_free(void);
 
 /* Store an authenticated report. Return false if it is malformed. */
-bool rf_reports_receive(const struct area_state *area_state,
-			const struct rf_datagram_info *from, const uint8_t *message);
+bool rf_reports_receive(struct area_state *area_state, const struct rf_datagram_info *from,
+			const uint8_t *message);
 /* Get a peer's condition for a volume of the area. Return false if no report is current. */
 bool rf_reports_get(struct rf_condition *condition, const struct area_state *area_state,
 		    uint32_t node, uint32_t number);

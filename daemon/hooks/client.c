@@ -319,7 +319,7 @@ static int check_sent(const struct rf_hooks *h, int rc)
 static int send_to_runner(struct rf_hooks *h, const void *packet, size_t bytes)
 {
 	if (h->died)
-		return -EPIPE;
+		return check_sent(h, -EPIPE);
 	return check_sent(h, rf_packet_try_send(h->fd, packet, bytes));
 }
 
@@ -345,7 +345,9 @@ int rf_hooks_configure(struct rf_hooks *h, const struct rf_hooks_setup *setup)
 int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
 {
 	struct hook_request q = {.verb = HOOK_RUN, .call = *call};
-	int rc = send_request(h, &q);
+	/* Without a runner, only the hooks that clean up wait for its restart. */
+	bool may_wait = call->hook == RF_HOOK_DEMOTE || call->hook == RF_HOOK_LOST;
+	int rc = h->died && !may_wait ? -EPIPE : send_request(h, &q);
 
 	/*
 	 * Count the unfinished hook events, so that a restarted daemon can wait for them.
@@ -364,7 +366,7 @@ int rf_hooks_set_state(struct rf_hooks *h, uint32_t volume, const void *state,
 	struct msghdr m = {.msg_iov = part, .msg_iovlen = 3};
 
 	if (h->died)
-		return -EPIPE;
+		return check_sent(h, -EPIPE);
 	if (state_bytes > RF_HOOKS_STATE_MAX || work_bytes > RF_HOOKS_STATE_MAX - state_bytes)
 		return -EMSGSIZE;
 	return check_sent(h, sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0);
@@ -480,6 +482,7 @@ static bool restart_runner(struct rf_hooks *h)
 	}
 	dup3(fd, h->fd, O_CLOEXEC);
 	close(fd);
+	h->died = false;
 	h->restarted_ns = now_ns;
 	h->ops.on_runner_restart(h->ops.ctx);
 	repeat_unanswered(h);
@@ -494,17 +497,24 @@ static void reap_dead_runner(struct rf_hooks *h)
 }
 
 /*
- * Replaces the socket of a dead runner with a descriptor that never becomes readable. The
+ * Replaces the socket of a dead runner with an eventfd for rf_hooks_retry_restart(). The
  * socket would otherwise wake the event loop continuously.
  */
 static void replace_dead_socket(struct rf_hooks *h)
 {
-	int never = eventfd(0, EFD_CLOEXEC);
+	int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 
-	if (never < 0)
+	if (fd < 0)
 		return;
-	dup3(never, h->fd, O_CLOEXEC);
-	close(never);
+	dup3(fd, h->fd, O_CLOEXEC);
+	close(fd);
+}
+
+/* The event loop polls the eventfd, so only rf_hooks_dispatch() may replace it. */
+void rf_hooks_retry_restart(struct rf_hooks *h)
+{
+	if (h->died)
+		(void)!write(h->fd, &(uint64_t){1}, sizeof(uint64_t));
 }
 
 void rf_hooks_dispatch(struct rf_hooks *h)
@@ -512,8 +522,12 @@ void rf_hooks_dispatch(struct rf_hooks *h)
 	struct hook_reply r;
 	ssize_t n;
 
-	if (h->died)
+	if (h->died) {
+		(void)!read(h->fd, &(uint64_t){0}, sizeof(uint64_t));
+		if (h->capacity)
+			restart_runner(h);
 		return;
+	}
 	reap_dead_runner(h);
 	/*
 	 * If the hook runner has died, recv() fails once with ECONNRESET before it returns the

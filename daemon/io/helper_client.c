@@ -12,12 +12,30 @@
 #define NS_PER_MS 1000000ull
 #define SEND_RETRY_NS (250 * NS_PER_MS)
 #define REAP_RETRY_NS (100 * NS_PER_MS)
+#define RESTART_DELAY_NS (1000 * NS_PER_MS)
+
+static rf_helper_observer_fn *helper_observer;
+static void *helper_observer_ctx;
+
+void rf_helper_client_observe(rf_helper_observer_fn *observer, void *ctx)
+{
+	helper_observer = observer;
+	helper_observer_ctx = ctx;
+}
+
+static void notify_helper_observer(const struct rf_helper_client *c)
+{
+	if (helper_observer)
+		helper_observer(helper_observer_ctx, c->name, c->is_connected);
+}
 
 /* Returns the next time at which the client must send, time out or reap something, or NEVER. */
 static uint64_t get_next_due_ns(const struct rf_helper_client *c)
 {
 	uint64_t next_ns = !c->is_connected && c->process.pid > 0 ? c->reap_ns : NEVER;
 
+	if (c->restart_ns)
+		return c->restart_ns;
 	for (struct rf_helper_slot *s = c->slot; s && s < c->slot + c->slots; s++) {
 		bool is_deferred = s->state == RF_HELPER_QUEUED && s->due_ns < c->retry_ns;
 		uint64_t due_ns = is_deferred ? c->retry_ns : s->due_ns;
@@ -52,7 +70,8 @@ static int send_if_due(struct rf_helper_client *c, struct rf_helper_slot *s, uin
 {
 	int rc;
 
-	if (s->state != RF_HELPER_QUEUED || s->due_ns > now_ns || c->retry_ns > now_ns)
+	if (!c->is_connected || s->state != RF_HELPER_QUEUED || s->due_ns > now_ns ||
+	    c->retry_ns > now_ns)
 		return 0;
 	rc = rf_packet_try_send(c->process.fd, &s->request, sizeof(s->request));
 	if (rc) {
@@ -65,12 +84,21 @@ static int send_if_due(struct rf_helper_client *c, struct rf_helper_slot *s, uin
 	return 0;
 }
 
+static void restart_helper(struct rf_helper_client *c, uint64_t now_ns)
+{
+	c->restart_ns = now_ns + RESTART_DELAY_NS;
+	if (rf_helper_client_start(c, c->name, c->work, c->arg) == 0)
+		notify_helper_observer(c);
+}
+
 static void run_due_work(struct rf_helper_client *c)
 {
 	uint64_t now_ns = rf_loop_clock_ns();
 
 	if (!c->is_connected)
 		reap_helper(c);
+	if (c->restart_ns && c->restart_ns <= now_ns)
+		restart_helper(c, now_ns);
 	for (struct rf_helper_slot *s = c->slot; s && s < c->slot + c->slots; s++) {
 		if (s->state == RF_HELPER_SENT && s->due_ns <= now_ns) {
 			s->due_ns = NEVER;
@@ -110,6 +138,24 @@ static void dispatch_reply(struct rf_helper_client *c, int fd[RF_HELPER_FDS])
 	c->ops->on_reply(c->ctx, s ? &request : NULL, fd);
 }
 
+static void close_helper_socket(struct rf_helper_client *c)
+{
+	close(c->process.fd);
+	c->process.fd = -1;
+	c->is_connected = false;
+}
+
+static void schedule_helper_restart(struct rf_helper_client *c)
+{
+	close_helper_socket(c);
+	for (struct rf_helper_slot *s = c->slot; s && s < c->slot + c->slots; s++)
+		if (s->state == RF_HELPER_SENT)
+			*s = (struct rf_helper_slot){.request = s->request,
+						     .state = RF_HELPER_QUEUED};
+	c->restart_ns = rf_loop_clock_ns() + RESTART_DELAY_NS;
+	notify_helper_observer(c);
+}
+
 /*
  * Closes the daemon's socket to a helper process, and drops all queued and unanswered requests
  * to that process. Returns true if any request was dropped.
@@ -118,9 +164,7 @@ static bool disconnect_helper(struct rf_helper_client *c)
 {
 	bool had_pending = false;
 
-	close(c->process.fd);
-	c->process.fd = -1;
-	c->is_connected = false;
+	close_helper_socket(c);
 	for (struct rf_helper_slot *s = c->slot; s && s < c->slot + c->slots; s++) {
 		had_pending |= s->state != RF_HELPER_IDLE;
 		s->state = RF_HELPER_IDLE;
@@ -151,10 +195,14 @@ static bool receive_replies(struct rf_helper_client *c)
 
 static void handle_helper_input(struct rf_helper_client *c)
 {
-	if (!receive_replies(c))
+	if (receive_replies(c)) {
+		if (c->loop)
+			rf_loop_poll(c->loop, &c->op, c->process.fd);
+	} else if (c->ops->on_exit) {
 		c->ops->on_exit(c->ctx, disconnect_helper(c));
-	else if (c->loop)
-		rf_loop_poll(c->loop, &c->op, c->process.fd);
+	} else {
+		schedule_helper_restart(c);
+	}
 }
 
 static void on_helper_readable(struct rf_op *op, int res, bool more)
@@ -175,7 +223,7 @@ void rf_helper_client_adopt(struct rf_helper_client *c, int socket)
 {
 	c->process.fd = socket;
 	c->is_connected = socket >= 0;
-	c->retry_ns = 0;
+	c->retry_ns = c->restart_ns = 0;
 	if (c->loop && c->is_connected)
 		rf_loop_poll(c->loop, &c->op, socket);
 }
@@ -187,6 +235,9 @@ int rf_helper_client_start(struct rf_helper_client *c, const char *name,
 
 	if (c->is_connected || !reap_helper(c))
 		return -EBUSY;
+	c->name = name;
+	c->work = work;
+	c->arg = arg;
 	rc = rf_helper_start(&c->process, name, work, arg);
 	if (!rc)
 		rf_helper_client_adopt(c, c->process.fd);
@@ -212,7 +263,7 @@ int rf_helper_client_submit(struct rf_helper_client *c, struct rf_helper_request
 
 	if (request.key >= c->slots)
 		return -EINVAL;
-	if (!c->is_connected)
+	if (!c->is_connected && !c->restart_ns)
 		return -EPIPE;
 	s = &c->slot[request.key];
 	if (s->state == RF_HELPER_SENT)
@@ -220,7 +271,7 @@ int rf_helper_client_submit(struct rf_helper_client *c, struct rf_helper_request
 	*s = (struct rf_helper_slot){
 		.request = request, .state = RF_HELPER_QUEUED, .due_ns = now_ns + delay_ns};
 	rc = send_if_due(c, s, now_ns);
-	if (rc == -EPIPE || rc == -ECONNRESET)
+	if (c->ops->on_exit && (rc == -EPIPE || rc == -ECONNRESET))
 		s->state = RF_HELPER_IDLE;
 	arm_client_timer(c);
 	return s->state == RF_HELPER_IDLE ? -EPIPE : 0;
@@ -251,6 +302,7 @@ void rf_helper_client_stop(struct rf_helper_client *c)
 		shutdown(c->process.fd, SHUT_RDWR);
 		disconnect_helper(c);
 	}
+	c->restart_ns = 0;
 	if (c->process.pid > 0)
 		kill(c->process.pid, SIGKILL);
 	reap_helper(c);

@@ -5,8 +5,8 @@
  * - Each request has a key, a small index, and at most one request per key is pending.
  * - The client sends a request when it is due and the socket has space.
  * - The helper answers in order, so a reply belongs to the oldest request that was sent.
- * - A request is never sent twice. After a timeout it stays pending, because the helper is
- *   still working on it.
+ * - A request is never sent twice to one process. After a timeout it stays pending, because
+ *   the helper is still working on it.
  * - The client allocates no memory. It runs on the event loop after rf_helper_client_attach(),
  *   or in rf_helper_client_poll() while the daemon has no loop.
  * - Only rf_helper_client_poll() and rf_helper_client_stop_and_wait() block.
@@ -27,7 +27,11 @@ struct rf_helper_ops {
 	 */
 	void (*on_reply)(void *ctx, const struct rf_helper_request *request,
 			 int fd[RF_HELPER_FDS]);
-	/* Called once when the helper has exited. All pending requests are dropped. */
+	/*
+	 * Optional. Called once when the helper has exited, and all pending requests are
+	 * dropped. Without this callback, the client restarts the helper and repeats the
+	 * pending requests.
+	 */
 	void (*on_exit)(void *ctx, bool had_pending);
 	/* Optional. Returns true if more packets for the same request follow this one. */
 	bool (*is_partial)(const void *reply);
@@ -73,6 +77,11 @@ struct rf_helper_client {
 
 	/* The remaining fields are private to the client. */
 	struct rf_helper process;
+	/* The arguments of rf_helper_client_start(), for a restart. */
+	const char *name;
+	void (*work)(void *arg, int socket);
+	void *arg;
+	uint64_t restart_ns; /* Time of the next attempt to restart the helper; 0 = none. */
 	bool is_connected;
 	uint64_t sent; /* Number of requests sent so far. */
 	/*
@@ -86,6 +95,10 @@ struct rf_helper_client {
 	struct rf_op op;
 	struct rf_timer timer;
 };
+
+typedef void rf_helper_observer_fn(void *ctx, const char *name, bool is_running);
+/* Sets the function that is called at each exit and restart of a helper without on_exit. */
+void rf_helper_client_observe(rf_helper_observer_fn *observer, void *ctx);
 
 /* Forks the helper as rf_helper_start() does. Returns 0, -EBUSY if the previous helper of this
  * client has not exited yet, or -errno. */
@@ -106,7 +119,7 @@ void rf_helper_client_attach(struct rf_helper_client *client, struct rf_loop *lo
 /*
  * Queues a request that is sent to the helper process after delay_ns. It replaces a queued
  * request with the same key. Returns 0, -EBUSY if a request with this key awaits its reply,
- * -EPIPE if the helper has exited, or -EINVAL if the key is out of range.
+ * -EPIPE if the helper has exited permanently, or -EINVAL if the key is out of range.
  */
 int rf_helper_client_submit(struct rf_helper_client *client, struct rf_helper_request request,
 			    uint64_t delay_ns);

@@ -99,8 +99,37 @@ void rf_seen_epochs_update(struct rf_seen_epochs *s, uint32_t volume, uint64_t e
 	if (epoch > RF_PR_EPOCH_MAX)
 		return;
 	s->epoch[volume] = epoch;
-	if (s->fd >= 0)
-		write_epoch(s->fd, volume, epoch);
+	s->is_file_current &= s->fd >= 0 && write_epoch(s->fd, volume, epoch) == 0;
+}
+
+void rf_seen_epochs_retry(struct rf_seen_epochs *s)
+{
+	if (s->is_file_current || s->fd < 0)
+		return;
+	for (uint32_t v = 0; v < s->volumes; v++)
+		if (write_epoch(s->fd, v, s->epoch[v]) != 0)
+			return;
+	s->is_file_current = true;
+}
+
+uint32_t rf_seen_epochs_find_other_node(const char *socket, const uint8_t area[RF_UUID_BYTES],
+					uint32_t node)
+{
+	char path[RF_SEEN_PATH_BYTES];
+	uint32_t other = 0;
+
+	if (strcmp(socket, RF_CTL_PATH) != 0)
+		return 0;
+	for (uint32_t n = 1; n <= RF_NODES_MAX; n++) {
+		format_epochs_path(path, RF_PERSISTENT_DIR, (int)strlen(RF_PERSISTENT_DIR),
+				   area, n);
+		if (access(path, F_OK) != 0)
+			continue;
+		if (n == node)
+			return 0;
+		other = n;
+	}
+	return other;
 }
 
 /*
@@ -145,7 +174,9 @@ void rf_seen_epochs_sync(struct rf_seen_epochs *s)
 		return;
 	read_epochs(&current, fd);
 	close(fd);
-	if (memcmp(current.epoch, s->epoch, sizeof(current.epoch)) != 0 &&
+	/* A restarted helper has inherited epochs that may not have been saved yet. */
+	current.has_synced = true;
+	if ((!s->has_synced || memcmp(current.epoch, s->epoch, sizeof(current.epoch)) != 0) &&
 	    !write_persistent_file(&current, ".next"))
 		*s = current;
 }

@@ -38,6 +38,8 @@ struct rf_seen_epochs {
 	char runtime_path[RF_SEEN_PATH_BYTES];
 	/* Path of the epoch file that survives a reboot, or "" if there is none. */
 	char persistent_path[RF_SEEN_PATH_BYTES];
+	bool is_file_current; /* The file on tmpfs contains all epochs. */
+	bool has_synced;      /* rf_seen_epochs_sync() has written the persistent file. */
 };
 
 /*
@@ -49,6 +51,15 @@ void rf_seen_epochs_open(struct rf_seen_epochs *seen, const char *socket,
 			 const uint8_t area[RF_UUID_BYTES], uint32_t node, uint32_t volumes,
 			 char *err, size_t err_bytes);
 void rf_seen_epochs_update(struct rf_seen_epochs *seen, uint32_t volume, uint64_t epoch);
+/* Write all epochs to the file on tmpfs, if it is new or a write has failed for lack of space.
+ */
+void rf_seen_epochs_retry(struct rf_seen_epochs *seen);
+/*
+ * Return another node ID under which this host has saved epochs for the area. Return 0 if there
+ * is none, or if the host has also used the ID `node`.
+ */
+uint32_t rf_seen_epochs_find_other_node(const char *socket, const uint8_t area[RF_UUID_BYTES],
+					uint32_t node);
 /*
  * Save the epochs to the copy that survives a reboot. Returns 0 or -errno. This can block on a
  * disk, so do not call it while the event loop runs.

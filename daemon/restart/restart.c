@@ -94,7 +94,7 @@ static bool is_restarted_after_crash(const struct daemon *d)
  */
 static const char *find_no_resume_reason(const struct daemon *d)
 {
-	if (d->helper_died)
+	if (d->helper_died || !rf_hooks_is_alive(d->hooks))
 		return "a helper process of ringfenced has failed";
 	if (d->heartbeat_lost)
 		return "this node's heartbeat on the quorum disks has stalled";
@@ -408,15 +408,31 @@ static void exit_when_idle(struct daemon *d, uint64_t timeout_ns)
 	rf_loop_set_timer(d->loop, &restart_state.exit_timer, rf_loop_clock_ns());
 }
 
+/*
+ * The state holder is not replaced, because it works on a copy of the daemon's memory from
+ * before the event loop and the fencers were started.
+ */
+void rf_restart_check_holder(struct daemon *d)
+{
+	struct rf_restart *r = d->restart;
+
+	if (!r || !r->holder_pid || waitpid(r->holder_pid, NULL, WNOHANG) == 0)
+		return;
+	r->holder_pid = 0;
+	d->helper_died = true;
+	rf_log(RF_LOG_WARNING,
+	       "The helper process ringfence-will has exited, so no hook would run after a "
+	       "crash of the daemon. Restart ringfenced, which causes a failover.");
+}
+
 const char *rf_restart_blocker(struct daemon *d)
 {
 	struct rf_restart *r = d->restart;
 
-	if (!r->holder_pid || waitpid(r->holder_pid, NULL, WNOHANG) != 0) {
-		r->holder_pid = 0;
+	rf_restart_check_holder(d);
+	if (!r->holder_pid)
 		return "the helper process ringfence-will, which keeps the daemon's state "
 		       "during a restart, has exited";
-	}
 	for (uint32_t a = 0; a < d->areas; a++)
 		if (!rf_checkpoint_current_core(r->checkpoint, a)->resumable)
 			return "this node has not joined the cluster or must rejoin it";

@@ -374,20 +374,9 @@ const char *rf_reopen_disk_error(const struct area_state *p, uint32_t path)
 	return t->rc ? t->text : NULL;
 }
 
-static void on_open_helper_exit(void *ctx, bool had_pending)
-{
-	struct rf_reopen *r = ctx;
-
-	(void)had_pending;
-	rf_log(RF_LOG_WARNING, "The helper process ringfence-open has exited, so lost quorum "
-			       "disks cannot be reopened. Restart ringfenced.");
-	r->daemon->helper_died = true;
-}
-
 int rf_reopen_start(struct daemon *d)
 {
-	static const struct rf_helper_ops ops = {.on_reply = on_open_reply,
-						 .on_exit = on_open_helper_exit};
+	static const struct rf_helper_ops ops = {.on_reply = on_open_reply};
 	struct rf_reopen *r = d->reopen = calloc(1, sizeof(*r));
 
 	if (!r)

@@ -112,19 +112,9 @@ static void on_device_reply(void *ctx, const struct rf_helper_request *q, int fd
 	}
 }
 
-static void on_device_helper_exit(void *ctx, bool had_pending)
-{
-	(void)ctx;
-	(void)had_pending;
-	rf_log(RF_LOG_WARNING,
-	       "The helper process ringfence-data has exited, so missing data devices are not "
-	       "detected when they appear. Restart ringfenced.");
-}
-
 int rf_volume_wait_start(struct daemon *d)
 {
-	static const struct rf_helper_ops ops = {.on_reply = on_device_reply,
-						 .on_exit = on_device_helper_exit};
+	static const struct rf_helper_ops ops = {.on_reply = on_device_reply};
 	char text[TEXT_BYTES] = "";
 	struct rf_volume_wait *w;
 	bool any = false;

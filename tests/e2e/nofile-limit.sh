@@ -80,7 +80,7 @@ health() {
 }
 health helper-died && lab_fail "all helpers live"
 kill -KILL "${opener:?}"
-must 5 "status tells that a helper died" health helper-died
+must 30 "the helper is restarted" lab_has_logged 1 'ringfence-open was restarted'
 expect "it leads on" lab_is_leader 1
 
 lab_kill_node 1

@@ -74,7 +74,7 @@ lab_heal 2
 await_protected
 
 # Only host b detects this fault, and no health flag in its heartbeats shows it.
-kill -KILL "$(pgrep -P "${LAB_DAEMON[2]}" -x ringfence-paths)"
+kill -KILL "$(pgrep -P "${LAB_DAEMON[2]}" -x ringfence-conf)"
 await_on_both degraded helper-died 'b reports the fault .helper-died'
 
 # A paused standby cannot replace the leader during the stall.

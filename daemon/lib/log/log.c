@@ -545,7 +545,7 @@ int rf_log_fatal(int code, const char *text)
 int rf_log_fatal_errno(int rc, const char *text)
 {
 	bool is_resource_shortage = rc == -EAGAIN || rc == -ENOMEM || rc == -ENOBUFS ||
-				    rc == -EMFILE || rc == -ENFILE;
+				    rc == -EMFILE || rc == -ENFILE || rc == -ENOSPC;
 
 	return rf_log_fatal(is_resource_shortage ? RF_EXIT_AGAIN : RF_EXIT_CONFIG, text);
 }

@@ -10,8 +10,6 @@
 
 #include "daemon_sim.h"
 
-/* Helper processes open disks, count paths, start fencers and read the configuration. */
-#define HELPERS 4u
 #define HEAL_NS (20 * SECOND_NS) /* Each fault is cleared after this time. */
 
 /* These faults exist only in the daemon simulator and not in tests/sim/core. */
@@ -130,13 +128,13 @@ static void inject_daemon_fault(struct machine *m, uint32_t volume, enum daemon_
 	}
 }
 
-static uint32_t count_helpers(const struct machine *m)
+/* The daemon restarts its other helper processes by itself. */
+static bool has_reload_helper(const struct machine *m)
 {
-	uint32_t n = 0;
-
-	for (uint32_t i = 0; i < CHILDREN; i++)
-		n += m->child[i].kind == CHILD_HELPER && m->child[i].fd >= 0;
-	return n;
+	for (const struct child *c = m->child; c < m->child + CHILDREN; c++)
+		if (c->kind == CHILD_HELPER && c->fd >= 0 && !strcmp(c->name, "ringfence-conf"))
+			return true;
+	return false;
 }
 
 /*
@@ -146,7 +144,7 @@ static uint32_t count_helpers(const struct machine *m)
 void fault_period_end(void)
 {
 	for (struct machine *m = machines; m < machines + MACHINES; m++) {
-		if (m->daemon && count_helpers(m) < HELPERS)
+		if (m->daemon && !has_reload_helper(m))
 			host_kill(test_env, m->host);
 		machine_configure(m, m->variant);
 		child_health(m, true);

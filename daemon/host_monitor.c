@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Monitors the daemon's environment. The checks that read files run in the helper process
+ * ringfence-host, because they can block.
+ */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "daemon/hooks/client.h"
+#include "daemon/io/helper_client.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/lib/log/log.h"
+#include "daemon/lib/sys/memory_limit.h"
+#include "daemon/node/host_name.h"
+#include "daemon/restart/restart.h"
+#include "host_monitor.h"
+
+#define HOST_POLL_NS (2000 * RF_MS_NS)
+/* A failover must be able to start a fencer and a few shell scripts. */
+#define MEMORY_RESERVE_BYTES (16u << 20)
+
+struct host_reply {
+	char memory_fault[RF_CTL_TROUBLE_BYTES], run_fault[RF_CTL_TROUBLE_BYTES];
+};
+
+static struct {
+	struct rf_helper_client client;
+	struct rf_helper_slot slot;
+	struct host_reply reply;
+	struct rf_timer timer;
+	unsigned missing_helpers; /* Number of helper processes that await their restart. */
+} host_monitor;
+
+static void check_memory_limit(char text[RF_CTL_TROUBLE_BYTES])
+{
+	struct rf_memory_limit m;
+
+	if (rf_memory_find_tight_limit(&m, "", MEMORY_RESERVE_BYTES))
+		snprintf(text, RF_CTL_TROUBLE_BYTES,
+			 "The cgroup %.90s has almost reached its memory limit of %" PRIu64
+			 " MiB, so hooks and fencers may fail. Raise or remove MemoryMax= and "
+			 "MemoryHigh=.",
+			 m.cgroup[0] ? m.cgroup : "/", m.limit_bytes >> 20);
+}
+
+static void check_run_space(char text[RF_CTL_TROUBLE_BYTES], const char *socket)
+{
+	int fd = open(socket, O_PATH | O_CLOEXEC);
+	struct statfs fs;
+
+	if (fd < 0)
+		return;
+	/* A filesystem without a limit reports a total of 0. */
+	if (!fstatfs(fd, &fs) && ((fs.f_blocks && !fs.f_bavail) || (fs.f_files && !fs.f_ffree)))
+		snprintf(text, RF_CTL_TROUBLE_BYTES,
+			 "The filesystem that contains %.108s has no free %s, so services and "
+			 "ringfenced may fail to start. Delete files there.",
+			 socket, fs.f_files && !fs.f_ffree ? "inodes" : "space");
+	close(fd);
+}
+
+static void handle_host_request(struct rf_helper_server *server,
+				const struct rf_helper_request *q)
+{
+	const struct daemon *d = server->ctx;
+	struct host_reply *reply = server->reply;
+
+	(void)q;
+	check_memory_limit(reply->memory_fault);
+	check_run_space(reply->run_fault, d->socket);
+}
+
+static void serve_host_requests(void *daemon, int socket)
+{
+	struct host_reply reply;
+
+	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
+						   .ctx = daemon,
+						   .reply = &reply,
+						   .reply_bytes = sizeof(reply),
+						   .handle = handle_host_request});
+}
+
+static void on_host_reply(void *daemon, const struct rf_helper_request *q,
+			  int fd[RF_HELPER_FDS])
+{
+	struct daemon *d = daemon;
+
+	(void)q;
+	(void)fd;
+	memcpy(d->memory_fault, host_monitor.reply.memory_fault, sizeof(d->memory_fault));
+	memcpy(d->run_fault, host_monitor.reply.run_fault, sizeof(d->run_fault));
+}
+
+static void update_helper_fault(struct daemon *d)
+{
+	d->is_helper_restarting = host_monitor.missing_helpers || !rf_hooks_is_alive(d->hooks);
+}
+
+static void on_helper_change(void *daemon, const char *name, bool is_running)
+{
+	if (is_running) {
+		host_monitor.missing_helpers--;
+		rf_log(RF_LOG_INFO, "The helper process %s was restarted.", name);
+	} else {
+		host_monitor.missing_helpers++;
+		rf_log(RF_LOG_WARNING,
+		       "The helper process %s has exited. The daemon tries to restart it every "
+		       "second.",
+		       name);
+	}
+	update_helper_fault(daemon);
+}
+
+static void on_host_timer(struct rf_timer *t, uint64_t now_ns)
+{
+	struct daemon *d = t->owner;
+
+	rf_host_name_update(d);
+	rf_restart_check_holder(d);
+	rf_hooks_retry_restart(d->hooks);
+	update_helper_fault(d);
+	for (uint32_t i = 0; i < d->areas; i++)
+		rf_seen_epochs_retry(&d->area_state[i]->seen_epochs);
+	rf_helper_client_submit(&host_monitor.client, (struct rf_helper_request){0}, 0);
+	rf_loop_set_timer(d->loop, t, now_ns + HOST_POLL_NS);
+}
+
+int rf_host_monitor_start(struct daemon *d)
+{
+	static const struct rf_helper_ops ops = {.on_reply = on_host_reply};
+
+	host_monitor.client =
+		(struct rf_helper_client){.ops = &ops,
+					  .ctx = d,
+					  .reply = &host_monitor.reply,
+					  .reply_bytes = sizeof(host_monitor.reply),
+					  .slot = &host_monitor.slot,
+					  .slots = 1};
+	rf_helper_client_observe(on_helper_change, d);
+	return rf_helper_client_start(&host_monitor.client, "ringfence-host",
+				      serve_host_requests, d);
+}
+
+void rf_host_monitor_attach(struct daemon *d)
+{
+	rf_helper_client_attach(&host_monitor.client, d->loop);
+	host_monitor.timer = (struct rf_timer){
+		.fire = on_host_timer, .owner = d, .slack_ns = HOST_POLL_NS / 2};
+	rf_loop_set_timer(d->loop, &host_monitor.timer, rf_loop_clock_ns());
+}
+
+void rf_host_monitor_stop(void)
+{
+	rf_helper_client_stop(&host_monitor.client);
+}
