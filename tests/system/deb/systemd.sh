@@ -365,21 +365,24 @@ must 10 "it listens again" listens 10.99.0.1
 ! written_there 2>/dev/null || lab_fail "an epoch survives a crash of its NBD server"
 begin_epoch "after the crash"
 must 15 "the next epoch writes through it" written_there
-expect_exit 0 in_machine systemctl stop ringfence-target.service
-expect_exit 0 in_machine dpkg -P nbdkit-plugin-ringfence
+expect_exit 0 in_machine systemctl enable ringfence-target.service
+expect "the gates unit is active" unit_is ringfence-gates.service active
 
 # ---- removed, purged ----
 
 # shellcheck disable=SC2086
 expect_exit 0 in_machine dpkg -r $wanted
 must 10 "node 2 leads" lab_is_leader 2
-for x in ringfenced ringfence-exporter; do
+for x in ringfenced ringfence-exporter ringfence-gates; do
 	expect "$x is gone" [ "$(property $x.service ActiveState)" = inactive ]
 	expect "no process of $x" [ -z "$(in_machine sh -c "cat /proc/[0-9]*/comm | grep -x $x")" ]
 done
 down_here "removed"
 # shellcheck disable=SC2086
 expect_exit 0 in_machine dpkg -P $wanted
+expect "the server of the other package stays enabled" in_machine systemctl -q is-enabled ringfence-target.service
+expect_exit 0 in_machine dpkg -P nbdkit-plugin-ringfence
+expect "the server stops with its package" unit_is ringfence-target.service inactive
 in_machine rm -r /etc/ringfence /etc/default/ringfence-{exporter,target} /etc/systemd/system/{app,old}.service \
 	"/etc/systemd/system/$leader_target.wants" '/etc/systemd/system/ringfence-leader@db\x2ddata.target.wants'
 in_machine sh -c 'cd /etc && find . | sort' | diff "$LAB/before" - >"$LAB/left" ||

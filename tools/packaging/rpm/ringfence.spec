@@ -131,6 +131,8 @@ fi
 if [ "$1" -eq 0 ] && command -v systemctl >/dev/null; then
     systemctl --no-reload disable %{units} || :
     [ ! -d /run/systemd/system ] || systemctl stop %{units} || :
+    # Remove the gates while the programs that do so are still installed.
+    [ ! -d /run/systemd/system ] || systemctl stop ringfence-gates.service || :
 fi
 
 %postun
