@@ -63,7 +63,9 @@ static int find_moved_volume(const struct control_status *s, struct move_plan *p
 
 static struct host describe_move_host(uint32_t node, const char *name, uint32_t own_node)
 {
-	return (struct host){node <= move_config.hosts ? move_config.host[node - 1] : name,
+	return (struct host){node <= move_config.hosts && *move_config.host[node - 1]
+				     ? move_config.host[node - 1]
+				     : name,
 			     node, node == own_node};
 }
 

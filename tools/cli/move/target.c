@@ -4,12 +4,11 @@
  * the services have stopped.
  */
 #include <stdio.h>
-#include <string.h>
-#include <strings.h>
 
 #include "ringfence/format.h"
 #include "steps.h"
 #include "tools/cli/names.h"
+#include "tools/cli/node_arg.h"
 #include "tools/common/tool.h"
 
 #define BLOCKING_FLAGS                                                                       \
@@ -38,15 +37,14 @@ static const char *find_move_obstacle(const struct control_status *s,
 }
 
 static bool is_wanted_node(const struct rf_ctl_volume *v, const struct rf_ctl_node *n,
-			   const char *wanted)
+			   uint32_t wanted)
 {
-	uint64_t id;
 
 	if (n->area != v->area)
 		return false;
 	if (!wanted)
 		return n->node != v->owner && n->incarnation;
-	return parse_u64(wanted, 10, &id) ? id == n->node : !strcasecmp(wanted, n->host);
+	return n->node == wanted;
 }
 
 static bool is_better_target(const struct rf_ctl_node *n, const struct rf_ctl_node *other)
@@ -58,15 +56,17 @@ static bool is_better_target(const struct rf_ctl_node *n, const struct rf_ctl_no
 int move_select_target(const struct control_status *s, const struct rf_ctl_volume *volume,
 		       const char *wanted, const struct rf_ctl_node **target)
 {
-	unsigned matches = 0;
+	uint32_t id = 0;
+	int rc = wanted ? node_arg_from_status(s, volume->area, wanted, &id) : 0;
 
 	*target = NULL;
+	if (rc)
+		return rc;
 	for (const struct rf_ctl_node *n = s->node; n < s->node + s->nodes; n++) {
 		const char *obstacle;
 
-		if (!is_wanted_node(volume, n, wanted))
+		if (!is_wanted_node(volume, n, id))
 			continue;
-		matches++;
 		obstacle = n->node == volume->owner ? NULL : find_move_obstacle(s, n);
 		if (obstacle)
 			note("Node %u (%s) cannot take over, because %s.", n->node, n->host,
@@ -74,14 +74,6 @@ int move_select_target(const struct control_status *s, const struct rf_ctl_volum
 		else if (!*target || is_better_target(n, *target))
 			*target = n;
 	}
-	if (wanted && !matches)
-		return fail(RF_EXIT_NO_SUCH,
-			    "--to %s: No such host. Run `ringfence nodes` to list the hosts.",
-			    wanted);
-	if (wanted && matches > 1)
-		return fail(RF_EXIT_BAD_VALUE,
-			    "--to %s: Several nodes have this host name. Specify the node ID.",
-			    wanted);
 	if (!*target)
 		return fail(RF_EXIT_AGAIN,
 			    "Cannot move %s, because no standby is ready. Nothing was stopped. "
