@@ -28,6 +28,9 @@
 #define CONFIRMATION_NS 10000000000ull
 /* A unit must be down in this many consecutive rounds, because one query is not atomic. */
 #define UNIT_FAILURE_ROUNDS 2u
+/* The monitor tries to restore an address for this many rounds before the service has failed.
+ */
+#define ADDRESS_RESTORE_ROUNDS 8u
 #define FOUND(finding) (1u << RF_MONITOR_##finding)
 
 /* The gateway check has fixed settings, so it does not depend on the [health] section. */
@@ -63,6 +66,8 @@ struct leader_health {
 	/* Numbers of consecutive rounds with a unit that is down, and that calls for a
 	 * failover. */
 	uint32_t down_rounds, failed_rounds;
+	/* Number of consecutive rounds with a missing address. */
+	uint32_t address_rounds;
 };
 
 /* Collects the findings for one volume during a round of the service monitor. */
@@ -367,7 +372,7 @@ static void restart_start_period(struct leader_health *leader)
 static void apply_unit_findings(struct volume_state *m, struct leader_health *leader,
 				const struct volume_findings *f)
 {
-	uint32_t down = FOUND(DEGRADED) | FOUND(FAILED);
+	uint32_t down = FOUND(DEGRADED) | FOUND(ADDRESS_LOST) | FOUND(FAILED);
 	bool is_active = f->found & FOUND(TARGET_ACTIVE);
 
 	leader->was_target_active |= is_active || f->found & FOUND(TARGET_STOPPING);
@@ -377,7 +382,12 @@ static void apply_unit_findings(struct volume_state *m, struct leader_health *le
 		f->services && (!is_active || f->found & (down | FOUND(DOWN) | FOUND(STOPPED)));
 	leader->have_units_run |= f->services && !m->is_service_down;
 	leader->down_rounds = f->found & down ? leader->down_rounds + 1 : 0;
-	leader->failed_rounds = f->found & FOUND(FAILED) ? leader->failed_rounds + 1 : 0;
+	leader->address_rounds =
+		f->found & FOUND(ADDRESS_LOST) ? leader->address_rounds + 1 : 0;
+	leader->failed_rounds =
+		f->found & FOUND(FAILED) || leader->address_rounds > ADDRESS_RESTORE_ROUNDS
+			? leader->failed_rounds + 1
+			: 0;
 	strcpy(m->service_fault,
 	       leader->down_rounds >= UNIT_FAILURE_ROUNDS ? f->unit_text : "");
 	if (leader->is_service_stopped)

@@ -103,12 +103,16 @@ static void check_service_units(const struct service *s, void *ctx)
 	if (round->has_timed_out || strcmp(s->volume, round->volume))
 		return;
 	state = rf_service_query(round->bus, s, text);
+	if (state == RF_SERVICE_ADDRESS_LOST)
+		rf_service_restore_addresses(round->bus, s);
 	if (state == RF_SERVICE_UNKNOWN)
 		round->has_timed_out = true;
 	else if (state == RF_SERVICE_STOPPED)
 		send_finding(round, RF_MONITOR_STOPPED, s->volume, "");
 	else if (state == RF_SERVICE_FAILED && s->failover & SERVICE_FAILOVER_UNIT)
 		send_finding(round, RF_MONITOR_FAILED, s->volume, text);
+	else if (state == RF_SERVICE_ADDRESS_LOST && s->failover)
+		send_finding(round, RF_MONITOR_ADDRESS_LOST, s->volume, text);
 	else if (state >= RF_SERVICE_DEGRADED && s->is_monitored)
 		send_finding(round, RF_MONITOR_DEGRADED, s->volume, text);
 	else if (state != RF_SERVICE_RUNNING)

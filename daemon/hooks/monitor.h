@@ -2,7 +2,8 @@
 /*
  * The service monitor, a child of the hook runner on hosts with systemd. In each round it
  * probes the gateways of the services, queries systemd, and sends its findings to the daemon.
- * It starts no process, so it does not slow down a takeover.
+ * It also checks the parts of the running services (service_parts.h). It executes no program,
+ * so it does not slow down a takeover.
  */
 #ifndef RF_DAEMON_HOOKS_MONITOR_H
 #define RF_DAEMON_HOOKS_MONITOR_H
@@ -19,8 +20,9 @@ enum rf_monitor_finding {
 	RF_MONITOR_TARGET_ACTIVE, /* The state of ringfence-leader@VOLUME.target. */
 	RF_MONITOR_TARGET_STOPPING,
 	RF_MONITOR_DOWN,    /* A service is starting, or has failed but is not monitored. */
-	RF_MONITOR_STOPPED, /* For this and the next two, see enum rf_service_state. */
+	RF_MONITOR_STOPPED, /* For this and the next three, see enum rf_service_state. */
 	RF_MONITOR_DEGRADED,
+	RF_MONITOR_ADDRESS_LOST,
 	RF_MONITOR_FAILED,
 	/* One of these findings ends each round. */
 	RF_MONITOR_COMPLETE,

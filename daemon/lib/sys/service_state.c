@@ -16,7 +16,10 @@ struct service_query {
 	const struct service *service;
 	enum rf_service_state state;
 	char *text;
-	bool is_leader_active, is_target_active;
+	bool is_leader_active, is_target_active, has_stopped_unit;
+	/* Records which .service units run, in the order of the service's files. */
+	bool is_running[SERVICE_FILES_MAX];
+	unsigned units;
 	/* Holds the object path of ringfence-leader@VOLUME.target. */
 	char leader_path[3 * UNIT_NAME_BYTES];
 };
@@ -127,13 +130,45 @@ static void on_service_unit(const struct rf_bus_unit *u, void *ctx)
 		q->is_leader_active = !strcmp(u->active, "active") && strcmp(u->job, "stop");
 	} else if (!strcmp(strrchr(u->name, '.') ?: "", ".target")) {
 		q->is_target_active = !strcmp(u->active, "active") && !*u->job;
-	} else if (q->state < RF_SERVICE_FAILED && (state = classify_unit(q, u)) > q->state) {
+	} else if (q->state < RF_SERVICE_FAILED && q->units < SERVICE_FILES_MAX) {
+		state = classify_unit(q, u);
+		q->is_running[q->units++] = state == RF_SERVICE_RUNNING;
+		q->has_stopped_unit |= state == RF_SERVICE_STOPPED;
+		if (state <= q->state)
+			return;
 		q->state = state;
 		snprintf(q->text, RF_SERVICE_TEXT_BYTES,
 			 "Service %s has failed, because %s is not running. Run `journalctl -u "
 			 "%s`.",
 			 q->service->name, u->name, u->name);
 	}
+}
+
+/* Checks the parts even while the application starts, because it may be waiting for them. */
+static enum rf_service_state classify_service_parts(const struct service_query *q)
+{
+	struct service_part part;
+
+	for (unsigned i = 0, unit = 0; i < q->service->files; i++) {
+		if (!service_file_unit(&q->service->file[i], part.unit) ||
+		    !q->is_running[unit++])
+			continue;
+		service_part_load(&q->service->file[i], &part);
+		if (service_part_is_lost(q->service, &part, q->text))
+			return part.kind == PART_ADDRESSES ? RF_SERVICE_ADDRESS_LOST
+							   : RF_SERVICE_FAILED;
+	}
+	return q->state;
+}
+
+void rf_service_restore_addresses(sd_bus *bus, const struct service *s)
+{
+	char unit[UNIT_NAME_BYTES];
+
+	/* A reload never starts a unit, and the mode "fail" never replaces a pending stop. */
+	snprintf(unit, sizeof(unit), "ringfence-%s-announce.service", s->name);
+	rf_bus.call_method(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
+			   "ReloadUnit", NULL, NULL, "ss", unit, "fail");
 }
 
 enum rf_service_state rf_service_query(sd_bus *bus, const struct service *s,
@@ -153,6 +188,8 @@ enum rf_service_state rf_service_query(sd_bus *bus, const struct service *s,
 			list[n] = name[n];
 			n++;
 		}
-	return rf_bus_list_units(bus, list, false, on_service_unit, &q) < 0 ? RF_SERVICE_UNKNOWN
-									    : q.state;
+	if (rf_bus_list_units(bus, list, false, on_service_unit, &q) < 0)
+		return RF_SERVICE_UNKNOWN;
+	return q.has_stopped_unit || q.state >= RF_SERVICE_FAILED ? q.state
+								  : classify_service_parts(&q);
 }

@@ -22,6 +22,7 @@ files() {
 }
 
 refusals() {
+	local value
 	setup 64 'service NAME' app
 	setup 64 'at least one' service app
 	setup 2 letters service ../app --unit app
@@ -35,6 +36,31 @@ refusals() {
 	setup 2 'would hide' service app --vg data --mount a:/a/b --mount b:/a
 	setup 2 'add --vg' service app --mount lv:/a
 	setup 2 prefix service app --address 192.0.2.20
+	for value in /. /etc /dev/ //run /usr/. /var/run /proc/x; do
+		setup 2 'hide system files' service app --mount $value
+	done
+	setup 2 'would hide the mount' service app --vg data --mount a:/srv/a/b --mount b:/srv//./a
+	setup 2 colon service app --mount /srv/a:b
+	setup 2 "without '..'" service app --mount /srv/../a
+	setup 0 ' /srv/..data$' service app --dry-run --mount /srv//..data/
+	setup 2 'first character' service .a --unit app
+	for value in ringfenced multipathd.service ringfence-app-mount2; do
+		setup 2 'depends on this unit' service app --unit $value
+	done
+	for value in 192.0.2.20/{+24,024,33,255.255.255.0} 192.0.2.020/24 fd99::20/129; do
+		setup 2 'Invalid address' service app --address "$value"
+	done
+	for value in 192.0.2.{0,255}/24 127.0.0.2/8 224.0.0.1/24 ff02::1/64 ::/64 ::ffff:192.0.2.20/120; do
+		setup 2 'unused host address' service app --address "$value"
+	done
+	setup 2 'add --interface' service app --address 192.0.2.20/32
+	setup 2 zone service app --address fe80::20%eth0/64
+	setup 2 Repeat service app --address 192.0.2.20/24,192.0.2.21/24
+	setup 2 twice service app --address fd99::20/64 --address fd99:0::20/48
+	setup 2 stop-timeout service app --unit app --stop-timeout 1,5s
+	on "$HOST" sh -ec "sed s,nbd://,nbds://, /etc/ringfence/ringfence.conf >/tmp/c; mv /usr/bin/nbdfuse /usr/bin/nbd-client"
+	setup 78 'program nbdfuse' service app --mount /a --config /tmp/c
+	on "$HOST" mv /usr/bin/nbd-client /usr/bin/nbdfuse
 	setup 2 'Invalid value' service app --unit app --failover often
 	setup 69 'does not reply' service app --address 192.0.2.20/24 --gateway 192.0.2.99
 	setup 107 'dedicated address' service app --address "192.0.2.$HOST/24"
@@ -107,7 +133,9 @@ moves() {
 	must 10 "a host leads" hosts_led
 }
 
+# The filesystem fails with the server, and a failover would race with the manual restart.
 server_restarts() {
+	setup 0 '^keep' "${app[@]}" --failover network
 	lab_stop_process "$LAB_TARGET"
 	lab_target
 	expect_exit 0 on "$HOST" systemctl restart ringfence-vol0-device
@@ -146,6 +174,9 @@ removal() {
 	setup 0 'gateway 192.0.2.100' "${app[@]}" --failover all --gateway 192.0.2.100
 	setup 1 'is active' "${app[@]}" --interface eth0
 	setup 1 'is active' --remove app
+	setup 107 'app already uses this address' service second --address 192.0.2.20/25
+	setup 107 'app already uses this device' service second --mount /srv/second
+	setup 1 'also belongs to service app' service second --unit app
 	setup 0 '^keep .*vol0-device' service second --address 198.51.100.1/32 --interface eth1
 	expect_exit 0 on "$HOST" systemctl start ringfence-second.target
 	expect_exit 0 on "$HOST" systemctl stop ringfence-app.target

@@ -201,7 +201,7 @@ static int check_file_changes(void)
 	if (geteuid())
 		return fail(RF_EXIT_PERMISSION, "This command must run as root. Use --dry-run "
 						"to show the files without root.");
-	rc = removing ? 0 : spec_check_programs(&spec) ?: spec_check_gateways(&spec, &installed, &wanted);
+	rc = removing ? 0 : spec_check_programs(&spec) ?: spec_check_conflicts(&spec) ?: spec_check_gateways(&spec, &installed, &wanted);
 	for (struct file_change *c = change; !rc && c < change + changes; c++) {
 		if (c->action == FILE_ACTION_KEEP)
 			continue;
@@ -214,7 +214,8 @@ static int check_file_changes(void)
 		if (systemd_is_running())
 			rc = check_unit_can_change(c);
 		new_address |= c->action == FILE_ACTION_WRITE &&
-			       strstr(c->file->path, "-address.service");
+			       strstr(c->file->path, "-address.service") &&
+			       !service_file_has_same_settings(c->file);
 	}
 	return rc || !new_address ? rc : spec_check_addresses(&spec);
 }
@@ -332,7 +333,7 @@ static int load_named_service(int argc, char **argv)
 	if (!is_valid_name(spec.name))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "Invalid service name '%s'. Use 1 to %u letters, digits and the "
-			    "characters ._-",
+			    "characters ._- (the first character must not be a dot or a dash).",
 			    spec.name, RF_NAME_BYTES - 1);
 	strcpy(wanted.name, spec.name);
 	rc = service_load(&installed, spec.name);

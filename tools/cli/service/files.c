@@ -83,13 +83,14 @@ enum file_state service_file_state(const struct service_file *f)
 }
 
 /*
- * Reads the next line of a systemd unit file, skipping comments, empty lines and Description=
- * lines. Returns false at the end of the file.
+ * Reads the next line of a systemd unit file, skipping comments, empty lines, Description=
+ * and ExecReload=. Returns false at the end of the file.
  */
 static bool read_unit_setting(FILE *in, char **line, size_t *capacity)
 {
 	while (getline(line, capacity, in) > 0)
-		if (**line != '#' && **line != '\n' && strncmp(*line, "Description=", 12))
+		if (**line != '#' && **line != '\n' && strncmp(*line, "Description=", 12) &&
+		    strncmp(*line, "ExecReload=", 11))
 			return true;
 	return false;
 }

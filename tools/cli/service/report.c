@@ -10,6 +10,7 @@
 
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/service_parts.h"
 #include "files.h"
 #include "report.h"
 #include "tools/common/control_client.h"
@@ -75,6 +76,21 @@ static void derive_service_state(struct service_report *r, const struct unit_sta
 	r->state = "running";
 }
 
+static void report_lost_part(struct service_report *r, const struct service *s)
+{
+	struct service_part part;
+
+	_Static_assert(sizeof(r->text) >= RF_SERVICE_TEXT_BYTES, "The message must fit.");
+	for (unsigned i = 0; i < s->files; i++) {
+		service_part_load(&s->file[i], &part);
+		if (service_part_is_lost(s, &part, r->text)) {
+			r->state = "failed";
+			strcpy(r->unit, part.unit);
+			return;
+		}
+	}
+}
+
 static void on_volume_role_row(void *is_standby, const union rf_ctl_packet *p)
 {
 	if (p->h.kind == RF_CTL_ROW_VOLUME)
@@ -126,6 +142,8 @@ static void add_service_report(const struct service *s, void *arg)
 				"running. Try again.");
 	else
 		derive_service_state(r, unit, units);
+	if (!strcmp(r->state, "running"))
+		report_lost_part(r, s);
 }
 
 struct service_report *service_collect_reports(unsigned *count)

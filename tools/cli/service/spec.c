@@ -5,9 +5,10 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
-#include <ifaddrs.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <net/if.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -141,34 +142,103 @@ static int resolve_mount_source(struct service_spec *r, unsigned i, const char *
 	return 0;
 }
 
-static bool is_path_prefix(const char *directory, const char *path)
+bool is_path_prefix(const char *directory, const char *path)
 {
 	size_t n = strlen(directory);
 
 	return !strncmp(directory, path, n) && (!path[n] || path[n] == '/');
 }
 
-static int resolve_mount(struct service_spec *r, unsigned i)
+/* Removes "." and redundant slashes from an absolute path. Returns false if it contains "..".
+ */
+static bool normalize_mount_point(const char *path, char *to)
 {
-	const char *argument = r->mounts.item[i], *colon = strchr(argument, ':');
-	const char *path = colon ? colon + 1 : argument;
-	char source[LVM_NAME_MAX + 2], *directory = r->mount[i].directory;
-	size_t n = strlen(path);
+	*to = 0;
+	while (*(path += strspn(path, "/"))) {
+		size_t n = strcspn(path, "/");
+
+		if (n == 2 && !strncmp(path, "..", 2))
+			return false;
+		if (n != 1 || *path != '.')
+			strncat(to, path - 1, n + 1);
+		path += n;
+	}
+	return true;
+}
+
+/* Returns true if a mount on `directory` would hide files that the host needs. */
+static bool is_system_directory(const char *directory)
+{
+	static const char *const needed[] = {"/bin",
+					     "/boot",
+					     "/dev/disk",
+					     "/dev/mapper",
+					     "/dev/ringfence",
+					     "/etc/ringfence/hooks.d",
+					     SERVICES_DIR,
+					     STEPS_DIR,
+					     UNITS_DIR,
+					     "/lib",
+					     "/lib64",
+					     "/run/ringfence",
+					     "/run/ringfence-devices",
+					     "/run/systemd",
+					     "/sbin",
+					     "/usr/bin",
+					     "/usr/lib/systemd",
+					     "/usr/lib64",
+					     "/usr/libexec",
+					     "/usr/local/bin",
+					     "/usr/local/sbin",
+					     "/usr/sbin",
+					     "/usr/share/ringfence",
+					     "/var/lib/ringfence"};
+
+	for (size_t i = 0; i < sizeof(needed) / sizeof(*needed); i++)
+		if (is_path_prefix(directory, needed[i]))
+			return true;
+	return !strcmp(directory, "/") || is_path_prefix("/proc", directory) ||
+	       is_path_prefix("/sys", directory);
+}
+
+static int resolve_mount_point(const char *path, char *directory)
+{
+	char target[PATH_MAX];
 	int rc;
 
-	while (n && path[n - 1] == '/')
-		n--;
+	if (strchr(path, ':'))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--mount %s: A mount point cannot contain a colon. Use PATH, "
+			    "NUMBER:PATH or LV:PATH.",
+			    path);
 	/*
 	 * A mount point must not contain characters that find(1) treats as wildcards or that
 	 * /proc/PID/mountinfo escapes.
 	 */
 	rc = check_name_syntax("--mount", path, "/._-+@,=", 255);
-	if (!rc && (!n || *path != '/' || strstr(path, "/..")))
-		rc = fail(RF_EXIT_BAD_VALUE,
-			  "--mount %s: Invalid mount point. Use an absolute path, such as "
-			  "/srv/pg.",
-			  argument);
-	snprintf(directory, sizeof(r->mount[i].directory), "%.*s", (int)n, path);
+	if (rc)
+		return rc;
+	if (*path != '/' || !normalize_mount_point(path, directory))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--mount %s: Invalid mount point. Use an absolute path without "
+			    "'..', such as /srv/pg.",
+			    path);
+	if (is_system_directory(directory) ||
+	    (realpath(directory, target) && is_system_directory(target)))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--mount %s would hide system files. Use the absolute path of a "
+			    "dedicated directory, such as /srv/pg.",
+			    path);
+	return 0;
+}
+
+static int resolve_mount(struct service_spec *r, unsigned i)
+{
+	const char *argument = r->mounts.item[i];
+	const char *colon = *argument == '/' ? NULL : strchr(argument, ':');
+	char source[LVM_NAME_MAX + 2], *directory = r->mount[i].directory;
+	int rc = resolve_mount_point(colon ? colon + 1 : argument, directory);
+
 	snprintf(source, sizeof(source), "%.*s", colon ? (int)(colon - argument) : 0, argument);
 	rc = rc ?: resolve_mount_source(r, i, source);
 	for (unsigned k = 0; !rc && k < i; k++) {
@@ -189,30 +259,29 @@ static int resolve_mount(struct service_spec *r, unsigned i)
 	return rc;
 }
 
-/*
- * Parses ADDRESS/PREFIX into `address`. Returns AF_INET or AF_INET6, or 0 if the argument is
- * invalid.
- */
-static int parse_service_address(const char *argument, struct in6_addr *address)
+/* Returns true for a unit that must start before a service, and so would form an ordering
+ * cycle. */
+static bool is_infrastructure_unit(const char *unit)
 {
-	int family = strchr(argument, ':') ? AF_INET6 : AF_INET;
-	const char *slash = strchr(argument, '/');
-	char text[INET6_ADDRSTRLEN + 1];
-	uint64_t prefix;
+	static const char *const patterns[] = {
+		"ringfenced.service",
+		"ringfence-@(gates|is-leader@*|is-not-leader@*).service",
+		"ringfence-*-@(cutoff|device|vg-*|mount*([0-9])|address|announce).service",
+		"@(multipathd|iscsi|iscsid|iscsi-shutdown|open-iscsi|nbd).service",
+		"@(blk-availability|dbus|networking|NetworkManager|systemd-networkd).service",
+	};
 
-	memset(address, 0, sizeof(*address));
-	if (!slash || slash[1] == '0' || !parse_u64(slash + 1, 10, &prefix) ||
-	    prefix > (family == AF_INET ? 32 : 128))
-		return 0;
-	snprintf(text, sizeof(text), "%.*s", (int)(slash - argument), argument);
-	if (inet_pton(family, text, address) != 1 || IN6_IS_ADDR_UNSPECIFIED(address))
-		return 0;
-	return family;
+	for (size_t i = 0; i < sizeof(patterns) / sizeof(*patterns); i++)
+		if (!fnmatch(patterns[i], unit, FNM_EXTMATCH))
+			return true;
+	return false;
 }
 
 static int resolve_unit_name(struct service_spec *r, unsigned i)
 {
-	static const char *const others[] = {".socket", ".target", ".timer", ".path", ".mount"};
+	static const char *const others[] = {".socket", ".target",    ".timer",  ".path",
+					     ".mount",  ".automount", ".device", ".scope",
+					     ".slice",  ".swap"};
 	const char *argument = r->units.item[i], *type = strrchr(argument, '.') ?: "";
 
 	for (size_t k = 0; k < sizeof(others) / sizeof(*others); k++)
@@ -227,6 +296,11 @@ static int resolve_unit_name(struct service_spec *r, unsigned i)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "--unit %s is a template unit. Specify an instance, such as "
 			    "NAME@INSTANCE.service.",
+			    argument);
+	if (is_infrastructure_unit(r->unit[i]))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--unit %s: ringfence depends on this unit, so it cannot be part "
+			    "of a service. Specify the unit of your application.",
 			    argument);
 	/* systemd.unit(5) lists the characters that are valid in a unit name. */
 	return check_name_syntax("--unit", argument, ":_.-@\\", 240);
@@ -268,50 +342,13 @@ static int check_service_options(const struct service_spec *r)
 int spec_resolve(struct service_spec *r)
 {
 	int rc = check_service_options(r) ?: resolve_service_volume(r);
-	struct in6_addr address;
 
 	for (unsigned i = 0; !rc && i < r->mounts.count; i++)
 		rc = resolve_mount(r, i);
 	for (unsigned i = 0; !rc && i < r->units.count; i++)
 		rc = resolve_unit_name(r, i);
 	for (unsigned i = 0; !rc && i < r->addresses.count; i++)
-		if (!parse_service_address(r->addresses.item[i], &address))
-			rc = fail(
-				RF_EXIT_BAD_VALUE,
-				"--address %s: Invalid address. Specify an IP address with its "
-				"prefix length, such as 192.0.2.20/24 or 2001:db8::20/64.",
-				r->addresses.item[i]);
-	return rc;
-}
-
-static bool is_same_ip_address(const struct sockaddr *assigned, const char *argument)
-{
-	struct in6_addr address;
-
-	if (!assigned || assigned->sa_family != parse_service_address(argument, &address))
-		return false;
-	if (assigned->sa_family == AF_INET)
-		return !memcmp(&((const struct sockaddr_in *)assigned)->sin_addr, &address, 4);
-	return IN6_ARE_ADDR_EQUAL(&((const struct sockaddr_in6 *)assigned)->sin6_addr,
-				  &address);
-}
-
-int spec_check_addresses(const struct service_spec *r)
-{
-	struct ifaddrs *all;
-	int rc = 0;
-
-	if (getifaddrs(&all))
-		return fail(RF_EXIT_IO, "Failed to list the IP addresses of this host: %m.");
-	for (const struct ifaddrs *a = all; a; a = a->ifa_next)
-		for (unsigned i = 0; i < r->addresses.count; i++)
-			if (is_same_ip_address(a->ifa_addr, r->addresses.item[i]))
-				rc = fail(RF_EXIT_UNSAFE,
-					  "--address %s is already assigned to %s. A service "
-					  "address moves with the leader, so this host would "
-					  "lose it. Use a dedicated address for the service.",
-					  r->addresses.item[i], a->ifa_name);
-	freeifaddrs(all);
+		rc = spec_resolve_address(r, i);
 	return rc;
 }
 
@@ -332,12 +369,23 @@ static bool is_program_installed(const char *program)
 
 static bool has_address_family(const struct service_spec *r, int family)
 {
-	struct in6_addr address;
 
 	for (unsigned i = 0; i < r->addresses.count; i++)
-		if (parse_service_address(r->addresses.item[i], &address) == family)
+		if (r->address[i].family == family)
 			return true;
 	return false;
+}
+
+/* Returns true if nbd-client cannot use the NBD URI. See kernel_can in steps/device. */
+static bool needs_nbdfuse(const struct service_spec *r)
+{
+	const char *uri = rf_config_setting(r->configured, "uri");
+
+	if (strpbrk(uri, "%&@"))
+		return true;
+	if (!strncmp(uri, "nbd://", 6))
+		return strchr(uri, '?') != NULL;
+	return strncmp(uri, "nbd+unix://", 11) || !strstr(uri, "?socket=");
 }
 
 int spec_check_programs(const struct service_spec *r)
@@ -347,7 +395,9 @@ int spec_check_programs(const struct service_spec *r)
 		const char *program, *package;
 	} all[] = {
 		{true, "ringfence", "ringfence"},
-		{r->data_path == DATA_PATH_NBD && !is_program_installed("nbdfuse"),
+		{r->data_path == DATA_PATH_NBD && needs_nbdfuse(r), "nbdfuse", "libnbd-bin"},
+		{r->data_path == DATA_PATH_NBD && !needs_nbdfuse(r) &&
+			 !is_program_installed("nbdfuse"),
 		 "nbd-client", "nbd-client"},
 		{r->data_path == DATA_PATH_LUN, "dmsetup", "dmsetup"},
 		{r->mkfs && !strcmp(r->mkfs, "xfs"), "mkfs.xfs", "xfsprogs"},

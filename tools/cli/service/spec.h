@@ -7,6 +7,7 @@
 #define RF_TOOLS_CLI_SERVICE_SPEC_H
 
 #include "daemon/lib/config/config.h"
+#include "daemon/lib/sys/service_parts.h"
 #include "files.h"
 #include "tools/common/tool.h"
 
@@ -35,12 +36,19 @@ struct service_spec {
 		char device[300], directory[300];
 	} mount[SPEC_ITEMS_MAX];
 	char unit[SPEC_ITEMS_MAX][UNIT_NAME_BYTES];
+	struct service_address address[SPEC_ITEMS_MAX];
 };
 
 /* Reads a configuration for its list of hosts. The list is empty if the file is unusable. */
 void service_load_hosts(struct rf_config *config, const char *path);
 /* Reads the configuration and validates the options. Returns an exit code. */
 int spec_resolve(struct service_spec *r);
+/* Validates the option --address with index `i` for spec_resolve(). Returns an exit code. */
+int spec_resolve_address(struct service_spec *r, unsigned i);
+/* Checks that no other service uses a part of this service. Returns an exit code. */
+int spec_check_conflicts(const struct service_spec *r);
+/* Returns true if `path` is `directory` or is below it. */
+bool is_path_prefix(const char *directory, const char *path);
 /*
  * Checks that the programs that the service's generated systemd units will run are installed.
  * Returns an exit code.

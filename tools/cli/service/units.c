@@ -271,6 +271,10 @@ static void write_address_units(struct unit_chain *c)
 		"After=ringfence-leader@%s.target\n\n[Service]\nRemainAfterExit=yes\n",
 		r->name, r->volume);
 	write_address_commands(f, r, "announce");
+	fprintf(f,
+		"# ringfenced reloads this unit when an address has disappeared.\n"
+		"ExecReload=env VOLUME=%s%s%s " STEPS_DIR "/address restore $ADDRESSES\n",
+		r->volume, r->interface ? " INTERFACE=" : "", r->interface ?: "");
 	service_file_end(c->service, f);
 }
 
