@@ -58,7 +58,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/demo/san", "tools/libringfence"),
     ("tools/common", "libringfence daemon/lib/format"),
     ("tools/exporter", "common"),
-    ("tools/cli", "daemon/lib/status common"),
+    ("tools/cli", "daemon/lib/config daemon/lib/status common"),
     ("tools/cli/disk", "tools/cli daemon/lib/area"),
     ("tools/cli/history", "disk"),
     ("tools/cli/fence", "disk"),
@@ -71,11 +71,11 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/doctor", "fence status daemon/lib/inflight"),
     ("tools/cli/timing", "format status"),
     ("tools/cli/repair", "format history"),
-    ("tools/cli/change", "format"),
     ("tools/cli/move", "service"),
     ("tools/cli/cluster", "doctor format key"),
+    ("tools/cli/change", "cluster"),
     ("tools/cli/lifecycle", "fence service"),
-    ("tools/cli/main.c", "change cluster leader lifecycle move repair timing"),
+    ("tools/cli/main.c", "change leader lifecycle move repair timing"),
 ]
 
 # Files of these rooms may call each other as they like.

@@ -10,6 +10,7 @@
  * - new_area.c writes the new area, and blocks elections in the old area.
  * - node_acks.c reads from the quorum disks whether the nodes accept the change.
  * - change_record.c writes the on-disk progress record, which also locks out other commands.
+ * - retired_nodes.c frees the slots of nodes that have left permanently.
  * - steps.c runs these steps in order.
  *
  * Functions that return int print any error and return an exit code.
@@ -19,10 +20,20 @@
 
 #include "daemon/lib/area/migrate_read.h"
 #include "daemon/lib/area/redirect.h"
+#include "daemon/lib/config/config.h"
 #include "daemon/lib/format/timing.h"
 #include "tools/cli/format/format.h"
 #include "tools/common/tool.h"
 #include "daemon/lib/area/state_payload.h"
+
+/* The request of `ringfence retire`. */
+struct retirement {
+	const char *name; /* The node ID or host name as the user gave it. */
+	uint32_t node;    /* The node ID, or 0 until the first plan has resolved `name`. */
+	const struct rf_config *config; /* The configuration of this host, or NULL. */
+	bool is_replaced; /* True if a new host gets the ID, which then has a vote. */
+	bool assumes_off; /* True for a plan that precedes the confirmation of the power-off. */
+};
 
 struct change_request {
 	const char *cluster, *profile, *quorum, *epsilon, *voters, *disks;
@@ -31,7 +42,8 @@ struct change_request {
 	bool timing_given[RF_DRIFT];
 	uint32_t nodes, history, state_bytes;
 	bool has_nodes, has_history, has_state;
-	bool offline, force;
+	bool offline, force, dry_run, yes, hides_plan;
+	struct retirement *retire; /* The node to retire, or NULL. */
 };
 
 struct change {
@@ -55,6 +67,10 @@ struct change {
 	uint64_t written_ns;
 	/* Another `ringfence change` command has taken over the change record. */
 	bool superseded;
+	/* True for each node ID that an administrator has confirmed to be powered off. */
+	bool is_off[RF_NODES_MAX + 1];
+	/* The last sequence number of each slot that the change frees, or 0 for other slots. */
+	uint64_t retired_seq[RF_NODES_MAX + 1];
 };
 
 static inline const struct rf_super *change_old_super(const struct change *c)
@@ -66,6 +82,16 @@ static inline uint64_t change_area_bytes(const struct rf_super *s)
 {
 	return s->area_strides * s->id.stride_bytes;
 }
+
+/* Plans and makes a change on behalf of another command. */
+int change_run(const struct change_request *wanted, int argc, char **argv);
+
+/* Selects the requested node, and each node that is confirmed to be off and has no vote. */
+int retired_nodes_plan(struct change *c);
+/* Writes free slots to the image of the new area. Fails if a retired node has written its slot.
+ */
+int retired_nodes_free_slots(struct change *c, struct rf_store *image);
+int retired_nodes_check_silent(struct change *c);
 
 /* Builds the superblock and the volume list of the new area from the options. */
 int change_apply_request(struct change *c);

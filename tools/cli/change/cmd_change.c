@@ -11,7 +11,7 @@
 #include <string.h>
 
 static struct change_request request;
-static bool change_requested, dry_run, yes, finish, abandon;
+static bool change_requested, finish, abandon;
 
 static const struct opt opts[] = {
 	{"nodes", "N", "Allow node IDs from 1 to N", OPT_U32, &request.nodes,
@@ -67,12 +67,13 @@ static const struct opt opts[] = {
 	 "Return to the old quorum area if the new quorum disks were lost during a change",
 	 OPT_FLAG, &abandon, NULL},
 	{OPT_DISK_CONFIG},
-	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &dry_run, NULL},
+	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &request.dry_run,
+	 NULL},
 	{"force", NULL,
 	 "Overwrite existing data on a new quorum disk, and assume that nodes which do not "
 	 "respond are powered off",
 	 OPT_FLAG, &request.force, NULL},
-	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
+	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &request.yes, NULL},
 	{0},
 };
 
@@ -170,21 +171,22 @@ static int plan_and_change(struct change *c)
 	c->redirect.old_area = c->redirect.new_area;
 	c->redirect.new_area = (struct rf_area){.present = 0};
 	rc = change_apply_request(c);
+	rc = rc ? rc : retired_nodes_plan(c);
 	rc = rc ? rc : placement_plan(c);
 	rc = rc || request.offline ? rc : node_acks_check_support(c);
 	if (rc)
 		return rc;
-	if (!tool.json)
-		change_print_plan(c, dry_run);
-	if (!dry_run && change_count_differences(c)) {
-		rc = prompt_for_confirmation(yes,
+	if (!tool.json && !request.hides_plan)
+		change_print_plan(c, request.dry_run);
+	if (!request.dry_run && change_count_differences(c)) {
+		rc = prompt_for_confirmation(request.yes,
 					     "\nAfter this change, older ringfence releases "
 					     "(those without the `ringfence change` command) "
 					     "cannot use the quorum area. Apply this change?");
 		rc = rc ? rc : change_execute(c);
 	}
-	if (!rc && tool.json)
-		change_print_plan(c, dry_run);
+	if (!rc && tool.json && !request.hides_plan)
+		change_print_plan(c, request.dry_run);
 	if (!rc && request.grow.count)
 		note("--volume-grow only removes the size limit of a volume from the quorum "
 		     "area. After you have enlarged a LUN, run `ringfence grow` to use the new "
@@ -194,13 +196,16 @@ static int plan_and_change(struct change *c)
 
 static int run_change(int argc, char **argv)
 {
-	static struct change c = {.request = &request};
+	static struct change c;
 	bool write;
 	int rc;
 
+	memset(&c, 0, sizeof(c));
+	c.request = &request;
+	device_args.count = 0;
 	change_requested |= request.has_nodes || request.has_history || request.has_state ||
 			    memchr(request.timing_given, 1, sizeof(request.timing_given));
-	write = (change_requested || finish || abandon) && !dry_run;
+	write = (change_requested || finish || abandon) && !request.dry_run;
 	if (abandon && (change_requested || finish || !request.offline || !request.force))
 		return fail(
 			RF_EXIT_USAGE,
@@ -224,6 +229,13 @@ static int run_change(int argc, char **argv)
 	while (c.plan.disks)
 		disk_close(&c.plan.disk[--c.plan.disks]);
 	return rc;
+}
+
+int change_run(const struct change_request *wanted, int argc, char **argv)
+{
+	request = *wanted;
+	change_requested = true;
+	return run_change(argc, argv);
 }
 
 const struct command_handler cmd_change = {.opts = opts, .run = run_change};

@@ -102,7 +102,8 @@ int new_area_write(struct change *c)
 	struct area_image image = {{c->plan.super, NULL, write_to_area_image},
 				   disk_alloc_buffer(change_area_bytes(&c->plan.super))};
 	const char *why = rf_migrate_copy_area(&c->redirect.old_area.store, &image.store);
-	int rc = why ? fail(RF_EXIT_BAD_DATA, "Failed to copy the quorum area: %s.", why) : 0;
+	int rc = why ? fail(RF_EXIT_BAD_DATA, "Failed to copy the quorum area: %s.", why)
+		     : retired_nodes_free_slots(c, &image.store);
 
 	for (uint32_t v = 0; v < c->plan.super.volumes; v++)
 		rf_store_put(&image.store, 1, (struct rf_record_id){RF_KIND_VOLUME, v, 0, 0},

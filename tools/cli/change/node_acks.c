@@ -88,12 +88,14 @@ int node_acks_check_support(struct change *c)
 				    "record (slot) of node %u is unreadable. Run `ringfence "
 				    "verify` for details.",
 				    n);
-		if (is_node_joined(n) && !(monitor.slot[n].change & RF_CHANGE_ABLE))
+		if (is_node_joined(n) && !c->retired_seq[n] &&
+		    !(monitor.slot[n].change & RF_CHANGE_ABLE))
 			return fail_for_node(
 				n,
 				"Node %u (%s) has joined with a release of ringfence that is "
 				"too old for `ringfence change`. Upgrade or stop that node. If "
-				"it is permanently gone, stop all daemons and use --offline.");
+				"it is permanently gone, run `ringfence retire %u`.",
+				n);
 	}
 	if (!count)
 		return fail(RF_EXIT_UNSAFE, "No daemon is running in this cluster. Use "
@@ -121,6 +123,8 @@ int node_acks_check_lagging(struct change *c)
 		reuses |= c->plan.offset_bytes[i] != 0;
 	start_slot_monitor(&c->redirect.old_area);
 	for (uint32_t n = 1; n <= monitor.nodes && !c->request->force; n++) {
+		if (c->is_off[n])
+			continue;
 		if (is_node_joined(n) && n > c->plan.super.id.nodes)
 			return fail_for_node(
 				n, "Node %u (%s) has not left the cluster, so its ID cannot be "
@@ -128,11 +132,14 @@ int node_acks_check_lagging(struct change *c)
 				   "not running there, use --force.");
 		if (is_node_joined(n) && reuses && monitor.slot[n].change & RF_CHANGE_COPIED)
 			return fail_for_node(
-				n, "Node %u (%s) missed the previous change of the quorum "
-				   "area, so it could still write to the disk space that this "
-				   "change reuses. Let the node rejoin the cluster, then "
-				   "repeat the change. If ringfenced is not running on the "
-				   "node, use --force.");
+				n,
+				"Node %u (%s) missed the previous change of the quorum "
+				"area, so it could still write to the disk space that this "
+				"change reuses. Let the node rejoin the cluster, then "
+				"repeat the change. If the host is powered off, run `ringfence "
+				"confirm-fenced %u`. If it will not return, run `ringfence "
+				"retire %u`.",
+				n, n);
 	}
 	return 0;
 }
@@ -192,15 +199,16 @@ static int check_node_ack(const struct change *c, uint32_t n)
 					  "to a quorum disk hangs on that node.");
 }
 
-static int check_running_voters(const struct rf_super *s)
+static int check_running_voters(const struct change *c)
 {
+	const struct rf_super *s = &c->plan.super;
 	uint32_t voters = rf_bitmap_count(s->voters, s->id.nodes), running = 0;
 	uint32_t needed = s->quorum == RF_QUORUM_MAJORITY ? voters / 2 + 1 : 1;
 
 	for (uint32_t n = 1; n <= monitor.nodes; n++) {
 		running += is_node_joined(n) && monitor.is_alive[n] &&
 			   rf_bit_get(s->voters, n - 1);
-		if (is_node_joined(n) && !monitor.is_alive[n])
+		if (is_node_joined(n) && !monitor.is_alive[n] && !c->retired_seq[n])
 			note("Node %u (%s) is not responding. It will switch to the new area "
 			     "when it returns.",
 			     n, monitor.slot[n].host);
@@ -208,6 +216,11 @@ static int check_running_voters(const struct rf_super *s)
 	if (!monitor.alive_count)
 		return fail(RF_EXIT_UNSAFE, "No daemon is running in this cluster. Use "
 					    "--offline to make the change without daemons.");
+	if (running < needed && c->request->retire)
+		return fail(RF_EXIT_UNSAFE,
+			    "Only %u of %u voters are running, so no leader could be elected "
+			    "afterwards. Start another voter, or add --quorum survivors.",
+			    running, voters);
 	if (running < needed)
 		return fail(RF_EXIT_UNSAFE,
 			    "Only %u of %u voters are running, so no leader could be elected "
@@ -238,7 +251,7 @@ int node_acks_await(struct change *c)
 			rc = verdict > 0 ? verdict : 0;
 		}
 	}
-	return rc ? rc : check_running_voters(&c->plan.super);
+	return rc ? rc : check_running_voters(c);
 }
 
 /*

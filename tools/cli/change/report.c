@@ -108,6 +108,14 @@ static struct json_object *build_change_plan_json(const struct change *c)
 		out_text(row, "before", out_value(a, f->style, text, sizeof(text)));
 		out_text(row, "after", out_value(b, f->style, text, sizeof(text)));
 	}
+	for (uint32_t n = 1; n <= RF_NODES_MAX; n++)
+		if (c->retired_seq[n]) {
+			struct json_object *row = out_row(rows);
+
+			out_format(row, "what", "node %u", n);
+			out_text(row, "before", "member");
+			out_text(row, "after", "retired");
+		}
 	return doc;
 }
 

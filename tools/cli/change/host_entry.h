@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Removes or replaces one host in the configuration files, and keeps all other text. */
+#ifndef RF_TOOLS_CLI_CHANGE_HOST_ENTRY_H
+#define RF_TOOLS_CLI_CHANGE_HOST_ENTRY_H
+
+#include "tools/cli/cluster/members.h"
+
+struct host_edit {
+	uint32_t node;
+	const char *old_name;      /* The current entry of `hosts`, or "" for a retired ID. */
+	struct member replacement; /* The name is "" if no host takes over the ID. */
+	uint32_t entries_seen;     /* Counts the entries of `hosts` across lines and files. */
+	bool has_added_peer;
+};
+
+/* Returns the edited text of one file, which the caller frees. Pass the files in their order.
+ */
+char *host_entry_edit_text(struct host_edit *e, const char *text);
+/* Edits the files of `config`, or none if the result is invalid. Returns an exit code. */
+int host_entry_replace(const struct rf_config *config, uint32_t node,
+		       const struct member *replacement);
+
+#endif
