@@ -265,7 +265,7 @@ static uint32_t put_user_state(struct daemon *d, uint32_t volume, const void *da
 		return answer(
 			text, RF_EXIT_BAD_VALUE,
 			"The state is too large: %zu bytes, but this quorum area allows at "
-			"most %u bytes. The limit is set by `ringfence format --state-bytes`.",
+			"most %u bytes. Raise the limit with `ringfence change --state-bytes`.",
 			bytes, max_bytes);
 	b.user = data;
 	b.user_bytes = (uint32_t)bytes;

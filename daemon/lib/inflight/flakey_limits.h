@@ -26,7 +26,7 @@ static inline const char *rf_flakey_unsupported_reason(const char *device, uint3
 	struct stat st;
 
 	if (lease_ms < RF_GATE_STOCK_LEASE_MS_MIN)
-		return "needs a lease of 10 s or more (`ringfence format --profile san`)";
+		return "needs a lease of 10 s or more (`ringfence change --profile san`)";
 	if (conflict)
 		return "does not support gate-refuse-as = conflict (it can only return EIO)";
 	/*

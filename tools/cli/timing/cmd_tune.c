@@ -39,6 +39,7 @@ struct tuning {
 	 * daemon, a quorum disk, or the built-in defaults.
 	 */
 	char current_source[160];
+	bool is_unformatted; /* True if no measured device has a quorum area. */
 	uint32_t r_us, rtt_us;
 	bool rtt_measured, fits, current_fits;
 	bool is_san; /* If this is false, `derived` is zero. */
@@ -78,6 +79,7 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 		return control_query(&request, on_current_timing_row, p);
 	p->is_san = site_inspect_disks(&p->site, disk, disks);
 	if (!p->current_source[0]) {
+		p->is_unformatted = true;
 		rf_timing_profile("san", &p->current);
 		snprintf(
 			p->current_source, sizeof(p->current_source), "%s",
@@ -235,7 +237,8 @@ static void print_profile_estimates(struct json_object *doc, const struct tuning
 	if (p->is_san)
 		printf("On a SAN, use the proposed timings below instead of a profile.\n");
 	else if (recommended)
-		printf("Recommended profile: ringfence format --profile %s ...\n", recommended);
+		printf("Recommended profile: ringfence %s --profile %s ...\n",
+		       p->is_unformatted ? "format" : "change", recommended);
 	else
 		printf("No profile tolerates the measured delays.\n");
 	if (!m->from_daemon)
@@ -276,8 +279,8 @@ static void print_tuning_text(const struct tuning *p, struct measurement *m)
 	}
 	printf("Current timings: %s\n", p->current_source);
 	print_timing_comparison(doc, p);
-	printf("\nSet the timings with `ringfence change`, or when you format a quorum area:\n "
-	       " ringfence format");
+	printf("\nSet the timings with:\n  ringfence %s",
+	       p->is_unformatted ? "format" : "change");
 	for (int v = 0; v < RF_DRIFT; v++)
 		printf(" --%s %ums", timing_parameters[v].option,
 		       rf_timing_get(&p->proposed, v));
