@@ -49,15 +49,37 @@ static bool parse_param_value(const struct rf_param *p, void *ctx, const char *v
 	return !p->parse || p->parse(ctx, value);
 }
 
-static bool parse_one_param(struct rf_param *table, void *ctx, const char *param)
+static struct rf_param *find_param(struct rf_param *table, const char *param)
 {
 	for (struct rf_param *p = table; p->key; p++) {
 		size_t n = strlen(p->key);
 
 		if (!strncmp(param, p->key, n) && param[n] == '=')
-			return p->given = parse_param_value(p, ctx, param + n + 1);
+			return p;
 	}
-	return false;
+	return NULL;
+}
+
+static int report_invalid_param(const char *driver, const struct rf_param *p, const char *param,
+				char *err, size_t bytes)
+{
+	const char *cause = "The value is empty or not supported";
+	char range[80];
+
+	if (!p) {
+		cause = "Expected KEY=VALUE with a key from ringfence-fencer(8)";
+	} else if (p->number) {
+		snprintf(range, sizeof(range),
+			 "Expected an integer from %u to %u without a unit", p->min, p->max);
+		cause = range;
+	} else if (p->path) {
+		cause = "Expected an absolute path";
+	} else if (p->uuid) {
+		cause = "Expected 32 hexadecimal digits";
+	}
+	snprintf(err, bytes, "Invalid parameter %.80s for the driver %s. %s", param, driver,
+		 cause);
+	return -EINVAL;
 }
 
 static int report_required_params(const char *driver, const struct rf_param *table, char *err,
@@ -74,12 +96,13 @@ static int report_required_params(const char *driver, const struct rf_param *tab
 int rf_params_parse(const char *driver, struct rf_param *table, void *ctx, char *const *params,
 		    char *err, size_t err_bytes)
 {
-	for (; *params; params++)
-		if (!parse_one_param(table, ctx, *params)) {
-			snprintf(err, err_bytes, "Invalid parameter %.80s for the driver %s",
-				 *params, driver);
-			return -EINVAL;
-		}
+	for (; *params; params++) {
+		struct rf_param *p = find_param(table, *params);
+
+		if (!p || !parse_param_value(p, ctx, *params + strlen(p->key) + 1))
+			return report_invalid_param(driver, p, *params, err, err_bytes);
+		p->given = true;
+	}
 	for (const struct rf_param *p = table; p->key; p++)
 		if (p->required && !p->given)
 			return report_required_params(driver, table, err, err_bytes);

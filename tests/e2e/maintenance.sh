@@ -46,6 +46,7 @@ said "maintenance mode is off"
 lab_signal STOP "$leader" >/dev/null
 expect_exit 112 ringfence fence "$leader"
 expect_exit 0 ringfence maintenance ON --for 1h --reason $'50% "a"\n\e[2Jü'
+expect_output "control characters .* stored as"
 said "Node $leader is not responding"
 said '50% "a"??[2Jü'
 lab_signal CONT "$leader" >/dev/null

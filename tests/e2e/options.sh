@@ -45,6 +45,28 @@ for names in "--in-flight 7s --drift 2%" "--inflight 7s --epsilon 2%"; do
 	expect "$names" [ "$(planned '[.inflight_ms, .epsilon_ppm]' $names)" = "[7000,20000]" ]
 done
 
+# A value is read as written, or rejected with the cause.
+expect "blanks" [ "$(planned '[.inflight_ms, .epsilon_ppm]' --in-flight '7 s' --drift '2 %')" = "[7000,20000]" ]
+while read -r option value cause; do
+	expect_exit 2 rf change --dry-run --offline "$option" "$value" "$LAB_AREA"
+	expect_output "$cause"
+done <<'END'
+--lease 1,5s decimal point
+--lease 1m30s more than one number
+--lease 5 unit is missing
+--state-bytes 8K without a unit
+--history 4294967304 too large
+--drift 10.000ppm without separators
+--voters 1, no entry empty
+--disks a;b;c with commas
+END
+expect_exit 64 rf change --dry-run --voters 1 --voters 2 "$LAB_AREA"
+
+expect_exit 0 tool 1 state put vol0 /dev/null
+expect_exit 0 tool 1 work begin vol0 7 größe
+LC_ALL=C.UTF-8 expect_exit 0 tool 1 work list vol0
+expect_output größe
+
 for name in --kill-after --grace; do
 	expect "$name" [ "$(tool 1 run $name 3s vol0 -- printenv RINGFENCE_DEADLINE_MS)" = 3000 ]
 done

@@ -71,7 +71,9 @@ static void parses_durations(void **state)
 		{"0.25", true, true, 250},    {"0", true, true, 0},
 		{"5", false, false, 0},       {"", true, false, 0},
 		{"s", true, false, 0},        {"-1s", true, false, 0},
-		{"1 s", true, false, 0},      {"1d", true, false, 0},
+		{"1 s", true, true, 1000},    {"0.1ms", true, true, 1},
+		{"1,5s", true, false, 0},     {"1.500ms", true, false, 0},
+		{"1m30s", true, false, 0},    {"1d", true, false, 0},
 		{"25h", true, false, 0},      {"nan", true, false, 0},
 		{"inf", true, false, 0},      {"1e99s", true, false, 0},
 		{"0x10s", true, false, 0},
@@ -98,6 +100,8 @@ static void parses_numbers(void **state)
 	assert_false(parse_u64("-1", 10, &v));
 	assert_false(parse_u64("", 10, &v));
 	assert_false(parse_u64(" 1", 10, &v));
+	assert_true(parse_u64("010", 0, &v) && v == 10);
+	assert_true(parse_u64("0x10", 0, &v) && v == 16);
 	assert_false(parse_u64("1x", 10, &v));
 }
 

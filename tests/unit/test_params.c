@@ -88,10 +88,13 @@ static void rejects_invalid_parameters(void **state)
 	for (unsigned i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
 		char line[160];
 
-		snprintf(line, sizeof(line), "Invalid parameter %s for the driver x", wrong[i]);
+		snprintf(line, sizeof(line), "Invalid parameter %s for the driver x. ",
+			 wrong[i]);
 		assert_int_equal(give("path=/", wrong[i]), -EINVAL);
-		assert_string_equal(err, line);
+		assert_memory_equal(err, line, strlen(line));
 	}
+	assert_int_equal(give("path=/", "number=5s"), -EINVAL);
+	assert_non_null(strstr(err, "without a unit"));
 }
 
 static void requires_mandatory_parameters(void **state)

@@ -36,11 +36,23 @@ bool parse_u64(const char *text, int base, uint64_t *value)
 {
 	char *end;
 
-	if (!*text || strchr(text, '-') || strchr(text, ' '))
+	if (!isxdigit((unsigned char)text[*text == '+']))
 		return false;
+	/* With base 0, strtoull() would read a zero-padded number as octal. */
+	if (!base)
+		base = strpbrk(text, "xX") ? 16 : 10;
 	errno = 0;
 	*value = strtoull(text, &end, base);
 	return !errno && !*end;
+}
+
+char *next_list_item(char **rest)
+{
+	char *item = strsep(rest, ",");
+
+	for (size_t n = strlen(item); n && isblank((unsigned char)item[n - 1]); n--)
+		item[n - 1] = 0;
+	return item + strspn(item, " \t");
 }
 
 bool is_valid_name(const char *name)
@@ -60,7 +72,8 @@ static bool parse_duration_unit(const char *unit, bool bare_seconds, uint64_t *f
 	static const struct {
 		const char *name;
 		uint32_t ms;
-	} units[] = {{"ms", 1}, {"s", 1000}, {"m", 60000}, {"min", 60000}, {"h", 3600000}};
+	} units[] = {{"ms", 1},    {"s", 1000},    {"sec", 1000},
+		     {"m", 60000}, {"min", 60000}, {"h", 3600000}};
 	size_t i;
 
 	if (!*unit) {
@@ -75,25 +88,39 @@ static bool parse_duration_unit(const char *unit, bool bare_seconds, uint64_t *f
 	return false;
 }
 
-bool parse_ms(const char *text, bool bare_seconds, uint32_t *ms)
+/* Parses a duration. Returns NULL, or the reason why the text is invalid. */
+static const char *convert_duration(const char *text, bool bare_seconds, uint32_t *ms)
 {
 	uint64_t factor;
-	double value;
 	char *end;
+	double value = strtod(text, &end);
 
-	if (*text < '0' || *text > '9')
-		return false;
-	value = strtod(text, &end);
+	if (*text == '-')
+		return "A duration cannot be negative.";
+	if (strchr(text, ','))
+		return "Use a decimal point instead of a comma, and no thousands separator.";
 	/* strtod() also accepts forms such as 0x10 and 1e3, which are not valid durations. */
-	if (end != text + strspn(text, "0123456789."))
-		return false;
+	if (end == text || end != text + strspn(text, "0123456789."))
+		return "The value does not start with a decimal number.";
+	end += strspn(end, " ");
+	if (strpbrk(end, "0123456789"))
+		return "The value contains more than one number.";
 	if (!parse_duration_unit(end, bare_seconds, &factor))
-		return false;
+		return *end ? "The unit is not ms, s, min or h." : "The unit is missing.";
+	if (factor == 1 && strchr(text, '.') &&
+	    strspn(strchr(text, '.') + 1, "0123456789") == 3)
+		return "The point could be a thousands separator. Write whole milliseconds.";
 	value *= (double)factor;
 	if (!(value <= 86400000.0))
-		return false;
-	*ms = (uint32_t)(value + 0.5);
-	return true;
+		return "The duration is too long.";
+	/* Never round down to 0, which disables a wait or a limit. */
+	*ms = value > 0 && value < 1 ? 1 : (uint32_t)(value + 0.5);
+	return NULL;
+}
+
+bool parse_ms(const char *text, bool bare_seconds, uint32_t *ms)
+{
+	return !convert_duration(text, bare_seconds, ms);
 }
 
 static bool append_option_value(struct opt_list *list, const char *text)
@@ -141,6 +168,31 @@ static bool store_option_value(const struct opt *o, const char *text)
 	return false;
 }
 
+static const char *explain_invalid_option(enum opt_kind kind, const char *text)
+{
+	const char *digits = kind == OPT_HEX64 ? "0123456789abcdefABCDEF" : "0123456789";
+	uint32_t ms;
+
+	if (kind == OPT_MS || kind == OPT_SEC)
+		return convert_duration(text, kind == OPT_SEC, &ms) ?: "";
+	if (kind == OPT_LIST)
+		return "There are too many values.";
+	if (!*text)
+		return "The value is empty.";
+	if (*text == '-')
+		return "The number cannot be negative.";
+	return text[strspn(text, digits)]
+		       ? "Only digits are allowed, without a unit, a fraction or separators."
+		       : "The number is too large.";
+}
+
+/* Returns true if a second use of a list option would silently discard the first list. */
+static bool is_list_repeated(const struct opt *o)
+{
+	return o->kind == OPT_TEXT && *(const char **)o->target &&
+	       (!strcmp(o->arg, "IDS") || !strcmp(o->arg, "DEVICES"));
+}
+
 static const char *describe_expected_value(enum opt_kind kind)
 {
 	switch (kind) {
@@ -155,7 +207,7 @@ static const char *describe_expected_value(enum opt_kind kind)
 	case OPT_LIST:
 		return "Use this option at most 256 times.";
 	default:
-		return "Specify a non-negative integer that is not too large for this option.";
+		return "Specify a non-negative integer.";
 	}
 }
 
@@ -216,9 +268,14 @@ static int handle_option(const struct opt_set *s, int c, const char *value)
 	if (c < OPT_FIRST)
 		return handle_short_option(s, c);
 	o = s->opt[c - OPT_FIRST];
+	if (is_list_repeated(o))
+		return fail(RF_EXIT_USAGE,
+			    "--%s was given twice. Give one list, separated by commas.",
+			    o->name);
 	if (!store_option_value(o, value))
-		return fail(RF_EXIT_BAD_VALUE, "Invalid value for --%s: '%s'. %s",
+		return fail(RF_EXIT_BAD_VALUE, "Invalid value for --%s: '%s'. %s %s",
 			    s->longs[c - OPT_FIRST].name, value,
+			    explain_invalid_option(o->kind, value),
 			    describe_expected_value(o->kind));
 	if (o->given)
 		*o->given = true;

@@ -2,6 +2,7 @@
 /* Builds the result of a command as a JSON document, and prints it as JSON or as tables. */
 #include <inttypes.h>
 #include <libsmartcols.h>
+#include <locale.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -268,8 +269,14 @@ void out_table(struct json_object *array, const struct out_col *cols, size_t n)
 
 		fill_table_line(line, json_object_array_get_idx(array, i), cols, n);
 	}
+	/*
+	 * libsmartcols escapes the characters that the locale cannot print. All other code
+	 * needs the C locale, so that names are validated and compared alike on all hosts.
+	 */
+	setlocale(LC_CTYPE, "");
 	if (rows)
 		scols_print_table(t);
+	setlocale(LC_CTYPE, "C");
 	scols_unref_table(t);
 }
 

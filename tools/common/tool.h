@@ -124,6 +124,9 @@ int opt_parse_global(int *argc, char ***argv, void (*usage)(void));
  */
 bool parse_ms(const char *text, bool bare_seconds, uint32_t *ms);
 bool parse_u64(const char *text, int base, uint64_t *value);
+/* Splits the first item off a comma-separated list, and trims it. *rest is NULL after the last.
+ */
+char *next_list_item(char **rest);
 /* Returns true if `text` is a valid name for a cluster or a volume. */
 bool is_valid_name(const char *text);
 

@@ -317,10 +317,11 @@ int main(int argc, char **argv)
 
 	tool.program = "ringfence-exporter";
 	if (!parse_listen_address(listen, &a))
-		return fail(RF_EXIT_USAGE,
-			    "Invalid value for --listen: %s. Use a numeric ADDRESS:PORT, such "
-			    "as %s.",
-			    listen, DEFAULT_LISTEN_ADDRESS);
+		return fail(
+			RF_EXIT_USAGE,
+			"Invalid value for --listen: %s. Use a numeric ADDRESS:PORT, such "
+			"as %s. Put an IPv6 address in brackets. The highest port is 65535.",
+			listen, DEFAULT_LISTEN_ADDRESS);
 	sigemptyset(&set);
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGINT);

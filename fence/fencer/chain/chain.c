@@ -222,7 +222,9 @@ static bool parse_ms_param(const char *param, const char *key, uint32_t *to)
 {
 	size_t n = strlen(key);
 
-	return !strncmp(param, key, n) && sscanf(param + n, "%" SCNu32, to) == 1 && *to;
+	return !strncmp(param, key, n) && strlen(param + n) <= 9 &&
+	       !param[n + strspn(param + n, "0123456789")] &&
+	       sscanf(param + n, "%" SCNu32, to) == 1 && *to;
 }
 
 /* Return the method whose driver has the RF_CAP_* bit `cap`, or NULL. */

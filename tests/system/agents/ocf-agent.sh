@@ -85,7 +85,7 @@ expect_exit 8 ocf 1 monitor
 
 # Moved: demoted here with the successor named, promoted there.
 expect_exit 0 ocf 1 demote OCF_RESKEY_CRM_meta_notify_promote_uname=two
-grep -q 'Handed the leadership over to node 2' "$LAB/out" || lab_fail "demote: $(cat "$LAB/out")"
+grep -q 'Handed the leadership over to node two' "$LAB/out" || lab_fail "demote: $(cat "$LAB/out")"
 expect_exit 0 ocf 2 promote
 expect_exit 8 ocf 2 monitor
 expect_exit 0 ocf 1 monitor

@@ -45,11 +45,15 @@ static int resolve_disk_paths(struct change *c)
 				      "them, or list the disks for the new area with --disks.",
 				      change_old_super(c)->disk_count);
 	}
+	if (strpbrk(c->request->disks, ";\n"))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --disks '%s': separate the devices with commas.",
+			    c->request->disks);
 	rest = list = check_alloc(strdup(c->request->disks));
 	while (rest && n < RF_DISKS_MAX && !rc) {
-		const char *one = strsep(&rest, ",");
+		const char *one = next_list_item(&rest);
 
-		rc = placement_absolute_path(c->path[n++], one + strspn(one, " "));
+		rc = placement_absolute_path(c->path[n++], one);
 	}
 	if (!rc && (rest || n % 2 == 0))
 		rc = fail(RF_EXIT_USAGE, "Invalid --disks '%s': expected 1, 3 or 5 devices.",

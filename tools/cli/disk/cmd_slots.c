@@ -15,13 +15,17 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/timing.h"
 #include "tools/cli/names.h"
+#include "tools/cli/node_arg.h"
 
 #define POLL_MS 20u
 
 static bool show_all;
+static const char *wanted_node;
 
 static const struct opt opts[] = {
 	{"all", NULL, "Also show slots that were never used", OPT_FLAG, &show_all, NULL},
+	{"node", "NODE", "Show only the slot of this node ID or host name", OPT_TEXT,
+	 &wanted_node, &show_all},
 	{OPT_DISK_CONFIG},
 	{0},
 };
@@ -226,7 +230,22 @@ static unsigned add_slot_row(struct json_object *a, struct merge_reader *g,
 	return !good;
 }
 
-static int list_slots(const struct disk_set *set)
+static int resolve_wanted_slot(const struct disk_set *set, uint32_t *node)
+{
+	struct rf_host_match match = {.wanted = wanted_node};
+	struct merge_reader g;
+	struct rf_slot slot;
+
+	merge_init(&g, set);
+	for (uint32_t n = 1; n <= set->area.super.id.nodes; n++)
+		if (merge_read_slot(&g, set, n, NULL, &slot))
+			rf_host_match_add(&match, n, slot.host);
+	merge_free(&g);
+	return node_arg_resolve(&match, set->area.super.id.nodes, node);
+}
+
+/* Prints the slot of the node `only`, or all slots if `only` is 0. */
+static int list_slots(const struct disk_set *set, uint32_t only)
 {
 	struct json_object *doc = out_doc(), *a;
 	uint64_t until_ns = rf_boot_ns() + 2 * RF_MS_NS * set->area.super.timing.heartbeat_ms;
@@ -241,7 +260,8 @@ static int list_slots(const struct disk_set *set)
 	merge_set_readahead(&g, rf_geo_slot(&set->area.super, 1),
 			    rf_geo_volume(&set->area.super, 0));
 	for (node = 1; node <= set->area.super.id.nodes; node++)
-		bad += add_slot_row(a, &g, set, node, until_ns);
+		if (!only || node == only)
+			bad += add_slot_row(a, &g, set, node, until_ns);
 	merge_free(&g);
 	if (tool.json) {
 		out_print(doc);
@@ -259,13 +279,16 @@ static int list_slots(const struct disk_set *set)
 static int run_slots(int argc, char **argv)
 {
 	struct disk_set set;
+	uint32_t only = 0;
 	int rc = disk_use_default(&argc, &argv);
 
 	if (rc)
 		return rc;
 	rc = disk_set_open_available(&set, argc, argv);
+	if (!rc && wanted_node)
+		rc = resolve_wanted_slot(&set, &only);
 	if (!rc)
-		rc = list_slots(&set);
+		rc = list_slots(&set, only);
 	disk_set_close(&set);
 	return rc;
 }

@@ -291,6 +291,8 @@ static int maintenance_in_worker(int argc, char **argv)
 
 static int check_maintenance_options(void)
 {
+	char printable[RF_REASON_BYTES];
+
 	if (action != ACTION_ON)
 		return duration_given || reason
 			       ? fail(RF_EXIT_USAGE, "--for and --reason are valid only with "
@@ -306,6 +308,11 @@ static int check_maintenance_options(void)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "--reason: The text has %zu bytes, but the limit is %u bytes.",
 			    strlen(reason), RF_REASON_BYTES - 1);
+	snprintf(printable, sizeof(printable), "%s", reason);
+	if (strcmp(rf_utf8_make_printable(printable), reason))
+		note("--reason: The text contains control characters or invalid UTF-8, so it "
+		     "is stored as '%s'.",
+		     printable);
 	return 0;
 }
 

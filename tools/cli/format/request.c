@@ -33,11 +33,10 @@ static int add_volume_name(struct format_plan *p, const char *name)
 
 static int add_named_volumes(struct format_plan *p, char *names, uint32_t count)
 {
-	char *save = NULL, *name;
 	int rc = 0;
 
-	for (name = strtok_r(names, ",", &save); name && !rc; name = strtok_r(NULL, ",", &save))
-		rc = add_volume_name(p, name);
+	while (names && *names && !rc)
+		rc = add_volume_name(p, next_list_item(&names));
 	if (!rc && p->super.volumes != count)
 		return fail(
 			RF_EXIT_BAD_VALUE,
@@ -64,7 +63,12 @@ static int parse_volumes_option(struct format_plan *p, const struct format_reque
 	char text[4096], *names;
 	uint64_t count;
 
-	if (!r->volumes || strlen(r->volumes) >= sizeof(text))
+	if (r->volumes && strlen(r->volumes) >= sizeof(text))
+		return fail(RF_EXIT_USAGE,
+			    "Invalid --volumes: the list is longer than %zu bytes. Repeat "
+			    "--volume NAME instead.",
+			    sizeof(text) - 1);
+	if (!r->volumes)
 		return fail(
 			RF_EXIT_USAGE,
 			"No volumes were specified. Use --volume NAME or --volumes V[:NAMES].");
@@ -102,7 +106,20 @@ int format_parse_drift(struct rf_timing *t, const char *text)
 
 	if (!text)
 		return 0;
+	if (strchr(text, ','))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --drift '%s': use a decimal point instead of a comma, and "
+			    "no thousands separator.",
+			    text);
 	v = strtod(text, &end);
+	end += strspn(end, " ");
+	/* 10.000ppm could mean 10 or 10000, and too small a drift is unsafe. */
+	if (!strcmp(end, "ppm") && strchr(text, '.') &&
+	    strspn(strchr(text, '.') + 1, "0123456789") == 3)
+		return fail(
+			RF_EXIT_BAD_VALUE,
+			"Invalid --drift '%s': write ppm as a whole number without separators.",
+			text);
 	if (!strcmp(end, "%"))
 		v *= 10000;
 	else if (strcmp(end, "ppm"))
@@ -187,19 +204,19 @@ static bool add_voter_range(struct rf_super *s, char *item)
 
 int format_parse_voters(struct rf_super *s, const char *ids)
 {
-	char text[1024], *save = NULL, *item;
-	bool good;
+	char all[16], *list, *rest;
+	bool good = true;
 
-	snprintf(text, sizeof(text), "1-%u", s->id.nodes);
-	if (ids)
-		snprintf(text, sizeof(text), "%s", ids);
-	item = strtok_r(text, ",", &save);
-	good = item != NULL;
-	for (; item && good; item = strtok_r(NULL, ",", &save))
-		good = add_voter_range(s, item);
+	snprintf(all, sizeof(all), "1-%u", s->id.nodes);
+	rest = list = check_alloc(strdup(ids ? ids : all));
+	/* Reject an empty item, because the shell splits `--voters 1, 3` after the comma. */
+	while (rest && good)
+		good = add_voter_range(s, next_list_item(&rest));
+	free(list);
 	return good ? 0
 		    : fail(RF_EXIT_BAD_VALUE,
-			   "Invalid --voters '%s': expected node IDs up to %u, such as 1-3,5.",
+			   "Invalid --voters '%s': expected node IDs up to %u, such as 1-3,5. "
+			   "Separate them with commas, and leave no entry empty.",
 			   ids ? ids : "", s->id.nodes);
 }
 
@@ -210,9 +227,12 @@ static int parse_cluster_options(struct rf_super *s, const struct format_request
 			    "Missing or invalid --cluster NAME: use 1 to %u letters, digits, "
 			    "dots, underscores or hyphens.",
 			    RF_NAME_BYTES - 1);
-	if (!r->nodes || r->nodes > RF_NODES_MAX)
-		return fail(r->nodes ? RF_EXIT_BAD_VALUE : RF_EXIT_USAGE,
-			    "Missing or invalid --nodes N: expected 1 to %u.", RF_NODES_MAX);
+	if (!r->nodes)
+		return fail(RF_EXIT_USAGE, "Missing or invalid --nodes N: expected 1 to %u.",
+			    RF_NODES_MAX);
+	if (r->nodes > RF_NODES_MAX)
+		return fail(RF_EXIT_BAD_VALUE, "Invalid --nodes %u: expected 1 to %u.",
+			    r->nodes, RF_NODES_MAX);
 	if (r->history < RF_HISTORY_MIN || r->history > RF_HISTORY_MAX)
 		return fail(RF_EXIT_BAD_VALUE, "Invalid --history %u: expected %u to %u.",
 			    r->history, RF_HISTORY_MIN, RF_HISTORY_MAX);

@@ -19,6 +19,7 @@
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/config/fence_args.h"
 #include "remote.h"
+#include "tools/cli/node_arg.h"
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
@@ -46,6 +47,7 @@ static struct rf_config config;
 /* The hosts on which the cluster key is replaced. The first entry is the local host. */
 static struct key_host *host;
 static unsigned hosts;
+static bool is_skipped[RF_NODES_MAX + 1];
 
 /*
  * Adds a host to the list of hosts on which the cluster key is replaced. `given` is HOST or
@@ -53,7 +55,9 @@ static unsigned hosts;
  */
 static int add_key_host(const char *given, bool node)
 {
-	const char *colon = given ? strstr(given, ":/") : NULL;
+	/* ssh(1) also accepts a destination of the form ssh://[USER@]HOST[:PORT]. */
+	size_t scheme = given && !strncmp(given, "ssh://", 6) ? 6 : 0;
+	const char *colon = given ? strstr(given + scheme, ":/") : NULL;
 	struct key_host *h = &host[hosts++];
 
 	*h = (struct key_host){.name = given ? given : "this host",
@@ -71,6 +75,39 @@ static int add_key_host(const char *given, bool node)
 			    "single quote.",
 			    h->file);
 	return 0;
+}
+
+/* Returns the node ID in a row of a status, or 0 if it is invalid. */
+static uint32_t get_row_node_id(struct json_object *node)
+{
+	uint64_t id;
+
+	return parse_u64(remote_row_text(node, "node"), 10, &id) && id <= RF_NODES_MAX
+		       ? (uint32_t)id
+		       : 0;
+}
+
+/* Resolves one value of --without. An unknown name skips no node, so it is not an error. */
+static int mark_skipped_node(const char *name)
+{
+	struct rf_host_match match = {.wanted = name};
+	struct json_object *row;
+	uint32_t node;
+	uint64_t id;
+	int rc;
+
+	for (unsigned i = 0; i < hosts; i++)
+		for (size_t n = 0; (row = remote_status_row(&host[i], "nodes", n)); n++)
+			rf_host_match_add(&match, get_row_node_id(row),
+					  remote_row_text(row, "host"));
+	if (!match.node && !parse_u64(name, 10, &id)) {
+		note("--without %s has no effect, because no node has this host name.", name);
+		return 0;
+	}
+	rc = node_arg_resolve(&match, RF_NODES_MAX, &node);
+	if (!rc)
+		is_skipped[node] = true;
+	return rc;
 }
 
 static bool host_has_node_id(const struct key_host *h, const char *area_uuid, const char *id)
@@ -99,9 +136,8 @@ static bool is_node_unlisted(const struct key_host *by, struct json_object *node
 	for (unsigned i = 0; i < hosts; i++)
 		if (host_has_node_id(&host[i], remote_row_text(area, "area_uuid"), id))
 			return false;
-	for (unsigned i = 0; i < skipped_nodes.count; i++)
-		if (!strcmp(skipped_nodes.item[i], id) || !strcmp(skipped_nodes.item[i], name))
-			return false;
+	if (is_skipped[get_row_node_id(node)])
+		return false;
 	return *name || strcmp(remote_row_text(node, "state"), "free");
 }
 
@@ -117,6 +153,8 @@ static int check_all_nodes_listed(void)
 	struct json_object *node;
 	int rc = 0;
 
+	for (unsigned i = 0; i < skipped_nodes.count && !rc; i++)
+		rc = mark_skipped_node(skipped_nodes.item[i]);
 	for (unsigned i = 0; i < hosts && !rc; i++)
 		for (size_t n = 0; (node = remote_status_row(&host[i], "nodes", n)); n++)
 			if (is_node_unlisted(&host[i], node))

@@ -85,7 +85,7 @@ static void select_removal_hosts(void)
 
 	hosts_list(&removal.config, &all);
 	for (const struct host *h = all.host; h < all.host + all.count; h++)
-		if (!h->is_local && !local_only && !remove_is_down(&removal, h->node, h->name))
+		if (!h->is_local && !local_only && !remove_is_down(&removal, h->node, NULL))
 			hosts.host[hosts.count++] = *h;
 	for (const struct host *h = all.host; h < all.host + all.count; h++)
 		if (h->is_local)

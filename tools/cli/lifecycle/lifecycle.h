@@ -56,8 +56,10 @@ int remove_delete_files(const struct removal *r);
 
 /* remove_storage.c */
 
-/* Returns true if r->down contains the node ID or the host name. */
-bool remove_is_down(const struct removal *r, uint32_t node, const char *name);
+struct liveness_report;
+/* Returns true if r->down names the node. `slots` adds the host names on disk, or is NULL. */
+bool remove_is_down(const struct removal *r, uint32_t node,
+		    const struct liveness_report *slots);
 /* Checks that every node of the cluster has left, is down, or is among `hosts`. */
 int remove_check_storage(const struct removal *r, const struct host_list *hosts);
 /*

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "daemon/lib/config/host_match.h"
 #include "daemon/lib/config/fence_args.h"
 #include "daemon/lib/sys/helper.h"
 #include "lifecycle.h"
@@ -18,16 +19,24 @@ struct managed_hosts {
 	bool may_run; /* True until the command has stopped their daemons. */
 };
 
-bool remove_is_down(const struct removal *r, uint32_t node, const char *name)
+bool remove_is_down(const struct removal *r, uint32_t node, const struct liveness_report *slots)
 {
 	for (unsigned i = 0; i < r->down.count; i++) {
-		const char *item = r->down.item[i];
+		struct rf_host_match match = {.wanted = r->down.item[i]};
 		uint64_t id;
 
-		if (!parse_u64(item, 10, &id))
-			id = rf_config_find_host(&r->config, item);
-		if (id ? id == node : *name && !strcasecmp(item, name))
+		for (uint32_t n = 1; n <= r->config.hosts; n++)
+			rf_host_match_add(&match, n, r->config.host[n - 1]);
+		for (uint32_t n = 1; slots && n <= slots->nodes; n++)
+			rf_host_match_add(&match, n, slots->host[n]);
+		if (!parse_u64(match.wanted, 10, &id))
+			id = match.is_ambiguous ? 0 : match.node;
+		if (id == node)
 			return true;
+		if (match.is_ambiguous)
+			note("--down %s does not apply to node %u, because the name is "
+			     "ambiguous.",
+			     match.wanted, node);
 	}
 	return false;
 }
@@ -89,7 +98,7 @@ static int check_nodes_stopped(const struct removal *r, const struct disk_set *s
 				    "running. Run `ringfence remove %s --local` on that host "
 				    "first.",
 				    node, name, r->config.cluster);
-		if (!is_managed && !remove_is_down(r, node, report.host[node]))
+		if (!is_managed && !remove_is_down(r, node, &report))
 			return fail(RF_EXIT_UNSAFE,
 				    "Refusing to remove the cluster, because node %u (%s) has "
 				    "not shut down cleanly and may be running. If that host is "
