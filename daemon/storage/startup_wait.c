@@ -22,6 +22,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
+#include "retry_delay.h"
 #include "startup_wait.h"
 
 #define TICK_NS 1000000000ull
@@ -385,7 +386,8 @@ static void on_probe_reply(void *ctx, const struct rf_helper_request *q, int fd[
 	if (w->is_done)
 		return;
 	set_wait_reason(w, w->answer.text);
-	rf_helper_client_submit(&w->client, *q, TICK_NS);
+	rf_helper_client_submit(&w->client, *q,
+				rf_storage_retry_delay_ns(w->daemon->started_ns));
 }
 
 static void on_probe_timeout(void *ctx, const struct rf_helper_request *q)

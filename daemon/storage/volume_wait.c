@@ -13,9 +13,9 @@
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
+#include "retry_delay.h"
 #include "volume_wait.h"
 
-#define DEVICE_RETRY_NS 2000000000ull
 #define TEXT_BYTES 512u
 
 struct device_check_reply {
@@ -26,6 +26,7 @@ struct device_check_reply {
 
 struct rf_volume_wait {
 	struct daemon *daemon;
+	uint64_t since_ns; /* The time at which the wait began. */
 	struct rf_helper_client client;
 	struct device_check_reply reply;
 	/* Each volume has one entry for its pending request to the helper process. */
@@ -103,7 +104,7 @@ static void on_device_reply(void *ctx, const struct rf_helper_request *q, int fd
 	a->text[sizeof(a->text) - 1] = 0;
 	if (a->rc) {
 		set_device_missing(d, q->key, a->text);
-		rf_helper_client_submit(&w->client, *q, DEVICE_RETRY_NS);
+		rf_helper_client_submit(&w->client, *q, rf_storage_retry_delay_ns(w->since_ns));
 	} else {
 		m->device_missing[0] = 0;
 		m->fence.id = a->list;
@@ -130,6 +131,7 @@ int rf_volume_wait_start(struct daemon *d)
 	if (!w)
 		return -ENOMEM;
 	w->daemon = d;
+	w->since_ns = rf_boot_ns();
 	w->client = (struct rf_helper_client){.ops = &ops,
 					      .ctx = w,
 					      .reply = &w->reply,
