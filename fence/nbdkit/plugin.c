@@ -40,6 +40,7 @@ static int add_volume_devices(struct rf_volume *v, const char *paths)
 		if (!paths[len])
 			return 0;
 		paths += len + 1;
+		paths += strspn(paths, " \t");
 	}
 	nbdkit_error(
 		"volume %s: Invalid device list. Specify 1 to %u paths, separated by commas.",
@@ -99,6 +100,7 @@ static int parse_area_param(const char *value)
 			return -1;
 		}
 		value += len + (value[len] == ',');
+		value += strspn(value, " \t");
 	}
 	return 0;
 }
@@ -138,6 +140,13 @@ static int accept_device(const char *value)
 
 static int plugin_config(const char *key, const char *value)
 {
+	if ((!strcmp(key, "area") || !strcmp(key, "volume")) &&
+	    (strstr(value, ";/") || strstr(value, "; /"))) {
+		nbdkit_error(
+			"%s=%s: Invalid list. Separate the paths with commas, not semicolons.",
+			key, value);
+		return -1;
+	}
 	if (!strcmp(key, "volume"))
 		return parse_volume_param(value);
 	if (!strcmp(key, "area"))
