@@ -93,11 +93,22 @@ static bool is_vote_for_other_node(const struct area_state *p, const uint8_t *me
 	       m.kind == RF_WIRE_VOTE && m.vote.candidate != p->daemon->config.node;
 }
 
+static void dispatch_datagram(struct daemon *d, const struct rf_datagram_info *u,
+			      const uint8_t *message)
+{
+	struct rf_event e = {.kind = RF_EV_MESSAGE};
+
+	e.message.from = u->from;
+	e.message.incarnation = u->incarnation;
+	e.message.data = message;
+	e.message.len = u->len;
+	rf_area_dispatch(d->area_state[u->area], &e);
+}
+
 void rf_events_on_datagram(void *owner, const uint8_t *data, size_t len)
 {
 	struct daemon *d = owner;
 	uint8_t message[RF_MESSAGE_BYTES];
-	struct rf_event e = {.kind = RF_EV_MESSAGE};
 	struct rf_core_peer peer;
 	struct rf_datagram_info u;
 	enum rf_reject why;
@@ -110,6 +121,9 @@ void rf_events_on_datagram(void *owner, const uint8_t *data, size_t len)
 		d->rejected[why]++;
 	if (rc < 0 && (why == RF_REJECT_KEY || why == RF_REJECT_SEAL))
 		rf_key_mismatch_on_rejected(d, &u, why);
+	if (rc < 0 && why == RF_REJECT_LIFE && u.len && message[0] == RF_WIRE_HEARTBEAT)
+		dispatch_datagram(
+			d, &u, message); /* A clone may use this node ID (rule NOT_SHARED). */
 	if (rc != 0)
 		return;
 	p = d->area_state[u.area];
@@ -121,11 +135,7 @@ void rf_events_on_datagram(void *owner, const uint8_t *data, size_t len)
 	rf_unicast_fallback_on_datagram(d, u.area, u.from);
 	if (is_vote_for_other_node(p, message, u.len))
 		return;
-	e.message.from = u.from;
-	e.message.incarnation = u.incarnation;
-	e.message.data = message;
-	e.message.len = u.len;
-	rf_area_dispatch(p, &e);
+	dispatch_datagram(d, &u, message);
 	rf_core_peer(rf_node_core(p->node), u.from, &peer);
 	rf_aead_set_incarnation(d->aead, u.area, u.from, peer.incarnation);
 	rf_key_mismatch_on_accepted(d, &u);

@@ -8,6 +8,12 @@
 void rf_admin_init(struct rf_core *c)
 {
 	c->admin.priority = c->cfg.priority;
+	rf_admin_set_host(c, c->cfg.host);
+}
+
+void rf_admin_set_host(struct rf_core *c, const char *host)
+{
+	__builtin_memcpy(c->admin.host, host, sizeof(c->admin.host));
 }
 
 void rf_admin_on_health(struct rf_core *c, bool is_healthy)
@@ -54,6 +60,9 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 		break;
 	case RF_ADMIN_PRIORITY:
 		c->admin.priority = e->admin.node;
+		break;
+	case RF_ADMIN_CHECK_AREA:
+		rf_overwrite_check_all(c);
 		break;
 	case RF_ADMIN_STATE_PUT:
 		if (v)

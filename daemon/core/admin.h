@@ -30,9 +30,12 @@ struct admin {
 	uint64_t pending_stop_seq;
 	/* ID of the node that sent the stop request; 0 = the command-line tool. */
 	uint32_t stop_from;
+	char host[RF_HOST_BYTES]; /* The host name that this node publishes. */
 };
 
 void rf_admin_init(struct rf_core *c);
+/* Set the published host name from a buffer of RF_HOST_BYTES. */
+void rf_admin_set_host(struct rf_core *c, const char *host);
 /* Handle RF_EV_ADMIN. `v` is NULL if the command names no valid volume. */
 void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_event *e);
 void rf_admin_on_health(struct rf_core *c, bool is_healthy);

@@ -30,7 +30,8 @@ static bool is_eligible(const struct rf_core *c, const struct volume *v)
 	       rf_claim_knows_epoch(v, v->claim.floor) && !c->rollback.is_fatal &&
 	       !c->admin.is_paused && !c->admin.is_unhealthy && !c->admin.is_stopped &&
 	       !c->admin.is_leaving && v->claim.epoch < RF_COUNT_MAX &&
-	       c->now >= v->holdoff.until_ns;
+	       c->now >= v->holdoff.until_ns && !rf_overwrite_is_fatal(c) &&
+	       !rf_sharing_blocks_campaign(c);
 }
 
 /*

@@ -52,7 +52,7 @@ static void handle_rename(struct rf_core *c, const struct rf_event *e)
 	if (c->join.stage != JOIN_DONE)
 		return;
 	if (e->rename.node == c->me)
-		__builtin_memcpy(c->cfg.host, e->rename.host, sizeof(c->cfg.host));
+		rf_admin_set_host(c, e->rename.host);
 	else
 		rf_peer_read_slot(c, e->rename.node);
 }

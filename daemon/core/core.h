@@ -148,7 +148,8 @@ enum rf_admin {
 	 * event's field `node` carries the new priority instead.
 	 */
 	RF_ADMIN_PRIORITY = 7,
-	RF_ADMIN_LAST = 7,
+	RF_ADMIN_CHECK_AREA = 8, /* Check that each quorum disk still holds the area. */
+	RF_ADMIN_LAST = 8,
 };
 
 struct rf_event {
@@ -477,6 +478,10 @@ struct rf_core_self {
 	uint32_t health, disks, disks_good, write_us, read_us, worst_us;
 	/* Bitmap of the failing or rolled-back disks. Bit 0 is the first disk. */
 	uint32_t disks_bad;
+	/* Bitmap of the disks that no longer hold the area. These disks also count as bad. */
+	uint32_t disks_overwritten;
+	int write_error[RF_DISKS_MAX]; /* The errno of the last write to each disk, or 0. */
+	uint32_t unshared_node; /* A running node that uses other quorum disks; 0 = none. */
 	/*
 	 * While the node is joining, the time at which all of its remaining waits will have
 	 * ended; 0 = the node is waiting for I/O.

@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "daemon/lib/format/signature.h"
 #include "state.h"
 
 void rf_op_init(struct rf_core *c, struct disk_op *ops, uint32_t count)
@@ -102,6 +103,9 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		read = rf_geo_slot(s, 1);
 		length = rf_geo_slots_bytes(s);
 		break;
+	case OP_HEAD:
+		length = RF_HEAD_STRIDES * s->id.stride_bytes;
+		break;
 	case OP_STATES:
 		read = rf_geo_state(s, io->volume, 1, 0);
 		length = 2 * rf_geo_half_bytes(s) * c->nodes;
@@ -148,6 +152,8 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io
 
 	rf_assert(disk < c->disks);
 	if (RF_RULE(VERIFY_AFTER_STALL, c->slot.verify_since_ns && io->data_len))
+		return false;
+	if (io->data_len && rf_overwrite_blocks_writes(c, disk))
 		return false;
 	if (RF_RULE(BUSY, *busy & DISK_BIT(disk)))
 		return false;
@@ -244,6 +250,8 @@ static void record_io_status(struct rf_core *c, const struct disk_op *op, int st
 {
 	bool failing = c->io.failing & DISK_BIT(op->disk);
 
+	if (op->writes)
+		c->io.write_error[op->disk] = op->wrote ? 0 : -status;
 	if (status == 0) {
 		if (op->writes)
 			c->io.health &= ~RF_HEALTH_WRITE_FAILING;
@@ -296,6 +304,7 @@ static void on_peer_slot_read(struct rf_core *c, struct volume *v, const struct 
 			      const uint8_t *record)
 {
 	(void)v;
+	rf_sharing_on_slot(c, op->index, op, record);
 	rf_peer_on_slot(c, op->index, op->disk, record);
 }
 
@@ -313,6 +322,7 @@ static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
 					[OP_SLOTS] = on_slots_read,
 					[OP_FRESH_REGION] = rf_exclusion_on_region,
 					[OP_BALLOT] = rf_ballot_on_written,
+					[OP_HEAD] = rf_overwrite_on_head,
 					[OP_STATES] = rf_commit_on_read,
 					[OP_COMMIT] = rf_commit_on_written};
 	struct volume *v = op->volume != RF_NO_VOLUME ? &c->volume[op->volume] : NULL;
@@ -327,6 +337,8 @@ static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
 		rf_step_set_scope(c, v);
 	if (op->push)
 		record_push_result(c, op->push, op->disk, op->tag, op->wrote);
+	if (read)
+		rf_overwrite_inspect_read(c, op, read);
 	if (handlers[op->purpose] && (read || !only_reads))
 		handlers[op->purpose](c, v, op, read);
 }
@@ -424,7 +436,8 @@ static bool is_push_due(struct rf_core *c, const struct pushed_record *p, uint32
 					       c->now < c->heartbeat.write_after_ns &&
 					       c->io.busy[OP_OWN_SLOT] & DISK_BIT(disk)))
 		return false;
-	return p->version != p->submitted[disk] && RF_RULE(BUSY, !(busy & DISK_BIT(disk)));
+	return p->version != p->submitted[disk] && !rf_overwrite_blocks_writes(c, disk) &&
+	       RF_RULE(BUSY, !(busy & DISK_BIT(disk)));
 }
 
 bool rf_push_slot_is_due(struct rf_core *c)

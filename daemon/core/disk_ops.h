@@ -49,6 +49,7 @@ enum op_purpose {
 	 * sector and all nodes' ballots.
 	 */
 	OP_BALLOT,
+	OP_HEAD,    /* Read the first records of the area to check that it still exists. */
 	OP_EPOCH,   /* Write the epoch sector. */
 	OP_HISTORY, /* Write a history entry. */
 	OP_STATES,  /* Read the committed state records of all nodes for a volume. */
@@ -168,6 +169,8 @@ struct disk_io {
 	/* Bitmap of the disks on which an operation recently failed or timed out. */
 	uint8_t failing;
 	uint64_t failed_ns[RF_DISKS_MAX];
+	/* The errno of the last write to each disk; 0 = that write succeeded. */
+	int write_error[RF_DISKS_MAX];
 	/* Last time that a disk operation took more than a third of the lease. */
 	uint64_t slow_ns;
 };

@@ -160,7 +160,7 @@ static void encode_slot(struct rf_core *c)
 	s->unix_ns = c->unix_ns;
 	s->order_seq = c->admin.stop_seq;
 	memcpy(s->boot_id, c->cfg.boot_id, sizeof(s->boot_id));
-	memcpy(s->host, c->cfg.host, sizeof(s->host));
+	memcpy(s->host, c->admin.host, sizeof(s->host));
 	rf_self_repair_fill_slot(c, s);
 	s->state = may_free_slot(c) ? RF_SLOT_FREE : RF_SLOT_JOINED;
 	s->health = rf_health_flags(c);
@@ -322,6 +322,7 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *
 		return;
 	}
 	rf_rollback_check_slot(c, op, read);
+	rf_sharing_on_slot(c, c->me, op, read);
 	/*
 	 * This node's heartbeat record was just read from this disk, and no other host has
 	 * overwritten it. Count the disk as proof that no other host uses this node ID. If the
@@ -366,13 +367,23 @@ static void read_leader_slots(struct rf_core *c)
 			rf_peer_read_slot(c, v->claim.owner);
 }
 
+static bool has_all_work_stopped(const struct rf_core *c)
+{
+	rf_each_volume (c, v)
+		if (rf_owns_epoch(v) ||
+		    (v->role == RF_ROLE_CLOSING && !rf_leadership_awaits_slot_write(v)))
+			return false;
+	return true;
+}
+
 static void advance_shutdown(struct rf_core *c)
 {
 	bool freed = c->slot.record.state == RF_SLOT_FREE;
 
 	if (!c->admin.is_leaving)
 		return;
-	if (must_stay_joined(c) && are_volumes_idle(c)) {
+	if ((must_stay_joined(c) && are_volumes_idle(c)) ||
+	    (rf_overwrite_is_fatal(c) && has_all_work_stopped(c))) {
 		rf_halt(c, RF_CAUSE_SHUTDOWN);
 		return;
 	}
@@ -427,6 +438,8 @@ static void run_heartbeat(struct rf_core *c)
 	rf_peers_scan(c);
 	rf_isolation_tick(c);
 	rf_self_repair_tick(c);
+	rf_overwrite_tick(c);
+	rf_sharing_tick(c);
 	c->heartbeat.count++;
 }
 

@@ -38,6 +38,8 @@ static void choose_echo_peer(struct rf_core *c, struct rf_msg *m)
 		uint32_t j = 1 + (c->heartbeat.count + n) % c->nodes;
 		const struct peer *p = &c->peer[j];
 
+		if (rf_sharing_fill_echo(c, j, m))
+			return;
 		if (!rf_peer_is_heard(c, j) || !p->clock_at_ns)
 			continue;
 		m->heartbeat.echo = (uint16_t)j;

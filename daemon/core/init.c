@@ -2,6 +2,7 @@
 /* Computes the memory layout of a core and initializes its state. */
 #include <string.h>
 
+#include "daemon/lib/format/signature.h"
 #include "state.h"
 
 static uint32_t count_ops(const struct rf_core_config *cfg)
@@ -10,13 +11,14 @@ static uint32_t count_ops(const struct rf_core_config *cfg)
 
 	/*
 	 * Reserve enough I/O operations for the worst case. Each quorum disk needs:
-	 * - 3 for this node: write its slot, read its slot, and read all slots.
+	 * - 4 for this node: write its slot, and read its slot, all slots and the head of the
+	 * area.
 	 * - 1 per node, to read that node's slot.
 	 * - 10 per volume: three kinds of claim region read (ordinary, renewal, after an
 	 *   election), slot read after an election, ballot write, ballot read, epoch sector
 	 *   write, history write, state read and state write.
 	 */
-	return s->disk_count * (3 + s->id.nodes + 10 * s->volumes);
+	return s->disk_count * (4 + s->id.nodes + 10 * s->volumes);
 }
 
 uint32_t rf_core_effects_max(const struct rf_core_config *cfg)
@@ -86,6 +88,7 @@ size_t rf_core_io_max(const struct rf_core_config *cfg)
 	const struct rf_super *s = &cfg->super;
 	uint64_t largest = rf_max_u64(rf_geo_slots_bytes(s), rf_geo_region_bytes(s));
 
+	largest = rf_max_u64(largest, RF_HEAD_STRIDES * s->id.stride_bytes);
 	return (size_t)rf_max_u64(largest, 2 * rf_geo_half_bytes(s) * s->id.nodes);
 }
 

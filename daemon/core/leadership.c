@@ -32,7 +32,7 @@ static void write_history_entry(struct rf_core *c, struct volume *v)
 	h->incarnation = c->incarnation;
 	h->owner = c->me;
 	h->excluded_by = v->exclusion.excluded_by;
-	__builtin_memcpy(h->host, c->cfg.host, sizeof(h->host));
+	__builtin_memcpy(h->host, c->admin.host, sizeof(h->host));
 	rf_history_encode(record, &c->super.id, v->number, index, h);
 	rf_push_update(c, v, OP_HISTORY, index, record);
 	/*
@@ -445,4 +445,12 @@ void rf_leadership_advance(struct rf_core *c, struct volume *v)
 		revoke_epoch(c, v);
 	cancel_work(c, v);
 	close_slot(c, v);
+}
+
+bool rf_leadership_awaits_slot_write(const struct volume *v)
+{
+	const struct closing *closing = &v->closing;
+
+	return v->role == RF_ROLE_CLOSING && closing->drained && closing->work_stopped &&
+	       !closing->hooks && rf_cache_is_flushed(v);
 }

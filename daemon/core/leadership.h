@@ -83,5 +83,7 @@ void rf_leadership_set_undrained(struct rf_core *c, bool is_undrained);
 void rf_leadership_on_quiet(struct volume *v, uint64_t epoch);
 void rf_leadership_on_slot_encoded(struct volume *v, uint64_t seq);
 void rf_leadership_advance(struct rf_core *c, struct volume *v);
+/* Return true if only the write of the slot remains to end the leadership. */
+bool rf_leadership_awaits_slot_write(const struct volume *v);
 
 #endif

@@ -428,67 +428,75 @@ static bool is_from_unheard_peer(const struct rf_core *c, const struct peer *p,
 	       RF_RULE(HEARD_FIRST, !p->heard_ns || c->now - p->heard_ns >= c->suspect_ns);
 }
 
+static void handle_peer_message(struct rf_core *c, uint32_t from, uint64_t incarnation,
+				const struct rf_msg *m)
+{
+	struct peer *p = &c->peer[from];
+
+	if (RF_RULE(INCARNATION, incarnation != p->incarnation)) {
+		rf_emit_decision(c, NULL, RF_DECISION_MESSAGE_REFUSED, from, 0, RF_REJECT_LIFE,
+				 m->kind);
+		if (c->now - p->read_submitted_ns >= c->hb_ns / 2)
+			rf_peer_read_slot(c, from);
+		return;
+	}
+	if (handle_exit_message(c, from, m))
+		return;
+	if (m->kind == RF_WIRE_HEARTBEAT)
+		record_echo(c, p, m);
+	if (m->kind == RF_WIRE_HEARTBEAT ? is_replayed_heartbeat(c, p, m)
+					 : is_from_unheard_peer(c, p, m)) {
+		rf_emit_decision(c, NULL, RF_DECISION_MESSAGE_REFUSED, from, 0,
+				 RF_REJECT_REPLAY, m->kind);
+		return;
+	}
+	if (m->kind == RF_WIRE_HEARTBEAT)
+		p->heard_ns = c->now;
+	rf_isolation_on_datagram(c);
+	rf_detector_on_input(c);
+	switch ((enum rf_wire_kind)m->kind) {
+	case RF_WIRE_HEARTBEAT:
+		handle_heartbeat(c, from, m);
+		break;
+	case RF_WIRE_PREVOTE:
+		rf_step_set_scope(c, &c->volume[m->prevote.volume]);
+		rf_heartbeat_send_on_prevote(c, c->step.volume);
+		rf_campaign_on_prevote(c, c->step.volume, from, m->prevote.epoch,
+				       m->prevote.round, m->prevote.hears, false);
+		break;
+	case RF_WIRE_VOTE:
+		rf_step_set_scope(c, &c->volume[m->vote.volume]);
+		if (m->vote.candidate == c->me)
+			rf_campaign_on_vote(c, c->step.volume, from, m->vote.granted,
+					    m->vote.epoch, m->vote.round, m->vote.known);
+		break;
+	case RF_WIRE_CLOSED:
+		rf_exclusion_on_closed(c, &c->volume[m->closed.volume], from, m->closed.epoch);
+		break;
+	case RF_WIRE_RELEASED:
+	default: /* The decoder accepts only the message kinds that this switch lists. */
+		rf_campaign_on_released(c, &c->volume[m->released.volume], from,
+					m->released.epoch, m->released.to);
+		break;
+	}
+}
+
 void rf_peer_on_message(struct rf_core *c, const struct rf_event *e)
 {
 	uint32_t from = e->message.from;
 	struct rf_msg m;
-	struct peer *p;
 
-	if (from < 1 || from > c->nodes || from == c->me ||
+	if (from < 1 || from > c->nodes ||
+	    (from == c->me && e->message.incarnation == c->incarnation) ||
 	    rf_msg_decode(e->message.data, e->message.len, c->nodes, c->volumes, &m) != 0) {
 		rf_emit_decision(c, NULL, RF_DECISION_MESSAGE_REFUSED, from, 0, RF_REJECT_FORM,
 				 0);
 		return;
 	}
-	p = &c->peer[from];
-	if (c->join.stage != JOIN_DONE)
-		return;
-	if (RF_RULE(INCARNATION, e->message.incarnation != p->incarnation)) {
-		rf_emit_decision(c, NULL, RF_DECISION_MESSAGE_REFUSED, from, 0, RF_REJECT_LIFE,
-				 m.kind);
-		if (c->now - p->read_submitted_ns >= c->hb_ns / 2)
-			rf_peer_read_slot(c, from);
-		return;
-	}
-	if (handle_exit_message(c, from, &m))
-		return;
 	if (m.kind == RF_WIRE_HEARTBEAT)
-		record_echo(c, p, &m);
-	if (m.kind == RF_WIRE_HEARTBEAT ? is_replayed_heartbeat(c, p, &m)
-					: is_from_unheard_peer(c, p, &m)) {
-		rf_emit_decision(c, NULL, RF_DECISION_MESSAGE_REFUSED, from, 0,
-				 RF_REJECT_REPLAY, m.kind);
-		return;
-	}
-	if (m.kind == RF_WIRE_HEARTBEAT)
-		p->heard_ns = c->now;
-	rf_isolation_on_datagram(c);
-	rf_detector_on_input(c);
-	switch ((enum rf_wire_kind)m.kind) {
-	case RF_WIRE_HEARTBEAT:
-		handle_heartbeat(c, from, &m);
-		break;
-	case RF_WIRE_PREVOTE:
-		rf_step_set_scope(c, &c->volume[m.prevote.volume]);
-		rf_heartbeat_send_on_prevote(c, c->step.volume);
-		rf_campaign_on_prevote(c, c->step.volume, from, m.prevote.epoch,
-				       m.prevote.round, m.prevote.hears, false);
-		break;
-	case RF_WIRE_VOTE:
-		rf_step_set_scope(c, &c->volume[m.vote.volume]);
-		if (m.vote.candidate == c->me)
-			rf_campaign_on_vote(c, c->step.volume, from, m.vote.granted,
-					    m.vote.epoch, m.vote.round, m.vote.known);
-		break;
-	case RF_WIRE_CLOSED:
-		rf_exclusion_on_closed(c, &c->volume[m.closed.volume], from, m.closed.epoch);
-		break;
-	case RF_WIRE_RELEASED:
-	default: /* The decoder accepts only the message kinds that this switch lists. */
-		rf_campaign_on_released(c, &c->volume[m.released.volume], from,
-					m.released.epoch, m.released.to);
-		break;
-	}
+		rf_sharing_on_heartbeat(c, from, e->message.incarnation, &m);
+	if (from != c->me && c->join.stage == JOIN_DONE)
+		handle_peer_message(c, from, e->message.incarnation, &m);
 }
 
 /*

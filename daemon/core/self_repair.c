@@ -46,13 +46,23 @@ static void log_record_repaired(struct rf_core *c, struct volume *v, uint32_t di
 	*logged |= DISK_BIT(disk);
 }
 
+/* Return true, and add the disk to `deferred`, if the disk may no longer hold the area. */
+static bool defer_repair(const struct rf_core *c, uint8_t *deferred, uint32_t disk)
+{
+	if (!rf_overwrite_blocks_writes(c, disk))
+		return false;
+	*deferred |= DISK_BIT(disk);
+	return true;
+}
+
 static void rewrite_own_ballot(struct rf_core *c, struct volume *v, uint32_t disk)
 {
 	rf_assert(c->join.stage == JOIN_DONE);
 	/*
 	 * Do not rewrite a ballot whose content is unknown or whose write is already in flight.
 	 */
-	if (v->ballot.is_lost || v->io.busy[OP_BALLOT] & DISK_BIT(disk))
+	if (v->ballot.is_lost || v->io.busy[OP_BALLOT] & DISK_BIT(disk) ||
+	    defer_repair(c, &v->repair.ballot_deferred, disk))
 		return;
 	/*
 	 * Encode the ballot record if this daemon has never written it. The content is the
@@ -75,10 +85,21 @@ static void rewrite_epoch_sector(struct rf_core *c, struct volume *v, uint32_t d
 
 	rf_assert(disk < c->disks);
 	if (!v->leadership.epoch || v->leadership.epoch != v->claim.epoch || !p->version ||
-	    p->submitted[disk] != p->durable[disk])
+	    p->submitted[disk] != p->durable[disk] ||
+	    defer_repair(c, &v->repair.sector_deferred, disk))
 		return;
 	log_record_repaired(c, v, disk, RF_KIND_EPOCH);
 	rf_push_rewrite(c, v, OP_EPOCH, disk);
+}
+
+void rf_self_repair_resume(struct rf_core *c, struct volume *v, uint32_t disk)
+{
+	if (v->repair.ballot_deferred & DISK_BIT(disk))
+		rewrite_own_ballot(c, v, disk);
+	if (v->repair.sector_deferred & DISK_BIT(disk))
+		rewrite_epoch_sector(c, v, disk);
+	v->repair.ballot_deferred &= (uint8_t)~DISK_BIT(disk);
+	v->repair.sector_deferred &= (uint8_t)~DISK_BIT(disk);
 }
 
 /*
@@ -138,9 +159,11 @@ void rf_self_repair_tick(struct rf_core *c)
 void rf_self_repair_on_damage(struct rf_core *c, struct volume *v, uint32_t disk,
 			      bool sector_lost)
 {
-	if (c->join.stage != JOIN_DONE || c->slot.foreign_disks & DISK_BIT(disk))
+	if (c->join.stage != JOIN_DONE ||
+	    (c->slot.foreign_disks | c->overwrite.disks) & DISK_BIT(disk))
 		return; /* Do not repair corrupt election records while this node is still
-			   joining the cluster, or on a disk that was reformatted. */
+			   joining the cluster, or on a disk that was reformatted or
+			   overwritten. */
 	rf_assert(v->claim.unreadable & DISK_BIT(disk));
 	/*
 	 * Notify the other nodes of newly found corrupt election records immediately. The

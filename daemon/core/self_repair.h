@@ -20,6 +20,8 @@ struct self_repair {
 	 * logged.
 	 */
 	uint8_t ballot_logged, sector_logged;
+	/* Bitmaps of the disks on which a repair waits for the check of rule OVERWRITTEN. */
+	uint8_t ballot_deferred, sector_deferred;
 };
 
 /*
@@ -40,5 +42,7 @@ void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v);
 void rf_self_repair_on_ballot_read(struct rf_core *c, struct volume *v,
 				   const struct disk_op *op, const uint8_t *record);
 void rf_self_repair_tick(struct rf_core *c);
+/* Perform the deferred repairs on a disk, or drop them if the disk is overwritten. */
+void rf_self_repair_resume(struct rf_core *c, struct volume *v, uint32_t disk);
 
 #endif

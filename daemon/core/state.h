@@ -40,11 +40,13 @@
 #include "maintenance.h"
 #include "migrate.h"
 #include "next_timeout.h"
+#include "overwrite.h"
 #include "peers.h"
 #include "quorum.h"
 #include "resume.h"
 #include "rollback.h"
 #include "self_repair.h"
+#include "sharing.h"
 #include "step.h"
 
 /*
@@ -131,8 +133,10 @@ struct rf_core {
 	bool is_undrained; /* leadership.c */
 
 	/* These members hold the state of the quorum disks. */
-	struct disk_io io;        /* disk_ops.c */
-	struct rollback rollback; /* rollback.c */
+	struct disk_io io;          /* disk_ops.c */
+	struct rollback rollback;   /* rollback.c */
+	struct overwrite overwrite; /* overwrite.c */
+	struct sharing sharing;     /* sharing.c */
 	/* True if an election record of any volume is unreadable on a quorum disk. */
 	bool is_damaged;            /* self_repair.c */
 	struct migration migration; /* migrate.c */

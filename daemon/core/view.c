@@ -2,8 +2,18 @@
 /* Provides a read-only view of the core for status, metrics and tests. */
 #include "state.h"
 
+static uint32_t find_unshared_node(const struct rf_core *c)
+{
+	for (uint32_t j = 1; c->sharing.has_doubts && j <= c->nodes; j++)
+		if (rf_sharing_is_refuted(c, j))
+			return j;
+	return 0;
+}
+
 void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 {
+	uint8_t bad = c->io.failing | c->rollback.disks | c->overwrite.disks;
+
 	*out = (struct rf_core_self){
 		.joined = c->join.stage == JOIN_DONE,
 		.halted = c->admin.is_halted,
@@ -16,8 +26,10 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.durable = rf_slot_durable_seq(c),
 		.health = rf_health_flags(c),
 		.disks = c->disks,
-		.disks_good = c->disks - rf_count_disks(c->io.failing | c->rollback.disks),
-		.disks_bad = c->io.failing | c->rollback.disks,
+		.disks_good = c->disks - rf_count_disks(bad),
+		.disks_bad = bad,
+		.disks_overwritten = c->overwrite.disks,
+		.unshared_node = find_unshared_node(c),
 		.write_us = c->io.write_us,
 		.read_us = c->io.read_us,
 		.worst_us = c->io.worst_us,
@@ -25,6 +37,8 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.join_reason = rf_join_wait_reason(c),
 		.maintenance = &c->maintenance.request,
 	};
+	for (uint32_t d = 0; d < c->disks; d++)
+		out->write_error[d] = c->io.write_error[d];
 }
 
 static bool is_waiting_for_drain(const struct volume *v)
@@ -50,14 +64,6 @@ static bool has_reported_leader(const struct rf_core *c, const struct volume *v)
 	return v->detector.leader && v->detector.leader == v->claim.owner;
 }
 
-static bool is_waiting_for_slot_write(const struct volume *v)
-{
-	const struct closing *closing = &v->closing;
-
-	return v->role == RF_ROLE_CLOSING && closing->drained && closing->work_stopped &&
-	       !closing->hooks && rf_cache_is_flushed(v);
-}
-
 void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_volume *out)
 {
 	const struct volume *v;
@@ -74,7 +80,7 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.has_leader = is_own || has_reported_leader(c, v),
 		.suspected = v->detector.is_suspected,
 		.undrained = is_waiting_for_drain(v),
-		.unwritten = is_waiting_for_slot_write(v),
+		.unwritten = rf_leadership_awaits_slot_write(v),
 		.unreadable = !rf_claim_is_readable(c, v) || v->ballot.is_lost,
 		.lease_ns = rf_lease_is_renewed(v) ? v->lease.deadline_ns : 0,
 		.margin_min_ns = v->lease.margin_min_ns,
@@ -128,7 +134,7 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.gate_open = me ? s->gate_open : p->gate_open,
 		.hears = me ? s->hears : p->hears,
 		.fenced = me ? &s->fenced : &p->fenced,
-		.host = me ? c->cfg.host : p->host,
+		.host = me ? c->admin.host : p->host,
 	};
 }
 

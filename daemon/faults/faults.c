@@ -10,6 +10,7 @@
 #include "daemon/node/daemon.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/timing.h"
+#include "disk_faults.h"
 #include "leaderless.h"
 #include "path_monitor.h"
 
@@ -99,7 +100,9 @@ static bool is_wait_explained(enum rf_wait_reason why, uint64_t faults)
 		[RF_WAIT_UNHEALTHY] = RF_FAULT_BIT(RF_FAULT_HOST_CHECK),
 		[RF_WAIT_ROLLBACK] = RF_FAULT_BIT(RF_FAULT_ROLLBACK),
 		[RF_WAIT_DAMAGED] = RF_FAULT_BIT(RF_FAULT_CORRUPT_RECORD),
-		[RF_WAIT_DISK] = RF_FAULT_BIT(RF_FAULT_QUORUM_DISK),
+		[RF_WAIT_DISK] = RF_FAULT_BIT(RF_FAULT_QUORUM_DISK) |
+				 RF_FAULT_BIT(RF_FAULT_AREA_OVERWRITTEN) |
+				 RF_FAULT_BIT(RF_FAULT_DISK_NOT_SHARED),
 		[RF_WAIT_DRAIN] = RF_FAULT_BIT(RF_FAULT_UNDRAINED),
 		[RF_WAIT_FENCE] =
 			RF_FAULT_BIT(RF_FAULT_FENCE) | RF_FAULT_BIT(RF_FAULT_UNSAFE_FENCE),
@@ -186,6 +189,8 @@ static bool is_quorum_disk_failing(const struct area_state *p)
 	struct rf_core_self self;
 
 	rf_core_self(rf_node_core(p->node), &self);
+	if (self.disks_overwritten)
+		return self.disks_bad & ~self.disks_overwritten;
 	return self.disks_bad || p->heartbeat_stall_logged ||
 	       self.health & (RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING);
 }
@@ -201,6 +206,7 @@ static void describe_quorum_disk(struct rf_fault_report *r, const struct volume_
 	uint32_t disk = 0;
 
 	rf_core_self(rf_node_core(p->node), &self);
+	self.disks_bad &= ~self.disks_overwritten;
 	if (self.disks_bad)
 		disk = (uint32_t)__builtin_ctz(self.disks_bad);
 	else
@@ -209,6 +215,8 @@ static void describe_quorum_disk(struct rf_fault_report *r, const struct volume_
 							   : RF_FAULT_CAUSE_DISK_ERRORS];
 	if (p->area.path[disk] != UINT32_MAX)
 		set_report_device(r, p->area.disks.disk[p->area.path[disk]]);
+	if (rf_describe_write_error(r, p, disk))
+		return;
 	snprintf(r->text, sizeof(r->text),
 		 "Quorum disk %s %s. %s. Check the device and its paths, then run `ringfence "
 		 "verify`.",
@@ -426,6 +434,9 @@ static const struct fault_detector {
 	void (*describe)(struct rf_fault_report *r, const struct volume_state *m);
 } detectors[RF_FAULT_COUNT] = {
 	[RF_FAULT_LEADERLESS] = {NULL, is_leaderless, describe_leaderless},
+	[RF_FAULT_AREA_OVERWRITTEN] = {rf_has_overwritten_disk, NULL,
+				       rf_describe_overwritten_disk},
+	[RF_FAULT_DISK_NOT_SHARED] = {rf_has_unshared_peer, NULL, rf_describe_unshared_peer},
 	[RF_FAULT_FENCE] = {NULL, is_fence_failing, describe_fence_failure},
 	[RF_FAULT_QUORUM_DISK] = {is_quorum_disk_failing, NULL, describe_quorum_disk},
 	[RF_FAULT_UNSAFE_FENCE] = {NULL, is_fence_unsafe, describe_unsafe_fence},

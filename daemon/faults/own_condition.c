@@ -55,7 +55,7 @@ static bool is_group_blocked(const struct volume_state *m, const struct rf_core_
 static bool is_fault_severe(enum rf_fault fault, const struct rf_core_volume *v)
 {
 	/* A minority of the quorum disks may fail. The loss of the majority is an obstacle. */
-	if (fault == RF_FAULT_QUORUM_DISK)
+	if (fault == RF_FAULT_QUORUM_DISK || fault == RF_FAULT_AREA_OVERWRITTEN)
 		return false;
 	return rf_fault_types[fault].level == RF_FAULT_LEVEL_ERROR ||
 	       fault == RF_FAULT_SERVICE_CHECK || fault == RF_FAULT_MAINTENANCE ||

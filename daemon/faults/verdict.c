@@ -105,6 +105,9 @@ static bool check_leader_serves(struct rf_verdict *v, const struct rf_verdict_in
 				     *leader = &in->node[in->leader];
 	const struct rf_condition *c = &leader->condition;
 
+	if ((has_node_fault(self, RF_FAULT_AREA_OVERWRITTEN) && !is_participating(self)) ||
+	    (has_node_fault(self, RF_FAULT_DISK_NOT_SHARED) && !in->leader))
+		return report_node_fault(v, self);
 	if (self->condition.obstacle == RF_OBSTACLE_JOINING ||
 	    (!in->leader && !is_participating(self)))
 		return report_obstacle(v, self, self->condition.obstacle);

@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 
+#include "daemon/lib/area/write_error.h"
 #include "decision_text.h"
 #include "daemon/lib/log/log.h"
 #include "decision_log.h"
@@ -74,7 +75,7 @@ void rf_log_decision(const struct rf_decision *d, const char *volume, const char
 		snprintf(text, text_bytes, "%s", line);
 	if (d->code == RF_DECISION_DISK_ERROR)
 		rf_log(level, "%s msg=\"%s: %s\"", line, rf_error_text((int)d->b),
-		       rf_decision_description(d->code));
+		       rf_write_error_advice((int)d->b) ?: rf_decision_description(d->code));
 	else if (level <= RF_LOG_WARNING)
 		rf_log(level, "%s msg=\"%s\"", line, rf_decision_description(d->code));
 	else

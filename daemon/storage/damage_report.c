@@ -3,6 +3,8 @@
 #include <stdio.h>
 
 #include "daemon/node/daemon.h"
+#include "daemon/lib/area/open.h"
+#include "daemon/faults/disk_faults.h"
 #include "reopen.h"
 #include "scrub.h"
 
@@ -25,13 +27,17 @@ static bool send_disk_error_rows(const struct area_state *p, rf_control_row_fn r
 		const char *text = rf_reopen_disk_error(p, path);
 		struct rf_ctl_damage r;
 
-		if (!text)
-			continue;
 		r = make_damage_row(p, RF_CTL_UNKNOWN, p->area.disks.disk[path]);
 		for (uint32_t d = 0; d < p->area.super.disk_count; d++)
 			if (p->area.path[d] == path)
 				r.disk = d;
-		snprintf(r.text, sizeof(r.text), "%s", text);
+		if (text)
+			snprintf(r.text, sizeof(r.text), "%s", text);
+		else if (r.disk != RF_CTL_UNKNOWN && rf_is_disk_overwritten(p, r.disk))
+			rf_area_describe_blank(r.text, sizeof(r.text), p->area.disks.disk[path],
+					       p->area.super.disk_count > 1);
+		else
+			continue;
 		if (!row(client, &r, sizeof(r)))
 			return false;
 	}

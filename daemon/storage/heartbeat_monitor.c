@@ -2,6 +2,7 @@
 /*
  * Monitors this node's disk heartbeat from outside the protocol core. See heartbeat_monitor.h.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -58,6 +59,12 @@ static void check_area_heartbeat(struct area_state *p, uint64_t now_ns, bool was
 	rf_core_self(rf_node_core(p->node), &self);
 	if (was_suspended || !self.joined || self.halted || p->daemon->leaving)
 		rf_heartbeat_progress_reset(p->heartbeat, now_ns);
+	/* A restart does not help if the disk is overwritten, or if only its writes are
+	 * refused. */
+	for (uint32_t d = 0; d < self.disks; d++)
+		if (self.disks_overwritten >> d & 1 ||
+		    (self.write_error[d] == EBUSY && !(self.health & RF_HEALTH_READ_FAILING)))
+			rf_heartbeat_progress_on_io(p->heartbeat, d, -EROFS, false, now_ns);
 	stopped = rf_heartbeat_progress_is_stalled(p->heartbeat, now_ns);
 	if (stopped != p->heartbeat_stall_logged && !p->daemon->leaving) {
 		p->heartbeat_stall_logged = stopped;

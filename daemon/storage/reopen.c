@@ -263,8 +263,12 @@ static void on_reopen_timer(struct rf_timer *t, uint64_t now_ns)
 			if (disk_index_of_path(r, area, p) != UINT32_MAX)
 				request_disk_probe(r, area, p, true);
 	}
-	if (due)
+	if (due) {
 		r->next_check_ns = now_ns + RECHECK_INTERVAL_NS;
+		rf_dispatch_to_all_areas(r->daemon,
+					 &(struct rf_event){.kind = RF_EV_ADMIN,
+							    .admin.verb = RF_ADMIN_CHECK_AREA});
+	}
 	rf_loop_set_timer(r->daemon->loop, t,
 			  any ? now_ns + REOPEN_RETRY_NS : r->next_check_ns);
 }

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/signature.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
+#include "daemon/faults/disk_faults.h"
 #include "reopen.h"
 #include "ringfence/error.h"
 #include "scrub.h"
@@ -167,7 +169,7 @@ static void on_repair_written(void *owner, uint32_t op, uint32_t disk, int statu
 static void rewrite_constant_record(struct area_state *p, const struct rf_scrub_finding *f)
 {
 	const struct rf_super *super = &p->area.super;
-	uint8_t raw[RF_RECORD_BYTES];
+	uint8_t raw[RF_STRIDE_MIN] = {0};
 	struct rf_disk_request q = {
 		.done = on_repair_written,
 		.disk = f->disk,
@@ -184,7 +186,9 @@ static void rewrite_constant_record(struct area_state *p, const struct rf_scrub_
 		rf_super_encode(raw, &p->scrub->super[f->disk], f->record.part);
 	else
 		memcpy(raw, p->scrub->descriptors + f->record.volume * RF_RECORD_BYTES,
-		       sizeof(raw));
+		       RF_RECORD_BYTES);
+	if (!f->record_index && !p->area.offset[f->disk])
+		rf_guard_add(raw);
 	if (record_check(raw, super, &f->record) == RF_RECORD_OK)
 		rf_disks_submit(p->disks, &q);
 }
@@ -273,6 +277,12 @@ static void on_scrub_read(void *owner, uint32_t op, uint32_t disk, int status, b
 	 */
 	if (op != s->read_id || late || (status && (status != -EIO || s->count > 1)))
 		return;
+	/* The advice for single records and their repair do not apply to an overwritten disk.
+	 */
+	if (rf_is_disk_overwritten(p, disk)) {
+		rf_scrub_forget_disk(p, disk);
+		return;
+	}
 	for (uint64_t n = s->from; n < s->from + s->count; n++) {
 		uint64_t at = record_at(&p->area.super, n).offset_bytes - base;
 
@@ -281,6 +291,9 @@ static void on_scrub_read(void *owner, uint32_t op, uint32_t disk, int status, b
 	}
 	if (is_own_area)
 		repair_constant_records(p, disk);
+	if (!s->from && lookup_finding(s, 0, disk))
+		rf_area_dispatch(p, &(struct rf_event){.kind = RF_EV_ADMIN,
+						       .admin.verb = RF_ADMIN_CHECK_AREA});
 }
 
 static uint64_t record_read_bytes(const struct rf_super *super, const struct record *r)

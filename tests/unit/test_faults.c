@@ -4,6 +4,7 @@
  * fail for a row that has no detector or no text. Mocks of the core's three views replace the
  * core.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -86,6 +87,12 @@ static void inject_fault(enum rf_fault fault)
 	case RF_FAULT_FENCE:
 		m->fence_status_overdue = true;
 		break;
+	case RF_FAULT_AREA_OVERWRITTEN:
+		core_self.disks_bad = core_self.disks_overwritten = 1;
+		break;
+	case RF_FAULT_DISK_NOT_SHARED:
+		core_self.unshared_node = 2;
+		break;
 	case RF_FAULT_QUORUM_DISK:
 		core_self.disks_bad = 1;
 		break;
@@ -163,6 +170,20 @@ static void every_fault_is_detected_and_described(void **state)
 		if (type->message)
 			assert_string_equal(report.text, type->message);
 	}
+}
+
+static void write_errors_name_their_cause(void **state)
+{
+	struct rf_fault_report report;
+
+	reset_daemon(state);
+	inject_fault(RF_FAULT_QUORUM_DISK);
+	core_self.write_error[0] = ENOSPC;
+	rf_faults_describe(&report, &daemon_state, 1, RF_FAULT_QUORUM_DISK);
+	assert_non_null(strstr(report.text, "thin pool"));
+	core_self.write_error[0] = EBUSY;
+	rf_faults_describe(&report, &daemon_state, 1, RF_FAULT_QUORUM_DISK);
+	assert_non_null(strstr(report.text, "mounted device"));
 }
 
 static void names_and_flags_are_unique(void **state)
@@ -251,6 +272,7 @@ static void quorum_disk_fault_has_variants(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(write_errors_name_their_cause),
 		cmocka_unit_test(every_fault_is_detected_and_described),
 		cmocka_unit_test(names_and_flags_are_unique),
 		cmocka_unit_test_setup(volume_fault_affects_only_its_volume, reset_daemon),

@@ -5,6 +5,7 @@
  * the old disks.
  */
 #include "open.h"
+#include "write_error.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -125,6 +126,9 @@ static int open_disk_device(const struct open_context *ctx, const char *path,
 		disk->is_read_only = true;
 		fd = open_device(path, O_RDONLY, is_buffered);
 	}
+	if (fd == -EBUSY)
+		return open_error(ctx, fd, "%s: Failed to open the quorum disk: %s. %s", path,
+				  rf_error_text(EBUSY), rf_write_error_advice(EBUSY));
 	if (fd < 0)
 		return open_error(ctx, fd == -ENOTBLK ? -EINVAL : fd,
 				  "%s: Failed to open the quorum disk: %s", path,
@@ -142,6 +146,8 @@ static int report_read_error(const struct open_context *ctx, const char *path, i
 static int report_no_superblock(const struct open_context *ctx, const char *path,
 				enum rf_locate_status status)
 {
+	char text[768];
+
 	if (status == RF_LOCATE_UNSUPPORTED)
 		return open_error(ctx, -EBADMSG,
 				  "%s: The quorum area has features that this release does not "
@@ -157,11 +163,23 @@ static int report_no_superblock(const struct open_context *ctx, const char *path
 				  "%s: No quorum area found. The device is the wrong one or is "
 				  "not formatted. Check it with `ringfence verify %s`",
 				  path, path);
-	return open_error(ctx, -ENOMEDIUM,
-			  "%s: The disk is blank and has no quorum area. If it replaces a "
-			  "failed quorum disk, run `ringfence repair --replace %s DISK...`, "
-			  "where DISK... are the other quorum disks",
-			  path, path);
+	rf_area_describe_blank(text, sizeof(text), path, known_superblock(ctx)->disk_count > 1);
+	return open_error(ctx, -ENOMEDIUM, "%s", text);
+}
+
+void rf_area_describe_blank(char *text, size_t bytes, const char *path, bool is_replaceable)
+{
+	if (is_replaceable)
+		snprintf(text, bytes,
+			 "%s: The disk is blank or was overwritten. If a majority of the "
+			 "quorum disks is intact, run `ringfence repair --replace %s DISK...`, "
+			 "where DISK... are the other quorum disks",
+			 path, path);
+	else
+		snprintf(text, bytes,
+			 "%s: The disk is blank or was overwritten, so the quorum area is "
+			 "lost. See RECOVER AN OVERWRITTEN AREA in ringfence-tasks(7)",
+			 path);
 }
 
 /*

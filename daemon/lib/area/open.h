@@ -106,5 +106,8 @@ int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *op
  * without a change to the disks or the configuration.
  */
 bool rf_area_error_is_transient(int rc);
+/* Describe a quorum disk that has lost its area. A disk is replaceable if others can restore
+ * it. */
+void rf_area_describe_blank(char *text, size_t bytes, const char *path, bool is_replaceable);
 
 #endif

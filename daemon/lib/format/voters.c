@@ -11,8 +11,8 @@ const char *rf_voters_warning(const struct rf_super *s)
 	if (voters == 2)
 		return "The cluster has two voters, and the quorum rule 'majority' requires "
 		       "the votes of both nodes to elect a leader. If either node is down, no "
-		       "failover is possible. Set --quorum survivors with `ringfence format` "
-		       "or `ringfence change`, or add a third voter.";
+		       "failover is possible. Run `ringfence change --quorum survivors`, or "
+		       "add a third voter.";
 	return "The cluster has only one voter. If that node is down, no failover is possible. "
-	       "Add more with the --voters option of `ringfence format` or `ringfence change`.";
+	       "Add more with `ringfence change --voters`.";
 }

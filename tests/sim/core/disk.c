@@ -60,6 +60,8 @@ static void format_disk(struct sim *w, uint32_t d)
 	const struct rf_mailbox mail = {.order = RF_ORDER_NONE};
 	uint8_t r[RF_RECORD_BYTES];
 
+	rf_super_encode(r, s, 0);
+	put_cell(w, d, 0, r);
 	for (uint32_t n = 1; n <= s->id.nodes; n++) {
 		rf_slot_encode(r, &s->id, n, &slot);
 		put_cell(w, d, rf_geo_slot(s, n), r);

@@ -400,6 +400,7 @@ void disk_copy_region(struct sim *w, uint32_t disk, uint32_t volume);
 void disk_snapshot(struct sim *w, uint32_t disk);
 /* Restores the disk's last snapshot, if one exists. */
 void disk_rollback(struct sim *w, uint32_t disk);
+void disk_erase(struct sim *w, uint32_t disk);
 void disk_drop_snapshot(struct sim *w, uint32_t disk);
 void fault_rollback(struct sim *w);
 

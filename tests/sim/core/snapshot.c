@@ -30,6 +30,11 @@ void disk_snapshot(struct sim *w, uint32_t disk)
 }
 
 /* Restores the snapshot. Writes in flight still reach the disk afterwards. */
+void disk_erase(struct sim *w, uint32_t disk)
+{
+	memset(w->disk[disk].cells, 0, cells_bytes(w));
+}
+
 void disk_rollback(struct sim *w, uint32_t disk)
 {
 	struct disk *d = &w->disk[disk];

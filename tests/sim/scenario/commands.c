@@ -376,6 +376,11 @@ static void cmd_rollback(struct script *s)
 	disk_rollback(s->w, disk);
 }
 
+static void cmd_erase(struct script *s)
+{
+	disk_erase(s->w, disk_of(s));
+}
+
 static void run_admin_command(struct script *s, uint32_t verb)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -591,6 +596,7 @@ static const struct {
 	{"ghosts", cmd_delayed_writes},
 	{"tears", cmd_torn_writes},
 	{"snapshot", cmd_snapshot},
+	{"erase", cmd_erase},
 	{"rollback", cmd_rollback},
 	{"put", cmd_put},
 	{"order-stop", cmd_request_stop},

@@ -8,6 +8,7 @@
  * commands start together, at most one continues, unless one stalls between verifying the ID
  * and writing. Even then, only one new area can replace the old area (rule AREA_FROZEN).
  */
+#include "daemon/lib/format/signature.h"
 #include "change.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/utf8.h"
@@ -96,6 +97,7 @@ static bool write_record_to_disks(const struct rf_area *disk_set,
 			continue;
 		repair_device_header(disk_set, d, io.iov_base);
 		rf_change_record_encode(io.iov_base, n);
+		rf_guard_add(io.iov_base);
 		if (pwritev2(disk_set->fd[d], &io, 1, (off_t)change_record_offset(disk_set, d),
 			     RWF_DSYNC) == RF_STRIDE_MIN)
 			good |= 1u << d;

@@ -4,6 +4,7 @@
  * built in memory. Marks the old area as moved, freezes it to block further claims, and erases
  * it.
  */
+#include "daemon/lib/format/signature.h"
 #include "change.h"
 #include "daemon/lib/sys/clock.h"
 
@@ -63,6 +64,8 @@ static int write_new_area_disk(struct change *c, unsigned i, uint8_t *image)
 	s.area_offset_bytes = c->plan.offset_bytes[i];
 	memcpy(s.device_id, d->device_id, sizeof(s.device_id));
 	rf_super_encode(image, &s, 0);
+	if (!s.area_offset_bytes)
+		rf_guard_add(image);
 	rf_super_encode(image + rf_geo_backup_super(&s), &s, 1);
 	for (uint64_t end = change_area_bytes(&s); end && !rc;) {
 		size_t bytes = end < DISK_READ_MAX ? (size_t)end : DISK_READ_MAX;

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "daemon/lib/format/signature.h"
 #include "disk.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
@@ -128,6 +129,7 @@ static int report_probe_result(const struct disk *d)
 static bool has_no_other_signature(const char *path)
 {
 	blkid_probe pr = blkid_new_probe_from_filename(path);
+	const char *label;
 	bool nothing;
 
 	if (!pr)
@@ -138,7 +140,9 @@ static bool has_no_other_signature(const char *path)
 	 * blkid_do_safeprobe() returns 1 if it finds no signature, 0 if it finds one, and a
 	 * negative value if the result is uncertain.
 	 */
-	nothing = blkid_do_safeprobe(pr) == 1;
+	nothing = blkid_do_safeprobe(pr) == 1 ||
+		  (!blkid_probe_lookup_value(pr, "LABEL", &label, NULL) &&
+		   !strcmp(label, RF_GUARD_LABEL));
 	blkid_free_probe(pr);
 	return nothing;
 }

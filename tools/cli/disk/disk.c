@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <mntent.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -256,4 +257,22 @@ int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned c
 	}
 	free(buf);
 	return rc;
+}
+
+bool disk_find_mount_point(const struct stat *dev, char *where, size_t bytes)
+{
+	FILE *f = setmntent("/proc/self/mounts", "r");
+	struct mntent *m;
+	struct stat st;
+	bool found = false;
+
+	while (f && !found && (m = getmntent(f)))
+		if (m->mnt_fsname[0] == '/' && !stat(m->mnt_fsname, &st) &&
+		    S_ISBLK(st.st_mode) && st.st_rdev == dev->st_rdev) {
+			snprintf(where, bytes, "%s", m->mnt_dir);
+			found = true;
+		}
+	if (f)
+		endmntent(f);
+	return found;
 }

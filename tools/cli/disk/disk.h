@@ -114,6 +114,9 @@ int disk_open(struct disk *d, const char *path, int flags);
  * returns RF_EXIT_IO or RF_EXIT_PERMISSION.
  */
 int disk_reopen_writable(struct disk *d, bool exclusive);
+struct stat;
+/* Stores the mount point of a block device in `where`. Returns false if it is not mounted. */
+bool disk_find_mount_point(const struct stat *dev, char *where, size_t bytes);
 void disk_close(struct disk *d);
 /*
  * Reads from an absolute device offset into a buffer from disk_alloc_buffer(). The offset and

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "daemon/lib/area/write_error.h"
 #include "device_stack.h"
 #include "doctor.h"
 #include "daemon/lib/area/device_id.h"
@@ -57,7 +58,8 @@ static bool check_area_found(const struct disk *d)
 	doctor_report(
 		DOCTOR_FAIL, "area", d->path,
 		"Check the device path in the configuration. For a new cluster, create the "
-		"area with `ringfence format`.",
+		"area with `ringfence format`. If the device had an area, see RECOVER AN "
+		"OVERWRITTEN AREA in ringfence-tasks(7).",
 		"No ringfence quorum area was found at the start or the end of the device.");
 	return false;
 }
@@ -75,7 +77,7 @@ static void check_disk_sector_sizes(const struct disk *d)
 			      d->logical_bytes, s->sector_bytes);
 	else if (d->is_block_device && d->physical_bytes > s->id.stride_bytes)
 		doctor_report(DOCTOR_FAIL, "sectors", d->path,
-			      "Reformat the area on this device with `ringfence format`.",
+			      "Move the area to other disks with `ringfence change --disks`.",
 			      "The device has physical sectors of %u bytes, but the quorum "
 			      "records are only %u bytes apart. Two nodes would write to the "
 			      "same physical sector.",
@@ -191,6 +193,24 @@ static void check_disk_writable(const struct disk *d)
 	if (d->is_block_device && ioctl(d->fd, BLKROGET, &ro) == 0 && ro)
 		doctor_report(DOCTOR_FAIL, "device", d->path, "Remove the write protection.",
 			      "The device is write-protected.");
+}
+
+/*
+ * Warns if a quorum disk is mounted. A kernel without CONFIG_BLK_DEV_WRITE_MOUNTED refuses to
+ * open it for writing (bdev_may_open() in block/bdev.c), and some kernels fail each write
+ * instead.
+ */
+static void check_disk_not_mounted(const struct disk *d)
+{
+	char where[256];
+	struct stat st;
+
+	if (d->is_block_device && !fstat(d->fd, &st) &&
+	    disk_find_mount_point(&st, where, sizeof(where)))
+		doctor_report(DOCTOR_WARN, "device", d->path, RF_MOUNTED_DISK_REMEDY,
+			      "The quorum disk is mounted on %s. If the kernel refuses writes "
+			      "to a mounted device, ringfenced cannot renew its leases.",
+			      where);
 }
 
 static void check_working_paths(const char *path, dev_t device)
@@ -376,6 +396,7 @@ static bool check_quorum_disk(struct doctor *d, unsigned a, const char *path)
 		return false;
 	worker_set_activity(path, "reading the quorum area");
 	check_disk_writable(disk);
+	check_disk_not_mounted(disk);
 	if (disk_locate(disk, true) || !check_area_found(disk)) {
 		disk_close(disk);
 		return false;

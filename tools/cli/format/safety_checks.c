@@ -8,7 +8,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "daemon/lib/format/signature.h"
 #include "format.h"
 #include "tools/common/tool.h"
 
@@ -43,6 +43,9 @@ static void report_signature(const struct disk *d, blkid_probe pr, unsigned *cou
 		return;
 	}
 	if (blkid_probe_lookup_value(pr, "TYPE", &type, NULL))
+		return;
+	/* check_existing_area() has reported the area to which a guard signature belongs. */
+	if (d->found != FOUND_NOTHING && !d->base_bytes && !strcmp(type, RF_GUARD_TYPE))
 		return;
 	blkid_probe_lookup_value(pr, "SBMAGIC_OFFSET", &offset, NULL);
 	blkid_probe_lookup_value(pr, "USAGE", &usage, NULL);
@@ -159,24 +162,6 @@ int format_check_no_live_nodes(const struct disk *d)
 	return rc;
 }
 
-static bool find_mount_point(const struct stat *dev, char *where, size_t bytes)
-{
-	FILE *f = setmntent("/proc/self/mounts", "r");
-	struct mntent *m;
-	struct stat st;
-	bool found = false;
-
-	while (f && !found && (m = getmntent(f)))
-		if (m->mnt_fsname[0] == '/' && !stat(m->mnt_fsname, &st) &&
-		    S_ISBLK(st.st_mode) && st.st_rdev == dev->st_rdev) {
-			snprintf(where, bytes, "%s", m->mnt_dir);
-			found = true;
-		}
-	if (f)
-		endmntent(f);
-	return found;
-}
-
 static bool is_swap_device(const struct stat *dev)
 {
 	FILE *f = fopen("/proc/swaps", "re");
@@ -235,7 +220,7 @@ static void check_block_device_use(const struct disk *d, unsigned *count, bool f
 
 	if (fstat(d->fd, &st))
 		return;
-	if (find_mount_point(&st, user, sizeof(user)))
+	if (disk_find_mount_point(&st, user, sizeof(user)))
 		report_format_obstacle(d, count, force, "The device is in use: mounted on ",
 				       user);
 	if (is_swap_device(&st))

@@ -13,6 +13,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "daemon/lib/format/signature.h"
 #include "daemon/lib/sys/clock.h"
 #include "format.h"
 #include "daemon/lib/format/timing.h"
@@ -54,6 +55,8 @@ static void encode_initial_record(void *raw, const struct format_plan *p, unsign
 	case RF_KIND_SUPERBLOCK:
 		super = make_disk_superblock(p, disk);
 		rf_super_encode(raw, &super, r->part);
+		if (!r->part && !super.area_offset_bytes)
+			rf_guard_add(raw);
 		break;
 	case RF_KIND_SLOT:
 		rf_slot_encode(raw, id, r->index,

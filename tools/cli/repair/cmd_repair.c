@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/signature.h"
 #include "tools/cli/fence/node_alive.h"
 #include "tools/cli/output.h"
 #include "repair.h"
@@ -367,6 +368,28 @@ static int check_repair_options(void)
 	return rc;
 }
 
+/* Adds the guard signature to a disk that lacks it, and returns an exit code. */
+static int restore_guard_signature(struct disk *d)
+{
+	void *header = disk_alloc_buffer(RF_STRIDE_MIN);
+	struct rf_super s;
+	int rc = 0;
+
+	if (d->super.place != RF_PLACE_END && !disk_read(d, header, RF_STRIDE_MIN, 0) &&
+	    rf_super_decode(header, &s) == RF_RECORD_OK && rf_guard_add(header) &&
+	    !(rc = disk_reopen_writable(d, false))) {
+		rc = disk_write(d, header, RF_STRIDE_MIN, 0);
+		if (rc)
+			rc = disk_fail_io(d, rc, "Failed to write the guard signature");
+		else if (!tool.json)
+			note("%s: Added the signature that shows other programs that the "
+			     "device is in use.",
+			     d->path);
+	}
+	free(header);
+	return rc;
+}
+
 static int run_repair(int argc, char **argv)
 {
 	struct repair_context w;
@@ -392,6 +415,8 @@ static int run_repair(int argc, char **argv)
 					: repair_area(&w);
 	if (!rc && !dry_run)
 		rc = disk_set_check_not_copied(&w.set);
+	for (unsigned i = 0; i < w.set.count && !rc && !dry_run; i++)
+		rc = restore_guard_signature(&w.set.disk[i]);
 	disk_set_close(&w.set);
 	return rc;
 }

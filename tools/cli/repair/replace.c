@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/signature.h"
 #include "daemon/lib/area/device_id.h"
 #include "daemon/lib/sys/clock.h"
 #include "tools/cli/format/format.h"
@@ -251,6 +252,8 @@ static int write_and_verify_record(const struct disk *d, const void *raw, uint32
 	int rc;
 
 	memcpy(buf, raw, RF_RECORD_BYTES);
+	if (!at)
+		rf_guard_add(buf);
 	rc = disk_write(d, buf, stride, at);
 	if (!rc)
 		rc = disk_read(d, buf, RF_RECORD_BYTES, at);

@@ -76,8 +76,8 @@ static void verify_sector_sizes(const struct disk_set *set, struct findings *out
 	if (d->logical_bytes > d->super.sector_bytes || unit > d->super.id.stride_bytes) {
 		finding_add(out, set, SEV_FOREIGN, i, NULL,
 			    "Records of different nodes could share a sector and overwrite "
-			    "each other. Move the area to a device with smaller sectors, or "
-			    "reformat it.",
+			    "each other. Move the area to other disks with `ringfence change "
+			    "--disks`.",
 			    "The area was formatted for %u-byte sectors with records %u bytes "
 			    "apart, but the device has %u-byte logical and %u-byte physical "
 			    "sectors.",

@@ -326,7 +326,8 @@ static void verify_volume_descriptor(struct volume_check *w, char (*names)[RF_NA
 	for (v = 0; v < w->volume; v++)
 		if (!strcmp(names[v], d.name)) {
 			finding_add(w->out, w->set, SEV_DAMAGE, 0, &r,
-				    "Volume names must be unique. Reformat the quorum area.",
+				    "Volume names must be unique. Rename one with `ringfence "
+				    "change --volume-rename`.",
 				    "The volume has the same name as volume %u, '%s'.", v,
 				    d.name);
 		}

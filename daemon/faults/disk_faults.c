@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Describes the faults of quorum disks that the protocol core detects. See disk_faults.h. */
+#include <stdio.h>
+#include <string.h>
+
+#include "daemon/faults/faults.h"
+#include "daemon/lib/area/write_error.h"
+#include "daemon/node/daemon.h"
+#include "disk_faults.h"
+#include "ringfence/error.h"
+
+static struct rf_core_self get_core_view(const struct area_state *p)
+{
+	struct rf_core_self self;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	return self;
+}
+
+/* Store the path of a disk in the report. A long path keeps its end, which identifies it best.
+ */
+static void set_report_disk(struct rf_fault_report *r, const struct area_state *p,
+			    uint32_t disk)
+{
+	const char *path =
+		p->area.disks.disk[p->area.path[disk] == UINT32_MAX ? 0 : p->area.path[disk]];
+	size_t length = strlen(path), capacity = sizeof(r->device) - 1;
+
+	snprintf(r->device, sizeof(r->device), "%.*s", (int)capacity,
+		 length > capacity ? path + length - capacity : path);
+}
+
+bool rf_is_disk_overwritten(const struct area_state *p, uint32_t disk)
+{
+	return get_core_view(p).disks_overwritten >> disk & 1;
+}
+
+bool rf_has_overwritten_disk(const struct area_state *p)
+{
+	return get_core_view(p).disks_overwritten;
+}
+
+void rf_describe_overwritten_disk(struct rf_fault_report *r, const struct volume_state *m)
+{
+	struct rf_core_self self = get_core_view(m->area_state);
+	uint32_t disks = self.disks_overwritten;
+
+	set_report_disk(r, m->area_state, disks ? (uint32_t)__builtin_ctz(disks) : 0);
+	snprintf(r->text, sizeof(r->text),
+		 "The quorum area on %.100s was overwritten, for example by mkfs. This node no "
+		 "longer writes to that disk. %s",
+		 r->device,
+		 (uint32_t)__builtin_popcount(disks) > self.disks / 2
+			 ? "No node can lead. See RECOVER AN OVERWRITTEN AREA in "
+			   "ringfence-tasks(7)."
+			 : "Replace the disk with `ringfence repair --replace`.");
+}
+
+bool rf_has_unshared_peer(const struct area_state *p)
+{
+	return get_core_view(p).unshared_node;
+}
+
+void rf_describe_unshared_peer(struct rf_fault_report *r, const struct volume_state *m)
+{
+	set_report_disk(r, m->area_state, 0);
+	snprintf(r->text, sizeof(r->text),
+		 "Another host runs as node %u, but its writes do not appear on %.100s. One "
+		 "host uses a copy of the disk, so both can lead. Stop ringfenced on the host "
+		 "with the copy, and attach the shared disk there.",
+		 get_core_view(m->area_state).unshared_node, r->device);
+}
+
+bool rf_describe_write_error(struct rf_fault_report *r, const struct area_state *p,
+			     uint32_t disk)
+{
+	int error = get_core_view(p).write_error[disk];
+	const char *advice = rf_write_error_advice(error);
+
+	if (advice)
+		snprintf(r->text, sizeof(r->text), "Quorum disk %.100s fails writes: %s. %s",
+			 r->device, rf_error_text(error), advice);
+	return advice;
+}
