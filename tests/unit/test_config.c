@@ -85,7 +85,9 @@ static void parses_every_key(void **state)
 {
 	(void)state;
 	assert_int_equal(parse(EVERYTHING), 0);
-	assert_string_equal(warnings, "");
+	assert_string_equal(warnings,
+			    "c:8: multicast: Heartbeats are sent to port 9000, but this host "
+			    "listens on port 7500. Set the port with the key \"port\".\n");
 	assert_string_equal(c.cluster, "prod.eu-1");
 	assert_int_equal(c.node, 7);
 	assert_int_equal(c.net.groups, 2);

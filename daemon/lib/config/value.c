@@ -10,6 +10,9 @@
 #include "address.h"
 #include "parse.h"
 
+/* `ringfenced --check-config` prints this word for a key that is not set. */
+#define UNSET_VALUE "none"
+
 static int set_text(struct config_parser *p, const char *key, const char *value, char *to,
 		    size_t bytes)
 {
@@ -199,7 +202,7 @@ static int parse_list(struct config_parser *p, const char *key, const char *valu
 	char item[RF_CONFIG_VALUE_BYTES];
 	bool any = false;
 
-	if (parse_item == rf_value_add_host && has_empty_entry(value))
+	if (!strcmp(key, "hosts") && has_empty_entry(value))
 		return parse_error(p, "%s has an empty entry. Write - for an unused node ID.",
 				   key);
 	while (*(value += strspn(value, RF_LIST_SEPARATORS))) {
@@ -263,7 +266,7 @@ static bool is_placeholder_peer(const union rf_net_addr *a, const char *name)
 		       a->in.sin_addr.s_addr == INADDR_BROADCAST;
 	if (a->sa.sa_family == AF_INET6)
 		return IN6_IS_ADDR_UNSPECIFIED(&a->in6.sin6_addr);
-	return !strcasecmp(name, "none");
+	return !strcasecmp(name, UNSET_VALUE);
 }
 
 static void check_ipv6_peer(struct config_parser *p, const char *item, const struct in6_addr *a)
