@@ -4,7 +4,6 @@
 #include <sys/mman.h>
 
 #include "daemon/io/helper_client.h"
-#include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "daemon/reload/peer_names.h"
 #include "network_probe.h"
@@ -62,15 +61,6 @@ static void on_probe_reply(void *daemon, const struct rf_helper_request *q,
 	(void)fd;
 }
 
-static void on_probe_exit(void *daemon, bool had_pending)
-{
-	(void)had_pending;
-	probe.finding.state = RF_NET_USABLE;
-	rf_log(RF_LOG_WARNING, "The helper process ringfence-net exited. Interfaces and routes "
-			       "are not checked until you restart ringfenced.");
-	((struct daemon *)daemon)->helper_died = true;
-}
-
 const struct rf_net_finding *rf_network_probe_poll(const struct daemon *d, bool has_loss,
 						   uint64_t now_ns)
 {
@@ -90,8 +80,7 @@ const struct rf_net_finding *rf_network_probe_poll(const struct daemon *d, bool 
 
 int rf_network_probe_start(struct daemon *d)
 {
-	static const struct rf_helper_ops ops = {.on_reply = on_probe_reply,
-						 .on_exit = on_probe_exit};
+	static const struct rf_helper_ops ops = {.on_reply = on_probe_reply};
 
 	probe.config = mmap(NULL, sizeof(*probe.config), PROT_READ | PROT_WRITE,
 			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);

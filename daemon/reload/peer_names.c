@@ -112,14 +112,6 @@ static void on_lookup_reply(void *daemon, const struct rf_helper_request *q,
 	peer->error = r->error;
 }
 
-static void on_resolver_exit(void *daemon, bool had_pending)
-{
-	(void)had_pending;
-	rf_log(RF_LOG_WARNING, "The helper process ringfence-dns exited. Host names in `peers` "
-			       "keep their last addresses until you restart ringfenced.");
-	((struct daemon *)daemon)->helper_died = true;
-}
-
 static void submit_lookups(const struct daemon *d)
 {
 	struct rf_helper_request q = {0};
@@ -181,8 +173,7 @@ void rf_peer_names_get_config(const struct daemon *d, struct rf_net_config *c)
 
 int rf_peer_names_start(struct daemon *d)
 {
-	static const struct rf_helper_ops ops = {.on_reply = on_lookup_reply,
-						 .on_exit = on_resolver_exit};
+	static const struct rf_helper_ops ops = {.on_reply = on_lookup_reply};
 
 	resolver.peer = mmap(NULL, RF_NET_PEERS_MAX * sizeof(*resolver.peer),
 			     PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -21,6 +21,10 @@ done
 lab_nodes 1 2 3
 await_fault 1 local-network 'peer name two does not resolve on this host'
 
+# The rest of the test runs with restarted helper processes.
+for name in ringfence-dns ringfence-net; do
+	kill -KILL "$(pgrep -P "${LAB_DAEMON[1]}" -x $name)"
+done
 say $'10.99.0.1 one\n10.99.0.77 two' >"$LAB/hosts"
 await_fault 1 no-network '^Node 2 .*receives no network heartbeats from this host. The cause is at that host'
 await_fault 2 no-network 'do not reach this host. The cause is at this host'

@@ -5,6 +5,7 @@
 
 # has_fault NODE CAUSE TEXT: succeed if the node reports the fault with a matching message.
 has_fault() {
+	# shellcheck disable=SC2016 # The variables belong to jq.
 	tool "$1" --json status | json_true --arg cause "$2" --arg text "$3" \
 		'(.areas[0].health | contains($cause)) and
 		 (.volumes[0] | .trouble_cause == $cause and (.trouble | test($text)))'

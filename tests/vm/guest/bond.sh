@@ -68,6 +68,7 @@ for mode in multicast peers; do
 	lasts 3500 # This exceeds the time after which a loss is reported.
 	await "the nodes are still connected" is_settled
 	is "$mode: no fault and no leader change" "$incidents" "$(count_incidents)"
+	[ "$incidents" = "$(count_incidents)" ] || tail -n 25 /tmp/rf/[12].log
 
 	ip -n b link set p$leader$second down
 	await "the loss of both ports is reported" has_status $leader 'bond0 of this host has no carrier'
