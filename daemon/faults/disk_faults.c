@@ -30,11 +30,6 @@ static void set_report_disk(struct rf_fault_report *r, const struct area_state *
 		 length > capacity ? path + length - capacity : path);
 }
 
-bool rf_is_disk_overwritten(const struct area_state *p, uint32_t disk)
-{
-	return get_core_view(p).disks_overwritten >> disk & 1;
-}
-
 bool rf_has_overwritten_disk(const struct area_state *p)
 {
 	return get_core_view(p).disks_overwritten;

@@ -10,7 +10,6 @@ struct area_state;
 struct rf_fault_report;
 struct volume_state;
 
-bool rf_is_disk_overwritten(const struct area_state *area_state, uint32_t disk);
 bool rf_has_overwritten_disk(const struct area_state *area_state);
 void rf_describe_overwritten_disk(struct rf_fault_report *report,
 				  const struct volume_state *volume);

@@ -4,7 +4,6 @@
 
 #include "daemon/node/daemon.h"
 #include "daemon/lib/area/open.h"
-#include "daemon/faults/disk_faults.h"
 #include "reopen.h"
 #include "scrub.h"
 

@@ -9,7 +9,6 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
-#include "daemon/faults/disk_faults.h"
 #include "reopen.h"
 #include "ringfence/error.h"
 #include "scrub.h"
@@ -27,6 +26,14 @@
  * write.
  */
 #define READS_TO_CONFIRM 3u
+
+bool rf_is_disk_overwritten(const struct area_state *p, uint32_t disk)
+{
+	struct rf_core_self self;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	return self.disks_overwritten >> disk & 1;
+}
 
 const char *rf_scrub_device_path(const struct area_state *p, uint32_t disk)
 {

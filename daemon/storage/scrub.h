@@ -95,6 +95,8 @@ uint32_t rf_scrub_damaged_count(const struct area_state *area_state, uint32_t di
 void rf_scrub_describe(const struct rf_scrub_finding *finding, char *text, size_t bytes);
 /* Returns true if enough consecutive reads have found the record corrupt. */
 bool rf_scrub_is_confirmed(const struct rf_scrub_finding *finding);
+/* Returns true if the disk no longer holds the area (rule OVERWRITTEN). */
+bool rf_is_disk_overwritten(const struct area_state *area_state, uint32_t disk);
 /* Returns the configured path of a disk, or "" if the disk has not been found. */
 const char *rf_scrub_device_path(const struct area_state *area_state, uint32_t disk);
 
