@@ -49,7 +49,7 @@
 #define RR_PRIORITY 1
 #define SHUTDOWN_POLL_NS 200000000u
 #define LOG_FLUSH_TIMEOUT_NS 1000000000u
-#define BASE_FILES 39u
+#define BASE_FILES 41u
 
 static struct daemon the_daemon;
 static struct {
