@@ -2,6 +2,7 @@
 /* Validates the IP addresses of `ringfence setup service`. */
 #include <string.h>
 
+#include "ringfence/error.h"
 #include "spec.h"
 
 /* Returns why a host cannot use an address (RFC 1122, 3.2.1.3; RFC 4291), or NULL. */
@@ -82,7 +83,7 @@ int spec_check_addresses(const struct service_spec *r)
 		if (found < 0)
 			return fail(RF_EXIT_IO,
 				    "Failed to list the IP addresses of this host: %s.",
-				    strerror(-found));
+				    rf_error_text(-found));
 		if (found)
 			return fail(RF_EXIT_UNSAFE,
 				    "--address %s is already assigned to %s. A service address "
