@@ -5,6 +5,7 @@
 # restarts the daemons, hands the volume over while the database hangs during its stop, cuts the
 # power, and reboots each host. No acknowledged row may be lost.
 . "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/database.sh"
 
 rests() {

@@ -4,6 +4,7 @@
 # Runs the container and the libvirt guest of ringfence-services(7). Each must move to the other
 # host after a handover, and back after a power failure.
 . "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
 
 # tour SERVICE PROGRAM CONDITION...: the condition gets the host and the number of starts.

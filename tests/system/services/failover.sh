@@ -4,6 +4,7 @@
 # Installs a service on two hosts with one command, moves it, and checks the default failover
 # after a failed unit and after a network failure. An orderly stop must cause no failover.
 . "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
 
 names=('' a b)

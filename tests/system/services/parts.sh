@@ -4,6 +4,7 @@
 # Removes the addresses, the filesystem and the device of a running service. Each loss must be
 # reported, and must be repaired or cause a failover.
 . "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
 
 app=(ringfence setup service app --mount /srv/app --address 192.0.2.20/24 --address fd99::20/64)

@@ -5,6 +5,7 @@
 # test runs the generated units with XFS, two addresses and a program that ignores SIGTERM. A
 # host whose cleanup is incomplete must not lead.
 . "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/service-hosts.sh"
 
 # nouuid: both hosts have one kernel.

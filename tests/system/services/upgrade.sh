@@ -5,6 +5,7 @@
 # hang until systemd restarts it. The database process, the client session and the epoch must
 # remain the same.
 . "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/database.sh"
 . "$(dirname "$0")/../deb/units.sh"
 
