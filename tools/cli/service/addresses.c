@@ -23,7 +23,7 @@ static const char *find_address_defect(const struct service_address *a)
 	host_mask = a->prefix < 31 ? UINT32_MAX >> a->prefix : UINT32_MAX;
 	if ((ip & host_mask) == host_mask)
 		return "a broadcast address";
-	return ip & host_mask ? NULL : "the address of the network";
+	return (ip & host_mask) ? NULL : "the address of the network";
 }
 
 int spec_resolve_address(struct service_spec *r, unsigned i)
