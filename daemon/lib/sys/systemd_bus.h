@@ -13,14 +13,24 @@
 #define RF_SYSTEMD "org.freedesktop.systemd1"
 #define RF_SYSTEMD_PATH "/org/freedesktop/systemd1"
 
-#define RF_BUS_FUNCTIONS(F)                                                                   \
-	F(new)                                                                                \
-	F(set_address) F(start) F(open_system) F(set_method_call_timeout) F(is_ready)         \
-		F(process) F(wait) F(path_encode) F(get_property_strv) F(get_property_string) \
-			F(get_property_trivial) F(call) F(call_method)                        \
-				F(message_new_method_call) F(message_append_strv)             \
-					F(message_enter_container) F(message_read)            \
-						F(message_unref) F(close_unref)
+#define RF_BUS_FUNCTIONS(F)        \
+	F(new)                     \
+	F(set_address)             \
+	F(start)                   \
+	F(open_system)             \
+	F(set_method_call_timeout) \
+	F(is_ready)                \
+	F(process)                 \
+	F(wait)                    \
+	F(path_encode)             \
+	F(get_property_strv)       \
+	F(get_property_string)     \
+	F(get_property_trivial)    \
+	F(call)                    \
+	F(call_method)             \
+	F(message_new_method_call) \
+	F(message_append_strv)     \
+	F(message_enter_container) F(message_read) F(message_unref) F(close_unref)
 #define RF_BUS_POINTER(name) typeof(sd_bus_##name) *name;
 
 /* Holds the functions of sd-bus(3), which are valid after rf_bus_connect() has succeeded. */
