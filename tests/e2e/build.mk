@@ -105,6 +105,16 @@ E2E_TESTS := \
 	tests/e2e/persistent-marker.sh \
 	tests/e2e/derived-timings.sh \
 	tests/e2e/default-disks.sh \
+	tests/e2e/change/retire.sh \
+	tests/e2e/network-faults.sh \
+	tests/e2e/network-peers.sh \
+	tests/e2e/disk-overwritten.sh \
+	tests/e2e/disk-not-shared.sh \
+	tests/e2e/disk-write-refused.sh \
+	tests/e2e/host-renamed.sh \
+	tests/e2e/helper-crash.sh \
+	tests/e2e/run-full.sh \
+	tests/e2e/memory-limit.sh \
 	tests/e2e/write-checker.sh \
 	tests/e2e/leaderless-reasons.sh
 

@@ -72,6 +72,8 @@ $(B)/tests/watchdog-policy: private LDLIBS += -Wl,--wrap=unlink
 $(call rf_unit_test,daemon,test_verdict.c support.c)
 $(call rf_unit_test,daemon,test_path_count.c support.c)
 $(call rf_unit_test,daemon,test_timing_monitor.c support.c)
+$(call rf_unit_test,daemon,test_config_values.c support.c)
+$(call rf_unit_test,daemon,test_memory_limit.c)
 
 $(call rf_unit_test,fencer,test_chain.c)
 $(call rf_unit_test,fencer,test_multi_device.c)
@@ -106,5 +108,6 @@ $(call rf_unit_test,cli,test_node_stopped.c)
 $(call rf_unit_test,cli,test_fence_proof.c)
 $(call rf_unit_test,cli,test_cluster_setup.c)
 $(call rf_unit_test,cli,test_derive.c)
+$(call rf_unit_test,cli,test_host_names.c)
 
 $(call rf_unit_test,library,test_library.c)
