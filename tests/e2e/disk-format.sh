@@ -81,7 +81,7 @@ if mount "$LAB_DEV" "$LAB/mnt" 2>/dev/null; then
 	LAB_MOUNTS+=("$LAB/mnt")
 	expect_exit 107 make_area "$LAB_DEV"
 	expect_output "in use: mounted on .*/mnt"
-	umount "$LAB/mnt"
+	lab_unmount "$LAB/mnt"
 fi
 
 lab_disk held 32

@@ -56,5 +56,5 @@ if ! dd if=/dev/zero of="$LAB_AREA" bs=1M seek=20 count=1 oflag=direct 2>/dev/nu
 	never 5 "the daemon asks for a bug report" lab_has_logged 1 restart-needed
 	say "checked EBUSY"
 fi
-expect_exit 0 umount "$LAB/mnt"
+expect_exit 0 lab_unmount "$LAB/mnt"
 must 30 "the node recovers after the unmount" has_recovered

@@ -105,6 +105,6 @@ tool 1 handover --to 2 "$LAB_VOLUME" >/dev/null 2>&1
 must 10 "node 2 reports the mounted file system" has_fault 2
 must 10 "node 1 leads again" lab_is_leader 1
 lab_has_logged_since 2 "$lines" ' active volume=' && lab_fail "node 2 led with a mounted file system"
-umount "$LAB/mnt"
+lab_unmount "$LAB/mnt"
 must 10 "the fault is cleared" eval '! has_fault 2'
 hand_to 2

@@ -145,3 +145,10 @@ lab_path_fail() {
 lab_path_repair() {
 	rm -f "$LAB_DISKS/path$1/no-read" "$LAB_DISKS/path$1/no-write"
 }
+
+# lab_unmount DIRECTORY: unmount a filesystem in every mount namespace. `ip netns exec` copies all
+# mounts, so a daemon of a concurrent test can keep the device busy after umount. Removing the
+# mount point detaches those copies (mount_namespaces(7)).
+lab_unmount() {
+	umount "$1" && rmdir "$1"
+}
