@@ -82,6 +82,9 @@ static void helper_persists_updates(void **state)
 	open_seen(&s, 2);
 	snprintf(s.persistent_path, sizeof(s.persistent_path), "%s", lasting);
 	helper = s;
+	/* A new helper always writes once, because its predecessor may not have saved. */
+	rf_seen_epochs_sync(&helper);
+	assert_int_equal(unlink(lasting), 0);
 	rf_seen_epochs_sync(&helper);
 	assert_int_equal(access(lasting, F_OK), -1); /* nothing new: nothing is written */
 	rf_seen_epochs_update(&s, 1, 12);

@@ -230,6 +230,8 @@ static void manual_page_matches(void **state)
 
 	(void)state;
 	assert_non_null(f);
+	while (fgets(line, sizeof(line), f) && strcmp(line, "## PROFILES\n"))
+		;
 	while (fgets(line, sizeof(line), f))
 		for (size_t i = 0; i < COUNT(rows); i++) {
 			size_t n = strlen(rows[i].label);
