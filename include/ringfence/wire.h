@@ -213,7 +213,7 @@ struct rf_wire_condition {
 struct rf_wire_report {
 	__u8 kind; /* Always RF_WIRE_REPORT. */
 	__u8 count;
-	__le16 first; /* Number of the first volume. */
+	__le16 first;    /* Number of the first volume. */
 	__le32 host_sum; /* CRC-32C of the sender's host name, which its slot contains. */
 	struct rf_wire_condition volume[RF_WIRE_REPORT_VOLUMES];
 } __attribute__((packed));

@@ -122,7 +122,7 @@ const char *service_mount_find_fault(const char *number, const char *directory,
 		dup2(result[1], 0);
 		close_range(1, ~0u, 0);
 		fault = (unsigned char)probe_mount(number, directory);
-		_exit(write(0, &fault, 1) != 1);
+		_exit(write(0, &fault, 1) == 1 ? 0 : 1);
 	}
 	close(result[1]);
 	if (poll(&(struct pollfd){.fd = result[0], .events = POLLIN}, 1,

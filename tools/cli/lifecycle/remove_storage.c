@@ -190,8 +190,9 @@ static int release_volume(const struct removal *r, const struct rf_config_volume
 			rf_fence_args_add(&args, "device=%s",
 					  rf_config_device(&r->config, v, i));
 	status = host_run(hosts_local(), &command, &output);
-	for (const char *line = strtok(output.text, "\n"); line; line = strtok(NULL, "\n"))
-		note("%s", line);
+	for (char *rest = output.text, *line; (line = strsep(&rest, "\n"));)
+		if (*line)
+			note("%s", line);
 	host_output_free(&output);
 	return status ? host_report_failure(hosts_local(), status,
 					    "remove the reservation keys")

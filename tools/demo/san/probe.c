@@ -27,7 +27,11 @@ int main(int argc, char **argv)
 		errx(1, "%s: %s", argv[1], ringfence_error(handle));
 	snprintf(sector, sizeof(sector), "epoch %" PRIu64, ringfence_epoch(handle));
 	fd = open(argv[2], O_WRONLY | O_DIRECT);
-	if (fd < 0 || lseek(fd, -SECTOR, SEEK_END) < 0 || write(fd, sector, SECTOR) != SECTOR)
+	if (fd < 0) {
+		warn("%s: Failed to open the device", argv[2]);
+		return 1;
+	}
+	if (lseek(fd, -SECTOR, SEEK_END) < 0 || write(fd, sector, SECTOR) != SECTOR)
 		err(1, "%s: Failed to write the last sector", argv[2]);
 	close(fd);
 	ringfence_release(handle);
