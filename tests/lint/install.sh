@@ -42,7 +42,7 @@ expected() {
 	echo "755 usr/lib/ocf/resource.d/ringfence/volume"
 	for f in ringfenced.service ringfence-exporter.service ringfence-leader@.target \
 		ringfence-is-leader@.service ringfence-is-not-leader@.service \
-		ringfence-target.service; do
+		ringfence-gates.service ringfence-target.service; do
 		echo "644 usr/lib/systemd/system/$f"
 	done
 	for f in chroot modules reboot; do echo "644 usr/share/ringfence/systemd/hooks-$f.conf"; done

@@ -70,3 +70,11 @@ bool rf_guard_add(void *first_stride)
 	memcpy(at, &guard, sizeof(guard));
 	return true;
 }
+
+void rf_guard_remove(void *first_stride)
+{
+	uint8_t *at = (uint8_t *)first_stride + EXT_MAGIC_OFFSET;
+
+	if (!memcmp(at, &guard, sizeof(guard)))
+		memset(at, 0, sizeof(guard));
+}

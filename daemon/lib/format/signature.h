@@ -24,5 +24,7 @@ bool rf_head_is_overwritten(const uint8_t *head, uint32_t stride_bytes);
  * signature is already present or its space is in use.
  */
 bool rf_guard_add(void *first_stride);
+/* Zero the guard signature in the first RF_STRIDE_MIN bytes of an area, if it is present. */
+void rf_guard_remove(void *first_stride);
 
 #endif

@@ -13,6 +13,7 @@
 
 #include "daemon/lib/area/device_id.h"
 #include "daemon/lib/area/multipath.h"
+#include "daemon/lib/format/signature.h"
 #include "luns.h"
 #include "tools/common/tool.h"
 
@@ -157,6 +158,8 @@ int lun_check_blank(const struct disk *d, const uint8_t *own_area)
 		rc = disk_read(d, chunk, bytes, at);
 		if (rc)
 			rc = disk_fail_io(d, rc, "Failed to read at byte %" PRIu64, at);
+		else if (own_area && !at)
+			rf_guard_remove(chunk);
 		for (size_t i = 0; i < bytes && !rc; i += RF_RECORD_BYTES)
 			if (!is_blank_record(chunk + i, own_area))
 				rc = refuse_device_with_data(d, at + i);
