@@ -218,7 +218,7 @@ multicast_dies() {
 	done
 	WITHIN_MS=$BY_DISK_MS
 	told "multicast dies" "$LAB_LEADER" no-multicast 'Node [1-3] .* at 10.99.*ringfence doctor' \
-		'RingfenceMulticastLost .*can be written' "- the volume is led and written as before"
+		'RingfenceMulticastLost .*switched to unicast' "- the volume is led and written as before"
 	for i in $ALL; do
 		lab_heal "$i"
 	done
@@ -302,7 +302,7 @@ host_cut() {
 	lab_cut "$cut"
 	WITHIN_MS=$BY_DISK_MS
 	told "host cut off" "$LAB_LEADER" no-multicast "Node $cut .*receives no network heartbeats from this host.*ringfence doctor" \
-		"RingfenceMulticastLost .*can be written" "- the volume is led and written as before"
+		"RingfenceMulticastLost .*switched to unicast" "- the volume is led and written as before"
 	lab_heal "$cut"
 }
 
