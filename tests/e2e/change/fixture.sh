@@ -22,6 +22,8 @@ change() {
 
 # Run `ringfence change` in the background, and set CHANGE to its process ID.
 change_begin() {
+	# The caller may read this file before the background job has truncated it.
+	: >"$LAB/change.out"
 	"$LAB_BIN/ringfence" change --yes "$@" "$LAB_AREA" >"$LAB/change.out" 2>&1 &
 	CHANGE=$!
 	LAB_PIDS+=("$CHANGE")
