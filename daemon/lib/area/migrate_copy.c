@@ -26,7 +26,8 @@ void rf_migrate_convert_slot(struct rf_slot *slot, const struct rf_super *to)
 	slot->damaged = 0;
 	slot->asked = 0;
 	slot->answer = RF_CONSENT_NONE;
-	slot->change = RF_CHANGE_ABLE;
+	/* A peer that reads only this copy must continue to send its status reports. */
+	slot->change = RF_CHANGE_ABLE | (slot->change & RF_CHANGE_REPORTS);
 }
 
 static void write_blank_records(struct rf_store *to)

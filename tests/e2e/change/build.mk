@@ -6,7 +6,7 @@ E2E_TESTS += tests/e2e/change/live.sh tests/e2e/change/maintenance.sh tests/e2e/
 
 check-change: all
 	@RF_SIDE_BY_SIDE=2 tests/lib/run change \
-		$(patsubst %,tests/e2e/change/%.sh,interrupted kill-at-each-write live maintenance old-release rejected-requests offline)
+		$(patsubst %,tests/e2e/change/%.sh,interrupted kill-at-each-write live maintenance old-release rejected-requests reports offline)
 
 bench-change: all
 	@tests/e2e/change/live.sh
