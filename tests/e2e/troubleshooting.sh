@@ -34,7 +34,7 @@ changed() {
 
 # is_leader_on_disk NODE: succeed if the history and the epoch sector show that NODE leads. A leader
 # writes its history entry after it has become active. It also needs up to one heartbeat to restore
-# an epoch sector that a late write of the previous leader has replaced.
+# an epoch sector that a late write of the previous leader has replaced (rule REWRITE).
 is_leader_on_disk() {
 	tool "$1" history "$LAB_AREA" | grep -Eq " $1 ${LAB_HOST[$1]} .* leads "
 }
