@@ -97,12 +97,12 @@ static bool must_refuse_prevote(const struct rf_core *c, const struct volume *v,
 				const struct prevote_request *r)
 {
 	/*
-	 * Refuse the vote, because the epoch that the candidate wants already has an owner. In
-	 * a pool, the candidate may have to learn that owner through its claim.
+	 * Refuse the vote, because the epoch that the candidate wants already has an owner. If
+	 * that owner is silent, the candidate may have to learn of it through its claim.
 	 */
 	if (r->epoch <= v->claim.epoch &&
-	    !RF_RULE(EVICT_VOTE, rf_super_is_pool(&c->super) && r->epoch == v->claim.epoch &&
-					 c->now - v->detector.seen_ns >= c->suspect_ns))
+	    !RF_RULE(UNSEEN_EPOCH_VOTE, r->epoch == v->claim.epoch &&
+						c->now - v->detector.seen_ns >= c->suspect_ns))
 		return true;
 	/*
 	 * Do not vote if the disks were rolled back, because the candidate could claim an epoch
