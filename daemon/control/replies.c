@@ -175,12 +175,12 @@ static void reply_to_released(struct rf_control *c, const struct rf_control_role
 		if (k->fd < 0 || k->wait_volume != ch->volume)
 			continue;
 		if (k->waiting_verb == RF_CTL_HANDOVER && !k->released_epoch)
-			k->released_epoch = ch->prev_epoch;
+			k->released_epoch = ch->own_epoch;
 		if (k->waiting_verb != RF_CTL_RESIGN)
 			continue;
 		k->waiting_verb = 0;
 		rf_client_send_done(k, RF_EXIT_YES, "released epoch %llu",
-				    (unsigned long long)ch->prev_epoch);
+				    (unsigned long long)ch->own_epoch);
 	}
 }
 

@@ -197,7 +197,10 @@ void rf_control_dispatch(struct rf_control *control);
 struct rf_control_role_change {
 	uint32_t volume, node, prev_node, cause;
 	enum rf_role role, prev_role;
-	uint64_t epoch, prev_epoch, incarnation, deadline_ns;
+	/* The highest known epoch of the volume after and before the change. */
+	uint64_t epoch, prev_epoch;
+	uint64_t own_epoch; /* The last epoch that this node won, or 0. */
+	uint64_t incarnation, deadline_ns;
 };
 void rf_control_on_role_change(struct rf_control *control,
 			       const struct rf_control_role_change *change);

@@ -17,8 +17,8 @@ void rf_claim_init(const struct rf_core *c, struct volume *v)
 	v->claim.read_since_ns = c->now;
 }
 
-void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t owner,
-			    uint64_t incarnation)
+static void set_epoch(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t owner,
+		      uint64_t incarnation)
 {
 	rf_assert(epoch > v->claim.epoch || !RF_RULE(LATER_STOP, true));
 	v->claim.epoch = epoch;
@@ -26,6 +26,13 @@ void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch,
 	v->claim.owner_incarnation = incarnation;
 	v->claim.state = RF_EPOCH_CLAIMED;
 	rf_detector_on_new_epoch(c, v);
+}
+
+void rf_claim_learn_decided(struct rf_core *c, struct volume *v, uint64_t epoch, uint32_t owner,
+			    uint64_t incarnation)
+{
+	set_epoch(c, v, epoch, owner, incarnation);
+	v->claim.proven_epoch = epoch;
 }
 
 /*
@@ -41,7 +48,8 @@ void rf_claim_learn_own_ballot(struct rf_core *c, struct volume *v)
 	if (c->migration.is_frozen || v->ballot.record.instance <= v->claim.epoch + 1)
 		return;
 	v->claim.instance = v->ballot.record.instance;
-	rf_claim_learn_decided(c, v, v->claim.instance - 1, 0, 0);
+	/* The ballot may not be on the disks yet (rule FLOOR_PROVEN). */
+	set_epoch(c, v, v->claim.instance - 1, 0, 0);
 }
 
 void rf_claim_on_released(struct volume *v)
@@ -116,6 +124,9 @@ enum rf_claim_verdict rf_claim_evaluate(struct rf_core *c, struct volume *v,
 	 */
 	if (f.highest_decided > v->claim.epoch)
 		rf_claim_learn_decided(c, v, f.highest_decided, 0, 0);
+	v->claim.proven_epoch = rf_max_u64(v->claim.proven_epoch,
+					   rf_max_u64(f.sector_epoch, f.highest_decided));
+	rf_assert(v->claim.proven_epoch <= v->claim.epoch);
 	rf_assert(v->leadership.epoch <= v->claim.epoch);
 	rf_campaign_check_handover(c, v);
 	if (v->ballot.is_lost && c->join.stage == JOIN_DONE)

@@ -19,6 +19,11 @@ struct claim {
 	uint32_t last_cause; /* Why the previous leadership ended (RF_CAUSE_*); 0 = unknown. */
 	uint64_t instance;   /* Highest Paxos instance (epoch) in any ballot. */
 	/*
+	 * Highest decided epoch that the quorum disks have shown. It is below `epoch` while
+	 * only an unwritten ballot of this node implies that epoch.
+	 */
+	uint64_t proven_epoch;
+	/*
 	 * Highest epoch that this host has seen, either at the fence or in an earlier daemon
 	 * run. If the quorum disks show a lower epoch, they were rolled back.
 	 */

@@ -571,6 +571,13 @@ struct rf_core_volume {
 	enum rf_role role;
 	/* Highest known epoch, and the ID of the daemon run (incarnation) that owns it. */
 	uint64_t epoch, owner_incarnation;
+	/*
+	 * The last epoch that this node won, or 0. It is lower than `epoch` once another node
+	 * has taken over, which can happen while this node is still closing.
+	 */
+	uint64_t own_epoch;
+	/* The epoch that the host may store to detect a later rollback (rule FLOOR_PROVEN). */
+	uint64_t proven_epoch;
 	uint32_t owner;
 	bool has_leader, suspected, unreadable;
 	/*

@@ -75,6 +75,9 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 	*out = (struct rf_core_volume){
 		.role = v->role,
 		.epoch = v->claim.epoch,
+		.own_epoch = v->leadership.epoch,
+		.proven_epoch =
+			RF_RULE(FLOOR_PROVEN, true) ? v->claim.proven_epoch : v->claim.epoch,
 		.owner = v->claim.owner,
 		.owner_incarnation = v->claim.owner_incarnation,
 		.has_leader = is_own || has_reported_leader(c, v),

@@ -28,6 +28,7 @@ static void notify_role_change(struct daemon *d, uint32_t volume,
 		.prev_role = m->role,
 		.epoch = v->epoch,
 		.prev_epoch = m->epoch,
+		.own_epoch = v->own_epoch,
 		.incarnation = m->area_state->incarnation,
 		.deadline_ns = v->lease_ns,
 	};
@@ -55,7 +56,7 @@ static void check_volume_role(struct area_state *p, uint32_t number, uint64_t no
 		return;
 	rf_volume_core_view(&d->volume_state[volume], &v);
 	leader = v.has_leader ? v.owner : 0;
-	rf_seen_epochs_update(&p->seen_epochs, number, v.epoch);
+	rf_seen_epochs_update(&p->seen_epochs, number, v.proven_epoch);
 	rf_metrics_on_lease(&d->metrics->volume[volume], v.lease_ns,
 			    p->area.super.timing.lease_ms * RF_MS_NS, now_ns);
 	if (v.role != d->volume_state[volume].role || leader != d->volume_state[volume].leader)

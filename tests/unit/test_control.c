@@ -272,6 +272,7 @@ static void change(uint32_t volume, enum rf_role to, uint64_t epoch)
 		.prev_role = test_env.role[volume],
 		.epoch = epoch,
 		.prev_epoch = test_env.epoch[volume],
+		.own_epoch = epoch,
 		.incarnation = 0xdef,
 		.deadline_ns = 777,
 	};

@@ -116,9 +116,13 @@ static void record_seen_epoch(struct host *h, const struct rf_decision *d)
 {
 	bool known = d->code == RF_DECISION_LEADER || d->code == RF_DECISION_NO_LEADER ||
 		     d->code == RF_DECISION_DECIDED;
+	struct rf_core_volume v;
 
-	if (known && d->volume != RF_NO_VOLUME && d->epoch > h->seen_epochs[d->volume])
-		h->seen_epochs[d->volume] = d->epoch;
+	if (!known || d->volume == RF_NO_VOLUME)
+		return;
+	rf_core_volume(rf_node_core(h->node), d->volume, &v);
+	if (v.proven_epoch > h->seen_epochs[d->volume])
+		h->seen_epochs[d->volume] = v.proven_epoch;
 }
 
 static void port_log_decision(void *ctx, const struct rf_decision *d)

@@ -50,6 +50,7 @@
 	x(FIRST_OPEN) \
 	x(FIRST_SUBMIT) \
 	x(FLOOR) \
+	x(FLOOR_PROVEN) \
 	x(FORMATTED) \
 	x(NOT_SHARED) \
 	x(OVERWRITTEN) \
