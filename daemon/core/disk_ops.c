@@ -595,6 +595,34 @@ static void retry_failed_push(struct rf_core *c, struct pushed_record *p)
 }
 
 /*
+ * A write that frees the slot may have reached the disk although it failed or timed out. The
+ * next daemon would then not wait for a second write, which could overwrite its slot. The retry
+ * therefore depends on a read that starts after the first write has ended (rule FREE_ONCE).
+ */
+static void defer_free_slot_retry(struct rf_core *c)
+{
+	struct pushed_record *p = &c->io.slot;
+	uint8_t ended = p->retry & ~(c->io.busy[OP_SLOT] | c->io.busy[OP_OWN_SLOT]);
+
+	for (uint32_t d = 0; d < c->disks; d++)
+		if (p->submitted[d] == p->version)
+			c->io.unconfirmed_disks |= ended & DISK_BIT(d);
+	p->retry &= (uint8_t)~ended;
+}
+
+void rf_push_slot_confirm(struct rf_core *c, uint32_t disk, bool is_stored)
+{
+	if (!(c->io.unconfirmed_disks & DISK_BIT(disk)))
+		return;
+	rf_assert(c->slot.record.state == RF_SLOT_FREE);
+	c->io.unconfirmed_disks &= (uint8_t)~DISK_BIT(disk);
+	if (is_stored)
+		record_push_result(c, &c->io.slot, disk, c->slot.seq, true);
+	else
+		c->io.slot.submitted[disk] = 0;
+}
+
+/*
  * A failed write is retried once per heartbeat. A write that timed out is retried after the
  * kernel has completed it, and a write with an unknown result after the grace period.
  */
@@ -606,7 +634,10 @@ void rf_push_retry(struct rf_core *c)
 		if (op->purpose != OP_NONE && op->busy_until_ns && c->now >= op->busy_until_ns)
 			free_op(c, op);
 	}
-	retry_failed_push(c, &c->io.slot);
+	if (RF_RULE(FREE_ONCE, c->slot.record.state == RF_SLOT_FREE))
+		defer_free_slot_retry(c);
+	else
+		retry_failed_push(c, &c->io.slot);
 	rf_each_volume (c, v) {
 		/*
 		 * Retry a failed Paxos ballot write only if this node has won the epoch. A new

@@ -170,6 +170,8 @@ struct disk_io {
 	 * sequence number of the heartbeat.
 	 */
 	struct pushed_record slot;
+	/* Bitmap of the disks to read before a slot write is retried (rule FREE_ONCE). */
+	uint8_t unconfirmed_disks;
 	uint32_t write_us, read_us, worst_us;
 	uint32_t health; /* RF_HEALTH_* flags for slow and failing disks. */
 	/* Bitmap of the disks on which an operation recently failed or timed out. */
@@ -264,6 +266,8 @@ void rf_push_slot_restore(struct rf_core *c, const uint8_t *record, const uint64
  * heartbeat.
  */
 void rf_push_retry(struct rf_core *c);
+/* Report whether a read of `disk` has returned the newest record of this node's slot. */
+void rf_push_slot_confirm(struct rf_core *c, uint32_t disk, bool is_stored);
 /* Return true if the record's current version is durable on a majority of the disks. */
 bool rf_push_is_durable(const struct rf_core *c, const struct pushed_record *p);
 

@@ -324,6 +324,9 @@ void rf_slot_on_read(struct rf_core *c, struct volume *v, const struct disk_op *
 	}
 	rf_rollback_check_slot(c, op, read);
 	rf_sharing_on_slot(c, c->me, op, read);
+	rf_push_slot_confirm(c, op->disk,
+			     readable && s.incarnation == c->incarnation &&
+				     s.seq == c->slot.seq);
 	/*
 	 * This node's heartbeat record was just read from this disk, and no other host has
 	 * overwritten it. Count the disk as proof that no other host uses this node ID. If the

@@ -58,6 +58,7 @@
 	x(FREE_EVERYWHERE) \
 	x(FREE_IDLE) \
 	x(FREE_LAST) \
+	x(FREE_ONCE) \
 	x(FREE_INTACT) \
 	x(FRESH_READ) \
 	x(FRESH_REGION) \
