@@ -144,7 +144,7 @@ void rf_eviction_on_query(struct rf_core *c, struct volume *own)
 	if (RF_RULE(HOST_YIELD,
 		    own->role == RF_ROLE_EXCLUDING && x->evict_retry_ns && !x->evicted))
 		rf_leadership_lose(c, own, RF_CAUSE_GATE, 0);
-	rf_heartbeat_send_on_prevote(c, own);
+	rf_heartbeat_send_answer(c, own);
 }
 
 /* Give up an epoch whose exclusion cannot complete, so that another node can claim. */

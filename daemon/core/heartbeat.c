@@ -19,6 +19,7 @@ uint32_t rf_health_flags(const struct rf_core *c)
 {
 	return c->heartbeat.health | c->io.health |
 	       (c->impaired.no_disks_ns ? RF_HEALTH_WRITE_FAILING : 0) |
+	       (c->admin.is_paused ? RF_HEALTH_PAUSED : 0) |
 	       (c->admin.is_stopped ? RF_HEALTH_STOPPED : 0) |
 	       (c->maintenance.is_active ? RF_HEALTH_MAINTENANCE : 0) |
 	       (c->rollback.is_fatal ? RF_HEALTH_WENT_BACK : 0) |
@@ -405,11 +406,10 @@ static void advance_shutdown(struct rf_core *c)
 	rf_halt(c, RF_CAUSE_SHUTDOWN);
 }
 
-/* Return the health flags that are updated only once per heartbeat. */
+/* Return the health flags that are set only once per heartbeat. */
 static uint32_t sample_health(const struct rf_core *c)
 {
 	uint32_t flags = (c->impaired.no_carrier_ns ? RF_HEALTH_NO_LINK : 0) |
-			 (c->admin.is_paused ? RF_HEALTH_PAUSED : 0) |
 			 (c->admin.is_unhealthy ? RF_HEALTH_BARRED : 0);
 
 	rf_each_volume (c, v) {
@@ -455,6 +455,9 @@ void rf_heartbeat_advance(struct rf_core *c)
 		return;
 	if (c->now >= c->heartbeat.next_ns)
 		run_heartbeat(c);
+	/* Clear the flag of a temporary fault as soon as it ends (rule READY_NOTICE). */
+	else if (c->heartbeat.health & c->sender.health & ~RF_HEALTH_UNSAFE)
+		c->heartbeat.health &= sample_health(c);
 	rf_slot_push(c);
 	rf_heartbeat_send_advance(c);
 }

@@ -70,8 +70,8 @@ static void emit_heartbeat(struct rf_core *c)
 		c->sender.urgent_seq = 0;
 	m.heartbeat.slot_seq = rf_slot_durable_seq(c);
 	m.heartbeat.clock_ns = rf_heartbeat_clock(c);
-	m.heartbeat.health = rf_health_flags(c);
-	m.heartbeat.priority = c->admin.priority;
+	m.heartbeat.health = c->sender.health = rf_health_flags(c);
+	m.heartbeat.priority = c->sender.priority = c->admin.priority;
 	m.heartbeat.parts = (uint8_t)(parts ? parts : 1);
 	rf_peers_fill_heard(c, m.heartbeat.hears);
 	/* A node that has freed its slot no longer lists itself (rule LEAVE_NOTICE). */
@@ -151,7 +151,7 @@ void rf_heartbeat_send_schedule(struct rf_core *c, uint64_t due_ns)
  * A leader answers a prevote request with a heartbeat (rule ANSWER). A short delay lets one
  * heartbeat answer simultaneous requests for all volumes.
  */
-void rf_heartbeat_send_on_prevote(struct rf_core *c, const struct volume *v)
+void rf_heartbeat_send_answer(struct rf_core *c, const struct volume *v)
 {
 	if (RF_RULE(ANSWER, rf_heartbeat_announces(c, v)))
 		set_send_deadline(c, c->sender.sent_ns + c->hb_ns / 8);
@@ -163,9 +163,23 @@ void rf_heartbeat_send_on_new_peer(struct rf_core *c)
 		set_send_deadline(c, c->sender.sent_ns + c->hb_ns / 8);
 }
 
+/*
+ * Return true if a fault in the last datagram has ended, or if an administrator has since
+ * changed the pause or the priority (rule READY_NOTICE). A new fault waits for the next regular
+ * heartbeat, which limits the number of datagrams that an intermittent fault can cause.
+ */
+static bool has_readiness_changed(const struct rf_core *c)
+{
+	const struct heartbeat_sender *s = &c->sender;
+	uint32_t changed = s->health ^ rf_health_flags(c);
+
+	return RF_RULE(READY_NOTICE, s->sent_ns) &&
+	       (changed & (s->health | RF_HEALTH_PAUSED) || s->priority != c->admin.priority);
+}
+
 void rf_heartbeat_send_advance(struct rf_core *c)
 {
-	if (c->sender.due_ns && c->now >= c->sender.due_ns)
+	if ((c->sender.due_ns && c->now >= c->sender.due_ns) || has_readiness_changed(c))
 		emit_heartbeat(c);
 }
 

@@ -23,6 +23,7 @@ struct heartbeat_sender {
 	 * is sent as soon as that write is durable.
 	 */
 	uint64_t urgent_seq;
+	uint32_t health, priority; /* Values in the last heartbeat datagram. */
 };
 
 /*
@@ -46,7 +47,7 @@ void rf_heartbeat_send_after_write(struct rf_core *c);
  */
 void rf_heartbeat_send_on_fault(struct rf_core *c, uint64_t seq);
 void rf_heartbeat_send_on_written(struct rf_core *c, uint64_t seq);
-void rf_heartbeat_send_on_prevote(struct rf_core *c, const struct volume *v);
+void rf_heartbeat_send_answer(struct rf_core *c, const struct volume *v);
 /* Send an extra heartbeat soon, because a peer has not received one yet (rule GREET). */
 void rf_heartbeat_send_on_new_peer(struct rf_core *c);
 void rf_heartbeat_send_advance(struct rf_core *c);

@@ -65,6 +65,9 @@ void rf_impairment_on_datagram(struct rf_core *c)
 {
 	if (c->now - c->impaired.no_carrier_ns > c->hb_ns)
 		c->impaired.no_carrier_ns = 0;
+	/* Check rule ISOLATION again, because a handover can precede the next heartbeat. */
+	if (c->impaired.minority_ns)
+		rf_impairment_tick(c);
 }
 
 bool rf_is_on_larger_side(const struct rf_core *c, uint32_t node)

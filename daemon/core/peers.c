@@ -244,16 +244,23 @@ static void record_peer_health(const struct rf_core *c, struct peer *p, uint32_t
 		p->fault_ns[PEER_FAULT_CHECK] = c->now;
 }
 
-static void copy_slot_fields(const struct rf_core *c, struct peer *p, const struct rf_slot *s)
+static void copy_slot_fields(const struct rf_core *c, struct peer *p, const struct rf_slot *s,
+			     bool has_progressed)
 {
+	/* A datagram is newer than the slot record that it names (rule NEWEST_HEALTH). */
+	bool is_outdated = RF_RULE(NEWEST_HEALTH, p->heard_ns && !has_progressed);
+
 	p->state = s->state;
 	/*
 	 * Store the peer's health flags, except for "restarting" and "crashed". Those two flags
 	 * are valid only until the peer's next heartbeat, so they are stored separately, as the
 	 * sequence number of the heartbeat that carried them.
 	 */
-	record_peer_health(c, p, s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED));
-	p->priority = s->priority;
+	record_peer_health(c, p,
+			   is_outdated ? p->health
+				       : s->health & ~(RF_HEALTH_RESTARTING | RF_HEALTH_DIED));
+	if (!is_outdated)
+		p->priority = s->priority;
 	p->held_s = s->held_s;
 	p->copied = s->change & RF_CHANGE_COPIED;
 	p->accepts_reports = s->change & RF_CHANGE_REPORTS;
@@ -366,7 +373,7 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 		handle_peer_death(c, node, s.seq);
 	has_progressed = record_progress(c, p, s.seq);
 	rf_assert(p->incarnation == s.incarnation && p->seq >= p->disk_seq);
-	copy_slot_fields(c, p, &s);
+	copy_slot_fields(c, p, &s, has_progressed);
 	if (c->join.stage != JOIN_DONE)
 		return;
 	rf_rollback_on_peer_health(c, node, s.health);
@@ -492,7 +499,7 @@ static void handle_peer_message(struct rf_core *c, uint32_t from, uint64_t incar
 		break;
 	case RF_WIRE_PREVOTE:
 		rf_step_set_scope(c, &c->volume[m->prevote.volume]);
-		rf_heartbeat_send_on_prevote(c, c->step.volume);
+		rf_heartbeat_send_answer(c, c->step.volume);
 		rf_campaign_on_prevote(c, c->step.volume, from, m->prevote.epoch,
 				       m->prevote.round, m->prevote.hears, false);
 		break;

@@ -27,6 +27,8 @@ E2E_TESTS := \
 	tests/e2e/disk-replace.sh \
 	tests/e2e/leader-kill.sh \
 	tests/e2e/handover.sh \
+	tests/e2e/handover-superseded.sh \
+	tests/e2e/resume-move.sh \
 	tests/e2e/fence-expiry.sh \
 	tests/e2e/page-cache.sh \
 	tests/e2e/rebalance.sh \

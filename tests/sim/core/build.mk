@@ -78,6 +78,8 @@ check-sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile servers
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile reboots
 	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile split
+	@$(B)/bin/rf-sim --seeds 507 --profile split
+	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile ballots
 	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile pool
 
 check-sim-short: $(B)/bin/rf-sim

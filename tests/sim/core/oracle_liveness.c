@@ -185,7 +185,7 @@ static uint64_t superseding_epoch(struct sim *w, const struct host *h, uint32_t 
 
 /*
  * Checks that the older of two leaders steps down, at the latest when its lease and hold time
- * expire.
+ * expire on its own clock.
  */
 static void audit_superseded_leader(struct sim *w, struct host *h)
 {
@@ -200,8 +200,8 @@ static void audit_superseded_leader(struct sim *w, struct host *h)
 		if (!by)
 			*since = 0;
 		else if (!*since)
-			*since = w->now;
-		else if (w->now - *since > limit)
+			*since = host_clock(w, h);
+		else if (host_clock(w, h) > *since + limit)
 			report_violation(w, "live",
 					 "n%u still leads vol=%u, epoch %llu is led elsewhere",
 					 h->id, v, (unsigned long long)by);

@@ -246,8 +246,8 @@ static void expect_peer(struct script *s)
 	struct rf_core_peer p;
 	char text[200];
 
-	if (!h->alive || h->id == of->id) {
-		fail(s, "n%u knows nothing", h->id);
+	if (!h->alive) {
+		fail(s, "n%u is not running", h->id);
 		return;
 	}
 	rf_core_peer(rf_node_core(h->node), of->id, &p);

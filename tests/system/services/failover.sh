@@ -92,7 +92,7 @@ disturbed_move() {
 	on "$HOST" sh -c 'rm -f /run/stopping; touch /run/hold'
 	: >"$LAB/move"
 	on "$HOST" sh -c 'echo $$ >/run/move.pid; exec ringfence move data' >"$LAB/move" 2>&1 &
-	must 30 "the service is stopping" on "$HOST" test -e /run/stopping
+	wait_until 30 on "$HOST" test -e /run/stopping || lab_fail "the move did not stop the service: $(cat "$LAB/move")"
 	run "$HOST" 75 'already moving' move data
 	"$@"
 	on "$HOST" rm /run/hold
