@@ -155,6 +155,7 @@ void rf_claim_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		rf_join_on_region(c, v, op->disk, region);
 	v->claim.read_done |= DISK_BIT(op->disk);
 	rf_campaign_on_region_read(v, op->disk);
+	rf_locks_on_region(c, v, op, region);
 }
 
 /*

@@ -20,6 +20,7 @@ enum lock_obstacle {
 	OBSTACLE_REQUEST, /* The node wants a conflicting mode, and may have been granted it. */
 	OBSTACLE_HOLDER,
 	OBSTACLE_UNREADABLE,
+	OBSTACLE_PLACEHOLDER, /* The node's ballot must show whether a placeholder applies. */
 };
 
 struct lock_assessment {
@@ -152,9 +153,17 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		const uint8_t *record = records + (size_t)(j - 1) * c->super.id.stride_bytes;
 		struct lock_view *view = &r->view[j];
 		struct rf_lock_entry entry;
+		uint64_t limit;
 
 		if (rf_lock_record_check(record, &c->super.id, r->bucket, j) != RF_RECORD_OK)
 			continue;
+		limit = rf_lock_placeholder_limit(rf_lock_record_head(record));
+		if (RF_RULE(LOCK_PLACEHOLDER, limit)) {
+			if (!view->placeholders || limit < view->placeholder_limit)
+				view->placeholder_limit = limit;
+			view->placeholders |= DISK_BIT(op->disk);
+			continue;
+		}
 		view->readable |= DISK_BIT(op->disk);
 		if (!rf_lock_head_is_newer(rf_lock_record_head(record), view->head))
 			continue;
@@ -162,6 +171,30 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		view->head = rf_lock_record_head(record);
 		view->held = entry.held;
 		view->wanted = entry.wanted;
+	}
+}
+
+void rf_locks_on_region(struct rf_core *c, const struct volume *v, const struct disk_op *op,
+			const uint8_t *region)
+{
+	const uint32_t node = rf_host_of_lease(v->number);
+	struct rf_ballot ballot;
+
+	if (!c->locks.pending || !region)
+		return;
+	rf_assert(node <= c->nodes);
+	if (rf_ballot_decode(region + (size_t)node * c->super.id.stride_bytes, &c->super.id,
+			     v->number, node, &ballot) != RF_RECORD_OK)
+		return;
+	for (uint32_t i = 0; i < RF_CORE_LOCK_REQUESTS; i++) {
+		struct lock_request *r = &c->locks.request[i];
+		struct lock_view *view = &r->view[node];
+
+		/* The read must follow the durable request (rule LOCK_PLACEHOLDER). */
+		if (!r->attempt || !r->durable_ns || op->submitted_ns <= r->durable_ns)
+			continue;
+		view->ballots |= DISK_BIT(op->disk);
+		view->claimed = rf_max_u64(view->claimed, ballot.instance);
 	}
 }
 
@@ -192,6 +225,27 @@ static uint8_t get_written_disks(const struct rf_core *c, const struct lock_requ
 				   RF_RULE(LOCK_WRITE_FIRST, true) ? r->version : 0);
 }
 
+/*
+ * Return the obstacle that remains if placeholders replace the missing copies of a node's
+ * record (rule LOCK_PLACEHOLDER).
+ */
+static enum lock_obstacle check_placeholders(const struct rf_core *c,
+					     const struct lock_request *r,
+					     const struct volume *lease)
+{
+	const struct lock_view *view = &r->view[rf_host_of_lease(lease->number)];
+
+	rf_assert(!view->placeholders == !view->placeholder_limit);
+	if (!rf_is_majority(c, (view->readable | view->placeholders) & get_written_disks(c, r)))
+		return OBSTACLE_UNREADABLE;
+	if (!rf_is_majority(c, view->ballots))
+		return OBSTACLE_PLACEHOLDER;
+	/* A host that claims an epoch after these reads will read this node's request. */
+	if (view->claimed < rf_max_u64(view->placeholder_limit, rf_fenced_below(lease)))
+		return OBSTACLE_NONE;
+	return OBSTACLE_UNREADABLE;
+}
+
 static enum lock_obstacle find_obstacle(const struct rf_core *c, const struct lock_request *r,
 					uint32_t node)
 {
@@ -211,7 +265,7 @@ static enum lock_obstacle find_obstacle(const struct rf_core *c, const struct lo
 		return OBSTACLE_NONE;
 	if (RF_RULE(LOCK_UNREADABLE,
 		    !rf_is_majority(c, view->readable & get_written_disks(c, r))))
-		return OBSTACLE_UNREADABLE;
+		return check_placeholders(c, r, lease);
 	return OBSTACLE_NONE;
 }
 
@@ -225,13 +279,14 @@ static void assess_node(struct rf_core *c, const struct lock_request *r, uint32_
 
 	if (obstacle == OBSTACLE_NONE || a->is_final)
 		return;
-	rf_eviction_set_needed(lease, true);
+	if (obstacle != OBSTACLE_PLACEHOLDER)
+		rf_eviction_set_needed(lease, true);
 	if (!r->has_queried)
 		rf_eviction_query(c, lease, r->bucket, obstacle == OBSTACLE_UNREADABLE);
 	is_alive = rf_eviction_is_host_alive(c, lease, r->began_ns);
 	a->reply.node = node;
 	a->reply.mode = obstacle == OBSTACLE_HOLDER ? view->held : view->wanted;
-	if (obstacle == OBSTACLE_UNREADABLE) {
+	if (obstacle == OBSTACLE_UNREADABLE || obstacle == OBSTACLE_PLACEHOLDER) {
 		uint64_t limit_ns = r->durable_ns + REWRITE_HEARTBEATS * c->hb_ns;
 
 		a->reply.result = RF_CORE_LOCK_CORRUPT;

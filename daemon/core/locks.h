@@ -13,6 +13,14 @@ struct lock_view {
 	struct rf_lock_head head;
 	uint8_t held, wanted;
 	uint8_t readable; /* Bitmap of the disks on which the record was valid. */
+	/* Bitmap of the disks that had a placeholder instead, and the lowest of their limits.
+	 */
+	uint8_t placeholders;
+	uint64_t placeholder_limit;
+	/* Bitmap of the disks from which the node's ballot was read after `durable_ns`. */
+	uint8_t ballots;
+	uint64_t claimed; /* The highest epoch of its lease that the node claims in those
+			     ballots. */
 };
 
 struct lock_request {
@@ -42,6 +50,9 @@ void rf_locks_init(struct rf_core *c, struct lock_request *requests, struct lock
 void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *request);
 void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
 		      const uint8_t *records);
+/* Note which epoch a host claims. `region` is the claim region of volume `v`, or NULL. */
+void rf_locks_on_region(struct rf_core *c, const struct volume *v, const struct disk_op *op,
+			const uint8_t *region);
 void rf_locks_on_query(struct rf_core *c, const struct rf_msg *m);
 /* Make `node` rewrite its record of `bucket`. Invalid arguments are ignored. */
 void rf_locks_request_rewrite(struct rf_core *c, uint32_t node, uint32_t bucket);

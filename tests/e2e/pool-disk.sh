@@ -68,10 +68,6 @@ expect_unreadable() {
 expect_exit 1 rf repair --dry-run "$area"
 expect_unreadable '[1,3,4]'
 expect_exit 1 rf repair "$area"
-expect_output "Node 3 did not shut down cleanly"
-expect_unreadable '[1,3]'
-expect_exit 0 rf confirm-fenced --force 3 "$area"
-expect_exit 1 rf repair "$area"
 expect_unreadable '[1]'
 # A host without a daemon can still be writing to the devices of the pool.
 expect_exit 1 rf repair --all-stopped "$area"

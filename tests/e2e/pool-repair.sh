@@ -11,7 +11,7 @@ for name in q1 q2 q3; do
 	lab_disk "$name" 4
 	disks+=("$LAB_DEV")
 done
-lab_format "${disks[@]}" --lease 3s --slot-timeout 3s --in-flight 3s
+lab_format "${disks[@]}" --heartbeat 250ms --suspect 2s --isolation 4s --lease 5s --slot-timeout 3s --in-flight 5s
 LAB_AREA="${disks[0]}, ${disks[1]}, ${disks[2]}"
 # The third disk is lost before the daemons start.
 dd if=/dev/zero of="${disks[2]}" bs=1M count=4 oflag=direct status=none
@@ -72,13 +72,34 @@ lab_stop_node 1
 write_bytes "${disks[0]}" "$offset" rot
 expect_exit 0 rf locks "${disks[@]}"
 expect_exit 0 rf repair "${disks[@]}"
-expect_output "restored from the newest copy"
 write_bytes "${disks[0]}" "$offset" rot
 write_bytes "${disks[1]}" "$offset" rot
-expect_exit 1 rf repair "${disks[@]:0:2}"
-expect_output "Specify all quorum disks"
 expect_exit 0 rf repair "${disks[@]}"
 expect_output "reset to empty"
 expect_exit 0 tool 2 lock "$LAB_POOL" "${names[0]}" -- true
+expect "the repaired record has caused an eviction" test "$(grep -c host-evicted "$LAB/node2.log")" = 0
+
+# ---- the same write lands after the owner has rejoined and has taken the locks again ----
+dd if="${disks[0]}" of="$LAB/repaired" bs=4096 skip=$((offset / 4096)) count=1 iflag=direct status=none
+lab_start_pool 1
+"${command[@]}" &
+holder=$!
+LAB_PIDS+=("$holder")
+for disk in "${disks[@]}"; do
+	must 60 "node 1 holds the locks again" shows_locks "$disk"
+	dd if="$LAB/repaired" of="$disk" bs=4096 seek=$((offset / 4096)) oflag=direct status=none
+done
+expect_exit 1 tool 2 lock "$LAB_POOL" "${names[0]}" -- true
+expect_output "Node 1"
+must 60 "the owner restores its record" shows_locks "${disks[0]}"
+: >"$LAB/release"
+expect "the holder has lost a lock" wait "$holder"
+lab_stop_node 1
 lab_stop_node 2
 expect_exit 0 rf verify "${disks[@]}"
+
+# ---- the recovery from a rollback also works for host leases ----
+expect_exit 0 rf repair --all-stopped --above 50 "${disks[@]}"
+lab_start_pool 1 2
+expect_exit 0 tool 2 lock "$LAB_POOL" "${names[0]}" -- true
+expect "the epoch was not raised" lab_status_is 2 ".volumes[0].epoch > 50"

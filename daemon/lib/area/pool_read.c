@@ -37,8 +37,7 @@ bool rf_pool_read_name(const struct rf_store *store, char name[RF_NAME_BYTES])
 
 struct rf_pool_lease rf_pool_read_lease(const struct rf_store *store, uint32_t node)
 {
-	struct rf_pool_lease lease = {0};
-	uint64_t claimed = UINT64_MAX;
+	struct rf_pool_lease lease = {.claimed = UINT64_MAX};
 
 	for (uint32_t i = 1; i <= store->super.id.nodes; i++) {
 		const struct rf_record_id at = {RF_KIND_BALLOT, rf_host_lease_of(node), i, 0};
@@ -48,9 +47,9 @@ struct rf_pool_lease rf_pool_read_lease(const struct rf_store *store, uint32_t n
 		if (r.ballot.opened_epoch > lease.fenced_below)
 			lease.fenced_below = r.ballot.opened_epoch;
 		if (i == node && rf_store_is_majority(store, disks))
-			claimed = r.ballot.instance;
+			lease.claimed = r.ballot.instance;
 	}
-	lease.is_evicted = claimed < lease.fenced_below;
+	lease.is_evicted = lease.claimed < lease.fenced_below;
 	return lease;
 }
 

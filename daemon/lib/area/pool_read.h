@@ -11,6 +11,8 @@ bool rf_pool_read_name(const struct rf_store *store, char name[RF_NAME_BYTES]);
 
 struct rf_pool_lease {
 	uint64_t fenced_below; /* The node's lock entries from lower epochs are void. */
+	uint64_t claimed;      /* The last epoch that the node has tried to claim; UINT64_MAX =
+				  unknown. */
 	bool is_evicted; /* True if every epoch that the node has tried to claim is fenced. */
 };
 

@@ -68,6 +68,16 @@ void rf_lock_record_init(void *record, const struct rf_area_id *id, uint32_t buc
 	finish_record(r, 0);
 }
 
+void rf_lock_record_init_placeholder(void *record, const struct rf_area_id *id, uint32_t bucket,
+				     uint32_t node, uint64_t last_epoch)
+{
+	struct rf_disk_locks *r = record;
+
+	rf_lock_record_init(r, id, bucket, node, 0);
+	r->h.seq = put64(last_epoch + 1);
+	finish_record(r, 0);
+}
+
 static bool are_entries_valid(const struct rf_disk_locks *r)
 {
 	uint32_t end = rf_get32(r->entries_bytes);

@@ -51,6 +51,12 @@ static inline bool rf_lock_head_is_newer(struct rf_lock_head a, struct rf_lock_h
 	return a.epoch != b.epoch ? a.epoch > b.epoch : a.seq > b.seq;
 }
 
+/* Return the first epoch that a placeholder does not cover, or 0 for any other record. */
+static inline uint64_t rf_lock_placeholder_limit(struct rf_lock_head head)
+{
+	return head.epoch ? 0 : head.seq;
+}
+
 /* Return true if `name` has 1 to RF_LOCK_NAME_BYTES - 1 bytes and no control character. */
 bool rf_lock_name_is_valid(const char *name);
 uint32_t rf_lock_bucket(const struct rf_super *s, const char *name);
@@ -58,6 +64,12 @@ uint32_t rf_lock_bucket(const struct rf_super *s, const char *name);
 /* Encode a record without entries. `ringfence format` uses epoch 0. */
 void rf_lock_record_init(void *record, const struct rf_area_id *id, uint32_t bucket,
 			 uint32_t node, uint64_t epoch);
+/*
+ * Encode a placeholder for a lost record. It states that the node holds no lock in any epoch up
+ * to `last_epoch`, and states nothing about later epochs (rule LOCK_PLACEHOLDER).
+ */
+void rf_lock_record_init_placeholder(void *record, const struct rf_area_id *id, uint32_t bucket,
+				     uint32_t node, uint64_t last_epoch);
 /* Validate an untrusted record. The remaining functions accept only valid records. */
 enum rf_record_verdict rf_lock_record_check(const void *record, const struct rf_area_id *id,
 					    uint32_t bucket, uint32_t node);

@@ -53,7 +53,7 @@ static void format_volume(struct sim *w, uint32_t d, uint32_t v)
 	}
 }
 
-void disk_format_locks(struct sim *w, uint32_t disk, uint32_t node)
+static void disk_format_locks(struct sim *w, uint32_t disk, uint32_t node)
 {
 	uint8_t r[RF_LOCK_RECORD_BYTES];
 

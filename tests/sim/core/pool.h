@@ -93,5 +93,7 @@ uint64_t oracle_lock_reply_bound(const struct sim *w);
 void pool_schedules_begin(struct sim *w);
 void pool_schedules_advance(struct sim *w);
 void pool_corrupt_record(struct sim *w, struct host *h, uint32_t disk);
+/* Replaces all lock records of a host as `ringfence repair` does before its first join. */
+void pool_write_placeholders(struct sim *w, const struct host *h);
 
 #endif

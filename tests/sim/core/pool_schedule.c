@@ -25,10 +25,28 @@ static bool has_active_lease(const struct sim *w, const struct host *h)
 	return host_leads(w, h, rf_host_lease_of(h->id)) && !pool_is_fenced(w, h);
 }
 
+void pool_write_placeholders(struct sim *w, const struct host *h)
+{
+	uint8_t record[RF_LOCK_RECORD_BYTES];
+
+	for (uint32_t b = 0; b < w->super.lock_buckets; b++) {
+		rf_lock_record_init_placeholder(record, &w->super.id, b, h->id, 0);
+		for (uint32_t d = 0; d < w->super.disk_count; d++)
+			memcpy(disk_cell(w, d, rf_geo_locks(&w->super, b, h->id)), record,
+			       rf_lock_record_head(record).bytes);
+	}
+}
+
 void pool_corrupt_record(struct sim *w, struct host *h, uint32_t disk)
 {
 	uint32_t bucket = (uint32_t)rng_below(&w->rng, w->super.lock_buckets);
 	bool is_everywhere = rng_below(&w->rng, 2);
+
+	/* A repair that was planned before the host first joined can land at any time. */
+	if (!rng_below(&w->rng, 3)) {
+		pool_write_placeholders(w, h);
+		return;
+	}
 
 	for (uint32_t d = 0; d < w->super.disk_count; d++) {
 		uint8_t *record = disk_cell(w, d, rf_geo_locks(&w->super, bucket, h->id));
@@ -114,8 +132,7 @@ static void begin_rejoin(struct sim *w)
 	/* No daemon rewrites the records of a spare node ID, so an administrator repairs them.
 	 */
 	for (uint32_t i = count_members(w); i < w->hosts; i++)
-		for (uint32_t d = 0; d < w->super.disk_count; d++)
-			disk_format_locks(w, d, w->host[i].id);
+		pool_write_placeholders(w, &w->host[i]);
 }
 
 /* Returns a host that has no active lease or an unanswered request, or NULL. */

@@ -388,7 +388,6 @@ void disks_reset(struct sim *w);
 int disk_submit(struct sim *w, struct host *h, const struct rf_effect *e);
 void disk_event(struct sim *w, const struct sim_event *e);
 void disks_format(struct sim *w);
-void disk_format_locks(struct sim *w, uint32_t disk, uint32_t node);
 /* Detaches the pending operations of a host whose daemon has died. */
 void disk_orphan(struct sim *w, struct host *h);
 /* Clears all disk faults at the end of the fault phase. */

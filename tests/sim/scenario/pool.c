@@ -90,6 +90,12 @@ static void cmd_lose_table(struct script *s, struct host *h, uint32_t lock)
 	memset(pool_host(h)->table, 0, rf_core_lock_table_bytes(&s->w->super));
 }
 
+static void cmd_repair_locks(struct script *s, struct host *h, uint32_t lock)
+{
+	(void)lock;
+	pool_write_placeholders(s->w, h);
+}
+
 static void expect_lock(struct script *s, struct host *h, uint32_t lock)
 {
 	const struct lock_use *use = &pool_host(h)->lock[lock];
@@ -113,10 +119,15 @@ bool run_pool_command(struct script *s, const char *verb)
 		const char *name;
 		void (*run)(struct script *s, struct host *h, uint32_t lock);
 	} verbs[] = {
-		{"request", cmd_request},       {"lock", cmd_lock},
-		{"lock-all", cmd_lock_all},     {"write-locked", cmd_write_locked},
-		{"fencer", cmd_fencer},         {"evict", cmd_evict},
-		{"lose-table", cmd_lose_table}, {"expect-lock", expect_lock},
+		{"request", cmd_request},
+		{"lock", cmd_lock},
+		{"lock-all", cmd_lock_all},
+		{"write-locked", cmd_write_locked},
+		{"fencer", cmd_fencer},
+		{"evict", cmd_evict},
+		{"lose-table", cmd_lose_table},
+		{"expect-lock", expect_lock},
+		{"repair-locks", cmd_repair_locks},
 	};
 
 	for (uint32_t i = 0; s->w->pool && i < sizeof(verbs) / sizeof(*verbs); i++)

@@ -158,7 +158,7 @@ static int revalidate_repair_plan(struct repair_context *w)
 		struct repair *planned = &w->plan.list[i];
 		const struct repair *p = find_planned_write(&now, planned);
 
-		/* lock_repairs_write() checks each lock record again. */
+		/* The repair of a lock record stays safe when its node changes state. */
 		if (planned->verdict != REPAIR_WRITE || planned->record.kind == RF_KIND_LOCKS)
 			continue;
 		if (p)
@@ -293,8 +293,7 @@ static int repair_area(struct repair_context *w)
 
 	merge_init(&w->merge, &w->set);
 	build_repair_plan(w, &w->plan);
-	w->locks = (struct lock_repairs){
-		.set = &w->set, .merge = &w->merge, .all_stopped = all_stopped};
+	w->locks = (struct lock_repairs){.set = &w->set, .merge = &w->merge};
 	lock_repairs_plan(&w->locks, &w->plan);
 	liveness_rc = check_nodes_stopped(&w->set, &w->plan);
 	print_repair_plan(w);

@@ -2,11 +2,9 @@
 /*
  * Repairs the lock records of a pool.
  *
- * Only its owner writes a lock record (rule ONE_WRITER), so a running owner is asked to rewrite
- * the record from memory (rule LOCK_REWRITE). The command writes the record itself only while
- * the owner is stopped. It restores the record from a majority of valid copies if possible. An
- * empty record would free the owner's locks, so it also requires that the owner can no longer
- * write to the pool's devices.
+ * A running owner is asked to rewrite its record from memory (rule LOCK_REWRITE). If the owner
+ * has left or was evicted, the command writes a placeholder. That write is safe even if it
+ * lands after the owner has rejoined (rule LOCK_PLACEHOLDER).
  */
 #include <errno.h>
 #include <stdio.h>
@@ -37,84 +35,60 @@ static bool read_owner_slot(const struct lock_repairs *l, uint32_t node, struct 
 static struct lock_owner inspect_lock_owner(const struct lock_repairs *l, uint32_t node,
 					    struct liveness_report *live)
 {
-	struct lock_owner owner = {.state = OWNER_UNKNOWN};
-	struct rf_mailbox box;
+	/* The slot is read last, so a free slot proves that the claimed epoch has ended. */
+	const struct rf_pool_lease lease = rf_pool_read_lease(&l->set->area.store, node);
+	struct lock_owner owner = {.state = OWNER_OUT, .last_epoch = lease.claimed};
 	struct rf_slot slot;
+	bool is_open;
 
-	if (!read_owner_slot(l, node, &slot))
+	if (lease.is_evicted)
 		return owner;
-	owner.slot_seq = slot.seq;
-	owner.holds_nothing = !rf_bit_get(slot.gate_open, rf_host_lease_of(node)) ||
-			      rf_pool_read_lease(&l->set->area.store, node).is_evicted;
-	owner.state = OWNER_STOPPED;
-	if (slot.state == RF_SLOT_FREE)
+	if (!read_owner_slot(l, node, &slot))
+		return (struct lock_owner){.state = OWNER_UNFENCED};
+	is_open = rf_bit_get(slot.gate_open, rf_host_lease_of(node));
+	/* An epoch that was never opened may be undecided, so the node could still win it. */
+	if (slot.state == RF_SLOT_FREE && !is_open && lease.claimed == lease.fenced_below)
 		return owner;
 	if (!live->nodes)
 		node_alive_watch_all(l->set, live);
-	if (live->liveness[node] == LIVENESS_ALIVE)
-		owner.state = OWNER_RUNNING;
-	else if (!merge_read_mailbox(l->merge, l->set, node, &box) || !box.confirmed_off ||
-		 box.incarnation != slot.incarnation)
-		owner.state = OWNER_SILENT;
+	if (live->liveness[node] != LIVENESS_ALIVE)
+		owner.state = OWNER_UNFENCED;
+	else
+		owner.state = is_open ? OWNER_RUNNING : OWNER_JOINING;
 	return owner;
-}
-
-/* Returns the newest copy of a record if it includes every completed write, or else NULL. */
-static const void *read_majority_copy(const struct lock_repairs *l, const struct record *r)
-{
-	struct merged_record m;
-
-	merge_read(l->merge, l->set, r, &m);
-	return merge_has_majority(l->set, &m) && !record_find_out_of_range(m.raw, r, NULL)
-		       ? m.raw
-		       : NULL;
 }
 
 /* Returns why the record must not be repaired now, or NULL if it can be. */
 static const char *explain_lock_refusal(const struct lock_repairs *l,
-					const struct lock_owner *owner, bool has_copy)
+					const struct lock_owner *owner)
 {
-	if (owner->state == OWNER_RUNNING && owner->holds_nothing)
+	if (owner->state == OWNER_JOINING)
 		return "is running without a host lease, so it cannot rewrite the record. Wait "
-		       "until it has rejoined the pool, or stop ringfenced on its host.";
-	if (owner->state == OWNER_RUNNING)
-		return l->has_daemon ? NULL
-				     : "is running and must rewrite the record itself, but no "
-				       "daemon on this host can forward the request. Use a "
-				       "host on which ringfenced serves the pool.";
-	if (!disk_set_is_complete(l->set))
-		return "may have newer records on a missing disk. Specify all quorum disks.";
-	if (owner->state == OWNER_UNKNOWN)
-		return "may be running, because its slot is also unreadable. Start ringfenced "
-		       "with that node ID.";
-	if (!has_copy && !owner->holds_nothing)
+		       "until it has rejoined the pool.";
+	if (owner->state == OWNER_RUNNING && !l->has_daemon)
+		return "is running and must rewrite the record itself, but no daemon on this "
+		       "host can forward the request. Use a host on which ringfenced serves "
+		       "the pool.";
+	if (owner->state == OWNER_UNFENCED)
 		return "may still hold the locks in this record, because it has not been "
 		       "fenced. Start ringfenced on its host, or evict it with `ringfence "
 		       "fence`.";
-	if (owner->state == OWNER_SILENT && !l->all_stopped)
-		return "did not shut down cleanly and could resume writing this record. Start "
-		       "ringfenced on its host, or power the host off and run `ringfence "
-		       "confirm-fenced`.";
 	return NULL;
 }
 
 static void plan_lock_repair(const struct lock_repairs *l, struct repair *p)
 {
 	const struct lock_owner *owner = &l->owner[p->record.index];
-	bool has_copy = read_majority_copy(l, &p->record);
-	const char *text = explain_lock_refusal(l, owner, has_copy);
+	const char *text = explain_lock_refusal(l, owner);
 
 	if (text)
 		p->verdict = REPAIR_REFUSE;
 	else if (owner->state == OWNER_RUNNING)
 		text = "is running, and is asked to rewrite the record from memory. It keeps "
 		       "its locks.";
-	else if (has_copy)
-		text = "is not running. The record is restored from the newest copy on the "
-		       "other disks.";
 	else
-		text = "is not running and holds no locks. The record is reset to empty.";
-	p->is_safe_online = owner->state != OWNER_SILENT;
+		text = "has no host lease and holds no locks. The record is reset to empty.";
+	p->is_safe_online = true;
 	snprintf(p->reason, sizeof(p->reason), "Node %u %s%s", p->record.index, text,
 		 p->verdict == REPAIR_REFUSE ? " Then repeat this command." : "");
 }
@@ -189,44 +163,17 @@ static int await_owner_rewrite(const struct lock_repairs *l, const struct repair
 	return rc;
 }
 
-/* A node must write its slot before it can get a lease and write a lock record. */
-static bool is_owner_still_stopped(const struct lock_repairs *l, uint32_t node)
-{
-	struct rf_slot slot;
-
-	return read_owner_slot(l, node, &slot) && slot.seq == l->owner[node].slot_seq;
-}
-
-static int write_for_stopped_owner(const struct lock_repairs *l, const struct repair *p,
-				   void *buf)
+static int write_placeholder(const struct lock_repairs *l, const struct repair *p)
 {
 	const struct disk *d = &l->set->disk[p->disk];
 	const struct record *r = &p->record;
-	const void *copy = read_majority_copy(l, r);
+	void *buf = disk_alloc_buffer(r->capacity_bytes);
 	int rc;
 
-	if (copy)
-		memcpy(buf, copy, record_used_bytes(r, copy));
-	else
-		rf_lock_record_init(buf, &d->super.id, r->volume, r->index, 0);
-	if ((!copy && !l->owner[r->index].holds_nothing) ||
-	    !is_owner_still_stopped(l, r->index))
-		return fail(RF_EXIT_AGAIN,
-			    "The records of node %u changed after the repair was planned, so "
-			    "its lock record was not written. Run the command again.",
-			    r->index);
+	rf_lock_record_init_placeholder(buf, &d->super.id, r->volume, r->index,
+					l->owner[r->index].last_epoch);
 	rc = disk_write(d, buf, r->capacity_bytes, d->base_bytes + r->offset_bytes);
-	if (!rc && !is_owner_still_stopped(l, r->index)) {
-		/* The write may have replaced a newer record. An unreadable record frees no
-		 * lock. */
-		memset(buf, 0, r->capacity_bytes);
-		rc = disk_write(d, buf, r->capacity_bytes, d->base_bytes + r->offset_bytes);
-		if (!rc)
-			return fail(RF_EXIT_AGAIN,
-				    "Node %u started while its lock record was being written, "
-				    "so the repair was undone. Run the command again.",
-				    r->index);
-	}
+	free(buf);
 	if (!rc && !is_lock_copy_valid(l, p))
 		rc = -EIO;
 	return rc ? disk_fail_io(d, rc,
@@ -237,13 +184,7 @@ static int write_for_stopped_owner(const struct lock_repairs *l, const struct re
 
 int lock_repairs_write(const struct lock_repairs *l, const struct repair *p)
 {
-	void *buf;
-	int rc;
-
 	if (l->owner[p->record.index].state == OWNER_RUNNING)
 		return await_owner_rewrite(l, p);
-	buf = disk_alloc_buffer(p->record.capacity_bytes);
-	rc = write_for_stopped_owner(l, p, buf);
-	free(buf);
-	return rc;
+	return write_placeholder(l, p);
 }
