@@ -46,7 +46,7 @@ bool rf_flusher_handle_request(const struct rf_fence_request *request)
  * W drains for longer than another way would be waited for; L is late to say hello;
  * K is kept out by a reservation; O refuses its first grant only, P, too, and finds a newer
  * epoch at the next. A is at the storage (e) or at the gate (g); B reports an older write at a
- * grant; Q fails its first revoke only; U fails a status. */
+ * grant; Q fails its first revoke only; U fails a status. T delays each grant. */
 static uint32_t result_of(const char *how, const struct rf_fence_request *q)
 {
 	static unsigned grants, revokes;
@@ -96,6 +96,8 @@ static int run_fake_method(char **argv)
 			continue;
 		if (q.verb == RF_FENCE_REVOKE && strchr(how, 'W'))
 			poll(NULL, 0, 2000);
+		if (q.verb == RF_FENCE_GRANT && strchr(how, 'T'))
+			poll(NULL, 0, 2200);
 		r.verb = q.verb;
 		r.id = q.id;
 		r.result = result_of(how, &q);
@@ -612,6 +614,14 @@ static void silent_reservation_prevents_leading(void **state)
 	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_FAILED);
 }
 
+static void reservation_may_exceed_equal_share(void **state)
+{
+	(void)state;
+	patience = "grant-ms=6000";
+	start(BOTH, "eAT", "gA", "n");
+	assert_int_equal(result(RF_FENCE_GRANT, 5), RF_FENCE_OK);
+}
+
 static void older_gate_prevents_registration(void **state)
 {
 	struct rf_fence_reply r;
@@ -688,6 +698,7 @@ int main(void)
 		TEST(one_method_hangs),
 		TEST(older_write_prevents_leading),
 		TEST(silent_reservation_prevents_leading),
+		TEST(reservation_may_exceed_equal_share),
 		TEST(older_gate_prevents_registration),
 		TEST(standby_drains_older_gate),
 		TEST(status_has_the_epoch_of_the_storage),

@@ -104,12 +104,26 @@ static bool is_grant_complete(const struct chain_job *j)
 	return any;
 }
 
+/*
+ * Return true if a timeout of this fence forbids this host to lead, even with another fence.
+ * The PREEMPT AND ABORT of a reservation may still be running, so the previous leader's writes
+ * may still reach the disk (rule CHAIN_BLOCKED).
+ */
+static bool is_timeout_fatal(const struct chain_job *j, unsigned i)
+{
+	return j->request.verb == RF_FENCE_GRANT &&
+	       rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE);
+}
+
 /* Return how long to wait for one fence before trying the next fence. */
 static uint64_t get_method_timeout_ms(const struct chain_job *j)
 {
 	bool evict = j->request.verb == RF_FENCE_EVICT;
 	unsigned n = 0;
 
+	/* No fallback is possible, so leave only enough time to open the gate and to reply. */
+	if (is_timeout_fatal(j, j->current_method))
+		return rf_chain.grant_ms - rf_chain.grant_ms / 8;
 	for (unsigned i = 0; i < rf_chain.method_count; i++)
 		n += applies_to_method(j, &rf_chain.method[i]);
 	return (evict ? rf_chain.evict_ms : rf_chain.grant_ms) / (n ? n : 1);
@@ -274,13 +288,7 @@ void rf_chain_job_handle_timeout(struct chain_job *j)
 		rf_reply_set_text(&j->reply, "%s: The request to the fencer process timed out",
 				  rf_chain.method[i].name);
 		j->reply.error = ETIMEDOUT;
-		/*
-		 * A timeout of the reservation fence forbids this host to lead, even with
-		 * another fence. Its PREEMPT AND ABORT may still be running, so the previous
-		 * leader's writes may still reach the disk.
-		 */
-		if (j->request.verb == RF_FENCE_GRANT &&
-		    rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE))
+		if (is_timeout_fatal(j, i))
 			rf_chain.method[i].forbids_leading = true;
 	}
 	advance_chain_job(j);
