@@ -51,6 +51,7 @@ static enum rf_pr_status do_preempt(unsigned n, uint64_t own, uint64_t victim_ke
 			continue;
 		found = true;
 		t.has_locked_up |= t.is_aborting[i] && t.now_ms < t.abort_ends_ms;
+		t.has_locked_up |= t.now_ms < t.register_ends_ms[i];
 		holder |= t.holder == (int)i;
 		if (abort)
 			t.in_flight[i] = false;
@@ -200,7 +201,7 @@ static bool sim_urgent(void *dev)
 
 static void sim_set_read_only(void *dev, bool is_read_only)
 {
-	(void)dev, (void)is_read_only;
+	((struct host *)dev)->is_read_only = is_read_only;
 }
 
 static bool sim_probe_queues(void *dev)

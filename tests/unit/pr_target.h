@@ -39,7 +39,9 @@ struct target {
 	bool hides_conflicts;   /* Reservation conflicts are reported as generic errors. */
 	uint64_t abort_ends_ms; /* An abort gets no response before this time. */
 	bool is_aborting[NEXUS_MAX];
-	bool has_locked_up; /* A key was preempted while its abort was pending. */
+	uint64_t
+		register_ends_ms[NEXUS_MAX]; /* A REGISTER of the nexus runs until this time. */
+	bool has_locked_up; /* A key was preempted while a command of its nexus was running. */
 	uint64_t now_ms;
 	bool urgent;
 	/* injected_event() runs just before the command that this counter reaches. */
@@ -53,7 +55,7 @@ struct host {
 	unsigned first, paths;
 	/* This value is part of each path ID, so a restored path gets a new ID. */
 	uint64_t started;
-	bool is_queueing, has_writes, has_orphaned_abort;
+	bool is_queueing, has_writes, has_orphaned_abort, is_read_only;
 	struct rf_pr pr;
 	struct rf_pr_result a;
 };

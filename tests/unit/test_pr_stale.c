@@ -54,6 +54,18 @@ static void own_abort_blocks_every_epoch(void **state)
 	assert_false(t.has_locked_up);
 }
 
+static void pending_abort_keeps_device_read_only(void **state)
+{
+	(void)state;
+	t.abort_ends_ms = t.now_ms + MINUTE_MS;
+	assert_blocked(&b, 6, "is pending");
+	check_reservation(&b);
+	assert_true(b.is_read_only);
+	t.now_ms = t.abort_ends_ms;
+	check_reservation(&b);
+	assert_false(b.is_read_only);
+}
+
 static void late_response_is_a_proof(void **state)
 {
 	(void)state;
@@ -94,6 +106,44 @@ static void third_node_waits_for_abort(void **state)
 	assert_blocked(&b, 6, "is pending");
 	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
 	assert_true(t.now_ms >= t.abort_ends_ms + GRACE_MS);
+	assert_false(t.has_locked_up);
+}
+
+/* The array loses its keys, and b repeats its takeover while c cannot read them. */
+static void second_abort_restarts_limit(void **state)
+{
+	(void)state;
+	t.abort_ends_ms = t.now_ms + 1;
+	assert_blocked(&b, 6, "is pending");
+	check_reservation(&c);
+	t.now_ms += ABORT_LIMIT_MS;
+	t.generation++;
+	t.abort_ends_ms = t.now_ms + ABORT_LIMIT_MS - 1;
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
+	assert_false(t.has_locked_up);
+}
+
+/* b signals about once a second, and the array needs 100 ms to complete each signal. */
+static void signal_slowly(void)
+{
+	check_reservation(&b);
+	t.register_ends_ms[b.first] = t.now_ms + 100;
+	t.injected_event = signal_slowly;
+	t.commands_until_event = 20;
+}
+
+static void preempt_waits_for_end_of_signal(void **state)
+{
+	uint64_t since = t.now_ms;
+
+	(void)state;
+	t.abort_ends_ms = t.now_ms + 1;
+	assert_blocked(&b, 6, "is pending");
+	t.now_ms++;
+	rf_pr_release(&b.pr, 6, &b.a);
+	signal_slowly();
+	assert_int_equal(take_reservation(&c, 7), RF_FENCE_OK);
+	assert_true(t.now_ms - since < ABORT_LIMIT_MS);
 	assert_false(t.has_locked_up);
 }
 
@@ -220,10 +270,13 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup(f, set_up)
 	const struct CMUnitTest tests[] = {
 		TEST(own_abort_blocks_every_epoch),
+		TEST(pending_abort_keeps_device_read_only),
 		TEST(late_response_is_a_proof),
 		TEST(abort_of_earlier_fencer_blocks),
 		TEST(interrupted_abort_is_not_a_missing_one),
 		TEST(third_node_waits_for_abort),
+		TEST(second_abort_restarts_limit),
+		TEST(preempt_waits_for_end_of_signal),
 		TEST(abandoned_takeover_signals_no_abort),
 		TEST(queued_write_prevents_registration),
 		TEST(write_in_flight_keeps_the_old_key),

@@ -56,6 +56,8 @@ settled_key() {
 leads_again() { # [FENCE DEVICE]
 	local fence=${1:-reservation} device=${2:-$MP}
 	setup "$MP" "$fence" "multipath '1 queue_if_no_path'" || return
+	# A node that has noticed the failed paths does not claim. It can claim before its next check of them.
+	run_or_fail 1 "signal_path_monitor STOP" || return
 	run_or_fail 1 "paths offline; tool is-leader vol0 && old_write $device" || return
 	await "multipath fails both paths" 20 on 1 "dmsetup status mp | grep -q ' F .* F '" || return
 	note "node 1 has lost its paths; multipath queues its write"
@@ -65,6 +67,7 @@ leads_again() { # [FENCE DEVICE]
 	await "node 1 claims again" 40 claims_after_handover || return
 	await "the takeover of node 1 ends" 30 has_taken_or_refused 1 || return
 	quote 1 'reservation epoch=|way=(grant|evict)' | head -n 2
+	run_or_fail 1 "signal_path_monitor CONT" || return
 	run_or_fail 1 reinstate && note "the paths of node 1 are reinstated" && old_ends || return
 	await "a node leads" 40 eval 'leads 1 || leads 2' || return
 	leads 1 || hand_over 2 1 || return

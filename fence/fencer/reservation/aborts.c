@@ -20,6 +20,12 @@
 #include "commands.h"
 
 /*
+ * This is the delay between the holder's REGISTER in rf_pr_signal_no_abort() and another node's
+ * preempt. It ends well before the next REGISTER, which follows after one second by default.
+ */
+#define AFTER_SIGNAL_MS 250u
+
+/*
  * Return the index of a path on which this fencer registered the reservation holder's key.
  * Return -1 if this fencer is not the holder.
  */
@@ -38,6 +44,18 @@ void rf_pr_signal_no_abort(struct rf_pr *p)
 	if (path >= 0 && p->state.holder & RF_PR_UNSETTLED && !rf_pr_find_pending_abort(p) &&
 	    (!p->may_hide_writes || rf_pr_wait_idle(p, 0)))
 		rf_pr_send(p, (unsigned)path, RF_PR_REGISTER, p->state.holder, p->state.holder);
+}
+
+/*
+ * Return true if the unsettled holder has signalled that it has no abort pending, and the
+ * signal has had time to complete. Linux's SCSI target increments the generation first, and
+ * keeps its reference to the registration until it has written the APTPL file
+ * (core_scsi3_emulate_pro_register()). An immediate preempt could therefore lock it up.
+ */
+static bool is_holder_idle(const struct rf_pr *p, uint64_t now_ms)
+{
+	return p->unsettled_holder.idle_signals >= RF_PR_IDLE_SIGNALS_NEEDED &&
+	       now_ms >= p->unsettled_holder.since_ms + AFTER_SIGNAL_MS;
 }
 
 const char *rf_pr_find_pending_abort(struct rf_pr *p)
@@ -60,7 +78,7 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 		return "This host's PREEMPT AND ABORT failed and may still be running";
 	if (RF_RULE(PR_OTHER_ABORT,
 		    p->unsettled_holder.key && find_holder_path(p) < 0 &&
-			    p->unsettled_holder.idle_signals < RF_PR_IDLE_SIGNALS_NEEDED &&
+			    !is_holder_idle(p, now_ms) &&
 			    now_ms < p->unsettled_holder.since_ms + p->abort_ms))
 		return "The PREEMPT AND ABORT of an unfinished takeover may be pending";
 	return NULL;

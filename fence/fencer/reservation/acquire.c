@@ -334,6 +334,14 @@ static bool block_writers(struct rf_pr *p)
 	return true;
 }
 
+void rf_pr_unblock_writers(struct rf_pr *p)
+{
+	if (!p->is_unblock_due || p->deferred_epoch || rf_pr_is_aborting(p))
+		return;
+	p->ops->set_read_only(p->dev, false);
+	p->is_unblock_due = false;
+}
+
 static void run_takeover_rounds(struct rf_pr *p, struct rf_pr_result *a)
 {
 	bool waited = false, is_busy = false;
@@ -439,7 +447,9 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	 * Clear the read-only flag after every successful takeover, because a fencer that was
 	 * killed during a takeover leaves the flag set.
 	 */
-	if ((p->is_read_only && !p->deferred_epoch) || a->result == RF_FENCE_OK)
+	if (a->result == RF_FENCE_OK)
 		p->ops->set_read_only(p->dev, false);
+	p->is_unblock_due = (p->is_unblock_due || p->is_read_only) && a->result != RF_FENCE_OK;
 	p->is_read_only = false;
+	rf_pr_unblock_writers(p);
 }

@@ -85,6 +85,11 @@ static void track_unsettled_holder(struct rf_pr *p, const struct rf_pr_state *pr
 		   now->generation != previous->generation && now->count == previous->count &&
 		   !memcmp(now->key, previous->key, now->count * sizeof(*now->key))) {
 		p->unsettled_holder.idle_signals++;
+		/*
+		 * Restart the abort limit, because the generation also changes if the holder
+		 * has registered again and begun another abort (rule PR_OTHER_ABORT).
+		 */
+		p->unsettled_holder.since_ms = p->state_read_ms;
 	}
 }
 

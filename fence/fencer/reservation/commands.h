@@ -117,6 +117,12 @@ void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key);
  * holds the reservation but has not finished its takeover.
  */
 void rf_pr_signal_no_abort(struct rf_pr *p);
+/*
+ * Clear the read-only flag of a failed takeover, unless its PREEMPT AND ABORT is pending. That
+ * command may not have reached the array yet, and would abort this host's new writes (rule
+ * PR_READ_ONLY).
+ */
+void rf_pr_unblock_writers(struct rf_pr *p);
 /* Return a description of an abort that the array may still be working on, or NULL. */
 const char *rf_pr_find_pending_abort(struct rf_pr *p);
 

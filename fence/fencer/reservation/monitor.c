@@ -164,6 +164,7 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 {
 	uint64_t own_key = p->held_key;
 
+	rf_pr_unblock_writers(p);
 	if (!rf_pr_refresh_paths(p, a))
 		return false;
 	for (unsigned i = 0; i < p->path_count; i++)

@@ -301,7 +301,7 @@ struct rf_pr {
 		uint64_t key;
 		/*
 		 * The time at which this node first saw that the current reservation holder had
-		 * not finished taking over the device.
+		 * not finished taking over the device, or last counted a signal.
 		 */
 		uint64_t since_ms;
 		/*
@@ -323,6 +323,8 @@ struct rf_pr {
 	 * while it takes over the reservation.
 	 */
 	bool is_read_only;
+	/* A failed takeover has left the device read-only until its abort has ended. */
+	bool is_unblock_due;
 	/*
 	 * True if this host has changed its key while holding the reservation, and writes sent
 	 * before the change may still be in flight. The array may have tagged those writes with
