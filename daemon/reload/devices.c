@@ -100,12 +100,12 @@ static bool await_fencer_reply(int fd, uint32_t verb, uint64_t until_ns,
 	return false;
 }
 
-/* Run a fencer until it is ready, and let it take over its devices if `q` has an epoch. */
+/* Run a fencer until it is ready, and send it the request `q` if that has an epoch. */
 static bool run_temporary_fencer(char *const *argv, struct rf_fence_request q, uint32_t wait_ms,
 				 struct rf_fence_reply *r)
 {
 	/* The flushes follow the rules CACHE_EVICT and CACHE_OPEN. */
-	static const uint32_t verbs[] = {RF_FENCE_FLUSH, RF_FENCE_GRANT, RF_FENCE_FLUSH};
+	const uint32_t verbs[] = {RF_FENCE_FLUSH, q.verb, RF_FENCE_FLUSH};
 	uint64_t until_ns = rf_boot_ns() + wait_ms * RF_MS_NS;
 	int pair[2];
 	pid_t pid;
@@ -137,7 +137,9 @@ static int fence_added_devices(const struct daemon *d, const struct rf_config *l
 	const struct rf_super *super = &m->area_state->area.super;
 	const struct rf_config_volume *v = &loaded->volume[volume];
 	const struct rf_driver_facts *driver = rf_driver_facts(v->fence_name[0]);
+	/* A GRANT never registers the host of a pool (rule PR_POOL_RESUME). */
 	struct rf_fence_request request = {.magic = RF_FENCE_MAGIC,
+					   .verb = v->is_pool ? RF_FENCE_EVICT : RF_FENCE_GRANT,
 					   .epoch = epoch,
 					   .node = loaded->node,
 					   .volume = m->number};

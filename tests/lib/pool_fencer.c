@@ -18,9 +18,12 @@
 #define DAEMON_FD 3
 
 static const char *devices[RF_DEVICES_MAX];
-static unsigned device_count, host;
+static unsigned device_count, host, self;
 
-/* Create, remove or look up the key of `node` on all devices. Return true on success. */
+/*
+ * Create, remove or look up the key of `node` on all devices. Return true on success. As in the
+ * real driver, only an EVICT of the node's own lease registers it (rule PR_POOL_RESUME).
+ */
 static bool apply_to_keys(uint32_t verb, unsigned node)
 {
 	bool is_ok = true;
@@ -29,7 +32,7 @@ static bool apply_to_keys(uint32_t verb, unsigned node)
 		char path[PATH_MAX];
 
 		snprintf(path, sizeof(path), "%s.key%u", devices[i], node);
-		if (verb == RF_FENCE_GRANT)
+		if (verb == RF_FENCE_EVICT && node == self)
 			is_ok &= !close(creat(path, 0600));
 		else if (verb == RF_FENCE_EVICT)
 			is_ok &= !unlink(path) || errno == ENOENT;
@@ -51,6 +54,8 @@ int main(int argc, char **argv)
 			devices[device_count++] = argv[i] + 7;
 		else if (!strncmp(argv[i], "pool-host=", 10))
 			host = (unsigned)atoi(argv[i] + 10);
+		else if (!strncmp(argv[i], "pool-self=", 10))
+			self = (unsigned)atoi(argv[i] + 10);
 	while (write(DAEMON_FD, &r, sizeof(r)) > 0) {
 		do { /* A request without an ID is a hint, which gets no reply. */
 			if (read(DAEMON_FD, &q, sizeof(q)) <= 0)
@@ -58,8 +63,7 @@ int main(int argc, char **argv)
 		} while (!q.id);
 		r = (struct rf_fence_reply){
 			.magic = RF_FENCE_MAGIC, .verb = q.verb, .id = q.id, .epoch = q.epoch};
-		if ((q.verb == RF_FENCE_GRANT || q.verb == RF_FENCE_EVICT) &&
-		    !apply_to_keys(q.verb, host))
+		if (q.verb == RF_FENCE_EVICT && !apply_to_keys(q.verb, host))
 			r.result = RF_FENCE_FAILED;
 		for (unsigned bit = 0; q.verb == RF_FENCE_STATUS && bit < 8; bit++)
 			r.present[0] |= (uint8_t)(apply_to_keys(q.verb, bit + 1) << bit);
