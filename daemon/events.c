@@ -269,6 +269,9 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 	}
 	if (r->result != RF_FENCE_OK || r->verb == 0)
 		log_fence_error(d, volume, r);
+	if (rf_is_pool(m->area_state) && !m->own_lease && r->verb == RF_FENCE_EVICT)
+		snprintf(m->area_state->join_error, sizeof(m->area_state->join_error), "%s",
+			 r->result == RF_FENCE_OK ? "" : r->text);
 	e.fence.volume = m->number;
 	e.fence.verb = r->verb;
 	e.fence.epoch = r->epoch;

@@ -65,7 +65,13 @@ static void explain_exclusion(const struct rf_core *c, const struct volume *v,
 	 * A new leader waits either for a previous leader to be fenced, or for the disk reads
 	 * that show which nodes need fencing.
 	 */
-	w->reason = w->node ? RF_WAIT_EXCLUSION : RF_WAIT_DISK;
+	if (w->node)
+		w->reason = RF_WAIT_EXCLUSION;
+	else if (v->is_own_lease && !v->exclusion.evicted &&
+		 (v->exclusion.evicting || v->exclusion.evict_retry_ns))
+		w->reason = RF_WAIT_FENCE; /* See rule HOST_REGISTER. */
+	else
+		w->reason = RF_WAIT_DISK;
 }
 
 /*

@@ -74,6 +74,11 @@ void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon 
 	struct rf_core_wait w;
 
 	rf_core_wait(rf_node_core(m->area_state->node), m->number, &w);
+	if ((w.reason == RF_WAIT_FENCE || w.reason == RF_WAIT_GATE_FAILS) &&
+	    m->area_state->join_error[0]) {
+		snprintf(text, bytes, "%s.", m->area_state->join_error);
+		return;
+	}
 	if (w.reason == RF_WAIT_ABSTAINS && m->device_missing[0]) {
 		snprintf(text, bytes, "waiting for storage: %.170s", m->device_missing);
 		return;

@@ -43,6 +43,8 @@ struct area_state {
 	struct rf_scrub *scrub;
 	struct rf_state_reader *state_reader;
 	struct rf_locks *locks; /* The lock service, or NULL unless the area is a pool. */
+	/* Why the fence last refused to admit this host to the pool; "" = it was admitted. */
+	char join_error[RF_FENCE_TEXT_BYTES];
 	/* The disk heartbeat of this node has stopped, and that has been logged. */
 	bool heartbeat_stall_logged;
 	/*

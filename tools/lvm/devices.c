@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -186,19 +185,4 @@ bool lvm_devices_contain_lv(const struct lvm_device *devices, int count,
 		    lvm_ids_are_equal(&devices[i].vg, vg))
 			return true;
 	return false;
-}
-
-/* lvmlockd contains a private copy of libdevmapper, so this function calls the kernel itself.
- */
-bool lvm_device_awaits_removal(const struct lvm_device *device)
-{
-	struct dm_ioctl status = {.version = {DM_VERSION_MAJOR}, .data_size = sizeof(status)};
-	int rc, fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
-
-	if (fd < 0)
-		return false;
-	memcpy(status.name, device->name, sizeof(status.name));
-	rc = ioctl(fd, DM_DEV_STATUS, &status);
-	close(fd);
-	return !rc && (status.flags & DM_DEFERRED_REMOVE);
 }

@@ -45,7 +45,5 @@ bool lvm_device_is_lock_lv(const struct lvm_device *device, char vg[LVM_NAME_BYT
 /* Returns true if any layer of the LV is among the devices. */
 bool lvm_devices_contain_lv(const struct lvm_device *devices, int count,
 			    const struct lvm_id *vg, const struct lvm_id *lv);
-/* Returns true if the LV was deactivated by force, and a program still has it open. */
-bool lvm_device_awaits_removal(const struct lvm_device *device);
 
 #endif

@@ -257,31 +257,6 @@ int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
 	return rc;
 }
 
-/*
- * Fails while an LV is still open from an earlier host lease, because an activation could
- * reconnect it. This applies to the whole VG, because one lock can cover many LVs, such as
- * those of a thin pool.
- */
-static int check_old_lvs(struct lvm_lockspace *ls)
-{
-	struct lvm_device *devices;
-	int count = lvm_device_list(&devices);
-	int rc = count < 0 ? count : 0;
-
-	for (int i = 0; i < count; i++)
-		if (lvm_ids_are_equal(&devices[i].vg, &ls->binding.vg) &&
-		    lvm_device_awaits_removal(&devices[i]))
-			rc = report_error(
-				-EBUSY,
-				"VG %s: LV locks are refused because /dev/mapper/%s has been "
-				"open since before this host lost its locks. Unmount it, or "
-				"stop the program that uses it.",
-				ls->vg_name, devices[i].name);
-	free(devices);
-	ls->are_old_lvs_closed = !rc;
-	return rc;
-}
-
 int lvm_lockspace_check_lv(struct lvm_lockspace *ls, const char *resource)
 {
 	struct ringfence_pool_info *pools;
@@ -290,8 +265,6 @@ int lvm_lockspace_check_lv(struct lvm_lockspace *ls, const char *resource)
 
 	if (!lvm_id_parse(resource, &lv))
 		return 0;
-	if (!ls->are_old_lvs_closed && check_old_lvs(ls))
-		return -EBUSY;
 	if (lvm_pv_proof_is_current(&ls->proof))
 		return 0;
 	count = list_pools(&pools);

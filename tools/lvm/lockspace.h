@@ -43,7 +43,6 @@ struct lvm_lockspace {
 	uint64_t host_id; /* LVM's host ID. The pool identifies hosts by node ID instead. */
 	struct lvm_binding binding;
 	struct lvm_pv_proof proof;
-	bool are_old_lvs_closed; /* No LV is still open from an earlier host lease. */
 	struct ringfence_pool *session;
 	int lock_lv; /* Keeps the lvmlock LV active, by which the monitor finds the VG. */
 	pthread_mutex_t mutex; /* Protects the inherited locks. */

@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "vg_control.h"
 
-#include <fcntl.h>
-#include <linux/fs.h>
 #include <ringfence/error.h>
 #include <spawn.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/wait.h>
 #include <syslog.h>
 #include <unistd.h>
+
+#include "daemon/lib/sys/dm_removal.h"
 
 #define RUN(...) run_command((const char *const[]){__VA_ARGS__, NULL})
 /* A hung lvmlockd or kill command must not block the monitor permanently. */
@@ -42,35 +40,26 @@ bool lvm_vg_stop(const struct lvm_vg *vg)
 	return RUN_WITH_TIMEOUT("lvm", "vgchange", "--lockstop", vg->name);
 }
 
-/* Sets a flag that survives `lvchange --refresh`, which restores a table without any lock. */
-static void set_read_only(const struct lvm_device *device)
-{
-	char path[32];
-	int fd, on = 1;
-
-	snprintf(path, sizeof(path), "/dev/%s", device->node);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0 || ioctl(fd, BLKROSET, &on))
-		syslog(LOG_WARNING, "%s: Failed to make the LV read-only: %s.", device->name,
-		       rf_error_text(errno));
-	if (fd >= 0)
-		close(fd);
-}
-
 /*
- * Replaces the table with the error target, which waits for the writes in flight. The kernel
- * removes the device as soon as it is closed.
+ * Removes a device. If it is open, the kernel marks it for removal, which keeps this host out
+ * of the pool until it is closed (rule PR_POOL_USERS). Its table is then replaced with the
+ * error target, which waits for the writes in flight.
  */
 static bool disconnect_device(const struct lvm_device *device, bool can_write)
 {
 	const char *name = device->name;
 
-	if (can_write
-		    ? !RUN("dmsetup", "wipe_table", "--force", name)
-		    : !RUN("dmsetup", "wipe_table", "--force", "--noflush", "--nolockfs", name))
+	if (!RUN("dmsetup", "remove", "--deferred", name))
 		return false;
-	set_read_only(device);
-	return RUN("dmsetup", "remove", "--deferred", name);
+	if (!rf_dm_query_deferred_removal(name))
+		return true;
+	syslog(LOG_WARNING,
+	       "/dev/mapper/%s: The LV is still open, so this host cannot rejoin the pool. "
+	       "Unmount it, or stop the program that uses it.",
+	       name);
+	return can_write ? RUN("dmsetup", "wipe_table", "--force", name)
+			 : RUN("dmsetup", "wipe_table", "--force", "--noflush", "--nolockfs",
+			       name);
 }
 
 /* Disconnects all LVs except lvmlock. Each pass handles the top layer of the remaining ones. */
@@ -97,6 +86,12 @@ static bool disconnect_lvs(const struct lvm_vg *vg, bool can_write)
 
 bool lvm_vg_force_stop(const struct lvm_vg *vg, bool can_write)
 {
+	/*
+	 * If lvmlockctl_kill_command succeeds, `lvmlockctl --kill` also drops the locks (LVM,
+	 * daemons/lvmlockd/lvmlockctl.c). A host that is not fenced must stop writing first.
+	 */
+	if (can_write && !disconnect_lvs(vg, can_write))
+		return false;
 	/* lvmlockctl fails if lvmlockd is not running or has not started the VG. */
 	RUN_WITH_TIMEOUT("lvmlockctl", "--kill", vg->name);
 	if (!disconnect_lvs(vg, can_write))

@@ -507,9 +507,10 @@ static bool dev_has_orphaned_abort(void *dev)
 	return false;
 }
 
-static bool dev_find_user(void *dev, char *user, size_t user_bytes)
+static bool dev_find_user(void *dev, bool is_joining, char *user, size_t user_bytes)
 {
-	return rf_pr_find_user(((const struct rf_pr_dev *)dev)->name, user, user_bytes);
+	return rf_pr_find_user(((const struct rf_pr_dev *)dev)->name, is_joining, user,
+			       user_bytes);
 }
 
 static void dev_sleep_ms(void *dev, unsigned ms)

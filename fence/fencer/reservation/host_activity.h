@@ -31,9 +31,9 @@ bool rf_pr_read_through(const char *device);
 /*
  * Return true if a mapped device, a mount or a process can write to `device`, and name that
  * user in `user`. Otherwise write back the page cache, so that no write of a former user
- * remains.
+ * remains. With `is_joining`, an open logical volume that could be reconnected also counts.
  */
-bool rf_pr_find_user(const char *device, char *user, size_t user_bytes);
+bool rf_pr_find_user(const char *device, bool is_joining, char *user, size_t user_bytes);
 
 /* Set or clear the kernel's read-only flag of `device`. Returns 0 or -errno. */
 int rf_pr_set_read_only(const char *device, bool is_read_only);

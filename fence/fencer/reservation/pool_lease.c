@@ -45,9 +45,9 @@ static unsigned count_paths_with_key(const struct rf_pr *p, uint64_t key)
 }
 
 /* Return true if this host has no write pending, and no user of the device can start one. */
-static bool check_no_writer(struct rf_pr *p, struct rf_pr_result *a)
+static bool check_no_writer(struct rf_pr *p, bool is_joining, struct rf_pr_result *a)
 {
-	char user[48];
+	char user[56];
 
 	/* Test the queues first, because find_user() would block while they are stalled. */
 	if (!p->ops->probe_queues(p->dev)) {
@@ -56,10 +56,10 @@ static bool check_no_writer(struct rf_pr *p, struct rf_pr_result *a)
 				 "paths to the array");
 		return false;
 	}
-	if (RF_RULE(PR_POOL_USERS, p->ops->find_user(p->dev, user, sizeof(user)))) {
+	if (RF_RULE(PR_POOL_USERS, p->ops->find_user(p->dev, is_joining, user, sizeof(user)))) {
 		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,
-				 "The LUN is used without a host lease by %s. Stop its users "
-				 "and run `vgchange -an`",
+				 "The LUN is used without a host lease by %s. Stop the "
+				 "programs, unmount, and run `vgchange -an`",
 				 user);
 		return false;
 	}
@@ -248,7 +248,7 @@ static bool confirm_unregistered(struct rf_pr *p, bool may_unregister, struct rf
 static void leave_without_array(struct rf_pr *p, struct rf_pr_result *a)
 {
 	p->ops->set_read_only(p->dev, true);
-	if (RF_RULE(PR_POOL_LEAVE, !check_no_writer(p, a)))
+	if (RF_RULE(PR_POOL_LEAVE, !check_no_writer(p, false, a)))
 		return;
 	if (p->is_state_valid && has_lease_key(p))
 		rf_pr_drop_paths(p);
@@ -318,7 +318,7 @@ static void serve_own_lease(struct rf_pr *p, uint32_t verb, uint64_t key,
 		resume_epoch(p, key, a);
 	} else {
 		end_epoch(p, epoch - 1);
-		if (check_no_writer(p, a))
+		if (check_no_writer(p, true, a))
 			exclude_older_epochs(p, key, a);
 	}
 }

@@ -146,12 +146,8 @@ struct rf_pr_ops {
 	/* Return true if another process of this host waits for a PREEMPT AND ABORT or, in a
 	 * pool, for a REGISTER. */
 	bool (*has_orphaned_abort)(void *dev);
-	/*
-	 * Return true if a mapped device, a mount or a process can write to the device, and
-	 * name that user in `user`. Otherwise write back the page cache. Only pools need this
-	 * operation.
-	 */
-	bool (*find_user)(void *dev, char *user, size_t user_bytes);
+	/* See rf_pr_find_user(). Only pools need this operation. */
+	bool (*find_user)(void *dev, bool is_joining, char *user, size_t user_bytes);
 };
 
 struct rf_pr_path {

@@ -5,9 +5,11 @@
  */
 #include <errno.h>
 #include <fnmatch.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/sys/dm_removal.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "fence/fencer/cache/openers.h"
 #include "fence/fencer/cache/stack.h"
@@ -61,11 +63,41 @@ static int check_stacked_device(const struct rf_stack_device *device, void *ctx)
 	return *search->user ? 0 : rf_page_cache_write_back(device->path);
 }
 
-bool rf_pr_find_user(const char *device, char *user, size_t user_bytes)
+/*
+ * Find a logical volume that was deactivated by force and is still open. `lvchange --refresh`
+ * would restore its table without taking a lock. Its error table no longer identifies a LUN, so
+ * it counts for every pool (rule PR_POOL_USERS). Returns 0 or -errno.
+ */
+static int find_disconnected_lv(struct user_search *search)
+{
+	char uuid[160], name[128];
+	glob_t maps;
+	int rc = glob("/sys/block/dm-*", GLOB_ERR | GLOB_NOSORT, NULL, &maps);
+
+	if (rc)
+		return rc == GLOB_NOMATCH ? 0 : -EIO;
+	for (size_t i = 0; !rc && i < maps.gl_pathc; i++)
+		if (rf_sysfs_read_line(uuid, sizeof(uuid), "%s/dm/uuid", maps.gl_pathv[i]) &&
+		    rf_sysfs_read_line(name, sizeof(name), "%s/dm/name", maps.gl_pathv[i]))
+			rc = strncmp(uuid, "LVM-", 4) ? 0 : rf_dm_query_deferred_removal(name);
+		else if (errno != ENOENT)
+			rc = -errno; /* An unreadable device may be such an LV, so the join is
+					retried. */
+	globfree(&maps);
+	if (rc <= 0)
+		return rc;
+	snprintf(search->user, sizeof(search->user), " the open LV %s", name);
+	return 0;
+}
+
+bool rf_pr_find_user(const char *device, bool is_joining, char *user, size_t user_bytes)
 {
 	struct user_search search = {.lun = device};
 	int rc = rf_stack_walk_all(device, check_stacked_device, &search);
 
+	/* An LV is marked before it is disconnected, so this order cannot miss it. */
+	if (is_joining && !rc && !*search.user)
+		rc = find_disconnected_lv(&search);
 	if (*search.user)
 		snprintf(user, user_bytes, "%s", search.user + 1);
 	else if (rc)

@@ -127,9 +127,9 @@ bool rf_pr_read_through(const char *device)
 	return true;
 }
 
-bool rf_pr_find_user(const char *device, char *user, size_t user_bytes)
+bool rf_pr_find_user(const char *device, bool is_joining, char *user, size_t user_bytes)
 {
-	(void)device;
+	(void)device, (void)is_joining;
 	snprintf(user, user_bytes, "a logical volume");
 	return running->host->user_epoch;
 }

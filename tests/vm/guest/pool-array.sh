@@ -12,7 +12,7 @@ matches "the test for doctor finds the eviction method and the keys" "*all regis
 	"$(ringfence-fencer --examine reservation device=/dev/mapper/h1-1 try=no pool=1)"
 
 # Host 1 has made the reservation, so the target tags all commands with its key.
-make_map vg-lv "linear /dev/mapper/h1-1 0"
+make_map vg-lv "linear /dev/mapper/h1-1 0" LVM
 start_load 2 3
 matches "host 2 evicts host 1" "ok 2*reset*" "$(evict 2 1 2)"
 for _ in $(seq 8); do evict 3 1 2; done >/tmp/repeated
@@ -29,7 +29,11 @@ matches "a new fencer also reports the lost key" "*shut failed 1*" "$(request 1 
 is "host 1 cannot write" 0 "$(count_writable 1)"
 matches "host 1 drains" "ok 1*" "$(request 1 'revoke 1')"
 matches "a logical volume prevents the join" "failed 3*device vg-lv*" "$(request 1 'evict 3')"
-dmsetup wipe_table vg-lv
+exec 8</dev/mapper/vg-lv
+dmsetup remove --deferred vg-lv
+dmsetup wipe_table --force vg-lv
+matches "a disconnected logical volume prevents the join" "failed 3*open LV vg-lv*" "$(request 1 'evict 3')"
+exec 8<&-
 make_map vg-lvmlock "linear /dev/mapper/h1-1 0"
 exec 8<>/dev/mapper/vg-lvmlock
 matches "a writer prevents the join" "failed 3*process $$ *" "$(request 1 'evict 3')"
