@@ -8,6 +8,7 @@
 unconfigured_begin
 add_unconfigured_host 3 c c
 add_unconfigured_host 4 d d
+add_unconfigured_host 5 e e
 pool=("${INIT[@]}" --pool vms --yes)
 
 # ---- init ----
@@ -23,7 +24,7 @@ expect_exit 2 on a ringfence "${pool[@]}"
 expect_output "too small"
 lab_disk larger 32
 QUORUM=$LAB_DEV
-for host in a b c d; do
+for host in a b c d e; do
 	map_lun "$host" 3601 "$DATA" mpatha
 	map_lun "$host" 3602 "$QUORUM" mpathb
 done
@@ -60,7 +61,11 @@ expect_output "no spare node ID"
 expect_exit 107 on a ringfence retire c --yes
 expect_output "has not left"
 stop_host_daemon c
-expect_exit 0 on a ringfence retire c --replace-with d=10.99.0.4 --yes
+expect_exit 0 on a ringfence retire c --replace-with e=10.99.0.5 --yes
+expect_json '.role == "member" and .node == 3' on e ringfence join b
+kill -KILL "$(cat "$LAB/e/daemon.pid")"
+rm "$LAB/e/daemon.pid"
+must 60 "the dead host is retired" on a ringfence retire e --force --replace-with d=10.99.0.4 --yes
 expect_json '.role == "member" and .node == 3' on d ringfence join b
 expect_exit 0 on d ringfence lock vms other -- true
 expect_exit 0 on a ringfence grow vms

@@ -21,12 +21,12 @@ demo-san:
 
 demo-pool:
 	+@$(rf_make) all
-	+@$(if $(PACKAGES),$(rf_make) deb)
+	+@$(if $(PACKAGES),$(rf_make) deb-next)
 	@tools/demo/pool/demo $(STEPS)
 
 # This suite checks no time limits, because it also runs on loaded machines.
 check-pool-quick: all
 	@NO_LIMITS=1 tools/demo/pool/demo boot setup conflict restart freeze
 
-check-pool-packages: deb
+check-pool-packages: deb-next
 	@PACKAGES=1 tools/demo/pool/demo

@@ -2,10 +2,14 @@
 # Builds the Debian packages, checks them with lintian, and tests their installation, use and
 # removal.
 
-.PHONY: deb check-deb
+.PHONY: deb deb-next check-deb
 
 deb: all
 	$(rf_with_make) tools/packaging/debian/build $(B)/deb
+
+# Upgrade tests install these packages, which have a higher version number.
+deb-next: deb
+	$(rf_with_make) tests/system/deb/build-next-version $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
 
 # These tests start no daemon, so they are insensitive to load and can run in parallel.
 PACKAGE_TESTS := \
@@ -19,7 +23,6 @@ DEB_TESTS := \
 	tests/system/deb/udev.sh \
 	tests/system/deb/leader-target-unbound.sh
 
-check-deb: deb
-	$(rf_with_make) tests/system/deb/build-next-version $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
+check-deb: deb-next
 	$(rf_with_make); export MAKE; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
 		tests/lib/run deb $(DEB_TESTS) && exit $$packages

@@ -17,6 +17,5 @@ check-services-zfs: all
 	@tools/packaging/bootstrap services packages vm examples
 	@VM=$(firstword $(VM)) tests/system/services/vm.sh zfs
 
-check-services-upgrade: deb
-	$(rf_with_make) tests/system/deb/build-next-version $(B)/deb-next >$(B)/deb-next.log 2>&1 || { cat $(B)/deb-next.log; exit 1; }
+check-services-upgrade: deb-next
 	@tests/lib/run services-upgrade tests/system/services/upgrade.sh

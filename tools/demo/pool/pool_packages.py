@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs the examples of ringfence-pools(7) on the full Debian systems of ../san, with systemd and udev."""
+import json
 import platform
 import shutil
 from collections.abc import Callable
@@ -7,7 +8,8 @@ from collections.abc import Callable
 import lab
 from faults import require
 from lab import A, B, BUILD, WORK
-from pool_checks import expect_locked, expect_no_disruption, freeze_and_evict, list_locks, show, wait_until_started
+from pool_checks import (expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks, show,
+                         wait_until_started)
 
 
 def build_image() -> None:
@@ -15,6 +17,8 @@ def build_image() -> None:
             WORK / "root")
     shutil.copy(BUILD / "bin/rf-demo-pool", WORK / "root/usr/local/bin")
     shutil.copy(next(BUILD.glob("deb/ringfence-lvm_*.deb")), WORK / "root/opt/lvm.deb")
+    for name in ("ringfence", "ringfence-lvm"):
+        shutil.copy(next(BUILD.glob(f"deb-next/{name}_*.deb")), WORK / f"root/opt/next-{name}.deb")
     lab.build_image("sh", "-ec", "mv /opt/lvm.deb /srv/ringfence-lvm_built.deb; "
                     "apt-get install -y --no-install-recommends lvm2-lockd; "
                     "apt-get install -y --reinstall /srv/ringfence_*.deb")
@@ -31,6 +35,7 @@ def run_example(name: str) -> None:
 def create_pool() -> None:
     """Create a pool with `ringfence init` and `ringfence join`."""
     run_example("pool")
+    expect_failure(A, "ringfence setup service data --mount /srv/data", "is a pool")
 
 
 def create_vg() -> None:
@@ -41,30 +46,85 @@ def create_vg() -> None:
 
 
 def check_restarts() -> None:
-    """lvmlockd is killed, and the packages are reinstalled, while both hosts write."""
+    """lvmlockd is killed, and the packages are upgraded, while both hosts write."""
     with expect_no_disruption(A, B):
         # The last command is the one that an upgrade of lvm2-lockd runs.
-        for command in ("systemctl kill --kill-who=main -s KILL lvmlockd", "dpkg -i ringfence*.deb",
+        for command in ("systemctl kill --kill-who=main -s KILL lvmlockd", "dpkg -i /opt/next-*.deb",
                         "systemctl restart lvmlockd lvmlocks"):
             pid = B.run("systemctl show -P MainPID lvmlockd").strip()
             show(B, command)
             B.wait_for(f"[ ! -e /proc/{pid} ] && systemctl is-active ringfence-lvm")
             wait_until_started(B)
             expect_locked(A, "b")
+    old, new = (json.loads(host.run("ringfence --json status || :"))["daemon"]["release"] for host in (A, B))
+    require(new != old, f"b still runs ringfenced {old}.")
+    print(f"a runs ringfenced {old}, and b runs {new}.")
 
 
-def check_reboot() -> None:
-    """A host with active LVs shuts down cleanly, and starts the VG at boot."""
+def add_lun() -> None:
+    """Add a second LUN to the pool and the VG while both hosts write."""
+    with expect_no_disruption(A, B):
+        run_example("add-lun")
+    A.run("sg_persist -k /dev/mapper/data2 | grep '4 registered'")
+    show(B, "lvcreate -y -L 32M -n files vg /dev/mapper/data2 && mkfs.ext4 -q /dev/vg/files")
+
+
+def check_filesystem() -> None:
+    """A filesystem that is mounted on an evicted host cannot write to the added LUN, even after a refresh."""
+    medium = WORK / "data2.lun"
+    overwrite = "dd if=/dev/urandom of=/mnt/file bs=4k count=1 oflag=direct conv=notrunc"
+    B.run(f"mount /dev/vg/files /mnt && {overwrite} && sync")
+    B.control("stop")
+    show(A, "lvchange -aey vg/files")
+    content = medium.read_bytes()
+    B.control("cont")
+    B.disconnect()
+    B.wait_for("ringfence status | grep -q 'open LV vg-files'")
+    show(B, "lvchange --refresh vg/files && dmsetup table vg-files | grep linear")
+    expect_failure(B, overwrite, "dd: ")
+    show(B, "umount /mnt")
+    wait_until_started(B)
+    require(medium.read_bytes() == content, "A write of the evicted host has landed.")
+    A.run("lvchange -an vg/files")
+    show(B, "lvchange -aey vg/b vg/files")
+
+
+def check_slow_udev() -> None:
+    """The VG starts although udev creates the node of the lvmlock LV late, as during a boot."""
+    B.run("vgchange -an vg && vgchange --lockstop vg && udevadm settle && udevadm control --stop-exec-queue")
+    since = B.run("date +%s && systemctl restart --no-block lvmlocks").strip()
+    B.wait_for(f"journalctl -u lvmlockd -S @{since} | grep -q 'stat error'")
+    B.run("udevadm control --start-exec-queue")
+    B.wait_for("systemctl is-active lvmlocks")
+    show(B, "lvchange -aey vg/b")
+
+
+def reboot_b() -> str:
+    """Reboot b, and return the log of its shutdown. Its locks must become free without an eviction."""
     boot_id = B.run("cat /proc/sys/kernel/random/boot_id").strip()
     B.attempt("systemctl reboot")
     B.disconnect()
     lab.wait_until("b has released its locks", lambda: all(lock["node"] != B.number for lock in list_locks(A)),
                    interval=3)
     B.wait_for(f"! grep -q {boot_id} /proc/sys/kernel/random/boot_id")
+    B.wait_for("systemctl is-active lvmlocks")  # lvmlockd also lists a lockspace that is still starting.
     wait_until_started(B)
-    log = show(B, "journalctl -b -1 -n 25 -o cat -u ringfence-lvm -u lvmlockd -u lvmlocks")
-    require("timed out" not in log and "by force" not in log, "The shutdown was not clean.")
+    log = show(B, "journalctl -b -1 -n 20 -o cat -u ringfence-lvm -u lvmlockd -u lvmlocks")
     show(B, "lvchange -aey vg/b")
+    return log
+
+
+def check_reboot() -> None:
+    """A host with active LVs shuts down cleanly, and starts the VG at boot."""
+    log = reboot_b()
+    require("timed out" not in log and "by force" not in log, "The shutdown was not clean.")
+
+
+def check_busy_reboot() -> None:
+    """A host shuts down although a program keeps an LV open."""
+    B.run("systemd-run -p DefaultDependencies=no sh -c 'exec sleep infinity </dev/vg/b'")
+    B.wait_for("[ $(dmsetup info -c --noheadings -o open vg-b) = 1 ]")
+    require("by force" in reboot_b(), "The open LV was not deactivated by force.")
 
 
 def check_removal() -> None:
@@ -74,7 +134,8 @@ def check_removal() -> None:
     show(A, "vgrename vg other && vgchange --lockstart other && lvchange -aey other/a && vgremove -y other")
     require(not list_locks(A), "The removed VG still has locks.")
     show(A, "ringfence remove prod --yes")
-    A.run("sg_persist -k /dev/mapper/data | grep 'NO registered'")
+    for lun in ("data", "data2"):
+        A.run(f"sg_persist -k /dev/mapper/{lun} | grep 'NO registered'")
     for host in (A, B):
         host.run("blockdev --setrw /dev/mapper/data && dd if=/dev/zero of=/dev/mapper/data bs=4k count=1 oflag=direct")
 
@@ -86,5 +147,6 @@ def check_freeze() -> None:
 
 STEPS: dict[str, Callable[[], None]] = {
     "boot": lab.start, "pool": create_pool, "setup": create_vg, "restart": check_restarts, "freeze": check_freeze,
-    "reboot": check_reboot, "remove": check_removal,
+    "add-lun": add_lun, "filesystem": check_filesystem, "slow-udev": check_slow_udev, "reboot": check_reboot,
+    "busy-reboot": check_busy_reboot, "remove": check_removal,
 }

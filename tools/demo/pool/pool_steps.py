@@ -4,7 +4,8 @@ import json
 import os
 import statistics
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
 import pool_lab
 from faults import require
@@ -16,6 +17,8 @@ from pool_lab import A, ARRAY, B, DATA, LOG, QUORUM, Machine, on_both
 SUSPECT_S = 3.5  # The suspect timeout of the profile `san`.
 STALL_S = 120
 MANY_LVS = 2000
+UNSETTLED = 1 << 39  # See RF_PR_UNSETTLED.
+FIRST_PATH = f"/dev/$(ls /sys/dev/block/$(dmsetup info -c --noheadings -o major,minor {DATA})/slaves | head -n 1)"
 FIGURES = WORK / "figures.json"
 STEPS: dict[str, Callable[[], None]] = {}
 
@@ -69,8 +72,7 @@ def recreate_lock_lv() -> None:
 
 def clear_reservation() -> None:
     """Clear the reservation and read-only flags of a stopped pool, as `ringfence remove` does on a full system."""
-    A.run(f"cd /sys/dev/block/$(dmsetup info -c --noheadings -o major,minor {DATA})/slaves && set -- * && "
-          "sg_persist --out --register-ignore -S 1 /dev/$1 && sg_persist --out --clear -K 1 /dev/$1")
+    A.run(f"sg_persist --out --register-ignore -S 1 {FIRST_PATH} && sg_persist --out --clear -K 1 {FIRST_PATH}")
     on_both(lambda host: host.run(f"blockdev --setrw {DATA}"))
 
 
@@ -148,7 +150,77 @@ def restart() -> None:
 def freeze() -> None:
     """A frozen host is evicted, lands no write after waking up, and rejoins without a reboot."""
     freeze_and_evict(B, A)
-    show_log(B, "has been open since")
+    show_log(B, "The LV is still open")
+
+
+@contextmanager
+def use_kill_command(host: Machine, script: str) -> Iterator[None]:
+    host.write_file("/tmp/kill-users", f"#!/bin/sh\n{script}\n")
+    host.run("chmod +x /tmp/kill-users")
+    host.write_file("/etc/lvm/lvmlocal.conf", 'global { lvmlockctl_kill_command = "/tmp/kill-users" }\n')
+    yield
+    host.run("rm /etc/lvm/lvmlocal.conf")
+
+
+def evict_while_frozen(victim: Machine, survivor: Machine, writer: Writer) -> int:
+    """Move the LV of a frozen host, and wake that host. Return the last counter that it wrote."""
+    victim.control("stop")
+    show(survivor, f"lvchange -aey vg/{victim.name}")
+    counter = writer.read_counter()
+    victim.control("cont")
+    return counter
+
+
+@step
+def kill_command() -> None:
+    """With lvmlockctl_kill_command, an evicted host stops the user of its LV and rejoins unattended."""
+    for victim, survivor in ((A, B), (B, A)):
+        writer = Writer(victim, victim.name)
+        with use_kill_command(victim, f'[ "$1" = vg ] && kill {writer.pid}'):
+            counter = evict_while_frozen(victim, survivor, writer)
+            victim.wait_for(f"[ ! -e /proc/{writer.pid} ]")
+            wait_until_started(victim)
+        expect_locked(victim, victim.name)
+        require(writer.read_counter() == counter, "A write of the evicted host has landed.")
+        survivor.run(f"lvchange -an vg/{victim.name}")
+        show(victim, f"lvchange -aey vg/{victim.name}")
+
+
+@step
+def kill_failure() -> None:
+    """If the kill command fails or hangs, the open LV of an evicted host is still disconnected."""
+    for victim, survivor, script in ((A, B, "exit 1"), (B, A, "exec sleep 3600")):
+        writer = Writer(victim, victim.name)
+        with use_kill_command(victim, f"echo $$ >/tmp/kill.pid; {script}"):
+            counter = evict_while_frozen(victim, survivor, writer)
+            victim.wait_for(f"dmsetup table vg-{victim.name} | grep -w error")
+            victim.wait_for("[ ! -e /proc/$(cat /tmp/kill.pid) ]")
+        writer.stop()
+        wait_until_started(victim)
+        require(writer.read_counter() == counter, "A write of the evicted host has landed.")
+        survivor.run(f"lvchange -an vg/{victim.name}")
+        show(victim, f"lvchange -aey vg/{victim.name}")
+
+
+@step
+def forced_stop() -> None:
+    """At shutdown, an open LV is disconnected before the success of a kill command releases its lock."""
+    for host in (A, B):
+        writer = Writer(host, host.name)
+        with use_kill_command(host, f"dmsetup table vg-{host.name} >/tmp/table"):
+            show(host, "ringfence-lvm stop >/dev/null 2>&1")
+        require("error" in host.run("cat /tmp/table"), "The LV could still be written when its lock was released.")
+        writer.stop()
+        host.wait_for(f"! dmsetup info vg-{host.name}")
+        start_vg(host)
+
+
+@step
+def idle() -> None:
+    """A host without active LVs loses its lease, and can use the VG again after it has rejoined."""
+    show(B, "lvchange -an vg/b && ringfence resign pool0")
+    wait_until_started(B)
+    show(B, "lvchange -aey vg/b")
 
 
 @step
@@ -273,10 +345,9 @@ def layers() -> None:
     A.spawn("opener", "sleep 1000 </dev/mapper/vg-top")
     A.kill("lvmlockd")
     show(A, "ringfence resign pool0")
-    A.wait_for("! dmsetup info vg-thin_tdata && ! dmsetup info vg-a && ringfence-lvm wait")
-    A.resume_lvmlockd()
-    expect_failure(A, "lvchange -aey vg/top", "lock failed")
+    A.wait_for("! dmsetup info vg-thin_tdata && ! dmsetup info vg-a && ringfence status | grep 'open LV vg-top'")
     A.kill("opener")
+    A.resume_lvmlockd()
     show(B, "lvchange -aey vg/top && lvremove -y vg/thin")
     start_vg(A)
 
@@ -292,6 +363,26 @@ def takeover() -> None:
     start_vg(B)
     require(attempts == 1, "The first lvchange failed.")
     require_limit(seconds <= SUSPECT_S + 2, "The takeover exceeded the suspect timeout by more than 2 s.")
+
+
+@step
+def unsettled() -> None:
+    """A host that dies while it changes its key keeps its locks until an administrator removes that key."""
+    def read_key(host: Machine) -> int:
+        keys = (int(key, 16) for key in A.run(f"sg_persist -k {FIRST_PATH} | grep '^ *0x'").split())
+        return next(key for key in keys if key >> 40 & 0xff == host.number)
+
+    marked = read_key(B) | UNSETTLED
+    B.run(f"kill -STOP $(pidof ringfence-fencer) && sg_persist --out --register-ignore -S {marked:x} {FIRST_PATH}")
+    B.power_off()
+    expect_failure(A, "lvchange -aey vg/b", "lock failed")
+    show(A, "ringfence doctor | grep 'has not completed'")
+    show(A, f"sg_persist --out --preempt --prout-type=7 -K {read_key(A):x} -S {marked:x} {FIRST_PATH}")
+    show(A, "lvchange -aey vg/b && lvchange -an vg/b")
+    B.power_on()
+    B.configure()
+    B.start_ringfence()
+    start_vg(B)
 
 
 @step

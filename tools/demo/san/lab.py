@@ -185,7 +185,7 @@ class Guest:
         wait_until(f"`{command}` succeeds on {self.name}", lambda: self.succeeds(command), interval=2)
 
     def wait_for_paths(self) -> None:
-        self.wait_for("[ $(multipathd show topology | grep -c 'active ready') = 4 ]")
+        self.wait_for(f"[ $(multipathd show topology | grep -c 'active ready') = {2 * len(LUNS)} ]")
 
 
 A, B, ARRAY = Guest("a", 1), Guest("b", 2), Guest("array", 10)
