@@ -242,9 +242,8 @@ static bool tcp_stat_contains(const char *line)
 	return strstr(text, line);
 }
 
-/* Send writes to block 0 and close the socket without reading a reply. The server sees the same
- * stream when a kernel retransmits from the socket of a dead client. */
-static void send_writes_and_close(struct nbd_handle *h, unsigned count)
+/* Send writes to block 0 without reading a reply. */
+static void send_writes(struct nbd_handle *h, unsigned count)
 {
 	struct __attribute__((packed)) {
 		uint32_t magic;
@@ -260,7 +259,6 @@ static void send_writes_and_close(struct nbd_handle *h, unsigned count)
 	assert_int_equal(fcntl(fd, F_SETFL, 0), 0);
 	while (count--)
 		assert_int_equal(send(fd, &request, sizeof(request), 0), sizeof(request));
-	nbd_close(h);
 }
 
 static void check_late_writes_are_refused(unsigned count)
@@ -268,7 +266,9 @@ static void check_late_writes_are_refused(unsigned count)
 	struct nbd_handle *dead = connect_tcp(RF_CONN_DATA), *h = connect_tcp(RF_CONN_DATA);
 
 	assert_int_equal(write_block(h, 'n'), 0);
-	send_writes_and_close(dead, count);
+	/* A kernel sends the same stream when it retransmits for a dead client. */
+	send_writes(dead, count);
+	nbd_close(dead);
 	LAB_WAIT(tcp_stat_contains("\nconnections=1\n"));
 	assert_int_equal(read_byte(h), 'n');
 	assert_true(tcp_stat_contains("\nrefused_replaced="));
@@ -332,8 +332,14 @@ static void test_new_writer_waits_for_old_write(void **state)
 	assert_true(lab_serve(&lab, NULL, true));
 	dead = claim_and_connect(1);
 	lab_hold(&lab);
-	send_writes_and_close(dead, 1);
+	send_writes(dead, 1);
+	/*
+	 * The write must start before the socket is closed. nbdkit drops a received request if
+	 * another thread has read the end of the stream (protocol_recv_request_send_reply() in
+	 * server/protocol.c).
+	 */
 	lab_wait_held(&lab);
+	nbd_close(dead);
 	h = require_connection(open_data_connection(1));
 	cookie = nbd_aio_trim(h, BLOCK, 0, NBD_NULL_COMPLETION, 0);
 	assert_int_equal(nbd_poll(h, 200), 0);
