@@ -68,6 +68,11 @@ on_terminal 139 'see san-a' 'signal SEGV'
 # Stopped and continued: it is there again.
 on_terminal 0 'see san-a' 'signal TSTP' 'see '$'\033''[?1049l' 'signal CONT' 'key  ' \
 	'see '$'\033''[H' 'key q'
+# A signal must not fail a write to a slow terminal. Ctrl-S stops the output, and Ctrl-Q resumes it.
+for signal in WINCH TSTP; do
+	on_terminal 0 'see san-a' 'key '$'\023' blocked "signal $signal" blocked 'key '$'\021' \
+		'see '$'\033''[H' 'key h' 'see next sort order' 'key q'
+done
 
 # A disk that hangs is said, and q works.
 if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then

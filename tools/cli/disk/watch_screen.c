@@ -46,9 +46,13 @@ static void leave_raw_mode(void)
 
 static void on_terminal_stop(int sig);
 
+/*
+ * Installs a handler with SA_RESTART, because stdio treats an interrupted write as an output
+ * error. A signal still interrupts poll(), which is never restarted (signal(7)).
+ */
 static void set_signal_handler(int sig, void (*handler)(int), int flags)
 {
-	struct sigaction a = {.sa_handler = handler, .sa_flags = flags};
+	struct sigaction a = {.sa_handler = handler, .sa_flags = flags | SA_RESTART};
 
 	sigaction(sig, &a, NULL);
 }
