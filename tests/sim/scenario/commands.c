@@ -229,6 +229,8 @@ static void cmd_priority(struct script *s)
 	struct host *h = parse_host(s, next_word(s, "a node"));
 
 	h->priority = (uint32_t)number_of(s, next_word(s, "a priority"));
+	if (h->alive)
+		operator_admin(s->w, h, RF_ADMIN_PRIORITY, 0, h->priority);
 }
 
 static void isolate_host(struct script *s, struct host *h)

@@ -251,7 +251,8 @@ static void expect_peer(struct script *s)
 		return;
 	}
 	rf_core_peer(rf_node_core(h->node), of->id, &p);
-	snprintf(text, sizeof(text), " health=%u state=%s life=%s", p.health,
+	snprintf(text, sizeof(text), " health=%u priority=%u state=%s life=%s", p.health,
+		 p.priority,
 		 p.state == RF_SLOT_FREE     ? "free"
 		 : p.state == RF_SLOT_JOINED ? "joined"
 		 : p.state == 1              ? "unreadable"
