@@ -288,11 +288,6 @@ int control_volume_status(const char *name, struct control_status *s)
 	return rc;
 }
 
-/*
- * Returns true if the daemon reports a fault for the volume, other than that the volume has no
- * leader. The daemon describes the fault in v->trouble. In all versions, that text starts with
- * the same fixed words if the volume has no leader.
- */
 bool control_is_pool(const struct control_status *s, const struct rf_ctl_volume *v)
 {
 	for (unsigned i = 0; i < s->values; i++)
@@ -301,6 +296,11 @@ bool control_is_pool(const struct control_status *s, const struct rf_ctl_volume 
 	return false;
 }
 
+/*
+ * Returns true if the daemon reports a fault for the volume, other than that the volume has no
+ * leader. The daemon describes the fault in v->trouble. In all versions, that text starts with
+ * the same fixed words if the volume has no leader.
+ */
 bool control_volume_has_fault(const struct rf_ctl_volume *v)
 {
 	return v->trouble[0] && strncmp(v->trouble, "nobody leads", 12) != 0;
