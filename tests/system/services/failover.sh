@@ -24,6 +24,10 @@ is_protected() {
 	on "$1" ringfence --json status | jq -en 'input | .volumes[0].protected'
 }
 
+expect_no_outage() {
+	run "$1" 0 '^data runs on' status
+}
+
 runs_on() {
 	HOST=$1 OTHER=$((3 - $1))
 	must 60 "the service runs on host $1" status_says "$1" 'service data: running'
@@ -68,6 +72,7 @@ installation() {
 	expect_exit 0 on "$HOST" dd if=/dev/zero of=/dev/ringfence/vol0/1 count=1 conv=fsync
 	run "$OTHER" 0 "on ${names[HOST]} and runs there" "${data[@]}" --mkfs ext4
 	cat "$LAB/out"
+	expect_no_outage "$OTHER"
 	on "$HOST" sh -c 'echo kept >/srv/data/kept'
 	run "$HOST" 0 '^  "changed": *false' "${data[@]}" --mkfs ext4 --json
 	run "$HOST" 107 'already contains ext4' "${data[@]}" --mkfs xfs
@@ -111,9 +116,11 @@ moves() {
 	expect_exit 0 on "$OTHER" ringfence resume
 	await_protection
 	run "$HOST" 0 "data runs on ${names[OTHER]}. .* took" move data
+	expect_no_outage "$HOST"
 	runs_on "$OTHER"
 	await_protection
 	run "$OTHER" 0 "vol0 runs on ${names[OTHER]}" move vol0 --to "${names[OTHER]}"
+	expect_no_outage "$OTHER"
 	runs_on "$OTHER"
 	expect "a write without fsync was lost" [ "$(on "$HOST" grep -c '' /srv/data/stops)" = 4 ]
 }

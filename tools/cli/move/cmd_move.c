@@ -209,6 +209,8 @@ static int execute_move(const struct move_plan *p)
 	}
 	if (!rc)
 		print_move_result(p, p->uses_ssh, rf_boot_ms() - start_ms);
+	if (!rc && p->uses_ssh)
+		service_await_verdict(p->volume.name);
 	return rc;
 }
 

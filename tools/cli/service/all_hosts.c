@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "all_hosts.h"
+#include "await.h"
 #include "tools/cli/output.h"
 
 #define CHECK_TIMEOUT_MS 300000
@@ -196,6 +197,8 @@ int setup_all_hosts(const struct setup_request *r)
 			  "The service is installed, but no host led volume %s during its "
 			  "installation. Run the command again.",
 			  r->spec->volume);
+	if (!rc && is_json_true(doc, "running"))
+		service_await_verdict(r->spec->volume);
 	if (rc)
 		json_object_put(doc);
 	else

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Waits for the leader of a volume and for its services. See await.h. */
+#include <string.h>
+
 #include "await.h"
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
@@ -9,6 +11,8 @@
 
 #define POLL_MS 250
 #define BUS_TIMEOUT_MS 5000
+/* The limit applies if the cause persists, for example because another service is stopped. */
+#define VERDICT_TIMEOUT_MS 5000
 
 int service_await_leader(const char *volume, long long until_ms, struct rf_ctl_volume *row)
 {
@@ -69,4 +73,33 @@ int service_await_running(const struct service *s, long long until_ms)
 		tool_sleep_ms(POLL_MS);
 	}
 	return rc;
+}
+
+/* Returns true if the volume is unprotected for a cause that a setup or a move has removed. */
+static bool is_verdict_outdated(const struct control_status *s)
+{
+	for (unsigned i = 0; i < s->values; i++) {
+		const char *cause = s->value[i].text;
+
+		if (!strcmp(s->value[i].key, "protection_cause"))
+			return !strcmp(cause, "service-down") || !strcmp(cause, "no-service") ||
+			       !strcmp(cause, "leader-change") || !strcmp(cause, "no-leader");
+	}
+	return false;
+}
+
+void service_await_verdict(const char *volume)
+{
+	long long until_ms = rf_boot_ms() + VERDICT_TIMEOUT_MS;
+
+	while (rf_boot_ms() < until_ms) {
+		struct control_status s;
+		bool is_outdated =
+			!control_volume_status(volume, &s) && is_verdict_outdated(&s);
+
+		control_status_free(&s);
+		if (!is_outdated)
+			break;
+		tool_sleep_ms(POLL_MS);
+	}
 }

@@ -14,5 +14,10 @@
 int service_await_leader(const char *volume, long long until_ms, struct rf_ctl_volume *row);
 /* Waits until all units of a service are active on this leader. Returns an exit code. */
 int service_await_running(const struct service *s, long long until_ms);
+/*
+ * Waits a few seconds at most until the local daemon knows that the services of a volume run.
+ * The daemons poll systemd, so `ringfence status` would otherwise still report an outage.
+ */
+void service_await_verdict(const char *volume);
 
 #endif

@@ -371,6 +371,8 @@ static int start_service_target(void)
 		return host_report_failure(hosts_local(), rc, "start the service");
 	rc = service_await_running(&wanted, rf_boot_ms() + SERVICE_START_MS);
 	outcome.is_running = !rc;
+	if (!rc && !is_local)
+		service_await_verdict(wanted.volume);
 	return rc;
 }
 
