@@ -9,7 +9,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/dm_removal.h"
+#include "daemon/lib/sys/block.h"
 
 #define RUN(...) run_command((const char *const[]){__VA_ARGS__, NULL})
 /* A hung lvmlockd or kill command must not block the monitor permanently. */

@@ -12,23 +12,21 @@
  *
  * All of these queues also delay reads, so rf_pr_read_through() detects them with a test read.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <limits.h>
 #include <linux/fs.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/sys/block.h"
 #include "host_activity.h"
 
-#define DEPTH_MAX 8u
 #define BLOCK_BYTES 65536u /* This size is a multiple of every logical block size. */
 #define ABORT_LOCK_BYTE 0x5246
 
@@ -44,28 +42,20 @@ __attribute__((format(printf, 2, 3))) static void set_busy_reason(struct rf_pr_a
 	va_end(ap);
 }
 
-static bool has_sysfs_value(const char *dir, const char *file, const char *value)
+static void read_request_counters(struct rf_pr_activity *a, const struct rf_block *block)
 {
-	char line[16];
-
-	return rf_sysfs_read_line(line, sizeof(line), "%s/%s", dir, file) &&
-	       !strcmp(line, value);
-}
-
-static void read_request_counters(struct rf_pr_activity *a, const char *dir, const char *name)
-{
-	char inflight[64], stat[256], mq[PATH_MAX];
+	const char *name = rf_block_name(block);
+	char inflight[64], stat[256];
 	unsigned reads, writes, requests;
 
-	snprintf(mq, sizeof(mq), "%s/mq", dir);
-	if (has_sysfs_value(dir, "queue/iostats", "0") && !access(mq, F_OK))
+	if (rf_block_matches(block, "queue/iostats", "0") && rf_block_has(block, "mq"))
 		snprintf(a->no_iostats_device, sizeof(a->no_iostats_device), "%.31s", name);
 	/*
 	 * Read `stat` before `inflight`, so that a request that starts between the two reads is
 	 * counted.
 	 */
-	if (!rf_sysfs_read_line(stat, sizeof(stat), "%s/stat", dir) ||
-	    !rf_sysfs_read_line(inflight, sizeof(inflight), "%s/inflight", dir) ||
+	if (!rf_block_read(block, "stat", stat, sizeof(stat)) ||
+	    !rf_block_read(block, "inflight", inflight, sizeof(inflight)) ||
 	    sscanf(stat, "%*s %*s %*s %*s %*s %*s %*s %*s %u", &requests) != 1 ||
 	    sscanf(inflight, "%u %u", &reads, &writes) != 2)
 		set_busy_reason(a, "%.24s has no readable I/O statistics", name);
@@ -73,79 +63,66 @@ static void read_request_counters(struct rf_pr_activity *a, const char *dir, con
 		set_busy_reason(a, "%.24s has writes in flight", name);
 	else if (requests > reads)
 		set_busy_reason(a, "%.24s has queued requests", name);
-	else if (has_sysfs_value(dir, "dm/suspended", "1"))
+	else if (rf_block_matches(block, "dm/suspended", "1"))
 		set_busy_reason(a, "%.24s is suspended", name);
 }
 
 /*
- * Read the counters of the paths of an NVMe namespace. Native NVMe multipath has no `slaves`
- * directory. The paths of nvme0n1 are the hidden disks nvme0cXn1.
+ * Read the counters of a device, and of its paths if it is an NVMe namespace. Native NVMe
+ * multipath does not use `slaves`. The paths of nvme0n1 are the hidden disks nvme0cXn1.
  */
-static void read_nvme_paths(struct rf_pr_activity *a, const char *sysfs, const char *name)
+static void read_device(struct rf_pr_activity *a, const char *sysfs,
+			const struct rf_block *block)
 {
-	char pattern[48], dir[PATH_MAX];
 	unsigned subsystem, namespace;
-	struct dirent *e;
-	DIR *d;
+	struct rf_block_iter disks;
+	char pattern[48];
 
-	if (sscanf(name, "nvme%un%u", &subsystem, &namespace) != 2)
+	read_request_counters(a, block);
+	if (sscanf(rf_block_name(block), "nvme%un%u", &subsystem, &namespace) != 2)
 		return;
 	snprintf(pattern, sizeof(pattern), "nvme%uc*n%u", subsystem, namespace);
-	snprintf(dir, sizeof(dir), "%s/block", sysfs);
-	d = opendir(dir);
-	while (d && (e = readdir(d))) {
-		if (fnmatch(pattern, e->d_name, 0))
-			continue;
-		snprintf(dir, sizeof(dir), "%s/block/%s", sysfs, e->d_name);
-		read_request_counters(a, dir, e->d_name);
-	}
-	if (d)
-		closedir(d);
+	rf_block_iter_begin_disks(&disks, sysfs, "nvme");
+	while (rf_block_iter_next(&disks))
+		if (!fnmatch(pattern, rf_block_name(&disks.block), 0))
+			read_request_counters(a, &disks.block);
+	if (rf_block_iter_end(&disks))
+		set_busy_reason(a, "the paths of %.24s cannot be listed", rf_block_name(block));
 }
 
-/*
- * Read the counters of all devices that are linked in the sysfs directory `dir`/`links`,
- * recursively.
- */
-static void follow_links(struct rf_pr_activity *a, const char *sysfs, const char *dir,
-			 const char *links, unsigned depth)
+/* Read the counters of all devices above or below `block`, recursively. */
+static void read_stacked_devices(struct rf_pr_activity *a, const char *sysfs,
+				 const struct rf_block *block, enum rf_block_relation relation)
 {
-	char next[PATH_MAX];
-	struct dirent *e;
-	DIR *d;
+	struct rf_block_iter stacked;
 
-	snprintf(next, sizeof(next), "%s/%s", dir, links);
-	d = depth < DEPTH_MAX ? opendir(next) : NULL;
-	while (d && (e = readdir(d))) {
-		if (*e->d_name == '.')
-			continue;
-		snprintf(next, sizeof(next), "%s/%s/%s", dir, links, e->d_name);
-		read_request_counters(a, next, e->d_name);
-		read_nvme_paths(a, sysfs, e->d_name);
-		follow_links(a, sysfs, next, links, depth + 1);
+	rf_block_iter_begin(&stacked, block, relation);
+	while (rf_block_iter_next(&stacked)) {
+		if (relation == RF_BLOCK_SLAVES)
+			read_device(a, sysfs, &stacked.block);
+		read_stacked_devices(a, sysfs, &stacked.block, relation);
+		if (relation == RF_BLOCK_HOLDERS)
+			read_device(a, sysfs, &stacked.block);
 	}
-	if (d)
-		closedir(d);
+	if (rf_block_iter_end(&stacked))
+		set_busy_reason(a, "the device stack of %.24s cannot be read",
+				rf_block_name(block));
 }
 
 void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 			 struct rf_pr_activity *activity)
 {
-	char link[PATH_MAX], dir[PATH_MAX];
-	const char *name;
+	struct rf_block block;
 
 	memset(activity, 0, sizeof(*activity));
-	snprintf(link, sizeof(link), "%s/dev/block/%u:%u", sysfs, major, minor);
-	if (!realpath(link, dir)) {
+	if (rf_block_find(&block, sysfs, makedev(major, minor))) {
 		set_busy_reason(activity, "the device is missing in sysfs");
 		return;
 	}
-	name = strrchr(dir, '/') + 1;
 	/* Read the device stack from the top down, because a write moves in that direction. */
-	follow_links(activity, sysfs, dir, "holders", 0);
-	read_request_counters(activity, dir, name);
-	read_nvme_paths(activity, sysfs, name);
-	follow_links(activity, sysfs, dir, "slaves", 0);
+	read_stacked_devices(activity, sysfs, &block, RF_BLOCK_HOLDERS);
+	read_device(activity, sysfs, &block);
+	read_stacked_devices(activity, sysfs, &block, RF_BLOCK_SLAVES);
 }
 
 bool rf_pr_read_through(const char *device)

@@ -5,21 +5,20 @@
  * Reservation commands are never sent through device-mapper, because it drops the abort of
  * PREEMPT AND ABORT and does not report on which path a registration was made.
  */
-#include <dirent.h>
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 
+#include "daemon/lib/sys/block.h"
+#include "daemon/lib/sys/sysfs.h"
 #include "daemon/lib/sys/uevents.h"
 #include "reservation.h"
 
-#define DEPTH_MAX 6u
 #define TEXT_BYTES 512u
 
 struct path_search {
-	const char *sysfs;
 	bool is_multipath;
 	struct rf_pr_blockdev *node;
 	int count;
@@ -28,93 +27,42 @@ struct path_search {
 };
 
 static int report_path_error(struct path_search *f, int error, const char *problem,
-			     const char *name)
+			     const struct rf_block *block)
 {
-	snprintf(f->err, f->err_bytes, "%s: %s", name, problem);
+	snprintf(f->err, f->err_bytes, "%s: %s", rf_block_name(block), problem);
 	return error;
 }
 
-static bool read_sysfs_text(char *text, size_t bytes, const char *dir, const char *name)
-{
-	char path[TEXT_BYTES];
-	FILE *file;
-	size_t n;
-
-	if (snprintf(path, sizeof(path), "%s/%s", dir, name) >= (int)sizeof(path))
-		return false;
-	file = fopen(path, "re");
-	if (!file)
-		return false;
-	n = fread(text, 1, bytes - 1, file);
-	fclose(file);
-	text[n] = 0;
-	return true;
-}
-
-static bool has_sysfs_file(const char *dir, const char *name)
-{
-	char text[TEXT_BYTES];
-
-	return read_sysfs_text(text, sizeof(text), dir, name);
-}
-
-static int collect_paths(struct path_search *f, const char *dir, unsigned depth);
-
-static int collect_slave_paths(struct path_search *f, const char *slaves, const char *name,
-			       unsigned depth)
-{
-	char dir[TEXT_BYTES];
-
-	if (snprintf(dir, sizeof(dir), "%s/%s", slaves, name) >= (int)sizeof(dir))
-		return report_path_error(f, -ENAMETOOLONG, "The sysfs path is too long",
-					 slaves);
-	return collect_paths(f, dir, depth + 1);
-}
+static int collect_paths(struct path_search *f, const struct rf_block *block);
 
 /*
  * Collect the paths below a dm device. The device must be a multipath map or have exactly one
  * lower device.
  */
-static int collect_dm_paths(struct path_search *f, const char *dir, unsigned depth)
+static int collect_dm_paths(struct path_search *f, const struct rf_block *map)
 {
-	char slaves[TEXT_BYTES + 16], uuid[TEXT_BYTES] = "";
-	struct dirent *e;
-	unsigned n = 0;
-	int r = 0;
-	DIR *d;
+	bool is_multipath = rf_block_is_multipath(map);
+	struct rf_block_iter slaves;
+	int r = 0, list_rc;
 
-	read_sysfs_text(uuid, sizeof(uuid), dir, "dm/uuid");
-	f->is_multipath |= !strncmp(uuid, "mpath-", 6);
-	snprintf(slaves, sizeof(slaves), "%s/slaves", dir);
-	d = opendir(slaves);
-	if (!d)
+	f->is_multipath |= is_multipath;
+	rf_block_iter_begin(&slaves, map, RF_BLOCK_SLAVES);
+	while (!r && rf_block_iter_next(&slaves))
+		r = collect_paths(f, &slaves.block);
+	list_rc = rf_block_iter_end(&slaves);
+	if (list_rc == -ELOOP)
 		return report_path_error(
-			f, -errno, "Failed to list the underlying devices in sysfs", slaves);
-	while (!r && (e = readdir(d))) {
-		if (*e->d_name == '.')
-			continue;
-		n++;
-		r = collect_slave_paths(f, slaves, e->d_name, depth);
-	}
-	closedir(d);
-	if (!r && n > 1 && strncmp(uuid, "mpath-", 6))
+			f, list_rc, "Too many device-mapper devices are stacked on each other",
+			map);
+	if (list_rc)
+		return report_path_error(f, list_rc,
+					 "Failed to list the underlying devices in sysfs", map);
+	if (!r && slaves.count > 1 && !is_multipath)
 		return report_path_error(f, -EINVAL,
 					 "The device spans several LUNs, but a reservation "
 					 "covers only one LUN. List the LUNs in `device =`",
-					 dir);
+					 map);
 	return r;
-}
-
-/*
- * Return true if the kernel reports the path as not running. A disk that has lost its session
- * blocks commands until the transport timeout expires, which can take minutes.
- */
-static bool is_path_offline(const char *dir)
-{
-	char state[TEXT_BYTES];
-
-	return read_sysfs_text(state, sizeof(state), dir, "device/state") &&
-	       strcmp(state, "running\n") != 0 && strcmp(state, "live\n") != 0;
 }
 
 /* Return the number in a sysfs file, or 0 if it cannot be read. */
@@ -122,7 +70,9 @@ static unsigned long read_sysfs_number(const char *dir, const char *name)
 {
 	char text[32];
 
-	return read_sysfs_text(text, sizeof(text), dir, name) ? strtoul(text, NULL, 10) : 0;
+	return rf_sysfs_read_line(text, sizeof(text), "%s/%s", dir, name)
+		       ? strtoul(text, NULL, 10)
+		       : 0;
 }
 
 /* Return the size of the largest write that an iSCSI session sends together with its command.
@@ -152,87 +102,87 @@ static unsigned long get_immediate_bytes(const char *sysfs, unsigned session)
 void rf_pr_read_attachment(const char *sysfs, const struct rf_pr_blockdev *node,
 			   struct rf_pr_caps *caps)
 {
-	char dir[TEXT_BYTES], vendor[TEXT_BYTES], path[PATH_MAX];
+	struct rf_block disk;
 	const char *parent;
 	unsigned session;
 
-	snprintf(dir, sizeof(dir), "%s/dev/block/%u:%u", sysfs, node->major, node->minor);
-	if (read_sysfs_text(vendor, sizeof(vendor), dir, "device/vendor") &&
-	    !strncmp(vendor, "LIO-ORG", 7))
-		caps->may_abort_by_holder = true;
-	if (!realpath(dir, path))
+	if (rf_block_find(&disk, sysfs, makedev(node->major, node->minor)))
 		return;
-	parent = strstr(path, "/session");
+	if (rf_block_matches(&disk, "device/vendor", "LIO-ORG*"))
+		caps->may_abort_by_holder = true;
+	parent = strstr(disk.dir, "/session");
 	if (parent && sscanf(parent, "/session%u", &session) == 1) {
-		unsigned long write_kb = read_sysfs_number(dir, "queue/max_sectors_kb");
+		uint64_t write_kb = rf_block_read_u64(&disk, "queue/max_sectors_kb");
 
 		caps->immediate_kb = (unsigned)(get_immediate_bytes(sysfs, session) / 1024);
 		caps->can_reset = write_kb && write_kb <= caps->immediate_kb;
 	} else {
-		caps->can_reset = strstr(path, "/rport-") || strstr(path, "/end_device-");
+		caps->can_reset =
+			strstr(disk.dir, "/rport-") || strstr(disk.dir, "/end_device-");
 	}
 }
 
-static int add_leaf_path(struct path_search *f, const char *dir)
+static int add_leaf_path(struct path_search *f, const struct rf_block *disk)
 {
 	struct rf_pr_blockdev *node = &f->node[f->count];
-	char text[TEXT_BYTES];
+	dev_t number = rf_block_number(disk);
+	char text[TEXT_BYTES] = "";
 	char *name;
 
 	if (f->count == (int)RF_PR_PATHS_MAX)
-		return report_path_error(f, -E2BIG, "The device has too many paths", dir);
+		return report_path_error(f, -E2BIG, "The device has too many paths", disk);
 	memset(node, 0, sizeof(*node));
-	if (!read_sysfs_text(text, sizeof(text), dir, "dev") ||
-	    sscanf(text, "%u:%u", &node->major, &node->minor) != 2)
+	if (!number)
 		return report_path_error(f, -ENODEV,
-					 "Failed to read the device number from sysfs", dir);
-	if (read_sysfs_text(text, sizeof(text), dir, "diskseq"))
-		node->diskseq = strtoull(text, NULL, 10);
-	if (!read_sysfs_text(text, sizeof(text), dir, "uevent") ||
+					 "Failed to read the device number from sysfs", disk);
+	node->major = major(number);
+	node->minor = minor(number);
+	node->diskseq = rf_block_read_u64(disk, "diskseq");
+	if (rf_block_read_raw(disk, "uevent", text, sizeof(text) - 1) < 0 ||
 	    !(name = strstr(text, "DEVNAME=")))
 		return report_path_error(f, -ENODEV,
-					 "Failed to read the device name from sysfs", dir);
+					 "Failed to read the device name from sysfs", disk);
 	name += 8;
 	name[strcspn(name, "\n")] = 0;
 	if (!*name || strlen(name) >= sizeof(node->name) || strstr(name, ".."))
 		return report_path_error(f, -ENODEV, "The device name in sysfs is invalid",
-					 dir);
+					 disk);
 	strcpy(node->name, name);
 	node->is_nvme = !strncmp(name, "nvme", 4);
-	node->is_offline = is_path_offline(dir);
+	/*
+	 * A recovering path is not used either. It blocks commands until the transport timeout
+	 * expires, which can take minutes.
+	 */
+	node->is_offline = rf_block_read_path_state(disk) != RF_BLOCK_PATH_WORKING;
 	node->is_multipath = f->is_multipath;
 	f->count++;
 	return 0;
 }
 
-static int collect_paths(struct path_search *f, const char *dir, unsigned depth)
+static int collect_paths(struct path_search *f, const struct rf_block *block)
 {
-	if (depth > DEPTH_MAX)
-		return report_path_error(
-			f, -ELOOP, "Too many device-mapper devices are stacked on each other",
-			dir);
-	if (has_sysfs_file(dir, "partition"))
+	if (rf_block_has(block, "partition"))
 		return report_path_error(
 			f, -EINVAL,
 			"The device is a partition, but a reservation covers the whole LUN",
-			dir);
-	return has_sysfs_file(dir, "dm/uuid") ? collect_dm_paths(f, dir, depth)
-					      : add_leaf_path(f, dir);
+			block);
+	return rf_block_has(block, "dm/uuid") ? collect_dm_paths(f, block)
+					      : add_leaf_path(f, block);
 }
 
 int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
 			 size_t err_bytes)
 {
-	struct path_search f = {
-		.sysfs = sysfs, .node = node, .err = err, .err_bytes = err_bytes};
-	char dir[TEXT_BYTES];
+	struct path_search f = {.node = node, .err = err, .err_bytes = err_bytes};
+	struct rf_block block;
 	int r;
 
-	snprintf(dir, sizeof(dir), "%s/dev/block/%u:%u", sysfs, major, minor);
-	r = collect_paths(&f, dir, 0);
+	if (rf_block_find(&block, sysfs, makedev(major, minor)))
+		return report_path_error(&f, -ENODEV, "The device is missing in sysfs", &block);
+	r = collect_paths(&f, &block);
 	if (!r && !f.count)
-		r = report_path_error(&f, -ENODEV, "The device has no paths", dir);
+		r = report_path_error(&f, -ENODEV, "The device has no paths", &block);
 	return r ? r : f.count;
 }
 
@@ -242,10 +192,8 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
  */
 static bool read_wwid(char *wwid, const char *sysfs, const char *disk)
 {
-	char dir[TEXT_BYTES];
-
-	snprintf(dir, sizeof(dir), "%s/block/%.64s/device", sysfs, disk);
-	return read_sysfs_text(wwid, TEXT_BYTES, dir, "wwid") && *wwid && *wwid != '\n';
+	return rf_sysfs_read_line(wwid, TEXT_BYTES, "%s/block/%s/device/wwid", sysfs, disk) &&
+	       *wwid;
 }
 
 static bool is_path_listed(const struct path_search *f, const char *disk)
@@ -259,29 +207,26 @@ static bool is_path_listed(const struct path_search *f, const char *disk)
 int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
 			 int count)
 {
-	char err[TEXT_BYTES], dir[TEXT_BYTES], wwid[TEXT_BYTES], other[TEXT_BYTES];
-	struct path_search f = {.sysfs = sysfs,
-				.is_multipath = true,
+	char err[TEXT_BYTES], wwid[TEXT_BYTES], other[TEXT_BYTES];
+	struct path_search f = {.is_multipath = true,
 				.node = node,
 				.count = count,
 				.err = err,
 				.err_bytes = sizeof(err)};
-	struct dirent *e;
-	DIR *d;
+	struct rf_block_iter disks;
 
 	if (count < 1 || !node->is_multipath || !read_wwid(wwid, sysfs, node->name))
 		return count;
-	snprintf(dir, sizeof(dir), "%s/block", sysfs);
-	d = opendir(dir);
-	while (d && (e = readdir(d))) {
-		if (strncmp(e->d_name, "sd", 2) || is_path_listed(&f, e->d_name) ||
-		    !read_wwid(other, sysfs, e->d_name) || strcmp(wwid, other))
-			continue;
-		snprintf(dir, sizeof(dir), "%s/block/%.64s", sysfs, e->d_name);
-		add_leaf_path(&f, dir); /* Paths beyond RF_PR_PATHS_MAX are ignored. */
+	rf_block_iter_begin_disks(&disks, sysfs, "sd");
+	while (rf_block_iter_next(&disks)) {
+		const char *name = rf_block_name(&disks.block);
+
+		/* Paths beyond RF_PR_PATHS_MAX are ignored. */
+		if (!is_path_listed(&f, name) && read_wwid(other, sysfs, name) &&
+		    !strcmp(wwid, other))
+			add_leaf_path(&f, &disks.block);
 	}
-	if (d)
-		closedir(d);
+	rf_block_iter_end(&disks);
 	return f.count;
 }
 

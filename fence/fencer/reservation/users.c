@@ -5,11 +5,10 @@
  */
 #include <errno.h>
 #include <fnmatch.h>
-#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "daemon/lib/sys/dm_removal.h"
+#include "daemon/lib/sys/block.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "fence/fencer/cache/openers.h"
 #include "fence/fencer/cache/stack.h"
@@ -71,21 +70,20 @@ static int check_stacked_device(const struct rf_stack_device *device, void *ctx)
 static int find_disconnected_lv(struct user_search *search)
 {
 	char uuid[160], name[128];
-	glob_t maps;
-	int rc = glob("/sys/block/dm-*", GLOB_ERR | GLOB_NOSORT, NULL, &maps);
+	struct rf_block_iter maps;
+	int rc = 0, list_rc;
 
-	if (rc)
-		return rc == GLOB_NOMATCH ? 0 : -EIO;
-	for (size_t i = 0; !rc && i < maps.gl_pathc; i++)
-		if (rf_sysfs_read_line(uuid, sizeof(uuid), "%s/dm/uuid", maps.gl_pathv[i]) &&
-		    rf_sysfs_read_line(name, sizeof(name), "%s/dm/name", maps.gl_pathv[i]))
+	rf_block_iter_begin_disks(&maps, "/sys", "dm-");
+	while (!rc && rf_block_iter_next(&maps))
+		if (rf_block_read(&maps.block, "dm/uuid", uuid, sizeof(uuid)) &&
+		    rf_block_read(&maps.block, "dm/name", name, sizeof(name)))
 			rc = strncmp(uuid, "LVM-", 4) ? 0 : rf_dm_query_deferred_removal(name);
 		else if (errno != ENOENT)
 			rc = -errno; /* An unreadable device may be such an LV, so the join is
 					retried. */
-	globfree(&maps);
+	list_rc = rf_block_iter_end(&maps);
 	if (rc <= 0)
-		return rc;
+		return rc ?: list_rc;
 	snprintf(search->user, sizeof(search->user), " the open LV %s", name);
 	return 0;
 }
