@@ -19,6 +19,7 @@
 #include "daemon/faults/faults.h"
 #include "daemon/faults/fence_mismatch.h"
 #include "daemon/faults/reports.h"
+#include "daemon/faults/takeover.h"
 #include "daemon/watchdog/policy.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
@@ -272,12 +273,20 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 	if (rf_is_pool(m->area_state) && !m->own_lease && r->verb == RF_FENCE_EVICT)
 		snprintf(m->area_state->join_error, sizeof(m->area_state->join_error), "%s",
 			 r->result == RF_FENCE_OK ? "" : r->text);
+	rf_takeover_on_reply(m, r);
 	e.fence.volume = m->number;
 	e.fence.verb = r->verb;
 	e.fence.epoch = r->epoch;
 	e.fence.result = r->result;
 	e.fence.ruling_epoch = r->result == RF_FENCE_STALE ? fence_newest_epoch[volume] : 0;
 	rf_area_dispatch(m->area_state, &e);
+}
+
+static void on_late_fencer_failure(void *owner, uint32_t volume, const struct rf_fence_reply *r)
+{
+	struct daemon *d = owner;
+
+	rf_takeover_on_reply(&d->volume_state[volume], r);
 }
 
 /*
@@ -429,6 +438,7 @@ void rf_events_on_poll_timer(struct rf_timer *t, uint64_t now_ns)
 }
 
 const struct rf_fencer_ops rf_events_fencer_ops = {.on_reply = on_fencer_reply,
+						   .on_late_failure = on_late_fencer_failure,
 						   .on_newer_epoch = on_fence_newer_epoch,
 						   .on_hello = on_fencer_hello,
 						   .on_failure = on_fencer_failure,

@@ -13,6 +13,7 @@
 #include "disk_faults.h"
 #include "leaderless.h"
 #include "path_monitor.h"
+#include "takeover.h"
 
 #define REPORT_DELAY_MIN_MS 2000u
 #define LEADERLESS_PREFIX "no leader: "
@@ -115,9 +116,12 @@ static bool is_wait_explained(enum rf_wait_reason why, uint64_t faults)
 				 RF_FAULT_BIT(RF_FAULT_AREA_OVERWRITTEN) |
 				 RF_FAULT_BIT(RF_FAULT_DISK_NOT_SHARED),
 		[RF_WAIT_DRAIN] = RF_FAULT_BIT(RF_FAULT_UNDRAINED),
-		[RF_WAIT_FENCE] =
-			RF_FAULT_BIT(RF_FAULT_FENCE) | RF_FAULT_BIT(RF_FAULT_UNSAFE_FENCE),
-		[RF_WAIT_GATE_FAILS] = RF_FAULT_BIT(RF_FAULT_FENCE),
+		[RF_WAIT_EXCLUSION] = RF_FAULT_BIT(RF_FAULT_TAKEOVER),
+		[RF_WAIT_FENCE] = RF_FAULT_BIT(RF_FAULT_FENCE) |
+				  RF_FAULT_BIT(RF_FAULT_TAKEOVER) |
+				  RF_FAULT_BIT(RF_FAULT_UNSAFE_FENCE),
+		[RF_WAIT_GATE_FAILS] =
+			RF_FAULT_BIT(RF_FAULT_FENCE) | RF_FAULT_BIT(RF_FAULT_TAKEOVER),
 	};
 
 	return faults & explained_by[why];
@@ -495,6 +499,7 @@ static const struct fault_detector {
 				       rf_describe_overwritten_disk},
 	[RF_FAULT_DISK_NOT_SHARED] = {rf_has_unshared_peer, NULL, rf_describe_unshared_peer},
 	[RF_FAULT_FENCE] = {NULL, is_fence_failing, describe_fence_failure},
+	[RF_FAULT_TAKEOVER] = {NULL, rf_is_takeover_failing, rf_describe_failing_takeover},
 	[RF_FAULT_QUORUM_DISK] = {is_quorum_disk_failing, NULL, describe_quorum_disk},
 	[RF_FAULT_UNSAFE_FENCE] = {NULL, is_fence_unsafe, describe_unsafe_fence},
 	[RF_FAULT_UNDRAINED] = {NULL, NULL, describe_undrained},

@@ -76,6 +76,11 @@ static bool report_node_fault(struct rf_verdict *v, const struct rf_verdict_node
 					  "a service has failed on %s. `ringfence status` on "
 					  "that host shows the details.",
 					  n->host);
+	if (has_node_fault(n, RF_FAULT_TAKEOVER))
+		return set_verdict_reason(v, c->fault,
+					  "%s keeps failing to fence another host. `ringfence "
+					  "status` on %s shows the error.",
+					  n->host, n->host);
 	for (unsigned use = 0; has_node_fault(n, RF_FAULT_PATH_LOST) && use < RF_LUN_USES;
 	     use++)
 		if (c->paths[use].working < c->paths[use].total)
@@ -111,6 +116,10 @@ static bool check_leader_serves(struct rf_verdict *v, const struct rf_verdict_in
 	if (self->condition.obstacle == RF_OBSTACLE_JOINING ||
 	    (!in->leader && !is_participating(self)))
 		return report_obstacle(v, self, self->condition.obstacle);
+	for_each_node (in, n)
+		if ((!in->leader || !c->is_active) && !in->is_pool &&
+		    has_node_fault(n, RF_FAULT_TAKEOVER))
+			return report_node_fault(v, n);
 	if (!in->leader)
 		return set_verdict_reason(v, "no-leader", "the volume has no leader.");
 	if (obstacles[c->obstacle].stops_leader)

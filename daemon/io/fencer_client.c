@@ -232,13 +232,15 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 			expected = true;
 		}
 	/*
-	 * Drop a reply from the fencer if its request has already timed out. A late
+	 * A reply has no effect on the protocol if its request has already timed out. A late
 	 * confirmation that writes are blocked (RF_FENCE_REVOKE) is still delivered, because it
 	 * proves that no write is in flight.
 	 */
 	if (expected || r->verb == 0 || (r->verb == RF_FENCE_FLUSH && !r->id) ||
 	    (r->verb == RF_FENCE_REVOKE && r->result == RF_FENCE_OK))
 		f->ops.on_reply(f->ops.owner, f->volume, r);
+	else if (r->result != RF_FENCE_OK && f->ops.on_late_failure)
+		f->ops.on_late_failure(f->ops.owner, f->volume, r);
 }
 
 static void handle_fencer_exit(struct rf_fencer *f)

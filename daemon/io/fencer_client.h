@@ -30,6 +30,9 @@ struct rf_fencer_ops {
 	 * writes.
 	 */
 	void (*on_reply)(void *owner, uint32_t volume, const struct rf_fence_reply *reply);
+	/* Delivers a failure that arrives after its request has timed out. May be NULL. */
+	void (*on_late_failure)(void *owner, uint32_t volume,
+				const struct rf_fence_reply *reply);
 	/*
 	 * Reports the fence's current epoch, just before an RF_FENCE_STALE reply. May be NULL.
 	 */

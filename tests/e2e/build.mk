@@ -128,6 +128,8 @@ E2E_TESTS := \
 	tests/e2e/pool-hosts.sh \
 	tests/e2e/pool-and-volume.sh \
 	tests/e2e/pool-lease.sh \
+	tests/e2e/eviction-fails.sh \
+	tests/e2e/takeover-fails.sh \
 	tests/e2e/lock-command.sh \
 	tests/e2e/lock-sessions.sh \
 	tests/e2e/write-checker.sh \

@@ -2,6 +2,10 @@
 /*
  * Replaces the reservation driver in tests of the daemon's part of a pool. The file DEVICE.keyN
  * represents the key of node N on a device. No write is ever rejected.
+ *
+ * While the file DEVICE.error exists, each attempt to fence another node fails. The file holds
+ * the errno value, the delay of the reply in milliseconds, and the message. This also works for
+ * a volume.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -42,6 +46,24 @@ static bool apply_to_keys(uint32_t verb, unsigned node)
 	return is_ok;
 }
 
+/* Return true if a failure is injected, and store that failure in the reply. */
+static bool inject_failure(struct rf_fence_reply *r)
+{
+	char path[PATH_MAX];
+	unsigned delay_ms;
+	FILE *f;
+
+	snprintf(path, sizeof(path), "%s.error", devices[0]);
+	f = fopen(path, "re");
+	if (!f)
+		return false;
+	if (fscanf(f, "%d %u %159[^\n]", &r->error, &delay_ms, r->text) == 3)
+		usleep(delay_ms * 1000);
+	fclose(f);
+	r->result = RF_FENCE_FAILED;
+	return true;
+}
+
 int main(int argc, char **argv)
 {
 	struct rf_fence_reply r = {.magic = RF_FENCE_MAGIC,
@@ -63,6 +85,9 @@ int main(int argc, char **argv)
 		} while (!q.id);
 		r = (struct rf_fence_reply){
 			.magic = RF_FENCE_MAGIC, .verb = q.verb, .id = q.id, .epoch = q.epoch};
+		if ((q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT) &&
+		    (!host || host != self) && inject_failure(&r))
+			continue;
 		if (q.verb == RF_FENCE_EVICT && !apply_to_keys(q.verb, host))
 			r.result = RF_FENCE_FAILED;
 		for (unsigned bit = 0; q.verb == RF_FENCE_STATUS && bit < 8; bit++)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Tests the fault table and daemon/faults/faults.c. The tests iterate over the table, so they
- * fail for a row that has no detector or no text. Mocks of the core's three views replace the
+ * fail for a row that has no detector or no text. Mocks of the core's views replace the
  * core.
  */
 #include <errno.h>
@@ -10,6 +10,8 @@
 
 #include "daemon/faults/faults.h"
 #include "daemon/faults/path_monitor.h"
+#include "daemon/faults/takeover.h"
+#include "daemon/lib/format/timing.h"
 #include "daemon/node/daemon.h"
 #include "support.h"
 
@@ -17,6 +19,8 @@ static struct daemon daemon_state;
 static struct area_state area;
 static struct volume_state volumes[2];
 static struct rf_core_self core_self;
+static struct rf_core_volume core_volume;
+static uint64_t clock_ns;
 static bool is_peer_lost;
 static struct rf_path_state paths[2][RF_LUN_USES];
 
@@ -34,7 +38,14 @@ const struct rf_core *rf_node_core(const struct rf_node *node)
 
 uint64_t rf_loop_clock_ns(void)
 {
-	return 1;
+	return clock_ns;
+}
+
+void rf_core_volume(const struct rf_core *core, uint32_t volume, struct rf_core_volume *out)
+{
+	(void)core;
+	(void)volume;
+	*out = core_volume;
 }
 
 void rf_core_self(const struct rf_core *core, struct rf_core_self *out)
@@ -61,6 +72,8 @@ static int reset_daemon(void **state)
 
 	(void)state;
 	is_peer_lost = false;
+	clock_ns = 1;
+	core_volume = (struct rf_core_volume){0};
 	memset(paths, 0, sizeof(paths));
 	core_self = (struct rf_core_self){.disks = 1, .maintenance = &maintenance};
 	area = (struct area_state){.daemon = &daemon_state, .joined = true};
@@ -72,20 +85,35 @@ static int reset_daemon(void **state)
 	daemon_state.config.volumes = 2;
 	daemon_state.config.node = 1;
 	daemon_state.volume_state = volumes;
+	rf_takeover_on_reply(&volumes[1], &(struct rf_fence_reply){.verb = RF_FENCE_GRANT});
 	return 0;
+}
+
+/* Let the fence of volume 1 fail once a second in epoch 5. */
+static void fail_evictions(int error, const char *text, unsigned count)
+{
+	struct rf_fence_reply r = {
+		.verb = RF_FENCE_EVICT, .epoch = 5, .result = RF_FENCE_FAILED, .error = error};
+
+	strcpy(r.text, text);
+	while (count--) {
+		clock_ns += 1000 * RF_MS_NS;
+		rf_takeover_on_reply(&volumes[1], &r);
+	}
 }
 
 /* Create the condition of a fault on volume 1. The default is a flag that the core sets. */
 static void inject_fault(enum rf_fault fault)
 {
-	struct volume_state *m = &volumes[1];
-
 	switch (fault) {
 	case RF_FAULT_LEADERLESS:
-		m->leaderless_reason = RF_WAIT_PAUSED;
+		volumes[1].leaderless_reason = RF_WAIT_PAUSED;
 		break;
 	case RF_FAULT_FENCE:
-		m->fence_status_overdue = true;
+		volumes[1].fence_status_overdue = true;
+		break;
+	case RF_FAULT_TAKEOVER:
+		fail_evictions(EBUSY, "The device has a foreign reservation", 3);
 		break;
 	case RF_FAULT_AREA_OVERWRITTEN:
 		core_self.disks_bad = core_self.disks_overwritten = 1;
@@ -97,16 +125,16 @@ static void inject_fault(enum rf_fault fault)
 		core_self.disks_bad = 1;
 		break;
 	case RF_FAULT_UNSAFE_FENCE:
-		rf_unsafe_set(m, RF_UNSAFE_CONFIG, "Add a gate.");
+		rf_unsafe_set(&volumes[1], RF_UNSAFE_CONFIG, "Add a gate.");
 		break;
 	case RF_FAULT_SERVICE_CHECK:
-		m->is_service_failing = true;
+		volumes[1].is_service_failing = true;
 		break;
 	case RF_FAULT_NODE_SILENT:
 		is_peer_lost = true;
 		break;
 	case RF_FAULT_DEVICE_MISSING:
-		m->missing_count = 1;
+		volumes[1].missing_count = 1;
 		break;
 	case RF_FAULT_PATH_LOST:
 		paths[1][RF_LUN_QUORUM].degraded_device = "/dev/mapper/quorum";
@@ -272,6 +300,50 @@ static void quorum_disk_fault_has_variants(void **state)
 	assert_string_equal(report.cause, "heartbeat");
 }
 
+static void takeover_may_wait_for_abort_and_grace(void **state)
+{
+	struct rf_fault_report report;
+
+	(void)state;
+	area.area.super.timing.grace_ms = 10000;
+	fail_evictions(EIO, "A path has failed", 1);
+	for (unsigned i = 0; i < 20; i++) {
+		fail_evictions(EINPROGRESS, "The abort is running.", 1);
+		fail_evictions(ETIMEDOUT, "timed out", 1);
+	}
+	assert_int_equal(rf_faults_detect(&daemon_state, 1), 0);
+	fail_evictions(ETIMEDOUT, "timed out", 4);
+	assert_int_equal(rf_faults_detect(&daemon_state, 1), RF_FAULT_BIT(RF_FAULT_TAKEOVER));
+	rf_faults_describe(&report, &daemon_state, 1, RF_FAULT_TAKEOVER);
+	assert_non_null(strstr(report.text, "failing for 44 s: The abort is running. Fix"));
+}
+
+static void old_failure_does_not_count_for_next_takeover(void **state)
+{
+	(void)state;
+	fail_evictions(EIO, "A path has failed", 1);
+	clock_ns += 3600000 * RF_MS_NS;
+	fail_evictions(EINPROGRESS, "The abort is running", 20);
+	assert_int_equal(rf_faults_detect(&daemon_state, 1), 0);
+}
+
+static void takeover_fault_stays_until_another_node_succeeds(void **state)
+{
+	(void)state;
+	inject_fault(RF_FAULT_TAKEOVER);
+	core_volume =
+		(struct rf_core_volume){.epoch = 6, .has_leader = true, .fenced_below = 4};
+	assert_true(rf_is_takeover_failing(&volumes[1]));
+	core_volume.fenced_below = 6;
+	assert_false(rf_is_takeover_failing(&volumes[1]));
+
+	core_volume = (struct rf_core_volume){.epoch = 6};
+	clock_ns += 3600000 * RF_MS_NS;
+	assert_true(rf_is_takeover_failing(&volumes[1]));
+	core_volume.has_leader = true; /* An earlier release declares no opened epoch. */
+	assert_false(rf_is_takeover_failing(&volumes[1]));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -283,6 +355,11 @@ int main(void)
 				       reset_daemon),
 		cmocka_unit_test_setup(status_row_keeps_released_prefix, reset_daemon),
 		cmocka_unit_test_setup(quorum_disk_fault_has_variants, reset_daemon),
+		cmocka_unit_test_setup(takeover_may_wait_for_abort_and_grace, reset_daemon),
+		cmocka_unit_test_setup(old_failure_does_not_count_for_next_takeover,
+				       reset_daemon),
+		cmocka_unit_test_setup(takeover_fault_stays_until_another_node_succeeds,
+				       reset_daemon),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

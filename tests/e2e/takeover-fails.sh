@@ -1,0 +1,36 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Checks that status reports the takeover of a volume that keeps failing at the storage. The fencer
+# of pool_fencer.c replaces the reservation driver.
+. "$(dirname "$0")/../lib/lab.sh"
+
+status_is() {
+	tool "$1" --json status | json_true ".volumes[0] | $2" >/dev/null
+}
+
+lab_require_built rf-pool-fencer
+lab_begin 2 --quorum survivors
+LAB_FENCE=reservation
+lab_disk data 1
+LAB_DATA=$LAB/data
+ln -s "$LAB_DEV" "$LAB_DATA"
+cp "$LAB_BIN/ringfenced" "$LAB/"
+cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
+LAB_PROGRAM=('' "$LAB/ringfenced" "$LAB/ringfenced")
+lab_nodes 1 2
+must 30 "a node leads" lab_find_other_leader 0
+old=$LAB_LEADER
+new=$((3 - old))
+must 30 "node $new has joined" lab_knows_leader "$new" "$old"
+
+echo "16 0 The device has a foreign reservation" >"$LAB_DATA.error"
+lab_kill_with_holder "$old"
+must 30 "the fault is reported" status_is "$new" \
+	'.trouble_cause == "takeover-fails" and .protection_cause == "takeover-fails"'
+tool "$new" status >"$LAB/status"
+expect "the status names the host and the error" grep -q \
+	"takeover from node $old (.*) has been failing for [0-9]* s: The device has a foreign reservation" "$LAB/status"
+
+rm "$LAB_DATA.error"
+must 30 "node $new takes over" lab_is_leader "$new"
+must 20 "the fault clears" lab_has_logged "$new" 'recovered volume=vol0 cause=takeover-fails'
