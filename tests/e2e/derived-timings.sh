@@ -113,6 +113,7 @@ expect_json '.proposed.lease_ms == 35000 and .proposed.suspect_ms >= .now.suspec
 set_connections address "$(ip -n "$LAB_TAG-n1" -4 -j address show eth0 | jq -r '.[0].addr_info[0].local')"
 expect_exit 0 format_lun --reserve whole --dry-run
 expect_output 'The suspect timeout is 5 s, because the heartbeats on eth0 share a link'
+expect_output '^The leader loses power.* [0-9]\.[0-9] s$'
 
 # Two VLANs on one bond share a link too.
 set_connections address 127.0.0.1

@@ -9,6 +9,8 @@
 
 #include "ringfence/gate.h"
 #include "tools/cli/format/derive.h"
+#include "tools/cli/outages.h"
+#include "tools/cli/output.h"
 #include "tools/cli/timing/recommend.h"
 
 static const struct rf_transport iscsi = {.links = 2,
@@ -112,6 +114,33 @@ static void tune_agrees_unless_it_measured_delays(void **state)
 	assert_true(proposed.suspect_ms > derived.suspect_ms && proposed.lease_ms > 80000);
 }
 
+static int64_t estimate_eviction_ms(uint32_t fence_wait_ms, const char *note)
+{
+	struct rf_timing timing = derive_with((struct timing_site){0}, &iscsi).timing;
+	struct json_object *doc = out_doc(), *row;
+	int64_t ms;
+
+	outages_add(doc, &(struct outage_inputs){.is_pool = true,
+						 .timing = &timing,
+						 .fence_wait_ms = fence_wait_ms});
+	assert_non_null(strstr(json_object_to_json_string(doc), note));
+	assert_null(strstr(json_object_to_json_string(doc), "leader"));
+	row = json_object_array_get_idx(json_object_object_get(doc, "outages"), 0);
+	ms = json_object_get_int64(json_object_object_get(row, "outage_ms"));
+	json_object_put(doc);
+	return ms;
+}
+
+static void eviction_includes_and_names_the_wait(void **state)
+{
+	int64_t ms = estimate_eviction_ms(0, "\"outage_note\": null");
+
+	(void)state;
+	assert_int_equal(estimate_eviction_ms(30000, "An eviction includes a wait of 30.0 s"),
+			 ms + 30000);
+	assert_int_equal(estimate_eviction_ms(2000, "the grace period of 2.0 s"), ms + 2000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -120,6 +149,7 @@ int main(void)
 		cmocka_unit_test(unknown_settings_lengthen_the_timings),
 		cmocka_unit_test(single_path_lengthens_only_in_flight),
 		cmocka_unit_test(tune_agrees_unless_it_measured_delays),
+		cmocka_unit_test(eviction_includes_and_names_the_wait),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

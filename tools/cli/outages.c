@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Estimates the outage for each kind of fault. ringfence-timing(7) has the formulas. */
+#include <stdio.h>
 #include <sys/param.h>
 
 #include "names.h"
@@ -17,6 +18,25 @@ static void add_outage(struct json_object *rows, const char *fault, const char *
 	out_text(o, "text", text);
 	out_bool(o, "failover", is_failover);
 	out_int(o, "outage_ms", (int64_t)roundup(ms, ROUNDING_MS));
+}
+
+/* Describes the part of a failover in which the writes of the failed host may still finish. */
+static void add_wait_note(struct json_object *doc, const struct outage_inputs *in)
+{
+	const struct rf_timing *t = in->timing;
+	const char *action = in->is_pool ? "An eviction" : "A failover";
+
+	if (in->fence_wait_ms)
+		out_format(doc, "outage_note",
+			   "%s includes %s of %.1f s, in which old writes can finish.", action,
+			   in->fence_wait_ms == t->grace_ms ? "the grace period" : "a wait",
+			   in->fence_wait_ms / 1000.0);
+	else if (in->waits_for_lease)
+		out_format(doc, "outage_note",
+			   "%s includes the lease of %.1f s and the grace period of %.1f s.",
+			   action, t->lease_ms / 1000.0, t->grace_ms / 1000.0);
+	else
+		out_null(doc, "outage_note");
 }
 
 void outages_add(struct json_object *doc, const struct outage_inputs *in)
@@ -51,6 +71,7 @@ void outages_add(struct json_object *doc, const struct outage_inputs *in)
 		add_outage(rows, "storage", "The leader loses all storage paths", true,
 			   storage_ms);
 	add_outage(rows, "network", "The heartbeat network fails for all hosts", false, 0);
+	add_wait_note(doc, in);
 }
 
 void outages_print(struct json_object *doc)
@@ -58,8 +79,11 @@ void outages_print(struct json_object *doc)
 	static const struct out_col cols[] = {
 		{"FAULT", "text", 0, 0},
 		{"FAILOVER", "failover", OUT_YESNO, 0},
-		{"WRITES STOP FOR UP TO", "outage_ms", OUT_MS, true},
+		{"WRITES STOP FOR UP TO", "outage_ms", OUT_MS_AS_SECONDS, true},
 	};
+	const char *wait = json_object_get_string(json_object_object_get(doc, "outage_note"));
 
 	out_table(json_object_object_get(doc, "outages"), cols, OUT_COLUMN_COUNT(cols));
+	if (wait)
+		puts(wait);
 }

@@ -14,13 +14,17 @@ struct outage_inputs {
 	uint32_t path_failover_ms; /* The stall after the loss of one path; 0 if unknown. */
 	bool waits_for_lease;      /* True if the storage does not enforce the fence. */
 	/*
-	 * An additional wait in each takeover, or 0. It is the grace time on an array without
-	 * PREEMPT AND ABORT, or the maximum in-flight time of the device with only a gate.
+	 * An additional wait in each takeover or eviction, or 0. It is the wait on an array
+	 * that cannot confirm an abort, or the maximum in-flight time of the device with only a
+	 * gate.
 	 */
 	uint32_t fence_wait_ms;
 };
 
-/* Adds the array "outages" to `doc`, with the keys fault, text, failover and outage_ms. */
+/*
+ * Adds the array "outages" to `doc`, with the keys fault, text, failover and outage_ms. Also
+ * adds the sentence "outage_note", which is null unless a failover waits for old writes.
+ */
 void outages_add(struct json_object *doc, const struct outage_inputs *in);
 /* Prints the array that outages_add() has added to `doc` as a table. */
 void outages_print(struct json_object *doc);

@@ -223,6 +223,9 @@ const char *out_value(struct json_object *v, enum out_style style, char *buf, si
 	switch (style) {
 	case OUT_MS:
 		return format_duration_ms(json_object_get_int64(v), buf, bytes);
+	case OUT_MS_AS_SECONDS:
+		snprintf(buf, bytes, "%.1f s", (double)json_object_get_int64(v) / 1000);
+		return buf;
 	case OUT_US:
 		if (json_object_get_int64(v) >= 1000000)
 			snprintf(buf, bytes, "%.1f s",

@@ -18,8 +18,9 @@
 
 enum out_style {
 	OUT_PLAIN = 0,
-	OUT_MS,    /* The value is a duration in milliseconds. */
-	OUT_US,    /* The value is a duration in microseconds. */
+	OUT_MS,            /* The value is a duration in milliseconds. */
+	OUT_MS_AS_SECONDS, /* Like OUT_MS, but always printed in seconds. */
+	OUT_US,            /* The value is a duration in microseconds. */
 	OUT_BYTES, /* The value is a size in bytes, and is printed with a binary unit. */
 	OUT_TIME,  /* The value is a time in milliseconds since the Unix epoch. */
 	OUT_YESNO,
