@@ -121,6 +121,19 @@ mkdir -p "$sys/class/net/"{eth0,lo}/lower_bond0
 expect_exit 0 format_lun --reserve whole --dry-run
 expect_output 'share a link'
 
+# The LUN has ALUA, and reports no transition time. The lease of 35 s is then too short.
+inquiry=$sys/devices/host1/session1/target/1:0:0:1/inquiry
+printf '\0\0\6\2\37\20' >"$inquiry"
+cp -a "$LAB_AREA" "$LAB/dev/sdquorum1"
+run_doctor
+expect_output '^WARN timing .*A controller failover takes up to 75 s .* the lease is 35 s'
+expect_exit 0 on_san ringfence --json timing --config "$conf"
+expect_json '.outages | any(.fault == "controller" and .outage_ms > 75000 and .failover)'
+expect_exit 0 format_lun --reserve whole --dry-run
+expect_output 'The lease is 155 s.*ALUA default of 60 s'
+expect_output '^A controller of the array fails +no +75.0 s'
+rm "$inquiry"
+
 # A disabled timeout is unknown, not zero.
 set_connections recv_tmo 0
 expect_exit 0 format_lun --reserve whole --dry-run

@@ -38,6 +38,10 @@ refuses 107 "not a join file" "${INIT[@]}" --join-file /etc/hosts
 refuses 107 "No enforced fence works.*--fence expiry" "${INIT[@]}" --yes
 refuses 107 "did not pass the reservation test" "${INIT[@]}" --yes --fence reservation,gate
 refuses 64 "Add --yes" "${unenforced[@]}"
+refuses 2 "Invalid --array-pause" "${unenforced[@]}" --array-pause 601
+refuses 64 "cannot be used together" "${unenforced[@]}" --array-pause 60 --profile san
+refuses 0 "The lease is 185 s" "${unenforced[@]}" --array-pause 90 --dry-run
+expect_output "includes the lease of 185.0 s and the grace period"
 refuses 0 "NOT ENFORCED" "${unenforced[@]}" --dry-run
 expect_output "contains ext4, which is kept"
 expect_output "loses power.* yes .*[0-9]"

@@ -114,6 +114,52 @@ static void tune_agrees_unless_it_measured_delays(void **state)
 	assert_true(proposed.suspect_ms > derived.suspect_ms && proposed.lease_ms > 80000);
 }
 
+static void transition_times_are_those_of_linux(void **state)
+{
+	/* An extended header, and two port groups with one port each. */
+	uint8_t reply[32] = {[3] = 28, [4] = 0x10, [15] = 1, [27] = 1};
+	uint8_t plain[28] = {[3] = 12, [5] = 0x8f, [11] = 1};
+	uint8_t id[RF_NVME_IDENTIFY_BYTES] = {[342] = 10};
+
+	(void)state;
+	assert_int_equal(rf_transition_parse_alua(reply, sizeof(reply)).ms, 60000);
+	assert_int_equal(rf_transition_parse_alua(reply, 16).ms, 60000);
+	assert_int_equal(rf_transition_parse_alua(reply, 0).ms, 60000);
+	reply[3] = 16; /* LIO has one group by default. */
+	assert_int_equal(rf_transition_parse_alua(reply, 20).ms, 0);
+	reply[5] = 120;
+	assert_int_equal(rf_transition_parse_alua(reply, 20).ms, 120000);
+	assert_int_equal(rf_transition_parse_alua(plain, 16).ms, 0);
+	plain[3] = 24;
+	assert_int_equal(rf_transition_parse_alua(plain, sizeof(plain)).ms, 60000);
+
+	assert_int_equal(rf_transition_parse_ana(id).ms, 0);
+	id[76] = 0x0b;
+	assert_int_equal(rf_transition_parse_ana(id).ms, 20000);
+}
+
+static void lease_outlasts_a_controller_failover(void **state)
+{
+	struct rf_transport t = iscsi;
+	struct derived_timing d;
+
+	(void)state;
+	t.transition = (struct rf_transition){60000, "ALUA"};
+	d = derive_with((struct timing_site){0}, &t);
+	assert_int_equal(d.timing.lease_ms, 155000);
+	assert_non_null(strstr(d.reason[REASON_LEASE], "75 s (a path failover + ALUA)"));
+	d = derive_with((struct timing_site){.array_pause_ms = 20000}, &t);
+	assert_int_equal(d.timing.lease_ms, 45000);
+	d = derive_with((struct timing_site){.array_pause_ms = 1000}, &t);
+	assert_int_equal(d.timing.lease_ms, 35000);
+	d = derive_with((struct timing_site){.array_pause_ms = ARRAY_PAUSE_MAX_MS}, &t);
+	assert_int_equal(d.stall_ms, ARRAY_PAUSE_MAX_MS);
+	assert_int_equal(rf_timing_check(&d.timing, d.stall_ms * 1000), RF_TIMING_OK);
+	t.transition.ms = 510000;
+	d = derive_with((struct timing_site){0}, &t);
+	assert_non_null(strstr(d.reason[REASON_LEASE], "can therefore restart the service"));
+}
+
 static int64_t estimate_eviction_ms(uint32_t fence_wait_ms, const char *note)
 {
 	struct rf_timing timing = derive_with((struct timing_site){0}, &iscsi).timing;
@@ -149,6 +195,8 @@ int main(void)
 		cmocka_unit_test(unknown_settings_lengthen_the_timings),
 		cmocka_unit_test(single_path_lengthens_only_in_flight),
 		cmocka_unit_test(tune_agrees_unless_it_measured_delays),
+		cmocka_unit_test(transition_times_are_those_of_linux),
+		cmocka_unit_test(lease_outlasts_a_controller_failover),
 		cmocka_unit_test(eviction_includes_and_names_the_wait),
 	};
 

@@ -509,7 +509,11 @@ static void a_shared_namespace(void **state)
 	file("devices/fabrics/nvme1/kato", "5");
 	file("devices/fabrics/nvme2/kato", "8");
 	file("devices/fabrics/nvme2/address", "traddr=192.0.2.9,trsvcid=4420,host_iface=eth2");
+	file("devices/fabrics/nvme1/state", "connecting");
+	file("devices/fabrics/nvme2/state", "live");
 	t = find_transport(259, 1);
+	assert_int_equal(t.endpoints, 1);
+	assert_string_equal(t.endpoint[0], "nvme2");
 	assert_true(t.is_multipath && !t.has_unknown_timeout);
 	assert_int_equal(t.link_failure_ms, 16000);
 	assert_int_equal(t.queue_ms, 600000);

@@ -20,6 +20,13 @@ static void add_outage(struct json_object *rows, const char *fault, const char *
 	out_int(o, "outage_ms", (int64_t)roundup(ms, ROUNDING_MS));
 }
 
+/* A host lease with a fence at the storage does not expire (rule LEASE_KEPT). */
+static bool is_stall_fatal(const struct outage_inputs *in, uint32_t ms)
+{
+	return ms > rf_timing_tolerated_disk_ms(in->timing) &&
+	       (!in->is_pool || in->waits_for_lease);
+}
+
 /* Describes the part of a failover in which the writes of the failed host may still finish. */
 static void add_wait_note(struct json_object *doc, const struct outage_inputs *in)
 {
@@ -54,8 +61,7 @@ void outages_add(struct json_object *doc, const struct outage_inputs *in)
 	/* The kernel gives up all paths in the time in which it gives up one. */
 	uint64_t reported_ms = takeover_ms - t->suspect_ms + in->path_failover_ms +
 			       RF_PATH_POLL_MS + RF_PATH_CONFIRM_MS + in->fence_wait_ms;
-	bool is_path_fatal = in->path_failover_ms > rf_timing_tolerated_disk_ms(t) &&
-			     (!in->is_pool || in->waits_for_lease);
+	bool is_path_fatal = is_stall_fatal(in, in->path_failover_ms);
 
 	add_outage(rows, "host",
 		   in->is_pool ? "A lock holder loses power or freezes"
@@ -64,6 +70,13 @@ void outages_add(struct json_object *doc, const struct outage_inputs *in)
 	if (in->path_failover_ms)
 		add_outage(rows, "path", "One storage path fails", is_path_fatal,
 			   is_path_fatal ? storage_ms : in->path_failover_ms);
+	/* No host can write during this stall, so a takeover can only follow it. */
+	if (in->controller_failover_ms) {
+		bool is_fatal = is_stall_fatal(in, in->controller_failover_ms);
+
+		add_outage(rows, "controller", "A controller of the array fails", is_fatal,
+			   in->controller_failover_ms + (is_fatal ? host_ms : 0));
+	}
 	if (in->path_failover_ms && !in->waits_for_lease)
 		storage_ms = MIN(storage_ms, reported_ms);
 	/* The locks of a pool are never handed over. */

@@ -12,7 +12,8 @@ struct outage_inputs {
 	const struct rf_timing *timing;
 	uint32_t disk_us;          /* The measured duration of one disk operation. */
 	uint32_t path_failover_ms; /* The stall after the loss of one path; 0 if unknown. */
-	bool waits_for_lease;      /* True if the storage does not enforce the fence. */
+	uint32_t controller_failover_ms; /* The pause of the whole array; 0 if unknown. */
+	bool waits_for_lease;            /* True if the storage does not enforce the fence. */
 	/*
 	 * An additional wait in each takeover or eviction, or 0. It is the wait on an array
 	 * that cannot confirm an abort, or the maximum in-flight time of the device with only a

@@ -138,6 +138,8 @@ uint64_t rf_walk_measure_scsi(struct inflight_walk *w, const char *disk, const c
 	uint32_t tries;
 	uint64_t ms;
 
+	if (w->on_scsi_disk)
+		w->on_scsi_disk(w, disk);
 	if (!rf_walk_read_ms(device, "timeout", 1000, &ms))
 		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_DRIVER, disk, "");
 	snprintf(retries, sizeof(retries), "scsi_disk/%.60s/max_retries", address);

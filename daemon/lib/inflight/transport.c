@@ -8,6 +8,9 @@
 #include "transport.h"
 #include "walk.h"
 
+#define TPGS_OFFSET 5u
+#define TPGS_MASK 0x30u
+
 /* The time that a transport needs to notice a silent link. */
 struct link_detection {
 	uint64_t ms; /* UNLIMITED_MS if the time is unknown. */
@@ -32,6 +35,32 @@ static bool find_first_match(char path[PATH_MAX], const char *dir, const char *p
 	snprintf(path, PATH_MAX, "%s", found.gl_pathv[0]);
 	globfree(&found);
 	return true;
+}
+
+/* Record the disk or controller at `dir` if the attribute `state` has the value `working`. */
+static void add_endpoint(struct rf_transport *t, const char *dir, const char *state,
+			 const char *working)
+{
+	char text[32];
+
+	if (t->endpoints < RF_PORTALS_MAX &&
+	    rf_walk_read_attribute(text, sizeof(text), dir, state) && !strcmp(text, working))
+		snprintf(t->endpoint[t->endpoints++], sizeof(*t->endpoint), "%.15s",
+			 rf_walk_basename(dir));
+}
+
+/* A LUN supports ALUA if its TPGS field is not 0 (include/scsi/scsi_device.h). */
+static void add_alua_disk(struct inflight_walk *w, const char *disk)
+{
+	uint8_t inquiry[TPGS_OFFSET + 1];
+	char path[PATH_MAX];
+	FILE *f = rf_walk_join_path(path, disk, "device/inquiry") ? fopen(path, "re") : NULL;
+
+	if (!f)
+		return;
+	if (fread(inquiry, sizeof(inquiry), 1, f) && inquiry[TPGS_OFFSET] & TPGS_MASK)
+		add_endpoint(w->ctx, disk, "device/state", "running");
+	fclose(f);
 }
 
 /*
@@ -102,6 +131,8 @@ static void add_transport_link(struct inflight_walk *w, const char *class, const
 		read_iscsi_link(dir, &d, &portal);
 	else if (!strcmp(class, "nvme"))
 		read_nvme_link(dir, &d, &portal);
+	if (w->is_in_nvme_multipath)
+		add_endpoint(t, dir, "state", "live");
 	t->links++;
 	t->is_multipath |= w->is_in_nvme_multipath;
 	if (*portal.address && t->portals < RF_PORTALS_MAX)
@@ -124,8 +155,11 @@ int rf_transport_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_tab
 		      struct rf_transport *t)
 {
 	struct rf_flight f = {0};
-	struct inflight_walk w = {
-		.read_table = table, .result = &f, .on_link = add_transport_link, .ctx = t};
+	struct inflight_walk w = {.read_table = table,
+				  .result = &f,
+				  .on_link = add_transport_link,
+				  .on_scsi_disk = add_alua_disk,
+				  .ctx = t};
 	const struct rf_flight_part *command = &f.part[RF_FLIGHT_COMMAND];
 	int rc;
 
@@ -141,4 +175,21 @@ int rf_transport_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_tab
 							  ? UNLIMITED_MS
 							  : f.part[RF_FLIGHT_QUEUE].ms);
 	return 0;
+}
+
+void rf_transport_query_array(struct rf_transport *t)
+{
+	for (unsigned i = 0; i < t->endpoints; i++) {
+		struct rf_transition found = rf_transition_query(t->endpoint[i]);
+
+		if (found.ms > t->transition.ms)
+			t->transition = found;
+	}
+}
+
+uint64_t rf_transport_controller_failover_ms(const struct rf_transport *t)
+{
+	if (!t->transition.ms)
+		return 0;
+	return add_saturating(t->transition.ms, t->is_multipath ? t->link_failure_ms : 0);
 }

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "ringfence/flight.h"
+#include "transition.h"
 
 #define RF_PORTALS_MAX 32u
 
@@ -36,6 +37,11 @@ struct rf_transport {
 	uint64_t queue_ms;
 	unsigned portals;
 	struct rf_portal portal[RF_PORTALS_MAX];
+	/* The kernel names of the working SCSI disks with ALUA, and of the live NVMe
+	 * controllers. */
+	unsigned endpoints;
+	char endpoint[RF_PORTALS_MAX][16];
+	struct rf_transition transition; /* Only rf_transport_query_array() sets this member. */
 };
 
 /* Return true if the device is behind a storage network or multipath. */
@@ -49,5 +55,12 @@ int rf_transport_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_tab
 		      struct rf_transport *t);
 /* Read the settings of the device `path` on this host. Returns 0, or -errno with `t` zeroed. */
 int rf_transport_of(const char *path, struct rf_transport *t);
+/* Ask the array on each working path for its transition time, and keep the longest one. */
+void rf_transport_query_array(struct rf_transport *t);
+/*
+ * Return how long a controller failover can stall I/O, or 0 if the array has no transitions.
+ * With multipath, Linux starts to wait for the transition when it has given up the failed link.
+ */
+uint64_t rf_transport_controller_failover_ms(const struct rf_transport *t);
 
 #endif

@@ -18,6 +18,8 @@ struct inflight_walk {
 	/* If set, this callback receives each transport object and its link timeout. */
 	void (*on_link)(struct inflight_walk *w, const char *class, const char *dir,
 			const char *setting, uint64_t ms);
+	/* If set, this callback receives the sysfs directory of each SCSI disk. */
+	void (*on_scsi_disk)(struct inflight_walk *w, const char *disk);
 	void *ctx;
 	bool has_dm_multipath, has_unreadable_table;
 	bool is_in_nvme_multipath; /* True while the paths of an NVMe namespace are visited. */

@@ -14,8 +14,8 @@
 static struct {
 	const char *hosts, *data, *volume, *pool, *fence, *profile, *join_file;
 	struct opt_list quorum_disks;
-	uint32_t port, nodes;
-	bool has_port, has_nodes, yes;
+	uint32_t port, nodes, array_pause_ms;
+	bool has_array_pause, has_port, has_nodes, yes;
 } options = {.port = RF_CONFIG_PORT};
 
 static const struct opt opts[] = {
@@ -41,6 +41,9 @@ static const struct opt opts[] = {
 	{"profile", "NAME",
 	 "Use a timing profile instead of derived timings: " RF_PROFILE_NAMES, OPT_TEXT,
 	 &options.profile, NULL},
+	{"array-pause", "TIME",
+	 "Derive the timings for this longest I/O pause of the array, as its vendor states it",
+	 OPT_SEC, &options.array_pause_ms, &options.has_array_pause},
 	{"port", "PORT", "Send heartbeats to this UDP port; default 7411", OPT_U32,
 	 &options.port, &options.has_port},
 	{"join-file", "FILE",
@@ -78,6 +81,7 @@ static int parse_init_options(struct init_plan *p, const char *cluster)
 	p->volume = options.pool ?: options.volume ?: "vol0";
 	p->profile = options.profile;
 	p->port = options.port;
+	p->array_pause_ms = options.array_pause_ms;
 	if (!options.hosts || !options.data)
 		return fail(RF_EXIT_USAGE, "--hosts and --data are required. `ringfence init "
 					   "--help` shows an example.");
@@ -96,6 +100,13 @@ static int parse_init_options(struct init_plan *p, const char *cluster)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "Invalid --profile '%s': expected " RF_PROFILE_NAMES ".",
 			    p->profile);
+	if (options.has_array_pause && p->profile)
+		return fail(RF_EXIT_USAGE,
+			    "--array-pause and --profile cannot be used together.");
+	if (options.has_array_pause &&
+	    (!p->array_pause_ms || p->array_pause_ms > ARRAY_PAUSE_MAX_MS))
+		return fail(RF_EXIT_BAD_VALUE, "Invalid --array-pause: expected 1 ms to %u s.",
+			    ARRAY_PAUSE_MAX_MS / 1000);
 	if (options.fence && !(p->fence = fence_find_choice(options.fence)))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "Invalid --fence '%s': expected 'reservation,gate', reservation, "
@@ -189,6 +200,9 @@ static int check_existing_cluster(const struct init_plan *p, struct rf_timing *t
 		note("The cluster keeps its timings, which differ from --profile %s. Use "
 		     "`ringfence change` to change them.",
 		     p->profile);
+	if (timing->lease_ms < 2 * p->array_pause_ms)
+		note("The cluster keeps its lease, which is too short for --array-pause. Use "
+		     "`ringfence change` to change the timings.");
 	return 0;
 }
 

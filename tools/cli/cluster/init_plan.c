@@ -115,6 +115,7 @@ static void inspect_cluster_site(struct init_plan *p, struct timing_site *site)
 
 	timing_site_init(site);
 	site->lacks_abort = p->fence->has_reservation && p->facts.lacks_abort;
+	site->array_pause_ms = p->array_pause_ms;
 	timing_site_add_device(site, p->data.disk.path);
 	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks; i++)
 		timing_site_add_device(site, p->quorum[i].disk.path);

@@ -21,8 +21,9 @@ struct init_plan {
 	const char *cluster, *volume, *profile;
 	const struct fence_choice *fence;
 	uint32_t port;
-	bool is_pool;   /* True if `volume` names a pool. */
-	uint32_t nodes; /* The value of --nodes, or 0. */
+	uint32_t array_pause_ms; /* The value of --array-pause, or 0. */
+	bool is_pool;            /* True if `volume` names a pool. */
+	uint32_t nodes;          /* The value of --nodes, or 0. */
 	struct member_list members;
 	struct lun data;
 	/* The devices for the quorum area. Without --quorum-disk, this is the data device. */

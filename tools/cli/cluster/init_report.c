@@ -131,6 +131,7 @@ static void report_planned_timing(const struct init_plan *p, struct json_object 
 				   .is_pool = p->is_pool,
 				   .disk_us = f->read_us,
 				   .path_failover_ms = f->derived.path_failover_ms,
+				   .controller_failover_ms = f->derived.controller_failover_ms,
 				   .waits_for_lease = !p->fence->has_reservation};
 	struct json_object *timing = out_object(plan, "timing"),
 			   *reasons = out_array(plan, "timing_reasons");

@@ -300,6 +300,28 @@ static int measure_read_latency(const struct disk *disk, uint32_t *best_us, uint
 	return rc;
 }
 
+/* Compares the lease with the time that the array may need to move a LUN between controllers.
+ */
+static void check_controller_failover(const struct disk *disk, struct rf_transport *t)
+{
+	const struct rf_timing *timing = &disk->super.timing;
+	uint64_t ms;
+
+	rf_transport_query_array(t);
+	ms = rf_transport_controller_failover_ms(t);
+	if (!ms)
+		return;
+	doctor_report(
+		ms + timing->heartbeat_ms < timing->lease_ms ? DOCTOR_PASS : DOCTOR_WARN,
+		"timing", disk->path,
+		"A controller failover can restart the service. Unless the vendor guarantees "
+		"a pause shorter than the lease, run `ringfence tune`, and apply its proposal "
+		"with `ringfence change`.",
+		"A controller failover takes up to %g s (%s%s), and the lease is %g s.",
+		(double)ms / 1000, ms > t->transition.ms ? "a path failover + " : "",
+		t->transition.source, timing->lease_ms / 1000.0);
+}
+
 /*
  * Compares the lease with the duration of a path failover. Returns that duration, or 0 if it is
  * unknown or the device has no multipath.
@@ -308,14 +330,18 @@ static uint64_t check_path_failover(const struct disk *disk,
 				    const struct rf_config_volume *pool)
 {
 	uint32_t lease_ms = disk->super.timing.lease_ms;
+	/* A host lease with a fence at the storage does not expire. */
+	bool can_expire = !pool || !rf_config_find_fence(pool, RF_CAP_ABORTS);
 	struct rf_transport t;
 	bool fits;
 
-	if (rf_transport_of(disk->path, &t) || !t.is_multipath || !t.link_failure_ms ||
-	    t.has_unknown_timeout)
+	if (rf_transport_of(disk->path, &t))
 		return 0;
-	/* A host lease with a fence at the storage does not expire. */
-	if (pool && rf_config_find_fence(pool, RF_CAP_ABORTS))
+	if (can_expire)
+		check_controller_failover(disk, &t);
+	if (!t.is_multipath || !t.link_failure_ms || t.has_unknown_timeout)
+		return 0;
+	if (!can_expire)
 		return t.link_failure_ms;
 	fits = t.link_failure_ms + disk->super.timing.heartbeat_ms < lease_ms;
 	doctor_report(fits ? DOCTOR_PASS : DOCTOR_WARN, "timing", disk->path,

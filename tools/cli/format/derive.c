@@ -31,6 +31,8 @@ void timing_site_add_transport(struct timing_site *site, const struct rf_transpo
 		all->link_failure_ms = t->link_failure_ms;
 		memcpy(all->settings, t->settings, sizeof(all->settings));
 	}
+	if (t->transition.ms > all->transition.ms)
+		all->transition = t->transition;
 	all->links += t->links;
 	all->is_multipath |= t->is_multipath;
 	all->has_unknown_timeout |= t->has_unknown_timeout;
@@ -47,6 +49,7 @@ void timing_site_add_device(struct timing_site *site, const char *path)
 
 	/* After an error, `t` has no links, and the device counts as unknown. */
 	rf_transport_of(path, &t);
+	rf_transport_query_array(&t);
 	timing_site_add_transport(site, &t);
 }
 
@@ -121,6 +124,24 @@ static bool has_unknown_settings(const struct timing_site *site)
 	return site->has_unknown_device || site->storage.has_unknown_timeout;
 }
 
+/* Sets the duration of a controller failover, and describes where that duration comes from. */
+static void derive_controller_failover(const struct timing_site *site, struct derived_timing *d,
+				       char *text, size_t bytes)
+{
+	const struct rf_transport *s = &site->storage;
+	uint32_t ms = (uint32_t)MIN(rf_transport_controller_failover_ms(s), RF_TIMING_MS_MAX);
+
+	d->controller_failover_ms = site->array_pause_ms ?: ms;
+	if (site->array_pause_ms)
+		snprintf(text, bytes,
+			 " A controller failover takes up to %g s (--array-pause).",
+			 site->array_pause_ms / 1000.0);
+	else if (ms)
+		snprintf(text, bytes, " A controller failover takes up to %u s (%s%s).",
+			 ms / 1000, ms > s->transition.ms ? "a path failover + " : "",
+			 s->transition.source);
+}
+
 /*
  * A lease renewal is a write and a read, and each can stall (RF_TIMING_LEASE). The hold time
  * does not count, because a dm-flakey gate cannot hold writes. The slot timeout must also cover
@@ -132,7 +153,9 @@ static void derive_lease(const struct timing_site *site, struct derived_timing *
 	const struct rf_transport *s = &site->storage;
 	uint32_t ms = s->is_multipath ? (uint32_t)MIN(s->link_failure_ms, RF_TIMING_MS_MAX) : 0;
 	char cause[200] = "The storage has no second path to wait for";
+	char controller[160] = "";
 
+	derive_controller_failover(site, d, controller, sizeof(controller));
 	if (has_unknown_settings(site)) {
 		ms = MAX(ms, STALL_UNKNOWN_MS);
 		snprintf(cause, sizeof(cause),
@@ -143,25 +166,28 @@ static void derive_lease(const struct timing_site *site, struct derived_timing *
 		snprintf(cause, sizeof(cause), "A path failover takes up to %u s (%s)",
 			 ms / 1000, s->settings);
 	}
-	ms = MIN(MAX(ms, STALL_MIN_MS), STALL_MAX_MS);
+	ms = MAX(MAX(ms, d->controller_failover_ms), STALL_MIN_MS);
+	ms = MIN(ms, MAX(STALL_MAX_MS, site->array_pause_ms));
 	d->stall_ms = ms;
 	d->timing.slot_timeout_ms = ms + MARGIN_MS;
 	d->timing.lease_ms = 2 * ms + MARGIN_MS;
 	d->timing.hold_ms = HOLD_MS;
 	d->timing.isolation_ms = (site->shared_links ? ms : STALL_MIN_MS) + MARGIN_MS;
 	snprintf(d->reason[REASON_LEASE], TIMING_REASON_BYTES,
-		 "The lease is %u s, to outlast a storage stall of %u s. %s.%s",
-		 d->timing.lease_ms / 1000, ms / 1000, cause,
+		 "The lease is %u s, to outlast a storage stall of %u s. %s.%s%s",
+		 d->timing.lease_ms / 1000, ms / 1000, cause, controller,
 		 d->path_failover_ms >= d->timing.lease_ms
 			 ? " A failed path can therefore cause a failover. "
 			   "Set fast_io_fail_tmo in multipath.conf."
+		 : d->controller_failover_ms >= d->timing.lease_ms
+			 ? " A controller failover can therefore restart the service."
 			 : "");
 }
 
 /*
- * A write of a crashed daemon can wait for a command timeout, for the failure of its link, and
- * in the queue of a device without paths. If one of these times is unknown, the result is at
- * least that of the most conservative profile.
+ * A write of a crashed daemon can wait for a command timeout, for a link or controller
+ * failover, and in the queue of a device without paths. If one of these times is unknown, the
+ * result is at least that of the most conservative profile.
  */
 static void derive_in_flight(const struct timing_site *site, struct derived_timing *d)
 {
@@ -170,8 +196,8 @@ static void derive_in_flight(const struct timing_site *site, struct derived_timi
 	const char *cause = s->queue_ms ? "It covers a command timeout, a link failure and the "
 					  "queueing of writes while no path works"
 					: "It covers a command timeout and a link failure";
-	uint64_t ms =
-		s->command_ms + s->link_failure_ms + (is_queue_unlimited ? 0 : s->queue_ms);
+	uint64_t ms = s->command_ms + MAX(s->link_failure_ms, d->controller_failover_ms) +
+		      (is_queue_unlimited ? 0 : s->queue_ms);
 
 	if (is_queue_unlimited || has_unknown_settings(site)) {
 		ms = MAX(ms, rf_timing_profiles[RF_PROFILE_MULTIPATH].timing.inflight_ms);
@@ -182,6 +208,8 @@ static void derive_in_flight(const struct timing_site *site, struct derived_timi
 	}
 	if (ms > RF_TIMING_MS_MAX)
 		cause = "This is the maximum, and the storage timeouts are even longer";
+	else if (ms < d->timing.lease_ms)
+		cause = "It is never shorter than the lease";
 	d->timing.inflight_ms = (uint32_t)MIN(MAX(ms, d->timing.lease_ms), RF_TIMING_MS_MAX);
 	snprintf(d->reason[REASON_IN_FLIGHT], TIMING_REASON_BYTES,
 		 "The in-flight time, which a crashed node may have to wait before it rejoins, "

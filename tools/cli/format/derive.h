@@ -13,13 +13,17 @@
 #include "daemon/lib/inflight/transport.h"
 #include "tools/cli/platform.h"
 
-#define TIMING_REASON_BYTES 400u
+#define TIMING_REASON_BYTES 512u
+#define ARRAY_PAUSE_MAX_MS 600000u
 
 /* The facts from which timings are derived. Start with timing_site_init(). */
 struct timing_site {
 	enum platform platform;
 	/* The settings of all devices together. Each time is that of the slowest device. */
 	struct rf_transport storage;
+	/* The longest pause that the vendor states, or 0. It replaces the array's transition
+	 * time. */
+	uint32_t array_pause_ms;
 	bool has_unknown_device; /* True if a device has no visible link or command timeout. */
 	/* The number of heartbeat interfaces, and how many of them also carry storage traffic.
 	 */
@@ -41,6 +45,9 @@ struct derived_timing {
 	struct rf_timing timing;
 	/* How long I/O stalls when one path fails; 0 if unknown or if there is no multipath. */
 	uint32_t path_failover_ms;
+	/* How long I/O stalls when the LUN moves to another controller; 0 if unknown or never.
+	 */
+	uint32_t controller_failover_ms;
 	uint32_t stall_ms; /* The storage stall for which the timings are designed. */
 	char reason[TIMING_REASONS][TIMING_REASON_BYTES]; /* Complete sentences for the user. */
 };

@@ -300,11 +300,12 @@ static struct json_object *build_format_plan_json(const struct format_plan *p)
 	out_int(doc, "measured_read_us", p->read_us);
 	out_int_if(doc, "measured_write_us", p->write_us, p->write_us);
 	out_failover_times(doc, &s->timing, r_us, RTT_ASSUMED_US);
-	outages_add(doc,
-		    &(struct outage_inputs){.timing = &s->timing,
-					    .is_pool = p->pool,
-					    .disk_us = r_us,
-					    .path_failover_ms = p->derived.path_failover_ms});
+	outages_add(doc, &(struct outage_inputs){
+				 .timing = &s->timing,
+				 .is_pool = p->pool,
+				 .disk_us = r_us,
+				 .path_failover_ms = p->derived.path_failover_ms,
+				 .controller_failover_ms = p->derived.controller_failover_ms});
 	add_plan_disks(p, doc);
 	add_plan_volumes(p, doc);
 	add_plan_layout(s, doc);

@@ -108,7 +108,9 @@ static struct json_object *build_timing_json(const struct timing_report *s)
 	timing_derive(&s->site, &derived);
 	outages_add(doc, &(struct outage_inputs){.timing = &s->timing,
 						 .disk_us = s->r_us,
-						 .path_failover_ms = derived.path_failover_ms});
+						 .path_failover_ms = derived.path_failover_ms,
+						 .controller_failover_ms =
+							 derived.controller_failover_ms});
 	out_timing_rules(doc, &s->timing, s->r_us);
 	return doc;
 }
