@@ -106,6 +106,7 @@ E2E_TESTS := \
 	tests/e2e/remove.sh \
 	tests/e2e/init.sh \
 	tests/e2e/join-host.sh \
+	tests/e2e/join-initiators.sh \
 	tests/e2e/verdict.sh \
 	tests/e2e/persistent-marker.sh \
 	tests/e2e/derived-timings.sh \

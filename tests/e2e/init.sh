@@ -42,6 +42,9 @@ refuses 2 "Invalid --array-pause" "${unenforced[@]}" --array-pause 601
 refuses 64 "cannot be used together" "${unenforced[@]}" --array-pause 60 --profile san
 refuses 0 "The lease is 185 s" "${unenforced[@]}" --array-pause 90 --dry-run
 expect_output "includes the lease of 185.0 s and the grace period"
+on a rm /dev/disk/by-id/dm-uuid-mpath-3601
+refuses 0 "$DATA: .*uses its kernel name" "${unenforced[@]}" --data "$DATA" --dry-run
+map_lun a 3601 "$DATA"
 refuses 0 "NOT ENFORCED" "${unenforced[@]}" --dry-run
 expect_output "contains ext4, which is kept"
 expect_output "loses power.* yes .*[0-9]"

@@ -19,6 +19,10 @@ refuses() {
 refuses 64 "exactly one of"
 refuses 69 "ssh could not connect" nowhere
 expect_output "--join-file"
+printf '%s\n' '#!/bin/sh' 'echo Please login as the user admin.; echo; exit 142' >"$LAB/bin/forced"
+chmod +x "$LAB/bin/forced"
+refuses 74 "Please login as the user admin.$" a --ssh forced
+expect_output "--join-file"
 refuses 74 "Run .ringfence init. on a first" a
 expect_json '.role == "leader" and .plan.multicast and [.plan.hosts[].address] == ["10.99.0.1", "10.99.0.2"]' \
 	on a ringfence "${INIT[@]}" --fence expiry --yes --join-file "$file"

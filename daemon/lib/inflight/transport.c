@@ -49,6 +49,23 @@ static void add_endpoint(struct rf_transport *t, const char *dir, const char *st
 			 rf_walk_basename(dir));
 }
 
+/* Record an identity of the iSCSI session or the NVMe controller at `dir`, if it has one. */
+static void add_initiator(struct rf_transport *t, enum rf_initiator_kind kind, const char *dir,
+			  const char *attribute)
+{
+	struct rf_initiator found = {.kind = kind};
+
+	/* libiscsi.c, iscsi_session_get_param, prints a name that is not set as "(null)". */
+	if (!rf_walk_read_attribute(found.value, sizeof(found.value), dir, attribute) ||
+	    !strcmp(found.value, "(null)"))
+		return;
+	for (unsigned i = 0; i < t->initiators; i++)
+		if (t->initiator[i].kind == kind && !strcmp(t->initiator[i].value, found.value))
+			return;
+	if (t->initiators < RF_PORTALS_MAX)
+		t->initiator[t->initiators++] = found;
+}
+
 /* A LUN supports ALUA if its TPGS field is not 0 (include/scsi/scsi_device.h). */
 static void add_alua_disk(struct inflight_walk *w, const char *disk)
 {
@@ -133,6 +150,9 @@ static void add_transport_link(struct inflight_walk *w, const char *class, const
 		read_nvme_link(dir, &d, &portal);
 	if (w->is_in_nvme_multipath)
 		add_endpoint(t, dir, "state", "live");
+	add_initiator(t, RF_INITIATOR_ISCSI_NAME, dir, "initiatorname");
+	add_initiator(t, RF_INITIATOR_HOST_NQN, dir, "hostnqn");
+	add_initiator(t, RF_INITIATOR_HOST_ID, dir, "hostid");
 	t->links++;
 	t->is_multipath |= w->is_in_nvme_multipath;
 	if (*portal.address && t->portals < RF_PORTALS_MAX)

@@ -21,6 +21,19 @@ struct rf_portal {
 			     */
 };
 
+enum rf_initiator_kind {
+	RF_INITIATOR_ISCSI_NAME,
+	RF_INITIATOR_HOST_NQN,
+	RF_INITIATOR_HOST_ID,
+	RF_INITIATOR_KINDS,
+};
+
+/* An identity with which this host has logged in to the storage. */
+struct rf_initiator {
+	enum rf_initiator_kind kind;
+	char value[256];
+};
+
 struct rf_transport {
 	unsigned links; /* The number of iSCSI, FC, SRP and NVMe over Fabrics links. */
 	bool is_multipath;
@@ -37,6 +50,8 @@ struct rf_transport {
 	uint64_t queue_ms;
 	unsigned portals;
 	struct rf_portal portal[RF_PORTALS_MAX];
+	unsigned initiators;
+	struct rf_initiator initiator[RF_PORTALS_MAX]; /* Each identity is listed once. */
 	/* The kernel names of the working SCSI disks with ALUA, and of the live NVMe
 	 * controllers. */
 	unsigned endpoints;

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Implements `ringfence join`, which adds this host to a running cluster. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "add_host.h"
+#include "daemon/lib/format/utf8.h"
 #include "fence_choice.h"
 #include "heartbeats.h"
+#include "initiators.h"
 #include "join_data.h"
 #include "luns.h"
 #include "tools/cli/output.h"
@@ -14,7 +17,7 @@
 #define FETCH_MS 120000u
 
 static const char *join_file, *added_host;
-static bool is_export;
+static bool is_export, lists_initiators;
 
 static const struct opt opts[] = {
 	{"file", "FILE",
@@ -22,6 +25,8 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &join_file, NULL},
 	{"export", NULL, "Print the join file of this host's cluster, including the key",
 	 OPT_FLAG, &is_export, NULL},
+	{"initiators", NULL, "Print the iSCSI and NVMe identities of this member as JSON",
+	 OPT_FLAG, &lists_initiators, NULL},
 	{"add", "HOST",
 	 "Give a spare node ID of the pool to HOST or HOST=ADDRESS; run this on a member",
 	 OPT_TEXT, &added_host, NULL},
@@ -58,18 +63,45 @@ static int print_join_data(void)
 	return rc;
 }
 
+/*
+ * Shows the text of a forced command. Cloud images use one to reject a login of root. Anything
+ * from the first brace on is omitted, because incomplete join data can contain the key.
+ */
+static void report_login_text(const char *host, const char *output)
+{
+	char text[400];
+	size_t length;
+
+	snprintf(text, sizeof(text), "%s", output + strspn(output, " \r\n"));
+	text[strcspn(text, "{")] = 0;
+	for (char *end = text; (end = strpbrk(end, "\r\n"));)
+		*end = ' ';
+	for (length = strlen(text); length && text[length - 1] == ' ';)
+		text[--length] = 0;
+	if (length)
+		note("%s: The login printed this text instead of the join data: %s", host,
+		     rf_utf8_make_printable(text));
+}
+
 static int fetch_join_data(struct join_data *data, const char *name)
 {
 	const struct host_command command = {.argv = HOST_ARGV("ringfence", "join", "--export"),
 					     .timeout_ms = FETCH_MS};
 	const struct host host = {.name = name};
-	int rc, status = host_run_json(&host, &command, &data->doc);
+	struct host_output output;
+	int rc, status = host_run(&host, &command, &output);
 
+	data->doc = host_output_parse_json(&output);
 	data->source = name;
-	if (!status)
+	if (!data->doc)
+		report_login_text(name, output.text);
+	host_output_free(&output);
+	if (!status && data->doc)
 		return join_data_parse(data);
-	rc = host_report_failure(&host, status, "fetch the key and the configuration");
-	if (status == HOST_UNREACHABLE)
+	rc = status ? host_report_failure(&host, status, "fetch the key and the configuration")
+		    : join_data_parse(data);
+	/* ringfence itself exits with none of these statuses unless it prints the join data. */
+	if (!status || status > 128)
 		note("To join without ssh, repeat `ringfence init` on %s with --join-file "
 		     "FILE, copy the file to this host, and run `ringfence join --file FILE`.",
 		     name);
@@ -244,6 +276,7 @@ static int join_cluster(struct join *j)
 	if (rc)
 		return rc;
 	rc = heartbeats_find_live_nodes(&j->area, &j->config, j->is_live);
+	rc = rc ?: initiators_compare(j->data.doc, &j->config, &j->area, !join_file);
 	if (!rc && !j->is_configured)
 		rc = check_data_devices(&j->config);
 	if (!rc && j->data.is_new_host)
@@ -262,13 +295,15 @@ static int run_join(int argc, char **argv)
 	static struct join j;
 	int rc;
 
-	if (argc + !!join_file + !!added_host + is_export != 1)
-		return fail(
-			RF_EXIT_USAGE,
-			"Specify exactly one of HOST, --file, --add and --export. For example, "
-			"run `ringfence join a` if `ringfence init` ran on the host a.");
+	if (argc + !!join_file + !!added_host + is_export + lists_initiators != 1)
+		return fail(RF_EXIT_USAGE,
+			    "Specify exactly one of HOST, --file, --add, --export and "
+			    "--initiators. For example, "
+			    "run `ringfence join a` if `ringfence init` ran on the host a.");
 	if (is_export)
 		return print_join_data();
+	if (lists_initiators)
+		return initiators_print();
 	rc = install_begin();
 	if (added_host)
 		return install_end(rc ?: add_host_to_members(added_host));

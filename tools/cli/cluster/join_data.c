@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/area/device_id.h"
+#include "initiators.h"
 #include "join_data.h"
 #include "luns.h"
 #include "daemon/lib/config/host_match.h"
@@ -123,6 +124,7 @@ static int export_config_and_keys(struct json_object *doc, struct rf_config *con
 int join_data_export(struct json_object *doc)
 {
 	static struct rf_config config;
+	struct disk_set area;
 	int rc;
 
 	out_text(doc, "format", JOIN_FORMAT);
@@ -136,7 +138,13 @@ int join_data_export(struct json_object *doc)
 	if (!rc)
 		rc = visit_join_devices(&config, export_device_identity,
 					out_object(doc, "devices"));
-	return rc ? rc : list_area_uuids(&config, out_array(doc, "areas"));
+	rc = rc ?: list_area_uuids(&config, out_array(doc, "areas"));
+	rc = rc ?: cluster_open_area(&area, &config, 0);
+	if (rc)
+		return rc;
+	initiators_export(doc, &config, &area);
+	disk_set_close(&area);
+	return 0;
 }
 
 static bool is_join_document(struct json_object *doc)

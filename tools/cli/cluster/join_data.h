@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Creates and checks the data that a host needs to join a cluster: the configuration, the keys,
- * and the identities of the devices and quorum areas. Functions that return int print any error
- * and return an exit code. */
+ * and the identities of the devices, quorum areas and initiators. Functions that return int
+ * print any error and return an exit code. */
 #ifndef RF_TOOLS_CLI_CLUSTER_JOIN_DATA_H
 #define RF_TOOLS_CLI_CLUSTER_JOIN_DATA_H
 

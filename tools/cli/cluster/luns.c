@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "daemon/lib/area/multipath.h"
@@ -53,6 +54,15 @@ static bool find_shared_path(dev_t device, char path[RF_CONFIG_PATH_BYTES])
 	return is_found;
 }
 
+/* udev creates persistent names as symbolic links, and the kernel's own names are device nodes.
+ */
+static bool is_kernel_name(const char *path)
+{
+	struct stat st;
+
+	return !lstat(path, &st) && !S_ISLNK(st.st_mode);
+}
+
 int lun_check_multipath(const char *path)
 {
 	struct rf_dm_device map;
@@ -76,12 +86,20 @@ int lun_open(struct lun *lun, const char *path)
 			    "%s is not a block device. Specify a LUN that all hosts share.",
 			    path);
 	snprintf(lun->shared_path, sizeof(lun->shared_path), "%s", path);
-	if (!find_shared_path(rf_block_device_number(path), lun->shared_path) &&
-	    !is_configurable_path(path))
+	if (find_shared_path(rf_block_device_number(path), lun->shared_path))
+		return lun_check_multipath(path);
+	if (!is_configurable_path(path))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s: The configuration cannot contain this path. Use an absolute "
 			    "path of at most %u bytes without spaces, commas or quotes.",
 			    path, SHARED_PATH_MAX);
+	if (is_kernel_name(path))
+		note("%s: The device has no known link in /dev/disk/by-id, so the "
+		     "configuration "
+		     "uses its kernel name. That name can refer to another device on another "
+		     "host "
+		     "or after a reboot. Specify a persistent link instead, if there is one.",
+		     path);
 	return lun_check_multipath(path);
 }
 

@@ -70,9 +70,10 @@ int host_run(const struct host *host, const struct host_command *command,
 	     struct host_output *output);
 /* Erases and frees the strings in `output`. */
 void host_output_free(struct host_output *output);
-/*
- * Runs a command like host_run() and parses its output, skipping the lines that login scripts
- * print first. Sets *document to NULL if the output contains no JSON object.
+/* Returns the JSON object that follows the lines of any login scripts, or NULL if there is
+ * none. */
+struct json_object *host_output_parse_json(const struct host_output *output);
+/* Runs a command like host_run(), and sets *document to the result of host_output_parse_json().
  */
 int host_run_json(const struct host *host, const struct host_command *command,
 		  struct json_object **document);

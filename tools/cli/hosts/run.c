@@ -212,14 +212,20 @@ void host_output_free(struct host_output *output)
 	*output = (struct host_output){0};
 }
 
+struct json_object *host_output_parse_json(const struct host_output *output)
+{
+	const char *start = *output->text == '{' ? output->text : strstr(output->text, "\n{");
+
+	return start ? json_tokener_parse(start) : NULL;
+}
+
 int host_run_json(const struct host *host, const struct host_command *command,
 		  struct json_object **document)
 {
 	struct host_output output;
 	int status = host_run(host, command, &output);
-	const char *start = *output.text == '{' ? output.text : strstr(output.text, "\n{");
 
-	*document = start ? json_tokener_parse(start) : NULL;
+	*document = host_output_parse_json(&output);
 	host_output_free(&output);
 	return status;
 }
