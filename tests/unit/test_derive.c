@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the timings that are derived from the platform and from the settings of a SAN. */
+#include <scsi/sg.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include <cmocka.h>
 
@@ -138,6 +140,52 @@ static void transition_times_are_those_of_linux(void **state)
 	assert_int_equal(rf_transition_parse_ana(id).ms, 20000);
 }
 
+static struct {
+	unsigned unit_attentions;
+	bool has_extended_header, is_path_down;
+} array;
+
+/* Answers REPORT TARGET PORT GROUPS with one group, and with 30 s in an extended header. */
+int ioctl(int fd, unsigned long request, ...)
+{
+	static const uint8_t plain[16] = {[3] = 12, [11] = 1};
+	static const uint8_t extended[20] = {[3] = 16, [4] = 0x10, [5] = 30, [15] = 1};
+	struct sg_io_hdr *io;
+	bool is_extended;
+	size_t bytes;
+	va_list ap;
+
+	(void)fd;
+	assert_int_equal(request, SG_IO);
+	va_start(ap, request);
+	io = va_arg(ap, struct sg_io_hdr *);
+	va_end(ap);
+	assert_int_equal(io->cmdp[0] << 8 | (io->cmdp[1] & 0x1f), 0xa30a);
+	assert_int_equal(io->cmdp[8] << 8 | io->cmdp[9], io->dxfer_len);
+	is_extended = io->cmdp[1] & 0x20;
+	io->host_status = array.is_path_down;
+	io->status =
+		array.unit_attentions || (is_extended && !array.has_extended_header) ? 2 : 0;
+	array.unit_attentions -= !!array.unit_attentions;
+	bytes = is_extended ? sizeof(extended) : sizeof(plain);
+	memcpy(io->dxferp, is_extended ? extended : plain, bytes);
+	io->resid = (int)(io->dxfer_len - bytes);
+	return 0;
+}
+
+static void alua_query_retries_and_falls_back(void **state)
+{
+	(void)state;
+	assert_int_equal(rf_transition_query("null").ms, 0);
+	array.has_extended_header = true;
+	array.unit_attentions = 2;
+	assert_int_equal(rf_transition_query("null").ms, 30000);
+	array.unit_attentions = 100;
+	assert_int_equal(rf_transition_query("null").ms, 60000);
+	array.is_path_down = true;
+	assert_int_equal(rf_transition_query("null").ms, 0);
+}
+
 static void lease_outlasts_a_controller_failover(void **state)
 {
 	struct rf_transport t = iscsi;
@@ -196,6 +244,7 @@ int main(void)
 		cmocka_unit_test(single_path_lengthens_only_in_flight),
 		cmocka_unit_test(tune_agrees_unless_it_measured_delays),
 		cmocka_unit_test(transition_times_are_those_of_linux),
+		cmocka_unit_test(alua_query_retries_and_falls_back),
 		cmocka_unit_test(lease_outlasts_a_controller_failover),
 		cmocka_unit_test(eviction_includes_and_names_the_wait),
 	};
