@@ -9,6 +9,7 @@
 #include <nbdkit-plugin.h>
 
 #include "daemon/lib/area/device_id.h"
+#include "daemon/lib/sys/block.h"
 #include "state_dir.h"
 #include "plugin.h"
 
@@ -92,7 +93,7 @@ static enum identity_kind classify_identity(const char *id)
 	} kinds[] = {
 		{"naa.", KIND_WORLD_WIDE},    {"eui.", KIND_WORLD_WIDE},
 		{"t10.", KIND_WORLD_WIDE},    {"uuid.", KIND_WORLD_WIDE},
-		{"nvme.", KIND_WORLD_WIDE},   {"mpath-", KIND_WORLD_WIDE},
+		{"nvme.", KIND_WORLD_WIDE},   {RF_MULTIPATH_UUID_PREFIX, KIND_WORLD_WIDE},
 		{"LVM-", KIND_DEVICE_MAPPER}, {"CRYPT-", KIND_DEVICE_MAPPER},
 	};
 	int skip = 0;

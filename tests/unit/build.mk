@@ -19,6 +19,8 @@ rf_unit_pkgs_cli := $(RF_CLI_PKGS)
 rf_unit_test = $(eval $(call rf_test,$(subst _,-,$(patsubst test_%.c,%,$(firstword $(2)))),\
 	$(addprefix tests/unit/,$(2)),$(rf_unit_archives_$(1)),$(rf_unit_pkgs_$(1))))
 
+$(call rf_unit_test,lib,test_block.c)
+$(B)/tests/block: private LDLIBS += -Wl,--wrap=open,--wrap=ioctl,--wrap=readdir
 $(call rf_unit_test,lib,test_claim.c support.c)
 $(call rf_unit_test,lib,test_record_validation.c records.c support.c)
 $(call rf_unit_test,lib,test_crc32c.c support.c)

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the classification of the device stack below a quorum disk, using a fake sysfs tree. */
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -37,9 +39,9 @@ static void device(const char *at, unsigned number, const char *on)
 
 	shell("cd %s && mkdir -p dev/block class/block devices/%s/slaves && "
 	      "ln -s ../../devices/%s class/block/%s && ln -s ../../devices/%s dev/block/9:%u "
-	      "&& "
-	      "for s in %s; do ln -s ../../$s devices/%s/slaves/$s; done",
-	      sys, at, at, name, at, number, on, at);
+	      "&& echo 9:%u >devices/%s/dev && "
+	      "for s in %s; do ln -s $PWD/class/block/$s devices/%s/slaves/$s; done",
+	      sys, at, at, name, at, number, number, at, on, at);
 }
 
 static void says(const char *at, const char *file, const char *text)
@@ -57,18 +59,6 @@ static const struct {
 	{"vg-thin", "thin", "253:5 1"},
 	{"san", "multipath", "0 0 1 1 service-time 0 2 2 8:0 1 1 8:16 1 1"},
 };
-
-static bool targets(const char *name, dm_target_callback each, void *arg)
-{
-	for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++)
-		if (!strcmp(name, tables[i].name)) {
-			each(arg, tables[i].type, tables[i].params);
-			return true;
-		}
-	return false;
-}
-
-static const struct device_stack stack = {sys, targets};
 
 /* ---- tests ---- */
 
@@ -93,6 +83,18 @@ static const struct {
 };
 
 #define LAYERS (sizeof(layers) / sizeof(layers[0]))
+
+static int targets(dev_t number, enum rf_dm_report report, rf_dm_target_visitor visit,
+		   void *ctx)
+{
+	assert_int_equal(report, RF_DM_TABLE);
+	for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++)
+		if (!strcmp(layers[minor(number)].text, tables[i].name))
+			return visit(ctx, tables[i].type, tables[i].params);
+	return -ENXIO;
+}
+
+static const struct device_stack stack = {sys, targets};
 
 static void each_stack_is_classified(void **state)
 {

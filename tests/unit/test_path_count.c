@@ -25,7 +25,7 @@ static int create_sysfs(void **state)
 	(void)state;
 	strcpy(sys, "/tmp/rf-paths-XXXXXX");
 	assert_non_null(mkdtemp(sys));
-	edit_sysfs("put sda/dev 8:0; put sdb/dev 8:16; put dm-0/dm/name data; put dm-0/dm/uuid "
+	edit_sysfs("put sda/dev 8:0; put sdb/dev 8:16; put dm-0/dev 1:1; put dm-0/dm/uuid "
 		   "mpath-36; "
 		   "for d in sda sdb; do put $d/device/state running; link dm-0/slaves/$d $d; "
 		   "done; "
@@ -41,9 +41,9 @@ static int remove_sysfs(void **state)
 	return 0;
 }
 
-static bool read_mock_status(const char *name, char *text, size_t bytes)
+static bool read_mock_status(dev_t map, char *text, size_t bytes)
 {
-	assert_string_equal(name, "data");
+	assert_int_equal(map, makedev(1, 1));
 	snprintf(text, bytes, "%s", map_status);
 	return true;
 }
@@ -109,7 +109,8 @@ static void nvme_path_needs_a_live_controller_and_ana_access(void **state)
 	(void)state;
 	edit_sysfs("link subsys/nvme0n1/device subsys; link dev/block/1:1 subsys/nvme0n1; "
 		   "for c in 0 1; do put nvme$c/state live; link subsys/nvme$c nvme$c; "
-		   "for n in 1 2; do link nvme$c/nvme0c${c}n$n/device nvme$c; done; done; "
+		   "for n in 1 2; do link nvme$c/nvme0c${c}n$n/device nvme$c; "
+		   "link block/nvme0c${c}n$n nvme$c/nvme0c${c}n$n; done; done; "
 		   "put nvme1/nvme0c1n1/ana_state non-optimized");
 	assert_paths(2, 2, false);
 	edit_sysfs("put nvme1/nvme0c1n1/ana_state inaccessible");

@@ -132,6 +132,9 @@ static void unknown_is_not_idle(void **state)
 	assert_busy(8, "the device is missing in sysfs");
 	write_file("sda", "inflight", "");
 	assert_busy(253, "sda has no readable I/O statistics");
+	assert_int_equal(rmdir(path_of("dm-1", "holders")), 0);
+	write_file("dm-1", "holders", "not a directory");
+	assert_busy(253, "the device stack of dm-1 cannot be read");
 }
 
 /* Older kernels count the bios of a dm device although its iostats file contains 0. */

@@ -3,16 +3,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <linux/dm-ioctl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/sys/block.h"
 
 bool lvm_id_parse(const char *text, struct lvm_id *id)
 {
@@ -55,82 +53,68 @@ int lvm_read_direct(const char *path, uint64_t offset, void *out, size_t bytes)
 }
 
 /*
- * Identifies the LV with the given sysfs directory. Its device-mapper UUID consists of "LVM-",
+ * Identifies the LV that `block` maps. Its device-mapper UUID consists of "LVM-",
  * the VG's UUID, the LV's UUID and an optional layer; see build_dm_uuid() in lvm2.
  */
-static bool identify_device(const char *directory, struct lvm_device *device)
+static bool identify_device(const struct rf_block *block, struct lvm_device *device)
 {
-	char uuid[DM_UUID_LEN + 1], number[32];
-	unsigned index;
+	char uuid[DM_UUID_LEN + 1];
 
-	if (!rf_sysfs_read_line(uuid, sizeof(uuid), "%s/dm/uuid", directory) ||
-	    strncmp(uuid, "LVM-", 4) || !lvm_id_parse(uuid + 4, &device->vg) ||
-	    !lvm_id_parse(uuid + 4 + LVM_ID_CHARS, &device->lv) ||
-	    !rf_sysfs_read_line(number, sizeof(number), "%s/dev", directory) ||
-	    sscanf(number, "%*u:%u", &index) != 1)
+	if (!rf_block_read(block, "dm/uuid", uuid, sizeof(uuid)) || strncmp(uuid, "LVM-", 4) ||
+	    !lvm_id_parse(uuid + 4, &device->vg) ||
+	    !lvm_id_parse(uuid + 4 + LVM_ID_CHARS, &device->lv))
 		return false;
-	snprintf(device->node, sizeof(device->node), "dm-%u", index);
-	return rf_sysfs_read_line(device->name, sizeof(device->name), "%s/dm/name", directory);
+	snprintf(device->node, sizeof(device->node), "%.15s", rf_block_name(block));
+	return rf_block_read(block, "dm/name", device->name, sizeof(device->name));
 }
 
-/* Formats the number of a block device as sysfs does. Returns false for any other path. */
-static bool format_device_number(const char *path, char number[32])
+/* Returns the number of a block device, or 0 for any other path. */
+static dev_t get_device_number(const char *path)
 {
 	struct stat st;
 
-	if (stat(path, &st) || !S_ISBLK(st.st_mode))
-		return false;
-	snprintf(number, 32, "%u:%u", major(st.st_rdev), minor(st.st_rdev));
-	return true;
+	return !stat(path, &st) && S_ISBLK(st.st_mode) ? st.st_rdev : 0;
 }
 
 bool lvm_device_find(const char *path, struct lvm_device *device)
 {
-	char number[32], directory[64];
+	struct rf_block block;
 
-	if (!format_device_number(path, number))
-		return false;
-	snprintf(directory, sizeof(directory), "/sys/dev/block/%s", number);
-	return identify_device(directory, device);
+	return !rf_block_find(&block, "/sys", get_device_number(path)) &&
+	       identify_device(&block, device);
 }
 
 int lvm_device_list(struct lvm_device **devices)
 {
-	glob_t found;
-	int count = 0, rc = glob("/sys/block/dm-*", GLOB_ERR | GLOB_NOSORT, NULL, &found);
+	struct rf_block_iter maps;
+	int count = 0, rc;
 
 	*devices = NULL;
-	if (rc)
-		return rc == GLOB_NOMATCH ? 0 : -EIO;
-	*devices = calloc(found.gl_pathc, sizeof(**devices));
-	for (size_t i = 0; *devices && count >= 0 && i < found.gl_pathc; i++) {
+	rf_block_iter_begin_disks(&maps, "/sys", "dm-");
+	while (count >= 0 && rf_block_iter_next(&maps)) {
+		struct lvm_device *grown =
+			reallocarray(*devices, (size_t)count + 1, sizeof(*grown));
+
+		if (!grown) {
+			count = -ENOMEM;
+			break;
+		}
+		*devices = grown;
+		grown[count] = (struct lvm_device){0};
 		errno = 0;
-		if (identify_device(found.gl_pathv[i], *devices + count))
+		if (identify_device(&maps.block, &grown[count]))
 			count++;
 		else if (errno == EMFILE || errno == ENFILE || errno == ENOMEM)
 			count = -errno; /* The LV must not appear to be inactive. */
 	}
-	globfree(&found);
-	return *devices ? count : -ENOMEM;
+	rc = rf_block_iter_end(&maps);
+	return rc ?: count;
 }
 
-/* Lists the "slaves" or "holders" of a device. Returns false if it has none. */
-static bool list_neighbours(const struct lvm_device *device, const char *kind, glob_t *found)
+static bool is_pool_lun(dev_t number, const struct ringfence_pool_info *pool)
 {
-	char pattern[64];
-
-	snprintf(pattern, sizeof(pattern), "/sys/block/%s/%s/*", device->node, kind);
-	return !glob(pattern, GLOB_NOSORT, NULL, found);
-}
-
-static bool is_pool_lun(const char *directory, const struct ringfence_pool_info *pool)
-{
-	char number[32], lun[32];
-
-	if (!rf_sysfs_read_line(number, sizeof(number), "%s/dev", directory))
-		return false;
-	for (uint32_t i = 0; i < pool->devices; i++)
-		if (format_device_number(pool->device[i], lun) && !strcmp(lun, number))
+	for (uint32_t i = 0; number && i < pool->devices; i++)
+		if (get_device_number(pool->device[i]) == number)
 			return true;
 	return false;
 }
@@ -138,29 +122,32 @@ static bool is_pool_lun(const char *directory, const struct ringfence_pool_info 
 bool lvm_device_is_in_pool(const struct lvm_device *device,
 			   const struct ringfence_pool_info *pool)
 {
+	struct rf_block_iter slaves;
+	struct rf_block block;
 	bool is_inside = true;
-	glob_t below;
 
-	if (!list_neighbours(device, "slaves", &below))
+	if (rf_block_find_by_name(&block, "/sys", device->node))
 		return false;
-	for (size_t i = 0; is_inside && i < below.gl_pathc; i++)
-		is_inside = is_pool_lun(below.gl_pathv[i], pool);
-	globfree(&below);
-	return is_inside;
+	rf_block_iter_begin(&slaves, &block, RF_BLOCK_SLAVES);
+	while (is_inside && rf_block_iter_next(&slaves))
+		is_inside = is_pool_lun(rf_block_number(&slaves.block), pool);
+	return !rf_block_iter_end(&slaves) && slaves.count && is_inside;
 }
 
 bool lvm_device_is_lower_layer(const struct lvm_device *device)
 {
+	struct rf_block_iter holders;
 	struct lvm_device holder;
+	struct rf_block block;
 	bool is_lower = false;
-	glob_t above;
 
-	if (!list_neighbours(device, "holders", &above))
+	if (rf_block_find_by_name(&block, "/sys", device->node))
 		return false;
-	for (size_t i = 0; !is_lower && i < above.gl_pathc; i++)
-		is_lower = identify_device(above.gl_pathv[i], &holder) &&
+	rf_block_iter_begin(&holders, &block, RF_BLOCK_HOLDERS);
+	while (!is_lower && rf_block_iter_next(&holders))
+		is_lower = identify_device(&holders.block, &holder) &&
 			   lvm_ids_are_equal(&holder.vg, &device->vg);
-	globfree(&above);
+	rf_block_iter_end(&holders);
 	return is_lower;
 }
 

@@ -8,16 +8,14 @@
  *   multipath  mpath-36001405... the UUID of the map, which contains the udev name
  */
 #include <ctype.h>
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/sys/block.h"
 #include "device_id.h"
 
 #define NAME_BYTES 320u /* A designator in SCSI VPD page 0x83 has up to 255 characters. */
@@ -81,9 +79,9 @@ static struct parsed_device_id parse_device_id(const char *id_text)
 	size_t length;
 
 	id_text = strip_partition(&n, id_text, &length);
-	if (!strncmp(id_text, "mpath-", 6)) {
-		id_text += 6;
-		length -= 6;
+	if (!strncmp(id_text, RF_MULTIPATH_UUID_PREFIX, strlen(RF_MULTIPATH_UUID_PREFIX))) {
+		id_text += strlen(RF_MULTIPATH_UUID_PREFIX);
+		length -= strlen(RF_MULTIPATH_UUID_PREFIX);
 		if (*id_text >= '0' && *id_text <= '8' && types[*id_text - '0']) {
 			type = types[*id_text - '0'];
 			id_text++;
@@ -189,18 +187,27 @@ bool rf_device_page83_has_id(const uint8_t *page, size_t bytes, const char *mode
  * Reads one sysfs attribute of a block device and removes trailing blanks. Returns false if the
  * attribute is missing or empty.
  */
-static bool read_device_attribute(char *out, size_t bytes, dev_t dev, const char *file)
+static bool read_device_attribute(char *out, size_t bytes, const struct rf_block *block,
+				  const char *file)
 {
 	size_t n;
 
-	if (!rf_sysfs_read_line(out, bytes, "/sys/dev/block/%u:%u/%s", major(dev), minor(dev),
-				file))
+	if (!rf_block_read(block, file, out, bytes))
 		return false;
 	n = strlen(out);
 	while (n > 0 && out[n - 1] == ' ')
 		n--;
 	out[n] = 0;
 	return n > 0;
+}
+
+/* Returns false if `fd` is not a block device or is missing in sysfs. */
+static bool find_open_device(struct rf_block *block, int fd)
+{
+	struct stat st;
+
+	return !fstat(fd, &st) && S_ISBLK(st.st_mode) &&
+	       !rf_block_find(block, "/sys", st.st_rdev);
 }
 
 void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd)
@@ -210,20 +217,20 @@ void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd)
 					    "md/uuid", "device/serial",  "serial",
 					    "../wwid", "../device/wwid", "../device/serial"};
 	char text[RF_DEVICE_ID_BYTES - 16] = "", part[8];
-	struct stat st;
+	struct rf_block block;
 
 	id[0] = 0;
-	if (fstat(fd, &st) != 0 || !S_ISBLK(st.st_mode))
+	if (!find_open_device(&block, fd))
 		return;
 	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]) && !text[0]; i++)
-		if (!read_device_attribute(text, sizeof(text), st.st_rdev, files[i]))
+		if (!read_device_attribute(text, sizeof(text), &block, files[i]))
 			text[0] = 0;
 	if (!text[0])
 		return;
 	for (char *c = text; *c; c++)
 		if (*c < 0x21 || *c > 0x7e)
 			*c = '_';
-	if (read_device_attribute(part, sizeof(part), st.st_rdev, "partition"))
+	if (read_device_attribute(part, sizeof(part), &block, "partition"))
 		snprintf(id, RF_DEVICE_ID_BYTES, "%s-p%s", text, part);
 	else
 		snprintf(id, RF_DEVICE_ID_BYTES, "%s", text);
@@ -235,21 +242,14 @@ void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd)
  * Returns true if VPD page 0x83 of a SCSI disk contains `expected_id`. The page can list more
  * names than the one that the kernel shows as the WWID.
  */
-static bool scsi_disk_has_id(const char *disk, const char *expected_id)
+static bool scsi_disk_has_id(const struct rf_block *disk, const char *expected_id)
 {
-	char path[300], vendor[32] = "", product[32] = "", model[80];
+	char vendor[32] = "", product[32] = "", model[80];
 	uint8_t page[PAGE_BYTES];
-	ssize_t n;
-	int fd;
+	ssize_t n = rf_block_read_raw(disk, "device/vpd_pg83", page, sizeof(page));
 
-	snprintf(path, sizeof(path), "%s/device/vpd_pg83", disk);
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	n = read(fd, page, sizeof(page));
-	close(fd);
-	rf_sysfs_read_line(vendor, sizeof(vendor), "%s/device/vendor", disk);
-	rf_sysfs_read_line(product, sizeof(product), "%s/device/model", disk);
+	rf_block_read(disk, "device/vendor", vendor, sizeof(vendor));
+	rf_block_read(disk, "device/model", product, sizeof(product));
 	snprintf(model, sizeof(model), "%-8s%-16s", vendor, product);
 	return n > 0 && rf_device_page83_has_id(page, (size_t)n, model, expected_id);
 }
@@ -259,44 +259,40 @@ static bool scsi_disk_has_id(const char *disk, const char *expected_id)
  * `expected_id`. The path is checked because sysfs shows the LUN's WWID in the kernel's format
  * only for the paths, not for the map.
  */
-static bool path_has_id(const char *disk, const char *expected_id)
+static bool path_has_id(const struct rf_block *disk, const char *expected_id)
 {
 	char text[RF_DEVICE_ID_BYTES];
 
-	return ((rf_sysfs_read_line(text, sizeof(text), "%s/device/wwid", disk) ||
-		 rf_sysfs_read_line(text, sizeof(text), "%s/wwid", disk)) &&
+	return ((rf_block_read(disk, "device/wwid", text, sizeof(text)) ||
+		 rf_block_read(disk, "wwid", text, sizeof(text))) &&
 		rf_device_ids_equal(text, expected_id)) ||
 	       scsi_disk_has_id(disk, expected_id);
 }
 
-static bool multipath_has_id(const char *device, const char *expected_id, unsigned depth)
+/*
+ * Returns true if `device` is a multipath map, or a partition directly on such a map, and one
+ * of the paths has the device ID `expected_id`.
+ */
+static bool multipath_has_id(const struct rf_block *device, const char *expected_id)
 {
-	char path[300], uuid[RF_DEVICE_ID_BYTES];
-	struct dirent *e;
+	struct rf_block_iter slaves;
 	bool matches = false;
-	DIR *dir;
 
-	if (!depth || !rf_sysfs_read_line(uuid, sizeof(uuid), "%s/dm/uuid", device) ||
-	    (strncmp(uuid, "mpath-", 6) && strncmp(uuid, "part", 4)))
+	if (device->depth > 1 ||
+	    (!rf_block_is_multipath(device) && !rf_block_matches(device, "dm/uuid", "part*")))
 		return false;
-	snprintf(path, sizeof(path), "%s/slaves", device);
-	dir = opendir(path);
-	while (dir && !matches && (e = readdir(dir))) {
-		if (e->d_name[0] == '.')
-			continue;
-		snprintf(path, sizeof(path), "/sys/class/block/%.64s", e->d_name);
-		matches = path_has_id(path, expected_id) ||
-			  multipath_has_id(path, expected_id, depth - 1);
-	}
-	if (dir)
-		closedir(dir);
+	rf_block_iter_begin(&slaves, device, RF_BLOCK_SLAVES);
+	while (!matches && rf_block_iter_next(&slaves))
+		matches = path_has_id(&slaves.block, expected_id) ||
+			  multipath_has_id(&slaves.block, expected_id);
+	rf_block_iter_end(&slaves);
 	return matches;
 }
 
 bool rf_device_has_id(int fd, const char *id, const char *expected_id)
 {
-	char device[64], whole[RF_DEVICE_ID_BYTES], part[8];
-	struct stat st;
+	char whole[RF_DEVICE_ID_BYTES];
+	struct rf_block device;
 
 	if (!*id || !*expected_id || rf_device_ids_equal(id, expected_id))
 		return true;
@@ -305,14 +301,10 @@ bool rf_device_has_id(int fd, const char *id, const char *expected_id)
 	 * possible only if `fd` is a block device and both IDs have the same partition number,
 	 * or none.
 	 */
-	if (fstat(fd, &st) != 0 || !S_ISBLK(st.st_mode) ||
-	    !rf_device_whole_disk_id(whole, expected_id, id))
+	if (!find_open_device(&device, fd) || !rf_device_whole_disk_id(whole, expected_id, id))
 		return false;
-	snprintf(device, sizeof(device), "/sys/dev/block/%u:%u%s", major(st.st_rdev),
-		 minor(st.st_rdev),
-		 read_device_attribute(part, sizeof(part), st.st_rdev, "partition") ? "/.."
-										    : "");
-	return scsi_disk_has_id(device, whole) || multipath_has_id(device, whole, 2);
+	rf_block_to_whole_disk(&device);
+	return scsi_disk_has_id(&device, whole) || multipath_has_id(&device, whole);
 }
 
 /*

@@ -1,57 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Detection of single paths of a multipath map, see multipath.h.
- *
- * Device-mapper lists a map in holders/ of each device in its table, and those devices in
- * slaves/ of the map (bd_link_disk_holder() in the kernel's block/holder.c). multipath-tools
- * gives a map the UUID "mpath-WWID", and kpartx gives its partitions "partN-mpath-WWID".
- */
-#include <dirent.h>
+/* Detection of single paths of a multipath map, see multipath.h. */
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 
-#include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/sys/block.h"
 #include "multipath.h"
 #include "ringfence/gate.h"
 
-#define MAP_UUID_PREFIX "mpath-"
-#define DIRECTORY_BYTES 256u
-#define PATH_BYTES (DIRECTORY_BYTES + 64u)
-
-static bool has_uuid_prefix(const char *directory, const char *prefix)
-{
-	char uuid[160];
-
-	return rf_sysfs_read_line(uuid, sizeof(uuid), "%s/dm/uuid", directory) &&
-	       !strncmp(uuid, prefix, strlen(prefix));
-}
-
-/*
- * Finds a device-mapper device whose UUID starts with `prefix` among the holders of the block
- * device with the sysfs path `directory`.
- */
-static bool find_holder(const char *sys, const char *directory, const char *prefix,
+/* Finds a holder of `block` whose device-mapper UUID matches the fnmatch(3) pattern `uuid`. */
+static bool find_holder(const struct rf_block *block, const char *uuid,
 			struct rf_dm_device *holder)
 {
-	char path[PATH_BYTES];
-	const struct dirent *entry;
+	struct rf_block_iter holders;
 	bool is_found = false;
-	DIR *holders;
 
-	snprintf(path, sizeof(path), "%s/holders", directory);
-	holders = opendir(path);
-	if (!holders)
-		return false;
-	while (!is_found && (entry = readdir(holders))) {
-		snprintf(holder->node, sizeof(holder->node), "%.31s", entry->d_name);
-		snprintf(path, sizeof(path), "%s/class/block/%s", sys, holder->node);
-		is_found = has_uuid_prefix(path, prefix) &&
-			   rf_sysfs_read_line(holder->name, sizeof(holder->name), "%s/dm/name",
-					      path);
+	rf_block_iter_begin(&holders, block, RF_BLOCK_HOLDERS);
+	while (!is_found && rf_block_iter_next(&holders)) {
+		snprintf(holder->node, sizeof(holder->node), "%.31s",
+			 rf_block_name(&holders.block));
+		is_found = rf_block_matches(&holders.block, "dm/uuid", uuid) &&
+			   rf_block_read(&holders.block, "dm/name", holder->name,
+					 sizeof(holder->name));
 	}
-	closedir(holders);
+	rf_block_iter_end(&holders);
 	return is_found;
 }
 
@@ -62,27 +33,28 @@ static bool find_holder(const char *sys, const char *directory, const char *pref
 static bool find_whole_map(const char *sys, dev_t device, char partition[8],
 			   struct rf_dm_device *map)
 {
-	char directory[DIRECTORY_BYTES];
+	struct rf_block block;
 
-	if (!rf_sysfs_read_line(partition, 8, "%s/dev/block/%u:%u/partition", sys,
-				major(device), minor(device)))
+	if (rf_block_find(&block, sys, device))
+		return false;
+	if (!rf_block_read(&block, "partition", partition, 8))
 		partition[0] = 0;
-	snprintf(directory, sizeof(directory), "%s/dev/block/%u:%u%s", sys, major(device),
-		 minor(device), partition[0] ? "/.." : "");
-	return find_holder(sys, directory, MAP_UUID_PREFIX, map);
+	else
+		rf_block_to_whole_disk(&block);
+	return find_holder(&block, RF_MULTIPATH_UUID_PREFIX "*", map);
 }
 
 bool rf_multipath_find_map(const char *sys, dev_t device, struct rf_dm_device *map)
 {
-	char partition[8], directory[DIRECTORY_BYTES], prefix[32];
+	char partition[8], uuid[32];
+	struct rf_block whole;
 
 	if (!find_whole_map(sys, device, partition, map))
 		return false;
 	if (!partition[0])
 		return true;
-	snprintf(directory, sizeof(directory), "%s/class/block/%s", sys, map->node);
-	snprintf(prefix, sizeof(prefix), "part%s-" MAP_UUID_PREFIX, partition);
-	return find_holder(sys, directory, prefix, map);
+	snprintf(uuid, sizeof(uuid), "part%s-" RF_MULTIPATH_UUID_PREFIX "*", partition);
+	return !rf_block_find_by_name(&whole, sys, map->node) && find_holder(&whole, uuid, map);
 }
 
 /*
@@ -92,23 +64,16 @@ bool rf_multipath_find_map(const char *sys, dev_t device, struct rf_dm_device *m
  */
 static bool find_gate_on_path(const char *sys, dev_t map, struct rf_dm_device *gate)
 {
-	char directory[DIRECTORY_BYTES], path[PATH_BYTES];
-	const struct dirent *entry;
+	struct rf_block_iter paths;
+	struct rf_block block;
 	bool is_found = false;
-	DIR *paths;
 
-	snprintf(directory, sizeof(directory), "%s/dev/block/%u:%u", sys, major(map),
-		 minor(map));
-	snprintf(path, sizeof(path), "%s/slaves", directory);
-	paths = has_uuid_prefix(directory, MAP_UUID_PREFIX) ? opendir(path) : NULL;
-	if (!paths)
+	if (rf_block_find(&block, sys, map) || !rf_block_is_multipath(&block))
 		return false;
-	while (!is_found && (entry = readdir(paths))) {
-		snprintf(directory, sizeof(directory), "%s/class/block/%.64s", sys,
-			 entry->d_name);
-		is_found = find_holder(sys, directory, RF_GATE_UUID_PREFIX, gate);
-	}
-	closedir(paths);
+	rf_block_iter_begin(&paths, &block, RF_BLOCK_SLAVES);
+	while (!is_found && rf_block_iter_next(&paths))
+		is_found = find_holder(&paths.block, RF_GATE_UUID_PREFIX "*", gate);
+	rf_block_iter_end(&paths);
 	return is_found;
 }
 

@@ -17,8 +17,8 @@ struct rf_path_count {
 };
 
 /* Store the status line of a dm-multipath map in `text`. Return false if it is unavailable. */
-typedef bool (*rf_map_status_fn)(const char *name, char *text, size_t bytes);
-bool rf_read_map_status(const char *name, char *text, size_t bytes);
+typedef bool (*rf_map_status_fn)(dev_t map, char *text, size_t bytes);
+bool rf_read_map_status(dev_t map, char *text, size_t bytes);
 
 /*
  * Count the SCSI and NVMe paths of all LUNs below `device`. sysfs is mounted at `sys`. The

@@ -9,9 +9,10 @@
  */
 #include <dirent.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 
+#include "daemon/lib/sys/block.h"
 #include "walk.h"
 
 #define CGROUP_DEPTH_MAX 32u
@@ -36,36 +37,32 @@ static const struct limit_file {
 };
 
 struct throttle_search {
-	char top[PATH_MAX]; /* `top` is the sysfs directory of the topmost device. */
+	struct rf_block top;
 	bool root_only;
 	struct rf_flight *f;
 };
 
 /*
- * Search the device at the sysfs directory `dir` and its lower devices for the disk whose
- * MAJOR:MINOR is `number`. If the disk is found, store its name and return true.
+ * Search `disk` and its lower devices for the disk whose MAJOR:MINOR is `number`. If the disk
+ * is found, store its name and return true. A partition is first replaced with its whole disk.
  */
-static bool find_in_stack(const char *dir, const char *number, unsigned depth,
+static bool find_in_stack(struct rf_block *disk, const char *number,
 			  char name[RF_FLIGHT_NAME_BYTES])
 {
-	char real[PATH_MAX], whole[PATH_MAX], slaves[PATH_MAX], dev[32];
+	struct rf_block_iter slaves;
 	bool found = false;
-	struct dirent *e;
-	DIR *d;
+	char dev[32];
 
-	if (depth > DEPTH_MAX || !realpath(dir, real))
-		return false;
-	rf_walk_get_whole_disk(whole, real);
-	if (rf_walk_read_attribute(dev, sizeof(dev), whole, "dev") && !strcmp(dev, number)) {
-		snprintf(name, RF_FLIGHT_NAME_BYTES, "%.63s", rf_walk_basename(whole));
+	rf_block_to_whole_disk(disk);
+	if (rf_block_read(disk, "dev", dev, sizeof(dev)) && !strcmp(dev, number)) {
+		snprintf(name, RF_FLIGHT_NAME_BYTES, "%.63s", rf_block_name(disk));
 		return true;
 	}
-	d = rf_walk_join_path(slaves, whole, "slaves") ? opendir(slaves) : NULL;
-	while (d && !found && (e = readdir(d)))
-		found = *e->d_name != '.' && rf_walk_join_path(real, slaves, e->d_name) &&
-			find_in_stack(real, number, depth + 1, name);
-	if (d)
-		closedir(d);
+	rf_block_iter_begin(&slaves, disk, RF_BLOCK_SLAVES);
+	while (!found && rf_block_iter_next(&slaves))
+		found = find_in_stack(&slaves.block, number, name);
+	/* rf_flight_find() has already reported a stack that cannot be listed. */
+	rf_block_iter_end(&slaves);
 	return found;
 }
 
@@ -83,7 +80,7 @@ static bool check_limit_file(struct throttle_search *s, const char *dir,
 		    strstr(line, limit->inactive[1]))
 			continue;
 		line[strcspn(line, " ")] = 0;
-		if (find_in_stack(s->top, line, 0, name))
+		if (find_in_stack(&s->top, line, name))
 			rf_walk_record_unbounded(s->f, RF_UNBOUNDED_CGROUP, name, path);
 	}
 	fclose(file);
@@ -122,7 +119,7 @@ void rf_flight_find_throttle(const char *sysfs, __u32 major, __u32 minor, bool r
 	struct throttle_search s = {.root_only = root_only, .f = f};
 	char mount_point[PATH_MAX];
 
-	snprintf(s.top, sizeof(s.top), "%s/dev/block/%u:%u", sysfs, major, minor);
-	if (!f->unbounded && rf_walk_join_path(mount_point, sysfs, "fs/cgroup"))
+	if (!f->unbounded && !rf_block_find(&s.top, sysfs, makedev(major, minor)) &&
+	    rf_walk_join_path(mount_point, sysfs, "fs/cgroup"))
 		check_cgroup_tree(&s, mount_point, 0);
 }

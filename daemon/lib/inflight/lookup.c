@@ -4,81 +4,44 @@
  * device's file name. See ringfence/flight.h.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <linux/dm-ioctl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
-#include <unistd.h>
 
+#include "daemon/lib/sys/block.h"
 #include "transport.h"
 #include "walk.h"
 
-#define TABLE_BYTES_MIN (16u << 10)
-#define TABLE_BYTES_MAX (16u << 20)
+struct target_list {
+	char *text;
+	size_t bytes, used;
+};
 
-/* Write one line to `text` for each dm target type in a table. Returns 0 or -errno. */
-static int list_dm_targets(const struct dm_ioctl *io, char *text, size_t bytes)
+/* Append a line for a dm target, unless its type is already listed. Returns 0 or -errno. */
+static int list_dm_target(void *ctx, const char *type, const char *parameters)
 {
-	const char *data = (const char *)io + io->data_start;
-	size_t used = 0, at = 0;
+	struct target_list *list = ctx;
 
-	text[0] = 0;
-	for (unsigned i = 0; i < io->target_count; i++) {
-		const struct dm_target_spec *t = (const void *)(data + at);
-		bool is_multipath = !strcmp(t->target_type, "multipath"), is_listed = false;
-
-		for (const char *line = text; *line; line = strchr(line, '\n') + 1)
-			is_listed |= !strncmp(line, t->target_type, strlen(t->target_type)) &&
-				     line[strlen(t->target_type)] == ' ';
-		/*
-		 * Keep only the start of a multipath table's arguments. The caller needs only
-		 * the feature queue_if_no_path, which is listed near the start.
-		 */
-		if (!is_listed)
-			used += (size_t)snprintf(text + used, bytes - used, "%s %.512s\n",
-						 t->target_type,
-						 is_multipath ? (const char *)(t + 1) : "");
-		if (used >= bytes)
-			return -E2BIG;
-		at = t->next;
-	}
-	return io->target_count ? 0 : -ENODATA;
+	for (const char *line = list->text; *line; line = strchr(line, '\n') + 1)
+		if (!strncmp(line, type, strlen(type)) && line[strlen(type)] == ' ')
+			return 0;
+	/*
+	 * Keep only the start of a multipath table's arguments. The caller needs only the
+	 * feature queue_if_no_path, which is listed near the start.
+	 */
+	list->used += (size_t)snprintf(list->text + list->used, list->bytes - list->used,
+				       "%s %.512s\n", type,
+				       strcmp(type, "multipath") ? "" : parameters);
+	return list->used < list->bytes ? 0 : -E2BIG;
 }
 
-/*
- * Read the table of a dm device with the ioctl, because the ringfence command does not link
- * libdevmapper. The buffer is wiped, because a dm-crypt table contains the key.
- */
 static int read_dm_table(__u32 major, __u32 minor, char *text, size_t bytes)
 {
-	int fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC), r = -ENOBUFS;
+	struct target_list list = {.text = text, .bytes = bytes};
 
-	if (fd < 0)
-		return -errno;
-	for (__u32 size = TABLE_BYTES_MIN; r == -ENOBUFS && size <= TABLE_BYTES_MAX;
-	     size *= 4) {
-		struct dm_ioctl *io = calloc(1, size);
-
-		if (!io)
-			break;
-		io->version[0] = DM_VERSION_MAJOR;
-		io->data_size = size;
-		io->data_start = sizeof(*io);
-		io->flags = DM_STATUS_TABLE_FLAG | DM_NOFLUSH_FLAG | DM_SECURE_DATA_FLAG;
-		io->dev = makedev(major, minor);
-		if (ioctl(fd, DM_TABLE_STATUS, io))
-			r = -errno;
-		else if (!(io->flags & DM_BUFFER_FULL_FLAG))
-			r = list_dm_targets(io, text, bytes);
-		explicit_bzero(io, size);
-		free(io);
-	}
-	close(fd);
-	return r;
+	text[0] = 0;
+	return rf_dm_visit_targets(makedev(major, minor), RF_DM_TABLE, list_dm_target, &list);
 }
 
 static int stat_block_device(const char *path, struct stat *st)

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Computes the maximum in-flight time of a stack of block devices. See ringfence/flight.h. */
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/sysmacros.h>
 
+#include "daemon/lib/sys/block.h"
 #include "walk.h"
 
 /*
@@ -66,7 +67,7 @@ static uint64_t measure_multipath_queueing(struct inflight_walk *w, const char *
 }
 
 /*
- * Return how long the dm device at `dir` can delay a write, not counting its lower devices.
+ * Return how long the dm device `map` can delay a write, not counting its lower devices.
  * `slaves` is the number of lower devices.
  *
  * dm-multipath can delay a write indefinitely. It retries the write after every path error,
@@ -74,19 +75,18 @@ static uint64_t measure_multipath_queueing(struct inflight_walk *w, const char *
  * multipath_end_io). The active paths may never run out, because multipathd reinstates any path
  * that passes TEST UNIT READY, even if writes fail on that path.
  */
-static uint64_t measure_dm_mapping(struct inflight_walk *w, const char *dir, bool is_multipath,
-				   unsigned slaves)
+static uint64_t measure_dm_mapping(struct inflight_walk *w, const struct rf_block *map,
+				   bool is_multipath, unsigned slaves)
 {
 	char table[4096], name[RF_FLIGHT_NAME_BYTES] = "", *next = NULL;
-	unsigned major = 0, minor = 0;
+	dev_t number = rf_block_number(map);
 
-	if (!rf_walk_read_attribute(name, sizeof(name), dir, "dm/name"))
-		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_STACKED, dir, "");
+	if (!rf_block_read(map, "dm/name", name, sizeof(name)))
+		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_STACKED, map->dir, "");
 	if (is_multipath && slaves > 1)
 		rf_walk_record_unbounded(w->result, RF_UNBOUNDED_MULTIPATH, name, "");
-	if (!rf_walk_read_attribute(table, sizeof(table), dir, "dev") ||
-	    sscanf(table, "%u:%u", &major, &minor) != 2 || !w->read_table ||
-	    w->read_table(major, minor, table, sizeof(table))) {
+	if (!number || !w->read_table ||
+	    w->read_table(major(number), minor(number), table, sizeof(table))) {
 		w->has_unreadable_table = true;
 		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, name, "");
 	}
@@ -114,58 +114,52 @@ static uint64_t measure_dm_mapping(struct inflight_walk *w, const char *dir, boo
 
 /*
  * Return the maximum in-flight time of a device and all devices below it. The paths of a
- * multipath device are tried in turn, so their times add up.
+ * multipath device are tried in turn, so their times add up. A partition is first replaced with
+ * its whole disk.
  */
-static uint64_t measure_device_stack(struct inflight_walk *w, const char *device_dir,
-				     unsigned depth)
+static uint64_t measure_device_stack(struct inflight_walk *w, struct rf_block *disk)
 {
-	char dir[PATH_MAX], slaves[PATH_MAX], path[PATH_MAX], real[PATH_MAX], uuid[64] = "";
-	unsigned count = 0;
+	struct rf_block_iter slaves;
 	bool is_multipath;
-	struct dirent *e;
 	uint64_t ms = 0;
-	DIR *d;
+	int rc;
 
-	if (depth > DEPTH_MAX)
-		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_STACKED, device_dir,
+	if (disk->is_missing)
+		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, disk->dir,
 						"");
-	rf_walk_get_whole_disk(dir, device_dir);
-	rf_walk_read_attribute(uuid, sizeof(uuid), dir, "dm/uuid");
-	is_multipath = !strncmp(uuid, "mpath-", 6);
+	rf_block_to_whole_disk(disk);
+	is_multipath = rf_block_is_multipath(disk);
 	w->has_dm_multipath |= is_multipath;
-	d = rf_walk_join_path(slaves, dir, "slaves") ? opendir(slaves) : NULL;
-	while (d && (e = readdir(d))) {
-		uint64_t slave_ms = 0;
+	rf_block_iter_begin(&slaves, disk, RF_BLOCK_SLAVES);
+	while (rf_block_iter_next(&slaves)) {
+		uint64_t slave_ms = measure_device_stack(w, &slaves.block);
 
-		if (*e->d_name == '.')
-			continue;
-		if (rf_walk_join_path(path, slaves, e->d_name) && realpath(path, real))
-			slave_ms = measure_device_stack(w, real, depth + 1);
-		else
-			rf_walk_record_unbounded(w->result, RF_UNBOUNDED_UNREADABLE, e->d_name,
-						 "");
 		ms = is_multipath ? add_saturating(ms, slave_ms) : max_duration(ms, slave_ms);
-		count++;
 	}
-	if (d)
-		closedir(d);
-	if (!count && !rf_walk_exists(dir, "dm"))
-		return measure_leaf_disk(w, dir);
-	return add_saturating(ms, measure_dm_mapping(w, dir, is_multipath, count));
+	rc = rf_block_iter_end(&slaves);
+	if (rc)
+		rf_walk_record_unbounded(w->result,
+					 rc == -ELOOP ? RF_UNBOUNDED_STACKED
+						      : RF_UNBOUNDED_UNREADABLE,
+					 disk->dir, "");
+	if (!slaves.count && !rf_block_has(disk, "dm"))
+		return measure_leaf_disk(w, disk->dir);
+	return add_saturating(ms, measure_dm_mapping(w, disk, is_multipath, slaves.count));
 }
 
 int rf_walk_device(struct inflight_walk *w, const char *sysfs, __u32 major, __u32 minor)
 {
-	char link[PATH_MAX + 40], dir[PATH_MAX];
 	struct rf_flight *f = w->result;
+	struct rf_block disk;
+	int rc;
 
 	memset(f, 0, sizeof(*f));
 	if (!realpath(sysfs, w->sysfs))
 		return -errno;
-	snprintf(link, sizeof(link), "%s/dev/block/%u:%u", w->sysfs, major, minor);
-	if (!realpath(link, dir))
-		return -errno;
-	f->ms = measure_device_stack(w, dir, 0);
+	rc = rf_block_find(&disk, w->sysfs, makedev(major, minor));
+	if (rc)
+		return rc;
+	f->ms = measure_device_stack(w, &disk);
 	if (f->ms > RF_FLIGHT_MS_MAX && f->ms != UNLIMITED_MS)
 		rf_walk_record_unbounded(f, RF_UNBOUNDED_TOO_LONG,
 					 f->part[rf_flight_longest(f)].device, "");

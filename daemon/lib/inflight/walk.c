@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/sysfs.h"
 #include "walk.h"
 
 /* DEFAULT_RETRIES is the default of both SD_MAX_RETRIES and nvme_core.max_retries. */
@@ -31,27 +32,9 @@ const char *rf_walk_basename(const char *path)
 	return slash ? slash + 1 : path;
 }
 
-void rf_walk_get_whole_disk(char whole[PATH_MAX], const char *dir)
-{
-	char *slash;
-
-	snprintf(whole, PATH_MAX, "%s", dir);
-	slash = strrchr(whole, '/');
-	if (slash && rf_walk_exists(dir, "partition"))
-		*slash = 0;
-}
-
 bool rf_walk_read_attribute(char *text, size_t bytes, const char *dir, const char *name)
 {
-	char path[PATH_MAX];
-	FILE *f = rf_walk_join_path(path, dir, name) ? fopen(path, "re") : NULL;
-	bool was_read = f && fgets(text, (int)bytes, f);
-
-	if (f)
-		fclose(f);
-	if (was_read)
-		text[strcspn(text, "\n")] = 0;
-	return was_read;
+	return rf_sysfs_read_line(text, bytes, "%s/%s", dir, name);
 }
 
 bool rf_walk_read_ms(const char *dir, const char *name, uint64_t unit_ms, uint64_t *ms)
@@ -73,7 +56,7 @@ uint32_t rf_walk_read_attempts(const char *dir, const char *name)
 	char text[64];
 	long n = DEFAULT_RETRIES;
 
-	if (rf_walk_read_attribute(text, sizeof(text), dir, name))
+	if (rf_walk_read_attribute(text, sizeof(text), dir, name) && *text)
 		n = strtol(text, NULL, 10);
 	return n < 0 || n >= INT_MAX ? 0 : (uint32_t)n + 1;
 }

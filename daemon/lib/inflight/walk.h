@@ -8,7 +8,6 @@
 
 #include "ringfence/flight.h"
 
-#define DEPTH_MAX 8u /* DEPTH_MAX limits the depth of a device stack. */
 #define UNLIMITED_MS RF_FLIGHT_EVER
 
 struct inflight_walk {
@@ -48,8 +47,6 @@ static inline uint64_t max_duration(uint64_t a, uint64_t b)
 bool rf_walk_join_path(char path[PATH_MAX], const char *dir, const char *name);
 bool rf_walk_exists(const char *dir, const char *name);
 const char *rf_walk_basename(const char *path);
-/* Store the directory of the whole disk to which the device at `dir` belongs. */
-void rf_walk_get_whole_disk(char whole[PATH_MAX], const char *dir);
 /* Read the first line of an attribute. Returns false if it cannot be read. */
 bool rf_walk_read_attribute(char *text, size_t bytes, const char *dir, const char *name);
 /*

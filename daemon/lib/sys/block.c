@@ -145,6 +145,8 @@ enum rf_block_path_state rf_block_read_path_state(const struct rf_block *block)
 {
 	char state[32];
 
+	if (block->is_missing)
+		return RF_BLOCK_PATH_FAILED;
 	if (rf_block_read(block, "device/state", state, sizeof(state)) &&
 	    strcmp(state, "running") && strcmp(state, "live")) {
 		bool is_waiting = strstr(state, "blocked") || !strcmp(state, "quiesce") ||
@@ -164,8 +166,8 @@ static void open_entries(struct rf_block_iter *iter, const char *parent,
 {
 	char path[PATH_MAX];
 
-	*iter = (struct rf_block_iter){
-		.parent = parent, .subdirectory = subdirectory, .prefix = prefix};
+	*iter = (struct rf_block_iter){.parent = parent, .subdirectory = subdirectory};
+	snprintf(iter->pattern, sizeof(iter->pattern), "%.60s*", prefix);
 	if (!join_path(path, parent, subdirectory) || !(iter->entries = opendir(path)))
 		iter->error = -errno;
 }
@@ -191,6 +193,23 @@ void rf_block_iter_begin_disks(struct rf_block_iter *iter, const char *sysfs,
 	open_entries(iter, sysfs, "block", prefix);
 }
 
+/*
+ * The paths of nvmeSnN are the hidden disks nvmeScCnN, where C is the controller
+ * (nvme_alloc_ns() in drivers/nvme/host/core.c).
+ */
+void rf_block_iter_begin_nvme_paths(struct rf_block_iter *iter, const char *sysfs,
+				    const struct rf_block *block)
+{
+	unsigned subsystem, namespace;
+
+	if (sscanf(rf_block_name(block), "nvme%un%u", &subsystem, &namespace) != 2) {
+		*iter = (struct rf_block_iter){.entries = NULL};
+		return;
+	}
+	rf_block_iter_begin_disks(iter, sysfs, "");
+	snprintf(iter->pattern, sizeof(iter->pattern), "nvme%uc*n%u", subsystem, namespace);
+}
+
 bool rf_block_iter_next(struct rf_block_iter *iter)
 {
 	const struct dirent *entry;
@@ -204,8 +223,7 @@ bool rf_block_iter_next(struct rf_block_iter *iter)
 			iter->error = -errno;
 			return false;
 		}
-	} while (entry->d_name[0] == '.' ||
-		 strncmp(entry->d_name, iter->prefix, strlen(iter->prefix)));
+	} while (entry->d_name[0] == '.' || fnmatch(iter->pattern, entry->d_name, 0));
 	if (iter->block.depth > RF_BLOCK_DEPTH_MAX) {
 		iter->error = -ELOOP;
 		return false;

@@ -71,7 +71,8 @@ enum rf_block_path_state {
 
 /*
  * Returns the state of a SCSI or NVMe path as its transport reports it. That state changes
- * before dm-multipath fails the path. A device that reports no state counts as working.
+ * before dm-multipath fails the path. A device that exists but reports no state counts as
+ * working.
  */
 enum rf_block_path_state rf_block_read_path_state(const struct rf_block *block);
 
@@ -101,7 +102,8 @@ struct rf_block_iter {
 
 	/* The remaining members are private. */
 	DIR *entries;
-	const char *parent, *subdirectory, *prefix;
+	const char *parent, *subdirectory;
+	char pattern[64];
 	int error;
 };
 
@@ -111,6 +113,12 @@ void rf_block_iter_begin(struct rf_block_iter *iter, const struct rf_block *bloc
 /* Starts to list all whole disks whose names start with `prefix`, including hidden ones. */
 void rf_block_iter_begin_disks(struct rf_block_iter *iter, const char *sysfs,
 			       const char *prefix);
+/*
+ * Starts to list the paths of a namespace of native NVMe multipath, which does not use slaves/.
+ * The list is empty for any other device.
+ */
+void rf_block_iter_begin_nvme_paths(struct rf_block_iter *iter, const char *sysfs,
+				    const struct rf_block *block);
 /* Advances to the next device. Returns false at the end of the list and after an error. */
 bool rf_block_iter_next(struct rf_block_iter *iter);
 /*

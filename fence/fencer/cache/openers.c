@@ -10,7 +10,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/sys/block.h"
 #include "openers.h"
 
 __attribute__((format(printf, 3, 4))) static void append_opener(char *text, size_t bytes,
@@ -48,24 +48,25 @@ static int add_mounts(dev_t device, char *text, size_t bytes)
 	return found;
 }
 
+bool rf_has_mount(dev_t device)
+{
+	char unused[1] = "";
+
+	return add_mounts(device, unused, sizeof(unused));
+}
+
 static int add_holders(dev_t device, char *text, size_t bytes)
 {
-	struct dirent *e;
-	char path[64];
-	int found = 0;
-	DIR *d;
+	struct rf_block_iter holders;
+	struct rf_block block;
 
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/holders", major(device),
-		 minor(device));
-	d = opendir(path);
-	while (d && (e = readdir(d)))
-		if (e->d_name[0] != '.') {
-			append_opener(text, bytes, " device %.32s", e->d_name);
-			found++;
-		}
-	if (d)
-		closedir(d);
-	return found;
+	if (rf_block_find(&block, "/sys", device))
+		return 0;
+	rf_block_iter_begin(&holders, &block, RF_BLOCK_HOLDERS);
+	while (rf_block_iter_next(&holders))
+		append_opener(text, bytes, " device %.32s", rf_block_name(&holders.block));
+	rf_block_iter_end(&holders);
+	return (int)holders.count;
 }
 
 /*
@@ -74,23 +75,21 @@ static int add_holders(dev_t device, char *text, size_t bytes)
  */
 static int add_loop_devices(dev_t device, char *text, size_t bytes)
 {
-	DIR *d = opendir("/sys/block");
+	struct rf_block_iter loops;
 	char file[PATH_MAX];
-	struct dirent *e;
 	struct stat st;
 	int found = 0;
 
-	while (d && (e = readdir(d)))
-		if (!strncmp(e->d_name, "loop", 4) &&
-		    rf_sysfs_read_line(file, sizeof(file), "/sys/block/%s/loop/backing_file",
-				       e->d_name) &&
+	rf_block_iter_begin_disks(&loops, "/sys", "loop");
+	while (rf_block_iter_next(&loops))
+		if (rf_block_read(&loops.block, "loop/backing_file", file, sizeof(file)) &&
 		    !strncmp(file, "/dev/", 5) && !stat(file, &st) && S_ISBLK(st.st_mode) &&
 		    st.st_rdev == device) {
-			append_opener(text, bytes, " device %.32s", e->d_name);
+			append_opener(text, bytes, " device %.32s",
+				      rf_block_name(&loops.block));
 			found++;
 		}
-	if (d)
-		closedir(d);
+	rf_block_iter_end(&loops);
 	return found;
 }
 

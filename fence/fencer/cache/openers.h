@@ -18,5 +18,7 @@ void rf_describe_openers(dev_t device, int open_count, char *text, size_t bytes)
 void rf_describe_writers(dev_t device, char *text, size_t bytes);
 /* Return true if the device is the backing file of a loop device. */
 bool rf_has_loop_device(dev_t device);
+/* Return true if the device is mounted in the mount namespace of this process. */
+bool rf_has_mount(dev_t device);
 
 #endif

@@ -1,21 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Finds the block devices that can cache the data of a LUN. See stack.h. */
-#include <dirent.h>
 #include <errno.h>
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
-#include <unistd.h>
 
-#include "daemon/lib/sys/sysfs.h"
+#include "openers.h"
 #include "ringfence/gate.h"
 #include "stack.h"
 
-#define SYSFS_BLOCK_DIR "/sys/class/block/"
 /*
  * The service units create dm devices whose names start with this prefix
  * (tools/cli/service/steps/device).
@@ -31,29 +26,21 @@ struct stack_walk {
 
 static void walk_device(struct stack_walk *w, struct rf_stack_device *device);
 
-static bool has_dm_prefix(const char *name, const char *attribute, const char *prefix)
+static void walk_upper_device(struct stack_walk *w, const struct rf_block *block)
 {
-	char value[160];
-
-	return rf_sysfs_read_line(value, sizeof(value), SYSFS_BLOCK_DIR "%s/dm/%s", name,
-				  attribute) &&
-	       !strncmp(value, prefix, strlen(prefix));
-}
-
-static void walk_upper_device(struct stack_walk *w, const char *name)
-{
-	char path[NAME_MAX + sizeof("/dev/")], number[32];
-	struct rf_stack_device device = {.path = path, .name = name};
-	unsigned major_number, minor_number;
+	char path[NAME_MAX + sizeof("/dev/")];
+	struct rf_stack_device device = {.block = block,
+					 .path = path,
+					 .name = rf_block_name(block),
+					 .number = rf_block_number(block)};
 	struct stat st;
 
-	if ((!w->visits_all && (has_dm_prefix(name, "uuid", RF_GATE_UUID_PREFIX) ||
-				has_dm_prefix(name, "name", SERVICE_MAP_PREFIX))) ||
-	    !rf_sysfs_read_line(number, sizeof(number), SYSFS_BLOCK_DIR "%s/dev", name) ||
-	    sscanf(number, "%u:%u", &major_number, &minor_number) != 2)
+	if (!device.number)
 		return;
-	device.number = makedev(major_number, minor_number);
-	snprintf(path, sizeof(path), "/dev/%s", name);
+	if (!w->visits_all && (rf_block_matches(block, "dm/uuid", RF_GATE_UUID_PREFIX "*") ||
+			       rf_block_matches(block, "dm/name", SERVICE_MAP_PREFIX "*")))
+		return;
+	snprintf(path, sizeof(path), "/dev/%s", device.name);
 	for (char *slash = path; (slash = strchr(slash, '!'));)
 		*slash = '/';
 	if (w->visits_all ||
@@ -61,40 +48,29 @@ static void walk_upper_device(struct stack_walk *w, const char *name)
 		walk_device(w, &device);
 }
 
-/*
- * Visit each block device that is listed in /sys/class/block/`name`/`subdirectory` and has a
- * name starting with `prefix`. Returns the number of such devices.
- */
-static unsigned walk_directory(struct stack_walk *w, const char *name, const char *subdirectory,
-			       const char *prefix)
+/* Visit the holders or the partitions of `block`. Returns the number of such devices. */
+static unsigned walk_upper_devices(struct stack_walk *w, const struct rf_block *block,
+				   enum rf_block_relation relation)
 {
-	char path[PATH_MAX];
-	struct dirent *entry;
-	unsigned count = 0;
-	DIR *directory;
+	struct rf_block_iter upper;
+	int rc;
 
-	snprintf(path, sizeof(path), SYSFS_BLOCK_DIR "%s/%s", name, subdirectory);
-	directory = opendir(path);
-	if (!directory && errno != ENOENT && !w->result)
-		w->result = -errno;
-	while (directory && (entry = readdir(directory))) {
-		if (entry->d_name[0] == '.' || strncmp(entry->d_name, prefix, strlen(prefix)))
-			continue;
-		walk_upper_device(w, entry->d_name);
-		count++;
-	}
-	if (directory)
-		closedir(directory);
-	return count;
+	rf_block_iter_begin(&upper, block, relation);
+	while (rf_block_iter_next(&upper))
+		walk_upper_device(w, &upper.block);
+	rc = rf_block_iter_end(&upper);
+	/* A device that has been removed during the walk no longer has a cache. */
+	if (rc != -ENOENT && !w->result)
+		w->result = rc;
+	return upper.count;
 }
 
 static void walk_device(struct stack_walk *w, struct rf_stack_device *device)
 {
 	int result;
 
-	walk_directory(w, device->name, "holders", "");
-	/* The name of a partition starts with the name of its disk. */
-	device->has_partitions = walk_directory(w, device->name, "", device->name);
+	walk_upper_devices(w, device->block, RF_BLOCK_HOLDERS);
+	device->has_partitions = walk_upper_devices(w, device->block, RF_BLOCK_PARTITIONS);
 	result = w->visit(device, w->ctx);
 	if (!w->result)
 		w->result = result;
@@ -103,8 +79,8 @@ static void walk_device(struct stack_walk *w, struct rf_stack_device *device)
 static int walk_stack(const char *path, bool visits_all, rf_stack_visitor visit, void *ctx)
 {
 	struct stack_walk w = {.visit = visit, .ctx = ctx, .visits_all = visits_all};
-	struct rf_stack_device device = {.path = path};
-	char link[64], target[PATH_MAX];
+	struct rf_block block;
+	struct rf_stack_device device = {.block = &block, .path = path};
 	struct stat st;
 
 	if (stat(path, &st))
@@ -112,17 +88,15 @@ static int walk_stack(const char *path, bool visits_all, rf_stack_visitor visit,
 	if (!S_ISBLK(st.st_mode))
 		return 0;
 	device.number = st.st_rdev;
-	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(st.st_rdev),
-		 minor(st.st_rdev));
 	/*
 	 * If sysfs is unavailable, the partitions and stacked devices cannot be found, so visit
 	 * only the given device.
 	 */
-	if (!realpath(link, target)) {
+	if (rf_block_find(&block, "/sys", st.st_rdev)) {
 		device.name = path;
 		return visit(&device, ctx);
 	}
-	device.name = strrchr(target, '/') + 1;
+	device.name = rf_block_name(&block);
 	walk_device(&w, &device);
 	return w.result;
 }
@@ -135,20 +109,6 @@ int rf_stack_walk(const char *path, rf_stack_visitor visit, void *ctx)
 int rf_stack_walk_all(const char *path, rf_stack_visitor visit, void *ctx)
 {
 	return walk_stack(path, true, visit, ctx);
-}
-
-static bool is_in_mountinfo(dev_t number)
-{
-	FILE *mounts = fopen("/proc/self/mountinfo", "re");
-	unsigned major_number, minor_number;
-	bool found = false;
-
-	while (mounts && !found &&
-	       fscanf(mounts, "%*u %*u %u:%u%*[^\n]", &major_number, &minor_number) == 2)
-		found = makedev(major_number, minor_number) == number;
-	if (mounts)
-		fclose(mounts);
-	return found;
 }
 
 /*
@@ -167,5 +127,5 @@ bool rf_stack_is_mounted(const struct rf_stack_device *device)
 	found = !glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &matches);
 	if (found)
 		globfree(&matches);
-	return found || is_in_mountinfo(device->number);
+	return found || rf_has_mount(device->number);
 }

@@ -10,7 +10,10 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
+#include "daemon/lib/sys/block.h"
+
 struct rf_stack_device {
+	const struct rf_block *block;
 	const char *path; /* `path` is the path of the device node. */
 	const char *name; /* `name` is the name in sysfs, for example "dm-3". */
 	dev_t number;

@@ -3,7 +3,6 @@
  * Empties the page cache of a gate (the dm device that blocks a non-leader's writes) before
  * writes are enabled, so that a new leader uses no stale data. See cache.h.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -12,17 +11,12 @@
 
 #include "fence/fencer/cache/openers.h"
 #include "cache.h"
-#include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/sys/block.h"
 #include "fence/fencer/driver.h"
 #include "fence/fencer/page_cache.h"
 
 #define POLL_US 2000u
 #define RETRY_MS 20u
-/*
- * The page cache is emptied for at most this many levels of stacked dm devices, such as
- * partitions and logical volumes.
- */
-#define DEPTH_MAX 8u
 #define HAS_OWN_CACHE "is mounted or held by another device, so its cache may be stale"
 
 static bool should_stop_waiting(uint64_t until_ms)
@@ -62,22 +56,22 @@ static int drop_all_pages(const char *path)
 	return r ? r : rf_page_cache_invalidate(path);
 }
 
-static const char *try_to_empty_cache(const struct rf_dm_status *s, unsigned depth);
+static const char *try_to_empty_cache(const struct rf_dm_status *s,
+				      const struct rf_block *block);
 
 /*
- * Empty the page cache of the stacked device `holder` (dm-N), such as a partition or logical
+ * Empty the page cache of the stacked device `holder`, such as a partition or logical
  * volume. Returns NULL on success, or the reason for the failure.
  */
-static const char *try_to_empty_holder(const char *holder, unsigned depth)
+static const char *try_to_empty_holder(const struct rf_block *holder)
 {
 	char name[NAME_MAX], err[RF_FENCE_TEXT_BYTES];
 	struct rf_dm_status s;
 
-	if (depth > DEPTH_MAX ||
-	    !rf_sysfs_read_line(name, sizeof(name), "/sys/block/%s/dm/name", holder) ||
+	if (!rf_block_read(holder, "dm/name", name, sizeof(name)) ||
 	    !rf_dm_is_stateless(name) || rf_dm_get_status(name, &s, err, sizeof(err)))
 		return HAS_OWN_CACHE;
-	return s.open_count > 0 ? try_to_empty_cache(&s, depth) : NULL;
+	return s.open_count > 0 ? try_to_empty_cache(&s, holder) : NULL;
 }
 
 /*
@@ -89,26 +83,22 @@ static const char *try_to_empty_holder(const char *holder, unsigned depth)
  * not open exclusively and are checked separately. The test is skipped if a dm device is
  * stacked on the device, because that dm device is then the only exclusive user.
  */
-static const char *try_to_empty_cache(const struct rf_dm_status *s, unsigned depth)
+static const char *try_to_empty_cache(const struct rf_dm_status *s,
+				      const struct rf_block *block)
 {
 	const char *obstacle = NULL;
-	bool has_holders = false;
-	struct dirent *e;
+	struct rf_block_iter holders;
+	bool has_holders;
 	char path[64];
 	int fd;
-	DIR *d;
 
 	if (rf_has_loop_device(makedev(s->major, s->minor)))
 		return HAS_OWN_CACHE;
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/holders", s->major, s->minor);
-	d = opendir(path);
-	while (d && !obstacle && (e = readdir(d)))
-		if (*e->d_name != '.') {
-			has_holders = true;
-			obstacle = try_to_empty_holder(e->d_name, depth + 1);
-		}
-	if (d)
-		closedir(d);
+	rf_block_iter_begin(&holders, block, RF_BLOCK_HOLDERS);
+	while (!obstacle && rf_block_iter_next(&holders))
+		obstacle = try_to_empty_holder(&holders.block);
+	/* If the list is incomplete, the exclusive open detects the holders that it omits. */
+	has_holders = !rf_block_iter_end(&holders) && holders.count;
 	if (obstacle)
 		return obstacle;
 	snprintf(path, sizeof(path), "/dev/dm-%u", s->minor);
@@ -127,13 +117,15 @@ const char *rf_gate_empty_cache(const char *name, const struct rf_dm_status *s,
 				uint64_t until_ms)
 {
 	const char *obstacle = NULL;
+	struct rf_block gate;
 
 	if (s->open_count <= 0)
 		return NULL;
+	rf_block_find(&gate, "/sys", makedev(s->major, s->minor));
 	do {
 		if (rf_gate_wait_unused(name, rf_fencer_now_ms() + RETRY_MS))
 			return NULL;
-		obstacle = try_to_empty_cache(s, 0);
+		obstacle = try_to_empty_cache(s, &gate);
 	} while (obstacle && !should_stop_waiting(until_ms));
 	return obstacle;
 }

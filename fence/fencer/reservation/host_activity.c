@@ -14,7 +14,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <fnmatch.h>
 #include <linux/fs.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -67,26 +66,17 @@ static void read_request_counters(struct rf_pr_activity *a, const struct rf_bloc
 		set_busy_reason(a, "%.24s is suspended", name);
 }
 
-/*
- * Read the counters of a device, and of its paths if it is an NVMe namespace. Native NVMe
- * multipath does not use `slaves`. The paths of nvme0n1 are the hidden disks nvme0cXn1.
- */
+/* Read the counters of a device, and of its paths if it is an NVMe namespace. */
 static void read_device(struct rf_pr_activity *a, const char *sysfs,
 			const struct rf_block *block)
 {
-	unsigned subsystem, namespace;
-	struct rf_block_iter disks;
-	char pattern[48];
+	struct rf_block_iter paths;
 
 	read_request_counters(a, block);
-	if (sscanf(rf_block_name(block), "nvme%un%u", &subsystem, &namespace) != 2)
-		return;
-	snprintf(pattern, sizeof(pattern), "nvme%uc*n%u", subsystem, namespace);
-	rf_block_iter_begin_disks(&disks, sysfs, "nvme");
-	while (rf_block_iter_next(&disks))
-		if (!fnmatch(pattern, rf_block_name(&disks.block), 0))
-			read_request_counters(a, &disks.block);
-	if (rf_block_iter_end(&disks))
+	rf_block_iter_begin_nvme_paths(&paths, sysfs, block);
+	while (rf_block_iter_next(&paths))
+		read_request_counters(a, &paths.block);
+	if (rf_block_iter_end(&paths))
 		set_busy_reason(a, "the paths of %.24s cannot be listed", rf_block_name(block));
 }
 

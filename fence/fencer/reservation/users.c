@@ -4,12 +4,10 @@
  * other hosts by now, and a new registration would admit their writes.
  */
 #include <errno.h>
-#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "daemon/lib/sys/block.h"
-#include "daemon/lib/sys/sysfs.h"
 #include "fence/fencer/cache/openers.h"
 #include "fence/fencer/cache/stack.h"
 #include "fence/fencer/page_cache.h"
@@ -21,16 +19,6 @@ struct user_search {
 	char user[160]; /* The first user that was found, after a space, or "". */
 };
 
-static bool matches_attribute(const struct rf_stack_device *device, const char *attribute,
-			      const char *pattern)
-{
-	char value[160];
-
-	return rf_sysfs_read_line(value, sizeof(value), "/sys/class/block/%s/%s", device->name,
-				  attribute) &&
-	       !fnmatch(pattern, value, 0);
-}
-
 /*
  * Return true if the device exists without any lock. This applies to a partition, to a
  * partition map of kpartx(8), and to the volume that LVM activates before it starts a
@@ -38,9 +26,9 @@ static bool matches_attribute(const struct rf_stack_device *device, const char *
  */
 static bool needs_no_lock(const struct rf_stack_device *device)
 {
-	return matches_attribute(device, "partition", "*") ||
-	       matches_attribute(device, "dm/uuid", "part[0-9]*") ||
-	       matches_attribute(device, "dm/name", "*[!-]-lvmlock");
+	return rf_block_has(device->block, "partition") ||
+	       rf_block_matches(device->block, "dm/uuid", "part[0-9]*") ||
+	       rf_block_matches(device->block, "dm/name", "*[!-]-lvmlock");
 }
 
 static int check_stacked_device(const struct rf_stack_device *device, void *ctx)
@@ -50,8 +38,7 @@ static int check_stacked_device(const struct rf_stack_device *device, void *ctx)
 
 	if (*search->user)
 		return 0;
-	if (!rf_sysfs_read_line(name, sizeof(name), "/sys/class/block/%s/dm/name",
-				device->name))
+	if (!rf_block_read(device->block, "dm/name", name, sizeof(name)))
 		snprintf(name, sizeof(name), "%s", device->name);
 	if (strcmp(device->path, search->lun) != 0 && !needs_no_lock(device))
 		snprintf(search->user, sizeof(search->user), " device %s", name);

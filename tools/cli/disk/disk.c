@@ -263,22 +263,20 @@ int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned c
 	return rc;
 }
 
-bool disk_find_mount_point(const struct stat *dev, char *where, size_t bytes)
+/* The source of a mount is compared, because btrfs reports an anonymous device number. */
+const struct mntent *disk_find_mount(dev_t device, const char *option)
 {
-	FILE *f = setmntent("/proc/self/mounts", "r");
-	struct mntent *m;
-	struct stat st;
-	bool found = false;
+	FILE *mounts = device ? setmntent("/proc/self/mounts", "re") : NULL;
+	const struct mntent *m;
 
-	while (f && !found && (m = getmntent(f)))
-		if (m->mnt_fsname[0] == '/' && !stat(m->mnt_fsname, &st) &&
-		    S_ISBLK(st.st_mode) && st.st_rdev == dev->st_rdev) {
-			snprintf(where, bytes, "%s", m->mnt_dir);
-			found = true;
-		}
-	if (f)
-		endmntent(f);
-	return found;
+	if (!mounts)
+		return NULL;
+	while ((m = getmntent(mounts)))
+		if (m->mnt_fsname[0] == '/' && (!option || hasmntopt(m, option)) &&
+		    rf_block_device_number(m->mnt_fsname) == device)
+			break;
+	endmntent(mounts);
+	return m;
 }
 
 static dev_t find_whole_disk(const struct disk *lun)

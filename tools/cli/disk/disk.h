@@ -114,9 +114,12 @@ int disk_open(struct disk *d, const char *path, int flags);
  * returns RF_EXIT_IO or RF_EXIT_PERMISSION.
  */
 int disk_reopen_writable(struct disk *d, bool exclusive);
-struct stat;
-/* Stores the mount point of a block device in `where`. Returns false if it is not mounted. */
-bool disk_find_mount_point(const struct stat *dev, char *where, size_t bytes);
+struct mntent;
+/*
+ * Returns the first mount of a block device that has the mount option `option`, or NULL if
+ * there is none. If `option` is NULL, any mount matches. The next call overwrites the result.
+ */
+const struct mntent *disk_find_mount(dev_t device, const char *option);
 void disk_close(struct disk *d);
 /* Returns true if two devices are the same LUN, or parts of the same LUN. */
 bool disk_is_same_lun(const struct disk *a, const struct disk *b);

@@ -10,19 +10,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/*
- * This callback is called for each line of a device-mapper table, with the target type (such as
- * "linear") and the target's parameters.
- */
-typedef void (*dm_target_callback)(void *arg, const char *type, const char *params);
+#include "daemon/lib/sys/block.h"
 
 struct device_stack {
 	const char *sys; /* Holds the mount point of sysfs, normally "/sys". */
-	/*
-	 * Reads the table of the device-mapper device `name`, and calls the callback `each` for
-	 * every target in the table. Returns false if the table cannot be read.
-	 */
-	bool (*targets)(const char *name, dm_target_callback each, void *arg);
+	/* Reads a device-mapper table, like rf_dm_visit_targets(). */
+	int (*targets)(dev_t number, enum rf_dm_report report, rf_dm_target_visitor visit,
+		       void *ctx);
 };
 
 /* Gives access to the real sysfs and device-mapper of this host. */

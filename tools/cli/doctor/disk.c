@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -202,15 +203,14 @@ static void check_disk_writable(const struct disk *d)
  */
 static void check_disk_not_mounted(const struct disk *d)
 {
-	char where[256];
+	const struct mntent *m;
 	struct stat st;
 
-	if (d->is_block_device && !fstat(d->fd, &st) &&
-	    disk_find_mount_point(&st, where, sizeof(where)))
+	if (d->is_block_device && !fstat(d->fd, &st) && (m = disk_find_mount(st.st_rdev, NULL)))
 		doctor_report(DOCTOR_WARN, "device", d->path, RF_MOUNTED_DISK_REMEDY,
 			      "The quorum disk is mounted on %s. If the kernel refuses writes "
 			      "to a mounted device, ringfenced cannot renew its leases.",
-			      where);
+			      m->mnt_dir);
 }
 
 static void check_working_paths(const char *path, dev_t device)

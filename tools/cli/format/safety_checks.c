@@ -5,17 +5,17 @@
  * to.
  */
 #include <blkid.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/block.h"
 #include "daemon/lib/format/signature.h"
 #include "format.h"
 #include "tools/common/tool.h"
@@ -179,21 +179,18 @@ static bool is_swap_device(const struct stat *dev)
 
 static bool find_device_holder(const struct stat *dev, char *user, size_t bytes)
 {
-	char path[96];
-	struct dirent *e;
-	bool found = false;
-	DIR *dir;
+	struct rf_block_iter holders;
+	struct rf_block block;
+	bool found;
 
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/holders", major(dev->st_rdev),
-		 minor(dev->st_rdev));
-	dir = opendir(path);
-	while (dir && !found && (e = readdir(dir)))
-		if (e->d_name[0] != '.') {
-			snprintf(user, bytes, "%s", e->d_name);
-			found = true;
-		}
-	if (dir)
-		closedir(dir);
+	if (rf_block_find(&block, "/sys", dev->st_rdev))
+		return false;
+	rf_block_iter_begin(&holders, &block, RF_BLOCK_HOLDERS);
+	found = rf_block_iter_next(&holders);
+	if (found)
+		snprintf(user, bytes, "%s", rf_block_name(&holders.block));
+	/* If the list is unreadable, is_opened_exclusively() still detects a holder. */
+	rf_block_iter_end(&holders);
 	return found;
 }
 
@@ -215,14 +212,16 @@ static void check_block_device_use(const struct disk *d, unsigned *count, bool f
 				   bool *in_use)
 {
 	unsigned before = *count;
+	const struct mntent *m;
 	char user[256];
 	struct stat st;
 
 	if (fstat(d->fd, &st))
 		return;
-	if (disk_find_mount_point(&st, user, sizeof(user)))
+	m = disk_find_mount(st.st_rdev, NULL);
+	if (m)
 		report_format_obstacle(d, count, force, "The device is in use: mounted on ",
-				       user);
+				       m->mnt_dir);
 	if (is_swap_device(&st))
 		report_format_obstacle(d, count, force, "The device is in use as swap", "");
 	if (find_device_holder(&st, user, sizeof(user)))
@@ -235,39 +234,21 @@ static void check_block_device_use(const struct disk *d, unsigned *count, bool f
 			"another program has opened it or one of its partitions exclusively");
 }
 
-static bool is_backing_file(const char *loop, const char *real)
-{
-	char path[320], text[4096];
-	FILE *f;
-	bool same;
-
-	snprintf(path, sizeof(path), "/sys/block/%s/loop/backing_file", loop);
-	f = fopen(path, "re");
-	if (!f)
-		return false;
-	same = fgets(text, sizeof(text), f) != NULL;
-	fclose(f);
-	text[same ? strcspn(text, "\n") : 0] = 0;
-	return same && !strcmp(text, real);
-}
-
 static void check_image_file_use(const struct disk *d, unsigned *count, bool force)
 {
-	char *real = realpath(d->path, NULL);
-	DIR *dir = opendir("/sys/block");
-	struct dirent *e;
+	char *real = realpath(d->path, NULL), file[PATH_MAX], loop[64];
+	struct rf_block_iter loops;
 
-	while (real && dir && (e = readdir(dir)))
-		if (!strncmp(e->d_name, "loop", 4) && is_backing_file(e->d_name, real)) {
-			char loop[sizeof("/dev/") + sizeof(e->d_name)];
-
-			snprintf(loop, sizeof(loop), "/dev/%s", e->d_name);
+	rf_block_iter_begin_disks(&loops, "/sys", "loop");
+	while (real && rf_block_iter_next(&loops))
+		if (rf_block_read(&loops.block, "loop/backing_file", file, sizeof(file)) &&
+		    !strcmp(file, real)) {
+			snprintf(loop, sizeof(loop), "/dev/%s", rf_block_name(&loops.block));
 			report_format_obstacle(
 				d, count, force,
 				"The image file is in use as the backing file of ", loop);
 		}
-	if (dir)
-		closedir(dir);
+	rf_block_iter_end(&loops);
 	free(real);
 }
 

@@ -12,6 +12,7 @@
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
 #include "lifecycle.h"
+#include "tools/cli/disk/disk.h"
 
 #define MAPPER_DIR "/dev/mapper/"
 #define GATE_WAIT_MS 60000
@@ -88,23 +89,6 @@ static int grow_linear_map(const char *volume, const char *map, const char *lun,
 		    "%s: Cannot grow %s, because its service is stopping. Check `ringfence "
 		    "status`.",
 		    hosts_local()->name, map);
-}
-
-/* Returns a writable mount of the device in static storage, or NULL if there is none. */
-static const struct mntent *find_writable_mount(const char *device)
-{
-	FILE *mounts = setmntent("/proc/self/mounts", "re");
-	dev_t number = rf_block_device_number(device);
-	const struct mntent *m;
-
-	if (!mounts)
-		return NULL;
-	while ((m = getmntent(mounts)))
-		if (!strncmp(m->mnt_fsname, "/dev/", 5) && hasmntopt(m, MNTOPT_RW) &&
-		    rf_block_device_number(m->mnt_fsname) == number)
-			break;
-	endmntent(mounts);
-	return m;
 }
 
 static bool is_physical_volume(const char *device)
@@ -195,7 +179,7 @@ int grow_volume_content(const struct rf_config *config, const struct rf_config_v
 		rc = grow_linear_map(v->name, top + strlen(MAPPER_DIR), lun, bytes);
 	if (rc)
 		return rc;
-	m = find_writable_mount(top);
+	m = disk_find_mount(rf_block_device_number(top), MNTOPT_RW);
 	if (m)
 		return grow_filesystem(top, m);
 	if (is_physical_volume(top))

@@ -2,43 +2,29 @@
 /* Makes this host's kernel use the new size of a LUN on its paths and its multipath map. */
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "daemon/lib/area/multipath.h"
-#include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/sys/block.h"
 #include "lifecycle.h"
+#include "ringfence/error.h"
 
-#define SYSFS_DIR_BYTES 64u
-
-static void format_sysfs_dir(char dir[SYSFS_DIR_BYTES], const char *path)
+static uint64_t read_sysfs_size(const struct rf_block *block)
 {
-	dev_t number = rf_block_device_number(path);
-
-	snprintf(dir, SYSFS_DIR_BYTES, "/sys/dev/block/%u:%u", major(number), minor(number));
-}
-
-static uint64_t read_sysfs_size(const char *dir)
-{
-	char line[32];
-
-	return rf_sysfs_read_line(line, sizeof(line), "%s/size", dir)
-		       ? strtoull(line, NULL, 10) * 512
-		       : 0;
+	return rf_block_read_u64(block, "size") * 512;
 }
 
 uint64_t grow_get_device_bytes(const char *path)
 {
-	char dir[SYSFS_DIR_BYTES];
+	struct rf_block block;
 
-	format_sysfs_dir(dir, path);
-	return read_sysfs_size(dir);
+	return rf_block_find(&block, "/sys", rf_block_device_number(path))
+		       ? 0
+		       : read_sysfs_size(&block);
 }
 
 /*
@@ -46,16 +32,16 @@ uint64_t grow_get_device_bytes(const char *path)
  * and virtio disks lack this attribute. Their drivers update the size when the device reports
  * it.
  */
-static int rescan_scsi_disk(const char *dir, const char *name)
+static int rescan_scsi_disk(const struct rf_block *disk, const char *name)
 {
-	char path[PATH_MAX], state[32];
+	char path[PATH_MAX + 16], state[32];
 	int fd, rc = 0;
 
-	snprintf(path, sizeof(path), "%s/device/rescan", dir);
+	snprintf(path, sizeof(path), "%s/device/rescan", disk->dir);
 	if (access(path, F_OK))
 		return 0;
-	if (rf_sysfs_read_line(state, sizeof(state), "%s/device/state", dir) &&
-	    strcmp(state, "running"))
+	if (rf_block_read_path_state(disk) != RF_BLOCK_PATH_WORKING &&
+	    rf_block_read(disk, "device/state", state, sizeof(state)))
 		return fail(RF_EXIT_AGAIN,
 			    "%s: Cannot read the size of path %s, because its state is '%s'. "
 			    "Restore the path first.",
@@ -70,37 +56,46 @@ static int rescan_scsi_disk(const char *dir, const char *name)
 }
 
 /* Rescans the paths of a multipath map, and stores their common size in `bytes`. */
-static int rescan_map_paths(const char *dir, const char *device, uint64_t *bytes)
+static int rescan_map_paths(const struct rf_block *block, const char *device, uint64_t *bytes)
 {
-	char pattern[SYSFS_DIR_BYTES + 16];
-	glob_t paths;
-	int rc = 0;
+	struct rf_block_iter paths;
+	bool sizes_differ = false;
+	int rc = 0, list_rc;
 
-	snprintf(pattern, sizeof(pattern), "%s/slaves/*", dir);
-	if (glob(pattern, 0, NULL, &paths))
+	rf_block_iter_begin(&paths, block, RF_BLOCK_SLAVES);
+	while (!rc && rf_block_iter_next(&paths)) {
+		uint64_t previous_bytes = *bytes;
+
+		rc = rescan_scsi_disk(&paths.block, rf_block_name(&paths.block));
+		*bytes = read_sysfs_size(&paths.block);
+		sizes_differ |= paths.count > 1 && *bytes != previous_bytes;
+	}
+	list_rc = rf_block_iter_end(&paths);
+	if (rc)
+		return rc;
+	if (list_rc)
+		return fail(RF_EXIT_IO, "%s: Failed to list the paths of %s: %s.",
+			    hosts_local()->name, device, rf_error_text(-list_rc));
+	if (!paths.count)
 		return fail(RF_EXIT_AGAIN, "%s: %s has no paths. Check `multipath -ll`.",
 			    hosts_local()->name, device);
-	for (size_t i = 0; !rc && i < paths.gl_pathc; i++)
-		rc = rescan_scsi_disk(paths.gl_pathv[i], strrchr(paths.gl_pathv[i], '/') + 1);
-	*bytes = read_sysfs_size(paths.gl_pathv[0]);
-	for (size_t i = 1; !rc && i < paths.gl_pathc; i++)
-		if (read_sysfs_size(paths.gl_pathv[i]) != *bytes)
-			rc = fail(RF_EXIT_AGAIN,
-				  "%s: The paths of %s report different sizes. Check them with "
-				  "`lsblk -s %s`.",
-				  hosts_local()->name, device, device);
-	globfree(&paths);
-	return rc;
+	if (sizes_differ)
+		return fail(RF_EXIT_AGAIN,
+			    "%s: The paths of %s report different sizes. Check them with "
+			    "`lsblk -s %s`.",
+			    hosts_local()->name, device, device);
+	return 0;
 }
 
 /*
  * multipathd uses the size of the first path without further checks (cli_resize() in
  * multipathd/cli_handlers.c), so this function compares the sizes before and afterwards.
  */
-static int resize_multipath_map(const char *dir, const char *device, const char *map)
+static int resize_multipath_map(const struct rf_block *block, const char *device,
+				const char *map)
 {
-	uint64_t bytes = 0, old_bytes = read_sysfs_size(dir);
-	int rc = rescan_map_paths(dir, device, &bytes);
+	uint64_t bytes = 0, old_bytes = read_sysfs_size(block);
+	int rc = rescan_map_paths(block, device, &bytes);
 
 	if (rc || bytes == old_bytes)
 		return rc;
@@ -111,7 +106,7 @@ static int resize_multipath_map(const char *dir, const char *device, const char 
 			    hosts_local()->name, device, old_bytes, bytes);
 	rc = lifecycle_run(hosts_local(), "resize the multipath map",
 			   HOST_ARGV("multipathd", "resize", "map", map));
-	if (read_sysfs_size(dir) != bytes)
+	if (read_sysfs_size(block) != bytes)
 		return fail(rc ?: RF_EXIT_IO,
 			    "%s: %s still has its old size. Check `journalctl -u multipathd`.",
 			    hosts_local()->name, device);
@@ -120,17 +115,15 @@ static int resize_multipath_map(const char *dir, const char *device, const char 
 
 int grow_rescan_device(const char *path)
 {
-	char dir[SYSFS_DIR_BYTES], uuid[160], map[160];
+	struct rf_block block;
+	char map[160];
 
-	if (!rf_block_device_number(path))
+	if (rf_block_find(&block, "/sys", rf_block_device_number(path)))
 		return fail(
 			RF_EXIT_IO,
 			"%s: %s is missing or is not a block device. Run `ringfence doctor`.",
 			hosts_local()->name, path);
-	format_sysfs_dir(dir, path);
-	if (rf_sysfs_read_line(uuid, sizeof(uuid), "%s/dm/uuid", dir) &&
-	    !strncmp(uuid, "mpath-", 6) &&
-	    rf_sysfs_read_line(map, sizeof(map), "%s/dm/name", dir))
-		return resize_multipath_map(dir, path, map);
-	return rescan_scsi_disk(dir, path);
+	if (rf_block_is_multipath(&block) && rf_block_read(&block, "dm/name", map, sizeof(map)))
+		return resize_multipath_map(&block, path, map);
+	return rescan_scsi_disk(&block, path);
 }
