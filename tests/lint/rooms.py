@@ -17,7 +17,8 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/lib/status", ""),
     ("daemon/lib/log", "format"),
     ("daemon/lib/inflight", "sys"),
-    ("daemon/lib/config", "daemon/lib sys log"),
+    ("daemon/lib/array", "sys"),
+    ("daemon/lib/config", "daemon/lib sys log array"),
     ("daemon/lib/area", "config"),
 
     # The protocol, and the I/O that it needs
@@ -50,7 +51,7 @@ _TABLE: list[tuple[str, str]] = [
     ("fence/fencer/cache", "fence/fencer daemon/lib/sys"),
     ("fence/fencer/chain", "cache daemon/lib/format"),
     ("fence/fencer/gate", "cache daemon/lib/area daemon/lib/inflight"),
-    ("fence/fencer/reservation", "cache daemon/lib/format"),
+    ("fence/fencer/reservation", "cache daemon/lib/format daemon/lib/array"),
     ("fence/fencer/target", "fence/fencer daemon/lib daemon/lib/sys"),
     ("fence/fencer/main.c", "chain gate reservation target"),
 
@@ -72,7 +73,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/service", "tools/cli hosts"),
     ("tools/cli/status", "service"),
     ("tools/cli/format", "fence daemon/lib/inflight"),
-    ("tools/cli/doctor", "fence status daemon/lib/inflight"),
+    ("tools/cli/doctor", "fence status hosts daemon/lib/inflight"),
     ("tools/cli/timing", "format status"),
     ("tools/cli/repair", "format history"),
     ("tools/cli/move", "service"),

@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <glob.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -88,10 +89,42 @@ bool rf_block_has(const struct rf_block *block, const char *attribute)
 	return join_path(path, block->dir, attribute) && !access(path, F_OK);
 }
 
+/* Builds the path of an attribute. A name with a wildcard selects its first match. */
+static bool find_attribute(char path[PATH_MAX], const struct rf_block *block,
+			   const char *attribute)
+{
+	glob_t matches;
+
+	if (!join_path(path, block->dir, attribute))
+		return false;
+	if (strchr(attribute, '*') && !glob(path, GLOB_NOSORT, NULL, &matches)) {
+		snprintf(path, PATH_MAX, "%s", matches.gl_pathv[0]);
+		globfree(&matches);
+	}
+	return true;
+}
+
 bool rf_block_read(const struct rf_block *block, const char *attribute, char *text,
 		   size_t bytes)
 {
-	return rf_sysfs_read_line(text, bytes, "%s/%s", block->dir, attribute);
+	char path[PATH_MAX];
+
+	return find_attribute(path, block, attribute) &&
+	       rf_sysfs_read_line(text, bytes, "%s", path);
+}
+
+int rf_block_write(const struct rf_block *block, const char *attribute, const char *text)
+{
+	char path[PATH_MAX];
+	int rc, fd = find_attribute(path, block, attribute)
+			     ? open(path, O_WRONLY | O_TRUNC | O_CLOEXEC)
+			     : -1;
+
+	if (fd < 0)
+		return -errno;
+	rc = write(fd, text, strlen(text)) < 0 ? -errno : 0;
+	close(fd);
+	return rc;
 }
 
 ssize_t rf_block_read_raw(const struct rf_block *block, const char *attribute, void *data,

@@ -48,12 +48,17 @@ bool rf_block_to_whole_disk(struct rf_block *block);
 
 /* Returns true if the attribute or subdirectory exists. */
 bool rf_block_has(const struct rf_block *block, const char *attribute);
-/* Reads the first line of an attribute. Returns false and sets errno on failure. */
+/*
+ * Reads the first line of an attribute. Returns false and sets errno on failure. Here and in
+ * rf_block_write(), an asterisk in the name matches any part of a file name.
+ */
 bool rf_block_read(const struct rf_block *block, const char *attribute, char *text,
 		   size_t bytes);
 /* Reads a whole attribute without terminating it. Returns its length or -errno. */
 ssize_t rf_block_read_raw(const struct rf_block *block, const char *attribute, void *data,
 			  size_t bytes);
+/* Writes an attribute. Returns 0 or -errno. */
+int rf_block_write(const struct rf_block *block, const char *attribute, const char *text);
 /* Returns a decimal attribute, or 0 if it cannot be read. */
 uint64_t rf_block_read_u64(const struct rf_block *block, const char *attribute);
 /* Returns true if the attribute is readable and matches the fnmatch(3) pattern. */
@@ -145,5 +150,7 @@ int rf_dm_visit_targets(dev_t number, enum rf_dm_report report, rf_dm_target_vis
  * marked for that or does not exist, or -errno.
  */
 int rf_dm_query_deferred_removal(const char *name);
+/* Sends a message to the first target, as `dmsetup message` does. Returns 0 or -errno. */
+int rf_dm_message_target(dev_t number, const char *text);
 
 #endif

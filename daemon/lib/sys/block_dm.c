@@ -88,3 +88,18 @@ int rf_dm_query_deferred_removal(const char *name)
 		return rc == -ENXIO ? 0 : rc;
 	return !!(status.flags & DM_DEFERRED_REMOVE);
 }
+
+int rf_dm_message_target(dev_t number, const char *text)
+{
+	struct {
+		struct dm_ioctl io;
+		uint64_t
+			sector; /* These two members have the layout of struct dm_target_msg. */
+		char text[64];
+	} request = {.io.dev = number};
+
+	if (strlen(text) >= sizeof(request.text))
+		return -EINVAL;
+	strcpy(request.text, text);
+	return send_request(DM_TARGET_MSG, &request.io, sizeof(request));
+}
