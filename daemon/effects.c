@@ -58,6 +58,24 @@ static int effect_submit_io(void *ctx, const struct rf_effect *e)
 	return rf_disks_submit(p->disks, &r);
 }
 
+/*
+ * Notifies the fencer process that this node is about to fence the previous leader. This gives
+ * the fencer time to prepare while this node claims the leadership, which takes three writes to
+ * the quorum disks. `released_epoch` is described in ringfence/fence.h.
+ */
+static void send_evict_hint(const struct daemon *d, const struct volume_state *m,
+			    uint64_t epoch, uint64_t released_epoch)
+{
+	const struct rf_fence_request r = {.verb = RF_FENCE_EXPECT,
+					   .epoch = epoch,
+					   .released_epoch = released_epoch,
+					   .node = d->config.node,
+					   .volume = m->number};
+
+	if (m->capabilities & RF_FENCE_CAN_EXPECT)
+		rf_fencer_send_hint(m->fencer, &r);
+}
+
 static int effect_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
 {
 	struct area_state *p = ctx;
@@ -84,28 +102,13 @@ static int effect_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
 	if (!d->volume_state[volume].own_lease)
 		rf_metrics_on_fence_request(&d->metrics->volume[volume], verb, r.epoch,
 					    r.deadline_ns);
+	if (e->fence.released_epoch)
+		send_evict_hint(d, &d->volume_state[volume], r.epoch, e->fence.released_epoch);
 	rf_watchdog_on_fence_request(&d->volume_state[volume], verb, rf_loop_clock_ns());
 	return rf_fencer_send_request(
 		d->volume_state[volume].fencer, &r,
 		(verb == RF_FENCE_EVICT ? rf_timing_response_timeout_ms(t) : t->lease_ms) *
 			RF_MS_NS);
-}
-
-/*
- * Notifies the fencer process that this node is about to fence the previous leader. This gives
- * the fencer time to prepare while this node claims the leadership, which takes three writes to
- * the quorum disks.
- */
-static void send_evict_hint(const struct daemon *d, const struct volume_state *m,
-			    uint64_t epoch)
-{
-	const struct rf_fence_request r = {.verb = RF_FENCE_EXPECT,
-					   .epoch = epoch,
-					   .node = d->config.node,
-					   .volume = m->number};
-
-	if (m->capabilities & RF_FENCE_CAN_EXPECT)
-		rf_fencer_send_hint(m->fencer, &r);
 }
 
 static int effect_cancel_work(void *ctx, const struct rf_effect *e)
@@ -235,7 +238,7 @@ static void effect_log_decision(void *ctx, const struct rf_decision *s)
 	if (name && s->code == RF_DECISION_CLOSED)
 		rf_fencers_replace_outdated(d, volume);
 	if (s->code == RF_DECISION_QUORUM && p->state_index[s->volume] != UINT32_MAX)
-		send_evict_hint(d, &d->volume_state[p->state_index[s->volume]], s->epoch);
+		send_evict_hint(d, &d->volume_state[p->state_index[s->volume]], s->epoch, 0);
 	if (name)
 		rf_metrics_on_decision(&d->metrics->volume[volume], s, d->config.node,
 				       p->incarnation, rf_loop_clock_ns());

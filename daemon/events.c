@@ -333,9 +333,12 @@ static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_
 		set_unbounded_inflight_fault(m);
 	else if (ready)
 		m->fence_error[0] = 0;
-	if (ready)
+	if (ready) {
 		rf_unsafe_set(m, RF_UNSAFE_DRIVER,
 			      capabilities & RF_FENCE_UNSAFE ? hello->text : "");
+		rf_unsafe_set(m, RF_UNSAFE_ARRAY,
+			      capabilities & RF_FENCE_DEFECT ? hello->text : "");
+	}
 	rf_volume_update_eligibility(m);
 }
 

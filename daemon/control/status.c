@@ -115,6 +115,26 @@ bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 	return driver_has_cap(driver, RF_CAP_ABORTS) && can & RF_FENCE_CAN_EVICT;
 }
 
+/* Return a description that replaces the usual one if the array is in doubt, or else NULL. */
+static const char *describe_doubtful_array(uint32_t can)
+{
+	if (can & RF_FENCE_DEFECT)
+		return "storage: The array has a defect that can let stale writes pass. Run "
+		       "`ringfence doctor`.";
+	if (!(can & RF_FENCE_UNTESTED))
+		return NULL;
+	if (can & RF_FENCE_CAN_DRAIN)
+		return "storage and host gate: A reservation and a gate on this host are in "
+		       "use. "
+		       "No test has shown that the array rejects all stale writes. Run "
+		       "`ringfence "
+		       "doctor --test-array` on a spare LUN.";
+	return "storage: A reservation is in use, and nothing blocks this host's own writes. "
+	       "No "
+	       "test has shown that the array rejects all stale writes. Run `ringfence doctor "
+	       "--test-array` on a spare LUN.";
+}
+
 const char *rf_status_describe_fence(const char *driver, uint32_t can)
 {
 	if (!driver_has_cap(driver, RF_CAP_ENFORCES))
@@ -122,6 +142,8 @@ const char *rf_status_describe_fence(const char *driver, uint32_t can)
 	if (rf_status_fences_at_storage(driver, can)) {
 		if (driver_has_cap(driver, RF_CAP_USES_SERVER))
 			return "target: The NBD server rejects stale writes.";
+		if (describe_doubtful_array(can))
+			return describe_doubtful_array(can);
 		if (can & RF_FENCE_CAN_DRAIN)
 			return "storage and host gate: The array rejects stale writes from "
 			       "other hosts, and a device-mapper device (the gate) blocks "
@@ -304,7 +326,7 @@ void rf_status_fill_volume(struct rf_ctl_volume *row, const struct rf_core *core
 	copy_status_text(row->owner_host, sizeof(row->owner_host),
 			 node_host_name(core, super, v.owner));
 	rf_status_set_driver(row, info->driver);
-	if (rf_super_is_pool(super))
+	if (rf_super_is_pool(super) && !describe_doubtful_array(v.can))
 		copy_status_text(row->weakest, sizeof(row->weakest),
 				 driver_has_cap(row->driver, RF_CAP_ENFORCES)
 					 ? "storage: The array rejects the writes of an "

@@ -72,6 +72,8 @@ void rf_claim_on_closed(struct volume *v)
 static void learn_epoch_sector(struct rf_core *c, struct volume *v,
 			       const struct rf_claim_facts *f)
 {
+	if (f->sector_state == RF_EPOCH_RELEASED)
+		v->claim.released_epoch = f->sector_epoch;
 	if (f->sector_epoch < v->claim.epoch)
 		return;
 	if (f->sector_epoch > v->claim.epoch) {

@@ -431,6 +431,9 @@ struct rf_effect {
 				uint64_t incarnation, flags, grace_ns;
 			};
 			uint64_t deadline_ns;
+			/* In a takeover, an epoch that has no write left (rule PR_RELEASED), or
+			 * 0. */
+			uint64_t released_epoch;
 		} fence; /* Arguments of REVOKE, EVICT, GRANT and FLUSH (ringfence/fence.h). */
 		struct {
 			uint32_t volume;

@@ -142,6 +142,23 @@ void rf_emit_exit_message(struct rf_core *c, enum rf_exit_message which, const s
 	emit_message(c, RF_DO_EXIT_MESSAGE, 0, which, m);
 }
 
+/*
+ * Return the previous epoch if this node is taking over from a leader that released it with a
+ * closed gate. Only a gate proves that all writes have completed and that no other can follow.
+ */
+static uint64_t get_drained_epoch(const struct rf_core *c, const struct volume *v)
+{
+	const struct rf_history *h = &v->leadership.history;
+	uint32_t kind = rf_fence_kinds_get(&c->peer[h->prev_owner].fenced, v->number);
+
+	if ((v->role != RF_ROLE_EXCLUDING && v->role != RF_ROLE_OPENING) || !h->prev_owner ||
+	    h->prev_epoch != v->claim.released_epoch)
+		return 0;
+	return rf_fence_has(kind, RF_CAP_RESERVES_DEVICE) && rf_fence_has(kind, RF_CAP_DRAINS)
+		       ? h->prev_epoch
+		       : 0;
+}
+
 void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
 		   uint64_t deadline_ns)
 {
@@ -149,9 +166,12 @@ void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct vol
 
 	rf_assert(kind == RF_DO_REVOKE || (rf_owns_epoch(v) && v->leadership.epoch));
 	rf_assert((kind == RF_DO_GRANT) == (deadline_ns > c->now));
-	*rf_emit(c, kind) = (struct rf_effect){
-		.kind = kind,
-		.fence = {v->number, v->leadership.epoch, {incarnation}, deadline_ns}};
+	*rf_emit(c, kind) = (struct rf_effect){.kind = kind,
+					       .fence = {v->number,
+							 v->leadership.epoch,
+							 {incarnation},
+							 deadline_ns,
+							 get_drained_epoch(c, v)}};
 }
 
 void rf_emit_hook(struct rf_core *c, struct volume *v, enum rf_hook hook)

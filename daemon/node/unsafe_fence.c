@@ -28,7 +28,8 @@ bool rf_unsafe_is_local(const struct volume_state *m)
 {
 	const char *text = rf_unsafe_text(m);
 
-	return text && text != m->unsafe[RF_UNSAFE_MISMATCH];
+	return text && text != m->unsafe[RF_UNSAFE_MISMATCH] &&
+	       text != m->unsafe[RF_UNSAFE_ARRAY];
 }
 
 bool rf_unsafe_is_refused(const struct volume_state *m)

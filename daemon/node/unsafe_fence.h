@@ -34,6 +34,8 @@ enum rf_unsafe_source {
 	 * administrator can therefore change the fence one host at a time.
 	 */
 	RF_UNSAFE_MISMATCH,
+	/* The array has a defect (RF_FENCE_DEFECT). No other node could lead more safely. */
+	RF_UNSAFE_ARRAY,
 	RF_UNSAFE_SOURCES
 };
 
@@ -50,7 +52,7 @@ bool rf_unsafe_set(struct volume_state *m, enum rf_unsafe_source source, const c
 const char *rf_unsafe_text(const struct volume_state *m);
 /*
  * Return true if this node's own fence is unsafe, as opposed to only differing from the
- * leader's fence.
+ * leader's fence or relying on a defective array.
  */
 bool rf_unsafe_is_local(const struct volume_state *m);
 /* Return true if an unsafe setup prevents this node from campaigning for the volume. */

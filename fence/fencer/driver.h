@@ -71,7 +71,7 @@ struct rf_driver {
 	 * Prepare for an EVICT request (fence the previous leader) that is likely to arrive
 	 * soon. Drivers with RF_FENCE_CAN_EXPECT must implement this callback.
 	 */
-	void (*expect)(void *state);
+	void (*expect)(void *state, const struct rf_fence_request *request);
 	/*
 	 * Execute a request of the daemon and store the outcome in `reply`. On entry, `reply`
 	 * has the result FAILED and the epoch of the request.

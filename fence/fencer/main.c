@@ -133,8 +133,8 @@ static void serve_request(const struct rf_driver *d, void *state,
 	if (!is_chain_method && rf_flusher_handle_request(request))
 		return;
 	if (request->verb == RF_FENCE_EXPECT) {
-		if (d->expect && !rf_fencer_has_request())
-			d->expect(state);
+		if (d->expect)
+			d->expect(state, request);
 		return;
 	}
 	r.verb = request->verb;
@@ -210,7 +210,7 @@ static void print_fencer_usage(FILE *f)
 	      "  --attach             Create the volume's gate device and exit\n"
 	      "  --detach             Remove the gate device given by name= and exit\n"
 	      "  --examine            Test the fence and exit (for driver reservation, give\n"
-	      "                       device=PATH and try=no|idle|always)\n"
+	      "                       device=PATH and try=no|idle|always|STEP)\n"
 	      "  --release            Remove the volume's reservation and keys, and exit\n"
 	      "  --help               Show this help\n"
 	      "  --version            Show the version\n",

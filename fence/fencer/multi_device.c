@@ -209,6 +209,14 @@ void rf_multi_device_maintain(void *state)
 		all->driver->maintain(all->device[i].state);
 }
 
+void rf_multi_device_expect(void *state, const struct rf_fence_request *request)
+{
+	struct multi_device *all = state;
+
+	for (unsigned i = 0; i < all->count; i++)
+		all->driver->expect(all->device[i].state, request);
+}
+
 void rf_multi_device_stop(void *state)
 {
 	struct multi_device *all = state;
@@ -237,8 +245,8 @@ uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes)
 
 		if (is_slowest)
 			holds_s = RF_FENCE_HOLDS_S(can);
-		if (!can ||
-		    (!(bits & RF_FENCE_UNSAFE) && (is_slowest || can & RF_FENCE_UNSAFE)))
+		if (!can || (!(bits & RF_FENCE_UNSAFE) &&
+			     (is_slowest || can & (RF_FENCE_UNSAFE | RF_FENCE_DEFECT))))
 			snprintf(text, bytes, "%s", device_text);
 		if (!can)
 			return 0;

@@ -160,6 +160,13 @@ enum rf_fence_result {
  * to become leader.
  */
 #define RF_FENCE_UNSAFE 0x200u
+/*
+ * The array has a defect that can let a stale write pass. The daemon reports this like
+ * RF_FENCE_UNSAFE, but the node may still lead, because every host uses the same array.
+ */
+#define RF_FENCE_DEFECT 0x400u
+/* No test has shown that the array rejects all kinds of writes from a fenced host. */
+#define RF_FENCE_UNTESTED 0x1000u
 
 /*
  * The host's kernel may delay a write for up to RF_FENCE_HOLDS_S seconds. With
@@ -204,6 +211,11 @@ struct rf_fence_request {
 	__u64 epoch;
 	union {
 		__u64 incarnation;
+		/*
+		 * In an EXPECT request, an older epoch whose writes had all completed when its
+		 * leader released it, or 0.
+		 */
+		__u64 released_epoch;
 		/* Options (RF_FENCE_FLUSH_*) for an immediate flush of the page cache. */
 		__u64 flags;
 		/*

@@ -100,6 +100,7 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 		t.is_aborting[n] = t.now_ms < t.abort_ends_ms;
 		return t.is_aborting[n] ? RF_PR_PENDING : RF_PR_OK;
 	}
+	t.changes++;
 	s = begin_command(n);
 	if (s != RF_PR_OK)
 		return s;
@@ -146,7 +147,6 @@ static enum rf_pr_status sim_read_state(void *dev, uint64_t id, struct rf_pr_sta
 	if (s != RF_PR_OK)
 		return s;
 	memset(state, 0, sizeof(*state));
-	state->is_per_path = !t.no_full;
 	state->generation = t.generation;
 	for (unsigned i = 0; i < NEXUS_MAX; i++)
 		if (t.key[i] && !t.has_torn_read)
@@ -179,6 +179,24 @@ static int sim_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, size_t 
 	for (unsigned i = 0; i < h->paths; i++)
 		id[i] = h->started << 8 | (h->first + i);
 	return h->paths ? (int)h->paths : -ENODEV;
+}
+
+static const struct rf_array *sim_get_array(void *dev)
+{
+	(void)dev;
+	return &t.array;
+}
+
+static struct rf_pr_condition sim_get_condition(void *dev, uint64_t id)
+{
+	(void)dev;
+	return t.condition[nexus_of(id)];
+}
+
+static void sim_admit_path(void *dev, uint64_t id)
+{
+	(void)dev;
+	t.condition[nexus_of(id)].is_held = false;
 }
 
 static uint64_t sim_now(void *dev)
@@ -220,7 +238,16 @@ static bool sim_has_orphaned_abort(void *dev)
 	return ((const struct host *)dev)->has_orphaned_abort;
 }
 
+static bool sim_find_user(void *dev, bool is_joining, char *user, size_t user_bytes)
+{
+	(void)dev, (void)is_joining, (void)user, (void)user_bytes;
+	return false;
+}
+
 const struct rf_pr_ops sim_ops = {.list_paths = sim_paths,
+				  .get_array = sim_get_array,
+				  .get_condition = sim_get_condition,
+				  .admit_path = sim_admit_path,
 				  .run_command = sim_command,
 				  .submit_command = sim_ahead,
 				  .read_state = sim_read_state,
@@ -231,6 +258,7 @@ const struct rf_pr_ops sim_ops = {.list_paths = sim_paths,
 				  .probe_queues = sim_probe_queues,
 				  .set_read_only = sim_set_read_only,
 				  .is_idle = sim_is_idle,
+				  .find_user = sim_find_user,
 				  .has_orphaned_abort = sim_has_orphaned_abort};
 
 void sim_begin(void)
@@ -238,6 +266,7 @@ void sim_begin(void)
 	memset(&t, 0, sizeof(t));
 	t.holder = -1;
 	t.now_ms = 1000000;
+	t.array.target.registrations_max = RF_ARRAY_REGISTRATIONS_MAX;
 }
 
 void host_start(struct host *h, uint32_t node, unsigned first, unsigned paths)

@@ -17,6 +17,9 @@ struct target {
 	bool in_flight[NEXUS_MAX];
 	int holder; /* This nexus holds the reservation. -1 means that no reservation exists. */
 	unsigned type;
+	struct rf_array array;
+	struct rf_pr_condition condition[NEXUS_MAX];
+	unsigned changes; /* Counts the PERSISTENT RESERVE OUT commands. */
 	/* The following fields enable quirks and faults. */
 	unsigned attention[NEXUS_MAX]; /* Counts the queued unit attentions of each nexus. */
 	bool dead[NEXUS_MAX];

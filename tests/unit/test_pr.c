@@ -533,7 +533,8 @@ static void session_is_new(void **state)
 		t.key[changed] = 0;
 		if (t.holder == (int)changed)
 			t.holder = 12;
-		assert_true(check_reservation(&c) || check_reservation(&c));
+		t.condition[changed].events++; /* A write has failed. */
+		assert_true(check_reservation(&c));
 		assert_non_null(strstr(c.a.text, "a new session of this host"));
 		assert_int_equal(c.a.epoch, 7);
 		assert_int_equal(c.pr.held_key, 0);
@@ -549,7 +550,8 @@ static void new_session_of_preempted_node(void **state)
 	(void)state;
 	take_reservation(&c, 7);
 	check_reservation(&b);
-	t.commands_until_event = 2; /* one look, then the path in turn */
+	t.condition[8].events++;
+	t.commands_until_event = 3; /* Two reads precede the test of the session. */
 	t.injected_event = b_takes_8;
 	assert_true(check_reservation(&c));
 	assert_int_equal(c.a.result, RF_FENCE_STALE);

@@ -270,6 +270,7 @@ static void paths_of_a_device(void **state)
 	put_disk("dev/block/253:0/slaves/sdb", "sdb", 16);
 	put_disk("dev/block/253:0/slaves/sdc", "sdc", 32);
 	put("mpath-360014\n", "dev/block/253:0/dm/uuid");
+	put("253:0\n", "dev/block/253:0/dev");
 	put("LVM-abc\n", "dev/block/253:1/dm/uuid");
 	put("mpath-360014\n", "dev/block/253:1/slaves/dm-0/dm/uuid");
 	put_disk("dev/block/253:1/slaves/dm-0/slaves/sdb", "sdb", 16);
@@ -335,30 +336,11 @@ static void disks_that_appear(void **state)
 	assert_false(rf_pr_is_new_disk_event("", 0));
 }
 
-static void control_page_is_checked(void **state)
-{
-	/* The page follows one block descriptor. */
-	uint8_t data[22] = {[7] = 8, [16] = 0x8a, [17] = 0x0a, [21] = 0x40};
-	bool has_tas = false;
-
-	(void)state;
-	for (size_t bytes = 0; bytes < sizeof(data); bytes++)
-		assert_int_equal(rf_pr_parse_control_page(data, bytes, &has_tas), -EPROTO);
-	assert_int_equal(rf_pr_parse_control_page(data, sizeof(data), &has_tas), 0);
-	assert_true(has_tas);
-	data[21] = 0xbf;
-	assert_int_equal(rf_pr_parse_control_page(data, sizeof(data), &has_tas), 0);
-	assert_false(has_tas);
-	data[16] = 0x08;
-	assert_int_equal(rf_pr_parse_control_page(data, sizeof(data), &has_tas), -EPROTO);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(full_status),
 		cmocka_unit_test(keys_and_holder),
-		cmocka_unit_test(control_page_is_checked),
 		cmocka_unit_test(nvme_report),
 		cmocka_unit_test(nvme_extended_report),
 		cmocka_unit_test(status_of_ioctls),

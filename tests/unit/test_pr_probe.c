@@ -27,6 +27,13 @@ static void hear(enum rf_pr_finding finding, const char *text, const char *advic
 	snprintf(said + at, sizeof(said) - at, "%s %s\n", words[finding], text);
 }
 
+static void record_fact(const char *name, unsigned value)
+{
+	size_t at = strlen(said);
+
+	snprintf(said + at, sizeof(said) - at, "FACT %s %u\n", name, value);
+}
+
 static int begin(void **state)
 {
 	(void)state;
@@ -44,7 +51,8 @@ static void attempt(bool active, bool in_use)
 				      .key = rf_pr_key_for_test(0x1234567),
 				      .may_register = active,
 				      .may_be_in_use = in_use,
-				      .report_finding = hear};
+				      .report_finding = hear,
+				      .report_fact = record_fact};
 	struct target before = t;
 
 	said[0] = 0;
@@ -71,13 +79,13 @@ static void good_target(void **state)
 	       "keys\n");
 	expect("GOOD REGISTER succeeded on 2 of 2 paths. The PR generation was incremented");
 	expect("GOOD The array rejects a wrong key with a reservation conflict");
-	expect("GOOD The array supports PREEMPT AND ABORT");
+	expect("FACT ABORT 1");
 	expect("GOOD PREEMPT AND ABORT removed the test key of a second path (success). That "
 	       "path received a unit attention");
 	assert_null(strstr(said, "BAD"));
 	h.paths = 1;
 	attempt(true, false);
-	expect("GOOD The array supports PREEMPT AND ABORT");
+	expect("FACT ABORT 1");
 	expect("UNTOLD Preempting a registered key was not tested");
 }
 
@@ -119,12 +127,12 @@ static void lacks_abort(void **state)
 	(void)state;
 	t.no_abort_illegal = true;
 	attempt(true, false);
-	expect("WEAK The array does not support PREEMPT AND ABORT (command not supported)");
+	expect("FACT ABORT 0");
 	expect("GOOD PREEMPT removed the test key of a second path (success)");
 	begin(NULL);
 	t.no_abort_check = true;
 	attempt(true, false);
-	expect("WEAK The array does not support PREEMPT AND ABORT (check condition)");
+	expect("FACT ABORT 0");
 }
 
 static void target_with_little_status(void **state)
@@ -133,12 +141,11 @@ static void target_with_little_status(void **state)
 	t.no_capabilities = t.no_full = true;
 	attempt(true, false);
 	expect("WEAK Failed to read the reservation capabilities (command not supported)");
-	expect("GOOD The array supports PREEMPT AND ABORT");
+	expect("FACT ABORT 1");
 	t.no_capabilities = false;
 	t.no_aptpl = true;
 	attempt(true, false);
-	expect("WEAK The device supports 'write exclusive, registrants only'. Keys do not "
-	       "survive");
+	expect("FACT APTPL 0");
 	t.no_type = true;
 	attempt(true, false);
 	expect("BAD The device does not support the reservation type 'write exclusive, "

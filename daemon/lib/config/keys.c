@@ -2,6 +2,7 @@
 /* Defines every configuration key with its type, its range and the field that stores it. */
 #include <stddef.h>
 
+#include "daemon/lib/array/array.h"
 #include "parse.h"
 
 const char *const rf_section_names[SECTION_COUNT] = {
@@ -19,6 +20,7 @@ static const char *const gate_refuse_choices[] = {"offline", "conflict", NULL};
 static const char *const gate_flight_choices[] = {"wait", "warn", "refuse", NULL};
 static const char *const after_crash_choices[] = {"auto", "yes", "no", NULL};
 static const char *const gate_module_choices[] = {"auto", "ringfence", "flakey", NULL};
+static const char *const reservation_drain_choices[] = {RF_ARRAY_DRAIN_NAMES, NULL};
 static const char *const log_level_choices[] = {"error", "warning", "info", "debug", NULL};
 const char *const rf_quorum_mode_names[] = {"majority", "survivors", NULL};
 
@@ -61,6 +63,8 @@ const struct config_key rf_config_keys[] = {
 	 gate_flight_choices},
 	{SECTION_VOLUME, "gate-module", TYPE_FENCE_SETTING, 0, 0, 0, 0, NULL,
 	 gate_module_choices},
+	{SECTION_VOLUME, "reservation-drain", TYPE_FENCE_SETTING, 0, 0, 0, 0, NULL,
+	 reservation_drain_choices},
 	{SECTION_WATCHDOG, "mode", TYPE_CHOICE, CONFIG_FIELD(watchdog), 0, 0, NULL,
 	 rf_watchdog_mode_names},
 	{SECTION_WATCHDOG, "device", TYPE_PATH, CONFIG_FIELD(watchdog_device), 0, 0, NULL,

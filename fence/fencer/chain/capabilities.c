@@ -106,8 +106,11 @@ static void send_chain_hello(void)
 	struct rf_fence_reply r = {.id = RF_FENCE_HELLO_ID, .result = RF_FENCE_OK};
 	const struct chain_method *unsafe = find_unsafe_method();
 
-	for (unsigned i = 0; i < rf_chain.method_count; i++)
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
 		r.identity ^= rf_chain.method[i].identity;
+		if (!unsafe && rf_chain.method[i].can & RF_FENCE_DEFECT)
+			unsafe = &rf_chain.method[i];
+	}
 	if (unsafe)
 		rf_reply_set_text(&r, "%s", unsafe->unsafe_reason);
 	else

@@ -24,6 +24,11 @@
  * preempt. It ends well before the next REGISTER, which follows after one second by default.
  */
 #define AFTER_SIGNAL_MS 250u
+/*
+ * The signals end after this number, so that an idle cluster leaves the array alone. Every
+ * running fencer has counted them by then, and a later one waits for the abort limit.
+ */
+#define SIGNALS_MAX 30u
 
 /*
  * Return the index of a path on which this fencer registered the reservation holder's key.
@@ -41,9 +46,11 @@ void rf_pr_signal_no_abort(struct rf_pr *p)
 {
 	int path = find_holder_path(p);
 
-	if (path >= 0 && p->state.holder & RF_PR_UNSETTLED && !rf_pr_find_pending_abort(p) &&
-	    (!p->may_hide_writes || rf_pr_wait_idle(p, 0)))
-		rf_pr_send(p, (unsigned)path, RF_PR_REGISTER, p->state.holder, p->state.holder);
+	if (path < 0 || !(p->state.holder & RF_PR_UNSETTLED) || p->signals == SIGNALS_MAX ||
+	    rf_pr_find_pending_abort(p) || (p->may_hide_writes && !rf_pr_wait_idle(p, 0)))
+		return;
+	p->signals++;
+	rf_pr_send(p, (unsigned)path, RF_PR_REGISTER, p->state.holder, p->state.holder);
 }
 
 /*
@@ -111,6 +118,30 @@ static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_st
 }
 
 /*
+ * Return NULL if `victim` admitted no write that is still in flight, or else `reason`. A
+ * settled key proves that the writes of all older epochs have ended, and a clean release proves
+ * it for the key's own epoch (rule PR_RELEASED).
+ */
+static const char *unless_released(const struct rf_pr *p, uint64_t victim, const char *reason)
+{
+	/* In an epoch in between, a leader with only its gate could have used the same key. */
+	bool is_released = rf_pr_key_epoch(victim) == p->released_epoch &&
+			   rf_pr_key_epoch(p->takeover_key) == p->released_epoch + 1;
+	bool has_writes = rf_pr_key_test(victim) || victim & RF_PR_UNSETTLED ||
+			  RF_RULE(PR_RELEASED, !is_released);
+
+	return has_writes ? reason : NULL;
+}
+
+/* Return the reason to wait although the array has accepted an abort of `victim`, or NULL. */
+static const char *check_abort_trusted(const struct rf_pr *p, uint64_t victim)
+{
+	if (!RF_RULE(PR_DISTRUST, p->ops->get_array(p->dev)->drain == RF_ARRAY_DRAIN_WAIT))
+		return NULL;
+	return unless_released(p, victim, "reservation-drain is set to wait");
+}
+
+/*
  * Remove the key `victim` with PREEMPT AND ABORT, trying each path in turn. Return NULL if the
  * takeover can go on at once, or else the reason why it must wait for the grace period.
  *
@@ -136,12 +167,14 @@ static const char *preempt_key(struct rf_pr *p, uint64_t own_key, uint64_t victi
 			return NULL;
 		s = rf_pr_send(p, i, RF_PR_PREEMPT_ABORT, own_key, victim);
 		if (s == RF_PR_OK || (s == RF_PR_PENDING && RF_RULE(PR_OWN_ABORT, true)))
-			return NULL;
+			return check_abort_trusted(p, victim);
 		if (is_abort_unsupported(p, victim, s) &&
 		    rf_pr_send(p, i, RF_PR_PREEMPT, own_key, victim) == RF_PR_OK) {
 			p->lacks_abort = true;
 			return RF_RULE(PR_PLAIN, true)
-				       ? "the array does not support PREEMPT AND ABORT"
+				       ? unless_released(
+						 p, victim,
+						 "the array does not support PREEMPT AND ABORT")
 				       : NULL;
 		}
 	}

@@ -423,7 +423,7 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 		p->needs_grace = p->is_in_grace = p->is_settling = false;
 		p->grace_end_ms = 0;
 	}
-	p->commands = 0;
+	p->commands = p->signals = 0;
 	/*
 	 * Forget which commands the array rejected in the last takeover, because the array may
 	 * have been upgraded or replaced.

@@ -8,12 +8,15 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "commands.h"
 #include "ringfence/rule.h"
 
 #define ATTEMPTS 5u /* A path may have several unit attentions queued. */
 #define PAUSE_MS 50u
+#define BACKOFF_MIN_MS 100u
+#define BACKOFF_MAX_MS 60000u
 
 void rf_pr_set_result(struct rf_pr_result *a, enum rf_fence_result result, int error,
 		      const char *fmt, ...)
@@ -101,6 +104,22 @@ bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms)
 	return true;
 }
 
+/* Record what the result of a REGISTER shows about the session of a path. */
+static void record_session(struct rf_pr *p, struct rf_pr_path *w, uint64_t from, uint64_t to,
+			   enum rf_pr_status s)
+{
+	if (s == RF_PR_OK) {
+		w->confirmed_events = w->sent_events;
+		w->is_rejected = false;
+		w->backoff_ms = 0;
+	} else if (s == RF_PR_CONFLICT) {
+		w->is_rejected |= from == to && to == w->key;
+	} else if (s == RF_PR_AMBIGUOUS || s == RF_PR_UNSUPPORTED) {
+		w->backoff_ms = MIN(MAX(2 * w->backoff_ms, BACKOFF_MIN_MS), BACKOFF_MAX_MS);
+		w->retry_ms = p->ops->now_ms(p->dev) + w->backoff_ms;
+	}
+}
+
 /*
  * Record the result of a reservation command that completed after the fencer had stopped
  * waiting for it.
@@ -109,6 +128,7 @@ static void record_late_result(struct rf_pr *p, struct rf_pr_path *w, enum rf_pr
 {
 	w->is_pending = false;
 	if (w->verb == RF_PR_REGISTER) {
+		record_session(p, w, w->from, w->to, s);
 		w->key = s == RF_PR_OK ? w->to : w->key;
 		if (w->from != w->to)
 			rf_pr_expect_late_register(p);
@@ -150,12 +170,15 @@ enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb ver
 
 	if (rf_pr_is_aborting(p) || !rf_pr_collect_pending(p, path))
 		return RF_PR_FAILED;
+	w->sent_events = w->condition.events;
 	for (unsigned i = 0; i < ATTEMPTS && s == RF_PR_ATTENTION; i++) {
 		p->commands++;
 		s = p->ops->run_command(p->dev, w->id, verb, own, other);
 	}
 	if (is_abort)
 		rf_pr_record_abort_result(p, other, s);
+	if (verb == RF_PR_REGISTER)
+		record_session(p, w, own, other, s);
 	if (s != RF_PR_PENDING)
 		return s;
 	w->is_pending = verb == RF_PR_REGISTER || is_abort;
@@ -163,6 +186,17 @@ enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb ver
 	w->from = own;
 	w->to = other;
 	return is_abort ? RF_PR_PENDING : RF_PR_FAILED;
+}
+
+enum rf_pr_status rf_pr_read_path(struct rf_pr *p, unsigned path, struct rf_pr_state *state)
+{
+	enum rf_pr_status s = RF_PR_ATTENTION;
+
+	if (!rf_pr_collect_pending(p, path))
+		return RF_PR_PENDING;
+	for (unsigned k = 0; k < ATTEMPTS && s == RF_PR_ATTENTION; k++)
+		s = p->ops->read_state(p->dev, p->path[path].id, state, &p->commands);
+	return s;
 }
 
 bool rf_pr_read_state(struct rf_pr *p)
@@ -173,11 +207,7 @@ bool rf_pr_read_state(struct rf_pr *p)
 	for (unsigned n = 0; n < p->path_count; n++) {
 		unsigned i = (p->preferred_path + n) % p->path_count;
 
-		if (!rf_pr_collect_pending(p, i))
-			continue;
-		s = RF_PR_ATTENTION;
-		for (unsigned k = 0; k < ATTEMPTS && s == RF_PR_ATTENTION; k++)
-			s = p->ops->read_state(p->dev, p->path[i].id, &p->state, &p->commands);
+		s = rf_pr_read_path(p, i, &p->state);
 		if (s == RF_PR_OK) {
 			p->preferred_path = i;
 			p->state_read_ms = p->ops->now_ms(p->dev);
@@ -203,6 +233,9 @@ bool rf_pr_refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
 				now[i] = p->path[k];
 				p->path[k].is_pending = false;
 			}
+		now[i].condition = p->ops->get_condition(p->dev, id[i]);
+		if (now[i].condition.is_offline)
+			now[i].retry_ms = now[i].backoff_ms = 0;
 	}
 	/* A command fails if its path has disappeared before the response arrived. */
 	for (unsigned k = 0; k < p->path_count; k++)
@@ -388,6 +421,12 @@ bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_res
 				 " is registered on the device (see `sg_persist --in -k`). "
 				 "Find its owner and remove it",
 				 key);
+	else if (!rf_pr_is_valid_type(p->state.type))
+		rf_pr_set_result(
+			a, RF_FENCE_FAILED, EBUSY,
+			"The array reports a corrupt reservation (type %u), so it cannot "
+			"fence. Restart the target service on the array",
+			p->state.type);
 	else
 		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,
 				 "The device has a foreign reservation (key 0x%016" PRIx64

@@ -27,7 +27,7 @@ static inline void rf_pr_require_grace(struct rf_pr *p, const char *why)
 /* Record that a REGISTER without a result may still reach the array (assumption A4). */
 static inline void rf_pr_expect_late_register(struct rf_pr *p)
 {
-	p->pool.uncertain_until_ms = p->ops->now_ms(p->dev) + p->grace_ms + 1;
+	p->uncertain_until_ms = p->ops->now_ms(p->dev) + p->grace_ms + 1;
 }
 
 void rf_pr_set_result(struct rf_pr_result *a, enum rf_fence_result result, int error,
@@ -55,6 +55,8 @@ void rf_pr_submit_register(struct rf_pr *p, unsigned path, uint64_t own_key);
  */
 enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb verb, uint64_t own,
 			     uint64_t other);
+/* Read the keys and the reservation through one path. */
+enum rf_pr_status rf_pr_read_path(struct rf_pr *p, unsigned path, struct rf_pr_state *state);
 /*
  * Read the keys and the reservation into p->state through the first path that responds. Return
  * false if no path responds.

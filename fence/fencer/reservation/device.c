@@ -22,12 +22,14 @@
 #include "device.h"
 #include "fence/fencer/worker.h"
 #include "host_activity.h"
+#include "path_guard.h"
+#include "restrict.h"
 #include "ringfence/error.h"
 
 #define PATH_FAILOVER_MS 200u
 #define COMMAND_WAIT_MS 7000u
-/* `ringfence doctor` waits this long for a PREEMPT AND ABORT to complete. */
-#define ABORT_MS 30000u
+/* The description of the array is read again after this time, and when a path appears. */
+#define DESCRIPTION_MS 5000u
 /* A waiting request checks for a more urgent request at this interval. */
 #define URGENT_MS 50u
 #define NEW_PATH_WINDOW_MS 60000u
@@ -48,7 +50,11 @@ struct rf_pr_dev {
 	unsigned sent;
 	uint64_t new_path_until_ms;
 	bool waits_for_each_path;
-	bool is_pool;
+	struct rf_array array;
+	uint64_t described_ms;     /* The time at which `array` was read, or 0. */
+	struct rf_pr_guard *guard; /* NULL until rf_pr_dev_guard_paths() is first called. */
+	/* A session of this array has lost its registration when it reconnected. */
+	bool has_restored_session;
 	/*
 	 * The array is slow with concurrent commands, so commands are sent on one path at a
 	 * time.
@@ -63,6 +69,7 @@ struct rf_pr_dev *rf_pr_dev_create(const char *name, bool (*urgent)(void))
 	if (d) {
 		d->name = name;
 		d->has_urgent_request = urgent;
+		d->array.target = rf_array_find_target("", "", "", false);
 	}
 	return d;
 }
@@ -83,7 +90,12 @@ void rf_pr_dev_wait_for_each_path(struct rf_pr_dev *d)
 
 void rf_pr_dev_use_for_pool(struct rf_pr_dev *d)
 {
-	d->is_pool = true;
+	d->array.is_pool = true;
+}
+
+void rf_pr_dev_set_drain(struct rf_pr_dev *d, enum rf_array_drain drain)
+{
+	d->array.drain = drain;
 }
 
 void rf_pr_dev_expect_new_path(struct rf_pr_dev *d)
@@ -115,6 +127,8 @@ void rf_pr_dev_free(struct rf_pr_dev *d)
 {
 	for (unsigned i = 0; i < d->path_count; i++)
 		release_path(d->path[i]);
+	if (d->guard)
+		rf_pr_guard_destroy(d->guard);
 	if (d->probe)
 		rf_pr_queue_probe_destroy(d->probe);
 	free(d);
@@ -161,15 +175,27 @@ static struct rf_pr_dev_path *create_path(const struct rf_pr_dev *d,
 	if (p) {
 		p->blockdev = *n;
 		p->fd = -1;
-		p->is_pool = d->is_pool;
+		p->is_pool = d->array.is_pool;
 		p->job.collected = true;
 	}
 	return p;
 }
 
-static int discover_blockdevs(const struct rf_pr_dev *d,
-			      struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
-			      size_t err_bytes)
+/*
+ * Update the description of the array. A disk whose identification cannot be read keeps the
+ * last description, because it may be in the process of being removed.
+ */
+static void describe_array(struct rf_pr_dev *d, dev_t device)
+{
+	uint64_t now_ms = dev_now_ms(NULL);
+
+	if ((!d->described_ms || now_ms - d->described_ms >= DESCRIPTION_MS) &&
+	    !rf_array_describe(&d->array, "/sys", device))
+		d->described_ms = now_ms;
+}
+
+static int discover_blockdevs(struct rf_pr_dev *d, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
+			      char *err, size_t err_bytes)
 {
 	struct stat st;
 	int r = stat(d->name, &st) ? -errno : S_ISBLK(st.st_mode) ? 0 : -ENOTBLK;
@@ -180,8 +206,34 @@ static int discover_blockdevs(const struct rf_pr_dev *d,
 	}
 	r = rf_pr_find_blockdevs("/sys", major(st.st_rdev), minor(st.st_rdev), node, err,
 				 err_bytes);
+	for (int i = 0; i < r; i++)
+		if (!find_path_by_id(d, get_path_id(&node[i])))
+			d->described_ms = 0;
+	describe_array(d, st.st_rdev);
 	return dev_now_ms(NULL) < d->new_path_until_ms ? rf_pr_find_same_wwid("/sys", node, r)
 						       : r;
+}
+
+/*
+ * Record the kernel's current view of a path. Errors on a passive port do not count until the
+ * port becomes active, because multipathd's checks of such a port fail all the time.
+ */
+static void update_condition(const struct rf_pr_dev *d, struct rf_pr_dev_path *p,
+			     const struct rf_pr_blockdev *n)
+{
+	struct rf_pr_hold hold = {0};
+	uint32_t errors = n->is_passive ? p->blockdev.errors : n->errors;
+
+	if (d->guard)
+		hold = rf_pr_guard_get_hold(d->guard, n);
+	p->condition.events += n->is_offline || hold.outages != p->outages ||
+			       errors != p->blockdev.errors || errors == RF_PR_ERRORS_UNKNOWN;
+	p->blockdev.is_offline = n->is_offline;
+	p->condition.is_offline = n->is_offline || hold.is_busy;
+	p->condition.is_held = hold.is_held;
+	p->outages = hold.outages;
+	p->blockdev.errors = errors;
+	p->blockdev.map = n->map;
 }
 
 static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, size_t err_bytes)
@@ -196,14 +248,14 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 		return found;
 	/* Other hosts of a pool change the keys, so a read from an earlier request is outdated.
 	 */
-	d->sent += d->is_pool;
+	d->sent += d->array.is_pool;
 	for (int i = 0; i < found; i++) {
 		struct rf_pr_dev_path *p = find_path_by_id(d, get_path_id(&node[i]));
 
 		p = p ? p : create_path(d, &node[i]);
 		if (!p)
 			continue;
-		p->blockdev.is_offline = node[i].is_offline;
+		update_condition(d, p, &node[i]);
 		if (p->fd < 0 && !p->blockdev.is_offline)
 			p->fd = open_blockdev(&node[i]);
 		id[n] = get_path_id(&node[i]);
@@ -222,6 +274,61 @@ static int dev_list_paths(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, si
 	return (int)n;
 }
 
+static const struct rf_array *dev_get_array(void *dev)
+{
+	return &((const struct rf_pr_dev *)dev)->array;
+}
+
+const struct rf_pr_blockdev *rf_pr_dev_get_blockdev(const struct rf_pr_dev *d, uint64_t id)
+{
+	return &find_path_by_id(d, id)->blockdev;
+}
+
+static struct rf_pr_condition dev_get_condition(void *dev, uint64_t id)
+{
+	return find_path_by_id(dev, id)->condition;
+}
+
+static void dev_admit_path(void *dev, uint64_t id)
+{
+	const struct rf_pr_dev *d = dev;
+	const struct rf_pr_dev_path *p = find_path_by_id(d, id);
+
+	if (p && d->guard)
+		rf_pr_guard_admit(d->guard, &p->blockdev, p->outages);
+}
+
+void rf_pr_dev_guard_paths(struct rf_pr_dev *d, bool is_registered)
+{
+	struct rf_pr_blockdev node[RF_PR_PATHS_MAX];
+
+	if (!d->guard && d->array.is_iscsi && !d->array.target.keeps_sessions)
+		d->guard = rf_pr_guard_create();
+	if (!d->guard)
+		return;
+	for (unsigned i = 0; i < d->path_count; i++)
+		node[i] = d->path[i]->blockdev;
+	rf_pr_guard_watch(d->guard, node, d->path_count, is_registered,
+			  d->array.target.forgets_sessions || d->has_restored_session);
+}
+
+bool rf_pr_dev_restrict_commands(struct rf_pr_dev *d)
+{
+	bool is_restricted = true;
+
+	for (unsigned i = 0; i < d->path_count; i++)
+		is_restricted &=
+			!rf_pr_restrict_commands("/sys", &d->array, &d->path[i]->blockdev);
+	return is_restricted;
+}
+
+/* Return true if a job creates, replaces or removes a test key. */
+static bool changes_test_key(const struct rf_pr_job *j)
+{
+	return j->type == RF_PR_JOB_COMMAND && j->verb == RF_PR_REGISTER &&
+	       (rf_pr_key_test(j->own) || rf_pr_key_test(j->other));
+}
+
 static void run_path_job(void *arg)
 {
 	struct rf_pr_dev_path *p = arg;
@@ -229,7 +336,7 @@ static void run_path_job(void *arg)
 	bool nvme = p->blockdev.is_nvme;
 	/* The next fencer process must wait for these commands if this process is killed. */
 	bool is_tracked = p->is_pool ? j->verb == RF_PR_REGISTER && j->own != j->other
-				     : j->verb == RF_PR_PREEMPT_ABORT;
+				     : j->verb == RF_PR_PREEMPT_ABORT || changes_test_key(j);
 
 	switch (j->type) {
 	case RF_PR_JOB_COMMAND:
@@ -285,6 +392,8 @@ static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int ty
 	j->collected = false;
 	j->was_concurrent = type == RF_PR_JOB_COMMAND && has_pending_command(d);
 	j->commands = 0;
+	j->avoids_full_status = !d->described_ms || d->array.target.has_unsafe_full_status;
+	d->has_restored_session |= changes_test_key(j) && p->outages && p->has_registered;
 	d->sent += type == RF_PR_JOB_COMMAND;
 	j->sequence = d->sent;
 	if (!p->worker)
@@ -335,15 +444,17 @@ static enum rf_pr_status wait_for_path_job(struct rf_pr_dev *d, struct rf_pr_dev
 {
 	const struct rf_pr_job *j = &p->job;
 	bool is_abort = j->type == RF_PR_JOB_COMMAND && rf_pr_is_abort_verb(j->verb);
-	/* In a pool, only a read of the keys can continue on another path. */
+	/* In a pool and on a held path, only a read of the keys can continue on another path.
+	 */
 	bool needs_this_path =
-		d->waits_for_each_path || (d->is_pool && j->type != RF_PR_JOB_READ_STATE);
+		d->waits_for_each_path ||
+		((d->array.is_pool || p->condition.is_held) && j->type != RF_PR_JOB_READ_STATE);
 
 	while (!is_path_idle(p)) {
 		uint64_t waited = dev_now_ms(NULL) - j->started_ms;
 		bool has_alternative = !needs_this_path && has_alternative_path(d, p);
 		bool can_yield = is_abort && !d->waits_for_each_path;
-		unsigned limit_ms = is_abort && d->waits_for_each_path ? ABORT_MS
+		unsigned limit_ms = is_abort && d->waits_for_each_path ? RF_ARRAY_ABORT_MS
 				    : has_alternative && !is_abort     ? PATH_FAILOVER_MS
 								       : COMMAND_WAIT_MS;
 
@@ -353,6 +464,7 @@ static enum rf_pr_status wait_for_path_job(struct rf_pr_dev *d, struct rf_pr_dev
 		rf_workers_wait(can_yield ? URGENT_MS : limit_ms - (unsigned)waited);
 	}
 	p->job.collected = true;
+	p->has_registered |= j->type == RF_PR_JOB_COMMAND && j->status == RF_PR_OK;
 	detect_serialization(d, p);
 	return j->status;
 }
@@ -528,6 +640,9 @@ static bool dev_has_urgent_request(void *dev)
 
 const struct rf_pr_ops rf_pr_dev_ops = {
 	.list_paths = dev_list_paths,
+	.get_array = dev_get_array,
+	.get_condition = dev_get_condition,
+	.admit_path = dev_admit_path,
 	.run_command = dev_run_command,
 	.submit_command = dev_submit_command,
 	.read_state = dev_read_state,

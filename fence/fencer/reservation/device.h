@@ -34,6 +34,7 @@ struct rf_pr_job {
 	 * command sent through another path to the same device.
 	 */
 	bool was_concurrent;
+	bool avoids_full_status; /* A read must not send READ FULL STATUS. */
 	enum rf_pr_status status;
 	struct rf_pr_state state;
 	unsigned commands;
@@ -42,8 +43,11 @@ struct rf_pr_job {
 
 struct rf_pr_dev_path {
 	struct rf_pr_blockdev blockdev;
+	struct rf_pr_condition condition;
+	uint32_t outages; /* The guard's count when `condition` was determined. */
 	int fd;
 	bool is_pool;           /* The device belongs to a pool. */
+	bool has_registered;    /* A reservation command of this process has succeeded. */
 	bool lacks_full_status; /* The SCSI device does not support READ FULL STATUS. */
 	bool lacks_aptpl;       /* The device rejects registrations with APTPL or PTPL. */
 	bool has_short_host_id; /* The NVMe host identifier has 64 bits instead of 128. */

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/random.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -19,11 +18,10 @@
 #include "fence/fencer/params.h"
 #include "daemon/lib/sys/uevents.h"
 #include "pool.h"
+#include "probe.h"
 
 #define CHECK_MS 1000u
 #define GRACE_MS 2000u
-/* ABORT_MS is Linux's default timeout for a SCSI or NVMe command. */
-#define ABORT_MS 30000u
 /*
  * The normal interval between reservation checks (check-ms) is divided by this number while a
  * path still has to be registered or unregistered.
@@ -40,6 +38,8 @@ struct reservation {
 	const char *device;
 	uint8_t area[RF_UUID_BYTES];
 	uint32_t volume, check_ms, missing_max;
+	enum rf_array_drain drain;
+	bool has_open_commands; /* A command that passes the fence could not be disabled. */
 	/* The last logged error of a deferred takeover, a join or an eviction, or 0. */
 	int logged_error;
 	/* `epoll_fd` combines `timer_fd` and `uevent_fd`. */
@@ -47,6 +47,14 @@ struct reservation {
 	/* `unusable_reason` explains why the device cannot be reserved, or is "" if it can. */
 	char unusable_reason[RF_FENCE_TEXT_BYTES];
 };
+
+static bool parse_drain_param(void *ctx, const char *value)
+{
+	struct reservation *r = ctx;
+
+	r->drain = rf_array_parse_drain(value);
+	return r->drain != RF_ARRAY_DRAIN_AUTO || !strcmp(value, "auto");
+}
 
 static int parse_reservation_params(struct reservation *r, char *const *params, char *err,
 				    size_t err_bytes)
@@ -66,6 +74,7 @@ static int parse_reservation_params(struct reservation *r, char *const *params, 
 		 .max = RF_DEVICES_MAX / 2 - 1},
 		{.key = "grace-ms", .number = &r->pr.grace_ms, .min = 1, .max = 3600000},
 		{.key = "abort-ms", .number = &r->pr.abort_ms, .min = 1, .max = 3600000},
+		{.key = "drain", .parse = parse_drain_param},
 		{.key = "check-ms", .number = &r->check_ms, .min = 50, .max = 60000},
 		{.key = "pool-host", .number = &r->pr.pool.host, .min = 1, .max = RF_NODES_MAX},
 		{.key = "pool-self", .number = &self, .min = 1, .max = RF_NODES_MAX},
@@ -132,6 +141,7 @@ static int init_reservation(struct reservation *r, char *const *params, char *er
 	if (r->timer_fd >= 0 && r->pr.dev) {
 		if (r->pr.pool.host)
 			rf_pr_dev_use_for_pool(r->pr.dev);
+		rf_pr_dev_set_drain(r->pr.dev, r->drain);
 		if (!rf_pr_is_foreign_lease(&r->pr))
 			subscribe_to_uevents(r);
 		return 0;
@@ -152,7 +162,7 @@ static int pr_start(void **state, char *const *params, char *err, size_t err_byt
 	r->check_ms = CHECK_MS;
 	r->pr.ops = &rf_pr_dev_ops;
 	r->pr.grace_ms = GRACE_MS;
-	r->pr.abort_ms = ABORT_MS;
+	r->pr.abort_ms = RF_ARRAY_ABORT_MS;
 	rc = init_reservation(r, params, err, err_bytes);
 	if (rc) {
 		if (r->timer_fd >= 0)
@@ -166,9 +176,14 @@ static int pr_start(void **state, char *const *params, char *err, size_t err_byt
 	return 0;
 }
 
-static bool run_monitor(struct rf_pr *p, struct rf_pr_result *a)
+static bool run_monitor(struct reservation *r, struct rf_pr_result *a)
 {
-	return p->pool.host ? rf_pr_pool_monitor(p, a) : rf_pr_monitor(p, a);
+	struct rf_pr *p = &r->pr;
+	bool is_lost = p->pool.host ? rf_pr_pool_monitor(p, a) : rf_pr_monitor(p, a);
+
+	r->has_open_commands = !rf_pr_dev_restrict_commands(p->dev);
+	rf_pr_dev_guard_paths(p->dev, p->held_key);
+	return is_lost;
 }
 
 static void pr_begin(void *state)
@@ -178,7 +193,7 @@ static void pr_begin(void *state)
 
 	if (rf_pr_is_foreign_lease(&r->pr))
 		return;
-	run_monitor(&r->pr, &a);
+	run_monitor(r, &a);
 	if (r->pr.is_unsupported)
 		snprintf(r->unusable_reason, sizeof(r->unusable_reason),
 			 "%.64s does not support persistent reservations", r->device);
@@ -188,17 +203,48 @@ static void pr_begin(void *state)
 	arm_check_timer(r);
 }
 
+/* Return the flags that state how far the array is known to enforce the fence. */
+static uint32_t get_array_caps(const struct reservation *r, char *text, size_t bytes)
+{
+	const struct rf_array *array = r->pr.ops->get_array(r->pr.dev);
+	const char *defect = rf_array_find_defect(array);
+
+	if (defect)
+		snprintf(text, bytes,
+			 "The reservation is unreliable, because %s. Move the data to "
+			 "another array",
+			 defect);
+	else if (r->has_open_commands)
+		snprintf(text, bytes,
+			 "Failed to disable WRITE SAME and UNMAP, which this array "
+			 "does not fence. Check that /sys is writable for ringfenced");
+	else
+		return array->test.is_done ? 0 : RF_FENCE_UNTESTED;
+	return RF_FENCE_DEFECT;
+}
+
 static uint32_t pr_get_caps(void *state, char *text, size_t bytes)
 {
 	struct reservation *r = state;
+	uint32_t can = rf_can_reservation;
 
 	if (rf_pr_is_foreign_lease(&r->pr))
-		return rf_can_reservation;
-	if (!*r->unusable_reason)
-		return rf_can_reservation |
-		       (rf_pr_dev_lacks_iostats(r->pr.dev, text, bytes) ? RF_FENCE_UNSAFE : 0);
-	snprintf(text, bytes, "%.128s. Use another device or fence", r->unusable_reason);
-	return 0;
+		return can;
+	if (*r->unusable_reason) {
+		snprintf(text, bytes, "%.128s. Use another device or fence",
+			 r->unusable_reason);
+		return 0;
+	}
+	can |= get_array_caps(r, text, bytes) | (r->pr.pool.host ? 0 : RF_FENCE_CAN_EXPECT);
+	return can | (rf_pr_dev_lacks_iostats(r->pr.dev, text, bytes) ? RF_FENCE_UNSAFE : 0);
+}
+
+static void pr_expect(void *state, const struct rf_fence_request *request)
+{
+	struct reservation *r = state;
+
+	if (request->released_epoch)
+		r->pr.released_epoch = request->released_epoch;
 }
 
 static void copy_result_to_reply(struct rf_fence_reply *reply, const struct rf_pr_result *a)
@@ -299,7 +345,7 @@ static bool check_reservation(struct reservation *r, struct rf_pr_result *a)
 	struct rf_pr *p = &r->pr;
 	bool was_missing = r->missing_max && !is_device_responding(p);
 
-	if (run_monitor(p, a)) {
+	if (run_monitor(r, a)) {
 		if (!was_missing || rf_pr_count_state_keys(p))
 			return true;
 		/* The disk has returned without any key, so it was replaced or has lost power.
@@ -435,10 +481,9 @@ static void report_reservation_status(struct reservation *r, struct rf_fence_rep
 					  : "");
 }
 
-static void pr_serve(void *state, const struct rf_fence_request *request,
-		     struct rf_fence_reply *reply)
+static void serve_request(struct reservation *r, const struct rf_fence_request *request,
+			  struct rf_fence_reply *reply)
 {
-	struct reservation *r = state;
 	struct rf_pr_result a = {
 		.result = RF_FENCE_FAILED, .error = EIO, .epoch = request->epoch};
 
@@ -484,11 +529,22 @@ static void pr_serve(void *state, const struct rf_fence_request *request,
 	copy_result_to_reply(reply, &a);
 }
 
+static void pr_serve(void *state, const struct rf_fence_request *request,
+		     struct rf_fence_reply *reply)
+{
+	struct reservation *r = state;
+
+	serve_request(r, request, reply);
+	if (!rf_pr_is_foreign_lease(&r->pr))
+		rf_pr_dev_guard_paths(r->pr.dev, r->pr.held_key);
+}
+
 /* Free the driver. The reservation stays in place until the next leader preempts it. */
 static void pr_stop(void *state)
 {
 	struct reservation *r = state;
 
+	rf_pr_admit_held_paths(&r->pr);
 	rf_pr_dev_free(r->pr.dev);
 	close(r->timer_fd);
 	if (r->epoll_fd >= 0) {
@@ -496,72 +552,6 @@ static void pr_stop(void *state)
 		close(r->uevent_fd);
 	}
 	free(r);
-}
-
-static void print_finding(enum rf_pr_finding finding, const char *text, const char *advice)
-{
-	static const char *const labels[] = {[RF_PR_FINDING_PASS] = "PASS",
-					     [RF_PR_FINDING_WARN] = "WARN",
-					     [RF_PR_FINDING_FAIL] = "FAIL",
-					     [RF_PR_FINDING_SKIP] = "SKIP"};
-
-	printf("%s\t%s\t%s\n", labels[finding], text, advice ? advice : "");
-	fflush(stdout);
-}
-
-static void print_holder(uint64_t key)
-{
-	printf("HOLDER %016" PRIx64 "\n", key);
-}
-
-static void print_key(uint64_t key)
-{
-	printf("KEY %016" PRIx64 "\n", key);
-}
-
-static bool parse_try_param(void *ctx, const char *value)
-{
-	struct rf_pr_probe *t = ctx;
-
-	t->may_be_in_use = !strcmp(value, "always");
-	t->may_register = t->may_be_in_use || !strcmp(value, "idle");
-	return t->may_register || !strcmp(value, "no");
-}
-
-static int pr_examine(char *const *params, struct rf_fence_reply *reply)
-{
-	struct rf_pr_probe t = {.ops = &rf_pr_dev_ops,
-				.report_finding = print_finding,
-				.report_holder = print_holder,
-				.report_key = print_key};
-	uint32_t pool = 0;
-	struct rf_param table[] = {
-		{.key = "device", .path = &t.name, .required = true},
-		{.key = "try", .parse = parse_try_param, .required = true},
-		{.key = "pool", .number = &pool, .max = 1},
-		{.key = NULL},
-	};
-	char text[RF_FENCE_TEXT_BYTES];
-	int rc = rf_params_parse("reservation", table, &t, params, reply->text,
-				 sizeof(reply->text));
-
-	if (rc)
-		return rc;
-	if (getrandom(&t.key, sizeof(t.key), 0) != (ssize_t)sizeof(t.key))
-		return -errno;
-	t.key = rf_pr_key_for_test(t.key);
-	t.dev = rf_pr_dev_create(t.name, rf_fencer_has_urgent_request);
-	if (!t.dev)
-		return -ENOMEM;
-	rf_pr_dev_wait_for_each_path(t.dev);
-	t.is_pool = pool;
-	if (pool)
-		rf_pr_dev_use_for_pool(t.dev);
-	rf_pr_probe_device(&t);
-	if (rf_pr_dev_lacks_iostats(t.dev, text, sizeof(text)))
-		print_finding(RF_PR_FINDING_FAIL, text, NULL);
-	rf_pr_dev_free(t.dev);
-	return 0;
 }
 
 static int start_reserved_devices(void **state, char *const *params, char *err,
@@ -572,6 +562,7 @@ static int start_reserved_devices(void **state, char *const *params, char *err,
 		.start = pr_start,
 		.begin = pr_begin,
 		.get_caps = pr_get_caps,
+		.expect = pr_expect,
 		.prepare = pr_prepare,
 		.is_concurrent = true,
 		.get_presence = pr_get_presence,
@@ -598,16 +589,18 @@ const struct rf_driver rf_driver_reservation = {
 		"2000)\n"
 		"    abort-ms=N         Assume that an abort can run this long (default "
 		"30000)\n"
+		"    drain=METHOD       End old writes by auto, abort, reset or wait\n"
 		"    check-ms=N         Check the reservation at this interval (default "
 		"1000)\n",
 	.can = rf_can_reservation,
 	.start = start_reserved_devices,
 	.begin = rf_multi_device_begin,
 	.get_caps = rf_multi_device_get_caps,
+	.expect = rf_multi_device_expect,
 	.prepare = rf_multi_device_prepare,
 	.serve = rf_multi_device_serve,
 	.event_fd = rf_multi_device_event_fd,
 	.read_event = rf_multi_device_read_event,
 	.stop = rf_multi_device_stop,
-	.examine = pr_examine,
+	.examine = rf_pr_examine,
 };

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Maintains the reservation after a takeover (acquire.c). This file checks the keys
- * periodically, registers paths that come back, and handles the end of a leadership.
+ * periodically, registers paths that come back, and handles the end of a leadership. The check
+ * only reads, unless something has happened to a path (sessions.c).
  *
  * If this host's key has disappeared, another node has preempted it. The periodic check never
  * registers such a key again, because that would let a fenced host write. Only a new takeover
@@ -10,7 +11,7 @@
 #include <errno.h>
 #include <inttypes.h>
 
-#include "commands.h"
+#include "sessions.h"
 
 void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 {
@@ -117,36 +118,41 @@ static bool report_lost_reservation(struct rf_pr *p, struct rf_pr_result *a)
 static bool register_missing_paths(struct rf_pr *p, uint64_t own_key)
 {
 	bool filled = false;
+	bool is_due[RF_PR_PATHS_MAX];
 
 	p->unregistered_paths = 0;
 	for (unsigned i = 0; i < p->path_count; i++)
-		if (!rf_pr_key_same(p->path[i].key, own_key))
+		is_due[i] = !rf_pr_key_same(p->path[i].key, own_key) &&
+			    rf_pr_is_path_due(p, i) && rf_pr_has_room(p, 1);
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (is_due[i])
 			rf_pr_submit_register(p, i, own_key);
 	for (unsigned i = 0; i < p->path_count; i++) {
-		if (rf_pr_key_same(p->path[i].key, own_key))
-			continue;
-		if (rf_pr_register(p, i, own_key))
-			filled = true;
-		else
-			p->unregistered_paths++;
+		filled |= is_due[i] && rf_pr_register(p, i, own_key);
+		p->unregistered_paths += !rf_pr_key_same(p->path[i].key, own_key);
 	}
 	return filled;
 }
 
 /*
- * Return true if the array does not regard the session of one path as registered. Each call
- * tests the next path.
- *
- * A session that reconnects with a new identity loses its registration, so its writes are
- * rejected although the key is still listed. Reading the keys does not show this. A REGISTER
- * that replaces the key with itself does, because it fails for an unregistered session.
+ * Return true if a session that carries data has lost its registration. Writes may have failed
+ * on it, so the services must be restarted. Linux's SCSI target would also keep rejecting it,
+ * because its initiator holds the reservation through an older session.
  */
-static bool is_session_unregistered(struct rf_pr *p, uint64_t own_key)
+static bool has_unregistered_session(struct rf_pr *p, uint64_t own_key)
 {
-	unsigned i = p->next_session_check++ % p->path_count;
+	bool is_rejected = false;
 
-	return p->path[i].key == own_key &&
-	       rf_pr_send(p, i, RF_PR_REGISTER, own_key, own_key) == RF_PR_CONFLICT;
+	for (unsigned i = 0; i < p->path_count; i++) {
+		const struct rf_pr_path *w = &p->path[i];
+
+		if (w->key != own_key || w->condition.is_held)
+			continue;
+		if (!w->is_rejected && rf_pr_is_path_due(p, i))
+			rf_pr_send(p, i, RF_PR_REGISTER, own_key, own_key);
+		is_rejected |= w->is_rejected;
+	}
+	return is_rejected;
 }
 
 /*
@@ -175,6 +181,7 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 		if (p->has_stale_key)
 			rf_pr_unregister_stale(p);
 		clear_preempted_keys(p);
+		rf_pr_restore_held_paths(p);
 		if (p->is_released)
 			rf_pr_signal_no_abort(p);
 		return false;
@@ -188,6 +195,9 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	if (!(own_key & RF_PR_UNSETTLED) &&
 	    rf_pr_change_key(p, own_key | RF_PR_UNSETTLED, own_key) == RF_PR_CONFLICT)
 		return rf_pr_read_state(p) && report_lost_reservation(p, a);
+	/* Only a takeover removes the registrations of dead sessions, which makes room. */
+	if (!rf_pr_restore_held_paths(p) || is_held_by_other(p, own_key))
+		return report_lost_reservation(p, a);
 	/*
 	 * After registering a path, check at once that this node still holds the reservation.
 	 * Another node may have fenced this host just before. The new registration would then
@@ -199,6 +209,7 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	/* Preempt any older key that a former leader registered after this node's takeover. */
 	rf_pr_preempt_older(p, own_key);
 	p->needs_grace = false;
-	return is_session_unregistered(p, own_key) && rf_pr_read_state(p) &&
+	rf_pr_signal_no_abort(p);
+	return has_unregistered_session(p, own_key) && rf_pr_read_state(p) &&
 	       report_lost_reservation(p, a);
 }

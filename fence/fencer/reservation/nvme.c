@@ -36,6 +36,7 @@ enum { RREGA_REGISTER = 0, RREGA_UNREGISTER = 1, RREGA_REPLACE = 2 };
 #define RESCAP_OFFSET 31u
 #define STATUS_CODE_MASK 0x7ff
 #define STATUS_INVALID_OPCODE 0x01
+#define STATUS_INVALID_FIELD 0x02
 #define STATUS_HOST_ID_FORMAT 0x18
 
 /* Log an NVMe command that returned the status `r`, or failed with `error` if r < 0. */
@@ -151,7 +152,8 @@ static int read_nvme_report(struct rf_pr_dev_path *p, int nsid)
 
 /*
  * Try both formats of the reservation report. Hosts on a fabric have 128-bit identifiers and
- * get only the extended report. Hosts with 64-bit identifiers get only the short report.
+ * get only the extended report. Hosts with 64-bit identifiers get only the short report. A
+ * controller that predates the extended report can also reject its flag as an invalid field.
  */
 enum rf_pr_status rf_pr_nvme_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *state,
 					unsigned *commands)
@@ -162,7 +164,8 @@ enum rf_pr_status rf_pr_nvme_read_state(struct rf_pr_dev_path *p, struct rf_pr_s
 		return RF_PR_FAILED;
 	++*commands;
 	r = read_nvme_report(p, nsid);
-	if (r == STATUS_HOST_ID_FORMAT) {
+	if (r == STATUS_HOST_ID_FORMAT ||
+	    (r == STATUS_INVALID_FIELD && !p->has_short_host_id)) {
 		p->has_short_host_id = !p->has_short_host_id;
 		++*commands;
 		r = read_nvme_report(p, nsid);

@@ -66,7 +66,6 @@ int rf_pr_parse_full_status(const uint8_t *data, size_t bytes, struct rf_pr_stat
 	size_t list, at = 8;
 
 	memset(state, 0, sizeof(*state));
-	state->is_per_path = true;
 	if (parse_list_length(data, bytes, &list))
 		return -EPROTO;
 	state->generation = (uint32_t)rf_big_endian(data, 4);
@@ -132,7 +131,6 @@ int rf_pr_parse_nvme(const uint8_t *data, size_t bytes, bool extended,
 	size_t n, size = extended ? NVME_EXTENDED_BYTES : NVME_BYTES;
 
 	memset(state, 0, sizeof(*state));
-	state->is_per_path = true;
 	if (bytes < size)
 		return -EPROTO;
 	state->generation = (uint32_t)rf_little_endian(data, 4);
@@ -160,17 +158,6 @@ int rf_pr_parse_caps(const uint8_t *data, size_t bytes, struct rf_pr_caps *caps)
 	caps->reports_types = data[3] & 0x80;
 	caps->has_required_type = data[4] & 0x20;
 	caps->has_pool_type = data[4] & 0x80;
-	return 0;
-}
-
-int rf_pr_parse_control_page(const uint8_t *data, size_t bytes, bool *has_tas)
-{
-	/* The page follows the header and the block descriptors. */
-	size_t page = bytes < 8 ? bytes : 8 + rf_big_endian(data + 6, 2);
-
-	if (page + 6 > bytes || (data[page] & 0x7f) != 0x0a)
-		return -EPROTO;
-	*has_tas = data[page + 5] & 0x40;
 	return 0;
 }
 

@@ -19,7 +19,7 @@
 #define TEXT_BYTES 512u
 
 struct path_search {
-	bool is_multipath;
+	dev_t map;
 	struct rf_pr_blockdev *node;
 	int count;
 	char *err;
@@ -45,7 +45,8 @@ static int collect_dm_paths(struct path_search *f, const struct rf_block *map)
 	struct rf_block_iter slaves;
 	int r = 0, list_rc;
 
-	f->is_multipath |= is_multipath;
+	if (is_multipath)
+		f->map = rf_block_number(map);
 	rf_block_iter_begin(&slaves, map, RF_BLOCK_SLAVES);
 	while (!r && rf_block_iter_next(&slaves))
 		r = collect_paths(f, &slaves.block);
@@ -65,61 +66,18 @@ static int collect_dm_paths(struct path_search *f, const struct rf_block *map)
 	return r;
 }
 
-/* Return the number in a sysfs file, or 0 if it cannot be read. */
-static unsigned long read_sysfs_number(const char *dir, const char *name)
+/*
+ * Return the number of commands that have completed with an error (scsi_complete() in
+ * drivers/scsi/scsi_lib.c). It includes rejected writes and the unit attention of a new
+ * session.
+ */
+static uint32_t read_error_count(const struct rf_block *disk)
 {
 	char text[32];
 
-	return rf_sysfs_read_line(text, sizeof(text), "%s/%s", dir, name)
-		       ? strtoul(text, NULL, 10)
-		       : 0;
-}
-
-/* Return the size of the largest write that an iSCSI session sends together with its command.
- */
-static unsigned long get_immediate_bytes(const char *sysfs, unsigned session)
-{
-	unsigned long burst, segment;
-	char dir[TEXT_BYTES];
-
-	snprintf(dir, sizeof(dir), "%s/class/iscsi_connection/connection%u:0", sysfs, session);
-	segment = read_sysfs_number(dir, "max_xmit_dlength");
-	snprintf(dir, sizeof(dir), "%s/class/iscsi_session/session%u", sysfs, session);
-	burst = read_sysfs_number(dir, "immediate_data")
-			? read_sysfs_number(dir, "first_burst_len")
-			: 0;
-	return burst < segment ? burst : segment;
-}
-
-/*
- * A reset is usable only on a known transport, because a hypervisor's adapter may report
- * success without forwarding it.
- *
- * With iSCSI, all writes must also fit in immediate data. If a reset aborts a write that waits
- * for Data-Out PDUs, the target of Linux 6.12.95 never completes the write or the reset
- * (__iscsit_check_dataout_hdr() in drivers/target/iscsi/iscsi_target.c).
- */
-void rf_pr_read_attachment(const char *sysfs, const struct rf_pr_blockdev *node,
-			   struct rf_pr_caps *caps)
-{
-	struct rf_block disk;
-	const char *parent;
-	unsigned session;
-
-	if (rf_block_find(&disk, sysfs, makedev(node->major, node->minor)))
-		return;
-	if (rf_block_matches(&disk, "device/vendor", "LIO-ORG*"))
-		caps->may_abort_by_holder = true;
-	parent = strstr(disk.dir, "/session");
-	if (parent && sscanf(parent, "/session%u", &session) == 1) {
-		uint64_t write_kb = rf_block_read_u64(&disk, "queue/max_sectors_kb");
-
-		caps->immediate_kb = (unsigned)(get_immediate_bytes(sysfs, session) / 1024);
-		caps->can_reset = write_kb && write_kb <= caps->immediate_kb;
-	} else {
-		caps->can_reset =
-			strstr(disk.dir, "/rport-") || strstr(disk.dir, "/end_device-");
-	}
+	return rf_block_read(disk, "device/ioerr_cnt", text, sizeof(text))
+		       ? (uint32_t)strtoul(text, NULL, 16)
+		       : RF_PR_ERRORS_UNKNOWN;
 }
 
 static int add_leaf_path(struct path_search *f, const struct rf_block *disk)
@@ -154,7 +112,12 @@ static int add_leaf_path(struct path_search *f, const struct rf_block *disk)
 	 * expires, which can take minutes.
 	 */
 	node->is_offline = rf_block_read_path_state(disk) != RF_BLOCK_PATH_WORKING;
-	node->is_multipath = f->is_multipath;
+	node->map = f->map;
+	/* An NVMe registration belongs to the host, so no error can mean that a path lost it.
+	 */
+	node->errors = node->is_nvme ? 0 : read_error_count(disk);
+	node->is_passive = rf_block_matches(disk, "device/access_state", "standby") ||
+			   rf_block_matches(disk, "device/access_state", "unavailable");
 	f->count++;
 	return 0;
 }
@@ -208,14 +171,14 @@ int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PAT
 			 int count)
 {
 	char err[TEXT_BYTES], wwid[TEXT_BYTES], other[TEXT_BYTES];
-	struct path_search f = {.is_multipath = true,
+	struct path_search f = {.map = count < 1 ? 0 : node->map,
 				.node = node,
 				.count = count,
 				.err = err,
 				.err_bytes = sizeof(err)};
 	struct rf_block_iter disks;
 
-	if (count < 1 || !node->is_multipath || !read_wwid(wwid, sysfs, node->name))
+	if (!f.map || !read_wwid(wwid, sysfs, node->name))
 		return count;
 	rf_block_iter_begin_disks(&disks, sysfs, "sd");
 	while (rf_block_iter_next(&disks)) {

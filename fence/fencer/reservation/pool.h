@@ -11,7 +11,7 @@
 #ifndef RF_FENCE_FENCER_RESERVATION_POOL_H
 #define RF_FENCE_FENCER_RESERVATION_POOL_H
 
-#include "commands.h"
+#include "sessions.h"
 
 /* Return true if this fencer serves the host lease of another node. */
 static inline bool rf_pr_is_foreign_lease(const struct rf_pr *p)
@@ -39,15 +39,6 @@ enum rf_pr_progress {
  */
 enum rf_pr_progress rf_pr_advance_eviction(struct rf_pr *p, struct rf_pr_result *a);
 
-/* Return true if the array may still execute an earlier REGISTER of this host. */
-bool rf_pr_may_register_late(struct rf_pr *p);
-/*
- * Find out which of the listed keys a path has, and store it in p->path[path].key (0 for none).
- * Return false if the path does not respond.
- */
-bool rf_pr_identify_path(struct rf_pr *p, unsigned path);
-/* Change the key of an identified path. Key 0 unregisters the path. Return true on success. */
-bool rf_pr_set_path_key(struct rf_pr *p, unsigned path, uint64_t key);
 /* Register p->held_key on an identified path, unless this host has been evicted. */
 void rf_pr_add_path(struct rf_pr *p, unsigned path);
 /*

@@ -21,12 +21,12 @@
 
 /* Return a key that the eviction must remove, or 0. A test key of `ringfence doctor` may belong
  * to any host, and lets that host write. */
-static uint64_t find_victim(const struct rf_pr *p)
+static uint64_t find_victim(const struct rf_pr *p, const struct rf_pr_state *state)
 {
 	uint64_t victim = 0;
 
-	for (unsigned i = 0; i < p->state.count; i++) {
-		uint64_t key = p->state.key[i];
+	for (unsigned i = 0; i < state->count; i++) {
+		uint64_t key = state->key[i];
 
 		if (rf_pr_key_test(key) || (rf_pr_is_lease_key(p, key) &&
 					    rf_pr_key_epoch(key) < p->pool.eviction.epoch))
@@ -53,11 +53,13 @@ static uint64_t find_sender_key(const struct rf_pr *p)
 static void record_eviction_result(struct rf_pr *p, enum rf_pr_status status)
 {
 	struct rf_pr_eviction *e = &p->pool.eviction;
+	bool is_abort_trusted =
+		!RF_RULE(PR_DISTRUST, p->ops->get_array(p->dev)->drain == RF_ARRAY_DRAIN_WAIT);
 
 	e->is_pending = status == RF_PR_PENDING;
 	e->is_drained = status == RF_PR_OK &&
-			(e->verb == RF_PR_RESET ||
-			 (e->verb == RF_PR_PREEMPT_ABORT && !e->has_other_writes));
+			(e->verb == RF_PR_RESET || (e->verb == RF_PR_PREEMPT_ABORT &&
+						    is_abort_trusted && !e->has_other_writes));
 	if (status != RF_PR_OK)
 		p->preferred_path++;
 }
@@ -75,11 +77,12 @@ static enum rf_pr_status send_eviction_command(struct rf_pr *p, enum rf_pr_verb 
 	return s;
 }
 
-static enum rf_pr_progress preempt_victim(struct rf_pr *p, const struct rf_pr_caps *caps,
+static enum rf_pr_progress preempt_victim(struct rf_pr *p, const struct rf_array *array,
 					  struct rf_pr_result *a)
 {
 	struct rf_pr_eviction *e = &p->pool.eviction;
-	bool is_plain = p->lacks_abort || RF_RULE(PR_POOL_PLAIN, caps->may_abort_by_holder);
+	bool is_plain =
+		p->lacks_abort || RF_RULE(PR_POOL_PLAIN, !rf_array_evicts_by_abort(array));
 	enum rf_pr_status s;
 
 	if (RF_RULE(PR_POOL_CHANGING, rf_pr_is_foreign_lease(p) &&
@@ -103,15 +106,14 @@ static enum rf_pr_progress preempt_victim(struct rf_pr *p, const struct rf_pr_ca
 }
 
 /* End the writes of removed keys that no successful PREEMPT AND ABORT has covered. */
-static enum rf_pr_progress drain_array(struct rf_pr *p, const struct rf_pr_caps *caps,
+static enum rf_pr_progress drain_array(struct rf_pr *p, const struct rf_array *array,
 				       struct rf_pr_result *a)
 {
 	struct rf_pr_eviction *e = &p->pool.eviction;
-	/* The abort of another node may still be running, unless no node sends aborts. */
-	uint32_t wait_ms = caps->may_abort_by_holder || p->abort_ms < p->grace_ms ? p->grace_ms
-										  : p->abort_ms;
+	/* Nothing has ended the writes, or the abort of another node may still be running. */
+	uint32_t wait_ms = p->abort_ms < p->grace_ms ? p->grace_ms : p->abort_ms;
 
-	if (RF_RULE(PR_POOL_RESET, caps->may_abort_by_holder && caps->can_reset)) {
+	if (RF_RULE(PR_POOL_RESET, rf_array_evicts_by_reset(array))) {
 		rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EINPROGRESS,
 				 "The logical unit reset did not complete, so a write of node "
 				 "%u may still reach the disk. Check the array's log",
@@ -139,11 +141,29 @@ static const char *describe_drain(const struct rf_pr_eviction *e)
 	return e->victim ? "; PREEMPT AND ABORT ended its writes" : "";
 }
 
+/*
+ * Return true if no path that responds still shows a key to remove. The
+ * controllers of an array can disagree after a preempt, as a pair of FreeBSD's does
+ * (ctl_pro_preempt_other() in sys/cam/ctl/ctl.c). The next step then uses such a path.
+ */
+static bool do_paths_agree(struct rf_pr *p)
+{
+	struct rf_pr_state state;
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (i != p->preferred_path && rf_pr_read_path(p, i, &state) == RF_PR_OK &&
+		    find_victim(p, &state)) {
+			p->preferred_path = i;
+			return false;
+		}
+	return true;
+}
+
 enum rf_pr_progress rf_pr_advance_eviction(struct rf_pr *p, struct rf_pr_result *a)
 {
 	struct rf_pr_eviction *e = &p->pool.eviction;
-	uint64_t victim = find_victim(p);
-	struct rf_pr_caps caps;
+	const struct rf_array *array = p->ops->get_array(p->dev);
+	uint64_t victim = find_victim(p, &p->state);
 
 	if (e->is_pending) {
 		record_eviction_result(p, p->late_abort_status);
@@ -155,6 +175,14 @@ enum rf_pr_progress rf_pr_advance_eviction(struct rf_pr *p, struct rf_pr_result 
 		e->victim = victim;
 		e->is_drained = false;
 		e->absent_since_ms = 0;
+	}
+	if (e->is_drained && !do_paths_agree(p)) {
+		rf_pr_set_result(
+			a, RF_FENCE_FAILED, EIO,
+			"The array still shows a key of node %u on another path. Check "
+			"that its controllers share the reservations",
+			p->pool.host);
+		return RF_PR_RETRY;
 	}
 	if (e->is_drained) {
 		rf_pr_set_result(a, RF_FENCE_OK, 0, "Node %u has no older key%s", p->pool.host,
@@ -168,12 +196,5 @@ enum rf_pr_progress rf_pr_advance_eviction(struct rf_pr *p, struct rf_pr_result 
 				 p->pool.host);
 		return RF_PR_FINISHED;
 	}
-	if (p->ops->read_caps(p->dev, p->path[p->preferred_path].id, &caps) != RF_PR_OK) {
-		p->preferred_path++;
-		rf_pr_set_result(a, RF_FENCE_FAILED, EIO,
-				 "Failed to read the capabilities of the array. Check the "
-				 "paths and run `ringfence doctor`");
-		return RF_PR_RETRY;
-	}
-	return victim ? preempt_victim(p, &caps, a) : drain_array(p, &caps, a);
+	return victim ? preempt_victim(p, array, a) : drain_array(p, array, a);
 }

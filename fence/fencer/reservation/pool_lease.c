@@ -17,6 +17,7 @@
  */
 #define STEPS_PER_PAUSE 8u
 #define REVOKE_DRAIN_MS 2000u
+#define NO_ROOM_RETRY_MS 60000u
 
 static bool read_pool_keys(struct rf_pr *p, struct rf_pr_result *a)
 {
@@ -97,6 +98,16 @@ static enum rf_pr_progress advance_join(struct rf_pr *p, uint64_t key, struct rf
 {
 	enum rf_pr_progress progress;
 
+	/* A host that still has keys replaces them, and needs a registration to do so. */
+	if (!has_lease_key(p) &&
+	    !rf_pr_has_room(p, p->ops->get_array(p->dev)->is_nvme ? 1 : p->path_count)) {
+		rf_pr_set_result(
+			a, RF_FENCE_FAILED, ENOSPC,
+			"The LUN has %u of at most %u registrations, so this host cannot "
+			"join. Use fewer paths, or retire a host",
+			p->state.count, p->ops->get_array(p->dev)->target.registrations_max);
+		return RF_PR_FINISHED;
+	}
 	if (!register_host(p, key)) {
 		rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
 				 "Failed to register this host and reserve the LUN for the "
@@ -175,18 +186,23 @@ static void end_epoch(struct rf_pr *p, uint64_t epoch)
 }
 
 /*
- * Test one registered path in turn and all other paths, and register those that have no key.
- * Return false if every path responds and none is registered.
+ * Test the paths that have had an event, and register those that have no key. Return false if
+ * every path responds and none is registered.
  */
 static bool maintain_paths(struct rf_pr *p)
 {
-	unsigned turn = p->next_session_check++ % p->path_count, rejected = 0;
+	bool has_room = rf_pr_restore_held_paths(p);
+	unsigned rejected = 0;
 
 	for (unsigned i = 0; i < p->path_count; i++) {
-		if ((p->path[i].key == p->held_key && i != turn) ||
-		    !rf_pr_identify_path(p, i) || rf_pr_key_same(p->path[i].key, p->held_key))
+		rejected += p->path[i].condition.is_held && !has_room;
+		if (!rf_pr_is_path_due(p, i) || !rf_pr_identify_path(p, i) ||
+		    rf_pr_key_same(p->path[i].key, p->held_key))
 			continue;
-		rf_pr_add_path(p, i);
+		if (rf_pr_has_room(p, 1))
+			rf_pr_add_path(p, i);
+		else
+			p->path[i].retry_ms = p->ops->now_ms(p->dev) + NO_ROOM_RETRY_MS;
 		rejected++;
 	}
 	p->unregistered_paths = p->path_count - count_paths_with_key(p, p->held_key);
@@ -198,8 +214,10 @@ bool rf_pr_pool_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	if (!read_pool_keys(p, a))
 		return false; /* A storage outage does not end the lease. */
 	rf_pr_settle_paths(p);
-	if (!p->held_key)
+	if (!p->held_key) {
+		rf_pr_restore_held_paths(p);
 		return false;
+	}
 	if (!p->state.is_reserved)
 		rf_pr_set_result(a, RF_FENCE_FAILED, ENOENT,
 				 "The reservation is lost, so no host is fenced. Check whether "

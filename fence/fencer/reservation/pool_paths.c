@@ -11,60 +11,6 @@
 #include "pool.h"
 #include "ringfence/rule.h"
 
-bool rf_pr_may_register_late(struct rf_pr *p)
-{
-	bool is_pending = p->ops->has_orphaned_abort(p->dev);
-
-	for (unsigned i = 0; i < p->path_count; i++)
-		is_pending |= !rf_pr_collect_pending(p, i) && p->path[i].from != p->path[i].to;
-	if (is_pending)
-		rf_pr_expect_late_register(p);
-	return RF_RULE(PR_POOL_LATE, p->ops->now_ms(p->dev) < p->pool.uncertain_until_ms);
-}
-
-/* A REGISTER that replaces a key with itself succeeds only on a path that has this key. */
-bool rf_pr_identify_path(struct rf_pr *p, unsigned path)
-{
-	uint64_t key = p->path[path].key;
-	enum rf_pr_status s = RF_PR_CONFLICT;
-
-	if (key)
-		s = rf_pr_send(p, path, RF_PR_REGISTER, key, key);
-	for (unsigned i = 0; s == RF_PR_CONFLICT && i < p->state.count; i++) {
-		uint64_t listed = p->state.key[i];
-
-		if (listed == key || !(rf_pr_is_lease_key(p, listed) || rf_pr_key_test(listed)))
-			continue;
-		key = listed;
-		s = rf_pr_send(p, path, RF_PR_REGISTER, key, key);
-	}
-	/* If there is no key to try, a read shows whether the path responds. */
-	if (!key) {
-		p->preferred_path = path;
-		return rf_pr_read_state(p) && p->preferred_path == path;
-	}
-	if (s != RF_PR_OK && s != RF_PR_CONFLICT)
-		return false;
-	p->path[path].key = s == RF_PR_OK ? key : 0;
-	return true;
-}
-
-bool rf_pr_set_path_key(struct rf_pr *p, unsigned path, uint64_t key)
-{
-	enum rf_pr_status s;
-
-	if (p->path[path].key == key)
-		return true;
-	if (rf_pr_may_register_late(p))
-		return false;
-	s = rf_pr_send(p, path, RF_PR_REGISTER, p->path[path].key, key);
-	if (s == RF_PR_OK)
-		p->path[path].key = key;
-	else if (s == RF_PR_FAILED)
-		rf_pr_expect_late_register(p);
-	return s == RF_PR_OK;
-}
-
 void rf_pr_add_path(struct rf_pr *p, unsigned path)
 {
 	for (unsigned i = 0; i < p->path_count; i++) {
@@ -149,10 +95,25 @@ void rf_pr_drop_paths(struct rf_pr *p)
 	}
 }
 
-/* Without a lease, the flag may remain from rf_pr_drop_paths(), so the writes must end first.
+/*
+ * Without a lease, the flag may remain from rf_pr_drop_paths(), so the writes must end first. A
+ * flag on a session that no longer exists cannot be cleared, so each path is tried only once.
  */
 void rf_pr_settle_paths(struct rf_pr *p)
 {
-	if (count_pool_keys(p).own_unsettled && (p->held_key || rf_pr_wait_idle(p, 0)))
-		flag_all_paths(p, 0);
+	unsigned flags = count_pool_keys(p).own_unsettled;
+	bool may_settle = flags && (p->held_key || rf_pr_wait_idle(p, 0));
+
+	for (unsigned i = 0; i < p->path_count; i++) {
+		struct rf_pr_path *w = &p->path[i];
+
+		if (w->flags_elsewhere != flags || w->key & RF_PR_UNSETTLED)
+			w->flags_elsewhere = 0;
+		if (!may_settle || w->flags_elsewhere || !rf_pr_identify_path(p, i))
+			continue;
+		if (rf_pr_is_lease_key(p, w->key) && w->key & RF_PR_UNSETTLED)
+			rf_pr_set_path_key(p, i, w->key & ~RF_PR_UNSETTLED);
+		else if (!rf_pr_may_register_late(p))
+			w->flags_elsewhere = flags;
+	}
 }

@@ -19,7 +19,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "reservation.h"
+#include "probe.h"
 
 #define ATTEMPTS 5u
 #define TEXT_BYTES 320
@@ -29,18 +29,8 @@
  */
 #define UNUSED_KEY_BIT 0x800000000000ull
 
-struct probe_run {
-	const struct rf_pr_probe *probe;
-	uint64_t id[RF_PR_PATHS_MAX];
-	/* `register_status` holds the result of the REGISTER on each path. */
-	enum rf_pr_status register_status[RF_PR_PATHS_MAX];
-	unsigned path_count;
-	struct rf_pr_state state;
-};
-
-__attribute__((format(printf, 4, 5))) static void report_probe_finding(
-	const struct probe_run *r, enum rf_pr_finding finding, const char *advice,
-	const char *fmt, ...)
+void rf_pr_probe_report(const struct probe_run *r, enum rf_pr_finding finding,
+			const char *advice, const char *fmt, ...)
 {
 	char text[TEXT_BYTES];
 	va_list ap;
@@ -51,7 +41,13 @@ __attribute__((format(printf, 4, 5))) static void report_probe_finding(
 	r->probe->report_finding(finding, text, advice);
 }
 
-static const char *describe_pr_status(enum rf_pr_status s)
+void rf_pr_probe_report_fact(const struct probe_run *r, const char *name, unsigned value)
+{
+	if (r->probe->report_fact)
+		r->probe->report_fact(name, value);
+}
+
+const char *rf_pr_describe_status(enum rf_pr_status s)
 {
 	static const char *const descriptions[] = {
 		[RF_PR_OK] = "success",
@@ -66,8 +62,8 @@ static const char *describe_pr_status(enum rf_pr_status s)
 	return descriptions[s];
 }
 
-static enum rf_pr_status run_probe_command(const struct probe_run *r, unsigned path,
-					   enum rf_pr_verb verb, uint64_t own, uint64_t other)
+enum rf_pr_status rf_pr_probe_send(const struct probe_run *r, unsigned path,
+				   enum rf_pr_verb verb, uint64_t own, uint64_t other)
 {
 	enum rf_pr_status s = RF_PR_ATTENTION;
 
@@ -76,17 +72,22 @@ static enum rf_pr_status run_probe_command(const struct probe_run *r, unsigned p
 	return s;
 }
 
+enum rf_pr_status rf_pr_probe_read(struct probe_run *r, unsigned path)
+{
+	enum rf_pr_status s = RF_PR_ATTENTION;
+	unsigned sent = 0;
+
+	for (unsigned n = 0; n < ATTEMPTS && s == RF_PR_ATTENTION; n++)
+		s = r->probe->ops->read_state(r->probe->dev, r->id[path], &r->state, &sent);
+	return s;
+}
+
 static enum rf_pr_status read_probe_state(struct probe_run *r)
 {
 	enum rf_pr_status s = RF_PR_FAILED;
-	unsigned sent = 0;
 
-	for (unsigned i = 0; i < r->path_count && s != RF_PR_OK; i++) {
-		s = RF_PR_ATTENTION;
-		for (unsigned n = 0; n < ATTEMPTS && s == RF_PR_ATTENTION; n++)
-			s = r->probe->ops->read_state(r->probe->dev, r->id[i], &r->state,
-						      &sent);
-	}
+	for (unsigned i = 0; i < r->path_count && s != RF_PR_OK; i++)
+		s = rf_pr_probe_read(r, i);
 	return s;
 }
 
@@ -103,33 +104,6 @@ static bool is_key_listed(const struct probe_run *r, uint64_t key)
 	return false;
 }
 
-/* Report how an eviction ends the writes of a pool's host (pool_evict.c). */
-static void report_eviction_method(const struct probe_run *r, const struct rf_pr_caps *caps)
-{
-	if (!caps->may_abort_by_holder)
-		report_probe_finding(
-			r, RF_PR_FINDING_PASS, NULL,
-			"An eviction uses PREEMPT AND ABORT if the array supports it");
-	else if (!caps->can_reset && caps->immediate_kb)
-		report_probe_finding(
-			r, RF_PR_FINDING_WARN,
-			"Set max_sectors_kb to that size in multipath.conf on all hosts. See "
-			"POOLS in ringfence-reservation(7)",
-			"An eviction only waits for the grace period, because a logical unit "
-			"reset can hang this array while writes are larger than %u KiB",
-			caps->immediate_kb);
-	else if (!caps->can_reset)
-		report_probe_finding(
-			r, RF_PR_FINDING_WARN,
-			"Attach the LUN with this host's own iSCSI initiator, or set the grace "
-			"period to the longest time that a write can take",
-			"An eviction only waits for the grace period, because this array needs "
-			"a logical unit reset and the adapter may not forward it");
-	else
-		report_probe_finding(r, RF_PR_FINDING_PASS, NULL,
-				     "An eviction uses PREEMPT and a logical unit reset");
-}
-
 static void report_capabilities(const struct probe_run *r)
 {
 	const char *type = r->probe->is_pool ? "all registrants" : "registrants only";
@@ -142,33 +116,25 @@ static void report_capabilities(const struct probe_run *r)
 	snprintf(supported, sizeof(supported), "The device supports 'write exclusive, %s'",
 		 type);
 	if (s != RF_PR_OK)
-		report_probe_finding(
-			r, RF_PR_FINDING_WARN,
-			"Rely on the results of the reservation command tests below",
-			"Failed to read the reservation capabilities (%s)",
-			describe_pr_status(s));
+		rf_pr_probe_report(r, RF_PR_FINDING_WARN, NULL,
+				   "Failed to read the reservation capabilities (%s)",
+				   rf_pr_describe_status(s));
 	else if (caps.reports_types &&
 		 !(r->probe->is_pool ? caps.has_pool_type : caps.has_required_type))
-		report_probe_finding(r, RF_PR_FINDING_FAIL, "Use another fence",
-				     "The device does not support the reservation type 'write "
-				     "exclusive, %s'",
-				     type);
+		rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Use another fence",
+				   "The device does not support the reservation type 'write "
+				   "exclusive, %s'",
+				   type);
 	else
-		report_probe_finding(
-			r, caps.aptpl ? RF_PR_FINDING_PASS : RF_PR_FINDING_WARN,
-			caps.aptpl
-				? NULL
-				: "Enable APTPL on the array if possible. Without it, no host "
-				  "is fenced after a power loss until a leader registers again",
-			"%s. %s",
+		rf_pr_probe_report(
+			r, RF_PR_FINDING_PASS, NULL, "%s%s",
 			caps.reports_types
 				? supported
-				: "The device does not report which reservation types it "
-				  "supports",
-			caps.aptpl ? "Keys can survive a power loss (APTPL)"
-				   : "Keys do not survive a power loss (APTPL)");
-	if (s == RF_PR_OK && r->probe->is_pool)
-		report_eviction_method(r, &caps);
+				: "The device does not report which reservation types "
+				  "it supports",
+			caps.aptpl ? ". Keys can survive a power loss (APTPL)" : "");
+	if (s == RF_PR_OK)
+		rf_pr_probe_report_fact(r, "APTPL", caps.aptpl);
 }
 
 static void report_keys(const struct probe_run *r)
@@ -180,23 +146,37 @@ static void report_keys(const struct probe_run *r)
 
 	for (unsigned i = 0; i < shown; i++)
 		at += (size_t)snprintf(keys + at, sizeof(keys) - at, " %016" PRIx64, l->key[i]);
-	if (l->is_reserved && l->type == RF_PR_ALL_REGISTRANTS)
-		report_probe_finding(r, RF_PR_FINDING_PASS, NULL,
-				     "The device has %u paths and is reserved for all "
-				     "registrants. PR generation %u, %u registered keys:%s",
-				     r->path_count, l->generation, l->count, keys);
+	rf_pr_probe_report_fact(r, "PATHS", r->path_count);
+	if (l->is_reserved && !rf_pr_is_valid_type(l->type))
+		rf_pr_probe_report(r, RF_PR_FINDING_FAIL,
+				   "Restart the array or its iSCSI service",
+				   "The array reports a corrupt reservation (type %u, key "
+				   "%016" PRIx64 "), so no host can be fenced",
+				   l->type, l->holder);
+	else if (l->is_reserved && l->type != (r->probe->is_pool ? RF_PR_ALL_REGISTRANTS
+								 : RF_PR_REGISTRANTS_ONLY))
+		rf_pr_probe_report(r, RF_PR_FINDING_FAIL,
+				   "Find the program that reserved the LUN, and release it",
+				   "The device is reserved with type %u by key %016" PRIx64
+				   ", but a %s needs another type",
+				   l->type, l->holder, r->probe->is_pool ? "pool" : "volume");
+	else if (l->is_reserved && l->type == RF_PR_ALL_REGISTRANTS)
+		rf_pr_probe_report(r, RF_PR_FINDING_PASS, NULL,
+				   "The device has %u paths and is reserved for all "
+				   "registrants. PR generation %u, %u registered keys:%s",
+				   r->path_count, l->generation, l->count, keys);
 	else if (l->is_reserved)
-		report_probe_finding(
+		rf_pr_probe_report(
 			r, RF_PR_FINDING_PASS, NULL,
 			"The device has %u paths and is reserved with type %u by key "
 			"%016" PRIx64 ". PR generation %u, %u registered keys:%s",
 			r->path_count, l->type, l->holder, l->generation, l->count, keys);
 	else
-		report_probe_finding(r, RF_PR_FINDING_PASS, NULL,
-				     "The device has %u paths and is not reserved. PR "
-				     "generation %u, %u registered keys%s%s",
-				     r->path_count, l->generation, l->count,
-				     l->count ? ":" : "", keys);
+		rf_pr_probe_report(r, RF_PR_FINDING_PASS, NULL,
+				   "The device has %u paths and is not reserved. PR "
+				   "generation %u, %u registered keys%s%s",
+				   r->path_count, l->generation, l->count, l->count ? ":" : "",
+				   keys);
 }
 
 static unsigned register_test_keys(struct probe_run *r)
@@ -205,7 +185,7 @@ static unsigned register_test_keys(struct probe_run *r)
 
 	for (unsigned i = 0; i < r->path_count; i++)
 		r->register_status[i] =
-			run_probe_command(r, i, RF_PR_REGISTER, 0, get_test_key(r, i));
+			rf_pr_probe_send(r, i, RF_PR_REGISTER, 0, get_test_key(r, i));
 	if (read_probe_state(r) != RF_PR_OK)
 		return 0;
 	for (unsigned i = 0; i < r->path_count; i++)
@@ -228,24 +208,24 @@ static void report_registration(const struct probe_run *r, unsigned registered, 
 		false_failures += r->register_status[i] != RF_PR_OK && is_listed;
 	}
 	if (false_successes)
-		report_probe_finding(r, RF_PR_FINDING_FAIL, "Use another fence",
-				     "REGISTER reported success on %u of %u paths, but the key "
-				     "is not registered",
-				     false_successes, r->path_count);
+		rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Use another fence",
+				   "REGISTER reported success on %u of %u paths, but the key "
+				   "is not registered",
+				   false_successes, r->path_count);
 	else if (!registered)
-		report_probe_finding(
+		rf_pr_probe_report(
 			r, RF_PR_FINDING_FAIL,
 			"Check the kernel log, and the access rights of this host on the array",
 			"REGISTER failed on all %u paths (%s)", r->path_count,
-			describe_pr_status(r->register_status[0]));
+			rf_pr_describe_status(r->register_status[0]));
 	else if (false_failures)
-		report_probe_finding(r, RF_PR_FINDING_WARN,
-				     "If the array is a Linux target, create the directory "
-				     "/var/target/pr on it",
-				     "REGISTER registers the key but reports an error (%s)",
-				     describe_pr_status(r->register_status[0]));
+		rf_pr_probe_report(r, RF_PR_FINDING_WARN,
+				   "If the array is a Linux target, create the directory "
+				   "/var/target/pr on it",
+				   "REGISTER registers the key but reports an error (%s)",
+				   rf_pr_describe_status(r->register_status[0]));
 	else
-		report_probe_finding(
+		rf_pr_probe_report(
 			r,
 			registered == r->path_count ? RF_PR_FINDING_PASS : RF_PR_FINDING_WARN,
 			registered == r->path_count
@@ -265,31 +245,30 @@ static uint64_t get_unused_key(const struct probe_run *r)
 static void probe_key_conflict(const struct probe_run *r, unsigned path)
 {
 	uint64_t own = get_test_key(r, path);
-	enum rf_pr_status reg = run_probe_command(r, path, RF_PR_REGISTER, get_unused_key(r),
-						  get_unused_key(r));
+	enum rf_pr_status reg =
+		rf_pr_probe_send(r, path, RF_PR_REGISTER, get_unused_key(r), get_unused_key(r));
 	enum rf_pr_status pre =
-		run_probe_command(r, path, RF_PR_PREEMPT, own, get_unused_key(r));
+		rf_pr_probe_send(r, path, RF_PR_PREEMPT, own, get_unused_key(r));
 
 	if (reg == RF_PR_OK)
-		report_probe_finding(r, RF_PR_FINDING_FAIL, "Use another fence",
-				     "The array replaces a key without checking the old key, "
-				     "so it would accept a late command from a stale node");
+		rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Use another fence",
+				   "The array replaces a key without checking the old key, "
+				   "so it would accept a late command from a stale node");
 	else if (pre == RF_PR_OK)
-		report_probe_finding(
+		rf_pr_probe_report(
 			r, RF_PR_FINDING_WARN, NULL,
 			"The array reports success for a PREEMPT of an unregistered key. This "
 			"is harmless, because ringfence reads the keys afterwards");
 	else if (reg == RF_PR_CONFLICT && pre == RF_PR_CONFLICT)
-		report_probe_finding(
-			r, RF_PR_FINDING_PASS, NULL,
-			"The array rejects a wrong key with a reservation conflict");
+		rf_pr_probe_report(r, RF_PR_FINDING_PASS, NULL,
+				   "The array rejects a wrong key with a reservation conflict");
 	else
-		report_probe_finding(
+		rf_pr_probe_report(
 			r, RF_PR_FINDING_WARN, NULL,
 			"The array rejects a wrong key, but not with a reservation conflict "
 			"(REGISTER: %s, PREEMPT: %s). The test sent an incorrect reservation "
 			"key on purpose, and the array returned a nonstandard error",
-			describe_pr_status(reg), describe_pr_status(pre));
+			rf_pr_describe_status(reg), rf_pr_describe_status(pre));
 }
 
 /* Test and report whether the array supports PREEMPT AND ABORT. Return true if it does. */
@@ -297,33 +276,25 @@ static bool probe_abort_support(const struct probe_run *r, unsigned path)
 {
 	uint64_t own = get_test_key(r, path);
 	enum rf_pr_status s =
-		run_probe_command(r, path, RF_PR_PREEMPT_ABORT, own, get_unused_key(r));
+		rf_pr_probe_send(r, path, RF_PR_PREEMPT_ABORT, own, get_unused_key(r));
 	enum rf_pr_status plain =
-		run_probe_command(r, path, RF_PR_PREEMPT, own, get_unused_key(r));
+		rf_pr_probe_send(r, path, RF_PR_PREEMPT, own, get_unused_key(r));
 
-	if (s == RF_PR_UNSUPPORTED || (s == RF_PR_AMBIGUOUS && plain == RF_PR_CONFLICT))
-		report_probe_finding(r, RF_PR_FINDING_WARN,
-				     "A new leader must wait for the grace period before it "
-				     "writes. Set the grace "
-				     "period to the longest time that a write can take",
-				     "The array does not support PREEMPT AND ABORT (%s)",
-				     describe_pr_status(s));
-	else if (s == RF_PR_CONFLICT)
-		report_probe_finding(r, RF_PR_FINDING_PASS, NULL,
-				     "The array supports PREEMPT AND ABORT");
-	else
-		report_probe_finding(
+	if (s != RF_PR_UNSUPPORTED && s != RF_PR_CONFLICT &&
+	    (s != RF_PR_AMBIGUOUS || plain != RF_PR_CONFLICT))
+		rf_pr_probe_report(
 			r, RF_PR_FINDING_SKIP, NULL,
 			"Cannot determine whether the array supports PREEMPT AND ABORT (%s)",
-			describe_pr_status(s));
+			rf_pr_describe_status(s));
+	rf_pr_probe_report_fact(r, "ABORT", s == RF_PR_CONFLICT);
 	return s == RF_PR_CONFLICT;
 }
 
 static void probe_preemption(struct probe_run *r, unsigned path, unsigned victim, bool abort)
 {
 	enum rf_pr_verb verb = abort ? RF_PR_PREEMPT_ABORT : RF_PR_PREEMPT;
-	enum rf_pr_status s = run_probe_command(r, path, verb, get_test_key(r, path),
-						get_test_key(r, victim)),
+	enum rf_pr_status s = rf_pr_probe_send(r, path, verb, get_test_key(r, path),
+					       get_test_key(r, victim)),
 			  ua;
 	struct rf_pr_state l;
 	unsigned sent = 0;
@@ -333,19 +304,19 @@ static void probe_preemption(struct probe_run *r, unsigned path, unsigned victim
 		return;
 	if (is_key_listed(r, get_test_key(r, victim)) ||
 	    !is_key_listed(r, get_test_key(r, path)))
-		report_probe_finding(
+		rf_pr_probe_report(
 			r, RF_PR_FINDING_FAIL, "Use another fence",
 			"Failed to preempt the test key of one path from another path (%s): %s",
-			describe_pr_status(s),
+			rf_pr_describe_status(s),
 			is_key_listed(r, get_test_key(r, victim))
 				? "the preempted key is still registered"
 				: "the array also removed the key of the path that sent the "
 				  "PREEMPT");
 	else
-		report_probe_finding(
+		rf_pr_probe_report(
 			r, s == RF_PR_OK ? RF_PR_FINDING_PASS : RF_PR_FINDING_WARN, NULL,
 			"PREEMPT%s removed the test key of a second path (%s). %s",
-			abort ? " AND ABORT" : "", describe_pr_status(s),
+			abort ? " AND ABORT" : "", rf_pr_describe_status(s),
 			ua == RF_PR_ATTENTION ? "That path received a unit attention"
 					      : "The array sent that path no unit attention to "
 						"report the loss of its key");
@@ -358,7 +329,7 @@ static void probe_second_path(struct probe_run *r, unsigned path, bool abort)
 			probe_preemption(r, path, i, abort);
 			return;
 		}
-	report_probe_finding(
+	rf_pr_probe_report(
 		r, RF_PR_FINDING_SKIP, NULL,
 		"Preempting a registered key was not tested, because the test needs two paths");
 }
@@ -366,9 +337,9 @@ static void probe_second_path(struct probe_run *r, unsigned path, bool abort)
 static void unregister_test_keys(struct probe_run *r)
 {
 	for (unsigned i = 0; i < r->path_count; i++)
-		run_probe_command(r, i, RF_PR_REGISTER, get_test_key(r, i), 0);
+		rf_pr_probe_send(r, i, RF_PR_REGISTER, get_test_key(r, i), 0);
 	if (read_probe_state(r) != RF_PR_OK) {
-		report_probe_finding(
+		rf_pr_probe_report(
 			r, RF_PR_FINDING_FAIL,
 			"Run `sg_persist --in -k DEVICE`. The test keys start with 0x4452",
 			"Failed to verify that the test keys were unregistered");
@@ -376,11 +347,11 @@ static void unregister_test_keys(struct probe_run *r)
 	}
 	for (unsigned i = 0; i < r->path_count; i++)
 		if (is_key_listed(r, get_test_key(r, i)))
-			report_probe_finding(r, RF_PR_FINDING_FAIL,
-					     "Run `sg_persist --out --register --param-rk=KEY "
-					     "DEVICE` on the path that registered the key",
-					     "Failed to unregister the test key %016" PRIx64,
-					     get_test_key(r, i));
+			rf_pr_probe_report(r, RF_PR_FINDING_FAIL,
+					   "Run `sg_persist --out --register --param-rk=KEY "
+					   "DEVICE` on the path that registered the key",
+					   "Failed to unregister the test key %016" PRIx64,
+					   get_test_key(r, i));
 }
 
 static void run_active_probes(struct probe_run *r)
@@ -389,6 +360,7 @@ static void run_active_probes(struct probe_run *r)
 	unsigned registered = register_test_keys(r), path = 0;
 
 	report_registration(r, registered, before);
+	rf_pr_probe_report_fact(r, "REGISTERED", registered);
 	while (path < r->path_count && !is_key_listed(r, get_test_key(r, path)))
 		path++;
 	if (path < r->path_count) {
@@ -401,26 +373,32 @@ static void run_active_probes(struct probe_run *r)
 	unregister_test_keys(r);
 }
 
+bool rf_pr_probe_list_paths(struct probe_run *r)
+{
+	char err[TEXT_BYTES / 2] = "";
+	int n = r->probe->ops->list_paths(r->probe->dev, r->id, err, sizeof(err));
+
+	if (n <= 0)
+		rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Use another device or another fence",
+				   "%s", err);
+	r->path_count = n > 0 ? (unsigned)n : 0;
+	return n > 0;
+}
+
 void rf_pr_probe_device(const struct rf_pr_probe *t)
 {
 	struct probe_run r = {.probe = t};
-	char err[TEXT_BYTES / 2] = "";
-	int n = t->ops->list_paths(t->dev, r.id, err, sizeof(err));
 	enum rf_pr_status s;
 
-	if (n <= 0) {
-		report_probe_finding(&r, RF_PR_FINDING_FAIL,
-				     "Use another device or another fence", "%s", err);
+	if (!rf_pr_probe_list_paths(&r))
 		return;
-	}
-	r.path_count = (unsigned)n;
 	s = read_probe_state(&r);
 	if (s != RF_PR_OK) {
-		report_probe_finding(
+		rf_pr_probe_report(
 			&r, RF_PR_FINDING_FAIL,
 			"Check the paths of the device, or use another fence",
 			"Persistent reservations are unavailable: failed to read the keys (%s)",
-			describe_pr_status(s));
+			rf_pr_describe_status(s));
 		return;
 	}
 	report_capabilities(&r);
@@ -430,7 +408,7 @@ void rf_pr_probe_device(const struct rf_pr_probe *t)
 	if (t->report_holder)
 		t->report_holder(r.state.is_reserved ? r.state.holder : 0);
 	if (t->may_register && r.state.is_reserved)
-		report_probe_finding(
+		rf_pr_probe_report(
 			&r, RF_PR_FINDING_SKIP, NULL,
 			"The reservation commands were not tested, because the device is "
 			"reserved and registering a test key would let this host bypass the "
@@ -438,7 +416,7 @@ void rf_pr_probe_device(const struct rf_pr_probe *t)
 	else if (t->may_register && (!r.state.count || t->may_be_in_use))
 		run_active_probes(&r);
 	else if (t->may_register)
-		report_probe_finding(&r, RF_PR_FINDING_SKIP, NULL,
-				     "The reservation commands were not tested, because other "
-				     "keys are registered. Use --in-use to test them anyway");
+		rf_pr_probe_report(&r, RF_PR_FINDING_SKIP, NULL,
+				   "The reservation commands were not tested, because other "
+				   "keys are registered. Use --in-use to test them anyway");
 }

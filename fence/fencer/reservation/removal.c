@@ -15,6 +15,7 @@
 #include "fence/fencer/multi_device.h"
 #include "fence/fencer/params.h"
 #include "removal.h"
+#include "restrict.h"
 
 #define ROUNDS 3u
 /* A path reports each queued unit attention once, instead of executing a command. */
@@ -65,19 +66,26 @@ static unsigned find_registration(const struct rf_pr_state *s, uint64_t key)
 	return i;
 }
 
+static bool is_selected_key(const struct rf_pr_removal *r, uint64_t key)
+{
+	return r->selects_test_keys ? rf_pr_key_test(key) : rf_pr_key_ours(key, r->tag);
+}
+
 static bool is_distinct_volume_key(const struct rf_pr_removal *r, unsigned i)
 {
-	return rf_pr_key_ours(r->state.key[i], r->tag) &&
+	return is_selected_key(r, r->state.key[i]) &&
 	       find_registration(&r->state, r->state.key[i]) == i;
 }
 
-/* Return a key of the volume that is registered or holds the reservation, or 0. */
-static uint64_t find_volume_key(const struct rf_pr_state *s, uint8_t tag)
+/* Return a selected key that is registered or holds the reservation, or 0. */
+static uint64_t find_selected_key(const struct rf_pr_removal *r)
 {
+	const struct rf_pr_state *s = &r->state;
+
 	for (unsigned i = 0; i < s->count; i++)
-		if (rf_pr_key_ours(s->key[i], tag))
+		if (is_selected_key(r, s->key[i]))
 			return s->key[i];
-	return s->is_reserved && rf_pr_key_ours(s->holder, tag) ? s->holder : 0;
+	return s->is_reserved && is_selected_key(r, s->holder) ? s->holder : 0;
 }
 
 /* Try each key on each path. The array rejects the command if the path has another key. */
@@ -92,7 +100,8 @@ static void unregister_own_paths(struct rf_pr_removal *r)
 
 static void preempt_remaining_keys(struct rf_pr_removal *r, unsigned first_path)
 {
-	uint64_t own = rf_pr_key(r->tag, 1, 1) | RF_PR_UNSETTLED;
+	uint64_t own = r->selects_test_keys ? rf_pr_key_for_test(0)
+					    : rf_pr_key(r->tag, 1, 1) | RF_PR_UNSETTLED;
 
 	while (find_registration(&r->state, own) < r->state.count)
 		own++;
@@ -114,7 +123,7 @@ int rf_pr_remove_keys(struct rf_pr_removal *r, char *err, size_t err_bytes)
 {
 	for (unsigned step = 0;; step++) {
 		int rc = read_remaining_keys(r, err, err_bytes);
-		uint64_t key = rc ? 0 : find_volume_key(&r->state, r->tag);
+		uint64_t key = rc ? 0 : find_selected_key(r);
 
 		if (!key)
 			return rc;
@@ -135,12 +144,14 @@ static int check_no_ringfence_keys(struct rf_pr_removal *r, char *err, size_t er
 {
 	int rc = read_remaining_keys(r, err, err_bytes);
 
-	for (unsigned tag = 0; !rc && tag <= UINT8_MAX; tag++)
-		if (find_volume_key(&r->state, (uint8_t)tag))
+	for (unsigned tag = 0; !rc && tag <= UINT8_MAX; tag++) {
+		r->tag = (uint8_t)tag;
+		if (find_selected_key(r))
 			rc = rf_errmsg(
 				err, err_bytes, -EEXIST,
 				"A key remains whose quorum area is unknown. Remove it as "
 				"shown in ringfence-reservation(7)");
+	}
 	return rc;
 }
 
@@ -168,6 +179,7 @@ static int release_device(char *const *params, struct rf_fence_reply *reply)
 		{.key = "node"},
 		{.key = "pool-self"},
 		{.key = "grace-ms"},
+		{.key = "drain"},
 		{.key = NULL},
 	};
 	int rc = rf_params_parse("reservation", table, NULL, params, reply->text,
@@ -187,6 +199,8 @@ static int release_device(char *const *params, struct rf_fence_reply *reply)
 			    : check_no_ringfence_keys(&r, err, sizeof(err));
 	if (is_pool && !rc)
 		r.ops->set_read_only(r.dev, false);
+	for (unsigned i = 0; !rc && i < r.path_count; i++)
+		rf_pr_forget_restriction("/sys", rf_pr_dev_get_blockdev(r.dev, r.path[i]));
 	rf_pr_dev_free(r.dev);
 	if (rc)
 		rf_reply_set_text(reply, "%.64s: %s.", device, err);

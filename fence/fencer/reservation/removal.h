@@ -9,6 +9,7 @@ struct rf_pr_removal {
 	const struct rf_pr_ops *ops;
 	void *dev;
 	uint8_t tag; /* The volume's tag (rf_pr_tag()). Keys with another tag are foreign. */
+	bool selects_test_keys; /* Remove the test keys instead of the keys with `tag`. */
 	/* The remaining fields are results: the paths, and the keys that were read last. */
 	uint64_t path[RF_PR_PATHS_MAX];
 	unsigned path_count;

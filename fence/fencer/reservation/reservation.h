@@ -11,17 +11,26 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "daemon/lib/array/array.h"
 #include "ringfence/fence.h"
 #include "ringfence/reservation.h"
 
 #define RF_PR_PATHS_MAX 32u
-#define RF_PR_KEYS_MAX 256u
+/* A read holds more keys than the driver creates, because hosts can register at the same time.
+ */
+#define RF_PR_KEYS_MAX (RF_ARRAY_REGISTRATIONS_MAX + 2 * RF_PR_PATHS_MAX)
 #define RF_PR_SCSI_CONFLICT 0x18
 /* SPC numbers the type "write exclusive, registrants only" as 5. */
 #define RF_PR_REGISTRANTS_ONLY 5u
 /* A pool uses the type "write exclusive, all registrants". */
 #define RF_PR_ALL_REGISTRANTS 7u
 #define RF_PR_ERROR_BYTES 128u
+
+/* Return true if SPC defines this reservation type. The types 0, 2 and 4 are obsolete. */
+static inline bool rf_pr_is_valid_type(unsigned type)
+{
+	return type == 1 || type == 3 || (type >= 5 && type <= 8);
+}
 
 enum rf_pr_verb {
 	/*
@@ -74,11 +83,6 @@ enum rf_pr_status {
 struct rf_pr_state {
 	unsigned count;
 	uint64_t key[RF_PR_KEYS_MAX];
-	/*
-	 * If true, the list of keys has one entry for each registered path. If false, each key
-	 * appears only once.
-	 */
-	bool is_per_path;
 	uint32_t generation;
 	bool is_reserved;
 	uint64_t holder;
@@ -92,15 +96,18 @@ struct rf_pr_caps {
 	bool has_required_type;
 	bool aptpl;         /* Registrations can persist through a power loss. */
 	bool has_pool_type; /* The array supports "write exclusive, all registrants". */
+};
+
+/* Holds what the kernel showed about a path when the paths were last listed. */
+struct rf_pr_condition {
 	/*
-	 * The array may be Linux's SCSI target, whose PREEMPT AND ABORT selects the wrong
-	 * commands if several hosts write (pool_evict.c). This field and the next are set only
-	 * for a pool.
+	 * This value changes whenever the path may have lost its registration, which means that
+	 * its session was down or that a command has failed.
 	 */
-	bool may_abort_by_holder;
-	bool can_reset; /* A logical unit reset is usable on this path. */
-	/* The largest iSCSI write that needs no Data-Out PDU, or 0 on another transport. */
-	unsigned immediate_kb;
+	uint64_t events;
+	bool is_offline; /* The path is down, or is held but may still carry a write. */
+	/* The multipath device sends nothing to this path until admit_path() is called. */
+	bool is_held;
 };
 
 struct rf_pr_ops {
@@ -109,6 +116,11 @@ struct rf_pr_ops {
 	 * -errno with a message in `err`.
 	 */
 	int (*list_paths)(void *dev, uint64_t id[RF_PR_PATHS_MAX], char *err, size_t err_bytes);
+	/* Return the description of the array. It is valid after list_paths() has succeeded. */
+	const struct rf_array *(*get_array)(void *dev);
+	struct rf_pr_condition (*get_condition)(void *dev, uint64_t path);
+	/* Let a held path carry data, unless it has been down since the paths were listed. */
+	void (*admit_path)(void *dev, uint64_t path);
 	enum rf_pr_status (*run_command)(void *dev, uint64_t path, enum rf_pr_verb verb,
 					 uint64_t own, uint64_t other);
 	/*
@@ -162,6 +174,22 @@ struct rf_pr_path {
 	bool is_pending;
 	enum rf_pr_verb verb;
 	uint64_t from, to;
+	struct rf_pr_condition condition;
+	/*
+	 * These are the values of condition.events when the last REGISTER was sent, and when
+	 * the last successful one was sent.
+	 */
+	uint64_t sent_events, confirmed_events;
+	bool is_rejected; /* The array has shown that the session no longer has `key`. */
+	/*
+	 * After the array has answered a REGISTER with an error, the periodic check sends no
+	 * other before `retry_ms`. The delay `backoff_ms` doubles with each error.
+	 */
+	uint64_t retry_ms;
+	uint32_t backoff_ms;
+	/* This host had this many unsettled keys in a pool when the path was found without one.
+	 */
+	unsigned flags_elsewhere;
 };
 
 /* Holds the progress of removing the keys that one host of a pool registered before an epoch.
@@ -186,8 +214,6 @@ struct rf_pr_pool {
 	 */
 	uint32_t host;
 	uint64_t ended_epoch; /* This epoch and all older epochs are never registered again. */
-	/* Until this time, the array may execute a REGISTER whose response was lost. */
-	uint64_t uncertain_until_ms;
 	/* True if the join must replace each registration once (renew_registrations()). */
 	bool needs_renewal;
 	struct rf_pr_eviction eviction;
@@ -221,6 +247,10 @@ struct rf_pr {
 	 * by the array. It is 0 if this node does not lead.
 	 */
 	uint64_t held_key;
+	/* Until this time, the array may execute a REGISTER whose response was lost. */
+	uint64_t uncertain_until_ms;
+	/* All writes of this epoch had completed when its leader released it, or it is 0. */
+	uint64_t released_epoch;
 	/* `unregistered_paths` counts the paths that failed to register at the last check. */
 	unsigned unregistered_paths;
 	/*
@@ -267,8 +297,9 @@ struct rf_pr {
 	unsigned commands;
 	/* The last successful takeover needed this many commands. */
 	unsigned takeover_commands;
-	/* `next_session_check` selects the path whose session the next check tests. */
-	unsigned next_session_check;
+	/* Counts the calls of rf_pr_signal_no_abort() that sent a command since the takeover.
+	 */
+	unsigned signals;
 	/*
 	 * The index of the I/O path that answered the last read of the reservation keys. The
 	 * next read tries that path first.
@@ -406,6 +437,9 @@ struct rf_pr_probe {
 	void (*report_holder)(uint64_t key);
 	/* Report one registration. This callback may be NULL. */
 	void (*report_key)(uint64_t key);
+	/* Report a result for the calling program, such as "ABORT". This callback may be NULL.
+	 */
+	void (*report_fact)(const char *name, unsigned value);
 	bool is_pool; /* If true, the device is tested for use in a pool. */
 };
 
@@ -426,9 +460,6 @@ int rf_pr_parse_holder(const uint8_t *data, size_t bytes, struct rf_pr_state *st
  */
 int rf_pr_parse_caps(const uint8_t *data, size_t bytes, struct rf_pr_caps *caps);
 int rf_pr_parse_rescap(uint8_t rescap, struct rf_pr_caps *caps);
-/* Read the TAS bit (task aborted status) from the response to MODE SENSE(10) for the Control
- * page. */
-int rf_pr_parse_control_page(const uint8_t *data, size_t bytes, bool *has_tas);
 /*
  * Parse an NVMe reservation report. `extended` selects the format with 128-bit host
  * identifiers.
@@ -447,6 +478,8 @@ void rf_pr_describe_scsi_status(unsigned host, unsigned status, const uint8_t *s
 /* Describe the positive result `r` of a linux/pr.h ioctl or an NVMe command. */
 void rf_pr_describe_nvme_status(int r, char *text, size_t bytes);
 
+#define RF_PR_ERRORS_UNKNOWN UINT32_MAX
+
 struct rf_pr_blockdev {
 	char name[64]; /* The device name is relative to /dev. */
 	uint32_t major, minor;
@@ -457,7 +490,10 @@ struct rf_pr_blockdev {
 	 * out.
 	 */
 	bool is_offline;
-	bool is_multipath; /* The disk is a path of a multipath device. */
+	dev_t map; /* The multipath device to which the path belongs, or 0. */
+	/* The number of failed commands, or RF_PR_ERRORS_UNKNOWN. It is 0 with NVMe. */
+	uint32_t errors;
+	bool is_passive; /* The target port is in an ALUA state that accepts no data. */
 };
 
 /*
@@ -467,10 +503,6 @@ struct rf_pr_blockdev {
 int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], char *err,
 			 size_t err_bytes);
-
-/* Add to `caps` the properties of a SCSI path that sysfs shows and that only pools need. */
-void rf_pr_read_attachment(const char *sysfs, const struct rf_pr_blockdev *node,
-			   struct rf_pr_caps *caps);
 
 /*
  * Add the SCSI disks that have the same WWID as node[0] but are not part of the multipath
@@ -491,6 +523,19 @@ struct rf_pr_dev *rf_pr_dev_create(const char *path, bool (*urgent)(void));
 void rf_pr_dev_free(struct rf_pr_dev *dev);
 /* Select the reservation type and the command handling of a pool, before the first command. */
 void rf_pr_dev_use_for_pool(struct rf_pr_dev *dev);
+void rf_pr_dev_set_drain(struct rf_pr_dev *dev, enum rf_array_drain drain);
+/*
+ * Keep this host from sending commands that the array does not fence. Return false if that has
+ * failed on a path.
+ */
+bool rf_pr_dev_restrict_commands(struct rf_pr_dev *dev);
+/*
+ * Start or stop holding back the paths whose sessions reconnect (path_guard.h). Call this after
+ * each check and each change of the leadership.
+ */
+void rf_pr_dev_guard_paths(struct rf_pr_dev *dev, bool is_registered);
+/* Return the disk of a listed path. */
+const struct rf_pr_blockdev *rf_pr_dev_get_blockdev(const struct rf_pr_dev *dev, uint64_t path);
 /*
  * Make each command wait for its own path even if another path is available. `ringfence doctor`
  * needs the result of every path.

@@ -51,12 +51,6 @@
 #define RESET_NO_ESCALATE 0x100
 
 enum {
-	MODE_SENSE_10 = 0x5a,
-	NO_BLOCK_DESCRIPTORS = 0x08,
-	CONTROL_PAGE = 0x0a,
-	MODE_BYTES = 64
-};
-enum {
 	PR_IN = 0x5e,
 	PR_IN_READ_KEYS = 0,
 	PR_IN_READ_RESERVATION = 1,
@@ -80,8 +74,6 @@ static const char *get_command_name(const uint8_t *cdb)
 					  [PR_OUT_PREEMPT] = "PREEMPT",
 					  [PR_OUT_PREEMPT_ABORT] = "PREEMPT AND ABORT"};
 
-	if (cdb[0] == MODE_SENSE_10)
-		return "MODE SENSE";
 	return cdb[0] == PR_IN ? in[cdb[1]] : out[cdb[1]];
 }
 
@@ -228,26 +220,6 @@ static bool may_be_truncated(const uint8_t *data)
 	return rf_big_endian(data + 4, 4) > IN_BYTES - DESCRIPTOR_BYTES_MAX;
 }
 
-/*
- * Determine how a pool can abort commands on this array. Appliances change the vendor name of
- * Linux's target, so its default setting TAS = 1 also counts. With that setting, any array
- * reports an aborted command to its host, which then repeats the command at once.
- */
-static enum rf_pr_status read_abort_caps(struct rf_pr_dev_path *p, struct rf_pr_caps *caps)
-{
-	uint8_t cdb[10] = {MODE_SENSE_10, NO_BLOCK_DESCRIPTORS, CONTROL_PAGE};
-	size_t received = 0;
-	bool has_tas = false;
-	enum rf_pr_status s =
-		send_scsi_command(p, cdb, SG_DXFER_FROM_DEV, p->data, MODE_BYTES, &received);
-
-	if (s == RF_PR_OK && rf_pr_parse_control_page(p->data, received, &has_tas))
-		return RF_PR_FAILED;
-	caps->may_abort_by_holder = has_tas;
-	rf_pr_read_attachment("/sys", &p->blockdev, caps);
-	return s == RF_PR_UNSUPPORTED ? RF_PR_OK : s;
-}
-
 enum rf_pr_status rf_pr_scsi_read_caps(struct rf_pr_dev_path *p, struct rf_pr_caps *caps)
 {
 	size_t received = 0;
@@ -256,9 +228,7 @@ enum rf_pr_status rf_pr_scsi_read_caps(struct rf_pr_dev_path *p, struct rf_pr_ca
 	memset(caps, 0, sizeof(*caps));
 	if (s == RF_PR_OK && rf_pr_parse_caps(p->data, received, caps))
 		return RF_PR_FAILED;
-	return p->is_pool && (s == RF_PR_OK || s == RF_PR_UNSUPPORTED)
-		       ? read_abort_caps(p, caps)
-		       : s;
+	return s;
 }
 
 enum rf_pr_status rf_pr_scsi_read_state(struct rf_pr_dev_path *p, struct rf_pr_state *state,
@@ -267,7 +237,7 @@ enum rf_pr_status rf_pr_scsi_read_state(struct rf_pr_dev_path *p, struct rf_pr_s
 	enum rf_pr_status s = RF_PR_UNSUPPORTED;
 	size_t received;
 
-	if (!p->lacks_full_status) {
+	if (!p->lacks_full_status && !p->job.avoids_full_status) {
 		++*commands;
 		s = send_pr_in(p, PR_IN_READ_FULL_STATUS, &received);
 		if (s == RF_PR_OK && may_be_truncated(p->data))
@@ -282,7 +252,7 @@ enum rf_pr_status rf_pr_scsi_read_state(struct rf_pr_dev_path *p, struct rf_pr_s
 	s = send_pr_in(p, PR_IN_READ_KEYS, &received);
 	if (s != RF_PR_OK)
 		return s;
-	p->lacks_full_status = true;
+	p->lacks_full_status |= !p->job.avoids_full_status;
 	if (rf_pr_parse_keys(p->data, received, state))
 		return RF_PR_FAILED;
 	++*commands;

@@ -223,11 +223,14 @@ enum rf_link_result rf_target_connect(struct target *t, struct rf_link *l)
  * Open a spare connection to the NBD server to speed up an expected takeover. If this node does
  * not become leader, the next periodic probe uses the connection and closes it.
  */
-void rf_target_preconnect(void *state)
+void rf_target_preconnect(void *state, const struct rf_fence_request *request)
 {
 	struct target *t = state;
 	struct rf_link l;
 
+	(void)request;
+	if (rf_fencer_has_request())
+		return;
 	rf_target_init_link(t, &l, true);
 	if (!take_spare_connection(t, &l) && rf_link_connect(&l, t->uri) == RF_LINK_OK)
 		t->spare_ms = rf_fencer_now_ms();

@@ -147,7 +147,7 @@ void rf_target_make_export_name(struct target *t, const struct rf_conn *c,
  */
 void rf_target_init_link(const struct target *t, struct rf_link *l, bool can_yield);
 /* Open the next connection to the NBD server in advance (rf_driver.expect). */
-void rf_target_preconnect(void *state);
+void rf_target_preconnect(void *state, const struct rf_fence_request *request);
 /* Connect to the NBD server and record whether it is reachable. */
 enum rf_link_result rf_target_connect(struct target *t, struct rf_link *l);
 /* Connect through the initialized link `l` and read the status export. */

@@ -5,7 +5,7 @@
 #   make check-sim-reservation                    Run 10,000 seeds, and disable each rule once.
 
 RF_RESERVE_WRAPS := __poll_chk clock_gettime close fcntl fstat ioctl nanosleep open poll \
-	read recv rf_pr_parse_full_status rf_pr_parse_keys rf_pr_parse_nvme rf_pr_preempt_older rf_pr_acquire send stat timerfd_create \
+	read recv rf_array_describe rf_pr_parse_full_status rf_pr_parse_keys rf_pr_parse_nvme rf_pr_preempt_older rf_pr_acquire send stat timerfd_create \
 	timerfd_settime
 
 # Product files are listed by name, because the simulator replaces some of their neighbours and
@@ -14,8 +14,9 @@ $(eval $(call rf_program,rf-sim-reservation,$(call rf_sources,tests/sim/reservat
 	$(addprefix fence/fencer/,driver.c multi_device.c page_cache.c params.c) \
 	$(addprefix fence/fencer/chain/,capabilities.c chain.c job.c method.c) \
 	$(addprefix fence/fencer/reservation/,aborts.c acquire.c commands.c device.c drain.c driver.c \
-		monitor.c nvme.c parse.c pool_evict.c pool_lease.c pool_paths.c probe.c queue_probe.c scsi.c) \
-	daemon/lib/format/fence_caps.c))
+		monitor.c nvme.c parse.c pool_evict.c pool_lease.c pool_paths.c queue_probe.c scsi.c sessions.c probe.c) \
+	daemon/lib/format/fence_caps.c $(call rf_sources,daemon/lib/array) \
+	$(addprefix daemon/lib/sys/,block.c sysfs.c)))
 $(B)/bin/rf-sim-reservation: private LDLIBS += $(RF_RESERVE_WRAPS:%=-Wl,--wrap=%)
 
 .PHONY: sim-reservation sim-reservation-mutants check-sim-reservation

@@ -84,6 +84,9 @@ void fault_mix_draw(void)
 		make_stalling();
 	mix.other_luns_us = mix.grace_ms * MS / 2;
 	mix.aborts_by_key = !mix.nvme && rng_below(&sim_rng, 2);
+	mix.forgets_sessions = !mix.nvme && !mix.aborts_by_key && rng_below(&sim_rng, 2);
+	mix.aborts_locally = !mix.aborts_by_key && !mix.stall_us && !rng_below(&sim_rng, 6);
+	mix.has_releases = !is_pool && !rng_below(&sim_rng, 3);
 	if (is_pool)
 		adapt_to_pool();
 	/* A command whose response is lost may arrive up to a grace period late. */
@@ -97,7 +100,8 @@ void fault_mix_describe(void)
 	printf("hosts=%u chain=%s paths=%u %s kernel=%s abort=%s full_status=%d aptpl=%d "
 	       "grace=%u "
 	       "check=%u "
-	       "wrong_ppm=%u claim_ms=%u fault_ms=%u by_key=%d stall_ms=%u depth=%u\n",
+	       "wrong_ppm=%u claim_ms=%u fault_ms=%u by_key=%d stall_ms=%u depth=%u "
+	       "forgets=%d local_abort=%d releases=%d\n",
 	       mix.hosts,
 	       mix.chained ? "no"
 	       : mix.gate  ? "reservation,gate"
@@ -106,7 +110,7 @@ void fault_mix_describe(void)
 	       aborts[mix.abort], mix.full_status, mix.aptpl, mix.grace_ms, mix.check_ms,
 	       mix.command_fault_ppm, (unsigned)(mix.claim_us / MS),
 	       (unsigned)(mix.fault_us / MS), mix.aborts_by_key, (unsigned)(mix.stall_us / MS),
-	       mix.depth);
+	       mix.depth, mix.forgets_sessions, mix.aborts_locally, mix.has_releases);
 }
 
 static struct host *any_host(void)
@@ -129,28 +133,11 @@ static void on_claim_timer(void *who, uint64_t arg)
 			       on_claim_timer, NULL, 0);
 }
 
-static void restore_path(void *who, uint64_t new_session)
-{
-	struct path *p = who;
-
-	if (!p->cut)
-		return;
-	trace("host %u: path %u is back%s", p->host->number + 1, p->minor,
-	      new_session ? ", another session and disk" : "");
-	p->cut = p->is_offline = false;
-	if (!new_session || (is_pool && target_is_full()))
-		return;
-	p->nexus = target_login(p->host);
-	target_forget_known_key(p->nexus);
-	p->diskseq += 100;
-}
-
 static void cut_path(struct path *p)
 {
-	trace("host %u: path %u is cut", p->host->number + 1, p->minor);
-	p->cut = true;
-	schedule_event(rng_scale(&sim_rng, 10 * MS, 3 * SECOND), restore_path, p,
-		       rng_below(&sim_rng, 2));
+	path_cut(p);
+	schedule_event(rng_scale(&sim_rng, 10 * MS, 3 * SECOND), path_restore, p,
+		       rng_below(&sim_rng, mix.forgets_sessions ? 8 : 2) == 0);
 }
 
 static void on_fault_timer(void *who, uint64_t arg)
@@ -198,6 +185,11 @@ void faults_begin(void)
 	faults_ended = false;
 	schedule_event(rng_below(&sim_rng, 100 * MS), on_claim_timer, NULL, 0);
 	schedule_event(rng_below(&sim_rng, mix.fault_us), on_fault_timer, NULL, 0);
+}
+
+bool faults_have_ended(void)
+{
+	return faults_ended;
 }
 
 void faults_end(void)

@@ -79,6 +79,8 @@ static void serve_next_request(struct host *h)
 
 	memmove(h->queue, h->queue + 1, --h->queued * sizeof(q));
 	trace("host %u: verb %u epoch %lu", h->number + 1, q.verb, (unsigned long)q.epoch);
+	rf_driver_reservation.expect(
+		h->state, &(struct rf_fence_request){.released_epoch = h->released_epoch});
 	/*
 	 * Simulate the takeovers of other LUNs, which take from no time to more than the grace
 	 * period.
@@ -148,11 +150,13 @@ void fencer_starts(struct host *h)
 
 void fencer_dies(struct host *h)
 {
+	h->is_dying = true;
 	pool_stop_fencers(h);
 	fiber_end(&h->fencer);
 	if (h->state)
 		rf_driver_reservation.stop(h->state);
 	h->state = NULL;
+	h->is_dying = false;
 	h->died_at = now;
 	for (unsigned i = 0; i < mix.paths; i++)
 		target_forget_known_key(h->path[i].nexus);
@@ -235,6 +239,8 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 
 	if (is_exclusion_proof(r))
 		oracle_granted(h, r->epoch);
+	if (is_exclusion_proof(r) && r->epoch == h->epoch && !h->is_revoking)
+		h->revoked = 0;
 	h->waited |= strstr(r->text, "waited for the grace period") != NULL;
 	if (!h->epoch || epoch != h->epoch || (!r->verb && r->id == RF_FENCE_HELLO_ID))
 		return;
@@ -243,6 +249,7 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 		report_violation("host %u leads through its gate while its abort is pending",
 				 h->number + 1);
 	if (r->verb == RF_FENCE_REVOKE) {
+		h->revoked = mix.has_releases ? h->epoch : 0;
 		h->epoch = 0;
 		h->leads = h->is_revoking = false;
 	} else if (!r->verb || r->result == RF_FENCE_STALE) {
@@ -273,10 +280,24 @@ void fencer_restarts(struct host *h)
 		schedule_renewal(h);
 }
 
+void host_before_restore(struct host *h)
+{
+	if (faults_have_ended() || rng_below(&sim_rng, 2))
+		return;
+	host_claims(&hosts[(h->number + 1) % mix.hosts]);
+	trace("host %u: is paused before a REGISTER", h->number + 1);
+	h->frozen_until = now + rng_scale(&sim_rng, MS, 5 * SECOND);
+	fiber_sleep(0);
+}
+
 void host_claims(struct host *h)
 {
 	if (h->epoch)
 		return;
+	h->released_epoch = 0;
+	for (const struct host *old = hosts; old < hosts + mix.hosts; old++)
+		if (old->revoked == epochs && !old->in_flight && !old->queued_writes)
+			h->released_epoch = epochs;
 	h->epoch = ++epochs;
 	h->tries = 0;
 	oracle_claimed(h->epoch);

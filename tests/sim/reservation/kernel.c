@@ -89,6 +89,7 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 						  .minor = p->minor,
 						  .diskseq = p->diskseq,
 						  .is_nvme = mix.nvme,
+						  .errors = mix.nvme ? 0 : p->errors,
 						  .is_offline = p->is_offline};
 		snprintf(node[i].name, sizeof(node[i].name), "%u", p->minor);
 	}
@@ -166,8 +167,6 @@ static int sg_io(struct path *p, struct sg_io_hdr *io)
 	struct result r;
 	size_t bytes;
 
-	if (cdb[0] == 0x5a)
-		o = (struct pr_command){.in = true, .action = IN_CONTROL_PAGE};
 	if (!o.in) {
 		o.key = load_be64(out);
 		o.other = load_be64(out + 8);
@@ -446,11 +445,4 @@ int __wrap_nanosleep(const struct timespec *t, struct timespec *left)
 	(void)left;
 	fiber_sleep((uint64_t)t->tv_sec * SECOND + (uint64_t)t->tv_nsec / 1000);
 	return 0;
-}
-
-void rf_pr_read_attachment(const char *sysfs, const struct rf_pr_blockdev *node,
-			   struct rf_pr_caps *caps)
-{
-	(void)sysfs, (void)node;
-	caps->can_reset = mix.can_reset;
 }

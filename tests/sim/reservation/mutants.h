@@ -13,8 +13,10 @@
 	x(CHAIN_BLOCKED) \
 	x(CHAIN_LATE) \
 	x(CHAIN_OLD_GATE) \
+	x(PR_DISTRUST) \
 	x(PR_DRAIN) \
 	x(PR_FREE) \
+	x(PR_HOLD) \
 	x(PR_IN_PLACE) \
 	x(PR_KEY_CHANGE) \
 	x(PR_OTHER_ABORT) \
@@ -35,6 +37,8 @@
 	x(PR_QUEUE) \
 	x(PR_READ_ONLY) \
 	x(PR_REGISTRANT) \
+	x(PR_RELEASED) \
+	x(PR_RESTORE) \
 	x(PR_STAY_REGISTERED) \
 	x(PR_WAIT_RESTART) \
 	x(PR_UNCLEAR) \

@@ -129,7 +129,7 @@ void oracle_landed(const struct admission *a)
 			continue;
 		if (a->free && forgot_at > grants[i].looked_at) {
 			counters.forgotten++;
-		} else if (!a->free && registered_late(a)) {
+		} else if (!a->free && !a->restored && registered_late(a)) {
 			counters.late++;
 		} else if (a->raced) {
 			counters.raced++;

@@ -233,7 +233,7 @@ void pool_check_write(const struct admission *a, uint64_t forgot_at)
 	/* An array that loses its keys fences no host (ringfence-reservation(7)). */
 	if (forgot_at && (a->free || forgot_at >= l->used_since[epoch]))
 		counters.forgotten++;
-	else if (!a->free && !a->epoch && !a->registered_free)
+	else if (!a->free && !a->epoch && !a->registered_free && !a->restored)
 		counters.late++; /* A paused `ringfence doctor` has registered its test key. */
 	else
 		report_violation("a write of host %u, epoch %lu, admitted %.3f ms before, "
@@ -299,6 +299,8 @@ void pool_check_recovery(void)
 	end_lease(&hosts[0]);
 	await(can_all_hosts_write, "let a host rejoin");
 	epoch = hosts[1].user_epoch;
+	check_returning_paths(&hosts[1]);
+	check_idle_array();
 	if (!rng_below(&sim_rng, 16))
 		interrupt_storage();
 	hosts[0].frozen_until = now + 300 * SECOND;

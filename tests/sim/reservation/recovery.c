@@ -90,7 +90,7 @@ void check_recovery(void)
 		if (!h->leads)
 			report_violation("all is well, and host %u is not granted epoch %lu",
 					 h->number + 1, (unsigned long)h->epoch);
-		else if (n && h->waited && mix.abort == ABORT_GOOD)
+		else if (n && h->waited && mix.abort == ABORT_GOOD && !mix.aborts_locally)
 			report_violation("all is well, and host %u waited the grace",
 					 h->number + 1);
 		else if (h->queued_commands)
@@ -99,5 +99,9 @@ void check_recovery(void)
 		else
 			check_only_leader_writes(h);
 		check_visible_epoch(h);
+		if (n) {
+			check_returning_paths(h);
+			check_idle_array();
+		}
 	}
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ringfence/reservation.h"
 #include "world.h"
 
 #define ATTEMPTS_MAX 256u
@@ -57,6 +58,7 @@ static void on_command_arrival(void *who, uint64_t answered)
 
 	a->in_transit = false;
 	counters.commands++;
+	counters.changes += !a->command.in;
 	target_serve(a->nexus, &a->command, &a->result.response);
 	trace("  target: host %u.%u %s%u %016lx %016lx -> %02x/%x/%02x%s", a->host->number + 1,
 	      a->nexus, a->command.in ? "in " : "out ", a->command.action, a->command.key,
@@ -104,17 +106,22 @@ bool scsi_has_orphaned_register(const struct host *h)
 {
 	for (const struct attempt *a = attempts; a < attempts + ATTEMPTS_MAX; a++)
 		if (a->in_transit && a->host == h && a->fiber->run_id != a->run_id &&
-		    !a->command.in && a->command.action == OUT_REGISTER)
+		    !a->command.in && a->command.action == OUT_REGISTER &&
+		    (is_pool || rf_pr_key_test(a->command.other)))
 			return true;
 	return false;
 }
 
 void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 {
+	bool restores = p->is_held && p->host->is_guarded && !o->in &&
+			o->action == OUT_REGISTER && !o->key;
 	struct attempt *a;
 
 	if (is_pool && !o->in && o->action == OUT_REGISTER && !o->key)
 		pool_before_register(p->host);
+	if (restores && !is_pool)
+		host_before_restore(p->host);
 	a = new_attempt();
 	*a = (struct attempt){.waited_for = true,
 			      .fiber = running,
@@ -123,6 +130,7 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 			      .nexus = p->nexus,
 			      .command = *o};
 	a->command.keys_read_at = running->host->preempt_keys_read_at;
+	a->command.restores = restores;
 	a->queued = one_at_a_time && comes_second(a);
 	running->host->queued_commands += a->queued;
 	if (p->cut) {
@@ -137,5 +145,6 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 	}
 	fiber_wait();
 	*r = a->result;
+	p->errors += r->host || r->response.status;
 	a->waited_for = false;
 }

@@ -32,6 +32,7 @@ struct nexus {
 	/* This is the known epoch at the time when another host removed the key. */
 	uint64_t taken;
 	uint64_t epoch_since; /* The key got its current epoch at this time. */
+	bool restored;        /* The key was registered on a held path. */
 	bool registered_free; /* No reservation existed at epoch_since. */
 	/* During this interval, the nexus's abort waits for a stalled write. */
 	uint64_t aborts_since, aborts_until;
@@ -93,6 +94,11 @@ unsigned target_login(struct host *host)
 bool target_is_full(void)
 {
 	return t.count == NEXUS_MAX;
+}
+
+bool target_is_nearly_full(void)
+{
+	return t.count + PATHS_MAX > NEXUS_MAX;
 }
 
 bool target_lets_write(unsigned nexus)
@@ -168,8 +174,10 @@ static void do_register(unsigned n, const struct pr_command *o, struct pr_respon
 	/* On NVMe, a restored path shares the registration of the host's other paths. */
 	a->restored_key =
 		!x->key && o->other && x->taken == rf_pr_key_epoch(o->other) && !mix.nvme;
-	if (!x->key)
+	if (!x->key) {
 		x->since = now;
+		x->restored = o->restores;
+	}
 	if (t.holder == (int)n)
 		note_key_change(x, o->other);
 	if (!rf_pr_key_same(x->key, o->other)) {
@@ -274,7 +282,7 @@ static void do_preempt(unsigned n, const struct pr_command *o, struct pr_respons
 		set_scsi_status(a, SAM_CONFLICT, 0, 0, 0);
 		return;
 	}
-	if (o->action == OUT_PREEMPT_ABORT)
+	if (o->action == OUT_PREEMPT_ABORT && !mix.aborts_locally)
 		a->takes_us = abort_writes(n, o->other);
 	for (unsigned i = 0; i < t.count; i++) {
 		if (t.nexus[i].key != o->other || i == n)
@@ -378,12 +386,9 @@ static void serve_in(const struct pr_command *o, struct pr_response *a)
 		append_be(a, 0xea01, 2);
 		append_be(a, 0, 2);
 		return;
-	case IN_CONTROL_PAGE: /* The Linux target sets the TAS bit. */
-		append_be(a, 0, 8);
-		append_be(a, 0x0a0a, 2);
-		append_be(a, mix.aborts_by_key ? 0x40 : 0, 4);
-		return;
 	case 3:
+		if (mix.aborts_by_key)
+			report_violation("READ FULL STATUS can crash the Linux target");
 		if (mix.full_status)
 			put_keys(a, true);
 		else
@@ -461,6 +466,7 @@ bool target_write(unsigned n, uint64_t submitted, uint64_t lands_in)
 	}
 	if (!target_lets_write(n)) {
 		counters.refused++;
+		x->host->refused++;
 		return false;
 	}
 	while (w < t.write + WRITES_MAX && w->used)
@@ -479,6 +485,7 @@ bool target_write(unsigned n, uint64_t submitted, uint64_t lands_in)
 							   ? rf_pr_key_epoch(x->key)
 							   : 0,
 					  .free = t.holder < 0,
+					  .restored = x->restored,
 					  .registered_free = x->registered_free}};
 	/* The writes of other registrants are covered by the grace period only. */
 	w->stalls = mix.stall_us && holder && (is_pool || x->key == holder) &&

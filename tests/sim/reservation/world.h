@@ -86,7 +86,10 @@ struct fault_mix {
 	 * does.
 	 */
 	bool aborts_by_key;
-	bool can_reset; /* The hosts can send a logical unit reset. */
+	bool aborts_locally;   /* An abort misses all writes, and reservation-drain is wait. */
+	bool forgets_sessions; /* Each reconnection creates a nexus without a registration. */
+	bool has_releases;     /* A host stops writing when it has revoked its epoch. */
+	bool can_reset;        /* The hosts can send a logical unit reset. */
 	/* A write may stall in the target for this long. 0 disables stalls. */
 	uint64_t stall_us;
 	unsigned depth;    /* A host has at most this many writes in flight. */
@@ -135,9 +138,7 @@ enum action {
 	OUT_PREEMPT = 4,
 	OUT_PREEMPT_ABORT = 5,
 	OUT_REGISTER_IGNORE = 6,
-	/* These two commands are not reservation commands, but take the same route. */
-	OUT_RESET = 32,
-	IN_CONTROL_PAGE = 33,
+	OUT_RESET = 32, /* This is not a reservation command, but takes the same route. */
 };
 
 struct pr_command {
@@ -145,6 +146,7 @@ struct pr_command {
 	unsigned action, type;
 	uint64_t key, other;
 	bool aptpl;
+	bool restores; /* The command registers a path that the guard of a leader holds. */
 	uint64_t keys_read_at; /* A preempt is based on the keys that were read at this time. */
 };
 
@@ -165,6 +167,7 @@ void target_begin(void);
 /* Creates an I_T nexus for a session that the target treats as new, and returns its index. */
 unsigned target_login(struct host *host);
 bool target_is_full(void);
+bool target_is_nearly_full(void);
 void target_serve(unsigned nexus, const struct pr_command *o, struct pr_response *a);
 /* Records that the host has received the response to this command. */
 void target_response_seen(unsigned nexus, const struct pr_command *o,
@@ -187,6 +190,8 @@ struct path {
 	uint64_t diskseq;
 	bool cut;        /* The path has lost its session. */
 	bool is_offline; /* The kernel has detected the loss of the session. */
+	bool is_held;    /* The multipath device sends no data to the path. */
+	uint32_t outages, errors, writes_in_transit;
 };
 
 /* Holds the result of one attempt to run a command. `host` is the Linux DID_* code. */
@@ -222,9 +227,16 @@ struct host {
 	uint64_t preempt_keys_read_at;
 	/* The following fields model the block layer. */
 	unsigned in_flight, queued_writes;
-	bool is_read_only;      /* This is the kernel's read-only flag for the device. */
-	uint64_t stalled_until; /* The request queue delays all requests until this time. */
-	uint64_t idle_at;       /* The driver last found no write in flight at this time. */
+	unsigned refused; /* Counts the writes that ended in a reservation conflict. */
+	bool is_guarded;  /* The path guard holds each path that fails. */
+	bool is_dying;    /* The fencer is being killed, so its cleanup has no effect. */
+	/* The gate has been closed since the host revoked this epoch. 0 means that it is open.
+	 */
+	uint64_t revoked;
+	uint64_t released_epoch; /* The previous epoch, if it was released before this claim. */
+	bool is_read_only;       /* This is the kernel's read-only flag for the device. */
+	uint64_t stalled_until;  /* The request queue delays all requests until this time. */
+	uint64_t idle_at;        /* The driver last found no write in flight at this time. */
 	/* The following fields model the fencer. */
 	uint64_t died_at; /* The previous fencer process died at this time. */
 	struct fiber fencer;
@@ -260,10 +272,22 @@ void writers_begin(void);
 void writers_wake(struct host *h);
 void faults_begin(void);
 void faults_end(void);
+bool faults_have_ended(void);
 void run_for(uint64_t us);
 void check_recovery(void);
 void doctors_begin(void);
 void doctor_start(struct host *h);
+
+/* sessions.c simulates paths that fail and return. */
+
+void path_cut(struct path *p);
+void path_restore(void *path, uint64_t is_new_disk);
+/* Checks that no reservation is changed while nothing happens. */
+void check_idle_array(void);
+/* Checks that a host that may write survives the reconnection of one or all sessions. */
+void check_returning_paths(struct host *h);
+/* May pause a leader that is about to register a held path, and start another takeover. */
+void host_before_restore(struct host *h);
 
 /* chained.c simulates several fences on one host. */
 
@@ -291,6 +315,7 @@ struct admission {
 	bool registered_free; /* No reservation existed when the key was registered. */
 	/* An assumption in ringfence-reservation(7) excludes this race. */
 	bool raced;
+	bool restored; /* The key was registered on a held path, which excludes a late key. */
 };
 void oracle_landed(const struct admission *a);
 void oracle_target_forgot(void);
@@ -314,6 +339,7 @@ void pool_check_recovery(void);
 
 struct sim_counters {
 	uint64_t grants, landed, refused, late, forgotten, raced, commands;
+	uint64_t changes; /* Counts the PERSISTENT RESERVE OUT commands. */
 };
 extern struct sim_counters counters;
 

@@ -18,8 +18,9 @@
 
 /* Describes a write on its way from the host to the target. */
 static struct transit {
-	const struct path *path; /* This pointer is NULL in an unused entry. */
+	struct path *path; /* This pointer is NULL in an unused entry. */
 	uint64_t submitted, lands_in;
+	uint32_t outages; /* This was the count of the path when the write was sent. */
 } transits[TRANSITS_MAX];
 
 void writers_begin(void)
@@ -32,8 +33,13 @@ static void on_write_arrival(void *who, uint64_t arg)
 	struct transit *w = who;
 
 	(void)arg;
-	if (w->path->cut || !target_write(w->path->nexus, w->submitted, w->lands_in))
+	w->path->writes_in_transit--;
+	/* A write on a failed session returns to the multipath device. */
+	if (w->path->cut || w->path->outages != w->outages ||
+	    !target_write(w->path->nexus, w->submitted, w->lands_in)) {
 		w->path->host->in_flight--;
+		w->path->errors++;
+	}
 	w->path = NULL;
 }
 
@@ -44,13 +50,17 @@ static void dispatch_write(void *who, uint64_t submitted)
 	struct host *h = who;
 	uint64_t lives = mix.short_writes ? MS : rng_edge(&sim_rng, MS, mix.grace_ms * MS);
 	uint64_t travels = rng_below(&sim_rng, 2) ? rng_below(&sim_rng, lives) : 50;
+	unsigned first = (unsigned)rng_below(&sim_rng, mix.paths);
+	struct path *p = &h->path[h->path[first].is_held ? (first + 1) % mix.paths : first];
 	struct transit *w = transits;
 
+	if (p->is_held)
+		return;
 	while (w->path)
 		if (++w == transits + TRANSITS_MAX)
 			return;
-	*w = (struct transit){&h->path[rng_below(&sim_rng, mix.paths)], submitted,
-			      lives - travels};
+	*w = (struct transit){p, submitted, lives - travels, p->outages};
+	p->writes_in_transit++;
 	h->in_flight++;
 	schedule_event(travels, on_write_arrival, w, 0);
 }
@@ -89,7 +99,7 @@ static void on_write_timer(void *who, uint64_t arg)
 	if (!may)
 		return;
 	if (h->frozen_until <= now && h->in_flight < mix.depth && (!is_pool || h->user_epoch) &&
-	    !(h->is_read_only && mix.are_programs))
+	    !h->revoked && !(h->is_read_only && mix.are_programs))
 		submit_write(h);
 	schedule_event(rng_scale(&sim_rng, 200, mix.write_us), on_write_timer, h, 0);
 }
@@ -153,5 +163,7 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 bool rf_pr_is_abort_marked(int fd)
 {
 	(void)fd;
-	return is_pool && scsi_has_orphaned_register(running->host);
+	/* A fencer that is being stopped runs outside its fiber. */
+	return running && (is_pool || mix.forgets_sessions) &&
+	       scsi_has_orphaned_register(running->host);
 }

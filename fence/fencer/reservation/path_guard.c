@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Implements path_guard.h with a thread, because the driver may be waiting for a command on the
+ * failed session. open-iscsi blocks the disks of a failed session, and waits for
+ * DefaultTime2Wait (2 s) before it logs in again. Within that time, the guard does this:
+ *
+ * - It fails the path in the multipath device, and keeps multipathd from reinstating it.
+ * - It makes the multipath device queue I/O for a while, because all paths may be held at once.
+ *
+ * Commands that are already queued on a blocked disk run as soon as the session is back. They
+ * return to the multipath device only if the session's recovery timeout expires first
+ * (session_recovery_timedout() in drivers/scsi/scsi_transport_iscsi.c). That timeout also
+ * applies to the other LUNs of the session, so it is shortened only for an array that is known
+ * to lose registrations.
+ *
+ * A file in STATE_DIR records each change, so that the next fencer process can undo it.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/block.h"
+#include "fence/fencer/driver.h"
+#include "multipath.h"
+#include "path_guard.h"
+#include "ringfence/error.h"
+
+#define STATE_DIR "/run/ringfence-paths"
+#define POLL_MS 100u
+/* I/O is queued for this long after a hold has begun, as with `no_path_retry 12`. */
+#define QUEUE_MS 60000u
+#define FAST_RECOVERY_S 1u
+/* This is the attribute recovery_tmo of a disk's session. */
+#define RECOVERY_TIMEOUT "device/../../iscsi_session/session*/recovery_tmo"
+
+struct guarded_path {
+	struct rf_pr_blockdev disk;
+	uint32_t outages;
+	bool is_down, is_held;
+	bool is_failed;   /* multipathd has confirmed that it leaves the path failed. */
+	bool is_admitted; /* The driver has ended the hold, but the path is not back yet. */
+	/* The recovery timeout of the session before it was shortened, or "". */
+	char recovery_s[16];
+};
+
+struct rf_pr_guard {
+	pthread_t thread;
+	pthread_mutex_t lock; /* This lock protects all members up to `is_stopping`. */
+	pthread_cond_t changed;
+	struct guarded_path path[RF_PR_PATHS_MAX];
+	unsigned count;
+	bool is_active, fails_fast, is_stopping;
+	/* The remaining members belong to the thread. */
+	uint64_t queue_until_ms;
+	bool is_queueing; /* The guard has made the multipath device queue I/O. */
+};
+
+static void format_marker(char path[64], const char *kind, dev_t device, uint64_t diskseq)
+{
+	snprintf(path, 64, STATE_DIR "/%s-%u:%u-%" PRIu64, kind, major(device), minor(device),
+		 diskseq);
+}
+
+static bool has_marker(const char *kind, dev_t device, uint64_t diskseq)
+{
+	char path[64];
+
+	format_marker(path, kind, device, diskseq);
+	return !access(path, F_OK);
+}
+
+/* A missing marker only costs a repair by hand after a crash, so errors are ignored. */
+static void set_marker(const char *kind, dev_t device, uint64_t diskseq, bool is_set)
+{
+	char path[64];
+
+	format_marker(path, kind, device, diskseq);
+	if (!is_set)
+		unlink(path);
+	else if (!mkdir(STATE_DIR, 0755) || errno == EEXIST)
+		(void)mknod(path, S_IFREG | 0644, 0);
+}
+
+static dev_t get_disk_number(const struct guarded_path *p)
+{
+	return makedev(p->disk.major, p->disk.minor);
+}
+
+static struct guarded_path *find_guarded_path(struct rf_pr_guard *g,
+					      const struct rf_pr_blockdev *disk)
+{
+	for (struct guarded_path *p = g->path; p < g->path + g->count; p++)
+		if (p->disk.diskseq == disk->diskseq && !strcmp(p->disk.name, disk->name))
+			return p;
+	return NULL;
+}
+
+/* multipathd sets the timeout again whenever it reloads a map, so each poll checks it. */
+static void adjust_recovery_timeout(struct guarded_path *p, const struct rf_block *disk,
+				    bool fails_fast)
+{
+	char text[sizeof(p->recovery_s)];
+
+	if (!fails_fast) {
+		if (*p->recovery_s && !rf_block_write(disk, RECOVERY_TIMEOUT, p->recovery_s))
+			*p->recovery_s = 0;
+	} else if (rf_block_read(disk, RECOVERY_TIMEOUT, text, sizeof(text)) &&
+		   (!strcmp(text, "off") || strtoul(text, NULL, 10) > FAST_RECOVERY_S) &&
+		   !rf_block_write(disk, RECOVERY_TIMEOUT, "1")) {
+		memcpy(p->recovery_s, text, sizeof(text));
+	}
+}
+
+/* Read the state of a path, and begin a hold if its session has failed. */
+static void poll_path(struct rf_pr_guard *g, struct guarded_path *p)
+{
+	struct rf_block disk;
+	bool is_down;
+
+	if (rf_block_find(&disk, "/sys", get_disk_number(p)))
+		return;
+	is_down = rf_block_read_path_state(&disk) != RF_BLOCK_PATH_WORKING;
+	if (is_down && !p->is_down) {
+		p->outages++;
+		p->is_admitted = false;
+	}
+	if (g->is_active && is_down && (!p->is_held || !p->is_down)) {
+		set_marker("held", get_disk_number(p), p->disk.diskseq, true);
+		p->is_held = true;
+		g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
+	}
+	p->is_down = is_down;
+	/* The kernel refuses to change the timeout of a failed session. */
+	if (!is_down)
+		adjust_recovery_timeout(p, &disk, g->is_active && g->fails_fast);
+}
+
+static void update_queueing(struct rf_pr_guard *g)
+{
+	dev_t map = g->path[0].disk.map;
+	bool is_needed = false;
+
+	for (unsigned i = 0; i < g->count; i++)
+		is_needed |= g->path[i].is_held;
+	is_needed &= g->is_active && rf_fencer_now_ms() < g->queue_until_ms;
+	if (is_needed && !rf_pr_multipath_is_queueing(map)) {
+		set_marker("queueing", map, 0, true);
+		g->is_queueing |= !rf_pr_multipath_set_queueing(map, true);
+	} else if (!is_needed && g->is_queueing && !rf_pr_multipath_set_queueing(map, false)) {
+		set_marker("queueing", map, 0, false);
+		g->is_queueing = false;
+	}
+}
+
+/* Fail or reinstate a held path. The lock is dropped meanwhile, so the paths can change. */
+static void apply_hold(struct rf_pr_guard *g, struct guarded_path *p)
+{
+	const struct guarded_path before = *p;
+	int rc;
+
+	/* A reload of the table reinstates all paths. */
+	if (!p->is_held ||
+	    (!p->is_admitted && p->is_failed && rf_pr_multipath_is_failed(&p->disk)))
+		return;
+	p->is_failed = false;
+	pthread_mutex_unlock(&g->lock);
+	rc = before.is_admitted ? rf_pr_multipath_reinstate(&before.disk)
+				: rf_pr_multipath_fail(&before.disk);
+	pthread_mutex_lock(&g->lock);
+	p = find_guarded_path(g, &before.disk);
+	if (!p || rc == -ETIMEDOUT || rc == -EAGAIN)
+		return;
+	if (rc)
+		fprintf(stderr,
+			"ringfence-fencer: %s: Failed to %s the path: %s. Check it with "
+			"`multipath -ll`.\n",
+			p->disk.name, before.is_admitted ? "reinstate" : "hold back",
+			rf_error_text(-rc));
+	p->is_failed = !rc && !before.is_admitted;
+	if (!p->is_failed) {
+		p->is_held = p->is_admitted = false;
+		set_marker("held", get_disk_number(p), p->disk.diskseq, false);
+	}
+}
+
+static bool has_work(const struct rf_pr_guard *g)
+{
+	bool is_pending = g->is_active || g->is_queueing;
+
+	for (unsigned i = 0; i < g->count; i++)
+		is_pending |= g->path[i].is_held || *g->path[i].recovery_s;
+	return g->count && is_pending;
+}
+
+static void *run_guard(void *arg)
+{
+	struct rf_pr_guard *g = arg;
+
+	pthread_mutex_lock(&g->lock);
+	for (bool is_last = false; !is_last;) {
+		while (!g->is_stopping && !has_work(g))
+			pthread_cond_wait(&g->changed, &g->lock);
+		is_last = g->is_stopping;
+		for (unsigned i = 0; i < g->count; i++)
+			poll_path(g, &g->path[i]);
+		/* Queueing must begin before the last path fails. */
+		update_queueing(g);
+		for (unsigned i = 0; i < g->count; i++)
+			apply_hold(g, &g->path[i]);
+		pthread_mutex_unlock(&g->lock);
+		if (!is_last)
+			usleep(POLL_MS * 1000);
+		pthread_mutex_lock(&g->lock);
+	}
+	pthread_mutex_unlock(&g->lock);
+	return NULL;
+}
+
+struct rf_pr_guard *rf_pr_guard_create(void)
+{
+	struct rf_pr_guard *g = calloc(1, sizeof(*g));
+
+	if (!g)
+		return NULL;
+	pthread_mutex_init(&g->lock, NULL);
+	pthread_cond_init(&g->changed, NULL);
+	if (!pthread_create(&g->thread, NULL, run_guard, g))
+		return g;
+	free(g);
+	return NULL;
+}
+
+void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_blockdev *paths,
+		       unsigned count, bool is_active, bool fails_fast)
+{
+	struct guarded_path current[RF_PR_PATHS_MAX];
+	unsigned n = 0;
+
+	pthread_mutex_lock(&g->lock);
+	for (const struct rf_pr_blockdev *disk = paths; disk < paths + count; disk++) {
+		const struct guarded_path *known = find_guarded_path(g, disk);
+		struct guarded_path *p = &current[n];
+
+		if (!disk->map)
+			continue;
+		*p = known ? *known : (struct guarded_path){0};
+		p->disk = *disk;
+		if (!known)
+			p->is_held = has_marker("held", get_disk_number(p), disk->diskseq);
+		n++;
+	}
+	if (n && !g->count)
+		g->is_queueing |= has_marker("queueing", current->disk.map, 0);
+	if (is_active && !g->is_active)
+		g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
+	memcpy(g->path, current, n * sizeof(*current));
+	g->count = n;
+	g->is_active = is_active;
+	g->fails_fast = fails_fast;
+	pthread_cond_signal(&g->changed);
+	pthread_mutex_unlock(&g->lock);
+}
+
+/* Return true unless sysfs shows that the disk has no write in flight. */
+static bool may_have_writes(const struct rf_pr_blockdev *path)
+{
+	struct rf_block disk;
+
+	return rf_block_find(&disk, "/sys", makedev(path->major, path->minor)) ||
+	       !rf_block_matches(&disk, "inflight", "* 0");
+}
+
+struct rf_pr_hold rf_pr_guard_get_hold(struct rf_pr_guard *g, const struct rf_pr_blockdev *path)
+{
+	struct rf_pr_hold hold = {0};
+	const struct guarded_path *p;
+
+	pthread_mutex_lock(&g->lock);
+	p = find_guarded_path(g, path);
+	if (p)
+		hold = (struct rf_pr_hold){.outages = p->outages,
+					   .is_held = p->is_held && !p->is_admitted,
+					   .is_busy = !p->is_failed || p->is_down};
+	pthread_mutex_unlock(&g->lock);
+	hold.is_busy = hold.is_held && (hold.is_busy || !rf_pr_multipath_is_failed(path) ||
+					may_have_writes(path));
+	return hold;
+}
+
+void rf_pr_guard_admit(struct rf_pr_guard *g, const struct rf_pr_blockdev *path,
+		       uint32_t outages)
+{
+	struct guarded_path *p;
+
+	pthread_mutex_lock(&g->lock);
+	p = find_guarded_path(g, path);
+	if (p && p->is_held && p->outages == outages)
+		p->is_admitted = true;
+	pthread_mutex_unlock(&g->lock);
+}
+
+void rf_pr_guard_destroy(struct rf_pr_guard *g)
+{
+	pthread_mutex_lock(&g->lock);
+	g->is_active = false;
+	g->is_stopping = true;
+	pthread_cond_signal(&g->changed);
+	pthread_mutex_unlock(&g->lock);
+	pthread_join(g->thread, NULL);
+	free(g);
+}

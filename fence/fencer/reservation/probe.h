@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Declares the functions that the probe (probe.c) shares with the array test (array_test.c). */
+#ifndef RF_FENCE_FENCER_RESERVATION_PROBE_H
+#define RF_FENCE_FENCER_RESERVATION_PROBE_H
+
+#include "reservation.h"
+
+struct probe_run {
+	const struct rf_pr_probe *probe;
+	uint64_t id[RF_PR_PATHS_MAX];
+	/* `register_status` holds the result of the REGISTER on each path. */
+	enum rf_pr_status register_status[RF_PR_PATHS_MAX];
+	unsigned path_count;
+	struct rf_pr_state state;
+};
+
+void rf_pr_probe_report(const struct probe_run *r, enum rf_pr_finding finding,
+			const char *advice, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
+void rf_pr_probe_report_fact(const struct probe_run *r, const char *name, unsigned value);
+const char *rf_pr_describe_status(enum rf_pr_status s);
+/* Fill in the paths. Report a failure and return false if there is none. */
+bool rf_pr_probe_list_paths(struct probe_run *r);
+/* Send a command, and repeat it after a unit attention. */
+enum rf_pr_status rf_pr_probe_send(const struct probe_run *r, unsigned path,
+				   enum rf_pr_verb verb, uint64_t own, uint64_t other);
+/* Read the keys and the reservation through one path into r->state. */
+enum rf_pr_status rf_pr_probe_read(struct probe_run *r, unsigned path);
+
+/* Implement `ringfence-fencer --examine`. Return 0 or -errno, with a message in `reply`. */
+int rf_pr_examine(char *const *params, struct rf_fence_reply *reply);
+
+#endif

@@ -1,0 +1,171 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Tests and restores the registration of a path whose session may have changed.
+ *
+ * Some arrays tie a registration to the session. After a reconnection, the key is still listed
+ * but the path's writes are rejected. Only a REGISTER shows this. That command rewrites the
+ * array's persistent state and can pause the LUN, so it is sent only after an event on the
+ * path.
+ */
+#include "sessions.h"
+#include "ringfence/rule.h"
+
+bool rf_pr_may_register_late(struct rf_pr *p)
+{
+	bool is_pending = p->ops->has_orphaned_abort(p->dev);
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		is_pending |= !rf_pr_collect_pending(p, i) && p->path[i].from != p->path[i].to;
+	if (is_pending)
+		rf_pr_expect_late_register(p);
+	return RF_RULE(PR_POOL_LATE, p->ops->now_ms(p->dev) < p->uncertain_until_ms);
+}
+
+/* A REGISTER that replaces a key with itself succeeds only on a path that has this key. */
+bool rf_pr_identify_path(struct rf_pr *p, unsigned path)
+{
+	uint64_t key = p->path[path].key;
+	enum rf_pr_status s = RF_PR_CONFLICT;
+
+	if (key)
+		s = rf_pr_send(p, path, RF_PR_REGISTER, key, key);
+	for (unsigned i = 0; s == RF_PR_CONFLICT && i < p->state.count; i++) {
+		uint64_t listed = p->state.key[i];
+
+		if (listed == key || !(rf_pr_is_lease_key(p, listed) || rf_pr_key_test(listed)))
+			continue;
+		key = listed;
+		s = rf_pr_send(p, path, RF_PR_REGISTER, key, key);
+	}
+	/* If there is no key to try, a read shows whether the path responds. */
+	if (!key) {
+		p->preferred_path = path;
+		return rf_pr_read_state(p) && p->preferred_path == path;
+	}
+	if (s != RF_PR_OK && s != RF_PR_CONFLICT)
+		return false;
+	p->path[path].key = s == RF_PR_OK ? key : 0;
+	return true;
+}
+
+bool rf_pr_set_path_key(struct rf_pr *p, unsigned path, uint64_t key)
+{
+	enum rf_pr_status s;
+
+	if (p->path[path].key == key)
+		return true;
+	if (rf_pr_may_register_late(p))
+		return false;
+	s = rf_pr_send(p, path, RF_PR_REGISTER, p->path[path].key, key);
+	if (s == RF_PR_OK)
+		p->path[path].key = key;
+	else if (s == RF_PR_FAILED)
+		rf_pr_expect_late_register(p);
+	return s == RF_PR_OK;
+}
+
+bool rf_pr_has_room(const struct rf_pr *p, unsigned registrations)
+{
+	return p->state.count + registrations <=
+	       p->ops->get_array(p->dev)->target.registrations_max;
+}
+
+/* Return true if a REGISTER is worth sending, because the path answers a read of the keys. */
+static bool is_path_responding(struct rf_pr *p, unsigned path)
+{
+	const struct rf_pr_path *w = &p->path[path];
+	struct rf_pr_state state;
+
+	return !w->condition.is_offline && p->ops->now_ms(p->dev) >= w->retry_ms &&
+	       rf_pr_read_path(p, path, &state) == RF_PR_OK;
+}
+
+bool rf_pr_is_path_due(struct rf_pr *p, unsigned path)
+{
+	const struct rf_pr_path *w = &p->path[path];
+
+	return !w->condition.is_held &&
+	       (w->key != p->held_key || w->confirmed_events != w->condition.events) &&
+	       is_path_responding(p, path);
+}
+
+/* Return true if the last read shows that no other host has preempted p->held_key. */
+static bool is_still_registered(const struct rf_pr *p)
+{
+	struct rf_pr_result a;
+
+	return p->state.is_reserved && rf_pr_has_key(p, p->held_key) &&
+	       (rf_pr_may_proceed(p, p->held_key, &a) || a.result != RF_FENCE_STALE);
+}
+
+/*
+ * Give a held path the key of this host again (rule PR_RESTORE).
+ *
+ * REGISTER cannot depend on other keys, and this host may be fenced at any moment. The path
+ * therefore gets a test key first, which every takeover and eviction removes. If the host's key
+ * is still listed afterwards, no fence has completed, and none can complete without finding
+ * this path's registration. Replacing the test key fails if it has been removed.
+ */
+static void register_held_path(struct rf_pr *p, unsigned path)
+{
+	uint64_t test_key =
+		rf_pr_key_for_test((uint64_t)p->node << 24 | (p->held_key & 0xffff) << 8);
+
+	if (RF_RULE(PR_RESTORE, !rf_pr_set_path_key(p, path, test_key) ||
+					!rf_pr_read_state(p) || !is_still_registered(p)))
+		return;
+	rf_pr_set_path_key(p, path, p->held_key);
+}
+
+static bool has_test_key(const struct rf_pr *p)
+{
+	for (unsigned i = 0; i < p->state.count; i++)
+		if (rf_pr_key_test(p->state.key[i]))
+			return true;
+	return false;
+}
+
+/* Admit a path, unless a test key could let it write after a fence (rule PR_HOLD). */
+static void admit_path(struct rf_pr *p, unsigned path)
+{
+	if (!RF_RULE(PR_HOLD, rf_pr_key_test(p->path[path].key) || rf_pr_may_register_late(p)))
+		p->ops->admit_path(p->dev, p->path[path].id);
+}
+
+void rf_pr_admit_held_paths(struct rf_pr *p)
+{
+	/* An earlier fencer process may have left a test key on a path. */
+	for (unsigned i = 0; !has_test_key(p) && i < p->path_count; i++)
+		if (p->path[i].condition.is_held && !p->path[i].is_pending)
+			admit_path(p, i);
+}
+
+/* Return false if the path needs a new registration, but the array has no room for it. */
+static bool restore_held_path(struct rf_pr *p, unsigned path)
+{
+	const struct rf_pr_path *w = &p->path[path];
+	bool is_member = p->held_key && is_still_registered(p);
+
+	if ((is_member || has_test_key(p)) && !rf_pr_identify_path(p, path))
+		return true;
+	if (is_member && !w->key && !rf_pr_has_room(p, 1))
+		return false;
+	if (is_member && !rf_pr_key_same(w->key, p->held_key))
+		register_held_path(p, path);
+	if (rf_pr_key_test(w->key))
+		rf_pr_set_path_key(p, path, 0);
+	if (!is_member || rf_pr_key_same(w->key, p->held_key))
+		admit_path(p, path);
+	return true;
+}
+
+bool rf_pr_restore_held_paths(struct rf_pr *p)
+{
+	bool has_room = true;
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (p->path[i].condition.is_held && !rf_pr_may_register_late(p) &&
+		    is_path_responding(p, i) && rf_pr_read_state(p))
+			has_room &= restore_held_path(p, i);
+	return has_room;
+}

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Builds the commands of write_commands.h as passthrough commands, which reach the array even
+ * if they are disabled on this host (restrict.c). The layouts are those of the sd_setup_*()
+ * functions in drivers/scsi/sd.c and the nvme_setup_*() functions in drivers/nvme/host/core.c.
+ */
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/fs.h>
+#include <linux/nvme_ioctl.h>
+#include <scsi/sg.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "write_commands.h"
+
+#define TIMEOUT_MS 30000u
+#define UNMAP_BIT 0x08
+#define UNMAP_LIST_BYTES 24u
+#define NVME_DEALLOCATE_ZEROES (1u << 25)
+#define NVME_DEALLOCATE_RANGE (1u << 2)
+#define NVME_STATUS_DNR 0x4000
+
+struct block_range {
+	uint32_t first, count, block_bytes;
+};
+
+static void put_big_endian(uint8_t *to, uint32_t value, unsigned bytes)
+{
+	while (bytes--) {
+		to[bytes] = (uint8_t)value;
+		value >>= 8;
+	}
+}
+
+static enum rf_pr_status send_scsi_write(int fd, const struct rf_pr_write_form *form,
+					 struct block_range range, uint8_t *data)
+{
+	uint8_t cdb[16] = {form->opcode, form->deallocates ? UNMAP_BIT : 0}, sense[64] = {0};
+	uint8_t list[UNMAP_LIST_BYTES] = {0, UNMAP_LIST_BYTES - 2, 0, UNMAP_LIST_BYTES - 8};
+	struct sg_io_hdr io = {.interface_id = 'S',
+			       .dxfer_direction = range.count ? SG_DXFER_TO_DEV : SG_DXFER_NONE,
+			       .cmd_len = form->opcode & 0x80 ? 16 : 10,
+			       .mx_sb_len = sizeof(sense),
+			       .dxfer_len = range.count ? range.block_bytes : 0,
+			       .dxferp = data,
+			       .cmdp = cdb,
+			       .sbp = sense,
+			       .timeout = TIMEOUT_MS};
+
+	if (form->command == RF_ARRAY_UNMAP) {
+		cdb[8] = io.dxfer_len = sizeof(list);
+		io.dxferp = list;
+		put_big_endian(list + 12, range.first, 4);
+		put_big_endian(list + 16, range.count, 4);
+	} else if (io.cmd_len == 16) {
+		put_big_endian(cdb + 6, range.first, 4);
+		put_big_endian(cdb + 12, range.count, 2);
+	} else {
+		put_big_endian(cdb + 2, range.first, 4);
+		put_big_endian(cdb + 7, range.count, 2);
+	}
+	if (ioctl(fd, SG_IO, &io))
+		return RF_PR_FAILED;
+	return rf_pr_decode_scsi_status(io.host_status, io.status, sense, io.sb_len_wr);
+}
+
+static enum rf_pr_status send_nvme_write(int fd, const struct rf_pr_write_form *form,
+					 struct block_range range, uint8_t *data)
+{
+	/* A range has its attributes, its length and a 64-bit first block. */
+	uint32_t list[4] = {0, htole32(range.count), htole32(range.first)};
+	int r, nsid = ioctl(fd, NVME_IOCTL_ID);
+	struct nvme_passthru_cmd c = {.opcode = form->opcode, .nsid = (uint32_t)nsid};
+
+	if (nsid <= 0)
+		return RF_PR_FAILED;
+	if (form->command == RF_ARRAY_UNMAP) {
+		c.addr = (uintptr_t)list;
+		c.data_len = sizeof(list);
+		c.cdw11 = NVME_DEALLOCATE_RANGE;
+	} else if (range.count) {
+		c.cdw10 = range.first;
+		c.cdw12 = (range.count - 1) | (form->deallocates ? NVME_DEALLOCATE_ZEROES : 0);
+	}
+	if (form->command == RF_ARRAY_WRITE) {
+		c.addr = (uintptr_t)data;
+		c.data_len = range.block_bytes;
+	}
+	r = ioctl(fd, NVME_IOCTL_IO_CMD, &c);
+	return r < 0 ? RF_PR_FAILED : rf_pr_decode_nvme_status(r ? r | NVME_STATUS_DNR : 0, 0);
+}
+
+static int open_path(void *dev, uint64_t path, int flags)
+{
+	char name[80];
+
+	snprintf(name, sizeof(name), "/dev/%s", rf_pr_dev_get_blockdev(dev, path)->name);
+	return open(name, flags | O_CLOEXEC);
+}
+
+enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_write_form *form,
+				  uint32_t offset, uint8_t *data)
+{
+	enum rf_pr_status s = RF_PR_FAILED;
+	int size, fd = open_path(dev, path, O_RDONLY);
+
+	if (fd < 0)
+		return s;
+	if (!ioctl(fd, BLKSSZGET, &size) && size > 0 && size <= (int)RF_PR_WRITE_BYTES) {
+		/* The count is never 0 for WRITE SAME, which could mean the rest of the LUN. */
+		struct block_range range = {offset / (uint32_t)size,
+					    RF_PR_WRITE_BYTES / (uint32_t)size, (uint32_t)size};
+
+		if (form->command == RF_ARRAY_WRITE || form->command == RF_ARRAY_EMPTY_WRITE)
+			range.count = form->command == RF_ARRAY_WRITE;
+		s = form->is_nvme ? send_nvme_write(fd, form, range, data)
+				  : send_scsi_write(fd, form, range, data);
+	}
+	close(fd);
+	return s;
+}
+
+int rf_pr_transfer(void *dev, uint64_t path, bool is_write, uint32_t offset, uint8_t *data,
+		   size_t bytes)
+{
+	int rc, fd = open_path(dev, path, O_DIRECT | (is_write ? O_WRONLY : O_RDONLY));
+	ssize_t done;
+
+	if (fd < 0)
+		return -errno;
+	done = is_write ? pwrite(fd, data, bytes, offset) : pread(fd, data, bytes, offset);
+	rc = done < 0 ? -errno : 0;
+	close(fd);
+	return !rc && (size_t)done != bytes ? -ENOSPC : rc;
+}

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Runs the steps of the array test on a simulated target. This file replaces write_commands.c.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "fence/fencer/reservation/array_test.h"
+#include "fence/fencer/reservation/write_commands.h"
+#include "pr_target.h"
+
+static struct host first, second;
+static uint8_t medium[2 << 20];
+static bool has_silent_hole; /* WRITE SAME changes the medium but reports a conflict. */
+static char output[4096];
+
+static bool is_admitted(uint64_t path)
+{
+	return t.holder < 0 || t.key[path & 0xff];
+}
+
+enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_write_form *form,
+				  uint32_t offset, uint8_t *data)
+{
+	(void)dev;
+	if (form->command == RF_ARRAY_UNMAP)
+		return RF_PR_UNSUPPORTED;
+	if (is_admitted(path) || (has_silent_hole && form->command == RF_ARRAY_WRITE_SAME))
+		memcpy(medium + offset, data, form->command == RF_ARRAY_EMPTY_WRITE ? 0 : 512);
+	return is_admitted(path) ? RF_PR_OK : RF_PR_CONFLICT;
+}
+
+int rf_pr_transfer(void *dev, uint64_t path, bool is_write, uint32_t offset, uint8_t *data,
+		   size_t bytes)
+{
+	(void)dev;
+	assert_true(!is_write || is_admitted(path));
+	memcpy(is_write ? medium + offset : data, is_write ? data : medium + offset, bytes);
+	return 0;
+}
+
+static void record_finding(enum rf_pr_finding finding, const char *text, const char *advice)
+{
+	(void)finding, (void)advice;
+	snprintf(strchr(output, 0), 256, "FAIL %s\n", text);
+}
+
+static void record_fact(const char *name, unsigned value)
+{
+	snprintf(strchr(output, 0), 32, "%s %u\n", name, value);
+}
+
+static void run_step(struct host *h, const char *name)
+{
+	const struct rf_pr_probe probe = {.ops = &sim_ops,
+					  .dev = h,
+					  .key = rf_pr_key_for_test(0x4200),
+					  .report_finding = record_finding,
+					  .report_fact = record_fact};
+
+	rf_pr_run_test_step(&probe, name, 0);
+}
+
+static int begin(void **state)
+{
+	(void)state;
+	sim_begin();
+	host_start(&first, 1, 0, 2);
+	host_start(&second, 2, 4, 2);
+	memset(medium, 0, sizeof(medium));
+	has_silent_hole = false;
+	*output = 0;
+	return 0;
+}
+
+static void run_all_steps(void)
+{
+	static const uint64_t no_keys[NEXUS_MAX];
+	static const uint8_t zeros[sizeof(medium)];
+
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	run_step(&first, "preempt");
+	run_step(&second, "write");
+	run_step(&first, "finish");
+	assert_memory_equal(t.key, no_keys, sizeof(no_keys));
+	assert_int_equal(t.holder, -1);
+	assert_memory_equal(medium, zeros, sizeof(medium));
+}
+
+static void correct_array_passes(void **state)
+{
+	(void)state;
+	run_all_steps();
+	assert_non_null(strstr(output, "ABORT 1\nREJECTED 0\n"));
+	assert_non_null(strstr(output, "REJECTED 1\n"));
+	assert_null(strstr(output, "REJECTED 2\n"));
+	assert_null(strstr(output, "ACCEPTED"));
+	assert_null(strstr(output, "FAIL"));
+}
+
+static void medium_outweighs_the_status(void **state)
+{
+	(void)state;
+	has_silent_hole = t.no_abort_illegal = true;
+	run_all_steps();
+	assert_non_null(strstr(output, "ABORT 0\n"));
+	assert_non_null(strstr(output, "ACCEPTED 1\n"));
+	assert_null(strstr(output, "ACCEPTED 0\n"));
+}
+
+static void wrong_reservation_type_is_found(void **state)
+{
+	(void)state;
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	run_step(&first, "preempt");
+	t.type = 0;
+	run_step(&second, "write");
+	assert_non_null(strstr(output, "WRONG-STATE 1\n"));
+}
+
+static void interrupted_test_can_be_repeated(void **state)
+{
+	(void)state;
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	run_all_steps();
+	assert_null(strstr(output, "FAIL"));
+}
+
+static void no_step_touches_data(void **state)
+{
+	static const char *const steps[] = {"prepare", "reserve", "preempt", "write", "finish"};
+	static uint8_t before[sizeof(medium)];
+
+	(void)state;
+	medium[(1 << 20) + 70000] = 1;
+	memcpy(before, medium, sizeof(medium));
+	for (unsigned i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
+		*output = 0;
+		run_step(&first, steps[i]);
+		assert_non_null(strstr(output, "FAIL"));
+	}
+	assert_memory_equal(medium, before, sizeof(medium));
+	assert_int_equal(t.changes, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(correct_array_passes, begin),
+		cmocka_unit_test_setup(medium_outweighs_the_status, begin),
+		cmocka_unit_test_setup(wrong_reservation_type_is_found, begin),
+		cmocka_unit_test_setup(interrupted_test_can_be_repeated, begin),
+		cmocka_unit_test_setup(no_step_touches_data, begin),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
