@@ -49,6 +49,7 @@ static const struct opt opts[] = {
 	{"join-file", "FILE",
 	 "Write the key and the configuration to FILE, for joining without ssh", OPT_TEXT,
 	 &options.join_file, NULL},
+	{HOSTS_OPT_SSH},
 	INSTALL_OPTIONS,
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &options.yes, NULL},
 	{0},
@@ -223,6 +224,15 @@ static int prepare_cluster_key(const char *path, struct rf_keys *keys)
 	return 0;
 }
 
+static int store_array_results(const struct rf_array *array)
+{
+	char *text = array_test_format_results(array);
+	int rc = array_test_store_results(hosts_local(), text);
+
+	free(text);
+	return rc;
+}
+
 static int confirm_and_write_area(struct init_plan *p)
 {
 	char uuid[37];
@@ -230,6 +240,8 @@ static int confirm_and_write_area(struct init_plan *p)
 
 	/* The devices may have come into use while the question was open. */
 	rc = rc ?: init_check_devices(p);
+	if (!rc && p->facts.array.test.is_done)
+		rc = store_array_results(&p->facts.array);
 	out_uuid_text(uuid, p->format.super.id.area);
 	rc = rc ?: install_file(INIT_PENDING_PATH, uuid, 0600, NULL);
 	if (rc)

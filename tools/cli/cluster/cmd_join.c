@@ -11,7 +11,7 @@
 #include "heartbeats.h"
 #include "initiators.h"
 #include "join_data.h"
-#include "luns.h"
+#include "tools/cli/disk/luns.h"
 #include "tools/cli/output.h"
 
 #define FETCH_MS 120000u
@@ -155,9 +155,9 @@ static int check_existing_files(struct join *j)
 	return rc;
 }
 
-static int check_area_devices(const struct rf_config *c, uint32_t area,
-			      const struct rf_super *super)
+static int check_area_devices(const struct join *j, uint32_t area, const struct rf_super *super)
 {
+	const struct rf_config *c = &j->config;
 	int rc = 0;
 
 	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
@@ -165,13 +165,15 @@ static int check_area_devices(const struct rf_config *c, uint32_t area,
 			const char *device = rf_config_device(c, v, i);
 
 			rc = lun_check_unused(device)
-				     ?: fence_check_on_joining_host(v, device, super);
+				     ?: fence_check_on_joining_host(v, device, super, c->node,
+								    j->data.array_results);
 		}
 	return rc;
 }
 
-static int check_data_devices(const struct rf_config *c)
+static int check_data_devices(const struct join *j)
 {
+	const struct rf_config *c = &j->config;
 	int rc = 0;
 
 	for (uint32_t a = 0; a < c->areas && !rc; a++) {
@@ -180,7 +182,7 @@ static int check_data_devices(const struct rf_config *c)
 		rc = cluster_open_area(&set, c, a);
 		if (rc)
 			break;
-		rc = check_area_devices(c, a, &set.area.super);
+		rc = check_area_devices(j, a, &set.area.super);
 		disk_set_close(&set);
 	}
 	return rc;
@@ -222,6 +224,8 @@ static int install_join_files(const struct join *j)
 
 	if (access(j->config.key_file, F_OK))
 		rc = install_key_file(j->config.key_file, &j->data.keys);
+	if (!rc && !j->is_configured && !install.dry_run && j->data.array_results)
+		rc = array_test_store_results(hosts_local(), j->data.array_results);
 	if (rc || !j->is_configured)
 		return rc
 			       ?: install_file(RF_CONFIG_PATH, j->data.config_text, 0644,
@@ -278,7 +282,7 @@ static int join_cluster(struct join *j)
 	rc = heartbeats_find_live_nodes(&j->area, &j->config, j->is_live);
 	rc = rc ?: initiators_compare(j->data.doc, &j->config, &j->area, !join_file);
 	if (!rc && !j->is_configured)
-		rc = check_data_devices(&j->config);
+		rc = check_data_devices(j);
 	if (!rc && j->data.is_new_host)
 		rc = register_new_host(j);
 	if (!rc)

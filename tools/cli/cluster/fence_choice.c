@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests which fences work for a data device, and chooses the strongest. */
 #include <signal.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "fence_choice.h"
 #include "ringfence/flight.h"
-#include "tools/cli/doctor/array_test.h"
+#include "ringfence/reservation.h"
 #include "tools/cli/platform.h"
 #include "tools/common/tool.h"
 
@@ -102,43 +103,18 @@ const struct fence_choice *fence_choose(const struct fence_facts *f,
 	return *refusal ? NULL : &fence_choices[CHOICE_GATE];
 }
 
-static void print_array_problems(const struct array_test *t, const char *device)
+/* Prints the failures. The plan of `ringfence init` shows the warnings. */
+static void print_array_problems(const struct array_probe *t, const char *device)
 {
 	for (const struct array_finding *f = t->finding; f < t->finding + t->findings; f++)
-		if (f->verdict == DOCTOR_WARN && *f->advice)
-			note("%s: Reservation test: %s. %s.", device, f->text, f->advice);
-		else if (f->verdict == DOCTOR_WARN || f->verdict == DOCTOR_FAIL)
+		if (f->verdict == DOCTOR_FAIL)
 			note("%s: Reservation test: %s.", device, f->text);
 		else
 			note_verbose("%s: Reservation test: %s.", device, f->text);
 }
 
-/* Runs the array test. Fails if the test did not finish or if the device has keys. */
-static int test_unreserved_device(struct array_test *t, const char *device,
-				  enum array_test_mode mode, bool is_pool)
+static int refuse_device_with_keys(const char *device)
 {
-	sigset_t blocked, before;
-	bool has_keys;
-
-	/* An interrupted test would leave its keys on the LUN. The fencer inherits the mask. */
-	sigemptyset(&blocked);
-	sigaddset(&blocked, SIGINT);
-	sigaddset(&blocked, SIGTERM);
-	sigaddset(&blocked, SIGHUP);
-	sigaddset(&blocked, SIGPIPE);
-	sigprocmask(SIG_BLOCK, &blocked, &before);
-	array_test_run(t, device, mode, is_pool);
-	sigprocmask(SIG_SETMASK, &before, NULL);
-	if (t->is_incomplete || (!t->has_failed && t->holder == ARRAY_HOLDER_UNKNOWN)) {
-		print_array_problems(t, device);
-		return fail(RF_EXIT_AGAIN,
-			    "%s: The reservation test did not finish. Run the command again.",
-			    device);
-	}
-	/* An active test that neither fails nor registers has found other keys. */
-	has_keys = t->keys || (mode == ARRAY_IF_IDLE && !t->has_failed && !t->has_register);
-	if (t->holder == ARRAY_HOLDER_UNKNOWN || (!t->holder && !has_keys))
-		return 0;
 	return fail(
 		RF_EXIT_UNSAFE,
 		"%s: The LUN has persistent reservation keys, so another cluster may be using "
@@ -147,26 +123,68 @@ static int test_unreserved_device(struct array_test *t, const char *device,
 		device, device);
 }
 
-int fence_check_no_keys(const char *device, bool dry_run)
+/* Runs the probe. Fails if it did not finish. */
+static int run_complete_probe(struct array_probe *t, const char *device,
+			      enum array_probe_mode mode, bool is_pool)
 {
-	struct array_test t;
+	sigset_t before;
 
-	return test_unreserved_device(&t, device, dry_run ? ARRAY_READ_ONLY : ARRAY_IF_IDLE,
-				      false);
+	array_block_signals(&before);
+	array_probe_run(t, device, mode, is_pool);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	if (t->is_incomplete || (!t->has_failed && t->holder == ARRAY_HOLDER_UNKNOWN)) {
+		print_array_problems(t, device);
+		return fail(RF_EXIT_AGAIN,
+			    "%s: The reservation test did not finish. Run the command again.",
+			    device);
+	}
+	return 0;
+}
+
+int fence_check_no_keys(const char *device)
+{
+	static struct array_probe t;
+	int rc = run_complete_probe(&t, device, ARRAY_READ_ONLY, false);
+
+	for (unsigned i = 0; !rc && i < t.keys; i++)
+		if (!rf_pr_key_test(t.key[i]))
+			rc = refuse_device_with_keys(device);
+	return rc;
+}
+
+int fence_test_array(struct fence_facts *f, const char *device, const char *second)
+{
+	struct rf_array tested = {.is_pool = f->is_pool};
+	int rc;
+
+	array_describe(&tested, device, NULL);
+	if (!*tested.name || strcmp(tested.name, f->array.name)) {
+		snprintf(f->untested_reason, sizeof(f->untested_reason),
+			 "The quorum disk comes from a different product (%s)",
+			 *tested.name ? tested.name : "unknown");
+		return 0;
+	}
+	rc = array_test_run(&f->array, device, &(struct host){.name = second},
+			    f->untested_reason);
+	f->has_reservations = !rf_array_find_defect(&f->array);
+	return rc;
 }
 
 int fence_test_device(struct fence_facts *f, const char *device, bool dry_run)
 {
+	const struct array_probe *t = &f->probe;
 	struct rf_flight flight;
-	struct array_test t;
-	int rc = test_unreserved_device(&t, device, dry_run ? ARRAY_READ_ONLY : ARRAY_IF_IDLE,
-					f->is_pool);
+	int rc = run_complete_probe(&f->probe, device,
+				    dry_run ? ARRAY_READ_ONLY : ARRAY_IF_IDLE, f->is_pool);
 
 	if (rc)
 		return rc;
-	print_array_problems(&t, device);
-	f->has_reservations = !t.has_failed && (t.has_register || dry_run);
-	f->lacks_abort = t.has_register && !t.has_abort;
+	if (t->keys || (t->holder && t->holder != ARRAY_HOLDER_UNKNOWN))
+		return refuse_device_with_keys(device);
+	print_array_problems(t, device);
+	f->array.is_pool = f->is_pool;
+	array_describe(&f->array, device, NULL);
+	f->has_reservations = !t->has_failed && (t->has_register || dry_run);
 	f->has_gate_module = !f->is_pool && doctor_is_gate_available(device, UINT32_MAX);
 	f->is_virtual = platform_detect() != PLATFORM_BARE_METAL;
 	f->is_inflight_bounded = !rf_flight_below_gate(device, true, &flight) &&
@@ -175,17 +193,71 @@ int fence_test_device(struct fence_facts *f, const char *device, bool dry_run)
 	return 0;
 }
 
-int fence_check_on_joining_host(const struct rf_config_volume *v, const char *device,
-				const struct rf_super *area)
+static bool has_key_of_node(const struct array_probe *t, uint32_t node)
 {
-	struct array_test t;
+	for (unsigned i = 0; i < t->keys; i++)
+		if (rf_pr_key_node(t->key[i]) == node)
+			return true;
+	return false;
+}
+
+/*
+ * Checks that the array rejects this host while another one holds the reservation. The empty
+ * write proves a fault only if the array test has shown that the array rejects it.
+ */
+static int check_host_is_fenced(const struct rf_array *array, const char *device)
+{
+	static struct array_probe t;
+
+	array_probe_run_step(&t, &(struct array_step){hosts_local(), device, "fenced",
+						      .is_pool = array->is_pool});
+	print_array_problems(&t, device);
+	if (t.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_REJECTED)
+		return 0;
+	if (t.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_ACCEPTED &&
+	    array->test.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_REJECTED)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s: The array accepts writes from this host although it is not "
+			    "registered, so this host could not be fenced. Give it its own "
+			    "initiator name or host ID, and its own host entry on the array.",
+			    device);
+	note("%s: The array did not reject %s from this host, so it is unknown whether this "
+	     "host "
+	     "is fenced. Run `ringfence doctor --test-array` on a spare LUN.",
+	     device, rf_array_command_name(array, RF_ARRAY_EMPTY_WRITE));
+	return 0;
+}
+
+/* Checks a host that has no key yet. A reinstalled host can still have its old keys. */
+static int check_new_initiator(const struct rf_config_volume *v, const char *device,
+			       const struct array_probe *t, const char *results)
+{
+	struct rf_array array;
+
+	array_describe(&array, device, v);
+	if (results)
+		rf_array_find_test(&array, results);
+	if (v->is_pool &&
+	    t->registrations + (array.is_nvme ? 1 : t->paths) > array.target.registrations_max)
+		return fail(
+			RF_EXIT_UNSAFE,
+			"%s: The LUN has %u of at most %u registrations, which leaves no room "
+			"for this host. Use fewer paths, or retire a host.",
+			device, t->registrations, array.target.registrations_max);
+	return check_host_is_fenced(&array, device);
+}
+
+int fence_check_on_joining_host(const struct rf_config_volume *v, const char *device,
+				const struct rf_super *area, uint32_t node, const char *results)
+{
+	struct array_probe t;
 
 	if (rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) &&
 	    !doctor_is_gate_available(device, area->timing.lease_ms))
 		return fail(RF_EXIT_UNSAFE, "volume %s: " NO_GATE_MODULE, v->name);
 	if (!rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE))
 		return 0;
-	array_test_run(&t, device, ARRAY_READ_ONLY, v->is_pool);
+	array_probe_run(&t, device, ARRAY_READ_ONLY, v->is_pool);
 	print_array_problems(&t, device);
 	if (t.has_failed || t.holder == ARRAY_HOLDER_UNKNOWN)
 		return fail(RF_EXIT_UNSAFE,
@@ -193,7 +265,7 @@ int fence_check_on_joining_host(const struct rf_config_volume *v, const char *de
 			    "could not fence other hosts. Check the access rights of this host "
 			    "on the array.",
 			    device);
-	if (v->is_pool && !array_test_has_pool_key(&t, area, 0))
+	if (v->is_pool && !array_probe_has_pool_key(&t, area, 0))
 		return fail(RF_EXIT_UNSAFE,
 			    "%s: This host does not see the reservation key of any member of "
 			    "the pool. Check `ringfence status` on a member. If it shows no "
@@ -207,5 +279,5 @@ int fence_check_on_joining_host(const struct rf_config_volume *v, const char *de
 			    "does, attach all hosts through array ports that share persistent "
 			    "reservations.",
 			    device);
-	return 0;
+	return has_key_of_node(&t, node) ? 0 : check_new_initiator(v, device, &t, results);
 }

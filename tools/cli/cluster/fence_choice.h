@@ -5,9 +5,13 @@
 #define RF_TOOLS_CLI_CLUSTER_FENCE_CHOICE_H
 
 #include "daemon/lib/config/config.h"
+#include "tools/cli/doctor/array_test.h"
 
 struct fence_facts {
-	bool has_reservations, lacks_abort;
+	bool has_reservations;
+	struct rf_array array;    /* Describes the array of the data device. */
+	struct array_probe probe; /* Holds the findings about the data device. */
+	char untested_reason[ARRAY_REASON_BYTES]; /* Why the array test did not run, or "". */
 	bool has_gate_module;
 	bool has_quorum_disk; /* True if the quorum area gets a device of its own. */
 	bool is_virtual;
@@ -38,10 +42,19 @@ const struct fence_choice *fence_choose(const struct fence_facts *facts,
  * Fails if the device has reservation keys. A dry run registers no test key.
  */
 int fence_test_device(struct fence_facts *facts, const char *device, bool dry_run);
-/* Fails if a device has reservation keys. */
-int fence_check_no_keys(const char *device, bool dry_run);
-/* Checks that this host can use the fences of a volume on one of its devices. */
+/*
+ * Runs the array test on the empty LUN `device` with the host `second`, and updates the facts.
+ * The test is skipped if that LUN comes from another product than the data device.
+ */
+int fence_test_array(struct fence_facts *facts, const char *device, const char *second);
+/* Fails if a device has reservation keys, other than those of an interrupted array test. */
+int fence_check_no_keys(const char *device);
+/*
+ * Checks that this host, with the ID `node`, can use the fences of a volume on one of its
+ * devices. `results` is the cluster's results file of the array test, or NULL.
+ */
 int fence_check_on_joining_host(const struct rf_config_volume *v, const char *device,
-				const struct rf_super *area);
+				const struct rf_super *area, uint32_t node,
+				const char *results);
 
 #endif

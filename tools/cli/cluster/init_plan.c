@@ -92,19 +92,54 @@ int init_check_devices(struct init_plan *p)
 		       ?: lun_check_unused(p->data.disk.path);
 }
 
+/* Runs the array test, unless its result cannot change the plan or is already known. */
+static int test_array(struct init_plan *p)
+{
+	struct fence_facts *f = &p->facts;
+	int rc = 0;
+
+	if (!f->has_reservations || !f->has_quorum_disk ||
+	    (p->fence && !p->fence->has_reservation))
+		return 0;
+	/* An interrupted `init` has stored its results before it began to write the area. */
+	if (!p->is_resumed)
+		f->array.test = (struct rf_array_test){0};
+	f->has_reservations = !rf_array_find_defect(&f->array);
+	if (install.dry_run)
+		snprintf(f->untested_reason, sizeof(f->untested_reason),
+			 "A dry run does not test the commands");
+	for (unsigned i = 0; !install.dry_run && !rc && f->has_reservations &&
+			     !f->array.test.is_done && i < p->quorum_disks;
+	     i++)
+		rc = fence_test_array(f, p->quorum[i].shared_path, p->members.member[1].name);
+	return rc;
+}
+
 static int plan_cluster_fence(struct init_plan *p)
 {
-	const char *refusal;
+	const char *refusal, *defect;
 	int rc = 0;
 
 	p->facts.is_pool = p->is_pool;
 	p->facts.has_quorum_disk = p->quorum != &p->data;
-	for (unsigned i = 0; i < p->quorum_disks && !rc; i++)
-		rc = fence_check_no_keys(p->quorum[i].disk.path, install.dry_run);
+	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks && !rc; i++)
+		rc = fence_check_no_keys(p->quorum[i].disk.path);
 	rc = rc ?: fence_test_device(&p->facts, p->data.disk.path, install.dry_run);
+	rc = rc ?: test_array(p);
 	if (rc)
 		return rc;
 	p->fence = fence_choose(&p->facts, p->fence, &refusal);
+	defect = rf_array_find_defect(&p->facts.array);
+	if (!p->fence && defect)
+		return fail(
+			RF_EXIT_UNSAFE,
+			"%s: The array cannot protect a %s, because %s. Nothing was changed. "
+			"Use another array%s.",
+			p->data.disk.path, p->is_pool ? "pool" : "volume", defect,
+			p->is_pool && !p->facts.array.target.volume_defect &&
+					!p->facts.array.test.is_done
+				? ", or create a volume instead of a pool"
+				: "");
 	return p->fence ? 0 : fail(RF_EXIT_UNSAFE, "%s: %s", p->data.disk.path, refusal);
 }
 
@@ -114,8 +149,9 @@ static void inspect_cluster_site(struct init_plan *p, struct timing_site *site)
 	const char *peer = p->members.member[1].address;
 
 	timing_site_init(site);
-	site->lacks_abort = p->fence->has_reservation && p->facts.lacks_abort;
 	site->array_pause_ms = p->array_pause_ms;
+	site->lacks_abort = p->fence->has_reservation &&
+			    array_lacks_abort(&p->facts.probe, &p->facts.array);
 	timing_site_add_device(site, p->data.disk.path);
 	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks; i++)
 		timing_site_add_device(site, p->quorum[i].disk.path);

@@ -6,7 +6,7 @@
 
 #include "fence_choice.h"
 #include "install.h"
-#include "luns.h"
+#include "tools/cli/disk/luns.h"
 #include "members.h"
 #include "tools/cli/format/format.h"
 

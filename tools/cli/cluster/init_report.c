@@ -114,17 +114,46 @@ static void report_planned_storage(const struct init_plan *p, struct json_object
 			: p->is_pool ? "NOT ENFORCED: An evicted host can still write. LVM "
 				       "refuses this fence."
 				     : p->fence->protection);
-	if (p->fence->has_reservation)
-		print_plan_item("", install.dry_run
-					    ? "The array reports support for reservations. A "
-					      "dry run does not test the commands."
-					    : "The array passed the reservation test.");
 	if (p->fence->has_reservation && !p->facts.has_gate_module && !p->is_pool)
 		print_plan_item(
 			"", "There is no gate, because dm-flakey is not usable on this host.");
 }
 
-static void report_planned_timing(const struct init_plan *p, struct json_object *plan)
+/* Reports what is known about the array. Returns how long the fence waits for old writes. */
+static uint32_t report_planned_array(const struct init_plan *p, struct json_object *plan)
+{
+	static struct array_probe summary;
+	const struct fence_facts *facts = &p->facts;
+	struct json_object *rows;
+	const char *title = "Array";
+	uint32_t wait_ms;
+
+	if (!p->fence->has_reservation && !rf_array_find_defect(&facts->array))
+		return 0;
+	summary = facts->probe;
+	wait_ms = array_summarize(&summary, &facts->array, p->format.super.timing.grace_ms);
+	rows = out_array(plan, "array");
+	for (unsigned i = 0; i < summary.findings; i++) {
+		const struct array_finding *f = &summary.finding[i];
+		bool has_advice = f->verdict == DOCTOR_WARN && *f->advice;
+
+		/* Of the probe's own findings, only the warnings with a remedy matter here. */
+		if (i < facts->probe.findings && !has_advice)
+			continue;
+		json_object_array_add(rows, json_object_new_string(f->text));
+		print_plan_item(title, "%s.%s%s%s", f->text, has_advice ? " " : "",
+				has_advice ? f->advice : "", has_advice ? "." : "");
+		if (i == facts->probe.findings && !facts->array.test.is_done &&
+		    *facts->untested_reason)
+			print_plan_item("", "%s.", facts->untested_reason);
+		title = "";
+	}
+	out_bool(plan, "array_tested", facts->array.test.is_done);
+	return wait_ms;
+}
+
+static void report_planned_timing(const struct init_plan *p, struct json_object *plan,
+				  uint32_t array_wait_ms)
 {
 	const struct format_plan *f = &p->format;
 	struct outage_inputs in = {.timing = &f->super.timing,
@@ -147,7 +176,7 @@ static void report_planned_timing(const struct init_plan *p, struct json_object 
 		print_plan_item(i ? "" : "Timings", "%s", f->derived.reason[i]);
 	}
 	if (p->fence->has_reservation)
-		in.fence_wait_ms = p->facts.lacks_abort ? in.timing->grace_ms : 0;
+		in.fence_wait_ms = array_wait_ms;
 	else if (p->fence->has_gate)
 		in.fence_wait_ms = p->facts.inflight_ms;
 	outages_add(plan, &in);
@@ -167,7 +196,7 @@ void init_report_plan(const struct init_plan *p)
 		print_plan_item("Cluster", "%s, with the volume %s", p->cluster, p->volume);
 	report_planned_hosts(p, plan);
 	report_planned_storage(p, plan);
-	report_planned_timing(p, plan);
+	report_planned_timing(p, plan, report_planned_array(p, plan));
 	if (tool.json || tool.quiet)
 		return;
 	putchar('\n');

@@ -10,9 +10,10 @@
 #include "daemon/lib/area/device_id.h"
 #include "initiators.h"
 #include "join_data.h"
-#include "luns.h"
+#include "tools/cli/disk/luns.h"
 #include "daemon/lib/config/host_match.h"
 #include "host_entry.h"
+#include "tools/cli/doctor/array_test.h"
 #include "tools/cli/key/remote.h"
 #include "tools/cli/output.h"
 
@@ -125,9 +126,13 @@ int join_data_export(struct json_object *doc)
 {
 	static struct rf_config config;
 	struct disk_set area;
+	char *results = array_test_read_results();
 	int rc;
 
 	out_text(doc, "format", JOIN_FORMAT);
+	json_object_object_add(doc, "array_results",
+			       results ? json_object_new_string(results) : NULL);
+	free(results);
 	rc = export_config_and_keys(doc, &config);
 	if (!rc && cluster_accepts_new_hosts(&config)) {
 		struct json_object *hosts = out_array(doc, "pool_hosts");
@@ -220,6 +225,8 @@ int join_data_parse(struct join_data *data)
 			    "init --join-file`.",
 			    data->source);
 	data->is_new_host = append_new_host(data->doc);
+	data->array_results =
+		json_object_get_string(json_object_object_get(data->doc, "array_results"));
 	data->config_text = remote_row_text(data->doc, "config");
 	if (rf_config_parse(c, "ringfence.conf", data->config_text, strlen(data->config_text),
 			    NULL, NULL, err, sizeof(err)))

@@ -12,6 +12,8 @@ struct join_data {
 	struct json_object *doc;
 	const char *source; /* The host or the file that the data came from, for messages. */
 	const char *config_text; /* This string belongs to `doc`. */
+	/* The results file of the array test, or NULL. This string belongs to `doc`. */
+	const char *array_results;
 	struct rf_config config;
 	struct rf_keys keys;
 	/* True if the cluster does not list this host yet. `config` then includes it already.

@@ -1,151 +1,186 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Runs the reservation test of ringfence-fencer, which uses the same code as a failover (see
- * fence/fencer/reservation/probe.c). Each line of its output is one finding, with tabs between
- * verdict, text and advice. The line "HOLDER key" identifies the reservation holder.
- * Each line "KEY key" gives a registered key.
+ * Runs the steps of the array test (fence/fencer/reservation/array_test.c). The fenced
+ * initiator is a second host. If that host cannot take part, a second path of this host takes
+ * its place, which works on arrays that register each path separately.
  */
-#include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
+#include <signal.h>
+#include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <sys/param.h>
 
 #include "array_test.h"
-#include "daemon/lib/sys/helper.h"
-#include "ringfence/error.h"
-#include "ringfence/reservation.h"
-#include "tools/common/tool.h"
+#include "daemon/lib/area/multipath.h"
+#include "daemon/lib/sys/block.h"
 
-#define LINE_BYTES 1024
+#define STORE_MS 60000u
 
-static void add_array_finding(struct array_test *t, enum doctor_verdict verdict,
-			      const char *text, const char *advice)
+enum trial_outcome {
+	TRIAL_COMPLETE,
+	TRIAL_IMPOSSIBLE, /* The LUN or the second initiator cannot take part. */
+	TRIAL_FAILED,     /* A step failed although both initiators took part. */
+	TRIAL_UNCLEAN,    /* The LUN may still have test keys. */
+};
+
+/* Holds one pass through the steps. */
+struct trial {
+	struct array_step first, second;
+	struct rf_array_test test;
+	char reason[ARRAY_REASON_BYTES / 2]; /* The first failure, or "". */
+};
+
+void array_describe(struct rf_array *array, const char *device,
+		    const struct rf_config_volume *v)
 {
-	struct array_finding *f;
-
-	t->has_failed |= verdict == DOCTOR_FAIL;
-	if (t->findings == ARRAY_FINDINGS_MAX)
-		return;
-	f = &t->finding[t->findings++];
-	f->verdict = verdict;
-	snprintf(f->text, sizeof(f->text), "%.383s", text);
-	snprintf(f->advice, sizeof(f->advice), "%s", advice);
+	*array = (struct rf_array){.is_pool = v ? v->is_pool : array->is_pool,
+				   .target = rf_array_find_target("", "", "", false)};
+	if (v)
+		array->drain = rf_array_parse_drain(rf_config_setting(v, "drain"));
+	rf_array_describe(array, "/sys", rf_block_device_number(device));
 }
 
-static enum doctor_verdict parse_probe_verdict(const char *keyword)
+static bool run_trial_step(struct trial *t, struct array_step step, const char *name)
 {
-	if (!strcmp(keyword, "PASS"))
-		return DOCTOR_PASS;
-	if (!strcmp(keyword, "SKIP"))
-		return DOCTOR_SKIP;
-	return !strcmp(keyword, "WARN") ? DOCTOR_WARN : DOCTOR_FAIL;
+	static struct array_probe probe;
+
+	step.name = name;
+	array_probe_run_step(&probe, &step);
+	t->test.has_abort |= probe.has_abort;
+	t->test.can_preempt &= !probe.has_wrong_state;
+	for (unsigned i = 0; i < RF_ARRAY_COMMANDS; i++)
+		t->test.answer[i] = MAX(t->test.answer[i], probe.answer[i]);
+	if (probe.has_failed && !*t->reason)
+		snprintf(t->reason, sizeof(t->reason), "%s%s%s", probe.finding->text,
+			 *probe.finding->advice ? ". " : "", probe.finding->advice);
+	return !probe.has_failed;
 }
 
-static void add_registered_key(struct array_test *t, uint64_t key)
+static enum trial_outcome run_trial(struct trial *t)
 {
-	for (unsigned i = 0; i < t->keys; i++)
-		if (t->key[i] == key)
-			return;
-	if (t->keys < ARRAY_KEYS_MAX)
-		t->key[t->keys++] = key;
-}
+	struct array_step host = t->first;
+	enum trial_outcome outcome = TRIAL_IMPOSSIBLE;
 
-bool array_test_has_pool_key(const struct array_test *t, const struct rf_super *pool,
-			     uint32_t node)
-{
-	for (const uint64_t *key = t->key; key < t->key + t->keys; key++)
-		if (rf_pr_key_same(*key, rf_pr_key(rf_pr_tag(rf_super_origin(pool), 0),
-						   node ?: rf_pr_key_node(*key),
-						   rf_pr_key_epoch(*key))))
-			return true;
-	return false;
-}
-
-static void parse_probe_line(struct array_test *t, char *line)
-{
-	char *text = strchr(line, '\t'), *advice = text ? strchr(text + 1, '\t') : NULL;
-	enum doctor_verdict verdict;
-	uint64_t key;
-
-	line[strcspn(line, "\n")] = 0;
-	if (sscanf(line, "KEY %" SCNx64, &key) == 1)
-		add_registered_key(t, key);
-	if (sscanf(line, "HOLDER %" SCNx64, &t->holder) == 1 || !advice)
-		return;
-	*text++ = 0;
-	*advice++ = 0;
-	verdict = parse_probe_verdict(line);
-	/* A finding about a SCSI command contains the standard name of that command. */
-	t->has_register |= verdict <= DOCTOR_WARN && strstr(text, "REGISTER");
-	t->has_abort |= verdict == DOCTOR_PASS && strstr(text, "PREEMPT AND ABORT");
-	add_array_finding(t, verdict, text, advice);
-}
-
-static void exec_reservation_probe(int out, const char *device, const char *attempt,
-				   bool is_pool)
-{
-	const char *path = rf_helper_path("ringfence-fencer");
-	char what[RF_CONFIG_PATH_BYTES + 16], when[32];
-
-	snprintf(what, sizeof(what), "device=%s", device);
-	snprintf(when, sizeof(when), "try=%s", attempt);
-	if (dup2(out, STDOUT_FILENO) >= 0)
-		execlp(path, path, "--examine", "reservation", what, when,
-		       is_pool ? "pool=1" : NULL, (char *)NULL);
-	fprintf(stderr,
-		"ringfence: Failed to execute %s: %s. Check that ringfence is completely "
-		"installed.\n",
-		path, rf_error_text(errno));
-	_exit(127);
-}
-
-/* Starts the test. Returns its output, or NULL with errno set. */
-static FILE *start_reservation_probe(const char *device, enum array_test_mode mode,
-				     bool is_pool, pid_t *pid)
-{
-	static const char *const attempts[] = {
-		[ARRAY_READ_ONLY] = "no", [ARRAY_IF_IDLE] = "idle", [ARRAY_ALWAYS] = "always"};
-	int fds[2];
-
-	fflush(NULL);
-	if (pipe2(fds, O_CLOEXEC))
-		return NULL;
-	*pid = fork();
-	if (!*pid)
-		exec_reservation_probe(fds[1], device, attempts[mode], is_pool);
-	close(fds[1]);
-	if (*pid > 0)
-		return check_alloc(fdopen(fds[0], "r"));
-	close(fds[0]);
-	return NULL;
-}
-
-void array_test_run(struct array_test *t, const char *device, enum array_test_mode mode,
-		    bool is_pool)
-{
-	char line[LINE_BYTES];
-	int status = 0;
-	pid_t pid;
-	FILE *in = start_reservation_probe(device, mode, is_pool, &pid);
-
-	*t = (struct array_test){.holder = ARRAY_HOLDER_UNKNOWN};
-	if (!in) {
-		snprintf(line, sizeof(line), "Failed to start the reservation test: %s",
-			 rf_error_text(errno));
-		add_array_finding(t, DOCTOR_SKIP, line, "");
-		return;
+	/* A WRITE that leaves the medium unchanged was rejected, whatever its error was. */
+	t->test = (struct rf_array_test){.is_done = true,
+					 .can_preempt = true,
+					 .answer[RF_ARRAY_WRITE] = RF_ARRAY_REJECTED};
+	t->first.test = t->second.test = host.test = randombytes_uniform(INT32_MAX);
+	host.path = 0;
+	if (!run_trial_step(t, host, "prepare"))
+		return TRIAL_IMPOSSIBLE;
+	if (run_trial_step(t, t->second, "reserve"))
+		outcome = run_trial_step(t, t->first, "preempt") &&
+					  run_trial_step(t, t->second, "write")
+				  ? TRIAL_COMPLETE
+				  : TRIAL_FAILED;
+	if (!t->test.can_preempt) {
+		note("%s: %s.", t->first.device, t->reason);
+		outcome = TRIAL_COMPLETE;
 	}
-	while (fgets(line, sizeof(line), in))
-		parse_probe_line(t, line);
-	fclose(in);
-	if (waitpid(pid, &status, 0) != pid || !status)
-		return;
-	snprintf(line, sizeof(line),
-		 "ringfence-fencer did not complete the reservation test (wait status 0x%x)",
-		 status);
-	add_array_finding(t, DOCTOR_FAIL, line, "Run the command again");
-	t->is_incomplete = true;
+	return run_trial_step(t, host, "finish") ? outcome : TRIAL_UNCLEAN;
+}
+
+/* A reservation and the offsets of the test apply to the whole LUN below a mapped device. */
+static bool is_whole_lun(const char *device)
+{
+	struct rf_block block;
+
+	return !rf_block_find(&block, "/sys", rf_block_device_number(device)) &&
+	       !rf_block_has(&block, "partition") &&
+	       (!rf_block_has(&block, "dm/uuid") || rf_block_is_multipath(&block));
+}
+
+/*
+ * Repeats the test between two paths of this host. A failure proves nothing, because the array
+ * may regard both paths as one initiator.
+ */
+static enum trial_outcome run_local_trial(struct trial *t)
+{
+	struct trial local = {.first = t->first, .second = t->first};
+	enum trial_outcome outcome;
+
+	local.first.path = 1;
+	local.second.path = 2;
+	outcome = run_trial(&local);
+	if (outcome != TRIAL_UNCLEAN &&
+	    (outcome != TRIAL_COMPLETE || !local.test.can_preempt ||
+	     local.test.answer[RF_ARRAY_WRITE] == RF_ARRAY_ACCEPTED))
+		return TRIAL_IMPOSSIBLE;
+	*t = local;
+	return outcome;
+}
+
+int array_test_run(struct rf_array *array, const char *device, const struct host *second,
+		   char reason[ARRAY_REASON_BYTES])
+{
+	struct trial t = {.first = {hosts_local(), device, .is_pool = array->is_pool},
+			  .second = {second, device, .is_pool = array->is_pool},
+			  .reason = "The configuration lists no other host"};
+	enum trial_outcome outcome = TRIAL_IMPOSSIBLE;
+	sigset_t before;
+
+	if (!is_whole_lun(device)) {
+		snprintf(reason, ARRAY_REASON_BYTES, "%s is only a part of a LUN", device);
+		return 0;
+	}
+	array_block_signals(&before);
+	if (second) {
+		*t.reason = 0;
+		outcome = run_trial(&t);
+	}
+	if (outcome == TRIAL_IMPOSSIBLE && !array->is_nvme &&
+	    !array->target.has_host_registrations)
+		outcome = run_local_trial(&t);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	snprintf(reason, ARRAY_REASON_BYTES, "%s", t.reason);
+	if (outcome == TRIAL_COMPLETE)
+		array->test = t.test;
+	if (outcome == TRIAL_COMPLETE || outcome == TRIAL_IMPOSSIBLE)
+		return 0;
+	return fail(
+		RF_EXIT_AGAIN,
+		"%s: The array test did not finish. %s. Correct the cause, and run the command "
+		"again.",
+		device, t.reason);
+}
+
+char *array_test_read_results(void)
+{
+	FILE *file = fopen(rf_array_results_path, "re");
+	char *text = NULL;
+	size_t bytes = 0;
+
+	if (file && getdelim(&text, &bytes, 0, file) < 0) {
+		free(text);
+		text = NULL;
+	}
+	if (file)
+		fclose(file);
+	return text;
+}
+
+char *array_test_format_results(const struct rf_array *array)
+{
+	char *old = array_test_read_results(), *text = rf_array_update_results(array, old);
+
+	free(old);
+	return check_alloc(text);
+}
+
+int array_test_store_results(const struct host *host, const char *text)
+{
+	const struct host_command command = {
+		.argv = HOST_ARGV("sh", "-ec",
+				  "mkdir -p \"${0%/*}\"; cat >\"$0.new\"; sync \"$0.new\"; "
+				  "mv \"$0.new\" \"$0\"; sync \"${0%/*}\"",
+				  rf_array_results_path),
+		.input = text,
+		.input_bytes = strlen(text),
+		.timeout_ms = STORE_MS};
+	int status = host_run(host, &command, NULL);
+
+	return status ? host_report_failure(host, status, "store the results of the array test")
+		      : 0;
 }

@@ -1,44 +1,44 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the persistent reservations of a device with ringfence-fencer. */
+/*
+ * Runs the array test, stores its results, and reports what is known about an array. Functions
+ * that return int print any error and return an exit code.
+ */
 #ifndef RF_TOOLS_CLI_DOCTOR_ARRAY_TEST_H
 #define RF_TOOLS_CLI_DOCTOR_ARRAY_TEST_H
 
-#include "doctor.h"
+#include "array_probe.h"
 
-#define ARRAY_FINDINGS_MAX 24u
-#define ARRAY_KEYS_MAX (4 * RF_NODES_MAX)
-#define ARRAY_HOLDER_UNKNOWN UINT64_MAX
+#define ARRAY_REASON_BYTES 512u
 
-/* Selects when the test registers keys. It never registers on a reserved device. */
-enum array_test_mode {
-	ARRAY_READ_ONLY,
-	ARRAY_IF_IDLE, /* Register only if the device has no keys. */
-	ARRAY_ALWAYS,
-};
+/*
+ * Describes the array of a device for the use and the settings of volume `v`. Without `v`,
+ * array->is_pool must be set. An array that cannot be identified has an empty name.
+ */
+void array_describe(struct rf_array *array, const char *device,
+		    const struct rf_config_volume *v);
+/*
+ * Tests the array on an empty LUN, and stores the results in array->test. `device` must be
+ * valid on the host `second`, which may be NULL. If no second initiator is available, the
+ * function returns 0, leaves array->test unchanged, and explains why in `reason`.
+ */
+int array_test_run(struct rf_array *array, const char *device, const struct host *second,
+		   char reason[ARRAY_REASON_BYTES]);
+/* Returns this host's results file with array->test added. The caller frees the text. */
+char *array_test_format_results(const struct rf_array *array);
+/* Returns this host's results file, or NULL if there is none. The caller frees the text. */
+char *array_test_read_results(void);
+/* Replaces the results file of a host. */
+int array_test_store_results(const struct host *host, const char *text);
 
-struct array_finding {
-	enum doctor_verdict verdict;
-	char text[384], advice[256]; /* The advice may be empty. */
-};
-
-struct array_test {
-	bool has_failed;    /* True if a finding shows that reservations are unusable. */
-	bool is_incomplete; /* True if the fencer failed. The last finding reports that. */
-	bool has_register;  /* True if a test key was really registered. */
-	bool has_abort;     /* True if PREEMPT AND ABORT was tested and works. */
-	/* The key that holds the reservation, 0 if there is none, or ARRAY_HOLDER_UNKNOWN. */
-	uint64_t holder;
-	unsigned keys;
-	uint64_t key[ARRAY_KEYS_MAX]; /* The registered keys, without duplicates. */
-	unsigned findings;
-	struct array_finding finding[ARRAY_FINDINGS_MAX];
-};
-
-/* Runs the test and stores its findings without printing them. */
-void array_test_run(struct array_test *t, const char *device, enum array_test_mode mode,
-		    bool is_pool);
-/* Returns true if the device has the key of this node of the pool. Node 0 matches all nodes. */
-bool array_test_has_pool_key(const struct array_test *t, const struct rf_super *pool,
-			     uint32_t node);
+/* Returns true if the array test or the probe has found no PREEMPT AND ABORT. */
+bool array_lacks_abort(const struct array_probe *probe, const struct rf_array *array);
+/* Adds findings to `probe` that state which writes of a fenced host are stopped. */
+void array_summarize_protection(struct array_probe *probe, const struct rf_array *array);
+/*
+ * Adds findings to `probe` that summarize the whole description and the probe. The function
+ * returns how long a takeover or an eviction waits for old writes on this array.
+ */
+uint32_t array_summarize(struct array_probe *probe, const struct rf_array *array,
+			 uint32_t grace_ms);
 
 #endif

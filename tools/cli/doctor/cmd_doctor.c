@@ -14,11 +14,12 @@
 #include "tools/common/prometheus.h"
 #include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
+#include "tools/cli/hosts/hosts.h"
 #include "tools/cli/names.h"
 
 #define LIMIT_MS 60000u
 
-static const char *config_path = RF_CONFIG_PATH;
+static const char *config_path = RF_CONFIG_PATH, *spare_lun;
 /*
  * The state of `ringfence doctor` is a static variable because it is too large for the stack.
  */
@@ -30,6 +31,10 @@ static const struct opt opts[] = {
 	{"in-use", NULL,
 	 "Test persistent reservations even on a device that has registered keys", OPT_FLAG,
 	 &doctor.in_use, NULL},
+	{"test-array", "DEVICE",
+	 "Test on this empty LUN how the array fences a host, instead of the other checks",
+	 OPT_TEXT, &spare_lun, NULL},
+	{HOSTS_OPT_SSH},
 	{0},
 };
 
@@ -260,6 +265,10 @@ static int run_doctor_checks(int argc, char **argv)
 
 static int run_doctor(int argc, char **argv)
 {
+	if (spare_lun)
+		return check_config_and_keys(&doctor)
+			       ? doctor_test_array(&doctor.config, spare_lun)
+			       : doctor_print_summary();
 	return worker_run(run_doctor_checks, argc, argv, LIMIT_MS);
 }
 

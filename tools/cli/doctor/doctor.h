@@ -51,6 +51,8 @@ struct doctor {
 	} area[RF_AREAS_MAX];
 };
 
+/* Repeats the array test on an empty LUN, and stores the results on all hosts. */
+int doctor_test_array(const struct rf_config *config, const char *device);
 /* Checks the quorum disks and their latency. The disks stay open for the later checks. */
 void doctor_check_disks(struct doctor *d);
 /* Checks that each configured volume exists in its area and uses the right devices. */

@@ -18,13 +18,20 @@
 
 /* Tests a device of the volume and reports the findings. If the volume does not use
  * reservations, the limitations of the array become DOCTOR_SKIP. */
-static void probe_reservations(struct array_test *t, const struct rf_config_volume *v,
-			       const char *device, enum array_test_mode mode)
+static void probe_reservations(struct array_probe *t, const struct rf_config_volume *v,
+			       const char *device, enum array_probe_mode mode,
+			       uint32_t grace_ms)
 {
 	bool needed = rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
 
 	worker_set_activity(device, "testing persistent reservations");
-	array_test_run(t, device, needed ? mode : ARRAY_READ_ONLY, v->is_pool);
+	array_probe_run(t, device, needed ? mode : ARRAY_READ_ONLY, v->is_pool);
+	if (needed && t->holder != ARRAY_HOLDER_UNKNOWN) {
+		struct rf_array array;
+
+		array_describe(&array, device, v);
+		array_summarize(t, &array, grace_ms);
+	}
 	for (unsigned i = 0; i < t->findings; i++) {
 		const struct array_finding *f = &t->finding[i];
 		bool is_relevant = needed || t->is_incomplete || f->verdict == DOCTOR_PASS;
@@ -67,10 +74,10 @@ static void check_reservation_holder(const struct disk_set *set, uint32_t volume
 	char found[64] = "no persistent reservation";
 
 	if (leader && holder != ARRAY_HOLDER_UNKNOWN && !rf_pr_key_same(holder, leader)) {
-		struct array_test again;
+		struct array_probe again;
 
 		sleep(TAKEOVER_S);
-		array_test_run(&again, device, ARRAY_READ_ONLY, false);
+		array_probe_run(&again, device, ARRAY_READ_ONLY, false);
 		holder = again.holder;
 		if (read_leader_key(set, volume) != leader)
 			return;
@@ -98,7 +105,7 @@ static void check_reservation_holder(const struct disk_set *set, uint32_t volume
 
 /* Checks that this host sees the key of every host that has an open lease in the pool. */
 static void check_pool_keys(const struct disk_set *set, const char *device,
-			    struct array_test *t)
+			    struct array_probe *t)
 {
 	const struct rf_super *s = &set->area.super;
 	bool has_waited = false;
@@ -116,15 +123,15 @@ static void check_pool_keys(const struct disk_set *set, const char *device,
 		uint32_t node = rf_host_of_lease(lease);
 		uint64_t key = read_leader_key(set, lease);
 
-		if (key && !has_waited && !array_test_has_pool_key(t, s, node)) {
+		if (key && !has_waited && !array_probe_has_pool_key(t, s, node)) {
 			has_waited = true;
 			sleep(TAKEOVER_S);
-			array_test_run(t, device, ARRAY_READ_ONLY, true);
+			array_probe_run(t, device, ARRAY_READ_ONLY, true);
 		}
 		if (!key || t->holder == ARRAY_HOLDER_UNKNOWN ||
 		    read_leader_key(set, lease) != key)
 			continue;
-		if (array_test_has_pool_key(t, s, node))
+		if (array_probe_has_pool_key(t, s, node))
 			doctor_report(DOCTOR_PASS, "reservation", device, NULL,
 				      "The key of node %u is registered.", node);
 		else
@@ -142,7 +149,7 @@ void doctor_check_reservations(struct doctor *d)
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
 		bool needed = rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
-		enum array_test_mode mode = d->in_use ? ARRAY_ALWAYS : ARRAY_IF_IDLE;
+		enum array_probe_mode mode = d->in_use ? ARRAY_ALWAYS : ARRAY_IF_IDLE;
 		const struct disk_set *set = &d->area[v->area].set;
 		struct rf_volume_desc desc;
 		uint32_t number;
@@ -151,9 +158,10 @@ void doctor_check_reservations(struct doctor *d)
 
 		for (uint32_t k = 0; k < v->devices; k++) {
 			const char *device = rf_config_device(&d->config, v, k);
-			struct array_test t;
+			struct array_probe t;
 
-			probe_reservations(&t, v, device, mode);
+			probe_reservations(&t, v, device, mode,
+					   set->area.super.timing.grace_ms);
 			if (is_known && v->is_pool)
 				check_pool_keys(set, device, &t);
 			else if (is_known)

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/array/array.h"
 #include "daemon/lib/area/pool_read.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/sysfs.h"
@@ -237,6 +238,7 @@ int remove_delete_files(const struct removal *r)
 	/* Otherwise the daemon of a new cluster would start paused (daemon/node/pause.c). */
 	snprintf(marker, sizeof(marker), "%s.paused", tool.socket);
 	rc = remove_check_no_daemon(r) ?: delete_cluster_file(marker) ?: delete_cluster_file(r->config.key_file);
+	rc = rc ?: delete_cluster_file(rf_array_results_path);
 	for (uint32_t i = r->config.files; !rc && i--;)
 		rc = delete_cluster_file(r->config.file[i]);
 	return rc;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Names and checks the shared devices of a new cluster. Functions that return int print any
  * error and return an exit code. */
-#ifndef RF_TOOLS_CLI_CLUSTER_LUNS_H
-#define RF_TOOLS_CLI_CLUSTER_LUNS_H
+#ifndef RF_TOOLS_CLI_DISK_LUNS_H
+#define RF_TOOLS_CLI_DISK_LUNS_H
 
 #include "daemon/lib/config/config.h"
 #include "tools/cli/disk/disk.h"

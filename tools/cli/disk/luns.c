@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/area/multipath.h"
+#include "daemon/lib/array/array.h"
 #include "daemon/lib/format/signature.h"
 #include "luns.h"
 #include "tools/common/tool.h"
@@ -129,6 +130,7 @@ static bool is_blank_record(const char *record, const uint8_t *own_area)
 
 	memcpy(&header, record, sizeof(header));
 	return !memcmp(record, zeros, sizeof(zeros)) ||
+	       !memcmp(record, RF_ARRAY_TEST_MARK, strlen(RF_ARRAY_TEST_MARK)) ||
 	       (own_area && le32toh(header.magic) == RF_DISK_MAGIC &&
 		!memcmp(header.area, own_area, RF_UUID_BYTES));
 }
@@ -137,9 +139,10 @@ static int refuse_device_with_data(const struct disk *d, uint64_t at)
 {
 	return fail(RF_EXIT_UNSAFE,
 		    "%s: The device contains data at byte %" PRIu64
-		    ", so it cannot hold the quorum area. Nothing was written. `wipefs %s` "
+		    ", so it cannot hold the quorum area or the array test. Nothing was "
+		    "written. `wipefs %s` "
 		    "lists known contents without erasing them. Specify an empty LUN of 16 MiB "
-		    "or more with --quorum-disk.",
+		    "or more with --quorum-disk or --test-array.",
 		    d->path, at, d->path);
 }
 

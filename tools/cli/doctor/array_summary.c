@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Summarizes the description of an array for the plan of `init` and for `doctor`. */
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "array_test.h"
+#include "daemon/lib/format/timing.h"
+
+#define RETEST_ADVICE                                                                          \
+	"Map an empty LUN of this array to all hosts, and run `ringfence doctor --test-array " \
+	"LUN`"
+
+static void summarize_fencing(struct array_probe *probe, const struct rf_array *array)
+{
+	const char *defect = rf_array_find_defect(array),
+		   *name = *array->name ? array->name : "of this device";
+	char software[64] = "";
+
+	if (array->target.software)
+		snprintf(software, sizeof(software), ", which runs %s,",
+			 array->target.software);
+	if (defect)
+		array_probe_add(probe, DOCTOR_FAIL, "Use another array",
+				"The array %s%s cannot protect a %s, because %s", name,
+				software, array->is_pool ? "pool" : "volume", defect);
+	else if (array->test.is_done)
+		array_probe_add(probe, DOCTOR_PASS, "",
+				"The array %s%s preempted a host and then rejected its writes",
+				name, software);
+	else
+		array_probe_add(
+			probe, DOCTOR_WARN, RETEST_ADVICE,
+			"The array %s%s has not been tested with the writes of a fenced host",
+			name, software);
+}
+
+static void summarize_avoided_commands(struct array_probe *probe, const struct rf_array *array)
+{
+	if (rf_array_must_avoid(array, RF_ARRAY_WRITE_SAME))
+		array_probe_add(
+			probe, DOCTOR_PASS, "",
+			"The array %s WRITE SAME from a fenced host, so each host disables "
+			"WRITE SAME and UNMAP for this LUN. Discards have no effect",
+			array->test.is_done && !array->test.answer[RF_ARRAY_WRITE_SAME]
+				? "may accept"
+				: "accepts");
+	else if (rf_array_must_avoid(array, RF_ARRAY_UNMAP))
+		array_probe_add(probe, DOCTOR_PASS, "",
+				"%s, so each host disables discards for this LUN",
+				array->test.answer[RF_ARRAY_UNMAP]
+					? "The array accepts UNMAP from a fenced host"
+					: "The tested LUN does not support UNMAP");
+}
+
+void array_summarize_protection(struct array_probe *probe, const struct rf_array *array)
+{
+	summarize_fencing(probe, array);
+	summarize_avoided_commands(probe, array);
+}
+
+bool array_lacks_abort(const struct array_probe *probe, const struct rf_array *array)
+{
+	return array->test.is_done ? !array->test.has_abort
+				   : probe->has_register && !probe->has_abort;
+}
+
+static uint32_t summarize_takeover(struct array_probe *probe, const struct rf_array *array,
+				   uint32_t grace_ms)
+{
+	uint32_t needed_ms = rf_timing_profiles[RF_PROFILE_MULTIPATH].timing.grace_ms;
+	char advice[128];
+
+	if (!array_lacks_abort(probe, array) && array->drain != RF_ARRAY_DRAIN_WAIT) {
+		if (array->test.is_done || probe->has_register)
+			array_probe_add(probe, DOCTOR_PASS, "",
+					"The array supports PREEMPT AND ABORT");
+		return 0;
+	}
+	snprintf(advice, sizeof(advice),
+		 "Raise it to at least %u s with `ringfence change --grace`", needed_ms / 1000);
+	array_probe_add(
+		probe, grace_ms < needed_ms ? DOCTOR_WARN : DOCTOR_PASS, advice,
+		"%s, so a takeover after a failure waits for the grace period of %.1f s",
+		array->drain == RF_ARRAY_DRAIN_WAIT
+			? "The setting reservation-drain is wait"
+			: "The array does not support PREEMPT AND ABORT",
+		grace_ms / 1000.0);
+	return grace_ms;
+}
+
+static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_array *array,
+				   uint32_t grace_ms)
+{
+	uint32_t wait_ms = MAX(grace_ms, RF_ARRAY_ABORT_MS);
+	const char *cause = "the array does not support PREEMPT AND ABORT";
+	char advice[192] = "";
+
+	if (rf_array_evicts_by_reset(array)) {
+		array_probe_add(probe, DOCTOR_PASS, "",
+				"An eviction uses PREEMPT and a logical unit reset");
+		return 0;
+	}
+	if (array->drain == RF_ARRAY_DRAIN_WAIT) {
+		cause = "the setting reservation-drain is wait";
+	} else if (!rf_array_evicts_by_abort(array) && array->is_iscsi) {
+		cause = "a logical unit reset can hang this array during large writes";
+		snprintf(
+			advice, sizeof(advice),
+			"To avoid the wait, limit max_sectors_kb to %u on all hosts. See POOLS "
+			"in ringfence-reservation(7)",
+			array->immediate_kb);
+	} else if (!rf_array_evicts_by_abort(array)) {
+		cause = "this array needs a logical unit reset, which the adapter may not "
+			"forward";
+		snprintf(advice, sizeof(advice),
+			 "To avoid the wait, attach the LUN with this host's own iSCSI "
+			 "initiator");
+	} else if (!array_lacks_abort(probe, array)) {
+		array_probe_add(probe, DOCTOR_PASS, "", "An eviction uses PREEMPT AND ABORT%s",
+				array->test.is_done ? "" : " if the array supports it");
+		return 0;
+	}
+	array_probe_add(probe, *advice ? DOCTOR_WARN : DOCTOR_PASS, advice,
+			"An eviction waits %.1f s for the host's writes, because %s",
+			wait_ms / 1000.0, cause);
+	return wait_ms;
+}
+
+uint32_t array_summarize(struct array_probe *probe, const struct rf_array *array,
+			 uint32_t grace_ms)
+{
+	array_summarize_protection(probe, array);
+	if (probe->lacks_aptpl)
+		array_probe_add(
+			probe, DOCTOR_WARN, "Enable APTPL on the array if possible",
+			"Keys do not survive a power loss (APTPL), so no host is fenced "
+			"after a restart of the array until a host registers again");
+	if (array->target.may_abort_locally && array->drain != RF_ARRAY_DRAIN_WAIT)
+		array_probe_add(probe, DOCTOR_WARN,
+				"If it has two controllers, set reservation-drain = wait in "
+				"ringfence.conf on all hosts",
+				"An abort on this array misses the writes that entered through "
+				"another controller");
+	return array->is_pool ? summarize_eviction(probe, array, grace_ms)
+			      : summarize_takeover(probe, array, grace_ms);
+}
