@@ -73,13 +73,14 @@ array_reports() {
 }
 array_reports 'HOLDER abc\n'
 refuses 107 "has persistent reservation keys" "${unenforced[@]}" --yes
-array_reports 'HOLDER 0\nSKIP\tOther keys are registered\t\n'
+array_reports 'KEY abc\nHOLDER 0\n'
 refuses 107 "has persistent reservation keys" "${INIT[@]}" --yes
 array_reports 'HOLDER 0\n' 1
 refuses 75 "did not finish" "${INIT[@]}" --yes
-array_reports 'HOLDER 0\nPASS\tREGISTER succeeded\t\nPASS\tThe array supports PREEMPT AND ABORT\t\n'
+array_reports 'HOLDER 0\nFACT REGISTERED 2\nFACT ABORT 1\n'
 refuses 107 "need a LUN of their own" init prod --hosts a,b --data "$QUORUM" --yes
-expect_json '.plan | (.fence | startswith("reservation")) and .placement == "whole" and .timing_reasons != []' \
+expect_json '.plan | (.fence | startswith("reservation")) and .placement == "whole" and .timing_reasons != [] and
+	.array_tested == false and (.array[0] | contains("has not been tested"))' \
 	on a "$program" "${INIT[@]}" --yes --no-start
 program=ringfence
 erase_cluster

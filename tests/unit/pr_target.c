@@ -266,6 +266,7 @@ void sim_begin(void)
 	memset(&t, 0, sizeof(t));
 	t.holder = -1;
 	t.now_ms = 1000000;
+	strcpy(t.array.name, "simulated");
 	t.array.target.registrations_max = RF_ARRAY_REGISTRATIONS_MAX;
 }
 

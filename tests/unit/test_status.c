@@ -28,7 +28,12 @@ static void begins(const char *driver, uint32_t can, const char *words)
 static void reports_weakest_fence(void **state)
 {
 	(void)state;
-	begins("reservation", STORAGE, "storage: ");
+	begins("reservation", STORAGE, "storage: The array rejects");
+	begins("reservation", STORAGE | RF_FENCE_UNTESTED, "storage: A reservation is in use");
+	begins("reservation", STORAGE | GATE | RF_FENCE_UNTESTED,
+	       "storage and host gate: A reservation");
+	begins("reservation", STORAGE | GATE | RF_FENCE_DEFECT,
+	       "storage: The array has a defect");
 	begins("reservation", STORAGE | GATE, "storage and host gate: ");
 	begins("target", STORAGE | RF_FENCE_CAN_DRAIN, "target: ");
 	begins("gate", GATE, "host gate: ");

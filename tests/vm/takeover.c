@@ -26,7 +26,7 @@
 
 #define ROUNDS_MAX 100u
 
-enum { PR_IN = 0x5e, READ_FULL_STATUS = 3 };
+enum { PR_IN = 0x5e, READ_KEYS = 0, READ_RESERVATION = 1 };
 enum { PR_OUT = 0x5f, REGISTER = 0, RESERVE = 1, CLEAR = 3, PREEMPT_ABORT = 5 };
 
 static int lun_fd[RF_DEVICES_MAX], fencer_fd;
@@ -81,7 +81,7 @@ static double time_bare_commands(uint64_t epoch)
 
 	/* A follower's periodic check also consumes unit attentions before the takeover. */
 	for (unsigned i = 0; i < luns; i++)
-		send_command(lun_fd[i], PR_IN, READ_FULL_STATUS, 0, 0);
+		send_command(lun_fd[i], PR_IN, READ_KEYS, 0, 0);
 	start_ms = get_clock_ms();
 	for (unsigned i = 0; i < luns; i++) {
 		if (pread(lun_fd[i], data, 4096, 0) != 4096)
@@ -89,7 +89,8 @@ static double time_bare_commands(uint64_t epoch)
 		send_command(lun_fd[i], PR_OUT, REGISTER, 0, unsettled);
 		send_command(lun_fd[i], PR_OUT, epoch > 1 ? PREEMPT_ABORT : RESERVE, unsettled,
 			     get_epoch_key(epoch - 1));
-		send_command(lun_fd[i], PR_IN, READ_FULL_STATUS, 0, 0);
+		send_command(lun_fd[i], PR_IN, READ_KEYS, 0, 0);
+		send_command(lun_fd[i], PR_IN, READ_RESERVATION, 0, 0);
 		send_command(lun_fd[i], PR_OUT, REGISTER, unsettled, key);
 	}
 	return get_clock_ms() - start_ms;

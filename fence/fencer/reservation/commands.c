@@ -425,7 +425,7 @@ bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_res
 		rf_pr_set_result(
 			a, RF_FENCE_FAILED, EBUSY,
 			"The array reports a corrupt reservation (type %u), so it cannot "
-			"fence. Restart the target service on the array",
+			"fence. Restart the array or its iSCSI service",
 			p->state.type);
 	else
 		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,

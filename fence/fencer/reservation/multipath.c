@@ -56,7 +56,8 @@ static int change_path(const struct rf_pr_blockdev *path, const char *verb)
 	snprintf(packet.text, sizeof(packet.text), "%s_path %u:%u", verb, path->major,
 		 path->minor);
 	rc = rf_dm_message_target(path->map, packet.text);
-	if (rc)
+	/* multipathd must enable its checker again even if the path has left the table. */
+	if (rc && (rc != -EINVAL || !strcmp(verb, "fail")))
 		return rc;
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)

@@ -33,7 +33,7 @@
 #include "ringfence/error.h"
 
 #define STATE_DIR "/run/ringfence-paths"
-#define POLL_MS 100u
+#define POLL_MS 200u
 /* I/O is queued for this long after a hold has begun, as with `no_path_retry 12`. */
 #define QUEUE_MS 60000u
 #define FAST_RECOVERY_S 1u
@@ -43,6 +43,7 @@
 struct guarded_path {
 	struct rf_pr_blockdev disk;
 	uint32_t outages;
+	uint32_t held_outage; /* The last outage for which a hold has begun. */
 	bool is_down, is_held;
 	bool is_failed;   /* multipathd has confirmed that it leaves the path failed. */
 	bool is_admitted; /* The driver has ended the hold, but the path is not back yet. */
@@ -131,7 +132,8 @@ static void poll_path(struct rf_pr_guard *g, struct guarded_path *p)
 		p->outages++;
 		p->is_admitted = false;
 	}
-	if (g->is_active && is_down && (!p->is_held || !p->is_down)) {
+	if (g->is_active && is_down && p->held_outage != p->outages) {
+		p->held_outage = p->outages;
 		set_marker("held", get_disk_number(p), p->disk.diskseq, true);
 		p->is_held = true;
 		g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
@@ -175,7 +177,8 @@ static void apply_hold(struct rf_pr_guard *g, struct guarded_path *p)
 				: rf_pr_multipath_fail(&before.disk);
 	pthread_mutex_lock(&g->lock);
 	p = find_guarded_path(g, &before.disk);
-	if (!p || rc == -ETIMEDOUT || rc == -EAGAIN)
+	/* A suspended device rejects messages with EBUSY. The next poll tries again. */
+	if (!p || rc == -ETIMEDOUT || rc == -EAGAIN || rc == -EBUSY)
 		return;
 	if (rc)
 		fprintf(stderr,

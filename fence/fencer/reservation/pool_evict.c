@@ -196,5 +196,12 @@ enum rf_pr_progress rf_pr_advance_eviction(struct rf_pr *p, struct rf_pr_result 
 				 p->pool.host);
 		return RF_PR_FINISHED;
 	}
+	if (!*array->name) {
+		rf_pr_set_result(
+			a, RF_FENCE_FAILED, EIO,
+			"Failed to identify the array in sysfs, so no eviction method is "
+			"known to be safe. Check the paths");
+		return RF_PR_RETRY;
+	}
 	return victim ? preempt_victim(p, array, a) : drain_array(p, array, a);
 }

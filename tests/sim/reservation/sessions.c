@@ -4,6 +4,8 @@
  * without errors and that an idle cluster changes no reservation. This file replaces
  * fence/fencer/reservation/path_guard.c, restrict.c and examine.c.
  */
+#include <string.h>
+
 #include "fence/fencer/reservation/path_guard.h"
 #include "fence/fencer/reservation/probe.h"
 #include "fence/fencer/reservation/restrict.h"
@@ -15,6 +17,7 @@ int __wrap_rf_array_describe(struct rf_array *array, const char *sysfs, dev_t de
 	(void)sysfs, (void)device;
 	array->target =
 		rf_array_find_target(mix.aborts_by_key ? "LIO-ORG" : "", "", "", mix.nvme);
+	strcpy(array->name, "simulated");
 	array->is_nvme = mix.nvme;
 	array->is_iscsi = mix.forgets_sessions;
 	array->can_reset = mix.can_reset;

@@ -15,5 +15,5 @@ for case in $cases; do
 	else
 		not_ok "$luns LUNs: $(tail -n 3 /tmp/log)"
 	fi
-	grep -v 'commands=4 ' /tmp/log | sed 's/^/# /' | head -n 3
+	grep -v 'commands=5 ' /tmp/log | sed 's/^/# /' | head -n 3
 done

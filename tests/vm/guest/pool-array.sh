@@ -8,7 +8,7 @@ for host in 1 2 3; do
 	join $host 1
 done
 is "all hosts write on all paths" "4 4 4" "$(count_writable 1) $(count_writable 2) $(count_writable 3)"
-matches "the test for doctor finds the eviction method and the keys" "*all registrants*PASS*logical unit reset*KEY 52??030000000001*" \
+matches "the test for doctor finds the reservation and the keys" "*all registrants*KEY 52??030000000001*" \
 	"$(ringfence-fencer --examine reservation device=/dev/mapper/h1-1 try=no pool=1)"
 
 # Host 1 has made the reservation, so the target tags all commands with its key.
@@ -85,8 +85,6 @@ matches "a host that has left needs no wait" "ok 2*reset*" "$(evict 1 2 2)"
 echo "# starting a fencer and evicting a host from two LUNs took $(($(uptime_cs) - began))0 ms"
 for path in 0 1; do echo 120 >"$(path_dir 1 1 $path)/queue/max_sectors_kb"; done
 matches "a host with large writes sends no reset" "ok 3*waited*" "$(evict 1 2 3)"
-matches "the test for doctor warns about large writes" "*WARN*larger than 64 KiB*" \
-	"$(ringfence-fencer --examine reservation device=/dev/mapper/h1-1 try=no pool=1)"
 matches "host 3 leaves" "ok 5*unregistered*" "$(request 3 'revoke 5')"
 matches "the last host keeps a key" "ok 3*read-only*" "$(request 1 'revoke 3')"
 is "the other hosts stay fenced" "0 0" "$(count_writable 2) $(count_writable 3)"

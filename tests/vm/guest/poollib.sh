@@ -54,7 +54,7 @@ done
 
 run_fencer() { # HOST LEASE
 	rfvm fence /bin/ringfence-fencer reservation device=/dev/mapper/h$1-1 device=/dev/mapper/h$1-0 $POOL \
-		volume=0 node=$1 pool-self=$1 pool-host=$2 grace-ms=200 2>>/tmp/fencer.err
+		volume=0 node=$1 pool-self=$1 pool-host=$2 grace-ms=200 abort-ms=400 2>>/tmp/fencer.err
 }
 # start_host HOST: start the fencer of the host's own lease. Descriptor 3 + HOST carries its requests.
 start_host() {

@@ -149,6 +149,8 @@ int fence_check_no_keys(const char *device)
 	for (unsigned i = 0; !rc && i < t.keys; i++)
 		if (!rf_pr_key_test(t.key[i]))
 			rc = refuse_device_with_keys(device);
+	if (!rc && t.holder && t.holder != ARRAY_HOLDER_UNKNOWN && !rf_pr_key_test(t.holder))
+		rc = refuse_device_with_keys(device);
 	return rc;
 }
 

@@ -24,9 +24,10 @@ static void summarize_fencing(struct array_probe *probe, const struct rf_array *
 				"The array %s%s cannot protect a %s, because %s", name,
 				software, array->is_pool ? "pool" : "volume", defect);
 	else if (array->test.is_done)
-		array_probe_add(probe, DOCTOR_PASS, "",
-				"The array %s%s preempted a host and then rejected its writes",
-				name, software);
+		array_probe_add(
+			probe, DOCTOR_PASS, "",
+			"The array %s%s preempted a host and then rejected its WRITE commands",
+			name, software);
 	else
 		array_probe_add(
 			probe, DOCTOR_WARN, RETEST_ADVICE,

@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Tests the times and the warnings that `init` and `doctor` derive from an array's description.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "tools/cli/doctor/array_test.h"
+
+/* cmocka defines a macro named fail, which would replace the declaration in tool.h. */
+#include <cmocka.h>
+
+#define GRACE_MS 2000u
+
+static struct array_probe probe;
+
+static struct rf_array make_tested_array(const char *vendor, bool is_pool, bool has_abort)
+{
+	return (struct rf_array){
+		.target = rf_array_find_target(vendor, "VIRTUAL-DISK", "", false),
+		.is_pool = is_pool,
+		.test = {.is_done = true,
+			 .can_preempt = true,
+			 .has_abort = has_abort,
+			 .answer = {RF_ARRAY_REJECTED, RF_ARRAY_REJECTED, RF_ARRAY_REJECTED}}};
+}
+
+static uint32_t summarize(const struct rf_array *array)
+{
+	probe = (struct array_probe){0};
+	return array_summarize(&probe, array, GRACE_MS);
+}
+
+static bool has_finding(enum doctor_verdict verdict, const char *text)
+{
+	for (const struct array_finding *f = probe.finding; f < probe.finding + probe.findings;
+	     f++)
+		if (f->verdict == verdict && (strstr(f->text, text) || strstr(f->advice, text)))
+			return true;
+	return false;
+}
+
+static void takeover_waits_only_without_a_trusted_abort(void **state)
+{
+	struct rf_array array = make_tested_array("SCST_BIO", false, true);
+
+	(void)state;
+	assert_int_equal(summarize(&array), 0);
+	assert_true(has_finding(DOCTOR_WARN, "reservation-drain = wait"));
+	array.drain = RF_ARRAY_DRAIN_WAIT;
+	assert_int_equal(summarize(&array), GRACE_MS);
+	array = make_tested_array("ACME", false, false);
+	assert_int_equal(summarize(&array), GRACE_MS);
+	assert_true(has_finding(DOCTOR_WARN, "at least 10 s"));
+}
+
+static void eviction_without_abort_or_reset_waits_30_seconds(void **state)
+{
+	struct rf_array array = make_tested_array("ACME", true, false);
+
+	(void)state;
+	assert_int_equal(summarize(&array), 30000);
+	array.test.has_abort = true;
+	assert_int_equal(summarize(&array), 0);
+	array = make_tested_array("LIO-ORG", true, true);
+	array.is_iscsi = true;
+	array.immediate_kb = 64;
+	assert_int_equal(summarize(&array), 30000);
+	assert_true(has_finding(DOCTOR_WARN, "max_sectors_kb to 64"));
+	array.can_reset = true;
+	assert_int_equal(summarize(&array), 0);
+	assert_true(has_finding(DOCTOR_PASS, "logical unit reset"));
+}
+
+static void only_a_test_supports_the_claim(void **state)
+{
+	struct rf_array array = make_tested_array("ACME", false, true);
+
+	(void)state;
+	summarize(&array);
+	assert_true(has_finding(DOCTOR_PASS, "rejected its WRITE"));
+	array.test.answer[RF_ARRAY_WRITE] = RF_ARRAY_ACCEPTED;
+	summarize(&array);
+	assert_true(has_finding(DOCTOR_FAIL, "accepts WRITE from"));
+	array.test = (struct rf_array_test){0};
+	summarize(&array);
+	assert_true(has_finding(DOCTOR_WARN, "--test-array"));
+	assert_false(has_finding(DOCTOR_PASS, "rejected its WRITE"));
+	array = make_tested_array("IET", true, false);
+	summarize(&array);
+	assert_true(has_finding(DOCTOR_FAIL, "tgt corrupts"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(takeover_waits_only_without_a_trusted_abort),
+		cmocka_unit_test(eviction_without_abort_or_reset_waits_30_seconds),
+		cmocka_unit_test(only_a_test_supports_the_claim),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
