@@ -172,6 +172,8 @@ enum rf_pr_progress rf_pr_advance_eviction(struct rf_pr *p, struct rf_pr_result 
 	if (victim || !p->state.is_reserved) {
 		e->has_other_writes |= e->absent_since_ms || !p->state.is_reserved ||
 				       (e->victim && e->victim != victim);
+		/* The host's own key may be gone although its abort is still running. */
+		e->has_other_writes |= rf_pr_key_test(victim) && !e->is_drained;
 		e->victim = victim;
 		e->is_drained = false;
 		e->absent_since_ms = 0;

@@ -152,7 +152,7 @@ static bool restore_held_path(struct rf_pr *p, unsigned path)
 		return false;
 	if (is_member && !rf_pr_key_same(w->key, p->held_key))
 		register_held_path(p, path);
-	if (rf_pr_key_test(w->key))
+	if (RF_RULE(PR_HOLD, rf_pr_key_test(w->key)))
 		rf_pr_set_path_key(p, path, 0);
 	if (!is_member || rf_pr_key_same(w->key, p->held_key))
 		admit_path(p, path);

@@ -282,11 +282,12 @@ void fencer_restarts(struct host *h)
 
 void host_before_restore(struct host *h)
 {
-	if (faults_have_ended() || rng_below(&sim_rng, 2))
+	if (!h->pause_before_restore && (faults_have_ended() || rng_below(&sim_rng, 2)))
 		return;
 	host_claims(&hosts[(h->number + 1) % mix.hosts]);
 	trace("host %u: is paused before a REGISTER", h->number + 1);
-	h->frozen_until = now + rng_scale(&sim_rng, MS, 5 * SECOND);
+	h->frozen_until = now + (h->pause_before_restore ?: rng_scale(&sim_rng, MS, 5 * SECOND));
+	h->pause_before_restore = 0;
 	fiber_sleep(0);
 }
 

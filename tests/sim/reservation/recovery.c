@@ -65,6 +65,17 @@ static void all_take_over(uint64_t settles)
 	}
 }
 
+/* Lets another host complete a takeover just before the leader registers a returning path. */
+static void fence_during_restore(struct host *leader, uint64_t settles)
+{
+	if (!mix.forgets_sessions)
+		return;
+	leader->pause_before_restore = settles;
+	path_cut(leader->path);
+	schedule_event(SECOND, path_restore, leader->path, 0);
+	run_for(2 * settles);
+}
+
 void check_recovery(void)
 {
 	uint64_t settles = (mix.grace_ms + 2 * mix.check_ms) * MS + 2 * SECOND;
@@ -102,6 +113,7 @@ void check_recovery(void)
 		if (n) {
 			check_returning_paths(h);
 			check_idle_array();
+			fence_during_restore(h, settles);
 		}
 	}
 }

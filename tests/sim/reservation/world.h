@@ -229,6 +229,8 @@ struct host {
 	unsigned in_flight, queued_writes;
 	unsigned refused; /* Counts the writes that ended in a reservation conflict. */
 	bool is_guarded;  /* The path guard holds each path that fails. */
+	/* The next registration of a held path is delayed by this time, unless it is 0. */
+	uint64_t pause_before_restore;
 	bool is_dying;    /* The fencer is being killed, so its cleanup has no effect. */
 	/* The gate has been closed since the host revoked this epoch. 0 means that it is open.
 	 */
