@@ -12,13 +12,12 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "daemon/lib/array/array.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/node/daemon.h"
 #include "faults.h"
 #include "takeover.h"
 
-/* The reservation driver waits this long for an unconfirmed abort (rule PR_UNCLEAR). */
-#define ABORT_WAIT_MS 30000u
 #define ERROR_MIN_MS 2000u
 
 /* A series of failed attempts to fence another node. */
@@ -49,7 +48,7 @@ static uint64_t get_error_limit_ns(const struct area_state *p)
 /* Return the time after which all waits of a working fence have ended. */
 static uint64_t get_wait_limit_ns(const struct area_state *p)
 {
-	uint64_t ms = (uint64_t)ABORT_WAIT_MS + p->area.super.timing.grace_ms;
+	uint64_t ms = (uint64_t)RF_ARRAY_ABORT_MS + p->area.super.timing.grace_ms;
 
 	return ms * RF_MS_NS + 2 * get_error_limit_ns(p);
 }
