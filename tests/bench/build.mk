@@ -64,7 +64,7 @@ bench-memory: all
 .PHONY: bench-storage-loss bench-server-loss
 # ROUNDS=N sets how often the leader loses all paths, in three virtual machines.
 bench-storage-loss: all $(vm_bin)
-	@tests/vm/fetch $(lastword $(VM)) && tests/bench/storage-loss $(lastword $(VM)) $(ROUNDS)
+	@tests/bench/storage-loss $(lastword $(VM)) $(ROUNDS)
 
 # PROFILE=NAME replaces the derived timings.
 bench-server-loss: all

@@ -32,7 +32,7 @@
 #   container   hosts that are containers with their own systemd
 #   vm          hosts that are virtual machines with a gate; LAB_WHERE=vm selects this part
 #   san         two virtual machines and a storage array, for fence = reservation
-#   qemu        booting and stopping virtual machines; vm and san are built on this part
+#   qemu        the small VM lab, which boots and stops virtual machines; vm and san are built on it
 #   restart     daemon restarts without a service manager
 #   seed        quorum areas with a fixed history
 #   pool        a pool instead of a volume

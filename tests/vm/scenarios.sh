@@ -178,7 +178,7 @@ run_scenarios() { # NAME...
 		so_far=$failed
 		failed=0
 		$s
-		[ $failed = 0 ] && echo "ok $SAN_NAME/$s ($((SECONDS - begin)) s)" || echo "not ok $SAN_NAME/$s"
+		[ $failed = 0 ] && echo "ok $LAB_NAME/$s ($((SECONDS - begin)) s)" || echo "not ok $LAB_NAME/$s"
 		failed=$((failed | so_far))
 	done
 	check_all_vm_logs

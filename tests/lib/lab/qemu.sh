@@ -1,48 +1,88 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# This part boots and stops virtual machines. The current directory must be the root of the
+# This part is the small VM lab: Debian's kernel with an initramfs from tests/vm/initramfs. It builds the
+# image, and boots, waits for and stops the machines. The current directory must be the root of the
 # source tree.
+#
+#   vm_begin 6.12
+#   vm_build_initramfs --modules scsi_debug
+#   vm_run_script paths 600 ""      # or vm_boot, for a machine that runs beside the test
 #
 # The state of each VM is stored in files, so one script can stop a VM that another script has booted.
 # vm_begin exports the variables that these scripts share:
 #
 #   RF_SERIES     the kernel series
-#   RF_VM_DIR     the directory of the kernel, the initramfs and the logs (see tests/vm/boot)
+#   RF_VM_INITRD  the initramfs
+#   RF_VM_LOGS    the directory of the logs, build/vm/log/SERIES-TEST
 #   RF_MACHINES   the directory of the state files
 #   RF_PORT       the first of the loopback ports that connect the VMs
+#
+# Environment:
+#
+#   RF_VM_DIR     the directory of the kernels and the logs (default: build/vm)
+#   RF_VM_GATE    the gate module to use instead of building one; an empty value omits the module
+#   RF_VM_APPEND  further kernel parameters
+#   RF_VM_ACCEL   the value of --accel for tests/lib/vm/launch (default: tcg)
+#   RF_VM_NICE    the niceness of QEMU (default: 10)
+#   RF_VM_CPUS, RF_VM_MB    the default size of the VM of vm_run_script (2 CPUs, 768 MiB)
 
-RF_IQN=iqn.2026-01.test.ringfence:san
-VM_HOME=${RF_VM_DIR:-$PWD/build/vm} # tests/vm/fetch stores the kernels in this directory.
+RF_IQN=iqn.2026-01.test.ringfence:array
+VM_HOME=${RF_VM_DIR:-$PWD/build/vm}
+# These options of tests/vm/initramfs add what the tests of the gate in a single VM use.
+VM_GATE_TEST_IMAGE=(--programs "mkfs.ext4 e2fsck mkfs.xfs xfs_repair blkdiscard chrt"
+	--modules "dm-delay dm-flakey dm-multipath dm-round-robin brd loop ext4 xfs scsi_debug sd_mod null_blk softdog
+	i6300esb veth bridge bonding")
 
 # ---- preparation ----
 
-# vm_begin SERIES IMAGE: prepare for VMs that boot their own initramfs, which is named IMAGE. Set
+# vm_begin SERIES: prepare for VMs with that kernel, and download a numbered series if it is missing. Set
 # LAB_VM to a temporary directory. All VMs are stopped at exit.
 vm_begin() {
-	local f
-	lab_require_programs qemu-system-x86_64
-	[ -e "$VM_HOME/$1/vmlinuz" ] || lab_skip "needs a kernel of series $1; run tests/vm/fetch $1"
-	export RF_SERIES=$1 RF_VM_DIR=$VM_HOME/$2
-	mkdir -p "$RF_VM_DIR/log" "$RF_VM_DIR/$1"
-	for f in vmlinuz modules release; do
-		ln -sfn "$(readlink -f "$VM_HOME/$1/$f")" "$RF_VM_DIR/$1/$f"
-	done
-	lab_make_tempdir "$RF_VM_DIR/run"
-	export LAB_VM=$LAB_TEMPDIR RF_MACHINES=$LAB_TEMPDIR/machines RF_PORT=$((20000 + $$ % 20000))
+	tests/lib/vm/launch --check || exit
+	lab_require_programs busybox cpio modprobe depmod dmsetup
+	[[ $1 != [0-9]* ]] || tests/vm/fetch "$1" || exit
+	[ -e "$VM_HOME/$1/vmlinuz" ] || lab_skip "needs the kernel $1; run tests/vm/$1-kernel"
+	lab_make_tempdir "$VM_HOME/run"
+	export LAB_VM=$LAB_TEMPDIR RF_SERIES=$1 RF_PORT=$((20000 + $$ % 20000))
+	export RF_VM_INITRD=$LAB_VM/initrd RF_VM_LOGS=$VM_HOME/log/$1-$LAB_NAME RF_MACHINES=$LAB_VM/machines
 	mkdir "$RF_MACHINES"
 	lab_on_exit vm_stop_all
 }
 
-# vm_print_module_path SERIES: print the path of the gate module for that kernel.
-vm_print_module_path() {
-	say "${RF_MODULE_DIR:-$PWD/build/module}/$1/dm-ringfence.ko"
+# vm_build_gate: build the gate module and print its path. tests/vm/newest-kernel builds the module of
+# its kernel itself.
+vm_build_gate() {
+	if [ "$RF_SERIES" = newest ]; then
+		say "${RF_MODULE_DIR:-$PWD/build/module}/newest/dm-ringfence.ko"
+	else
+		fence/dm/make-module "$RF_SERIES" "$VM_HOME/$RF_SERIES/headers" RF_SELFTEST=1
+	fi
 }
 
-# vm_build_initramfs SERIES [MODULE]: build an initramfs with the daemon, the tool and the fencer.
+# vm_build_initramfs [INITRAMFS-OPTION...]: build an initramfs with the daemon, the tool, the fencer, the
+# gate module and the test programs.
 vm_build_initramfs() {
-	RF_VM_PROGRAMS="$LAB_BIN/ringfenced $LAB_BIN/ringfence $LAB_BIN/ringfence-fencer" \
-		tests/vm/initramfs "$1" "${2:-$(vm_print_module_path "$1")}" "$LAB_BUILD/vm-bin" || exit 1
+	local gate programs=("$LAB_BIN"/{ringfenced,ringfence,ringfence-fencer} "$LAB_BUILD"/vm-bin/rf*)
+	gate=${RF_VM_GATE-$(vm_build_gate)} || exit 1
+	tests/vm/initramfs "$RF_SERIES" "$RF_VM_INITRD" --gate "$gate" --programs "${programs[*]}" "$@" || exit 1
+}
+
+# vm_start_tgt FILE...: export the files as LUN 1, 2 and so on with tgtd, on the loopback port
+# VM_TGT_PORT. Return 1 if that fails.
+vm_start_tgt() {
+	local file lun=0
+	lab_make_tempdir /tmp/rf-tgt # The path of a socket must be short.
+	export ARRAY_DIR=$LAB_TEMPDIR
+	VM_TGT_PORT=$((RF_PORT + 9))
+	mkdir -p "$RF_VM_LOGS"
+	ln -s "$RF_VM_LOGS/tgtd.log" "$ARRAY_DIR/"
+	lab_on_exit tests/lib/vm/array tgt stop
+	tests/lib/vm/array tgt start && tests/lib/vm/array tgt admit node1 node2 || return 1
+	for file; do
+		tests/lib/vm/array tgt add $((++lun)) "$file" || return 1
+	done
+	tests/lib/vm/array tgt listen "127.0.0.1:$VM_TGT_PORT"
 }
 
 # vm_set_timing FACTOR: set TIMING to options of `ringfence format` that suit emulated machines.
@@ -56,34 +96,68 @@ vm_set_timing() {
 
 # ---- booting ----
 
-# vm_print_log_path NAME out|kernel|pid: print the path of the script output, the kernel log or the PID
-# file of a VM.
+# vm_print_log_path NAME out|kernel|qemu|pid: print the path of the script output, the kernel log, QEMU's
+# messages or the PID file of a VM.
 vm_print_log_path() {
-	local log
-	read -r log <"$RF_MACHINES/$1.log" && echo "$log.$2"
+	echo "$RF_VM_LOGS/$1.$2"
 }
 
-# vm_has_launched NAME: succeed once QEMU has a PID file or tests/vm/boot has failed.
-vm_has_launched() {
-	[ -s "$(vm_print_log_path "$1" pid)" ] || lab_has_exited "$(cat "$RF_MACHINES/$1.job")"
-}
-
-# vm_boot NAME SCRIPT MEGABYTES KERNEL-ARGUMENTS QEMU-ARGUMENTS: start a VM that runs
-# tests/vm/guest/SCRIPT.sh. This deletes the output of an earlier VM with the same name.
+# vm_boot NAME SCRIPT QEMU-ARGUMENTS [LAUNCH-OPTION...]: start a VM that runs tests/vm/guest/SCRIPT.sh.
+# This deletes the logs of an earlier VM with the same name. QEMU exits when the guest resets.
 vm_boot() {
-	local of=$RF_MACHINES/$1 cpus=1
-	# Linux's target busy-waits for the users of a registration that it removes. With one CPU those
-	# users never run, which causes a soft lockup in Linux 6.1.
-	[ "$2" = santarget ] && cpus=2
-	rm -f "$of".*
-	echo "$RF_VM_DIR/log/$RF_SERIES-$2-$1" >"$of.log"
-	rm -f "$(vm_print_log_path "$1" pid)"
-	: >"$(vm_print_log_path "$1" out)"
-	mkfifo "$of.in" "$of.out"
-	RF_VM_NAME=$1 RF_VM_CPUS=$cpus RF_VM_MB=$3 RF_VM_APPEND="${RF_VM_APPEND:-} $4" RF_VM_ARGS=$5 \
-		RF_VM_MONITOR="pipe:$of" tests/vm/boot "$RF_SERIES" "$2" 36000 >/dev/null 2>&1 &
-	echo $! >"$of.job"
-	must 60 "QEMU starts for the VM $1" vm_has_launched "$1"
+	local state=$RF_MACHINES/$1 log=$RF_VM_LOGS/$1 accel=${RF_VM_ACCEL:-tcg} append qemu
+	read -rd '' -a qemu <<<"$3"
+	# On a busy host, the kernel may stand still for seconds before init runs. Later stalls are reported.
+	append="panic=-1 loglevel=7 rcupdate.rcu_cpu_stall_suppress_at_boot=1 rf.script=$2"
+	# The emulator passes this machine's TSC on, which advances while this machine itself is paused. All
+	# leases would then expire at once. The emulated HPET stands still during such a pause.
+	[ "$accel" != tcg ] || append+=" tsc=unstable"
+	mkdir -p "$RF_VM_LOGS"
+	rm -f "$state".* "$log".{kernel,pid}
+	: >"$log.out"
+	mkfifo "$state.in" "$state.out"
+	# The subshell reaps QEMU, even if the VM outlives this script.
+	(
+		nice -n "${RF_VM_NICE:-10}" tests/lib/vm/launch --accel "$accel" --console "$log.kernel" --append "$append" \
+			"${@:4}" --append "${RF_VM_APPEND:-}" "$VM_HOME/$RF_SERIES/vmlinuz" "$RF_VM_INITRD" \
+			-no-reboot -monitor "pipe:$state" -serial "file:$log.out" "${qemu[@]}" &
+		echo $! >"$log.pid"
+		wait
+	) </dev/null >"$log.qemu" 2>&1 &
+	echo $! >"$state.job"
+	must 60 "QEMU starts for the VM $1" test -s "$log.pid"
+}
+
+# vm_follow NAME SECONDS: print the output of the guest script as it arrives, until the VM exits. Kill the
+# VM and return 1 if it still runs after that time.
+vm_follow() {
+	timeout --foreground "$2" tail -n +1 -f -s 0.2 --pid "$(cat "$(vm_print_log_path "$1" pid)")" \
+		"$(vm_print_log_path "$1" out)" | sed -u 's/\r//g' &
+	wait $! # Unlike a foreground command, this wait lets the traps of the lab run.
+	vm_is_running "$1" || return 0
+	echo "not ok $1: timed out after $2 s (logs: $RF_VM_LOGS)"
+	vm_kill "$1"
+	return 1
+}
+
+# vm_run_script SCRIPT SECONDS QEMU-ARGUMENTS [LAUNCH-OPTION...]: run tests/vm/guest/SCRIPT.sh to its end in
+# a VM named SCRIPT, and print its output. Return 1 unless it has checked something, every check has
+# passed, and the kernel has logged no warning.
+vm_run_script() {
+	local rc=0
+	vm_boot "$1" "$1" "$3" --cpus "${RF_VM_CPUS:-2}" --memory "${RF_VM_MB:-768}" "${@:4}"
+	vm_follow "$1" "$2" || rc=1
+	tests/vm/scan-kernel-log "$(vm_print_log_path "$1" kernel)" || rc=1
+	vm_stop "$1" >/dev/null || rc=1
+	if ! vm_has_output "$1" '^rf-vm: end'; then
+		echo "not ok $1: the script did not reach its end (logs: $RF_VM_LOGS)"
+		sed 's/^/    /' "$(vm_print_log_path "$1" qemu)"
+		rc=1
+	elif ! vm_has_output "$1" '^\(ok\|skip\) '; then
+		echo "not ok $1: nothing was checked (logs: $RF_VM_LOGS)"
+		rc=1
+	fi
+	return $rc
 }
 
 # vm_boot_target NODES PATHS KERNEL-ARGUMENTS QEMU-ARGUMENTS: start the VM "target", which serves iSCSI.
@@ -95,11 +169,20 @@ vm_boot_target() {
 		args+=" -netdev user,id=n$n,restrict=on,net=10.0.1$n.0/24,hostfwd=tcp:127.0.0.1:$((RF_PORT + n))-10.0.1$n.15:$((3260 + (n - 1) / $1))"
 		args+=" -device virtio-net-pci,netdev=n$n,id=nic$n,addr=0x1$n"
 	done
-	vm_boot target santarget 384 "$3" "$args"
+	# Linux's target busy-waits for the users of a registration that it removes. With one CPU those
+	# users never run, which causes a soft lockup in Linux 6.1.
+	vm_boot target santarget "$args" --cpus 2 --memory 384 --append "$3"
 }
 
 is_target_ready() {
-	vm_has_output target 'san serves'
+	vm_has_output target '^target listens'
+}
+
+# vm_print_nic_args ID NETWORK NUMBER: print the QEMU arguments for the interface nicID. It connects all
+# VMs with the same NETWORK (10 to 99), in which NUMBER (1 to 9) must be unique.
+vm_print_nic_args() {
+	echo "-netdev socket,id=$1,mcast=239.255.$2.2:$RF_PORT,localaddr=127.0.0.1" \
+		"-device virtio-net-pci,netdev=$1,id=nic$1,mac=52:54:00:00:$2:0$3"
 }
 
 # vm_print_disk_args NODE ID PORT IQN LUN [SCSI-ID]: print the QEMU arguments that attach an iSCSI LUN
@@ -112,7 +195,7 @@ vm_print_disk_args() {
 
 # vm_is_running NAME: succeed if the QEMU process of the VM is running.
 vm_is_running() {
-	[ -e "$RF_MACHINES/$1.log" ] && lab_is_running "$(cat "$(vm_print_log_path "$1" pid)")"
+	[ -e "$RF_MACHINES/$1.job" ] && lab_is_running "$(cat "$(vm_print_log_path "$1" pid)")"
 }
 
 vm_has_exited() {
@@ -161,7 +244,6 @@ vm_stop() {
 	[ -e "$RF_MACHINES/$1.job" ] || return 0
 	vm_is_running "$1" && vm_kill "$1"
 	job=$(cat "$RF_MACHINES/$1.job")
-	kill "$job" 2>/dev/null
 	wait "$job" 2>/dev/null
 	rm -f "$RF_MACHINES/$1.job"
 	vm_check_logs "$1"
@@ -179,7 +261,7 @@ vm_for_each() {
 }
 
 # Stop the remaining VMs at exit. This prints nothing, because the summary of a script must be its last
-# line. The logs remain in $RF_VM_DIR/log.
+# line. The logs remain in $RF_VM_LOGS.
 vm_stop_all() {
 	vm_for_each vm_stop >/dev/null
 }

@@ -18,49 +18,33 @@
 lab_use qemu san-writers
 
 SLOW=${RF_SAN_SLOW:-2} # This factor multiplies all durations, because emulation is slow.
-SAN_NAME=san           # This is the name of the initramfs and its directory.
 SAN_GUEST=sanhost      # The nodes run this script from tests/vm/guest.
 SAN_NODE_MB=320        # This is the memory of a node, which must hold the initramfs twice.
 SECOND=                # If this is not empty, tgtd serves the additional volume vol1.
 # If this is not empty, the target persists reservations, at one disk write per command.
 MEMORY=rf.memory
 VOLUMES=(--volume vol0 --volume vol2)
+# These options of tests/vm/initramfs describe the image of all three VMs.
+SAN_IMAGE=(--modules "virtio_scsi sd_mod dm-multipath dm-round-robin ext4 target_core_file iscsi_target_mod")
 vm_set_timing "$SLOW"
 
 export RF_VM_NICE=${RF_VM_NICE:-0}
 LAB_TIMEOUT_FACTOR=$SLOW LAB_FAULT_FACTOR=$SLOW LAB_POLL_S=0.05
-TGTD_IQN=iqn.2026-01.test.ringfence:plain
 SAN_REQUEST=0 # This is the sequence number of the last command that was sent to a VM.
 failed=0      # A failed check sets this to 1.
 
 # ---- preparation ----
 
-# Start tgtd with one LUN. Return 1 if that fails.
-start_tgtd() {
-	local control=$((10000 + $$ % 20000))
-	command -v tgtd >/dev/null || return
-	tgtd -f -C $control --iscsi portal=127.0.0.1:$((RF_PORT + 9)) >"$RF_VM_DIR/log/$RF_SERIES-tgtd.log" 2>&1 &
-	lab_on_exit kill -KILL $! # tgtd ignores SIGTERM.
-	disown
-	wait_until 10 tgtadm -C $control --lld iscsi --op new --mode target --tid 1 -T $TGTD_IQN &&
-		tgtadm -C $control --lld iscsi --op new --mode logicalunit --tid 1 --lun 1 -b "$LAB_VM/plain" &&
-		tgtadm -C $control --lld iscsi --op bind --mode target --tid 1 -I ALL
-}
-
-# san_prepare SERIES: create the disks, the quorum area for NODES nodes (default: 2), and a small
-# initramfs. MODULE replaces the gate module. Clear SECOND if tgtd cannot be started.
+# san_prepare SERIES: create the disks, the quorum area for NODES nodes (default: 2), and the
+# initramfs. Clear SECOND if tgtd cannot be started.
 san_prepare() {
-	local module=${MODULE:-$(vm_print_module_path "$1")} disk
-	vm_begin "$1" "$SAN_NAME"
-	[ -e "$module" ] || fence/dm/make-module "$1" "$VM_HOME/$1/headers" RF_SELFTEST=1 >/dev/null || exit 1
-	export RF_VM_MODULES=${RF_VM_MODULES:-"crc32c_generic libcrc32c virtio_blk virtio_pci virtio_net virtio_scsi sd_mod dm-mod
-		dm-multipath dm-round-robin ext4 target_core_mod target_core_file iscsi_target_mod"}
-	export RF_VM_TOOLS=${RF_VM_TOOLS:-"ip dmsetup blockdev"}
+	local disk
+	vm_begin "$1"
 	for disk in data=64M quorum=32M second=48M plain=40M var=16M; do
 		truncate -s "${disk#*=}" "$LAB_VM/${disk%=*}"
 	done
 	mkfs.ext4 -q "$LAB_VM/var" || exit 1
-	if [ -n "$SECOND" ] && start_tgtd; then
+	if [ -n "$SECOND" ] && vm_start_tgt "$LAB_VM/plain"; then
 		VOLUMES+=(--volume vol1)
 	else
 		SECOND=
@@ -68,7 +52,7 @@ san_prepare() {
 	lab_make_key "$LAB_VM/key"
 	rf format --cluster san --nodes "${NODES:-2}" --quorum survivors "${VOLUMES[@]}" --yes "${TIMING[@]}" \
 		--reserve whole "$LAB_VM/quorum" >"$LAB_VM/format.log" 2>&1 || lab_fail "format: $(cat "$LAB_VM/format.log")"
-	RF_VM_FILES=$LAB_VM/key vm_build_initramfs "$1" "$module"
+	vm_build_initramfs "${SAN_IMAGE[@]}" --files "$LAB_VM/key"
 }
 
 # ---- booting and stopping ----
@@ -104,17 +88,15 @@ print_node_disks() {
 	vm_print_disk_args "$1" quorum $a "$RF_IQN" 1 1
 	vm_print_disk_args "$1" second $a "$RF_IQN" 2 2
 	vm_print_disk_args "$1" datab $b "$RF_IQN" 0 3
-	[ -z "$SECOND" ] || vm_print_disk_args "$1" plain $((RF_PORT + 9)) $TGTD_IQN 1 4
+	[ -z "$SECOND" ] || vm_print_disk_args "$1" plain "$VM_TGT_PORT" "$RF_IQN" 1 4
 }
 
 # boot_node NODE: start the VM of the node.
 boot_node() {
 	local args
-	args="-device virtio-scsi-pci $(print_node_disks "$1")"
-	args+=" -netdev socket,id=n,mcast=239.255.99.2:$RF_PORT,localaddr=127.0.0.1"
-	args+=" -device virtio-net-pci,netdev=n,id=nic,mac=52:54:00:00:01:0$1"
+	args="-device virtio-scsi-pci $(print_node_disks "$1") $(vm_print_nic_args beat 99 "$1") $(print_serial_args "$1")"
 	open_command_line "$1"
-	vm_boot "$1" "$SAN_GUEST" "$SAN_NODE_MB" "rf.node=$1 ${SECOND:+rf.plain}" "$args $(print_serial_args "$1")"
+	vm_boot "$1" "$SAN_GUEST" "$args" --memory "$SAN_NODE_MB" --append "rf.node=$1 ${SECOND:+rf.plain}"
 }
 
 # is_node_ready NODE: succeed once the node has its disks and accepts commands.
@@ -154,19 +136,14 @@ has_replied() {
 	vm_has_output "$1" "^did $SAN_REQUEST "
 }
 
-# on NODE COMMAND: run a shell command on the node (see tests/vm/guest/orders.sh), and store its output
-# in SAN_OUTPUT. Return its exit status, or 99 if the node does not reply.
+# on NODE|target COMMAND: run a shell command in the VM (see serve_commands in tests/vm/guest/lib.sh), and
+# store its output in SAN_OUTPUT. Return its exit status, or 99 if the VM does not reply.
 on() {
 	SAN_REQUEST=$((SAN_REQUEST + 1))
 	echo "$SAN_REQUEST $2" >"$LAB_VM/c$1.in"
 	wait_until 120 has_replied "$1" || { SAN_OUTPUT="no answer"; return 99; }
 	SAN_OUTPUT=$(vm_read_output "$1" | sed -n "s/^$SAN_REQUEST: //p")
 	return "$(vm_read_output "$1" | sed -n "s/^did $SAN_REQUEST //p")"
-}
-
-# on_target COMMAND: send a command to tests/vm/guest/santarget.sh without waiting for it.
-on_target() {
-	echo "$1" >"$LAB_VM/ctarget.in"
 }
 
 # set_storage_link NODE on|off: connect or disconnect both storage paths of the node.
@@ -177,7 +154,7 @@ set_storage_link() {
 
 # set_cluster_link NODE on|off: connect or disconnect the network that carries the heartbeats.
 set_cluster_link() {
-	vm_monitor "$1" "set_link nic $2"
+	vm_monitor "$1" "set_link nicbeat $2"
 }
 
 # ---- results ----

@@ -46,13 +46,13 @@ vm_run() {
 
 # lab_boot NODE: start the VM of the node.
 lab_boot() {
-	local args=" -netdev socket,id=n,mcast=239.255.99.3:$RF_PORT,localaddr=127.0.0.1"
-	args+=" -device virtio-net-pci,netdev=n,mac=52:54:00:00:02:0$1"
+	local args
+	args=$(vm_print_nic_args beat 99 "$1")
 	args+=" -netdev user,id=c,restrict=on,net=10.0.9.0/24,hostfwd=tcp:127.0.0.1:$((RF_PORT + 10 + $1))-10.0.9.15:7000"
 	args+=" -device virtio-net-pci,netdev=c"
 	args+=" -device virtio-scsi-pci $(vm_print_disk_args "$1" disk $((RF_PORT + $1)) $RF_IQN 0)"
 	args+=" -virtfs local,path=$LAB_VM/shared,mount_tag=lab,security_model=none,multidevs=remap"
-	vm_boot "node$1" node 512 "rf.node=$1 rf.lab=$LAB_VM/shared" "$args"
+	vm_boot "node$1" node "$args" --memory 512 --append "rf.node=$1 rf.lab=$LAB_VM/shared"
 }
 
 # lab_crash NODE: kill the VM, and set LAB_MARK.

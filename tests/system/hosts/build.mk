@@ -39,5 +39,4 @@ check-container: deb
 check-oldest-kernel: $(vm_bin) $(vm_programs) $(B)/bin/rf-no-uring
 	@tools/packaging/bootstrap lab vm
 	@tests/vm/fetch 5.10 bullseye
-	@RF_VM_PROGRAMS='$(filter $(B)/bin/%,$^)' tests/vm/initramfs 5.10 /dev/null $(B)/vm-bin
-	@RF_VM_APPEND=rf.slow=2 tests/vm/boot 5.10 oldest
+	@RF_VM_GATE= RF_VM_APPEND=rf.slow=2 tests/vm/boot 5.10 oldest --programs $(B)/bin/rf-no-uring

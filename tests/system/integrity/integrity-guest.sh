@@ -7,17 +7,16 @@ set -e
 if [ "${1-}" != unshared ]; then
 	exec unshare -m sh "$0" unshared
 fi
-mkdir -p /var/target/pr # where the iSCSI target stores persistent reservations
-xargs modprobe -a </test/modules
+xargs modprobe -a virtio_pci virtio_blk </test/modules
 insmod /dm-ringfence.ko
-mount -t configfs configfs /sys/kernel/config
+array lio start 2 # This step needs a writable root directory.
 options=trans=virtio,version=9p2000.L,msize=262144
 mkdir /outer
 mount -t 9p -o "$options,ro,cache=loose" root /outer
 mkdir /dev/run
 mount -t 9p -o "$options" run /dev/run
 for dir in dev proc sys; do mount -o rbind /$dir /outer/$dir; done
-lab=$(cat /test/lab-path)
+lab=$LAB_ROOT/tests/system/integrity/lab.py
 # As switch_root does, so that a process that enters a mount namespace finds the same root.
 cd /outer
 mount -o move . /

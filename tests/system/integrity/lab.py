@@ -91,10 +91,10 @@ def run_lab(cluster: Cluster, fence: str, seed: int, seconds: float) -> None:
     cluster.raise_errors()
 
 
-def create_storage(fence: str, directory: Path, open_iscsi: Path) -> Storage:
+def create_storage(fence: str, directory: Path, iscsistart: Path) -> Storage:
     if not FENCES[fence].needs_vm:
         return ImageStorage(directory)
-    return IscsiStorage(HOSTS, open_iscsi) if "reservation" in fence else DiskStorage()
+    return IscsiStorage(HOSTS, iscsistart) if "reservation" in fence else DiskStorage()
 
 
 def main() -> None:
@@ -108,7 +108,7 @@ def main() -> None:
     threading.Thread(target=keep_copying_logs, args=(directory,), daemon=True).start()
     cluster = storage = None
     try:
-        storage = create_storage(fence, directory, Path(settings["open_iscsi"]))
+        storage = create_storage(fence, directory, Path(settings["iscsistart"]))
         cluster = Cluster(fence, seed, Path(settings["build"]), Path(settings["load"]), storage)
         run_lab(cluster, fence, seed, settings["seconds"])
         log("finished")

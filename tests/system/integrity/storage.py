@@ -18,7 +18,8 @@ from medium import LUNS
 from system import WORK, DmDevice, run, sectors_of, spawn, wait_for
 
 IQN = "iqn.2026-01.test.ringfence"
-PORTALS = (1, 2)
+PORTALS = (1, 2)  # integrity-guest.sh starts the target with these portal groups.
+ARRAY = Path(__file__).resolve().parents[2] / "lib/vm/array"
 
 
 class Attachment(ABC):
@@ -237,43 +238,31 @@ class IscsiStorage(DiskStorage):
     """The data LUNs behind the kernel's iSCSI target. Each host has an initiator name and two sessions."""
     DATA_LUNS = [lun for lun in LUNS if lun != "quorum"]
 
-    def __init__(self, hosts: range, open_iscsi: Path) -> None:
+    def __init__(self, hosts: range, iscsistart: Path) -> None:
         super().__init__()
         self.export_luns(hosts)
         self.disks: dict[tuple[int, str], list[Path]] = {(host, lun): [] for host in hosts for lun in self.DATA_LUNS}
         for host in hosts:
             for portal in PORTALS:
-                self.log_in(open_iscsi, host, portal)
+                self.log_in(iscsistart, host, portal)
 
     def export_luns(self, hosts: range) -> None:
-        root = Path("/sys/kernel/config/target")
-        for lun in self.DATA_LUNS:
-            store = root / "core/iblock_0" / lun
-            store.mkdir(parents=True)
-            (store / "control").write_text(f"udev_path={self.back_ends[lun].switch.path}")
-            (store / "wwn/vpd_unit_serial").write_text(f"{LUNS[lun]:08x}")
-            (store / "enable").write_text("1")
-        for portal in PORTALS:
-            group = root / f"iscsi/{IQN}:array/tpgt_{portal}"
-            for number, lun in enumerate(self.DATA_LUNS):
-                port = group / f"lun/lun_{number}"
-                port.mkdir(parents=True)
-                (port / lun).symlink_to(root / "core/iblock_0" / lun)
-                for host in hosts:
-                    mapping = group / f"acls/{IQN}:host{host}/lun_{number}"
-                    mapping.mkdir(parents=True)
-                    (mapping / lun).symlink_to(port)
-                    (mapping.parent / "attrib/nopin_timeout").write_text("0")
-            (group / "attrib/authentication").write_text("0")
-            for host in hosts:  # iscsistart refuses a second session to the same address
-                (group / f"np/127.0.{host}.{portal}:3260").mkdir()
-            (group / "enable").write_text("1")
+        def lio(*arguments: object) -> None:
+            run("busybox", "sh", ARRAY, "lio", *arguments)  # Its built-in commands start faster over 9p.
 
-    def log_in(self, open_iscsi: Path, host: int, portal: int) -> None:
+        lio("admit", *(f"host{host}" for host in hosts))
+        lio("tune", "nopin_timeout", 0)
+        for number, lun in enumerate(self.DATA_LUNS):
+            lio("add", number, self.back_ends[lun].switch.path)
+        for portal in PORTALS:
+            for host in hosts:  # iscsistart refuses a second session to the same address
+                lio("listen", f"127.0.{host}.{portal}:3260", portal)
+
+    def log_in(self, iscsistart: Path, host: int, portal: int) -> None:
         """Create a session. No iscsid runs to recover it, so nothing in it may time out."""
         sessions = Path("/sys/class/iscsi_session")
         before = set(sessions.iterdir())
-        run("env", f"LD_LIBRARY_PATH={open_iscsi}", open_iscsi / "iscsistart",
+        run("env", f"LD_LIBRARY_PATH={iscsistart.parent}", iscsistart,
             "-i", f"{IQN}:host{host}", "-t", f"{IQN}:array", "-g", portal, "-a", f"127.0.{host}.{portal}",
             "-P", "node.conn[0].timeo.noop_out_interval=0", "-P", "node.conn[0].timeo.noop_out_timeout=0")
         session, = set(sessions.iterdir()) - before

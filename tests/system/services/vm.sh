@@ -5,36 +5,12 @@
 # kernel with device-mapper, nbd and nfsd.
 #
 # A virtual machine boots an overlay of this system, with systemd and udev, and runs guest.sh.
-# tgtd acts as the array, in the same network namespace as QEMU.
+# tgtd acts as the array.
 . "$(dirname "$0")/../../lib/lab.sh"
-lab_use container
+cd "$LAB_ROOT" || exit
+lab_use container qemu
 
 series=${VM:-6.1}
-vm=${RF_VM_DIR:-$LAB_ROOT/build/vm}/$series
-iqn=iqn.2026-01.test.ringfence:services
-
-initramfs() {
-	local dir=$LAB_DISKS/initramfs n=10 module
-	mkdir -p "$dir"/{lower,own,new}
-	cp "$(command -v busybox)" "$dir/"
-	for module in $(modprobe -d "${modules%/lib/modules/*}" -S "$release" --show-depends -a virtio_pci 9pnet_virtio 9p overlay |
-		awk '$1 == "insmod" && !seen[$2]++ { print $2 }'); do
-		n=$((n + 1))
-		xz -dcf "$module" >"$dir/$n.ko"
-	done
-	cat >"$dir/init" <<-'END'
-		#!/busybox sh
-		for module in /*.ko; do /busybox insmod $module; done
-		/busybox mount -t 9p -o ro,trans=virtio,cache=loose,msize=512000 root /lower
-		# The overlay remembers what is not there; 9p asks each time.
-		/busybox mount -t tmpfs own /own
-		/busybox mkdir /own/upper /own/work
-		/busybox mount -t overlay -o lowerdir=/lower,upperdir=/own/upper,workdir=/own/work root /new
-		exec /busybox switch_root /new /lib/systemd/systemd --unit=guest.service
-	END
-	chmod +x "$dir/init"
-	(cd "$dir" && find . | cpio -o -H newc --quiet) >"$LAB_DISKS/initrd"
-}
 
 system() {
 	local name
@@ -52,7 +28,7 @@ system() {
 	mkdir -p "$MACHINE/lib/modules/$release"
 	mount --bind -o ro "$modules" "$MACHINE/lib/modules/$release"
 	LAB_MOUNTS+=("$MACHINE/lib/modules/$release")
-	cp tests/system/services/guest.sh "build/module/$series/dm-ringfence.ko" "$MACHINE/mnt/lab/"
+	cp tests/system/services/guest.sh "$gate" "$MACHINE/mnt/lab/"
 	for name in plain lvm nfs zfs-hosts zfs-once; do
 		tests/system/manual/example man/ringfence-services.7.md $name >"$MACHINE/mnt/lab/$name" || exit
 	done
@@ -60,34 +36,23 @@ system() {
 }
 
 array() {
-	local admin=(tgtadm --lld iscsi) lun
-	export TGT_IPC_SOCKET=$LAB_DISKS/tgtd
-	ip netns exec "$LAB_TAG" tgtd -f --iscsi portal=127.0.0.1:3260 >"$LAB/tgtd.log" 2>&1 &
-	LAB_PIDS+=($!)
-	must 10 "tgtd runs" "${admin[@]}" --op new --mode target --tid 1 -T $iqn
-	expect_exit 0 "${admin[@]}" --op bind --mode target --tid 1 -I 127.0.0.1
+	local lun
+	truncate -s 320M "$LAB_DISKS"/lun{1,2}
+	expect "failed to start tgtd" vm_start_tgt "$LAB_DISKS"/lun{1,2}
 	qemu+=" -device virtio-scsi-pci"
-	for lun in 1 2; do
-		truncate -s 320M "$LAB_DISKS/lun$lun"
-		expect_exit 0 "${admin[@]}" --op new --mode logicalunit --tid 1 --lun $lun -b "$LAB_DISKS/lun$lun"
-		qemu+=" -blockdev driver=iscsi,node-name=lun$lun,transport=tcp,portal=127.0.0.1,target=$iqn,lun=$lun"
-		qemu+=" -device scsi-block,drive=lun$lun"
-	done
+	for lun in 1 2; do qemu+=" $(vm_print_disk_args 1 lun$lun "$VM_TGT_PORT" "$RF_IQN" $lun)"; done
 }
 
 # boot PART...
 boot() {
 	printf '%s\n' '[Service]' "ExecStart=sh -c 'bash /mnt/lab/guest.sh $* >/dev/ttyS1 2>&1; poweroff -ffn'" \
 		>"$MACHINE/etc/systemd/system/guest.service"
-	RF_VM_INITRD=$LAB_DISKS/initrd RF_VM_MB=2048 RF_VM_ARGS=$qemu RF_VM_APPEND=mitigations=off \
-		ip netns exec "$LAB_TAG" tests/vm/boot "$series" services 1700 &
-	LAB_PIDS+=($!)
-	wait $!
+	vm_run_script services 1700 "$qemu" --memory 2048 --append mitigations=off
 }
 
 # The first boot ends as the page says: in a panic. The array keeps the pool for the second.
 zfs_boots() {
-	local log=${vm%/*}/log/$series-services
+	local log=$RF_VM_LOGS/services
 	expect_exit 0 tests/vm/zfs "$series"
 	tar -C "$vm/zfs/files" -c . | tar -C "$MACHINE" -x --keep-directory-symlink
 	boot zfs >/dev/null
@@ -97,14 +62,13 @@ zfs_boots() {
 	boot zfs_again
 }
 
-disks_begin qemu-system-x86_64 busybox cpio tgtd nbd-client vgchange mkfs.xfs exportfs arping
-cd "$LAB_ROOT" || exit
-expect_exit 0 tests/vm/fetch "$series"
-expect_exit 0 fence/dm/make-module "$series" "$vm/headers" RF_SELFTEST=1
+disks_begin tgtd nbd-client vgchange mkfs.xfs exportfs arping
+vm_begin "$series"
+vm=$VM_HOME/$series
+gate=$(vm_build_gate) || exit
 release=$(cat "$vm/release")
 modules=$(readlink -f "$vm/modules")
-lab_add_netns "$LAB_TAG"
-initramfs
+expect_exit 0 tests/vm/initramfs "$series" "$RF_VM_INITRD" --init tests/system/services/init --modules "9pnet_virtio 9p overlay"
 system
 qemu="-virtfs local,path=$MACHINE,mount_tag=root,security_model=passthrough,multidevs=remap,readonly=on"
 array

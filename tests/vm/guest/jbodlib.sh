@@ -7,7 +7,6 @@
 # core_tmr_drain_state_list() flushes (drivers/target/target_core_tmr.c), so the command hangs.
 . ./iscsilib.sh
 mkdir -p /dev/host1 /dev/host2
-disks=/sys/kernel/config/target/core/rd_mcp_0
 for host in 1 2; do log_in $host; done
 
 # link_disk HOST N: name the block device of a disk, and fail if it does not exist yet.
@@ -21,15 +20,8 @@ add_disks() {
 	local n host
 	for n in "$@"; do
 		serial=$((${serial:-1000} + 1))
-		mkdir -p $disks/d$n $port/lun/lun_$n ${acl}1/lun_$n ${acl}2/lun_$n
-		echo rd_pages=64 >$disks/d$n/control
-		echo $serial >$disks/d$n/wwn/vpd_unit_serial
-		echo 1 >$disks/d$n/enable
-		ln -s $disks/d$n $port/lun/lun_$n/disk
-		for host in 1 2; do
-			ln -s $port/lun/lun_$n $acl$host/lun_$n/disk
-			echo "0 0 $n" >/sys/class/scsi_host/host$((host - 1))/scan
-		done
+		lio add $n 64 store=ram serial=$serial
+		for host in 1 2; do echo "0 0 $n" >/sys/class/scsi_host/host$((host - 1))/scan; done
 	done
 	for n in "$@"; do
 		for host in 1 2; do until_true 3000 link_disk $host $n || { not_ok "host $host lacks disk $n"; exit 1; }; done
@@ -40,8 +32,8 @@ add_disks() {
 pull_disk() {
 	local device
 	for device in /sys/class/scsi_device/*:"$1"/device; do echo 1 >$device/delete; done
-	rm /dev/host?/$1 $acl?/lun_$1/disk $port/lun/lun_$1/disk
-	rmdir $acl?/lun_$1 $port/lun/lun_$1 $disks/d$1
+	rm /dev/host?/$1
+	lio remove $1
 }
 
 # set_disk_state HOST N offline|running: break or repair one host's connection to a disk.

@@ -175,6 +175,31 @@ multicast = 239.255.74.11"
 	cat
 }
 
+# lio VERB ARGUMENT...: control the kernel's iSCSI target (tests/lib/vm/array), and report a failure.
+lio() { array lio "$@" || { not_ok "array lio $*" && false; }; }
+
+# serve_commands NAME: print "NAME listens", and then execute the commands that the host sends on a PCI
+# serial line (see on() in tests/lib/lab/san.sh). Descriptor 9 is the normal output of the VM. Without
+# such a line, only wait until the VM is stopped.
+serve_commands() {
+	for tty in /sys/class/tty/ttyS*; do
+		readlink -f $tty/device | grep -q /pci && orders=/dev/${tty##*/}
+	done
+	if [ -z "${orders:-}" ]; then
+		echo "$1 listens"
+		while :; do sleep 3600; done
+	fi
+	stty -F "$orders" raw -echo
+	exec 8<>"$orders" 9>&1
+	echo "$1 listens"
+	while read -r id line <&8; do
+		eval "$line" </dev/null >/tmp/said 2>&1 8>&-
+		rc=$?
+		sed "s/^/$id: /" /tmp/said
+		echo "did $id $rc"
+	done
+}
+
 # together SCRIPT...: run several scripts in one boot, each with empty disks.
 together() {
 	for script in "$@"; do

@@ -13,7 +13,7 @@ mkdir -p /run /var/run /var/lib/ringfence
 /bin/ip link set eth1 up
 until_true 5000 test -c /dev/nvme-fabrics || not_ok "no NVMe over fabrics"
 attach() {
-	echo "transport=tcp,traddr=10.98.0.9,trsvcid=4420,nqn=nqn.2026-01.test.ringfence:san,hostnqn=nqn.2026-01.test.ringfence:node$node,hostid=00000000-0000-4000-8000-00000000000$node,reconnect_delay=1,ctrl_loss_tmo=3600" >/dev/nvme-fabrics
+	echo "transport=tcp,traddr=10.98.0.9,trsvcid=4420,nqn=nqn.2026-01.test.ringfence:array,hostnqn=nqn.2026-01.test.ringfence:node$node,hostid=00000000-0000-4000-8000-00000000000$node,reconnect_delay=1,ctrl_loss_tmo=3600" >/dev/nvme-fabrics
 }
 until_true 20000 attach || not_ok "cannot attach"
 space() { # NUMBER: by what the target calls it; the names are given in any order

@@ -33,15 +33,4 @@ whole() {
 	cat /proc/[0-9]*/stat 2>/dev/null | sed 's/(.*)/-/' | awk -v root=$daemon '{ up[$1] = $4 }
 		END { for (p in up) { for (q = p; q > 1 && q != root; q = up[q]); if (q == root) printf "%s ", p } }'
 }
-for t in /sys/class/tty/ttyS*; do
-	readlink -f $t/device | grep -q /pci && orders=/dev/${t##*/}
-done
-stty -F "$orders" raw -echo
-exec 8<>"$orders" 9>&1
-echo "node $node listens"
-while read -r id line <&8; do
-	eval "$line" </dev/null >/tmp/said 2>&1 8>&-
-	rc=$?
-	sed "s/^/$id: /" /tmp/said
-	echo "did $id $rc"
-done
+serve_commands "node $node"

@@ -4,7 +4,7 @@
 # its fencers. Host H has the paths 0 and 1 to LUN L, and the multipath map /dev/mapper/hH-L.
 # The medium of LUN L is /dev/ramL. LUN 1 has a second route to it, on which a write can stall.
 . ./iscsilib.sh
-for m in dm-switch dm-multipath dm-round-robin target_core_iblock; do modprobe $m; done
+for m in dm-switch dm-multipath dm-round-robin; do modprobe $m; done
 dmesg -n 3
 AT=$((8 << 20)) # The test block is at this byte offset.
 POOL=area=00000000000000000000000000000002
@@ -30,18 +30,11 @@ make_map slow "linear /dev/ram1 0"
 make_map array1 "switch 2 2048 0 /dev/ram1 0 /dev/mapper/slow 0"
 dmsetup message array1 0 set_region_mappings 0:0 R1,3f
 for host in 1 1 2 2 3 3; do log_in $host; done
-store=/sys/kernel/config/target/core/iblock_0/array
+lio add 0 /dev/mapper/array0
+# LUN 1 has another vendor name, as on an appliance.
+lio add 1 /dev/mapper/array1 vendor=OTHER
 for lun in 0 1; do
-	mkdir -p $store$lun $port/lun/lun_$lun
-	echo udev_path=/dev/mapper/array$lun >$store$lun/control
-	echo 100$lun >$store$lun/wwn/vpd_unit_serial
-	echo 1 >$store$lun/enable
-	# LUN 1 has another vendor name, as on an appliance.
-	[ $lun = 0 ] || echo OTHER >$store$lun/wwn/vendor_id
-	ln -s $store$lun $port/lun/lun_$lun/disk
 	for host in 1 2 3; do
-		mkdir $acl$host/lun_$lun
-		ln -s $port/lun/lun_$lun $acl$host/lun_$lun/disk
 		for path in 0 1; do
 			echo "0 0 $lun" >/sys/class/scsi_host/host$((2 * host - 2 + path))/scan
 			until_true 5000 has_path $host $lun $path || { not_ok "host $host lacks LUN $lun"; exit 1; }
@@ -86,7 +79,7 @@ count_writable() {
 	local lun path
 	for lun in 0 1; do for path in 0 1; do rfvm io "$(path_node $1 $lun $path)" write 0 1; done; done | grep -c '^ok'
 }
-count_keys() { grep -c "$IQN:host$1" ${store}1/pr/res_pr_registered_i_pts; } # HOST, on LUN 1
+count_keys() { lio registrations 1 | grep -c "$IQN:host$1"; } # HOST, on LUN 1
 has_keys() { [ "$(count_keys $1)" = $2 ]; }
 read_medium() { dd if=/dev/ram1 bs=4096 skip=$((AT / 4096)) count=1 iflag=direct 2>/dev/null | head -c 1; }
 
