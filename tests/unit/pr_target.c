@@ -109,6 +109,7 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 		s = do_register(n, own, other);
 		break;
 	case RF_PR_RESET:
+	case RF_PR_CLEAR:
 		return RF_PR_UNSUPPORTED;
 	case RF_PR_RESERVE:
 		s = do_reserve(n, own);

@@ -172,7 +172,8 @@ const char *rf_array_find_defect(const struct rf_array *array)
 	if (known || !test->is_done)
 		return known;
 	if (!test->can_preempt)
-		return "the array did not remove the key of a preempted host correctly";
+		return "its keys or its reservation were wrong after the commands of a "
+		       "takeover";
 	if (test->answer[RF_ARRAY_WRITE] != RF_ARRAY_REJECTED)
 		return "the array accepts WRITE from a fenced host";
 	/* The NVMe driver has no setting that disables these commands. */

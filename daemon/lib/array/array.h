@@ -46,7 +46,8 @@ enum rf_array_answer {
 /* Holds the results of the array test. All members are 0 if the array has not been tested. */
 struct rf_array_test {
 	bool is_done;
-	bool can_preempt; /* All paths showed the right keys and reservation after a preempt. */
+	bool can_preempt; /* All paths showed the right keys and reservation after a takeover.
+			   */
 	bool has_abort;   /* The array executed PREEMPT AND ABORT. */
 	enum rf_array_answer answer[RF_ARRAY_COMMANDS];
 };

@@ -22,7 +22,7 @@
  * - A node that finds an "unsettled" key of another fencer waits for the grace period.
  * - No node unregisters its key while its writes may be in flight (rf_pr_unregister_stale()).
  *
- * The fencer never sends REGISTER AND IGNORE EXISTING KEY or CLEAR. The holder never
+ * A takeover never sends REGISTER AND IGNORE EXISTING KEY or CLEAR. The holder never
  * unregisters, because that would release the reservation and let every host write.
  */
 #include <errno.h>

@@ -5,7 +5,7 @@
  *
  *   prepare  The first fills a test area with a pattern that contains the key of this test.
  *   reserve  The second registers and reserves the LUN.
- *   preempt  The first removes that key, checks each path, and writes through each path.
+ *   preempt  The first removes that key, changes its own, and checks and writes each path.
  *   write    The second checks each path, and sends each form of each write command.
  *   finish   The first finds the commands that changed the area, and removes all traces.
  *
@@ -98,6 +98,25 @@ static bool check_test_lun(const struct probe_run *r)
 	return false;
 }
 
+/*
+ * Send CLEAR if the LUN has only test keys. A defective array may not release its reservation
+ * when the holder unregisters, as istgt does not.
+ */
+static void clear_test_keys(struct probe_run *r)
+{
+	uint64_t own = get_first_key(r);
+
+	if (rf_pr_probe_read(r, 0) != RF_PR_OK ||
+	    (r->state.is_reserved && r->state.holder && !rf_pr_key_test(r->state.holder)))
+		return;
+	for (unsigned i = 0; i < r->state.count; i++)
+		if (!rf_pr_key_test(r->state.key[i]))
+			return;
+	/* This REGISTER fails harmlessly if the path still has the key. */
+	rf_pr_probe_send(r, 0, RF_PR_REGISTER, 0, own);
+	rf_pr_probe_send(r, 0, RF_PR_CLEAR, own, 0);
+}
+
 static bool remove_test_keys(const struct probe_run *r)
 {
 	struct rf_pr_removal removal = {
@@ -137,10 +156,10 @@ static void prepare_lun(struct probe_run *r)
 }
 
 /* Paths can share a registration, so a later path may find the key in place. */
-static bool register_paths(const struct probe_run *r, uint64_t key)
+static bool register_paths(const struct probe_run *r, uint64_t from, uint64_t key)
 {
 	for (unsigned i = 0; i < r->path_count; i++) {
-		enum rf_pr_status s = rf_pr_probe_send(r, i, RF_PR_REGISTER, 0, key);
+		enum rf_pr_status s = rf_pr_probe_send(r, i, RF_PR_REGISTER, from, key);
 
 		if (s != RF_PR_OK &&
 		    rf_pr_probe_send(r, i, RF_PR_REGISTER, key, key) == RF_PR_CONFLICT) {
@@ -190,7 +209,7 @@ static bool check_sole_holder(struct probe_run *r, uint64_t key, const char *com
 
 static void reserve_lun(struct probe_run *r)
 {
-	if (!check_test_lun(r) || !register_paths(r, get_second_key(r)))
+	if (!check_test_lun(r) || !register_paths(r, 0, get_second_key(r)))
 		return;
 	rf_pr_probe_send(r, 0, RF_PR_RESERVE, get_second_key(r), 0);
 	check_sole_holder(r, get_second_key(r), "RESERVE");
@@ -199,17 +218,19 @@ static void reserve_lun(struct probe_run *r)
 static void preempt_second_initiator(struct probe_run *r)
 {
 	const struct rf_array *array = r->probe->ops->get_array(r->probe->dev);
-	uint64_t own = get_first_key(r), victim = get_second_key(r);
+	/* A takeover ends with a change of the key (drain.c). */
+	uint64_t final = get_first_key(r), own = final + 2, victim = get_second_key(r);
 	bool has_abort = !r->probe->is_pool || rf_array_evicts_by_abort(array);
 
-	if (!check_test_lun(r) || !register_paths(r, own))
+	if (!check_test_lun(r) || !register_paths(r, 0, own))
 		return;
 	has_abort = has_abort &&
 		    rf_pr_probe_send(r, 0, RF_PR_PREEMPT_ABORT, own, victim) == RF_PR_OK;
 	if (!has_abort)
 		rf_pr_probe_send(r, 0, RF_PR_PREEMPT, own, victim);
 	rf_pr_probe_report_fact(r, "ABORT", has_abort);
-	if (!check_sole_holder(r, own, "PREEMPT"))
+	if (!check_sole_holder(r, own, "PREEMPT") || !register_paths(r, own, final) ||
+	    !check_sole_holder(r, final, "a change of the key"))
 		return;
 	for (unsigned path = 0; path < r->path_count; path++)
 		if (!write_pattern(r, path))
@@ -268,6 +289,7 @@ static void finish_test(struct probe_run *r)
 		if (memcmp(area[i], pattern, sizeof(pattern)))
 			report_answer(r, forms[i].command, RF_ARRAY_ACCEPTED);
 	memset(area, 0, sizeof(area));
+	clear_test_keys(r);
 	if (remove_test_keys(r))
 		transfer_area(r, 0, true);
 }

@@ -186,6 +186,15 @@ static void apply_hold(struct rf_pr_guard *g, struct guarded_path *p)
 			"`multipath -ll`.\n",
 			p->disk.name, before.is_admitted ? "reinstate" : "hold back",
 			rf_error_text(-rc));
+	else if (before.is_admitted)
+		fprintf(stderr, "ringfence-fencer: %s: The path is in use again.\n",
+			p->disk.name);
+	else if (!before.is_failed)
+		fprintf(stderr,
+			"ringfence-fencer: %s: The session has failed. The path is held back "
+			"until "
+			"its registration is confirmed.\n",
+			p->disk.name);
 	p->is_failed = !rc && !before.is_admitted;
 	if (!p->is_failed) {
 		p->is_held = p->is_admitted = false;

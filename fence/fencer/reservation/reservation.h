@@ -51,6 +51,7 @@ enum rf_pr_verb {
 	RF_PR_PREEMPT_ABORT,
 	/* LOGICAL UNIT RESET aborts the commands of all hosts. It changes no registration. */
 	RF_PR_RESET,
+	RF_PR_CLEAR, /* Remove all keys and the reservation. Only the array test does this. */
 };
 
 /* Return true if the array responds to `verb` only after the aborted commands have ended. */

@@ -61,6 +61,7 @@ enum {
 	PR_OUT = 0x5f,
 	PR_OUT_REGISTER = 0,
 	PR_OUT_RESERVE = 1,
+	PR_OUT_CLEAR = 3,
 	PR_OUT_PREEMPT = 4,
 	PR_OUT_PREEMPT_ABORT = 5
 };
@@ -71,6 +72,7 @@ static const char *get_command_name(const uint8_t *cdb)
 					 "READ FULL STATUS"};
 	static const char *const out[] = {[PR_OUT_REGISTER] = "REGISTER",
 					  [PR_OUT_RESERVE] = "RESERVE",
+					  [PR_OUT_CLEAR] = "CLEAR",
 					  [PR_OUT_PREEMPT] = "PREEMPT",
 					  [PR_OUT_PREEMPT_ABORT] = "PREEMPT AND ABORT"};
 
@@ -141,7 +143,8 @@ static enum rf_pr_status send_pr_out(struct rf_pr_dev_path *p, uint8_t action, u
 				     uint64_t other, uint8_t flags)
 {
 	uint8_t type = p->is_pool ? RF_PR_ALL_REGISTRANTS : RF_PR_REGISTRANTS_ONLY;
-	uint8_t cdb[10] = {PR_OUT, action, action == PR_OUT_REGISTER ? 0 : type};
+	uint8_t cdb[10] = {PR_OUT, action,
+			   action == PR_OUT_REGISTER || action == PR_OUT_CLEAR ? 0 : type};
 	uint8_t data[OUT_BYTES] = {0};
 	size_t received;
 
@@ -199,6 +202,8 @@ enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 		return send_pr_out(p, PR_OUT_PREEMPT, own, other, 0);
 	case RF_PR_PREEMPT_ABORT:
 		return send_pr_out(p, PR_OUT_PREEMPT_ABORT, own, other, 0);
+	case RF_PR_CLEAR:
+		return send_pr_out(p, PR_OUT_CLEAR, own, 0, 0);
 	case RF_PR_RESET:
 		return reset_logical_unit(p);
 	}

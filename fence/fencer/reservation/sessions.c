@@ -134,10 +134,14 @@ static void admit_path(struct rf_pr *p, unsigned path)
 
 void rf_pr_admit_held_paths(struct rf_pr *p)
 {
-	/* An earlier fencer process may have left a test key on a path. */
-	for (unsigned i = 0; !has_test_key(p) && i < p->path_count; i++)
-		if (p->path[i].condition.is_held && !p->path[i].is_pending)
-			admit_path(p, i);
+	/* An earlier fencer process may have left a test key, and any REGISTER may create one.
+	 */
+	bool is_safe = !has_test_key(p) && p->ops->now_ms(p->dev) >= p->uncertain_until_ms;
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		is_safe &= !p->path[i].is_pending && !rf_pr_key_test(p->path[i].key);
+	for (unsigned i = 0; is_safe && i < p->path_count; i++)
+		p->ops->admit_path(p->dev, p->path[i].id);
 }
 
 /* Return false if the path needs a new registration, but the array has no room for it. */

@@ -90,7 +90,10 @@ void fault_mix_draw(void)
 	if (is_pool)
 		adapt_to_pool();
 	/* A command whose response is lost may arrive up to a grace period late. */
-	mix.abort_ms = mix.grace_ms + 200 + (uint32_t)(mix.stall_us / MS);
+	mix.abort_ms = mix.grace_ms + 200;
+	/* A reset waits for a stalled write, however long that takes. */
+	if (!is_pool || !mix.aborts_by_key)
+		mix.abort_ms += (uint32_t)(mix.stall_us / MS);
 }
 
 void fault_mix_describe(void)

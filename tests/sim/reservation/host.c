@@ -280,13 +280,18 @@ void fencer_restarts(struct host *h)
 		schedule_renewal(h);
 }
 
-void host_before_restore(struct host *h)
+void host_before_register(struct host *h, bool restores)
 {
-	if (!h->pause_before_restore && (faults_have_ended() || rng_below(&sim_rng, 2)))
+	uint64_t pause = restores ? h->pause_before_restore : 0;
+	/* Without aborts, a late key matters most during the grace period of the next leader.
+	 */
+	bool is_candidate = restores || (h->epoch && mix.abort == ABORT_ILLEGAL);
+
+	if (!pause && (faults_have_ended() || !is_candidate || rng_below(&sim_rng, 3)))
 		return;
 	host_claims(&hosts[(h->number + 1) % mix.hosts]);
 	trace("host %u: is paused before a REGISTER", h->number + 1);
-	h->frozen_until = now + (h->pause_before_restore ?: rng_scale(&sim_rng, MS, 5 * SECOND));
+	h->frozen_until = now + (pause ?: rng_below(&sim_rng, mix.grace_ms * MS));
 	h->pause_before_restore = 0;
 	fiber_sleep(0);
 }

@@ -120,8 +120,8 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 
 	if (is_pool && !o->in && o->action == OUT_REGISTER && !o->key)
 		pool_before_register(p->host);
-	if (restores && !is_pool)
-		host_before_restore(p->host);
+	else if (!o->in && o->action == OUT_REGISTER && !o->key)
+		host_before_register(p->host, restores);
 	a = new_attempt();
 	*a = (struct attempt){.waited_for = true,
 			      .fiber = running,

@@ -172,8 +172,8 @@ static void do_register(unsigned n, const struct pr_command *o, struct pr_respon
 		return;
 	}
 	/* On NVMe, a restored path shares the registration of the host's other paths. */
-	a->restored_key =
-		!x->key && o->other && x->taken == rf_pr_key_epoch(o->other) && !mix.nvme;
+	a->restored_key = !x->key && o->other && !rf_pr_key_test(o->other) &&
+			  x->taken == rf_pr_key_epoch(o->other) && !mix.nvme;
 	if (!x->key) {
 		x->since = now;
 		x->restored = o->restores;

@@ -231,7 +231,7 @@ struct host {
 	bool is_guarded;  /* The path guard holds each path that fails. */
 	/* The next registration of a held path is delayed by this time, unless it is 0. */
 	uint64_t pause_before_restore;
-	bool is_dying;    /* The fencer is being killed, so its cleanup has no effect. */
+	bool is_dying; /* The fencer is being killed, so its cleanup has no effect. */
 	/* The gate has been closed since the host revoked this epoch. 0 means that it is open.
 	 */
 	uint64_t revoked;
@@ -288,8 +288,8 @@ void path_restore(void *path, uint64_t is_new_disk);
 void check_idle_array(void);
 /* Checks that a host that may write survives the reconnection of one or all sessions. */
 void check_returning_paths(struct host *h);
-/* May pause a leader that is about to register a held path, and start another takeover. */
-void host_before_restore(struct host *h);
+/* May pause a host that is about to create a registration, and start another takeover. */
+void host_before_register(struct host *h, bool restores);
 
 /* chained.c simulates several fences on one host. */
 

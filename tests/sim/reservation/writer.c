@@ -163,7 +163,5 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 bool rf_pr_is_abort_marked(int fd)
 {
 	(void)fd;
-	/* A fencer that is being stopped runs outside its fiber. */
-	return running && (is_pool || mix.forgets_sessions) &&
-	       scsi_has_orphaned_register(running->host);
+	return (is_pool || mix.forgets_sessions) && scsi_has_orphaned_register(running->host);
 }
