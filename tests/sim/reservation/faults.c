@@ -186,6 +186,9 @@ static void on_fault_timer(void *who, uint64_t arg)
 void faults_begin(void)
 {
 	faults_ended = false;
+	/* The doctor registers test keys only until the first takeover has reserved the LUN. */
+	if (!is_pool && !rng_below(&sim_rng, 8))
+		doctor_start(any_host());
 	schedule_event(rng_below(&sim_rng, 100 * MS), on_claim_timer, NULL, 0);
 	schedule_event(rng_below(&sim_rng, mix.fault_us), on_fault_timer, NULL, 0);
 }

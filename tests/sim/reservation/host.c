@@ -283,11 +283,10 @@ void fencer_restarts(struct host *h)
 void host_before_register(struct host *h, bool restores)
 {
 	uint64_t pause = restores ? h->pause_before_restore : 0;
-	/* Without aborts, a late key matters most during the grace period of the next leader.
-	 */
-	bool is_candidate = restores || (h->epoch && mix.abort == ABORT_ILLEGAL);
 
-	if (!pause && (faults_have_ended() || !is_candidate || rng_below(&sim_rng, 3)))
+	/* A host without an epoch registers for `ringfence doctor`. */
+	if (!pause &&
+	    (faults_have_ended() || (!restores && h->epoch) || rng_below(&sim_rng, 2)))
 		return;
 	host_claims(&hosts[(h->number + 1) % mix.hosts]);
 	trace("host %u: is paused before a REGISTER", h->number + 1);
