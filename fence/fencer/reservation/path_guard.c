@@ -34,7 +34,11 @@
 
 #define STATE_DIR "/run/ringfence-paths"
 #define POLL_MS 200u
-/* I/O is queued for this long after a hold has begun, as with `no_path_retry 12`. */
+/*
+ * I/O is queued for this long after a hold has begun, as with `no_path_retry 12`. The time
+ * starts again at the end of a hold, because the result of a check that multipathd began during
+ * the outage can fail the path once more.
+ */
 #define QUEUE_MS 60000u
 #define FAST_RECOVERY_S 1u
 /* This is the attribute recovery_tmo of a disk's session. */
@@ -53,12 +57,11 @@ struct guarded_path {
 
 struct rf_pr_guard {
 	pthread_t thread;
-	pthread_mutex_t lock; /* This lock protects all members up to `is_stopping`. */
+	pthread_mutex_t lock; /* This lock protects all following members. */
 	pthread_cond_t changed;
 	struct guarded_path path[RF_PR_PATHS_MAX];
 	unsigned count;
 	bool is_active, fails_fast, is_stopping;
-	/* The remaining members belong to the thread. */
 	uint64_t queue_until_ms;
 	bool is_queueing; /* The guard has made the multipath device queue I/O. */
 };
@@ -147,11 +150,8 @@ static void poll_path(struct rf_pr_guard *g, struct guarded_path *p)
 static void update_queueing(struct rf_pr_guard *g)
 {
 	dev_t map = g->path[0].disk.map;
-	bool is_needed = false;
+	bool is_needed = g->is_active && rf_fencer_now_ms() < g->queue_until_ms;
 
-	for (unsigned i = 0; i < g->count; i++)
-		is_needed |= g->path[i].is_held;
-	is_needed &= g->is_active && rf_fencer_now_ms() < g->queue_until_ms;
 	if (is_needed && !rf_pr_multipath_is_queueing(map)) {
 		set_marker("queueing", map, 0, true);
 		g->is_queueing |= !rf_pr_multipath_set_queueing(map, true);
@@ -266,12 +266,12 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_blockdev *paths
 		p->disk = *disk;
 		if (!known)
 			p->is_held = has_marker("held", get_disk_number(p), disk->diskseq);
+		if (p->is_held && is_active && !g->is_active)
+			g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
 		n++;
 	}
 	if (n && !g->count)
 		g->is_queueing |= has_marker("queueing", current->disk.map, 0);
-	if (is_active && !g->is_active)
-		g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
 	memcpy(g->path, current, n * sizeof(*current));
 	g->count = n;
 	g->is_active = is_active;
@@ -313,8 +313,10 @@ void rf_pr_guard_admit(struct rf_pr_guard *g, const struct rf_pr_blockdev *path,
 
 	pthread_mutex_lock(&g->lock);
 	p = find_guarded_path(g, path);
-	if (p && p->is_held && p->outages == outages)
+	if (p && p->is_held && p->outages == outages) {
 		p->is_admitted = true;
+		g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
+	}
 	pthread_mutex_unlock(&g->lock);
 }
 
