@@ -142,7 +142,11 @@ rf_packages_demo := demo
 rf_packages_demo-db := services
 rf_packages_demo-san := san
 rf_packages_bench-peers := san lab
-rf_packages_demo-pool := pool
+rf_packages_demo-pool := san
+rf_packages_check-pool-quick := san
+rf_packages_check-pool-packages := san
+rf_packages_check-arrays := arrays
+rf_packages_check-arrays-quick := arrays
 rf_packages_check := check
 rf_packages_check-system := all
 rf_packages_check-long := long
@@ -291,6 +295,7 @@ help:
 	@echo 'check-fast     Run the unit tests and short simulations'
 	@echo 'check          Run lint and all tests that need no cluster manager, database or VM (root)'
 	@echo 'check-system   Test with real packages, service managers and VMs (root)'
+	@echo 'check-arrays   Test a volume and a pool on LIO, tgt, istgt and nvmet (root)'
 	@echo 'check-long     Run every remaining suite, which takes hours (root)'
 	@echo 'clean          Remove the build directory'
 	@echo

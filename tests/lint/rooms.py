@@ -57,8 +57,6 @@ _TABLE: list[tuple[str, str]] = [
 
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", ""),
-    ("tools/demo/san", "tools/libringfence"),
-    ("tools/demo/pool", ""),
     ("tools/lvm", "libringfence daemon/lib/format daemon/lib/sys"),
     ("tools/common", "libringfence daemon/lib/format"),
     ("tools/exporter", "common"),

@@ -6,7 +6,7 @@ import threading
 import time
 from typing import NamedTuple
 
-from lab import HOSTS, Guest, wait_until
+from lab import HOSTS, Host, wait_until
 
 ADDRESS = ("192.0.2.20", 7000)
 INTERVAL_S = 0.25
@@ -14,7 +14,7 @@ INTERVAL_S = 0.25
 
 class Ack(NamedTuple):
     line: str
-    host: Guest
+    host: Host
     sent: float
     received: float
 
@@ -39,18 +39,19 @@ class Client:
             sent, host = line.split()
             self.acks.append(Ack(line, HOSTS[host], float(sent), time.monotonic()))
 
-    def wait_for_write(self, host: Guest | None = None) -> Guest:
+    def wait_for_write(self, host: Host | None = None, timeout: float = 400) -> Host:
         """Wait until `host`, or any host, acknowledges a request that is sent from now on. Return that host."""
         now = time.monotonic()
         wait_until(f"{host.name if host else 'a host'} acknowledges a write",
-                   lambda: self.acks and self.acks[-1].sent > now and host in (None, self.acks[-1].host), 400, 0.1)
+                   lambda: self.acks and self.acks[-1].sent > now and host in (None, self.acks[-1].host),
+                   timeout, 0.1)
         return self.acks[-1].host
 
     def find_longest_gap(self, since: float) -> float:
         times = [since] + [ack.received for ack in self.acks if ack.received > since]
         return max(later - earlier for earlier, later in zip(times, times[1:]))
 
-    def count_lost(self, host: Guest) -> int:
+    def count_lost(self, host: Host) -> int:
         """Count the acknowledged lines that are missing from the file, bypassing the host's page cache."""
         acknowledged = {ack.line for ack in self.acks}
         return len(acknowledged - set(host.run("dd if=/srv/data/lines bs=1M iflag=direct status=none").splitlines()))

@@ -1,29 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The faults and operations of the demonstration. Each starts on a protected cluster and returns a remark."""
-import json
-import os
 import re
 import time
 from collections.abc import Callable
-from typing import Any
 
+from arrays import ARRAY
 from client import Client
-from lab import A, ARRAY, B, LAN, NETWORKS, PATH1, PATH2, TAIL, WORK, Failure, Guest, wait_until, wwid
+from lab import A, B, LAN, NETWORKS, PATH1, PATH2, TAIL, WORK, Guest, read_medium, require, wait_until
 
 CONFIG = "/etc/ringfence/ringfence.conf"
+QUORUM_BY_WWN = f"/dev/disk/by-id/wwn-0x{ARRAY.wwid('quorum')[1:]}"
 # A new leader must write within this time after the suspect timeout.
 TAKEOVER_LIMIT_S = 1
 # After an orderly shutdown, a host must join within this time after it has found its storage.
 JOIN_LIMIT_S = 2
-
-
-def require(condition: object, message: str) -> None:
-    if not condition:
-        raise Failure(message)
-
-
-def query(host: Guest, command: str) -> Any:
-    return json.loads(host.attempt(f"ringfence --json {command} 2>/dev/null").stdout)
 
 
 def wait_until_protected() -> None:
@@ -36,9 +26,7 @@ def wait_until_unprotected(host: Guest) -> None:
 
 
 def read_last_sector() -> bytes:
-    with open(WORK / "data.lun", "rb") as medium:
-        medium.seek(-512, os.SEEK_END)
-        return medium.read()
+    return read_medium(-512, 512)
 
 
 class Trial:
@@ -48,7 +36,7 @@ class Trial:
         self.client = client
         self.leader = client.wait_for_write()
         self.standby = B if self.leader is A else A
-        self.epoch = query(self.leader, "leader vol0")["epoch"]
+        self.epoch = self.leader.query("leader vol0")["epoch"]
         self.exceeded: list[str] = []
 
     def check_time(self, what: str, seconds: float, limit: float) -> str:
@@ -60,11 +48,11 @@ class Trial:
     def require_same_leader(self) -> str:
         self.client.wait_for_write()
         wait_until_protected()
-        require(query(self.leader, "leader vol0")["epoch"] == self.epoch, "The fault caused a failover.")
+        require(self.leader.query("leader vol0")["epoch"] == self.epoch, "The fault caused a failover.")
         return "no failover"
 
-    def time_takeover(self, inject: Callable[[], None]) -> str:
-        suspect = query(self.standby, "timing")["suspect_ms"] / 1000
+    def time_takeover(self, inject: Callable[[], object]) -> str:
+        suspect = self.standby.query("timing")["suspect_ms"] / 1000
         self.standby.run("systemd-run --nice=-20 --service-type=exec /srv/rf-demo-probe vol0 /dev/mapper/vol0")
         before, start = read_last_sector(), time.monotonic()
         inject()
@@ -190,7 +178,7 @@ FAULTS: dict[str, tuple[str, Callable[[Trial], str]]] = {
     "power": ("Leader powered off", power_off_leader),
     "pause": ("Leader paused", pause_leader),
     "path": ("One path cut", cut_active_path),
-    "path-wwn": ("One path cut, area by WWN", cut_path_with_area_named(f"/dev/disk/by-id/wwn-0x{wwid('quorum')[1:]}")),
+    "path-wwn": ("One path cut, area by WWN", cut_path_with_area_named(QUORUM_BY_WWN)),
     "storage": ("Both paths of the leader cut", cut_leader(PATH1, PATH2)),
     "stall": ("Array unreachable for 15 s", stall_array),
     "array": ("Array unreachable for 100 s", lose_array),

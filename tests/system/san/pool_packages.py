@@ -1,27 +1,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the examples of ringfence-pools(7) on the full Debian systems of ../san, with systemd and udev."""
+"""Runs the examples of ringfence-pools(7) on hosts with systemd and udev."""
 import json
-import platform
 import shutil
 from collections.abc import Callable
 
 import lab
-from faults import require
-from lab import A, B, BUILD, WORK
+from arrays import boot_lab
+from lab import A, B, BUILD, WORK, find_package, require
 from pool_checks import (expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks, show,
                          wait_until_started)
 
 
 def build_image() -> None:
-    lab.run(lab.TOP / "tests/system/hosts/bootstrap-root", platform.freedesktop_os_release()["VERSION_CODENAME"],
-            WORK / "root")
-    shutil.copy(BUILD / "bin/rf-demo-pool", WORK / "root/usr/local/bin")
-    shutil.copy(next(BUILD.glob("deb/ringfence-lvm_*.deb")), WORK / "root/opt/lvm.deb")
+    packages = []
     for name in ("ringfence", "ringfence-lvm"):
-        shutil.copy(next(BUILD.glob(f"deb-next/{name}_*.deb")), WORK / f"root/opt/next-{name}.deb")
-    lab.build_image("sh", "-ec", "mv /opt/lvm.deb /srv/ringfence-lvm_built.deb; "
-                    "apt-get install -y --no-install-recommends lvm2-lockd; "
-                    "apt-get install -y --reinstall /srv/ringfence_*.deb")
+        packages += [find_package(name), shutil.copy(find_package(name, BUILD / "deb-next"), WORK / f"next-{name}.deb")]
+    lab.build_image("apt-get install -y --no-install-recommends lvm2-lockd ./ringfence_*.deb", *packages)
 
 
 def run_example(name: str) -> None:
@@ -49,7 +43,7 @@ def check_restarts() -> None:
     """lvmlockd is killed, and the packages are upgraded, while both hosts write."""
     with expect_no_disruption(A, B):
         # The last command is the one that an upgrade of lvm2-lockd runs.
-        for command in ("systemctl kill --kill-who=main -s KILL lvmlockd", "dpkg -i /opt/next-*.deb",
+        for command in ("systemctl kill --kill-who=main -s KILL lvmlockd", "dpkg -i next-*.deb",
                         "systemctl restart lvmlockd lvmlocks"):
             pid = B.run("systemctl show -P MainPID lvmlockd").strip()
             show(B, command)
@@ -146,7 +140,7 @@ def check_freeze() -> None:
 
 
 STEPS: dict[str, Callable[[], None]] = {
-    "boot": lab.start, "pool": create_pool, "setup": create_vg, "restart": check_restarts, "freeze": check_freeze,
+    "boot": boot_lab, "pool": create_pool, "setup": create_vg, "restart": check_restarts, "freeze": check_freeze,
     "add-lun": add_lun, "filesystem": check_filesystem, "slow-udev": check_slow_udev, "reboot": check_reboot,
     "busy-reboot": check_busy_reboot, "remove": check_removal,
 }

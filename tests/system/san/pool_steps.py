@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 import pool_lab
-from faults import require
-from lab import LAN, WORK, read_setup_commands, wait_until
+from arrays import ARRAY
+from lab import LAN, WORK, read_setup_commands, require, wait_until
 from pool_checks import (Writer, expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_holders,
                          list_locks, read_field, require_limit, show, wait_until_started)
-from pool_lab import A, ARRAY, B, DATA, LOG, QUORUM, Machine, on_both
+from pool_lab import A, B, DATA, LOG, QUORUM, Machine, on_both
 
 SUSPECT_S = 3.5  # The suspect timeout of the profile `san`.
 STALL_S = 120
@@ -57,8 +57,7 @@ def measure_takeover_s() -> tuple[float, int]:
     elapsed = time.monotonic() - start
     Writer(A, "b").stop()
     A.run("lvchange -an vg/b")
-    B.power_on()
-    B.configure()
+    B.boot()
     return elapsed, attempts
 
 
@@ -253,11 +252,11 @@ def network() -> None:
 def stall() -> None:
     """The array stalls for 120 s. No host is evicted, and writes wait and continue."""
     with expect_no_disruption(A, B):
-        ARRAY.control("stop")
+        ARRAY.pause()
         A.run("setsid sh -c 'lvchange -aey vg/b; echo $? >/tmp/status' >/dev/null 2>&1 &")
         time.sleep(STALL_S)
-        ARRAY.control("cont")
-        on_both(Machine.wait_for_paths)
+        ARRAY.resume()
+        on_both(ARRAY.wait_for_paths)
         A.wait_for("[ -s /tmp/status ]")
         require(A.run("cat /tmp/status; rm /tmp/status") != "0", "A request during the stall obtained the lock of b.")
         expect_locked(B, "a")
@@ -288,12 +287,12 @@ def corrupt() -> None:
 @step
 def refusals() -> None:
     """Disks outside the pool are refused, and so is the renaming of a VG that another host has started."""
-    expect_failure(A, "vgcreate --shared outside /dev/vda", "init failed")
+    expect_failure(A, "vgcreate --shared outside /dev/vdb", "init failed")
     show_log(A, "not on the LUNs of a pool")
-    show(A, "vgextend vg /dev/vda")
+    show(A, "vgextend vg /dev/vdb")
     expect_failure(A, "lvchange -aey vg/spare", "lock failed")
     show_log(A, "is not a LUN of pool")
-    show(A, "vgreduce vg /dev/vda && lvchange -aey vg/spare")
+    show(A, "vgreduce vg /dev/vdb && lvchange -aey vg/spare")
     on_both(lambda host: host.run("vgchange -an vg"))
     expect_failure(A, "vgrename vg other; vgs other", "not stopped on other hosts")
     on_both(start_vg)
@@ -379,8 +378,7 @@ def unsettled() -> None:
     show(A, "ringfence doctor | grep 'has not completed'")
     show(A, f"sg_persist --out --preempt --prout-type=7 -K {read_key(A):x} -S {marked:x} {FIRST_PATH}")
     show(A, "lvchange -aey vg/b && lvchange -an vg/b")
-    B.power_on()
-    B.configure()
+    B.boot()
     B.start_ringfence()
     start_vg(B)
 

@@ -6,8 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from faults import require
-from lab import WORK, Guest, wait_until
+from lab import Guest, read_medium, require, wait_until
 
 
 def show(host: Guest, command: str) -> str:
@@ -61,8 +60,7 @@ class Writer:
         self.wait_for_write()
 
     def read_counter(self) -> int:
-        with open(WORK / "data.lun", "rb") as medium:
-            return int.from_bytes(os.pread(medium.fileno(), 8, self.offset), "little")
+        return int.from_bytes(read_medium(self.offset, 8), "little")
 
     def wait_for_write(self) -> None:
         before = self.read_counter()

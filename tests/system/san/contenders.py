@@ -4,8 +4,8 @@ import os
 import shlex
 from typing import Protocol
 
-from faults import query, require, wait_until_protected
-from lab import A, B, HERE, LAN, NETWORKS, Guest, read_setup_commands
+from faults import wait_until_protected
+from lab import A, B, HERE, LAN, NETWORKS, Guest, read_setup_commands, require
 
 # corosync.conf(5), token_retransmit: the token timeout divided by 4.2 must be more than 30 ms, which
 # allows 130 ms. Emulated hosts lose their membership at that value, so the comparison measures a longer
@@ -51,7 +51,7 @@ class Ringfence:
             wait_until_protected()
 
     def read_timeout(self) -> int:
-        return int(query(B, "timing")["suspect_ms"])
+        return int(B.query("timing")["suspect_ms"])
 
     def set_timeout(self, is_tuned: bool) -> int:
         suspect = TUNED_MS if is_tuned else self.default_ms

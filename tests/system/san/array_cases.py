@@ -1,0 +1,213 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The cases of `make check-arrays`. Each starts on a protected cluster and returns a remark."""
+import os
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from arrays import AluaLio, Lio
+from clusters import CANARY_BYTES, RECOVERY_S, Cluster, Pool, Volume
+from lab import PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
+from wire import CHANGES, FULL_STATUS, WRITES, Wire
+
+IDLE_S = int(os.environ.get("IDLE_SECONDS") or 10)
+STALL_S = 15
+# A transition lasts longer than the lease of 35 s that the path timeouts alone would need.
+TRANSITION_S = 40
+# Under emulation, a takeover may exceed the plan by this time.
+SLACK_S = 3
+# These commands make Linux send WRITE, WRITE SAME and UNMAP, or their NVMe equivalents.
+OVERWRITES = ("dd if=/dev/zero of={device} bs=4k seek={offset}B count=1 oflag=direct status=none",
+              "blkdiscard -f -z -o {offset} -l {size} {device}",
+              "blkdiscard -f -o {offset} -l {size} {device}",
+              "fallocate --punch-hole -o {offset} -l {size} {device}")
+
+
+class Trial(NamedTuple):
+    cluster: Cluster
+    wire: Wire
+    # This host runs the service when the case begins.
+    active: Host
+
+    @property
+    def other(self) -> Host:
+        return B if self.active is A else A
+
+
+@contextmanager
+def expect_no_disruption(cluster: Cluster) -> Iterator[None]:
+    before = cluster.read_state()
+    yield
+    in_parallel(cluster.array.wait_for_paths, (A, B))
+    cluster.wait_until_protected()
+    changes = [f"{what} changed from {before[what]} to {value}" for what, value in cluster.read_state().items()
+               if value != before[what]]
+    require(not changes, f"The service was disrupted: {'; '.join(changes)}.")
+
+
+def stay_idle(trial: Trial) -> str:
+    """No reservation changes while only the service writes, and LIO never gets READ FULL STATUS."""
+    with expect_no_disruption(trial.cluster):
+        before = trial.wire.counts.copy()
+        time.sleep(IDLE_S)
+        sent = trial.wire.counts - before
+    require(sent[WRITES], "No write was seen on the wire, so the count is invalid.")
+    remark = f"{sent[CHANGES]} {CHANGES} and {sent[WRITES]} {WRITES} in {IDLE_S} s"
+    require(not sent[CHANGES], f"The hosts sent {remark}.")
+    if isinstance(trial.cluster.array, Lio):
+        require(not trial.wire.counts[FULL_STATUS], f"LIO has received {FULL_STATUS}.")
+    return remark
+
+
+def repair_paths(trial: Trial) -> str:
+    """Each path is cut and repaired. The second cut forces the writes onto the path that has returned."""
+    array = trial.cluster.array
+    with expect_no_disruption(trial.cluster):
+        for path in (PATH1, PATH2):
+            trial.active.cut(path)
+            try:
+                array.wait_for_paths(trial.active, per_lun=1)
+                trial.cluster.client.wait_for_write(timeout=RECOVERY_S)
+            finally:
+                trial.active.connect(path)
+            array.wait_for_paths(trial.active)
+    return "no error, same epoch"
+
+
+def stall_array(trial: Trial) -> str:
+    """The array stalls for 15 s, which ends all sessions."""
+    with expect_no_disruption(trial.cluster):
+        trial.cluster.array.pause()
+        time.sleep(STALL_S)
+        trial.cluster.array.resume()
+    return "no error, same epoch"
+
+
+def fail_controller_over(trial: Trial) -> str:
+    """Both ALUA port groups are in transition for 40 s, and then the other controller has the LUNs."""
+    array, client = trial.cluster.array, trial.cluster.client
+    assert isinstance(array, AluaLio)
+    start = time.monotonic()
+    with expect_no_disruption(trial.cluster):
+        array.set_states("transitioning", "transitioning")
+        time.sleep(TRANSITION_S)
+        array.set_states("standby", "optimized")
+        client.wait_for_write(timeout=RECOVERY_S)
+        array.set_states("non-optimized", "optimized")
+    require(client.find_longest_gap(start) > TRANSITION_S - 2, "The transition did not stop the writes.")
+    return "no error, same epoch"
+
+
+def attack_canary(trial: Trial, owner: Host, fenced: Host) -> str:
+    """Try to overwrite data of `owner` from `fenced`, on the LUN and on each path, before and after a rescan."""
+    array = trial.cluster.array
+    offset = trial.cluster.place_canary(owner)
+    canary = read_medium(offset, CANARY_BYTES)
+    require(canary.count(0) < CANARY_BYTES // 100, "The canary is not at the expected place on the medium.")
+    devices = [array.device("data"), *array.list_path_devices(fenced, "data")]
+    commands = [command.format(device=device, offset=offset, size=CANARY_BYTES)
+                for device in devices for command in OVERWRITES]
+    # A rescan makes the disk driver read the limits of WRITE SAME and UNMAP again.
+    rescan = ("for f in /sys/block/sd*/device/rescan /sys/class/nvme/*/rescan_controller; do "
+              "[ ! -e $f ] || echo 1 >$f; done; udevadm settle")
+    for when in ("", " after a rescan"):
+        for command in commands:
+            result = fenced.attempt(command)
+            require(read_medium(offset, CANARY_BYTES) == canary,
+                    f"`{command}` on the fenced host {fenced.name} has changed the medium{when}.")
+            require(result.returncode <= 1 and not any(text in result.stdout for text in ("No such", "--help", "busy")),
+                    f"`{command}` did not reach the device: {result.stdout}")
+        if not when:
+            fenced.run(rescan)
+    return f"{2 * len(commands)} commands of {fenced.name} changed nothing"
+
+
+def write_while_fenced(trial: Trial) -> str:
+    """The standby, or an evicted host of the pool, writes, zeroes and discards."""
+    pool = trial.cluster
+    if not isinstance(pool, Pool):
+        return attack_canary(trial, trial.active, trial.other)
+    B.control("stop")
+    try:
+        A.run("ringfence lock vms counter -- true")
+        counter = pool.read_counter()
+    finally:
+        B.control("cont")
+        B.disconnect()
+    # The mapping keeps b from rejoining. A read-only flag would hide what the array does with the commands.
+    B.wait_for("! systemctl is-active counter", RECOVERY_S)
+    B.run(f"blockdev --setrw {pool.array.device('data')} {' '.join(pool.array.list_path_devices(B, 'data'))}")
+    try:
+        remark = attack_canary(trial, A, B)
+        require(pool.read_counter() == counter, "A write of the evicted host has landed.")
+    finally:
+        B.run("dmsetup remove --retry lv")
+        B.wait_for("ringfence status --check", RECOVERY_S)
+        pool.map_lv(B)
+        pool.start_counter()
+    return remark
+
+
+def move_service(trial: Trial) -> str:
+    """`ringfence move` does not wait for the grace period, and the former leader is fenced."""
+    cursor = trial.other.run("journalctl -n 0 -q --show-cursor").split()[-1]
+    trial.active.run("ringfence move data")
+    trial.cluster.client.wait_for_write(trial.other, RECOVERY_S)
+    log = trial.other.run(f"journalctl -u ringfenced -o cat --after-cursor '{cursor}'")
+    require("excluded " in log, f"The log does not show the takeover:\n{log}")
+    require("waited for the grace period" not in log, "The new leader waited for the grace period.")
+    return f"no grace period; {attack_canary(trial, trial.other, trial.active)}"
+
+
+def cut_array_power(trial: Trial) -> str:
+    """LIO loses power in an idle cluster, and returns with its LUNs and the reservation."""
+    array = trial.cluster.array
+    assert isinstance(array, Lio)
+    before = array.command("reservation", array.find_number("data"))
+    require("Reservation: iSCSI" in before, f"The LUN is not reserved: {before}")
+    # The array has long written back whatever the last event changed.
+    array.run("sync")
+    time.sleep(3)
+    array.power_off()
+    array.power_on()
+    array.export()
+    # No host can have repaired the reservation, because the array does not listen yet.
+    after = array.command("reservation", array.find_number("data"))
+    array.listen()
+    require("Reservation: iSCSI" in after, f"The array has lost the reservation: {after}")
+    in_parallel(array.wait_for_paths, (A, B))
+    return "reservation restored"
+
+
+def cut_host_power(trial: Trial) -> str:
+    """The leader, or the host that created the reservation of the pool, loses power. This case is the last."""
+    promise = trial.cluster.read_promise()
+    trial.cluster.await_takeover(trial.other)
+    before, start = read_medium(-512, 512), time.monotonic()
+    trial.active.power_off()
+    wait_until(f"{trial.other.name} writes", lambda: read_medium(-512, 512) != before, promise + RECOVERY_S, 0.05)
+    seconds = time.monotonic() - start
+    trial.cluster.client.wait_for_write(trial.other, RECOVERY_S)
+    remark = f"first write after {seconds:.1f} s, planned {promise:.1f} s"
+    require(seconds <= promise + SLACK_S or os.environ.get("NO_LIMITS"), f"The takeover was late: {remark}.")
+    return remark
+
+
+class Case(NamedTuple):
+    run: Callable[[Trial], str]
+    # The case applies only to arrays and clusters of these classes.
+    array: type = object
+    cluster: type = object
+
+
+CASES = {
+    "idle": Case(stay_idle),
+    "path": Case(repair_paths),
+    "stall": Case(stall_array),
+    "alua": Case(fail_controller_over, array=AluaLio),
+    "fenced": Case(write_while_fenced),
+    "move": Case(move_service, cluster=Volume),
+    "array-power": Case(cut_array_power, array=Lio),
+    "power": Case(cut_host_power),
+}

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Runs the lab of two Debian hosts and an array. Each program describes its options with --help.
+
+$(eval $(call rf_program,rf-demo-service,tests/system/san/service.c,,))
+$(eval $(call rf_program,rf-demo-probe,tests/system/san/probe.c,libringfence,))
+$(eval $(call rf_program,rf-demo-pool,tests/system/san/pool_load.c,,))
+
+.PHONY: demo-san demo-pool check-pool-quick check-pool-packages check-arrays check-arrays-quick
+
+demo-san:
+	+@$(rf_make) all
+	+@$(rf_make) deb
+	@tests/system/san/demo-san $(STEPS)
+
+demo-pool:
+	+@$(rf_make) all
+	+@$(rf_make) $(if $(PACKAGES),deb-next,deb)
+	@tests/system/san/demo-pool $(STEPS)
+
+check-pool-packages: deb-next
+	@PACKAGES=1 tests/system/san/demo-pool
+
+check-arrays:
+	+@$(rf_make) all
+	+@$(rf_make) $(TREE:%=-C %) deb
+	@tests/system/san/check-arrays
+
+# These suites check no time limits, because they also run on loaded machines.
+check-pool-quick: deb
+	@NO_LIMITS=1 tests/system/san/demo-pool boot setup conflict restart freeze
+
+check-arrays-quick: deb
+	@NO_LIMITS=1 ARRAYS=tgt CASES=idle,stall,fenced,power tests/system/san/check-arrays

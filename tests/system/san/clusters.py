@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Sets up a volume or a pool with the commands of the manual, and runs the service of client.py on it."""
+import json
+import re
+import shlex
+
+from arrays import Array
+from client import ADDRESS, Client
+from lab import LUNS, WORK, A, B, Host, in_parallel, read_medium, read_setup_commands, require, wait_until
+
+# `ringfence init` exits with this status if it refuses the storage.
+REFUSED = 107
+# A cluster that has not recovered from a fault after this time never will.
+RECOVERY_S = 150
+CANARY_BYTES = 1 << 20
+PLAN = WORK / "plan.json"
+
+
+class Refusal(Exception):
+    """`ringfence init` has refused the array. The text is its reason."""
+
+
+class Cluster:
+    # The setup is the example with this page and name.
+    example: tuple[str, str]
+
+    def __init__(self, array: Array, client: Client) -> None:
+        self.array, self.client = array, client
+
+    def run_init(self, host: Host, command: str) -> None:
+        result = host.attempt(f"{command} --yes --json 2>init.errors")
+        errors = host.run("cat init.errors")
+        print(errors, end="")
+        if result.returncode == REFUSED:
+            raise Refusal(" ".join(errors.rpartition("ringfence init: ")[2].split()))
+        require(result.returncode == 0, f"`ringfence init` exited with {result.returncode}.")
+        PLAN.write_text(json.dumps(json.loads(result.stdout)["plan"], indent=1))
+
+    def set_up(self) -> None:
+        """Create the cluster, and start the service on host a."""
+        for host, command in read_setup_commands(*self.example):
+            for lun in LUNS:
+                command = command.replace(f"/dev/mapper/{lun}", self.array.device(lun))
+            if re.match("ringfence (init|join|setup) ", command):
+                print(f"{host.name}# {command}")
+                if command.startswith("ringfence init "):
+                    self.run_init(host, command)
+                else:
+                    host.run(command, typed="y\n")
+
+    def read_promise(self) -> float:
+        """Return the seconds for which the plan of `ringfence init` lets a dead host stop the writes."""
+        return next(float(row["outage_ms"]) / 1000 for row in json.loads(PLAN.read_text())["outages"]
+                    if row["fault"] == "host")
+
+    def wait_until_protected(self) -> Host:
+        """Wait until the service writes and either host could fail. Return the host of the service."""
+        in_parallel(lambda host: host.wait_for("ringfence status --check", RECOVERY_S), (A, B))
+        return self.client.wait_for_write(timeout=RECOVERY_S)
+
+    def read_state(self) -> dict[str, object]:
+        """Return the facts that change if a write fails, a service restarts or an epoch ends."""
+        return {f"the service on {host.name}": host.run("systemctl show -p InvocationID,ActiveState my").split()
+                for host in (A, B)}
+
+    def place_canary(self, host: Host) -> int:
+        """Write CANARY_BYTES of random data on the host of the service, and return their offset on the LUN."""
+        raise NotImplementedError
+
+    def await_takeover(self, host: Host) -> None:
+        """Make the host write the last sector of the LUN and run the service as soon as it may."""
+        raise NotImplementedError
+
+
+class Volume(Cluster):
+    example = ("README.md", "san")
+
+    def read_state(self) -> dict[str, object]:
+        return super().read_state() | {"the epoch": A.query("leader vol0")["epoch"]}
+
+    def place_canary(self, host: Host) -> int:
+        extents = host.run(f"head -c {CANARY_BYTES} /dev/urandom >data/canary && sync -f data && xfs_bmap data/canary")
+        found = re.search(rf"\[0\.\.{CANARY_BYTES // 512 - 1}\]: (\d+)", extents)
+        require(found, f"The file is fragmented: {extents}")
+        return int(found[1]) * 512 if found else 0
+
+    def await_takeover(self, host: Host) -> None:
+        host.run("systemd-run --nice=-20 --service-type=exec /srv/rf-demo-probe vol0 /dev/mapper/vol0")
+
+
+class Pool(Cluster):
+    """A pool that both hosts write through a linear mapping, as they would through an LV.
+
+    The service holds the lock `data`. Host b also writes a counter under the lock `counter`.
+    """
+
+    example = ("man/ringfence-pools.7.md", "pool")
+    LV = "/dev/mapper/lv"
+    FILESYSTEM_MIB, CANARY_MIB, COUNTER_MIB = 512, 600, 700
+
+    def set_up(self) -> None:
+        super().set_up()
+        in_parallel(self.map_lv, (A, B))
+        A.run(f"mkfs.xfs -q -K -d size={self.FILESYSTEM_MIB}m {self.LV}")
+        self.await_takeover(A)
+        self.start_counter()
+
+    def map_lv(self, host: Host) -> None:
+        host.run(f"dmsetup create lv --table '0 {LUNS['data'] // 512} linear {self.array.device('data')} 0'")
+
+    def read_counter(self) -> bytes:
+        return read_medium(self.COUNTER_MIB << 20, 8)
+
+    def wait_for_counter(self) -> None:
+        before = self.read_counter()
+        wait_until("a write of b lands", lambda: self.read_counter() != before, RECOVERY_S, 0.1)
+
+    def start_counter(self) -> None:
+        B.run("systemd-run --collect -u counter -p StandardError=truncate:/srv/counter.errors "
+              f"ringfence lock --wait vms counter -- rf-demo-pool write {self.LV} {self.COUNTER_MIB << 8}")
+        self.wait_for_counter()
+
+    def wait_until_protected(self) -> Host:
+        host = super().wait_until_protected()
+        self.wait_for_counter()
+        return host
+
+    def read_state(self) -> dict[str, object]:
+        locks = sorted((lock["name"], lock["node"], lock["epoch"]) for lock in A.query("locks")["locks"])
+        return super().read_state() | {"the locks": locks, "the errors of b": B.run("sort -u counter.errors")}
+
+    def place_canary(self, host: Host) -> int:
+        host.run(f"dd if=/dev/urandom of={self.LV} bs=1M seek={self.CANARY_MIB} count=1 iflag=fullblock oflag=direct")
+        return self.CANARY_MIB << 20
+
+    def await_takeover(self, host: Host) -> None:
+        serve = (f"echo {host.name} | dd of={self.LV} seek={LUNS['data'] // 512 - 1} conv=sync oflag=direct; "
+                 f"mkdir -p /srv/data; mount {self.LV} /srv/data; ip address add {ADDRESS[0]}/24 dev eth0; "
+                 f"arping -U -c 1 -I eth0 {ADDRESS[0]}; exec /srv/rf-demo-service /srv/data {host.name}")
+        host.write_file("/etc/systemd/system/my.service",
+                        f"[Service]\nExecStart=ringfence lock --wait vms data -- sh -ec {shlex.quote(serve)}\n")
+        host.run("systemctl daemon-reload && systemctl start my")

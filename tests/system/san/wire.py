@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Counts the commands that the hosts send to the array, on the switch ports of the storage networks.
+
+The count does not depend on the target or on ringfence. It finds command headers by their fixed fields, so it does
+not have to follow a connection from its start. A retransmitted command counts again. The file wire.log
+lists the time, the switch port and the header of each reservation command that was counted.
+"""
+import re
+import select
+import socket
+import threading
+import time
+from collections import Counter
+from collections.abc import Iterator
+
+from lab import HOSTS, PATH1, PATH2, WORK
+
+CHANGES, FULL_STATUS, WRITES = "reservation changes", "READ FULL STATUS", "writes"
+ETH_P_ALL = 3
+SO_RCVBUFFORCE = 33
+# RFC 7143, section 11.3: the header of a SCSI command, with the first two bytes of its CDB.
+ISCSI_COMMAND = re.compile(rb"[\x01\x41].\0\0\0...\0.\0{6}.{16}(.)(.)", re.S)
+SCSI_OPCODES = {0x5f: CHANGES, 0x2a: WRITES, 0x8a: WRITES}
+READ_FULL_STATUS = (0x5e, 3)
+# NVMe over TCP: the header of a command capsule without digests, with its opcode.
+NVME_COMMAND = re.compile(rb"\x04\0\x48[\0\x48]..\0\0(.)\x40", re.S)
+NVME_OPCODES = {0x0d: CHANGES, 0x11: CHANGES, 0x15: CHANGES, 0x01: WRITES}
+
+
+def find_commands(frame: bytes) -> Iterator[tuple[str, bytes]]:
+    """Yield the class and the header of each command of interest in an Ethernet frame."""
+    if len(frame) < 54 or frame[12:15] != b"\x08\x00\x45" or frame[23] != socket.IPPROTO_TCP:
+        return
+    port, payload = int.from_bytes(frame[36:38], "big"), frame[34 + (frame[46] >> 4) * 4:]
+    if port == 3260:
+        for found in ISCSI_COMMAND.finditer(payload):
+            opcode, action = ord(found[1]), ord(found[2]) & 0x1f
+            if (opcode, action) == READ_FULL_STATUS:
+                yield FULL_STATUS, found[0]
+            elif opcode in SCSI_OPCODES:
+                yield SCSI_OPCODES[opcode], found[0]
+    elif port == 4420:
+        for found in NVME_COMMAND.finditer(payload):
+            if ord(found[1]) in NVME_OPCODES:
+                yield NVME_OPCODES[ord(found[1])], found[0]
+
+
+class Wire:
+    def __init__(self) -> None:
+        self.reset()
+        self.log = open(WORK / "wire.log", "a", buffering=1)
+        self.ports = []
+        for name in (f"{host}{path}" for host in HOSTS for path in (PATH1, PATH2)):
+            port = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
+            port.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 64 << 20)
+            port.bind((name, ETH_P_ALL))
+            self.ports.append(port)
+        threading.Thread(target=self.count, daemon=True).start()
+
+    def reset(self) -> None:
+        self.counts = Counter({CHANGES: 0, FULL_STATUS: 0, WRITES: 0})
+
+    def count(self) -> None:
+        while True:
+            for port in select.select(self.ports, [], [])[0]:
+                for name, header in find_commands(port.recv(1 << 17)):
+                    self.counts[name] += 1
+                    if name != WRITES:
+                        print(time.strftime("%T"), port.getsockname()[0], header.hex(" ", -8), file=self.log)
