@@ -19,7 +19,8 @@ CHANGES, FULL_STATUS, WRITES = "reservation changes", "READ FULL STATUS", "write
 ETH_P_ALL = 3
 SO_RCVBUFFORCE = 33
 # RFC 7143, section 11.3: the header of a SCSI command, with the first two bytes of its CDB.
-ISCSI_COMMAND = re.compile(rb"[\x01\x41].\0\0\0...\0.\0{6}.{16}(.)(.)", re.S)
+# The records on the quorum disk resemble such a header, but have neither its flags nor its transfer length.
+ISCSI_COMMAND = re.compile(rb"[\x01\x41][\x20\x21\x80\x81\xa0\xa1\xc0\xc1]\0\0\0...\0.\0{6}.{4}\0.{11}(.)(.)", re.S)
 SCSI_OPCODES = {0x5f: CHANGES, 0x2a: WRITES, 0x8a: WRITES}
 READ_FULL_STATUS = (0x5e, 3)
 # NVMe over TCP: the header of a command capsule without digests, with its opcode.
