@@ -144,7 +144,9 @@ static void prints_every_key(void **state)
 					  "grace=4s\nhold=5s\nisolation=6s\nslot-timeout=7s\n"
 					  "in-flight=8s\ndrift-ppm=9\n[cluster]\nnodes=3\n"
 					  "quorum=survivors\n[volume d]\ndevice=/d\n"
-					  "fence=gate\ngate-reads=Refuse\ngroup=g\n"),
+					  "fence=gate\ngate-reads=Refuse\ngroup=g\n"
+					  "[volume r]\ndevice=/r\narea=/q\nfence=reservation\n"
+					  "reservation-drain=wait\n"),
 			 0);
 	*warnings = 0;
 	rf_config_show(&c, as_a_file, NULL);

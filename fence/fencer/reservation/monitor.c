@@ -118,7 +118,7 @@ static bool report_lost_reservation(struct rf_pr *p, struct rf_pr_result *a)
 static bool register_missing_paths(struct rf_pr *p, uint64_t own_key)
 {
 	bool filled = false;
-	bool is_due[RF_PR_PATHS_MAX];
+	bool is_due[RF_PR_PATHS_MAX] = {false};
 
 	p->unregistered_paths = 0;
 	for (unsigned i = 0; i < p->path_count; i++)

@@ -252,7 +252,7 @@ struct rf_pr_guard *rf_pr_guard_create(void)
 void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_blockdev *paths,
 		       unsigned count, bool is_active, bool fails_fast)
 {
-	struct guarded_path current[RF_PR_PATHS_MAX];
+	struct guarded_path current[RF_PR_PATHS_MAX] = {0};
 	unsigned n = 0;
 
 	pthread_mutex_lock(&g->lock);

@@ -216,7 +216,8 @@ static int compare_with_members(struct json_object *own, struct json_object *kno
 		if (json_object_object_get(known, h->name))
 			rc = refuse_shared_identities(own, h->name,
 						      json_object_object_get(known, h->name))
-				     ?: rc;
+				     ? RF_EXIT_UNSAFE
+				     : rc;
 		else
 			note("%s: The initiator identities of that host are unknown, so a "
 			     "duplicate "
