@@ -61,6 +61,7 @@ static void relay_to_supervisor(int signals, int supervisor)
 	struct pollfd f[2] = {{.fd = supervisor, .events = POLLIN},
 			      {.fd = signals, .events = POLLIN}};
 	struct supervisor_message message;
+	ssize_t bytes;
 	int sig;
 
 	for (;;) {
@@ -71,7 +72,14 @@ static void relay_to_supervisor(int signals, int supervisor)
 				     MSG_DONTWAIT | MSG_NOSIGNAL);
 		if (!f[0].revents)
 			continue;
-		if (recv(supervisor, &message, sizeof(message), 0) != sizeof(message))
+		bytes = recv(supervisor, &message, sizeof(message), 0);
+		/*
+		 * A supervisor that exits with an unread signal causes this error once, ahead
+		 * of its last messages (unix_release_sock() in net/unix/af_unix.c).
+		 */
+		if (bytes < 0 && errno == ECONNRESET)
+			continue;
+		if (bytes != sizeof(message))
 			return;
 		(message.is_verbose ? note_verbose : note)("%s", message.text);
 	}
