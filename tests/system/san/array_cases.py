@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from arrays import AluaLio, Lio
+from arrays import AluaLio, Lio, Tgt
 from clusters import CANARY_BYTES, RECOVERY_S, Cluster, Pool, Volume
 from lab import PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
 from wire import CHANGES, FULL_STATUS, WRITES, Wire
@@ -22,6 +22,7 @@ OVERWRITES = ("dd if=/dev/zero of={device} bs=4k seek={offset}B count=1 oflag=di
               "blkdiscard -f -z -o {offset} -l {size} {device}",
               "blkdiscard -f -o {offset} -l {size} {device}",
               "fallocate --punch-hole -o {offset} -l {size} {device}")
+READ_RESTRICTIONS = "cd /sys/class/scsi_disk && grep . */provisioning_mode */max_write_same_blocks"
 
 
 class Trial(NamedTuple):
@@ -119,7 +120,11 @@ def attack_canary(trial: Trial, owner: Host, fenced: Host) -> str:
             require(result.returncode <= 1 and not any(text in result.stdout for text in ("No such", "--help", "busy")),
                     f"`{command}` did not reach the device: {result.stdout}")
         if not when:
+            before = fenced.attempt(READ_RESTRICTIONS).stdout
             fenced.run(rescan)
+            # ringfence-reservation(7) states that the fencer's next check disables discards again.
+            wait_until("the disks have their settings again",
+                       lambda: fenced.attempt(READ_RESTRICTIONS).stdout == before, RECOVERY_S)
     return f"{2 * len(commands)} commands of {fenced.name} changed nothing"
 
 
@@ -147,6 +152,41 @@ def write_while_fenced(trial: Trial) -> str:
         pool.map_lv(B)
         pool.start_counter()
     return remark
+
+
+def restrict_at_boot(trial: Trial) -> str:
+    """udev disables WRITE SAME and UNMAP on a new disk while the fencer does not run."""
+    host = trial.other
+    paths = " ".join(trial.cluster.array.list_path_devices(host, "data"))
+    before = host.run(READ_RESTRICTIONS)
+    host.run("pkill -STOP ringfence-fence")
+    try:
+        host.run(f"for path in {paths}; do cd /sys/block/${{path##*/}}/device/scsi_disk/*; "
+                 "echo unmap >provisioning_mode; echo 1024 >max_write_same_blocks; done")
+        require(host.run(READ_RESTRICTIONS) != before, "The commands were not enabled.")
+        host.run(f"udevadm trigger --settle {paths}")
+        require(host.run(READ_RESTRICTIONS) == before, "udev has not disabled the commands.")
+    finally:
+        host.run("pkill -CONT ringfence-fence")
+    return "udev disables both commands"
+
+
+def repeat_array_test(trial: Trial) -> str:
+    """A cluster without results, as after an upgrade, reports that until the test has run on a spare LUN."""
+    results, untested = "/var/lib/ringfence/arrays", "ringfence status | grep 'No test has shown'"
+    command = f"ringfence doctor --test-array {trial.cluster.array.device('spare')}"
+    first = A.run(f"cat {results}")
+    with expect_no_disruption(trial.cluster):
+        in_parallel(lambda host: host.run(f"rm {results}"), (A, B))
+        in_parallel(lambda host: host.wait_for(untested, RECOVERY_S), (A, B))
+        if isinstance(trial.cluster.array, Tgt):
+            # The second path plays the fenced host. Only the transfer of the results fails.
+            output = A.attempt(f"{command} --ssh false").stdout
+            require(A.attempt(f"cat {results}").stdout == first, f"The test between two paths differs:\n{output}")
+        A.run(command)
+        require(B.run(f"cat {results}") == first, "The second test has other results than `init`.")
+        in_parallel(lambda host: host.wait_for(f"! {untested}", RECOVERY_S), (A, B))
+    return first.strip()
 
 
 def move_service(trial: Trial) -> str:
@@ -207,6 +247,8 @@ CASES = {
     "stall": Case(stall_array),
     "alua": Case(fail_controller_over, array=AluaLio),
     "fenced": Case(write_while_fenced),
+    "udev": Case(restrict_at_boot, array=Tgt),
+    "retest": Case(repeat_array_test),
     "move": Case(move_service, cluster=Volume),
     "array-power": Case(cut_array_power, array=Lio),
     "power": Case(cut_host_power),
