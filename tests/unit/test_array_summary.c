@@ -80,7 +80,7 @@ static void only_a_test_supports_the_claim(void **state)
 
 	(void)state;
 	summarize(&array);
-	assert_true(has_finding(DOCTOR_PASS, "rejected its WRITE"));
+	assert_true(has_finding(DOCTOR_PASS, "rejected its WRITE, WRITE SAME and UNMAP"));
 	array.test.answer[RF_ARRAY_WRITE] = RF_ARRAY_ACCEPTED;
 	summarize(&array);
 	assert_true(has_finding(DOCTOR_FAIL, "accepts WRITE from"));

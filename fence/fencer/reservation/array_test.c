@@ -196,11 +196,11 @@ static bool check_sole_holder(struct probe_run *r, uint64_t key, const char *com
 		    (r->probe->is_pool || state->holder == key))
 			continue;
 		rf_pr_probe_report(r, RF_PR_FINDING_FAIL, NULL,
-				   "After %s, path %u shows %u of its expected keys, %u other "
-				   "keys, and %s of type %u instead of type %u",
+				   "After %s, path %u shows %u expected keys, %u unexpected "
+				   "keys, and %s (type %u, key %016" PRIx64 ")",
 				   command, path + 1, own, state->count - own,
 				   state->is_reserved ? "a reservation" : "no reservation",
-				   state->is_reserved ? state->type : 0, type);
+				   state->is_reserved ? state->type : 0, state->holder);
 		rf_pr_probe_report_fact(r, "WRONG-STATE", 1);
 		return false;
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Summarizes the description of an array for the plan of `init` and for `doctor`. */
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "array_test.h"
@@ -10,11 +11,26 @@
 	"Map an empty LUN of this array to all hosts, and run `ringfence doctor --test-array " \
 	"LUN`"
 
+/* Lists the commands that the array has rejected, such as "WRITE and UNMAP". */
+static const char *list_rejected_commands(const struct rf_array *array, char text[64])
+{
+	bool has_write_same = array->test.answer[RF_ARRAY_WRITE_SAME] == RF_ARRAY_REJECTED,
+	     has_unmap = array->test.answer[RF_ARRAY_UNMAP] == RF_ARRAY_REJECTED;
+	char *end = stpcpy(text, rf_array_command_name(array, RF_ARRAY_WRITE));
+
+	if (has_write_same)
+		end = stpcpy(stpcpy(end, has_unmap ? ", " : " and "),
+			     rf_array_command_name(array, RF_ARRAY_WRITE_SAME));
+	if (has_unmap)
+		strcpy(stpcpy(end, " and "), rf_array_command_name(array, RF_ARRAY_UNMAP));
+	return text;
+}
+
 static void summarize_fencing(struct array_probe *probe, const struct rf_array *array)
 {
 	const char *defect = rf_array_find_defect(array),
 		   *name = *array->name ? array->name : "of this device";
-	char software[64] = "";
+	char software[64] = "", rejected[64];
 
 	if (array->target.software)
 		snprintf(software, sizeof(software), ", which runs %s,",
@@ -26,8 +42,8 @@ static void summarize_fencing(struct array_probe *probe, const struct rf_array *
 	else if (array->test.is_done)
 		array_probe_add(
 			probe, DOCTOR_PASS, "",
-			"The array %s%s preempted a host and then rejected its WRITE commands",
-			name, software);
+			"The array %s%s preempted a host and then rejected its %s commands",
+			name, software, list_rejected_commands(array, rejected));
 	else
 		array_probe_add(
 			probe, DOCTOR_WARN, RETEST_ADVICE,
