@@ -20,6 +20,12 @@ class Refusal(Exception):
     """`ringfence init` has refused the array. The text is its reason."""
 
 
+def find_reason(errors: str) -> str:
+    """Return the cause in the last message of `ringfence init`, without the device and the advice."""
+    message = " ".join(errors.rpartition("ringfence init: ")[2].split())
+    return re.sub(r"^(/\S+: )?([^.]*?, because )?", "", message).partition(" Nothing was changed.")[0].rstrip(".")
+
+
 class Cluster:
     # The setup is the example with this page and name.
     example: tuple[str, str]
@@ -32,7 +38,7 @@ class Cluster:
         errors = host.run("cat init.errors")
         print(errors, end="")
         if result.returncode == REFUSED:
-            raise Refusal(" ".join(errors.rpartition("ringfence init: ")[2].split()))
+            raise Refusal(find_reason(errors))
         require(result.returncode == 0, f"`ringfence init` exited with {result.returncode}.")
         PLAN.write_text(json.dumps(json.loads(result.stdout)["plan"], indent=1))
 
