@@ -40,8 +40,6 @@ LUNS = {"data": (1 << 30) + TAIL, "quorum": 16 << 20}
 KERNEL_OPTIONS = "net.ifnames=0 quiet norandmaps mitigations=off tsc=reliable"
 # These jobs would occupy the emulated CPU at random times.
 MASKED_UNITS = ("apt-daily.timer", "apt-daily-upgrade.timer", "e2scrub_reap.service", "dpkg-db-backup.timer")
-# This command of build_image() lets the guests install the package without a mirror.
-DOWNLOAD_DEPENDENCIES = "apt-get install -y --download-only -o Dir::Cache::archives=/srv/packages ./ringfence_*.deb"
 
 Item = TypeVar("Item")
 
