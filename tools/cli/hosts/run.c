@@ -5,6 +5,7 @@
  */
 #include <dirent.h>
 #include <limits.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/pidfd.h"
 #include "hosts.h"
 
 #define POLL_MS 10
@@ -140,17 +142,20 @@ static pid_t start_host_command(const struct host *host, const char *const *argv
 
 static int wait_for_host_command(pid_t pid, long long timeout_ms)
 {
+	/* Without a pidfd, poll(2) ignores the entry and only waits. */
+	struct pollfd exited = {.fd = rf_pidfd_open(pid), .events = POLLIN};
 	long long until = rf_boot_ms() + timeout_ms;
 	int status = -1;
+	bool is_running;
 
-	while (!waitpid(pid, &status, WNOHANG)) {
-		if (rf_boot_ms() >= until) {
-			/* Do not wait for the exit, because the process may be blocked in I/O.
-			 */
-			kill(getpgid(pid) == pid ? -pid : pid, SIGKILL);
-			return HOST_TIMED_OUT;
-		}
-		tool_sleep_ms(POLL_MS);
+	while ((is_running = !waitpid(pid, &status, WNOHANG)) && rf_boot_ms() < until)
+		poll(&exited, 1, POLL_MS);
+	if (exited.fd >= 0)
+		close(exited.fd);
+	if (is_running) {
+		/* Do not wait for the exit, because the process may be blocked in I/O. */
+		kill(getpgid(pid) == pid ? -pid : pid, SIGKILL);
+		return HOST_TIMED_OUT;
 	}
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
