@@ -143,7 +143,7 @@ static pid_t start_host_command(const struct host *host, const char *const *argv
 static int wait_for_host_command(pid_t pid, long long timeout_ms)
 {
 	/* Without a pidfd, poll(2) ignores the entry and only waits. */
-	struct pollfd exited = {.fd = rf_pidfd_open(pid), .events = POLLIN};
+	struct pollfd exited = {.fd = pidfd_open(pid, 0), .events = POLLIN};
 	long long until = rf_boot_ms() + timeout_ms;
 	int status = -1;
 	bool is_running;
