@@ -129,10 +129,8 @@ static const char *describe_doubtful_array(uint32_t can)
 		       "No test has shown that the array rejects all stale writes. Run "
 		       "`ringfence "
 		       "doctor --test-array` on a spare LUN.";
-	return "storage: A reservation is in use, and nothing blocks this host's own writes. "
-	       "No "
-	       "test has shown that the array rejects all stale writes. Run `ringfence doctor "
-	       "--test-array` on a spare LUN.";
+	return "storage: A reservation is in use, but no test has shown that the array rejects "
+	       "all stale writes. Run `ringfence doctor --test-array` on a spare LUN.";
 }
 
 const char *rf_status_describe_fence(const char *driver, uint32_t can)
