@@ -336,7 +336,9 @@ static bool block_writers(struct rf_pr *p)
 
 void rf_pr_unblock_writers(struct rf_pr *p)
 {
-	if (!p->is_unblock_due || p->deferred_epoch || rf_pr_is_aborting(p))
+	/* An abort that failed in the transport may still reach the array. */
+	if (!p->is_unblock_due || p->deferred_epoch || rf_pr_is_aborting(p) ||
+	    p->ops->now_ms(p->dev) < p->lost_abort.until_ms)
 		return;
 	p->ops->set_read_only(p->dev, false);
 	p->is_unblock_due = false;
