@@ -15,6 +15,7 @@
 
 struct host hosts[HOSTS_MAX];
 uint64_t epochs;
+static uint64_t last_request_id;
 
 /* The following functions replace the fencer's main loop in fence/fencer/main.c. */
 
@@ -172,10 +173,9 @@ void fencer_submit(struct host *h, const struct rf_fence_request *q)
 
 static void send_fence_request(struct host *h, uint32_t verb, uint64_t epoch)
 {
-	static uint64_t id = RF_FENCE_SHUT_ID;
 	const struct rf_fence_request q = {.magic = RF_FENCE_MAGIC,
 					   .verb = verb,
-					   .id = ++id,
+					   .id = ++last_request_id,
 					   .epoch = epoch,
 					   .node = h->number + 1};
 
@@ -315,6 +315,7 @@ void hosts_begin(void)
 	static uint32_t minor;
 
 	epochs = 0;
+	last_request_id = RF_FENCE_SHUT_ID;
 	minor = 0;
 	chain_begin(mix.chained < mix.hosts ? &hosts[mix.chained] : NULL);
 	for (unsigned i = 0; i < HOSTS_MAX; i++) {

@@ -358,8 +358,17 @@ PARSED(rf_pr_parse_nvme,
 __typeof__(rf_pr_acquire) __real_rf_pr_acquire, __wrap_rf_pr_acquire;
 void __wrap_rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 {
+	struct host *h = running->host;
+
 	__real_rf_pr_acquire(p, epoch, a);
-	running->host->keys_read_at = p->state.key[RF_PR_KEYS_MAX - 1];
+	/*
+	 * Other hosts regard a settled key as granted. A restarted fencer only adopts that key,
+	 * so its grant still relies on the read of the first takeover.
+	 */
+	if (h->settled_epoch != epoch)
+		h->keys_read_at = p->state.key[RF_PR_KEYS_MAX - 1];
+	if (a->result == RF_FENCE_OK)
+		h->settled_epoch = epoch;
 }
 
 __typeof__(rf_pr_preempt_older) __real_rf_pr_preempt_older, __wrap_rf_pr_preempt_older;

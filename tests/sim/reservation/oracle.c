@@ -87,6 +87,8 @@ void oracle_granted(const struct host *h, uint64_t epoch)
 void oracle_target_forgot(void)
 {
 	forgot_at = now;
+	for (unsigned i = 0; i < HOSTS_MAX; i++)
+		hosts[i].settled_epoch = 0;
 }
 
 /*

@@ -218,6 +218,7 @@ struct host {
 	unsigned queued_commands;
 	/* The host's last takeover relied on the keys read at this time. */
 	uint64_t keys_read_at;
+	uint64_t settled_epoch; /* That takeover has succeeded for this epoch. */
 	/*
 	 * These are the last epoch that the driver granted and the time of the key read behind
 	 * it.
