@@ -245,11 +245,13 @@ CASES = {
     "idle": Case(stay_idle),
     "path": Case(repair_paths),
     "stall": Case(stall_array),
-    "alua": Case(fail_controller_over, array=AluaLio),
     "fenced": Case(write_while_fenced),
     "udev": Case(restrict_at_boot, array=Tgt),
     "retest": Case(repeat_array_test),
     "move": Case(move_service, cluster=Volume),
+    # On Linux 6.1, a read by udev that meets the transition can stay queued until the session is reset. The
+    # cases that wait for udev therefore run first.
+    "alua": Case(fail_controller_over, array=AluaLio),
     "array-power": Case(cut_array_power, array=Lio),
     "power": Case(cut_host_power),
 }
