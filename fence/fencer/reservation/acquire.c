@@ -336,7 +336,7 @@ static bool block_writers(struct rf_pr *p)
 
 void rf_pr_unblock_writers(struct rf_pr *p)
 {
-	/* An abort that failed in the transport may still reach the array. */
+	/* An abort that failed in the transport may still arrive (rule PR_READ_ONLY). */
 	if (!p->is_unblock_due || p->deferred_epoch || rf_pr_is_aborting(p) ||
 	    p->ops->now_ms(p->dev) < p->lost_abort.until_ms)
 		return;
