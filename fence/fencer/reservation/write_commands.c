@@ -17,6 +17,8 @@
 #include "write_commands.h"
 
 #define TIMEOUT_MS 30000u
+#define VERIFY_10 0x2f
+#define BYTCHK_BIT 0x02
 #define UNMAP_BIT 0x08
 #define UNMAP_LIST_BYTES 24u
 #define NVME_DEALLOCATE_ZEROES (1u << 25)
@@ -50,6 +52,8 @@ static enum rf_pr_status send_scsi_write(int fd, const struct rf_pr_write_form *
 			       .sbp = sense,
 			       .timeout = TIMEOUT_MS};
 
+	if (form->opcode == VERIFY_10)
+		cdb[1] = BYTCHK_BIT;
 	if (form->command == RF_ARRAY_UNMAP) {
 		cdb[8] = io.dxfer_len = sizeof(list);
 		io.dxferp = list;
@@ -65,6 +69,20 @@ static enum rf_pr_status send_scsi_write(int fd, const struct rf_pr_write_form *
 	if (ioctl(fd, SG_IO, &io))
 		return RF_PR_FAILED;
 	return rf_pr_decode_scsi_status(io.host_status, io.status, sense, io.sb_len_wr);
+}
+
+/*
+ * Return true if the reservation rejects a VERIFY, which sends one block and only compares it.
+ * LIO decides by the direction of the data (core_scsi3_pr_seq_non_holder() in
+ * drivers/target/target_core_pr.c), so it accepts an empty WRITE even from a fenced host.
+ */
+static bool is_verify_rejected(int fd, struct block_range range, uint8_t *data)
+{
+	static const struct rf_pr_write_form verify = {RF_ARRAY_EMPTY_WRITE,
+						       .opcode = VERIFY_10};
+
+	range.count = 1;
+	return send_scsi_write(fd, &verify, range, data) == RF_PR_CONFLICT;
 }
 
 static enum rf_pr_status send_nvme_write(int fd, const struct rf_pr_write_form *form,
@@ -118,6 +136,9 @@ enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_w
 			range.count = form->command == RF_ARRAY_WRITE;
 		s = form->is_nvme ? send_nvme_write(fd, form, range, data)
 				  : send_scsi_write(fd, form, range, data);
+		if (s == RF_PR_OK && !form->is_nvme && !range.count &&
+		    is_verify_rejected(fd, range, data))
+			s = RF_PR_CONFLICT;
 	}
 	close(fd);
 	return s;

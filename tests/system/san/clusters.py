@@ -52,7 +52,8 @@ class Cluster:
                 if command.startswith("ringfence init "):
                     self.run_init(host, command)
                 else:
-                    host.run(command, typed="y\n")
+                    output = host.run(command, typed="y\n")
+                    require("unknown whether" not in output, f"The fence of the host was not checked:\n{output}")
 
     def read_promise(self) -> float:
         """Return the seconds for which the plan of `ringfence init` lets a dead host stop the writes."""

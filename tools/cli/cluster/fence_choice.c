@@ -224,9 +224,12 @@ static int check_host_is_fenced(const struct rf_array *array, const char *device
 			    "initiator name or host ID, and its own host entry on the array.",
 			    device);
 	note("%s: The array did not reject %s from this host, so it is unknown whether this "
-	     "host "
-	     "is fenced. Run `ringfence doctor --test-array` on a spare LUN.",
-	     device, rf_array_command_name(array, RF_ARRAY_EMPTY_WRITE));
+	     "host is fenced. %s",
+	     device, rf_array_command_name(array, RF_ARRAY_EMPTY_WRITE),
+	     array->test.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_ACCEPTED
+		     ? "The array test has shown that this array accepts that command from "
+		       "fenced hosts too. Check that this host has its own entry on the array."
+		     : "Run `ringfence doctor --test-array` on a spare LUN.");
 	return 0;
 }
 
@@ -243,8 +246,8 @@ static int check_new_initiator(const struct rf_config_volume *v, const char *dev
 	    t->registrations + (array.is_nvme ? 1 : t->paths) > array.target.registrations_max)
 		return fail(
 			RF_EXIT_UNSAFE,
-			"%s: The LUN has %u of at most %u registrations, which leaves no room "
-			"for this host. Use fewer paths, or retire a host.",
+			"%s: The LUN has %u of at most %u registrations, so this host cannot "
+			"register. Use fewer paths, or retire a host.",
 			device, t->registrations, array.target.registrations_max);
 	return check_host_is_fenced(&array, device);
 }
