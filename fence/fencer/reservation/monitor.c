@@ -195,7 +195,7 @@ bool rf_pr_monitor(struct rf_pr *p, struct rf_pr_result *a)
 	if (!(own_key & RF_PR_UNSETTLED) &&
 	    rf_pr_change_key(p, own_key | RF_PR_UNSETTLED, own_key) == RF_PR_CONFLICT)
 		return rf_pr_read_state(p) && report_lost_reservation(p, a);
-	/* Only a takeover removes the registrations of dead sessions, which makes room. */
+	/* Only a takeover removes the registrations of dead sessions, which frees entries. */
 	if (!rf_pr_restore_held_paths(p) || is_held_by_other(p, own_key))
 		return report_lost_reservation(p, a);
 	/*

@@ -144,7 +144,7 @@ void rf_pr_admit_held_paths(struct rf_pr *p)
 		p->ops->admit_path(p->dev, p->path[i].id);
 }
 
-/* Return false if the path needs a new registration, but the array has no room for it. */
+/* Return false if the path needs a new registration, but the array is at its limit. */
 static bool restore_held_path(struct rf_pr *p, unsigned path)
 {
 	const struct rf_pr_path *w = &p->path[path];

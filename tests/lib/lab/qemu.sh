@@ -110,7 +110,7 @@ vm_boot() {
 	# On a busy host, the kernel may stand still for seconds before init runs. Later stalls are reported.
 	append="panic=-1 loglevel=7 rcupdate.rcu_cpu_stall_suppress_at_boot=1 rf.script=$2"
 	# The emulator passes this machine's TSC on, which advances while this machine itself is paused. All
-	# leases would then expire at once. The emulated HPET stands still during such a pause.
+	# leases would then expire at once. The emulated HPET stops during such a pause.
 	[ "$accel" != tcg ] || append+=" tsc=unstable"
 	mkdir -p "$RF_VM_LOGS"
 	rm -f "$state".* "$log".{kernel,pid}
