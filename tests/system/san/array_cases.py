@@ -97,6 +97,10 @@ def fail_controller_over(trial: Trial) -> str:
         client.wait_for_write(timeout=RECOVERY_S)
         array.set_states("non-optimized", "optimized")
     require(client.find_longest_gap(start) > TRANSITION_S - 2, "The transition did not stop the writes.")
+    # Later cases wait for udev. ringfence-timing(7) explains why udev can now be slow, and gives this remedy.
+    for host in (A, B):
+        for path in array.list_path_devices(host, "quorum"):
+            host.run(f"echo none >/sys/block/{path.removeprefix('/dev/')}/queue/scheduler")
     return "no error, same epoch"
 
 
@@ -245,13 +249,11 @@ CASES = {
     "idle": Case(stay_idle),
     "path": Case(repair_paths),
     "stall": Case(stall_array),
+    "alua": Case(fail_controller_over, array=AluaLio),
     "fenced": Case(write_while_fenced),
     "udev": Case(restrict_at_boot, array=Tgt),
     "retest": Case(repeat_array_test),
     "move": Case(move_service, cluster=Volume),
-    # On Linux 6.1, a read by udev that meets the transition can stay queued until the session is reset. The
-    # cases that wait for udev therefore run first.
-    "alua": Case(fail_controller_over, array=AluaLio),
     "array-power": Case(cut_array_power, array=Lio),
     "power": Case(cut_host_power),
 }
