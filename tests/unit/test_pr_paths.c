@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "fence/fencer/reservation/commands.h"
 #include "fence/fencer/reservation/device.h"
 #include "fence/fencer/reservation/host_activity.h"
 #include "pr_target.h"
@@ -23,7 +24,8 @@
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t revived = PTHREAD_COND_INITIALIZER;
 static bool silent[PATHS];
-static unsigned registered; /* path SLOW for epoch 6 */
+static bool is_first_path_slow; /* The first path answers when the last one gets a command. */
+static unsigned registered;     /* path SLOW for epoch 6 */
 static unsigned marks, unmarks;
 static struct host h;
 static struct rf_pr pr;
@@ -122,6 +124,10 @@ int __wrap_close(int fd)
 static unsigned begin(const struct rf_pr_dev_path *p)
 {
 	pthread_mutex_lock(&lock);
+	if (is_first_path_slow && p->blockdev.minor == PATHS - 1) {
+		is_first_path_slow = silent[0] = false;
+		pthread_cond_broadcast(&revived);
+	}
 	while (silent[p->blockdev.minor])
 		pthread_cond_wait(&revived, &lock);
 	return p->blockdev.minor;
@@ -257,6 +263,17 @@ static void a_late_answer_counts(void **state)
 	assert_int_equal(registered, 1);
 }
 
+/* On a slow array, a path answers only after the driver has gone on to the other paths. */
+static void slow_read_is_collected(void **state)
+{
+	(void)state;
+	is_first_path_slow = true;
+	silence(0, PATHS, true);
+	assert_true(rf_pr_refresh_paths(&pr, &a));
+	assert_true(rf_pr_read_state(&pr));
+	assert_int_equal(pr.preferred_path, 0);
+}
+
 static void abort_is_marked(void **state)
 {
 	(void)state;
@@ -276,6 +293,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(dead_paths_do_not_block),
 		TEST(a_late_answer_counts),
+		TEST(slow_read_is_collected),
 		TEST(abort_is_marked),
 	};
 

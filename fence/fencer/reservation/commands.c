@@ -203,11 +203,17 @@ bool rf_pr_read_state(struct rf_pr *p)
 {
 	const struct rf_pr_state previous = p->state;
 	enum rf_pr_status s = RF_PR_FAILED;
+	bool is_reading[RF_PR_PATHS_MAX] = {false};
 
-	for (unsigned n = 0; n < p->path_count; n++) {
+	/* A slow array answers after the driver has left the path, so later rounds return to
+	 * it. */
+	for (unsigned n = 0; n < ATTEMPTS * p->path_count; n++) {
 		unsigned i = (p->preferred_path + n) % p->path_count;
 
+		if (n >= p->path_count && !is_reading[i])
+			continue;
 		s = rf_pr_read_path(p, i, &p->state);
+		is_reading[i] = s == RF_PR_PENDING && !p->path[i].is_pending;
 		if (s == RF_PR_OK) {
 			p->preferred_path = i;
 			p->state_read_ms = p->ops->now_ms(p->dev);
