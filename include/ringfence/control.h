@@ -115,7 +115,9 @@ enum rf_ctl_verb {
 	/*
 	 * Works like RUN for this host's lease in the pool request.volume, and makes the
 	 * connection a session that can own locks. request.epoch is a random, nonzero number
-	 * that identifies the session in LOCK requests.
+	 * that identifies the session in LOCK requests. request.node is 0, or
+	 * RF_CTL_SESSION_REATTACH to continue a session whose connection was closed without an
+	 * END event. The result RF_EXIT_LEASE_LOST means that its locks are lost.
 	 */
 	RF_CTL_SESSION = 21,
 	/* Returns a POOL row for each pool, followed by that pool's DEVICE and HOST rows. */
@@ -147,6 +149,21 @@ enum rf_ctl_verb {
 	RF_CTL_REWRITE_LOCKS = 26,
 	RF_CTL_VERB_LAST = 26,
 };
+
+#define RF_CTL_SESSION_REATTACH 1u
+/*
+ * If a pool has `fence = reservation`, the path of the control socket with this suffix names a
+ * file. A client holds a read lock (F_OFD_SETLK) on one byte of that file from before it opens
+ * a session until it has stopped using the session's locks. A daemon that has lost the
+ * connection keeps the session for as long as that byte is locked.
+ */
+#define RF_CTL_SESSIONS_SUFFIX ".sessions"
+
+/* Returns the offset of a session's byte. The daemon uses the first two bytes itself. */
+static inline __s64 rf_ctl_session_byte(__u64 session)
+{
+	return (__s64)(session >> 2) + 2;
+}
 
 struct rf_ctl_request {
 	__u32 magic;
