@@ -2,7 +2,7 @@
 /*
  * Executes the actions (effects) that the protocol core requests in node.h: disk I/O,
  * datagrams, requests to fencer processes, hooks and log lines. The results return to the core
- * through events.c.
+ * through the files events*.c.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -225,32 +225,31 @@ static void publish_decision(const struct area_state *p, const struct rf_decisio
 	rf_control_broadcast_event(p->daemon->control, &ev);
 }
 
-static void effect_log_decision(void *ctx, const struct rf_decision *s)
+/* Writes a decision to the log, the event stream and the statistics, and does nothing else. */
+static void record_decision(struct area_state *p, uint32_t volume, const struct rf_decision *s)
 {
-	struct area_state *p = ctx;
 	struct daemon *d = p->daemon;
-	uint32_t volume =
-		s->volume < p->area.super.volumes ? p->config_index[s->volume] : UINT32_MAX;
-	const char *name = volume == UINT32_MAX ? NULL : d->config.volume[volume].name;
 
 	if (s->code == RF_DECISION_MESSAGE_REFUSED && s->a < RF_REJECT_COUNT)
 		d->rejected[s->a]++;
-	if (name && s->code == RF_DECISION_CLOSED)
-		rf_fencers_replace_outdated(d, volume);
-	if (s->code == RF_DECISION_QUORUM && p->state_index[s->volume] != UINT32_MAX)
-		send_evict_hint(d, &d->volume_state[p->state_index[s->volume]], s->epoch, 0);
-	if (name)
+	if (volume != UINT32_MAX)
 		rf_metrics_on_decision(&d->metrics->volume[volume], s, d->config.node,
 				       p->incarnation, rf_loop_clock_ns());
 	publish_decision(p, s);
-	if (name)
-		rf_failover_on_decision(d, volume, s);
-	if (volume != UINT32_MAX)
-		rf_hook_dispatch_decision(d, volume, s);
-	if (volume != UINT32_MAX &&
-	    (s->code == RF_DECISION_STATE_COMMITTED || s->code == RF_DECISION_STATE_REFUSED))
-		rf_leader_state_finish_commit(d, volume,
-					      s->code == RF_DECISION_STATE_COMMITTED);
+	if (s->code == RF_DECISION_JOIN_REFUSED)
+		rf_log(RF_LOG_ERR,
+		       "node-id %u is in use by host %s. This host cannot join the cluster. "
+		       "Give each host its own node-id in ringfence.conf.",
+		       s->node, rf_core_slot_host(rf_node_core(p->node)));
+}
+
+/* Acts on a decision that the core never drops. needs_action() in core/step.c lists them. */
+static void act_on_decision(struct area_state *p, uint32_t volume, const struct rf_decision *s)
+{
+	struct daemon *d = p->daemon;
+
+	if (s->code == RF_DECISION_QUORUM && p->state_index[s->volume] != UINT32_MAX)
+		send_evict_hint(d, &d->volume_state[p->state_index[s->volume]], s->epoch, 0);
 	if (s->code == RF_DECISION_HOST_EVICTED) {
 		uint32_t pool = rf_config_index(d, p->state_index[s->volume]);
 
@@ -261,11 +260,26 @@ static void effect_log_decision(void *ctx, const struct rf_decision *s)
 		p->left_cleanly = p->owns_persistent_marker = true;
 		rf_exit_message_set(d->exit_messages, p->index, RF_EXIT_MESSAGE_DIED, NULL, 0);
 	}
-	if (s->code == RF_DECISION_JOIN_REFUSED)
-		rf_log(RF_LOG_ERR,
-		       "node-id %u is in use by host %s. This host cannot join the cluster. "
-		       "Give each host its own node-id in ringfence.conf.",
-		       s->node, rf_core_slot_host(rf_node_core(p->node)));
+	if (volume == UINT32_MAX)
+		return;
+	if (s->code == RF_DECISION_CLOSED)
+		rf_fencers_replace_outdated(d, volume);
+	rf_failover_on_decision(d, volume, s);
+	rf_hook_dispatch_decision(d, volume, s);
+	if (s->code == RF_DECISION_STATE_COMMITTED || s->code == RF_DECISION_STATE_REFUSED)
+		rf_leader_state_finish_commit(d, volume,
+					      s->code == RF_DECISION_STATE_COMMITTED);
+}
+
+static void effect_handle_decision(void *ctx, const struct rf_decision *s)
+{
+	struct area_state *p = ctx;
+	uint32_t volume =
+		s->volume < p->area.super.volumes ? p->config_index[s->volume] : UINT32_MAX;
+
+	record_decision(p, volume, s);
+	if (s->needs_action)
+		act_on_decision(p, volume, s);
 }
 
 static void effect_halt(void *ctx, uint32_t reason)
@@ -303,7 +317,7 @@ void rf_effects_get_ops(struct area_state *p, struct rf_effect_ops *ops)
 				      .hook = effect_run_hook,
 				      .send = effect_send_message,
 				      .set_exit_message = effect_set_exit_message,
-				      .log_decision = effect_log_decision,
+				      .log_decision = effect_handle_decision,
 				      .halt = effect_halt,
 				      .save_checkpoint = effect_save_checkpoint,
 				      .set_wakeup = effect_set_wakeup};

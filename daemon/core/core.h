@@ -468,6 +468,11 @@ struct rf_effect {
 			 * for each type of log event.
 			 */
 			uint64_t a, b;
+			/*
+			 * The caller must act on this decision, so the core never drops it.
+			 * Other decisions may be dropped and serve only logs and statistics.
+			 */
+			bool needs_action;
 		} decision;
 		struct rf_core_lock_reply lock;
 	};

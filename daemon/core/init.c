@@ -26,8 +26,13 @@ static uint32_t count_ops(const struct rf_core_config *cfg)
 uint32_t rf_core_effects_max(const struct rf_core_config *cfg)
 {
 	const struct rf_super *s = &cfg->super;
+	/*
+	 * Decisions that need an action are never dropped. In one step, a volume has at most
+	 * two about its state, one of each other kind, and one for each node that it fences.
+	 */
+	uint32_t required = s->volumes * (8 + (rf_super_is_pool(s) ? 0 : s->id.nodes));
 
-	return count_ops(cfg) + 512 + 20 * s->volumes + 4 * s->id.nodes +
+	return count_ops(cfg) + 512 + 20 * s->volumes + 4 * s->id.nodes + required +
 	       (rf_super_is_pool(s) ? RF_CORE_LOCK_REQUESTS * s->id.nodes : 0);
 }
 

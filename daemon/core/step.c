@@ -90,18 +90,45 @@ struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind)
 }
 
 /*
- * Queue a log event. Log events beyond a fixed limit are dropped, so that the queue always has
- * space for I/O and fence requests.
+ * Return true if the daemon acts on this decision, for example by answering a client or running
+ * a hook. rf_core_effects_max() reserves space for all such decisions of one step.
+ */
+static bool needs_action(const struct rf_core *c, enum rf_decision_code code, uint64_t a)
+{
+	switch (code) {
+	case RF_DECISION_QUORUM:
+	case RF_DECISION_POLICY:
+	case RF_DECISION_IMPAIRED:
+	case RF_DECISION_LOSING:
+	case RF_DECISION_CLOSED:
+	case RF_DECISION_STATE_COMMITTED:
+	case RF_DECISION_STATE_REFUSED:
+	case RF_DECISION_HOST_EVICTED:
+	case RF_DECISION_LEFT:
+		return true;
+	/* The `fenced` hook of a volume runs for each node that was stopped by force. */
+	case RF_DECISION_NODE_EXCLUDED:
+		return !rf_super_is_pool(&c->super) && a & (RF_WAY_ABORTED | RF_WAY_EXPIRED);
+	default:
+		return false;
+	}
+}
+
+/*
+ * Queue a decision. Decisions that are only logged are dropped beyond a fixed limit, so that
+ * the queue always has space for the other effects.
  */
 void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,
 		      uint32_t node, uint64_t epoch, uint64_t a, uint64_t b)
 {
+	bool is_required = needs_action(c, code, a);
+
 	rf_assert(code < RF_DECISION_COUNT);
-	if (c->step.decisions >= c->step.decisions_max)
+	if (!is_required && c->step.decisions >= c->step.decisions_max)
 		return;
-	c->step.decisions++;
-	rf_emit(c, RF_DO_DECISION)->decision =
-		(struct rf_decision){code, v ? v->number : RF_NO_VOLUME, node, epoch, a, b};
+	c->step.decisions += !is_required;
+	rf_emit(c, RF_DO_DECISION)->decision = (struct rf_decision){
+		code, v ? v->number : RF_NO_VOLUME, node, epoch, a, b, is_required};
 }
 
 void rf_emit_own_decision(struct rf_core *c, const struct volume *v, enum rf_decision_code code,

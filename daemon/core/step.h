@@ -18,8 +18,8 @@ struct step {
 	/* Current and maximum number of requested actions (effects) in the queue. */
 	uint32_t count, capacity;
 	/*
-	 * Current and maximum number of requests to log a protocol decision (RF_DO_DECISION)
-	 * among the actions queued for the current event.
+	 * Current and maximum number of decisions (RF_DO_DECISION) that are only logged, among
+	 * the actions queued for the current event.
 	 */
 	uint32_t decisions, decisions_max;
 	/* Buffer for the datagrams that are sent in response to the current event. */

@@ -162,14 +162,12 @@ void rf_hook_dispatch_decision(struct daemon *d, uint32_t volume, const struct r
 					s->epoch);
 	if (s->code == RF_DECISION_HOST_EVICTED)
 		dispatch_eviction_hook(d, volume, s);
-	if (d->config.volume[volume].is_pool)
-		return;
 	/*
-	 * Run the `fenced` hook only if the previous leader was stopped by force, which means
-	 * that its writes were aborted or its lease expired. The hook does not run if that node
-	 * stopped writing voluntarily.
+	 * An exclusion needs an action only if the previous leader was stopped by force, which
+	 * means that its writes were aborted or its lease expired. The `fenced` hook does not
+	 * run if that node stopped writing voluntarily.
 	 */
-	if (s->code != RF_DECISION_NODE_EXCLUDED || !(s->a & (RF_WAY_ABORTED | RF_WAY_EXPIRED)))
+	if (s->code != RF_DECISION_NODE_EXCLUDED)
 		return;
 	rf_format_exclusion_methods(methods, sizeof(methods), (uint32_t)s->a);
 	init_hook_call(&c, d, volume, RF_HOOK_EVENT_FENCED, methods);

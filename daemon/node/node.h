@@ -34,6 +34,7 @@ struct rf_effect_ops {
 	 * daemon exits.
 	 */
 	void (*set_exit_message)(void *ctx, const struct rf_effect *e);
+	/* Log a decision, and act on it if its field needs_action is set. */
 	void (*log_decision)(void *ctx, const struct rf_decision *d);
 	void (*halt)(void *ctx, uint32_t reason);
 	/*

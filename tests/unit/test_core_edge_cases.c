@@ -162,7 +162,7 @@ static void effects_are_bounded(void **state)
 
 	c->step.count = c->step.decisions = 0;
 	for (uint32_t i = 0; i < c->step.decisions_max + 9; i++)
-		rf_emit_decision(c, NULL, RF_DECISION_LEFT, 0, 0, 0, 0);
+		rf_emit_decision(c, NULL, RF_DECISION_PEER_LOST, 0, 0, 0, 0);
 	assert_int_equal(c->step.count, c->step.decisions_max);
 	c->step.count = 0;
 	c->step.arena_used = 0;
@@ -170,6 +170,33 @@ static void effects_are_bounded(void **state)
 		rf_emit_send(c, 0, &m);
 	assert_true(c->step.count > 4 && c->step.arena_used <= c->step.arena_bytes);
 	c->step.count = 0;
+}
+
+/* The daemon acts on these decisions, so they must pass when the log's share is used up. */
+static void decisions_that_need_an_action_are_never_dropped(void **state)
+{
+	static const enum rf_decision_code codes[] = {
+		RF_DECISION_QUORUM,        RF_DECISION_POLICY,
+		RF_DECISION_IMPAIRED,      RF_DECISION_LOSING,
+		RF_DECISION_CLOSED,        RF_DECISION_STATE_COMMITTED,
+		RF_DECISION_STATE_REFUSED, RF_DECISION_HOST_EVICTED,
+		RF_DECISION_LEFT,          RF_DECISION_NODE_EXCLUDED};
+	struct rf_core *c = ((struct core_fixture *)*state)->core;
+
+	c->step.count = 0;
+	c->step.decisions = c->step.decisions_max;
+	for (uint32_t i = 0; i < sizeof(codes) / sizeof(*codes); i++) {
+		rf_emit_decision(c, c->volume, codes[i], 2, 1, RF_WAY_EXPIRED, 0);
+		assert_int_equal(c->step.count, i + 1);
+		assert_int_equal(c->step.queue[i].decision.code, codes[i]);
+		assert_true(c->step.queue[i].decision.needs_action);
+	}
+
+	/* A node that closed its gate by itself is only logged, and runs no `fenced` hook. */
+	c->step.count = c->step.decisions = 0;
+	rf_emit_decision(c, c->volume, RF_DECISION_NODE_EXCLUDED, 2, 1, RF_WAY_ACKNOWLEDGED, 0);
+	assert_int_equal(c->step.decisions, 1);
+	assert_false(c->step.queue[0].decision.needs_action);
 }
 
 /* ---- an incarnation that begins after one that crashed ---- */
@@ -281,6 +308,7 @@ int main(void)
 		TEST(priority_changes_at_run_time),
 		TEST(late_replies_are_tolerated),
 		TEST(effects_are_bounded),
+		TEST(decisions_that_need_an_action_are_never_dropped),
 		TEST(unreadable_promises_are_shown),
 		TEST(earlier_gates_may_be_stale),
 		TEST(no_eviction_for_a_leadership_that_ends),

@@ -295,7 +295,7 @@ static const char *entry(void)
 
 static void the_journal_takes_fields(void **state)
 {
-	struct rf_decision d = {RF_DECISION_SUSPECT, 0, 2, 7, 300 * MS, 0};
+	struct rf_decision d = {RF_DECISION_SUSPECT, 0, 2, 7, 300 * MS, 0, false};
 	char want[1024];
 
 	(void)state;
@@ -422,28 +422,29 @@ static void decisions_are_lines(void **state)
 		struct rf_decision d;
 		const char *volume, *text;
 	} table[] = {
-		{{RF_DECISION_EXCLUDED, 0, 2, 7, RF_WAY_CLOSED | RF_WAY_EXPIRED, 12 * MS},
+		{{RF_DECISION_EXCLUDED, 0, 2, 7, RF_WAY_CLOSED | RF_WAY_EXPIRED, 12 * MS,
+		  false},
 		 "vol0",
 		 "excluded volume=vol0 node=2 epoch=7 ways=closed+expired took_ms=12"},
-		{{RF_DECISION_EXCLUDED, 3, 2, 7, 0, 12345678},
+		{{RF_DECISION_EXCLUDED, 3, 2, 7, 0, 12345678, false},
 		 NULL,
 		 "excluded volume=3 node=2 epoch=7 ways=none took_ms=12.345"},
-		{{RF_DECISION_JOINED, RF_NO_VOLUME, 0, 0, 4, 0xabc},
+		{{RF_DECISION_JOINED, RF_NO_VOLUME, 0, 0, 4, 0xabc, false},
 		 NULL,
 		 "joined generation=4 incarnation=0000000000000abc"},
-		{{RF_DECISION_LOSING, 0, 1, 9, RF_CAUSE_RESIGNED, 0},
+		{{RF_DECISION_LOSING, 0, 1, 9, RF_CAUSE_RESIGNED, 0, false},
 		 "v",
 		 "losing volume=v node=1 epoch=9 cause=resigned"},
-		{{RF_DECISION_NO_LEADER, 0, 0, 9, 99, 0},
+		{{RF_DECISION_NO_LEADER, 0, 0, 9, 99, 0, false},
 		 "v",
 		 "no-leader volume=v epoch=9 cause=unknown"},
-		{{RF_DECISION_MARGIN, 0, 1, 9, (uint64_t)-3 * MS, 1000 * MS},
+		{{RF_DECISION_MARGIN, 0, 1, 9, (uint64_t)-3 * MS, 1000 * MS, false},
 		 "v",
 		 "margin volume=v node=1 epoch=9 left_ms=-3 lease_ms=1000"},
-		{{RF_DECISION_RECONCILE_FAILED, 0, 1, 9, (uint64_t)-62, 0},
+		{{RF_DECISION_RECONCILE_FAILED, 0, 1, 9, (uint64_t)-62, 0, false},
 		 "v",
 		 "reconcile-failed volume=v node=1 epoch=9 status=-62"},
-		{{RF_DECISION_COUNT, 0, 0, 0, 0, 0}, NULL, NULL},
+		{{RF_DECISION_COUNT, 0, 0, 0, 0, 0, false}, NULL, NULL},
 	};
 	char out[RF_DECISION_BYTES], name[RF_NAME_BYTES];
 
@@ -457,7 +458,8 @@ static void decisions_are_lines(void **state)
 	memset(name, 'n', sizeof(name) - 1);
 	name[sizeof(name) - 1] = 0;
 	for (uint32_t code = 0; code <= RF_DECISION_COUNT; code++) {
-		struct rf_decision d = {code, 1, UINT32_MAX, UINT64_MAX, UINT64_MAX, INT64_MAX};
+		struct rf_decision d = {code,       1,         UINT32_MAX, UINT64_MAX,
+					UINT64_MAX, INT64_MAX, false};
 
 		assert_true(rf_decision_format(out, sizeof(out), &d, name) < sizeof(out) - 1);
 		assert_non_null(strchr("diwe", rf_decision_level(code)));
@@ -467,7 +469,7 @@ static void decisions_are_lines(void **state)
 
 static void warning_includes_advice(void **state)
 {
-	struct rf_decision d = {RF_DECISION_UNREADABLE, 0, 2, 7, 0, 5};
+	struct rf_decision d = {RF_DECISION_UNREADABLE, 0, 2, 7, 0, 5, false};
 	char text[200];
 
 	(void)state;
@@ -478,7 +480,7 @@ static void warning_includes_advice(void **state)
 	assert_non_null(strstr(
 		logged(), "error unreadable volume=vol0 node=2 epoch=7 disk=0 "
 			  "record=5 device=/dev/q msg=\"A record on a quorum disk is corrupt"));
-	d = (struct rf_decision){RF_DECISION_LEFT, RF_NO_VOLUME, 2, 0, 3, 0};
+	d = (struct rf_decision){RF_DECISION_LEFT, RF_NO_VOLUME, 2, 0, 3, 0, false};
 	assert_false(rf_decision_has_disk(d.code));
 	rf_log_decision(&d, NULL, NULL, NULL, text, sizeof(text));
 	assert_string_equal(text, "left node=2 generation=3");
@@ -487,9 +489,9 @@ static void warning_includes_advice(void **state)
 /* A month without a majority: two lines, three times a second. */
 static void repeated_campaigns_log_two_lines(void **state)
 {
-	const struct rf_decision begins = {RF_DECISION_CAMPAIGN, 0, 1, 7, 0, 0};
-	const struct rf_decision ends = {RF_DECISION_CAMPAIGN_OVER, 0, 1, 7, 1, 2};
-	const struct rf_decision news = {RF_DECISION_LEARNED, 0, 2, 8, 2, 99};
+	const struct rf_decision begins = {RF_DECISION_CAMPAIGN, 0, 1, 7, 0, 0, false};
+	const struct rf_decision ends = {RF_DECISION_CAMPAIGN_OVER, 0, 1, 7, 1, 2, false};
+	const struct rf_decision news = {RF_DECISION_LEARNED, 0, 2, 8, 2, 99, false};
 	struct rf_repeat_filter r = {{0}};
 	uint32_t rounds;
 	char *at;
