@@ -420,7 +420,7 @@ static void attach_to_loop(struct daemon *d)
 	rf_path_monitor_attach(d);
 	rf_reports_attach(d, rf_effects_send_message);
 	rf_reload_attach(d);
-	main_loop.poll_timer = (struct rf_timer){.fire = rf_events_on_poll_timer, .owner = d};
+	main_loop.poll_timer = (struct rf_timer){.fire = rf_fencer_poll_on_timer, .owner = d};
 	rf_loop_set_timer(d->loop, &main_loop.poll_timer, rf_loop_clock_ns());
 	rf_watchdog_attach(d);
 	rf_sd_status_attach(d);

@@ -18,7 +18,7 @@
 int rf_daemon_start(struct daemon *daemon, const char *config_path, const char *socket);
 
 /*
- * The following callbacks in events.c convert I/O completions and replies into events for the
+ * The following callbacks in events*.c convert I/O completions and replies into events for the
  * protocol core.
  */
 
@@ -27,11 +27,6 @@ int rf_daemon_start(struct daemon *daemon, const char *config_path, const char *
  * the timeouts and periodic work that are due.
  */
 void rf_events_on_timer(struct rf_timer *timer, uint64_t now_ns);
-/*
- * Requests the status of each fence, and compares the measured latencies with the configured
- * timeouts. Rearms its own timer.
- */
-void rf_events_on_poll_timer(struct rf_timer *timer, uint64_t now_ns);
 /* Reports the result of a disk request to the protocol core. See struct rf_disk_request. */
 void rf_events_on_disk_done(void *area_state, uint32_t op, uint32_t disk, int status,
 			    bool wrote, const uint8_t *data, size_t len, bool late);
@@ -47,6 +42,15 @@ void rf_events_on_datagram(void *daemon, const uint8_t *data, size_t len);
 void rf_events_on_control_quiet(void *daemon, uint32_t volume, uint64_t epoch);
 extern const struct rf_fencer_ops rf_events_fencer_ops;
 extern const struct rf_hooks_ops rf_events_hooks_ops;
+
+/*
+ * Requests the status of each fence, and compares the measured latencies with the configured
+ * timeouts. Rearms its own timer.
+ */
+void rf_fencer_poll_on_timer(struct rf_timer *timer, uint64_t now_ns);
+/* Updates the faults of a fence from its reply to a status request. */
+void rf_fencer_poll_on_reply(struct daemon *daemon, uint32_t volume,
+			     const struct rf_fence_reply *reply);
 
 /*
  * Fills in the callbacks through which the protocol core of one quorum area performs I/O and

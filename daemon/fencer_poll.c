@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Polls the status of the fencer processes for monitoring. The core never sees the replies. */
+#include <errno.h>
+#include <string.h>
+
+#include "daemon/faults/faults.h"
+#include "daemon/faults/fence_mismatch.h"
+#include "daemon/hooks/dispatch.h"
+#include "daemon/lib/format/timing.h"
+#include "daemon/storage/timing_monitor.h"
+#include "ringfenced.h"
+
+/* Interval at which the daemon compares the measured latencies with the configured timeouts. */
+#define TIMING_CHECK_NS 5000000000ull
+/* Longest interval between two status requests to a fencer. */
+#define FENCE_POLL_MAX_MS 5000u
+/*
+ * Timeout of a status request to a fencer process. The fencer may have to query the NBD server
+ * to answer, so this timeout is longer than the fencer's timeout for that query.
+ */
+#define FENCE_POLL_TIMEOUT_NS 7000000000ull
+
+/* True for each fencer that has not yet answered the last status request. */
+static bool is_poll_pending[RF_CONFIG_VOLUMES_MAX];
+
+/*
+ * Sets or clears the fault for a fencer that does not respond. Status polling continues, so the
+ * fencer's next reply clears the fault.
+ */
+static void set_fencer_hung(struct volume_state *m, bool is_hung)
+{
+	static const char text[] = "the fencer process is not responding";
+
+	m->is_fencer_hung = is_hung;
+	if (is_hung && !m->fence_error[0]) {
+		memcpy(m->fence_error, text, sizeof(text));
+		m->fence_advice =
+			"It may be waiting for the storage, so check the device and its paths "
+			"first. If they work and this fault remains, restart ringfenced.";
+	} else if (!is_hung && !strcmp(m->fence_error, text)) {
+		m->fence_error[0] = 0;
+	}
+}
+
+void rf_fencer_poll_on_reply(struct daemon *d, uint32_t volume, const struct rf_fence_reply *r)
+{
+	struct volume_state *m = &d->volume_state[volume];
+
+	is_poll_pending[volume] = false;
+	m->fence_status_overdue &= r->result != RF_FENCE_OK;
+	set_fencer_hung(m, r->result == RF_FENCE_FAILED && r->error == ETIMEDOUT);
+	if (r->result != RF_FENCE_OK)
+		return;
+	rf_hook_dispatch_gate_refused(d, volume, r->refused);
+	/*
+	 * Compare the fence's epoch with the daemon's only if the fencer reports one.
+	 * Fencers of earlier ringfence versions, which also cannot flush, report no
+	 * epoch.
+	 */
+	if (rf_is_pool(m->area_state))
+		rf_fence_mismatch_check_keys(m, r->present);
+	else if (rf_fencer_can_flush(m->fencer))
+		rf_fence_mismatch_check_view(m, r->epoch);
+}
+
+/*
+ * Returns true if no change of leader is in progress, so that a status request cannot delay an
+ * urgent fence request.
+ */
+static bool is_role_stable(const struct volume_state *m)
+{
+	struct rf_core_volume v;
+
+	rf_volume_core_view(m, &v);
+	return v.role == RF_ROLE_ACTIVE || (v.role == RF_ROLE_FOLLOWER && v.has_leader);
+}
+
+/*
+ * Returns the interval between status requests to the fencer processes. It is less than half of
+ * the delay for reporting a fault, because detecting a hung fencer takes up to two intervals.
+ */
+static uint64_t fence_poll_interval_ns(const struct daemon *d)
+{
+	uint32_t ms = FENCE_POLL_MAX_MS;
+
+	for (uint32_t i = 0; i < d->areas; i++) {
+		uint32_t poll_ms = rf_faults_report_delay_ms(d->area_state[i]) * 9 / 20;
+
+		ms = poll_ms < ms ? poll_ms : ms;
+	}
+	return ms * RF_MS_NS;
+}
+
+static void poll_fencer(struct volume_state *m)
+{
+	const struct daemon *d = m->area_state->daemon;
+	const struct rf_fence_request r = {
+		.verb = RF_FENCE_STATUS, .node = d->config.node, .volume = m->number};
+	bool *is_pending = &is_poll_pending[m - d->volume_state];
+
+	if (m->capabilities && !*is_pending && is_role_stable(m))
+		*is_pending = rf_fencer_send_request(m->fencer, &r, FENCE_POLL_TIMEOUT_NS) == 0;
+}
+
+void rf_fencer_poll_on_timer(struct rf_timer *t, uint64_t now_ns)
+{
+	static uint64_t timing_checked_ns;
+	struct daemon *d = t->owner;
+
+	for (uint32_t i = 0; i < d->fencer_count; i++)
+		rf_fence_mismatch_check(&d->volume_state[i]);
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		d->volume_state[i].fence_status_overdue |= is_poll_pending[i];
+		poll_fencer(&d->volume_state[i]);
+	}
+	for (uint32_t i = 0; i < d->areas && now_ns - timing_checked_ns >= TIMING_CHECK_NS; i++)
+		rf_timing_monitor_check(d->area_state[i]);
+	if (now_ns - timing_checked_ns >= TIMING_CHECK_NS)
+		timing_checked_ns = now_ns;
+	rf_loop_set_timer(d->loop, t, now_ns + fence_poll_interval_ns(d));
+}
