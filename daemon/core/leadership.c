@@ -485,6 +485,9 @@ static void close_slot(struct rf_core *c, struct volume *v)
 	if (!closing->superseded_by && v->sector_record.state != RF_EPOCH_RELEASED) {
 		if (!check_before_release(c, v))
 			return;
+		if (RF_RULE(LEAVE_UNLOCKS, v->is_own_lease) &&
+		    !rf_lock_table_clear(c, v->leadership.epoch))
+			return;
 		rf_epoch_sector_update(c, v, RF_EPOCH_RELEASED);
 		rf_push(c, v, OP_EPOCH);
 	}

@@ -64,6 +64,7 @@ void rf_lock_table_begin(struct rf_core *c, uint64_t epoch)
 	rf_assert(epoch);
 	memset(s->current, 0, sizeof(s->current));
 	s->epoch = epoch;
+	c->lock_table.is_clearing = false;
 }
 
 static void select_copy(struct rf_core *c, uint32_t bucket, uint8_t copy)
@@ -129,12 +130,42 @@ bool rf_lock_table_resume(struct rf_core *c, uint64_t epoch)
 		if (!copy)
 			continue;
 		if (copy > 2 || rf_lock_record_check(get_lock_record(c, b), &c->super.id, b,
-						     c->me) != RF_RECORD_OK)
+						     c->me) != RF_RECORD_OK) {
+			get_saved_locks(c)->epoch = 0;
 			return false;
+		}
 		withdraw_old_requests(c, b);
 		rf_lock_table_rewrite(c, b);
 	}
 	return true;
+}
+
+static void remove_all_entries(struct rf_core *c, uint32_t bucket)
+{
+	struct rf_lock_entry entry;
+
+	while (rf_lock_record_next(get_lock_record(c, bucket), &(uint32_t){0}, &entry)) {
+		entry.held = entry.wanted = RF_MODE_NONE;
+		rf_lock_table_set(c, &entry);
+	}
+}
+
+bool rf_lock_table_clear(struct rf_core *c, uint64_t epoch)
+{
+	struct lock_table *t = &c->lock_table;
+	bool is_durable = true;
+
+	if (get_saved_locks(c)->epoch != epoch)
+		return true;
+	for (uint32_t b = 0; b < c->super.lock_buckets; b++) {
+		if (!get_lock_record(c, b))
+			continue;
+		remove_all_entries(c, b);
+		is_durable &=
+			rf_is_majority(c, rf_lock_table_disks(c, b, t->bucket[b].version));
+	}
+	t->is_clearing = !is_durable;
+	return is_durable;
 }
 
 uint8_t rf_lock_table_disks(const struct rf_core *c, uint32_t bucket, uint64_t version)
@@ -187,10 +218,11 @@ static bool push_to_disk(struct rf_core *c, uint32_t disk)
 
 void rf_lock_table_push(struct rf_core *c)
 {
-	if (!c->lock_table.is_dirty || !rf_own_lease_epoch(c) ||
+	if (!c->lock_table.is_dirty || !(rf_own_lease_epoch(c) || c->lock_table.is_clearing) ||
 	    rf_resume_pending_disks(c) & RF_LOCK_WRITE_IN_FLIGHT)
 		return;
-	rf_assert(get_saved_locks(c)->epoch == rf_own_lease_epoch(c));
+	rf_assert(get_saved_locks(c)->epoch == rf_own_lease_epoch(c) ||
+		  c->lock_table.is_clearing);
 	c->lock_table.is_dirty = false;
 	for (uint32_t d = 0; d < c->disks; d++)
 		c->lock_table.is_dirty |= !push_to_disk(c, d);

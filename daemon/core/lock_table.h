@@ -19,7 +19,8 @@ struct lock_bucket {
 
 struct lock_table {
 	struct lock_bucket *bucket;
-	bool is_dirty; /* Some disk may lack the newest version of a record. */
+	bool is_dirty;    /* Some disk may lack the newest version of a record. */
+	bool is_clearing; /* The records are written although the lease has ended. */
 	/* For each disk, the earliest time of the next write after a failure. */
 	uint64_t retry_ns[RF_DISKS_MAX];
 };
@@ -29,6 +30,11 @@ void rf_lock_table_init(struct rf_core *c, struct lock_bucket *buckets);
 void rf_lock_table_begin(struct rf_core *c, uint64_t epoch);
 /* Continue with the previous daemon's table. Returns false if that table is lost. */
 bool rf_lock_table_resume(struct rf_core *c, uint64_t epoch);
+/*
+ * Free all locks of `epoch`, under which this host can no longer write (rule LEAVE_UNLOCKS).
+ * Returns true when a majority of the disks shows that.
+ */
+bool rf_lock_table_clear(struct rf_core *c, uint64_t epoch);
 /* Store the modes of a lock. Returns false and changes nothing if the record is full. */
 bool rf_lock_table_set(struct rf_core *c, const struct rf_lock_entry *entry);
 /* Write a record again because it is unreadable on a disk. */

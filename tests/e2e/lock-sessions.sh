@@ -83,13 +83,14 @@ must 10 "the loss is logged" lab_has_logged 1 'locks-revoked pool=pool0 .* locks
 never 1 "node 1 released its lease despite an open session" lab_has_logged 1 ' closed volume=pool0 '
 client_kill c
 must 30 "node 1 exits" lab_has_daemon_exited 1
+client_expect b "holders *" "0 ok"
 client_expect b "many vm $EXCLUSIVE 0 1"
-must 10 "the locks of the evicted host are void" client_answers b "holders *" "1 ok"
+lab_has_logged 2 ' host-evicted ' && lab_fail "the lock of a stopped host needed an eviction"
 
 # A listing fails if a record is corrupt on a majority of the disks.
-name=$(printf vm-%032d 1)
+name=$(printf vm-%032d 0)
 offset=$(grep -abo "$name" "${disks[0]}" | head -n 1 | cut -d : -f 1)
 write_bytes "${disks[0]}" "$offset" X
-client_expect b "holders $name"
+client_expect b "holders $name" "2:$EXCLUSIVE ok"
 write_bytes "${disks[1]}" "$offset" X
 client_expect b "holders $name" EBADMSG
