@@ -116,15 +116,21 @@ static void on_fencer_reply(void *owner, uint32_t volume, const struct rf_fence_
 	e.fence.verb = r->verb;
 	e.fence.epoch = r->epoch;
 	e.fence.result = r->result;
+	e.fence.error = r->error;
 	e.fence.ruling_epoch = r->result == RF_FENCE_STALE ? replies[volume].newest_epoch : 0;
 	rf_area_dispatch(m->area_state, &e);
 }
 
 static void on_late_fencer_failure(void *owner, uint32_t volume, const struct rf_fence_reply *r)
 {
-	struct daemon *d = owner;
+	struct volume_state *m = &((struct daemon *)owner)->volume_state[volume];
+	struct rf_event e = {.kind = RF_EV_FENCE,
+			     .fence = {m->number, r->verb, r->epoch, r->result,
+				       .error = r->error, .is_late = true}};
 
-	rf_takeover_on_reply(&d->volume_state[volume], r);
+	rf_takeover_on_reply(m, r);
+	if (m->own_lease && r->verb == RF_FENCE_EVICT)
+		rf_area_dispatch(m->area_state, &e);
 }
 
 /*

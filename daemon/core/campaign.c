@@ -110,7 +110,8 @@ static bool must_refuse_prevote(const struct rf_core *c, const struct volume *v,
 	 */
 	if (!rf_claim_knows_epoch(v, v->claim.floor) || c->rollback.is_fatal)
 		return true;
-	if (v->role >= RF_ROLE_CLAIMING && v->role <= RF_ROLE_ACTIVE)
+	if (v->role >= RF_ROLE_CLAIMING && v->role <= RF_ROLE_ACTIVE &&
+	    !v->eviction.is_withdrawn)
 		return true;
 	if (rf_maintenance_excludes(c, v, r->candidate))
 		return true;
@@ -207,7 +208,7 @@ static void process_prevote(struct rf_core *c, struct volume *v)
 	 * request stays pending for one heartbeat interval, because this node may detect the
 	 * leader's failure slightly later than the candidate did.
 	 */
-	if (RF_RULE(STEADY, !rf_is_leaderless(c, v))) {
+	if (RF_RULE(STEADY, !rf_is_leaderless(c, v) && !v->eviction.is_withdrawn)) {
 		if (c->now >= r->until_ns)
 			r->candidate = 0;
 		return;
@@ -350,6 +351,7 @@ void rf_campaign_on_vote(struct rf_core *c, struct volume *v, uint32_t from, boo
 {
 	if (known > v->claim.epoch)
 		rf_claim_request_read(c, v);
+	rf_eviction_on_notice(c, v, from, known);
 	if (granted && !round)
 		handle_nomination(c, v, from, epoch);
 	if (!granted || v->role != RF_ROLE_CANDIDATE || epoch != v->campaign.epoch ||
@@ -582,6 +584,8 @@ static void schedule_campaign(struct rf_core *c, struct volume *v)
 	    c->now - v->detector.leader_since_ns >= 10 * c->suspect_ns)
 		rf_holdoff_on_recovery(v);
 	campaign->is_handover_target |= rf_maintenance_has_handover(c, v);
+	if (rf_super_is_pool(&c->super) && !rf_is_leaderless(c, v) && may_campaign(c, v))
+		rf_eviction_ask_to_yield(c, v);
 	if (!is_campaign_justified(c, v) || is_other_volume_probing(c, v)) {
 		campaign->start_ns = 0;
 		campaign->is_handover_target = false;

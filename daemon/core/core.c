@@ -27,7 +27,11 @@ static void handle_fence_event(struct rf_core *c, struct volume *v, const struct
 		rf_lease_on_granted(c, v, e->fence.epoch, e->fence.result);
 		break;
 	case RF_FENCE_EVICT:
-		if (v->exclusion.evicting && e->fence.epoch == v->leadership.epoch)
+		if (e->fence.epoch != v->leadership.epoch)
+			break;
+		if (e->fence.result != RF_FENCE_OK)
+			rf_eviction_on_failure(c, v, e->fence.error);
+		if (v->exclusion.evicting && !e->fence.is_late)
 			rf_exclusion_on_evicted(c, v, e->fence.result);
 		break;
 	case RF_FENCE_FLUSH:

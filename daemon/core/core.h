@@ -261,6 +261,10 @@ struct rf_event {
 			uint32_t result;
 			/* With the result STALE, the fence's current epoch; 0 = unknown. */
 			uint64_t ruling_epoch;
+			int32_t error; /* The errno value of a failure; 0 = unknown. */
+			/* This failure of an EVICT request follows the report of its timeout.
+			 */
+			bool is_late;
 		} fence;
 		struct {
 			/* Volume number, and type of the hook (enum rf_hook). */

@@ -5,10 +5,14 @@
  * An eviction is an ordinary leadership of the other host's lease that ends after the
  * exclusion. The campaign, the claim and the fence are the same as for any volume.
  */
+#include <errno.h>
+
 #include "state.h"
 
 /* Longest time that a lock request waits for a fence at the storage. */
 #define FENCE_LIMIT_NS (30 * 1000 * RF_MS_NS)
+/* A fencer that waits for the array reports this at least every 7 s (RF_PR_WAIT_MS). */
+#define FENCE_SILENCE_NS (15 * 1000 * RF_MS_NS)
 
 static const struct volume *get_own_lease(const struct rf_core *c)
 {
@@ -75,7 +79,7 @@ bool rf_eviction_is_wanted(const struct rf_core *c, const struct volume *v)
 	rf_assert(v->is_foreign_lease);
 	return !RF_RULE(EVICT_ON_DEMAND,
 			!v->eviction.is_needed && !is_requested_by_admin(c, v)) &&
-	       rf_own_lease_epoch(c);
+	       rf_own_lease_epoch(c) && !get_own_lease(c)->impaired.no_device_ns;
 }
 
 void rf_eviction_query(struct rf_core *c, struct volume *v, uint32_t bucket, bool rewrite)
@@ -136,24 +140,96 @@ void rf_eviction_on_excluded(struct rf_core *c, struct volume *v)
 	rf_holdoff_on_handover(c, v, c->me);
 }
 
-void rf_eviction_on_query(struct rf_core *c, struct volume *own)
+void rf_eviction_on_failure(const struct rf_core *c, struct volume *v, int32_t error)
 {
-	const struct exclusion *x = &own->exclusion;
+	/* A request also times out while the fencer waits, so a timeout shows nothing. */
+	if (error == EINPROGRESS) {
+		v->eviction.waiting_ns = c->now;
+		v->eviction.failed_epoch = 0;
+	} else if (error != ETIMEDOUT) {
+		v->eviction.failed_epoch = v->leadership.epoch;
+	}
+}
 
-	rf_assert(own->is_own_lease);
-	if (RF_RULE(HOST_YIELD,
-		    own->role == RF_ROLE_EXCLUDING && x->evict_retry_ns && !x->evicted))
-		rf_leadership_lose(c, own, RF_CAUSE_GATE, 0);
-	rf_heartbeat_send_answer(c, own);
+/* Return true if the latest epoch of a host lease belongs to a node other than its host. */
+static bool is_claimed_by_evictor(const struct volume *v)
+{
+	return v->claim.owner && v->claim.owner != rf_host_of_lease(v->number);
+}
+
+void rf_eviction_ask_to_yield(struct rf_core *c, struct volume *v)
+{
+	const struct rf_msg m = {.kind = RF_WIRE_LOCK_QUERY,
+				 .lock_query.node = (uint8_t)rf_host_of_lease(v->number)};
+
+	if (!is_claimed_by_evictor(v) || v->claim.owner == c->me ||
+	    c->now - v->eviction.asked_ns < c->hb_ns / 2)
+		return;
+	v->eviction.asked_ns = c->now;
+	rf_emit_send(c, v->claim.owner, &m);
+}
+
+static bool must_yield(const struct rf_core *c, const struct volume *v)
+{
+	uint64_t working_ns = rf_max_u64(v->eviction.waiting_ns, v->leadership.stage_ns);
+
+	if (v->role != RF_ROLE_EXCLUDING || !rf_eviction_awaits_fence(v))
+		return false;
+	if (v->is_own_lease)
+		return RF_RULE(HOST_YIELD, v->exclusion.evict_retry_ns);
+	return RF_RULE(EVICT_YIELD, v->eviction.failed_epoch == v->leadership.epoch ||
+					    c->now - working_ns >= FENCE_SILENCE_NS);
+}
+
+void rf_eviction_on_query(struct rf_core *c, struct volume *v)
+{
+	if (must_yield(c, v))
+		rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
+	rf_heartbeat_send_answer(c, v);
+}
+
+/* Report the eviction to a host that may be unable to read it (rule EVICT_NOTICE). */
+static void notify_evicted_host(struct rf_core *c, struct volume *v)
+{
+	const uint32_t host = rf_host_of_lease(v->number);
+	const struct rf_msg m = {.kind = RF_WIRE_VOTE,
+				 .vote = {.epoch = v->claim.epoch,
+					  .known = v->claim.epoch,
+					  .volume = (uint16_t)v->number,
+					  .candidate = (uint16_t)host}};
+
+	if (!is_claimed_by_evictor(v) || !rf_bit_get(c->peer[host].gate_open, v->number) ||
+	    c->now - v->eviction.notified_ns < c->hb_ns)
+		return;
+	v->eviction.notified_ns = c->now;
+	rf_emit_send(c, host, &m);
+}
+
+void rf_eviction_on_notice(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch)
+{
+	/* A host that still renews its lease relies only on the quorum disks (rule HINT). */
+	if (!RF_RULE(EVICT_NOTICE, v->is_own_lease && v->role == RF_ROLE_ACTIVE) ||
+	    epoch <= v->leadership.epoch || c->now < v->lease.deadline_ns)
+		return;
+	rf_emit_decision(c, v, RF_DECISION_SUPERSEDED, from, v->leadership.epoch, epoch, 0);
+	rf_leadership_lose(c, v, RF_CAUSE_SUPERSEDED, 0);
+}
+
+static void update_withdrawal(struct rf_core *c, struct volume *own)
+{
+	bool is_withdrawn = RF_RULE(EVICT_NO_STORAGE, own->role == RF_ROLE_ACTIVE) &&
+			    rf_impairment_has_lost_pool(c, own);
+
+	if (is_withdrawn && !own->eviction.is_withdrawn)
+		rf_emit_own_decision(c, own, RF_DECISION_STORAGE_LOST, 0, 0);
+	own->eviction.is_withdrawn = is_withdrawn;
 }
 
 /* Give up an epoch whose exclusion cannot complete, so that another node can claim. */
-void rf_eviction_advance(struct rf_core *c, struct volume *v)
+static void limit_exclusion(struct rf_core *c, struct volume *v)
 {
 	uint64_t limit_ns;
 
-	if (!rf_super_is_pool(&c->super) || v->role != RF_ROLE_EXCLUDING)
-		return;
 	rf_assert(!v->leadership.is_slot_open);
 	/* A new epoch would restart the fence's wait for an abort with an unknown result. */
 	limit_ns =
@@ -161,4 +237,16 @@ void rf_eviction_advance(struct rf_core *c, struct volume *v)
 	if (RF_RULE(EVICT_LIMIT, (v->is_foreign_lease && !rf_own_lease_epoch(c)) ||
 					 c->now - v->leadership.stage_ns >= limit_ns))
 		rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
+}
+
+void rf_eviction_advance(struct rf_core *c, struct volume *v)
+{
+	if (!rf_super_is_pool(&c->super))
+		return;
+	if (v->is_own_lease)
+		update_withdrawal(c, v);
+	else
+		notify_evicted_host(c, v);
+	if (v->role == RF_ROLE_EXCLUDING)
+		limit_exclusion(c, v);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Declares the eviction of a host from a pool. `v` is always the lease of that host. */
+/* Declares the eviction of a host from a pool. `v` is the lease of that host. */
 #ifndef RF_DAEMON_CORE_EVICTION_H
 #define RF_DAEMON_CORE_EVICTION_H
 
@@ -14,6 +14,13 @@ struct eviction {
 	/* Time at which this node won the epoch of its last completed eviction; 0 = never. */
 	uint64_t claimed_ns;
 	uint64_t queried_ns; /* Time of the last lock query to the host. */
+	/* Times of the last datagrams of rules EVICT_NOTICE and EVICT_YIELD; 0 = none. */
+	uint64_t notified_ns, asked_ns;
+	/* Time at which the fencer last reported that it waits for the array; 0 = never. */
+	uint64_t waiting_ns;
+	uint64_t failed_epoch; /* The epoch whose last fence request has failed; 0 = none. */
+	/* This node no longer announces its own lease (rule EVICT_NO_STORAGE). */
+	bool is_withdrawn;
 };
 
 /* Return the epoch of this node's own lease if that lease is active, and otherwise 0. */
@@ -37,8 +44,14 @@ bool rf_eviction_is_host_alive(const struct rf_core *c, const struct volume *v,
 			       uint64_t since_ns);
 /* Return true if a fence at the storage has not yet confirmed the claimed epoch. */
 bool rf_eviction_awaits_fence(const struct volume *v);
-/* Answer a node whose lock request this host blocks. */
-void rf_eviction_on_query(struct rf_core *c, struct volume *own);
+/* Ask the node that is evicting the host to give up its epoch if its fence is failing. */
+void rf_eviction_ask_to_yield(struct rf_core *c, struct volume *v);
+/* Answer a node that is waiting for this lease. */
+void rf_eviction_on_query(struct rf_core *c, struct volume *v);
+/* Handle a datagram in which node `from` reports `epoch` as decided. */
+void rf_eviction_on_notice(struct rf_core *c, struct volume *v, uint32_t from, uint64_t epoch);
+/* Record why an EVICT request of the current epoch has failed. `error` is an errno value. */
+void rf_eviction_on_failure(const struct rf_core *c, struct volume *v, int32_t error);
 /* Complete the eviction if it is proven. Call this when all other nodes are excluded. */
 void rf_eviction_on_excluded(struct rf_core *c, struct volume *v);
 void rf_eviction_advance(struct rf_core *c, struct volume *v);

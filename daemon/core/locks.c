@@ -211,10 +211,10 @@ void rf_locks_request_rewrite(struct rf_core *c, uint32_t node, uint32_t bucket)
 void rf_locks_on_query(struct rf_core *c, const struct rf_msg *m)
 {
 	rf_assert(m->kind == RF_WIRE_LOCK_QUERY);
-	if (!rf_super_is_pool(&c->super) || m->lock_query.node != c->me)
+	if (!rf_super_is_pool(&c->super))
 		return;
-	rf_eviction_on_query(c, &c->volume[rf_host_lease_of(c->me)]);
-	if (m->lock_query.rewrite)
+	rf_eviction_on_query(c, &c->volume[rf_host_lease_of(m->lock_query.node)]);
+	if (m->lock_query.node == c->me && m->lock_query.rewrite)
 		rf_locks_request_rewrite(c, c->me, m->lock_query.bucket);
 }
 

@@ -460,6 +460,7 @@ static void on_fence_reply(struct sim *w, struct host *h, const struct sim_event
 	ev.fence.verb = e->a >> 16 & 0xff;
 	ev.fence.result = e->a >> 24;
 	ev.fence.epoch = e->b;
+	ev.fence.error = w->pool ? pool_host(h)->evict_error : 0;
 	if (ev.fence.result == RF_FENCE_STALE && volume_at_target(w, ev.fence.volume))
 		ev.fence.ruling_epoch = target_of(w, h, ev.fence.volume)->epoch;
 	trace(w, "  fence n%u vol=%u verb %u epoch %llu result %u", h->id, ev.fence.volume,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Implements the scenario commands and expectations for the locks of a pool. */
+#include <errno.h>
 #include <string.h>
 
 #include "scenario.h"
@@ -73,8 +74,13 @@ static void cmd_write_locked(struct script *s, struct host *h, uint32_t lock)
 
 static void cmd_fencer(struct script *s, struct host *h, uint32_t lock)
 {
+	const char *error = option_text(s, "error");
+
 	(void)lock;
 	pool_host(h)->fails_evictions = option_number(s, "fails-evictions", 0);
+	pool_host(h)->evict_error = !error                          ? 0
+				    : !strcmp(error, "in-progress") ? EINPROGRESS
+								    : ETIMEDOUT;
 	pool_host(h)->evict_delay_ns = option_time(s, "evict-delay", 0);
 }
 
