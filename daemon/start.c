@@ -270,9 +270,10 @@ static int create_disk_queue(struct area_state *p, struct iovec *memory)
 	 * handover_history.c.
 	 */
 	const uint32_t small = 5 + s->id.nodes + 5 * volumes;
-	/* A pool adds a read and a write for each lock request, and a read for a listing. */
-	const uint32_t locks = rf_super_is_pool(s) ? RF_CORE_LOCK_REQUESTS + 1 : 0;
-	const uint32_t medium = 2 + 5 * volumes + locks, large = 1 + 2 * volumes;
+	/* A pool adds lock writes and large lock reads, and two reads for listings and checks.
+	 */
+	const uint32_t locks = rf_super_is_pool(s) ? RF_CORE_LOCK_REQUESTS + 2 : 0;
+	const uint32_t medium = 2 + 5 * volumes, large = 1 + 2 * volumes + locks;
 	const struct rf_core_config cfg = {.super = *s};
 	struct rf_disks_config disk_config = {
 		.disks = s->disk_count,

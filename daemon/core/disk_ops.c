@@ -96,6 +96,7 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 	uint64_t write = get_write_offset(c, io);
 	uint64_t read = on_volume ? rf_geo_region(s, io->volume) : 0;
 	uint64_t length = on_volume ? rf_geo_region_bytes(s) : 0;
+	uint32_t bucket;
 
 	switch (io->purpose) {
 	case OP_EPOCH:
@@ -103,8 +104,14 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		length = 0;
 		break;
 	case OP_LOCK_READ:
-		read = rf_geo_locks(s, c->locks.request[io->index].bucket, 1);
-		length = (uint64_t)c->nodes * s->id.stride_bytes;
+		bucket = c->locks.request[io->index].bucket;
+		read = rf_geo_locks(s, bucket & ~1u, 1);
+		length = (1ull + (rf_lock_partner(s, bucket) != bucket)) * c->nodes *
+			 s->id.stride_bytes;
+		break;
+	case OP_LOCK_CHECK:
+		read = rf_geo_locks(s, io->index, c->me);
+		length = s->id.stride_bytes;
 		break;
 	/* The same read also returns the mailbox, which is stored directly after the slot. */
 	case OP_OWN_SLOT:
@@ -354,6 +361,7 @@ static void dispatch_completion(struct rf_core *c, const struct disk_op *op,
 					[OP_STATES] = rf_commit_on_read,
 					[OP_COMMIT] = rf_commit_on_written,
 					[OP_LOCK_WRITE] = rf_lock_table_on_written,
+					[OP_LOCK_CHECK] = rf_lock_table_on_checked,
 					[OP_LOCK_READ] = rf_locks_on_read};
 	struct volume *v = op->volume != RF_NO_VOLUME ? &c->volume[op->volume] : NULL;
 	/* If an operation that only reads has failed, its completion handler is not called. */

@@ -59,7 +59,8 @@ enum op_purpose {
 	 */
 	OP_COMMIT,
 	OP_LOCK_WRITE, /* Write this node's lock record of a bucket. */
-	OP_LOCK_READ,  /* Read the lock records of all nodes for a lock request. */
+	OP_LOCK_CHECK, /* Read this node's lock record of a bucket. */
+	OP_LOCK_READ,  /* Read all records of a bucket and its partner for a lock request. */
 	OP_LAST = OP_LOCK_READ,
 };
 
@@ -128,8 +129,8 @@ struct disk_request {
 	uint32_t volume; /* Volume number, or RF_NO_VOLUME. */
 	/*
 	 * Selects the record to access: a node ID for a slot, 0 or 1 for a state buffer, a
-	 * position in the history ring, the bucket of a lock write, or the request of a lock
-	 * read.
+	 * position in the history ring, the bucket of a lock write or check, or the request of
+	 * a lock read.
 	 */
 	uint32_t index;
 	/*

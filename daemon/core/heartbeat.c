@@ -442,6 +442,7 @@ static void run_heartbeat(struct rf_core *c)
 	rf_peers_scan(c);
 	rf_impairment_tick(c);
 	rf_self_repair_tick(c);
+	rf_lock_table_tick(c);
 	rf_overwrite_tick(c);
 	rf_sharing_tick(c);
 	c->heartbeat.count++;

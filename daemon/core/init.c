@@ -20,7 +20,7 @@ static uint32_t count_ops(const struct rf_core_config *cfg)
 	 */
 	return s->disk_count *
 	       (4 + s->id.nodes + 10 * s->volumes +
-		(rf_super_is_pool(s) ? LOCK_WRITES_MAX + RF_CORE_LOCK_REQUESTS : 0));
+		(rf_super_is_pool(s) ? LOCK_WRITES_MAX + RF_CORE_LOCK_REQUESTS + 1 : 0));
 }
 
 uint32_t rf_core_effects_max(const struct rf_core_config *cfg)

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Keeps this node's lock records in memory that outlives the daemon, and writes them to the
- * quorum disks. A record is written only when it changes, so a held lock causes no I/O.
+ * quorum disks. A record is written only when it changes, so the I/O does not depend on the
+ * number of held locks.
  */
 #include <string.h>
 
 #include "state.h"
+
+/* Number of heartbeats between two checks of a record. */
+#define SCRUB_HEARTBEATS 4u
 
 /*
  * The layout of rf_core_config.lock_table, which must not change between releases. An update
@@ -31,9 +35,9 @@ static struct saved_locks *get_saved_locks(const struct rf_core *c)
 	return c->cfg.lock_table;
 }
 
-static const uint8_t *get_lock_record(const struct rf_core *c, uint32_t bucket)
+static uint8_t *get_lock_record(const struct rf_core *c, uint32_t bucket)
 {
-	const struct saved_locks *s = get_saved_locks(c);
+	struct saved_locks *s = get_saved_locks(c);
 
 	rf_assert(bucket < c->super.lock_buckets && s->current[bucket] <= 2);
 	return s->current[bucket] ? s->record[bucket][s->current[bucket] - 1] : NULL;
@@ -65,6 +69,8 @@ void rf_lock_table_begin(struct rf_core *c, uint64_t epoch)
 	memset(s->current, 0, sizeof(s->current));
 	s->epoch = epoch;
 	c->lock_table.is_clearing = false;
+	for (uint32_t b = 0; b < c->super.lock_buckets; b++)
+		c->lock_table.bucket[b].witness_seq = 0;
 }
 
 static void select_copy(struct rf_core *c, uint32_t bucket, uint8_t copy)
@@ -75,32 +81,48 @@ static void select_copy(struct rf_core *c, uint32_t bucket, uint8_t copy)
 	c->lock_table.is_dirty = true;
 }
 
-void rf_lock_table_rewrite(struct rf_core *c, uint32_t bucket)
+/* Create the next version of a record. Returns false if `entry` (or NULL) does not fit. */
+static bool update_record(struct rf_core *c, uint32_t bucket, const struct rf_lock_entry *entry)
 {
-	struct saved_locks *s = get_saved_locks(c);
-
-	if (get_lock_record(c, bucket)) {
-		select_copy(c, bucket, s->current[bucket]);
-		return;
-	}
-	rf_assert(s->epoch);
-	rf_lock_record_init(s->record[bucket][0], &c->super.id, bucket, c->me, s->epoch);
-	select_copy(c, bucket, 1);
-}
-
-bool rf_lock_table_set(struct rf_core *c, const struct rf_lock_entry *entry)
-{
-	const uint32_t bucket = rf_lock_bucket(&c->super, entry->name);
 	struct saved_locks *s = get_saved_locks(c);
 	uint8_t spare;
 
-	if (!get_lock_record(c, bucket))
-		rf_lock_table_rewrite(c, bucket);
+	rf_assert(s->epoch);
+	if (!get_lock_record(c, bucket)) {
+		rf_lock_record_init(s->record[bucket][0], &c->super.id, bucket, c->me,
+				    s->epoch);
+		select_copy(c, bucket, 1);
+	}
 	spare = s->current[bucket] == 1 ? 2 : 1;
 	if (!rf_lock_record_update(s->record[bucket][spare - 1], get_lock_record(c, bucket),
 				   entry))
 		return false;
 	select_copy(c, bucket, spare);
+	return true;
+}
+
+/* Make the record of the partner bucket name the current version (rule LOCK_WITNESS). */
+static void update_witness(struct rf_core *c, uint32_t bucket)
+{
+	c->lock_table.bucket[bucket].witness_seq =
+		rf_lock_record_head(get_lock_record(c, bucket)).seq;
+	update_record(c, rf_lock_partner(&c->super, bucket), NULL);
+}
+
+void rf_lock_table_rewrite(struct rf_core *c, uint32_t bucket)
+{
+	update_record(c, bucket, NULL);
+	update_witness(c, bucket);
+}
+
+bool rf_lock_table_set(struct rf_core *c, const struct rf_lock_entry *entry)
+{
+	const uint32_t bucket = rf_lock_bucket(&c->super, entry->name);
+
+	if (!update_record(c, bucket, entry))
+		return false;
+	if (entry->wanted > entry->held)
+		update_witness(c, bucket);
 	return true;
 }
 
@@ -134,9 +156,12 @@ bool rf_lock_table_resume(struct rf_core *c, uint64_t epoch)
 			get_saved_locks(c)->epoch = 0;
 			return false;
 		}
-		withdraw_old_requests(c, b);
-		rf_lock_table_rewrite(c, b);
 	}
+	for (uint32_t b = 0; b < c->super.lock_buckets; b++)
+		if (get_lock_record(c, b)) {
+			withdraw_old_requests(c, b);
+			rf_lock_table_rewrite(c, b);
+		}
 	return true;
 }
 
@@ -192,6 +217,61 @@ void rf_lock_table_on_written(struct rf_core *c, struct volume *v, const struct 
 		c->lock_table.retry_ns[op->disk] = c->now + c->hb_ns / 2;
 }
 
+void rf_lock_table_check(struct rf_core *c, uint32_t bucket)
+{
+	const struct lock_bucket *b = &c->lock_table.bucket[bucket];
+	const struct disk_request io = {.purpose = OP_LOCK_CHECK,
+					.volume = RF_NO_VOLUME,
+					.index = bucket,
+					.tag = b->version};
+
+	for (uint32_t d = 0; d < c->disks; d++)
+		if (rf_core_lock_record(c, bucket) && b->durable[d] == b->version)
+			rf_op_start(c, d, &io);
+}
+
+void rf_lock_table_on_checked(struct rf_core *c, struct volume *v, const struct disk_op *op,
+			      const uint8_t *record)
+{
+	const void *own = rf_core_lock_record(c, op->index);
+
+	if (!record || !own || op->tag != c->lock_table.bucket[op->index].version ||
+	    rf_lock_record_check(record, &c->super.id, op->index, c->me) != RF_RECORD_OK)
+		return;
+	if (RF_RULE(LOCK_SCRUB, rf_lock_head_is_newer(rf_lock_record_head(own),
+						      rf_lock_record_head(record)))) {
+		rf_emit_own_decision(c, v, RF_DECISION_RECORD_REPAIRED, op->disk,
+				     RF_KIND_LOCKS);
+		rf_lock_table_rewrite(c, op->index);
+	}
+}
+
+void rf_lock_table_tick(struct rf_core *c)
+{
+	uint32_t *bucket = &c->lock_table.scrubbed;
+
+	for (uint32_t i = 0;
+	     i < c->super.lock_buckets && !(c->heartbeat.count % SCRUB_HEARTBEATS); i++) {
+		*bucket = (*bucket + 1) % c->super.lock_buckets;
+		if (rf_core_lock_record(c, *bucket)) {
+			rf_lock_table_check(c, *bucket);
+			return;
+		}
+	}
+}
+
+/* Append the trailer to a record. Returns the number of bytes to write. */
+static uint32_t append_trailer(struct rf_core *c, uint32_t bucket)
+{
+	const uint32_t partner = rf_lock_partner(&c->super, bucket);
+	const void *witnessed = get_lock_record(c, partner);
+	struct rf_lock_trailer t = {.witness_seq = c->lock_table.bucket[partner].witness_seq,
+				    .witness_names =
+					    witnessed ? rf_lock_record_names(witnessed) : 0};
+
+	return rf_lock_trailer_encode(get_lock_record(c, bucket), &t);
+}
+
 /* Write the changed records to one disk. Returns true if the disk has all of them. */
 static bool push_to_disk(struct rf_core *c, uint32_t disk)
 {
@@ -209,7 +289,7 @@ static bool push_to_disk(struct rf_core *c, uint32_t disk)
 			return false;
 		io.tag = b->version;
 		io.data = get_lock_record(c, i);
-		io.data_len = rf_lock_record_head(io.data).bytes;
+		io.data_len = append_trailer(c, i);
 		rf_op_start(c, disk, &io);
 		is_complete = false;
 	}

@@ -15,6 +15,8 @@ struct volume;
 struct lock_bucket {
 	uint64_t version;
 	uint64_t durable[RF_DISKS_MAX]; /* The newest version that each disk has stored. */
+	/* Sequence number of the last acquisition, which the witness names; 0 = none. */
+	uint64_t witness_seq;
 };
 
 struct lock_table {
@@ -23,6 +25,7 @@ struct lock_table {
 	bool is_clearing; /* The records are written although the lease has ended. */
 	/* For each disk, the earliest time of the next write after a failure. */
 	uint64_t retry_ns[RF_DISKS_MAX];
+	uint32_t scrubbed; /* The bucket that was last checked by rf_lock_table_tick(). */
 };
 
 void rf_lock_table_init(struct rf_core *c, struct lock_bucket *buckets);
@@ -37,12 +40,18 @@ bool rf_lock_table_resume(struct rf_core *c, uint64_t epoch);
 bool rf_lock_table_clear(struct rf_core *c, uint64_t epoch);
 /* Store the modes of a lock. Returns false and changes nothing if the record is full. */
 bool rf_lock_table_set(struct rf_core *c, const struct rf_lock_entry *entry);
-/* Write a record again because it is unreadable on a disk. */
+/* Write a record and its witness again because a disk has lost one of them. */
 void rf_lock_table_rewrite(struct rf_core *c, uint32_t bucket);
 /* Return a bitmap of the usable disks that have stored `version` or a later version. */
 uint8_t rf_lock_table_disks(const struct rf_core *c, uint32_t bucket, uint64_t version);
 void rf_lock_table_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			      const uint8_t *read);
+/* Read a record, and write it again if a disk returns an old version (rule LOCK_SCRUB). */
+void rf_lock_table_check(struct rf_core *c, uint32_t bucket);
+void rf_lock_table_on_checked(struct rf_core *c, struct volume *v, const struct disk_op *op,
+			      const uint8_t *record);
+/* Check the records in turn. Call this once per heartbeat. */
+void rf_lock_table_tick(struct rf_core *c);
 /* Submit the pending writes. They point into the table, so this must be last in a step. */
 void rf_lock_table_push(struct rf_core *c);
 

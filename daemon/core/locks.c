@@ -20,7 +20,7 @@ enum lock_obstacle {
 	OBSTACLE_REQUEST, /* The node wants a conflicting mode, and may have been granted it. */
 	OBSTACLE_HOLDER,
 	OBSTACLE_UNREADABLE,
-	OBSTACLE_PLACEHOLDER, /* The node's ballot must show whether a placeholder applies. */
+	OBSTACLE_BALLOT, /* The node's ballot must show whether its record matters. */
 };
 
 struct lock_assessment {
@@ -83,6 +83,8 @@ static void begin_attempt(struct rf_core *c, struct lock_request *r, uint32_t wa
 		return;
 	}
 	r->version = c->lock_table.bucket[r->bucket].version;
+	r->partner_version =
+		c->lock_table.bucket[rf_lock_partner(&c->super, r->bucket)].version;
 	r->durable_ns = 0;
 	r->read_done = 0;
 	memset(r->view, 0, sizeof(*r->view) * (c->nodes + 1));
@@ -140,6 +142,30 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 	begin_attempt(c, r, r->mode);
 }
 
+/* Return a node's record from the data of an OP_LOCK_READ, or NULL if it is invalid. */
+static const void *get_read_record(const struct rf_core *c, const uint8_t *records,
+				   uint32_t bucket, uint32_t node)
+{
+	const void *record =
+		records + (size_t)(bucket % 2 * c->nodes + node - 1) * c->super.id.stride_bytes;
+
+	return rf_lock_record_check(record, &c->super.id, bucket, node) == RF_RECORD_OK ? record
+											: NULL;
+}
+
+/* Return true if an old write has replaced the version that may contain the requested lock. */
+static bool is_record_outdated(const struct rf_core *c, const struct lock_request *r,
+			       const uint8_t *records, const void *record, uint32_t node)
+{
+	const void *partner =
+		get_read_record(c, records, rf_lock_partner(&c->super, r->bucket), node);
+
+	return partner &&
+	       rf_lock_record_head(partner).epoch >=
+		       rf_fenced_below(&c->volume[rf_host_lease_of(node)]) &&
+	       rf_lock_record_is_outdated(record, partner, r->entry.name);
+}
+
 void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op *op,
 		      const uint8_t *records)
 {
@@ -150,12 +176,12 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		return;
 	r->read_done |= DISK_BIT(op->disk);
 	rf_each_other (c, j) {
-		const uint8_t *record = records + (size_t)(j - 1) * c->super.id.stride_bytes;
+		const void *record = get_read_record(c, records, r->bucket, j);
 		struct lock_view *view = &r->view[j];
 		struct rf_lock_entry entry;
 		uint64_t limit;
 
-		if (rf_lock_record_check(record, &c->super.id, r->bucket, j) != RF_RECORD_OK)
+		if (!record)
 			continue;
 		limit = rf_lock_placeholder_limit(rf_lock_record_head(record));
 		if (RF_RULE(LOCK_PLACEHOLDER, limit)) {
@@ -164,6 +190,8 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 			view->placeholders |= DISK_BIT(op->disk);
 			continue;
 		}
+		if (RF_RULE(LOCK_WITNESS, is_record_outdated(c, r, records, record, j)))
+			continue;
 		view->readable |= DISK_BIT(op->disk);
 		if (!rf_lock_head_is_newer(rf_lock_record_head(record), view->head))
 			continue;
@@ -216,34 +244,41 @@ void rf_locks_on_query(struct rf_core *c, const struct rf_msg *m)
 	rf_eviction_on_query(c, &c->volume[rf_host_lease_of(m->lock_query.node)]);
 	if (m->lock_query.node == c->me && m->lock_query.rewrite)
 		rf_locks_request_rewrite(c, c->me, m->lock_query.bucket);
+	else if (m->lock_query.node == c->me && m->lock_query.bucket < c->super.lock_buckets)
+		rf_lock_table_check(c, m->lock_query.bucket);
 }
 
 /* Return the disks on which a read counts for the request. */
 static uint8_t get_written_disks(const struct rf_core *c, const struct lock_request *r)
 {
-	return rf_lock_table_disks(c, r->bucket,
-				   RF_RULE(LOCK_WRITE_FIRST, true) ? r->version : 0);
+	if (!RF_RULE(LOCK_WRITE_FIRST, true))
+		return rf_lock_table_disks(c, r->bucket, 0);
+	return rf_lock_table_disks(c, r->bucket, r->version) &
+	       rf_lock_table_disks(c, rf_lock_partner(&c->super, r->bucket),
+				   r->partner_version);
 }
 
 /*
- * Return the obstacle that remains if placeholders replace the missing copies of a node's
- * record (rule LOCK_PLACEHOLDER).
+ * Return the obstacle for a node whose record is unreadable. The record cannot contain a lock
+ * if every epoch that the node has claimed is fenced (rule LOCK_UNUSED) or is covered by
+ * placeholders (rule LOCK_PLACEHOLDER).
  */
-static enum lock_obstacle check_placeholders(const struct rf_core *c,
-					     const struct lock_request *r,
-					     const struct volume *lease)
+static enum lock_obstacle check_claimed_epoch(const struct rf_core *c,
+					      const struct lock_request *r,
+					      const struct volume *lease)
 {
 	const struct lock_view *view = &r->view[rf_host_of_lease(lease->number)];
+	uint64_t limit = rf_max_u64(rf_fenced_below(lease), !lease->claim.epoch);
 
 	rf_assert(!view->placeholders == !view->placeholder_limit);
-	if (!rf_is_majority(c, (view->readable | view->placeholders) & get_written_disks(c, r)))
+	if (rf_is_majority(c, (view->readable | view->placeholders) & get_written_disks(c, r)))
+		limit = rf_max_u64(limit, view->placeholder_limit);
+	else if (!RF_RULE(LOCK_UNUSED, view->claimed < limit))
 		return OBSTACLE_UNREADABLE;
 	if (!rf_is_majority(c, view->ballots))
-		return OBSTACLE_PLACEHOLDER;
+		return OBSTACLE_BALLOT;
 	/* A host that claims an epoch after these reads will read this node's request. */
-	if (view->claimed < rf_max_u64(view->placeholder_limit, rf_fenced_below(lease)))
-		return OBSTACLE_NONE;
-	return OBSTACLE_UNREADABLE;
+	return view->claimed < limit ? OBSTACLE_NONE : OBSTACLE_UNREADABLE;
 }
 
 static enum lock_obstacle find_obstacle(const struct rf_core *c, const struct lock_request *r,
@@ -265,7 +300,7 @@ static enum lock_obstacle find_obstacle(const struct rf_core *c, const struct lo
 		return OBSTACLE_NONE;
 	if (RF_RULE(LOCK_UNREADABLE,
 		    !rf_is_majority(c, view->readable & get_written_disks(c, r))))
-		return check_placeholders(c, r, lease);
+		return check_claimed_epoch(c, r, lease);
 	return OBSTACLE_NONE;
 }
 
@@ -279,14 +314,14 @@ static void assess_node(struct rf_core *c, const struct lock_request *r, uint32_
 
 	if (obstacle == OBSTACLE_NONE || a->is_final)
 		return;
-	if (obstacle != OBSTACLE_PLACEHOLDER)
+	if (obstacle != OBSTACLE_BALLOT)
 		rf_eviction_set_needed(lease, true);
 	if (!r->has_queried)
 		rf_eviction_query(c, lease, r->bucket, obstacle == OBSTACLE_UNREADABLE);
 	is_alive = rf_eviction_is_host_alive(c, lease, r->began_ns);
 	a->reply.node = node;
 	a->reply.mode = obstacle == OBSTACLE_HOLDER ? view->held : view->wanted;
-	if (obstacle == OBSTACLE_UNREADABLE || obstacle == OBSTACLE_PLACEHOLDER) {
+	if (obstacle == OBSTACLE_UNREADABLE || obstacle == OBSTACLE_BALLOT) {
 		uint64_t limit_ns = r->durable_ns + REWRITE_HEARTBEATS * c->hb_ns;
 
 		a->reply.result = RF_CORE_LOCK_CORRUPT;

@@ -29,7 +29,8 @@ struct lock_request {
 	uint32_t mode, bucket;
 	/* The entry in this node's record. It does not want `mode` during a yield. */
 	struct rf_lock_entry entry;
-	uint64_t version; /* The first version of the record that contains `entry`. */
+	/* The first versions of the record and of its partner that describe `entry`. */
+	uint64_t version, partner_version;
 	uint64_t began_ns, until_ns;
 	uint64_t durable_ns;    /* Time at which a majority had stored `entry`; 0 = not yet. */
 	uint64_t poll_ns;       /* Time at which the reads and queries are repeated. */

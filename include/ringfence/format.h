@@ -580,6 +580,25 @@ struct rf_disk_locks {
 	__u8 entries[]; /* A sequence of struct rf_disk_lock_entry. */
 } __attribute__((packed));
 
+/* A place in the queue of a lock. It affects only the order of the grants. */
+struct rf_disk_lock_place {
+	__le64 ticket;    /* The lowest ticket is served first. */
+	__le32 name_hash; /* CRC32C of the lock's name. */
+	__u8 mode;
+} __attribute__((packed));
+
+/*
+ * An optional trailer follows the checksum of a lock record. It ends with a CRC32C of that
+ * checksum and the trailer. Its first two fields are the witness of the node's record in the
+ * partner bucket, whose number differs in bit 0.
+ */
+struct rf_disk_lock_trailer {
+	__le64 witness_seq;   /* The partner record has at least this sequence number. */
+	__le64 witness_names; /* For each of its entries, bit (CRC32C of the name) mod 64. */
+	__u8 places;
+	struct rf_disk_lock_place place[];
+} __attribute__((packed));
+
 /* The reasons why a leadership begins or ends. */
 enum rf_cause {
 	RF_CAUSE_NONE = 0,

@@ -75,6 +75,24 @@ static void check_update(struct feed *f, uint8_t *next, const uint8_t *record)
 	rf_assert(!next_other_entry(next, &new_cursor, e.name, &b));
 }
 
+/* A trailer must keep the record valid. Any later change of one byte must be harmless. */
+static void check_trailer(struct feed *f, uint8_t *record)
+{
+	struct rf_lock_trailer in = {.witness_seq = feed_u32(f)}, out;
+	uint32_t start = rf_lock_record_head(record).bytes, end;
+
+	in.places = feed_u8(f) % (RF_LOCK_PLACES_MAX + 1);
+	end = rf_lock_trailer_encode(record, &in);
+	rf_assert(end <= RF_LOCK_RECORD_BYTES && is_valid(record));
+	rf_assert(rf_lock_trailer_decode(record, &out) == (end > start));
+	if (end == start)
+		return;
+	rf_assert(out.witness_seq == in.witness_seq && out.places <= in.places);
+	record[start + feed_u32(f) % (end - start)] = feed_u8(f);
+	rf_lock_trailer_decode(record, &out);
+	rf_assert(out.places <= RF_LOCK_PLACES_MAX);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	uint8_t record[RF_LOCK_RECORD_BYTES], next[RF_LOCK_RECORD_BYTES];
@@ -89,6 +107,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			check_update(&f, next, record);
 		if (is_valid(next))
 			memcpy(record, next, sizeof(record));
+		if (!(feed_u8(&f) % 4))
+			check_trailer(&f, record);
 	}
 	return 0;
 }

@@ -85,22 +85,49 @@ static void updates_only_the_named_entry(void **state)
 
 static void fills_the_record_exactly(void **state)
 {
+	struct rf_lock_trailer trailer = {.places = 1};
 	char name[RF_LOCK_NAME_BYTES];
 
 	(void)state;
 	for (unsigned i = 0; i <= 30; i++) {
-		snprintf(name, sizeof(name), "%0*u", i < 30 ? 127 : 114, i);
+		snprintf(name, sizeof(name), "%0*u", i < 30 ? 127 : 93, i);
 		assert_int_equal(set_entry(record, name, SH, SH), i < 30);
 	}
 	assert_true(set_entry(record, name + 1, SH, SH));
-	assert_int_equal(rf_lock_record_head(record).bytes, RF_LOCK_RECORD_BYTES);
+	assert_int_equal(rf_lock_trailer_encode(record, &trailer), RF_LOCK_RECORD_BYTES);
+	assert_true(rf_lock_trailer_decode(record, &trailer));
+	assert_int_equal(trailer.places, 0);
 	assert_true(set_entry(record, name + 1, SH, EX));
-	for (unsigned at = 0; at < sizeof(record); at++) {
+	for (unsigned at = 0, end = rf_lock_record_head(record).bytes; at < end; at++) {
 		record[at] ^= (uint8_t)(1u << at % 8);
 		assert_int_not_equal(check(), RF_RECORD_OK);
 		record[at] ^= (uint8_t)(1u << at % 8);
 	}
 	assert_int_equal(check(), RF_RECORD_OK);
+}
+
+static void witness_reveals_an_old_record(void **state)
+{
+	uint8_t old[RF_LOCK_RECORD_BYTES], partner[RF_LOCK_RECORD_BYTES];
+	struct rf_lock_trailer t = {0};
+
+	(void)state;
+	memcpy(old, record, sizeof(old));
+	set_entry(record, "lv", 0, EX);
+	t.witness_seq = rf_lock_record_head(record).seq;
+	t.witness_names = rf_lock_record_names(record);
+	rf_lock_record_init(partner, &store.super.id, 0, 2, 5);
+	assert_false(rf_lock_record_is_outdated(old, partner, "lv"));
+	rf_lock_trailer_encode(partner, &t);
+	assert_true(rf_lock_record_is_outdated(old, partner, "lv"));
+	assert_false(rf_lock_record_is_outdated(old, partner, "other"));
+	assert_false(rf_lock_record_is_outdated(record, partner, "lv"));
+	/* An earlier release can leave the trailer of a previous version behind its record. */
+	rf_lock_record_update(partner, record, NULL);
+	rf_lock_trailer_encode(partner, &t);
+	rf_lock_record_update(old, partner, NULL);
+	memcpy(partner, old, rf_lock_record_head(old).bytes);
+	assert_false(rf_lock_trailer_decode(partner, &t));
 }
 
 static void rejects_invalid_fields(void **state)
@@ -251,6 +278,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(updates_only_the_named_entry, create_pool),
 		cmocka_unit_test_setup(fills_the_record_exactly, create_pool),
+		cmocka_unit_test_setup(witness_reveals_an_old_record, create_pool),
 		cmocka_unit_test_setup(rejects_invalid_fields, create_pool),
 		cmocka_unit_test(hashes_names_as_documented),
 		cmocka_unit_test_setup(iterates_over_the_whole_pool, create_pool),

@@ -7,6 +7,7 @@
 #define ENTRY_BYTES ((uint32_t)sizeof(struct rf_disk_lock_entry))
 #define FIXED_BYTES ((uint32_t)(sizeof(struct rf_disk_locks) + sizeof(__le32)))
 #define ENTRIES_BYTES_MAX (RF_LOCK_RECORD_BYTES - FIXED_BYTES)
+#define TRAILER_BYTES ((uint32_t)(sizeof(struct rf_disk_lock_trailer) + sizeof(__le32)))
 
 /* Return the number of bytes before the first control character, up to `limit`. */
 static uint32_t count_printable(const char *name, uint32_t limit)
@@ -31,10 +32,15 @@ static uint32_t get_name_bytes(const char *name)
 	return count_printable(name, RF_LOCK_NAME_BYTES - 1);
 }
 
+uint32_t rf_lock_name_hash(const char *name)
+{
+	return rf_crc32c(name, get_name_bytes(name));
+}
+
 uint32_t rf_lock_bucket(const struct rf_super *s, const char *name)
 {
 	/* A CRC is linear. The multiplication also spreads names that differ in a few bits. */
-	uint32_t hash = rf_crc32c(name, get_name_bytes(name)) * 0x9e3779b1u;
+	uint32_t hash = rf_lock_name_hash(name) * 0x9e3779b1u;
 
 	rf_assert(s->lock_buckets >= 1);
 	return (uint32_t)((uint64_t)hash * s->lock_buckets >> 32);
@@ -178,24 +184,27 @@ struct rf_lock_entry rf_lock_record_find(const void *record, const char *name)
 
 bool rf_lock_record_update(void *out, const void *record, const struct rf_lock_entry *entry)
 {
-	uint32_t cursor = 0, end = 0, name_bytes = get_name_bytes(entry->name);
+	uint32_t cursor = 0, end = 0, name_bytes = entry ? get_name_bytes(entry->name) : 0;
 	const struct rf_disk_lock_entry *e;
 	struct rf_disk_locks *r = out;
 
 	rf_assert(out != record);
-	rf_assert(entry->held <= entry->wanted && entry->wanted <= RF_MODE_EXCLUSIVE);
+	rf_assert(!entry ||
+		  (entry->held <= entry->wanted && entry->wanted <= RF_MODE_EXCLUSIVE));
 	memcpy(r, record, sizeof(*r));
 	r->h.seq = put64(rf_get64(r->h.seq) + 1);
 	while ((e = next_entry(record, &cursor)))
-		if (!has_name(e, entry->name, name_bytes)) {
+		if (!entry || !has_name(e, entry->name, name_bytes)) {
 			memcpy(r->entries + end, e, ENTRY_BYTES + e->name_bytes);
 			end += ENTRY_BYTES + e->name_bytes;
 		}
-	if (entry->wanted != RF_MODE_NONE) {
+	if (entry && entry->wanted != RF_MODE_NONE) {
 		struct rf_disk_lock_entry *added = (void *)(r->entries + end);
 
 		end += ENTRY_BYTES + name_bytes;
-		if (end > ENTRIES_BYTES_MAX) {
+		/* A record of an earlier release may already use the space of the trailer. */
+		if (end > ENTRIES_BYTES_MAX - TRAILER_BYTES &&
+		    end > rf_get32(r->entries_bytes)) {
 			r->h.magic = 0;
 			return false;
 		}
@@ -206,4 +215,85 @@ bool rf_lock_record_update(void *out, const void *record, const struct rf_lock_e
 	}
 	finish_record(r, end);
 	return true;
+}
+
+uint64_t rf_lock_record_names(const void *record)
+{
+	const struct rf_disk_lock_entry *e;
+	uint32_t cursor = 0;
+	uint64_t names = 0;
+
+	while ((e = next_entry(record, &cursor)))
+		names |= 1ull << rf_crc32c(e->name, e->name_bytes) % 64;
+	return names;
+}
+
+static uint32_t get_trailer_bytes(uint32_t places)
+{
+	return TRAILER_BYTES + places * (uint32_t)sizeof(struct rf_disk_lock_place);
+}
+
+/* The record's checksum is included, so a trailer of another version of the record is invalid.
+ */
+static __le32 get_trailer_crc(const struct rf_disk_lock_trailer *t)
+{
+	return put32(
+		rf_crc32c((const uint8_t *)t - sizeof(__le32), get_trailer_bytes(t->places)));
+}
+
+uint32_t rf_lock_trailer_encode(void *record, const struct rf_lock_trailer *in)
+{
+	const uint32_t start = rf_lock_record_head(record).bytes;
+	struct rf_disk_lock_trailer *t = (void *)((uint8_t *)record + start);
+	uint32_t n;
+	__le32 crc;
+
+	rf_assert(in->places <= RF_LOCK_PLACES_MAX);
+	if (start + TRAILER_BYTES > RF_LOCK_RECORD_BYTES)
+		return start;
+	t->witness_seq = put64(in->witness_seq);
+	t->witness_names = put64(in->witness_names);
+	for (n = 0; n < in->places && start + get_trailer_bytes(n + 1) <= RF_LOCK_RECORD_BYTES;
+	     n++)
+		t->place[n] = (struct rf_disk_lock_place){put64(in->place[n].ticket),
+							  put32(in->place[n].name_hash),
+							  in->place[n].mode};
+	t->places = (uint8_t)n;
+	crc = get_trailer_crc(t);
+	memcpy(t->place + n, &crc, sizeof(crc));
+	return start + get_trailer_bytes(n);
+}
+
+bool rf_lock_trailer_decode(const void *record, struct rf_lock_trailer *out)
+{
+	const uint32_t start = rf_lock_record_head(record).bytes;
+	const struct rf_disk_lock_trailer *t = (const void *)((const uint8_t *)record + start);
+	__le32 crc;
+
+	out->places = 0;
+	if (start + TRAILER_BYTES > RF_LOCK_RECORD_BYTES || t->places > RF_LOCK_PLACES_MAX ||
+	    start + get_trailer_bytes(t->places) > RF_LOCK_RECORD_BYTES)
+		return false;
+	crc = get_trailer_crc(t);
+	if (memcmp(t->place + t->places, &crc, sizeof(crc)))
+		return false;
+	out->witness_seq = rf_get64(t->witness_seq);
+	out->witness_names = rf_get64(t->witness_names);
+	for (const struct rf_disk_lock_place *p = t->place; p < t->place + t->places; p++)
+		if (p->mode <= RF_MODE_EXCLUSIVE && rf_get64(p->ticket) <= RF_COUNT_MAX)
+			out->place[out->places++] = (struct rf_lock_place){
+				rf_get64(p->ticket), rf_get32(p->name_hash), p->mode};
+	return true;
+}
+
+bool rf_lock_record_is_outdated(const void *record, const void *partner, const char *name)
+{
+	struct rf_lock_head least = rf_lock_record_head(partner);
+	struct rf_lock_trailer t;
+
+	if (!rf_lock_trailer_decode(partner, &t))
+		return false;
+	least.seq = t.witness_seq;
+	return rf_lock_head_is_newer(least, rf_lock_record_head(record)) &&
+	       t.witness_names >> rf_lock_name_hash(name) % 64 & 1;
 }

@@ -38,6 +38,20 @@ struct rf_lock_head {
 	uint32_t bytes; /* Length of the record, including its checksum. */
 };
 
+#define RF_LOCK_PLACES_MAX 32u
+
+struct rf_lock_place {
+	uint64_t ticket;
+	uint32_t name_hash;
+	uint8_t mode; /* The mode that the node waits for; RF_MODE_NONE = it does not wait. */
+};
+
+struct rf_lock_trailer {
+	uint64_t witness_seq, witness_names;
+	uint32_t places;
+	struct rf_lock_place place[RF_LOCK_PLACES_MAX];
+};
+
 /* Return true if two nodes must not hold one lock in these modes (RF_MODE_*). */
 static inline bool rf_modes_conflict(uint32_t a, uint32_t b)
 {
@@ -59,7 +73,14 @@ static inline uint64_t rf_lock_placeholder_limit(struct rf_lock_head head)
 
 /* Return true if `name` has 1 to RF_LOCK_NAME_BYTES - 1 bytes and no control character. */
 bool rf_lock_name_is_valid(const char *name);
+uint32_t rf_lock_name_hash(const char *name);
 uint32_t rf_lock_bucket(const struct rf_super *s, const char *name);
+
+/* Return the bucket that holds the witness of `bucket`, or `bucket` itself if there is none. */
+static inline uint32_t rf_lock_partner(const struct rf_super *s, uint32_t bucket)
+{
+	return (bucket ^ 1) < s->lock_buckets ? bucket ^ 1 : bucket;
+}
 
 /* Encode a record without entries. `ringfence format` uses epoch 0. */
 void rf_lock_record_init(void *record, const struct rf_area_id *id, uint32_t bucket,
@@ -80,9 +101,21 @@ bool rf_lock_record_next(const void *record, uint32_t *cursor, struct rf_lock_en
 struct rf_lock_entry rf_lock_record_find(const void *record, const char *name);
 /*
  * Encode the next version of `record` into the separate buffer `out`. `entry` replaces the
- * entry with the same name, and removes it if no mode is wanted. Returns false if the entry
- * does not fit, in which case `out` is not a valid record.
+ * entry with the same name, and removes it if no mode is wanted. NULL changes no entry.
+ * Returns false if a new entry does not fit, in which case `out` is not a valid record.
  */
 bool rf_lock_record_update(void *out, const void *record, const struct rf_lock_entry *entry);
+
+/* Return the value of `witness_names` that describes a record. */
+uint64_t rf_lock_record_names(const void *record);
+/* Append as much of a trailer as fits. Returns the number of bytes to write. */
+uint32_t rf_lock_trailer_encode(void *record, const struct rf_lock_trailer *trailer);
+/* Return false if the record has no valid trailer. */
+bool rf_lock_trailer_decode(const void *record, struct rf_lock_trailer *out);
+/*
+ * Return true if the witness in `partner` shows that a newer version of `record` has an entry
+ * that may be `name` (rule LOCK_WITNESS).
+ */
+bool rf_lock_record_is_outdated(const void *record, const void *partner, const char *name);
 
 #endif

@@ -33,6 +33,7 @@ RF_SIM_SOURCES := \
 	tests/sim/core/pool_client.c \
 	tests/sim/core/pool_fence.c \
 	tests/sim/core/pool_mix.c \
+	tests/sim/core/pool_repeat.c \
 	tests/sim/core/pool_schedule.c \
 	tests/sim/core/repair.c \
 	tests/sim/core/replace.c \

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "oracle.h"
-#include "sim.h"
+#include "pool.h"
 
 /* An operation shorter than this takes effect entirely at its completion. */
 #define QUICK_NS 3000000ull
@@ -348,6 +348,7 @@ static void apply_write(struct sim *w, struct disk_op *op)
 	memcpy(cell, op->data, op->data_len);
 	if (op->torn)
 		garble_record(cell, 256, 0xa5);
+	pool_note_write(w, &w->host[op->host], op->disk, cell);
 	if (w->disk[op->disk].bad[op->write_stride] != 3)
 		w->disk[op->disk].bad[op->write_stride] = 0;
 }

@@ -43,6 +43,7 @@ static const char *const names[F_COUNT] = {
 	[F_REPLACE] = "replace",
 	[F_EVICT] = "evict",
 	[F_LOCK_CORRUPT] = "lock-corrupt",
+	[F_LOCK_REPEAT] = "lock-repeat",
 	[F_POOL_FENCE] = "pool-fence",
 };
 

@@ -94,6 +94,7 @@ enum fault {
 	F_IMPAIRMENT,     /* A host reports lost paths or a failed health check. */
 	F_EVICT,          /* An administrator evicts a host from a pool. */
 	F_LOCK_CORRUPT,   /* A lock record is corrupt until it is rewritten. */
+	F_LOCK_REPEAT,    /* An old write of a lock record is applied again (violates A7). */
 	F_POOL_FENCE,     /* A host's evictions and registrations fail or are delayed. */
 	F_COUNT
 };

@@ -234,6 +234,8 @@ static void inject_pool_fault(struct sim *w, struct host *h, enum fault f)
 {
 	if (f == F_LOCK_CORRUPT)
 		pool_corrupt_record(w, h, (uint32_t)rng_below(&w->rng, w->super.disk_count));
+	else if (f == F_LOCK_REPEAT)
+		pool_repeat_write(w, h, (uint32_t)rng_below(&w->rng, OLD_WRITES));
 	else if (f != F_POOL_FENCE)
 		fault_inject(w, h, rf_host_lease_of(h->id), f);
 	else if (rng_below(&w->rng, 2))

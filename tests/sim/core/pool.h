@@ -17,7 +17,19 @@ struct lock_use {
 	uint64_t grant[RF_MODE_EXCLUSIVE + 1];
 };
 
+#define OLD_WRITES 8u
+
+/* A write of a lock record that has reached a disk. */
+struct old_write {
+	uint32_t disk, bucket;
+	uint8_t data[CELL_BYTES];
+};
+
 struct pool_host {
+	struct old_write old_write[OLD_WRITES]; /* A ring of the host's last writes. */
+	uint32_t writes;
+	/* For each bucket, the disks on which a repeated write was the last write. */
+	uint8_t repeated[RF_LOCK_BUCKETS_MAX];
 	struct lock_use *lock;
 	void *table;    /* The memory of rf_core_config.lock_table. */
 	uint64_t epoch; /* The epoch under which programs run; 0 = none is running. */
@@ -79,6 +91,15 @@ uint32_t pool_serve_fence(struct sim *w, struct host *h, uint32_t volume,
 /* Returns true if no new write of the host can reach the medium. */
 bool pool_is_fenced(const struct sim *w, const struct host *h);
 void pool_write_arrives(struct sim *w, const struct sim_event *e);
+
+/* pool_repeat.c */
+/* Remembers the content of a disk cell that a host has just written, if it is a lock record. */
+void pool_note_write(struct sim *w, struct host *h, uint32_t disk, const uint8_t *cell);
+/*
+ * Applies the write that preceded the host's last `age` lock writes again. Returns false and
+ * does nothing if there is no such write, or if the record has no intact witness.
+ */
+bool pool_repeat_write(struct sim *w, struct host *h, uint32_t age);
 
 /* oracle_lock.c */
 void oracle_lock_granted(struct sim *w, struct host *h, uint32_t lock);

@@ -54,6 +54,12 @@ void fault_mix_draw_pool(struct fault_mix *a, struct rng *r)
 	draw_pool_faults(a, r);
 	fault_mix_draw_latency(a, r);
 	a->torn_disk[0] = a->disks > 1;
+	/* Rule LOCK_WITNESS does not cover a repeated write while the witness is corrupt. */
+	if (a->lock_buckets > 1 && !rng_below(r, 3)) {
+		a->weight[F_LOCK_REPEAT] = 40;
+		a->weight[F_LOCK_CORRUPT] = a->weight[F_MEDIUM_ERROR] = 0;
+		a->torn_disk[0] = false;
+	}
 	a->leader_ppm = 900000;
 	a->has_restarts = rng_below(r, 3);
 	a->restart_ppm = a->has_restarts && !rng_below(r, 4) ? 3000 : 0;

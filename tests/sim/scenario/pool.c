@@ -102,6 +102,13 @@ static void cmd_repair_locks(struct script *s, struct host *h, uint32_t lock)
 	pool_write_placeholders(s->w, h);
 }
 
+static void cmd_repeat_write(struct script *s, struct host *h, uint32_t lock)
+{
+	(void)lock;
+	if (!pool_repeat_write(s->w, h, (uint32_t)option_number(s, "age", 1)))
+		fail(s, "n%u has no such write that can be repeated", h->id);
+}
+
 static void expect_lock(struct script *s, struct host *h, uint32_t lock)
 {
 	const struct lock_use *use = &pool_host(h)->lock[lock];
@@ -134,6 +141,7 @@ bool run_pool_command(struct script *s, const char *verb)
 		{"lose-table", cmd_lose_table},
 		{"expect-lock", expect_lock},
 		{"repair-locks", cmd_repair_locks},
+		{"repeat-write", cmd_repeat_write},
 	};
 
 	for (uint32_t i = 0; s->w->pool && i < sizeof(verbs) / sizeof(*verbs); i++)

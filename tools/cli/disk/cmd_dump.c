@@ -57,6 +57,14 @@ static unsigned parse_record_filter(void)
 	return 0;
 }
 
+/* Returns true if a lock record has no entries and is the witness of a record that has some. */
+static bool is_only_witness(const void *raw)
+{
+	struct rf_lock_trailer t;
+
+	return !rf_lock_record_names(raw) && rf_lock_trailer_decode(raw, &t) && t.witness_names;
+}
+
 /*
  * Returns true for a state, history or lock record that was never used. These records are
  * hidden by default, because hundreds of them would obscure the useful output.
@@ -65,6 +73,8 @@ static bool is_unused_record(const struct record *r, const struct merged_record 
 {
 	if (m->newest < 0 || m->copies_differ || show_unused)
 		return false;
+	if (r->kind == RF_KIND_LOCKS && is_only_witness(m->raw))
+		return true;
 	return (r->kind == RF_KIND_STATE || r->kind == RF_KIND_HISTORY ||
 		r->kind == RF_KIND_LOCKS) &&
 	       !record_referenced_epoch(m->raw, r);

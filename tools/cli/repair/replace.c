@@ -377,7 +377,7 @@ static int resync_records(struct disk_replacement *j)
 
 			if (raw)
 				memcpy(chunk + (r.offset_bytes - from), raw,
-				       record_used_bytes(&r, raw));
+				       record_max_bytes(&r));
 		}
 		rc = disk_write(&j->disk, chunk, bytes, s->area_offset_bytes + from);
 	}

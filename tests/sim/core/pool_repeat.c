@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Applies old writes of lock records a second time, as a retry on another path can do. */
+#include <string.h>
+
+#include "pool.h"
+
+void pool_note_write(struct sim *w, struct host *h, uint32_t disk, const uint8_t *cell)
+{
+	const struct rf_disk_header *header = (const void *)cell;
+	struct old_write *old;
+
+	if (!w->pool || header->kind != RF_KIND_LOCKS)
+		return;
+	old = &pool_host(h)->old_write[pool_host(h)->writes++ % OLD_WRITES];
+	old->disk = disk;
+	old->bucket = header->volume;
+	memcpy(old->data, cell, sizeof(old->data));
+	pool_host(h)->repeated[old->bucket] &= (uint8_t) ~(1u << disk);
+}
+
+bool pool_repeat_write(struct sim *w, struct host *h, uint32_t age)
+{
+	struct pool_host *p = pool_host(h);
+	const struct old_write *old = &p->old_write[(p->writes - 1 - age) % OLD_WRITES];
+	const uint32_t partner = rf_lock_partner(&w->super, old->bucket);
+
+	if (age >= p->writes || age >= OLD_WRITES || partner == old->bucket ||
+	    p->repeated[partner] & 1u << old->disk)
+		return false;
+	trace(w, "a write of n%u to bucket %u on disk %u is repeated", h->id, old->bucket,
+	      old->disk);
+	p->repeated[old->bucket] |= (uint8_t)(1u << old->disk);
+	memcpy(disk_cell(w, old->disk, rf_geo_locks(&w->super, old->bucket, h->id)), old->data,
+	       sizeof(old->data));
+	return true;
+}
