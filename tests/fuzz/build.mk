@@ -6,7 +6,7 @@
 
 FUZZ_DIR := build/fuzz
 FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_name \
-	fuzz_lock_record fuzz_plugin fuzz_record fuzz_rows
+	fuzz_lock_record fuzz_lvm fuzz_plugin fuzz_record fuzz_rows
 FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
 # These variables list the sources and libraries of each fuzzer. They end in the fuzzer's name.
@@ -23,6 +23,9 @@ FUZZ_SRC_fuzz_core := $(wildcard daemon/core/*.c) $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_datagram := daemon/net/aead.c daemon/lib/sys/secret.c
 FUZZ_LIB_fuzz_datagram := -lsodium
 FUZZ_SRC_fuzz_lock_record := $(FUZZ_CODEC)
+FUZZ_SRC_fuzz_lvm := $(addprefix tools/lvm/,devices.c pv_check.c record.c) daemon/lib/format/crc32c.c \
+	$(addprefix daemon/lib/sys/,block.c sysfs.c)
+FUZZ_LIB_fuzz_lvm := -Wl,--wrap=lvm_read_direct,--wrap=syslog
 FUZZ_SRC_fuzz_message := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_name := daemon/lib/cluster_key.c daemon/lib/sys/secret.c
 FUZZ_LIB_fuzz_name := -lsodium
@@ -36,7 +39,7 @@ SECONDS ?= 60
 define rf_fuzzer
 $$(FUZZ_DIR)/$(1): tests/fuzz/$(1).c tests/fuzz/fuzz.h $$(FUZZ_SRC_$(1)) \
 		$$(wildcard daemon/*.h daemon/*/*.h daemon/lib/*/*.h daemon/*/*.def \
-			fence/nbdkit/*.h include/ringfence/*.h)
+			fence/nbdkit/*.h tools/lvm/*.h include/ringfence/*.h)
 	$$(call say,FUZZ,$$@)
 	@mkdir -p $$(@D)
 	@clang $$(FUZZ_CFLAGS) -o $$@ $$(filter %.c,$$^) $$(FUZZ_LIB_$(1))

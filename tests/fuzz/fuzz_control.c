@@ -8,6 +8,7 @@
  *
  * - Every packet from the daemon is a complete packet of control.h.
  * - Each request gets exactly one reply, or the connection is closed.
+ * - Only a valid lock reaches the lock service of a pool.
  * - BEGIN and END events alternate, and none is lost.
  * - Work that has begun is not reported as stopped until its client has confirmed that.
  */
@@ -292,6 +293,33 @@ static uint32_t op_change(void *ctx, const struct rf_ctl_request *q, uint32_t vo
 	return RF_CONTROL_PENDING;
 }
 
+static bool op_open_session(void *ctx, uint32_t client, uint32_t volume, uint64_t id,
+			    uint32_t pid)
+{
+	(void)ctx;
+	(void)pid;
+	require(client < RF_CONTROL_CLIENTS_MAX && volume < VOLUMES, "the session exists");
+	return id != 0;
+}
+
+/* Checks the parsed request, and either answers it or leaves it pending. */
+static void op_pool_request(void *ctx, uint32_t client, const struct rf_ctl_request *q,
+			    const struct rf_ctl_lock_arg *lock)
+{
+	size_t length = strnlen(lock->name, sizeof(lock->name));
+
+	(void)ctx;
+	require(memchr(q->volume, 0, sizeof(q->volume)), "the pool's name is terminated");
+	require(lock->mode <= RF_MODE_EXCLUSIVE, "the lock mode is valid");
+	require(length < sizeof(lock->name) && (length || q->verb != RF_CTL_LOCK),
+		"the lock name has a valid length");
+	for (size_t i = 0; i < length; i++)
+		require((uint8_t)lock->name[i] >= ' ',
+			"the lock name has no control character");
+	if (feed_u8(&w.feed) % 4)
+		rf_control_finish_request(w.control, client, RF_EXIT_YES, "%s", lock->name);
+}
+
 /* ---- what a client hears ---- */
 
 static bool known_code(uint32_t code)
@@ -428,7 +456,8 @@ static bool is_subscription(const struct rf_ctl_request *q)
 		return false;
 	if (q->verb == RF_CTL_WATCH && !q->volume[0])
 		return true;
-	return (q->verb == RF_CTL_WATCH || q->verb == RF_CTL_RUN) &&
+	return (q->verb == RF_CTL_WATCH || q->verb == RF_CTL_RUN ||
+		(q->verb == RF_CTL_SESSION && q->epoch)) &&
 	       op_find(NULL, q->volume) >= 0;
 }
 
@@ -489,6 +518,29 @@ static void do_change(void)
 		g->expects_close = true;
 		g->works = false;
 	}
+}
+
+/* Sends a LOCK or HOLDERS request with an arbitrary lock, which is sometimes truncated. */
+static void do_lock_request(void)
+{
+	struct test_client *g = pick_client();
+	uint8_t how = feed_u8(&w.feed);
+	struct {
+		struct rf_ctl_request q;
+		struct rf_ctl_lock_arg lock;
+	} p = {.q = {.magic = RF_CTL_MAGIC,
+		     .version = RF_CTL_VERSION,
+		     .verb = how & 1 ? RF_CTL_LOCK : RF_CTL_HOLDERS,
+		     .node = how >> 1 & 3,
+		     .volume = "alpha"}};
+	size_t bytes = sizeof(p) - (how < 0xe0 ? 0 : how - 0xdfu);
+
+	p.lock.mode = feed_u8(&w.feed) % 4;
+	p.lock.flags = feed_u8(&w.feed) % 32;
+	p.lock.cursor = feed_u32(&w.feed);
+	feed_bytes(&w.feed, p.lock.name, feed_u8(&w.feed) % (sizeof(p.lock.name) + 1));
+	if (g->fd && !g->ended && send(g->fd, &p, bytes, MSG_NOSIGNAL) == (ssize_t)bytes)
+		record_request(g, &p.q);
 }
 
 static void do_request(void)
@@ -602,7 +654,9 @@ static void open_server(void)
 						  .admin = op_admin,
 						  .on_quiet = op_quiet,
 						  .read_state = op_read,
-						  .change_state = op_change};
+						  .change_state = op_change,
+						  .open_session = op_open_session,
+						  .serve_pool_request = op_pool_request};
 	char err[256];
 
 	strcpy(w.dir, "/tmp/rf-fuzz-control-XXXXXX");
@@ -659,7 +713,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		do_connect,         do_connect, do_connect,   do_request,  do_request,
 		do_request,         do_request, do_ready,     do_receive,  do_ready,
 		do_disconnect,      do_role,    do_role,      do_cancel,   do_event,
-		do_restrict_client, do_change,  do_committed, do_reloaded,
+		do_restrict_client, do_change,  do_committed, do_reloaded, do_lock_request,
 	};
 
 	if (!w.control)
@@ -672,7 +726,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		if (what == 0xff)
 			do_invalid_packet();
 		else
-			todo[what < 0xc0 ? what & 15 : 16 + what % 3]();
+			todo[what < 0xc0 ? what & 15 : 16 + what % 4]();
 	}
 	drain_requests();
 	disconnect_all();
