@@ -284,6 +284,9 @@ static void record_read_after_write(struct sim *w, const struct disk_op *op,
 	uint32_t other, node, half;
 	struct rf_state state;
 
+	/* A complete daemon times its reads out by itself, and a host lease outlasts that. */
+	if (w->program && w->pool)
+		return;
 	if (op->late || !region_supersedes_epoch(w, op, volume, s->epoch))
 		return; /* The core does not receive the data of a read that timed out. */
 	switch (oracle_stride(w, op->write_stride, &other, &node, &half)) {

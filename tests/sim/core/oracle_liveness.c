@@ -159,7 +159,9 @@ static void audit_lease(struct sim *w, struct host *h)
 
 	if (h->paused_until)
 		w->oracles->resumed[h->index] = w->now;
-	if (!h->alive || w->now - w->oracles->resumed[h->index] < heartbeats_ns(w, 2))
+	/* Rule LEASE_KEPT exempts the host leases of a pool. */
+	if (!h->alive || w->pool ||
+	    w->now - w->oracles->resumed[h->index] < heartbeats_ns(w, 2))
 		return;
 	for (uint32_t i = 0; i < w->super.volumes; i++) {
 		rf_core_volume(rf_node_core(h->node), i, &v);

@@ -235,7 +235,7 @@ void sim_reset(struct sim *w, uint64_t seed, const struct fault_mix *mix)
 			       0, 0);
 	if (!mix->scripted && w->host[w->hosts - 1].is_duplicate)
 		start_duplicate_nodes(w);
-	if (!mix->scripted && mix->pool) {
+	if (!mix->scripted && mix->pool && !w->program) {
 		pool_schedules_begin(w);
 	} else if (!mix->scripted) {
 		schedule_event(w, mix->faults_ns, EV_PHASE, 0, 0, 0, 0);

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs the real daemon for days of virtual time under a simulated kernel (see daemon_sim.h).
 #
-#   make check-sim-daemon            Simulate one day with one fault per hour, as part of
-#                                    `make check-system`.
+#   make check-sim-daemon            Simulate one day with one fault per hour, and a pool with
+#                                    one fault per minute, as part of `make check-system`.
 #   make sim-daemon DAYS=30 JOBS=2   Simulate more days, in parallel clusters.
 #   make sim-daemon DAYS=3 SEED=77   Use another seed.
+#   make sim-daemon POOL=1           Simulate a pool instead of volumes.
 
 RF_DAYS_CALLS := tests/sim/daemon/call_files.c tests/sim/daemon/call_process.c tests/sim/daemon/call_sockets.c \
 	tests/sim/daemon/io_uring.c
@@ -14,6 +15,7 @@ RF_DAYS_SOURCES := $(RF_DAYS_CALLS) \
 	tests/sim/daemon/client.c \
 	tests/sim/daemon/cluster.c \
 	tests/sim/daemon/files.c \
+	tests/sim/daemon/lock_clients.c \
 	tests/sim/daemon/main.c \
 	tests/sim/daemon/operator.c \
 	tests/sim/daemon/injected_bugs.c \
@@ -30,7 +32,8 @@ $(B)/obj/tests/sim/daemon/process.o: RF_PURE := -U_FORTIFY_SOURCE
 # and entry.c. A call that is not simulated aborts the run.
 RF_DAYS_WRAPPED = $(shell sed -n 's/^CALL.[^,]*, \([a-z_0-9A-Z]*\).*/\1/p' $(RF_DAYS_CALLS)) \
 	rf_helper_start rf_exit_message_set_net rf_exit_message_set rf_exit_message_create rf_log_decision \
-	rf_reexec_init rf_restart_begin rf_restart_decline rf_aead_encrypt rf_daemon_start rf_storage_is_responding rf_storage_wait
+	rf_reexec_init rf_restart_begin rf_restart_decline rf_restart_lock_checkpoint \
+	rf_aead_encrypt rf_daemon_start rf_storage_is_responding rf_storage_wait
 RF_DAYS_DAEMON := $(call rf_objects,$(RF_DAEMON_SOURCES) tests/sim/daemon/entry.c) \
 	$(call rf_archives,librf-core librf-format librf-shared)
 RF_DAYS_REST := $(B)/obj/tests/sim/daemon/rest
@@ -56,8 +59,9 @@ SEED ?= 1
 
 .PHONY: sim-daemon check-sim-daemon
 sim-daemon: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ringfence
-	@$(B)/bin/rf-sim-daemon --days $(DAYS) --jobs $(JOBS) --seed $(SEED)
+	@$(B)/bin/rf-sim-daemon --days $(DAYS) --jobs $(JOBS) --seed $(SEED) $(if $(POOL),--pool --every 1)
 
 check-sim-daemon: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ringfence
 	@tests/sim/daemon/check-injected-bugs $(B)/bin/rf-sim-daemon
+	@$(B)/bin/rf-sim-daemon --pool --days 0.01 --every 1 --seed 2
 	@$(B)/bin/rf-sim-daemon --days 1

@@ -14,6 +14,7 @@
 
 #include "entry.h"
 #include "daemon/hooks/protocol.h"
+#include "tests/sim/core/pool.h"
 
 #include "daemon_sim.h"
 
@@ -115,7 +116,10 @@ static void send_fencer_hello(struct machine *m, const struct child *c)
 	struct rf_fence_reply r = {
 		.magic = RF_FENCE_MAGIC, .id = RF_FENCE_HELLO_ID, .can = as[fence].can};
 
-	snprintf(r.driver, sizeof(r.driver), "%s", as[fence].driver);
+	snprintf(r.driver, sizeof(r.driver), "%s",
+		 test_env->pool ? "reservation" : as[fence].driver);
+	if (test_env->pool)
+		r.can = RF_FENCE_CAN_EVICT | RF_FENCE_AT_RESERVATION;
 	send_to_daemon(m, c, &r, sizeof(r));
 }
 
@@ -129,6 +133,8 @@ static void send_fence_reply(struct machine *m, struct child *c,
 				   .result = result,
 				   .admitted = ++c->admitted};
 
+	for (uint32_t i = 0; test_env->pool && a->verb == RF_FENCE_STATUS && i < MACHINES; i++)
+		r.present[0] |= (uint8_t)(!pool_is_fenced(test_env, &test_env->host[i]) << i);
 	a->id = 0;
 	send_to_daemon(m, c, &r, sizeof(r));
 }

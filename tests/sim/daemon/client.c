@@ -66,7 +66,7 @@ void client_send(struct client *c, const void *data, size_t bytes)
 	process_run(m);
 }
 
-static void close_client(struct client *c)
+void client_close(struct client *c)
 {
 	close(c->fd);
 	c->busy = false;
@@ -89,7 +89,7 @@ static void handle_reply_packet(struct client *c, const void *packet, size_t byt
 				 c->machine->host->id, d->rows, c->rows);
 	if (c->is_persistent)
 		return;
-	close_client(c);
+	client_close(c);
 	if (c->done)
 		c->done(c, d->code, d->text);
 }
@@ -112,7 +112,7 @@ void clients_poll(struct machine *m)
 		while (c->busy && (n = recv(c->fd, &packet, sizeof(packet), MSG_DONTWAIT)) > 0)
 			handle_reply_packet(c, &packet, (size_t)n);
 		if (c->busy && n == 0)
-			close_client(c);
+			client_close(c);
 	}
 }
 
@@ -120,7 +120,7 @@ void clients_end(struct machine *m)
 {
 	for (struct client *c = m->client; c < m->client + CLIENTS; c++)
 		if (c->busy)
-			close_client(c);
+			client_close(c);
 }
 
 void machine_signal(struct machine *m, int signal)
@@ -136,11 +136,10 @@ void machine_signal(struct machine *m, int signal)
 /* Translates an administrator action of tests/sim/core into a control request or a signal. */
 void client_admin(struct machine *m, const struct rf_event *e)
 {
-	static const uint32_t verbs[] = {[RF_ADMIN_RESIGN] = RF_CTL_RESIGN,
-					 [RF_ADMIN_HANDOVER] = RF_CTL_HANDOVER,
-					 [RF_ADMIN_PAUSE] = RF_CTL_PAUSE,
-					 [RF_ADMIN_RESUME] = RF_CTL_RESUME,
-					 [RF_ADMIN_STATE_PUT] = RF_CTL_STATE_PUT};
+	static const uint32_t verbs[] = {
+		[RF_ADMIN_RESIGN] = RF_CTL_RESIGN,       [RF_ADMIN_HANDOVER] = RF_CTL_HANDOVER,
+		[RF_ADMIN_PAUSE] = RF_CTL_PAUSE,         [RF_ADMIN_RESUME] = RF_CTL_RESUME,
+		[RF_ADMIN_STATE_PUT] = RF_CTL_STATE_PUT, [RF_ADMIN_EVICT] = RF_CTL_EVICT};
 	struct client *c;
 
 	if (e->admin.verb == RF_ADMIN_SHUTDOWN) {
@@ -151,5 +150,7 @@ void client_admin(struct machine *m, const struct rf_event *e)
 	if (!c)
 		return;
 	c->q.node = e->admin.node;
+	if (test_env->pool)
+		strcpy(c->q.volume, POOL_NAME);
 	client_send(c, e->admin.data, e->admin.data ? e->admin.len : 0);
 }

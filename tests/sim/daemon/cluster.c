@@ -50,7 +50,7 @@ static void run_each_second(uint32_t number)
 {
 	plant_second();
 	watch_second();
-	if (number % 60 == 0)
+	if (number % 60 == 0 && !test_env->pool)
 		send_periodic_request();
 }
 
@@ -76,6 +76,9 @@ static void on_timer(void *listener, uint64_t arg)
 	case LATER_HEAL:
 		fault_period_end();
 		break;
+	case LATER_LOCK:
+		lock_clients_step((uint32_t)arg);
+		break;
 	}
 }
 
@@ -96,12 +99,23 @@ static void init_fault_mix(struct fault_mix *a, uint64_t seed)
 	a->write_every_ns = SECOND_NS;
 }
 
+static void turn_into_pool(struct fault_mix *a)
+{
+	fault_mix_set_pool(a, DIRECT_RESERVATION);
+	a->lock_buckets = RF_LOCK_BUCKETS_MAX;
+	a->locks = 1; /* The programs of tests/sim/core stay idle. */
+	/* Most pauses are long enough for an eviction. */
+	a->pause_min_ns = a->timing.suspect_ms * RF_MS_NS / 2;
+}
+
 static void set_up_cluster(const struct options *o)
 {
 	struct fault_mix a;
 
 	files_begin();
 	init_fault_mix(&a, o->seed);
+	if (o->is_pool)
+		turn_into_pool(&a);
 	test_env = sim_new();
 	test_env->cell_bytes = 4096;
 	test_env->program = &days_program;
@@ -113,7 +127,10 @@ static void set_up_cluster(const struct options *o)
 		machines[i].host = &test_env->host[i];
 		machine_install(&machines[i]);
 	}
-	age_records();
+	if (o->is_pool)
+		lock_clients_begin();
+	else
+		age_records();
 	age_clocks();
 	plant_reset(o->plant);
 	schedule_timer(&machines[0], SECOND_NS, LATER_SECOND, 0, 0);
@@ -144,15 +161,16 @@ void cluster_run(const struct options *o, struct result *r)
 		fault_period_begin(o, r->faults++);
 	}
 	r->ns = test_env->now;
+	r->grants = test_env->counters.grants;
 	r->violations = test_env->violated;
 	watch_result(r);
 	if (test_env->violated)
 		printf("violation: %s\nagain: rf-sim-daemon --seed %llu --days %g --every "
-		       "%g%s%s%s "
+		       "%g%s%s%s%s "
 		       "--trace\n",
 		       test_env->violation, (unsigned long long)o->seed, o->days,
 		       (double)o->every_ns / (60.0 * (double)SECOND_NS),
-		       o->keeps_daemons_alive ? " --lasting" : "", o->plant ? " --plant " : "",
-		       o->plant ? o->plant : "");
+		       o->is_pool ? " --pool" : "", o->keeps_daemons_alive ? " --lasting" : "",
+		       o->plant ? " --plant " : "", o->plant ? o->plant : "");
 	tear_down_cluster(o);
 }

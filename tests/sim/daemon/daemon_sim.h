@@ -18,6 +18,7 @@
  * - client.c simulates clients of the control socket.
  * - operator.c sends periodic requests and checks the replies.
  * - worker.c simulates work that runs under a leadership.
+ * - lock_clients.c simulates the programs of a pool and checks their locks.
  * - faults.c injects one fault per hour.
  * - uptime_checks.c detects resource leaks, stalls and delays.
  * - counter_wrap.c starts counters shortly before they overflow.
@@ -44,6 +45,7 @@
 #define CLIENTS 8u
 #define ARMED 64u
 #define DISK_OPS 512u
+#define POOL_NAME "pool0"
 
 struct io_uring;
 struct io_uring_sqe;
@@ -252,6 +254,7 @@ void child_health(struct machine *m, bool good);
  */
 struct client *client_new(struct machine *m, uint32_t verb, uint32_t volume);
 void client_send(struct client *c, const void *data, size_t bytes);
+void client_close(struct client *c);
 void clients_poll(struct machine *m);
 void clients_end(struct machine *m);
 void client_admin(struct machine *m, const struct rf_event *e);
@@ -268,7 +271,14 @@ void machine_configure(struct machine *m, enum config_variant variant);
 void machine_boot(struct machine *m);
 
 /* cluster.c */
-enum timer_kind { LATER_CHILD = 1, LATER_TIMER, LATER_QUIET, LATER_SECOND, LATER_HEAL };
+enum timer_kind {
+	LATER_CHILD = 1,
+	LATER_TIMER,
+	LATER_QUIET,
+	LATER_SECOND,
+	LATER_HEAL,
+	LATER_LOCK
+};
 void schedule_timer(struct machine *m, uint64_t ns, enum timer_kind what, uint32_t a,
 		    uint32_t b);
 
@@ -278,6 +288,7 @@ struct options {
 	/* Names the bug to inject into a daemon (injected_bugs.c), or is NULL. */
 	const char *plant;
 	bool trace, keep;
+	bool is_pool;             /* The area is a pool with `fence = reservation`. */
 	bool keeps_daemons_alive; /* Faults that terminate a daemon are not injected. */
 	uint64_t every_ns;        /* This is the interval between two faults. */
 };
@@ -287,6 +298,7 @@ struct result {
 	/* These hold the growth in resource usage during the run. */
 	uint64_t memory_kib, descriptors, children;
 	uint64_t log_lines, leaderless_ms;
+	uint64_t grants, evictions; /* These are counted in a pool. */
 };
 void cluster_run(const struct options *o, struct result *r);
 
@@ -308,6 +320,13 @@ bool plant_drops_completions(const struct machine *m);
 /* worker.c */
 void worker_second(struct machine *m, bool peace);
 void worker_quiet(struct machine *m, uint32_t number, uint32_t serial);
+
+/* lock_clients.c */
+/* This is true from a fault that can silence or stop a host until the next fault. */
+extern bool may_lose_locks;
+void lock_clients_begin(void);
+void lock_clients_step(uint32_t number);
+void lock_clients_on_daemon_exit(struct machine *m);
 
 /* operator.c */
 void send_periodic_request(void);

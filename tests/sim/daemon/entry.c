@@ -5,7 +5,10 @@
  * reaches a socket. The linker redirects the daemon's calls to the __wrap_NAME functions, and
  * __real_NAME to the daemon's own functions.
  */
+#include <stdlib.h>
+
 #include "entry.h"
+#include "daemon/locks/locks.h"
 #include "ringfence/control.h"
 
 int main(int argc, char **argv);
@@ -18,6 +21,7 @@ int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 			   void (*work)(void *arg, int socket), void *arg);
 int __wrap_rf_restart_begin(struct daemon *d);
 int __wrap_rf_restart_decline(struct daemon *d);
+void *__wrap_rf_restart_lock_checkpoint(const struct area_state *p);
 void __wrap_rf_reexec_init(char **argv);
 int __wrap_rf_exit_message_create(struct rf_exit_messages **messages);
 void __wrap_rf_exit_message_set_net(struct rf_exit_messages *messages,
@@ -88,6 +92,13 @@ int __wrap_rf_restart_begin(struct daemon *d)
 int __wrap_rf_restart_decline(struct daemon *d)
 {
 	return __wrap_rf_restart_begin(d);
+}
+
+void *__wrap_rf_restart_lock_checkpoint(const struct area_state *p)
+{
+	size_t bytes = rf_locks_saved_bytes(&p->area.super);
+
+	return bytes ? calloc(1, bytes) : NULL;
 }
 
 void __wrap_rf_reexec_init(char **argv)

@@ -20,6 +20,7 @@ enum daemon_fault {
 	OWN_RELOAD,
 	OWN_WALL,
 	OWN_DISK_GONE,
+	OWN_ISOLATE,
 };
 
 static const uint32_t fault_list[] = {
@@ -30,9 +31,18 @@ static const uint32_t fault_list[] = {
 };
 #define FAULT_COUNT (sizeof(fault_list) / sizeof(fault_list[0]))
 
-static const char *const daemon_fault_names[] = {"fencer dies",        "helper dies",
-						 "health check fails", "bad configuration",
-						 "wall clock steps",   "device taken away"};
+/* Alone, none of these faults may cost a host of a pool its locks. */
+static const uint32_t harmless_pool_faults[] = {F_CUT,      F_PARTITION, F_DISK_STUCK,
+						OWN_FENCER, OWN_HEALTH,  OWN_WALL};
+/* These faults can silence or stop a host. Each of them overlaps with a harmless fault. */
+static const uint32_t severe_pool_faults[] = {
+	F_KILL,  F_KILL_STEP,  F_REBOOT,    F_PAUSE,       F_VM_PAUSE, F_SHUTDOWN,
+	F_EVICT, F_PATH_STUCK, F_PATH_LOST, OWN_DISK_GONE, OWN_ISOLATE};
+#define DRAW_FROM(list) (list)[rng_below(&test_env->rng, sizeof(list) / sizeof(*(list)))]
+
+static const char *const daemon_fault_names[] = {
+	"fencer dies",      "helper dies",       "health check fails", "bad configuration",
+	"wall clock steps", "device taken away", "host is isolated"};
 
 static bool ends_incarnation(uint32_t what)
 {
@@ -73,6 +83,17 @@ static void remove_disk(struct machine *m)
 	m->host->path[disk].lost_until =
 		test_env->now + rng_range(&test_env->rng, 1, 12 * SECOND_NS);
 	m->lost[disk]++;
+}
+
+/* Cuts a host off from its peers and its quorum disks until the fault period ends. */
+static void isolate_host(struct host *h)
+{
+	for (uint32_t i = 0; i < MACHINES; i++) {
+		net_cut(test_env, h->index, i, i != h->index);
+		net_cut(test_env, i, h->index, i != h->index);
+	}
+	for (uint32_t d = 0; d < test_env->super.disk_count; d++)
+		h->path[d].stuck_until = test_env->now + HEAL_NS;
 }
 
 static void kill_helper(struct machine *m)
@@ -125,6 +146,9 @@ static void inject_daemon_fault(struct machine *m, uint32_t volume, enum daemon_
 	case OWN_DISK_GONE:
 		remove_disk(m);
 		break;
+	case OWN_ISOLATE:
+		isolate_host(m->host);
+		break;
 	}
 }
 
@@ -151,15 +175,8 @@ void fault_period_end(void)
 	}
 }
 
-void fault_period_begin(const struct options *o, uint64_t number)
+static void inject_fault(struct host *h, uint32_t volume, uint32_t what)
 {
-	uint32_t volume = (uint32_t)rng_below(&test_env->rng, test_env->super.volumes);
-	struct host *h = host_leader(test_env, volume);
-	uint32_t what = pick_next_fault(o, number);
-
-	if (!h || !rng_ppm(&test_env->rng, test_env->mix.leader_ppm))
-		h = &test_env->host[rng_below(&test_env->rng, test_env->hosts)];
-	test_env->phase = PHASE_FAULTS;
 	trace(test_env, "fault: %s n%u vol=%u",
 	      what < F_COUNT ? fault_name((enum fault)what)
 			     : daemon_fault_names[what - F_COUNT],
@@ -168,6 +185,41 @@ void fault_period_begin(const struct options *o, uint64_t number)
 		fault_inject(test_env, h, volume, (enum fault)what);
 	else
 		inject_daemon_fault(machine_of(h), volume, (enum daemon_fault)what);
+}
+
+static void inject_volume_fault(const struct options *o, uint64_t number)
+{
+	uint32_t volume = (uint32_t)rng_below(&test_env->rng, test_env->super.volumes);
+	struct host *h = host_leader(test_env, volume);
+	uint32_t what = pick_next_fault(o, number);
+
+	if (!h || !rng_ppm(&test_env->rng, test_env->mix.leader_ppm))
+		h = &test_env->host[rng_below(&test_env->rng, test_env->hosts)];
+	inject_fault(h, volume, what);
+}
+
+static void inject_into_random_host(uint32_t what)
+{
+	struct host *h = &test_env->host[rng_below(&test_env->rng, test_env->hosts)];
+
+	inject_fault(h, rf_host_lease_of(h->id), what);
+}
+
+static void inject_pool_faults(const struct options *o, uint64_t number)
+{
+	may_lose_locks = !o->keeps_daemons_alive && number % 3;
+	inject_into_random_host(DRAW_FROM(harmless_pool_faults));
+	if (may_lose_locks)
+		inject_into_random_host(DRAW_FROM(severe_pool_faults));
+}
+
+void fault_period_begin(const struct options *o, uint64_t number)
+{
+	test_env->phase = PHASE_FAULTS;
+	if (o->is_pool)
+		inject_pool_faults(o, number);
+	else
+		inject_volume_fault(o, number);
 	schedule_timer(&machines[0], HEAL_NS - 1, LATER_HEAL, 0, 0);
 	schedule_event(test_env, test_env->now + HEAL_NS, EV_PHASE, 0, 0, 0, 0);
 }

@@ -157,12 +157,14 @@ void files_end(bool keep)
 /* Formats the quorum disks with the geometry that tests/sim/core uses. */
 void files_format(uint8_t *const cells[], uint32_t disks, size_t bytes)
 {
-	const char *argv[24] = {"ringfence", "format",    "--cluster",   "days",      "--nodes",
-				"3",         "--volumes", "2:vol0,vol1", "--profile", "fast",
-				"--reserve", "whole",     "--history",   "8",         "--yes"};
-	uint32_t n = 15;
+	const char *argv[24] = {"ringfence", "format",    "--cluster", "days",      "--nodes",
+				"3",         "--profile", "fast",      "--reserve", "whole",
+				"--history", "8",         "--yes"};
+	uint32_t n = 13;
 	char disk[RF_DISKS_MAX][PATH_BYTES + 8];
 
+	argv[n++] = test_env->pool ? "--pool" : "--volumes";
+	argv[n++] = test_env->pool ? POOL_NAME : "2:vol0,vol1";
 	for (uint32_t d = 0; d < disks; d++) {
 		snprintf(disk[d], sizeof(disk[d]), "%s/disk%u", top, d);
 		write_file(disk[d], "");
@@ -194,7 +196,11 @@ void machine_configure(struct machine *m, enum config_variant variant)
 			     "[network]\ninterface = eth0\n[watchdog]\nmode = automatic\n"
 			     "[log]\nfile = /var/log/ringfence.log\n[hooks]\ntimeout = %s\n",
 			     m->host->id, lasts[variant]);
-	for (uint32_t v = 0; v < test_env->super.volumes; v++)
+	if (test_env->pool)
+		snprintf(text + n, sizeof(text) - n,
+			 "[pool " POOL_NAME "]\ndevice = /dev/data0\n%sfence = reservation\n",
+			 areas);
+	for (uint32_t v = 0; v < test_env->super.volumes && !test_env->pool; v++)
 		n += (size_t)snprintf(text + n, sizeof(text) - n,
 				      "[volume vol%u]\ndevice = /dev/data%u\n%s%s", v, v, areas,
 				      test_env->mix.fence[v] == FENCE_GATE

@@ -9,9 +9,12 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "daemon/locks/service.h"
+#include "tests/sim/core/pool.h"
+
 #include "daemon_sim.h"
 
-#define BEGINS_NS (630 * SECOND_NS)
+#define BEGINS_NS ((test_env->pool ? 10 : 630) * SECOND_NS)
 
 void *__wrap_malloc(size_t bytes);
 int __wrap_eventfd(unsigned count, int flags);
@@ -49,6 +52,26 @@ static void leak_child(struct machine *m)
 	}
 }
 
+/* Makes the arbiter of a pool treat the exclusive locks of its programs as shared. */
+static void weaken_locks(struct machine *m)
+{
+	struct rf_lock_owners *t = m->daemon->area_state[0]->locks->arbiter.owners;
+
+	for (struct rf_lock_owner *o = t->owner; o < t->owner + t->end; o++)
+		if (o->mode == RF_MODE_EXCLUSIVE)
+			o->mode = RF_MODE_SHARED;
+}
+
+/* Makes the daemon end its host lease, because a fencer reports a lost key that still exists.
+ */
+static void report_lost_key(struct machine *m)
+{
+	const struct host *h = m->host;
+
+	fence_reply(test_env, m->host, h->run_id, rf_host_lease_of(h->id), 0, pool_host(h)->key,
+		    RF_FENCE_FAILED);
+}
+
 static const struct plant {
 	const char *name;
 	uint32_t every_s;
@@ -62,6 +85,8 @@ static const struct plant {
 	{"descriptors", 300, leak_descriptor},
 	{"children", 1800, leak_child},
 	{"log", 10, NULL},
+	{"weaken", 1, weaken_locks},
+	{"lost-key", 35, report_lost_key},
 };
 
 static const struct plant *plant;

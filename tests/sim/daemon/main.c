@@ -30,7 +30,7 @@ struct plan {
 __attribute__((noreturn)) static void exit_with_usage(void)
 {
 	fputs("usage: rf-sim-daemon [--days N] [--jobs N] [--seed N] [--every MINUTES]\n"
-	      "               [--lasting] [--trace] [--keep] [--plant NAME]\n",
+	      "               [--pool] [--lasting] [--trace] [--keep] [--plant NAME]\n",
 	      stderr);
 	exit(2);
 }
@@ -54,6 +54,8 @@ static void parse_options(struct plan *p, int argc, char **argv)
 			p->all.trace = true;
 		else if (!strcmp(name, "--keep"))
 			p->all.keep = true;
+		else if (!strcmp(name, "--pool"))
+			p->all.is_pool = true;
 		else if (!strcmp(name, "--lasting"))
 			p->all.keeps_daemons_alive = true;
 		else if (!value)
@@ -159,6 +161,8 @@ static void sum_results(const struct plan *p, struct result *all)
 		all->ns += r->ns;
 		all->faults += r->faults;
 		all->violations += r->violations;
+		all->grants += r->grants;
+		all->evictions += r->evictions;
 		all->log_lines += r->log_lines;
 		update_max(&all->memory_kib, r->memory_kib);
 		update_max(&all->descriptors, r->descriptors);
@@ -194,5 +198,9 @@ int main(int argc, char **argv)
 	       (double)r.ns / (double)DAY_NS, r.faults, r.violations, r.memory_kib,
 	       r.descriptors, r.children, (double)r.log_lines / ((double)r.ns / (double)DAY_NS),
 	       r.leaderless_ms);
-	return r.violations ? 1 : 0;
+	if (p.all.is_pool)
+		printf("sim-daemon: grants=%" PRIu64 " evictions=%" PRIu64 "\n", r.grants,
+		       r.evictions);
+	/* A pool without grants or evictions has shown nothing. */
+	return r.violations || (p.all.is_pool && (!r.grants || !r.evictions));
 }

@@ -184,9 +184,10 @@ static void clean_up_daemon(struct sim *w, struct host *h)
 {
 	struct machine *m = machine_of(h);
 
-	(void)w;
 	watch_ended(m);
 	clients_end(m);
+	if (w->pool)
+		lock_clients_on_daemon_exit(m);
 	children_end(m);
 	descriptors_close(m);
 	memory_free(m, false);

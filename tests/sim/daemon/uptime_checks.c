@@ -25,6 +25,7 @@ static struct {
 	 * These are the start of each volume's time without a leader and the longest such time.
 	 */
 	uint64_t since[RF_VOLUMES_MAX], worst;
+	uint64_t evictions;
 	uint64_t hours, heap, heap_first;
 	struct resource_usage grown;
 	bool peace;
@@ -42,6 +43,7 @@ void watch_decision(struct machine *m, const struct rf_decision *d)
 
 	if (v >= test_env->super.volumes)
 		return;
+	seen.evictions += d->code == RF_DECISION_HOST_EVICTED;
 	if (d->code == RF_DECISION_LOSING && seen.leader[v] == m)
 		mark_leaderless(v);
 	if (d->code != RF_DECISION_ACTIVE)
@@ -133,7 +135,8 @@ void watch_second(void)
 			check_heartbeat(m);
 		check_watchdogs(m);
 		check_replies(m);
-		worker_second(m, seen.peace);
+		if (!test_env->pool)
+			worker_second(m, seen.peace);
 	}
 	seen.peace = fault_free;
 }
@@ -208,6 +211,7 @@ void watch_fault_free_period(void)
 void watch_result(struct result *r)
 {
 	r->leaderless_ms = seen.worst / RF_MS_NS;
+	r->evictions = seen.evictions;
 	r->descriptors = seen.grown.descriptors;
 	r->children = seen.grown.children;
 	if (seen.heap_first)
