@@ -13,6 +13,7 @@ _TABLE: list[tuple[str, str]] = [
     # Shared code. fence/ and tools/ use nothing else of daemon/.
     ("daemon/lib/format", ""),
     ("daemon/lib/sys", ""),
+    ("daemon/lib/cache", ""),
     ("daemon/lib", "daemon/lib/sys"),
     ("daemon/lib/status", ""),
     ("daemon/lib/log", "format"),
@@ -34,7 +35,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/hooks", "faults"),
     ("daemon/storage", "node control"),
     ("daemon/state", "control hooks"),
-    ("daemon/locks", "node control"),
+    ("daemon/locks", "node control lib/cache"),
     ("daemon/metrics", "storage state watchdog locks"),
     ("daemon/restart", "state watchdog locks"),
     ("daemon/reload", "storage restart"),
@@ -48,7 +49,7 @@ _TABLE: list[tuple[str, str]] = [
     ("fence/dm", ""),
     ("fence/nbdkit", "daemon/lib/area"),
     ("fence/fencer", ""),
-    ("fence/fencer/cache", "fence/fencer daemon/lib/sys"),
+    ("fence/fencer/cache", "fence/fencer daemon/lib/cache daemon/lib/sys"),
     ("fence/fencer/chain", "cache daemon/lib/format"),
     ("fence/fencer/gate", "cache daemon/lib/area daemon/lib/inflight"),
     ("fence/fencer/reservation", "cache daemon/lib/format daemon/lib/array"),
@@ -56,7 +57,7 @@ _TABLE: list[tuple[str, str]] = [
     ("fence/fencer/main.c", "chain gate reservation target"),
 
     # The tools use the on-disk records and the control socket.
-    ("tools/libringfence", ""),
+    ("tools/libringfence", "daemon/lib/cache"),
     ("tools/lvm", "libringfence daemon/lib/format daemon/lib/sys"),
     ("tools/common", "libringfence daemon/lib/format"),
     ("tools/exporter", "common"),

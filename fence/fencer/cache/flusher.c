@@ -11,7 +11,7 @@
 
 #include "daemon/lib/sys/clock.h"
 #include "fence/fencer/driver.h"
-#include "fence/fencer/page_cache.h"
+#include "daemon/lib/cache/page_cache.h"
 #include "flusher.h"
 #include "ringfence/error.h"
 #include "stack.h"

@@ -13,7 +13,7 @@
 #include "cache.h"
 #include "daemon/lib/sys/block.h"
 #include "fence/fencer/driver.h"
-#include "fence/fencer/page_cache.h"
+#include "daemon/lib/cache/page_cache.h"
 
 #define POLL_US 2000u
 #define RETRY_MS 20u

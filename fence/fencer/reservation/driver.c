@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "fence/fencer/multi_device.h"
-#include "fence/fencer/page_cache.h"
+#include "daemon/lib/cache/page_cache.h"
 #include "fence/fencer/params.h"
 #include "daemon/lib/sys/uevents.h"
 #include "pool.h"

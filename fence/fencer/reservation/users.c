@@ -10,7 +10,7 @@
 #include "daemon/lib/sys/block.h"
 #include "fence/fencer/cache/openers.h"
 #include "fence/fencer/cache/stack.h"
-#include "fence/fencer/page_cache.h"
+#include "daemon/lib/cache/page_cache.h"
 #include "host_activity.h"
 #include "ringfence/error.h"
 

@@ -11,7 +11,7 @@ RF_RESERVE_WRAPS := __poll_chk clock_gettime close fcntl fstat ioctl nanosleep o
 # Product files are listed by name, because the simulator replaces some of their neighbours and
 # the mutant build knows only the rules of the reservation driver and the chain.
 $(eval $(call rf_program,rf-sim-reservation,$(call rf_sources,tests/sim/reservation) \
-	$(addprefix fence/fencer/,driver.c multi_device.c page_cache.c params.c) \
+	$(addprefix fence/fencer/,driver.c multi_device.c params.c) daemon/lib/cache/page_cache.c \
 	$(addprefix fence/fencer/chain/,capabilities.c chain.c job.c method.c) \
 	$(addprefix fence/fencer/reservation/,aborts.c acquire.c commands.c device.c drain.c driver.c \
 		monitor.c nvme.c parse.c pool_evict.c pool_lease.c pool_paths.c queue_probe.c scsi.c sessions.c probe.c) \

@@ -1,4 +1,4 @@
-/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Writes back and drops the page cache of a block device. See page_cache.h. */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,10 +1,10 @@
-/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Writes back and drops the page cache of a block device, so that no cached data outlives an
  * epoch.
  */
-#ifndef RF_FENCE_FENCER_PAGE_CACHE_H
-#define RF_FENCE_FENCER_PAGE_CACHE_H
+#ifndef RF_DAEMON_LIB_CACHE_PAGE_CACHE_H
+#define RF_DAEMON_LIB_CACHE_PAGE_CACHE_H
 
 /* All functions that take a path block for as long as the device does, and return 0 or -errno.
  */
