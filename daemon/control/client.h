@@ -110,11 +110,6 @@ struct rf_control {
 bool rf_verb_uses_state(uint32_t verb);
 bool rf_verb_modifies_state(uint32_t verb);
 
-/*
- * Wake the event loop, so that it calls rf_control_dispatch(). The control server calls back
- * into the daemon only from that function.
- */
-void rf_control_wake(struct rf_control *control);
 /* Set the timer to the earliest deadline of all pending requests. */
 void rf_control_arm_timer(struct rf_control *c);
 

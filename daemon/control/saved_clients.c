@@ -47,7 +47,7 @@ bool rf_control_is_idle(const struct rf_control *c)
 void rf_control_save_all_clients(struct rf_control *c)
 {
 	for (const struct client *k = c->client; k < c->client + RF_CONTROL_CLIENTS_MAX; k++)
-		save_client(c, k, !k->waiting_verb && !k->is_disconnected);
+		save_client(c, k, k->run || (!k->waiting_verb && !k->is_disconnected));
 }
 
 int rf_clients_restore(struct rf_control *c)

@@ -123,9 +123,17 @@ static void handle_client_events(struct rf_control *c, struct client *k, uint32_
 
 static void close_disconnected_clients(struct rf_control *c)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		if (c->client[i].fd >= 0 && c->client[i].is_disconnected)
-			rf_client_close(c, &c->client[i]);
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
+		struct client *k = &c->client[i];
+
+		if (k->fd < 0 || !k->is_disconnected)
+			continue;
+		if (!k->run || !c->ops.may_close_session ||
+		    c->ops.may_close_session(c->ops.ctx, i, (uint32_t)k->volume))
+			rf_client_close(c, k);
+		else /* The end of file would make the event loop spin. */
+			epoll_ctl(c->epoll, EPOLL_CTL_DEL, k->fd, NULL);
+	}
 }
 
 /* Handle one batch of epoll events. Returns false if there were none. */

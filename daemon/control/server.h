@@ -150,7 +150,7 @@ struct rf_control_ops {
 	 */
 	void (*devices)(void *ctx, uint32_t volume, rf_control_row_fn row, void *client);
 	/*
-	 * The next three callbacks serve pools. They identify a connection by an index below
+	 * The next four callbacks serve pools. They identify a connection by an index below
 	 * RF_CONTROL_CLIENTS_MAX, and are NULL while the daemon waits for its storage.
 	 *
 	 * Make a connection a session. Returns false if the volume or the ID is invalid.
@@ -161,6 +161,11 @@ struct rf_control_ops {
 	void (*serve_pool_request)(void *ctx, uint32_t client,
 				   const struct rf_ctl_request *request,
 				   const struct rf_ctl_lock_arg *lock);
+	/*
+	 * Return false to keep a disconnected session of the volume, and thus its locks. The
+	 * server repeats the call after rf_control_wake().
+	 */
+	bool (*may_close_session)(void *ctx, uint32_t client, uint32_t volume);
 	/* Discard the session or the pending request after a disconnect or a timeout. */
 	void (*drop_pool_client)(void *ctx, uint32_t client);
 	/*
@@ -185,6 +190,11 @@ int rf_control_open(struct rf_control **control, const char *path, gid_t gid,
 void rf_control_close(struct rf_control *control);
 int rf_control_fd(const struct rf_control *control);
 void rf_control_dispatch(struct rf_control *control);
+/*
+ * Wake the event loop, so that it calls rf_control_dispatch(). The control server calls back
+ * into the daemon only from that function.
+ */
+void rf_control_wake(struct rf_control *control);
 
 /*
  * Describes a change of this node's role for a volume, or a change of the volume's leader. With

@@ -16,7 +16,9 @@
 
 struct rf_lock_session {
 	uint64_t id; /* 0 = the entry is unused. */
-	uint32_t pid, reserved;
+	uint32_t pid;
+	uint16_t reserved;
+	uint16_t is_buffered; /* The session may have left dirty pages on the devices. */
 };
 
 struct rf_lock_owner {

@@ -98,6 +98,10 @@ static void serve_named_pool(struct rf_locks *l, uint32_t client,
 	const uint32_t nodes = l->area->area.super.id.nodes;
 
 	if (q->verb == RF_CTL_LOCK) {
+		for (uint32_t i = 0; q->node & RF_CTL_BUFFERED && i < RF_CONTROL_CLIENTS_MAX;
+		     i++)
+			if (l->arbiter.owners->session[i].id == lock->session)
+				l->arbiter.owners->session[i].is_buffered = true;
 		rf_arbiter_enqueue(&l->arbiter, client, q->epoch, lock);
 		rf_locks_wake(l);
 	} else if (q->verb == RF_CTL_HOLDERS) {

@@ -5,7 +5,20 @@
 
 #include "arbiter.h"
 #include "counters.h"
+#include "daemon/io/helper_client.h"
 #include "locks.h"
+
+struct rf_writeback {
+	struct rf_helper_client helper;
+	struct rf_timer retry; /* Fires after the helper has failed to start. */
+	char reply;
+	/* The progress for each closed session, by the index of its control connection. */
+	enum {
+		RF_WRITEBACK_NONE,
+		RF_WRITEBACK_NEEDED,
+		RF_WRITEBACK_RUNNING
+	} state[RF_CONTROL_CLIENTS_MAX];
+};
 
 struct rf_locks {
 	struct area_state *area;
@@ -15,6 +28,7 @@ struct rf_locks {
 	struct rf_timer timer; /* Runs the arbiter outside the steps of the core. */
 	struct rf_lock_counters counters;
 	struct rf_lock_listing *listing;
+	struct rf_writeback writeback;
 	bool has_checked_sessions;
 	/* For each control connection, the eviction that it waits for; node 0 = none. */
 	struct rf_awaited_eviction {
@@ -59,6 +73,14 @@ void rf_locks_send_result(const struct rf_locks *l, uint32_t client, int error, 
 /* Count, log and send the outcome of a LOCK request. */
 void rf_locks_report_outcome(void *locks, uint32_t client, const struct rf_ctl_lock_arg *lock,
 			     const struct rf_lock_outcome *outcome);
+
+/* ---- writeback.c ---- */
+
+/*
+ * Return true if the locks of a session whose program has exited may be released. Otherwise
+ * start to write back its dirty pages, and wake the control server afterwards.
+ */
+bool rf_writeback_is_done(struct rf_locks *l, uint32_t client);
 
 /* ---- listing.c ---- */
 

@@ -215,6 +215,13 @@ struct rf_ctl_work_arg {
 #define RF_CTL_LOCK_WAIT 0x4u
 #define RF_CTL_LOCK_LOCAL 0x8u /* HOLDERS lists the sessions and orphans of this host. */
 
+/*
+ * In request.node of a LOCK request, this flag marks the session as a user of the page cache.
+ * If it closes without an unlock, the daemon writes the cache back before it releases the
+ * locks.
+ */
+#define RF_CTL_BUFFERED 0x1u
+
 struct rf_ctl_lock_arg {
 	__u64 session;
 	__u16 mode;   /* RF_MODE_* */

@@ -5,7 +5,7 @@
 
 lab_use pool
 declare -A CLIENT_PID CLIENT_IN CLIENT_OUT
-SHARED=1 EXCLUSIVE=2 PERSISTENT=1 ADOPT=2 LOCAL=1
+SHARED=1 EXCLUSIVE=2 PERSISTENT=1 ADOPT=2 WAIT=4 BUFFERED=16 LOCAL=1
 
 # client_start CLIENT NODE: open a session on the node.
 client_start() {

@@ -10,6 +10,7 @@
  *   holders NAME [FLAGS]            Print NODE:MODE for each holder. For "*", print the count.
  *   pools                           Describe the pools.
  *   await-loss                      Wait until the session has lost its locks.
+ *   isolation MS                    Set the isolation timeout of the session.
  *   contend DIRECTORY               Lock and unlock in threads until DIRECTORY/stop exists.
  *   time NAME                       Print the median microseconds of a lock and an unlock.
  */
@@ -168,6 +169,10 @@ static int run_line(const char *line)
 		return print_pools();
 	if (!strcmp(verb, "await-loss"))
 		return await_loss();
+	if (!strcmp(verb, "isolation")) {
+		ringfence_pool_set_isolation_timeout(session, atoi(name));
+		return 0;
+	}
 	if (!strcmp(verb, "contend"))
 		return contend(name);
 	return strcmp(verb, "time") ? -ENOSYS : print_times(name);

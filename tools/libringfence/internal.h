@@ -23,8 +23,14 @@ struct ringfence {
 	int run_fd;
 	/* Holds the ID of a session in a pool, or 0 for an ordinary volume. */
 	uint64_t session;
-	/* Is true for a host lease that only the daemon can end. It needs no timer. */
+	/* Is true for a host lease that only the daemon or the isolation timeout can end. */
 	bool never_expires;
+	struct rfl_isolation {
+		bool is_limited;
+		uint64_t timeout_ns; /* 0 = three lease times. */
+		/* Holds the last time at which the host would have noticed an eviction. */
+		uint64_t contact_ns;
+	} isolation;
 	int timer, epoll;
 	bool held, lost;
 	/*
@@ -94,5 +100,12 @@ int rfl_exit_code_to_errno(uint32_t code);
 long long rfl_ms_until(uint64_t end_ns);
 /* Works like ringfence_check(), but always queries the daemon. */
 int rfl_check_now(struct ringfence *r);
+/* Makes ringfence_fd() readable at a CLOCK_BOOTTIME time; 0 = never. */
+void rfl_arm_timer(struct ringfence *r, uint64_t at_ns);
+
+/* Implements ringfence_pool_set_isolation_timeout() for a lease that never expires. */
+void rfl_isolation_set_timeout(struct ringfence *r, int timeout_ms);
+/* Queries the daemon if that is due. Returns why the timeout has expired, or NULL. */
+const char *rfl_isolation_check(struct ringfence *r);
 
 #endif

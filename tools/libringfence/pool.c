@@ -10,8 +10,7 @@
 #include "pool.h"
 #include "ringfence/error.h"
 
-/* These bound the interval at which a waiting program retries. Each retry writes to the disks.
- */
+/* These bound the interval between the attempts of a request that the daemon does not queue. */
 #define RETRY_MIN_MS 8
 #define RETRY_MAX_MS 512
 
@@ -72,17 +71,16 @@ int ringfence_pool_open(struct ringfence_pool **session, const char *name, const
 			int timeout_ms, struct ringfence_failure *failure)
 {
 	struct rf_ctl_pool pool;
-	struct ringfence_pool *s;
-	int rc = rfl_pool_find(socket, name, &pool, failure);
+	struct ringfence_pool *s = calloc(1, sizeof(*s));
+	int rc;
 
 	*session = NULL;
-	if (rc)
-		return rc;
-	s = calloc(1, sizeof(*s));
 	if (!s)
 		return rfl_pool_fail(failure, -ENOMEM, RFL_NO_MEMORY_TEXT);
 	pthread_mutex_init(&s->mutex, NULL);
-	rc = connect_session(s, name, socket, failure);
+	rc = rfl_pool_find(s, socket, name, &pool, failure);
+	if (!rc)
+		rc = connect_session(s, name, socket, failure);
 	if (!rc)
 		rc = await_host_lease(s, &pool, timeout_ms, failure);
 	if (rc)
@@ -98,6 +96,7 @@ void ringfence_pool_close(struct ringfence_pool *s)
 		return;
 	ringfence_close(s->lease);
 	pthread_mutex_destroy(&s->mutex);
+	free(s->at_open.row);
 	free(s);
 }
 
@@ -123,20 +122,42 @@ int ringfence_pool_check(struct ringfence_pool *s, struct ringfence_failure *fai
 	return is_valid;
 }
 
-/* Sends a LOCK request. If `waits` is true, repeats it after each conflict until `until_ns`. */
-static int call_until_free(struct rfl_pool_call *c, bool waits, uint64_t until_ns,
-			   struct ringfence_failure *cause)
+void ringfence_pool_set_isolation_timeout(struct ringfence_pool *s, int timeout_ms)
 {
+	pthread_mutex_lock(&s->mutex);
+	if (s->lease->never_expires)
+		rfl_isolation_set_timeout(s->lease, timeout_ms);
+	pthread_mutex_unlock(&s->mutex);
+}
+
+/*
+ * Sends a LOCK request. If `waits` is true, the daemon queues it until `until_ns`. A daemon
+ * whose control socket is nearly full refuses that, and a daemon of an earlier release reports
+ * the conflict at once. The request is then repeated.
+ */
+static int call_until_free(struct ringfence_pool *s, struct rfl_pool_call *c, bool waits,
+			   uint64_t until_ns, struct ringfence_failure *cause)
+{
+	c->queue_until_ns = waits ? until_ns : 0;
 	for (int delay_ms = RETRY_MIN_MS;; delay_ms *= delay_ms < RETRY_MAX_MS ? 2 : 1) {
 		int rc = rfl_pool_call(c, cause);
 		long long left_ms = rfl_ms_until(until_ns);
 		/* The jitter keeps the waiting hosts from retrying at the same moment. */
 		int ms = delay_ms - (int)(rf_ctl_now_ns() / 1000 % (unsigned)(delay_ms / 2));
+		const bool retries = waits && (rc == -EAGAIN || rc == -EHOSTDOWN);
 
-		if (!waits || !left_ms || (rc != -EAGAIN && rc != -EHOSTDOWN))
+		/* The lock may be free, and a request that does not wait has priority. */
+		if (rc == -EBUSY && c->queue_until_ns) {
+			c->queue_until_ns = 0;
+			continue;
+		}
+		if (!left_ms || (!retries && rc != -EBUSY))
 			return rc;
+		if (rc == -EBUSY && !ringfence_pool_check(s, cause))
+			return -ESTALE;
 		poll(NULL, 0, left_ms > 0 && left_ms < ms ? (int)left_ms : ms);
-		c->lock.flags |= RF_CTL_LOCK_WAIT;
+		c->queue_until_ns = waits ? until_ns : 0;
+		c->lock.flags |= retries ? RF_CTL_LOCK_WAIT : 0;
 		c->rows = 0;
 	}
 }
@@ -144,20 +165,28 @@ static int call_until_free(struct rfl_pool_call *c, bool waits, uint64_t until_n
 static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfence_mode mode,
 			 unsigned flags, int timeout_ms, struct ringfence_failure *failure)
 {
+	const bool is_buffered = flags & RINGFENCE_LOCK_BUFFERED && s->has_devices;
 	struct rfl_pool_call c = {
 		.socket = s->lease->path,
-		.request = {.verb = RF_CTL_LOCK, .epoch = s->lease->epoch},
+		.request = {.verb = RF_CTL_LOCK,
+			    .node = is_buffered ? RF_CTL_BUFFERED : 0,
+			    .epoch = s->lease->epoch},
 		.lock = {.session = s->lease->session,
 			 .mode = (uint16_t)mode,
-			 .flags = (uint16_t)(flags & ~RINGFENCE_LOCK_WAIT)},
+			 .flags = (uint16_t)(flags &
+					     ~(RINGFENCE_LOCK_WAIT | RINGFENCE_LOCK_BUFFERED))},
 		.until_ns = rfl_deadline_after(
 			timeout_ms < 0 ? -1 : (long long)timeout_ms + RF_CTL_REPLY_TIMEOUT_MS)};
 	struct ringfence_failure cause;
 	int rc = rfl_pool_set_names(&c, s->lease->volume, name, failure);
 
+	if (!rc && s->is_buffered && mode != RINGFENCE_EXCLUSIVE)
+		rc = rfl_pool_flush(s, RF_LUN_CACHE_WRITE_BACK, failure);
 	if (rc)
 		return rc;
-	rc = call_until_free(&c, flags & RINGFENCE_LOCK_WAIT, rfl_deadline_after(timeout_ms),
+	if (is_buffered)
+		s->is_buffered = true;
+	rc = call_until_free(s, &c, flags & RINGFENCE_LOCK_WAIT, rfl_deadline_after(timeout_ms),
 			     &cause);
 	if (rc)
 		rfl_pool_fail(failure, rc, "%s: Failed to %s \"%s\": %s", s->lease->volume,
@@ -165,6 +194,8 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 	if (rc && failure && c.rows && c.row->h.kind == RF_CTL_ROW_HOLDER)
 		failure->holder = rfl_convert_holder(&c.row->holder);
 	free(c.row);
+	if (!rc && is_buffered)
+		rc = rfl_pool_flush(s, RF_LUN_CACHE_DROP, failure);
 	/* A reply can arrive late, so a grant counts only if the lease is still valid. */
 	if (!rc && mode != RINGFENCE_UNLOCKED && !ringfence_pool_check(s, failure))
 		return -ESTALE;
@@ -175,7 +206,8 @@ int ringfence_lock(struct ringfence_pool *s, const char *name, enum ringfence_mo
 		   unsigned flags, int timeout_ms, struct ringfence_failure *failure)
 {
 	if ((mode != RINGFENCE_SHARED && mode != RINGFENCE_EXCLUSIVE) ||
-	    flags & ~(RINGFENCE_LOCK_PERSISTENT | RINGFENCE_LOCK_ORPHAN | RINGFENCE_LOCK_WAIT))
+	    flags & ~(RINGFENCE_LOCK_PERSISTENT | RINGFENCE_LOCK_ORPHAN | RINGFENCE_LOCK_WAIT |
+		      RINGFENCE_LOCK_BUFFERED))
 		return rfl_pool_fail(failure, -EINVAL, "%s: Invalid lock mode or flags.",
 				     s->lease->volume);
 	return set_lock_mode(s, name, mode, flags, timeout_ms, failure);

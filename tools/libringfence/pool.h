@@ -5,17 +5,12 @@
 
 #include <pthread.h>
 
+#include "daemon/lib/cache/lun_cache.h"
 #include "internal.h"
 
 /* Limits how often a request is sent if the daemon exits before it replies. */
 #define RFL_RESTARTS_MAX 16
 #define RFL_NO_MEMORY_TEXT "Failed to query ringfenced: Cannot allocate memory."
-
-struct ringfence_pool {
-	/* Follows this host's lease. Its path, name, epoch and session ID never change. */
-	struct ringfence *lease;
-	pthread_mutex_t mutex; /* Protects the other fields of `lease`. */
-};
 
 /* Holds one request for a pool, and the rows of its reply. */
 struct rfl_pool_call {
@@ -23,6 +18,8 @@ struct rfl_pool_call {
 	struct rf_ctl_request request;
 	struct rf_ctl_lock_arg lock;
 	uint64_t until_ns; /* Holds the deadline for the reply, or UINT64_MAX. */
+	/* Holds the time until which the daemon may queue a LOCK request; 0 = do not wait. */
+	uint64_t queue_until_ns;
 	struct rf_ctl_result result;
 	/* Each reply appends its rows to this array. The caller frees it. */
 	union rfl_pool_row {
@@ -34,6 +31,15 @@ struct rfl_pool_call {
 	} * row;
 	size_t rows, capacity;
 	bool is_out_of_memory;
+};
+
+struct ringfence_pool {
+	/* Follows this host's lease. Its path, name, epoch and session ID never change. */
+	struct ringfence *lease;
+	pthread_mutex_t mutex;        /* Protects the other fields of `lease`. */
+	struct rfl_pool_call at_open; /* Holds the list of pools when the session was opened. */
+	bool has_devices;
+	_Atomic bool is_buffered; /* A request had the flag RINGFENCE_LOCK_BUFFERED. */
 };
 
 /* Stores a message in `failure` unless that is NULL, and returns `error`. */
@@ -49,9 +55,18 @@ int rfl_pool_set_names(struct rfl_pool_call *call, const char *pool, const char 
 		       struct ringfence_failure *failure);
 /* Sends a request, and repeats it if the daemon restarts. Returns 0 or -errno. */
 int rfl_pool_call(struct rfl_pool_call *call, struct ringfence_failure *failure);
-/* Gets the description of one pool from the daemon. Returns 0 or -errno. */
-int rfl_pool_find(const char *socket, const char *pool, struct rf_ctl_pool *out,
-		  struct ringfence_failure *failure);
+/*
+ * Gets the description of one pool from the daemon, and stores the reply in the session.
+ * Returns 0 or -errno.
+ */
+int rfl_pool_find(struct ringfence_pool *session, const char *socket, const char *pool,
+		  struct rf_ctl_pool *out, struct ringfence_failure *failure);
+/*
+ * Flushes the page cache of the session's devices. Returns 0, -EREMOTEIO if a device fails, or
+ * another -errno if the daemon does not answer.
+ */
+int rfl_pool_flush(const struct ringfence_pool *session, enum rf_lun_cache_action action,
+		   struct ringfence_failure *failure);
 bool rfl_pool_is_enforced(const struct rf_ctl_pool *pool);
 struct ringfence_holder rfl_convert_holder(const struct rf_ctl_holder *row);
 

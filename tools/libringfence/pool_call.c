@@ -99,6 +99,9 @@ static int exchange_packets(struct rfl_pool_call *c, struct rf_ctl_done *done)
 
 	if (fd < 0)
 		return fd;
+	/* In a LOCK request, the cursor holds the time to wait. A cast of -1 means no limit. */
+	if (c->request.verb == RF_CTL_LOCK)
+		c->lock.cursor = (uint32_t)rfl_ms_until(c->queue_until_ns);
 	rc = rf_ctl_send(fd, &c->request, &c->lock,
 			 c->request.verb == RF_CTL_POOLS ? 0 : sizeof(c->lock));
 	if (!rc)

@@ -6,6 +6,7 @@
 
 #include "pool.h"
 #include "ringfence/drivers.h"
+#include "ringfence/error.h"
 
 /* Limits the wait for one part of a list that the daemon reads from the quorum disks. */
 #define HOLDERS_TIMEOUT_MS 60000
@@ -17,17 +18,53 @@ static int query_pools(struct rfl_pool_call *c, struct ringfence_failure *failur
 	return rfl_pool_call(c, failure);
 }
 
-int rfl_pool_find(const char *socket, const char *pool, struct rf_ctl_pool *out,
-		  struct ringfence_failure *failure)
+/* Returns the index of a pool's POOL row, or the number of rows. Its DEVICE rows follow it. */
+static size_t find_pool_row(const struct rfl_pool_call *c, const char *pool)
 {
-	struct rfl_pool_call c = {.socket = socket};
-	int rc = query_pools(&c, failure);
+	size_t i = 0;
 
-	memset(out, 0, sizeof(*out));
-	for (size_t i = 0; i < c.rows; i++)
-		if (c.row[i].h.kind == RF_CTL_ROW_POOL && !strcmp(c.row[i].pool.name, pool))
-			*out = c.row[i].pool;
-	free(c.row);
+	while (i < c->rows &&
+	       (c->row[i].h.kind != RF_CTL_ROW_POOL || strcmp(c->row[i].pool.name, pool)))
+		i++;
+	return i;
+}
+
+/* The daemon is queried each time, because `ringfence reload` can add a LUN. */
+int rfl_pool_flush(const struct ringfence_pool *s, enum rf_lun_cache_action action,
+		   struct ringfence_failure *failure)
+{
+	struct rfl_pool_call current = {.socket = s->lease->path};
+	int rc = query_pools(&current, failure);
+	const struct rfl_pool_call *c = rc ? &s->at_open : &current;
+
+	for (size_t i = find_pool_row(c, s->lease->volume) + 1;
+	     i < c->rows && c->row[i].h.kind == RF_CTL_ROW_DEVICE; i++) {
+		const char *path = c->row[i].device.path;
+		int error = rf_lun_cache_flush(path, action);
+
+		if (error)
+			rc = rfl_pool_fail(
+				failure, -EREMOTEIO,
+				"%s: Failed to flush the page cache: %s. Buffered writes "
+				"may be lost. Check the device and its paths.",
+				path, rf_error_text(-error));
+	}
+	free(current.row);
+	return rc;
+}
+
+int rfl_pool_find(struct ringfence_pool *s, const char *socket, const char *pool,
+		  struct rf_ctl_pool *out, struct ringfence_failure *failure)
+{
+	struct rfl_pool_call *c = &s->at_open;
+	size_t i;
+	int rc;
+
+	c->socket = socket;
+	rc = query_pools(c, failure);
+	i = find_pool_row(c, pool);
+	*out = i < c->rows ? c->row[i].pool : (struct rf_ctl_pool){0};
+	s->has_devices = i + 1 < c->rows && c->row[i + 1].h.kind == RF_CTL_ROW_DEVICE;
 	if (rc || out->node)
 		return rc;
 	return rfl_pool_fail(failure, -ENODEV,

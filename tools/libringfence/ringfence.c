@@ -118,7 +118,7 @@ int rfl_query_daemon(struct ringfence *r, struct rf_ctl_request *q,
 	return rc;
 }
 
-static void arm_lease_timer(struct ringfence *r, uint64_t at_ns)
+void rfl_arm_timer(struct ringfence *r, uint64_t at_ns)
 {
 	struct itimerspec t = {
 		.it_value = {(time_t)(at_ns / 1000000000u), (long)(at_ns % 1000000000u)}};
@@ -140,7 +140,7 @@ static void schedule_lease_query(struct ringfence *r)
 	if (left && r->next_query_ns > r->deadline_ns)
 		r->next_query_ns = r->deadline_ns;
 	if (!r->lost && !r->never_expires)
-		arm_lease_timer(r, r->next_query_ns);
+		rfl_arm_timer(r, r->next_query_ns);
 }
 
 static int mark_lease_lost(struct ringfence *r, const char *why)
@@ -149,12 +149,18 @@ static int mark_lease_lost(struct ringfence *r, const char *why)
 		rfl_fail(r, 0, "%s: This host has lost its locks. %s", r->volume, why);
 	else if (!r->lost)
 		rfl_fail(r, 0, "%s: %s", r->volume, why);
+	/* The array fences such a host, and a new daemon waits one lease time before it joins.
+	 */
+	if (!r->lost && r->never_expires) {
+		r->is_enforced = true;
+		r->deadline_ns = rf_ctl_now_ns() + r->longest_lease_ns / 2;
+	}
 	r->lost = true;
 	/*
 	 * Make the timerfd expire immediately. This keeps ringfence_fd() readable, so that the
 	 * application's poll() wakes up and notices the lost leadership.
 	 */
-	arm_lease_timer(r, 1);
+	rfl_arm_timer(r, 1);
 	return 0;
 }
 
@@ -241,6 +247,7 @@ int rfl_check_now(struct ringfence *r)
 int ringfence_check(struct ringfence *r)
 {
 	union rf_ctl_packet p;
+	const char *cause;
 	int rc = 0;
 
 	if (!r->held || r->lost)
@@ -256,6 +263,11 @@ int ringfence_check(struct ringfence *r)
 	if (rc < 0) {
 		r->is_final = true;
 		return mark_lease_lost(r, "The connection to the daemon was lost");
+	}
+	cause = rfl_isolation_check(r);
+	if (cause) {
+		r->is_final = true;
+		return mark_lease_lost(r, cause);
 	}
 	*r->error = 0;
 	return r->never_expires || rf_ctl_now_ns() < r->next_query_ns ? 1 : rfl_check_now(r);
@@ -410,7 +422,7 @@ int ringfence_release(struct ringfence *r)
 		q.timeout_ms = RFL_RESTART_TIMEOUT_MS;
 	r->held = r->lost = false;
 	r->deadline_ns = 0;
-	arm_lease_timer(r, 0);
+	rfl_arm_timer(r, 0);
 	if (query_on_connection(r, r->run_fd, &q, &(struct rfl_query){0}))
 		close_run_connection(
 			r); /* The release request failed, so close the connection. The daemon

@@ -1,0 +1,108 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Writes back the page cache for a session that closes while it holds buffered locks (rule
+ * LOCK_WRITEBACK). A program that unlocks does this itself, but a killed program cannot.
+ *
+ * One helper process serves all sessions that had closed when it started. The sessions stay in
+ * the checkpoint until then, so a restarted daemon repeats the writeback.
+ */
+#include <unistd.h>
+
+#include "daemon/lib/cache/lun_cache.h"
+#include "service.h"
+
+#define RETRY_NS 100000000ull
+
+/* A write error is reported only once, so this loop repeats only while a device is unusable. */
+static void write_back_pool(void *locks, int socket)
+{
+	const struct rf_locks *l = locks;
+	const struct rf_config *c = &l->area->daemon->config;
+	const struct rf_config_volume *v = &c->volume[l->lease];
+
+	for (uint32_t i = 0; i < v->devices; i++)
+		while (rf_lun_cache_flush(rf_config_device(c, v, i), RF_LUN_CACHE_WRITE_BACK))
+			usleep(RETRY_NS / 1000);
+	rf_packet_send(socket, "", 1, NULL, 0);
+}
+
+static void on_writeback_done(void *locks, const struct rf_helper_request *request,
+			      int fd[RF_HELPER_FDS])
+{
+	struct rf_locks *l = locks;
+
+	(void)request;
+	(void)fd;
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (l->writeback.state[i] == RF_WRITEBACK_RUNNING)
+			l->arbiter.owners->session[i].is_buffered = false;
+}
+
+static void on_writeback_exit(void *locks, bool had_pending)
+{
+	(void)had_pending;
+	rf_control_wake(((struct rf_locks *)locks)->area->daemon->control);
+}
+
+static void on_writeback_retry(struct rf_timer *timer, uint64_t now_ns)
+{
+	(void)now_ns;
+	on_writeback_exit(timer->owner, false);
+}
+
+static void start_writeback(struct rf_locks *l)
+{
+	static const struct rf_helper_ops ops = {.on_reply = on_writeback_done,
+						 .on_exit = on_writeback_exit};
+	struct rf_writeback *w = &l->writeback;
+	struct rf_loop *loop = l->area->daemon->loop;
+
+	if (!w->helper.ops) {
+		w->helper = (struct rf_helper_client){
+			.ops = &ops, .ctx = l, .reply = &w->reply, .reply_bytes = 1};
+		w->retry = (struct rf_timer){.fire = on_writeback_retry, .owner = l};
+		rf_helper_client_attach(&w->helper, loop);
+	}
+	if (rf_helper_client_start(&w->helper, "ringfence-sync", write_back_pool, l)) {
+		rf_loop_set_timer(loop, &w->retry, rf_loop_clock_ns() + RETRY_NS);
+		return;
+	}
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (w->state[i] == RF_WRITEBACK_NEEDED)
+			w->state[i] = RF_WRITEBACK_RUNNING;
+}
+
+static bool has_buffered_locks(const struct rf_locks *l, uint32_t client)
+{
+	const struct rf_lock_owners *t = l->arbiter.owners;
+
+	/* When the lease ends, the fencer writes the cache back. */
+	if (!t->session[client].is_buffered || !rf_locks_get_epoch(l))
+		return false;
+	for (const struct rf_lock_owner *o = t->owner; o < t->owner + t->end; o++)
+		if (o->mode != RF_MODE_NONE && o->session == t->session[client].id)
+			return true;
+	return false;
+}
+
+bool rf_writeback_is_done(struct rf_locks *l, uint32_t client)
+{
+	struct rf_writeback *w = &l->writeback;
+
+	if (!has_buffered_locks(l, client)) {
+		w->state[client] = RF_WRITEBACK_NONE;
+		return true;
+	}
+	if (w->state[client] == RF_WRITEBACK_NONE)
+		w->state[client] = RF_WRITEBACK_NEEDED;
+	if (!rf_helper_client_is_running(&w->helper))
+		start_writeback(l);
+	return false;
+}
+
+bool rf_locks_may_close_session(void *daemon, uint32_t client, uint32_t volume)
+{
+	struct rf_locks *l = ((struct daemon *)daemon)->volume_state[volume].area_state->locks;
+
+	return !l || rf_writeback_is_done(l, client);
+}
