@@ -6,6 +6,13 @@
 #include "server.h"
 #include "listen.h"
 
+/* Orders the clients that keep a connection for long. A client can displace a lower rank. */
+enum rf_client_rank {
+	RF_RANK_WAITER = 1, /* A LOCK request that waits in the queue of its lock. */
+	RF_RANK_REQUEST,    /* Any other request that waits for the quorum disks of a pool. */
+	RF_RANK_HOLDER,     /* A release, a session or another subscriber. */
+};
+
 struct client {
 	int fd; /* The connected socket, or -1 if this entry is unused. */
 	bool is_root, watch, run;
@@ -40,6 +47,9 @@ struct client {
 	 */
 	uint32_t waiting_verb;
 	uint32_t wait_volume;
+	enum rf_client_rank rank; /* The rank of the last pool request; 0 = none. */
+	/* True after a request for which libringfence uses a connection only once. */
+	bool is_single_use;
 	/*
 	 * The text " to NAME" for the reply to a HANDOVER request, where NAME is the node that
 	 * the daemon chose as the next leader. It is empty if the client chose the node.
@@ -159,6 +169,12 @@ void rf_client_close(struct rf_control *c, struct client *k);
  * `ringfence run`, and still has enough connections for short requests.
  */
 bool rf_client_can_subscribe(const struct rf_control *c);
+/*
+ * Admit the current request, which will keep its connection for a long time. If too few
+ * connections would remain for short requests, displace a pool request of a lower rank.
+ * Returns false after sending an error.
+ */
+bool rf_client_admit(struct rf_control *c, struct client *k);
 /* Accept one pending connection, or reject it with an error message that gives the reason. */
 void rf_client_accept(struct rf_control *c);
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Limits the number of connections to the control socket. Some programs leak connections, and
- * `ringfence events` and `ringfence run` stay connected for days. These connections must not
- * lock out clients with short requests. A rejected client receives an error message with the
- * reason.
+ * `ringfence events`, `ringfence run` and lock requests can stay connected for days. These
+ * connections must not lock out clients with short requests. A rejected client receives an
+ * error message with the reason.
  */
 #include <errno.h>
 #include <string.h>
@@ -19,6 +19,9 @@
 #define SEND_BUFFER_BYTES (4 << 20)
 /* This number of connections is reserved for root. */
 #define ROOT_RESERVED_SLOTS 8u
+/* This number of connections is never used by subscribers and pending pool requests together.
+ */
+#define SHORT_REQUEST_SLOTS 16u
 /*
  * A control client counts as idle after this time without a request, and may then be
  * disconnected at the connection limit. Normal clients send a request within a second of
@@ -55,6 +58,44 @@ bool rf_client_can_subscribe(const struct rf_control *c)
 	return subscribers < RF_CONTROL_SUBSCRIBERS_MAX;
 }
 
+static enum rf_client_rank get_request_rank(const struct rf_control *c)
+{
+	struct rf_ctl_lock_arg lock;
+
+	if (c->request.q.verb != RF_CTL_LOCK)
+		return rf_verb_uses_pool(c->request.q.verb) ? RF_RANK_REQUEST : RF_RANK_HOLDER;
+	memcpy(&lock, c->request.data, sizeof(lock));
+	return lock.mode == RF_MODE_NONE ? RF_RANK_HOLDER
+	       : lock.cursor             ? RF_RANK_WAITER
+					 : RF_RANK_REQUEST;
+}
+
+bool rf_client_admit(struct rf_control *c, struct client *k)
+{
+	struct client *last = k;
+	uint32_t used = 0;
+
+	k->rank = get_request_rank(c);
+	for (struct client *o = c->client; o < c->client + RF_CONTROL_CLIENTS_MAX; o++) {
+		const bool is_pending =
+			rf_verb_uses_pool(o->waiting_verb) && !o->is_disconnected;
+
+		used += o->watch || o->run || is_pending;
+		/* The newest request of a rank has the least to lose in the queue. */
+		if (is_pending &&
+		    (o->rank < last->rank ||
+		     (o->rank == last->rank && o->last_request_ns > last->last_request_ns)))
+			last = o;
+	}
+	if (used < RF_CONTROL_CLIENTS_MAX - SHORT_REQUEST_SLOTS)
+		return true;
+	rf_client_send_done(last, RF_EXIT_AGAIN,
+			    "ringfenced has too many clients that wait for locks or for the "
+			    "quorum disks. Try again later.");
+	last->is_disconnected = true;
+	return last != k;
+}
+
 static struct client *find_free_client(struct rf_control *c, bool root)
 {
 	struct client *found = NULL;
@@ -72,7 +113,7 @@ static struct client *find_free_client(struct rf_control *c, bool root)
 static bool is_client_idle(const struct client *k, uint64_t now_ns)
 {
 	return k->fd >= 0 && !k->watch && !k->run && !k->waiting_verb && !k->is_deferred &&
-	       now_ns - k->last_request_ns >= IDLE_TIMEOUT_NS;
+	       (k->is_single_use || now_ns - k->last_request_ns >= IDLE_TIMEOUT_NS);
 }
 
 /*

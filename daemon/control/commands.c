@@ -7,10 +7,10 @@
 #include "client.h"
 #include "ringfence/error.h"
 
-static bool check_subscriber_limit(const struct rf_control *c, struct client *k)
+static bool check_subscriber_limit(struct rf_control *c, struct client *k)
 {
 	if (rf_client_can_subscribe(c))
-		return true;
+		return rf_client_admit(c, k);
 	rf_client_send_done(
 		k, RF_EXIT_AGAIN,
 		"ringfenced already has the maximum of %u subscribed clients, such as "
@@ -228,6 +228,7 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 		k->is_disconnected = true;
 		return;
 	}
+	k->is_single_use = rf_verb_uses_pool(q->verb) || q->verb == RF_CTL_VOLUME;
 	if (rf_verb_uses_state(q->verb)) {
 		rf_client_serve_state_request(c, k, q, data_bytes);
 		return;
@@ -272,7 +273,8 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 		serve_pause(c, k, q);
 		break;
 	default:
-		rf_client_serve_pool_request(c, k, q, data_bytes);
+		if (q->verb == RF_CTL_POOLS || rf_client_admit(c, k))
+			rf_client_serve_pool_request(c, k, q, data_bytes);
 		break;
 	}
 }

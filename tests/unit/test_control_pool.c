@@ -107,6 +107,54 @@ static void timeout_and_disconnect_cancel_request(void **state)
 	assert_int_equal(dropped, 2);
 }
 
+/* Sends a LOCK request that the mock daemon leaves pending. Returns the connection. */
+static int open_pending_lock(uint16_t mode, uint32_t wait_ms)
+{
+	struct rf_ctl_request q = control_init_request(RF_CTL_LOCK, "a");
+	const struct rf_ctl_lock_arg lock = {.name = "lv", .mode = mode, .cursor = wait_ms};
+	int fd = control_open_client();
+
+	q.timeout_ms = 3600000;
+	assert_int_equal(rf_ctl_send(fd, &q, &lock, sizeof(lock)), 0);
+	rf_control_dispatch(control);
+	return fd;
+}
+
+static void expect_displaced(int fd)
+{
+	assert_int_equal(control_next(fd), RF_CTL_DONE);
+	assert_int_equal(got.done.code, RF_EXIT_AGAIN);
+	assert_int_equal(control_next(fd), 0);
+	close(fd);
+}
+
+static void waiters_yield_to_other_clients(void **state)
+{
+	enum { LIMIT = RF_CONTROL_CLIENTS_MAX - 16 };
+	int fd[RF_CONTROL_CLIENTS_MAX];
+
+	(void)state;
+	close(open_pool_client());
+	control->ops.drop_pool_client = NULL;
+	for (int i = 0; i < LIMIT; i++)
+		fd[i] = open_pending_lock(RF_MODE_EXCLUSIVE, UINT32_MAX);
+	expect_displaced(open_pending_lock(RF_MODE_EXCLUSIVE, UINT32_MAX));
+
+	fd[LIMIT] = open_pending_lock(RF_MODE_EXCLUSIVE, 0);
+	expect_displaced(fd[LIMIT - 1]);
+	fd[LIMIT - 1] = open_pending_lock(RF_MODE_NONE, 0);
+	expect_displaced(fd[LIMIT - 2]);
+	fd[LIMIT - 2] = control_open_client();
+	assert_int_equal(control_code_of(fd[LIMIT - 2], RF_CTL_RUN, "a"), RF_EXIT_YES);
+	expect_displaced(fd[LIMIT - 3]);
+	fd[LIMIT - 3] = control_open_client();
+	assert_int_equal(control_code_of(fd[LIMIT - 3], RF_CTL_STATUS, ""), RF_EXIT_YES);
+	for (int i = 0; i <= LIMIT; i++)
+		control_expect_nothing(fd[i]);
+	for (int i = 0; i <= LIMIT; i++)
+		close(fd[i]);
+}
+
 int main(void)
 {
 #define SERVED(test) cmocka_unit_test_setup_teardown(test, control_setup, control_teardown)
@@ -114,6 +162,7 @@ int main(void)
 		SERVED(invalid_locks_are_rejected),
 		SERVED(other_users_may_only_list),
 		SERVED(timeout_and_disconnect_cancel_request),
+		SERVED(waiters_yield_to_other_clients),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
