@@ -133,6 +133,9 @@ E2E_TESTS := \
 	tests/e2e/takeover-fails.sh \
 	tests/e2e/lock-command.sh \
 	tests/e2e/lock-sessions.sh \
+	tests/e2e/lock-cache.sh \
+	tests/e2e/lock-flock.sh \
+	tests/e2e/lock-isolation.sh \
 	tests/e2e/write-checker.sh \
 	tests/e2e/leaderless-reasons.sh
 

@@ -59,11 +59,16 @@ expect_exit 126 tool 1 run "$LAB_VOLUME" -- "$LAB"
 expect_exit 143 tool 1 run "$LAB_VOLUME" -- sh -c 'kill -TERM $$'
 expect_exit 64 tool 1 run "$LAB_VOLUME"
 expect_exit 105 tool 1 run no-such-volume -- true
-# What it leaves behind is ended with it.
+expect_exit 0 tool 1 run "$LAB_VOLUME" echo -q --help
+expect_output '^-q --help$'
+# A child may finish after the command, but only within --kill-after.
+expect_exit 0 tool 1 run "$LAB_VOLUME" sh -c '(while kill -0 $$; do :; done 2>/dev/null; sleep 0.1; echo complete) &'
+expect_output '^complete$'
 begin=${EPOCHREALTIME//[!0-9]/}
 expect_exit 0 tool 1 run --grace 200ms "$LAB_VOLUME" -- \
 	bash -c "setsid bash -c 'trap \"\" TERM; sleep 60' & echo \$! >$LAB/left"
 [ $((${EPOCHREALTIME//[!0-9]/} - begin)) -lt 5000000 ] || lab_fail "run waited for a stray"
+expect_output "child processes did not finish"
 lab_is_running "$(cat "$LAB/left")" && lab_fail "a stray outlived run"
 
 # Signals are passed on.

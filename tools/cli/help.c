@@ -45,16 +45,12 @@ void help_print_options(const char *heading, const struct opt *options)
 {
 	printf("\n%s:\n", heading);
 	for (const struct opt *o = options; o->name; o++) {
-		/*
-		 * If this entry is an alias, the option that it refers to is the previous entry
-		 * in the table.
-		 */
-		const struct opt *original = o->kind == OPT_ALIAS ? o - 1 : o;
+		const struct opt *original = opt_resolve_alias(o);
 		char synopsis[64];
 		int column;
 
-		snprintf(synopsis, sizeof(synopsis), "  --%s %s", o->name,
-			 original->arg ? original->arg : "");
+		snprintf(synopsis, sizeof(synopsis), "  %s%s %s", o->name[1] ? "--" : "-",
+			 o->name, original->arg ? original->arg : "");
 		column = printf("%-*s", OPTION_COLUMNS, synopsis);
 		if (original == o)
 			print_wrapped(o->help, column);

@@ -145,7 +145,8 @@ static bool store_option_value(const struct opt *o, const char *text)
 {
 	switch (o->kind) {
 	case OPT_FLAG:
-		*(bool *)o->target = true;
+	case OPT_UNSET:
+		*(bool *)o->target = o->kind == OPT_FLAG;
 		return true;
 	case OPT_TEXT:
 		*(const char **)o->target = text;
@@ -211,25 +212,35 @@ static const char *describe_expected_value(enum opt_kind kind)
 	}
 }
 
-static const struct opt *resolve_option_alias(const struct opt *o)
-{
-	return o->kind == OPT_ALIAS ? o - 1 : o;
-}
-
 struct opt_set {
 	const struct opt *opt[OPTS_MAX];
 	struct option longs[OPTS_MAX + 1];
-	unsigned count;
+	char shorts[2 * OPTS_MAX];
+	unsigned count, long_count;
+	unsigned operands_before_program; /* See struct command_handler. */
 };
 
 static void add_options_to_set(struct opt_set *s, const struct opt *o)
 {
 	for (; o && o->name && s->count < OPTS_MAX; o++, s->count++) {
-		s->opt[s->count] = resolve_option_alias(o);
-		s->longs[s->count] = (struct option){
-			o->name, resolve_option_alias(o)->arg ? required_argument : no_argument,
-			NULL, OPT_FIRST + (int)s->count};
+		const int has_arg = opt_resolve_alias(o)->arg ? required_argument : no_argument;
+
+		s->opt[s->count] = o;
+		if (o->name[1])
+			s->longs[s->long_count++] = (struct option){o->name, has_arg, NULL,
+								    OPT_FIRST + (int)s->count};
+		else
+			sprintf(strchr(s->shorts, 0), "%s%s", o->name, has_arg ? ":" : "");
 	}
+}
+
+/* Returns the table entry for a result of getopt_long(), or NULL if there is none. */
+static const struct opt *find_option(const struct opt_set *s, int c)
+{
+	for (unsigned i = 0; i < s->count; i++)
+		if (s->opt[i]->name[1] ? c == OPT_FIRST + (int)i : c == *s->opt[i]->name)
+			return s->opt[i];
+	return NULL;
 }
 
 static int handle_short_option(const struct opt_set *s, int c)
@@ -263,18 +274,18 @@ static int handle_short_option(const struct opt_set *s, int c)
 
 static int handle_option(const struct opt_set *s, int c, const char *value)
 {
-	const struct opt *o;
+	const struct opt *spelling = find_option(s, c), *o;
 
-	if (c < OPT_FIRST)
+	if (!spelling)
 		return handle_short_option(s, c);
-	o = s->opt[c - OPT_FIRST];
+	o = opt_resolve_alias(spelling);
 	if (is_list_repeated(o))
 		return fail(RF_EXIT_USAGE,
 			    "--%s was given twice. Give one list, separated by commas.",
 			    o->name);
 	if (!store_option_value(o, value))
-		return fail(RF_EXIT_BAD_VALUE, "Invalid value for --%s: '%s'. %s %s",
-			    s->longs[c - OPT_FIRST].name, value,
+		return fail(RF_EXIT_BAD_VALUE, "Invalid value for %s%s: '%s'. %s %s",
+			    spelling->name[1] ? "--" : "-", spelling->name, value,
 			    explain_invalid_option(o->kind, value),
 			    describe_expected_value(o->kind));
 	if (o->given)
@@ -292,7 +303,61 @@ static int check_color_option(void)
 		    tool.color);
 }
 
-static int parse_option_set(const struct opt_set *s, const char *shorts, int argc, char **argv)
+/*
+ * Replaces the next argument with -w if it is the --wait of flock(1), which takes a time. In a
+ * line with "--", a separate time would be an operand, because --wait is also a flag.
+ */
+static void respell_flock_wait(const struct opt_set *s, int argc, char **argv)
+{
+	const int next = optind ?: 1;
+	uint32_t ms;
+
+	if (next + 1 >= argc || !find_option(s, 'w'))
+		return;
+	if (!strncmp(argv[next], "--wait=", 7))
+		argv[next] = memcpy(argv[next] + 5, "-w", 2);
+	for (int i = next; i < argc; i++)
+		if (!strcmp(argv[i], "--"))
+			return;
+	if (!strcmp(argv[next], "--wait") && parse_ms(argv[next + 1], true, &ms))
+		argv[next] = (char *)"-w";
+}
+
+/*
+ * Parses the options up to the program that the command runs, and moves the operands directly
+ * before that program. getopt_long() returns each operand as the option 1, because the string
+ * of short options starts with "-".
+ */
+static int parse_up_to_program(const struct opt_set *s, int argc, char **argv)
+{
+	unsigned operands = 0;
+	int c, end = 1, rc = -1;
+
+	tool.has_flock_syntax = true;
+	for (; rc < 0; end = optind) {
+		if (!operands)
+			respell_flock_wait(s, argc, argv);
+		c = getopt_long(argc, argv, s->shorts, s->longs, NULL);
+		if (c == -1 || (c == 1 && operands == s->operands_before_program)) {
+			optind -= c == 1;
+			break;
+		}
+		if (c == 1) {
+			argv[++operands] = optarg;
+			continue;
+		}
+		rc = handle_option(s, c, optarg);
+		if (operands && c != 'c' && strcmp(argv[end], "--command"))
+			tool.has_flock_syntax = false;
+	}
+	if (optind > end)
+		tool.has_flock_syntax = false; /* getopt_long() has skipped a "--". */
+	optind -= (int)operands;
+	memmove(argv + optind, argv + 1, operands * sizeof(*argv));
+	return rc;
+}
+
+static int parse_option_set(const struct opt_set *s, int argc, char **argv)
 {
 	char name[40], *first = argv[0];
 	int c, rc = -1;
@@ -303,8 +368,11 @@ static int parse_option_set(const struct opt_set *s, const char *shorts, int arg
 	argv[0] = name;
 	optind = 0;
 	opterr = 1;
-	while (rc < 0 && (c = getopt_long(argc, argv, shorts, s->longs, NULL)) != -1)
-		rc = handle_option(s, c, optarg);
+	if (s->operands_before_program)
+		rc = parse_up_to_program(s, argc, argv);
+	else
+		while (rc < 0 && (c = getopt_long(argc, argv, s->shorts, s->longs, NULL)) != -1)
+			rc = handle_option(s, c, optarg);
 	argv[0] = first;
 	return rc >= 0 ? rc : check_color_option();
 }
@@ -319,9 +387,9 @@ static int print_tool_version(void)
  * Parses the options and removes them from the arguments. Returns -1 if the command should run,
  * or otherwise the exit status.
  */
-static int consume_options(const struct opt_set *s, const char *shorts, int *argc, char ***argv)
+static int consume_options(const struct opt_set *s, int *argc, char ***argv)
 {
-	int rc = parse_option_set(s, shorts, *argc, *argv);
+	int rc = parse_option_set(s, *argc, *argv);
 
 	*argc -= optind;
 	*argv += optind;
@@ -330,11 +398,11 @@ static int consume_options(const struct opt_set *s, const char *shorts, int *arg
 
 int opt_parse_global(int *argc, char ***argv, void (*usage)(void))
 {
-	struct opt_set s = {.count = 0};
+	struct opt_set s = {.shorts = "+qvhV"};
 	int rc;
 
 	add_options_to_set(&s, global_opts);
-	rc = consume_options(&s, "+qvhV", argc, argv);
+	rc = consume_options(&s, argc, argv);
 	if (rc >= 0 || !help_wanted)
 		return rc;
 	usage();
@@ -344,12 +412,13 @@ int opt_parse_global(int *argc, char ***argv, void (*usage)(void))
 
 int opt_parse(const struct command *c, int *argc, char ***argv)
 {
-	struct opt_set s = {.count = 0};
+	struct opt_set s = {.operands_before_program = c->handler->operands_before_program};
 	int rc;
 
+	strcpy(s.shorts, s.operands_before_program ? "-qvhV" : "qvwhV");
 	add_options_to_set(&s, c->handler->opts);
 	add_options_to_set(&s, global_opts);
-	rc = consume_options(&s, "qvwhV", argc, argv);
+	rc = consume_options(&s, argc, argv);
 	if (rc >= 0)
 		return rc;
 	if (help_wanted) {

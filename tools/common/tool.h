@@ -17,6 +17,7 @@
 /* Selects how an option is parsed and which type its target variable has. */
 enum opt_kind {
 	OPT_FLAG,  /* Takes no argument and sets a bool. */
+	OPT_UNSET, /* Takes no argument and clears a bool. */
 	OPT_TEXT,  /* Stores a string in a const char *. */
 	OPT_LIST,  /* Appends a string to a struct opt_list. The option may be repeated. */
 	OPT_U32,   /* Stores a number in a uint32_t. */
@@ -36,8 +37,8 @@ struct opt_list {
 
 /* Describes one option for both the parser and --help. */
 struct opt {
-	const char *name;
-	const char *arg; /* Holds the argument name that --help shows, or NULL for a flag. */
+	const char *name; /* A name of one letter is a short option. */
+	const char *arg;  /* Holds the argument name that --help shows, or NULL for a flag. */
 	const char *help;
 	enum opt_kind kind;
 	void *target;
@@ -50,6 +51,15 @@ struct opt {
  * that name.
  */
 #define OPT_FORMERLY(former) .name = former, .kind = OPT_ALIAS
+/* Declares another spelling of the preceding option. */
+#define OPT_ALSO OPT_FORMERLY
+
+static inline const struct opt *opt_resolve_alias(const struct opt *o)
+{
+	while (o->kind == OPT_ALIAS)
+		o--;
+	return o;
+}
 
 /*
  * Describes how a subcommand is implemented: its options and the function that runs it. Each
@@ -59,6 +69,11 @@ struct command_handler {
 	const struct opt *opts; /* Is NULL if the command has no options. */
 	/* Runs the command with the arguments that remain after the options. */
 	int (*run)(int argc, char **argv);
+	/*
+	 * If the command runs a program, this is the number of operands before that program.
+	 * All later arguments belong to the program.
+	 */
+	unsigned operands_before_program;
 };
 
 struct command {
@@ -76,6 +91,8 @@ struct tool {
 	const char *color;
 	bool json;
 	bool quiet, verbose;
+	/* Is true if the line has no "--", and no option but -c follows an operand. */
+	bool has_flock_syntax;
 };
 extern struct tool tool;
 

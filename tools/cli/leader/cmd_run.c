@@ -168,7 +168,9 @@ static int run_while_leading(struct run_context *r, char **argv)
 		return fail(RF_EXIT_LEASE_LOST, "%s. The command was not started.",
 			    ringfence_error(r->lease));
 	set_command_environment(r);
-	return launcher_run(r->lease, argv, grace_ms, r->signals);
+	return launcher_run(
+		&(struct launch){.lease = r->lease, .argv = argv, .kill_after_ms = grace_ms},
+		r->signals);
 }
 
 static int run_leader_command(int argc, char **argv)
@@ -190,4 +192,5 @@ static int run_leader_command(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_run = {.opts = opts, .run = run_leader_command};
+const struct command_handler cmd_run = {
+	.opts = opts, .run = run_leader_command, .operands_before_program = 1};

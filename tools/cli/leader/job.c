@@ -20,27 +20,21 @@ int job_become_subreaper(void)
 	return prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) ? -errno : 0;
 }
 
-static void exec_job_command(char **argv, void (*setup)(void *arg), void *arg)
+static void exec_job_command(char **argv, int exec_failure_code)
 {
-	sigset_t none;
 	int error;
 
-	setpgid(0, 0);
 	/*
 	 * Have the kernel kill the user's command when its parent, the supervisor process,
 	 * dies. Normally the main process of `ringfence run` would kill the command in that
 	 * case, but both processes may be killed at once.
 	 */
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	signal(SIGPIPE, SIG_DFL);
-	setup(arg);
 	execvp(argv[0], argv);
 	error = errno;
 	fprintf(stderr, "ringfence %s: Failed to execute %s: %s.\n", tool.command, argv[0],
 		rf_error_text(error));
-	_exit(error == ENOENT ? 127 : 126);
+	_exit(exec_failure_code ?: error == ENOENT ? 127 : 126);
 }
 
 static void format_cgroup_name(char *name, size_t bytes, pid_t starter)
@@ -48,12 +42,13 @@ static void format_cgroup_name(char *name, size_t bytes, pid_t starter)
 	snprintf(name, bytes, "ringfence-run.%d", (int)starter);
 }
 
-int job_start(struct job *j, char **argv, void (*setup)(void *arg), void *arg)
+int job_start(struct job *j, char **argv, pid_t group, int exec_failure_code,
+	      void (*setup)(void *arg), void *arg)
 {
 	char name[64];
 	pid_t pid;
 
-	*j = (struct job){.leader = 0};
+	*j = (struct job){.has_own_group = !group, .has_children = true};
 	format_cgroup_name(name, sizeof(name), getpid());
 	rf_tree_create(&j->tree, name);
 	pid = rf_tree_fork(&j->tree);
@@ -63,9 +58,12 @@ int job_start(struct job *j, char **argv, void (*setup)(void *arg), void *arg)
 		rf_tree_destroy(&j->tree);
 		return -error;
 	}
-	if (!pid)
-		exec_job_command(argv, setup, arg);
-	setpgid(pid, pid);
+	/* Both processes set the group, because either may run first. */
+	setpgid(pid, group);
+	if (!pid) {
+		setup(arg);
+		exec_job_command(argv, exec_failure_code);
+	}
 	j->leader = pid;
 	return 0;
 }
@@ -86,14 +84,15 @@ void job_reap(struct job *j)
 	 * completely. Also check its cgroup, which may contain processes that are no longer
 	 * descendants of this process.
 	 */
-	j->all_exited = pid < 0 && errno == ECHILD && rf_tree_is_empty(&j->tree);
+	j->has_children = pid == 0 || errno != ECHILD;
+	j->all_exited = !j->has_children && rf_tree_is_empty(&j->tree);
 	if (j->all_exited)
 		rf_tree_destroy(&j->tree);
 }
 
 void job_signal(const struct job *j, int sig)
 {
-	pid_t group = j->leader_exited ? 0 : j->leader;
+	pid_t group = j->leader_exited || !j->has_own_group ? 0 : j->leader;
 
 	/*
 	 * First signal the command's whole process group with a single kill(). Then signal each

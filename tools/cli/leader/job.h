@@ -2,9 +2,9 @@
 /*
  * Declares a job, which is a command and all of its descendant processes.
  *
- * The command runs in its own process group. This process adopts orphaned descendants
- * (PR_SET_CHILD_SUBREAPER), so it also finds processes that left the group with setsid(). If a
- * cgroup can be created, the cgroup tracks the processes as well; see
+ * This process adopts orphaned descendants
+ * (PR_SET_CHILD_SUBREAPER), so it also finds processes that left the command's process group.
+ * If a cgroup can be created, the cgroup tracks the processes as well; see
  * daemon/lib/sys/process_tree.h.
  */
 #ifndef RF_TOOLS_CLI_LEADER_JOB_H
@@ -17,8 +17,10 @@
 
 struct job {
 	struct rf_tree tree;
-	/* Holds the PID of the command, which is also its process group ID. */
-	pid_t leader;
+	pid_t leader;       /* Holds the PID of the command. */
+	bool has_own_group; /* Is true if `leader` is also the ID of the command's process
+			       group. */
+	bool has_children;  /* Is true while this process has a child. */
 	bool leader_exited; /* Is true when the command has exited and `exit_code` is valid. */
 	/* Holds the exit status of the command, or 128 + N if signal N killed it. */
 	int exit_code;
@@ -32,11 +34,13 @@ struct job {
  */
 int job_become_subreaper(void);
 /*
- * Starts a command as a job. The child calls `setup` before exec, to prepare its environment
- * and file descriptors. Returns 0, or -errno if fork fails. A command that cannot be executed
- * exits with 126 or 127.
+ * Starts a command as a job, in the process group `group` or in a new group if that is 0. The
+ * child calls `setup` before exec, to prepare its environment, signals and file descriptors.
+ * Returns 0, or -errno if fork fails. A command that cannot be executed exits with
+ * `exec_failure_code`, or with 126 or 127 if that is 0.
  */
-int job_start(struct job *j, char **argv, void (*setup)(void *arg), void *arg);
+int job_start(struct job *j, char **argv, pid_t group, int exec_failure_code,
+	      void (*setup)(void *arg), void *arg);
 /* Reaps all child processes that have exited, and updates the exit flags of the job. */
 void job_reap(struct job *j);
 /*

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Starts the supervisor of a command, forwards signals to it and prints its messages. */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -14,12 +15,12 @@
 #include "job.h"
 #include "launcher.h"
 #include "ringfence/error.h"
-#include "supervisor.h"
 #include "tools/common/tool.h"
 #include "tools/libringfence/internal.h"
 
 static const int forwarded_signals[] = {SIGTERM, SIGINT,  SIGHUP,  SIGQUIT,
 					SIGUSR1, SIGUSR2, SIGCONT, SIGWINCH};
+static sigset_t original_mask;
 
 int launcher_open_signals(void)
 {
@@ -30,7 +31,9 @@ int launcher_open_signals(void)
 	sigaddset(&set, SIGCHLD);
 	for (i = 0; i < sizeof(forwarded_signals) / sizeof(forwarded_signals[0]); i++)
 		sigaddset(&set, forwarded_signals[i]);
-	sigprocmask(SIG_BLOCK, &set, NULL);
+	/* If the caller ignores SIGCHLD, the kernel would discard the command's exit status. */
+	signal(SIGCHLD, SIG_DFL);
+	sigprocmask(SIG_BLOCK, &set, &original_mask);
 	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 }
 
@@ -52,27 +55,50 @@ void launcher_setenv(const char *name, const char *fmt, ...)
 	setenv(name, value, 1);
 }
 
+struct relay {
+	int supervisor;
+	bool shares_group; /* Is true once the command runs in the group of this process. */
+	bool was_interrupted;
+};
+
 /*
- * Forwards signals to the supervisor process and prints its messages until the supervisor
- * exits.
+ * A terminal signals its whole foreground process group, so the command already has such a
+ * signal. Only a hangup goes to the session leader alone (tty_signal_session_leader() in
+ * drivers/tty/tty_jobctrl.c).
  */
-static void relay_to_supervisor(int signals, int supervisor)
+static void forward_signals(struct relay *r, int signals)
 {
-	struct pollfd f[2] = {{.fd = supervisor, .events = POLLIN},
+	struct signalfd_siginfo info;
+
+	while (read(signals, &info, sizeof(info)) == sizeof(info)) {
+		const int sig = (int)info.ssi_signo;
+		const bool has_arrived = r->shares_group && info.ssi_code == SI_KERNEL &&
+					 (sig != SIGHUP || getsid(0) != getpid());
+
+		r->was_interrupted |= sig == SIGINT;
+		if (sig != SIGCHLD && !has_arrived)
+			send(r->supervisor, &sig, sizeof(sig), MSG_DONTWAIT | MSG_NOSIGNAL);
+	}
+}
+
+/*
+ * Forwards signals to the supervisor process and prints its messages. Returns the exit code if
+ * the supervisor continues in the background, or -1 when it has exited.
+ */
+static int relay_to_supervisor(struct relay *r, const struct launch *l, int signals)
+{
+	struct pollfd f[2] = {{.fd = r->supervisor, .events = POLLIN},
 			      {.fd = signals, .events = POLLIN}};
 	struct supervisor_message message;
 	ssize_t bytes;
-	int sig;
 
 	for (;;) {
 		poll(f, 2, -1);
-		while ((sig = launcher_read_signal(signals)))
-			if (sig != SIGCHLD)
-				send(supervisor, &sig, sizeof(sig),
-				     MSG_DONTWAIT | MSG_NOSIGNAL);
-		if (!f[0].revents)
+		if (!f[0].revents) {
+			forward_signals(r, signals);
 			continue;
-		bytes = recv(supervisor, &message, sizeof(message), 0);
+		}
+		bytes = recv(r->supervisor, &message, sizeof(message), 0);
 		/*
 		 * A supervisor that exits with an unread signal causes this error once, ahead
 		 * of its last messages (unix_release_sock() in net/unix/af_unix.c).
@@ -80,9 +106,34 @@ static void relay_to_supervisor(int signals, int supervisor)
 		if (bytes < 0 && errno == ECONNRESET)
 			continue;
 		if (bytes != sizeof(message))
-			return;
-		(message.is_verbose ? note_verbose : note)("%s", message.text);
+			return -1;
+		if (message.kind == SUPERVISOR_DETACHED)
+			return message.exit_code;
+		r->shares_group = l->group != 0;
+		(message.kind == SUPERVISOR_STARTED ? note_verbose : note)("%s", message.text);
 	}
+}
+
+/*
+ * Only the foreground process group can use a terminal, so the command then stays in the group
+ * of this process. Otherwise it gets its own group, so that a signal to the caller's group
+ * reaches it once and not twice.
+ */
+static pid_t choose_process_group(void)
+{
+	int terminal = open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	if (terminal < 0)
+		return 0;
+	close(terminal);
+	return getpgrp();
+}
+
+/* bash(1) continues its script after SIGINT unless the signal has also killed this process. */
+static void exit_by_interrupt(void)
+{
+	raise(SIGINT);
+	sigprocmask(SIG_SETMASK, &original_mask, NULL);
 }
 
 /*
@@ -90,29 +141,37 @@ static void relay_to_supervisor(int signals, int supervisor)
  * closed connection to mean that the command has stopped. Killing the supervisor alone
  * therefore does not close the connection.
  */
-int launcher_run(struct ringfence *lease, char **argv, uint32_t kill_after_ms, int signals)
+int launcher_run(struct launch *l, int signals)
 {
 	int link[2], rc = job_become_subreaper(), status = 0;
+	struct relay relay = {0};
 	pid_t pid = -1;
 
+	l->group = choose_process_group();
+	l->signal_mask = original_mask;
 	if (!rc && !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link))
 		pid = fork();
 	if (pid < 0)
-		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %s.", argv[0],
+		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %s.", l->argv[0],
 			    rf_error_text(rc ? -rc : errno));
 	if (!pid) {
 		close(link[0]);
-		_exit(supervisor_run(lease, argv, kill_after_ms, link[1]));
+		_exit(supervisor_run(l, link[1]));
 	}
 	close(link[1]);
-	relay_to_supervisor(signals, link[0]);
-	waitpid(pid, &status, 0);
+	relay.supervisor = link[0];
+	rc = relay_to_supervisor(&relay, l, signals);
+	if (rc < 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status))
+		rc = WEXITSTATUS(status);
+	forward_signals(&relay, signals);
 	close(link[0]);
-	if (WIFEXITED(status))
-		return WEXITSTATUS(status);
+	if (rc == 128 + SIGINT && relay.was_interrupted)
+		exit_by_interrupt();
+	if (rc >= 0)
+		return rc;
 	job_kill_orphans(pid);
 	return fail(128 + WTERMSIG(status),
 		    "%s: The `ringfence %s` process that monitors the lease was killed by "
 		    "signal %d, so the program that it had started was killed as well.",
-		    lease->volume, tool.command, WTERMSIG(status));
+		    l->lease->volume, tool.command, WTERMSIG(status));
 }

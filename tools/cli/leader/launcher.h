@@ -3,7 +3,7 @@
 #ifndef RF_TOOLS_CLI_LEADER_LAUNCHER_H
 #define RF_TOOLS_CLI_LEADER_LAUNCHER_H
 
-#include "ringfence/ringfence.h"
+#include "supervisor.h"
 
 /* The default time between SIGTERM and SIGKILL. */
 #define LAUNCHER_KILL_AFTER_MS 10000
@@ -14,10 +14,7 @@ int launcher_open_signals(void);
 int launcher_read_signal(int fd);
 __attribute__((format(printf, 2, 3))) void launcher_setenv(const char *name, const char *fmt,
 							   ...);
-/*
- * Runs a command under a supervisor process (supervisor.h). Returns the exit code when all
- * processes of the command have exited.
- */
-int launcher_run(struct ringfence *lease, char **argv, uint32_t kill_after_ms, int signals);
+/* Runs a command under a supervisor process, and returns the exit code of the tool. */
+int launcher_run(struct launch *launch, int signals);
 
 #endif

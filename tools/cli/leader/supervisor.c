@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Starts the command of `ringfence run`, and stops the command in time when the lease is lost.
- */
+/* Starts the command of `ringfence run` or `ringfence lock`, and stops it when the lease is
+ * lost. */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -15,6 +15,8 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
@@ -29,6 +31,7 @@
 #define NEVER UINT64_MAX
 
 struct supervisor {
+	const struct launch *launch;
 	struct ringfence *lease;
 	struct job job;
 	uint64_t kill_after_ns;
@@ -37,7 +40,10 @@ struct supervisor {
 	 * until SIGTERM has been sent.
 	 */
 	uint64_t kill_ns;
-	/* Holds the socket to the parent process, or -1 after the parent has exited. */
+	/* Holds the time at which the command's remaining processes get SIGTERM, or NEVER. */
+	uint64_t leftovers_ns;
+	/* Holds the socket to the parent process, or -1 after the parent has exited or is
+	 * exiting. */
 	int parent;
 	int children; /* Holds the signalfd for SIGCHLD. */
 	int timer;
@@ -46,27 +52,36 @@ struct supervisor {
 	 * end as RINGFENCE_LEASE_FD.
 	 */
 	int lost_pipe[2];
-	bool is_lost, is_killed;
+	bool is_lost, is_killed, has_failed;
+	bool was_signalled; /* Is true if the parent has forwarded a signal that ends a program.
+			     */
 };
 
 __attribute__((format(printf, 3, 4))) static void report_to_parent(const struct supervisor *s,
-								   bool is_verbose,
-								   const char *format, ...)
+								   int kind, const char *format,
+								   ...)
 {
-	struct supervisor_message message = {.is_verbose = is_verbose};
+	struct supervisor_message message = {.kind = kind};
 	va_list ap;
 
 	va_start(ap, format);
 	vsnprintf(message.text, sizeof(message.text), format, ap);
 	va_end(ap);
-	send(s->parent, &message, sizeof(message), MSG_DONTWAIT | MSG_NOSIGNAL);
+	if (s->parent < 0)
+		syslog(LOG_WARNING, "%s", message.text);
+	else
+		send(s->parent, &message, sizeof(message), MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-static void pass_lost_pipe(void *supervisor)
+static void prepare_command(void *supervisor)
 {
 	const struct supervisor *s = supervisor;
 	char number[16];
 
+	/* systemd starts a service with SIGPIPE ignored. flock(1) changes no disposition. */
+	if (s->launch->leftovers == LEFTOVERS_STOP)
+		signal(SIGPIPE, SIG_DFL);
+	sigprocmask(SIG_SETMASK, &s->launch->signal_mask, NULL);
 	fcntl(s->lost_pipe[0], F_SETFD, 0);
 	snprintf(number, sizeof(number), "%d", s->lost_pipe[0]);
 	setenv("RINGFENCE_LEASE_FD", number, 1);
@@ -77,8 +92,9 @@ static void pass_lost_pipe(void *supervisor)
  * supervisor blocks all signals. Signals that are meant for the command reach the supervisor as
  * messages on a socket from its parent process.
  */
-static int start_command(struct supervisor *s, char **argv)
+static int start_command(struct supervisor *s)
 {
+	const struct launch *l = s->launch;
 	sigset_t set;
 	int rc = job_become_subreaper();
 
@@ -93,7 +109,8 @@ static int start_command(struct supervisor *s, char **argv)
 	if (s->children < 0 || s->timer < 0 || pipe2(s->lost_pipe, O_CLOEXEC))
 		return -errno;
 	if (!rc)
-		rc = job_start(&s->job, argv, pass_lost_pipe, s);
+		rc = job_start(&s->job, l->argv, l->group, l->exec_failure_code,
+			       prepare_command, s);
 	close(s->lost_pipe[0]);
 	return rc;
 }
@@ -128,7 +145,8 @@ static void check_command_lease(struct supervisor *s)
 	s->is_lost = true;
 	(void)!write(s->lost_pipe[1], "", 1);
 	close(s->lost_pipe[1]);
-	report_to_parent(s, false, "%s. Stopping the command.", ringfence_error(s->lease));
+	report_to_parent(s, SUPERVISOR_WARNING, "%s. Stopping the command.",
+			 ringfence_error(s->lease));
 	if (!s->job.all_exited)
 		terminate_command(s);
 }
@@ -146,7 +164,7 @@ static uint64_t kill_if_due(struct supervisor *s)
 	if (s->is_killed || now_ns >= s->kill_ns || now_ns >= stop_ns) {
 		job_signal(&s->job, SIGKILL);
 		if (!s->is_killed && now_ns < s->kill_ns)
-			report_to_parent(s, false,
+			report_to_parent(s, SUPERVISOR_WARNING,
 					 "The program was killed "
 					 "before --kill-after elapsed. This host's lease has "
 					 "expired, so another host may take over, and the "
@@ -168,8 +186,10 @@ static void read_parent_signals(struct supervisor *s)
 
 	if (s->parent < 0)
 		return;
-	while ((n = recv(s->parent, &sig, sizeof(sig), MSG_DONTWAIT)) == sizeof(sig))
+	while ((n = recv(s->parent, &sig, sizeof(sig), MSG_DONTWAIT)) == sizeof(sig)) {
 		job_signal(&s->job, sig);
+		s->was_signalled |= sig == SIGTERM || sig == SIGINT;
+	}
 	if (n < 0 && errno == EAGAIN)
 		return;
 	close(s->parent);
@@ -184,9 +204,63 @@ static void reap_children(struct supervisor *s)
 	while (read(s->children, &info, sizeof(info)) > 0)
 		;
 	job_reap(&s->job);
-	/* No descendant may keep running after the command itself has exited. */
-	if (s->job.leader_exited && !s->job.all_exited)
-		terminate_command(s);
+}
+
+static int get_exit_code(const struct supervisor *s)
+{
+	if (s->is_lost)
+		return RF_EXIT_LEASE_LOST;
+	return job_exit_code(&s->job) ?: s->has_failed ? RF_EXIT_IO : 0;
+}
+
+/*
+ * Lets the parent exit. The supervisor also closes the descriptors that came from the caller,
+ * which are those without FD_CLOEXEC, because the caller may wait for the end of a pipe.
+ */
+static void detach_from_parent(struct supervisor *s)
+{
+	const struct supervisor_message message = {.kind = SUPERVISOR_DETACHED,
+						   .exit_code = get_exit_code(s)};
+	DIR *fds = opendir("/proc/self/fd");
+	const struct dirent *e;
+
+	while (fds && (e = readdir(fds)))
+		if (*e->d_name != '.' && !fcntl(atoi(e->d_name), F_GETFD))
+			close(atoi(e->d_name));
+	if (fds)
+		closedir(fds);
+	send(s->parent, &message, sizeof(message), MSG_DONTWAIT | MSG_NOSIGNAL);
+	close(s->parent);
+	s->parent = -1;
+}
+
+/* Applies launch.leftovers. Returns the time at which to call this function again. */
+static uint64_t handle_leftovers(struct supervisor *s)
+{
+	const uint64_t now_ns = rf_boot_ns();
+
+	if (!s->job.leader_exited || s->kill_ns != NEVER || s->is_killed)
+		return NEVER;
+	/* No signal reports the exit of a member of the cgroup that is not a descendant. */
+	if (!s->job.has_children && s->launch->leftovers != LEFTOVERS_STOP)
+		return now_ns + KILL_RETRY_NS;
+	if (s->launch->leftovers != LEFTOVERS_STOP) {
+		if (s->parent >= 0)
+			detach_from_parent(s);
+		return NEVER;
+	}
+	if (s->leftovers_ns == NEVER)
+		s->leftovers_ns = now_ns + s->kill_after_ns;
+	if (!s->job.exit_code && !s->was_signalled) {
+		if (now_ns < s->leftovers_ns)
+			return s->leftovers_ns;
+		report_to_parent(s, SUPERVISOR_WARNING,
+				 "%s has exited, but its child processes did not finish within "
+				 "--kill-after. Stopping them. Their output may be incomplete.",
+				 s->launch->argv[0]);
+	}
+	terminate_command(s);
+	return s->kill_ns;
 }
 
 /*
@@ -211,29 +285,60 @@ static void wait_for_supervisor_event(const struct supervisor *s, uint64_t until
 	poll(fds, sizeof(fds) / sizeof(*fds), -1);
 }
 
-int supervisor_run(struct ringfence *lease, char **argv, uint32_t kill_after_ms, int parent)
+static bool needs_lease(const struct supervisor *s)
 {
-	struct supervisor s = {.lease = lease,
-			       .kill_after_ns = kill_after_ms * MS_NS,
+	if (s->launch->leftovers == LEFTOVERS_RUN_WITHOUT_LEASE && !s->is_lost && !s->is_killed)
+		return !s->job.leader_exited;
+	return !s->job.all_exited;
+}
+
+static void release_lease(struct supervisor *s)
+{
+	const char *error =
+		s->launch->finish && !s->is_lost ? s->launch->finish(s->launch->arg) : NULL;
+
+	s->has_failed = error != NULL;
+	if (error)
+		report_to_parent(s, SUPERVISOR_WARNING, "%s", error);
+	ringfence_release(s->lease);
+}
+
+int supervisor_run(const struct launch *l, int parent)
+{
+	struct supervisor s = {.launch = l,
+			       .lease = l->lease,
+			       .kill_after_ns = l->kill_after_ms * MS_NS,
 			       .kill_ns = NEVER,
+			       .leftovers_ns = NEVER,
 			       .parent = parent};
-	int rc = start_command(&s, argv);
+	int rc = start_command(&s);
 
 	if (rc) {
-		report_to_parent(&s, false, "%s: Failed to start the command: %s.", argv[0],
-				 rf_error_text(-rc));
+		report_to_parent(&s, SUPERVISOR_WARNING, "%s: Failed to start the command: %s.",
+				 l->argv[0], rf_error_text(-rc));
 		return RF_EXIT_AGAIN;
 	}
-	report_to_parent(&s, true,
+	report_to_parent(&s, SUPERVISOR_STARTED,
 			 "This host holds the lease in epoch %" PRIu64 ". Started %s (pid %d).",
-			 ringfence_epoch(lease), argv[0], (int)s.job.leader);
-	raise_priority(lease);
-	while (!s.job.all_exited) {
-		wait_for_supervisor_event(&s, kill_if_due(&s));
+			 ringfence_epoch(s.lease), l->argv[0], (int)s.job.leader);
+	raise_priority(s.lease);
+	while (needs_lease(&s)) {
+		const uint64_t leftovers_ns = handle_leftovers(&s), kill_ns = kill_if_due(&s);
+
+		wait_for_supervisor_event(&s, leftovers_ns < kill_ns ? leftovers_ns : kill_ns);
 		read_parent_signals(&s);
 		reap_children(&s);
 		check_command_lease(&s);
 	}
-	ringfence_release(lease);
-	return s.is_lost ? RF_EXIT_LEASE_LOST : job_exit_code(&s.job);
+	release_lease(&s);
+	if (!s.job.all_exited) {
+		/* This process stays only to remove the cgroup of the remaining processes. */
+		ringfence_close(s.lease);
+		close(s.lost_pipe[1]);
+		detach_from_parent(&s);
+		while (wait(NULL) > 0)
+			;
+		job_reap(&s.job);
+	}
+	return get_exit_code(&s);
 }

@@ -6,6 +6,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <paths.h>
+#include <stdlib.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include "tools/cli/leader/launcher.h"
@@ -16,32 +19,70 @@
 /* Shell scripts use the descriptors below this number for their own redirections. */
 #define INHERITED_FD_MIN 10
 
-static uint32_t timeout_ms, kill_after_ms = LAUNCHER_KILL_AFTER_MS, conflict_code = RF_EXIT_NO;
-static bool is_shared, waits, has_timeout, adopts;
+static uint32_t timeout_ms, isolation_ms, kill_after_ms = LAUNCHER_KILL_AFTER_MS,
+					  conflict_code = RF_EXIT_NO;
+static bool is_shared, waits, never_waits, has_timeout, has_flock_timeout, has_isolation,
+	adopts, closes, never_forks, skips_flush;
+static const char *shell_command;
 
 static const struct opt opts[] = {
 	{"shared", NULL, "Acquire a shared lock instead of an exclusive lock", OPT_FLAG,
 	 &is_shared, NULL},
-	{"wait", NULL, "Wait until the lock is free instead of failing", OPT_FLAG, &waits,
-	 NULL},
-	{"timeout", "TIME", "Wait at most TIME for the lock, then exit with status 124",
-	 OPT_SEC, &timeout_ms, &has_timeout},
+	{OPT_ALSO("s")},
+	{"exclusive", NULL, "Acquire an exclusive lock, which is the default", OPT_UNSET,
+	 &is_shared, NULL},
+	{OPT_ALSO("x")},
+	{OPT_ALSO("e")},
+	{"wait", NULL, "Wait until the lock is free; the default in a line without --",
+	 OPT_FLAG, &waits, NULL},
+	{"nonblocking", NULL, "Fail without a message if the lock is held", OPT_FLAG,
+	 &never_waits, NULL},
+	{OPT_ALSO("nb")},
+	{OPT_ALSO("n")},
+	{"timeout", "TIME",
+	 "Wait at most TIME for the lock; in a line with --, then exit with 124", OPT_SEC,
+	 &timeout_ms, &has_timeout},
+	{"w", "TIME", "Wait at most TIME for the lock, then fail as with -n", OPT_SEC,
+	 &timeout_ms, &has_flock_timeout},
 	{"conflict-exit-code", "N", "Exit with status N if the lock is held; default 1",
 	 OPT_U32, &conflict_code, NULL},
+	{OPT_ALSO("E")},
+	{"command", "STRING", "Run STRING with $SHELL -c instead of a COMMAND", OPT_TEXT,
+	 &shell_command, NULL},
+	{OPT_ALSO("c")},
+	{"close", NULL, "Release the lock when the command exits, even if its children remain",
+	 OPT_FLAG, &closes, NULL},
+	{OPT_ALSO("o")},
+	{"no-fork", NULL, "Do nothing; accepted for compatibility with flock", OPT_FLAG,
+	 &never_forks, NULL},
+	{OPT_ALSO("F")},
 	{"adopt", NULL, "Take over an orphaned lock that a program on this host left behind",
 	 OPT_FLAG, &adopts, NULL},
+	{"no-flush", NULL, "Do not flush the page cache of the pool's devices", OPT_FLAG,
+	 &skips_flush, NULL},
+	{"isolation-timeout", "TIME",
+	 "Stop the command if this host is cut off for TIME, or never if TIME is 0", OPT_SEC,
+	 &isolation_ms, &has_isolation},
 	{"kill-after", "TIME", "Send SIGKILL to the command TIME after SIGTERM; default 10s",
 	 OPT_SEC, &kill_after_ms, NULL},
 	{0},
 };
 
+struct held_lock {
+	struct ringfence_pool *session;
+	const char *name;
+	struct ringfence_failure failure;
+};
+
 static int get_lock_exit_code(int error)
 {
+	const int timeout_code = has_flock_timeout ? (int)conflict_code : RF_EXIT_TIMED_OUT;
+
 	switch (-error) {
 	case EAGAIN:
-		return has_timeout ? RF_EXIT_TIMED_OUT : (int)conflict_code;
+		return has_timeout ? timeout_code : (int)conflict_code;
 	case ETIMEDOUT:
-		return has_timeout ? RF_EXIT_TIMED_OUT : RF_EXIT_UNREACHABLE;
+		return has_timeout ? timeout_code : RF_EXIT_UNREACHABLE;
 	case ECONNREFUSED:
 	case EPROTO:
 		return RF_EXIT_UNREACHABLE;
@@ -56,6 +97,7 @@ static int get_lock_exit_code(int error)
 	case EBADMSG:
 		return RF_EXIT_BAD_DATA;
 	case EIO:
+	case EREMOTEIO:
 		return RF_EXIT_IO;
 	case ESTALE:
 		return RF_EXIT_LEASE_LOST;
@@ -77,8 +119,9 @@ static int acquire_lock(struct ringfence_pool **session, const char *pool, const
 {
 	const uint64_t until_ns = has_timeout ? rfl_deadline_after(timeout_ms) : UINT64_MAX;
 	const bool retries = waits || has_timeout;
-	const unsigned flags =
-		(retries ? RINGFENCE_LOCK_WAIT : 0) | (adopts ? RINGFENCE_LOCK_ORPHAN : 0);
+	const unsigned flags = (retries ? RINGFENCE_LOCK_WAIT : 0) |
+			       (adopts ? RINGFENCE_LOCK_ORPHAN : 0) |
+			       (skips_flush ? 0 : RINGFENCE_LOCK_BUFFERED);
 	int rc;
 
 	do {
@@ -101,14 +144,31 @@ static void set_lock_environment(const struct ringfence_pool *session, const cha
 	launcher_setenv("RINGFENCE_SOCKET", "%s", tool.socket);
 }
 
-static int run_with_lock(struct ringfence_pool *session, const char *name, char **argv)
+/* Closing the session also releases the lock, but neither waits nor reports a failed flush. */
+static const char *release_lock(void *lock)
 {
-	struct ringfence *lease = session->lease;
-	int signals, inherited, rc;
+	struct held_lock *h = lock;
+	int rc = ringfence_unlock(h->session, h->name, UNLOCK_TIMEOUT_MS, &h->failure);
 
-	/* The command may use unfenced resources, so it must also stop if the daemon hangs. */
-	lease->never_expires = false;
-	if (!rfl_check_now(lease))
+	return rc == -EREMOTEIO ? h->failure.text : NULL;
+}
+
+static int run_with_lock(struct held_lock *h, char **argv)
+{
+	struct ringfence *lease = h->session->lease;
+	struct launch launch = {.lease = lease,
+				.argv = argv,
+				.kill_after_ms = kill_after_ms,
+				.leftovers = closes ? LEFTOVERS_RUN_WITHOUT_LEASE
+						    : LEFTOVERS_KEEP_LEASE,
+				.exec_failure_code = tool.has_flock_syntax ? EX_UNAVAILABLE : 0,
+				.finish = release_lock,
+				.arg = h};
+	int signals;
+
+	ringfence_pool_set_isolation_timeout(
+		h->session, has_isolation && !isolation_ms ? -1 : (int)isolation_ms);
+	if (!(lease->never_expires ? ringfence_check(lease) : rfl_check_now(lease)))
 		return fail(RF_EXIT_LEASE_LOST, "%s. The command was not started.",
 			    ringfence_error(lease));
 	signals = launcher_open_signals();
@@ -116,36 +176,50 @@ static int run_with_lock(struct ringfence_pool *session, const char *name, char 
 	 * As with flock(1), the command inherits the descriptor that owns the lock. Its
 	 * descendants then keep the lock even if both processes of this tool are killed.
 	 */
-	inherited = fcntl(lease->run_fd, F_DUPFD, INHERITED_FD_MIN);
-	if (signals < 0 || inherited < 0)
+	if (signals < 0 || (!closes && fcntl(lease->run_fd, F_DUPFD, INHERITED_FD_MIN) < 0))
 		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %m.", argv[0]);
-	set_lock_environment(session, name);
-	rc = launcher_run(lease, argv, kill_after_ms, signals);
-	/* Closing the session also releases the lock, but does not wait for the disks. */
-	if (rc != RF_EXIT_LEASE_LOST)
-		ringfence_unlock(session, name, UNLOCK_TIMEOUT_MS, NULL);
-	close(inherited);
-	close(signals);
-	return rc;
+	set_lock_environment(h->session, h->name);
+	return launcher_run(&launch, signals);
+}
+
+/* Applies the defaults of flock(1), in which -n overrides a timeout and -w 0 means -n. */
+static void apply_flock_defaults(void)
+{
+	has_flock_timeout |= has_timeout && tool.has_flock_syntax;
+	never_waits |= has_flock_timeout && !timeout_ms;
+	has_timeout = !never_waits && (has_timeout || has_flock_timeout);
+	waits = !never_waits && (waits || tool.has_flock_syntax);
 }
 
 static int run_lock_command(int argc, char **argv)
 {
-	struct ringfence_pool *session = NULL;
-	struct ringfence_failure failure;
+	char *shell = getenv("SHELL");
+	char *shell_argv[] = {shell && *shell ? shell : (char *)_PATH_BSHELL, (char *)"-c",
+			      (char *)shell_command, NULL};
+	struct held_lock h = {.name = argv[1]};
 	int rc;
 
-	(void)argc;
+	if ((argc > 2) == (shell_command != NULL))
+		return fail(RF_EXIT_USAGE,
+			    "Specify either a command or -c with one argument. "
+			    "Usage: ringfence lock [OPTION...] POOL NAME COMMAND");
+	if (closes && never_forks)
+		return fail(RF_EXIT_USAGE, "--close and --no-fork cannot be used together.");
 	if (conflict_code > 255)
-		return fail(RF_EXIT_BAD_VALUE,
+		return fail(tool.has_flock_syntax ? RF_EXIT_USAGE : RF_EXIT_BAD_VALUE,
 			    "Invalid --conflict-exit-code. Use a number from 0 to 255.");
-	rc = acquire_lock(&session, argv[0], argv[1], &failure);
-	if (rc)
-		rc = fail(get_lock_exit_code(rc), "%s", failure.text);
+	apply_flock_defaults();
+	rc = acquire_lock(&h.session, argv[0], h.name, &h.failure);
+	/* flock(1) prints nothing for a conflict, and cron mails all output. */
+	if (rc == -EAGAIN && (never_waits || has_flock_timeout) && !tool.verbose)
+		rc = get_lock_exit_code(rc);
+	else if (rc)
+		rc = fail(get_lock_exit_code(rc), "%s", h.failure.text);
 	else
-		rc = run_with_lock(session, argv[1], argv + 2);
-	ringfence_pool_close(session);
+		rc = run_with_lock(&h, shell_command ? shell_argv : argv + 2);
+	ringfence_pool_close(h.session);
 	return rc;
 }
 
-const struct command_handler cmd_lock = {.opts = opts, .run = run_lock_command};
+const struct command_handler cmd_lock = {
+	.opts = opts, .run = run_lock_command, .operands_before_program = 2};

@@ -1,0 +1,91 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# Test buffered I/O under a lock. Each host has its own loop device, and thus its own page cache.
+# The script keeps the devices open, which prevents the flush that Linux does at the last close.
+. "$(dirname "$0")/../lib/lab.sh"
+. "$LAB_ROOT/tests/lib/lock-clients.sh"
+
+lab_require_programs addpart python3
+lab_begin_pool 2 --lease 5s --inflight 5s --suspect 2s --isolation 4s
+lab_disk lun 8
+lab_path 1 lun
+lun=('' "${LAB_PATH_DEV[1]}")
+unset 'LAB_PATH_DEV[1]'
+lab_attach_loop "$LAB_DISKS/lun"
+lun[2]=$LAB_LOOP
+lab_disk parted 8
+parted=()
+for node in 1 2; do
+	lab_attach_loop "$LAB_DISKS/parted" --partscan
+	addpart "$LAB_LOOP" 1 2048 8192 || lab_skip "cannot add a partition"
+	parted[node]=${LAB_LOOP}p1
+	must 5 "the partition has a device node" test -b "${parted[node]}"
+	LAB_DATA="${lun[node]}, $LAB_LOOP" lab_conf $node >"$LAB/node$node.conf"
+	sleep infinity 3<"${lun[node]}" 4<"${parted[node]}" &
+	LAB_PIDS+=($!)
+done
+lab_start_pool 1 2
+
+printf '%s\n' 'printf "$2" | dd of="$1" conv=notrunc status=none' >"$LAB/put"
+put=(sh "$LAB/put")
+# expect_value NODE DEVICE VALUE: read the device under a shared lock.
+expect_value() {
+	expect_exit 0 tool "$1" lock -s -w 30 pool0 data head -c ${#3} "$2"
+	expect_output "^$3\$"
+}
+
+say "The next holder reads the data, although its host has cached older data."
+for value in first second; do
+	for devices in "${lun[1]} ${lun[2]}" "${parted[1]} ${parted[2]}"; do
+		expect_exit 0 tool 1 lock pool0 data "${put[@]}" "${devices% *}" $value
+		expect_value 2 "${devices#* }" $value
+	done
+done
+expect_value 2 "${lun[2]}" second
+expect_exit 0 tool 1 lock pool0 data "${put[@]}" "${lun[1]}" stale
+expect_exit 0 tool 2 lock --no-flush pool0 data head -c 6 "${lun[2]}"
+expect_output '^second$'
+
+say "A child writes after the command has exited."
+mkfifo "$LAB/go"
+tool 1 lock pool0 data -c "(read line <$LAB/go; ${put[*]} ${lun[1]} child) &"
+echo >"$LAB/go"
+expect_value 2 "${lun[2]}" child
+
+say "The library writes back before a downgrade, and keeps the lock if that fails."
+client_start a 1
+client_expect a "set data $EXCLUSIVE $BUFFERED"
+"${put[@]}" "${lun[1]}" downgraded
+client_expect a "set data $SHARED"
+expect_value 2 "${lun[2]}" downgraded
+"${put[@]}" "${lun[1]}" lost
+lab_path_fail 1 write
+client_expect a "set data 0" EREMOTEIO
+expect_exit 1 tool 2 lock -n pool0 data true
+client_expect a "set data 0"
+expect_exit 74 tool 1 lock pool0 data "${put[@]}" "${lun[1]}" lost
+expect_output "${lun[1]}: Failed to flush the page cache"
+lab_path_repair 1
+
+say "The lock of a killed program stays held until its pages are written."
+client_expect a "set data $EXCLUSIVE $((BUFFERED | WAIT))"
+"${put[@]}" "${lun[1]}" killed
+lab_path_stall 1
+client_kill a
+tool 2 lock -w 0.3 pool0 data true && was_free=yes
+lab_path_resume 1
+expect "the lock is held during the writeback" [ -z "${was_free-}" ]
+expect_value 2 "${lun[2]}" killed
+
+# Only cachestat(2) shows that a mapped page has stayed in the cache.
+printf '6.5\n%s\n' "$(uname -r)" | sort -CV || exit 0
+say "A page that another program has mapped is dropped too."
+python3 -c 'import mmap, sys, signal
+page = mmap.mmap(0, 4096, prot=mmap.PROT_READ)
+print(page[0], flush=True)
+signal.pause()' <"${lun[2]}" >"$LAB/mapped" &
+LAB_PIDS+=($!)
+must 30 "the page is mapped" test -s "$LAB/mapped"
+expect_exit 0 tool 1 lock pool0 data "${put[@]}" "${lun[1]}" mapped
+expect_value 2 "${lun[2]}" mapped
