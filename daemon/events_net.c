@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decrypts received datagrams and converts them into events for the protocol core. */
+#include "daemon/faults/presence.h"
 #include "daemon/faults/reports.h"
 #include "daemon/health/key_mismatch.h"
 #include "daemon/health/unicast_fallback.h"
@@ -38,13 +39,16 @@ void rf_events_on_datagram(void *owner, const uint8_t *data, size_t len)
 	struct daemon *d = owner;
 	uint8_t message[RF_MESSAGE_BYTES];
 	struct rf_core_peer peer;
-	struct rf_datagram_info u;
+	struct rf_datagram_info u = {0};
 	enum rf_reject why;
 	struct area_state *p;
 	int rc;
 
 	d->received++;
 	rc = rf_aead_decrypt(d->aead, data, len, message, &u, &why);
+	if ((!rc || (rc < 0 && why != RF_REJECT_REPLAY)) &&
+	    rf_presence_on_message(d, &u, message, rf_effects_send_message))
+		return;
 	if (rc < 0)
 		d->rejected[why]++;
 	if (rc < 0 && (why == RF_REJECT_KEY || why == RF_REJECT_SEAL))

@@ -31,7 +31,7 @@ static bool is_eligible(const struct rf_core *c, const struct volume *v)
 	       !c->admin.is_paused && !c->admin.is_unhealthy && !c->admin.is_stopped &&
 	       !c->admin.is_leaving && v->claim.epoch < RF_COUNT_MAX &&
 	       c->now >= v->holdoff.until_ns && !rf_overwrite_is_fatal(c) &&
-	       !rf_sharing_blocks_campaign(c) &&
+	       !rf_sharing_blocks_grants(c) &&
 	       (!v->is_foreign_lease || rf_eviction_is_wanted(c, v));
 }
 
@@ -600,7 +600,7 @@ static void schedule_campaign(struct rf_core *c, struct volume *v)
 	if (!campaign->start_ns)
 		campaign->start_ns =
 			c->now + (campaign->is_handover_target ? 0 : get_rank_delay_ns(c, v));
-	if (c->now >= campaign->start_ns)
+	if (c->now >= campaign->start_ns && !rf_sharing_is_undecided(c))
 		start_campaign(c, v);
 }
 

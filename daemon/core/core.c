@@ -111,6 +111,9 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 	case RF_EV_LOCK:
 		rf_locks_on_request(c, &e->lock);
 		break;
+	case RF_EV_PRESENCE:
+		rf_rivals_on_presence(c, &e->presence);
+		break;
 	case RF_EV_RENAME:
 		handle_rename(c, e);
 		break;
@@ -168,6 +171,7 @@ static void advance_core(struct rf_core *c)
 	if (c->join.stage != JOIN_DONE)
 		return;
 	rf_migrate_advance(c);
+	rf_rivals_advance(c);
 	/* Lock requests start evictions, and then use their results in the same step. */
 	rf_locks_advance(c);
 	if (c->step.volume)

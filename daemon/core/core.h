@@ -149,6 +149,14 @@ struct rf_past_handover {
 	uint32_t node, cause;
 };
 
+/* The rank that another host reports for its side (rule ONE_AREA). */
+struct rf_presence {
+	uint32_t node; /* The sender's ID if it names this area, otherwise 0. */
+	bool yields;
+	uint64_t incarnation;
+	uint64_t age_ns; /* Time since that side first claimed an epoch; 0 = it has not. */
+};
+
 enum rf_event_kind {
 	/* The time returned by rf_core_next_timeout_ns() has been reached. */
 	RF_EV_TICK = 1,
@@ -181,7 +189,8 @@ enum rf_event_kind {
 	RF_EV_IMPAIRMENT, /* The storage paths or a health check have failed or recovered. */
 	RF_EV_HISTORY,    /* The caller has read a part of a volume's history from disk. */
 	RF_EV_LOCK,       /* The host requests, converts or releases a lock of its pool. */
-	RF_EV_LAST = RF_EV_LOCK,
+	RF_EV_PRESENCE,   /* A host that uses a volume of this area has reported its rank. */
+	RF_EV_LAST = RF_EV_PRESENCE,
 };
 
 enum rf_admin {
@@ -347,6 +356,7 @@ struct rf_event {
 			bool has_cache;
 		} can;
 		struct rf_core_lock_request lock;
+		struct rf_presence presence;
 	};
 };
 
@@ -569,6 +579,10 @@ struct rf_core_self {
 	uint32_t disks_overwritten;
 	int write_error[RF_DISKS_MAX]; /* The errno of the last write to each disk, or 0. */
 	uint32_t unshared_node; /* A running node that uses other quorum disks; 0 = none. */
+	/* A host on other disks has reported its rank, and this node ranks behind that host. */
+	bool has_rival, yields;
+	uint64_t age_ns;   /* This node's own value for struct rf_presence. */
+	uint64_t clock_ns; /* The clock in this node's heartbeats, as of the last event. */
 	/*
 	 * While the node is joining, the time at which all of its remaining waits will have
 	 * ended; 0 = the node is waiting for I/O.
@@ -639,6 +653,8 @@ struct rf_core_peer {
 	bool lost;
 	/* The node's slot showed that its daemon accepts status reports (RF_WIRE_REPORT). */
 	bool accepts_reports;
+	bool is_unshared; /* The disks have contradicted its last heartbeat (rule NOT_SHARED).
+			   */
 	/*
 	 * Bitmaps of the volumes that the node may write to, and of the nodes whose heartbeats
 	 * it receives. Both point into the core's memory.

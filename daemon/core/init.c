@@ -178,6 +178,7 @@ struct rf_core *rf_core_init(void *memory, const struct rf_core_config *cfg)
 			      (void *)(base + l.lock_views));
 	}
 	rf_admin_init(c);
+	rf_rivals_init(c);
 	rf_heartbeat_start(c);
 	rf_join_init(c);
 	if (cfg->checkpoint)

@@ -384,6 +384,8 @@ static void advance_request(struct rf_core *c, struct lock_request *r)
 		finish_with(c, r, RF_CORE_LOCK_NO_LEASE);
 	else if (!acquires && r->durable_ns)
 		finish_with(c, r, RF_CORE_LOCK_OK);
+	else if (acquires && rf_sharing_blocks_grants(c))
+		finish_with(c, r, RF_CORE_LOCK_NOT_SHARED);
 	else if (rf_is_majority(c, r->read_done & written))
 		decide_request(c, r);
 	else if (c->now >= r->until_ns)

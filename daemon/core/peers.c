@@ -437,6 +437,7 @@ static void handle_heartbeat(struct rf_core *c, uint32_t from, const struct rf_m
 	record_progress(c, p, m->heartbeat.slot_seq);
 	record_peer_health(c, p, m->heartbeat.health);
 	rf_rollback_on_peer_health(c, from, p->health);
+	rf_sharing_seek_proof(c, from);
 	/*
 	 * The peer's network heartbeat reports corrupt election records, but does not name the
 	 * affected volume. The peer's heartbeat record on the quorum disks names it, so read

@@ -35,9 +35,10 @@ enum rf_core_lock_result {
 	RF_CORE_LOCK_CORRUPT,  /* The lock record of `node` is unreadable. */
 	/* The holder `node` does not respond, and could not be fenced in time. */
 	RF_CORE_LOCK_UNFENCED,
-	RF_CORE_LOCK_TIMEOUT, /* The quorum disks did not respond in time. */
-	RF_CORE_LOCK_FULL,    /* This host's record for the lock's bucket is full. */
-	RF_CORE_LOCK_BUSY,    /* The request violates the limits of RF_CORE_LOCK_REQUESTS. */
+	RF_CORE_LOCK_TIMEOUT,    /* The quorum disks did not respond in time. */
+	RF_CORE_LOCK_FULL,       /* This host's record for the lock's bucket is full. */
+	RF_CORE_LOCK_NOT_SHARED, /* Another host serves the pool from other quorum disks. */
+	RF_CORE_LOCK_BUSY,       /* The request violates the limits of RF_CORE_LOCK_REQUESTS. */
 };
 
 struct rf_core_lock_reply {

@@ -23,6 +23,32 @@ static bool is_recent_evidence(const struct rf_core *c, uint64_t at_ns)
 	return at_ns && c->now - at_ns < c->suspect_ns + get_round_heartbeats(c) * c->hb_ns;
 }
 
+/* The wait of a node that has just joined is limited, because heartbeats may be replays. */
+static bool is_check_awaited(const struct rf_core *c, uint32_t node)
+{
+	return c->heartbeat.count <
+	       (c->sharing.node[node].rounds + 1u) * 2 * get_round_heartbeats(c);
+}
+
+bool rf_sharing_is_proven(const struct rf_core *c, uint32_t node)
+{
+	const struct sharing_check *s = &c->sharing.node[node];
+
+	return s->first_incarnation && s->first_incarnation == c->peer[node].incarnation &&
+	       c->peer[node].disk_seq > s->first_seq && !s->rounds;
+}
+
+/*
+ * A copy that was made while a host ran names its incarnation, so its heartbeats look valid.
+ * They keep this node from leading a volume, but not from taking its own lease in a pool.
+ */
+static bool needs_proof(const struct rf_core *c, uint32_t node)
+{
+	return RF_RULE(SHARING_PROOF, rf_super_is_pool(&c->super)) &&
+	       is_check_awaited(c, node) && rf_peer_is_heard(c, node) &&
+	       c->peer[node].seq > c->peer[node].disk_seq && !rf_sharing_is_proven(c, node);
+}
+
 static bool starts_round(const struct rf_core *c, const struct sharing_check *s,
 			 uint64_t incarnation, const struct rf_msg *m)
 {
@@ -49,6 +75,9 @@ void rf_sharing_on_heartbeat(struct rf_core *c, uint32_t from, uint64_t incarnat
 		s->unknown_clock_ns = m->heartbeat.clock_ns;
 		s->unknown_ns = c->now;
 		c->sharing.has_doubts = true;
+	} else if (s->first_incarnation != incarnation) {
+		s->first_incarnation = incarnation;
+		s->first_seq = m->heartbeat.slot_seq;
 	}
 	if (!starts_round(c, s, incarnation, m))
 		return;
@@ -112,6 +141,12 @@ void rf_sharing_tick(struct rf_core *c)
 	}
 }
 
+void rf_sharing_seek_proof(struct rf_core *c, uint32_t node)
+{
+	if (needs_proof(c, node))
+		rf_peer_read_slot(c, node);
+}
+
 bool rf_sharing_fill_echo(const struct rf_core *c, uint32_t node, struct rf_msg *m)
 {
 	const struct sharing_check *s = &c->sharing.node[node];
@@ -124,27 +159,44 @@ bool rf_sharing_fill_echo(const struct rf_core *c, uint32_t node, struct rf_msg 
 	return true;
 }
 
-bool rf_sharing_is_refuted(const struct rf_core *c, uint32_t node)
+static bool is_refuted(const struct rf_core *c, uint32_t node)
 {
 	return c->sharing.node[node].rounds == ROUNDS_TO_CONFIRM;
 }
 
+uint32_t rf_sharing_find_refuted(const struct rf_core *c)
+{
+	for (uint32_t j = 1; c->sharing.has_doubts && j <= c->nodes; j++)
+		if (is_refuted(c, j))
+			return j;
+	return 0;
+}
+
+bool rf_sharing_is_undecided(const struct rf_core *c)
+{
+	for (uint32_t j = 1; !c->rivals.is_confirmed && j <= c->nodes; j++)
+		if (needs_proof(c, j) ||
+		    (RF_RULE(NOT_SHARED, is_check_awaited(c, j)) &&
+		     ((c->sharing.node[j].rounds && rf_peer_is_heard(c, j)) ||
+		      has_unknown_sender(c, j))))
+			return true;
+	return false;
+}
+
 /*
- * A node that has just joined waits for the result of the check. That wait is limited, because
- * the heartbeats may be replays. Nodes that outnumber the hosts with other disks still
- * campaign, so that one stray clone does not disable their failover.
+ * A host of an older release reports no rank. Nodes that outnumber such hosts continue, so that
+ * one stray clone does not disable their failover.
  */
-bool rf_sharing_blocks_campaign(const struct rf_core *c)
+bool rf_sharing_blocks_grants(const struct rf_core *c)
 {
 	uint32_t same = 1, other = 0;
 
+	if (c->rivals.is_confirmed)
+		return rf_rivals_must_yield(c);
 	if (!RF_RULE(NOT_SHARED, c->sharing.has_doubts))
 		return false;
 	for (uint32_t j = 1; j <= c->nodes; j++) {
-		uint32_t wait = (c->sharing.node[j].rounds + 1u) * 2 * get_round_heartbeats(c);
-
-		if (rf_sharing_is_refuted(c, j) ||
-		    (c->heartbeat.count < wait && has_unknown_sender(c, j)))
+		if (is_refuted(c, j))
 			other++;
 		else
 			same += rf_peer_is_heard(c, j);

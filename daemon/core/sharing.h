@@ -14,6 +14,8 @@ struct sharing_check {
 	 * in the slot. An arrival time of 0 means that no such heartbeat is unexplained.
 	 */
 	uint64_t unknown_incarnation, unknown_clock_ns, unknown_ns;
+	/* The first slot record that a heartbeat of the known incarnation has reported. */
+	uint64_t first_incarnation, first_seq;
 	/* The slot record that the heartbeat under test reports as durable. */
 	uint64_t incarnation, seq;
 	uint64_t reported_ns; /* Arrival time of that heartbeat; 0 = none is under test. */
@@ -33,10 +35,17 @@ void rf_sharing_on_heartbeat(struct rf_core *c, uint32_t from, uint64_t incarnat
 void rf_sharing_on_slot(struct rf_core *c, uint32_t node, const struct disk_op *op,
 			const uint8_t *record);
 void rf_sharing_tick(struct rf_core *c);
+/* Read the slot of `node` if a campaign waits for proof of its last heartbeat. */
+void rf_sharing_seek_proof(struct rf_core *c, uint32_t node);
 /* Echo the clock of an unknown incarnation of `node` in `m`. Return false if there is none. */
 bool rf_sharing_fill_echo(const struct rf_core *c, uint32_t node, struct rf_msg *m);
-/* Return true if a running daemon with this node ID is proven to write to other disks. */
-bool rf_sharing_is_refuted(const struct rf_core *c, uint32_t node);
-bool rf_sharing_blocks_campaign(const struct rf_core *c);
+/* Return the ID of a running daemon that is proven to write to other disks, or 0. */
+uint32_t rf_sharing_find_refuted(const struct rf_core *c);
+/* Return true if the slot of `node` has advanced on this node's disks. `node` may be 0. */
+bool rf_sharing_is_proven(const struct rf_core *c, uint32_t node);
+/* Return true if a node that has just joined must wait for the check before it campaigns. */
+bool rf_sharing_is_undecided(const struct rf_core *c);
+/* Return true if hosts on other disks keep this node from taking a leadership or a lock. */
+bool rf_sharing_blocks_grants(const struct rf_core *c);
 
 #endif

@@ -48,6 +48,7 @@
 #include "policy.h"
 #include "quorum.h"
 #include "resume.h"
+#include "rivals.h"
 #include "rollback.h"
 #include "self_repair.h"
 #include "sharing.h"
@@ -148,6 +149,7 @@ struct rf_core {
 	struct rollback rollback;   /* rollback.c */
 	struct overwrite overwrite; /* overwrite.c */
 	struct sharing sharing;     /* sharing.c */
+	struct rivals rivals;       /* rivals.c */
 	/* True if an election record of any volume is unreadable on a quorum disk. */
 	bool is_damaged;            /* self_repair.c */
 	struct migration migration; /* migrate.c */

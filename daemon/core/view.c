@@ -2,14 +2,6 @@
 /* Provides a read-only view of the core for status, metrics and tests. */
 #include "state.h"
 
-static uint32_t find_unshared_node(const struct rf_core *c)
-{
-	for (uint32_t j = 1; c->sharing.has_doubts && j <= c->nodes; j++)
-		if (rf_sharing_is_refuted(c, j))
-			return j;
-	return 0;
-}
-
 void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 {
 	uint8_t bad = c->io.failing | c->rollback.disks | c->overwrite.disks;
@@ -29,7 +21,11 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.disks_good = c->disks - rf_count_disks(bad),
 		.disks_bad = bad,
 		.disks_overwritten = c->overwrite.disks,
-		.unshared_node = find_unshared_node(c),
+		.unshared_node = rf_sharing_find_refuted(c),
+		.has_rival = c->rivals.is_confirmed,
+		.yields = rf_rivals_must_yield(c),
+		.age_ns = rf_rivals_own_age_ns(c),
+		.clock_ns = rf_heartbeat_clock(c),
 		.write_us = c->io.write_us,
 		.read_us = c->io.read_us,
 		.worst_us = c->io.worst_us,
@@ -138,6 +134,7 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.disk_ns = me ? c->now : p->progress_ns,
 		.lost = p->loss_logged && p->state == RF_SLOT_JOINED,
 		.accepts_reports = me || p->accepts_reports,
+		.is_unshared = c->sharing.node[node].rounds,
 		.gate_open = me ? s->gate_open : p->gate_open,
 		.hears = me ? s->hears : p->hears,
 		.fenced = me ? &s->fenced : &p->fenced,

@@ -81,7 +81,7 @@ static void explain_exclusion(const struct rf_core *c, const struct volume *v,
 static enum rf_wait_reason find_campaign_obstacle(const struct rf_core *c,
 						  const struct volume *v)
 {
-	if (rf_overwrite_is_fatal(c) || rf_sharing_blocks_campaign(c))
+	if (rf_overwrite_is_fatal(c) || rf_sharing_blocks_grants(c))
 		return RF_WAIT_DISK;
 	if (c->rollback.is_fatal || !rf_claim_knows_epoch(v, v->claim.floor))
 		return RF_WAIT_ROLLBACK;

@@ -9,6 +9,9 @@
 #include "disk_faults.h"
 #include "ringfence/error.h"
 
+/* A message with two paths has space for this much of each, which includes a WWID. */
+#define PATH_TAIL 40u
+
 static struct rf_core_self get_core_view(const struct area_state *p)
 {
 	struct rf_core_self self;
@@ -17,17 +20,19 @@ static struct rf_core_self get_core_view(const struct area_state *p)
 	return self;
 }
 
-/* Store the path of a disk in the report. A long path keeps its end, which identifies it best.
- */
+const char *rf_get_path_tail(const char *path, size_t length)
+{
+	return strlen(path) > length ? path + strlen(path) - length : path;
+}
+
 static void set_report_disk(struct rf_fault_report *r, const struct area_state *p,
 			    uint32_t disk)
 {
 	const char *path =
 		p->area.disks.disk[p->area.path[disk] == UINT32_MAX ? 0 : p->area.path[disk]];
-	size_t length = strlen(path), capacity = sizeof(r->device) - 1;
 
-	snprintf(r->device, sizeof(r->device), "%.*s", (int)capacity,
-		 length > capacity ? path + length - capacity : path);
+	snprintf(r->device, sizeof(r->device), "%.*s", (int)sizeof(r->device) - 1,
+		 rf_get_path_tail(path, sizeof(r->device) - 1));
 }
 
 bool rf_has_overwritten_disk(const struct area_state *p)
@@ -53,12 +58,30 @@ void rf_describe_overwritten_disk(struct rf_fault_report *r, const struct volume
 
 bool rf_has_unshared_peer(const struct area_state *p)
 {
-	return get_core_view(p).unshared_node;
+	struct rf_core_self self = get_core_view(p);
+
+	return self.unshared_node || self.has_rival;
+}
+
+static void describe_rival(struct rf_fault_report *r, const struct area_state *p)
+{
+	snprintf(r->text, sizeof(r->text),
+		 "This host (%.22s) uses the quorum disk %.40s, but %.22s uses %.40s, another "
+		 "area "
+		 "or a copy of the disk. %s started later and grants nothing. Stop ringfenced "
+		 "where the disk is wrong, and correct `area` there.",
+		 p->daemon->host, rf_get_path_tail(r->device, PATH_TAIL), p->rival_host,
+		 rf_get_path_tail(p->rival_device, PATH_TAIL),
+		 get_core_view(p).yields ? "This host" : "That host");
 }
 
 void rf_describe_unshared_peer(struct rf_fault_report *r, const struct volume_state *m)
 {
 	set_report_disk(r, m->area_state, 0);
+	if (get_core_view(m->area_state).has_rival) {
+		describe_rival(r, m->area_state);
+		return;
+	}
 	snprintf(r->text, sizeof(r->text),
 		 "Another host runs as node %u, but its writes do not appear on %.100s. One "
 		 "host uses a copy of the disk, so both can lead. Stop ringfenced on the host "

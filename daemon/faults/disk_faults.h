@@ -4,12 +4,15 @@
 #define RF_DAEMON_FAULTS_DISK_FAULTS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct area_state;
 struct rf_fault_report;
 struct volume_state;
 
+/* Return the last `length` bytes of a path, because its end identifies a device best. */
+const char *rf_get_path_tail(const char *path, size_t length);
 bool rf_has_overwritten_disk(const struct area_state *area_state);
 void rf_describe_overwritten_disk(struct rf_fault_report *report,
 				  const struct volume_state *volume);

@@ -207,7 +207,8 @@ void rf_arbiter_on_reply(struct rf_arbiter *a, const struct rf_core_lock_reply *
 	static const int errors[] = {
 		[RF_CORE_LOCK_CONFLICT] = EAGAIN, [RF_CORE_LOCK_NO_LEASE] = ESTALE,
 		[RF_CORE_LOCK_CORRUPT] = EBADMSG, [RF_CORE_LOCK_UNFENCED] = EHOSTDOWN,
-		[RF_CORE_LOCK_TIMEOUT] = EIO,     [RF_CORE_LOCK_FULL] = ENOLCK};
+		[RF_CORE_LOCK_TIMEOUT] = EIO,     [RF_CORE_LOCK_FULL] = ENOLCK,
+		[RF_CORE_LOCK_NOT_SHARED] = EXDEV};
 	struct rf_lock_operation *op = &a->operation[reply->id];
 	struct rf_lock_waiter *w = op->waiter;
 	struct rf_lock_outcome outcome = {0};

@@ -29,6 +29,9 @@ static const struct lock_error {
 	{ENOENT, RF_EXIT_NO, false, "This host has no orphaned lock with this name."},
 	{EUCLEAN, RF_EXIT_NO, false,
 	 "The orphaned lock has a different mode. Adopt it in that mode."},
+	{EXDEV, RF_EXIT_AGAIN, false,
+	 "Another host serves this pool from other quorum disks, so this host grants no locks. "
+	 "Run `ringfence status` for the hosts and the disks."},
 	{EIO, RF_EXIT_IO, false,
 	 "The quorum disks failed or timed out. Check the disks and their paths."},
 };

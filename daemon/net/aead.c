@@ -184,14 +184,14 @@ static const struct rf_key *find_subkey(const struct rf_aead *s, uint8_t id)
 	return NULL;
 }
 
-static int find_envelope_area(const struct rf_aead *s, const struct rf_wire_envelope *e)
+static unsigned find_envelope_area(const struct rf_aead *s, const struct rf_wire_envelope *e)
 {
 	uint32_t sender = le16toh(e->sender);
 
 	for (unsigned i = 0; i < s->areas; i++)
 		if (!memcmp(s->area[i].uuid, e->area, RF_UUID_BYTES))
-			return sender >= 1 && sender <= s->area[i].nodes ? (int)i : -1;
-	return -1;
+			return sender >= 1 && sender <= s->area[i].nodes ? i : RF_AREA_UNKNOWN;
+	return RF_AREA_UNKNOWN;
 }
 
 enum replay_status { COUNTER_NEW, COUNTER_SEEN, COUNTER_TOO_OLD };
@@ -241,30 +241,32 @@ int rf_aead_decrypt(struct rf_aead *s, const uint8_t *datagram, size_t len, uint
 	struct rf_wire_envelope e;
 	unsigned long long decrypted_len;
 	const struct rf_key *key;
-	int area;
+	unsigned area;
 
+	out->len = 0;
 	if (len < min_len || len > min_len + RF_MESSAGE_BYTES)
 		return reject_datagram(reject, RF_REJECT_SHORT);
 	memcpy(&e, datagram, sizeof(e));
 	if (le32toh(e.magic) != RF_WIRE_MAGIC || e.zero)
 		return reject_datagram(reject, RF_REJECT_MAGIC);
-	area = find_envelope_area(s, &e);
-	if (area < 0)
-		return reject_datagram(reject, RF_REJECT_AREA);
-	out->area = (unsigned)area;
+	out->area = area = find_envelope_area(s, &e);
 	out->from = le16toh(e.sender);
 	out->key_id = e.key_id;
 	key = find_subkey(s, e.key_id);
 	if (!key)
-		return reject_datagram(reject, RF_REJECT_KEY);
+		return reject_datagram(reject, area == RF_AREA_UNKNOWN ? RF_REJECT_AREA
+								       : RF_REJECT_KEY);
 	if (crypto_aead_xchacha20poly1305_ietf_decrypt(
 		    message, &decrypted_len, NULL, datagram + sizeof(e), len - sizeof(e),
 		    (const uint8_t *)&e, sizeof(e),
 		    (const uint8_t *)&e + offsetof(struct rf_wire_envelope, incarnation),
 		    key->bytes) != 0)
-		return reject_datagram(reject, RF_REJECT_SEAL);
+		return reject_datagram(reject, area == RF_AREA_UNKNOWN ? RF_REJECT_AREA
+								       : RF_REJECT_SEAL);
 	out->incarnation = le64toh(e.incarnation);
 	out->len = (size_t)decrypted_len;
+	if (area == RF_AREA_UNKNOWN)
+		return reject_datagram(reject, RF_REJECT_AREA);
 	if (out->incarnation == s->area[area].incarnation)
 		return 1; /* Multicast has looped this node's own datagram back. */
 	/*

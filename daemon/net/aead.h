@@ -50,8 +50,12 @@ void rf_aead_set_incarnation(struct rf_aead *aead, unsigned area, uint32_t node,
 size_t rf_aead_encrypt(struct rf_aead *aead, unsigned area, uint8_t *datagram,
 		       const uint8_t *message, size_t len);
 
+#define RF_AREA_UNKNOWN RF_AREAS_MAX
+
 struct rf_datagram_info {
-	unsigned area; /* Index of the area, in the order of the rf_aead_add_area() calls. */
+	/* Index of the area, in the order of the rf_aead_add_area() calls, or RF_AREA_UNKNOWN.
+	 */
+	unsigned area;
 	uint32_t from;
 	uint8_t key_id;
 	uint64_t incarnation;
@@ -68,7 +72,9 @@ void rf_aead_expect_duplicates(struct rf_aead *aead, bool expected);
  * - 1 if the datagram is this node's own or an expected duplicate, and must be ignored.
  * - -1 if it is rejected, with the reason in *reject.
  * After an unknown key (RF_REJECT_KEY) or failed authentication (RF_REJECT_SEAL), `out` holds
- * the area, sender and key ID that the datagram claims.
+ * the area, sender and key ID that the datagram claims. An authentic datagram of an unknown
+ * area (RF_REJECT_AREA) or with this node's ID (RF_REJECT_LIFE) is decrypted nevertheless.
+ * out->len is 0 unless the datagram is authentic.
  */
 int rf_aead_decrypt(struct rf_aead *aead, const uint8_t *datagram, size_t len, uint8_t *message,
 		    struct rf_datagram_info *out, enum rf_reject *reject);

@@ -228,6 +228,34 @@ struct rf_wire_report {
 } __attribute__((packed));
 
 /*
+ * A presence message answers the heartbeats of hosts that have the cluster key but use other
+ * quorum disks (rule ONE_AREA). It is valid in every area. A node with many volumes sends
+ * several such messages. A receiver ignores any bytes after the last name.
+ */
+#define RF_WIRE_PRESENCE 0x81u
+#define RF_WIRE_PRESENCE_ECHOES 16u
+#define RF_WIRE_PRESENCE_NAMES 128u
+#define RF_WIRE_DEVICE_BYTES 64u
+
+struct rf_wire_presence {
+	__u8 kind;   /* Always RF_WIRE_PRESENCE. */
+	__u8 count;  /* Number of elements in name_sum. */
+	__u8 yields; /* 1 if the sender grants nothing, because it started later. */
+	__u8 zero[5];
+	__le64 clock_ns; /* The same clock as in a heartbeat. */
+	/* Time since a host first claimed an epoch on the sender's disks; 0 = none has. */
+	__le64 age_ns;
+	__u8 origin[RF_UUID_BYTES]; /* UUID of the sender's area before any change. */
+	char host[RF_HOST_BYTES];
+	char device[RF_WIRE_DEVICE_BYTES]; /* The end of the path of the first quorum disk. */
+	/* Recent clocks of the receivers, which prove that the message is not a replay. */
+	__le64 echo_ns[RF_WIRE_PRESENCE_ECHOES];
+	/* CRC-32C of "CLUSTER/NAME" for each volume or pool that the sender uses in the area.
+	 */
+	__le32 name_sum[RF_WIRE_PRESENCE_NAMES];
+} __attribute__((packed));
+
+/*
  * The size of the largest IP packet that a node sends: a full status report with the IPv6 and
  * UDP headers. Receivers accept more (RF_MESSAGE_BYTES).
  */
@@ -238,6 +266,7 @@ struct rf_wire_report {
 _Static_assert(RF_WIRE_PACKET_BYTES <= 1280, "A packet must fit the minimum MTU of RFC 8200");
 _Static_assert(sizeof(struct rf_wire_condition) == 40, "condition");
 _Static_assert(sizeof(struct rf_wire_report) <= RF_MESSAGE_BYTES, "report");
+_Static_assert(sizeof(struct rf_wire_presence) <= sizeof(struct rf_wire_report), "presence");
 _Static_assert(sizeof(struct rf_wire_envelope) == 48, "envelope");
 _Static_assert(sizeof(struct rf_wire_entry) == 12, "entry");
 _Static_assert(sizeof(struct rf_wire_heartbeat) == 60, "heartbeat");

@@ -116,6 +116,7 @@ E2E_TESTS := \
 	tests/e2e/network-peers.sh \
 	tests/e2e/disk-overwritten.sh \
 	tests/e2e/disk-not-shared.sh \
+	tests/e2e/two-areas.sh \
 	tests/e2e/disk-write-refused.sh \
 	tests/e2e/host-renamed.sh \
 	tests/e2e/helper-crash.sh \

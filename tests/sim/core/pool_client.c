@@ -54,6 +54,7 @@ const char *pool_result_name(enum rf_core_lock_result result)
 		[RF_CORE_LOCK_UNFENCED] = "unfenced",
 		[RF_CORE_LOCK_TIMEOUT] = "timeout",
 		[RF_CORE_LOCK_FULL] = "full",
+		[RF_CORE_LOCK_NOT_SHARED] = "not-shared",
 		[RF_CORE_LOCK_BUSY] = "busy",
 	};
 

@@ -392,6 +392,19 @@ static void cmd_send(struct script *s)
 		host_event(s->w, to, &e);
 }
 
+/* Implements "rival TO", which delivers the rank of a host that uses another area. */
+static void cmd_rival(struct script *s)
+{
+	struct host *to = parse_host(s, next_word(s, "a node"));
+	struct rf_event e = {
+		.kind = RF_EV_PRESENCE,
+		.presence = {.yields = option_number(s, "yields", 0),
+			     .incarnation = option_number(s, "wins-tie", 0) ? UINT64_MAX : 1,
+			     .age_ns = option_number(s, "age_ms", 0) * 1000000}};
+
+	host_event(s->w, to, &e);
+}
+
 bool run_record_command(struct script *s, const char *verb)
 {
 	if (!strcmp(verb, "write"))
@@ -406,6 +419,8 @@ bool run_record_command(struct script *s, const char *verb)
 		repair_rebuild_volume(s->w, volume_of(s), option_number(s, "above", 0));
 	else if (!strcmp(verb, "send"))
 		cmd_send(s);
+	else if (!strcmp(verb, "rival"))
+		cmd_rival(s);
 	else if (!strcmp(verb, "expect-record"))
 		expect_record(s);
 	else
