@@ -47,7 +47,7 @@ static const struct opt opts[] = {
 	{"conflict-exit-code", "N", "Exit with status N if the lock is held; default 1",
 	 OPT_U32, &conflict_code, NULL},
 	{OPT_ALSO("E")},
-	{"command", "STRING", "Run STRING with $SHELL -c instead of a COMMAND", OPT_TEXT,
+	{"command", "COMMAND", "Run COMMAND, which is one argument, with $SHELL -c", OPT_TEXT,
 	 &shell_command, NULL},
 	{OPT_ALSO("c")},
 	{"close", NULL, "Release the lock when the command exits, even if its children remain",
