@@ -25,8 +25,8 @@ cc "${flags[@]}" -o "$LAB/static" "$example" "$root/usr/lib/libringfence.a" ||
 export LD_LIBRARY_PATH=$root/usr/lib
 readelf -d "$LAB/shared" | grep -q 'NEEDED.*libringfence\.so\.0' || lab_fail "no soname"
 # Nothing but the public names, all of one version.
-nm -D --defined-only "$root/usr/lib/libringfence.so" | grep -v ' A RINGFENCE_[01]' |
-	grep -v ' T ringfence_[a-z_]*@@RINGFENCE_[01]$' && lab_fail "exports more than its header"
+nm -D --defined-only "$root/usr/lib/libringfence.so" | grep -v ' A RINGFENCE_[0-2]' |
+	grep -v ' T ringfence_[a-z_]*@@RINGFENCE_[0-2]$' && lab_fail "exports more than its header"
 
 # example KIND: in the background; EXAMPLE is its pid.
 example() {

@@ -26,7 +26,11 @@ struct ringfence {
 	/* Is true for a host lease that only the daemon or the isolation timeout can end. */
 	bool never_expires;
 	struct rfl_isolation {
-		bool is_limited;
+		/*
+		 * Queries the daemon if that is due, and returns why the timeout has expired or
+		 * NULL. The pointer is NULL if there is no timeout.
+		 */
+		const char *(*check)(struct ringfence *r);
 		uint64_t timeout_ns; /* 0 = three lease times. */
 		/* Holds the last time at which the host would have noticed an eviction. */
 		uint64_t contact_ns;
@@ -105,7 +109,5 @@ void rfl_arm_timer(struct ringfence *r, uint64_t at_ns);
 
 /* Implements ringfence_pool_set_isolation_timeout() for a lease that never expires. */
 void rfl_isolation_set_timeout(struct ringfence *r, int timeout_ms);
-/* Queries the daemon if that is due. Returns why the timeout has expired, or NULL. */
-const char *rfl_isolation_check(struct ringfence *r);
 
 #endif

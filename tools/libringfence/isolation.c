@@ -85,26 +85,16 @@ static int update_contact(struct ringfence *r, bool is_first)
 		r->isolation.contact_ns = c.now_ns;
 	r->next_query_ns = MIN(c.now_ns + get_isolation_timeout_ns(r) / QUERIES_PER_TIMEOUT,
 			       r->isolation.contact_ns + get_isolation_timeout_ns(r));
-	rfl_arm_timer(r, r->isolation.is_limited ? r->next_query_ns : 0);
+	rfl_arm_timer(r, r->isolation.check ? r->next_query_ns : 0);
 	return rc;
 }
 
-void rfl_isolation_set_timeout(struct ringfence *r, int timeout_ms)
-{
-	if (r->lost)
-		return;
-	r->isolation.is_limited = timeout_ms >= 0;
-	r->isolation.timeout_ns = (uint64_t)MAX(timeout_ms, 0) * MS_NS;
-	r->longest_lease_ns = r->longest_lease_ns ?: ASSUMED_LEASE_NS;
-	update_contact(r, true);
-}
-
-const char *rfl_isolation_check(struct ringfence *r)
+static const char *check_isolation(struct ringfence *r)
 {
 	const uint64_t now_ns = rf_ctl_now_ns();
 	int rc;
 
-	if (!r->isolation.is_limited || now_ns < r->next_query_ns)
+	if (now_ns < r->next_query_ns)
 		return NULL;
 	rc = update_contact(r, false);
 	if (now_ns < r->isolation.contact_ns + get_isolation_timeout_ns(r))
@@ -113,4 +103,14 @@ const char *rfl_isolation_check(struct ringfence *r)
 		  : "The host reaches neither the quorum disks nor another host, so it may "
 		    "have "
 		    "been evicted";
+}
+
+void rfl_isolation_set_timeout(struct ringfence *r, int timeout_ms)
+{
+	if (r->lost)
+		return;
+	r->isolation.check = timeout_ms >= 0 ? check_isolation : NULL;
+	r->isolation.timeout_ns = (uint64_t)MAX(timeout_ms, 0) * MS_NS;
+	r->longest_lease_ns = r->longest_lease_ns ?: ASSUMED_LEASE_NS;
+	update_contact(r, true);
 }

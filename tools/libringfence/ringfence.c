@@ -264,7 +264,7 @@ int ringfence_check(struct ringfence *r)
 		r->is_final = true;
 		return mark_lease_lost(r, "The connection to the daemon was lost");
 	}
-	cause = rfl_isolation_check(r);
+	cause = r->isolation.check ? r->isolation.check(r) : NULL;
 	if (cause) {
 		r->is_final = true;
 		return mark_lease_lost(r, cause);
