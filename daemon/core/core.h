@@ -444,7 +444,9 @@ struct rf_effect {
 			union {
 				uint64_t incarnation, flags, grace_ns;
 			};
-			uint64_t deadline_ns;
+			union {
+				uint64_t deadline_ns, is_host_quiet;
+			};
 			/* In a takeover, an epoch that has no write left (rule PR_RELEASED), or
 			 * 0. */
 			uint64_t released_epoch;

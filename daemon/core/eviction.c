@@ -71,7 +71,8 @@ static bool is_requested_by_admin(const struct rf_core *c, const struct volume *
 bool rf_eviction_is_forced(const struct rf_core *c, const struct volume *v)
 {
 	/* The request must not interrupt an eviction by another node. */
-	return is_requested_by_admin(c, v) && v->claim.owner == rf_host_of_lease(v->number);
+	return is_requested_by_admin(c, v) && (v->claim.owner == rf_host_of_lease(v->number) ||
+					       v->claim.state == RF_EPOCH_RELEASED);
 }
 
 bool rf_eviction_is_wanted(const struct rf_core *c, const struct volume *v)

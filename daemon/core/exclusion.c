@@ -192,9 +192,14 @@ void rf_exclusion_on_slots(struct rf_core *c, struct volume *v, const struct dis
 		return;
 	rf_each_other (c, j) {
 		const uint8_t *record = slots + 2ull * (j - 1) * c->super.id.stride_bytes;
+		struct node_exclusion *x = &v->exclusion.node[j];
 
 		rf_peer_on_slot(c, j, op->disk, record);
-		merge_slot_copy(c, v, j, op->disk, record);
+		if (!(v->exclusion.fresh_slots & DISK_BIT(op->disk)))
+			merge_slot_copy(c, v, j, op->disk, record);
+		else
+			x->is_confirmed_off |= rf_is_confirmed_off(
+				c, j, record + c->super.id.stride_bytes, x->incarnation);
 	}
 	v->exclusion.fresh_slots |= DISK_BIT(op->disk);
 }
@@ -369,6 +374,19 @@ void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t resul
 	 */
 	rf_claim_request_read(c, v);
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
+	/* The eviction may be waiting for `ringfence confirm-fenced` (rule EVICT_QUIET). */
+	if (v->is_foreign_lease)
+		rf_op_read(c, OP_SLOTS, v->number, 0, (uint8_t)~v->exclusion.fresh_slots);
+}
+
+/* Return true if the host of a lease has no program left that could write (rule EVICT_QUIET).
+ */
+static bool is_host_quiet(const struct volume *v)
+{
+	const struct node_exclusion *x = &v->exclusion.node[rf_host_of_lease(v->number)];
+
+	return RF_RULE(EVICT_QUIET, x->is_confirmed_off ||
+					    x->method & (RF_WAY_CLOSED | RF_WAY_ACKNOWLEDGED));
 }
 
 static void request_eviction(struct rf_core *c, struct volume *v)
@@ -383,7 +401,7 @@ static void request_eviction(struct rf_core *c, struct volume *v)
 	if (!rf_push_is_durable(c, &v->io.sector) || !rf_cache_is_flushed(v))
 		return;
 	v->exclusion.evicting = true;
-	rf_emit_fence(c, RF_DO_EVICT, v, 0);
+	rf_emit_fence(c, RF_DO_EVICT, v, v->is_foreign_lease && is_host_quiet(v));
 }
 
 /*

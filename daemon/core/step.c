@@ -197,7 +197,7 @@ void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct vol
 					       .fence = {v->number,
 							 v->leadership.epoch,
 							 {incarnation},
-							 deadline_ns,
+							 {deadline_ns},
 							 get_drained_epoch(c, v)}};
 }
 

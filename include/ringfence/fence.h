@@ -224,7 +224,14 @@ struct rf_fence_request {
 		 */
 		__u64 grace_ns;
 	};
-	__u64 deadline_ns; /* Absolute deadline on CLOCK_BOOTTIME; 0 = no deadline. */
+	union {
+		__u64 deadline_ns; /* Absolute deadline on CLOCK_BOOTTIME; 0 = no deadline. */
+		/*
+		 * In an EVICT request for the host lease of another node, 1 if that host can
+		 * start no write under an older epoch, even with a new key. Otherwise 0.
+		 */
+		__u64 is_host_quiet;
+	};
 	__u32 node;
 	__u32 volume;
 };

@@ -55,3 +55,13 @@ must 30 "node 1 rejoins" lab_is_in_pool 1
 expect "the fault outlasts the last attempt" lab_status_is 1 "$FAULT"
 lab_start_pool 3
 must 20 "the fault clears" lab_status_is 1 "$FAULT | not"
+
+say "The host dies with an unsettled key, and an administrator confirms its power-off."
+lock_and_crash 3
+tool 1 lock pool0 disk3 -- true 2>/dev/null && lab_fail "the lock was granted without a fence"
+must 20 "the fault is reported" lab_status_is 1 "$FAULT"
+expect_exit 0 tool 1 confirm-fenced --force --config "$LAB/node1.conf" 3
+must 20 "the host is evicted without another request" lab_pool_host_is 1 3 evicted
+must 20 "the verdict no longer names the eviction" lab_status_is 1 \
+	"($FAULT | not) and .volumes[0].protection_cause == \"node-silent\""
+expect_exit 0 tool 1 lock pool0 disk3 -- true

@@ -3,9 +3,9 @@
  * Replaces the reservation driver in tests of the daemon's part of a pool. The file DEVICE.keyN
  * represents the key of node N on a device. No write is ever rejected.
  *
- * While the file DEVICE.error exists, each attempt to fence another node fails. The file holds
- * the errno value, the delay of the reply in milliseconds, and the message. This also works for
- * a volume.
+ * While the file DEVICE.error exists, each attempt to fence another node fails, unless that
+ * node is a quiet host of a pool. The file holds the errno value, the delay of the reply in
+ * milliseconds, and the message. This also works for a volume.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -86,7 +86,7 @@ int main(int argc, char **argv)
 		r = (struct rf_fence_reply){
 			.magic = RF_FENCE_MAGIC, .verb = q.verb, .id = q.id, .epoch = q.epoch};
 		if ((q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT) &&
-		    (!host || host != self) && inject_failure(&r))
+		    (!host || host != self) && q.is_host_quiet != 1 && inject_failure(&r))
 			continue;
 		if (q.verb == RF_FENCE_EVICT && !apply_to_keys(q.verb, host))
 			r.result = RF_FENCE_FAILED;

@@ -39,6 +39,9 @@ enum rf_pr_progress {
  */
 enum rf_pr_progress rf_pr_advance_eviction(struct rf_pr *p, struct rf_pr_result *a);
 
+/* Record that the lease's host can start no write under an epoch before `epoch`. */
+void rf_pr_set_host_quiet(struct rf_pr *p, uint64_t epoch);
+
 /* Register p->held_key on an identified path, unless this host has been evicted. */
 void rf_pr_add_path(struct rf_pr *p, unsigned path);
 /*

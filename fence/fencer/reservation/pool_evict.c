@@ -19,18 +19,38 @@
 #include "pool.h"
 #include "ringfence/rule.h"
 
-/* Return a key that the eviction must remove, or 0. A test key of `ringfence doctor` may belong
- * to any host, and lets that host write. */
+void rf_pr_set_host_quiet(struct rf_pr *p, uint64_t epoch)
+{
+	if (epoch == p->pool.quiet_epoch)
+		return;
+	p->pool.quiet_epoch = epoch;
+	p->pool.quiet_since_ms = p->ops->now_ms(p->dev);
+}
+
+/* Return true if the host is quiet, and its last commands and writes have reached the array. */
+static bool may_preempt_unsettled(const struct rf_pr *p)
+{
+	return p->pool.quiet_epoch == p->pool.eviction.epoch &&
+	       p->state_read_ms > p->pool.quiet_since_ms + p->grace_ms;
+}
+
+/*
+ * Return a key that the eviction must remove, or 0. A test key of `ringfence doctor` may belong
+ * to any host, and lets that host write.
+ *
+ * An unsettled key comes first while it forbids the eviction. Otherwise it comes last, so that
+ * a node that continues the eviction does not mistake an abort of the other keys for complete.
+ */
 static uint64_t find_victim(const struct rf_pr *p, const struct rf_pr_state *state)
 {
-	uint64_t victim = 0;
+	uint64_t victim = 0, flip = may_preempt_unsettled(p) ? RF_PR_UNSETTLED : 0;
 
 	for (unsigned i = 0; i < state->count; i++) {
 		uint64_t key = state->key[i];
 
 		if (rf_pr_key_test(key) || (rf_pr_is_lease_key(p, key) &&
 					    rf_pr_key_epoch(key) < p->pool.eviction.epoch))
-			victim = key > victim ? key : victim; /* Prefer an unsettled key. */
+			victim = (key ^ flip) > (victim ^ flip) ? key : victim;
 	}
 	return victim;
 }
@@ -77,24 +97,37 @@ static enum rf_pr_status send_eviction_command(struct rf_pr *p, enum rf_pr_verb 
 	return s;
 }
 
+static enum rf_pr_progress report_unsettled_key(const struct rf_pr *p, struct rf_pr_result *a)
+{
+	if (p->pool.quiet_epoch == p->pool.eviction.epoch) {
+		rf_pr_set_result(
+			a, RF_FENCE_FAILED, EINPROGRESS,
+			"Waiting %u ms for the last commands of node %u to reach the array",
+			p->grace_ms, p->pool.host);
+		return RF_PR_RETRY;
+	}
+	rf_pr_set_result(
+		a, RF_FENCE_FAILED, EBUSY,
+		"Node %u stopped while changing its key. Restart it, or power it off and "
+		"run `ringfence confirm-fenced --force %u`",
+		p->pool.host, p->pool.host);
+	return RF_PR_FINISHED;
+}
+
 static enum rf_pr_progress preempt_victim(struct rf_pr *p, const struct rf_array *array,
 					  struct rf_pr_result *a)
 {
 	struct rf_pr_eviction *e = &p->pool.eviction;
 	bool is_plain =
 		p->lacks_abort || RF_RULE(PR_POOL_PLAIN, !rf_array_evicts_by_abort(array));
+	bool is_unsettled = rf_pr_is_foreign_lease(p) && rf_pr_is_lease_key(p, e->victim) &&
+			    e->victim & RF_PR_UNSETTLED;
 	enum rf_pr_status s;
 
-	if (RF_RULE(PR_POOL_CHANGING, rf_pr_is_foreign_lease(p) &&
-					      rf_pr_is_lease_key(p, e->victim) &&
-					      e->victim & RF_PR_UNSETTLED)) {
-		rf_pr_set_result(
-			a, RF_FENCE_FAILED, EBUSY,
-			"Node %u stopped while changing its registrations and could register "
-			"again. Restart that host, or see ringfence-reservation(7)",
-			p->pool.host);
-		return RF_PR_RETRY;
-	}
+	if (RF_RULE(PR_POOL_CHANGING, is_unsettled && !may_preempt_unsettled(p)))
+		return report_unsettled_key(p, a);
+	/* The host may have unregistered paths that still have writes (rule PR_POOL_WHOLE). */
+	e->has_other_writes |= RF_RULE(PR_POOL_QUIET, is_unsettled);
 	s = send_eviction_command(p, is_plain ? RF_PR_PREEMPT : RF_PR_PREEMPT_ABORT);
 	p->lacks_abort |= !is_plain && (s == RF_PR_UNSUPPORTED || s == RF_PR_AMBIGUOUS);
 	p->pool.needs_renewal = true;

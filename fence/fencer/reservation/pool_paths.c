@@ -5,8 +5,8 @@
  * Whether such a change is safe depends on the other keys, but REGISTER cannot test them, and a
  * host can be paused between a read of the keys and its next command. The host therefore
  * announces the change first, by setting the unsettled flag in one of its existing
- * registrations. That command fails if the host has been evicted. Other hosts neither preempt
- * an unsettled key nor rely on it to keep the device reserved.
+ * registrations. That command fails if the host has been evicted. Other hosts do not rely on
+ * an unsettled key to keep the device reserved, and preempt it only if its host cannot write.
  */
 #include "pool.h"
 #include "ringfence/rule.h"

@@ -217,6 +217,8 @@ struct rf_pr_pool {
 	uint64_t ended_epoch; /* This epoch and all older epochs are never registered again. */
 	/* True if the join must replace each registration once (renew_registrations()). */
 	bool needs_renewal;
+	/* The last epoch whose eviction found the host quiet, and the time at which it did. */
+	uint64_t quiet_epoch, quiet_since_ms;
 	struct rf_pr_eviction eviction;
 };
 

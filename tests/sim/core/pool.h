@@ -41,7 +41,8 @@ struct pool_host {
 	uint64_t key;         /* Epoch of the registration at the array; 0 = not registered. */
 	uint64_t key_boot;    /* The boot in which the host registered. */
 	bool fails_evictions;
-	int evict_error;         /* The errno value of a failed EVICT; 0 = unspecified. */
+	bool is_unsettled; /* The key can be preempted only if the host is known to be quiet. */
+	int evict_error;   /* The errno value of a failed EVICT; 0 = unspecified. */
 	uint64_t evict_delay_ns; /* Extra time that the fencer needs for an EVICT. */
 };
 

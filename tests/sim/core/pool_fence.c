@@ -82,6 +82,9 @@ uint32_t pool_serve_fence(struct sim *w, struct host *h, uint32_t volume,
 	if (r->verb == RF_FENCE_EVICT && pool_host(h)->fails_evictions)
 		return RF_FENCE_FAILED;
 	if (volume != rf_host_lease_of(h->id)) {
+		if (r->verb == RF_FENCE_EVICT && pool_host(&w->host[volume])->is_unsettled &&
+		    !r->deadline_ns)
+			return RF_FENCE_FAILED;
 		if (r->verb == RF_FENCE_EVICT)
 			return preempt_key(w, h, &w->host[volume], r->epoch);
 		if (r->verb != RF_FENCE_REVOKE)

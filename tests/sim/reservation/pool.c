@@ -2,8 +2,8 @@
 /*
  * Simulates the hosts of a pool (--pool). Each host runs one fencer for each host lease. Hosts
  * join, leave and evict each other at random, and their programs keep writing for some time
- * after the end of a lease. No write of an epoch may land after that epoch was excluded or
- * revoked.
+ * after the end of a lease. Hosts also lose power while they change a registration. No write
+ * of an epoch may land after that epoch was excluded or revoked.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +21,8 @@ static struct lease {
 	uint64_t excluded; /* No write of an epoch before this one may land. */
 	/* The time at which programs began to write in each epoch, or 0. */
 	uint64_t used_since[EPOCHS_MAX];
+	bool is_off;    /* The host has no power, and an administrator has confirmed that. */
+	bool is_doomed; /* The host loses power permanently when it next leaves. */
 } leases[HOSTS_MAX];
 
 static struct pool_fencer {
@@ -32,11 +34,14 @@ static struct pool_fencer {
 } fencers[HOSTS_MAX][HOSTS_MAX];
 
 static bool is_recovering;
+static uint64_t victim_epoch; /* The epoch of host 1 that the recovery check evicts. */
 
 static struct rf_fence_reply serve_request(struct pool_fencer *f, uint32_t verb)
 {
 	const struct rf_fence_request q = {.verb = verb,
 					   .epoch = f->epoch,
+					   .is_host_quiet = f->lease != f->host->number &&
+							    leases[f->lease].phase == JOINING,
 					   .node = f->host->number + 1,
 					   .volume = f->lease};
 	struct rf_fence_reply r = {.epoch = q.epoch, .result = RF_FENCE_FAILED};
@@ -160,7 +165,7 @@ static void run_pool_fencer(void *who)
 
 void pool_start_fencers(struct host *h)
 {
-	for (unsigned k = 0; k < mix.hosts; k++) {
+	for (unsigned k = 0; k < mix.hosts && !leases[h->number].is_off; k++) {
 		struct pool_fencer *f = &fencers[h->number][k];
 
 		f->host = h;
@@ -221,6 +226,44 @@ void pool_before_register(struct host *h)
 	fiber_sleep(0);
 }
 
+static void power_on(void *who, uint64_t arg)
+{
+	struct host *h = who;
+
+	(void)arg;
+	leases[h->number].is_off = h->is_read_only = false;
+	fencer_starts(h);
+}
+
+static void power_off(void *who, uint64_t arg)
+{
+	struct host *h = who;
+	struct lease *l = &leases[h->number];
+
+	(void)arg;
+	/* The model cannot discard the writes in a host's queue. */
+	if (l->is_off || h->queued_writes)
+		return;
+	trace("host %u: loses power", h->number + 1);
+	fencer_dies(h);
+	for (unsigned k = 0; k < mix.hosts; k++)
+		fencers[h->number][k].epoch = 0;
+	h->user_epoch = 0;
+	l->phase = JOINING;
+	l->is_off = true;
+	start_eviction(h);
+	/* A reboot outlasts the writes of the host (ringfence-reservation(7)). */
+	if (!l->is_doomed)
+		schedule_event(mix.grace_ms * MS + mix.stall_us + SECOND, power_on, h, 0);
+}
+
+void pool_on_unsettled_key(struct host *h, bool unregisters)
+{
+	if (is_recovering ? leases[h->number].is_doomed && (unregisters || mix.paths == 1)
+			  : !rng_below(&sim_rng, 16))
+		schedule_event(rng_scale(&sim_rng, 10, 5 * MS), power_off, h, 0);
+}
+
 void pool_check_write(const struct admission *a, uint64_t forgot_at)
 {
 	const struct lease *l = &leases[a->host->number];
@@ -264,7 +307,7 @@ static bool can_all_hosts_write(void)
 
 static bool is_first_host_evicted(void)
 {
-	return leases[0].excluded > hosts[0].user_epoch;
+	return leases[0].excluded > victim_epoch;
 }
 
 static void await(bool (*condition)(void), const char *goal)
@@ -285,11 +328,23 @@ static void interrupt_storage(void)
 	faults_end();
 }
 
+/* Makes a host leave under load and lose power between its commands. */
+static void fail_while_leaving(struct host *h, uint64_t stall_us)
+{
+	mix.stall_us = stall_us;
+	mix.depth = 8;
+	run_for(SECOND);
+	leases[h->number].is_doomed = true;
+	end_lease(h);
+	run_for(200 * MS);
+	mix.stall_us = 0;
+}
+
 /* Checks that all hosts rejoin, and that host 2 keeps its lease through an outage and an
  * eviction. */
 void pool_check_recovery(void)
 {
-	uint64_t epoch;
+	uint64_t epoch, stall_us = mix.stall_us;
 
 	is_recovering = true;
 	faults_end();
@@ -303,9 +358,11 @@ void pool_check_recovery(void)
 	check_idle_array();
 	if (!rng_below(&sim_rng, 16))
 		interrupt_storage();
+	victim_epoch = hosts[0].user_epoch;
+	if (stall_us || rng_below(&sim_rng, 2))
+		fail_while_leaving(&hosts[0], stall_us);
 	hosts[0].frozen_until = now + 300 * SECOND;
-	for (unsigned i = 0; i < 120 && !violated && leases[0].claimed == hosts[0].user_epoch;
-	     i++) {
+	for (unsigned i = 0; i < 120 && !violated && leases[0].claimed == victim_epoch; i++) {
 		start_eviction(&hosts[0]);
 		run_for(SECOND);
 	}

@@ -122,6 +122,9 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 		pool_before_register(p->host);
 	else if (!o->in && o->action == OUT_REGISTER && !o->key)
 		host_before_register(p->host, restores);
+	if (is_pool && !o->in && o->action == OUT_REGISTER &&
+	    (o->key | o->other) & RF_PR_UNSETTLED)
+		pool_on_unsettled_key(p->host, !o->other);
 	a = new_attempt();
 	*a = (struct attempt){.waited_for = true,
 			      .fiber = running,

@@ -335,6 +335,8 @@ void pool_stop_fencers(const struct host *h);
 void pool_disturb(struct host *h);
 /* May pause and evict a host that is about to create a registration. */
 void pool_before_register(struct host *h);
+/* May cut the power of a host that sends a REGISTER from or to an unsettled key. */
+void pool_on_unsettled_key(struct host *h, bool unregisters);
 /* Checks a write that has landed. The target last lost its keys at `forgot_at`, or never if 0.
  */
 void pool_check_write(const struct admission *a, uint64_t forgot_at);

@@ -81,6 +81,7 @@ static void cmd_fencer(struct script *s, struct host *h, uint32_t lock)
 	pool_host(h)->evict_error = !error                          ? 0
 				    : !strcmp(error, "in-progress") ? EINPROGRESS
 								    : ETIMEDOUT;
+	pool_host(h)->is_unsettled = option_number(s, "unsettled", 0);
 	pool_host(h)->evict_delay_ns = option_time(s, "evict-delay", 0);
 }
 

@@ -366,7 +366,7 @@ def takeover() -> None:
 
 @step
 def unsettled() -> None:
-    """A host that dies while it changes its key keeps its locks until an administrator removes that key."""
+    """A host that dies while it changes its key keeps its locks until its power-off is confirmed."""
     def read_key(host: Machine) -> int:
         keys = (int(key, 16) for key in A.run(f"sg_persist -k {FIRST_PATH} | grep '^ *0x'").split())
         return next(key for key in keys if key >> 40 & 0xff == host.number)
@@ -376,7 +376,7 @@ def unsettled() -> None:
     B.power_off()
     expect_failure(A, "lvchange -aey vg/b", "lock failed")
     show(A, "ringfence doctor | grep 'has not completed'")
-    show(A, f"sg_persist --out --preempt --prout-type=7 -K {read_key(A):x} -S {marked:x} {FIRST_PATH}")
+    show(A, f"ringfence confirm-fenced --force {B.number}")
     show(A, "lvchange -aey vg/b && lvchange -an vg/b")
     B.boot()
     B.start_ringfence()

@@ -114,8 +114,9 @@ static void check_pool_keys(const struct disk_set *set, const char *device,
 		if (*key & RF_PR_UNSETTLED)
 			doctor_report(
 				DOCTOR_WARN, "reservation", device,
-				"If the warning persists, see POOLS in "
-				"ringfence-reservation(7).",
+				"If the warning persists, restart that host, or power it off "
+				"and "
+				"run `ringfence confirm-fenced`.",
 				"Node %u has not completed the registration of key %016" PRIx64
 				". It cannot be evicted until it does.",
 				rf_pr_key_node(*key), *key);

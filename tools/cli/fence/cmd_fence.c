@@ -325,7 +325,10 @@ static int confirm_in_area(struct stop_request *s, const char **outcome)
 	*outcome = "the node's power-off was confirmed manually, not verified; a stop request "
 		   "was written, so the node will stop if it turns out to be only paused";
 	s->is_confirmed_off = true;
-	return stop_request_write(s, RF_ORDER_STOP, s->slot.incarnation);
+	rc = stop_request_write(s, RF_ORDER_STOP, s->slot.incarnation);
+	if (!rc)
+		stop_request_evict(s);
+	return rc;
 }
 
 static int confirm_in_worker(int argc, char **argv)

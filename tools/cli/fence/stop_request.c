@@ -91,7 +91,7 @@ static const char *find_pool_name(const struct control_status *status,
  * stop request, so this is repeated for each new epoch. An error is only printed, because the
  * proof comes from the quorum disks and another host may still provide it.
  */
-static void request_pool_eviction(struct stop_request *s)
+void stop_request_evict(struct stop_request *s)
 {
 	struct rf_ctl_request request;
 	struct control_status status;
@@ -179,7 +179,7 @@ int stop_request_send(struct stop_request *s)
 		node_stopped_begin(&s->node_stopped, &s->set.area.super.timing, &s->slot,
 				   s->order.seq, rf_boot_ns());
 		if (s->slot.incarnation == target_incarnation) {
-			request_pool_eviction(s);
+			stop_request_evict(s);
 			return 0;
 		}
 	}
@@ -262,7 +262,7 @@ int stop_request_wait(struct stop_request *s, uint64_t until_ns)
 		if (readable) {
 			s->method = node_stopped_update(&s->node_stopped, &s->slot, begun,
 							s->end_ns);
-			request_pool_eviction(s);
+			stop_request_evict(s);
 			check_stop_proofs(s);
 		}
 		if (s->method == STOP_UNVERIFIED && s->end_ns >= until_ns)

@@ -62,6 +62,7 @@ int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnat
  * daemon has already stopped.
  */
 int stop_request_send(struct stop_request *s);
+void stop_request_evict(struct stop_request *s);
 int stop_request_wait(struct stop_request *s, uint64_t until_ns);
 
 struct stop_request_set {
