@@ -272,7 +272,7 @@ static int create_disk_queue(struct area_state *p, struct iovec *memory)
 	const uint32_t small = 5 + s->id.nodes + 5 * volumes;
 	/* A pool adds lock writes and large lock reads, and two reads for listings and checks.
 	 */
-	const uint32_t locks = rf_super_is_pool(s) ? RF_CORE_LOCK_REQUESTS + 2 : 0;
+	const uint32_t locks = rf_super_is_pool(s) ? RF_CORE_LOCK_IO_MAX + 2 : 0;
 	const uint32_t medium = 2 + 5 * volumes, large = 1 + 2 * volumes + locks;
 	const struct rf_core_config cfg = {.super = *s};
 	struct rf_disks_config disk_config = {

@@ -196,6 +196,7 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io
 	op = alloc_op(c);
 	*busy |= DISK_BIT(disk);
 	c->io.lock_writes[disk] += io->purpose == OP_LOCK_WRITE;
+	c->io.lock_reads[disk] += io->purpose == OP_LOCK_READ;
 	e = rf_emit(c, RF_DO_IO);
 	set_io_offsets(c, io, e);
 	*op = (struct disk_op){
@@ -404,6 +405,7 @@ static void free_op(struct rf_core *c, struct disk_op *op)
 	rf_assert(*busy & DISK_BIT(op->disk) || !RF_RULE(BUSY, true));
 	*busy &= (uint8_t)~DISK_BIT(op->disk);
 	c->io.lock_writes[op->disk] -= op->purpose == OP_LOCK_WRITE;
+	c->io.lock_reads[op->disk] -= op->purpose == OP_LOCK_READ;
 	op->purpose = OP_NONE;
 }
 

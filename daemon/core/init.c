@@ -18,27 +18,24 @@ static uint32_t count_ops(const struct rf_core_config *cfg)
 	 *   election), slot read after an election, ballot write, ballot read, epoch sector
 	 *   write, history write, state read and state write.
 	 */
-	return s->disk_count *
-	       (4 + s->id.nodes + 10 * s->volumes +
-		(rf_super_is_pool(s) ? LOCK_WRITES_MAX + RF_CORE_LOCK_REQUESTS + 1 : 0));
-}
-
-uint32_t rf_core_effects_max(const struct rf_core_config *cfg)
-{
-	const struct rf_super *s = &cfg->super;
-	/*
-	 * Decisions that need an action are never dropped. In one step, a volume has at most
-	 * two about its state, one of each other kind, and one for each node that it fences.
-	 */
-	uint32_t required = s->volumes * (8 + (rf_super_is_pool(s) ? 0 : s->id.nodes));
-
-	return count_ops(cfg) + 512 + 20 * s->volumes + 4 * s->id.nodes + required +
-	       (rf_super_is_pool(s) ? RF_CORE_LOCK_REQUESTS * s->id.nodes : 0);
+	return s->disk_count * (4 + s->id.nodes + 10 * s->volumes +
+				(rf_super_is_pool(s) ? 2 * RF_CORE_LOCK_IO_MAX + 1 : 0));
 }
 
 static size_t get_arena_bytes(const struct rf_core_config *cfg)
 {
 	return 5 * RF_MESSAGE_BYTES + 48 * (size_t)cfg->super.volumes + RF_MESSAGE_BYTES;
+}
+
+uint32_t rf_core_effects_max(const struct rf_core_config *cfg)
+{
+	const struct rf_super *s = &cfg->super;
+	/* Each lock request can have two replies, and lock queries can fill the arena. */
+	const size_t lock_effects = 2 * RF_CORE_LOCK_REQUESTS +
+				    get_arena_bytes(cfg) / sizeof(struct rf_wire_lock_query);
+
+	return count_ops(cfg) + 512 + 20 * s->volumes + 4 * s->id.nodes +
+	       (rf_super_is_pool(s) ? (uint32_t)lock_effects : 0);
 }
 
 /*

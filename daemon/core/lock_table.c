@@ -109,10 +109,19 @@ static void update_witness(struct rf_core *c, uint32_t bucket)
 	update_record(c, rf_lock_partner(&c->super, bucket), NULL);
 }
 
+void rf_lock_table_announce(struct rf_core *c, uint32_t bucket)
+{
+	struct lock_bucket *b = &c->lock_table.bucket[bucket];
+
+	if (RF_RULE(LOCK_NOTICE, true))
+		b->notice_version = b->version;
+}
+
 void rf_lock_table_rewrite(struct rf_core *c, uint32_t bucket)
 {
 	update_record(c, bucket, NULL);
 	update_witness(c, bucket);
+	rf_lock_table_announce(c, bucket);
 }
 
 bool rf_lock_table_set(struct rf_core *c, const struct rf_lock_entry *entry)
@@ -172,6 +181,7 @@ static void remove_all_entries(struct rf_core *c, uint32_t bucket)
 	while (rf_lock_record_next(get_lock_record(c, bucket), &(uint32_t){0}, &entry)) {
 		entry.held = entry.wanted = RF_MODE_NONE;
 		rf_lock_table_set(c, &entry);
+		rf_lock_table_announce(c, bucket);
 	}
 }
 
@@ -215,6 +225,15 @@ void rf_lock_table_on_written(struct rf_core *c, struct volume *v, const struct 
 		b->durable[op->disk] = rf_max_u64(b->durable[op->disk], op->tag);
 	else
 		c->lock_table.retry_ns[op->disk] = c->now + c->hb_ns / 2;
+	if (b->notice_version &&
+	    rf_is_majority(c, rf_lock_table_disks(c, op->index, b->notice_version))) {
+		const struct rf_msg m = {
+			.kind = RF_WIRE_LOCK_QUERY,
+			.lock_query = {(uint16_t)op->index, (uint8_t)c->me, true}};
+
+		b->notice_version = 0;
+		rf_emit_send(c, 0, &m);
+	}
 }
 
 void rf_lock_table_check(struct rf_core *c, uint32_t bucket)
@@ -269,6 +288,7 @@ static uint32_t append_trailer(struct rf_core *c, uint32_t bucket)
 				    .witness_names =
 					    witnessed ? rf_lock_record_names(witnessed) : 0};
 
+	rf_lock_queue_fill_trailer(c, bucket, &t);
 	return rf_lock_trailer_encode(get_lock_record(c, bucket), &t);
 }
 
@@ -285,7 +305,7 @@ static bool push_to_disk(struct rf_core *c, uint32_t disk)
 		if (b->durable[disk] == b->version || !get_lock_record(c, i))
 			continue;
 		if (c->now < c->lock_table.retry_ns[disk] ||
-		    c->io.lock_writes[disk] >= LOCK_WRITES_MAX)
+		    c->io.lock_writes[disk] >= RF_CORE_LOCK_IO_MAX)
 			return false;
 		io.tag = b->version;
 		io.data = get_lock_record(c, i);

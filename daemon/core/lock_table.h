@@ -8,15 +8,13 @@
 struct disk_op;
 struct volume;
 
-/* Maximum number of lock records that are being written to one disk. */
-#define LOCK_WRITES_MAX 16u
-
 /* Tracks the writes of one record. The versions count from the start of the daemon. */
 struct lock_bucket {
 	uint64_t version;
 	uint64_t durable[RF_DISKS_MAX]; /* The newest version that each disk has stored. */
 	/* Sequence number of the last acquisition, which the witness names; 0 = none. */
 	uint64_t witness_seq;
+	uint64_t notice_version; /* The version to announce when it is durable; 0 = none. */
 };
 
 struct lock_table {
@@ -40,6 +38,8 @@ bool rf_lock_table_resume(struct rf_core *c, uint64_t epoch);
 bool rf_lock_table_clear(struct rf_core *c, uint64_t epoch);
 /* Store the modes of a lock. Returns false and changes nothing if the record is full. */
 bool rf_lock_table_set(struct rf_core *c, const struct rf_lock_entry *entry);
+/* Notify the waiters on other hosts when the current version of a record is durable. */
+void rf_lock_table_announce(struct rf_core *c, uint32_t bucket);
 /* Write a record and its witness again because a disk has lost one of them. */
 void rf_lock_table_rewrite(struct rf_core *c, uint32_t bucket);
 /* Return a bitmap of the usable disks that have stored `version` or a later version. */

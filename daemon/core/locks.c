@@ -13,6 +13,8 @@
 
 /* Number of heartbeats for which a request waits until a live host rewrites its record. */
 #define REWRITE_HEARTBEATS 4u
+/* Number of heartbeats after which a waiter reads the records in case a notice was lost. */
+#define NOTICE_HEARTBEATS 4u
 
 /* The reasons why another node prevents a grant. */
 enum lock_obstacle {
@@ -28,6 +30,8 @@ struct lock_assessment {
 	struct rf_core_lock_reply reply;
 	bool is_final;
 	bool must_yield;
+	bool is_settled; /* Only a release or a withdrawal by `reply.node` can change the
+			    result. */
 };
 
 void rf_locks_init(struct rf_core *c, struct lock_request *requests, struct lock_view *views)
@@ -41,16 +45,21 @@ static void finish_request(struct rf_core *c, struct lock_request *r,
 			   struct rf_core_lock_reply reply)
 {
 	rf_assert(r->attempt && c->locks.pending);
-	if (r->entry.wanted != r->entry.held && reply.result != RF_CORE_LOCK_NO_LEASE) {
+	if ((r->entry.wanted != r->entry.held || r->turn.is_published) &&
+	    reply.result != RF_CORE_LOCK_NO_LEASE) {
 		if (reply.result == RF_CORE_LOCK_OK)
 			r->entry.held = r->entry.wanted;
 		r->entry.wanted = r->entry.held;
 		rf_lock_table_set(c, &r->entry);
+		if (reply.result != RF_CORE_LOCK_OK)
+			rf_lock_table_announce(c, r->bucket);
 	}
 	reply.id = r->id;
+	reply.is_interim = false;
 	rf_emit(c, RF_DO_LOCK)->lock = reply;
 	r->attempt = 0;
-	c->locks.pending--;
+	if (!--c->locks.pending)
+		c->locks.end = 0;
 }
 
 static void finish_with(struct rf_core *c, struct lock_request *r,
@@ -59,23 +68,42 @@ static void finish_with(struct rf_core *c, struct lock_request *r,
 	finish_request(c, r, (struct rf_core_lock_reply){.result = result});
 }
 
-/* Schedule the next reads. The interval grows with the age of the request. */
-static void schedule_poll(const struct rf_core *c, struct lock_request *r)
+/* Return the time of the next reads. The interval grows with the age of the request. */
+static uint64_t get_poll_ns(const struct rf_core *c, const struct lock_request *r)
 {
-	uint64_t wait_ns = c->hb_ns / 64 + (c->now - r->began_ns) / 2;
+	uint64_t wait_ns = c->hb_ns / 64 + (r->polled_ns - r->began_ns) / 2;
+	uint64_t limit_ns =
+		r->reported.result == RF_CORE_LOCK_CONFLICT ? c->hb_ns / 4 : c->hb_ns;
 
-	r->poll_ns = c->now + (wait_ns < c->hb_ns ? wait_ns : c->hb_ns);
-	r->submitted = 0;
-	r->has_queried = false;
-	rf_assert(r->poll_ns > c->now);
+	if (r->awaits_notice)
+		return r->polled_ns + NOTICE_HEARTBEATS * c->hb_ns;
+	return r->polled_ns + (wait_ns < limit_ns ? wait_ns : limit_ns);
 }
 
-/* Write the mode that this node wants, and discard all earlier reads. */
-static void begin_attempt(struct rf_core *c, struct lock_request *r, uint32_t wanted)
+static void repeat_reads(const struct rf_core *c, struct lock_request *r)
 {
-	rf_assert(wanted >= r->entry.held);
+	r->polled_ns = c->now;
+	r->submitted = 0;
+	r->has_queried = r->awaits_notice;
+}
+
+/* Begin a new series of reads, and discard all earlier ones. */
+static void reset_reads(struct rf_core *c, struct lock_request *r)
+{
 	r->attempt = ++c->locks.attempts;
-	r->entry.wanted = (uint8_t)wanted;
+	r->durable_ns = 0;
+	r->read_done = 0;
+	r->awaits_notice = false;
+	memset(r->view, 0, sizeof(*r->view) * (c->nodes + 1));
+	repeat_reads(c, r);
+}
+
+/* Write the mode that this node wants. */
+static void begin_attempt(struct rf_core *c, struct lock_request *r)
+{
+	rf_assert(r->mode >= r->entry.held);
+	reset_reads(c, r);
+	r->entry.wanted = (uint8_t)r->mode;
 	if (!rf_lock_table_set(c, &r->entry)) {
 		rf_assert(r->entry.held == RF_MODE_NONE);
 		r->entry.wanted = RF_MODE_NONE;
@@ -83,30 +111,54 @@ static void begin_attempt(struct rf_core *c, struct lock_request *r, uint32_t wa
 		return;
 	}
 	r->version = c->lock_table.bucket[r->bucket].version;
-	r->partner_version =
-		c->lock_table.bucket[rf_lock_partner(&c->super, r->bucket)].version;
-	r->durable_ns = 0;
-	r->read_done = 0;
-	memset(r->view, 0, sizeof(*r->view) * (c->nodes + 1));
-	schedule_poll(c, r);
+	if (r->mode == r->entry.held)
+		rf_lock_table_announce(c, r->bucket);
+	else
+		r->partner_version =
+			c->lock_table.bucket[rf_lock_partner(&c->super, r->bucket)].version;
+	if (r->waits)
+		r->until_ns = c->now + rf_eviction_limit_ns(c);
+}
+
+/*
+ * Withdraw the wanted mode, and publish the place of a waiter. A host that fails in this state
+ * needs no eviction, because it cannot hold the lock.
+ */
+static void yield_lock(struct rf_core *c, struct lock_request *r)
+{
+	const bool withdraws = r->entry.wanted != r->entry.held;
+
+	if (!withdraws && r->turn.is_published == r->waits)
+		return;
+	r->entry.wanted = r->entry.held;
+	r->turn.is_published = r->waits;
+	rf_lock_table_set(c, &r->entry);
+	if (withdraws)
+		rf_lock_table_announce(c, r->bucket);
 }
 
 /* Return an unused request, or NULL if there is none or the lock already has a request. */
 static struct lock_request *allocate_request(struct rf_core *c, const struct rf_lock_entry *e)
 {
-	struct lock_request *unused = NULL;
-
-	for (uint32_t i = 0; i < RF_CORE_LOCK_REQUESTS; i++) {
-		/* Rotate, because a read of the previous request may still be in flight. */
-		struct lock_request *r =
-			&c->locks.request[(i + c->locks.attempts) % RF_CORE_LOCK_REQUESTS];
-
-		if (!r->attempt)
-			unused = r;
-		else if (!memcmp(r->entry.name, e->name, sizeof(e->name)))
+	rf_each_lock_request (c, r)
+		if (!memcmp(r->entry.name, e->name, sizeof(e->name)))
 			return NULL;
+	for (uint32_t i = 0, last = RF_CORE_LOCK_REQUESTS - c->locks.pending; last; i++) {
+		/* Avoid an entry for which a read of the previous request is still in flight.
+		 */
+		if (c->locks.request[i].attempt || (--last && c->io.lock_read_busy[i]))
+			continue;
+		c->locks.end = (uint32_t)rf_max_u64(c->locks.end, i + 1);
+		return &c->locks.request[i];
 	}
-	return unused;
+	return NULL;
+}
+
+static void cancel_request(struct rf_core *c, uint64_t id)
+{
+	rf_each_lock_request (c, r)
+		if (r->id == id && r->reported.result && rf_own_lease_epoch(c))
+			finish_request(c, r, r->reported);
 }
 
 void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *request)
@@ -115,6 +167,10 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 	struct rf_lock_entry entry = {0};
 	struct lock_request *r = NULL;
 
+	if (request->cancels) {
+		cancel_request(c, request->id);
+		return;
+	}
 	if (has_lease) {
 		rf_assert(rf_lock_name_is_valid(request->name));
 		rf_assert(request->mode <= RF_MODE_EXCLUSIVE);
@@ -131,15 +187,28 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 	entry.held = (uint8_t)rf_core_lock_mode(c, entry.name);
 	if (request->mode < entry.held)
 		entry.held = (uint8_t)request->mode;
-	*r = (struct lock_request){.id = request->id,
-				   .mode = request->mode,
-				   .bucket = rf_lock_bucket(&c->super, entry.name),
-				   .entry = entry,
-				   .began_ns = c->now,
-				   .until_ns = c->now + rf_eviction_limit_ns(c),
-				   .view = r->view};
+	entry.wanted = entry.held;
+	*r = (struct lock_request){
+		.id = request->id,
+		.mode = request->mode,
+		.bucket = rf_lock_bucket(&c->super, entry.name),
+		.waits = request->waits,
+		.joins = request->joins && entry.held == request->mode,
+		.spares_readers = request->spares_readers,
+		.turn = {.place = {0, rf_lock_name_hash(entry.name), (uint8_t)request->mode},
+			 .waited_ms = request->waited_ms},
+		.entry = entry,
+		.began_ns = c->now,
+		.until_ns = c->now + rf_eviction_limit_ns(c),
+		.view = r->view};
 	c->locks.pending++;
-	begin_attempt(c, r, r->mode);
+	/* A request that will probably wait reads first, so that it disturbs no other request.
+	 */
+	if (r->joins ||
+	    (r->waits && r->mode > entry.held && rf_bit_get(c->locks.contended, r->bucket)))
+		reset_reads(c, r);
+	else
+		begin_attempt(c, r);
 }
 
 /* Return a node's record from the data of an OP_LOCK_READ, or NULL if it is invalid. */
@@ -170,6 +239,7 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		      const uint8_t *records)
 {
 	struct lock_request *r = &c->locks.request[op->index];
+	bool is_contended = false;
 
 	rf_assert(!v && op->index < RF_CORE_LOCK_REQUESTS && op->tag);
 	if (!records || op->tag != r->attempt)
@@ -199,7 +269,11 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		view->head = rf_lock_record_head(record);
 		view->held = entry.held;
 		view->wanted = entry.wanted;
+		rf_lock_queue_on_record(c, r, j, record);
 	}
+	rf_each_other (c, j)
+		is_contended |= r->view[j].place.mode != RF_MODE_NONE;
+	rf_bit_set(c->locks.contended, r->bucket, is_contended);
 }
 
 void rf_locks_on_region(struct rf_core *c, const struct volume *v, const struct disk_op *op,
@@ -214,12 +288,11 @@ void rf_locks_on_region(struct rf_core *c, const struct volume *v, const struct 
 	if (rf_ballot_decode(region + (size_t)node * c->super.id.stride_bytes, &c->super.id,
 			     v->number, node, &ballot) != RF_RECORD_OK)
 		return;
-	for (uint32_t i = 0; i < RF_CORE_LOCK_REQUESTS; i++) {
-		struct lock_request *r = &c->locks.request[i];
+	rf_each_lock_request (c, r) {
 		struct lock_view *view = &r->view[node];
 
 		/* The read must follow the durable request (rule LOCK_PLACEHOLDER). */
-		if (!r->attempt || !r->durable_ns || op->submitted_ns <= r->durable_ns)
+		if (!r->durable_ns || op->submitted_ns <= r->durable_ns)
 			continue;
 		view->ballots |= DISK_BIT(op->disk);
 		view->claimed = rf_max_u64(view->claimed, ballot.instance);
@@ -236,16 +309,28 @@ void rf_locks_request_rewrite(struct rf_core *c, uint32_t node, uint32_t bucket)
 		rf_lock_table_rewrite(c, bucket);
 }
 
-void rf_locks_on_query(struct rf_core *c, const struct rf_msg *m)
+void rf_locks_on_query(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 {
+	const uint32_t node = m->lock_query.node, bucket = m->lock_query.bucket;
+
 	rf_assert(m->kind == RF_WIRE_LOCK_QUERY);
-	if (!rf_super_is_pool(&c->super))
+	if (bucket >= c->super.lock_buckets)
 		return;
-	rf_eviction_on_query(c, &c->volume[rf_host_lease_of(m->lock_query.node)]);
-	if (m->lock_query.node == c->me && m->lock_query.rewrite)
-		rf_locks_request_rewrite(c, c->me, m->lock_query.bucket);
-	else if (m->lock_query.node == c->me && m->lock_query.bucket < c->super.lock_buckets)
-		rf_lock_table_check(c, m->lock_query.bucket);
+	/* The sender announces that it has written its own record (rule LOCK_NOTICE). */
+	if (node == from && m->lock_query.rewrite) {
+		rf_each_lock_request (c, r)
+			if (r->bucket == bucket)
+				r->submitted = 0;
+		return;
+	}
+	rf_eviction_on_query(c, &c->volume[rf_host_lease_of(node)]);
+	if (node != c->me)
+		return;
+	rf_bit_set(c->locks.contended, bucket, true);
+	if (m->lock_query.rewrite)
+		rf_locks_request_rewrite(c, c->me, bucket);
+	else
+		rf_lock_table_check(c, bucket);
 }
 
 /* Return the disks on which a read counts for the request. */
@@ -290,7 +375,8 @@ static enum lock_obstacle find_obstacle(const struct rf_core *c, const struct lo
 	rf_assert(r->durable_ns && view->held <= view->wanted);
 	if (view->head.epoch >= rf_fenced_below(lease)) {
 		if (rf_modes_conflict(r->mode, view->held) ||
-		    RF_RULE(EVICT_SHARED, view->held && !rf_eviction_host_leads(c, lease)))
+		    RF_RULE(EVICT_SHARED, view->held && !r->spares_readers &&
+						  !rf_eviction_host_leads(c, lease)))
 			return OBSTACLE_HOLDER;
 		if (RF_RULE(LOCK_WANTED, rf_modes_conflict(r->mode, view->wanted)))
 			return OBSTACLE_REQUEST;
@@ -333,29 +419,83 @@ static void assess_node(struct rf_core *c, const struct lock_request *r, uint32_
 	is_alive &= view->head.epoch == lease->claim.epoch;
 	a->reply.result = is_alive ? RF_CORE_LOCK_CONFLICT : RF_CORE_LOCK_UNFENCED;
 	a->is_final = is_alive && obstacle == OBSTACLE_HOLDER;
-	a->must_yield |= RF_RULE(LOCK_YIELD, obstacle == OBSTACLE_REQUEST && node < c->me);
+	a->is_settled = a->is_final;
+	a->must_yield |= RF_RULE(LOCK_YIELD, obstacle == OBSTACLE_REQUEST && node < c->me) ||
+			 RF_RULE(LOCK_PARK, obstacle == OBSTACLE_HOLDER && r->waits);
+}
+
+/* Make the request yield to an earlier waiter (rule LOCK_QUEUE). */
+static void assess_queue(struct rf_core *c, struct lock_request *r, struct lock_assessment *a)
+{
+	const uint32_t node = rf_lock_queue_advance(c, r);
+	struct volume *lease;
+
+	a->must_yield |= node != 0;
+	if (!node || a->reply.result != RF_CORE_LOCK_OK)
+		return;
+	lease = &c->volume[rf_host_lease_of(node)];
+	if (!r->has_queried)
+		rf_eviction_query(c, lease, r->bucket, false);
+	a->reply = (struct rf_core_lock_reply){.result = RF_CORE_LOCK_CONFLICT,
+					       .node = node,
+					       .mode = r->view[node].place.mode,
+					       .is_waiter = true};
+	a->is_final = rf_eviction_is_host_alive(c, lease, r->began_ns);
+	a->is_settled = a->is_final && rf_lock_queue_is_lock_used(c, r);
+}
+
+/* Return true if the notices of a node can be expected to arrive. */
+static bool receives_notices(const struct rf_core *c, const struct lock_request *r,
+			     uint32_t node)
+{
+	return r->view[node].has_trailer && rf_peer_is_heard(c, node) &&
+	       c->now - c->peer[node].heard_ns < 2 * c->hb_ns;
+}
+
+/* End a request, unless it waits and only other hosts prevent the grant. */
+static void report_result(struct rf_core *c, struct lock_request *r,
+			  struct rf_core_lock_reply reply)
+{
+	if (!r->waits ||
+	    (reply.result != RF_CORE_LOCK_CONFLICT && reply.result != RF_CORE_LOCK_UNFENCED)) {
+		finish_request(c, r, reply);
+		return;
+	}
+	reply.id = r->id;
+	reply.is_interim = true;
+	if (reply.result != r->reported.result || reply.node != r->reported.node ||
+	    reply.mode != r->reported.mode || reply.is_waiter != r->reported.is_waiter)
+		rf_emit(c, RF_DO_LOCK)->lock = reply;
+	r->reported = reply;
+	r->until_ns = c->now + rf_eviction_limit_ns(c);
 }
 
 /* Decide a request whose reads have completed on a majority of the disks. */
 static void decide_request(struct rf_core *c, struct lock_request *r)
 {
 	const struct volume *own = &c->volume[rf_host_lease_of(c->me)];
-	bool is_yielding = r->entry.wanted != r->mode;
+	bool is_yielding = r->entry.wanted != r->mode, is_overdue = c->now >= r->until_ns;
 	struct lock_assessment a = {0};
 
-	rf_assert(r->mode > r->entry.held);
+	rf_assert(r->joins == (r->mode == r->entry.held));
 	rf_each_other (c, j)
-		assess_node(c, r, j, &a);
+		if (!r->joins)
+			assess_node(c, r, j, &a);
+	assess_queue(c, r, &a);
 	r->has_queried = true;
+	r->awaits_notice = a.is_settled && receives_notices(c, r, a.reply.node);
 	if (a.reply.result == RF_CORE_LOCK_OK) {
-		a.is_final = !is_yielding && c->now < own->lease.deadline_ns;
+		is_overdue &= !is_yielding || !r->waits;
+		a.is_final = r->joins || (!is_yielding && c->now < own->lease.deadline_ns);
 		if (!a.is_final)
 			a.reply.result = RF_CORE_LOCK_TIMEOUT;
 	}
-	if (a.is_final || c->now >= r->until_ns)
-		finish_request(c, r, a.reply);
-	else if (a.must_yield != is_yielding)
-		begin_attempt(c, r, a.must_yield ? r->entry.held : r->mode);
+	if (a.is_final || is_overdue)
+		report_result(c, r, a.reply);
+	if (r->attempt && a.must_yield)
+		yield_lock(c, r);
+	else if (r->attempt && is_yielding)
+		begin_attempt(c, r);
 }
 
 static void submit_lock_reads(struct rf_core *c, struct lock_request *r)
@@ -367,19 +507,20 @@ static void submit_lock_reads(struct rf_core *c, struct lock_request *r)
 	uint8_t due = get_written_disks(c, r) & (uint8_t)~r->submitted;
 
 	for (uint32_t d = 0; d < c->disks; d++)
-		if (due & DISK_BIT(d) && rf_op_start(c, d, &io))
+		if (due & DISK_BIT(d) && c->io.lock_reads[d] < RF_CORE_LOCK_IO_MAX &&
+		    rf_op_start(c, d, &io))
 			r->submitted |= DISK_BIT(d);
 }
 
 static void advance_request(struct rf_core *c, struct lock_request *r)
 {
 	uint8_t written = get_written_disks(c, r);
-	bool acquires = r->mode > r->entry.held;
+	bool acquires = r->mode > r->entry.held || r->joins;
 
 	if (!r->durable_ns && rf_is_majority(c, written))
 		r->durable_ns = c->now;
-	if (c->now >= r->poll_ns)
-		schedule_poll(c, r);
+	if (c->now >= get_poll_ns(c, r))
+		repeat_reads(c, r);
 	if (!rf_own_lease_epoch(c))
 		finish_with(c, r, RF_CORE_LOCK_NO_LEASE);
 	else if (!acquires && r->durable_ns)
@@ -388,6 +529,9 @@ static void advance_request(struct rf_core *c, struct lock_request *r)
 		finish_with(c, r, RF_CORE_LOCK_NOT_SHARED);
 	else if (rf_is_majority(c, r->read_done & written))
 		decide_request(c, r);
+	/* The host already holds the lock, so only fairness depends on the reads. */
+	else if (r->joins && c->now >= r->began_ns + c->hb_ns / 4)
+		finish_with(c, r, RF_CORE_LOCK_OK);
 	else if (c->now >= r->until_ns)
 		finish_with(c, r, RF_CORE_LOCK_TIMEOUT);
 	if (r->attempt && acquires)
@@ -402,12 +546,9 @@ void rf_locks_advance(struct rf_core *c)
 	rf_each_other (c, j)
 		rf_eviction_set_needed(&c->volume[rf_host_lease_of(j)], false);
 	c->locks.timeout_ns = UINT64_MAX;
-	for (uint32_t i = 0; c->locks.pending && i < RF_CORE_LOCK_REQUESTS; i++) {
-		struct lock_request *r = &c->locks.request[i];
-
-		if (r->attempt)
-			advance_request(c, r);
-		if (r->attempt && r->poll_ns < c->locks.timeout_ns)
-			c->locks.timeout_ns = r->poll_ns;
+	rf_each_lock_request (c, r) {
+		advance_request(c, r);
+		if (r->attempt && get_poll_ns(c, r) < c->locks.timeout_ns)
+			c->locks.timeout_ns = rf_max_u64(get_poll_ns(c, r), c->now + 1);
 	}
 }

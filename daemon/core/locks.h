@@ -4,6 +4,7 @@
 #define RF_DAEMON_CORE_LOCKS_H
 
 #include "core.h"
+#include "lock_queue.h"
 
 struct disk_op;
 struct volume;
@@ -11,6 +12,8 @@ struct volume;
 /* The newest record of another node that a request has read, reduced to the requested lock. */
 struct lock_view {
 	struct rf_lock_head head;
+	struct rf_lock_place place;
+	bool has_trailer; /* The node's release sends the notices of rule LOCK_NOTICE. */
 	uint8_t held, wanted;
 	uint8_t readable; /* Bitmap of the disks on which the record was valid. */
 	/* Bitmap of the disks that had a placeholder instead, and the lowest of their limits.
@@ -27,13 +30,17 @@ struct lock_request {
 	uint64_t attempt; /* Tag of the reads that count; 0 = this structure is unused. */
 	uint64_t id;
 	uint32_t mode, bucket;
+	bool waits, joins, spares_readers; /* See struct rf_core_lock_request. */
+	struct lock_turn turn;
+	struct rf_core_lock_reply reported; /* The last interim reply, or zeros. */
+	bool awaits_notice; /* The host that blocks the request announces its changes. */
 	/* The entry in this node's record. It does not want `mode` during a yield. */
 	struct rf_lock_entry entry;
 	/* The first versions of the record and of its partner that describe `entry`. */
 	uint64_t version, partner_version;
 	uint64_t began_ns, until_ns;
 	uint64_t durable_ns;    /* Time at which a majority had stored `entry`; 0 = not yet. */
-	uint64_t poll_ns;       /* Time at which the reads and queries are repeated. */
+	uint64_t polled_ns;     /* Time of the last repetition of the reads and queries. */
 	uint8_t submitted;      /* Bitmap of the disks with a read since the last repetition. */
 	uint8_t read_done;      /* Bitmap of the disks with a completed read. */
 	bool has_queried;       /* The blocking hosts were queried since the last repetition. */
@@ -43,9 +50,17 @@ struct lock_request {
 struct locks {
 	struct lock_request *request; /* RF_CORE_LOCK_REQUESTS structures. */
 	uint32_t pending;             /* Number of unanswered requests. */
+	uint32_t end;                 /* All requests from this index on are unused. */
+	/* Bitmap of the buckets for which other hosts have probably been waiting. */
+	uint8_t contended[RF_LOCK_BUCKETS_MAX / 8];
 	uint64_t attempts;
 	uint64_t timeout_ns; /* Time at which a request needs the next step. */
 };
+
+#define rf_each_lock_request(c, r)                         \
+	for (struct lock_request *r = (c)->locks.request;  \
+	     r < (c)->locks.request + (c)->locks.end; r++) \
+		if (r->attempt)
 
 void rf_locks_init(struct rf_core *c, struct lock_request *requests, struct lock_view *views);
 void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *request);
@@ -54,7 +69,7 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 /* Note which epoch a host claims. `region` is the claim region of volume `v`, or NULL. */
 void rf_locks_on_region(struct rf_core *c, const struct volume *v, const struct disk_op *op,
 			const uint8_t *region);
-void rf_locks_on_query(struct rf_core *c, const struct rf_msg *m);
+void rf_locks_on_query(struct rf_core *c, uint32_t from, const struct rf_msg *m);
 /* Make `node` rewrite its record of `bucket`. Invalid arguments are ignored. */
 void rf_locks_request_rewrite(struct rf_core *c, uint32_t node, uint32_t bucket);
 void rf_locks_advance(struct rf_core *c);

@@ -511,7 +511,7 @@ static void handle_peer_message(struct rf_core *c, uint32_t from, uint64_t incar
 					    m->vote.epoch, m->vote.round, m->vote.known);
 		break;
 	case RF_WIRE_LOCK_QUERY:
-		rf_locks_on_query(c, m);
+		rf_locks_on_query(c, from, m);
 		break;
 	case RF_WIRE_CLOSED:
 		rf_exclusion_on_closed(c, &c->volume[m->closed.volume], from, m->closed.epoch);

@@ -3,8 +3,9 @@
  * Declares the part of the core's interface that only pools use.
  *
  * The core locks on behalf of its host. The caller arbitrates between the programs of that
- * host. It submits each request with RF_EV_LOCK, and receives exactly one RF_DO_LOCK in reply
- * unless the core halts. All locks are lost when the host's own lease leaves RF_ROLE_ACTIVE.
+ * host. It submits each request with RF_EV_LOCK, and receives exactly one final RF_DO_LOCK in
+ * reply unless the core halts. All locks are lost when the host's own lease leaves
+ * RF_ROLE_ACTIVE.
  */
 #ifndef RF_DAEMON_CORE_POOL_H
 #define RF_DAEMON_CORE_POOL_H
@@ -13,14 +14,27 @@
 
 struct rf_core;
 
-/* Maximum number of unanswered lock requests. No two of them may name the same lock. */
-#define RF_CORE_LOCK_REQUESTS 16u
+/*
+ * Maximum number of unanswered lock requests. No two of them may name the same lock. The number
+ * exceeds that of the control connections, so a request never waits for a free entry.
+ */
+#define RF_CORE_LOCK_REQUESTS 336u
+/* Maximum number of reads, and of writes, of lock records that are in flight on one disk. */
+#define RF_CORE_LOCK_IO_MAX 16u
 
 struct rf_core_lock_request {
 	uint64_t id;      /* Chosen by the caller, and copied into the reply. */
 	const char *name; /* It needs to stay valid only during rf_core_step(). */
 	/* The mode that this host should hold afterwards. RF_MODE_NONE releases the lock. */
 	uint32_t mode;
+	/* Wait in the lock's queue instead of failing with a conflict or an unfenced holder. */
+	bool waits;
+	bool cancels; /* End the request `id` if it has reported that it waits. */
+	/* The host already holds `mode`, and one more program wants to share the lock. */
+	bool joins;
+	bool spares_readers; /* Rule EVICT_SHARED does not apply to the lock. */
+	uint64_t
+		waited_ms; /* Time for which the program has waited for other local programs. */
 };
 
 /*
@@ -45,6 +59,8 @@ struct rf_core_lock_reply {
 	uint64_t id;
 	enum rf_core_lock_result result;
 	uint32_t node, mode; /* The host that prevented the lock, and its mode; 0 = none. */
+	bool is_waiter;      /* That host does not hold the lock, but is ahead in its queue. */
+	bool is_interim;     /* The request continues to wait, and a further reply follows. */
 };
 
 /* Return the size of rf_core_config.lock_table, which is 0 unless the area is a pool. */

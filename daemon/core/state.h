@@ -38,6 +38,7 @@
 #include "join.h"
 #include "leadership.h"
 #include "lease.h"
+#include "lock_queue.h"
 #include "lock_table.h"
 #include "locks.h"
 #include "maintenance.h"
@@ -163,6 +164,7 @@ struct rf_core {
 
 	/* These members hold the locks of this node in a pool. */
 	struct lock_table lock_table; /* lock_table.c */
+	struct lock_queue lock_queue; /* lock_queue.c */
 	struct locks locks;           /* locks.c */
 };
 

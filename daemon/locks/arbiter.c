@@ -1,13 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides the lock requests of local programs, and releases locks that have no owner. */
 #include <errno.h>
+#include <fnmatch.h>
 #include <string.h>
 
 #include "arbiter.h"
 #include "daemon/lib/format/assert.h"
+#include "daemon/lib/format/timing.h"
 
 /* An acquisition can wait for an eviction, so some operations are reserved for releases. */
 #define ACQUISITIONS_MAX (RF_CORE_LOCK_REQUESTS - 2)
+/* A client of release eb9f9b1 repeats its request without a limit. This is its longest pause.
+ */
+#define REPEATED_WAIT_MS 512u
+
+_Static_assert(ACQUISITIONS_MAX >= RF_CONTROL_CLIENTS_MAX,
+	       "a request must not wait behind requests for other locks");
 
 void rf_arbiter_init(struct rf_arbiter *a)
 {
@@ -23,14 +31,25 @@ static void mark_possible_surplus(void *arbiter, const char *name)
 	a->may_have_surplus[rf_lock_bucket(a->super, name)] = true;
 }
 
+static struct rf_lock_operation *find_operation(struct rf_arbiter *a, const char *name)
+{
+	struct rf_lock_operation *op = a->operation;
+
+	for (uint32_t left = a->operations; left; left -= op++->name[0] != 0)
+		if (op->name[0] && !strcmp(op->name, name))
+			return op;
+	return NULL;
+}
+
 static void detach_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 {
+	struct rf_lock_operation *op = find_operation(a, w->lock.name);
+
 	if (w->is_queued)
 		TAILQ_REMOVE(&a->queue, w, link);
 	w->is_queued = false;
-	for (uint32_t i = 0; i < RF_CORE_LOCK_REQUESTS; i++)
-		if (a->operation[i].waiter == w)
-			a->operation[i].waiter = NULL;
+	if (op && op->waiter == w)
+		op->waiter = NULL;
 }
 
 static void finish_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w,
@@ -40,12 +59,18 @@ static void finish_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w,
 	a->ops->reply(a->ctx, (uint32_t)(w - a->waiter), &w->lock, &outcome);
 }
 
-static bool has_operation(const struct rf_arbiter *a, const char *name)
+/* Fail a request that another program or host prevents, unless it may still wait. */
+static void block_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w,
+			 struct rf_lock_outcome outcome)
 {
-	for (uint32_t i = 0; i < RF_CORE_LOCK_REQUESTS; i++)
-		if (!strcmp(a->operation[i].name, name))
-			return true;
-	return false;
+	if (a->now_ns >= w->until_ns) {
+		finish_waiter(a, w, outcome);
+	} else if (outcome.error != w->reported_error) {
+		w->reported_error = outcome.error;
+		outcome.is_interim = true;
+		a->ops->reply(a->ctx, (uint32_t)(w - a->waiter), &w->lock, &outcome);
+		w->lock.flags |= RF_CTL_LOCK_WAIT;
+	}
 }
 
 static uint32_t get_host_mode(const struct rf_arbiter *a, const char *name)
@@ -55,8 +80,19 @@ static uint32_t get_host_mode(const struct rf_arbiter *a, const char *name)
 	return record ? rf_lock_record_find(record, name).held : RF_MODE_NONE;
 }
 
+/*
+ * Return true for the locks that LVM takes in shared mode to start a VG or to read its metadata
+ * (tools/lvm/lockspace.c). A host writes nothing under them in that mode.
+ */
+static bool is_lvm_metadata_lock(const char *name)
+{
+	return !fnmatch("lvm/*/started", name, FNM_PATHNAME) ||
+	       !fnmatch("lvm/*/VGLK", name, FNM_PATHNAME) ||
+	       !fnmatch("lvm/*/GLLK", name, FNM_PATHNAME);
+}
+
 static void submit_operation(struct rf_arbiter *a, const char name[RF_LOCK_NAME_BYTES],
-			     uint32_t mode, struct rf_lock_waiter *w)
+			     uint32_t mode, struct rf_lock_waiter *w, bool acquires)
 {
 	struct rf_core_lock_request request = {.name = name, .mode = mode};
 	struct rf_lock_operation *op;
@@ -65,11 +101,27 @@ static void submit_operation(struct rf_arbiter *a, const char name[RF_LOCK_NAME_
 	while (a->operation[request.id].name[0])
 		request.id++;
 	op = &a->operation[request.id];
+	*op = (struct rf_lock_operation){.mode = mode, .acquires = acquires, .waiter = w};
 	memcpy(op->name, name, sizeof(op->name));
-	op->acquires = mode > get_host_mode(a, name);
-	op->waiter = w;
+	if (acquires) {
+		request.waits = w->until_ns > w->arrived_ns;
+		request.joins = mode == get_host_mode(a, name);
+		request.spares_readers = is_lvm_metadata_lock(name);
+		request.waited_ms = (a->now_ns - w->arrived_ns) / RF_MS_NS;
+	}
 	a->operations++;
 	a->ops->submit(a->ctx, &request);
+}
+
+/* End an operation that waits for another host. Its client keeps its place in the queue. */
+static void cancel_operation(struct rf_arbiter *a, struct rf_lock_operation *op)
+{
+	if (!op->obstacle.error || op->is_cancelled)
+		return;
+	op->is_cancelled = true;
+	op->waiter = NULL;
+	a->ops->submit(a->ctx, &(struct rf_core_lock_request){
+				       .id = (uint64_t)(op - a->operation), .cancels = true});
 }
 
 static bool is_session_valid(const struct rf_arbiter *a, const struct rf_lock_waiter *w)
@@ -93,45 +145,87 @@ static int adopt_orphan(struct rf_arbiter *a, const struct rf_ctl_lock_arg *lock
 	return 0;
 }
 
-/* Start a request that no local owner prevents. It stays queued while the core is busy. */
-static void change_host_mode(struct rf_arbiter *a, struct rf_lock_waiter *w, uint32_t needed)
+/* Start a request that no local program prevents, for a lock that has no operation. */
+static void change_host_mode(struct rf_arbiter *a, struct rf_lock_waiter *w,
+			     const struct rf_lock_match *m)
 {
-	uint32_t held = get_host_mode(a, w->lock.name);
+	const uint32_t held = get_host_mode(a, w->lock.name);
+	const uint32_t needed = m->other ? m->other->mode : w->lock.mode;
+	const struct rf_lock_owner *owner = m->own ?: m->other;
+	const bool acquires = w->lock.mode > (m->own ? m->own->mode : RF_MODE_NONE);
 
-	if (has_operation(a, w->lock.name))
+	/* A surplus lock is released first, because other hosts may have waited longer. */
+	if (acquires && held > (owner ? owner->mode : RF_MODE_NONE))
 		return;
 	/* A repeated release goes to the core again, so that it waits for the disks. */
-	if (needed == held && needed != RF_MODE_NONE) {
+	if (!acquires && needed == held && needed != RF_MODE_NONE) {
 		rf_owners_set(a->owners, &w->lock);
 		finish_waiter(a, w, (struct rf_lock_outcome){0});
 		return;
 	}
-	if (a->operations >= (needed > held ? ACQUISITIONS_MAX : RF_CORE_LOCK_REQUESTS))
+	if (a->operations >= (acquires ? ACQUISITIONS_MAX : RF_CORE_LOCK_REQUESTS))
 		return;
-	if (needed <= held)
+	if (!acquires)
 		rf_owners_set(a->owners, &w->lock);
-	detach_waiter(a, w);
-	submit_operation(a, w->lock.name, needed, w);
+	submit_operation(a, w->lock.name, needed, w, acquires);
+}
+
+/* Handle a request for a lock whose operation belongs to another request. */
+static void follow_operation(struct rf_arbiter *a, struct rf_lock_waiter *w,
+			     const struct rf_lock_owner *own, struct rf_lock_operation *op)
+{
+	if (!op->obstacle.error || op->is_cancelled)
+		return;
+	if (own ? w->lock.mode > own->mode && w->lock.mode <= op->mode
+		: w->lock.mode != RF_MODE_NONE) {
+		block_waiter(a, w, op->obstacle);
+		return;
+	}
+	/* An owner goes first, because the operation may indirectly be waiting for that owner.
+	 */
+	TAILQ_REMOVE(&a->queue, w, link);
+	TAILQ_INSERT_HEAD(&a->queue, w, link);
+	cancel_operation(a, op);
+}
+
+/* Return the mode of an earlier local request that conflicts with `w`, or RF_MODE_NONE. */
+static uint32_t find_earlier_mode(const struct rf_arbiter *a, const struct rf_lock_waiter *w)
+{
+	for (const struct rf_lock_waiter *e = TAILQ_FIRST(&a->queue); e != w;
+	     e = TAILQ_NEXT(e, link))
+		if (e->reported_error && rf_modes_conflict(e->lock.mode, w->lock.mode) &&
+		    !strcmp(e->lock.name, w->lock.name))
+			return e->lock.mode;
+	return RF_MODE_NONE;
 }
 
 static void serve_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 {
 	const struct rf_lock_match m = rf_owners_find(a->owners, w->lock.name, w->lock.session);
-	struct rf_lock_outcome outcome = {0};
+	struct rf_lock_operation *op = find_operation(a, w->lock.name);
+	const uint32_t earlier = m.own ? RF_MODE_NONE : find_earlier_mode(a, w);
 
 	if (!is_session_valid(a, w)) {
-		outcome.error = ESTALE;
+		finish_waiter(a, w, (struct rf_lock_outcome){.error = ESTALE});
+	} else if (op && op->waiter == w) {
+		if (op->obstacle.error)
+			block_waiter(a, w, op->obstacle);
 	} else if (w->lock.flags & RF_CTL_LOCK_ORPHAN) {
-		outcome.error = adopt_orphan(a, &w->lock, &m);
+		finish_waiter(a, w,
+			      (struct rf_lock_outcome){.error = adopt_orphan(a, &w->lock, &m)});
 	} else if (m.other && rf_modes_conflict(m.other->mode, w->lock.mode)) {
-		outcome = (struct rf_lock_outcome){.error = EAGAIN, .owner = m.other};
+		block_waiter(a, w, (struct rf_lock_outcome){.error = EAGAIN, .owner = m.other});
 	} else if (w->lock.mode != RF_MODE_NONE && !m.own && !m.unused) {
-		outcome.error = ENOLCK;
+		finish_waiter(a, w, (struct rf_lock_outcome){.error = ENOLCK});
+	} else if (op) {
+		follow_operation(a, w, m.own, op);
+	} else if (earlier) {
+		block_waiter(a, w,
+			     (struct rf_lock_outcome){
+				     .error = EAGAIN, .mode = earlier, .is_waiter = true});
 	} else {
-		change_host_mode(a, w, m.other ? m.other->mode : w->lock.mode);
-		return;
+		change_host_mode(a, w, &m);
 	}
-	finish_waiter(a, w, outcome);
 }
 
 /* Release one surplus lock of a bucket. Returns false if the bucket has none. */
@@ -145,12 +239,16 @@ static bool release_surplus_lock(struct rf_arbiter *a, uint32_t bucket)
 		const struct rf_lock_owner *o =
 			rf_owners_find(a->owners, entry.name, RF_ORPHAN).other;
 		uint32_t needed = o ? o->mode : RF_MODE_NONE;
+		struct rf_lock_operation *op = find_operation(a, entry.name);
 
-		/* The bucket is checked again when an operation completes. */
-		if (entry.held > needed && !has_operation(a, entry.name)) {
-			submit_operation(a, entry.name, needed, NULL);
-			return true;
-		}
+		/* The bucket is checked again after each reply of the core. */
+		if (entry.held <= needed || (op && (!op->obstacle.error || op->is_cancelled)))
+			continue;
+		if (op)
+			cancel_operation(a, op);
+		else
+			submit_operation(a, entry.name, needed, NULL, false);
+		return true;
 	}
 	return false;
 }
@@ -162,16 +260,30 @@ static void release_surplus_locks(struct rf_arbiter *a)
 			a->may_have_surplus[i] = release_surplus_lock(a, i);
 }
 
-void rf_arbiter_advance(struct rf_arbiter *a)
+uint64_t rf_arbiter_advance(struct rf_arbiter *a, uint64_t now_ns)
 {
+	uint64_t next_ns = UINT64_MAX;
 	struct rf_lock_waiter *next;
 
+	a->now_ns = now_ns;
 	for (struct rf_lock_waiter *w = TAILQ_FIRST(&a->queue); w; w = next) {
 		next = TAILQ_NEXT(w, link);
+		if (!w->until_ns) {
+			w->arrived_ns = now_ns;
+			w->until_ns = w->lock.wait_ms == UINT32_MAX
+					      ? UINT64_MAX
+					      : now_ns + w->lock.wait_ms * RF_MS_NS;
+		}
 		serve_waiter(a, w);
+		if (w->is_queued && w->until_ns > now_ns && w->until_ns < next_ns)
+			next_ns = w->until_ns;
 	}
+	for (uint32_t i = 0; a->operations && i < RF_CORE_LOCK_REQUESTS; i++)
+		if (a->operation[i].name[0] && !a->operation[i].waiter)
+			cancel_operation(a, &a->operation[i]);
 	if (a->owners->epoch)
 		release_surplus_locks(a);
+	return next_ns;
 }
 
 uint32_t rf_arbiter_set_epoch(struct rf_arbiter *a, uint64_t epoch)
@@ -193,6 +305,8 @@ void rf_arbiter_enqueue(struct rf_arbiter *a, uint32_t client, uint64_t epoch,
 
 	rf_assert(!w->is_queued);
 	*w = (struct rf_lock_waiter){.is_queued = true, .epoch = epoch, .lock = *lock};
+	if (!lock->wait_ms && lock->flags & RF_CTL_LOCK_WAIT)
+		w->lock.wait_ms = REPEATED_WAIT_MS;
 	TAILQ_INSERT_TAIL(&a->queue, w, link);
 }
 
@@ -211,19 +325,27 @@ void rf_arbiter_on_reply(struct rf_arbiter *a, const struct rf_core_lock_reply *
 		[RF_CORE_LOCK_NOT_SHARED] = EXDEV};
 	struct rf_lock_operation *op = &a->operation[reply->id];
 	struct rf_lock_waiter *w = op->waiter;
-	struct rf_lock_outcome outcome = {0};
+	struct rf_lock_outcome failure, outcome = {0};
 
 	rf_assert(op->name[0] && reply->result < sizeof(errors) / sizeof(*errors));
 	mark_possible_surplus(a, op->name);
+	failure = (struct rf_lock_outcome){.error = errors[reply->result],
+					   .node = reply->node,
+					   .mode = reply->mode,
+					   .is_waiter = reply->is_waiter};
+	if (reply->is_interim) {
+		op->obstacle = failure;
+		return;
+	}
 	op->name[0] = 0;
+	op->waiter = NULL;
 	a->operations--;
 	if (!w)
 		return;
 	if (!is_session_valid(a, w) || reply->result == RF_CORE_LOCK_NO_LEASE)
 		outcome.error = ESTALE;
 	else if (op->acquires && reply->result != RF_CORE_LOCK_OK)
-		outcome = (struct rf_lock_outcome){errors[reply->result], reply->node,
-						   reply->mode, NULL};
+		outcome = failure;
 	else if (op->acquires && !rf_owners_set(a->owners, &w->lock))
 		outcome.error = ENOLCK;
 	finish_waiter(a, w, outcome);

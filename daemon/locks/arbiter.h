@@ -21,6 +21,9 @@ struct rf_lock_outcome {
 	/* The other host that prevented the lock, and its mode; 0 = none. */
 	uint32_t node, mode;
 	const struct rf_lock_owner *owner; /* The local owner that prevented it, or NULL. */
+	/* An earlier request prevented the lock. It belongs to this host if `node` is 0. */
+	bool is_waiter;
+	bool is_interim; /* The request continues to wait, so the client gets no reply yet. */
 };
 
 struct rf_arbiter_ops {
@@ -35,15 +38,21 @@ struct rf_arbiter_ops {
 struct rf_lock_waiter {
 	TAILQ_ENTRY(rf_lock_waiter) link;
 	bool is_queued;
+	int reported_error; /* The error of the last interim outcome; 0 = none. */
 	uint64_t epoch;
+	/* Times at which the wait begins and ends; 0 = the request has not been examined yet.
+	 */
+	uint64_t arrived_ns, until_ns;
 	struct rf_ctl_lock_arg lock;
 };
 
 /* A request that the core has not answered yet. */
 struct rf_lock_operation {
 	char name[RF_LOCK_NAME_BYTES]; /* Empty if the entry is unused. */
-	bool acquires;
-	struct rf_lock_waiter *waiter; /* NULL if no client waits for the result. */
+	uint32_t mode;
+	bool acquires, is_cancelled;
+	struct rf_lock_outcome obstacle; /* The reason why the request waits; error 0 = none. */
+	struct rf_lock_waiter *waiter;   /* NULL if no client waits for the result. */
 };
 
 struct rf_arbiter {
@@ -56,6 +65,7 @@ struct rf_arbiter {
 	struct rf_lock_waiter waiter[RF_CONTROL_CLIENTS_MAX];
 	struct rf_lock_operation operation[RF_CORE_LOCK_REQUESTS];
 	uint32_t operations;
+	uint64_t now_ns; /* The time of the current rf_arbiter_advance(). */
 	bool may_have_surplus[RF_LOCK_BUCKETS_MAX];
 };
 
@@ -63,8 +73,9 @@ void rf_arbiter_init(struct rf_arbiter *arbiter);
 /*
  * Start all work that is possible now. Call this after any other function of the arbiter, but
  * not while the core processes an event. No other function submits requests to the core.
+ * Returns the time at which the next wait expires, or UINT64_MAX.
  */
-void rf_arbiter_advance(struct rf_arbiter *arbiter);
+uint64_t rf_arbiter_advance(struct rf_arbiter *arbiter, uint64_t now_ns);
 /* Set the epoch of this host's active lease, or 0. Returns the number of lost locks. */
 uint32_t rf_arbiter_set_epoch(struct rf_arbiter *arbiter, uint64_t epoch);
 /* Queue a valid request of a control connection that has no other pending request. */

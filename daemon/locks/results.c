@@ -91,6 +91,13 @@ static uint32_t describe_result(char text[RF_CTL_TEXT_BYTES], int error,
 		snprintf(text, RF_CTL_TEXT_BYTES, "%s", e->text);
 		return e->exit_code;
 	}
+	if (error == EAGAIN && h->flags & RF_CTL_LOCK_WAIT) {
+		snprintf(text, RF_CTL_TEXT_BYTES,
+			 "Node %u (%s) has an earlier request that waits for the lock in %s "
+			 "mode.",
+			 h->node, *h->host ? h->host : "unknown host", get_mode_name(h->mode));
+		return e->exit_code;
+	}
 	if (error == EAGAIN && h->pid)
 		snprintf(mode, sizeof(mode), " in %s mode for process %u.",
 			 get_mode_name(h->mode), h->pid);
@@ -152,11 +159,14 @@ void rf_locks_report_outcome(void *locks, uint32_t client, const struct rf_ctl_l
 
 	if (o->owner)
 		holder = rf_locks_describe_owner(l, o->owner);
-	else if (o->node)
-		holder = rf_locks_describe_host(l, o->node, lock->name, o->mode);
-	if (holder.node)
+	else if (o->node || o->is_waiter)
+		holder = rf_locks_describe_host(l, o->node ?: l->area->daemon->config.node,
+						lock->name, o->mode);
+	holder.flags |= o->is_waiter ? RF_CTL_LOCK_WAIT : 0;
+	if (holder.node && !o->is_interim)
 		rf_control_send_row(l->area->daemon->control, client, &holder, sizeof(holder));
-	rf_locks_send_result(l, client, o->error, 0, &holder);
+	if (!o->is_interim)
+		rf_locks_send_result(l, client, o->error, 0, &holder);
 	if (lock->mode == RF_MODE_NONE || lock->flags & RF_CTL_LOCK_ORPHAN ||
 	    (o->error == EAGAIN && lock->flags & RF_CTL_LOCK_WAIT))
 		return;

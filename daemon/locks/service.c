@@ -23,10 +23,9 @@ static void submit_to_core(void *locks, const struct rf_core_lock_request *reque
 static void on_lock_timer(struct rf_timer *timer, uint64_t now_ns)
 {
 	struct rf_locks *l = timer->owner;
-	uint64_t old_epoch = l->arbiter.owners->epoch;
+	uint64_t next_ns, old_epoch = l->arbiter.owners->epoch;
 	uint32_t lost = rf_arbiter_set_epoch(&l->arbiter, rf_locks_get_epoch(l));
 
-	(void)now_ns;
 	l->counters.lost += lost;
 	if (lost)
 		rf_log(RF_LOG_WARNING,
@@ -36,7 +35,9 @@ static void on_lock_timer(struct rf_timer *timer, uint64_t now_ns)
 		       "the "
 		       "locked resources.\"",
 		       l->name, old_epoch, lost);
-	rf_arbiter_advance(&l->arbiter);
+	next_ns = rf_arbiter_advance(&l->arbiter, now_ns);
+	if (next_ns != UINT64_MAX && !timer->at_ns)
+		rf_loop_set_timer(l->area->daemon->loop, timer, next_ns);
 }
 
 size_t rf_locks_saved_bytes(const struct rf_super *s)
@@ -140,7 +141,8 @@ void rf_locks_drop_client(void *daemon, uint32_t client)
 
 		if (!l)
 			continue;
-		if (l->arbiter.owners->session[client].id)
+		if (l->arbiter.owners->session[client].id ||
+		    l->arbiter.waiter[client].is_queued)
 			rf_locks_wake(l);
 		rf_arbiter_drop_client(&l->arbiter, client);
 		rf_listing_drop_client(l->listing, client);

@@ -56,8 +56,10 @@ static inline uint64_t rf_locks_get_epoch(const struct rf_locks *l)
 
 static inline void rf_locks_wake(struct rf_locks *l)
 {
-	if (!l->timer.at_ns)
-		rf_loop_set_timer(l->area->daemon->loop, &l->timer, rf_loop_clock_ns());
+	const uint64_t now_ns = rf_loop_clock_ns();
+
+	if (!l->timer.at_ns || l->timer.at_ns > now_ns)
+		rf_loop_set_timer(l->area->daemon->loop, &l->timer, now_ns);
 }
 
 /* ---- results.c ---- */

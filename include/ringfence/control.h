@@ -224,9 +224,17 @@ struct rf_ctl_work_arg {
 
 struct rf_ctl_lock_arg {
 	__u64 session;
-	__u16 mode;   /* RF_MODE_* */
-	__u16 flags;  /* RF_CTL_LOCK_* */
-	__u32 cursor; /* For HOLDERS, 0 or the cursor of the previous reply. */
+	__u16 mode;  /* RF_MODE_* */
+	__u16 flags; /* RF_CTL_LOCK_* */
+	union {
+		__u32 cursor; /* For HOLDERS, 0 or the cursor of the previous reply. */
+		/*
+		 * For LOCK, the time for which the request waits in the lock's queue;
+		 * UINT32_MAX = no limit. Release eb9f9b1 ignores the field and reports the
+		 * conflict at once.
+		 */
+		__u32 wait_ms;
+	};
 	char name[RF_LOCK_NAME_BYTES];
 };
 

@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "daemon/lib/format/timing.h"
 #include "daemon/locks/arbiter.h"
 
 #define EPOCH 7
@@ -22,6 +23,9 @@ static struct rf_lock_owners owners;
 static struct rf_arbiter arbiter;
 static uint8_t records[RF_LOCK_BUCKETS_MAX][RF_LOCK_RECORD_BYTES];
 static struct rf_lock_entry submitted[RF_CORE_LOCK_REQUESTS];
+static struct rf_core_lock_request last_request;
+static uint64_t now_ns = 1;
+static uint32_t wait_ms; /* The wait time of the next requests. */
 static int results[RF_CONTROL_CLIENTS_MAX];
 
 static unsigned get_core_mode(const char *name)
@@ -44,11 +48,18 @@ static const void *mock_get_record(void *ctx, uint32_t bucket)
 	return records[bucket];
 }
 
+static void complete(unsigned id, enum rf_core_lock_result result);
+
 static void mock_submit(void *ctx, const struct rf_core_lock_request *q)
 {
 	struct rf_lock_entry *e = &submitted[q->id];
 
 	(void)ctx;
+	if (q->cancels) {
+		complete((unsigned)q->id, RF_CORE_LOCK_CONFLICT);
+		return;
+	}
+	last_request = *q;
 	assert_string_equal(e->name, "");
 	for (unsigned i = 0; i < RF_CORE_LOCK_REQUESTS; i++)
 		assert_string_not_equal(submitted[i].name, q->name);
@@ -63,6 +74,8 @@ static void mock_reply(void *ctx, uint32_t client, const struct rf_ctl_lock_arg 
 {
 	(void)ctx;
 	assert_int_equal(results[client], PENDING);
+	if (outcome->is_interim)
+		return;
 	assert_true(outcome->error || get_core_mode(lock->name) >= lock->mode);
 	results[client] = outcome->error;
 }
@@ -77,9 +90,20 @@ static void complete(unsigned id, enum rf_core_lock_result result)
 	rf_arbiter_on_reply(&arbiter, &(struct rf_core_lock_reply){.id = id, .result = result});
 }
 
+/* Report that a request waits for another host. */
+static void block(unsigned id)
+{
+	rf_arbiter_on_reply(&arbiter,
+			    &(struct rf_core_lock_reply){.id = id,
+							 .result = RF_CORE_LOCK_CONFLICT,
+							 .is_interim = true});
+	rf_arbiter_advance(&arbiter, now_ns);
+}
+
 static void complete_all(void)
 {
-	for (rf_arbiter_advance(&arbiter); arbiter.operations; rf_arbiter_advance(&arbiter))
+	for (rf_arbiter_advance(&arbiter, now_ns); arbiter.operations;
+	     rf_arbiter_advance(&arbiter, now_ns))
 		for (unsigned i = 0; i < RF_CORE_LOCK_REQUESTS; i++)
 			complete(i, RF_CORE_LOCK_OK);
 }
@@ -101,6 +125,7 @@ static void restart(void)
 static int setup(void **state)
 {
 	(void)state;
+	wait_ms = 0;
 	memset(&owners, 0, sizeof(owners));
 	for (unsigned i = 1; i <= SESSIONS; i++)
 		owners.session[i].id = i;
@@ -124,10 +149,11 @@ static int request(unsigned client, uint64_t session, unsigned lock, unsigned mo
 	struct rf_ctl_lock_arg arg = {
 		.session = session, .mode = (uint16_t)mode, .flags = (uint16_t)flags};
 
+	arg.wait_ms = wait_ms;
 	strcpy(arg.name, name_of(lock));
 	results[client] = PENDING;
 	rf_arbiter_enqueue(&arbiter, client, EPOCH, &arg);
-	rf_arbiter_advance(&arbiter);
+	rf_arbiter_advance(&arbiter, now_ns);
 	return results[client];
 }
 
@@ -142,7 +168,8 @@ static void shared_lock_lasts_until_last_owner(void **state)
 {
 	(void)state;
 	assert_int_equal(set(1, 0, RF_MODE_SHARED, 0), 0);
-	assert_int_equal(request(CLIENT, 2, 0, RF_MODE_SHARED, 0), 0);
+	assert_int_equal(set(2, 0, RF_MODE_SHARED, 0), 0);
+	assert_true(last_request.joins);
 	assert_int_equal(set(2, 0, RF_MODE_EXCLUSIVE, 0), EAGAIN);
 	assert_int_equal(set(1, 0, RF_MODE_NONE, 0), 0);
 	assert_int_equal(get_core_mode("lv0"), RF_MODE_SHARED);
@@ -195,6 +222,75 @@ static void release_overtakes_slow_acquisitions(void **state)
 		assert_int_equal(results[CLIENT + i], 0);
 }
 
+static void local_waiters_are_served_in_order(void **state)
+{
+	(void)state;
+	assert_int_equal(set(1, 0, RF_MODE_SHARED, 0), 0);
+	wait_ms = 1000;
+	assert_int_equal(request(CLIENT + 1, 2, 0, RF_MODE_EXCLUSIVE, 0), PENDING);
+	assert_int_equal(request(CLIENT + 2, 3, 0, RF_MODE_SHARED, 0), PENDING);
+	wait_ms = 0;
+	assert_int_equal(set(3, 0, RF_MODE_SHARED, 0), EAGAIN);
+	now_ns += 400 * RF_MS_NS;
+	assert_int_equal(set(1, 0, RF_MODE_NONE, 0), 0);
+	assert_int_equal(results[CLIENT + 1], 0);
+	assert_true(last_request.waits && last_request.waited_ms == 400);
+	assert_int_equal(rf_arbiter_advance(&arbiter, now_ns), now_ns + 600 * RF_MS_NS);
+	now_ns += 600 * RF_MS_NS;
+	assert_int_equal(rf_arbiter_advance(&arbiter, now_ns), UINT64_MAX);
+	assert_int_equal(results[CLIENT + 2], EAGAIN);
+}
+
+static void release_interrupts_a_wait_for_another_host(void **state)
+{
+	(void)state;
+	for (int closes_session = 0; closes_session <= 1; closes_session++) {
+		assert_int_equal(set(1, 0, RF_MODE_SHARED, 0), 0);
+		wait_ms = UINT32_MAX;
+		request(CLIENT + 1, 2, 0, RF_MODE_SHARED, 0);
+		block(0);
+		wait_ms = 0;
+		assert_int_equal(request(CLIENT, 3, 0, RF_MODE_SHARED, 0), EAGAIN);
+		if (closes_session)
+			rf_arbiter_drop_client(&arbiter, 1);
+		else
+			request(CLIENT, 1, 0, RF_MODE_NONE, 0);
+		rf_arbiter_advance(&arbiter, now_ns);
+		assert_int_equal(get_core_mode("lv0"), RF_MODE_NONE);
+		assert_int_equal(results[CLIENT + 1], PENDING);
+		complete_all();
+		assert_int_equal(results[CLIENT + 1], 0);
+		assert_int_equal(set(2, 0, RF_MODE_NONE, 0), 0);
+	}
+}
+
+static void abandoned_wait_is_cancelled(void **state)
+{
+	(void)state;
+	assert_int_equal(request(CLIENT, 1, 0, RF_MODE_SHARED, RF_CTL_LOCK_WAIT), PENDING);
+	block(0);
+	assert_int_equal(arbiter.operations, 1);
+	rf_arbiter_drop_client(&arbiter, CLIENT);
+	rf_arbiter_advance(&arbiter, now_ns);
+	assert_int_equal(arbiter.operations, 0);
+}
+
+static void only_lvm_metadata_locks_spare_readers(void **state)
+{
+	static const char *const names[] = {"lvm/vg/started", "lvm/vg/VGLK",  "lvm/vg/GLLK",
+					    "lvm/vg/0aZ9Xq",  "lvm/a/b/VGLK", "started"};
+
+	(void)state;
+	for (unsigned i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		struct rf_ctl_lock_arg arg = {.session = 1, .mode = RF_MODE_SHARED};
+
+		strcpy(arg.name, names[i]);
+		rf_arbiter_enqueue(&arbiter, CLIENT + i, EPOCH, &arg);
+		rf_arbiter_advance(&arbiter, now_ns);
+		assert_int_equal(last_request.spares_readers, i < 3);
+	}
+}
+
 static void end_of_lease_fails_all_requests(void **state)
 {
 	(void)state;
@@ -202,7 +298,7 @@ static void end_of_lease_fails_all_requests(void **state)
 	request(CLIENT, 1, 1, RF_MODE_SHARED, 0);
 	request(CLIENT + 1, 2, 1, RF_MODE_SHARED, 0);
 	assert_int_equal(rf_arbiter_set_epoch(&arbiter, EPOCH + 1), 1);
-	rf_arbiter_advance(&arbiter);
+	rf_arbiter_advance(&arbiter, now_ns);
 	assert_int_equal(results[CLIENT], ESTALE);
 	assert_int_equal(results[CLIENT + 1], ESTALE);
 }
@@ -232,7 +328,14 @@ static void run_random_step(unsigned step)
 
 	if (action < 20) {
 		rf_arbiter_drop_client(&arbiter, client);
+		wait_ms = pick(2) * pick(10);
 		request(client, owners.session[session].id, pick(4), pick(3), pick(4));
+	} else if (action < 24) {
+		const unsigned id = pick(4);
+
+		now_ns += RF_MS_NS;
+		if (submitted[id].name[0] && arbiter.operation[id].acquires)
+			block(id);
 	} else if (action < 38) {
 		complete(pick(4), pick(4) ? RF_CORE_LOCK_OK : RF_CORE_LOCK_TIMEOUT);
 	} else if (action < 39) {
@@ -261,6 +364,8 @@ static void random_schedules_lose_and_leak_no_lock(void **state)
 		if (step % 32)
 			continue;
 		complete_all();
+		now_ns += 10 * RF_MS_NS;
+		complete_all();
 		assert_true(TAILQ_EMPTY(&arbiter.queue));
 		for (unsigned i = 0; i < 4; i++) {
 			const struct rf_lock_owner *o =
@@ -278,6 +383,10 @@ int main(void)
 		cmocka_unit_test_setup(orphan_is_adopted_once, setup),
 		cmocka_unit_test_setup(unrecorded_grant_is_released_after_restart, setup),
 		cmocka_unit_test_setup(release_overtakes_slow_acquisitions, setup),
+		cmocka_unit_test_setup(local_waiters_are_served_in_order, setup),
+		cmocka_unit_test_setup(release_interrupts_a_wait_for_another_host, setup),
+		cmocka_unit_test_setup(abandoned_wait_is_cancelled, setup),
+		cmocka_unit_test_setup(only_lvm_metadata_locks_spare_readers, setup),
 		cmocka_unit_test_setup(end_of_lease_fails_all_requests, setup),
 		cmocka_unit_test_setup(number_of_locks_is_limited, setup),
 		cmocka_unit_test_setup(random_schedules_lose_and_leak_no_lock, setup),

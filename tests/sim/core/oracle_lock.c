@@ -78,6 +78,6 @@ void oracle_lock_answered(struct sim *w, struct host *h, uint32_t lock)
 
 	if (!use->is_pending)
 		report_violation(w, "lock", "n%u answers twice for lock %u", h->id, lock);
-	if (w->now > since + oracle_lock_reply_bound(w))
+	if (!use->waits && w->now > since + oracle_lock_reply_bound(w))
 		report_violation(w, "live", "n%u answers too late for lock %u", h->id, lock);
 }

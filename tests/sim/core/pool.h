@@ -9,6 +9,7 @@
 struct lock_use {
 	uint32_t held, wanted; /* The mode in use, and the mode of the last request. */
 	bool is_pending;       /* The last request has no reply yet. */
+	bool waits;            /* The last request waits in the lock's queue. */
 	/* Times of the last request and of its reply. */
 	uint64_t requested_at, answered_at;
 	struct rf_core_lock_reply reply;
@@ -71,6 +72,11 @@ const char *pool_result_name(enum rf_core_lock_result result);
 void *pool_prepare_table(struct sim *w, struct host *h);
 /* Submits a request. Returns false if the daemon or the lock's program is not ready for it. */
 bool pool_request(struct sim *w, struct host *h, uint32_t lock, uint32_t mode);
+/* Does the same with the mode and the options of `request`. */
+bool pool_submit(struct sim *w, struct host *h, uint32_t lock,
+		 struct rf_core_lock_request request);
+/* Cancels a request if it has reported that it waits. */
+void pool_cancel(struct sim *w, struct host *h, uint32_t lock);
 void pool_on_reply(struct sim *w, struct host *h, const struct rf_core_lock_reply *reply);
 /* Passes the state of the host's lease to its programs, as libringfence does. */
 void pool_follow_lease(struct sim *w, struct host *h);

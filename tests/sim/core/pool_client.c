@@ -68,10 +68,12 @@ void *pool_prepare_table(struct sim *w, struct host *h)
 	return pool_host(h)->table;
 }
 
-bool pool_request(struct sim *w, struct host *h, uint32_t lock, uint32_t mode)
+bool pool_submit(struct sim *w, struct host *h, uint32_t lock,
+		 struct rf_core_lock_request request)
 {
+	const uint32_t mode = request.mode;
 	struct lock_use *use = &pool_host(h)->lock[lock];
-	struct rf_event e = {.kind = RF_EV_LOCK, .lock = {.id = lock, .mode = mode}};
+	struct rf_event e = {.kind = RF_EV_LOCK, .lock = request};
 
 	if (!h->alive || h->paused_until || use->is_pending ||
 	    (mode < use->held && w->now <= use->idle_at))
@@ -81,10 +83,27 @@ bool pool_request(struct sim *w, struct host *h, uint32_t lock, uint32_t mode)
 		use->held = mode;
 	use->wanted = mode;
 	use->is_pending = true;
+	use->waits = request.waits;
+	use->reply = (struct rf_core_lock_reply){0};
 	use->requested_at = w->now;
+	e.lock.id = lock;
 	e.lock.name = pool_lock_name(lock);
 	host_event(w, h, &e);
 	return true;
+}
+
+bool pool_request(struct sim *w, struct host *h, uint32_t lock, uint32_t mode)
+{
+	return pool_submit(w, h, lock, (struct rf_core_lock_request){.mode = mode});
+}
+
+void pool_cancel(struct sim *w, struct host *h, uint32_t lock)
+{
+	const struct lock_use *use = &pool_host(h)->lock[lock];
+	struct rf_event e = {.kind = RF_EV_LOCK, .lock = {.id = lock, .cancels = true}};
+
+	if (h->alive && !h->paused_until && use->is_pending && use->reply.is_interim)
+		host_event(w, h, &e);
 }
 
 static void use_lock(struct sim *w, struct host *h, uint32_t lock, uint32_t mode)
@@ -106,6 +125,8 @@ void pool_on_reply(struct sim *w, struct host *h, const struct rf_core_lock_repl
 	trace(w, "n%u lock %u: %s node=%u", h->id, lock, pool_result_name(reply->result),
 	      reply->node);
 	use->reply = *reply;
+	if (reply->is_interim)
+		return;
 	use->answered_at = w->now;
 	oracle_lock_answered(w, h, lock);
 	use->is_pending = false;
@@ -203,8 +224,15 @@ static void make_random_request(struct sim *w, uint32_t lock)
 {
 	struct host *h = &w->host[rng_below(&w->rng, w->hosts - w->mix.absent)];
 	uint32_t held = pool_host(h)->lock[lock].held;
+	struct rf_core_lock_request request = {
+		.mode = (held + 1 + (uint32_t)rng_below(&w->rng, 2)) % 3};
 
-	pool_request(w, h, lock, (held + 1 + (uint32_t)rng_below(&w->rng, 2)) % 3);
+	request.waits = !rng_below(&w->rng, 3);
+	request.joins = held == RF_MODE_SHARED && !rng_below(&w->rng, 4);
+	if (request.joins)
+		request.mode = held;
+	if (!pool_submit(w, h, lock, request) && !rng_below(&w->rng, 4))
+		pool_cancel(w, h, lock);
 }
 
 void pool_run_programs(struct sim *w)

@@ -112,6 +112,10 @@ static bool advance_probe(struct sim *w)
 	if (p->has_probed && has_active_lease(w, prober) &&
 	    pool_host(prober)->lock[p->probed_lock].held == RF_MODE_EXCLUSIVE)
 		return true;
+	/* Waiters for the probed lock must be served. Only two conversions can deadlock. */
+	for (struct host *h = w->host; h < w->host + w->hosts; h++)
+		if (pool_host(h)->lock[p->probed_lock].held)
+			pool_cancel(w, h, p->probed_lock);
 	for (struct host *h = w->host; h < w->host + w->hosts; h++)
 		if (pool_host(h)->lock[p->probed_lock].held &&
 		    host_leads(w, h, rf_host_lease_of(h->id))) {
@@ -153,6 +157,8 @@ static void advance_rejoin(struct sim *w)
 	const struct host *h = find_unrecovered_host(w);
 
 	if (h) {
+		for (uint32_t lock = 0; lock < w->mix.locks; lock++)
+			pool_cancel(w, &w->host[h->index], lock);
 		if (w->now > w->find_by)
 			report_violation(w, "live", "n%u %s", h->id,
 					 has_active_lease(w, h)

@@ -29,9 +29,21 @@ static uint32_t parse_mode(struct script *s)
 	return RF_MODE_NONE;
 }
 
-static void submit_request(struct script *s, struct host *h, uint32_t lock, uint32_t mode)
+static struct rf_core_lock_request parse_request(struct script *s)
 {
-	if (!pool_request(s->w, h, lock, mode))
+	struct rf_core_lock_request request = {.mode = parse_mode(s)};
+
+	request.waits = option_number(s, "waits", 0);
+	request.joins = option_number(s, "joins", 0);
+	request.spares_readers = option_number(s, "spares-readers", 0);
+	request.waited_ms = option_time(s, "waited", 0) / RF_MS_NS;
+	return request;
+}
+
+static void submit_request(struct script *s, struct host *h, uint32_t lock,
+			   struct rf_core_lock_request request)
+{
+	if (!pool_submit(s->w, h, lock, request))
 		fail(s, "n%u cannot request lock %u now", h->id, lock);
 }
 
@@ -45,7 +57,7 @@ static void await_reply(struct script *s, struct host *h, uint32_t lock)
 
 static void cmd_request(struct script *s, struct host *h, uint32_t lock)
 {
-	submit_request(s, h, lock, parse_mode(s));
+	submit_request(s, h, lock, parse_request(s));
 }
 
 static void cmd_lock(struct script *s, struct host *h, uint32_t lock)
@@ -54,14 +66,27 @@ static void cmd_lock(struct script *s, struct host *h, uint32_t lock)
 	await_reply(s, h, lock);
 }
 
+static void cmd_request_all(struct script *s, struct host *h, uint32_t first)
+{
+	const struct rf_core_lock_request request = parse_request(s);
+
+	for (uint32_t lock = first; lock < s->w->mix.locks; lock++)
+		submit_request(s, h, lock, request);
+}
+
+static void cmd_cancel(struct script *s, struct host *h, uint32_t lock)
+{
+	pool_cancel(s->w, h, lock);
+}
+
 static void cmd_lock_all(struct script *s, struct host *h, uint32_t first)
 {
-	uint32_t mode = parse_mode(s);
+	const struct rf_core_lock_request request = parse_request(s);
 
 	for (uint32_t lock = first; lock < s->w->mix.locks; lock++) {
-		submit_request(s, h, lock, mode);
+		submit_request(s, h, lock, request);
 		await_reply(s, h, lock);
-		if (pool_host(h)->lock[lock].held != mode)
+		if (pool_host(h)->lock[lock].held != request.mode)
 			fail(s, "n%u has not acquired lock %u", h->id, lock);
 	}
 }
@@ -135,6 +160,8 @@ bool run_pool_command(struct script *s, const char *verb)
 	} verbs[] = {
 		{"request", cmd_request},
 		{"lock", cmd_lock},
+		{"request-all", cmd_request_all},
+		{"cancel", cmd_cancel},
 		{"lock-all", cmd_lock_all},
 		{"write-locked", cmd_write_locked},
 		{"fencer", cmd_fencer},
