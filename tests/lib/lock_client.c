@@ -13,9 +13,11 @@
  *   isolation MS                    Set the isolation timeout of the session.
  *   contend DIRECTORY               Lock and unlock in threads until DIRECTORY/stop exists.
  *   time NAME                       Print the median microseconds of a lock and an unlock.
+ *   compete FILE MS COUNT           Wait for the lock FILE and hold it for MS, COUNT times.
  */
 #include <err.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -153,6 +155,39 @@ static int print_times(const char *name)
 	return 0;
 }
 
+/*
+ * Prints the longest wait in milliseconds, and the median microseconds from the return of an
+ * unlock to the next grant. The file holds the time of the last unlock, and is read at the end
+ * of the next hold.
+ */
+static int compete(const char *path, unsigned hold_ms, unsigned count)
+{
+	int us[SAMPLES], fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	uint64_t longest_ns = 0;
+
+	if (fd < 0 || !count || count > SAMPLES)
+		errx(1, "%s: Invalid file or count.", path);
+	for (unsigned i = 0; i < count; i++) {
+		uint64_t start_ns = rf_ctl_now_ns(), granted_ns, released_ns;
+
+		if (set_mode(path, RINGFENCE_EXCLUSIVE, RINGFENCE_LOCK_WAIT))
+			exit(1);
+		released_ns = granted_ns = rf_ctl_now_ns();
+		if (granted_ns - start_ns > longest_ns)
+			longest_ns = granted_ns - start_ns;
+		usleep(hold_ms * 1000);
+		if (pread(fd, &released_ns, sizeof(released_ns), 0) < 0 || set_mode(path, 0, 0))
+			exit(1);
+		us[i] = (int)((int64_t)(granted_ns - released_ns) / 1000);
+		released_ns = rf_ctl_now_ns();
+		if (pwrite(fd, &released_ns, sizeof(released_ns), 0) < 0)
+			err(1, "%s", path);
+	}
+	qsort(us, count, sizeof(int), compare_times);
+	printf("%d %d ", (int)(longest_ns / 1000000), us[count / 2]);
+	return close(fd);
+}
+
 static int run_line(const char *line)
 {
 	char verb[16] = "", name[1024] = "";
@@ -173,6 +208,8 @@ static int run_line(const char *line)
 		ringfence_pool_set_isolation_timeout(session, atoi(name));
 		return 0;
 	}
+	if (!strcmp(verb, "compete"))
+		return compete(name, arg[0], arg[1]);
 	if (!strcmp(verb, "contend"))
 		return contend(name);
 	return strcmp(verb, "time") ? -ENOSYS : print_times(name);
