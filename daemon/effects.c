@@ -19,6 +19,7 @@
 #include "daemon/node/decision_text.h"
 #include "daemon/node/decision_log.h"
 #include "daemon/node/pool_log.h"
+#include "daemon/reload/added_devices.h"
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
@@ -99,6 +100,10 @@ static int effect_fence(void *ctx, uint32_t verb, const struct rf_effect *e)
 		return rf_fencers_flush(d, volume, &r);
 	if (verb != RF_FENCE_REVOKE && rf_vm_rollback_detected(d))
 		return 0;
+	if (e->fence.is_for_added_devices) {
+		rf_added_devices_send(&r);
+		return 0;
+	}
 	if (!d->volume_state[volume].own_lease)
 		rf_metrics_on_fence_request(&d->metrics->volume[volume], verb, r.epoch,
 					    r.deadline_ns);

@@ -70,6 +70,10 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	case RF_ADMIN_REWRITE_LOCKS:
 		rf_locks_request_rewrite(c, e->admin.node, e->admin.len);
 		break;
+	case RF_ADMIN_ADD_DEVICES:
+		if (leads)
+			rf_lease_add_devices(c, v);
+		break;
 	case RF_ADMIN_STATE_PUT:
 		if (v)
 			rf_commit_put(c, v, e->admin.data, e->admin.len);

@@ -220,7 +220,9 @@ enum rf_admin {
 	RF_ADMIN_EVICT = 10,
 	/* In a pool, make `node` rewrite its lock record for the bucket given in `len`. */
 	RF_ADMIN_REWRITE_LOCKS = 11,
-	RF_ADMIN_LAST = 11,
+	/* Take over the devices that a reload adds to `volume` (rule ADD_DEVICES). */
+	RF_ADMIN_ADD_DEVICES = 12,
+	RF_ADMIN_LAST = 12,
 };
 
 struct rf_event {
@@ -450,6 +452,9 @@ struct rf_effect {
 			/* In a takeover, an epoch that has no write left (rule PR_RELEASED), or
 			 * 0. */
 			uint64_t released_epoch;
+			/* The request answers RF_ADMIN_ADD_DEVICES, and needs no RF_EV_FENCE.
+			 */
+			bool is_for_added_devices;
 		} fence; /* Arguments of REVOKE, EVICT, GRANT and FLUSH (ringfence/fence.h). */
 		struct {
 			uint32_t volume;

@@ -125,6 +125,20 @@ static void send_grant(struct rf_core *c, struct volume *v)
 	rf_emit_fence(c, RF_DO_GRANT, v, l->deadline_ns);
 }
 
+void rf_lease_add_devices(struct rf_core *c, const struct volume *v)
+{
+	struct rf_effect *e;
+
+	if (v->role != RF_ROLE_ACTIVE || v->claim.epoch != v->leadership.epoch ||
+	    RF_RULE(ADD_DEVICES, v->lease.deadline_ns <= c->now))
+		return;
+	/* A GRANT never registers the host of a pool (rule PR_POOL_RESUME). */
+	e = v->is_own_lease ? rf_emit_fence(c, RF_DO_EVICT, v, 0)
+			    : rf_emit_fence(c, RF_DO_GRANT, v, v->lease.deadline_ns);
+	e->fence.is_for_added_devices = true;
+	rf_emit_own_decision(c, v, RF_DECISION_ADD_DEVICES, 0, 0);
+}
+
 static void extend_lease(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 {
 	struct lease *l = &v->lease;

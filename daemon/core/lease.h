@@ -74,6 +74,8 @@ void rf_lease_on_closing(struct volume *v);
 /* End the leadership because the fence has started to block writes without a request. */
 void rf_lease_on_fence_closed(struct rf_core *c, struct volume *v, uint64_t epoch,
 			      uint32_t result);
+/* Request write access to the devices that a reload adds, if the lease is valid. */
+void rf_lease_add_devices(struct rf_core *c, const struct volume *v);
 void rf_lease_advance(struct rf_core *c, struct volume *v);
 
 #endif

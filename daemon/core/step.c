@@ -186,19 +186,20 @@ static uint64_t get_drained_epoch(const struct rf_core *c, const struct volume *
 		       : 0;
 }
 
-void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
-		   uint64_t deadline_ns)
+struct rf_effect *rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind,
+				const struct volume *v, uint64_t deadline_ns)
 {
 	uint64_t incarnation = v->leadership.epoch ? c->incarnation : c->join.old_incarnation;
+	struct rf_effect *e = rf_emit(c, kind);
 
 	rf_assert(kind == RF_DO_REVOKE || (rf_owns_epoch(v) && v->leadership.epoch));
 	rf_assert((kind == RF_DO_GRANT) == (deadline_ns > c->now));
-	*rf_emit(c, kind) = (struct rf_effect){.kind = kind,
-					       .fence = {v->number,
-							 v->leadership.epoch,
-							 {incarnation},
-							 {deadline_ns},
-							 get_drained_epoch(c, v)}};
+	e->fence.volume = v->number;
+	e->fence.epoch = v->leadership.epoch;
+	e->fence.incarnation = incarnation;
+	e->fence.deadline_ns = deadline_ns;
+	e->fence.released_epoch = get_drained_epoch(c, v);
+	return e;
 }
 
 void rf_emit_hook(struct rf_core *c, struct volume *v, enum rf_hook hook)

@@ -60,10 +60,11 @@ void rf_emit_exit_message(struct rf_core *c, enum rf_exit_message which,
 /*
  * Queue a request to the volume's fence, such as granting or revoking write access, for this
  * node's epoch. If this daemon has never led the volume, the request can only be a revoke. It
- * then removes any write access that this node's previous daemon left behind.
+ * then removes any write access that this node's previous daemon left behind. Returns the
+ * request.
  */
-void rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind, const struct volume *v,
-		   uint64_t deadline_ns);
+struct rf_effect *rf_emit_fence(struct rf_core *c, enum rf_effect_kind kind,
+				const struct volume *v, uint64_t deadline_ns);
 void rf_emit_hook(struct rf_core *c, struct volume *v, enum rf_hook hook);
 
 #endif

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "added_devices.h"
 #include "daemon/lib/area/configured.h"
 #include "daemon/lib/config/fence_args.h"
 #include "daemon/lib/format/timing.h"
@@ -17,14 +18,13 @@
 #include "devices.h"
 #include "ringfence/error.h"
 
-/* The temporary fencer gets this much time in addition to the grace period. */
-#define FENCER_WAIT_MS 60000u
 #define DIGEST_BYTES sizeof(((struct rf_saved_volume *)0)->fence_digest)
 
 struct rf_device_change {
 	bool can_switch; /* The daemon can re-execute itself without a failover. */
 	struct {
-		uint64_t epoch; /* The epoch in which this node leads the volume, or 0. */
+		bool has_added;
+		uint64_t epoch; /* The epoch in which the added devices were fenced, or 0. */
 		uint8_t fence_digest[DIGEST_BYTES]; /* The digest of the new fence settings. */
 	} volume[];
 };
@@ -60,10 +60,6 @@ static const char *find_switch_blocker(struct daemon *d)
 void rf_device_change_begin(struct rf_device_change *change, struct daemon *d)
 {
 	change->can_switch = !find_switch_blocker(d);
-	for (uint32_t i = 0; i < d->config.volumes; i++)
-		change->volume[i].epoch = d->volume_state[i].role == RF_ROLE_ACTIVE
-						  ? d->volume_state[i].epoch
-						  : 0;
 }
 
 static void count_key_change(void *arg, const struct rf_config_key_change *c)
@@ -86,66 +82,44 @@ static bool is_switch_wanted(const struct rf_config *running, const struct rf_co
 	return counts.devices && !counts.needs_restart;
 }
 
-/* Wait for the reply to `verb`, or for the final HELLO if `verb` is 0. Return true on success.
- */
-static bool await_fencer_reply(int fd, uint32_t verb, uint64_t until_ns,
-			       struct rf_fence_reply *r)
+/* Start a fencer, pass it to the daemon, and wait for the outcome. Return true on success. */
+static bool run_temporary_fencer(char *const *argv, const struct rf_fencer_handover *to,
+				 uint32_t volume, uint32_t wait_ms, struct rf_fence_reply *r)
 {
-	while (rf_wait_readable(fd, until_ns) && rf_packet_receive(fd, r, sizeof(*r)))
-		if (r->verb == verb && (r->id || (!verb && r->result != RF_FENCE_BUSY)))
-			/* For a FLUSH, BUSY means success with a mounted filesystem. */
-			return r->result == RF_FENCE_OK ||
-			       (verb == RF_FENCE_FLUSH && r->result == RF_FENCE_BUSY);
-	strcpy(r->text, "The fencer exited or did not respond");
-	return false;
-}
-
-/* Run a fencer until it is ready, and send it the request `q` if that has an epoch. */
-static bool run_temporary_fencer(char *const *argv, struct rf_fence_request q, uint32_t wait_ms,
-				 struct rf_fence_reply *r)
-{
-	/* The flushes follow the rules CACHE_EVICT and CACHE_OPEN. */
-	const uint32_t verbs[] = {RF_FENCE_FLUSH, q.verb, RF_FENCE_FLUSH};
-	uint64_t until_ns = rf_boot_ns() + wait_ms * RF_MS_NS;
-	int pair[2];
+	int fencer[2] = {-1, -1}, outcome[2] = {-1, -1};
 	pid_t pid;
-	bool is_ok;
+	bool is_ok = !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fencer) &&
+		     !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, outcome) &&
+		     !rf_spawn(argv, fencer[1], &pid);
 
-	strcpy(r->text, "Failed to start a fencer process");
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair))
-		return false;
-	is_ok = !rf_spawn(argv, pair[1], &pid);
-	close(pair[1]);
-	is_ok = is_ok && await_fencer_reply(pair[0], 0, until_ns, r);
-	for (unsigned i = 0; is_ok && q.epoch && i < sizeof(verbs) / sizeof(*verbs); i++) {
-		q.verb = verbs[i];
-		q.id++;
-		rf_packet_try_send(pair[0], &q, sizeof(q));
-		is_ok = await_fencer_reply(pair[0], q.verb, until_ns, r);
-	}
-	close(pair[0]);
+	close(fencer[1]);
+	strcpy(r->text, is_ok ? "The fencer exited or did not respond"
+			      : "Failed to start a fencer process");
+	if (is_ok)
+		to->send(to->ctx, volume, dup(fencer[0]), dup(outcome[1]));
+	close(outcome[1]);
+	is_ok = is_ok && rf_wait_readable(outcome[0], rf_boot_ns() + wait_ms * RF_MS_NS) &&
+		rf_packet_receive(outcome[0], r, sizeof(*r)) && r->result == RF_FENCE_OK;
+	/* After a timeout, this also ends the daemon's connection to the fencer. */
+	shutdown(fencer[0], SHUT_RDWR);
+	close(fencer[0]);
+	close(outcome[0]);
 	/* Reap earlier fencers without waiting, because a fencer may be blocked on a device. */
 	while (waitpid(-1, NULL, WNOHANG) > 0)
 		;
 	return is_ok;
 }
 
-static int fence_added_devices(const struct daemon *d, const struct rf_config *loaded,
-			       uint32_t volume, uint64_t epoch, char *err, size_t err_bytes)
+static int fence_added_devices(struct rf_device_change *change, const struct daemon *d,
+			       const struct rf_config *loaded, uint32_t volume,
+			       const struct rf_fencer_handover *to, char *err, size_t err_bytes)
 {
 	const struct volume_state *m = &d->volume_state[volume];
 	const struct rf_super *super = &m->area_state->area.super;
 	const struct rf_config_volume *v = &loaded->volume[volume];
 	const struct rf_driver_facts *driver = rf_driver_facts(v->fence_name[0]);
-	/* A GRANT never registers the host of a pool (rule PR_POOL_RESUME). */
-	struct rf_fence_request request = {.magic = RF_FENCE_MAGIC,
-					   .verb = v->is_pool ? RF_FENCE_EVICT : RF_FENCE_GRANT,
-					   .epoch = epoch,
-					   .node = loaded->node,
-					   .volume = m->number};
 	struct rf_fence_args args = {.count = 0};
 	struct rf_fence_reply reply;
-	bool has_added = false;
 
 	rf_fence_args_add(&args, "%s", rf_helper_path("ringfence-fencer"));
 	rf_fence_args_add(&args, "%s", driver->name);
@@ -164,11 +138,15 @@ static int fence_added_devices(const struct daemon *d, const struct rf_config *l
 					 rf_error_text(errno));
 		rf_fence_args_add(&args, "device=%s", path);
 		rf_fence_args_add(&args, "cache=%s", path);
-		has_added = true;
+		change->volume[volume].has_added = true;
 	}
-	if (!has_added || run_temporary_fencer(args.argv, request,
-					       FENCER_WAIT_MS + super->timing.grace_ms, &reply))
+	if (!change->volume[volume].has_added)
 		return 0;
+	if (run_temporary_fencer(args.argv, to, volume,
+				 RF_ADDED_DEVICES_WAIT_MS + super->timing.grace_ms, &reply)) {
+		change->volume[volume].epoch = reply.epoch;
+		return 0;
+	}
 	return rf_errmsg(err, err_bytes, -EIO, "%s %s: Failed to fence the added devices: %s",
 			 rf_config_section(v), v->name, reply.text);
 }
@@ -190,7 +168,8 @@ static int check_areas_open(const struct rf_config *loaded, char *err, size_t er
 }
 
 int rf_device_change_prepare(struct rf_device_change *change, const struct daemon *d,
-			     const struct rf_config *loaded, char *err, size_t err_bytes)
+			     const struct rf_config *loaded,
+			     const struct rf_fencer_handover *to, char *err, size_t err_bytes)
 {
 	struct daemon *next;
 	int rc;
@@ -206,6 +185,7 @@ int rf_device_change_prepare(struct rf_device_change *change, const struct daemo
 	for (uint32_t i = 0; !rc && i < loaded->volumes; i++) {
 		struct rf_saved_volume before, after;
 
+		change->volume[i].has_added = false;
 		rf_checkpoint_digest_fence(d, i, &before);
 		rf_checkpoint_digest_fence(next, i, &after);
 		memcpy(change->volume[i].fence_digest, after.fence_digest, DIGEST_BYTES);
@@ -215,8 +195,7 @@ int rf_device_change_prepare(struct rf_device_change *change, const struct daemo
 			loaded, &loaded->volume[i],
 			&d->volume_state[i].area_state->volumes.desc[i], err, err_bytes);
 		if (!rc)
-			rc = fence_added_devices(d, loaded, i, change->volume[i].epoch, err,
-						 err_bytes);
+			rc = fence_added_devices(change, d, loaded, i, to, err, err_bytes);
 	}
 	free(next);
 	return rc ? rc : 1;
@@ -228,6 +207,10 @@ const char *rf_device_change_commit(const struct rf_device_change *change, struc
 
 	if (blocker)
 		return blocker;
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		if (change->volume[i].has_added && d->volume_state[i].role == RF_ROLE_ACTIVE &&
+		    d->volume_state[i].epoch != change->volume[i].epoch)
+			return "a new leadership began during the reload";
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		struct rf_saved_volume *saved = &d->restart->checkpoint->volume[i];
 

@@ -19,12 +19,13 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
 #include "daemon/storage/scrub.h"
+#include "added_devices.h"
 #include "devices.h"
 #include "peer_names.h"
 #include "reload.h"
 #include "ringfence/error.h"
 
-enum reload_packet_kind { RELOAD_WARNING = 1, RELOAD_CHANGE, RELOAD_END };
+enum reload_packet_kind { RELOAD_WARNING = 1, RELOAD_CHANGE, RELOAD_FENCER, RELOAD_END };
 
 /* The result of a reload, with all settings that a running daemon can apply. */
 struct reloaded_config {
@@ -55,6 +56,7 @@ struct reload_packet {
 	union {
 		char warning[512];
 		struct rf_ctl_change change;
+		uint32_t fencer_volume; /* The volume whose temporary fencer is attached. */
 		struct reloaded_config result;
 	};
 };
@@ -92,6 +94,16 @@ static void send_partial_reply(struct reload_helper *h, enum reload_packet_kind 
 {
 	h->packet.kind = kind;
 	rf_helper_send_reply(&h->server);
+}
+
+static void send_temporary_fencer(void *arg, uint32_t volume, int fencer_fd, int outcome_fd)
+{
+	struct reload_helper *h = arg;
+
+	h->packet.fencer_volume = volume;
+	h->server.fd[0] = fencer_fd;
+	h->server.fd[1] = outcome_fd;
+	send_partial_reply(h, RELOAD_FENCER);
 }
 
 static void send_config_warning(void *arg, const char *line)
@@ -213,8 +225,10 @@ static int load_and_validate(struct reload_helper *h, struct reloaded_config *f,
 	if (!rc)
 		rc = rf_hooks_prepare(&f->hooks, &h->loaded->hooks, f->text, sizeof(f->text));
 	if (!rc) {
-		rc = rf_device_change_prepare(h->daemon->reload->device_change, h->daemon,
-					      h->loaded, f->text, sizeof(f->text));
+		rc = rf_device_change_prepare(
+			h->daemon->reload->device_change, h->daemon, h->loaded,
+			&(struct rf_fencer_handover){send_temporary_fencer, h}, f->text,
+			sizeof(f->text));
 		f->switches_devices = h->switches_devices = rc > 0;
 		rc = rc < 0 ? rc : 0;
 	}
@@ -456,6 +470,8 @@ static void on_reload_reply(void *ctx, const struct rf_helper_request *q, int fd
 		rf_log(RF_LOG_WARNING, "%s", p->warning);
 	if (p->kind == RELOAD_CHANGE)
 		report_reload_change(r, &p->change);
+	if (p->kind == RELOAD_FENCER)
+		rf_added_devices_attach(r->daemon, p->fencer_volume, fd);
 	if (p->kind != RELOAD_END)
 		return;
 	finish_reload(r, &p->result, fd[0]);

@@ -46,7 +46,14 @@ lab_node 2
 restart_await_log 2 ' resumed '
 expect_lock_kept
 
-say "A LUN is added."
+say "A LUN is added. The first attempt fails at the array, which must fail only the reload."
+mkdir "$LAB/new.key2"
+sed -i.before "s|^device = .*|& $LAB/new|" "$LAB/node2.conf"
+expect_exit 78 tool 2 reload
+expect_output "Failed to fence the added devices"
+expect_lock_kept
+mv "$LAB/node2.conf.before" "$LAB/node2.conf"
+rmdir "$LAB/new.key2"
 add_device 2
 must 30 "the lists differ" lab_status_is 1 '.volumes[0].trouble_cause == "unsafe-fence"'
 add_device 1

@@ -52,6 +52,7 @@
 	x(FLOOR) \
 	x(FLOOR_PROVEN) \
 	x(FORMATTED) \
+	x(ADD_DEVICES) \
 	x(NOT_SHARED) \
 	x(ONE_AREA) \
 	x(SHARING_PROOF) \

@@ -116,6 +116,12 @@ static void cmd_evict(struct script *s, struct host *h, uint32_t lock)
 	operator_admin(s->w, h, RF_ADMIN_EVICT, 0, parse_host(s, next_word(s, "a node"))->id);
 }
 
+static void cmd_add_devices(struct script *s, struct host *h, uint32_t lock)
+{
+	(void)lock;
+	operator_admin(s->w, h, RF_ADMIN_ADD_DEVICES, rf_host_lease_of(h->id), 0);
+}
+
 static void cmd_lose_table(struct script *s, struct host *h, uint32_t lock)
 {
 	(void)lock;
@@ -166,6 +172,7 @@ bool run_pool_command(struct script *s, const char *verb)
 		{"write-locked", cmd_write_locked},
 		{"fencer", cmd_fencer},
 		{"evict", cmd_evict},
+		{"add-devices", cmd_add_devices},
 		{"lose-table", cmd_lose_table},
 		{"expect-lock", expect_lock},
 		{"repair-locks", cmd_repair_locks},
