@@ -12,6 +12,7 @@ $(eval $(call rf_program,rf-crowd,tests/lib/idle_processes.c,,))
 $(eval $(call rf_program,rf-hold,tests/lib/freeze.c,,))
 $(eval $(call rf_program,rf-lock-client,tests/lib/lock_client.c,libringfence,))
 $(eval $(call rf_program,rf-pool-fencer,tests/lib/pool_fencer.c,,))
+$(eval $(call rf_program,rf-lun-user,tests/lib/lun_user.c,librf-fencer $(RF_LIB),))
 $(eval $(call rf_program,rf-relay,tests/lib/lossy_relay.c,,))
 
 # Tests load these libraries with LD_PRELOAD. They are not installed.
@@ -130,6 +131,7 @@ E2E_TESTS := \
 	tests/e2e/pool-hosts.sh \
 	tests/e2e/pool-and-volume.sh \
 	tests/e2e/pool-lease.sh \
+	tests/e2e/pool-users.sh \
 	tests/e2e/eviction-fails.sh \
 	tests/e2e/takeover-fails.sh \
 	tests/e2e/lock-command.sh \

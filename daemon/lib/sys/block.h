@@ -150,6 +150,8 @@ int rf_dm_visit_targets(dev_t number, enum rf_dm_report report, rf_dm_target_vis
  * marked for that or does not exist, or -errno.
  */
 int rf_dm_query_deferred_removal(const char *name);
+/* Returns the number of open files and kernel users of a device, or -errno. */
+int rf_dm_count_openers(dev_t number);
 /* Sends a message to the first target, as `dmsetup message` does. Returns 0 or -errno. */
 int rf_dm_message_target(dev_t number, const char *text);
 

@@ -89,6 +89,13 @@ int rf_dm_query_deferred_removal(const char *name)
 	return !!(status.flags & DM_DEFERRED_REMOVE);
 }
 
+int rf_dm_count_openers(dev_t number)
+{
+	struct dm_ioctl status = {.dev = number};
+
+	return send_request(DM_DEV_STATUS, &status, sizeof(status)) ?: status.open_count;
+}
+
 int rf_dm_message_target(dev_t number, const char *text)
 {
 	struct {

@@ -100,22 +100,7 @@ bool rf_has_loop_device(dev_t device)
 	return add_loop_devices(device, unused, sizeof(unused)) > 0;
 }
 
-/*
- * Return true if the link `name` in /proc/PID/fd is a writable descriptor of a file in /dev.
- * The permissions of the link show the open mode (proc(5)). The file itself is not accessed,
- * because its filesystem may hang.
- */
-static bool is_writable_node(int directory, const char *name)
-{
-	char prefix[sizeof("/dev/") - 1];
-	struct stat st;
-
-	return readlinkat(directory, name, prefix, sizeof(prefix)) == (ssize_t)sizeof(prefix) &&
-	       !memcmp(prefix, "/dev/", sizeof(prefix)) &&
-	       !fstatat(directory, name, &st, AT_SYMLINK_NOFOLLOW) && st.st_mode & S_IWUSR;
-}
-
-static bool has_device_open(const char *pid, dev_t dev, bool only_writers)
+static bool has_device_open(const char *pid, dev_t dev)
 {
 	char path[320];
 	struct dirent *e;
@@ -126,16 +111,14 @@ static bool has_device_open(const char *pid, dev_t dev, bool only_writers)
 	snprintf(path, sizeof(path), "/proc/%.16s/fd", pid);
 	d = opendir(path);
 	while (d && !is_open && (e = readdir(d)))
-		is_open = e->d_name[0] != '.' &&
-			  (!only_writers || is_writable_node(dirfd(d), e->d_name)) &&
-			  !fstatat(dirfd(d), e->d_name, &st, 0) && S_ISBLK(st.st_mode) &&
-			  st.st_rdev == dev;
+		is_open = e->d_name[0] != '.' && !fstatat(dirfd(d), e->d_name, &st, 0) &&
+			  S_ISBLK(st.st_mode) && st.st_rdev == dev;
 	if (d)
 		closedir(d);
 	return is_open;
 }
 
-static void add_processes(dev_t device, bool only_writers, char *text, size_t bytes)
+static void add_processes(dev_t device, char *text, size_t bytes)
 {
 	DIR *d = opendir("/proc");
 	struct dirent *e;
@@ -145,7 +128,7 @@ static void add_processes(dev_t device, bool only_writers, char *text, size_t by
 		FILE *f;
 
 		if (e->d_name[0] < '0' || e->d_name[0] > '9' ||
-		    !has_device_open(e->d_name, device, only_writers))
+		    !has_device_open(e->d_name, device))
 			continue;
 		snprintf(path, sizeof(path), "/proc/%.16s/comm", e->d_name);
 		f = fopen(path, "re");
@@ -172,15 +155,8 @@ void rf_describe_openers(dev_t device, int open_count, char *text, size_t bytes)
 	 * The scan is slow and delays the failover.
 	 */
 	if (found < open_count)
-		add_processes(device, false, text, bytes);
+		add_processes(device, text, bytes);
 	if (!text[0])
 		append_opener(text, bytes,
 			      " a memory mapping, or a process or mount in another namespace");
-}
-
-void rf_describe_writers(dev_t device, char *text, size_t bytes)
-{
-	text[0] = 0;
-	if (!add_mounts(device, text, bytes) && !add_loop_devices(device, text, bytes))
-		add_processes(device, true, text, bytes);
 }

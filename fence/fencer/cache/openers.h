@@ -13,9 +13,6 @@
 /* List the mounts, stacked devices and processes that have opened the device `open_count`
  * times. */
 void rf_describe_openers(dev_t device, int open_count, char *text, size_t bytes);
-/* List the mounts, loop devices or processes that can write to the device. The list may be
- * empty. */
-void rf_describe_writers(dev_t device, char *text, size_t bytes);
 /* Return true if the device is the backing file of a loop device. */
 bool rf_has_loop_device(dev_t device);
 /* Return true if the device is mounted in the mount namespace of this process. */

@@ -20,13 +20,13 @@
 struct stack_walk {
 	rf_stack_visitor visit;
 	void *ctx;
-	bool visits_all;
+	bool visits_all, skips_holders;
 	int result;
 };
 
 static void walk_device(struct stack_walk *w, struct rf_stack_device *device);
 
-static void walk_upper_device(struct stack_walk *w, const struct rf_block *block)
+static void walk_related_device(struct stack_walk *w, const struct rf_block *block)
 {
 	char path[NAME_MAX + sizeof("/dev/")];
 	struct rf_stack_device device = {.block = block,
@@ -48,16 +48,16 @@ static void walk_upper_device(struct stack_walk *w, const struct rf_block *block
 		walk_device(w, &device);
 }
 
-/* Visit the holders or the partitions of `block`. Returns the number of such devices. */
-static unsigned walk_upper_devices(struct stack_walk *w, const struct rf_block *block,
-				   enum rf_block_relation relation)
+/* Visit the holders, partitions or paths of `block`. Returns the number of such devices. */
+static unsigned walk_related_devices(struct stack_walk *w, const struct rf_block *block,
+				     enum rf_block_relation relation)
 {
 	struct rf_block_iter upper;
 	int rc;
 
 	rf_block_iter_begin(&upper, block, relation);
 	while (rf_block_iter_next(&upper))
-		walk_upper_device(w, &upper.block);
+		walk_related_device(w, &upper.block);
 	rc = rf_block_iter_end(&upper);
 	/* A device that has been removed during the walk no longer has a cache. */
 	if (rc != -ENOENT && !w->result)
@@ -69,8 +69,9 @@ static void walk_device(struct stack_walk *w, struct rf_stack_device *device)
 {
 	int result;
 
-	walk_upper_devices(w, device->block, RF_BLOCK_HOLDERS);
-	device->has_partitions = walk_upper_devices(w, device->block, RF_BLOCK_PARTITIONS);
+	if (!w->skips_holders)
+		device->holders = walk_related_devices(w, device->block, RF_BLOCK_HOLDERS);
+	device->has_partitions = walk_related_devices(w, device->block, RF_BLOCK_PARTITIONS);
 	result = w->visit(device, w->ctx);
 	if (!w->result)
 		w->result = result;
@@ -109,6 +110,18 @@ int rf_stack_walk(const char *path, rf_stack_visitor visit, void *ctx)
 int rf_stack_walk_all(const char *path, rf_stack_visitor visit, void *ctx)
 {
 	return walk_stack(path, true, visit, ctx);
+}
+
+int rf_stack_walk_paths(const char *path, rf_stack_visitor visit, void *ctx)
+{
+	struct stack_walk w = {visit, ctx, .visits_all = true, .skips_holders = true};
+	struct rf_block block;
+	struct stat st;
+
+	if (!stat(path, &st) && S_ISBLK(st.st_mode) &&
+	    !rf_block_find(&block, "/sys", st.st_rdev))
+		walk_related_devices(&w, &block, RF_BLOCK_SLAVES);
+	return w.result;
 }
 
 /*

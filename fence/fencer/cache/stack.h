@@ -17,6 +17,7 @@ struct rf_stack_device {
 	const char *path; /* `path` is the path of the device node. */
 	const char *name; /* `name` is the name in sysfs, for example "dm-3". */
 	dev_t number;
+	unsigned holders; /* The number of devices that are stacked directly on this one. */
 	bool has_partitions;
 };
 
@@ -33,6 +34,8 @@ typedef int (*rf_stack_visitor)(const struct rf_stack_device *device, void *ctx)
 int rf_stack_walk(const char *path, rf_stack_visitor visit, void *ctx);
 /* Walk like rf_stack_walk(), but skip no stacked device, even if it has no device node. */
 int rf_stack_walk_all(const char *path, rf_stack_visitor visit, void *ctx);
+/* Call `visit` for the paths of the multipath device `path`, and for their partitions. */
+int rf_stack_walk_paths(const char *path, rf_stack_visitor visit, void *ctx);
 
 /* Return true if a file system is mounted from the device. Does not access the device. */
 bool rf_stack_is_mounted(const struct rf_stack_device *device);

@@ -38,9 +38,21 @@ make_map vg-lvmlock "linear /dev/mapper/h1-1 0"
 exec 8<>/dev/mapper/vg-lvmlock
 matches "a writer prevents the join" "failed 3*process $$ *" "$(request 1 'evict 3')"
 is "host 1 has no key on the used LUN" 0 "$(count_keys 1)"
+exec 8<>"$(path_node 1 1 0)"
+matches "a writer of a path prevents the join" "failed 3*process $$ *" "$(request 1 'evict 3')"
+modprobe sg
+exec 8<>"/dev/$(ls "$(path_dir 1 1 1)/device/scsi_generic")"
+matches "a writer of a generic node prevents the join" "failed 3*process $$ *" "$(request 1 'evict 3')"
 exec 8</dev/mapper/vg-lvmlock
+for map in vg-lvmlock h1-1; do
+	is "the open count of $map shows a descriptor in flight" "a hidden user of $map" \
+		"$(rf-lun-user send /dev/mapper/$map /dev/mapper/h1-1)"
+done
+printf d | dd of="$(path_node 1 1 0)" bs=4096 seek=$((AT / 4096)) conv=notrunc,sync 2>/dev/null
 join 1 3
 exec 8<&-
+sync
+is "a dirty page of a path does not survive the join" "" "$(read_medium | tr -d '\0')"
 
 # Host 2 starts after the PREEMPT of host 1, so it finds no key, as if host 1 had died there.
 stall_write 3
