@@ -9,8 +9,9 @@
 /* Orders the clients that keep a connection for long. A client can displace a lower rank. */
 enum rf_client_rank {
 	RF_RANK_WAITER = 1, /* A LOCK request that waits in the queue of its lock. */
-	RF_RANK_REQUEST,    /* Any other request that waits for the quorum disks of a pool. */
-	RF_RANK_HOLDER,     /* A release, a session or another subscriber. */
+	RF_RANK_RETRY,   /* A repeated attempt of a program that has no place in that queue. */
+	RF_RANK_REQUEST, /* Any other request that waits for the quorum disks of a pool. */
+	RF_RANK_HOLDER,  /* A release, a session or another subscriber. */
 };
 
 struct client {

@@ -65,9 +65,11 @@ static enum rf_client_rank get_request_rank(const struct rf_control *c)
 	if (c->request.q.verb != RF_CTL_LOCK)
 		return rf_verb_uses_pool(c->request.q.verb) ? RF_RANK_REQUEST : RF_RANK_HOLDER;
 	memcpy(&lock, c->request.data, sizeof(lock));
-	return lock.mode == RF_MODE_NONE ? RF_RANK_HOLDER
-	       : lock.cursor             ? RF_RANK_WAITER
-					 : RF_RANK_REQUEST;
+	if (lock.mode == RF_MODE_NONE)
+		return RF_RANK_HOLDER;
+	if (lock.wait_ms)
+		return RF_RANK_WAITER;
+	return lock.flags & RF_CTL_LOCK_WAIT ? RF_RANK_RETRY : RF_RANK_REQUEST;
 }
 
 bool rf_client_admit(struct rf_control *c, struct client *k)

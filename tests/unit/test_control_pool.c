@@ -108,10 +108,11 @@ static void timeout_and_disconnect_cancel_request(void **state)
 }
 
 /* Sends a LOCK request that the mock daemon leaves pending. Returns the connection. */
-static int open_pending_lock(uint16_t mode, uint32_t wait_ms)
+static int open_pending_lock(uint16_t mode, uint16_t flags, uint32_t wait_ms)
 {
 	struct rf_ctl_request q = control_init_request(RF_CTL_LOCK, "a");
-	const struct rf_ctl_lock_arg lock = {.name = "lv", .mode = mode, .cursor = wait_ms};
+	const struct rf_ctl_lock_arg lock = {
+		.name = "lv", .mode = mode, .flags = flags, .cursor = wait_ms};
 	int fd = control_open_client();
 
 	q.timeout_ms = 3600000;
@@ -137,12 +138,12 @@ static void waiters_yield_to_other_clients(void **state)
 	close(open_pool_client());
 	control->ops.drop_pool_client = NULL;
 	for (int i = 0; i < LIMIT; i++)
-		fd[i] = open_pending_lock(RF_MODE_EXCLUSIVE, UINT32_MAX);
-	expect_displaced(open_pending_lock(RF_MODE_EXCLUSIVE, UINT32_MAX));
+		fd[i] = open_pending_lock(RF_MODE_EXCLUSIVE, 0, UINT32_MAX);
+	expect_displaced(open_pending_lock(RF_MODE_EXCLUSIVE, 0, UINT32_MAX));
 
-	fd[LIMIT] = open_pending_lock(RF_MODE_EXCLUSIVE, 0);
+	fd[LIMIT] = open_pending_lock(RF_MODE_EXCLUSIVE, 0, 0);
 	expect_displaced(fd[LIMIT - 1]);
-	fd[LIMIT - 1] = open_pending_lock(RF_MODE_NONE, 0);
+	fd[LIMIT - 1] = open_pending_lock(RF_MODE_NONE, 0, 0);
 	expect_displaced(fd[LIMIT - 2]);
 	fd[LIMIT - 2] = control_open_client();
 	assert_int_equal(control_code_of(fd[LIMIT - 2], RF_CTL_RUN, "a"), RF_EXIT_YES);
@@ -155,6 +156,24 @@ static void waiters_yield_to_other_clients(void **state)
 		close(fd[i]);
 }
 
+static void retries_yield_to_first_attempts(void **state)
+{
+	enum { LIMIT = RF_CONTROL_CLIENTS_MAX - 16 };
+	int fd[LIMIT], first;
+
+	(void)state;
+	close(open_pool_client());
+	control->ops.drop_pool_client = NULL;
+	for (int i = 0; i < LIMIT; i++)
+		fd[i] = open_pending_lock(RF_MODE_EXCLUSIVE, RF_CTL_LOCK_WAIT, 0);
+	first = open_pending_lock(RF_MODE_EXCLUSIVE, 0, 0);
+	expect_displaced(fd[LIMIT - 1]);
+	control_expect_nothing(first);
+	close(first);
+	for (int i = 0; i < LIMIT - 1; i++)
+		close(fd[i]);
+}
+
 int main(void)
 {
 #define SERVED(test) cmocka_unit_test_setup_teardown(test, control_setup, control_teardown)
@@ -163,6 +182,7 @@ int main(void)
 		SERVED(other_users_may_only_list),
 		SERVED(timeout_and_disconnect_cancel_request),
 		SERVED(waiters_yield_to_other_clients),
+		SERVED(retries_yield_to_first_attempts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
