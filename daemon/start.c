@@ -137,7 +137,8 @@ static int open_area(struct daemon *d, uint32_t index, bool *must_wait, char *er
 	p->timer = (struct rf_timer){.fire = rf_events_on_timer, .owner = p};
 	*err = 0;
 	rc = rf_area_open_configured(&p->area, &p->volumes, &d->config, index,
-				     rf_reexec_new_area_id(), err, err_bytes);
+				     rf_reexec_new_area_id(), d->silent_paths[index], err,
+				     err_bytes);
 	if (!rc)
 		return register_area(d, p);
 	free(p);

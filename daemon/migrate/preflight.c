@@ -70,7 +70,7 @@ static enum rf_consent check_daemon_can_start(struct daemon *d, struct rf_prefli
 	explicit_bzero(&keys, sizeof(keys));
 	for (uint32_t i = 0; !rc && i < d->config.areas; i++) {
 		rc = rf_area_open_configured(&area, &volumes, &d->config, i,
-					     rf_uuid_short(s->new_area), s->reason,
+					     rf_uuid_short(s->new_area), 0, s->reason,
 					     sizeof(s->reason));
 		if (rc)
 			break;

@@ -262,6 +262,8 @@ struct daemon {
 	int signal_fd;
 	uint32_t areas;
 	struct area_state *area_state[RF_AREAS_MAX];
+	/* For each area, a bitmap of the configured disks that did not respond at startup. */
+	uint8_t silent_paths[RF_AREAS_MAX];
 	/* One element per configured volume, followed by one per foreign lease. */
 	struct volume_state *volume_state;
 	uint32_t fencer_count; /* The length of volume_state. Each element has one fencer. */

@@ -160,7 +160,7 @@ static int check_areas_open(const struct rf_config *loaded, char *err, size_t er
 	for (uint32_t i = 0; !rc && i < loaded->areas; i++) {
 		struct rf_area area = {0};
 
-		rc = rf_area_open_configured(&area, &volumes, loaded, i, 0, err, err_bytes);
+		rc = rf_area_open_configured(&area, &volumes, loaded, i, 0, 0, err, err_bytes);
 		if (!rc)
 			rf_area_close(&area);
 	}

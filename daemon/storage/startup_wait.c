@@ -12,8 +12,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/signalfd.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/blockdev.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/io/helper_client.h"
 #include "daemon/control/server.h"
@@ -32,6 +34,7 @@
 struct probe_reply {
 	int32_t rc;
 	char text[400];
+	uint8_t silent_paths[RF_AREAS_MAX];
 };
 
 struct startup_wait {
@@ -47,18 +50,58 @@ struct startup_wait {
 	char reason[400];
 };
 
+__attribute__((noreturn)) static void read_disk_and_exit(const char *path)
+{
+	uint8_t sector[RF_RECORD_BYTES];
+	struct rf_blockdev dev;
+
+	close_range(0, ~0u, 0);
+	if (rf_blockdev_init(&dev, rf_blockdev_open(path, O_RDONLY, NULL)) == 0)
+		rf_blockdev_read(&dev, sector, sizeof(sector), 0);
+	_exit(0);
+}
+
+/*
+ * Reads each disk of an area in a process of its own, and returns a bitmap of the disks that
+ * hang. Waits for as long as they are not a minority. `reader` holds the processes that have
+ * not exited yet, so that repeated calls do not accumulate processes on a hung disk.
+ */
+static uint8_t find_silent_paths(const struct rf_config_area *area, pid_t *reader)
+{
+	const uint64_t until_ns = rf_boot_ns() + TICK_NS;
+
+	for (uint32_t i = 0; i < area->disks && area->disks > 1; i++)
+		if (!reader[i] && (reader[i] = fork()) == 0)
+			read_disk_and_exit(area->disk[i]);
+	for (;;) {
+		bool is_late = rf_boot_ns() >= until_ns;
+		uint8_t silent = 0;
+
+		for (uint32_t i = 0; i < area->disks; i++)
+			if (reader[i] > 0 && waitpid(reader[i], NULL, WNOHANG) == 0)
+				silent |= 1u << i;
+			else
+				reader[i] = 0;
+		if (!silent || (is_late && 2u * __builtin_popcount(silent) < area->disks))
+			return silent;
+		poll(NULL, 0, is_late ? 100 : 1);
+	}
+}
+
 static void handle_probe_request(struct rf_helper_server *server,
 				 const struct rf_helper_request *q)
 {
 	static struct rf_area_volumes volumes;
 	static struct rf_area area;
+	static pid_t reader[RF_AREAS_MAX][RF_DISKS_MAX];
 	struct probe_reply *a = server->reply;
 	struct daemon *d = server->ctx;
 
 	(void)q;
 	for (uint32_t i = 0; i < d->config.areas && !a->rc; i++) {
-		a->rc = rf_area_open_configured(&area, &volumes, &d->config, i, 0, a->text,
-						sizeof(a->text));
+		a->silent_paths[i] = find_silent_paths(&d->config.area[i], reader[i]);
+		a->rc = rf_area_open_configured(&area, &volumes, &d->config, i, 0,
+						a->silent_paths[i], a->text, sizeof(a->text));
 		if (!a->rc)
 			rf_area_close(&area);
 	}
@@ -146,10 +189,10 @@ static bool probe_storage_once(struct daemon *d, void (*helper_main)(void *, int
 {
 	static const struct rf_helper_ops ops = {.on_reply = ignore_probe_reply,
 						 .on_exit = ignore_probe_exit};
-	struct startup_wait w = {
-		.daemon = d,
-		.answer = {-EAGAIN,
-			   "Failed to run the helper process that probes the quorum disks"}};
+	struct startup_wait w = {.daemon = d,
+				 .answer = {.rc = -EAGAIN,
+					    .text = "Failed to run the helper process that "
+						    "probes the quorum disks"}};
 	uint64_t until_ns;
 	struct pollfd p;
 	bool is_hung;
@@ -162,6 +205,7 @@ static bool probe_storage_once(struct daemon *d, void (*helper_main)(void *, int
 	is_hung = rf_helper_client_is_pending(&w.client, 0);
 	rf_helper_client_stop_and_wait(&w.client);
 	*a = w.answer;
+	memcpy(d->silent_paths, a->silent_paths, sizeof(d->silent_paths));
 	return !is_hung;
 }
 
@@ -177,7 +221,7 @@ bool rf_storage_contradicts_config(struct daemon *d)
 	struct probe_reply a;
 
 	if (!probe_storage_once(d, silent_probe_helper_main, &a))
-		a = (struct probe_reply){-ETIMEDOUT, RF_STORAGE_HUNG_TEXT};
+		a = (struct probe_reply){.rc = -ETIMEDOUT, .text = RF_STORAGE_HUNG_TEXT};
 	if (a.rc == -EINVAL || a.rc == -ESRCH || a.rc == -EMEDIUMTYPE) {
 		fprintf(stderr, "%s\n", a.text);
 		return true;
@@ -461,5 +505,6 @@ int rf_storage_wait(struct daemon *d, const char *socket, const char *why)
 	rf_sd_notify_watchdog();
 	rf_helper_client_stop_and_wait(&w.client);
 	rf_control_close(w.control);
+	memcpy(d->silent_paths, w.answer.silent_paths, sizeof(d->silent_paths));
 	return RF_EXIT_YES;
 }

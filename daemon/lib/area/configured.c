@@ -71,12 +71,13 @@ static struct rf_area_options node_area_options(const struct rf_config *config)
 
 int rf_area_open_configured(struct rf_area *area, struct rf_area_volumes *volumes,
 			    const struct rf_config *config, uint32_t index, uint64_t new_area,
-			    char *err, size_t err_bytes)
+			    uint32_t silent_paths, char *err, size_t err_bytes)
 {
 	struct rf_area_options options = node_area_options(config);
 	int rc;
 
 	options.new_area = new_area;
+	options.silent_paths = silent_paths;
 	rc = rf_area_open(area, &config->area[index], &options, err, err_bytes);
 	if (rc)
 		return rc == -ENOMEDIUM ? -EBADMSG : rc;

@@ -8,8 +8,8 @@
 #include "volumes.h"
 
 /*
- * Open the quorum area config->area[index] and look up its volumes. `new_area` is described in
- * struct rf_area_options.
+ * Open the quorum area config->area[index] and look up its volumes. `new_area` and
+ * `silent_paths` are described in struct rf_area_options.
  *
  * Return 0 or -errno. The errors are those of rf_area_open(), with these differences:
  * - -EBADMSG is also returned if a device holds no quorum area.
@@ -19,7 +19,7 @@
  */
 int rf_area_open_configured(struct rf_area *area, struct rf_area_volumes *volumes,
 			    const struct rf_config *config, uint32_t index, uint64_t new_area,
-			    char *err, size_t err_bytes);
+			    uint32_t silent_paths, char *err, size_t err_bytes);
 
 /*
  * Open one quorum disk again, and check that it still belongs to the area and matches the

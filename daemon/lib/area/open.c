@@ -367,6 +367,8 @@ static int open_valid_disk(const struct open_context *ctx, uint32_t path,
 	int rc;
 
 	*disk = (struct rf_area_disk){.fd = -1, .path = path};
+	if (ctx->stage == STAGE_GIVEN_PATHS && ctx->options->silent_paths >> path & 1)
+		return report_read_error(ctx, name, -ETIMEDOUT);
 	rc = open_disk_device(ctx, name, disk);
 	if (!rc)
 		rc = validate_disk(ctx, name, disk);

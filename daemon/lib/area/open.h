@@ -36,6 +36,8 @@ struct rf_area_options {
 	 * contain all records yet.
 	 */
 	uint64_t new_area;
+	/* Bitmap of the given paths that count as missing, because a read would block. */
+	uint32_t silent_paths;
 	/* If set, this function opens devices instead of rf_blockdev_open(). */
 	int (*open_device)(const char *path, int flags, bool *is_buffered);
 	/*

@@ -84,7 +84,7 @@ static int open_gate_area(uint32_t volume)
 	int rc;
 
 	rf_log_open("", RF_LOG_WARNING);
-	rc = rf_area_open_configured(&area, &volumes, &config, config.volume[volume].area, 0,
+	rc = rf_area_open_configured(&area, &volumes, &config, config.volume[volume].area, 0, 0,
 				     err, sizeof(err));
 	if (!rc)
 		return 0;
