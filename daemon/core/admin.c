@@ -74,6 +74,9 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 		if (leads)
 			rf_lease_add_devices(c, v);
 		break;
+	case RF_ADMIN_OLD_IO_DONE:
+		rf_resume_on_old_io_done(c);
+		break;
 	case RF_ADMIN_STATE_PUT:
 		if (v)
 			rf_commit_put(c, v, e->admin.data, e->admin.len);

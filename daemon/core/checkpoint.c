@@ -47,6 +47,10 @@ static struct rf_checkpoint_volume checkpoint_volume(const struct rf_core *c,
 bool rf_core_checkpoint(const struct rf_core *c, struct rf_core_checkpoint *checkpoint)
 {
 	const struct join *j = &c->join;
+	/* A pool keeps its locks if only a minority was rolled back (rule RESUME_ROLLBACK). */
+	const bool has_rollback =
+		c->rollback.is_fatal ||
+		(c->rollback.disks && !RF_RULE(RESUME_ROLLBACK, c->cfg.is_kept));
 
 	if (j->stage != JOIN_DONE)
 		return false;
@@ -60,17 +64,20 @@ bool rf_core_checkpoint(const struct rf_core *c, struct rf_core_checkpoint *chec
 		 * scratch clears these conditions.
 		 */
 		.resumable = !c->admin.is_halted && !c->admin.is_leaving &&
-			     !c->admin.is_stopped && !c->rollback.disks &&
-			     !c->rollback.is_fatal && !c->is_undrained,
+			     !c->admin.is_stopped && !has_rollback && !c->is_undrained,
 		.slot_in_flight = c->io.busy[OP_SLOT] | rf_resume_pending_disks(c),
 		.other_in_flight = rf_resume_pending_disks(c),
+		.locks_in_flight = rf_op_lock_write_disks(c) | rf_resume_lock_disks(c),
+		.is_kept = c->cfg.is_kept,
 		.old_incarnation = j->old_incarnation,
 		.old_seq = j->old_seq,
 		.old_generation = j->old_generation,
 	};
-	if (rf_op_has_lock_writes(c))
+	if (checkpoint->locks_in_flight)
 		checkpoint->other_in_flight |= RF_LOCK_WRITE_IN_FLIGHT;
-	memcpy(checkpoint->durable, c->io.slot.durable, sizeof(checkpoint->durable));
+	for (uint32_t d = 0; d < c->disks; d++)
+		if (!(c->rollback.disks & DISK_BIT(d)))
+			checkpoint->durable[d] = c->io.slot.durable[d];
 	memcpy(checkpoint->slot, c->io.slot.bytes, sizeof(checkpoint->slot));
 	rf_each_volume (c, v) {
 		checkpoint->volume[v->number] = checkpoint_volume(c, v);

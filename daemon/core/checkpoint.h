@@ -66,6 +66,9 @@ struct rf_core_checkpoint {
 	 * for this node's slot record, and the second is for all other records.
 	 */
 	uint8_t slot_in_flight, other_in_flight;
+	/* The disks that RF_LOCK_WRITE_IN_FLIGHT refers to; 0 = all disks (release eb9f9b1). */
+	uint8_t locks_in_flight;
+	bool is_kept; /* See rf_core_config.is_kept. */
 	/* Sequence number of the slot that is durable on each disk. */
 	uint64_t durable[RF_DISKS_MAX];
 	/*
@@ -86,6 +89,12 @@ static inline size_t rf_core_checkpoint_bytes(uint32_t volumes)
 {
 	return sizeof(struct rf_core_checkpoint) +
 	       volumes * sizeof(struct rf_checkpoint_volume);
+}
+
+/* Return true if a daemon may resume from the checkpoint at any time (rule RESUME_KEPT). */
+static inline bool rf_checkpoint_is_kept(const struct rf_core_checkpoint *checkpoint)
+{
+	return checkpoint->is_kept && checkpoint->resumable;
 }
 
 /*

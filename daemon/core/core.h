@@ -91,6 +91,12 @@ struct rf_core_config {
 	 */
 	const struct rf_core_checkpoint *checkpoint;
 	/*
+	 * The area is a pool with a fence at the storage, and its checkpoint stays valid until
+	 * the host reboots (rule RESUME_KEPT). After a restart, the caller must send
+	 * RF_ADMIN_OLD_IO_DONE.
+	 */
+	bool is_kept;
+	/*
 	 * After a migration to a new quorum area, the leases from the old area that may not
 	 * have expired yet.
 	 */
@@ -222,7 +228,9 @@ enum rf_admin {
 	RF_ADMIN_REWRITE_LOCKS = 11,
 	/* Take over the devices that a reload adds to `volume` (rule ADD_DEVICES). */
 	RF_ADMIN_ADD_DEVICES = 12,
-	RF_ADMIN_LAST = 12,
+	/* The kernel has completed all I/O of the earlier daemons (rule RESUME_OLD_IO). */
+	RF_ADMIN_OLD_IO_DONE = 13,
+	RF_ADMIN_LAST = 13,
 };
 
 struct rf_event {
@@ -584,6 +592,8 @@ struct rf_core_self {
 	uint32_t disks_bad;
 	/* Bitmap of the disks that no longer hold the area. These disks also count as bad. */
 	uint32_t disks_overwritten;
+	/* Bitmap of the disks on which a write of the previous daemon may be in flight. */
+	uint8_t disks_pending;
 	int write_error[RF_DISKS_MAX]; /* The errno of the last write to each disk, or 0. */
 	uint32_t unshared_node; /* A running node that uses other quorum disks; 0 = none. */
 	/* A host on other disks has reported its rank, and this node ranks behind that host. */

@@ -52,12 +52,13 @@ uint8_t rf_op_pending_writes(const struct volume *v)
 	       v->io.busy[OP_COMMIT];
 }
 
-bool rf_op_has_lock_writes(const struct rf_core *c)
+uint8_t rf_op_lock_write_disks(const struct rf_core *c)
 {
+	uint8_t disks = 0;
+
 	for (uint32_t d = 0; d < c->disks; d++)
-		if (c->io.lock_writes[d])
-			return true;
-	return false;
+		disks |= c->io.lock_writes[d] ? DISK_BIT(d) : 0;
+	return disks;
 }
 
 /* Return the offset of the record that an operation writes, or 0 if it only reads. */
@@ -191,7 +192,7 @@ bool rf_op_start(struct rf_core *c, uint32_t disk, const struct disk_request *io
 		return false;
 	if (RF_RULE(BUSY, *busy & DISK_BIT(disk)))
 		return false;
-	if (!rf_rollback_is_disk_usable(c, disk) || rf_resume_pending_disks(c) & DISK_BIT(disk))
+	if (!rf_rollback_is_disk_usable(c, disk) || rf_resume_blocks_io(c, disk, io))
 		return false;
 	op = alloc_op(c);
 	*busy |= DISK_BIT(disk);

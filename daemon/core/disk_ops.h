@@ -211,8 +211,8 @@ void rf_op_reset_read_backoff(struct volume *v);
 void rf_op_on_event(struct rf_core *c, const struct rf_event *e);
 /* Return a bitmap of the disks on which a write for the volume may still complete. */
 uint8_t rf_op_pending_writes(const struct volume *v);
-/* Return true if a write of a lock record may still complete. */
-bool rf_op_has_lock_writes(const struct rf_core *c);
+/* Return a bitmap of the disks on which a write of a lock record may still complete. */
+uint8_t rf_op_lock_write_disks(const struct rf_core *c);
 
 /*
  * In the next four functions, `purpose` selects the volume's Paxos ballot (OP_BALLOT), epoch

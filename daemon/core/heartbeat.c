@@ -122,7 +122,8 @@ static bool are_volumes_idle(const struct rf_core *c)
 		    RF_RULE(FREE_IDLE, rf_op_pending_writes(v)))
 			return false;
 	}
-	return !rf_resume_pending_disks(c) && !RF_RULE(FREE_IDLE, rf_op_has_lock_writes(c));
+	return !rf_resume_pending_disks(c) && !rf_resume_lock_disks(c) &&
+	       !RF_RULE(FREE_IDLE, rf_op_lock_write_disks(c));
 }
 
 /*

@@ -144,7 +144,7 @@ void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
 		if (n != c->me)
 			rf_peer_on_slot(c, n, disk, record);
 		else if (c->join.stage == JOIN_RESUME)
-			rf_resume_check_slot(c, record);
+			rf_resume_check_slot(c, disk, record);
 		else
 			record_own_slot(c, disk, record);
 	}

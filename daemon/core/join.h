@@ -115,7 +115,7 @@ struct volume_join {
 void rf_join_init(struct rf_core *c);
 /*
  * Continue from the previous daemon's saved state instead of joining the cluster again.
- * Resuming fails if it has not completed by `until_ns`.
+ * Resuming fails if it has not completed by `until_ns`, unless that is 0.
  */
 void rf_join_restore(struct rf_core *c, const struct rf_core_checkpoint *saved,
 		     uint64_t until_ns);

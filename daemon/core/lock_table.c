@@ -318,8 +318,7 @@ static bool push_to_disk(struct rf_core *c, uint32_t disk)
 
 void rf_lock_table_push(struct rf_core *c)
 {
-	if (!c->lock_table.is_dirty || !(rf_own_lease_epoch(c) || c->lock_table.is_clearing) ||
-	    rf_resume_pending_disks(c) & RF_LOCK_WRITE_IN_FLIGHT)
+	if (!c->lock_table.is_dirty || !(rf_own_lease_epoch(c) || c->lock_table.is_clearing))
 		return;
 	rf_assert(get_saved_locks(c)->epoch == rf_own_lease_epoch(c) ||
 		  c->lock_table.is_clearing);

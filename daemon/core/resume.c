@@ -6,23 +6,48 @@
  * leader.
  *
  * The caller guarantees that the old process has exited and that the kernel has completed its
- * writes (rule ONE_PROCESS). The new daemon writes nothing and grants no write access until it
- * has read the heartbeats, election records and committed application state from the quorum
- * disks.
+ * writes (rule ONE_PROCESS). For a pool with reservations, it reports the completion later
+ * (rule RESUME_OLD_IO). The new daemon writes nothing and grants no write access until it has
+ * read the heartbeats, election records and committed application state from the quorum disks.
  */
 #include "state.h"
 
 /*
- * After a daemon restart, return a bitmap of the quorum disks on which a write of the previous
- * daemon may still complete. This daemon does not write to those disks until the grace time
- * (the longest time that a write may stay in flight) has passed. A failed write is handled in
- * the same way (rule FAILED_WRITE_BUSY).
+ * Return true if a write of the previous daemon may still reach a disk. Its result is unknown,
+ * so it counts as failed until the grace time has passed (rule FAILED_WRITE_BUSY).
  */
+static bool has_old_writes(const struct rf_core *c)
+{
+	return RF_RULE(RESUME_INFLIGHT, c->now < c->resume.pending_until_ns);
+}
+
 uint8_t rf_resume_pending_disks(const struct rf_core *c)
 {
-	return RF_RULE(RESUME_INFLIGHT, c->now < c->resume.pending_until_ns)
-		       ? c->resume.pending_disks
-		       : 0;
+	const struct resume *r = &c->resume;
+	uint8_t complete = r->pending_until_ns == UINT64_MAX ? 0 : r->stored_disks;
+
+	return has_old_writes(c) ? (r->slot_disks & ~complete) | r->other_disks : 0;
+}
+
+uint8_t rf_resume_lock_disks(const struct rf_core *c)
+{
+	return has_old_writes(c) ? c->resume.lock_disks : 0;
+}
+
+/* A pool commits no state, so its checkpoint has every record that an old write can change. */
+bool rf_resume_blocks_io(const struct rf_core *c, uint32_t disk, const struct disk_request *io)
+{
+	uint8_t disks = io->data_len || !c->cfg.is_kept ? rf_resume_pending_disks(c) : 0;
+
+	if (io->purpose == OP_LOCK_WRITE)
+		disks |= rf_resume_lock_disks(c);
+	return disks & DISK_BIT(disk);
+}
+
+void rf_resume_on_old_io_done(struct rf_core *c)
+{
+	if (c->resume.pending_until_ns == UINT64_MAX)
+		c->resume.pending_until_ns = c->now + c->grace_ns;
 }
 
 static void restore_core_volume(struct rf_core *c, struct volume *v,
@@ -41,14 +66,20 @@ void rf_resume_begin(struct rf_core *c)
 {
 	const struct rf_core_checkpoint *checkpoint = c->cfg.checkpoint;
 	struct resume *r = &c->resume;
+	uint64_t until_ns = c->now + c->lease_ns;
 
 	rf_assert(checkpoint->resumable && checkpoint->incarnation == c->incarnation);
 	rf_slot_restore(c, checkpoint);
 	rf_admin_restore_stop_seq(c, c->slot.record.order_seq);
-	r->pending_disks = checkpoint->slot_in_flight | checkpoint->other_in_flight;
-	r->pending_until_ns = c->now + c->grace_ns;
-	rf_join_restore(c, checkpoint,
-			c->now + c->lease_ns + (r->pending_disks ? c->grace_ns : 0));
+	r->slot_disks = checkpoint->slot_in_flight & ~RF_LOCK_WRITE_IN_FLIGHT;
+	r->other_disks = checkpoint->other_in_flight & ~RF_LOCK_WRITE_IN_FLIGHT;
+	if (checkpoint->other_in_flight & RF_LOCK_WRITE_IN_FLIGHT)
+		r->lock_disks = checkpoint->locks_in_flight ?: DISK_BIT(c->disks) - 1;
+	r->pending_until_ns =
+		RF_RULE(RESUME_OLD_IO, c->cfg.is_kept) ? UINT64_MAX : c->now + c->grace_ns;
+	if (r->slot_disks | r->other_disks)
+		until_ns += c->grace_ns;
+	rf_join_restore(c, checkpoint, RF_RULE(RESUME_KEPT, c->cfg.is_kept) ? 0 : until_ns);
 	rf_each_volume (c, v)
 		restore_core_volume(c, v, &checkpoint->volume[v->number]);
 }
@@ -57,14 +88,17 @@ void rf_resume_begin(struct rf_core *c)
  * Halt if this node's slot on disk is newer than the copy in the checkpoint, because another
  * process or host must have written the slot (rule RESUME_NEWEST).
  */
-void rf_resume_check_slot(struct rf_core *c, const uint8_t *record)
+void rf_resume_check_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
 {
 	struct rf_slot s;
 
 	rf_assert(c->join.stage == JOIN_RESUME);
-	if (rf_slot_decode(record, &c->super.id, c->me, &s) == RF_RECORD_OK &&
-	    RF_RULE(RESUME_NEWEST, s.seq > c->slot.record.seq))
+	if (rf_slot_decode(record, &c->super.id, c->me, &s) != RF_RECORD_OK)
+		return;
+	if (RF_RULE(RESUME_NEWEST, s.seq > c->slot.record.seq))
 		rf_halt_on_conflict(c, RF_DECISION_NOT_RESUMED, s.incarnation, s.seq);
+	else if (s.seq == c->slot.record.seq && s.incarnation == c->incarnation)
+		c->resume.stored_disks |= DISK_BIT(disk);
 }
 
 static bool keeps_leadership(const struct rf_core *c, const struct volume *v)
@@ -163,6 +197,6 @@ void rf_resume_advance(struct rf_core *c)
 	}
 	if (all)
 		finish_resume(c);
-	else if (c->now >= j->until_ns)
+	else if (j->until_ns && c->now >= j->until_ns)
 		rf_halt_on_conflict(c, RF_DECISION_NOT_RESUMED, 0, 0);
 }

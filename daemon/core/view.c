@@ -26,6 +26,7 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.yields = rf_rivals_must_yield(c),
 		.age_ns = rf_rivals_own_age_ns(c),
 		.clock_ns = rf_heartbeat_clock(c),
+		.disks_pending = rf_resume_pending_disks(c),
 		.write_us = c->io.write_us,
 		.read_us = c->io.read_us,
 		.worst_us = c->io.worst_us,

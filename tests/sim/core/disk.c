@@ -549,6 +549,12 @@ static void orphan_op(struct sim *w, struct disk_op *op)
 	schedule_event(w, op->land, EV_OP, op->host, op->index, op->serial, 0);
 }
 
+static bool is_old_write(const struct disk_op *op, const struct host *h)
+{
+	return op->used && op->host == h->index && op->run_id != h->run_id && op->writes &&
+	       !op->orphan;
+}
+
 static bool op_belongs_to_host(const struct disk_op *op, const struct host *h)
 {
 	return op->used && op->host == h->index && op->run_id == h->run_id && !op->orphan;
@@ -559,7 +565,7 @@ void disk_orphan(struct sim *w, struct host *h)
 	for (uint32_t i = 0; i < w->ops; i++) {
 		struct disk_op *op = w->op[i];
 
-		if (op_belongs_to_host(op, h))
+		if (op_belongs_to_host(op, h) || is_old_write(op, h))
 			orphan_op(w, op);
 	}
 }
@@ -581,6 +587,14 @@ uint64_t disk_complete_after_exit(struct sim *w, struct host *h, uint64_t limit_
 		schedule_event(w, w->now + 1, EV_OP, op->host, op->index, ++op->serial, 0);
 	}
 	return completed - w->now > limit_ns ? NEVER : completed;
+}
+
+bool disk_has_old_write(const struct sim *w, const struct host *h)
+{
+	for (uint32_t i = 0; i < w->ops; i++)
+		if (is_old_write(w->op[i], h))
+			return true;
+	return false;
 }
 
 void disk_write_now(struct sim *w, struct host *h, uint32_t disk, uint64_t offset,

@@ -339,7 +339,7 @@ void fault_heal_host(struct sim *w, struct host *h)
 	}
 	/* A resumed incarnation would apply the stop request. */
 	if (!h->alive && has_stop_request(w, h))
-		holder_end(h);
+		holder_discard(w, h);
 	for (uint32_t v = 0; v < w->super.volumes; v++)
 		h->gate[v].has_opener &= host_leads(w, h, v);
 	if (!h->alive)

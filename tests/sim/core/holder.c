@@ -3,7 +3,8 @@
  * Simulates the state holder process (daemon/restart), which outlives a crashed daemon. It
  * notifies the other nodes, and then either passes the checkpoint to the next daemon or closes
  * the gates and frees the slot. The decisions come from the real code in
- * daemon/core/checkpoint.c.
+ * daemon/core/checkpoint.c. The checkpoint of a pool with reservations is a file, which needs
+ * no such process.
  */
 #include <stdlib.h>
 
@@ -37,6 +38,13 @@ bool holder_begin(struct sim *w, struct host *h)
 	if (!s->checkpoint || !s->checkpoint->resumable || h->halted ||
 	    !host_in_current_area(w, h))
 		return false;
+	if (rf_checkpoint_is_kept(s->checkpoint)) {
+		disk_complete_after_exit(w, h, NEVER);
+		s->stage = HOLDER_WAITING;
+		if (w->mix.scripted || rng_below(&w->rng, 2))
+			net_send_exit_message(w, h, RF_EXIT_MESSAGE_RESTARTING);
+		return true;
+	}
 	s->completed = disk_complete_after_exit(w, h, lease);
 	if (s->completed == NEVER)
 		return false;
@@ -128,12 +136,28 @@ static void free_slot(struct sim *w, struct host *h)
 	}
 }
 
+void holder_await_old_io(struct sim *w, struct host *h)
+{
+	struct rf_event e = {.kind = RF_EV_ADMIN, .admin.verb = RF_ADMIN_OLD_IO_DONE};
+
+	if (h->paused_until || disk_has_old_write(w, h))
+		schedule_holder_poll(w, h);
+	else
+		host_event(w, h, &e);
+}
+
 void holder_event(struct sim *w, const struct sim_event *e)
 {
 	struct host *h = &w->host[e->host];
 	struct holder *s = &h->holder;
 
-	if (!s->stage || h->run_id != e->b)
+	if (h->run_id != e->b)
+		return;
+	if (h->alive) {
+		holder_await_old_io(w, h);
+		return;
+	}
+	if (!s->stage || rf_checkpoint_is_kept(s->checkpoint))
 		return;
 	if (!host_in_current_area(w, h))
 		holder_end(h);
@@ -145,6 +169,13 @@ void holder_event(struct sim *w, const struct sim_event *e)
 		 rf_checkpoint_is_quiescent(s->checkpoint, w->now > s->completed))
 		announce_restart(w, h);
 	schedule_holder_poll(w, h);
+}
+
+void holder_discard(struct sim *w, struct host *h)
+{
+	if (!h->alive && h->holder.checkpoint && rf_checkpoint_is_kept(h->holder.checkpoint))
+		disk_orphan(w, h);
+	holder_end(h);
 }
 
 void holder_end(struct host *h)

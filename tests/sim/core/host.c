@@ -187,6 +187,7 @@ static void build_core_config(struct sim *w, struct host *h, struct rf_core_conf
 	cfg->node = h->id;
 	cfg->checkpoint = h->holder.checkpoint;
 	cfg->lock_table = w->pool ? pool_prepare_table(w, h) : NULL;
+	cfg->is_kept = w->mix.has_restarts && w->mix.pool == DIRECT_RESERVATION;
 	cfg->old_leases = h->old;
 	cfg->restart_ms = w->mix.has_restarts ? w->super.timing.lease_ms : 0;
 	if (!cfg->checkpoint)
@@ -283,6 +284,8 @@ void host_start(struct sim *w, struct host *h)
 	host_event(w, h, &e);
 	if (w->mix.declares_fences)
 		target_declare(w, h);
+	if (cfg.is_kept && cfg.checkpoint)
+		holder_await_old_io(w, h);
 }
 
 static void restart_later(struct sim *w, struct host *h)
@@ -344,7 +347,7 @@ void host_reboot(struct sim *w, struct host *h)
 	trace(w, "host %u (n%u) reboots", h->index, h->id);
 	if (h->vm_paused)
 		host_resume(w, h);
-	holder_end(h);
+	holder_discard(w, h);
 	if (h->alive)
 		end_daemon(w, h);
 	area_switch_kill(h);

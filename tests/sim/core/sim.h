@@ -396,6 +396,8 @@ void disk_clear_faults(struct sim *w);
  * Lets the kernel complete the pending writes of a dead daemon. Returns the time of the last
  * completion, or NEVER if that is more than limit_ns away.
  */
+/* Returns true if the kernel still has a write of a dead daemon whose state was saved. */
+bool disk_has_old_write(const struct sim *w, const struct host *h);
 uint64_t disk_complete_after_exit(struct sim *w, struct host *h, uint64_t limit_ns);
 void disk_write_now(struct sim *w, struct host *h, uint32_t disk, uint64_t offset,
 		    uint8_t *record);
@@ -519,6 +521,9 @@ void holder_save_checkpoint(void *host);
 bool holder_begin(struct sim *w, struct host *h);
 void holder_event(struct sim *w, const struct sim_event *e);
 void holder_revoked(struct host *h, uint32_t volume, uint64_t epoch);
+void holder_await_old_io(struct sim *w, struct host *h);
+/* Works like holder_end(), and limits the delay of the writes that no daemon will await. */
+void holder_discard(struct sim *w, struct host *h);
 void holder_end(struct host *h);
 
 /* operator.c simulates administrators, hooks and the work under a leadership. */
