@@ -23,6 +23,10 @@ struct ringfence {
 	int run_fd;
 	/* Holds the ID of a session in a pool, or 0 for an ordinary volume. */
 	uint64_t session;
+	/* Holds the file in which a session has locked its byte (RF_CTL_SESSIONS_SUFFIX), or
+	 * -1. */
+	int presence_fd;
+	uint64_t reconnect_ns; /* Holds the earliest time of the next attempt to reconnect. */
 	/* Is true for a host lease that only the daemon or the isolation timeout can end. */
 	bool never_expires;
 	struct rfl_isolation {
@@ -109,5 +113,18 @@ void rfl_arm_timer(struct ringfence *r, uint64_t at_ns);
 
 /* Implements ringfence_pool_set_isolation_timeout() for a lease that never expires. */
 void rfl_isolation_set_timeout(struct ringfence *r, int timeout_ms);
+
+/* Locks the session's byte, which shows a later daemon that the session exists. */
+void rfl_session_announce(struct ringfence *r);
+/* Unlocks that byte, also for the processes that have inherited the descriptor. */
+void rfl_session_withdraw(struct ringfence *r);
+/* Sends the request to continue a session that has no connection, if a daemon listens. */
+void rfl_session_reconnect(struct ringfence *r);
+
+/* Returns true if a session keeps its locks when it loses its connection. */
+static inline bool rfl_can_reconnect(const struct ringfence *r)
+{
+	return r->presence_fd >= 0 && r->never_expires;
+}
 
 #endif

@@ -13,6 +13,7 @@
 /* These bound the interval between the attempts of a request that the daemon does not queue. */
 #define RETRY_MIN_MS 8
 #define RETRY_MAX_MS 512
+#define FLUSH_RETRY_MS 100
 
 _Static_assert(RINGFENCE_LOCK_PERSISTENT == RF_CTL_LOCK_PERSISTENT &&
 		       RINGFENCE_LOCK_ORPHAN == RF_CTL_LOCK_ORPHAN &&
@@ -130,6 +131,26 @@ void ringfence_pool_set_isolation_timeout(struct ringfence_pool *s, int timeout_
 	pthread_mutex_unlock(&s->mutex);
 }
 
+/* Returns true if a request may succeed later, because the daemon is busy or restarting. */
+static bool is_daemon_unavailable(const struct ringfence_pool *s, int rc)
+{
+	return rc == -EBUSY || (rc == -ECONNREFUSED && rfl_can_reconnect(s->lease));
+}
+
+/* Works like rfl_pool_flush(), but waits until `until_ns` for the daemon's list of devices. */
+static int flush_devices(struct ringfence_pool *s, enum rf_lun_cache_action action,
+			 uint64_t until_ns, struct ringfence_failure *failure)
+{
+	for (;; poll(NULL, 0, FLUSH_RETRY_MS)) {
+		int rc = rfl_pool_flush(s, action, failure);
+
+		if (!is_daemon_unavailable(s, rc) || !rfl_ms_until(until_ns))
+			return rc;
+		if (!ringfence_pool_check(s, failure))
+			return -ESTALE;
+	}
+}
+
 /*
  * Sends a LOCK request. If `waits` is true, the daemon queues it until `until_ns`. A daemon
  * whose control socket is nearly full refuses that, and a daemon of an earlier release reports
@@ -145,15 +166,16 @@ static int call_until_free(struct ringfence_pool *s, struct rfl_pool_call *c, bo
 		/* The jitter keeps the waiting hosts from retrying at the same moment. */
 		int ms = delay_ms - (int)(rf_ctl_now_ns() / 1000 % (unsigned)(delay_ms / 2));
 		const bool retries = waits && (rc == -EAGAIN || rc == -EHOSTDOWN);
+		const bool is_unavailable = is_daemon_unavailable(s, rc);
 
 		/* The lock may be free, and a request that does not wait has priority. */
 		if (rc == -EBUSY && c->queue_until_ns) {
 			c->queue_until_ns = 0;
 			continue;
 		}
-		if (!left_ms || (!retries && rc != -EBUSY))
+		if (!left_ms || (!retries && !is_unavailable))
 			return rc;
-		if (rc == -EBUSY && !ringfence_pool_check(s, cause))
+		if (is_unavailable && !ringfence_pool_check(s, cause))
 			return -ESTALE;
 		poll(NULL, 0, left_ms > 0 && left_ms < ms ? (int)left_ms : ms);
 		c->queue_until_ns = waits ? until_ns : 0;
@@ -181,7 +203,7 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 	int rc = rfl_pool_set_names(&c, s->lease->volume, name, failure);
 
 	if (!rc && s->is_buffered && mode != RINGFENCE_EXCLUSIVE)
-		rc = rfl_pool_flush(s, RF_LUN_CACHE_WRITE_BACK, failure);
+		rc = flush_devices(s, RF_LUN_CACHE_WRITE_BACK, c.until_ns, failure);
 	if (rc)
 		return rc;
 	if (is_buffered)
@@ -195,7 +217,7 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 		failure->holder = rfl_convert_holder(&c.row->holder);
 	free(c.row);
 	if (!rc && is_buffered)
-		rc = rfl_pool_flush(s, RF_LUN_CACHE_DROP, failure);
+		rc = flush_devices(s, RF_LUN_CACHE_DROP, c.until_ns, failure);
 	/* A reply can arrive late, so a grant counts only if the lease is still valid. */
 	if (!rc && mode != RINGFENCE_UNLOCKED && !ringfence_pool_check(s, failure))
 		return -ESTALE;

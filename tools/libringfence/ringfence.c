@@ -30,6 +30,7 @@
  * if more events are queued.
  */
 #define EVENTS_PER_CHECK 64
+#define RECONNECT_MS 100
 #define HOST_LEASE_ENDED "The host was evicted or is leaving the pool, or its lease has expired"
 
 int rfl_fail(struct ringfence *r, int error, const char *format, ...)
@@ -244,22 +245,70 @@ int rfl_check_now(struct ringfence *r)
 	return 1;
 }
 
-int ringfence_check(struct ringfence *r)
+/*
+ * Closes the connection on which the daemon reports leadership changes. close() alone is not
+ * enough if a forked process still holds the file descriptor: the daemon would not notice, and
+ * epoll would keep reporting the socket. See "Questions and answers" in epoll(7).
+ */
+static void close_run_connection(struct ringfence *r)
+{
+	epoll_ctl(r->epoll, EPOLL_CTL_DEL, r->run_fd, NULL);
+	shutdown(r->run_fd, SHUT_RDWR);
+	close(r->run_fd);
+	r->run_fd = -1;
+}
+
+/* Reads the connection's packets. Returns 0, or -errno if the connection is unusable. */
+static int read_lease_events(struct ringfence *r, int timeout_ms)
 {
 	union rf_ctl_packet p;
-	const char *cause;
-	int rc = 0;
 
-	if (!r->held || r->lost)
-		return 0;
 	for (int i = 0; i < EVENTS_PER_CHECK; i++) {
-		rc = rf_ctl_receive(r->run_fd, &p, 0);
+		int rc = r->run_fd < 0 ? -EPIPE
+				       : rf_ctl_receive(r->run_fd, &p, i ? 0 : timeout_ms);
+
 		if (rc <= 0)
-			break;
-		if (p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_END)
+			return rc;
+		if (p.h.kind == RF_CTL_DONE && p.done.code == RF_EXIT_AGAIN)
+			return -EAGAIN;
+		/* A daemon of an earlier release would begin a new session, which has no locks.
+		 */
+		if (p.h.kind == RF_CTL_DONE
+			    ? p.done.code != RF_EXIT_YES
+			    : p.h.kind == RF_CTL_EVENT && (p.event.event == RF_CTL_EV_END ||
+							   p.event.event == RF_CTL_EV_BEGIN))
 			return mark_lease_lost(r, r->session ? HOST_LEASE_ENDED
 							     : "The leadership has ended");
 	}
+	return 0;
+}
+
+static void replace_connection(struct ringfence *r)
+{
+	if (r->run_fd >= 0)
+		close_run_connection(r);
+	if (rf_ctl_now_ns() < r->reconnect_ns)
+		return;
+	r->reconnect_ns = rf_ctl_now_ns() + RECONNECT_MS * MS_NS;
+	rfl_session_reconnect(r);
+	if (r->run_fd >= 0 && read_lease_events(r, RECONNECT_MS) < 0)
+		close_run_connection(r);
+}
+
+int ringfence_check(struct ringfence *r)
+{
+	const char *cause;
+	int rc;
+
+	if (!r->held || r->lost)
+		return 0;
+	rc = read_lease_events(r, 0);
+	if (rc < 0 && rfl_can_reconnect(r)) {
+		replace_connection(r);
+		rc = 0;
+	}
+	if (r->lost)
+		return 0;
 	if (rc < 0) {
 		r->is_final = true;
 		return mark_lease_lost(r, "The connection to the daemon was lost");
@@ -269,6 +318,10 @@ int ringfence_check(struct ringfence *r)
 		r->is_final = true;
 		return mark_lease_lost(r, cause);
 	}
+	if (r->run_fd < 0)
+		rfl_arm_timer(r, r->reconnect_ns);
+	else if (r->reconnect_ns)
+		rfl_arm_timer(r, r->isolation.check ? r->next_query_ns : 0);
 	*r->error = 0;
 	return r->never_expires || rf_ctl_now_ns() < r->next_query_ns ? 1 : rfl_check_now(r);
 }
@@ -310,19 +363,6 @@ uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
 	if (r->lost && !r->is_final && (now >= r->next_query_ns || now >= r->deadline_ns))
 		follow_stopping_lease(r);
 	return r->deadline_ns + r->grace_ns / STOP_SHARE;
-}
-
-/*
- * Closes the connection on which the daemon reports leadership changes. close() alone is not
- * enough if a forked process still holds the file descriptor: the daemon would not notice, and
- * epoll would keep reporting the socket. See "Questions and answers" in epoll(7).
- */
-static void close_run_connection(struct ringfence *r)
-{
-	epoll_ctl(r->epoll, EPOLL_CTL_DEL, r->run_fd, NULL);
-	shutdown(r->run_fd, SHUT_RDWR);
-	close(r->run_fd);
-	r->run_fd = -1;
 }
 
 static int open_run_connection(struct ringfence *r)
@@ -420,6 +460,8 @@ int ringfence_release(struct ringfence *r)
 	/* A timeout closes the connection, which would also release the locks of a session. */
 	if (r->session && !r->lost)
 		q.timeout_ms = RFL_RESTART_TIMEOUT_MS;
+	if (r->lost)
+		rfl_session_withdraw(r);
 	r->held = r->lost = false;
 	r->deadline_ns = 0;
 	rfl_arm_timer(r, 0);
@@ -439,7 +481,7 @@ int rfl_open(struct ringfence **handle, const char *volume, const char *path, ui
 	if (!r)
 		return -ENOMEM;
 	r->session = session;
-	r->run_fd = r->timer = -1;
+	r->run_fd = r->presence_fd = r->timer = -1;
 	r->epoll = epoll_create1(EPOLL_CLOEXEC);
 	path = path ? path : RF_CTL_PATH;
 	if (strlen(volume) >= sizeof(r->volume))
@@ -456,6 +498,8 @@ int rfl_open(struct ringfence **handle, const char *volume, const char *path, ui
 		return rfl_fail(r, -errno,
 				"Failed to create the epoll and timer file descriptors: %s",
 				rf_error_text(errno));
+	if (session)
+		rfl_session_announce(r);
 	return open_run_connection(r);
 }
 
@@ -468,6 +512,9 @@ void ringfence_close(struct ringfence *r)
 {
 	if (!r)
 		return;
+	/* The daemon tests this file when the connection closes. */
+	if (r->presence_fd >= 0)
+		close(r->presence_fd);
 	if (r->run_fd >= 0)
 		close(r->run_fd);
 	if (r->timer >= 0)

@@ -153,6 +153,11 @@ static const char *release_lock(void *lock)
 	return rc == -EREMOTEIO ? h->failure.text : NULL;
 }
 
+static bool pass_to_command(int fd)
+{
+	return fd < 0 || fcntl(fd, F_DUPFD, INHERITED_FD_MIN) >= 0;
+}
+
 static int run_with_lock(struct held_lock *h, char **argv)
 {
 	struct ringfence *lease = h->session->lease;
@@ -173,10 +178,11 @@ static int run_with_lock(struct held_lock *h, char **argv)
 			    ringfence_error(lease));
 	signals = launcher_open_signals();
 	/*
-	 * As with flock(1), the command inherits the descriptor that owns the lock. Its
+	 * As with flock(1), the command inherits the descriptors that own the lock. Its
 	 * descendants then keep the lock even if both processes of this tool are killed.
 	 */
-	if (signals < 0 || (!closes && fcntl(lease->run_fd, F_DUPFD, INHERITED_FD_MIN) < 0))
+	if (signals < 0 || (!closes && !(pass_to_command(lease->run_fd) &&
+					 pass_to_command(lease->presence_fd))))
 		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %m.", argv[0]);
 	set_lock_environment(h->session, h->name);
 	return launcher_run(&launch, signals);
