@@ -317,6 +317,7 @@ const struct rf_control_ops rf_control_backend_ops = {
 	.read_state = rf_leader_state_read,
 	.change_state = rf_leader_state_change,
 	.open_session = rf_locks_open_session,
+	.find_session = rf_locks_find_session,
 	.serve_pool_request = rf_locks_serve_request,
 	.may_close_session = rf_locks_may_close_session,
 	.drop_pool_client = rf_locks_drop_client,

@@ -228,8 +228,8 @@ static bool waits_only_for_storage(const struct daemon *d)
 
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		rf_volume_core_view(&d->volume_state[i], &v);
-		if (v.role != RF_ROLE_FOLLOWER && !v.unwritten &&
-		    !(v.undrained && d->volume_state[i].fences_at_storage))
+		if (!d->volume_state[i].area_state->is_spared && v.role != RF_ROLE_FOLLOWER &&
+		    !v.unwritten && !(v.undrained && d->volume_state[i].fences_at_storage))
 			return false;
 	}
 	return true;
@@ -256,8 +256,6 @@ static void on_shutdown_timer(struct rf_timer *t, uint64_t now_ns)
 
 static void begin_shutdown(struct daemon *d)
 {
-	struct rf_event e = {.kind = RF_EV_ADMIN};
-
 	if (d->leaving) { /* A second stop signal forces an immediate exit. */
 		rf_loop_stop(d->loop);
 		return;
@@ -271,8 +269,11 @@ static void begin_shutdown(struct daemon *d)
 	rf_sd_notify_stopping();
 	rf_sd_notify_extend_timeout(rf_shutdown_timeout_ms(d) + 5000);
 	rf_sd_status_update(d);
-	e.admin.verb = RF_ADMIN_SHUTDOWN;
-	rf_dispatch_to_all_areas(d, &e);
+	for (uint32_t i = 0; i < d->areas; i++)
+		if (!d->area_state[i]->is_spared)
+			rf_area_dispatch(d->area_state[i],
+					 &(struct rf_event){.kind = RF_EV_ADMIN,
+							    .admin.verb = RF_ADMIN_SHUTDOWN});
 }
 
 static void on_daemon_signal(struct rf_op *op, int res, bool more)
@@ -465,7 +466,8 @@ static int run_daemon(struct daemon *d)
 	if (d->vm_rolled_back)
 		return RF_EXIT_AGAIN;
 	for (uint32_t i = 0; i < d->areas; i++)
-		if (d->area_state[i]->halt_reason != RF_CAUSE_SHUTDOWN)
+		if (!d->area_state[i]->is_spared &&
+		    d->area_state[i]->halt_reason != RF_CAUSE_SHUTDOWN)
 			code = RF_EXIT_UNSAFE;
 	return code;
 }

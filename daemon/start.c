@@ -43,7 +43,7 @@
 #define LOOP_ENTRIES 256u
 #define NO_MEMORY_TEXT "Failed to start the daemon: Cannot allocate memory"
 
-static void parse_boot_id(struct rf_core_config *cfg)
+static void read_boot_id(uint8_t *id)
 {
 	char text[64] = "";
 	FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
@@ -56,8 +56,7 @@ static void parse_boot_id(struct rf_core_config *cfg)
 							     : -1;
 
 			if (digit >= 0) {
-				cfg->boot_id[n / 2] =
-					(uint8_t)(cfg->boot_id[n / 2] << 4 | digit);
+				id[n / 2] = (uint8_t)(id[n / 2] << 4 | digit);
 				n++;
 			}
 		}
@@ -314,7 +313,7 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 	cfg.unix_ns = rf_unix_ns();
 	cfg.seed = d->incarnation ^ p->index;
 	rf_host_name_read(cfg.host);
-	parse_boot_id(&cfg);
+	memcpy(cfg.boot_id, d->boot_id, sizeof(cfg.boot_id));
 	cfg.crashed = begin_incarnation(p, socket);
 	cfg.previous_boot =
 		rf_persistent_marker_create(socket, rf_super_origin(s), d->config.node);
@@ -476,6 +475,8 @@ static int create_volume_states(struct daemon *d)
 		struct volume_state *m = link_volume(p, p->volumes.number[i], i);
 
 		p->config_index[m->number] = i;
+		p->is_kept = rf_is_pool(p) &&
+			     rf_config_find_fence(&d->config.volume[i], RF_CAP_ABORTS);
 		m->state = calloc(1, sizeof(*m->state));
 		if (!m->state)
 			return rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
@@ -500,6 +501,7 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	d->metrics = &metrics;
 	d->watchdog = &policy;
 	rf_host_name_read(d->host);
+	read_boot_id(d->boot_id);
 	if (rf_next_leader_init(d) != 0 || rf_failover_init(d) != 0 ||
 	    rf_metrics_open(d->metrics, d->config.volumes, d->config.areas) != 0 ||
 	    getrandom(&d->incarnation, sizeof(d->incarnation), 0) != 8 ||

@@ -161,6 +161,8 @@ void rf_client_start_wait(struct rf_control *c, struct client *k,
 void rf_client_save_checkpoint(struct rf_control *c, const struct client *k);
 /* Restore the clients of the previous daemon from the checkpoint. Returns 0 or -errno. */
 int rf_clients_restore(struct rf_control *c);
+/* Replace the connection of `to` with that of `from`. Returns false on failure. */
+bool rf_client_move_connection(struct rf_control *c, struct client *from, struct client *to);
 
 /* ---- client_limit.c ---- */
 
@@ -210,6 +212,9 @@ bool rf_verb_uses_pool(uint32_t verb);
 bool rf_verb_has_lock_arg(uint32_t verb);
 /* Open a session on the client's volume. Returns false after sending an error. */
 bool rf_client_open_session(struct rf_control *c, struct client *k, uint64_t id);
+/* Serve RF_CTL_SESSION_REATTACH, which gives the connection to the session's old entry. */
+void rf_client_reattach_session(struct rf_control *c, struct client *k,
+				const struct rf_ctl_request *q);
 void rf_client_serve_pool_request(struct rf_control *c, struct client *k,
 				  const struct rf_ctl_request *q, size_t data_bytes);
 /* Close the client's session and cancel its pool request, if it has either. */

@@ -260,7 +260,10 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 		break;
 	case RF_CTL_RUN:
 	case RF_CTL_SESSION:
-		serve_run(c, k, q);
+		if (q->verb == RF_CTL_SESSION && q->node == RF_CTL_SESSION_REATTACH)
+			rf_client_reattach_session(c, k, q);
+		else
+			serve_run(c, k, q);
 		break;
 	case RF_CTL_QUIET:
 		serve_quiet(c, k, q);

@@ -49,7 +49,7 @@ static int remove_stale_socket(const struct sockaddr_un *to, char *err, size_t b
 	return 0;
 }
 
-static int make_socket_directory(const char *path, char *err, size_t bytes)
+int rf_control_make_directory(const char *path, char *err, size_t bytes)
 {
 	char dir[sizeof(((struct sockaddr_un *)0)->sun_path)];
 	char *slash;
@@ -78,7 +78,7 @@ int rf_control_listen(const char *path, gid_t gid, char *err, size_t bytes)
 		return format_socket_error(err, bytes, ENAMETOOLONG, path,
 					   "Invalid socket path");
 	strcpy(to.sun_path, path);
-	r = make_socket_directory(path, err, bytes);
+	r = rf_control_make_directory(path, err, bytes);
 	if (!r)
 		r = remove_stale_socket(&to, err, bytes);
 	if (r < 0)

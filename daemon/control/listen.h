@@ -16,5 +16,7 @@
  * if the path is not a socket.
  */
 int rf_control_listen(const char *path, gid_t gid, char *err, size_t err_bytes);
+/* Create the directory of the socket `path`. Returns 0, or -errno with a message in `err`. */
+int rf_control_make_directory(const char *path, char *err, size_t err_bytes);
 
 #endif

@@ -44,6 +44,22 @@ bool rf_client_open_session(struct rf_control *c, struct client *k, uint64_t id)
 	return false;
 }
 
+void rf_client_reattach_session(struct rf_control *c, struct client *k,
+				const struct rf_ctl_request *q)
+{
+	int volume = check_lock_service(c, k) ? rf_client_find_volume(c, k, q) : -1, index;
+	struct rf_control_role_info now = {0};
+
+	if (volume < 0)
+		return;
+	index = c->ops.find_session(c->ops.ctx, (uint32_t)volume, q->epoch);
+	c->ops.get_role(c->ops.ctx, (uint32_t)volume, &now);
+	if (index < 0 || now.role != RF_ROLE_ACTIVE || c->client[index].epoch != now.epoch)
+		rf_client_send_done(k, RF_EXIT_LEASE_LOST, "The session has lost its locks.");
+	else if (rf_client_move_connection(c, k, &c->client[index]))
+		rf_client_send_done(&c->client[index], RF_EXIT_YES, "%s", "");
+}
+
 /* Copy the payload of the current request to `lock`. Returns NULL or an error message. */
 static const char *parse_lock_arg(const struct rf_control *c, size_t bytes,
 				  struct rf_ctl_lock_arg *lock)

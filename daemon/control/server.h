@@ -150,13 +150,15 @@ struct rf_control_ops {
 	 */
 	void (*devices)(void *ctx, uint32_t volume, rf_control_row_fn row, void *client);
 	/*
-	 * The next four callbacks serve pools. They identify a connection by an index below
+	 * The next five callbacks serve pools. They identify a connection by an index below
 	 * RF_CONTROL_CLIENTS_MAX, and are NULL while the daemon waits for its storage.
 	 *
 	 * Make a connection a session. Returns false if the volume or the ID is invalid.
 	 */
 	bool (*open_session)(void *ctx, uint32_t client, uint32_t volume, uint64_t id,
 			     uint32_t pid);
+	/* Return the connection of a session that can reconnect, or -1. */
+	int (*find_session)(void *ctx, uint32_t volume, uint64_t id);
 	/* Start a request. The daemon calls rf_control_finish_request() at once or later. */
 	void (*serve_pool_request)(void *ctx, uint32_t client,
 				   const struct rf_ctl_request *request,
@@ -257,6 +259,9 @@ void rf_control_finish_request(struct rf_control *control, uint32_t client, uint
 			       const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* Return true if the connection is open and has registered with RUN or SESSION. */
 bool rf_control_is_run_client(const struct rf_control *control, uint32_t client);
+/* Make an unused entry the disconnected client of a session that has begun in `epoch`. */
+void rf_control_restore_session(struct rf_control *control, uint32_t client, uint32_t volume,
+				uint64_t epoch);
 
 /* ---- daemon restart (saved_clients.c) ---- */
 

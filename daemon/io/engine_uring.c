@@ -118,14 +118,14 @@ static int uring_register_memory(struct rf_loop *l, const struct iovec *memory, 
 }
 
 /*
- * Registers `fd` with io_uring, so that the file stays open until all of the ring's I/O has
+ * Registers files with io_uring, so that they stay open until all of the ring's I/O has
  * completed, even if the process exits. Another process can use this to wait for the I/O.
  * Waiting for the exit is not enough, because direct I/O can still be in flight then. See
  * io_ring_exit_work() and io_ring_ctx_free() in the kernel's io_uring/io_uring.c.
  */
-static int uring_hold_file(struct rf_loop *l, int fd)
+static int uring_hold_files(struct rf_loop *l, const int *fd, unsigned count)
 {
-	return io_uring_register_files(get_ring(l), &fd, 1);
+	return io_uring_register_files(get_ring(l), fd, count);
 }
 
 /* Copies the completions from the ring to the loop's queue without invoking their callbacks. */
@@ -315,7 +315,7 @@ const struct rf_loop_engine rf_engine_uring = {
 	.open = uring_open,
 	.close = uring_close,
 	.register_memory = uring_register_memory,
-	.hold_file = uring_hold_file,
+	.hold_files = uring_hold_files,
 	.submit_chain = uring_chain,
 	.poll = uring_poll,
 	.write = uring_write,

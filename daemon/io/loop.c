@@ -25,9 +25,9 @@ const char *rf_loop_engine_name(const struct rf_loop *l)
 	return l->engine->name;
 }
 
-int rf_loop_hold_file(struct rf_loop *l, int fd)
+int rf_loop_hold_files(struct rf_loop *l, const int *fd, unsigned count)
 {
-	return l->engine->hold_file ? l->engine->hold_file(l, fd) : 0;
+	return l->engine->hold_files ? l->engine->hold_files(l, fd, count) : 0;
 }
 
 int rf_loop_register_memory(struct rf_loop *l, const struct iovec *memory, unsigned count)

@@ -95,10 +95,10 @@ void rf_loop_set_after_round(struct rf_loop *loop, void (*call)(void *owner), vo
 int rf_loop_register_memory(struct rf_loop *loop, const struct iovec *memory, unsigned count);
 
 /*
- * Keeps the file `fd` open until the kernel has completed all I/O that the event loop
+ * Keeps `count` files open until the kernel has completed all I/O that the event loop
  * submitted, even if the process exits first. Call this at most once. Returns 0 or -errno.
  */
-int rf_loop_hold_file(struct rf_loop *loop, int fd);
+int rf_loop_hold_files(struct rf_loop *loop, const int *fd, unsigned count);
 
 /* Gives all I/O threads this SCHED_RR priority, and checks for new threads every second. */
 void rf_uring_set_worker_priority(struct rf_loop *loop, int priority);

@@ -39,7 +39,7 @@ struct rf_loop_engine {
 	 * Keeps a file open until all I/O has completed, even after the process exits. NULL if
 	 * the engine's I/O cannot outlive the process.
 	 */
-	int (*hold_file)(struct rf_loop *l, int fd);
+	int (*hold_files)(struct rf_loop *l, const int *fd, unsigned count);
 	void (*submit_chain)(struct rf_loop *l, int fd, unsigned memory,
 			     const struct rf_disk_part *write, const struct rf_disk_part *read);
 	void (*poll)(struct rf_loop *l, struct rf_op *op, int fd);

@@ -27,6 +27,7 @@ bool rf_locks_open_session(void *daemon, uint32_t client, uint32_t volume, uint6
 			   uint32_t pid);
 void rf_locks_serve_request(void *daemon, uint32_t client, const struct rf_ctl_request *request,
 			    const struct rf_ctl_lock_arg *lock);
+int rf_locks_find_session(void *daemon, uint32_t volume, uint64_t id);
 bool rf_locks_may_close_session(void *daemon, uint32_t client, uint32_t volume);
 void rf_locks_drop_client(void *daemon, uint32_t client);
 

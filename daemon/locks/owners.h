@@ -17,7 +17,8 @@
 struct rf_lock_session {
 	uint64_t id; /* 0 = the entry is unused. */
 	uint32_t pid;
-	uint16_t reserved;
+	uint8_t has_byte;     /* The program has locked its byte of RF_CTL_SESSIONS_SUFFIX. */
+	uint8_t was_cut;      /* A restart of the daemon has closed the connection. */
 	uint16_t is_buffered; /* The session may have left dirty pages on the devices. */
 };
 

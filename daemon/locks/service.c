@@ -72,17 +72,6 @@ int rf_locks_open(struct area_state *p, void *saved, struct rf_core_config *cfg)
 	return l->listing ? 0 : -ENOMEM;
 }
 
-/* Close the saved sessions whose connections did not survive the restart. */
-static void check_saved_sessions(struct rf_locks *l)
-{
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
-		if (l->arbiter.owners->session[i].id &&
-		    !rf_control_is_run_client(l->area->daemon->control, i))
-			rf_arbiter_drop_client(&l->arbiter, i);
-	l->has_checked_sessions = true;
-	rf_locks_wake(l);
-}
-
 static void report_evictions(struct rf_locks *l)
 {
 	l->may_await_eviction = false;
@@ -105,7 +94,7 @@ void rf_locks_after_step(struct area_state *p)
 	if (!l)
 		return;
 	if (!l->has_checked_sessions)
-		check_saved_sessions(l);
+		rf_sessions_restore(l);
 	if (l->may_await_eviction)
 		report_evictions(l);
 	if (rf_locks_get_epoch(l) != l->arbiter.owners->epoch)
@@ -118,18 +107,6 @@ void rf_locks_on_core_reply(void *area, const struct rf_core_lock_reply *reply)
 
 	rf_arbiter_on_reply(&l->arbiter, reply);
 	rf_locks_wake(l);
-}
-
-bool rf_locks_open_session(void *daemon, uint32_t client, uint32_t volume, uint64_t id,
-			   uint32_t pid)
-{
-	struct rf_locks *l = ((struct daemon *)daemon)->volume_state[volume].area_state->locks;
-
-	if (!l || volume != l->lease || id == RF_ORPHAN ||
-	    rf_owners_find_session(l->arbiter.owners, id))
-		return false;
-	l->arbiter.owners->session[client] = (struct rf_lock_session){.id = id, .pid = pid};
-	return true;
 }
 
 void rf_locks_drop_client(void *daemon, uint32_t client)

@@ -30,6 +30,7 @@ struct rf_locks {
 	struct rf_lock_listing *listing;
 	struct rf_writeback writeback;
 	bool has_checked_sessions;
+	struct rf_timer session_timer; /* Runs while a program exists without a connection. */
 	/* For each control connection, the eviction that it waits for; node 0 = none. */
 	struct rf_awaited_eviction {
 		uint64_t epoch;
@@ -75,6 +76,11 @@ void rf_locks_send_result(const struct rf_locks *l, uint32_t client, int error, 
 /* Count, log and send the outcome of a LOCK request. */
 void rf_locks_report_outcome(void *locks, uint32_t client, const struct rf_ctl_lock_arg *lock,
 			     const struct rf_lock_outcome *outcome);
+
+/* ---- sessions.c ---- */
+
+/* Restore the saved sessions whose connections did not survive the restart. */
+void rf_sessions_restore(struct rf_locks *l);
 
 /* ---- writeback.c ---- */
 

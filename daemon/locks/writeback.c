@@ -99,10 +99,3 @@ bool rf_writeback_is_done(struct rf_locks *l, uint32_t client)
 		start_writeback(l);
 	return false;
 }
-
-bool rf_locks_may_close_session(void *daemon, uint32_t client, uint32_t volume)
-{
-	struct rf_locks *l = ((struct daemon *)daemon)->volume_state[volume].area_state->locks;
-
-	return !l || rf_writeback_is_done(l, client);
-}

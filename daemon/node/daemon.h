@@ -65,6 +65,9 @@ struct area_state {
 	/* The measured disk latency is too high for the timings of the area. */
 	bool timings_too_short;
 	bool joined, halted;
+	/* The area is a pool whose host lease outlives the daemon (rule RESUME_KEPT). */
+	bool is_kept;
+	bool is_spared; /* The shutdown is part of a restart, and does not leave this area. */
 	/*
 	 * The ID under which this daemon run joined the area (incarnation). A daemon that
 	 * resumes from a restart checkpoint keeps the ID of the previous daemon.
@@ -221,6 +224,7 @@ struct daemon {
 	struct rf_keys *keys;
 	uint64_t incarnation, started_ns;
 	char host[RF_HOST_BYTES];
+	uint8_t boot_id[RF_UUID_BYTES];
 	/* Path of the control socket. The daemon's marker files are in the same directory. */
 	const char *socket;
 	struct rf_loop *loop;
@@ -260,6 +264,7 @@ struct daemon {
 		uint64_t since_unix_ns;
 	} pause;
 	int signal_fd;
+	int sessions_fd; /* The file RF_CTL_SESSIONS_SUFFIX, or 0 if no area is kept. */
 	uint32_t areas;
 	struct area_state *area_state[RF_AREAS_MAX];
 	/* For each area, a bitmap of the configured disks that did not respond at startup. */

@@ -3,6 +3,8 @@
  * Creates and accesses the checkpoint, the shared memory that outlives the daemon during a
  * restart.
  */
+#include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <sodium.h>
@@ -11,11 +13,13 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/locks/locks.h"
 #include "daemon/node/fencer_args.h"
 #include "checkpoint.h"
+#include "ringfence/claim.h"
 
 /*
  * Returns true for a fencer argument that depends on the quorum area. A restarted daemon
@@ -46,10 +50,28 @@ void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
 	crypto_generichash_final(&state, v->fence_digest, sizeof(v->fence_digest));
 }
 
+struct rf_saved_luns rf_checkpoint_identify_luns(const struct area_state *p, uint32_t count)
+{
+	const struct rf_config *c = &p->daemon->config;
+	const struct rf_config_volume *v = rf_config_find_pool(c, p->index);
+	dev_t device[RF_DEVICES_MAX];
+	uint32_t n = 0;
+
+	for (; n < count && n < v->devices; n++)
+		device[n] = rf_block_device_number(rf_config_device(c, v, n));
+	return (struct rf_saved_luns){n, rf_crc32c(device, n * sizeof(*device))};
+}
+
+struct rf_saved_luns *rf_checkpoint_luns(const struct rf_daemon_checkpoint *k, size_t bytes,
+					 uint32_t area)
+{
+	return (struct rf_saved_luns *)((char *)k + bytes) - k->areas + area;
+}
+
 /*
  * Returns the byte offset at which a quorum area's protocol state is stored in the restart
  * checkpoint. The state is stored twice, followed by the locks of a pool. If `area` is
- * d->areas, returns the total size of the checkpoint.
+ * d->areas, returns the end of that data.
  */
 static size_t core_checkpoint_offset(const struct daemon *d, uint32_t area)
 {
@@ -85,18 +107,34 @@ static void init_checkpoint(struct rf_daemon_checkpoint *k, const struct daemon 
 	}
 }
 
+/* Returns a descriptor of `bytes` zeroed bytes for a checkpoint, or -1 and sets errno. */
+static int create_checkpoint_file(const struct daemon *d, size_t bytes)
+{
+	const char *path = rf_restart_path(d, "state.new");
+	int fd = d->sessions_fd
+			 ? open(path, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)
+			 : memfd_create("ringfence-life", MFD_CLOEXEC);
+
+	/* Without allocated blocks, a full filesystem would raise SIGBUS at a later store. */
+	if (fd < 0 || !(errno = posix_fallocate(fd, 0, (off_t)bytes)))
+		return fd;
+	close(fd);
+	return -1;
+}
+
 struct rf_restart *rf_checkpoint_create(const struct daemon *d)
 {
 	const int protection = PROT_READ | PROT_WRITE;
 	struct rf_restart *r =
 		mmap(NULL, sizeof(*r), protection, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	size_t bytes = core_checkpoint_offset(d, d->areas);
+	size_t bytes =
+		core_checkpoint_offset(d, d->areas) + d->areas * sizeof(struct rf_saved_luns);
 
 	if (r == MAP_FAILED)
 		return NULL;
 	r->listen = r->lock = r->watchdog = r->old_holder.fd = -1;
-	r->checkpoint_fd = memfd_create("ringfence-life", MFD_CLOEXEC);
-	r->checkpoint = r->checkpoint_fd >= 0 && ftruncate(r->checkpoint_fd, (off_t)bytes) == 0
+	r->checkpoint_fd = create_checkpoint_file(d, bytes);
+	r->checkpoint = r->checkpoint_fd >= 0
 				? mmap(NULL, bytes, protection, MAP_SHARED, r->checkpoint_fd, 0)
 				: MAP_FAILED;
 	if (r->checkpoint == MAP_FAILED) {
@@ -106,6 +144,10 @@ struct rf_restart *rf_checkpoint_create(const struct daemon *d)
 		return NULL;
 	}
 	init_checkpoint(r->checkpoint, d);
+	for (uint32_t a = 0; a < d->areas; a++)
+		if (d->area_state[a]->is_kept)
+			*rf_checkpoint_luns(r->checkpoint, bytes, a) =
+				rf_checkpoint_identify_luns(d->area_state[a], RF_DEVICES_MAX);
 	for (uint32_t a = 0; a < d->areas; a++)
 		for (uint32_t i = 0; i < d->area_state[a]->area.super.disk_count; i++)
 			r->disk[a][i] = (struct rf_restart_disk){

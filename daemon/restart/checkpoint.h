@@ -4,7 +4,8 @@
  * restart.
  *
  * - The checkpoint is a memfd. The state holder process (holder.c) keeps it while no daemon
- *   runs.
+ *   runs. If a pool has reservations, it is a file that also outlives that process
+ *   (state_file.c).
  * - It contains no cluster keys.
  * - The next daemon may be of another ringfence version. It ignores a checkpoint with an
  *   unknown layout version.
@@ -27,6 +28,9 @@
  */
 #define RF_CHECKPOINT_VERSION 1u
 
+/* This sentence follows each message about volumes that a restart has released. */
+#define RF_POOLS_KEPT_TEXT " Locks in a pool with reservations are not affected."
+
 struct rf_saved_volume {
 	/*
 	 * `area` is the volume's quorum area, as an index into rf_daemon_checkpoint.area.
@@ -40,6 +44,14 @@ struct rf_saved_volume {
 	/* Hash of the arguments with which the volume's fencer was started. */
 	uint8_t fence_digest[16];
 	struct rf_fencer_checkpoint fencer;
+};
+
+/*
+ * Identifies the LUNs of a kept area independently of their names. An array with one element
+ * for each area forms the end of a checkpoint that has such an area.
+ */
+struct rf_saved_luns {
+	uint32_t count, checksum;
 };
 
 struct rf_daemon_checkpoint {
@@ -90,7 +102,8 @@ enum rf_handoff_type {
 	/*
 	 * The new daemon replies to the process that offered the old daemon's saved state. The
 	 * reply lists the quorum areas and volumes whose state the new daemon accepts. An empty
-	 * list rejects the saved state.
+	 * list rejects the saved state. `index` is then 1 if the new daemon will not resume any
+	 * pool from the state file either.
 	 */
 	RF_HANDOFF_TAKE,
 	/*
@@ -193,6 +206,16 @@ struct rf_restart {
 };
 
 /*
+ * Becomes the only daemon that may use the state file, and sets d->sessions_fd. Does nothing if
+ * no area is kept. Returns RF_EXIT_YES or an exit code.
+ */
+int rf_state_file_lock(struct daemon *d);
+/* Replaces the previous daemon's state file with this daemon's. Returns false on failure. */
+bool rf_state_file_publish(const struct daemon *d);
+/* Notifies the kept areas when the kernel has completed all I/O of the earlier daemons. */
+void rf_state_file_await_old_io(struct daemon *d);
+
+/*
  * Creates an empty checkpoint for the daemon's configuration. Returns NULL and sets errno on
  * failure.
  */
@@ -212,6 +235,10 @@ struct rf_checkpoint_volume *rf_checkpoint_leadership(const struct rf_daemon_che
 void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
 			       const struct rf_handoff_set *taken,
 			       void (*callback)(int32_t *fd, void *arg), void *arg);
+/* Identifies the first `count` LUNs of a pool, or all LUNs if it has fewer. */
+struct rf_saved_luns rf_checkpoint_identify_luns(const struct area_state *p, uint32_t count);
+struct rf_saved_luns *rf_checkpoint_luns(const struct rf_daemon_checkpoint *k, size_t bytes,
+					 uint32_t area);
 void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
 				struct rf_saved_volume *v);
 /*
@@ -233,11 +260,11 @@ bool rf_wait_readable(int fd, uint64_t until_ns);
 __attribute__((noreturn)) void rf_reexec(struct rf_restart *r, uint64_t new_area_id);
 
 /*
- * Receives the previous daemon's saved state from the state holder process, and stores it in
- * d->restart. If d->restart is NULL, notifies that process that the state will not be used.
- * Returns RF_EXIT_YES or an exit code.
+ * Receives the previous daemon's saved state from the state holder process, or else reads the
+ * kept areas from the state file, and stores the result in d->restart. If d->restart is NULL,
+ * notifies that process that it need not wait. Returns RF_EXIT_YES or an exit code.
  */
-int rf_restore_from_holder(struct daemon *d);
+int rf_restore_checkpoint(struct daemon *d);
 
 /* Starts the state holder process. Returns its process ID or -errno. */
 pid_t rf_holder_start(struct daemon *d);

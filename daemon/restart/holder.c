@@ -173,6 +173,8 @@ struct state_holder {
 	int daemon_pidfd;
 	/* Bit mask of the quorum areas of which the daemon was a member when it exited. */
 	uint32_t areas;
+	/* The areas that any later daemon can resume. This process writes nothing to them. */
+	uint32_t kept;
 	/*
 	 * Bit mask of the quorum areas in which the daemon's crash has been announced to the
 	 * other nodes.
@@ -271,14 +273,13 @@ static void send_exit_messages(struct state_holder *s, uint32_t areas,
 static uint64_t get_area_deadline_ns(const struct state_holder *s, uint32_t area, uint64_t now)
 {
 	const struct rf_config *c = &s->daemon->config;
-	const struct rf_config_volume *pool = rf_config_find_pool(c, area);
 	uint32_t ms = s->daemon->area_state[area]->area.super.timing.lease_ms;
 	uint64_t end =
 		rf_checkpoint_deadline_ns(rf_checkpoint_current_core(s->checkpoint, area),
 					  s->checkpoint->area[area].volumes);
 
 	/* This host lease does not expire (rule LEASE_KEPT), and a peer can still evict it. */
-	if (pool && rf_config_find_fence(pool, RF_CAP_ABORTS))
+	if (s->kept >> area & 1)
 		return now + (c->restart.within_ms > ms ? c->restart.within_ms : ms) * RF_MS_NS;
 	return end == UINT64_MAX ? now + ms * RF_MS_NS : end;
 }
@@ -322,13 +323,14 @@ static const char *check_resumable(struct state_holder *s)
 }
 
 /*
- * Waits until the kernel has completed any disk write that the exited daemon had in flight
- * (rule ONE_PROCESS). Returns false if that is not confirmed by until_ns.
+ * Waits until the kernel has completed any write to `areas` that the exited daemon had in
+ * flight (rule ONE_PROCESS). Returns false if that is not confirmed by until_ns.
  */
-static bool wait_for_daemon_io(const struct state_holder *s, uint64_t until_ns)
+static bool wait_for_daemon_io(const struct state_holder *s, uint32_t areas, uint64_t until_ns)
 {
 	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
-		if (!rf_checkpoint_is_quiescent(rf_checkpoint_current_core(s->checkpoint, a),
+		if (areas >> a & 1 &&
+		    !rf_checkpoint_is_quiescent(rf_checkpoint_current_core(s->checkpoint, a),
 						false))
 			return !s->shared->io_done_unreliable &&
 			       rf_wait_readable(s->shared->io_done_pipe[0], until_ns);
@@ -375,8 +377,10 @@ static bool offer_checkpoint(struct state_holder *s)
 	    !rf_wait_readable(s->next_daemon.fd, s->checkpoint->restart_deadline_ns) ||
 	    !rf_packet_receive(s->next_daemon.fd, &m, sizeof(m)) || m.type != RF_HANDOFF_TAKE)
 		return false;
-	if (!m.taken.areas)
+	if (!m.taken.areas) {
+		s->kept = m.index ? 0 : s->kept;
 		return true;
+	}
 	rf_checkpoint_for_each_fd(s->checkpoint, &m.taken, send_handoff_fd, s);
 	/*
 	 * Disarm and close the watchdog instead of passing it to the next daemon, which may be
@@ -391,6 +395,7 @@ static bool offer_checkpoint(struct state_holder *s)
 	 * daemon can receive that state (rule ONE_PROCESS).
 	 */
 	s->taken = m.taken;
+	s->kept = 0;
 	close_held_fd(&s->shared->listen, NULL);
 	close_held_fd(&s->shared->lock, NULL);
 	rf_checkpoint_for_each_fd(s->checkpoint, &s->taken, close_held_fd, NULL);
@@ -412,9 +417,9 @@ static const char *wait_for_next_daemon(struct state_holder *s)
 	       "wait_ms.\"",
 	       s->checkpoint->node, (int64_t)(until - rf_boot_ns()) / (int64_t)RF_MS_NS,
 	       s->shared->planned ? "exited for a restart" : "crashed");
-	if (!wait_for_daemon_io(s, until))
+	if (!wait_for_daemon_io(s, s->areas & ~s->kept, until))
 		return "a quorum disk has not completed the daemon's last write";
-	s->has_hung_write = !rf_holder_mark_restarting(s->daemon, s->areas, until);
+	s->has_hung_write = !rf_holder_mark_restarting(s->daemon, s->areas & ~s->kept, until);
 	if (s->has_hung_write)
 		return "a quorum disk is not responding";
 	while (rf_wait_readable(s->shared->listen, until) && rf_boot_ns() < until) {
@@ -438,7 +443,7 @@ static void release_slots(struct state_holder *s, uint32_t areas)
 	uint64_t expiry_ns = rf_max_lease_expiry_ms(s->daemon) * RF_MS_NS, completed_ns;
 
 	if (!areas || s->has_hung_write || s->shared->holder_volume_count ||
-	    !wait_for_daemon_io(s, rf_boot_ns() + expiry_ns))
+	    !wait_for_daemon_io(s, areas, rf_boot_ns() + expiry_ns))
 		return;
 	completed_ns = rf_boot_ns();
 	for (uint32_t a = 0; a < s->checkpoint->areas; a++) {
@@ -458,14 +463,20 @@ static void release_slots(struct state_holder *s, uint32_t areas)
 static void teardown_remaining(struct state_holder *s)
 {
 	int *sockets = rf_exit_message_sockets(s->daemon->exit_messages);
-	uint32_t rest = s->areas & ~s->taken.areas;
+	uint32_t rest = s->areas & ~s->taken.areas & ~s->kept;
 	const struct rf_daemon_checkpoint *k = s->checkpoint;
+	struct rf_handoff_set kept = {0};
 
+	/* Close the sessions of the kept pools without an END event, so that they reconnect. */
+	for (uint32_t i = 0; i < k->volumes; i++)
+		rf_bit_set(kept.volumes, i, s->kept >> k->volume[i].area & 1);
+	if (s->kept)
+		rf_checkpoint_for_each_fd(s->checkpoint, &kept, close_held_fd, NULL);
 	send_exit_messages(s, rest, RF_EXIT_MESSAGE_DIED);
 	close_held_fd(&sockets[0], NULL);
 	close_held_fd(&sockets[1], NULL);
 	close_held_fd(&s->checkpoint->control.listen, NULL);
-	rf_teardown(s->daemon, &s->taken,
+	rf_teardown(s->daemon, s->kept ? &kept : &s->taken,
 		    s->taken.areas ? RF_CAUSE_SHUTDOWN : RF_CAUSE_EXPIRED);
 	for (uint32_t i = 0; i < k->volumes && s->taken.areas; i++)
 		if (!rf_bit_get(s->taken.volumes, i) && !rf_checkpoint_leadership(k, i)->open)
@@ -479,9 +490,10 @@ static void hold_daemon_state(struct state_holder *s)
 {
 	const struct rf_config *c = &s->daemon->config;
 	const char *why = check_resumable(s);
+	uint32_t restarting = !why ? s->areas : s->shared->restart_expected ? s->kept : 0;
 
-	send_exit_messages(s, s->areas,
-			   why ? RF_EXIT_MESSAGE_DIED : RF_EXIT_MESSAGE_RESTARTING);
+	send_exit_messages(s, restarting, RF_EXIT_MESSAGE_RESTARTING);
+	send_exit_messages(s, s->areas & ~restarting, RF_EXIT_MESSAGE_DIED);
 	close_unheld_fds(s);
 	rf_log_reset_to_stderr();
 	rf_log_open(c->log_file, c->log_level);
@@ -489,12 +501,12 @@ static void hold_daemon_state(struct state_holder *s)
 		&(struct rf_watchdog){.ops = &rf_watchdog_kernel, .fd = s->shared->watchdog});
 	if (!why)
 		why = wait_for_next_daemon(s);
-	if (why)
+	if (why && s->areas != s->kept)
 		rf_log(RF_LOG_ERR,
 		       "restart-failed node=%u msg=\"ringfenced exited and cannot resume "
 		       "because %s. This node stops writes to its volumes and releases them. "
-		       "It rejoins the cluster when ringfenced next starts.\"",
-		       s->checkpoint->node, why);
+		       "It rejoins the cluster when ringfenced next starts.%s\"",
+		       s->checkpoint->node, why, s->kept ? RF_POOLS_KEPT_TEXT : "");
 	teardown_remaining(s);
 }
 
@@ -505,15 +517,19 @@ static int holder_main(void *holder)
 	struct pollfd end[] = {{s->daemon_pidfd, POLLIN, 0}, {s->shared->reexec_fd, POLLIN, 0}};
 
 	prctl(PR_SET_NAME, "ringfence-will");
+	/* A stopped state holder would keep the daemon's sockets and block the next daemon. */
+	prctl(PR_SET_PDEATHSIG, SIGCONT);
 	/* Real-time priority lets the state holder process react promptly on a busy host. */
 	sched_setscheduler(0, SCHED_RR, &priority);
 	while (poll(end, 2, -1) <= 0)
 		;
-	for (uint32_t a = 0; a < s->checkpoint->areas; a++)
-		s->areas |=
-			(uint32_t)(rf_checkpoint_current_core(s->checkpoint, a)->incarnation !=
-				   0)
-			<< a;
+	for (uint32_t a = 0; a < s->checkpoint->areas; a++) {
+		const struct rf_core_checkpoint *core =
+			rf_checkpoint_current_core(s->checkpoint, a);
+
+		s->areas |= (uint32_t)(core->incarnation != 0) << a;
+		s->kept |= (uint32_t)rf_checkpoint_is_kept(core) << a;
+	}
 	if (s->areas && (s->shared->restart_expected || s->shared->needs_teardown))
 		hold_daemon_state(s);
 	else

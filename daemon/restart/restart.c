@@ -18,6 +18,7 @@
 #include "daemon/hooks/client.h"
 #include "daemon/io/sd_notify.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/net/exit_message.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
 #include "checkpoint.h"
@@ -129,16 +130,21 @@ static int fail_restart_setup(const char *what, int error)
 
 int rf_restart_begin(struct daemon *d)
 {
-	struct rf_restart *r = d->restart = rf_checkpoint_create(d);
-	int code;
+	int code = rf_state_file_lock(d);
+	struct rf_restart *r;
 
+	if (code)
+		return code;
+	r = d->restart = rf_checkpoint_create(d);
 	if (!r || pipe2(r->io_done_pipe, O_CLOEXEC) != 0 ||
 	    (r->reexec_fd = eventfd(0, EFD_CLOEXEC)) < 0)
 		return fail_restart_setup("Failed to create the restart checkpoint", errno);
-	code = rf_restore_from_holder(d);
+	code = rf_restore_checkpoint(d);
 	if (code || d->leaving)
 		return code;
 	save_daemon_state(d);
+	if (!rf_state_file_publish(d))
+		return fail_restart_setup("Failed to rename the restart checkpoint", errno);
 	/*
 	 * If this daemon fails while it is resuming from the saved state, the next daemon may
 	 * try again until the restart deadline.
@@ -156,7 +162,7 @@ int rf_restart_begin(struct daemon *d)
 
 int rf_restart_decline(struct daemon *d)
 {
-	return rf_restore_from_holder(d);
+	return rf_restore_checkpoint(d);
 }
 
 void rf_restart_restore_area(struct area_state *p, struct rf_core_config *cfg)
@@ -167,6 +173,7 @@ void rf_restart_restore_area(struct area_state *p, struct rf_core_config *cfg)
 	if (!d->restart)
 		return;
 	cfg->restart_ms = d->config.restart.within_ms;
+	cfg->is_kept = p->is_kept;
 	core_checkpoint = rf_checkpoint_current_core(d->restart->checkpoint, p->index);
 	if (!core_checkpoint->incarnation)
 		return;
@@ -260,6 +267,9 @@ __attribute__((noreturn)) static void exit_without_cleanup(struct daemon *d, int
 		if (d->area_state[a]->resuming && d->area_state[a]->halted)
 			rf_checkpoint_current_core(d->restart->checkpoint, a)->resumable =
 				false;
+	/* An outdated state file is no failure of this start, so start again without it. */
+	if (code && !d->restart->checkpoint->restart_deadline_ns && !d->leaving)
+		rf_reexec(d->restart, 0);
 	rf_log_set_async_writer(NULL, NULL);
 	_exit(code);
 }
@@ -328,7 +338,13 @@ void rf_restart_attach(struct daemon *d, void (*resumed)(struct daemon *d))
 	}
 	restart_state.resumed = resumed;
 	r->watchdog = d->watchdog->device.fd;
-	r->io_done_unreliable = rf_loop_hold_file(d->loop, r->io_done_pipe[1]) != 0;
+	r->io_done_unreliable =
+		rf_loop_hold_files(d->loop, (int[]){r->io_done_pipe[1], d->sessions_fd},
+				   d->sessions_fd ? 2 : 1) != 0;
+	/* The next daemon could not determine when the writes of this daemon have ended. */
+	if (r->io_done_unreliable)
+		unlink(rf_restart_path(d, "state"));
+	rf_state_file_await_old_io(d);
 	open_restart_listener(d);
 	finish_resume_if_done(d);
 }
@@ -378,26 +394,47 @@ static bool is_daemon_idle(const struct daemon *d)
 }
 
 /*
+ * Returns true if the next daemon can use an area at once. A kept area needs only a majority of
+ * its disks, because that daemon does not wait for the others.
+ */
+static bool is_area_quiescent(const struct area_state *p)
+{
+	const struct rf_core_checkpoint *k =
+		rf_checkpoint_current_core(p->daemon->restart->checkpoint, p->index);
+	unsigned busy = (k->slot_in_flight | k->other_in_flight | k->locks_in_flight) &
+			~RF_LOCK_WRITE_IN_FLIGHT;
+
+	if (rf_checkpoint_is_kept(k))
+		return (unsigned)__builtin_popcount(busy) <= p->area.super.disk_count / 2;
+	return rf_checkpoint_is_quiescent(k, false);
+}
+
+/*
  * Exits for a restart when the daemon is idle or the wait has timed out. The next daemon
  * recovers any unfinished operation as it would after a crash.
  */
 static void on_restart_exit_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
-	bool is_quiescent = rf_log_is_idle();
+	bool is_quiescent = rf_log_is_idle(), is_shutting_down = false;
 
 	for (uint32_t a = 0; a < d->areas; a++) {
-		rf_restart_save_checkpoint(d->area_state[a]);
-		rf_restart_after_step(d->area_state[a]);
-		is_quiescent &= rf_checkpoint_is_quiescent(
-			rf_checkpoint_current_core(d->restart->checkpoint, a), false);
+		struct area_state *p = d->area_state[a];
+
+		rf_restart_save_checkpoint(p);
+		rf_restart_after_step(p);
+		is_quiescent &= p->halted || is_area_quiescent(p);
+		is_shutting_down |= d->leaving && !p->is_spared && !p->halted;
 	}
-	if (d->leaving)
-		return;
-	if (now_ns < restart_state.exit_deadline_ns + restart_state.idle_timeout_ns &&
-	    !(is_quiescent &&
-	      (is_daemon_idle(d) || now_ns >= restart_state.exit_deadline_ns))) {
+	if (is_shutting_down ||
+	    (now_ns < restart_state.exit_deadline_ns + restart_state.idle_timeout_ns &&
+	     !(is_quiescent &&
+	       (is_daemon_idle(d) || now_ns >= restart_state.exit_deadline_ns)))) {
 		rf_loop_set_timer(d->loop, t, now_ns + IDLE_POLL_NS);
+		return;
+	}
+	if (d->leaving) {
+		rf_loop_stop(d->loop);
 		return;
 	}
 	rf_control_save_all_clients(d->control);
@@ -457,6 +494,7 @@ bool rf_restart_absorb_stop_signal(void)
 
 bool rf_restart_request_exit(struct daemon *d)
 {
+	uint32_t spared = 0;
 	const char *why;
 
 	if (d->leaving || restart_state.is_requested)
@@ -467,20 +505,23 @@ bool rf_restart_request_exit(struct daemon *d)
 			"saved state (check that the key \"within\" in section [restart] is "
 			"not 0)"
 		      : rf_restart_blocker(d);
-	if (why) {
+	for (uint32_t a = 0; why && d->restart && a < d->areas; a++)
+		spared += d->area_state[a]->is_spared = rf_checkpoint_is_kept(
+			rf_checkpoint_current_core(d->restart->checkpoint, a));
+	if (why && spared < d->areas)
 		rf_log(RF_LOG_WARNING,
 		       "restart: Cannot restart without a failover because %s. Releasing all "
-		       "volumes and exiting instead.",
-		       why);
+		       "volumes and exiting instead.%s",
+		       why, spared ? RF_POOLS_KEPT_TEXT : "");
+	if (why && !spared)
 		return false;
-	}
 	/*
 	 * The daemon does not re-execute itself, because the sender of SIGUSR2 starts the next
 	 * daemon.
 	 */
 	d->restart->in_place = false;
 	exit_when_idle(d, IDLE_TIMEOUT_NS);
-	return true;
+	return !why;
 }
 
 void rf_restart_in_place(struct daemon *d, uint64_t new_area_id)
@@ -498,15 +539,25 @@ void rf_restart_in_place(struct daemon *d, uint64_t new_area_id)
 void rf_restart_discard(struct daemon *d)
 {
 	struct rf_restart *r = d->restart;
-	bool left = true;
+	bool left = true, has_spared = false;
 
 	if (!r)
 		return;
 	r->restart_expected = r->needs_teardown = false;
 	unlink(rf_restart_path(d, "restart"));
 	unlink(rf_restart_path(d, "lock"));
-	for (uint32_t a = 0; a < d->areas; a++)
-		left &= d->area_state[a]->left_cleanly;
+	for (uint32_t a = 0; a < d->areas; a++) {
+		const struct area_state *p = d->area_state[a];
+
+		left &= p->left_cleanly || p->is_spared;
+		if (!p->is_spared)
+			continue;
+		has_spared = true;
+		rf_exit_message_send(d->exit_messages, a, RF_EXIT_MESSAGE_RESTARTING);
+		rf_exit_message_set(d->exit_messages, a, RF_EXIT_MESSAGE_DIED, NULL, 0);
+	}
+	if (d->vm_rolled_back || (left && !has_spared))
+		unlink(rf_restart_path(d, "state"));
 	/*
 	 * Kill the state holder process after a clean exit. It has nothing to do and would keep
 	 * the quorum disks open.

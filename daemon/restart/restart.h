@@ -6,6 +6,7 @@
  *
  * - restart.c keeps the saved state (checkpoint) up to date and chooses when to exit.
  * - checkpoint.c defines the layout of the checkpoint.
+ * - state_file.c keeps the checkpoint of a pool with reservations until the host reboots.
  * - holder.c keeps the checkpoint while no daemon runs, and notifies the other nodes.
  * - teardown.c blocks writes and stops clients and hooks if no new daemon takes over.
  * - restore.c loads the checkpoint in the new daemon. core/resume.c then resumes the protocol.
@@ -26,7 +27,7 @@
  */
 int rf_restart_begin(struct daemon *d);
 /*
- * Declines the previous daemon's saved state, because this daemon cannot open the quorum areas.
+ * Declines the previous daemon's volumes, because this daemon cannot open the quorum areas.
  * The helper process that keeps that state, if there is one, then stops waiting for a restart.
  * Returns RF_EXIT_YES or an exit code.
  */
@@ -76,7 +77,7 @@ bool rf_restart_is_left_to_holder(const struct area_state *p, uint32_t number);
 /*
  * Handles SIGUSR2. The daemon exits at the next idle moment and leaves its state to the state
  * holder process for the next daemon. Returns false if that is impossible, and the caller then
- * shuts down normally. Repeated calls are ignored.
+ * shuts down all areas that are not marked as spared. Repeated calls are ignored.
  */
 bool rf_restart_request_exit(struct daemon *d);
 /*
@@ -107,8 +108,8 @@ uint64_t rf_reexec_new_area_id(void);
 /* Reaps the exited helper processes that this daemon inherited across execve(2). */
 void rf_reexec_reap_children(void);
 /*
- * Prepares for a normal shutdown, in which the daemon releases its volumes and leaves no saved
- * state for a next daemon.
+ * Prepares for a normal shutdown, in which the daemon releases its volumes and leaves only the
+ * spared areas for a next daemon.
  */
 void rf_restart_discard(struct daemon *d);
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Takes over the checkpoint and the descriptors from the previous daemon's state holder process
- * at startup.
+ * at startup. Without them, it takes over the pools that the state file has kept.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,6 +46,8 @@ struct restore_context {
 	 * although the saved state lists it.
 	 */
 	bool broken;
+	bool is_from_file; /* The checkpoint is from the state file, and has no descriptors. */
+	bool is_restored;
 };
 
 /*
@@ -156,6 +159,46 @@ static bool is_new_area_of(const struct area_state *p, const struct rf_saved_are
 	       saved->volumes <= p->area.super.volumes;
 }
 
+static bool has_same_fence(const struct rf_saved_volume *a, const struct rf_saved_volume *b)
+{
+	return !memcmp(a->fence_digest, b->fence_digest, sizeof(a->fence_digest));
+}
+
+/*
+ * Returns true if a new fencer of the pool `p` could end the host's write access to every LUN
+ * of a saved area. Otherwise this daemon could free locks under which the host still writes.
+ */
+static bool covers_saved_luns(const struct restore_context *a, uint32_t old_index,
+			      const struct area_state *p)
+{
+	const struct rf_saved_luns *saved = rf_checkpoint_luns(a->old, a->old_bytes, old_index);
+	const struct rf_saved_luns now = rf_checkpoint_identify_luns(p, saved->count);
+	const uint32_t lease = p->config_index[rf_host_lease_of(p->daemon->config.node)];
+
+	for (uint32_t i = 0; i < a->old->volumes; i++)
+		if (a->old->volume[i].area == old_index &&
+		    has_same_fence(&a->old->volume[i],
+				   &p->daemon->restart->checkpoint->volume[lease]))
+			return true;
+	return now.count == saved->count && now.checksum == saved->checksum;
+}
+
+/* Returns true if this daemon may continue a saved area in its area `p`. */
+static bool may_take_area(const struct restore_context *a, uint32_t old_index,
+			  const struct area_state *p)
+{
+	const struct rf_core_checkpoint *saved = rf_checkpoint_current_core(a->old, old_index);
+	struct rf_slot slot;
+
+	if (!rf_checkpoint_is_kept(saved))
+		return !a->is_from_file;
+	/* The holders of the locks do not survive a reboot, but the file might. */
+	return p->is_kept && covers_saved_luns(a, old_index, p) &&
+	       rf_slot_decode(saved->slot, &p->area.super.id, p->daemon->config.node, &slot) ==
+		       RF_RECORD_OK &&
+	       rf_uuid_equal(slot.boot_id, p->daemon->boot_id);
+}
+
 static void match_areas(struct restore_context *a, const struct rf_daemon_checkpoint *current)
 {
 	for (uint32_t i = 0; i < a->old->areas; i++) {
@@ -166,7 +209,9 @@ static void match_areas(struct restore_context *a, const struct rf_daemon_checkp
 			if ((rf_uuid_equal(saved->id, current->area[k].id) &&
 			     saved->volumes == current->area[k].volumes) ||
 			    is_new_area_of(a->daemon->area_state[k], saved))
-				a->area[i] = k;
+				a->area[i] = may_take_area(a, i, a->daemon->area_state[k])
+						     ? k
+						     : NO_INDEX;
 		a->taken.areas |= (uint32_t)(a->area[i] != NO_INDEX) << i;
 	}
 }
@@ -174,8 +219,8 @@ static void match_areas(struct restore_context *a, const struct rf_daemon_checkp
 /*
  * Maps each volume in the previous daemon's saved state to its index in the current
  * configuration. A volume is not taken over if this node can currently write to it and its
- * fence settings have changed. Returns true if every volume has the same configuration index as
- * before the restart.
+ * fence settings have changed, unless it is a kept host lease. Returns true if every volume has
+ * the same configuration index as before the restart.
  */
 static bool match_volumes(struct restore_context *a, const struct rf_daemon_checkpoint *current)
 {
@@ -189,8 +234,8 @@ static bool match_volumes(struct restore_context *a, const struct rf_daemon_chec
 				     : a->daemon->area_state[area]->config_index[saved->number];
 
 		if (k != NO_INDEX && rf_checkpoint_leadership(a->old, i)->open &&
-		    memcmp(saved->fence_digest, current->volume[k].fence_digest,
-			   sizeof(saved->fence_digest)))
+		    !has_same_fence(saved, &current->volume[k]) &&
+		    !rf_checkpoint_is_kept(rf_checkpoint_current_core(a->old, saved->area)))
 			k = NO_INDEX;
 		a->volume[i] = k;
 		rf_bit_set(a->taken.volumes, i, k != NO_INDEX);
@@ -223,7 +268,7 @@ static const char *select_restorable_state(struct restore_context *a, uint32_t v
 		return "the node-id has changed";
 	match_areas(a, r->checkpoint);
 	same = match_volumes(a, r->checkpoint);
-	a->taken.hooks = a->old->hooks_pending != 0;
+	a->taken.hooks = a->old->hooks_pending && !a->is_from_file;
 	if (a->taken.hooks && (!same || a->old->hooks_version != rf_hooks_version()))
 		return "the list of volumes or the ringfence version has changed while hook "
 		       "scripts of the previous daemon are still running";
@@ -251,8 +296,13 @@ static void restore_volume(struct restore_context *a, uint32_t i)
 		&a->daemon->restart->checkpoint->volume[a->volume[i]];
 	struct volume_state *m = &a->daemon->volume_state[a->volume[i]];
 
-	if (l->open)
+	if (l->open && saved->fencer.fd >= 0 && has_same_fence(saved, restored)) {
 		restored->fencer = saved->fencer;
+	} else if (l->open && saved->fencer.fd >= 0) {
+		/* The new fencer of a pool checks that each configured LUN has the key. */
+		close(saved->fencer.fd);
+		close(saved->fencer.pidfd);
+	}
 	m->sequence = restored->sequence = saved->sequence;
 	if (!rf_checkpoint_current_core(a->old, saved->area)->incarnation)
 		return;
@@ -341,8 +391,15 @@ static void restore_checkpoint(struct restore_context *a)
 	}
 	if (a->taken.hooks)
 		rf_hooks_adopt(a->daemon->hooks, old->hooks, old->hooks_pending);
-	r->old_holder = a->holder;
-	a->holder.fd = -1;
+	a->is_restored = true;
+}
+
+static bool has_pool(const struct rf_config *c)
+{
+	for (uint32_t i = 0; i < c->volumes; i++)
+		if (c->volume[i].is_pool)
+			return true;
+	return false;
 }
 
 static int reply_to_offer(struct restore_context *a, const char *refusal)
@@ -352,12 +409,15 @@ static int reply_to_offer(struct restore_context *a, const char *refusal)
 
 	if (!refusal)
 		m.taken = a->taken;
+	else
+		m.index = a->old && !a->taken.areas;
 	rf_packet_try_send(a->holder.fd, &m, sizeof(m));
 	if (refusal) {
 		rf_log(RF_LOG_WARNING,
 		       "restart: Cannot resume the previous daemon's state because %s. This "
-		       "node releases its volumes and rejoins the cluster.",
-		       refusal);
+		       "node releases its volumes and rejoins the cluster.%s",
+		       refusal,
+		       m.index || !has_pool(&a->daemon->config) ? "" : RF_POOLS_KEPT_TEXT);
 		/*
 		 * Wait for the previous daemon's helper process (the state holder) to exit,
 		 * because until then it may write this node's heartbeat record on the quorum
@@ -373,10 +433,34 @@ static int reply_to_offer(struct restore_context *a, const char *refusal)
 				    "from ringfence-will in time. The daemon exits and rejoins "
 				    "the cluster at its next start.");
 	restore_checkpoint(a);
+	a->daemon->restart->old_holder = a->holder;
+	a->holder.fd = -1;
 	return RF_EXIT_YES;
 }
 
-int rf_restore_from_holder(struct daemon *d)
+static void forget_fd(int32_t *fd, void *unused)
+{
+	(void)unused;
+	*fd = -1;
+}
+
+static void restore_from_file(struct daemon *d)
+{
+	struct restore_context a = {.daemon = d, .is_from_file = true};
+	int file = open(rf_restart_path(d, "state"), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (file < 0)
+		return;
+	if (!select_restorable_state(&a, RF_CHECKPOINT_VERSION, file)) {
+		rf_checkpoint_for_each_fd(a.old, NULL, forget_fd, NULL);
+		a.old->crashed_ns = a.old->restart_deadline_ns = 0;
+		restore_checkpoint(&a);
+	}
+	close(file);
+	free(a.old);
+}
+
+int rf_restore_checkpoint(struct daemon *d)
 {
 	struct restore_context a = {.daemon = d, .holder.fd = connect_to_holder(d)};
 	int code = RF_EXIT_YES, file = -1;
@@ -389,5 +473,7 @@ int rf_restore_from_holder(struct daemon *d)
 	if (a.holder.fd >= 0)
 		close(a.holder.fd);
 	free(a.old);
+	if (!a.is_restored && !code && !d->leaving && d->sessions_fd)
+		restore_from_file(d);
 	return code;
 }

@@ -59,10 +59,12 @@ static void check_area_heartbeat(struct area_state *p, uint64_t now_ns, bool was
 	rf_core_self(rf_node_core(p->node), &self);
 	if (was_suspended || !self.joined || self.halted || p->daemon->leaving)
 		rf_heartbeat_progress_reset(p->heartbeat, now_ns);
-	/* A restart does not help if the disk is overwritten, or if only its writes are
-	 * refused. */
+	/*
+	 * A restart does not help if the disk is overwritten, if it has a write of the previous
+	 * daemon in flight, or if only its writes are refused.
+	 */
 	for (uint32_t d = 0; d < self.disks; d++)
-		if (self.disks_overwritten >> d & 1 ||
+		if ((self.disks_overwritten | self.disks_pending) >> d & 1 ||
 		    (self.write_error[d] == EBUSY && !(self.health & RF_HEALTH_READ_FAILING)))
 			rf_heartbeat_progress_on_io(p->heartbeat, d, -EROFS, false, now_ns);
 	stopped = rf_heartbeat_progress_is_stalled(p->heartbeat, now_ns);

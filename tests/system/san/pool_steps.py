@@ -224,14 +224,17 @@ def idle() -> None:
 
 @step
 def crash() -> None:
-    """ringfenced crashes too often to resume. The host deactivates its LVs and rejoins."""
-    for _ in range(2):
-        B.kill("ringfenced")
-        B.spawn("ringfenced", "ringfenced")
-        B.run("ringfence-lvm wait")
-    require(not B.succeeds("dmsetup info vg-b"), "The LV has stayed active under a new host lease.")
-    wait_until_started(B)
-    show(B, "lvchange -aey vg/b")
+    """ringfenced crashes three times, once without its state holder process. The host keeps its locks."""
+    with expect_no_disruption(A, B):
+        for has_holder in (True, True, False):
+            if not has_holder:
+                B.run("for pid in $(cat /proc/$(cat /tmp/ringfenced.pid)/task/*/children); do "
+                      "[ $(cat /proc/$pid/comm) != ringfence-will ] || kill -KILL $pid; done")
+            B.kill("ringfenced")
+            B.spawn("ringfenced", "ringfenced")
+            B.run("ringfence-lvm wait")
+            expect_locked(A, "b")
+        show(B, "lvchange -aey vg/spare && lvchange -an vg/spare")
 
 
 @step

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Opens the sessions of a pool, and decides when they have ended (rule RESUME_SESSIONS).
+ *
+ * With reservations, a session outlives its connection for as long as its program exists. It
+ * remains a disconnected client of the control server, so it keeps its locks and counts as work
+ * under the host lease.
+ */
+#include <errno.h>
+#include <signal.h>
+
+#include "daemon/lib/format/timing.h"
+#include "daemon/lib/sys/file_lock.h"
+#include "service.h"
+
+/* The kernel reports no release of a file lock, so the daemon polls at this interval. */
+#define POLL_NS (50 * RF_MS_NS)
+
+static struct rf_locks *get_volume_locks(void *daemon, uint32_t volume)
+{
+	return ((struct daemon *)daemon)->volume_state[volume].area_state->locks;
+}
+
+static bool is_byte_locked(const struct rf_locks *l, uint64_t id)
+{
+	return l->area->is_kept &&
+	       rf_file_byte_is_locked(l->area->daemon->sessions_fd, rf_ctl_session_byte(id));
+}
+
+bool rf_locks_open_session(void *daemon, uint32_t client, uint32_t volume, uint64_t id,
+			   uint32_t pid)
+{
+	struct rf_locks *l = get_volume_locks(daemon, volume);
+
+	if (!l || volume != l->lease || id == RF_ORPHAN ||
+	    rf_owners_find_session(l->arbiter.owners, id))
+		return false;
+	l->arbiter.owners->session[client] = (struct rf_lock_session){
+		.id = id, .pid = pid, .has_byte = is_byte_locked(l, id)};
+	return true;
+}
+
+int rf_locks_find_session(void *daemon, uint32_t volume, uint64_t id)
+{
+	const struct rf_locks *l = get_volume_locks(daemon, volume);
+	const struct rf_lock_session *s =
+		l ? rf_owners_find_session(l->arbiter.owners, id) : NULL;
+
+	return s && s->has_byte ? (int)(s - l->arbiter.owners->session) : -1;
+}
+
+void rf_sessions_restore(struct rf_locks *l)
+{
+	struct rf_lock_owners *t = l->arbiter.owners;
+	struct rf_control *control = l->area->daemon->control;
+
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (t->session[i].id && !rf_control_is_run_client(control, i)) {
+			t->session[i].was_cut = l->area->is_kept;
+			rf_control_restore_session(control, i, l->lease, t->epoch);
+		}
+	l->has_checked_sessions = true;
+	rf_locks_wake(l);
+}
+
+/*
+ * A program without a byte cannot reconnect, and stops when it notices the closed connection.
+ * Only its exit, or the end of the lease, shows that it no longer uses its locks.
+ */
+static bool has_program(const struct rf_locks *l, const struct rf_lock_session *s)
+{
+	if (s->has_byte)
+		return is_byte_locked(l, s->id);
+	return s->was_cut && rf_locks_get_epoch(l) &&
+	       (!s->pid || kill((pid_t)s->pid, 0) == 0 || errno != ESRCH);
+}
+
+static void on_session_timer(struct rf_timer *timer, uint64_t now_ns)
+{
+	(void)now_ns;
+	rf_control_wake(timer->owner);
+}
+
+bool rf_locks_may_close_session(void *daemon, uint32_t client, uint32_t volume)
+{
+	struct rf_locks *l = get_volume_locks(daemon, volume);
+	const struct daemon *d = daemon;
+
+	if (!l || !has_program(l, &l->arbiter.owners->session[client]))
+		return !l || rf_writeback_is_done(l, client);
+	l->session_timer.fire = on_session_timer;
+	l->session_timer.owner = d->control;
+	if (!l->session_timer.at_ns)
+		rf_loop_set_timer(d->loop, &l->session_timer, rf_loop_clock_ns() + POLL_NS);
+	return false;
+}
