@@ -59,6 +59,14 @@ static bool is_earlier_waiter(const struct rf_core *c, const struct lock_request
 		       : node < c->me;
 }
 
+bool rf_lock_queue_may_be_next(const struct rf_core *c, const struct lock_request *r)
+{
+	rf_each_other (c, j)
+		if (!r->view[j].has_changed && is_earlier_waiter(c, r, j))
+			return false;
+	return true;
+}
+
 uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r)
 {
 	struct lock_turn *t = &r->turn;

@@ -26,6 +26,8 @@ void rf_lock_queue_on_record(struct rf_core *c, struct lock_request *r, uint32_t
 			     const void *record);
 /* Return true if any host holds or requests the lock. */
 bool rf_lock_queue_is_lock_used(const struct rf_core *c, const struct lock_request *r);
+/* Return true if no earlier waiter is known whose record is unchanged. */
+bool rf_lock_queue_may_be_next(const struct rf_core *c, const struct lock_request *r);
 /* Update the turn of a request. Returns a node that must be served first, or 0. */
 uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r);
 void rf_lock_queue_fill_trailer(const struct rf_core *c, uint32_t bucket,

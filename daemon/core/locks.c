@@ -75,6 +75,8 @@ static uint64_t get_poll_ns(const struct rf_core *c, const struct lock_request *
 	uint64_t limit_ns =
 		r->reported.result == RF_CORE_LOCK_CONFLICT ? c->hb_ns / 4 : c->hb_ns;
 
+	if (r->deferred_ns)
+		return r->deferred_ns;
 	if (r->awaits_notice)
 		return r->polled_ns + NOTICE_HEARTBEATS * c->hb_ns;
 	return r->polled_ns + (wait_ns < limit_ns ? wait_ns : limit_ns);
@@ -83,6 +85,7 @@ static uint64_t get_poll_ns(const struct rf_core *c, const struct lock_request *
 static void repeat_reads(const struct rf_core *c, struct lock_request *r)
 {
 	r->polled_ns = c->now;
+	r->deferred_ns = 0;
 	r->submitted = 0;
 	r->has_queried = r->awaits_notice;
 }
@@ -269,6 +272,7 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		view->head = rf_lock_record_head(record);
 		view->held = entry.held;
 		view->wanted = entry.wanted;
+		view->has_changed = false;
 		rf_lock_queue_on_record(c, r, j, record);
 	}
 	rf_each_other (c, j)
@@ -309,6 +313,16 @@ void rf_locks_request_rewrite(struct rf_core *c, uint32_t node, uint32_t bucket)
 		rf_lock_table_rewrite(c, bucket);
 }
 
+/* Read again. Waiters further back do so later, so that they do not delay the next holder. */
+static void handle_notice(const struct rf_core *c, struct lock_request *r, uint32_t node)
+{
+	r->view[node].has_changed = true;
+	if (!r->turn.is_published || r->entry.held || rf_lock_queue_may_be_next(c, r))
+		r->submitted = 0;
+	else if (!r->deferred_ns)
+		r->deferred_ns = c->now + c->hb_ns / 64;
+}
+
 void rf_locks_on_query(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 {
 	const uint32_t node = m->lock_query.node, bucket = m->lock_query.bucket;
@@ -320,7 +334,7 @@ void rf_locks_on_query(struct rf_core *c, uint32_t from, const struct rf_msg *m)
 	if (node == from && m->lock_query.rewrite) {
 		rf_each_lock_request (c, r)
 			if (r->bucket == bucket)
-				r->submitted = 0;
+				handle_notice(c, r, from);
 		return;
 	}
 	rf_eviction_on_query(c, &c->volume[rf_host_lease_of(node)]);

@@ -14,6 +14,7 @@ struct lock_view {
 	struct rf_lock_head head;
 	struct rf_lock_place place;
 	bool has_trailer; /* The node's release sends the notices of rule LOCK_NOTICE. */
+	bool has_changed; /* A notice of the node has arrived since this record was read. */
 	uint8_t held, wanted;
 	uint8_t readable; /* Bitmap of the disks on which the record was valid. */
 	/* Bitmap of the disks that had a placeholder instead, and the lowest of their limits.
@@ -39,6 +40,7 @@ struct lock_request {
 	/* The first versions of the record and of its partner that describe `entry`. */
 	uint64_t version, partner_version;
 	uint64_t began_ns, until_ns;
+	uint64_t deferred_ns;   /* Time at which a notice is followed by reads; 0 = none. */
 	uint64_t durable_ns;    /* Time at which a majority had stored `entry`; 0 = not yet. */
 	uint64_t polled_ns;     /* Time of the last repetition of the reads and queries. */
 	uint8_t submitted;      /* Bitmap of the disks with a read since the last repetition. */
