@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Decides the lock requests of local programs, and releases locks that have no owner. */
 #include <errno.h>
-#include <fnmatch.h>
 #include <string.h>
 
 #include "arbiter.h"
@@ -86,9 +85,10 @@ static uint32_t get_host_mode(const struct rf_arbiter *a, const char *name)
  */
 static bool is_lvm_metadata_lock(const char *name)
 {
-	return !fnmatch("lvm/*/started", name, FNM_PATHNAME) ||
-	       !fnmatch("lvm/*/VGLK", name, FNM_PATHNAME) ||
-	       !fnmatch("lvm/*/GLLK", name, FNM_PATHNAME);
+	const char *resource = strncmp(name, "lvm/", 4) ? NULL : strchr(name + 4, '/');
+
+	return resource && (!strcmp(resource, "/started") || !strcmp(resource, "/VGLK") ||
+			    !strcmp(resource, "/GLLK"));
 }
 
 static void submit_operation(struct rf_arbiter *a, const char name[RF_LOCK_NAME_BYTES],
