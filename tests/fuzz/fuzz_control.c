@@ -302,6 +302,15 @@ static bool op_open_session(void *ctx, uint32_t client, uint32_t volume, uint64_
 	return id != 0;
 }
 
+/* No session can reconnect, because each test client follows one connection. */
+static int op_find_session(void *ctx, uint32_t volume, uint64_t id)
+{
+	(void)ctx;
+	(void)id;
+	require(volume < VOLUMES, "the pool exists");
+	return -1;
+}
+
 /* Checks the parsed request, and either answers it or leaves it pending. */
 static void op_pool_request(void *ctx, uint32_t client, const struct rf_ctl_request *q,
 			    const struct rf_ctl_lock_arg *lock)
@@ -656,6 +665,7 @@ static void open_server(void)
 						  .read_state = op_read,
 						  .change_state = op_change,
 						  .open_session = op_open_session,
+						  .find_session = op_find_session,
 						  .serve_pool_request = op_pool_request};
 	char err[256];
 
