@@ -23,7 +23,7 @@ static struct rf_locks *get_volume_locks(void *daemon, uint32_t volume)
 
 static bool is_byte_locked(const struct rf_locks *l, uint64_t id)
 {
-	return l->area->is_kept &&
+	return l->area->is_kept && l->area->daemon->sessions_fd &&
 	       rf_file_byte_is_locked(l->area->daemon->sessions_fd, rf_ctl_session_byte(id));
 }
 
