@@ -11,8 +11,8 @@
 #include "ringfence/claim.h"
 
 #define FIXED_BYTES offsetof(struct rf_wire_presence, name_sum)
-/* The number of unanswered heartbeats from other areas that shows an older release. */
-#define UNANSWERED_LIMIT 100u
+/* A host that ignores this many heartbeats of this node runs an older release. */
+#define UNANSWERED_LIMIT 50u
 
 static struct area_presence {
 	__le64 echo[RF_WIRE_PRESENCE_ECHOES]; /* The clocks that the next message returns. */
@@ -62,7 +62,7 @@ static void answer_clock(struct area_state *p, __le64 clock_ns, rf_report_send_f
 	struct rf_core_self self;
 
 	rf_core_self(rf_node_core(p->node), &self);
-	if (!self.joined || self.halted || self.frozen)
+	if (!self.joined || self.halted)
 		return;
 	a->echo[a->echoes++] = clock_ns;
 	if (a->echoes < RF_WIRE_PRESENCE_ECHOES &&
@@ -135,6 +135,31 @@ static void receive_presence(struct area_state *p, const struct rf_datagram_info
 		answer_clock(p, m->clock_ns, send);
 }
 
+/*
+ * Log once that the hosts of another area do not answer. Only this node's own heartbeats count,
+ * because a joining or paused node receives many heartbeats without sending one.
+ */
+static void warn_if_unanswered(const struct area_state *p, uint32_t node)
+{
+	static uint64_t counted_seq;
+	struct rf_core_self self;
+
+	rf_core_self(rf_node_core(p->node), &self);
+	if (self.durable == counted_seq)
+		return;
+	counted_seq = self.durable;
+	if (++unanswered == UNANSWERED_LIMIT)
+		rf_log(RF_LOG_WARNING,
+		       "area-unknown node=%u msg=\"A host with this cluster key uses "
+		       "another quorum area, and does not report its volumes. It "
+		       "probably "
+		       "runs an older release. If it serves a volume or pool of this "
+		       "host, "
+		       "both hosts can write. Compare the UUIDs of the areas with "
+		       "`ringfence probe` on all hosts.\"",
+		       node);
+}
+
 bool rf_presence_on_message(struct daemon *d, const struct rf_datagram_info *from,
 			    const uint8_t *message, rf_report_send_fn send)
 {
@@ -147,16 +172,8 @@ bool rf_presence_on_message(struct daemon *d, const struct rf_datagram_info *fro
 			if (is_foreign ||
 			    (i == from->area && is_stranger(d->area_state[i], from)))
 				answer_clock(d->area_state[i], heartbeat->clock_ns, send);
-		if (is_foreign && ++unanswered == UNANSWERED_LIMIT)
-			rf_log(RF_LOG_WARNING,
-			       "area-unknown node=%u msg=\"A host with this cluster key uses "
-			       "another quorum area, and does not report its volumes. It "
-			       "probably "
-			       "runs an older release. If it serves a volume or pool of this "
-			       "host, "
-			       "both hosts can write. Compare the UUIDs of the areas with "
-			       "`ringfence probe` on all hosts.\"",
-			       from->from);
+		if (is_foreign)
+			warn_if_unanswered(d->area_state[0], from->from);
 	}
 	if (from->len < FIXED_BYTES || m->kind != RF_WIRE_PRESENCE ||
 	    m->count > RF_WIRE_PRESENCE_NAMES ||
