@@ -69,7 +69,7 @@ expect_output "${lun[1]}: Failed to flush the page cache"
 lab_path_repair 1
 
 say "The lock of a killed program stays held until its pages are written."
-client_expect a "set data $EXCLUSIVE $((BUFFERED | WAIT))"
+client_expect a "set data $EXCLUSIVE $((BUFFERED | AWAIT))"
 "${put[@]}" "${lun[1]}" killed
 lab_path_stall 1
 client_kill a
