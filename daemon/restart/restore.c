@@ -48,6 +48,8 @@ struct restore_context {
 	bool broken;
 	bool is_from_file; /* The checkpoint is from the state file, and has no descriptors. */
 	bool is_restored;
+	/* A kept pool whose configuration lacks one of its saved LUNs, or NULL. */
+	const struct rf_config_volume *changed_pool;
 };
 
 /*
@@ -184,7 +186,7 @@ static bool covers_saved_luns(const struct restore_context *a, uint32_t old_inde
 }
 
 /* Returns true if this daemon may continue a saved area in its area `p`. */
-static bool may_take_area(const struct restore_context *a, uint32_t old_index,
+static bool may_take_area(struct restore_context *a, uint32_t old_index,
 			  const struct area_state *p)
 {
 	const struct rf_core_checkpoint *saved = rf_checkpoint_current_core(a->old, old_index);
@@ -193,10 +195,15 @@ static bool may_take_area(const struct restore_context *a, uint32_t old_index,
 	if (!rf_checkpoint_is_kept(saved))
 		return !a->is_from_file;
 	/* The holders of the locks do not survive a reboot, but the file might. */
-	return p->is_kept && covers_saved_luns(a, old_index, p) &&
-	       rf_slot_decode(saved->slot, &p->area.super.id, p->daemon->config.node, &slot) ==
-		       RF_RECORD_OK &&
-	       rf_uuid_equal(slot.boot_id, p->daemon->boot_id);
+	if (!p->is_kept ||
+	    rf_slot_decode(saved->slot, &p->area.super.id, p->daemon->config.node, &slot) !=
+		    RF_RECORD_OK ||
+	    !rf_uuid_equal(slot.boot_id, p->daemon->boot_id))
+		return false;
+	if (covers_saved_luns(a, old_index, p))
+		return true;
+	a->changed_pool = rf_config_find_pool(&p->daemon->config, p->index);
+	return false;
 }
 
 static void match_areas(struct restore_context *a, const struct rf_daemon_checkpoint *current)
@@ -444,13 +451,14 @@ static void forget_fd(int32_t *fd, void *unused)
 	*fd = -1;
 }
 
-static void restore_from_file(struct daemon *d)
+/* Returns RF_EXIT_YES or an exit code. */
+static int restore_from_file(struct daemon *d)
 {
 	struct restore_context a = {.daemon = d, .is_from_file = true};
 	int file = open(rf_restart_path(d, "state"), O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 
 	if (file < 0)
-		return;
+		return RF_EXIT_YES;
 	if (!select_restorable_state(&a, RF_CHECKPOINT_VERSION, file)) {
 		rf_checkpoint_for_each_fd(a.old, NULL, forget_fd, NULL);
 		a.old->crashed_ns = a.old->restart_deadline_ns = 0;
@@ -458,6 +466,14 @@ static void restore_from_file(struct daemon *d)
 	}
 	close(file);
 	free(a.old);
+	if (!a.changed_pool)
+		return RF_EXIT_YES;
+	rf_log(RF_LOG_ERR,
+	       "pool %s: Cannot start, because the list of LUNs has changed and this host may "
+	       "still write to the previous LUNs. Restore the list, start and stop ringfenced, "
+	       "and then change the list. If those LUNs no longer exist, delete %s.",
+	       a.changed_pool->name, rf_restart_path(d, "state"));
+	return RF_EXIT_CONFIG;
 }
 
 int rf_restore_checkpoint(struct daemon *d)
@@ -474,6 +490,6 @@ int rf_restore_checkpoint(struct daemon *d)
 		close(a.holder.fd);
 	free(a.old);
 	if (!a.is_restored && !code && !d->leaving && d->sessions_fd)
-		restore_from_file(d);
+		code = restore_from_file(d);
 	return code;
 }

@@ -32,6 +32,8 @@ LAB_FENCE=reservation
 LAB_DATA=$LAB/data
 lab_disk data 1
 ln -s "$LAB_DEV" "$LAB_DATA"
+lab_disk other 1
+ln -s "$LAB_DEV" "$LAB/other"
 cp "$LAB_BIN/ringfenced" "$LAB/"
 cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
 LAB_PROGRAM=('' "$LAB/ringfenced" "$LAB/ringfenced")
@@ -100,7 +102,11 @@ lab_has_exited "$WORKER" && lab_fail "the command of ringfence lock was stopped"
 
 say "The host is evicted while it has no daemon."
 kill_with_holder
-sed -i "s|^device = $LAB/alias|device = $LAB_DATA|" "$LAB/node1.conf"
+sed -i "s|^device = $LAB/alias|device = $LAB/other|" "$LAB/node1.conf"
+lab_node 1
+expect_exit 78 wait "${LAB_DAEMON[1]}"
+expect "another LUN is refused" lab_has_logged 1 'the list of LUNs has changed'
+sed -i "s|^device = $LAB/other|device = $LAB_DATA|" "$LAB/node1.conf"
 client_expect b "set kept $EXCLUSIVE"
 lab_node 1
 client_expect a await-loss
