@@ -21,10 +21,9 @@ static uint64_t raise_clock(struct rf_core *c, uint64_t least_ms)
 	return boot_ms + c->lock_queue.clock_offset_ms;
 }
 
-void rf_lock_queue_on_record(struct rf_core *c, struct lock_request *r, uint32_t node,
-			     const void *record)
+void rf_lock_queue_on_record(struct rf_core *c, const struct lock_request *r,
+			     struct lock_view *view, const void *record)
 {
-	struct lock_view *view = &r->view[node];
 	struct rf_lock_trailer t;
 
 	view->has_trailer = rf_lock_trailer_decode(record, &t);

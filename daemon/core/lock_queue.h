@@ -6,6 +6,7 @@
 #include "core.h"
 
 struct lock_request;
+struct lock_view;
 
 struct lock_queue {
 	uint64_t clock_offset_ms; /* Difference between the ticket clock and the boot clock. */
@@ -21,9 +22,9 @@ struct lock_turn {
 	uint64_t earlier_tickets, progress_ns;
 };
 
-/* Note the place that `node` has for the requested lock in its newest record. */
-void rf_lock_queue_on_record(struct rf_core *c, struct lock_request *r, uint32_t node,
-			     const void *record);
+/* Store in `view` the place that a node's newest record has for the requested lock. */
+void rf_lock_queue_on_record(struct rf_core *c, const struct lock_request *r,
+			     struct lock_view *view, const void *record);
 /* Return true if any host holds or requests the lock. */
 bool rf_lock_queue_is_lock_used(const struct rf_core *c, const struct lock_request *r);
 /* Return true if no earlier waiter is known whose record is unchanged. */

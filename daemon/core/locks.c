@@ -273,7 +273,7 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		view->held = entry.held;
 		view->wanted = entry.wanted;
 		view->has_changed = false;
-		rf_lock_queue_on_record(c, r, j, record);
+		rf_lock_queue_on_record(c, r, view, record);
 	}
 	rf_each_other (c, j)
 		is_contended |= r->view[j].place.mode != RF_MODE_NONE;
