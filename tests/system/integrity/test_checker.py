@@ -8,6 +8,7 @@ from collections import Counter
 from checker import Event, Result, check, parse
 from faults import OPENING, Faults, plan_bursts
 from fences import BRIEF, FENCES, covered_faults
+from pool_checker import check_chains
 from verdict import count_faults, explain, find_gaps
 
 
@@ -107,6 +108,28 @@ class VerdictTest(unittest.TestCase):
         self.assertEqual(text.count("\n  > "), 3)
         self.assertIn("kill-host", text)
         self.assertNotIn("recovered", text)
+
+
+class PoolCheckerTest(unittest.TestCase):
+    FIRST = "history write 1.1.1 0 empty direct\nhistory ack 1.1.1\n"
+    SECOND = "history write 2.1.1 0 1.1.1 dirty\nhistory ack 2.1.1\n"
+    RIVAL = "history write 1.1.2 0 1.1.1 fsync\n"
+
+    def test_chain_of_two_hosts(self) -> None:
+        self.assertEqual(check_chains(self.FIRST + self.SECOND, {0: "2.1.1", 1: "empty"}),
+                         ([], Counter(direct=1, dirty=1), 1))
+
+    def test_unacknowledged_write_may_land_or_not(self) -> None:
+        for version in "1.1.1", "1.1.2":
+            self.assertEqual(check_chains(self.FIRST + self.RIVAL, {0: version}).failures, [])
+
+    def test_branch_loses_an_update(self) -> None:
+        failure, = check_chains(self.FIRST + self.SECOND + self.RIVAL, {0: "1.1.2"}).failures
+        self.assertIn("2.1.1 (dirty) replaced 1.1.1, but the medium continues with 1.1.2 (fsync)", failure)
+
+    def test_old_corrupt_and_misplaced_versions(self) -> None:
+        for medium in {0: "1.1.1"}, {0: "empty"}, {0: "corrupt"}, {1: "2.1.1"}:
+            self.assertEqual(len(check_chains(self.FIRST + self.SECOND, medium).failures), 1)
 
 
 class ScheduleTest(unittest.TestCase):
