@@ -52,14 +52,15 @@ static void leak_child(struct machine *m)
 	}
 }
 
-/* Makes the arbiter of a pool treat the exclusive locks of its programs as shared. */
-static void weaken_locks(struct machine *m)
+/* Makes the arbiter of a pool forget the owners of its locks, so that it releases them. */
+static void forget_owners(struct machine *m)
 {
-	struct rf_lock_owners *t = m->daemon->area_state[0]->locks->arbiter.owners;
+	struct rf_arbiter *a = &m->daemon->area_state[0]->locks->arbiter;
+	struct rf_lock_owners *t = a->owners;
 
 	for (struct rf_lock_owner *o = t->owner; o < t->owner + t->end; o++)
-		if (o->mode == RF_MODE_EXCLUSIVE)
-			o->mode = RF_MODE_SHARED;
+		o->mode = RF_MODE_NONE;
+	memset(a->may_have_surplus, true, sizeof(a->may_have_surplus));
 }
 
 /* Makes the daemon end its host lease, because a fencer reports a lost key that still exists.
@@ -85,7 +86,7 @@ static const struct plant {
 	{"descriptors", 300, leak_descriptor},
 	{"children", 1800, leak_child},
 	{"log", 10, NULL},
-	{"weaken", 1, weaken_locks},
+	{"forget", 1, forget_owners},
 	{"lost-key", 35, report_lost_key},
 };
 
