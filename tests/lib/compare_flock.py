@@ -148,7 +148,8 @@ def group_signal(locker: Locker) -> object:
 
 def terminal(locker: Locker) -> object:
     shell, prefix = Terminal(), " ".join(locker.line("-F", "LOCK"))
-    shell.type(f"{prefix} sh -c 'echo ready; head -n 1 /dev/tty; echo status $?' | cat\n", "ready")
+    # The command must not fork. A shell cannot stop while the child of its vfork() is stopped.
+    shell.type(f"{prefix} sh -c 'echo ready; read line </dev/tty; echo $line $?' | cat\n", "ready")
     seen = ["Stopped" in shell.type("\x1a", "PROMPT"), locker.is_free(), shell.type("fg >/dev/null\ntyped\n", "PROMPT")]
     shell.type(f"{prefix} {sys.executable} reporter.py\n", "ready")
     seen.append(shell.type("\x03", "PROMPT"))
