@@ -62,9 +62,9 @@ static struct rf_fence_reply serve_request(struct pool_fencer *f, uint32_t verb)
 	return r;
 }
 
-static void stop_programs(void *who, uint64_t epoch)
+static void stop_programs(void *owner, uint64_t epoch)
 {
-	struct host *h = who;
+	struct host *h = owner;
 
 	if (h->user_epoch == epoch)
 		h->user_epoch = 0;
@@ -133,9 +133,9 @@ static void step_foreign_lease(struct pool_fencer *f)
 		f->epoch = 0;
 }
 
-static void run_pool_fencer(void *who)
+static void run_pool_fencer(void *owner)
 {
-	struct pool_fencer *f = who;
+	struct pool_fencer *f = owner;
 	const struct {
 		const char *key;
 		unsigned value;
@@ -226,18 +226,18 @@ void pool_before_register(struct host *h)
 	fiber_sleep(0);
 }
 
-static void power_on(void *who, uint64_t arg)
+static void power_on(void *owner, uint64_t arg)
 {
-	struct host *h = who;
+	struct host *h = owner;
 
 	(void)arg;
 	leases[h->number].is_off = h->is_read_only = false;
 	fencer_starts(h);
 }
 
-static void power_off(void *who, uint64_t arg)
+static void power_off(void *owner, uint64_t arg)
 {
-	struct host *h = who;
+	struct host *h = owner;
 	struct lease *l = &leases[h->number];
 
 	(void)arg;
