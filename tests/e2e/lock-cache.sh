@@ -18,7 +18,7 @@ lab_disk parted 8
 parted=()
 for node in 1 2; do
 	lab_attach_loop "$LAB_DISKS/parted" --partscan
-	addpart "$LAB_LOOP" 1 2048 8192 || lab_skip "cannot add a partition"
+	addpart "$LAB_LOOP" 1 2048 8192 || lab_fail "addpart failed to add a partition to $LAB_LOOP"
 	parted[node]=${LAB_LOOP}p1
 	must 5 "the partition has a device node" test -b "${parted[node]}"
 	LAB_DATA="${lun[node]}, $LAB_LOOP" lab_conf $node >"$LAB/node$node.conf"
