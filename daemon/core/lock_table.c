@@ -292,17 +292,29 @@ static uint32_t append_trailer(struct rf_core *c, uint32_t bucket)
 	return rf_lock_trailer_encode(get_lock_record(c, bucket), &t);
 }
 
+static bool is_write_due(const struct rf_core *c, uint32_t bucket, uint32_t disk)
+{
+	const struct lock_bucket *b = &c->lock_table.bucket[bucket];
+
+	return b->durable[disk] != b->version && get_lock_record(c, bucket);
+}
+
 /* Write the changed records to one disk. Returns true if the disk has all of them. */
 static bool push_to_disk(struct rf_core *c, uint32_t disk)
 {
 	bool is_complete = true;
 
 	for (uint32_t i = 0; i < c->super.lock_buckets; i++) {
-		const struct lock_bucket *b = &c->lock_table.bucket[i];
+		const uint32_t partner = rf_lock_partner(&c->super, i);
+		struct lock_bucket *b = &c->lock_table.bucket[i];
 		struct disk_request io = {
 			.purpose = OP_LOCK_WRITE, .volume = RF_NO_VOLUME, .index = i};
 
-		if (b->durable[disk] == b->version || !get_lock_record(c, i))
+		if (!is_write_due(c, i, disk))
+			continue;
+		is_complete = false;
+		if (partner > i && b->written_last & DISK_BIT(disk) &&
+		    is_write_due(c, partner, disk))
 			continue;
 		if (c->now < c->lock_table.retry_ns[disk] ||
 		    c->io.lock_writes[disk] >= RF_CORE_LOCK_IO_MAX)
@@ -310,8 +322,10 @@ static bool push_to_disk(struct rf_core *c, uint32_t disk)
 		io.tag = b->version;
 		io.data = get_lock_record(c, i);
 		io.data_len = append_trailer(c, i);
-		rf_op_start(c, disk, &io);
-		is_complete = false;
+		if (!rf_op_start(c, disk, &io))
+			continue;
+		c->lock_table.bucket[partner].written_last &= (uint8_t)~DISK_BIT(disk);
+		b->written_last |= DISK_BIT(disk);
 	}
 	return is_complete;
 }

@@ -15,6 +15,7 @@ struct lock_bucket {
 	/* Sequence number of the last acquisition, which the witness names; 0 = none. */
 	uint64_t witness_seq;
 	uint64_t notice_version; /* The version to announce when it is durable; 0 = none. */
+	uint8_t written_last; /* Bitmap of the disks on which the partner has the next turn. */
 };
 
 struct lock_table {

@@ -10,7 +10,7 @@
  * - A daemon crashes at any point. Its program keeps the lock, and its writes stay in flight.
  *   The next daemon resumes at any later time.
  * - One completed write of a lock record or a witness is applied a second time. This violates
- *   assumption A7. The rules do not cover a repetition of both writes.
+ *   assumption A7. Rule LOCK_PAIR keeps one path failure from repeating both writes.
  * - A host ends its lease and rejoins.
  *
  * Claiming an epoch is one step, because claim.pml shows that each epoch has one owner. The

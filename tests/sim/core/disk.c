@@ -348,7 +348,7 @@ static void apply_write(struct sim *w, struct disk_op *op)
 	memcpy(cell, op->data, op->data_len);
 	if (op->torn)
 		garble_record(cell, 256, 0xa5);
-	pool_note_write(w, &w->host[op->host], op->disk, cell);
+	pool_note_write(w, &w->host[op->host], op->disk, cell, op->submit);
 	if (w->disk[op->disk].bad[op->write_stride] != 3)
 		w->disk[op->disk].bad[op->write_stride] = 0;
 }

@@ -177,6 +177,7 @@
 	x(LEAVE_UNLOCKS) \
 	x(LOCK_UNUSED) \
 	x(LOCK_WITNESS) \
+	x(LOCK_PAIR) \
 	x(LOCK_SCRUB) \
 	x(LOCK_QUEUE) \
 	x(LOCK_PARK) \

@@ -23,6 +23,7 @@ struct lock_use {
 /* A write of a lock record that has reached a disk. */
 struct old_write {
 	uint32_t disk, bucket;
+	uint64_t submitted_at, landed_at;
 	uint8_t data[CELL_BYTES];
 };
 
@@ -101,10 +102,12 @@ void pool_write_arrives(struct sim *w, const struct sim_event *e);
 
 /* pool_repeat.c */
 /* Remembers the content of a disk cell that a host has just written, if it is a lock record. */
-void pool_note_write(struct sim *w, struct host *h, uint32_t disk, const uint8_t *cell);
+void pool_note_write(struct sim *w, struct host *h, uint32_t disk, const uint8_t *cell,
+		     uint64_t submitted_at);
 /*
- * Applies the write that preceded the host's last `age` lock writes again. Returns false and
- * does nothing if there is no such write, or if the record has no intact witness.
+ * Applies the write that preceded the host's last `age` lock writes again, together with the
+ * writes that were in flight on that disk when it landed. Returns false and does nothing if
+ * there is no such write, or if an earlier fault has left one of the records without a witness.
  */
 bool pool_repeat_write(struct sim *w, struct host *h, uint32_t age);
 
