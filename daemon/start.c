@@ -371,17 +371,19 @@ static int start_helpers(struct daemon *d, const char *config_path)
 {
 	int code = start_hooks(d);
 
-	if (!code && (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
-		      rf_host_monitor_start(d) != 0 || rf_path_monitor_start(d) != 0 ||
-		      rf_reports_create(d) != 0 || rf_reload_start(d, config_path) != 0 ||
-		      rf_peer_names_start(d) != 0 || rf_network_probe_start(d) != 0 ||
-		      rf_exit_message_create(&d->exit_messages) != 0))
+	if (!code && rf_exit_message_create(&d->exit_messages) != 0)
+		code = rf_log_fatal(RF_EXIT_AGAIN, NO_MEMORY_TEXT);
+	/* The checkpoint can shorten a list of LUNs, which the other helpers then inherit. */
+	if (!code)
+		code = rf_restart_begin(d);
+	if (!code && !d->leaving &&
+	    (rf_reopen_start(d) != 0 || rf_volume_wait_start(d) != 0 ||
+	     rf_host_monitor_start(d) != 0 || rf_path_monitor_start(d) != 0 ||
+	     rf_reports_create(d) != 0 || rf_reload_start(d, config_path) != 0 ||
+	     rf_peer_names_start(d) != 0 || rf_network_probe_start(d) != 0))
 		code = rf_log_fatal(RF_EXIT_AGAIN,
 				    "Failed to fork the daemon's helper processes. Check the "
 				    "memory and process limits of the service.");
-
-	if (!code)
-		code = rf_restart_begin(d);
 	if (!code && !d->leaving)
 		rf_migrate_switch_areas(d, config_path);
 	return code || d->leaving ? code : rf_fencers_start(d, &rf_events_fencer_ops);

@@ -18,12 +18,15 @@
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
+#include "daemon/restart/checkpoint.h"
 #include "daemon/storage/scrub.h"
 #include "added_devices.h"
 #include "devices.h"
 #include "peer_names.h"
 #include "reload.h"
 #include "ringfence/error.h"
+
+#define DEFERRED_POLL_NS 200000000ull
 
 enum reload_packet_kind { RELOAD_WARNING = 1, RELOAD_CHANGE, RELOAD_FENCER, RELOAD_END };
 
@@ -499,9 +502,29 @@ int rf_reload_start(struct daemon *d, const char *path)
 	return rf_helper_client_start(&r->client, "ringfence-conf", serve_reload_requests, d);
 }
 
+/* Adds the LUNs that a resumed pool has left out, as soon as the daemon can switch the lists.
+ */
+static void on_deferred_luns_timer(struct rf_timer *t, uint64_t now_ns)
+{
+	struct daemon *d = t->owner;
+	bool is_ready = !rf_restart_blocker(d);
+
+	for (uint32_t a = 0; a < d->areas; a++)
+		is_ready &= !d->area_state[a]->resuming;
+	if (is_ready)
+		rf_reload_on_signal(d);
+	else
+		rf_loop_set_timer(d->loop, t, now_ns + DEFERRED_POLL_NS);
+}
+
 void rf_reload_attach(struct daemon *d)
 {
+	static struct rf_timer timer = {.fire = on_deferred_luns_timer};
+
 	rf_helper_client_attach(&d->reload->client, d->loop);
+	timer.owner = d;
+	if (d->restart && d->restart->has_deferred_luns)
+		rf_loop_set_timer(d->loop, &timer, rf_loop_clock_ns() + DEFERRED_POLL_NS);
 }
 
 /*

@@ -19,7 +19,6 @@
 #include "daemon/locks/locks.h"
 #include "daemon/node/fencer_args.h"
 #include "checkpoint.h"
-#include "ringfence/claim.h"
 
 /*
  * Returns true for a fencer argument that depends on the quorum area. A restarted daemon
@@ -50,18 +49,6 @@ void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,
 	crypto_generichash_final(&state, v->fence_digest, sizeof(v->fence_digest));
 }
 
-struct rf_saved_luns rf_checkpoint_identify_luns(const struct area_state *p, uint32_t count)
-{
-	const struct rf_config *c = &p->daemon->config;
-	const struct rf_config_volume *v = rf_config_find_pool(c, p->index);
-	dev_t device[RF_DEVICES_MAX];
-	uint32_t n = 0;
-
-	for (; n < count && n < v->devices; n++)
-		device[n] = rf_block_device_number(rf_config_device(c, v, n));
-	return (struct rf_saved_luns){n, rf_crc32c(device, n * sizeof(*device))};
-}
-
 struct rf_saved_luns *rf_checkpoint_luns(const struct rf_daemon_checkpoint *k, size_t bytes,
 					 uint32_t area)
 {
@@ -82,6 +69,26 @@ static size_t core_checkpoint_offset(const struct daemon *d, uint32_t area)
 		at += 2 * rf_core_checkpoint_bytes(d->area_state[a]->area.super.volumes) +
 		      rf_locks_saved_bytes(&d->area_state[a]->area.super);
 	return at;
+}
+
+static size_t get_checkpoint_bytes(const struct daemon *d)
+{
+	return core_checkpoint_offset(d, d->areas) + d->areas * sizeof(struct rf_saved_luns);
+}
+
+void rf_checkpoint_store_luns(const struct rf_restart *r, const struct area_state *p)
+{
+	const struct daemon *d = p->daemon;
+	const struct rf_config_volume *v = rf_config_find_pool(&d->config, p->index);
+	struct rf_saved_luns *luns =
+		rf_checkpoint_luns(r->checkpoint, get_checkpoint_bytes(d), p->index);
+
+	luns->count = v->devices;
+	for (uint32_t i = 0; i < v->devices; i++)
+		luns->device[i] = rf_block_device_number(rf_config_device(&d->config, v, i));
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		if (d->volume_state[i].area_state == p)
+			rf_checkpoint_digest_fence(d, i, &r->checkpoint->volume[i]);
 }
 
 static void init_checkpoint(struct rf_daemon_checkpoint *k, const struct daemon *d)
@@ -127,8 +134,7 @@ struct rf_restart *rf_checkpoint_create(const struct daemon *d)
 	const int protection = PROT_READ | PROT_WRITE;
 	struct rf_restart *r =
 		mmap(NULL, sizeof(*r), protection, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	size_t bytes =
-		core_checkpoint_offset(d, d->areas) + d->areas * sizeof(struct rf_saved_luns);
+	size_t bytes = get_checkpoint_bytes(d);
 
 	if (r == MAP_FAILED)
 		return NULL;
@@ -146,8 +152,7 @@ struct rf_restart *rf_checkpoint_create(const struct daemon *d)
 	init_checkpoint(r->checkpoint, d);
 	for (uint32_t a = 0; a < d->areas; a++)
 		if (d->area_state[a]->is_kept)
-			*rf_checkpoint_luns(r->checkpoint, bytes, a) =
-				rf_checkpoint_identify_luns(d->area_state[a], RF_DEVICES_MAX);
+			rf_checkpoint_store_luns(r, d->area_state[a]);
 	for (uint32_t a = 0; a < d->areas; a++)
 		for (uint32_t i = 0; i < d->area_state[a]->area.super.disk_count; i++)
 			r->disk[a][i] = (struct rf_restart_disk){

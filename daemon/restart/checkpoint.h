@@ -51,7 +51,8 @@ struct rf_saved_volume {
  * for each area forms the end of a checkpoint that has such an area.
  */
 struct rf_saved_luns {
-	uint32_t count, checksum;
+	uint32_t count;
+	uint64_t device[RF_DEVICES_MAX]; /* The device numbers; 0 = the LUN was missing. */
 };
 
 struct rf_daemon_checkpoint {
@@ -203,6 +204,8 @@ struct rf_restart {
 	 */
 	struct rf_helper old_holder;
 	pid_t holder_pid;
+	/* True if the configuration file lists LUNs of a pool that a reload must still add. */
+	bool has_deferred_luns;
 };
 
 /*
@@ -235,8 +238,8 @@ struct rf_checkpoint_volume *rf_checkpoint_leadership(const struct rf_daemon_che
 void rf_checkpoint_for_each_fd(struct rf_daemon_checkpoint *k,
 			       const struct rf_handoff_set *taken,
 			       void (*callback)(int32_t *fd, void *arg), void *arg);
-/* Identifies the first `count` LUNs of a pool, or all LUNs if it has fewer. */
-struct rf_saved_luns rf_checkpoint_identify_luns(const struct area_state *p, uint32_t count);
+/* Stores the configured LUNs of the pool `p`, and the digests of its leases' fence settings. */
+void rf_checkpoint_store_luns(const struct rf_restart *r, const struct area_state *p);
 struct rf_saved_luns *rf_checkpoint_luns(const struct rf_daemon_checkpoint *k, size_t bytes,
 					 uint32_t area);
 void rf_checkpoint_digest_fence(const struct daemon *d, uint32_t volume,

@@ -15,6 +15,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/pidfd.h"
 #include "daemon/lib/format/timing.h"
@@ -48,7 +49,7 @@ struct restore_context {
 	bool broken;
 	bool is_from_file; /* The checkpoint is from the state file, and has no descriptors. */
 	bool is_restored;
-	/* A kept pool whose configuration lacks one of its saved LUNs, or NULL. */
+	/* A kept pool whose configuration has none of its saved LUNs, or NULL. */
 	const struct rf_config_volume *changed_pool;
 };
 
@@ -166,23 +167,44 @@ static bool has_same_fence(const struct rf_saved_volume *a, const struct rf_save
 	return !memcmp(a->fence_digest, b->fence_digest, sizeof(a->fence_digest));
 }
 
+static bool is_saved_lun(const struct rf_saved_luns *saved, const char *path)
+{
+	const dev_t device = rf_block_device_number(path);
+
+	for (uint32_t i = 0; device && i < saved->count && i < RF_DEVICES_MAX; i++)
+		if (saved->device[i] == device)
+			return true;
+	return false;
+}
+
 /*
- * Returns true if a new fencer of the pool `p` could end the host's write access to every LUN
- * of a saved area. Otherwise this daemon could free locks under which the host still writes.
+ * Limits the running configuration of the pool `p` to the LUNs on which this host has its key.
+ * A reload adds the others after the resume (rule ADD_DEVICES). Returns false if no LUN
+ * remains, because this daemon could then free locks under which the host still writes.
  */
-static bool covers_saved_luns(const struct restore_context *a, uint32_t old_index,
-			      const struct area_state *p)
+static bool keep_saved_luns(const struct restore_context *a, uint32_t old_index,
+			    const struct area_state *p)
 {
 	const struct rf_saved_luns *saved = rf_checkpoint_luns(a->old, a->old_bytes, old_index);
-	const struct rf_saved_luns now = rf_checkpoint_identify_luns(p, saved->count);
-	const uint32_t lease = p->config_index[rf_host_lease_of(p->daemon->config.node)];
+	struct daemon *d = p->daemon;
+	const uint32_t lease = p->config_index[rf_host_lease_of(d->config.node)];
+	struct rf_config_volume *v = &d->config.volume[lease];
+	uint32_t kept = 0;
 
 	for (uint32_t i = 0; i < a->old->volumes; i++)
 		if (a->old->volume[i].area == old_index &&
-		    has_same_fence(&a->old->volume[i],
-				   &p->daemon->restart->checkpoint->volume[lease]))
+		    has_same_fence(&a->old->volume[i], &d->restart->checkpoint->volume[lease]))
 			return true;
-	return now.count == saved->count && now.checksum == saved->checksum;
+	for (uint32_t i = 0; i < v->devices; i++)
+		if (is_saved_lun(saved, rf_config_device(&d->config, v, i)))
+			memmove((char *)rf_config_device(&d->config, v, kept++),
+				rf_config_device(&d->config, v, i), RF_CONFIG_PATH_BYTES);
+	if (!kept)
+		return false;
+	d->restart->has_deferred_luns |= kept < v->devices;
+	v->devices = kept;
+	rf_checkpoint_store_luns(d->restart, p);
+	return true;
 }
 
 /* Returns true if this daemon may continue a saved area in its area `p`. */
@@ -200,7 +222,7 @@ static bool may_take_area(struct restore_context *a, uint32_t old_index,
 		    RF_RECORD_OK ||
 	    !rf_uuid_equal(slot.boot_id, p->daemon->boot_id))
 		return false;
-	if (covers_saved_luns(a, old_index, p))
+	if (keep_saved_luns(a, old_index, p))
 		return true;
 	a->changed_pool = rf_config_find_pool(&p->daemon->config, p->index);
 	return false;
@@ -469,7 +491,8 @@ static int restore_from_file(struct daemon *d)
 	if (!a.changed_pool)
 		return RF_EXIT_YES;
 	rf_log(RF_LOG_ERR,
-	       "pool %s: Cannot start, because the list of LUNs has changed and this host may "
+	       "pool %s: Cannot start, because the list of LUNs has changed completely and "
+	       "this host may "
 	       "still write to the previous LUNs. Restore the list, start and stop ringfenced, "
 	       "and then change the list. If those LUNs no longer exist, delete %s.",
 	       a.changed_pool->name, rf_restart_path(d, "state"));

@@ -73,8 +73,20 @@ must 10 "the lock of the dead holder is released" client_answers b "holders temp
 client_expect a "holders persistent $LOCAL" "1:$EXCLUSIVE:orphan ok"
 expect_lock_kept
 
-say "The daemon crashes twice, which releases the volume."
+say "A restart adds a LUN in front of the first, and another restart removes it."
 await_volume
+sed -i "s|^device = .*|device = $LAB/other, $LAB/alias|" "$LAB/node1.conf"
+kill_with_holder
+lab_node 1
+must 20 "node 1 registers on the added LUN" test -e "$LAB/other.key1"
+must 20 "node 1 declares both LUNs" lab_has_logged 2 '(2 there, 1 here)'
+expect_lock_kept
+await_volume
+sed -i "s|^device = .*|device = $LAB/alias|" "$LAB/node1.conf"
+restart_daemon USR2 1
+expect_lock_kept
+
+say "The daemon crashes twice, which releases the volume."
 restart_daemon KILL 1
 restart_daemon KILL 1
 restart_await_log 1 ' restart-failed '
@@ -105,7 +117,7 @@ kill_with_holder
 sed -i "s|^device = $LAB/alias|device = $LAB/other|" "$LAB/node1.conf"
 lab_node 1
 expect_exit 78 wait "${LAB_DAEMON[1]}"
-expect "another LUN is refused" lab_has_logged 1 'the list of LUNs has changed'
+expect "another LUN is refused" lab_has_logged 1 'the list of LUNs has changed completely'
 sed -i "s|^device = $LAB/other|device = $LAB_DATA|" "$LAB/node1.conf"
 client_expect b "set kept $EXCLUSIVE"
 lab_node 1
