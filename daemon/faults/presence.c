@@ -151,11 +151,9 @@ static void warn_if_unanswered(const struct area_state *p, uint32_t node)
 	if (++unanswered == UNANSWERED_LIMIT)
 		rf_log(RF_LOG_WARNING,
 		       "area-unknown node=%u msg=\"A host with this cluster key uses "
-		       "another quorum area, and does not report its volumes. It "
-		       "probably "
-		       "runs an older release. If it serves a volume or pool of this "
-		       "host, "
-		       "both hosts can write. Compare the UUIDs of the areas with "
+		       "another quorum area, and does not report its volumes. It probably runs "
+		       "an older release. If it serves a volume or pool of this host, both "
+		       "hosts can write. Compare the UUIDs of the areas with "
 		       "`ringfence probe` on all hosts.\"",
 		       node);
 }

@@ -11,7 +11,11 @@
 struct rf_writeback {
 	struct rf_helper_client helper;
 	struct rf_timer retry; /* Fires after the helper has failed to start. */
-	char reply;
+	struct rf_writeback_reply {
+		int32_t error;   /* The errno value of a failure; 0 = all devices are written
+				    back. */
+		uint32_t device; /* The index of the device that has failed. */
+	} reply;
 	/* The progress for each closed session, by the index of its control connection. */
 	enum {
 		RF_WRITEBACK_NONE,

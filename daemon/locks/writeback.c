@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "daemon/lib/cache/lun_cache.h"
+#include "daemon/lib/log/log.h"
+#include "ringfence/error.h"
 #include "service.h"
 
 #define RETRY_NS 100000000ull
@@ -19,21 +21,37 @@ static void write_back_pool(void *locks, int socket)
 	const struct rf_locks *l = locks;
 	const struct rf_config *c = &l->area->daemon->config;
 	const struct rf_config_volume *v = &c->volume[l->lease];
+	struct rf_writeback_reply r = {0};
 
-	for (uint32_t i = 0; i < v->devices; i++)
-		while (rf_lun_cache_flush(rf_config_device(c, v, i), RF_LUN_CACHE_WRITE_BACK))
+	for (bool has_reported = false; r.device < v->devices; r.device += !r.error) {
+		r.error = -rf_lun_cache_flush(rf_config_device(c, v, r.device),
+					      RF_LUN_CACHE_WRITE_BACK);
+		if (r.error && !has_reported)
+			rf_packet_send(socket, &r, sizeof(r), NULL, 0);
+		has_reported = r.error != 0;
+		if (r.error)
 			usleep(RETRY_NS / 1000);
-	rf_packet_send(socket, "", 1, NULL, 0);
+	}
+	rf_packet_send(socket, &r, sizeof(r), NULL, 0);
 }
 
-static void on_writeback_done(void *locks, const struct rf_helper_request *request,
-			      int fd[RF_HELPER_FDS])
+static void on_writeback_reply(void *locks, const struct rf_helper_request *request,
+			       int fd[RF_HELPER_FDS])
 {
 	struct rf_locks *l = locks;
+	const struct rf_writeback_reply *r = &l->writeback.reply;
+	const struct rf_config *c = &l->area->daemon->config;
+	const struct rf_config_volume *v = &c->volume[l->lease];
 
 	(void)request;
 	(void)fd;
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+	if (r->error)
+		rf_log(RF_LOG_ERR,
+		       "pool %s: Failed to write back the page cache of %s: %s. The locks of "
+		       "killed programs stay held until that succeeds. Check the device and "
+		       "its paths.",
+		       v->name, rf_config_device(c, v, r->device), rf_error_text(r->error));
+	for (uint32_t i = 0; !r->error && i < RF_CONTROL_CLIENTS_MAX; i++)
 		if (l->writeback.state[i] == RF_WRITEBACK_RUNNING)
 			l->arbiter.owners->session[i].is_buffered = false;
 }
@@ -52,14 +70,16 @@ static void on_writeback_retry(struct rf_timer *timer, uint64_t now_ns)
 
 static void start_writeback(struct rf_locks *l)
 {
-	static const struct rf_helper_ops ops = {.on_reply = on_writeback_done,
+	static const struct rf_helper_ops ops = {.on_reply = on_writeback_reply,
 						 .on_exit = on_writeback_exit};
 	struct rf_writeback *w = &l->writeback;
 	struct rf_loop *loop = l->area->daemon->loop;
 
 	if (!w->helper.ops) {
-		w->helper = (struct rf_helper_client){
-			.ops = &ops, .ctx = l, .reply = &w->reply, .reply_bytes = 1};
+		w->helper = (struct rf_helper_client){.ops = &ops,
+						      .ctx = l,
+						      .reply = &w->reply,
+						      .reply_bytes = sizeof(w->reply)};
 		w->retry = (struct rf_timer){.fire = on_writeback_retry, .owner = l};
 		rf_helper_client_attach(&w->helper, loop);
 	}
