@@ -52,7 +52,7 @@ LONG_SUITES := check-change check-upgrade check-fault-reporting demo-db demo-san
 	check-services-zfs check-vm check-san check-multi-lun check-stale-writes check-nvme check-oldest-kernel \
 	demo-pool check-pool-packages check-integrity-pool check-arrays \
 	check-vm-debug check-debian-stable torture torture-e2e torture-operations soak \
-	check-mutants check-cross-arch coverage check-model-change check-model-full
+	check-mutants check-mutants-e2e check-cross-arch coverage check-model-change check-model-full
 
 # Each of these targets runs a part of another suite.
 PARTIAL_SUITES := check-san-quick check-vm-secure-boot

@@ -11,6 +11,7 @@
 
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/sys/file_lock.h"
+#include "ringfence/rule.h"
 #include "service.h"
 
 /* The kernel reports no release of a file lock, so the daemon polls at this interval. */
@@ -70,7 +71,7 @@ void rf_sessions_restore(struct rf_locks *l)
 static bool has_program(const struct rf_locks *l, const struct rf_lock_session *s)
 {
 	if (s->has_byte)
-		return is_byte_locked(l, s->id);
+		return RF_RULE(RESUME_SESSIONS, is_byte_locked(l, s->id));
 	return s->was_cut && rf_locks_get_epoch(l) &&
 	       (!s->pid || kill((pid_t)s->pid, 0) == 0 || errno != ESRCH);
 }

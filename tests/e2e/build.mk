@@ -160,3 +160,13 @@ torture-e2e: all
 
 torture-operations: all
 	@tests/e2e/random-operations $$(($(MINUTES) * 60)) $(SEED)
+
+# These files implement the rules of tests/e2e/mutants.h. E2E_MUTANT names the rule to disable.
+E2E_MUTANT_SOURCES := daemon/locks/sessions.c tools/libringfence/isolation.c tools/libringfence/pool.c
+ifdef E2E_MUTANT
+$(call rf_objects,$(E2E_MUTANT_SOURCES)): RF_CPPFLAGS += -DRF_MUTANT=RF_MUTANT_$(E2E_MUTANT)+0 -Itests/e2e
+endif
+
+.PHONY: check-mutants-e2e
+check-mutants-e2e: all tests
+	$(rf_with_make) tests/e2e/check-mutants $(E2E_MUTANT_SOURCES)

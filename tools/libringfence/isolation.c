@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "internal.h"
+#include "ringfence/rule.h"
 
 #define MS_NS 1000000ull
 #define DEFAULT_LEASES 3
@@ -101,15 +102,14 @@ static const char *check_isolation(struct ringfence *r)
 		return NULL;
 	return rc ? "The daemon does not answer, so the host may have been evicted"
 		  : "The host reaches neither the quorum disks nor another host, so it may "
-		    "have "
-		    "been evicted";
+		    "have been evicted";
 }
 
 void rfl_isolation_set_timeout(struct ringfence *r, int timeout_ms)
 {
 	if (r->lost)
 		return;
-	r->isolation.check = timeout_ms >= 0 ? check_isolation : NULL;
+	r->isolation.check = RF_RULE(LOCK_ISOLATION, timeout_ms >= 0) ? check_isolation : NULL;
 	r->isolation.timeout_ns = (uint64_t)MAX(timeout_ms, 0) * MS_NS;
 	r->longest_lease_ns = r->longest_lease_ns ?: ASSUMED_LEASE_NS;
 	update_contact(r, true);

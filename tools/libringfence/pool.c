@@ -9,6 +9,7 @@
 
 #include "pool.h"
 #include "ringfence/error.h"
+#include "ringfence/rule.h"
 
 /* These bound the interval between the attempts of a request that the daemon does not queue. */
 #define RETRY_MIN_MS 8
@@ -187,7 +188,8 @@ static int call_until_free(struct ringfence_pool *s, struct rfl_pool_call *c, bo
 static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfence_mode mode,
 			 unsigned flags, int timeout_ms, struct ringfence_failure *failure)
 {
-	const bool is_buffered = flags & RINGFENCE_LOCK_BUFFERED && s->has_devices;
+	const bool is_buffered =
+		RF_RULE(LOCK_WRITEBACK, flags & RINGFENCE_LOCK_BUFFERED && s->has_devices);
 	struct rfl_pool_call c = {
 		.socket = s->lease->path,
 		.request = {.verb = RF_CTL_LOCK,
