@@ -169,7 +169,10 @@ void rf_sd_status_attach(struct daemon *d)
 	d->sd_watchdog_ns = rf_sd_notify_watchdog_ns();
 	if (rf_sd_notify_is_enabled())
 		rf_loop_set_timer(d->loop, &status_timer, rf_loop_clock_ns());
+	/*
+	 * The first keep-alive is due at once, because systemd's timer continues across
+	 * execve(2).
+	 */
 	if (d->sd_watchdog_ns)
-		rf_loop_set_timer(d->loop, &watchdog_timer,
-				  rf_loop_clock_ns() + d->sd_watchdog_ns);
+		rf_loop_set_timer(d->loop, &watchdog_timer, rf_loop_clock_ns());
 }

@@ -44,6 +44,11 @@ lab_stop_node 1
 must 3 "STOPPING" heard_since "$from" '^STOPPING=1$'
 must 3 "time to leave" heard_since "$from" '^EXTEND_TIMEOUT_USEC=[0-9]+$'
 expect "leaving in words" heard_since "$from" '^STATUS=shutting down'
+
+# systemd's timer continues when the daemon executes itself, so the first keep-alive is due at once.
+from=$(heard_lines)
+WATCHDOG_USEC=3600000000 lab_nodes 1
+must 8 "the first keep-alive" heard_since "$from" '^WATCHDOG=1$'
 unset NOTIFY_SOCKET WATCHDOG_USEC
 
 # The hook, with a systemctl that notes what it is told.
