@@ -22,5 +22,18 @@ expect_exit 124 tool 1 lock --timeout 0.01 pool0 5 -- true
 expect_exit 124 tool 1 lock pool0 --wait 5 --timeout 0.01 true
 expect_exit 1 tool 1 lock -w 0.01 pool0 5 -- true
 expect_exit 105 tool 1 lock --wait 5 pool0 -- true
+expect_exit 1 tool 1 lock --wait 0.01 pool0 5 -- true
+expect_exit 1 tool 1 lock pool0 5 --wait 0.01 -- true
+expect_exit 9 tool 1 lock pool0 5 --timeout 0.01 --conflict-exit-code 9 -- true
+expect_exit 1 tool 1 lock pool0 5 --quiet -- true
+expect "--quiet does not silence a conflict" test ! -s "$LAB/out"
 expect_exit 0 tool 1 lock pool0 other -q -- echo -- -q
 expect_output '^-- -q$'
+
+# A command that waits also waits for a daemon that is starting.
+kill -KILL "$WORKER"
+lab_stop_node 1
+tool 1 lock pool0 late --wait -- true &
+waiter=$!
+lab_nodes 1
+expect_exit 0 wait $waiter

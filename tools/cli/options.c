@@ -305,21 +305,28 @@ static int check_color_option(void)
 
 /*
  * Replaces the next argument with -w if it is the --wait of flock(1), which takes a time. In a
- * line with "--", a separate time would be an operand, because --wait is also a flag.
+ * line with "--", --wait is also a flag, so the next word is a time only if it is one operand
+ * too many.
  */
-static void respell_flock_wait(const struct opt_set *s, int argc, char **argv)
+static void respell_flock_wait(const struct opt_set *s, unsigned operands, int argc,
+			       char **argv)
 {
 	const int next = optind ?: 1;
+	int dashes = next;
 	uint32_t ms;
 
 	if (next + 1 >= argc || !find_option(s, 'w'))
 		return;
 	if (!strncmp(argv[next], "--wait=", 7))
 		argv[next] = memcpy(argv[next] + 5, "-w", 2);
-	for (int i = next; i < argc; i++)
-		if (!strcmp(argv[i], "--"))
+	if (strcmp(argv[next], "--wait") || !parse_ms(argv[next + 1], true, &ms))
+		return;
+	for (; dashes < argc && strcmp(argv[dashes], "--"); dashes++)
+		if (dashes > next && *argv[dashes] == '-' && operands)
 			return;
-	if (!strcmp(argv[next], "--wait") && parse_ms(argv[next + 1], true, &ms))
+	if (dashes == argc ? !operands
+			   : dashes - next - 2 + operands == s->operands_before_program &&
+				     *argv[dashes - 1] != '-')
 		argv[next] = (char *)"-w";
 }
 
@@ -335,8 +342,7 @@ static int parse_up_to_program(const struct opt_set *s, int argc, char **argv)
 
 	tool.has_flock_syntax = true;
 	for (; rc < 0; end = optind) {
-		if (!operands)
-			respell_flock_wait(s, argc, argv);
+		respell_flock_wait(s, operands, argc, argv);
 		c = getopt_long(argc, argv, s->shorts, s->longs, NULL);
 		if (c == -1 || (c == 1 && operands == s->operands_before_program)) {
 			optind -= c == 1;

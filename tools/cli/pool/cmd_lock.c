@@ -16,13 +16,16 @@
 #include "tools/libringfence/pool.h"
 
 #define UNLOCK_TIMEOUT_MS 10000
+/* A daemon that is being started creates its control socket within this time. */
+#define DAEMON_START_MS 3000
+#define DAEMON_POLL_MS 100
 /* Shell scripts use the descriptors below this number for their own redirections. */
 #define INHERITED_FD_MIN 10
 
 static uint32_t timeout_ms, isolation_ms, kill_after_ms = LAUNCHER_KILL_AFTER_MS,
 					  conflict_code = RF_EXIT_NO;
 static bool is_shared, waits, never_waits, has_timeout, has_flock_timeout, has_isolation,
-	adopts, closes, never_forks, skips_flush;
+	has_conflict_code, adopts, closes, never_forks, skips_flush;
 static const char *shell_command;
 
 static const struct opt opts[] = {
@@ -45,7 +48,7 @@ static const struct opt opts[] = {
 	{"w", "TIME", "Wait at most TIME for the lock, then fail as with -n", OPT_SEC,
 	 &timeout_ms, &has_flock_timeout},
 	{"conflict-exit-code", "N", "Exit with status N if the lock is held; default 1",
-	 OPT_U32, &conflict_code, NULL},
+	 OPT_U32, &conflict_code, &has_conflict_code},
 	{OPT_ALSO("E")},
 	{"command", "COMMAND", "Run COMMAND, which is one argument, with $SHELL -c", OPT_TEXT,
 	 &shell_command, NULL},
@@ -76,7 +79,8 @@ struct held_lock {
 
 static int get_lock_exit_code(int error)
 {
-	const int timeout_code = has_flock_timeout ? (int)conflict_code : RF_EXIT_TIMED_OUT;
+	const int timeout_code =
+		has_flock_timeout || has_conflict_code ? (int)conflict_code : RF_EXIT_TIMED_OUT;
 
 	switch (-error) {
 	case EAGAIN:
@@ -113,6 +117,23 @@ static int get_remaining_ms(uint64_t until_ns)
 	return ms < INT_MAX ? (int)ms : INT_MAX;
 }
 
+/* Opens a session. A command that waits also waits for a daemon that is starting. */
+static int open_session(struct ringfence_pool **session, const char *pool, uint64_t until_ns,
+			struct ringfence_failure *failure)
+{
+	const uint64_t socket_due_ns = rfl_deadline_after(DAEMON_START_MS);
+	int rc;
+
+	if (!waits && !has_timeout)
+		return ringfence_pool_open(session, pool, tool.socket, 0, failure);
+	while ((rc = ringfence_pool_open(session, pool, tool.socket, get_remaining_ms(until_ns),
+					 failure)) &&
+	       get_remaining_ms(until_ns) &&
+	       (rc == -EBUSY || (rc == -ECONNREFUSED && get_remaining_ms(socket_due_ns))))
+		tool_sleep_ms(DAEMON_POLL_MS);
+	return rc;
+}
+
 /* Opens a session and acquires the lock. Returns 0 or -errno. */
 static int acquire_lock(struct ringfence_pool **session, const char *pool, const char *name,
 			struct ringfence_failure *failure)
@@ -126,8 +147,7 @@ static int acquire_lock(struct ringfence_pool **session, const char *pool, const
 
 	do {
 		ringfence_pool_close(*session);
-		rc = ringfence_pool_open(session, pool, tool.socket,
-					 retries ? get_remaining_ms(until_ns) : 0, failure);
+		rc = open_session(session, pool, until_ns, failure);
 		if (!rc)
 			rc = ringfence_lock(*session, name,
 					    is_shared ? RINGFENCE_SHARED : RINGFENCE_EXCLUSIVE,
@@ -217,7 +237,7 @@ static int run_lock_command(int argc, char **argv)
 	apply_flock_defaults();
 	rc = acquire_lock(&h.session, argv[0], h.name, &h.failure);
 	/* flock(1) prints nothing for a conflict, and cron mails all output. */
-	if (rc == -EAGAIN && (never_waits || has_flock_timeout) && !tool.verbose)
+	if (rc == -EAGAIN && (never_waits || has_flock_timeout || tool.quiet) && !tool.verbose)
 		rc = get_lock_exit_code(rc);
 	else if (rc)
 		rc = fail(get_lock_exit_code(rc), "%s", h.failure.text);
