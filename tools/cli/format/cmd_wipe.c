@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "tools/cli/fence/node_alive.h"
@@ -17,6 +18,8 @@
 #include "daemon/lib/format/fence_caps.h"
 #include "tools/cli/fence/mailbox.h"
 #include "tools/common/tool.h"
+
+#define EARLIER_AREAS_BYTES (16ull << 20)
 
 static const char *cluster;
 static bool force, dry_run, yes;
@@ -187,13 +190,19 @@ static int wipe_disk(struct disk *d)
 		rc = erase_range(d, 0, round_down_to_sectors(d, bytes));
 	/*
 	 * After `ringfence change`, a header at byte 0 of the device points to the area. Erase
-	 * that header too.
+	 * that header too. On a dedicated disk, also erase the earlier areas around this one,
+	 * so that `ringfence init` finds the disk empty.
 	 */
-	if (!rc && d->super.changes && d->base_bytes) {
-		struct disk header = *d;
+	if (!rc && d->super.changes) {
+		const uint64_t end = MIN(d->size_bytes,
+					 MAX(EARLIER_AREAS_BYTES, 4 * (d->base_bytes + bytes)));
+		struct disk whole = *d;
 
-		header.base_bytes = 0;
-		rc = erase_range(&header, 0, stride);
+		whole.base_bytes = 0;
+		rc = erase_range(&whole, 0,
+				 d->super.place == RF_PLACE_WHOLE
+					 ? round_down_to_sectors(d, end)
+					 : stride);
 	}
 	if (!rc && fsync(d->fd))
 		rc = fail_erase(d, d->base_bytes, -errno);
