@@ -73,12 +73,13 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 	char text[RF_CTL_TEXT_BYTES] = "";
 	int v = rf_client_find_volume(c, k, q), r;
 	uint32_t code = 0, node = q->node;
-	bool picks_target = q->verb == RF_CTL_HANDOVER && !node;
+	const bool is_check = q->verb == RF_CTL_CHECK_HANDOVER;
+	const bool picks_target = q->verb != RF_CTL_RESIGN && !node;
 
 	if (v < 0)
 		return;
 	c->ops.get_role(c->ops.ctx, (uint32_t)v, &now);
-	if (!rf_role_holds_epoch(now.role)) {
+	if (!is_check && !rf_role_holds_epoch(now.role)) {
 		rf_client_send_done(
 			k, RF_EXIT_NO,
 			"This node does not lead %s. Run the command on the leader.",
@@ -88,14 +89,14 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 	if (picks_target)
 		code = c->ops.pick_handover_target(c->ops.ctx, (uint32_t)v, &node, text);
 	else
-		code = c->ops.check_handover_target(
-			c->ops.ctx, (uint32_t)v, q->verb == RF_CTL_HANDOVER ? node : 0, text);
-	if (code) {
+		code = c->ops.check_handover_target(c->ops.ctx, (uint32_t)v,
+						    q->verb == RF_CTL_RESIGN ? 0 : node, text);
+	if (code || is_check) {
 		rf_client_send_done(k, code, "%s", text);
 		return;
 	}
-	snprintf(k->target_name, sizeof(k->target_name), "%s%.80s", picks_target ? " to " : "",
-		 picks_target ? text : "");
+	snprintf(k->target_name, sizeof(k->target_name), "%s%.*s", picks_target ? " to " : "",
+		 picks_target ? (int)strcspn(text, ",") : 0, text);
 	/*
 	 * Mark the request as pending before calling ops.admin, because that callback may
 	 * release the leadership and answer the request before it returns.
@@ -209,7 +210,7 @@ static bool is_read_only_verb(uint32_t verb)
 	return verb == RF_CTL_STATUS || verb == RF_CTL_VOLUME || verb == RF_CTL_WATCH ||
 	       verb == RF_CTL_WORK_LIST || verb == RF_CTL_METRICS || verb == RF_CTL_DAMAGE ||
 	       verb == RF_CTL_FENCES || verb == RF_CTL_KEYS || verb == RF_CTL_DEVICES ||
-	       verb == RF_CTL_POOLS || verb == RF_CTL_HOLDERS;
+	       verb == RF_CTL_POOLS || verb == RF_CTL_HOLDERS || verb == RF_CTL_CHECK_HANDOVER;
 }
 
 void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ctl_request *q,
@@ -256,6 +257,7 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 		break;
 	case RF_CTL_RESIGN:
 	case RF_CTL_HANDOVER:
+	case RF_CTL_CHECK_HANDOVER:
 		serve_resign_or_handover(c, k, q);
 		break;
 	case RF_CTL_RUN:

@@ -405,6 +405,9 @@ bool rf_status_send_verdict(const struct rf_verdict *v, const struct rf_ctl_volu
 		RF_STATUS_VALUE("protection_cause", TEXT, v->cause, v->cause[0]),
 		RF_STATUS_VALUE("protection_text", TEXT, v->text, true),
 		RF_STATUS_VALUE("standby", INT, v->standby, v->standby),
+		RF_STATUS_VALUE("service_state", TEXT, rf_service_status_name(v->state), true),
+		RF_STATUS_VALUE("runs_on", TEXT, v->runs_on, v->runs_on[0]),
+		RF_STATUS_VALUE("last_failover", TEXT, v->failover, v->failover[0]),
 	};
 
 	for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++)

@@ -16,9 +16,10 @@ void rf_admin_set_host(struct rf_core *c, const char *host)
 	__builtin_memcpy(c->admin.host, host, sizeof(c->admin.host));
 }
 
-void rf_admin_on_health(struct rf_core *c, bool is_healthy)
+void rf_admin_on_health(struct rf_core *c, const struct rf_event *e)
 {
-	c->admin.is_unhealthy = !is_healthy;
+	c->admin.is_unhealthy = !e->health.is_healthy;
+	c->admin.lacks_link = c->admin.is_unhealthy && e->health.lacks_link;
 }
 
 void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_event *e)

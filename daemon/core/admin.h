@@ -20,6 +20,7 @@ struct admin {
 	bool is_stopped;
 	bool is_paused;    /* An administrator has paused campaigning. */
 	bool is_unhealthy; /* The node's health check is failing. */
+	bool lacks_link;   /* The health check fails because an interface has no link. */
 	uint32_t priority;
 	uint32_t handover_limit; /* Handovers per hour of rule RATE_LIMIT; 0 = no limit. */
 	/*
@@ -39,7 +40,7 @@ void rf_admin_init(struct rf_core *c);
 void rf_admin_set_host(struct rf_core *c, const char *host);
 /* Handle RF_EV_ADMIN. `v` is NULL if the command names no valid volume. */
 void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_event *e);
-void rf_admin_on_health(struct rf_core *c, bool is_healthy);
+void rf_admin_on_health(struct rf_core *c, const struct rf_event *e);
 void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m);
 /*
  * Restore the sequence number of the last `ringfence fence` request that this node completed.

@@ -600,7 +600,8 @@ static void schedule_campaign(struct rf_core *c, struct volume *v)
 	if (!campaign->start_ns)
 		campaign->start_ns =
 			c->now + (campaign->is_handover_target ? 0 : get_rank_delay_ns(c, v));
-	if (c->now >= campaign->start_ns && !rf_sharing_is_undecided(c))
+	if (c->now >= campaign->start_ns && !rf_sharing_is_undecided(c) &&
+	    !RF_RULE(READY_FIRST, rf_readiness_defers(c, v)))
 		start_campaign(c, v);
 }
 

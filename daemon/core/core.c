@@ -96,7 +96,7 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 		rf_admin_on_command(c, find_volume(c, e->admin.volume), e);
 		break;
 	case RF_EV_HEALTH:
-		rf_admin_on_health(c, e->health.is_healthy);
+		rf_admin_on_health(c, e);
 		break;
 	case RF_EV_LINK:
 		rf_impairment_on_link(c, e->link.up);
@@ -113,6 +113,9 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 		break;
 	case RF_EV_PRESENCE:
 		rf_rivals_on_presence(c, &e->presence);
+		break;
+	case RF_EV_OBSTACLE:
+		rf_readiness_on_report(c, find_volume(c, e->obstacle.volume), e);
 		break;
 	case RF_EV_RENAME:
 		handle_rename(c, e);

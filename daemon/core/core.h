@@ -19,6 +19,7 @@
 #ifndef RF_DAEMON_CORE_CORE_H
 #define RF_DAEMON_CORE_CORE_H
 
+#include "daemon/lib/format/obstacle.h"
 #include "daemon/lib/format/change_record.h"
 #include "daemon/lib/format/codec.h"
 #include "daemon/lib/format/fence_verdict.h"
@@ -196,7 +197,8 @@ enum rf_event_kind {
 	RF_EV_HISTORY,    /* The caller has read a part of a volume's history from disk. */
 	RF_EV_LOCK,       /* The host requests, converts or releases a lock of its pool. */
 	RF_EV_PRESENCE,   /* A host that uses a volume of this area has reported its rank. */
-	RF_EV_LAST = RF_EV_PRESENCE,
+	RF_EV_OBSTACLE,   /* The status report of this node or of a peer has changed. */
+	RF_EV_LAST = RF_EV_OBSTACLE,
 };
 
 enum rf_admin {
@@ -281,7 +283,8 @@ struct rf_event {
 			/* With the result STALE, the fence's current epoch; 0 = unknown. */
 			uint64_t ruling_epoch;
 			int32_t error; /* The errno value of a failure; 0 = unknown. */
-			/* This failure of an EVICT request follows the report of its timeout.
+			/*
+			 * This failure of an EVICT request follows the report of its timeout.
 			 */
 			bool is_late;
 		} fence;
@@ -305,7 +308,12 @@ struct rf_event {
 		} admin;
 		struct {
 			bool is_healthy;
+			bool lacks_link; /* The check fails because an interface has no link. */
 		} health;
+		struct {
+			uint32_t volume, node;
+			uint8_t reported; /* enum rf_obstacle plus 1; 0 = no report. */
+		} obstacle;
 		struct {
 			uint32_t volume;
 			enum rf_impairment_kind kind;
@@ -457,10 +465,13 @@ struct rf_effect {
 			union {
 				uint64_t deadline_ns, is_host_quiet;
 			};
-			/* In a takeover, an epoch that has no write left (rule PR_RELEASED), or
-			 * 0. */
+			/*
+			 * In a takeover, an epoch that has no write left (rule PR_RELEASED), or
+			 * 0.
+			 */
 			uint64_t released_epoch;
-			/* The request answers RF_ADMIN_ADD_DEVICES, and needs no RF_EV_FENCE.
+			/*
+			 * The request answers RF_ADMIN_ADD_DEVICES, and needs no RF_EV_FENCE.
 			 */
 			bool is_for_added_devices;
 		} fence; /* Arguments of REVOKE, EVICT, GRANT and FLUSH (ringfence/fence.h). */
@@ -645,7 +656,8 @@ struct rf_core_volume {
 	uint32_t handed_to;
 	/* The node delays its next campaign because its fence or reconcile hook failed. */
 	bool backs_off;
-	bool has_no_device; /* The node does not campaign because of RF_IMPAIRED_DEVICE. */
+	const uint8_t *reported; /* For each node ID, the value of the last RF_EV_OBSTACLE. */
+	bool has_no_device;      /* The node does not campaign because of RF_IMPAIRED_DEVICE. */
 	/* Why this leader keeps the volume, and the impairment to which that applies. */
 	enum rf_policy_verdict verdict;
 	enum rf_impairment_kind impairment;
@@ -753,9 +765,12 @@ void rf_core_wait(const struct rf_core *core, uint32_t volume, struct rf_core_wa
 void rf_core_self(const struct rf_core *core, struct rf_core_self *out);
 void rf_core_volume(const struct rf_core *core, uint32_t volume, struct rf_core_volume *out);
 void rf_core_peer(const struct rf_core *core, uint32_t node, struct rf_core_peer *out);
-/* Return why `node` cannot accept a handover, as words that follow "node N", or NULL. */
-const char *rf_core_peer_obstacle(const struct rf_core *core, uint32_t node);
-/* Return why this impaired leader does not give the volume to `node`, in the same form. */
+/* Return why `node`, which may be this node, cannot take over the volume. */
+enum rf_obstacle rf_core_obstacle(const struct rf_core *core, uint32_t volume, uint32_t node);
+/*
+ * Return why this impaired leader does not give the volume to `node`, as words that follow
+ * "node N", or NULL.
+ */
 const char *rf_core_policy_rejection(const struct rf_core *core, uint32_t volume,
 				     uint32_t node);
 /* Return true if `node` is a better handover target for the volume than `other`. */

@@ -411,7 +411,8 @@ static void advance_shutdown(struct rf_core *c)
 static uint32_t sample_health(const struct rf_core *c)
 {
 	uint32_t flags = (c->impaired.no_carrier_ns ? RF_HEALTH_NO_LINK : 0) |
-			 (c->admin.is_unhealthy ? RF_HEALTH_BARRED : 0);
+			 (c->admin.is_unhealthy ? RF_HEALTH_BARRED : 0) |
+			 (c->admin.lacks_link ? RF_HEALTH_SERVICE_LINK : 0);
 
 	rf_each_volume (c, v) {
 		flags |= v->local.is_failing || v->impaired.no_device_ns ? RF_HEALTH_FENCE : 0;

@@ -656,7 +656,7 @@ uint32_t rf_peers_rank(const struct rf_core *c, const struct volume *v)
 		uint32_t hears;
 
 		if (!rf_peer_is_alive(c, j) || rf_peer_is_restarting(c, p) ||
-		    p->health & (RF_HEALTH_PAUSED | RF_HEALTH_BARRED | RF_HEALTH_STOPPED))
+		    rf_readiness_get(c, v, j))
 			continue;
 		hears = count_heard_live_nodes(c, j);
 		if (hears != own_heard) {

@@ -103,14 +103,8 @@ static const char *find_target_obstacle(const struct rf_core *c, const struct vo
 	const struct rf_fence fence = {.kind = rf_fence_kinds_get(&p->fenced, v->number)};
 	const struct rf_fence_evidence abort = {.aborted_by = &fence};
 
-	if (p->health & RF_HEALTH_FENCE)
-		return "cannot use its fence or data device";
-	if (p->health & RF_HEALTH_UNDRAINED)
-		return "still has writes in flight";
-	if (p->health & RF_HEALTH_READ_FAILING)
-		return "cannot read the quorum disk";
 	if (!rf_fence_has(fence.kind, RF_CAP_DECLARED))
-		return "has announced no fence for the volume";
+		return rf_obstacles[RF_OBSTACLE_UNDECLARED].text;
 	/* The paths may return while the peer would still be waiting for the lease. */
 	if (kind == RF_IMPAIRED_DISKS &&
 	    rf_fence_evaluate(&v->local.fence, &abort) != RF_EXCLUSION_PROVEN)
@@ -127,15 +121,13 @@ static const char *find_rejection(const struct rf_core *c, const struct volume *
 {
 	const struct rf_impairment i = rf_impairment_get(c, v, kind);
 	const struct peer *p = &c->peer[node];
-	const char *why = rf_core_peer_obstacle(c, node);
+	const struct rf_obstacle_type *obstacle =
+		&rf_obstacles[rf_core_obstacle(c, v->number, node)];
+	const char *why = NULL;
 
 	rf_assert(node != c->me);
-	if (why)
-		return why;
-	if (!p->priority)
-		return "has priority = 0";
-	if (p->health & RF_HEALTH_NO_LINK)
-		return "has no network link";
+	if (obstacle->effect > RF_EFFECT_LAST_RESORT)
+		return obstacle->text;
 	/* An isolated leader names no target, so an election checks the other conditions. */
 	if (impairment_types[kind].cause != RF_CAUSE_ISOLATED)
 		why = find_target_obstacle(c, v, kind, node);

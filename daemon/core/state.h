@@ -47,6 +47,7 @@
 #include "overwrite.h"
 #include "peers.h"
 #include "policy.h"
+#include "readiness.h"
 #include "quorum.h"
 #include "resume.h"
 #include "rivals.h"
@@ -86,6 +87,7 @@ struct volume {
 	struct earlier_gate earlier; /* earlier_gates.c */
 
 	/* These members hold the state of the volume's election. */
+	struct readiness readiness;     /* readiness.c */
 	struct holdoff holdoff;         /* holdoff.c */
 	struct campaign campaign;       /* campaign.c */
 	struct vote vote;               /* campaign.c */

@@ -94,6 +94,7 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.has_no_device = v->impaired.no_device_ns,
 		.verdict = v->policy.verdict,
 		.impairment = v->policy.kind,
+		.reported = v->readiness.reported,
 		.backs_off = v->holdoff.failures && c->now < v->holdoff.until_ns,
 		.state = v->commit.payload,
 		.state_bytes = v->commit.length,

@@ -4,6 +4,7 @@
 
 #include "cluster_view.h"
 #include "daemon/lib/format/timing.h"
+#include "daemon/lib/format/utf8.h"
 #include "daemon/node/daemon.h"
 #include "faults.h"
 #include "own_condition.h"
@@ -25,6 +26,15 @@ static enum rf_obstacle find_absence(const struct area_state *p,
 	    (!is_heartbeat_current(p, peer->net_ns) && !is_heartbeat_current(p, peer->disk_ns)))
 		return RF_OBSTACLE_SILENT;
 	return RF_OBSTACLE_NONE;
+}
+
+static bool has_other_key(const struct area_state *p, uint32_t node)
+{
+	struct rf_core_peer peer;
+
+	rf_core_peer(rf_node_core(p->node), node, &peer);
+	return node == p->key_mismatch_node && p->key_mismatch_until_ns > rf_loop_clock_ns() &&
+	       !is_heartbeat_current(p, peer.net_ns);
 }
 
 const char *const rf_pool_host_state_names[RF_POOL_HOST_STATES] = {
@@ -50,7 +60,8 @@ enum rf_pool_host_state rf_get_pool_host_state(const struct area_state *p, uint3
 		return RF_POOL_HOST_SILENT;
 	if (is_heartbeat_current(p, peer.net_ns) && rf_reports_get(&c, p, node, 0)
 		    ? c.is_active
-		    : lease.has_leader && lease.owner == node)
+		    : (lease.has_leader || lease.fenced_below >= lease.epoch) &&
+			      lease.owner == node)
 		return RF_POOL_HOST_ACTIVE;
 	return RF_POOL_HOST_JOINING;
 }
@@ -60,18 +71,11 @@ static void infer_condition(struct rf_condition *c, const struct area_state *p,
 			    const struct rf_core_peer *peer, uint32_t number)
 {
 	*c = (struct rf_condition){.fence = (uint8_t)rf_fence_kinds_get(peer->fenced, number)};
-	if (peer->health & RF_HEALTH_STOPPED)
-		c->obstacle = RF_OBSTACLE_STOPPED;
-	else if (peer->disk_ns && !is_heartbeat_current(p, peer->disk_ns))
+	c->obstacle = rf_obstacle_from_health(
+		peer->health & ~(RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING));
+	if (c->obstacle != RF_OBSTACLE_STOPPED && peer->disk_ns &&
+	    !is_heartbeat_current(p, peer->disk_ns))
 		c->obstacle = RF_OBSTACLE_NO_STORAGE;
-	else if (peer->health & RF_HEALTH_FENCE)
-		c->obstacle = RF_OBSTACLE_FENCE;
-	else if (peer->health & RF_HEALTH_PAUSED)
-		c->obstacle = RF_OBSTACLE_PAUSED;
-	else if (peer->health & RF_HEALTH_BARRED)
-		c->obstacle = RF_OBSTACLE_UNHEALTHY;
-	else if (!peer->priority)
-		c->obstacle = RF_OBSTACLE_PRIORITY;
 	for (unsigned i = 0; i < RF_FAULT_COUNT && !c->fault[0]; i++)
 		if (peer->health & rf_fault_types[i].health_flag)
 			snprintf(c->fault, sizeof(c->fault), "%s", rf_fault_types[i].cause);
@@ -80,14 +84,18 @@ static void infer_condition(struct rf_condition *c, const struct area_state *p,
 static void view_peer_condition(struct rf_verdict_node *n, const struct area_state *p,
 				const struct rf_core_peer *peer, uint32_t node, uint32_t number)
 {
+	const struct rf_config *config = &p->daemon->config;
 	struct rf_condition *c = &n->condition;
 	bool has_report = rf_reports_get(c, p, node, number);
 	enum rf_obstacle absence = find_absence(p, peer);
 
 	n->is_known |= has_report;
-	if (has_report && c->obstacle == RF_OBSTACLE_JOINING)
+	if (has_report && (c->obstacle == RF_OBSTACLE_JOINING || !p->joined))
 		return;
 	if (absence) {
+		/* A retired host stays silent forever. */
+		if (node <= config->hosts && !*config->host[node - 1])
+			absence = RF_OBSTACLE_ABSENT;
 		*c = (struct rf_condition){.obstacle = absence};
 		return;
 	}
@@ -96,11 +104,27 @@ static void view_peer_condition(struct rf_verdict_node *n, const struct area_sta
 	n->lacks_report = !has_report || !is_heartbeat_current(p, peer->net_ns);
 	if (n->lacks_report)
 		infer_condition(c, p, peer, number);
+	strcpy(c->interface, rf_reports_get_interface(p, node));
+	if (!c->obstacle && has_other_key(p, node))
+		c->obstacle = RF_OBSTACLE_OTHER_KEY;
 	if (!c->obstacle && rf_is_pool(p) &&
 	    rf_get_pool_host_state(p, node) != RF_POOL_HOST_ACTIVE)
 		c->obstacle = RF_OBSTACLE_NO_LEASE;
 	if (peer->health & RF_HEALTH_RESTARTING)
 		c->obstacle = RF_OBSTACLE_RESTARTING;
+}
+
+/* Add the obstacle that the core would apply in an election or a handover. */
+static void add_core_obstacle(struct rf_condition *c, const struct area_state *p, uint32_t node,
+			      uint32_t number)
+{
+	const enum rf_obstacle o = rf_core_obstacle(rf_node_core(p->node), number, node);
+
+	/* The verdict describes faults and fences in more detail, and has its own timeouts. */
+	if (!c->obstacle && rf_obstacles[o].effect != RF_EFFECT_STOPS_LEADER &&
+	    o != RF_OBSTACLE_FAULT && o != RF_OBSTACLE_SERVICE_FAILED &&
+	    o != RF_OBSTACLE_UNDECLARED)
+		c->obstacle = o;
 }
 
 static void view_node(struct rf_verdict_node *n, const struct area_state *p, uint32_t node,
@@ -112,25 +136,31 @@ static void view_node(struct rf_verdict_node *n, const struct area_state *p, uin
 
 	rf_core_peer(rf_node_core(p->node), node, &peer);
 	host = !peer.host[0] && node <= config->hosts ? config->host[node - 1] : peer.host;
-	*n = (struct rf_verdict_node){.is_known = host[0] || peer.incarnation,
-				      .is_voter = rf_bit_get(p->area.super.voters, node - 1)};
+	*n = (struct rf_verdict_node){.is_known = host[0] || peer.incarnation ||
+						  node == config->node,
+				      .is_voter = rf_bit_get(p->area.super.voters, node - 1),
+				      .priority = peer.priority};
 	if (host[0])
-		snprintf(n->host, sizeof(n->host), "%.*s", (int)sizeof(n->host) - 1, host);
+		rf_utf8_abbreviate(n->host, sizeof(n->host), host);
 	else
 		snprintf(n->host, sizeof(n->host), "node %u", node);
 	if (node == config->node)
 		rf_get_own_condition(&n->condition, p, number, rf_faults_detect_area(p));
 	else
 		view_peer_condition(n, p, &peer, node, number);
+	if (!rf_is_pool(p) && p->joined)
+		add_core_obstacle(&n->condition, p, node, number);
 }
 
 void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state *m)
 {
 	const struct area_state *p = m->area_state;
-	struct rf_verdict_input in = {.nodes = p->area.super.id.nodes,
-				      .self = p->daemon->config.node,
-				      .needs_majority =
-					      p->area.super.quorum == RF_QUORUM_MAJORITY};
+	struct rf_verdict_input in = {
+		.nodes = p->area.super.id.nodes,
+		.self = p->daemon->config.node,
+		.number = m->number,
+		.volume = p->daemon->config.volume[m - p->daemon->volume_state].name,
+		.needs_majority = p->area.super.quorum == RF_QUORUM_MAJORITY};
 	struct rf_core_volume v;
 
 	rf_volume_core_view(m, &v);
@@ -157,7 +187,7 @@ void rf_get_node_problem(char name[RF_WIRE_FAULT_BYTES], const struct area_state
 		o = n.condition.obstacle;
 		snprintf(name, RF_WIRE_FAULT_BYTES, "%s",
 			 o && o != RF_OBSTACLE_PRIORITY && o != RF_OBSTACLE_NO_VOLUME
-				 ? rf_obstacle_name(o)
+				 ? rf_obstacles[o].cause
 			 : n.is_cut_off ? "no-network"
 					: n.condition.fault);
 	}

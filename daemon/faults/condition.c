@@ -3,15 +3,21 @@
 #include "condition.h"
 #include "daemon/lib/format/codec_bytes.h"
 
-void rf_condition_encode(struct rf_wire_condition *out, const struct rf_condition *in)
+void rf_condition_encode(struct rf_wire_condition *out, struct rf_wire_services *services,
+			 const struct rf_condition *in)
 {
+	*services = (struct rf_wire_services){put16(in->services.names),
+					      put16(in->services.definitions), in->failed_node,
+					      (uint8_t)in->failed_obstacle};
 	*out = (struct rf_wire_condition){
 		.obstacle = (uint8_t)in->obstacle,
 		.flags = (in->is_fault_severe ? RF_WIRE_FAULT_SEVERE : 0) |
 			 (in->is_active ? RF_WIRE_ACTIVE : 0) |
-			 (in->is_service_down ? RF_WIRE_SERVICE_DOWN : 0),
+			 (in->is_service_down ? RF_WIRE_SERVICE_DOWN : 0) |
+			 (in->is_stopping ? RF_WIRE_STOPPING : 0) |
+			 (in->is_starting ? RF_WIRE_STARTING : 0),
 		.fence = in->fence,
-		.services = in->services,
+		.services = in->services.count,
 		.join_left_s = put16(in->join_left_s),
 	};
 	put_text(out->fault, in->fault, sizeof(out->fault));
@@ -22,16 +28,27 @@ void rf_condition_encode(struct rf_wire_condition *out, const struct rf_conditio
 	}
 }
 
-void rf_condition_decode(struct rf_condition *out, const struct rf_wire_condition *in)
+static enum rf_obstacle decode_obstacle(uint8_t obstacle)
+{
+	return obstacle < RF_OBSTACLE_COUNT ? obstacle : RF_OBSTACLE_UNKNOWN;
+}
+
+void rf_condition_decode(struct rf_condition *out, const struct rf_wire_condition *in,
+			 const struct rf_wire_services *services)
 {
 	*out = (struct rf_condition){
-		.obstacle =
-			in->obstacle < RF_OBSTACLE_COUNT ? in->obstacle : RF_OBSTACLE_UNKNOWN,
+		.obstacle = decode_obstacle(in->obstacle),
 		.is_fault_severe = in->flags & RF_WIRE_FAULT_SEVERE,
 		.is_active = in->flags & RF_WIRE_ACTIVE,
 		.is_service_down = in->flags & RF_WIRE_SERVICE_DOWN,
 		.fence = in->fence <= RF_FENCED_LAST ? in->fence : RF_FENCED_UNKNOWN,
-		.services = in->services,
+		.is_stopping = in->flags & RF_WIRE_STOPPING,
+		.is_starting = in->flags & RF_WIRE_STARTING,
+		.services = {in->services, rf_get16(services->names),
+			     rf_get16(services->definitions)},
+		.failed_node =
+			services->failed_node <= RF_NODES_MAX ? services->failed_node : 0,
+		.failed_obstacle = decode_obstacle(services->failed_obstacle),
 		.join_left_s = rf_get16(in->join_left_s),
 	};
 	/* The name is shown on terminals and in metric labels, so restrict its characters. */

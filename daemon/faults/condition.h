@@ -3,28 +3,29 @@
 #ifndef RF_DAEMON_FAULTS_CONDITION_H
 #define RF_DAEMON_FAULTS_CONDITION_H
 
+#include "daemon/node/daemon.h"
 #include "path_monitor.h"
 #include "ringfence/wire.h"
 
-enum rf_obstacle {
-#define OBSTACLE(id, ...) RF_OBSTACLE_##id,
-#include "obstacle.def"
-	RF_OBSTACLE_COUNT
-};
-
-/* struct rf_wire_condition describes the fields. */
+/* struct rf_wire_condition and struct rf_wire_report_details describe the fields. */
 struct rf_condition {
 	enum rf_obstacle obstacle;
 	char fault[RF_WIRE_FAULT_BYTES];
-	bool is_fault_severe, is_active, is_service_down;
-	uint8_t fence, services;
+	bool is_fault_severe, is_active, is_service_down, is_stopping, is_starting;
+	uint8_t fence;
+	struct rf_service_set services;
+	uint8_t failed_node;
+	enum rf_obstacle failed_obstacle;
+	char interface[16];
 	uint16_t join_left_s;
 	struct rf_path_count paths[RF_LUN_USES];
 };
 
-void rf_condition_encode(struct rf_wire_condition *out, const struct rf_condition *in);
+void rf_condition_encode(struct rf_wire_condition *out, struct rf_wire_services *services,
+			 const struct rf_condition *in);
 /* Decode any input. An obstacle of a later version becomes RF_OBSTACLE_UNKNOWN. */
-void rf_condition_decode(struct rf_condition *out, const struct rf_wire_condition *in);
+void rf_condition_decode(struct rf_condition *out, const struct rf_wire_condition *in,
+			 const struct rf_wire_services *services);
 /* Return true if a message is a complete status report for an area with `volumes` volumes. */
 bool rf_report_is_valid(const void *message, size_t len, uint32_t volumes);
 

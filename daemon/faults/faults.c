@@ -431,6 +431,8 @@ static const char *get_stored_message(const struct area_state *p, enum rf_fault 
 		return p->network_fault;
 	case RF_FAULT_MEMORY_LIMIT:
 		return p->daemon->memory_fault;
+	case RF_FAULT_LOCKS_FULL:
+		return p->is_lock_table_full ? rf_fault_types[fault].message : "";
 	case RF_FAULT_RUN_FULL:
 		return p->daemon->run_fault;
 	case RF_FAULT_HOST_RENAMED:

@@ -2,7 +2,9 @@
 /* Determines this node's condition for a volume. See own_condition.h. */
 #include <stdio.h>
 #include <sys/param.h>
+#include <unistd.h>
 
+#include "daemon/lib/sys/file_lock.h"
 #include "daemon/node/daemon.h"
 #include "faults.h"
 #include "own_condition.h"
@@ -38,7 +40,8 @@ static enum rf_obstacle find_volume_obstacle(const struct volume_state *m,
 	if (self->paused)
 		return RF_OBSTACLE_PAUSED;
 	if (self->health & RF_HEALTH_BARRED)
-		return RF_OBSTACLE_UNHEALTHY;
+		return rf_obstacle_from_health(self->health &
+					       (RF_HEALTH_BARRED | RF_HEALTH_SERVICE_LINK));
 	if (!d->config.volume[m - d->volume_state].priority)
 		return RF_OBSTACLE_PRIORITY;
 	rf_volume_core_view(m, &v);
@@ -91,16 +94,38 @@ static uint8_t get_effective_fence(const struct volume_state *m)
 		       : (uint8_t)rf_fence_kind_from_can(0);
 }
 
+/* `ringfence move` locks a file beside the control socket while it stops the services. */
+static bool is_move_running(const struct volume_state *m)
+{
+	const struct daemon *d = m->area_state->daemon;
+	char path[PATH_MAX];
+	bool is_locked;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s.move-%s", d->socket,
+		 d->config.volume[m - d->volume_state].name);
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	is_locked = rf_file_byte_is_locked(fd, 0);
+	close(fd);
+	return is_locked;
+}
+
 void rf_get_own_condition(struct rf_condition *c, const struct area_state *p, uint32_t number,
 			  uint64_t area_faults)
 {
 	uint64_t now_ns = rf_loop_clock_ns();
+	const struct rf_failover_cause *failover;
 	const struct volume_state *m;
 	struct rf_core_volume v;
 	struct rf_core_self self;
 
 	rf_core_self(rf_node_core(p->node), &self);
 	*c = (struct rf_condition){.obstacle = find_area_obstacle(p, &self)};
+	snprintf(c->interface, sizeof(c->interface), "%.*s", (int)sizeof(c->interface) - 1,
+		 *p->daemon->service_interface ? p->daemon->service_interface
+					       : p->daemon->config.net.interface[0]);
 	if (self.join_until_ns > now_ns)
 		c->join_left_s = (uint16_t)MIN((self.join_until_ns - now_ns) / 1000000000u + 1,
 					       UINT16_MAX);
@@ -119,7 +144,15 @@ void rf_get_own_condition(struct rf_condition *c, const struct area_state *p, ui
 	c->is_active = v.role == RF_ROLE_ACTIVE;
 	c->is_service_down = m->is_service_down;
 	c->fence = get_effective_fence(m);
-	c->services = (uint8_t)MIN(m->services, UINT8_MAX);
+	c->services = m->services;
+	c->is_starting = m->is_service_down && m->is_service_starting;
+	c->is_stopping = (v.role == RF_ROLE_CLOSING && v.handed_to) ||
+			 (m->is_service_down && is_move_running(m));
+	failover = v.role == RF_ROLE_ACTIVE ? &m->last_failover : &m->given_up;
+	if (failover->epoch == v.epoch && failover->obstacle) {
+		c->failed_node = failover->node;
+		c->failed_obstacle = failover->obstacle;
+	}
 	for (unsigned use = 0; use < RF_LUN_USES; use++)
 		c->paths[use] = rf_path_monitor_get(m, use)->sum;
 }

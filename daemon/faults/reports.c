@@ -6,9 +6,11 @@
 
 #include "daemon/lib/format/codec_bytes.h"
 #include "daemon/lib/format/timing.h"
+#include "daemon/lib/format/utf8.h"
 #include "daemon/node/daemon.h"
 #include "faults.h"
 #include "own_condition.h"
+#include "readiness.h"
 #include "reports.h"
 #include "ringfence/claim.h"
 
@@ -19,6 +21,7 @@
 
 struct stored_report {
 	struct rf_wire_condition condition;
+	struct rf_wire_services services;
 	uint64_t incarnation;
 	uint64_t at_ns; /* Time at which the report was received or sent; 0 = never. */
 };
@@ -28,8 +31,10 @@ static struct {
 	rf_report_send_fn send;
 	struct area_reports {
 		struct stored_report *report; /* One element for each node and volume. */
-		bool has_received; /* A peer has sent a report, so it also accepts them. */
-		bool has_new_peer; /* A peer has started and needs this node's report. */
+		char interface[RF_NODES_MAX + 1][16]; /* The index is the node ID. */
+		uint64_t compared_ns; /* Time of the last comparison; 0 = one is due. */
+		bool has_received;    /* A peer has sent a report, so it also accepts them. */
+		bool has_new_peer;    /* A peer has started and needs this node's report. */
 	} area[RF_AREAS_MAX];
 } reports;
 
@@ -83,6 +88,12 @@ static uint32_t get_host_sum(const struct area_state *p, uint32_t node)
 	return rf_crc32c(peer.host, strlen(peer.host));
 }
 
+static size_t get_details_bytes(uint32_t count)
+{
+	return offsetof(struct rf_wire_report_details, volume) +
+	       count * sizeof(struct rf_wire_services);
+}
+
 /* Send the report for the volumes from number `first` on, if it has changed or is due. */
 static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t now_ns)
 {
@@ -95,20 +106,47 @@ static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t no
 	};
 	bool is_due =
 		reports.area[p->index].has_new_peer || now_ns - sent->at_ns >= get_repeat_ns(p);
+	const size_t bytes =
+		offsetof(struct rf_wire_report, volume) + r.count * sizeof(r.volume[0]);
 	uint64_t area_faults = rf_faults_detect_area(p);
+	struct rf_wire_report_details details;
+	uint8_t message[sizeof(r) + sizeof(details)];
 	struct rf_condition c;
 
 	for (uint32_t i = 0; i < r.count; i++) {
 		rf_get_own_condition(&c, p, first + i, area_faults);
-		rf_condition_encode(&r.volume[i], &c);
-		is_due |= memcmp(&sent[i].condition, &r.volume[i], sizeof(r.volume[i])) != 0;
+		rf_condition_encode(&r.volume[i], &details.volume[i], &c);
+		memcpy(details.interface, c.interface, sizeof(details.interface));
+		is_due |= memcmp(&sent[i].condition, &r.volume[i], sizeof(r.volume[i])) ||
+			  memcmp(&sent[i].services, &details.volume[i],
+				 sizeof(details.volume[i]));
 		sent[i].condition = r.volume[i];
+		sent[i].services = details.volume[i];
 	}
 	if (!is_due)
 		return;
-	sent->at_ns = now_ns;
-	reports.send(p, (const uint8_t *)&r,
-		     offsetof(struct rf_wire_report, volume) + r.count * sizeof(r.volume[0]));
+	for (uint32_t i = 0; i < r.count; i++) {
+		sent[i].at_ns = now_ns;
+		sent[i].incarnation = p->incarnation;
+	}
+	reports.area[p->index].compared_ns = 0;
+	memcpy(mempcpy(message, &r, bytes), &details, get_details_bytes(r.count));
+	reports.send(p, message, bytes + get_details_bytes(r.count));
+}
+
+static void compare_reports(struct area_state *p)
+{
+	static struct rf_condition condition[RF_NODES_MAX + 1];
+	const struct rf_condition *report[RF_NODES_MAX + 1] = {0};
+
+	for (uint32_t number = 0; !rf_is_pool(p) && number < p->area.super.volumes; number++) {
+		if (p->config_index[number] == UINT32_MAX)
+			continue;
+		for (uint32_t n = 1; n <= p->area.super.id.nodes; n++)
+			report[n] = rf_reports_get(&condition[n], p, n, number) ? &condition[n]
+										: NULL;
+		rf_readiness_update(&p->daemon->volume_state[p->config_index[number]], report);
+	}
 }
 
 static void on_report_timer(struct rf_timer *t, uint64_t now_ns)
@@ -117,20 +155,31 @@ static void on_report_timer(struct rf_timer *t, uint64_t now_ns)
 
 	for (uint32_t i = 0; i < d->areas; i++) {
 		struct area_state *p = d->area_state[i];
+		struct area_reports *a = &reports.area[i];
 
-		if (p->halted || p->resuming || !may_send_reports(p))
+		if (p->halted || p->resuming)
 			continue;
-		for (uint32_t first = 0; first < rf_reports_count(p);
-		     first += RF_WIRE_REPORT_VOLUMES)
-			send_report_if_due(p, first, now_ns);
-		reports.area[i].has_new_peer = false;
+		if (may_send_reports(p)) {
+			for (uint32_t first = 0; first < rf_reports_count(p);
+			     first += RF_WIRE_REPORT_VOLUMES)
+				send_report_if_due(p, first, now_ns);
+			a->has_new_peer = false;
+		}
+		/*
+		 * Without a change, the comparison only has to notice that a report is stale.
+		 */
+		if (!a->compared_ns || now_ns - a->compared_ns >= get_repeat_ns(p)) {
+			a->compared_ns = now_ns;
+			compare_reports(p);
+		}
 	}
 	rf_loop_set_timer(d->loop, t, now_ns + CHANGE_POLL_NS);
 }
 
 /*
  * Return true if a report comes from the daemon run that the peer's slot names. A joining
- * daemon has not written its slot yet, so its report counts while no other run is alive.
+ * daemon has not written its slot yet, so its report counts while no other run is alive. While
+ * this node joins, it does not know the runs of its peers.
  */
 static bool is_from_current_run(const struct area_state *p, uint32_t node,
 				const struct stored_report *r)
@@ -138,35 +187,57 @@ static bool is_from_current_run(const struct area_state *p, uint32_t node,
 	struct rf_core_peer peer;
 
 	rf_core_peer(rf_node_core(p->node), node, &peer);
-	return r->incarnation == peer.incarnation ||
+	return r->incarnation == peer.incarnation || !p->joined ||
 	       (r->condition.obstacle == RF_OBSTACLE_JOINING &&
 		r->at_ns > MAX(peer.net_ns, peer.disk_ns));
+}
+
+static void note_equipped_peer(const struct area_state *p, uint32_t number)
+{
+	if (p->config_index[number] != UINT32_MAX)
+		p->daemon->volume_state[p->config_index[number]].expected.has_equipped_peer =
+			true;
 }
 
 bool rf_reports_receive(struct area_state *p, const struct rf_datagram_info *from,
 			const uint8_t *message)
 {
 	const struct rf_wire_report *r = (const void *)message;
+	struct area_reports *a = &reports.area[p->index];
+	struct rf_wire_report_details details = {0};
+	const uint8_t *end;
 
 	if (!rf_report_is_valid(message, from->len, rf_reports_count(p)))
 		return false;
 	if (from->from == p->daemon->config.node)
 		return true;
-	reports.area[p->index].has_received = true;
+	end = (const uint8_t *)(r->volume + r->count);
+	if (end + get_details_bytes(r->count) <= message + from->len)
+		memcpy(&details, end, get_details_bytes(r->count));
+	details.interface[sizeof(details.interface) - 1] = 0;
+	strcpy(a->interface[from->from], rf_utf8_make_printable(details.interface));
+	a->has_received = true;
 	for (uint32_t i = 0; i < r->count; i++) {
 		struct stored_report *old =
 			find_stored_report(p, from->from, rf_get16(r->first) + i);
-		struct stored_report new = {r->volume[i], from->incarnation,
+		struct stored_report new = {r->volume[i], details.volume[i], from->incarnation,
 					    rf_loop_clock_ns()};
 
-		/* A replay from an earlier run must not displace the report of the current run.
+		/*
+		 * A replay from an earlier run must not displace the report of the current run.
 		 */
 		if (old->incarnation != new.incarnation &&
 		    is_report_time_current(p, old->at_ns) &&
 		    is_from_current_run(p, from->from, old) &&
 		    !is_from_current_run(p, from->from, &new))
 			continue;
-		reports.area[p->index].has_new_peer |= old->incarnation != new.incarnation;
+		a->has_new_peer |= old->incarnation != new.incarnation;
+		if (memcmp(old, &new,
+			   offsetof(struct stored_report, services) + sizeof(new.services)) ||
+		    a->has_new_peer)
+			a->compared_ns = 0;
+		if (old->incarnation != new.incarnation &&new.condition.services)
+			note_equipped_peer(p, rf_get16(r->first) + i);
 		*old = new;
 	}
 	if (!rf_get16(r->first) && rf_get32(r->host_sum) != get_host_sum(p, from->from))
@@ -182,8 +253,13 @@ bool rf_reports_get(struct rf_condition *c, const struct area_state *p, uint32_t
 
 	if (!is_report_time_current(p, r->at_ns) || !is_from_current_run(p, node, r))
 		return false;
-	rf_condition_decode(c, &r->condition);
+	rf_condition_decode(c, &r->condition, &r->services);
 	return true;
+}
+
+const char *rf_reports_get_interface(const struct area_state *p, uint32_t node)
+{
+	return reports.area[p->index].interface[node];
 }
 
 int rf_reports_create(const struct daemon *d)

@@ -29,5 +29,10 @@ bool rf_reports_get(struct rf_condition *condition, const struct area_state *are
 
 /* Return the number of conditions per node. A pool has one, which describes the own lease. */
 uint32_t rf_reports_count(const struct area_state *area_state);
+/*
+ * Return the interface that a peer has last reported, or "". A peer without a link sends no
+ * report.
+ */
+const char *rf_reports_get_interface(const struct area_state *p, uint32_t node);
 
 #endif

@@ -17,21 +17,7 @@
 	for (const struct rf_verdict_node *n = (in)->node + 1; n <= (in)->node + (in)->nodes; \
 	     n++)
 
-static const struct {
-	const char *cause;
-	bool stops_leader;
-	const char *text;
-} obstacles[RF_OBSTACLE_COUNT] = {
-#define OBSTACLE(id, cause, stops_leader, text) {cause, stops_leader, text},
-#include "obstacle.def"
-};
-
 static const char *const lun_names[RF_LUN_USES] = {"data device", "quorum disk"};
-
-const char *rf_obstacle_name(enum rf_obstacle obstacle)
-{
-	return obstacles[obstacle].cause;
-}
 
 /* Store the cause and the text of a verdict, and return true. */
 __attribute__((format(printf, 3, 4))) static bool set_verdict_reason(struct rf_verdict *v,
@@ -47,15 +33,28 @@ __attribute__((format(printf, 3, 4))) static bool set_verdict_reason(struct rf_v
 	return true;
 }
 
+static bool is_link_obstacle(enum rf_obstacle o)
+{
+	return o == RF_OBSTACLE_NO_LINK || o == RF_OBSTACLE_SERVICE_LINK;
+}
+
+static bool stops_leader(enum rf_obstacle o)
+{
+	return rf_obstacles[o].effect == RF_EFFECT_STOPS_LEADER;
+}
+
 static bool report_obstacle(struct rf_verdict *v, const struct rf_verdict_node *n,
 			    enum rf_obstacle obstacle)
 {
+	const struct rf_obstacle_type *o = &rf_obstacles[obstacle];
+	const char *interface = is_link_obstacle(obstacle) ? n->condition.interface : "";
+
 	if (obstacle == RF_OBSTACLE_JOINING && n->condition.join_left_s)
-		return set_verdict_reason(v, obstacles[obstacle].cause,
-					  "%s %s Its wait ends in %u s.", n->host,
-					  obstacles[obstacle].text, n->condition.join_left_s);
-	return set_verdict_reason(v, obstacles[obstacle].cause, "%s %s", n->host,
-				  obstacles[obstacle].text);
+		return set_verdict_reason(v, o->cause, "%s %s. Its wait ends in %u s.", n->host,
+					  o->text, n->condition.join_left_s);
+	return set_verdict_reason(v, o->cause, "%s%s%s %s.%s%s", interface,
+				  *interface ? " of " : "", n->host, o->text,
+				  *o->remedy ? " " : "", o->remedy);
 }
 
 static bool has_node_fault(const struct rf_verdict_node *n, enum rf_fault fault)
@@ -66,21 +65,17 @@ static bool has_node_fault(const struct rf_verdict_node *n, enum rf_fault fault)
 static bool report_node_fault(struct rf_verdict *v, const struct rf_verdict_node *n)
 {
 	const struct rf_condition *c = &n->condition;
+	const struct rf_fault_type *type = rf_fault_find_type(c->fault);
 
+	if (has_node_fault(n, RF_FAULT_HOST_CHECK))
+		return report_obstacle(v, n,
+				       c->obstacle == RF_OBSTACLE_SERVICE_LINK
+					       ? c->obstacle
+					       : RF_OBSTACLE_UNHEALTHY);
 	if (has_node_fault(n, RF_FAULT_MAINTENANCE))
 		return set_verdict_reason(v, c->fault,
 					  "maintenance mode disables failover. Run `ringfence "
 					  "maintenance off` to end it.");
-	if (has_node_fault(n, RF_FAULT_SERVICE_CHECK))
-		return set_verdict_reason(v, c->fault,
-					  "a service has failed on %s. `ringfence status` on "
-					  "that host shows the details.",
-					  n->host);
-	if (has_node_fault(n, RF_FAULT_TAKEOVER))
-		return set_verdict_reason(v, c->fault,
-					  "%s keeps failing to fence another host. `ringfence "
-					  "status` on %s shows the error.",
-					  n->host, n->host);
 	for (unsigned use = 0; has_node_fault(n, RF_FAULT_PATH_LOST) && use < RF_LUN_USES;
 	     use++)
 		if (c->paths[use].working < c->paths[use].total)
@@ -90,9 +85,8 @@ static bool report_node_fault(struct rf_verdict *v, const struct rf_verdict_node
 						  n->host, c->paths[use].working,
 						  c->paths[use].total, lun_names[use]);
 	return set_verdict_reason(
-		v, c->fault,
-		"%s reports the fault `%s`. `ringfence status` on that host shows the details.",
-		n->host, c->fault);
+		v, c->fault, "%s %s. `ringfence status` on that host shows the details.",
+		n->host, type ? type->summary : "has a fault that this release does not know");
 }
 
 /* Return true if the node takes part in elections, even if it cannot lead the volume. */
@@ -100,40 +94,105 @@ static bool is_participating(const struct rf_verdict_node *n)
 {
 	enum rf_obstacle o = n->condition.obstacle;
 
-	return !obstacles[o].stops_leader || o == RF_OBSTACLE_NO_DEVICE ||
-	       o == RF_OBSTACLE_FENCE;
+	return !stops_leader(o) || o == RF_OBSTACLE_NO_DEVICE || o == RF_OBSTACLE_FENCE;
 }
 
-static bool check_leader_serves(struct rf_verdict *v, const struct rf_verdict_input *in)
+/* An array that no host reaches is the cause, and the paths of a single host are not. */
+static bool check_array_reachable(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
-	const struct rf_verdict_node *self = &in->node[in->self],
-				     *leader = &in->node[in->leader];
-	const struct rf_condition *c = &leader->condition;
+	uint32_t hosts = 0;
+
+	for_each_node (in, n) {
+		const enum rf_obstacle o = n->condition.obstacle;
+
+		if (o == RF_OBSTACLE_NO_STORAGE || o == RF_OBSTACLE_NO_DEVICE)
+			hosts++;
+		else if (n->is_known && o != RF_OBSTACLE_ABSENT && o != RF_OBSTACLE_SILENT)
+			return false;
+	}
+	return hosts > 1 &&
+	       set_verdict_reason(
+		       v, rf_obstacles[in->node[in->self].condition.obstacle].cause,
+		       "%s reaches the array. Check the array and the storage network.",
+		       hosts == 2 ? "neither host" : "no host");
+}
+
+/* Check whether this node lacks the information to judge the other nodes. */
+static bool check_own_view(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *self = &in->node[in->self];
 
 	if ((has_node_fault(self, RF_FAULT_AREA_OVERWRITTEN) && !is_participating(self)) ||
 	    (has_node_fault(self, RF_FAULT_DISK_NOT_SHARED) && !in->leader))
 		return report_node_fault(v, self);
-	if (self->condition.obstacle == RF_OBSTACLE_JOINING ||
-	    (!in->leader && !is_participating(self)))
-		return report_obstacle(v, self, self->condition.obstacle);
+	return (self->condition.obstacle == RF_OBSTACLE_JOINING ||
+		(!in->leader && !is_participating(self))) &&
+	       report_obstacle(v, self, self->condition.obstacle);
+}
+
+/*
+ * If no node can take over, the obstacle of a running node is what the administrator can
+ * remove.
+ */
+static bool report_no_leader(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *blocked = NULL;
+
+	for_each_node (in, n) {
+		if (n->is_known && !n->condition.obstacle)
+			return set_verdict_reason(v, "no-leader", "the volume has no leader.");
+		if (n->is_known && (!blocked || is_participating(n)))
+			blocked = n;
+	}
+	report_obstacle(v, blocked, blocked->condition.obstacle);
+	strcpy(v->cause, "no-leader");
+	return true;
+}
+
+static bool has_any_service(const struct rf_verdict_input *in)
+{
+	for_each_node (in, n)
+		if (n->condition.services.count)
+			return true;
+	return false;
+}
+
+static bool check_leader_serves(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *leader = &in->node[in->leader];
+	const struct rf_condition *c = &leader->condition;
+
 	for_each_node (in, n)
 		if ((!in->leader || !c->is_active) && !in->is_pool &&
 		    has_node_fault(n, RF_FAULT_TAKEOVER))
 			return report_node_fault(v, n);
 	if (!in->leader)
-		return set_verdict_reason(v, "no-leader", "the volume has no leader.");
-	if (obstacles[c->obstacle].stops_leader)
+		return report_no_leader(v, in);
+	if (stops_leader(c->obstacle) || c->obstacle == RF_OBSTACLE_SERVICE_LINK)
 		return report_obstacle(v, leader, c->obstacle);
 	if (has_node_fault(leader, RF_FAULT_SERVICE_CHECK))
 		return report_node_fault(v, leader);
-	if (!c->is_active && !leader->lacks_report)
-		return set_verdict_reason(v, "leader-change",
-					  "%s is still taking over or releasing the volume.",
-					  leader->host);
-	return c->is_service_down &&
+	if (c->is_active && !c->services.count && has_any_service(in))
+		return report_obstacle(v, leader, RF_OBSTACLE_NO_SERVICE);
+	return c->is_active && c->is_service_down && !c->is_starting && !c->is_stopping &&
 	       set_verdict_reason(v, "service-down",
-				  "a service on %s is stopped or still starting.",
-				  leader->host);
+				  "a service on %s is stopped. Run `systemctl start "
+				  "ringfence-leader@%s.target` on that host.",
+				  leader->host, in->volume);
+}
+
+static bool check_leader_settled(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *leader = &in->node[in->leader];
+	const struct rf_condition *c = &leader->condition;
+
+	if (!c->is_active && !leader->lacks_report)
+		return set_verdict_reason(
+			v, "leader-change", "%s is still %s the volume.", leader->host,
+			c->is_stopping ? "releasing" : "taking over or releasing");
+	return c->is_service_down &&
+	       set_verdict_reason(v, "service-down", "the services are %s on %s.",
+				  c->is_stopping ? "stopping" : "starting", leader->host);
 }
 
 static bool check_leader_fault(struct rf_verdict *v, const struct rf_verdict_input *in)
@@ -153,8 +212,6 @@ static bool check_takeover(struct rf_verdict *v, const struct rf_verdict_node *n
 		return report_obstacle(v, n, c->obstacle);
 	if (c->is_fault_severe)
 		return report_node_fault(v, n);
-	if (c->services < leader->condition.services && !n->lacks_report)
-		return report_obstacle(v, n, RF_OBSTACLE_NO_SERVICE);
 	if (rf_fence_has(c->fence, RF_CAP_ADVISORY))
 		return set_verdict_reason(v, "unenforced",
 					  "no fence rejects stale writes when %s takes over. "
@@ -167,22 +224,36 @@ static bool check_takeover(struct rf_verdict *v, const struct rf_verdict_node *n
 				  n->host, leader->host);
 }
 
-/* Find a standby. If there is none, prefer the reason of a node that is meant to be one. */
-static bool check_standby_exists(struct rf_verdict *v, const struct rf_verdict_input *in)
+/* Return the ready node that ranks first in an election (rf_peers_rank()), or NULL. */
+static const struct rf_verdict_node *find_next_leader(const struct rf_verdict_input *in)
 {
-	const struct rf_verdict_node *leader = &in->node[in->leader], *closest = NULL;
+	const struct rf_verdict_node *best[RF_NODES_MAX];
+	uint32_t equals = 0;
 
 	for_each_node (in, n) {
-		if (n == leader || !n->is_known)
+		if (n == &in->node[in->leader] || !n->is_known || n->condition.obstacle ||
+		    n->condition.is_fault_severe)
 			continue;
-		if (!check_takeover(v, n, leader)) {
-			v->standby = (uint32_t)(n - in->node);
-			return false;
-		}
-		if (!closest || closest->condition.obstacle == RF_OBSTACLE_PRIORITY ||
-		    closest->condition.obstacle == RF_OBSTACLE_NO_VOLUME)
-			closest = n;
+		if (equals && n->priority > best[0]->priority)
+			equals = 0;
+		if (!equals || n->priority == best[0]->priority)
+			best[equals++] = n;
 	}
+	return equals ? best[in->number % equals] : NULL;
+}
+
+/* Find the standby. If there is none, prefer the reason of a node that is meant to be one. */
+static bool check_standby_exists(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *leader = &in->node[in->leader],
+				     *closest = find_next_leader(in);
+
+	v->standby = closest ? (uint32_t)(closest - in->node) : 0;
+	for_each_node (in, n)
+		if (!v->standby && n != leader && n->is_known &&
+		    (!closest || closest->condition.obstacle == RF_OBSTACLE_PRIORITY ||
+		     closest->condition.obstacle == RF_OBSTACLE_NO_VOLUME))
+			closest = n;
 	if (closest)
 		return check_takeover(v, closest, leader);
 	return set_verdict_reason(v, "no-standby", "no other host has joined the cluster.");
@@ -214,8 +285,10 @@ static bool check_other_nodes(struct rf_verdict *v, const struct rf_verdict_inpu
 	for_each_node (in, n) {
 		enum rf_obstacle o = n->condition.obstacle;
 
-		if (obstacles[o].stops_leader && o != RF_OBSTACLE_ABSENT &&
-		    o != RF_OBSTACLE_LEAVING && o != RF_OBSTACLE_JOINING)
+		if ((stops_leader(o) && o != RF_OBSTACLE_ABSENT && o != RF_OBSTACLE_LEAVING &&
+		     o != RF_OBSTACLE_JOINING) ||
+		    o == RF_OBSTACLE_NO_SERVICE || o == RF_OBSTACLE_OTHER_SERVICE ||
+		    o == RF_OBSTACLE_OTHER_KEY)
 			return report_obstacle(v, n, o);
 	}
 	return false;
@@ -352,29 +425,87 @@ static void describe_protection(struct rf_verdict *v, const struct rf_verdict_in
 		set_verdict_reason(v, "", "%s can take over.", standby->host);
 }
 
+/* Return the node that is known to run the services that this node has, or NULL. */
+static const struct rf_verdict_node *find_serving_node(const struct rf_verdict_input *in)
+{
+	const struct rf_service_set *own = &in->node[in->self].condition.services;
+
+	for_each_node (in, n) {
+		const struct rf_condition *c = &n->condition;
+		const bool is_leader = n == &in->node[in->leader];
+
+		if (is_leader && n->lacks_report && !has_any_service(in))
+			return n;
+		if (c->is_active && !c->is_service_down && !stops_leader(c->obstacle) &&
+		    (is_leader || !in->leader) && c->services.count >= own->count &&
+		    (c->services.count > own->count || !c->services.names ||
+		     c->services.names == own->names))
+			return n;
+	}
+	return NULL;
+}
+
+/* The previous leader knows the cause best. The new leader knows it if that host has died. */
+static void describe_failover(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	static const char *const causes[RF_OBSTACLE_COUNT] = {
+		[RF_OBSTACLE_ABSENT] = "shut down",
+		[RF_OBSTACLE_LEAVING] = "shut down",
+		[RF_OBSTACLE_SILENT] = "stopped responding",
+		[RF_OBSTACLE_STOPPED] = "was ordered to stop",
+		[RF_OBSTACLE_NO_STORAGE] = "lost the quorum disks",
+		[RF_OBSTACLE_NO_DEVICE] = "lost a data device",
+		[RF_OBSTACLE_FENCE] = "could not use its fence or data device",
+		[RF_OBSTACLE_UNHEALTHY] = "failed a health check",
+		[RF_OBSTACLE_NO_LINK] = "lost the network",
+		[RF_OBSTACLE_SERVICE_LINK] = "lost its network link",
+		[RF_OBSTACLE_SERVICE_FAILED] = "could not run a service"};
+	const struct rf_condition *c = &in->node[in->leader].condition;
+
+	for_each_node (in, n)
+		if (n->condition.failed_node == n - in->node)
+			c = &n->condition;
+	if (c->failed_node)
+		snprintf(v->failover, sizeof(v->failover), "%s %s",
+			 in->node[c->failed_node].host,
+			 causes[c->failed_obstacle] ?: "had a fault");
+}
+
 void rf_verdict_decide(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
 	static const struct {
 		bool (*finds_problem)(struct rf_verdict *v, const struct rf_verdict_input *in);
 		enum rf_protection level;
+		enum rf_service_status state; /* RF_STATE_UP also requires a serving node. */
 	} checks[] = {
-		{check_leader_serves, RF_PROTECTION_DOWN},
-		{check_leader_fault, RF_PROTECTION_NONE},
-		{check_pool_fences, RF_PROTECTION_NONE},
-		{check_standby_exists, RF_PROTECTION_NONE},
-		{check_survivor_quorum, RF_PROTECTION_NONE},
-		{check_other_nodes, RF_PROTECTION_DEGRADED},
-		{check_paused_hosts, RF_PROTECTION_DEGRADED},
-		{check_node_faults, RF_PROTECTION_DEGRADED},
-		{check_heartbeat_network, RF_PROTECTION_DEGRADED},
-		{check_missing_reports, RF_PROTECTION_DEGRADED},
-		{check_path_redundancy, RF_PROTECTION_DEGRADED},
+		{check_array_reachable, RF_PROTECTION_DOWN, RF_STATE_DOWN},
+		{check_own_view, RF_PROTECTION_DOWN, RF_STATE_UP},
+		{check_leader_serves, RF_PROTECTION_DOWN, RF_STATE_DOWN},
+		{check_leader_settled, RF_PROTECTION_DOWN, RF_STATE_MOVING},
+		{check_leader_fault, RF_PROTECTION_NONE, RF_STATE_UP},
+		{check_pool_fences, RF_PROTECTION_NONE, RF_STATE_UP},
+		{check_standby_exists, RF_PROTECTION_NONE, RF_STATE_UP},
+		{check_survivor_quorum, RF_PROTECTION_NONE, RF_STATE_UP},
+		{check_other_nodes, RF_PROTECTION_DEGRADED, RF_STATE_UP},
+		{check_paused_hosts, RF_PROTECTION_DEGRADED, RF_STATE_UP},
+		{check_node_faults, RF_PROTECTION_DEGRADED, RF_STATE_UP},
+		{check_heartbeat_network, RF_PROTECTION_DEGRADED, RF_STATE_UP},
+		{check_missing_reports, RF_PROTECTION_DEGRADED, RF_STATE_UP},
+		{check_path_redundancy, RF_PROTECTION_DEGRADED, RF_STATE_UP},
 	};
+	const struct rf_verdict_node *serving = find_serving_node(in);
 
 	*v = (struct rf_verdict){.level = RF_PROTECTION_FULL};
 	for (size_t i = 0; !v->level && i < sizeof(checks) / sizeof(*checks); i++)
-		if (checks[i].finds_problem(v, in))
+		if (checks[i].finds_problem(v, in)) {
 			v->level = checks[i].level;
+			v->state = checks[i].state;
+		}
+	if (v->state == RF_STATE_UP && !serving)
+		v->state = RF_STATE_UNKNOWN;
+	else if (v->state == RF_STATE_UP)
+		strcpy(v->runs_on, serving->host);
+	describe_failover(v, in);
 	if (v->level >= RF_PROTECTION_NONE)
 		v->standby = 0;
 	if (v->level == RF_PROTECTION_FULL)

@@ -15,16 +15,17 @@ struct rf_verdict_node {
 	char host[41]; /* The name in messages. Two names and a remedy must fit in one text. */
 	bool is_known; /* A host has used this node ID, or is configured to use it. */
 	bool is_voter;
-	/* The node runs, but its heartbeats or those of the local node do not pass the network.
-	 */
+	uint32_t priority;
+	/* The node runs, but heartbeats do not pass between it and the local node. */
 	bool is_cut_off;
-	/* The node runs without a current report, so `condition` shows only its health flags.
-	 */
+	/* The node has no current report, so `condition` shows only its health flags. */
 	bool lacks_report;
 };
 
 struct rf_verdict_input {
 	uint32_t nodes, self;
+	uint32_t number; /* The number and the name of the volume. */
+	const char *volume;
 	/* In a pool, `leader` is the local node, and a standby is a host that can evict it. */
 	bool is_pool;
 	uint32_t leader;                               /* Node ID of the leader; 0 = none. */
@@ -33,6 +34,5 @@ struct rf_verdict_input {
 };
 
 void rf_verdict_decide(struct rf_verdict *verdict, const struct rf_verdict_input *input);
-const char *rf_obstacle_name(enum rf_obstacle obstacle);
 
 #endif

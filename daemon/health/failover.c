@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/format/timing.h"
@@ -12,6 +13,7 @@
 #include "daemon/hooks/client.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/lib/config/service_definition.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/node/daemon.h"
 #include "failover.h"
@@ -21,12 +23,14 @@
  * effect soon after a configuration reload.
  */
 #define RELOAD_NS 1000000000ull
-/* A failed check waits at most this long for the service monitor to rule out an orderly stop.
+/*
+ * A failed check waits at most this long for the service monitor to rule out an orderly stop.
  */
 #define CONFIRMATION_NS 10000000000ull
 /* A unit must be down in this many consecutive rounds, because one query is not atomic. */
 #define UNIT_FAILURE_ROUNDS 2u
-/* The monitor tries to restore an address for this many rounds before the service has failed.
+/*
+ * The monitor tries to restore an address for this many rounds before the service has failed.
  */
 #define ADDRESS_RESTORE_ROUNDS 8u
 #define FOUND(finding) (1u << RF_MONITOR_##finding)
@@ -56,13 +60,17 @@ struct leader_health {
 	struct health_check command;
 	uint64_t start_ns;
 	bool has_command_passed;
-	/* In this leadership, ringfence-leader@.target was active, and all services have run.
+	/*
+	 * In this leadership, ringfence-leader@.target was active, and all services have run.
 	 */
 	bool was_target_active, have_units_run;
+	bool had_services; /* This host had a service of the volume during this leadership. */
 	/* All units of the volume, or those of one service, were stopped on purpose. */
 	bool is_volume_stopped, is_service_stopped;
-	/* Numbers of consecutive rounds with a unit that is down, and that calls for a
-	 * failover. */
+	/*
+	 * Numbers of consecutive rounds with a unit that is down, and that calls for a
+	 * failover.
+	 */
 	uint32_t down_rounds, failed_rounds;
 	/* Number of consecutive rounds with a missing address. */
 	uint32_t address_rounds;
@@ -70,7 +78,8 @@ struct leader_health {
 
 /* Collects the findings for one volume during a round of the service monitor. */
 struct volume_findings {
-	uint32_t found, services;
+	uint32_t found;
+	struct rf_service_set services;
 	char unit_text[RF_CTL_TEXT_BYTES], gateway_text[RF_CTL_TEXT_BYTES];
 };
 
@@ -82,6 +91,8 @@ struct rf_failover {
 	/* Time of the service monitor's last complete round, or 0 if there is no monitor. */
 	uint64_t round_ns;
 	struct health_check host, gateway;
+	/* The current and the last complete round have found an interface without a link. */
+	bool found_no_link, lacks_link;
 	struct {
 		struct leader_health leader;
 		struct volume_findings findings;
@@ -107,6 +118,16 @@ static bool is_command_due(const struct daemon *d, const struct health_check *ch
 {
 	return d->config.hooks.health_failures && check->is_due &&
 	       is_failure_confirmed(d->failover, check);
+}
+
+/*
+ * Return true if this node was elected without the services that a peer has. A peer that gets
+ * its services later does not count, because `ringfence setup` changes the leader last.
+ */
+static bool leads_without_services(const struct daemon *d, uint32_t volume)
+{
+	return d->volume_state[volume].expected.has_equipped_peer &&
+	       !d->failover->volume[volume].leader.had_services;
 }
 
 static bool is_service_failover_due(const struct daemon *d, const struct leader_health *leader)
@@ -225,6 +246,8 @@ static const char *describe_due_check(const struct daemon *d, uint32_t volume,
 		return d->gateway_fault;
 	if (kind == RF_IMPAIRED_HOST)
 		return "To find the cause, run the `command` of the [health] section manually.";
+	if (leads_without_services(d, volume))
+		return "This host lacks the services of the volume. Repeat `ringfence join`.";
 	if (d->failover->volume[volume].leader.failed_rounds >= UNIT_FAILURE_ROUNDS)
 		return d->volume_state[volume].service_fault;
 	return "To find the cause, run the `leader-command` of the [health] section manually.";
@@ -256,6 +279,24 @@ static void log_impaired_handover(struct daemon *d, uint32_t volume,
 
 void rf_failover_on_decision(struct daemon *d, uint32_t volume, const struct rf_decision *s)
 {
+	static const uint8_t obstacles[RF_IMPAIRMENTS] = {
+		[RF_IMPAIRED_DISKS] = RF_OBSTACLE_NO_STORAGE,
+		[RF_IMPAIRED_DEVICE] = RF_OBSTACLE_NO_DEVICE,
+		[RF_IMPAIRED_FENCE] = RF_OBSTACLE_FENCE,
+		[RF_IMPAIRED_CARRIER] = RF_OBSTACLE_NO_LINK,
+		[RF_IMPAIRED_PARTITION] = RF_OBSTACLE_NO_LINK,
+		[RF_IMPAIRED_START] = RF_OBSTACLE_SERVICE_FAILED,
+		[RF_IMPAIRED_SERVICE] = RF_OBSTACLE_SERVICE_FAILED,
+		[RF_IMPAIRED_GATEWAY] = RF_OBSTACLE_UNHEALTHY,
+		[RF_IMPAIRED_HOST] = RF_OBSTACLE_UNHEALTHY};
+
+	if (s->code == RF_DECISION_IMPAIRED)
+		d->volume_state[volume].given_up = (struct rf_failover_cause){
+			(uint8_t)d->config.node,
+			s->a == RF_IMPAIRED_GATEWAY && d->failover->lacks_link
+				? RF_OBSTACLE_SERVICE_LINK
+				: obstacles[s->a],
+			s->epoch + 1};
 	if (s->code == RF_DECISION_POLICY)
 		rf_loop_set_timer(d->loop, &d->failover->verdict_timer, rf_loop_clock_ns());
 	/* Without a target, the core has logged the event `isolated`. */
@@ -282,6 +323,8 @@ static struct rf_impairment get_check_impairment(const struct daemon *d, uint32_
 	if (kind == RF_IMPAIRED_GATEWAY && u->gateway.is_due)
 		return rf_check_results_describe(&u->gateway.results, &gateway_policy,
 						 suspect_ns);
+	if (kind == RF_IMPAIRED_SERVICE && leads_without_services(d, volume))
+		return (struct rf_impairment){.since_ns = leader->since_ns};
 	if (kind == (has_started ? RF_IMPAIRED_SERVICE : RF_IMPAIRED_START) &&
 	    is_service_failover_due(d, leader))
 		return (struct rf_impairment){.since_ns = leader->since_ns};
@@ -318,7 +361,7 @@ static void report_checks(struct daemon *d, uint32_t volume)
 static bool is_barred_by_gateway(const struct daemon *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (d->volume_state[i].services && !d->volume_state[i].leader)
+		if (d->volume_state[i].services.count && !d->volume_state[i].leader)
 			return false;
 	return d->failover->gateway.is_due;
 }
@@ -329,7 +372,9 @@ static void publish_host_health(struct daemon *d)
 
 	e.health.is_healthy =
 		!d->failover->host.results.failing_since_ns && !is_barred_by_gateway(d);
-	/* A failed check must not keep this host from rejoining a pool or from evicting a host.
+	e.health.lacks_link = d->failover->lacks_link;
+	/*
+	 * A failed check must not keep this host from rejoining a pool or from evicting a host.
 	 */
 	for (uint32_t i = 0; i < d->areas; i++)
 		if (!rf_is_pool(d->area_state[i]))
@@ -367,9 +412,10 @@ static void apply_unit_findings(struct volume_state *m, struct leader_health *le
 	leader->was_target_active |= is_active || f->found & FOUND(TARGET_STOPPING);
 	leader->is_volume_stopped = leader->was_target_active && !is_active;
 	leader->is_service_stopped = leader->is_volume_stopped || f->found & FOUND(STOPPED);
-	m->is_service_down =
-		f->services && (!is_active || f->found & (down | FOUND(DOWN) | FOUND(STOPPED)));
-	leader->have_units_run |= f->services && !m->is_service_down;
+	m->is_service_down = f->services.count &&
+			     (!is_active || f->found & (down | FOUND(DOWN) | FOUND(STOPPED)));
+	leader->have_units_run |= f->services.count && !m->is_service_down;
+	m->is_service_starting = !leader->have_units_run && !leader->is_service_stopped;
 	leader->down_rounds = f->found & down ? leader->down_rounds + 1 : 0;
 	leader->address_rounds =
 		f->found & FOUND(ADDRESS_LOST) ? leader->address_rounds + 1 : 0;
@@ -389,11 +435,14 @@ static void finish_monitor_round(struct daemon *d, const struct rf_monitor_repor
 	bool was_due = u->gateway.is_due, is_complete = r->finding == RF_MONITOR_COMPLETE;
 
 	d->gateway_fault[0] = 0;
+	d->failover->lacks_link = u->found_no_link;
+	u->found_no_link = false;
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		struct volume_findings *f = &u->volume[i].findings;
 		struct leader_health *leader = &u->volume[i].leader;
 
 		d->volume_state[i].services = f->services;
+		leader->had_services |= f->services.count != 0;
 		if (f->gateway_text[0])
 			strcpy(d->gateway_fault, f->gateway_text);
 		if (is_complete && leader->epoch && r->round_ns > leader->since_ns)
@@ -409,6 +458,13 @@ static void finish_monitor_round(struct daemon *d, const struct rf_monitor_repor
 		report_checks(d, i);
 }
 
+static void add_service(struct rf_service_set *set, uint32_t checksums)
+{
+	set->count += set->count < UINT8_MAX;
+	set->names += (uint16_t)(checksums >> 16);
+	set->definitions += (uint16_t)checksums;
+}
+
 static void on_monitor_report(void *ctx, const struct rf_monitor_report *r)
 {
 	struct daemon *d = ctx;
@@ -416,12 +472,18 @@ static void on_monitor_report(void *ctx, const struct rf_monitor_report *r)
 
 	if (r->finding == RF_MONITOR_COMPLETE || r->finding == RF_MONITOR_TIMED_OUT) {
 		finish_monitor_round(d, r);
-	} else if (r->finding < RF_MONITOR_COMPLETE && volume < d->config.volumes) {
+	} else if (r->finding >= RF_MONITOR_LINK) {
+		if (!d->failover->found_no_link)
+			snprintf(d->service_interface, sizeof(d->service_interface), "%s",
+				 r->text);
+		d->failover->found_no_link |= r->finding == RF_MONITOR_NO_LINK;
+	} else if (volume < d->config.volumes) {
 		struct volume_findings *f = &d->failover->volume[volume].findings;
 
 		f->found |= 1u << r->finding;
-		f->services += r->finding == RF_MONITOR_INSTALLED;
-		if (*r->text)
+		if (r->finding == RF_MONITOR_INSTALLED)
+			add_service(&f->services, (uint32_t)strtoul(r->text, NULL, 16));
+		else if (*r->text)
 			snprintf(r->finding == RF_MONITOR_UNREACHABLE ? f->gateway_text
 								      : f->unit_text,
 				 RF_CTL_TEXT_BYTES, "%s", r->text);
@@ -460,9 +522,12 @@ void rf_failover_on_role_change(struct daemon *d, uint32_t volume)
 	d->failover->volume[volume].leader =
 		(struct leader_health){.epoch = m->role == RF_ROLE_ACTIVE ? m->epoch : 0,
 				       .since_ns = rf_loop_clock_ns(),
-				       .start_ns = rf_loop_clock_ns()};
+				       .start_ns = rf_loop_clock_ns(),
+				       .had_services = m->services.count};
+	m->expected.has_equipped_peer &= !m->services.count;
 	m->service_fault[0] = 0;
-	m->is_service_down = m->services && m->role == RF_ROLE_ACTIVE;
+	m->is_service_starting = m->is_service_down =
+		m->services.count && m->role == RF_ROLE_ACTIVE;
 	m->is_service_failing = false;
 	m->no_handover_reason = NULL;
 }
@@ -491,7 +556,7 @@ static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
 	}
 	/* A reload may have removed or disabled a check that was failing. */
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (u->volume[i].reported)
+		if (u->volume[i].reported || leads_without_services(d, i))
 			report_checks(d, i);
 	left_ns = u->last_check_ns + interval_ns - now_ns;
 	t->slack_ns = d->config.hooks.leader_command[0] ? 0 : RELOAD_NS;
@@ -508,8 +573,20 @@ int rf_failover_init(struct daemon *d)
 	return 0;
 }
 
+static void add_installed_service(const struct service *s, void *daemon)
+{
+	struct daemon *d = daemon;
+	const uint32_t volume = rf_config_find_volume(&d->config, s->volume);
+
+	if (volume < d->config.volumes)
+		add_service(&d->volume_state[volume].services, service_get_checksums(s));
+}
+
 void rf_failover_attach(struct daemon *d)
 {
+	/* The first status report must not deny the services while the monitor is starting. */
+	if (!access("/run/systemd/system", F_OK))
+		service_for_each(add_installed_service, d);
 	rf_hooks_subscribe_monitor(d->hooks, on_monitor_report);
 	d->failover->timer = (struct rf_timer){.fire = on_leader_check_timer, .owner = d};
 	rf_loop_set_timer(d->loop, &d->failover->timer, rf_loop_clock_ns());

@@ -215,6 +215,7 @@ static void log_key_mismatch(struct area_state *p, uint32_t node, struct peer_mi
 
 	if (now - since_ns < REPORT_DELAY_NS)
 		return;
+	p->key_mismatch_node = node;
 	p->key_mismatch_until_ns = now + 2 * p->area.super.timing.suspect_ms * RF_MS_NS;
 	rf_core_peer(rf_node_core(p->node), node, &peer);
 	if ((*logged_ns && now - *logged_ns < LOG_INTERVAL_NS) ||
@@ -261,7 +262,8 @@ void rf_key_mismatch_on_accepted(struct daemon *d, const struct rf_datagram_info
 	struct rf_core_peer peer;
 
 	rf_core_peer(rf_node_core(p->node), u->from, &peer);
-	/* The peer's cluster key matches again if none of its datagrams was rejected recently.
+	/*
+	 * The peer's cluster key matches again if none of its datagrams was rejected recently.
 	 */
 	if (now - s->last_ns > p->area.super.timing.suspect_ms * RF_MS_NS)
 		s->last_ns = 0;

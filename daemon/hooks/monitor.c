@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The service monitor process. See monitor.h. */
+#include <net/if.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -8,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/lib/config/service_definition.h"
 #include "daemon/lib/sys/service_state.h"
 #include "monitor.h"
 #include "runner.h"
@@ -72,23 +74,33 @@ static void check_service_network(const struct service *s, void *ctx)
 	const struct monitor_round *round = ctx;
 	char text[RF_HOOKS_LINE_BYTES];
 
-	send_finding(round, RF_MONITOR_INSTALLED, s->volume, "");
-	for (unsigned i = 0; i < s->gateways; i++) {
-		const struct rf_gateway *g = &s->gateway[i];
+	snprintf(text, sizeof(text), "%x", service_get_checksums(s));
+	send_finding(round, RF_MONITOR_INSTALLED, s->volume, text);
+	for (const struct rf_gateway *g = s->gateway; g < s->gateway + s->gateways; g++) {
+		struct rf_gateway carrier = {0};
+		const bool is_silent = is_gateway_silent(g, round->number);
+		bool has_link;
 
-		if (!is_gateway_silent(g, round->number))
+		strcpy(carrier.interface, g->interface);
+		has_link = !is_silent || rf_gateway_probe(&carrier, 0);
+		send_finding(round, has_link ? RF_MONITOR_LINK : RF_MONITOR_NO_LINK, s->volume,
+			     g->interface);
+		if (!is_silent)
 			continue;
-		if (g->address[0])
+		if (has_link)
 			snprintf(text, sizeof(text),
 				 "The gateway %.45s of service %s does not reply on %.15s. "
-				 "Check the "
-				 "network of this host.",
+				 "Check the network of this host.",
 				 g->address, s->name, g->interface);
+		else if (if_nametoindex(g->interface))
+			snprintf(text, sizeof(text),
+				 "The interface %.15s of service %s has no link. Check the "
+				 "cable and the switch.",
+				 g->interface, s->name);
 		else
 			snprintf(text, sizeof(text),
-				 "The interface %.15s of service %s is down. Check the network "
-				 "of "
-				 "this host.",
+				 "The interface %.15s of service %s does not exist. If it was "
+				 "renamed, repeat `ringfence setup service`.",
 				 g->interface, s->name);
 		send_finding(round, RF_MONITOR_UNREACHABLE, s->volume, text);
 	}

@@ -15,7 +15,7 @@
 
 enum rf_monitor_finding {
 	/* These findings concern one volume. */
-	RF_MONITOR_INSTALLED, /* This finding is sent once for each service. */
+	RF_MONITOR_INSTALLED, /* The text is one service's checksums in hexadecimal. */
 	RF_MONITOR_UNREACHABLE,
 	RF_MONITOR_TARGET_ACTIVE, /* The state of ringfence-leader@VOLUME.target. */
 	RF_MONITOR_TARGET_STOPPING,
@@ -27,6 +27,8 @@ enum rf_monitor_finding {
 	/* One of these findings ends each round. */
 	RF_MONITOR_COMPLETE,
 	RF_MONITOR_TIMED_OUT, /* systemd did not reply, so the states are incomplete. */
+	RF_MONITOR_LINK,      /* The text names an interface of a service that has a link. */
+	RF_MONITOR_NO_LINK,   /* The text names an interface that has none. */
 };
 
 struct rf_monitor_report {

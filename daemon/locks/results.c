@@ -167,6 +167,8 @@ void rf_locks_report_outcome(void *locks, uint32_t client, const struct rf_ctl_l
 		rf_control_send_row(l->area->daemon->control, client, &holder, sizeof(holder));
 	if (!o->is_interim)
 		rf_locks_send_result(l, client, o->error, 0, &holder);
+	if (o->error == ENOLCK || (!o->error && lock->mode == RF_MODE_NONE))
+		l->area->is_lock_table_full = o->error;
 	if (lock->mode == RF_MODE_NONE || lock->flags & RF_CTL_LOCK_ORPHAN ||
 	    (o->error == EAGAIN && lock->flags & RF_CTL_LOCK_WAIT))
 		return;

@@ -118,6 +118,7 @@ void rf_locks_drop_client(void *daemon, uint32_t client)
 
 		if (!l)
 			continue;
+		l->area->is_lock_table_full &= !rf_owners_has_locks(l->arbiter.owners, client);
 		if (l->arbiter.owners->session[client].id ||
 		    l->arbiter.waiter[client].is_queued)
 			rf_locks_wake(l);

@@ -97,12 +97,8 @@ static bool has_buffered_locks(const struct rf_locks *l, uint32_t client)
 	const struct rf_lock_owners *t = l->arbiter.owners;
 
 	/* When the lease ends, the fencer writes the cache back. */
-	if (!t->session[client].is_buffered || !rf_locks_get_epoch(l))
-		return false;
-	for (const struct rf_lock_owner *o = t->owner; o < t->owner + t->end; o++)
-		if (o->mode != RF_MODE_NONE && o->session == t->session[client].id)
-			return true;
-	return false;
+	return t->session[client].is_buffered && rf_locks_get_epoch(l) &&
+	       rf_owners_has_locks(t, client);
 }
 
 bool rf_writeback_is_done(struct rf_locks *l, uint32_t client)

@@ -14,6 +14,7 @@
 #ifndef RF_DAEMON_NODE_DAEMON_H
 #define RF_DAEMON_NODE_DAEMON_H
 
+#include "service_set.h"
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/area/configured.h"
 #include "daemon/lib/config/config.h"
@@ -62,6 +63,8 @@ struct area_state {
 	 * datagrams use a different cluster encryption key (key_mismatch.h).
 	 */
 	uint64_t key_mismatch_until_ns;
+	uint32_t key_mismatch_node; /* The node whose datagram was rejected last. */
+	bool is_lock_table_full;    /* A lock was refused, and none was released since. */
 	/* The measured disk latency is too high for the timings of the area. */
 	bool timings_too_short;
 	bool joined, halted;
@@ -109,9 +112,16 @@ struct area_state {
 	uint32_t halt_reason;
 	/* Maps a volume number to its configuration index, or UINT32_MAX if not configured. */
 	uint32_t config_index[RF_VOLUMES_MAX];
-	/* The same map into daemon.volume_state, which also has the foreign leases of a pool.
+	/*
+	 * The same map into daemon.volume_state, which also has the foreign leases of a pool.
 	 */
 	uint32_t state_index[RF_VOLUMES_MAX];
+};
+
+/* Explains why this node has taken over a volume, or has given it up. */
+struct rf_failover_cause {
+	uint8_t node, obstacle; /* The previous leader and its enum rf_obstacle; 0 = none. */
+	uint64_t epoch;         /* The epoch of the next leader; 0 = none yet. */
 };
 
 /* The runtime state of one configured volume. */
@@ -212,8 +222,10 @@ struct volume_state {
 	struct rf_group_link group;
 	/* Describes the failed systemd unit of a service on this leader, or is empty. */
 	char service_fault[RF_CTL_TEXT_BYTES];
-	/* Number of services that are installed on this host for the volume. */
-	uint32_t services;
+	struct rf_service_set services; /* The services of the volume on this host. */
+	struct rf_expected_services expected;
+	struct rf_failover_cause last_failover, given_up;
+	bool is_service_starting; /* The services have not yet run in this leadership. */
 	/* This node leads, but a service is still starting or was stopped on purpose. */
 	bool is_service_down;
 };
@@ -288,6 +300,8 @@ struct daemon {
 	void (*after_step)(struct area_state *area_state, uint32_t volume);
 	/* Describes why clients cannot reach the services on this host, or is empty. */
 	char gateway_fault[RF_CTL_TEXT_BYTES];
+	/* The interface of a service, preferably one without a link, or "". */
+	char service_interface[16];
 };
 
 /* Return the configuration index of volume_state[i]. A foreign lease has that of its pool. */

@@ -12,7 +12,7 @@
 
 /*
  * Check whether `node` could take over the volume now. A `node` of 0 means any node. Returns an
- * exit code. If it is not 0, `text` contains the reason.
+ * exit code. `text` names the node as described for RF_CTL_CHECK_HANDOVER, or gives the reason.
  */
 uint32_t rf_handover_check_target(void *ctx, uint32_t volume, uint32_t node,
 				  char text[RF_CTL_TEXT_BYTES]);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/migrate_read.h"
 #include "daemon/lib/format/utf8.h"
 #include "daemon/lib/log/log.h"
 #include "host_name.h"
@@ -46,6 +47,22 @@ void rf_host_name_update(struct daemon *d)
 			 name, c->node);
 }
 
+/*
+ * `ringfence retire` empties the slot, and keeps the vote only for a host that takes over the
+ * ID.
+ */
+static bool is_node_retired(struct rf_area *area, uint32_t node)
+{
+	union rf_decoded_record t;
+
+	return !rf_super_is_pool(&area->super) && !rf_bit_get(area->super.voters, node - 1) &&
+	       rf_store_is_majority(
+		       &area->store,
+		       rf_store_get(&area->store,
+				    (struct rf_record_id){RF_KIND_SLOT, 0, node, 0}, &t)) &&
+	       t.slot.generation && !t.slot.incarnation;
+}
+
 int rf_host_name_check_node_id(const struct daemon *d)
 {
 	const uint32_t node = d->config.node;
@@ -55,6 +72,15 @@ int rf_host_name_check_node_id(const struct daemon *d)
 			d->socket, rf_super_origin(&d->area_state[i]->area.super), node);
 		char text[512];
 
+		if (d->config.is_node_derived &&
+		    is_node_retired(&d->area_state[i]->area, node)) {
+			rf_log(RF_LOG_ERR,
+			       "Node %u was retired, so the daemon does not start. Run "
+			       "`ringfence remove %s --local` on this host. `ringfence join` "
+			       "can then add it again.",
+			       node, d->config.cluster);
+			return RF_EXIT_CONFIG;
+		}
 		if (!previous)
 			continue;
 		snprintf(text, sizeof(text),

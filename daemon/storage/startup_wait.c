@@ -261,6 +261,7 @@ static void startup_get_role(void *ctx, uint32_t volume, struct rf_control_role_
 }
 
 static const struct rf_verdict startup_verdict = {
+	.state = RF_STATE_UNKNOWN,
 	.level = RF_PROTECTION_DOWN,
 	.cause = "no-storage",
 	.text = "this host cannot reach the quorum disks. Check its storage paths.",

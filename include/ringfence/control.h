@@ -147,7 +147,14 @@ enum rf_ctl_verb {
 	 * The daemon replies without waiting.
 	 */
 	RF_CTL_REWRITE_LOCKS = 26,
-	RF_CTL_VERB_LAST = 26,
+	/*
+	 * Checks whether request.node could take over the volume from its leader, without
+	 * changing anything. With node 0, the daemon chooses the node. After a success, the
+	 * reply's text starts with "node ID", and continues with a comma and a warning if the
+	 * node is not ready.
+	 */
+	RF_CTL_CHECK_HANDOVER = 27,
+	RF_CTL_VERB_LAST = 27,
 };
 
 #define RF_CTL_SESSION_REATTACH 1u
@@ -550,7 +557,8 @@ struct rf_ctl_node {
 	__u32 hears;
 };
 
-/* One status value of an area, a volume or a node, identified by its JSON key. New status
+/*
+ * One status value of an area, a volume or a node, identified by its JSON key. New status
  * fields are sent this way, so the other rows keep their size. A client ignores unknown keys.
  */
 #define RF_CTL_VALUE_KEY_BYTES 48u

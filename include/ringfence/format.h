@@ -354,7 +354,8 @@ enum rf_consent {
 #define RF_HEALTH_READ_FAILING 0x8u
 /* A disk operation took longer than a third of the lease. */
 #define RF_HEALTH_SLOW_DISK 0x10u
-/* The node has accepted a request, sent through the quorum disks, to stop writing and leading.
+/*
+ * The node has accepted a request, sent through the quorum disks, to stop writing and leading.
  */
 #define RF_HEALTH_STOPPED 0x20u
 /* The node has blocked new writes to a volume, but earlier writes did not complete in time. */
@@ -376,6 +377,8 @@ enum rf_consent {
 #define RF_HEALTH_RESTARTING 0x800u
 /* The node is in maintenance mode and does not take over volumes from other nodes. */
 #define RF_HEALTH_MAINTENANCE 0x2000u
+/* The network interface of a service has no link. RF_HEALTH_BARRED is then set as well. */
+#define RF_HEALTH_SERVICE_LINK 0x4000u
 /*
  * The node cannot use a fence or a device of one of its volumes. This is the same bit as
  * RF_CTL_HEALTH_FENCE.

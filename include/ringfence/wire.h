@@ -201,12 +201,15 @@ struct rf_wire_lock_query {
 #define RF_WIRE_FAULT_SEVERE 0x1u /* The fault prevents service or a safe takeover. */
 #define RF_WIRE_ACTIVE 0x2u       /* The sender is the active leader. */
 #define RF_WIRE_SERVICE_DOWN 0x4u /* The sender leads, but a service is not running. */
+#define RF_WIRE_STOPPING 0x8u     /* The sender stops its services for `ringfence move`. */
+#define RF_WIRE_STARTING 0x10u    /* The services have not run yet in this epoch. */
 
 struct rf_wire_condition {
-	/* Name of the most serious fault, or "". A receiver can show a name that is new to it.
+	/*
+	 * Name of the most serious fault, or "". A receiver can show a name that is new to it.
 	 */
 	char fault[RF_WIRE_FAULT_BYTES];
-	/* Why the sender cannot take over (daemon/faults/obstacle.def); 0 = it can. */
+	/* Why the sender cannot take over (daemon/lib/format/obstacle.def); 0 = it can. */
 	__u8 obstacle;
 	__u8 flags;
 	__u8 fence;         /* The fence in effect (RF_FENCED_*). */
@@ -225,6 +228,27 @@ struct rf_wire_report {
 	__le16 first;    /* Number of the first volume. */
 	__le32 host_sum; /* CRC-32C of the sender's host name, which its slot contains. */
 	struct rf_wire_condition volume[RF_WIRE_REPORT_VOLUMES];
+} __attribute__((packed));
+
+/* Describes the services of one volume on the sender of a report. */
+struct rf_wire_services {
+	/*
+	 * Checksums of the names and of the definitions of the services; 0 = none or unknown.
+	 */
+	__le16 names, definitions;
+	/*
+	 * The node whose failure began the current epoch, and its obstacle; 0 = none is known.
+	 */
+	__u8 failed_node, failed_obstacle;
+} __attribute__((packed));
+
+/*
+ * These details follow the last condition of a report, with one element of `volume` for each
+ * condition. Release eb9f9b1 neither sends nor reads them.
+ */
+struct rf_wire_report_details {
+	char interface[16]; /* The interface of the sender's services or heartbeats, or "". */
+	struct rf_wire_services volume[RF_WIRE_REPORT_VOLUMES];
 } __attribute__((packed));
 
 /*
@@ -250,7 +274,8 @@ struct rf_wire_presence {
 	char device[RF_WIRE_DEVICE_BYTES]; /* The end of the path of the first quorum disk. */
 	/* Recent clocks of the receivers, which prove that the message is not a replay. */
 	__le64 echo_ns[RF_WIRE_PRESENCE_ECHOES];
-	/* CRC-32C of "CLUSTER/NAME" for each volume or pool that the sender uses in the area.
+	/*
+	 * CRC-32C of "CLUSTER/NAME" for each volume or pool that the sender uses in the area.
 	 */
 	__le32 name_sum[RF_WIRE_PRESENCE_NAMES];
 } __attribute__((packed));
@@ -261,7 +286,7 @@ struct rf_wire_presence {
  */
 #define RF_WIRE_PACKET_BYTES                                                          \
 	(40u + 8u + sizeof(struct rf_wire_envelope) + sizeof(struct rf_wire_report) + \
-	 RF_WIRE_TAG_BYTES)
+	 sizeof(struct rf_wire_report_details) + RF_WIRE_TAG_BYTES)
 
 _Static_assert(RF_WIRE_PACKET_BYTES <= 1280, "A packet must fit the minimum MTU of RFC 8200");
 _Static_assert(sizeof(struct rf_wire_condition) == 40, "condition");

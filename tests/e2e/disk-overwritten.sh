@@ -13,7 +13,7 @@ has_guard() {
 	[ "$(blkid -p -o value -s LABEL "$LAB_AREA")" = ringfence ]
 }
 reports_fault() {
-	tool "$1" status | sed -n 1p | grep -q area-overwritten
+	tool "$1" status | sed -n 1p | grep -q "a quorum disk was overwritten"
 }
 checksum() {
 	tail -c "+$(($1 + 1))" "$LAB_DISKS/shared" | cksum

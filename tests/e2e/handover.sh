@@ -40,7 +40,7 @@ done
 # refused NODE WHY: it is asked for in vain, and the volume stays where it is.
 refused() {
 	expect_exit 75 tool "$LAB_LEADER" handover "$LAB_VOLUME" --to "$1"
-	expect "'$2' is said" grep -q "node $1 $2" "$LAB/out"
+	expect "'$2' is said" grep -q "Node $1 (.*) $2" "$LAB/out"
 	expect "node $LAB_LEADER leads on" lab_is_leader "$LAB_LEADER"
 }
 knows() {
@@ -64,14 +64,14 @@ refused 3 "is paused"
 best 1
 paused 2
 expect_exit 75 tool 1 handover "$LAB_VOLUME"
-expect "why nobody can" grep -q "no other node can take over. Node 2 is paused.* Node 3 is paused" "$LAB/out"
+expect "why nobody can" grep -q "no other node can take over. Node 2 (.*) is paused.* Node 3 (.*) is paused" "$LAB/out"
 expect "node 1 leads on" lab_is_leader 1
 expect_exit 0 tool 2 resume
 expect_exit 0 tool 3 resume
 to=2
 lab_kill_node $to
 must 5 "node $to is missed" lab_has_logged "$LAB_LEADER" " peer-lost node=$to "
-refused $to "is \(not responding\|unavailable because its daemon crashed\)"
+refused $to "is not responding"
 lab_node $to
 # A node ignores a handover until it has accepted a heartbeat of the leader (rule HEARD_FIRST).
 must 15 "node $to hears the leader" lab_has_heard $to "$LAB_LEADER"

@@ -96,9 +96,9 @@ expect "init did not ask exactly once" test "$(grep -c 'y/N' "$LAB/out")" = 1
 erase_cluster
 
 # ---- interruptions ----
-# interrupt CALLS N: kill init when it makes one of these system calls for the Nth time.
+# interrupt CALLS N: kill the worker of init when it makes one of these system calls for the Nth time.
 interrupt() {
-	expect_exit 137 on a strace -o /dev/null -e "inject=$1:signal=KILL:when=$2" \
+	expect_exit 75 on a strace -f -o /dev/null -e "inject=$1:signal=KILL:when=$2" \
 		ringfence "${unenforced[@]}" --yes --no-start
 }
 for point in "/^rename 1" "/^pwrite 5" "/^rename 2" "/^rename 3"; do

@@ -74,8 +74,8 @@ say "The join data comes from an earlier release."
 jq 'del(.initiators)' "$LAB/current.json" >"$LAB/released.json"
 expect_exit 0 on c ringfence join --file "$LAB/released.json" --dry-run
 expect_output "a: The initiator identities of that host are unknown"
-printf '%s\n' '#!/bin/sh' "[ \$1 = a ] || exec ssh \"\$@\"" "case \$2 in *export) cat $LAB/released.json ;; *) exit 64 ;; esac" \
-	>"$LAB/bin/released"
+printf '%s\n' '#!/bin/sh' "[ \$1 = a ] || exec ssh \"\$@\"" "printf '\nringfence-login\nringfence-start\n'" \
+	"case \$2 in *export) cat $LAB/released.json ;; *) exit 64 ;; esac" >"$LAB/bin/released"
 chmod +x "$LAB/bin/released"
 refuses "same NVMe host ID as b," a --ssh released
 set_attribute c "$CONTROLLER/hostid" id-c

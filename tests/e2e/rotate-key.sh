@@ -50,7 +50,7 @@ unchanged() {
 unchanged 0 "every node is accounted for" --dry-run "$two" "$three" "$storage"
 unchanged 107 "Node 3 .* would be left" "$two" "$two" "$storage"
 unchanged 107 "NBD server did not accept a connection with key 255" "$two" "$three"
-unchanged 69 "timed out after" --timeout 1 "$two" hangs
+unchanged 69 "ssh login timed out" --timeout 1 "$two" hangs
 unchanged 2 "quote" "2:/it's"
 unchanged 2 "not a valid host name" -- -v
 rf -q keygen --id 254 "$LAB/foreign"

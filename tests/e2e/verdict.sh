@@ -44,7 +44,7 @@ lists_standby_as() {
 
 expect_exit 3 tool 1 status --check
 expect_output '^UNKNOWN: '
-expect_exit 64 tool 1 status --check --watch
+expect_exit 3 tool 1 status --check --watch
 
 lab_node 1
 await_verdict 1 unprotected no-standby 'runs on a\. NOT protected: no other host'
@@ -75,12 +75,12 @@ await_protected
 
 # Only host b detects this fault, and no health flag in its heartbeats shows it.
 kill -KILL "$(pgrep -P "${LAB_DAEMON[2]}" -x ringfence-conf)"
-await_on_both degraded helper-died 'b reports the fault .helper-died'
+await_on_both degraded helper-died 'b has lost a helper process'
 
 # A paused standby cannot replace the leader during the stall.
 expect_exit 0 tool 2 pause
 lab_path_stall 1
-await_on_both down no-storage 'is NOT protected: a cannot reach the quorum disks'
+await_on_both down no-storage '(is DOWN|cannot tell)\. NOT protected: a cannot reach the quorum disks'
 lab_path_resume 1
 expect_exit 0 tool 2 resume
 

@@ -64,7 +64,7 @@ static const struct fault {
 	const char *cause, *alert, *manual;
 	uint32_t health_flag;
 } faults[] = {
-#define FAULT(id, cause, level, check, flag, alert, message, manual) \
+#define FAULT(id, cause, level, check, flag, alert, message, manual, summary) \
 	{cause, alert, manual, flag},
 #define FAULT_VARIANT(id, cause, alert, manual) {cause, alert, manual, 0},
 #include "daemon/lib/status/fault_table.def"
@@ -284,8 +284,10 @@ static void judge_words(void)
 #define PAGE_WIDTH 100
 #define TEXT_BYTES 1024
 
-/* Return the length of a reference such as "ringfence-tune(8)" at `text`, or 0 if there is
- * none. */
+/*
+ * Return the length of a reference such as "ringfence-tune(8)" at `text`, or 0 if there is
+ * none.
+ */
 static size_t page_reference_length(const char *text)
 {
 	size_t n = strspn(text, "abcdefghijklmnopqrstuvwxyz-.");

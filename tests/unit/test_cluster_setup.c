@@ -87,7 +87,7 @@ static void passes_arguments_and_input_unchanged(void **state)
 
 	(void)state;
 	/* Like sshd, this command passes the command line to a shell. */
-	hosts_ssh_command = "sh -c 'eval \"$1\"'";
+	hosts_ssh_option = "sh -c 'eval \"$1\"'";
 	assert_int_equal(host_run(&remote, &command, &output), 3);
 	assert_string_equal(output.text, "<it's $HOME><><*\n>in");
 	assert_string_equal(output.errors, "e\n");

@@ -102,7 +102,16 @@ static void fail_evictions(int error, const char *text, unsigned count)
 	}
 }
 
-/* Create the condition of a fault on volume 1. The default is a flag that the core sets. */
+/* Set the flag of a fault. Most flags belong to the core. */
+static void inject_flag(enum rf_fault fault)
+{
+	if (rf_fault_types[fault].health_flag > UINT16_MAX)
+		fail_msg("%s: add a case to inject_fault()", rf_fault_types[fault].cause);
+	core_self.health |= rf_fault_types[fault].health_flag;
+	area.is_lock_table_full = fault == RF_FAULT_LOCKS_FULL;
+}
+
+/* Create the condition of a fault on volume 1. */
 static void inject_fault(enum rf_fault fault)
 {
 	switch (fault) {
@@ -170,10 +179,7 @@ static void inject_fault(enum rf_fault fault)
 		daemon_state.helper_died = true;
 		break;
 	default:
-		if (rf_fault_types[fault].health_flag > UINT16_MAX)
-			fail_msg("%s: add a case to inject_fault()",
-				 rf_fault_types[fault].cause);
-		core_self.health |= rf_fault_types[fault].health_flag;
+		inject_flag(fault);
 	}
 }
 

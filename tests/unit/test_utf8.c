@@ -64,12 +64,23 @@ static void invalid_bytes_are_replaced(void **state)
 	becomes("\xff\xfe", "??");
 }
 
+static void a_cut_is_marked_and_keeps_characters_whole(void **state)
+{
+	char to[8];
+
+	(void)state;
+	assert_string_equal(rf_utf8_abbreviate(to, sizeof(to), "1234567"), "1234567");
+	assert_string_equal(rf_utf8_abbreviate(to, sizeof(to), "12345678"), "1234...");
+	assert_string_equal(rf_utf8_abbreviate(to, sizeof(to), "12\xe2\x82\xacxyz"), "12...");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(valid_text_is_unchanged),
 		cmocka_unit_test(control_characters_are_replaced),
 		cmocka_unit_test(invalid_bytes_are_replaced),
+		cmocka_unit_test(a_cut_is_marked_and_keeps_characters_whole),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the protection verdict and the encoding of the status reports that feed it. */
+#include "daemon/faults/readiness.h"
 #include "daemon/faults/verdict.h"
 #include "daemon/lib/status/fault_table.h"
 #include "support.h"
 
 static struct rf_verdict_input in;
+static struct rf_verdict v;
 static struct rf_condition *const a = &in.node[1].condition, *const b = &in.node[2].condition,
 				  *const c = &in.node[3].condition;
 
@@ -12,7 +14,7 @@ static struct rf_condition *const a = &in.node[1].condition, *const b = &in.node
 static int reset_cluster(void **state)
 {
 	(void)state;
-	in = (struct rf_verdict_input){.nodes = 2, .leader = 1};
+	in = (struct rf_verdict_input){.nodes = 2, .leader = 1, .volume = "vol0"};
 	for (unsigned n = 1; n <= 3; n++)
 		in.node[n] = (struct rf_verdict_node){
 			.host = {(char)('a' + n - 1)},
@@ -31,10 +33,10 @@ static void assert_verdict(enum rf_protection level, const char *cause, const ch
 	for (in.self = 1; in.self <= 2; in.self++) {
 		struct rf_verdict_input view = in;
 		struct rf_wire_condition wire;
-		struct rf_verdict v;
+		struct rf_wire_services services;
 
-		rf_condition_encode(&wire, &in.node[3 - in.self].condition);
-		rf_condition_decode(&view.node[3 - in.self].condition, &wire);
+		rf_condition_encode(&wire, &services, &in.node[3 - in.self].condition);
+		rf_condition_decode(&view.node[3 - in.self].condition, &wire, &services);
 		rf_verdict_decide(&v, &view);
 		assert_string_equal(v.cause, cause);
 		assert_int_equal(v.level, level);
@@ -49,12 +51,21 @@ static void leader_must_serve_the_volume(void **state)
 	(void)state;
 	a->obstacle = RF_OBSTACLE_PAUSED;
 	assert_verdict(RF_PROTECTION_FULL, "", "b can take over. 2 of 2 paths on both.");
+	assert_int_equal(v.state, RF_STATE_UP);
+	assert_string_equal(v.runs_on, "a");
 	a->is_service_down = true;
-	assert_verdict(RF_PROTECTION_DOWN, "service-down", "on a");
+	assert_verdict(RF_PROTECTION_DOWN, "service-down",
+		       "start ringfence-leader@vol0.target");
+	assert_int_equal(v.state, RF_STATE_DOWN);
+	assert_string_equal(v.runs_on, "");
+	a->is_starting = true;
+	assert_verdict(RF_PROTECTION_DOWN, "service-down", "starting on a");
+	assert_int_equal(v.state, RF_STATE_MOVING);
 	a->is_active = false;
 	assert_verdict(RF_PROTECTION_DOWN, "leader-change", "a is still");
+	assert_int_equal(v.state, RF_STATE_MOVING);
 	strcpy(a->fault, "service-fails");
-	assert_verdict(RF_PROTECTION_DOWN, "service-fails", "failed on a");
+	assert_verdict(RF_PROTECTION_DOWN, "service-fails", "a has a failed service");
 	a->obstacle = RF_OBSTACLE_NO_DEVICE;
 	assert_verdict(RF_PROTECTION_DOWN, "no-device", "a cannot reach");
 	in.leader = 0;
@@ -68,7 +79,7 @@ static void every_obstacle_disqualifies_the_standby(void **state)
 	/* A joining host does not know the leader, so its own verdict has another level. */
 	for (b->obstacle = RF_OBSTACLE_UNKNOWN; b->obstacle < RF_OBSTACLE_COUNT; b->obstacle++)
 		if (b->obstacle != RF_OBSTACLE_JOINING)
-			assert_verdict(RF_PROTECTION_NONE, rf_obstacle_name(b->obstacle),
+			assert_verdict(RF_PROTECTION_NONE, rf_obstacles[b->obstacle].cause,
 				       in.node[2].host);
 }
 
@@ -91,13 +102,64 @@ static void every_fault_on_any_host_counts(void **state)
 		}
 }
 
-static void standby_needs_the_services_and_a_fence(void **state)
+static void other_services_are_an_obstacle(void **state)
+{
+	const struct rf_service_set expected = {.count = 2, .names = 7, .definitions = 9};
+
+	(void)state;
+	b->services = expected;
+	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_NONE);
+	b->services.definitions = 0; /* An earlier release reports only the number. */
+	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_NONE);
+	b->services.definitions = 8;
+	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_OTHER_SERVICE);
+	b->services.count = 1;
+	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_NO_SERVICE);
+	b->obstacle = RF_OBSTACLE_NO_STORAGE;
+	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_NO_STORAGE);
+}
+
+static void leader_without_the_service_does_not_run_it(void **state)
 {
 	(void)state;
-	a->services = 2;
-	b->services = 1;
-	assert_verdict(RF_PROTECTION_NONE, "no-service", "b lacks a service");
-	b->services = 2;
+	b->services.count = 1;
+	assert_verdict(RF_PROTECTION_DOWN, "no-service", "a lacks a service");
+	assert_int_equal(v.state, RF_STATE_DOWN);
+	assert_string_equal(v.runs_on, "");
+}
+
+static void standby_is_the_winner_of_the_next_election(void **state)
+{
+	(void)state;
+	in.nodes = 3;
+	assert_verdict(RF_PROTECTION_FULL, "", "b can take over");
+	in.number = 1;
+	assert_verdict(RF_PROTECTION_FULL, "", "c can take over");
+	in.node[2].priority = 1;
+	assert_verdict(RF_PROTECTION_FULL, "", "b can take over");
+	b->obstacle = RF_OBSTACLE_OTHER_SERVICE;
+	assert_verdict(RF_PROTECTION_DEGRADED, "other-service", "b defines");
+	assert_int_equal(v.standby, 3);
+}
+
+static void physical_causes_are_named(void **state)
+{
+	(void)state;
+	b->failed_node = 2;
+	b->failed_obstacle = b->obstacle = RF_OBSTACLE_SERVICE_LINK;
+	strcpy(b->interface, "eth0");
+	in.self = 1;
+	rf_verdict_decide(&v, &in);
+	assert_non_null(strstr(v.text, "eth0 of b has no link."));
+	assert_string_equal(v.failover, "b lost its network link");
+	a->obstacle = b->obstacle = RF_OBSTACLE_NO_STORAGE;
+	assert_verdict(RF_PROTECTION_DOWN, "no-storage", "neither host reaches the array");
+	assert_int_equal(v.state, RF_STATE_DOWN);
+}
+
+static void standby_needs_a_fence(void **state)
+{
+	(void)state;
 	a->fence = RF_FENCED_TARGET;
 	assert_verdict(RF_PROTECTION_NONE, "unenforced", "cannot block the writes of a");
 	a->fence = b->fence = RF_FENCED_EXPIRY;
@@ -155,7 +217,10 @@ static void malformed_reports_are_harmless(void **state)
 	memset(&r, 0xff, sizeof(r));
 	r.count = 1;
 	assert_false(rf_report_is_valid(&r, sizeof(r), RF_VOLUMES_MAX));
-	rf_condition_decode(b, &r.volume[0]);
+	rf_condition_decode(
+		b, &r.volume[0],
+		&(struct rf_wire_services){.failed_node = 255, .failed_obstacle = 255});
+	assert_int_equal(b->failed_obstacle, RF_OBSTACLE_UNKNOWN);
 	assert_int_equal(b->obstacle, RF_OBSTACLE_UNKNOWN);
 	assert_int_equal(b->fence, RF_FENCED_UNKNOWN);
 	assert_string_equal(b->fault, "-----------------------");
@@ -174,7 +239,7 @@ static void every_host_of_a_pool_counts(void **state)
 	assert_verdict(RF_PROTECTION_DEGRADED, "paused", "c is paused");
 	c->is_active = c->is_fault_severe = true;
 	strcpy(c->fault, "unsafe-fence");
-	assert_verdict(RF_PROTECTION_NONE, "unsafe-fence", "c reports");
+	assert_verdict(RF_PROTECTION_NONE, "unsafe-fence", "c ");
 	a->obstacle = RF_OBSTACLE_NO_LEASE;
 	assert_verdict(RF_PROTECTION_DOWN, "no-lease", "a is not active");
 }
@@ -185,7 +250,13 @@ int main(void)
 		cmocka_unit_test_setup(leader_must_serve_the_volume, reset_cluster),
 		cmocka_unit_test_setup(every_obstacle_disqualifies_the_standby, reset_cluster),
 		cmocka_unit_test_setup(every_fault_on_any_host_counts, reset_cluster),
-		cmocka_unit_test_setup(standby_needs_the_services_and_a_fence, reset_cluster),
+		cmocka_unit_test_setup(other_services_are_an_obstacle, reset_cluster),
+		cmocka_unit_test_setup(leader_without_the_service_does_not_run_it,
+				       reset_cluster),
+		cmocka_unit_test_setup(standby_is_the_winner_of_the_next_election,
+				       reset_cluster),
+		cmocka_unit_test_setup(physical_causes_are_named, reset_cluster),
+		cmocka_unit_test_setup(standby_needs_a_fence, reset_cluster),
 		cmocka_unit_test_setup(survivors_need_a_quorum, reset_cluster),
 		cmocka_unit_test_setup(every_host_of_a_pool_counts, reset_cluster),
 		cmocka_unit_test_setup(lost_and_missing_paths_count, reset_cluster),

@@ -6,6 +6,8 @@
 
 #include "commands.h"
 #include "help.h"
+#include "hosts/operation.h"
+#include "status/verdict_lines.h"
 
 static const struct command commands[] = {
 #define GROUP(title)
@@ -38,7 +40,7 @@ static int flush_results(int rc)
 	return rc;
 }
 
-int main(int argc, char **argv)
+static int run_command_line(int argc, char **argv)
 {
 	/*
 	 * `ringfence run` sets RINGFENCE_SOCKET for the program that it starts, so that
@@ -66,6 +68,28 @@ int main(int argc, char **argv)
 	tool.command = c->name;
 	rc = opt_parse(c, &argc, &argv);
 	if (rc < 0)
+		rc = operation_check_caller() ?: -1;
+	if (rc < 0 && c->handler->is_operation)
+		rc = operation_run(c->handler->opts, c->handler->run, argc, argv);
+	else if (rc < 0)
 		rc = c->handler->run(argc, argv);
 	return flush_results(rc);
+}
+
+/*
+ * A monitoring system accepts only four exit codes from `status --check`, even for a usage
+ * error.
+ */
+int main(int argc, char **argv)
+{
+	bool has_status = false, has_check = false;
+	int rc;
+
+	for (int i = 1; i < argc; i++) {
+		has_status |= !strcmp(argv[i], "status");
+		has_check |= has_status && !strcmp(argv[i], "--check");
+	}
+	rc = run_command_line(argc, argv);
+	has_check &= !tool.command || !strcmp(tool.command, "status");
+	return has_check && rc > PLUGIN_UNKNOWN ? PLUGIN_UNKNOWN : rc;
 }

@@ -4,6 +4,7 @@
  * fails.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -90,15 +91,27 @@ int control_open(unsigned verb, const char *volume)
 	return -rc;
 }
 
-int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *arg)
+static int query_quietly(struct rf_ctl_request *request, rf_ctl_row row, void *arg, char *text)
 {
 	int fd = control_connect(true), rc;
 
 	if (fd < 0)
 		return -fd;
-	rc = exchange_request(fd, request, NULL, 0, row, arg, true, NULL);
+	rc = exchange_request(fd, request, NULL, 0, row, arg, true, text);
 	close(fd);
 	return rc;
+}
+
+int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *arg)
+{
+	return query_quietly(request, row, arg, NULL);
+}
+
+int control_query_text(struct rf_ctl_request *request, char text[RF_CTL_TEXT_BYTES])
+{
+	snprintf(text, RF_CTL_TEXT_BYTES,
+		 "ringfenced does not respond. Run `ringfence status`.");
+	return query_quietly(request, NULL, NULL, text);
 }
 
 /*
@@ -324,4 +337,19 @@ void control_status_free(struct control_status *s)
 	free(s->fence);
 	free(s->value);
 	memset(s, 0, sizeof(*s));
+}
+
+const struct rf_ctl_volume *control_find_volume(const struct control_status *s,
+						const char *name)
+{
+	for (const struct rf_ctl_volume *v = s->volume; v < s->volume + s->volumes; v++)
+		if (!strcmp(v->name, name))
+			return v;
+	return NULL;
+}
+
+bool control_is_same_group(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
+{
+	return v && w &&
+	       (!strcmp(v->name, w->name) || (*v->group && !strcmp(v->group, w->group)));
 }

@@ -38,6 +38,11 @@ int control_open(unsigned verb, const char *volume);
 int control_query(struct rf_ctl_request *request, rf_ctl_row row, void *arg);
 int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *arg);
 /*
+ * Works like control_query_quiet() without rows, and stores the reply text, also after a
+ * failure.
+ */
+int control_query_text(struct rf_ctl_request *request, char text[RF_CTL_TEXT_BYTES]);
+/*
  * Works like control_query(), but appends `data` to the request and stores the daemon's reply
  * text in `text`.
  */
@@ -113,5 +118,10 @@ bool control_is_pool(const struct control_status *s, const struct rf_ctl_volume 
  */
 void control_get_fences(struct control_status *s);
 void control_status_free(struct control_status *s);
+/* Returns the row of a volume, or NULL. */
+const struct rf_ctl_volume *control_find_volume(const struct control_status *s,
+						const char *name);
+/* Returns true if two volumes always have the same leader. Either may be NULL. */
+bool control_is_same_group(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w);
 
 #endif

@@ -12,6 +12,9 @@
 #include "ringfence/error.h"
 #include "tool.h"
 
+#define FIRST_NOTE_MS 5000
+#define NEXT_NOTE_MS 30000
+
 struct tool tool = {.program = "ringfence", .socket = RF_CTL_PATH, .color = "auto"};
 
 static const char *find_errno_specifier(const char *fmt)
@@ -97,6 +100,37 @@ int prompt_for_confirmation(bool yes, const char *fmt, ...)
 void tool_sleep_ms(uint32_t ms)
 {
 	nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000l}, NULL);
+}
+
+static long long get_elapsed_ms(long long since_ms)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_BOOTTIME, &t);
+	return t.tv_sec * 1000ll + t.tv_nsec / 1000000 - since_ms;
+}
+
+struct progress progress_begin(long long silent_ms)
+{
+	return (struct progress){get_elapsed_ms(0), FIRST_NOTE_MS + silent_ms};
+}
+
+long long progress_note(struct progress *p, const char *fmt, ...)
+{
+	const long long elapsed_ms = get_elapsed_ms(p->start_ms);
+	char *subject;
+	va_list ap;
+
+	if (elapsed_ms < p->next_ms)
+		return elapsed_ms;
+	p->next_ms = elapsed_ms + NEXT_NOTE_MS;
+	va_start(ap, fmt);
+	if (vasprintf(&subject, fmt, ap) >= 0) {
+		note("Waiting for %s (%lld s so far).", subject, elapsed_ms / 1000);
+		free(subject);
+	}
+	va_end(ap);
+	return elapsed_ms;
 }
 
 void *check_alloc(void *p)

@@ -74,6 +74,7 @@ struct command_handler {
 	 * All later arguments belong to the program.
 	 */
 	unsigned operands_before_program;
+	bool is_operation; /* The command can change other hosts (hosts/operation.h). */
 };
 
 struct command {
@@ -120,6 +121,19 @@ __attribute__((format(printf, 2, 3))) int prompt_for_confirmation(bool yes, cons
 								  ...);
 
 void tool_sleep_ms(uint32_t ms);
+
+/* Times a wait, and the notes that explain it. */
+struct progress {
+	long long start_ms, next_ms;
+};
+/* Begins a wait. `silent_ms` delays the first note. */
+struct progress progress_begin(long long silent_ms);
+/*
+ * Prints "Waiting for ..." after 5 seconds, and then every 30. Returns the duration of the
+ * wait.
+ */
+__attribute__((format(printf, 2, 3))) long long progress_note(struct progress *p,
+							      const char *fmt, ...);
 /* Returns the allocated pointer `p`. If `p` is NULL, prints "out of memory" and exits. */
 void *check_alloc(void *p);
 
@@ -141,7 +155,8 @@ int opt_parse_global(int *argc, char ***argv, void (*usage)(void));
  */
 bool parse_ms(const char *text, bool bare_seconds, uint32_t *ms);
 bool parse_u64(const char *text, int base, uint64_t *value);
-/* Splits the first item off a comma-separated list, and trims it. *rest is NULL after the last.
+/*
+ * Splits the first item off a comma-separated list, and trims it. *rest is NULL after the last.
  */
 char *next_list_item(char **rest);
 /* Returns true if `text` is a valid name for a cluster or a volume. */

@@ -3,6 +3,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <string.h>
+
 #include "utf8.h"
 
 /*
@@ -45,4 +47,20 @@ char *rf_utf8_make_printable(char *text)
 			*p = '?';
 	}
 	return text;
+}
+
+char *rf_utf8_abbreviate(char *to, size_t bytes, const char *text)
+{
+	size_t n = 0;
+
+	while (text[n] && n < bytes - 1)
+		n++;
+	memcpy(to, text, n);
+	to[n] = 0;
+	if (!text[n])
+		return to;
+	for (n -= 3; n && ((unsigned char)text[n] & 0xc0) == 0x80;)
+		n--;
+	memcpy(to + n, "...", 4);
+	return to;
 }

@@ -6,6 +6,8 @@
 #ifndef RF_DAEMON_LIB_FORMAT_UTF8_H
 #define RF_DAEMON_LIB_FORMAT_UTF8_H
 
+#include <stddef.h>
+
 /* Replaces each byte that is not valid UTF-8 with a question mark, in place. Returns `text`. */
 char *rf_utf8_sanitize(char *text);
 
@@ -15,5 +17,8 @@ char *rf_utf8_sanitize(char *text);
  * disks, so those names are safe to print.
  */
 char *rf_utf8_make_printable(char *text);
+
+/* Copies `text` into at least 4 bytes, and marks a cut with "...". Returns `to`. */
+char *rf_utf8_abbreviate(char *to, size_t bytes, const char *text);
 
 #endif

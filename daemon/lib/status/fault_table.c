@@ -12,8 +12,8 @@
 #include "fault_table.def"
 
 const struct rf_fault_type rf_fault_types[RF_FAULT_COUNT] = {
-#define FAULT(id, cause, level, check, flag, alert, message, manual) \
-	{cause, RF_FAULT_LEVEL_##level, RF_FAULT_CHECK_##check, flag, message},
+#define FAULT(id, cause, level, check, flag, alert, message, manual, summary) \
+	{cause, RF_FAULT_LEVEL_##level, RF_FAULT_CHECK_##check, flag, message, summary},
 #include "fault_table.def"
 };
 

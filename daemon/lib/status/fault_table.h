@@ -33,6 +33,7 @@ struct rf_fault_type {
 	uint32_t health_flag; /* The health flag that is set while the fault is active, or 0. */
 	/* The log message, or NULL if the fault's `describe` function in faults.c builds it. */
 	const char *message;
+	const char *summary;
 };
 
 extern const struct rf_fault_type rf_fault_types[RF_FAULT_COUNT];

@@ -14,6 +14,8 @@
 #define STEPS_DIR "/etc/ringfence/steps"
 #define UNITS_DIR "/etc/systemd/system"
 #define SERVICE_FILES_MAX 64u
+/* A service has this much time after --stop-timeout to unmount its filesystems. */
+#define UNMOUNT_SECONDS 10u
 
 struct service_file {
 	char path[512];
@@ -45,8 +47,10 @@ struct service {
 	struct service_file file[SERVICE_FILES_MAX];
 };
 
-/* Stores the name of the .service unit that a unit file or drop-in belongs to. Returns false if
- * the file belongs to no .service unit. */
+/*
+ * Stores the name of the .service unit that a unit file or drop-in belongs to. Returns false if
+ * the file belongs to no .service unit.
+ */
 bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES]);
 /*
  * Reads the paths of the files that were generated for the named service from

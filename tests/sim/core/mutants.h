@@ -178,6 +178,7 @@
 	x(LOCK_UNUSED) \
 	x(LOCK_WITNESS) \
 	x(LOCK_PAIR) \
+	x(READY_FIRST) \
 	x(LOCK_SCRUB) \
 	x(LOCK_QUEUE) \
 	x(LOCK_PARK) \

@@ -427,6 +427,21 @@ static void cmd_health(struct script *s)
 	host_event(s->w, h, &e);
 }
 
+/* Implements "report N CAUSE", which gives all running nodes a status report of node N. */
+static void cmd_report(struct script *s)
+{
+	struct rf_event e = {.kind = RF_EV_OBSTACLE,
+			     .obstacle.node = parse_host(s, next_word(s, "a node"))->id};
+	const char *cause = next_word(s, "an obstacle");
+
+	for (uint8_t o = 0; o < RF_OBSTACLE_COUNT && !e.obstacle.reported; o++)
+		e.obstacle.reported = strcmp(rf_obstacles[o].cause, cause) ? 0 : o + 1;
+	if (!e.obstacle.reported)
+		fail(s, "there is no obstacle %s", cause);
+	for (uint32_t n = 1; n <= s->w->super.id.nodes; n++)
+		host_event(s->w, &s->w->host[n], &e);
+}
+
 /* Implements "impair N KIND on|off". */
 static void cmd_impair(struct script *s)
 {
@@ -635,6 +650,7 @@ static const struct {
 	{"order-stop", cmd_request_stop},
 	{"health", cmd_health},
 	{"impair", cmd_impair},
+	{"report", cmd_report},
 	{"abstain", cmd_abstain},
 	{"writes-by", cmd_writes_by},
 	{"fence", cmd_fence},

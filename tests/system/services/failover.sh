@@ -83,8 +83,9 @@ refused_moves() {
 	run "$HOST" 105 'No such host' move data --to c
 	run "$OTHER" 0 'already on' move data --to "${names[HOST]}"
 	on "$OTHER" mv /etc/ringfence/services/data /tmp/
-	run "$HOST" 78 'data is not installed' move data
+	run "$HOST" 78 'data is not installed\|lacks a service' move data
 	on "$OTHER" mv /tmp/data /etc/ringfence/services/
+	await_protection
 	expect_exit 0 on "$OTHER" ringfence pause
 	run "$OTHER" 75 paused move data
 	expect_exit 0 on "$OTHER" ringfence resume
@@ -96,9 +97,9 @@ disturbed_move() {
 	await_protection
 	on "$HOST" sh -c 'rm -f /run/stopping; touch /run/hold'
 	: >"$LAB/move"
-	on "$HOST" sh -c 'echo $$ >/run/move.pid; exec ringfence move data' >"$LAB/move" 2>&1 &
+	on "$HOST" sh -c 'echo $$ >/run/move.pid; exec env --default-signal=INT ringfence move data' >"$LAB/move" 2>&1 &
 	wait_until 30 on "$HOST" test -e /run/stopping || lab_fail "the move did not stop the service: $(cat "$LAB/move")"
-	run "$HOST" 75 'already moving' move data
+	run "$HOST" 75 'Another ringfence command' move data
 	"$@"
 	on "$HOST" rm /run/hold
 	must 60 "the service restarts" grep -q 'run on this host again' "$LAB/move"
@@ -111,7 +112,7 @@ pause_standby() {
 }
 
 moves() {
-	disturbed_move on "$HOST" sh -c 'kill -KILL $(cat /run/move.pid)'
+	disturbed_move on "$HOST" sh -c 'kill -INT $(cat /run/move.pid)'
 	disturbed_move pause_standby
 	expect_exit 0 on "$OTHER" ringfence resume
 	await_protection

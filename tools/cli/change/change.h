@@ -32,6 +32,8 @@ struct retirement {
 	uint32_t node;    /* The node ID, or 0 until the first plan has resolved `name`. */
 	const struct rf_config *config; /* The configuration of this host, or NULL. */
 	bool is_replaced; /* True if a new host gets the ID, which then has a vote. */
+	/* The last plan has found a pool, or a slot without a host. */
+	bool is_in_pool, is_unused;
 	bool assumes_off; /* True for a plan that precedes the confirmation of the power-off. */
 };
 
@@ -43,6 +45,7 @@ struct change_request {
 	uint32_t nodes, history, state_bytes;
 	bool has_nodes, has_history, has_state;
 	bool offline, force, dry_run, yes, hides_plan;
+	bool finishes_interrupted; /* Even a dry run first completes an interrupted change. */
 	struct retirement *retire; /* The node to retire, or NULL. */
 };
 
@@ -88,7 +91,8 @@ int change_run(const struct change_request *wanted, int argc, char **argv);
 
 /* Selects the requested node, and each node that is confirmed to be off and has no vote. */
 int retired_nodes_plan(struct change *c);
-/* Writes free slots to the image of the new area. Fails if a retired node has written its slot.
+/*
+ * Writes free slots to the image of the new area. Fails if a retired node has written its slot.
  */
 int retired_nodes_free_slots(struct change *c, struct rf_store *image);
 int retired_nodes_check_silent(struct change *c);

@@ -218,7 +218,8 @@ static int run_change(int argc, char **argv)
 	device_args.count = 0;
 	change_requested |= request.has_nodes || request.has_history || request.has_state ||
 			    memchr(request.timing_given, 1, sizeof(request.timing_given));
-	write = (change_requested || finish || abandon) && !request.dry_run;
+	write = (change_requested || finish || abandon) &&
+		(!request.dry_run || request.finishes_interrupted);
 	if (abandon && (change_requested || finish || !request.offline || !request.force))
 		return fail(
 			RF_EXIT_USAGE,

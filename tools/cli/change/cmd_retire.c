@@ -4,12 +4,15 @@
  * configuration of every host.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "change.h"
 #include "tools/cli/cluster/host_entry.h"
-#include "tools/cli/cluster/join_data.h"
+#include "tools/cli/cluster/install.h"
 #include "tools/cli/disk/default_disks.h"
+#include "tools/cli/fence/mailbox.h"
+#include "tools/cli/fence/stop_request.h"
 #include "tools/cli/node_arg.h"
 #include "tools/cli/output.h"
 
@@ -42,7 +45,9 @@ static const struct opt opts[] = {
 
 static bool is_listed_in_hosts(void)
 {
-	return retirement.config && (is_local || retirement.node <= retirement.config->hosts);
+	const struct rf_config *c = retirement.config;
+
+	return c && (is_local || retirement.node <= c->hosts || (c->hosts && replace_with));
 }
 
 /* Checks --replace-with by the rules of `ringfence init --hosts`, and finds the address. */
@@ -63,6 +68,24 @@ static int resolve_replacement(const struct rf_config *config)
 	return rc;
 }
 
+/* A pool keeps the slot of a host that has left, so the mailbox records the retirement. */
+static int mark_pool_retirement(int disks, char **paths)
+{
+	struct stop_request s = {.node = retirement.node, .is_confirmed_off = true};
+	int rc;
+
+	if (!retirement.is_in_pool)
+		return 0;
+	rc = mailbox_open(&s.set, (unsigned)disks, (const char *const *)paths);
+	if (rc)
+		return rc;
+	if (mailbox_read_slot(&s.set, s.node, &s.slot) && s.slot.state == RF_SLOT_FREE &&
+	    s.slot.incarnation)
+		rc = stop_request_write(&s, RF_ORDER_STOP, s.slot.incarnation);
+	disk_set_close(&s.set);
+	return rc;
+}
+
 static int retire_in_area(int disks, char **paths)
 {
 	const char *argv[8 + RF_DISKS_MAX] = {
@@ -70,12 +93,15 @@ static int retire_in_area(int disks, char **paths)
 
 	memcpy(argv + 7, paths, (size_t)disks * sizeof(*paths));
 	if (is_powered_off && !request.dry_run &&
-	    host_entry_run_step(hosts_local(), "record that the node is powered off", argv))
+	    host_run_step(hosts_local(), "record that the node is powered off", argv))
 		return RF_EXIT_UNSAFE;
-	return change_run(&request, disks, paths);
+	return change_run(&request, disks, paths)
+		       ?: request.dry_run ? 0
+					  : mark_pool_retirement(disks, paths);
 }
 
-/* Plans or makes the change on the given disks, or in all configured areas if there are none.
+/*
+ * Plans or makes the change on the given disks, or in all configured areas if there are none.
  */
 static int retire_in_areas(int disks, char **paths, bool is_plan)
 {
@@ -107,12 +133,42 @@ static int resolve_listed_node(const struct rf_config *config)
 			    config->file[0]);
 	for (uint32_t n = 1; n <= config->hosts; n++)
 		rf_host_match_add(&match, n, config->host[n - 1]);
-	/* `ringfence join --add` appends a host to the list of a pool. */
-	return node_arg_resolve(&match,
-				replace_with && cluster_accepts_new_hosts(config)
-					? RF_NODES_MAX
-					: config->hosts,
-				&retirement.node);
+	return retirement.node ? 0 : node_arg_resolve(&match, config->hosts, &retirement.node);
+}
+
+/*
+ * Resolves a new ID for a replacement, and the name of a node that this command has retired
+ * before.
+ */
+static void resolve_unlisted_node(const struct rf_config *config)
+{
+	char *last = install_read_file(OPERATION_RETIRE_FILE), name[RF_HOST_BYTES];
+	uint32_t node;
+	uint64_t id;
+
+	if (replace_with && parse_u64(retirement.name, 10, &id) && id <= RF_NODES_MAX &&
+	    (is_local || id <= config->hosts + 1))
+		retirement.node = (uint32_t)id;
+	else if (last && sscanf(last, "%u %63s", &node, name) == 2 &&
+		 node - 1 < config->hosts && rf_host_similarity(name, retirement.name) &&
+		 !rf_config_find_host(config, name) &&
+		 (!*config->host[node - 1] ||
+		  (replace_with &&
+		   !strncmp(replace_with, config->host[node - 1], strcspn(replace_with, "=")))))
+		retirement.node = node;
+	free(last);
+}
+
+static int note_retired_name(const struct rf_config *config)
+{
+	char text[RF_HOST_BYTES + 16];
+
+	if (!is_listed_in_hosts() || !*config->host[retirement.node - 1] ||
+	    strcmp(config->file[0], RF_CONFIG_PATH))
+		return 0;
+	snprintf(text, sizeof(text), "%u %s\n", retirement.node,
+		 config->host[retirement.node - 1]);
+	return install_file(OPERATION_RETIRE_FILE, text, 0644, NULL);
 }
 
 static int confirm_retirement(void)
@@ -140,18 +196,19 @@ static void print_retirement(void)
 	out_end(doc);
 	if (dry_run || is_local)
 		return;
-	install_print("Node %s is retired. Do not start ringfenced on the old host again.",
-		      node_id);
-	if (!replace_with)
+	if (!retirement.is_unused)
+		install_print("Node %s is retired. If that host still exists, run `ringfence "
+			      "remove %s --local` on it.",
+			      node_id,
+			      retirement.config ? retirement.config->cluster : "CLUSTER");
+	if (!replace_with && is_listed_in_hosts())
+		install_print("The next host that joins gets this ID.");
+	else if (!replace_with)
 		install_print("To reuse the ID, run `ringfence retire %s --replace-with HOST`.",
 			      node_id);
-	else if (is_listed_in_hosts() && cluster_accepts_new_hosts(retirement.config))
+	else if (is_listed_in_hosts())
 		install_print("Next, run `ringfence join %s` on %s.", hosts_local()->name,
 			      replacement.name);
-	else if (is_listed_in_hosts())
-		install_print("Next, run `ringfence join %s` on %s. Then repeat `ringfence "
-			      "setup service` for each service.",
-			      hosts_local()->name, replacement.name);
 	else
 		install_print("Next, copy the configuration and the key to the new host, set "
 			      "node-id = %s there, update any `peers`, and start ringfenced.",
@@ -162,19 +219,32 @@ static int run_retire(int argc, char **argv)
 {
 	bool needs_config =
 		argc == 1 || is_local || disk_config_path || !access(RF_CONFIG_PATH, F_OK);
-	int rc = needs_config ? disk_require_config() : 0;
+	int rc = is_local ? 0 : operation_lock();
 
+	if (!rc && needs_config)
+		rc = disk_require_config();
+	if (!rc && needs_config && !is_local)
+		rc = membership_begin_operation(disk_config());
 	if (rc)
 		return rc;
 	retirement = (struct retirement){
 		.name = argv[0], .config = disk_config(), .is_replaced = replace_with};
+	for (int i = 1; i < argc; i++)
+		operation_make_absolute((const char **)&argv[i]);
+	if (retirement.config && retirement.config->hosts)
+		resolve_unlisted_node(retirement.config);
+	/* An interrupted change must be complete before the next one can be planned. */
+	request.finishes_interrupted = !dry_run;
 	rc = is_local ? resolve_listed_node(retirement.config)
 		      : retire_in_areas(argc - 1, argv + 1, true);
 	snprintf(node_id, sizeof(node_id), "%u", retirement.node);
 	rc = rc ?: resolve_replacement(retirement.config);
 	rc = rc ?: confirm_retirement();
-	if (!rc && !dry_run && !is_local)
-		rc = retire_in_areas(argc - 1, argv + 1, false);
+	if (!rc && !dry_run && !is_local) {
+		operation_detach();
+		rc = note_retired_name(retirement.config)
+			     ?: retire_in_areas(argc - 1, argv + 1, false);
+	}
 	if (!rc && !dry_run && is_listed_in_hosts())
 		rc = host_entry_update_hosts(retirement.config, retirement.node, &replacement,
 					     is_local);
@@ -183,4 +253,5 @@ static int run_retire(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_retire = {.opts = opts, .run = run_retire};
+const struct command_handler cmd_retire = {
+	.opts = opts, .run = run_retire, .is_operation = true};

@@ -171,6 +171,9 @@ static int apply_node_changes(struct rf_super *s, const struct change_request *r
 			    request->nodes, RF_NODES_MAX);
 	if (request->has_nodes)
 		s->id.nodes = request->nodes;
+	if (request->retire && request->retire->is_replaced &&
+	    request->retire->node > s->id.nodes)
+		s->id.nodes = request->retire->node;
 	for (uint32_t bit = all || request->voters ? 0 : s->id.nodes; bit < RF_NODES_MAX; bit++)
 		rf_bit_set(s->voters, bit, false);
 	if (all || request->voters)

@@ -53,8 +53,19 @@ static int plan_requested_retirement(struct change *c, struct retirement *r)
 	union rf_decoded_record t;
 	int rc = resolve_retiring_node(c, r);
 
+	r->is_in_pool = rf_super_is_pool(s);
+	r->is_unused = r->is_replaced;
+	if (!rc && r->is_replaced && r->node > s->id.nodes)
+		return fail(RF_EXIT_UNSAFE,
+			    "The pool has no spare node ID, because [cluster] hosts already "
+			    "lists all %u. To reuse an ID, run `ringfence retire HOST` first.",
+			    s->id.nodes);
 	if (rc || r->node > s->id.nodes)
 		return rc;
+	if (r->node > change_old_super(c)->id.nodes) {
+		rf_bit_set(s->voters, r->node - 1, true);
+		return 0;
+	}
 	if (r->config && r->config->node == r->node)
 		return fail(RF_EXIT_UNSAFE,
 			    "Node %u is this host. Run the command on a host that stays in the "
@@ -71,6 +82,7 @@ static int plan_requested_retirement(struct change *c, struct retirement *r)
 			    "Stop ringfenced on that host. If the host is dead, make sure that "
 			    "it is powered off, and add --force.",
 			    r->node, t.slot.host);
+	r->is_unused &= !t.slot.incarnation;
 	c->is_off[r->node] = true;
 	c->retired_seq[r->node] = t.slot.incarnation || *t.slot.host ? t.slot.seq : 0;
 	rf_bit_set(s->voters, r->node - 1, r->is_replaced);
@@ -110,7 +122,8 @@ int retired_nodes_free_slots(struct change *c, struct rf_store *image)
 				    "heartbeat or its slot has become unreadable. Check that "
 				    "the host is powered off.",
 				    n);
-		/* The counters must not decrease, because that would look like a disk rollback.
+		/*
+		 * The counters must not decrease, because that would look like a disk rollback.
 		 */
 		t.slot = (struct rf_slot){.seq = t.slot.seq,
 					  .generation = t.slot.generation,

@@ -138,8 +138,7 @@ static bool has_configured_hosts(const struct init_plan *p)
 		    (*m->address && !members_is_peer(&p->config.net, m->address)))
 			return false;
 	}
-	/* Further hosts can have joined a pool. */
-	return p->is_pool || p->members.count == p->config.hosts;
+	return true; /* Further hosts can have joined. */
 }
 
 static bool has_configured_disks(const struct init_plan *p, const struct rf_config_area *area)
@@ -238,6 +237,8 @@ static int confirm_and_write_area(struct init_plan *p)
 	char uuid[37];
 	int rc = hosts_confirm(options.yes, "Create this cluster?");
 
+	if (!rc)
+		operation_detach();
 	/* The devices may have come into use while the question was open. */
 	rc = rc ?: init_check_devices(p);
 	if (!rc && p->facts.array.test.is_done)
@@ -303,8 +304,10 @@ static int start_first_host(const struct init_plan *p, const struct rf_timing *t
 	int rc = 0;
 
 	install_record_identity(&p->config);
-	if (!install.dry_run)
+	if (!install.dry_run) {
 		unlink(INIT_PENDING_PATH);
+		operation_store_ssh_command(hosts_ssh_option, false);
+	}
 	if (options.join_file && install.dry_run && access(RF_CONFIG_PATH, F_OK))
 		install_record_change("join-file");
 	else if (options.join_file)
@@ -328,8 +331,10 @@ static int initialize_host(struct init_plan *p)
 	bool is_configured;
 	int rc = install_load_config(&p->config, &is_configured);
 
-	/* With this rule, only one host formats when the same command runs on all hosts at
-	 * once. */
+	/*
+	 * With this rule, only one host formats when the same command runs on all hosts at
+	 * once.
+	 */
 	if (!rc && !is_configured && p->members.local_node != 1)
 		return fail(RF_EXIT_UNSAFE,
 			    "Only the first host in --hosts creates the cluster. Nothing was "
@@ -361,4 +366,4 @@ static int run_init(int argc, char **argv)
 	return install_end(rc);
 }
 
-const struct command_handler cmd_init = {.opts = opts, .run = run_init};
+const struct command_handler cmd_init = {.opts = opts, .run = run_init, .is_operation = true};

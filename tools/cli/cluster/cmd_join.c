@@ -6,13 +6,15 @@
 #include <unistd.h>
 
 #include "add_host.h"
-#include "daemon/lib/format/utf8.h"
 #include "fence_choice.h"
 #include "heartbeats.h"
+#include "host_entry.h"
 #include "initiators.h"
 #include "join_data.h"
 #include "tools/cli/disk/luns.h"
 #include "tools/cli/output.h"
+#include "tools/cli/service/all_hosts.h"
+#include "tools/cli/service/copy.h"
 
 #define FETCH_MS 120000u
 
@@ -27,8 +29,7 @@ static const struct opt opts[] = {
 	 OPT_FLAG, &is_export, NULL},
 	{"initiators", NULL, "Print the iSCSI and NVMe identities of this member as JSON",
 	 OPT_FLAG, &lists_initiators, NULL},
-	{"add", "HOST",
-	 "Give a spare node ID of the pool to HOST or HOST=ADDRESS; run this on a member",
+	{"add", "HOST", "Give a node ID to HOST or HOST=ADDRESS; run this on a member",
 	 OPT_TEXT, &added_host, NULL},
 	{HOSTS_OPT_SSH},
 	INSTALL_OPTIONS,
@@ -37,7 +38,8 @@ static const struct opt opts[] = {
 
 struct join {
 	struct join_data data;
-	/* The existing configuration of this host if is_configured is set, or else the new one.
+	/*
+	 * The existing configuration of this host if is_configured is set, or else the new one.
 	 */
 	struct rf_config config;
 	bool is_configured;
@@ -63,45 +65,20 @@ static int print_join_data(void)
 	return rc;
 }
 
-/*
- * Shows the text of a forced command. Cloud images use one to reject a login of root. Anything
- * from the first brace on is omitted, because incomplete join data can contain the key.
- */
-static void report_login_text(const char *host, const char *output)
-{
-	char text[400];
-	size_t length;
-
-	snprintf(text, sizeof(text), "%s", output + strspn(output, " \r\n"));
-	text[strcspn(text, "{")] = 0;
-	for (char *end = text; (end = strpbrk(end, "\r\n"));)
-		*end = ' ';
-	for (length = strlen(text); length && text[length - 1] == ' ';)
-		text[--length] = 0;
-	if (length)
-		note("%s: The login printed this text instead of the join data: %s", host,
-		     rf_utf8_make_printable(text));
-}
-
 static int fetch_join_data(struct join_data *data, const char *name)
 {
 	const struct host_command command = {.argv = HOST_ARGV("ringfence", "join", "--export"),
 					     .timeout_ms = FETCH_MS};
 	const struct host host = {.name = name};
-	struct host_output output;
-	int rc, status = host_run(&host, &command, &output);
+	int rc, status = host_run_json(&host, &command, &data->doc);
 
-	data->doc = host_output_parse_json(&output);
 	data->source = name;
-	if (!data->doc)
-		report_login_text(name, output.text);
-	host_output_free(&output);
 	if (!status && data->doc)
 		return join_data_parse(data);
 	rc = status ? host_report_failure(&host, status, "fetch the key and the configuration")
 		    : join_data_parse(data);
 	/* ringfence itself exits with none of these statuses unless it prints the join data. */
-	if (!status || status > 128)
+	if (status <= 0 || status > 128)
 		note("To join without ssh, repeat `ringfence init` on %s with --join-file "
 		     "FILE, copy the file to this host, and run `ringfence join --file FILE`.",
 		     name);
@@ -134,13 +111,17 @@ static int check_existing_files(struct join *j)
 		return rc;
 	if (!j->is_configured)
 		j->config = *wanted;
-	if (strcmp(j->config.cluster, wanted->cluster) || j->config.node != wanted->node)
+	if (strcmp(j->config.cluster, wanted->cluster) || j->config.node != wanted->node ||
+	    (j->is_configured && j->data.is_new_host))
 		return fail(RF_EXIT_UNSAFE,
-			    "%s: This host is already node %u of cluster '%s'. Nothing was "
-			    "changed. If that configuration is obsolete, stop ringfenced and "
-			    "remove the file and the key.",
-			    RF_CONFIG_PATH, j->config.node, j->config.cluster);
-	/* The key of a member may be newer than that in a join file, because of `rotate-key`.
+			    "%s: This host is already node %u of cluster '%s'%s. Nothing was "
+			    "changed. If that configuration is obsolete, run `ringfence remove "
+			    "%s --local`, and repeat the command.",
+			    RF_CONFIG_PATH, j->config.node, j->config.cluster,
+			    j->data.is_new_host ? ", which no longer lists it" : "",
+			    j->config.cluster);
+	/*
+	 * The key of a member may be newer than that in a join file, because of `rotate-key`.
 	 */
 	if (j->is_configured || access(wanted->key_file, F_OK))
 		return 0;
@@ -188,10 +169,27 @@ static int check_data_devices(const struct join *j)
 	return rc;
 }
 
-/* Has this host added to the members' configuration, and fetches the result. */
+/* Returns true unless all members list this host and its address, and the area has its slot. */
+static bool needs_registration(const struct join *j)
+{
+	struct member self;
+
+	return j->data.is_new_host || j->config.node > j->area.area.super.id.nodes ||
+	       (!join_file && !j->is_configured &&
+		(!access(OPERATION_JOIN_FILE, F_OK) ||
+		 !add_host_find_self(&j->config.net, &self)));
+}
+
+/*
+ * Has this host added to the members' configuration, and fetches the result. If the member
+ * cannot log in on the other members, this host tries that itself.
+ */
 static int register_new_host(struct join *j)
 {
-	int rc;
+	const struct host member = {.name = j->data.source};
+	struct member self;
+	char *errors;
+	int rc, status;
 
 	if (join_file)
 		return fail(RF_EXIT_CONFIG,
@@ -199,18 +197,59 @@ static int register_new_host(struct join *j)
 			    "%s=ADDRESS` on a member, and then create a new file there with "
 			    "`ringfence join --export`.",
 			    hosts_local()->name);
-	rc = add_host_request(&j->data);
-	if (rc || install.dry_run)
+	rc = install_file(OPERATION_JOIN_FILE, "", 0644, NULL);
+	if (rc)
 		return rc;
-	json_object_put(j->data.doc);
-	rc = fetch_join_data(&j->data, j->data.source) ?: check_existing_files(j);
-	install_record_identity(&j->config);
-	if (!rc && j->data.is_new_host)
-		return fail(RF_EXIT_AGAIN,
-			    "%s does not list this host, although it was just added. Add one "
-			    "host at a time, and run this command again.",
-			    j->data.source);
-	return rc;
+	status = add_host_request(&j->data, &errors);
+	if (!install.dry_run) {
+		json_object_put(j->data.doc);
+		rc = fetch_join_data(&j->data, member.name) ?: check_existing_files(j);
+		install_record_identity(&j->config);
+	}
+	if (!rc && status && (j->data.is_new_host || install.dry_run)) {
+		service_relay_messages(&member, errors);
+		rc = service_relay_failure(&member, status, "add this host");
+	} else if (!rc && status) {
+		add_host_find_self(&j->config.net, &self);
+		rc = host_entry_update_hosts(&j->config, j->config.node, &self, false);
+	} else if (!rc && j->data.is_new_host && !install.dry_run) {
+		rc = fail(RF_EXIT_AGAIN,
+			  "%s does not list this host, because another host was added at the "
+			  "same time.",
+			  member.name);
+	}
+	free(errors);
+	if (rc)
+		return fail(rc, "This host has not joined. Correct the cause, and run this "
+				"command again.");
+	if (!install.dry_run)
+		unlink(OPERATION_JOIN_FILE);
+	disk_set_close(&j->area);
+	return cluster_open_area(&j->area, &j->config, 0);
+}
+
+/*
+ * Replaces the key of a member that has missed a rotation. A join file may be outdated itself.
+ */
+static int update_outdated_key(const struct join *j)
+{
+	const struct rf_key *active = j->data.keys.key, *found;
+	struct rf_keys keys;
+	char err[512];
+	bool is_current;
+
+	if (join_file || rf_keys_load(&keys, j->config.key_file, err, sizeof(err)))
+		return 0;
+	found = rf_keys_find(&keys, active->id);
+	is_current = found && !memcmp(found->bytes, active->bytes, sizeof(found->bytes));
+	explicit_bzero(&keys, sizeof(keys));
+	if (is_current)
+		return 0;
+	return install_key_file(j->config.key_file, &j->data.keys)
+		       ?: install.dry_run || !install_is_daemon_running()
+			  ? 0
+			  : host_run_step(hosts_local(), "load the key",
+					  HOST_ARGV("ringfence", "reload"));
 }
 
 /*
@@ -220,10 +259,12 @@ static int register_new_host(struct join *j)
 static int install_join_files(const struct join *j)
 {
 	char *text;
-	int rc = 0;
+	int rc;
 
 	if (access(j->config.key_file, F_OK))
 		rc = install_key_file(j->config.key_file, &j->data.keys);
+	else
+		rc = update_outdated_key(j);
 	if (!rc && !j->is_configured && !install.dry_run && j->data.array_results)
 		rc = array_test_store_results(hosts_local(), j->data.array_results);
 	if (rc || !j->is_configured)
@@ -258,12 +299,41 @@ static int start_and_verify_standby(const struct join *j)
 		install_print_next_step(
 			"set up LVM or use `ringfence lock`, as the guide describes",
 			"man ringfence-pools");
-	else if (!rc)
+	else if (!rc && !service_export_get(json_object_object_get(j->data.doc, "services"), 0))
 		install_print_next_step("set up a service on the leader. Omit --mkfs if the "
 					"LUN has a filesystem",
 					"ringfence setup service NAME --mkfs xfs --mount "
 					"DIRECTORY --address ADDRESS/PREFIX --unit UNIT");
 	return rc;
+}
+
+/*
+ * Installs the services of the member. The daemon starts even if one of them cannot be
+ * installed.
+ */
+static int install_services_and_start(const struct join *j)
+{
+	unsigned installed = 0;
+	int service_rc = service_import_all(json_object_object_get(j->data.doc, "services"),
+					    install.dry_run, &installed),
+	    rc;
+
+	if (installed) {
+		install_record_change("services");
+		install_print("%s %u service%s.",
+			      install.dry_run ? "Would install" : "Installed", installed,
+			      installed > 1 ? "s" : "");
+	}
+	if (!install.dry_run && access(HOSTS_SSH_FILE, F_OK) && !hosts_ssh_option)
+		operation_store_ssh_command(json_object_get_string(json_object_object_get(
+						    j->data.doc, "ssh_command")),
+					    false);
+	rc = start_and_verify_standby(j);
+	if (rc || !service_rc)
+		return rc;
+	return fail(service_rc,
+		    "This host has joined, but it cannot take over without the services. "
+		    "Correct the error above, and run this command again.");
 }
 
 static int join_cluster(struct join *j)
@@ -273,8 +343,6 @@ static int join_cluster(struct join *j)
 	install_record_identity(&j->data.config);
 	rc = rc ?: install_check_startable(j->is_configured);
 	rc = rc ?: join_data_compare_devices(&j->data);
-	if (!rc && j->data.is_new_host)
-		rc = add_host_check_node(&j->config, j->config.node);
 	rc = rc ?: join_data_compare_areas(&j->data, &j->config);
 	rc = rc ?: cluster_open_area(&j->area, &j->config, 0);
 	if (rc)
@@ -283,13 +351,15 @@ static int join_cluster(struct join *j)
 	rc = rc ?: initiators_compare(j->data.doc, &j->config, &j->area, !join_file);
 	if (!rc && !j->is_configured)
 		rc = check_data_devices(j);
-	if (!rc && j->data.is_new_host)
+	if (!rc && !install.dry_run)
+		operation_detach();
+	if (!rc && needs_registration(j))
 		rc = register_new_host(j);
 	if (!rc)
 		install_print("This host sees the LUNs of cluster '%s'. Its node ID is %u.",
 			      j->config.cluster, j->config.node);
 	rc = rc ?: install_join_files(j);
-	rc = rc ?: start_and_verify_standby(j);
+	rc = rc ?: install_services_and_start(j);
 	disk_set_close(&j->area);
 	return rc;
 }
@@ -318,4 +388,4 @@ static int run_join(int argc, char **argv)
 	return install_end(rc);
 }
 
-const struct command_handler cmd_join = {.opts = opts, .run = run_join};
+const struct command_handler cmd_join = {.opts = opts, .run = run_join, .is_operation = true};

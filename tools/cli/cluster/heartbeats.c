@@ -19,7 +19,8 @@ static long long get_heartbeat_deadline(const struct disk_set *set)
 	       (install.timeout_ms ?: 15000 + 2 * set->area.super.timing.suspect_ms);
 }
 
-/* Marks each node whose slot has changed since the last call. Returns true if a peer is marked.
+/*
+ * Marks each node whose slot has changed since the last call. Returns true if a peer is marked.
  */
 static bool sample_live_nodes(const struct disk_set *set, uint32_t self, uint64_t *seq,
 			      bool *is_live)
@@ -43,11 +44,14 @@ int heartbeats_find_live_nodes(const struct disk_set *set, const struct rf_confi
 {
 	long long earliest = rf_boot_ms() + 4ll * set->area.super.timing.heartbeat_ms;
 	long long deadline = get_heartbeat_deadline(set);
+	struct progress progress = progress_begin(0);
 	uint64_t seq[RF_NODES_MAX + 1] = {0};
 	bool has_peer;
 
 	do {
 		tool_sleep_ms(POLL_MS);
+		progress_note(&progress, "the heartbeat of another host on %s",
+			      set->disk[0].path);
 		has_peer = sample_live_nodes(set, config->node, seq, is_live);
 	} while (rf_boot_ms() < (has_peer ? earliest : deadline));
 	if (is_live[config->node] && !install_is_daemon_running())
@@ -81,9 +85,9 @@ static int report_lost_heartbeats(const struct rf_config *config, uint32_t node,
 {
 	if (is_key_rejected(node))
 		return fail(RF_EXIT_CONFIG,
-			    "This host and %s use different cluster keys. Stop ringfenced on "
-			    "this host, remove %s, and join again with current data.",
-			    peer, config->key_file);
+			    "This host and %s use different cluster keys. Run `ringfence join "
+			    "%s` to fetch the current key.",
+			    peer, peer);
 	if (!has_incoming)
 		fail(0, "Heartbeats from %s do not reach %s.", peer, hosts_local()->name);
 	if (!has_outgoing)
@@ -98,6 +102,7 @@ static int report_lost_heartbeats(const struct rf_config *config, uint32_t node,
 int heartbeats_verify(const struct disk_set *set, const struct rf_config *config, uint32_t node)
 {
 	long long deadline = get_heartbeat_deadline(set);
+	struct progress progress = progress_begin(0);
 
 	for (;; tool_sleep_ms(POLL_MS)) {
 		struct rf_slot own, peer;
@@ -111,6 +116,7 @@ int heartbeats_verify(const struct disk_set *set, const struct rf_config *config
 				      peer.host, own.host);
 			return 0;
 		}
+		progress_note(&progress, "network heartbeats to and from node %u", node);
 		if (rf_boot_ms() < deadline)
 			continue;
 		if (is_read)

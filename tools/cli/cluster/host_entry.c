@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Edits the keys `hosts` and `peers` for `ringfence retire` and `ringfence join`. See
- * host_entry.h. */
+/*
+ * Edits the keys `hosts` and `peers` for `ringfence retire` and `ringfence join`. See
+ * host_entry.h.
+ */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +13,6 @@
 #include "host_entry.h"
 #include "install.h"
 
-#define STEP_TIMEOUT_MS 600000u
 #define SEPARATORS " \t\r,\"'"
 
 /* Returns the value if `line` sets `key`, and otherwise NULL. */
@@ -145,7 +146,7 @@ int host_entry_replace(const struct rf_config *config, uint32_t node,
 {
 	struct host_edit e = {.node = node,
 			      .entries = config->hosts,
-			      .old_name = config->host[node - 1],
+			      .old_name = node <= config->hosts ? config->host[node - 1] : "",
 			      .replacement = *replacement};
 	char *original[RF_CONFIG_FILES_MAX] = {0};
 	int rc = 0;
@@ -171,14 +172,6 @@ int host_entry_replace(const struct rf_config *config, uint32_t node,
 	return rc;
 }
 
-int host_entry_run_step(const struct host *host, const char *action, const char *const *argv)
-{
-	const struct host_command command = {.argv = argv, .timeout_ms = STEP_TIMEOUT_MS};
-	int status = host_run(host, &command, NULL);
-
-	return status ? host_report_failure(host, status, action) : 0;
-}
-
 static int update_local_hosts_key(const struct rf_config *config, uint32_t node,
 				  const struct member *replacement)
 {
@@ -186,8 +179,8 @@ static int update_local_hosts_key(const struct rf_config *config, uint32_t node,
 
 	if (rc || !install_is_daemon_running())
 		return rc;
-	return host_entry_run_step(hosts_local(), "reload the configuration",
-				   HOST_ARGV("ringfence", "reload"));
+	return host_run_step(hosts_local(), "reload the configuration",
+			     HOST_ARGV("ringfence", "reload"));
 }
 
 int host_entry_update_hosts(const struct rf_config *config, uint32_t node,
@@ -205,17 +198,20 @@ int host_entry_update_hosts(const struct rf_config *config, uint32_t node,
 	for (const struct host *h = hosts.host; h < hosts.host + hosts.count; h++) {
 		int rc = 0;
 
+		if (h->node == node && h->is_local && !is_local)
+			continue; /* A joining host already has the new list. */
 		if (h->is_local)
 			rc = update_local_hosts_key(config, node, replacement);
 		else if (h->node != node && !is_local)
-			rc = host_entry_run_step(h, "update the configuration",
-						 HOST_ARGV("ringfence", "retire", id, "--local",
-							   "--yes", "--config", config->file[0],
-							   *option ? option : NULL));
+			rc = host_run_step(h, "update the configuration",
+					   HOST_ARGV("ringfence", "retire", id, "--local",
+						     "--yes", "--config", config->file[0],
+						     *option ? option : NULL));
 		if (rc && !is_local)
 			fail(rc,
 			     "The entry of node %s has changed, but %s still uses the old list "
-			     "of hosts. Run `ringfence retire %s --local%s%s` on that host.",
+			     "of hosts. Run this command again, or run `ringfence retire %s "
+			     "--local%s%s` on that host.",
 			     id, h->name, id, *option ? " " : "", option);
 		worst = worst ?: rc;
 	}

@@ -15,17 +15,18 @@ struct host_edit {
 	uint32_t entries; /* The length of `hosts`. A node beyond it is appended. */
 };
 
-/* Returns the edited text of one file, which the caller frees. Pass the files in their order.
+/*
+ * Returns the edited text of one file, which the caller frees. Pass the files in their order.
  */
 char *host_entry_edit_text(struct host_edit *e, const char *text);
 /* Edits the files of `config`, or none if the result is invalid. Returns an exit code. */
 int host_entry_replace(const struct rf_config *config, uint32_t node,
 		       const struct member *replacement);
-/* Edits and reloads the configuration of every host except `node`, or only that of this host. A
- * host that fails does not keep the others from being updated. Returns an exit code. */
+/*
+ * Edits and reloads the configuration of every host except `node`, or only that of this host. A
+ * host that fails does not keep the others from being updated. Returns an exit code.
+ */
 int host_entry_update_hosts(const struct rf_config *config, uint32_t node,
 			    const struct member *replacement, bool is_local);
-/* Runs a command on a host, reports a failure of `action`, and returns an exit code. */
-int host_entry_run_step(const struct host *host, const char *action, const char *const *argv);
 
 #endif

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -17,15 +16,11 @@
 #include "tools/cli/key/remote.h"
 #include "tools/cli/output.h"
 
-#define LOCK_PATH "/run/ringfence-init.lock"
-
 struct install install;
 
 int install_begin(void)
 {
 	static const char *const unknown[] = {"cluster", "host", "node", "role", "next"};
-	/* The lock is held until the process exits. */
-	static int lock_fd;
 
 	install.doc = out_doc();
 	out_bool(install.doc, "changed", false);
@@ -38,13 +33,7 @@ int install_begin(void)
 	/* Disable core dumps, because they would contain the cluster key. */
 	prctl(PR_SET_DUMPABLE, 0);
 	umask(022);
-	lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (lock_fd < 0)
-		return fail(RF_EXIT_IO, "%s: Failed to open the lock file: %m", LOCK_PATH);
-	if (flock(lock_fd, LOCK_EX | LOCK_NB))
-		return fail(RF_EXIT_AGAIN, "Another `ringfence init` or `ringfence join` is "
-					   "running on this host. Wait until it has finished.");
-	return 0;
+	return operation_lock();
 }
 
 int install_end(int rc)

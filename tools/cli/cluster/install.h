@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Changes this host for `ringfence init` and `ringfence join`, and records what has changed.
- * Functions that return int print any error and return an exit code. */
+/*
+ * Changes this host for `ringfence init` and `ringfence join`, and records what has changed.
+ * Functions that return int print any error and return an exit code.
+ */
 #ifndef RF_TOOLS_CLI_CLUSTER_INSTALL_H
 #define RF_TOOLS_CLI_CLUSTER_INSTALL_H
 
 #include "ringfence/key.h"
-#include "tools/cli/hosts/hosts.h"
+#include "tools/cli/hosts/membership.h"
 
 #define INSTALL_DIRECTORY "/etc/ringfence"
 
@@ -31,7 +33,7 @@ extern struct install install;
 			&install.dry_run, NULL                                         \
 	}
 
-/* Checks the privileges, and excludes a concurrent `init` or `join` on this host. */
+/* Checks the privileges, and takes the lock of operation_lock(). */
 int install_begin(void);
 /* Prints the result with --json, also after a failure. Returns `rc`. */
 int install_end(int rc);
@@ -55,7 +57,8 @@ int install_key_file(const char *path, const struct rf_keys *keys);
 int install_load_config(struct rf_config *config, bool *exists);
 
 bool install_is_daemon_running(void);
-/* Checks that the daemon can be started, so that the command fails before it writes anything.
+/*
+ * Checks that the daemon can be started, so that the command fails before it writes anything.
  */
 int install_check_startable(bool is_configured);
 /* Enables and starts ringfenced.service where necessary. */

@@ -10,23 +10,41 @@
 #include "daemon/lib/area/device_id.h"
 #include "initiators.h"
 #include "join_data.h"
+#include "tools/cli/fence/mailbox.h"
 #include "tools/cli/disk/luns.h"
 #include "daemon/lib/config/host_match.h"
 #include "host_entry.h"
 #include "tools/cli/doctor/array_test.h"
 #include "tools/cli/key/remote.h"
 #include "tools/cli/output.h"
+#include "tools/cli/service/copy.h"
 
 #define JOIN_FORMAT "ringfence-join-1"
 
 typedef int (*join_device_visitor)(struct json_object *devices, const char *path);
 
-bool cluster_accepts_new_hosts(const struct rf_config *config)
+/* A node that sets node-id can run under an ID that `hosts` leaves empty. */
+static bool is_slot_spare(const struct disk_set *set, uint32_t node)
 {
-	for (uint32_t i = 0; i < config->volumes; i++)
-		if (!config->volume[i].is_pool)
-			return false;
-	return config->hosts;
+	struct mailbox_state mailbox;
+	struct rf_slot slot;
+
+	if (node > set->area.super.id.nodes)
+		return true;
+	if (!mailbox_read_slot(set, node, &slot))
+		return false;
+	mailbox_read(set, node, &mailbox);
+	return slot.state == RF_SLOT_FREE || (mailbox.stops && mailbox.stop->confirmed_off &&
+					      mailbox.stop->incarnation == slot.incarnation);
+}
+
+uint32_t cluster_find_spare_node(const struct rf_config *config, const struct disk_set *area)
+{
+	uint32_t node = 1;
+
+	while (node <= config->hosts && (*config->host[node - 1] || !is_slot_spare(area, node)))
+		node++;
+	return node;
 }
 
 int cluster_open_area(struct disk_set *set, const struct rf_config *config, uint32_t area)
@@ -45,13 +63,16 @@ int cluster_open_area(struct disk_set *set, const struct rf_config *config, uint
 			    "The quorum area of cluster '%s' is not usable on this host. Check "
 			    "that the array presents the same LUNs to all hosts.",
 			    config->cluster);
-	if (!rf_config_check_superblock(config, area, &set->area.super, err, sizeof(err)))
+	/* The area grows when a new host is added. */
+	if (config->node > set->area.super.id.nodes ||
+	    !rf_config_check_superblock(config, area, &set->area.super, err, sizeof(err)))
 		return 0;
 	disk_set_close(set);
 	return fail(RF_EXIT_CONFIG, "%s", err);
 }
 
-/* Appends the UUID that each quorum area had when it was formatted. A migration preserves it.
+/*
+ * Appends the UUID that each quorum area had when it was formatted. A migration preserves it.
  */
 static int list_area_uuids(const struct rf_config *config, struct json_object *array)
 {
@@ -134,7 +155,7 @@ int join_data_export(struct json_object *doc)
 			       results ? json_object_new_string(results) : NULL);
 	free(results);
 	rc = export_config_and_keys(doc, &config);
-	if (!rc && cluster_accepts_new_hosts(&config)) {
+	if (!rc && config.hosts) {
 		struct json_object *hosts = out_array(doc, "pool_hosts");
 
 		for (uint32_t i = 0; i < config.hosts; i++)
@@ -148,6 +169,10 @@ int join_data_export(struct json_object *doc)
 	if (rc)
 		return rc;
 	initiators_export(doc, &config, &area);
+	out_int(doc, "spare_node", cluster_find_spare_node(&config, &area));
+	out_text(doc, "ssh_command",
+		 access(HOSTS_SSH_FILE, F_OK) ? NULL : hosts_get_ssh_command());
+	service_export_all(out_array(doc, "services"));
 	disk_set_close(&area);
 	return 0;
 }
@@ -188,7 +213,7 @@ int join_data_write_file(const char *path)
 	return rc;
 }
 
-/* Appends this host to the configuration of a pool that lacks it. Returns true if it did. */
+/* Adds this host to a configuration that lacks it. Returns true if it did. */
 static bool append_new_host(struct json_object *doc)
 {
 	struct json_object *hosts = json_object_object_get(doc, "pool_hosts");
@@ -204,7 +229,8 @@ static bool append_new_host(struct json_object *doc)
 		if (name && rf_host_similarity(name, hosts_local()->name))
 			return false;
 	}
-	e.node = e.entries + 1;
+	e.node = (uint32_t)json_object_get_int(json_object_object_get(doc, "spare_node"))
+			 ?: e.entries + 1;
 	memcpy(e.replacement.name, hosts_local()->name, RF_HOST_BYTES - 1);
 	text = host_entry_edit_text(&e, remote_row_text(doc, "config"));
 	out_text(doc, "config", text);
@@ -231,9 +257,8 @@ int join_data_parse(struct join_data *data)
 	if (rf_config_parse(c, "ringfence.conf", data->config_text, strlen(data->config_text),
 			    NULL, NULL, err, sizeof(err)))
 		return fail(RF_EXIT_CONFIG,
-			    "The configuration from %s is not valid on this host: %s If this "
-			    "host replaces another, first run `ringfence retire NODE "
-			    "--replace-with HOST` on a member.",
+			    "The configuration from %s is not valid on this host: %s Run "
+			    "`ringfence join HOST` with a member as HOST.",
 			    data->source, err);
 	if (c->node != rf_config_find_host(c, hosts_local()->name))
 		return fail(RF_EXIT_CONFIG,

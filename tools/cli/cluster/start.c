@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/format/obstacle.h"
 #include "daemon/lib/sys/clock.h"
 #include "install.h"
 #include "tools/cli/output.h"
@@ -15,10 +16,6 @@
 #define POLL_MS 100u
 #define FIRST_PROGRESS_MS 5000
 #define PROGRESS_MS 20000
-/* A node with one of these flags does not take over. */
-#define UNFIT_FLAGS                                                                  \
-	(RF_HEALTH_PAUSED | RF_HEALTH_BARRED | RF_HEALTH_STOPPED | RF_HEALTH_FENCE | \
-	 RF_HEALTH_UNSAFE | RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING)
 
 bool install_is_daemon_running(void)
 {
@@ -99,7 +96,8 @@ static const char *explain_not_ready(const struct control_status *s,
 			       : "The daemon is joining the cluster or electing a leader.";
 	for (unsigned i = 0; i < s->nodes; i++)
 		if (s->node[i].area == v->area && s->node[i].node == c->node &&
-		    s->node[i].health & UNFIT_FLAGS)
+		    (rf_obstacle_from_health(s->node[i].health) ||
+		     s->node[i].health & RF_HEALTH_UNSAFE))
 			return *v->trouble ? v->trouble
 					   : "This host cannot take over. `ringfence nodes` "
 					     "shows its state.";
@@ -127,7 +125,8 @@ static void report_ready_volumes(const struct control_status *s, const struct rf
 	out_text(install.doc, "role", is_leader ? "leader" : has_volume ? "standby" : "member");
 }
 
-/* Reports the role of this host and returns true if it is ready. Otherwise stores the reason.
+/*
+ * Reports the role of this host and returns true if it is ready. Otherwise stores the reason.
  */
 static bool poll_readiness(const struct rf_config *c, char reason[RF_CTL_TROUBLE_BYTES])
 {
@@ -147,8 +146,10 @@ static bool poll_readiness(const struct rf_config *c, char reason[RF_CTL_TROUBLE
 
 int install_wait_until_ready(const struct rf_config *config, const struct rf_timing *t)
 {
-	/* The default covers the waits of a join after a crash (rules JOIN_WAIT and
-	 * JOIN_LEASE_WAIT). */
+	/*
+	 * The default covers the waits of a join after a crash (rules JOIN_WAIT and
+	 * JOIN_LEASE_WAIT).
+	 */
 	long long limit_ms = install.timeout_ms
 				     ?: 60000ll + t->inflight_ms + t->slot_timeout_ms +
 						2ll * t->lease_ms + t->grace_ms;

@@ -60,7 +60,7 @@ static void record_unsafe_layer(struct layer_search *f, const char *what, const 
 {
 	if (!f->matched && f->is_lower_layer)
 		snprintf(f->text, f->bytes,
-			 "The device is stacked on %.40s, which is %s on this host. %s.",
+			 "The device is stacked on %s, which is %s on this host. %s.",
 			 f->device, what, why);
 	else if (!f->matched)
 		snprintf(f->text, f->bytes,
@@ -72,7 +72,7 @@ static void record_unsafe_layer(struct layer_search *f, const char *what, const 
 
 static int check_dm_target(void *arg, const char *type, const char *params)
 {
-	char what[64];
+	char what[160];
 
 	for (size_t i = 0; i < sizeof(unsafe_dm_targets) / sizeof(unsafe_dm_targets[0]); i++) {
 		if (strcmp(type, unsafe_dm_targets[i].type) ||
@@ -91,10 +91,10 @@ static int check_dm_target(void *arg, const char *type, const char *params)
 static void check_layer_sharing(const struct device_stack *s, const struct rf_block *device,
 				struct layer_search *f)
 {
-	char name[128], what[64];
+	char name[128], what[160];
 
 	if (rf_block_read(device, "md/level", name, sizeof(name))) {
-		snprintf(what, sizeof(what), "a software RAID array (%.20s)", name);
+		snprintf(what, sizeof(what), "a software RAID array (%s)", name);
 		record_unsafe_layer(f, what,
 				    strcmp(name, "raid0") && strcmp(name, "linear")
 					    ? reason_mirrored
@@ -102,7 +102,7 @@ static void check_layer_sharing(const struct device_stack *s, const struct rf_bl
 	}
 	if (rf_block_read(device, "dm/name", name, sizeof(name)) &&
 	    s->targets(rf_block_number(device), RF_DM_TABLE, check_dm_target, f) && !f->matched)
-		snprintf(f->text, f->bytes, "Failed to read the device-mapper table of %.64s.",
+		snprintf(f->text, f->bytes, "Failed to read the device-mapper table of %s.",
 			 name);
 	for (size_t i = 0; i < sizeof(unsafe_drivers) / sizeof(unsafe_drivers[0]); i++)
 		if (!strncmp(f->device, unsafe_drivers[i].name, strlen(unsafe_drivers[i].name)))

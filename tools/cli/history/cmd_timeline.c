@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/lib/format/utf8.h"
 #include "daemon/lib/format/names.h"
 #include "tools/cli/output.h"
 #include "timeline.h"
@@ -67,6 +68,7 @@ static unsigned time_to_column(const struct timeline *t, uint64_t ns, unsigned w
 static void print_lane(const struct timeline *t, uint32_t node, unsigned width)
 {
 	char bar[BAR_MAX + 1], name[64];
+	size_t length;
 	unsigned i;
 
 	memset(bar, node ? '.' : ' ', width);
@@ -78,7 +80,8 @@ static void print_lane(const struct timeline *t, uint32_t node, unsigned width)
 		if (t->list[i].owner == node)
 			memset(bar + from, node ? '#' : '!', to - from + 1);
 	}
-	snprintf(name, sizeof(name), "%u %.15s", node, t->all->host[node]);
+	length = (size_t)snprintf(name, sizeof(name), "%u ", node);
+	rf_utf8_abbreviate(name + length, NAME_WIDTH + 1 - length, t->all->host[node]);
 	printf("%-*.*s  %s\n", NAME_WIDTH, NAME_WIDTH, node ? name : "no leader", bar);
 }
 

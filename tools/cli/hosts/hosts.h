@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Lists the hosts of a cluster, and runs commands on this host or on another one through ssh.
+/*
+ * Lists the hosts of a cluster, and runs commands on this host or on another one through ssh.
  */
 #ifndef RF_TOOLS_CLI_HOSTS_HOSTS_H
 #define RF_TOOLS_CLI_HOSTS_HOSTS_H
@@ -29,11 +30,23 @@ void hosts_list(const struct rf_config *config, struct host_list *list);
 /* Returns this host, with its host name and without a node ID. */
 const struct host *hosts_local(void);
 
-/* The shell command that connects to a host. It receives the host name and a command line. */
-extern const char *hosts_ssh_command;
-#define HOSTS_OPT_SSH                                                                    \
-	.name = "ssh", .arg = "COMMAND", .kind = OPT_TEXT, .target = &hosts_ssh_command, \
-	.help = "Run remote commands with COMMAND; default ssh"
+/* This file stores the value of --ssh for later commands. */
+#define HOSTS_SSH_FILE "/etc/ringfence/ssh-command"
+
+extern const char *hosts_ssh_option; /* The value of --ssh, or NULL. */
+#define HOSTS_OPT_SSH                                                                   \
+	.name = "ssh", .arg = "COMMAND", .kind = OPT_TEXT, .target = &hosts_ssh_option, \
+	.help = "Run remote commands with COMMAND, and store it on all hosts; default ssh"
+/*
+ * Returns the shell command that connects to a host. It receives the host name and a command
+ * line.
+ */
+const char *hosts_get_ssh_command(void);
+extern bool hosts_has_logged_in; /* A command has started on another host. */
+/*
+ * Other hosts refuse a step unless their configuration lists this name. NULL omits that check.
+ */
+extern const char *hosts_caller_name;
 
 struct host_command {
 	/*
@@ -48,6 +61,7 @@ struct host_command {
 	uint32_t timeout_ms;
 	/* If true, standard error is captured. Otherwise the user sees it. */
 	bool captures_errors;
+	bool may_lack_root; /* If sudo refuses, the remote account runs the command. */
 };
 #define HOST_ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
@@ -58,23 +72,30 @@ struct host_output {
 };
 
 #define HOST_TIMED_OUT (-1)
+#define HOST_LOGIN_TIMED_OUT (-2)
+#define HOST_NOT_ROOT (-3)   /* The login has worked, but sudo has not. */
+#define HOST_NOT_RUN 129     /* The login has succeeded without running the command. */
 #define HOST_NOT_FOUND 127   /* The exit status if the program is not installed. */
 #define HOST_UNREACHABLE 255 /* The exit status if ssh itself has failed (ssh(1)). */
 
 /*
  * Runs a command and returns its exit status, 128 plus the number of a fatal signal, or
- * HOST_TIMED_OUT. After a timeout, a remote command may still be running. Standard output is
- * discarded if `output` is NULL. ssh can ask for a password or a host key only on a terminal.
+ * a negative HOST_* value. A remote command runs as root, through sudo if necessary, and its
+ * output contains nothing from login scripts. A long wait is announced. After a timeout, a
+ * remote command may still be running. Standard output is discarded if `output` is NULL. ssh
+ * can ask for a password or a host key only on a terminal.
  */
 int host_run(const struct host *host, const struct host_command *command,
 	     struct host_output *output);
 /* Erases and frees the strings in `output`. */
 void host_output_free(struct host_output *output);
-/* Returns the JSON object that follows the lines of any login scripts, or NULL if there is
- * none. */
-struct json_object *host_output_parse_json(const struct host_output *output);
-/* Runs a command like host_run(), and sets *document to the result of host_output_parse_json().
+#define HOST_STEP_MS 900000u
+/*
+ * Runs a command for at most HOST_STEP_MS, reports a failure of `action`, and returns an exit
+ * code.
  */
+int host_run_step(const struct host *host, const char *action, const char *const *argv);
+/* Runs a command like host_run(), and sets *document to its JSON output or to NULL. */
 int host_run_json(const struct host *host, const struct host_command *command,
 		  struct json_object **document);
 /*

@@ -3,7 +3,6 @@
  * Runs a command on this host or through ssh. Input and output are in-memory files, so secrets
  * are never stored on a disk and a process that outlives the command cannot block the caller.
  */
-#include <dirent.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -11,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -18,88 +18,26 @@
 
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/pidfd.h"
-#include "hosts.h"
+#include "daemon/lib/format/utf8.h"
+#include "ssh.h"
 
 #define POLL_MS 10
+#define LOGIN_MS 60000
 /* The time to answer the questions of ssh. This is the default LoginGraceTime of sshd. */
-#define PASSWORD_MS 120000u
+#define PASSWORD_MS 120000
 
-const char *hosts_ssh_command = "ssh";
-static char control_directory[] = "/tmp/ringfence-ssh.XXXXXX";
+/* One execution of a command. The descriptors are its standard streams. */
+struct attempt {
+	const struct host *host;
+	const struct host_command *command;
+	struct ssh_route *route; /* Is NULL on this host. */
+	int fd[3];
+	bool has_logged_in;
+	off_t output_start;  /* Offset of the command's own output; -1 = unknown. */
+	off_t errors_copied; /* The number of bytes of standard error that the user has seen. */
+};
 
-char *hosts_quote_for_shell(const char *text)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				    "0123456789_-./:,@";
-	char *quoted, *end;
-
-	if (*text && !text[strspn(text, plain)])
-		return check_alloc(strdup(text));
-	end = quoted = check_alloc(malloc(4 * strlen(text) + 3));
-	*end++ = '\'';
-	for (; *text; text++)
-		if (*text == '\'')
-			end = stpcpy(end, "'\\''");
-		else
-			*end++ = *text;
-	stpcpy(end, "'");
-	return quoted;
-}
-
-static bool can_ssh_prompt(void)
-{
-	return isatty(STDERR_FILENO) || (isatty(STDIN_FILENO) && !tool.json);
-}
-
-static void remove_control_directory(void)
-{
-	DIR *directory = opendir(control_directory);
-	const struct dirent *entry;
-
-	if (!directory)
-		return;
-	while ((entry = readdir(directory)))
-		unlinkat(dirfd(directory), entry->d_name, 0);
-	closedir(directory);
-	rmdir(control_directory);
-}
-
-/*
- * Returns the ssh command. On a terminal, all commands for one host share a connection, so that
- * the user types a password only once (ControlMaster in ssh_config(5)).
- */
-static const char *get_ssh_command(void)
-{
-	static char shared[256];
-
-	if (strcmp(hosts_ssh_command, "ssh") || !can_ssh_prompt())
-		return hosts_ssh_command;
-	if (!*shared && mkdtemp(control_directory)) {
-		atexit(remove_control_directory);
-		snprintf(shared, sizeof(shared),
-			 "ssh -o ConnectTimeout=30 -o ControlMaster=auto -o ControlPersist=60 "
-			 "-o ControlPath=%s/%%C",
-			 control_directory);
-	}
-	return *shared ? shared : hosts_ssh_command;
-}
-
-static void exec_through_ssh(const char *ssh, const char *name, const char *const *argv)
-{
-	char *line = NULL;
-	size_t bytes;
-	FILE *stream = check_alloc(open_memstream(&line, &bytes));
-
-	for (size_t i = 0; argv[i]; i++) {
-		char *word = hosts_quote_for_shell(argv[i]);
-
-		fprintf(stream, "%s%s", i ? " " : "", word);
-		free(word);
-	}
-	fclose(stream);
-	execlp("sh", "sh", "-c", "eval \"exec $1\" '\"$2\" \"$3\"'", "sh", ssh, name, line,
-	       (char *)NULL);
-}
+bool hosts_has_logged_in;
 
 static void exec_locally(const char *const *argv)
 {
@@ -112,11 +50,9 @@ static void exec_locally(const char *const *argv)
 		execv(self, (char *const *)argv);
 }
 
-/* Starts the command with `fd` as its standard streams. A stream of -1 is inherited. */
-static pid_t start_host_command(const struct host *host, const char *const *argv,
-				const int fd[3])
+static pid_t start_attempt(const struct attempt *a)
 {
-	const char *ssh = host->is_local ? NULL : get_ssh_command();
+	const char *ssh = a->route ? ssh_prepare(a->route) : NULL;
 	pid_t pid;
 
 	fflush(stdout);
@@ -126,38 +62,14 @@ static pid_t start_host_command(const struct host *host, const char *const *argv
 	if (pid)
 		return pid;
 	prctl(PR_SET_PDEATHSIG, SIGTERM);
-	/* Without a controlling terminal, ssh fails instead of asking a question on /dev/tty.
-	 */
-	if (ssh && !can_ssh_prompt())
-		setsid();
 	for (int i = 0; i < 3; i++)
-		if (fd[i] >= 0 && dup2(fd[i], i) < 0)
+		if (a->fd[i] >= 0 && dup2(a->fd[i], i) < 0)
 			_exit(fail(RF_EXIT_AGAIN, "Failed to redirect a standard stream: %m"));
 	if (ssh)
-		exec_through_ssh(ssh, host->name, argv);
+		ssh_exec(a->route, ssh, a->command->argv);
 	else
-		exec_locally(argv);
-	_exit(fail(HOST_NOT_FOUND, "Failed to run %s: %m", ssh ? ssh : argv[0]));
-}
-
-static int wait_for_host_command(pid_t pid, long long timeout_ms)
-{
-	/* Without a pidfd, poll(2) ignores the entry and only waits. */
-	struct pollfd exited = {.fd = pidfd_open(pid, 0), .events = POLLIN};
-	long long until = rf_boot_ms() + timeout_ms;
-	int status = -1;
-	bool is_running;
-
-	while ((is_running = !waitpid(pid, &status, WNOHANG)) && rf_boot_ms() < until)
-		poll(&exited, 1, POLL_MS);
-	if (exited.fd >= 0)
-		close(exited.fd);
-	if (is_running) {
-		/* Do not wait for the exit, because the process may be blocked in I/O. */
-		kill(getpgid(pid) == pid ? -pid : pid, SIGKILL);
-		return HOST_TIMED_OUT;
-	}
-	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+		exec_locally(a->command->argv);
+	_exit(fail(HOST_NOT_FOUND, "Failed to run %s: %m", ssh ?: a->command->argv[0]));
 }
 
 int hosts_create_memory_file(const void *data, size_t bytes)
@@ -170,41 +82,152 @@ int hosts_create_memory_file(const void *data, size_t bytes)
 	return fd;
 }
 
-static char *read_memory_file(int fd, size_t *bytes)
+static char *read_memory_file(int fd, off_t start, size_t *bytes)
 {
 	struct stat st;
 	char *text;
 
-	*bytes = fd < 0 || fstat(fd, &st) ? 0 : (size_t)st.st_size;
+	*bytes = fd < 0 || start < 0 || fstat(fd, &st) ? 0 : (size_t)(st.st_size - start);
 	text = check_alloc(calloc(1, *bytes + 1));
-	if (*bytes && pread(fd, text, *bytes, 0) != (ssize_t)*bytes)
+	if (*bytes && pread(fd, text, *bytes, start) != (ssize_t)*bytes)
 		exit(fail(RF_EXIT_AGAIN, "Failed to read the output of a command: %m"));
 	return text;
+}
+
+/* Looks for the lines that follow the output of any login scripts. */
+static void follow_login(struct attempt *a)
+{
+	size_t bytes;
+	char *text = read_memory_file(a->fd[1], 0, &bytes);
+	const char *start = memmem(text, bytes, SSH_START_LINE, strlen(SSH_START_LINE));
+
+	a->has_logged_in = memmem(text, bytes, SSH_LOGIN_LINE, strlen(SSH_LOGIN_LINE));
+	if (start)
+		a->output_start = start + strlen(SSH_START_LINE) - text;
+	explicit_bzero(text, bytes);
+	free(text);
+}
+
+static void copy_remote_errors(struct attempt *a)
+{
+	size_t bytes;
+	char *text = read_memory_file(a->route && !a->command->captures_errors ? a->fd[2] : -1,
+				      a->errors_copied, &bytes);
+
+	a->errors_copied += (off_t)fwrite(text, 1, bytes, stderr);
+	free(text);
+}
+
+static int wait_for_attempt(struct attempt *a, pid_t pid)
+{
+	/* Without a pidfd, poll(2) ignores the entry and only waits. */
+	struct pollfd exited = {.fd = pidfd_open(pid, 0), .events = POLLIN};
+	const char *const *argv = a->command->argv;
+	const long long extra_ms = a->route && ssh_can_prompt() ? PASSWORD_MS : 0;
+	struct progress progress = progress_begin(extra_ms / 4);
+	bool is_running = true, is_late = false;
+	int status = -1;
+
+	while (is_running && !is_late) {
+		poll(&exited, 1, POLL_MS);
+		is_running = !waitpid(pid, &status, WNOHANG);
+		if (a->output_start < 0)
+			follow_login(a);
+		if (a->output_start < 0) {
+			is_late =
+				progress_note(&progress, "ssh to log in on %s", a->host->name) >
+				MIN(LOGIN_MS, a->command->timeout_ms) + extra_ms;
+			continue;
+		}
+		copy_remote_errors(a);
+		is_late = progress_note(&progress, "`%s%s%s` on %s", argv[0],
+					argv[1] ? " " : "", argv[1] ?: "",
+					a->host->name) > a->command->timeout_ms + extra_ms;
+	}
+	if (exited.fd >= 0)
+		close(exited.fd);
+	if (is_running) {
+		/* Do not wait for the exit, because the process may be blocked in I/O. */
+		kill(getpgid(pid) == pid ? -pid : pid, SIGKILL);
+		return HOST_TIMED_OUT;
+	}
+	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+static void close_attempt(const struct attempt *a)
+{
+	for (int i = 0; i < 3; i++)
+		if (a->fd[i] >= 0)
+			close(a->fd[i]);
+}
+
+static int run_attempt(struct attempt *a)
+{
+	const struct host_command *c = a->command;
+	const char *password = a->route ? a->route->password : "";
+
+	a->fd[0] = hosts_create_memory_file(password, strlen(password));
+	if (c->input_bytes && pwrite(a->fd[0], c->input, c->input_bytes,
+				     (off_t)strlen(password)) != (ssize_t)c->input_bytes)
+		exit(fail(RF_EXIT_AGAIN, "Failed to write to an in-memory file: %m"));
+	a->fd[1] = hosts_create_memory_file(NULL, 0);
+	a->fd[2] = a->route || c->captures_errors ? hosts_create_memory_file(NULL, 0) : -1;
+	a->output_start = a->route ? -1 : 0;
+	return wait_for_attempt(a, start_attempt(a));
+}
+
+/* Shows the text of a forced command, with which cloud images reject a login of root. */
+static void report_login_text(const struct attempt *a)
+{
+	size_t bytes;
+	char *text = read_memory_file(a->fd[1], 0, &bytes),
+	     *line = text + strspn(text, " \r\n");
+
+	/* A forced command may print a cluster key as JSON. */
+	line[strcspn(line, "{\r\n")] = 0;
+	if (*line)
+		note("%s: The login printed this text instead of running the command: %s",
+		     a->host->name, rf_utf8_make_printable(line));
+	explicit_bzero(text, bytes);
+	free(text);
+}
+
+/* Returns the result for a remote command that has not started. */
+static int explain_failed_login(struct attempt *a, int status)
+{
+	copy_remote_errors(a);
+	if (a->has_logged_in)
+		return HOST_NOT_ROOT;
+	report_login_text(a);
+	return status == HOST_TIMED_OUT ? HOST_LOGIN_TIMED_OUT : status ?: HOST_NOT_RUN;
 }
 
 int host_run(const struct host *host, const struct host_command *command,
 	     struct host_output *output)
 {
-	const int fd[3] = {hosts_create_memory_file(command->input, command->input_bytes),
-			   hosts_create_memory_file(NULL, 0),
-			   command->captures_errors ? hosts_create_memory_file(NULL, 0) : -1};
-	long long extra_ms = !host->is_local && can_ssh_prompt() ? PASSWORD_MS : 0;
+	struct attempt a = {host, command, host->is_local ? NULL : ssh_find_route(host->name),
+			    .fd = {-1, -1, -1}};
 	size_t error_bytes;
 	int status;
 
 	/* ssh would interpret a name that begins with a dash as an option. */
-	if (!host->is_local && (!*host->name || *host->name == '-'))
+	if (a.route && (!*host->name || host->name[*host->name == '['] == '-'))
 		status = fail(HOST_UNREACHABLE, "'%s' is not a valid host name.", host->name);
-	else
-		status = wait_for_host_command(start_host_command(host, command->argv, fd),
-					       command->timeout_ms + extra_ms);
+	else /* A command that has not started can safely be tried in another way. */
+		while (status = run_attempt(&a),
+		       a.output_start < 0 && status != HOST_TIMED_OUT &&
+			       (a.has_logged_in
+					? ssh_try_next_sudo(a.route, !command->may_lack_root)
+					: ssh_try_next_login(a.route)))
+			close_attempt(&a);
+	if (a.output_start < 0)
+		status = explain_failed_login(&a, status);
+	hosts_has_logged_in |= a.output_start > 0;
 	if (output) {
-		output->text = read_memory_file(fd[1], &output->bytes);
-		output->errors = read_memory_file(fd[2], &error_bytes);
+		output->text = read_memory_file(a.fd[1], a.output_start, &output->bytes);
+		output->errors = read_memory_file(a.fd[2], a.errors_copied, &error_bytes);
 	}
-	for (int i = 0; i < 3; i++)
-		if (fd[i] >= 0)
-			close(fd[i]);
+	close_attempt(&a);
 	return status;
 }
 
@@ -217,22 +240,27 @@ void host_output_free(struct host_output *output)
 	*output = (struct host_output){0};
 }
 
-struct json_object *host_output_parse_json(const struct host_output *output)
-{
-	const char *start = *output->text == '{' ? output->text : strstr(output->text, "\n{");
-
-	return start ? json_tokener_parse(start) : NULL;
-}
-
 int host_run_json(const struct host *host, const struct host_command *command,
 		  struct json_object **document)
 {
 	struct host_output output;
 	int status = host_run(host, command, &output);
 
-	*document = host_output_parse_json(&output);
+	*document = json_tokener_parse(output.text);
 	host_output_free(&output);
 	return status;
+}
+
+int host_run_step(const struct host *host, const char *action, const char *const *argv)
+{
+	const struct host_command command = {.argv = argv, .timeout_ms = HOST_STEP_MS};
+	int status = host_run(host, &command, NULL);
+
+	if (status == HOST_NOT_FOUND)
+		return fail(RF_EXIT_UNREACHABLE,
+			    "%s: Failed to %s, because %s was not found. Install that program.",
+			    host->name, action, argv[0]);
+	return status ? host_report_failure(host, status, action) : 0;
 }
 
 int host_report_failure(const struct host *host, int status, const char *action)
@@ -243,13 +271,25 @@ int host_report_failure(const struct host *host, int status, const char *action)
 			"%s: Failed to %s, because the command timed out. Check that the host "
 			"and its storage respond, and try again.",
 			host->name, action);
-	if (status == HOST_UNREACHABLE && !host->is_local)
-		return fail(
-			RF_EXIT_UNREACHABLE,
-			"%s: Failed to %s, because ssh could not connect or log in. Check that "
-			"`%s %s true` works for root%s.",
-			host->name, action, hosts_ssh_command, host->name,
-			can_ssh_prompt() ? "" : " without asking a question");
+	if ((status == HOST_UNREACHABLE && !host->is_local) || status == HOST_LOGIN_TIMED_OUT)
+		return fail(status == HOST_UNREACHABLE ? RF_EXIT_UNREACHABLE
+						       : RF_EXIT_TIMED_OUT,
+			    "%s: Failed to %s, because %s. Check that `%s %s true` works%s, or "
+			    "specify the port and the account with --ssh, as in --ssh 'ssh -p "
+			    "2222 -l admin'.",
+			    host->name, action,
+			    status == HOST_UNREACHABLE ? "ssh could not connect or log in"
+						       : "the ssh login timed out",
+			    hosts_get_ssh_command(), host->name,
+			    ssh_can_prompt() ? "" : " without asking a question");
+	if (status == HOST_NOT_ROOT)
+		return fail(RF_EXIT_PERMISSION,
+			    "%s: Failed to %s, because the account is not root and sudo "
+			    "refused it. Allow the account to use sudo%s.",
+			    host->name, action,
+			    ssh_can_prompt()
+				    ? ""
+				    : " without a password, or run this command on a terminal");
 	if (status == HOST_NOT_FOUND)
 		return fail(RF_EXIT_UNREACHABLE,
 			    "%s: Failed to %s, because a program was not found. Install the "

@@ -19,6 +19,7 @@
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/config/fence_args.h"
 #include "remote.h"
+#include "tools/cli/hosts/membership.h"
 #include "tools/cli/node_arg.h"
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
@@ -121,6 +122,11 @@ static bool host_has_node_id(const struct key_host *h, const char *area_uuid, co
 	return false;
 }
 
+static bool is_retired_node(uint32_t node)
+{
+	return node && node <= config.hosts && !*config.host[node - 1];
+}
+
 /*
  * Returns true if the user forgot a cluster node in the arguments of `ringfence rotate-key`.
  * Each node must be listed as a host or excluded with --without. This also applies to stopped
@@ -136,7 +142,7 @@ static bool is_node_unlisted(const struct key_host *by, struct json_object *node
 	for (unsigned i = 0; i < hosts; i++)
 		if (host_has_node_id(&host[i], remote_row_text(area, "area_uuid"), id))
 			return false;
-	if (is_skipped[get_row_node_id(node)])
+	if (is_skipped[get_row_node_id(node)] || is_retired_node(get_row_node_id(node)))
 		return false;
 	return *name || strcmp(remote_row_text(node, "state"), "free");
 }
@@ -318,6 +324,7 @@ static int rotate_cluster_key(const struct rf_keys *old)
 	char fingerprint[RF_KEY_PRINT_BYTES];
 	int rc;
 
+	operation_detach();
 	rf_key_print(fingerprint, &only.key[0]);
 	both.key[both.count++] = only.key[0];
 	rc = distribute_keys(&both, &both);
@@ -344,6 +351,18 @@ static int rotate_cluster_key(const struct rf_keys *old)
 	return 0;
 }
 
+static bool is_listed_host_skipped(uint32_t node)
+{
+	uint64_t id;
+
+	for (unsigned i = 0; i < skipped_nodes.count; i++)
+		if (parse_u64(skipped_nodes.item[i], 10, &id)
+			    ? id == node
+			    : rf_config_find_host(&config, skipped_nodes.item[i]) == node)
+			return true;
+	return false;
+}
+
 static int run_rotate_key(int argc, char **argv)
 {
 	struct rf_keys old;
@@ -352,12 +371,20 @@ static int run_rotate_key(int argc, char **argv)
 
 	/* Disable core dumps, because they would contain the keys. */
 	prctl(PR_SET_DUMPABLE, 0);
+	/* An interrupted rotation may still change the key file, so the lock comes first. */
+	if (!rc && (rc = membership_begin_operation(&config)))
+		return rc;
 	if (!rc)
 		rc = rf_keys_load(&old, config.key_file, err, sizeof(err));
 	if (rc)
 		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
-	host = check_alloc(calloc(1 + (size_t)argc + storage_hosts.count, sizeof(*host)));
+	host = check_alloc(
+		calloc(1 + (size_t)argc + config.hosts + storage_hosts.count, sizeof(*host)));
 	rc = add_key_host(NULL, true);
+	for (uint32_t node = 1; !argc && node <= config.hosts && !rc; node++)
+		if (node != config.node && *config.host[node - 1] &&
+		    !is_listed_host_skipped(node))
+			rc = add_key_host(config.host[node - 1], true);
 	for (int i = 0; i < argc && !rc; i++)
 		rc = add_key_host(argv[i], true);
 	for (unsigned i = 0; i < storage_hosts.count && !rc; i++)
@@ -370,4 +397,5 @@ static int run_rotate_key(int argc, char **argv)
 	return rc || dry_run ? rc : rotate_cluster_key(&old);
 }
 
-const struct command_handler cmd_rotate_key = {.opts = opts, .run = run_rotate_key};
+const struct command_handler cmd_rotate_key = {
+	.opts = opts, .run = run_rotate_key, .is_operation = true};

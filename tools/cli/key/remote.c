@@ -58,7 +58,8 @@ static int run_on_key_host(const struct key_host *h, const char *const *argv,
 	const struct host_command command = {.argv = argv,
 					     .input = text,
 					     .input_bytes = keys ? keys_to_text(keys, text) : 0,
-					     .timeout_ms = h->timeout_ms};
+					     .timeout_ms = h->timeout_ms,
+					     .may_lack_root = true};
 	int status = host_run(&host, &command, output);
 
 	explicit_bzero(text, sizeof(text));
@@ -67,6 +68,8 @@ static int run_on_key_host(const struct key_host *h, const char *const *argv,
 		     "%s: The command timed out after %u ms. Check the connection, or increase "
 		     "--timeout.",
 		     h->name, h->timeout_ms);
+	else if (status < 0 || status == HOST_UNREACHABLE)
+		host_report_failure(&host, status, "run a command");
 	return status;
 }
 
@@ -144,9 +147,8 @@ int remote_read_keys(const struct key_host *h, struct rf_keys *keys)
 	if (is_valid)
 		return 0;
 	return fail(RF_EXIT_CONFIG,
-		    "%s: The contents of %s are not a valid key file. Check the file, and "
-		    "check that the login scripts on that host print nothing.",
-		    h->name, h->file);
+		    "%s: The contents of %s are not a valid key file. Check the file.", h->name,
+		    h->file);
 }
 
 int remote_install_keys(struct key_host *h, const struct rf_keys *keys)

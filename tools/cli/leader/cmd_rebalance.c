@@ -10,15 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/lib/format/fence_caps.h"
+#include "handover.h"
 #include "tools/common/control_client.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
 #define WAIT_MS 10000
-#define HEALTH_INELIGIBLE                                                           \
-	(RF_HEALTH_DIED | RF_HEALTH_STOPPED | RF_HEALTH_PAUSED | RF_HEALTH_BARRED | \
-	 RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING | RF_HEALTH_WENT_BACK)
 
 static bool dry_run;
 static uint32_t wait_ms = WAIT_MS;
@@ -44,28 +41,13 @@ static bool is_local_node(const struct control_status *s, const struct rf_ctl_no
 	return n->node == s->area[n->area].node;
 }
 
-static bool is_eligible_node(const struct control_status *s, const struct rf_ctl_node *n)
+/* A volume stays if its only alternative is a node that the daemon accepts as a last resort. */
+static bool is_ready_node(const struct rf_ctl_node *n, const struct rf_ctl_volume *v)
 {
-	int64_t limit = s->area[n->area].suspect_ms;
+	char text[RF_CTL_TEXT_BYTES];
 
-	return is_local_node(s, n) ||
-	       (n->state == RF_SLOT_JOINED && !(n->health & HEALTH_INELIGIBLE) && n->priority &&
-		n->net_age_ms >= 0 && n->net_age_ms < limit);
-}
-
-/*
- * Returns true if node `n` has volume `v` in its configuration. A node reports a fence type for
- * each of its volumes, so this function looks for that report. If the local daemon provides no
- * such reports at all, every node is assumed to have the volume.
- */
-static bool node_serves_volume(const struct control_status *s, const struct rf_ctl_node *n,
-			       const struct rf_ctl_volume *v)
-{
-	for (unsigned i = 0; i < s->fences; i++)
-		if (s->fence[i].area == v->area && s->fence[i].volume == v->volume &&
-		    s->fence[i].node == n->node)
-			return rf_fence_has(s->fence[i].fenced, RF_CAP_DECLARED);
-	return !s->fences;
+	return n->state == RF_SLOT_JOINED &&
+	       !handover_check(v->name, &(uint32_t){n->node}, text) && !strchr(text, ',');
 }
 
 /*
@@ -87,15 +69,6 @@ static unsigned count_led_volumes(const struct control_status *s, const uint32_t
 }
 
 /*
- * Returns true if two volumes always move together in a handover. That is the case if they have
- * the same `group` setting in the configuration, or are the same volume.
- */
-static bool is_in_same_group(const struct rf_ctl_volume *v, const struct rf_ctl_volume *w)
-{
-	return v == w || (*v->group && !strcmp(v->group, w->group));
-}
-
-/*
  * Returns the node that should take over a volume that this host leads, or NULL if the volume
  * should stay on this host.
  */
@@ -110,16 +83,17 @@ static const struct rf_ctl_node *choose_rebalance_target(const struct control_st
 		const struct rf_ctl_node *n = &s->node[i];
 		unsigned count;
 
-		if (n->area != v->area || !is_eligible_node(s, n))
+		if (n->area != v->area)
 			continue;
 		if (is_local_node(s, n)) {
 			self = n;
 			continue;
 		}
-		if (!node_serves_volume(s, n, v) || (best && n->priority < best->priority))
+		if (best && n->priority < best->priority)
 			continue;
 		count = count_led_volumes(s, planned, n);
-		if (!best || n->priority > best->priority || count < least) {
+		if ((!best || n->priority > best->priority || count < least) &&
+		    is_ready_node(n, v)) {
 			best = n;
 			least = count;
 		}
@@ -127,7 +101,7 @@ static const struct rf_ctl_node *choose_rebalance_target(const struct control_st
 	if (!self || !best || best->priority < self->priority)
 		return NULL;
 	for (unsigned i = 0; i < s->volumes; i++)
-		size += is_in_same_group(v, &s->volume[i]);
+		size += control_is_same_group(v, &s->volume[i]);
 	return best->priority > self->priority ||
 			       count_led_volumes(s, planned, self) > least + size
 		       ? best
@@ -139,18 +113,10 @@ static int request_handover(const struct rf_ctl_volume *v, uint32_t node)
 	struct rf_ctl_request request;
 	int rc = control_init_request(&request, RF_CTL_HANDOVER, v->name);
 
+	handover_warn_about_services(v->name);
 	request.node = node;
 	request.timeout_ms = wait_ms;
 	return rc ? rc : control_query(&request, NULL, NULL);
-}
-
-static int query_status_with_fences(struct control_status *s)
-{
-	int rc = control_get_status(s);
-
-	if (!rc)
-		control_get_fences(s);
-	return rc;
 }
 
 static void add_move_row(struct json_object *moves, const struct rf_ctl_volume *v,
@@ -186,7 +152,7 @@ static int rebalance_volumes(struct control_status *s, uint32_t *planned,
 			continue;
 		rc = dry_run ? 0 : request_handover(v, to->node);
 		for (unsigned k = 0; k < volumes && k < s->volumes; k++)
-			if (is_in_same_group(v, &s->volume[k])) {
+			if (control_is_same_group(v, &s->volume[k])) {
 				add_move_row(moves, &s->volume[k], to, !dry_run && !rc);
 				planned[k] = dry_run ? to->node : 0;
 			}
@@ -194,7 +160,7 @@ static int rebalance_volumes(struct control_status *s, uint32_t *planned,
 		if (dry_run)
 			continue;
 		control_status_free(s);
-		rc = query_status_with_fences(s);
+		rc = control_get_status(s);
 		if (rc)
 			return rc;
 	}
@@ -206,7 +172,7 @@ static int run_rebalance(int argc, char **argv)
 	struct json_object *doc, *moves;
 	struct control_status s;
 	uint32_t *planned;
-	int rc = query_status_with_fences(&s);
+	int rc = control_get_status(&s);
 
 	(void)argc;
 	(void)argv;

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "handover.h"
 #include "tools/cli/node_arg.h"
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
@@ -50,24 +51,16 @@ static int send_leader_command(unsigned verb, const char *volume, uint32_t node)
 static int run_resign(int argc, char **argv)
 {
 	(void)argc;
+	handover_warn_about_services(argv[0]);
 	return send_leader_command(RF_CTL_RESIGN, argv[0], 0);
-}
-
-static int find_volume_area(const struct control_status *s, const char *volume)
-{
-	unsigned i;
-
-	for (i = 0; i < s->volumes; i++)
-		if (!strcmp(s->volume[i].name, volume))
-			return (int)s->volume[i].area;
-	return -1;
 }
 
 static int resolve_handover_target(const char *volume, uint32_t *node)
 {
 	struct control_status s;
 	uint64_t id;
-	int rc, area;
+	const struct rf_ctl_volume *row;
+	int rc;
 
 	if (parse_u64(target, 10, &id)) {
 		*node = (uint32_t)id;
@@ -80,10 +73,9 @@ static int resolve_handover_target(const char *volume, uint32_t *node)
 	rc = control_get_status(&s);
 	if (rc)
 		return rc;
-	area = find_volume_area(&s, volume);
-	rc = area < 0 ? fail(RF_EXIT_NO_SUCH, "Volume '%s' is not configured on this host.",
-			     volume)
-		      : node_arg_from_status(&s, (uint32_t)area, target, node);
+	row = control_find_volume(&s, volume);
+	rc = !row ? fail(RF_EXIT_NO_SUCH, "Volume '%s' is not configured on this host.", volume)
+		  : node_arg_from_status(&s, row->area, target, node);
 	control_status_free(&s);
 	return rc;
 }
@@ -108,14 +100,23 @@ static int hand_over_to_best_node(const char *volume)
 
 static int run_handover(int argc, char **argv)
 {
+	char text[RF_CTL_TEXT_BYTES];
 	uint32_t node = 0;
-	int rc;
+	int rc = target ? resolve_handover_target(argv[0], &node) : 0;
 
 	(void)argc;
-	if (!target)
-		return hand_over_to_best_node(argv[0]);
-	rc = resolve_handover_target(argv[0], &node);
-	return rc ? rc : send_leader_command(RF_CTL_HANDOVER, argv[0], node);
+	if (rc)
+		return rc;
+	/*
+	 * The request itself reports a refusal. An earlier daemon does not support the check.
+	 */
+	rc = handover_await_check(argv[0], &(uint32_t){node}, text);
+	if (!rc && strchr(text, ','))
+		note("Warning: The volume goes to %s.", text);
+	if (!rc || rc == RF_EXIT_BAD_VALUE)
+		handover_warn_about_services(argv[0]);
+	return target ? send_leader_command(RF_CTL_HANDOVER, argv[0], node)
+		      : hand_over_to_best_node(argv[0]);
 }
 
 static int run_pause(int argc, char **argv)

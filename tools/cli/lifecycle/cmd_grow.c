@@ -81,7 +81,7 @@ static bool is_local_leader(const struct rf_config_volume *v)
 {
 	const struct host_command query = {
 		.argv = HOST_ARGV("ringfence", "-q", "is-leader", "--", v->name),
-		.timeout_ms = LIFECYCLE_TIMEOUT_MS,
+		.timeout_ms = HOST_STEP_MS,
 		.captures_errors = true};
 
 	return !host_run(hosts_local(), &query, NULL);
@@ -153,7 +153,7 @@ static int rescan_on_host(const struct host *host, const char *volume, struct js
 	const struct host_command command = {.argv = HOST_ARGV("ringfence", "grow", "--step",
 							       "rescan", "--config",
 							       config_path, "--", volume),
-					     .timeout_ms = LIFECYCLE_TIMEOUT_MS};
+					     .timeout_ms = HOST_STEP_MS};
 	struct json_object *reply = NULL, *devices;
 	int rc = host_run_json(host, &command, &reply);
 
@@ -207,7 +207,7 @@ static int grow_on_hosts(const struct rf_config_volume *v, struct json_object *r
 		return 0;
 	}
 	if (leader)
-		return lifecycle_run(
+		return host_run_step(
 			leader, "grow the volume",
 			HOST_ARGV("ringfence", "grow", tool.quiet ? "-q" : "--local", "--step",
 				  "content", "--config", config_path, "--", volume));
@@ -243,6 +243,10 @@ static int run_grow(int argc, char **argv)
 			    "The other hosts are unknown, because %s has no `hosts` key. Run "
 			    "`ringfence grow --local %s` on each host, and on the leader last.",
 			    config_path, v->name);
+	rc = local_only ? operation_lock() : membership_begin_operation(&config);
+	if (rc)
+		return rc;
+	operation_detach();
 	doc = out_doc();
 	out_text(doc, "volume", v->name);
 	rc = grow_on_hosts(v, out_array(doc, "hosts"));
@@ -251,4 +255,4 @@ static int run_grow(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_grow = {.opts = opts, .run = run_grow};
+const struct command_handler cmd_grow = {.opts = opts, .run = run_grow, .is_operation = true};

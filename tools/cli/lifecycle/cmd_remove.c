@@ -69,7 +69,7 @@ static int run_step_on_hosts(const struct removal_step *s)
 			note("%s: %s", h->name, s->progress);
 		rc = h->is_local
 			     ? s->run(&removal)
-			     : lifecycle_run(h, s->action,
+			     : host_run_step(h, s->action,
 					     HOST_ARGV("ringfence", "remove", "--yes", "--step",
 						       s->name, "--config", removal.config_path,
 						       "--", removal.config.cluster));
@@ -124,13 +124,15 @@ static void print_removal_plan(const struct rf_config *c)
 
 static int execute_removal(void)
 {
+	int rc;
+
+	operation_detach();
 	/*
 	 * All nodes are paused first, so that none takes over. The services stop before any
 	 * daemon, because a leader that has lost its voters could no longer let them write
 	 * their data.
 	 */
-	int rc = run_step_on_hosts(&steps[STEP_PAUSE]) ?: run_step_on_hosts(&steps[STEP_SERVICES]) ?: run_step_on_hosts(&steps[STEP_STOP]);
-
+	rc = run_step_on_hosts(&steps[STEP_PAUSE]) ?: run_step_on_hosts(&steps[STEP_SERVICES]) ?: run_step_on_hosts(&steps[STEP_STOP]);
 	if (!rc && !local_only)
 		rc = remove_clear_storage(&removal, &hosts);
 	rc = rc ?: run_step_on_hosts(&steps[STEP_DELETE]);
@@ -161,6 +163,33 @@ static void print_removal_result(const char *cluster)
 		       local_only ? " from this host" : "");
 }
 
+/*
+ * A former member must not touch the cluster. An erased area belongs to an interrupted removal.
+ */
+static int limit_to_this_host_unless_member(void)
+{
+	const struct rf_config *c = &removal.config;
+	const char *denial = NULL;
+	struct disk_set area;
+	int rc = remove_open_remaining_disks(c->area, &area);
+
+	if (rc)
+		return fail(rc, "Nothing was changed. To remove only this host, add --local.");
+	if (area.count && !area.disk[0].area_moved &&
+	    !strcmp(area.area.super.cluster_name, c->cluster))
+		denial = membership_find_denial(c, &area);
+	if (area.count)
+		disk_set_close(&area);
+	if (denial)
+		fail(0,
+		     "Only this host is cleaned up. It is not a member of cluster '%s', "
+		     "because %s.",
+		     c->cluster, denial);
+	local_only = denial;
+	hosts_caller_name = c->is_node_derived ? c->host[c->node - 1] : NULL;
+	return 0;
+}
+
 static int remove_configured_cluster(const char *cluster)
 {
 	int rc = lifecycle_load_config(&removal.config, removal.config_path);
@@ -173,6 +202,9 @@ static int remove_configured_cluster(const char *cluster)
 			    hosts_local()->name, removal.config.cluster, cluster);
 	if (step_name)
 		return run_named_step();
+	rc = local_only ? 0 : limit_to_this_host_unless_member();
+	if (rc)
+		return rc;
 	select_removal_hosts();
 	rc = run_step_on_hosts(&steps[STEP_CHECK]);
 	if (!rc && !local_only)
@@ -186,14 +218,17 @@ static int remove_configured_cluster(const char *cluster)
 
 static int run_remove(int argc, char **argv)
 {
-	bool is_removed = access(removal.config_path, F_OK) && errno == ENOENT;
-	int rc = is_removed ? remove_check_no_daemon(&removal)
-			    : remove_configured_cluster(argv[0]);
+	int rc = step_name ? 0 : operation_lock();
 
 	(void)argc;
+	if (!rc && access(removal.config_path, F_OK) && errno == ENOENT)
+		rc = remove_check_no_daemon(&removal);
+	else if (!rc)
+		rc = remove_configured_cluster(argv[0]);
 	if (!rc && !step_name)
 		print_removal_result(argv[0]);
 	return rc;
 }
 
-const struct command_handler cmd_remove = {.opts = opts, .run = run_remove};
+const struct command_handler cmd_remove = {
+	.opts = opts, .run = run_remove, .is_operation = true};

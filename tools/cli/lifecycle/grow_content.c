@@ -39,7 +39,7 @@ static int await_gate_size(const char *gate, uint64_t bytes)
 static bool is_linear_map(const char *map)
 {
 	const struct host_command query = {.argv = HOST_ARGV("dmsetup", "table", map),
-					   .timeout_ms = LIFECYCLE_TIMEOUT_MS};
+					   .timeout_ms = HOST_STEP_MS};
 	struct host_output table;
 	bool is_linear =
 		!host_run(hosts_local(), &query, &table) && strstr(table.text, " linear ");
@@ -70,19 +70,19 @@ static int grow_linear_map(const char *volume, const char *map, const char *lun,
 
 	snprintf(table, sizeof(table), "0 %" PRIu64 " linear %u:%u 0", bytes / 512,
 		 major(number), minor(number));
-	rc = lifecycle_run(hosts_local(), action,
+	rc = host_run_step(hosts_local(), action,
 			   HOST_ARGV("dmsetup", "load", map, "--table", table));
 	if (rc)
 		return rc;
 	if (is_volume_cut_off(volume))
-		lifecycle_run(hosts_local(), "cut off the linear map",
+		host_run_step(hosts_local(), "cut off the linear map",
 			      HOST_ARGV("dmsetup", "wipe_table", "--force", "--noflush",
 					"--nolockfs", "--noudevsync", map));
 	else if (!is_linear_map(map))
-		lifecycle_run(hosts_local(), "discard the new table",
+		host_run_step(hosts_local(), "discard the new table",
 			      HOST_ARGV("dmsetup", "clear", map));
 	else
-		return lifecycle_run(
+		return host_run_step(
 			hosts_local(), action,
 			HOST_ARGV("dmsetup", "resume", "--nolockfs", "--noflush", map));
 	return fail(RF_EXIT_AGAIN,
@@ -110,9 +110,9 @@ static int grow_filesystem(const char *device, const struct mntent *m)
 	int rc;
 
 	if (!strcmp(m->mnt_type, "xfs"))
-		rc = lifecycle_run(host, action, HOST_ARGV("xfs_growfs", m->mnt_dir));
+		rc = host_run_step(host, action, HOST_ARGV("xfs_growfs", m->mnt_dir));
 	else if (!strcmp(m->mnt_type, "ext4") || !strcmp(m->mnt_type, "ext3"))
-		rc = lifecycle_run(host, action, HOST_ARGV("resize2fs", device));
+		rc = host_run_step(host, action, HOST_ARGV("resize2fs", device));
 	else
 		return fail(RF_EXIT_NO,
 			    "%s: Cannot grow the filesystem on %s, because the type %s is not "
@@ -141,7 +141,8 @@ static void find_top_device(const struct rf_config *config, const struct rf_conf
 		snprintf(path, RF_CONFIG_PATH_BYTES, "%s", rf_config_device(config, v, i));
 }
 
-/* LVM gets a list of devices, because it would also find each physical volume below the fence.
+/*
+ * LVM gets a list of devices, because it would also find each physical volume below the fence.
  */
 static int grow_physical_volume(const struct rf_config *config,
 				const struct rf_config_volume *v, const char *device)
@@ -154,7 +155,7 @@ static int grow_physical_volume(const struct rf_config *config,
 			strcat(list, ",");
 		find_top_device(config, v, i, list + strlen(list));
 	}
-	rc = lifecycle_run(hosts_local(), "grow the LVM physical volume",
+	rc = host_run_step(hosts_local(), "grow the LVM physical volume",
 			   HOST_ARGV("lvm", "pvresize", "--devices", list, device));
 	if (!rc)
 		note("%s: The LVM physical volume on %s uses the whole device. Assign the "

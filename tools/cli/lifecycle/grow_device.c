@@ -104,7 +104,7 @@ static int resize_multipath_map(const struct rf_block *block, const char *device
 			    "%s: Refusing to shrink %s from %" PRIu64 " to %" PRIu64
 			    " bytes. Check the size of the LUN on the array.",
 			    hosts_local()->name, device, old_bytes, bytes);
-	rc = lifecycle_run(hosts_local(), "resize the multipath map",
+	rc = host_run_step(hosts_local(), "resize the multipath map",
 			   HOST_ARGV("multipathd", "resize", "map", map));
 	if (read_sysfs_size(block) != bytes)
 		return fail(rc ?: RF_EXIT_IO,

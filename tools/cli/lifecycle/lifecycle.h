@@ -8,16 +8,11 @@
 #ifndef RF_TOOLS_CLI_LIFECYCLE_LIFECYCLE_H
 #define RF_TOOLS_CLI_LIFECYCLE_LIFECYCLE_H
 
-#include "tools/cli/hosts/hosts.h"
-
-/* The time limit for a step or a program. Stopping a service can take minutes. */
-#define LIFECYCLE_TIMEOUT_MS 600000u
+#include "tools/cli/hosts/membership.h"
 
 /* common.c */
 
 int lifecycle_load_config(struct rf_config *config, const char *path);
-/* Runs a program and discards its standard output. `action` completes "Failed to". */
-int lifecycle_run(const struct host *host, const char *action, const char *const *argv);
 
 /* grow_device.c */
 
@@ -67,5 +62,7 @@ int remove_check_storage(const struct removal *r, const struct host_list *hosts)
  * if a node that has not left is neither down nor among the hosts that were `stopped`.
  */
 int remove_clear_storage(const struct removal *r, const struct host_list *stopped);
+/* Opens the disks of an area that have not been wiped yet. The set can be empty. */
+int remove_open_remaining_disks(const struct rf_config_area *area, struct disk_set *set);
 
 #endif

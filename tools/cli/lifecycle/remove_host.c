@@ -2,6 +2,7 @@
 /* Implements the steps of `ringfence remove` that change one host. Each can be repeated. */
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +10,6 @@
 
 #include "daemon/lib/array/array.h"
 #include "daemon/lib/area/pool_read.h"
-#include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "lifecycle.h"
 #include "tools/cli/disk/disk.h"
@@ -131,14 +131,15 @@ static bool is_daemon_process(pid_t pid)
 /* Stops a daemon that systemd does not manage, and waits until it has exited. */
 static int stop_unmanaged_daemon(const struct removal *r)
 {
-	long long end_ms = rf_boot_ms() + EXIT_WAIT_MS;
+	struct progress progress = progress_begin(0);
 	pid_t pid = 0;
 	int rc = find_cluster_daemon(r, &pid);
 
 	if (rc || !pid)
 		return rc;
 	if (is_daemon_process(pid) && !kill(pid, SIGTERM))
-		for (; rf_boot_ms() < end_ms; tool_sleep_ms(EXIT_POLL_MS))
+		for (; progress_note(&progress, "ringfenced to exit") < EXIT_WAIT_MS;
+		     tool_sleep_ms(EXIT_POLL_MS))
 			if (!is_process_running(pid))
 				return 0;
 	return fail(RF_EXIT_AGAIN,
@@ -177,7 +178,7 @@ static void remove_service_units(const struct service *s, void *arg)
 	const struct rf_config *config = &state->removal->config;
 
 	if (!state->result && rf_config_find_volume(config, s->volume) < config->volumes)
-		state->result = lifecycle_run(hosts_local(), "remove the units of a service",
+		state->result = host_run_step(hosts_local(), "remove the units of a service",
 					      HOST_ARGV("ringfence", "setup", "--remove",
 							"--force", "--local", "--config",
 							state->removal->config_path, "--",
@@ -210,7 +211,7 @@ int remove_stop_host(const struct removal *r)
 {
 	struct service_removal services = {.removal = r};
 	bool is_managed = is_managed_by_systemd(r);
-	int rc = is_managed ? lifecycle_run(hosts_local(), "stop " DAEMON_UNIT,
+	int rc = is_managed ? host_run_step(hosts_local(), "stop " DAEMON_UNIT,
 					    HOST_ARGV("systemctl", "--quiet", "disable",
 						      "--now", DAEMON_UNIT))
 			    : 0;
@@ -220,7 +221,7 @@ int remove_stop_host(const struct removal *r)
 		return rc;
 	if (is_managed || !strcmp(r->config_path, RF_CONFIG_PATH))
 		service_for_each(remove_service_units, &services);
-	return services.result ?: lifecycle_run(hosts_local(), "remove the gates", HOST_ARGV("ringfence", "detach", "--all", "--config", r->config_path)) ?: check_reserved_devices_unused(r);
+	return services.result ?: host_run_step(hosts_local(), "remove the gates", HOST_ARGV("ringfence", "detach", "--all", "--config", r->config_path)) ?: check_reserved_devices_unused(r);
 }
 
 static int delete_cluster_file(const char *path)
@@ -228,6 +229,23 @@ static int delete_cluster_file(const char *path)
 	if (!unlink(path) || errno == ENOENT)
 		return 0;
 	return fail(RF_EXIT_IO, "%s: Failed to delete %s: %m.", hosts_local()->name, path);
+}
+
+/* The files of the epochs name this host's node ID, which may differ if it joins again. */
+static int delete_host_notes(const struct removal *r)
+{
+	static const char pattern[] =
+		"{" HOSTS_SSH_FILE "," OPERATION_JOIN_FILE "," OPERATION_RETIRE_FILE
+		",/var/lib/ringfence/epochs-*,/run/ringfence/epochs-*}";
+	glob_t found;
+	int rc = 0;
+
+	if (strcmp(r->config_path, RF_CONFIG_PATH) || glob(pattern, GLOB_BRACE, NULL, &found))
+		return 0;
+	for (size_t i = 0; !rc && i < found.gl_pathc; i++)
+		rc = delete_cluster_file(found.gl_pathv[i]);
+	globfree(&found);
+	return rc;
 }
 
 int remove_delete_files(const struct removal *r)
@@ -238,7 +256,7 @@ int remove_delete_files(const struct removal *r)
 	/* Otherwise the daemon of a new cluster would start paused (daemon/node/pause.c). */
 	snprintf(marker, sizeof(marker), "%s.paused", tool.socket);
 	rc = remove_check_no_daemon(r) ?: delete_cluster_file(marker) ?: delete_cluster_file(r->config.key_file);
-	rc = rc ?: delete_cluster_file(rf_array_results_path);
+	rc = rc ?: delete_cluster_file(rf_array_results_path) ?: delete_host_notes(r);
 	for (uint32_t i = r->config.files; !rc && i--;)
 		rc = delete_cluster_file(r->config.file[i]);
 	return rc;

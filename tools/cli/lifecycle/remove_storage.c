@@ -41,8 +41,7 @@ bool remove_is_down(const struct removal *r, uint32_t node, const struct livenes
 	return false;
 }
 
-/* Opens the disks of an area that have not been wiped yet. The set can be empty. */
-static int open_remaining_disks(const struct rf_config_area *area, struct disk_set *set)
+int remove_open_remaining_disks(const struct rf_config_area *area, struct disk_set *set)
 {
 	const char *configured[RF_DISKS_MAX] = {NULL}, *const * paths;
 	char *remaining[RF_DISKS_MAX];
@@ -132,7 +131,7 @@ static int for_each_removable_area(const struct removal *r, const struct managed
 	for (uint32_t i = 0; !rc && i < r->config.areas; i++) {
 		struct disk_set set;
 
-		rc = open_remaining_disks(&r->config.area[i], &set);
+		rc = remove_open_remaining_disks(&r->config.area[i], &set);
 		if (rc)
 			break;
 		rc = set.count ? check_area_removable(r, &set, managed) : 0;
@@ -173,7 +172,7 @@ static int release_volume(const struct removal *r, const struct rf_config_volume
 {
 	static struct rf_fence_args args;
 	const struct host_command command = {.argv = (const char *const *)args.argv,
-					     .timeout_ms = LIFECYCLE_TIMEOUT_MS};
+					     .timeout_ms = HOST_STEP_MS};
 	struct rf_volume_desc desc;
 	struct host_output output;
 	uint32_t number;
@@ -216,7 +215,8 @@ static int release_area_volumes(const struct removal *r, uint32_t area,
 	return rc;
 }
 
-/* `ringfence wipe` needs --force for a crashed node, which the caller has checked to be down.
+/*
+ * `ringfence wipe` needs --force for a crashed node, which the caller has checked to be down.
  */
 static int wipe_area_disks(const struct removal *r, const struct disk_set *set)
 {
@@ -225,7 +225,7 @@ static int wipe_area_disks(const struct removal *r, const struct disk_set *set)
 
 	for (unsigned i = 0; i < set->count; i++)
 		argv[7 + i] = set->disk[i].path;
-	return set->count ? lifecycle_run(hosts_local(), "run `ringfence wipe`", argv) : 0;
+	return set->count ? host_run_step(hosts_local(), "run `ringfence wipe`", argv) : 0;
 }
 
 static int clear_area_storage(const struct removal *r, uint32_t area,

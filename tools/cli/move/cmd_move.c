@@ -8,15 +8,15 @@
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "steps.h"
+#include "tools/cli/hosts/membership.h"
+#include "tools/cli/leader/handover.h"
+#include "tools/cli/node_arg.h"
 #include "tools/cli/output.h"
 #include "tools/cli/service/all_hosts.h"
 #include "tools/cli/service/await.h"
 
-#define CHECK_TIMEOUT_MS 60000
-
 static const char *wanted_host, *step, *config_path = RF_CONFIG_PATH;
 static uint32_t timeout_ms = SERVICE_START_MS;
-static bool has_ssh_option;
 
 static const struct opt opts[] = {
 	{"to", "HOST", "Move to this host name or node ID instead of the best standby",
@@ -24,7 +24,7 @@ static const struct opt opts[] = {
 	{"timeout", "TIME",
 	 "Wait at most TIME each for the stop, the handover and the start; default 300s",
 	 OPT_SEC, &timeout_ms, NULL},
-	{HOSTS_OPT_SSH, .given = &has_ssh_option},
+	{HOSTS_OPT_SSH},
 	{"config", "FILE", "Read the list of hosts from FILE", OPT_TEXT, &config_path, NULL},
 	{"step", "STEP",
 	 "Run only one step, without ssh: release on the leader, or await on the new leader",
@@ -35,6 +35,7 @@ static const struct opt opts[] = {
 struct move_plan {
 	const char *name; /* Names the service or volume as the user gave it. */
 	struct rf_ctl_volume volume;
+	uint32_t first_owner; /* The leader before the command waited for an interrupted one. */
 	struct host from, to;
 	bool uses_ssh;
 };
@@ -66,19 +67,48 @@ static int find_moved_volume(const struct control_status *s, struct move_plan *p
 		p->name);
 }
 
-static struct host describe_move_host(uint32_t node, const char *name, uint32_t own_node)
+static struct host describe_move_host(const struct control_status *s, uint32_t area,
+				      uint32_t node)
 {
-	return (struct host){node <= move_config.hosts && *move_config.host[node - 1]
-				     ? move_config.host[node - 1]
-				     : name,
-			     node, node == own_node};
+	struct host host = {"", node, node == s->area[area].node};
+
+	for (const struct rf_ctl_node *n = s->node; n < s->node + s->nodes; n++)
+		if (n->area == area && n->node == node)
+			host.name = n->host;
+	if (node <= move_config.hosts && *move_config.host[node - 1])
+		host.name = move_config.host[node - 1];
+	return host;
+}
+
+/*
+ * Selects the next leader. The daemon checks it again at the handover, after the services have
+ * stopped.
+ */
+static int select_target(const struct control_status *s, const struct move_plan *p,
+			 uint32_t *node)
+{
+	char text[RF_CTL_TEXT_BYTES];
+	int rc = 0;
+
+	*node = wanted_host ? rf_config_find_host(&move_config, wanted_host) : 0;
+	if (wanted_host && !*node)
+		rc = node_arg_from_status(s, p->volume.area, wanted_host, node);
+	/* A repeated command must not undo the move that it has just waited for. */
+	if (!wanted_host && p->first_owner && p->first_owner != p->volume.owner)
+		*node = p->volume.owner;
+	if (rc || *node == p->volume.owner)
+		return rc;
+	rc = handover_await_check(p->volume.name, node, text);
+	if (rc)
+		return fail(rc, "%s Nothing was stopped.", text);
+	if (strchr(text, ',') && !step)
+		note("Warning: %s moves to %s.", p->name, text);
+	return 0;
 }
 
 static int plan_move(const struct control_status *s, struct move_plan *p)
 {
-	uint32_t listed, own_node = s->area[p->volume.area].node;
-	const struct rf_ctl_node *target;
-	char number[12];
+	uint32_t target;
 	int rc;
 
 	if (!p->volume.has_leader || !p->volume.owner)
@@ -86,63 +116,54 @@ static int plan_move(const struct control_status *s, struct move_plan *p)
 			    "Cannot move %s, because volume %s has no leader. Run `ringfence "
 			    "status`.",
 			    p->name, p->volume.name);
-	service_load_hosts(&move_config, config_path);
-	listed = wanted_host ? rf_config_find_host(&move_config, wanted_host) : 0;
-	snprintf(number, sizeof(number), "%u", listed);
-	rc = move_select_target(s, &p->volume, listed ? number : wanted_host, &target);
+	rc = select_target(s, p, &target);
 	if (rc)
 		return rc;
-	p->from = describe_move_host(p->volume.owner, p->volume.owner_host, own_node);
-	p->to = describe_move_host(target->node, target->host, own_node);
-	p->uses_ssh = !step && (move_config.hosts || has_ssh_option);
+	p->from = describe_move_host(s, p->volume.area, p->volume.owner);
+	p->to = describe_move_host(s, p->volume.area, target);
+	p->uses_ssh = !step && (move_config.hosts || hosts_ssh_option);
 	if (!p->from.is_local && !p->uses_ssh)
 		return fail(RF_EXIT_NO, "This host does not lead %s. Run the command on %s%s.",
 			    p->volume.name, p->from.name, step ? "" : ", or add `--ssh ssh`");
 	return 0;
 }
 
-/* Lists the description files of the volume's services on a host, one per line. */
-static int list_host_services(const struct host *host, const char *volume,
-			      struct host_output *output)
+static int check_host_reachable(const struct move_plan *p, const struct host *host)
 {
-	char line[RF_NAME_BYTES + 8];
-	struct host_command command = {
-		.argv = HOST_ARGV("grep", "-rlsxF", "--exclude=*~", line, SERVICES_DIR),
-		.timeout_ms = CHECK_TIMEOUT_MS};
-	int status;
+	int rc = host->is_local || !p->uses_ssh
+			 ? 0
+			 : host_run_step(host, "run ringfence",
+					 HOST_ARGV("ringfence", "--version"));
 
-	snprintf(line, sizeof(line), "volume %s", volume);
-	status = host_run(host, &command, output);
-	/* grep exits with 1 if no file matches, and with 2 if the directory does not exist. */
-	if (status >= 0 && status <= 2)
-		return 0;
-	return fail(host_report_failure(host, status, "list the services"),
-		    "Nothing was stopped. To move without ssh, run `ringfence move %s --step "
-		    "release` on the leader.",
-		    volume);
+	return !rc ? 0
+		   : fail(rc,
+			  "Nothing was stopped. To move without ssh, run `ringfence move %s "
+			  "--step release` on the leader.",
+			  p->volume.name);
 }
 
-static int check_target_services(const struct move_plan *p)
+struct installed_check {
+	const struct move_plan *plan;
+	int rc;
+};
+
+/*
+ * The status report of the next leader does not yet show a service that was just removed there.
+ */
+static void check_still_installed(const struct service *s, void *ctx)
 {
-	struct host_output from = {0}, to = {0};
-	int rc = list_host_services(&p->from, p->volume.name, &from)
-			 ?: list_host_services(&p->to, p->volume.name, &to);
+	struct installed_check *c = ctx;
+	const struct host *host = &c->plan->to;
+	const struct host_command command = {
+		.argv = HOST_ARGV("sh", "-c", "test -e " SERVICES_DIR "/\"$1\"", "sh", s->name),
+		.timeout_ms = HOST_STEP_MS};
 
-	for (const char *line = from.text; !rc && (line = strstr(line, SERVICES_DIR "/"));
-	     line++) {
-		size_t bytes = strcspn(line, "\n");
-
-		if (!memmem(to.text, to.bytes, line, bytes + 1))
-			rc = fail(RF_EXIT_CONFIG,
-				  "Cannot move %s, because service %.*s is not installed on "
-				  "%s. Nothing was stopped. Run `ringfence setup service` for "
-				  "that host.",
-				  p->name, (int)(bytes - sizeof(SERVICES_DIR)),
-				  line + sizeof(SERVICES_DIR), p->to.name);
-	}
-	host_output_free(&from);
-	host_output_free(&to);
-	return rc;
+	if (!c->rc && c->plan->uses_ssh && !strcmp(s->volume, c->plan->volume.name) &&
+	    host_run(host, &command, NULL) == 1)
+		c->rc = fail(RF_EXIT_CONFIG,
+			     "Service %s is not installed on %s. Repeat `ringfence join` on "
+			     "that host. Nothing was stopped.",
+			     s->name, host->name);
 }
 
 static int run_remote_step(const struct move_plan *p, const struct host *host, const char *name,
@@ -191,11 +212,16 @@ static void print_move_result(const struct move_plan *p, bool is_verified, long 
 
 static int execute_move(const struct move_plan *p)
 {
-	int rc = p->uses_ssh ? check_target_services(p) : 0;
-	long long start_ms = rf_boot_ms();
+	struct installed_check check = {p, check_host_reachable(p, &p->from)
+						   ?: check_host_reachable(p, &p->to)};
+	long long start_ms;
+	int rc;
 
-	if (rc)
-		return rc;
+	service_for_each(check_still_installed, &check);
+	if (check.rc)
+		return check.rc;
+	start_ms = rf_boot_ms();
+	operation_detach();
 	if (!step)
 		note("Stopping the services of %s on %s.", p->volume.name, p->from.name);
 	rc = p->from.is_local ? move_release_volume(p->volume.name, p->to.node, timeout_ms)
@@ -217,7 +243,7 @@ static int execute_move(const struct move_plan *p)
 static int run_move(int argc, char **argv)
 {
 	struct move_plan plan = {.name = argv[0]};
-	struct control_status s;
+	struct control_status s = {0};
 	int rc;
 
 	(void)argc;
@@ -226,7 +252,13 @@ static int run_move(int argc, char **argv)
 			    step);
 	if (!timeout_ms)
 		return fail(RF_EXIT_BAD_VALUE, "--timeout must be greater than 0.");
+	service_load_hosts(&move_config, config_path);
 	rc = control_get_status(&s) ?: find_moved_volume(&s, &plan);
+	if (!rc && !step) {
+		plan = (struct move_plan){.name = argv[0], .first_owner = plan.volume.owner};
+		control_status_free(&s);
+		rc = membership_begin_operation(&move_config) ?: control_get_status(&s) ?: find_moved_volume(&s, &plan);
+	}
 	if (!rc && step && !strcmp(step, "await")) {
 		rc = move_await_services(plan.volume.name, timeout_ms);
 	} else if (!rc && !(rc = plan_move(&s, &plan))) {
@@ -239,4 +271,4 @@ static int run_move(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_move = {.opts = opts, .run = run_move};
+const struct command_handler cmd_move = {.opts = opts, .run = run_move, .is_operation = true};

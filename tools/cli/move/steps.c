@@ -3,21 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
-#include <signal.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "steps.h"
-#include "tools/cli/hosts/hosts.h"
+#include "tools/cli/hosts/operation.h"
 #include "tools/cli/service/await.h"
-
-static volatile sig_atomic_t is_interrupted, worker;
 
 struct service_wait {
 	const char *volume;
@@ -73,13 +66,18 @@ static int control_leader_units(const char *verb, const char *volume, uint32_t t
 		      : 0;
 }
 
-/* Returns true after a signal, or if the ssh connection that reads the output has closed. */
-static bool is_move_cancelled(void)
+/* Starts or stops the units of all volumes that a handover of `volume` moves. */
+static int control_group_units(const char *verb, const char *volume, uint32_t timeout_ms)
 {
-	struct pollfd output = {.fd = STDOUT_FILENO};
+	struct control_status s = {0};
+	int rc = control_get_status(&s);
+	const struct rf_ctl_volume *moved = control_find_volume(&s, volume);
 
-	return is_interrupted ||
-	       (poll(&output, 1, 0) > 0 && output.revents & (POLLERR | POLLHUP));
+	for (unsigned i = 0; !rc && i < s.volumes; i++)
+		if (moved != &s.volume[i] && control_is_same_group(moved, &s.volume[i]))
+			rc = control_leader_units(verb, s.volume[i].name, timeout_ms);
+	control_status_free(&s);
+	return control_leader_units(verb, volume, timeout_ms) ?: rc;
 }
 
 static int stop_and_hand_over(const char *volume, uint32_t node, uint32_t timeout_ms)
@@ -87,7 +85,7 @@ static int stop_and_hand_over(const char *volume, uint32_t node, uint32_t timeou
 	struct rf_ctl_request request;
 	char devices[PATH_MAX];
 	int rc = control_init_request(&request, RF_CTL_HANDOVER, volume)
-			 ?: control_leader_units("stop", volume, timeout_ms);
+			 ?: control_group_units("stop", volume, timeout_ms);
 
 	if (rc)
 		return rc;
@@ -97,7 +95,7 @@ static int stop_and_hand_over(const char *volume, uint32_t node, uint32_t timeou
 		note("Warning: The services of %s did not stop in time, so the next leader "
 		     "must recover the filesystem. Run `ringfence status` on this host.",
 		     volume);
-	else if (is_move_cancelled())
+	else if (operation_is_cancelled())
 		return fail(RF_EXIT_NO, "The move was interrupted before the handover.");
 	request.node = node;
 	request.timeout_ms = timeout_ms;
@@ -117,50 +115,13 @@ static int release_or_restart(const char *volume, uint32_t node, uint32_t timeou
 			    "This host has released %s, and the next leader starts the "
 			    "services. Run `ringfence status`.",
 			    volume);
-	if (control_leader_units("start", volume, SERVICE_START_MS) ||
+	if (control_group_units("start", volume, SERVICE_START_MS) ||
 	    move_await_services(volume, SERVICE_START_MS))
 		return fail(rc,
 			    "Volume %s was not moved, and its services failed to restart. Run "
 			    "`ringfence status`.",
 			    volume);
 	return fail(rc, "Volume %s was not moved. Its services run on this host again.",
-		    volume);
-}
-
-static void on_move_signal(int number)
-{
-	(void)number;
-	is_interrupted = 1;
-	if (worker > 0)
-		kill(worker, SIGTERM);
-}
-
-/* Releases the volume in a separate session, which completes even if this command is killed. */
-static int run_release_worker(const char *volume, uint32_t node, uint32_t timeout_ms)
-{
-	static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGPIPE};
-	sighandler_t previous[sizeof(signals) / sizeof(*signals)];
-	int status = -1;
-
-	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
-		previous[i] = signal(signals[i], on_move_signal);
-	fflush(NULL);
-	worker = fork();
-	if (!worker) {
-		setsid();
-		prctl(PR_SET_PDEATHSIG, SIGTERM);
-		_exit(release_or_restart(volume, node, timeout_ms));
-	}
-	if (worker < 0)
-		return fail(RF_EXIT_AGAIN, "Failed to start a child process: %m.");
-	waitpid(worker, &status, 0);
-	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
-		signal(signals[i], previous[i]);
-	if (WIFEXITED(status))
-		return WEXITSTATUS(status);
-	return fail(RF_EXIT_AGAIN,
-		    "The move was killed. If this host still leads, run `systemctl start "
-		    "ringfence-leader@%s.target`.",
 		    volume);
 }
 
@@ -175,12 +136,13 @@ int move_release_volume(const char *volume, uint32_t node, uint32_t timeout_ms)
 		return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO,
 			    "%s: Failed to create the lock file: %m. Run the command as root.",
 			    path);
-	if (flock(lock, LOCK_EX | LOCK_NB))
+	/* The daemon reports the volume as moving while this lock is held. */
+	if (fcntl(lock, F_OFD_SETLK, &(struct flock){.l_type = F_WRLCK}))
 		rc = fail(RF_EXIT_AGAIN,
 			  "Another command is already moving %s. Wait until it has finished.",
 			  volume);
 	else
-		rc = run_release_worker(volume, node, timeout_ms);
+		rc = release_or_restart(volume, node, timeout_ms);
 	close(lock);
 	return rc;
 }

@@ -1,18 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Declares the steps of `ringfence move`. Each step acts on this host and returns an exit code.
+/*
+ * Declares the steps of `ringfence move`. Each step acts on this host and returns an exit code.
  */
 #ifndef RF_TOOLS_CLI_MOVE_STEPS_H
 #define RF_TOOLS_CLI_MOVE_STEPS_H
 
 #include "tools/common/control_client.h"
 
-/*
- * Selects the node that takes over `volume`, according to the daemon's status. `wanted` is a
- * host name or a node ID, or NULL for the best standby. The result is the leader only if
- * `wanted` names it.
- */
-int move_select_target(const struct control_status *s, const struct rf_ctl_volume *volume,
-		       const char *wanted, const struct rf_ctl_node **target);
 /*
  * Stops the services on this leader and hands the volume over. Starts the services again if
  * this host remains the leader.

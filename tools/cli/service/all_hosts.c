@@ -39,7 +39,7 @@ static void forward_option(struct argument_list *a, const struct opt *o)
 
 	if (o->kind == OPT_FLAG && *(bool *)o->target && strcmp(o->name, "check"))
 		add_argument(a, "--", o->name);
-	if (o->kind == OPT_TEXT && *(const char **)o->target && o->target != &hosts_ssh_command)
+	if (o->kind == OPT_TEXT && *(const char **)o->target && o->target != &hosts_ssh_option)
 		add_option_value(a, o, *(const char **)o->target);
 	for (unsigned i = 0; o->kind == OPT_LIST && i < list->count; i++)
 		add_option_value(a, o, list->item[i]);
@@ -130,7 +130,7 @@ static bool is_json_true(struct json_object *o, const char *key)
 static void record_host_result(const struct setup_request *r, const struct host *host,
 			       const char *text, struct json_object *doc)
 {
-	struct json_object *result = json_tokener_parse(*text == '{' ? text : strstr(text, "\n{") ?: "");
+	struct json_object *result = json_tokener_parse(text);
 	struct json_object *row = out_row(json_object_object_get(doc, "hosts"));
 	bool has_changed = is_json_true(result, "changed");
 
@@ -187,6 +187,8 @@ int setup_all_hosts(const struct setup_request *r)
 	out_array(doc, "hosts");
 	hosts_list(&r->spec->config, &hosts);
 	rc = check_all_hosts(r, &hosts);
+	if (!rc && !r->is_check_only)
+		operation_detach();
 	/* The leader comes last, so that the service is protected as soon as it runs. */
 	for (int is_leader = 0; is_leader <= 1 && !r->is_check_only; is_leader++)
 		for (uint32_t i = 0; !rc && i < hosts.count; i++)

@@ -4,7 +4,7 @@
 #define RF_TOOLS_CLI_SERVICE_ALL_HOSTS_H
 
 #include "spec.h"
-#include "tools/cli/hosts/hosts.h"
+#include "tools/cli/hosts/membership.h"
 
 struct setup_request {
 	const struct service_spec *spec;

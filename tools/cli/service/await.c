@@ -16,6 +16,7 @@
 
 int service_await_leader(const char *volume, long long until_ms, struct rf_ctl_volume *row)
 {
+	struct progress progress = progress_begin(0);
 	int rc;
 
 	while (!(rc = control_get_volume(volume, row))) {
@@ -27,6 +28,7 @@ int service_await_leader(const char *volume, long long until_ms, struct rf_ctl_v
 				    "Timed out while waiting for a leader of volume %s. Run "
 				    "`ringfence status` to find the cause.",
 				    volume);
+		progress_note(&progress, "a leader of volume %s", volume);
 		tool_sleep_ms(POLL_MS);
 	}
 	return rc;
@@ -46,6 +48,7 @@ static enum rf_service_state query_service_once(const struct service *s, char *t
 int service_await_running(const struct service *s, long long until_ms)
 {
 	enum rf_service_state previous = RF_SERVICE_UNKNOWN;
+	struct progress progress = progress_begin(0);
 	char text[RF_SERVICE_TEXT_BYTES] = "";
 	struct rf_ctl_volume row;
 	int rc;
@@ -70,6 +73,7 @@ int service_await_running(const struct service *s, long long until_ms)
 				    "`ringfence status` to follow its progress.",
 				    s->name);
 		previous = state;
+		progress_note(&progress, "service %s to start", s->name);
 		tool_sleep_ms(POLL_MS);
 	}
 	return rc;
@@ -83,6 +87,7 @@ static bool is_verdict_outdated(const struct control_status *s)
 
 		if (!strcmp(s->value[i].key, "protection_cause"))
 			return !strcmp(cause, "service-down") || !strcmp(cause, "no-service") ||
+			       !strcmp(cause, "other-service") ||
 			       !strcmp(cause, "leader-change") || !strcmp(cause, "no-leader");
 	}
 	return false;

@@ -188,9 +188,9 @@ static int check_unit_can_change(struct file_change *c)
 			    "first with `systemctl stop %s`.",
 			    u.name, u.name);
 	return fail(RF_EXIT_NO,
-		    "Cannot change the systemd unit %s while it is %s. First hand volume %s "
-		    "over to another host, or run `systemctl stop ringfence-%s.target`.",
-		    u.name, u.active, installed.volume, installed.name);
+		    "Cannot change the systemd unit %s while it is %s. Run `systemctl stop "
+		    "ringfence-%s.target` on %s, and repeat the command.",
+		    u.name, u.active, installed.name, hosts_local()->name);
 }
 
 static int check_file_changes(void)
@@ -383,7 +383,8 @@ static int activate_on_leader(void)
 	unsigned created = 0;
 	int rc = control_get_volume(wanted.volume, &row);
 
-	/* Without --mkfs, a joining host need not wait, because a takeover starts the service.
+	/*
+	 * Without --mkfs, a joining host need not wait, because a takeover starts the service.
 	 */
 	if (!rc && (spec.mkfs || row.role != RF_ROLE_JOINING))
 		rc = service_await_leader(wanted.volume, rf_boot_ms() + LEADER_TIMEOUT_MS,
@@ -412,8 +413,10 @@ static int setup_this_host(void)
 	plan_file_changes();
 	if (!dry_run)
 		rc = check_file_changes();
-	if (!rc && applies)
+	if (!rc && applies) {
+		operation_detach();
 		rc = apply_file_changes();
+	}
 	if (!rc && needs_leader())
 		rc = activate_on_leader();
 	if (!rc)
@@ -437,11 +440,12 @@ static int run_setup(int argc, char **argv)
 		service_load_hosts(&spec.config, spec.config_path);
 	if (!spec.config.hosts || is_local || dry_run)
 		return setup_this_host();
-	if (needs_leader())
+	rc = membership_begin_operation(&spec.config);
+	if (!rc && needs_leader())
 		rc = service_await_leader(spec.volume, rf_boot_ms() + LEADER_TIMEOUT_MS, &row);
 	return rc
 		       ?: setup_all_hosts(&(struct setup_request){&spec, opts, row.owner,
 								  removing, is_check_only});
 }
 
-const struct command_handler cmd_setup = {.opts = opts, .run = run_setup};
+const struct command_handler cmd_setup = {.opts = opts, .run = run_setup, .is_operation = true};

@@ -19,12 +19,6 @@
 #include "spec.h"
 
 /*
- * When a host shuts down, a service gets this many seconds to unmount its filesystems. This
- * time is added to the time that its applications get to stop (--stop-timeout).
- */
-#define UNMOUNT_SECONDS 10u
-
-/*
  * Embeds the script tools/cli/service/steps/`file` in the program as the NUL-terminated string
  * `name`.
  */

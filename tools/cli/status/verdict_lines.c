@@ -34,24 +34,48 @@ static enum plugin_state get_volume_state(struct json_object *volume)
 								    : PLUGIN_CRITICAL;
 }
 
+/*
+ * Prints whether the service is up, moving or down. An earlier daemon reports only its level.
+ */
+static void print_service_state(const char *name, struct json_object *volume)
+{
+	const char *state = get_key_text(volume, "service_state"),
+		   *host = get_key_text(volume, "leader_host");
+
+	if (!*state)
+		state = has_protection_level(volume, RF_PROTECTION_DOWN) ? "unknown" : "up";
+	if (json_object_get_boolean(json_object_object_get(volume, "pool")))
+		printf("Pool %s is %s on this host.", name,
+		       has_protection_level(volume, RF_PROTECTION_DOWN) ? "DOWN" : "active");
+	else if (!strcmp(state, "up"))
+		printf("%s runs on %s.", name,
+		       *host                              ? host
+		       : *get_key_text(volume, "runs_on") ? get_key_text(volume, "runs_on")
+							  : "another host");
+	else if (!strcmp(state, "unknown"))
+		printf("%s may be up or down; this host cannot tell.", name);
+	else
+		printf("%s is %s.", name, strcmp(state, "down") ? state : "DOWN");
+}
+
 static void print_verdict_line(const char *prefix, const char *name, struct json_object *volume)
 {
-	const char *host = get_key_text(volume, "leader_host"),
-		   *text = get_key_text(volume, "protection_text");
+	const char *failover = get_key_text(volume, "last_failover");
 	enum plugin_state state = get_volume_state(volume);
 
-	if (state == PLUGIN_UNKNOWN)
-		printf("%sThe protection of %s is unknown, because the running daemon is an "
+	fputs(prefix, stdout);
+	if (state == PLUGIN_UNKNOWN) {
+		printf("The protection of %s is unknown, because the running daemon is an "
 		       "earlier version. Restart ringfenced.\n",
-		       prefix, name);
-	else if (has_protection_level(volume, RF_PROTECTION_DOWN))
-		printf("%s%s is NOT protected: %s\n", prefix, name, text);
-	else if (json_object_get_boolean(json_object_object_get(volume, "pool")))
-		printf("%sPool %s is active on this host. %s: %s\n", prefix, name,
-		       state == PLUGIN_OK ? "Protected" : "NOT protected", text);
-	else
-		printf("%s%s runs on %s. %s: %s\n", prefix, name, *host ? host : "another host",
-		       state == PLUGIN_OK ? "Protected" : "NOT protected", text);
+		       name);
+		return;
+	}
+	print_service_state(name, volume);
+	printf(" %s: %s", state == PLUGIN_OK ? "Protected" : "NOT protected",
+	       get_key_text(volume, "protection_text"));
+	if (*failover)
+		printf(" The last failover happened because %s.", failover);
+	putchar('\n');
 }
 
 static void print_volume_verdict(const char *prefix, struct json_object *status,

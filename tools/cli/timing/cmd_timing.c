@@ -4,6 +4,7 @@
  * constraints and computes the worst-case failover time. The timings come from a device or from
  * the daemon.
  */
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -42,13 +43,15 @@ struct timing_report {
 	 * Describes the source of the timings for the output, such as the superblock of a
 	 * device.
 	 */
-	char source[320];
+	char source[PATH_MAX + 64];
 	/* A description of how the disk round-trip time was measured. */
 	char disk_rtt_source[160];
 	uint32_t r_us, rtt_us;
 	const char *rtt_source;
-	/* The duration of a past storage stall that does not count as latency; 0 if there was
-	 * none. */
+	/*
+	 * The duration of a past storage stall that does not count as latency; 0 if there was
+	 * none.
+	 */
 	uint32_t stall_us;
 	struct timing_site site;
 };
@@ -161,7 +164,7 @@ static int read_timing_from_disks(int argc, char **argv, struct timing_report *s
 	site_inspect_disks(&s->site, set.disk, set.count);
 	s->timing = set.area.super.timing;
 	memcpy(s->cluster, set.area.super.cluster_name, sizeof(s->cluster));
-	snprintf(s->source, sizeof(s->source), "the superblock on %.200s", argv[0]);
+	snprintf(s->source, sizeof(s->source), "the superblock on %s", argv[0]);
 	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
 		 tool.json ? "worst of %u reads now; writes may be slower"
 			   : "latency of the slowest of %u test reads from each quorum disk; "

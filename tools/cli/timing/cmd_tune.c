@@ -3,6 +3,7 @@
  * Implements `ringfence tune`, which measures disk and network latency and proposes timings
  * with their constraints and failover times. The command does not write to any device.
  */
+#include <limits.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -38,7 +39,7 @@ struct tuning {
 	 * Text for the user that names the source of the cluster's current timings: the local
 	 * daemon, a quorum disk, or the built-in defaults.
 	 */
-	char current_source[160];
+	char current_source[PATH_MAX + 64];
 	bool is_unformatted; /* True if no measured device has a quorum area. */
 	uint32_t r_us, rtt_us;
 	bool rtt_measured, fits, current_fits;
@@ -71,8 +72,7 @@ static int read_current_timing(struct tuning *p, const struct disk *disk, unsign
 			continue;
 		p->current = disk[i].super.timing;
 		snprintf(p->current_source, sizeof(p->current_source),
-			 tool.json ? "the area on %.120s"
-				   : "The timings were read from %.120s.",
+			 tool.json ? "the area on %s" : "The timings were read from %s.",
 			 disk[i].path);
 	}
 	if (!disks)

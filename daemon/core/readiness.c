@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Decides whether a node can take over a volume, and ranks the targets of a handover. The
+ * inputs are hints (rule HINT), so a wrong result never affects safety.
+ */
+#include "state.h"
+
+/* These flags can result from one disk or one volume, so a status report overrides them. */
+#define IMPRECISE_FLAGS (RF_HEALTH_WRITE_FAILING | RF_HEALTH_READ_FAILING | RF_HEALTH_FENCE)
+
+void rf_readiness_on_report(const struct rf_core *c, struct volume *v, const struct rf_event *e)
+{
+	if (v && e->obstacle.node <= c->nodes && e->obstacle.reported <= RF_OBSTACLE_COUNT)
+		v->readiness.reported[e->obstacle.node] = e->obstacle.reported;
+}
+
+/* Return the reported obstacle, unless heartbeats show that obstacle sooner and exactly. */
+static enum rf_obstacle get_reported_obstacle(const struct volume *v, uint32_t node)
+{
+	const enum rf_obstacle o =
+		v->readiness.reported[node] ? v->readiness.reported[node] - 1 : 0;
+
+	if (rf_obstacles[o].health & ~IMPRECISE_FLAGS || o == RF_OBSTACLE_JOINING ||
+	    o == RF_OBSTACLE_PRIORITY)
+		return RF_OBSTACLE_NONE;
+	return o;
+}
+
+enum rf_obstacle rf_readiness_get(const struct rf_core *c, const struct volume *v,
+				  uint32_t node)
+{
+	struct rf_core_peer peer;
+	enum rf_obstacle o;
+
+	rf_assert(node && node <= c->nodes);
+	rf_core_peer(c, node, &peer);
+	if (v->readiness.reported[node] && !rf_peer_has_lost_disks(&c->peer[node]))
+		peer.health &= ~IMPRECISE_FLAGS;
+	o = rf_obstacle_from_health(peer.health);
+	if (!o && !peer.priority)
+		return RF_OBSTACLE_PRIORITY;
+	return o ?: get_reported_obstacle(v, node);
+}
+
+static bool is_running(const struct rf_core *c, const struct rf_core_peer *peer)
+{
+	const uint64_t last_ns = rf_max_u64(peer->net_ns, peer->disk_ns);
+
+	return last_ns && c->now < last_ns + c->suspect_ns;
+}
+
+enum rf_obstacle rf_core_obstacle(const struct rf_core *c, uint32_t volume, uint32_t node)
+{
+	const struct volume *v = &c->volume[volume];
+	struct rf_core_peer peer;
+	enum rf_obstacle o;
+
+	rf_assert(volume < c->volumes);
+	rf_core_peer(c, node, &peer);
+	if (peer.state != RF_SLOT_JOINED)
+		return RF_OBSTACLE_ABSENT;
+	if (!is_running(c, &peer))
+		return RF_OBSTACLE_SILENT;
+	o = rf_readiness_get(c, v, node);
+	/* Such a node runs release 0.1.0, lacks the volume, or is still starting its fencer. */
+	if (!o && !v->readiness.reported[node] &&
+	    !rf_fence_has(rf_fence_kinds_get(peer.fenced, volume), RF_CAP_DECLARED))
+		return RF_OBSTACLE_UNDECLARED;
+	return o;
+}
+
+bool rf_readiness_defers(const struct rf_core *c, const struct volume *v)
+{
+	const enum rf_obstacle_effect own =
+		rf_obstacles[get_reported_obstacle(v, c->me)].effect;
+
+	/*
+	 * The limit applies if the better node does not campaign, for example because of a
+	 * hook.
+	 */
+	if (!own || v->campaign.is_handover_target ||
+	    c->now >= v->campaign.start_ns + 2 * c->suspect_ns)
+		return false;
+	rf_each_other (c, j)
+		if (j != v->claim.owner &&
+		    rf_obstacles[rf_core_obstacle(c, v->number, j)].effect < own)
+			return true;
+	return false;
+}
+
+static uint32_t count_volumes_led_by(const struct rf_core *c, uint32_t node)
+{
+	uint32_t n = 0;
+
+	rf_each_volume (c, v)
+		n += v->detector.leader == node;
+	return n;
+}
+
+/*
+ * The criteria, the most important first, are a milder obstacle, a higher priority, no health
+ * flag, and fewer volumes.
+ */
+bool rf_core_is_better_target(const struct rf_core *c, uint32_t volume, uint32_t node,
+			      uint32_t other)
+{
+	const enum rf_obstacle_effect
+		effect = rf_obstacles[rf_core_obstacle(c, volume, node)].effect,
+		other_effect = rf_obstacles[rf_core_obstacle(c, volume, other)].effect;
+	struct rf_core_peer a, b;
+
+	rf_core_peer(c, node, &a);
+	rf_core_peer(c, other, &b);
+	if (effect != other_effect)
+		return effect < other_effect;
+	if (a.priority != b.priority)
+		return a.priority > b.priority;
+	if (!a.health != !b.health)
+		return !a.health;
+	return count_volumes_led_by(c, node) < count_volumes_led_by(c, other);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Declares the test whether a node can take over a volume. */
+#ifndef RF_DAEMON_CORE_READINESS_H
+#define RF_DAEMON_CORE_READINESS_H
+
+#include "core.h"
+
+struct volume;
+
+struct readiness {
+	/* For each node ID, the obstacle of its status report plus 1; 0 = no current report. */
+	uint8_t reported[RF_NODES_MAX + 1];
+};
+
+/* Handle RF_EV_OBSTACLE. */
+void rf_readiness_on_report(const struct rf_core *c, struct volume *v,
+			    const struct rf_event *e);
+/* Return the obstacle of a node that is known to be running. */
+enum rf_obstacle rf_readiness_get(const struct rf_core *c, const struct volume *v,
+				  uint32_t node);
+/* Return true if this node must let a peer with a milder obstacle campaign first. */
+bool rf_readiness_defers(const struct rf_core *c, const struct volume *v);
+
+#endif

@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Logs in on other hosts in the way that works for the administrator. See ssh.h. */
+#include <dirent.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/sysfs.h"
+#include "ssh.h"
+
+#define ANCESTORS_MAX 8
+/*
+ * The login shell may be csh or fish, so it only starts a POSIX shell. The second script
+ * ignores the loss of the connection, so that a step that has begun is completed.
+ */
+#define LOGIN_SCRIPT                                             \
+	"PATH=$PATH:/usr/bin:/bin; echo; echo ringfence-login; " \
+	"[ \"$(id -u)\" = 0 ] || set -- %s \"$@\"; exec \"$@\""
+#define START_SCRIPT                                                                          \
+	"export PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; cd " \
+	"/; "                                                                                 \
+	"umask 022; trap \"\" HUP PIPE; echo ringfence-start; exec env \"$@\""
+
+/*
+ * Under sudo, root first tries its own keys without a question. The user who called sudo is
+ * next, because many sites allow only that account to log in.
+ */
+enum login_user { LOGIN_ROOT_QUIETLY, LOGIN_SUDO_USER, LOGIN_SELF, LOGIN_USERS };
+
+const char *hosts_ssh_option, *hosts_caller_name;
+static char control_directory[2][sizeof("/tmp/ringfence-ssh.XXXXXX")];
+
+char *hosts_quote_for_shell(const char *text)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				    "0123456789_-./:,@";
+	char *quoted, *end;
+
+	if (*text && !text[strspn(text, plain)])
+		return check_alloc(strdup(text));
+	end = quoted = check_alloc(malloc(4 * strlen(text) + 3));
+	*end++ = '\'';
+	/* Between single quotes, csh expands an exclamation mark and fish a backslash. */
+	for (; *text; text++)
+		if (strchr("'!\\", *text))
+			end += sprintf(end, "'\\%c'", *text);
+		else
+			*end++ = *text;
+	stpcpy(end, "'");
+	return quoted;
+}
+
+bool ssh_can_prompt(void)
+{
+	static int result = -1; /* The result must survive hosts_detach(). */
+
+	if (result < 0)
+		result = isatty(STDERR_FILENO) || (isatty(STDIN_FILENO) && !tool.json);
+	return result;
+}
+
+const char *hosts_get_ssh_command(void)
+{
+	static char stored[1024];
+
+	if (hosts_ssh_option)
+		return hosts_ssh_option;
+	return getenv("RINGFENCE_SSH")
+		       ?: rf_sysfs_read_line(stored, sizeof(stored), HOSTS_SSH_FILE) && *stored
+			  ? stored
+			  : "ssh";
+}
+
+static const struct passwd *find_sudo_user(void)
+{
+	const char *name = geteuid() ? NULL : getenv("SUDO_USER");
+	const struct passwd *user = name ? getpwnam(name) : NULL;
+
+	return user && user->pw_uid ? user : NULL;
+}
+
+static unsigned get_first_login(void)
+{
+	return find_sudo_user() ? LOGIN_ROOT_QUIETLY : LOGIN_SELF;
+}
+
+struct ssh_route *ssh_find_route(const char *host)
+{
+	static struct ssh_route routes[2 * RF_NODES_MAX];
+	struct ssh_route *r = routes;
+
+	while (r < routes + 2 * RF_NODES_MAX - 1 && r->host && strcmp(r->host, host))
+		r++;
+	if (!r->host || strcmp(r->host, host))
+		*r = (struct ssh_route){.host = check_alloc(strdup(host)),
+					.login = get_first_login()};
+	return r;
+}
+
+/*
+ * A stored command may depend on the host that it was given on, so plain ssh is tried after it.
+ */
+bool ssh_try_next_login(struct ssh_route *r)
+{
+	const bool has_fallback = !hosts_ssh_option && strcmp(hosts_get_ssh_command(), "ssh");
+
+	if (++r->login % LOGIN_USERS == LOGIN_SELF && !ssh_can_prompt())
+		r->login++;
+	if (r->login % LOGIN_USERS)
+		return true;
+	r->login =
+		(r->login == LOGIN_USERS && has_fallback ? LOGIN_USERS : 0) + get_first_login();
+	return r->login >= LOGIN_USERS;
+}
+
+bool ssh_try_next_sudo(struct ssh_route *r, bool needs_root)
+{
+	char prompt[RF_CONFIG_PATH_BYTES], *password;
+
+	snprintf(prompt, sizeof(prompt), "Password for sudo on %s: ", r->host);
+	if (r->sudo == SUDO_WITHOUT_PASSWORD && ssh_can_prompt() &&
+	    (password = getpass(prompt)) && *password) {
+		snprintf(r->password, sizeof(r->password), "%s\n", password);
+		explicit_bzero(password, strlen(password));
+		r->sudo = SUDO_WITH_PASSWORD;
+		return true;
+	}
+	explicit_bzero(r->password, sizeof(r->password));
+	r->sudo = needs_root || r->sudo == SUDO_OMITTED ? SUDO_WITHOUT_PASSWORD : SUDO_OMITTED;
+	return r->sudo == SUDO_OMITTED;
+}
+
+static void remove_control_directories(void)
+{
+	for (unsigned i = 0; i < 2; i++) {
+		DIR *directory = opendir(control_directory[i]);
+		const struct dirent *entry;
+
+		if (!directory)
+			continue;
+		while ((entry = readdir(directory)))
+			unlinkat(dirfd(directory), entry->d_name, 0);
+		closedir(directory);
+		rmdir(control_directory[i]);
+	}
+}
+
+/*
+ * On a terminal, all commands for one host share a connection, so that the user types a
+ * password only once (ControlMaster in ssh_config(5)).
+ */
+const char *ssh_prepare(const struct ssh_route *r)
+{
+	const struct passwd *user =
+		r->login % LOGIN_USERS == LOGIN_SUDO_USER ? find_sudo_user() : NULL;
+	const char *ssh = r->login < LOGIN_USERS ? hosts_get_ssh_command() : "ssh";
+	char *directory = control_directory[user != NULL];
+	static char shared[1280];
+
+	if (strcmp(ssh, "ssh") || !ssh_can_prompt())
+		return ssh;
+	if (!*directory) {
+		if (!mkdtemp(strcpy(directory, "/tmp/ringfence-ssh.XXXXXX")) ||
+		    (user && chown(directory, user->pw_uid, user->pw_gid)))
+			exit(fail(RF_EXIT_IO, "%s: Failed to create the directory: %m",
+				  directory));
+		atexit(remove_control_directories);
+	}
+	snprintf(shared, sizeof(shared),
+		 "ssh -o ConnectTimeout=30 -o ControlMaster=auto -o ControlPersist=60 "
+		 "-o ControlPath=%s/%%C",
+		 directory);
+	return shared;
+}
+
+/*
+ * sudo removes SSH_AUTH_SOCK from the environment, but its own process still has the variable.
+ */
+static void restore_agent_variable(void)
+{
+	char path[64], line[512], *entry = NULL;
+	size_t capacity = 0;
+	int pid = getppid();
+
+	for (int i = 0; i < ANCESTORS_MAX && pid > 1 && !getenv("SSH_AUTH_SOCK"); i++) {
+		FILE *in;
+
+		snprintf(path, sizeof(path), "/proc/%d/environ", pid);
+		for (in = fopen(path, "re"); in && getdelim(&entry, &capacity, 0, in) > 0;)
+			if (!strncmp(entry, "SSH_AUTH_SOCK=", 14))
+				setenv("SSH_AUTH_SOCK", entry + 14, 1);
+		if (in)
+			fclose(in);
+		if (!rf_sysfs_read_line(line, sizeof(line), "/proc/%d/stat", pid) ||
+		    sscanf(strrchr(line, ')') ?: "", ") %*c %d", &pid) != 1)
+			break;
+	}
+	free(entry);
+}
+
+static bool become_sudo_user(void)
+{
+	const struct passwd *user = find_sudo_user();
+
+	restore_agent_variable();
+	return user && !setenv("HOME", user->pw_dir, 1) && !setenv("USER", user->pw_name, 1) &&
+	       !setenv("LOGNAME", user->pw_name, 1) &&
+	       !initgroups(user->pw_name, user->pw_gid) && !setgid(user->pw_gid) &&
+	       !setuid(user->pw_uid);
+}
+
+static void append_word(FILE *line, const char *prefix, const char *text)
+{
+	char *word = hosts_quote_for_shell(text);
+
+	fprintf(line, " %s%s", prefix, word);
+	free(word);
+}
+
+void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *argv)
+{
+	/* With -k, sudo always reads the password, which would otherwise reach the command. */
+	static const char *const sudo[] = {"sudo -n", "sudo -k -S -p \"\"", ""};
+	const unsigned user = r->login % LOGIN_USERS;
+	const size_t length = strlen(r->host);
+	char *line = NULL;
+	size_t bytes;
+	FILE *stream = check_alloc(open_memstream(&line, &bytes));
+
+	fprintf(stream, "/bin/sh -c '" LOGIN_SCRIPT "' sh /bin/sh -c '" START_SCRIPT "' sh",
+		sudo[r->sudo]);
+	if (hosts_ssh_option)
+		append_word(stream, "RINGFENCE_SSH=", hosts_ssh_option);
+	if (hosts_caller_name)
+		append_word(stream, "RINGFENCE_CALLER=", hosts_caller_name);
+	for (size_t i = 0; argv[i]; i++)
+		append_word(stream, "", argv[i]);
+	fclose(stream);
+	/*
+	 * Without a controlling terminal, ssh fails instead of asking a question on /dev/tty.
+	 */
+	if (!ssh_can_prompt() || user == LOGIN_ROOT_QUIETLY)
+		setsid();
+	if (user == LOGIN_SUDO_USER && !become_sudo_user())
+		return;
+	/* ssh does not accept the brackets around an IPv6 address. */
+	execlp("sh", "sh", "-c", "eval \"exec $1\" '\"$2\" \"$3\"'", "sh", ssh,
+	       *r->host == '[' && r->host[length - 1] == ']' ? strndup(r->host + 1, length - 2)
+							     : r->host,
+	       line, (char *)NULL);
+}

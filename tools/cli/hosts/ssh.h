@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Chooses how to log in on another host, and builds the command line that becomes root there.
+ * Only the files of this directory use this header.
+ */
+#ifndef RF_TOOLS_CLI_HOSTS_SSH_H
+#define RF_TOOLS_CLI_HOSTS_SSH_H
+
+#include "hosts.h"
+
+/* The remote side prints these lines after the login, and just before the command as root. */
+#define SSH_LOGIN_LINE "ringfence-login\n"
+#define SSH_START_LINE "ringfence-start\n"
+
+/* One way to reach a host. A host keeps the first way that has worked. */
+struct ssh_route {
+	const char *host;
+	unsigned login; /* Selects the ssh command and the local user that runs it. */
+	enum { SUDO_WITHOUT_PASSWORD, SUDO_WITH_PASSWORD, SUDO_OMITTED } sudo;
+	char password[256]; /* The password for sudo, with a newline, or "". */
+};
+
+struct ssh_route *ssh_find_route(const char *host);
+/* Advances to the next way to log in. Returns false and starts over if there is none. */
+bool ssh_try_next_login(struct ssh_route *route);
+/* Advances to the next way to become root, which may ask for a password. */
+bool ssh_try_next_sudo(struct ssh_route *route, bool needs_root);
+/* Returns the ssh command of a route, which the caller passes to ssh_exec() after a fork. */
+const char *ssh_prepare(const struct ssh_route *route);
+void ssh_exec(const struct ssh_route *route, const char *ssh, const char *const *argv);
+/* Returns true if ssh can ask the user a question. */
+bool ssh_can_prompt(void);
+
+#endif
