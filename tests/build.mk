@@ -22,6 +22,7 @@ include tests/compat/build.mk
 include tests/vm/build.mk
 include tests/system/agents/build.mk
 include tests/system/alerts/build.mk
+include tests/system/admin/build.mk
 include tests/system/arch/build.mk
 include tests/system/deb/build.mk
 include tests/system/hosts/build.mk
@@ -43,11 +44,11 @@ CHECK_SUITES := $(FAST_SUITES) check-compat check-e2e check-permissions check-in
 # `make check-system` uses real packages, service managers and VMs. These suites mostly wait, so
 # the long simulations run at the same time.
 SYSTEM_SUITES := check-fuzz check-no-io-uring check-agents check-alerts check-fault-reporting-quick check-deb \
-	check-services check-manual check-vm-quick check-pool-quick check-arrays-quick check-integrity \
+	check-services check-admin-quick check-manual check-vm-quick check-pool-quick check-arrays-quick check-integrity \
 	check-scenario-mutants check-sim check-sim-daemon check-sim-reservation check-model
 
 # `make check-long` runs all remaining suites.
-LONG_SUITES := check-change check-upgrade check-fault-reporting demo-db demo-san check-rpm check-firewall \
+LONG_SUITES := check-admin check-change check-upgrade check-fault-reporting demo-db demo-san check-rpm check-firewall \
 	check-container check-services-upgrade check-services-examples check-services-vm \
 	check-services-zfs check-vm check-san check-multi-lun check-stale-writes check-nvme check-oldest-kernel \
 	demo-pool check-pool-packages check-integrity-pool check-arrays \

@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Tests the administration of a cluster of containers, through ssh and sudo.
+#
+#   make check-admin-quick                 Run two random sequences, and the tests of ssh.
+#   make check-admin ADMIN_SEEDS=1..200    Run these sequences in ADMIN_LABS clusters side by side.
+
+ADMIN_SEEDS ?= 1..200
+ADMIN_LABS ?= 4
+
+.PHONY: check-admin check-admin-quick
+check-admin-quick: all
+	@RF_SIDE_BY_SIDE=2 tests/lib/run admin tests/system/admin/random.sh tests/system/admin/accidents.sh
+
+check-admin: all
+	@tools/packaging/bootstrap packages services
+	@seq $(subst .., ,$(ADMIN_SEEDS)) | xargs -P $(ADMIN_LABS) -n 10 tests/system/admin/random.sh

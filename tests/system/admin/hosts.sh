@@ -1,0 +1,137 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# This fixture provides the containers a, b, c and d with ringfence installed but not configured. Root
+# cannot log in. The account admin can, on port 2222, and may use sudo. Its shell on b is tcsh. Each
+# host has its own loop devices for the two LUNs, and so its own page cache.
+
+lab_use container
+
+LAB_POLL_S=0.2
+declare -A NUMBER=([a]=1 [b]=2 [c]=3 [d]=4)
+SSH='ssh -p 2222 -l admin'
+ROOT_KEY=~root/.ssh/id_ed25519
+DATA=/dev/disk/by-id/dm-uuid-mpath-3601
+QUORUM=/dev/disk/by-id/dm-uuid-mpath-3602
+# shellcheck disable=SC2034 # for the scripts
+SERVICE=(setup service data --mount /srv/data --address 10.99.0.20/24 --unit app)
+
+on() {
+	on_machine "${NUMBER[$1]}" in_machine "${@:2}"
+}
+
+host_root() {
+	say "$LAB_DISKS/machine${NUMBER[$1]}/all"
+}
+
+install_app() {
+	printf '[Service]\nExecStart=sleep infinity\n' >"$(host_root "$1")/lib/systemd/system/app.service"
+}
+
+# give_lun FILE PATH: create a device node and its link in the selected machine at each boot.
+give_lun() {
+	lab_attach_loop "$LAB_DISKS/$1"
+	printf 'b %s 0600 - - - 7:%s\nL %s - - - - %s\n' "$LAB_LOOP" "${LAB_LOOP#/dev/loop}" "$2" "$LAB_LOOP" \
+		>>"$MACHINE/etc/tmpfiles.d/luns.conf"
+}
+
+install_ssh() {
+	in_root useradd -m -d /srv/admin -p '*' -s "$1" admin
+	mkdir -p "$MACHINE"/{root,srv/admin}/.ssh
+	cp "$LAB/id" "$MACHINE$ROOT_KEY"
+	cp "$LAB/id.pub" "$MACHINE/srv/admin/.ssh/authorized_keys"
+	printf '%s\n' 'StrictHostKeyChecking no' 'UserKnownHostsFile /dev/null' 'LogLevel error' \
+		'KexAlgorithms curve25519-sha256' >"$MACHINE/etc/ssh/ssh_config"
+	say 'admin ALL=(ALL) NOPASSWD: ALL' >"$MACHINE/etc/sudoers.d/admin"
+	say 'echo A login script prints this line.' | tee "$MACHINE/srv/admin/.cshrc" >"$MACHINE/srv/admin/.bashrc"
+	printf '[Service]\nExecStart=dropbear -F -w -s -p 2222 -r /mnt/lab/host-key\n[Install]\nWantedBy=multi-user.target\n' \
+		>"$MACHINE/lib/systemd/system/dropbear-lab.service"
+}
+
+# Containers cannot have their own device-mapper, so a link replaces the linear map of a service.
+install_dmsetup() {
+	rm -f "$MACHINE/usr/sbin/dmsetup"
+	cat >"$MACHINE/usr/sbin/dmsetup" <<-'END'
+		#!/bin/sh
+		case $1 in
+		create) mkdir -p /dev/mapper && ln -s "$(echo "$4" | cut -d ' ' -f 4)" "/dev/mapper/$2" ;;
+		info) test -L "/dev/mapper/$2" ;;
+		remove) rm "/dev/mapper/$2" ;;
+		esac
+	END
+	chmod +x "$MACHINE/usr/sbin/dmsetup"
+}
+
+make_host() {
+	local n=$MACHINE_N shell=/bin/bash
+	lab_add_netns "$LAB_TAG-n$n"
+	lab_connect_host "$n" eth0 br0 "p$n" "10.99.0.$n/24"
+	machine_root
+	cp -r "$LAB_DISKS/installed"/{etc,usr} "$MACHINE/"
+	printf '10.99.0.%s\n' '1 a' '2 b' '3 c' '4 d' >"$MACHINE/etc/hosts"
+	give_lun data "$DATA"
+	give_lun quorum "$QUORUM"
+	[ "$1" != b ] || shell=/bin/tcsh
+	install_ssh $shell
+	# The commands often reload systemd, which is several times faster without these files.
+	rm -rf "$MACHINE"/lib/systemd/system-generators "$MACHINE"/lib/systemd/system/*.timer
+	find "$MACHINE/lib/systemd/system" -maxdepth 1 -name '*.service' ! -name 'ringfence*' ! -name 'dbus*' \
+		! -name 'systemd-journal*' ! -name 'systemd-tmpfiles*' ! -name 'dropbear*' -delete
+	install_dmsetup
+	install_app "$1"
+	machine_boot "$LAB_TAG-n$n" "$1"
+	expect_exit 0 in_machine systemctl enable --now dropbear-lab
+}
+
+# hosts_begin NAME...
+hosts_begin() {
+	local host
+	lab_needs jq ssh dropbear sudo tcsh arping mkfs.ext4
+	disks_begin
+	lab_add_switch
+	truncate -s 64M "$LAB_DISKS"/{data,quorum}
+	expect_exit 0 mkfs.ext4 -q "$LAB_DISKS/data"
+	expect_exit 0 ssh-keygen -q -t ed25519 -N '' -f "$LAB/id"
+	expect_exit 0 dropbearkey -t ed25519 -f "$LAB/host-key"
+	expect_exit 0 make -s -C "$LAB_ROOT" -o all install B="$LAB_BUILD" DESTDIR="$LAB_DISKS/installed" PREFIX=/usr
+	for host; do
+		on_machine "${NUMBER[$host]}" make_host "$host"
+	done
+}
+
+# init_command FIRST SECOND: set INIT to the arguments that create a cluster on the host FIRST.
+init_command() {
+	# shellcheck disable=SC2034 # for the scripts
+	INIT=(init prod --hosts "$1,$2" --data "$DATA" --quorum-disk "$QUORUM" --fence expiry --profile fast --ssh "$SSH" --yes)
+}
+
+host_off() {
+	on_machine "${NUMBER[$1]}" machine_freeze
+	ip -n "$LAB_TAG-n${NUMBER[$1]}" -4 address flush dev eth0 secondary
+	on_machine "${NUMBER[$1]}" machine_power_off
+}
+
+host_on() {
+	on_machine "${NUMBER[$1]}" machine_power_on "$LAB_TAG-n${NUMBER[$1]}"
+}
+
+# host_wipe HOST: delete what a new installation of a host that is off would lack.
+host_wipe() {
+	local root
+	root=$(host_root "$1")
+	find "$root/etc/ringfence" "$root/var/lib/ringfence" -type f ! -name 50-systemd -delete
+	find "$root/etc/systemd/system" -name 'ringfence*' -prune -exec rm -r {} +
+}
+
+runs_app() {
+	on "$1" systemctl -q is-active app 2>/dev/null
+}
+
+# first_line HOST: print the first line of the status.
+first_line() {
+	on "$1" ringfence status 2>&1 | head -n 1
+}
+
+first_line_is() {
+	[[ $(first_line "$1") =~ $2 ]]
+}

@@ -1,0 +1,307 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 400
+#
+# tests/system/admin/random.sh [SEED...]
+#
+# Each seed creates a cluster, runs random administrative tasks on it, and removes it. A third of the
+# commands are killed midway and repeated. A command that fails must succeed after the advice of its
+# messages has been followed. After each task, the service must run on exactly one host, its data must
+# be intact, and the first line of the status must be true on every member. A seed repeats the
+# tasks, but not the timing of the processes.
+LAB_NAME='admin'
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/hosts.sh"
+
+TASKS_PER_SEED=4
+MEMBERS=()
+RUNNER= # The host on which the service runs.
+
+fail() {
+	lab_fail "seed $SEED: $*"$'\n'"$(grep -v "no WWID\|fence = expiry,\|no default gateway" "$LAB/seed$SEED.log" | tail -n 30)"
+}
+
+log() {
+	say "$*" >>"$LAB/seed$SEED.log"
+}
+
+# pick VARIABLE WORD...: a command substitution would not advance $RANDOM.
+pick() {
+	local -n result=$1
+	shift
+	local words=("$@")
+	# shellcheck disable=SC2034 # The caller reads this reference.
+	result=${words[RANDOM % $#]}
+}
+
+# Set OTHERS to the members except the given host.
+list_others() {
+	local host
+	OTHERS=()
+	for host in "${MEMBERS[@]}"; do
+		[ "$host" = "$1" ] || OTHERS+=("$host")
+	done
+}
+
+# ---- running commands ----
+
+run() {
+	log "$1# ${*:2}"
+	on "$1" env -C "${DIRECTORY:-/}" "${@:2}" >"$LAB/out" 2>&1 </dev/null
+	local status=$?
+	cat "$LAB/out" >>"$LAB/seed$SEED.log"
+	return $status
+}
+
+# follow_advice HOST: do what the messages in $LAB/out advise. A message that this function does not
+# understand fails the test.
+follow_advice() {
+	local text command='`([^`]*)`'
+	text=$(tr '\n' ' ' <"$LAB/out")
+	if [[ $text =~ Node\ [0-9]+\ \(([a-d])\)\ is\ paused\.\ Run\ $command\ on\ that\ host ]]; then
+		run "${BASH_REMATCH[1]}" sh -c "${BASH_REMATCH[2]}"
+	elif [[ $text =~ \(([a-d])\)\ has\ not\ left.*Stop\ ringfenced\ on\ that\ host ]]; then
+		run "${BASH_REMATCH[1]}" systemctl stop ringfenced || grep -q 'powered off, and add --force' <<<"$text"
+	elif [[ $text =~ Run\ $command\ on\ ([a-d]),\ and\ repeat ]]; then
+		run "${BASH_REMATCH[2]}" sh -c "${BASH_REMATCH[1]}"
+	elif [[ $text =~ is\ obsolete,\ run\ $command,\ and\ repeat ]]; then
+		run "$1" sh -c "${BASH_REMATCH[1]} --yes"
+	elif [[ $text =~ Unit\ app.service\ cannot\ be\ used.*run\ this\ command\ again ]]; then
+		install_app "$1"
+	else
+		fail "the message gives no advice that can be followed"
+	fi || fail "the advice has failed"
+}
+
+has_no_worker() {
+	! on "$1" pgrep -x ringfence-op >/dev/null
+}
+
+# interrupt HOST ARGUMENT...: start ringfence, and kill either the caller or all of its processes. The
+# moment is a part of the seed, so the test sleeps.
+interrupt() {
+	local host=$1 victims delay_ms=$((RANDOM % 900)) member
+	pick victims caller caller 'caller and worker'
+	log "$host# ringfence ${*:2} (killing the $victims after $delay_ms ms)"
+	on "$host" rm -f /run/caller
+	# shellcheck disable=SC2016 # expanded by the inner shell
+	on "$host" env -C "${DIRECTORY:-/}" sh -c 'echo $$ >/run/caller; exec ringfence "$@"' sh "${@:2}" >>"$LAB/seed$SEED.log" 2>&1 </dev/null &
+	sleep "0.$(printf %03d $delay_ms)"
+	on "$host" pkill -KILL -F /run/caller 2>/dev/null
+	[ "$victims" = caller ] || on "$host" pkill -KILL -x ringfence-op
+	wait $!
+	KILLS=$((KILLS + 1))
+	DIRECTORY=
+	[ "$2" = move ] || return 0
+	# Only a move can cause an outage. If its worker was killed too, the status must give the remedy.
+	for member in "${MEMBERS[@]}"; do
+		wait_until 60 has_no_worker "$member" || fail "the move does not end"
+	done
+	[ "$victims" = caller ] || wait_until 30 has_service_or_follows_status "$host" || fail "the service stays down"
+	wait_until 30 find_runner || fail "the service runs nowhere after the move was killed"
+}
+
+has_service_or_follows_status() {
+	find_runner && return
+	[[ $(first_line "$1") =~ is\ DOWN.*on\ ([a-d])\ is\ stopped\.\ Run\ \`([^\`]*)\` ]] &&
+		run "${BASH_REMATCH[1]}" sh -c "${BASH_REMATCH[2]}"
+	return 1
+}
+
+# task HOST ARGUMENT...: run ringfence until it succeeds.
+task() {
+	local advice
+	[ $((RANDOM % 3)) != 0 ] || interrupt "$@"
+	for ((advice = 0; advice < 3; advice++)); do
+		run "$1" ringfence "${@:2}" && return
+		ADVICE=$((ADVICE + 1))
+		follow_advice "$1"
+	done
+	fail "following the advice goes in a circle"
+}
+
+# ---- checks ----
+
+# Set RUNNER and succeed if the service runs. All hosts are asked, not only the members.
+find_runner() {
+	local host runners=()
+	for host in a b c d; do
+		! runs_app "$host" || runners+=("$host")
+	done
+	[ ${#runners[@]} -lt 2 ] || ! runs_app "${runners[0]}" || fail "the service runs on ${runners[*]}"
+	RUNNER=${runners[0]-}
+	[ -n "$RUNNER" ]
+}
+
+# Set STANDBY to the host that all members name as the next leader. The fence `expiry` protects
+# nothing, which the line must say.
+is_status_true() {
+	local host
+	STANDBY=
+	for host in "${MEMBERS[@]}"; do
+		[[ $(first_line "$host") =~ ^data\ runs\ on\ $RUNNER\.\ NOT\ protected:\ no\ fence.*when\ (${STANDBY:-[a-d]})\ takes ]] || return 1
+		STANDBY=${BASH_REMATCH[1]}
+	done
+	list_others "$RUNNER"
+	[[ " ${OTHERS[*]} " = *" $STANDBY "* ]]
+}
+
+check_cluster() {
+	local host
+	wait_until "${1-30}" find_runner || fail "the service runs nowhere: $(first_line "${MEMBERS[0]}")"
+	wait_until 30 is_status_true ||
+		fail "the service runs on $RUNNER: $(for host in "${MEMBERS[@]}"; do first_line "$host"; done)"
+	run "$RUNNER" sh -ec "[ $WRITES = 0 ] || grep -qx $SEED.$WRITES /srv/data/last
+		echo $SEED.$((WRITES + 1)) >/srv/data/last; sync /srv/data/last" || fail "the last write is lost"
+	WRITES=$((WRITES + 1))
+}
+
+# ---- tasks ----
+
+task_move() {
+	local host target
+	list_others "$RUNNER"
+	pick host "${MEMBERS[@]}"
+	pick target "${OTHERS[@]}"
+	[ $((RANDOM % 3)) != 0 ] || run "$target" ringfence pause
+	wait_until 30 on "$host" sh -c "ringfence nodes | grep -c paused | grep -qx $(on "$target" ringfence nodes | grep -c paused)"
+	task "$host" move data --to "$target"
+	run "$target" ringfence resume
+	runs_app "$target" || fail "the service does not run on $target"
+}
+
+task_move_from_mount() {
+	local before=$RUNNER
+	DIRECTORY=/srv/data
+	task "$RUNNER" move data
+	DIRECTORY=
+	find_runner || fail "the service runs nowhere after the move from $before"
+}
+
+task_add_host() {
+	local host new=() member
+	for host in a b c d; do
+		[[ " ${MEMBERS[*]} " = *" $host "* ]] || new+=("$host")
+	done
+	[ ${#new[@]} != 0 ] || { task_retire && return; }
+	pick host "${new[@]}"
+	pick member "${MEMBERS[@]}"
+	if [ $((RANDOM % 3)) = 0 ]; then
+		rm "$(host_root "$host")/lib/systemd/system/app.service"
+		on "$host" systemctl daemon-reload
+	fi
+	task "$host" join "$member" --ssh "$SSH"
+	MEMBERS+=("$host")
+}
+
+task_retire() {
+	local old host
+	[ ${#MEMBERS[@]} -gt 2 ] || { task_add_host && return; }
+	pick old "${MEMBERS[@]}"
+	list_others "$old"
+	MEMBERS=("${OTHERS[@]}")
+	pick host "${MEMBERS[@]}"
+	if [ $((RANDOM % 2)) = 0 ]; then
+		task "$host" retire "$old" --yes
+	else
+		host_off "$old"
+		check_cluster
+		task "$host" retire "$old" --force --yes
+		host_on "$old"
+	fi
+	check_cluster
+	! run "$old" ringfence rotate-key || fail "a retired host has changed the key"
+	run "$old" ringfence remove prod --yes || run "$old" ringfence remove prod --yes --local
+	[ ! -e "$(host_root "$old")/etc/ringfence/ringfence.conf" ] || fail "the retired host keeps its configuration"
+}
+
+task_reinstall() {
+	local host member
+	pick host "${MEMBERS[@]}"
+	list_others "$host"
+	pick member "${OTHERS[@]}"
+	host_off "$host"
+	host_wipe "$host"
+	host_on "$host"
+	task "$host" join "$member" --ssh "$SSH"
+}
+
+task_power_failure() {
+	local dead=$RUNNER promised=$STANDBY
+	log "$dead loses power"
+	host_off "$dead"
+	wait_until 30 find_runner || fail "no host has taken over"
+	[ "$RUNNER" = "$promised" ] || fail "$RUNNER has taken over, although the status named $promised"
+	wait_until 30 first_line_is "$RUNNER" "because $dead stopped responding" || fail "$(first_line "$RUNNER")"
+	host_on "$dead"
+}
+
+task_rotate_key() {
+	local host
+	pick host "${MEMBERS[@]}"
+	task "$host" rotate-key
+	for host in "${MEMBERS[@]}"; do
+		cmp "$(host_root "$host")/etc/ringfence/key" "$(host_root "$RUNNER")/etc/ringfence/key" || fail "the keys differ"
+	done
+}
+
+task_grow() {
+	local host
+	pick host "${MEMBERS[@]}"
+	task "$host" grow
+}
+
+# A changed option needs a stop of the service, which the message advises.
+task_change_service() {
+	local host options
+	pick host "${MEMBERS[@]}"
+	pick options noatime relatime
+	task "$host" "${SERVICE[@]}" --mount-options "$options"
+}
+
+task_handover() {
+	run "$RUNNER" ringfence handover vol0 || fail "the handover has failed"
+	grep -q 'like a power failure.*ringfence move data' "$LAB/out" || fail "the handover gives no warning"
+	wait_until 30 eval "! runs_app $RUNNER" || fail "the service stays on $RUNNER"
+}
+
+create_cluster() {
+	local first second
+	MEMBERS=(a b c d)
+	pick first "${MEMBERS[@]}"
+	list_others "$first"
+	pick second "${OTHERS[@]}"
+	MEMBERS=("$first" "$second")
+	init_command "$first" "$second"
+	task "$first" "${INIT[@]}"
+	task "$second" join "$first" --ssh "$SSH"
+	task "$first" "${SERVICE[@]}"
+}
+
+remove_cluster() {
+	local host
+	pick host "${MEMBERS[@]}"
+	task "$host" remove prod --yes
+	! find_runner || fail "the service still runs on $RUNNER"
+	for host in a b c d; do
+		[ ! -e "$(host_root "$host")/etc/ringfence/ringfence.conf" ] || fail "$host keeps its configuration"
+	done
+}
+
+hosts_begin a b c d
+[ $# != 0 ] || set -- 1 2
+for SEED; do
+	RANDOM=$SEED WRITES=0 KILLS=0 ADVICE=0 done=()
+	create_cluster
+	check_cluster 0
+	while [ ${#done[@]} -lt $TASKS_PER_SEED ]; do
+		pick next move move_from_mount add_host add_host add_host retire reinstall power_failure rotate_key grow \
+			change_service handover
+		# shellcheck disable=SC2154 # pick assigns the variable.
+		done+=("$next")
+		"task_$next"
+		check_cluster
+	done
+	remove_cluster
+	say "seed $SEED passed: ${done[*]}; $KILLS commands killed, advice followed $ADVICE times"
+done
