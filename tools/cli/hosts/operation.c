@@ -51,7 +51,8 @@ int operation_lock(void)
 		return errno == ENOENT
 			       ? 0
 			       : fail(RF_EXIT_IO, "%s: Failed to open the lock file: %m", path);
-	if (!lock_operation_byte(fd, F_SETLK, CALLER_BYTE))
+	/* The caller of a remote command may have died, so its repetition must wait for it. */
+	if (!getenv("RINGFENCE_REMOTE") && !lock_operation_byte(fd, F_SETLK, CALLER_BYTE))
 		return fail(RF_EXIT_AGAIN, "Another ringfence command on this host is changing "
 					   "the cluster. Wait until it has finished.");
 	for (; !lock_operation_byte(fd, F_OFD_SETLK, WORKER_BYTE); tool_sleep_ms(POLL_MS))

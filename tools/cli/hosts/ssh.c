@@ -22,7 +22,8 @@
 #define START_SCRIPT                                                                          \
 	"export PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; cd " \
 	"/; "                                                                                 \
-	"umask 022; trap \"\" HUP PIPE; echo ringfence-start; exec env \"$@\""
+	"umask 022; trap \"\" HUP PIPE; echo ringfence-start; exec env RINGFENCE_REMOTE=1 "   \
+	"\"$@\""
 
 /*
  * Under sudo, root first tries its own keys without a question. The user who called sudo is
