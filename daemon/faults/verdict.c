@@ -105,6 +105,8 @@ static bool check_array_reachable(struct rf_verdict *v, const struct rf_verdict_
 	for_each_node (in, n) {
 		const enum rf_obstacle o = n->condition.obstacle;
 
+		if (has_node_fault(n, RF_FAULT_AREA_OVERWRITTEN))
+			return false;
 		if (o == RF_OBSTACLE_NO_STORAGE || o == RF_OBSTACLE_NO_DEVICE)
 			hosts++;
 		else if (n->is_known && o != RF_OBSTACLE_ABSENT && o != RF_OBSTACLE_SILENT)
@@ -445,6 +447,23 @@ static const struct rf_verdict_node *find_serving_node(const struct rf_verdict_i
 	return NULL;
 }
 
+/* Return true if every node has reported that it does not lead. */
+static bool is_led_nowhere(const struct rf_verdict_input *in)
+{
+	uint32_t hosts = 0;
+
+	for_each_node (in, n) {
+		const enum rf_obstacle o = n->condition.obstacle;
+
+		if (n->is_known &&
+		    (n->lacks_report || n->condition.is_active || o == RF_OBSTACLE_SILENT ||
+		     o == RF_OBSTACLE_ABSENT || o == RF_OBSTACLE_JOINING))
+			return false;
+		hosts += n->is_known;
+	}
+	return hosts > 1;
+}
+
 /* The previous leader knows the cause best. The new leader knows it if that host has died. */
 static void describe_failover(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
@@ -502,7 +521,7 @@ void rf_verdict_decide(struct rf_verdict *v, const struct rf_verdict_input *in)
 			v->state = checks[i].state;
 		}
 	if (v->state == RF_STATE_UP && !serving)
-		v->state = RF_STATE_UNKNOWN;
+		v->state = is_led_nowhere(in) ? RF_STATE_DOWN : RF_STATE_UNKNOWN;
 	else if (v->state == RF_STATE_UP)
 		strcpy(v->runs_on, serving->host);
 	describe_failover(v, in);
