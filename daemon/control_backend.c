@@ -103,7 +103,7 @@ static void fill_worst_fault(struct rf_ctl_volume *r, const struct daemon *d, ui
 	if (!faults)
 		return;
 	rf_faults_describe(&a, d, volume, (enum rf_fault)__builtin_ctzll(faults));
-	snprintf(r->trouble_word, sizeof(r->trouble_word), "%s", a.cause);
+	snprintf(r->trouble_cause, sizeof(r->trouble_cause), "%s", a.cause);
 	memcpy(r->trouble_device, a.device, sizeof(r->trouble_device));
 	rf_faults_format_row_text(r->trouble, &a);
 }

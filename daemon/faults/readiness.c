@@ -8,8 +8,8 @@ static bool has_fault(const struct rf_condition *c, enum rf_fault fault)
 	return !strcmp(c->fault, rf_fault_types[fault].cause);
 }
 
-enum rf_obstacle rf_readiness_judge(const struct rf_condition *c,
-				    const struct rf_service_set *expected)
+enum rf_obstacle rf_readiness_find_obstacle(const struct rf_condition *c,
+					    const struct rf_service_set *expected)
 {
 	if (c->obstacle && rf_obstacles[c->obstacle].effect > RF_EFFECT_LAST_RESORT)
 		return c->obstacle;
@@ -77,7 +77,9 @@ void rf_readiness_update(struct volume_state *m, const struct rf_condition *cons
 	m->expected.has_equipped_peer &= expected.count != 0;
 	for (uint32_t n = 1; n <= p->area.super.id.nodes; n++) {
 		const uint8_t code =
-			report[n] ? (uint8_t)(rf_readiness_judge(report[n], &expected) + 1) : 0;
+			report[n] ? (uint8_t)(rf_readiness_find_obstacle(report[n], &expected) +
+					      1)
+				  : 0;
 
 		if (code != v.reported[n])
 			rf_area_dispatch(p,

@@ -7,8 +7,8 @@
 #include "daemon/node/daemon.h"
 
 /* Return the obstacle of a node whose volume should have the services `expected`. */
-enum rf_obstacle rf_readiness_judge(const struct rf_condition *c,
-				    const struct rf_service_set *expected);
+enum rf_obstacle rf_readiness_find_obstacle(const struct rf_condition *c,
+					    const struct rf_service_set *expected);
 /*
  * Update the obstacles, the expected services and the last failover of a volume. `report` is
  * indexed by node ID, and holds NULL for a node without a current report.

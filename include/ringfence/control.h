@@ -510,7 +510,10 @@ struct rf_ctl_volume {
 	 * device or address, and a message with the recommended action. They are empty if there
 	 * is no fault.
 	 */
-	char trouble_word[RF_METRIC_LABEL_BYTES];
+	union {
+		char trouble_cause[RF_METRIC_LABEL_BYTES];
+		char trouble_word[RF_METRIC_LABEL_BYTES]; /* The released name. */
+	};
 	char trouble_device[RF_CTL_DEVICE_BYTES];
 	char trouble[RF_CTL_TROUBLE_BYTES];
 	char group[RF_NAME_BYTES]; /* Name of the volume's group; empty if it has none. */

@@ -103,7 +103,10 @@ struct rf_flight {
 	__u64 ms;
 	struct rf_flight_part part[RF_FLIGHT_CAUSES];
 	/* Name of the first device with an unbounded in-flight time; empty if there is none. */
-	char untold[RF_FLIGHT_NAME_BYTES];
+	union {
+		char unbounded_device[RF_FLIGHT_NAME_BYTES];
+		char untold[RF_FLIGHT_NAME_BYTES]; /* The released name. */
+	};
 	enum rf_flight_unbounded unbounded;
 	/*
 	 * Name of the driver, device-mapper target or cgroup file that can delay a write
@@ -119,8 +122,10 @@ struct rf_flight {
  */
 typedef int (*rf_flight_table)(__u32 major, __u32 minor, char *params, size_t bytes);
 
-/* Compute the in-flight time of a device. `sysfs` is "/sys", or a copy for tests. Returns 0, or
- * -errno if the device does not exist. */
+/*
+ * Compute the in-flight time of a device. `sysfs` is "/sys", or a copy for tests. Returns 0, or
+ * -errno if the device does not exist.
+ */
 int rf_flight_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_table table,
 		   struct rf_flight *f);
 /*
@@ -129,8 +134,10 @@ int rf_flight_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_table 
  */
 void rf_flight_find_throttle(const char *sysfs, __u32 major, __u32 minor, bool root_only,
 			     struct rf_flight *f);
-/* Compute the in-flight time of the device `path` on this host, without cgroup limits. Returns
- * 0 or -errno, which is -ENOTBLK if `path` is not a block device. */
+/*
+ * Compute the in-flight time of the device `path` on this host, without cgroup limits. Returns
+ * 0 or -errno, which is -ENOTBLK if `path` is not a block device.
+ */
 int rf_flight_of(const char *path, struct rf_flight *f);
 /*
  * Compute the in-flight time of `path` like rf_flight_of(), but include the cgroup I/O limits
@@ -146,8 +153,9 @@ enum rf_flight_cause rf_flight_longest(const struct rf_flight *f);
 /* Format a duration for a message, as "190 s", "250 ms" or "an unlimited time". */
 void rf_flight_time(__u64 ms, char *text, size_t bytes);
 /* Write a description of the timeout `cause` to `text`. */
-void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
-		   size_t bytes);
+void rf_flight_describe_cause(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
+			      size_t bytes);
+#define rf_flight_say rf_flight_describe_cause /* The released name. */
 /*
  * Formats advice on how an administrator can shorten the I/O timeout that `cause` selects. The
  * advice contains the command to run and is stored in `text`.

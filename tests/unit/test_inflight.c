@@ -155,7 +155,8 @@ static uint32_t report(const struct rf_flight *f, unsigned mode, char text[RF_FE
 	return rf_gate_inflight_apply(&g, RF_FENCE_AT_GATE);
 }
 
-/* The gate must announce the finite time `held_s`, so that an existing cluster keeps leading.
+/*
+ * The gate must announce the finite time `held_s`, so that an existing cluster keeps leading.
  */
 static void assert_unsafe(struct rf_flight f, enum rf_flight_unbounded why, uint32_t held_s,
 			  const char *words)
@@ -188,10 +189,10 @@ static void an_ordinary_disk(void **state)
 	assert_int_equal(f.part[RF_FLIGHT_RECOVERY].ms, 420000);
 	assert_int_equal(f.ms, SCSI_MS);
 	assert_false(rf_flight_is_unbounded(&f));
-	assert_string_equal(f.untold, "");
+	assert_string_equal(f.unbounded_device, "");
 	assert_int_equal(rf_flight_longest(&f), RF_FLIGHT_RECOVERY);
 	assert_string_equal(f.part[RF_FLIGHT_COMMAND].setting, "block/sda/device/timeout");
-	rf_flight_say(&f, RF_FLIGHT_COMMAND, text, sizeof(text));
+	rf_flight_describe_cause(&f, RF_FLIGHT_COMMAND, text, sizeof(text));
 	assert_non_null(strstr(text, "for 180 s (6 attempts)"));
 	rf_flight_advise(&f, RF_FLIGHT_COMMAND, text, sizeof(text));
 	assert_non_null(strstr(text, "echo SECONDS > /sys/block/sda/device/timeout"));
@@ -345,7 +346,7 @@ static void a_multipath_device(void **state)
 	/* who may not read the table cannot tell */
 	table_line = NULL;
 	f = find(253, 0);
-	assert_string_equal(f.untold, "data");
+	assert_string_equal(f.unbounded_device, "data");
 	assert_int_equal(f.ms, 2 * SCSI_MS);
 }
 
@@ -453,7 +454,7 @@ static void stacked_in_a_circle(void **state)
 	dm("dm-1", "1", "LVM---b");
 	points("block/dm-0/slaves/dm-1", "block/dm-1");
 	points("block/dm-1/slaves/dm-0", "block/dm-0");
-	assert_string_not_equal(find(253, 0).untold, "");
+	assert_string_not_equal(find(253, 0).unbounded_device, "");
 }
 
 /* ---- NVMe ---- */

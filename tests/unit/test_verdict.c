@@ -108,15 +108,15 @@ static void other_services_are_an_obstacle(void **state)
 
 	(void)state;
 	b->services = expected;
-	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_NONE);
+	assert_int_equal(rf_readiness_find_obstacle(b, &expected), RF_OBSTACLE_NONE);
 	b->services.definitions = 0; /* An earlier release reports only the number. */
-	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_NONE);
+	assert_int_equal(rf_readiness_find_obstacle(b, &expected), RF_OBSTACLE_NONE);
 	b->services.definitions = 8;
-	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_OTHER_SERVICE);
+	assert_int_equal(rf_readiness_find_obstacle(b, &expected), RF_OBSTACLE_OTHER_SERVICE);
 	b->services.count = 1;
-	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_NO_SERVICE);
+	assert_int_equal(rf_readiness_find_obstacle(b, &expected), RF_OBSTACLE_NO_SERVICE);
 	b->obstacle = RF_OBSTACLE_NO_STORAGE;
-	assert_int_equal(rf_readiness_judge(b, &expected), RF_OBSTACLE_NO_STORAGE);
+	assert_int_equal(rf_readiness_find_obstacle(b, &expected), RF_OBSTACLE_NO_STORAGE);
 }
 
 static void leader_without_the_service_does_not_run_it(void **state)
@@ -154,6 +154,11 @@ static void physical_causes_are_named(void **state)
 	assert_string_equal(v.failover, "b lost its network link");
 	a->obstacle = b->obstacle = RF_OBSTACLE_NO_STORAGE;
 	assert_verdict(RF_PROTECTION_DOWN, "no-storage", "neither host reaches the array");
+	assert_int_equal(v.state, RF_STATE_DOWN);
+	strcpy(a->fault, "area-overwritten");
+	strcpy(b->fault, "area-overwritten");
+	a->is_active = false;
+	assert_verdict(RF_PROTECTION_DOWN, "area-overwritten", "quorum disk was overwritten");
 	assert_int_equal(v.state, RF_STATE_DOWN);
 }
 

@@ -117,7 +117,7 @@ static const struct {
 		 {STRING_FIELD(rf_ctl_volume, name), STRING_FIELD(rf_ctl_volume, owner_host),
 		  STRING_FIELD(rf_ctl_volume, driver), STRING_FIELD(rf_ctl_volume, weakest),
 		  STRING_FIELD(rf_ctl_volume, waiting), STRING_FIELD(rf_ctl_volume, group),
-		  STRING_FIELD(rf_ctl_volume, trouble_word),
+		  STRING_FIELD(rf_ctl_volume, trouble_cause),
 		  STRING_FIELD(rf_ctl_volume, trouble_device),
 		  STRING_FIELD(rf_ctl_volume, trouble)}},
 	[RF_CTL_ROW_NODE] = {sizeof(struct rf_ctl_node), {STRING_FIELD(rf_ctl_node, host)}},

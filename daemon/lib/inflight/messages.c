@@ -33,8 +33,8 @@ void rf_flight_time(__u64 ms, char *text, size_t bytes)
 		snprintf(text, bytes, "%" PRIu64 " s", (uint64_t)ms / 1000);
 }
 
-void rf_flight_say(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
-		   size_t bytes)
+void rf_flight_describe_cause(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
+			      size_t bytes)
 {
 	static const char *const descriptions[RF_FLIGHT_CAUSES] = {
 		[RF_FLIGHT_QUEUE] = "queue_if_no_path can delay a write",
@@ -80,7 +80,7 @@ void rf_flight_advise(const struct rf_flight *f, enum rf_flight_cause cause, cha
 
 const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, size_t bytes)
 {
-	const char *device = f->untold;
+	const char *device = f->unbounded_device;
 
 	switch (f->unbounded) {
 	case RF_FLIGHT_BOUNDED:

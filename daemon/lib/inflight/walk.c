@@ -125,7 +125,8 @@ uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded 
 	if (f->unbounded && f->unbounded != RF_UNBOUNDED_UNREADABLE)
 		return 0;
 	f->unbounded = why;
-	snprintf(f->untold, sizeof(f->untold), "%.63s", rf_walk_basename(device));
+	snprintf(f->unbounded_device, sizeof(f->unbounded_device), "%.63s",
+		 rf_walk_basename(device));
 	snprintf(f->detail, sizeof(f->detail), "%.255s", detail);
 	return 0;
 }

@@ -82,7 +82,7 @@ static void log_inflight_result(const struct rf_gate_inflight *g, const char *ga
 	fprintf(stderr, "ringfence-fencer: gate %s: %s.\n", gate, g->text);
 	if (f->unbounded && f->unbounded != RF_UNBOUNDED_TOO_LONG)
 		return;
-	rf_flight_say(f, longest, cause, sizeof(cause));
+	rf_flight_describe_cause(f, longest, cause, sizeof(cause));
 	rf_flight_advise(f, longest, advice, sizeof(advice));
 	fprintf(stderr,
 		"ringfence-fencer: gate %s: %s. To shorten the time that the kernel can delay "

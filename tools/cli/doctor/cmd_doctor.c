@@ -122,18 +122,19 @@ static void report_volume_fault(const char *volume, const char *cause, const cha
 		      NULL, "%s", text);
 }
 
-/* Reports all faults of a volume. The status has only the first, and the metrics have the rest.
+/*
+ * Reports all faults of a volume. The status has only the first, and the metrics have the rest.
  */
 static void report_volume_faults(const struct rf_ctl_volume *v,
 				 const struct metric_rows *metrics)
 {
-	report_volume_fault(v->name, v->trouble_word, v->trouble);
+	report_volume_fault(v->name, v->trouble_cause, v->trouble);
 	for (size_t i = 0; i < metrics->count; i++) {
 		const struct rf_ctl_metric *m = &metrics->row[i];
 		char text[RF_CTL_TROUBLE_BYTES];
 
 		if (m->metric != RF_METRIC_TROUBLE || !m->value ||
-		    strcmp(m->volume, v->name) != 0 || !strcmp(m->label, v->trouble_word))
+		    strcmp(m->volume, v->name) != 0 || !strcmp(m->label, v->trouble_cause))
 			continue;
 		snprintf(text, sizeof(text),
 			 "The fault `%s` is also active. Run `journalctl -u ringfenced -g "
@@ -156,7 +157,7 @@ static void report_node_health(const struct doctor *d, uint32_t area)
 
 	if (flags)
 		doctor_report(DOCTOR_WARN, "health", d->status.area[area].cluster,
-			      "See ringfence-status(8) for the meaning of each flag.",
+			      "See ringfence-json(7) for the meaning of each flag.",
 			      "This node reports these health flags: %s",
 			      format_health_flags(health_text, flags));
 	for (unsigned i = 0; i < d->status.volumes; i++) {

@@ -101,7 +101,7 @@ static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum doctor_
 
 		if (f->part[c].ms <= limit_ms)
 			return;
-		rf_flight_say(f, c, text, sizeof(text));
+		rf_flight_describe_cause(f, c, text, sizeof(text));
 		rf_flight_advise(f, c, advice, sizeof(advice));
 		doctor_report(verdict, "grace", NULL, advice, "%s", text);
 		f->part[c].ms = 0;
@@ -193,7 +193,7 @@ static void report_bypassed_limit(const struct rf_config_volume *v, const char *
 			      "The cgroup I/O limit for %s in %s does not apply to this "
 			      "volume's writes, because the fence's gate device submits them "
 			      "in the root cgroup.",
-			      f.untold, f.detail);
+			      f.unbounded_device, f.detail);
 }
 
 /*

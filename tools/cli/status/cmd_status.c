@@ -176,10 +176,10 @@ static void print_fence_protection(const struct rf_ctl_volume *v)
  */
 static void print_fence_notes(const struct rf_ctl_volume *v)
 {
-	bool fails = !strcmp(v->trouble_word, rf_fault_types[RF_FAULT_FENCE].cause);
+	bool fails = !strcmp(v->trouble_cause, rf_fault_types[RF_FAULT_FENCE].cause);
 
 	if (control_volume_has_fault(v))
-		printf("%s: %s: %s\n", v->name, v->trouble_word, v->trouble);
+		printf("%s: %s: %s\n", v->name, v->trouble_cause, v->trouble);
 	if (v->weakest[0] && !fails)
 		print_fence_protection(v);
 }

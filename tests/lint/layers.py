@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The rooms of the tree and which of them may use which, for `structure` and `circles`.
+"""States which directory may use which, for `structure` and `cycles`.
 
-A datum goes up this table from the disks to a decision, and down again to a fence. A room
-uses the rooms named behind it, and what those use. They always stand further up here, so
-that there is no way round. A name is relative to the parent directory, unless it
-starts at the top of the tree. A file that many share,
-or that wires a program, has a line of its own; include/ringfence is for everybody.
+Each row names a layer and the layers that it may use. It may also use what those use. They must be
+listed earlier, so the table has no cycles. A name is relative to the parent directory, unless it
+starts at the top of the tree. A widely shared file, or the main file of a program, has its own row.
+Every layer may use include/ringfence.
 """
 import os
 
@@ -82,23 +81,23 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/main.c", "change leader lifecycle move pool repair timing"),
 ]
 
-# Files of these rooms may call each other as they like.
+# Files of these layers may call each other as they like.
 STEPS_OF_ONE_MACHINE: dict[str, str] = {
     "daemon/core": "each file is a step of the protocol, and a step leads to any other",
 }
 
 
-def _full(room: str, other: str) -> str:
+def _full(layer: str, other: str) -> str:
     if other.startswith(("daemon/", "fence/", "tools/")):
         return other
-    return f"{os.path.dirname(room) or room}/{other}"
+    return f"{os.path.dirname(layer) or layer}/{other}"
 
 
-NAMED = {room: {_full(room, other) for other in uses.split()} for room, uses in _TABLE}
-ROOMS: dict[str, set[str]] = {}  # each with all that it may use, itself too
-for _room, _others in NAMED.items():
-    ROOMS[_room] = {_room}.union(*(ROOMS[_other] for _other in _others))
+NAMED = {layer: {_full(layer, other) for other in uses.split()} for layer, uses in _TABLE}
+LAYERS: dict[str, set[str]] = {}  # each with all that it may use, itself too
+for _layer, _others in NAMED.items():
+    LAYERS[_layer] = {_layer}.union(*(LAYERS[_other] for _other in _others))
 
 
-def room_of(path: str) -> str:
-    return path if path in ROOMS else os.path.dirname(path)
+def layer_of(path: str) -> str:
+    return path if path in LAYERS else os.path.dirname(path)
