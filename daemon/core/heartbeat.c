@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Runs the periodic heartbeat. In each heartbeat, the node reads its slot and mailbox, writes
- * its slot, reads the slots of the leaders, and sends a datagram (heartbeat_send.c). An idle
- * follower of one leader needs at most three operations per disk and heartbeat.
+ * its slot, and sends a datagram (heartbeat_send.c). It also reads the slots of the leaders,
+ * but only at every ninth heartbeat if their datagrams arrive and the fence can evict them. An
+ * idle follower of one leader needs at most three operations per disk and heartbeat.
  */
 #include <string.h>
 

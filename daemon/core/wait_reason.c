@@ -62,8 +62,8 @@ static void explain_exclusion(const struct rf_core *c, const struct volume *v,
 		}
 	}
 	/*
-	 * A new leader waits either for a previous leader to be fenced, or for the disk reads
-	 * that show which nodes need fencing.
+	 * A new leader waits for a previous leader to be fenced, for its own registration in a
+	 * pool, or for the disk reads that show which nodes need fencing.
 	 */
 	if (w->node)
 		w->reason = RF_WAIT_EXCLUSION;

@@ -235,7 +235,7 @@ void rf_gate_unregister(struct rf_gate *g);
 /*
  * Let a new dm table take over the permission to write (the epoch) from the table that it
  * replaces. This happens only if the old table allowed writes and was replaced to switch to a
- * new quorum area. Call this at the first resume of a table.
+ * new quorum area or to enlarge the device. Call this at the first resume of a table.
  */
 void rf_gate_inherit_epoch(struct rf_gate *g);
 

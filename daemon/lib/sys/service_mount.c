@@ -55,11 +55,16 @@ static enum mount_fault read_mount_state(const char *number, const char *path)
 		if (sscanf(line, "%*s %*s %31s %*s %4095s%n", device, target, &end) != 2 ||
 		    strcmp(device, number))
 			continue;
-		/* The device alone must identify a path that the kernel escapes. */
+		/*
+		 * mountinfo escapes whitespace and backslashes. If the mount point contains
+		 * any, only the device number is compared.
+		 */
 		if (strcmp(target, path) && !strpbrk(path, " \t\n\\"))
 			continue;
-		/* After an error, newer kernels show "emergency_ro" instead of "ro"
-		 * (fs/ext4/super.c). */
+		/*
+		 * After an error, newer kernels show "emergency_ro" instead of "ro"
+		 * (fs/ext4/super.c).
+		 */
 		fault = service_mount_has_option(line + end, "ro") ||
 					service_mount_has_option(line + end, "emergency_ro")
 				? MOUNT_READ_ONLY
@@ -117,7 +122,8 @@ const char *service_mount_find_fault(const char *number, const char *directory,
 		return NULL;
 	pid = fork();
 	if (!pid) {
-		/* A blocked child must not keep the sockets and the output of its parent open.
+		/*
+		 * A blocked child must not keep the sockets and the output of its parent open.
 		 */
 		dup2(result[1], 0);
 		close_range(1, ~0u, 0);

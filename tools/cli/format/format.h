@@ -65,7 +65,8 @@ struct format_plan {
 	uint32_t read_us, write_us;
 	/* True if the timings are chosen from the measured latency of the disks. */
 	bool is_timing_automatic;
-	/* True if the timings are those of `derived`, which follow from the settings of a SAN.
+	/*
+	 * True if the timings are those of `derived`, which follow from the settings of a SAN.
 	 */
 	bool is_timing_derived;
 	struct derived_timing derived;
@@ -149,7 +150,8 @@ bool format_is_latency_acceptable(const struct format_plan *p, uint32_t worst_us
 int format_validate_timing(const struct rf_timing *t, uint32_t worst_us);
 /*
  * Print a warning if the kernel may delay a write to one of the disks, for example by retrying
- * or queueing it, for longer than `grace_ms`.
+ * or queueing it, for longer than `grace_ms`. Print nothing if the configuration fences all
+ * of its volumes at the storage.
  */
 void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t grace_ms);
 void format_print_plan(const struct format_plan *p);
