@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Converts each man/NAME.SECTION.md to a manual page with pandoc. Without pandoc, `make` and
-# `make install` leave the pages out, and `make man` fails.
+# Converts each NAME.SECTION.md in man/ and man/dev/ to a manual page with pandoc. Without pandoc,
+# `make` and `make install` leave the pages out, and `make man` fails.
 
 PANDOC ?= pandoc
 
-rf_man_pages := $(patsubst %.md,$(B)/%,$(wildcard man/*.[1-8].md))
+rf_man_pages := $(patsubst %.md,$(B)/%,$(wildcard man/*.[1-8].md man/dev/*.[1-8].md))
+# Each NAME=PAGE makes `man NAME` show PAGE. Released units and messages refer to the last four.
+rf_man_links := $(shell sed -n 's/^COMMAND.[a-z_]*, "\([a-z-]*\)".*/ringfence-\1.8=ringfence.8/p' tools/cli/commands.def) \
+	ringfence-planning.7=ringfence-guide.7 ringfence-tasks.7=ringfence-guide.7 \
+	ringfence-health.7=ringfence-services.7 ringfence-watchdog.7=ringfence.conf.5
 rf_has_pandoc := $(shell command -v $(PANDOC))
 
 .PHONY: man install-man
@@ -29,6 +33,10 @@ install-man: man
 		-e 's,/usr/libexec/ringfence,$(LIBEXECDIR),g' \
 		-e 's,/usr/share/doc/libringfence\\-dev/examples,$(EXAMPLEDIR),g' \
 		$(addprefix man?/,$(notdir $(rf_man_pages)))
+	@for link in $(rf_man_links); do name=$${link%=*} page=$${link#*=}; \
+		echo ".so man$${page##*.}/$$page" >$(DESTDIR)$(MANDIR)/man$${name##*.}/$$name && \
+		chmod 0644 $(DESTDIR)$(MANDIR)/man$${name##*.}/$$name || exit; \
+	done
 else
 install-man:
 	@echo 'The manual pages are not installed because $(PANDOC) is missing. Read them in man/.'

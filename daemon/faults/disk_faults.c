@@ -52,7 +52,7 @@ void rf_describe_overwritten_disk(struct rf_fault_report *r, const struct volume
 		 r->device,
 		 (uint32_t)__builtin_popcount(disks) > self.disks / 2
 			 ? "No node can lead. See RECOVER AN OVERWRITTEN AREA in "
-			   "ringfence-tasks(7)."
+			   "ringfence-guide(7)."
 			 : "Replace the disk with `ringfence repair --replace`.");
 }
 

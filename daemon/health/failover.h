@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Reports failed health checks to the core, which decides on a handover (daemon/core/policy.c),
- * and explains those decisions to the administrator. See ringfence-health(7).
+ * and explains those decisions to the administrator. See ringfence-services(7).
  */
 #ifndef RF_DAEMON_HEALTH_FAILOVER_H
 #define RF_DAEMON_HEALTH_FAILOVER_H

@@ -57,11 +57,11 @@ must 8 "node 1 hears node 3" heard 1 3
 [ "$(fingerprint 1)" = "$(fingerprint 3)" ] || lab_fail "one key has two fingerprints"
 [ "$(refused 1 3 "")" -eq 1 ] || lab_fail "said $(refused 1 3 "") times"
 
-# Somebody has seen the key: the lines of ringfence-keygen(8), and node 3 is forgotten.
+# Somebody has seen the key: the lines of ringfence-security(7), and node 3 is forgotten.
 # step N: its Nth command for the target, and on nodes 1 and 2 with a reload.
 step() {
 	local command
-	command=$("$LAB_ROOT/tests/system/manual/example" man/ringfence-keygen.8.md by-hand | sed -n 's/; ringfence reload .*//p' | sed -n "$1p")
+	command=$("$LAB_ROOT/tests/system/manual/example" man/ringfence-security.7.md by-hand | sed -n 's/; ringfence reload .*//p' | sed -n "$1p")
 	for file in key own1 own2; do
 		(cd "$LAB" && eval "${command//\/etc\/ringfence\/key/$LAB/$file}") || lab_fail "step $1: $command"
 	done

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 
 ringfence() { "$LAB_BIN/ringfence" "$@" --config "$LAB/node1.conf"; }
-example() { eval "$("$(dirname "$0")/../system/manual/example" man/ringfence-maintenance.8.md "$1" || echo false)"; }
+example() { eval "$("$(dirname "$0")/../system/manual/example" man/ringfence.8.md "$1" || echo false)"; }
 said() { grep -Fq -- "$1" "$LAB/out" || lab_fail "no '$1' in: $(cat "$LAB/out")"; }
 shows() { grep -Eq -- "$3" <<<"$(tool "$1" "$2")"; }
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Checks that `ringfence rotate-key` refuses to omit a node. If it is interrupted at any step,
 # the nodes must still communicate and the command must be repeatable.
-# tests/system/manual/tasks.sh tests it with a real ssh.
+# tests/system/manual/nbd.sh tests it with a real ssh.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 4 --voters 1-3 --suspect 2s --isolation 2s --lease 3s --in-flight 3s

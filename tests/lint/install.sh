@@ -18,9 +18,10 @@ tools/packaging/set-version --check
 
 expected() {
 	for f in include/ringfence/*.h; do echo "644 usr/$f"; done
-	for f in man/*.[1-8].md; do
+	for f in man/*.[1-8].md man/dev/*.[1-8].md ringfence-{planning,tasks,health,watchdog}.7 \
+		$("$inst/usr/bin/ringfence" --help --verbose | sed -n 's/^  \([a-z][a-z-]*\) .*/ringfence-\1.8/p'); do
 		f=${f%.md}
-		echo "644 usr/share/man/man${f##*.}/${f#man/}"
+		echo "644 usr/share/man/man${f##*.}/${f##*/}"
 	done
 	echo "755 usr/sbin/ringfenced"
 	for f in libringfence.a "libringfence.so.$version" pkgconfig/libringfence.pc; do
@@ -65,6 +66,7 @@ fi
 for program in usr/sbin/ringfenced usr/sbin/ringfence-exporter usr/bin/ringfence usr/libexec/ringfence/ringfence-fencer; do
 	"$inst/$program" --version
 done
+! command -v man >/dev/null || MANPATH=$inst/usr/share/man man ringfence-move | grep -c 'EVERYDAY COMMANDS'
 bash -n "$inst/usr/share/bash-completion/completions/ringfence"
 
 # Without pandoc, everything but the manual pages is installed.

@@ -4,9 +4,9 @@
  * key table against the JSON of two sets of sample rows, one in which every value is unknown
  * and one in which every value is known.
  *
- * Without an option, it prints the sections FAULTS, VALUES and KEYS of ringfence-status(8).
- * With --events, it prints the keys for ringfence-events(8). With --faults, it prints the cause
- * and the alert of each fault, for tests/lint/faults.
+ * Without an option, it prints the sections VALUES and KEYS of ringfence-json(7). With
+ * --fault-list, it prints the faults for ringfence-troubleshooting(7). With --faults, it prints
+ * the cause and the alert of each fault, for tests/lint/faults.
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -91,9 +91,9 @@ static bool is_twin(struct json_object *o, const char *key)
 	return json_object_object_get_ex(o, base, NULL);
 }
 
-static void look(const char *object, struct json_object *o);
+static void check_object(const char *object, struct json_object *o);
 
-static void look_at(const char *object, const char *key, struct json_object *value)
+static void check_key(const char *object, const char *key, struct json_object *value)
 {
 	char below[64];
 	size_t i;
@@ -109,23 +109,23 @@ static void look_at(const char *object, const char *key, struct json_object *val
 	keys[i].had_value |= value != NULL;
 	snprintf(below, sizeof(below), "%s%s%s", object, object[0] ? "." : "", key);
 	if (json_object_is_type(value, json_type_object))
-		look(below, value);
+		check_object(below, value);
 	for (i = 0;
 	     json_object_is_type(value, json_type_array) && i < json_object_array_length(value);
 	     i++)
-		look(below, json_object_array_get_idx(value, i));
+		check_object(below, json_object_array_get_idx(value, i));
 }
 
-static void look(const char *object, struct json_object *o)
+static void check_object(const char *object, struct json_object *o)
 {
 	json_object_object_foreach (o, key, value)
 		if (!is_twin(o, key))
-			look_at(object, key, value);
+			check_key(object, key, value);
 }
 
-static void look_and_free(const char *object, struct json_object *o)
+static void check_and_free(const char *object, struct json_object *o)
 {
-	look(object, o);
+	check_object(object, o);
 	json_object_put(o);
 }
 
@@ -158,7 +158,7 @@ static void add_core_values(struct control_status *s)
  * Check the JSON of the status. Each kind of row appears once with all values unknown and once
  * with all values known.
  */
-static void look_at_status(void)
+static void check_status(void)
 {
 	struct rf_ctl_area area[2] = {{.waiting = "x"},
 				      {.joined = 1, .node = 1, .nodes = 1, .incarnation = 1}};
@@ -174,7 +174,7 @@ static void look_at_status(void)
 					   .weakest = "x",
 					   .waiting = "x",
 					   .group = "x",
-					   .trouble_word = "x",
+					   .trouble_cause = "x",
 					   .trouble_device = "x",
 					   .trouble = "x"}};
 	struct rf_ctl_node node[2] = {
@@ -204,13 +204,13 @@ static void look_at_status(void)
 				   .fence = &fence};
 
 	add_core_values(&s);
-	look_and_free("", json_status(&s));
+	check_and_free("", json_status(&s));
 	s.daemon = (struct rf_ctl_daemon){
 		.paused_unix_ns = 1, .watchdog_text = "x", .watchdog_last = "x"};
-	look_and_free("", json_status(&s));
+	check_and_free("", json_status(&s));
 }
 
-static void look_at_events(void)
+static void check_events(void)
 {
 	struct rf_ctl_event nothing = {0}, all = {.unix_ns = 1,
 						  .deadline_ns = 1,
@@ -222,13 +222,13 @@ static void look_at_events(void)
 	struct json_object *o = out_doc();
 
 	json_event(o, &nothing);
-	look_and_free("event", o);
+	check_and_free("event", o);
 	o = out_doc();
 	json_event(o, &all);
-	look_and_free("event", o);
+	check_and_free("event", o);
 }
 
-static void judge_keys(void)
+static void check_key_table(void)
 {
 	for (size_t i = 0; i < COUNT(keys); i++) {
 		const struct key *k = &keys[i];
@@ -246,7 +246,7 @@ static void judge_keys(void)
 	}
 }
 
-static void look_at_word(const char *of, const char *word)
+static void check_word(const char *of, const char *word)
 {
 	if (!strcmp(word, "unknown"))
 		return;
@@ -258,23 +258,23 @@ static void look_at_word(const char *of, const char *word)
 	found(of, word, "is a value that has no WORD row in status_keys.def");
 }
 
-static void judge_words(void)
+static void check_value_table(void)
 {
 	static const uint32_t states[] = {0, 1, RF_SLOT_FREE, RF_SLOT_JOINED};
 	char buf[FLAG_NAMES_BYTES];
 	uint32_t i;
 
-	look_at_word("health", format_health_flags(buf, 0));
+	check_word("health", format_health_flags(buf, 0));
 	for (i = 0; i <= RF_ROLE_LAST; i++)
-		look_at_word("role", rf_role_name(i));
+		check_word("role", rf_role_name(i));
 	for (i = 0; i <= RF_CAUSE_LAST; i++)
-		look_at_word("cause", rf_cause_name(i));
+		check_word("cause", rf_cause_name(i));
 	for (i = 0; i < RF_EXCLUSION_METHODS; i++)
-		look_at_word("excluded_by", rf_exclusion_method_names[i]);
+		check_word("excluded_by", rf_exclusion_method_names[i]);
 	for (i = 0; i < COUNT(states); i++)
-		look_at_word("state", slot_state_name(states[i]));
+		check_word("state", slot_state_name(states[i]));
 	for (i = 0; i <= RF_CTL_WATCHDOG_FIRING; i++)
-		look_at_word("watchdog", watchdog_state_name(i));
+		check_word("watchdog", watchdog_state_name(i));
 	for (i = 0; i < COUNT(words); i++)
 		if (!words[i].seen)
 			found(words[i].of, words[i].word,
@@ -285,7 +285,7 @@ static void judge_words(void)
 #define TEXT_BYTES 1024
 
 /*
- * Return the length of a reference such as "ringfence-tune(8)" at `text`, or 0 if there is
+ * Return the length of a reference such as "ringfence-pools(7)" at `text`, or 0 if there is
  * none.
  */
 static size_t page_reference_length(const char *text)
@@ -339,26 +339,25 @@ static void print_health_flags(void)
 {
 #define HEALTH_FLAG(flag, name, manual) print_item(name, "", manual);
 #include "daemon/lib/status/fault_table.def"
-	for (size_t i = 0; i < COUNT(faults); i++)
-		if (faults[i].health_flag)
-			print_item(faults[i].cause, "", "See [FAULTS](#faults).");
+	fputs("\nThese [faults](ringfence-troubleshooting.7.md#faults) are health flags too:",
+	      stdout);
+	for (size_t i = 0, count = 0; i < COUNT(faults); i++)
+		if (faults[i].health_flag) {
+			printf("%s%s`%s`", count ? "," : "", count % 5 ? " " : "\n",
+			       faults[i].cause);
+			count++;
+		}
+	puts(".");
 }
 
 static void print_faults(void)
 {
 	char text[TEXT_BYTES];
 
-	puts("\n## FAULTS\n\n"
-	     "This is the complete list of the faults of a volume, with the most serious "
-	     "first. The\n"
-	     "same names appear in the JSON key `trouble_cause`, in the log events `degraded` "
-	     "and\n"
-	     "`recovered`, in the `degraded` hook, and in the label `cause` of the metric\n"
-	     "`ringfence_trouble`. Later releases can add faults.");
-	for (size_t i = 0; i < COUNT(faults); i++) {
-		snprintf(text, sizeof(text), "%s Alert: `%s`.", faults[i].manual,
-			 faults[i].alert);
-		print_item(faults[i].cause, "", text);
+	for (const struct fault *f = faults; f < faults + COUNT(faults); f++) {
+		snprintf(text, sizeof(text), "%s Alert: `%s`.", f->manual, f->alert);
+		print_item(f->cause, "",
+			   strcmp(f->alert, "RingfenceTrouble") ? text : f->manual);
 	}
 }
 
@@ -398,9 +397,8 @@ static void print_key(const struct key *k)
 {
 	char text[TEXT_BYTES];
 
-	snprintf(text, sizeof(text), "%s%s%s%s%s", k->meaning, k->null[0] ? " Null if " : "",
-		 k->null, k->null[0] ? "." : "",
-		 k->is_from_core ? " Null if the daemon is older than this key." : "");
+	snprintf(text, sizeof(text), "%s%s%s%s", k->meaning, k->null[0] ? " Null if " : "",
+		 k->null, k->null[0] ? "." : "");
 	print_item(k->key, get_unit_name(k), text);
 }
 
@@ -410,19 +408,10 @@ static void print_status_keys(void)
 
 	puts("\n## KEYS");
 	for (const struct key *k = keys; k < keys + COUNT(keys); k++) {
-		if (k->object == RF_STATUS_EVENT)
-			continue;
 		if (k->object != object)
 			printf("\n### %s\n", object_paths[object = k->object]);
 		print_key(k);
 	}
-}
-
-static void print_event_keys(void)
-{
-	for (const struct key *k = keys; k < keys + COUNT(keys); k++)
-		if (k->object == RF_STATUS_EVENT)
-			print_key(k);
 }
 
 int main(int argc, char **argv)
@@ -432,14 +421,13 @@ int main(int argc, char **argv)
 			printf("%s %s\n", faults[i].cause, faults[i].alert);
 		return 0;
 	}
-	look_at_status();
-	look_at_events();
-	judge_keys();
-	judge_words();
-	if (argc == 2 && !strcmp(argv[1], "--events")) {
-		print_event_keys();
-	} else {
+	check_status();
+	check_events();
+	check_key_table();
+	check_value_table();
+	if (argc == 2 && !strcmp(argv[1], "--fault-list")) {
 		print_faults();
+	} else {
 		print_values();
 		print_status_keys();
 	}

@@ -10,15 +10,24 @@
 
 void help_print_commands(void)
 {
+	unsigned groups = 0;
+
 	puts("Usage: ringfence [GLOBAL OPTION...] COMMAND [OPTION...] [ARGUMENT...]\n\n"
 	     "Manage a cluster of hosts that share block devices.");
-#define GROUP(title) puts("\n" title ":");
-#define COMMAND(id, name, args, min, max, brief, ...) printf("  %-15s %s\n", name, brief);
+#define GROUP(title)                   \
+	if (!groups++ || tool.verbose) \
+		puts("\n" title ":");
+#define COMMAND(id, name, args, min, max, brief, ...) \
+	if (groups == 1 || tool.verbose)              \
+		printf("  %-15s %s\n", name, brief);
 #include "commands.def"
 #undef COMMAND
 #undef GROUP
-	puts("\nRun `ringfence COMMAND --help` or `man ringfence-COMMAND` for details.\n"
-	     "See ringfence-tutorial(7) to get started, and ringfence(8) for the exit codes.");
+	if (!tool.verbose)
+		puts("\nRun `ringfence --help --verbose` to list all commands, such as `lock` "
+		     "and `repair`.");
+	puts("\nRun `ringfence COMMAND --help` or `man ringfence` for details.\n"
+	     "See ringfence-guide(7) to get started.");
 }
 
 /*
@@ -66,6 +75,6 @@ void help_print_command(const struct command *c, const struct opt *global_option
 	if (c->handler->opts)
 		help_print_options("Options", c->handler->opts);
 	help_print_options("Global options", global_options);
-	printf("\nExample:\n  # %s.\n  %s\n\nSee ringfence-%s(8).\n", c->example_purpose,
+	printf("\nExample:\n  # %s.\n  %s\n\nSee \"%s\" in ringfence(8).\n", c->example_purpose,
 	       c->example_command, c->name);
 }

@@ -61,10 +61,10 @@ static int run_command_line(int argc, char **argv)
 	}
 	c = find_subcommand(argv[0]);
 	if (!c)
-		return fail(
-			RF_EXIT_USAGE,
-			"Unknown command '%s'. Run `ringfence --help` to list the commands.",
-			argv[0]);
+		return fail(RF_EXIT_USAGE,
+			    "Unknown command '%s'. Run `ringfence --help --verbose` to list "
+			    "the commands.",
+			    argv[0]);
 	tool.command = c->name;
 	rc = opt_parse(c, &argc, &argv);
 	if (rc < 0)

@@ -178,7 +178,7 @@ void rf_area_describe_blank(char *text, size_t bytes, const char *path, bool is_
 	else
 		snprintf(text, bytes,
 			 "%s: The disk is blank or was overwritten, so the quorum area is "
-			 "lost. See RECOVER AN OVERWRITTEN AREA in ringfence-tasks(7)",
+			 "lost. See RECOVER AN OVERWRITTEN AREA in ringfence-guide(7)",
 			 path);
 }
 

@@ -30,7 +30,7 @@
  *   are readable again.
  * - Any host that has mounted a volume without a fence (driver none) can write to it. For such
  *   a volume the oracles check leases instead of writes. The exception is the profile `direct`,
- *   whose programs meet the conditions of ringfence-run(8).
+ *   whose programs meet the conditions of `fence = expiry` in ringfence(7).
  * - Forged and replayed datagrams may arrive at any time and must have no effect.
  * - Formatting an area while its daemons run discards its contents. An incarnation of the old
  *   area may continue until its lease expires. It may also corrupt records of the new area

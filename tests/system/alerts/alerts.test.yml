@@ -232,7 +232,7 @@ tests:
             exp_annotations:
               writable: It is not known whether the volumes can be written.
               summary: 'a: volume vol0 has a fault: stopped'
-              description: 'Run `ringfence status` on a to see the details and the remedy. FAULTS in ringfence-status(8) lists all causes.'
+              description: 'Run `ringfence status` on a to see the details and the remedy. FAULTS in ringfence-troubleshooting(7) lists all causes.'
       - {eval_time: 7m, alertname: RingfenceTrouble}
 
   - name: multicast dies, and comes back

@@ -3,8 +3,8 @@
 
 .PHONY: check-manual
 
-# The two clusters mostly wait.
+# The three clusters mostly wait.
 check-manual: deb
 	@rm -rf $(B)/manual
-	$(rf_with_make) RF_SIDE_BY_SIDE=3 tests/lib/run manual $(addprefix tests/system/manual/,examples.sh tasks.sh)
+	$(rf_with_make) RF_SIDE_BY_SIDE=3 tests/lib/run manual $(addprefix tests/system/manual/,examples.sh guide.sh nbd.sh)
 	@tests/system/manual/count || [ $$? = 77 ]

@@ -1,19 +1,19 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
-# Runs the examples of the README and the reference pages exactly as they are written.
+# Runs the examples of the reference pages exactly as they are written.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/fixture.sh"
 
 plugin=nbdkit-ringfence-plugin.1
 
 cluster_begin haproxy curl gcc
-for name in mapper/{q1,q2,q3,new} disk/by-id/scsi-{Q,D}; do
+for name in disk/by-id/scsi-{Q,D}; do
 	disk 8 $name
 done
 cluster_install
 does san-a "dpkg -i build/deb/{ringfence-agents,libringfence0,libringfence-dev}_*.deb"
-example ringfence-format.8 plan
+example ringfence.8 plan
 cluster_start
 
 # ---- those that need nothing but the cluster ----
@@ -29,7 +29,7 @@ done 4<"$LAB/examples/unnamed"
 example ringfenced.8 journal
 expect_output "active volume=vol0"
 does san-a "mkdir -p /var/lib/prometheus/node-exporter"
-example ringfence-metrics.8 textfile
+example ringfence.8 textfile
 does san-a "grep ^ringfence_epoch /var/lib/prometheus/node-exporter/ringfence.prom"
 example ringfence-exporter.8 start
 expect_output "^ringfence_epoch"
@@ -41,13 +41,13 @@ expect_exit 0 "$LAB_ROOT/tests/system/alerts/promtool" check config "$LAB/promet
 saved ringfence-exporter.8 haproxy san-a haproxy.cfg
 does san-a "printf 'frontend f\nbind :7000\ndefault_backend leader_of_vol0\n' >>haproxy.cfg; haproxy -c -f haproxy.cfg"
 cp "$LAB_ROOT/tests/lib/terminal" "$LAB"
-does san-a "TERM=xterm /mnt/lab/terminal 'see san-c' 'key q' -- $(text ringfence-watch.8 watch)"
+does san-a "TERM=xterm /mnt/lab/terminal 'see san-c' 'key q' -- $(text ringfence.8 watch)"
 expect_output "^0"
 
 # ---- programs, hooks, and a leadership that moves ----
 
 does san-a "echo 'ringfence work list vol0 >listed' >/usr/bin/move-segment; chmod +x /usr/bin/move-segment"
-saved ringfence-work.8 work san-a work.sh
+saved ringfence.8 work san-a work.sh
 does san-a "ringfence run vol0 -- sh -e work.sh; grep move:17 listed; ! ringfence work list vol0 | grep move:17"
 
 saved libringfence.3 program san-a body.c
@@ -59,54 +59,32 @@ saved ringfence-hooks.7 hook san-a events
 # shellcheck disable=SC2016
 does san-a '{ echo "#!/bin/sh"; cat events; echo "echo \$1 >>/run/events; false"; } >hook
 	install hook /etc/ringfence/hooks.d/10-fails'
-begun ringfence-events.8 events san-a
+begun ringfence.8 events san-a
 does san-a "[ ! -e released ]"
-example ringfence-handover.8 handover
+example ringfence.8 handover
 expect "san-b leads" leads san-b
 lead san-a
-example ringfence-pause.8 empty
+does san-a "ringfence pause; ringfence resign vol0"
 expect_exit 1 leads san-a
 must 10 "the program has let go" on san-a "[ -e released ]"
 must 10 "events" on san-a "grep '\"event\":\"role\"' example.out"
-example ringfence-troubleshooting.7 hook
-expect_output "10-fails|hook-failed"
 does san-a "grep -x demote /run/events; ! grep -vx -e promote -e demote /run/events"
 does san-a "systemctl stop example; rm /etc/ringfence/hooks.d/10-fails; ringfence resume"
 example ringfence-hooks.7 rights
 does san-a "systemctl show -P CapabilityBoundingSet ringfenced | grep cap_sys_boot"
 
-# ---- a task that waits for half a minute: here, so that tasks.sh is not much longer than this ----
-
-does san-a "ringfence format --cluster prod --nodes 3 --volume three --profile fast --reserve whole /dev/mapper/q[123]"
-does each "printf '%s\n' '[volume three]' 'area = /dev/mapper/q1, /dev/mapper/q2, /dev/mapper/q3' 'fence = expiry' \
-	>>/etc/ringfence/ringfence.conf; systemctl restart ringfenced"
-lead san-a three
-truncate -s 0 "$LAB_DISKS/q3"
-losetup -c "${DEVICE[mapper/q3]}"
-does each "rm /dev/mapper/q3"
-attempt ringfence-tune.8 tune >"$LAB/tune" 2>&1 &
-tune=$!
-example ringfence-tasks.7 replace
-wait $tune || lab_fail "tune: $(cat "$LAB/tune")"
-must 20 "three good disks" on each "ringfence --json status | jq -en 'input.areas[1].disks_good == 3'"
-lead san-b three
-
 # ---- stop orders ----
 
-example ringfence-fence.8 stop
+example ringfence.8 stop
 does san-c "systemctl restart ringfenced"
 does san-a "fence_ringfence -o status -n 3" # on, with or without the next
-example ringfence-unfence.8 take-back
-lead san-c
-example ringfence-troubleshooting.7 stop
-expect_exit 1 leads san-c
 on_machine 3 machine_power_off
 NODES=(san-a san-b)
-example ringfence-confirm-fenced.8 confirm
+example ringfence.8 confirm
 example fence_ringfence.8 status
 expect_output "^0$"
 does san-a "systemctl stop ringfenced"
-example ringfence-fence.8 by-device
+does san-a "ringfence fence 2 --wait /dev/mapper/san"
 does san-a "set +e; $(text fence_ringfence.8 status)"
 expect_output "^2$"
 
@@ -114,12 +92,6 @@ expect_output "^2$"
 
 does each "systemctl stop ringfenced"
 does storage "systemctl disable --now ringfence-target"
-does san-a "epoch=100; $(text $plugin above)"
-on_machine 3 machine_power_on "$LAB_TAG-n3"
-name_disks san-c
-must 30 "san-c joins" on san-c "(ringfence --json status || :) | jq -en 'input.areas[0].joined'"
-does san-c "systemctl stop ringfenced"
-example ringfence-wipe.8 wipe
 
 # ---- the storage host of the plugin's page ----
 
@@ -130,7 +102,7 @@ served() {
 does storage "useradd --system nbd || id nbd"
 example $plugin user storage
 does san-a "ringfence format --cluster prod --nodes 1 --volume db --profile fast --reserve whole /dev/disk/by-id/scsi-Q
-	sed -i '/volume three/,\$d; s/vol0/db/; s,^device = .*,area = /dev/disk/by-id/scsi-Q,' /etc/ringfence/ringfence.conf"
+	sed -i 's/vol0/db/; s,^device = .*,area = /dev/disk/by-id/scsi-Q,' /etc/ringfence/ringfence.conf"
 saved $plugin defaults storage /etc/default/ringfence-target
 example $plugin unit storage
 does san-a "systemctl start ringfenced"

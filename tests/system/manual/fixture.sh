@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# This fixture runs the examples of the manual. The examples of the README install and configure
+# This fixture runs the examples of the manual. The examples of the ringfence-nbd.7 install and configure
 # the cluster. The lab provides containers, a bridge and loop devices under the names that the
 # pages use. Source this file after lab.sh.
 
@@ -156,7 +156,7 @@ install_on() {
 	if [ "$1" = storage ]; then
 		on storage "dpkg -i build/deb/nbdkit-plugin-ringfence_*.deb"
 	else
-		attempt README install "$1"
+		attempt ringfence-nbd.7 install "$1"
 	fi >"$LAB/install-$1" 2>&1 </dev/null
 }
 
@@ -178,16 +178,16 @@ cluster_install() {
 
 cluster_start() {
 	local host
-	example README format
+	example ringfence-nbd.7 format
 	for host in san-b san-c storage; do
 		copy san-a $host /etc/ringfence/key
 	done
-	example README storage storage
+	example ringfence-nbd.7 storage storage
 	for host in "${NODES[@]}"; do
-		saved README configuration "$host" /etc/ringfence/ringfence.conf
+		saved ringfence-nbd.7 configuration "$host" /etc/ringfence/ringfence.conf
 		does "$host" "sed -i 's/^node-id = 1/node-id = ${NUMBER[$host]}/' /etc/ringfence/ringfence.conf
 			printf '#!/bin/sh\necho my-service runs\n' >my-service; chmod +x my-service"
-		begun README start "$host"
+		begun ringfence-nbd.7 start "$host"
 	done
 	for host in "${NODES[@]}"; do
 		wait_until 40 on "$host" "grep -q '^VOLUME  *ROLE' example.out" ||

@@ -3,7 +3,7 @@
 
 The line before each fenced block has the form `<!-- example: MARK -->`. MARK states how it is tested:
 
-    run               The example runs on the leader of the cluster that the README sets up.
+    run               The example runs on the leader of the cluster that ringfence-nbd(7) sets up.
     run NAME          A script in tests/system/manual prepares the example, runs it and checks the result.
     config            The lines are checked with `ringfenced --check-config`.
     test PATH NAME    The test PATH extracts the example with tests/system/manual/example.
@@ -47,7 +47,7 @@ def read(path: str) -> str:
 
 @cache
 def all_pages() -> list[str]:
-    return ["README.md"] + sorted(f"man/{page.name}" for page in ROOT.glob("man/*.[1-8].md"))
+    return ["README.md"] + sorted(str(page.relative_to(ROOT)) for page in ROOT.glob("man/**/*.[1-8].md"))
 
 
 def strip_markup(markdown: str) -> str:
@@ -69,6 +69,12 @@ def without_blocks(text: str) -> str:
 
 def split_sections(text: str) -> dict[str, str]:
     return dict(re.findall(r"^## (.*)\n((?:(?!## ).*\n)*)", text, re.M))
+
+
+def subsections(text: str) -> dict[str, str]:
+    """Map each name in a third-level heading, such as "init, join", to the text below the heading."""
+    return {name: body for names, body in re.findall(r"^### (.*)\n((?:(?!###? ).*\n)*)", text, re.M)
+            for name in names.split(", ")}
 
 
 def sections(page: str) -> dict[str, str]:

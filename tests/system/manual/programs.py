@@ -18,7 +18,7 @@ def run(program: str, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 @cache
 def commands() -> list[str]:
-    return re.findall(r"^  ([a-z][a-z-]*) ", run("ringfence", "--help").stdout, re.M)
+    return re.findall(r"^  ([a-z][a-z-]*) ", run("ringfence", "--help", "--verbose").stdout, re.M)
 
 
 @cache

@@ -16,19 +16,21 @@ NUMBERS = (
     ("README.md", "or {} quorum disks", "RF_DISKS_MAX"),
     ("README.md", "{} devices", "RF_DEVICES_MAX"),
     ("man/ringfence.7.md", "UDP {}", "RF_WIRE_PORT_DEFAULT"),
-    ("man/ringfence-format.8.md", "at most {}", "RF_NODES_MAX"),
-    ("man/ringfence-format.8.md", "At most {}", "RF_VOLUMES_MAX"),
-    ("man/ringfence-format.8.md", "{} to", "RF_HISTORY_MIN"),
-    ("man/ringfence-format.8.md", "to {}", "RF_HISTORY_MAX"),
-    ("man/ringfence-format.8.md", "to {}", "RF_BLOB_USER_MAX"),
-    ("man/ringfence-state.8.md", "up to {}", "RF_BLOB_USER_MAX"),
-    ("man/ringfence-work.8.md", "{} work items", "RF_WORK_MAX"),
+    ("man/ringfence.8.md", "at most {}", "RF_NODES_MAX"),
+    ("man/ringfence.8.md", "at most {}", "RF_VOLUMES_MAX"),
+    ("man/ringfence.8.md", "{} to", "RF_HISTORY_MIN"),
+    ("man/ringfence.8.md", "to {}", "RF_HISTORY_MAX"),
+    ("man/ringfence.8.md", "to {}", "RF_BLOB_USER_MAX"),
+    ("man/ringfence.8.md", "up to {}", "RF_BLOB_USER_MAX"),
+    ("man/ringfence.8.md", "{} work items", "RF_WORK_MAX"),
 )
 INSTEAD = {
     r"(?:[Tt]he|[Aa]|every) target(?! unit| lacks abort)": "NBD server, array, storage, or target unit",
     r"shut(?:s|ting)? (?:it )?out": "exclude",
     r"enforcement point": "fence",
     r"hand-overs?": "handover",
+    r"grace times?": "grace period",
+    r"[Ff]ile systems?": "filesystem",
 }
 
 
@@ -62,15 +64,20 @@ def commands() -> Facts:
 
 
 def references() -> Facts:
-    for page in pages.all_pages():
-        found = re.findall(r"(?:\b([A-Z][A-Z ]{5,}) in )?([\w-]*ringfence[\w.-]*)\((\d)\)", running_text(page))
+    """Check the references to pages and their sections, both in the manual and in the product's messages."""
+    known = {Path(page).name.removesuffix(".md"): page for page in pages.all_pages()[1:]}
+    links = {f"ringfence-{command}.8": "man/ringfence.8.md" for command in programs.commands()}
+    product = sources("daemon/**/*.[cd]*", "fence/**/*.c", "tools/**/*.c", "tools/integration/*/*.*")
+    texts = {page: running_text(page) for page in pages.all_pages()} | {"a message": re.sub(r'"\s+"', "", product)}
+    for place, text in texts.items():
+        found = re.findall(r"(?:\b([A-Z][A-Z ]{5,}) in )?([\w-]*ringfence[\w.-]*)\((\d)\)", text)
         for heading, name, number in sorted(set(found)):
-            other = f"man/{name}.{number}.md"
-            yield (other in pages.all_pages() and heading in pages.plain(other).upper(),
-                   f"{page}: the page or section does not exist: {name}({number}) {heading}")
-    index = pages.read("README.md") + pages.read("man/ringfence.8.md")
+            other = (known | links).get(f"{name}.{number}", "")
+            yield (bool(other) and heading in " ".join(re.findall(r"^#.*", pages.plain(other), re.M)).upper(),
+                   f"{place}: the page or section does not exist: {name}({number}) {heading}")
+    index = pages.read("README.md") + pages.read("man/dev/ringfence-hacking.7.md")
     for page in pages.all_pages()[1:]:
-        yield f"{Path(page).name})" in index, f"neither README.md nor ringfence(8) links to {page}"
+        yield f"{Path(page).name})" in index, f"neither README.md nor ringfence-hacking(7) links to {page}"
 
 
 def anchors(page: str) -> set[str]:

@@ -25,7 +25,8 @@ def written() -> dict[str, str]:
         section = re.match(r"\[\w+", title)
         if section:
             for tag, entry in entries(text):
-                found[f"{section[0]}] {tag.split()[0]}"] = entry
+                for key in tag.partition(" =")[0].split(", "):
+                    found[f"{section[0]}] {key}"] = entry
     return found
 
 

@@ -152,7 +152,7 @@ static int open_current_area(struct rf_redirect *r, bool write)
 			    "%s: The quorum area is a pool, which cannot be changed. Nothing "
 			    "was written. To add a host, run `ringfence join` on it. To "
 			    "replace a failed quorum disk, use `ringfence repair --replace`. "
-			    "For other changes, see POOLS in ringfence-change(8).",
+			    "For other changes, see OPERATE in ringfence-pools(7).",
 			    device_args.path[0]);
 	if ((write || change_requested) &&
 	    !rf_store_is_majority(&disk_set->store, disk_set->present))

@@ -119,7 +119,7 @@ static int refuse_device_with_keys(const char *device)
 		RF_EXIT_UNSAFE,
 		"%s: The LUN has persistent reservation keys, so another cluster may be using "
 		"it. Nothing was written. List the keys with `sg_persist --in --read-keys %s`. "
-		"If they are obsolete, remove them as ringfence-init(8) describes.",
+		"If they are obsolete, remove them as ringfence-reservation(7) describes.",
 		device, device);
 }
 

@@ -60,7 +60,7 @@ static bool check_area_found(const struct disk *d)
 		DOCTOR_FAIL, "area", d->path,
 		"Check the device path in the configuration. For a new cluster, create the "
 		"area with `ringfence format`. If the device had an area, see RECOVER AN "
-		"OVERWRITTEN AREA in ringfence-tasks(7).",
+		"OVERWRITTEN AREA in ringfence-guide(7).",
 		"No ringfence quorum area was found at the start or the end of the device.");
 	return false;
 }
@@ -300,7 +300,8 @@ static int measure_read_latency(const struct disk *disk, uint32_t *best_us, uint
 	return rc;
 }
 
-/* Compares the lease with the time that the array may need to move a LUN between controllers.
+/*
+ * Compares the lease with the time that the array may need to move a LUN between controllers.
  */
 static void check_controller_failover(const struct disk *disk, struct rf_transport *t)
 {
@@ -357,8 +358,10 @@ static void check_disk_latency(const struct doctor *d, unsigned area, const stru
 	const struct rf_timing *t = &disk->super.timing;
 	char text[TIMING_TEXT_BYTES];
 	uint32_t best, worst;
-	/* A lease that is designed for a path failover may be only twice as long as the slowest
-	 * I/O. */
+	/*
+	 * A lease that is designed for a path failover may be only twice as long as the slowest
+	 * I/O.
+	 */
 	bool expects_stalls = check_path_failover(disk, rf_config_find_pool(&d->config, area)) >
 			      t->lease_ms / 3;
 	int rc = measure_read_latency(disk, &best, &worst);
@@ -569,8 +572,10 @@ static void check_data_device(const struct rf_config *c, const struct rf_config_
 		doctor_report(DOCTOR_PASS, "volume", v->name, NULL,
 			      "The %s uses %s with fence = %s.", rf_config_section(v),
 			      v->device, v->fence);
-	/* A volume with a fixed size at offset 0 is followed by the quorum area and cannot
-	 * grow. */
+	/*
+	 * A volume with a fixed size at offset 0 is followed by the quorum area and cannot
+	 * grow.
+	 */
 	if (!desc->data_bytes || desc->data_offset_bytes)
 		check_gate_size(v, 0, &disk, desc->data_offset_bytes);
 	disk_close(&disk);

@@ -337,7 +337,7 @@ groups:
         annotations:
           writable: *writable
           summary: "{{ $labels.instance }}: volume {{ $labels.volume }} has a fault: {{ $labels.cause }}{{ with $labels.device }} ({{ . }}){{ end }}"
-          description: "Run `ringfence status` on {{ $labels.instance }} to see the details and the remedy. FAULTS in ringfence-status(8) lists all causes."
+          description: "Run `ringfence status` on {{ $labels.instance }} to see the details and the remedy. FAULTS in ringfence-troubleshooting(7) lists all causes."
 
       - alert: RingfenceLoopSlow
         expr: >
