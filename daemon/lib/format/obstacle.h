@@ -25,7 +25,9 @@ struct rf_obstacle_type {
 	uint32_t health;
 };
 
-extern const struct rf_obstacle_type rf_obstacles[RF_OBSTACLE_COUNT];
+/* The hidden visibility lets the core read the table without a global offset table. */
+extern const struct rf_obstacle_type rf_obstacles[RF_OBSTACLE_COUNT]
+	__attribute__((visibility("hidden")));
 
 /* Return the obstacle that these RF_HEALTH_* flags show. */
 enum rf_obstacle rf_obstacle_from_health(uint32_t health);
