@@ -94,6 +94,6 @@ told '^good'
 shape() {
 	sed 's/\\-/-/g' "$1" | grep -E '^(san-[abc]# | *[A-Z]+( +[A-Z-]+){4})' | sed 's/^san-.//' | tr -s ' '
 }
-missing=$(grep -vxFf <(shape "$LAB_ROOT/man/ringfence-troubleshooting.7.md") <(shape "$transcript"))
-[ -z "$missing" ] || lab_fail "not so in ringfence-troubleshooting(7): $missing"
+missing=$(grep -vxFf <(shape "$transcript") <(shape "$LAB_ROOT/man/ringfence-troubleshooting.7.md"))
+[ -z "$missing" ] || lab_fail "ringfence-troubleshooting(7) has lines that were not printed: $missing"
 exit 0

@@ -29,8 +29,9 @@ def documented_programs() -> Iterator[tuple[str, dict[str, str], str]]:
     yield "ringfence", programs.options("ringfence"), pages.sections(REFERENCE)["GLOBAL OPTIONS"]
     for program in "ringfenced", "ringfence-exporter":
         yield program, programs.options(program), pages.sections(f"man/{program}.8.md")["OPTIONS"]
+    sections = pages.subsections(pages.plain(REFERENCE))
     for command in programs.commands():
-        yield command, programs.options("ringfence", command), pages.subsections(pages.plain(REFERENCE)).get(command, "")
+        yield command, programs.options("ringfence", command), sections.get(command, "")
 
 
 def options() -> Facts:
@@ -116,8 +117,9 @@ def alerts() -> Facts:
 def variables() -> Facts:
     yield from same("man/ringfence-hooks.7.md", re.findall(r'\bset_env_\w+\("(\w+)"', sources("daemon/hooks/*.c")),
                     re.findall(r"RINGFENCE_(\w+)", tags(pages.sections("man/ringfence-hooks.7.md")["ENVIRONMENT"])))
+    environment = pages.sections("man/ringfence-hooks.7.md")["ENVIRONMENT"]
     for variable in re.findall(r'"(RINGFENCE_\w+)"', sources("tools/cli/leader/*.c")):
-        yield names(pages.sections("man/ringfence-hooks.7.md")["ENVIRONMENT"], variable), f"the hooks page lacks {variable}"
+        yield names(environment, variable), f"ringfence-hooks(7) lacks {variable}"
 
 
 def library() -> Facts:

@@ -59,8 +59,8 @@ def add_lun() -> None:
     """Add a second LUN to the pool and the VG while both hosts write."""
     with expect_no_disruption(A, B):
         for host in A, B:
-        host.run("sed -i '/^device/ s|$|, /dev/mapper/data2|' /etc/ringfence/ringfence.conf")
-    run_example("add-lun")
+            host.run("sed -i '/^device/ s|$|, /dev/mapper/data2|' /etc/ringfence/ringfence.conf")
+        run_example("add-lun")
     A.run("sg_persist -k /dev/mapper/data2 | grep '4 registered'")
     show(B, "lvcreate -y -L 32M -n files vg /dev/mapper/data2 && mkfs.ext4 -q /dev/vg/files")
 
