@@ -87,6 +87,12 @@ if command -v lvm >/dev/null; then
 	expect_exit 0 on a lvm vgextend --driverloaded n guests "$LAB_DEV"
 	doctor_reports "FAIL +lvm +guests.*$LAB_DEV, which is not in that pool"
 fi
+mkdir "$LAB/newer"
+printf '#!/bin/sh\necho LD_LIBRARY_PATH=/usr/lib/ringfence/lvm\n' >"$LAB/newer/systemctl"
+printf '#!/bin/sh\necho "undefined symbol: sanlock_new" >&2; exit 127\n' >"$LAB/newer/lvmlockd"
+chmod +x "$LAB"/newer/*
+expect_exit 1 on a sh -c "PATH=$LAB/newer:\$PATH ringfence doctor"
+expect_output "FAIL +lvm +lvmlockd.*sanlock_new"
 
 # ---- remove ----
 for host in a b d; do

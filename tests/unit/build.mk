@@ -125,3 +125,6 @@ $(call rf_unit_test,cli,test_lock_record.c)
 $(call rf_unit_test,library,test_library.c)
 
 $(call rf_unit_test,lvm,test_lvm.c)
+$(call rf_unit_test,lvm,test_lvmlockd_calls.c)
+$(B)/tests/lvmlockd-calls: $(B)/obj/tools/lvm/sanlock_abi.o
+$(B)/tests/lvmlockd-calls: private LDLIBS += -Wl,--wrap=lvm_device_find,--wrap=lvm_device_is_in_pool,--wrap=lvm_pv_check

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/sysfs.h"
+#include "pending.h"
 #include "report.h"
 
 #define LOCKSPACE_PREFIX "lvm_"
@@ -93,6 +94,7 @@ int lvm_binding_find(const char *path, struct lvm_binding *binding)
 		memcpy(binding->pool, pools[i].name, sizeof(binding->pool));
 		memcpy(binding->pool_uuid, pools[i].uuid, sizeof(binding->pool_uuid));
 		binding->vg = device.vg;
+		lvm_device_is_lock_lv(&device, binding->vg_name);
 		rc = check_pool(path, &pools[i]);
 	} else {
 		rc = report_error(-EXDEV,
@@ -105,8 +107,9 @@ int lvm_binding_find(const char *path, struct lvm_binding *binding)
 	return rc;
 }
 
-static int request_mode(struct lvm_lockspace *ls, const char *resource,
-			enum ringfence_mode mode, unsigned flags)
+static int request_lock(struct lvm_lockspace *ls, const char *resource,
+			enum ringfence_mode mode, unsigned flags,
+			struct ringfence_holder *holder)
 {
 	struct lock_name name = format_lock_name(ls, resource);
 	int rc, timeout_ms = flags & RINGFENCE_LOCK_WAIT ? START_TIMEOUT_MS : NO_TIMEOUT;
@@ -122,7 +125,15 @@ static int request_mode(struct lvm_lockspace *ls, const char *resource,
 		return 0;
 	syslog(rc == -EAGAIN ? LOG_NOTICE : LOG_ERR, "ringfence: VG %s: %s", ls->vg_name,
 	       failure.text);
+	if (holder)
+		*holder = failure.holder;
 	return rc == -EAGAIN ? rc : -EIO;
+}
+
+static int request_mode(struct lvm_lockspace *ls, const char *resource,
+			enum ringfence_mode mode, unsigned flags)
+{
+	return request_lock(ls, resource, mode, flags, NULL);
 }
 
 static const char *get_resource(const struct ringfence_holder *lock)
@@ -232,7 +243,7 @@ int lvm_lockspace_adopt(struct lvm_lockspace *ls, const char *resource,
 }
 
 int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
-			   enum ringfence_mode mode)
+			   enum ringfence_mode mode, struct ringfence_holder *holder)
 {
 	struct lvm_inherited_lock *lock;
 	int rc;
@@ -247,7 +258,7 @@ int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
 		sweep_inherited(ls);
 		rc = 0;
 	} else {
-		rc = request_mode(ls, resource, mode, 0);
+		rc = request_lock(ls, resource, mode, 0, holder);
 		if (lock && !rc) {
 			lock->is_requested = true;
 			lock->mode = MIN(lock->mode, mode);
@@ -346,9 +357,17 @@ void lvm_lockspace_stop(struct lvm_lockspace *ls)
 	/* During vgremove, release_rename() in lvm2 2.03.31 passes invalid names for these. */
 	request_mode(ls, "VGLK", RINGFENCE_UNLOCKED, 0);
 	request_mode(ls, "GLLK", RINGFENCE_UNLOCKED, 0);
-	/* The remaining locks protect active LVs, and become orphans again. */
+	/*
+	 * lvmlockd refuses a stop only for the locks that it knows. The remaining locks protect
+	 * active LVs, so they become orphans again, and the monitor undoes the stop.
+	 */
 	if (!ls->inherited_count)
 		request_mode(ls, MEMBERSHIP, RINGFENCE_UNLOCKED, 0);
+	else if (lvm_pending_add(ls->binding.pool, ls->binding.vg_name))
+		syslog(LOG_WARNING,
+		       "ringfence: VG %s: The VG was stopped with active LVs, so it will be "
+		       "started again. Run `vgchange -an %s` before you stop it.",
+		       ls->binding.vg_name, ls->binding.vg_name);
 	pthread_mutex_lock(&started_mutex);
 	while (*link != ls)
 		link = &(*link)->next;

@@ -20,6 +20,7 @@ struct lvm_binding {
 	char pool[64];
 	uint8_t pool_uuid[16];
 	struct lvm_id vg;
+	char vg_name[LVM_NAME_BYTES]; /* The name of a lockspace can have only a part of it. */
 };
 
 /*
@@ -66,9 +67,12 @@ bool lvm_lockspace_is_sole_member(struct lvm_lockspace *ls);
 
 /* Checks that an LV can be activated safely. The check passes for any other resource. */
 int lvm_lockspace_check_lv(struct lvm_lockspace *ls, const char *resource);
-/* Acquires, converts or releases a lock. Returns -EAGAIN if another host holds it. */
+/*
+ * Acquires, converts or releases a lock. Returns -EAGAIN if another host holds it, and then
+ * fills in `holder` unless that is NULL.
+ */
 int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
-			   enum ringfence_mode mode);
+			   enum ringfence_mode mode, struct ringfence_holder *holder);
 /* Passes an inherited lock to lvmlockd. Returns -ENOENT, or -EUCLEAN if its mode differs. */
 int lvm_lockspace_adopt(struct lvm_lockspace *ls, const char *resource,
 			enum ringfence_mode mode);

@@ -8,26 +8,22 @@
  * lost its state in a crash, or an LVM command activated the lvmlock LV without a lease.
  */
 #include <err.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
-#include <ringfence/error.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 #include <sysexits.h>
 #include <syslog.h>
 #include <unistd.h>
 
+#include "pending.h"
 #include "vg_control.h"
 
-/* An empty file named POOL@VG in this directory marks a VG that is waiting to be started. */
-#define PENDING_DIRECTORY "/run/ringfence-lvm"
 #define RETRY_MAX_S 300u
-#define LEASE_WAIT_S 120
+/* After a power loss, a host whose multipath devices queue I/O needs about 160 s to join. */
+#define LEASE_WAIT_S 300
 #define STOP_ATTEMPTS 5
 
 struct watch {
@@ -44,7 +40,25 @@ struct watch {
 
 typedef bool vg_action(const char *pool, const struct lvm_vg *vg);
 
-/* Calls `action` for each VG whose lvmlock LV is active. Returns false if any call fails. */
+/* Returns true if a VG has an active lvmlock LV, or an LV in the pool before `device`. */
+static bool has_other_representative(const struct lvm_device *devices, int count,
+				     const struct lvm_device *device,
+				     const struct ringfence_pool_info *pool)
+{
+	char name[LVM_NAME_BYTES];
+
+	for (const struct lvm_device *d = devices; d < devices + count; d++)
+		if (lvm_ids_are_equal(&d->vg, &device->vg) &&
+		    (lvm_device_is_lock_lv(d, name) ||
+		     (d < device && lvm_device_is_in_pool(d, pool))))
+			return true;
+	return false;
+}
+
+/*
+ * Calls `action` for each VG whose lvmlock LV is active, or that was stopped with active LVs.
+ * Returns false if any call fails.
+ */
 static bool for_each_vg(const struct ringfence_pool_info *pool, vg_action *action)
 {
 	struct lvm_device *devices;
@@ -52,10 +66,14 @@ static bool for_each_vg(const struct ringfence_pool_info *pool, vg_action *actio
 	bool is_done = count >= 0;
 
 	for (int i = 0; i < count; i++) {
-		struct lvm_vg vg = {.lock_lv = devices[i]};
+		struct lvm_vg vg = {.lock_lv.vg = devices[i].vg};
 
-		if (lvm_device_is_lock_lv(&vg.lock_lv, vg.name) &&
-		    lvm_device_is_in_pool(&vg.lock_lv, pool) && !action(pool->name, &vg))
+		if (lvm_device_is_lock_lv(&devices[i], vg.name))
+			vg.lock_lv = devices[i];
+		else if (!lvm_pending_contains(pool->name, vg.name) ||
+			 has_other_representative(devices, count, &devices[i], pool))
+			continue;
+		if (lvm_device_is_in_pool(&devices[i], pool) && !action(pool->name, &vg))
 			is_done = false;
 	}
 	free(devices);
@@ -77,21 +95,6 @@ static int count_inactive_leases(const char *name)
 	return inactive;
 }
 
-static bool mark_pending(const char *pool, const struct lvm_vg *vg)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), PENDING_DIRECTORY "/%s@%s", pool, vg->name);
-	if ((!mkdir(PENDING_DIRECTORY, 0700) || errno == EEXIST) &&
-	    (!mknod(path, S_IFREG | 0600, 0) || errno == EEXIST))
-		return true;
-	syslog(LOG_ERR,
-	       "Failed to create %s: %s. Run `vgchange --lockstart %s` when this host has "
-	       "joined the pool.",
-	       path, rf_error_text(errno), vg->name);
-	return false;
-}
-
 /* Marks a VG that a previous lvmlockd has left started. The monitor restarts with lvmlockd. */
 static bool mark_if_orphaned(const char *pool, const struct lvm_vg *vg)
 {
@@ -106,7 +109,7 @@ static bool mark_if_orphaned(const char *pool, const struct lvm_vg *vg)
 				       NULL);
 	is_orphaned = count < 0 || (count && (holders->flags & RINGFENCE_LOCK_ORPHAN));
 	free(holders);
-	return !is_orphaned || mark_pending(pool, vg);
+	return !is_orphaned || lvm_pending_add(pool, vg->name);
 }
 
 static bool start_pending_vgs(const char *pool)
@@ -115,7 +118,7 @@ static bool start_pending_vgs(const char *pool)
 	bool is_done = true;
 	glob_t marks;
 
-	snprintf(pattern, sizeof(pattern), PENDING_DIRECTORY "/%s@*", pool);
+	snprintf(pattern, sizeof(pattern), LVM_PENDING_DIRECTORY "/%s@*", pool);
 	if (glob(pattern, 0, NULL, &marks))
 		return true;
 	for (size_t i = 0; i < marks.gl_pathc; i++) {
@@ -144,7 +147,7 @@ static bool stop_after_loss(const char *pool, const struct lvm_vg *vg)
 	       "VG %s: This host has no lease in pool %s, so it holds no locks. Deactivating "
 	       "all LVs. Programs that use them will get I/O errors.",
 	       vg->name, pool);
-	mark_pending(pool, vg);
+	lvm_pending_add(pool, vg->name);
 	if (lvm_vg_force_stop(vg, false))
 		return true;
 	syslog(LOG_ERR,

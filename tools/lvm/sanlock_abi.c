@@ -84,6 +84,12 @@ int sanlock_write_lockspace(const struct sl_lockspace *space, int max_hosts, uin
 
 	if (rc)
 		return rc;
+	if (space->flags & SL_LOCKSPACE_NO_TIMEOUT)
+		return report_error(-ENOTSUP,
+				    "%s: The lock arguments notimeout and persist are not "
+				    "supported, because the pool manages the reservations. "
+				    "Omit --setlockargs and --setpersist.",
+				    space->location.path);
 	memcpy(record.name, space->name, SL_NAME_BYTES);
 	memcpy(record.pool, binding.pool_uuid, sizeof(record.pool));
 	return lvm_record_write(&space->location, LVM_RECORD_LOCKSPACE, &record);
@@ -125,6 +131,32 @@ int sanlock_read_lockspace(struct sl_lockspace *space, uint32_t flags, uint32_t 
 	space->flags = le32toh(record.geometry);
 	*io_timeout = 0;
 	return 0;
+}
+
+/* A pool keeps no record for each of LVM's host IDs, so there is no previous generation. */
+int sanlock_read_lockspace_host(struct sl_lockspace *space, uint32_t flags,
+				uint32_t *io_timeout, struct sl_host *host)
+{
+	*host = (struct sl_host){.host_id = space->host_id};
+	return sanlock_read_lockspace(space, flags, io_timeout);
+}
+
+/* lvmlockd calls this for `--lockopt repair` if the lockspace record is corrupt. */
+int sanlock_init_lockspace_host(const struct sl_lockspace *space, const char *host_name,
+				uint64_t generation, uint64_t timestamp, uint32_t flags,
+				uint32_t io_timeout)
+{
+	return report_error(-ENOTSUP,
+			    "%s: LVM cannot repair the lockspace. Recreate the lvmlock LV as "
+			    "described in ringfence-pools(7).",
+			    space->location.path);
+}
+
+/* lvmlockd calls this after it has fenced a host itself. Only an eviction may free locks. */
+int sanlock_set_host(const struct sl_lockspace *space, uint32_t command, uint64_t data,
+		     uint32_t flags, const struct sl_host *host)
+{
+	return -ENOTSUP;
 }
 
 static int assign_slot(const struct sl_location *at, const char *name)
@@ -192,8 +224,10 @@ int sanlock_get_lockspaces(struct sl_lockspace **spaces, int *count, uint32_t fl
 }
 
 /*
- * lvmlockd only tests whether another host is listed, before it removes or renames a VG. It
- * treats an error as an empty list, so a second host is listed unless its absence is proven.
+ * From 2.03.34, lvmlockd requests the local host after each start, and rejects generation 0.
+ * Otherwise it only tests whether another host is listed, before it removes or renames a VG.
+ * Older versions treat an error as an empty list, so a second host is listed unless its absence
+ * is proven.
  */
 int sanlock_get_hosts(const char *name, uint64_t host_id, struct sl_host **hosts, int *count,
 		      uint32_t flags)
@@ -205,10 +239,10 @@ int sanlock_get_hosts(const char *name, uint64_t host_id, struct sl_host **hosts
 	*hosts = calloc(2, sizeof(**hosts));
 	if (!*hosts)
 		return -ENOMEM;
-	*count = lvm_lockspace_is_sole_member(ls) ? 1 : 2;
+	*count = flags & SL_GET_LOCAL_HOST || lvm_lockspace_is_sole_member(ls) ? 1 : 2;
 	for (int i = 0; i < *count; i++)
-		(*hosts)[i] =
-			(struct sl_host){.host_id = ls->host_id + i, .state = SL_HOST_LIVE};
+		(*hosts)[i] = (struct sl_host){
+			.host_id = ls->host_id + i, .generation = 1, .state = SL_HOST_LIVE};
 	return 0;
 }
 
@@ -233,17 +267,13 @@ static int load_resource(const struct sl_resource *resource, struct lvm_record *
 	return rc;
 }
 
-int sanlock_acquire(int fd, int pid, uint32_t flags, int count, struct sl_resource **resources,
-		    const void *options)
+static int acquire_resource(const struct sl_resource *resource, uint32_t flags,
+			    struct ringfence_holder *holder)
 {
-	const struct sl_resource *resource;
 	struct lvm_lockspace *ls;
 	struct lvm_record record;
 	int rc;
 
-	if (count != 1)
-		return -EINVAL;
-	resource = resources[0];
 	ls = lvm_lockspace_find(resource->lockspace);
 	if (!ls)
 		return NOT_STARTED;
@@ -251,13 +281,38 @@ int sanlock_acquire(int fd, int pid, uint32_t flags, int count, struct sl_resour
 		return lvm_lockspace_adopt(ls, resource->name, get_mode(resource));
 	rc = lvm_lockspace_check_lv(ls, resource->name);
 	if (!rc)
-		rc = lvm_lockspace_set_mode(ls, resource->name, get_mode(resource));
+		rc = lvm_lockspace_set_mode(ls, resource->name, get_mode(resource), holder);
 	if (rc)
 		return rc;
 	/* Read the record under the lock, because the previous holder may have removed it. */
 	rc = load_resource(resource, &record);
 	if (rc)
-		lvm_lockspace_set_mode(ls, resource->name, RINGFENCE_UNLOCKED);
+		lvm_lockspace_set_mode(ls, resource->name, RINGFENCE_UNLOCKED, NULL);
+	return rc;
+}
+
+int sanlock_acquire(int fd, int pid, uint32_t flags, int count, struct sl_resource **resources,
+		    const void *options)
+{
+	return count == 1 ? acquire_resource(resources[0], flags, NULL) : -EINVAL;
+}
+
+/*
+ * LVM prints the node ID of the holder as its host ID. The holder must be reported as live,
+ * because lvmlockd could otherwise try to fence it (res_process() in lvmlockd-core.c).
+ */
+int sanlock_acquire2(int fd, int pid, uint32_t flags, struct sl_resource *resource,
+		     const void *options, struct sl_host *owner, char **owner_name)
+{
+	struct ringfence_holder holder = {0};
+	int rc = acquire_resource(resource, flags, &holder);
+
+	if (rc == -EAGAIN && holder.node) {
+		*owner = (struct sl_host){.host_id = holder.node,
+					  .generation = holder.epoch,
+					  .state = SL_HOST_LIVE};
+		*owner_name = strdup(holder.host);
+	}
 	return rc;
 }
 
@@ -265,7 +320,7 @@ int sanlock_convert(int fd, int pid, uint32_t flags, const struct sl_resource *r
 {
 	struct lvm_lockspace *ls = lvm_lockspace_find(resource->lockspace);
 
-	return ls ? lvm_lockspace_set_mode(ls, resource->name, get_mode(resource))
+	return ls ? lvm_lockspace_set_mode(ls, resource->name, get_mode(resource), NULL)
 		  : NOT_STARTED;
 }
 
@@ -282,7 +337,7 @@ int sanlock_release(int fd, int pid, uint32_t flags, int count, struct sl_resour
 	if (!ls)
 		return NOT_STARTED;
 	renamed = is_rename ? assign_slot(&resources[0]->location, resources[1]->name) : 0;
-	released = lvm_lockspace_set_mode(ls, resources[0]->name, RINGFENCE_UNLOCKED);
+	released = lvm_lockspace_set_mode(ls, resources[0]->name, RINGFENCE_UNLOCKED, NULL);
 	return renamed ? renamed : released;
 }
 

@@ -2,7 +2,8 @@
 /*
  * Declares the part of the binary interface of libsanlock_client.so.1 that lvmlockd uses.
  * The layouts and numbers must match the public headers of sanlock 3. The caller is
- * daemons/lvmlockd/lvmlockd-sanlock.c in lvm2 2.03.16 and 2.03.31.
+ * daemons/lvmlockd/lvmlockd-sanlock.c in lvm2 2.03.16 to 2.03.39, whose calls also define the
+ * functions that sanlock 4 has added.
  *
  * Each function returns 0, a negative errno or a value of enum sl_error, unless noted.
  */
@@ -18,6 +19,8 @@
 #define SL_ACQUIRE_ORPHAN_ONLY 0x4u
 #define SL_RELEASE_RENAME 0x2u
 #define SL_HOST_LIVE 3u
+#define SL_GET_LOCAL_HOST 0x1u
+#define SL_LOCKSPACE_NO_TIMEOUT 0x4u
 
 enum sl_error {
 	SL_BAD_MAGIC = -223, /* lvmlockd treats a slot with this error as unused. */
@@ -51,7 +54,8 @@ struct sl_resource {
 
 struct sl_host {
 	uint64_t host_id;
-	uint64_t reserved[2];
+	uint64_t generation;
+	uint64_t timestamp;
 	uint32_t io_timeout;
 	uint32_t state;
 };
@@ -88,6 +92,19 @@ int sanlock_release(int fd, int pid, uint32_t flags, int count, struct sl_resour
 int sanlock_get_lvb(uint32_t flags, const struct sl_resource *resource, char *value, int bytes);
 int sanlock_set_lvb(uint32_t flags, const struct sl_resource *resource, const char *value,
 		    int bytes);
+
+/* An lvmlockd that was built for sanlock 4 or 5 also needs the following functions. */
+
+/* After a conflict, this function identifies the holder. The caller frees `owner_name`. */
+int sanlock_acquire2(int fd, int pid, uint32_t flags, struct sl_resource *resource,
+		     const void *options, struct sl_host *owner, char **owner_name);
+int sanlock_read_lockspace_host(struct sl_lockspace *space, uint32_t flags,
+				uint32_t *io_timeout, struct sl_host *host);
+int sanlock_init_lockspace_host(const struct sl_lockspace *space, const char *host_name,
+				uint64_t generation, uint64_t timestamp, uint32_t flags,
+				uint32_t io_timeout);
+int sanlock_set_host(const struct sl_lockspace *space, uint32_t command, uint64_t data,
+		     uint32_t flags, const struct sl_host *host);
 
 #pragma GCC visibility pop
 

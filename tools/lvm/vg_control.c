@@ -102,5 +102,5 @@ bool lvm_vg_force_stop(const struct lvm_vg *vg, bool can_write)
 	 * LV is removed last, and that succeeds only if the lockspace has been dropped.
 	 */
 	return disconnect_lvs(vg, can_write) &&
-	       RUN("dmsetup", "remove", "--retry", vg->lock_lv.name);
+	       (!*vg->lock_lv.name || RUN("dmsetup", "remove", "--retry", vg->lock_lv.name));
 }

@@ -8,7 +8,7 @@
 
 struct lvm_vg {
 	char name[LVM_NAME_BYTES];
-	struct lvm_device lock_lv;
+	struct lvm_device lock_lv; /* If the LV is not active, only the member `vg` is set. */
 };
 
 bool lvm_vg_start(const char *name);

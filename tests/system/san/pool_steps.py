@@ -138,6 +138,11 @@ def restart() -> None:
             expect_locked(other, host.name)
             host.resume_lvmlockd()
             host.run(f"lvchange --addtag restarted vg/{host.name}")
+    # lvmlockd does not know the active LV, so it allows a stop, which the monitor undoes.
+    A.run("vgchange --lockstop vg")
+    show_log(A, "stopped with active LVs")
+    A.wait_for("lvchange --addtag started vg/a")
+    expect_locked(B, "a")
     # A lock of the previous lvmlockd is released when its LV is deactivated.
     for lv_of_a, lv_of_b in (("b", "a"), ("a", "b")):
         on_both(lambda host: host.run("vgchange -an vg"))

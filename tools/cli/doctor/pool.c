@@ -136,8 +136,32 @@ static void check_volume_groups(const struct rf_config *c, const struct rf_confi
 	json_object_put(doc);
 }
 
+/* Loads lvmlockd as its unit does. A later version may need a function that the library lacks.
+ */
+static void check_lvmlockd_loads(void)
+{
+	static const char script[] = "e=$(systemctl show -P Environment lvmlockd 2>/dev/null); "
+				     "case $e in *ringfence*) ;; *) exit 0 ;; esac; "
+				     "command -v lvmlockd >/dev/null || exit 0; exec env $e "
+				     "LD_BIND_NOW=1 lvmlockd --version";
+	const struct host_command load = {.argv = HOST_ARGV("sh", "-c", script),
+					  .timeout_ms = LVM_TIMEOUT_MS,
+					  .captures_errors = true};
+	struct host_output output;
+
+	if (host_run(hosts_local(), &load, &output))
+		doctor_report(DOCTOR_FAIL, "lvm", "lvmlockd",
+			      "Upgrade ringfence-lvm, or install a version of LVM that "
+			      "ringfence-pools(7) lists.",
+			      "The program does not start with the library of ringfence: %.*s",
+			      (int)strcspn(output.errors, "\n"), output.errors);
+	host_output_free(&output);
+}
+
 void doctor_check_pools(struct doctor *d)
 {
+	bool has_data_luns = false;
+
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		const struct rf_config_volume *v = &d->config.volume[i];
 		const struct disk_set *set = &d->area[v->area].set;
@@ -148,5 +172,8 @@ void doctor_check_pools(struct doctor *d)
 			check_lock_records(set, v->name);
 		if (v->devices)
 			check_volume_groups(&d->config, v);
+		has_data_luns |= v->devices != 0;
 	}
+	if (has_data_luns)
+		check_lvmlockd_loads();
 }
