@@ -139,13 +139,15 @@ static bool check_own_view(struct rf_verdict *v, const struct rf_verdict_input *
 static bool report_no_leader(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
 	const struct rf_verdict_node *blocked = NULL;
+	bool has_candidate = false;
 
 	for_each_node (in, n) {
-		if (n->is_known && !n->condition.obstacle)
-			return set_verdict_reason(v, "no-leader", "the volume has no leader.");
+		has_candidate |= n->is_known && !n->condition.obstacle;
 		if (n->is_known && (!blocked || is_participating(n)))
 			blocked = n;
 	}
+	if (has_candidate || !blocked)
+		return set_verdict_reason(v, "no-leader", "the volume has no leader.");
 	report_obstacle(v, blocked, blocked->condition.obstacle);
 	strcpy(v->cause, "no-leader");
 	return true;

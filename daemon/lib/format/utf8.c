@@ -53,7 +53,7 @@ char *rf_utf8_abbreviate(char *to, size_t bytes, const char *text)
 {
 	size_t n = 0;
 
-	while (text[n] && n < bytes - 1)
+	while (n < bytes - 1 && text[n])
 		n++;
 	memcpy(to, text, n);
 	to[n] = 0;

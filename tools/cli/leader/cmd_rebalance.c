@@ -45,9 +45,10 @@ static bool is_local_node(const struct control_status *s, const struct rf_ctl_no
 static bool is_ready_node(const struct rf_ctl_node *n, const struct rf_ctl_volume *v)
 {
 	char text[RF_CTL_TEXT_BYTES];
+	uint32_t node = n->node;
 
-	return n->state == RF_SLOT_JOINED &&
-	       !handover_check(v->name, &(uint32_t){n->node}, text) && !strchr(text, ',');
+	return n->state == RF_SLOT_JOINED && !handover_check(v->name, &node, text) &&
+	       !strchr(text, ',');
 }
 
 /*

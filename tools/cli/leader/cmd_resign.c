@@ -100,7 +100,7 @@ static int hand_over_to_best_node(const char *volume)
 
 static int run_handover(int argc, char **argv)
 {
-	char text[RF_CTL_TEXT_BYTES];
+	char text[RF_CTL_TEXT_BYTES] = "";
 	uint32_t node = 0;
 	int rc = target ? resolve_handover_target(argv[0], &node) : 0;
 
