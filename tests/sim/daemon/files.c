@@ -37,9 +37,8 @@ void exit_with_error(const char *format, ...)
 void days_unsimulated(const char *name)
 {
 	exit_with_error(
-		"the daemon calls %s(): say in call_*.c what that does, or in `unsimulated` "
-		"that "
-		"it is harmless",
+		"The daemon calls %s(). Simulate it in call_*.c, or declare it harmless in "
+		"list-unsimulated-calls.",
 		name);
 }
 
