@@ -41,6 +41,17 @@ static struct rf_service_set find_expected_services(struct volume_state *m,
 	return m->expected.of_leader.count ? m->expected.of_leader : most;
 }
 
+bool rf_readiness_explains_failover(enum rf_obstacle o, bool was_silent)
+{
+	if (rf_obstacles[o].effect == RF_EFFECT_STOPS_LEADER)
+		return true;
+	/* A leader gives a volume up for these. The others only prevent a takeover. */
+	return !was_silent &&
+	       (o == RF_OBSTACLE_UNHEALTHY || o == RF_OBSTACLE_NO_LINK ||
+		o == RF_OBSTACLE_SERVICE_LINK || o == RF_OBSTACLE_SERVICE_FAILED ||
+		o == RF_OBSTACLE_UNDRAINED || o == RF_OBSTACLE_ROLLBACK);
+}
+
 /* Note the last obstacle of the other leader, which explains a failover to this node. */
 static void follow_leader(struct volume_state *m, const struct rf_core_volume *v)
 {
@@ -56,13 +67,12 @@ static void follow_leader(struct volume_state *m, const struct rf_core_volume *v
 	if (!f->node || f->epoch)
 		return;
 	o = rf_core_obstacle(rf_node_core(m->area_state->node), m->number, f->node);
-	if (!f->obstacle && o != RF_OBSTACLE_PAUSED && o != RF_OBSTACLE_PRIORITY &&
-	    (rf_obstacles[o].effect > RF_EFFECT_LAST_RESORT || o == RF_OBSTACLE_SERVICE_FAILED))
+	if (!f->obstacle && rf_readiness_explains_failover(o, false))
 		f->obstacle = (uint8_t)o;
 	if (v->owner != self)
 		return;
 	f->epoch = v->epoch;
-	if (!f->obstacle && v->cause == RF_CAUSE_SILENCE)
+	if (v->cause == RF_CAUSE_SILENCE && !rf_readiness_explains_failover(f->obstacle, true))
 		f->obstacle = RF_OBSTACLE_SILENT;
 }
 

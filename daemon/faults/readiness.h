@@ -10,6 +10,11 @@
 enum rf_obstacle rf_readiness_find_obstacle(const struct rf_condition *c,
 					    const struct rf_service_set *expected);
 /*
+ * Return true if the obstacle of a former leader can be the cause of a failover. `was_silent`
+ * means that its heartbeats had stopped.
+ */
+bool rf_readiness_explains_failover(enum rf_obstacle o, bool was_silent);
+/*
  * Update the obstacles, the expected services and the last failover of a volume. `report` is
  * indexed by node ID, and holds NULL for a node without a current report.
  */

@@ -249,6 +249,18 @@ static void every_host_of_a_pool_counts(void **state)
 	assert_verdict(RF_PROTECTION_DOWN, "no-lease", "a is not active");
 }
 
+/* The last report of a leader can be older than a service that it has just installed. */
+static void failover_is_explained_only_by_a_possible_cause(void **state)
+{
+	(void)state;
+	assert_false(rf_readiness_explains_failover(RF_OBSTACLE_NO_SERVICE, false));
+	assert_false(rf_readiness_explains_failover(RF_OBSTACLE_PAUSED, false));
+	assert_false(rf_readiness_explains_failover(RF_OBSTACLE_NONE, true));
+	assert_true(rf_readiness_explains_failover(RF_OBSTACLE_SERVICE_FAILED, false));
+	assert_false(rf_readiness_explains_failover(RF_OBSTACLE_SERVICE_FAILED, true));
+	assert_true(rf_readiness_explains_failover(RF_OBSTACLE_NO_STORAGE, true));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -267,6 +279,7 @@ int main(void)
 		cmocka_unit_test_setup(lost_and_missing_paths_count, reset_cluster),
 		cmocka_unit_test_setup(unknown_condition_is_not_protected, reset_cluster),
 		cmocka_unit_test_setup(malformed_reports_are_harmless, reset_cluster),
+		cmocka_unit_test(failover_is_explained_only_by_a_possible_cause),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
