@@ -57,7 +57,7 @@ must 8 "node 1 hears node 3" heard 1 3
 [ "$(fingerprint 1)" = "$(fingerprint 3)" ] || lab_fail "one key has two fingerprints"
 [ "$(refused 1 3 "")" -eq 1 ] || lab_fail "said $(refused 1 3 "") times"
 
-# Somebody has seen the key: the lines of ringfence-security(7), and node 3 is forgotten.
+# Replace a leaked key with the commands of ringfence-security(7), but omit node 3.
 # step N: its Nth command for the target, and on nodes 1 and 2 with a reload.
 step() {
 	local command

@@ -136,8 +136,7 @@ static void check_volume_groups(const struct rf_config *c, const struct rf_confi
 	json_object_put(doc);
 }
 
-/* Loads lvmlockd as its unit does. A later version may need a function that the library lacks.
- */
+/* Loads lvmlockd as its unit does. A later version may need a function that we lack. */
 static void check_lvmlockd_loads(void)
 {
 	static const char script[] = "e=$(systemctl show -P Environment lvmlockd 2>/dev/null); "
