@@ -36,8 +36,7 @@ static uint8_t *get_busy_mask(struct rf_core *c, enum op_purpose purpose, uint32
 	rf_assert(purpose > OP_NONE && purpose <= OP_LAST);
 	if (purpose == OP_PEER_SLOT)
 		return &c->io.peer_busy[index];
-	/* A path failure repeats the writes in flight, so a record and its witness take turns.
-	 */
+	/* A path failure repeats writes in flight, so a record and its witness take turns. */
 	if (purpose == OP_LOCK_WRITE)
 		return &c->io.lock_write_busy[RF_RULE(LOCK_PAIR, true) ? index & ~1u : index];
 	if (purpose == OP_LOCK_READ)

@@ -313,6 +313,7 @@ static bool push_to_disk(struct rf_core *c, uint32_t disk)
 		if (!is_write_due(c, i, disk))
 			continue;
 		is_complete = false;
+		/* Only one write of a pair may be in flight (rule LOCK_PAIR), so alternate. */
 		if (partner > i && b->written_last & DISK_BIT(disk) &&
 		    is_write_due(c, partner, disk))
 			continue;
