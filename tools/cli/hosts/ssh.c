@@ -56,7 +56,7 @@ char *hosts_quote_for_shell(const char *text)
 
 bool ssh_can_prompt(void)
 {
-	static int result = -1; /* The result must survive hosts_detach(). */
+	static int result = -1; /* The result must survive operation_detach(). */
 
 	if (result < 0)
 		result = isatty(STDERR_FILENO) || (isatty(STDIN_FILENO) && !tool.json);
