@@ -4,6 +4,8 @@
 # `make install-lvm` is separate from `make install`, because it switches lvmlockd to ringfence.
 
 LVMLIBDIR ?= $(LIBDIR)/ringfence/lvm
+# Debian's incus.service has this directory first in its PATH.
+INCUSDIR ?= $(PREFIX)/libexec/incus
 LVM_LIBRARY := $(B)/lib/lvm/libsanlock_client.so.1
 lvm_entry_points := tools/lvm/sanlock_abi.c tools/lvm/monitor.c
 lvm_archives := librf-lvm libringfence $(RF_LIB)
@@ -25,6 +27,8 @@ RF_BUILT_EXTRA += $(LVM_LIBRARY)
 install-lvm: $(LVM_LIBRARY) $(B)/bin/ringfence-lvm
 	$(call rf_install,0644,$(LVMLIBDIR),$(LVM_LIBRARY))
 	$(call rf_install,0755,$(LIBEXECDIR),$(B)/bin/ringfence-lvm)
+	$(call rf_install_paths,$(LIBEXECDIR),lvm-setup,tools/lvm/setup,0755)
+	$(call rf_install,0755,$(INCUSDIR),$(wildcard tools/lvm/incus/*))
 	$(call rf_install_paths,$(UNITDIR),ringfence-lvm.service,tools/lvm/systemd/ringfence-lvm.service)
 	$(call rf_install_paths,$(UNITDIR)/lvmlockd.service.d,ringfence.conf,tools/lvm/systemd/lvmlockd.conf)
 	$(call rf_install_paths,$(UNITDIR)/lvmlocks.service.d,ringfence.conf,tools/lvm/systemd/lvmlocks.conf)

@@ -20,7 +20,8 @@
 #define SWEEP_INTERVAL_US 100000
 /* Starting a VG can require the eviction of a host. */
 #define START_TIMEOUT_MS 120000
-/* The daemon limits the duration of a request. A timeout here would leave its result unknown.
+/*
+ * The daemon limits the duration of a request. A timeout here would leave its result unknown.
  */
 #define NO_TIMEOUT (-1)
 
@@ -154,8 +155,10 @@ static void forget_inherited(struct lvm_lockspace *ls, struct lvm_inherited_lock
 	*lock = ls->inherited[--ls->inherited_count];
 }
 
-/* Releases the inherited locks of deactivated LVs. The caller holds the mutex or is the only
- * thread. */
+/*
+ * Releases the inherited locks of deactivated LVs. The caller holds the mutex or is the only
+ * thread.
+ */
 static void sweep_inherited(struct lvm_lockspace *ls)
 {
 	struct lvm_device *devices;

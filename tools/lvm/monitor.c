@@ -80,7 +80,8 @@ static bool for_each_vg(const struct ringfence_pool_info *pool, vg_action *actio
 	return is_done;
 }
 
-/* Counts the inactive leases of pool `name`, or of all pools for NULL. Returns -1 if unknown.
+/*
+ * Counts the inactive leases of pool `name`, or of all pools for NULL. Returns -1 if unknown.
  */
 static int count_inactive_leases(const char *name)
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Implements the calls of lvmlockd with the records on the lvmlock LV and the locks of a pool.
+/*
+ * Implements the calls of lvmlockd with the records on the lvmlock LV and the locks of a pool.
  */
 #include "sanlock_abi.h"
 
@@ -13,7 +14,8 @@
 #include "record.h"
 #include "report.h"
 
-/* sanlock determines the signatures, and its timeouts and host limits do not apply to a pool.
+/*
+ * sanlock determines the signatures, and its timeouts and host limits do not apply to a pool.
  */
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
@@ -55,7 +57,8 @@ int sanlock_restrict(int fd, uint32_t flags)
 	return 0;
 }
 
-/* The kill path is always `lvmlockctl --kill VG`. The monitor runs it, even without lvmlockd.
+/*
+ * The kill path is always `lvmlockctl --kill VG`. The monitor runs it, even without lvmlockd.
  */
 int sanlock_killpath(int fd, uint32_t flags, const char *path, const char *arguments)
 {
@@ -68,7 +71,8 @@ int sanlock_set_config(const char *name, uint32_t flags, uint32_t command, const
 	return 0;
 }
 
-/* lvmlockd calls this only for a lockspace without a geometry, which is an old sanlock format.
+/*
+ * lvmlockd calls this only for a lockspace without a geometry, which is an old sanlock format.
  */
 int sanlock_align(const struct sl_location *location)
 {

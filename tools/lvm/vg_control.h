@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Starts and stops a shared VG with the commands of LVM. Each function returns true on success.
+/*
+ * Starts and stops a shared VG with the commands of LVM. Each function returns true on success.
  */
 #ifndef RF_TOOLS_LVM_VG_CONTROL_H
 #define RF_TOOLS_LVM_VG_CONTROL_H

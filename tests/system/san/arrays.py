@@ -5,7 +5,7 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from lab import (HERE, LUNS, NETWORKS, PATH1, PATH2, TOP, WORK, A, B, Guest, create_file, fetch_kernel, in_parallel,
+from lab import (HERE, HOSTS, LUNS, NETWORKS, PATH1, PATH2, TOP, WORK, Guest, create_file, fetch_kernel, in_parallel,
                  require, run, wait_until)
 
 PORTALS = {path: f"{NETWORKS[path]}.10" for path in (PATH1, PATH2)}
@@ -55,7 +55,7 @@ class Array:
 
     def export(self) -> None:
         self.command("start", max(self.groups))
-        self.command("admit", "a", "b")
+        self.command("admit", *HOSTS)
         for lun in LUNS:
             self.command("add", self.find_number(lun), self.find_backing(lun), *self.lun_options)
 
@@ -241,9 +241,9 @@ class Nvmet(KernelArray):
 ARRAY = Lio()
 
 
-def boot_lab() -> None:
-    """Boot new hosts and ARRAY, and log both hosts in."""
+def boot_lab(settings: str = "") -> None:
+    """Boot new hosts and ARRAY, and log the hosts in."""
     ARRAY.create()
-    in_parallel(lambda host: host.boot_new(), (A, B))
-    in_parallel(lambda host: host.run("apt-get update"), (A, B))
-    in_parallel(ARRAY.attach, (A, B))
+    in_parallel(lambda host: host.boot_new(), HOSTS.values())
+    in_parallel(lambda host: host.run("apt-get update"), HOSTS.values())
+    in_parallel(lambda host: ARRAY.attach(host, settings), HOSTS.values())

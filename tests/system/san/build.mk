@@ -5,7 +5,7 @@ $(eval $(call rf_program,rf-demo-service,tests/system/san/service.c,,))
 $(eval $(call rf_program,rf-demo-probe,tests/system/san/probe.c,libringfence,))
 $(eval $(call rf_program,rf-demo-pool,tests/system/san/pool_load.c,,))
 
-.PHONY: demo-san demo-pool check-pool-quick check-pool-packages check-arrays check-arrays-quick
+.PHONY: demo-san demo-pool check-pool-quick check-pool-packages check-incus check-arrays check-arrays-quick
 
 demo-san:
 	+@$(rf_make) all
@@ -19,6 +19,11 @@ demo-pool:
 
 check-pool-packages: deb-next
 	@PACKAGES=1 tests/system/san/demo-pool
+
+check-incus:
+	+@$(rf_make) all
+	+@$(rf_make) deb
+	@tests/system/san/check-incus $(STEPS)
 
 check-arrays:
 	+@$(rf_make) all

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs two Debian hosts as emulated machines in a network namespace. arrays.py provides their storage.
+"""Runs Debian hosts as emulated machines in a network namespace. arrays.py provides their storage.
 
 Each program of this directory has its own namespace, and its own directory in build/ for disks and logs.
 """
@@ -224,7 +224,7 @@ class DebianGuest(Guest):
         links[LAN] += f" gateway {GATEWAY}\n"
         return {
             "etc/hostname": f"{self.name}\n",
-            "etc/hosts": "127.0.0.1 localhost\n192.0.2.1 a\n192.0.2.2 b\n",
+            "etc/hosts": "127.0.0.1 localhost\n" + "".join(f"192.0.2.{h.number} {h.name}\n" for h in HOSTS.values()),
             "etc/resolv.conf": "",
             "etc/machine-id": f"{uuid.uuid4().hex}\n",
             "etc/fstab": "/dev/vda / ext4 defaults 0 0\n",
@@ -275,7 +275,7 @@ class Host(DebianGuest):
                     "ConnectTimeout=20", "KexAlgorithms=curve25519-sha256", "ServerAliveInterval=10",
                     "ControlMaster=auto", f"ControlPath={self.name}.ssh", "ControlPersist=600")
         return ["ssh", "-F", "/dev/null", "-i", "id_ed25519", *(f"-o{setting}" for setting in settings), *options,
-                f"root@{NETWORKS[LAN]}.{self.number}"]
+                f"root@{NETWORKS[self.network]}.{self.number}"]
 
     def disconnect(self) -> None:
         subprocess.run(self.ssh("-O", "exit"), capture_output=True)
@@ -316,6 +316,7 @@ class Host(DebianGuest):
 
 
 A, B = Host("a", 1), Host("b", 2)
+# A program that needs a third host adds it here before it calls main().
 HOSTS = {"a": A, "b": B}
 
 
@@ -324,8 +325,33 @@ def read_setup_commands(page: str = "README.md", name: str = "san") -> Iterator[
     commands = subprocess.check_output([TOP / "tests/system/manual/example", page, name], text=True)
     for line in commands.splitlines():
         prompt, command = line.split("#", 1)
-        for host in (A, B) if prompt == "each" else (HOSTS[prompt],):
+        for host in HOSTS.values() if prompt == "each" else (HOSTS[prompt],):
             yield host, command.strip()
+
+
+def select_steps(steps: dict[str, Callable[[], None]], usage: str) -> list[str]:
+    """Return the names of the steps on the command line, or all names. Exit if a name is unknown."""
+    names = sys.argv[1:] or list(steps)
+    if not (set(names) <= set(steps) or names[0] in ("run", "stop")):
+        sys.exit(f"{usage}\n" + "\n".join(f"{name:<13} {step.__doc__}" for name, step in steps.items()))
+    return names
+
+
+def run_steps(steps: dict[str, Callable[[], None]], names: list[str], save_logs: Callable[[], None]) -> None:
+    for name in names:
+        start = time.monotonic()
+        print(f"\n== {name}: {steps[name].__doc__}")
+        try:
+            steps[name]()
+        except Failure:
+            save_logs()
+            raise
+        print(f"ok {name} ({time.monotonic() - start:.0f} s)")
+    print(f"{PROGRAM}: PASS")
+
+
+def save_journals() -> None:
+    in_parallel(lambda host: host.file("log").write_text(host.attempt("journalctl -n 3000").stdout), HOSTS.values())
 
 
 def create_network() -> None:
@@ -334,7 +360,7 @@ def create_network() -> None:
         run("ip", "link", "add", f"switch{n}", "up", "type", "bridge", "mcast_snooping", "0")
         run("ip", "link", "set", f"switch{n}", "address", f"52:54:00:00:{n:02}:fe")
         run("ip", "address", "add", f"{network}.254/24", "dev", f"switch{n}")
-        for name in ("a", "b", "array"):
+        for name in (*HOSTS, "array"):
             run("ip", "tuntap", "add", f"{name}{n}", "mode", "tap")
             # A disconnected port would otherwise answer ARP requests for the addresses of the switches.
             run("ip", "link", "set", f"{name}{n}", "arp", "off", "master", f"switch{n}", "up")

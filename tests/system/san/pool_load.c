@@ -5,10 +5,13 @@
  * rf-demo-pool write DEVICE BLOCK
  *     Writes an increasing counter to a block ten times a second. It prints each error and
  *     continues, like a program that knows nothing about locks.
- * rf-demo-pool lock VG LV_UUID LOCK_ARGS COUNT
- *     Locks and unlocks an LV through lvmlockd, and prints the milliseconds of each lock
- * request.
+ * rf-demo-pool records FILE ADDRESS
+ *     Appends five records a second to a file. After each fsync(2), it sends the record and the
+ *     result to UDP port 7001 of ADDRESS. A record has a random ID of the process and a
+ * counter. rf-demo-pool lock VG LV_UUID LOCK_ARGS COUNT Locks and unlocks an LV through
+ * lvmlockd, and prints the milliseconds of each lock request.
  */
+#include <arpa/inet.h>
 #include <err.h>
 #include <fcntl.h>
 #include <stdbool.h>
@@ -16,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <time.h>
@@ -32,6 +36,24 @@ static _Noreturn void write_counter(const char *device, off_t index)
 		block[0]++;
 		if (pwrite(fd, block, sizeof(block), index * (off_t)sizeof(block)) < 0)
 			warn("Failed to write");
+	}
+}
+
+static _Noreturn void append_records(const char *path, const char *address)
+{
+	const struct sockaddr_in to = {AF_INET, htons(7001), {inet_addr(address)}, {0}};
+	int sock = socket(AF_INET, SOCK_DGRAM, 0), fd = open(path, O_WRONLY | O_APPEND);
+	unsigned copy;
+
+	if (sock < 0 || fd < 0 || getrandom(&copy, sizeof(copy), 0) != sizeof(copy))
+		err(1, "%s: Failed to start", path);
+	for (unsigned n = 0;; n++, usleep(200000)) {
+		bool is_stored = dprintf(fd, "\n%08x-%u\n", copy, n) > 0 && !fsync(fd);
+		char text[64];
+		int bytes =
+			sprintf(text, "%08x-%u %s", copy, n, is_stored ? "stored" : "failed");
+
+		sendto(sock, text, bytes, 0, (const struct sockaddr *)&to, sizeof(to));
 	}
 }
 
@@ -86,8 +108,11 @@ int main(int argc, char **argv)
 {
 	if (argc == 4 && !strcmp(argv[1], "write"))
 		write_counter(argv[2], atoi(argv[3]));
+	if (argc == 4 && !strcmp(argv[1], "records"))
+		append_records(argv[2], argv[3]);
 	if (argc != 6 || strcmp(argv[1], "lock"))
-		errx(64, "Usage: write DEVICE BLOCK | lock VG LV_UUID LOCK_ARGS COUNT");
+		errx(64, "Usage: write DEVICE BLOCK | records FILE ADDRESS | lock VG LV_UUID "
+			 "LOCK_ARGS COUNT");
 	time_locks(argv + 2, atoi(argv[5]));
 	return 0;
 }

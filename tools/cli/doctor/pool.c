@@ -63,8 +63,10 @@ static const char *get_pv_field(struct json_object *pvs, size_t i, const char *k
 	return json_object_get_string(json_object_object_get(pv, key)) ?: "";
 }
 
-/* Checks the volume group whose physical volumes start at `first`. Returns the index after
- * them. */
+/*
+ * Checks the volume group whose physical volumes start at `first`. Returns the index after
+ * them.
+ */
 static size_t check_volume_group(const struct rf_config *c, const struct rf_config_volume *pool,
 				 struct json_object *pvs, size_t first)
 {
@@ -157,6 +159,25 @@ static void check_lvmlockd_loads(void)
 	host_output_free(&output);
 }
 
+/* Incus is safe only if it runs the lvchange of tools/lvm/incus. */
+static void check_incus_path(void)
+{
+	static const char script[] =
+		"pid=$(pidof -s incusd) && path=$(tr '\\0' '\\n' </proc/$pid/environ | grep "
+		"^PATH=) || exit 0; "
+		"grep -qs ringfence \"$(env \"$path\" sh -c 'command -v lvchange')\"";
+	const struct host_command test = {.argv = HOST_ARGV("sh", "-c", script),
+					  .timeout_ms = LVM_TIMEOUT_MS,
+					  .captures_errors = true};
+
+	if (host_run(hosts_local(), &test, NULL))
+		doctor_report(DOCTOR_WARN, "lvm", "incus",
+			      "Install ringfence-lvm, and put /usr/libexec/incus first in the "
+			      "PATH of incus.service.",
+			      "Incus does not fence a host before it restarts the instances of "
+			      "that host, so two copies of an instance can write.");
+}
+
 void doctor_check_pools(struct doctor *d)
 {
 	bool has_data_luns = false;
@@ -173,6 +194,8 @@ void doctor_check_pools(struct doctor *d)
 			check_volume_groups(&d->config, v);
 		has_data_luns |= v->devices != 0;
 	}
-	if (has_data_luns)
-		check_lvmlockd_loads();
+	if (!has_data_luns)
+		return;
+	check_lvmlockd_loads();
+	check_incus_path();
 }

@@ -12,6 +12,7 @@
 #include "await.h"
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
+#include "setup_lvm.h"
 #include "spec.h"
 #include "tools/cli/output.h"
 #include "tools/common/control_client.h"
@@ -20,6 +21,7 @@
 #define LEADER_TIMEOUT_MS 180000
 
 static struct service_spec spec = {.config_path = RF_CONFIG_PATH, .stop_ms = 30000};
+static const char *lvm_pool;
 static bool dry_run, removing, force, is_local, is_check_only, skips_start;
 /* Describes what the command did on this host. */
 static struct {
@@ -61,6 +63,8 @@ static const struct opt opts[] = {
 	 &spec.gateway, NULL},
 	{"no-start", NULL, "Install the service without starting it", OPT_FLAG, &skips_start,
 	 NULL},
+	{"pool", "POOL", "Create the shared volume group in POOL; default the only pool",
+	 OPT_TEXT, &lvm_pool, NULL},
 	{"local", NULL, "Change only this host, even if the configuration lists other hosts",
 	 OPT_FLAG, &is_local, NULL},
 	{HOSTS_OPT_SSH},
@@ -328,7 +332,9 @@ static int load_named_service(int argc, char **argv)
 
 	if (argc == 2 ? strcmp(argv[0], "service") != 0 : !removing)
 		return fail(RF_EXIT_USAGE, "Invalid arguments. Use `ringfence setup service "
-					   "NAME`. See ringfence-services(7).");
+					   "NAME` or `ringfence setup lvm VG`.");
+	if (lvm_pool)
+		return fail(RF_EXIT_USAGE, "--pool applies only to `ringfence setup lvm`.");
 	spec.name = argv[argc - 1];
 	if (!is_valid_name(spec.name))
 		return fail(RF_EXIT_BAD_VALUE,
@@ -427,7 +433,7 @@ static int setup_this_host(void)
 	return rc;
 }
 
-static int run_setup(int argc, char **argv)
+static int run_setup_service(int argc, char **argv)
 {
 	struct rf_ctl_volume row = {0};
 	int rc = load_named_service(argc, argv);
@@ -446,6 +452,18 @@ static int run_setup(int argc, char **argv)
 	return rc
 		       ?: setup_all_hosts(&(struct setup_request){&spec, opts, row.owner,
 								  removing, is_check_only});
+}
+
+static int run_setup(int argc, char **argv)
+{
+	if (argc != 2 || strcmp(argv[0], "lvm"))
+		return run_setup_service(argc, argv);
+	if (removing || force || skips_start || spec.volume || spec.group || spec.mkfs ||
+	    spec.mounts.count || spec.addresses.count || spec.units.count)
+		return fail(RF_EXIT_USAGE, "`ringfence setup lvm` accepts only --pool, "
+					   "--local, --ssh, --check, --dry-run and --config.");
+	return setup_lvm(&(struct lvm_request){argv[1], spec.config_path, lvm_pool, is_local,
+					       dry_run || is_check_only});
 }
 
 const struct command_handler cmd_setup = {.opts = opts, .run = run_setup, .is_operation = true};

@@ -35,6 +35,11 @@ static int check_name_syntax(const char *what, const char *keyword, const char *
 		    what, keyword, max_length, punctuation);
 }
 
+int spec_check_lvm_name(const char *what, const char *name)
+{
+	return check_name_syntax(what, name, LVM_NAME_PUNCTUATION, LVM_NAME_MAX);
+}
+
 static void on_spec_config_warning(void *arg, const char *line)
 {
 	(void)arg;
@@ -154,7 +159,8 @@ bool is_path_prefix(const char *directory, const char *path)
 	return !strncmp(directory, path, n) && (!path[n] || path[n] == '/');
 }
 
-/* Removes "." and redundant slashes from an absolute path. Returns false if it contains "..".
+/*
+ * Removes "." and redundant slashes from an absolute path. Returns false if it contains "..".
  */
 static bool normalize_mount_point(const char *path, char *to)
 {
@@ -264,8 +270,10 @@ static int resolve_mount(struct service_spec *r, unsigned i)
 	return rc;
 }
 
-/* Returns true for a unit that must start before a service, and so would form an ordering
- * cycle. */
+/*
+ * Returns true for a unit that must start before a service, and so would form an ordering
+ * cycle.
+ */
 static bool is_infrastructure_unit(const char *unit)
 {
 	static const char *const patterns[] = {

@@ -43,6 +43,8 @@ struct service_spec {
 void service_load_hosts(struct rf_config *config, const char *path);
 /* Reads the configuration and validates the options. Returns an exit code. */
 int spec_resolve(struct service_spec *r);
+/* Validates the name of a VG or an LV. Returns an exit code. */
+int spec_check_lvm_name(const char *what, const char *name);
 /* Validates the option --address with index `i` for spec_resolve(). Returns an exit code. */
 int spec_resolve_address(struct service_spec *r, unsigned i);
 /* Checks that no other service uses a part of this service. Returns an exit code. */
@@ -62,8 +64,10 @@ int spec_check_addresses(const struct service_spec *r);
  */
 int spec_plan_failover(const struct service_spec *r, const struct service *installed,
 		       struct service *s);
-/* Checks that the gateways reply. One that was not given with --gateway is dropped if it does
- * not. Returns an exit code. */
+/*
+ * Checks that the gateways reply. One that was not given with --gateway is dropped if it does
+ * not. Returns an exit code.
+ */
 int spec_check_gateways(const struct service_spec *r, const struct service *installed,
 			struct service *s);
 /* Creates the missing filesystems on this leader and counts them. Returns an exit code. */

@@ -12,14 +12,14 @@ SYSCONFDIR ?= /etc
 RF_UNITS := ringfenced.service ringfence-gates.service ringfence-exporter.service ringfence-leader@.target \
 	ringfence-is-leader@.service ringfence-is-not-leader@.service ringfence-target.service
 
-# $(call rf_install_paths,DIRECTORY,NAME,FILE) installs FILE as DIRECTORY/NAME and replaces
+# $(call rf_install_paths,DIRECTORY,NAME,FILE[,MODE]) installs FILE as DIRECTORY/NAME and replaces
 # variables such as @SBINDIR@ with the installation paths.
 define rf_install_paths
 @printf '  %-7s %s\n' INSTALL $(DESTDIR)$(1)/$(2)
 @mkdir -p $(DESTDIR)$(1)
 @sed -e 's,@SBINDIR@,$(SBINDIR),g' -e 's,@BINDIR@,$(BINDIR),g' -e 's,@DATADIR@,$(DATADIR),g' \
 	-e 's,@LIBEXECDIR@,$(LIBEXECDIR),g' -e 's,@LVMLIBDIR@,$(LVMLIBDIR),g' $(3) >$(DESTDIR)$(1)/$(2)
-@chmod 0644 $(DESTDIR)$(1)/$(2)
+@chmod $(or $(4),0644) $(DESTDIR)$(1)/$(2)
 
 endef
 

@@ -1,0 +1,225 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Defines the steps of `make check-incus`. Between steps, the container `writer` runs on one of the hosts."""
+import json
+import os
+import statistics
+import time
+from collections.abc import Callable
+from functools import cache
+
+import lab
+from arrays import boot_lab
+from incus_lab import HOSTS, Records, form_cluster, query
+from lab import LAN, WORK, Host, require
+from pool_checks import expect_failure, list_locks, show
+from pool_packages import run_example
+
+A, B, C = HOSTS
+LV = "/dev/vg/containers_writer"
+ROUNDS = int(os.environ.get("ROUNDS", 1))
+FIGURES = WORK / "figures.json"
+STEPS: dict[str, Callable[[], None]] = {}
+get_records = cache(Records)
+
+
+def step(function: Callable[[], None]) -> None:
+    STEPS[function.__name__.replace("_", "-")] = function
+
+
+def choose_roles() -> tuple[Host, Host]:
+    """Return the host of the container and another host."""
+    location = query(A, "/1.0/instances/writer")["location"]
+    return lab.HOSTS[location], next(host for host in HOSTS if host.name != location)
+
+
+def launch_writer() -> None:
+    show(A, "incus launch writer writer --storage shared --device root,size=256MiB --target b")
+    get_records().wait_for_write()
+
+
+def wait_for_incus(host: Host) -> None:
+    host.wait_for("incus storage info shared && incus cluster list -f csv | grep -cE ',(ONLINE|EVACUATED),' | grep 3", 900)
+
+
+def restore(host: Host, other: Host) -> None:
+    """Return a host that has restarted to the cluster. Incus moves the container back to it."""
+    wait_for_incus(host)
+    show(other, f"incus cluster restore --force {host.name}")
+    get_records().wait_for_write()
+    get_records().verify(other)
+
+
+def power_cycle(host: Host) -> None:
+    host.power_off()
+    host.connect(LAN)
+    host.power_on()
+
+
+@step
+def boot() -> None:
+    """Boot three hosts with multipath and an iSCSI array, and form an Incus cluster."""
+    FIGURES.unlink(missing_ok=True)
+    boot_lab(" max_sectors_kb 64\n")
+    form_cluster()
+    show(A, "incus version && incus cluster list -f csv")
+
+
+@step
+def setup() -> None:
+    """Create a pool, a shared VG and a storage pool, and start a container."""
+    A.run("ringfence init prod --pool vms --hosts a,b,c --data /dev/mapper/data --quorum-disk /dev/mapper/quorum --yes")
+    lab.in_parallel(lambda host: host.run("ringfence join a"), (B, C))
+    run_example("incus")
+    A.run("incus image import writer.tar --alias writer && "
+          "incus profile device add default root disk path=/ pool=shared && "
+          "incus profile device add default eth0 nic nictype=macvlan parent=eth1 name=eth0")
+    launch_writer()
+    require("incus" not in A.attempt("ringfence doctor").stdout, "`ringfence doctor` reports a problem with Incus.")
+
+
+@step
+def snapshot() -> None:
+    """Create a snapshot of the running container, restore it, and delete it."""
+    host, other = choose_roles()
+    records = get_records()
+    records.wait_for_write()
+    show(other, "incus snapshot create writer before")
+    records.wait_for_write()
+    expect_failure(other, f"lvm lvchange -asy -K {LV}", "locked by other host")
+    records.verify(other)
+    show(other, "incus stop writer && incus snapshot restore writer before")
+    kept = set(other.run("incus file pull writer/records -").split())
+    require(records.reports[0].record in kept and records.reports[-1].record not in kept,
+            "The restored file is not that of the snapshot.")
+    records.reports.clear()
+    show(other, "incus snapshot delete writer before && incus start writer")
+    records.wait_for_write()
+
+
+@step
+def move() -> None:
+    """Move the container. A second activation of its LV fails, and does not fence a member that is online."""
+    host, other = choose_roles()
+    show(other, f"incus stop writer && incus move writer --target {other.name} && incus start writer")
+    get_records().wait_for_write()
+    expect_failure(host, f"/usr/libexec/incus/lvchange --activate sy --ignoreactivationskip {LV}", "locked by other host")
+    get_records().wait_for_write()
+    get_records().verify(host)
+    # These are the commands of a live migration. The emulated hosts cannot run a virtual machine.
+    machine = "/dev/vg/virtual-machines_test.block"
+    host.run(f"lvcreate -an -Zn -L 4M -n {machine}")
+    for member in (host, other):
+        show(member, f"/usr/libexec/incus/lvchange --activate sy --ignoreactivationskip {machine}")
+    require(sum(lock["mode"] == "shared" and "started" not in lock["name"] for lock in list_locks(host)) == 2,
+            "The LV of a virtual machine is not shared between both hosts.")
+    other.run(f"lvchange -an {machine}")
+    host.run(f"lvremove -y {machine}")
+
+
+@step
+def evacuate() -> None:
+    """Evacuate the member that runs the container, and restore it."""
+    host, other = choose_roles()
+    old = get_records().wait_for_write()
+    show(other, f"incus cluster evacuate --force {host.name}")
+    get_records().wait_for_write(unlike=old.copy)
+    require(choose_roles()[0] != host, "The container has not moved.")
+    restore(host, other)
+
+
+def measure_power_loss(name: str) -> None:
+    figures = json.loads(FIGURES.read_text()) if FIGURES.exists() else {}
+    for _ in range(ROUNDS):
+        host, other = choose_roles()
+        old = get_records().wait_for_write()
+        start = time.monotonic()
+        host.power_off()
+        total = get_records().wait_for_write(unlike=old.copy).time - start
+        healed = query(other, "/1.0/instances/writer")["location"]
+        figures.setdefault(name, []).append(total)
+        print(f"The first write on {healed} came {total:.1f} s after the power loss.")
+        get_records().verify(other)
+        host.power_on()
+        restore(host, other)
+    FIGURES.write_text(json.dumps(figures))
+    for label, seconds in figures.items():
+        print(f"{label}: median {statistics.median(seconds):.1f} s, range {min(seconds):.1f} to {max(seconds):.1f} s, "
+              f"{len(seconds)} samples")
+
+
+@step
+def power() -> None:
+    """The member that runs the container loses power."""
+    measure_power_loss("ringfence")
+
+
+def expect_single_writer(interrupt: Callable[[Host], object], resume: Callable[[Host], object]) -> Host:
+    """Let Incus start a second copy while the first one still exists. Return the host of the first copy."""
+    host, other = choose_roles()
+    records = get_records()
+    old = records.wait_for_write()
+    interrupt(host)
+    new = records.wait_for_write(unlike=old.copy)
+    resume(host)
+    host.disconnect()
+    records.wait_for_failure(old.copy)
+    show(host, "ringfence status || :")
+    require(not records.count_late_writes(old, new), "The old copy has written after the new one.")
+    print("The old copy still runs, and its writes fail.")
+    records.verify(other)
+    power_cycle(host)
+    restore(host, other)
+    return host
+
+
+@step
+def freeze() -> None:
+    """The member freezes, and wakes up after Incus has restarted its container."""
+    expect_single_writer(lambda host: host.control("stop"), lambda host: host.control("cont"))
+
+
+@step
+def network() -> None:
+    """The member loses only its network, so it keeps its locks and its container keeps writing."""
+    isolated = expect_single_writer(lambda host: host.cut(LAN), lambda host: host.connect(LAN))
+    log = "".join(host.run("journalctl -b -o cat -t ringfence-lvm") for host in HOSTS)
+    require(f"Incus reports {isolated.name} as offline" in log, "No member has fenced the isolated member.")
+
+
+@step
+def delete() -> None:
+    """Check the filesystem, and delete the container and the storage pool."""
+    show(A, "incus stop writer")
+    show(A, f"lvchange -aey -K {LV} && e2fsck -fn {LV} && lvchange -an {LV}")
+    show(A, "incus delete writer && incus profile device remove default root && incus storage delete shared")
+    require(not list_locks(A), "The deleted storage pool still has locks.")
+    require(not A.succeeds("vgs --readonly --shared vg"), "The VG still exists.")
+
+
+@step
+def sanlock() -> None:
+    """Repeat the power loss with sanlock, and show that the loss of the network then lets two copies write."""
+    def switch(host: Host) -> None:
+        host.write_file("/etc/lvm/lvmlocal.conf", f"local {{ host_id = {host.number} }}\n")
+        # The machines have no watchdog.
+        host.run("dpkg -r ringfence-lvm && apt-get install -y sanlock && systemctl mask --now wdmd; "
+                 "echo 'sanlock_opts=\"-w 0\"' >/etc/default/sanlock && blockdev --setrw /dev/mapper/data && "
+                 "systemctl restart sanlock lvmlockd incus")
+
+    A.run("ringfence remove prod --yes")
+    lab.in_parallel(switch, HOSTS)
+    A.run("vgcreate --shared vg /dev/mapper/data")
+    lab.in_parallel(lambda host: host.run("vgchange --lockstart vg"), HOSTS)
+    for host, command in lab.read_setup_commands("man/ringfence-pools.7.md", "incus"):
+        if command.startswith("incus storage"):
+            host.run(command)
+    A.run("incus profile device add default root disk path=/ pool=shared")
+    records = get_records()
+    records.reports.clear()
+    launch_writer()
+    measure_power_loss("sanlock")
+    old = records.wait_for_write()
+    choose_roles()[0].cut(LAN)
+    new = records.wait_for_write(unlike=old.copy)
+    lab.wait_until("both copies write", lambda: records.count_late_writes(old, new) > 10)
+    print("With sanlock, both copies write to the same filesystem.")

@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Runs the program lvm-setup on each host of a pool. That program belongs to the package
+ * ringfence-lvm, and contains all steps that depend on LVM.
+ */
+#include "setup_lvm.h"
+
+#include <string.h>
+
+#include "all_hosts.h"
+#include "daemon/lib/sys/helper.h"
+#include "tools/cli/output.h"
+#include "tools/common/control_client.h"
+
+static int find_lvm_pool(const struct lvm_request *r, const struct rf_config *c,
+			 const struct rf_config_volume **pool)
+{
+	unsigned count = 0;
+
+	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
+		if (v->is_pool && (!r->pool || !strcmp(r->pool, v->name))) {
+			*pool = v;
+			count++;
+		}
+	if (count > 1)
+		return fail(RF_EXIT_USAGE, "There are several pools. Select one with --pool.");
+	if (!count)
+		return fail(RF_EXIT_NO_SUCH,
+			    "%s has no section [pool %s]. Create a pool with `ringfence init "
+			    "--pool`. See ringfence-pools(7).",
+			    r->config_path, r->pool ?: "NAME");
+	if (!rf_config_has_only_reservation(*pool))
+		return fail(RF_EXIT_UNSAFE,
+			    "Pool %s has `fence = %s`, which cannot stop the writes of a "
+			    "failed host. LVM needs `fence = reservation`.",
+			    (*pool)->name, (*pool)->fence);
+	return 0;
+}
+
+static int run_lvm_helper(const struct lvm_request *r, const struct rf_config *c,
+			  const struct rf_config_volume *pool, struct json_object *changes)
+{
+	const char *argv[RF_DEVICES_MAX + 4] = {rf_helper_path("lvm-setup"),
+						r->is_plan ? "plan" : "apply", r->vg};
+	const struct host_command command = {.argv = argv, .timeout_ms = HOST_STEP_MS};
+	struct host_output output;
+	struct rf_ctl_volume lease;
+	int rc = control_get_volume(pool->name, &lease);
+
+	if (rc)
+		return rc;
+	if (lease.role != RF_ROLE_ACTIVE)
+		return fail(RF_EXIT_AGAIN,
+			    "This host is not active in pool %s. Run `ringfence status` to "
+			    "find the cause.",
+			    pool->name);
+	if (!strchr(argv[0], '/'))
+		return fail(RF_EXIT_UNREACHABLE,
+			    "The program lvm-setup is missing. Install or upgrade the package "
+			    "ringfence-lvm.");
+	for (uint32_t i = 0; i < pool->devices; i++)
+		argv[3 + i] = rf_config_device(c, pool, i);
+	rc = host_run(hosts_local(), &command, &output);
+	for (char *rest = output.text, *line; (line = strsep(&rest, "\n")) && *line;)
+		json_object_array_add(changes, json_object_new_string(line));
+	host_output_free(&output);
+	return service_relay_failure(hosts_local(), rc, "set up LVM");
+}
+
+/* Runs the command with --local on a host, and adds that host's result to `rows`. */
+static int setup_lvm_on_host(const struct lvm_request *r, const struct host *host, bool is_plan,
+			     struct json_object *rows)
+{
+	const struct host_command command = {
+		.argv = HOST_ARGV("ringfence", "setup", "--json", "--local", "--config",
+				  r->config_path, "--pool", r->pool, "lvm", r->vg,
+				  is_plan ? "--check" : NULL),
+		.timeout_ms = HOST_STEP_MS,
+		.captures_errors = true};
+	struct json_object *result, *row;
+	struct host_output output;
+	int status = host_run(host, &command, &output);
+
+	service_relay_messages(host, output.errors);
+	result = json_tokener_parse(output.text);
+	if (is_plan == r->is_plan && result && !json_pointer_get(result, "/hosts/0", &row))
+		json_object_array_add(rows, json_object_get(row));
+	json_object_put(result);
+	host_output_free(&output);
+	return service_relay_failure(host, status, "set up LVM");
+}
+
+static int setup_lvm_on_all_hosts(const struct lvm_request *r, const struct rf_config *c,
+				  struct json_object *rows)
+{
+	struct host_list hosts;
+	int rc = membership_begin_operation(c);
+
+	hosts_list(c, &hosts);
+	for (uint32_t i = 0; !rc && i < hosts.count; i++)
+		rc = setup_lvm_on_host(r, &hosts.host[i], true, rows);
+	if (rc || r->is_plan)
+		return rc ? fail(rc, "No host was changed.") : 0;
+	operation_detach();
+	for (uint32_t i = 0; !rc && i < hosts.count; i++)
+		rc = setup_lvm_on_host(r, &hosts.host[i], false, rows);
+	return rc ? fail(rc, "Correct the error, and run the command again.") : 0;
+}
+
+/* Prints the changes of all hosts. Returns true if there are any. */
+static bool print_lvm_changes(const struct lvm_request *r, struct json_object *rows)
+{
+	bool has_changes = false;
+
+	for (size_t i = 0; i < json_object_array_length(rows); i++) {
+		struct json_object *row = json_object_array_get_idx(rows, i);
+		struct json_object *changes = json_object_object_get(row, "changes");
+
+		for (size_t k = 0; k < json_object_array_length(changes); k++) {
+			has_changes = true;
+			if (!tool.json && !tool.quiet)
+				printf("%s: %s: %s\n",
+				       json_object_get_string(
+					       json_object_object_get(row, "host")),
+				       r->is_plan ? "Planned" : "Done",
+				       json_object_get_string(
+					       json_object_array_get_idx(changes, k)));
+		}
+	}
+	return has_changes;
+}
+
+int setup_lvm(const struct lvm_request *request)
+{
+	static struct rf_config config;
+	struct lvm_request r = *request;
+	const struct rf_config_volume *pool = NULL;
+	struct json_object *doc, *rows, *row;
+	char err[1024];
+	int rc;
+
+	if (rf_config_load(&config, r.config_path, NULL, NULL, err, sizeof(err)))
+		return fail(RF_EXIT_CONFIG, "%s", err);
+	rc = spec_check_lvm_name("volume group", r.vg) ?: find_lvm_pool(&r, &config, &pool);
+	if (rc)
+		return rc;
+	r.pool = pool->name;
+	doc = out_doc();
+	out_text(doc, "vg", r.vg);
+	out_bool(doc, "dry_run", r.is_plan);
+	rows = out_array(doc, "hosts");
+	if (r.is_local) {
+		row = out_row(rows);
+		out_text(row, "host", hosts_local()->name);
+		rc = run_lvm_helper(&r, &config, pool, out_array(row, "changes"));
+	} else {
+		rc = setup_lvm_on_all_hosts(&r, &config, rows);
+	}
+	out_bool(doc, "changed", print_lvm_changes(&r, rows));
+	out_end(doc);
+	if (!rc && !r.is_plan && !r.is_local)
+		note("The shared VG %s is started on %s.", r.vg,
+		     config.hosts ? "all hosts" : "this host. Run the command on each host");
+	return rc;
+}
