@@ -87,8 +87,8 @@ static void check_pool_host(struct volume_state *m, const struct rf_core_volume 
 	} else if (rf_fence_devices_differ(&m->fence.id, &other->id)) {
 		snprintf(text, sizeof(text),
 			 "Node %u lists different devices for this pool (%u there, %u here), "
-			 "so the two hosts cannot fence each other. List the same devices on "
-			 "all hosts",
+			 "so an eviction can fail. Repeat any interrupted `ringfence change`, "
+			 "or list the same devices on all hosts",
 			 node, other->id.device_count, m->fence.id.device_count);
 	}
 	rf_unsafe_set(m, RF_UNSAFE_MISMATCH, text);
@@ -145,7 +145,8 @@ void rf_fence_mismatch_check_view(struct volume_state *m, uint64_t visible)
 
 void rf_fence_mismatch_check_keys(struct volume_state *pool, const uint8_t *registered)
 {
-	/* If the own key is missing too, the array has lost all keys or this host is evicted.
+	/*
+	 * If the own key is missing too, the array has lost all keys or this host is evicted.
 	 */
 	if (!rf_bit_get(registered, pool->number))
 		return;

@@ -133,6 +133,38 @@ static void device_lists_are_compared_by_their_luns(void **state)
 	assert_false(lists_differ("disk-a", "disk-b", "disk-a", "disk-c"));
 }
 
+/* The evicting host has LUNs 1 to 3. The other host has those in the bit mask `luns`. */
+static bool evicts_host_with(unsigned luns, bool is_pool)
+{
+	static const char *const names[] = {"naa." LUN(1), "naa." LUN(2), "naa." LUN(3),
+					    "naa." LUN(4)};
+	struct rf_fence own = {.kind = RF_FENCED_RESERVATION}, other = own;
+	uint64_t digests[3];
+
+	for (unsigned i = 0; i < 4; i++) {
+		const uint64_t before = own.id.device_digest;
+
+		if (luns >> i & 1)
+			rf_device_list_add(&other.id, names[i]);
+		if (i == 3)
+			break;
+		rf_device_list_add(&own.id, names[i]);
+		digests[i] = own.id.device_digest - before;
+	}
+	own.device_digests = is_pool ? digests : NULL;
+	return rf_fence_aborts(&own, &other);
+}
+
+static void an_eviction_counts_with_one_extra_lun(void **state)
+{
+	(void)state;
+	for (unsigned luns = 1; luns < 16; luns++) {
+		assert_int_equal(evicts_host_with(luns, true),
+				 luns == 7 || luns == 6 || luns == 5 || luns == 3);
+		assert_int_equal(evicts_host_with(luns, false), luns == 7);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -140,6 +172,7 @@ int main(void)
 		cmocka_unit_test(time_replaces_a_drain_only_with_a_deadline),
 		cmocka_unit_test(a_host_that_is_off_counts_after_its_lease),
 		cmocka_unit_test(device_lists_are_compared_by_their_luns),
+		cmocka_unit_test(an_eviction_counts_with_one_extra_lun),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,10 +53,23 @@ static bool shares_enforcement_point(const struct rf_fence *fence, const struct 
 					    fence->id.server != old->id.server);
 }
 
+/* Return true if `fence` has all devices of `old` and one more (rule EVICT_EXTRA_LUN). */
+static bool has_one_more_device(const struct rf_fence *fence,
+				const struct rf_fence_identity *old)
+{
+	if (!fence->device_digests || fence->id.device_count != old->device_count + 1)
+		return false;
+	for (uint32_t i = 0; i < fence->id.device_count; i++)
+		if (old->device_digest + fence->device_digests[i] == fence->id.device_digest)
+			return true;
+	return false;
+}
+
 bool rf_fence_aborts(const struct rf_fence *leader, const struct rf_fence *old)
 {
 	return shares_enforcement_point(leader, old) &&
-	       !rf_fence_devices_differ(&leader->id, &old->id);
+	       (!rf_fence_devices_differ(&leader->id, &old->id) ||
+		has_one_more_device(leader, &old->id));
 }
 
 /*

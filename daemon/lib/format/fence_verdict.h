@@ -22,6 +22,10 @@ struct rf_fence {
 	 * flight indefinitely.
 	 */
 	bool is_unsafe;
+	/*
+	 * For this node in a pool, the part of id.device_digest of each device; otherwise NULL.
+	 */
+	const uint64_t *device_digests;
 };
 
 /* What is known about a node that may have had the volume open. */
