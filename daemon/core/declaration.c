@@ -83,6 +83,10 @@ static void update_own_ballot(struct rf_core *c, struct volume *v)
 	/* A host lease always declares its opening, which frees the locks of earlier epochs. */
 	if (v->ballot.is_lost || !(is_identity_known(&id) || (v->is_own_lease && is_new_epoch)))
 		return;
+	/* In a new area, the declaration also states that the lock records are complete. */
+	if (v->is_own_lease && c->super.changes && !v->ballot.record.opened_epoch &&
+	    RF_RULE(MIGRATE_RECORDS, !rf_lock_table_is_stored(c)))
+		return;
 	if (is_identity_known(declared))
 		id.server = declared->server;
 	rf_ballot_declare_open(v, is_declared ? *declared : id);
@@ -113,6 +117,8 @@ void rf_declarations_learn(struct rf_core *c, struct volume *v, const uint8_t *r
 		declaration->ballot_seq = b.seq;
 		declaration->ballot_epoch = b.instance;
 		declaration->fence = b.fence;
+		if (b.opened_epoch && rf_locks_await_switch(c, v))
+			rf_locks_discard_reads(c);
 		v->declarations.opened_epoch =
 			rf_max_u64(v->declarations.opened_epoch, b.opened_epoch);
 	}

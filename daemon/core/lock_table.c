@@ -149,6 +149,24 @@ static void withdraw_old_requests(struct rf_core *c, uint32_t bucket)
 		}
 }
 
+/* Validate a saved record. A record of the preceding quorum area is moved to this one. */
+static bool adopt_record(struct rf_core *c, uint32_t bucket)
+{
+	struct saved_locks *s = get_saved_locks(c);
+	const uint8_t spare = s->current[bucket] == 1 ? 2 : 1;
+	const uint8_t *record = get_lock_record(c, bucket);
+	struct rf_area_id old = c->super.id;
+
+	rf_assert(record);
+	memcpy(old.area, c->super.predecessor, RF_UUID_BYTES);
+	if (rf_lock_record_check(record, &old, bucket, c->me) == RF_RECORD_OK) {
+		record = memcpy(s->record[bucket][spare - 1], record, RF_LOCK_RECORD_BYTES);
+		rf_lock_record_move(s->record[bucket][spare - 1], &c->super.id);
+		select_copy(c, bucket, spare);
+	}
+	return rf_lock_record_check(record, &c->super.id, bucket, c->me) == RF_RECORD_OK;
+}
+
 bool rf_lock_table_resume(struct rf_core *c, uint64_t epoch)
 {
 	if (!RF_RULE(RESUME_LOCKS, true))
@@ -160,8 +178,7 @@ bool rf_lock_table_resume(struct rf_core *c, uint64_t epoch)
 
 		if (!copy)
 			continue;
-		if (copy > 2 || rf_lock_record_check(get_lock_record(c, b), &c->super.id, b,
-						     c->me) != RF_RECORD_OK) {
+		if (copy > 2 || !adopt_record(c, b)) {
 			get_saved_locks(c)->epoch = 0;
 			return false;
 		}
@@ -213,6 +230,15 @@ uint8_t rf_lock_table_disks(const struct rf_core *c, uint32_t bucket, uint64_t v
 		if (b->durable[d] >= version && rf_rollback_is_disk_usable(c, d))
 			disks |= DISK_BIT(d);
 	return disks;
+}
+
+bool rf_lock_table_is_stored(const struct rf_core *c)
+{
+	rf_assert(get_saved_locks(c)->epoch);
+	for (uint32_t b = 0; b < c->super.lock_buckets; b++)
+		if (get_lock_record(c, b) && !rf_is_majority(c, rf_lock_table_disks(c, b, 1)))
+			return false;
+	return true;
 }
 
 void rf_lock_table_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,

@@ -45,6 +45,8 @@ void rf_lock_table_announce(struct rf_core *c, uint32_t bucket);
 void rf_lock_table_rewrite(struct rf_core *c, uint32_t bucket);
 /* Return a bitmap of the usable disks that have stored `version` or a later version. */
 uint8_t rf_lock_table_disks(const struct rf_core *c, uint32_t bucket, uint64_t version);
+/* Return true if this daemon has stored each of its records on a majority of the disks. */
+bool rf_lock_table_is_stored(const struct rf_core *c);
 void rf_lock_table_on_written(struct rf_core *c, struct volume *v, const struct disk_op *op,
 			      const uint8_t *read);
 /* Read a record, and write it again if a disk returns an old version (rule LOCK_SCRUB). */

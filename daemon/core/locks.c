@@ -22,6 +22,7 @@ enum lock_obstacle {
 	OBSTACLE_REQUEST, /* The node wants a conflicting mode, and may have been granted it. */
 	OBSTACLE_HOLDER,
 	OBSTACLE_UNREADABLE,
+	OBSTACLE_SWITCH, /* The node may hold any lock in the preceding quorum area. */
 	OBSTACLE_BALLOT, /* The node's ballot must show whether its record matters. */
 };
 
@@ -101,6 +102,18 @@ static void reset_reads(struct rf_core *c, struct lock_request *r)
 	repeat_reads(c, r);
 }
 
+void rf_locks_discard_reads(struct rf_core *c)
+{
+	rf_each_lock_request (c, r)
+		reset_reads(c, r);
+}
+
+bool rf_locks_await_switch(const struct rf_core *c, const struct volume *lease)
+{
+	return RF_RULE(MIGRATE_LOCKS, c->super.changes) && lease->is_foreign_lease &&
+	       lease->claim.epoch && !rf_fenced_below(lease);
+}
+
 /* Write the mode that this node wants. */
 static void begin_attempt(struct rf_core *c, struct lock_request *r)
 {
@@ -147,7 +160,8 @@ static struct lock_request *allocate_request(struct rf_core *c, const struct rf_
 		if (!memcmp(r->entry.name, e->name, sizeof(e->name)))
 			return NULL;
 	for (uint32_t i = 0, last = RF_CORE_LOCK_REQUESTS - c->locks.pending; last; i++) {
-		/* Avoid an entry for which a read of the previous request is still in flight.
+		/*
+		 * Avoid an entry for which a read of the previous request is still in flight.
 		 */
 		if (c->locks.request[i].attempt || (--last && c->io.lock_read_busy[i]))
 			continue;
@@ -205,7 +219,8 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 		.until_ns = c->now + rf_eviction_limit_ns(c),
 		.view = r->view};
 	c->locks.pending++;
-	/* A request that will probably wait reads first, so that it disturbs no other request.
+	/*
+	 * A request that will probably wait reads first, so that it disturbs no other request.
 	 */
 	if (r->joins ||
 	    (r->waits && r->mode > entry.held && rf_bit_get(c->locks.contended, r->bucket)))
@@ -387,6 +402,8 @@ static enum lock_obstacle find_obstacle(const struct rf_core *c, const struct lo
 	const struct lock_view *view = &r->view[node];
 
 	rf_assert(r->durable_ns && view->held <= view->wanted);
+	if (rf_locks_await_switch(c, lease))
+		return OBSTACLE_SWITCH;
 	if (view->head.epoch >= rf_fenced_below(lease)) {
 		if (rf_modes_conflict(r->mode, view->held) ||
 		    RF_RULE(EVICT_SHARED, view->held && !r->spares_readers &&
@@ -430,7 +447,7 @@ static void assess_node(struct rf_core *c, const struct lock_request *r, uint32_
 		return;
 	}
 	/* A host that leads a later epoch is about to declare this entry void. */
-	is_alive &= view->head.epoch == lease->claim.epoch;
+	is_alive &= view->head.epoch == lease->claim.epoch && obstacle != OBSTACLE_SWITCH;
 	a->reply.result = is_alive ? RF_CORE_LOCK_CONFLICT : RF_CORE_LOCK_UNFENCED;
 	a->is_final = is_alive && obstacle == OBSTACLE_HOLDER;
 	a->is_settled = a->is_final;

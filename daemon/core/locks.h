@@ -17,7 +17,8 @@ struct lock_view {
 	bool has_changed; /* A notice of the node has arrived since this record was read. */
 	uint8_t held, wanted;
 	uint8_t readable; /* Bitmap of the disks on which the record was valid. */
-	/* Bitmap of the disks that had a placeholder instead, and the lowest of their limits.
+	/*
+	 * Bitmap of the disks that had a placeholder instead, and the lowest of their limits.
 	 */
 	uint8_t placeholders;
 	uint64_t placeholder_limit;
@@ -73,6 +74,10 @@ void rf_locks_on_region(struct rf_core *c, const struct volume *v, const struct 
 void rf_locks_on_query(struct rf_core *c, uint32_t from, const struct rf_msg *m);
 /* Make `node` rewrite its record of `bucket`. Invalid arguments are ignored. */
 void rf_locks_request_rewrite(struct rf_core *c, uint32_t node, uint32_t bucket);
+/* Return true if the lock records of a host do not count yet (rule MIGRATE_LOCKS). */
+bool rf_locks_await_switch(const struct rf_core *c, const struct volume *lease);
+/* Make all requests read the records again. */
+void rf_locks_discard_reads(struct rf_core *c);
 void rf_locks_advance(struct rf_core *c);
 
 #endif

@@ -31,7 +31,7 @@ static void send_pool_rows(const struct rf_locks *l, uint32_t client)
 
 	snprintf(pool.name, sizeof(pool.name), "%s", l->name);
 	snprintf(pool.fence, sizeof(pool.fence), "%.15s", v->fence);
-	memcpy(pool.uuid, l->area->area.super.id.area, sizeof(pool.uuid));
+	memcpy(pool.uuid, rf_super_origin(&l->area->area.super), sizeof(pool.uuid));
 	rf_control_send_row(d->control, client, &pool, sizeof(pool));
 	for (uint32_t i = 0; i < v->devices; i++) {
 		struct rf_ctl_device row = {.h.kind = RF_CTL_ROW_DEVICE};

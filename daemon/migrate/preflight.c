@@ -105,6 +105,14 @@ static enum rf_consent run_preflight_checks(struct daemon *d, const struct rf_co
 		return NACK(s, RF_CONSENT_NO_DISKS,
 			    "Failed to read the current quorum area. Check the quorum disks "
 			    "with `ringfence verify`");
+	if (rf_super_is_pool(&r->new_area.store.super) &&
+	    d->fencer_count + r->new_area.store.super.volumes -
+			    r->old_area.store.super.volumes >
+		    RF_CONFIG_VOLUMES_MAX)
+		return NACK(s, RF_CONSENT_NO_CONFIG,
+			    "The volumes and the node IDs of all pools would exceed the limit "
+			    "of %u. Choose fewer node IDs",
+			    RF_CONFIG_VOLUMES_MAX);
 	if (check_daemon_can_start(d, s) != RF_CONSENT_YES)
 		return RF_CONSENT_NO_CONFIG;
 	rf_for_each_disk (&r->new_area.store, r->new_area.present, i)

@@ -36,15 +36,18 @@ bool rf_switch_can_read_old_area(struct rf_store *from, uint32_t disks,
  * Paxos ballot record there. If that record already holds a higher epoch, the record keeps it,
  * because ballots must never decrease.
  */
-static void migrate_epoch(struct area_switch *x, uint32_t volume, uint64_t epoch)
+static void migrate_epoch(struct area_switch *x, uint32_t volume,
+			  const struct rf_migrated_state *old)
 {
 	const struct rf_record_id at = {RF_KIND_BALLOT, volume, x->node, 0};
 	union rf_decoded_record stored;
 	struct rf_ballot *ballot = &stored.ballot;
 
 	x->good_disks &= rf_store_get(x->to, at, &stored);
-	if (RF_RULE(MIGRATE_EPOCH, epoch >= ballot->instance))
-		*ballot = rf_migrate_make_ballot(epoch, x->node, ballot->seq + 1);
+	if (RF_RULE(MIGRATE_EPOCH, old->epoch >= ballot->instance))
+		*ballot = rf_migrate_make_ballot(old->epoch, x->node, ballot->seq);
+	ballot->seq++;
+	ballot->opened_epoch = old->idle_epoch;
 	x->good_disks = rf_store_put(x->to, x->good_disks, at, ballot);
 	x->checkpoint->volume[volume].ballot = rf_checkpoint_pack_ballot(ballot);
 }
@@ -104,7 +107,7 @@ static bool migrate_volume(struct area_switch *x, uint32_t volume)
 					   volume, &l);
 
 	if (read) {
-		migrate_epoch(x, volume, l.epoch);
+		migrate_epoch(x, volume, &l);
 		migrate_state(x, volume, &l.state);
 		migrate_leadership(x, volume, l.epoch);
 	}

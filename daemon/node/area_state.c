@@ -31,12 +31,13 @@ static void dispatch_capabilities(struct volume_state *m)
 {
 	struct rf_event e = {.kind = RF_EV_CAPABILITIES};
 
-	/* An eviction counts only if this host and the evicted host list the same devices. */
+	/* An eviction counts only if this host lists all devices of the evicted host. */
 	if (m->own_lease) {
 		struct rf_fence_identity id = m->own_lease->fence.id;
 
 		id.server = m->fence.id.server;
 		m->fence.id = id;
+		m->fence.device_digests = m->area_state->lun_digest;
 	}
 
 	e.can.volume = m->number;

@@ -70,6 +70,8 @@ struct area_state {
 	bool joined, halted;
 	/* The area is a pool whose host lease outlives the daemon (rule RESUME_KEPT). */
 	bool is_kept;
+	/* For a pool, the part that each LUN has in the digest of the list of LUNs. */
+	uint64_t lun_digest[RF_DEVICES_MAX];
 	bool is_spared; /* The shutdown is part of a restart, and does not leave this area. */
 	/*
 	 * The ID under which this daemon run joined the area (incarnation). A daemon that

@@ -212,14 +212,16 @@ static bool may_take_area(struct restore_context *a, uint32_t old_index,
 			  const struct area_state *p)
 {
 	const struct rf_core_checkpoint *saved = rf_checkpoint_current_core(a->old, old_index);
+	struct rf_area_id id = p->area.super.id;
 	struct rf_slot slot;
 
 	if (!rf_checkpoint_is_kept(saved))
 		return !a->is_from_file;
+	/* During `ringfence change`, the saved slot belongs to the preceding area. */
+	memcpy(id.area, a->old->area[old_index].id, RF_UUID_BYTES);
 	/* The holders of the locks do not survive a reboot, but the file might. */
 	if (!p->is_kept ||
-	    rf_slot_decode(saved->slot, &p->area.super.id, p->daemon->config.node, &slot) !=
-		    RF_RECORD_OK ||
+	    rf_slot_decode(saved->slot, &id, p->daemon->config.node, &slot) != RF_RECORD_OK ||
 	    !rf_uuid_equal(slot.boot_id, p->daemon->boot_id))
 		return false;
 	if (keep_saved_luns(a, old_index, p))

@@ -49,8 +49,14 @@ static int check_volume_devices(const struct daemon *d, uint32_t volume, char te
 		&d->config, v, &d->volume_state[volume].area_state->volumes.desc[volume], text,
 		TEXT_BYTES);
 	*list = (struct rf_fence_identity){0};
-	for (uint32_t i = 0; !rc && i < v->devices; i++)
+	for (uint32_t i = 0; !rc && i < v->devices; i++) {
+		const uint64_t before = list->device_digest;
+
 		rf_device_list_add_path(list, rf_config_device(&d->config, v, i));
+		if (v->is_pool)
+			d->volume_state[volume].area_state->lun_digest[i] =
+				list->device_digest - before;
+	}
 	return rc;
 }
 

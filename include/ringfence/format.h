@@ -156,7 +156,13 @@ struct rf_disk_header {
 #define RF_INCOMPAT_MOVED 0x2ull
 /* The area is a pool. It has lock records, and volume i - 1 is the host lease of node i. */
 #define RF_INCOMPAT_POOL 0x4ull
-#define RF_INCOMPAT_KNOWN (RF_INCOMPAT_CHANGED | RF_INCOMPAT_MOVED | RF_INCOMPAT_POOL)
+/*
+ * `ringfence change` created this pool. The lock records of a node are incomplete until a
+ * ballot of its host lease declares an opened epoch (rule MIGRATE_LOCKS).
+ */
+#define RF_INCOMPAT_POOL_CHANGED 0x8ull
+#define RF_INCOMPAT_KNOWN \
+	(RF_INCOMPAT_CHANGED | RF_INCOMPAT_MOVED | RF_INCOMPAT_POOL | RF_INCOMPAT_POOL_CHANGED)
 
 struct rf_disk_superblock {
 	struct rf_disk_header h;

@@ -254,7 +254,7 @@ bool rf_area_is_standalone(int fd, const struct rf_super *super, uint64_t offset
 	 */
 	struct rf_area area = {.present = 0};
 
-	return super->incompat == RF_INCOMPAT_CHANGED &&
+	return rf_super_has_migrated(super) && !(super->incompat & RF_INCOMPAT_MOVED) &&
 	       rf_area_add_disk(&area, &disk, "") == RF_AREA_SAME &&
 	       rf_store_progress(&area.store) == RF_PROGRESS_COMPLETE;
 }

@@ -4,6 +4,7 @@
  * area. See migrate_read.h.
  */
 #include "migrate_read.h"
+#include "daemon/lib/format/lock_record.h"
 #include "daemon/lib/format/timing.h"
 
 #include <stdlib.h>
@@ -51,7 +52,10 @@ static uint32_t write_store_record(struct rf_store *s, uint32_t disks, struct rf
 
 	if (!buf)
 		return 0;
-	rf_record_encode(buf, &s->super.id, at, decoded);
+	if (at.kind == RF_KIND_LOCKS)
+		rf_lock_record_init(buf, &s->super.id, at.volume, at.index, 0);
+	else
+		rf_record_encode(buf, &s->super.id, at, decoded);
 	if (state && state->bytes)
 		memcpy(buf + RF_RECORD_BYTES, state->payload, state->bytes);
 	rf_for_each_disk (s, disks, d)
@@ -127,29 +131,39 @@ uint32_t rf_migrate_frozen_disks(struct rf_store *from, const uint8_t *new_area_
 	return frozen;
 }
 
+/* The highest epochs in the claim regions of one volume. */
+struct highest_epochs {
+	uint64_t claimed, opened, released;
+};
+
 /*
- * Raises *epoch to the highest epoch in one disk's election records of a volume (the epoch
+ * Raises *highest to the highest epoch in one disk's election records of a volume (the epoch
  * sector and the Paxos ballot records). Returns false if a ballot record is unreadable, or was
  * frozen by a `ringfence change` to a different new area. An unreadable epoch sector is not an
  * error, because the ballot records contain the same information.
  */
 static bool find_highest_epoch(const struct rf_area_id *id, const uint8_t *region,
-			       uint32_t volume, const uint8_t *new_area_id, uint64_t *epoch)
+			       uint32_t volume, const uint8_t *new_area_id,
+			       struct highest_epochs *highest)
 {
 	struct rf_epoch sector;
 	struct rf_ballot b;
 
-	if (rf_epoch_decode(region, id, volume, &sector) == RF_RECORD_OK)
-		*epoch = max_u64(*epoch, sector.epoch);
+	if (rf_epoch_decode(region, id, volume, &sector) == RF_RECORD_OK) {
+		highest->claimed = max_u64(highest->claimed, sector.epoch);
+		if (sector.state == RF_EPOCH_RELEASED)
+			highest->released = max_u64(highest->released, sector.epoch);
+	}
 	for (uint32_t n = 1; n <= id->nodes; n++) {
 		if (!is_frozen_for(id, region, volume, n, new_area_id, &b) &&
 		    rf_ballot_decode(region + (size_t)n * id->stride_bytes, id, volume, n,
 				     &b) != RF_RECORD_OK)
 			return false;
 		if (RF_RULE(MIGRATE_VOTES, b.instance))
-			*epoch = max_u64(*epoch, b.instance - !b.bal);
+			highest->claimed = max_u64(highest->claimed, b.instance - !b.bal);
+		highest->opened = max_u64(highest->opened, b.opened_epoch);
 	}
-	return *epoch < RF_COUNT_MAX;
+	return highest->claimed < RF_COUNT_MAX;
 }
 
 bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t *new_area_id,
@@ -163,18 +177,23 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 	 */
 	size_t states_bytes = 2 * rf_geo_half_bytes(s) * s->id.nodes;
 	uint8_t *buf = rf_store_alloc_buffer(states_bytes);
+	struct highest_epochs highest = {0};
 	uint32_t good = 0;
 
 	*out = (struct rf_migrated_state){.state.payload = calloc(1, rf_geo_payload_bytes(s))};
 	rf_for_each_disk (from, disks, d) {
 		if (!out->state.payload || !read_old_claim_region(from, d, volume, buf) ||
-		    !find_highest_epoch(&s->id, buf, volume, new_area_id, &out->epoch) ||
+		    !find_highest_epoch(&s->id, buf, volume, new_area_id, &highest) ||
 		    !from->read(from, d, rf_geo_state(s, volume, 1, 0), buf, states_bytes))
 			continue;
 		rf_newest_state_scan_disk(&out->state, s, volume, buf);
 		good |= 1u << d;
 	}
 	free(buf);
+	out->epoch = highest.claimed;
+	if (rf_super_is_pool(s) && highest.opened == out->epoch &&
+	    !RF_RULE(MIGRATE_IDLE, highest.released != out->epoch))
+		out->idle_epoch = out->epoch;
 	return rf_store_is_majority(from, good);
 }
 

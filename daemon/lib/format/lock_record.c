@@ -84,6 +84,14 @@ void rf_lock_record_init_placeholder(void *record, const struct rf_area_id *id, 
 	finish_record(r, 0);
 }
 
+void rf_lock_record_move(void *record, const struct rf_area_id *id)
+{
+	struct rf_disk_locks *r = record;
+
+	memcpy(r->h.area, id->area, RF_UUID_BYTES);
+	finish_record(r, rf_get32(r->entries_bytes));
+}
+
 static bool are_entries_valid(const struct rf_disk_locks *r)
 {
 	uint32_t end = rf_get32(r->entries_bytes);
@@ -233,7 +241,8 @@ static uint32_t get_trailer_bytes(uint32_t places)
 	return TRAILER_BYTES + places * (uint32_t)sizeof(struct rf_disk_lock_place);
 }
 
-/* The record's checksum is included, so a trailer of another version of the record is invalid.
+/*
+ * The record's checksum is included, so a trailer of another version of the record is invalid.
  */
 static __le32 get_trailer_crc(const struct rf_disk_lock_trailer *t)
 {

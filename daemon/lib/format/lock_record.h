@@ -91,6 +91,8 @@ void rf_lock_record_init(void *record, const struct rf_area_id *id, uint32_t buc
  */
 void rf_lock_record_init_placeholder(void *record, const struct rf_area_id *id, uint32_t bucket,
 				     uint32_t node, uint64_t last_epoch);
+/* Make a valid record belong to the area `id`. */
+void rf_lock_record_move(void *record, const struct rf_area_id *id);
 /* Validate an untrusted record. The remaining functions accept only valid records. */
 enum rf_record_verdict rf_lock_record_check(const void *record, const struct rf_area_id *id,
 					    uint32_t bucket, uint32_t node);

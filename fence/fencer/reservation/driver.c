@@ -327,7 +327,8 @@ static bool continue_deferred_takeover(struct reservation *r, struct rf_pr_resul
 	acquire_and_log(r, epoch, a);
 	r->pr.is_nonblocking = false;
 	a->epoch = epoch;
-	/* udev may have cached blocks that the former leader changed later (rule CACHE_OPEN).
+	/*
+	 * udev may have cached blocks that the former leader changed later (rule CACHE_OPEN).
 	 */
 	if (a->result == RF_FENCE_OK && !rf_page_cache_drop(r->device))
 		r->pr.deferred_epoch = 0;
@@ -348,7 +349,8 @@ static bool check_reservation(struct reservation *r, struct rf_pr_result *a)
 	if (run_monitor(r, a)) {
 		if (!was_missing || rf_pr_count_state_keys(p))
 			return true;
-		/* The disk has returned without any key, so it was replaced or has lost power.
+		/*
+		 * The disk has returned without any key, so it was replaced or has lost power.
 		 */
 		p->takeover_key = 0;
 		pr_defer(r, a->epoch);
@@ -439,8 +441,10 @@ static bool pr_prepare(void *state, const struct rf_fence_request *request)
 	return a.result == RF_FENCE_OK || a.error == (r->pr.pool.host ? EINPROGRESS : EAGAIN);
 }
 
-/* List the registered hosts, so that the daemon can detect hosts that do not share
- * reservations. */
+/*
+ * List the registered hosts, so that the daemon can detect hosts that do not share
+ * reservations.
+ */
 static void report_pool_status(const struct rf_pr *p, struct rf_fence_reply *reply)
 {
 	_Static_assert(RF_NODES_MAX <= 8 * sizeof(reply->present), "Each node needs one bit");
@@ -497,7 +501,8 @@ static void serve_request(struct reservation *r, const struct rf_fence_request *
 				  request->node, request->volume, r->pr.node, r->volume);
 		return;
 	}
-	if (r->pr.pool.host &&
+	if (r->pr.pool.host && request->verb != RF_FENCE_PREPARE &&
+	    request->verb != RF_FENCE_MOVE &&
 	    (request->verb != RF_FENCE_STATUS || rf_pr_is_foreign_lease(&r->pr))) {
 		serve_pool_request(r, request, &a);
 		copy_result_to_reply(reply, &a);

@@ -33,8 +33,8 @@ static bool wait_for_disk_io(struct sim *w, struct area_switch *x, uint32_t disk
 	if (faults && !rng_below(&w->rng, 150))
 		ns = rng_below(&w->rng, w->super.timing.inflight_ms * RF_MS_NS);
 	/* The delay must not outlast the fault phase. */
-	if (faults && w->now + ns > w->mix.faults_ns)
-		ns = w->mix.faults_ns - w->now;
+	if (faults && w->now + ns > get_fault_end(w))
+		ns = get_fault_end(w) > w->now ? get_fault_end(w) - w->now : 0;
 	x->dead = faults && !rng_below(&w->rng, 150);
 	schedule_event(w, w->now + ns, EV_SWITCH_IO, x->host->index, 0, 0, 0);
 	swapcontext(&x->own_context, &x->sim_context);
@@ -110,6 +110,9 @@ void area_switch_begin(struct sim *w, struct host *h)
 		abort();
 	x->host = h;
 	x->checkpoint = h->holder.checkpoint;
+	/* No later daemon waits for the writes to the old area beyond the in-flight time. */
+	if (rf_checkpoint_is_kept(x->checkpoint))
+		disk_orphan(w, h);
 	h->holder = (struct holder){0};
 	x->own_context.uc_stack = (stack_t){.ss_sp = x->stack, .ss_size = sizeof(x->stack)};
 	x->own_context.uc_link = &x->sim_context;

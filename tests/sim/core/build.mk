@@ -82,6 +82,7 @@ check-sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 507 --profile split
 	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile ballots
 	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile pool
+	@$(B)/bin/rf-sim --seeds 1..600 --jobs 2 --profile pool-moves
 
 check-sim-short: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..50 --jobs 2

@@ -711,7 +711,7 @@ static void add_migrations(struct fault_mix *a)
 
 void fault_mix_print_profiles(void)
 {
-	puts("swarm\nrestarts\nmoves");
+	puts("swarm\nrestarts\nmoves\npool-moves");
 	for (uint32_t i = 0; i < PROFILES; i++)
 		puts(profiles[i].name);
 }
@@ -723,6 +723,13 @@ int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile)
 	if (profile && !strcmp(profile, "moves")) {
 		fault_mix_draw(a, seed, "restarts");
 		add_migrations(a);
+		return 0;
+	}
+	if (profile && !strcmp(profile, "pool-moves")) {
+		fault_mix_draw(a, seed, "pool");
+		a->has_restarts = a->has_migrations = true;
+		a->weight[F_LOCK_CORRUPT] = a->weight[F_LOCK_REPEAT] = 0;
+		a->torn_disk[0] = false;
 		return 0;
 	}
 	if (profile && !strcmp(profile, "restarts")) {

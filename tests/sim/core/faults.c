@@ -275,14 +275,24 @@ void fault_event(struct sim *w)
 	fault_next(w);
 }
 
-/* Returns true if the mailbox holds a stop request for the host's current incarnation. */
+/*
+ * Returns true if the mailbox holds a stop request for the host's current incarnation. The
+ * request can also be in an area to which the host has yet to switch.
+ */
 static bool has_stop_request(struct sim *w, const struct host *h)
 {
-	const uint8_t *cell = disk_cell(w, 0, rf_geo_mailbox(&w->super, h->id));
+	const uint32_t selected = w->migration.selected;
+	bool is_found = false;
 	struct rf_mailbox m;
 
-	return rf_mailbox_decode(cell, &w->super.id, h->id, &m) == RF_RECORD_OK &&
-	       m.order == RF_ORDER_STOP && m.incarnation == h->incarnation;
+	for (uint32_t area = h->area_index; area <= w->migration.newest; area++) {
+		select_area(w, area);
+		is_found |= rf_mailbox_decode(disk_cell(w, 0, rf_geo_mailbox(&w->super, h->id)),
+					      &w->super.id, h->id, &m) == RF_RECORD_OK &&
+			    m.order == RF_ORDER_STOP && m.incarnation == h->incarnation;
+	}
+	select_area(w, selected);
+	return is_found;
 }
 
 /*

@@ -11,6 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+uint64_t get_fault_end(const struct sim *w)
+{
+	return w->pool ? w->fault_end : w->mix.faults_ns;
+}
+
 uint32_t select_area(struct sim *w, uint32_t area_index)
 {
 	struct migration *m = &w->migration;
@@ -58,7 +63,10 @@ static void draw_new_area(struct sim *w, uint32_t n)
 	s->super = w->migration.areas[0].super;
 	s->super.id.area[1] = (uint8_t)n;
 	s->super.changes = n;
-	s->super.id.nodes += (uint32_t)rng_below(&w->rng, MIGRATION_EXTRA_NODES + 1);
+	memcpy(s->super.predecessor, w->migration.areas[n - 1].super.id.area, RF_UUID_BYTES);
+	/* The simulator has a fixed number of volumes, and a pool has one for each node ID. */
+	if (!w->pool)
+		s->super.id.nodes += (uint32_t)rng_below(&w->rng, MIGRATION_EXTRA_NODES + 1);
 	s->super.disk_count = (uint8_t)(1 + 2 * rng_below(&w->rng, 3));
 	if (rng_below(&w->rng, 2)) {
 		s->super.timing.lease_ms *= 4;
@@ -154,7 +162,7 @@ bool migration_start_host(struct sim *w, struct host *h)
 		return false;
 	}
 	if (area_index != h->area_index)
-		holder_end(h);
+		holder_discard(w, h);
 	h->area_index = area_index;
 	h->old = (struct rf_old_leases){0};
 	if (area_index == m->newest && !complete) {
@@ -180,7 +188,7 @@ static uint64_t next_preflight_ns(struct sim *w)
 	if (w->phase != PHASE_FAULTS)
 		return w->now + rng_scale(&w->rng, 10 * RF_MS_NS, 100 * RF_MS_NS);
 	at = w->now + rng_below(&w->rng, 12 * lease_ns);
-	if (w->migration.stage == RF_STAGE_PROPOSED && at < w->mix.faults_ns &&
+	if (w->migration.stage == RF_STAGE_PROPOSED && at < get_fault_end(w) &&
 	    !rng_below(&w->rng, 30))
 		return at;
 	return w->now + rng_scale(&w->rng, 10 * RF_MS_NS, lease_ns);

@@ -78,6 +78,8 @@ void oracle_lock_answered(struct sim *w, struct host *h, uint32_t lock)
 
 	if (!use->is_pending)
 		report_violation(w, "lock", "n%u answers twice for lock %u", h->id, lock);
-	if (!use->waits && w->now > since + oracle_lock_reply_bound(w))
+	/* A change of the area can replace the timings during the request. */
+	if (!use->waits && !w->mix.has_migrations &&
+	    w->now > since + oracle_lock_reply_bound(w))
 		report_violation(w, "live", "n%u answers too late for lock %u", h->id, lock);
 }

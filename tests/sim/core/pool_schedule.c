@@ -133,7 +133,8 @@ static void begin_rejoin(struct sim *w)
 	for (uint32_t i = 0; i < count_members(w); i++)
 		if (!w->host[i].alive)
 			fault_heal_host(w, &w->host[i]);
-	/* No daemon rewrites the records of a spare node ID, so an administrator repairs them.
+	/*
+	 * No daemon rewrites the records of a spare node ID, so an administrator repairs them.
 	 */
 	for (uint32_t i = count_members(w); i < w->hosts; i++)
 		pool_write_placeholders(w, &w->host[i]);
@@ -168,7 +169,8 @@ static void advance_rejoin(struct sim *w)
 	}
 	/* The first start of the hosts is not a schedule. */
 	w->counters.schedules += w->pool->has_probed;
-	if (w->counters.schedules == POOL_SCHEDULES)
+	if (w->counters.schedules ==
+	    (w->mix.has_migrations ? 2 * SIM_AREAS_MAX : POOL_SCHEDULES))
 		w->phase = PHASE_OVER;
 	else
 		begin_faults(w);
@@ -180,6 +182,10 @@ void pool_schedules_advance(struct sim *w)
 
 	if (p->stage == STAGE_FAULTS && w->now >= w->fault_end)
 		begin_probe(w);
+	/* Hosts wait for the old leases until a change is complete. */
+	if (p->stage != STAGE_FAULTS && w->migration.stage == RF_STAGE_DECIDED &&
+	    w->now < w->fault_end + 20 * oracle_live_bound(w))
+		begin_stage(w, p->stage);
 	if (p->stage == STAGE_PROBE && advance_probe(w))
 		begin_rejoin(w);
 	if (p->stage == STAGE_PROBE && w->now > w->find_by)

@@ -504,6 +504,8 @@ struct area_store area_store(struct sim *w, uint32_t area_index, struct area_swi
 uint32_t select_area(struct sim *w, uint32_t area_index);
 /* Returns the index of the newest area that is fully populated. */
 uint32_t current_area(struct sim *w);
+/* Returns the time at which the current faults end. */
+uint64_t get_fault_end(const struct sim *w);
 void migration_begin(struct sim *w);
 void migration_end(struct sim *w);
 void migration_event(struct sim *w, const struct sim_event *e);

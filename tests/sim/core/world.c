@@ -324,7 +324,8 @@ static void dispatch_event(struct sim *w, const struct sim_event *e)
 
 static uint32_t event_area_index(struct sim *w, const struct sim_event *e)
 {
-	if (e->kind == EV_FAULT || e->kind == EV_AUDIT || e->kind == EV_PHASE)
+	if (e->kind == EV_FAULT || e->kind == EV_AUDIT || e->kind == EV_PHASE ||
+	    e->kind == EV_POOL)
 		return current_area(w);
 	return e->kind == EV_OP ? w->op[e->a]->area_index : w->host[e->host].area_index;
 }

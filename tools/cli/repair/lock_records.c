@@ -99,7 +99,7 @@ static void on_served_pool(void *arg, const union rf_ctl_packet *row)
 	struct lock_repairs *l = arg;
 
 	if (pool->h.kind != RF_CTL_ROW_POOL ||
-	    !rf_uuid_equal(pool->uuid, l->set->area.super.id.area))
+	    !rf_uuid_equal(pool->uuid, rf_super_origin(&l->set->area.super)))
 		return;
 	l->has_daemon = true;
 	memcpy(l->pool, pool->name, sizeof(l->pool) - 1);
