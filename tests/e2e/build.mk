@@ -127,6 +127,7 @@ E2E_TESTS := \
 	tests/e2e/server-unreachable.sh \
 	tests/e2e/pool-disk.sh \
 	tests/e2e/pool-repair.sh \
+	tests/e2e/pool-life.sh \
 	tests/e2e/pool-setup.sh \
 	tests/e2e/pool-hosts.sh \
 	tests/e2e/pool-and-volume.sh \

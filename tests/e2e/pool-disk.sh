@@ -19,8 +19,8 @@ expect_exit 0 rf probe "$area"
 expect_output "16 nodes, a pool"
 expect_exit 0 rf locks "$area"
 expect_output "No lock is held"
-expect_exit 2 rf change --offline --nodes 17 "$area"
-expect_output "is a pool, which cannot be changed"
+expect_exit 2 rf change --offline --voters 1-3 "$area"
+expect_output "is a pool, which has neither"
 lab_make_key "$LAB/key"
 expect_exit 1 nbdkit -U "$LAB/nbd" "$LAB_BUILD/lib/nbdkit-ringfence-plugin.so" "area=$area" "key-file=$LAB/key" \
 	"state-dir=$LAB" --run true

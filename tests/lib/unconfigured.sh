@@ -31,8 +31,14 @@ END
 case $2 in
 is-enabled) [ -e /etc/enabled ] ;;
 enable) touch /etc/enabled ;;
-start)
+is-active) [ -e "$HOST_DIR/daemon.pid" ] ;;
+start | restart)
 	[ ! -e /etc/start-fails ] || exit 1
+	if [ "$2" = restart ]; then
+		pid=$(cat "$HOST_DIR/daemon.pid")
+		kill -USR2 "$pid"
+		while [ -e "/proc/$pid/exe" ]; do sleep 0.01; done
+	fi
 	ringfenced >>"$HOST_DIR/daemon.log" 2>&1 &
 	echo $! >"$HOST_DIR/daemon.pid"
 	;;

@@ -76,8 +76,8 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/repair", "format history"),
     ("tools/cli/move", "leader service"),
     ("tools/cli/cluster", "doctor format key"),
-    ("tools/cli/change", "cluster"),
-    ("tools/cli/lifecycle", "fence service"),
+    ("tools/cli/lifecycle", "cluster"),
+    ("tools/cli/change", "lifecycle"),
     ("tools/cli/main.c", "change leader lifecycle move pool repair timing"),
 ]
 

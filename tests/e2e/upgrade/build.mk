@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Runs two releases in one cluster. FROM=COMMIT selects the earlier one (default: the first
-# release).
+# Runs two releases in one cluster. FROM="COMMIT..." selects the earlier ones (default: all releases).
 
 .PHONY: check-upgrade
 check-upgrade: all
-	@tests/e2e/upgrade/rolling $(FROM)
+	@set -e; for commit in $(or $(FROM),84ea05c e8c4210 eb9f9b1f); do tests/e2e/upgrade/rolling $$commit; done
+	@tests/e2e/upgrade/pool

@@ -4,6 +4,8 @@
  * describes the other steps.
  */
 #include "change.h"
+#include "config_steps.h"
+#include "daemon/lib/format/lock_record.h"
 #include "tools/cli/disk/default_disks.h"
 #include "tools/cli/timing_text.h"
 
@@ -11,7 +13,8 @@
 #include <string.h>
 
 static struct change_request request;
-static bool change_requested, finish, abandon;
+static struct device_request devices;
+static bool change_requested, finish, abandon, is_local;
 
 static const struct opt opts[] = {
 	{"nodes", "N", "Allow node IDs from 1 to N", OPT_U32, &request.nodes,
@@ -25,6 +28,10 @@ static const struct opt opts[] = {
 	{"disks", "DEVICES",
 	 "Move the area to these 1, 3 or 5 quorum disks, separated by commas", OPT_TEXT,
 	 &request.disks, &change_requested},
+	{"device-add", "DEVICE", "Add a data LUN to the pool on all hosts", OPT_TEXT,
+	 &devices.add, NULL},
+	{"device-remove", "DEVICE", "Remove an unused data LUN from the pool on all hosts",
+	 OPT_TEXT, &devices.remove, NULL},
 	{"volume-add", "NAME", "Add a volume (repeatable)", OPT_LIST, &request.add,
 	 &change_requested},
 	{"volume-remove", "NAME",
@@ -66,6 +73,10 @@ static const struct opt opts[] = {
 	{"abandon", NULL,
 	 "Return to the old quorum area if the new quorum disks were lost during a change",
 	 OPT_FLAG, &abandon, NULL},
+	{"local", NULL,
+	 "Only update the configuration of this host: its data LUNs, or else the key area",
+	 OPT_FLAG, &is_local, NULL},
+	{HOSTS_OPT_SSH},
 	{OPT_DISK_CONFIG},
 	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &request.dry_run,
 	 NULL},
@@ -146,13 +157,13 @@ static int open_current_area(struct rf_redirect *r, bool write)
 			    "%s: The quorum area has moved to %s, which this host cannot open. "
 			    "Give the current quorum disks as arguments.",
 			    device_args.path[0], disk_set->location.path[0]);
-	if ((write || change_requested) && rf_super_is_pool(&disk_set->super) &&
-	    (!request.retire || request.quorum))
+	if (rf_super_is_pool(&disk_set->super) &&
+	    (request.voters || request.quorum || request.add.count || request.remove.count ||
+	     request.rename.count || request.grow.count))
 		return fail(RF_EXIT_BAD_VALUE,
-			    "%s: The quorum area is a pool, which cannot be changed. Nothing "
-			    "was written. To add a host, run `ringfence join` on it. To "
-			    "replace a failed quorum disk, use `ringfence repair --replace`. "
-			    "For other changes, see OPERATE in ringfence-pools(7).",
+			    "%s: The quorum area is a pool, which has neither volumes nor "
+			    "voters. Nothing was written. Omit --voters, --quorum and the "
+			    "options --volume-*.",
 			    device_args.path[0]);
 	if ((write || change_requested) &&
 	    !rf_store_is_majority(&disk_set->store, disk_set->present))
@@ -179,7 +190,7 @@ static int plan_and_change(struct change *c)
 	c->redirect.old_area = c->redirect.new_area;
 	c->redirect.new_area = (struct rf_area){.present = 0};
 	/* A pool has no votes to remove, so a retirement needs only the checks. */
-	if (rf_super_is_pool(change_old_super(c))) {
+	if (request.retire && rf_super_is_pool(change_old_super(c))) {
 		c->plan.super = *change_old_super(c);
 		return retired_nodes_plan(c);
 	}
@@ -194,7 +205,6 @@ static int plan_and_change(struct change *c)
 	if (!request.dry_run && change_count_differences(c)) {
 		rc = prompt_for_confirmation(request.yes,
 					     "\nAfter this change, older ringfence releases "
-					     "(those without the `ringfence change` command) "
 					     "cannot use the quorum area. Apply this change?");
 		rc = rc ? rc : change_execute(c);
 	}
@@ -207,7 +217,7 @@ static int plan_and_change(struct change *c)
 	return rc;
 }
 
-static int run_change(int argc, char **argv)
+static int change_area(int argc, char **argv)
 {
 	static struct change c;
 	bool write;
@@ -216,8 +226,6 @@ static int run_change(int argc, char **argv)
 	memset(&c, 0, sizeof(c));
 	c.request = &request;
 	device_args.count = 0;
-	change_requested |= request.has_nodes || request.has_history || request.has_state ||
-			    memchr(request.timing_given, 1, sizeof(request.timing_given));
 	write = (change_requested || finish || abandon) &&
 		(!request.dry_run || request.finishes_interrupted);
 	if (abandon && (change_requested || finish || !request.offline || !request.force))
@@ -249,7 +257,35 @@ int change_run(const struct change_request *wanted, int argc, char **argv)
 {
 	request = *wanted;
 	change_requested = true;
-	return run_change(argc, argv);
+	return change_area(argc, argv);
 }
 
-const struct command_handler cmd_change = {.opts = opts, .run = run_change};
+static int run_change(int argc, char **argv)
+{
+	const bool changes_devices = devices.add || devices.remove;
+	int rc;
+
+	change_requested |= request.has_nodes || request.has_history || request.has_state ||
+			    memchr(request.timing_given, 1, sizeof(request.timing_given));
+	if ((changes_devices || is_local) &&
+	    (change_requested || finish || abandon || request.offline || argc > 1 ||
+	     (devices.add && devices.remove)))
+		return fail(RF_EXIT_USAGE,
+			    "--device-add, --device-remove and --local cannot be combined with "
+			    "other changes. Run a separate command for each.");
+	devices.pool = argc ? argv[0] : NULL;
+	devices.dry_run = request.dry_run;
+	devices.yes = request.yes;
+	if (changes_devices)
+		return is_local ? pool_devices_change_here(&devices)
+				: pool_devices_change(&devices);
+	if (is_local)
+		return area_key_update_here(request.dry_run);
+	rc = change_area(argc, argv);
+	if (!rc && (request.disks || finish) && !request.dry_run && !request.offline)
+		area_key_update_hosts();
+	return rc;
+}
+
+const struct command_handler cmd_change = {
+	.opts = opts, .run = run_change, .is_operation = true};

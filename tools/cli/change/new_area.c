@@ -193,7 +193,8 @@ static void freeze_ballot(struct rf_area *from, const struct record *r, const ui
 	}
 }
 
-static bool is_volume_copy_current(struct rf_redirect *r, uint32_t frozen, uint32_t volume)
+/* Returns false if the old area has changed since the volume was copied. */
+static bool confirm_volume_copy(struct rf_redirect *r, uint32_t frozen, uint32_t volume)
 {
 	struct rf_migrated_state in_old, in_new;
 	bool read = rf_migrate_read_volume(&r->old_area.store, frozen, r->record.to.area,
@@ -203,6 +204,14 @@ static bool is_volume_copy_current(struct rf_redirect *r, uint32_t frozen, uint3
 				       volume, &in_new);
 	free(in_old.state.payload);
 	free(in_new.state.payload);
+	/* No daemon switches, so the command declares the idle leases (rule MIGRATE_IDLE). */
+	if (read && in_old.idle_epoch && in_old.epoch == in_new.epoch) {
+		struct rf_ballot ballot = rf_migrate_make_ballot(in_old.epoch, 1, 2);
+
+		ballot.opened_epoch = in_old.idle_epoch;
+		rf_store_put(&r->new_area.store, RF_ALL_DISKS,
+			     (struct rf_record_id){RF_KIND_BALLOT, volume, 1, 0}, &ballot);
+	}
 	return read && in_old.epoch == in_new.epoch &&
 	       in_old.state.epoch == in_new.state.epoch &&
 	       in_old.state.version == in_new.state.version;
@@ -227,7 +236,7 @@ int new_area_activate_offline(struct change *c)
 		}
 		frozen = rf_migrate_frozen_disks(&r->old_area.store, r->record.to.area);
 		for (uint32_t v = 0; v < s->volumes && current; v++)
-			current = is_volume_copy_current(r, frozen, v);
+			current = confirm_volume_copy(r, frozen, v);
 	}
 	free(buf);
 	if (!current || !rf_store_is_majority(&r->new_area.store,

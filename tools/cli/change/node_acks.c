@@ -4,6 +4,7 @@
  * are running, which accept the change, and which have switched to the new area.
  */
 #include "change.h"
+#include "daemon/lib/format/lock_record.h"
 #include "daemon/lib/sys/clock.h"
 
 #include <string.h>
@@ -157,8 +158,8 @@ static uint32_t node_silence_timeout_ms(const struct rf_timing *t)
 static int check_node_ack(const struct change *c, uint32_t n)
 {
 	static const char *const why[RF_CONSENTS] = {
-		[RF_CONSENT_NO_DISKS] =
-			"The node cannot access all disks of the new quorum area",
+		[RF_CONSENT_NO_DISKS] = "The node cannot access all disks of the new quorum "
+					"area, or its release is too old to change a pool",
 		[RF_CONSENT_NO_CONFIG] =
 			"The node's configuration is not valid for the new area",
 		[RF_CONSENT_NO_FENCE] =
@@ -210,8 +211,9 @@ static int check_running_voters(const struct change *c)
 			   rf_bit_get(s->voters, n - 1);
 		if (is_node_joined(n) && !monitor.is_alive[n] && !c->retired_seq[n])
 			note("Node %u (%s) is not responding. It will switch to the new area "
-			     "when it returns.",
-			     n, monitor.slot[n].host);
+			     "when it returns.%s",
+			     n, monitor.slot[n].host,
+			     rf_super_is_pool(s) ? " It loses its locks." : "");
 	}
 	if (!monitor.alive_count)
 		return fail(RF_EXIT_UNSAFE, "No daemon is running in this cluster. Use "

@@ -5,6 +5,7 @@
  * NBD servers and export names identify a volume by number.
  */
 #include "change.h"
+#include "daemon/lib/format/lock_record.h"
 #include "tools/cli/timing_text.h"
 
 #include <stdio.h>
@@ -234,6 +235,27 @@ static int apply_cluster_changes(struct rf_super *s, const struct change_request
 	return request->quorum ? format_parse_quorum(s, request->quorum) : 0;
 }
 
+/* Gives each added node ID of a pool its host lease, which is named POOL.NODE. */
+static int add_host_leases(struct change *c)
+{
+	const struct rf_super *s = &c->plan.super;
+	const char *first = c->old_volumes[0].name;
+	char name[RF_NAME_BYTES + 12];
+	int rc = 0;
+
+	if (s->id.nodes < s->volumes)
+		return fail(RF_EXIT_BAD_VALUE,
+			    "Invalid --nodes %u: A pool cannot have fewer node IDs than its "
+			    "current %u.",
+			    s->id.nodes, s->volumes);
+	while (!rc && s->volumes < s->id.nodes) {
+		snprintf(name, sizeof(name), "%.*s.%u", (int)(strlen(first) - strlen(".1")),
+			 first, rf_host_of_lease(s->volumes));
+		rc = add_planned_volume(c, name);
+	}
+	return rc;
+}
+
 int change_apply_request(struct change *c)
 {
 	const struct rf_super *old = change_old_super(c);
@@ -243,6 +265,8 @@ int change_apply_request(struct change *c)
 	*s = *old;
 	s->seq = 1;
 	s->incompat = RF_INCOMPAT_CHANGED;
+	if (rf_super_is_pool(old))
+		s->incompat |= RF_INCOMPAT_POOL | RF_INCOMPAT_POOL_CHANGED;
 	s->changes++;
 	memcpy(s->origin, rf_super_origin(old), RF_UUID_BYTES);
 	memcpy(s->predecessor, old->id.area, RF_UUID_BYTES);
@@ -250,5 +274,6 @@ int change_apply_request(struct change *c)
 	rc = rc ? rc : apply_node_changes(s, c->request);
 	rc = rc ? rc : apply_timing_changes(&s->timing, c->request);
 	rc = rc ? rc : apply_cluster_changes(s, c->request);
-	return rc ? rc : apply_volume_changes(c);
+	rc = rc ? rc : apply_volume_changes(c);
+	return rc || !rf_super_is_pool(old) ? rc : add_host_leases(c);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Prints the plan of a change, and the progress of a change that has begun. */
 #include "change.h"
+#include "daemon/lib/format/lock_record.h"
 #include "daemon/lib/format/voters.h"
 #include "tools/cli/output.h"
 #include "tools/cli/timing_text.h"
@@ -26,6 +27,8 @@ static void add_area_properties(struct json_object *o, const struct rf_super *s,
 			   *whole = out_array(o, "volumes_to_end");
 
 	for (const struct rf_volume_desc *v = volume; v < volume + s->volumes; v++) {
+		if (rf_super_is_pool(s))
+			break;
 		if (is_valid_name(v->name))
 			json_object_array_add(names, json_object_new_string(v->name));
 		if (is_valid_name(v->name) && !v->data_bytes)
@@ -140,16 +143,18 @@ static void print_change_impact(const struct change *c, uint32_t settle_ms)
 
 	putchar('\n');
 	if (!c->request->offline)
-		printf("Leaders keep writing during the change. For %.1f s after the switch to "
+		printf("%s during the change. For %.1f s after the switch to "
 		       "the new area:\n  - Nodes cannot join the cluster.\n  - `ringfence "
 		       "fence` is rejected.\n  - A failover waits until the previous leader's "
 		       "lease has expired.\n",
+		       rf_super_is_pool(&c->plan.super) ? "All hosts keep their locks"
+							: "Leaders keep writing",
 		       settle_ms / 1000.0);
 	if (c->plan.super.id.nodes < change_old_super(c)->id.nodes)
 		printf("History entries of nodes with an ID above %u will be deleted.\n",
 		       c->plan.super.id.nodes);
 	if (c->request->disks)
-		printf("After the change, set `area` to the new disks on every node and NBD "
+		printf("After the change, `area` must name the new disks on every node and NBD "
 		       "server.\n");
 	fflush(stdout);
 	if (votes)

@@ -58,7 +58,8 @@ static int plan_requested_retirement(struct change *c, struct retirement *r)
 	if (!rc && r->is_replaced && r->node > s->id.nodes)
 		return fail(RF_EXIT_UNSAFE,
 			    "The pool has no spare node ID, because [cluster] hosts already "
-			    "lists all %u. To reuse an ID, run `ringfence retire HOST` first.",
+			    "lists all %u. Add IDs with `ringfence change --nodes`, or free "
+			    "one with `ringfence retire HOST`.",
 			    s->id.nodes);
 	if (rc || r->node > s->id.nodes)
 		return rc;

@@ -6,6 +6,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "add_section.h"
+#include "config_edit.h"
 #include "daemon/lib/area/multipath.h"
 #include "init_plan.h"
 #include "join_data.h"
@@ -20,8 +22,9 @@ static struct {
 
 static const struct opt opts[] = {
 	{"hosts", "HOSTS",
-	 "List all hosts as NAME[=ADDRESS],... with this host first (required)", OPT_TEXT,
-	 &options.hosts, NULL},
+	 "List all hosts as NAME[=ADDRESS],... with this host first (required for a new "
+	 "cluster)",
+	 OPT_TEXT, &options.hosts, NULL},
 	{"data", "DEVICE", "Protect this shared device (required)", OPT_TEXT, &options.data,
 	 NULL},
 	{"quorum-disk", "DEVICE",
@@ -65,12 +68,18 @@ static int parse_pool_options(struct init_plan *p)
 		return fail(RF_EXIT_USAGE, "--pool and --volume cannot be used together.");
 	if (!options.quorum_disks.count)
 		return fail(RF_EXIT_USAGE,
-			    "A pool needs a separate quorum LUN. Map an empty LUN of 32 MiB or "
+			    "A pool needs a separate quorum LUN. Map an empty LUN of 64 MiB or "
 			    "more to all hosts, and specify it with --quorum-disk.");
 	if (options.has_nodes && (p->nodes < p->members.count || p->nodes > RF_NODES_MAX))
 		return fail(RF_EXIT_BAD_VALUE, "Invalid --nodes %u: expected %u to %u.",
 			    p->nodes, p->members.count, RF_NODES_MAX);
 	return 0;
+}
+
+static int fail_missing_options(void)
+{
+	return fail(RF_EXIT_USAGE, "--hosts and --data are required. `ringfence init "
+				   "--help` shows an example.");
 }
 
 static int parse_init_options(struct init_plan *p, const char *cluster)
@@ -83,9 +92,8 @@ static int parse_init_options(struct init_plan *p, const char *cluster)
 	p->profile = options.profile;
 	p->port = options.port;
 	p->array_pause_ms = options.array_pause_ms;
-	if (!options.hosts || !options.data)
-		return fail(RF_EXIT_USAGE, "--hosts and --data are required. `ringfence init "
-					   "--help` shows an example.");
+	if (!options.data || (!options.hosts && access(RF_CONFIG_PATH, F_OK)))
+		return fail_missing_options();
 	if (!is_valid_name(cluster) || !is_valid_name(p->volume))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "Invalid name '%s': use 1 to %u letters, digits, dots, underscores "
@@ -113,7 +121,8 @@ static int parse_init_options(struct init_plan *p, const char *cluster)
 			    "Invalid --fence '%s': expected 'reservation,gate', reservation, "
 			    "gate or expiry.",
 			    options.fence);
-	return members_parse(&p->members, options.hosts, hosts_local()->name)
+	return (options.hosts ? members_parse(&p->members, options.hosts, hosts_local()->name)
+			      : 0)
 		       ?: parse_pool_options(p);
 }
 
@@ -184,7 +193,8 @@ static int check_existing_cluster(const struct init_plan *p, struct rf_timing *t
 		return fail(RF_EXIT_UNSAFE,
 			    "%s: This host already belongs to cluster '%s', and %s does not "
 			    "match its configuration. Nothing was changed. Repeat the original "
-			    "options, or start again after `ringfence remove %s`.",
+			    "options, or start again after `ringfence remove %s`. To add a "
+			    "volume or pool, specify a new name and unused LUNs.",
 			    RF_CONFIG_PATH, c->cluster, conflict, c->cluster);
 	rc = cluster_open_area(&set, c, c->volume[rf_config_find_volume(c, p->volume)].area);
 	if (rc)
@@ -192,7 +202,7 @@ static int check_existing_cluster(const struct init_plan *p, struct rf_timing *t
 	*timing = set.area.super.timing;
 	if (p->nodes && p->nodes != set.area.super.id.nodes)
 		note("The pool keeps its %u node IDs, because --nodes applies only to a new "
-		     "pool.",
+		     "pool. Use `ringfence change --nodes`.",
 		     set.area.super.id.nodes);
 	disk_set_close(&set);
 	if (p->profile && rf_timing_profile(p->profile, &wanted) &&
@@ -235,7 +245,8 @@ static int store_array_results(const struct rf_array *array)
 static int confirm_and_write_area(struct init_plan *p)
 {
 	char uuid[37];
-	int rc = hosts_confirm(options.yes, "Create this cluster?");
+	int rc = hosts_confirm(options.yes, p->existing ? "Add this to the cluster?"
+							: "Create this cluster?");
 
 	if (!rc)
 		operation_detach();
@@ -277,6 +288,8 @@ static int create_cluster(struct init_plan *p, struct rf_timing *timing)
 	if (!rc && keys.count)
 		rc = install_key_file(p->config.key_file, &keys);
 	explicit_bzero(&keys, sizeof(keys));
+	if (!rc && p->existing)
+		return config_edit_append_section(p->config_text, p->volume);
 	return rc ?: install_file(RF_CONFIG_PATH, p->config_text, 0644, "configuration");
 }
 
@@ -312,23 +325,36 @@ static int start_first_host(const struct init_plan *p, const struct rf_timing *t
 		install_record_change("join-file");
 	else if (options.join_file)
 		rc = join_data_write_file(options.join_file);
-	rc = rc ?: install_start_daemon();
+	rc = rc ?: install_start_daemon(&p->config);
 	if (rc || install.dry_run)
 		return rc;
 	if (install.no_start && !install_is_daemon_running())
 		install_print("Start ringfenced on this host before the next step.");
 	else
 		rc = install_wait_until_ready(&p->config, timing);
+	if (!rc && p->existing)
+		return add_section_to_hosts(p);
 	if (!rc)
 		print_join_step(p);
 	return rc;
+}
+
+/* Returns true if the options describe a volume or pool that this host does not have yet. */
+static bool is_new_section(const struct init_plan *p)
+{
+	const struct rf_config *c = &p->config;
+
+	return c->hosts && !strcmp(c->cluster, p->cluster) && has_configured_hosts(p) &&
+	       rf_config_find_volume(c, p->volume) == c->volumes &&
+	       (!options.has_port || p->port == c->net.port) &&
+	       !add_section_find_user(c, options.data);
 }
 
 static int initialize_host(struct init_plan *p)
 {
 	const char *first = p->members.member[0].name;
 	struct rf_timing timing;
-	bool is_configured;
+	bool is_configured, adds;
 	int rc = install_load_config(&p->config, &is_configured);
 
 	/*
@@ -345,9 +371,13 @@ static int initialize_host(struct init_plan *p)
 	if (!rc && options.join_file)
 		rc = join_data_check_destination(options.join_file);
 	rc = rc ?: open_init_devices(p);
-	if (!rc)
-		rc = is_configured ? check_existing_cluster(p, &timing)
-				   : create_cluster(p, &timing);
+	adds = !rc && is_configured && is_new_section(p);
+	if (!rc && is_configured && !adds)
+		rc = check_existing_cluster(p, &timing);
+	if (!rc && (adds || !options.hosts))
+		rc = add_section_begin(p);
+	if (!rc && (adds || !is_configured))
+		rc = create_cluster(p, &timing);
 	return rc ?: start_first_host(p, &timing);
 }
 

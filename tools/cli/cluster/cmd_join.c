@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "add_host.h"
+#include "config_edit.h"
 #include "fence_choice.h"
 #include "heartbeats.h"
 #include "host_entry.h"
@@ -43,6 +44,9 @@ struct join {
 	 */
 	struct rf_config config;
 	bool is_configured;
+	/* True for each area of the join data that the existing configuration lacks. */
+	bool is_added[RF_AREAS_MAX];
+	bool has_added;
 	struct disk_set area;
 	bool is_live[RF_NODES_MAX + 1];
 };
@@ -138,7 +142,7 @@ static int check_existing_files(struct join *j)
 
 static int check_area_devices(const struct join *j, uint32_t area, const struct rf_super *super)
 {
-	const struct rf_config *c = &j->config;
+	const struct rf_config *c = &j->data.config;
 	int rc = 0;
 
 	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
@@ -152,14 +156,47 @@ static int check_area_devices(const struct join *j, uint32_t area, const struct 
 	return rc;
 }
 
+/* Finds the areas that were added to the cluster since this host has joined. */
+static void find_added_areas(struct join *j)
+{
+	const struct rf_config *c = &j->data.config;
+
+	for (uint32_t a = 0; j->is_configured && a < c->areas; a++) {
+		j->is_added[a] = true;
+		for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes;
+		     v++)
+			if (v->area == a &&
+			    rf_config_find_volume(&j->config, v->name) < j->config.volumes)
+				j->is_added[a] = false;
+		/* Without a common first area, the data would be that of another cluster. */
+		j->is_added[a] &= a > 0;
+		j->has_added |= j->is_added[a];
+	}
+}
+
+static int append_added_sections(struct join *j)
+{
+	const struct rf_config *c = &j->data.config;
+	int rc = 0;
+
+	for (const struct rf_config_volume *v = c->volume; !rc && v < c->volume + c->volumes;
+	     v++)
+		if (j->is_added[v->area])
+			rc = config_edit_append_section(j->data.config_text, v->name);
+	return rc ?: install_load_config(&j->config, &j->is_configured);
+}
+
+/* Checks the devices that this host does not use yet. */
 static int check_data_devices(const struct join *j)
 {
-	const struct rf_config *c = &j->config;
+	const struct rf_config *c = &j->data.config;
 	int rc = 0;
 
 	for (uint32_t a = 0; a < c->areas && !rc; a++) {
 		struct disk_set set;
 
+		if (j->is_configured && !j->is_added[a])
+			continue;
 		rc = cluster_open_area(&set, c, a);
 		if (rc)
 			break;
@@ -256,7 +293,7 @@ static int update_outdated_key(const struct join *j)
  * Writes the missing files. The configuration comes last, because its presence lets the daemon
  * start at the next boot.
  */
-static int install_join_files(const struct join *j)
+static int install_join_files(struct join *j)
 {
 	char *text;
 	int rc;
@@ -265,12 +302,15 @@ static int install_join_files(const struct join *j)
 		rc = install_key_file(j->config.key_file, &j->data.keys);
 	else
 		rc = update_outdated_key(j);
-	if (!rc && !j->is_configured && !install.dry_run && j->data.array_results)
+	if (!rc && (!j->is_configured || j->has_added) && !install.dry_run &&
+	    j->data.array_results)
 		rc = array_test_store_results(hosts_local(), j->data.array_results);
 	if (rc || !j->is_configured)
 		return rc
 			       ?: install_file(RF_CONFIG_PATH, j->data.config_text, 0644,
 					       "configuration");
+	if (j->has_added)
+		return append_added_sections(j);
 	text = install_read_file(RF_CONFIG_PATH);
 	if (text && strcmp(text, j->data.config_text))
 		note("%s differs from the configuration from %s, and was not replaced.",
@@ -281,7 +321,7 @@ static int install_join_files(const struct join *j)
 
 static int start_and_verify_standby(const struct join *j)
 {
-	int rc = install_start_daemon();
+	int rc = install_start_daemon(&j->config);
 
 	if (rc || install.dry_run)
 		return rc;
@@ -343,14 +383,17 @@ static int join_cluster(struct join *j)
 	install_record_identity(&j->data.config);
 	rc = rc ?: install_check_startable(j->is_configured);
 	rc = rc ?: join_data_compare_devices(&j->data);
-	rc = rc ?: join_data_compare_areas(&j->data, &j->config);
+	if (!rc)
+		find_added_areas(j);
+	rc = rc
+		     ?: join_data_compare_areas(&j->data,
+						j->has_added ? &j->data.config : &j->config);
 	rc = rc ?: cluster_open_area(&j->area, &j->config, 0);
 	if (rc)
 		return rc;
 	rc = heartbeats_find_live_nodes(&j->area, &j->config, j->is_live);
 	rc = rc ?: initiators_compare(j->data.doc, &j->config, &j->area, !join_file);
-	if (!rc && !j->is_configured)
-		rc = check_data_devices(j);
+	rc = rc ?: check_data_devices(j);
 	if (!rc && !install.dry_run)
 		operation_detach();
 	if (!rc && needs_registration(j))

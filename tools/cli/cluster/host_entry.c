@@ -3,39 +3,17 @@
  * Edits the keys `hosts` and `peers` for `ringfence retire` and `ringfence join`. See
  * host_entry.h.
  */
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
+#include "config_edit.h"
 #include "daemon/lib/config/host_match.h"
 #include "host_entry.h"
 #include "install.h"
 
-#define SEPARATORS " \t\r,\"'"
-
-/* Returns the value if `line` sets `key`, and otherwise NULL. */
-static const char *find_line_value(const char *line, const char *key)
-{
-	line += strspn(line, " \t");
-	if (strncasecmp(line, key, strlen(key)))
-		return NULL;
-	line += strlen(key);
-	line += strspn(line, " \t");
-	return *line == '=' || *line == ':' ? line + 1 : NULL;
-}
-
-/* Moves *at to the next list entry. Returns its length, or 0 at a comment or the line's end. */
-static int find_list_entry(const char **at)
-{
-	*at += strspn(*at, SEPARATORS);
-	return (int)strcspn(*at, SEPARATORS "#;");
-}
-
 static void edit_hosts_line(struct host_edit *e, FILE *out, const char *line, const char *at)
 {
-	for (int length; (length = find_list_entry(&at)); at += length)
+	for (int length; (length = config_find_entry(&at)); at += length)
 		if (++e->entries_seen == e->node) {
 			fprintf(out, "%.*s%s", (int)(at - line), line,
 				*e->replacement.name ? e->replacement.name : "-");
@@ -51,7 +29,7 @@ static bool names_old_host(const struct host_edit *e, const char *text)
 {
 	char name[RF_CONFIG_PATH_BYTES];
 
-	snprintf(name, sizeof(name), "%.*s", (int)strcspn(text, SEPARATORS ":"), text);
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(text, CONFIG_SEPARATORS ":"), text);
 	return rf_host_similarity(name, e->old_name);
 }
 
@@ -68,7 +46,7 @@ static void edit_peers_line(struct host_edit *e, FILE *out, const char *line, co
 	if (*e->replacement.address && !e->has_added_peer)
 		fprintf(out, "peers = %s  # %s\n", e->replacement.address, e->replacement.name);
 	e->has_added_peer = true;
-	for (; (length = find_list_entry(&at)); at += length)
+	for (; (length = config_find_entry(&at)); at += length)
 		if (names_old_host(e, at))
 			dropped++;
 		else
@@ -82,7 +60,7 @@ static void edit_peers_line(struct host_edit *e, FILE *out, const char *line, co
 		return;
 	}
 	fprintf(out, "%.*s", (int)(value - line), line);
-	for (at = value; (length = find_list_entry(&at)); at += length)
+	for (at = value; (length = config_find_entry(&at)); at += length)
 		if (!names_old_host(e, at))
 			fprintf(out, " %.*s%s", length, at, --kept ? "," : "");
 	fprintf(out, "%s%s\n", *at ? "  " : "", at);
@@ -97,9 +75,9 @@ char *host_entry_edit_text(struct host_edit *e, const char *text)
 	while (rest && *rest) {
 		const char *line = strsep(&rest, "\n"), *value;
 
-		if ((value = find_line_value(line, "hosts")))
+		if ((value = config_find_value(line, "hosts")))
 			edit_hosts_line(e, out, line, value);
-		else if ((value = find_line_value(line, "peers")))
+		else if ((value = config_find_value(line, "peers")))
 			edit_peers_line(e, out, line, value);
 		else
 			fprintf(out, "%s%s", line, rest ? "\n" : "");
@@ -108,32 +86,19 @@ char *host_entry_edit_text(struct host_edit *e, const char *text)
 	return check_alloc(fclose(out) ? NULL : result);
 }
 
-/* Replaces the text of a file, and keeps its owner, its mode and any link to it. */
-static int rewrite_config_file(const char *path, const char *text)
+static char *edit_host_file(void *edit, const char *text)
 {
-	char target[PATH_MAX];
-	struct stat st;
-	int rc;
-
-	if (!realpath(path, target) || stat(target, &st))
-		return fail(RF_EXIT_IO, "%s: Failed to find the file: %m", path);
-	rc = install_file(target, text, st.st_mode & 0777, NULL);
-	if (!rc && chown(target, st.st_uid, st.st_gid))
-		return fail(RF_EXIT_IO, "%s: Failed to restore the owner: %m", path);
-	return rc;
+	return host_entry_edit_text(edit, text);
 }
 
-static int verify_host_entry(const struct rf_config *old, const struct host_edit *e)
+static int verify_host_entry(void *edit, const struct rf_config *old,
+			     const struct rf_config *edited)
 {
-	static struct rf_config edited;
-	char err[1024];
+	const struct host_edit *e = edit;
 
-	if (rf_config_load(&edited, old->file[0], NULL, NULL, err, sizeof(err)))
-		return fail(RF_EXIT_CONFIG, "The edited configuration would be invalid: %s",
-			    err);
-	if (edited.node != old->node ||
-	    edited.hosts != (e->node > old->hosts ? e->node : old->hosts) ||
-	    strcmp(edited.host[e->node - 1], e->replacement.name))
+	if (edited->node != old->node ||
+	    edited->hosts != (e->node > old->hosts ? e->node : old->hosts) ||
+	    strcmp(edited->host[e->node - 1], e->replacement.name))
 		return fail(RF_EXIT_CONFIG,
 			    "%s: Failed to replace entry %u of [cluster] hosts. Edit the list, "
 			    "and run `ringfence reload`.",
@@ -148,28 +113,8 @@ int host_entry_replace(const struct rf_config *config, uint32_t node,
 			      .entries = config->hosts,
 			      .old_name = node <= config->hosts ? config->host[node - 1] : "",
 			      .replacement = *replacement};
-	char *original[RF_CONFIG_FILES_MAX] = {0};
-	int rc = 0;
 
-	for (uint32_t i = 0; i < config->files && !rc; i++) {
-		char *text = install_read_file(config->file[i]);
-		char *edited = text ? host_entry_edit_text(&e, text) : NULL;
-
-		if (edited && strcmp(edited, text)) {
-			original[i] = text;
-			rc = rewrite_config_file(config->file[i], edited);
-		} else {
-			free(text);
-		}
-		free(edited);
-	}
-	rc = rc ?: verify_host_entry(config, &e);
-	for (uint32_t i = 0; i < config->files; i++) {
-		if (rc && original[i])
-			rewrite_config_file(config->file[i], original[i]);
-		free(original[i]);
-	}
-	return rc;
+	return config_edit_files(config, edit_host_file, verify_host_entry, &e);
 }
 
 static int update_local_hosts_key(const struct rf_config *config, uint32_t node,

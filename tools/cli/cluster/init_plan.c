@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "add_section.h"
 #include "daemon/lib/config/host_match.h"
 #include "daemon/lib/inflight/flakey_limits.h"
 #include "init_plan.h"
@@ -24,7 +25,8 @@ static void read_pending_area(struct init_plan *p)
 	free(text);
 }
 
-/* Finds the name of another host that has used the area on a device. Returns false if none has.
+/*
+ * Finds the name of another host that has used the area on a device. Returns false if none has.
  */
 static bool find_area_member(const char *path, struct rf_slot *slot)
 {
@@ -161,6 +163,18 @@ static void inspect_cluster_site(struct init_plan *p, struct timing_site *site)
 			   platform_find_route(peer, unicast) && !strcmp(multicast, unicast);
 }
 
+/* Returns the node IDs that are not retired, in the syntax of --voters. */
+static const char *list_member_ids(const struct rf_config *c)
+{
+	static char text[4 * RF_NODES_MAX + 1];
+	int used = 0;
+
+	for (uint32_t node = 1; node <= c->hosts; node++)
+		if (*c->host[node - 1])
+			used += sprintf(text + used, "%s%u", used ? "," : "", node);
+	return text;
+}
+
 static int plan_cluster_area(struct init_plan *p)
 {
 	struct format_request r = FORMAT_REQUEST_DEFAULTS;
@@ -173,12 +187,13 @@ static int plan_cluster_area(struct init_plan *p)
 	for (unsigned i = 0; i < p->quorum_disks; i++)
 		paths[i] = p->quorum[i].disk.path;
 	r.cluster = p->cluster;
-	r.nodes = p->members.count;
+	r.nodes = p->existing ? p->existing->hosts : p->members.count;
 	if (p->is_pool) {
 		r.pool = p->volume;
 		r.nodes = p->nodes ?: MAX(r.nodes, FORMAT_POOL_NODES_DEFAULT);
 	} else {
 		r.names = (struct opt_list){1, {p->volume}};
+		r.voters = p->existing ? list_member_ids(p->existing) : NULL;
 	}
 	r.reserve = p->facts.has_quorum_disk ? "whole" : "start";
 	r.quorum = "survivors";
@@ -225,11 +240,9 @@ static void write_network_section(FILE *out, const struct init_plan *p)
 		fprintf(out, "port = %u\n", p->port);
 }
 
-static int plan_cluster_config(struct init_plan *p)
+static void write_cluster_section(FILE *out, const struct init_plan *p)
 {
-	size_t bytes, column = 0;
-	FILE *out = check_alloc(open_memstream(&p->config_text, &bytes));
-	char err[1024];
+	size_t column = 0;
 
 	fprintf(out,
 		"# Created by `ringfence init`. This file is the same on all hosts.\n"
@@ -244,7 +257,21 @@ static int plan_cluster_config(struct init_plan *p)
 			column = 0;
 	}
 	fputc('\n', out);
-	write_network_section(out, p);
+}
+
+static int plan_cluster_config(struct init_plan *p)
+{
+	char err[1024], *current = p->existing ? install_read_file(RF_CONFIG_PATH) : NULL;
+	size_t bytes;
+	FILE *out = check_alloc(open_memstream(&p->config_text, &bytes));
+
+	if (current) {
+		fputs(current, out);
+	} else {
+		write_cluster_section(out, p);
+		write_network_section(out, p);
+	}
+	free(current);
 	fprintf(out, "\n[%s %s]\ndevice = %s\n", p->is_pool ? "pool" : "volume", p->volume,
 		p->data.shared_path);
 	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks; i++)
@@ -280,7 +307,7 @@ int init_make_plan(struct init_plan *p)
 
 	read_pending_area(p);
 	rc = init_check_devices(p);
-	rc = rc ?: members_resolve(&p->members);
+	rc = rc ?: p->existing ? add_section_check_hosts(p) : members_resolve(&p->members);
 	rc = rc ?: plan_cluster_fence(p);
 	rc = rc ?: check_gate_name(p);
 	rc = rc ?: plan_cluster_area(p);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Plans a new cluster for `ringfence init`. Functions that return int print any error and
- * return an exit code. */
+/*
+ * Plans a new cluster for `ringfence init`. Functions that return int print any error and
+ * return an exit code.
+ */
 #ifndef RF_TOOLS_CLI_CLUSTER_INIT_PLAN_H
 #define RF_TOOLS_CLI_CLUSTER_INIT_PLAN_H
 
@@ -24,14 +26,18 @@ struct init_plan {
 	uint32_t array_pause_ms; /* The value of --array-pause, or 0. */
 	bool is_pool;            /* True if `volume` names a pool. */
 	uint32_t nodes;          /* The value of --nodes, or 0. */
-	struct member_list members;
+	/* The configuration of the cluster to which the volume or pool is added, or NULL. */
+	const struct rf_config *existing;
+	struct member_list members; /* This host is the first member. */
 	struct lun data;
 	/* The devices for the quorum area. Without --quorum-disk, this is the data device. */
 	struct lun *quorum;
 	unsigned quorum_disks;
 
-	/* True if an interrupted `init` on this host has begun to write the area
-	 * `pending_area`. */
+	/*
+	 * True if an interrupted `init` on this host has begun to write the area
+	 * `pending_area`.
+	 */
 	bool is_resumed;
 	uint8_t pending_area[RF_UUID_BYTES];
 	struct fence_facts facts;

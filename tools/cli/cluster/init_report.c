@@ -194,7 +194,8 @@ void init_report_plan(const struct init_plan *p)
 				p->cluster, p->volume, p->format.super.id.nodes);
 	else
 		print_plan_item("Cluster", "%s, with the volume %s", p->cluster, p->volume);
-	report_planned_hosts(p, plan);
+	if (!p->existing)
+		report_planned_hosts(p, plan);
 	report_planned_storage(p, plan);
 	report_planned_timing(p, plan, report_planned_array(p, plan));
 	if (tool.json || tool.quiet)

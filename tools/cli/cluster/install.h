@@ -61,8 +61,13 @@ bool install_is_daemon_running(void);
  * Checks that the daemon can be started, so that the command fails before it writes anything.
  */
 int install_check_startable(bool is_configured);
-/* Enables and starts ringfenced.service where necessary. */
-int install_start_daemon(void);
+/* Enables and starts ringfenced.service, or restarts it if it lacks a section of `config`. */
+int install_start_daemon(const struct rf_config *config);
+/*
+ * Restarts a running daemon, which keeps its leaderships and locks. Without systemd, prints a
+ * note.
+ */
+int install_restart_daemon(void);
 /* Waits until this host is the leader or a standby of each volume. */
 int install_wait_until_ready(const struct rf_config *config, const struct rf_timing *timing);
 

@@ -24,7 +24,7 @@
 typedef int (*join_device_visitor)(struct json_object *devices, const char *path);
 
 /* A node that sets node-id can run under an ID that `hosts` leaves empty. */
-static bool is_slot_spare(const struct disk_set *set, uint32_t node)
+bool cluster_is_slot_spare(const struct disk_set *set, uint32_t node)
 {
 	struct mailbox_state mailbox;
 	struct rf_slot slot;
@@ -42,7 +42,8 @@ uint32_t cluster_find_spare_node(const struct rf_config *config, const struct di
 {
 	uint32_t node = 1;
 
-	while (node <= config->hosts && (*config->host[node - 1] || !is_slot_spare(area, node)))
+	while (node <= config->hosts &&
+	       (*config->host[node - 1] || !cluster_is_slot_spare(area, node)))
 		node++;
 	return node;
 }

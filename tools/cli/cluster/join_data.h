@@ -39,6 +39,8 @@ int join_data_compare_devices(const struct join_data *data);
 /* Checks that the quorum areas in `config` are those of the cluster in `data`. */
 int join_data_compare_areas(const struct join_data *data, const struct rf_config *config);
 
+/* Returns true if the last host with this ID has left, or is confirmed to be powered off. */
+bool cluster_is_slot_spare(const struct disk_set *set, uint32_t node);
 /*
  * Returns the first retired node ID that is free, or else the ID after the last entry of
  * `hosts`.

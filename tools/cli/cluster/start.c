@@ -58,14 +58,40 @@ static int change_daemon_unit(const char *verb)
 			    ". Read `journalctl -u ringfenced`, correct the cause, and run "
 			    "this command again.",
 			    verb);
-	install_record_change(verb);
+	if (install.doc)
+		install_record_change(verb);
 	return 0;
 }
 
-int install_start_daemon(void)
+int install_restart_daemon(void)
+{
+	if (!install_is_daemon_running())
+		return 0;
+	if (!install.no_start && systemd_is_running() &&
+	    !run_daemon_unit_command("is-active", true))
+		return change_daemon_unit("restart");
+	note("Restart ringfenced on %s to apply the new configuration.", hosts_local()->name);
+	return 0;
+}
+
+static bool lacks_configured_section(const struct rf_config *c)
+{
+	struct control_status s = {0};
+	bool lacks = false;
+
+	if (install_is_daemon_running() && !control_get_status(&s))
+		for (uint32_t i = 0; s.volumes && i < c->volumes; i++)
+			lacks |= !control_find_volume(&s, c->volume[i].name);
+	control_status_free(&s);
+	return lacks;
+}
+
+int install_start_daemon(const struct rf_config *config)
 {
 	int rc = 0;
 
+	if (lacks_configured_section(config))
+		return install_restart_daemon();
 	if (install.no_start || !systemd_is_running())
 		return 0;
 	if (run_daemon_unit_command("is-enabled", true))

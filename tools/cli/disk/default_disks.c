@@ -47,9 +47,8 @@ static void use_area_disks(struct rf_config_area *area, int *argc, char ***argv)
 	*argv = paths;
 }
 
-int disk_use_pool(int *argc, char ***argv)
+int disk_find_pool(const char *name, const struct rf_config_volume **result)
 {
-	const char *name = *argc ? **argv : NULL;
 	const struct rf_config *c = &file.config;
 	const struct rf_config_volume *pool = NULL;
 	int rc = disk_require_config();
@@ -68,16 +67,41 @@ int disk_use_pool(int *argc, char ***argv)
 	if (!pool)
 		return fail(RF_EXIT_NO_SUCH,
 			    "%s defines no pool%s%s. Specify a pool that `ringfence status` "
-			    "lists, or the full paths of its quorum disks.",
+			    "lists, or create one with `ringfence init --pool`.",
 			    c->file[0], name ? " named " : "", name ?: "");
-	use_area_disks(&file.config.area[pool->area], argc, argv);
+	*result = pool;
 	return 0;
+}
+
+int disk_use_pool(int *argc, char ***argv)
+{
+	const struct rf_config_volume *pool = NULL;
+	int rc = disk_find_pool(*argc ? **argv : NULL, &pool);
+
+	if (pool)
+		use_area_disks(&file.config.area[pool->area], argc, argv);
+	return rc;
+}
+
+/* Returns the volume or pool that the only argument names, unless a file has that name. */
+static const struct rf_config_volume *find_named_section(int argc, char **argv)
+{
+	const struct rf_config *c;
+	uint32_t i;
+
+	if (argc != 1 || strchr(*argv, '/') || !access(*argv, F_OK) || !(c = disk_config()))
+		return NULL;
+	i = rf_config_find_volume(c, *argv);
+	return i < c->volumes ? &c->volume[i] : NULL;
 }
 
 int disk_use_configured(int *argc, char ***argv)
 {
+	const struct rf_config_volume *named = find_named_section(*argc, *argv);
 	int rc;
 
+	if (named)
+		use_area_disks(&file.config.area[named->area], argc, argv);
 	if (*argc)
 		return 0;
 	rc = disk_require_config();
@@ -85,9 +109,9 @@ int disk_use_configured(int *argc, char ***argv)
 		return rc;
 	if (file.config.areas != 1)
 		return fail(RF_EXIT_USAGE,
-			    "%s defines %u quorum areas. Give the quorum disks of one area as "
-			    "arguments.",
-			    file.config.file[0], file.config.areas);
+			    "%s defines %u quorum areas. Give the name of a volume or pool, "
+			    "such as %s, or the quorum disks of one area as arguments.",
+			    file.config.file[0], file.config.areas, file.config.volume[0].name);
 	use_area_disks(&file.config.area[0], argc, argv);
 	return 0;
 }
@@ -98,7 +122,7 @@ int disk_use_default(int *argc, char ***argv)
 	unsigned count;
 	int rc;
 
-	if (*argc)
+	if (*argc && !find_named_section(*argc, *argv))
 		return 0;
 	if (!disk_config_path && !disk_config() && file.error == -ENOENT)
 		return fail(RF_EXIT_USAGE, "No DEVICE was given, and " RF_CONFIG_PATH

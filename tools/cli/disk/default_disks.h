@@ -16,7 +16,8 @@ extern const char *disk_config_path;
 
 /* Returns the configuration, or NULL if it cannot be loaded. It prints nothing. */
 const struct rf_config *disk_config(void);
-/* Returns 0 if the configuration can be loaded. Otherwise prints why and returns an exit code.
+/*
+ * Returns 0 if the configuration can be loaded. Otherwise prints why and returns an exit code.
  */
 int disk_require_config(void);
 
@@ -33,8 +34,12 @@ int disk_use_default(int *argc, char ***argv);
  * configuration.
  */
 int disk_use_default_or_daemon(int *argc, char ***argv);
-/* Replaces the name of a configured pool with its quorum disks. An empty argument list selects
- * the only pool. Prints any error and returns an exit code. */
+/*
+ * Replaces the name of a configured pool with its quorum disks. An empty argument list selects
+ * the only pool. Prints any error and returns an exit code.
+ */
 int disk_use_pool(int *argc, char ***argv);
+/* Finds the pool `name` in the configuration, or the only pool if `name` is NULL. */
+int disk_find_pool(const char *name, const struct rf_config_volume **pool);
 
 #endif

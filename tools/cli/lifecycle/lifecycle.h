@@ -62,6 +62,12 @@ int remove_check_storage(const struct removal *r, const struct host_list *hosts)
  * if a node that has not left is neither down nor among the hosts that were `stopped`.
  */
 int remove_clear_storage(const struct removal *r, const struct host_list *stopped);
+/*
+ * Removes the reservation and the keys from the devices of a volume or pool. If `set` is empty
+ * because the area is wiped, the function only verifies that no key is left.
+ */
+int remove_release_volume(const struct rf_config *c, const struct rf_config_volume *v,
+			  const struct disk_set *set);
 /* Opens the disks of an area that have not been wiped yet. The set can be empty. */
 int remove_open_remaining_disks(const struct rf_config_area *area, struct disk_set *set);
 

@@ -11,6 +11,7 @@
 #include "daemon/lib/config/fence_args.h"
 #include "daemon/lib/sys/helper.h"
 #include "lifecycle.h"
+#include "tools/cli/cluster/join_data.h"
 #include "tools/cli/fence/node_alive.h"
 
 /* The hosts on which the command stops the daemon. */
@@ -97,7 +98,9 @@ static int check_nodes_stopped(const struct removal *r, const struct disk_set *s
 				    "running. Run `ringfence remove %s --local` on that host "
 				    "first.",
 				    node, name, r->config.cluster);
-		if (!is_managed && !remove_is_down(r, node, &report))
+		/* A pool keeps the slot of a dead host that was retired. */
+		if (!is_managed && !cluster_is_slot_spare(set, node) &&
+		    !remove_is_down(r, node, &report))
 			return fail(RF_EXIT_UNSAFE,
 				    "Refusing to remove the cluster, because node %u (%s) has "
 				    "not shut down cleanly and may be running. If that host is "
@@ -166,10 +169,10 @@ int remove_check_storage(const struct removal *r, const struct host_list *hosts)
 				       print_data_offsets);
 }
 
-/* If the area is already wiped, the fencer only verifies that no key is left. */
-static int release_volume(const struct removal *r, const struct rf_config_volume *v,
-			  const struct rf_driver_facts *driver, const struct disk_set *set)
+int remove_release_volume(const struct rf_config *c, const struct rf_config_volume *v,
+			  const struct disk_set *set)
 {
+	const struct rf_driver_facts *driver = rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
 	static struct rf_fence_args args;
 	const struct host_command command = {.argv = (const char *const *)args.argv,
 					     .timeout_ms = HOST_STEP_MS};
@@ -178,17 +181,17 @@ static int release_volume(const struct removal *r, const struct rf_config_volume
 	uint32_t number;
 	int status;
 
+	if (!driver)
+		return 0;
 	args.count = 0;
 	rf_fence_args_add(&args, "%s", rf_helper_path("ringfence-fencer"));
 	rf_fence_args_add(&args, "--release");
 	rf_fence_args_add(&args, "%s", driver->name);
-	if (set->count && disk_set_find_configured(set, &r->config, v, &desc, &number))
-		rf_fence_args_add_driver(&args, &r->config, v, driver, &set->area.super,
-					 number);
+	if (set->count && disk_set_find_configured(set, c, v, &desc, &number))
+		rf_fence_args_add_driver(&args, c, v, driver, &set->area.super, number);
 	else
 		for (uint32_t i = 0; i < v->devices; i++)
-			rf_fence_args_add(&args, "device=%s",
-					  rf_config_device(&r->config, v, i));
+			rf_fence_args_add(&args, "device=%s", rf_config_device(c, v, i));
 	status = host_run(hosts_local(), &command, &output);
 	for (char *rest = output.text, *line; (line = strsep(&rest, "\n"));)
 		if (*line)
@@ -204,14 +207,9 @@ static int release_area_volumes(const struct removal *r, uint32_t area,
 {
 	int rc = 0;
 
-	for (uint32_t i = 0; !rc && i < r->config.volumes; i++) {
-		const struct rf_config_volume *v = &r->config.volume[i];
-		const struct rf_driver_facts *driver =
-			rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
-
-		if (v->area == area && driver)
-			rc = release_volume(r, v, driver, set);
-	}
+	for (uint32_t i = 0; !rc && i < r->config.volumes; i++)
+		if (r->config.volume[i].area == area)
+			rc = remove_release_volume(&r->config, &r->config.volume[i], set);
 	return rc;
 }
 

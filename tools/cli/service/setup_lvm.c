@@ -9,33 +9,9 @@
 
 #include "all_hosts.h"
 #include "daemon/lib/sys/helper.h"
+#include "tools/cli/disk/default_disks.h"
 #include "tools/cli/output.h"
 #include "tools/common/control_client.h"
-
-static int find_lvm_pool(const struct lvm_request *r, const struct rf_config *c,
-			 const struct rf_config_volume **pool)
-{
-	unsigned count = 0;
-
-	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
-		if (v->is_pool && (!r->pool || !strcmp(r->pool, v->name))) {
-			*pool = v;
-			count++;
-		}
-	if (count > 1)
-		return fail(RF_EXIT_USAGE, "There are several pools. Select one with --pool.");
-	if (!count)
-		return fail(RF_EXIT_NO_SUCH,
-			    "%s has no section [pool %s]. Create a pool with `ringfence init "
-			    "--pool`. See ringfence-pools(7).",
-			    r->config_path, r->pool ?: "NAME");
-	if (!rf_config_has_only_reservation(*pool))
-		return fail(RF_EXIT_UNSAFE,
-			    "Pool %s has `fence = %s`, which cannot stop the writes of a "
-			    "failed host. LVM needs `fence = reservation`.",
-			    (*pool)->name, (*pool)->fence);
-	return 0;
-}
 
 static int run_lvm_helper(const struct lvm_request *r, const struct rf_config *c,
 			  const struct rf_config_volume *pool, struct json_object *changes)
@@ -132,18 +108,20 @@ static bool print_lvm_changes(const struct lvm_request *r, struct json_object *r
 
 int setup_lvm(const struct lvm_request *request)
 {
-	static struct rf_config config;
 	struct lvm_request r = *request;
 	const struct rf_config_volume *pool = NULL;
 	struct json_object *doc, *rows, *row;
-	char err[1024];
 	int rc;
 
-	if (rf_config_load(&config, r.config_path, NULL, NULL, err, sizeof(err)))
-		return fail(RF_EXIT_CONFIG, "%s", err);
-	rc = spec_check_lvm_name("volume group", r.vg) ?: find_lvm_pool(&r, &config, &pool);
-	if (rc)
+	disk_config_path = r.config_path;
+	rc = spec_check_lvm_name("volume group", r.vg) ?: disk_find_pool(r.pool, &pool);
+	if (!pool)
 		return rc;
+	if (!rf_config_has_only_reservation(pool))
+		return fail(RF_EXIT_UNSAFE,
+			    "Pool %s has `fence = %s`, which cannot stop the writes of a "
+			    "failed host. LVM needs `fence = reservation`.",
+			    pool->name, pool->fence);
 	r.pool = pool->name;
 	doc = out_doc();
 	out_text(doc, "vg", r.vg);
@@ -152,14 +130,15 @@ int setup_lvm(const struct lvm_request *request)
 	if (r.is_local) {
 		row = out_row(rows);
 		out_text(row, "host", hosts_local()->name);
-		rc = run_lvm_helper(&r, &config, pool, out_array(row, "changes"));
+		rc = run_lvm_helper(&r, disk_config(), pool, out_array(row, "changes"));
 	} else {
-		rc = setup_lvm_on_all_hosts(&r, &config, rows);
+		rc = setup_lvm_on_all_hosts(&r, disk_config(), rows);
 	}
 	out_bool(doc, "changed", print_lvm_changes(&r, rows));
 	out_end(doc);
 	if (!rc && !r.is_plan && !r.is_local)
 		note("The shared VG %s is started on %s.", r.vg,
-		     config.hosts ? "all hosts" : "this host. Run the command on each host");
+		     disk_config()->hosts ? "all hosts"
+					  : "this host. Run the command on each host");
 	return rc;
 }

@@ -90,15 +90,21 @@ static int resolve_service_volume(struct service_spec *r)
 	int rc = rf_config_load(&r->config, r->config_path, on_spec_config_warning, NULL, err,
 				sizeof(err));
 	const struct rf_config_volume *v;
-	uint32_t i;
+	uint32_t i = 0, volumes = 0;
 
 	if (rc)
 		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
-	if (!r->volume && r->config.volumes != 1)
+	for (uint32_t k = 0; k < r->config.volumes; k++)
+		if (!r->config.volume[k].is_pool) {
+			i = k;
+			volumes++;
+		}
+	if (!r->volume && volumes > 1)
 		return fail(RF_EXIT_USAGE,
 			    "%s defines %u volumes. Select a volume with --volume.",
-			    r->config_path, r->config.volumes);
-	i = r->volume ? rf_config_find_volume(&r->config, r->volume) : 0;
+			    r->config_path, volumes);
+	if (r->volume)
+		i = rf_config_find_volume(&r->config, r->volume);
 	if (i == r->config.volumes)
 		return fail(RF_EXIT_NO_SUCH, "Volume '%s' is not defined in %s.", r->volume,
 			    r->config_path);

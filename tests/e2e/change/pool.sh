@@ -1,0 +1,79 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Changes the disks, the timings and the node IDs of a pool while its hosts hold locks. No lock may be
+# lost or granted twice, also if a host sleeps through the change.
+# limit: 400
+. "$(dirname "$0")/../../lib/lab.sh"
+# shellcheck source=tests/e2e/change/fixture.sh
+. "$(dirname "$0")/fixture.sh"
+. "$LAB_ROOT/tests/lib/lock-clients.sh"
+
+lab_require_built rf-pool-fencer rf-lock-client
+lab_begin_pool 3 --lease 2s --suspect 1s --isolation 2s
+spares 3
+for disk in "$LAB_DISKS"/spare?; do truncate -s 24M "$disk"; done
+for disk in "${spare[@]}"; do losetup -c "$disk"; done
+LAB_FENCE=reservation
+lab_disk data 1
+LAB_DATA=$LAB/data
+ln -s "$LAB_DEV" "$LAB_DATA"
+cp "$LAB_BIN/ringfenced" "$LAB/"
+cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
+LAB_PROGRAM=('' "$LAB/ringfenced" "$LAB/ringfenced" "$LAB/ringfenced" "$LAB/ringfenced")
+lab_start_pool 1 2 3
+client_start a 1
+client_start b 2
+client_expect a "set one $EXCLUSIVE"
+client_expect b "set two $EXCLUSIVE"
+client_expect a "set both $SHARED"
+client_expect b "set both $SHARED"
+lab_stop_node 3
+
+expect_locks_kept() {
+	client_expect a "set two $EXCLUSIVE" ".*EAGAIN"
+	client_expect b "set one $SHARED" ".*EAGAIN"
+	client_expect a "holders both" "1:$SHARED 2:$SHARED ok"
+	client_expect b "set free $EXCLUSIVE"
+	client_expect b "set free 0"
+	expect "a host was evicted" [ "$(cat "$LAB"/node?.log | grep -c ' host-evicted ')" = 0 ]
+	verified
+}
+
+expect_exit 2 change --nodes 2
+expect_output "cannot have fewer node IDs"
+expect_exit 2 change --volume-add logs
+expect_output "neither volumes nor voters"
+
+say "The pool moves to three disks, and gets a longer lease and a fourth node ID."
+expect_exit 0 change --disks "${spare[0]},${spare[1]},${spare[2]}"
+expect_locks_kept
+expect_exit 0 change --lease 3s --nodes 4
+expect_locks_kept
+lab_add_host 4
+lab_start_pool 3 4
+client_start d 4
+client_expect d "set one $EXCLUSIVE" ".*EAGAIN"
+client_expect d "set four $EXCLUSIVE"
+
+say "A host sleeps through a change. No lock is granted until that host is evicted."
+kill -STOP "${LAB_DAEMON[4]}"
+expect_exit 0 change --lease 2s
+expect_output "Node 4 .* is not responding.*loses its locks"
+expect "node 4 has lost its key without a request" test -e "$LAB_DATA.key4"
+client_expect a "set four $EXCLUSIVE"
+expect "node 4 was not fenced" test ! -e "$LAB_DATA.key4"
+kill -CONT "${LAB_DAEMON[4]}"
+client_expect d await-loss
+client_kill d
+must 30 "node 4 rejoins" lab_is_in_pool 4
+client_expect b "set four $SHARED" ".*EAGAIN"
+
+say "After an offline change, the first host needs no eviction."
+client_kill a
+client_kill b
+for i in 1 2 3 4; do lab_stop_node "$i"; done
+expect_exit 0 change --offline --disks "${spare[0]}"
+lab_start_pool 3
+expect_exit 0 tool 3 lock -n "$LAB_POOL" one -- true
+expect "node 3 has evicted a stopped host" [ "$(grep -c ' host-evicted ' "$LAB/node3.log")" = 0 ]
+verified
