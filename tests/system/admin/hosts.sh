@@ -3,7 +3,7 @@
 #
 # This fixture provides the containers a, b, c and d with ringfence installed but not configured. Root
 # cannot log in. The account admin can, on port 2222, and may use sudo. Its shell on b is tcsh. Each
-# host has its own loop devices for the two LUNs, and so its own page cache.
+# host has its own loop devices for the LUNs, and so its own page cache.
 
 lab_use container
 
@@ -13,6 +13,9 @@ SSH='ssh -p 2222 -l admin'
 ROOT_KEY=~root/.ssh/id_ed25519
 DATA=/dev/disk/by-id/dm-uuid-mpath-3601
 QUORUM=/dev/disk/by-id/dm-uuid-mpath-3602
+# A pool has two data LUNs and two quorum LUNs, whose paths end in these names.
+POOL_LUN=/dev/disk/by-id/dm-uuid-mpath-36
+POOL_LUNS=(data1 data2 quorum1 quorum2)
 # shellcheck disable=SC2034 # for the scripts
 SERVICE=(setup service data --mount /srv/data --address 10.99.0.20/24 --unit app)
 
@@ -63,7 +66,7 @@ install_dmsetup() {
 }
 
 make_host() {
-	local n=$MACHINE_N shell=/bin/bash
+	local n=$MACHINE_N shell=/bin/bash lun
 	lab_add_netns "$LAB_TAG-n$n"
 	lab_connect_host "$n" eth0 br0 "p$n" "10.99.0.$n/24"
 	machine_root
@@ -71,6 +74,9 @@ make_host() {
 	printf '10.99.0.%s\n' '1 a' '2 b' '3 c' '4 d' >"$MACHINE/etc/hosts"
 	give_lun data "$DATA"
 	give_lun quorum "$QUORUM"
+	for lun in "${POOL_LUNS[@]}"; do
+		give_lun "$lun" "$POOL_LUN$lun"
+	done
 	[ "$1" != b ] || shell=/bin/tcsh
 	install_ssh $shell
 	# The commands often reload systemd, which is several times faster without these files.
@@ -89,7 +95,7 @@ hosts_begin() {
 	lab_needs jq ssh dropbear sudo tcsh arping mkfs.ext4
 	disks_begin
 	lab_add_switch
-	truncate -s 64M "$LAB_DISKS"/{data,quorum}
+	truncate -s 64M "$LAB_DISKS"/{data,quorum} "${POOL_LUNS[@]/#/$LAB_DISKS/}"
 	expect_exit 0 mkfs.ext4 -q "$LAB_DISKS/data"
 	expect_exit 0 ssh-keygen -q -t ed25519 -N '' -f "$LAB/id"
 	expect_exit 0 dropbearkey -t ed25519 -f "$LAB/host-key"
@@ -127,9 +133,9 @@ runs_app() {
 	on "$1" systemctl -q is-active app 2>/dev/null
 }
 
-# first_line HOST: print the first line of the status.
+# first_line HOST: print the first line of the status, unless it only reports that the pool is active.
 first_line() {
-	on "$1" ringfence status 2>&1 | head -n 1
+	on "$1" ringfence status 2>&1 | grep -m 1 -v '^Pool vms is active'
 }
 
 first_line_is() {

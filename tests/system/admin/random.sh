@@ -248,7 +248,7 @@ task_rotate_key() {
 task_grow() {
 	local host
 	pick host "${MEMBERS[@]}"
-	task "$host" grow
+	task "$host" grow data
 }
 
 # A changed option needs a stop of the service, which the message advises.
@@ -265,6 +265,57 @@ task_handover() {
 	wait_until 30 eval "! runs_app $RUNNER" || fail "the service stays on $RUNNER"
 }
 
+# ---- tasks of a pool ----
+
+POOL=(init prod --pool vms --nodes 4 --data "${POOL_LUN}data1" --quorum-disk "${POOL_LUN}quorum1" --fence expiry
+	--profile fast --yes)
+
+task_add_pool() {
+	local host
+	pick host "${MEMBERS[@]}"
+	[ -n "$POOL_NODES" ] || task "$host" "${POOL[@]}"
+	: "${POOL_NODES:=4}"
+}
+
+# pool_task PATTERN COUNT ARGUMENT...: run ringfence while a member holds a lock. Afterwards, the lock must
+# still be held, and COUNT lines of each configuration must match PATTERN.
+pool_task() {
+	local host holder
+	task_add_pool
+	for host in "${MEMBERS[@]}"; do
+		run "$host" ringfence wait vms --leader --timeout 30s || fail "$host is not in the pool"
+	done
+	pick holder "${MEMBERS[@]}"
+	run "$holder" systemd-run --collect --unit holder ringfence lock vms held -- sleep infinity
+	wait_until 30 on "$holder" sh -c 'ringfence locks | grep "^held .* held "' || fail "$holder does not get the lock"
+	pick host "${MEMBERS[@]}"
+	task "$host" "${@:3}"
+	for host in "${MEMBERS[@]}"; do
+		run "$host" ringfence lock -n -E 99 vms held -- true
+		[ $? = 99 ] || fail "the lock is not held for $host"
+		[ "$(grep -c "$1" "$(host_root "$host")/etc/ringfence/ringfence.conf")" = "$2" ] ||
+			fail "$host has an outdated configuration"
+	done
+	run "$holder" sh -c 'systemctl -q is-active holder && systemctl stop holder' || fail "$holder has lost its lock"
+}
+
+task_change_luns() {
+	local options=(--device-remove --device-add)
+	HAS_LUN=$((!HAS_LUN))
+	pool_task data2 $HAS_LUN change vms "${options[HAS_LUN]}" "${POOL_LUN}data2" --yes
+}
+
+task_change_pool() {
+	local suspect
+	task_add_pool
+	POOL_DISK=$((3 - POOL_DISK)) POOL_NODES=$((POOL_NODES + RANDOM % 2))
+	pick suspect 500ms 600ms
+	pool_task "quorum$POOL_DISK" 1 change vms --disks "${POOL_LUN}quorum$POOL_DISK" --nodes $POOL_NODES --suspect "$suspect" --yes
+}
+
+# ---- the whole cluster ----
+
+# A quarter of the clusters begins with the pool, and gets its volume later.
 create_cluster() {
 	local first second
 	MEMBERS=(a b c d)
@@ -273,8 +324,15 @@ create_cluster() {
 	pick second "${OTHERS[@]}"
 	MEMBERS=("$first" "$second")
 	init_command "$first" "$second"
-	task "$first" "${INIT[@]}"
+	POOL_NODES='' POOL_DISK=1 HAS_LUN=0
+	if [ $((RANDOM % 4)) = 0 ]; then
+		POOL_NODES=4
+		task "$first" "${POOL[@]}" --hosts "$first,$second" --ssh "$SSH"
+	else
+		task "$first" "${INIT[@]}"
+	fi
 	task "$second" join "$first" --ssh "$SSH"
+	[ -z "$POOL_NODES" ] || task "$second" "${INIT[@]:0:2}" "${INIT[@]:4}"
 	task "$first" "${SERVICE[@]}"
 }
 
@@ -286,6 +344,8 @@ remove_cluster() {
 	for host in a b c d; do
 		[ ! -e "$(host_root "$host")/etc/ringfence/ringfence.conf" ] || fail "$host keeps its configuration"
 	done
+	# A disk from which the area has moved still points to the other disk.
+	fallocate --punch-hole --length 64M "$LAB_DISKS/quorum$((3 - POOL_DISK))"
 }
 
 hosts_begin a b c d
@@ -296,7 +356,7 @@ for SEED; do
 	check_cluster 0
 	while [ ${#done[@]} -lt $TASKS_PER_SEED ]; do
 		pick next move move_from_mount add_host add_host add_host retire reinstall power_failure rotate_key grow \
-			change_service handover
+			change_service handover add_pool change_luns change_luns change_pool change_pool
 		# shellcheck disable=SC2154 # pick assigns the variable.
 		done+=("$next")
 		"task_$next"

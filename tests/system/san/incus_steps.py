@@ -4,7 +4,8 @@ import json
 import os
 import statistics
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 
 import lab
@@ -33,12 +34,13 @@ def choose_roles() -> tuple[Host, Host]:
 
 
 def launch_writer() -> None:
-    show(A, "incus launch writer writer --storage shared --device root,size=256MiB --target b")
+    # Incus would not move a container whose network it does not manage.
+    show(A, "incus launch --quiet writer writer --device root,size=256MiB --config cluster.evacuate=migrate --target b")
     get_records().wait_for_write()
 
 
 def wait_for_incus(host: Host) -> None:
-    host.wait_for("incus storage info shared && incus cluster list -f csv | grep -cE ',(ONLINE|EVACUATED),' | grep 3", 900)
+    host.wait_for("incus storage info shared && lvmlockctl --info | grep '^LS '", 900)
 
 
 def restore(host: Host, other: Host) -> None:
@@ -49,10 +51,11 @@ def restore(host: Host, other: Host) -> None:
     get_records().verify(other)
 
 
-def power_cycle(host: Host) -> None:
-    host.power_off()
-    host.connect(LAN)
-    host.power_on()
+def reboot(host: Host) -> None:
+    boot_id = host.run("cat /proc/sys/kernel/random/boot_id").strip()
+    host.attempt("systemctl reboot")
+    host.disconnect()
+    host.wait_for(f"! grep -q {boot_id} /proc/sys/kernel/random/boot_id", 900)
 
 
 @step
@@ -102,7 +105,8 @@ def move() -> None:
     host, other = choose_roles()
     show(other, f"incus stop writer && incus move writer --target {other.name} && incus start writer")
     get_records().wait_for_write()
-    expect_failure(host, f"/usr/libexec/incus/lvchange --activate sy --ignoreactivationskip {LV}", "locked by other host")
+    expect_failure(host, f"/usr/libexec/incus/lvchange --activate sy --ignoreactivationskip {LV}",
+                   "locked by other host")
     get_records().wait_for_write()
     get_records().verify(host)
     # These are the commands of a live migration. The emulated hosts cannot run a virtual machine.
@@ -127,24 +131,36 @@ def evacuate() -> None:
     restore(host, other)
 
 
+def await_start(host: Host) -> float:
+    """Return the time at which Incus next begins to start an instance."""
+    host.run("grep -q 'Starting instance' <(incus monitor --type=operation --format=json 2>/dev/null)")
+    return time.monotonic()
+
+
+def describe_samples(seconds: Sequence[float]) -> str:
+    return f"{statistics.median(seconds):.1f} s ({min(seconds):.1f} to {max(seconds):.1f})"
+
+
 def measure_power_loss(name: str) -> None:
     figures = json.loads(FIGURES.read_text()) if FIGURES.exists() else {}
     for _ in range(ROUNDS):
         host, other = choose_roles()
-        old = get_records().wait_for_write()
-        start = time.monotonic()
-        host.power_off()
-        total = get_records().wait_for_write(unlike=old.copy).time - start
-        healed = query(other, "/1.0/instances/writer")["location"]
-        figures.setdefault(name, []).append(total)
-        print(f"The first write on {healed} came {total:.1f} s after the power loss.")
+        with ThreadPoolExecutor() as threads:
+            start = threads.submit(await_start, other)
+            other.wait_for("pgrep -f '^incus monitor'")
+            old = get_records().wait_for_write()
+            failure = time.monotonic()
+            host.power_off()
+            write = get_records().wait_for_write(unlike=old.copy).time
+        figures.setdefault(name, []).append((write - failure, write - start.result()))
         get_records().verify(other)
         host.power_on()
         restore(host, other)
     FIGURES.write_text(json.dumps(figures))
-    for label, seconds in figures.items():
-        print(f"{label}: median {statistics.median(seconds):.1f} s, range {min(seconds):.1f} to {max(seconds):.1f} s, "
-              f"{len(seconds)} samples")
+    for label, samples in figures.items():
+        totals, starts = zip(*samples)
+        print(f"{label}, {len(samples)} samples: The first write came {describe_samples(totals)} after the power loss, "
+              f"and {describe_samples(starts)} after Incus began to start the container.")
 
 
 @step
@@ -167,7 +183,7 @@ def expect_single_writer(interrupt: Callable[[Host], object], resume: Callable[[
     require(not records.count_late_writes(old, new), "The old copy has written after the new one.")
     print("The old copy still runs, and its writes fail.")
     records.verify(other)
-    power_cycle(host)
+    reboot(host)
     restore(host, other)
     return host
 
@@ -204,7 +220,7 @@ def sanlock() -> None:
         # The machines have no watchdog.
         host.run("dpkg -r ringfence-lvm && apt-get install -y sanlock && systemctl mask --now wdmd; "
                  "echo 'sanlock_opts=\"-w 0\"' >/etc/default/sanlock && blockdev --setrw /dev/mapper/data && "
-                 "systemctl restart sanlock lvmlockd incus")
+                 "systemctl restart sanlock lvmlockd")
 
     A.run("ringfence remove prod --yes")
     lab.in_parallel(switch, HOSTS)

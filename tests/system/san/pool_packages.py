@@ -5,7 +5,7 @@ import shutil
 from collections.abc import Callable
 
 import lab
-from arrays import boot_lab
+from arrays import ARRAY, boot_lab
 from lab import A, B, BUILD, WORK, find_package, require
 from pool_checks import (expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks, show,
                          wait_until_started)
@@ -55,14 +55,66 @@ def check_restarts() -> None:
     print(f"a runs ringfenced {old}, and b runs {new}.")
 
 
+def expect_keys(lun: str, text: str) -> None:
+    A.run(f"sg_persist -k /dev/mapper/{lun} | grep '{text} registered'")
+
+
 def add_lun() -> None:
     """Add a second LUN to the pool and the VG while both hosts write."""
     with expect_no_disruption(A, B):
-        for host in A, B:
-            host.run("sed -i '/^device/ s|$|, /dev/mapper/data2|' /etc/ringfence/ringfence.conf")
         run_example("add-lun")
-    A.run("sg_persist -k /dev/mapper/data2 | grep '4 registered'")
+    expect_keys("data2", "4")
     show(B, "lvcreate -y -L 32M -n files vg /dev/mapper/data2 && mkfs.ext4 -q /dev/vg/files")
+
+
+def remove_lun() -> None:
+    """Remove the second LUN while both hosts write. The command refuses while LVM uses the LUN."""
+    expect_failure(A, "ringfence change --device-remove /dev/mapper/data2 --yes", "physical volume")
+    B.run("lvremove -y vg/files")
+    with expect_no_disruption(A, B):
+        run_example("remove-lun")
+    expect_keys("data2", "NO")
+
+
+def check_eviction_during_add() -> None:
+    """A host is evicted although only the other host has added a LUN. A repetition completes the change."""
+    show(A, f"ringfence change --local --device-add /dev/disk/by-id/dm-uuid-mpath-{ARRAY.wwid('data2')}")
+    freeze_and_evict(B, A)
+    with expect_no_disruption(A, B):
+        show(B, "ringfence change --device-add /dev/mapper/data2")
+    expect_keys("data2", "4")
+
+
+def change_area() -> None:
+    """Move the quorum area, add node IDs and change the timings while both hosts write, and then evict a host."""
+    with expect_no_disruption(A, B):
+        run_example("change")
+    for host in (A, B):
+        area = host.query("status")["areas"][0]
+        require((area["nodes"], area["suspect_ms"]) == (24, 6000), f"{host.name} has the old settings: {area}")
+        host.run("multipath -f quorum")  # This fails while a process has the old disk open.
+    freeze_and_evict(B, A)
+
+
+def add_volume() -> None:
+    """Add a volume to the cluster while both hosts write to the pool."""
+    with expect_no_disruption(A, B):
+        run_example("add-volume")
+    show(A, "ringfence handover db --to b")
+    B.wait_for("ringfence wait db --leader --timeout 0")
+
+
+def add_pool() -> None:
+    """Create a cluster with a volume, and add a pool and a shared VG. The leader keeps its epoch."""
+    A.run("ringfence init prod --hosts a,b --volume db --data /dev/mapper/db --quorum-disk /dev/mapper/db_quorum --yes")
+    B.run("ringfence join a")
+    run_example("add-pool")
+    show(B, "ringfence setup lvm vg")
+    for host in (A, B):
+        host.run(f"lvcreate -y -L 64M -n {host.name} vg")
+    volume = A.query("status")["volumes"][0]
+    require((volume["role"], volume["epoch"]) == ("active", 1), f"The volume has failed over: {volume}")
+    expect_locked(A, "b")
 
 
 def check_filesystem() -> None:
@@ -131,9 +183,9 @@ def check_removal() -> None:
     require(not list_locks(A), "The removed VG still has locks.")
     show(A, "ringfence remove prod --yes")
     for lun in ("data", "data2"):
-        A.run(f"sg_persist -k /dev/mapper/{lun} | grep 'NO registered'")
+        expect_keys(lun, "NO")
     for host in (A, B):
-        host.run("blockdev --setrw /dev/mapper/data && dd if=/dev/zero of=/dev/mapper/data bs=4k count=1 oflag=direct")
+        host.run("blockdev --setrw /dev/mapper/data && dd if=/dev/zero of=/dev/mapper/data bs=2M count=1 oflag=direct")
 
 
 def check_freeze() -> None:
@@ -143,6 +195,8 @@ def check_freeze() -> None:
 
 STEPS: dict[str, Callable[[], None]] = {
     "boot": boot_lab, "pool": create_pool, "setup": create_vg, "restart": check_restarts, "freeze": check_freeze,
-    "add-lun": add_lun, "filesystem": check_filesystem, "slow-udev": check_slow_udev, "reboot": check_reboot,
-    "busy-reboot": check_busy_reboot, "remove": check_removal,
+    "add-lun": add_lun, "filesystem": check_filesystem, "remove-lun": remove_lun,
+    "evict-add": check_eviction_during_add, "change": change_area, "add-volume": add_volume,
+    "slow-udev": check_slow_udev, "reboot": check_reboot, "busy-reboot": check_busy_reboot, "remove": check_removal,
+    "add-pool": add_pool,
 }
