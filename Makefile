@@ -145,6 +145,7 @@ rf_packages_bench-peers := san lab
 rf_packages_demo-pool := san
 rf_packages_check-pool-quick := san
 rf_packages_check-pool-packages := san
+rf_packages_check-incus := san
 rf_packages_check-arrays := arrays
 rf_packages_check-arrays-quick := arrays
 rf_packages_check := check
