@@ -221,5 +221,6 @@ void rf_network_faults_poll(struct daemon *d, uint64_t now_ns)
 
 bool rf_network_faults_is_idle(const struct daemon *d)
 {
-	return !network.has_loss && !network.finding_ns && rf_unicast_fallback_is_idle(d);
+	return !network.has_loss && !network.finding_ns && rf_network_probe_is_current(d) &&
+	       rf_unicast_fallback_is_idle(d);
 }

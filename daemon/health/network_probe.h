@@ -14,6 +14,8 @@ struct daemon;
 int rf_network_probe_start(struct daemon *daemon);
 void rf_network_probe_attach(struct daemon *daemon);
 void rf_network_probe_stop(void);
+/* Return false if the network has changed since the start of the last check. */
+bool rf_network_probe_is_current(const struct daemon *daemon);
 /*
  * Return the worst finding of the last check. Start another check if the network has changed,
  * and periodically while there is a finding or `has_loss` is true.

@@ -40,6 +40,7 @@ struct rf_net {
 	struct rf_udp udp4, udp6;
 	struct rf_link_monitor link_monitor;
 	bool link_down;      /* The carrier state that was last reported to the daemon. */
+	bool routes_down;    /* See rf_net_set_routed_carrier(). */
 	uint64_t generation; /* See rf_net_get_generation(). */
 	struct rf_timer refresh_timer;
 	struct destination *destination;
@@ -167,17 +168,15 @@ static bool refresh_membership(struct rf_net *n, struct destination *t)
 	return true;
 }
 
-/* Returns true if heartbeat interfaces are configured and none of them has a carrier. */
+/* Returns true if no interface that carries heartbeats has a carrier. */
 static bool are_all_links_down(const struct rf_net *n)
 {
-	bool any = false;
-
-	for (uint32_t i = 0; i < n->groups; i++) {
-		if (n->destination[i].interface < 0 || !n->destination[i].no_carrier)
+	if (!n->groups || !n->config.interfaces)
+		return n->routes_down;
+	for (uint32_t i = 0; i < n->groups; i++)
+		if (!n->destination[i].no_carrier)
 			return false;
-		any = true;
-	}
-	return any;
+	return true;
 }
 
 static void notify_link_state(struct rf_net *n)
@@ -187,6 +186,12 @@ static void notify_link_state(struct rf_net *n)
 	if (down != n->link_down)
 		n->ops.on_link_change(n->ops.owner, !down);
 	n->link_down = down;
+}
+
+void rf_net_set_routed_carrier(struct rf_net *n, bool has_carrier)
+{
+	n->routes_down = !has_carrier;
+	notify_link_state(n);
 }
 
 static void refresh_memberships(struct rf_net *n)

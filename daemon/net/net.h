@@ -36,7 +36,7 @@ struct rf_net_ops {
 	void (*on_datagram)(void *owner, const uint8_t *data, size_t len);
 	void (*log)(void *owner, bool warning, const char *line);
 	/*
-	 * Reports that all configured interfaces have lost their carrier, or that one has
+	 * Reports that all heartbeat interfaces have lost their carrier, or that one has
 	 * regained it.
 	 */
 	void (*on_link_change)(void *owner, bool up);
@@ -59,6 +59,11 @@ bool rf_net_can_set_peers(const struct rf_net_config *config, const union rf_net
 			  uint32_t peers);
 /* Replaces the unicast destinations. Entries of the family AF_UNSPEC are skipped. */
 void rf_net_set_peers(struct rf_net *net, const union rf_net_addr *peer, uint32_t peers);
+/*
+ * Records whether any interface that the routing table selects for heartbeats has a carrier. The
+ * caller finds that out, because a query of the routes can block.
+ */
+void rf_net_set_routed_carrier(struct rf_net *net, bool has_carrier);
 /* Returns a number that increases whenever an interface, an address or the peers change. */
 uint64_t rf_net_get_generation(const struct rf_net *net);
 /* Sends a datagram to all destinations without blocking. */

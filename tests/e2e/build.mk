@@ -41,6 +41,7 @@ E2E_TESTS := \
 	tests/e2e/group-maintenance.sh \
 	tests/e2e/partition.sh \
 	tests/e2e/carrier-loss.sh \
+	tests/e2e/carrier-loss-peers.sh \
 	tests/e2e/health-gateway.sh \
 	tests/e2e/health-failover.sh \
 	tests/e2e/unicast.sh \
