@@ -138,19 +138,30 @@ $(B)/obj/tests/unit/%.o: RF_PKGS += cmocka
 
 # ---- on a fresh machine, these goals install the package groups of tools/packaging/bootstrap ----
 
-rf_packages_demo := demo
-rf_packages_demo-db := services
-rf_packages_demo-san := san
-rf_packages_bench-peers := san lab
-rf_packages_demo-pool := san
-rf_packages_check-pool-quick := san
-rf_packages_check-pool-packages := san
-rf_packages_check-incus := san
-rf_packages_check-arrays := arrays
-rf_packages_check-arrays-quick := arrays
-rf_packages_check := check
-rf_packages_check-system := all
-rf_packages_check-long := long
+# $(call rf_needs,GROUPS,GOALS). `make lint` fails if a system suite or a long suite is missing.
+rf_needs = $(foreach goal,$(2),$(eval rf_packages_$(goal) := $(1)))
+$(call rf_needs,demo,demo)
+$(call rf_needs,services,demo-db)
+$(call rf_needs,san lab,bench-peers)
+$(call rf_needs,san,demo-san demo-pool check-pool-quick check-pool-packages check-incus bench-outage)
+$(call rf_needs,arrays,check-arrays check-arrays-quick)
+$(call rf_needs,check,check check-no-io-uring check-change check-upgrade check-fault-reporting \
+	check-fault-reporting-quick torture-e2e torture-operations soak check-mutants-e2e)
+$(call rf_needs,check analysis,check-fuzz check-scenario-mutants check-sim check-sim-daemon \
+	check-sim-reservation check-model check-model-change check-model-full check-mutants coverage)
+$(call rf_needs,check vm,check-vm check-vm-quick check-san check-multi-lun check-stale-writes \
+	check-oldest-kernel check-integrity check-integrity-pool torture)
+$(call rf_needs,check vm kernel,check-nvme check-vm-debug)
+$(call rf_needs,check agents,check-agents)
+$(call rf_needs,check packages services,check-alerts check-deb check-services check-services-upgrade \
+	check-admin check-admin-quick check-manual check-firewall)
+$(call rf_needs,check packages services vm examples,check-services-examples check-services-vm check-services-zfs)
+$(call rf_needs,check packages rpm,check-rpm)
+$(call rf_needs,check roots container,check-container)
+$(call rf_needs,roots,check-debian-stable)
+$(call rf_needs,check cross,check-cross-arch)
+$(call rf_needs,all,check-system)
+$(call rf_needs,long,check-long)
 rf_package_groups := $(strip $(foreach goal,$(MAKECMDGOALS),$(rf_packages_$(goal))))
 
 ifneq ($(rf_package_groups),)

@@ -12,5 +12,4 @@ check-admin-quick: all
 	@RF_SIDE_BY_SIDE=2 tests/lib/run admin tests/system/admin/random.sh tests/system/admin/accidents.sh
 
 check-admin: all
-	@tools/packaging/bootstrap packages services
 	@seq $(subst .., ,$(ADMIN_SEEDS)) | xargs -P $(ADMIN_LABS) -n 10 tests/system/admin/random.sh

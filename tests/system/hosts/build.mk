@@ -20,23 +20,18 @@ check-no-io-uring: all $(addprefix $(B)/tests/,loop disk net fencer-client)
 	@RF_SIDE_BY_SIDE=2 tests/lib/run no-io-uring tests/system/hosts/demo.sh tests/system/hosts/no-io-uring.sh
 
 check-debian-stable:
-	@tools/packaging/bootstrap roots
 	@tests/system/hosts/other-debian $(RELEASE) $(SUITES)
 
 check-rpm: deb
-	@tools/packaging/bootstrap unit lab packages rpm
 	@tools/packaging/rpm/build $(B)/rpm
 	@tests/lib/run rpm tests/system/hosts/rpm.sh
 
 check-firewall: deb
-	@tools/packaging/bootstrap unit lab packages
 	@tests/lib/run firewall tests/system/hosts/firewall.sh
 
 check-container: deb
-	@tools/packaging/bootstrap unit lab roots container
 	@tests/lib/run container tests/system/hosts/container.sh
 
 check-oldest-kernel: $(vm_bin) $(vm_programs) $(B)/bin/rf-no-uring
-	@tools/packaging/bootstrap lab vm
 	@tests/vm/fetch 5.10 bullseye
 	@RF_VM_GATE= RF_VM_APPEND=rf.slow=2 tests/vm/boot 5.10 oldest --programs $(B)/bin/rf-no-uring

@@ -10,11 +10,9 @@ check-services: all
 # check-services-examples tests a container and a libvirt guest. check-services-vm tests each
 # fence, LVM and NFS in a virtual machine.
 check-services-examples check-services-vm: check-services-%: all
-	@tools/packaging/bootstrap services packages vm examples
 	@VM=$(firstword $(VM)) tests/lib/run services-$* tests/system/services/$*.sh
 
 check-services-zfs: all
-	@tools/packaging/bootstrap services packages vm examples
 	@VM=$(firstword $(VM)) tests/system/services/vm.sh zfs
 
 check-services-upgrade: deb-next
