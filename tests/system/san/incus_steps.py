@@ -40,7 +40,7 @@ def launch_writer() -> None:
 
 
 def wait_for_incus(host: Host) -> None:
-    host.wait_for("incus storage info shared && lvmlockctl --info | grep '^LS '", 900)
+    host.wait_for("systemctl is-active incus && incus storage info shared && lvmlockctl --info | grep '^LS '", 900)
 
 
 def restore(host: Host, other: Host) -> None:
@@ -214,7 +214,7 @@ def delete() -> None:
 
 @step
 def sanlock() -> None:
-    """Repeat the power loss with sanlock, and show that the loss of the network then lets two copies write."""
+    """Replace ringfence with sanlock, and repeat the power loss."""
     def switch(host: Host) -> None:
         host.write_file("/etc/lvm/lvmlocal.conf", f"local {{ host_id = {host.number} }}\n")
         # The machines have no watchdog.
@@ -230,10 +230,15 @@ def sanlock() -> None:
         if command.startswith("incus storage"):
             host.run(command)
     A.run("incus profile device add default root disk path=/ pool=shared")
-    records = get_records()
-    records.reports.clear()
+    get_records().reports.clear()
     launch_writer()
     measure_power_loss("sanlock")
+
+
+@step
+def sanlock_network() -> None:
+    """Show that the test can detect the fault. With sanlock, the loss of the network lets two copies write."""
+    records = get_records()
     old = records.wait_for_write()
     choose_roles()[0].cut(LAN)
     new = records.wait_for_write(unlike=old.copy)
