@@ -9,8 +9,8 @@
 
 #include "state.h"
 
-/* Longest time that a lock request waits for a fence at the storage. */
-#define FENCE_LIMIT_NS (30 * 1000 * RF_MS_NS)
+/* A fencer waits this long for the writes of a host if the array confirms no abort. */
+#define FENCE_WAIT_NS (30 * 1000 * RF_MS_NS)
 /* A fencer that waits for the array reports this at least every 7 s (RF_PR_WAIT_MS). */
 #define FENCE_SILENCE_NS (15 * 1000 * RF_MS_NS)
 
@@ -37,13 +37,19 @@ uint64_t rf_fenced_below(const struct volume *v)
 	return rf_max_u64(v->declarations.opened_epoch, v->ballot.record.opened_epoch);
 }
 
-uint64_t rf_eviction_limit_ns(const struct rf_core *c)
+static uint64_t get_limit_ns(const struct rf_core *c, uint64_t storage_fence_ns)
 {
 	uint64_t fence_ns = 2 * c->expiry_ns;
 
-	if (!rf_lease_is_unenforced(get_own_lease(c)) && fence_ns > FENCE_LIMIT_NS)
-		fence_ns = FENCE_LIMIT_NS;
+	if (!rf_lease_is_unenforced(get_own_lease(c)) && fence_ns > storage_fence_ns)
+		fence_ns = storage_fence_ns;
 	return 2 * c->suspect_ns + fence_ns;
+}
+
+/* A node that has just started may need the slot timeout before the fencer's wait begins. */
+uint64_t rf_eviction_limit_ns(const struct rf_core *c)
+{
+	return get_limit_ns(c, 2 * FENCE_WAIT_NS);
 }
 
 void rf_eviction_set_needed(struct volume *v, bool is_needed)
@@ -233,8 +239,8 @@ static void limit_exclusion(struct rf_core *c, struct volume *v)
 
 	rf_assert(!v->leadership.is_slot_open);
 	/* A new epoch would restart the fence's wait for an abort with an unknown result. */
-	limit_ns =
-		rf_eviction_limit_ns(c) + (rf_lease_is_unenforced(v) ? 0 : 2 * FENCE_LIMIT_NS);
+	limit_ns = get_limit_ns(c, FENCE_WAIT_NS) +
+		   (rf_lease_is_unenforced(v) ? 0 : 2 * FENCE_WAIT_NS);
 	if (RF_RULE(EVICT_LIMIT, (v->is_foreign_lease && !rf_own_lease_epoch(c)) ||
 					 c->now - v->leadership.stage_ns >= limit_ns))
 		rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
