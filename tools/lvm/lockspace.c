@@ -362,11 +362,13 @@ void lvm_lockspace_stop(struct lvm_lockspace *ls)
 	request_mode(ls, "GLLK", RINGFENCE_UNLOCKED, 0);
 	/*
 	 * lvmlockd refuses a stop only for the locks that it knows. The remaining locks protect
-	 * active LVs, so they become orphans again, and the monitor undoes the stop.
+	 * active LVs, so they become orphans again, and the monitor undoes the stop. After the
+	 * loss of the lease, the monitor itself stops the VG, which needs no warning.
 	 */
 	if (!ls->inherited_count)
 		request_mode(ls, MEMBERSHIP, RINGFENCE_UNLOCKED, 0);
-	else if (lvm_pending_add(ls->binding.pool, ls->binding.vg_name))
+	else if (lvm_pending_add(ls->binding.pool, ls->binding.vg_name) &&
+		 ringfence_pool_check(ls->session, NULL))
 		syslog(LOG_WARNING,
 		       "ringfence: VG %s: The VG was stopped with active LVs, so it will be "
 		       "started again. Run `vgchange -an %s` before you stop it.",
