@@ -96,6 +96,20 @@ def expect_locked(host: Guest, lv: str) -> None:
     expect_failure(host, f"lvchange -aey vg/{lv}", "locked by other host")
 
 
+@contextmanager
+def map_without_lock(host: Guest, lv: str) -> Iterator[None]:
+    """Map an open LV of an evicted host onto the LUN again, so that only the array stops its writes.
+
+    The monitor would disconnect the LV within a second, so it is paused. It must do so afterwards.
+    """
+    host.wait_for("! dmsetup info vg-lvmlock")
+    host.run("kill -STOP $(pidof ringfence-lvm)")
+    show(host, f"lvchange --refresh vg/{lv} && dmsetup table vg-{lv} | grep linear")
+    yield
+    host.run("kill -CONT $(pidof ringfence-lvm)")
+    host.wait_for(f"! dmsetup table vg-{lv} | grep linear")
+
+
 def freeze_and_evict(victim: Guest, survivor: Guest) -> None:
     """Take the LV of a paused host, which then continues to write and has to rejoin the pool."""
     lv = victim.name
@@ -109,9 +123,8 @@ def freeze_and_evict(victim: Guest, survivor: Guest) -> None:
     victim.wait_for(f"dmsetup table vg-{lv} | grep -q error")
     victim.wait_for(f"ringfence status | grep -q 'open LV vg-{lv}'")
     show(victim, "ringfence status || :")
-    # This command maps the open LV onto the LUN again without taking a lock.
-    show(victim, f"lvchange --refresh vg/{lv} && dmsetup table vg-{lv} | grep linear")
-    writer.wait_for_errors()
+    with map_without_lock(victim, lv):
+        writer.wait_for_errors()
     require(writer.read_counter() == counter, "A write of the evicted host has landed.")
     print(f"After the eviction, {len(writer.list_errors())} writes failed and none landed.")
     writer.stop()

@@ -7,8 +7,8 @@ from collections.abc import Callable
 import lab
 from arrays import ARRAY, boot_lab
 from lab import A, B, BUILD, WORK, find_package, require
-from pool_checks import (expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks, show,
-                         wait_until_started)
+from pool_checks import (expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks,
+                         map_without_lock, show, wait_until_started)
 
 
 def build_image() -> None:
@@ -24,6 +24,11 @@ def run_example(name: str) -> None:
         output = host.run(command, typed="y\n").removeprefix("y\n")
         if not command.startswith("apt "):
             print(output, end="")
+
+
+def boot() -> None:
+    """Boot two hosts and an array, with the multipath setting that ringfence-pools(7) asks for."""
+    boot_lab(" max_sectors_kb 64\n")
 
 
 def create_pool() -> None:
@@ -128,8 +133,8 @@ def check_filesystem() -> None:
     B.control("cont")
     B.disconnect()
     B.wait_for("ringfence status | grep -q 'open LV vg-files'")
-    show(B, "lvchange --refresh vg/files && dmsetup table vg-files | grep linear")
-    expect_failure(B, overwrite, "dd: ")
+    with map_without_lock(B, "files"):
+        expect_failure(B, overwrite, "dd: ")
     show(B, "umount /mnt")
     wait_until_started(B)
     require(medium.read_bytes() == content, "A write of the evicted host has landed.")
@@ -194,7 +199,7 @@ def check_freeze() -> None:
 
 
 STEPS: dict[str, Callable[[], None]] = {
-    "boot": boot_lab, "pool": create_pool, "setup": create_vg, "restart": check_restarts, "freeze": check_freeze,
+    "boot": boot, "pool": create_pool, "setup": create_vg, "restart": check_restarts, "freeze": check_freeze,
     "add-lun": add_lun, "filesystem": check_filesystem, "remove-lun": remove_lun,
     "evict-add": check_eviction_during_add, "change": change_area, "add-volume": add_volume,
     "slow-udev": check_slow_udev, "reboot": check_reboot, "busy-reboot": check_busy_reboot, "remove": check_removal,
