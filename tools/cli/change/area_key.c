@@ -50,9 +50,8 @@ int area_key_update_here(bool dry_run)
 			rc = config_edit_list(c, &(struct list_edit){c->volume[i].name, true,
 								     current.disks, paths});
 		if (!rc)
-			note("%s: %s `area` of %s to the new quorum disks.",
-			     hosts_local()->name, dry_run ? "Would set" : "Set",
-			     c->volume[i].name);
+			note("%s: `area` of %s %s the new quorum disks.", hosts_local()->name,
+			     c->volume[i].name, dry_run ? "would name" : "now names");
 		has_changed = !dry_run;
 	}
 	return rc || !has_changed ? rc : install_restart_daemon();
