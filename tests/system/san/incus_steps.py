@@ -153,10 +153,10 @@ def measure_power_loss(name: str) -> None:
             host.power_off()
             write = get_records().wait_for_write(unlike=old.copy).time
         figures.setdefault(name, []).append((write - failure, write - start.result()))
+        FIGURES.write_text(json.dumps(figures))
         get_records().verify(other)
         host.power_on()
         restore(host, other)
-    FIGURES.write_text(json.dumps(figures))
     for label, samples in figures.items():
         totals, starts = zip(*samples)
         print(f"{label}, {len(samples)} samples: The first write came {describe_samples(totals)} after the power loss, "

@@ -82,11 +82,14 @@ def expect_no_disruption(*hosts: Guest) -> Iterator[list[Writer]]:
     """Write to the LV of each host, and check that the enclosed fault costs no write, lock or epoch."""
     before = list_holders(hosts[0])
     writers = [Writer(host, host.name) for host in hosts]
-    yield writers
-    for writer in writers:
-        writer.wait_for_write()
-        require(not writer.list_errors(), f"Writes failed on {writer.host.name}: {set(writer.list_errors())}")
-        writer.stop()
+    try:
+        yield writers
+        for writer in writers:
+            writer.wait_for_write()
+            require(not writer.list_errors(), f"Writes failed on {writer.host.name}: {set(writer.list_errors())}")
+    finally:
+        for writer in writers:
+            writer.stop()
     changed = before ^ list_holders(hosts[0])
     require(not changed, f"These locks have changed: {changed}")
     print(f"No write failed, and all {len(before)} locks have the same holder and epoch.")

@@ -21,7 +21,7 @@ def build_image() -> None:
 def run_example(name: str) -> None:
     for host, command in lab.read_setup_commands("man/ringfence-pools.7.md", name):
         print(f"{host.name}# {command}")
-        output = host.run(command, typed="y\n").removeprefix("y\n")
+        output = host.run(command, typed="yes\n").removeprefix("yes\n")
         if not command.startswith("apt "):
             print(output, end="")
 
@@ -105,13 +105,13 @@ def add_volume() -> None:
     """Add a volume to the cluster while both hosts write to the pool."""
     with expect_no_disruption(A, B):
         run_example("add-volume")
-    show(A, "ringfence handover db --to b")
-    B.wait_for("ringfence wait db --leader --timeout 0")
+    show(A, "ringfence handover sql --to b")
+    B.wait_for("ringfence wait sql --leader --timeout 0")
 
 
 def add_pool() -> None:
     """Create a cluster with a volume, and add a pool and a shared VG. The leader keeps its epoch."""
-    A.run("ringfence init prod --hosts a,b --volume db --data /dev/mapper/db --quorum-disk /dev/mapper/db_quorum --yes")
+    A.run("ringfence init prod --hosts a,b --volume sql --data /dev/mapper/db --quorum-disk /dev/mapper/db_quorum --yes")
     B.run("ringfence join a")
     run_example("add-pool")
     show(B, "ringfence setup lvm vg")
