@@ -60,8 +60,8 @@ bool rf_net_can_set_peers(const struct rf_net_config *config, const union rf_net
 /* Replaces the unicast destinations. Entries of the family AF_UNSPEC are skipped. */
 void rf_net_set_peers(struct rf_net *net, const union rf_net_addr *peer, uint32_t peers);
 /*
- * Records whether any interface that the routing table selects for heartbeats has a carrier. The
- * caller finds that out, because a query of the routes can block.
+ * Records whether any interface that the routing table selects for heartbeats has a carrier.
+ * The caller finds that out, because a query of the routes can block.
  */
 void rf_net_set_routed_carrier(struct rf_net *net, bool has_carrier);
 /* Returns a number that increases whenever an interface, an address or the peers change. */
