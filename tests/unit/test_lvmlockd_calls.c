@@ -61,6 +61,12 @@ void ringfence_pool_close(struct ringfence_pool *session)
 	(void)session;
 }
 
+int ringfence_pool_check(struct ringfence_pool *session, struct ringfence_failure *failure)
+{
+	(void)session, (void)failure;
+	return 1;
+}
+
 int ringfence_lock(struct ringfence_pool *session, const char *name, enum ringfence_mode mode,
 		   unsigned flags, int timeout_ms, struct ringfence_failure *failure)
 {

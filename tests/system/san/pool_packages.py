@@ -111,7 +111,8 @@ def add_volume() -> None:
 
 def add_pool() -> None:
     """Create a cluster with a volume, and add a pool and a shared VG. The leader keeps its epoch."""
-    A.run("ringfence init prod --hosts a,b --volume sql --data /dev/mapper/db --quorum-disk /dev/mapper/db_quorum --yes")
+    A.run("ringfence init prod --yes --hosts a,b --volume sql --data /dev/mapper/db "
+          "--quorum-disk /dev/mapper/db_quorum")
     B.run("ringfence join a")
     run_example("add-pool")
     show(B, "ringfence setup lvm vg")

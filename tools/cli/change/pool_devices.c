@@ -72,7 +72,7 @@ static int check_lun_change(const struct device_request *r, const struct rf_conf
 			    "%s belongs to %s %s, but is not a data LUN of pool %s. Specify "
 			    "another LUN.",
 			    path, rf_config_section(user), user->name, pool->name);
-	if (r->remove && is_listed && pool->devices == 1)
+	if (!r->add && is_listed && pool->devices == 1)
 		return fail(RF_EXIT_UNSAFE,
 			    "%s is the only LUN of pool %s. Add another LUN first.", path,
 			    pool->name);
@@ -182,10 +182,14 @@ static int add_lun_on_hosts(const struct host_list *hosts, const char *pool, con
 	int worst = 0;
 
 	for (int is_local = 0; is_local <= 1; is_local++)
-		for (const struct host *h = hosts->host; h < hosts->host + hosts->count; h++)
-			if (h->is_local == is_local)
-				worst = run_lun_step(h, pool, "--device-add", path, false)
-						?: worst;
+		for (const struct host *h = hosts->host; h < hosts->host + hosts->count; h++) {
+			int rc = h->is_local == is_local
+					 ? run_lun_step(h, pool, "--device-add", path, false)
+					 : 0;
+
+			if (rc)
+				worst = rc;
+		}
 	return worst;
 }
 
