@@ -45,7 +45,13 @@ def wait_for_incus(host: Host) -> None:
 
 def restore(host: Host, other: Host) -> None:
     """Return a host that has restarted to the cluster. Incus moves the container back to it."""
+    def read_heartbeat() -> str:
+        return other.run(f"incus admin sql global \"SELECT heartbeat FROM nodes WHERE name = '{host.name}'\"")
+
     wait_for_incus(host)
+    # The status of the member stays EVACUATED, but Incus treats it as offline until its next heartbeat.
+    before = read_heartbeat()
+    lab.wait_until(f"Incus has a heartbeat of {host.name}", lambda: read_heartbeat() != before, interval=3)
     show(other, f"incus cluster restore --force {host.name}")
     get_records().wait_for_write()
     get_records().verify(other)
