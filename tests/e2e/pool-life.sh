@@ -30,7 +30,7 @@ unconfigured_begin
 expect_exit 0 on a ringfence "${INIT[@]}" --fence expiry --profile san --yes
 expect_exit 0 on b ringfence join a
 
-say "A pool is added."
+echo "A pool is added."
 new_lun 3611 16 a b
 data=$LUN
 new_lun 3612 16 a
@@ -50,7 +50,7 @@ must 60 "b holds the lock" on a sh -c 'ringfence locks | grep "^backup .* held"'
 expect_json '.changed == false' on a ringfence "${add[@]}"
 expect_cluster "device = $data area = $quorum"
 
-say "A LUN is added."
+echo "A LUN is added."
 new_lun 3613 16 a
 second=$LUN
 expect_exit 74 on a ringfence change --device-add "$second"
@@ -64,7 +64,7 @@ for _ in first repeated; do
 	expect_cluster "device = $data device = $second area = $quorum"
 done
 
-say "A LUN is removed."
+echo "A LUN is removed."
 printf LABELONE | dd of="$LAB_DEV" bs=512 seek=1 conv=fsync status=none
 expect_exit 107 on b ringfence change vms --device-remove "$second" --yes
 expect_output "physical volume"
@@ -75,7 +75,7 @@ expect_exit 107 on b ringfence change vms --device-remove "$data" --yes
 expect_output "only LUN"
 expect_cluster "device = $data area = $quorum"
 
-say "The quorum area moves, and its old disk is unmapped."
+echo "The quorum area moves, and its old disk is unmapped."
 new_lun 3614 24 a b
 expect_exit 64 on a ringfence change --disks "$LUN" --yes
 expect_output "Give the name of a volume or pool"
@@ -84,6 +84,6 @@ for host in a b; do on $host rm "$quorum"; done
 expect_cluster "device = $data area = $LUN"
 expect_exit 0 on b ringfence verify vms
 
-say "LVM needs reservations."
+echo "LVM needs reservations."
 expect_exit 107 on a ringfence setup lvm vg
 expect_output "LVM needs .fence = reservation"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Changes the disks, the timings and the node IDs of a pool while its hosts hold locks. No lock may be
-# lost or granted twice, also if a host sleeps through the change.
+# lost or granted twice, also if a host is paused throughout the change.
 # limit: 400
 . "$(dirname "$0")/../../lib/lab.sh"
 # shellcheck source=tests/e2e/change/fixture.sh
@@ -44,7 +44,7 @@ expect_output "cannot have fewer node IDs"
 expect_exit 2 change --volume-add logs
 expect_output "neither volumes nor voters"
 
-say "The pool moves to three disks, and gets a longer lease and a fourth node ID."
+echo "The pool moves to three disks, and gets a longer lease and a fourth node ID."
 expect_exit 0 change --disks "${spare[0]},${spare[1]},${spare[2]}"
 expect_locks_kept
 expect_exit 0 change --lease 3s --nodes 4
@@ -55,7 +55,7 @@ client_start d 4
 client_expect d "set one $EXCLUSIVE" ".*EAGAIN"
 client_expect d "set four $EXCLUSIVE"
 
-say "A host sleeps through a change. No lock is granted until that host is evicted."
+echo "A host is paused throughout a change. No lock is granted until that host is evicted."
 kill -STOP "${LAB_DAEMON[4]}"
 expect_exit 0 change --lease 2s
 expect_output "Node 4 .* is not responding.*loses its locks"
@@ -68,7 +68,7 @@ client_kill d
 must 30 "node 4 rejoins" lab_is_in_pool 4
 client_expect b "set four $SHARED" ".*EAGAIN"
 
-say "After an offline change, the first host needs no eviction."
+echo "After an offline change, the first host needs no eviction."
 client_kill a
 client_kill b
 for i in 1 2 3 4; do lab_stop_node "$i"; done
