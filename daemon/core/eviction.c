@@ -37,6 +37,7 @@ uint64_t rf_fenced_below(const struct volume *v)
 	return rf_max_u64(v->declarations.opened_epoch, v->ballot.record.opened_epoch);
 }
 
+/* Return the time of rule EVICT_LIMIT, with the given limit for a fence at the storage. */
 static uint64_t get_limit_ns(const struct rf_core *c, uint64_t storage_fence_ns)
 {
 	uint64_t fence_ns = 2 * c->expiry_ns;
@@ -46,7 +47,7 @@ static uint64_t get_limit_ns(const struct rf_core *c, uint64_t storage_fence_ns)
 	return 2 * c->suspect_ns + fence_ns;
 }
 
-/* A node that has just started may need the slot timeout before the fencer's wait begins. */
+/* Allow twice the wait, because a node that has just started begins an eviction late. */
 uint64_t rf_eviction_limit_ns(const struct rf_core *c)
 {
 	return get_limit_ns(c, 2 * FENCE_WAIT_NS);
