@@ -21,6 +21,7 @@ static const struct change changes[] = {
 	/* superblock */
 	{"super", {{272, 8, 16}}, BAD, "an unknown incompat feature"},
 	{"super", {{272, 8, 4}}, BAD, "a pool without lock buckets"},
+	{"super", {{272, 8, 8}}, BAD, "POOL_CHANGED outside a pool"},
 	{"super", {{428, 4, 1}}, BAD, "lock buckets outside a pool"},
 	{"super", {{272, 8, 1ull << 63}}, BAD, "the last incompat feature"},
 	{"super", {{256, 8, ~0ull}, {264, 8, ~0ull}}, OK, "compat and ro_compat features"},

@@ -12,7 +12,7 @@ static bool is_power_of_two_in_range(uint32_t v, uint32_t min, uint32_t max)
 static bool is_pool_geometry_valid(const struct rf_super *s)
 {
 	if (!(s->incompat & RF_INCOMPAT_POOL))
-		return !s->lock_buckets;
+		return !s->lock_buckets && !(s->incompat & RF_INCOMPAT_POOL_CHANGED);
 	return s->volumes == s->id.nodes && s->lock_buckets >= 1 &&
 	       s->lock_buckets <= RF_LOCK_BUCKETS_MAX;
 }
