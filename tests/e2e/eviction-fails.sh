@@ -13,15 +13,9 @@ lock_and_crash() {
 	lab_kill_with_holder "$1"
 }
 
-lab_require_built rf-pool-fencer rf-lock-client
+lab_require_built rf-lock-client
 lab_begin_pool 3
-LAB_FENCE=reservation
-lab_disk data 1
-LAB_DATA=$LAB/data
-ln -s "$LAB_DEV" "$LAB_DATA"
-cp "$LAB_BIN/ringfenced" "$LAB/"
-cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
-LAB_PROGRAM=('' "$LAB/ringfenced" "$LAB/ringfenced" "$LAB/ringfenced")
+lab_use_test_fencer 1 2 3
 lab_start_pool 1 2 3
 
 say "The fence waits for the writes of the dead host (EINPROGRESS)."

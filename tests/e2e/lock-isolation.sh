@@ -6,17 +6,11 @@
 . "$(dirname "$0")/../lib/lab.sh"
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
-lab_require_built rf-pool-fencer
 lab_begin_pool 2
-LAB_FENCE=reservation
-lab_disk data 1
-ln -s "$LAB_DEV" "$LAB/data"
-cp "$LAB_BIN/ringfenced" "$LAB/"
-cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
-LAB_PROGRAM=('' "$LAB/ringfenced" "$LAB/ringfenced")
+lab_use_test_fencer 1 2
 for node in 1 2; do
 	lab_path $node
-	lab_conf $node | sed "s|^device = .*|device = $LAB/data|" >"$LAB/node$node.conf"
+	lab_conf $node | sed "s|^device = .*|device = $LAB_DATA|" >"$LAB/node$node.conf"
 done
 lab_start_pool 1 2
 

@@ -21,17 +21,11 @@ add_device() {
 	expect "node $1 registers on the new LUN" test -e "$LAB/new.key$1"
 }
 
-lab_require_built rf-pool-fencer rf-lock-client
+lab_require_built rf-lock-client
 lab_begin_pool 2 --nodes 3
-LAB_FENCE=reservation
-LAB_DATA=$LAB/data
-for name in data new; do
-	lab_disk "$name" 1
-	ln -s "$LAB_DEV" "$LAB/$name"
-done
-cp "$LAB_BIN/ringfenced" "$LAB/"
-cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
-LAB_PROGRAM=('' "$LAB/ringfenced" "$LAB/ringfenced")
+lab_use_test_fencer 1 2
+lab_disk new 1
+ln -s "$LAB_DEV" "$LAB/new"
 lab_path 2
 lab_conf 2 | sed "s|^device = .*|device = $LAB_DATA|" >"$LAB/node2.conf"
 lab_start_pool 1 2

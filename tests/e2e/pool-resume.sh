@@ -26,17 +26,11 @@ kill_with_holder() {
 	lab_kill_with_holder 1
 }
 
-lab_require_built rf-pool-fencer rf-lock-client
+lab_require_built rf-lock-client
 lab_begin_pool 2
-LAB_FENCE=reservation
-LAB_DATA=$LAB/data
-lab_disk data 1
-ln -s "$LAB_DEV" "$LAB_DATA"
+lab_use_test_fencer 1 2
 lab_disk other 1
 ln -s "$LAB_DEV" "$LAB/other"
-cp "$LAB_BIN/ringfenced" "$LAB/"
-cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
-LAB_PROGRAM=('' "$LAB/ringfenced" "$LAB/ringfenced")
 lab_disk volume 8
 volume_disk=$LAB_DEV
 expect_exit 0 rf format --cluster lab --nodes 2 --quorum survivors --volume vol0 --profile fast \

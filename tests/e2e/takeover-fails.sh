@@ -8,15 +8,8 @@ status_is() {
 	tool "$1" --json status | json_true ".volumes[0] | $2" >/dev/null
 }
 
-lab_require_built rf-pool-fencer
 lab_begin 2 --quorum survivors
-LAB_FENCE=reservation
-lab_disk data 1
-LAB_DATA=$LAB/data
-ln -s "$LAB_DEV" "$LAB_DATA"
-cp "$LAB_BIN/ringfenced" "$LAB/"
-cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
-LAB_PROGRAM=('' "$LAB/ringfenced" "$LAB/ringfenced")
+lab_use_test_fencer 1 2
 lab_nodes 1 2
 must 30 "a node leads" lab_find_other_leader 0
 old=$LAB_LEADER

@@ -8,18 +8,12 @@
 . "$(dirname "$0")/fixture.sh"
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
-lab_require_built rf-pool-fencer rf-lock-client
+lab_require_built rf-lock-client
 lab_begin_pool 3 --lease 2s --suspect 1s --isolation 2s
 spares 3
 for disk in "$LAB_DISKS"/spare?; do truncate -s 24M "$disk"; done
 for disk in "${spare[@]}"; do losetup -c "$disk"; done
-LAB_FENCE=reservation
-lab_disk data 1
-LAB_DATA=$LAB/data
-ln -s "$LAB_DEV" "$LAB_DATA"
-cp "$LAB_BIN/ringfenced" "$LAB/"
-cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
-LAB_PROGRAM=('' "$LAB/ringfenced" "$LAB/ringfenced" "$LAB/ringfenced" "$LAB/ringfenced")
+lab_use_test_fencer 1 2 3 4
 lab_start_pool 1 2 3
 client_start a 1
 client_start b 2

@@ -177,3 +177,17 @@ lab_count_log_lines() {
 lab_has_logged_since() {
 	tail -n "+$(($2 + 1))" "$LAB/node$1.log" | grep -Eq -- "$3"
 }
+
+# lab_use_test_fencer NODE...: give these nodes `fence = reservation` on the device LAB_DATA, with the fencer of
+# pool_fencer.c in place of the driver.
+lab_use_test_fencer() {
+	local i
+	lab_require_built rf-pool-fencer
+	LAB_FENCE=reservation
+	LAB_DATA=$LAB/data
+	lab_disk data 1
+	ln -s "$LAB_DEV" "$LAB_DATA"
+	cp "$LAB_BIN/ringfenced" "$LAB/"
+	cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
+	for i in "$@"; do LAB_PROGRAM[i]=$LAB/ringfenced; done
+}
