@@ -64,6 +64,18 @@ for _ in first repeated; do
 	expect_cluster "device = $data device = $second area = $quorum"
 done
 
+echo "A pool with 128 LUNs takes no more."
+sed "s|^device = $second|$(printf 'device = /dev/absent%d\\n' {1..127})|" "$LAB/a/etc/ringfence/ringfence.conf" >"$LAB/full.conf"
+expect_exit 2 on a ringfence change --local --config "$LAB/full.conf" --device-add "$second" --dry-run
+expect_output "maximum of 128 LUNs"
+
+echo "A removal fails on the second host, and both hosts return to the longer list."
+touch "$LAB/b/etc/start-fails"
+on a ringfence change vms --device-remove "$second" --yes >"$LAB/out" 2>&1 && lab_fail "the removal has succeeded"
+expect_output "The change is not complete"
+rm "$LAB/b/etc/start-fails"
+expect_cluster "device = $data device = $second area = $quorum"
+
 echo "A LUN is removed."
 printf LABELONE | dd of="$LAB_DEV" bs=512 seek=1 conv=fsync status=none
 expect_exit 107 on b ringfence change vms --device-remove "$second" --yes

@@ -118,6 +118,8 @@ def add_pool() -> None:
     show(B, "ringfence setup lvm vg")
     for host in (A, B):
         host.run(f"lvcreate -y -L 64M -n {host.name} vg")
+        # Current LVM creates no shared VG without this setting.
+        host.run("lvmconfig local/host_id | grep -x host_id=1")
     volume = A.query("status")["volumes"][0]
     require((volume["role"], volume["epoch"]) == ("active", 1), f"The volume has failed over: {volume}")
     expect_locked(A, "b")

@@ -255,7 +255,10 @@ static int test_added_lun(const struct rf_config_volume *pool, const struct lun 
 			    ?: "its persistent reservations do not work");
 }
 
-/* An inactive LV on the LUN would be unprotected after the removal. */
+/*
+ * An inactive LV on the LUN would be unprotected after the removal. libblkid is unsuitable
+ * here, because it reads through the page cache, and another host may have written the label.
+ */
 static int check_not_physical_volume(const struct disk *d)
 {
 	char *start = disk_alloc_buffer(RF_STRIDE_MIN);
