@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Defines the steps of `make check-incus`. Between steps, the container `writer` runs on one of the hosts."""
+import itertools
 import json
 import os
 import statistics
@@ -52,6 +53,10 @@ def restore(host: Host, other: Host) -> None:
     # The status of the member stays EVACUATED, but Incus treats it as offline until its next heartbeat.
     before = read_heartbeat()
     lab.wait_until(f"Incus has a heartbeat of {host.name}", lambda: read_heartbeat() != before, interval=3)
+    # A member forwards no request until it receives the events of the target (Incus 6.0.4, EventListenerWait()).
+    for source, target in itertools.permutations(HOSTS, 2):
+        if host in (source, target):
+            source.wait_for(f"incus query '/1.0?target={target.name}'")
     show(other, f"incus cluster restore --force {host.name}")
     get_records().wait_for_write()
     get_records().verify(other)
