@@ -102,6 +102,23 @@ static uint64_t get_unused_time_ns(const struct rf_core *c, const struct rf_slot
 	return RF_RULE(CLONE_AGE, age_ns < cfg->now_ns) ? age_ns : cfg->now_ns;
 }
 
+/*
+ * Return true if the slot record declares a fence at the storage for every volume. Such a fence
+ * rejects an old epoch regardless of its lease (rule JOIN_FENCED).
+ */
+static bool is_fenced_at_storage(const struct rf_core *c, const struct rf_slot *s)
+{
+	rf_each_volume (c, v) {
+		uint32_t kind = rf_fence_kinds_get(&s->fenced, v->number);
+
+		if (!v->is_candidate && !rf_fence_has(kind, RF_CAP_DECLARED))
+			continue;
+		if (!rf_fence_has(kind, RF_CAP_ABORTS) || rf_fence_has(kind, RF_CAP_TWO_PATHS))
+			return false;
+	}
+	return true;
+}
+
 static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *record)
 {
 	struct join *j = &c->join;
@@ -122,8 +139,10 @@ static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *rec
 	j->old_incarnation = s.incarnation;
 	j->old_generation = s.generation;
 	j->unclean = !is_slot_closed(&s);
-	j->is_writer_gone = is_slot_writer_gone(c, &s);
 	j->unused_ns = get_unused_time_ns(c, &s);
+	j->skips_lease_wait =
+		is_slot_writer_gone(c, &s) ||
+		(j->unused_ns && !RF_RULE(JOIN_FENCED, !is_fenced_at_storage(c, &s)));
 	/*
 	 * If another host last used this node ID, this node must wait for any writes that the
 	 * other kernel has delayed. Writes from this host need no wait, because the node drains
@@ -160,18 +179,20 @@ void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
  * - the time until the previous daemon's write access to volumes expires and its last data
  *   writes complete, in case that access cannot be revoked on request (rule EARLIER_GATES).
  *
- * The last two times started `unused_ns` ago.
+ * These times started `unused_ns` ago. That value depends on the wall clock, so the watch
+ * always lasts long enough to detect a running host (rule JOIN_WATCH).
  */
 static uint64_t get_watch_time_ns(const struct rf_core *c, uint64_t unused_ns)
 {
 	const struct rf_timing *t = &c->super.timing;
+	uint64_t slot_ns = t->slot_timeout_ms * RF_MS_NS;
 	uint64_t writes_ns = rf_max_u64(c->expiry_ns + rf_extra_inflight_ns(c, c->join.held_s),
 					t->inflight_ms * RF_MS_NS);
 
 	if (!RF_RULE(JOIN_WAIT, true))
 		return 0;
-	return rf_max_u64(t->slot_timeout_ms * RF_MS_NS,
-			  subtract_or_zero(writes_ns, unused_ns));
+	return rf_max_u64(c->suspect_ns < slot_ns ? c->suspect_ns : slot_ns,
+			  subtract_or_zero(rf_max_u64(slot_ns, writes_ns), unused_ns));
 }
 
 /*
@@ -208,7 +229,7 @@ static void begin_watch(struct rf_core *c, uint64_t watch_ns)
 	c->join.until_ns = c->now + wait;
 	enter_join_stage(c, JOIN_WATCH);
 	rf_emit_own_decision(c, NULL, RF_DECISION_JOIN_WAIT,
-			     wait + get_verify_time_ns(c, c->join.is_writer_gone),
+			     wait + get_verify_time_ns(c, c->join.skips_lease_wait),
 			     c->join.old_generation);
 }
 
@@ -232,7 +253,7 @@ static void finish_slot_reads(struct rf_core *c)
 	 */
 	if (!known) {
 		j->unclean = true;
-		j->is_writer_gone = false;
+		j->skips_lease_wait = false;
 		rf_emit_own_decision(c, NULL, RF_DECISION_UNREADABLE, 0, RF_KIND_SLOT);
 		j->old_seq = rf_max_u64(j->old_seq, rf_seq_after_loss(c));
 		j->old_generation = rf_max_u64(j->old_generation, c->cfg.unix_ns / 1000000000);
@@ -291,7 +312,7 @@ static void check_watched_slot(struct rf_core *c, uint32_t disk, const struct rf
 		j->old_generation = s->generation;
 	if (first)
 		return;
-	j->is_writer_gone = is_slot_writer_gone(c, s);
+	j->skips_lease_wait = is_slot_writer_gone(c, s);
 	if (j->changed_disks & DISK_BIT(disk)) {
 		rf_halt_on_conflict(c, RF_DECISION_JOIN_REFUSED, s->incarnation, s->generation);
 		return;
@@ -327,7 +348,7 @@ static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *o
 			begin_watch(c, get_watch_time_ns(c, 0));
 		return;
 	}
-	j->is_writer_gone &= s != NULL;
+	j->skips_lease_wait &= s != NULL;
 	j->checked_ns[op->disk] = op->submitted_ns;
 	j->done |= DISK_BIT(op->disk);
 }
@@ -338,16 +359,16 @@ static void recheck_slot_before_write(struct rf_core *c, const struct disk_op *o
  * its heartbeat record to `disk`.
  *
  * A short wait is enough if both of these conditions hold:
- * - The previous daemon has certainly exited.
+ * - The previous daemon has certainly exited, or rule JOIN_FENCED makes its lease irrelevant.
  * - This node wrote the record within one heartbeat interval of reading it.
- * Another host with this ID can then only be joining as well. It will detect the conflict when
- * it rereads the record at the end of its join.
+ * Another host that is joining with this ID will detect the conflict when it rereads the record
+ * at the end of its join.
  */
 static uint64_t get_old_lease_end_ns(const struct rf_core *c, uint32_t disk)
 {
 	const struct join *j = &c->join;
 	uint64_t written_ns = j->written_ns[disk];
-	bool quick = j->is_writer_gone && written_ns - j->checked_ns[disk] <= c->hb_ns;
+	bool quick = j->skips_lease_wait && written_ns - j->checked_ns[disk] <= c->hb_ns;
 
 	rf_assert(written_ns >= j->checked_ns[disk] &&
 		  c->io.slot.durable[disk] == c->io.slot.version);
@@ -597,7 +618,7 @@ uint64_t rf_join_expected_ns(const struct rf_core *c)
 		return get_verify_end_ns(c);
 	if ((j->stage != JOIN_WATCH && j->stage != JOIN_REVOKE) || c->now >= j->until_ns)
 		return 0;
-	return j->until_ns + get_verify_time_ns(c, j->is_writer_gone);
+	return j->until_ns + get_verify_time_ns(c, j->skips_lease_wait);
 }
 
 enum rf_join_reason rf_join_wait_reason(const struct rf_core *c)
@@ -625,7 +646,8 @@ static void log_countdown(struct rf_core *c)
 	if (reason == RF_JOIN_FOR_DISKS || reason == RF_JOIN_FOR_SLOT_CHECK ||
 	    (reason == j->logged_reason && c->now < j->next_log_ns))
 		return;
-	/* A fence normally replies at once, so its timeout matters only after the grace period.
+	/*
+	 * A fence normally replies at once, so its timeout matters only after the grace period.
 	 */
 	if (reason == RF_JOIN_FOR_OLD_GATES && j->until_ns - c->now > c->lease_ns)
 		return;

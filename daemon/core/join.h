@@ -50,10 +50,10 @@ struct join {
 	uint8_t done, failed;
 	bool unclean, unreadable;
 	/*
-	 * The daemon that last used this node ID has shut down cleanly, or has crashed on this
-	 * host.
+	 * The daemon that last used this node ID has shut down cleanly or has crashed on this
+	 * host, or rule JOIN_FENCED applies.
 	 */
-	bool is_writer_gone;
+	bool skips_lease_wait;
 	/*
 	 * Bitmap of the disks on which this node's heartbeat record changed while this node was
 	 * monitoring it before joining the cluster.

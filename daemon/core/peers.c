@@ -66,6 +66,8 @@ bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node)
 		return false;
 	if (p->progress_ns && silent_ns < c->suspect_ns)
 		return true;
+	if (!p->progress_ns && RF_RULE(SLOT_AGE, silent_ns >= c->suspect_ns))
+		silent_ns += p->first_age_ns;
 	if (p->progress_ns && !RF_RULE(ALIVE_UNTIL_READ, !was_read))
 		return false;
 	return silent_ns < c->super.timing.slot_timeout_ms * RF_MS_NS +
@@ -196,6 +198,9 @@ static void start_peer_incarnation(struct rf_core *c, uint32_t node, const struc
 			   .disk_seq_ns = c->now,
 			   .seq = s->seq,
 			   .first_ns = c->now,
+			   .first_age_ns = s->unix_ns && s->unix_ns < c->unix_ns
+						   ? c->unix_ns - s->unix_ns
+						   : 0,
 			   /* A new daemon may not have run its health check yet. */
 			   .fault_ns[PEER_FAULT_CHECK] = c->now,
 			   .read_submitted_ns = p->read_submitted_ns};

@@ -40,6 +40,8 @@ struct peer {
 	 * (incarnation).
 	 */
 	uint64_t first_ns;
+	/* Age of that record on the wall clock at `first_ns` (rule SLOT_AGE); 0 = unknown. */
+	uint64_t first_age_ns;
 	/* Time of the peer's last accepted heartbeat datagram; 0 = never. */
 	uint64_t heard_ns;
 	/*

@@ -72,6 +72,7 @@ check-sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..500 --jobs 2 --profile restarts
 	@$(B)/bin/rf-sim --seeds 1..800 --jobs 2 --profile moves
 	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile rollback
+	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile clones
 	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile direct
 	@$(B)/bin/rf-sim --seeds 1..150 --jobs 2 --profile impaired
 	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile repair

@@ -487,6 +487,15 @@ static void profile_theftjoin(struct fault_mix *a, struct rng *r)
 	a->fault_every_ns = rng_scale(r, 100 * MS, 800 * MS);
 }
 
+/* Makes the duplicate node a clone, which takes the slot for that of its own earlier boot. */
+static void profile_clones(struct fault_mix *a, struct rng *r)
+{
+	profile_theftjoin(a, r);
+	a->has_clone = a->declares_fences = true;
+	a->fence[0] = rng_below(r, 4) ? FENCE_TARGET : FENCE_GATE;
+	a->reboot_ppm = 500000;
+}
+
 /* Restores a quorum disk from a snapshot while nodes stop and restart. */
 static void profile_rollback(struct fault_mix *a, struct rng *r)
 {
@@ -665,6 +674,7 @@ static const struct {
 	{"servers", profile_servers, 0},     {"direct", profile_direct, 0},
 	{"reboots", profile_reboots, 0},     {"split", profile_split, 0},
 	{"impaired", profile_impaired, 0},   {"pool", fault_mix_draw_pool, 0},
+	{"clones", profile_clones, 0},
 };
 
 #define PROFILES (sizeof(profiles) / sizeof(profiles[0]))

@@ -167,6 +167,7 @@ struct fault_mix {
 	 * original.
 	 */
 	uint32_t duplicate_wakes_ppm;
+	bool has_clone; /* The duplicate node has the name and the files of the original. */
 	/* The quorum area is changed repeatedly during the run. */
 	bool has_migrations;
 	/* A state holder process keeps each daemon's checkpoint for the next daemon. */

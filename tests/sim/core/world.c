@@ -170,6 +170,7 @@ static void make_host(struct sim *w, uint32_t i)
 	if (i >= w->mix.nodes) { /* The extra host is reserved for F_DUPLICATE_NODE. */
 		h->id = 1 + (uint32_t)rng_below(&w->rng, w->mix.nodes);
 		h->is_duplicate = h->absent = true;
+		h->is_clone = h->has_marker = w->mix.has_clone;
 	}
 }
 
