@@ -244,6 +244,8 @@ static int run_doctor_checks(int argc, char **argv)
 {
 	(void)argc;
 	(void)argv;
+	worker_set_activity("nbdkit", "checking the NBD server");
+	doctor_check_nbd_server();
 	worker_set_activity(config_path, "reading the configuration file");
 	if (!check_config_and_keys(&doctor))
 		return doctor_print_summary();

@@ -75,8 +75,12 @@ void doctor_check_firewall(const struct doctor *d);
  * real-time priority.
  */
 void doctor_check_host(struct doctor *d);
-/* Returns true if dm-ringfence or dm-flakey can provide a gate for `device`. It reports
- * nothing. */
+/* Checks the nbdkit of ringfence-target.service, which needs no configuration file. */
+void doctor_check_nbd_server(void);
+/*
+ * Returns true if dm-ringfence or dm-flakey can provide a gate for `device`. It reports
+ * nothing.
+ */
 bool doctor_is_gate_available(const char *device, uint32_t lease_ms);
 
 #endif
