@@ -13,6 +13,9 @@
 
 #define TITLE_COLUMNS 13
 #define TEXT_COLUMNS 66u
+/* ringfence-reservation(7) has the settings that give these times. */
+#define SHORT_PATH_FAILOVER_MS 4000u
+#define SHORT_PING_MS 2000u
 
 /* Prints one item of the plan, and wraps its text beside the title. */
 __attribute__((format(printf, 2, 3))) static void print_plan_item(const char *title,
@@ -182,6 +185,37 @@ static void report_planned_timing(const struct init_plan *p, struct json_object 
 	outages_add(plan, &in);
 }
 
+/* Returns true if the LUN has several iSCSI paths, and a failed one stops I/O for long. */
+static bool has_slow_iscsi_failover(const struct lun *lun)
+{
+	struct rf_transport t;
+
+	rf_transport_of(lun->disk.path, &t);
+	return t.is_multipath && t.links > 1 && t.initiators &&
+	       t.initiator[0].kind == RF_INITIATOR_ISCSI_NAME && !t.has_unknown_timeout &&
+	       t.link_failure_ms > SHORT_PATH_FAILOVER_MS;
+}
+
+/* Offers shorter iSCSI timeouts if the array responds within a tenth of the shorter ping. */
+static void report_shorter_timeouts(const struct init_plan *p, struct json_object *plan)
+{
+	const uint32_t read_us = p->format.read_us;
+	const bool is_offered = has_slow_iscsi_failover(&p->data) && read_us &&
+				read_us <= SHORT_PING_MS * 1000 / 10;
+
+	out_bool(plan, "shorter_timeouts_offered", is_offered);
+	if (is_offered)
+		print_plan_item(
+			"Optional",
+			"Shorter iSCSI timeouts would reduce the outage of a failed path to %u "
+			"s. The array is fast enough for them, because it answered a read in "
+			"%.1f ms. In "
+			"return, a path then fails if the array is silent for %u s, so "
+			"multipath "
+			"must queue I/O. See SHORTER TIMEOUTS in ringfence-reservation(7).",
+			SHORT_PATH_FAILOVER_MS / 1000, read_us / 1000.0, SHORT_PING_MS / 1000);
+}
+
 void init_report_plan(const struct init_plan *p)
 {
 	struct json_object *plan = out_object(install.doc, "plan");
@@ -198,6 +232,7 @@ void init_report_plan(const struct init_plan *p)
 		report_planned_hosts(p, plan);
 	report_planned_storage(p, plan);
 	report_planned_timing(p, plan, report_planned_array(p, plan));
+	report_shorter_timeouts(p, plan);
 	if (tool.json || tool.quiet)
 		return;
 	putchar('\n');
