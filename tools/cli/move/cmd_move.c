@@ -229,6 +229,9 @@ static int execute_move(const struct move_plan *p)
 	if (!rc && p->uses_ssh) {
 		note("%s now leads %s. Waiting for the services to start.", p->to.name,
 		     p->volume.name);
+		/* An ssh login would take CPU time from the starting services. */
+		if (!p->to.is_local)
+			service_await_verdict(p->volume.name);
 		rc = p->to.is_local
 			     ? move_await_services(p->volume.name, timeout_ms)
 			     : run_remote_step(p, &p->to, "await", "wait for the services");

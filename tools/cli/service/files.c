@@ -82,15 +82,23 @@ enum file_state service_file_state(const struct service_file *f)
 	return state;
 }
 
-/*
- * Reads the next line of a systemd unit file, skipping comments, empty lines, Description=
- * and ExecReload=. Returns false at the end of the file.
- */
+/* Returns true for a comment, an empty line, or a setting that may change in an active unit. */
+static bool is_harmless_line(const char *line)
+{
+	static const char *const prefixes[] = {
+		"#", "\n", "Description=", "ExecReload=", "After=", "Requires=", "CPUWeight="};
+
+	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++)
+		if (!strncmp(line, prefixes[i], strlen(prefixes[i])))
+			return true;
+	return false;
+}
+
+/* Reads the next line of a unit file that is not harmless. Returns false at the end. */
 static bool read_unit_setting(FILE *in, char **line, size_t *capacity)
 {
 	while (getline(line, capacity, in) > 0)
-		if (**line != '#' && **line != '\n' && strncmp(*line, "Description=", 12) &&
-		    strncmp(*line, "ExecReload=", 11))
+		if (!is_harmless_line(*line))
 			return true;
 	return false;
 }

@@ -2,7 +2,8 @@
 /*
  * Generates the systemd units of a service. The units start in this order, and each has
  * BindsTo= on the preceding unit: device, volume group, mounts, IP address, and the
- * administrator's units.
+ * administrator's units. The IP address does not wait for the volume group and the mounts, so
+ * that the clients learn its new location meanwhile.
  *
  * When the leadership ends, a hook stops ringfence-leader@.target, and the next leader waits
  * for that hook. Stopping the target waits for every unit that has After= on it. The units
@@ -43,6 +44,8 @@ struct unit_chain {
 	 * BindsTo= dependency on it, so the units of a service form a chain.
 	 */
 	char last[UNIT_NAME_BYTES];
+	/* Names the last unit that provides storage, once the address unit follows it. */
+	char storage[UNIT_NAME_BYTES];
 };
 
 /*
@@ -79,20 +82,25 @@ static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char
 		"%s[Unit]\nDocumentation=man:ringfence-services(7)\nIgnoreOnIsolate=yes\n"
 		"StartLimitIntervalSec=0\n",
 		comment);
-	if (c->last[0])
+	if (!strcmp(step, "address"))
+		fprintf(f, "BindsTo=%s\nAfter=ringfence-%s-device.service\n",
+			strcpy(c->storage, c->last), c->spec->volume);
+	else if (c->last[0])
 		fprintf(f, "BindsTo=%s\nAfter=%s\n", c->last, c->last);
 	snprintf(c->last, sizeof(c->last), "ringfence-%s-%s.service", owner, step);
 	return f;
 }
 
-#define ONESHOT "\n[Service]\nType=oneshot\nRemainAfterExit=yes\nNotifyAccess=all\n"
+/* The weight gives a step precedence over udev, ssh and a system shutdown. */
+#define ONESHOT \
+	"\n[Service]\nType=oneshot\nRemainAfterExit=yes\nNotifyAccess=all\nCPUWeight=1000\n"
 #define NO_STOP_TIMEOUT                                                         \
 	"# The stop script retries until it succeeds, and reports what blocks " \
 	"it.\nTimeoutStopSec=infinity\n"
 
 static void write_cutoff_unit(const struct service_spec *r, struct service *s)
 {
-	struct unit_chain alone = {r, s, ""};
+	struct unit_chain alone = {.spec = r, .service = s};
 	FILE *f = begin_step_unit(
 		&alone, r->volume, "cutoff",
 		"# When this host loses the leadership, this unit makes all I/O to the "
@@ -262,7 +270,8 @@ static void write_address_units(struct unit_chain *c)
 			    "even if the service hangs on this host.\n");
 	fprintf(f,
 		"Description=IP address announcements for ringfence service %s\n"
-		"After=ringfence-leader@%s.target\n\n[Service]\nRemainAfterExit=yes\n",
+		"After=ringfence-leader@%s.target\n\n[Service]\nRemainAfterExit=yes\n"
+		"CPUWeight=1000\n",
 		r->name, r->volume);
 	write_address_commands(f, r, "announce");
 	fprintf(f,
@@ -270,6 +279,13 @@ static void write_address_units(struct unit_chain *c)
 		"ExecReload=env VOLUME=%s%s%s " STEPS_DIR "/address restore $ADDRESSES\n",
 		r->volume, r->interface ? " INTERFACE=" : "", r->interface ?: "");
 	service_file_end(c->service, f);
+}
+
+/* Makes a unit wait for the storage, because the address unit starts in parallel with it. */
+static void write_storage_dependency(const struct unit_chain *c, FILE *f)
+{
+	if (c->storage[0])
+		fprintf(f, "Requires=%1$s\nAfter=%1$s\n", c->storage);
 }
 
 static void write_unit_drop_in(const struct unit_chain *c, const char *unit)
@@ -282,10 +298,14 @@ static void write_unit_drop_in(const struct unit_chain *c, const char *unit)
 		"manually.\n"
 		"# See ringfence-services(7).\n"
 		"[Unit]\nBindsTo=%s\nAfter=%s\nPartOf=ringfence-%s.target\n"
-		"IgnoreOnIsolate=yes\n\n[Service]\n"
+		"IgnoreOnIsolate=yes\n",
+		c->spec->volume, c->last, c->last, c->spec->name);
+	write_storage_dependency(c, f);
+	fprintf(f,
+		"\n[Service]\n"
 		"# Processes that have not exited after this time are killed.\n"
 		"TimeoutStopSec=%ums\nTimeoutStopFailureMode=kill\nSendSIGKILL=yes\n",
-		c->spec->volume, c->last, c->last, c->spec->name, c->spec->stop_ms);
+		c->spec->stop_ms);
 	service_file_end(c->service, f);
 }
 
@@ -304,6 +324,7 @@ static void write_target_unit(const struct unit_chain *c)
 		"DefaultDependencies=no\nIgnoreOnIsolate=yes\nStartLimitIntervalSec=0\n"
 		"BindsTo=%3$s\nAfter=%3$s\n",
 		r->name, r->volume, c->last);
+	write_storage_dependency(c, f);
 	for (unsigned i = 0; i < r->units.count; i++)
 		fprintf(f, "Wants=%1$s\nAfter=%1$s\n", r->unit[i]);
 	service_file_end(c->service, f);
@@ -315,6 +336,16 @@ static void write_target_unit(const struct unit_chain *c)
 		"# The service starts each time this host becomes the leader.\n"
 		"[Unit]\nWants=ringfence-%s.target\n",
 		r->name);
+	service_file_end(c->service, f);
+
+	/* See "Unit Garbage Collection" in systemd.unit(5). */
+	f = service_file_begin(c->service, UNITS_DIR "/shutdown.target.d/ringfence-%s.conf",
+			       r->name);
+	fprintf(f,
+		"# This order exists anyway. The reference keeps the units of the service "
+		"loaded on\n# a standby, so that a failover does not have to read them.\n"
+		"[Unit]\nAfter=ringfence-leader@%s.target\n",
+		r->volume);
 	service_file_end(c->service, f);
 }
 
@@ -329,7 +360,7 @@ static void write_step_script(struct service *s, const char *dir, const char *na
 
 void spec_generate_files(const struct service_spec *r, struct service *s)
 {
-	struct unit_chain c = {r, s, ""};
+	struct unit_chain c = {.spec = r, .service = s};
 
 	snprintf(s->volume, sizeof(s->volume), "%s", r->volume);
 	write_cutoff_unit(r, s);
