@@ -143,7 +143,7 @@ rf_needs = $(foreach goal,$(2),$(eval rf_packages_$(goal) := $(1)))
 $(call rf_needs,demo,demo)
 $(call rf_needs,services,demo-db)
 $(call rf_needs,san lab,bench-peers)
-$(call rf_needs,san,demo-san demo-pool check-pool-quick check-pool-packages check-incus)
+$(call rf_needs,san,demo-san demo-pool check-pool-quick check-pool-packages check-incus bench-outage)
 $(call rf_needs,arrays,check-arrays check-arrays-quick)
 $(call rf_needs,check,check check-no-io-uring check-change check-upgrade check-fault-reporting \
 	check-fault-reporting-quick torture-e2e torture-operations soak check-mutants-e2e)

@@ -5,12 +5,17 @@ $(eval $(call rf_program,rf-demo-service,tests/system/san/service.c,,))
 $(eval $(call rf_program,rf-demo-probe,tests/system/san/probe.c,libringfence,))
 $(eval $(call rf_program,rf-demo-pool,tests/system/san/pool_load.c,,))
 
-.PHONY: demo-san demo-pool check-pool-quick check-pool-packages check-incus check-arrays check-arrays-quick
+.PHONY: demo-san demo-pool check-pool-quick check-pool-packages check-incus check-arrays check-arrays-quick bench-outage
 
 demo-san:
 	+@$(rf_make) all
 	+@$(rf_make) deb
 	@tests/system/san/demo-san $(STEPS)
+
+bench-outage:
+	+@$(rf_make) all
+	+@$(rf_make) deb
+	@tests/system/san/bench-outage $(STEPS)
 
 demo-pool:
 	+@$(rf_make) all

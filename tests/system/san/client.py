@@ -20,7 +20,8 @@ class Ack(NamedTuple):
 
 
 class Client:
-    def __init__(self) -> None:
+    def __init__(self, address: tuple[str, int] = ADDRESS, is_sending: bool = True) -> None:
+        self.address, self.is_sending = address, is_sending
         self.acks: list[Ack] = []
         self.socket = socket.socket(type=socket.SOCK_DGRAM)
         self.socket.bind(("", 0))
@@ -30,7 +31,8 @@ class Client:
     def send_requests(self) -> None:
         while True:
             with contextlib.suppress(OSError):
-                self.socket.sendto(f"{time.monotonic():.6f}".encode(), ADDRESS)
+                if self.is_sending:
+                    self.socket.sendto(f"{time.monotonic():.6f}".encode(), self.address)
             time.sleep(INTERVAL_S)
 
     def receive_replies(self) -> None:
@@ -46,6 +48,9 @@ class Client:
                    lambda: self.acks and self.acks[-1].sent > now and host in (None, self.acks[-1].host),
                    timeout, 0.1)
         return self.acks[-1].host
+
+    def find_first_write(self, host: Host, since: float) -> float:
+        return next(ack.received for ack in self.acks if ack.host is host and ack.received > since)
 
     def find_longest_gap(self, since: float) -> float:
         times = [since] + [ack.received for ack in self.acks if ack.received > since]

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -34,8 +35,10 @@ int main(int argc, char **argv)
 	struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(PORT)};
 	int sock = socket(AF_INET, SOCK_DGRAM, 0), directory, file;
 
-	if (argc != 3)
-		errx(64, "usage: rf-demo-service DIRECTORY HOST");
+	if (argc != 3 && argc != 4)
+		errx(64, "usage: rf-demo-service DIRECTORY HOST [PORT]");
+	if (argc == 4)
+		address.sin_port = htons((uint16_t)atoi(argv[3]));
 	directory = open(argv[1], O_RDONLY | O_DIRECTORY);
 	if (directory < 0)
 		err(1, "%s: Failed to open the directory", argv[1]);
@@ -43,7 +46,7 @@ int main(int argc, char **argv)
 	if (file < 0 || fsync(directory))
 		err(1, "%s/lines: Failed to create the file", argv[1]);
 	if (sock < 0 || bind(sock, (void *)&address, sizeof(address)))
-		err(1, "Failed to listen on UDP port %d", PORT);
+		err(1, "Failed to listen on UDP port %d", ntohs(address.sin_port));
 	for (;;)
 		serve_request(sock, file, argv[2]);
 }
