@@ -18,13 +18,15 @@
 #define FIRST_CHECK_JOB 80
 #define HEALTH_JOB 96
 #define JOBS_MAX 97
-#define QUEUE_MAX 1024
-/*
- * Maximum number of queue entries for requests to run hooks. The remaining entries are reserved
- * for cancel requests, which must always be accepted.
- */
-#define QUEUE_RUNS_MAX 512
+/* A notification is refused if the queue has this many entries. */
 #define QUEUE_NOTIFY_MAX 256
+/*
+ * Any other hook is refused at this length. All volumes can end at once, and each then queues a
+ * cancel request, a health check, and the hooks lost, demote and pre-campaign.
+ */
+#define QUEUE_RUNS_MAX (QUEUE_NOTIFY_MAX + 5 * RF_VOLUMES_MAX)
+/* The remaining entries are reserved for cancel requests, which must always be accepted. */
+#define QUEUE_MAX (QUEUE_RUNS_MAX + 2 * RF_VOLUMES_MAX)
 
 /*
  * Marks a queued hook that has already been reported to the daemon as complete, so that it is

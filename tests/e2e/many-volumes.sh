@@ -3,7 +3,7 @@
 #
 # Starts one node with 200 volumes. The daemon must read each volume descriptor once, not once
 # per volume. No log line may be lost, although the log is not read until all volumes have a
-# leader.
+# leader. After a crash, the hook runner must accept the hooks of all volumes at once.
 set -u
 
 LAB_NAME=many-volumes
@@ -52,3 +52,13 @@ reads=$(sed -n 's/^syscr: //p' "/proc/${LAB_DAEMON[1]}/io")
 lab_signal TERM 1 >/dev/null
 must 30 "all are released" all_say released
 say "$VOLUMES volumes were led after $reads reads, and released"
+
+all_closed_after_exit() {
+	[ "$(grep -c " info closed volume=.* after the daemon exited" "$LAB/node1.log")" -eq $VOLUMES ]
+}
+
+must 30 "the daemon has exited" lab_has_exited "${LAB_DAEMON[1]}"
+lab_node 1
+must 60 "all are led again" all_led
+lab_kill_node 1
+must 10 "the state holder has closed every volume" all_closed_after_exit
