@@ -16,7 +16,7 @@ bench-commands: all
 	@tests/bench/commands
 
 # PEERS="etcd sbd sanlock pacemaker" selects the programs to compare ringfence with.
-# ROUNDS=N and TUNED_MS=N apply to the comparison with Pacemaker.
+# ROUNDS=N, TIMINGS=tuned and TUNED_MS=N apply to the comparison with Pacemaker.
 bench-peers: all $(B)/lib/rf-limits.so
 	+@$(rf_make) deb
 	@tests/bench/peers $(HANDOVERS)
