@@ -37,19 +37,30 @@ static void comments_and_descriptions_are_ignored(void **state)
 				      "# b\n# c\n[Unit]\nDescription=b\nAfter=x\n\n# sum 2\n"));
 }
 
+/*
+ * A repeated `ringfence setup service` must update the units of release 0.2.0 while they run.
+ */
+static void start_order_and_weight_are_ignored(void **state)
+{
+	(void)state;
+	assert_true(has_same_settings("BindsTo=x\nAfter=x\n",
+				      "BindsTo=x\nAfter=y\nRequires=y\nCPUWeight=1000\n"));
+}
+
 static void changed_settings_are_detected(void **state)
 {
 	(void)state;
-	assert_false(has_same_settings("[Unit]\nAfter=x\n", "[Unit]\nAfter=y\n"));
-	assert_false(has_same_settings("[Unit]\nAfter=x\n", "[Unit]\n"));
-	assert_false(has_same_settings("[Unit]\n", "[Unit]\nAfter=x\n"));
-	assert_false(has_same_settings("[Unit]\n#After=x\n", "[Unit]\nAfter=x\n"));
+	assert_false(has_same_settings("[Unit]\nBindsTo=x\n", "[Unit]\nBindsTo=y\n"));
+	assert_false(has_same_settings("[Unit]\nBindsTo=x\n", "[Unit]\n"));
+	assert_false(has_same_settings("[Unit]\n", "[Unit]\nBindsTo=x\n"));
+	assert_false(has_same_settings("[Unit]\n#BindsTo=x\n", "[Unit]\nBindsTo=x\n"));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(comments_and_descriptions_are_ignored),
+		cmocka_unit_test(start_order_and_weight_are_ignored),
 		cmocka_unit_test(changed_settings_are_detected),
 	};
 

@@ -31,8 +31,11 @@ void service_free(struct service *s);
  * installed file is unreadable, or if its checksum shows that it was edited manually.
  */
 enum file_state service_file_state(const struct service_file *f);
-/* Returns true if a unit file differs from its installed copy only in comments,
- * descriptions and reload commands. Such a file can be replaced while the unit runs. */
+/*
+ * Returns true if a unit file differs from its installed copy only in comments, descriptions,
+ * reload commands, the start order and the CPU weight. Such a file can be replaced while the
+ * unit runs.
+ */
 bool service_file_has_same_settings(const struct service_file *f);
 bool service_has_file(const struct service *s, const char *path);
 /*
