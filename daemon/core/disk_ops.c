@@ -635,6 +635,17 @@ void rf_push_slot_confirm(struct rf_core *c, uint32_t disk, bool is_stored)
 }
 
 /*
+ * Return true if a failed write no longer blocks its record. Another failure would block the
+ * record again, so the retry also waits until the kernel has a path (rule RETRY_PATH).
+ */
+static bool may_repeat_write(const struct rf_core *c, const struct disk_op *op)
+{
+	bool awaits_path = RF_RULE(RETRY_PATH, c->impaired.no_disks_ns) && !c->admin.is_leaving;
+
+	return c->now >= op->busy_until_ns + (awaits_path ? c->lease_ns : 0);
+}
+
+/*
  * A failed write is retried once per heartbeat. A write that timed out is retried after the
  * kernel has completed it, and a write with an unknown result after the grace period.
  */
@@ -643,7 +654,7 @@ void rf_push_retry(struct rf_core *c)
 	for (uint32_t i = 0; i < c->io.op_count; i++) {
 		struct disk_op *op = &c->io.op[i];
 
-		if (op->purpose != OP_NONE && op->busy_until_ns && c->now >= op->busy_until_ns)
+		if (op->purpose != OP_NONE && op->busy_until_ns && may_repeat_write(c, op))
 			free_op(c, op);
 	}
 	if (RF_RULE(FREE_ONCE, c->slot.record.state == RF_SLOT_FREE))

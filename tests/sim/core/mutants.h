@@ -91,6 +91,7 @@
 	x(JOIN_WATCH) \
 	x(CLEAN_BOOT) \
 	x(BOOT_REMAINDER) \
+	x(RETRY_PATH) \
 	x(SLOT_AGE) \
 	x(CLONE_AGE) \
 	x(JOIN_THEN_LEAVE) \
