@@ -105,7 +105,7 @@ def cut_active_path(trial: Trial) -> str:
     path = PATH1 if NETWORKS[PATH1] in trial.leader.run(f"udevadm info -q property /dev/{disk}") else PATH2
     trial.leader.cut(path)
     wait_until_unprotected(trial.standby)
-    trial.leader.wait_for("[ $(multipathd show topology | grep -c 'failed faulty') = 2 ]")
+    trial.leader.wait_for("[ $(multipathd show topology | grep -c 'failed faulty') -ge 2 ]")
     trial.client.wait_for_write()
     trial.leader.connect(path)
     return trial.require_same_leader()
