@@ -208,11 +208,9 @@ static void report_shorter_timeouts(const struct init_plan *p, struct json_objec
 		print_plan_item(
 			"Optional",
 			"Shorter iSCSI timeouts would reduce the outage of a failed path to %u "
-			"s. The array is fast enough for them, because it answered a read in "
-			"%.1f ms. In "
-			"return, a path then fails if the array is silent for %u s, so "
-			"multipath "
-			"must queue I/O. See SHORTER TIMEOUTS in ringfence-reservation(7).",
+			"s. The fastest test read took %.1f ms. With these timeouts, a path "
+			"fails if the array is silent for %u s, so multipath must queue I/O. "
+			"See SHORTER TIMEOUTS in ringfence-reservation(7).",
 			SHORT_PATH_FAILOVER_MS / 1000, read_us / 1000.0, SHORT_PING_MS / 1000);
 }
 
