@@ -179,8 +179,8 @@ void rf_join_on_slots(struct rf_core *c, uint32_t disk, const uint8_t *slots)
  * - the time until the previous daemon's write access to volumes expires and its last data
  *   writes complete, in case that access cannot be revoked on request (rule EARLIER_GATES).
  *
- * These times started `unused_ns` ago. That value depends on the wall clock, so the watch
- * always lasts long enough to detect a running host (rule JOIN_WATCH).
+ * These times started `unused_ns` ago (rule BOOT_REMAINDER). That value depends on the wall
+ * clock, so the watch always lasts long enough to detect a running host (rule JOIN_WATCH).
  */
 static uint64_t get_watch_time_ns(const struct rf_core *c, uint64_t unused_ns)
 {
