@@ -92,11 +92,29 @@ opens_nbd_device() {
 	expect_exit 0 on "$HOST" systemctl stop ringfence-vol0-device
 }
 
+# has_state N UNIT STATE
+has_state() {
+	[ "$(on "$1" systemctl is-active "$2")" = "$3" ]
+}
+
 first_start() {
+	local delay=/run/systemd/system/ringfence-app-address.service.d/delay.conf
 	expect_exit 0 on 1 ringfence setup "${app[@]}"
 	expect_exit 0 on 2 ringfence setup "${app[@]}"
+	expect_exit 0 on "$OTHER" systemctl list-units --all
+	expect "the standby has not loaded the units" grep -q ringfence-app-mount "$LAB/out"
+	# The address starts in parallel with the mount. The lock delays its stop after the mount has failed.
+	on "$HOST" sh -ec "mkdir ${delay%/*}; printf '[Service]\nExecStopPost=flock /run/delay true\n' >$delay"
+	expect_exit 0 on "$HOST" systemctl daemon-reload
+	expect_exit 0 on "$HOST" systemd-run -u delay -p Type=notify -p NotifyAccess=all \
+		flock /run/delay sh -c 'systemd-notify --ready; exec sleep infinity'
 	expect_exit 1 on "$HOST" systemctl start ringfence-app.target
+	must 10 "the address stops" has_state "$HOST" ringfence-app-address deactivating
 	expect "status says what is missing" status_says "$HOST" 'app: failed: .*mount.service: No filesystem'
+	expect_exit 0 on "$HOST" sh -ec "systemctl stop delay; rm -r ${delay%/*}; systemctl daemon-reload"
+	must 10 "the address has stopped" has_state "$HOST" ringfence-app-address inactive
+	expect "an address is left" [ -z "$(on "$HOST" ip -o address | grep -E ' (192.0.2.20|fd99::20)/')" ]
+	expect "the application has started" [ "$(on "$HOST" systemctl show -P InactiveExitTimestampMonotonic app)" = 0 ]
 	must 30 "the daemon reports the fault" status_says "$HOST" 'mount.service is not running'
 	expect_exit 0 on "$HOST" sh -ec 'mkfs.xfs -q /dev/ringfence/vol0/1; systemctl start ringfence-app.target
 		echo kept | dd of=/srv/app/kept conv=fsync'
@@ -142,6 +160,18 @@ server_restarts() {
 	expect_exit 0 on "$HOST" systemctl restart ringfence-vol0-device
 	runs_on "$HOST"
 	expect_exit 0 on "$HOST" dd if=/dev/zero of=/srv/app/again count=1 conv=fsync
+}
+
+# The wait for an orderly stop checks its condition once a second, and only the signal ends it sooner.
+# Here its pause never ends.
+await_is_signalled() {
+	expect_exit 0 on "$HOST" sh -ec 'mkdir /run/slow; printf "#!/bin/sh\nexec /bin/sleep infinity\n" >/run/slow/sleep
+		chmod +x /run/slow/sleep'
+	expect_exit 0 on "$HOST" systemd-run -u waiter -E PATH=/run/slow:/usr/bin:/usr/sbin /etc/ringfence/steps/device await vol0 300
+	must 10 "the wait begins" on "$HOST" pgrep -xf '/bin/sleep infinity'
+	expect_exit 0 on "$HOST" systemctl stop ringfence-vol0-device
+	must 10 "the wait ends" has_state "$HOST" waiter inactive
+	expect_exit 0 on "$HOST" systemctl start ringfence-app.target
 }
 
 epoch_is_above() {
@@ -202,7 +232,7 @@ for n in 1 2; do
 	END
 done
 before=$(files)
-for step in refusals outdated first_start moves server_restarts undelivered_write removal; do
+for step in refusals outdated first_start moves server_restarts await_is_signalled undelivered_write removal; do
 	$step
 	say "$SECONDS s: $step"
 done

@@ -42,38 +42,49 @@ static void describe_blocking_unit(struct service_report *r, const struct unit_s
 			 seconds);
 }
 
+/* Returns the first of the units that is in the state `active`, or NULL. */
+static const struct unit_state *find_unit(const struct unit_state *unit, unsigned units,
+					  const char *active)
+{
+	for (unsigned i = 0; i < units; i++)
+		if (!strcmp(unit[i].active, active))
+			return &unit[i];
+	return NULL;
+}
+
+/*
+ * Returns the unit that a stop waits for, or NULL. systemd stops the units in the reverse of
+ * their start order. If a unit stops because an earlier one has failed, that failure is
+ * reported instead, unless the unit itself reports what blocks it.
+ */
+static const struct unit_state *find_stopping_unit(const struct unit_state *unit,
+						   unsigned units)
+{
+	for (unsigned i = units; i--;)
+		if (!strcmp(unit[i].active, "deactivating") &&
+		    (unit[i].text[0] || !find_unit(unit, i, "failed")))
+			return &unit[i];
+	return NULL;
+}
+
 static void derive_service_state(struct service_report *r, const struct unit_state *unit,
 				 unsigned units)
 {
-	static const struct {
-		const char *active, *state;
-	} worst_first[] = {{"deactivating", "stopping"},
-			   {"failed", "failed"},
-			   {"activating", "starting"},
-			   {"inactive", "stopped"}};
+	const struct unit_state *u;
 
-	for (size_t k = 0; k < sizeof(worst_first) / sizeof(*worst_first); k++)
-		for (unsigned n = 0; n < units; n++) {
-			/*
-			 * systemd stops the units in the reverse of their start order, so
-			 * search backwards for the unit that is stopping.
-			 */
-			unsigned i = k ? n : units - 1 - n;
-
-			if (strcmp(unit[i].active, worst_first[k].active))
-				continue;
-			r->state = worst_first[k].state;
-			/*
-			 * A ringfence service is a chain of systemd units that start one after
-			 * another. If even the first unit is stopped, this host is a standby on
-			 * which the service is not meant to run. Do not report that unit as
-			 * blocking the service.
-			 */
-			if (i || strcmp(r->state, "stopped"))
-				describe_blocking_unit(r, &unit[i]);
-			return;
-		}
-	r->state = "running";
+	if ((u = find_stopping_unit(unit, units)))
+		r->state = "stopping";
+	else if ((u = find_unit(unit, units, "failed")))
+		r->state = "failed";
+	else if ((u = find_unit(unit, units, "activating")))
+		r->state = "starting";
+	else if ((u = find_unit(unit, units, "inactive")))
+		r->state = "stopped";
+	else
+		r->state = "running";
+	/* If even the first unit is stopped, the service is not meant to run on this host. */
+	if (u && (u != unit || strcmp(r->state, "stopped")))
+		describe_blocking_unit(r, u);
 }
 
 static void report_lost_part(struct service_report *r, const struct service *s)
