@@ -40,7 +40,7 @@ struct unit_chain {
 	const struct service_spec *spec;
 	struct service *service;
 	/*
-	 * Names the systemd unit that begin_step_unit() generated last. The next unit gets a
+	 * Names the systemd unit that begin_unit_after() generated last. The next unit gets a
 	 * BindsTo= dependency on it, so the units of a service form a chain.
 	 */
 	char last[UNIT_NAME_BYTES];
@@ -69,11 +69,11 @@ static void write_quoted_argument(FILE *f, const char *text)
 /*
  * Begins the systemd unit file ringfence-OWNER-STEP.service for one step in starting a service.
  * `owner` is the name of the volume or service, and `step` names the step, such as "device".
- * The unit gets a BindsTo= dependency on the unit of the previous step, if there is one.
- * Returns the stream for the rest of the file.
+ * The unit gets a BindsTo= dependency on the unit of the previous step, if there is one, and
+ * starts after the unit `after`. Returns the stream for the rest of the file.
  */
-static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char *step,
-			     const char *comment)
+static FILE *begin_unit_after(struct unit_chain *c, const char *after, const char *owner,
+			      const char *step, const char *comment)
 {
 	FILE *f = service_file_begin(c->service, UNITS_DIR "/ringfence-%s-%s.service", owner,
 				     step);
@@ -82,13 +82,16 @@ static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char
 		"%s[Unit]\nDocumentation=man:ringfence-services(7)\nIgnoreOnIsolate=yes\n"
 		"StartLimitIntervalSec=0\n",
 		comment);
-	if (!strcmp(step, "address"))
-		fprintf(f, "BindsTo=%s\nAfter=ringfence-%s-device.service\n",
-			strcpy(c->storage, c->last), c->spec->volume);
-	else if (c->last[0])
-		fprintf(f, "BindsTo=%s\nAfter=%s\n", c->last, c->last);
+	if (c->last[0])
+		fprintf(f, "BindsTo=%s\nAfter=%s\n", c->last, after);
 	snprintf(c->last, sizeof(c->last), "ringfence-%s-%s.service", owner, step);
 	return f;
+}
+
+static FILE *begin_step_unit(struct unit_chain *c, const char *owner, const char *step,
+			     const char *comment)
+{
+	return begin_unit_after(c, c->last, owner, step, comment);
 }
 
 /* The weight gives a step precedence over udev, ssh and a system shutdown. */
@@ -248,11 +251,16 @@ static void write_address_commands(FILE *f, const struct service_spec *r, const 
 static void write_address_units(struct unit_chain *c)
 {
 	const struct service_spec *r = c->spec;
-	FILE *f = begin_step_unit(
-		c, r->name, "address",
-		"# This unit adds the IP addresses at which clients reach the service.\n");
-	struct unit_chain branch = *c;
+	char device[UNIT_NAME_BYTES];
+	struct unit_chain branch;
+	FILE *f;
 
+	strcpy(c->storage, c->last);
+	snprintf(device, sizeof(device), "ringfence-%s-device.service", r->volume);
+	f = begin_unit_after(
+		c, device, r->name, "address",
+		"# This unit adds the IP addresses at which clients reach the service.\n");
+	branch = *c;
 	fprintf(f,
 		"Description=IP addresses of ringfence service "
 		"%1$s\nPartOf=ringfence-%1$s.target\n"
