@@ -94,7 +94,7 @@ static uint64_t get_unused_time_ns(const struct rf_core *c, const struct rf_slot
 	const struct rf_core_config *cfg = &c->cfg;
 	bool is_own = !memcmp(s->host, cfg->host, sizeof(s->host)) &&
 		      (cfg->previous_boot == RF_BOOT_CRASHED || is_slot_closed(s));
-	uint64_t age_ns = s->unix_ns ? subtract_or_zero(cfg->unix_ns, s->unix_ns) : 0;
+	uint64_t age_ns = rf_slot_age_ns(s, cfg->unix_ns);
 
 	if (!RF_RULE(BOOT_REMAINDER, is_own) || cfg->crashed ||
 	    !memcmp(s->boot_id, cfg->boot_id, sizeof(s->boot_id)))

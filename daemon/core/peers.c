@@ -198,9 +198,7 @@ static void start_peer_incarnation(struct rf_core *c, uint32_t node, const struc
 			   .disk_seq_ns = c->now,
 			   .seq = s->seq,
 			   .first_ns = c->now,
-			   .first_age_ns = s->unix_ns && s->unix_ns < c->unix_ns
-						   ? c->unix_ns - s->unix_ns
-						   : 0,
+			   .first_age_ns = rf_slot_age_ns(s, c->unix_ns),
 			   /* A new daemon may not have run its health check yet. */
 			   .fault_ns[PEER_FAULT_CHECK] = c->now,
 			   .read_submitted_ns = p->read_submitted_ns};

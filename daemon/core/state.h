@@ -206,6 +206,12 @@ static inline uint64_t rf_max_u64(uint64_t a, uint64_t b)
 	return a > b ? a : b;
 }
 
+/* Return the age of a slot record at the wall-clock time `unix_ns`, or 0 if it is unknown. */
+static inline uint64_t rf_slot_age_ns(const struct rf_slot *s, uint64_t unix_ns)
+{
+	return s->unix_ns && s->unix_ns < unix_ns ? unix_ns - s->unix_ns : 0;
+}
+
 /*
  * Return the sequence number for rewriting an on-disk record whose previous number is
  * unreadable. The result is derived from the wall clock and exceeds the lost number. This holds
