@@ -7,15 +7,17 @@
  * node claims epoch 2 and excludes it. The model checks that no write of epoch 1 reaches the
  * medium after epoch 2 has begun to write. It covers a gate, a fence at the storage, and both.
  *
- * A renewal by the original after the clone's first write makes the clone refuse the join (rule
- * JOIN_CHECK) or exit (rule STOLEN). The model ends the clone at that point.
+ * The original reads its slot before it writes, and exits if it finds the clone there (rules
+ * VERIFY_AFTER_STALL and STOLEN). The model assumes that the write lands within one lease of that
+ * read. The clone refuses the join if its final read finds the original (rule JOIN_CHECK). The
+ * reads and writes of both hosts interleave freely.
  */
 #define LEASE 2 /* in ticks, including the grace period */
 
 bit has_gate, has_storage;
 bit slot_open = 1, slot_is_clones, is_claimed, is_granted;
 /* These counters run down to 0. */
-byte lease, clone_wait, leader_wait;
+byte lease, renewal, clone_wait, leader_wait;
 
 #define COUNT_DOWN(x) x = (x -> x - 1 : 0)
 
@@ -28,14 +30,19 @@ byte lease, clone_wait, leader_wait;
 proctype tick()
 {
 end:	do
-	:: d_step { COUNT_DOWN(lease); COUNT_DOWN(clone_wait); COUNT_DOWN(leader_wait) }
+	:: d_step { COUNT_DOWN(lease); COUNT_DOWN(renewal); COUNT_DOWN(clone_wait); COUNT_DOWN(leader_wait) }
 	od
 }
 
 proctype original()
 {
 end:	do
-	:: d_step { slot_open = 1; slot_is_clones = 0; lease = (is_claimed -> lease : LEASE) }
+	:: d_step { !slot_is_clones -> renewal = LEASE }
+	:: d_step {
+		renewal ->
+		slot_open = 1; slot_is_clones = 0;
+		lease = (is_claimed -> lease : renewal); renewal = 0
+	   }
 	:: d_step { (!has_gate || lease) && !(has_storage && is_granted) -> assert(!is_granted) }
 	od
 }
@@ -43,7 +50,8 @@ end:	do
 proctype clone()
 {
 	d_step { slot_open = 1; slot_is_clones = 1; clone_wait = WAIT }
-end:	d_step { !clone_wait && slot_is_clones -> slot_open = 0 }
+end:	!clone_wait && slot_is_clones;
+	d_step { slot_open = 0; slot_is_clones = 1 }
 }
 
 proctype next_leader()
