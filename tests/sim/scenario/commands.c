@@ -612,7 +612,7 @@ static const struct {
 	uint32_t verb;
 } operations[] = {
 	{"resign", RF_ADMIN_RESIGN},     {"handover", RF_ADMIN_HANDOVER},
-	{"stand-down", RF_ADMIN_PAUSE},  {"stand-up", RF_ADMIN_RESUME},
+	{"admin-pause", RF_ADMIN_PAUSE}, {"admin-resume", RF_ADMIN_RESUME},
 	{"shutdown", RF_ADMIN_SHUTDOWN},
 };
 
