@@ -42,6 +42,10 @@ example() {
 # ---- creating the hosts ----
 
 hosts_install() {
+	hosts_install_tree
+}
+
+hosts_install_tree() {
 	[ -d "$LAB_DISKS/installed" ] ||
 		expect_exit 0 make -s -C "$LAB_ROOT" -o all install B="$LAB_BUILD" DESTDIR="$LAB_DISKS/installed" PREFIX=/usr
 	cp -r "$LAB_DISKS/installed"/{etc,usr} "$MACHINE/"

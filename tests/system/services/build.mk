@@ -16,4 +16,4 @@ check-services-zfs: all
 	@VM=$(firstword $(VM)) tests/system/services/vm.sh zfs
 
 check-services-upgrade: deb-next
-	@tests/lib/run services-upgrade tests/system/services/upgrade.sh
+	@tests/lib/run services-upgrade tests/system/services/upgrade.sh tests/system/services/old-units.sh
