@@ -110,6 +110,9 @@ def cable(bench: Bench, trial: Trial) -> Iterator[Sample]:
 
     yield bench.fail_over("The LAN cable is pulled", trial, lambda: plug(False), True)
     plug(True)
+    # Within the recovery time of rule COMMON_FAULT, the next round would count as a part of this outage.
+    wait_until_protected()
+    time.sleep(trial.leader.query("timing")["isolation_ms"] / 1000)
 
 
 def both(bench: Bench, trial: Trial) -> Iterator[Sample]:
