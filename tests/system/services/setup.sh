@@ -174,6 +174,22 @@ await_is_signalled() {
 	expect_exit 0 on "$HOST" systemctl start ringfence-app.target
 }
 
+# insist_at_shutdown N: run a stop step that succeeds after N pauses, as if the host were shutting down.
+insist_at_shutdown() {
+	on "$HOST" sh -c '. /etc/ringfence/steps/common
+		systemctl() { echo stopping; }
+		in_time() { false; }
+		sleep() { pauses=$((pauses + 1)); }
+		is_done() { [ $pauses -ge "$1" ]; }
+		pauses=0
+		insist is_done "$0"' "$1"
+}
+
+slow_unmount_at_shutdown() {
+	expect_exit 0 insist_at_shutdown 10
+	expect_exit 1 insist_at_shutdown 11
+}
+
 epoch_is_above() {
 	[ "$(on "$HOST" ringfence --json leader vol0 | jq .epoch)" -gt "$1" ]
 }
@@ -232,7 +248,8 @@ for n in 1 2; do
 	END
 done
 before=$(files)
-for step in refusals outdated first_start moves server_restarts await_is_signalled undelivered_write removal; do
+for step in refusals outdated first_start moves server_restarts await_is_signalled slow_unmount_at_shutdown \
+	undelivered_write removal; do
 	$step
 	say "$SECONDS s: $step"
 done
