@@ -682,8 +682,10 @@ struct rf_core_peer {
 	bool lost;
 	/* The node's slot showed that its daemon accepts status reports (RF_WIRE_REPORT). */
 	bool accepts_reports;
-	bool is_unshared; /* The disks have contradicted its last heartbeat (rule NOT_SHARED).
-			   */
+	/*
+	 * The incarnation whose heartbeat the disks have contradicted (rule NOT_SHARED), or 0.
+	 */
+	uint64_t unshared_incarnation;
 	/*
 	 * Bitmaps of the volumes that the node may write to, and of the nodes whose heartbeats
 	 * it receives. Both point into the core's memory.

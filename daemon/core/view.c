@@ -136,7 +136,8 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.disk_ns = me ? c->now : p->progress_ns,
 		.lost = p->loss_logged && p->state == RF_SLOT_JOINED,
 		.accepts_reports = me || p->accepts_reports,
-		.is_unshared = c->sharing.node[node].rounds,
+		.unshared_incarnation =
+			c->sharing.node[node].rounds ? c->sharing.node[node].incarnation : 0,
 		.gate_open = me ? s->gate_open : p->gate_open,
 		.hears = me ? s->hears : p->hears,
 		.fenced = me ? &s->fenced : &p->fenced,

@@ -101,15 +101,13 @@ static void copy_printable(char *text, const char *field, size_t bytes)
 		*quote = '\''; /* A double quote would terminate msg="..." in the log. */
 }
 
-/* Return true if the sender does not write to the quorum disks of this area. */
-static bool is_stranger(const struct area_state *p, const struct rf_datagram_info *from)
+/* Return the incarnation of `node` that does not write to the disks of this area, or 0. */
+static uint64_t find_stranger(const struct area_state *p, uint32_t node)
 {
 	struct rf_core_peer peer;
 
-	if (from->area != p->index)
-		return true;
-	rf_core_peer(rf_node_core(p->node), from->from, &peer);
-	return peer.is_unshared;
+	rf_core_peer(rf_node_core(p->node), node, &peer);
+	return peer.unshared_incarnation;
 }
 
 static void receive_presence(struct area_state *p, const struct rf_datagram_info *from,
@@ -123,7 +121,7 @@ static void receive_presence(struct area_state *p, const struct rf_datagram_info
 	/* During `ringfence change`, the hosts move to the new area one at a time. */
 	if (!is_same_area && rf_uuid_equal(m->origin, rf_super_origin(&p->area.super)))
 		return;
-	if (is_stranger(p, from)) {
+	if (!is_same_area || find_stranger(p, from->from)) {
 		if (!is_rival_message(p, m))
 			return;
 		copy_printable(p->rival_host, m->host, sizeof(p->rival_host));
@@ -166,9 +164,15 @@ bool rf_presence_on_message(struct daemon *d, const struct rf_datagram_info *fro
 	bool is_foreign = from->area == RF_AREA_UNKNOWN;
 
 	if (from->len >= sizeof(*heartbeat) && message[0] == RF_WIRE_HEARTBEAT) {
+		/*
+		 * The slot of a restarted peer contradicts the last heartbeat of its previous
+		 * incarnation. Do not answer the new one, because earlier releases count a
+		 * presence message as malformed.
+		 */
 		for (uint32_t i = 0; i < d->areas; i++)
 			if (is_foreign ||
-			    (i == from->area && is_stranger(d->area_state[i], from)))
+			    (i == from->area &&
+			     find_stranger(d->area_state[i], from->from) == from->incarnation))
 				answer_clock(d->area_state[i], heartbeat->clock_ns, send);
 		if (is_foreign)
 			warn_if_unanswered(d->area_state[0], from->from);
