@@ -101,8 +101,8 @@ static void copy_printable(char *text, const char *field, size_t bytes)
 		*quote = '\''; /* A double quote would terminate msg="..." in the log. */
 }
 
-/* Return the incarnation of `node` that does not write to the disks of this area, or 0. */
-static uint64_t find_stranger(const struct area_state *p, uint32_t node)
+/* Return the incarnation of `node` that uses other disks (rule NOT_SHARED), or 0. */
+static uint64_t get_unshared_incarnation(const struct area_state *p, uint32_t node)
 {
 	struct rf_core_peer peer;
 
@@ -121,7 +121,7 @@ static void receive_presence(struct area_state *p, const struct rf_datagram_info
 	/* During `ringfence change`, the hosts move to the new area one at a time. */
 	if (!is_same_area && rf_uuid_equal(m->origin, rf_super_origin(&p->area.super)))
 		return;
-	if (!is_same_area || find_stranger(p, from->from)) {
+	if (!is_same_area || get_unshared_incarnation(p, from->from)) {
 		if (!is_rival_message(p, m))
 			return;
 		copy_printable(p->rival_host, m->host, sizeof(p->rival_host));
@@ -172,7 +172,8 @@ bool rf_presence_on_message(struct daemon *d, const struct rf_datagram_info *fro
 		for (uint32_t i = 0; i < d->areas; i++)
 			if (is_foreign ||
 			    (i == from->area &&
-			     find_stranger(d->area_state[i], from->from) == from->incarnation))
+			     get_unshared_incarnation(d->area_state[i], from->from) ==
+				     from->incarnation))
 				answer_clock(d->area_state[i], heartbeat->clock_ns, send);
 		if (is_foreign)
 			warn_if_unanswered(d->area_state[0], from->from);
