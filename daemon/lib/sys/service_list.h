@@ -14,7 +14,10 @@
 #define STEPS_DIR "/etc/ringfence/steps"
 #define UNITS_DIR "/etc/systemd/system"
 #define SERVICE_FILES_MAX 64u
-/* A service has this much time after --stop-timeout to unmount its filesystems. */
+/*
+ * A service has this much time after --stop-timeout to unmount its filesystems. During a
+ * shutdown, insist() in tools/cli/service/steps/common must not give up any earlier.
+ */
 #define UNMOUNT_SECONDS 10u
 
 struct service_file {
