@@ -251,6 +251,18 @@ static int apply_file_changes(void)
 	return rc || !systemd_is_running() ? rc : systemctl_run("daemon-reload", NULL);
 }
 
+/* Loads the modules as the next boot will. After a failure, the first mount loads them. */
+static void load_filesystem_modules(void)
+{
+	const struct host_command start = {.argv = HOST_ARGV("systemctl", "start", "--no-block",
+							     EXT4_MODULE_UNIT, XFS_MODULE_UNIT),
+					   .timeout_ms = SYSTEMCTL_TIMEOUT_S * 1000,
+					   .captures_errors = true};
+
+	if (!removing && spec.mounts.count && systemd_is_running())
+		host_run(hosts_local(), &start, NULL);
+}
+
 static void print_file_changes(void)
 {
 	struct json_object *doc = out_doc(), *files;
@@ -423,6 +435,8 @@ static int setup_this_host(void)
 		operation_detach();
 		rc = apply_file_changes();
 	}
+	if (!rc && applies)
+		load_filesystem_modules();
 	if (!rc && needs_leader())
 		rc = activate_on_leader();
 	if (!rc)

@@ -16,6 +16,8 @@
  * service` command accepts. The limit applies to each kind separately.
  */
 #define SPEC_ITEMS_MAX 16u
+#define EXT4_MODULE_UNIT "modprobe@ext4.service"
+#define XFS_MODULE_UNIT "modprobe@xfs.service"
 
 struct service_spec {
 	/*

@@ -357,6 +357,21 @@ static void write_target_unit(const struct unit_chain *c)
 	service_file_end(c->service, f);
 }
 
+/*
+ * A standby does not know the type of the filesystem, so it loads both modules.
+ * modprobe@.service honours a blacklist and ignores every failure.
+ */
+static void write_module_drop_in(const struct service_spec *r, struct service *s)
+{
+	FILE *f = service_file_begin(s, UNITS_DIR "/multi-user.target.d/ringfence-%s.conf",
+				     r->name);
+
+	fputs("# The filesystem modules are loaded at boot, so that a failover does not wait "
+	      "for them.\n[Unit]\nWants=" EXT4_MODULE_UNIT " " XFS_MODULE_UNIT "\n",
+	      f);
+	service_file_end(s, f);
+}
+
 static void write_step_script(struct service *s, const char *dir, const char *name,
 			      const char *text)
 {
@@ -382,6 +397,8 @@ void spec_generate_files(const struct service_spec *r, struct service *s)
 	for (unsigned i = 0; i < r->units.count; i++)
 		write_unit_drop_in(&c, r->unit[i]);
 	write_target_unit(&c);
+	if (r->mounts.count)
+		write_module_drop_in(r, s);
 
 	write_step_script(s, r->config.hooks.dir, "40-services", step_hook);
 	write_step_script(s, STEPS_DIR, "common", step_common);
