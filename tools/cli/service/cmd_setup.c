@@ -251,7 +251,7 @@ static int apply_file_changes(void)
 	return rc || !systemd_is_running() ? rc : systemctl_run("daemon-reload", NULL);
 }
 
-/* Loads the modules as the next boot will. After a failure, the first mount loads them. */
+/* Loads the modules as the next boot will. If this fails, the first mount loads them. */
 static void load_filesystem_modules(void)
 {
 	const struct host_command start = {.argv = HOST_ARGV("systemctl", "start", "--no-block",

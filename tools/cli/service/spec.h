@@ -16,6 +16,7 @@
  * service` command accepts. The limit applies to each kind separately.
  */
 #define SPEC_ITEMS_MAX 16u
+/* These instances of a systemd template load the kernel modules of the filesystems. */
 #define EXT4_MODULE_UNIT "modprobe@ext4.service"
 #define XFS_MODULE_UNIT "modprobe@xfs.service"
 
