@@ -27,6 +27,11 @@ def empty_log(host: Host, directory: str) -> None:
     host.run(f"fsfreeze --freeze {directory} && fsfreeze --unfreeze {directory}")
 
 
+def age_log(host: Host, directory: str) -> None:
+    """Write more than 2 MiB of log. Until then, a mount can take seconds, as ringfence-performance(7) explains."""
+    host.run(f"mkdir {directory}/aged && cd {directory}/aged && seq -f %0255g 6000 | xargs touch && sync -f .")
+
+
 class Shell:
     """A shell that is already running, so that a measurement does not include the start of an ssh session."""
 
@@ -52,6 +57,12 @@ class Floor:
             host.write_file("/etc/systemd/system/floor.service", UNIT)
             host.run("mkdir -p /srv/floor && systemctl daemon-reload")
         host.run(f"mkfs.xfs -q {ARRAY.device(LUN)}")
+
+    @staticmethod
+    def age(host: Host) -> None:
+        host.run(f"mount -t xfs {ARRAY.device(LUN)} /srv/floor")
+        age_log(host, "/srv/floor")
+        host.run("umount /srv/floor")
 
     @contextmanager
     def serve(self, old: Host, new: Host) -> Iterator[tuple[Shell, Shell]]:
