@@ -30,7 +30,7 @@ static bool is_repeated_failure(const struct area_state *p, const struct rf_deci
 }
 
 /* Return the message that replaces the one for volumes, or NULL. */
-static const char *find_pool_message(uint32_t code)
+static const char *find_pool_message(uint32_t code, bool is_foreign)
 {
 	switch (code) {
 	case RF_DECISION_SUPERSEDED:
@@ -41,6 +41,12 @@ static const char *find_pool_message(uint32_t code)
 		       "locks. The programs that hold them must stop before the host can "
 		       "rejoin.";
 	case RF_DECISION_EVICT_FAILED:
+		if (!is_foreign)
+			return "Failed to register this host at the array. The host cannot "
+			       "take "
+			       "locks in the pool until a retry succeeds. For the cause, check "
+			       "the "
+			       "messages of the fencer in this log.";
 		return "Failed to fence a host of the pool at the array. Its locks stay "
 		       "blocked until a retry succeeds. For the cause, check the messages of "
 		       "the fencer in this log.";
@@ -62,7 +68,7 @@ bool rf_log_pool_decision(const struct area_state *p, const struct rf_decision *
 	bool is_foreign = p->config_index[s->volume] == UINT32_MAX;
 	bool is_routine = (is_foreign && is_routine_for_foreign_lease(s->code)) ||
 			  is_repeated_failure(p, s);
-	const char *message = find_pool_message(s->code);
+	const char *message = find_pool_message(s->code, is_foreign);
 	char lease[RF_NAME_BYTES + 12];
 
 	if (is_foreign && s->code != RF_DECISION_HOST_EVICTED) {

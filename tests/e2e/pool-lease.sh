@@ -28,7 +28,14 @@ lab_disk new 1
 ln -s "$LAB_DEV" "$LAB/new"
 lab_path 2
 lab_conf 2 | sed "s|^device = .*|device = $LAB_DATA|" >"$LAB/node2.conf"
-lab_start_pool 1 2
+
+say "The array rejects the first registration of a host."
+mkdir "$LAB_DATA.key2"
+lab_nodes 2
+must 30 "node 2 names the failed step" lab_has_logged 2 'evict-failed .*Failed to register this host'
+rmdir "$LAB_DATA.key2"
+must 30 "node 2 joins the pool" lab_is_in_pool 2
+lab_start_pool 1
 "$LAB_BIN/rf-lock-client" "$(lab_socket 2)" pool0 <<<"set disk $EXCLUSIVE $PERSISTENT" >"$LAB/lock.log"
 must 20 "node 2 holds a lock" lab_status_is 2 '.volumes[0].locks == 1'
 epoch=$(tool 2 --json status | jq '.volumes[0].epoch')
