@@ -99,8 +99,13 @@ has_state() {
 
 first_start() {
 	local delay=/run/systemd/system/ringfence-app-address.service.d/delay.conf
+	# The setup must succeed on a host that cannot load the filesystem modules in advance.
+	expect_exit 0 on "$HOST" systemctl mask --runtime modprobe@.service
+	expect_exit 1 on "$HOST" systemctl start modprobe@xfs.service
 	expect_exit 0 on 1 ringfence setup "${app[@]}"
 	expect_exit 0 on 2 ringfence setup "${app[@]}"
+	expect_exit 0 on "$OTHER" systemctl show -P Wants multi-user.target
+	expect "the next boot does not load the module of XFS" grep -q modprobe@xfs.service "$LAB/out"
 	expect_exit 0 on "$OTHER" systemctl list-units --all
 	expect "the standby has not loaded the units" grep -q ringfence-app-mount "$LAB/out"
 	# The address starts in parallel with the mount. The lock delays its stop after the mount has failed.
