@@ -13,6 +13,9 @@ from lab import A, B, HERE, LAN, NETWORKS, Guest, read_setup_commands, require
 TUNED_MS = int(os.environ.get("TUNED_MS", 500))
 # corosync.conf(5), consensus: with two nodes, any value above the join timeout of 50 ms is safe.
 CONSENSUS_MS = 60
+# corosync.conf(5) derives these values from the token timeout. A reload that shortens that timeout can then
+# declare the link dead, because the last ping is older than the new limit. They keep their defaults here.
+LINK = "interface {\nlinknumber: 0\nknet_ping_interval: 750\nknet_ping_timeout: 1500\n}\n"
 # `crmadmin --dc_lookup` hangs if it runs before the first election.
 B_IS_CONTROLLER = "crm_mon --one-shot | grep 'Current DC: b '"
 
@@ -70,7 +73,7 @@ def write_corosync_conf(host: Guest, is_tuned: bool) -> None:
     timings = f"token: {TUNED_MS}\nconsensus: {CONSENSUS_MS}\n" if is_tuned else ""
     nodes = "".join(f"node {{\nname: {node.name}\nnodeid: {node.number}\n"
                     f"ring0_addr: {NETWORKS[LAN]}.{node.number}\n}}\n" for node in (A, B))
-    text = (f"totem {{\nversion: 2\ncluster_name: prod\n{timings}}}\nlogging {{\nto_syslog: yes\n}}\n"
+    text = (f"totem {{\nversion: 2\ncluster_name: prod\n{timings}{LINK}}}\nlogging {{\nto_syslog: yes\n}}\n"
             f"quorum {{\nprovider: corosync_votequorum\ntwo_node: 1\n}}\nnodelist {{\n{nodes}}}\n")
     host.run(f"printf %s {shlex.quote(text)} >/etc/corosync/corosync.conf")
 
