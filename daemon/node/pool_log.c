@@ -43,10 +43,8 @@ static const char *find_pool_message(uint32_t code, bool is_foreign)
 	case RF_DECISION_EVICT_FAILED:
 		if (!is_foreign)
 			return "Failed to register this host at the array. The host cannot "
-			       "take "
-			       "locks in the pool until a retry succeeds. For the cause, check "
-			       "the "
-			       "messages of the fencer in this log.";
+			       "take locks in the pool until a retry succeeds. For the cause, "
+			       "check the messages of the fencer in this log.";
 		return "Failed to fence a host of the pool at the array. Its locks stay "
 		       "blocked until a retry succeeds. For the cause, check the messages of "
 		       "the fencer in this log.";
