@@ -13,8 +13,8 @@ from lab import A, B, HERE, LAN, NETWORKS, Guest, read_setup_commands, require
 TUNED_MS = int(os.environ.get("TUNED_MS", 500))
 # corosync.conf(5), consensus: with two nodes, any value above the join timeout of 50 ms is safe.
 CONSENSUS_MS = 60
-# corosync.conf(5) derives these values from the token timeout. A reload that shortens that timeout can then
-# declare the link dead, because the last ping is older than the new limit. They keep their defaults here.
+# corosync.conf(5) derives the ping interval and ping timeout from the token timeout. A reload could thus
+# lower the ping timeout below the age of the last ping. Both keep the values for the default token of 3 s.
 LINK = "interface {\nlinknumber: 0\nknet_ping_interval: 750\nknet_ping_timeout: 1500\n}\n"
 # `crmadmin --dc_lookup` hangs if it runs before the first election.
 B_IS_CONTROLLER = "crm_mon --one-shot | grep 'Current DC: b '"
