@@ -10,7 +10,7 @@ from lab import A, B, HERE, LAN, NETWORKS, Guest, read_setup_commands, require
 # corosync.conf(5), token_retransmit: the token timeout divided by 4.2 must be more than 30 ms, which
 # allows 130 ms. Emulated hosts lose their membership at that value, so the comparison measures a longer
 # timeout and also prints the ratios for a Pacemaker that needs no time for the detection.
-TUNED_MS = int(os.environ.get("TUNED_MS", 500))
+TUNED_MS = int(os.environ.get("TUNED_MS", 1000))
 # corosync.conf(5), consensus: with two nodes, any value above the join timeout of 50 ms is safe.
 CONSENSUS_MS = 60
 # corosync.conf(5) derives the ping interval and ping timeout from the token timeout. A reload could thus

@@ -5,8 +5,9 @@ The copy has its own LUN, address and port on the same hosts, and runs only duri
 """
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from statistics import median
 
 from arrays import ARRAY
 from client import Client
@@ -20,6 +21,12 @@ START = (f"mount -t xfs {ARRAY.device(LUN)} /srv/floor && ip address add {ADDRES
 STOP = f"systemctl stop floor && ip address delete {ADDRESS[0]}/24 dev eth0 && umount /srv/floor"
 # This reservation type is "write exclusive, registrants only".
 PERSIST = "sg_persist --out --no-inquiry --prout-type=5"
+# The unit of a position in the log of XFS is 512 bytes.
+AGED_LOG_BLOCKS = 2 * 1024 * 1024 // 512
+
+
+def summarize(seconds: Sequence[float]) -> str:
+    return f"{median(seconds):5.1f} s ({min(seconds):.1f} to {max(seconds):.1f})"
 
 
 def empty_log(host: Host, directory: str) -> None:
@@ -30,6 +37,10 @@ def empty_log(host: Host, directory: str) -> None:
 def age_log(host: Host, directory: str) -> None:
     """Write more than 2 MiB of log. Until then, a mount can take seconds, as ringfence-performance(7) explains."""
     host.run(f"mkdir {directory}/aged && cd {directory}/aged && seq -f %0255g 6000 | xargs touch && sync -f .")
+    # Documentation/ABI/testing/sysfs-fs-xfs: the format of log_head_lsn is "cycle:basic block".
+    name = f"$(basename $(realpath /sys/dev/block/$(mountpoint -d {directory})))"
+    cycle, block = map(int, host.run(f"cat /sys/fs/xfs/{name}/log/log_head_lsn").split(":"))
+    require(cycle > 1 or block > AGED_LOG_BLOCKS, f"The log of {directory} has only reached block {block}.")
 
 
 class Shell:
