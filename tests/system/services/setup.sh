@@ -97,13 +97,20 @@ has_state() {
 	[ "$(on "$1" systemctl is-active "$2")" = "$3" ]
 }
 
+# systemd checks the conditions of a unit at each start, even if the container cannot load modules.
+has_tried_to_load_xfs() {
+	[ "$(on "$1" systemctl show -P ConditionTimestampMonotonic modprobe@xfs.service)" -gt 0 ]
+}
+
 first_start() {
 	local delay=/run/systemd/system/ringfence-app-address.service.d/delay.conf
 	# The setup must succeed on a host that cannot load the filesystem modules in advance.
 	expect_exit 0 on "$HOST" systemctl mask --runtime modprobe@.service
 	expect_exit 1 on "$HOST" systemctl start modprobe@xfs.service
+	expect_exit 1 has_tried_to_load_xfs "$OTHER"
 	expect_exit 0 on 1 ringfence setup "${app[@]}"
 	expect_exit 0 on 2 ringfence setup "${app[@]}"
+	must 10 "the standby loads the module of XFS" has_tried_to_load_xfs "$OTHER"
 	expect_exit 0 on "$OTHER" systemctl show -P Wants multi-user.target
 	expect "the next boot does not load the module of XFS" grep -q modprobe@xfs.service "$LAB/out"
 	expect_exit 0 on "$OTHER" systemctl list-units --all
