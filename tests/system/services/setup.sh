@@ -110,7 +110,7 @@ first_start() {
 	expect_exit 1 has_tried_to_load_xfs "$OTHER"
 	expect_exit 0 on 1 ringfence setup "${app[@]}"
 	expect_exit 0 on 2 ringfence setup "${app[@]}"
-	must 10 "the standby loads the module of XFS" has_tried_to_load_xfs "$OTHER"
+	must 10 "the standby has tried to load the module of XFS" has_tried_to_load_xfs "$OTHER"
 	expect_exit 0 on "$OTHER" systemctl show -P Wants multi-user.target
 	expect "the next boot does not load the module of XFS" grep -q modprobe@xfs.service "$LAB/out"
 	expect_exit 0 on "$OTHER" systemctl list-units --all
