@@ -11,7 +11,7 @@
 %global units ringfence-exporter.service ringfenced.service
 
 Name:           ringfence
-Version:        0.2.0
+Version:        0.3.0
 Release:        1%{?dist}
 Summary:        Leader election and fencing for shared block devices
 License:        GPL-2.0-or-later
@@ -231,6 +231,9 @@ systemctl daemon-reload || :
 %files agents -f ringfence-agents.files
 
 %changelog
+* Wed Dec 30 2026 ringfence maintainers <ringfence@example.org> - 0.3.0-1
+- See ringfence-upgrade(7) for the changes that affect administrators.
+
 * Sat Dec 26 2026 ringfence maintainers <ringfence@example.org> - 0.2.0-1
 - See ringfence-upgrade(7) for the changes that affect administrators.
 
