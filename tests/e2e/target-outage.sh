@@ -10,7 +10,7 @@ lab_begin 3
 lab_target
 lab_start_workload --stale
 leader=$LAB_LEADER
-kill -STOP "$LAB_TARGET"
+lab_suspend_process "$LAB_TARGET"
 lab_kill_with_holder "$leader"
 never 1 "a takeover was reported without the target" lab_find_other_leader "$leader"
 kill -CONT "$LAB_TARGET"

@@ -32,7 +32,7 @@ agreed() {
 # decide_without "NODE..." OPTION...: these stand still from before the decision; the command dies.
 decide_without() {
 	local i
-	kill -STOP "${LAB_TARGET}" # nobody agrees before the target does
+	lab_suspend_process "$LAB_TARGET" # nobody agrees before the target does
 	change_begin "${@:2}"
 	must 10 "it is proposed" grep -q 'Waiting for the nodes to accept' "$LAB/change.out"
 	lab_hold_fault 0.5 # it sees who lives

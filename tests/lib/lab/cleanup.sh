@@ -69,6 +69,18 @@ lab_stop_process() {
 	wait "$pid" 2>/dev/null
 }
 
+# lab_are_threads_stopped PID: succeed if a signal has stopped every thread of the process.
+lab_are_threads_stopped() {
+	[ "$(ps -L -o state= -p "$1" | sort -u)" = T ]
+}
+
+# lab_suspend_process PID: stop a process that has several threads. The kernel wakes one thread to handle
+# SIGSTOP (complete_signal() in kernel/signal.c), and the other threads continue until that one runs.
+lab_suspend_process() {
+	kill -STOP "$1"
+	must 30 "process $1 stops" lab_are_threads_stopped "$1"
+}
+
 # Resume all stopped processes, so that no process hangs in I/O that another one serves.
 lab_resume_processes() {
 	local pid

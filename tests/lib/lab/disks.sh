@@ -119,16 +119,9 @@ lab_path() {
 	LAB_PATH_DEV[$i]=$LAB_LOOP
 }
 
-# lab_are_threads_stopped PID: succeed if a signal has stopped every thread of the process.
-lab_are_threads_stopped() {
-	[ "$(ps -L -o state= -p "$1" | sort -u)" = T ]
-}
-
-# lab_path_stall NODE: make all I/O on the path hang. The kernel wakes one thread to handle SIGSTOP
-# (complete_signal() in kernel/signal.c), and the other threads serve requests until that one runs.
+# lab_path_stall NODE: make all I/O on the path hang.
 lab_path_stall() {
-	kill -STOP "${LAB_PATH_PID[$1]}"
-	must 30 "the path of node $1 stalls" lab_are_threads_stopped "${LAB_PATH_PID[$1]}"
+	lab_suspend_process "${LAB_PATH_PID[$1]}"
 }
 
 # lab_path_resume NODE: complete the stalled I/O.
