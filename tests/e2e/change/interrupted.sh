@@ -32,7 +32,8 @@ agreed() {
 # decide_without "NODE..." OPTION...: these stand still from before the decision; the command dies.
 decide_without() {
 	local i
-	lab_suspend_process "$LAB_TARGET" # nobody agrees before the target does
+	# No node accepts the change until the NBD server has accepted it.
+	lab_suspend_process "$LAB_TARGET"
 	change_begin "${@:2}"
 	must 10 "it is proposed" grep -q 'Waiting for the nodes to accept' "$LAB/change.out"
 	lab_hold_fault 0.5 # it sees who lives
