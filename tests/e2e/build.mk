@@ -70,6 +70,7 @@ E2E_TESTS := \
 	tests/e2e/delayed-write.sh \
 	tests/e2e/start-limit.sh \
 	tests/e2e/lab-cleanup.sh \
+	tests/e2e/lab-suspend.sh \
 	tests/e2e/test-runner.sh \
 	tests/e2e/late-storage.sh \
 	tests/e2e/nofile-limit.sh \
