@@ -5,7 +5,7 @@ import time
 from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
-from client import Client
+from client import INTERVAL_S, Client
 from faults import Trial, cut_active_path, measure_join, wait_until_protected
 from floor import Floor, empty_log
 from lab import A, B, LAN, Host, read_setup_commands, require
@@ -82,9 +82,12 @@ def move(bench: Bench, trial: Trial) -> Iterator[Sample]:
 
 def power(bench: Bench, trial: Trial) -> Iterator[Sample]:
     yield bench.fail_over("The leader loses power", trial, trial.leader.power_off, False)
+    start = time.monotonic()
     trial.leader.power_on()
     wait_until_protected()
-    yield Sample("It returns as a standby", measure_join(trial.leader), bench.suspect)
+    require(bench.client.wait_for_write() is trial.standby, "The service moved to the host that returned.")
+    yield Sample("It returns", bench.client.find_longest_gap(start), INTERVAL_S)
+    yield Sample("Its wait to be a standby", measure_join(trial.leader), bench.suspect)
 
 
 def pause(bench: Bench, trial: Trial) -> Iterator[Sample]:
