@@ -6,8 +6,9 @@ from collections.abc import Callable
 
 import lab
 from arrays import ARRAY, boot_lab
+from faults import measure_join
 from lab import A, B, BUILD, WORK, find_package, require
-from pool_checks import (expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks,
+from pool_checks import (Writer, expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks,
                          map_without_lock, show, wait_until_started)
 
 
@@ -155,6 +156,11 @@ def check_slow_udev() -> None:
     show(B, "lvchange -aey vg/b")
 
 
+def wait_until_booted(host: lab.Guest) -> None:
+    host.wait_for("systemctl is-active lvmlocks")  # lvmlockd also lists a lockspace that is still starting.
+    wait_until_started(host)
+
+
 def reboot_b() -> str:
     """Reboot b, and return the log of its shutdown. Its locks must become free without an eviction."""
     boot_id = B.run("cat /proc/sys/kernel/random/boot_id").strip()
@@ -163,8 +169,7 @@ def reboot_b() -> str:
     lab.wait_until("b has released its locks", lambda: all(lock["node"] != B.number for lock in list_locks(A)),
                    interval=3)
     B.wait_for(f"! grep -q {boot_id} /proc/sys/kernel/random/boot_id")
-    B.wait_for("systemctl is-active lvmlocks")  # lvmlockd also lists a lockspace that is still starting.
-    wait_until_started(B)
+    wait_until_booted(B)
     log = show(B, "journalctl -b -1 -n 20 -o cat -u ringfence-lvm -u lvmlockd -u lvmlocks")
     show(B, "lvchange -aey vg/b")
     return log
@@ -181,6 +186,24 @@ def check_busy_reboot() -> None:
     B.run("systemd-run -p DefaultDependencies=no sh -c 'exec sleep infinity </dev/vg/b'")
     B.wait_for("[ $(dmsetup info -c --noheadings -o open vg-b) = 1 ]")
     require("by force" in reboot_b(), "The open LV was not deactivated by force.")
+
+
+def check_power_loss() -> None:
+    """A host loses power, and starts the VG at boot although it has to watch its slot. The other host keeps writing."""
+    writer = Writer(A, "a")
+    B.run("sync")
+    B.power_off()
+    show(A, "lvchange -aey vg/b")
+    B.power_on()
+    wait_until_booted(B)
+    inflight = B.query("timing")["inflight_ms"] / 1000
+    print(f"b joined {measure_join(B):.0f} s after it had found its storage. The in-flight time is {inflight:.0f} s.")
+    expect_locked(B, "b")
+    writer.wait_for_write()
+    require(not writer.list_errors(), f"Writes failed on a: {set(writer.list_errors())}")
+    writer.stop()
+    A.run("lvchange -an vg/b")
+    show(B, "lvchange -aey vg/b")
 
 
 def check_removal() -> None:
@@ -203,7 +226,7 @@ def check_freeze() -> None:
 
 STEPS: dict[str, Callable[[], None]] = {
     "boot": boot, "pool": create_pool, "setup": create_vg, "restart": check_restarts, "freeze": check_freeze,
-    "add-lun": add_lun, "filesystem": check_filesystem, "remove-lun": remove_lun,
+    "power-loss": check_power_loss, "add-lun": add_lun, "filesystem": check_filesystem, "remove-lun": remove_lun,
     "evict-add": check_eviction_during_add, "change": change_area, "add-volume": add_volume,
     "slow-udev": check_slow_udev, "reboot": check_reboot, "busy-reboot": check_busy_reboot, "remove": check_removal,
     "add-pool": add_pool,
