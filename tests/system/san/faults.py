@@ -78,12 +78,15 @@ class Trial:
         return self.check_time("joined", max(map(measure_join, hosts)), JOIN_LIMIT_S)
 
 
+def read_event_uptime(host: Guest, event: str) -> float:
+    """Return the uptime in seconds at which the daemon first logged an event."""
+    log = host.run("journalctl -b -u ringfenced -o short-monotonic")
+    return float(re.findall(rf"^\[ *([\d.]+)\] \S+ \S+ {event} ", log, re.M)[0])
+
+
 def measure_join(host: Guest) -> float:
     """Return the seconds until the join, from the version line that the daemon logs after opening its storage."""
-    log = host.run("journalctl -b -u ringfenced -o short-monotonic")
-    opened, joined = (float(re.findall(rf"^\[ *([\d.]+)\] \S+ \S+ {event} ", log, re.M)[0])
-                      for event in ("ringfenced", "joined"))
-    return joined - opened
+    return read_event_uptime(host, "joined") - read_event_uptime(host, "ringfenced")
 
 
 def power_off_leader(trial: Trial) -> str:

@@ -69,6 +69,12 @@ class Writer:
     def list_errors(self) -> list[str]:
         return self.host.run("cat /tmp/write-errors").splitlines()
 
+    def expect_no_errors(self) -> None:
+        """Check that writes still land, and that none has failed."""
+        self.wait_for_write()
+        errors = set(self.list_errors())
+        require(not errors, f"Writes failed on {self.host.name}: {errors}")
+
     def wait_for_errors(self) -> None:
         before = len(self.list_errors())
         wait_until(f"the writes of {self.host.name} fail", lambda: len(self.list_errors()) > before + 2)
@@ -85,8 +91,7 @@ def expect_no_disruption(*hosts: Guest) -> Iterator[list[Writer]]:
     try:
         yield writers
         for writer in writers:
-            writer.wait_for_write()
-            require(not writer.list_errors(), f"Writes failed on {writer.host.name}: {set(writer.list_errors())}")
+            writer.expect_no_errors()
     finally:
         for writer in writers:
             writer.stop()

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import lab
 from arrays import ARRAY, boot_lab
-from faults import measure_join
+from faults import measure_join, read_event_uptime
 from lab import A, B, BUILD, WORK, find_package, require
 from pool_checks import (Writer, expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks,
                          map_without_lock, show, wait_until_started)
@@ -198,9 +198,10 @@ def check_power_loss() -> None:
     wait_until_booted(B)
     inflight = B.query("timing")["inflight_ms"] / 1000
     print(f"b joined {measure_join(B):.0f} s after it had found its storage. The in-flight time is {inflight:.0f} s.")
+    uptime = read_event_uptime(B, "joined")
+    require(uptime >= inflight, f"b joined at an uptime of {uptime:.1f} s, before the in-flight time had passed.")
     expect_locked(B, "b")
-    writer.wait_for_write()
-    require(not writer.list_errors(), f"Writes failed on a: {set(writer.list_errors())}")
+    writer.expect_no_errors()
     writer.stop()
     A.run("lvchange -an vg/b")
     show(B, "lvchange -aey vg/b")
