@@ -196,7 +196,7 @@ include tests/build.mk
 # would add calls into libc.
 $(B)/obj/daemon/core/%.o $(B)/obj/daemon/lib/format/%.o: RF_PURE := -fno-stack-protector -U_FORTIFY_SOURCE
 
-# These sources contain VERSION, so they must be compiled again when it changes.
+# The sources that use RF_VERSION must be compiled again when VERSION changes in this file.
 $(call rf_objects,$(shell grep -rlw --include='*.c' RF_VERSION daemon fence tools)): Makefile
 
 # ---- pattern rules ----

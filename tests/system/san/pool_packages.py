@@ -198,6 +198,7 @@ def check_power_loss() -> None:
     wait_until_booted(B)
     inflight = B.query("timing")["inflight_ms"] / 1000
     print(f"b joined {measure_join(B):.0f} s after it had found its storage. The in-flight time is {inflight:.0f} s.")
+    # Only the uptime counts towards the in-flight time (rule BOOT_REMAINDER).
     uptime = read_event_uptime(B, "joined")
     require(uptime >= inflight, f"b joined at an uptime of {uptime:.1f} s, before the in-flight time had passed.")
     expect_locked(B, "b")
