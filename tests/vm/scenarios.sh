@@ -78,7 +78,7 @@ cut_session() {
 # Stall the storage until the leader has lost its lease. Both nodes then claim the volume at
 # once.
 both_claim() {
-	begin_with || return
+	check "both claim: the daemon of the writing node leads" 120 has_leader vol0 || return
 	local losses
 	losses=$(times_lost "$leader")
 	cost_before=$(costs)
@@ -90,6 +90,8 @@ both_claim() {
 	check "both claim: and goes on, whoever leads" 60 goes_on_with vol0
 	check "both claim: one writes in the end" 60 one_writes
 }
+# A reservation outlasts a restart of the daemons, so an accepted write does not prove a leadership.
+has_leader() { ready "$1" && on "$leader" "tool is-leader $1"; }
 accepted_by_both() { echo $(($(count_accepted 1 "$1") + $(count_accepted 2 "$1"))); }
 goes_on_with() { [ "$(accepted_by_both "$1")" -gt $((before + 20)) ]; }
 times_lost() { vm_read_output "$1" | grep -c ' losing volume=vol0 '; }
