@@ -46,6 +46,15 @@ bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES])
 	return type && !strcmp(type, ".service");
 }
 
+/* Parses a line "owner USER UID" or "group GROUP GID". */
+static void load_service_id(struct service *s, const char *line)
+{
+	struct service_id id = {.is_group = line[0] == 'g'};
+
+	if (s->ids < SERVICE_IDS_MAX && sscanf(line, "%*s %63s %u", id.name, &id.id) == 2)
+		s->id[s->ids++] = id;
+}
+
 int service_load(struct service *s, const char *name)
 {
 	char line[sizeof(s->file[0].path)];
@@ -66,6 +75,8 @@ int service_load(struct service *s, const char *name)
 			strcpy(s->volume, line + 7);
 		else if (!strncmp(line, "failover ", 9))
 			s->is_monitored = service_failover_parse(line + 9, &s->failover);
+		else if (!strncmp(line, "owner ", 6) || !strncmp(line, "group ", 6))
+			load_service_id(s, line);
 		else if (s->gateways < SERVICE_GATEWAYS_MAX)
 			s->gateways += sscanf(line, "network %15s %45s",
 					      s->gateway[s->gateways].interface,

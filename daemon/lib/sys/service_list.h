@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "gateway.h"
 #include "ringfence/limits.h"
@@ -34,6 +35,14 @@ struct service_file {
 #define SERVICE_FAILOVER_UNIT 1u
 #define SERVICE_FAILOVER_NETWORK 2u
 #define SERVICE_GATEWAYS_MAX 16u
+#define SERVICE_IDS_MAX 32u
+
+/* Describes a user or group that runs a service or owns some of its files. */
+struct service_id {
+	bool is_group;
+	char name[64];
+	uint32_t id; /* Holds the numeric ID, which must be the same on all hosts. */
+};
 
 struct service {
 	char name[RF_NAME_BYTES], volume[RF_NAME_BYTES];
@@ -42,6 +51,8 @@ struct service {
 	unsigned failover; /* Holds SERVICE_FAILOVER_* bits. */
 	unsigned gateways;
 	struct rf_gateway gateway[SERVICE_GATEWAYS_MAX];
+	unsigned ids;
+	struct service_id id[SERVICE_IDS_MAX];
 	unsigned files;
 	/*
 	 * Holds the files that `ringfence setup service` generates for this service. The

@@ -80,6 +80,23 @@ static int control_group_units(const char *verb, const char *volume, uint32_t ti
 	return control_leader_units(verb, volume, timeout_ms) ?: rc;
 }
 
+int move_stop_services(const char *volume, uint32_t timeout_ms)
+{
+	char devices[PATH_MAX];
+	int rc = control_group_units("stop", volume, timeout_ms);
+
+	snprintf(devices, sizeof(devices), "/dev/ringfence/%s", volume);
+	if (!rc && !access(devices, F_OK))
+		return fail(RF_EXIT_NO, "The services of %s did not stop in time.", volume);
+	return rc;
+}
+
+int move_start_services(const char *volume)
+{
+	return control_group_units("start", volume, SERVICE_START_MS)
+		       ?: move_await_services(volume, SERVICE_START_MS);
+}
+
 static int stop_and_hand_over(const char *volume, uint32_t node, uint32_t timeout_ms)
 {
 	struct rf_ctl_request request;
@@ -115,8 +132,7 @@ static int release_or_restart(const char *volume, uint32_t node, uint32_t timeou
 			    "This host has released %s, and the next leader starts the "
 			    "services. Run `ringfence status`.",
 			    volume);
-	if (control_group_units("start", volume, SERVICE_START_MS) ||
-	    move_await_services(volume, SERVICE_START_MS))
+	if (move_start_services(volume))
 		return fail(rc,
 			    "Volume %s was not moved, and its services failed to restart. Run "
 			    "`ringfence status`.",

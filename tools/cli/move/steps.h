@@ -12,6 +12,13 @@
  * this host remains the leader.
  */
 int move_release_volume(const char *volume, uint32_t node, uint32_t timeout_ms);
+/*
+ * Stops the services of the volume's group on this leader. Returns 0 only after a clean stop.
+ * Nothing else can start them until move_start_services() is called or this process exits.
+ */
+int move_stop_services(const char *volume, uint32_t timeout_ms);
+/* Starts the services of the volume's group on this leader, and waits until they run. */
+int move_start_services(const char *volume);
 /* Waits until this host leads the volume and all its services run. */
 int move_await_services(const char *volume, uint32_t timeout_ms);
 

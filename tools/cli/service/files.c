@@ -191,6 +191,8 @@ int service_save(const struct service *s)
 	for (unsigned i = 0; i < s->gateways; i++)
 		fprintf(text, "network %s %s\n", s->gateway[i].interface,
 			s->gateway[i].address);
+	for (const struct service_id *id = s->id; id < s->id + s->ids; id++)
+		fprintf(text, "%s %s %u\n", id->is_group ? "group" : "owner", id->name, id->id);
 	for (unsigned i = 0; i < s->files; i++)
 		fprintf(text, "%s\n", s->file[i].path);
 	fclose(text);
