@@ -35,6 +35,12 @@ enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_w
 	return is_admitted(path) ? RF_PR_OK : RF_PR_CONFLICT;
 }
 
+const char *rf_pr_get_path_name(void *dev, uint64_t path)
+{
+	(void)dev;
+	return path & 1 ? "sdb" : "sda";
+}
+
 int rf_pr_transfer(void *dev, uint64_t path, bool is_write, uint32_t offset, uint8_t *data,
 		   size_t bytes)
 {
@@ -125,6 +131,18 @@ static void wrong_reservation_type_is_found(void **state)
 	assert_non_null(strstr(output, "WRONG-STATE 1\n"));
 }
 
+static void each_path_reports_its_answer(void **state)
+{
+	(void)state;
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	run_step(&first, "preempt");
+	t.key[5] = 1;
+	run_step(&second, "fenced");
+	assert_non_null(strstr(output, "ANSWER:sda 1\n"));
+	assert_non_null(strstr(output, "ANSWER:sdb 2\n"));
+}
+
 static void interrupted_test_can_be_repeated(void **state)
 {
 	(void)state;
@@ -157,6 +175,7 @@ int main(void)
 		cmocka_unit_test_setup(correct_array_passes, begin),
 		cmocka_unit_test_setup(medium_outweighs_the_status, begin),
 		cmocka_unit_test_setup(wrong_reservation_type_is_found, begin),
+		cmocka_unit_test_setup(each_path_reports_its_answer, begin),
 		cmocka_unit_test_setup(interrupted_test_can_be_repeated, begin),
 		cmocka_unit_test_setup(no_step_touches_data, begin),
 	};

@@ -46,15 +46,23 @@ static void add_wait_note(struct json_object *doc, const struct outage_inputs *i
 		out_null(doc, "outage_note");
 }
 
+uint64_t outages_estimate_takeover_ms(const struct outage_inputs *in)
+{
+	uint64_t ns =
+		in->waits_for_lease
+			? rf_timing_failover_expiry_ns(in->timing, in->disk_us, RTT_ASSUMED_US)
+			: rf_timing_failover_target_ns(in->timing, in->disk_us, RTT_ASSUMED_US);
+
+	return ns / RF_MS_NS + in->fence_wait_ms;
+}
+
 void outages_add(struct json_object *doc, const struct outage_inputs *in)
 {
 	const struct rf_timing *t = in->timing;
 	struct json_object *rows = out_array(doc, "outages");
 	uint64_t takeover_ms =
 		rf_timing_failover_target_ns(t, in->disk_us, RTT_ASSUMED_US) / RF_MS_NS;
-	uint64_t expiry_ms =
-		rf_timing_failover_expiry_ns(t, in->disk_us, RTT_ASSUMED_US) / RF_MS_NS;
-	uint64_t host_ms = (in->waits_for_lease ? expiry_ms : takeover_ms) + in->fence_wait_ms;
+	uint64_t host_ms = outages_estimate_takeover_ms(in);
 	/* No suspect timeout follows when a leader gives up (rule GIVEN_UP). */
 	uint64_t storage_ms = MAX(host_ms, takeover_ms - t->suspect_ms + t->lease_ms +
 						   t->hold_ms + in->fence_wait_ms);

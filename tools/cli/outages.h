@@ -22,6 +22,8 @@ struct outage_inputs {
 	uint32_t fence_wait_ms;
 };
 
+/* Returns the time from the freeze of a leader until the next leader can write. */
+uint64_t outages_estimate_takeover_ms(const struct outage_inputs *in);
 /*
  * Adds the array "outages" to `doc`, with the keys fault, text, failover and outage_ms. Also
  * adds the sentence "outage_note", which is null unless a failover waits for old writes.

@@ -244,6 +244,16 @@ static void report_answer(const struct probe_run *r, enum rf_array_command comma
 				command);
 }
 
+static void report_path(const struct probe_run *r, const char *fact, unsigned path,
+			enum rf_array_answer answer)
+{
+	char name[96];
+
+	snprintf(name, sizeof(name), "%s:%s", fact,
+		 rf_pr_get_path_name(r->probe->dev, r->id[path]));
+	rf_pr_probe_report_fact(r, name, answer);
+}
+
 /* Send one form through each path. A command that the LUN does not support proves nothing. */
 static void try_form(const struct probe_run *r, unsigned i)
 {
@@ -252,13 +262,17 @@ static void try_form(const struct probe_run *r, unsigned i)
 	for (unsigned path = 0; forms[i].is_nvme == array->is_nvme && path < r->path_count;
 	     path++) {
 		enum rf_pr_status s = RF_PR_ATTENTION;
+		enum rf_array_answer answer = RF_ARRAY_UNKNOWN;
 
 		for (unsigned n = 0; n < ATTEMPTS && s == RF_PR_ATTENTION; n++)
 			s = rf_pr_try_write(r->probe->dev, r->id[path], &forms[i],
 					    AREA_OFFSET + i * RF_PR_WRITE_BYTES, area[i]);
 		if (s == RF_PR_OK || s == RF_PR_CONFLICT)
-			report_answer(r, forms[i].command,
-				      s == RF_PR_OK ? RF_ARRAY_ACCEPTED : RF_ARRAY_REJECTED);
+			answer = s == RF_PR_OK ? RF_ARRAY_ACCEPTED : RF_ARRAY_REJECTED;
+		if (forms[i].command == RF_ARRAY_EMPTY_WRITE)
+			report_path(r, "ANSWER", path, answer);
+		if (answer)
+			report_answer(r, forms[i].command, answer);
 		else if (s != RF_PR_UNSUPPORTED && s != RF_PR_AMBIGUOUS)
 			rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Check the paths",
 					   "Failed to send %s through path %u (%s)",
@@ -337,6 +351,8 @@ static void select_paths(struct probe_run *r, unsigned only_path)
 				    RF_PR_WRITE_BYTES) &&
 		    (++usable == only_path || !only_path))
 			r->id[kept++] = r->id[i];
+		else if (!only_path)
+			report_path(r, "INACTIVE", i, RF_ARRAY_UNKNOWN);
 	r->path_count = kept;
 }
 

@@ -111,11 +111,16 @@ static enum rf_pr_status send_nvme_write(int fd, const struct rf_pr_write_form *
 	return r < 0 ? RF_PR_FAILED : rf_pr_decode_nvme_status(r ? r | NVME_STATUS_DNR : 0, 0);
 }
 
+const char *rf_pr_get_path_name(void *dev, uint64_t path)
+{
+	return rf_pr_dev_get_blockdev(dev, path)->name;
+}
+
 static int open_path(void *dev, uint64_t path, int flags)
 {
 	char name[80];
 
-	snprintf(name, sizeof(name), "/dev/%s", rf_pr_dev_get_blockdev(dev, path)->name);
+	snprintf(name, sizeof(name), "/dev/%s", rf_pr_get_path_name(dev, path));
 	return open(name, flags | O_CLOEXEC);
 }
 

@@ -22,6 +22,8 @@ struct rf_pr_write_form {
  */
 enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_write_form *form,
 				  uint32_t offset, uint8_t *data);
+/* Return the name of a path, relative to /dev. */
+const char *rf_pr_get_path_name(void *dev, uint64_t path);
 /* Read or write with O_DIRECT. `data` is aligned to a page. Return 0 or -errno. */
 int rf_pr_transfer(void *dev, uint64_t path, bool is_write, uint32_t offset, uint8_t *data,
 		   size_t bytes);

@@ -18,6 +18,7 @@ task() {
 		*' join '*) command+=" --ssh '$SSH'" ;;
 		*' format '*) command+=' --profile fast' ;;
 		*' doctor') command+=" | grep -c 'PASS config'" ;;
+		*' --test-failover') command+=' --yes; [ $? = 112 ]' ;; # Lease expiry rejects no write.
 		esac
 		[[ ! $command =~ ^ringfence\ (init|retire|remove) ]] || command+=' --yes'
 		for host in "${MEMBERS[@]}"; do
@@ -55,6 +56,11 @@ serves b
 task maintenance
 MEMBERS=(a b c)
 task add
+serves b
+# Each standby must take over in turn, whatever its rank.
+expect_exit 112 on c ringfence doctor --test-failover --yes
+cat "$LAB/out"
+expect "a standby was not tested" test "$(grep -c '^Failover from b to [ac]: inconclusive' "$LAB/out")" = 2
 serves b
 task retire
 MEMBERS=(a b)

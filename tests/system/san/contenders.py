@@ -43,7 +43,7 @@ class Ringfence:
 
     def create(self) -> None:
         for host, command in read_setup_commands():
-            if command.startswith("ringfence "):
+            if command.startswith("ringfence ") and "--test-failover" not in command:
                 host.run(command, typed="y\n")
         self.default_ms = self.read_timeout()
 

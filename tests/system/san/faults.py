@@ -160,6 +160,21 @@ def move_service(trial: Trial) -> str:
     return "clean unmount"
 
 
+def run_failover_test(trial: Trial) -> str:
+    trial.leader.run("echo tested >/srv/data/test-note")
+    report = trial.standby.query("doctor --test-failover --yes")
+    require(report["result"] == "passed", f"The failover test did not pass: {report}")
+    (test,) = (test for host in report["hosts"] for test in host["rounds"])
+    require([path["answer"] for path in test["paths"]] == ["rejected"] * 2, f"A path was not checked: {test}")
+    require(test["volumes"][0]["excluded_by"] == "aborted", f"The leader was not evicted: {test}")
+    for (device,) in (host["devices"] for host in report["hosts"]):
+        require("LIO" in device["array"] and (device["transport"], device["paths"]) == ("iscsi", 2),
+                f"The description of the storage is wrong: {device}")
+    trial.leader.run("grep tested /srv/data/test-note")
+    trial.standby.run("dmesg | grep 'XFS.*Ending' | tail -n 1 | grep 'clean mount'")
+    return f"rejected on 2 paths, reported outage {test['outage_ms'] / 1000:.1f} s"
+
+
 def kill_service(trial: Trial) -> str:
     trial.leader.run("systemctl kill -s KILL my")
     trial.client.wait_for_write(trial.standby)
@@ -191,5 +206,6 @@ FAULTS: dict[str, tuple[str, Callable[[Trial], str]]] = {
     "reboot-both": ("Both hosts rebooted", lambda trial: trial.reboot(A, B)),
     "grow": ("LUN grown", grow_lun),
     "move": ("Planned move", move_service),
+    "test": ("Failover test", run_failover_test),
     "service": ("Service killed", kill_service),
 }

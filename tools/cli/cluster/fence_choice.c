@@ -203,34 +203,13 @@ static bool has_key_of_node(const struct array_probe *t, uint32_t node)
 	return false;
 }
 
-/*
- * Checks that the array rejects this host while another one holds the reservation. The empty
- * write proves a fault only if the array test has shown that the array rejects it.
- */
+/* Fails only if the array is known to accept the writes of this standby. */
 static int check_host_is_fenced(const struct rf_array *array, const char *device)
 {
 	static struct array_probe t;
+	int rc = array_probe_check_fenced(&t, array, device);
 
-	array_probe_run_step(&t, &(struct array_step){hosts_local(), device, "fenced",
-						      .is_pool = array->is_pool});
-	print_array_problems(&t, device);
-	if (t.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_REJECTED)
-		return 0;
-	if (t.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_ACCEPTED &&
-	    array->test.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_REJECTED)
-		return fail(RF_EXIT_UNSAFE,
-			    "%s: The array accepts writes from this host although it is not "
-			    "registered, so this host could not be fenced. Give it its own "
-			    "initiator name or host ID, and its own host entry on the array.",
-			    device);
-	note("%s: The array did not reject %s from this host, so it is unknown whether this "
-	     "host is fenced. %s",
-	     device, rf_array_command_name(array, RF_ARRAY_EMPTY_WRITE),
-	     array->test.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_ACCEPTED
-		     ? "The array test has shown that this array accepts that command from "
-		       "fenced hosts too. Check that this host has its own entry on the array."
-		     : "Run `ringfence doctor --test-array` on a spare LUN.");
-	return 0;
+	return rc == RF_EXIT_CANNOT_TELL ? 0 : rc;
 }
 
 /* Checks a host that has no key yet. A reinstalled host can still have its old keys. */

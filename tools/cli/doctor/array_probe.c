@@ -5,7 +5,8 @@
  *
  * - A finding, with tabs between verdict, text and advice.
  * - "HOLDER key" for the reservation holder, or "KEY key" for a registration.
- * - "FACT name number" for a result that this program acts on.
+ * - "FACT name number" for a result that this program acts on. The name of a result
+ *   for one path ends in a colon and the kernel name of that path.
  */
 #include <inttypes.h>
 #include <stdarg.h>
@@ -83,18 +84,22 @@ static void record_fact(struct array_probe *t, const char *name, unsigned value)
 		t->answer[value] = RF_ARRAY_ACCEPTED;
 	else if (!strcmp(name, "REJECTED") && value < RF_ARRAY_COMMANDS && !t->answer[value])
 		t->answer[value] = RF_ARRAY_REJECTED;
+	else if (t->probed_paths < ARRAY_PATHS_MAX && value <= RF_ARRAY_ACCEPTED &&
+		 sscanf(name, "%*[A-Z]:%31s", t->path[t->probed_paths].name) == 1)
+		t->path[t->probed_paths++].answer =
+			strstr(name, "INACTIVE:") ? ARRAY_PATH_INACTIVE : value;
 }
 
 static void parse_probe_line(struct array_probe *t, char *line)
 {
 	char *text = strchr(line, '\t'), *advice = text ? strchr(text + 1, '\t') : NULL;
 	unsigned value;
-	char name[16];
+	char name[40];
 	uint64_t key;
 
 	if (sscanf(line, "KEY %" SCNx64, &key) == 1)
 		add_registered_key(t, key);
-	if (sscanf(line, "FACT %15s %u", name, &value) == 2)
+	if (sscanf(line, "FACT %39s %u", name, &value) == 2)
 		record_fact(t, name, value);
 	/* A login script of another host can print any other line. */
 	if (sscanf(line, "HOLDER %" SCNx64, &t->holder) == 1 || !advice || text != line + 4)
@@ -163,6 +168,34 @@ void array_probe_run(struct array_probe *t, const char *device, enum array_probe
 
 	array_probe_run_step(t, &(struct array_step){hosts_local(), device, attempts[mode],
 						     .is_pool = is_pool});
+}
+
+int array_probe_check_fenced(struct array_probe *t, const struct rf_array *array,
+			     const char *device)
+{
+	array_probe_run_step(t, &(struct array_step){hosts_local(), device, "fenced",
+						     .is_pool = array->is_pool});
+	for (unsigned i = 0; i < t->findings; i++)
+		note("%s: %s. %s.", device, t->finding[i].text, t->finding[i].advice);
+	for (unsigned i = 0; i < t->probed_paths; i++)
+		t->has_failed |= t->path[i].answer == RF_ARRAY_UNKNOWN;
+	if (t->answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_REJECTED && !t->has_failed)
+		return 0;
+	if (t->answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_ACCEPTED &&
+	    array->test.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_REJECTED)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s: The array accepts writes from this host although it is not "
+			    "registered, so this host could not be fenced. Give it its own "
+			    "initiator name or host ID, and its own host entry on the array.",
+			    device);
+	note("%s: The array did not reject %s from this host, so it is unknown whether this "
+	     "host is fenced. %s",
+	     device, rf_array_command_name(array, RF_ARRAY_EMPTY_WRITE),
+	     array->test.answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_ACCEPTED
+		     ? "The array test has shown that this array accepts that command from "
+		       "fenced hosts too. Check that this host has its own entry on the array."
+		     : "Run `ringfence doctor --test-array` on a spare LUN.");
+	return RF_EXIT_CANNOT_TELL;
 }
 
 void array_block_signals(sigset_t *before)

@@ -10,6 +10,8 @@
 #include "tools/cli/hosts/hosts.h"
 
 #define ARRAY_FINDINGS_MAX 24u
+#define ARRAY_PATHS_MAX 64u
+#define ARRAY_PATH_INACTIVE (RF_ARRAY_ACCEPTED + 1)
 #define ARRAY_KEYS_MAX (4 * RF_NODES_MAX)
 #define ARRAY_HOLDER_UNKNOWN UINT64_MAX
 
@@ -33,7 +35,12 @@ struct array_probe {
 	bool lacks_aptpl;   /* True if the array reports that a power loss removes the keys. */
 	bool has_wrong_state; /* True if a path showed the wrong keys or reservation. */
 	enum rf_array_answer answer[RF_ARRAY_COMMANDS];
-	unsigned paths, registrations;
+	unsigned paths, registrations, probed_paths;
+	struct {
+		char name[32];
+		unsigned answer; /* The rf_array_answer to the empty write, or
+				    ARRAY_PATH_INACTIVE. */
+	} path[ARRAY_PATHS_MAX];
 	/* The key that holds the reservation, 0 if there is none, or ARRAY_HOLDER_UNKNOWN. */
 	uint64_t holder;
 	unsigned keys;
@@ -55,6 +62,13 @@ struct array_step {
 void array_probe_run_step(struct array_probe *t, const struct array_step *step);
 void array_probe_add(struct array_probe *t, enum doctor_verdict verdict, const char *advice,
 		     const char *format, ...) __attribute__((format(printf, 4, 5)));
+/*
+ * Checks without changing data that the array rejects this host on each path. An accepted empty
+ * write proves a fault only if the array test has seen it rejected. Prints any problem, and
+ * returns 0, RF_EXIT_UNSAFE or RF_EXIT_CANNOT_TELL.
+ */
+int array_probe_check_fenced(struct array_probe *t, const struct rf_array *array,
+			     const char *device);
 /* Blocks the signals that would interrupt a test and leave its keys on the LUN. */
 void array_block_signals(sigset_t *before);
 /* Runs the probe and stores its findings without printing them. */

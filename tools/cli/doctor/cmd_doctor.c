@@ -4,11 +4,12 @@
  * volumes are protected. This file checks the configuration, the keys and the daemon, and calls
  * the other checks.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "daemon/lib/status/fault_table.h"
-#include "doctor.h"
+#include "failover.h"
 #include "ringfence/key.h"
 #include "tools/cli/status/status_json.h"
 #include "tools/common/prometheus.h"
@@ -20,6 +21,7 @@
 #define LIMIT_MS 60000u
 
 static const char *config_path = RF_CONFIG_PATH, *spare_lun;
+static bool tests_failover, yes;
 /*
  * The state of `ringfence doctor` is a static variable because it is too large for the stack.
  */
@@ -34,6 +36,11 @@ static const struct opt opts[] = {
 	{"test-array", "DEVICE",
 	 "Test on this empty LUN how the array fences a host, instead of the other checks",
 	 OPT_TEXT, &spare_lun, NULL},
+	{"test-failover", NULL,
+	 "Test a real failover to each standby, which interrupts the services", OPT_FLAG,
+	 &tests_failover, NULL},
+	{"yes", NULL, "Run the failover test without asking for confirmation", OPT_FLAG, &yes,
+	 NULL},
 	{HOSTS_OPT_SSH},
 	{0},
 };
@@ -266,8 +273,27 @@ static int run_doctor_checks(int argc, char **argv)
 	return doctor_print_summary();
 }
 
+static int run_failover_test(void)
+{
+	const char *step = getenv(FAILOVER_STEP_VARIABLE);
+	char err[512];
+
+	if (spare_lun || strcmp(config_path, RF_CONFIG_PATH) ||
+	    strcmp(tool.socket, RF_CTL_PATH))
+		return fail(RF_EXIT_USAGE, "--test-failover tests the installed cluster. Omit "
+					   "--test-array, --config and --socket.");
+	if (geteuid())
+		return fail(RF_EXIT_PERMISSION, "Only root may test a failover. Use sudo.");
+	if (rf_config_load(&doctor.config, config_path, NULL, NULL, err, sizeof(err)))
+		return fail(RF_EXIT_CONFIG, "%s", err);
+	return step ? failover_run_step(&doctor.config, step)
+		    : failover_run_test(&doctor.config, yes);
+}
+
 static int run_doctor(int argc, char **argv)
 {
+	if (tests_failover)
+		return run_failover_test();
 	if (spare_lun)
 		return check_config_and_keys(&doctor)
 			       ? doctor_test_array(&doctor.config, spare_lun)

@@ -39,18 +39,11 @@ static const struct out_col cols[] = {
 	{"EXCLUDED-BY", "excluded_by", 0, 0},
 };
 
-static const struct out_col phase_cols[] = {
-	{"EPOCH", "epoch", 0, true},
-	{"NODE", "owner", 0, true},
-	{"CAUSE", "cause", 0, 0},
-	{"CHANGE", "change_us", OUT_US, true},
-	{"SUSPECT", "suspect_us", OUT_US, true},
-	{"PREVOTE", "prevote_us", OUT_US, true},
-	{"CLAIM", "claim_us", OUT_US, true},
-	{"EXCLUDE", "exclude_us", OUT_US, true},
-	{"OPEN", "open_us", OUT_US, true},
-	{"RECONCILE", "reconcile_us", OUT_US, true},
-};
+static const struct out_col phase_cols[] = {{"EPOCH", "epoch", 0, true},
+					    {"NODE", "owner", 0, true},
+					    {"CAUSE", "cause", 0, 0},
+					    {"CHANGE", "change_us", OUT_US, true},
+					    HISTORY_PHASE_COLS};
 
 static void add_leadership_times(struct json_object *o, const struct history *p, unsigned n)
 {
@@ -67,8 +60,6 @@ static void add_leadership_row(struct json_object *a, const struct history *p, u
 {
 	const struct rf_history *h = &p->entry[n];
 	struct json_object *o = out_row(a);
-	char key[32], methods[FLAG_NAMES_BYTES];
-	int i;
 
 	out_u64(o, "epoch", h->epoch);
 	out_int(o, "owner", h->owner);
@@ -79,12 +70,7 @@ static void add_leadership_row(struct json_object *a, const struct history *p, u
 	add_leadership_times(o, p, n);
 	out_u64(o, "prev_epoch", h->prev_epoch);
 	out_int(o, "prev_owner", h->prev_owner);
-	out_int(o, "change_us", (int64_t)history_change_us(h));
-	for (i = 0; i < PHASE_COUNT; i++) {
-		snprintf(key, sizeof(key), "%s_us", history_phase_name(i));
-		out_int(o, key, history_phase_us(h, i));
-	}
-	out_text(o, "excluded_by", format_exclusion_methods(methods, h->excluded_by));
+	history_add_change(o, h);
 }
 
 static void add_epoch_sector(struct json_object *o, const struct history *p)

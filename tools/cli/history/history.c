@@ -12,6 +12,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/names.h"
 #include "history.h"
+#include "tools/cli/names.h"
 #include "tools/common/tool.h"
 
 static void read_history_epoch(struct history *p, struct merge_reader *g,
@@ -300,4 +301,33 @@ const char *history_end_reason(const struct history *p, unsigned n)
 	if (history_is_leading(p, n))
 		return "leads";
 	return has_next_entry(p, n) ? "no-word" : "unknown";
+}
+
+void history_add_change(struct json_object *o, const struct rf_history *h)
+{
+	char key[32], methods[FLAG_NAMES_BYTES];
+	int i;
+
+	out_int(o, "change_us", (int64_t)history_change_us(h));
+	for (i = 0; i < PHASE_COUNT; i++) {
+		snprintf(key, sizeof(key), "%s_us", history_phase_name(i));
+		out_int(o, key, history_phase_us(h, i));
+	}
+	out_text(o, "excluded_by", format_exclusion_methods(methods, h->excluded_by));
+}
+
+bool history_read_current(const struct disk_set *set, uint32_t volume, struct rf_history *h)
+{
+	struct history p = {.volume = volume};
+	struct merge_reader g;
+	struct record r;
+	bool is_valid;
+
+	merge_init(&g, set);
+	read_history_epoch(&p, &g, set);
+	r = record_locate(&set->area.super, RF_KIND_HISTORY, volume,
+			  (uint32_t)(p.epoch.epoch % set->area.super.history), 0);
+	is_valid = p.is_epoch_readable && merge_decode(&g, set, &r, NULL, h, sizeof(*h));
+	merge_free(&g);
+	return is_valid && h->epoch == p.epoch.epoch;
 }

@@ -7,6 +7,7 @@
 #define RF_TOOLS_CLI_HISTORY_HISTORY_H
 
 #include "tools/cli/disk/disk.h"
+#include "tools/cli/output.h"
 
 struct history {
 	uint32_t volume;
@@ -91,4 +92,13 @@ const char *history_end_reason(const struct history *p, unsigned n);
  * have no end time, and match the epoch that the epoch sector shows as claimed.
  */
 bool history_is_leading(const struct history *p, unsigned n);
+/* Reads the entry of the current epoch. Returns false until its leader has become active. */
+bool history_read_current(const struct disk_set *set, uint32_t volume, struct rf_history *h);
+/* Adds the phases of a leader change and its fencing methods to a JSON object. */
+void history_add_change(struct json_object *o, const struct rf_history *h);
+#define HISTORY_PHASE_COLS                                                                    \
+	{"SUSPECT", "suspect_us", OUT_US, true}, {"PREVOTE", "prevote_us", OUT_US, true},     \
+		{"CLAIM", "claim_us", OUT_US, true}, {"EXCLUDE", "exclude_us", OUT_US, true}, \
+		{"OPEN", "open_us", OUT_US, true},                                            \
+		{"RECONCILE", "reconcile_us", OUT_US, true},
 #endif

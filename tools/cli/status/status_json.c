@@ -101,6 +101,18 @@ static bool is_value_of(const struct rf_ctl_value *value, const struct object_so
 	}
 }
 
+const struct rf_ctl_value *status_get_value(const struct control_status *s,
+					    const struct rf_ctl_volume *v, const char *key)
+{
+	const struct object_source source = {.object = RF_STATUS_VOLUMES, .row = v};
+	static const struct rf_ctl_value unknown;
+
+	for (unsigned i = 0; i < s->values; i++)
+		if (is_value_of(&s->value[i], &source) && !strcmp(s->value[i].key, key))
+			return &s->value[i];
+	return &unknown;
+}
+
 /*
  * The daemon can send a status value as a key-value pair in addition to its fixed-size rows. If
  * it sent such a pair for this JSON key and object, overwrite `value` with it.

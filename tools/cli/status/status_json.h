@@ -8,6 +8,9 @@
 
 struct json_object;
 
+/* Return a named value of a volume. If the daemon has sent none, all members are 0. */
+const struct rf_ctl_value *status_get_value(const struct control_status *s,
+					    const struct rf_ctl_volume *v, const char *key);
 /* Return the timings of an area's status row as a struct rf_timing. */
 struct rf_timing timing_from_area_row(const struct rf_ctl_area *a);
 /*
