@@ -5,7 +5,7 @@
 
 check-services: all
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh \
-		tests/system/services/failover.sh tests/system/services/parts.sh
+		tests/system/services/failover.sh tests/system/services/parts.sh tests/system/services/test-failover.sh
 
 # check-services-examples tests a container and a libvirt guest. check-services-vm tests each
 # fence, LVM and NFS in a virtual machine.
