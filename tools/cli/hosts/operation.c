@@ -110,6 +110,18 @@ __attribute__((noreturn)) static void relay_worker(const int from[2])
 					    "the same command again to complete the change."));
 }
 
+static bool is_in_unit(const char *unit)
+{
+	int fd = open("/proc/self/cgroup", O_RDONLY | O_CLOEXEC);
+	char text[4096] = "";
+
+	if (fd >= 0) {
+		(void)!read(fd, text, sizeof(text) - 1);
+		close(fd);
+	}
+	return strstr(text, unit);
+}
+
 /* systemd kills all processes of a login session or a unit that ends. A failure is harmless. */
 static void enter_own_scope(void)
 {
@@ -117,11 +129,14 @@ static void enter_own_scope(void)
 	char unit[64];
 
 	snprintf(unit, sizeof(unit), "ringfence-operation-%d.scope", (int)getpid());
-	if (rf_bus_connect(&bus, RF_BUS_DIRECT, STEP_MS / 10))
-		rf_bus.call_method(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
-				   "StartTransientUnit", NULL, NULL, "ssa(sv)a(sa(sv))", unit,
-				   "fail", 2, "PIDs", "au", 1, (uint32_t)getpid(),
-				   "CollectMode", "s", "inactive-or-failed", 0);
+	if (rf_bus_connect(&bus, RF_BUS_DIRECT, STEP_MS / 10) &&
+	    rf_bus.call_method(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
+			       "StartTransientUnit", NULL, NULL, "ssa(sv)a(sa(sv))", unit,
+			       "fail", 2, "PIDs", "au", 1, (uint32_t)getpid(), "CollectMode",
+			       "s", "inactive-or-failed", 0) >= 0)
+		/* The call only queues a job. An earlier child would stay in the old unit. */
+		for (int ms = 0; ms < STEP_MS / 30 && !is_in_unit(unit); ms++)
+			tool_sleep_ms(1);
 	rf_bus_close(&bus);
 }
 
