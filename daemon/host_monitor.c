@@ -7,19 +7,24 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "daemon/faults/reports.h"
 #include "daemon/hooks/client.h"
 #include "daemon/io/helper_client.h"
+#include "daemon/lib/format/last_run.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/memory_limit.h"
 #include "daemon/node/host_name.h"
 #include "daemon/restart/restart.h"
 #include "host_monitor.h"
 
 #define HOST_POLL_NS (2000 * RF_MS_NS)
+#define RUN_SAVE_S 600u
 /* A failover must be able to start a fencer and a few shell scripts. */
 #define MEMORY_RESERVE_BYTES (16u << 20)
 
@@ -29,7 +34,12 @@ struct host_reply {
 
 static struct {
 	struct rf_helper_client client;
-	struct rf_helper_slot slot;
+	/* Key 0 requests the checks, and key N + 1 saves a run of the services of volume N. */
+	struct rf_helper_slot slot[1 + RF_CONFIG_VOLUMES_MAX];
+	struct service_run {
+		uint32_t id; /* The host that runs the services (last_run.h); 0 = none. */
+		uint64_t seen_s, saved_s; /* Unix times; 0 = never. */
+	} run[RF_CONFIG_VOLUMES_MAX];
 	struct host_reply reply;
 	struct rf_timer timer;
 	unsigned missing_helpers; /* Number of helper processes that await their restart. */
@@ -63,13 +73,23 @@ static void check_run_space(char text[RF_CTL_TROUBLE_BYTES], const char *socket)
 	close(fd);
 }
 
+static void save_service_run(const char *volume, uint32_t id, time_t seen_s)
+{
+	char path[sizeof(RF_LAST_RUN_PATH) + RF_NAME_BYTES + 8];
+
+	snprintf(path, sizeof(path), RF_LAST_RUN_PATH, volume, id);
+	mknod(path, S_IFREG | 0600, 0);
+	utimensat(AT_FDCWD, path, (struct timespec[]){{seen_s, 0}, {seen_s, 0}}, 0);
+}
+
 static void handle_host_request(struct rf_helper_server *server,
 				const struct rf_helper_request *q)
 {
 	const struct daemon *d = server->ctx;
 	struct host_reply *reply = server->reply;
 
-	(void)q;
+	if (q->key)
+		save_service_run(d->config.volume[q->key - 1].name, q->flags, (time_t)q->value);
 	check_memory_limit(reply->memory_fault);
 	check_run_space(reply->run_fault, d->socket);
 }
@@ -116,6 +136,44 @@ static void on_helper_change(void *daemon, const char *name, bool is_running)
 	update_helper_fault(daemon);
 }
 
+/* Returns the ID of the leader if it has reported that all its services run, and otherwise 0.
+ */
+static uint32_t find_running_host(const struct volume_state *m)
+{
+	const struct area_state *p = m->area_state;
+	struct rf_condition c = {.is_active = m->role == RF_ROLE_ACTIVE,
+				 .is_service_down = m->is_service_down,
+				 .services = m->services};
+	struct rf_core_peer peer;
+
+	if (rf_is_pool(p) || !m->leader)
+		return 0;
+	if (m->leader != p->daemon->config.node)
+		rf_reports_get(&c, p, m->leader, m->number);
+	if (!c.is_active || c.is_service_down || !c.services.count)
+		return 0;
+	rf_core_peer(rf_node_core(p->node), m->leader, &peer);
+	return rf_last_run_id(p->area.super.id.cluster, peer.host);
+}
+
+/* Saves a run at its start and end, and at intervals in case this host loses power. */
+static void follow_service_run(const struct daemon *d, uint32_t volume)
+{
+	const uint32_t id = find_running_host(&d->volume_state[volume]);
+	struct service_run *run = &host_monitor.run[volume];
+
+	if (!run->id)
+		*run = (struct service_run){.id = id};
+	if (id == run->id)
+		run->seen_s = rf_unix_ns() / 1000000000u;
+	if (run->id && (id != run->id || run->seen_s - run->saved_s >= RUN_SAVE_S) &&
+	    !rf_helper_client_submit(
+		    &host_monitor.client,
+		    (struct rf_helper_request){volume + 1, run->id, run->seen_s}, 0))
+		*run = (struct service_run){id, rf_unix_ns() / 1000000000u,
+					    id == run->id ? run->seen_s : 0};
+}
+
 static void on_host_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
@@ -126,6 +184,8 @@ static void on_host_timer(struct rf_timer *t, uint64_t now_ns)
 	update_helper_fault(d);
 	for (uint32_t i = 0; i < d->areas; i++)
 		rf_seen_epochs_retry(&d->area_state[i]->seen_epochs);
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		follow_service_run(d, i);
 	rf_helper_client_submit(&host_monitor.client, (struct rf_helper_request){0}, 0);
 	rf_loop_set_timer(d->loop, t, now_ns + HOST_POLL_NS);
 }
@@ -139,8 +199,8 @@ int rf_host_monitor_start(struct daemon *d)
 					  .ctx = d,
 					  .reply = &host_monitor.reply,
 					  .reply_bytes = sizeof(host_monitor.reply),
-					  .slot = &host_monitor.slot,
-					  .slots = 1};
+					  .slot = host_monitor.slot,
+					  .slots = 1 + d->config.volumes};
 	rf_helper_client_observe(on_helper_change, d);
 	return rf_helper_client_start(&host_monitor.client, "ringfence-host",
 				      serve_host_requests, d);

@@ -34,6 +34,7 @@ static const char *const object_paths[RF_STATUS_OBJECT_COUNT] = {
 	[RF_STATUS_KEYS] = "keys",
 	[RF_STATUS_REFUSED] = "refused",
 	[RF_STATUS_SERVICES] = "services",
+	[RF_STATUS_STANDBYS] = "standbys",
 	[RF_STATUS_EVENT] = "event",
 };
 
@@ -188,7 +189,10 @@ static void check_status(void)
 				    {.node = 1, .area = 1, .from = "x", .text = "x"}};
 	struct service_report service[2] = {{.state = "x"},
 					    {.state = "x", .unit = "x", .text = "x"}};
+	struct standby_report standby[2] = {{"x", "x", 0}, {"x", "x", 1}};
 	struct control_status s = {.areas = 2,
+				   .standbys = 2,
+				   .standby = standby,
 				   .services = 2,
 				   .service = service,
 				   .volumes = 2,

@@ -336,6 +336,7 @@ void control_status_free(struct control_status *s)
 	free(s->key);
 	free(s->fence);
 	free(s->value);
+	free(s->standby);
 	memset(s, 0, sizeof(*s));
 }
 

@@ -98,6 +98,12 @@ struct control_status {
 	 */
 	unsigned services;
 	struct service_report *service;
+	/* `ringfence status` adds one element for each standby of each service. */
+	unsigned standbys;
+	struct standby_report {
+		const char *service, *host;
+		int64_t last_run_ms; /* A Unix time; 0 = this host has seen no run. */
+	} * standby;
 };
 int control_get_status(struct control_status *s);
 /*

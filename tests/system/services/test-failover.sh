@@ -88,6 +88,8 @@ refusals() {
 }
 
 success() {
+	local n start=$EPOCHSECONDS
+	expect "the status invents a run" status_says "$HOST" "^standby machine$OTHER: .* no record"
 	expect_exit 0 on "$HOST" sh -c "${command[*]} --yes --json >/run/report"
 	on "$HOST" cat /run/report
 	expect_exit 0 on "$HOST" jq -en 'input | .result == "passed" and ([.hosts[].rounds[]] | length == 1 and (.[0] |
@@ -95,6 +97,10 @@ success() {
 		.start_ms > 0 and .outage_ms > .takeover_ms))' /run/report
 	expect "the service is not back" status_says "$HOST" "^data runs on machine$HOST"
 	recovers "$HOST"
+	for n in 1 2; do
+		must 10 "host $n shows the run" status_says $n "^standby machine$OTHER: last seen running data at"
+		expect_exit 0 on $n sh -c "ringfence --json status | jq -en 'input | .standbys[0].last_run_unix_ms > ${start}000'"
+	done
 }
 
 killed_command() {

@@ -24,7 +24,8 @@
 #define SYSTEMD_TIMEOUT_S 10
 /* A takeover may exceed its estimate by this time before the leader continues. */
 #define TAKEOVER_MARGIN_MS 30000
-#define MIN_RUN_MS 3000
+/* A service must run for this time, in which every daemon also records the run. */
+#define MIN_RUN_MS 4000
 #define ABSTAIN_S 60
 
 static struct {

@@ -8,8 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/lib/format/last_run.h"
 #include "daemon/lib/status/fault_table.h"
 #include "tools/cli/output.h"
 #include "tools/cli/service/report.h"
@@ -190,6 +192,21 @@ static void print_service_note(const struct service_report *r)
 	       r->unit[0] ? ": " : "", r->unit, r->text[0] ? ": " : "", r->text);
 }
 
+static void print_standby_note(const struct standby_report *r)
+{
+	struct json_object *at = json_object_new_int64(r->last_run_ms);
+	char text[32];
+
+	if (r->last_run_ms)
+		printf("standby %s: last seen running %s at %s\n", r->host, r->service,
+		       out_value(at, OUT_TIME, text, sizeof(text)));
+	else
+		printf("standby %s: This host has no record of %s running there. Run "
+		       "`ringfence doctor --test-failover`.\n",
+		       r->host, r->service);
+	json_object_put(at);
+}
+
 /*
  * Print the lines below the status tables, such as wait reasons, faults and fence limitations.
  */
@@ -220,6 +237,8 @@ static void print_status_notes(const struct control_status *s)
 		       s->damage[i].record[0] ? ": " : "", s->damage[i].text);
 	for (i = 0; i < s->services; i++)
 		print_service_note(&s->service[i]);
+	for (i = 0; i < s->standbys; i++)
+		print_standby_note(&s->standby[i]);
 	print_key_notes(s);
 	if (s->daemon.paused_unix_ns)
 		print_paused_note(&s->daemon);
@@ -260,6 +279,25 @@ static bool all_volumes_have_leader(const struct control_status *s)
 	return true;
 }
 
+static void add_standby_reports(struct control_status *s, const struct service_report *service)
+{
+	const struct rf_ctl_volume *v = control_find_volume(s, service->volume);
+	char path[sizeof(RF_LAST_RUN_PATH) + RF_NAME_BYTES + 8];
+	struct stat st;
+
+	for (const struct rf_ctl_node *n = s->node; v && n < s->node + s->nodes; n++) {
+		if (n->area != v->area || n->node == v->owner || n->state != RF_SLOT_JOINED ||
+		    is_node_silent(s, n))
+			continue;
+		snprintf(path, sizeof(path), RF_LAST_RUN_PATH, v->name,
+			 rf_last_run_id(s->area[v->area].cluster_uuid, n->host));
+		s->standby = check_alloc(
+			reallocarray(s->standby, s->standbys + 1, sizeof(*s->standby)));
+		s->standby[s->standbys++] = (struct standby_report){
+			service->name, n->host, stat(path, &st) ? 0 : st.st_mtime * 1000LL};
+	}
+}
+
 /* Query the daemon and the services. Return an exit code. The caller frees s->service. */
 static int collect_status(struct control_status *s)
 {
@@ -269,6 +307,8 @@ static int collect_status(struct control_status *s)
 		control_get_fences(s);
 	if (!rc)
 		s->service = service_collect_reports(&s->services);
+	for (unsigned i = 0; !rc && i < s->services; i++)
+		add_standby_reports(s, &s->service[i]);
 	return rc;
 }
 

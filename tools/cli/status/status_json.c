@@ -29,6 +29,7 @@
 #define ROW_KEYS struct rf_ctl_key
 #define ROW_REFUSED struct rf_ctl_key
 #define ROW_SERVICES struct service_report
+#define ROW_STANDBYS struct standby_report
 #define ROW_EVENT struct rf_ctl_event
 
 /*
@@ -47,12 +48,7 @@ struct object_source {
 	bool omits_lists;
 };
 
-/*
- * Return true if a joined node has sent no network or disk heartbeat for the suspect timeout.
- * The state of its slot on the quorum disk does not show this, because a killed node remains
- * "joined" there.
- */
-static bool is_node_silent(const struct control_status *s, const struct rf_ctl_node *n)
+bool is_node_silent(const struct control_status *s, const struct rf_ctl_node *n)
 {
 	int64_t age = (int64_t)((s->daemon.now_ns - s->daemon.started_ns) / RF_MS_NS);
 
@@ -156,6 +152,8 @@ static const void *get_list_row(const struct control_status *s, enum rf_status_o
 		return i < s->keys ? &s->key[i] : NULL;
 	case RF_STATUS_SERVICES:
 		return i < s->services ? &s->service[i] : NULL;
+	case RF_STATUS_STANDBYS:
+		return i < s->standbys ? &s->standby[i] : NULL;
 	default:
 		return NULL;
 	}

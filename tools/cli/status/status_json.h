@@ -11,6 +11,12 @@ struct json_object;
 /* Return a named value of a volume. If the daemon has sent none, all members are 0. */
 const struct rf_ctl_value *status_get_value(const struct control_status *s,
 					    const struct rf_ctl_volume *v, const char *key);
+/*
+ * Return true if a joined node has sent no network or disk heartbeat for the suspect timeout.
+ * The state of its slot on the quorum disk does not show this, because a killed node remains
+ * "joined" there.
+ */
+bool is_node_silent(const struct control_status *s, const struct rf_ctl_node *n);
 /* Return the timings of an area's status row as a struct rf_timing. */
 struct rf_timing timing_from_area_row(const struct rf_ctl_area *a);
 /*
