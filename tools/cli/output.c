@@ -97,6 +97,16 @@ void out_u64_null(struct json_object *o, const char *key)
 	out_null(o, string_key);
 }
 
+void out_incarnation(struct json_object *o, const char *key, uint64_t incarnation)
+{
+	char hex_key[64], hex[17];
+
+	snprintf(hex_key, sizeof(hex_key), "%s_hex", key);
+	snprintf(hex, sizeof(hex), "%016" PRIx64, incarnation);
+	out_u64_if(o, key, incarnation, incarnation);
+	out_text(o, hex_key, incarnation ? hex : NULL);
+}
+
 void out_bool(struct json_object *o, const char *key, bool value)
 {
 	json_object_object_add(o, key, json_object_new_boolean(value));

@@ -48,6 +48,8 @@ void out_int_if(struct json_object *o, const char *key, bool known, int64_t valu
 void out_u64_if(struct json_object *o, const char *key, bool known, uint64_t value);
 /* Adds a wall-clock time in milliseconds, or null if unix_ns is 0. */
 void out_unix_ms(struct json_object *o, const char *key, uint64_t unix_ns);
+/* Adds an incarnation as KEY, KEY_str and KEY_hex, which are null if it is 0. */
+void out_incarnation(struct json_object *o, const char *key, uint64_t incarnation);
 void out_u64_null(struct json_object *o, const char *key);
 void out_uuid(struct json_object *o, const char *key, const uint8_t *uuid);
 void out_uuid_text(char text[37], const uint8_t *uuid);

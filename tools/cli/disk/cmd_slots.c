@@ -98,19 +98,18 @@ static void add_slot_fields(struct json_object *o, const struct rf_slot *s,
 	out_text(o, "host", s->host[0] ? s->host : NULL);
 	out_text(o, "state", slot_state_name(s->state));
 	out_u64(o, "generation", s->generation);
-	out_u64(o, "incarnation", s->incarnation);
-	out_format(o, "incarnation_hex", "%016" PRIx64, s->incarnation);
+	out_incarnation(o, "incarnation", s->incarnation);
 	out_u64(o, "sequence", s->seq);
 	out_unix_ms(o, "written_unix_ms", s->unix_ns);
 	out_bitmap(o, "gates_open", s->gate_open, area->volumes, 0);
 	out_bitmap(o, "leads", s->leads, area->volumes, 0);
 	out_bitmap(o, "hears", s->hears, area->id.nodes, 1);
 	add_slot_fences(o, s, area->volumes);
-	out_int(o, "write_us", s->write_us);
-	out_int(o, "read_us", s->read_us);
-	out_int(o, "worst_us", s->worst_us);
-	out_int(o, "priority", s->priority);
-	out_text(o, "health", format_health_flags(buf, s->health));
+	out_int_if(o, "write_us", s->incarnation, s->write_us);
+	out_int_if(o, "read_us", s->incarnation, s->read_us);
+	out_int_if(o, "worst_us", s->incarnation, s->worst_us);
+	out_int_if(o, "priority", s->incarnation, s->priority);
+	out_text(o, "health", s->incarnation ? format_health_flags(buf, s->health) : NULL);
 }
 
 /*

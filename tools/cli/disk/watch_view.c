@@ -188,11 +188,17 @@ static void add_watch_node_row(struct json_object *a, const struct watch *w, uin
 	out_bitmap(o, "gates_open", slot->gate_open, s->volumes, 0);
 	out_bitmap(o, "leads", slot->leads, s->volumes, 0);
 	out_bitmap(o, "hears", slot->hears, s->id.nodes, 1);
-	out_int(o, "write_us", slot->write_us);
-	out_int(o, "read_us", slot->read_us);
-	out_int(o, "worst_us", slot->worst_us);
+	out_int_if(o, "write_us", slot->incarnation, slot->write_us);
+	out_int_if(o, "read_us", slot->incarnation, slot->read_us);
+	out_int_if(o, "worst_us", slot->incarnation, slot->worst_us);
 	out_text(o, "health",
-		 n->is_readable ? format_health_flags(buf, slot->health) : n->error);
+		 slot->incarnation ? format_health_flags(buf, slot->health) : NULL);
+	if (!n->is_readable) {
+		out_text(o, "health", n->error);
+		out_null(o, "gates_open");
+		out_null(o, "leads");
+		out_null(o, "hears");
+	}
 	out_text(o, "order",
 		 n->is_order_readable ? mailbox_order_name(n->order) : "unreadable");
 }
@@ -229,7 +235,7 @@ static void add_watch_volume_row(struct json_object *a, const struct watch *w, u
 		out_text(o, "host",
 			 w->node[v->epoch.owner].is_readable ? w->node[v->epoch.owner].slot.host
 							     : NULL);
-		out_int(o, "written_unix_ms", (int64_t)(v->epoch.unix_ns / 1000000));
+		out_unix_ms(o, "written_unix_ms", v->epoch.unix_ns);
 	} else {
 		out_u64_null(o, "epoch");
 		out_null(o, "owner");

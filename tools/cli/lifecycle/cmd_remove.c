@@ -148,7 +148,7 @@ static void print_removal_result(const char *cluster)
 
 	out_text(doc, "cluster", cluster);
 	out_bool(doc, "dry_run", dry_run);
-	out_bool(doc, "changed", hosts.count && !dry_run);
+	out_bool(doc, "changed", hosts.count);
 	names = out_array(doc, "hosts");
 	for (uint32_t i = 0; i < hosts.count; i++)
 		json_object_array_add(names, json_object_new_string(hosts.host[i].name));

@@ -105,9 +105,9 @@ static void add_sample_statistics(struct json_object *doc, const char *key, stru
 	struct json_object *o = out_object(doc, key);
 
 	out_int(o, "count", s->count);
-	out_int(o, "median_us", samples_quantile(s, 500));
-	out_int(o, "p99_us", samples_quantile(s, 990));
-	out_int(o, "worst_us", s->worst_us);
+	out_int_if(o, "median_us", s->count, samples_quantile(s, 500));
+	out_int_if(o, "p99_us", s->count, samples_quantile(s, 990));
+	out_int_if(o, "worst_us", s->count, s->worst_us);
 }
 
 /*
