@@ -6,6 +6,8 @@ AGENT_TESTS := \
 	tests/system/agents/fence-agent.sh \
 	tests/system/agents/keepalived.sh \
 	tests/system/agents/keepalived-clients.sh \
+	tests/system/agents/keepalived-restart.sh \
+	tests/system/agents/pacemaker-split.sh \
 	tests/system/agents/haproxy.sh \
 	tests/system/agents/pacemaker-failover.sh
 

@@ -20,6 +20,7 @@ pm_corosync_conf() {
 		}
 		quorum {
 			provider: corosync_votequorum
+			two_node: $((LAB_N == 2))
 		}
 		system {
 			sched_rr: no

@@ -6,13 +6,15 @@
  * verified that the node has stopped (tests/CASES, case 1).
  */
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
-#include "daemon/lib/config/config.h"
 #include "daemon/lib/format/lock_record.h"
 #include "daemon/lib/format/timing.h"
+#include "daemon/lib/format/utf8.h"
 #include "tools/cli/node_arg.h"
 #include "tools/cli/output.h"
 #include "stop_request.h"
@@ -21,17 +23,9 @@
 
 #define MARGIN_MS 5000u
 
-static const char *config_path = RF_CONFIG_PATH;
 static bool wait_wanted, force, timeout_given;
 static uint32_t timeout_ms;
 
-#define CONFIG_OPT                                                                        \
-	{                                                                                 \
-		"config", "FILE",                                                         \
-			"Use the quorum disks configured in FILE if no DEVICE is given; " \
-			"default " RF_CONFIG_PATH,                                        \
-			OPT_TEXT, &config_path, NULL                                      \
-	}
 #define TIMEOUT_OPT                                                                           \
 	{                                                                                     \
 		"timeout", "TIME", "Give up after TIME; see the manual page for the default", \
@@ -42,13 +36,13 @@ static const struct opt fence_opts[] = {
 	{"wait", NULL, "Wait until the node is verified to have stopped", OPT_FLAG,
 	 &wait_wanted, NULL},
 	TIMEOUT_OPT,
-	CONFIG_OPT,
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
 static const struct opt unfence_opts[] = {
 	TIMEOUT_OPT,
-	CONFIG_OPT,
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -56,24 +50,38 @@ static const struct opt confirm_opts[] = {
 	{"force", NULL, "Confirm that you have powered the node off (required)", OPT_FLAG,
 	 &force, NULL},
 	TIMEOUT_OPT,
-	CONFIG_OPT,
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
 static struct stop_request_set requests;
 
-static int resolve_node_argument(struct stop_request *s, const char *name)
+/* Finds the node `name`, and this host's node unless the configuration has given its ID. */
+static int resolve_nodes(struct stop_request *s, const char *name)
 {
 	const uint32_t nodes = s->set.area.super.id.nodes;
-	struct rf_host_match match = {.wanted = name};
+	char host[HOST_NAME_MAX + 1] = "";
+	struct rf_host_match match = {.wanted = name}, self = {.wanted = host};
 	struct rf_slot slot;
 	uint64_t id;
 	bool is_id = parse_u64(name, 10, &id);
+	int rc;
 
-	for (uint32_t n = 1; !is_id && n <= nodes; n++)
-		if (mailbox_read_slot(&s->set, n, &slot))
+	gethostname(host, sizeof(host));
+	rf_utf8_make_printable(host);
+	for (uint32_t n = 1; (!is_id || !s->caller) && n <= nodes; n++) {
+		if (!mailbox_read_slot(&s->set, n, &slot))
+			continue;
+		rf_host_match_add(&self, n, slot.host);
+		if (!is_id)
 			rf_host_match_add(&match, n, slot.host);
-	return node_arg_resolve(&match, nodes, &s->node);
+	}
+	rc = node_arg_resolve(&match, nodes, &s->node);
+	if (!s->caller && !self.is_ambiguous)
+		s->caller = self.node;
+	if (s->caller == s->node)
+		s->caller = 0;
+	return rc;
 }
 
 static const char *stop_method_name(const struct stop_request *s)
@@ -122,8 +130,7 @@ static void add_stop_result_row(struct json_object *a, const struct stop_request
 	out_uuid(o, "area_uuid", rf_super_origin(&s->set.area.super));
 	out_int(o, "node", s->node);
 	out_text(o, "host", s->slot.host[0] ? s->slot.host : NULL);
-	out_u64(o, "incarnation", s->slot.incarnation);
-	out_format(o, "incarnation_hex", "%016" PRIx64, s->slot.incarnation);
+	out_incarnation(o, "incarnation", s->slot.incarnation);
 	out_u64_if(o, "order_sequence", s->order.seq, s->order.seq);
 	out_int(o, "disks_ordered", s->disks_written);
 	out_bool(o, "verified", s->method != STOP_UNVERIFIED && !s->rc);
@@ -167,10 +174,10 @@ static uint64_t stop_deadline_ns(const struct stop_request *s, uint64_t begin_ns
 
 static int open_stop_requests(int argc, char **argv)
 {
-	int rc = stop_request_set_open(&requests, config_path, argc - 1, argv + 1);
+	int rc = stop_request_set_open(&requests, argc - 1, argv + 1);
 
 	for (unsigned i = 0; i < requests.count && !rc; i++)
-		rc = resolve_node_argument(&requests.area[i], argv[0]);
+		rc = resolve_nodes(&requests.area[i], argv[0]);
 	return rc;
 }
 
@@ -194,6 +201,10 @@ static int fence_in_worker(int argc, char **argv)
 
 	for (unsigned i = 0; i < requests.count && !rc; i++)
 		rc = check_fence_allowed(&requests.area[i]);
+	rc = rc
+		     ?: fence_race_win(&requests, timeout_given
+							  ? rf_boot_ns() + timeout_ms * RF_MS_NS
+							  : UINT64_MAX);
 	if (rc)
 		return rc;
 	for (unsigned i = 0; i < requests.count; i++)
@@ -340,7 +351,7 @@ static int run_fence(int argc, char **argv)
 {
 	if (timeout_given && !wait_wanted)
 		return fail(RF_EXIT_USAGE, "--timeout requires --wait.");
-	return worker_run(fence_in_worker, argc, argv, MARGIN_MS);
+	return worker_run(fence_in_worker, argc, argv, FENCE_TURN_MS);
 }
 
 static int run_unfence(int argc, char **argv)

@@ -33,7 +33,7 @@
 enum maintenance_action { ACTION_STATUS, ACTION_ON, ACTION_OFF, ACTION_COUNT };
 enum maintenance_ack { ACK_ABSENT, ACK_SILENT, ACK_AGREES, ACK_DISAGREES };
 
-static const char *config_path = RF_CONFIG_PATH, *reason;
+static const char *reason;
 static uint32_t duration_ms;
 static bool duration_given;
 static enum maintenance_action action;
@@ -44,10 +44,7 @@ static const struct opt opts[] = {
 	 OPT_MS, &duration_ms, &duration_given},
 	{"reason", "TEXT", "With `on`, show TEXT as the reason in status output and logs",
 	 OPT_TEXT, &reason, NULL},
-	{"config", "FILE",
-	 "Use the quorum disks configured in FILE if no DEVICE is given; "
-	 "default " RF_CONFIG_PATH,
-	 OPT_TEXT, &config_path, NULL},
+	{OPT_DISK_CONFIG},
 	{0},
 };
 
@@ -109,6 +106,7 @@ static int write_node_maintenance(const struct disk_set *set, uint32_t node,
 		if (box.stop[i].seq >= mail.seq)
 			mail = box.stop[i];
 	mail.seq = box.seq + 1;
+	mail.from = 0; /* An NBD server rejects the announcement of another node. */
 	mail.maintenance = *m;
 	if (mailbox_write(set, node, &mail) >= rf_area_majority(&set->area))
 		return 0;
@@ -274,7 +272,7 @@ static int maintenance_in_area(struct json_object *areas, const struct disk_set 
 static int maintenance_in_worker(int argc, char **argv)
 {
 	struct json_object *doc, *areas;
-	int first = stop_request_set_open(&requests, config_path, argc, argv);
+	int first = stop_request_set_open(&requests, argc, argv);
 
 	if (first)
 		return first;

@@ -146,17 +146,44 @@ void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_stat
 			out->maintenance = m.maintenance;
 		if (m.order == RF_ORDER_STOP)
 			out->stop[out->stops++] = m;
+		if (m.from)
+			out->announcement[i] = m;
 	}
 	free(buf);
+}
+
+bool mailbox_read_node(const struct disk_set *set, uint32_t node, struct mailbox_state *box,
+		       struct rf_slot *slot)
+{
+	/* A read that overlaps a write may return a torn record. */
+	for (unsigned i = 0; i < READ_ATTEMPTS; i++) {
+		mailbox_read(set, node, box);
+		if (box->readable >= rf_area_majority(&set->area) &&
+		    mailbox_read_slot(set, node, slot))
+			return true;
+	}
+	return false;
+}
+
+bool mailbox_is_fenced(const struct mailbox_state *box, const struct rf_slot *slot)
+{
+	for (unsigned i = 0; i < box->stops; i++)
+		if (box->stop[i].incarnation == slot->incarnation)
+			return true;
+	return slot->state == RF_SLOT_JOINED && slot->health & RF_HEALTH_STOPPED;
 }
 
 /*
  * Returns true if the request `found`, which was read from a quorum disk, matches the request
  * `wanted`. A newer stop request for the same daemon instance also matches, because it may
- * replace an older one (rule ORDER).
+ * replace an older one (rule ORDER). Any host's announcement or request replaces an
+ * announcement.
  */
 static bool is_request_stored(const struct rf_mailbox *wanted, const struct rf_mailbox *found)
 {
+	if (wanted->from)
+		return found->from ||
+		       (found->order == RF_ORDER_STOP && found->seq > wanted->seq);
 	if (wanted->order != RF_ORDER_STOP)
 		return found->order == wanted->order && found->seq == wanted->seq;
 	return found->order == RF_ORDER_STOP && found->incarnation == wanted->incarnation &&

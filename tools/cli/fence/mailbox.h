@@ -44,6 +44,8 @@ struct mailbox_state {
 	 */
 	unsigned stops;
 	struct rf_mailbox stop[RF_DISKS_MAX];
+	/* Holds each disk's announcement (rule FENCE_RACE). `from` is 0 if there is none. */
+	struct rf_mailbox announcement[RF_DISKS_MAX];
 	/*
 	 * Holds the newest request from `ringfence maintenance`, which turns maintenance mode
 	 * on or off.
@@ -51,6 +53,11 @@ struct mailbox_state {
 	struct rf_maintenance maintenance;
 };
 void mailbox_read(const struct disk_set *set, uint32_t node, struct mailbox_state *out);
+/* Reads a node's mailbox and slot. Returns false unless a majority of each is readable. */
+bool mailbox_read_node(const struct disk_set *set, uint32_t node, struct mailbox_state *box,
+		       struct rf_slot *slot);
+/* Returns true if the incarnation in `slot` has a stop request, or still follows one. */
+bool mailbox_is_fenced(const struct mailbox_state *box, const struct rf_slot *slot);
 
 /*
  * Writes a stop or maintenance request to the node's request record (mailbox) on every quorum

@@ -3,7 +3,6 @@
  * Opens the quorum areas, writes a stop request to the mailbox of a node in each area, and
  * waits until the node has provably stopped.
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -49,13 +48,24 @@ int stop_request_write(struct stop_request *s, uint32_t order, uint64_t incarnat
 		.maintenance = box.maintenance,
 		.confirmed_off = s->is_confirmed_off};
 	s->disks_written = mailbox_write(&s->set, s->node, &s->order);
-	if (s->disks_written >= rf_area_majority(&s->set.area))
+	/* The announcement of a host that fences the same node may have replaced the request.
+	 */
+	for (unsigned i = 1; s->is_announced && i < MAX_ATTEMPTS &&
+			     s->disks_written < rf_area_majority(&s->set.area);
+	     i++)
+		s->disks_written = mailbox_write(&s->set, s->node, &s->order);
+	return stop_request_check_written(s, s->disks_written);
+}
+
+int stop_request_check_written(const struct stop_request *s, unsigned disks)
+{
+	if (disks >= rf_area_majority(&s->set.area))
 		return 0;
 	return fail(
 		RF_EXIT_IO,
 		"Node %u is NOT stopped. The request was written to only %u of %u quorum "
 		"disks, but a majority is required. Fix the disks and run the command again.",
-		s->node, s->disks_written, s->set.area.super.disk_count);
+		s->node, disks, s->set.area.super.disk_count);
 }
 
 /*
@@ -169,8 +179,11 @@ int stop_request_send(struct stop_request *s)
 		else if (is_already_acknowledged(s))
 			s->method = STOP_ACKNOWLEDGED;
 		check_stop_proofs(s);
+		/* A node that has left needs the request only for rule FENCED_CALLER. */
 		if (s->method != STOP_UNVERIFIED)
-			return 0;
+			return s->is_announced ? stop_request_write(s, RF_ORDER_STOP,
+								    target_incarnation)
+					       : 0;
 		rc = stop_request_write(s, RF_ORDER_STOP, target_incarnation);
 		if (!rc)
 			rc = stop_request_read_slot(s);
@@ -273,50 +286,40 @@ int stop_request_wait(struct stop_request *s, uint64_t until_ns)
 	return check_request_still_stored(s);
 }
 
-/* The configuration is static because it is too large for the stack. */
-static struct rf_config config;
-
-static int load_fence_config(const char *config_path)
+static int open_configured_areas(struct stop_request_set *all)
 {
-	char err[512];
-	int rc = rf_config_load(&config, config_path, NULL, NULL, err, sizeof(err));
+	const struct rf_config *config = disk_config();
+	int rc = disk_require_config();
 
-	return rc ? fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err) : 0;
-}
-
-static int open_configured_areas(struct stop_request_set *all, const char *config_path)
-{
-	int rc = load_fence_config(config_path);
-
-	for (uint32_t a = 0; a < config.areas && !rc; a++) {
+	for (uint32_t a = 0; !rc && a < config->areas; a++) {
 		const char *paths[RF_DISKS_MAX];
 		struct stop_request *s = &all->area[a];
 
-		for (uint32_t d = 0; d < config.area[a].disks; d++)
-			paths[d] = config.area[a].disk[d];
-		rc = mailbox_open(&s->set, config.area[a].disks, paths);
+		for (uint32_t d = 0; d < config->area[a].disks; d++)
+			paths[d] = config->area[a].disk[d];
+		rc = mailbox_open(&s->set, config->area[a].disks, paths);
 		if (rc)
 			break;
 		all->count++;
-		if (strcmp(config.cluster, s->set.area.super.cluster_name))
+		s->caller = config->node <= s->set.area.super.id.nodes ? config->node : 0;
+		if (strcmp(config->cluster, s->set.area.super.cluster_name))
 			rc = fail(RF_EXIT_BAD_DATA,
 				  "%s: The quorum area belongs to cluster '%s', but the "
 				  "configuration names cluster '%s'. Correct the cluster name "
 				  "or the device path.",
 				  s->set.disk[0].path, s->set.area.super.cluster_name,
-				  config.cluster);
+				  config->cluster);
 	}
 	return rc;
 }
 
-int stop_request_set_open(struct stop_request_set *all, const char *config_path, int argc,
-			  char **argv)
+int stop_request_set_open(struct stop_request_set *all, int argc, char **argv)
 {
 	int rc;
 
 	mailbox_set_activity = worker_set_activity;
 	if (!argc)
-		return open_configured_areas(all, config_path);
+		return open_configured_areas(all);
 	rc = mailbox_open(&all->area[0].set, (unsigned)argc, (const char *const *)argv);
 	all->count = !rc;
 	return rc;

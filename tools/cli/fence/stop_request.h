@@ -6,14 +6,21 @@
 #ifndef RF_TOOLS_CLI_FENCE_STOP_REQUEST_H
 #define RF_TOOLS_CLI_FENCE_STOP_REQUEST_H
 
-#include "daemon/lib/config/config.h"
+#include "tools/cli/disk/default_disks.h"
 #include "mailbox.h"
 #include "node_stopped.h"
 #include "area_proof.h"
 
+/* The time within which a command writes its request or is killed (T in rule FENCE_RACE). */
+#define FENCE_TURN_MS 5000u
+
 struct stop_request {
 	struct disk_set set;
 	uint32_t node;
+	uint32_t caller;   /* The ID of this host; 0 = it is no node, or it is `node` itself. */
+	bool is_announced; /* The command has announced its request (rule FENCE_RACE). */
+	/* The timestamp of the last announcement in the caller's mailbox on each disk. */
+	uint64_t rival_unix_ns[RF_DISKS_MAX];
 	struct rf_slot slot;
 	/*
 	 * Holds the stop request that was written to the quorum disks. Its sequence number
@@ -51,6 +58,8 @@ struct stop_request {
  * or print an error and return an exit code.
  */
 int stop_request_read_slot(struct stop_request *s);
+/* Checks that `disks`, the result of mailbox_write(), is a majority. */
+int stop_request_check_written(const struct stop_request *s, unsigned disks);
 /*
  * Writes a request to the quorum disks, addressed to one instance (incarnation) of the node's
  * daemon. `order` is the request type, such as RF_ORDER_STOP. Succeeds only if a majority of
@@ -75,7 +84,9 @@ struct stop_request_set {
  * be called in a worker process (worker.h). Returns 0, or prints an error and returns an exit
  * code.
  */
-int stop_request_set_open(struct stop_request_set *all, const char *config_path, int argc,
-			  char **argv);
+int stop_request_set_open(struct stop_request_set *all, int argc, char **argv);
+/* Returns 0 when this host may send its requests, or prints why not and returns an exit code.
+ */
+int fence_race_win(struct stop_request_set *all, uint64_t until_ns);
 
 #endif

@@ -209,7 +209,7 @@ static void add_bad_record_finding(const struct disk_set *set, struct findings *
 
 /*
  * Checks that copies of a record with the same sequence number have the same contents, which
- * must hold because each record has a single writer.
+ * must hold because each record except a mailbox has a single writer.
  */
 static void verify_record_copies(const struct disk_set *set, struct findings *out,
 				 const struct record *r, const struct merged_record *m,
@@ -217,7 +217,7 @@ static void verify_record_copies(const struct disk_set *set, struct findings *ou
 {
 	unsigned i, j;
 
-	if (r->kind == RF_KIND_SUPERBLOCK)
+	if (r->kind == RF_KIND_SUPERBLOCK || r->kind == RF_KIND_MAILBOX)
 		return;
 	for (i = 0; i < set->count; i++)
 		for (j = 0; j < i; j++) {
