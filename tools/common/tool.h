@@ -105,6 +105,9 @@ extern struct tool tool;
 __attribute__((format(printf, 2, 3))) int fail(int code, const char *fmt, ...);
 /* Prints an informational message to stderr, unless -q was given. */
 __attribute__((format(printf, 1, 2))) void note(const char *fmt, ...);
+/* Reports a negative result that the user has asked about, unless -q was given. Yields `code`.
+ */
+#define note_result(code, ...) (note(__VA_ARGS__), (code))
 /* Prints an informational message to stderr only if -v was given. */
 __attribute__((format(printf, 1, 2))) void note_verbose(const char *fmt, ...);
 

@@ -88,10 +88,11 @@ static int await_leadership(struct run_context *r)
 		long long left = until - rf_boot_ms();
 
 		if (wait_limited && left <= 0)
-			return fail(RF_EXIT_TIMED_OUT,
-				    "%s: Timed out after %u ms while waiting for this host to "
-				    "become the leader. The command was not started.",
-				    r->volume, wait_ms);
+			return note_result(
+				RF_EXIT_TIMED_OUT,
+				"%s: Timed out after %u ms while waiting for this host to "
+				"become the leader. The command was not started.",
+				r->volume, wait_ms);
 		poll(f, 2, wait_limited ? (int)left : -1);
 		while ((sig = launcher_read_signal(r->signals)))
 			if (is_termination_signal(sig))

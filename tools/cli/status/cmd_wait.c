@@ -124,9 +124,9 @@ static int poll_until_condition(int fd, const char *volume, long long until)
 		else if (want_leader && !reported)
 			control_note_waiting(volume);
 		if (has_timeout && rf_boot_ms() >= until)
-			return fail(RF_EXIT_TIMED_OUT,
-				    "%s: Timed out after %u ms waiting for %s.", volume,
-				    timeout_ms, describe_awaited_state(is_pool));
+			return note_result(RF_EXIT_TIMED_OUT,
+					   "%s: Timed out after %u ms waiting for %s.", volume,
+					   timeout_ms, describe_awaited_state(is_pool));
 		rc = rf_ctl_receive(fd, &p, next_poll_timeout_ms(until));
 		while (rc > 0)
 			rc = rf_ctl_receive(fd, &p, 0);
