@@ -63,22 +63,6 @@ static int resolve_disk_paths(struct change *c)
 	return rc;
 }
 
-static bool has_device_id(const struct disk *d, const char *id)
-{
-	return d->device_id[0] && id[0] && rf_device_has_id(d->fd, d->device_id, id);
-}
-
-static bool is_same_device(const struct disk *a, const struct disk *b)
-{
-	struct stat x, y;
-
-	if (has_device_id(a, b->device_id) || fstat(a->fd, &x) || fstat(b->fd, &y))
-		return true;
-	return a->is_block_device && b->is_block_device
-		       ? x.st_rdev == y.st_rdev
-		       : x.st_dev == y.st_dev && x.st_ino == y.st_ino;
-}
-
 static bool holds_this_area(const struct change *c, const struct disk *d)
 {
 	return (d->found == FOUND_GOOD || d->found == FOUND_COPY) &&
@@ -127,7 +111,7 @@ static int check_new_disk(struct change *c, const struct disk *d, bool *in_use)
 	int rc;
 
 	for (uint32_t v = 0; v < change_old_super(c)->volumes; v++)
-		if (has_device_id(d, c->old_volumes[v].device_id))
+		if (disk_has_id(d, c->old_volumes[v].device_id))
 			return fail(RF_EXIT_UNSAFE,
 				    "%s: This device holds the data of volume '%s' and cannot "
 				    "become a quorum disk.",
@@ -150,7 +134,7 @@ static int open_planned_disk(struct change *c, unsigned i)
 			"%s: `ringfence change` does not support sectors larger than %u bytes.",
 			d->path, RF_STRIDE_MIN);
 	for (const struct disk *other = c->plan.disk; other < d; other++)
-		if (is_same_device(d, other))
+		if (disk_is_same(d, other))
 			return fail(
 				RF_EXIT_BAD_VALUE,
 				"%s and %s are the same device. List each device only once.",

@@ -294,3 +294,19 @@ bool disk_is_same_lun(const struct disk *a, const struct disk *b)
 	rf_device_whole_disk_id(y, b->device_id, b->device_id);
 	return find_whole_disk(a) == find_whole_disk(b) || (*x && !strcasecmp(x, y));
 }
+
+bool disk_has_id(const struct disk *d, const char *id)
+{
+	return d->device_id[0] && id[0] && rf_device_has_id(d->fd, d->device_id, id);
+}
+
+bool disk_is_same(const struct disk *a, const struct disk *b)
+{
+	struct stat x, y;
+
+	if (disk_has_id(a, b->device_id) || fstat(a->fd, &x) || fstat(b->fd, &y))
+		return true;
+	return a->is_block_device && b->is_block_device
+		       ? x.st_rdev == y.st_rdev
+		       : x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+}

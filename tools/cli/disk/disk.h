@@ -108,6 +108,9 @@ void *disk_alloc_buffer(size_t bytes);
  * or prints an error and returns RF_EXIT_IO or RF_EXIT_PERMISSION.
  */
 int disk_open(struct disk *d, const char *path, int flags);
+bool disk_has_id(const struct disk *d, const char *id);
+/* Returns true if two open disks are one device or file, or if that cannot be determined. */
+bool disk_is_same(const struct disk *a, const struct disk *b);
 /*
  * Reopens a device for writing, without searching for its quorum area again. `exclusive`
  * prevents the device from being mounted while it is open. Returns 0, or prints an error and

@@ -337,9 +337,7 @@ static int check_disk_not_repeated(const struct format_plan *p, const struct dis
 	unsigned i;
 
 	for (i = 0; i < p->disks; i++)
-		if (!strcmp(p->disk[i].path, d->path) ||
-		    (d->device_id[0] && p->disk[i].device_id[0] &&
-		     rf_device_has_id(d->fd, d->device_id, p->disk[i].device_id)))
+		if (disk_is_same(d, &p->disk[i]))
 			return fail(
 				RF_EXIT_BAD_VALUE,
 				"%s and %s are the same device. List each device only once.",

@@ -18,6 +18,7 @@
 #include "daemon/lib/sys/block.h"
 #include "daemon/lib/format/signature.h"
 #include "format.h"
+#include "tools/cli/disk/output_file.h"
 #include "tools/common/tool.h"
 
 static void report_format_obstacle(const struct disk *d, unsigned *count, bool force,
@@ -236,20 +237,13 @@ static void check_block_device_use(const struct disk *d, unsigned *count, bool f
 
 static void check_image_file_use(const struct disk *d, unsigned *count, bool force)
 {
-	char *real = realpath(d->path, NULL), file[PATH_MAX], loop[64];
-	struct rf_block_iter loops;
+	char loop[64];
+	struct stat st;
 
-	rf_block_iter_begin_disks(&loops, "/sys", "loop");
-	while (real && rf_block_iter_next(&loops))
-		if (rf_block_read(&loops.block, "loop/backing_file", file, sizeof(file)) &&
-		    !strcmp(file, real)) {
-			snprintf(loop, sizeof(loop), "/dev/%s", rf_block_name(&loops.block));
-			report_format_obstacle(
-				d, count, force,
-				"The image file is in use as the backing file of ", loop);
-		}
-	rf_block_iter_end(&loops);
-	free(real);
+	if (!fstat(d->fd, &st) && output_file_find_loop(&st, loop, sizeof(loop)))
+		report_format_obstacle(d, count, force,
+				       "The image file is in use as the backing file of ",
+				       loop);
 }
 
 int format_check_device(const struct disk *d, bool force, bool *in_use)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "ringfence/key.h"
+#include "tools/cli/disk/output_file.h"
 #include "tools/common/tool.h"
 
 static uint32_t key_id;
@@ -74,7 +75,9 @@ static int run_keygen(int argc, char **argv)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "--id %u: The key ID is out of range. Use 0 to 255.", key_id);
 	rc = generate_key_line(text, sizeof(text));
-	if (!rc)
+	if (!rc && output_file_is_stdout(argv[0]))
+		fputs(text, stdout);
+	else if (!rc)
 		rc = write_key_file(argv[0], text);
 	explicit_bzero(text, sizeof(text));
 	if (!rc)

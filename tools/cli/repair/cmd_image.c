@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/utsname.h>
 #include <time.h>
 #include <unistd.h>
@@ -20,6 +21,7 @@
 #include "tools/cli/disk/disk.h"
 #include "tools/cli/output.h"
 #include "tools/cli/disk/default_disks.h"
+#include "tools/cli/disk/output_file.h"
 #include "tools/common/tool.h"
 
 #define HOLE_BYTES 4096u
@@ -32,7 +34,7 @@ static bool force;
 static const struct opt opts[] = {
 	{"to", "FILE",
 	 "Write the image to FILE (FILE.1, FILE.2, ... for several disks) and the report to "
-	 "FILE.txt; required",
+	 "FILE.txt, or only the image to standard output if FILE is -; required",
 	 OPT_TEXT, &image_path, NULL},
 	{"force", NULL, "Overwrite existing output files", OPT_FLAG, &force, NULL},
 	{OPT_DISK_CONFIG},
@@ -57,6 +59,8 @@ static int create_output_file(const char *path)
 
 	if (fd < 0 && errno == EEXIST)
 		fail(0, "%s: The file already exists. Use --force to overwrite it.", path);
+	else if (fd < 0 && errno == ELOOP)
+		fail(0, "%s: The path is a symbolic link. Specify the file itself.", path);
 	else if (fd < 0)
 		fail(0, "%s: Failed to create the file: %m", path);
 	return fd;
@@ -145,12 +149,10 @@ static int copy_area_to_image(struct disk_image *c)
 	return rc;
 }
 
-static int create_disk_image(struct disk_image *c, const struct disk_set *set, unsigned i)
+static int create_disk_image(struct disk_image *c)
 {
 	int rc;
 
-	c->disk = &set->disk[i];
-	snprintf(c->path, sizeof(c->path), set->count > 1 ? "%s.%u" : "%s", image_path, i + 1);
 	c->fd = create_output_file(c->path);
 	if (c->fd < 0)
 		return errno == EEXIST ? RF_EXIT_UNSAFE : RF_EXIT_IO;
@@ -232,14 +234,12 @@ static void print_report(const struct disk_set *set, struct disk_image *copies, 
 	print_report_section("dump", &cmd_dump, (int)set->count, images);
 }
 
-static int write_report_file(const struct disk_set *set, struct disk_image *copies,
-			     char **devices)
+static int write_report_file(const char *path, const struct disk_set *set,
+			     struct disk_image *copies, char **devices)
 {
 	int fd, out, err, rc = 0;
 	bool json = tool.json;
-	char path[PATH_BYTES];
 
-	snprintf(path, sizeof(path), "%s.txt", image_path);
 	fd = create_output_file(path);
 	if (fd < 0)
 		return errno == EEXIST ? RF_EXIT_UNSAFE : RF_EXIT_IO;
@@ -295,11 +295,58 @@ static int print_image_result(const struct disk_set *set, const struct disk_imag
 		      : 0;
 }
 
+/* Writes the images and the report. No file is created unless all paths are acceptable. */
+static int write_image_files(const struct disk_set *set, struct disk_image *copies, int argc,
+			     char **argv)
+{
+	char report[PATH_BYTES];
+	int rc;
+
+	snprintf(report, sizeof(report), "%s.txt", image_path);
+	rc = output_file_check(report, argc, argv);
+	for (unsigned i = 0; i < set->count && !rc; i++) {
+		copies[i].disk = &set->disk[i];
+		snprintf(copies[i].path, PATH_BYTES, set->count > 1 ? "%s.%u" : "%s",
+			 image_path, i + 1);
+		rc = output_file_check(copies[i].path, argc, argv);
+	}
+	for (unsigned i = 0; i < set->count && !rc; i++)
+		rc = create_disk_image(&copies[i]);
+	rc = rc ?: write_report_file(report, set, copies, argv);
+	return rc ?: print_image_result(set, copies);
+}
+
+/* Writes one image to standard output. A pipe has no holes, so it receives them as zeros. */
+static int stream_image(const struct disk_set *set)
+{
+	struct disk_image c = {.disk = set->disk, .path = "Standard output"};
+	static char buf[1 << 16];
+	ssize_t n;
+	int rc;
+
+	if (set->count > 1 || tool.json || isatty(STDOUT_FILENO))
+		return fail(RF_EXIT_USAGE,
+			    "--to - writes one binary image. Specify one DEVICE, "
+			    "omit --json, and redirect the output.");
+	c.fd = memfd_create("image", MFD_CLOEXEC);
+	if (c.fd < 0)
+		return fail(RF_EXIT_AGAIN, "Failed to allocate memory for the image: %m");
+	rc = copy_area_to_image(&c);
+	while (!rc && (n = read(c.fd, buf, sizeof(buf))))
+		if (n < 0 || !fwrite(buf, (size_t)n, 1, stdout))
+			rc = fail(RF_EXIT_IO, "Failed to write to standard output: %m");
+	close(c.fd);
+	if (rc || !c.failed)
+		return rc;
+	return fail(RF_EXIT_IO,
+		    "%s: Failed to read %" PRIu64 " bytes: %s. They are zero in the image.",
+		    c.disk->path, c.failed_bytes, disk_strerror(c.error));
+}
+
 static int run_image(int argc, char **argv)
 {
 	struct disk_image *copies;
 	struct disk_set set;
-	unsigned i;
 	int rc;
 
 	if (!image_path || !*image_path || strlen(image_path) > PATH_BYTES - 16)
@@ -310,12 +357,10 @@ static int run_image(int argc, char **argv)
 		return rc;
 	copies = check_alloc(calloc(RF_DISKS_MAX, sizeof(*copies)));
 	rc = disk_set_open_available(&set, argc, argv);
-	for (i = 0; i < set.count && !rc; i++)
-		rc = create_disk_image(&copies[i], &set, i);
-	if (!rc)
-		rc = write_report_file(&set, copies, argv);
-	if (!rc)
-		rc = print_image_result(&set, copies);
+	if (!rc && output_file_is_stdout(image_path))
+		rc = output_file_check(image_path, argc, argv) ?: stream_image(&set);
+	else if (!rc)
+		rc = write_image_files(&set, copies, argc, argv);
 	disk_set_close(&set);
 	free(copies);
 	return rc;

@@ -146,9 +146,7 @@ static int check_replacement_geometry(struct disk_replacement *j)
 		j->super.place == RF_PLACE_END ? (strides - j->super.area_strides) * stride : 0;
 	memcpy(j->super.device_id, d->device_id, sizeof(j->super.device_id));
 	for (unsigned i = 0; i < j->set->count; i++)
-		if (!strcmp(d->path, j->set->disk[i].path) ||
-		    (d->device_id[0] && j->set->disk[i].device_id[0] &&
-		     rf_device_has_id(d->fd, d->device_id, j->set->disk[i].device_id)))
+		if (disk_is_same(d, &j->set->disk[i]))
 			return fail(RF_EXIT_BAD_VALUE,
 				    "%s and %s are the same device. Use a separate device as "
 				    "the replacement.",
