@@ -122,6 +122,8 @@ expect_json '.changes == ["start"] and .role == "leader" and .next == "ringfence
 
 # ---- the finished host ----
 expect_json '.changed == false and .role == "leader"' on a ringfence "${unenforced[@]}" --yes
+on a ringfence "${unenforced[@]}" --yes --join-file - | json_true -s 'length == 1 and .[0].keys' ||
+	lab_fail "standard output is not a join file"
 expect "the key is not private" test "$(stat -c %a "$etc/key")" = 600
 expect "temporary files remain" test "$(cd "$etc" && echo *)" = "key ringfence.conf"
 expect "the data LUN was changed" test "$data" = "$(checksum_file "$DATA")"

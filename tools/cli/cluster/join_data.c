@@ -2,6 +2,7 @@
 /* Creates and checks the data that a host needs to join a cluster. */
 #include <fcntl.h>
 #include <inttypes.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,6 +11,7 @@
 #include "daemon/lib/area/device_id.h"
 #include "initiators.h"
 #include "join_data.h"
+#include "tools/cli/disk/output_file.h"
 #include "tools/cli/fence/mailbox.h"
 #include "tools/cli/disk/luns.h"
 #include "daemon/lib/config/host_match.h"
@@ -183,12 +185,28 @@ static bool is_join_document(struct json_object *doc)
 	return !strcmp(remote_row_text(doc, "format"), JOIN_FORMAT);
 }
 
+/* The original standard output, if the join file is written there; otherwise -1. */
+static int stream_fd = -1;
+
+/* Reserves standard output for the join file. All other text goes to standard error. */
+static int reserve_stdout(void)
+{
+	if (tool.json)
+		return fail(RF_EXIT_USAGE, "--join-file - cannot be combined with --json.");
+	stream_fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+	if (stream_fd < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
+		return fail(RF_EXIT_IO, "Failed to redirect standard output: %m");
+	return 0;
+}
+
 int join_data_check_destination(const char *path)
 {
 	struct json_object *doc;
 	struct stat st;
 	bool is_join_file;
 
+	if (output_file_is_stdout(path))
+		return reserve_stdout();
 	if (lstat(path, &st))
 		return 0;
 	doc = S_ISREG(st.st_mode) ? json_object_from_file(path) : NULL;
@@ -206,7 +224,9 @@ int join_data_write_file(const char *path)
 	struct json_object *doc = out_doc();
 	int rc = join_data_export(doc);
 
-	if (!rc)
+	if (!rc && stream_fd >= 0 && !install.dry_run && json_object_to_fd(stream_fd, doc, 0))
+		rc = fail(RF_EXIT_IO, "Failed to write the join file to standard output: %m");
+	if (!rc && stream_fd < 0)
 		rc = install_file(path,
 				  json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY),
 				  0600, "join-file");

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/utf8.h"
@@ -16,6 +15,7 @@
 #include "tools/cli/output.h"
 #include "timeline.h"
 #include "tools/cli/disk/default_disks.h"
+#include "tools/cli/disk/output_file.h"
 #include "tools/common/tool.h"
 
 #define LAST_DEFAULT 30u
@@ -184,8 +184,8 @@ static void add_volume_timeline(struct json_object *a, const struct timeline *t)
 
 	out_text(o, "volume", t->history->name);
 	out_int(o, "index", t->history->volume);
-	out_int(o, "median_us", (int64_t)t->median_us);
-	out_int(o, "longest_us", (int64_t)t->longest_us);
+	out_int_if(o, "median_us", t->longest_us, (int64_t)t->median_us);
+	out_int_if(o, "longest_us", t->longest_us, (int64_t)t->longest_us);
 	list = out_array(o, "stretches");
 	for (i = 0; i < t->count; i++) {
 		struct json_object *s = out_row(list);
@@ -221,16 +221,10 @@ static void print_timelines_json(const struct disk_set *set, const struct histor
 
 static int write_svg_file(const struct disk_set *set, const struct history_set *all)
 {
-	bool out = !strcmp(svg, "-");
-	struct stat st;
+	bool out = output_file_is_stdout(svg);
 	FILE *f;
 	int rc;
 
-	if (!out && !stat(svg, &st) && !S_ISREG(st.st_mode))
-		return fail(RF_EXIT_UNSAFE,
-			    "%s: The path exists and is not a regular file, so it is not "
-			    "overwritten. Choose another path for --svg.",
-			    svg);
 	f = out ? stdout : fopen(svg, "we");
 	if (!f)
 		return fail(errno == EACCES ? RF_EXIT_PERMISSION : RF_EXIT_IO,
@@ -271,6 +265,8 @@ static int run_timeline(int argc, char **argv)
 
 	if (!last)
 		return fail(RF_EXIT_BAD_VALUE, "--last 0: Invalid value. The minimum is 1.");
+	if (!rc && svg)
+		rc = output_file_check(svg, argc, argv);
 	return rc ? rc : history_run(argc, argv, volume, last, output_timelines);
 }
 

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "tools/cli/disk/output_file.h"
 #include "tools/common/prometheus.h"
 #include "tools/common/tool.h"
 
@@ -59,10 +60,13 @@ static int write_metrics_textfile(const struct metric_rows *p)
 static int run_metrics(int argc, char **argv)
 {
 	struct metric_rows p;
-	int rc = prometheus_query(&p, false);
+	int rc = textfile ? output_file_check(textfile, argc, argv) : 0;
 
-	(void)argc;
-	(void)argv;
+	if (rc)
+		return rc;
+	if (textfile && output_file_is_stdout(textfile))
+		textfile = NULL;
+	rc = prometheus_query(&p, false);
 	/*
 	 * If the daemon is unreachable, remove the file so that stale metrics are not scraped.
 	 */
