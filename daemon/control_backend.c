@@ -60,6 +60,8 @@ static void backend_get_role(void *ctx, uint32_t volume, struct rf_control_role_
 					     .node = d->config.node,
 					     .cause = v.cause,
 					     .epoch = v.epoch,
+					     .prev_epoch = v.prev_epoch,
+					     .prev_node = v.prev_owner,
 					     .incarnation = m->area_state->incarnation,
 					     .deadline_ns = v.lease_ns};
 }

@@ -37,6 +37,8 @@ static void send_begin_event(struct rf_control *c, struct client *k,
 	e->node = now->node;
 	e->cause = now->cause;
 	e->epoch = now->epoch;
+	e->prev_epoch = now->prev_epoch;
+	e->prev_node = now->prev_node;
 	e->incarnation = now->incarnation;
 	e->deadline_ns = now->deadline_ns;
 	snprintf(e->volume, sizeof(e->volume), "%s", name);
@@ -239,12 +241,6 @@ void rf_control_on_next_leader(struct rf_control *c, uint32_t volume, uint32_t n
 void rf_control_on_role_change(struct rf_control *c, const struct rf_control_role_change *ch)
 {
 	const char *name = c->ops.volume_name(c->ops.ctx, ch->volume);
-	struct rf_control_role_info now = {.role = ch->role,
-					   .node = ch->node,
-					   .cause = ch->cause,
-					   .epoch = ch->epoch,
-					   .incarnation = ch->incarnation,
-					   .deadline_ns = ch->deadline_ns};
 	struct rf_ctl_event e = {
 		.epoch = ch->epoch,
 		.prev_epoch = ch->prev_epoch,
@@ -270,6 +266,6 @@ void rf_control_on_role_change(struct rf_control *c, const struct rf_control_rol
 		struct client *k = &c->client[i];
 
 		if (k->fd >= 0 && k->run && (uint32_t)k->volume == ch->volume)
-			send_begin_event(c, k, &now, name);
+			rf_client_begin_if_leader(c, k);
 	}
 }

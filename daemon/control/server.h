@@ -50,6 +50,8 @@ struct rf_control_role_info {
 	 * this node is the leader.
 	 */
 	uint64_t epoch, incarnation, deadline_ns;
+	uint64_t prev_epoch; /* The epoch before this leadership; 0 = none. */
+	uint32_t prev_node;  /* The owner of that epoch. */
 };
 
 /*
@@ -204,7 +206,7 @@ void rf_control_wake(struct rf_control *control);
  * - It notifies the clients that subscribed to events.
  * - It answers pending requests to resign.
  * - If this node became the active leader, it lets `ringfence run` clients start their
- *   commands. The fields `incarnation` and `deadline_ns` are used only for that.
+ *   commands.
  */
 struct rf_control_role_change {
 	uint32_t volume, node, prev_node, cause;
@@ -212,7 +214,6 @@ struct rf_control_role_change {
 	/* The highest known epoch of the volume after and before the change. */
 	uint64_t epoch, prev_epoch;
 	uint64_t own_epoch; /* The last epoch that this node won, or 0. */
-	uint64_t incarnation, deadline_ns;
 };
 void rf_control_on_role_change(struct rf_control *control,
 			       const struct rf_control_role_change *change);

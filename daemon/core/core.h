@@ -645,6 +645,9 @@ struct rf_core_volume {
 	int64_t margin_min_ns;
 	uint64_t silent_since_ns;
 	uint64_t since_unix_ns;
+	/* The epoch before this node's newest leadership, and its owner; 0 = none. */
+	uint64_t prev_epoch;
+	uint32_t prev_owner;
 	uint32_t cause, excluded_by, can;
 	/* The fence that the leader uses. All zero if this node leads or there is no leader. */
 	struct rf_fence leader_fence;

@@ -61,6 +61,15 @@ static bool has_reported_leader(const struct rf_core *c, const struct volume *v)
 	return v->detector.leader && v->detector.leader == v->claim.owner;
 }
 
+/* Return the cause of the current or last change of the leader, or 0 if it is unknown. */
+static uint32_t get_change_cause(const struct volume *v)
+{
+	if (v->role == RF_ROLE_CLOSING)
+		return v->closing.cause;
+	rf_assert(!rf_owns_epoch(v) || v->leadership.epoch);
+	return rf_owns_epoch(v) ? v->leadership.history.cause : v->claim.last_cause;
+}
+
 void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_volume *out)
 {
 	const struct volume *v;
@@ -86,7 +95,9 @@ void rf_core_volume(const struct rf_core *c, uint32_t volume, struct rf_core_vol
 		.margin_min_ns = v->lease.margin_min_ns,
 		.silent_since_ns = v->detector.seen_ns,
 		.since_unix_ns = is_own ? v->leadership.history.start_unix_ns : 0,
-		.cause = is_own ? v->leadership.history.cause : v->claim.last_cause,
+		.prev_epoch = v->leadership.history.prev_epoch,
+		.prev_owner = v->leadership.history.prev_owner,
+		.cause = get_change_cause(v),
 		.excluded_by = is_own ? v->exclusion.excluded_by : 0,
 		.can = v->local.can,
 		.fenced_below = rf_fenced_below(v),

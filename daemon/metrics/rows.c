@@ -216,7 +216,8 @@ static void emit_volume_metrics(struct metric_writer *t, struct daemon *d, uint3
 	t->volume = d->config.volume[volume].name;
 	emit_metric(t, RF_METRIC_HAS_LEADER, "", now.has_leader);
 	emit_metric(t, RF_METRIC_IS_LEADER, "", now.role == RF_ROLE_ACTIVE);
-	emit_metric(t, RF_METRIC_EPOCH, "", now.epoch);
+	if (now.epoch || now.role != RF_ROLE_JOINING)
+		emit_metric(t, RF_METRIC_EPOCH, "", now.epoch);
 	emit_metric(t, RF_METRIC_LEADER_CHANGES, "", v->leader_changes);
 	emit_labelled_metrics(t, RF_METRIC_ELECTIONS, elections, v->elections, RF_ELECTIONS);
 	emit_histogram(t, RF_METRIC_ELECTION_DURATION, &v->election);

@@ -29,8 +29,6 @@ static void notify_role_change(struct daemon *d, uint32_t volume,
 		.epoch = v->epoch,
 		.prev_epoch = m->epoch,
 		.own_epoch = v->own_epoch,
-		.incarnation = m->area_state->incarnation,
-		.deadline_ns = v->lease_ns,
 	};
 
 	rf_control_on_role_change(d->control, &c);

@@ -90,6 +90,9 @@ E2E_TESTS := \
 	tests/e2e/disk-rollback-target.sh \
 	tests/e2e/fork-failure.sh \
 	tests/e2e/fence-node.sh \
+	tests/e2e/fence-race.sh \
+	tests/e2e/output-files.sh \
+	tests/e2e/unknown-values.sh \
 	tests/e2e/fence-mismatch.sh \
 	tests/e2e/fence-unrevoked.sh \
 	tests/e2e/fence-unsafe.sh \

@@ -168,9 +168,7 @@ static void change_role(uint32_t v, enum rf_role role)
 					    .role = role,
 					    .prev_role = now->role,
 					    .prev_epoch = now->epoch,
-					    .own_epoch = now->epoch,
-					    .incarnation = 7,
-					    .deadline_ns = 9};
+					    .own_epoch = now->epoch};
 
 	ch.epoch = now->epoch + (role == RF_ROLE_CLAIMING);
 	*now = (struct rf_control_role_info){.role = role,

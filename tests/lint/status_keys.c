@@ -163,7 +163,7 @@ static void check_status(void)
 {
 	struct rf_ctl_area area[2] = {{.waiting = "x"},
 				      {.joined = 1, .node = 1, .nodes = 1, .incarnation = 1}};
-	struct rf_ctl_volume volume[2] = {{.role = RF_ROLE_FOLLOWER},
+	struct rf_ctl_volume volume[2] = {{.role = RF_ROLE_JOINING},
 					  {.role = RF_ROLE_ACTIVE,
 					   .area = 1,
 					   .has_leader = 1,
@@ -211,18 +211,22 @@ static void check_status(void)
 	check_and_free("", json_status(&s));
 	s.daemon = (struct rf_ctl_daemon){
 		.paused_unix_ns = 1, .watchdog_text = "x", .watchdog_last = "x"};
+	area[0].nodes = 1;
+	volume[0].owner = 1;
+	node[1].seq = 1;
 	check_and_free("", json_status(&s));
 }
 
 static void check_events(void)
 {
-	struct rf_ctl_event nothing = {0}, all = {.unix_ns = 1,
-						  .deadline_ns = 1,
-						  .incarnation = 1,
-						  .node = 1,
-						  .prev_node = 1,
-						  .volume = "x",
-						  .text = "x"};
+	struct rf_ctl_event nothing = {.event = RF_CTL_EV_DECISION};
+	struct rf_ctl_event all = {.unix_ns = 1,
+				   .deadline_ns = 1,
+				   .incarnation = 1,
+				   .node = 1,
+				   .prev_node = 1,
+				   .volume = "x",
+				   .text = "x"};
 	struct json_object *o = out_doc();
 
 	json_event(o, &nothing);
@@ -399,10 +403,12 @@ static void print_values(void)
 
 static void print_key(const struct key *k)
 {
+	/* The page states once that an unknown value is null. */
+	const char *null = strcmp(k->null, "unknown") ? k->null : "";
 	char text[TEXT_BYTES];
 
-	snprintf(text, sizeof(text), "%s%s%s%s", k->meaning, k->null[0] ? " Null if " : "",
-		 k->null, k->null[0] ? "." : "");
+	snprintf(text, sizeof(text), "%s%s%s%s", k->meaning, *null ? " Null if " : "", null,
+		 *null ? "." : "");
 	print_item(k->key, get_unit_name(k), text);
 }
 

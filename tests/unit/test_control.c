@@ -273,8 +273,6 @@ static void change(uint32_t volume, enum rf_role to, uint64_t epoch)
 		.epoch = epoch,
 		.prev_epoch = test_env.epoch[volume],
 		.own_epoch = epoch,
-		.incarnation = 0xdef,
-		.deadline_ns = 777,
 	};
 
 	test_env.role[volume] = to;
@@ -494,8 +492,8 @@ static void run_is_quiet_only_when_all_are(void **state)
 	assert_int_equal(control_next(early), RF_CTL_EVENT);
 	assert_int_equal(got.event.event, RF_CTL_EV_BEGIN);
 	assert_int_equal(got.event.epoch, 5);
-	assert_int_equal(got.event.incarnation, 0xdef);
-	assert_int_equal(got.event.deadline_ns, 777);
+	assert_int_equal(got.event.incarnation, 0xabc);
+	assert_int_equal(got.event.deadline_ns, 123);
 	assert_string_equal(got.event.volume, "a");
 	assert_int_equal(control_code_of(late, RF_CTL_RUN, "a"), RF_EXIT_YES);
 	assert_int_equal(control_next(late), RF_CTL_EVENT); /* it leads already */

@@ -48,7 +48,7 @@ static bool is_heartbeat_flag(const char *problem)
 /* Show a node's problem in the table, because its slot and its health flags can be outdated. */
 static void merge_problem_into_row(struct json_object *o, const char *problem, bool has_flags)
 {
-	const char *health = json_object_get_string(json_object_object_get(o, "health"));
+	const char *health = json_object_get_string(json_object_object_get(o, "health")) ?: "";
 	const char *pool_state =
 		json_object_get_string(json_object_object_get(o, "pool_state"));
 

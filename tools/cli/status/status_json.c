@@ -60,6 +60,12 @@ bool is_node_silent(const struct control_status *s, const struct rf_ctl_node *n)
 	       age >= s->area[n->area].suspect_ms;
 }
 
+/* Return false while the daemon waits for its quorum disks, before most of its setup. */
+static bool has_read_areas(const struct control_status *s)
+{
+	return s->areas && s->area[0].nodes;
+}
+
 /* Return the host name of the node whose datagrams are rejected, or "" if it is unknown. */
 static const char *find_sender_host(const struct control_status *s, const struct rf_ctl_key *k)
 {
@@ -192,18 +198,6 @@ static void add_list_elements(struct json_object *array, enum rf_status_object l
 			add_table_keys(out_row(array), &element);
 }
 
-static void add_incarnation(struct json_object *o, const struct rf_status_value *v)
-{
-	char hex_key[64];
-
-	snprintf(hex_key, sizeof(hex_key), "%s_hex", v->key);
-	out_u64_if(o, v->key, v->is_known, v->number);
-	if (v->is_known)
-		out_format(o, hex_key, "%016" PRIx64, v->number);
-	else
-		out_null(o, hex_key);
-}
-
 /* Add one key from status_keys.def, with its value, to the JSON object `o`. */
 static void add_table_key(struct json_object *o, const struct object_source *source,
 			  enum rf_status_type type, struct rf_status_value v)
@@ -222,7 +216,7 @@ static void add_table_key(struct json_object *o, const struct object_source *sou
 		out_u64_if(o, v.key, v.is_known, v.number);
 		break;
 	case RF_STATUS_TYPE_INCARNATION:
-		add_incarnation(o, &v);
+		out_incarnation(o, v.key, v.is_known ? v.number : 0);
 		break;
 	case RF_STATUS_TYPE_BOOL:
 		out_bool(o, v.key, v.number);
