@@ -406,7 +406,8 @@ enum rf_consent {
 struct rf_disk_mailbox {
 	struct rf_disk_header h;
 	__le32 order; /* Type of the request (RF_ORDER_*). */
-	/* ID of the node that wrote the request; 0 = the command-line tool. */
+	/* ID of the node that announces a request (rule FENCE_RACE); 0 in the request itself.
+	 */
 	__le32 from;
 	__le64 incarnation; /* ID of the daemon run (incarnation) that must stop. */
 	__le64 unix_ns;
