@@ -289,7 +289,8 @@ static int run_recover_step(void)
 		       rf_boot_ms() - start_ms < local.status.area[v->area].suspect_ms)
 			tool_sleep_ms(POLL_MS);
 		if (now.role == RF_ROLE_ACTIVE)
-			rc = lock_tested_volume(v->name) ?: move_start_services(v->name) ?: rc;
+			rc = failover_get_worse(rc, lock_tested_volume(v->name)
+							    ?: move_start_services(v->name));
 	}
 	return rc;
 }

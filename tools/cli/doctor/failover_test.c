@@ -164,9 +164,10 @@ static int run_on_other_standbys(struct json_object *leader, const struct json_o
 
 	for_each_row (other, leader, "rounds")
 		if (other != round && !is_round_skipped(other))
-			rc = run_test_script(find_test_host(get_row_number(other, "node")),
-					     script, NULL)
-				     ?: rc;
+			rc = failover_get_worse(
+				rc,
+				run_test_script(find_test_host(get_row_number(other, "node")),
+						script, NULL));
 	return rc;
 }
 
@@ -255,7 +256,8 @@ static int run_test_round(struct json_object *leader, struct json_object *round)
 		rc = failover_get_worse(rc, verify_new_leader(to, round));
 	start_ms = rf_boot_ms();
 	for_each_row (volume, leader, "leads")
-		return_rc = move_volume_home(json_object_get_string(volume), from) ?: return_rc;
+		return_rc = failover_get_worse(
+			return_rc, move_volume_home(json_object_get_string(volume), from));
 	out_int_if(round, "return_ms", !return_rc && get_row_number(round, "takeover_ms"),
 		   rf_boot_ms() - start_ms);
 	for_each_row (volume, leader, "leads")
