@@ -141,7 +141,7 @@ $(B)/obj/tests/unit/%.o: RF_PKGS += cmocka
 # $(call rf_needs,GROUPS,GOALS). `make lint` fails if a system suite or a long suite is missing.
 rf_needs = $(foreach goal,$(2),$(eval rf_packages_$(goal) := $(1)))
 $(call rf_needs,demo,demo)
-$(call rf_needs,services,demo-db)
+$(call rf_needs,services,demo-db check-services-stock)
 $(call rf_needs,san lab,bench-peers)
 $(call rf_needs,san,demo-san demo-pool check-pool-quick check-pool-packages check-incus bench-outage)
 $(call rf_needs,arrays,check-arrays check-arrays-quick)
@@ -280,6 +280,7 @@ install: all install-lib install-man
 	$(call rf_install,0644,$(COMPLETIONDIR),tools/integration/completion/ringfence)
 	$(call rf_install,0644,$(DOCDIR),README.md)
 	$(call rf_install,0644,$(DATADIR),tools/packaging/ringfence.conf.example)
+	$(call rf_install_paths,$(SYSCONFDIR)/needrestart/conf.d,ringfence.conf,tools/packaging/needrestart.conf)
 	$(if $(DESTDIR),,@tools/integration/agents/link '$(OCFDIR)' '$(SBINDIR)')
 
 uninstall:
