@@ -49,7 +49,7 @@ SYSTEM_SUITES := check-fuzz check-no-io-uring check-agents check-alerts check-fa
 
 # `make check-long` runs all remaining suites.
 LONG_SUITES := check-admin check-change check-upgrade check-fault-reporting demo-db demo-san check-rpm check-firewall \
-	check-container check-services-upgrade check-services-examples check-services-vm \
+	check-container check-services-upgrade check-services-stock check-services-examples check-services-vm \
 	check-services-zfs check-vm check-san check-multi-lun check-stale-writes check-nvme check-oldest-kernel \
 	demo-pool check-pool-packages check-incus check-integrity-pool check-arrays \
 	check-vm-debug check-debian-stable torture torture-e2e torture-operations soak \

@@ -17,6 +17,7 @@
 . "$LAB_ROOT/tests/lib/service-hosts.sh"
 
 DB_ADDRESS=192.0.2.20
+DB_DIRECTORY=/var/lib/postgresql
 DB_VERSION=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | cut -d / -f 5 | sort -n | tail -n 1)
 # shellcheck disable=SC2034 # for the scripts
 DB_UNIT=postgresql@$DB_VERSION-main.service
@@ -25,15 +26,23 @@ DB_BIN=/usr/lib/postgresql/$DB_VERSION/bin
 EXAMPLE_EDIT="s/\b15\b/$DB_VERSION/g"
 
 db_sql() {
-	on_client "$DB_BIN/psql" -XAtq "host=$DB_ADDRESS port=5432 user=postgres dbname=postgres connect_timeout=5" -c "$1"
+	on_client "$DB_BIN/psql" -XAtq "host=$DB_ADDRESS port=5432 user=postgres tcp_user_timeout=5000 keepalives_idle=2 dbname=postgres connect_timeout=5" -c "$1"
 }
 
 # Replace any databases copied from this system with the default cluster of a fresh
 # installation.
 db_fresh() {
 	expect_exit 0 on "$1" sh -ec "rm -rf /etc/postgresql/* /var/lib/postgresql/*
-		pg_createcluster $DB_VERSION main -o cluster_name=$1 -o ssl=off -- --no-sync
+		pg_createcluster $DB_VERSION main -o cluster_name=$1 -o ssl=off -o 'listen_addresses=*' -- --no-sync
+		systemctl daemon-reload
 		echo 'host all postgres 192.0.2.100/32 trust' >>/etc/postgresql/$DB_VERSION/main/pg_hba.conf"
+}
+
+# The configuration lists no hosts, so each host runs the command. The hosts share a kernel, which
+# cannot mount an XFS filesystem while a hung host still has it.
+db_setup() {
+	EXAMPLE_EDIT='s/xfs/ext4/; s/--copy/--replace-local/' example "$OTHER" postgresql
+	EXAMPLE_EDIT='s/xfs/ext4/' example "$HOST" postgresql
 }
 
 db_begin() {
@@ -42,11 +51,10 @@ db_begin() {
 	hosts_begin "$@"
 	for n in 1 2; do
 		db_fresh $n
-		example $n pg-hosts
 		[ -z "${DB_QUICK-}" ] || example $n pg-quick
 	done
 	must 30 "a host leads" hosts_led
-	example "$HOST" pg-once
+	db_setup
 	expect_exit 0 db_sql 'create table rows (number bigint primary key)'
 }
 
@@ -71,7 +79,7 @@ db_commits_on() {
 }
 
 db_pid() {
-	on "$HOST" head -n 1 /srv/pg/main/postmaster.pid
+	on "$HOST" head -n 1 "$DB_DIRECTORY/$DB_VERSION/main/postmaster.pid"
 }
 
 db_sessions_lost() {

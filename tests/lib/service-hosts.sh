@@ -75,6 +75,13 @@ host_make() {
 	for ((n = 0; n < 256; n++)); do
 		say "b /dev/loop$n 0600 - - - 7:$n"
 	done >"$MACHINE/etc/tmpfiles.d/loops.conf"
+	# The name servers of this system are not part of the lab. Samba looks up its own host name.
+	rm -f "$MACHINE/etc/resolv.conf"
+	say "127.0.1.1 machine$MACHINE_N" >>"$MACHINE/etc/hosts"
+	# systemd shares the mounts of a real host, but not those of a container.
+	printf '%s\n' '[Unit]' DefaultDependencies=no Before=sysinit.target '[Service]' Type=oneshot RemainAfterExit=yes \
+		'ExecStart=mount --make-rshared /' >"$MACHINE/lib/systemd/system/share-mounts.service"
+	ln -s ../share-mounts.service "$MACHINE/lib/systemd/system/sysinit.target.wants/"
 	machine_boot "$LAB_TAG-n$MACHINE_N"
 	lab_on_exit hosts_power_off
 	hosts_install
@@ -98,6 +105,15 @@ hosts_begin() {
 		on_machine $n host_make
 	done
 	must 30 "a host leads" hosts_led
+}
+
+# hosts_serve_commands N NAME: let the other host run commands on host N, without a real ssh.
+hosts_serve_commands() {
+	rm -f "$LAB/shell-$2"
+	on "$1" sh -c 'rm -f /usr/bin/ssh; cat >/usr/bin/ssh; chmod +x /usr/bin/ssh' <"$LAB_ROOT/tests/system/services/remote-shell"
+	expect_exit 0 on "$1" systemd-run ssh --serve "$2"
+	must 30 "host $1 accepts commands" on "$1" ssh "$2" true
+	expect_exit 0 on "$1" ip route replace default via 192.0.2.100
 }
 
 # ---- leadership ----

@@ -50,12 +50,14 @@ static void visit_line(const char *path, char *line, service_option_fn *visit, v
 	if (sscanf(line, STEP "/volume-group start %*s %255s", value) == 1)
 		visit(ctx, "vg", value, true);
 	if (!strcmp(type, ".target") && sscanf(line, "Wants=%255s", value) == 1)
-		visit(ctx, "unit", value, true);
+		visit(ctx, "unit", value, !strcmp(strrchr(value, '.') ?: "", ".service"));
 	if (sscanf(line, "Environment=INTERFACE=%255s", value) == 1)
 		visit(ctx, "interface", value, false);
 	if (!strcmp(type, ".conf") && sscanf(line, "TimeoutStopSec=%255s", value) == 1)
 		visit(ctx, "stop-timeout", value, false);
-	if (sscanf(line, "ExecStop=" STEPS_DIR "/device await %*s %u", &seconds) == 1 &&
+	/* If units follow the number, they have their own stop timeouts. */
+	if (sscanf(line, "ExecStop=" STEPS_DIR "/device await %*s %u %1s", &seconds, value) ==
+		    1 &&
 	    seconds > UNMOUNT_SECONDS) {
 		snprintf(value, sizeof(value), "%us", seconds - UNMOUNT_SECONDS);
 		visit(ctx, "stop-timeout", value, false);
@@ -71,12 +73,14 @@ static void visit_line(const char *path, char *line, service_option_fn *visit, v
 void service_for_each_option(const struct service *s, service_option_fn *visit, void *ctx)
 {
 	size_t capacity = 0;
-	char *line = NULL;
+	char *line = NULL, id[SERVICE_ID_TEXT_BYTES];
 
 	visit(ctx, "volume", s->volume, false); /* The volume may have an alias on this host. */
 	visit(ctx, "failover", service_failover_name(s->failover), false);
 	if (s->gateways == 1 && s->gateway->address[0])
 		visit(ctx, "gateway", s->gateway->address, false);
+	for (unsigned i = 0; i < s->ids; i++)
+		visit(ctx, "id", service_id_format(&s->id[i], id), false);
 	for (const struct service_file *f = s->file; f < s->file + s->files; f++) {
 		FILE *in = strncmp(f->path, UNITS_DIR, strlen(UNITS_DIR))
 				   ? NULL

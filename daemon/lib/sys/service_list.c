@@ -46,6 +46,13 @@ bool service_file_unit(const struct service_file *f, char unit[UNIT_NAME_BYTES])
 	return type && !strcmp(type, ".service");
 }
 
+char *service_id_format(const struct service_id *id, char text[SERVICE_ID_TEXT_BYTES])
+{
+	snprintf(text, SERVICE_ID_TEXT_BYTES, "%s:%s:%u", id->is_group ? "group" : "user",
+		 id->name, id->id);
+	return text;
+}
+
 /* Parses a line "owner USER UID" or "group GROUP GID". */
 static void load_service_id(struct service *s, const char *line)
 {

@@ -36,6 +36,7 @@ struct service_file {
 #define SERVICE_FAILOVER_NETWORK 2u
 #define SERVICE_GATEWAYS_MAX 16u
 #define SERVICE_IDS_MAX 32u
+#define SERVICE_ID_TEXT_BYTES 96u
 
 /* Describes a user or group that runs a service or owns some of its files. */
 struct service_id {
@@ -77,6 +78,8 @@ int service_load(struct service *s, const char *name);
  */
 void service_for_each(void (*visit)(const struct service *s, void *arg), void *arg);
 
+/* Formats an ID as a value of the option --id, and returns `text`. */
+char *service_id_format(const struct service_id *id, char text[SERVICE_ID_TEXT_BYTES]);
 /* Returns the value of the option --failover that selects these SERVICE_FAILOVER_* bits. */
 const char *service_failover_name(unsigned failover);
 /* Parses a value of the option --failover. Returns false if it is invalid. */

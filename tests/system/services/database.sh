@@ -10,7 +10,7 @@
 
 rests() {
 	must 30 "the service has stopped on host $1" status_says "$1" 'service pg: stopped$'
-	expect_exit 1 on "$1" findmnt /srv/pg
+	expect_exit 1 on "$1" findmnt "$DB_DIRECTORY"
 	expect_exit 1 on "$1" pidof postgres nbdfuse
 	no_address "$1"
 }
@@ -23,7 +23,7 @@ no_address() {
 hung_stop() {
 	local old=$HOST pid
 	pid=$(db_pid)
-	expect_exit 0 on "$old" systemd-run -u sitter -p Type=exec env -C /srv/pg sleep infinity
+	expect_exit 0 on "$old" systemd-run -u sitter -p Type=exec env -C "$DB_DIRECTORY" sleep infinity
 	expect_exit 0 on "$old" systemd-run -u copy -p Type=notify -p NotifyAccess=all \
 		unshare --mount sh -c 'systemd-notify --ready; exec sleep infinity'
 	on "$old" kill -STOP "$pid"

@@ -53,10 +53,8 @@ install_app() {
 }
 
 prepare_host() {
-	on "$1" sh -c 'rm -f /usr/bin/ssh; cat >/usr/bin/ssh; chmod +x /usr/bin/ssh' <"$(dirname "$0")/remote-shell"
-	expect_exit 0 on "$1" systemd-run ssh --serve "${names[$1]}"
-	must 30 "host $1 accepts commands" on "$1" ssh "${names[$1]}" true
-	expect_exit 0 on "$1" sh -ec 'ip route replace default via 192.0.2.100; ip -6 route replace default via fd99::100'
+	hosts_serve_commands "$1" "${names[$1]}"
+	expect_exit 0 on "$1" ip -6 route replace default via fd99::100
 }
 
 installation() {

@@ -9,10 +9,18 @@
 # shellcheck source=tests/e2e/upgrade/old.sh
 . "$LAB_ROOT/tests/e2e/upgrade/old.sh" eb9f9b1f
 
-# The examples of the page use the old program while it exists in /usr/sbin.
+# The commands use the old program while it exists in /usr/sbin.
 hosts_install() {
 	hosts_install_tree
 	cp "$old/build/bin/ringfence" "$MACHINE/usr/sbin/"
+}
+
+setup="ringfence setup service pg --mount $DB_DIRECTORY --unit $DB_UNIT --address $DB_ADDRESS/24"
+
+db_setup() {
+	expect_exit 0 on "$OTHER" sh -ec "$setup"
+	expect_exit 0 on "$HOST" sh -ec "$setup; systemctl start ringfence-vol0-device
+		mkfs.ext4 -q -d $DB_DIRECTORY /dev/ringfence/vol0/1; systemctl start ringfence-pg.target"
 }
 
 starts_address_after() {
@@ -23,8 +31,12 @@ build_old
 db_begin
 db_client
 expect "the units are not those of the old release" starts_address_after pg-mount
+must 60 "the service is protected" on "$HOST" /usr/bin/ringfence status --check
+expect_exit 0 on "$HOST" /usr/bin/ringfence --json move pg
+expect "the old units did not stop cleanly" grep -q '"clean": *true' "$LAB/out"
+db_commits_on "$OTHER"
+must 30 "it has started" status_says "$HOST" 'service pg: running'
 before=$(db_facts)
-setup=$(example_text pg-hosts | sed -n '/^ringfence setup/,/[^\\]$/p')
 for n in 1 2; do
 	expect_exit 0 on $n sh -ec "rm /usr/sbin/ringfence; $setup"
 done

@@ -62,7 +62,10 @@ struct host_command {
 	/* If true, standard error is captured. Otherwise the user sees it. */
 	bool captures_errors;
 	bool may_lack_root; /* If sudo refuses, the remote account runs the command. */
+	/* Completes "Waiting for". NULL names the command, and "" announces no wait. */
+	const char *activity;
 };
+#define HOST_NO_TIMEOUT UINT32_MAX
 #define HOST_ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 /* The output of a command. After host_run(), both strings are valid and may be empty. */

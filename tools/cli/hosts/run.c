@@ -118,11 +118,33 @@ static void copy_remote_errors(struct attempt *a)
 	free(text);
 }
 
+/* Announces a long wait for a command, and returns its duration in milliseconds. */
+static long long note_command_wait(const struct attempt *a, struct progress *progress)
+{
+	const char *const *argv = a->command->argv;
+	const char *activity = a->command->activity;
+	char words[160] = "";
+
+	if (activity && !*activity)
+		progress->next_ms = LLONG_MAX;
+	if (activity)
+		return progress_note(progress, "%s on %s", activity, a->host->name);
+	/* Name the verb and its object, but neither the leading options nor a script. */
+	for (unsigned i = 1, count = 0; argv[i] && count < 2 && !strchr(argv[i], ' '); i++) {
+		if (argv[i][0] != '-') {
+			sprintf(strchr(words, 0), " %.70s", argv[i]);
+			count++;
+		} else if (count && strcmp(argv[0], "systemctl")) {
+			break;
+		}
+	}
+	return progress_note(progress, "`%s%s` on %s", argv[0], words, a->host->name);
+}
+
 static int wait_for_attempt(struct attempt *a, pid_t pid)
 {
 	/* Without a pidfd, poll(2) ignores the entry and only waits. */
 	struct pollfd exited = {.fd = pidfd_open(pid, 0), .events = POLLIN};
-	const char *const *argv = a->command->argv;
 	const long long extra_ms = a->route && ssh_can_prompt() ? PASSWORD_MS : 0;
 	struct progress progress = progress_begin(extra_ms / 4);
 	bool is_running = true, is_late = false;
@@ -140,9 +162,7 @@ static int wait_for_attempt(struct attempt *a, pid_t pid)
 			continue;
 		}
 		copy_remote_errors(a);
-		is_late = progress_note(&progress, "`%s%s%s` on %s", argv[0],
-					argv[1] ? " " : "", argv[1] ?: "",
-					a->host->name) > a->command->timeout_ms + extra_ms;
+		is_late = note_command_wait(a, &progress) > a->command->timeout_ms + extra_ms;
 	}
 	if (exited.fd >= 0)
 		close(exited.fd);

@@ -17,13 +17,17 @@
 
 static const char *wanted_host, *step, *config_path = RF_CONFIG_PATH;
 static uint32_t timeout_ms = SERVICE_START_MS;
+static bool has_timeout;
+/* The result is unknown if nothing was stopped, or if the leader runs an earlier release. */
+static enum { STOP_UNKNOWN, STOP_CLEAN, STOP_UNCLEAN } stop_result;
 
 static const struct opt opts[] = {
 	{"to", "HOST", "Move to this host name or node ID instead of the best standby",
 	 OPT_TEXT, &wanted_host, NULL},
 	{"timeout", "TIME",
-	 "Wait at most TIME each for the stop, the handover and the start; default 300s",
-	 OPT_SEC, &timeout_ms, NULL},
+	 "Wait at most TIME each for the handover, the start and, if given, the stop; default "
+	 "300s",
+	 OPT_SEC, &timeout_ms, &has_timeout},
 	{HOSTS_OPT_SSH},
 	{"config", "FILE", "Read the list of hosts from FILE", OPT_TEXT, &config_path, NULL},
 	{"step", "STEP",
@@ -169,19 +173,29 @@ static void check_still_installed(const struct service *s, void *ctx)
 static int run_remote_step(const struct move_plan *p, const struct host *host, const char *name,
 			   const char *action)
 {
-	char node[12], time[16];
-	struct host_command command = {.argv = HOST_ARGV("ringfence", "move", "--step", name,
-							 "--to", node, "--timeout", time, "--",
-							 p->volume.name),
-				       .timeout_ms = 2 * (timeout_ms + SERVICE_START_MS),
-				       .captures_errors = true};
+	char node[12], time[32];
+	const struct host_command command = {
+		.argv = HOST_ARGV("ringfence", "move", "--json", "--step", name, "--to", node,
+				  p->volume.name, has_timeout ? time : NULL),
+		.timeout_ms = has_timeout || strcmp(name, "release")
+				      ? 2 * (timeout_ms + SERVICE_START_MS)
+				      : HOST_NO_TIMEOUT,
+		.activity = strcmp(name, "release") ? "the services to start"
+						    : "the services to stop",
+		.captures_errors = true};
+	struct json_object *result, *clean;
 	struct host_output output;
 	int status;
 
 	snprintf(node, sizeof(node), "%u", p->to.node);
-	snprintf(time, sizeof(time), "%ums", timeout_ms);
+	snprintf(time, sizeof(time), "--timeout=%ums", timeout_ms);
 	status = host_run(host, &command, &output);
 	service_relay_messages(host, output.errors);
+	result = json_tokener_parse(output.text);
+	clean = json_object_object_get(result, "clean");
+	if (clean)
+		stop_result = json_object_get_boolean(clean) ? STOP_CLEAN : STOP_UNCLEAN;
+	json_object_put(result);
 	host_output_free(&output);
 	return status ? service_relay_failure(host, status, action) : 0;
 }
@@ -195,6 +209,10 @@ static void print_move_result(const struct move_plan *p, bool is_verified, long 
 	out_text(doc, "to", p->to.name);
 	out_bool(doc, "changed", p->from.node != p->to.node);
 	out_bool(doc, "verified", is_verified);
+	if (stop_result == STOP_UNKNOWN)
+		out_null(doc, "clean");
+	else
+		out_bool(doc, "clean", stop_result == STOP_CLEAN);
 	out_int(doc, "duration_ms", took_ms);
 	out_end(doc);
 	if (tool.json || tool.quiet)
@@ -208,6 +226,8 @@ static void print_move_result(const struct move_plan *p, bool is_verified, long 
 		printf("%s was handed over to %s in %.1f s. Run `ringfence status` on that "
 		       "host to check that the services start.\n",
 		       p->name, p->to.name, (double)took_ms / 1000);
+	if (stop_result == STOP_UNCLEAN)
+		printf("The stop on %s was NOT clean.\n", p->from.name);
 }
 
 static int execute_move(const struct move_plan *p)
@@ -224,8 +244,11 @@ static int execute_move(const struct move_plan *p)
 	operation_detach();
 	if (!step)
 		note("Stopping the services of %s on %s.", p->volume.name, p->from.name);
-	rc = p->from.is_local ? move_release_volume(p->volume.name, p->to.node, timeout_ms)
+	rc = p->from.is_local ? move_release_volume(p->volume.name, p->to.node,
+						    has_timeout ? timeout_ms : 0)
 			      : run_remote_step(p, &p->from, "release", "hand the volume over");
+	if (p->from.is_local)
+		stop_result = move_was_stop_clean() ? STOP_CLEAN : STOP_UNCLEAN;
 	if (!rc && p->uses_ssh) {
 		note("%s now leads %s. Waiting for the services to start.", p->to.name,
 		     p->volume.name);

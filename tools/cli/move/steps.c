@@ -8,9 +8,13 @@
 
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
+#include "hold.h"
 #include "steps.h"
+#include "stop.h"
 #include "tools/cli/hosts/operation.h"
 #include "tools/cli/service/await.h"
+
+static struct stop_request last_stop;
 
 struct service_wait {
 	const char *volume;
@@ -41,81 +45,66 @@ int move_await_services(const char *volume, uint32_t timeout_ms)
 	return w.rc;
 }
 
-/* Starts or stops the volume's units, under both names that the hook 50-systemd uses. */
-static int control_leader_units(const char *verb, const char *volume, uint32_t timeout_ms)
+/* Stops the units of all volumes that a handover of `volume` moves. NULL starts them instead.
+ */
+static int control_group_units(const char *volume, struct stop_request *stop)
 {
-	char plain[UNIT_NAME_BYTES], escaped[UNIT_NAME_BYTES];
-	const char *argv[] = {"systemctl", verb, plain, escaped, NULL};
-	struct host_command command = {.argv = argv, .timeout_ms = timeout_ms};
-	char *end = stpcpy(escaped, "ringfence-leader@");
-	int status;
+	const struct rf_ctl_volume *moved;
+	struct control_status s = {0};
+	int rc;
 
 	if (!systemd_is_running())
 		return 0;
-	snprintf(plain, sizeof(plain), "ringfence-leader@%s.target", volume);
-	for (const char *c = volume; *c; c++)
-		end += sprintf(end, *c == '-' || (*c == '.' && c == volume) ? "\\x%02x" : "%c",
-			       *c);
-	strcpy(end, ".target");
-	if (!strcmp(plain, escaped))
-		argv[3] = NULL;
-	status = host_run(hosts_local(), &command, NULL);
-	return status ? host_report_failure(hosts_local(), status,
-					    strcmp(verb, "stop") ? "start the services"
-								 : "stop the services")
-		      : 0;
-}
-
-/* Starts or stops the units of all volumes that a handover of `volume` moves. */
-static int control_group_units(const char *verb, const char *volume, uint32_t timeout_ms)
-{
-	struct control_status s = {0};
-	int rc = control_get_status(&s);
-	const struct rf_ctl_volume *moved = control_find_volume(&s, volume);
-
+	rc = control_get_status(&s);
+	moved = control_find_volume(&s, volume);
 	for (unsigned i = 0; !rc && i < s.volumes; i++)
 		if (moved != &s.volume[i] && control_is_same_group(moved, &s.volume[i]))
-			rc = control_leader_units(verb, s.volume[i].name, timeout_ms);
+			rc = stop ? stop_volume_units(&s.volume[i], stop)
+				  : start_volume_units(s.volume[i].name);
+	if (stop && !rc)
+		rc = moved ? stop_volume_units(moved, stop)
+			   : fail(RF_EXIT_NO_SUCH, "This host has no volume '%s'.", volume);
 	control_status_free(&s);
-	return control_leader_units(verb, volume, timeout_ms) ?: rc;
+	return stop ? rc : start_volume_units(volume) ?: rc;
 }
 
 int move_stop_services(const char *volume, uint32_t timeout_ms)
 {
-	char devices[PATH_MAX];
-	int rc = control_group_units("stop", volume, timeout_ms);
+	struct stop_request stop = {.timeout_ms = timeout_ms};
+	int rc = control_group_units(volume, &stop);
 
-	snprintf(devices, sizeof(devices), "/dev/ringfence/%s", volume);
-	if (!rc && !access(devices, F_OK))
-		return fail(RF_EXIT_NO, "The services of %s did not stop in time.", volume);
-	return rc;
+	return !rc && stop.is_unclean ? RF_EXIT_NO : rc;
 }
 
 int move_start_services(const char *volume)
 {
-	return control_group_units("start", volume, SERVICE_START_MS)
+	hold_end();
+	return control_group_units(volume, NULL)
 		       ?: move_await_services(volume, SERVICE_START_MS);
+}
+
+bool move_was_stop_clean(void)
+{
+	return !last_stop.is_unclean;
 }
 
 static int stop_and_hand_over(const char *volume, uint32_t node, uint32_t timeout_ms)
 {
 	struct rf_ctl_request request;
 	char devices[PATH_MAX];
-	int rc = control_init_request(&request, RF_CTL_HANDOVER, volume)
-			 ?: control_group_units("stop", volume, timeout_ms);
+	int rc;
 
+	last_stop = (struct stop_request){.timeout_ms = timeout_ms, .may_cut_off = true};
+	rc = control_init_request(&request, RF_CTL_HANDOVER, volume)
+		     ?: control_group_units(volume, &last_stop);
 	if (rc)
 		return rc;
 	snprintf(devices, sizeof(devices), "/dev/ringfence/%s", volume);
 	/* The services cannot restart on this host while their stop hangs, so hand over. */
-	if (!access(devices, F_OK))
-		note("Warning: The services of %s did not stop in time, so the next leader "
-		     "must recover the filesystem. Run `ringfence status` on this host.",
-		     volume);
-	else if (operation_is_cancelled())
+	if (operation_is_cancelled() && access(devices, F_OK))
 		return fail(RF_EXIT_NO, "The move was interrupted before the handover.");
 	request.node = node;
-	request.timeout_ms = timeout_ms;
+	request.timeout_ms = timeout_ms ?: SERVICE_START_MS;
 	return control_query(&request, NULL, NULL);
 }
 
@@ -124,6 +113,7 @@ static int release_or_restart(const char *volume, uint32_t node, uint32_t timeou
 	struct rf_ctl_volume row;
 	int rc = stop_and_hand_over(volume, node, timeout_ms);
 
+	hold_end();
 	if (!rc)
 		return 0;
 	/* If the role is unknown, try the start. The units refuse to start on a standby. */

@@ -8,17 +8,22 @@
 
 #include "all_hosts.h"
 #include "await.h"
+#include "survey.h"
 #include "tools/cli/output.h"
 
 #define CHECK_TIMEOUT_MS 300000
 /* This limit includes the creation of the filesystems and the start of the service. */
 #define APPLY_TIMEOUT_MS 4000000
-#define ARGUMENTS_MAX (6 * RF_VOLUMES_MAX + 64)
+#define ARGUMENTS_MAX (8 * RF_VOLUMES_MAX + 64)
 
 struct argument_list {
 	unsigned count;
 	char *item[ARGUMENTS_MAX];
 };
+
+/* Hold the first survey and the last check result of each host, in the order of the host list.
+ */
+static struct json_object *survey[RF_NODES_MAX + 1], *check_result[RF_NODES_MAX + 1];
 
 static void add_argument(struct argument_list *a, const char *prefix, const char *text)
 {
@@ -37,13 +42,14 @@ static void forward_option(struct argument_list *a, const struct opt *o)
 	const struct opt_list *list = o->target;
 	char time[16];
 
-	if (o->kind == OPT_FLAG && *(bool *)o->target && strcmp(o->name, "check"))
+	if (o->kind == OPT_FLAG && *(bool *)o->target && strcmp(o->name, "check") &&
+	    strcmp(o->name, "yes"))
 		add_argument(a, "--", o->name);
 	if (o->kind == OPT_TEXT && *(const char **)o->target && o->target != &hosts_ssh_option)
 		add_option_value(a, o, *(const char **)o->target);
 	for (unsigned i = 0; o->kind == OPT_LIST && i < list->count; i++)
 		add_option_value(a, o, list->item[i]);
-	if (o->kind == OPT_SEC) {
+	if (o->kind == OPT_SEC && *o->given) {
 		snprintf(time, sizeof(time), "%ums", *(uint32_t *)o->target);
 		add_option_value(a, o, time);
 	}
@@ -52,11 +58,17 @@ static void forward_option(struct argument_list *a, const struct opt *o)
 static int run_setup_on_host(const struct setup_request *r, const struct host *host,
 			     bool is_check, struct host_output *output)
 {
+	const struct service_spec *spec = r->spec;
+	const bool is_source = spec->copies && host->is_local && !spec->is_in_use;
+	const bool is_copy = is_source && !is_check;
 	struct argument_list a = {0};
-	struct host_command command = {.argv = (const char *const *)a.item,
-				       .timeout_ms =
-					       is_check ? CHECK_TIMEOUT_MS : APPLY_TIMEOUT_MS,
-				       .captures_errors = true};
+	const struct host_command command = {
+		.argv = (const char *const *)a.item,
+		.timeout_ms = is_check  ? CHECK_TIMEOUT_MS
+			      : is_copy ? HOST_NO_TIMEOUT
+					: APPLY_TIMEOUT_MS,
+		.activity = is_copy ? "" : NULL, /* The user sees the progress of a copy. */
+		.captures_errors = !is_copy};
 	int status;
 
 	add_argument(&a, "", "ringfence");
@@ -67,8 +79,11 @@ static int run_setup_on_host(const struct setup_request *r, const struct host *h
 		add_argument(&a, "--", "check");
 	if (tool.quiet)
 		add_argument(&a, "--", "quiet");
+	if (spec->copies)
+		add_argument(&a, "--", is_source ? "copy" : "replace-local");
 	for (const struct opt *o = r->opts; o->name; o++)
-		forward_option(&a, o);
+		if (o->target != &spec->copies)
+			forward_option(&a, o);
 	add_argument(&a, "--", "");
 	add_argument(&a, "", "service");
 	add_argument(&a, "", r->spec->name);
@@ -92,6 +107,11 @@ int service_relay_failure(const struct host *host, int status, const char *actio
 		       : status;
 }
 
+static bool is_json_true(struct json_object *o, const char *key)
+{
+	return json_object_get_boolean(json_object_object_get(o, key));
+}
+
 /* Checks every host. A removal drops the hosts that lack the service from the list. */
 static int check_all_hosts(const struct setup_request *r, struct host_list *hosts)
 {
@@ -102,14 +122,21 @@ static int check_all_hosts(const struct setup_request *r, struct host_list *host
 		struct host host = hosts->host[i];
 		struct host_output output;
 		int status = run_setup_on_host(r, &host, true, &output);
+		struct json_object *result = json_tokener_parse(output.text);
 
 		if (!r->is_removal || status != RF_EXIT_NO_SUCH) {
-			hosts->host[count++] = host;
-			if (status || r->is_check_only)
+			if (status || (r->is_check_only && !survey[count]))
 				service_relay_messages(&host, output.errors);
 			if (status)
 				rc = service_relay_failure(&host, status, "check the service");
+			survey[count] = survey[count]
+						?: json_object_get(json_object_object_get(
+							   result, "survey"));
+			json_object_put(check_result[count]);
+			check_result[count] = json_object_get(result);
+			hosts->host[count++] = host;
 		}
+		json_object_put(result);
 		host_output_free(&output);
 	}
 	hosts->count = count;
@@ -119,11 +146,6 @@ static int check_all_hosts(const struct setup_request *r, struct host_list *host
 	return count ? 0
 		     : fail(RF_EXIT_NO_SUCH, "Service '%s' does not exist on any host.",
 			    r->spec->name);
-}
-
-static bool is_json_true(struct json_object *o, const char *key)
-{
-	return json_object_get_boolean(json_object_object_get(o, key));
 }
 
 /* Merges the JSON output of one host into the result, and prints a line for the host. */
@@ -147,9 +169,10 @@ static void record_host_result(const struct setup_request *r, const struct host 
 			doc, "files", json_object_get(json_object_object_get(result, "files")));
 	if (!tool.json && !tool.quiet)
 		printf("Service %s %s on %s%s.\n", r->spec->name,
-		       r->is_removal ? "was removed"
-		       : has_changed ? "is installed"
-				     : "is unchanged",
+		       r->is_check_only && has_changed ? "would change"
+		       : r->is_removal                 ? "was removed"
+		       : has_changed                   ? "is installed"
+						       : "is unchanged",
 		       host->name, is_json_true(result, "running") ? " and runs there" : "");
 	json_object_put(result);
 }
@@ -172,6 +195,85 @@ static int apply_on_host(const struct setup_request *r, const struct host *host,
 		    host->name);
 }
 
+/* Checks the hosts, and checks them again with the options that their surveys have added. */
+static int examine_all_hosts(const struct setup_request *r, struct host_list *hosts)
+{
+	struct service_spec *spec = r->spec;
+	const unsigned units = spec->units.count, ids = spec->ids.count;
+	int rc = check_all_hosts(r, hosts);
+
+	if (rc || r->is_removal || (rc = survey_merge(spec, hosts, survey)))
+		return rc;
+	/* An earlier release would reject the additional options. */
+	for (uint32_t i = 0; i < hosts->count; i++)
+		if (!survey[i]) {
+			spec->units.count = units;
+			spec->ids.count = ids;
+		}
+	if (spec->copies && spec->is_in_use)
+		note("Nothing is copied, because service %s already uses the volume.",
+		     spec->name);
+	return spec->units.count > units || spec->ids.count > ids ? check_all_hosts(r, hosts)
+								  : 0;
+}
+
+struct volume_user {
+	const struct service_spec *spec;
+	int rc;
+};
+
+static void refuse_to_move_service(const struct service *s, void *ctx)
+{
+	struct volume_user *user = ctx;
+
+	if (!user->rc && !strcmp(s->volume, user->spec->volume) &&
+	    strcmp(s->name, user->spec->name))
+		user->rc =
+			fail(RF_EXIT_NO,
+			     "--copy needs this host to lead %s, and a move interrupts service "
+			     "%s. Run `ringfence move %s --to %u` first. No host was changed.",
+			     s->volume, s->name, s->volume, user->spec->config.node);
+}
+
+/* Makes this host the leader, because only the leader can write to the volume. */
+static int fetch_volume(const struct service_spec *spec, const struct host *leader)
+{
+	struct volume_user user = {spec, 0};
+	char node[12];
+
+	service_for_each(refuse_to_move_service, &user);
+	if (user.rc)
+		return user.rc;
+	note("Moving volume %s from %s to this host, which has the data.", spec->volume,
+	     leader->name);
+	snprintf(node, sizeof(node), "%u", spec->config.node);
+	return host_run_step(leader, "hand the volume over",
+			     HOST_ARGV("ringfence", "move", "--step", "release", "--to", node,
+				       spec->volume));
+}
+
+/*
+ * The leader comes last, so that the service is protected as soon as it runs. The source of a
+ * copy comes first, so that no other host has changed if the volume is unsuitable.
+ */
+static int apply_on_all_hosts(const struct setup_request *r, const struct host_list *hosts,
+			      struct json_object *doc)
+{
+	const struct host *end = hosts->host + hosts->count;
+	const bool is_copy = r->spec->copies && !r->spec->is_in_use;
+	int rc = 0;
+
+	operation_detach();
+	for (const struct host *h = hosts->host; is_copy && h < end; h++)
+		if (h->node == r->leader && !h->is_local)
+			rc = fetch_volume(r->spec, h);
+	for (int is_last = 0; is_last <= 1; is_last++)
+		for (const struct host *h = hosts->host; !rc && h < end; h++)
+			if ((is_copy ? !h->is_local : h->node == r->leader) == is_last)
+				rc = apply_on_host(r, h, doc);
+	return rc;
+}
+
 int setup_all_hosts(const struct setup_request *r)
 {
 	struct json_object *doc = out_doc();
@@ -186,21 +288,23 @@ int setup_all_hosts(const struct setup_request *r)
 	out_array(doc, "files");
 	out_array(doc, "hosts");
 	hosts_list(&r->spec->config, &hosts);
-	rc = check_all_hosts(r, &hosts);
+	rc = examine_all_hosts(r, &hosts);
+	for (uint32_t i = 0; !rc && r->is_check_only && i < hosts.count; i++)
+		record_host_result(r, &hosts.host[i],
+				   json_object_to_json_string(check_result[i]), doc);
 	if (!rc && !r->is_check_only)
-		operation_detach();
-	/* The leader comes last, so that the service is protected as soon as it runs. */
-	for (int is_leader = 0; is_leader <= 1 && !r->is_check_only; is_leader++)
-		for (uint32_t i = 0; !rc && i < hosts.count; i++)
-			if ((hosts.host[i].node == r->leader) == is_leader)
-				rc = apply_on_host(r, &hosts.host[i], doc);
+		rc = apply_on_all_hosts(r, &hosts, doc);
 	if (!rc && !r->is_check_only && r->leader && !json_object_object_get(doc, "leader"))
 		rc = fail(RF_EXIT_AGAIN,
 			  "The service is installed, but no host led volume %s during its "
 			  "installation. Run the command again.",
 			  r->spec->volume);
-	if (!rc && is_json_true(doc, "running"))
+	if (!rc && is_json_true(doc, "running")) {
 		service_await_verdict(r->spec->volume);
+		fflush(stdout);
+		note("Next, prove that a failover works with `ringfence doctor "
+		     "--test-failover`.");
+	}
 	if (rc)
 		json_object_put(doc);
 	else

@@ -7,7 +7,7 @@
 #include "tools/cli/hosts/membership.h"
 
 struct setup_request {
-	const struct service_spec *spec;
+	struct service_spec *spec;
 	const struct opt
 		*opts; /* Lists the options, whose current values each host receives. */
 	uint32_t

@@ -13,16 +13,15 @@
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "setup_lvm.h"
-#include "spec.h"
+#include "survey.h"
 #include "tools/cli/output.h"
 #include "tools/common/control_client.h"
 
-#define SYSTEMCTL_TIMEOUT_S 30
 #define LEADER_TIMEOUT_MS 180000
 
 static struct service_spec spec = {.config_path = RF_CONFIG_PATH, .stop_ms = 30000};
 static const char *lvm_pool;
-static bool dry_run, removing, force, is_local, is_check_only, skips_start;
+static bool dry_run, removing, force, is_local, is_check_only, skips_start, yes;
 /* Describes what the command did on this host. */
 static struct {
 	bool has_changed, is_leader, is_running;
@@ -44,6 +43,16 @@ static const struct opt opts[] = {
 	{"mkfs", "TYPE",
 	 "Create an xfs or ext4 filesystem for each --mount whose device is blank", OPT_TEXT,
 	 &spec.mkfs, NULL},
+	{"copy", NULL,
+	 "Stop the units on all hosts, and copy this host's files in each mount point to the "
+	 "volume",
+	 OPT_FLAG, &spec.copies, NULL},
+	{"replace-local", NULL,
+	 "Stop the units if they run, and use the volume instead of the files in the mount "
+	 "points",
+	 OPT_FLAG, &spec.replaces_local, NULL},
+	{"id", "NAME", "Require user:NAME:ID or group:NAME:ID on each host; may be repeated",
+	 OPT_LIST, &spec.ids, NULL},
 	{"address", "ADDRESS",
 	 "Add this service IP address, with its prefix length; may be repeated", OPT_LIST,
 	 &spec.addresses, NULL},
@@ -53,8 +62,10 @@ static const struct opt opts[] = {
 	 OPT_TEXT, &spec.interface, NULL},
 	{"unit", "UNIT", "Run this systemd service; may be repeated", OPT_LIST, &spec.units,
 	 NULL},
-	{"stop-timeout", "TIME", "Kill a unit that has not stopped after TIME; default 30s",
-	 OPT_SEC, &spec.stop_ms, NULL},
+	{"stop-timeout", "TIME",
+	 "Kill a unit that has not stopped after TIME; default the unit's own timeout, or 30s "
+	 "after a failover",
+	 OPT_SEC, &spec.stop_ms, &spec.has_stop_timeout},
 	{"failover", "FAULTS",
 	 "Fail over after these faults: unit, network, all or none (a new service uses all)",
 	 OPT_TEXT, &spec.failover, NULL},
@@ -80,6 +91,8 @@ static const struct opt opts[] = {
 	 &removing, NULL},
 	{"force", NULL, "Replace or remove files even if they were edited", OPT_FLAG, &force,
 	 NULL},
+	{"yes", NULL, "Accept this option for scripts; the command asks no question", OPT_FLAG,
+	 &yes, NULL},
 	{0},
 };
 
@@ -118,6 +131,14 @@ static void plan_file_changes(void)
 		    !service_file_is_shared(f, installed.name))
 			change[changes++] = (struct file_change){f, FILE_ACTION_REMOVE, ""};
 	}
+	outcome.has_changed = installed.is_monitored != wanted.is_monitored ||
+			      installed.failover != wanted.failover ||
+			      installed.ids != wanted.ids ||
+			      memcmp(installed.gateway, wanted.gateway, sizeof(wanted.gateway));
+	for (unsigned i = 0; i < wanted.ids; i++)
+		outcome.has_changed |= !service_has_id(&installed, &wanted.id[i]);
+	for (unsigned i = 0; i < changes; i++)
+		outcome.has_changed |= change[i].action != FILE_ACTION_KEEP;
 }
 
 static bool is_generated_unit(const char *unit)
@@ -150,10 +171,10 @@ static bool is_volume_unit(const char *unit, const char *volume)
  */
 static bool await_unit_job(struct unit_state *u)
 {
-	long long end = rf_boot_ms() + SYSTEMCTL_TIMEOUT_S * 1000;
+	long long end = rf_boot_ms() + SYSTEMCTL_QUERY_S * 1000;
 
-	for (bool first = true; systemctl_show(u, 1, SYSTEMCTL_TIMEOUT_S); first = false) {
-		if (!u->has_job || rf_boot_ms() > end)
+	for (bool first = true; systemctl_show(u, 1, SYSTEMCTL_QUERY_S); first = false) {
+		if (!u->job[0] || rf_boot_ms() > end)
 			return true;
 		if (first)
 			note("Waiting for %s to finish starting or stopping.", u->name);
@@ -162,11 +183,18 @@ static bool await_unit_job(struct unit_state *u)
 	return false;
 }
 
+/* Returns true if the command stops the units, which still use the data of this host. */
+static bool stops_units(void)
+{
+	return (spec.copies || spec.replaces_local) && !spec.is_in_use && !removing &&
+	       systemd_is_running();
+}
+
 static int check_unit_can_change(struct file_change *c)
 {
 	struct unit_state u = {0};
 
-	if (!service_file_unit(c->file, u.name))
+	if (!service_file_unit(c->file, u.name) && !service_file_activator(c->file, u.name))
 		return 0;
 	if (!await_unit_job(&u))
 		return fail(RF_EXIT_UNREACHABLE,
@@ -186,11 +214,18 @@ static int check_unit_can_change(struct file_change *c)
 			strcpy(c->unit_to_stop, u.name);
 		return 0;
 	}
+	if (!service_has_file(&installed, c->file->path) && stops_units()) {
+		note("%s runs with the data of this host, and %s be stopped.", u.name,
+		     is_check_only ? "would" : "will");
+		return 0;
+	}
 	if (!service_has_file(&installed, c->file->path))
 		return fail(RF_EXIT_NO,
 			    "%s is already running outside the control of ringfence. Stop it "
-			    "first with `systemctl stop %s`.",
-			    u.name, u.name);
+			    "first with `systemctl stop %s`%s.",
+			    u.name, u.name,
+			    spec.mkfs && !spec.is_in_use ? ", or add --copy to move its data"
+							 : "");
 	return fail(RF_EXIT_NO,
 		    "Cannot change the systemd unit %s while it is %s. Run `systemctl stop "
 		    "ringfence-%s.target` on %s, and repeat the command.",
@@ -205,7 +240,10 @@ static int check_file_changes(void)
 	if (geteuid())
 		return fail(RF_EXIT_PERMISSION, "This command must run as root. Use --dry-run "
 						"to show the files without root.");
-	rc = removing ? 0 : spec_check_programs(&spec) ?: spec_check_conflicts(&spec) ?: spec_check_gateways(&spec, &installed, &wanted);
+	rc = removing ? 0 : spec_check_programs(&spec) ?: spec_check_conflicts(&spec);
+	if (!rc && !removing)
+		rc = spec_check_mounts(&spec)
+			     ?: spec_check_gateways(&spec, &installed, &wanted);
 	for (struct file_change *c = change; !rc && c < change + changes; c++) {
 		if (c->action == FILE_ACTION_KEEP)
 			continue;
@@ -233,11 +271,6 @@ static int apply_file_changes(void)
 {
 	int rc = 0;
 
-	outcome.has_changed = installed.is_monitored != wanted.is_monitored ||
-			      installed.failover != wanted.failover ||
-			      memcmp(installed.gateway, wanted.gateway, sizeof(wanted.gateway));
-	for (unsigned i = 0; i < changes; i++)
-		outcome.has_changed |= change[i].action != FILE_ACTION_KEEP;
 	for (unsigned i = 0; !rc && i < changes; i++)
 		if (change[i].unit_to_stop[0])
 			rc = systemctl_run("stop", change[i].unit_to_stop);
@@ -248,6 +281,8 @@ static int apply_file_changes(void)
 	for (unsigned i = 0; !rc && i < changes; i++)
 		if (change[i].action == FILE_ACTION_WRITE)
 			rc = service_file_write(change[i].file);
+	if (!rc)
+		outcome.has_changed |= spec_disable_units(&spec, true) > 0;
 	return rc || !systemd_is_running() ? rc : systemctl_run("daemon-reload", NULL);
 }
 
@@ -256,7 +291,7 @@ static void load_filesystem_modules(void)
 {
 	const struct host_command start = {.argv = HOST_ARGV("systemctl", "start", "--no-block",
 							     EXT4_MODULE_UNIT, XFS_MODULE_UNIT),
-					   .timeout_ms = SYSTEMCTL_TIMEOUT_S * 1000,
+					   .timeout_ms = SYSTEMCTL_QUERY_S * 1000,
 					   .captures_errors = true};
 
 	if (!removing && spec.mounts.count && systemd_is_running())
@@ -273,6 +308,8 @@ static void print_file_changes(void)
 	out_text(doc, "leader", outcome.is_leader ? hosts_local()->name : NULL);
 	out_bool(doc, "running", outcome.is_running);
 	out_array(doc, "hosts");
+	if (is_check_only && !removing)
+		survey_write(doc, &spec, &wanted, is_installed);
 	files = out_array(doc, "files");
 	for (const struct file_change *c = change; c < change + changes; c++) {
 		struct json_object *row = out_row(files);
@@ -322,6 +359,9 @@ static void print_setup_advice(void)
 			     unit, installed.volume);
 	if (!removing)
 		print_failover_settings();
+	if (spec.members && !spec.has_stop_timeout && (outcome.is_leader || !spec.config.hosts))
+		note("A move kills a unit only after its own stop timeout. A failover does not "
+		     "wait for the unit.");
 	if (removing || spec.config.hosts)
 		return;
 	if (outcome.is_running)
@@ -336,6 +376,7 @@ static void print_setup_advice(void)
 		     "becomes the leader of %s. To start it now, run `systemctl start "
 		     "ringfence-%s.target` on the leader.",
 		     wanted.name, wanted.volume, wanted.name);
+	note("Then prove that a failover works with `ringfence doctor --test-failover`.");
 }
 
 static int load_named_service(int argc, char **argv)
@@ -369,7 +410,8 @@ static int load_named_service(int argc, char **argv)
 static bool needs_leader(void)
 {
 	return !removing && !dry_run && !is_check_only &&
-	       (spec.mkfs || (spec.config.hosts && !skips_start && systemd_is_running()));
+	       (spec.mkfs || spec.copies ||
+		(spec.config.hosts && !skips_start && systemd_is_running()));
 }
 
 static int start_service_target(void)
@@ -382,7 +424,7 @@ static int start_service_target(void)
 
 	snprintf(target.name, sizeof(target.name), "ringfence-%s.target", wanted.name);
 	if (!outcome.has_changed)
-		outcome.has_changed = !systemctl_show(&target, 1, SYSTEMCTL_TIMEOUT_S) ||
+		outcome.has_changed = !systemctl_show(&target, 1, SYSTEMCTL_QUERY_S) ||
 				      strcmp(target.active, "active");
 	rc = host_run(hosts_local(), &start, NULL);
 	if (rc)
@@ -410,16 +452,125 @@ static int activate_on_leader(void)
 	if (rc || row.role != RF_ROLE_ACTIVE)
 		return rc;
 	outcome.is_leader = true;
-	if (spec.mkfs)
+	if (spec.mkfs && (!spec.copies || spec.is_in_use))
 		rc = spec_create_filesystems(&spec, &wanted, &created);
 	outcome.has_changed |= created > 0;
 	return rc || skips_start ? rc : start_service_target();
 }
 
+/* Stores whether the unit ringfence-OWNER`suffix` is active. Returns an exit code. */
+static int query_own_unit(const char *owner, const char *suffix, bool *is_active)
+{
+	struct unit_state u = {0};
+
+	snprintf(u.name, sizeof(u.name), "ringfence-%s%s", owner, suffix);
+	if (systemd_is_running() && !systemctl_show(&u, 1, SYSTEMCTL_QUERY_S))
+		return fail(RF_EXIT_UNREACHABLE,
+			    "Failed to query the unit state with `systemctl show %s`.", u.name);
+	*is_active = !strcmp(u.active, "active");
+	return 0;
+}
+
+static int examine_this_host(void)
+{
+	char last[32] = ".target";
+	int rc;
+
+	if (spec.mounts.count)
+		snprintf(last, sizeof(last), "-mount%.0u.service",
+			 spec.mounts.count > 1 ? spec.mounts.count : 0);
+	rc = query_own_unit(spec.name, last, &spec.is_in_use);
+	rc = rc ?: spec_examine_units(&spec, &installed, &wanted);
+	rc = rc ?: spec_examine_mounts(&spec, &installed, &wanted);
+	return rc ?: spec_plan_failover(&spec, &installed, &wanted);
+}
+
+/* Finds the changes that a check would make besides those of the files. Returns an exit code.
+ */
+static int predict_changes(void)
+{
+	char leader[UNIT_NAME_BYTES / 2];
+	int rc;
+
+	snprintf(leader, sizeof(leader), "leader@%s",
+		 removing ? installed.volume : wanted.volume);
+	rc = query_own_unit(leader, ".target", &outcome.is_leader)
+		     ?: query_own_unit(spec.name, ".target", &outcome.is_running);
+	outcome.has_changed |= spec_disable_units(&spec, false) ||
+			       (outcome.is_leader && !outcome.is_running && !skips_start &&
+				(spec.mkfs || spec.copies || spec.config.hosts));
+	return rc;
+}
+
+/*
+ * Creates, checks and marks the filesystems while the application still runs. That needs the
+ * units of the volume, which are removed again if the volume is unsuitable.
+ */
+static int prepare_copy(void)
+{
+	bool is_added[SERVICE_FILES_MAX] = {false};
+	char unit[UNIT_NAME_BYTES];
+	struct rf_ctl_volume row;
+	unsigned created = 0;
+	int rc = service_await_leader(spec.volume, rf_boot_ms() + LEADER_TIMEOUT_MS, &row);
+
+	if (!rc && row.role != RF_ROLE_ACTIVE)
+		rc = fail(RF_EXIT_NO,
+			  "--copy works only on the leader of %s. If this host has the data, "
+			  "run `ringfence move %s --to %u` first. Otherwise use "
+			  "--replace-local instead.",
+			  spec.volume, spec.volume, spec.config.node);
+	if (rc)
+		return rc;
+	for (unsigned i = 0; !rc && i < wanted.files; i++) {
+		const struct service_file *f = &wanted.file[i];
+
+		is_added[i] = service_file_state(f) == FILE_ABSENT &&
+			      (service_file_unit(f, unit) ? is_volume_unit(unit, spec.volume)
+							  : is_path_prefix(STEPS_DIR, f->path));
+		rc = is_added[i] ? service_file_write(f) : 0;
+	}
+	rc = rc ?: systemctl_run("daemon-reload", NULL);
+	rc = rc ?: spec_create_filesystems(&spec, &wanted, &created);
+	rc = rc ?: spec_run_copy_step(&spec, "check");
+	rc = rc ?: spec_run_copy_step(&spec, "mark");
+	if (!rc)
+		return 0;
+	for (unsigned i = wanted.files; i--;)
+		if (is_added[i] && !strstr(wanted.file[i].path, ".d/") &&
+		    service_file_unit(&wanted.file[i], unit))
+			systemctl_run("stop", unit);
+	for (unsigned i = 0; i < wanted.files; i++)
+		if (is_added[i])
+			service_file_remove(wanted.file[i].path);
+	systemctl_run("daemon-reload", NULL);
+	return fail(rc, "Nothing was copied, and no unit of the application was stopped.");
+}
+
+/* The units are bound before they stop, so that they never run on the local data again. */
+static int change_this_host(void)
+{
+	const bool is_copy = spec.copies && !spec.is_in_use && !removing;
+	int rc;
+
+	operation_detach();
+	rc = is_copy ? prepare_copy() : 0;
+	rc = rc ?: apply_file_changes();
+	if (!rc && stops_units())
+		rc = spec_stop_units(&spec);
+	if (rc || !is_copy || !(rc = spec_run_copy_step(&spec, "copy")))
+		return rc;
+	return fail(rc,
+		    "The service stays stopped until the copy is complete. To return to the "
+		    "local data instead, run `ringfence setup --remove %s`, and enable and "
+		    "start your units.",
+		    spec.name);
+}
+
 static int setup_this_host(void)
 {
 	bool applies = !dry_run && !is_check_only;
-	int rc = removing ? 0 : spec_plan_failover(&spec, &installed, &wanted);
+	int rc = removing ? 0 : examine_this_host();
 
 	if (rc)
 		return rc;
@@ -431,10 +582,8 @@ static int setup_this_host(void)
 	plan_file_changes();
 	if (!dry_run)
 		rc = check_file_changes();
-	if (!rc && applies) {
-		operation_detach();
-		rc = apply_file_changes();
-	}
+	if (!rc)
+		rc = applies ? change_this_host() : predict_changes();
 	if (!rc && applies)
 		load_filesystem_modules();
 	if (!rc && needs_leader())
@@ -473,7 +622,8 @@ static int run_setup(int argc, char **argv)
 	if (argc != 2 || strcmp(argv[0], "lvm"))
 		return run_setup_service(argc, argv);
 	if (removing || force || skips_start || spec.volume || spec.group || spec.mkfs ||
-	    spec.mounts.count || spec.addresses.count || spec.units.count)
+	    spec.copies || spec.replaces_local || spec.ids.count || spec.mounts.count ||
+	    spec.addresses.count || spec.units.count)
 		return fail(RF_EXIT_USAGE, "`ringfence setup lvm` accepts only --pool, "
 					   "--local, --ssh, --check, --dry-run and --config.");
 	return setup_lvm(&(struct lvm_request){argv[1], spec.config_path, lvm_pool, is_local,

@@ -40,8 +40,8 @@ static int check_part_conflict(const struct service_spec *r, const struct servic
 			     "one mount can hide the other. Put both mounts into one service.",
 			     service, p->directory);
 	}
-	for (unsigned i = 0; i < r->units.count; i++)
-		if (!strcmp(p->unit, r->unit[i]))
+	for (unsigned i = 0; i < r->members; i++)
+		if (!strcmp(p->unit, r->member[i]))
 			note("Warning: %s also belongs to service %s. The unit runs only while "
 			     "both services run on the same host.",
 			     p->unit, service);

@@ -31,22 +31,41 @@ static bool query_ip_word(const char *const *argv, const char *marker, char *to,
 	return is_found;
 }
 
+/* Selects the same interface as the script steps/address. Returns false if there is none. */
+static bool find_interface(const struct service_spec *r, const char *address,
+			   struct rf_gateway *g)
+{
+	snprintf(g->interface, sizeof(g->interface), "%s", r->interface ?: "");
+	return r->interface ||
+	       query_ip_word(HOST_ARGV("ip", "-oneline", "address", "show", "to", address),
+			     ": ", g->interface, sizeof(g->interface));
+}
+
+int spec_probe_addresses(const struct service_spec *r)
+{
+	for (unsigned i = 0; i < r->addresses.count; i++) {
+		struct rf_gateway g;
+
+		inet_ntop(r->address[i].family, &r->address[i].ip, g.address,
+			  sizeof(g.address));
+		if (find_interface(r, r->addresses.item[i], &g) &&
+		    rf_gateway_probe(&g, PROBE_TIMEOUT_MS / 2) > 0)
+			return fail(RF_EXIT_UNSAFE,
+				    "--address %s: Another machine replies for this address on "
+				    "%s. Choose an unused address. If that is a proxy, use "
+				    "--local on each host.",
+				    r->addresses.item[i], g.interface);
+	}
+	return 0;
+}
+
 static void add_address_gateway(const struct service_spec *r, const char *address,
 				struct service *s)
 {
 	struct rf_gateway g = {0};
 
-	/* Select the same interface as the script steps/address. */
-	if (r->interface) {
-		snprintf(g.interface, sizeof(g.interface), "%s", r->interface);
-	} else if (!query_ip_word(HOST_ARGV("ip", "-oneline", "address", "show", "to", address),
-				  ": ", g.interface, sizeof(g.interface))) {
-		note("Warning: No interface has an address in the network of %s, so the "
-		     "service cannot start. Configure the network or add --interface, and run "
-		     "this command again.",
-		     address);
+	if (!find_interface(r, address, &g))
 		return;
-	}
 	if (r->gateway)
 		snprintf(g.address, sizeof(g.address), "%s", r->gateway);
 	else
@@ -106,6 +125,19 @@ static bool is_gateway_usable(const struct rf_gateway *g, const struct service *
 int spec_check_gateways(const struct service_spec *r, const struct service *installed,
 			struct service *s)
 {
+	/* A service that works must not be stopped for one that cannot start. */
+	const int code = r->copies || r->replaces_local ? RF_EXIT_CONFIG : 0;
+	struct rf_gateway link;
+
+	for (unsigned i = 0; i < r->addresses.count; i++)
+		if ((!find_interface(r, r->addresses.item[i], &link) ||
+		     (code && !if_nametoindex(link.interface))) &&
+		    fail(code,
+			 "%sNo interface has an address in the network of %s, so the service "
+			 "cannot start. Configure the network or set --interface, and run this "
+			 "command again.",
+			 code ? "" : "Warning: ", r->addresses.item[i]))
+			return code;
 	for (struct rf_gateway *g = s->gateway; g < s->gateway + s->gateways; g++) {
 		if (g->address[0] && is_gateway_usable(g, installed))
 			continue;

@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdarg.h>
@@ -86,7 +87,8 @@ enum file_state service_file_state(const struct service_file *f)
 static bool is_harmless_line(const char *line)
 {
 	static const char *const prefixes[] = {
-		"#", "\n", "Description=", "ExecReload=", "After=", "Requires=", "CPUWeight="};
+		"#",         "\n",         "Description=",    "ExecReload=", "After=",
+		"Requires=", "CPUWeight=", "TimeoutStopSec=", "ExecStop=-"};
 
 	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++)
 		if (!strncmp(line, prefixes[i], strlen(prefixes[i])))
@@ -199,6 +201,26 @@ int service_save(const struct service *s)
 	rc = service_file_write(&list);
 	free(list.text);
 	return rc;
+}
+
+bool is_activator_unit(const char *unit)
+{
+	return !fnmatch("*.@(socket|timer|path)", unit, FNM_EXTMATCH);
+}
+
+bool service_file_activator(const struct service_file *f, char unit[UNIT_NAME_BYTES])
+{
+	*unit = 0;
+	return !service_file_unit(f, unit) && is_activator_unit(unit);
+}
+
+bool service_has_id(const struct service *s, const struct service_id *id)
+{
+	for (const struct service_id *x = s->id; x < s->id + s->ids; x++)
+		if (x->is_group == id->is_group && x->id == id->id &&
+		    !strcmp(x->name, id->name))
+			return true;
+	return false;
 }
 
 bool service_has_file(const struct service *s, const char *path)

@@ -14,6 +14,9 @@
 #include "daemon/lib/sys/service_list.h"
 #include "systemctl.h"
 
+/* This path, followed by the name of a volume, exists while a move keeps its units stopped. */
+#define SERVICE_HOLD_PREFIX "/run/ringfence-hold-"
+
 enum file_state { FILE_ABSENT, FILE_SAME, FILE_DIFFERS, FILE_EDITED };
 
 /*
@@ -33,10 +36,15 @@ void service_free(struct service *s);
 enum file_state service_file_state(const struct service_file *f);
 /*
  * Returns true if a unit file differs from its installed copy only in comments, descriptions,
- * reload commands, the start order and the CPU weight. Such a file can be replaced while the
- * unit runs.
+ * reload and cleanup commands, the stop timeout, the start order and the CPU weight. Such a
+ * file can be replaced while the unit runs.
  */
 bool service_file_has_same_settings(const struct service_file *f);
+/* Returns true for a socket, timer or path unit, which can activate a service unit. */
+bool is_activator_unit(const char *unit);
+/* Stores the name of such a unit, and returns true, if `f` is its drop-in. */
+bool service_file_activator(const struct service_file *f, char unit[UNIT_NAME_BYTES]);
+bool service_has_id(const struct service *s, const struct service_id *id);
 bool service_has_file(const struct service *s, const char *path);
 /*
  * Returns true if the generated file `f` also belongs to a service other than `name`, according

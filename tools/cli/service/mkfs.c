@@ -81,13 +81,14 @@ static int check_mkfs_device(const struct service_spec *r, const char *device, b
 	return rc;
 }
 
-static int run_mkfs(const char *type, const char *device)
+static int run_mkfs(const char *type, const char *device, const char *label)
 {
 	/* A blank device needs no discard, which can take minutes on an array. */
 	struct host_command command = {
 		.argv = strcmp(type, "xfs")
-				? HOST_ARGV("mkfs.ext4", "-q", "-E", "nodiscard", device)
-				: HOST_ARGV("mkfs.xfs", "-q", "-K", device),
+				? HOST_ARGV("mkfs.ext4", "-q", "-E", "nodiscard", "-L", label,
+					    device)
+				: HOST_ARGV("mkfs.xfs", "-q", "-K", "-L", label, device),
 		.timeout_ms = MKFS_TIMEOUT_MS};
 	int status = host_run(hosts_local(), &command, NULL);
 
@@ -116,11 +117,13 @@ int spec_create_filesystems(const struct service_spec *r, const struct service *
 	bool is_blank[SPEC_ITEMS_MAX] = {false};
 	int rc = start_block_devices(s);
 
-	for (unsigned i = 0; !rc && i < r->mounts.count; i++)
+	for (unsigned i = 0; !rc && r->mkfs && i < r->mounts.count; i++)
 		rc = check_mkfs_device(r, r->mount[i].device, &is_blank[i]);
 	for (unsigned i = 0; !rc && i < r->mounts.count; i++)
 		if (is_blank[i]) {
-			rc = run_mkfs(r->mkfs, r->mount[i].device);
+			/* An installed service must not start on the empty filesystem. */
+			rc = run_mkfs(r->mkfs, r->mount[i].device,
+				      r->copies && !r->mount[i].is_new ? r->copy_label : "");
 			*created += !rc;
 		}
 	return rc;

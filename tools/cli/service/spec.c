@@ -115,6 +115,7 @@ static int resolve_service_volume(struct service_spec *r)
 			    r->config.volume[i].name);
 	r->configured = v = &r->config.volume[i];
 	r->volume = v->name;
+	snprintf(r->copy_label, sizeof(r->copy_label), "rf-copy-%u", r->config.node);
 	r->devices = v->devices ?: 1;
 	r->data_path = rf_config_find_fence(v, RF_CAP_USES_SERVER)   ? DATA_PATH_NBD
 		       : rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) ? DATA_PATH_GATE
@@ -138,9 +139,10 @@ static int resolve_mount_source(struct service_spec *r, unsigned i, const char *
 	char *device = r->mount[i].device;
 	uint64_t n = 1;
 
-	if (r->group && r->mkfs && !*source)
-		return fail(RF_EXIT_USAGE, "--mkfs with --vg needs the name of the logical "
-					   "volume. Use --mount LV:PATH.");
+	if (r->group && (r->mkfs || r->copies) && !*source)
+		return fail(RF_EXIT_USAGE,
+			    "With --vg, --mkfs and --copy need the name of the logical "
+			    "volume. Use --mount LV:PATH.");
 	if (r->group) {
 		snprintf(device, sizeof(r->mount[i].device), "/dev/%s%s%s", r->group,
 			 *source ? "/" : "", source);
@@ -276,11 +278,7 @@ static int resolve_mount(struct service_spec *r, unsigned i)
 	return rc;
 }
 
-/*
- * Returns true for a unit that must start before a service, and so would form an ordering
- * cycle.
- */
-static bool is_infrastructure_unit(const char *unit)
+bool is_infrastructure_unit(const char *unit)
 {
 	static const char *const patterns[] = {
 		"ringfenced.service",
@@ -298,20 +296,20 @@ static bool is_infrastructure_unit(const char *unit)
 
 static int resolve_unit_name(struct service_spec *r, unsigned i)
 {
-	static const char *const others[] = {".socket", ".target",    ".timer",  ".path",
-					     ".mount",  ".automount", ".device", ".scope",
-					     ".slice",  ".swap"};
+	static const char *const others[] = {".target", ".mount", ".automount", ".device",
+					     ".scope",  ".slice", ".swap"};
 	const char *argument = r->units.item[i], *type = strrchr(argument, '.') ?: "";
 
 	for (size_t k = 0; k < sizeof(others) / sizeof(*others); k++)
 		if (!strcmp(type, others[k]))
-			return fail(RF_EXIT_BAD_VALUE,
-				    "--unit %s: This unit type is not supported. Specify a "
-				    ".service unit.",
-				    argument);
+			return fail(
+				RF_EXIT_BAD_VALUE,
+				"--unit %s: This unit type is not supported. Specify the "
+				".service units that `systemctl list-dependencies %s` shows.",
+				argument, argument);
 	snprintf(r->unit[i], sizeof(r->unit[i]), "%s%s", argument,
-		 strcmp(type, ".service") ? ".service" : "");
-	if (strstr(r->unit[i], "@.service"))
+		 strcmp(type, ".service") && !is_activator_unit(argument) ? ".service" : "");
+	if (strstr(r->unit[i], "@."))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "--unit %s is a template unit. Specify an instance, such as "
 			    "NAME@INSTANCE.service.",
@@ -344,6 +342,8 @@ static int check_service_options(const struct service_spec *r)
 		return fail(RF_EXIT_USAGE, "--mount-options requires --mount.");
 	if (r->gateway && !r->addresses.count)
 		return fail(RF_EXIT_USAGE, "--gateway requires --address.");
+	if (r->copies && !r->mounts.count)
+		return fail(RF_EXIT_USAGE, "--copy requires --mount.");
 	if (r->mkfs && !r->mounts.count)
 		return fail(RF_EXIT_USAGE, "--mkfs requires --mount.");
 	if (r->mkfs && strcmp(r->mkfs, "xfs") && strcmp(r->mkfs, "ext4"))

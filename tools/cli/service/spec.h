@@ -16,6 +16,7 @@
  * service` command accepts. The limit applies to each kind separately.
  */
 #define SPEC_ITEMS_MAX 16u
+#define SPEC_UNITS_MAX 24u
 /* These instances of a systemd template load the kernel modules of the filesystems. */
 #define EXT4_MODULE_UNIT "modprobe@ext4.service"
 #define XFS_MODULE_UNIT "modprobe@xfs.service"
@@ -27,20 +28,29 @@ struct service_spec {
 	 */
 	const char *name, *volume, *config_path, *group, *interface, *mount_options;
 	const char *mkfs, *failover, *gateway;
-	struct opt_list mounts, addresses, units;
+	struct opt_list mounts, addresses, units, ids;
 	uint32_t stop_ms;
+	bool has_stop_timeout, copies, replaces_local;
 
-	/* spec_resolve() sets the remaining fields. */
+	/* spec_resolve() and spec_examine_*() set the remaining fields. */
 	struct rf_config config;
 	const struct rf_config_volume *configured;
 	enum { DATA_PATH_LUN, DATA_PATH_GATE, DATA_PATH_NBD } data_path;
 	uint32_t devices;
-	struct {
+	struct spec_mount {
 		char device[300], directory[300];
+		bool is_new;   /* The installed service does not mount this directory. */
+		long long kib; /* Holds the size of a sample of the contents, or 0 for none. */
 	} mount[SPEC_ITEMS_MAX];
 	char unit[SPEC_ITEMS_MAX][UNIT_NAME_BYTES];
 	struct service_address address[SPEC_ITEMS_MAX];
+	unsigned members; /* Counts the units that are bound to the service (members.c). */
+	char member[SPEC_UNITS_MAX][UNIT_NAME_BYTES];
+	bool is_in_use; /* The filesystems are mounted, or a service without any is active. */
+	char copy_label[24]; /* Marks a filesystem with an incomplete copy from this host. */
 };
+
+extern const char step_local_data[];
 
 /* Reads a configuration for its list of hosts. The list is empty if the file is unusable. */
 void service_load_hosts(struct rf_config *config, const char *path);
@@ -73,9 +83,28 @@ int spec_plan_failover(const struct service_spec *r, const struct service *insta
  */
 int spec_check_gateways(const struct service_spec *r, const struct service *installed,
 			struct service *s);
-/* Creates the missing filesystems on this leader and counts them. Returns an exit code. */
+/* Opens the devices, and creates and counts the filesystems of --mkfs. Returns an exit code. */
 int spec_create_filesystems(const struct service_spec *r, const struct service *s,
 			    unsigned *created);
 void spec_generate_files(const struct service_spec *r, struct service *s);
+/* Checks that no other machine replies for a service address. Returns an exit code. */
+int spec_probe_addresses(const struct service_spec *r);
+/* Returns true for a unit that must start before a service, and so cannot be a part of it. */
+bool is_infrastructure_unit(const char *unit);
+/* Adds a user or group with its ID on this host, unless it is root or unknown. */
+void service_add_id(struct service *s, bool is_group, const char *name);
+/* Counts the links that start a member at boot, and removes them if `applies` is set. */
+unsigned spec_disable_units(const struct service_spec *r, bool applies);
+
+/* These functions return an exit code. The first two add the IDs that they find to `s`. */
+int spec_examine_units(struct service_spec *r, const struct service *installed,
+		       struct service *s);
+int spec_examine_mounts(struct service_spec *r, const struct service *installed,
+			struct service *s);
+/* Checks the mount points, and the IDs of --id. */
+int spec_check_mounts(const struct service_spec *r);
+int spec_stop_units(const struct service_spec *r);
+/* Runs the action check, mark or copy of steps/local-data for each mount. */
+int spec_run_copy_step(const struct service_spec *r, const char *step);
 
 #endif

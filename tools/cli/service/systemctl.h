@@ -8,12 +8,16 @@
 
 #include "daemon/lib/sys/service_list.h"
 
+#define SYSTEMCTL_QUERY_S 30
+#define SYSTEMCTL_TIMED_OUT (-1)
+
 /* Holds the properties of a systemd unit. See org.freedesktop.systemd1(5). */
 struct unit_state {
 	char name[UNIT_NAME_BYTES];
-	char load[24], active[24], sub[32], text[256];
-	/* Is true if a start or stop job for the unit is running or queued. */
-	bool has_job;
+	char load[24], active[24], sub[32], result[24], text[256];
+	char job[16]; /* Holds the ID of a running or queued job, or "" if there is none. */
+	/* Hold si_code and si_status (waitid(2)) of the last main process. */
+	uint64_t exit_code, exit_status;
 	/*
 	 * Hold the unit's main PID and the CLOCK_MONOTONIC time of its last state change. Each
 	 * field is 0 if systemd reports no value.
@@ -26,6 +30,9 @@ struct unit_state {
  * or during an image build.
  */
 bool systemd_is_running(void);
+/* Runs systemctl for at most `seconds`. Returns 0, 1 after a failure, or SYSTEMCTL_TIMED_OUT.
+ */
+int systemctl_try(const char *const *argv, unsigned seconds);
 /* Runs `systemctl VERB UNIT` and returns an exit code. `unit` may be NULL. */
 int systemctl_run(const char *verb, const char *unit);
 /*
@@ -33,5 +40,15 @@ int systemctl_run(const char *verb, const char *unit);
  * systemctl fails or does not finish within `seconds`.
  */
 bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds);
+
+/* Returns all properties of a unit, which the caller frees. Prints an error and returns NULL
+ * after a failure. */
+char *systemctl_read_properties(const char *unit);
+/* Returns the value of a property, which ends at a newline. A missing property is empty. */
+const char *unit_property(const char *properties, const char *key);
+/* Copies the next word of a value and advances *list. Returns false at the end of the value. */
+bool unit_next_word(const char **list, char word[UNIT_NAME_BYTES]);
+/* Returns true if a property contains `word`, or any word if that is NULL. */
+bool unit_property_has(const char *properties, const char *key, const char *word);
 
 #endif

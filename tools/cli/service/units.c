@@ -34,6 +34,7 @@ EMBED(step_common, "common");
 EMBED(step_device, "device");
 EMBED(step_filesystem, "filesystem");
 EMBED(step_hook, "hook");
+EMBED(step_local_data, "local-data");
 EMBED(step_volume_group, "volume-group");
 
 struct unit_chain {
@@ -64,6 +65,15 @@ static void write_quoted_argument(FILE *f, const char *text)
 			fputc(*c, f);
 	}
 	fputc('"', f);
+}
+
+/* Ends a command line with the service units among the members. */
+static void write_member_arguments(FILE *f, const struct service_spec *r)
+{
+	for (unsigned i = 0; i < r->members; i++)
+		if (!is_activator_unit(r->member[i]))
+			write_quoted_argument(f, r->member[i]);
+	fputc('\n', f);
 }
 
 /*
@@ -125,10 +135,20 @@ static void write_cutoff_unit(const struct service_spec *r, struct service *s)
 
 	f = service_file_begin(s, UNITS_DIR "/%s.d/ringfence-%s.conf", alone.last, r->name);
 	fprintf(f,
-		"# The last argument is the time in seconds that service %s has for a clean "
+		"# The number is the time in seconds that service %s has for a clean "
 		"stop.\n"
-		"[Service]\nExecStop=" STEPS_DIR "/device await %s %u\n",
+		"[Service]\nExecStop=" STEPS_DIR "/device await %s %u",
 		r->name, r->volume, r->stop_ms / 1000 + UNMOUNT_SECONDS);
+	if (r->members && !r->has_stop_timeout) {
+		write_member_arguments(f, r);
+		fprintf(f,
+			"# The units have their own stop timeouts only while they can write.\n"
+			"ExecStopPost=-" STEPS_DIR "/device abandon %s %u",
+			r->volume, r->stop_ms / 1000);
+		write_member_arguments(f, r);
+	} else {
+		fputc('\n', f);
+	}
 	service_file_end(s, f);
 }
 
@@ -202,13 +222,14 @@ static void write_volume_group_unit(struct unit_chain *c)
 static void end_step_unit(const struct unit_chain *c, FILE *f, bool last)
 {
 	if (last && c->spec->units.count) {
-		fputs("# The application's units are expected to fail when the fence rejects "
-		      "their writes,\n# so their failed state is cleared.\nExecStop=-systemctl "
-		      "reset-failed",
-		      f);
-		for (unsigned i = 0; i < c->spec->units.count; i++)
-			write_quoted_argument(f, c->spec->unit[i]);
-		fputc('\n', f);
+		fprintf(f,
+			"# The application's units are expected to fail when the fence rejects "
+			"their writes,\n"
+			"# so their failed state is cleared. A move reads that state first.\n"
+			"ExecStop=-sh -c 'test -e $$0 || exec systemctl reset-failed "
+			"\"$$@\"' " SERVICE_HOLD_PREFIX "%s",
+			c->spec->volume);
+		write_member_arguments(f, c->spec);
 	}
 	service_file_end(c->service, f);
 }
@@ -309,11 +330,18 @@ static void write_unit_drop_in(const struct unit_chain *c, const char *unit)
 		"IgnoreOnIsolate=yes\n",
 		c->spec->volume, c->last, c->last, c->spec->name);
 	write_storage_dependency(c, f);
-	fprintf(f,
-		"\n[Service]\n"
-		"# Processes that have not exited after this time are killed.\n"
-		"TimeoutStopSec=%ums\nTimeoutStopFailureMode=kill\nSendSIGKILL=yes\n",
-		c->spec->stop_ms);
+	if (is_activator_unit(unit)) {
+		fputs("# By default, this unit would have to start before basic.target.\n"
+		      "DefaultDependencies=no\n",
+		      f);
+	} else {
+		fputs("\n[Service]\n# Processes that remain after the stop timeout are "
+		      "killed.\n",
+		      f);
+		if (c->spec->has_stop_timeout)
+			fprintf(f, "TimeoutStopSec=%ums\n", c->spec->stop_ms);
+		fputs("TimeoutStopFailureMode=kill\nSendSIGKILL=yes\n", f);
+	}
 	service_file_end(c->service, f);
 }
 
@@ -334,7 +362,11 @@ static void write_target_unit(const struct unit_chain *c)
 		r->name, r->volume, c->last);
 	write_storage_dependency(c, f);
 	for (unsigned i = 0; i < r->units.count; i++)
-		fprintf(f, "Wants=%1$s\nAfter=%1$s\n", r->unit[i]);
+		if (!is_activator_unit(r->unit[i]))
+			fprintf(f, "Wants=%s\n", r->unit[i]);
+	for (unsigned i = 0; i < r->members; i++)
+		fprintf(f, "%s=%s\n", is_activator_unit(r->member[i]) ? "Wants" : "After",
+			r->member[i]);
 	service_file_end(c->service, f);
 
 	f = service_file_begin(c->service,
@@ -394,8 +426,8 @@ void spec_generate_files(const struct service_spec *r, struct service *s)
 		write_mount_unit(&c, i);
 	if (r->addresses.count)
 		write_address_units(&c);
-	for (unsigned i = 0; i < r->units.count; i++)
-		write_unit_drop_in(&c, r->unit[i]);
+	for (unsigned i = 0; i < r->members; i++)
+		write_unit_drop_in(&c, r->member[i]);
 	write_target_unit(&c);
 	if (r->mounts.count)
 		write_module_drop_in(r, s);

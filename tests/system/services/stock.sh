@@ -1,0 +1,149 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 1500
+# stock.sh [postgresql|mariadb|redis|samba]
+#
+# Installs a Debian package on both hosts, and writes data on the host that does not lead. The
+# command of ringfence-services(7) must then make the service survive a move and a power failure
+# without losing an acknowledged write. The packages are unpacked only in the containers.
+if [ $# = 0 ]; then
+	for app in postgresql mariadb redis samba; do
+		"$0" $app || exit
+	done
+	exit 0
+fi
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/server-options.sh"
+. "$(dirname "$0")/../../lib/database.sh"
+
+app=$1
+# shellcheck disable=SC2034 # The hosts share a kernel, in which a fenced host may still have the UUID.
+EXAMPLE_EDIT='s/--copy/& --mount-options nouuid/'
+
+lab_conf_more() {
+	printf '[cluster]\nhosts = machine1, machine2\n'
+}
+
+# Run a client program from the files of host 1, which remain while that host is off.
+client() {
+	on_client timeout 10 chroot "$LAB_DISKS/machine1/all" "$@" </dev/null
+}
+
+# Each application defines its packages, its process, the configuration for remote clients, and the
+# functions `put ADDRESS NUMBER` and `list ADDRESS`.
+case $app in
+postgresql)
+	packages=() process=postgres
+	configure="systemctl enable --now postgresql; su - postgres -c 'psql -c \"create table t (n int)\"'"
+	put() { DB_ADDRESS=$1 db_sql "insert into t values ($2)"; }
+	list() { DB_ADDRESS=$1 db_sql 'select n from t'; }
+	;;
+mariadb)
+	packages=(mariadb-server) process=mariadbd
+	configure="sed -i '/^bind-address/c skip-name-resolve' /etc/mysql/mariadb.conf.d/50-server.cnf
+		systemctl restart mariadb
+		mariadb -e 'create database d; create table d.t (n int); create user u; grant all on d.* to u'"
+	put() { client mariadb -h "$1" -u u -e "insert into d.t values ($2)"; }
+	list() { client mariadb -h "$1" -u u -Ne 'select n from d.t'; }
+	;;
+redis)
+	packages=(redis-server) process=redis-server
+	configure="printf '%s\n' 'bind *' 'protected-mode no' 'appendonly yes' 'appendfsync always' >>/etc/redis/redis.conf
+		systemctl restart redis-server"
+	put() { [ "$(client redis-cli -h "$1" sadd t "$2")" = 1 ]; }
+	list() { client redis-cli -h "$1" smembers t; }
+	;;
+samba)
+	packages=(samba smbclient) process=smbd
+	configure="install -d -o nobody /srv/share
+		printf '%s\n' '[s]' 'path = /srv/share' 'guest ok = yes' 'read only = no' 'sync always = yes' >>/etc/samba/smb.conf
+		systemctl restart smbd"
+	put() { client smbclient -N "//$1/s" -c "put /etc/hostname $2"; }
+	list() { client smbclient -N "//$1/s" -c ls | awk '$3 > 0 { print $1 }'; }
+	;;
+*) lab_fail "unknown application $app" ;;
+esac
+
+install_packages() {
+	local n
+	mkdir -p "$LAB/debs/partial"
+	[ ${#packages[@]} = 0 ] || expect_exit 0 apt-get -qy -o "Dir::Cache::archives=$LAB/debs" -o Debug::NoLocking=1 \
+		install --reinstall --download-only --no-install-recommends "${packages[@]}"
+	for n in 1 2; do
+		if [ ${#packages[@]} = 0 ]; then
+			db_fresh $n
+		else
+			expect_exit 0 on $n apt-get -qy -o Dir::Cache::archives=/mnt/lab/debs install --reinstall --no-download \
+				--no-install-recommends "${packages[@]}"
+		fi
+		expect_exit 0 on $n sh -ec "$configure"
+		expect_exit 0 on $n pidof $process
+		hosts_serve_commands $n machine$n
+	done
+}
+
+# The client uses the host's own address until the service has one.
+write_forever() {
+	local n=0
+	while sleep 0.05; do
+		! put "$(cat "$LAB/address")" $((++n)) >>"$LAB/client.log" 2>&1 || echo $n
+	done >>"$LAB/acknowledged"
+}
+
+has_written() {
+	[ "$(wc -l <"$LAB/acknowledged")" -ge "$1" ]
+}
+
+# serves N EVENT: check that host N accepts writes and has all earlier ones.
+serves() {
+	local missing
+	HOST=$1 OTHER=$((3 - $1))
+	must 90 "$2: the client writes" has_written $(($(wc -l <"$LAB/acknowledged") + 20))
+	expect_exit 0 on "$HOST" pidof $process
+	sort "$LAB/acknowledged" >"$LAB/expected"
+	expect_exit 0 list "$(cat "$LAB/address")"
+	missing=$(sort "$LAB/out" | comm -13 - "$LAB/expected" | xargs)
+	expect "$2: acknowledged writes are missing: $missing" [ -z "$missing" ]
+	say "$SECONDS s: $app: $2: acknowledged=$(wc -l <"$LAB/expected") missing=0"
+}
+
+has_idle_standby() {
+	must 60 "the service is protected" on "$HOST" ringfence status --check
+	expect_exit 1 on "$OTHER" pidof $process
+}
+
+lab_needs mkfs.xfs apt-get pg_createcluster
+hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+install_packages
+must 30 "a host leads" hosts_led
+echo "192.0.2.$OTHER" >"$LAB/address"
+: >"$LAB/acknowledged"
+write_forever &
+LAB_PIDS+=($!)
+serves "$OTHER" "local disk"
+
+example "$HOST" "$app"
+cat "$LAB/out"
+example_text "$app" | grep -o '192\.0\.2\.[0-9]*' >"$LAB/address"
+serves "$HOST" setup
+has_idle_standby
+
+expect_exit 0 on "$HOST" ringfence --json move vol0
+expect "the stop was not clean: $(cat "$LAB/out")" grep -q '"clean": *true' "$LAB/out"
+serves "$OTHER" move
+has_idle_standby
+
+example "$OTHER" "$app"
+expect "the repetition changed a host: $(cat "$LAB/out")" [ "$(grep -c 'is unchanged' "$LAB/out")" = 2 ]
+serves "$HOST" "repeated setup"
+
+host_off "$HOST"
+serves "$OTHER" "power failure"
+host_on "$OTHER"
+has_idle_standby
+
+# The fence rejects the last writes, and Redis then refuses to exit.
+hand_to "$OTHER"
+serves "$OTHER" "handover without a stop"
+must 90 "the former leader cleans up" status_says "$OTHER" 'service .*: stopped$'
+has_idle_standby
