@@ -56,6 +56,7 @@ expected() {
 	echo "644 usr/lib/sysusers.d/ringfence.conf"
 	echo "644 usr/lib/tmpfiles.d/ringfence.conf"
 	echo "644 usr/lib/udev/rules.d/61-ringfence.rules"
+	echo "644 etc/needrestart/conf.d/ringfence.conf"
 	echo "755 etc/ringfence/hooks.d/50-systemd"
 	echo "644 usr/share/bash-completion/completions/ringfence"
 }
