@@ -5,10 +5,12 @@
 #ifndef RF_DAEMON_HOOKS_PROTOCOL_H
 #define RF_DAEMON_HOOKS_PROTOCOL_H
 
+#include <argz.h>
 #include <errno.h>
 #include <limits.h>
 
 #include "daemon/lib/sys/file_permissions.h"
+#include "daemon/lib/sys/program.h"
 #include "client.h"
 
 /*
@@ -139,14 +141,28 @@ __attribute__((noreturn)) void rf_hooks_runner_main(const struct rf_hooks_setup 
 __attribute__((noreturn)) void rf_hooks_event_main(const struct rf_hooks_setup *setup,
 						   const struct rf_hooks_call *call);
 
-/*
- * The next three functions select the hook scripts in a directory by file name, file mode and
- * header lines.
- */
-struct dirent;
-int rf_hooks_is_script_name(const struct dirent *entry);
+struct rf_script_list {
+	char *paths; /* An argz(3) vector in the order of execution, which the caller frees. */
+	size_t bytes;
+	char error[RF_PROGRAM_TEXT_BYTES]; /* Why the list is incomplete, or "". */
+};
+#define rf_each_script(list, path) \
+	for (const char *path = NULL; (path = argz_next((list)->paths, (list)->bytes, path));)
+
+/* Appends the scripts in a directory whose headers select `event`, or all if it is NULL. */
+void rf_hooks_list_scripts(struct rf_script_list *list, const char *directory,
+			   const char *event);
+/* Appends the scripts of all volumes, and then those of the call's volume. */
+void rf_hooks_list_call_scripts(struct rf_script_list *list, const struct rf_hooks_setup *setup,
+				const struct rf_hooks_call *call);
 bool rf_hooks_is_executable(const char *path);
+/* Returns true if a script's header selects the event, and the path that it needs exists. */
 bool rf_hooks_script_handles(const char *path, const char *event);
+/* Applies rf_hooks_check_permissions() to a script and its directory. */
+bool rf_hooks_is_script_trusted(const char *path, char why[RF_PROGRAM_TEXT_BYTES]);
+/* Applies rf_program_examine() to a script and its interpreter. */
+bool rf_hooks_examine_script(struct rf_program *script, const char *path,
+			     char why[RF_PROGRAM_TEXT_BYTES]);
 
 /* Returns true if no script handles the event, so that no process needs to be started. */
 bool rf_hooks_has_no_script(const struct rf_hooks_setup *setup,

@@ -3,7 +3,6 @@
  * The process of one hook event. It sets up the environment and runs the event's scripts in
  * sorted order.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <grp.h>
 #include <inttypes.h>
@@ -102,7 +101,7 @@ static void build_hook_environment(const struct rf_hooks_setup *setup,
 				   const struct rf_hooks_call *c)
 {
 	clearenv();
-	setenv("PATH", "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", 1);
+	setenv("PATH", RF_PROGRAM_PATH, 1);
 	setenv("LC_ALL", "C.UTF-8", 1);
 	set_env_number("HOOK_API", 1);
 	if (!c)
@@ -175,29 +174,26 @@ static int spawn_and_wait(char *const argv[])
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
-static int compare_script_names(const struct dirent **a, const struct dirent **b)
-{
-	return strcmp((*a)->d_name, (*b)->d_name);
-}
-
 static int run_script(const char *path, const struct rf_hooks_call *c)
 {
-	char err[PATH_MAX + 128], epoch[24];
+	char why[RF_PROGRAM_TEXT_BYTES], epoch[24];
 	char *argv[] = {
 		(char *)path, (char *)c->event, (char *)c->volume_name, (char *)c->role, epoch,
 		NULL};
+	struct rf_program script;
 	int status;
 
-	if (!rf_hooks_is_executable(path))
-		return 0; /* Files that are not executable are skipped, as by run-parts(8). */
-	if (rf_hooks_check_permissions(path, err, sizeof(err)) < 0) {
-		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", err);
+	/* An earlier script may have deleted this script, or created the path that it needs. */
+	if ((access(path, F_OK) && errno == ENOENT) || !rf_hooks_script_handles(path, c->event))
+		return 0;
+	if (!rf_hooks_is_script_trusted(path, why)) {
+		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", why);
 		return EXIT_CANNOT_RUN;
 	}
-	if (!rf_hooks_script_handles(path, c->event))
-		return 0;
 	snprintf(epoch, sizeof(epoch), "%" PRIu64, c->epoch);
 	status = spawn_and_wait(argv);
+	if (status && !rf_hooks_examine_script(&script, path, why))
+		fprintf(stderr, "%s\n", why);
 	if (status)
 		fprintf(stderr, "%s exited with status %d\n", path, status);
 	return status;
@@ -213,31 +209,21 @@ static bool should_stop_scripts(const struct rf_hooks_call *c, int status)
 	return status && !strcmp(c->event, "reconcile");
 }
 
-static int run_script_directory(const char *dir, const struct rf_hooks_call *c)
+static int run_scripts(const struct rf_script_list *list, const struct rf_hooks_call *c)
 {
-	char err[PATH_MAX + 128], path[PATH_MAX];
-	struct dirent **list;
-	int n, first_failure = 0;
+	int first_failure = 0;
 
-	n = scandir(dir, &list, rf_hooks_is_script_name, compare_script_names);
-	if (n < 0 && (errno == ENOENT || errno == ENOTDIR))
-		return 0;
-	if (n < 0)
-		snprintf(err, sizeof(err), "%s: Failed to read the hook directory: %s", dir,
-			 rf_error_text(errno));
-	if (n < 0 || rf_hooks_check_permissions(dir, err, sizeof(err)) < 0) {
-		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", err);
-		return EXIT_CANNOT_RUN;
+	if (*list->error) {
+		fprintf(stderr, RF_HOOKS_REFUSED "%s\n", list->error);
+		first_failure = EXIT_CANNOT_RUN;
 	}
-	for (int i = 0; i < n && !should_stop_scripts(c, first_failure); i++) {
-		int status;
+	rf_each_script (list, path) {
+		const int status =
+			should_stop_scripts(c, first_failure) ? 0 : run_script(path, c);
 
-		snprintf(path, sizeof(path), "%s/%s", dir, list[i]->d_name);
-		status = run_script(path, c);
 		if (!first_failure)
 			first_failure = status;
 	}
-	/* The list is not freed, because this process is about to exit. */
 	return first_failure;
 }
 
@@ -249,9 +235,8 @@ static void kill_own_group(int sig)
 
 void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
 {
-	char dir[PATH_MAX];
 	char *health[] = {"/bin/sh", "-c", (char *)setup->config.health_command, NULL};
-	int first_failure;
+	struct rf_script_list list = {0};
 
 	/* If the parent process is killed, kill the scripts too. */
 	signal(SIGHUP, kill_own_group);
@@ -259,6 +244,9 @@ void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hoo
 	if (chdir("/") < 0)
 		_exit(EXIT_CANNOT_RUN);
 	build_hook_environment(setup, c);
+	/* The hook user may be unable to read the header of a script for other events. */
+	if (c && !c->is_health_check)
+		rf_hooks_list_call_scripts(&list, setup, c);
 	switch_to_hook_user(setup);
 	/* Changing the user ID clears the parent-death signal. */
 	prctl(PR_SET_PDEATHSIG, SIGHUP);
@@ -267,14 +255,5 @@ void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hoo
 	if (c->is_health_check)
 		_exit(spawn_and_wait((char *[]){"/bin/sh", "-c",
 						(char *)setup->config.leader_command, NULL}));
-	first_failure = run_script_directory(setup->config.dir, c);
-	if (!should_stop_scripts(c, first_failure)) {
-		int status;
-
-		snprintf(dir, sizeof(dir), "%s/%s", setup->config.dir, c->volume_name);
-		status = run_script_directory(dir, c);
-		if (!first_failure)
-			first_failure = status;
-	}
-	_exit(first_failure);
+	_exit(run_scripts(&list, c));
 }

@@ -13,8 +13,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -99,29 +101,46 @@ static bool find_header_tag(const char *header, const char *tag, char line[HEADE
 	return true;
 }
 
-/* Reads the first bytes of a script. The header is empty if the file is unreadable. */
-static void read_script_header(const char *path, char header[HEADER_BYTES + 1])
+/*
+ * Reads the first bytes of a script, after a newline that lets a tag match in the first line.
+ * The header has no tag if the file is unreadable.
+ */
+static void read_script_header(const char *path, char header[HEADER_BYTES + 2])
 {
 	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	ssize_t n = fd < 0 ? 0 : read(fd, header, HEADER_BYTES);
+	ssize_t n = fd < 0 ? 0 : read(fd, header + 1, HEADER_BYTES);
 
 	if (fd >= 0)
 		close(fd);
-	header[n > 0 ? n : 0] = 0;
+	header[0] = '\n';
+	header[n > 0 ? n + 1 : 1] = 0;
+}
+
+static bool read_script_tag(const char *path, const char *tag, char line[HEADER_BYTES])
+{
+	char header[HEADER_BYTES + 2];
+
+	read_script_header(path, header);
+	return find_header_tag(header, tag, line);
+}
+
+static bool selects_event(const char *path, const char *event)
+{
+	char line[HEADER_BYTES];
+
+	return !read_script_tag(path, EVENTS_TAG, line) || is_event_listed(line, event);
 }
 
 bool rf_hooks_script_handles(const char *path, const char *event)
 {
-	char header[HEADER_BYTES + 1], line[HEADER_BYTES];
+	char line[HEADER_BYTES];
 
-	read_script_header(path, header);
-	if (find_header_tag(header, EVENTS_TAG, line) && !is_event_listed(line, event))
-		return false;
-	return !find_header_tag(header, NEEDS_TAG, line) || !is_required_path_missing(line);
+	return selects_event(path, event) &&
+	       (!read_script_tag(path, NEEDS_TAG, line) || !is_required_path_missing(line));
 }
 
 /* Returns 0 for hidden files, editor backups and files that a package manager left behind. */
-int rf_hooks_is_script_name(const struct dirent *e)
+static int is_script_name(const struct dirent *e)
 {
 	const char *n = e->d_name;
 	size_t len = strlen(n);
@@ -136,80 +155,103 @@ bool rf_hooks_is_executable(const char *path)
 	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_mode & 0111;
 }
 
-/*
- * MANY means that a hook event has more than one script. It is also used if a script is
- * unreadable or unsafe, so that the runner starts a process for the event, which reports the
- * problem.
- */
-#define MANY 2u
-struct script_matches {
-	unsigned count;
-	char last[PATH_MAX];
-};
-
-static void count_script(struct script_matches *w, const char *dir, const char *name,
-			 const char *event)
+static int compare_script_names(const struct dirent **a, const struct dirent **b)
 {
-	char err[PATH_MAX + 128], path[PATH_MAX];
-	bool fits = snprintf(path, sizeof(path), "%s/%s", dir, name) < (int)sizeof(path);
+	return strcmp((*a)->d_name, (*b)->d_name);
+}
 
-	if (!fits || rf_hooks_check_permissions(dir, err, sizeof(err))) {
-		w->count = MANY;
-	} else if (!rf_hooks_is_executable(path)) {
-		return;
-	} else if (rf_hooks_check_permissions(path, err, sizeof(err))) {
-		w->count = MANY;
-	} else if (rf_hooks_script_handles(path, event)) {
-		w->count++;
-		strcpy(w->last, path);
+void rf_hooks_list_scripts(struct rf_script_list *list, const char *directory,
+			   const char *event)
+{
+	struct dirent **entry = NULL;
+	const int count = scandir(directory, &entry, is_script_name, compare_script_names);
+	int error = count < 0 && errno != ENOENT && errno != ENOTDIR ? errno : 0;
+
+	for (int i = 0; i < count; i++) {
+		char path[PATH_MAX];
+
+		snprintf(path, sizeof(path), "%s/%s", directory, entry[i]->d_name);
+		/* Files that are not executable are skipped, as by run-parts(8). */
+		if (!error && rf_hooks_is_executable(path) &&
+		    (!event || selects_event(path, event)))
+			error = argz_add(&list->paths, &list->bytes, path);
+		free(entry[i]);
 	}
+	free(entry);
+	if (error)
+		snprintf(list->error, sizeof(list->error),
+			 "%.140s: Failed to read the hook directory: %s", directory,
+			 strerror(error));
 }
 
-static void count_scripts_in_dir(struct script_matches *w, const char *dir, const char *event)
+void rf_hooks_list_call_scripts(struct rf_script_list *list, const struct rf_hooks_setup *setup,
+				const struct rf_hooks_call *c)
 {
-	const struct dirent *e;
-	DIR *d = opendir(dir);
+	char directory[PATH_MAX];
 
-	if (!d && errno != ENOENT && errno != ENOTDIR)
-		w->count = MANY;
-	while (d && w->count < MANY && (e = readdir(d)))
-		if (rf_hooks_is_script_name(e))
-			count_script(w, dir, e->d_name, event);
-	if (d)
-		closedir(d);
+	snprintf(directory, sizeof(directory), "%s/%s", setup->config.dir, c->volume_name);
+	rf_hooks_list_scripts(list, setup->config.dir, c->event);
+	rf_hooks_list_scripts(list, directory, c->event);
 }
 
-static unsigned count_scripts(struct script_matches *w, const struct rf_hooks_setup *setup,
+bool rf_hooks_is_script_trusted(const char *path, char why[RF_PROGRAM_TEXT_BYTES])
+{
+	char copy[PATH_MAX];
+
+	snprintf(copy, sizeof(copy), "%s", path);
+	return !rf_hooks_check_permissions(dirname(copy), why, RF_PROGRAM_TEXT_BYTES) &&
+	       !rf_hooks_check_permissions(path, why, RF_PROGRAM_TEXT_BYTES);
+}
+
+bool rf_hooks_examine_script(struct rf_program *script, const char *path,
+			     char why[RF_PROGRAM_TEXT_BYTES])
+{
+	struct rf_program interpreter;
+
+	return rf_program_examine(script, path, why) &&
+	       (!*script->interpreter ||
+		rf_program_examine(&interpreter, script->interpreter, why));
+}
+
+/*
+ * Returns the number of scripts that would run for an event, and stores the path of the last.
+ * A health check or an unreadable directory counts as two, because it needs a process.
+ */
+static unsigned count_scripts(char last[PATH_MAX], const struct rf_hooks_setup *setup,
 			      const struct rf_hooks_call *c)
 {
-	char dir[PATH_MAX];
+	struct rf_script_list list = {0};
+	unsigned count = 0;
 
-	w->count = c->is_health_check ? MANY : 0;
-	snprintf(dir, sizeof(dir), "%s/%s", setup->config.dir, c->volume_name);
-	count_scripts_in_dir(w, setup->config.dir, c->event);
-	count_scripts_in_dir(w, dir, c->event);
-	return w->count;
+	if (!c->is_health_check)
+		rf_hooks_list_call_scripts(&list, setup, c);
+	rf_each_script (&list, path)
+		if (rf_hooks_script_handles(path, c->event)) {
+			strcpy(last, path);
+			count++;
+		}
+	free(list.paths);
+	return c->is_health_check || *list.error ? 2 : count;
 }
 
 bool rf_hooks_has_no_script(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
 {
-	struct script_matches w;
+	char path[PATH_MAX];
 
-	return !count_scripts(&w, setup, c);
+	return !count_scripts(path, setup, c);
 }
 
 bool rf_hooks_is_unit_only(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c,
 			   char template[NAME_MAX + 1])
 {
-	char header[HEADER_BYTES + 1], line[HEADER_BYTES];
-	struct script_matches w;
+	char path[PATH_MAX], line[HEADER_BYTES], why[RF_PROGRAM_TEXT_BYTES];
 
 	/*
 	 * The hook runner is root. It must not control a systemd unit on behalf of a script
-	 * that would run as another user.
+	 * that would run as another user, or that would be refused.
 	 */
-	if (setup->change_user || count_scripts(&w, setup, c) != 1)
+	if (setup->change_user || count_scripts(path, setup, c) != 1 ||
+	    !rf_hooks_is_script_trusted(path, why))
 		return false;
-	read_script_header(w.last, header);
-	return find_header_tag(header, UNIT_TAG, line) && sscanf(line, "%255s", template) == 1;
+	return read_script_tag(path, UNIT_TAG, line) && sscanf(line, "%255s", template) == 1;
 }

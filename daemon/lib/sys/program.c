@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Checks and runs programs. See program.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "errmsg.h"
+#include "program.h"
+
+#define reject_program(why, ...) rf_errmsg(why, RF_PROGRAM_TEXT_BYTES, false, __VA_ARGS__)
+
+/* Stores the path of an executable file. Returns false and sets errno if there is none. */
+static bool locate_program(char path[PATH_MAX], const char *name)
+{
+	char directories[] = RF_PROGRAM_PATH;
+	int error = ENOENT;
+
+	snprintf(path, PATH_MAX, "%s", name);
+	if (strchr(name, '/'))
+		return !access(path, X_OK);
+	for (char *rest = directories; rest;) {
+		snprintf(path, PATH_MAX, "%s/%s", strsep(&rest, ":"), name);
+		if (!access(path, X_OK))
+			return true;
+		if (errno != ENOENT)
+			error = errno;
+	}
+	errno = error;
+	return false;
+}
+
+/* Parses the line that "Interpreter scripts" in execve(2) describes, without its "#!". */
+static void parse_interpreter(struct rf_program *p, char *line)
+{
+	char *rest;
+	const char *first = strtok_r(line, " \t", &rest);
+	const char *second = strtok_r(NULL, " \t", &rest);
+
+	if (!first)
+		return;
+	p->uses_env = !strcmp(basename(first), "env") && second && *second != '-';
+	strcpy(p->interpreter, p->uses_env ? second : first);
+}
+
+bool rf_program_examine(struct rf_program *p, const char *name, char why[RF_PROGRAM_TEXT_BYTES])
+{
+	char head[RF_PROGRAM_HEAD_BYTES + 1] = "";
+	ssize_t length = -1;
+	int fd;
+
+	*p = (struct rf_program){0};
+	if (locate_program(p->path, name) &&
+	    (fd = open(p->path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)) >= 0) {
+		length = read(fd, head, RF_PROGRAM_HEAD_BYTES);
+		close(fd);
+	}
+	if (length < 0)
+		return reject_program(why,
+				      "%.120s cannot be executed: %m. Install the program, or "
+				      "correct its mode.",
+				      name);
+	/* The kernel or binfmt_misc may support any binary format. */
+	if (strncmp(head, "#!", 2) && memchr(head, 0, (size_t)length))
+		return true;
+	head[strcspn(head, "\n")] = 0;
+	if (strchr(head, '\r'))
+		return reject_program(
+			why, "%.120s has Windows line endings. Convert it with dos2unix.",
+			name);
+	if (!strncmp(head, "#!", 2))
+		parse_interpreter(p, head + 2);
+	if (!*p->interpreter)
+		return reject_program(why,
+				      "%.120s does not begin with a #! line. Add that line, "
+				      "and remove any byte order mark.",
+				      name);
+	if (access(p->path, R_OK))
+		return reject_program(why, "%.120s cannot be read: %m. Correct its mode.",
+				      name);
+	return true;
+}
+
+__attribute__((noreturn)) static void execute_test_program(char *const *argv,
+							   char *const *environment, int output)
+{
+	sigset_t none;
+
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	signal(SIGTERM, SIG_DFL);
+	signal(SIGPIPE, SIG_DFL);
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	dup2(output, STDOUT_FILENO);
+	dup2(output, STDERR_FILENO);
+	close_range(STDERR_FILENO + 1, ~0u, 0);
+	clearenv();
+	setenv("PATH", RF_PROGRAM_PATH, 1);
+	while (environment && *environment)
+		putenv(*environment++);
+	execvp(argv[0], argv);
+	dprintf(STDERR_FILENO, "%s cannot be executed: %m.", argv[0]);
+	_exit(1);
+}
+
+bool rf_program_succeeds(char *const *argv, char *const *environment,
+			 char why[RF_PROGRAM_TEXT_BYTES])
+{
+	const int output = memfd_create("ringfence-output", MFD_CLOEXEC);
+	const pid_t pid = output < 0 ? -1 : fork();
+	int status = -1;
+
+	if (!pid)
+		execute_test_program(argv, environment, output);
+	memset(why, 0, RF_PROGRAM_TEXT_BYTES);
+	if (pid < 0 || waitpid(pid, &status, 0) < 0 ||
+	    pread(output, why, RF_PROGRAM_TEXT_BYTES - 1, 0) < 0)
+		snprintf(why, RF_PROGRAM_TEXT_BYTES, "Failed to run %s: %m.", argv[0]);
+	if (output >= 0)
+		close(output);
+	for (char *end; (end = strchr(why, '\n'));)
+		*end = end[1] ? ' ' : 0;
+	return !status;
+}
