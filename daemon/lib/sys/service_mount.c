@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -18,9 +19,16 @@
 #include "service_mount.h"
 
 #define MOUNT_PROBE_TIMEOUT_MS 500
+#define FULL_PERCENT_FREE 5u
 #define STALLED_PROBES_MAX 64u
 
-enum mount_fault { MOUNT_NO_FAULT, MOUNT_MISSING, MOUNT_READ_ONLY, MOUNT_SHUT_DOWN };
+enum mount_fault {
+	MOUNT_NO_FAULT,
+	MOUNT_MISSING,
+	MOUNT_READ_ONLY,
+	MOUNT_SHUT_DOWN,
+	MOUNT_FULL
+};
 
 /* Lists the children that have timed out, so that each device has at most one. */
 static struct stalled_probe {
@@ -91,6 +99,18 @@ static enum mount_fault probe_mount(const char *number, const char *directory)
 	return errno == ENOENT ? read_mount_state(number, directory) : MOUNT_NO_FAULT;
 }
 
+/* A program often deletes the file that did not fit, so a little free space still counts. */
+static enum mount_fault probe_free_space(const char *number, const char *directory)
+{
+	struct statvfs fs;
+
+	if (probe_mount(number, directory) || statvfs(directory, &fs))
+		return MOUNT_NO_FAULT;
+	return fs.f_bavail < fs.f_blocks / 100 * FULL_PERCENT_FREE || !fs.f_favail
+		       ? MOUNT_FULL
+		       : MOUNT_NO_FAULT;
+}
+
 /* Reaps finished children. Returns an unused entry, or NULL if the device is still stalled. */
 static struct stalled_probe *reserve_mount_probe(const char *number)
 {
@@ -108,18 +128,16 @@ static struct stalled_probe *reserve_mount_probe(const char *number)
 	return unused;
 }
 
-const char *service_mount_find_fault(const char *number, const char *directory,
-				     bool allows_read_only)
+static enum mount_fault run_mount_probe(typeof(probe_mount) *run, const char *number,
+					const char *directory)
 {
-	static const char *const phrases[] = {NULL, "is not mounted", "has become read-only",
-					      "fails with I/O errors"};
 	struct stalled_probe *probe = reserve_mount_probe(number);
 	unsigned char fault = MOUNT_NO_FAULT;
 	int result[2];
 	pid_t pid;
 
 	if (!probe || pipe2(result, O_CLOEXEC))
-		return NULL;
+		return MOUNT_NO_FAULT;
 	pid = fork();
 	if (!pid) {
 		/*
@@ -127,7 +145,7 @@ const char *service_mount_find_fault(const char *number, const char *directory,
 		 */
 		dup2(result[1], 0);
 		close_range(1, ~0u, 0);
-		fault = (unsigned char)probe_mount(number, directory);
+		fault = (unsigned char)run(number, directory);
 		_exit(write(0, &fault, 1) == 1 ? 0 : 1);
 	}
 	close(result[1]);
@@ -140,5 +158,20 @@ const char *service_mount_find_fault(const char *number, const char *directory,
 		snprintf(probe->number, sizeof(probe->number), "%s", number);
 	}
 	close(result[0]);
+	return fault;
+}
+
+bool service_mount_is_full(const char *number, const char *directory)
+{
+	return run_mount_probe(probe_free_space, number, directory) == MOUNT_FULL;
+}
+
+const char *service_mount_find_fault(const char *number, const char *directory,
+				     bool allows_read_only)
+{
+	static const char *const phrases[] = {NULL, "is not mounted", "has become read-only",
+					      "fails with I/O errors"};
+	const enum mount_fault fault = run_mount_probe(probe_mount, number, directory);
+
 	return fault == MOUNT_READ_ONLY && allows_read_only ? NULL : phrases[fault];
 }

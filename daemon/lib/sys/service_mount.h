@@ -14,5 +14,7 @@ bool service_mount_has_option(const char *list, const char *option);
  */
 const char *service_mount_find_fault(const char *number, const char *directory,
 				     bool allows_read_only);
+/* Returns true if the same filesystem is known to have almost no free blocks or inodes. */
+bool service_mount_is_full(const char *number, const char *directory);
 
 #endif

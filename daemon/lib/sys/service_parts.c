@@ -173,6 +173,32 @@ static const char *find_service_device_fault(const char *volume, unsigned n, con
 	return NULL;
 }
 
+bool service_part_get_mount(const struct service_part *p, struct service_mount *mount)
+{
+	char path[PATH_MAX];
+	bool is_valid;
+	FILE *in;
+
+	if (p->kind != PART_FILESYSTEM)
+		return false;
+	snprintf(path, sizeof(path), "/run/%.*s/mounted",
+		 (int)(strlen(p->unit) - strlen(".service")), p->unit);
+	in = fopen(path, "re");
+	if (!in)
+		return false;
+	is_valid = fscanf(in, "%31s /sys/fs/%15[^/]", mount->number, mount->type) == 2;
+	fclose(in);
+	return is_valid;
+}
+
+bool service_part_is_full(const struct service_part *p)
+{
+	struct service_mount mount;
+
+	return service_part_get_mount(p, &mount) &&
+	       service_mount_is_full(mount.number, p->directory);
+}
+
 /* Returns the fault of a filesystem or a device and stores its path, or returns NULL. */
 static const char *find_storage_part_fault(const char *volume, const struct service_part *p,
 					   char path[PATH_MAX])
@@ -182,11 +208,12 @@ static const char *find_storage_part_fault(const char *volume, const struct serv
 	unsigned long devices = 1;
 
 	if (p->kind == PART_FILESYSTEM) {
+		struct service_mount mount;
+
 		strcpy(path, p->directory);
-		if (!read_state_field(field, "/run/%.*s/mounted",
-				      (int)(strlen(p->unit) - strlen(".service")), p->unit))
+		if (!service_part_get_mount(p, &mount))
 			return NULL;
-		return service_mount_find_fault(field, path, p->is_read_only);
+		return service_mount_find_fault(mount.number, path, p->is_read_only);
 	}
 	if (read_state_field(field, DEVICE_STATE_DIR "/%s/count", volume))
 		devices = strtoul(field, NULL, 10);

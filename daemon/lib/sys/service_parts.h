@@ -50,4 +50,12 @@ void service_part_load(const struct service_file *f, struct service_part *part);
 bool service_part_is_lost(const struct service *s, const struct service_part *part,
 			  char text[RF_SERVICE_TEXT_BYTES]);
 
+struct service_mount {
+	char number[32], type[16]; /* The device as MAJOR:MINOR, and "ext4" or "xfs". */
+};
+
+/* Describes the filesystem that a part has mounted. Returns false if there is none. */
+bool service_part_get_mount(const struct service_part *part, struct service_mount *mount);
+bool service_part_is_full(const struct service_part *part);
+
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Derives the state of a service from the properties in org.freedesktop.systemd1(5). A running
- * service costs one D-Bus call.
+ * Derives the state of a service from the properties in org.freedesktop.systemd1(5). A service
+ * whose units have main processes costs one D-Bus call while it runs.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -9,7 +9,12 @@
 #include <string.h>
 #include <sysexits.h>
 
+#include "clock.h"
 #include "service_state.h"
+
+/* A process that outlives a unit of Type=oneshot by this time is the daemon of that unit. */
+#define DAEMON_AGE_US 2000000u
+#define ONESHOT_DAEMONS_MAX 256u
 
 struct service_query {
 	sd_bus *bus;
@@ -28,34 +33,25 @@ struct service_query {
 struct unit_run {
 	uint64_t leadership_us, start_us, active_us, stop_us, exit_us;
 	int32_t exit_status;
-	int remains_after_exit;
-	char *result;
+	bool remains_after_exit;
+	char result[PATH_MAX];
 };
 
 static bool read_unit_run(const struct service_query *q, const char *path, struct unit_run *r)
 {
-	const char *unit = RF_SYSTEMD ".Unit", *service = RF_SYSTEMD ".Service";
-	const struct {
-		const char *path, *interface, *name;
-		char type;
-		void *value;
-	} all[] = {
-		{q->leader_path, unit, "ActiveEnterTimestampMonotonic", 't', &r->leadership_us},
-		{path, unit, "InactiveExitTimestampMonotonic", 't', &r->start_us},
-		{path, unit, "ActiveEnterTimestampMonotonic", 't', &r->active_us},
-		{path, unit, "ActiveExitTimestampMonotonic", 't', &r->stop_us},
-		{path, service, "ExecMainExitTimestampMonotonic", 't', &r->exit_us},
-		{path, service, "ExecMainStatus", 'i', &r->exit_status},
-		{path, service, "RemainAfterExit", 'b', &r->remains_after_exit},
-	};
+	struct rf_bus_object leader = {q->bus, q->leader_path, false};
+	struct rf_bus_object unit = {q->bus, path, false};
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
-		if (rf_bus.get_property_trivial(q->bus, RF_SYSTEMD, all[i].path,
-						all[i].interface, all[i].name, NULL,
-						all[i].type, all[i].value) < 0)
-			return false;
-	return rf_bus.get_property_string(q->bus, RF_SYSTEMD, path, service, "Result", NULL,
-					  &r->result) >= 0;
+	r->leadership_us =
+		rf_bus_get_number(&leader, "Unit.ActiveEnterTimestampMonotonic", 't');
+	r->start_us = rf_bus_get_number(&unit, "Unit.InactiveExitTimestampMonotonic", 't');
+	r->active_us = rf_bus_get_number(&unit, "Unit.ActiveEnterTimestampMonotonic", 't');
+	r->stop_us = rf_bus_get_number(&unit, "Unit.ActiveExitTimestampMonotonic", 't');
+	r->exit_us = rf_bus_get_number(&unit, "Service.ExecMainExitTimestampMonotonic", 't');
+	r->exit_status = (int32_t)rf_bus_get_number(&unit, "Service.ExecMainStatus", 'i');
+	r->remains_after_exit = rf_bus_get_number(&unit, "Service.RemainAfterExit", 'b');
+	rf_bus_get_text(&unit, "Service.Result", r->result);
+	return !leader.has_failed && !unit.has_failed;
 }
 
 /*
@@ -96,11 +92,66 @@ static enum rf_service_state classify_unit_run(const struct service_query *q,
 		       : RF_SERVICE_FAILED;
 }
 
+static bool has_processes(struct rf_bus_object *o)
+{
+	sd_bus_message *reply = NULL;
+	bool has_any = false;
+
+	if (rf_bus.call_method(o->bus, RF_SYSTEMD, o->path, RF_SYSTEMD ".Service",
+			       "GetProcesses", NULL, &reply, "") >= 0 &&
+	    rf_bus.message_enter_container(reply, 'a', "(sus)") > 0)
+		has_any = !rf_bus.message_at_end(reply, false);
+	else
+		o->has_failed = true;
+	rf_bus.message_unref(reply);
+	return has_any;
+}
+
+/*
+ * Returns true if a unit of Type=oneshot has left a daemon behind, which has since exited.
+ * systemd does not record that, so this process remembers the activation times of such units.
+ */
+static bool has_lost_daemon(struct rf_bus_object *o)
+{
+	static uint64_t activations_us[ONESHOT_DAEMONS_MAX];
+	static unsigned count;
+	const uint64_t active_us =
+		rf_bus_get_number(o, "Unit.ActiveEnterTimestampMonotonic", 't');
+
+	for (unsigned i = 0; i < count && i < ONESHOT_DAEMONS_MAX; i++)
+		if (activations_us[i] == active_us)
+			return !has_processes(o);
+	if (rf_clock_ns(CLOCK_MONOTONIC) / 1000 > active_us + DAEMON_AGE_US && has_processes(o))
+		activations_us[count++ % ONESHOT_DAEMONS_MAX] = active_us;
+	return false;
+}
+
+/* Returns true for an application's unit that RemainAfterExit= keeps active. */
+static bool is_exited_unit(const struct rf_bus_unit *u)
+{
+	return !strcmp(u->sub, "exited") && strncmp(u->name, "ringfence-", 10);
+}
+
+/* Such a unit stays active after its daemon has died, as the unit of an init script does. */
+static enum rf_service_state classify_exited_unit(sd_bus *bus, const struct rf_bus_unit *u)
+{
+	struct rf_bus_object o = {bus, u->path, false};
+	bool has_died = false;
+	char type[PATH_MAX];
+
+	if (!strcmp(rf_bus_get_text(&o, "Service.Type", type), "oneshot"))
+		has_died = has_lost_daemon(&o);
+	else if (!strcmp(type, "forking") || !strcmp(type, "notify"))
+		has_died = !has_processes(&o);
+	if (o.has_failed)
+		return RF_SERVICE_UNKNOWN;
+	return has_died ? RF_SERVICE_FAILED : RF_SERVICE_RUNNING;
+}
+
 static enum rf_service_state classify_unit(const struct service_query *q,
 					   const struct rf_bus_unit *u)
 {
-	enum rf_service_state state = RF_SERVICE_UNKNOWN;
-	struct unit_run run = {0};
+	struct unit_run run;
 
 	if (!q->is_leader_active)
 		return RF_SERVICE_STOPPED;
@@ -108,22 +159,54 @@ static enum rf_service_state classify_unit(const struct service_query *q,
 		return RF_SERVICE_DEGRADED;
 	if (!strcmp(u->job, "stop") || !strcmp(u->job, "restart"))
 		return RF_SERVICE_STOPPED;
+	if (is_exited_unit(u))
+		return classify_exited_unit(q->bus, u);
 	if (!strcmp(u->active, "active") || !strcmp(u->active, "reloading"))
 		return RF_SERVICE_RUNNING;
 	if (*u->job || (strcmp(u->active, "failed") && strcmp(u->active, "inactive")))
 		return RF_SERVICE_STARTING;
 	if (!q->is_target_active && !strcmp(u->active, "inactive"))
 		return RF_SERVICE_STOPPED;
-	if (read_unit_run(q, u->path, &run))
-		state = classify_unit_run(q, u, &run);
-	free(run.result);
+	return read_unit_run(q, u->path, &run) ? classify_unit_run(q, u, &run)
+					       : RF_SERVICE_UNKNOWN;
+}
+
+/* Merges the state of one unit into the state of the service, and returns the former. */
+static enum rf_service_state merge_unit_state(struct service_query *q,
+					      const struct rf_bus_unit *u)
+{
+	const enum rf_service_state state = classify_unit(q, u);
+
+	q->has_stopped_unit |= state == RF_SERVICE_STOPPED;
+	if (state <= q->state)
+		return state;
+	q->state = state;
+	snprintf(q->text, RF_SERVICE_TEXT_BYTES,
+		 "Service %s has failed, because %s is not running. Run `journalctl -u %s`.",
+		 q->service->name, u->name, u->name);
 	return state;
+}
+
+static void on_member_unit(const struct rf_bus_unit *u, void *ctx)
+{
+	merge_unit_state(ctx, u);
+}
+
+/* A unit that only pulls in others proves nothing, even if the service lists no other unit. */
+static void merge_member_states(struct service_query *q, const struct rf_bus_unit *u)
+{
+	struct rf_bus_object o = {q->bus, u->path, false};
+	char **members = rf_bus_get_members(&o);
+
+	if (o.has_failed ||
+	    (members && rf_bus_list_units(q->bus, members, false, on_member_unit, q) < 0))
+		q->state = RF_SERVICE_UNKNOWN;
+	rf_bus_free_list(members);
 }
 
 static void on_service_unit(const struct rf_bus_unit *u, void *ctx)
 {
 	struct service_query *q = ctx;
-	enum rf_service_state state;
 
 	if (!q->leader_path[0]) {
 		snprintf(q->leader_path, sizeof(q->leader_path), "%s", u->path);
@@ -131,16 +214,24 @@ static void on_service_unit(const struct rf_bus_unit *u, void *ctx)
 	} else if (!strcmp(strrchr(u->name, '.') ?: "", ".target")) {
 		q->is_target_active = !strcmp(u->active, "active") && !*u->job;
 	} else if (q->state < RF_SERVICE_FAILED && q->units < SERVICE_FILES_MAX) {
-		state = classify_unit(q, u);
-		q->is_running[q->units++] = state == RF_SERVICE_RUNNING;
-		q->has_stopped_unit |= state == RF_SERVICE_STOPPED;
-		if (state <= q->state)
-			return;
-		q->state = state;
-		snprintf(q->text, RF_SERVICE_TEXT_BYTES,
-			 "Service %s has failed, because %s is not running. Run `journalctl -u "
-			 "%s`.",
-			 q->service->name, u->name, u->name);
+		q->is_running[q->units++] = merge_unit_state(q, u) == RF_SERVICE_RUNNING;
+		if (is_exited_unit(u))
+			merge_member_states(q, u);
+	}
+}
+
+/* Replaces the message of a failed unit if a full filesystem is the likely cause. */
+static void explain_full_filesystem(const struct service_query *q)
+{
+	struct service_part part;
+
+	for (unsigned i = 0; i < q->service->files; i++) {
+		service_part_load(&q->service->file[i], &part);
+		if (service_part_is_full(&part))
+			snprintf(q->text, RF_SERVICE_TEXT_BYTES,
+				 "Service %.32s has failed, and its filesystem %.60s is full "
+				 "or almost full. Delete files, or run `ringfence grow`.",
+				 q->service->name, part.directory);
 	}
 }
 
@@ -190,6 +281,8 @@ enum rf_service_state rf_service_query(sd_bus *bus, const struct service *s,
 		}
 	if (rf_bus_list_units(bus, list, false, on_service_unit, &q) < 0)
 		return RF_SERVICE_UNKNOWN;
+	if (q.state == RF_SERVICE_FAILED || q.state == RF_SERVICE_DEGRADED)
+		explain_full_filesystem(&q);
 	return q.has_stopped_unit || q.state >= RF_SERVICE_FAILED ? q.state
 								  : classify_service_parts(&q);
 }

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Connects to systemd over D-Bus. See systemd_bus.h. */
 #include <dlfcn.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "clock.h"
@@ -73,11 +77,116 @@ int rf_bus_list_units(sd_bus *bus, char **names, bool are_patterns, rf_bus_unit_
 		r = rf_bus.call(bus, call, 0, NULL, &reply);
 	if (r >= 0)
 		r = rf_bus.message_enter_container(reply, 'a', "(ssssssouso)");
-	while (r >= 0 &&
-	       (r = rf_bus.message_read(reply, "(ssssssouso)", &u.name, NULL, NULL, &u.active,
-					&u.sub, NULL, &u.path, NULL, &u.job, NULL)) > 0)
+	while (r >= 0 && (r = rf_bus.message_read(reply, "(ssssssouso)", &u.name, NULL, &u.load,
+						  &u.active, &u.sub, NULL, &u.path, NULL,
+						  &u.job, NULL)) > 0)
 		visit(&u, ctx);
 	rf_bus.message_unref(call);
 	rf_bus.message_unref(reply);
 	return r;
+}
+
+/* Returns a message whose next item is the value of a property, or NULL. */
+static sd_bus_message *get_bus_property(struct rf_bus_object *o, const char *name,
+					const char *type)
+{
+	const char *dot = strchr(name, '.');
+	sd_bus_message *reply = NULL;
+	char interface[64];
+	int r;
+
+	if (o->has_failed)
+		return NULL;
+	snprintf(interface, sizeof(interface), RF_SYSTEMD ".%.*s", (int)(dot - name), name);
+	r = rf_bus.get_property(o->bus, RF_SYSTEMD, o->path, interface, dot + 1, NULL, &reply,
+				type);
+	/* sd-bus maps the error UnknownProperty to EBADR (bus-error.c). */
+	o->has_failed = r < 0 && r != -EBADR;
+	return reply;
+}
+
+uint64_t rf_bus_get_number(struct rf_bus_object *o, const char *name, char type)
+{
+	const char signature[] = {type, 0};
+	sd_bus_message *reply = get_bus_property(o, name, signature);
+	uint64_t wide = 0;
+	uint32_t narrow = 0;
+
+	if (reply)
+		rf_bus.message_read(reply, signature, type == 't' ? (void *)&wide : &narrow);
+	rf_bus.message_unref(reply);
+	return wide | narrow;
+}
+
+char *rf_bus_get_text(struct rf_bus_object *o, const char *name, char text[PATH_MAX])
+{
+	sd_bus_message *reply = get_bus_property(o, name, "s");
+	const char *value = "";
+
+	if (reply)
+		rf_bus.message_read(reply, "s", &value);
+	snprintf(text, PATH_MAX, "%s", value);
+	rf_bus.message_unref(reply);
+	return text;
+}
+
+sd_bus_message *rf_bus_get_array(struct rf_bus_object *o, const char *name, const char *type)
+{
+	sd_bus_message *reply = get_bus_property(o, name, type);
+
+	if (reply)
+		rf_bus.message_enter_container(reply, 'a', type + 1);
+	return reply;
+}
+
+bool rf_bus_has_items(struct rf_bus_object *o, const char *name, const char *type)
+{
+	sd_bus_message *reply = rf_bus_get_array(o, name, type);
+	const bool has_items = reply && !rf_bus.message_at_end(reply, false);
+
+	rf_bus.message_unref(reply);
+	return has_items;
+}
+
+char **rf_bus_get_list(struct rf_bus_object *o, const char *name)
+{
+	sd_bus_message *reply = get_bus_property(o, name, "as");
+	char **list = NULL;
+
+	if (reply && rf_bus.message_read_strv(reply, &list) < 0)
+		o->has_failed = true;
+	rf_bus.message_unref(reply);
+	return list;
+}
+
+char **rf_bus_get_members(struct rf_bus_object *o)
+{
+	char **members = rf_bus_get_list(o, "Unit.ConsistsOf"), **end = members, **wanted;
+
+	if (!members)
+		return NULL;
+	wanted = rf_bus_get_list(o, "Unit.Wants");
+	for (char **name = members; *name; name++)
+		if (rf_bus_list_has(wanted, *name) && strstr(*name, ".service"))
+			*end++ = *name;
+		else
+			free(*name);
+	*end = NULL;
+	rf_bus_free_list(wanted);
+	return members;
+}
+
+bool rf_bus_list_has(char *const *list, const char *item)
+{
+	while (list && *list)
+		if (!strcmp(*list++, item))
+			return true;
+	return false;
+}
+
+void rf_bus_free_list(char **list)
+{
+	for (char **item = list; item && *item; item++)
+		free(*item);
+	free(list);
 }

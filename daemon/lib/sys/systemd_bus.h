@@ -6,6 +6,7 @@
 #ifndef RF_DAEMON_LIB_SYS_SYSTEMD_BUS_H
 #define RF_DAEMON_LIB_SYS_SYSTEMD_BUS_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <systemd/sd-bus.h>
@@ -26,6 +27,11 @@
 	F(get_property_strv)       \
 	F(get_property_string)     \
 	F(get_property_trivial)    \
+	F(get_property)            \
+	F(message_at_end)          \
+	F(message_exit_container)  \
+	F(message_read_strv)       \
+	F(message_skip)            \
 	F(call)                    \
 	F(call_method)             \
 	F(message_new_method_call) \
@@ -51,7 +57,7 @@ enum rf_bus_route {
 
 /* Describes a unit. The strings are valid only during the callback that receives them. */
 struct rf_bus_unit {
-	const char *name, *active, *sub, *path;
+	const char *name, *load, *active, *sub, *path;
 	const char *job; /* Holds the type of the pending job, or "" if there is none. */
 };
 typedef void rf_bus_unit_fn(const struct rf_bus_unit *unit, void *ctx);
@@ -68,5 +74,33 @@ void rf_bus_close(sd_bus **bus);
  */
 int rf_bus_list_units(sd_bus *bus, char **names, bool are_patterns, rf_bus_unit_fn *visit,
 		      void *ctx);
+
+/*
+ * Selects the unit whose properties the following functions read. The name of a property
+ * includes its interface, as in "Unit.Wants" or "Service.User".
+ */
+struct rf_bus_object {
+	sd_bus *bus;
+	const char *path;
+	/*
+	 * A query has failed, so all results are meaningless. A property that this version of
+	 * systemd lacks is empty, which is no failure.
+	 */
+	bool has_failed;
+};
+
+/* Returns a property of the D-Bus type 'b', 'i' or 't'. */
+uint64_t rf_bus_get_number(struct rf_bus_object *o, const char *name, char type);
+/* Stores a string property in `text`, and returns `text`. */
+char *rf_bus_get_text(struct rf_bus_object *o, const char *name, char text[PATH_MAX]);
+/* Returns a message whose next item is the first element of an array property, or NULL. */
+sd_bus_message *rf_bus_get_array(struct rf_bus_object *o, const char *name, const char *type);
+bool rf_bus_has_items(struct rf_bus_object *o, const char *name, const char *type);
+/* Returns a NULL-terminated list for rf_bus_free_list(). An empty list may be NULL. */
+char **rf_bus_get_list(struct rf_bus_object *o, const char *name);
+/* Lists the services that a unit both starts and stops, as postgresql.service does. */
+char **rf_bus_get_members(struct rf_bus_object *o);
+bool rf_bus_list_has(char *const *list, const char *item);
+void rf_bus_free_list(char **list);
 
 #endif

@@ -10,7 +10,7 @@
 
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
-#include "daemon/lib/sys/service_parts.h"
+#include "daemon/lib/sys/service_state.h"
 #include "files.h"
 #include "report.h"
 #include "tools/common/control_client.h"
@@ -102,6 +102,20 @@ static void report_lost_part(struct service_report *r, const struct service *s)
 	}
 }
 
+/* An active unit may have lost its processes, or may only pull in a unit that does not run. */
+static void report_lost_process(struct service_report *r, const struct service *s)
+{
+	char text[RF_SERVICE_TEXT_BYTES];
+	sd_bus *bus = NULL;
+
+	if (rf_bus_connect(&bus, RF_BUS_DIRECT, SYSTEMCTL_TIMEOUT_S * 1000) &&
+	    rf_service_query(bus, s, text) == RF_SERVICE_FAILED) {
+		r->state = "failed";
+		strcpy(r->text, text);
+	}
+	rf_bus_close(&bus);
+}
+
 static void on_volume_role_row(void *is_standby, const union rf_ctl_packet *p)
 {
 	if (p->h.kind == RF_CTL_ROW_VOLUME)
@@ -155,6 +169,8 @@ static void add_service_report(const struct service *s, void *arg)
 		derive_service_state(r, unit, units);
 	if (!strcmp(r->state, "running"))
 		report_lost_part(r, s);
+	if (!strcmp(r->state, "running"))
+		report_lost_process(r, s);
 }
 
 struct service_report *service_collect_reports(unsigned *count)
