@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Converts the results of hooks and the end of client work into events for the core. */
+#include <errno.h>
+
 #include "daemon/health/failover.h"
+#include "daemon/health/takeover_record.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/metrics/counters.h"
@@ -33,6 +36,8 @@ static void on_hook_done(void *owner, uint32_t volume, uint32_t hook, uint64_t e
 		rf_hook_on_pre_campaign_done(d, volume, hook, status);
 		return;
 	}
+	if (hook == RF_HOOK_RECONCILE && status != -ECANCELED)
+		rf_takeover_on_result(&d->volume_state[volume], RF_OBSTACLE_BACKOFF, status);
 	if (hook == RF_HOOK_RECONCILE && !status &&
 	    rf_group_handle_reconciled(&d->volume_state[volume], epoch))
 		return;

@@ -25,13 +25,8 @@ static uint64_t get_next_epoch(const struct volume *v)
  */
 static bool is_eligible(const struct rf_core *c, const struct volume *v)
 {
-	return v->is_candidate && !RF_RULE(ABSTAINS, v->local.abstains) && !v->ballot.is_lost &&
-	       !v->exclusion.blocker && !v->earlier.is_open && !v->impaired.no_device_ns &&
-	       rf_claim_knows_epoch(v, v->claim.floor) && !c->rollback.is_fatal &&
-	       !c->admin.is_paused && !c->admin.is_unhealthy && !c->admin.is_stopped &&
-	       !c->admin.is_leaving && v->claim.epoch < RF_COUNT_MAX &&
-	       c->now >= v->holdoff.until_ns && !rf_overwrite_is_fatal(c) &&
-	       !rf_sharing_blocks_grants(c) &&
+	return !rf_readiness_find_own_obstacle(c, v) && !RF_RULE(ABSTAINS, v->local.abstains) &&
+	       c->now >= v->holdoff.until_ns &&
 	       (!v->is_foreign_lease || rf_eviction_is_wanted(c, v));
 }
 

@@ -772,6 +772,10 @@ void rf_core_volume(const struct rf_core *core, uint32_t volume, struct rf_core_
 void rf_core_peer(const struct rf_core *core, uint32_t node, struct rf_core_peer *out);
 /* Return why `node`, which may be this node, cannot take over the volume. */
 enum rf_obstacle rf_core_obstacle(const struct rf_core *core, uint32_t volume, uint32_t node);
+/* Return the rule of the core that would keep this node from campaigning for the volume. */
+enum rf_obstacle rf_core_own_obstacle(const struct rf_core *core, uint32_t volume);
+/* Return how often faults have moved the volume in the last hour (rule RATE_LIMIT). */
+uint32_t rf_core_count_handovers(const struct rf_core *core, uint32_t volume);
 /*
  * Return why this impaired leader does not give the volume to `node`, as words that follow
  * "node N", or NULL.

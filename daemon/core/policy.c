@@ -45,12 +45,20 @@ void rf_policy_on_history(struct volume *v, const struct rf_event *e)
 		remember_handover(v, &e->history.handover);
 }
 
-static bool is_limit_reached(const struct rf_core *c, const struct volume *v)
+uint32_t rf_core_count_handovers(const struct rf_core *c, uint32_t volume)
 {
 	uint32_t n = 0;
 
+	rf_assert(volume < c->volumes);
 	for (uint32_t i = 0; i < RF_PAST_HANDOVERS; i++)
-		n += v->policy.handover[i].until_ns > c->now;
+		n += c->volume[volume].policy.handover[i].until_ns > c->now;
+	return n;
+}
+
+static bool is_limit_reached(const struct rf_core *c, const struct volume *v)
+{
+	const uint32_t n = rf_core_count_handovers(c, v->number);
+
 	return RF_RULE(RATE_LIMIT, c->admin.handover_limit && n >= c->admin.handover_limit);
 }
 
@@ -109,9 +117,11 @@ static const char *find_target_obstacle(const struct rf_core *c, const struct vo
 	if (kind == RF_IMPAIRED_DISKS &&
 	    rf_fence_evaluate(&v->local.fence, &abort) != RF_EXCLUSION_PROVEN)
 		return "must wait for the lease to expire";
+	/* A failed start counts until the peer reports that it is ready, as the status does. */
 	if (kind >= RF_IMPAIRED_FIRST_CHECK &&
-	    get_recent_cause(c, v, node) == RF_CAUSE_START_FAILED)
-		return "failed to start the service in the last hour";
+	    get_recent_cause(c, v, node) == RF_CAUSE_START_FAILED &&
+	    (!v->readiness.reported[node] || rf_core_obstacle(c, v->number, node)))
+		return rf_obstacles[RF_OBSTACLE_START_FAILED].text;
 	return NULL;
 }
 

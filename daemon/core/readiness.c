@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Decides whether a node can take over a volume, and ranks the targets of a handover. The
- * inputs are hints (rule HINT), so a wrong result never affects safety.
+ * inputs about other nodes are hints (rule HINT), so a wrong result never affects safety.
  */
 #include "state.h"
 
@@ -21,7 +21,7 @@ static enum rf_obstacle get_reported_obstacle(const struct volume *v, uint32_t n
 		v->readiness.reported[node] ? v->readiness.reported[node] - 1 : 0;
 
 	if (rf_obstacles[o].health & ~IMPRECISE_FLAGS || o == RF_OBSTACLE_JOINING ||
-	    o == RF_OBSTACLE_PRIORITY)
+	    o == RF_OBSTACLE_PRIORITY || !rf_obstacles[o].effect)
 		return RF_OBSTACLE_NONE;
 	return o;
 }
@@ -40,6 +40,39 @@ enum rf_obstacle rf_readiness_get(const struct rf_core *c, const struct volume *
 	if (!o && !peer.priority)
 		return RF_OBSTACLE_PRIORITY;
 	return o ?: get_reported_obstacle(v, node);
+}
+
+enum rf_obstacle rf_readiness_find_own_obstacle(const struct rf_core *c, const struct volume *v)
+{
+	if (!v->is_candidate)
+		return RF_OBSTACLE_NO_VOLUME;
+	if (c->admin.is_stopped)
+		return RF_OBSTACLE_STOPPED;
+	if (c->admin.is_leaving)
+		return RF_OBSTACLE_LEAVING;
+	if (rf_overwrite_is_fatal(c) || rf_sharing_blocks_grants(c))
+		return RF_OBSTACLE_FAULT;
+	if (c->rollback.is_fatal || !rf_claim_knows_epoch(v, v->claim.floor))
+		return RF_OBSTACLE_ROLLBACK;
+	if (v->ballot.is_lost)
+		return RF_OBSTACLE_DAMAGED;
+	if (v->claim.epoch >= RF_COUNT_MAX)
+		return RF_OBSTACLE_LAST_EPOCH;
+	if (v->impaired.no_device_ns)
+		return RF_OBSTACLE_NO_DEVICE;
+	if (v->earlier.is_open)
+		return RF_OBSTACLE_UNDRAINED;
+	if (v->exclusion.blocker)
+		return RF_OBSTACLE_CANNOT_FENCE;
+	if (c->admin.is_paused)
+		return RF_OBSTACLE_PAUSED;
+	return c->admin.is_unhealthy ? RF_OBSTACLE_UNHEALTHY : RF_OBSTACLE_NONE;
+}
+
+enum rf_obstacle rf_core_own_obstacle(const struct rf_core *c, uint32_t volume)
+{
+	rf_assert(volume < c->volumes);
+	return rf_readiness_find_own_obstacle(c, &c->volume[volume]);
 }
 
 static bool is_running(const struct rf_core *c, const struct rf_core_peer *peer)

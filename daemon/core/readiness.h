@@ -20,5 +20,8 @@ enum rf_obstacle rf_readiness_get(const struct rf_core *c, const struct volume *
 				  uint32_t node);
 /* Return true if this node must let a peer with a milder obstacle campaign first. */
 bool rf_readiness_defers(const struct rf_core *c, const struct volume *v);
+/* Return the rule that keeps this node from campaigning. The status reports the same result. */
+enum rf_obstacle rf_readiness_find_own_obstacle(const struct rf_core *c,
+						const struct volume *v);
 
 #endif

@@ -166,6 +166,10 @@ void rf_get_volume_verdict(struct rf_verdict *verdict, const struct volume_state
 	rf_volume_core_view(m, &v);
 	in.is_pool = rf_is_pool(p);
 	in.leader = in.is_pool ? in.self : v.has_leader ? v.owner : 0;
+	in.previous_leader = in.leader || v.suspected || m->leaderless_reason ? 0 : v.owner;
+	in.luns[RF_LUN_DATA] = p->daemon->config.volume[m - p->daemon->volume_state].devices;
+	in.luns[RF_LUN_QUORUM] = p->area.super.disk_count;
+	in.is_storage_late = p->is_heartbeat_late;
 	for (uint32_t node = 1; node <= in.nodes; node++)
 		view_node(&in.node[node], p, node, in.is_pool ? 0 : m->number);
 	rf_verdict_decide(verdict, &in);

@@ -15,7 +15,7 @@ void rf_condition_encode(struct rf_wire_condition *out, struct rf_wire_services 
 			 (in->is_active ? RF_WIRE_ACTIVE : 0) |
 			 (in->is_service_down ? RF_WIRE_SERVICE_DOWN : 0) |
 			 (in->is_stopping ? RF_WIRE_STOPPING : 0) |
-			 (in->is_starting ? RF_WIRE_STARTING : 0),
+			 (in->is_starting ? RF_WIRE_STARTING : 0) | in->services.filesystems,
 		.fence = in->fence,
 		.services = in->services.count,
 		.join_left_s = put16(in->join_left_s),
@@ -45,7 +45,8 @@ void rf_condition_decode(struct rf_condition *out, const struct rf_wire_conditio
 		.is_stopping = in->flags & RF_WIRE_STOPPING,
 		.is_starting = in->flags & RF_WIRE_STARTING,
 		.services = {in->services, rf_get16(services->names),
-			     rf_get16(services->definitions)},
+			     rf_get16(services->definitions),
+			     in->flags & (RF_WIRE_USES_EXT4 | RF_WIRE_USES_XFS)},
 		.failed_node =
 			services->failed_node <= RF_NODES_MAX ? services->failed_node : 0,
 		.failed_obstacle = decode_obstacle(services->failed_obstacle),

@@ -442,6 +442,26 @@ static const char *get_stored_message(const struct area_state *p, enum rf_fault 
 	}
 }
 
+static bool is_rehearsal_failing(const struct volume_state *m)
+{
+	return m->takeover.rehearsal;
+}
+
+static void describe_rehearsal(struct rf_fault_report *r, const struct volume_state *m)
+{
+	strcpy(r->text, m->takeover.error.text);
+}
+
+static bool has_broken_hook(const struct volume_state *m)
+{
+	return *m->takeover.warning.text;
+}
+
+static void describe_broken_hook(struct rf_fault_report *r, const struct volume_state *m)
+{
+	strcpy(r->text, m->takeover.warning.text);
+}
+
 static bool has_key_mismatch(const struct area_state *p)
 {
 	return p->key_mismatch_until_ns > rf_boot_ns();
@@ -515,6 +535,8 @@ static const struct fault_detector {
 	[RF_FAULT_TIMINGS_TOO_SHORT] = {are_timings_too_short, NULL, NULL},
 	[RF_FAULT_HELPER_DIED] = {has_helper_died, NULL, NULL},
 	[RF_FAULT_MAINTENANCE] = {NULL, NULL, describe_maintenance},
+	[RF_FAULT_REHEARSAL] = {NULL, is_rehearsal_failing, describe_rehearsal},
+	[RF_FAULT_BROKEN_HOOK] = {NULL, has_broken_hook, describe_broken_hook},
 };
 
 uint64_t rf_faults_detect_area(const struct area_state *p)

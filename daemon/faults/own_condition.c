@@ -9,6 +9,9 @@
 #include "faults.h"
 #include "own_condition.h"
 
+/* The hook 40-services waits two seconds for a stop, which this many monitor rounds exceed. */
+#define STOPPING_ROUNDS 3u
+
 static enum rf_obstacle find_area_obstacle(const struct area_state *p,
 					   const struct rf_core_self *self)
 {
@@ -44,8 +47,31 @@ static enum rf_obstacle find_volume_obstacle(const struct volume_state *m,
 					       (RF_HEALTH_BARRED | RF_HEALTH_SERVICE_LINK));
 	if (!d->config.volume[m - d->volume_state].priority)
 		return RF_OBSTACLE_PRIORITY;
+	if (m->takeover.rehearsal && m->role != RF_ROLE_ACTIVE)
+		return m->takeover.rehearsal;
+	if (m->takeover.stopping_rounds >= STOPPING_ROUNDS)
+		return RF_OBSTACLE_STILL_STOPPING;
 	rf_volume_core_view(m, &v);
 	return v.backs_off ? RF_OBSTACLE_BACKOFF : RF_OBSTACLE_NONE;
+}
+
+/* Return an obstacle that the core or an earlier takeover shows, although no fault does. */
+static enum rf_obstacle find_remaining_obstacle(const struct volume_state *m)
+{
+	const struct rf_core *core = rf_node_core(m->area_state->node);
+	const struct rf_hooks_config *health = &m->area_state->daemon->config.hooks;
+
+	if (rf_is_pool(m->area_state))
+		return RF_OBSTACLE_NONE;
+	if (m->role == RF_ROLE_ACTIVE)
+		return rf_volume_has_checks(m) && health->health_handovers &&
+				       rf_core_count_handovers(core, m->number) >=
+					       health->health_handovers
+			       ? RF_OBSTACLE_HANDOVER_LIMIT
+			       : RF_OBSTACLE_NONE;
+	if (m->services.count && m->takeover.valid_until_ns < rf_loop_clock_ns())
+		return RF_OBSTACLE_UNREHEARSED;
+	return rf_core_own_obstacle(core, m->number) ?: m->takeover.failure;
 }
 
 static bool is_group_blocked(const struct volume_state *m, const struct rf_core_self *self)
@@ -141,6 +167,8 @@ void rf_get_own_condition(struct rf_condition *c, const struct area_state *p, ui
 		c->obstacle = RF_OBSTACLE_GROUP;
 	rf_volume_core_view(m, &v);
 	summarize_faults(c, rf_faults_detect_volume(m, area_faults), &v);
+	if (!c->obstacle && !c->is_fault_severe)
+		c->obstacle = find_remaining_obstacle(m);
 	c->is_active = v.role == RF_ROLE_ACTIVE;
 	c->is_service_down = m->is_service_down;
 	c->fence = get_effective_fence(m);

@@ -134,19 +134,16 @@ static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t no
 	reports.send(p, message, bytes + get_details_bytes(r.count));
 }
 
-static void compare_reports(struct area_state *p)
+static void compare_reports(struct area_state *p, uint32_t number)
 {
 	static struct rf_condition condition[RF_NODES_MAX + 1];
 	const struct rf_condition *report[RF_NODES_MAX + 1] = {0};
 
-	for (uint32_t number = 0; !rf_is_pool(p) && number < p->area.super.volumes; number++) {
-		if (p->config_index[number] == UINT32_MAX)
-			continue;
-		for (uint32_t n = 1; n <= p->area.super.id.nodes; n++)
-			report[n] = rf_reports_get(&condition[n], p, n, number) ? &condition[n]
-										: NULL;
-		rf_readiness_update(&p->daemon->volume_state[p->config_index[number]], report);
-	}
+	if (rf_is_pool(p) || p->halted || p->resuming || p->config_index[number] == UINT32_MAX)
+		return;
+	for (uint32_t n = 1; n <= p->area.super.id.nodes; n++)
+		report[n] = rf_reports_get(&condition[n], p, n, number) ? &condition[n] : NULL;
+	rf_readiness_update(&p->daemon->volume_state[p->config_index[number]], report);
 }
 
 static void on_report_timer(struct rf_timer *t, uint64_t now_ns)
@@ -170,7 +167,8 @@ static void on_report_timer(struct rf_timer *t, uint64_t now_ns)
 		 */
 		if (!a->compared_ns || now_ns - a->compared_ns >= get_repeat_ns(p)) {
 			a->compared_ns = now_ns;
-			compare_reports(p);
+			for (uint32_t number = 0; number < rf_reports_count(p); number++)
+				compare_reports(p, number);
 		}
 	}
 	rf_loop_set_timer(d->loop, t, now_ns + CHANGE_POLL_NS);
@@ -222,6 +220,7 @@ bool rf_reports_receive(struct area_state *p, const struct rf_datagram_info *fro
 			find_stored_report(p, from->from, rf_get16(r->first) + i);
 		struct stored_report new = {r->volume[i], details.volume[i], from->incarnation,
 					    rf_loop_clock_ns()};
+		const bool has_new_obstacle = new.condition.obstacle != old->condition.obstacle;
 
 		/*
 		 * A replay from an earlier run must not displace the report of the current run.
@@ -239,6 +238,9 @@ bool rf_reports_receive(struct area_state *p, const struct rf_datagram_info *fro
 		if (old->incarnation != new.incarnation &&new.condition.services)
 			note_equipped_peer(p, rf_get16(r->first) + i);
 		*old = new;
+		/* A handover must respect an obstacle as soon as the status shows it. */
+		if (has_new_obstacle)
+			compare_reports(p, rf_get16(r->first) + i);
 	}
 	if (!rf_get16(r->first) && rf_get32(r->host_sum) != get_host_sum(p, from->from))
 		rf_area_dispatch(

@@ -100,23 +100,30 @@ static bool is_participating(const struct rf_verdict_node *n)
 /* An array that no host reaches is the cause, and the paths of a single host are not. */
 static bool check_array_reachable(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
-	uint32_t hosts = 0;
+	const struct rf_verdict_node *self = &in->node[in->self];
+	uint32_t hosts = 0, fences = 0;
+	enum rf_obstacle own = self->condition.obstacle;
 
+	/* The leader notices a stall sooner, because it sends more commands to the array. */
+	if (!own && in->is_storage_late && in->leader != in->self)
+		own = RF_OBSTACLE_NO_STORAGE;
 	for_each_node (in, n) {
-		const enum rf_obstacle o = n->condition.obstacle;
+		const enum rf_obstacle o = n == self ? own : n->condition.obstacle;
 
 		if (has_node_fault(n, RF_FAULT_AREA_OVERWRITTEN))
 			return false;
 		if (o == RF_OBSTACLE_NO_STORAGE || o == RF_OBSTACLE_NO_DEVICE)
 			hosts++;
+		else if (o == RF_OBSTACLE_FENCE)
+			fences++;
 		else if (n->is_known && o != RF_OBSTACLE_ABSENT && o != RF_OBSTACLE_SILENT)
 			return false;
 	}
-	return hosts > 1 &&
+	return hosts && hosts + fences > 1 &&
 	       set_verdict_reason(
-		       v, rf_obstacles[in->node[in->self].condition.obstacle].cause,
+		       v, rf_obstacles[own].cause,
 		       "%s reaches the array. Check the array and the storage network.",
-		       hosts == 2 ? "neither host" : "no host");
+		       hosts + fences == 2 ? "neither host" : "no host");
 }
 
 /* Check whether this node lacks the information to judge the other nodes. */
@@ -151,6 +158,21 @@ static bool report_no_leader(struct rf_verdict *v, const struct rf_verdict_input
 	report_obstacle(v, blocked, blocked->condition.obstacle);
 	strcpy(v->cause, "no-leader");
 	return true;
+}
+
+/* Check for the moment between the release by a running leader and the next claim. */
+static bool check_volume_released(struct rf_verdict *v, const struct rf_verdict_input *in)
+{
+	const struct rf_verdict_node *previous = &in->node[in->previous_leader];
+
+	if (!in->previous_leader || stops_leader(previous->condition.obstacle))
+		return false;
+	for_each_node (in, n)
+		if (n != previous && n->is_known &&
+		    rf_obstacles[n->condition.obstacle].effect <= RF_EFFECT_LAST_RESORT)
+			return set_verdict_reason(v, "no-leader",
+						  "the next leader is being elected.");
+	return false;
 }
 
 static bool has_any_service(const struct rf_verdict_input *in)
@@ -292,7 +314,7 @@ static bool check_other_nodes(struct rf_verdict *v, const struct rf_verdict_inpu
 		if ((stops_leader(o) && o != RF_OBSTACLE_ABSENT && o != RF_OBSTACLE_LEAVING &&
 		     o != RF_OBSTACLE_JOINING) ||
 		    o == RF_OBSTACLE_NO_SERVICE || o == RF_OBSTACLE_OTHER_SERVICE ||
-		    o == RF_OBSTACLE_OTHER_KEY)
+		    o == RF_OBSTACLE_OTHER_KEY || o == RF_OBSTACLE_HANDOVER_LIMIT)
 			return report_obstacle(v, n, o);
 	}
 	return false;
@@ -344,12 +366,18 @@ static size_t get_fault_rank(const struct rf_verdict_node *n)
 	return type ? (size_t)(type - rf_fault_types) : RF_FAULT_COUNT;
 }
 
+/* Return true if the node's only faults do not affect the takeover by the named standby. */
+static bool has_remark(const struct rf_verdict_node *n)
+{
+	return has_node_fault(n, RF_FAULT_REHEARSAL) || has_node_fault(n, RF_FAULT_BROKEN_HOOK);
+}
+
 static bool check_node_faults(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
 	const struct rf_verdict_node *worst = NULL;
 
 	for_each_node (in, n)
-		if (n->condition.fault[0] &&
+		if (n->condition.fault[0] && !has_remark(n) &&
 		    (!worst || get_fault_rank(n) < get_fault_rank(worst)))
 			worst = n;
 	if (!worst)
@@ -374,7 +402,7 @@ static bool check_missing_reports(struct rf_verdict *v, const struct rf_verdict_
 }
 
 /*
- * Check for a path that has been missing since its host started. That host cannot know of the
+ * Check for a host that has lacked a second path since it started. That host cannot know of the
  * path, but another host has more paths, or a multipath map has only one. Nodes that never
  * lead, such as a tiebreaker, may have fewer paths by design.
  */
@@ -392,7 +420,7 @@ static bool check_lun_redundancy(struct rf_verdict *v, const struct rf_verdict_i
 
 		if (!paths->total || (n->condition.obstacle && n != &in->node[in->leader]))
 			continue;
-		if (paths->working < most)
+		if (paths->working < most && paths->working < 2 * in->luns[use])
 			return set_verdict_reason(v, "path-missing",
 						  "%s has %u of %u paths to the %s, compared "
 						  "with %s. Check the storage connections.",
@@ -417,16 +445,29 @@ static bool check_path_redundancy(struct rf_verdict *v, const struct rf_verdict_
 static void describe_protection(struct rf_verdict *v, const struct rf_verdict_input *in)
 {
 	const struct rf_verdict_node *standby = &in->node[v->standby];
-	unsigned paths = standby->condition.paths[RF_LUN_DATA].working;
+	const struct rf_verdict_node *leader = &in->node[in->leader];
+	const unsigned paths = standby->condition.paths[RF_LUN_DATA].working;
+	const unsigned leader_paths = leader->condition.paths[RF_LUN_DATA].working;
 
 	if (in->is_pool)
 		set_verdict_reason(v, "", "a failed host can be fenced at the array.");
-	else if (paths > 1 &&
-		 paths == in->node[in->leader].condition.paths[RF_LUN_DATA].working)
+	else if (paths > 1 && paths == leader_paths)
 		set_verdict_reason(v, "", "%s can take over. %u of %u paths on both.",
 				   standby->host, paths, paths);
+	else if (paths > 1 && leader_paths > 1)
+		set_verdict_reason(v, "", "%s can take over. It has %u paths, and %s has %u.",
+				   standby->host, paths, leader->host, leader_paths);
 	else
 		set_verdict_reason(v, "", "%s can take over.", standby->host);
+	for_each_node (in, n) {
+		const size_t length = strlen(v->text), space = sizeof(v->text) - length;
+
+		if (has_remark(n) &&
+		    (size_t)snprintf(v->text + length, space,
+				     " Run `ringfence status` on %s, which %s.", n->host,
+				     rf_fault_find_type(n->condition.fault)->summary) >= space)
+			v->text[length] = 0;
+	}
 }
 
 /* Return the node that is known to run the services that this node has, or NULL. */
@@ -501,6 +542,7 @@ void rf_verdict_decide(struct rf_verdict *v, const struct rf_verdict_input *in)
 	} checks[] = {
 		{check_array_reachable, RF_PROTECTION_DOWN, RF_STATE_DOWN},
 		{check_own_view, RF_PROTECTION_DOWN, RF_STATE_UP},
+		{check_volume_released, RF_PROTECTION_DOWN, RF_STATE_MOVING},
 		{check_leader_serves, RF_PROTECTION_DOWN, RF_STATE_DOWN},
 		{check_leader_settled, RF_PROTECTION_DOWN, RF_STATE_MOVING},
 		{check_leader_fault, RF_PROTECTION_NONE, RF_STATE_UP},

@@ -28,8 +28,12 @@ struct rf_verdict_input {
 	const char *volume;
 	/* In a pool, `leader` is the local node, and a standby is a host that can evict it. */
 	bool is_pool;
-	uint32_t leader;                               /* Node ID of the leader; 0 = none. */
-	bool needs_majority;                           /* The quorum rule is `majority`. */
+	uint32_t leader; /* Node ID of the leader; 0 = none. */
+	/* The previous leader, while an election has not yet taken too long; otherwise 0. */
+	uint32_t previous_leader;
+	uint32_t luns[RF_LUN_USES]; /* The numbers of data devices and of quorum disks. */
+	bool is_storage_late;       /* The disk heartbeat of the local node is overdue. */
+	bool needs_majority;        /* The quorum rule is `majority`. */
 	struct rf_verdict_node node[RF_NODES_MAX + 1]; /* The index is the node ID. */
 };
 

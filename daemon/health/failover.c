@@ -17,6 +17,8 @@
 #include "daemon/metrics/counters.h"
 #include "daemon/node/daemon.h"
 #include "failover.h"
+#include "ringfence/wire.h"
+#include "takeover_record.h"
 
 /*
  * The health-check timer fires at least this often, so that a shorter check interval takes
@@ -331,6 +333,18 @@ static struct rf_impairment get_check_impairment(const struct daemon *d, uint32_
 	return (struct rf_impairment){0};
 }
 
+/* Record whether the services have started in this leadership, as soon as that is known. */
+static void record_start_result(const struct daemon *d, struct volume_state *m,
+				const struct leader_health *leader)
+{
+	const bool has_started =
+		(!m->services.count || leader->have_units_run) &&
+		(!*d->config.hooks.leader_command || leader->has_command_passed);
+
+	if (leader->epoch && (has_started || m->is_service_failing))
+		rf_takeover_on_result(m, RF_OBSTACLE_START_FAILED, !has_started);
+}
+
 /* Update the fault service-fails, and report the volume's failed checks to the core. */
 static void report_checks(struct daemon *d, uint32_t volume)
 {
@@ -340,6 +354,7 @@ static void report_checks(struct daemon *d, uint32_t volume)
 	m->is_service_failing =
 		m->service_fault[0] ||
 		is_failure_confirmed(d->failover, &d->failover->volume[volume].leader.command);
+	record_start_result(d, m, &d->failover->volume[volume].leader);
 	for (enum rf_impairment_kind k = RF_IMPAIRED_FIRST_CHECK; k < RF_IMPAIRMENTS; k++) {
 		struct rf_event e = {
 			.kind = RF_EV_IMPAIRMENT,
@@ -429,6 +444,18 @@ static void apply_unit_findings(struct volume_state *m, struct leader_health *le
 		restart_start_period(leader);
 }
 
+static void apply_host_findings(struct volume_state *m, const struct volume_findings *f)
+{
+	/* A failed start is no evidence about other services. */
+	if (m->services.definitions != f->services.definitions)
+		rf_takeover_on_result(m, RF_OBSTACLE_START_FAILED, false);
+	m->services = f->services;
+	if (f->found & FOUND(DEVICES) && m->role != RF_ROLE_ACTIVE)
+		m->takeover.stopping_rounds++;
+	else
+		m->takeover.stopping_rounds = 0;
+}
+
 static void finish_monitor_round(struct daemon *d, const struct rf_monitor_report *r)
 {
 	struct rf_failover *u = d->failover;
@@ -441,7 +468,7 @@ static void finish_monitor_round(struct daemon *d, const struct rf_monitor_repor
 		struct volume_findings *f = &u->volume[i].findings;
 		struct leader_health *leader = &u->volume[i].leader;
 
-		d->volume_state[i].services = f->services;
+		apply_host_findings(&d->volume_state[i], f);
 		leader->had_services |= f->services.count != 0;
 		if (f->gateway_text[0])
 			strcpy(d->gateway_fault, f->gateway_text);
@@ -472,7 +499,9 @@ static void on_monitor_report(void *ctx, const struct rf_monitor_report *r)
 
 	if (r->finding == RF_MONITOR_COMPLETE || r->finding == RF_MONITOR_TIMED_OUT) {
 		finish_monitor_round(d, r);
-	} else if (r->finding >= RF_MONITOR_LINK) {
+	} else if (r->finding >= RF_REHEARSAL_COMPLETE) {
+		rf_takeover_on_rehearsal(d, r);
+	} else if (r->finding == RF_MONITOR_LINK || r->finding == RF_MONITOR_NO_LINK) {
 		if (!d->failover->found_no_link)
 			snprintf(d->service_interface, sizeof(d->service_interface), "%s",
 				 r->text);
@@ -483,6 +512,9 @@ static void on_monitor_report(void *ctx, const struct rf_monitor_report *r)
 		f->found |= 1u << r->finding;
 		if (r->finding == RF_MONITOR_INSTALLED)
 			add_service(&f->services, (uint32_t)strtoul(r->text, NULL, 16));
+		else if (r->finding == RF_MONITOR_FILESYSTEM)
+			f->services.filesystems |=
+				strcmp(r->text, "xfs") ? RF_WIRE_USES_EXT4 : RF_WIRE_USES_XFS;
 		else if (*r->text)
 			snprintf(r->finding == RF_MONITOR_UNREACHABLE ? f->gateway_text
 								      : f->unit_text,
@@ -532,16 +564,33 @@ void rf_failover_on_role_change(struct daemon *d, uint32_t volume)
 	m->no_handover_reason = NULL;
 }
 
+/* Reset the checks of a leadership that continues, and keep the state of its services. */
+static void resume_leader_health(struct daemon *d, uint32_t volume)
+{
+	struct volume_state *m = &d->volume_state[volume];
+	const bool was_down = m->is_service_down, was_starting = m->is_service_starting;
+
+	rf_failover_on_role_change(d, volume);
+	m->is_service_down = was_down;
+	m->is_service_starting = was_starting;
+	d->failover->volume[volume].leader.have_units_run = m->services.count && !was_starting;
+}
+
 static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
 	struct rf_failover *u = d->failover;
 	uint64_t interval_ns = d->config.hooks.health_interval_ms * RF_MS_NS, left_ns;
 
-	/* A restarted daemon resumes its leaderships without reporting a role change. */
-	for (uint32_t i = 0; i < d->config.volumes; i++)
+	for (uint32_t i = 0; i < d->config.volumes; i++) {
+		/* A restarted daemon resumes its leaderships without reporting a role change.
+		 */
 		if (d->volume_state[i].role == RF_ROLE_ACTIVE && !u->volume[i].leader.epoch)
-			rf_failover_on_role_change(d, i);
+			resume_leader_health(d, i);
+		/* The status must show the limit handovers-per-hour before a check fails. */
+		if (u->volume[i].leader.epoch && rf_volume_has_checks(&d->volume_state[i]))
+			rf_handover_history_read(d, i);
+	}
 	if (now_ns - u->last_check_ns >= interval_ns) {
 		u->last_check_ns = now_ns;
 		for (uint32_t i = 0; i < d->config.volumes; i++)
@@ -552,7 +601,7 @@ static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
 			 * so clear the fault that its last failure caused.
 			 */
 			else if (u->volume[i].leader.command.results.failing_since_ns)
-				rf_failover_on_role_change(d, i);
+				resume_leader_health(d, i);
 	}
 	/* A reload may have removed or disabled a check that was failing. */
 	for (uint32_t i = 0; i < d->config.volumes; i++)

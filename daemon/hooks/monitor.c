@@ -2,11 +2,8 @@
 /* The service monitor process. See monitor.h. */
 #include <net/if.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/lib/config/service_definition.h"
@@ -34,15 +31,38 @@ struct monitor_round {
 	char volume[RF_NAME_BYTES]; /* Names the volume whose services are being queried. */
 };
 
+void rf_monitor_send(const struct rf_monitor_report *m)
+{
+	struct hook_reply r = {.kind = HOOK_MONITOR, .hook = m->finding, .epoch = m->round_ns};
+
+	snprintf(r.from, sizeof(r.from), "%s", m->volume);
+	snprintf(r.text, sizeof(r.text), "%s", m->text);
+	while (!rf_runner_reply(&r))
+		poll(NULL, 0, RF_MONITOR_INTERVAL_MS);
+}
+
 static void send_finding(const struct monitor_round *round, enum rf_monitor_finding finding,
 			 const char *volume, const char *text)
 {
-	struct hook_reply r = {.kind = HOOK_MONITOR, .hook = finding, .epoch = round->query_ns};
+	rf_monitor_send(&(struct rf_monitor_report){finding, round->query_ns, volume, text});
+}
 
-	snprintf(r.from, sizeof(r.from), "%s", volume);
-	snprintf(r.text, sizeof(r.text), "%s", text);
-	while (!rf_runner_reply(&r))
-		poll(NULL, 0, RF_MONITOR_INTERVAL_MS);
+static void report_service_storage(const struct service *s, const struct monitor_round *round)
+{
+	char devices[sizeof("/dev/ringfence/") + RF_NAME_BYTES];
+	struct service_mount mount;
+	struct service_part part;
+
+	/* The hook 40-services tests the same directory. */
+	snprintf(devices, sizeof(devices), "/dev/ringfence/%s", s->volume);
+	if (access(devices, F_OK))
+		return;
+	send_finding(round, RF_MONITOR_DEVICES, s->volume, "");
+	for (unsigned i = 0; i < s->files; i++) {
+		service_part_load(&s->file[i], &part);
+		if (service_part_get_mount(&part, &mount))
+			send_finding(round, RF_MONITOR_FILESYSTEM, s->volume, mount.type);
+	}
 }
 
 static struct gateway_history *find_gateway_history(const struct rf_gateway *g)
@@ -69,13 +89,14 @@ static bool is_gateway_silent(const struct rf_gateway *g, uint64_t round)
 	return h->silent_since_ms && rf_boot_ms() - h->silent_since_ms >= GATEWAY_SILENCE_MS;
 }
 
-static void check_service_network(const struct service *s, void *ctx)
+static void check_service_host(const struct service *s, void *ctx)
 {
 	const struct monitor_round *round = ctx;
 	char text[RF_HOOKS_LINE_BYTES];
 
 	snprintf(text, sizeof(text), "%x", service_get_checksums(s));
 	send_finding(round, RF_MONITOR_INSTALLED, s->volume, text);
+	report_service_storage(s, round);
 	for (const struct rf_gateway *g = s->gateway; g < s->gateway + s->gateways; g++) {
 		struct rf_gateway carrier = {0};
 		const bool is_silent = is_gateway_silent(g, round->number);
@@ -150,7 +171,7 @@ static void run_monitor_round(uint64_t number)
 {
 	struct monitor_round round = {.number = number};
 
-	service_for_each(check_service_network, &round);
+	service_for_each(check_service_host, &round);
 	round.query_ns = rf_boot_ns();
 	if (!rf_bus_connect(&round.bus, RF_BUS_DIRECT, RF_MONITOR_TIMEOUT_MS) ||
 	    rf_bus_list_units(round.bus, (char *[]){LEADER_TARGET "*.target", NULL}, true,
@@ -161,39 +182,11 @@ static void run_monitor_round(uint64_t number)
 		     "", "");
 }
 
-__attribute__((noreturn)) static void run_monitor(pid_t runner)
+void rf_monitor_main(void)
 {
-	prctl(PR_SET_NAME, "ringfence-check");
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
-	for (uint64_t number = 1; getppid() == runner && !rf_runner.daemon_gone; number++) {
+	for (uint64_t number = 1; !rf_runner.daemon_gone; number++) {
 		run_monitor_round(number);
 		poll(NULL, 0, RF_MONITOR_INTERVAL_MS);
 	}
 	_exit(0);
-}
-
-uint64_t rf_monitor_supervise(void)
-{
-	static uint64_t next_ns;
-	static pid_t monitor;
-	const struct rf_hooks_config *c = &rf_runner.setup->config;
-	pid_t runner;
-
-	if (rf_runner_now_ns() < next_ns)
-		return next_ns;
-	if (access("/run/systemd/system", F_OK))
-		return next_ns = UINT64_MAX;
-	next_ns = rf_runner_deadline_ns(RF_MONITOR_INTERVAL_MS);
-	if (monitor > 0 && !waitpid(monitor, NULL, WNOHANG))
-		return next_ns;
-	monitor = 0;
-	/* The administrator's own checks need the monitor to detect an orderly stop. */
-	if (!*c->health_command && !*c->leader_command && access(SERVICES_DIR, F_OK))
-		return next_ns;
-	runner = getpid();
-	monitor = fork();
-	if (!monitor)
-		run_monitor(runner);
-	return next_ns;
 }

@@ -29,6 +29,19 @@ enum rf_monitor_finding {
 	RF_MONITOR_TIMED_OUT, /* systemd did not reply, so the states are incomplete. */
 	RF_MONITOR_LINK,      /* The text names an interface of a service that has a link. */
 	RF_MONITOR_NO_LINK,   /* The text names an interface that has none. */
+	/* These findings concern one volume again. A runner can outlive its daemon's version.
+	 */
+	RF_MONITOR_FILESYSTEM, /* The text is the type of a mounted filesystem. */
+	RF_MONITOR_DEVICES,    /* The devices of a leadership exist in /dev/ringfence. */
+	/* These findings come from the rehearsal. Without a volume, they concern all volumes.
+	 */
+	RF_REHEARSAL_COMPLETE, /* The text is the validity of the result in milliseconds. */
+	RF_REHEARSAL_TAKEOVER_HOOK,
+	RF_REHEARSAL_OTHER_HOOK,
+	RF_REHEARSAL_IDS,
+	RF_REHEARSAL_SERVICE,
+	RF_REHEARSAL_EXT4,
+	RF_REHEARSAL_XFS,
 };
 
 struct rf_monitor_report {
@@ -38,10 +51,8 @@ struct rf_monitor_report {
 };
 typedef void rf_monitor_fn(void *ctx, const struct rf_monitor_report *report);
 
-/*
- * Starts the monitor if it is needed and not running. The hook runner calls this function,
- * which returns the CLOCK_MONOTONIC time of the next call, or UINT64_MAX without systemd.
- */
-uint64_t rf_monitor_supervise(void);
+/* Sends a finding to the daemon, and waits while the socket is full. */
+void rf_monitor_send(const struct rf_monitor_report *report);
+__attribute__((noreturn)) void rf_monitor_main(void);
 
 #endif

@@ -312,6 +312,7 @@ static void handle_setup_packet(const struct rf_hooks_setup *setup)
 
 	now = *setup;
 	rf_runner.setup = &now;
+	rf_observers_reconfigure();
 	rf_runner.health_ns = rf_runner_now_ns();
 	/* If the health command was removed, ignore the result of a check that still runs. */
 	rf_runner.health_reported |= removed;
@@ -502,7 +503,7 @@ void rf_hooks_runner_main(const struct rf_hooks_setup *setup, int fd)
 		run_health_check_if_due();
 		/* Do not wait if one of the calls above found that the daemon has exited. */
 		if (!rf_runner.daemon_gone)
-			wait_for_runner_events(rf_monitor_supervise());
+			wait_for_runner_events(rf_observers_supervise());
 	}
 	terminate_all_and_exit();
 }

@@ -175,4 +175,12 @@ bool rf_systemd_unit_stop(const char *template, const struct rf_hooks_call *call
  */
 bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_call *call);
 
+/*
+ * Starts the service monitor and the rehearsal if they are needed and not running. Returns the
+ * CLOCK_MONOTONIC time of the next call.
+ */
+uint64_t rf_observers_supervise(void);
+/* Restarts the rehearsal, so that it uses the current hook settings. */
+void rf_observers_reconfigure(void);
+
 #endif

@@ -48,6 +48,8 @@ struct area_state {
 	char join_error[RF_FENCE_TEXT_BYTES];
 	/* The disk heartbeat of this node has stopped, and that has been logged. */
 	bool heartbeat_stall_logged;
+	bool is_heartbeat_late; /* It has not advanced for two intervals, which is no fault yet.
+				 */
 	/*
 	 * The message that reports a running peer that receives no multicast from this node. It
 	 * is empty if there is no such peer.
@@ -124,6 +126,24 @@ struct area_state {
 struct rf_failover_cause {
 	uint8_t node, obstacle; /* The previous leader and its enum rf_obstacle; 0 = none. */
 	uint64_t epoch;         /* The epoch of the next leader; 0 = none yet. */
+};
+
+/* What this host has observed about its own ability to take over a volume. */
+struct rf_takeover_record {
+	/* The obstacle that the last rehearsal has found (daemon/hooks/rehearsal.h). */
+	enum rf_obstacle rehearsal;
+	/* The cause of that obstacle, and a broken hook that does not affect a takeover. */
+	struct rf_rehearsal_finding {
+		uint64_t round_ns;
+		char text[RF_CTL_TROUBLE_BYTES];
+	} error, warning;
+	/* The start of the last complete rehearsal, and the expiry of its result; 0 = none. */
+	uint64_t round_ns, valid_until_ns;
+	/* The step at which a real takeover failed, until it succeeds or `resume` clears it. */
+	enum rf_obstacle failure;
+	uint64_t failure_ns;
+	/* The number of monitor rounds for which the devices have outlived a leadership. */
+	uint32_t stopping_rounds;
 };
 
 /* The runtime state of one configured volume. */
@@ -226,6 +246,7 @@ struct volume_state {
 	char service_fault[RF_CTL_TEXT_BYTES];
 	struct rf_service_set services; /* The services of the volume on this host. */
 	struct rf_expected_services expected;
+	struct rf_takeover_record takeover;
 	struct rf_failover_cause last_failover, given_up;
 	bool is_service_starting; /* The services have not yet run in this leadership. */
 	/* This node leads, but a service is still starting or was stopped on purpose. */
@@ -323,6 +344,12 @@ static inline const struct rf_config_volume *rf_volume_config(const struct daemo
 static inline bool rf_is_pool(const struct area_state *p)
 {
 	return rf_super_is_pool(&p->area.super);
+}
+
+/* Return true if a failed service or health check can cause a handover of the volume. */
+static inline bool rf_volume_has_checks(const struct volume_state *m)
+{
+	return m->services.count || m->area_state->daemon->config.hooks.health_failures;
 }
 
 /* Return the state of the lease of `node` in a pool. */

@@ -81,6 +81,8 @@ int rf_pause_set(struct daemon *d, bool paused)
 		d->pause.since_unix_ns = 0;
 	else if (!d->pause.since_unix_ns)
 		d->pause.since_unix_ns = rf_unix_ns();
+	for (uint32_t i = 0; !paused && i < d->config.volumes; i++)
+		d->volume_state[i].takeover.failure = RF_OBSTACLE_NONE;
 	dispatch_pause_event(d, paused);
 	return rc;
 }

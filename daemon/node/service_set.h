@@ -10,6 +10,7 @@
 struct rf_service_set {
 	uint8_t count;
 	uint16_t names, definitions;
+	uint8_t filesystems; /* The mounted types, as RF_WIRE_USES_* flags. */
 };
 
 struct rf_expected_services {

@@ -39,7 +39,10 @@ struct rf_saved_volume {
 	uint32_t area, number;
 	/* The leader that was last reported to hooks, or 0 for none. */
 	uint32_t leader;
-	bool enforced;     /* True if the volume needs a fencer process to block its writes. */
+	bool enforced; /* True if the volume needs a fencer process to block its writes. */
+	/* These fields of struct volume_state are 0 if version 0.3.0 or earlier has saved them.
+	 */
+	uint8_t is_service_down, is_service_starting, takeover_failure;
 	uint64_t sequence; /* Sequence number of the volume's last hook event. */
 	/* Hash of the arguments with which the volume's fencer was started. */
 	uint8_t fence_digest[16];

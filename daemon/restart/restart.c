@@ -375,8 +375,14 @@ void rf_restart_after_step(struct area_state *p)
 		check_area_resumed(p);
 	save_daemon_state(d);
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
-		d->restart->checkpoint->volume[i].leader = d->volume_state[i].leader;
-		d->restart->checkpoint->volume[i].sequence = d->volume_state[i].sequence;
+		struct rf_saved_volume *saved = &d->restart->checkpoint->volume[i];
+		const struct volume_state *m = &d->volume_state[i];
+
+		saved->leader = m->leader;
+		saved->sequence = m->sequence;
+		saved->is_service_down = m->is_service_down;
+		saved->is_service_starting = m->is_service_starting;
+		saved->takeover_failure = (uint8_t)m->takeover.failure;
 	}
 }
 

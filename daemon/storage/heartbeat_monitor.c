@@ -67,6 +67,8 @@ static void check_area_heartbeat(struct area_state *p, uint64_t now_ns, bool was
 		if ((self.disks_overwritten | self.disks_pending) >> d & 1 ||
 		    (self.write_error[d] == EBUSY && !(self.health & RF_HEALTH_READ_FAILING)))
 			rf_heartbeat_progress_on_io(p->heartbeat, d, -EROFS, false, now_ns);
+	p->is_heartbeat_late =
+		rf_heartbeat_age_ns(p) > 2 * p->area.super.timing.heartbeat_ms * RF_MS_NS;
 	stopped = rf_heartbeat_progress_is_stalled(p->heartbeat, now_ns);
 	if (stopped != p->heartbeat_stall_logged && !p->daemon->leaving) {
 		p->heartbeat_stall_logged = stopped;

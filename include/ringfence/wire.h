@@ -203,6 +203,8 @@ struct rf_wire_lock_query {
 #define RF_WIRE_SERVICE_DOWN 0x4u /* The sender leads, but a service is not running. */
 #define RF_WIRE_STOPPING 0x8u     /* The sender stops its services for `ringfence move`. */
 #define RF_WIRE_STARTING 0x10u    /* The services have not run yet in this epoch. */
+#define RF_WIRE_USES_EXT4 0x20u   /* A service of the sender has mounted ext4. */
+#define RF_WIRE_USES_XFS 0x40u    /* A service of the sender has mounted XFS. */
 
 struct rf_wire_condition {
 	/*

@@ -139,6 +139,13 @@ static void inject_fault(enum rf_fault fault)
 	case RF_FAULT_SERVICE_CHECK:
 		volumes[1].is_service_failing = true;
 		break;
+	case RF_FAULT_REHEARSAL:
+		volumes[1].takeover.rehearsal = RF_OBSTACLE_CANNOT_START;
+		strcpy(volumes[1].takeover.error.text, "Unmask the unit.");
+		break;
+	case RF_FAULT_BROKEN_HOOK:
+		strcpy(volumes[1].takeover.warning.text, "Correct the mode.");
+		break;
 	case RF_FAULT_NODE_SILENT:
 		is_peer_lost = true;
 		break;

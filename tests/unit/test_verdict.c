@@ -14,7 +14,8 @@ static struct rf_condition *const a = &in.node[1].condition, *const b = &in.node
 static int reset_cluster(void **state)
 {
 	(void)state;
-	in = (struct rf_verdict_input){.nodes = 2, .leader = 1, .volume = "vol0"};
+	in = (struct rf_verdict_input){
+		.nodes = 2, .leader = 1, .volume = "vol0", .luns = {1, 1}};
 	for (unsigned n = 1; n <= 3; n++)
 		in.node[n] = (struct rf_verdict_node){
 			.host = {(char)('a' + n - 1)},
@@ -95,6 +96,11 @@ static void every_fault_on_any_host_counts(void **state)
 			reset_cluster(state);
 			in.nodes = node == 3 ? 3 : 2;
 			strcpy(in.node[node].condition.fault, name);
+			if (i == RF_FAULT_REHEARSAL || i == RF_FAULT_BROKEN_HOOK) {
+				assert_verdict(RF_PROTECTION_FULL, "",
+					       rf_fault_types[i].summary);
+				continue;
+			}
 			assert_verdict(RF_PROTECTION_DEGRADED, name, "`ringfence ");
 			in.node[node].condition.is_fault_severe = true;
 			assert_verdict(node == 3 ? RF_PROTECTION_DEGRADED : RF_PROTECTION_NONE,
@@ -193,6 +199,11 @@ static void survivors_need_a_quorum(void **state)
 static void lost_and_missing_paths_count(void **state)
 {
 	(void)state;
+	b->paths[RF_LUN_DATA] = (struct rf_path_count){3, 3, false, 0};
+	assert_verdict(RF_PROTECTION_FULL, "", "b can take over. It has 3 paths, and a has 2.");
+	in.luns[RF_LUN_DATA] = 2;
+	assert_verdict(RF_PROTECTION_DEGRADED, "path-missing", "a has 2 of 3 paths");
+	in.luns[RF_LUN_DATA] = 1;
 	b->paths[RF_LUN_QUORUM] = (struct rf_path_count){1, 1, true, 0};
 	assert_verdict(RF_PROTECTION_DEGRADED, "path-missing",
 		       "b has 1 of 2 paths to the quorum disk");
@@ -202,6 +213,31 @@ static void lost_and_missing_paths_count(void **state)
 	strcpy(a->fault, "path-lost");
 	assert_verdict(RF_PROTECTION_DEGRADED, "path-lost",
 		       "a has 1 of 2 paths to the data device");
+}
+
+static void released_volume_is_moving(void **state)
+{
+	(void)state;
+	in.leader = 0;
+	in.previous_leader = 1;
+	assert_verdict(RF_PROTECTION_DOWN, "no-leader", "being elected");
+	assert_int_equal(v.state, RF_STATE_MOVING);
+	b->obstacle = RF_OBSTACLE_PAUSED;
+	assert_verdict(RF_PROTECTION_DOWN, "no-leader", "no leader");
+	assert_int_equal(v.state, RF_STATE_DOWN);
+}
+
+static void stalled_array_is_not_blamed_on_the_leader(void **state)
+{
+	(void)state;
+	a->obstacle = RF_OBSTACLE_FENCE;
+	assert_verdict(RF_PROTECTION_DOWN, "fence", "a cannot use its fence");
+	in.self = 2;
+	in.is_storage_late = true;
+	rf_verdict_decide(&v, &in);
+	assert_non_null(strstr(v.text, "neither host reaches the array"));
+	a->obstacle = RF_OBSTACLE_NONE;
+	assert_verdict(RF_PROTECTION_FULL, "", "b can take over");
 }
 
 static void unknown_condition_is_not_protected(void **state)
@@ -278,6 +314,9 @@ int main(void)
 		cmocka_unit_test_setup(every_host_of_a_pool_counts, reset_cluster),
 		cmocka_unit_test_setup(lost_and_missing_paths_count, reset_cluster),
 		cmocka_unit_test_setup(unknown_condition_is_not_protected, reset_cluster),
+		cmocka_unit_test_setup(released_volume_is_moving, reset_cluster),
+		cmocka_unit_test_setup(stalled_array_is_not_blamed_on_the_leader,
+				       reset_cluster),
 		cmocka_unit_test_setup(malformed_reports_are_harmless, reset_cluster),
 		cmocka_unit_test(failover_is_explained_only_by_a_possible_cause),
 	};

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Keeps the service monitor and the rehearsal running as children of the hook runner. */
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/service_list.h"
+#include "monitor.h"
+#include "rehearsal.h"
+#include "runner.h"
+
+/* Without systemd, the runner only has to notice a new hook directory or a dead rehearsal. */
+#define NO_SYSTEMD_INTERVAL_MS 5000u
+
+/* Each process ID is 0 until that process is first needed. */
+static pid_t monitor_pid, rehearsal_pid;
+static uint64_t next_supervision_ns;
+
+static bool is_child_running(pid_t pid)
+{
+	return pid > 0 && !waitpid(pid, NULL, WNOHANG);
+}
+
+static void keep_observer_running(pid_t *pid, const char *name, void (*run)(void))
+{
+	const pid_t runner = getpid();
+
+	if (is_child_running(*pid))
+		return;
+	*pid = fork();
+	if (*pid)
+		return;
+	prctl(PR_SET_NAME, name);
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
+	if (getppid() == runner)
+		run();
+	_exit(0);
+}
+
+uint64_t rf_observers_supervise(void)
+{
+	const struct rf_hooks_config *c = &rf_runner.setup->config;
+	bool has_systemd, has_services;
+
+	if (rf_runner_now_ns() < next_supervision_ns)
+		return next_supervision_ns;
+	has_systemd = !access("/run/systemd/system", F_OK);
+	has_services = has_systemd && !access(SERVICES_DIR, F_OK);
+	/* The administrator's own checks need the monitor to detect an orderly stop. */
+	if (has_services || (has_systemd && (*c->health_command || *c->leader_command)))
+		keep_observer_running(&monitor_pid, "ringfence-check", rf_monitor_main);
+	/* Only a rehearsal can clear the findings of an earlier one. */
+	if (rehearsal_pid || has_services || !access(c->dir, F_OK))
+		keep_observer_running(&rehearsal_pid, "ringfence-ready", rf_rehearsal_main);
+	next_supervision_ns = rf_runner_deadline_ns(has_systemd ? RF_MONITOR_INTERVAL_MS
+								: NO_SYSTEMD_INTERVAL_MS);
+	return next_supervision_ns;
+}
+
+void rf_observers_reconfigure(void)
+{
+	if (is_child_running(rehearsal_pid)) {
+		kill(rehearsal_pid, SIGKILL);
+		rehearsal_pid = -1;
+	}
+	next_supervision_ns = 0;
+}

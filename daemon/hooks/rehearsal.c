@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Schedules the rounds of the rehearsal, and rehearses the hooks. See rehearsal.h. */
+#include <dirent.h>
+#include <grp.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/service_rehearsal.h"
+#include "rehearsal.h"
+#include "runner.h"
+
+#define ROUND_INTERVAL_MS 5000
+/* On a slow host or with many services, the interval is this multiple of a round's CPU time. */
+#define IDLE_FACTOR 100
+/* A round follows this long after a change, so that a command can write all of its files. */
+#define SETTLE_MS 200
+/* A new failure is often an installation in progress, so the first retries are quick. */
+#define QUICK_RETRIES 5
+#define QUICK_RETRY_MS 500
+/* The runner replaces this process if one service or all hooks take longer than this. */
+#define STEP_TIMEOUT_S 30
+
+struct rehearsal_round {
+	uint64_t start_ns;
+	int changes; /* An inotify descriptor, or -1 if only the interval starts a round. */
+	bool has_failed, has_services;
+	struct service_rehearsal services;
+};
+
+__attribute__((format(printf, 4, 5))) static void report_rehearsal(
+	struct rehearsal_round *round, enum rf_monitor_finding finding, const char *volume,
+	const char *format, ...)
+{
+	char text[RF_HOOKS_LINE_BYTES];
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(text, sizeof(text), format, ap);
+	va_end(ap);
+	round->has_failed |= finding != RF_REHEARSAL_COMPLETE;
+	rf_monitor_send(&(struct rf_monitor_report){finding, round->start_ns, volume, text});
+}
+
+static void watch_directory(const struct rehearsal_round *round, const char *path)
+{
+	inotify_add_watch(round->changes, path,
+			  IN_ATTRIB | IN_CLOSE_WRITE | IN_CREATE | IN_DELETE | IN_MOVE);
+}
+
+/* Returns true unless a shell rejects the script. With -n, a shell executes no command. */
+static bool has_valid_syntax(struct rf_program *script, char why[RF_PROGRAM_TEXT_BYTES])
+{
+	const char *shell = basename(script->interpreter);
+
+	/* A script may enable this option of bash before it uses extended patterns. */
+	return (strcmp(shell, "sh") && strcmp(shell, "dash") && strcmp(shell, "bash")) ||
+	       rf_program_succeeds((char *[]){script->interpreter, "-n", script->path, NULL},
+				   (char *[]){"BASHOPTS=extglob", NULL}, why);
+}
+
+static bool is_takeover_script(const char *path)
+{
+	return rf_hooks_script_handles(path, "reconcile") ||
+	       rf_hooks_script_handles(path, "promote") ||
+	       (rf_runner.setup->config.pre_campaign &&
+		rf_hooks_script_handles(path, "pre-campaign"));
+}
+
+static void rehearse_script(struct rehearsal_round *round, const char *volume, const char *path)
+{
+	const struct rf_hooks_setup *setup = rf_runner.setup;
+	char why[RF_PROGRAM_TEXT_BYTES];
+	struct rf_program script;
+	bool can_run;
+
+	/* access(2) applies the real IDs, so this process can keep its privileges. */
+	if (setup->change_user && (setgroups((size_t)setup->groups, setup->group) ||
+				   setregid(setup->gid, -1) || setreuid(setup->uid, -1)))
+		_exit(1);
+	can_run = rf_hooks_is_script_trusted(path, why) &&
+		  rf_hooks_examine_script(&script, path, why);
+	if (setreuid(geteuid(), -1) || setregid(getegid(), -1))
+		_exit(1);
+	if (!can_run || !has_valid_syntax(&script, why))
+		report_rehearsal(round,
+				 is_takeover_script(path) ? RF_REHEARSAL_TAKEOVER_HOOK
+							  : RF_REHEARSAL_OTHER_HOOK,
+				 volume, "The hook %s cannot run. %s", basename(path), why);
+}
+
+/* Rehearses the scripts of one volume or, if `volume` is "", those that all volumes share. */
+static void rehearse_script_directory(struct rehearsal_round *round, const char *volume)
+{
+	struct rf_script_list list = {0};
+	char directory[PATH_MAX];
+
+	snprintf(directory, sizeof(directory), "%s%s%s", rf_runner.setup->config.dir,
+		 *volume ? "/" : "", volume);
+	watch_directory(round, directory);
+	rf_hooks_list_scripts(&list, directory, NULL);
+	if (*list.error)
+		report_rehearsal(round, RF_REHEARSAL_TAKEOVER_HOOK, volume, "%s", list.error);
+	rf_each_script (&list, path)
+		rehearse_script(round, volume, path);
+	free(list.paths);
+}
+
+static void rehearse_hooks(struct rehearsal_round *round)
+{
+	DIR *directory = opendir(rf_runner.setup->config.dir);
+
+	rehearse_script_directory(round, "");
+	if (!directory)
+		return;
+	/* The daemon ignores the findings for a directory that belongs to no volume. */
+	for (const struct dirent *e; (e = readdir(directory));)
+		if (e->d_type != DT_REG && strcmp(e->d_name, ".") && strcmp(e->d_name, ".."))
+			rehearse_script_directory(round, e->d_name);
+	closedir(directory);
+}
+
+static void rehearse_one_service(const struct service *s, void *ctx)
+{
+	struct rehearsal_round *round = ctx;
+	struct service_rehearsal *r = &round->services;
+	char hook[PATH_MAX];
+
+	alarm(STEP_TIMEOUT_S);
+	if (!round->has_services)
+		service_rehearsal_begin(r);
+	round->has_services = true;
+	snprintf(hook, sizeof(hook), "%s/50-systemd", rf_runner.setup->config.dir);
+	if (!rf_hooks_is_executable(hook) || !rf_hooks_script_handles(hook, "promote"))
+		report_rehearsal(round, RF_REHEARSAL_TAKEOVER_HOOK, s->volume,
+				 "The hook %s, which starts the services, is missing or "
+				 "disabled. Restore it from the package, with mode 0755.",
+				 hook);
+	else if (!service_rehearse_ids(r, s))
+		report_rehearsal(round, RF_REHEARSAL_IDS, s->volume,
+				 "Service %s cannot use its files. %s", s->name, r->why);
+	else if (!service_rehearse_start(r, s) && !r->has_timed_out)
+		report_rehearsal(round, RF_REHEARSAL_SERVICE, s->volume,
+				 "Service %s cannot start. %s: %s", s->name, r->unit, r->why);
+}
+
+static void rehearse_services(struct rehearsal_round *round)
+{
+	/* /etc holds the users, and a reload of systemd recreates directories in /run/systemd.
+	 */
+	static const char *const watched[] = {"/etc",    "/etc/ringfence", SERVICES_DIR,
+					      STEPS_DIR, UNITS_DIR,        "/run/systemd"};
+	char why[RF_PROGRAM_TEXT_BYTES];
+
+	if (access("/run/systemd/system", F_OK))
+		return;
+	for (size_t i = 0; i < sizeof(watched) / sizeof(*watched); i++)
+		watch_directory(round, watched[i]);
+	service_for_each(rehearse_one_service, round);
+	service_rehearsal_end(&round->services);
+	if (!service_rehearse_filesystem_type("ext4", why))
+		report_rehearsal(round, RF_REHEARSAL_EXT4, "", "%s", why);
+	if (!service_rehearse_filesystem_type("xfs", why))
+		report_rehearsal(round, RF_REHEARSAL_XFS, "", "%s", why);
+}
+
+/* Returns the CPU time that this process and its children have used. */
+static long long get_used_cpu_ms(void)
+{
+	struct rusage u;
+
+	getrusage(RUSAGE_CHILDREN, &u);
+	return (u.ru_utime.tv_sec + u.ru_stime.tv_sec) * 1000ll +
+	       (u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1000 +
+	       (long long)(rf_clock_ns(CLOCK_PROCESS_CPUTIME_ID) / 1000000);
+}
+
+static void await_next_round(int changes, int interval_ms, int cost_ms)
+{
+	char events[4096];
+
+	alarm(0);
+	if (poll(&(struct pollfd){.fd = changes, .events = POLLIN}, 1, interval_ms) <= 0)
+		return;
+	/* The pause also limits the load while a watched directory changes constantly. */
+	poll(NULL, 0, MAX(SETTLE_MS, 5 * cost_ms));
+	while (read(changes, events, sizeof(events)) > 0)
+		;
+}
+
+void rf_rehearsal_main(void)
+{
+	const int changes = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+
+	signal(SIGALRM, SIG_DFL);
+	/* A round must not take CPU time from a real takeover. */
+	setpriority(PRIO_PROCESS, 0, 10);
+	for (unsigned failures = 0; !rf_runner.daemon_gone;) {
+		struct rehearsal_round round = {.start_ns = rf_boot_ns(), .changes = changes};
+		const long long used_ms = get_used_cpu_ms();
+		int cost_ms, interval_ms;
+
+		alarm(STEP_TIMEOUT_S);
+		rehearse_hooks(&round);
+		rehearse_services(&round);
+		cost_ms = (int)(get_used_cpu_ms() - used_ms);
+		interval_ms = MAX(ROUND_INTERVAL_MS, IDLE_FACTOR * cost_ms);
+		/* If systemd has not replied, the previous result stays until it expires. */
+		if (!round.services.has_timed_out)
+			report_rehearsal(&round, RF_REHEARSAL_COMPLETE, "", "%d",
+					 2 * interval_ms + STEP_TIMEOUT_S * 1000);
+		failures = round.has_failed || round.services.has_timed_out ? failures + 1 : 0;
+		if (failures && failures <= QUICK_RETRIES)
+			interval_ms = QUICK_RETRY_MS;
+		await_next_round(changes, interval_ms, cost_ms);
+	}
+	_exit(0);
+}
