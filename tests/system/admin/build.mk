@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Tests the administration of a cluster of containers, through ssh and sudo.
 #
-#   make check-admin-quick                 Run two random sequences, and the tests of ssh.
+#   make check-admin-quick                 Run two random sequences, each mistake, and the tests of ssh.
 #   make check-admin ADMIN_SEEDS=1..200    Run these sequences in ADMIN_LABS clusters side by side.
 
 ADMIN_SEEDS ?= 1..200
@@ -9,7 +9,7 @@ ADMIN_LABS ?= 4
 
 .PHONY: check-admin check-admin-quick
 check-admin-quick: all
-	@RF_SIDE_BY_SIDE=2 tests/lib/run admin tests/system/admin/random.sh tests/system/admin/accidents.sh
+	@RF_SIDE_BY_SIDE=3 tests/lib/run admin $(addprefix tests/system/admin/,random.sh accidents.sh sabotage.sh)
 
 check-admin: all
 	@seq $(subst .., ,$(ADMIN_SEEDS)) | xargs -P $(ADMIN_LABS) -n 10 tests/system/admin/random.sh

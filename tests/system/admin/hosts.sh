@@ -6,6 +6,7 @@
 # host has its own loop devices for the LUNs, and so its own page cache.
 
 lab_use container
+. "$LAB_ROOT/tests/system/admin/sabotage-list.sh"
 
 LAB_POLL_S=0.2
 declare -A NUMBER=([a]=1 [b]=2 [c]=3 [d]=4)
@@ -28,7 +29,7 @@ host_root() {
 }
 
 install_app() {
-	printf '[Service]\nExecStart=sleep infinity\n' >"$(host_root "$1")/lib/systemd/system/app.service"
+	install_app_in "$(host_root "$1")"
 }
 
 # give_lun FILE PATH: create a device node and its link in the selected machine at each boot.

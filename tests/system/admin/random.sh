@@ -7,13 +7,14 @@
 # Each seed creates a cluster, runs random administrative tasks on it, and removes it. A third of the
 # commands are killed midway and repeated. A command that fails must succeed after the advice of its
 # messages has been followed. After each task, the service must run on exactly one host, its data must
-# be intact, and the first line of the status must be true on every member. A seed repeats the
-# tasks, but not the timing of the processes.
+# be intact, and the first line of the status must be true on every member. Each seed also makes a
+# mistake on a standby. Whenever the status names the next leader, the test may cut the power, and the
+# service must then run on that host. A seed repeats the tasks, but not the timing of the processes.
 LAB_NAME='admin'
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/hosts.sh"
 
-TASKS_PER_SEED=4
+TASKS_PER_SEED=5
 MEMBERS=()
 RUNNER= # The host on which the service runs.
 
@@ -236,6 +237,29 @@ task_power_failure() {
 	host_on "$dead"
 }
 
+has_withdrawn_promise() {
+	! first_line_is "$RUNNER" "when $1 takes over"
+}
+
+# After a harmful mistake, the status has time for a rehearsal. The test then relies on its promise.
+task_sabotage() {
+	local name victim=$STANDBY seconds=15
+	pick name "${HARMFUL[@]}" "${HARMLESS[@]}" "${HARMLESS[@]}"
+	done[-1]+=":$name"
+	[[ " ${HARMFUL[*]} " = *" $name "* ]] || seconds=1
+	wait_until 30 on "$victim" test ! -e /dev/ringfence/vol0 || fail "$victim has not stopped the service"
+	run "$victim" sh -ec "${MISTAKE[$name]}" || fail "the mistake $name cannot be made"
+	wait_until $seconds has_withdrawn_promise "$victim"
+	if [[ $(first_line "$RUNNER") =~ when\ ([a-d])\ takes\ over ]]; then
+		STANDBY=${BASH_REMATCH[1]}
+		task_power_failure
+	elif [ $seconds = 1 ]; then
+		fail "the mistake $name raises a false alarm: $(first_line "$RUNNER")"
+	fi
+	run "$victim" sh -ec "${REPAIR[$name]}" || fail "the mistake $name cannot be repaired"
+	wait_until 30 on "$victim" sh -c '! ringfence nodes | grep rehearsal-fails' || fail "$victim does not notice the repair"
+}
+
 task_rotate_key() {
 	local host
 	pick host "${MEMBERS[@]}"
@@ -352,12 +376,13 @@ hosts_begin a b c d
 [ $# != 0 ] || set -- 1 2
 for SEED; do
 	RANDOM=$SEED WRITES=0 KILLS=0 ADVICE=0 done=()
+	sabotage_at=$((RANDOM % TASKS_PER_SEED))
 	create_cluster
 	check_cluster 0
 	while [ ${#done[@]} -lt $TASKS_PER_SEED ]; do
 		pick next move move_from_mount add_host add_host add_host retire reinstall power_failure rotate_key grow \
 			change_service handover add_pool change_luns change_luns change_pool change_pool
-		# shellcheck disable=SC2154 # pick assigns the variable.
+		[ ${#done[@]} != $sabotage_at ] || next=sabotage
 		done+=("$next")
 		"task_$next"
 		check_cluster
