@@ -9,6 +9,9 @@
 #include "ringfence/wire.h"
 #include "takeover_record.h"
 
+/* For each volume, records that no rehearsal has followed its last failed takeover. */
+static bool is_failure_new[RF_CONFIG_VOLUMES_MAX];
+
 /* Keep the first finding of a round. Return false for the later ones. */
 static bool store_finding(struct rf_rehearsal_finding *f, const struct rf_monitor_report *r)
 {
@@ -22,7 +25,8 @@ static bool store_finding(struct rf_rehearsal_finding *f, const struct rf_monito
 	return true;
 }
 
-static void complete_rehearsal(struct rf_takeover_record *t, const struct rf_monitor_report *r)
+static void complete_rehearsal(struct rf_takeover_record *t, uint32_t volume,
+			       const struct rf_monitor_report *r)
 {
 	if (t->warning.round_ns != r->round_ns)
 		*t->warning.text = 0;
@@ -32,9 +36,9 @@ static void complete_rehearsal(struct rf_takeover_record *t, const struct rf_mon
 	 * If the first rehearsal after a failed takeover fails too, it has found the cause. Its
 	 * obstacle replaces the failure, so that a repair needs no further command.
 	 */
-	if (t->rehearsal && t->failure_ns > t->round_ns)
+	if (t->rehearsal && is_failure_new[volume])
 		t->failure = RF_OBSTACLE_NONE;
-	t->round_ns = r->round_ns;
+	is_failure_new[volume] = false;
 	t->valid_until_ns = rf_loop_clock_ns() + strtoull(r->text, NULL, 10) * RF_MS_NS;
 }
 
@@ -71,7 +75,7 @@ void rf_takeover_on_rehearsal(struct daemon *d, const struct rf_monitor_report *
 		if (*r->volume && volume != i)
 			continue;
 		if (r->finding == RF_REHEARSAL_COMPLETE)
-			complete_rehearsal(t, r);
+			complete_rehearsal(t, i, r);
 		else if (r->finding == RF_REHEARSAL_OTHER_HOOK)
 			store_finding(&t->warning, r);
 		else if (o && store_finding(&t->error, r))
@@ -85,7 +89,7 @@ void rf_takeover_on_result(struct volume_state *m, enum rf_obstacle step, bool h
 
 	if (has_failed && !t->rehearsal) {
 		t->failure = step;
-		t->failure_ns = rf_loop_clock_ns();
+		is_failure_new[m - m->area_state->daemon->volume_state] = true;
 	} else if (!has_failed && t->failure == step) {
 		t->failure = RF_OBSTACLE_NONE;
 	}

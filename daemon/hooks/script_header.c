@@ -23,6 +23,7 @@
 
 #include "dispatch.h"
 #include "protocol.h"
+#include "ringfence/error.h"
 
 #define EVENTS_TAG "\n# ringfence-events:"
 #define NEEDS_TAG "\n# ringfence-needs:"
@@ -181,7 +182,7 @@ void rf_hooks_list_scripts(struct rf_script_list *list, const char *directory,
 	if (error)
 		snprintf(list->error, sizeof(list->error),
 			 "%.140s: Failed to read the hook directory: %s", directory,
-			 strerror(error));
+			 rf_error_text(error));
 }
 
 void rf_hooks_list_call_scripts(struct rf_script_list *list, const struct rf_hooks_setup *setup,

@@ -137,11 +137,9 @@ struct rf_takeover_record {
 		uint64_t round_ns;
 		char text[RF_CTL_TROUBLE_BYTES];
 	} error, warning;
-	/* The start of the last complete rehearsal, and the expiry of its result; 0 = none. */
-	uint64_t round_ns, valid_until_ns;
+	uint64_t valid_until_ns; /* The expiry of the last complete rehearsal; 0 = none. */
 	/* The step at which a real takeover failed, until it succeeds or `resume` clears it. */
 	enum rf_obstacle failure;
-	uint64_t failure_ns;
 	/* The number of monitor rounds for which the devices have outlived a leadership. */
 	uint32_t stopping_rounds;
 };

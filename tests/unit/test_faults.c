@@ -109,6 +109,12 @@ static void inject_flag(enum rf_fault fault)
 		fail_msg("%s: add a case to inject_fault()", rf_fault_types[fault].cause);
 	core_self.health |= rf_fault_types[fault].health_flag;
 	area.is_lock_table_full = fault == RF_FAULT_LOCKS_FULL;
+	if (fault == RF_FAULT_REHEARSAL)
+		volumes[1].takeover =
+			(struct rf_takeover_record){.rehearsal = RF_OBSTACLE_CANNOT_START,
+						    .error.text = "Unmask the unit."};
+	if (fault == RF_FAULT_BROKEN_HOOK)
+		strcpy(volumes[1].takeover.warning.text, "Correct the mode.");
 }
 
 /* Create the condition of a fault on volume 1. */
@@ -138,13 +144,6 @@ static void inject_fault(enum rf_fault fault)
 		break;
 	case RF_FAULT_SERVICE_CHECK:
 		volumes[1].is_service_failing = true;
-		break;
-	case RF_FAULT_REHEARSAL:
-		volumes[1].takeover.rehearsal = RF_OBSTACLE_CANNOT_START;
-		strcpy(volumes[1].takeover.error.text, "Unmask the unit.");
-		break;
-	case RF_FAULT_BROKEN_HOOK:
-		strcpy(volumes[1].takeover.warning.text, "Correct the mode.");
 		break;
 	case RF_FAULT_NODE_SILENT:
 		is_peer_lost = true;

@@ -106,8 +106,11 @@ static void runs_a_script_for_its_events(void **state)
 	wait_for_hooks(&test_env.done, 3, NULL);
 	assert_string_equal(test_env.text, "done 3 2 0\n");
 	write_hook_script("20-some", 0757, "# ringfence-events: promote\necho never");
-	run_hook(0, 3, "demote", 3); /* whoever can write it can write that line */
-	wait_for_hooks(&test_env.done, 4, NULL);
+	run_hook(0, 3, "demote", 3);
+	run_hook(0, 2, "promote", 3);
+	wait_for_hooks(&test_env.done, 5, NULL);
+	assert_true(output_contains("done 3 3 0\n"));
+	assert_true(output_contains("done 2 3 126\n"));
 	assert_true(output_contains("20-some is world-writable"));
 }
 

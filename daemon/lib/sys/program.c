@@ -12,6 +12,7 @@
 
 #include "errmsg.h"
 #include "program.h"
+#include "ringfence/error.h"
 
 #define reject_program(why, ...) rf_errmsg(why, RF_PROGRAM_TEXT_BYTES, false, __VA_ARGS__)
 
@@ -62,9 +63,9 @@ bool rf_program_examine(struct rf_program *p, const char *name, char why[RF_PROG
 	}
 	if (length < 0)
 		return reject_program(why,
-				      "%.120s cannot be executed: %m. Install the program, or "
+				      "%.120s cannot be executed: %s. Install the program, or "
 				      "correct its mode.",
-				      name);
+				      name, rf_error_text(errno));
 	/* The kernel or binfmt_misc may support any binary format. */
 	if (strncmp(head, "#!", 2) && memchr(head, 0, (size_t)length))
 		return true;
@@ -81,8 +82,8 @@ bool rf_program_examine(struct rf_program *p, const char *name, char why[RF_PROG
 				      "and remove any byte order mark.",
 				      name);
 	if (access(p->path, R_OK))
-		return reject_program(why, "%.120s cannot be read: %m. Correct its mode.",
-				      name);
+		return reject_program(why, "%.120s cannot be read: %s. Correct its mode.", name,
+				      rf_error_text(errno));
 	return true;
 }
 
@@ -104,7 +105,7 @@ __attribute__((noreturn)) static void execute_test_program(char *const *argv,
 	while (environment && *environment)
 		putenv(*environment++);
 	execvp(argv[0], argv);
-	dprintf(STDERR_FILENO, "%s cannot be executed: %m.", argv[0]);
+	dprintf(STDERR_FILENO, "%s cannot be executed: %s.", argv[0], rf_error_text(errno));
 	_exit(1);
 }
 
@@ -120,7 +121,8 @@ bool rf_program_succeeds(char *const *argv, char *const *environment,
 	memset(why, 0, RF_PROGRAM_TEXT_BYTES);
 	if (pid < 0 || waitpid(pid, &status, 0) < 0 ||
 	    pread(output, why, RF_PROGRAM_TEXT_BYTES - 1, 0) < 0)
-		snprintf(why, RF_PROGRAM_TEXT_BYTES, "Failed to run %s: %m.", argv[0]);
+		snprintf(why, RF_PROGRAM_TEXT_BYTES, "Failed to run %s: %s.", argv[0],
+			 rf_error_text(errno));
 	if (output >= 0)
 		close(output);
 	for (char *end; (end = strchr(why, '\n'));)

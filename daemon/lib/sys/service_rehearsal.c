@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "errmsg.h"
+#include "ringfence/error.h"
 #include "service_rehearsal.h"
 
 #define REHEARSAL_BUS_TIMEOUT_MS 10000
@@ -54,7 +55,8 @@ static bool rehearse_path(struct rehearsed_unit *u, const char *what, const char
 			  int mode)
 {
 	return !is_checkable(u, path) || strpbrk(path, "*?[") || !access(path, mode) ||
-	       fail_rehearsal(u->r, "%s%.120s is not accessible: %m. Restore it.", what, path);
+	       fail_rehearsal(u->r, "%s%.120s is not accessible: %s. Restore it.", what, path,
+			      rf_error_text(errno));
 }
 
 static bool rehearse_program(struct rehearsed_unit *u, const char *name)
@@ -443,7 +445,8 @@ bool service_rehearse_start(struct service_rehearsal *r, const struct service *s
 			     FNM_EXTMATCH) ||
 		    !access(f->path, F_OK))
 			continue;
-		snprintf(r->why, sizeof(r->why), "%m. Repeat `ringfence setup service`.");
+		snprintf(r->why, sizeof(r->why), "%s. Repeat `ringfence setup service`.",
+			 rf_error_text(errno));
 		snprintf(r->unit, sizeof(r->unit), "%.255s", f->path);
 		return false;
 	}
