@@ -118,7 +118,7 @@ killed_during_stop() {
 	expect_exit 0 on "$HOST" systemctl daemon-reload
 	kill_units "$OTHER" 'ringfence-operation-*'
 	kill_units "$HOST" ringfence-failover-test
-	must 30 "the recovery has begun" on "$HOST" sh -c 'systemctl show ringfence-failover-test | grep SubState=stop-post'
+	must 30 "the recovery requests a start" on "$HOST" sh -c 'systemctl list-jobs | grep "app.service  *start"'
 	on "$HOST" rm /run/hold
 	recovers "$HOST"
 }

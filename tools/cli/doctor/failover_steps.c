@@ -249,7 +249,7 @@ static int run_hang_step(struct json_object *doc)
 		rc = rc ?: lock_tested_volume(v->name);
 	start_ms = rf_boot_ms();
 	for_each_led_volume (v)
-		rc = rc ?: move_stop_services(v->name, SERVICE_START_MS);
+		rc = rc ?: move_stop_services(v->name, 0);
 	if (rc)
 		return rc;
 	out_int(doc, "stop_ms", rf_boot_ms() - start_ms);

@@ -69,6 +69,7 @@ static int run_test_script(const struct host *host, const char *script, struct j
 {
 	const struct host_command command = {.argv = HOST_ARGV("sh", "-c", script),
 					     .timeout_ms = 2 * HOST_STEP_MS,
+					     .activity = "a step of the test",
 					     .captures_errors = true};
 	struct host_output output;
 	int status = host_run(host, &command, &output);
