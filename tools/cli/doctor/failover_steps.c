@@ -225,6 +225,7 @@ static int lock_tested_volume(const char *volume)
 		return fail(RF_EXIT_AGAIN,
 			    "%s: Failed to lock the file: %m. Wait for any move to finish.",
 			    path);
+	/* cppcheck-suppress resourceLeak */
 	return 0;
 }
 
