@@ -11,6 +11,7 @@ bench-failover: all $(if $(PACKAGES),deb) $(if $(filter reservation,$(FENCE)),$(
 
 bench-idle: all
 	@tests/bench/idle
+	@tests/bench/rehearsal
 
 bench-commands: all
 	@tests/bench/commands

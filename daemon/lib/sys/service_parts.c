@@ -111,6 +111,16 @@ static void read_part_settings(const char *path, struct service_part *p)
 	fclose(in);
 }
 
+bool service_has_unit(const struct service *s, const char *unit)
+{
+	char name[UNIT_NAME_BYTES];
+
+	for (unsigned i = 0; i < s->files; i++)
+		if (service_file_unit(&s->file[i], name) && !strcmp(name, unit))
+			return true;
+	return false;
+}
+
 void service_part_load(const struct service_file *f, struct service_part *part)
 {
 	char pattern[PATH_MAX];

@@ -41,6 +41,8 @@ bool service_address_equals(const struct service_address *a, const struct servic
  */
 int service_address_find(const struct service_address *a, char interface[IF_NAMESIZE]);
 
+/* Returns true if `ringfence setup` has written a .service unit or a drop-in for it. */
+bool service_has_unit(const struct service *s, const char *unit);
 /* Reads the part that a file of a service provides. Most files have the kind PART_NONE. */
 void service_part_load(const struct service_file *f, struct service_part *part);
 /*

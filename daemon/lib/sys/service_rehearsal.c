@@ -12,14 +12,15 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "errmsg.h"
 #include "ringfence/error.h"
+#include "service_parts.h"
 #include "service_rehearsal.h"
 
 #define REHEARSAL_BUS_TIMEOUT_MS 10000
-#define CONDITIONS_MAX 32u
 #define GROUPS_MAX 1024
 #define fail_rehearsal(r, ...) rf_errmsg((r)->why, sizeof((r)->why), false, __VA_ARGS__)
 
@@ -290,49 +291,53 @@ static bool rehearse_execution(struct rehearsed_unit *u)
 	return has_passed;
 }
 
-/* Lets systemd-analyze(1) evaluate the "Conditions" or the "Asserts" of a unit. */
+/*
+ * Evaluates a test of a path from "Conditions and Asserts" in systemd.unit(5). Returns 1 or 0,
+ * or -1 for another kind of test. `systemd-analyze condition` is no substitute, because it
+ * writes to /run/systemd and costs as much as the rest of a rehearsal.
+ */
+static int evaluate_condition(const char *name, const char *path)
+{
+	struct stat st;
+	const bool exists = !stat(path, &st);
+
+	name += strlen(*name == 'A' ? "Assert" : "Condition");
+	if (!strcmp(name, "PathExists"))
+		return exists;
+	if (!strcmp(name, "PathIsDirectory"))
+		return exists && S_ISDIR(st.st_mode);
+	if (!strcmp(name, "FileNotEmpty"))
+		return exists && S_ISREG(st.st_mode) && st.st_size;
+	if (!strcmp(name, "FileIsExecutable"))
+		return exists && S_ISREG(st.st_mode) && st.st_mode & 0111;
+	return exists || !strcmp(name, "PathExistsGlob") ? -1 : 0;
+}
+
+/* All ordinary conditions must be met, and one of the triggering conditions if there are any.
+ */
 static bool rehearse_conditions(struct rehearsed_unit *u, const char *property)
 {
 	sd_bus_message *m = rf_bus_get_array(&u->object, property, "a(sbbsi)");
-	char *argv[CONDITIONS_MAX + 3] = {"systemd-analyze", "condition"};
-	bool has_passed, has_unknown_trigger = false;
+	bool has_passed = true, has_trigger = false, is_triggered = false;
 	int is_trigger, is_negated;
-	const char *name, *value;
-	unsigned count = 0;
+	const char *name, *path;
 
-	while (m && count < CONDITIONS_MAX &&
-	       rf_bus.message_read(m, "(sbbsi)", &name, &is_trigger, &is_negated, &value,
-				   NULL) > 0) {
-		/* The other conditions can depend on the process that evaluates them. */
-		if (!is_checkable(u, value) &&
-		    fnmatch("*@(Host|KernelCommandLine|KernelVersion)", name, FNM_EXTMATCH))
-			has_unknown_trigger |= is_trigger;
-		else if (asprintf(&argv[2 + count], "%s=%s%s%s", name, is_trigger ? "|" : "",
-				  is_negated ? "!" : "", value) >= 0)
-			count++;
+	while (has_passed && m &&
+	       rf_bus.message_read(m, "(sbbsi)", &name, &is_trigger, &is_negated, &path, NULL) >
+		       0) {
+		const bool is_met =
+			!is_checkable(u, path) || evaluate_condition(name, path) != is_negated;
+
+		if (!is_met)
+			snprintf(u->r->why, sizeof(u->r->why),
+				 "%.40s=%s%.120s is not met. Correct that file.", name,
+				 is_negated ? "!" : "", path);
+		has_passed = is_met || is_trigger;
+		has_trigger |= is_trigger;
+		is_triggered |= is_trigger && is_met;
 	}
 	rf_bus.message_unref(m);
-	argv[2 + count] = NULL;
-	has_passed =
-		!count || has_unknown_trigger || rf_program_succeeds(argv, NULL, u->r->why);
-	if (!has_passed)
-		snprintf(u->r->why, sizeof(u->r->why),
-			 "%.120s%s is not met. `systemctl cat` shows the conditions.", argv[2],
-			 count > 1 ? " or another condition" : "");
-	while (count)
-		free(argv[2 + --count]);
-	return has_passed;
-}
-
-/* Returns true if `ringfence setup` has written the unit or a drop-in for it. */
-static bool is_unit_of_service(const struct service *s, const char *unit)
-{
-	char name[UNIT_NAME_BYTES];
-
-	for (unsigned i = 0; i < s->files; i++)
-		if (service_file_unit(&s->file[i], name) && !strcmp(name, unit))
-			return true;
-	return false;
+	return has_passed && is_triggered == has_trigger;
 }
 
 /* A member that `ringfence setup` does not know would start before the filesystem is mounted.
@@ -347,7 +352,7 @@ static bool rehearse_members(struct rehearsed_unit *u)
 	members = rf_bus_get_members(&u->object);
 	later = rf_bus_get_list(&u->object, "Unit.Before");
 	for (char **name = members; has_passed && name && *name; name++)
-		if (!is_unit_of_service(u->walk->service, *name) &&
+		if (!service_has_unit(u->walk->service, *name) &&
 		    !rf_bus_list_has(later, *name))
 			has_passed = fail_rehearsal(
 				u->r,
@@ -417,7 +422,7 @@ static void visit_rehearsed_unit(const struct rf_bus_unit *unit, void *ctx)
 	struct rehearsed_unit u = {.walk = w,
 				   .r = w->r,
 				   .object = {.bus = w->r->bus, .path = unit->path},
-				   .is_own = is_unit_of_service(w->service, unit->name),
+				   .is_own = service_has_unit(w->service, unit->name),
 				   .is_active = strcmp(unit->active, "inactive") &&
 						strcmp(unit->active, "failed")};
 

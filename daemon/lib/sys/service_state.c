@@ -192,14 +192,18 @@ static void on_member_unit(const struct rf_bus_unit *u, void *ctx)
 	merge_unit_state(ctx, u);
 }
 
-/* A unit that only pulls in others proves nothing, even if the service lists no other unit. */
+/* A unit that only pulls in others proves nothing, so they count unless setup has listed some.
+ */
 static void merge_member_states(struct service_query *q, const struct rf_bus_unit *u)
 {
 	struct rf_bus_object o = {q->bus, u->path, false};
 	char **members = rf_bus_get_members(&o);
+	bool is_needed = members != NULL;
 
+	for (char **name = members; is_needed && *name; name++)
+		is_needed = !service_has_unit(q->service, *name);
 	if (o.has_failed ||
-	    (members && rf_bus_list_units(q->bus, members, false, on_member_unit, q) < 0))
+	    (is_needed && rf_bus_list_units(q->bus, members, false, on_member_unit, q) < 0))
 		q->state = RF_SERVICE_UNKNOWN;
 	rf_bus_free_list(members);
 }

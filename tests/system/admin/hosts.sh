@@ -52,13 +52,13 @@ install_ssh() {
 		>"$MACHINE/lib/systemd/system/dropbear-lab.service"
 }
 
-# Containers cannot have their own device-mapper, so a link replaces the linear map of a service.
+# Containers cannot have their own device-mapper, so a second loop device replaces the linear map of a service.
 install_dmsetup() {
 	rm -f "$MACHINE/usr/sbin/dmsetup"
 	cat >"$MACHINE/usr/sbin/dmsetup" <<-'END'
 		#!/bin/sh
 		case $1 in
-		create) mkdir -p /dev/mapper && ln -s "$(echo "$4" | cut -d ' ' -f 4)" "/dev/mapper/$2" ;;
+		create) mkdir -p /dev/mapper && ln -s /dev/data-map "/dev/mapper/$2" ;;
 		info) test -L "/dev/mapper/$2" ;;
 		remove) rm "/dev/mapper/$2" ;;
 		esac
@@ -74,6 +74,7 @@ make_host() {
 	cp -r "$LAB_DISKS/installed"/{etc,usr} "$MACHINE/"
 	printf '10.99.0.%s\n' '1 a' '2 b' '3 c' '4 d' >"$MACHINE/etc/hosts"
 	give_lun data "$DATA"
+	give_lun data /dev/data-map
 	give_lun quorum "$QUORUM"
 	for lun in "${POOL_LUNS[@]}"; do
 		give_lun "$lun" "$POOL_LUN$lun"

@@ -125,6 +125,15 @@ await_protection
 move_service
 await_protection
 
+say "a host is no standby until its filesystem is released"
+expect_exit 0 on "$HOST" systemd-run --unit keeper --service-type exec unshare --mount sleep infinity
+must 10 "the namespace exists" on "$HOST" sh -c 'systemctl status keeper | grep -q "(sleep)"'
+hand_to "$OTHER"
+swap_roles
+await_status "$HOST" "NOT protected: machine$OTHER has not stopped the services"
+change_standby 'systemctl stop keeper'
+await_protection
+
 say "a unit that stays active without its daemon has failed"
 for n in 1 2; do
 	on $n sh -c 'printf "RemainAfterExit=yes\nGuessMainPID=no\n" >>/lib/systemd/system/app.service; systemctl daemon-reload'
@@ -140,4 +149,19 @@ await_status "$OTHER" "runs on machine$HOST\. NOT protected: machine$HOST would 
 on "$HOST" sh -c 'cat /dev/zero >/srv/data/fill 2>/dev/null; systemctl kill app'
 await_status "$HOST" '/srv/data is full'
 await_status "$HOST" 'service data: failed'
+
+say "a unit without a main process is judged by the processes that it has started"
+expect_exit 0 on "$HOST" sh -ec 'rm /srv/data/fill; cd /lib/systemd/system
+	printf "Type=oneshot\n[Unit]\nWants=worker.service\n" >>app.service
+	printf "[Unit]\nPartOf=app.service\n[Service]\nExecStart=sleep infinity\n" >worker.service
+	systemctl daemon-reload; systemctl restart app'
+await_status "$HOST" 'pulls in worker.service, which does not wait for the volume'
+on "$HOST" systemctl kill --signal KILL worker
+await_status "$OTHER" '^data is DOWN'
+await_status "$HOST" 'worker.service is not running'
+expect_exit 0 on "$HOST" systemctl start worker
+await_status "$OTHER" '^data runs'
+must 10 "the process counts as a daemon" on "$HOST" pgrep --older 5 -u app sleep
+on "$HOST" systemctl kill app
+await_status "$HOST" 'app.service is not running'
 say "the status follows the rehearsal and the real takeovers"

@@ -311,6 +311,15 @@ static int probe_io_uring(void)
 	return fd >= 0 || errno == EFAULT || errno == EINVAL ? 0 : -errno;
 }
 
+/* A daemon that still waits for its disks has not chosen its I/O method or its priority. */
+static bool has_daemon_started(const struct doctor *d)
+{
+	for (unsigned i = 0; d->has_status && i < d->status.areas; i++)
+		if (d->status.area[i].health & RF_CTL_HEALTH_NO_STORAGE)
+			return false;
+	return d->has_status;
+}
+
 /*
  * Reports whether the daemon uses io_uring or threads for disk I/O. If the daemon is running,
  * its own status is used instead of a test in this process, because its container or systemd
@@ -325,14 +334,14 @@ static void check_io_uring(const struct doctor *d)
 	rf_uring_probe_policy(&host);
 	if (rc)
 		rf_uring_explain_error(rc, &host, why, sizeof(why));
-	if (d->has_status ? d->status.daemon.threads : rc != 0)
+	if (has_daemon_started(d) ? d->status.daemon.threads : rc != 0)
 		doctor_report(DOCTOR_PASS, "io_uring", NULL, NULL,
 			      "ringfenced uses threads instead of io_uring for disk I/O: %s",
 			      why);
 	else
 		doctor_report(DOCTOR_PASS, "io_uring", NULL, NULL, "%s",
-			      d->has_status ? "ringfenced uses io_uring for disk I/O."
-					    : "This host allows io_uring.");
+			      has_daemon_started(d) ? "ringfenced uses io_uring for disk I/O."
+						    : "This host allows io_uring.");
 }
 
 static void check_kernel_features(void)
@@ -390,7 +399,7 @@ void doctor_check_host(struct doctor *d)
 	check_watchdog_device(d);
 	check_kernel_features();
 	check_io_uring(d);
-	if (d->has_status)
+	if (has_daemon_started(d))
 		check_daemon_scheduling(&d->status.daemon, heartbeat_ms);
 	else if (getrlimit(RLIMIT_MEMLOCK, &lock) == 0)
 		report_memlock_limit(lock.rlim_cur);
