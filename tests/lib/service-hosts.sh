@@ -77,6 +77,7 @@ host_make() {
 	done >"$MACHINE/etc/tmpfiles.d/loops.conf"
 	# The name servers of this system are not part of the lab. Samba looks up its own host name.
 	rm -f "$MACHINE/etc/resolv.conf"
+	sed -i 's/^hosts:.*/hosts: files/' "$MACHINE/etc/nsswitch.conf"
 	say "127.0.1.1 machine$MACHINE_N" >>"$MACHINE/etc/hosts"
 	# systemd shares the mounts of a real host, but not those of a container.
 	printf '%s\n' '[Unit]' DefaultDependencies=no Before=sysinit.target '[Service]' Type=oneshot RemainAfterExit=yes \

@@ -134,6 +134,19 @@ repetition() {
 	expect_exit 0 on "$HOST" test -e /srv/data/newer
 }
 
+print_units() {
+	on "$1" sh -c 'cd /etc/ringfence/services; sort data; grep ^/etc/systemd data | xargs cat'
+}
+
+rejoin() {
+	on 1 sed -i /^node-id/d /etc/ringfence/ringfence.conf
+	on 2 sed -i /^node-id/d /etc/ringfence/ringfence.conf
+	run "$OTHER" 0 '^remove' setup --remove data --local
+	expect_exit 0 on "$OTHER" ringfence join "machine$HOST"
+	expect_exit 0 diff <(print_units 1) <(print_units 2)
+	runs_on "$HOST"
+}
+
 # The unit "late" extends the time between the stop of the service and the handover.
 clean_move() {
 	local move stops
@@ -213,7 +226,7 @@ expect_exit 0 on "$HOST" systemctl enable --now app.socket suite
 expect_exit 0 on "$OTHER" systemctl enable --now suite
 create_data
 original=$(describe_data) || lab_fail "the data is unreadable"
-for step in refusals interrupted_copy repetition clean_move ${SLOW:+hung_takeover busy_filesystem} move_timeout \
+for step in refusals interrupted_copy repetition rejoin clean_move ${SLOW:+hung_takeover busy_filesystem} move_timeout \
 	unclean_move crash_behind_umbrella; do
 	$step
 	say "$SECONDS s: $step"

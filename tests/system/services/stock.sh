@@ -58,14 +58,15 @@ samba)
 	configure="install -d -o nobody /srv/share
 		printf '%s\n' '[s]' 'path = /srv/share' 'guest ok = yes' 'read only = no' 'sync always = yes' >>/etc/samba/smb.conf
 		systemctl restart smbd"
-	put() { client smbclient -N "//$1/s" -c "put /etc/hostname $2"; }
-	list() { client smbclient -N "//$1/s" -c ls | awk '$3 > 0 { print $1 }'; }
+	put() { client smbclient -N --use-kerberos=off "//$1/s" -c "put /etc/hostname $2"; }
+	list() { client smbclient -N --use-kerberos=off "//$1/s" -c ls | awk '$3 > 0 { print $1 }'; }
 	;;
 *) lab_fail "unknown application $app" ;;
 esac
 
 install_packages() {
 	local n
+	cp -a /dev/urandom "$LAB_DISKS/machine1/all/dev/" # smbclient needs seconds to start without it.
 	mkdir -p "$LAB/debs/partial"
 	[ ${#packages[@]} = 0 ] || expect_exit 0 apt-get -qy -o "Dir::Cache::archives=$LAB/debs" -o Debug::NoLocking=1 \
 		install --reinstall --download-only --no-install-recommends "${packages[@]}"
