@@ -115,6 +115,10 @@ interrupted_copy() {
 	must 30 "the status explains the outage" status_says "$OTHER" 'copy .* is incomplete'
 	expect_exit 1 on "$OTHER" findmnt /srv/data
 	run "$HOST" 0 'doctor --test-failover' "${data[@]}" --copy
+	# The start has failed on the other host, which counts as a standby again after a success.
+	run "$HOST" 0 'runs on' move data --to "$OTHER"
+	must 60 "the service is protected" on "$OTHER" ringfence status --check
+	run "$HOST" 0 'runs on' move data
 	runs_on "$HOST"
 	expect_exit 1 on "$HOST" test -e /srv/data/partial
 	expect_exit 1 on "$HOST" systemctl is-enabled suite app.socket
