@@ -27,6 +27,7 @@ enum mount_fault {
 	MOUNT_MISSING,
 	MOUNT_READ_ONLY,
 	MOUNT_SHUT_DOWN,
+	MOUNT_HIDDEN,
 	MOUNT_FULL
 };
 
@@ -55,20 +56,28 @@ static enum mount_fault read_mount_state(const char *number, const char *path)
 	enum mount_fault fault = MOUNT_MISSING;
 	char *line = NULL, device[32], target[PATH_MAX];
 	size_t capacity = 0;
-	int end = 0;
+	int end = 0, id, parent, mount_id = -1;
 
 	if (!in)
 		return MOUNT_NO_FAULT;
 	while (getline(&line, &capacity, in) > 0) {
-		if (sscanf(line, "%*s %*s %31s %*s %4095s%n", device, target, &end) != 2 ||
-		    strcmp(device, number))
+		if (sscanf(line, "%d %d %31s %*s %4095s%n", &id, &parent, device, target,
+			   &end) != 4)
 			continue;
+		if (strcmp(device, number)) {
+			/* FUSE and eCryptfs can be stacked on the directory that they use. */
+			if (!fault && !strcmp(target, path) && parent == mount_id &&
+			    !strstr(line, " - fuse") && !strstr(line, " - ecryptfs "))
+				fault = MOUNT_HIDDEN;
+			continue;
+		}
 		/*
 		 * mountinfo escapes whitespace and backslashes. If the mount point contains
 		 * any, only the device number is compared.
 		 */
 		if (strcmp(target, path) && !strpbrk(path, " \t\n\\"))
 			continue;
+		mount_id = id;
 		/*
 		 * After an error, newer kernels show "emergency_ro" instead of "ro"
 		 * (fs/ext4/super.c).
@@ -170,7 +179,8 @@ const char *service_mount_find_fault(const char *number, const char *directory,
 				     bool allows_read_only)
 {
 	static const char *const phrases[] = {NULL, "is not mounted", "has become read-only",
-					      "fails with I/O errors"};
+					      "fails with I/O errors",
+					      "is hidden by another mount"};
 	const enum mount_fault fault = run_mount_probe(probe_mount, number, directory);
 
 	return fault == MOUNT_READ_ONLY && allows_read_only ? NULL : phrases[fault];

@@ -223,17 +223,79 @@ static bool rehearse_credentials(struct rehearsed_unit *u)
 	return has_passed;
 }
 
-static bool rehearse_environment_files(struct rehearsed_unit *u)
+/* Checks the source paths in a property whose elements have one of three D-Bus types. */
+static bool rehearse_sources(struct rehearsed_unit *u, const char *setting,
+			     const char *property, const char *type)
 {
-	sd_bus_message *m = rf_bus_get_array(&u->object, "Service.EnvironmentFiles", "a(sb)");
+	sd_bus_message *m = rf_bus_get_array(&u->object, property, type);
 	bool has_passed = true;
-	const char *path;
-	int is_optional;
 
-	while (has_passed && m && rf_bus.message_read(m, "(sb)", &path, &is_optional) > 0)
-		has_passed = is_optional || rehearse_path(u, "EnvironmentFile=", path, R_OK);
+	while (has_passed && m) {
+		int is_optional = 0, rc;
+		const char *path;
+
+		if (!strcmp(type, "a(sb)"))
+			rc = rf_bus.message_read(m, "(sb)", &path, &is_optional);
+		else if (!strcmp(type, "a(ss)"))
+			rc = rf_bus.message_read(m, "(ss)", NULL, &path);
+		else
+			rc = rf_bus.message_read(m, "(ssbt)", &path, NULL, &is_optional, NULL);
+		if (rc <= 0)
+			break;
+		has_passed = is_optional || rehearse_path(u, setting, path, F_OK);
+	}
 	rf_bus.message_unref(m);
 	return has_passed;
+}
+
+/* Stores the directory of the last output file that a unit file assigns to `setting`. */
+static void read_output_directory(const char *file, const char *setting,
+				  char directory[PATH_MAX])
+{
+	FILE *in = fopen(file, "re");
+	char line[PATH_MAX];
+
+	if (!in)
+		return;
+	while (fgets(line, sizeof(line), in))
+		if (!strncmp(line, setting, strlen(setting)) && strstr(line, ":/")) {
+			*strrchr(line, '/') = 0;
+			strcpy(directory, strchr(line, '%') ? "" : strchr(line, ':') + 1);
+		}
+	fclose(in);
+}
+
+/* systemd reports that the output goes to a file, but only the unit files contain its path. */
+static bool rehearse_output(struct rehearsed_unit *u, const char *property)
+{
+	const char *setting = strchr(property, '.') + 1;
+	char text[PATH_MAX], directory[PATH_MAX] = "", **drop_ins;
+
+	if (fnmatch("@(file|append|truncate)", rf_bus_get_text(&u->object, property, text),
+		    FNM_EXTMATCH))
+		return true;
+	read_output_directory(rf_bus_get_text(&u->object, "Unit.FragmentPath", text), setting,
+			      directory);
+	drop_ins = rf_bus_get_list(&u->object, "Unit.DropInPaths");
+	for (char **file = drop_ins; file && *file; file++)
+		read_output_directory(*file, setting, directory);
+	rf_bus_free_list(drop_ins);
+	return rehearse_path(u, "The log directory ", directory, F_OK);
+}
+
+/* Checks the files that systemd opens as root, before it applies the unit's sandbox. */
+static bool rehearse_files(struct rehearsed_unit *u)
+{
+	/* SetCredential= provides a fallback for a missing file. */
+	if (!rf_bus_has_items(&u->object, "Service.SetCredential", "a(say)") &&
+	    !rehearse_sources(u, "LoadCredential=", "Service.LoadCredential", "a(ss)"))
+		return false;
+	return rehearse_sources(u, "EnvironmentFile=", "Service.EnvironmentFiles", "a(sb)") &&
+	       rehearse_sources(u, "BindPaths=", "Service.BindPaths", "a(ssbt)") &&
+	       rehearse_sources(u, "BindReadOnlyPaths=", "Service.BindReadOnlyPaths",
+				"a(ssbt)") &&
+	       rehearse_output(u, "Service.StandardOutput") &&
+	       rehearse_output(u, "Service.StandardError");
 }
 
 static bool rehearse_directories(struct rehearsed_unit *u)
@@ -274,11 +336,12 @@ static bool rehearse_execution(struct rehearsed_unit *u)
 	char type[PATH_MAX];
 	bool has_passed;
 
+	if (!rehearse_files(u))
+		return false;
 	if (has_own_paths(u))
 		return true;
 	/* PermissionsStartOnly= runs all commands except the main one as root. */
-	has_passed = rehearse_environment_files(u) &&
-		     (!u->is_own || rehearse_commands(u, "Service.ExecConditionEx", false)) &&
+	has_passed = (!u->is_own || rehearse_commands(u, "Service.ExecConditionEx", false)) &&
 		     rehearse_commands(u, "Service.ExecStartPreEx", false);
 	u->has_side_effects = true;
 	has_passed = has_passed && rehearse_commands(u, "Service.ExecStartPostEx", false) &&

@@ -148,13 +148,28 @@ static enum rf_service_state classify_exited_unit(sd_bus *bus, const struct rf_b
 	return has_died ? RF_SERVICE_FAILED : RF_SERVICE_RUNNING;
 }
 
+/* Returns true for a job, such as a backup, that a timer or a path unit starts repeatedly. */
+static bool is_triggered_job(struct rf_bus_object *o)
+{
+	char type[PATH_MAX];
+
+	return rf_bus_has_items(o, "Unit.TriggeredBy", "as") &&
+	       !strcmp(rf_bus_get_text(o, "Service.Type", type), "oneshot");
+}
+
 static enum rf_service_state classify_unit(const struct service_query *q,
 					   const struct rf_bus_unit *u)
 {
+	struct rf_bus_object object = {q->bus, u->path, false};
 	struct unit_run run;
 
 	if (!q->is_leader_active)
 		return RF_SERVICE_STOPPED;
+	if (strcmp(u->active, "active") && strncmp(u->name, "ringfence-", 10) &&
+	    is_triggered_job(&object))
+		return RF_SERVICE_RUNNING;
+	if (object.has_failed)
+		return RF_SERVICE_UNKNOWN;
 	if (!strncmp(u->sub, "auto-restart", 12))
 		return RF_SERVICE_DEGRADED;
 	if (!strcmp(u->job, "stop") || !strcmp(u->job, "restart"))

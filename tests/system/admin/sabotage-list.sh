@@ -7,7 +7,7 @@
 # install_app_in ROOT
 install_app_in() {
 	grep -q ^app: "$1/etc/passwd" || useradd --prefix "$1" --uid 4711 --no-log-init app
-	mkdir -p "$1/opt/app/work"
+	mkdir -p "$1/opt/app/work" "$1/opt/app/log"
 	printf '#!/bin/sh -e\ndate >/srv/data/app/started\nsleep infinity &\n' >"$1/opt/app/run"
 	chmod 755 "$1/opt/app/run"
 	touch "$1/opt/app/environment" "$1/opt/app/licence"
@@ -21,6 +21,7 @@ install_app_in() {
 		Type=forking
 		User=app
 		EnvironmentFile=/opt/app/environment
+		StandardOutput=append:/opt/app/log/output
 		WorkingDirectory=/opt/app/work
 		ExecStartPre=test ! -e /opt/app/disabled
 		ExecStartPre=+sh -c 'test -d /srv/data/app || install -d -o app /srv/data/app'
@@ -56,6 +57,7 @@ define_hook() {
 
 define_mistakes() {
 	local hooks=/etc/ringfence/hooks.d reload='systemctl daemon-reload' events='# ringfence-events: leader-change'
+	local setting drop_in=/etc/systemd/system/app.service.d/override.conf
 	define_hook HARMFUL hook-mode '90-hook-mode is group-writable' 775 '#!/bin/sh\n'
 	define_hook HARMFUL hook-crlf '90-hook-crlf has Windows line endings' 755 '#!/bin/sh\r\ntrue\r\n'
 	define_hook HARMFUL hook-bom '90-hook-bom does not begin with a #! line' 755 '\357\273\277#!/bin/sh\n'
@@ -70,6 +72,11 @@ define_mistakes() {
 	define_deletion program '/opt/app/run cannot be executed: No such' /opt/app/run
 	define_deletion environment 'EnvironmentFile=/opt/app/environment' /opt/app/environment
 	define_deletion directory 'WorkingDirectory=/opt/app/work' /opt/app/work
+	define_deletion log 'log directory /opt/app/log' /opt/app/log
+	for setting in LoadCredential=key: BindReadOnlyPaths=; do
+		define_mistake HARMFUL "${setting%=*}" "${setting%=*}=/opt/gone" \
+			"printf '[Service]\\n$setting/opt/gone\\n' >$drop_in; $reload" "rm $drop_in; $reload"
+	done
 	define_deletion condition 'ConditionPathExists=/opt/app/licence is not met' /opt/app/licence
 	define_deletion e2fsck 'e2fsck is missing' /usr/sbin/e2fsck
 	define_deletion blkid 'blkid is missing' /usr/sbin/blkid

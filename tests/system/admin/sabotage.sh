@@ -55,10 +55,19 @@ LAB_MIB=64 hosts_begin
 LAB_POLL_S=0.2
 for n in $OTHER $HOST; do
 	install_app_in "$(on_machine "$n" machine_dir)/all"
-	expect_exit 0 on "$n" ringfence setup service data --mkfs ext4 --mount /srv/data --address 192.0.2.20/24 --unit app
+	# The job of this timer always fails, which must not count as a failure of the service.
+	on "$n" sh -c 'cd /lib/systemd/system; printf "[Service]\nType=oneshot\nExecStart=false\n" >job.service
+		printf "[Timer]\nOnActiveSec=1\nAccuracySec=1\n" >job.timer'
+	expect_exit 0 on "$n" ringfence setup service data --mkfs ext4 --mount /srv/data --address 192.0.2.20/24 \
+		--unit app --unit job --unit job.timer
 done
 await_protection
 
+define_deletion nbdfuse 'Install nbdfuse' /usr/bin/nbdfuse
+# The containers share a kernel, so the edit makes ext4 look like a module that is not loaded.
+define_mistake HARMFUL module 'cannot load its ext4 module' \
+	'sed -i s,/sys/fs/\\\$1,/no\&, /etc/ringfence/steps/filesystem; echo install fs-ext4 /bin/false >/etc/modprobe.d/no.conf' \
+	'sed -i s,/no/sys,/sys, /etc/ringfence/steps/filesystem'
 for name in "${HARMFUL[@]}"; do
 	say "the status reports the mistake $name"
 	change_standby "${MISTAKE[$name]}"
@@ -150,8 +159,12 @@ on "$HOST" sh -c 'cat /dev/zero >/srv/data/fill 2>/dev/null; systemctl kill app'
 await_status "$HOST" '/srv/data is full'
 await_status "$HOST" 'service data: failed'
 
+say "a mount that hides the volume is a fault"
+expect_exit 0 on "$HOST" sh -ec 'rm /srv/data/fill; systemctl restart app; mount --bind /opt /srv/data'
+await_status "$HOST" '/srv/data is hidden by another mount'
+
 say "a unit without a main process is judged by the processes that it has started"
-expect_exit 0 on "$HOST" sh -ec 'rm /srv/data/fill; cd /lib/systemd/system
+expect_exit 0 on "$HOST" sh -ec 'umount /srv/data; cd /lib/systemd/system
 	printf "Type=oneshot\n[Unit]\nWants=worker.service\n" >>app.service
 	printf "[Unit]\nPartOf=app.service\n[Service]\nExecStart=sleep infinity\n" >worker.service
 	systemctl daemon-reload; systemctl restart app'

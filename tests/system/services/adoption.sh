@@ -83,6 +83,10 @@ refusals() {
 	for n in --check --dry-run; do
 		run "$HOST" 0 '^  "changed": *true' "${data[@]}" --copy --json $n
 	done
+	on "$HOST" ln -s /var/log /srv/data/wal
+	run "$HOST" 107 'wal leads to /var/log' "${data[@]}" --copy --check
+	run "$HOST" 0 . "${data[@]}" --copy --check --force
+	on "$HOST" rm /srv/data/wal
 	on "$HOST" fallocate -l 90M /srv/data/big
 	run "$HOST" 107 'Use a larger device' "${data[@]}" --copy
 	on "$HOST" rm /srv/data/big

@@ -89,8 +89,8 @@ static const struct opt opts[] = {
 	 OPT_FLAG, &dry_run, NULL},
 	{"remove", NULL, "Remove the files of the service, but keep its data", OPT_FLAG,
 	 &removing, NULL},
-	{"force", NULL, "Replace or remove files even if they were edited", OPT_FLAG, &force,
-	 NULL},
+	{"force", NULL, "Replace or remove edited files, and copy links that leave the volume",
+	 OPT_FLAG, &force, NULL},
 	{"yes", NULL, "Accept this option for scripts; the command asks no question", OPT_FLAG,
 	 &yes, NULL},
 	{0},
@@ -244,6 +244,8 @@ static int check_file_changes(void)
 	if (!rc && !removing)
 		rc = spec_check_mounts(&spec)
 			     ?: spec_check_gateways(&spec, &installed, &wanted);
+	if (!rc && !removing && !force)
+		rc = spec_check_links(&spec);
 	for (struct file_change *c = change; !rc && c < change + changes; c++) {
 		if (c->action == FILE_ACTION_KEEP)
 			continue;

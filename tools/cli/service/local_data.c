@@ -147,6 +147,20 @@ int spec_check_mounts(const struct service_spec *r)
 	return rc;
 }
 
+int spec_check_links(const struct service_spec *r)
+{
+	const char *argv[5 + SPEC_ITEMS_MAX] = {"sh", "-s", "links"};
+	int rc = 0;
+
+	for (unsigned i = 0; i < r->mounts.count; i++)
+		argv[4 + i] = r->mount[i].directory;
+	for (unsigned i = 0; !rc && r->copies && i < r->mounts.count; i++) {
+		argv[3] = r->mount[i].directory;
+		rc = r->mount[i].is_new ? run_data_script(argv, NULL) : 0;
+	}
+	return rc;
+}
+
 int spec_run_copy_step(const struct service_spec *r, const char *step)
 {
 	int rc = 0;

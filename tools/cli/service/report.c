@@ -102,18 +102,23 @@ static void report_lost_part(struct service_report *r, const struct service *s)
 	}
 }
 
-/* An active unit may have lost its processes, or may only pull in a unit that does not run. */
-static void report_lost_process(struct service_report *r, const struct service *s)
+/* An active unit may have lost its processes, and a job need not be active. */
+static void apply_monitor_rules(struct service_report *r, const struct service *s)
 {
+	enum rf_service_state state = RF_SERVICE_UNKNOWN;
 	char text[RF_SERVICE_TEXT_BYTES];
 	sd_bus *bus = NULL;
 
-	if (rf_bus_connect(&bus, RF_BUS_DIRECT, SYSTEMCTL_TIMEOUT_S * 1000) &&
-	    rf_service_query(bus, s, text) == RF_SERVICE_FAILED) {
+	if (rf_bus_connect(&bus, RF_BUS_DIRECT, SYSTEMCTL_TIMEOUT_S * 1000))
+		state = rf_service_query(bus, s, text);
+	rf_bus_close(&bus);
+	if (state == RF_SERVICE_RUNNING) {
+		r->state = "running";
+		*r->unit = *r->text = 0;
+	} else if (state == RF_SERVICE_FAILED && !strcmp(r->state, "running")) {
 		r->state = "failed";
 		strcpy(r->text, text);
 	}
-	rf_bus_close(&bus);
 }
 
 static void on_volume_role_row(void *is_standby, const union rf_ctl_packet *p)
@@ -169,8 +174,8 @@ static void add_service_report(const struct service *s, void *arg)
 		derive_service_state(r, unit, units);
 	if (!strcmp(r->state, "running"))
 		report_lost_part(r, s);
-	if (!strcmp(r->state, "running"))
-		report_lost_process(r, s);
+	if (!all->systemd_timed_out)
+		apply_monitor_rules(r, s);
 }
 
 struct service_report *service_collect_reports(unsigned *count)

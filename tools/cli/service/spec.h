@@ -103,6 +103,8 @@ int spec_examine_mounts(struct service_spec *r, const struct service *installed,
 			struct service *s);
 /* Checks the mount points, and the IDs of --id. */
 int spec_check_mounts(const struct service_spec *r);
+/* Checks that --copy leaves no linked directory behind. Returns an exit code. */
+int spec_check_links(const struct service_spec *r);
 int spec_stop_units(const struct service_spec *r);
 /* Runs the action check, mark or copy of steps/local-data for each mount. */
 int spec_run_copy_step(const struct service_spec *r, const char *step);
