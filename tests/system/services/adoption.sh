@@ -74,6 +74,8 @@ refusals() {
 	run "$HOST" 107 'Add --copy' "${data[@]}"
 	run "$HOST" 2 'Add --unit app.service' setup service data --unit app.socket
 	run "$HOST" 2 'Not a directory' setup service data --mount /srv/data/file
+	run "$HOST" 2 'empty or missing' setup service data --mkfs ext4 --mount /srv/typo --copy --unit app
+	on "$OTHER" sh -c 'mkdir -p /srv/data; touch /srv/data/unused'
 	run "$OTHER" 107 'much more data' "${data[@]}" --copy
 	run "$HOST" 107 'Another machine replies' "${data[@]}" --copy --address 192.0.2.100/24
 	run "$HOST" 78 'No interface' "${data[@]}" --copy --address 198.51.100.1/24

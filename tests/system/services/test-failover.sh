@@ -25,7 +25,7 @@ prepare_host() {
 	on "$1" sh -c 'cat >/lib/systemd/system/app.service' <<-'END'
 		[Service]
 		ExecStartPre=test ! -e /run/broken
-		ExecStart=sleep infinity
+		ExecStart=sh -c 'test -e /run/local-data || cd /srv/data; exec sleep infinity'
 		ExecStop=sh -c 'touch /run/stopping; while [ -e /run/hold ]; do sleep 0.1; done; rm /run/stopping'
 	END
 }
@@ -85,6 +85,14 @@ refusals() {
 	recovers "$HOST"
 	expect_exit 64 on "$HOST" "${command[@]}" </dev/null
 	printed 'Expected outage: 3\.'
+}
+
+local_data() {
+	on "$OTHER" touch /run/local-data
+	expect_exit 1 on "$HOST" "${command[@]}" --yes
+	printed 'app.service runs on .* It may serve local data'
+	on "$OTHER" rm /run/local-data
+	recovers "$HOST"
 }
 
 success() {
@@ -164,7 +172,7 @@ broken_standby() {
 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
 prepare_host 1
 prepare_host 2
-for step in refusals success killed_command killed_during_stop killed_during_hang lost_ssh no_takeover broken_standby; do
+for step in refusals success local_data killed_command killed_during_stop killed_during_hang lost_ssh no_takeover broken_standby; do
 	$step
 	say "$SECONDS s: $step"
 done

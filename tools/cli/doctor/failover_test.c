@@ -40,6 +40,11 @@ static const char pause_script[] = RUN_UNIT
 	"--unit " PAUSE_UNIT " -p RuntimeMaxSec=900 "
 	"-p 'ExecStartPre=env ringfence pause' -p 'ExecStopPost=env ringfence resume' " STEP
 	"abstain" DOCTOR;
+/* This script prints the units whose main process works in a filesystem of a volume. */
+static const char users_script[] =
+	"for u in $(sed -n 's,.*/\\(.*\\.service\\)\\.d/.*,\\1,p' " SERVICES_DIR "/*); do\n"
+	"n=$(findmnt -rno MAJ:MIN -T /proc/$(systemctl show -P MainPID $u)/cwd | tail -n 1)\n"
+	"! grep -qs \"^$n \" /run/ringfence-*/mounted || printf ' %s ' $u; done";
 
 static const struct out_col round_cols[] = {
 	{"Stop of the services", "stop_ms", OUT_MS, 0},
@@ -200,6 +205,35 @@ static int verify_new_leader(const struct host *to, struct json_object *round)
 	return rc;
 }
 
+static int list_volume_users(const struct host *host, struct host_output *output)
+{
+	const struct host_command command = {.argv = HOST_ARGV("sh", "-c", users_script),
+					     .timeout_ms = HOST_STEP_MS};
+
+	return service_relay_failure(host, host_run(host, &command, output),
+				     "examine the services");
+}
+
+/* A database whose configuration names a local directory starts well, but with other data. */
+static int verify_volume_users(const struct host *to, const char *expected)
+{
+	char unit[UNIT_NAME_BYTES], word[UNIT_NAME_BYTES + 2];
+	struct host_output users;
+	int rc = list_volume_users(to, &users);
+
+	while (!rc && unit_next_word(&expected, unit)) {
+		snprintf(word, sizeof(word), " %s ", unit);
+		if (!strstr(users.text, word))
+			rc = fail(RF_EXIT_NO,
+				  "%s runs on %s, but its working directory is not on the "
+				  "volume, as it was on the old leader. It may serve local "
+				  "data. Compare its configuration on both hosts.",
+				  unit, to->name);
+	}
+	host_output_free(&users);
+	return rc;
+}
+
 /* Waits until `home` is a standby, moves the volume there, and waits for its services. */
 static int move_volume_home(const char *volume, const struct host *home)
 {
@@ -240,6 +274,7 @@ static int run_test_round(struct json_object *leader, struct json_object *round)
 {
 	const struct host *from = find_test_host(get_row_number(leader, "node")),
 			  *to = find_test_host(get_row_number(round, "node"));
+	struct host_output users;
 	int rc, return_rc = 0;
 	long long start_ms;
 
@@ -247,14 +282,17 @@ static int run_test_round(struct json_object *leader, struct json_object *round)
 		return fail(RF_EXIT_NO, "The test was interrupted before the failover to %s.",
 			    to->name);
 	note("Testing the failover from %s to %s.", from->name, to->name);
-	rc = run_on_other_standbys(leader, round, pause_script)
-		     ?: run_test_script(from, hang_script, round);
+	rc = list_volume_users(from, &users)
+		     ?: run_on_other_standbys(leader, round, pause_script);
+	rc = rc ?: run_test_script(from, hang_script, round);
 	/* The unit outlives a lost connection. */
 	if (rc)
 		run_test_script(from, AWAIT_JOB(TEST_UNIT), NULL);
 	run_on_other_standbys(leader, round, "systemctl stop '" PAUSE_UNIT ".*'");
 	if (get_row_number(round, "takeover_ms"))
-		rc = failover_get_worse(rc, verify_new_leader(to, round));
+		rc = failover_get_worse(rc, verify_new_leader(to, round)
+						    ?: verify_volume_users(to, users.text));
+	host_output_free(&users);
 	start_ms = rf_boot_ms();
 	for_each_row (volume, leader, "leads")
 		return_rc = failover_get_worse(

@@ -39,7 +39,7 @@ int move_await_services(const char *volume, uint32_t timeout_ms)
 	if (!w.rc && row.role != RF_ROLE_ACTIVE)
 		return fail(RF_EXIT_NO,
 			    "Volume %s is now led by %s instead of this host. Run `ringfence "
-			    "history` to find the cause.",
+			    "status` and `ringfence history` on this host to find the cause.",
 			    volume, row.owner_host);
 	service_for_each(await_volume_service, &w);
 	return w.rc;

@@ -88,6 +88,12 @@ int survey_merge(struct service_spec *r, const struct host_list *hosts,
 	for (size_t i = 0; (id = get_survey_item(source, "ids", i)); i++)
 		add_missing_item(&r->ids, id);
 	r->is_in_use = get_survey_number(source, "in_use");
+	if (!rc && r->copies && !is_installed && !get_survey_number(source, "sample_kib"))
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--copy: %s is empty or missing on this host. Correct --mount, run "
+			    "the command on the host with the data, or omit --copy. No host "
+			    "was changed.",
+			    r->mount->directory);
 	/* A package installation leaves a small, unused database on each host. */
 	for (uint32_t i = 0;
 	     !rc && r->copies && !r->replaces_local && !is_installed && i < hosts->count; i++)
