@@ -63,6 +63,8 @@ static enum rf_obstacle find_remaining_obstacle(const struct volume_state *m)
 
 	if (rf_is_pool(m->area_state))
 		return RF_OBSTACLE_NONE;
+	if (m->role == RF_ROLE_ACTIVE && m->takeover.is_volume_full)
+		return RF_OBSTACLE_VOLUME_FULL;
 	if (m->role == RF_ROLE_ACTIVE)
 		return rf_volume_has_checks(m) && health->health_handovers &&
 				       rf_core_count_handovers(core, m->number) >=

@@ -314,7 +314,8 @@ static bool check_other_nodes(struct rf_verdict *v, const struct rf_verdict_inpu
 		if ((stops_leader(o) && o != RF_OBSTACLE_ABSENT && o != RF_OBSTACLE_LEAVING &&
 		     o != RF_OBSTACLE_JOINING) ||
 		    o == RF_OBSTACLE_NO_SERVICE || o == RF_OBSTACLE_OTHER_SERVICE ||
-		    o == RF_OBSTACLE_OTHER_KEY || o == RF_OBSTACLE_HANDOVER_LIMIT)
+		    o == RF_OBSTACLE_OTHER_KEY || o == RF_OBSTACLE_HANDOVER_LIMIT ||
+		    o == RF_OBSTACLE_VOLUME_FULL)
 			return report_obstacle(v, n, o);
 	}
 	return false;

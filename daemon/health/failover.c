@@ -450,6 +450,7 @@ static void apply_host_findings(struct volume_state *m, const struct volume_find
 	if (m->services.definitions != f->services.definitions)
 		rf_takeover_on_result(m, RF_OBSTACLE_START_FAILED, false);
 	m->services = f->services;
+	m->takeover.is_volume_full = f->found & FOUND(FULL);
 	if (f->found & FOUND(DEVICES) && m->role != RF_ROLE_ACTIVE)
 		m->takeover.stopping_rounds++;
 	else

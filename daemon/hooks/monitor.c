@@ -62,6 +62,8 @@ static void report_service_storage(const struct service *s, const struct monitor
 		service_part_load(&s->file[i], &part);
 		if (service_part_get_mount(&part, &mount))
 			send_finding(round, RF_MONITOR_FILESYSTEM, s->volume, mount.type);
+		if (service_part_is_full(&part))
+			send_finding(round, RF_MONITOR_FULL, s->volume, "");
 	}
 }
 

@@ -32,6 +32,7 @@ enum rf_monitor_finding {
 	/* These findings concern one volume again. A runner can outlive its daemon's version.
 	 */
 	RF_MONITOR_FILESYSTEM, /* The text is the type of a mounted filesystem. */
+	RF_MONITOR_FULL,       /* A mounted filesystem is full. */
 	RF_MONITOR_DEVICES,    /* The devices of a leadership exist in /dev/ringfence. */
 	/* These findings come from the rehearsal. Without a volume, they concern all volumes.
 	 */

@@ -142,6 +142,7 @@ struct rf_takeover_record {
 	enum rf_obstacle failure;
 	/* The number of monitor rounds for which the devices have outlived a leadership. */
 	uint32_t stopping_rounds;
+	bool is_volume_full; /* A filesystem of this leader has no space for the next start. */
 };
 
 /* The runtime state of one configured volume. */

@@ -19,7 +19,9 @@
 #include "service_mount.h"
 
 #define MOUNT_PROBE_TIMEOUT_MS 500
+/* A filesystem counts as full if its free space is below both limits. */
 #define FULL_PERCENT_FREE 5u
+#define FULL_BYTES_FREE (32u << 20)
 #define STALLED_PROBES_MAX 64u
 
 enum mount_fault {
@@ -115,9 +117,10 @@ static enum mount_fault probe_free_space(const char *number, const char *directo
 
 	if (probe_mount(number, directory) || statvfs(directory, &fs))
 		return MOUNT_NO_FAULT;
-	return fs.f_bavail < fs.f_blocks / 100 * FULL_PERCENT_FREE || !fs.f_favail
-		       ? MOUNT_FULL
-		       : MOUNT_NO_FAULT;
+	if (fs.f_bavail < fs.f_blocks / 100 * FULL_PERCENT_FREE &&
+	    fs.f_bavail * fs.f_frsize < FULL_BYTES_FREE)
+		return MOUNT_FULL;
+	return fs.f_favail ? MOUNT_NO_FAULT : MOUNT_FULL;
 }
 
 /* Reaps finished children. Returns an unused entry, or NULL if the device is still stalled. */

@@ -355,16 +355,24 @@ static bool rehearse_execution(struct rehearsed_unit *u)
 }
 
 /*
- * Evaluates a test of a path from "Conditions and Asserts" in systemd.unit(5). Returns 1 or 0,
- * or -1 for another kind of test. `systemd-analyze condition` is no substitute, because it
- * writes to /run/systemd and costs as much as the rest of a rehearsal.
+ * Evaluates a test of a path or host name from "Conditions and Asserts" in systemd.unit(5).
+ * Returns 1 or 0, or -1 for another kind of test. `systemd-analyze condition` is no substitute,
+ * because it writes to /run/systemd and costs as much as the rest of a rehearsal.
  */
-static int evaluate_condition(const char *name, const char *path)
+static int evaluate_condition(const struct rehearsed_unit *u, const char *name,
+			      const char *path)
 {
+	char host[HOST_NAME_MAX + 1];
 	struct stat st;
-	const bool exists = !stat(path, &st);
+	bool exists;
 
 	name += strlen(*name == 'A' ? "Assert" : "Condition");
+	/* A longer value can be a machine ID. */
+	if (!strcmp(name, "Host") && strlen(path) < 32 && !gethostname(host, sizeof(host)))
+		return !fnmatch(path, host, FNM_CASEFOLD);
+	if (!is_checkable(u, path))
+		return -1;
+	exists = !stat(path, &st);
 	if (!strcmp(name, "PathExists"))
 		return exists;
 	if (!strcmp(name, "PathIsDirectory"))
@@ -388,13 +396,12 @@ static bool rehearse_conditions(struct rehearsed_unit *u, const char *property)
 	while (has_passed && m &&
 	       rf_bus.message_read(m, "(sbbsi)", &name, &is_trigger, &is_negated, &path, NULL) >
 		       0) {
-		const bool is_met =
-			!is_checkable(u, path) || evaluate_condition(name, path) != is_negated;
+		const bool is_met = evaluate_condition(u, name, path) != is_negated;
 
 		if (!is_met)
 			snprintf(u->r->why, sizeof(u->r->why),
-				 "%.40s=%s%.120s is not met. Correct that file.", name,
-				 is_negated ? "!" : "", path);
+				 "%.40s=%s%.120s is not met. Correct the host or the unit.",
+				 name, is_negated ? "!" : "", path);
 		has_passed = is_met || is_trigger;
 		has_trigger |= is_trigger;
 		is_triggered |= is_trigger && is_met;
@@ -407,12 +414,13 @@ static bool rehearse_conditions(struct rehearsed_unit *u, const char *property)
  */
 static bool rehearse_members(struct rehearsed_unit *u)
 {
-	char type[PATH_MAX], **members, **later;
+	char type[PATH_MAX], **members, **later, **parts, **required;
 	bool has_passed = true;
 
 	if (strcmp(rf_bus_get_text(&u->object, "Service.Type", type), "oneshot"))
 		return true;
 	members = rf_bus_get_members(&u->object);
+	required = rf_bus_get_list(&u->object, "Unit.Requires");
 	later = rf_bus_get_list(&u->object, "Unit.Before");
 	for (char **name = members; has_passed && name && *name; name++)
 		if (!service_has_unit(u->walk->service, *name) &&
@@ -422,6 +430,19 @@ static bool rehearse_members(struct rehearsed_unit *u)
 				"The unit pulls in %.80s, which does not wait for the volume. "
 				"Repeat `ringfence setup service`.",
 				*name);
+	/* Debian's generator drops an instance whose package was removed or that is disabled.
+	 */
+	parts = rf_bus_get_list(&u->object, "Unit.ConsistsOf");
+	for (char **name = parts; has_passed && name && *name; name++)
+		if (strchr(*name, '@') && service_has_unit(u->walk->service, *name) &&
+		    !rf_bus_list_has(members, *name) && !rf_bus_list_has(required, *name))
+			has_passed = fail_rehearsal(
+				u->r,
+				"The unit no longer pulls in %.80s. Restore that instance, or "
+				"specify only the instance with --unit.",
+				*name);
+	rf_bus_free_list(parts);
+	rf_bus_free_list(required);
 	rf_bus_free_list(later);
 	rf_bus_free_list(members);
 	return has_passed;

@@ -78,6 +78,8 @@ define_mistakes() {
 			"printf '[Service]\\n$setting/opt/gone\\n' >$drop_in; $reload" "rm $drop_in; $reload"
 	done
 	define_deletion condition 'ConditionPathExists=/opt/app/licence is not met' /opt/app/licence
+	define_mistake HARMFUL host-name 'ConditionHost=old is not met' \
+		"printf '[Unit]\\nConditionHost=old\\n' >$drop_in; $reload" "rm $drop_in; $reload"
 	define_deletion e2fsck 'e2fsck is missing' /usr/sbin/e2fsck
 	define_deletion blkid 'blkid is missing' /usr/sbin/blkid
 	define_mistake HARMFUL program-mode '/opt/app/run.*Permission denied' 'chmod 700 /opt/app/run' 'chmod 755 /opt/app/run'

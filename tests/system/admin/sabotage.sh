@@ -63,6 +63,7 @@ for n in $OTHER $HOST; do
 done
 await_protection
 
+define_mistake HARMFUL address 'added to eth0 outside' 'ip address add 192.0.2.20/24 dev eth0' 'ip address delete 192.0.2.20/24 dev eth0'
 define_deletion nbdfuse 'Install nbdfuse' /usr/bin/nbdfuse
 # The containers share a kernel, so the edit makes ext4 look like a module that is not loaded.
 define_mistake HARMFUL module 'cannot load its ext4 module' \
@@ -155,7 +156,9 @@ say "the status shows the limit of handovers, and a full filesystem"
 on "$HOST" systemctl kill app
 swap_roles
 await_status "$OTHER" "runs on machine$HOST\. NOT protected: machine$HOST would keep a failed service"
-on "$HOST" sh -c 'cat /dev/zero >/srv/data/fill 2>/dev/null; systemctl kill app'
+on "$HOST" sh -c 'cat /dev/zero >/srv/data/fill 2>/dev/null'
+await_status "$OTHER" "NOT protected: machine$HOST has a full filesystem"
+on "$HOST" systemctl kill app
 await_status "$HOST" '/srv/data is full'
 await_status "$HOST" 'service data: failed'
 
