@@ -134,6 +134,13 @@ expect "the stop was not clean: $(cat "$LAB/out")" grep -q '"clean": *true' "$LA
 serves "$OTHER" move
 has_idle_standby
 
+if [ "$app" = postgresql ]; then
+	expect_exit 0 on "$OTHER" sh -c 'chmod -x /usr/lib/postgresql/*/bin/postgres; systemctl daemon-reload'
+	must 30 "the standby reports the removed server" status_says "$OTHER" 'no longer pulls in postgresql@'
+	expect_exit 0 on "$OTHER" sh -c 'chmod +x /usr/lib/postgresql/*/bin/postgres; systemctl daemon-reload'
+	has_idle_standby
+fi
+
 example "$OTHER" "$app"
 expect "the repetition changed a host: $(cat "$LAB/out")" [ "$(grep -c 'is unchanged' "$LAB/out")" = 2 ]
 serves "$HOST" "repeated setup"
