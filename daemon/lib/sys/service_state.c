@@ -239,18 +239,23 @@ static void on_service_unit(const struct rf_bus_unit *u, void *ctx)
 	}
 }
 
-/* Replaces the message of a failed unit if a full filesystem is the likely cause. */
-static void explain_full_filesystem(const struct service_query *q)
+/*
+ * Blames a failure on a full filesystem. The next leader would find it full too, and a failover
+ * could even undo the deletion of files.
+ */
+static void explain_full_filesystem(struct service_query *q)
 {
 	struct service_part part;
 
 	for (unsigned i = 0; i < q->service->files; i++) {
 		service_part_load(&q->service->file[i], &part);
-		if (service_part_is_full(&part))
-			snprintf(q->text, RF_SERVICE_TEXT_BYTES,
-				 "Service %.32s has failed, and its filesystem %.60s is full "
-				 "or almost full. Delete files, or run `ringfence grow`.",
-				 q->service->name, part.directory);
+		if (!service_part_is_full(&part))
+			continue;
+		q->state = RF_SERVICE_DEGRADED;
+		snprintf(q->text, RF_SERVICE_TEXT_BYTES,
+			 "A service has failed, and %.50s is full. Free some space, then run "
+			 "`systemctl restart ringfence-%.48s.target`.",
+			 part.directory, q->service->name);
 	}
 }
 

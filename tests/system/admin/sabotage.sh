@@ -161,9 +161,10 @@ await_status "$OTHER" "NOT protected: machine$HOST has a full filesystem"
 on "$HOST" systemctl kill app
 await_status "$HOST" '/srv/data is full'
 await_status "$HOST" 'service data: failed'
+! grep 'not handed over' "$LAB/status" || lab_fail "a full filesystem calls for a handover"
 
 say "a mount that hides the volume is a fault"
-expect_exit 0 on "$HOST" sh -ec 'rm /srv/data/fill; systemctl restart app; mount --bind /opt /srv/data'
+expect_exit 0 on "$HOST" sh -ec 'rm /srv/data/fill; systemctl restart ringfence-data.target; mount --bind /opt /srv/data'
 await_status "$HOST" '/srv/data is hidden by another mount'
 
 say "a unit without a main process is judged by the processes that it has started"

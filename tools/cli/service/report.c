@@ -115,7 +115,8 @@ static void apply_monitor_rules(struct service_report *r, const struct service *
 	if (state == RF_SERVICE_RUNNING) {
 		r->state = "running";
 		*r->unit = *r->text = 0;
-	} else if (state == RF_SERVICE_FAILED && !strcmp(r->state, "running")) {
+	} else if ((state == RF_SERVICE_FAILED || state == RF_SERVICE_DEGRADED) &&
+		   !strcmp(r->state, "running")) {
 		r->state = "failed";
 		strcpy(r->text, text);
 	}
