@@ -158,6 +158,7 @@ void rf_hooks_list_call_scripts(struct rf_script_list *list, const struct rf_hoo
 bool rf_hooks_is_executable(const char *path);
 /* Returns true if a script's header selects the event, and the path that it needs exists. */
 bool rf_hooks_script_handles(const char *path, const char *event);
+bool rf_hooks_has_unknown_event(const char *path);
 /* Applies rf_hooks_check_permissions() to a script and its directory. */
 bool rf_hooks_is_script_trusted(const char *path, char why[RF_PROGRAM_TEXT_BYTES]);
 /* Applies rf_program_examine() to a script and its interpreter. */

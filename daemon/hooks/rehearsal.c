@@ -13,6 +13,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "daemon/lib/format/utf8.h"
 #include "daemon/lib/sys/service_rehearsal.h"
 #include "rehearsal.h"
 #include "runner.h"
@@ -94,6 +95,12 @@ static void rehearse_script(struct rehearsal_round *round, const char *volume, c
 				 is_takeover_script(path) ? RF_REHEARSAL_TAKEOVER_HOOK
 							  : RF_REHEARSAL_OTHER_HOOK,
 				 volume, "The hook %s cannot run. %s", basename(path), why);
+	else if (rf_hooks_has_unknown_event(path))
+		report_rehearsal(
+			round, RF_REHEARSAL_OTHER_HOOK, volume,
+			"The hook %s lists an unknown event, so it runs for all events and can "
+			"block a takeover. Correct its ringfence-events line.",
+			path);
 }
 
 /* Rehearses the scripts of one volume or, if `volume` is "", those that all volumes share. */
@@ -163,6 +170,8 @@ static void rehearse_services(struct rehearsal_round *round)
 		return;
 	for (size_t i = 0; i < sizeof(watched) / sizeof(*watched); i++)
 		watch_directory(round, watched[i]);
+	gethostname(round->services.host, HOST_NAME_MAX);
+	rf_utf8_make_printable(round->services.host);
 	service_for_each(rehearse_one_service, round);
 	service_rehearsal_end(&round->services);
 	if (!service_rehearse_filesystem_type("ext4", why))

@@ -67,7 +67,8 @@ static bool is_event_listed(char *list, const char *event)
 	bool in = false;
 	char *rest;
 
-	for (char *w = strtok_r(list, " \t\r", &rest); w; w = strtok_r(NULL, " \t\r", &rest)) {
+	for (char *w = strtok_r(list, ", \t\r", &rest); w;
+	     w = strtok_r(NULL, ", \t\r", &rest)) {
 		if (!is_event_name(w))
 			return true;
 		in = in || !strcmp(w, event);
@@ -130,6 +131,13 @@ static bool selects_event(const char *path, const char *event)
 	char line[HEADER_BYTES];
 
 	return !read_script_tag(path, EVENTS_TAG, line) || is_event_listed(line, event);
+}
+
+bool rf_hooks_has_unknown_event(const char *path)
+{
+	char line[HEADER_BYTES];
+
+	return read_script_tag(path, EVENTS_TAG, line) && is_event_listed(line, "");
 }
 
 bool rf_hooks_script_handles(const char *path, const char *event)

@@ -362,14 +362,13 @@ static bool rehearse_execution(struct rehearsed_unit *u)
 static int evaluate_condition(const struct rehearsed_unit *u, const char *name,
 			      const char *path)
 {
-	char host[HOST_NAME_MAX + 1];
 	struct stat st;
 	bool exists;
 
 	name += strlen(*name == 'A' ? "Assert" : "Condition");
 	/* A longer value can be a machine ID. */
-	if (!strcmp(name, "Host") && strlen(path) < 32 && !gethostname(host, sizeof(host)))
-		return !fnmatch(path, host, FNM_CASEFOLD);
+	if (!strcmp(name, "Host") && strlen(path) < 32)
+		return !fnmatch(path, u->r->host, FNM_CASEFOLD);
 	if (!is_checkable(u, path))
 		return -1;
 	exists = !stat(path, &st);
@@ -448,6 +447,33 @@ static bool rehearse_members(struct rehearsed_unit *u)
 	return has_passed;
 }
 
+static bool rehearse_socket(struct rehearsed_unit *u)
+{
+	sd_bus_message *m =
+		rf_bus_get_array(&u->object, "Socket.ExecStartPre", "a(sasbttttuii)");
+	bool has_passed = true;
+	char name[PATH_MAX];
+	id_t id;
+
+	while (has_passed && m && rf_bus.message_enter_container(m, 'r', NULL) > 0) {
+		const char *program = "";
+		int is_optional = 0;
+
+		rf_bus.message_read(m, "s", &program);
+		rf_bus.message_skip(m, "as");
+		rf_bus.message_read(m, "b", &is_optional);
+		rf_bus.message_skip(m, "ttttuii");
+		rf_bus.message_exit_container(m);
+		has_passed = is_optional || rehearse_program(u, program);
+	}
+	rf_bus.message_unref(m);
+	return has_passed &&
+	       look_up_id(u->r, false, rf_bus_get_text(&u->object, "Socket.SocketUser", name),
+			  &id) &&
+	       look_up_id(u->r, true, rf_bus_get_text(&u->object, "Socket.SocketGroup", name),
+			  &id);
+}
+
 static bool rehearse_settings(struct rehearsed_unit *u, const struct rf_bus_unit *unit)
 {
 	const char *type = strrchr(unit->name, '.') ?: "";
@@ -463,6 +489,8 @@ static bool rehearse_settings(struct rehearsed_unit *u, const struct rf_bus_unit
 				      unit->load);
 	if (!strcmp(type, ".mount"))
 		late_paths_add(&u->r->late, rf_bus_get_text(&u->object, "Mount.Where", where));
+	if (!strcmp(type, ".socket"))
+		return rehearse_socket(u);
 	if (strcmp(type, ".service"))
 		return true;
 	if (!strncmp(unit->name, "ringfence-", 10))
@@ -515,6 +543,8 @@ static void visit_rehearsed_unit(const struct rf_bus_unit *unit, void *ctx)
 		return;
 	walk_to_dependencies(&u, "Unit.Requires");
 	walk_to_dependencies(&u, "Unit.BindsTo");
+	if (!fnmatch("ringfence-+([!@]).target", unit->name, FNM_EXTMATCH))
+		walk_to_dependencies(&u, "Unit.Wants");
 	if (!w->has_failed && !rehearse_settings(&u, unit)) {
 		w->has_failed = true;
 		snprintf(w->r->unit, sizeof(w->r->unit), "%s", unit->name);

@@ -13,6 +13,7 @@
 #include "systemd_bus.h"
 
 struct service_rehearsal {
+	char host[HOST_NAME_MAX + 1]; /* The caller stores the host name. */
 	sd_bus *bus;
 	bool has_timed_out; /* systemd has not replied, so the results are meaningless. */
 	struct late_paths late;

@@ -245,7 +245,7 @@ has_withdrawn_promise() {
 task_sabotage() {
 	local name victim=$STANDBY seconds=15
 	pick name "${HARMFUL[@]}" "${HARMLESS[@]}" "${HARMLESS[@]}"
-	done[-1]+=":$name"
+	tasks[-1]+=":$name"
 	[[ " ${HARMFUL[*]} " = *" $name "* ]] || seconds=1
 	wait_until 30 on "$victim" test ! -e /dev/ringfence/vol0 || fail "$victim has not stopped the service"
 	run "$victim" sh -ec "${MISTAKE[$name]}" || fail "the mistake $name cannot be made"
@@ -375,18 +375,18 @@ remove_cluster() {
 hosts_begin a b c d
 [ $# != 0 ] || set -- 1 2
 for SEED; do
-	RANDOM=$SEED WRITES=0 KILLS=0 ADVICE=0 done=()
+	RANDOM=$SEED WRITES=0 KILLS=0 ADVICE=0 tasks=()
 	sabotage_at=$((RANDOM % TASKS_PER_SEED))
 	create_cluster
 	check_cluster 0
-	while [ ${#done[@]} -lt $TASKS_PER_SEED ]; do
+	while [ ${#tasks[@]} -lt $TASKS_PER_SEED ]; do
 		pick next move move_from_mount add_host add_host add_host retire reinstall power_failure rotate_key grow \
 			change_service handover add_pool change_luns change_luns change_pool change_pool
-		[ ${#done[@]} != $sabotage_at ] || next=sabotage
-		done+=("$next")
+		[ ${#tasks[@]} != $sabotage_at ] || next=sabotage
+		tasks+=("$next")
 		"task_$next"
 		check_cluster
 	done
 	remove_cluster
-	say "seed $SEED passed: ${done[*]}; $KILLS commands killed, advice followed $ADVICE times"
+	say "seed $SEED passed: ${tasks[*]}; $KILLS commands killed, advice followed $ADVICE times"
 done

@@ -93,6 +93,8 @@ define_mistakes() {
 	define_hook HARMLESS notify-mode '90-notify-mode is group-writable' 775 "#!/bin/sh\\n$events\\n"
 	define_hook HARMLESS notify-crlf '90-notify-crlf has Windows line endings' 755 "#!/bin/sh\\r\\n$events\\r\\n"
 	define_hook HARMLESS notify-first-line '90-notify-first-line does not begin' 755 "$events\\n"
+	define_hook HARMLESS notify-commas '' 755 "#!/bin/sh\\n$events, fenced\\nexit 1\\n"
+	define_hook HARMLESS notify-typo '90-notify-typo lists an unknown event' 755 "#!/bin/sh\\n$events fence\\n"
 	define_hook HARMLESS backup~ '' 777 'exit 1\n'
 	define_mistake HARMLESS notify-directory 'vol0 is group-writable' \
 		"install -d -m 775 $hooks/vol0; printf '#!/bin/sh\\n$events\\n' >$hooks/vol0/a; chmod 755 $hooks/vol0/a" "rm -r $hooks/vol0"

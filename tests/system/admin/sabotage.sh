@@ -96,7 +96,7 @@ done
 for name in "${HARMLESS[@]}"; do
 	change_standby "${MISTAKE[$name]}"
 done
-await_status "$HOST" "Protected: machine$OTHER can take over\. .* has a hook that cannot run"
+await_status "$HOST" "Protected: machine$OTHER can take over\. .* has a broken hook"
 host_off "$HOST"
 await_status "$OTHER" "^data runs on machine$OTHER\."
 for name in "${HARMLESS[@]}"; do

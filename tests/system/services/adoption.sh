@@ -148,6 +148,16 @@ print_units() {
 	on "$1" sh -c 'cd /etc/ringfence/services; sort data; grep ^/etc/systemd data | xargs cat'
 }
 
+broken_socket() {
+	local setting file=/etc/systemd/system/app.socket.d/override.conf
+	for setting in SocketGroup=missing ExecStartPre=/opt/missing; do
+		expect_exit 0 on "$OTHER" sh -c "printf '[Socket]\n$setting\n' >$file; systemctl daemon-reload"
+		must 30 "the standby reports $setting" status_says "$OTHER" "app.socket: .*${setting#*=}"
+	done
+	expect_exit 0 on "$OTHER" sh -c "rm $file; systemctl daemon-reload"
+	runs_on "$HOST"
+}
+
 rejoin() {
 	on 1 sed -i /^node-id/d /etc/ringfence/ringfence.conf
 	on 2 sed -i /^node-id/d /etc/ringfence/ringfence.conf
@@ -236,7 +246,7 @@ expect_exit 0 on "$HOST" systemctl enable --now app.socket suite
 expect_exit 0 on "$OTHER" systemctl enable --now suite
 create_data
 original=$(describe_data) || lab_fail "the data is unreadable"
-for step in refusals interrupted_copy repetition rejoin clean_move ${SLOW:+hung_takeover busy_filesystem} move_timeout \
+for step in refusals interrupted_copy repetition broken_socket rejoin clean_move ${SLOW:+hung_takeover busy_filesystem} move_timeout \
 	unclean_move crash_behind_umbrella; do
 	$step
 	say "$SECONDS s: $step"

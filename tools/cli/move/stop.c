@@ -209,6 +209,16 @@ int stop_volume_units(const struct rf_ctl_volume *volume, struct stop_request *r
 	return rc;
 }
 
+/* The job may have ended meanwhile, so an error is not shown. */
+static void cancel_unit_job(const char *job)
+{
+	const struct host_command command = {.argv = HOST_ARGV("systemctl", "cancel", job),
+					     .timeout_ms = SYSTEMCTL_QUERY_S * 1000,
+					     .captures_errors = true};
+
+	host_run(hosts_local(), &command, NULL);
+}
+
 int start_volume_units(const char *volume)
 {
 	struct volume_units v = {0};
@@ -217,8 +227,7 @@ int start_volume_units(const char *volume)
 	if (!rc && systemctl_show(v.unit, v.count, SYSTEMCTL_QUERY_S))
 		for (const struct unit_state *u = v.unit; u < v.unit + v.count; u++)
 			if (u->job[0])
-				systemctl_try(HOST_ARGV("systemctl", "cancel", u->job),
-					      SYSTEMCTL_QUERY_S);
+				cancel_unit_job(u->job);
 	rc = rc ?: control_leader_targets(&v, false, SERVICE_START_MS);
 	free(v.unit);
 	return rc;
