@@ -413,10 +413,10 @@ static bool rehearse_conditions(struct rehearsed_unit *u, const char *property)
  */
 static bool rehearse_members(struct rehearsed_unit *u)
 {
-	char type[PATH_MAX], **members, **later, **parts, **required;
+	char **members, **later, **parts, **required;
 	bool has_passed = true;
 
-	if (strcmp(rf_bus_get_text(&u->object, "Service.Type", type), "oneshot"))
+	if (!rf_bus_is_umbrella(&u->object))
 		return true;
 	members = rf_bus_get_members(&u->object);
 	required = rf_bus_get_list(&u->object, "Unit.Requires");

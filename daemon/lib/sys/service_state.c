@@ -212,7 +212,7 @@ static void on_member_unit(const struct rf_bus_unit *u, void *ctx)
 static void merge_member_states(struct service_query *q, const struct rf_bus_unit *u)
 {
 	struct rf_bus_object o = {q->bus, u->path, false};
-	char **members = rf_bus_get_members(&o);
+	char **members = rf_bus_is_umbrella(&o) ? rf_bus_get_members(&o) : NULL;
 	bool is_needed = members != NULL;
 
 	for (char **name = members; is_needed && *name; name++)

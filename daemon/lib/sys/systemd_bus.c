@@ -159,6 +159,19 @@ char **rf_bus_get_list(struct rf_bus_object *o, const char *name)
 	return list;
 }
 
+bool rf_bus_is_umbrella(struct rf_bus_object *o)
+{
+	sd_bus_message *reply = rf_bus_get_array(o, "Service.ExecStart", "a(sasbttttuii)");
+	const char *program = "true";
+	bool is_umbrella;
+
+	if (reply && rf_bus.message_enter_container(reply, 'r', NULL) > 0)
+		rf_bus.message_read(reply, "s", &program);
+	is_umbrella = !strcmp(basename(program), "true") || !strcmp(basename(program), "echo");
+	rf_bus.message_unref(reply);
+	return is_umbrella;
+}
+
 char **rf_bus_get_members(struct rf_bus_object *o)
 {
 	char **members = rf_bus_get_list(o, "Unit.ConsistsOf"), **end = members, **wanted;

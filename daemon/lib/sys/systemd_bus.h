@@ -98,7 +98,12 @@ sd_bus_message *rf_bus_get_array(struct rf_bus_object *o, const char *name, cons
 bool rf_bus_has_items(struct rf_bus_object *o, const char *name, const char *type);
 /* Returns a NULL-terminated list for rf_bus_free_list(). An empty list may be NULL. */
 char **rf_bus_get_list(struct rf_bus_object *o, const char *name);
-/* Lists the services that a unit both starts and stops, as postgresql.service does. */
+/*
+ * Returns true for a service that does no work itself, such as postgresql.service. The members
+ * of other units can be optional, as rpc-svcgssd.service is for nfs-server.service.
+ */
+bool rf_bus_is_umbrella(struct rf_bus_object *o);
+/* Lists the services that a unit both starts and stops. */
 char **rf_bus_get_members(struct rf_bus_object *o);
 bool rf_bus_list_has(char *const *list, const char *item);
 void rf_bus_free_list(char **list);

@@ -172,13 +172,17 @@ expect_exit 0 on "$HOST" sh -ec 'umount /srv/data; cd /lib/systemd/system
 	printf "Type=oneshot\n[Unit]\nWants=worker.service\n" >>app.service
 	printf "[Unit]\nPartOf=app.service\n[Service]\nExecStart=sleep infinity\n" >worker.service
 	systemctl daemon-reload; systemctl restart app'
+on "$HOST" systemctl kill --signal KILL worker # A unit that does its own work may not need its members.
+must 10 "the process counts as a daemon" on "$HOST" pgrep --older 5 -u app sleep
+await_status "$OTHER" '^data runs'
+on "$HOST" systemctl kill app
+await_status "$HOST" 'app.service is not running'
+
+say "an umbrella unit is judged by its members"
+expect_exit 0 on "$HOST" sh -ec 'sed -i s,=/opt/app/run,=true, /lib/systemd/system/app.service
+	systemctl daemon-reload; systemctl restart app'
 await_status "$HOST" 'pulls in worker.service, which does not wait for the volume'
 on "$HOST" systemctl kill --signal KILL worker
 await_status "$OTHER" '^data is DOWN'
 await_status "$HOST" 'worker.service is not running'
-expect_exit 0 on "$HOST" systemctl start worker
-await_status "$OTHER" '^data runs'
-must 10 "the process counts as a daemon" on "$HOST" pgrep --older 5 -u app sleep
-on "$HOST" systemctl kill app
-await_status "$HOST" 'app.service is not running'
 say "the status follows the rehearsal and the real takeovers"

@@ -178,6 +178,7 @@ part_nfs() {
 	comes_back
 	check "the client goes on with its lock" timeout -s KILL 180 sh -c 'echo after | dd conv=fsync >&7'
 	check "both lines are there" [ "$(xargs </srv/nfs/export/file)" = "before after" ]
+	check "the rehearsal raises no alarm" not says rehearsal-fails
 	check "its record is on the volume" test -s /srv/nfs/clients/main.sqlite
 	exec 7>&-
 	umount /tmp/client
