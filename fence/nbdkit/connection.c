@@ -130,7 +130,7 @@ static pthread_t thread;
 static bool thread_started;
 static atomic_bool is_unloading;
 
-static bool is_client_socket(int fd)
+bool rf_is_client_socket(int fd)
 {
 	int type = 0, is_listening = 1;
 	socklen_t len = sizeof(type);
@@ -142,7 +142,7 @@ static bool is_client_socket(int fd)
 
 static void shutdown_client_socket(int fd)
 {
-	if (is_client_socket(fd))
+	if (rf_is_client_socket(fd))
 		shutdown(fd, SHUT_RD);
 }
 

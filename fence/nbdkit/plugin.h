@@ -411,6 +411,8 @@ int rf_data_flush(struct rf_export *e);
 void rf_keepalive_init(void);
 void rf_keepalive_on_open(void);
 bool rf_is_tcp(int fd);
+/* Returns true for a stream socket that is not listening. */
+bool rf_is_client_socket(int fd);
 void rf_for_each_descriptor(void (*call)(int fd));
 
 /*

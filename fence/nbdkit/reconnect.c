@@ -51,13 +51,15 @@ void rf_writer_init(struct rf_writer *w)
  * - Peeking at the socket sends a window update at once (tcp_cleanup_rbuf() in net/ipv4/tcp.c).
  *   With a closed window, the client would otherwise learn of the new space only from its next
  *   window probe, after 200 ms or more.
+ * - A listening socket is skipped. A client that connects meanwhile would inherit SO_RCVLOWAT
+ *   (sk_clone_lock() in net/core/sock.c), and its requests would never wake the server.
  */
 static void enlarge_receive_buffer(int fd)
 {
 	const int largest = INT_MAX, normal = 1;
 	char byte;
 
-	if (!rf_is_tcp(fd) ||
+	if (!rf_is_tcp(fd) || !rf_is_client_socket(fd) ||
 	    setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &largest, sizeof(largest)))
 		return;
 	setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &normal, sizeof(normal));

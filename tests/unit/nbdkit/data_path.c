@@ -275,10 +275,29 @@ static void check_late_writes_are_refused(unsigned count)
 	nbd_close(h);
 }
 
+/* Return the size of the receive buffer of the server's listening socket. */
+static int get_listener_buffer(void)
+{
+	char command[80];
+	int bytes = 0;
+	FILE *out;
+
+	snprintf(command, sizeof(command), "ss -ltm sport = %u | grep -o 'rb[0-9]*'", port);
+	out = popen(command, "r");
+	assert_int_equal(fscanf(out, "rb%d", &bytes), 1);
+	pclose(out);
+	return bytes;
+}
+
 static void test_late_write_is_refused(void **state)
 {
+	const int buffer = get_listener_buffer();
+
 	(void)state;
 	check_late_writes_are_refused(1);
+	/* A larger buffer shows that the listener had SO_RCVLOWAT, which can hang a new client.
+	 */
+	assert_int_equal(get_listener_buffer(), buffer);
 }
 
 /* The end of the stream is behind more data than a default receive buffer holds. */
