@@ -207,8 +207,10 @@ static int verify_new_leader(const struct host *to, struct json_object *round)
 
 static int list_volume_users(const struct host *host, struct host_output *output)
 {
-	const struct host_command command = {.argv = HOST_ARGV("sh", "-c", users_script),
-					     .timeout_ms = HOST_STEP_MS};
+	/* tcsh as a login shell rejects a newline in an argument. */
+	const struct host_command command = {HOST_ARGV("sh", "-s"), users_script,
+					     sizeof(users_script) - 1, HOST_STEP_MS,
+					     .activity = "a step of the test"};
 
 	return service_relay_failure(host, host_run(host, &command, output),
 				     "examine the services");
