@@ -19,6 +19,8 @@
  * to answer, so this timeout is longer than the fencer's timeout for that query.
  */
 #define FENCE_POLL_TIMEOUT_NS 7000000000ull
+/* A status reply lists keys that the fencer has read up to 2.5 s earlier. */
+#define KEY_LIST_AGE_NS 3000000000ull
 
 /* True for each fencer that has not yet answered the last status request. */
 static bool is_poll_pending[RF_CONFIG_VOLUMES_MAX];
@@ -42,6 +44,30 @@ static void set_fencer_hung(struct volume_state *m, bool is_hung)
 	}
 }
 
+/* Finds a host that has left the pool and has kept a key, for the fault `leftover-key`. */
+static void check_leftover_keys(struct volume_state *m, const struct rf_fence_reply *r)
+{
+	static uint64_t first_seen_ns[RF_CONFIG_VOLUMES_MAX];
+	struct area_state *p = m->area_state;
+
+	p->leftover_key_node = 0;
+	while ((m = rf_next_foreign_lease(m))) {
+		uint64_t *since_ns = &first_seen_ns[m - p->daemon->volume_state];
+		const uint32_t node = rf_host_of_lease(m->number);
+		const bool has_key =
+			rf_bit_get(r->present, m->number) || r->partial_node == node;
+		struct rf_core_peer peer;
+
+		rf_core_peer(rf_node_core(p->node), node, &peer);
+		if (!has_key || peer.state != RF_SLOT_FREE)
+			*since_ns = 0;
+		else if (!*since_ns)
+			*since_ns = rf_loop_clock_ns();
+		else if (rf_loop_clock_ns() - *since_ns > KEY_LIST_AGE_NS)
+			p->leftover_key_node = node;
+	}
+}
+
 void rf_fencer_poll_on_reply(struct daemon *d, uint32_t volume, const struct rf_fence_reply *r)
 {
 	struct volume_state *m = &d->volume_state[volume];
@@ -57,10 +83,12 @@ void rf_fencer_poll_on_reply(struct daemon *d, uint32_t volume, const struct rf_
 	 * Fencers of earlier ringfence versions, which also cannot flush, report no
 	 * epoch.
 	 */
-	if (rf_is_pool(m->area_state))
+	if (rf_is_pool(m->area_state)) {
 		rf_fence_mismatch_check_keys(m, r->present);
-	else if (rf_fencer_can_flush(m->fencer))
+		check_leftover_keys(m, r);
+	} else if (rf_fencer_can_flush(m->fencer)) {
 		rf_fence_mismatch_check_view(m, r->epoch);
+	}
 }
 
 /*

@@ -366,6 +366,27 @@ static void describe_silent_node(struct rf_fault_report *r, const struct volume_
 		 find_silent_node(p, node) ? " Other nodes are not responding either." : "");
 }
 
+/* Test the slot again, so that the message never advises fencing a host that has returned. */
+static bool has_leftover_key(const struct area_state *p)
+{
+	struct rf_core_peer peer = {0};
+
+	if (p->leftover_key_node)
+		rf_core_peer(rf_node_core(p->node), p->leftover_key_node, &peer);
+	return peer.state == RF_SLOT_FREE;
+}
+
+static void describe_leftover_key(struct rf_fault_report *r, const struct volume_state *m)
+{
+	const uint32_t node = m->area_state->leftover_key_node;
+
+	snprintf(r->text, sizeof(r->text),
+		 "Node %u has left the pool but still has a key at the array, so it could "
+		 "write without a lock. Start ringfenced there, or remove the key with "
+		 "`ringfence fence %u --wait`.",
+		 node, node);
+}
+
 static bool has_single_path(const struct area_state *p)
 {
 	return p->single_path.text[0];
@@ -528,6 +549,7 @@ static const struct fault_detector {
 	[RF_FAULT_SERVICE_CHECK] = {NULL, is_service_check_failing, describe_service_check},
 	[RF_FAULT_HOST_CHECK] = {NULL, NULL, describe_host_check},
 	[RF_FAULT_NODE_SILENT] = {has_silent_node, NULL, describe_silent_node},
+	[RF_FAULT_LEFTOVER_KEY] = {has_leftover_key, NULL, describe_leftover_key},
 	[RF_FAULT_SINGLE_PATH] = {has_single_path, NULL, describe_single_path},
 	[RF_FAULT_DEVICE_MISSING] = {NULL, has_missing_device, describe_missing_device},
 	[RF_FAULT_PATH_LOST] = {NULL, has_lost_path, describe_lost_path},

@@ -403,14 +403,21 @@ static void report_present_devices(const struct multi_device *all, struct rf_fen
 			reply->present[i / 8] |= (uint8_t)(1u << i % 8);
 }
 
-/* Report the hosts of a pool that are registered on every device. */
+/* Report the hosts of a pool that have a key on every device, and one that lacks some keys. */
 static void report_registered_hosts(const struct multi_device *all,
 				    struct rf_fence_reply *reply)
 {
-	memset(reply->present, 0xff, sizeof(reply->present));
-	for (unsigned i = 0; i < all->count; i++)
-		for (unsigned k = 0; k < sizeof(reply->present); k++)
-			reply->present[k] &= all->device[i].reply.present[k];
+	memset(reply->present, 0, sizeof(reply->present));
+	for (unsigned bit = 0; bit < RF_NODES_MAX; bit++) {
+		unsigned devices = 0;
+
+		for (unsigned i = 0; i < all->count; i++)
+			devices += all->device[i].reply.present[bit / 8] >> bit % 8 & 1;
+		if (devices == all->count)
+			reply->present[bit / 8] |= (uint8_t)(1u << bit % 8);
+		else if (devices)
+			reply->partial_node = bit + 1;
+	}
 }
 
 /* Record the epoch in which this node leads, or 0, and pass it to the missing devices. */

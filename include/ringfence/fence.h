@@ -264,6 +264,8 @@ struct rf_fence_reply {
 		/* For GRANT and STATUS with the parameter missing-devices=, the number of bits
 		 * in `present`. */
 		__u32 device_count;
+		/* For STATUS in a pool, a node with a key on only some devices; 0 = none. */
+		__u32 partial_node;
 	};
 	union {
 		/*

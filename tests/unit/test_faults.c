@@ -58,6 +58,7 @@ void rf_core_peer(const struct rf_core *core, uint32_t node, struct rf_core_peer
 {
 	(void)core;
 	*out = (struct rf_core_peer){.lost = is_peer_lost && node == 2, .host = "san-b"};
+	out->state = node == 3 ? RF_SLOT_FREE : RF_SLOT_JOINED;
 }
 
 void rf_core_wait(const struct rf_core *core, uint32_t volume, struct rf_core_wait *out)
@@ -108,6 +109,8 @@ static void inject_flag(enum rf_fault fault)
 	if (rf_fault_types[fault].health_flag > UINT16_MAX)
 		fail_msg("%s: add a case to inject_fault()", rf_fault_types[fault].cause);
 	core_self.health |= rf_fault_types[fault].health_flag;
+	area.leftover_key_node =
+		fault == RF_FAULT_LEFTOVER_KEY ? 3 : 2; /* Node 2 has returned. */
 	area.is_lock_table_full = fault == RF_FAULT_LOCKS_FULL;
 	if (fault == RF_FAULT_REHEARSAL)
 		volumes[1].takeover =

@@ -23,6 +23,7 @@ static struct fake {
 	uint32_t result, can;
 	uint64_t epoch, deferred_epoch;
 	bool is_unreachable;
+	uint8_t keys; /* Bitmap of the registered nodes. */
 	int error, fd;
 } fake[3];
 static char asked[64]; /* Grant, Revoke or Evict, and the device */
@@ -54,6 +55,7 @@ static void serve(void *state, const struct rf_fence_request *q, struct rf_fence
 	sprintf(asked + strlen(asked), "%c%d", " GREVS"[q->verb], (int)(f - fake) + 1);
 	reply->result = f->result;
 	reply->error = f->error;
+	reply->present[0] = f->keys;
 	if (q->verb == RF_FENCE_STATUS)
 		reply->epoch = f->epoch;
 }
@@ -302,6 +304,20 @@ static bool run_job_in_lane(void *ctx, unsigned i)
 }
 
 /* The alarm ends this test if the lanes do not overlap or if a lane misses a completion. */
+static void pool_status_shows_a_key_on_one_device(void **state)
+{
+	static char *const params[] = {"device=/a", "device=/b", "pool-host=1", NULL};
+	char err[100];
+
+	(void)state;
+	assert_int_equal(rf_multi_device_start(&one, &all, params, err, sizeof(err)), 0);
+	fake[0].keys = fake[1].keys = 0x5;
+	assert_int_equal(ask(RF_FENCE_STATUS).partial_node, 0);
+	fake[1].keys = 0x7;
+	assert_int_equal(ask(RF_FENCE_STATUS).present[0], 0x5);
+	assert_int_equal(ask(RF_FENCE_STATUS).partial_node, 2);
+}
+
 static void lanes_are_parallel_and_bounded(void **state)
 {
 	(void)state;
@@ -327,6 +343,7 @@ int main(void)
 						start_with_missing_device, down),
 		cmocka_unit_test_setup_teardown(only_a_leader_fences_a_returning_device,
 						start_with_missing_device, down),
+		cmocka_unit_test_teardown(pool_status_shows_a_key_on_one_device, down),
 		cmocka_unit_test(lanes_are_parallel_and_bounded),
 	};
 

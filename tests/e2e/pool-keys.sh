@@ -1,0 +1,48 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Checks the warning about a host that has left a pool but still has a key at the array.
+# The fencer of pool_fencer.c replaces the reservation driver.
+. "$(dirname "$0")/../lib/lab.sh"
+lab_use pool
+
+leave_with_key() {
+	cp "$LAB_DATA.key2" "$LAB/key2"
+	lab_stop_node 2
+	cp "$LAB/key2" "$LAB_DATA.key2"
+	must 20 "node 2 has left" lab_pool_host_is 1 2 left
+}
+
+has_warning() {
+	lab_status_is 1 '.volumes[0].trouble_cause == "leftover-key"'
+}
+
+expect_no_fault() {
+	must 30 "the fault clears" lab_status_is 1 '.volumes[0].trouble == null'
+}
+
+LAB_TIMING=(--profile fast --lease 2s)
+lab_begin_pool 3 --nodes 4
+lab_use_test_fencer 1 2 3
+lab_start_pool 1 2 3
+
+say "A host leaves with its key, after another host has left without one."
+lab_stop_node 3
+rm -f "$LAB_DATA.key3"
+leave_with_key
+must 30 "the key is reported" has_warning
+expect_exit 0 tool 1 status
+expect_output 'ringfence fence 2 --wait'
+
+say "The warning ends when the host returns."
+lab_start_pool 2 3
+expect_no_fault
+
+say "The command in the message removes the key, and the host can join again."
+leave_with_key
+must 30 "the key is reported again" has_warning
+expect_exit 1 tool 1 status --check
+expect_exit 0 tool 1 fence --config "$LAB/node1.conf" 2 --wait
+expect "the key is removed" test ! -e "$LAB_DATA.key2"
+expect_no_fault
+lab_start_pool 2
+expect_exit 1 lab_has_logged 1 'Node [134] has left the pool but'
