@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Replaces the reservation driver in tests of the daemon's part of a pool. The file DEVICE.keyN
- * represents the key of node N on a device. No write is ever rejected.
+ * represents the key of node N on a device, and holds its epoch. This program rejects no write.
+ * A request that changes a key fails or hangs if this host cannot reach the device.
  *
  * While the file DEVICE.error exists, each attempt to fence another node fails, unless that
  * node is a quiet host of a pool. The file holds the errno value, the delay of the reply in
@@ -15,6 +16,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "ringfence/fence.h"
@@ -24,26 +27,103 @@
 static const char *devices[RF_DEVICES_MAX];
 static unsigned device_count, host, self;
 
-/*
- * Create, remove or look up the key of `node` on all devices. Return true on success. As in the
- * real driver, only an EVICT of the node's own lease registers it (rule PR_POOL_RESUME).
- */
-static bool apply_to_keys(uint32_t verb, unsigned node)
+/* Return the path of a key in a buffer that the next call overwrites. */
+static const char *get_key_path(const char *device, unsigned node)
 {
-	bool is_ok = true;
+	static char path[PATH_MAX];
 
-	for (unsigned i = 0; i < device_count; i++) {
-		char path[PATH_MAX];
+	snprintf(path, sizeof(path), "%s.key%u", device, node);
+	return path;
+}
 
-		snprintf(path, sizeof(path), "%s.key%u", devices[i], node);
-		if (verb == RF_FENCE_EVICT && node == self)
-			is_ok &= !close(creat(path, 0600));
-		else if (verb == RF_FENCE_EVICT)
-			is_ok &= !unlink(path) || errno == ENOENT;
-		else
-			is_ok &= !access(path, F_OK);
-	}
+/* Return the start of a file in a static buffer, or "" if the file cannot be read. */
+static const char *read_text(const char *path)
+{
+	static char text[32];
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	ssize_t bytes = fd < 0 ? 0 : read(fd, text, sizeof(text) - 1);
+
+	if (fd >= 0)
+		close(fd);
+	text[bytes < 0 ? 0 : bytes] = 0;
+	return text;
+}
+
+/* Return false if the path is offline or a read fails. Block while the device hangs. */
+static bool is_reachable(const char *device)
+{
+	static _Alignas(4096) char block[4096];
+	char state[80];
+	struct stat st;
+	bool is_ok;
+	int fd;
+
+	if (stat(device, &st) || !S_ISBLK(st.st_mode))
+		return true;
+	snprintf(state, sizeof(state), "/sys/dev/block/%u:%u/device/state", major(st.st_rdev),
+		 minor(st.st_rdev));
+	if (strstr(read_text(state), "offline"))
+		return false;
+	fd = open(device, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	is_ok = read(fd, block, sizeof(block)) >= 0;
+	close(fd);
 	return is_ok;
+}
+
+static int register_key(const char *device, unsigned long long epoch)
+{
+	int fd = creat(get_key_path(device, self), 0600);
+
+	if (fd < 0)
+		return errno;
+	dprintf(fd, "%llu\n", epoch);
+	close(fd);
+	return 0;
+}
+
+/*
+ * Apply EVICT or REVOKE to one device, and return 0 or an errno value. As in the real driver,
+ * only an EVICT of the node's own lease registers it (rule PR_POOL_RESUME), a newer key is
+ * never removed, and only a registered host can remove the key of another.
+ */
+static int change_key(const char *device, const struct rf_fence_request *q)
+{
+	if (!is_reachable(device))
+		return EIO;
+	if (q->verb == RF_FENCE_EVICT && host == self)
+		return register_key(device, q->epoch);
+	if (access(get_key_path(device, host), F_OK))
+		return 0;
+	if (q->epoch && strtoull(read_text(get_key_path(device, host)), NULL, 10) > q->epoch)
+		return ESTALE;
+	if (access(get_key_path(device, self), F_OK))
+		return EBADE;
+	return unlink(get_key_path(device, host)) && errno != ENOENT ? errno : 0;
+}
+
+/* As in leave_without_array() of the real driver, a host can leave although its key remains. */
+static void change_keys(const struct rf_fence_request *q, struct rf_fence_reply *r)
+{
+	for (unsigned i = 0; i < device_count; i++) {
+		int error = change_key(devices[i], q);
+
+		if (!error || q->verb == RF_FENCE_REVOKE)
+			continue;
+		r->result = RF_FENCE_FAILED;
+		r->error = error;
+		snprintf(r->text, sizeof(r->text), "Failed to change the key of node %u: %s",
+			 host, strerror(error));
+	}
+}
+
+static bool has_all_keys(unsigned node)
+{
+	for (unsigned i = 0; i < device_count; i++)
+		if (access(get_key_path(devices[i], node), F_OK))
+			return false;
+	return true;
 }
 
 /* Return true if a failure is injected, and store that failure in the reply. */
@@ -88,10 +168,11 @@ int main(int argc, char **argv)
 		if ((q.verb == RF_FENCE_EVICT || q.verb == RF_FENCE_GRANT) &&
 		    (!host || host != self) && q.is_host_quiet != 1 && inject_failure(&r))
 			continue;
-		if (q.verb == RF_FENCE_EVICT && !apply_to_keys(q.verb, host))
-			r.result = RF_FENCE_FAILED;
+		if (q.verb == RF_FENCE_EVICT ||
+		    (q.verb == RF_FENCE_REVOKE && host && host == self))
+			change_keys(&q, &r);
 		for (unsigned bit = 0; q.verb == RF_FENCE_STATUS && bit < 8; bit++)
-			r.present[0] |= (uint8_t)(apply_to_keys(q.verb, bit + 1) << bit);
+			r.present[0] |= (uint8_t)(has_all_keys(bit + 1) << bit);
 	}
 	return 0;
 }
