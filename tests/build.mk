@@ -28,6 +28,7 @@ include tests/system/deb/build.mk
 include tests/system/hosts/build.mk
 include tests/system/integrity/build.mk
 include tests/system/manual/build.mk
+include tests/system/pairs/build.mk
 include tests/system/san/build.mk
 include tests/system/services/build.mk
 include tests/bench/build.mk
@@ -45,13 +46,13 @@ CHECK_SUITES := $(FAST_SUITES) check-compat check-e2e check-permissions check-in
 # the long simulations run at the same time.
 SYSTEM_SUITES := check-fuzz check-no-io-uring check-agents check-alerts check-fault-reporting-quick check-deb \
 	check-services check-admin-quick check-manual check-vm-quick check-pool-quick check-arrays-quick check-integrity \
-	check-scenario-mutants check-sim check-sim-daemon check-sim-reservation check-model
+	check-pool-pairs-quick check-scenario-mutants check-sim check-sim-daemon check-sim-reservation check-model
 
 # `make check-long` runs all remaining suites.
 LONG_SUITES := check-admin check-change check-upgrade check-fault-reporting demo-db demo-san check-rpm check-firewall \
 	check-container check-services-upgrade check-services-stock check-services-examples check-services-vm \
 	check-services-zfs check-vm check-san check-multi-lun check-stale-writes check-nvme check-oldest-kernel \
-	demo-pool check-pool-packages check-incus check-integrity-pool check-arrays \
+	demo-pool check-pool-packages check-incus check-integrity-pool check-pool-pairs check-arrays \
 	check-vm-debug check-debian-stable torture torture-e2e torture-operations soak \
 	check-mutants check-mutants-e2e check-cross-arch coverage check-model-change check-model-full
 

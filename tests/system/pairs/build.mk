@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Checks the guarantees of a pool under pairs of faults and operations. See ringfence-hacking(7).
+#
+#   make check-pool-pairs                  Run all pairs.
+#   make check-pool-pairs PAIRS='change+daemon-crash fence+*' SEED=7
+#   make check-pool-pairs TREE=../old      Test the programs and the library of another built tree.
+#   make check-pool-pairs-quick            Run a sample, as part of `make check-system`.
+
+# The client uses the shared library, so that the test can substitute that of another tree.
+$(B)/bin/rf-pair-client: $(B)/obj/tests/system/pairs/client.o $(B)/lib/libringfence.so.$(VERSION)
+	$(call say,LD,$@)
+	@mkdir -p $(@D)
+	@$(CC) $(RF_CFLAGS) $(CFLAGS) $(RF_LDFLAGS) $(LDFLAGS) -o $@ $^ -luring
+-include $(B)/obj/tests/system/pairs/client.d
+
+pairs_programs = $(addprefix $(B)/bin/,rf-pair-client rf-pool-fencer $(if $(TREE),,ringfence ringfenced))
+pairs_run = PYTHONDONTWRITEBYTECODE=1 tests/system/pairs/run --seed $(SEED) $(TREE:%=--tree %)
+
+.PHONY: check-pool-pairs check-pool-pairs-quick
+check-pool-pairs: $(pairs_programs)
+	@$(pairs_run) $(PAIRS:%='%')
+
+check-pool-pairs-quick: $(pairs_programs)
+	@$(pairs_run) --sample

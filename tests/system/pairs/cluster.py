@@ -1,0 +1,252 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Builds the hosts of one lab, runs commands on them, and acts as their service manager."""
+import asyncio
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Coroutine
+from pathlib import Path
+from typing import Any
+
+from fabric import DISKS, LUNS, QUORUM, Array, DiskPath, Switch
+
+# All times are in seconds.
+HEARTBEAT, SUSPECT, LEASE = 1, 4, 5
+TICK = 0.25
+PROGRESS_TIMEOUT = 45  # Anything that must happen in bounded time happens within this time.
+COMMAND_TIMEOUT = 150
+MEMBERS = 3  # The pool has one more node ID, for a host that joins.
+FINAL_EXIT_CODES = (64, 65, 77, 78, 107)  # See RestartPreventExitStatus in ringfenced.service.
+
+# The last command keeps the namespaces and the loop devices of the host.
+BOOT_SCRIPT = """
+echo host$0 >/proc/sys/kernel/hostname
+mount -n --bind /run/host$0 /run
+mount -n --bind /run/block /sys/dev/block
+mount -n --bind /run/lib /var/lib
+echo ready
+exec sleep infinity
+"""
+
+
+class Failure(Exception):
+    """Ends a pair that cannot continue. The arguments are those of Cluster.report()."""
+
+
+async def wait_until(condition: Callable[[], object], seconds: float = PROGRESS_TIMEOUT) -> bool:
+    """Returns False if the condition has not become true in time."""
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            return False
+        await asyncio.sleep(TICK)
+    return True
+
+
+async def wait_for_exit(process: subprocess.Popen[bytes]) -> int:
+    exited, loop, fd = asyncio.Event(), asyncio.get_running_loop(), os.pidfd_open(process.pid)
+    loop.add_reader(fd, exited.set)
+    try:
+        await exited.wait()
+    finally:
+        loop.remove_reader(fd)
+        os.close(fd)
+    return process.wait()
+
+
+def read_process_state(pid: int) -> str:
+    """Returns the state letter of proc_pid_stat(5), which is "Z" also if the process no longer exists."""
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0]
+    except OSError:
+        return "Z"
+
+
+def send_signal(pid: int, number: int) -> None:
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(pid, number)
+
+
+class Host:
+    def __init__(self, cluster: "Cluster", node: int) -> None:
+        self.cluster, self.node = cluster, node
+        self.paths = {disk: DiskPath(node, disk) for disk in DISKS}
+        self.config = cluster.directory / f"{self}.conf"
+        self.log = cluster.directory / f"{self}.log"
+        self.init_pid = 0
+        self.daemon_pid = 0  # Is 0 while no daemon runs.
+        self.is_member = False
+        self.outages: set[str] = set()  # Names the events that keep the daemon from running.
+        self.is_exit_expected = False
+        self.is_dismissed = False  # An administrator has tried to stop or fence the host, and has not restarted it.
+        self.is_fenced = False
+        self.has_spare_lun = False
+
+    def __str__(self) -> str:
+        return f"host{self.node}"
+
+    def boot(self) -> None:
+        """Creates the devices and namespaces. This function blocks, so it must run in another thread."""
+        run, directory = Path(f"/run/{self}"), self.cluster.directory
+        for name in ("block", "lib/ringfence", "ringfence", "lock"):
+            (run / name).mkdir(parents=True)
+        loops = [path.attach(self.cluster.array.export(path)) for path in self.paths.values()]
+        for path in self.paths.values():
+            path.mock_sysfs(run)
+        init = subprocess.Popen(["unshare", "-mnu", "sh", "-ec", BOOT_SCRIPT, str(self.node)], pass_fds=loops,
+                                stdout=subprocess.PIPE)
+        for fd in loops:
+            os.close(fd)
+        if not init.stdout or not init.stdout.readline():
+            raise Failure("setup", f"{self} failed to boot")
+        self.init_pid = init.pid
+        port = f"eth{self.node}"
+        subprocess.run(["ip", "link", "set", port, "netns", str(init.pid)], check=True)
+        self.spawn("ip", "-batch", "-", stdin=subprocess.PIPE).communicate(
+            f"link set lo up\naddress add 10.99.0.{self.node}/24 dev {port}\nlink set {port} up\n".encode())
+        self.config.write_text("\n".join([
+            "[cluster]", "name = lab", f"node-id = {self.node}",
+            "[network]", f"interface = {port}", "multicast = 239.255.74.11",
+            "[auth]", f"key-file = {directory}/key",
+            "[restart]", "after-crash = yes",
+            "[pool pool0]", *(f"device = {directory}/{lun}" for lun in LUNS),
+            f"area = {directory}/{QUORUM}", "fence = reservation", ""]))
+
+    def spawn(self, *command: str, **options: Any) -> subprocess.Popen[bytes]:
+        with open(self.log, "ab", 0) as log:
+            options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, **options}
+            return subprocess.Popen(["nsenter", "-m", "-n", "-u", "-t", str(self.init_pid), *command],
+                                    process_group=0, **options)
+
+    async def run_tool(self, *arguments: str) -> tuple[int, str]:
+        """Returns the exit status and the output of `ringfence`."""
+        with open(os.memfd_create("output"), "r+") as file:
+            process = self.spawn("ringfence", *arguments, stdout=file, stderr=file)
+            try:
+                status = await asyncio.wait_for(wait_for_exit(process), COMMAND_TIMEOUT)
+            except TimeoutError:
+                raise Failure("operation", f"`ringfence {arguments[0]}` hangs on {self}") from None
+            file.seek(0)
+            output = file.read().strip()
+        if status or "--json" not in arguments:
+            self.cluster.note(f"{self}: `ringfence {' '.join(arguments)}` exited with {status}: {output}")
+        return status, output
+
+    async def administer(self, *arguments: str) -> tuple[int, str]:
+        return await self.run_tool(*arguments, "--config", str(self.config))
+
+    async def supervise_daemon(self) -> None:
+        """Runs the daemon whenever the host has no outage."""
+        self.is_member = True
+        while True:
+            await wait_until(lambda: not self.outages, float("inf"))
+            daemon = self.spawn("ringfenced", "--config", str(self.config))
+            self.daemon_pid, self.is_exit_expected = daemon.pid, False
+            self.cluster.note(f"{self}: the daemon starts")
+            status = await wait_for_exit(daemon)
+            self.daemon_pid = 0
+            self.cluster.note(f"{self}: the daemon exited with {status}")
+            if not self.is_exit_expected:
+                if status <= 0 or status in FINAL_EXIT_CODES:
+                    self.cluster.report("daemon", f"the daemon of {self} exited with {status}")
+                await asyncio.sleep(1)
+
+    def signal_daemon(self, number: int) -> int:
+        """Returns the process ID of the daemon."""
+        if not self.daemon_pid:
+            raise Failure("no-effect", f"{self} has no daemon")
+        self.is_exit_expected |= number not in (signal.SIGSTOP, signal.SIGCONT)
+        self.cluster.reconfigured_at = time.monotonic()
+        send_signal(self.daemon_pid, number)
+        return self.daemon_pid
+
+    def kill_processes(self, program: str = "") -> None:
+        """Kills the processes of this host that run `program`, or all of them. /proc shows only this lab."""
+        namespace, victims = os.readlink(f"/proc/{self.init_pid}/ns/net"), []
+        self.is_exit_expected = True
+        for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
+            with contextlib.suppress(OSError):
+                if os.readlink(f"/proc/{pid}/ns/net") == namespace and pid != self.init_pid and \
+                        os.readlink(f"/proc/{pid}/exe").endswith(program):
+                    victims.append(pid)
+        for number in (signal.SIGSTOP, signal.SIGKILL):  # No process may react to the exit of another.
+            for pid in victims:
+                send_signal(pid, number)
+
+    def list_registered_luns(self) -> set[str]:
+        return {lun for lun in DISKS[1:] if os.access(f"{self.cluster.directory}/{lun}.key{self.node}", os.F_OK)}
+
+    @property
+    def reads_quorum(self) -> bool:
+        return not self.outages and self.paths[QUORUM].is_up
+
+    @property
+    def can_renew(self) -> bool:
+        return self.reads_quorum and not any("loss" in self.paths[lun].faults for lun in LUNS)
+
+    @property
+    def has_hung_lun(self) -> bool:
+        return any("stall" in self.paths[lun].faults for lun in LUNS)
+
+    def hears(self, other: "Host") -> bool:
+        return not self.outages and not other.outages and self.cluster.switch.links[other.node, self.node].is_up
+
+
+class Cluster:
+    def __init__(self, directory: Path, host_count: int) -> None:
+        self.directory = directory
+        self.array = Array(directory)
+        self.switch = Switch(range(1, host_count + 1))
+        self.hosts = [Host(self, node) for node in self.switch.ports]
+        self.leases = {LEASE}  # Holds both lease times while a change may be in progress.
+        self.lock_records_offset = 0
+        self.reconfigured_at = 0.0  # A daemon was last signalled, or a change last ran, at this time.
+        self.violations: dict[str, str] = {}  # Holds the first violation that each oracle has found.
+        self.tasks: list[asyncio.Task[None]] = []
+        self.queries: list[asyncio.Task[object]] = []  # These add the state at each violation to the history.
+
+    @property
+    def members(self) -> list[Host]:
+        return [host for host in self.hosts if host.is_member]
+
+    def note(self, text: str) -> None:
+        """Adds a line to the history, with a timestamp like that of the daemon's log."""
+        now = time.time()
+        print(f"{time.strftime('%FT%T', time.gmtime(now))}.{int(now % 1 * 1000):03}Z {text}", flush=True)
+
+    def report(self, oracle: str, text: str) -> None:
+        if oracle not in self.violations:
+            self.violations[oracle] = text
+            self.note(f"VIOLATION {oracle}: {text}")
+            self.queries += [asyncio.create_task(query) for host in self.members if host.reads_quorum
+                             for query in (host.run_tool("status"), host.administer("locks"))]
+
+    def start_task(self, work: Coroutine[None, None, None]) -> asyncio.Task[None]:
+        async def run_and_report() -> None:
+            try:
+                await work
+            except Failure as failure:
+                self.report(*failure.args)
+
+        self.tasks.append(asyncio.create_task(run_and_report()))
+        return self.tasks[-1]
+
+    async def start(self) -> None:
+        for host in self.hosts:
+            await asyncio.to_thread(host.boot)
+        await self.hosts[0].run_tool("-q", "keygen", f"{self.directory}/key")
+        status, output = await self.hosts[0].run_tool(
+            *f"--json -q format --yes --cluster lab --pool pool0 --nodes {MEMBERS + 1} --reserve whole --history 8 "
+             f"--profile fast --heartbeat {HEARTBEAT}s --suspect {SUSPECT}s --lease {LEASE}s --in-flight {LEASE}s "
+             f"--isolation {2 * SUSPECT}s --slot-timeout {LEASE + 1}s".split(), f"{self.directory}/{QUORUM}")
+        if status:
+            raise Failure("setup", output)
+        layout = json.loads(output[output.index("{"):])["layout"]
+        self.lock_records_offset = next(part["offset_bytes"] for part in layout if part["part"] == "lock records")
+        for host in self.hosts[:MEMBERS]:
+            self.start_task(host.supervise_daemon())
+        if not await wait_until(lambda: all(host.list_registered_luns() for host in self.hosts[:MEMBERS])):
+            raise Failure("setup", "the hosts did not join the pool")

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Runs one pair of events in a lab of its own."""
+import asyncio
+import json
+import random
+import time
+from pathlib import Path
+
+from cluster import MEMBERS, SUSPECT, Cluster, Failure, wait_until
+from events import EVENTS, Change, DaemonRestart, Event
+from oracles import RENEWAL_TIMEOUT, Oracles
+from workload import Workload
+
+OVERLAP = RENEWAL_TIMEOUT + 6  # Both events last at least this long, which exceeds the timeouts for an eviction.
+
+
+def plan_events(names: list[str], workload: Workload, rng: random.Random) -> list[Event]:
+    """Chooses the victims and the order. Most pairs have the same victim for both events."""
+    hosts = rng.sample(workload.cluster.hosts[:MEMBERS], MEMBERS)
+    rng.shuffle(names)
+    names.sort(key=lambda name: (name == "daemon-down-all", EVENTS[name].is_brief))
+    first, second = (EVENTS[name] for name in names)
+    if first.needs_daemon and second.needs_client:
+        names.reverse()
+    shift = rng.choice((1, 2) if first.needs_daemon and second.needs_daemon else (0, 0, 0, 0, 1, 2))
+    return [EVENTS[names[0]](names[0], workload, hosts, rng),
+            EVENTS[names[1]](names[1], workload, hosts[shift:] + hosts[:shift], rng)]
+
+
+async def begin_events(first: Event, second: Event, rng: random.Random) -> list[asyncio.Task[None]]:
+    def begin(event: Event) -> asyncio.Task[None]:
+        event.cluster.note(f"BEGIN {event.name}: victims {' '.join(map(str, event.victims))}")
+        return event.cluster.start_task(event.begin())
+
+    task = begin(first)
+    if first.needs_client or (first.needs_daemon and second.needs_daemon):
+        await asyncio.wait([task], timeout=2)
+    elif not isinstance(first, Change):
+        await asyncio.sleep(rng.uniform(0, 2))
+    elif not isinstance(second, DaemonRestart):  # The second event meets any stage of the change, or its result.
+        await asyncio.wait([task], timeout=rng.uniform(0, rng.choice((5, 30))))
+    return [task, begin(second)]
+
+
+async def run_phases(names: list[str], oracles: Oracles, rng: random.Random) -> None:
+    cluster, workload = oracles.cluster, oracles.workload
+    events = plan_events(names, workload, rng)
+    await cluster.start()
+    cluster.start_task(oracles.watch())
+    hosts = sorted(cluster.members, key=lambda host: host is not events[0].victim)
+    await asyncio.gather(workload.start(hosts), *(event.prepare() for event in events))
+
+    tasks = await begin_events(events[0], events[1], rng)
+    await asyncio.sleep(OVERLAP - 6)
+    since = time.monotonic()
+    for host in filter(oracles.is_working, cluster.members):
+        workload.request(host, f"free{host.node}", "job")
+    await asyncio.sleep(6)
+    await oracles.await_progress("during the faults", since)
+
+    for event, pause in zip(rng.sample(events, 2), (rng.choice((0, SUSPECT + 2)), 0)):
+        cluster.note(f"REPAIR {event.name}")
+        await event.repair()
+        await asyncio.sleep(pause)
+
+    async def finish(event: Event, task: asyncio.Task[None]) -> None:
+        await task
+        await event.finish()
+
+    await asyncio.gather(asyncio.sleep(SUSPECT), *map(finish, events, tasks))
+    await oracles.await_progress("after the repair", since)
+
+    cluster.note("DRAIN")
+    workload.drain()
+    for host in cluster.members:
+        workload.request(host, "turns", "exclusive")
+    if not await wait_until(lambda: not workload.select("idle", "waiting")):
+        raise Failure("G3-not-served", f"{workload.select('idle', 'waiting')[0]} did not get its lock at the end")
+    await oracles.check_end_state()
+
+
+async def run_pair(pair: str, seed: int, directory: Path) -> None:
+    """Writes the outcome to result.json. The file is missing if the test itself has failed."""
+    names = pair.split("+")
+    cluster = Cluster(directory, MEMBERS + ("join" in names))
+    oracles = Oracles(Workload(cluster))
+    await cluster.start_task(run_phases(names, oracles, random.Random(f"{pair} {seed}")))
+    for task in cluster.tasks:
+        if task.done():
+            task.result()
+    result = json.dumps({"violations": cluster.violations, "is_overloaded": oracles.is_overloaded})
+    if cluster.queries:
+        await asyncio.wait(cluster.queries, timeout=3)
+    (directory / "result.json").write_text(result)
