@@ -146,7 +146,8 @@ $(call rf_needs,san lab,bench-peers)
 $(call rf_needs,san,demo-san demo-pool check-pool-quick check-pool-packages check-incus bench-outage)
 $(call rf_needs,arrays,check-arrays check-arrays-quick)
 $(call rf_needs,check,check check-no-io-uring check-change check-upgrade check-fault-reporting \
-	check-fault-reporting-quick torture-e2e torture-operations soak check-mutants-e2e)
+	check-fault-reporting-quick torture-e2e torture-operations soak check-mutants-e2e \
+	check-pool-pairs check-pool-pairs-quick)
 $(call rf_needs,check analysis,check-fuzz check-scenario-mutants check-sim check-sim-daemon \
 	check-sim-reservation check-model check-model-change check-model-full check-mutants coverage)
 $(call rf_needs,check vm,check-vm check-vm-quick check-san check-multi-lun check-stale-writes \
