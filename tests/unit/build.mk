@@ -121,6 +121,7 @@ $(call rf_unit_test,cli,test_cluster_setup.c)
 $(call rf_unit_test,cli,test_derive.c)
 $(call rf_unit_test,cli,test_host_names.c)
 $(call rf_unit_test,cli,test_lock_record.c)
+$(B)/tests/lock-record: private LDLIBS += -Wl,--wrap=pread
 
 $(call rf_unit_test,library,test_library.c)
 

@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests the encoding of lock records, and reading and copying them on three disks in memory. */
-#include "daemon/lib/area/pool_read.h"
+#include <errno.h>
+
 #include "support.h"
+#include "tools/cli/disk/pool_read.h"
 #include "tools/cli/repair/resync.h"
 
 #define DISKS 3u
 #define SH RF_MODE_SHARED
 #define EX RF_MODE_EXCLUSIVE
 
-static struct rf_store store;
+static struct disk_set set;
+static struct rf_store *const store = &set.area.store;
 static uint8_t *disk[DISKS], record[RF_LOCK_RECORD_BYTES];
 static uint64_t bad_sector; /* The offset of a sector that no disk can read, or 0. */
 static unsigned torn_reads; /* The number of further reads that return a wrong byte. */
@@ -24,9 +27,18 @@ static bool read_memory(struct rf_store *s, uint32_t d, uint64_t at, void *buf, 
 	return bad_sector - at >= bytes;
 }
 
+ssize_t __wrap_pread(int fd, void *buf, size_t bytes, off_t at);
+
+/* The descriptor of a disk is its index. */
+ssize_t __wrap_pread(int fd, void *buf, size_t bytes, off_t at)
+{
+	errno = EIO;
+	return read_memory(store, (uint32_t)fd, (uint64_t)at, buf, bytes) ? (ssize_t)bytes : -1;
+}
+
 static int create_pool(void **state)
 {
-	struct rf_super *s = &store.super;
+	struct rf_super *s = &store->super;
 
 	(void)state;
 	*s = (struct rf_super){
@@ -37,9 +49,16 @@ static int create_pool(void **state)
 		.state_strides = 1,
 		.lock_buckets = 4,
 		.disk_count = DISKS};
-	store.read = read_memory;
+	store->read = read_memory;
+	set.count = DISKS;
 	bad_sector = 0;
 	for (unsigned d = 0; d < DISKS; d++) {
+		set.disk[d] =
+			(struct disk){.fd = (int)d,
+				      .size_bytes = rf_geo_strides(s) * s->id.stride_bytes,
+				      .logical_bytes = 512,
+				      .super.disk_index = (uint8_t)d,
+				      .role = DISK_MEMBER};
 		free(disk[d]);
 		disk[d] = calloc(rf_geo_strides(s), s->id.stride_bytes);
 		for (uint32_t b = 0; b < s->lock_buckets; b++)
@@ -65,7 +84,7 @@ static bool set_entry(uint8_t *r, const char *name, uint8_t held, uint8_t wanted
 
 static enum rf_record_verdict check(void)
 {
-	return rf_lock_record_check(record, &store.super.id, 1, 2);
+	return rf_lock_record_check(record, &store->super.id, 1, 2);
 }
 
 static void updates_only_the_named_entry(void **state)
@@ -116,7 +135,7 @@ static void witness_reveals_an_old_record(void **state)
 	set_entry(record, "lv", 0, EX);
 	t.witness_seq = rf_lock_record_head(record).seq;
 	t.witness_names = rf_lock_record_names(record);
-	rf_lock_record_init(partner, &store.super.id, 0, 2, 5);
+	rf_lock_record_init(partner, &store->super.id, 0, 2, 5);
 	assert_false(rf_lock_record_is_outdated(old, partner, "lv"));
 	rf_lock_trailer_encode(partner, &t);
 	assert_true(rf_lock_record_is_outdated(old, partner, "lv"));
@@ -154,7 +173,7 @@ static void rejects_invalid_fields(void **state)
 	for (size_t i = 0; i < COUNT(cases); i++) {
 		uint32_t crc;
 
-		rf_lock_record_init(record, &store.super.id, 1, 2, 5);
+		rf_lock_record_init(record, &store->super.id, 1, 2, 5);
 		set_entry(record, "lv", SH, SH);
 		record[cases[i].at] = cases[i].value;
 		crc = htole32(rf_crc32c(record, 81));
@@ -177,16 +196,16 @@ static void iterates_over_the_whole_pool(void **state)
 	uint64_t at = 0;
 
 	(void)state;
-	for (uint64_t n = 0; n < record_count(&store.super); n++) {
-		assert_int_equal(record_at(&store.super, n).offset_bytes, at);
-		at += record_at(&store.super, n).capacity_bytes;
+	for (uint64_t n = 0; n < record_count(&store->super); n++) {
+		assert_int_equal(record_at(&store->super, n).offset_bytes, at);
+		at += record_at(&store->super, n).capacity_bytes;
 	}
-	assert_int_equal(at, rf_geo_strides(&store.super) * store.super.id.stride_bytes);
+	assert_int_equal(at, rf_geo_strides(&store->super) * store->super.id.stride_bytes);
 }
 
 static struct record locate_lv(uint32_t node)
 {
-	return record_locate(&store.super, RF_KIND_LOCKS, rf_lock_bucket(&store.super, "lv"),
+	return record_locate(&store->super, RF_KIND_LOCKS, rf_lock_bucket(&store->super, "lv"),
 			     node, 0);
 }
 
@@ -194,8 +213,8 @@ static void store_lv(uint32_t disks, uint32_t node, uint64_t epoch, uint8_t mode
 {
 	const struct record r = locate_lv(node);
 
-	rf_for_each_disk (&store, disks, d) {
-		rf_lock_record_init(disk[d] + r.offset_bytes, &store.super.id, r.volume, node,
+	rf_for_each_disk (store, disks, d) {
+		rf_lock_record_init(disk[d] + r.offset_bytes, &store->super.id, r.volume, node,
 				    epoch);
 		set_entry(disk[d] + r.offset_bytes, "lv", mode, mode);
 	}
@@ -208,18 +227,18 @@ static void store_ballot(uint32_t node, uint64_t instance, uint64_t opened)
 		.seq = 1, .instance = instance, .mbal = 256 + node, .opened_epoch = opened};
 
 	for (unsigned d = 0; d < DISKS; d++)
-		rf_ballot_encode(disk[d] + rf_geo_ballot(&store.super, 0, node),
-				 &store.super.id, 0, node, &b);
+		rf_ballot_encode(disk[d] + rf_geo_ballot(&store->super, 0, node),
+				 &store->super.id, 0, node, &b);
 }
 
 /* Returns each holder of "lv" as its node ID and S, X or, for an unreadable record, '?'. */
 static const char *list_holders(void)
 {
 	static char text[16];
-	struct rf_pool_locks locks;
+	struct pool_locks locks;
 
 	memset(text, 0, sizeof(text));
-	assert_int_equal(rf_pool_read_locks(&store, "lv", &locks), 0);
+	locks = pool_read_locks(&set, "lv");
 	for (size_t i = 0; i < locks.count; i++) {
 		text[2 * i] = (char)('0' + locks.list[i].node);
 		text[2 * i + 1] =
@@ -237,14 +256,14 @@ static void voids_entries_only_after_fencing(void **state)
 	store_ballot(1, 4, 4);
 	store_ballot(2, 5, 0);
 	assert_string_equal(list_holders(), "1S3S");
-	assert_false(rf_pool_read_lease(&store, 1).is_evicted);
+	assert_false(pool_read_lease(&set, 1).is_evicted);
 	store_ballot(2, 5, 5);
 	assert_string_equal(list_holders(), "3S");
-	assert_true(rf_pool_read_lease(&store, 1).is_evicted);
+	assert_true(pool_read_lease(&set, 1).is_evicted);
 	store_ballot(1, 6, 4);
-	assert_false(rf_pool_read_lease(&store, 1).is_evicted);
-	bad_sector = rf_geo_ballot(&store.super, 0, 1);
-	assert_false(rf_pool_read_lease(&store, 1).is_evicted);
+	assert_false(pool_read_lease(&set, 1).is_evicted);
+	bad_sector = rf_geo_ballot(&store->super, 0, 1);
+	assert_false(pool_read_lease(&set, 1).is_evicted);
 }
 
 static void needs_a_majority_of_valid_copies(void **state)
@@ -256,11 +275,11 @@ static void needs_a_majority_of_valid_copies(void **state)
 	store_lv(0x6, 2, 1, EX);
 	disk[2][r.offset_bytes] = 0;
 	assert_string_equal(list_holders(), "2X");
-	assert_ptr_equal(resync_choose_copy(&store.super, &r, copies, 2, true), copies[1]);
+	assert_ptr_equal(resync_choose_copy(&store->super, &r, copies, 2, true), copies[1]);
 	/* The only remaining copy is stale, and shows the lock as free. */
 	disk[1][r.offset_bytes] = 0;
 	assert_string_equal(list_holders(), "2?");
-	assert_null(resync_choose_copy(&store.super, &r, copies, 2, false));
+	assert_null(resync_choose_copy(&store->super, &r, copies, 2, false));
 }
 
 static void rereads_single_records(void **state)

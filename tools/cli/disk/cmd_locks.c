@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/lib/area/pool_read.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/format/utf8.h"
 #include "daemon/lib/sys/clock.h"
 #include "default_disks.h"
 #include "node_slots.h"
+#include "pool_read.h"
 #include "tools/cli/names.h"
 #include "tools/cli/output.h"
 
@@ -41,26 +41,39 @@ struct lock_host {
 	const char *state; /* The value of HOST-STATE, or NULL until the slot has been read. */
 };
 
-static void read_lock_host(const struct disk_set *set, uint32_t node, uint64_t until_ns,
-			   struct lock_host *host)
+/* Derives the name from a host lease, POOL.NODE. Returns NULL if no lease is readable. */
+static const char *read_pool_name(struct merge_reader *g, const struct disk_set *set,
+				  char name[RF_NAME_BYTES])
 {
-	struct merge_reader g;
-	struct rf_slot slot;
+	for (uint32_t v = 0; v < set->area.super.volumes; v++) {
+		char *suffix;
 
-	merge_init(&g, set);
-	host->state = "unreadable";
-	if (merge_read_slot(&g, set, node, NULL, &slot)) {
-		memcpy(host->name, slot.host, sizeof(host->name));
-		if (slot.state == RF_SLOT_FREE)
-			host->state = slot.generation ? "left" : "unused";
-		else
-			host->state = slot_is_silent(set, node, &slot, until_ns) ? "silent"
-										 : "joined";
+		merge_read_volume_name(g, set, v, name);
+		suffix = strrchr(name, '.');
+		if (suffix) {
+			*suffix = 0;
+			return name;
+		}
 	}
-	merge_free(&g);
+	return NULL;
 }
 
-static void add_lock_row(struct json_object *rows, const struct rf_pool_lock *lock,
+static void read_lock_host(struct merge_reader *g, const struct disk_set *set, uint32_t node,
+			   uint64_t until_ns, struct lock_host *host)
+{
+	struct rf_slot slot;
+
+	host->state = "unreadable";
+	if (!merge_read_slot(g, set, node, NULL, &slot))
+		return;
+	memcpy(host->name, slot.host, sizeof(host->name));
+	if (slot.state == RF_SLOT_FREE)
+		host->state = slot.generation ? "left" : "unused";
+	else
+		host->state = slot_is_silent(set, node, &slot, until_ns) ? "silent" : "joined";
+}
+
+static void add_lock_row(struct json_object *rows, const struct pool_lock *lock,
 			 const struct lock_host *host)
 {
 	struct rf_lock_entry e = lock->entry;
@@ -99,28 +112,32 @@ static void print_lock_tables(struct json_object *rows, struct json_object *unre
 }
 
 /* Prints the locks of the node `only`, or of all nodes if `only` is 0. */
-static int print_pool_locks(const struct disk_set *set, const struct rf_pool_locks *locks,
-			    uint32_t only)
+static int print_pool_locks(const struct disk_set *set, uint32_t only)
 {
+	const struct pool_locks locks = pool_read_locks(set, wanted_name);
 	uint64_t until_ns = rf_boot_ns() + 2 * RF_MS_NS * set->area.super.timing.heartbeat_ms;
 	struct json_object *doc = out_doc(), *rows, *unreadable;
 	static struct lock_host hosts[RF_NODES_MAX + 1];
 	char pool[RF_NAME_BYTES];
+	struct merge_reader g;
 	size_t bad;
 
+	merge_init(&g, set);
 	out_text(doc, "cluster", set->area.super.cluster_name);
-	out_text(doc, "pool", rf_pool_read_name(&set->area.store, pool) ? pool : NULL);
+	out_text(doc, "pool", read_pool_name(&g, set, pool));
 	rows = out_array(doc, "locks");
 	unreadable = out_array(doc, "unreadable");
-	for (size_t i = 0; i < locks->count; i++) {
-		const struct rf_pool_lock *lock = &locks->list[i];
+	for (size_t i = 0; i < locks.count; i++) {
+		const struct pool_lock *lock = &locks.list[i];
 
 		if (only && lock->node != only)
 			continue;
 		if (!hosts[lock->node].state)
-			read_lock_host(set, lock->node, until_ns, &hosts[lock->node]);
+			read_lock_host(&g, set, lock->node, until_ns, &hosts[lock->node]);
 		add_lock_row(lock->is_unreadable ? unreadable : rows, lock, &hosts[lock->node]);
 	}
+	merge_free(&g);
+	free(locks.list);
 	bad = json_object_array_length(unreadable);
 	if (!tool.json)
 		print_lock_tables(rows, unreadable);
@@ -133,9 +150,8 @@ static int print_pool_locks(const struct disk_set *set, const struct rf_pool_loc
 		    bad, bad == 1 ? " is" : "s are");
 }
 
-static int list_pool_locks(const struct disk_set *set)
+static int list_pool_locks(struct disk_set *set)
 {
-	struct rf_pool_locks locks;
 	uint32_t only = 0;
 	int rc;
 
@@ -150,14 +166,9 @@ static int list_pool_locks(const struct disk_set *set)
 			    "Specify a majority of the disks, or use `ringfence dump --record "
 			    "locks` to see one disk's copy.",
 			    disk_set_count_members(set), set->area.super.disk_count);
+	disk_set_drop_nonmembers(set);
 	rc = wanted_node ? slot_resolve_node(set, wanted_node, &only) : 0;
-	if (rc)
-		return rc;
-	if (rf_pool_read_locks(&set->area.store, wanted_name, &locks))
-		check_alloc(NULL);
-	rc = print_pool_locks(set, &locks, only);
-	free(locks.list);
-	return rc;
+	return rc ?: print_pool_locks(set, only);
 }
 
 static int run_locks(int argc, char **argv)

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/lib/area/pool_read.h"
 #include "doctor.h"
+#include "tools/cli/disk/pool_read.h"
 #include "tools/cli/disk/worker.h"
 #include "tools/cli/hosts/hosts.h"
 
@@ -14,12 +14,11 @@
 
 static void check_lock_records(const struct disk_set *set, const char *pool)
 {
-	struct rf_pool_locks locks;
+	struct pool_locks locks;
 	size_t unreadable = 0;
 
 	worker_set_activity(set->disk[0].path, "reading the lock records");
-	if (rf_pool_read_locks(&set->area.store, NULL, &locks))
-		check_alloc(NULL);
+	locks = pool_read_locks(set, NULL);
 	for (size_t i = 0; i < locks.count; i++)
 		unreadable += locks.list[i].is_unreadable;
 	if (unreadable)

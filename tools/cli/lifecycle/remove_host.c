@@ -9,10 +9,9 @@
 #include <unistd.h>
 
 #include "daemon/lib/array/array.h"
-#include "daemon/lib/area/pool_read.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "lifecycle.h"
-#include "tools/cli/disk/disk.h"
+#include "tools/cli/disk/pool_read.h"
 #include "tools/cli/service/files.h"
 #include "tools/common/control_client.h"
 
@@ -61,14 +60,13 @@ int remove_check_no_daemon(const struct removal *r)
 /* The command does not manage the users of a pool, so it must not take their locks away. */
 static int check_no_pool_locks(const struct rf_config *c, const struct rf_config_volume *pool)
 {
-	struct rf_pool_locks locks;
+	struct pool_locks locks;
 	struct disk_set set;
 	int rc = disk_set_open_configured(&set, &c->area[pool->area]);
 
 	if (rc)
 		return rc;
-	if (rf_pool_read_locks(&set.area.store, NULL, &locks))
-		check_alloc(NULL);
+	locks = pool_read_locks(&set, NULL);
 	for (size_t i = 0; !rc && i < locks.count; i++)
 		if (locks.list[i].node == c->node)
 			rc = fail(RF_EXIT_UNSAFE,

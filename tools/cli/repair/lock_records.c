@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/lib/area/pool_read.h"
 #include "daemon/lib/sys/clock.h"
 #include "lock_records.h"
+#include "tools/cli/disk/pool_read.h"
 #include "tools/cli/fence/node_alive.h"
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
@@ -23,92 +23,73 @@
 #define POLLS_PER_REQUEST 25u
 #define REWRITE_TIMEOUT_MS 20000
 
-static bool read_owner_slot(const struct lock_repairs *l, uint32_t node, struct rf_slot *slot)
-{
-	struct merged_record m;
+struct lock_remedy {
+	enum repair_verdict verdict;
+	const char *text; /* Completes a sentence that starts with the owner. */
+};
 
-	return merge_read_slot(l->merge, l->set, node, &m, slot) &&
-	       merge_has_majority(l->set, &m);
-}
-
-/* `live` is filled in when it is first needed, because that takes several heartbeats. */
-static struct lock_owner inspect_lock_owner(const struct lock_repairs *l, uint32_t node,
-					    struct liveness_report *live)
-{
-	/* The slot is read last, so a free slot proves that the claimed epoch has ended. */
-	const struct rf_pool_lease lease = rf_pool_read_lease(&l->set->area.store, node);
-	struct lock_owner owner = {.state = OWNER_OUT, .last_epoch = lease.claimed};
-	struct rf_slot slot;
-	bool is_open;
-
-	if (lease.is_evicted)
-		return owner;
-	if (!read_owner_slot(l, node, &slot))
-		return (struct lock_owner){.state = OWNER_UNFENCED};
-	is_open = rf_bit_get(slot.gate_open, rf_host_lease_of(node));
-	/* An epoch that was never opened may be undecided, so the node could still win it. */
-	if (slot.state == RF_SLOT_FREE && !is_open && lease.claimed == lease.fenced_below)
-		return owner;
-	if (!live->nodes)
-		node_alive_watch_all(l->set, live);
-	if (live->liveness[node] != LIVENESS_ALIVE)
-		owner.state = OWNER_UNFENCED;
-	else
-		owner.state = is_open ? OWNER_RUNNING : OWNER_JOINING;
-	return owner;
-}
-
-/* Returns why the record must not be repaired now, or NULL if it can be. */
-static const char *explain_lock_refusal(const struct lock_repairs *l,
-					const struct lock_owner *owner)
-{
-	if (owner->state == OWNER_JOINING)
-		return "is running without a host lease, so it cannot rewrite the record. Wait "
-		       "until it has rejoined the pool.";
-	if (owner->state == OWNER_RUNNING && !l->has_daemon)
-		return "is running and must rewrite the record itself, but no daemon on this "
-		       "host can forward the request. Use a host on which ringfenced serves "
-		       "the pool.";
-	if (owner->state == OWNER_UNFENCED)
-		return "may still hold the locks in this record, because it has not been "
-		       "fenced. Start ringfenced on its host, or evict it with `ringfence "
-		       "fence`.";
-	return NULL;
-}
-
-static void plan_lock_repair(const struct lock_repairs *l, struct repair *p)
-{
-	const struct lock_owner *owner = &l->owner[p->record.index];
-	const char *text = explain_lock_refusal(l, owner);
-
-	if (text)
-		p->verdict = REPAIR_REFUSE;
-	else if (owner->state == OWNER_RUNNING)
-		text = "is running, and is asked to rewrite the record from memory. It keeps "
-		       "its locks.";
-	else
-		text = "has no host lease and holds no locks. The record is reset to empty.";
-	p->is_safe_online = true;
-	snprintf(p->reason, sizeof(p->reason), "Node %u %s%s", p->record.index, text,
-		 p->verdict == REPAIR_REFUSE ? " Then repeat this command." : "");
-}
+static const struct lock_remedy reset_record = {
+	REPAIR_WRITE, "has no host lease and holds no locks. The record is reset to empty."};
+static const struct lock_remedy request_rewrite = {
+	REPAIR_WRITE,
+	"is running, and is asked to rewrite the record from memory. It keeps its locks."};
+static const struct lock_remedy await_rejoin = {
+	REPAIR_REFUSE, "is running without a host lease, so it cannot rewrite the record. Wait "
+		       "until it has rejoined the pool."};
+static const struct lock_remedy use_other_host = {
+	REPAIR_REFUSE,
+	"is running and must rewrite the record itself, but no daemon on this host can forward "
+	"the request. Use a host on which ringfenced serves the pool."};
+static const struct lock_remedy fence_owner = {
+	REPAIR_REFUSE,
+	"may still hold the locks in this record, because it has not been fenced. Start "
+	"ringfenced on its host, or evict it with `ringfence fence`."};
 
 static void on_served_pool(void *arg, const union rf_ctl_packet *row)
 {
 	const struct rf_ctl_pool *pool = &row->pool;
 	struct lock_repairs *l = arg;
 
-	if (pool->h.kind != RF_CTL_ROW_POOL ||
-	    !rf_uuid_equal(pool->uuid, rf_super_origin(&l->set->area.super)))
-		return;
-	l->has_daemon = true;
-	memcpy(l->pool, pool->name, sizeof(l->pool) - 1);
+	if (pool->h.kind == RF_CTL_ROW_POOL &&
+	    rf_uuid_equal(pool->uuid, rf_super_origin(&l->set->area.super)))
+		memcpy(l->pool, pool->name, sizeof(l->pool) - 1);
+}
+
+/* `live` is filled in when it is first needed, because that takes several heartbeats. */
+static const struct lock_remedy *inspect_lock_owner(struct lock_repairs *l, uint32_t node,
+						    struct liveness_report *live)
+{
+	/* The slot is read last, so a free slot proves that the claimed epoch has ended. */
+	const struct pool_lease lease = pool_read_lease(l->set, node);
+	struct rf_ctl_request request;
+	struct merged_record m;
+	struct rf_slot slot;
+	bool is_open;
+
+	l->owner[node].last_epoch = lease.claimed;
+	if (lease.is_evicted)
+		return &reset_record;
+	if (!merge_read_slot(l->merge, l->set, node, &m, &slot) ||
+	    !merge_has_majority(l->set, &m))
+		return &fence_owner;
+	is_open = rf_bit_get(slot.gate_open, rf_host_lease_of(node));
+	/* An epoch that was never opened may be undecided, so the node could still win it. */
+	if (slot.state == RF_SLOT_FREE && !is_open && lease.claimed == lease.fenced_below)
+		return &reset_record;
+	if (!live->nodes)
+		node_alive_watch_all(l->set, live);
+	if (live->liveness[node] != LIVENESS_ALIVE)
+		return &fence_owner;
+	if (!is_open)
+		return &await_rejoin;
+	if (!control_init_request(&request, RF_CTL_POOLS, ""))
+		control_query_quiet(&request, on_served_pool, l);
+	return *l->pool ? &request_rewrite : &use_other_host;
 }
 
 void lock_repairs_plan(struct lock_repairs *l, struct repair_plan *plan)
 {
 	struct liveness_report *live = check_alloc(calloc(1, sizeof(*live)));
-	struct rf_ctl_request request;
 
 	for (unsigned i = 0; i < plan->count; i++) {
 		struct repair *p = &plan->list[i];
@@ -117,13 +98,12 @@ void lock_repairs_plan(struct lock_repairs *l, struct repair_plan *plan)
 		if (p->record.kind != RF_KIND_LOCKS || p->verdict != REPAIR_WRITE)
 			continue;
 		owner = &l->owner[p->record.index];
-		if (owner->state == OWNER_NOT_READ) {
-			*owner = inspect_lock_owner(l, p->record.index, live);
-			if (owner->state == OWNER_RUNNING &&
-			    !control_init_request(&request, RF_CTL_POOLS, ""))
-				control_query_quiet(&request, on_served_pool, l);
-		}
-		plan_lock_repair(l, p);
+		if (!owner->remedy)
+			owner->remedy = inspect_lock_owner(l, p->record.index, live);
+		p->verdict = owner->remedy->verdict;
+		snprintf(p->reason, sizeof(p->reason), "Node %u %s%s", p->record.index,
+			 owner->remedy->text,
+			 p->verdict == REPAIR_REFUSE ? " Then repeat this command." : "");
 		plan->total[REPAIR_WRITE]--;
 		plan->total[p->verdict]++;
 	}
@@ -184,7 +164,7 @@ static int write_placeholder(const struct lock_repairs *l, const struct repair *
 
 int lock_repairs_write(const struct lock_repairs *l, const struct repair *p)
 {
-	if (l->owner[p->record.index].state == OWNER_RUNNING)
+	if (l->owner[p->record.index].remedy == &request_rewrite)
 		return await_owner_rewrite(l, p);
 	return write_placeholder(l, p);
 }

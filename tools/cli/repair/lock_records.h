@@ -7,21 +7,15 @@
 
 /* Describes the node to which a lock record belongs, at the time of planning. */
 struct lock_owner {
-	enum {
-		OWNER_NOT_READ,
-		OWNER_RUNNING,
-		OWNER_JOINING, /* The node is running without a host lease. */
-		OWNER_OUT,     /* The node has left, was evicted or has never joined. */
-		OWNER_UNFENCED,
-	} state;
-	uint64_t last_epoch; /* With OWNER_OUT, the node holds no lock up to this epoch. */
+	const struct lock_remedy *remedy; /* NULL = the node has not been inspected. */
+	uint64_t last_epoch;              /* The last epoch that a placeholder covers. */
 };
 
 struct lock_repairs {
 	const struct disk_set *set;
 	struct merge_reader *merge;
-	bool has_daemon; /* True if the local daemon serves this pool. */
-	char pool[RF_NAME_BYTES];
+	char pool[RF_NAME_BYTES]; /* The name is empty unless the local daemon serves the pool.
+				   */
 	struct lock_owner owner[RF_NODES_MAX + 1];
 };
 
