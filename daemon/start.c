@@ -321,6 +321,7 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 	load_seen_epochs(p, socket, cfg.seen_epochs);
 	cfg.priority = rf_area_priority(p);
 	cfg.old_leases = p->old_leases;
+	p->has_old_sessions = p->is_kept && d->sessions_fd;
 	for (uint32_t i = 0; i < s->volumes; i++) {
 		uint32_t volume = p->config_index[i];
 
@@ -385,7 +386,7 @@ static int start_helpers(struct daemon *d, const char *config_path)
 				    "Failed to fork the daemon's helper processes. Check the "
 				    "memory and process limits of the service.");
 	if (!code && !d->leaving)
-		rf_migrate_switch_areas(d, config_path);
+		code = rf_migrate_switch_areas(d, config_path);
 	return code || d->leaving ? code : rf_fencers_start(d, &rf_events_fencer_ops);
 }
 

@@ -154,6 +154,9 @@ static void start_phase_one(struct rf_core *c, struct volume *v, uint64_t seen)
 	 * The next leader needs them to check that it can fence this node (rule SAME_POINT).
 	 */
 	v->ballot.record.fence = v->local.fence.id;
+	/* A lease that begins in this area has no locks in an earlier area. */
+	if (RF_RULE(MIGRATE_NEW_HOST, c->super.changes && v->is_own_lease && epoch == 1))
+		v->ballot.record.opened_epoch = 1;
 	s->number = next_ballot_number(c, seen);
 	rf_assert(s->number > v->ballot.record.mbal || !RF_RULE(BALLOT_UNIQUE, true));
 	v->ballot.record.mbal = s->number;

@@ -130,7 +130,7 @@ static void set_io_offsets(const struct rf_core *c, const struct disk_request *i
 		break;
 	case OP_PEER_SLOT:
 		read = rf_geo_slot(s, io->index);
-		length = s->sector_bytes;
+		length = rf_super_is_pool(s) ? 2 * s->id.stride_bytes : s->sector_bytes;
 		break;
 	case OP_SLOTS:
 		read = rf_geo_slot(s, 1);

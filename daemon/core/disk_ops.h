@@ -20,7 +20,7 @@ enum op_purpose {
 	 * hosts.
 	 */
 	OP_OWN_SLOT,
-	OP_PEER_SLOT,  /* Read the slot of another node. */
+	OP_PEER_SLOT,  /* Read the slot of another node, in a pool with its mailbox. */
 	OP_OWN_BALLOT, /* Read this node's ballot to check whether it is corrupt. */
 	/*
 	 * This operation reads a volume's election records (the claim region), to find the

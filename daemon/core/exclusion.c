@@ -420,8 +420,12 @@ static enum rf_exclusion evaluate_exclusion(const struct rf_core *c, const struc
 {
 	const struct node_exclusion *x = &v->exclusion.node[node];
 	const struct rf_fence fence = get_node_fence(v, node);
+	const bool lacks_luns =
+		v->is_foreign_lease && node == rf_host_of_lease(v->number) &&
+		RF_RULE(EVICT_KNOWN_LUNS,
+			!fence.id.device_count || !v->local.fence.id.device_count);
 	const struct rf_fence_evidence evidence = {
-		.aborted_by = v->exclusion.evicted ? &v->local.fence : NULL,
+		.aborted_by = v->exclusion.evicted && !lacks_luns ? &v->local.fence : NULL,
 		/* No grant follows an eviction, so no later step would fence the host. */
 		.next = RF_RULE(EVICT_PROOF, v->is_foreign_lease) ? NULL : &v->local.fence,
 		.is_expired = is_expired,

@@ -363,6 +363,9 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 	if (s.seq < p->disk_seq)
 		return;
 	p->read_ns = c->now;
+	p->is_retired |=
+		rf_super_is_pool(&c->super) &&
+		rf_is_confirmed_off(c, node, record + c->super.id.stride_bytes, s.incarnation);
 	if (s.seq > p->disk_seq) {
 		p->disk_seq = s.seq;
 		p->disk_seq_ns = RF_RULE(TIME_AFTER, true) ? c->now : p->read_submitted_ns;

@@ -78,6 +78,7 @@ struct peer {
 	uint16_t held_s;
 	char host[RF_HOST_BYTES];
 	bool loss_logged;
+	bool is_retired; /* This incarnation of a pool's host was confirmed as powered off. */
 	/*
 	 * True if the peer has not written a heartbeat to this quorum area yet. Its heartbeat
 	 * record here is only a copy that a migration made from the previous quorum area

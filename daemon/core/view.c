@@ -145,7 +145,6 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.seq = me ? c->slot.seq : p->seq,
 		.net_ns = me ? c->now : p->heard_ns,
 		.disk_ns = me ? c->now : p->progress_ns,
-		.lost = p->loss_logged && p->state == RF_SLOT_JOINED,
 		.accepts_reports = me || p->accepts_reports,
 		.unshared_incarnation =
 			c->sharing.node[node].rounds ? c->sharing.node[node].incarnation : 0,
@@ -154,6 +153,9 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.fenced = me ? &s->fenced : &p->fenced,
 		.host = me ? c->admin.host : p->host,
 	};
+	if (p->is_retired && !rf_peer_may_be_alive(c, node) && !rf_peer_is_heard(c, node))
+		out->state = RF_SLOT_FREE;
+	out->lost = p->loss_logged && out->state == RF_SLOT_JOINED;
 }
 
 const char *rf_core_slot_host(const struct rf_core *c)

@@ -84,7 +84,6 @@ static void infer_condition(struct rf_condition *c, const struct area_state *p,
 static void view_peer_condition(struct rf_verdict_node *n, const struct area_state *p,
 				const struct rf_core_peer *peer, uint32_t node, uint32_t number)
 {
-	const struct rf_config *config = &p->daemon->config;
 	struct rf_condition *c = &n->condition;
 	bool has_report = rf_reports_get(c, p, node, number);
 	enum rf_obstacle absence = find_absence(p, peer);
@@ -93,9 +92,6 @@ static void view_peer_condition(struct rf_verdict_node *n, const struct area_sta
 	if (has_report && (c->obstacle == RF_OBSTACLE_JOINING || !p->joined))
 		return;
 	if (absence) {
-		/* A retired host stays silent forever. */
-		if (node <= config->hosts && !*config->host[node - 1])
-			absence = RF_OBSTACLE_ABSENT;
 		*c = (struct rf_condition){.obstacle = absence};
 		return;
 	}

@@ -80,6 +80,13 @@ void rf_faults_format_wait_reason(char *text, size_t bytes, const struct daemon 
 		snprintf(text, bytes, "%s.", m->area_state->join_error);
 		return;
 	}
+	if (w.reason == RF_WAIT_ABSTAINS && m->area_state->has_old_sessions) {
+		snprintf(text, bytes,
+			 "Programs still have sessions of an earlier lease. Stop them. `fuser "
+			 "-v %.90s" RF_CTL_SESSIONS_SUFFIX "` lists them.",
+			 d->socket);
+		return;
+	}
 	if (w.reason == RF_WAIT_ABSTAINS && m->device_missing[0]) {
 		snprintf(text, bytes, "waiting for storage: %.170s", m->device_missing);
 		return;

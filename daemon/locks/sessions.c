@@ -50,6 +50,49 @@ int rf_locks_find_session(void *daemon, uint32_t volume, uint64_t id)
 	return s && s->has_byte ? (int)(s - l->arbiter.owners->session) : -1;
 }
 
+/* Return true if the bytes [start, end) show a session that no pool has opened or restored. */
+static bool has_unknown_session(const struct daemon *d, off_t start, off_t end)
+{
+	struct flock lock = {.l_type = F_WRLCK, .l_start = start, .l_len = end - start};
+
+	if (start == end ||
+	    (!fcntl(d->sessions_fd, F_OFD_GETLK, &lock) && lock.l_type == F_UNLCK))
+		return false;
+	for (uint32_t a = 0; a < d->areas && lock.l_len == 1; a++) {
+		const struct rf_locks *l = d->area_state[a]->locks;
+
+		for (uint32_t i = 0; l && i < RF_CONTROL_CLIENTS_MAX; i++)
+			if (rf_ctl_session_byte(l->arbiter.owners->session[i].id) ==
+			    lock.l_start)
+				return has_unknown_session(d, start, lock.l_start) ||
+				       has_unknown_session(d, lock.l_start + 1, end);
+	}
+	return true;
+}
+
+static void on_session_timer(struct rf_timer *timer, uint64_t now_ns)
+{
+	struct rf_locks *l = timer->owner;
+	struct daemon *d = l->area->daemon;
+
+	rf_control_wake(d->control);
+	if (!l->area->has_old_sessions)
+		return;
+	l->area->has_old_sessions = has_unknown_session(d, rf_ctl_session_byte(0), INT64_MAX);
+	if (l->area->has_old_sessions)
+		rf_loop_set_timer(d->loop, timer, now_ns + POLL_NS);
+	else
+		rf_volume_update_eligibility(&d->volume_state[l->lease]);
+}
+
+static void schedule_session_poll(struct rf_locks *l, uint64_t at_ns)
+{
+	l->session_timer.fire = on_session_timer;
+	l->session_timer.owner = l;
+	if (!l->session_timer.at_ns)
+		rf_loop_set_timer(l->area->daemon->loop, &l->session_timer, at_ns);
+}
+
 void rf_sessions_restore(struct rf_locks *l)
 {
 	struct rf_lock_owners *t = l->arbiter.owners;
@@ -61,6 +104,7 @@ void rf_sessions_restore(struct rf_locks *l)
 			rf_control_restore_session(control, i, l->lease, t->epoch);
 		}
 	l->has_checked_sessions = true;
+	schedule_session_poll(l, rf_loop_clock_ns());
 	rf_locks_wake(l);
 }
 
@@ -76,22 +120,12 @@ static bool has_program(const struct rf_locks *l, const struct rf_lock_session *
 	       (!s->pid || kill((pid_t)s->pid, 0) == 0 || errno != ESRCH);
 }
 
-static void on_session_timer(struct rf_timer *timer, uint64_t now_ns)
-{
-	(void)now_ns;
-	rf_control_wake(timer->owner);
-}
-
 bool rf_locks_may_close_session(void *daemon, uint32_t client, uint32_t volume)
 {
 	struct rf_locks *l = get_volume_locks(daemon, volume);
-	const struct daemon *d = daemon;
 
 	if (!l || !has_program(l, &l->arbiter.owners->session[client]))
 		return !l || rf_writeback_is_done(l, client);
-	l->session_timer.fire = on_session_timer;
-	l->session_timer.owner = d->control;
-	if (!l->session_timer.at_ns)
-		rf_loop_set_timer(d->loop, &l->session_timer, rf_loop_clock_ns() + POLL_NS);
+	schedule_session_poll(l, rf_loop_clock_ns() + POLL_NS);
 	return false;
 }

@@ -15,11 +15,11 @@
 #include "daemon/node/daemon.h"
 
 /*
- * Moves the starting daemon to the new quorum area if `ringfence change` is in progress. Call
- * this after rf_restart_begin(). If the migration fails, this function does not return. The
- * daemon then re-executes itself and joins the cluster without its saved state.
+ * Moves the starting daemon to the new quorum area if `ringfence change` is in progress, and
+ * publishes its state file. Call this after rf_restart_begin(). Returns an exit code. If the
+ * migration fails, the daemon instead re-executes itself and joins without its saved state.
  */
-void rf_migrate_switch_areas(struct daemon *d, const char *config_path);
+int rf_migrate_switch_areas(struct daemon *d, const char *config_path);
 /*
  * Keeps the disk buffers of a quorum area out of the forked helper process ringfence-scout.
  * Otherwise a direct read that is in flight during the fork could complete into the child's

@@ -72,8 +72,11 @@ static void warn_about_moved_area(const struct area_state *p)
 	       p->daemon->config.area[p->index].disk[0], list, rf_preflight_config_path);
 }
 
-void rf_migrate_switch_areas(struct daemon *d, const char *config_path)
+int rf_migrate_switch_areas(struct daemon *d, const char *config_path)
 {
+	bool has_failed = false;
+	int code;
+
 	rf_preflight_config_path = config_path;
 	for (uint32_t i = 0; i < d->areas; i++) {
 		struct area_state *p = d->area_state[i];
@@ -92,16 +95,21 @@ void rf_migrate_switch_areas(struct daemon *d, const char *config_path)
 					p->is_switching ? RF_REDIRECT_WRITE : 0);
 		why = switch_area_at_startup(p, &r);
 		rf_redirect_close(&r);
-		if (why) {
+		has_failed |= why != NULL;
+		if (why)
 			rf_log(RF_LOG_ERR,
 			       "change: Failed to migrate to the new quorum area. This node "
 			       "gives up its leaderships and restarts to join again. Cause: "
 			       "%s.",
 			       why);
-			rf_restart_in_place(d, 0);
-		} else if (p->is_switching) {
+		else if (p->is_switching)
 			rf_log(RF_LOG_INFO, "change: Switched to the new quorum area on %s.",
 			       p->area.disks.disk[0]);
-		}
 	}
+	/* After a crash before this point, the next daemon repeats the switch of a kept pool.
+	 */
+	code = d->restart ? rf_state_file_publish(d) : RF_EXIT_YES;
+	if (!code && has_failed)
+		rf_restart_in_place(d, 0);
+	return code;
 }

@@ -45,8 +45,9 @@ static void migrate_epoch(struct area_switch *x, uint32_t volume,
 
 	x->good_disks &= rf_store_get(x->to, at, &stored);
 	if (RF_RULE(MIGRATE_EPOCH, old->epoch >= ballot->instance))
-		*ballot = rf_migrate_make_ballot(old->epoch, x->node, ballot->seq);
-	ballot->seq++;
+		*ballot = rf_migrate_make_ballot(old->epoch, x->node, *ballot);
+	else
+		ballot->seq++;
 	ballot->opened_epoch = old->idle_epoch;
 	x->good_disks = rf_store_put(x->to, x->good_disks, at, ballot);
 	x->checkpoint->volume[volume].ballot = rf_checkpoint_pack_ballot(ballot);
@@ -121,12 +122,10 @@ static bool migrate_volume(struct area_switch *x, uint32_t volume)
  * because a restarted daemon may find only that copy and must still choose higher values than
  * those written here.
  */
-static void migrate_slot(struct area_switch *x, const struct rf_slot *copy)
+static void migrate_slot(struct area_switch *x, struct rf_slot s, const struct rf_slot *copy)
 {
 	struct rf_core_checkpoint *checkpoint = x->checkpoint;
-	struct rf_slot s = {0};
 
-	rf_slot_decode(checkpoint->slot, &x->from->super.id, x->node, &s);
 	rf_migrate_convert_slot(&s, &x->to->super);
 	s.seq = copy->seq + 1;
 	s.generation = copy->generation + (copy->incarnation != s.incarnation);
@@ -164,7 +163,9 @@ const char *rf_switch_area(struct rf_store *from, struct rf_store *to, uint32_t 
 		0};
 	uint64_t latest_ns = now_ns + to->super.timing.lease_ms * RF_MS_NS;
 	union rf_decoded_record copy;
+	struct rf_slot own = {0};
 
+	rf_slot_decode(checkpoint->slot, &from->super.id, node, &own);
 	checkpoint->resumable = false;
 	if (rf_has_stop_request(from, node, checkpoint->incarnation))
 		return "this node has a stop request, which orders it to leave the cluster "
@@ -174,7 +175,9 @@ const char *rf_switch_area(struct rf_store *from, struct rf_store *to, uint32_t 
 		return "this node's heartbeat slot in the new quorum area is unreadable. If "
 		       "the error persists, start ringfenced on another node, or see --abandon "
 		       "in ringfence-change(8)";
-	if (!(copy.slot.change & RF_CHANGE_COPIED))
+	/* Only an interrupted switch from this checkpoint leaves a slot with the same time. */
+	if (!(copy.slot.change & RF_CHANGE_COPIED) &&
+	    (copy.slot.incarnation != own.incarnation || copy.slot.unix_ns != own.unix_ns))
 		return "this node's heartbeat slot in the new quorum area is already in use";
 	for (uint32_t v = 0; v < from->super.volumes; v++) {
 		if (!migrate_volume(&x, v))
@@ -183,7 +186,7 @@ const char *rf_switch_area(struct rf_store *from, struct rf_store *to, uint32_t 
 			checkpoint->volume[v].deadline_ns = latest_ns;
 	}
 	if (rf_store_is_majority(to, x.good_disks))
-		migrate_slot(&x, &copy.slot);
+		migrate_slot(&x, own, &copy.slot);
 	checkpoint->resumable = rf_store_is_majority(to, x.good_disks);
 	return checkpoint->resumable ? NULL
 				     : "writes to the new quorum area failed or timed out";

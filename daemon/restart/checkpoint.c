@@ -118,10 +118,13 @@ static void init_checkpoint(struct rf_daemon_checkpoint *k, const struct daemon 
 static int create_checkpoint_file(const struct daemon *d, size_t bytes)
 {
 	const char *path = rf_restart_path(d, "state.new");
-	int fd = d->sessions_fd
-			 ? open(path, O_RDWR | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)
-			 : memfd_create("ringfence-life", MFD_CLOEXEC);
+	int fd;
 
+	/* The state holder of a daemon that crashed while it started may still map this file.
+	 */
+	unlink(path);
+	fd = d->sessions_fd ? open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600)
+			    : memfd_create("ringfence-life", MFD_CLOEXEC);
 	/* Without allocated blocks, a full filesystem would raise SIGBUS at a later store. */
 	if (fd < 0 || !(errno = posix_fallocate(fd, 0, (off_t)bytes)))
 		return fd;

@@ -187,6 +187,7 @@ struct rf_restart {
 	bool needs_teardown;
 	/* True if the daemon exited deliberately for a restart. */
 	bool planned;
+	bool is_published; /* The checkpoint has replaced the previous daemon's state file. */
 	/*
 	 * The reason why the next daemon cannot resume from the checkpoint, or NULL if it can.
 	 */
@@ -216,8 +217,8 @@ struct rf_restart {
  * no area is kept. Returns RF_EXIT_YES or an exit code.
  */
 int rf_state_file_lock(struct daemon *d);
-/* Replaces the previous daemon's state file with this daemon's. Returns false on failure. */
-bool rf_state_file_publish(const struct daemon *d);
+/* Replaces the previous daemon's state file with this daemon's. Returns an exit code. */
+int rf_state_file_publish(const struct daemon *d);
 /* Notifies the kept areas when the kernel has completed all I/O of the earlier daemons. */
 void rf_state_file_await_old_io(struct daemon *d);
 

@@ -528,7 +528,8 @@ static int holder_main(void *holder)
 			rf_checkpoint_current_core(s->checkpoint, a);
 
 		s->areas |= (uint32_t)(core->incarnation != 0) << a;
-		s->kept |= (uint32_t)rf_checkpoint_is_kept(core) << a;
+		if (s->shared->is_published ? rf_checkpoint_is_kept(core) : core->is_kept)
+			s->kept |= 1u << a;
 	}
 	if (s->areas && (s->shared->restart_expected || s->shared->needs_teardown))
 		hold_daemon_state(s);

@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/file.h>
@@ -143,8 +144,6 @@ int rf_restart_begin(struct daemon *d)
 	if (code || d->leaving)
 		return code;
 	save_daemon_state(d);
-	if (!rf_state_file_publish(d))
-		return fail_restart_setup("Failed to rename the restart checkpoint", errno);
 	/*
 	 * If this daemon fails while it is resuming from the saved state, the next daemon may
 	 * try again until the restart deadline.
@@ -157,6 +156,17 @@ int rf_restart_begin(struct daemon *d)
 					  -r->holder_pid);
 	if (r->restart_expected)
 		open_restart_listener(d);
+	return RF_EXIT_YES;
+}
+
+int rf_state_file_publish(const struct daemon *d)
+{
+	char from[PATH_MAX];
+
+	snprintf(from, sizeof(from), "%s", rf_restart_path(d, "state.new"));
+	if (d->sessions_fd && rename(from, rf_restart_path(d, "state")) != 0)
+		return fail_restart_setup("Failed to rename the restart checkpoint", errno);
+	d->restart->is_published = true;
 	return RF_EXIT_YES;
 }
 

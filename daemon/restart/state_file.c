@@ -13,8 +13,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <unistd.h>
 
 #include "checkpoint.h"
@@ -62,14 +60,6 @@ int rf_state_file_lock(struct daemon *d)
 	       fd < 0 ? "Check the directory of the control socket."
 		      : "Another ringfenced is already running. Stop it first.");
 	return RF_EXIT_CONFIG;
-}
-
-bool rf_state_file_publish(const struct daemon *d)
-{
-	char from[PATH_MAX];
-
-	snprintf(from, sizeof(from), "%s", rf_restart_path(d, "state.new"));
-	return !d->sessions_fd || !rename(from, rf_restart_path(d, "state"));
 }
 
 static void on_old_io_timer(struct rf_timer *t, uint64_t now_ns)

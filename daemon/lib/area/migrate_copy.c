@@ -9,9 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, uint64_t seq)
+struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, struct rf_ballot old)
 {
-	return (struct rf_ballot){.seq = seq,
+	return (struct rf_ballot){.seq = old.seq + 1,
+				  .fence = old.fence,
 				  .instance = epoch ? epoch + 1 : 0,
 				  .mbal = epoch ? 1u << RF_BALLOT_NODE_BITS | node : 0};
 }
@@ -129,14 +130,21 @@ static const char *copy_claims(struct rf_store *from, struct rf_store *to, uint3
 			       const struct rf_migrated_state *l)
 {
 	const struct rf_record_id sector = {RF_KIND_EPOCH, volume, 0, 0};
-	const struct rf_ballot ballot = rf_migrate_make_ballot(l->epoch, 1, 1);
+	const bool is_pool = rf_super_is_pool(&to->super);
+	const struct rf_record_id at = {RF_KIND_BALLOT, volume,
+					is_pool ? rf_host_of_lease(volume) : 1, 0};
+	struct rf_ballot ballot =
+		rf_migrate_make_ballot(l->epoch, at.index, (struct rf_ballot){0});
 	uint32_t holder = l->state.node - 1 < to->super.id.nodes ? l->state.node : 1;
 	union rf_decoded_record t;
 
 	if (rf_store_get(from, sector, &t) && t.epoch.owner <= to->super.id.nodes)
 		rf_store_put(to, RF_ALL_DISKS, sector, &t);
-	rf_store_put(to, RF_ALL_DISKS, (struct rf_record_id){RF_KIND_BALLOT, volume, 1, 0},
-		     &ballot);
+	/* The eviction of a host that has not switched needs its LUNs (rule EVICT_KNOWN_LUNS).
+	 */
+	if (is_pool && rf_store_is_majority(from, rf_store_get(from, at, &t)))
+		ballot.fence = t.ballot.fence;
+	rf_store_put(to, RF_ALL_DISKS, at, &ballot);
 	if (!rf_store_put_state(to, RF_ALL_DISKS,
 				(struct rf_record_id){RF_KIND_STATE, volume, holder, 0},
 				&l->state))

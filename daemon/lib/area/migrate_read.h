@@ -70,9 +70,10 @@ void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old
 /*
  * Returns the Paxos ballot record that carries `epoch` over to a new quorum area. The record
  * shows an election for `epoch` + 1 that has started but has no candidate. No node can then win
- * `epoch` a second time, and the current leader of `epoch` stays leader.
+ * `epoch` a second time, and the current leader of `epoch` stays leader. The record replaces
+ * `old`, and keeps the identity of its fence.
  */
-struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, uint64_t seq);
+struct rf_ballot rf_migrate_make_ballot(uint64_t epoch, uint32_t node, struct rf_ballot old);
 /*
  * Prepares a node's heartbeat record (slot) for the new quorum area. Clears the fields that
  * apply only to the old area, such as the node's support for election candidates and its answer

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Tests `ringfence change` with real daemons. check-e2e also runs four of these scripts.
+# Tests `ringfence change` with real daemons. check-e2e also runs five of these scripts.
 E2E_TESTS += tests/e2e/change/live.sh tests/e2e/change/maintenance.sh tests/e2e/change/offline.sh tests/e2e/change/pool.sh
+E2E_TESTS += tests/e2e/change/pool-absent-host.sh
 
 .PHONY: check-change bench-change
 
 check-change: all
 	@RF_SIDE_BY_SIDE=2 tests/lib/run change \
-		$(patsubst %,tests/e2e/change/%.sh,interrupted kill-at-each-write live maintenance old-release pool rejected-requests reports offline)
+		$(patsubst %,tests/e2e/change/%.sh,interrupted kill-at-each-write live maintenance old-release pool pool-absent-host pool-crash rejected-requests reports offline)
 
 bench-change: all
 	@tests/e2e/change/live.sh

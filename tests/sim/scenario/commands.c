@@ -101,6 +101,7 @@ static void cmd_cluster(struct script *s)
 	/* A nonzero weight reserves a host for the command "twin". */
 	a.weight[F_DUPLICATE_NODE] = 1;
 	sim_reset(s->w, option_number(s, "seed", 1), &a);
+	s->w->super.changes = (uint32_t)option_number(s, "changes", 0);
 	no_vote = (uint32_t)option_number(s, "no-vote", 0);
 	if (no_vote)
 		rf_bit_set(s->w->super.voters, no_vote - 1, false);

@@ -245,6 +245,7 @@ static void write_ballot(struct script *s, const struct record_location *p, uint
 	x.seq = option_number(s, "seq", x.seq + 1);
 	x.instance = option_number(s, "instance", x.instance);
 	x.mbal = option_number(s, "mbal", x.mbal);
+	x.fence.device_count = (uint32_t)option_number(s, "devices", x.fence.device_count);
 	x.bal = option_number(s, "bal", x.bal);
 	x.value_node = (uint32_t)option_number(s, "value", x.value_node);
 	x.value_incarnation = incarnation_option(s, x.value_node, x.value_incarnation);

@@ -206,7 +206,8 @@ static bool confirm_volume_copy(struct rf_redirect *r, uint32_t frozen, uint32_t
 	free(in_new.state.payload);
 	/* No daemon switches, so the command declares the idle leases (rule MIGRATE_IDLE). */
 	if (read && in_old.idle_epoch && in_old.epoch == in_new.epoch) {
-		struct rf_ballot ballot = rf_migrate_make_ballot(in_old.epoch, 1, 2);
+		struct rf_ballot ballot =
+			rf_migrate_make_ballot(in_old.epoch, 1, (struct rf_ballot){.seq = 1});
 
 		ballot.opened_epoch = in_old.idle_epoch;
 		rf_store_put(&r->new_area.store, RF_ALL_DISKS,
@@ -256,10 +257,12 @@ int new_area_activate_offline(struct change *c)
 	return 0;
 }
 
-static void find_highest_ballot(struct rf_store *s, uint32_t volume, struct rf_ballot *highest,
-				uint64_t *seq)
+/* Stores the newest ballot of each node in `newest`, and returns the highest instance. */
+static uint64_t read_newest_ballots(struct rf_store *s, uint32_t volume,
+				    struct rf_ballot *newest)
 {
 	void *buf = disk_alloc_buffer(s->super.id.stride_bytes);
+	uint64_t highest = 0;
 	struct rf_ballot b;
 
 	for (uint32_t n = 1; n <= s->super.id.nodes; n++)
@@ -270,11 +273,11 @@ static void find_highest_ballot(struct rf_store *s, uint32_t volume, struct rf_b
 			     rf_ballot_decode(buf, &s->super.id, volume, n, &b) !=
 				     RF_RECORD_OK))
 				continue;
-			seq[n] = b.seq > seq[n] ? b.seq : seq[n];
-			if (b.instance > highest->instance)
-				*highest = b;
+			newest[n] = b.seq > newest[n].seq ? b : newest[n];
+			highest = b.instance > highest ? b.instance : highest;
 		}
 	free(buf);
+	return highest;
 }
 
 /*
@@ -287,13 +290,12 @@ int old_area_unfreeze(struct change *c)
 	struct rf_store *s = &c->redirect.old_area.store;
 
 	for (uint32_t v = 0; v < s->super.volumes; v++) {
-		uint64_t seq[RF_NODES_MAX + 1] = {0}, epoch;
-		struct rf_ballot b = {0};
+		struct rf_ballot old[RF_NODES_MAX + 1] = {0}, b;
+		uint64_t epoch =
+			rf_epoch_after_loss(read_newest_ballots(s, v, old), rf_unix_ns());
 
-		find_highest_ballot(s, v, &b, seq);
-		epoch = rf_epoch_after_loss(b.instance, rf_unix_ns());
 		for (uint32_t n = 1; n <= s->super.id.nodes; n++) {
-			b = rf_migrate_make_ballot(epoch, n, seq[n] + 1);
+			b = rf_migrate_make_ballot(epoch, n, old[n]);
 			if (rf_store_put(s, RF_ALL_DISKS,
 					 (struct rf_record_id){RF_KIND_BALLOT, v, n, 0},
 					 &b) != (1u << s->super.disk_count) - 1)
