@@ -6,7 +6,7 @@
  */
 #include <errno.h>
 #include <grp.h>
-#include <stdio.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -16,6 +16,7 @@
 #include "daemon/faults/reports.h"
 #include "daemon/roles/roles.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/sysfs.h"
 #include "daemon/lib/area/grown_device.h"
 #include "daemon/storage/heartbeat_progress.h"
 #include "daemon/storage/reopen.h"
@@ -45,23 +46,10 @@
 
 static void read_boot_id(uint8_t *id)
 {
-	char text[64] = "";
-	FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
-	unsigned n = 0;
+	char text[64];
 
-	if (f && fgets(text, sizeof(text), f))
-		for (char *c = text; *c && n < 2 * RF_UUID_BYTES; c++) {
-			int digit = *c >= '0' && *c <= '9'   ? *c - '0'
-				    : *c >= 'a' && *c <= 'f' ? *c - 'a' + 10
-							     : -1;
-
-			if (digit >= 0) {
-				id[n / 2] = (uint8_t)(id[n / 2] << 4 | digit);
-				n++;
-			}
-		}
-	if (f)
-		fclose(f);
+	if (rf_sysfs_read_line(text, sizeof(text), "/proc/sys/kernel/random/boot_id"))
+		sodium_hex2bin(id, RF_UUID_BYTES, text, strlen(text), "-", NULL, NULL);
 }
 
 /*
@@ -157,7 +145,7 @@ static void close_areas(struct daemon *d)
 
 static int wait_for_storage(struct daemon *d, const char *socket, const char *why)
 {
-	int code = rf_restart_decline(d);
+	int code = rf_restore_checkpoint(d);
 
 	return code || d->leaving ? code : rf_storage_wait(d, socket, why);
 }

@@ -56,7 +56,7 @@ bool rf_ballot_recover(struct rf_core *c, struct volume *v, const uint8_t *recor
 
 	rf_assert(c->join.stage != JOIN_DONE);
 	if (new_area)
-		rf_migrate_restore_freeze(c, new_area);
+		rf_migrate_freeze(c, new_area);
 	else if (rf_ballot_decode(record, &c->super.id, v->number, c->me, &b) != RF_RECORD_OK)
 		return false;
 	if (RF_RULE(BALLOT_REREAD, b.seq >= v->ballot.record.seq))

@@ -11,7 +11,7 @@
 #include "state.h"
 #include <string.h>
 
-static void freeze_old_area(struct rf_core *c, const uint8_t *new_area)
+void rf_migrate_freeze(struct rf_core *c, const uint8_t *new_area)
 {
 	if (c->migration.is_frozen)
 		return;
@@ -25,7 +25,7 @@ void rf_migrate_on_event(struct rf_core *c, const struct rf_event *e)
 	c->migration.proposal = e->change.answer ? rf_uuid_short(e->change.new_area) : 0;
 	c->migration.answer = e->change.answer;
 	if (e->change.decided)
-		freeze_old_area(c, e->change.new_area);
+		rf_migrate_freeze(c, e->change.new_area);
 }
 
 bool rf_migrate_detect_freeze(struct rf_core *c, const struct volume *v, const uint8_t *region)
@@ -33,15 +33,8 @@ bool rf_migrate_detect_freeze(struct rf_core *c, const struct volume *v, const u
 	const uint8_t *new_area = rf_region_find_freeze(region, &c->super.id, v->number);
 
 	if (new_area)
-		freeze_old_area(c, new_area);
+		rf_migrate_freeze(c, new_area);
 	return new_area != NULL;
-}
-
-void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area)
-{
-	rf_assert(c->join.stage != JOIN_DONE);
-	c->migration.is_frozen = true;
-	memcpy(c->migration.new_area, new_area, RF_UUID_BYTES);
 }
 
 /*

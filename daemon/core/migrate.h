@@ -33,11 +33,8 @@ void rf_migrate_on_event(struct rf_core *c, const struct rf_event *e);
  * replacing this quorum area. This node then marks its own ballots too, which blocks elections.
  */
 bool rf_migrate_detect_freeze(struct rf_core *c, const struct volume *v, const uint8_t *region);
-/*
- * Block elections in this quorum area again after a daemon restart. Call this if this node's
- * on-disk ballot shows that the area is being replaced by `new_area`.
- */
-void rf_migrate_restore_freeze(struct rf_core *c, const uint8_t *new_area);
+/* Block elections in this quorum area, because `new_area` is replacing it. */
+void rf_migrate_freeze(struct rf_core *c, const uint8_t *new_area);
 
 /*
  * After a migration to a new quorum area, return how much longer writes that were issued under

@@ -266,13 +266,6 @@ bool rf_wait_readable(int fd, uint64_t until_ns);
 
 __attribute__((noreturn)) void rf_reexec(struct rf_restart *r, uint64_t new_area_id);
 
-/*
- * Receives the previous daemon's saved state from the state holder process, or else reads the
- * kept areas from the state file, and stores the result in d->restart. If d->restart is NULL,
- * notifies that process that it need not wait. Returns RF_EXIT_YES or an exit code.
- */
-int rf_restore_checkpoint(struct daemon *d);
-
 /* Starts the state holder process. Returns its process ID or -errno. */
 pid_t rf_holder_start(struct daemon *d);
 /*

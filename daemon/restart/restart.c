@@ -170,11 +170,6 @@ int rf_state_file_publish(const struct daemon *d)
 	return RF_EXIT_YES;
 }
 
-int rf_restart_decline(struct daemon *d)
-{
-	return rf_restore_checkpoint(d);
-}
-
 void rf_restart_restore_area(struct area_state *p, struct rf_core_config *cfg)
 {
 	struct daemon *d = p->daemon;

@@ -27,11 +27,11 @@
  */
 int rf_restart_begin(struct daemon *d);
 /*
- * Declines the previous daemon's volumes, because this daemon cannot open the quorum areas.
- * The helper process that keeps that state, if there is one, then stops waiting for a restart.
- * Returns RF_EXIT_YES or an exit code.
+ * Receives the previous daemon's saved state from the state holder process, or else reads the
+ * kept areas from the state file. A call before rf_restart_begin() declines that state, so that
+ * the process stops waiting for a restart. Returns RF_EXIT_YES or an exit code.
  */
-int rf_restart_decline(struct daemon *d);
+int rf_restore_checkpoint(struct daemon *d);
 /*
  * Copies the previous daemon's ID (incarnation) and protocol state for one quorum area into
  * `cfg`. Also restores the counter of sent datagrams.

@@ -56,14 +56,13 @@ static void write_blank_records(struct rf_store *to)
 }
 
 /*
- * Copies a node's slot (its heartbeat record) and mailbox (its stop requests) to the new area.
- * The slot keeps its joined or left state, so that a crashed node does not appear to have left
- * cleanly. Returns NULL or an error message.
+ * Copies a node's slot (its heartbeat record) to the new area. The slot keeps its joined or
+ * left state, so that a crashed node does not appear to have left cleanly. Returns NULL or an
+ * error message.
  */
-static const char *copy_node_records(struct rf_store *from, struct rf_store *to, uint32_t node)
+static const char *copy_node_slot(struct rf_store *from, struct rf_store *to, uint32_t node)
 {
-	const struct rf_record_id slot = {RF_KIND_SLOT, 0, node, 0},
-				  mailbox = {RF_KIND_MAILBOX, 0, node, 0};
+	const struct rf_record_id slot = {RF_KIND_SLOT, 0, node, 0};
 	union rf_decoded_record t;
 
 	if (!rf_store_is_majority(from, rf_store_get(from, slot, &t)))
@@ -72,33 +71,29 @@ static const char *copy_node_records(struct rf_store *from, struct rf_store *to,
 	rf_migrate_convert_slot(&t.slot, &to->super);
 	t.slot.change |= RF_CHANGE_COPIED;
 	rf_store_put(to, RF_ALL_DISKS, slot, &t);
-	if (!rf_store_is_majority(from, rf_store_get(from, mailbox, &t)))
-		return "a node's mailbox (the record for stop and maintenance requests) is "
-		       "unreadable. Run `ringfence verify` for details";
-	if (t.mailbox.from > to->super.id.nodes)
-		t.mailbox.from = 0;
-	rf_store_put(to, RF_ALL_DISKS, mailbox, &t);
 	return NULL;
 }
 
 /*
- * Creates the mailbox (the on-disk record for stop and maintenance requests) of a node that
- * `ringfence change` adds to the cluster. Every mailbox stores the cluster-wide maintenance
- * mode, so the mode is copied from the mailbox of node 1. Returns NULL or an error message.
+ * Copies a node's mailbox (the on-disk record for stop and maintenance requests). Every mailbox
+ * stores the cluster-wide maintenance mode, so a node that `ringfence change` adds gets the
+ * mode from the mailbox of node 1. Returns NULL or an error message.
  */
-static const char *init_added_node(struct rf_store *from, struct rf_store *to, uint32_t node)
+static const char *copy_node_mailbox(struct rf_store *from, struct rf_store *to, uint32_t node)
 {
-	struct rf_mailbox mailbox = {.seq = 1, .order = RF_ORDER_NONE};
+	const bool is_added = node > from->super.id.nodes;
+	const struct rf_record_id source = {RF_KIND_MAILBOX, 0, is_added ? 1 : node, 0};
 	union rf_decoded_record t;
 
-	if (!rf_store_is_majority(
-		    from,
-		    rf_store_get(from, (struct rf_record_id){RF_KIND_MAILBOX, 0, 1, 0}, &t)))
+	if (!rf_store_is_majority(from, rf_store_get(from, source, &t)))
 		return "a node's mailbox (the record for stop and maintenance requests) is "
 		       "unreadable. Run `ringfence verify` for details";
-	mailbox.maintenance = t.mailbox.maintenance;
-	rf_store_put(to, RF_ALL_DISKS, (struct rf_record_id){RF_KIND_MAILBOX, 0, node, 0},
-		     &mailbox);
+	if (is_added)
+		t.mailbox = (struct rf_mailbox){
+			.seq = 1, .order = RF_ORDER_NONE, .maintenance = t.mailbox.maintenance};
+	if (t.mailbox.from > to->super.id.nodes)
+		t.mailbox.from = 0;
+	rf_store_put(to, RF_ALL_DISKS, (struct rf_record_id){RF_KIND_MAILBOX, 0, node, 0}, &t);
 	return NULL;
 }
 
@@ -160,9 +155,9 @@ const char *rf_migrate_copy_area(struct rf_store *from, struct rf_store *to)
 
 	write_blank_records(to);
 	for (uint32_t n = 1; n <= from->super.id.nodes && n <= to->super.id.nodes && !why; n++)
-		why = copy_node_records(from, to, n);
-	for (uint32_t n = from->super.id.nodes + 1; n <= to->super.id.nodes && !why; n++)
-		why = init_added_node(from, to, n);
+		why = copy_node_slot(from, to, n);
+	for (uint32_t n = 1; n <= to->super.id.nodes && !why; n++)
+		why = copy_node_mailbox(from, to, n);
 	for (uint32_t v = 0; v < from->super.volumes && !why; v++) {
 		copy_history(from, to, v);
 		why = rf_migrate_read_volume(from, RF_ALL_DISKS, to->super.id.area, v, &l)

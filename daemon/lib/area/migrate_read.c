@@ -9,11 +9,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-
-static uint64_t max_u64(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
+#include <sys/param.h>
 
 static uint32_t read_newest_record(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 				   union rf_decoded_record *decoded)
@@ -150,9 +146,9 @@ static bool find_highest_epoch(const struct rf_area_id *id, const uint8_t *regio
 	struct rf_ballot b;
 
 	if (rf_epoch_decode(region, id, volume, &sector) == RF_RECORD_OK) {
-		highest->claimed = max_u64(highest->claimed, sector.epoch);
+		highest->claimed = MAX(highest->claimed, sector.epoch);
 		if (sector.state == RF_EPOCH_RELEASED)
-			highest->released = max_u64(highest->released, sector.epoch);
+			highest->released = MAX(highest->released, sector.epoch);
 	}
 	for (uint32_t n = 1; n <= id->nodes; n++) {
 		if (!is_frozen_for(id, region, volume, n, new_area_id, &b) &&
@@ -160,8 +156,8 @@ static bool find_highest_epoch(const struct rf_area_id *id, const uint8_t *regio
 				     &b) != RF_RECORD_OK)
 			return false;
 		if (RF_RULE(MIGRATE_VOTES, b.instance))
-			highest->claimed = max_u64(highest->claimed, b.instance - !b.bal);
-		highest->opened = max_u64(highest->opened, b.opened_epoch);
+			highest->claimed = MAX(highest->claimed, b.instance - !b.bal);
+		highest->opened = MAX(highest->opened, b.opened_epoch);
 	}
 	return highest->claimed < RF_COUNT_MAX;
 }
@@ -214,7 +210,7 @@ void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old
 		 * included, because a follower could become leader just after its slot is read.
 		 */
 		if (r.slot.state == RF_SLOT_JOINED)
-			flight_ms = max_u64(flight_ms, r.slot.held_s * 1000ull);
+			flight_ms = MAX(flight_ms, r.slot.held_s * 1000ull);
 		if (rf_store_is_majority(from, good) &&
 		    !rf_bitmap_count(r.slot.gate_open, from->super.volumes))
 			continue;
@@ -223,5 +219,5 @@ void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old
 	out->expiry_ms =
 		(uint32_t)(rf_timing_expiry_ns(t) / RF_MS_NS + 1 + flight_ms - t->grace_ms);
 	out->quiesce_ms =
-		(uint32_t)max_u64(out->expiry_ms, max_u64(t->inflight_ms, t->slot_timeout_ms));
+		(uint32_t)MAX(out->expiry_ms, MAX(t->inflight_ms, t->slot_timeout_ms));
 }

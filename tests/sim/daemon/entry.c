@@ -20,7 +20,7 @@ int __wrap_rf_storage_wait(struct daemon *d, const char *socket, const char *why
 int __wrap_rf_helper_start(struct rf_helper *h, const char *name,
 			   void (*work)(void *arg, int socket), void *arg);
 int __wrap_rf_restart_begin(struct daemon *d);
-int __wrap_rf_restart_decline(struct daemon *d);
+int __wrap_rf_restore_checkpoint(struct daemon *d);
 void *__wrap_rf_restart_lock_checkpoint(const struct area_state *p);
 void __wrap_rf_reexec_init(char **argv);
 int __wrap_rf_exit_message_create(struct rf_exit_messages **messages);
@@ -89,7 +89,7 @@ int __wrap_rf_restart_begin(struct daemon *d)
 	return RF_EXIT_YES;
 }
 
-int __wrap_rf_restart_decline(struct daemon *d)
+int __wrap_rf_restore_checkpoint(struct daemon *d)
 {
 	return __wrap_rf_restart_begin(d);
 }

@@ -92,10 +92,10 @@ int change_run(const struct change_request *wanted, int argc, char **argv);
 /* Selects the requested node, and each node that is confirmed to be off and has no vote. */
 int retired_nodes_plan(struct change *c);
 /*
- * Writes free slots to the image of the new area. Fails if a retired node has written its slot.
+ * Writes free slots to the new area's `image`, if any. Fails if a retired node has written its
+ * slot.
  */
 int retired_nodes_free_slots(struct change *c, struct rf_store *image);
-int retired_nodes_check_silent(struct change *c);
 
 /* Builds the superblock and the volume list of the new area from the options. */
 int change_apply_request(struct change *c);

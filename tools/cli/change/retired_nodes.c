@@ -137,8 +137,3 @@ int retired_nodes_free_slots(struct change *c, struct rf_store *image)
 	}
 	return 0;
 }
-
-int retired_nodes_check_silent(struct change *c)
-{
-	return retired_nodes_free_slots(c, NULL);
-}

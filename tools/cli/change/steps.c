@@ -82,7 +82,7 @@ int change_execute(struct change *c)
 	int rc = begin_area_change(c);
 
 	rc = rc ? rc : prepare_change(c);
-	rc = rc ? rc : retired_nodes_check_silent(c);
+	rc = rc ? rc : retired_nodes_free_slots(c, NULL);
 	if (rc) {
 		if (!c->superseded && !roll_back_change(c))
 			note("The change was cancelled. The quorum area is unchanged.");
