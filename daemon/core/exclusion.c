@@ -192,14 +192,10 @@ void rf_exclusion_on_slots(struct rf_core *c, struct volume *v, const struct dis
 		return;
 	rf_each_other (c, j) {
 		const uint8_t *record = slots + 2ull * (j - 1) * c->super.id.stride_bytes;
-		struct node_exclusion *x = &v->exclusion.node[j];
 
 		rf_peer_on_slot(c, j, op->disk, record);
 		if (!(v->exclusion.fresh_slots & DISK_BIT(op->disk)))
 			merge_slot_copy(c, v, j, op->disk, record);
-		else
-			x->is_confirmed_off |= rf_is_confirmed_off(
-				c, j, record + c->super.id.stride_bytes, x->incarnation);
 	}
 	v->exclusion.fresh_slots |= DISK_BIT(op->disk);
 }
@@ -374,9 +370,6 @@ void rf_exclusion_on_evicted(struct rf_core *c, struct volume *v, uint32_t resul
 	 */
 	rf_claim_request_read(c, v);
 	rf_epoch_sector_update(c, v, RF_EPOCH_CLAIMED);
-	/* The eviction may be waiting for `ringfence confirm-fenced` (rule EVICT_QUIET). */
-	if (v->is_foreign_lease)
-		rf_op_read(c, OP_SLOTS, v->number, 0, (uint8_t)~v->exclusion.fresh_slots);
 }
 
 /* Return true if the host of a lease has no program left that could write (rule EVICT_QUIET).
@@ -480,6 +473,8 @@ static bool are_all_excluded(struct rf_core *c, struct volume *v)
 		enum rf_exclusion result;
 		struct rf_fence fence;
 
+		x->is_confirmed_off |=
+			c->peer[j].is_retired && c->peer[j].incarnation == x->incarnation;
 		if (x->method)
 			continue;
 		result = evaluate_exclusion(c, v, j, !RF_RULE(EXCLUSION, c->now < x->until_ns));

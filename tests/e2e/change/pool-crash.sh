@@ -21,7 +21,7 @@ history=20
 crash_at() {
 	local changer
 	echo "Node 1 crashes before call $2 of $1."
-	strace -o /dev/null -p "${LAB_DAEMON[1]}" -e "inject=$1:signal=KILL:when=$2" &
+	strace -q -o /dev/null -p "${LAB_DAEMON[1]}" -e "inject=$1:signal=KILL:when=$2" &
 	LAB_PIDS+=("$!")
 	must 30 "strace attaches" grep -q 'TracerPid:.[1-9]' "/proc/${LAB_DAEMON[1]}/status"
 	history=$((history + 1))
