@@ -50,7 +50,10 @@ enum rf_pool_host_state rf_get_pool_host_state(const struct area_state *p, uint3
 	rf_core_peer(rf_node_core(p->node), node, &peer);
 	if (lease.role == RF_ROLE_ACTIVE)
 		return RF_POOL_HOST_ACTIVE;
-	if (peer.state == RF_SLOT_FREE || (!lease.epoch && peer.state != RF_SLOT_JOINED))
+	/* A host that was retired with an open lease keeps its locks until it is evicted. */
+	if ((peer.state == RF_SLOT_FREE &&
+	     !rf_bit_get(peer.gate_open, rf_host_lease_of(node))) ||
+	    (!lease.epoch && peer.state != RF_SLOT_JOINED))
 		return peer.incarnation ? RF_POOL_HOST_LEFT : RF_POOL_HOST_UNUSED;
 	if (lease.owner && lease.owner != node && lease.fenced_below >= lease.epoch)
 		return RF_POOL_HOST_EVICTED;
