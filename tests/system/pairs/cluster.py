@@ -80,6 +80,7 @@ class Host:
         self.daemon_pid = 0  # Is 0 while no daemon runs.
         self.is_member = False
         self.outages: set[str] = set()  # Names the events that keep the daemon from running.
+        self.is_starting = False  # A new daemon uses the network only after it has read the quorum disk.
         self.is_exit_expected = False
         self.is_dismissed = False  # An administrator has tried to stop or fence the host, and has not restarted it.
         self.is_fenced = False
@@ -144,7 +145,7 @@ class Host:
         while True:
             await wait_until(lambda: not self.outages, float("inf"))
             daemon = self.spawn("ringfenced", "--config", str(self.config))
-            self.daemon_pid, self.is_exit_expected = daemon.pid, False
+            self.daemon_pid, self.is_exit_expected, self.is_starting = daemon.pid, False, True
             self.cluster.note(f"{self}: the daemon starts")
             status = await wait_for_exit(daemon)
             self.daemon_pid = 0
@@ -192,7 +193,8 @@ class Host:
         return any("stall" in self.paths[lun].faults for lun in LUNS)
 
     def hears(self, other: "Host") -> bool:
-        return not self.outages and not other.outages and self.cluster.switch.links[other.node, self.node].is_up
+        return (self.cluster.switch.links[other.node, self.node].is_up and
+                not any(host.outages or host.is_starting for host in (self, other)))
 
 
 class Cluster:
