@@ -10,6 +10,7 @@
 
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/lib/sys/sysfs.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
 #include "device.h"
@@ -215,12 +216,8 @@ void rf_watchdog_on_fence_reply(const struct volume_state *m, uint32_t verb, uin
 
 static void read_boot_id(char boot_id[40])
 {
-	FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
-
-	if (!f || fscanf(f, "%39s", boot_id) != 1)
+	if (!rf_sysfs_read_line(boot_id, 40, "/proc/sys/kernel/random/boot_id"))
 		strcpy(boot_id, "unknown");
-	if (f)
-		fclose(f);
 }
 
 /* Returns 0 if this host has only pools, which never need a reset. */
