@@ -5,6 +5,7 @@
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/node/daemon.h"
 #include "fence_mismatch.h"
+#include "cluster_view.h"
 
 /*
  * A follower reports a fault when the leader's SCSI reservation is missing from this many
@@ -147,10 +148,13 @@ void rf_fence_mismatch_check_keys(struct volume_state *pool, const uint8_t *regi
 {
 	/*
 	 * If the own key is missing too, the array has lost all keys or this host is evicted.
+	 * A host whose lease is ending has removed its key itself.
 	 */
 	if (!rf_bit_get(registered, pool->number))
 		return;
 	for (struct volume_state *m = pool; (m = rf_next_foreign_lease(m));)
-		rf_fence_mismatch_check_view(m, rf_bit_get(registered, m->number) ? UINT64_MAX
-										  : 0);
+		if (rf_get_pool_host_state(m->area_state, rf_host_of_lease(m->number)) ==
+		    RF_POOL_HOST_ACTIVE)
+			rf_fence_mismatch_check_view(
+				m, rf_bit_get(registered, m->number) ? UINT64_MAX : 0);
 }
