@@ -139,6 +139,10 @@ static void check_stop_proofs(struct stop_request *s)
 {
 	enum node_stopped_method method = s->method;
 
+	/* A host that has read the request cannot rejoin a pool, so its eviction is enough. */
+	if (rf_super_is_pool(&s->set.area.super) && s->slot.health & RF_HEALTH_STOPPED &&
+	    method == STOP_UNVERIFIED && s->slot.incarnation == s->order.incarnation)
+		method = STOP_ACKNOWLEDGED;
 	if (method == STOP_UNVERIFIED) {
 		s->proofs.count = s->proofs.missing = 0;
 		return;
