@@ -28,7 +28,7 @@ INITTAB = f"""
 ::once:/bin/rf-demo-pool records /records {RECEIVER}
 """
 INSTALL = ("sed 's/ {0} / {0}-backports /' /etc/apt/sources.list >/etc/apt/sources.list.d/backports.list; "
-           "apt-get update; apt-get install -y --no-install-recommends incus-base/{0}-backports iputils-ping "
+           "apt-get update; apt-get install -y --no-install-recommends incus-base/{0}-backports iputils-ping jq "
            "lvm2-lockd ./*.deb; rm /etc/apt/sources.list.d/backports.list; "
            "apt-get install -y --no-install-recommends --download-only -o Dir::Cache::archives=/srv/packages sanlock")
 

@@ -120,15 +120,27 @@ def move() -> None:
                    "locked by other host")
     get_records().wait_for_write()
     get_records().verify(host)
-    # These are the commands of a live migration. The emulated hosts cannot run a virtual machine.
-    machine = "/dev/vg/virtual-machines_test.block"
-    host.run(f"lvcreate -an -Zn -L 4M -n {machine}")
-    for member in (host, other):
-        show(member, f"/usr/libexec/incus/lvchange --activate sy --ignoreactivationskip {machine}")
+
+
+@step
+def migration() -> None:
+    """The LV of a virtual machine becomes active on a second member only during its live migration."""
+    # The emulated hosts cannot run a virtual machine, so the LV gets the name of the container.
+    host, other = choose_roles()
+    machine = "/dev/vg/virtual-machines_writer.block"
+    activate = f"/usr/libexec/incus/lvchange --activate sy --ignoreactivationskip {machine}"
+    host.run(f"lvcreate -an -Zn -L 4M -n {machine} && {activate}")
+    expect_failure(other, activate, "locked by other host")
+    # Incus only looks for criu before it waits for the target. No target connects, so the migration fails.
+    host.run("ln -sf /bin/false /usr/bin/criu")
+    offer = """incus query -X POST -d '{"migration": true, "live": true}' /1.0/instances/writer >/dev/null"""
+    other.wait_for(f"{offer} && {activate}")
+    show(host, activate)
     require(sum(lock["mode"] == "shared" and "started" not in lock["name"] for lock in list_locks(host)) == 2,
             "The LV of a virtual machine is not shared between both hosts.")
     other.run(f"lvchange -an {machine}")
-    host.run(f"lvremove -y {machine}")
+    host.run(f"rm /usr/bin/criu && lvremove -y {machine}")
+    host.wait_for("! incus operation list -f csv | grep -E 'WEBSOCKET.*(PENDING|RUNNING)'")
 
 
 @step
@@ -139,6 +151,11 @@ def evacuate() -> None:
     show(other, f"incus cluster evacuate --force {host.name}")
     get_records().wait_for_write(unlike=old.copy)
     require(choose_roles()[0] != host, "The container has not moved.")
+    # An evacuated member that still has an LV is healthy, so it is not fenced.
+    volume = "/dev/vg/custom_default_files"
+    host.run(f"lvcreate -aey -Zn -L 4M -n {volume}")
+    expect_failure(other, f"/usr/libexec/incus/lvchange --activate sy {volume}", f"locked by other host {host.name}")
+    host.run(f"lvremove -y {volume}")
     restore(host, other)
 
 

@@ -94,7 +94,7 @@ cannot write even after it was paused or disconnected.
 %package lvm
 Summary:        Locking and fencing for shared LVM volume groups
 Requires:       %{name} >= %{version}-%{release}
-Recommends:     lvm2-lockd
+Recommends:     jq, lvm2-lockd
 
 %description lvm
 This package makes lvmlockd use the locks of a ringfence pool instead of
