@@ -53,7 +53,7 @@ set_operation() { # URL METADATA-KEY STATUS-CODE
 
 activate() { # NODE LV
 	# shellcheck disable=SC2016 # The inner shell expands the arguments.
-	LAB=$LAB NODE=$1 PATH=$LAB/bin:$PATH unshare --uts sh -c 'echo "$0" >/proc/sys/kernel/hostname; exec "$@"' \
+	env LAB="$LAB" NODE="$1" PATH="$LAB/bin:$PATH" unshare --uts sh -c 'echo "$0" >/proc/sys/kernel/hostname; exec "$@"' \
 		"${LAB_HOST[$1]}" sh "$LAB_ROOT/tools/lvm/incus/lvchange" --activate sy --ignoreactivationskip "/dev/vg/$2"
 }
 

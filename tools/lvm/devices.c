@@ -163,13 +163,3 @@ bool lvm_device_is_lock_lv(const struct lvm_device *device, char vg[LVM_NAME_BYT
 	*vg = '\0';
 	return !strcmp(next, "-lvmlock");
 }
-
-bool lvm_devices_contain_lv(const struct lvm_device *devices, int count,
-			    const struct lvm_id *vg, const struct lvm_id *lv)
-{
-	for (int i = 0; i < count; i++)
-		if (lvm_ids_are_equal(&devices[i].lv, lv) &&
-		    lvm_ids_are_equal(&devices[i].vg, vg))
-			return true;
-	return false;
-}

@@ -42,8 +42,4 @@ bool lvm_device_is_lower_layer(const struct lvm_device *device);
 /* Returns true if the device is the lvmlock LV of a shared VG, and stores the VG's name. */
 bool lvm_device_is_lock_lv(const struct lvm_device *device, char vg[LVM_NAME_BYTES]);
 
-/* Returns true if any layer of the LV is among the devices. */
-bool lvm_devices_contain_lv(const struct lvm_device *devices, int count,
-			    const struct lvm_id *vg, const struct lvm_id *lv);
-
 #endif

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/sysfs.h"
-#include "pending.h"
 #include "report.h"
+#include "vg_control.h"
 
 #define LOCKSPACE_PREFIX "lvm_"
 #define MEMBERSHIP "started"
@@ -30,7 +30,7 @@ struct lock_name {
 };
 
 static pthread_mutex_t started_mutex = PTHREAD_MUTEX_INITIALIZER;
-static struct lvm_lockspace *started;
+static LIST_HEAD(, lvm_lockspace) started;
 
 static struct lock_name format_lock_name(const struct lvm_lockspace *ls, const char *resource)
 {
@@ -41,25 +41,13 @@ static struct lock_name format_lock_name(const struct lvm_lockspace *ls, const c
 	return name;
 }
 
-static int list_pools(struct ringfence_pool_info **pools)
+int lvm_list_pools(struct ringfence_pool_info **pools)
 {
 	struct ringfence_failure failure;
 	int count = ringfence_pool_list(NULL, pools, &failure);
 
 	return count < 0 ? report_error(count, "Failed to list the pools: %s", failure.text)
 			 : count;
-}
-
-static int list_local_locks(const char *pool, struct ringfence_holder **locks)
-{
-	struct ringfence_failure failure;
-	int count = ringfence_pool_holders(NULL, pool, NULL, RINGFENCE_HOLDERS_LOCAL, locks,
-					   &failure);
-
-	if (count >= 0)
-		return count;
-	*locks = NULL;
-	return report_error(count, "Failed to list the locks of this host: %s", failure.text);
 }
 
 static int check_pool(const char *path, const struct ringfence_pool_info *pool)
@@ -86,7 +74,7 @@ int lvm_binding_find(const char *path, struct lvm_binding *binding)
 
 	if (!lvm_device_find(path, &device))
 		return report_error(-ENODEV, "%s: The device is not an active LV.", path);
-	count = list_pools(&pools);
+	count = lvm_list_pools(&pools);
 	if (count < 0)
 		return count;
 	while (i < count && !lvm_device_is_in_pool(&device, &pools[i]))
@@ -108,9 +96,8 @@ int lvm_binding_find(const char *path, struct lvm_binding *binding)
 	return rc;
 }
 
-static int request_lock(struct lvm_lockspace *ls, const char *resource,
-			enum ringfence_mode mode, unsigned flags,
-			struct ringfence_holder *holder)
+static int request_mode(struct lvm_lockspace *ls, const char *resource,
+			enum ringfence_mode mode, unsigned flags)
 {
 	struct lock_name name = format_lock_name(ls, resource);
 	int rc, timeout_ms = flags & RINGFENCE_LOCK_WAIT ? START_TIMEOUT_MS : NO_TIMEOUT;
@@ -126,20 +113,9 @@ static int request_lock(struct lvm_lockspace *ls, const char *resource,
 		return 0;
 	syslog(rc == -EAGAIN ? LOG_NOTICE : LOG_ERR, "ringfence: VG %s: %s", ls->vg_name,
 	       failure.text);
-	if (holder)
-		*holder = failure.holder;
+	if (rc == -EAGAIN)
+		ls->conflict = failure.holder;
 	return rc == -EAGAIN ? rc : -EIO;
-}
-
-static int request_mode(struct lvm_lockspace *ls, const char *resource,
-			enum ringfence_mode mode, unsigned flags)
-{
-	return request_lock(ls, resource, mode, flags, NULL);
-}
-
-static const char *get_resource(const struct ringfence_holder *lock)
-{
-	return strrchr(lock->name, '/') + 1;
 }
 
 static struct lvm_inherited_lock *find_inherited(struct lvm_lockspace *ls, const char *resource)
@@ -148,11 +124,6 @@ static struct lvm_inherited_lock *find_inherited(struct lvm_lockspace *ls, const
 		if (!strncmp(ls->inherited[i].resource, resource, SL_NAME_BYTES))
 			return &ls->inherited[i];
 	return NULL;
-}
-
-static void forget_inherited(struct lvm_lockspace *ls, struct lvm_inherited_lock *lock)
-{
-	*lock = ls->inherited[--ls->inherited_count];
 }
 
 /*
@@ -166,12 +137,16 @@ static void sweep_inherited(struct lvm_lockspace *ls)
 
 	for (int i = ls->inherited_count - 1; count >= 0 && i >= 0; i--) {
 		struct lvm_inherited_lock *lock = &ls->inherited[i];
+		bool is_active = false; /* Any layer of the LV counts. */
 
-		if (lvm_devices_contain_lv(devices, count, &ls->binding.vg, &lock->lv))
+		for (int k = 0; k < count && !is_active; k++)
+			is_active = lvm_ids_are_equal(&devices[k].lv, &lock->lv) &&
+				    lvm_ids_are_equal(&devices[k].vg, &ls->binding.vg);
+		if (is_active)
 			lock->was_active = true;
 		else if ((lock->was_active || ls->is_stopping) && !lock->is_requested &&
 			 !request_mode(ls, lock->resource, RINGFENCE_UNLOCKED, 0))
-			forget_inherited(ls, lock);
+			*lock = ls->inherited[--ls->inherited_count];
 	}
 	free(devices);
 }
@@ -203,10 +178,12 @@ static int inherit_orphans(struct lvm_lockspace *ls)
 {
 	struct lock_name prefix = format_lock_name(ls, "");
 	struct ringfence_holder *held;
-	int rc, count = list_local_locks(ls->binding.pool, &held);
+	struct ringfence_failure failure;
+	int rc, count = ringfence_pool_holders(NULL, ls->binding.pool, NULL,
+					       RINGFENCE_HOLDERS_LOCAL, &held, &failure);
 
 	if (count < 0)
-		return count;
+		return report_error(count, "Failed to list the local locks: %s", failure.text);
 	ls->inherited = calloc(count + 1, sizeof(*ls->inherited));
 	rc = ls->inherited ? 0 : -ENOMEM;
 	for (int i = 0; !rc && i < count; i++) {
@@ -215,7 +192,8 @@ static int inherit_orphans(struct lvm_lockspace *ls)
 		if (!(held[i].flags & RINGFENCE_LOCK_ORPHAN) ||
 		    strncmp(held[i].name, prefix.text, strlen(prefix.text)))
 			continue;
-		snprintf(lock.resource, sizeof(lock.resource), "%s", get_resource(&held[i]));
+		snprintf(lock.resource, sizeof(lock.resource), "%s",
+			 strrchr(held[i].name, '/') + 1);
 		rc = request_mode(ls, lock.resource, lock.mode, RINGFENCE_LOCK_ORPHAN);
 		if (lvm_id_parse(lock.resource, &lock.lv))
 			ls->inherited[ls->inherited_count++] = lock;
@@ -227,26 +205,8 @@ static int inherit_orphans(struct lvm_lockspace *ls)
 	return rc;
 }
 
-int lvm_lockspace_adopt(struct lvm_lockspace *ls, const char *resource,
-			enum ringfence_mode mode)
-{
-	struct lvm_inherited_lock *lock;
-	int rc = 0;
-
-	pthread_mutex_lock(&ls->mutex);
-	lock = find_inherited(ls, resource);
-	if (!lock)
-		rc = -ENOENT;
-	else if (lock->mode != mode)
-		rc = -EUCLEAN;
-	else
-		forget_inherited(ls, lock);
-	pthread_mutex_unlock(&ls->mutex);
-	return rc;
-}
-
 int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
-			   enum ringfence_mode mode, struct ringfence_holder *holder)
+			   enum ringfence_mode mode)
 {
 	struct lvm_inherited_lock *lock;
 	int rc;
@@ -261,7 +221,7 @@ int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
 		sweep_inherited(ls);
 		rc = 0;
 	} else {
-		rc = request_lock(ls, resource, mode, 0, holder);
+		rc = request_mode(ls, resource, mode, 0);
 		if (lock && !rc) {
 			lock->is_requested = true;
 			lock->mode = MIN(lock->mode, mode);
@@ -277,11 +237,9 @@ int lvm_lockspace_check_lv(struct lvm_lockspace *ls, const char *resource)
 	int count, rc = -ENODEV;
 	struct lvm_id lv;
 
-	if (!lvm_id_parse(resource, &lv))
+	if (!lvm_id_parse(resource, &lv) || lvm_pv_proof_is_current(&ls->proof))
 		return 0;
-	if (lvm_pv_proof_is_current(&ls->proof))
-		return 0;
-	count = list_pools(&pools);
+	count = lvm_list_pools(&pools);
 	if (count < 0)
 		return count;
 	for (int i = 0; i < count; i++)
@@ -320,9 +278,8 @@ static int join_pool(struct lvm_lockspace *ls, const char *path)
 	if (rc)
 		return report_error(rc, "VG %s: Failed to start: %s", ls->vg_name,
 				    failure.text);
-	rc = inherit_orphans(ls);
-	if (!rc)
-		rc = request_mode(ls, MEMBERSHIP, RINGFENCE_SHARED, RINGFENCE_LOCK_WAIT);
+	rc = inherit_orphans(ls)
+		     ?: request_mode(ls, MEMBERSHIP, RINGFENCE_SHARED, RINGFENCE_LOCK_WAIT);
 	return rc ? rc : -pthread_create(&ls->sweeper, NULL, run_sweeper, ls);
 }
 
@@ -344,16 +301,13 @@ int lvm_lockspace_start(const struct sl_lockspace *space, const struct lvm_bindi
 		return rc;
 	}
 	pthread_mutex_lock(&started_mutex);
-	ls->next = started;
-	started = ls;
+	LIST_INSERT_HEAD(&started, ls, link);
 	pthread_mutex_unlock(&started_mutex);
 	return 0;
 }
 
 void lvm_lockspace_stop(struct lvm_lockspace *ls)
 {
-	struct lvm_lockspace **link = &started;
-
 	ls->is_stopping = true;
 	pthread_join(ls->sweeper, NULL);
 	sweep_inherited(ls);
@@ -374,9 +328,7 @@ void lvm_lockspace_stop(struct lvm_lockspace *ls)
 		       "started again. Run `vgchange -an %s` before you stop it.",
 		       ls->binding.vg_name, ls->binding.vg_name);
 	pthread_mutex_lock(&started_mutex);
-	while (*link != ls)
-		link = &(*link)->next;
-	*link = ls->next;
+	LIST_REMOVE(ls, link);
 	pthread_mutex_unlock(&started_mutex);
 	free_lockspace(ls);
 }
@@ -386,57 +338,9 @@ struct lvm_lockspace *lvm_lockspace_find(const char *name)
 	struct lvm_lockspace *ls;
 
 	pthread_mutex_lock(&started_mutex);
-	ls = started;
+	ls = LIST_FIRST(&started);
 	while (ls && strncmp(ls->name, name, SL_NAME_BYTES))
-		ls = ls->next;
+		ls = LIST_NEXT(ls, link);
 	pthread_mutex_unlock(&started_mutex);
 	return ls;
-}
-
-static int append_lockspaces(const struct ringfence_pool_info *pool,
-			     struct sl_lockspace **spaces, int *count)
-{
-	struct ringfence_holder *locks;
-	int held = list_local_locks(pool->name, &locks);
-	int rc = held < 0 ? held : 0;
-
-	for (int i = 0; i < held; i++) {
-		char name[SL_NAME_BYTES + 1] = LOCKSPACE_PREFIX;
-		struct sl_lockspace *grown;
-
-		if (sscanf(locks[i].name, "lvm/%44[^/]", name + strlen(LOCKSPACE_PREFIX)) !=
-			    1 ||
-		    strcmp(get_resource(&locks[i]), MEMBERSHIP))
-			continue;
-		grown = reallocarray(*spaces, *count + 1, sizeof(*grown));
-		if (!grown) {
-			rc = -ENOMEM;
-			break;
-		}
-		*spaces = grown;
-		grown[*count] = (struct sl_lockspace){.host_id = pool->node};
-		memcpy(grown[(*count)++].name, name, SL_NAME_BYTES);
-	}
-	free(locks);
-	return rc;
-}
-
-int lvm_lockspace_list(struct sl_lockspace **spaces, int *count)
-{
-	struct ringfence_pool_info *pools;
-	int rc = 0, pool_count = list_pools(&pools);
-
-	*spaces = NULL;
-	*count = 0;
-	if (pool_count < 0)
-		return pool_count;
-	for (int i = 0; !rc && i < pool_count; i++)
-		if (pools[i].epoch)
-			rc = append_lockspaces(&pools[i], spaces, count);
-	ringfence_pool_list_free(pools, pool_count);
-	if (rc) {
-		free(*spaces);
-		*spaces = NULL;
-	}
-	return rc;
 }

@@ -11,6 +11,7 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/queue.h>
 
 #include "pv_check.h"
 #include "sanlock_abi.h"
@@ -38,13 +39,14 @@ struct lvm_inherited_lock {
 };
 
 struct lvm_lockspace {
-	struct lvm_lockspace *next;
+	LIST_ENTRY(lvm_lockspace) link;
 	char name[SL_NAME_BYTES + 1]; /* "lvm_" and the name of the VG. */
 	const char *vg_name;
 	uint64_t host_id; /* LVM's host ID. The pool identifies hosts by node ID instead. */
 	struct lvm_binding binding;
 	struct lvm_pv_proof proof;
 	struct ringfence_pool *session;
+	struct ringfence_holder conflict; /* The holder that caused the last -EAGAIN. */
 	int lock_lv; /* Keeps the lvmlock LV active, by which the monitor finds the VG. */
 	pthread_mutex_t mutex; /* Protects the inherited locks. */
 	struct lvm_inherited_lock *inherited;
@@ -53,6 +55,8 @@ struct lvm_lockspace {
 	atomic_bool is_stopping;
 };
 
+/* Works like ringfence_pool_list(). */
+int lvm_list_pools(struct ringfence_pool_info **pools);
 /* Finds the pool below the lvmlock LV at `path`, and checks that LVM can use that pool now. */
 int lvm_binding_find(const char *path, struct lvm_binding *binding);
 
@@ -60,21 +64,13 @@ int lvm_lockspace_start(const struct sl_lockspace *space, const struct lvm_bindi
 void lvm_lockspace_stop(struct lvm_lockspace *ls);
 /* Returns the lockspace, or NULL if this process has not started it. */
 struct lvm_lockspace *lvm_lockspace_find(const char *name);
-/* Lists the lockspaces that any process has started under this host's current leases. */
-int lvm_lockspace_list(struct sl_lockspace **spaces, int *count);
 /* Returns true if no other host has started the VG. Failed hosts are evicted first. */
 bool lvm_lockspace_is_sole_member(struct lvm_lockspace *ls);
 
 /* Checks that an LV can be activated safely. The check passes for any other resource. */
 int lvm_lockspace_check_lv(struct lvm_lockspace *ls, const char *resource);
-/*
- * Acquires, converts or releases a lock. Returns -EAGAIN if another host holds it, and then
- * fills in `holder` unless that is NULL.
- */
+/* Acquires, converts or releases a lock. Returns -EAGAIN if another host holds it. */
 int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
-			   enum ringfence_mode mode, struct ringfence_holder *holder);
-/* Passes an inherited lock to lvmlockd. Returns -ENOENT, or -EUCLEAN if its mode differs. */
-int lvm_lockspace_adopt(struct lvm_lockspace *ls, const char *resource,
-			enum ringfence_mode mode);
+			   enum ringfence_mode mode);
 
 #endif

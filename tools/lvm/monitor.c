@@ -18,7 +18,6 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#include "pending.h"
 #include "vg_control.h"
 
 #define RETRY_MAX_S 300u
@@ -34,50 +33,43 @@ struct watch {
 	 * NULL = the lease has not been seen active since it last ended.
 	 */
 	struct ringfence_pool *session;
+	struct ringfence_pool *contact; /* This session also ends at the isolation timeout. */
+	bool is_isolated;               /* The users must stop, and the lease must end. */
 	unsigned backoff_s,
 		wait_s; /* Total and remaining delay until a failed start is retried. */
 };
 
 typedef bool vg_action(const char *pool, const struct lvm_vg *vg);
 
-/* Returns true if a VG has an active lvmlock LV, or an LV in the pool before `device`. */
-static bool has_other_representative(const struct lvm_device *devices, int count,
-				     const struct lvm_device *device,
-				     const struct ringfence_pool_info *pool)
-{
-	char name[LVM_NAME_BYTES];
-
-	for (const struct lvm_device *d = devices; d < devices + count; d++)
-		if (lvm_ids_are_equal(&d->vg, &device->vg) &&
-		    (lvm_device_is_lock_lv(d, name) ||
-		     (d < device && lvm_device_is_in_pool(d, pool))))
-			return true;
-	return false;
-}
-
 /*
  * Calls `action` for each VG whose lvmlock LV is active, or that was stopped with active LVs.
- * Returns false if any call fails.
+ * Returns the number of failed calls, or a negative errno if the LVs cannot be listed.
  */
-static bool for_each_vg(const struct ringfence_pool_info *pool, vg_action *action)
+static int for_each_vg(const struct ringfence_pool_info *pool, vg_action *action)
 {
 	struct lvm_device *devices;
-	int count = lvm_device_list(&devices);
-	bool is_done = count >= 0;
+	int failures = 0, count = lvm_device_list(&devices);
 
-	for (int i = 0; i < count; i++) {
-		struct lvm_vg vg = {.lock_lv.vg = devices[i].vg};
+	while (count > 0) {
+		struct lvm_vg vg = {.lock_lv.vg = devices[0].vg};
+		bool is_in_pool = false;
 
-		if (lvm_device_is_lock_lv(&devices[i], vg.name))
-			vg.lock_lv = devices[i];
-		else if (!lvm_pending_contains(pool->name, vg.name) ||
-			 has_other_representative(devices, count, &devices[i], pool))
-			continue;
-		if (lvm_device_is_in_pool(&devices[i], pool) && !action(pool->name, &vg))
-			is_done = false;
+		for (int i = count - 1; i >= 0; i--) {
+			if (!lvm_ids_are_equal(&devices[i].vg, &vg.lock_lv.vg))
+				continue;
+			if (lvm_device_is_lock_lv(&devices[i], vg.name))
+				vg.lock_lv = devices[i];
+			else
+				vg.has_active_lvs = true;
+			is_in_pool = is_in_pool || lvm_device_is_in_pool(&devices[i], pool);
+			devices[i] = devices[--count];
+		}
+		if (is_in_pool &&
+		    (*vg.lock_lv.name || lvm_pending_contains(pool->name, vg.name)))
+			failures += !action(pool->name, &vg);
 	}
 	free(devices);
-	return is_done;
+	return count ?: failures;
 }
 
 /*
@@ -88,29 +80,16 @@ static int count_inactive_leases(const char *name)
 	struct ringfence_pool_info *pools;
 	int inactive = 0, count = ringfence_pool_list(NULL, &pools, NULL);
 
-	if (count < 0)
-		return -1;
 	for (int i = 0; i < count; i++)
 		inactive += !pools[i].epoch && (!name || !strcmp(name, pools[i].name));
 	ringfence_pool_list_free(pools, count);
-	return inactive;
+	return count < 0 ? -1 : inactive;
 }
 
-/* Marks a VG that a previous lvmlockd has left started. The monitor restarts with lvmlockd. */
-static bool mark_if_orphaned(const char *pool, const struct lvm_vg *vg)
+/* The monitor restarts with lvmlockd, which has then forgotten the started VGs. */
+static bool mark_pending(const char *pool, const struct lvm_vg *vg)
 {
-	char name[RINGFENCE_LOCK_NAME_MAX + 1];
-	struct ringfence_holder *holders = NULL;
-	bool is_orphaned;
-	int count;
-
-	/* The name of a lockspace contains at most 44 characters of the VG's name. */
-	snprintf(name, sizeof(name), "lvm/%.44s/started", vg->name);
-	count = ringfence_pool_holders(NULL, pool, name, RINGFENCE_HOLDERS_LOCAL, &holders,
-				       NULL);
-	is_orphaned = count < 0 || (count && (holders->flags & RINGFENCE_LOCK_ORPHAN));
-	free(holders);
-	return !is_orphaned || lvm_pending_add(pool, vg->name);
+	return lvm_pending_add(pool, vg->name);
 }
 
 static bool start_pending_vgs(const char *pool)
@@ -183,12 +162,10 @@ static bool stop_all_vgs(void)
 	struct ringfence_pool_info *pools;
 	int failures = 0, count = ringfence_pool_list(NULL, &pools, NULL);
 
-	if (count < 0)
-		return false;
 	for (int i = 0; i < count; i++)
-		failures += !for_each_vg(&pools[i], stop_for_shutdown);
+		failures += for_each_vg(&pools[i], stop_for_shutdown) != 0;
 	ringfence_pool_list_free(pools, count);
-	return !failures;
+	return count >= 0 && !failures;
 }
 
 /* Returns the watch of a pool, which is created on first use. */
@@ -210,16 +187,56 @@ static struct watch *get_watch(const char *pool)
 	return watch;
 }
 
+/*
+ * Returns false if the LVs must stop after the isolation timeout. Without a daemon, the timeout
+ * is no evidence of an outage, so the write gets enough time for a path failover.
+ */
+static bool may_keep_running(const char *pool, const struct lvm_vg *vg)
+{
+	if (!vg->has_active_lvs || !*vg->lock_lv.name ||
+	    lvm_vg_test_write(vg, count_inactive_leases(pool) < 0 ? "180s" : "3s"))
+		return true;
+	syslog(LOG_ERR,
+	       "VG %s: This host is isolated and cannot write, so it may have been evicted. "
+	       "Giving up its lease. Check its storage paths and ringfenced.",
+	       vg->name);
+	return false;
+}
+
+/* Applies rule LOCK_ISOLATION. While no daemon answers, each call tests the storage. */
+static bool check_isolation(struct watch *watch, const struct ringfence_pool_info *pool)
+{
+	struct ringfence_pool *next;
+
+	if (watch->is_isolated ||
+	    (watch->contact && ringfence_pool_check(watch->contact, NULL)))
+		return watch->is_isolated;
+	watch->is_isolated = watch->contact && for_each_vg(pool, may_keep_running) > 0;
+	if (!watch->is_isolated && !ringfence_pool_open(&next, pool->name, NULL, 0, NULL)) {
+		ringfence_pool_close(watch->contact);
+		watch->contact = next;
+		ringfence_pool_set_isolation_timeout(next, 0);
+	}
+	return watch->is_isolated;
+}
+
 /* Runs once a second. If the daemon did not respond, `pool` is its last report. */
 static void check_pool(const struct ringfence_pool_info *pool, bool is_current)
 {
 	struct watch *watch = get_watch(pool->name);
 
 	if (watch->session && !ringfence_pool_check(watch->session, NULL)) {
-		if (count_inactive_leases(pool->name) && !for_each_vg(pool, stop_after_loss))
+		if (count_inactive_leases(pool->name) && for_each_vg(pool, stop_after_loss))
 			return;
 		ringfence_pool_close(watch->session);
-		watch->session = NULL;
+		ringfence_pool_close(watch->contact);
+		watch->session = watch->contact = NULL;
+		watch->is_isolated = false;
+	} else if (watch->session && check_isolation(watch, pool)) {
+		/* The end of the lease fences queued writes and frees all locks. */
+		if (is_current)
+			lvm_pool_resign(pool->name);
+		for_each_vg(pool, stop_after_loss);
 	} else if (!is_current) {
 		return; /* The locks remain valid while the daemon restarts. */
 	} else if (!pool->epoch) {
@@ -227,7 +244,7 @@ static void check_pool(const struct ringfence_pool_info *pool, bool is_current)
 	} else if (!watch->session) {
 		ringfence_pool_open(&watch->session, pool->name, NULL, 0, NULL);
 		watch->wait_s = watch->backoff_s = 0;
-		for_each_vg(pool, mark_if_orphaned);
+		for_each_vg(pool, mark_pending);
 	} else if (watch->wait_s) {
 		watch->wait_s--;
 	} else if (!start_pending_vgs(pool->name)) {

@@ -7,8 +7,11 @@
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "lockspace.h"
 #include "record.h"
@@ -21,16 +24,31 @@
 
 #define INTERFACE_VERSION 0x03080500u /* sanlock 3.8.5 */
 #define NOT_STARTED (-ENOSPC)         /* lvmlockd expects this error for a missing lockspace. */
+#define UDEV_TIMEOUT_S 180            /* This is the default limit of udev for one event. */
+
+/*
+ * Replaces the function of the C library, and waits for the node of an lvmlock LV. LVM
+ * activates that LV without waiting for udev (lockd_start_vg()). lvmlockd then fails if stat()
+ * does not find the node, before any other call of this library
+ * (lm_prepare_lockspace_sanlock()).
+ */
+__attribute__((visibility("default"))) int stat64(const char *path, struct stat64 *st)
+{
+	int left_s = fnmatch("*/mapper/*-lvmlock", path, 0) ? 0 : UDEV_TIMEOUT_S;
+
+	while (left_s-- && access(path, F_OK) && errno == ENOENT)
+		sleep(1);
+	return fstatat64(AT_FDCWD, path, st, 0);
+}
 
 /* lvmlockd calls this function to find out whether the lock manager is running. */
 int sanlock_version(uint32_t flags, uint32_t *version, uint32_t *protocol)
 {
 	struct ringfence_pool_info *pools;
-	struct ringfence_failure failure;
-	int count = ringfence_pool_list(NULL, &pools, &failure);
+	int count = lvm_list_pools(&pools);
 
 	if (count < 0)
-		return report_error(count, "Shared VGs are unavailable: %s", failure.text);
+		return count;
 	ringfence_pool_list_free(pools, count);
 	if (!count)
 		return report_error(-ENODEV,
@@ -46,9 +64,7 @@ int sanlock_register(void)
 {
 	int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
-	if (fd < 0)
-		return -errno;
-	return fd;
+	return fd < 0 ? -errno : fd;
 }
 
 /* lvmlockd requests that it is never killed, which is always the case. */
@@ -57,9 +73,7 @@ int sanlock_restrict(int fd, uint32_t flags)
 	return 0;
 }
 
-/*
- * The kill path is always `lvmlockctl --kill VG`. The monitor runs it, even without lvmlockd.
- */
+/* The monitor takes the steps of the kill path `lvmlockctl --kill VG` itself. */
 int sanlock_killpath(int fd, uint32_t flags, const char *path, const char *arguments)
 {
 	return 0;
@@ -222,9 +236,13 @@ int sanlock_rem_lockspace(const struct sl_lockspace *space, uint32_t flags)
 	return 0;
 }
 
+/* Only `lvmlockd --adopt` calls this. It finds nothing, because each start inherits the locks.
+ */
 int sanlock_get_lockspaces(struct sl_lockspace **spaces, int *count, uint32_t flags)
 {
-	return lvm_lockspace_list(spaces, count);
+	*spaces = NULL;
+	*count = 0;
+	return 0;
 }
 
 /*
@@ -271,34 +289,30 @@ static int load_resource(const struct sl_resource *resource, struct lvm_record *
 	return rc;
 }
 
-static int acquire_resource(const struct sl_resource *resource, uint32_t flags,
-			    struct ringfence_holder *holder)
+static int acquire_resource(const struct sl_resource *resource)
 {
-	struct lvm_lockspace *ls;
+	struct lvm_lockspace *ls = lvm_lockspace_find(resource->lockspace);
 	struct lvm_record record;
 	int rc;
 
-	ls = lvm_lockspace_find(resource->lockspace);
 	if (!ls)
 		return NOT_STARTED;
-	if (flags & SL_ACQUIRE_ORPHAN_ONLY)
-		return lvm_lockspace_adopt(ls, resource->name, get_mode(resource));
 	rc = lvm_lockspace_check_lv(ls, resource->name);
 	if (!rc)
-		rc = lvm_lockspace_set_mode(ls, resource->name, get_mode(resource), holder);
+		rc = lvm_lockspace_set_mode(ls, resource->name, get_mode(resource));
 	if (rc)
 		return rc;
 	/* Read the record under the lock, because the previous holder may have removed it. */
 	rc = load_resource(resource, &record);
 	if (rc)
-		lvm_lockspace_set_mode(ls, resource->name, RINGFENCE_UNLOCKED, NULL);
+		lvm_lockspace_set_mode(ls, resource->name, RINGFENCE_UNLOCKED);
 	return rc;
 }
 
 int sanlock_acquire(int fd, int pid, uint32_t flags, int count, struct sl_resource **resources,
 		    const void *options)
 {
-	return count == 1 ? acquire_resource(resources[0], flags, NULL) : -EINVAL;
+	return count == 1 ? acquire_resource(resources[0]) : -EINVAL;
 }
 
 /*
@@ -308,14 +322,14 @@ int sanlock_acquire(int fd, int pid, uint32_t flags, int count, struct sl_resour
 int sanlock_acquire2(int fd, int pid, uint32_t flags, struct sl_resource *resource,
 		     const void *options, struct sl_host *owner, char **owner_name)
 {
-	struct ringfence_holder holder = {0};
-	int rc = acquire_resource(resource, flags, &holder);
+	const struct lvm_lockspace *ls = lvm_lockspace_find(resource->lockspace);
+	int rc = acquire_resource(resource);
 
-	if (rc == -EAGAIN && holder.node) {
-		*owner = (struct sl_host){.host_id = holder.node,
-					  .generation = holder.epoch,
+	if (rc == -EAGAIN && ls->conflict.node) {
+		*owner = (struct sl_host){.host_id = ls->conflict.node,
+					  .generation = ls->conflict.epoch,
 					  .state = SL_HOST_LIVE};
-		*owner_name = strdup(holder.host);
+		*owner_name = strdup(ls->conflict.host);
 	}
 	return rc;
 }
@@ -324,7 +338,7 @@ int sanlock_convert(int fd, int pid, uint32_t flags, const struct sl_resource *r
 {
 	struct lvm_lockspace *ls = lvm_lockspace_find(resource->lockspace);
 
-	return ls ? lvm_lockspace_set_mode(ls, resource->name, get_mode(resource), NULL)
+	return ls ? lvm_lockspace_set_mode(ls, resource->name, get_mode(resource))
 		  : NOT_STARTED;
 }
 
@@ -341,7 +355,7 @@ int sanlock_release(int fd, int pid, uint32_t flags, int count, struct sl_resour
 	if (!ls)
 		return NOT_STARTED;
 	renamed = is_rename ? assign_slot(&resources[0]->location, resources[1]->name) : 0;
-	released = lvm_lockspace_set_mode(ls, resources[0]->name, RINGFENCE_UNLOCKED, NULL);
+	released = lvm_lockspace_set_mode(ls, resources[0]->name, RINGFENCE_UNLOCKED);
 	return renamed ? renamed : released;
 }
 

@@ -16,7 +16,6 @@
 
 #define SL_RESOURCE_SHARED 0x4u
 #define SL_GEOMETRY_MASK 0x3f0u /* These flags hold the sector size and the alignment. */
-#define SL_ACQUIRE_ORPHAN_ONLY 0x4u
 #define SL_RELEASE_RENAME 0x2u
 #define SL_HOST_LIVE 3u
 #define SL_GET_LOCAL_HOST 0x1u

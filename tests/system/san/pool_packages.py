@@ -2,12 +2,14 @@
 """Runs the examples of ringfence-pools(7) on hosts with systemd and udev."""
 import json
 import shutil
-from collections.abc import Callable
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
 import lab
 from arrays import ARRAY, boot_lab
 from faults import measure_join, read_event_uptime
-from lab import A, B, BUILD, WORK, find_package, require
+from lab import A, B, BUILD, LAN, PATH1, PATH2, WORK, find_package, require
 from pool_checks import (Writer, expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks,
                          map_without_lock, show, wait_until_started)
 
@@ -16,7 +18,7 @@ def build_image() -> None:
     packages = []
     for name in ("ringfence", "ringfence-lvm"):
         packages += [find_package(name), shutil.copy(find_package(name, BUILD / "deb-next"), WORK / f"next-{name}.deb")]
-    lab.build_image("apt-get install -y --no-install-recommends lvm2-lockd ./ringfence_*.deb", *packages)
+    lab.build_image("apt-get install -y --no-install-recommends jq lvm2-lockd ./ringfence_*.deb", *packages)
 
 
 def run_example(name: str) -> None:
@@ -149,10 +151,81 @@ def check_filesystem() -> None:
 def check_slow_udev() -> None:
     """The VG starts although udev creates the node of the lvmlock LV late, as during a boot."""
     B.run("vgchange -an vg && vgchange --lockstop vg && udevadm settle && udevadm control --stop-exec-queue")
-    since = B.run("date +%s && systemctl restart --no-block lvmlocks").strip()
-    B.wait_for(f"journalctl -u lvmlockd -S @{since} | grep -q 'stat error'")
-    B.run("udevadm control --start-exec-queue")
-    B.wait_for("systemctl is-active lvmlocks")
+    B.run("rm -f /tmp/status; (vgchange --lockstart vg; echo $? >/tmp/status) >/dev/null 2>&1 &")
+    B.wait_for("dmsetup info vg-lvmlock")
+    # lvmlockd itself waits for one second.
+    B.run("sleep 8; [ ! -e /dev/mapper/vg-lvmlock ] && udevadm control --start-exec-queue")
+    B.wait_for("[ -s /tmp/status ]")
+    B.run("grep -x 0 /tmp/status")
+    show(B, "lvchange -aey vg/b")
+
+
+def check_global_lock() -> None:
+    """`doctor` reports that no VG has the global lock, and `setup lvm` enables exactly one."""
+    def is_reported(host: lab.Guest) -> bool:
+        return "global-lock" in host.attempt("ringfence doctor").stdout
+
+    require(not is_reported(A), "`ringfence doctor` misses the global lock.")
+    B.run("vgcreate --shared vg-2 /dev/mapper/data2 && lvmlockctl --gl-disable vg && lvmlockctl --gl-enable vg-2")
+    require("global lock" not in show(A, "ringfence setup lvm vg"), "A VG that is not started was overlooked.")
+    show(B, "vgremove -y vg-2")
+    expect_failure(A, "vgextend vg /dev/mapper/data2", "Global lock failed")
+    show(A, "ringfence doctor | grep -A 1 'WARN.*global-lock.*No shared'")
+    require(show(A, "ringfence setup lvm vg").count("global lock") == 1, "The lock was not enabled exactly once.")
+    require(not is_reported(B), "The global lock is still missing.")
+    show(B, "pvremove /dev/mapper/data2")
+
+
+def check_isolation() -> None:
+    """A host without storage and peers stops its guest although I/O hangs. It returns with or without an eviction."""
+    B.run("cp /etc/multipath.conf /etc/lvm/lvmlocal.conf /tmp && "
+          "printf 'overrides {\\n no_path_retry queue\\n}\\n' >>/etc/multipath.conf && multipathd reconfigure && "
+          """echo 'global { lvmlockctl_kill_command = "/bin/sh /tmp/stop-guest" }' >>/etc/lvm/lvmlocal.conf""")
+    B.wait_for("dmsetup table data | grep queue_if_no_path")
+    for is_evicted in (False, True):
+        writer = Writer(B, "b")
+        B.write_file("/tmp/stop-guest", f"kill {writer.pid}; echo stopped {writer.pid} in $1 >/dev/console\n")
+        start = time.monotonic()
+        B.cut(LAN, PATH1, PATH2)
+        lab.wait_until("b has stopped its guest",
+                       lambda: f"stopped {writer.pid} in vg" in B.file("console").read_text(errors="replace"))
+        print(f"b ran the kill command after {time.monotonic() - start:.0f} s.")
+        if is_evicted:
+            show(A, "lvchange -aey vg/b && lvchange -an vg/b")
+        counter = writer.read_counter()
+        B.connect(LAN, PATH1, PATH2)
+        B.disconnect()
+        wait_until_started(B)
+        require(not is_evicted or writer.read_counter() == counter, "A queued write has landed after the eviction.")
+        show(A, "lvchange -aey vg/b && lvchange -an vg/b")
+        ARRAY.wait_for_paths(B)
+        show(B, "lvchange -aey vg/b")
+    A.run("dmsetup table vg-a | grep linear")
+    B.run("cp /tmp/multipath.conf /etc && cp /tmp/lvmlocal.conf /etc/lvm && multipathd reconfigure")
+
+
+@contextmanager
+def keep_daemon_down(host: lab.Guest) -> Iterator[None]:
+    """Kill ringfenced, and wait until the isolation timeout has passed and the monitor tests the storage."""
+    count_writes = "awk '{ print $5 }' /sys/block/$(basename $(realpath /dev/mapper/vg-lvmlock))/stat"
+    before = int(host.run(count_writes))
+    host.run("chmod -x /usr/sbin/ringfenced && systemctl kill -s KILL ringfenced")
+    host.wait_for(f"[ $({count_writes}) -gt {before + 3} ]")
+    yield
+    host.run("chmod +x /usr/sbin/ringfenced")
+    host.wait_for("systemctl start ringfenced && ringfence wait vms --leader --timeout 0")
+
+
+def check_daemon_down() -> None:
+    """A guest outlasts the isolation timeout while no daemon runs, but is disconnected after an eviction."""
+    with expect_no_disruption(A, B), keep_daemon_down(B):
+        pass
+    writer = Writer(B, "b")
+    with keep_daemon_down(B):
+        show(A, "lvchange -aey vg/b && lvchange -an vg/b")
+        B.wait_for("dmsetup table vg-b | grep -w error")
+        writer.stop()
+    wait_until_started(B)
     show(B, "lvchange -aey vg/b")
 
 
@@ -176,9 +249,11 @@ def reboot_b() -> str:
 
 
 def check_reboot() -> None:
-    """A host with active LVs shuts down cleanly, and starts the VG at boot."""
+    """A host with a mounted LV shuts down cleanly, and starts the VG at boot."""
+    B.run("mkfs.ext4 -qF /dev/vg/b && mount /dev/vg/b /mnt && mount --bind /mnt /media && echo text >/mnt/file")
     log = reboot_b()
     require("timed out" not in log and "by force" not in log, "The shutdown was not clean.")
+    B.run("dumpe2fs -h /dev/vg/b >/tmp/super && ! grep needs_recovery /tmp/super")
 
 
 def check_busy_reboot() -> None:
@@ -229,7 +304,8 @@ def check_freeze() -> None:
 STEPS: dict[str, Callable[[], None]] = {
     "boot": boot, "pool": create_pool, "setup": create_vg, "restart": check_restarts, "freeze": check_freeze,
     "power-loss": check_power_loss, "add-lun": add_lun, "filesystem": check_filesystem, "remove-lun": remove_lun,
-    "evict-add": check_eviction_during_add, "change": change_area, "add-volume": add_volume,
+    "evict-add": check_eviction_during_add, "global-lock": check_global_lock, "isolation": check_isolation,
+    "daemon-down": check_daemon_down, "change": change_area, "add-volume": add_volume,
     "slow-udev": check_slow_udev, "reboot": check_reboot, "busy-reboot": check_busy_reboot, "remove": check_removal,
     "add-pool": add_pool,
 }

@@ -208,12 +208,12 @@ def kill_failure() -> None:
 
 @step
 def forced_stop() -> None:
-    """At shutdown, an open LV is disconnected before the success of a kill command releases its lock."""
+    """At shutdown, an open LV is disconnected even if the kill command succeeds without stopping its user."""
     for host in (A, B):
         writer = Writer(host, host.name)
-        with use_kill_command(host, f"dmsetup table vg-{host.name} >/tmp/table"):
+        with use_kill_command(host, "touch /tmp/killed"):
             show(host, "ringfence-lvm stop >/dev/null 2>&1")
-        require("error" in host.run("cat /tmp/table"), "The LV could still be written when its lock was released.")
+        host.run(f"rm /tmp/killed && dmsetup table vg-{host.name} | grep -w error")
         writer.stop()
         host.wait_for(f"! dmsetup info vg-{host.name}")
         start_vg(host)

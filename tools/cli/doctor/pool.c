@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/helper.h"
 #include "doctor.h"
 #include "tools/cli/disk/pool_read.h"
 #include "tools/cli/disk/worker.h"
@@ -108,21 +109,26 @@ static size_t check_volume_group(const struct rf_config *c, const struct rf_conf
 	return i;
 }
 
+static int run_lvm_query(const char *const *argv, struct host_output *output)
+{
+	const struct host_command query = {
+		.argv = argv, .timeout_ms = LVM_TIMEOUT_MS, .captures_errors = true};
+
+	return host_run(hosts_local(), &query, output);
+}
+
 static void check_volume_groups(const struct rf_config *c, const struct rf_config_volume *pool)
 {
 	/* With --readonly, LVM reads the metadata without taking locks (pvs(8)). */
-	const struct host_command query = {
-		.argv = HOST_ARGV("lvm", "pvs", "--readonly", "--shared", "--foreign",
-				  "--reportformat=json", "--sort=vg_uuid",
-				  "--options=pv_name,vg_name,vg_uuid,vg_lock_type"),
-		.timeout_ms = LVM_TIMEOUT_MS,
-		.captures_errors = true};
+	const char *const *query = HOST_ARGV(
+		"lvm", "pvs", "--readonly", "--shared", "--foreign", "--reportformat=json",
+		"--sort=vg_uuid", "--options=pv_name,vg_name,vg_uuid,vg_lock_type");
 	struct json_object *doc, *pvs = NULL;
 	struct host_output output;
 	int status;
 
 	worker_set_activity(pool->name, "listing the LVM physical volumes");
-	status = host_run(hosts_local(), &query, &output);
+	status = run_lvm_query(query, &output);
 	doc = status ? NULL : json_tokener_parse(output.text);
 	if (doc && !json_pointer_get(doc, "/report/0/pv", &pvs) &&
 	    json_object_is_type(pvs, json_type_array))
@@ -144,12 +150,9 @@ static void check_lvmlockd_loads(void)
 				     "case $e in *ringfence*) ;; *) exit 0 ;; esac; "
 				     "command -v lvmlockd >/dev/null || exit 0; exec env $e "
 				     "LD_BIND_NOW=1 lvmlockd --version";
-	const struct host_command load = {.argv = HOST_ARGV("sh", "-c", script),
-					  .timeout_ms = LVM_TIMEOUT_MS,
-					  .captures_errors = true};
 	struct host_output output;
 
-	if (host_run(hosts_local(), &load, &output))
+	if (run_lvm_query(HOST_ARGV("sh", "-c", script), &output))
 		doctor_report(DOCTOR_FAIL, "lvm", "lvmlockd",
 			      "Upgrade ringfence-lvm, or install a version of LVM that "
 			      "ringfence-pools(7) lists.",
@@ -158,21 +161,30 @@ static void check_lvmlockd_loads(void)
 	host_output_free(&output);
 }
 
+static void check_global_lock(void)
+{
+	int status = run_lvm_query(HOST_ARGV(rf_helper_path("lvm-setup"), "global-lock"), NULL);
+
+	if (status == RF_EXIT_NO || status == RF_EXIT_CANNOT_TELL)
+		doctor_report(DOCTOR_WARN, "lvm", "global-lock",
+			      "Run `vgchange --lockstart`, and then `ringfence setup lvm VG`.",
+			      "No %s volume group has the global lock, so commands such as "
+			      "vgcreate and vgextend fail.",
+			      status == RF_EXIT_NO ? "shared" : "started and readable");
+}
+
 /* Incus is safe only if it runs the lvchange of tools/lvm/incus. */
 static void check_incus_path(void)
 {
 	static const char script[] =
 		"pid=$(pidof -s incusd) && path=$(tr '\\0' '\\n' </proc/$pid/environ | grep "
-		"^PATH=) || exit 0; "
-		"grep -qs ringfence \"$(env \"$path\" sh -c 'command -v lvchange')\"";
-	const struct host_command test = {.argv = HOST_ARGV("sh", "-c", script),
-					  .timeout_ms = LVM_TIMEOUT_MS,
-					  .captures_errors = true};
+		"^PATH=) || exit 0; command -v jq >/dev/null && grep -qs ringfence \"$(env "
+		"\"$path\" sh -c 'command -v lvchange')\"";
 
-	if (host_run(hosts_local(), &test, NULL))
+	if (run_lvm_query(HOST_ARGV("sh", "-c", script), NULL))
 		doctor_report(DOCTOR_WARN, "lvm", "incus",
-			      "Install ringfence-lvm, and put /usr/libexec/incus first in the "
-			      "PATH of incus.service.",
+			      "Install ringfence-lvm and jq, and put /usr/libexec/incus first "
+			      "in the PATH of incus.service.",
 			      "Incus does not fence a host before it restarts the instances of "
 			      "that host, so two copies of an instance can write.");
 }
@@ -196,5 +208,6 @@ void doctor_check_pools(struct doctor *d)
 	if (!has_data_luns)
 		return;
 	check_lvmlockd_loads();
+	check_global_lock();
 	check_incus_path();
 }
