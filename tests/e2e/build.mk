@@ -139,6 +139,7 @@ E2E_TESTS := \
 	tests/e2e/pool-and-volume.sh \
 	tests/e2e/pool-lease.sh \
 	tests/e2e/pool-users.sh \
+	tests/e2e/incus-activation.sh \
 	tests/e2e/pool-resume.sh \
 	tests/e2e/eviction-fails.sh \
 	tests/e2e/takeover-fails.sh \
