@@ -11,7 +11,7 @@ import time
 from dataclasses import dataclass
 
 from cluster import HEARTBEAT, LEASE, PROGRESS_TIMEOUT, SUSPECT, TICK, Host, wait_until
-from fabric import LUNS
+from fabric import LUNS, QUORUM
 from workload import Client, Workload
 
 ISOLATION_LEASES = 3
@@ -35,6 +35,7 @@ class HostRecord:
     may_be_evicted: bool = False
     may_stop_jobs: bool = False
     was_dismissed: bool = False
+    had_read_errors: bool = False
     has_keys: bool = False
     evicted_at: float = 0
     uninformed_at: float = 0  # The daemon was last unable to read the quorum disk at this time.
@@ -80,6 +81,7 @@ class Oracles:
                 record.silent += elapsed
         is_in_contact = host.reads_quorum or all(host.hears(other) for other in others)
         record.isolated = 0 if is_in_contact else record.isolated + elapsed
+        record.had_read_errors |= "loss" in host.paths[QUORUM].faults
         record.was_dismissed |= host.is_dismissed
         record.may_be_evicted |= (host.is_dismissed or record.silent > SUSPECT - EARLY_MARGIN or
                                   record.unrenewed > RENEWAL_TIMEOUT - EARLY_MARGIN - PATH_POLL)
@@ -214,5 +216,7 @@ class Oracles:
             luns = host.list_registered_luns()
             if len(luns) != (len(LUNS) + host.has_spare_lun if host.is_member else 0):
                 self.report("keys", f"{host} has keys on {sorted(luns)} at the end")
-            if match := re.search(r"^.*\bcorrupt\b.*", host.log.read_text(), re.MULTILINE):
+            # "Unreadable" is correct after a read error, but not after a stall.
+            exception = "(?! or unreadable)" if self.records[host].had_read_errors else ""
+            if match := re.search(rf"^.*\bcorrupt\b{exception}.*", host.log.read_text(), re.MULTILINE):
                 self.report("corruption", f"{host} logged: {match[0]}")
