@@ -2,9 +2,10 @@
 /*
  * rf-pair-client ID KIND ARGUMENT...: a program that uses a lock in the test of pairs.
  *
- *   exclusive LOCK, shared LOCK   Use a session of libringfence. Each byte of input is a
- * command: 'l' waits for the lock, 'u' unlocks, and 'f' forks. job [DEVICE] Run under
- * `ringfence lock`, and write to DEVICE each second.
+ *   exclusive LOCK   Use a session of libringfence. Each byte of input is a command:
+ *   shared LOCK      'l' waits for the lock, 'u' unlocks, and 'f' forks.
+ *   job              Run under `ringfence lock`, and exit at once.
+ *   guest DEVICE     Run under `ringfence lock`, and write to DEVICE each second.
  *
  * The program reports each event as a line "ID PID EVENT TEXT". All clients share one pipe, so
  * the order of the lines is the order of the events.
@@ -29,16 +30,16 @@ static void report_event(const char *event, const char *text)
 }
 
 /* Writes as QEMU does. An asynchronous direct write can outlive its process. */
-static int run_job(const char *device)
+static int run_guest(const char *device)
 {
 	static _Alignas(4096) char block[4096];
-	int fd = device ? open(device, O_WRONLY | O_DIRECT | O_CLOEXEC) : -1;
+	int fd = open(device, O_WRONLY | O_DIRECT | O_CLOEXEC);
 	bool is_writing = false;
 	struct io_uring_cqe *done;
 	struct io_uring ring;
 	sigset_t term;
 
-	if (device && (fd < 0 || io_uring_queue_init(1, &ring, 0)))
+	if (fd < 0 || io_uring_queue_init(1, &ring, 0))
 		errx(1, "%s: Failed to open the device for io_uring.", device);
 	sigemptyset(&term);
 	sigaddset(&term, SIGTERM);
@@ -47,8 +48,7 @@ static int run_job(const char *device)
 	report_event("held", "");
 	while (sigtimedwait(&term, NULL, &(struct timespec){.tv_sec = 1}) != SIGTERM) {
 		/* The completion of a write interrupts the wait. */
-		if (errno == EINTR || !device ||
-		    (is_writing && io_uring_peek_cqe(&ring, &done)))
+		if (errno == EINTR || (is_writing && io_uring_peek_cqe(&ring, &done)))
 			continue;
 		io_uring_cq_advance(&ring, is_writing);
 		io_uring_prep_write(io_uring_get_sqe(&ring), fd, block, sizeof(block), 0);
@@ -99,8 +99,12 @@ int main(int argc, char **argv)
 	if (argc < 3)
 		errx(64, "Usage: rf-pair-client ID KIND ARGUMENT...");
 	client_id = argv[1];
-	if (!strcmp(argv[2], "job"))
-		return run_job(argv[3]);
+	if (!strcmp(argv[2], "job")) {
+		report_event("held", "");
+		return 0;
+	}
+	if (!strcmp(argv[2], "guest"))
+		return run_guest(argv[3]);
 	while (ringfence_pool_open(&session, "pool0", NULL, -1, &failure))
 		sleep(1);
 	rc = serve_commands(session, argv[3],

@@ -174,7 +174,7 @@ class Host:
                         os.readlink(f"/proc/{pid}/exe").endswith(program):
                     victims.append(pid)
         for number in (signal.SIGSTOP, signal.SIGKILL):  # No process may react to the exit of another.
-            for pid in victims:
+            for pid in reversed(victims):
                 send_signal(pid, number)
 
     def list_registered_luns(self) -> set[str]:

@@ -175,7 +175,7 @@ class WaiterStop(Event):
     async def begin(self) -> None:
         self.waiter.set_suspended(True)
         await self.expect("the waiter stops", lambda: read_process_state(self.waiter.process.pid) == "T")
-        self.holder.kill()
+        self.holder.release()
 
     async def repair(self) -> None:
         self.waiter.set_suspended(False)

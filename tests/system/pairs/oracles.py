@@ -29,7 +29,7 @@ OVERLOAD = 1.5  # A lab that does not run for this long has itself stalled its s
 class HostRecord:
     """Holds for how many seconds each condition of a host has lasted, and what those conditions permit."""
 
-    silent: float = 0  # A host that renews its lease has had no sign of this host.
+    silent: float = 0  # A host that reads the quorum disk has had no sign of this host.
     unrenewed: float = 0  # Another host could renew its lease, and this host could not.
     isolated: float = 0  # The host has neither read the quorum disk nor heard all others.
     may_be_evicted: bool = False
@@ -72,13 +72,12 @@ class Oracles:
     def update_record(self, host: Host, elapsed: float) -> None:
         record, now = self.records[host], time.monotonic()
         others = [other for other in self.cluster.hosts if other is not host and (other.is_member or other.outages)]
-        requesters = [other for other in others if other.can_renew]
         if host.can_renew:
             record.silent = record.unrenewed = 0
-        elif requesters:
+        elif any(other.can_renew for other in others):
             record.unrenewed += elapsed
-            if not host.reads_quorum and not all(other.hears(host) for other in requesters):
-                record.silent += elapsed
+        if not host.reads_quorum and any(other.reads_quorum and not other.hears(host) for other in others):
+            record.silent += elapsed
         is_in_contact = host.reads_quorum or all(host.hears(other) for other in others)
         record.isolated = 0 if is_in_contact else record.isolated + elapsed
         record.had_read_errors |= "loss" in host.paths[QUORUM].faults
@@ -217,6 +216,6 @@ class Oracles:
             if len(luns) != (len(LUNS) + host.has_spare_lun if host.is_member else 0):
                 self.report("keys", f"{host} has keys on {sorted(luns)} at the end")
             # "Unreadable" is correct after a read error, but not after a stall.
-            exception = "(?! or unreadable)" if self.records[host].had_read_errors else ""
+            exception = "(?!.*unreadable)" if self.records[host].had_read_errors else ""
             if match := re.search(rf"^.*\bcorrupt\b{exception}.*", host.log.read_text(), re.MULTILINE):
                 self.report("corruption", f"{host} logged: {match[0]}")

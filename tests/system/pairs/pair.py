@@ -54,7 +54,7 @@ async def run_phases(names: list[str], oracles: Oracles, rng: random.Random) -> 
     await asyncio.sleep(OVERLAP - 6)
     since = time.monotonic()
     for host in filter(oracles.is_working, cluster.members):
-        workload.request(host, f"free{host.node}", "job")
+        workload.request(host, "cron", "job")
     await asyncio.sleep(6)
     await oracles.await_progress("during the faults", since)
 

@@ -57,6 +57,13 @@ class Client:
         for pid in self.pids or {self.process.pid}:
             send_signal(pid, signal.SIGKILL)
 
+    def release(self) -> None:
+        """Unlocks the lock of a session, and closes the session."""
+        assert self.process.stdin
+        self.state = "ended"
+        self.send(b"u")
+        self.process.stdin.close()
+
     def set_suspended(self, is_suspended: bool) -> None:
         self.is_suspended, self.resumed_at = is_suspended, time.monotonic()
         send_signal(self.process.pid, signal.SIGSTOP if is_suspended else signal.SIGCONT)
@@ -81,7 +88,7 @@ class Workload:
         command = ["rf-pair-client", str(number), kind, lock]
         if kind in ("guest", "job"):
             device = [f"{self.cluster.directory}/{LUNS[0]}"] if kind == "guest" else []
-            command = ["ringfence", "lock", "pool0", lock, "--wait", "--", *command[:2], "job", *device]
+            command = ["ringfence", "lock", "pool0", lock, "--wait", "--", *command[:3], *device]
         process = host.spawn(*command, stdin=subprocess.PIPE, stdout=self.writer)
         client = Client(number, host, lock, kind, process, turn_seconds)
         self.clients.append(client)
@@ -132,7 +139,9 @@ class Workload:
             if not client.pids:
                 client.state = "ended"
         self.on_event(client, event, text)
-        if event == "held" and (self.is_draining or client.kind == "job"):
+        if event == "held" and client.kind == "job":
+            client.state = "ended"
+        elif event == "held" and self.is_draining:
             client.kill()
         elif event == "held" and client.turn_seconds:
             asyncio.get_running_loop().call_later(client.turn_seconds, self.end_turn, client)
