@@ -30,7 +30,7 @@ struct lock_name {
 };
 
 static pthread_mutex_t started_mutex = PTHREAD_MUTEX_INITIALIZER;
-static LIST_HEAD(, lvm_lockspace) started;
+static LIST_HEAD(lockspace_list, lvm_lockspace) started;
 
 static struct lock_name format_lock_name(const struct lvm_lockspace *ls, const char *resource)
 {
@@ -209,7 +209,7 @@ int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
 			   enum ringfence_mode mode)
 {
 	struct lvm_inherited_lock *lock;
-	int rc;
+	int rc = 0;
 
 	pthread_mutex_lock(&ls->mutex);
 	lock = find_inherited(ls, resource);
@@ -219,7 +219,6 @@ int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
 		lock->is_requested = false;
 		lock->was_active = true;
 		sweep_inherited(ls);
-		rc = 0;
 	} else {
 		rc = request_mode(ls, resource, mode, 0);
 		if (lock && !rc) {

@@ -64,7 +64,9 @@ int sanlock_register(void)
 {
 	int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
-	return fd < 0 ? -errno : fd;
+	if (fd < 0)
+		return -errno;
+	return fd;
 }
 
 /* lvmlockd requests that it is never killed, which is always the case. */
@@ -297,9 +299,8 @@ static int acquire_resource(const struct sl_resource *resource)
 
 	if (!ls)
 		return NOT_STARTED;
-	rc = lvm_lockspace_check_lv(ls, resource->name);
-	if (!rc)
-		rc = lvm_lockspace_set_mode(ls, resource->name, get_mode(resource));
+	rc = lvm_lockspace_check_lv(ls, resource->name)
+		     ?: lvm_lockspace_set_mode(ls, resource->name, get_mode(resource));
 	if (rc)
 		return rc;
 	/* Read the record under the lock, because the previous holder may have removed it. */
