@@ -80,7 +80,8 @@ class Host:
         self.daemon_pid = 0  # Is 0 while no daemon runs.
         self.is_member = False
         self.outages: set[str] = set()  # Names the events that keep the daemon from running.
-        self.is_starting = False  # A new daemon uses the network only after it has read the quorum disk.
+        self.log_offset = 0  # The log of the current daemon starts here.
+        self.is_starting = False
         self.is_exit_expected = False
         self.is_dismissed = False  # An administrator has tried to stop or fence the host, and has not restarted it.
         self.is_fenced = False
@@ -144,8 +145,9 @@ class Host:
         self.is_member = True
         while True:
             await wait_until(lambda: not self.outages, float("inf"))
+            self.log_offset = self.log.stat().st_size
             daemon = self.spawn("ringfenced", "--config", str(self.config))
-            self.daemon_pid, self.is_exit_expected, self.is_starting = daemon.pid, False, True
+            self.daemon_pid, self.is_exit_expected = daemon.pid, False
             self.cluster.note(f"{self}: the daemon starts")
             status = await wait_for_exit(daemon)
             self.daemon_pid = 0
@@ -154,6 +156,13 @@ class Host:
                 if status <= 0 or status in FINAL_EXIT_CODES:
                     self.cluster.report("daemon", f"the daemon of {self} exited with {status}")
                 await asyncio.sleep(1)
+
+    def update_start_state(self) -> None:
+        """Detects a new daemon that waits for its quorum disk, and therefore does not use the network yet."""
+        self.is_starting = False
+        if not self.paths[QUORUM].is_up:
+            log = self.log.read_bytes()[self.log_offset:]
+            self.is_starting = log.rfind(b" restarting node=") >= max(log.rfind(b" resumed "), log.rfind(b" joined "))
 
     def signal_daemon(self, number: int) -> int:
         """Returns the process ID of the daemon."""

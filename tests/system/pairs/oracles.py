@@ -62,7 +62,7 @@ class Oracles:
                 self.is_overloaded |= not self.cluster.violations
             self.workload.read_events()
             for host in self.cluster.members:
-                host.is_starting &= not host.reads_quorum
+                host.update_start_state()
                 self.update_record(host, elapsed)
                 self.check_keys(host)
             for client in self.workload.select("held"):
