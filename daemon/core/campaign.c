@@ -106,7 +106,7 @@ static bool must_refuse_prevote(const struct rf_core *c, const struct volume *v,
 	if (!rf_claim_knows_epoch(v, v->claim.floor) || c->rollback.is_fatal)
 		return true;
 	if (v->role >= RF_ROLE_CLAIMING && v->role <= RF_ROLE_ACTIVE &&
-	    !v->eviction.is_withdrawn)
+	    !(v->role == RF_ROLE_ACTIVE && rf_eviction_lacks_evidence(c)))
 		return true;
 	if (rf_maintenance_excludes(c, v, r->candidate))
 		return true;
@@ -203,7 +203,7 @@ static void process_prevote(struct rf_core *c, struct volume *v)
 	 * request stays pending for one heartbeat interval, because this node may detect the
 	 * leader's failure slightly later than the candidate did.
 	 */
-	if (RF_RULE(STEADY, !rf_is_leaderless(c, v) && !v->eviction.is_withdrawn)) {
+	if (RF_RULE(STEADY, !rf_is_leaderless(c, v) && !rf_eviction_lacks_evidence(c))) {
 		if (c->now >= r->until_ns)
 			r->candidate = 0;
 		return;

@@ -162,6 +162,8 @@ struct rf_presence {
 	bool yields;
 	uint64_t incarnation;
 	uint64_t age_ns; /* Time since that side first claimed an epoch; 0 = it has not. */
+	uint32_t sender; /* The sender's ID in its own area. */
+	bool has_left;   /* The event only reports that the sender has freed its slot. */
 };
 
 enum rf_event_kind {
@@ -609,8 +611,9 @@ struct rf_core_self {
 	uint32_t unshared_node; /* A running node that uses other quorum disks; 0 = none. */
 	/* A host on other disks has reported its rank, and this node ranks behind that host. */
 	bool has_rival, yields;
-	uint64_t age_ns;   /* This node's own value for struct rf_presence. */
-	uint64_t clock_ns; /* The clock in this node's heartbeats, as of the last event. */
+	bool has_rival_locks; /* Such a host may hold locks of this pool. */
+	uint64_t age_ns;      /* This node's own value for struct rf_presence. */
+	uint64_t clock_ns;    /* The clock in this node's heartbeats, as of the last event. */
 	/*
 	 * While the node is joining, the time at which all of its remaining waits will have
 	 * ended; 0 = the node is waiting for I/O.

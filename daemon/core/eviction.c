@@ -53,6 +53,85 @@ uint64_t rf_eviction_limit_ns(const struct rf_core *c)
 	return get_limit_ns(c, 2 * FENCE_WAIT_NS);
 }
 
+/* Return the time since the start of the last successful renewal of this node's own lease. */
+static uint64_t get_renewal_age_ns(const struct rf_core *c)
+{
+	const uint64_t deadline_ns = get_own_lease(c)->lease.deadline_ns;
+
+	/* A deadline from before a change of the timings can be more than one lease away. */
+	return rf_max_u64(c->now + c->lease_ns, deadline_ns) - deadline_ns;
+}
+
+static bool is_own_io_stalled(const struct rf_core *c)
+{
+	return get_renewal_age_ns(c) > c->hb_ns + c->suspect_ns / 2;
+}
+
+bool rf_own_lease_has_lapsed(const struct rf_core *c)
+{
+	return rf_super_is_pool(&c->super) && rf_own_lease_epoch(c) &&
+	       (get_own_lease(c)->impaired.no_device_ns ||
+		get_renewal_age_ns(c) >= c->lease_ns);
+}
+
+bool rf_eviction_lacks_evidence(const struct rf_core *c)
+{
+	return rf_super_is_pool(&c->super) &&
+	       (is_own_io_stalled(c) || rf_own_lease_has_lapsed(c));
+}
+
+static uint64_t get_standstill_limit_ns(const struct rf_core *c)
+{
+	return rf_max_u64(c->lease_ns, RECOVERY_MIN_NS) + c->suspect_ns;
+}
+
+bool rf_eviction_is_overdue(const struct rf_core *c, const struct volume *v)
+{
+	return v->eviction.standstill_ns >= get_standstill_limit_ns(c);
+}
+
+bool rf_eviction_excuses_silence(const struct rf_core *c, const struct volume *v)
+{
+	return v->is_foreign_lease && rf_own_lease_epoch(c) &&
+	       RF_RULE(EVICT_OWN_IO,
+		       is_own_io_stalled(c) || c->now < v->eviction.excused_until_ns);
+}
+
+void rf_eviction_on_renewal(struct rf_core *c)
+{
+	const uint64_t age_ns = get_renewal_age_ns(c), limit_ns = get_standstill_limit_ns(c);
+
+	rf_assert(rf_lease_is_renewed(get_own_lease(c)));
+	rf_each_other (c, j) {
+		struct eviction *e = &c->volume[rf_host_lease_of(j)].eviction;
+
+		/* Hosts recover at different times, and more so after a longer stall. */
+		if (is_own_io_stalled(c))
+			e->excused_until_ns = c->now + rf_min_u64(4 * age_ns, limit_ns);
+		if (!RF_RULE(EVICT_OWN_IO, rf_own_lease_has_lapsed(c)))
+			e->standstill_ns += rf_min_u64(c->now - e->counted_ns, 2 * c->hb_ns);
+		else if (e->standstill_ns < limit_ns)
+			e->standstill_ns = 0;
+		e->counted_ns = c->now;
+	}
+}
+
+/* Restart the count of rule EVICT_NO_RENEWAL if the owner of the lease has renewed it. */
+static void observe_renewal(const struct rf_core *c, struct volume *v)
+{
+	const struct peer *p = &c->peer[v->claim.owner ?: rf_host_of_lease(v->number)];
+	struct eviction *e = &v->eviction;
+
+	rf_assert(v->is_foreign_lease);
+	/* A host that has not switched to a changed area yet renews its lease in the old one.
+	 */
+	if (v->claim.owner == c->me || (p->copied && v->detector.seen_ns > e->renewed_ns) ||
+	    (p->progress_ns > e->renewed_ns && !(p->health & RF_HEALTH_NO_RENEWAL))) {
+		e->renewed_ns = e->counted_ns = c->now;
+		e->standstill_ns = 0;
+	}
+}
+
 void rf_eviction_set_needed(struct volume *v, bool is_needed)
 {
 	rf_assert(v->is_foreign_lease);
@@ -87,7 +166,7 @@ bool rf_eviction_is_wanted(const struct rf_core *c, const struct volume *v)
 	rf_assert(v->is_foreign_lease);
 	return !RF_RULE(EVICT_ON_DEMAND,
 			!v->eviction.is_needed && !is_requested_by_admin(c, v)) &&
-	       rf_own_lease_epoch(c) && !get_own_lease(c)->impaired.no_device_ns;
+	       rf_own_lease_epoch(c) && !rf_own_lease_has_lapsed(c);
 }
 
 void rf_eviction_query(struct rf_core *c, struct volume *v, uint32_t bucket, bool rewrite)
@@ -223,14 +302,16 @@ void rf_eviction_on_notice(struct rf_core *c, struct volume *v, uint32_t from, u
 	rf_leadership_lose(c, v, RF_CAUSE_SUPERSEDED, 0);
 }
 
-static void update_withdrawal(struct rf_core *c, struct volume *own)
+static void report_lapse(struct rf_core *c, struct volume *own)
 {
-	bool is_withdrawn = RF_RULE(EVICT_NO_STORAGE, own->role == RF_ROLE_ACTIVE) &&
-			    rf_impairment_has_lost_pool(c, own);
+	uint64_t *report_ns = &own->eviction.report_ns;
 
-	if (is_withdrawn && !own->eviction.is_withdrawn)
+	if (!rf_own_lease_has_lapsed(c) || !*report_ns || c->now == c->last_input.wakeup_ns) {
+		*report_ns = c->now + c->suspect_ns;
+	} else if (c->now >= *report_ns) {
+		*report_ns = UINT64_MAX;
 		rf_emit_own_decision(c, own, RF_DECISION_STORAGE_LOST, 0, 0);
-	own->eviction.is_withdrawn = is_withdrawn;
+	}
 }
 
 /* Give up an epoch whose exclusion cannot complete, so that another node can claim. */
@@ -251,10 +332,12 @@ void rf_eviction_advance(struct rf_core *c, struct volume *v)
 {
 	if (!rf_super_is_pool(&c->super))
 		return;
-	if (v->is_own_lease)
-		update_withdrawal(c, v);
-	else
+	if (v->is_own_lease) {
+		report_lapse(c, v);
+	} else {
+		observe_renewal(c, v);
 		notify_evicted_host(c, v);
+	}
 	if (v->role == RF_ROLE_EXCLUDING)
 		limit_exclusion(c, v);
 }

@@ -19,8 +19,15 @@ struct eviction {
 	/* Time at which the fencer last reported that it waits for the array; 0 = never. */
 	uint64_t waiting_ns;
 	uint64_t failed_epoch; /* The epoch whose last fence request has failed; 0 = none. */
-	/* This node no longer announces its own lease (rule EVICT_NO_STORAGE). */
-	bool is_withdrawn;
+	/* Time at which this node last noticed a renewal by the host. */
+	uint64_t renewed_ns;
+	/* Time for which this node has renewed its own lease since then, up to `counted_ns`. */
+	uint64_t standstill_ns, counted_ns;
+	/* Until this time, the host may be recovering from a stall that also hit this node. */
+	uint64_t excused_until_ns;
+	/* For the own lease, the time at which to log its lapse; UINT64_MAX = already logged.
+	 */
+	uint64_t report_ns;
 };
 
 /* Return the epoch of this node's own lease if that lease is active, and otherwise 0. */
@@ -29,6 +36,16 @@ uint64_t rf_own_lease_epoch(const struct rf_core *c);
 uint64_t rf_fenced_below(const struct volume *v);
 /* Return the time that the detection and the eviction of a failed host may take. */
 uint64_t rf_eviction_limit_ns(const struct rf_core *c);
+/* Return true if this host of a pool lacks a LUN, or has let its active lease expire. */
+bool rf_own_lease_has_lapsed(const struct rf_core *c);
+/* Return true if this host of a pool cannot judge others, because its own I/O does not work. */
+bool rf_eviction_lacks_evidence(const struct rf_core *c);
+/* Return true if the host has not renewed its lease for the time of rule EVICT_NO_RENEWAL. */
+bool rf_eviction_is_overdue(const struct rf_core *c, const struct volume *v);
+/* Return true if a stall of this node's own I/O can explain the silence of the host. */
+bool rf_eviction_excuses_silence(const struct rf_core *c, const struct volume *v);
+/* Count a renewal of this node's own lease. Call this before the deadline is updated. */
+void rf_eviction_on_renewal(struct rf_core *c);
 
 void rf_eviction_set_needed(struct volume *v, bool is_needed);
 void rf_eviction_force(struct rf_core *c, uint32_t node);

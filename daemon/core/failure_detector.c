@@ -172,7 +172,10 @@ bool rf_is_leaderless(const struct rf_core *c, const struct volume *v)
 		if (rf_peer_has_died(p))
 			return true;
 	}
-	if (RF_RULE(SLOW_RECOVERY, c->now < v->detector.recovery_ns))
+	if (RF_RULE(EVICT_NO_RENEWAL, rf_eviction_is_overdue(c, v)))
+		return true;
+	if (RF_RULE(SLOW_RECOVERY, c->now < v->detector.recovery_ns) ||
+	    rf_eviction_excuses_silence(c, v))
 		return false;
 	return !RF_RULE(SUSPECT, c->now - v->detector.seen_ns < c->suspect_ns);
 }

@@ -20,6 +20,7 @@ uint32_t rf_health_flags(const struct rf_core *c)
 {
 	return c->heartbeat.health | c->io.health |
 	       (c->impaired.no_disks_ns ? RF_HEALTH_WRITE_FAILING : 0) |
+	       (rf_own_lease_has_lapsed(c) ? RF_HEALTH_NO_RENEWAL : 0) |
 	       (c->admin.is_paused ? RF_HEALTH_PAUSED : 0) |
 	       (c->admin.is_stopped ? RF_HEALTH_STOPPED : 0) |
 	       (c->maintenance.is_active ? RF_HEALTH_MAINTENANCE : 0) |

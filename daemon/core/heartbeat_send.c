@@ -19,7 +19,7 @@ bool rf_heartbeat_announces(const struct rf_core *c, const struct volume *v)
 	if (v->role == RF_ROLE_CLOSING)
 		return rf_lease_covers_stop(v) || (rf_cause_is_voluntary(v->closing.cause) &&
 						   c->now - v->closing.since_ns < c->lease_ns);
-	return rf_owns_epoch(v) && !v->eviction.is_withdrawn;
+	return rf_owns_epoch(v);
 }
 
 /*

@@ -8,11 +8,6 @@
 #define DISKS_CONFIRM_NS (RF_PATH_CONFIRM_MS * RF_MS_NS)
 /* A fencer checks a failed NBD server every 2 s, so even a brief fault is reported for 2 s. */
 #define FENCE_CONFIRM_MIN_NS (3000 * RF_MS_NS)
-/*
- * Hosts notice at different times that the storage has returned. multipathd checks a failed
- * path every 5 s by default, and a fencer needs up to 7 s.
- */
-#define RECOVERY_MIN_NS (8000 * RF_MS_NS)
 
 static uint64_t get_onset_ns(uint64_t since_ns, bool is_present, uint64_t now_ns)
 {
@@ -152,37 +147,4 @@ struct rf_impairment rf_impairment_get(const struct rf_core *c, const struct vol
 bool rf_impairment_blocks_release(const struct rf_core *c, const struct volume *v)
 {
 	return c->impaired.no_disks_ns || v->impaired.no_device_ns || v->impaired.no_fence_ns;
-}
-
-/* Return true if the peer has had its quorum disks and its data devices for `period_ns`. */
-static bool has_had_storage(const struct rf_core *c, const struct peer *p, uint64_t period_ns)
-{
-	uint64_t fault_ns =
-		rf_max_u64(p->fault_ns[PEER_FAULT_DISKS], p->fault_ns[PEER_FAULT_FENCE]);
-
-	return !RF_RULE(EVICT_ALONE, c->now - p->progress_ns >= c->suspect_ns ||
-					     c->now - fault_ns < period_ns);
-}
-
-bool rf_impairment_has_lost_pool(const struct rf_core *c, const struct volume *own)
-{
-	const uint64_t limit_ns = rf_max_u64(c->lease_ns, RECOVERY_MIN_NS);
-	/* A daemon that was paused or restarted has made no attempt to renew its lease. */
-	uint64_t running_ns = rf_max_u64(c->last_input.wakeup_ns, c->join.joined_ns);
-	bool lacks_disks = c->now + c->lease_ns >= own->lease.deadline_ns + limit_ns &&
-			   c->now - running_ns >= limit_ns;
-	bool lacks_device =
-		own->impaired.no_device_ns && c->now - own->impaired.no_device_ns >= limit_ns;
-	bool hears_peer = false;
-
-	if (!lacks_disks && !lacks_device)
-		return false;
-	rf_each_other (c, j) {
-		if (c->peer[j].progress_ns && has_had_storage(c, &c->peer[j], limit_ns))
-			return true;
-		hears_peer |= rf_peer_is_heard(c, j);
-	}
-	/* Without its disks, this node also rejects the datagrams of a peer that has rebooted.
-	 */
-	return lacks_disks && !hears_peer;
 }

@@ -5,6 +5,12 @@
 
 #include "core.h"
 
+/*
+ * Hosts notice at different times that the storage has returned. multipathd checks a failed
+ * path every 5 s by default, and a fencer needs up to 7 s.
+ */
+#define RECOVERY_MIN_NS (8000 * RF_MS_NS)
+
 struct volume;
 
 struct host_impairments {
@@ -37,8 +43,6 @@ struct rf_impairment rf_impairment_get(const struct rf_core *c, const struct vol
 				       enum rf_impairment_kind kind);
 /* Return true if a fault keeps this node from draining the volume or recording its release. */
 bool rf_impairment_blocks_release(const struct rf_core *c, const struct volume *v);
-/* Return true if this host of a pool alone has lost its storage (rule EVICT_NO_STORAGE). */
-bool rf_impairment_has_lost_pool(const struct rf_core *c, const struct volume *own);
 /* Return true if `node` is unreachable and in contact with more nodes than this node is. */
 bool rf_is_on_larger_side(const struct rf_core *c, uint32_t node);
 

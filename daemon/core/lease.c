@@ -162,6 +162,8 @@ static void extend_lease(struct rf_core *c, struct volume *v, uint64_t begun_ns)
 	else if (l->opened && c->now - begun_ns > c->lease_ns / 3 * 2)
 		rf_emit_own_decision(c, v, RF_DECISION_MARGIN,
 				     c->lease_ns - (c->now - begun_ns), c->lease_ns);
+	if (v->is_own_lease && l->opened)
+		rf_eviction_on_renewal(c);
 	l->deadline_ns = deadline;
 	l->hold_logged = false;
 	rf_cache_set_deadline(c, v);

@@ -8,7 +8,7 @@
  */
 #include "state.h"
 
-/* Number of heartbeats for which a free lock is reserved for an earlier waiter. */
+/* Number of heartbeats for which a free lock is reserved for a silent host. */
 #define TURN_HEARTBEATS 2u
 
 /* Advance the ticket clock to at least `least_ms`, and return its time. */
@@ -21,6 +21,22 @@ static uint64_t raise_clock(struct rf_core *c, uint64_t least_ms)
 	return boot_ms + c->lock_queue.clock_offset_ms;
 }
 
+void rf_lock_queue_set_place(struct rf_core *c, const struct rf_core_lock_request *request)
+{
+	struct local_place *l = &c->lock_queue.local[request->id];
+
+	rf_assert(request->id < RF_CORE_LOCK_REQUESTS);
+	c->lock_queue.end = (uint32_t)rf_max_u64(c->lock_queue.end, request->id + 1);
+	l->place.mode = (uint8_t)request->mode;
+	if (request->mode != RF_MODE_NONE) {
+		l->place.ticket = raise_clock(c, c->unix_ns / RF_MS_NS) - request->waited_ms;
+		l->place.name_hash = rf_lock_name_hash(request->name);
+		l->bucket = rf_lock_bucket(&c->super, request->name);
+	}
+	if (rf_own_lease_epoch(c))
+		rf_lock_table_rewrite(c, l->bucket);
+}
+
 void rf_lock_queue_on_record(struct rf_core *c, const struct lock_request *r,
 			     struct lock_view *view, const void *record)
 {
@@ -28,11 +44,19 @@ void rf_lock_queue_on_record(struct rf_core *c, const struct lock_request *r,
 
 	view->has_trailer = rf_lock_trailer_decode(record, &t);
 	view->place.mode = RF_MODE_NONE;
-	for (uint32_t i = 0; i < t.places; i++)
-		if (t.place[i].name_hash == r->turn.place.name_hash) {
-			view->place = t.place[i];
-			raise_clock(c, view->place.ticket + 1);
-		}
+	for (const struct rf_lock_place *p = t.place; p < t.place + t.places; p++) {
+		if (p->name_hash != r->turn.place.name_hash)
+			continue;
+		/* If the other clock is ahead, the arrival of this request counts as later. */
+		if (p->ticket >= raise_clock(c, c->unix_ns / RF_MS_NS))
+			raise_clock(c, p->ticket + 1 +
+					       (r->turn.is_published
+							? 0
+							: (c->now - r->began_ns) / RF_MS_NS));
+		if (rf_modes_conflict(r->mode, p->mode) &&
+		    (!view->place.mode || p->ticket < view->place.ticket))
+			view->place = *p;
+	}
 }
 
 bool rf_lock_queue_is_lock_used(const struct rf_core *c, const struct lock_request *r)
@@ -50,8 +74,8 @@ static bool is_earlier_waiter(const struct rf_core *c, const struct lock_request
 	const struct volume *lease = &c->volume[rf_host_lease_of(node)];
 	const struct lock_view *view = &r->view[node];
 
-	if (!rf_modes_conflict(r->mode, view->place.mode) ||
-	    view->head.epoch != lease->claim.epoch || !rf_eviction_host_leads(c, lease))
+	if (!view->place.mode || view->head.epoch != lease->claim.epoch ||
+	    !rf_eviction_host_leads(c, lease))
 		return false;
 	return view->place.ticket != r->turn.place.ticket
 		       ? view->place.ticket < r->turn.place.ticket
@@ -66,14 +90,29 @@ bool rf_lock_queue_may_be_next(const struct rf_core *c, const struct lock_reques
 	return true;
 }
 
+/* Return the ticket of a request, which serves the first local waiter for its lock. */
+static uint64_t draw_ticket(struct rf_core *c, const struct lock_request *r)
+{
+	uint64_t ticket = raise_clock(c, c->unix_ns / RF_MS_NS) - r->turn.waited_ms -
+			  (c->now - r->began_ns) / RF_MS_NS;
+
+	for (uint32_t i = 0; i < c->lock_queue.end; i++) {
+		const struct rf_lock_place *p = &c->lock_queue.local[i].place;
+
+		if (p->mode && p->name_hash == r->turn.place.name_hash)
+			ticket = rf_min_u64(ticket, p->ticket);
+	}
+	return ticket;
+}
+
 uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r)
 {
 	struct lock_turn *t = &r->turn;
-	uint64_t tickets = 0;
+	uint64_t tickets = 0, turn_ns = TURN_HEARTBEATS * c->hb_ns;
 	uint32_t earlier = 0;
 
 	if (!t->is_published)
-		t->place.ticket = raise_clock(c, c->unix_ns / RF_MS_NS) - t->waited_ms;
+		t->place.ticket = draw_ticket(c, r);
 	/* An earlier writer waits for this host, so a conversion must not wait for that writer.
 	 */
 	if (r->entry.held && r->mode > r->entry.held)
@@ -82,20 +121,38 @@ uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r)
 		if (RF_RULE(LOCK_QUEUE, is_earlier_waiter(c, r, j))) {
 			tickets += r->view[j].place.ticket;
 			earlier = j;
+			/* A running host may only have a slow disk. */
+			if (c->now - c->volume[rf_host_lease_of(j)].detector.seen_ns < turn_ns)
+				turn_ns = c->lease_ns;
 		}
 	if (tickets != t->earlier_tickets || rf_lock_queue_is_lock_used(c, r))
 		t->progress_ns = c->now;
 	t->earlier_tickets = tickets;
-	return RF_RULE(LOCK_TURN, c->now - t->progress_ns >= TURN_HEARTBEATS * c->hb_ns)
-		       ? 0
-		       : earlier;
+	return RF_RULE(LOCK_TURN, c->now - t->progress_ns >= turn_ns) ? 0 : earlier;
+}
+
+/* Add a place to a trailer, which needs only the first place for each lock and mode. */
+static void add_place(struct rf_lock_trailer *t, struct rf_lock_place place)
+{
+	rf_assert(place.mode != RF_MODE_NONE);
+	for (struct rf_lock_place *p = t->place; p < t->place + t->places; p++)
+		if (p->name_hash == place.name_hash && p->mode == place.mode) {
+			p->ticket = rf_min_u64(p->ticket, place.ticket);
+			return;
+		}
+	if (t->places < RF_LOCK_PLACES_MAX)
+		t->place[t->places++] = place;
 }
 
 void rf_lock_queue_fill_trailer(const struct rf_core *c, uint32_t bucket,
 				struct rf_lock_trailer *t)
 {
+	const struct local_place *local = c->lock_queue.local;
+
 	rf_each_lock_request (c, r)
-		if (r->bucket == bucket && r->turn.is_published &&
-		    t->places < RF_LOCK_PLACES_MAX)
-			t->place[t->places++] = r->turn.place;
+		if (r->bucket == bucket && r->turn.is_published)
+			add_place(t, r->turn.place);
+	for (uint32_t i = 0; i < c->lock_queue.end; i++)
+		if (local[i].place.mode && local[i].bucket == bucket)
+			add_place(t, local[i].place);
 }

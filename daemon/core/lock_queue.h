@@ -10,6 +10,12 @@ struct lock_view;
 
 struct lock_queue {
 	uint64_t clock_offset_ms; /* Difference between the ticket clock and the boot clock. */
+	/* The places of the programs that wait for other programs of this host. */
+	struct local_place {
+		struct rf_lock_place place;
+		uint32_t bucket;
+	} local[RF_CORE_LOCK_REQUESTS];
+	uint32_t end; /* All local places from this index on are unused. */
 };
 
 /* The position of one request in the queue of its lock. */
@@ -22,7 +28,9 @@ struct lock_turn {
 	uint64_t earlier_tickets, progress_ns;
 };
 
-/* Store in `view` the place that a node's newest record has for the requested lock. */
+void rf_lock_queue_set_place(struct rf_core *c, const struct rf_core_lock_request *request);
+/* Store in `view` the first conflicting place that a node's newest record has for the requested
+ * lock. */
 void rf_lock_queue_on_record(struct rf_core *c, const struct lock_request *r,
 			     struct lock_view *view, const void *record);
 /* Return true if any host holds or requests the lock. */

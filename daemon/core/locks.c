@@ -80,7 +80,7 @@ static uint64_t get_poll_ns(const struct rf_core *c, const struct lock_request *
 		return r->deferred_ns;
 	if (r->awaits_notice)
 		return r->polled_ns + NOTICE_HEARTBEATS * c->hb_ns;
-	return r->polled_ns + (wait_ns < limit_ns ? wait_ns : limit_ns);
+	return r->polled_ns + rf_min_u64(wait_ns, limit_ns);
 }
 
 static void repeat_reads(const struct rf_core *c, struct lock_request *r)
@@ -184,6 +184,10 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 	struct rf_lock_entry entry = {0};
 	struct lock_request *r = NULL;
 
+	if (request->sets_place) {
+		rf_lock_queue_set_place(c, request);
+		return;
+	}
 	if (request->cancels) {
 		cancel_request(c, request->id);
 		return;
@@ -269,6 +273,7 @@ void rf_locks_on_read(struct rf_core *c, struct volume *v, const struct disk_op 
 		struct rf_lock_entry entry;
 		uint64_t limit;
 
+		view->is_corrupt |= !record;
 		if (!record)
 			continue;
 		limit = rf_lock_placeholder_limit(rf_lock_record_head(record));
@@ -300,18 +305,19 @@ void rf_locks_on_region(struct rf_core *c, const struct volume *v, const struct 
 {
 	const uint32_t node = rf_host_of_lease(v->number);
 	struct rf_ballot ballot;
+	bool is_valid;
 
 	if (!c->locks.pending || !region)
 		return;
 	rf_assert(node <= c->nodes);
-	if (rf_ballot_decode(region + (size_t)node * c->super.id.stride_bytes, &c->super.id,
-			     v->number, node, &ballot) != RF_RECORD_OK)
-		return;
+	is_valid = rf_ballot_decode(region + (size_t)node * c->super.id.stride_bytes,
+				    &c->super.id, v->number, node, &ballot) == RF_RECORD_OK;
 	rf_each_lock_request (c, r) {
 		struct lock_view *view = &r->view[node];
 
+		view->is_corrupt |= !is_valid;
 		/* The read must follow the durable request (rule LOCK_PLACEHOLDER). */
-		if (!r->durable_ns || op->submitted_ns <= r->durable_ns)
+		if (!is_valid || !r->durable_ns || op->submitted_ns <= r->durable_ns)
 			continue;
 		view->ballots |= DISK_BIT(op->disk);
 		view->claimed = rf_max_u64(view->claimed, ballot.instance);
@@ -441,9 +447,11 @@ static void assess_node(struct rf_core *c, const struct lock_request *r, uint32_
 	if (obstacle == OBSTACLE_UNREADABLE || obstacle == OBSTACLE_BALLOT) {
 		uint64_t limit_ns = r->durable_ns + REWRITE_HEARTBEATS * c->hb_ns;
 
-		a->reply.result = RF_CORE_LOCK_CORRUPT;
-		a->is_final =
-			c->now >= limit_ns && rf_eviction_is_host_alive(c, lease, limit_ns);
+		/* A valid but outdated record can result from a write that is only stalled. */
+		a->reply.result =
+			view->is_corrupt ? RF_CORE_LOCK_CORRUPT : RF_CORE_LOCK_TIMEOUT;
+		a->is_final = view->is_corrupt && is_alive &&
+			      c->peer[node].previous_progress_ns > limit_ns;
 		return;
 	}
 	/* A host that leads a later epoch is about to declare this entry void. */
@@ -483,12 +491,12 @@ static bool receives_notices(const struct rf_core *c, const struct lock_request 
 	       c->now - c->peer[node].heard_ns < 2 * c->hb_ns;
 }
 
-/* End a request, unless it waits and only other hosts prevent the grant. */
+/* End a request, unless it waits and the obstacle can end without a repair. */
 static void report_result(struct rf_core *c, struct lock_request *r,
 			  struct rf_core_lock_reply reply)
 {
-	if (!r->waits ||
-	    (reply.result != RF_CORE_LOCK_CONFLICT && reply.result != RF_CORE_LOCK_UNFENCED)) {
+	if (!r->waits || reply.result == RF_CORE_LOCK_OK ||
+	    reply.result == RF_CORE_LOCK_CORRUPT) {
 		finish_request(c, r, reply);
 		return;
 	}
@@ -560,11 +568,9 @@ static void advance_request(struct rf_core *c, struct lock_request *r)
 		finish_with(c, r, RF_CORE_LOCK_NOT_SHARED);
 	else if (rf_is_majority(c, r->read_done & written))
 		decide_request(c, r);
-	/* The host already holds the lock, so only fairness depends on the reads. */
-	else if (r->joins && c->now >= r->began_ns + c->hb_ns / 4)
-		finish_with(c, r, RF_CORE_LOCK_OK);
 	else if (c->now >= r->until_ns)
-		finish_with(c, r, RF_CORE_LOCK_TIMEOUT);
+		report_result(c, r,
+			      (struct rf_core_lock_reply){.result = RF_CORE_LOCK_TIMEOUT});
 	if (r->attempt && acquires)
 		submit_lock_reads(c, r);
 }

@@ -15,6 +15,7 @@ struct lock_view {
 	struct rf_lock_place place;
 	bool has_trailer; /* The node's release sends the notices of rule LOCK_NOTICE. */
 	bool has_changed; /* A notice of the node has arrived since this record was read. */
+	bool is_corrupt;  /* A read has found an invalid record or ballot of the node. */
 	uint8_t held, wanted;
 	uint8_t readable; /* Bitmap of the disks on which the record was valid. */
 	/*
@@ -60,8 +61,9 @@ struct locks {
 	uint64_t timeout_ns; /* Time at which a request needs the next step. */
 };
 
-#define rf_each_lock_request(c, r)                                                             \
-	for (__auto_type r = (c)->locks.request; r < (c)->locks.request + (c)->locks.end; r++) \
+#define rf_each_lock_request(c, r)                         \
+	for (struct lock_request *r = (c)->locks.request;  \
+	     r < (c)->locks.request + (c)->locks.end; r++) \
 		if (r->attempt)
 
 void rf_locks_init(struct rf_core *c, struct lock_request *requests, struct lock_view *views);

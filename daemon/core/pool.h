@@ -27,9 +27,14 @@ struct rf_core_lock_request {
 	const char *name; /* It needs to stay valid only during rf_core_step(). */
 	/* The mode that this host should hold afterwards. RF_MODE_NONE releases the lock. */
 	uint32_t mode;
-	/* Wait in the lock's queue instead of failing with a conflict or an unfenced holder. */
+	/* Wait in the lock's queue instead of failing with a conflict or a timeout. */
 	bool waits;
 	bool cancels; /* End the request `id` if it has reported that it waits. */
+	/*
+	 * Only publish the place of program `id`, which waits for other local programs.
+	 * RF_MODE_NONE removes the place. No reply follows.
+	 */
+	bool sets_place;
 	/* The host already holds `mode`, and one more program wants to share the lock. */
 	bool joins;
 	bool spares_readers; /* Rule EVICT_SHARED does not apply to the lock. */

@@ -24,8 +24,13 @@ void rf_rivals_on_presence(struct rf_core *c, const struct rf_presence *p)
 {
 	struct rivals *r = &c->rivals;
 
-	if (c->join.stage != JOIN_DONE || p->node > c->nodes)
+	if (c->join.stage != JOIN_DONE || p->node > c->nodes || p->sender > RF_NODES_MAX)
 		return;
+	if (p->has_left) {
+		if (r->holder[p->sender] == p->incarnation)
+			r->holder[p->sender] = 0;
+		return;
+	}
 	if (p->node && !c->sharing.node[p->node].rounds) {
 		if (p->node == c->me || p->incarnation != c->peer[p->node].incarnation)
 			return;
@@ -38,6 +43,8 @@ void rf_rivals_on_presence(struct rf_core *c, const struct rf_presence *p)
 	}
 	r->heard_ns = c->now;
 	r->is_confirmed |= !p->node;
+	if (p->age_ns)
+		r->holder[p->sender] = p->incarnation;
 	/* A rival keeps yielding while it hears this side, even across a restart of this node.
 	 */
 	if (p->yields)
@@ -47,11 +54,20 @@ void rf_rivals_on_presence(struct rf_core *c, const struct rf_presence *p)
 	rf_assert(r->rival_start_ns == NOT_STARTED || r->rival_start_ns < (int64_t)c->now);
 }
 
+bool rf_rivals_may_hold_locks(const struct rf_core *c)
+{
+	for (uint32_t j = 0; c->rivals.is_confirmed && j <= RF_NODES_MAX; j++)
+		if (c->rivals.holder[j])
+			return RF_RULE(RIVAL_LOCKS, rf_super_is_pool(&c->super));
+	return false;
+}
+
 void rf_rivals_advance(struct rf_core *c)
 {
 	struct rivals *r = &c->rivals;
 
-	if (r->heard_ns && c->now - r->heard_ns >= 2 * c->lease_ns)
+	if (r->heard_ns && c->now - r->heard_ns >= 2 * c->lease_ns &&
+	    !rf_rivals_may_hold_locks(c))
 		*r = (struct rivals){.own_start_ns = r->own_start_ns,
 				     .rival_start_ns = NOT_STARTED};
 	if (r->heard_ns && rf_sharing_find_refuted(c))

@@ -192,7 +192,7 @@ bool rf_sharing_blocks_grants(const struct rf_core *c)
 	uint32_t same = 1, other = 0;
 
 	if (c->rivals.is_confirmed)
-		return rf_rivals_must_yield(c);
+		return rf_rivals_must_yield(c) || rf_rivals_may_hold_locks(c);
 	if (!RF_RULE(NOT_SHARED, c->sharing.has_doubts))
 		return false;
 	for (uint32_t j = 1; j <= c->nodes; j++) {

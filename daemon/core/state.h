@@ -201,6 +201,11 @@ static inline uint32_t rf_ns_to_us(uint64_t ns)
 	return ns / 1000 > UINT32_MAX ? UINT32_MAX : (uint32_t)(ns / 1000);
 }
 
+static inline uint64_t rf_min_u64(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
 static inline uint64_t rf_max_u64(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;

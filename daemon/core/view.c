@@ -23,6 +23,7 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.disks_overwritten = c->overwrite.disks,
 		.unshared_node = rf_sharing_find_refuted(c),
 		.has_rival = c->rivals.is_confirmed,
+		.has_rival_locks = rf_rivals_may_hold_locks(c),
 		.yields = rf_rivals_must_yield(c),
 		.age_ns = rf_rivals_own_age_ns(c),
 		.clock_ns = rf_heartbeat_clock(c),

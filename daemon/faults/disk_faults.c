@@ -65,6 +65,15 @@ bool rf_has_unshared_peer(const struct area_state *p)
 
 static void describe_rival(struct rf_fault_report *r, const struct area_state *p)
 {
+	if (get_core_view(p).has_rival_locks) {
+		snprintf(r->text, sizeof(r->text),
+			 "This host uses the quorum disk %.40s, but %.22s uses %.40s, another "
+			 "area or a copy. No lock is granted. Stop ringfenced where the disk "
+			 "is wrong. If that host is off, restart ringfenced here.",
+			 rf_get_path_tail(r->device, PATH_TAIL), p->rival_host,
+			 rf_get_path_tail(p->rival_device, PATH_TAIL));
+		return;
+	}
 	snprintf(r->text, sizeof(r->text),
 		 "This host (%.22s) uses the quorum disk %.40s, but %.22s uses %.40s, another "
 		 "area "

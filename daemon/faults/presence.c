@@ -116,7 +116,8 @@ static void receive_presence(struct area_state *p, const struct rf_datagram_info
 	bool is_same_area = from->area == p->index;
 	struct rf_event e = {.kind = RF_EV_PRESENCE,
 			     .presence = {is_same_area ? from->from : 0, m->yields,
-					  from->incarnation, rf_get64(m->age_ns)}};
+					  from->incarnation, rf_get64(m->age_ns), from->from,
+					  false}};
 
 	/* During `ringfence change`, the hosts move to the new area one at a time. */
 	if (!is_same_area && rf_uuid_equal(m->origin, rf_super_origin(&p->area.super)))
@@ -156,6 +157,18 @@ static void warn_if_unanswered(const struct area_state *p, uint32_t node)
 		       node);
 }
 
+/* Pass the last heartbeat of a host to all areas, because that host may be a rival of any. */
+static void report_departure(struct daemon *d, const struct rf_datagram_info *from)
+{
+	struct rf_event e = {.kind = RF_EV_PRESENCE,
+			     .presence = {.incarnation = from->incarnation,
+					  .sender = from->from,
+					  .has_left = true}};
+
+	for (uint32_t i = 0; i < d->areas; i++)
+		rf_area_dispatch(d->area_state[i], &e);
+}
+
 bool rf_presence_on_message(struct daemon *d, const struct rf_datagram_info *from,
 			    const uint8_t *message, rf_report_send_fn send)
 {
@@ -177,6 +190,11 @@ bool rf_presence_on_message(struct daemon *d, const struct rf_datagram_info *fro
 				answer_clock(d->area_state[i], heartbeat->clock_ns, send);
 		if (is_foreign)
 			warn_if_unanswered(d->area_state[0], from->from);
+		/* The exit message of a crash has an empty bitmap too (rule LEAVE_NOTICE). */
+		if (from->from - 1u < RF_NODES_MAX &&
+		    !rf_bit_get(heartbeat->hears, from->from - 1) &&
+		    !(rf_get32(heartbeat->health) & RF_HEALTH_DIED))
+			report_departure(d, from);
 	}
 	if (from->len < FIXED_BYTES || m->kind != RF_WIRE_PRESENCE ||
 	    m->count > RF_WIRE_PRESENCE_NAMES ||

@@ -385,6 +385,8 @@ enum rf_consent {
 #define RF_HEALTH_MAINTENANCE 0x2000u
 /* The network interface of a service has no link. RF_HEALTH_BARRED is then set as well. */
 #define RF_HEALTH_SERVICE_LINK 0x4000u
+/* This heartbeat does not renew the node's lease in a pool, because storage is unreachable. */
+#define RF_HEALTH_NO_RENEWAL 0x8000u
 /*
  * The node cannot use a fence or a device of one of its volumes. This is the same bit as
  * RF_CTL_HEALTH_FENCE.

@@ -74,6 +74,15 @@ static void cmd_request_all(struct script *s, struct host *h, uint32_t first)
 		submit_request(s, h, lock, request);
 }
 
+static void cmd_place(struct script *s, struct host *h, uint32_t lock)
+{
+	struct rf_event e = {.kind = RF_EV_LOCK, .lock = parse_request(s)};
+
+	e.lock.sets_place = true;
+	e.lock.name = pool_lock_name(lock);
+	host_event(s->w, h, &e);
+}
+
 static void cmd_cancel(struct script *s, struct host *h, uint32_t lock)
 {
 	pool_cancel(s->w, h, lock);
@@ -168,6 +177,7 @@ bool run_pool_command(struct script *s, const char *verb)
 		{"lock", cmd_lock},
 		{"request-all", cmd_request_all},
 		{"cancel", cmd_cancel},
+		{"place", cmd_place},
 		{"lock-all", cmd_lock_all},
 		{"write-locked", cmd_write_locked},
 		{"fencer", cmd_fencer},

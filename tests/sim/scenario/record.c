@@ -400,6 +400,7 @@ static void cmd_rival(struct script *s)
 	struct rf_event e = {
 		.kind = RF_EV_PRESENCE,
 		.presence = {.yields = option_number(s, "yields", 0),
+			     .has_left = option_number(s, "left", 0),
 			     .incarnation = option_number(s, "wins-tie", 0) ? UINT64_MAX : 1,
 			     .age_ns = option_number(s, "age_ms", 0) * 1000000}};
 
