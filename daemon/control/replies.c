@@ -3,8 +3,10 @@
  * Sends asynchronous messages to clients of the control socket: events, the requests to start
  * (BEGIN) and stop (END) the command of `ringfence run`, and replies that had to wait.
  */
+#include <linux/sockios.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include "client.h"
 #include "daemon/lib/sys/clock.h"
@@ -47,6 +49,15 @@ static void send_begin_event(struct rf_control *c, struct client *k,
 	k->epoch = now->epoch;
 	k->has_pending_event = true;
 	rf_client_flush_pending(c, k);
+}
+
+/* A packet counts against its sender until it is read (unix_outq_len() in net/unix/af_unix.c).
+ */
+bool rf_control_has_unread_rows(const struct rf_control *c, uint32_t client)
+{
+	int bytes = 0;
+
+	return ioctl(c->client[client].fd, SIOCOUTQ, &bytes) == 0 && bytes > 0;
 }
 
 void rf_client_begin_if_leader(struct rf_control *c, struct client *k)

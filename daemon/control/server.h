@@ -258,6 +258,8 @@ void rf_control_cancel(struct rf_control *control, uint32_t volume, uint64_t epo
 void rf_control_send_row(struct rf_control *control, uint32_t client, void *row, size_t bytes);
 void rf_control_finish_request(struct rf_control *control, uint32_t client, uint32_t code,
 			       const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Return true if the client has not read all rows that were sent to it. */
+bool rf_control_has_unread_rows(const struct rf_control *control, uint32_t client);
 /* Return true if the connection is open and has registered with RUN or SESSION. */
 bool rf_control_is_run_client(const struct rf_control *control, uint32_t client);
 /* Make an unused entry the disconnected client of a session that has begun in `epoch`. */

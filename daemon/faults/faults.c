@@ -425,6 +425,20 @@ static void describe_missing_device(struct rf_fault_report *r, const struct volu
 		 r->device, m->missing_count, v->devices, v->missing_devices);
 }
 
+static bool has_stalled_lun(const struct volume_state *m)
+{
+	return rf_path_monitor_get(m, RF_LUN_DATA)->stalled_lun;
+}
+
+static void describe_stalled_lun(struct rf_fault_report *r, const struct volume_state *m)
+{
+	set_report_device(r, rf_path_monitor_get(m, RF_LUN_DATA)->stalled_lun);
+	snprintf(r->text, sizeof(r->text),
+		 "Writes to %s do not complete. A lock whose holder may have written there "
+		 "stays held until they do. Check the LUN and its paths.",
+		 r->device);
+}
+
 static bool has_lost_path(const struct volume_state *m)
 {
 	return rf_path_monitor_get(m, RF_LUN_DATA)->degraded_device ||
@@ -559,6 +573,7 @@ static const struct fault_detector {
 	[RF_FAULT_LEFTOVER_KEY] = {has_leftover_key, NULL, describe_leftover_key},
 	[RF_FAULT_SINGLE_PATH] = {has_single_path, NULL, describe_single_path},
 	[RF_FAULT_DEVICE_MISSING] = {NULL, has_missing_device, describe_missing_device},
+	[RF_FAULT_LUN_STALLED] = {NULL, has_stalled_lun, describe_stalled_lun},
 	[RF_FAULT_PATH_LOST] = {NULL, has_lost_path, describe_lost_path},
 	[RF_FAULT_KEY_MISMATCH] = {has_key_mismatch, NULL, NULL},
 	[RF_FAULT_TIMINGS_TOO_SHORT] = {are_timings_too_short, NULL, NULL},

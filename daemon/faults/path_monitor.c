@@ -4,12 +4,15 @@
 #include <unistd.h>
 
 #include "daemon/io/helper_client.h"
+#include "daemon/lib/cache/lun_cache.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/lib/sys/clock.h"
 #include "daemon/node/daemon.h"
 #include "path_monitor.h"
 
 #define PATH_POLL_NS 2000000000ull
+#define STALL_NS 3000000000ull
 /* This interval adds to the failover time of a leader that loses its quorum disks. */
 #define URGENT_POLL_NS (RF_PATH_POLL_MS * RF_MS_NS)
 /* A device without visible paths gets some only if it is replaced, so it is polled rarely. */
@@ -22,6 +25,8 @@ _Static_assert(RF_DISKS_MAX <= RF_DEVICES_MAX, "A reply must have space for all 
 struct path_reply {
 	struct rf_path_count count[RF_DEVICES_MAX];
 	bool is_device_missing;
+	uint32_t stalled_lun; /* The index of a pool's LUN whose writes hang, plus 1; 0 = none.
+			       */
 };
 
 static struct {
@@ -54,6 +59,27 @@ static uint32_t list_monitored_devices(const struct daemon *d, uint32_t key,
 	return n;
 }
 
+static bool is_pool_key(const struct daemon *d, uint32_t key)
+{
+	return key >= RF_AREAS_MAX &&
+	       rf_super_is_pool(&d->volume_state[key - RF_AREAS_MAX].area_state->area.super);
+}
+
+/* Return true if a LUN has completed none of its pending writes for STALL_NS. */
+static bool is_lun_stalled(const struct daemon *d, uint32_t key, uint32_t lun, const char *path)
+{
+	static struct lun_progress {
+		uint64_t value, since_ns;
+	} seen[RF_AREAS_MAX][RF_DEVICES_MAX];
+	struct lun_progress *p =
+		&seen[d->volume_state[key - RF_AREAS_MAX].area_state->index][lun];
+	const struct lun_progress now = {rf_lun_get_progress(path), rf_boot_ns()};
+
+	if (!now.value || now.value != p->value)
+		*p = now;
+	return now.since_ns - p->since_ns >= STALL_NS;
+}
+
 static void handle_path_request(struct rf_helper_server *server,
 				const struct rf_helper_request *q)
 {
@@ -68,6 +94,9 @@ static void handle_path_request(struct rf_helper_server *server,
 			reply->count[i] = rf_count_paths("/sys", device, rf_read_map_status);
 		else if (access(name[i], F_OK))
 			reply->is_device_missing = true;
+		if (is_pool_key(server->ctx, q->key) &&
+		    is_lun_stalled(server->ctx, q->key, i, name[i]))
+			reply->stalled_lun = i + 1;
 	}
 }
 
@@ -108,17 +137,21 @@ void rf_path_state_update(struct rf_path_state *s, const struct rf_path_count *c
 	}
 }
 
-/*
- * Report to the core whether the majority of an area's quorum disks, or every data device of a
- * volume, is lost. A volume with some working devices may be redundant.
- */
+/* A volume may have redundant devices. In a pool, any lock may protect data on any LUN. */
+static bool has_lost_data(const struct volume_state *m, const struct rf_path_state *s,
+			  uint32_t devices)
+{
+	return m->area_state->locks ? s->unreachable_devices > 0
+				    : devices && s->failed_devices == devices;
+}
+
+/* Report to the core whether most quorum disks of an area, or the data devices, are lost. */
 static void report_path_impairment(struct daemon *d, uint32_t key, uint32_t devices)
 {
 	struct rf_path_state *s = &path_monitor.state[key];
 	const struct volume_state *m =
 		key < RF_AREAS_MAX ? NULL : &d->volume_state[key - RF_AREAS_MAX];
-	bool is_lost =
-		m ? devices && s->failed_devices == devices : 2 * s->failed_devices > devices;
+	const bool is_lost = m ? has_lost_data(m, s, devices) : 2 * s->failed_devices > devices;
 	struct rf_event e = {
 		.kind = RF_EV_IMPAIRMENT,
 		.impairment = {.volume = m ? m->number : RF_NO_VOLUME,
@@ -132,7 +165,7 @@ static void report_path_impairment(struct daemon *d, uint32_t key, uint32_t devi
 
 static uint64_t get_path_poll_ns(const struct daemon *d, uint32_t key)
 {
-	if (!path_monitor.state[key].sum.total)
+	if (!path_monitor.state[key].sum.total && !is_pool_key(d, key))
 		return path_monitor.reply.is_device_missing ? PATH_POLL_NS : NO_PATHS_POLL_NS;
 	if (key < RF_AREAS_MAX && path_monitor.state[key].is_impaired)
 		return URGENT_POLL_NS;
@@ -152,6 +185,9 @@ static void on_path_reply(void *daemon, const struct rf_helper_request *q,
 
 	(void)fd;
 	rf_path_state_update(s, path_monitor.reply.count, name, devices);
+	s->stalled_lun = path_monitor.reply.stalled_lun
+				 ? name[path_monitor.reply.stalled_lun - 1]
+				 : NULL;
 	report_path_impairment(daemon, q->key, devices);
 	rf_helper_client_submit(&path_monitor.client, *q, get_path_poll_ns(daemon, q->key));
 }

@@ -2,6 +2,7 @@
 /* Decides the lock requests of local programs, and releases locks that have no owner. */
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "arbiter.h"
 #include "daemon/lib/format/assert.h"
@@ -12,6 +13,10 @@
 /* A client of release eb9f9b1 repeats its request without a limit. This is its longest pause.
  */
 #define REPEATED_WAIT_MS 512u
+/* A waiter that has not read a probe for this time is passed over (rule LOCK_OFFER). */
+#define PROBE_NS (2000 * RF_MS_NS)
+/* No event reports that a row was read, so an offer is polled, at first after this time. */
+#define OFFER_POLL_NS 50000u
 
 _Static_assert(ACQUISITIONS_MAX >= RF_CONTROL_CLIENTS_MAX,
 	       "a request must not wait behind requests for other locks");
@@ -40,6 +45,13 @@ static struct rf_lock_operation *find_operation(struct rf_arbiter *a, const char
 	return NULL;
 }
 
+static void free_operation(struct rf_arbiter *a, struct rf_lock_operation *op)
+{
+	mark_possible_surplus(a, op->name);
+	*op = (struct rf_lock_operation){0};
+	a->operations--;
+}
+
 static void detach_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 {
 	struct rf_lock_operation *op = find_operation(a, w->lock.name);
@@ -47,7 +59,9 @@ static void detach_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 	if (w->is_queued)
 		TAILQ_REMOVE(&a->queue, w, link);
 	w->is_queued = false;
-	if (op && op->waiter == w)
+	if (op && op->waiter == w && w->is_offered)
+		free_operation(a, op);
+	else if (op && op->waiter == w)
 		op->waiter = NULL;
 }
 
@@ -199,6 +213,29 @@ static uint32_t find_earlier_mode(const struct rf_arbiter *a, const struct rf_lo
 	return RF_MODE_NONE;
 }
 
+/* Return true if a waiting client is suspended or blocked. Otherwise probe it again if due. */
+static bool is_unresponsive(struct rf_arbiter *a, struct rf_lock_waiter *w)
+{
+	const uint32_t client = (uint32_t)(w - a->waiter);
+
+	if (!w->probed_ns)
+		w->probed_ns = a->now_ns;
+	if (!w->is_probed || a->now_ns - w->probed_ns < PROBE_NS)
+		return false;
+	if (a->ops->has_unread_rows(a->ctx, client))
+		return true;
+	w->probed_ns = a->now_ns;
+	a->ops->probe(a->ctx, client, EAGAIN);
+	return false;
+}
+
+static void grant_lock(struct rf_arbiter *a, struct rf_lock_waiter *w)
+{
+	const int error = rf_owners_set(a->owners, &w->lock) ? 0 : ENOLCK;
+
+	finish_waiter(a, w, (struct rf_lock_outcome){.error = error});
+}
+
 static void serve_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 {
 	const struct rf_lock_match m = rf_owners_find(a->owners, w->lock.name, w->lock.session);
@@ -207,6 +244,11 @@ static void serve_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 
 	if (!is_session_valid(a, w)) {
 		finish_waiter(a, w, (struct rf_lock_outcome){.error = ESTALE});
+	} else if (w->is_offered &&
+		   !a->ops->has_unread_rows(a->ctx, (uint32_t)(w - a->waiter))) {
+		grant_lock(a, w);
+	} else if (is_unresponsive(a, w)) {
+		finish_waiter(a, w, (struct rf_lock_outcome){.error = EBUSY});
 	} else if (op && op->waiter == w) {
 		if (op->obstacle.error)
 			block_waiter(a, w, op->obstacle);
@@ -226,6 +268,7 @@ static void serve_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 	} else {
 		change_host_mode(a, w, &m);
 	}
+	w->needs_place |= w->reported_error && (!op || op->waiter != w);
 }
 
 /* Release one surplus lock of a bucket. Returns false if the bucket has none. */
@@ -260,6 +303,35 @@ static void release_surplus_locks(struct rf_arbiter *a)
 			a->may_have_surplus[i] = release_surplus_lock(a, i);
 }
 
+/* Let other hosts see a request that waits for local programs (rule LOCK_QUEUE). */
+static void update_place(struct rf_arbiter *a, uint32_t client)
+{
+	const struct rf_lock_waiter *w = &a->waiter[client];
+	const uint64_t placed_ns = w->is_queued && w->needs_place ? w->arrived_ns : 0;
+	struct rf_core_lock_request request = {
+		.id = client, .name = w->lock.name, .sets_place = true};
+
+	if (a->placed_ns[client] == placed_ns)
+		return;
+	if (a->placed_ns[client])
+		a->ops->submit(a->ctx, &request);
+	a->placed_ns[client] = placed_ns;
+	request.mode = w->lock.mode;
+	request.waited_ms = (a->now_ns - placed_ns) / RF_MS_NS;
+	if (placed_ns)
+		a->ops->submit(a->ctx, &request);
+}
+
+/* Return the time at which a queued request must be examined again. */
+static uint64_t get_due_ns(const struct rf_arbiter *a, const struct rf_lock_waiter *w)
+{
+	if (w->is_offered)
+		return a->now_ns + OFFER_POLL_NS +
+		       (a->now_ns - (w->probed_ns ?: a->now_ns)) / 4;
+	return MIN(w->until_ns > a->now_ns ? w->until_ns : UINT64_MAX,
+		   w->is_probed ? w->probed_ns + PROBE_NS : UINT64_MAX);
+}
+
 uint64_t rf_arbiter_advance(struct rf_arbiter *a, uint64_t now_ns)
 {
 	uint64_t next_ns = UINT64_MAX;
@@ -275,9 +347,13 @@ uint64_t rf_arbiter_advance(struct rf_arbiter *a, uint64_t now_ns)
 					      : now_ns + w->lock.wait_ms * RF_MS_NS;
 		}
 		serve_waiter(a, w);
-		if (w->is_queued && w->until_ns > now_ns && w->until_ns < next_ns)
-			next_ns = w->until_ns;
+		if (w->is_queued)
+			next_ns = MIN(next_ns, get_due_ns(a, w));
+		else if (w->is_offered)
+			next_ns = now_ns; /* Earlier requests may have waited for this one. */
 	}
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		update_place(a, i);
 	for (uint32_t i = 0; a->operations && i < RF_CORE_LOCK_REQUESTS; i++)
 		if (a->operation[i].name[0] && !a->operation[i].waiter)
 			cancel_operation(a, &a->operation[i]);
@@ -298,13 +374,16 @@ uint32_t rf_arbiter_set_epoch(struct rf_arbiter *a, uint64_t epoch)
 	return rf_owners_reset(a->owners, epoch);
 }
 
-void rf_arbiter_enqueue(struct rf_arbiter *a, uint32_t client, uint64_t epoch,
+void rf_arbiter_enqueue(struct rf_arbiter *a, uint32_t client, const struct rf_ctl_request *q,
 			const struct rf_ctl_lock_arg *lock)
 {
 	struct rf_lock_waiter *w = &a->waiter[client];
 
 	rf_assert(!w->is_queued);
-	*w = (struct rf_lock_waiter){.is_queued = true, .epoch = epoch, .lock = *lock};
+	*w = (struct rf_lock_waiter){.is_queued = true,
+				     .is_probed = q->node & RF_CTL_PROBED,
+				     .epoch = q->epoch,
+				     .lock = *lock};
 	if (!lock->wait_ms && lock->flags & RF_CTL_LOCK_WAIT)
 		w->lock.wait_ms = REPEATED_WAIT_MS;
 	TAILQ_INSERT_TAIL(&a->queue, w, link);
@@ -325,7 +404,8 @@ void rf_arbiter_on_reply(struct rf_arbiter *a, const struct rf_core_lock_reply *
 		[RF_CORE_LOCK_NOT_SHARED] = EXDEV};
 	struct rf_lock_operation *op = &a->operation[reply->id];
 	struct rf_lock_waiter *w = op->waiter;
-	struct rf_lock_outcome failure, outcome = {0};
+	struct rf_lock_outcome failure;
+	const bool acquires = op->acquires;
 
 	rf_assert(op->name[0] && reply->result < sizeof(errors) / sizeof(*errors));
 	mark_possible_surplus(a, op->name);
@@ -337,16 +417,21 @@ void rf_arbiter_on_reply(struct rf_arbiter *a, const struct rf_core_lock_reply *
 		op->obstacle = failure;
 		return;
 	}
-	op->name[0] = 0;
-	op->waiter = NULL;
-	a->operations--;
+	if (w && w->is_probed && acquires && !failure.error) {
+		op->obstacle = failure;
+		w->is_offered = true;
+		w->probed_ns = 0;
+		a->ops->probe(a->ctx, (uint32_t)(w - a->waiter), EINPROGRESS);
+		a->ops->probe(a->ctx, (uint32_t)(w - a->waiter), EAGAIN);
+		return;
+	}
+	free_operation(a, op);
 	if (!w)
 		return;
 	if (!is_session_valid(a, w) || reply->result == RF_CORE_LOCK_NO_LEASE)
-		outcome.error = ESTALE;
-	else if (op->acquires && reply->result != RF_CORE_LOCK_OK)
-		outcome = failure;
-	else if (op->acquires && !rf_owners_set(a->owners, &w->lock))
-		outcome.error = ENOLCK;
-	finish_waiter(a, w, outcome);
+		finish_waiter(a, w, (struct rf_lock_outcome){.error = ESTALE});
+	else if (acquires && !failure.error)
+		grant_lock(a, w);
+	else
+		finish_waiter(a, w, acquires ? failure : (struct rf_lock_outcome){0});
 }

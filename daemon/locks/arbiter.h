@@ -33,11 +33,19 @@ struct rf_arbiter_ops {
 	void (*submit)(void *ctx, const struct rf_core_lock_request *request);
 	void (*reply)(void *ctx, uint32_t client, const struct rf_ctl_lock_arg *lock,
 		      const struct rf_lock_outcome *outcome);
+	/* Send a row of RF_CTL_PROBED with this errno value, and check whether rows are unread.
+	 */
+	void (*probe)(void *ctx, uint32_t client, int error);
+	bool (*has_unread_rows)(void *ctx, uint32_t client);
 };
 
 struct rf_lock_waiter {
 	TAILQ_ENTRY(rf_lock_waiter) link;
 	bool is_queued;
+	bool is_probed;     /* The request has the flag RF_CTL_PROBED. */
+	bool is_offered;    /* The host has acquired the lock, and the client must accept it. */
+	bool needs_place;   /* The request has had to wait for another local program. */
+	uint64_t probed_ns; /* Time of the last probe, or of the arrival; 0 = now. */
 	int reported_error; /* The error of the last interim outcome; 0 = none. */
 	uint64_t epoch;
 	/* Times at which the wait begins and ends; 0 = the request has not been examined yet.
@@ -65,6 +73,8 @@ struct rf_arbiter {
 	struct rf_lock_waiter waiter[RF_CONTROL_CLIENTS_MAX];
 	struct rf_lock_operation operation[RF_CORE_LOCK_REQUESTS];
 	uint32_t operations;
+	/* For each connection, the arrival time of the place in the core; 0 = none. */
+	uint64_t placed_ns[RF_CONTROL_CLIENTS_MAX];
 	uint64_t now_ns; /* The time of the current rf_arbiter_advance(). */
 	bool may_have_surplus[RF_LOCK_BUCKETS_MAX];
 };
@@ -79,7 +89,8 @@ uint64_t rf_arbiter_advance(struct rf_arbiter *arbiter, uint64_t now_ns);
 /* Set the epoch of this host's active lease, or 0. Returns the number of lost locks. */
 uint32_t rf_arbiter_set_epoch(struct rf_arbiter *arbiter, uint64_t epoch);
 /* Queue a valid request of a control connection that has no other pending request. */
-void rf_arbiter_enqueue(struct rf_arbiter *arbiter, uint32_t client, uint64_t epoch,
+void rf_arbiter_enqueue(struct rf_arbiter *arbiter, uint32_t client,
+			const struct rf_ctl_request *request,
 			const struct rf_ctl_lock_arg *lock);
 /* Cancel the pending request of a control connection, and close its session. */
 void rf_arbiter_drop_client(struct rf_arbiter *arbiter, uint32_t client);

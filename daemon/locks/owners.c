@@ -98,11 +98,13 @@ void rf_owners_close_session(struct rf_lock_owners *t, uint32_t client,
 	PUBLISH(t->session[client].id, 0);
 }
 
-bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t client)
+bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t client,
+			 bool counts_persistent)
 {
 	for (const struct rf_lock_owner *o = t->owner;
 	     t->session[client].id && o < t->owner + t->end; o++)
-		if (o->mode != RF_MODE_NONE && o->session == t->session[client].id)
+		if (o->mode != RF_MODE_NONE && o->session == t->session[client].id &&
+		    (counts_persistent || !o->is_persistent))
 			return true;
 	return false;
 }

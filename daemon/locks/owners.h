@@ -66,6 +66,7 @@ const struct rf_lock_session *rf_owners_find_session(const struct rf_lock_owners
 void rf_owners_close_session(struct rf_lock_owners *table, uint32_t client,
 			     void (*on_release)(void *ctx, const char *name), void *ctx);
 /* Return true if the session of a control connection holds a lock. */
-bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t client);
+bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t client,
+			 bool counts_persistent);
 
 #endif

@@ -102,7 +102,7 @@ static void serve_named_pool(struct rf_locks *l, uint32_t client,
 		     i++)
 			if (l->arbiter.owners->session[i].id == lock->session)
 				l->arbiter.owners->session[i].is_buffered = true;
-		rf_arbiter_enqueue(&l->arbiter, client, q->epoch, lock);
+		rf_arbiter_enqueue(&l->arbiter, client, q, lock);
 		rf_locks_wake(l);
 	} else if (q->verb == RF_CTL_HOLDERS) {
 		rf_listing_request(l->listing, client, lock);

@@ -26,6 +26,8 @@ static const struct lock_error {
 	 "see why."},
 	{ENOLCK, RF_EXIT_AGAIN, false,
 	 "This host has too many locks in the pool. Release other locks first."},
+	{EBUSY, RF_EXIT_AGAIN, false,
+	 "The program was passed over, because it was suspended or was waiting for a LUN."},
 	{ENOENT, RF_EXIT_NO, false, "This host has no orphaned lock with this name."},
 	{EUCLEAN, RF_EXIT_NO, false,
 	 "The orphaned lock has a different mode. Adopt it in that mode."},

@@ -20,6 +20,20 @@ static void submit_to_core(void *locks, const struct rf_core_lock_request *reque
 	rf_area_dispatch(((struct rf_locks *)locks)->area, &e);
 }
 
+static void send_probe(void *locks, uint32_t client, int error)
+{
+	struct rf_ctl_result row = {.h.kind = RF_CTL_ROW_RESULT, .error = (uint32_t)error};
+
+	rf_control_send_row(((struct rf_locks *)locks)->area->daemon->control, client, &row,
+			    sizeof(row));
+}
+
+static bool has_unread_rows(void *locks, uint32_t client)
+{
+	return rf_control_has_unread_rows(((struct rf_locks *)locks)->area->daemon->control,
+					  client);
+}
+
 static void on_lock_timer(struct rf_timer *timer, uint64_t now_ns)
 {
 	struct rf_locks *l = timer->owner;
@@ -50,7 +64,9 @@ int rf_locks_open(struct area_state *p, void *saved, struct rf_core_config *cfg)
 {
 	static const struct rf_arbiter_ops ops = {.get_record = get_core_record,
 						  .submit = submit_to_core,
-						  .reply = rf_locks_report_outcome};
+						  .reply = rf_locks_report_outcome,
+						  .probe = send_probe,
+						  .has_unread_rows = has_unread_rows};
 	struct rf_locks *l;
 
 	if (!rf_super_is_pool(&p->area.super))
@@ -118,7 +134,8 @@ void rf_locks_drop_client(void *daemon, uint32_t client)
 
 		if (!l)
 			continue;
-		l->area->is_lock_table_full &= !rf_owners_has_locks(l->arbiter.owners, client);
+		l->area->is_lock_table_full &=
+			!rf_owners_has_locks(l->arbiter.owners, client, true);
 		if (l->arbiter.owners->session[client].id ||
 		    l->arbiter.waiter[client].is_queued)
 			rf_locks_wake(l);

@@ -16,11 +16,13 @@ struct rf_writeback {
 				    back. */
 		uint32_t device; /* The index of the device that has failed. */
 	} reply;
+	bool is_buffered; /* Some closed session has used the page cache. */
 	/* The progress for each closed session, by the index of its control connection. */
 	enum {
 		RF_WRITEBACK_NONE,
 		RF_WRITEBACK_NEEDED,
-		RF_WRITEBACK_RUNNING
+		RF_WRITEBACK_RUNNING,
+		RF_WRITEBACK_DONE
 	} state[RF_CONTROL_CLIENTS_MAX];
 };
 
@@ -90,7 +92,7 @@ void rf_sessions_restore(struct rf_locks *l);
 
 /*
  * Return true if the locks of a session whose program has exited may be released. Otherwise
- * start to write back its dirty pages, and wake the control server afterwards.
+ * start to wait for its writes, and wake the control server afterwards.
  */
 bool rf_writeback_is_done(struct rf_locks *l, uint32_t client);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Writes back the page cache for a session that closes while it holds buffered locks (rule
+ * Waits for the cached and queued writes of a session that closes while it holds locks (rule
  * LOCK_WRITEBACK). A program that unlocks does this itself, but a killed program cannot.
  *
  * One helper process serves all sessions that had closed when it started. The sessions stay in
@@ -21,11 +21,12 @@ static void write_back_pool(void *locks, int socket)
 	const struct rf_locks *l = locks;
 	const struct rf_config *c = &l->area->daemon->config;
 	const struct rf_config_volume *v = &c->volume[l->lease];
+	struct rf_lun_release release = {l->writeback.is_buffered,
+					 l->area->area.super.timing.inflight_ms};
 	struct rf_writeback_reply r = {0};
 
 	for (bool has_reported = false; r.device < v->devices; r.device += !r.error) {
-		r.error = -rf_lun_cache_flush(rf_config_device(c, v, r.device),
-					      RF_LUN_CACHE_WRITE_BACK);
+		r.error = -rf_lun_settle(rf_config_device(c, v, r.device), release);
 		if (r.error && !has_reported)
 			rf_packet_send(socket, &r, sizeof(r), NULL, 0);
 		has_reported = r.error != 0;
@@ -53,7 +54,7 @@ static void on_writeback_reply(void *locks, const struct rf_helper_request *requ
 		       v->name, rf_config_device(c, v, r->device), rf_error_text(r->error));
 	for (uint32_t i = 0; !r->error && i < RF_CONTROL_CLIENTS_MAX; i++)
 		if (l->writeback.state[i] == RF_WRITEBACK_RUNNING)
-			l->arbiter.owners->session[i].is_buffered = false;
+			l->writeback.state[i] = RF_WRITEBACK_DONE;
 }
 
 static void on_writeback_exit(void *locks, bool had_pending)
@@ -92,25 +93,25 @@ static void start_writeback(struct rf_locks *l)
 			w->state[i] = RF_WRITEBACK_RUNNING;
 }
 
-static bool has_buffered_locks(const struct rf_locks *l, uint32_t client)
+static bool may_have_written(const struct rf_locks *l, uint32_t client)
 {
-	const struct rf_lock_owners *t = l->arbiter.owners;
-
-	/* When the lease ends, the fencer writes the cache back. */
-	return t->session[client].is_buffered && rf_locks_get_epoch(l) &&
-	       rf_owners_has_locks(t, client);
+	/* When the lease ends, the fencer waits for the writes. An orphan stays held. */
+	return l->area->daemon->config.volume[l->lease].devices && rf_locks_get_epoch(l) &&
+	       rf_owners_has_locks(l->arbiter.owners, client,
+				   l->arbiter.owners->session[client].is_buffered);
 }
 
 bool rf_writeback_is_done(struct rf_locks *l, uint32_t client)
 {
 	struct rf_writeback *w = &l->writeback;
 
-	if (!has_buffered_locks(l, client)) {
+	if (w->state[client] == RF_WRITEBACK_DONE || !may_have_written(l, client)) {
 		w->state[client] = RF_WRITEBACK_NONE;
 		return true;
 	}
 	if (w->state[client] == RF_WRITEBACK_NONE)
 		w->state[client] = RF_WRITEBACK_NEEDED;
+	w->is_buffered |= l->arbiter.owners->session[client].is_buffered;
 	if (!rf_helper_client_is_running(&w->helper))
 		start_writeback(l);
 	return false;

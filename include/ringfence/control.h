@@ -228,6 +228,12 @@ struct rf_ctl_work_arg {
  * locks.
  */
 #define RF_CTL_BUFFERED 0x1u
+/*
+ * With this flag, further RESULT rows precede the reply to an acquisition. If the client does
+ * not read them in time, the request fails with EBUSY. A row with EINPROGRESS offers the lock:
+ * the previous holder has released it, and it is granted when the next row has been read.
+ */
+#define RF_CTL_PROBED 0x2u
 
 struct rf_ctl_lock_arg {
 	__u64 session;

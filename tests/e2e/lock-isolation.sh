@@ -35,7 +35,7 @@ kill -STOP "${LAB_DAEMON[2]}"
 expect_holder_exit 110
 client_expect library await-loss
 HOLDER=$default expect_holder_exit 110
-expect "the cause is reported" [ "$(grep -c 'neither the quorum disks nor another host' "$LAB/lock.log")" = 2 ]
+expect "the cause is reported" [ "$(grep -c 'neither the quorum disks nor all other hosts' "$LAB/lock.log")" = 2 ]
 expect "the command without a limit runs" lab_is_running "$unlimited"
 kill -CONT "${LAB_DAEMON[2]}"
 lab_path_resume 1

@@ -29,7 +29,7 @@ _TABLE: list[tuple[str, str]] = [
     # Runs the core. Events reach the directories below through callbacks.
     ("daemon/node", "core net lib/area"),
     # One feature each
-    ("daemon/faults", "node"),
+    ("daemon/faults", "node lib/cache"),
     ("daemon/watchdog", "node"),
     ("daemon/hooks", "faults"),
     ("daemon/storage", "node control"),

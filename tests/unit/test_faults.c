@@ -154,6 +154,9 @@ static void inject_fault(enum rf_fault fault)
 	case RF_FAULT_DEVICE_MISSING:
 		volumes[1].missing_count = 1;
 		break;
+	case RF_FAULT_LUN_STALLED:
+		paths[1][RF_LUN_DATA].stalled_lun = "/dev/mapper/data";
+		break;
 	case RF_FAULT_PATH_LOST:
 		paths[1][RF_LUN_QUORUM].degraded_device = "/dev/mapper/quorum";
 		break;

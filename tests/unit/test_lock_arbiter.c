@@ -26,6 +26,8 @@ static struct rf_lock_entry submitted[RF_CORE_LOCK_REQUESTS];
 static struct rf_core_lock_request last_request;
 static uint64_t now_ns = 1;
 static uint32_t wait_ms; /* The wait time of the next requests. */
+static uint32_t request_flags, places[RF_CONTROL_CLIENTS_MAX];
+static bool is_unread[RF_CONTROL_CLIENTS_MAX];
 static int results[RF_CONTROL_CLIENTS_MAX];
 
 static unsigned get_core_mode(const char *name)
@@ -55,6 +57,10 @@ static void mock_submit(void *ctx, const struct rf_core_lock_request *q)
 	struct rf_lock_entry *e = &submitted[q->id];
 
 	(void)ctx;
+	if (q->sets_place) {
+		places[q->id] = q->mode;
+		return;
+	}
 	if (q->cancels) {
 		complete((unsigned)q->id, RF_CORE_LOCK_CONFLICT);
 		return;
@@ -67,6 +73,18 @@ static void mock_submit(void *ctx, const struct rf_core_lock_request *q)
 	e->held = e->wanted = (uint8_t)q->mode;
 	if (q->mode < get_core_mode(q->name))
 		store_entry(e);
+}
+
+static void mock_probe(void *ctx, uint32_t client, int error)
+{
+	(void)ctx, (void)error;
+	is_unread[client] = true;
+}
+
+static bool mock_has_unread_rows(void *ctx, uint32_t client)
+{
+	(void)ctx;
+	return is_unread[client];
 }
 
 static void mock_reply(void *ctx, uint32_t client, const struct rf_ctl_lock_arg *lock,
@@ -111,7 +129,8 @@ static void complete_all(void)
 /* Discard everything except the two saved tables, as a crash of the daemon does. */
 static void restart(void)
 {
-	static const struct rf_arbiter_ops ops = {mock_get_record, mock_submit, mock_reply};
+	static const struct rf_arbiter_ops ops = {mock_get_record, mock_submit, mock_reply,
+						  mock_probe, mock_has_unread_rows};
 
 	memset(submitted, 0, sizeof(submitted));
 	memset(&arbiter, 0, sizeof(arbiter));
@@ -125,7 +144,8 @@ static void restart(void)
 static int setup(void **state)
 {
 	(void)state;
-	wait_ms = 0;
+	wait_ms = request_flags = 0;
+	memset(is_unread, 0, sizeof(is_unread));
 	memset(&owners, 0, sizeof(owners));
 	for (unsigned i = 1; i <= SESSIONS; i++)
 		owners.session[i].id = i;
@@ -152,7 +172,9 @@ static int request(unsigned client, uint64_t session, unsigned lock, unsigned mo
 	arg.wait_ms = wait_ms;
 	strcpy(arg.name, name_of(lock));
 	results[client] = PENDING;
-	rf_arbiter_enqueue(&arbiter, client, EPOCH, &arg);
+	rf_arbiter_enqueue(&arbiter, client,
+			   &(struct rf_ctl_request){.epoch = EPOCH, .node = request_flags},
+			   &arg);
 	rf_arbiter_advance(&arbiter, now_ns);
 	return results[client];
 }
@@ -178,6 +200,51 @@ static void shared_lock_lasts_until_last_owner(void **state)
 	assert_int_equal(get_core_mode("lv0"), RF_MODE_EXCLUSIVE);
 	assert_int_equal(set(2, 0, RF_MODE_SHARED, 0), 0);
 	assert_int_equal(get_core_mode("lv0"), RF_MODE_SHARED);
+}
+
+static void pass_ms(uint32_t ms)
+{
+	now_ns += ms * RF_MS_NS;
+	rf_arbiter_advance(&arbiter, now_ns);
+}
+
+static void offer_passes_to_next_waiter(void **state)
+{
+	(void)state;
+	wait_ms = UINT32_MAX;
+	request_flags = RF_CTL_PROBED;
+	request(CLIENT, 1, 0, RF_MODE_EXCLUSIVE, 0);
+	request(CLIENT + 1, 2, 0, RF_MODE_EXCLUSIVE, 0);
+	complete(0, RF_CORE_LOCK_OK);
+	pass_ms(1);
+	pass_ms(1999);
+	assert_int_equal(results[CLIENT], PENDING);
+	pass_ms(1);
+	assert_int_equal(results[CLIENT], EBUSY);
+	assert_int_equal(get_core_mode("lv0"), RF_MODE_NONE);
+	for (unsigned i = 0; i < 2; i++) {
+		complete(0, RF_CORE_LOCK_OK);
+		is_unread[CLIENT + 1] = false;
+		pass_ms(1);
+	}
+	assert_int_equal(results[CLIENT + 1], 0);
+}
+
+static void local_waiter_has_place_while_it_runs(void **state)
+{
+	(void)state;
+	assert_int_equal(set(1, 0, RF_MODE_SHARED, 0), 0);
+	wait_ms = UINT32_MAX;
+	request_flags = RF_CTL_PROBED;
+	request(CLIENT, 2, 0, RF_MODE_EXCLUSIVE, 0);
+	for (unsigned i = 0; i < 3; i++) {
+		is_unread[CLIENT] = false;
+		pass_ms(2000);
+		assert_int_equal(places[CLIENT], RF_MODE_EXCLUSIVE);
+	}
+	pass_ms(2000);
+	assert_int_equal(results[CLIENT], EBUSY);
+	assert_int_equal(places[CLIENT], RF_MODE_NONE);
 }
 
 static void orphan_is_adopted_once(void **state)
@@ -285,7 +352,9 @@ static void only_lvm_metadata_locks_spare_readers(void **state)
 		struct rf_ctl_lock_arg arg = {.session = 1, .mode = RF_MODE_SHARED};
 
 		strcpy(arg.name, names[i]);
-		rf_arbiter_enqueue(&arbiter, CLIENT + i, EPOCH, &arg);
+		rf_arbiter_enqueue(
+			&arbiter, CLIENT + i,
+			&(struct rf_ctl_request){.epoch = EPOCH, .node = request_flags}, &arg);
 		rf_arbiter_advance(&arbiter, now_ns);
 		assert_int_equal(last_request.spares_readers, i < 3);
 	}
@@ -381,6 +450,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(shared_lock_lasts_until_last_owner, setup),
 		cmocka_unit_test_setup(orphan_is_adopted_once, setup),
+		cmocka_unit_test_setup(offer_passes_to_next_waiter, setup),
+		cmocka_unit_test_setup(local_waiter_has_place_while_it_runs, setup),
 		cmocka_unit_test_setup(unrecorded_grant_is_released_after_restart, setup),
 		cmocka_unit_test_setup(release_overtakes_slow_acquisitions, setup),
 		cmocka_unit_test_setup(local_waiters_are_served_in_order, setup),

@@ -13,6 +13,7 @@
 
 #include <cmocka.h>
 
+#include "daemon/lib/cache/page_cache.h"
 #include "fence/fencer/reservation/commands.h"
 #include "fence/fencer/reservation/device.h"
 #include "fence/fencer/reservation/host_activity.h"
@@ -63,7 +64,7 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 	return 0;
 }
 
-bool rf_pr_read_through(const char *device)
+bool rf_read_through_queues(const char *device)
 {
 	(void)device;
 	return true;

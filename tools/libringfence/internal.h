@@ -38,6 +38,7 @@ struct ringfence {
 		uint64_t timeout_ns; /* 0 = three lease times. */
 		/* Holds the last time at which the host would have noticed an eviction. */
 		uint64_t contact_ns;
+		uint32_t heartbeat_ms, inflight_ms; /* Hold the current timings of the pool. */
 	} isolation;
 	int timer, epoll;
 	bool held, lost;
@@ -106,6 +107,8 @@ int rfl_open(struct ringfence **handle, const char *volume, const char *path, ui
 int rfl_exit_code_to_errno(uint32_t code);
 /* Returns the milliseconds until a CLOCK_BOOTTIME time, or -1 for UINT64_MAX. */
 long long rfl_ms_until(uint64_t end_ns);
+/* Records the loss and its first cause, and makes ringfence_fd() readable. Returns 0. */
+int rfl_mark_lease_lost(struct ringfence *r, const char *why);
 /* Works like ringfence_check(), but always queries the daemon. */
 int rfl_check_now(struct ringfence *r);
 /* Makes ringfence_fd() readable at a CLOCK_BOOTTIME time; 0 = never. */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Limits how long a session uses its locks while the host could be evicted unnoticed (rule
- * LOCK_ISOLATION). A host learns of its eviction from the quorum disks or from another host, so
- * a lease renewal and a received heartbeat both count as contact. The program measures the time
- * itself, because the daemon may hang.
+ * LOCK_ISOLATION). A host learns of its eviction from the quorum disks, or from the host that
+ * has evicted it. Only a lease renewal, or heartbeats of all hosts in the pool, therefore rule
+ * an eviction out. The program measures the time itself, because the daemon may hang.
  */
 #include <string.h>
 #include <sys/param.h>
@@ -24,6 +24,8 @@ struct contact_report {
 	uint32_t area_rows; /* Counts the AREA rows so far. */
 	uint64_t now_ns;
 	uint64_t deadline_ns; /* Holds the deadline of the host lease; 0 = unknown. */
+	uint64_t silence_ms;  /* Holds the longest silence of another host in the pool. */
+	bool has_peer;
 };
 
 static void note_contact(struct ringfence *r, uint64_t at_ns, uint64_t age_ns)
@@ -44,13 +46,13 @@ static void collect_contact_row(void *report, const union rf_ctl_packet *p)
 			c->deadline_ns = c->now_ns + (uint64_t)p->volume.lease_left_ms * MS_NS;
 	} else if (p->h.kind == RF_CTL_ROW_AREA && c->area_rows++ == c->area) {
 		r->longest_lease_ns = p->area.lease_ms * MS_NS;
-		/* A shorter timeout would expire between two heartbeats. */
-		if (r->isolation.timeout_ns)
-			r->isolation.timeout_ns =
-				MAX(r->isolation.timeout_ns, 2 * MS_NS * p->area.heartbeat_ms);
+		r->isolation.heartbeat_ms = p->area.heartbeat_ms;
+		r->isolation.inflight_ms = p->area.inflight_ms;
 	} else if (p->h.kind == RF_CTL_ROW_NODE && p->node.area == c->area &&
-		   p->node.node != r->begin_event.node && p->node.net_age_ms >= 0) {
-		note_contact(r, c->now_ns, (uint64_t)p->node.net_age_ms * MS_NS);
+		   p->node.node != r->begin_event.node && p->node.state == RF_SLOT_JOINED) {
+		c->has_peer = true;
+		c->silence_ms =
+			MAX(c->silence_ms, MIN((uint64_t)p->node.net_age_ms, UINT32_MAX));
 	}
 }
 
@@ -64,13 +66,15 @@ static int query_contact(struct contact_report *c, uint16_t verb)
 
 static uint64_t get_isolation_timeout_ns(const struct ringfence *r)
 {
-	return r->isolation.timeout_ns ?: DEFAULT_LEASES * r->longest_lease_ns;
+	/* A shorter timeout would expire between two heartbeats. */
+	return MAX(r->isolation.timeout_ns ?: DEFAULT_LEASES * r->longest_lease_ns,
+		   2 * MS_NS * r->isolation.heartbeat_ms);
 }
 
 /*
  * Updates the time of the last contact and schedules the next query. The complete status is
- * expensive, so it is requested only at first and while renewals are overdue. Returns 0, or
- * -errno if the daemon has not answered.
+ * expensive, so it is requested only at first, while renewals are overdue, and when the lease
+ * time has changed. Returns 0, or -errno if the daemon has not answered.
  */
 static int update_contact(struct ringfence *r, bool is_first)
 {
@@ -78,8 +82,11 @@ static int update_contact(struct ringfence *r, bool is_first)
 	uint64_t interval_ns = get_isolation_timeout_ns(r) / QUERIES_PER_TIMEOUT;
 	int rc = query_contact(&c, RF_CTL_VOLUME);
 
-	if (!rc && (is_first || c.deadline_ns + interval_ns < c.now_ns + r->longest_lease_ns))
+	if (!rc && (is_first || c.deadline_ns > c.now_ns + r->longest_lease_ns ||
+		    c.deadline_ns + interval_ns < c.now_ns + r->longest_lease_ns))
 		rc = query_contact(&c, RF_CTL_STATUS);
+	if (!rc && c.has_peer)
+		note_contact(r, c.now_ns, c.silence_ms * MS_NS);
 	note_contact(r, MIN(c.deadline_ns, c.now_ns + r->longest_lease_ns),
 		     r->longest_lease_ns);
 	if (!r->isolation.contact_ns)
@@ -101,7 +108,7 @@ static const char *check_isolation(struct ringfence *r)
 	if (now_ns < r->isolation.contact_ns + get_isolation_timeout_ns(r))
 		return NULL;
 	return rc ? "The daemon does not answer, so the host may have been evicted"
-		  : "The host reaches neither the quorum disks nor another host, so it may "
+		  : "The host reaches neither the quorum disks nor all other hosts, so it may "
 		    "have been evicted";
 }
 

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 
 #include "pool.h"
@@ -15,6 +16,8 @@
 #define RETRY_MIN_MS 8
 #define RETRY_MAX_MS 512
 #define FLUSH_RETRY_MS 100
+/* This in-flight time, that of the profile "multipath", applies if the real one is unknown. */
+#define ASSUMED_INFLIGHT_MS 120000u
 
 _Static_assert(RINGFENCE_LOCK_PERSISTENT == RF_CTL_LOCK_PERSISTENT &&
 		       RINGFENCE_LOCK_ORPHAN == RF_CTL_LOCK_ORPHAN &&
@@ -80,7 +83,10 @@ int ringfence_pool_open(struct ringfence_pool **session, const char *name, const
 	if (!s)
 		return rfl_pool_fail(failure, -ENOMEM, RFL_NO_MEMORY_TEXT);
 	pthread_mutex_init(&s->mutex, NULL);
-	rc = rfl_pool_find(s, socket, name, &pool, failure);
+	s->is_lost = mmap(NULL, sizeof(*s->is_lost), PROT_READ | PROT_WRITE,
+			  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	rc = s->is_lost == MAP_FAILED ? rfl_pool_fail(failure, -ENOMEM, RFL_NO_MEMORY_TEXT)
+				      : rfl_pool_find(s, socket, name, &pool, failure);
 	if (!rc)
 		rc = connect_session(s, name, socket, failure);
 	if (!rc)
@@ -98,6 +104,7 @@ void ringfence_pool_close(struct ringfence_pool *s)
 		return;
 	ringfence_close(s->lease);
 	pthread_mutex_destroy(&s->mutex);
+	munmap((void *)s->is_lost, sizeof(*s->is_lost));
 	free(s->at_open.row);
 	free(s);
 }
@@ -117,9 +124,14 @@ int ringfence_pool_check(struct ringfence_pool *s, struct ringfence_failure *fai
 	int is_valid;
 
 	pthread_mutex_lock(&s->mutex);
-	is_valid = ringfence_check(s->lease);
-	if (!is_valid)
+	is_valid = ringfence_check(s->lease) && !*s->is_lost;
+	if (!is_valid) {
+		/* The shared timer wakes the other processes, so the flag is set first. */
+		*s->is_lost = true;
+		rfl_mark_lease_lost(s->lease,
+				    "Another process of the session has noticed that");
 		rfl_pool_fail(failure, 0, "%s.", ringfence_error(s->lease));
+	}
 	pthread_mutex_unlock(&s->mutex);
 	return is_valid;
 }
@@ -139,13 +151,14 @@ static bool is_daemon_unavailable(const struct ringfence_pool *s, int rc)
 }
 
 /* Works like rfl_pool_flush(), but waits until `until_ns` for the daemon's list of devices. */
-static int flush_devices(struct ringfence_pool *s, enum rf_lun_cache_action action,
+static int flush_devices(struct ringfence_pool *s, const struct rf_lun_release *release,
 			 uint64_t until_ns, struct ringfence_failure *failure)
 {
 	for (;; poll(NULL, 0, FLUSH_RETRY_MS)) {
-		int rc = rfl_pool_flush(s, action, failure);
+		int rc = rfl_pool_flush(s, release, failure);
 
-		if (!is_daemon_unavailable(s, rc) || !rfl_ms_until(until_ns))
+		if ((rc != -ETIMEDOUT && !is_daemon_unavailable(s, rc)) ||
+		    !rfl_ms_until(until_ns))
 			return rc;
 		if (!ringfence_pool_check(s, failure))
 			return -ESTALE;
@@ -166,9 +179,12 @@ static int call_until_free(struct ringfence_pool *s, struct rfl_pool_call *c, bo
 		long long left_ms = rfl_ms_until(until_ns);
 		/* The jitter keeps the waiting hosts from retrying at the same moment. */
 		int ms = delay_ms - (int)(rf_ctl_now_ns() / 1000 % (unsigned)(delay_ms / 2));
-		const bool retries = waits && (rc == -EAGAIN || rc == -EHOSTDOWN);
+		const bool retries = waits && (rc == -EAGAIN || rc == -EHOSTDOWN || rc == -EIO);
 		const bool is_unavailable = is_daemon_unavailable(s, rc);
 
+		/* A cache that is merely slow to drop must not cost each offer. */
+		if (rc == -EBUSY && c->is_prepared)
+			c->prepare = NULL;
 		/* The lock may be free, and a request that does not wait has priority. */
 		if (rc == -EBUSY && c->queue_until_ns) {
 			c->queue_until_ns = 0;
@@ -185,15 +201,29 @@ static int call_until_free(struct ringfence_pool *s, struct rfl_pool_call *c, bo
 	}
 }
 
+/* If a LUN hangs meanwhile, the daemon passes the lock on (rule LOCK_OFFER). */
+static bool prepare_devices(struct ringfence_pool *s)
+{
+	return rfl_pool_flush(s, NULL, NULL) == 0;
+}
+
 static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfence_mode mode,
 			 unsigned flags, int timeout_ms, struct ringfence_failure *failure)
 {
 	const bool is_buffered =
 		RF_RULE(LOCK_WRITEBACK, flags & RINGFENCE_LOCK_BUFFERED && s->has_devices);
+	const uint32_t inflight_ms = s->lease->isolation.inflight_ms ?: ASSUMED_INFLIGHT_MS;
+	const bool is_tracked = s->runs_command && s->has_devices;
+	const bool prepares = mode != RINGFENCE_UNLOCKED && (is_buffered || is_tracked);
+	const bool is_probed = prepares || flags & RINGFENCE_LOCK_WAIT;
+	const struct rf_lun_release release = {s->is_buffered, s->was_killed ? inflight_ms : 0};
 	struct rfl_pool_call c = {
+		.prepare = prepares ? prepare_devices : NULL,
+		.session = s,
 		.socket = s->lease->path,
 		.request = {.verb = RF_CTL_LOCK,
-			    .node = is_buffered ? RF_CTL_BUFFERED : 0,
+			    .node = (is_buffered ? RF_CTL_BUFFERED : 0) |
+				    (is_probed ? RF_CTL_PROBED : 0),
 			    .epoch = s->lease->epoch},
 		.lock = {.session = s->lease->session,
 			 .mode = (uint16_t)mode,
@@ -204,8 +234,9 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 	struct ringfence_failure cause;
 	int rc = rfl_pool_set_names(&c, s->lease->volume, name, failure);
 
-	if (!rc && s->is_buffered && mode != RINGFENCE_EXCLUSIVE)
-		rc = flush_devices(s, RF_LUN_CACHE_WRITE_BACK, c.until_ns, failure);
+	if (!rc && (s->is_buffered || (is_tracked && s->has_locked)) &&
+	    mode != RINGFENCE_EXCLUSIVE)
+		rc = flush_devices(s, &release, c.until_ns, failure);
 	if (rc)
 		return rc;
 	if (is_buffered)
@@ -218,8 +249,9 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 	if (rc && failure && c.rows && c.row->h.kind == RF_CTL_ROW_HOLDER)
 		failure->holder = rfl_convert_holder(&c.row->holder);
 	free(c.row);
-	if (!rc && is_buffered)
-		rc = flush_devices(s, RF_LUN_CACHE_DROP, c.until_ns, failure);
+	if (!rc && prepares && !c.is_prepared)
+		rc = flush_devices(s, NULL, c.until_ns, failure);
+	s->has_locked = true;
 	/* A reply can arrive late, so a grant counts only if the lease is still valid. */
 	if (!rc && mode != RINGFENCE_UNLOCKED && !ringfence_pool_check(s, failure))
 		return -ESTALE;

@@ -21,6 +21,11 @@ struct rfl_pool_call {
 	/* Holds the time until which the daemon may queue a LOCK request; 0 = do not wait. */
 	uint64_t queue_until_ns;
 	struct rf_ctl_result result;
+	/* This optional function runs when the daemon offers the lock, and sets `is_prepared`.
+	 */
+	bool (*prepare)(struct ringfence_pool *session);
+	struct ringfence_pool *session;
+	bool is_prepared;
 	/* Each reply appends its rows to this array. The caller frees it. */
 	union rfl_pool_row {
 		struct rf_ctl_head h;
@@ -40,6 +45,13 @@ struct ringfence_pool {
 	struct rfl_pool_call at_open; /* Holds the list of pools when the session was opened. */
 	bool has_devices;
 	_Atomic bool is_buffered; /* A request had the flag RINGFENCE_LOCK_BUFFERED. */
+	_Atomic bool has_locked;
+	/* Holds rf_lun_get_stall_mark() of each LUN from before the session's first lock. */
+	_Atomic uint64_t stall_mark[RF_DEVICES_MAX];
+	bool runs_command; /* The holder is a command, which can exit with writes in flight. */
+	bool was_killed;   /* A signal has ended that command. */
+	/* Forked processes share this flag, because only one of them receives an event. */
+	_Atomic bool *is_lost;
 };
 
 /* Stores a message in `failure` unless that is NULL, and returns `error`. */
@@ -62,10 +74,10 @@ int rfl_pool_call(struct rfl_pool_call *call, struct ringfence_failure *failure)
 int rfl_pool_find(struct ringfence_pool *session, const char *socket, const char *pool,
 		  struct rf_ctl_pool *out, struct ringfence_failure *failure);
 /*
- * Flushes the page cache of the session's devices. Returns 0, -EREMOTEIO if a device fails, or
- * another -errno if the daemon does not answer.
+ * Prepares the session's devices for a release, or for a new lock if `release` is NULL. Returns
+ * 0, -EREMOTEIO if a device fails, or another -errno if the daemon does not answer.
  */
-int rfl_pool_flush(const struct ringfence_pool *session, enum rf_lun_cache_action action,
+int rfl_pool_flush(struct ringfence_pool *session, const struct rf_lun_release *release,
 		   struct ringfence_failure *failure);
 bool rfl_pool_is_enforced(const struct rf_ctl_pool *pool);
 struct ringfence_holder rfl_convert_holder(const struct rf_ctl_holder *row);

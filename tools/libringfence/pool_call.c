@@ -8,9 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "pool.h"
+
+/* A request is repeated after 20 days, before its probes exceed the row limit of client.c. */
+#define QUEUE_MAX_MS (20 * 24 * 3600 * 1000)
 
 int rfl_pool_fail(struct ringfence_failure *failure, int error, const char *format, ...)
 {
@@ -77,6 +81,8 @@ static void collect_pool_row(void *call, const union rf_ctl_packet *p)
 
 	if (p->h.kind == RF_CTL_ROW_RESULT) {
 		c->result = p->result;
+		if (c->result.error == EINPROGRESS && c->prepare)
+			c->is_prepared = c->prepare(c->session);
 		return;
 	}
 	if (c->rows == c->capacity) {
@@ -99,9 +105,9 @@ static int exchange_packets(struct rfl_pool_call *c, struct rf_ctl_done *done)
 
 	if (fd < 0)
 		return fd;
-	/* In a LOCK request, the cursor holds the time to wait. A cast of -1 means no limit. */
 	if (c->request.verb == RF_CTL_LOCK)
-		c->lock.cursor = (uint32_t)rfl_ms_until(c->queue_until_ns);
+		c->lock.wait_ms = (uint32_t)rfl_ms_until(
+			MIN(c->queue_until_ns, rfl_deadline_after(QUEUE_MAX_MS)));
 	rc = rf_ctl_send(fd, &c->request, &c->lock,
 			 c->request.verb == RF_CTL_POOLS ? 0 : sizeof(c->lock));
 	if (!rc)
@@ -129,6 +135,7 @@ int rfl_pool_call(struct rfl_pool_call *c, struct ringfence_failure *failure)
 	c->socket = c->socket ? c->socket : RF_CTL_PATH;
 	for (int i = 0; i < RFL_RESTARTS_MAX && rc == -EPIPE; i++) {
 		c->rows = earlier_rows;
+		c->is_prepared = false;
 		c->result = (struct rf_ctl_result){0};
 		rc = exchange_packets(c, &done);
 	}

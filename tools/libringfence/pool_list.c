@@ -29,18 +29,36 @@ static size_t find_pool_row(const struct rfl_pool_call *c, const char *pool)
 	return i;
 }
 
+static int flush_lun(struct ringfence_pool *s, size_t index, const char *path,
+		     const struct rf_lun_release *release)
+{
+	const uint64_t mark = s->stall_mark[index];
+	int rc;
+
+	if (release) {
+		const bool is_unaffected =
+			mark && !release->inflight_ms && mark == rf_lun_get_stall_mark(path);
+
+		return is_unaffected ? 0 : rf_lun_settle(path, *release);
+	}
+	rc = s->is_buffered ? rf_lun_cache_drop(path) : 0;
+	if (!s->has_locked)
+		s->stall_mark[index] = rf_lun_get_stall_mark(path);
+	return rc;
+}
+
 /* The daemon is queried each time, because `ringfence reload` can add a LUN. */
-int rfl_pool_flush(const struct ringfence_pool *s, enum rf_lun_cache_action action,
+int rfl_pool_flush(struct ringfence_pool *s, const struct rf_lun_release *release,
 		   struct ringfence_failure *failure)
 {
 	struct rfl_pool_call current = {.socket = s->lease->path};
 	int rc = query_pools(&current, failure);
 	const struct rfl_pool_call *c = rc ? &s->at_open : &current;
+	const size_t first = find_pool_row(c, s->lease->volume) + 1;
 
-	for (size_t i = find_pool_row(c, s->lease->volume) + 1;
-	     i < c->rows && c->row[i].h.kind == RF_CTL_ROW_DEVICE; i++) {
+	for (size_t i = first; i < c->rows && c->row[i].h.kind == RF_CTL_ROW_DEVICE; i++) {
 		const char *path = c->row[i].device.path;
-		int error = rf_lun_cache_flush(path, action);
+		int error = flush_lun(s, (i - first) % RF_DEVICES_MAX, path, release);
 
 		if (error)
 			rc = rfl_pool_fail(

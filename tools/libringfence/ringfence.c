@@ -144,7 +144,7 @@ static void schedule_lease_query(struct ringfence *r)
 		rfl_arm_timer(r, r->next_query_ns);
 }
 
-static int mark_lease_lost(struct ringfence *r, const char *why)
+int rfl_mark_lease_lost(struct ringfence *r, const char *why)
 {
 	if (!r->lost && r->session)
 		rfl_fail(r, 0, "%s: This host has lost its locks. %s", r->volume, why);
@@ -233,14 +233,14 @@ int rfl_check_now(struct ringfence *r)
 
 	schedule_lease_query(r);
 	if (role >= 0 && role != RF_ROLE_ACTIVE)
-		return mark_lease_lost(r, r->session ? HOST_LEASE_ENDED
-						     : "This host is no longer the leader");
+		return rfl_mark_lease_lost(r, r->session ? HOST_LEASE_ENDED
+							 : "This host is no longer the leader");
 	r->is_final = has_expired && !r->is_enforced;
 	if (has_expired && role < 0)
-		return mark_lease_lost(r,
-				       "The lease has expired and the daemon does not answer");
+		return rfl_mark_lease_lost(
+			r, "The lease has expired and the daemon does not answer");
 	if (has_expired && !r->is_enforced)
-		return mark_lease_lost(r, "The lease has expired");
+		return rfl_mark_lease_lost(r, "The lease has expired");
 	*r->error = 0;
 	return 1;
 }
@@ -277,8 +277,8 @@ static int read_lease_events(struct ringfence *r, int timeout_ms)
 			    ? p.done.code != RF_EXIT_YES
 			    : p.h.kind == RF_CTL_EVENT && (p.event.event == RF_CTL_EV_END ||
 							   p.event.event == RF_CTL_EV_BEGIN))
-			return mark_lease_lost(r, r->session ? HOST_LEASE_ENDED
-							     : "The leadership has ended");
+			return rfl_mark_lease_lost(r, r->session ? HOST_LEASE_ENDED
+								 : "The leadership has ended");
 	}
 	return 0;
 }
@@ -311,12 +311,12 @@ int ringfence_check(struct ringfence *r)
 		return 0;
 	if (rc < 0) {
 		r->is_final = true;
-		return mark_lease_lost(r, "The connection to the daemon was lost");
+		return rfl_mark_lease_lost(r, "The connection to the daemon was lost");
 	}
 	cause = r->isolation.check ? r->isolation.check(r) : NULL;
 	if (cause) {
 		r->is_final = true;
-		return mark_lease_lost(r, cause);
+		return rfl_mark_lease_lost(r, cause);
 	}
 	if (r->run_fd < 0)
 		rfl_arm_timer(r, r->reconnect_ns);

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Writes back or drops the page cache of a LUN and the devices above it. See lun_cache.h. */
+/* Flushes the caches and queues of a LUN and the devices above it. See lun_cache.h. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -13,56 +15,23 @@
 #include "lun_cache.h"
 #include "page_cache.h"
 
-/*
- * Unlike fsync(2), this call sends no command if no page is dirty. It also returns an earlier
- * write error that no process has received yet (errseq_sample() in lib/errseq.c).
- */
-static int write_dirty_pages(int fd)
-{
-	const unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
-			       SYNC_FILE_RANGE_WAIT_AFTER;
+#define POLL_US 1000u
+/* A device that completes no request for this time does not count as working. */
+#define STALL_MS 1000u
 
-	return sync_file_range(fd, 0, 0, flags) ? -errno : 0;
-}
+/* The device is open as `fd`. Its kernel `name` is empty unless it is a block device. */
+typedef int device_action(int fd, const char *path, const char *name, void *arg);
 
-/*
- * BLKFLSBUF is not used, because it also syncs a mounted filesystem (blkdev_flushbuf() in
- * block/ioctl.c). The forced invalidation makes udev probe the device, so it runs only if the
- * kernel reports remaining pages. It is impossible on a read-only device.
- */
-static int drop_cached_pages(int fd, const char *path)
-{
-	int rc = -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+struct write_counts {
+	uint64_t completed; /* Reads count too, because a queued read counts as pending. */
+	uint64_t merged, pending;
+};
 
-	if (rc || rf_page_cache_count(path) <= 0)
-		return rc;
-	rc = rf_page_cache_invalidate(path);
-	return rc == -EPERM || rc == -EROFS || rc == -EACCES ? 0 : rc;
-}
+static int visit_stack(const char *path, const char *name, device_action *action, void *arg);
 
-static int flush_device(const char *path, const char *name, enum rf_lun_cache_action action)
-{
-	char mount[PATH_MAX];
-	int fd, rc;
-
-	/* A mounted ext4 keeps its metadata in this cache. No other host may use that device.
-	 */
-	snprintf(mount, sizeof(mount), "/sys/fs/ext4/%s", name);
-	if (*name && !access(mount, F_OK))
-		return 0;
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0) /* A device that has been removed has no cache. */
-		return errno == ENOENT || errno == ENXIO || errno == ENODEV ? 0 : -errno;
-	rc = action == RF_LUN_CACHE_DROP ? drop_cached_pages(fd, path) : write_dirty_pages(fd);
-	close(fd);
-	return rc;
-}
-
-static int flush_stack(const char *path, const char *name, enum rf_lun_cache_action action);
-
-/* Flushes the devices in a sysfs directory of the device `name` whose names have a prefix. */
-static int flush_upper_devices(const char *name, const char *directory, const char *prefix,
-			       enum rf_lun_cache_action action)
+/* Visits the devices in a sysfs directory of the device `name` whose names have a prefix. */
+static int visit_upper_devices(const char *name, const char *directory, const char *prefix,
+			       device_action *action, void *arg)
 {
 	const struct dirent *entry;
 	char path[PATH_MAX];
@@ -79,33 +48,190 @@ static int flush_upper_devices(const char *name, const char *directory, const ch
 		if (*entry->d_name == '.' || strncmp(entry->d_name, prefix, strlen(prefix)))
 			continue;
 		snprintf(path, sizeof(path), "/dev/%s", entry->d_name);
-		rc = flush_stack(path, entry->d_name, action);
+		rc = visit_stack(path, entry->d_name, action, arg);
 		first = first ?: rc;
 	}
 	closedir(list);
 	return first;
 }
 
-/* A partition is a subdirectory whose name starts with the name of its disk. */
-static int flush_stack(const char *path, const char *name, enum rf_lun_cache_action action)
+/*
+ * Applies the action from the top down, as a write moves. A partition is a subdirectory whose
+ * name starts with the name of its disk. A device that has been removed needs no action.
+ */
+static int visit_stack(const char *path, const char *name, device_action *action, void *arg)
 {
-	int holders = flush_upper_devices(name, "holders", "", action);
-	int partitions = flush_upper_devices(name, ".", name, action);
-	int rc = flush_device(path, name, action);
+	int holders = *name ? visit_upper_devices(name, "holders", "", action, arg) : 0;
+	int partitions = *name ? visit_upper_devices(name, ".", name, action, arg) : 0;
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int rc = fd < 0 ? -errno : action(fd, path, name, arg);
 
+	if (fd >= 0)
+		close(fd);
+	if (rc == -ENOENT || (fd < 0 && (rc == -ENXIO || rc == -ENODEV)))
+		rc = 0;
 	return holders ?: partitions ?: rc;
 }
 
-int rf_lun_cache_flush(const char *path, enum rf_lun_cache_action action)
+/* Returns the kernel name of a block device, or "". `target` must be zeroed. */
+static const char *get_kernel_name(const char *path, char target[PATH_MAX])
 {
-	char link[64], target[PATH_MAX] = "";
+	char link[64];
 	struct stat st;
 
-	if (stat(path, &st))
-		return errno == ENOENT ? 0 : -errno;
+	if (stat(path, &st) || !S_ISBLK(st.st_mode))
+		return "";
 	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(st.st_rdev),
 		 minor(st.st_rdev));
-	if (!S_ISBLK(st.st_mode) || readlink(link, target, sizeof(target) - 1) < 0)
-		return flush_device(path, "", action);
-	return flush_stack(path, basename(target), action);
+	return readlink(link, target, PATH_MAX - 1) < 0 ? "" : basename(target);
+}
+
+static int visit_lun(const char *path, device_action *action, void *arg)
+{
+	char target[PATH_MAX] = "";
+
+	return visit_stack(path, get_kernel_name(path, target), action, arg);
+}
+
+static int read_counters(const char *name, const char *file, uint64_t *value, int count)
+{
+	char path[PATH_MAX];
+	FILE *f;
+
+	snprintf(path, sizeof(path), "/sys/class/block/%s/%s", name, file);
+	f = fopen(path, "re");
+	if (!f)
+		return -errno;
+	while (count && fscanf(f, "%" SCNu64, value++) == 1)
+		count--;
+	fclose(f);
+	return count ? -EIO : 0;
+}
+
+/*
+ * The fields are in Documentation/block/stat.rst. Only `stat` counts the requests that the
+ * driver has not started; see fence/fencer/reservation/host_activity.c.
+ */
+static int count_writes(const char *name, struct write_counts *w)
+{
+	uint64_t total[12] = {0}, started[2] = {0};
+	int rc = read_counters(name, "stat", total, 12)
+			 ?: read_counters(name, "inflight", started, 2);
+
+	*w = (struct write_counts){total[0] + total[4] + total[11], total[5],
+				   MAX(total[8], started[0] + started[1]) - started[0]};
+	return rc;
+}
+
+/* A mounted ext4 keeps its metadata in the device's cache. No other host may use that device.
+ */
+static bool is_mounted_ext4(const char *name)
+{
+	char mount[PATH_MAX];
+
+	snprintf(mount, sizeof(mount), "/sys/fs/ext4/%s", name);
+	return *name && !access(mount, F_OK);
+}
+
+/*
+ * BLKFLSBUF is not used, because it also syncs a mounted filesystem (blkdev_flushbuf() in
+ * block/ioctl.c). The forced invalidation makes udev probe the device, and waits for the dirty
+ * pages of other locks. It therefore runs only if clean pages remain. It is impossible on a
+ * read-only device.
+ */
+static int drop_cached_pages(int fd, const char *path, const char *name, void *arg)
+{
+	struct rf_page_counts pages;
+	int rc;
+
+	(void)arg;
+	if (is_mounted_ext4(name))
+		return 0;
+	rc = -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	if (rc || rf_page_cache_count(path, &pages) ||
+	    pages.cached <= MAX(pages.dirty, pages.in_writeback))
+		return rc;
+	rc = rf_page_cache_invalidate(path);
+	return rc == -EPERM || rc == -EROFS || rc == -EACCES ? 0 : rc;
+}
+
+int rf_lun_cache_drop(const char *path)
+{
+	return visit_lun(path, drop_cached_pages, NULL);
+}
+
+/*
+ * Unlike fsync(2), this call sends no command if no page is dirty. It also returns an earlier
+ * write error that no process has received yet (errseq_sample() in lib/errseq.c).
+ */
+static int write_dirty_pages(int fd)
+{
+	const unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
+			       SYNC_FILE_RANGE_WAIT_AFTER;
+
+	return sync_file_range(fd, 0, 0, flags) ? -errno : 0;
+}
+
+/*
+ * A write through io_uring outlives its process (io_ring_exit_work() in io_uring/io_uring.c),
+ * and no counter names its origin. This function therefore waits for a moment without any
+ * write. If other holders leave no such moment, the device must complete as many requests as
+ * were pending, and must keep working for the time that remains in `release`.
+ */
+static int settle_device(int fd, const char *path, const char *name, void *release)
+{
+	struct rf_lun_release *r = release;
+	int rc = r->is_buffered && !is_mounted_ext4(name) ? write_dirty_pages(fd) : 0;
+	struct write_counts first, now;
+	uint64_t completed = 0;
+
+	(void)path;
+	rc = rc ?: count_writes(name, &first);
+	for (uint32_t idle_ms = 0; !rc && !(rc = count_writes(name, &now)) && now.pending;
+	     usleep(POLL_US)) {
+		if (!r->inflight_ms && now.completed - first.completed >= first.pending)
+			break;
+		idle_ms = now.completed == completed ? idle_ms + 1 : 0;
+		completed = now.completed;
+		if (r->inflight_ms && idle_ms < STALL_MS)
+			r->inflight_ms--;
+	}
+	return rc;
+}
+
+int rf_lun_settle(const char *path, struct rf_lun_release release)
+{
+	/* A queue that holds writes back without counting them also holds back this read. */
+	if (release.inflight_ms)
+		rf_read_through_queues(path);
+	return visit_lun(path, settle_device, &release);
+}
+
+uint64_t rf_lun_get_progress(const char *path)
+{
+	char target[PATH_MAX] = "";
+	struct write_counts w;
+
+	return count_writes(get_kernel_name(path, target), &w) || !w.pending ? 0
+									     : w.completed + 1;
+}
+
+/* Until a write completes, a new write increases this sum and nothing reduces it. */
+static int add_to_mark(int fd, const char *path, const char *name, void *mark)
+{
+	struct rf_page_counts pages = {0};
+	struct write_counts w;
+	int rc = count_writes(name, &w) ?: rf_page_cache_count(path, &pages);
+
+	(void)fd;
+	*(uint64_t *)mark +=
+		(w.completed << 32) + w.merged + w.pending + pages.dirty + pages.in_writeback;
+	return rc;
+}
+
+uint64_t rf_lun_get_stall_mark(const char *path)
+{
+	uint64_t mark = 0;
+
+	return !rf_lun_get_progress(path) || visit_lun(path, add_to_mark, &mark) ? 0 : mark;
 }

@@ -1,21 +1,36 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Keeps the page cache of a pool's LUN consistent when a lock moves between hosts. The LUN, its
- * partitions and the devices that are stacked on them each have their own page cache.
+ * Keeps the caches and queues of a pool's LUN consistent when a lock moves between hosts. The
+ * LUN, its partitions and the devices that are stacked on them each have their own page cache.
+ * Holders of other locks may use the devices meanwhile.
  */
 #ifndef RF_DAEMON_LIB_CACHE_LUN_CACHE_H
 #define RF_DAEMON_LIB_CACHE_LUN_CACHE_H
 
-enum rf_lun_cache_action {
-	RF_LUN_CACHE_WRITE_BACK, /* Write the dirty pages, before a lock is released. */
-	RF_LUN_CACHE_DROP,       /* Drop the cached pages, after a lock is acquired. */
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Describes what the holder of a lock may have left in the kernel. */
+struct rf_lun_release {
+	bool is_buffered; /* The holder has used the page cache. */
+	/* If the holder was killed, the maximum in-flight time of its writes; otherwise 0. */
+	uint32_t inflight_ms;
 };
 
 /*
- * Applies the action to the LUN at `path` and to all devices above it. Holders of other locks
- * may use the devices meanwhile. Sends no command to a device without dirty pages. Continues
- * after an error, and returns the first -errno or 0.
+ * These functions apply to the LUN at `path` and to all devices above it. They continue after
+ * an error, and return the first -errno or 0. The first follows the acquisition of a lock, and
+ * the second waits for the holder's writes before the release.
  */
-int rf_lun_cache_flush(const char *path, enum rf_lun_cache_action action);
+int rf_lun_cache_drop(const char *path);
+int rf_lun_settle(const char *path, struct rf_lun_release release);
+
+/* Returns 0 if no write is pending, and otherwise a value that changes when one completes. */
+uint64_t rf_lun_get_progress(const char *path);
+/*
+ * Returns 0, or a value that also changes when a program writes. If two results are equal, the
+ * LUN hangs and nothing was written to it in between.
+ */
+uint64_t rf_lun_get_stall_mark(const char *path);
 
 #endif

@@ -62,20 +62,16 @@ int rf_page_cache_drop(const char *path)
 	return rc;
 }
 
-long long rf_page_cache_count(const char *path)
+int rf_page_cache_count(const char *path, struct rf_page_counts *pages)
 {
-	/*
-	 * These arrays replace struct cachestat_range and struct cachestat, which older headers
-	 * lack.
-	 */
-	uint64_t whole_device[2] = {0}, pages[5] = {0};
+	uint64_t whole_device[2] = {0}; /* This array replaces struct cachestat_range. */
 	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
 
 	if (fd < 0)
 		return -errno;
 	rc = syscall(SYS_cachestat, fd, whole_device, pages, 0) ? -errno : 0;
 	close(fd);
-	return rc ? rc : (long long)pages[0];
+	return rc;
 }
 
 /*

@@ -6,6 +6,8 @@
 #ifndef RF_DAEMON_LIB_CACHE_PAGE_CACHE_H
 #define RF_DAEMON_LIB_CACHE_PAGE_CACHE_H
 
+#include <stdbool.h>
+
 /* All functions that take a path block for as long as the device does, and return 0 or -errno.
  */
 
@@ -19,8 +21,13 @@ int rf_page_cache_write_back(const char *path);
  */
 int rf_page_cache_drop(const char *path);
 
-/* Return the number of cached pages of the device, or -errno; -ENOSYS before Linux 6.5. */
-long long rf_page_cache_count(const char *path);
+/* This structure has the layout of struct cachestat, which older headers lack. */
+struct rf_page_counts {
+	unsigned long long cached, dirty, in_writeback, evicted[2];
+};
+
+/* Count the cached pages of the device. The result is -ENOSYS before Linux 6.5. */
+int rf_page_cache_count(const char *path, struct rf_page_counts *pages);
 
 /*
  * Also drop the pages that rf_page_cache_drop() leaves. A mapping stays valid and reads the
@@ -28,5 +35,9 @@ long long rf_page_cache_count(const char *path);
  * afterwards, but nothing is written to it except its dirty pages.
  */
 int rf_page_cache_invalidate(const char *path);
+
+/* Read the first block of `device`, bypassing the page cache. The call blocks for as long as
+ * the kernel queues requests. Return true if the read was submitted, even if it failed. */
+bool rf_read_through_queues(const char *device);
 
 #endif

@@ -95,7 +95,9 @@ static int drop_device(const struct rf_stack_device *device, void *reply)
  */
 static int invalidate_device(const struct rf_stack_device *device, void *reply)
 {
-	long long pages = rf_page_cache_count(device->path);
+	struct rf_page_counts counts;
+	long long pages =
+		rf_page_cache_count(device->path, &counts) ?: (long long)counts.cached;
 	int rc;
 
 	if (!pages || (pages < 0 && device->has_partitions) || rf_stack_is_mounted(device))

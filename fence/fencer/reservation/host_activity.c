@@ -10,7 +10,8 @@
  * - No kernel counts the bios that a suspended dm device defers, or that NVMe multipath queues
  *   (nvme_ns_head_submit_bio()).
  *
- * All of these queues also delay reads, so rf_pr_read_through() detects them with a test read.
+ * All of these queues also delay reads, so rf_read_through_queues() detects them with a test
+ * read.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -26,7 +27,6 @@
 #include "daemon/lib/sys/block.h"
 #include "host_activity.h"
 
-#define BLOCK_BYTES 65536u /* This size is a multiple of every logical block size. */
 #define ABORT_LOCK_BYTE 0x5246
 
 __attribute__((format(printf, 2, 3))) static void set_busy_reason(struct rf_pr_activity *a,
@@ -113,26 +113,6 @@ void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 	read_stacked_devices(activity, sysfs, &block, RF_BLOCK_HOLDERS);
 	read_device(activity, sysfs, &block);
 	read_stacked_devices(activity, sysfs, &block, RF_BLOCK_SLAVES);
-}
-
-bool rf_pr_read_through(const char *device)
-{
-	void *block = aligned_alloc(BLOCK_BYTES, BLOCK_BYTES);
-	int fd = block ? open(device, O_RDONLY | O_DIRECT | O_CLOEXEC) : -1;
-	ssize_t n = fd < 0 ? -1 : pread(fd, block, 4096, 0);
-	bool was_submitted;
-
-	/*
-	 * A direct read of 4096 bytes fails with EINVAL if the device has larger logical
-	 * blocks. Retry with a larger read.
-	 */
-	if (fd >= 0 && n < 0 && errno == EINVAL)
-		n = pread(fd, block, BLOCK_BYTES, 0);
-	was_submitted = fd >= 0 && (n >= 0 || (errno != EINVAL && errno != ENOMEM));
-	if (fd >= 0)
-		close(fd);
-	free(block);
-	return was_submitted;
 }
 
 /*

@@ -24,10 +24,6 @@ struct rf_pr_activity {
 void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 			 struct rf_pr_activity *activity);
 
-/* Read the first block of `device`, bypassing the page cache. The call blocks for as long as
- * the kernel queues requests. Return true if the read was submitted, even if it failed. */
-bool rf_pr_read_through(const char *device);
-
 /*
  * Return true if a mapped device, a mount or a process can write to `device`, and name that
  * user in `user`. Otherwise write back the page cache, so that no write of a former user

@@ -3,9 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/cache/page_cache.h"
+#include "host_activity.h"
 #include "fence/fencer/driver.h"
 #include "fence/fencer/worker.h"
-#include "host_activity.h"
 
 /*
  * While the fencer waits for its test read of the device, it checks at this interval whether
@@ -23,7 +24,7 @@ static void read_probed_device(void *arg)
 {
 	struct rf_pr_queue_probe *probe = arg;
 
-	probe->has_passed = rf_pr_read_through(probe->device);
+	probe->has_passed = rf_read_through_queues(probe->device);
 }
 
 struct rf_pr_queue_probe *rf_pr_queue_probe_create(const char *device)

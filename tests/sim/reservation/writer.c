@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/cache/page_cache.h"
 #include "fence/fencer/reservation/host_activity.h"
 #include "world.h"
 
@@ -126,7 +127,7 @@ void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
 		h->idle_at = now;
 }
 
-bool rf_pr_read_through(const char *device)
+bool rf_read_through_queues(const char *device)
 {
 	const struct host *h = running->host;
 

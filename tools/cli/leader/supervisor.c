@@ -294,8 +294,12 @@ static bool needs_lease(const struct supervisor *s)
 
 static void release_lease(struct supervisor *s)
 {
-	const char *error =
-		s->launch->finish && !s->is_lost ? s->launch->finish(s->launch->arg) : NULL;
+	/* Shells and timeout(1) report a killed child with an exit status from 124 on. */
+	const bool was_killed =
+		s->is_killed || s->was_signalled || job_exit_code(&s->job) >= 124;
+	const char *error = s->launch->finish && !s->is_lost
+				    ? s->launch->finish(s->launch->arg, was_killed)
+				    : NULL;
 
 	s->has_failed = error != NULL;
 	if (error)

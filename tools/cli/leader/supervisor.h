@@ -34,7 +34,7 @@ struct launch {
 	 * This optional function runs when the command no longer needs the valid lease. It
 	 * returns NULL or an error message.
 	 */
-	const char *(*finish)(void *arg);
+	const char *(*finish)(void *arg, bool was_killed);
 	void *arg;
 	/* launcher_run() sets the command's process group (see job_start()) and signal mask. */
 	pid_t group;

@@ -129,7 +129,8 @@ static int open_session(struct ringfence_pool **session, const char *pool, uint6
 	while ((rc = ringfence_pool_open(session, pool, tool.socket, get_remaining_ms(until_ns),
 					 failure)) &&
 	       get_remaining_ms(until_ns) &&
-	       (rc == -EBUSY || (rc == -ECONNREFUSED && get_remaining_ms(socket_due_ns))))
+	       (rc == -EBUSY || rc == -ETIMEDOUT ||
+		(rc == -ECONNREFUSED && get_remaining_ms(socket_due_ns))))
 		tool_sleep_ms(DAEMON_POLL_MS);
 	return rc;
 }
@@ -148,10 +149,12 @@ static int acquire_lock(struct ringfence_pool **session, const char *pool, const
 	do {
 		ringfence_pool_close(*session);
 		rc = open_session(session, pool, until_ns, failure);
-		if (!rc)
-			rc = ringfence_lock(*session, name,
-					    is_shared ? RINGFENCE_SHARED : RINGFENCE_EXCLUSIVE,
-					    flags, get_remaining_ms(until_ns), failure);
+		if (rc)
+			continue;
+		(*session)->runs_command = true;
+		rc = ringfence_lock(*session, name,
+				    is_shared ? RINGFENCE_SHARED : RINGFENCE_EXCLUSIVE, flags,
+				    get_remaining_ms(until_ns), failure);
 	} while (rc == -ESTALE && retries && get_remaining_ms(until_ns));
 	return rc == -ESTALE && has_timeout ? -ETIMEDOUT : rc;
 }
@@ -165,11 +168,13 @@ static void set_lock_environment(const struct ringfence_pool *session, const cha
 }
 
 /* Closing the session also releases the lock, but neither waits nor reports a failed flush. */
-static const char *release_lock(void *lock)
+static const char *release_lock(void *lock, bool was_killed)
 {
 	struct held_lock *h = lock;
-	int rc = ringfence_unlock(h->session, h->name, UNLOCK_TIMEOUT_MS, &h->failure);
+	int rc;
 
+	h->session->was_killed = was_killed;
+	rc = ringfence_unlock(h->session, h->name, UNLOCK_TIMEOUT_MS, &h->failure);
 	return rc == -EREMOTEIO ? h->failure.text : NULL;
 }
 
