@@ -186,12 +186,12 @@ static void change_host_mode(struct rf_arbiter *a, struct rf_lock_waiter *w,
 
 /* Handle a request for a lock whose operation belongs to another request. */
 static void follow_operation(struct rf_arbiter *a, struct rf_lock_waiter *w,
-			     const struct rf_lock_owner *own, struct rf_lock_operation *op)
+			     const struct rf_lock_match *m, struct rf_lock_operation *op)
 {
 	if (!op->obstacle.error || op->is_cancelled)
 		return;
-	if (own ? w->lock.mode > own->mode && w->lock.mode <= op->mode
-		: w->lock.mode != RF_MODE_NONE) {
+	if (m->own ? w->lock.mode > m->own->mode && w->lock.mode <= op->mode
+		   : w->lock.mode != RF_MODE_NONE) {
 		block_waiter(a, w, op->obstacle);
 		return;
 	}
@@ -200,6 +200,8 @@ static void follow_operation(struct rf_arbiter *a, struct rf_lock_waiter *w,
 	TAILQ_REMOVE(&a->queue, w, link);
 	TAILQ_INSERT_HEAD(&a->queue, w, link);
 	cancel_operation(a, op);
+	if (!op->name[0])
+		change_host_mode(a, w, m);
 }
 
 /* Return the mode of an earlier local request that conflicts with `w`, or RF_MODE_NONE. */
@@ -260,7 +262,7 @@ static void serve_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
 	} else if (w->lock.mode != RF_MODE_NONE && !m.own && !m.unused) {
 		finish_waiter(a, w, (struct rf_lock_outcome){.error = ENOLCK});
 	} else if (op) {
-		follow_operation(a, w, m.own, op);
+		follow_operation(a, w, &m, op);
 	} else if (earlier) {
 		block_waiter(a, w,
 			     (struct rf_lock_outcome){

@@ -202,6 +202,23 @@ static void shared_lock_lasts_until_last_owner(void **state)
 	assert_int_equal(get_core_mode("lv0"), RF_MODE_SHARED);
 }
 
+static void unlock_precedes_later_waiter(void **state)
+{
+	const struct rf_ctl_lock_arg unlock = {.session = 1, .name = "lv0"};
+
+	(void)state;
+	assert_int_equal(set(1, 0, RF_MODE_SHARED, 0), 0);
+	wait_ms = UINT32_MAX;
+	request(CLIENT + 1, 2, 0, RF_MODE_SHARED, 0);
+	block(0);
+	results[CLIENT] = PENDING;
+	rf_arbiter_enqueue(&arbiter, CLIENT, &(struct rf_ctl_request){.epoch = EPOCH}, &unlock);
+	request(CLIENT + 2, 3, 0, RF_MODE_SHARED, 0);
+	assert_int_equal(get_core_mode("lv0"), RF_MODE_NONE);
+	complete_all();
+	assert_int_equal(results[CLIENT], 0);
+}
+
 static void pass_ms(uint32_t ms)
 {
 	now_ns += ms * RF_MS_NS;
@@ -450,6 +467,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(shared_lock_lasts_until_last_owner, setup),
 		cmocka_unit_test_setup(orphan_is_adopted_once, setup),
+		cmocka_unit_test_setup(unlock_precedes_later_waiter, setup),
 		cmocka_unit_test_setup(offer_passes_to_next_waiter, setup),
 		cmocka_unit_test_setup(local_waiter_has_place_while_it_runs, setup),
 		cmocka_unit_test_setup(unrecorded_grant_is_released_after_restart, setup),

@@ -121,18 +121,20 @@ static int get_remaining_ms(uint64_t until_ns)
 static int open_session(struct ringfence_pool **session, const char *pool, uint64_t until_ns,
 			struct ringfence_failure *failure)
 {
-	const uint64_t socket_due_ns = rfl_deadline_after(DAEMON_START_MS);
+	uint64_t socket_due_ns = 0;
 	int rc;
 
 	if (!waits && !has_timeout)
 		return ringfence_pool_open(session, pool, tool.socket, 0, failure);
-	while ((rc = ringfence_pool_open(session, pool, tool.socket, get_remaining_ms(until_ns),
-					 failure)) &&
-	       get_remaining_ms(until_ns) &&
-	       (rc == -EBUSY || rc == -ETIMEDOUT ||
-		(rc == -ECONNREFUSED && get_remaining_ms(socket_due_ns))))
-		tool_sleep_ms(DAEMON_POLL_MS);
-	return rc;
+	for (;; tool_sleep_ms(DAEMON_POLL_MS)) {
+		rc = ringfence_pool_open(session, pool, tool.socket, get_remaining_ms(until_ns),
+					 failure);
+		if (!socket_due_ns || rc != -ECONNREFUSED)
+			socket_due_ns = rfl_deadline_after(DAEMON_START_MS);
+		if ((rc != -EBUSY && rc != -ETIMEDOUT && rc != -ECONNREFUSED) ||
+		    !get_remaining_ms(until_ns) || !get_remaining_ms(socket_due_ns))
+			return rc;
+	}
 }
 
 /* Opens a session and acquires the lock. Returns 0 or -errno. */
