@@ -233,7 +233,7 @@ void rf_eviction_on_failure(const struct rf_core *c, struct volume *v, int32_t e
 	if (error == EINPROGRESS) {
 		v->eviction.waiting_ns = c->now;
 		v->eviction.failed_epoch = 0;
-	} else if (error != ETIMEDOUT) {
+	} else if (error != ETIMEDOUT && !rf_lease_is_unenforced(v)) {
 		v->eviction.failed_epoch = v->leadership.epoch;
 	}
 }
@@ -260,12 +260,14 @@ static bool must_yield(const struct rf_core *c, const struct volume *v)
 {
 	uint64_t working_ns = rf_max_u64(v->eviction.waiting_ns, v->leadership.stage_ns);
 
-	if (v->role != RF_ROLE_EXCLUDING || !rf_eviction_awaits_fence(v))
+	if (v->role != RF_ROLE_EXCLUDING)
 		return false;
 	if (v->is_own_lease)
-		return RF_RULE(HOST_YIELD, v->exclusion.evict_retry_ns);
+		return RF_RULE(HOST_YIELD,
+			       rf_eviction_awaits_fence(v) && v->exclusion.evict_retry_ns);
 	return RF_RULE(EVICT_YIELD, v->eviction.failed_epoch == v->leadership.epoch ||
-					    c->now - working_ns >= FENCE_SILENCE_NS);
+					    (rf_eviction_awaits_fence(v) &&
+					     c->now - working_ns >= FENCE_SILENCE_NS));
 }
 
 void rf_eviction_on_query(struct rf_core *c, struct volume *v)

@@ -5,6 +5,7 @@
  * EXCLUSION). This file also writes the epoch sector, the on-disk record that announces the new
  * leader.
  */
+#include <errno.h>
 #include <string.h>
 
 #include "state.h"
@@ -478,6 +479,10 @@ static bool are_all_excluded(struct rf_core *c, struct volume *v)
 		if (x->method)
 			continue;
 		result = evaluate_exclusion(c, v, j, !RF_RULE(EXCLUSION, c->now < x->until_ns));
+		/* Another host may have the LUNs that this node's fence has not covered. */
+		if (result == RF_EXCLUSION_UNENFORCED && v->is_foreign_lease &&
+		    v->exclusion.evicted)
+			rf_eviction_on_failure(c, v, EXDEV);
 		if (result == RF_EXCLUSION_PENDING ||
 		    (result == RF_EXCLUSION_UNENFORCED && v->is_foreign_lease)) {
 			all = false;
