@@ -10,8 +10,12 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/restart/checkpoint.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+
+/* A pool whose locks outlast the daemon waits this long for disks that fail during a switch. */
+#define RETRY_LIMIT_NS (300000 * RF_MS_NS)
 
 /*
  * Determines which leases may still be valid in the quorum area that `ringfence change` is
@@ -60,6 +64,58 @@ static const char *switch_area_at_startup(struct area_state *p, struct rf_redire
 			      rf_boot_ns());
 }
 
+/* Returns true if a failed switch may succeed later, and would then save this host's locks. */
+static bool is_worth_retrying(const struct area_state *p, struct rf_redirect *r,
+			      uint64_t incarnation)
+{
+	sigset_t pending;
+
+	sigpending(&pending);
+	return !sigismember(&pending, SIGTERM) && r->progress != RF_PROGRESS_COMPLETE &&
+	       !(r->old_area.present &&
+		 rf_has_stop_request(&r->old_area.store, p->daemon->config.node, incarnation));
+}
+
+static const char *switch_with_retries(struct area_state *p)
+{
+	const struct daemon *d = p->daemon;
+	const uint64_t until_ns = rf_boot_ns() + RETRY_LIMIT_NS;
+	const size_t bytes = rf_core_checkpoint_bytes(p->area.super.volumes);
+	struct rf_core_checkpoint *current = NULL, *saved = NULL;
+
+	if (p->is_switching && p->is_kept) {
+		current = rf_checkpoint_current_core(d->restart->checkpoint, p->index);
+		saved = memcpy(rf_checkpoint_next_core(d->restart->checkpoint, p->index),
+			       current, bytes);
+	}
+	for (;; memcpy(current, saved, bytes)) {
+		struct rf_redirect r;
+		const char *why;
+		bool retries;
+
+		/*
+		 * Refer to the old quorum disks by their paths in the configuration, because
+		 * device names differ between hosts.
+		 */
+		rf_redirect_find_listed(&r, &d->config.area[p->index],
+					p->is_switching ? RF_REDIRECT_WRITE : 0);
+		why = switch_area_at_startup(p, &r);
+		retries = why && saved && rf_boot_ns() < until_ns &&
+			  is_worth_retrying(p, &r, saved->incarnation);
+		rf_redirect_close(&r);
+		if (!retries)
+			return why;
+		rf_log(RF_LOG_WARNING,
+		       "change: Failed to migrate to the new quorum area. This host keeps its "
+		       "locks and retries. Check the quorum disks. Cause: %s.",
+		       why);
+		/* A failed write can still arrive within the grace period (rule
+		 * FAILED_WRITE_BUSY). */
+		rf_wait_readable(-1, rf_boot_ns() +
+					     (1000 + p->area.super.timing.grace_ms) * RF_MS_NS);
+	}
+}
+
 static void warn_about_moved_area(const struct area_state *p)
 {
 	char list[RF_DISKS_MAX * (RF_CONFIG_PATH_BYTES + 2)] = "", *at = list;
@@ -80,21 +136,13 @@ int rf_migrate_switch_areas(struct daemon *d, const char *config_path)
 	rf_preflight_config_path = config_path;
 	for (uint32_t i = 0; i < d->areas; i++) {
 		struct area_state *p = d->area_state[i];
-		struct rf_redirect r;
 		const char *why;
 
 		if (p->area.is_relocated)
 			warn_about_moved_area(p);
 		if (!p->area.is_migrating)
 			continue;
-		/*
-		 * Refer to the old quorum disks by their paths in the configuration, because
-		 * device names differ between hosts.
-		 */
-		rf_redirect_find_listed(&r, &d->config.area[i],
-					p->is_switching ? RF_REDIRECT_WRITE : 0);
-		why = switch_area_at_startup(p, &r);
-		rf_redirect_close(&r);
+		why = switch_with_retries(p);
 		has_failed |= why != NULL;
 		if (why)
 			rf_log(RF_LOG_ERR,
