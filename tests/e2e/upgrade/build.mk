@@ -5,3 +5,4 @@
 check-upgrade: all
 	@set -e; for commit in $(or $(FROM),84ea05c e8c4210 eb9f9b1f); do tests/e2e/upgrade/rolling $$commit; done
 	@tests/e2e/upgrade/pool
+	@tests/e2e/upgrade/pool-renewals
