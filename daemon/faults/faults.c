@@ -387,11 +387,12 @@ static void describe_leftover_key(struct rf_fault_report *r, const struct volume
 {
 	const uint32_t node = m->area_state->leftover_key_node;
 
-	snprintf(r->text, sizeof(r->text),
-		 "Node %u has left the pool but still has a key at the array, so it could "
-		 "write without a lock. Start ringfenced there, or remove the key with "
-		 "`ringfence fence %u --wait`.",
-		 node, node);
+	snprintf(
+		r->text, sizeof(r->text),
+		"Node %u has left the pool but still has a key at the array, so it could write "
+		"without a lock. Start ringfenced there, or remove the key with `ringfence "
+		"fence %u --wait`. If that host is active, it uses a copy of the quorum disk.",
+		node, node);
 }
 
 static bool has_single_path(const struct area_state *p)

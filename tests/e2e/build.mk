@@ -145,6 +145,7 @@ E2E_TESTS := \
 	tests/e2e/takeover-fails.sh \
 	tests/e2e/lock-command.sh \
 	tests/e2e/lock-sessions.sh \
+	tests/e2e/lock-busy.sh \
 	tests/e2e/lock-cache.sh \
 	tests/e2e/lock-flock.sh \
 	tests/e2e/lock-isolation.sh \

@@ -213,6 +213,8 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 	const bool is_buffered =
 		RF_RULE(LOCK_WRITEBACK, flags & RINGFENCE_LOCK_BUFFERED && s->has_devices);
 	const uint32_t inflight_ms = s->lease->isolation.inflight_ms ?: ASSUMED_INFLIGHT_MS;
+	const long long reply_ms =
+		timeout_ms < 0 ? -1 : (long long)timeout_ms + RF_CTL_REPLY_TIMEOUT_MS;
 	const bool is_tracked = s->runs_command && s->has_devices;
 	const bool prepares = mode != RINGFENCE_UNLOCKED && (is_buffered || is_tracked);
 	const bool is_probed = prepares || flags & RINGFENCE_LOCK_WAIT;
@@ -229,8 +231,7 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 			 .mode = (uint16_t)mode,
 			 .flags = (uint16_t)(flags &
 					     ~(RINGFENCE_LOCK_WAIT | RINGFENCE_LOCK_BUFFERED))},
-		.until_ns = rfl_deadline_after(
-			timeout_ms < 0 ? -1 : (long long)timeout_ms + RF_CTL_REPLY_TIMEOUT_MS)};
+		.until_ns = rfl_deadline_after(reply_ms)};
 	struct ringfence_failure cause;
 	int rc = rfl_pool_set_names(&c, s->lease->volume, name, failure);
 
@@ -239,6 +240,7 @@ static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfe
 		rc = flush_devices(s, &release, c.until_ns, failure);
 	if (rc)
 		return rc;
+	c.until_ns = rfl_deadline_after(reply_ms); /* The writes may have used up the time. */
 	if (is_buffered)
 		s->is_buffered = true;
 	rc = call_until_free(s, &c, flags & RINGFENCE_LOCK_WAIT, rfl_deadline_after(timeout_ms),

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
@@ -292,13 +293,26 @@ static bool needs_lease(const struct supervisor *s)
 	return !s->job.all_exited;
 }
 
+/*
+ * Returns true if the command was killed and may have left a write in flight. Shells and
+ * timeout(1) report a killed child in their exit status. The kernel counts a write when it is
+ * submitted, if it provides the file `io` (Documentation/filesystems/proc.rst).
+ */
+static bool is_killed_writer(const struct supervisor *s)
+{
+	const int code = job_exit_code(&s->job);
+	struct rusage usage;
+
+	return (s->is_killed || s->was_signalled || code == 124 ||
+		(code > 128 && code < 128 + NSIG)) &&
+	       (getrusage(RUSAGE_CHILDREN, &usage) || usage.ru_oublock ||
+		access("/proc/self/io", F_OK));
+}
+
 static void release_lease(struct supervisor *s)
 {
-	/* Shells and timeout(1) report a killed child with an exit status from 124 on. */
-	const bool was_killed =
-		s->is_killed || s->was_signalled || job_exit_code(&s->job) >= 124;
 	const char *error = s->launch->finish && !s->is_lost
-				    ? s->launch->finish(s->launch->arg, was_killed)
+				    ? s->launch->finish(s->launch->arg, is_killed_writer(s))
 				    : NULL;
 
 	s->has_failed = error != NULL;
