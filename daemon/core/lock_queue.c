@@ -73,10 +73,15 @@ static bool is_earlier_waiter(const struct rf_core *c, const struct lock_request
 {
 	const struct volume *lease = &c->volume[rf_host_lease_of(node)];
 	const struct lock_view *view = &r->view[node];
+	const bool has_lapsed = c->peer[node].health & RF_HEALTH_NO_RENEWAL;
 
 	if (!view->place.mode || view->head.epoch != lease->claim.epoch ||
 	    !rf_eviction_host_leads(c, lease))
 		return false;
+	/* A host that does not renew its lease goes last, because the next waiter would evict
+	 * it. */
+	if (has_lapsed != rf_own_lease_has_lapsed(c))
+		return !has_lapsed;
 	return view->place.ticket != r->turn.place.ticket
 		       ? view->place.ticket < r->turn.place.ticket
 		       : node < c->me;

@@ -120,10 +120,10 @@ static bool check_array_reachable(struct rf_verdict *v, const struct rf_verdict_
 			return false;
 	}
 	return hosts && hosts + fences > 1 &&
-	       set_verdict_reason(
-		       v, rf_obstacles[own].cause,
-		       "%s reaches the array. Check the array and the storage network.",
-		       hosts + fences == 2 ? "neither host" : "no host");
+	       set_verdict_reason(v, rf_obstacles[own].cause,
+				  "%s reaches %s. Check the array and the storage network.",
+				  hosts + fences == 2 ? "neither host" : "no host",
+				  in->is_pool ? "all LUNs of the pool" : "the array");
 }
 
 /* Check whether this node lacks the information to judge the other nodes. */

@@ -17,8 +17,8 @@ static const struct lock_error {
 	{0, RF_EXIT_YES, false, ""},
 	{EAGAIN, RF_EXIT_NO, true, "holds the lock"},
 	{EHOSTDOWN, RF_EXIT_AGAIN, true,
-	 "holds the lock, does not respond, and could not be fenced. Check the fence with "
-	 "`ringfence status`."},
+	 "holds the lock, does not respond, and could not be fenced. Check the fence and "
+	 "maintenance mode with `ringfence status`."},
 	{EBADMSG, RF_EXIT_BAD_DATA, true,
 	 "has a corrupt lock record on the quorum disks. Run `ringfence repair`."},
 	{ESTALE, RF_EXIT_LEASE_LOST, false,
