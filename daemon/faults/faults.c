@@ -435,8 +435,8 @@ static void describe_stalled_lun(struct rf_fault_report *r, const struct volume_
 {
 	set_report_device(r, rf_path_monitor_get(m, RF_LUN_DATA)->stalled_lun);
 	snprintf(r->text, sizeof(r->text),
-		 "Writes to %s do not complete. A lock whose holder may have written there "
-		 "stays held until they do. Check the LUN and its paths.",
+		 "I/O to %s does not complete. Locks that need a flush of that LUN wait until "
+		 "it does. Check the LUN and its paths.",
 		 r->device);
 }
 

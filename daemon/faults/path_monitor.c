@@ -25,7 +25,7 @@ _Static_assert(RF_DISKS_MAX <= RF_DEVICES_MAX, "A reply must have space for all 
 struct path_reply {
 	struct rf_path_count count[RF_DEVICES_MAX];
 	bool is_device_missing;
-	uint32_t stalled_lun; /* The index of a pool's LUN whose writes hang, plus 1; 0 = none.
+	uint32_t stalled_lun; /* The index of a pool's LUN whose I/O hangs, plus 1; 0 = none.
 			       */
 };
 
@@ -65,7 +65,7 @@ static bool is_pool_key(const struct daemon *d, uint32_t key)
 	       rf_super_is_pool(&d->volume_state[key - RF_AREAS_MAX].area_state->area.super);
 }
 
-/* Return true if a LUN has completed none of its pending writes for STALL_NS. */
+/* Return true if a LUN has completed none of its pending requests for STALL_NS. */
 static bool is_lun_stalled(const struct daemon *d, uint32_t key, uint32_t lun, const char *path)
 {
 	static struct lun_progress {

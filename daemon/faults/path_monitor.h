@@ -26,7 +26,7 @@ struct rf_path_state {
 	uint32_t unreachable_devices; /* Number of devices that have lost all their paths. */
 	/* Number of devices for which the kernel has given up every path. */
 	uint32_t failed_devices;
-	const char *stalled_lun; /* A LUN of a pool that completes no writes, or NULL. */
+	const char *stalled_lun; /* A LUN of a pool that completes no I/O, or NULL. */
 	bool is_impaired;        /* The last report to the core was that the storage is lost. */
 };
 

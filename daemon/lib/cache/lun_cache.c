@@ -25,6 +25,7 @@ typedef int device_action(int fd, const char *path, const char *name, void *arg)
 struct write_counts {
 	uint64_t completed; /* Reads count too, because a queued read counts as pending. */
 	uint64_t merged, pending;
+	bool has_reads;
 };
 
 static int visit_stack(const char *path, const char *name, device_action *action, void *arg);
@@ -119,7 +120,8 @@ static int count_writes(const char *name, struct write_counts *w)
 			 ?: read_counters(name, "inflight", started, 2);
 
 	*w = (struct write_counts){total[0] + total[4] + total[11], total[5],
-				   MAX(total[8], started[0] + started[1]) - started[0]};
+				   MAX(total[8], started[0] + started[1]) - started[0],
+				   started[0] > 0};
 	return rc;
 }
 
@@ -212,8 +214,9 @@ uint64_t rf_lun_get_progress(const char *path)
 	char target[PATH_MAX] = "";
 	struct write_counts w;
 
-	return count_writes(get_kernel_name(path, target), &w) || !w.pending ? 0
-									     : w.completed + 1;
+	return count_writes(get_kernel_name(path, target), &w) || !(w.pending || w.has_reads)
+		       ? 0
+		       : w.completed + 1;
 }
 
 /* Until a write completes, a new write increases this sum and nothing reduces it. */

@@ -25,7 +25,7 @@ struct rf_lun_release {
 int rf_lun_cache_drop(const char *path);
 int rf_lun_settle(const char *path, struct rf_lun_release release);
 
-/* Returns 0 if no write is pending, and otherwise a value that changes when one completes. */
+/* Returns 0 if no I/O is pending, and otherwise a value that changes when one completes. */
 uint64_t rf_lun_get_progress(const char *path);
 /*
  * Returns 0, or a value that also changes when a program writes. If two results are equal, the
