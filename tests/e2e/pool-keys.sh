@@ -36,6 +36,7 @@ expect_output 'ringfence fence 2 --wait'
 say "The warning ends when the host returns."
 lab_start_pool 2 3
 expect_no_fault
+must 30 "node 1 has the reports of both hosts" lab_status_is 1 '.volumes[0].protection == "protected"'
 
 say "The command in the message removes the key, and the host can join again."
 leave_with_key
