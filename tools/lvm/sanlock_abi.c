@@ -30,13 +30,14 @@
  * Replaces the function of the C library, and waits for the node of an lvmlock LV. LVM
  * activates that LV without waiting for udev (lockd_start_vg()). lvmlockd then fails if stat()
  * does not find the node, before any other call of this library
- * (lm_prepare_lockspace_sanlock()).
+ * (lm_prepare_lockspace_sanlock()). The wait lasts only while udev has events, because with
+ * udev_rules = 0 the waiting LVM command creates the node itself.
  */
 __attribute__((visibility("default"))) int stat64(const char *path, struct stat64 *st)
 {
 	int left_s = fnmatch("*/mapper/*-lvmlock", path, 0) ? 0 : UDEV_TIMEOUT_S;
 
-	while (left_s-- && access(path, F_OK) && errno == ENOENT)
+	while (left_s-- && access(path, F_OK) && !access("/run/udev/queue", F_OK))
 		sleep(1);
 	return fstatat64(AT_FDCWD, path, st, 0);
 }
