@@ -53,7 +53,7 @@ start_host_3_on "$other"
 must 30 "host 3 takes its lease" lab_is_in_pool 3
 lab_heal 3
 for i in 1 2; do
-	must 30 "host $i hears of that lease" lab_status_is $i '.volumes[0].trouble // "" | contains("No lock")'
+	must 30 "host $i reports the lease of host 3" lab_status_is $i '.volumes[0].trouble // "" | contains("No lock")'
 done
 expect_host_3_yields 75
 expect "the refusal names the cause" grep -q 'other quorum disks' "$LAB/refusal"
