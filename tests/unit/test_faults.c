@@ -116,6 +116,8 @@ static void inject_flag(enum rf_fault fault)
 		volumes[1].takeover =
 			(struct rf_takeover_record){.rehearsal = RF_OBSTACLE_CANNOT_START,
 						    .error.text = "Unmask the unit."};
+	if (fault == RF_FAULT_LUN_STALLED)
+		paths[1][RF_LUN_DATA].stalled_lun = "/dev/mapper/data";
 	if (fault == RF_FAULT_BROKEN_HOOK)
 		strcpy(volumes[1].takeover.warning.text, "Correct the mode.");
 }
@@ -153,9 +155,6 @@ static void inject_fault(enum rf_fault fault)
 		break;
 	case RF_FAULT_DEVICE_MISSING:
 		volumes[1].missing_count = 1;
-		break;
-	case RF_FAULT_LUN_STALLED:
-		paths[1][RF_LUN_DATA].stalled_lun = "/dev/mapper/data";
 		break;
 	case RF_FAULT_PATH_LOST:
 		paths[1][RF_LUN_QUORUM].degraded_device = "/dev/mapper/quorum";
