@@ -54,15 +54,15 @@ static int connect_session(struct ringfence_pool *s, const char *volume, const c
 	return rc ? fail_with_lease_error(s->lease, rc, failure) : 0;
 }
 
-static int await_host_lease(struct ringfence_pool *s, const struct rf_ctl_pool *pool,
-			    int timeout_ms, struct ringfence_failure *failure)
+static int await_host_lease(struct ringfence_pool *s, int timeout_ms,
+			    struct ringfence_failure *failure)
 {
 	int rc;
 
 	/* Even an active lease is reported in a separate packet, which a restart can delay. */
-	if (pool->epoch && timeout_ms >= 0 && timeout_ms < RFL_RESTART_TIMEOUT_MS)
+	if (s->at_open->epoch && timeout_ms >= 0 && timeout_ms < RFL_RESTART_TIMEOUT_MS)
 		timeout_ms = RFL_RESTART_TIMEOUT_MS;
-	s->lease->never_expires = rfl_pool_is_enforced(pool);
+	s->lease->never_expires = s->at_open->is_enforced;
 	rc = ringfence_acquire(s->lease, timeout_ms);
 	if (rc == -ETIMEDOUT)
 		return rfl_pool_fail(failure, -ESTALE,
@@ -75,7 +75,6 @@ static int await_host_lease(struct ringfence_pool *s, const struct rf_ctl_pool *
 int ringfence_pool_open(struct ringfence_pool **session, const char *name, const char *socket,
 			int timeout_ms, struct ringfence_failure *failure)
 {
-	struct rf_ctl_pool pool;
 	struct ringfence_pool *s = calloc(1, sizeof(*s));
 	int rc;
 
@@ -86,11 +85,8 @@ int ringfence_pool_open(struct ringfence_pool **session, const char *name, const
 	s->is_lost = mmap(NULL, sizeof(*s->is_lost), PROT_READ | PROT_WRITE,
 			  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	rc = s->is_lost == MAP_FAILED ? rfl_pool_fail(failure, -ENOMEM, RFL_NO_MEMORY_TEXT)
-				      : rfl_pool_find(s, socket, name, &pool, failure);
-	if (!rc)
-		rc = connect_session(s, name, socket, failure);
-	if (!rc)
-		rc = await_host_lease(s, &pool, timeout_ms, failure);
+				      : rfl_pool_find(socket, name, &s->at_open, failure);
+	rc = rc ?: connect_session(s, name, socket, failure) ?: await_host_lease(s, timeout_ms, failure);
 	if (rc)
 		ringfence_pool_close(s);
 	else
@@ -105,7 +101,7 @@ void ringfence_pool_close(struct ringfence_pool *s)
 	ringfence_close(s->lease);
 	pthread_mutex_destroy(&s->mutex);
 	munmap((void *)s->is_lost, sizeof(*s->is_lost));
-	free(s->at_open.row);
+	ringfence_pool_list_free(s->at_open, 1);
 	free(s);
 }
 
@@ -150,12 +146,56 @@ static bool is_daemon_unavailable(const struct ringfence_pool *s, int rc)
 	return rc == -EBUSY || (rc == -ECONNREFUSED && rfl_can_reconnect(s->lease));
 }
 
-/* Works like rfl_pool_flush(), but waits until `until_ns` for the daemon's list of devices. */
+static int flush_lun(struct ringfence_pool *s, size_t index, const char *path,
+		     const struct rf_lun_release *release)
+{
+	const uint64_t mark = s->stall_mark[index];
+	int rc;
+
+	if (release) {
+		const bool is_unaffected =
+			mark && !release->inflight_ms && mark == rf_lun_get_stall_mark(path);
+
+		return is_unaffected ? 0 : rf_lun_settle(path, *release);
+	}
+	rc = s->is_buffered ? rf_lun_cache_drop(path) : 0;
+	if (!s->has_locked)
+		s->stall_mark[index] = rf_lun_get_stall_mark(path);
+	return rc;
+}
+
+/*
+ * Prepares the session's devices for a release, or for a new lock if `release` is NULL. Returns
+ * 0, -EREMOTEIO if a device fails, or another -errno if the daemon does not answer. The daemon
+ * is queried each time, because `ringfence reload` can add a LUN.
+ */
+static int flush_luns(struct ringfence_pool *s, const struct rf_lun_release *release,
+		      struct ringfence_failure *failure)
+{
+	struct ringfence_pool_info *current;
+	int rc = rfl_pool_find(s->lease->path, s->lease->volume, &current, failure);
+	const struct ringfence_pool_info *pool = rc ? s->at_open : current;
+
+	for (uint32_t i = 0; i < pool->devices; i++) {
+		int error = flush_lun(s, i % RF_DEVICES_MAX, pool->device[i], release);
+
+		if (error)
+			rc = rfl_pool_fail(
+				failure, -EREMOTEIO,
+				"%s: Failed to flush the page cache: %s. Buffered writes "
+				"may be lost. Check the device and its paths.",
+				pool->device[i], rf_error_text(-error));
+	}
+	ringfence_pool_list_free(current, 1);
+	return rc;
+}
+
+/* Works like flush_luns(), but waits until `until_ns` for the daemon's list of devices. */
 static int flush_devices(struct ringfence_pool *s, const struct rf_lun_release *release,
 			 uint64_t until_ns, struct ringfence_failure *failure)
 {
 	for (;; poll(NULL, 0, FLUSH_RETRY_MS)) {
-		int rc = rfl_pool_flush(s, release, failure);
+		int rc = flush_luns(s, release, failure);
 
 		if ((rc != -ETIMEDOUT && !is_daemon_unavailable(s, rc)) ||
 		    !rfl_ms_until(until_ns))
@@ -204,18 +244,18 @@ static int call_until_free(struct ringfence_pool *s, struct rfl_pool_call *c, bo
 /* If a LUN hangs meanwhile, the daemon passes the lock on (rule LOCK_OFFER). */
 static bool prepare_devices(struct ringfence_pool *s)
 {
-	return rfl_pool_flush(s, NULL, NULL) == 0;
+	return flush_luns(s, NULL, NULL) == 0;
 }
 
 static int set_lock_mode(struct ringfence_pool *s, const char *name, enum ringfence_mode mode,
 			 unsigned flags, int timeout_ms, struct ringfence_failure *failure)
 {
 	const bool is_buffered =
-		RF_RULE(LOCK_WRITEBACK, flags & RINGFENCE_LOCK_BUFFERED && s->has_devices);
+		RF_RULE(LOCK_WRITEBACK, flags & RINGFENCE_LOCK_BUFFERED && s->at_open->devices);
 	const uint32_t inflight_ms = s->lease->isolation.inflight_ms ?: ASSUMED_INFLIGHT_MS;
 	const long long reply_ms =
 		timeout_ms < 0 ? -1 : (long long)timeout_ms + RF_CTL_REPLY_TIMEOUT_MS;
-	const bool is_tracked = s->runs_command && s->has_devices;
+	const bool is_tracked = s->runs_command && s->at_open->devices;
 	const bool prepares = mode != RINGFENCE_UNLOCKED && (is_buffered || is_tracked);
 	const bool is_probed = prepares || flags & RINGFENCE_LOCK_WAIT;
 	const struct rf_lun_release release = {s->is_buffered, s->was_killed ? inflight_ms : 0};

@@ -41,9 +41,9 @@ struct rfl_pool_call {
 struct ringfence_pool {
 	/* Follows this host's lease. Its path, name, epoch and session ID never change. */
 	struct ringfence *lease;
-	pthread_mutex_t mutex;        /* Protects the other fields of `lease`. */
-	struct rfl_pool_call at_open; /* Holds the list of pools when the session was opened. */
-	bool has_devices;
+	pthread_mutex_t mutex; /* Protects the other fields of `lease`. */
+	struct ringfence_pool_info
+		*at_open;         /* Describes the pool when the session was opened. */
 	_Atomic bool is_buffered; /* A request had the flag RINGFENCE_LOCK_BUFFERED. */
 	_Atomic bool has_locked;
 	/* Holds rf_lun_get_stall_mark() of each LUN from before the session's first lock. */
@@ -67,19 +67,10 @@ int rfl_pool_set_names(struct rfl_pool_call *call, const char *pool, const char 
 		       struct ringfence_failure *failure);
 /* Sends a request, and repeats it if the daemon restarts. Returns 0 or -errno. */
 int rfl_pool_call(struct rfl_pool_call *call, struct ringfence_failure *failure);
-/*
- * Gets the description of one pool from the daemon, and stores the reply in the session.
- * Returns 0 or -errno.
+/* Stores a list with one pool, which the caller also frees after an error. Returns 0 or -errno.
  */
-int rfl_pool_find(struct ringfence_pool *session, const char *socket, const char *pool,
-		  struct rf_ctl_pool *out, struct ringfence_failure *failure);
-/*
- * Prepares the session's devices for a release, or for a new lock if `release` is NULL. Returns
- * 0, -EREMOTEIO if a device fails, or another -errno if the daemon does not answer.
- */
-int rfl_pool_flush(struct ringfence_pool *session, const struct rf_lun_release *release,
-		   struct ringfence_failure *failure);
-bool rfl_pool_is_enforced(const struct rf_ctl_pool *pool);
+int rfl_pool_find(const char *socket, const char *name, struct ringfence_pool_info **pool,
+		  struct ringfence_failure *failure);
 struct ringfence_holder rfl_convert_holder(const struct rf_ctl_holder *row);
 
 #endif
