@@ -7,7 +7,6 @@
  * evict it if it fails. If another host fails, the command gives the remaining hosts the longer
  * list.
  */
-#include <ringfence/ringfence.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,6 +23,7 @@
 #include "tools/cli/output.h"
 #include "tools/cli/service/all_hosts.h"
 #include "tools/cli/service/systemctl.h"
+#include "tools/libringfence/pool.h"
 
 /* A host that fails during its step cannot be evicted until this time has passed. */
 #define STEP_MS 30000u
@@ -50,14 +50,12 @@ static uint32_t find_pool_lun(const struct rf_config_volume *pool, const char *p
 /* Returns the number of LUNs that the daemon uses, or -1 unless this host's lease is active. */
 static int count_active_luns(const char *name)
 {
-	struct ringfence_pool_info *pools;
-	int luns = -1, count = ringfence_pool_list(tool.socket, &pools, NULL);
+	struct ringfence_pool_info *pool;
+	int luns = !rfl_pool_find(tool.socket, name, &pool, NULL) && pool->epoch
+			   ? (int)pool->devices
+			   : -1;
 
-	for (int i = 0; i < count; i++)
-		if (pools[i].epoch && !strcmp(pools[i].name, name))
-			luns = (int)pools[i].devices;
-	if (count >= 0)
-		ringfence_pool_list_free(pools, count);
+	ringfence_pool_list_free(pool, 1);
 	return luns;
 }
 
@@ -97,15 +95,13 @@ static int apply_lun_list(bool *is_applied)
 	const struct host_command reload = {.argv = HOST_ARGV("ringfence", "reload", "--json"),
 					    .timeout_ms = HOST_STEP_MS};
 	struct json_object *doc;
-	int status = host_run_json(hosts_local(), &reload, &doc);
+	int rc = service_relay_step(hosts_local(), "reload the configuration", &reload, &doc);
 	const bool needs_restart =
 		json_object_get_boolean(json_object_object_get(doc, "restart_needed"));
 
 	json_object_put(doc);
-	if (status)
-		return service_relay_failure(hosts_local(), status, "reload the configuration");
 	*is_applied = !needs_restart || systemd_is_running();
-	return needs_restart ? install_restart_daemon() : 0;
+	return rc || !needs_restart ? rc : install_restart_daemon();
 }
 
 static int await_lun_list(const char *pool, uint32_t luns)
@@ -168,28 +164,18 @@ static int run_lun_step(const struct host *host, const char *pool, const char *o
 				  is_check ? "--dry-run" : NULL),
 		.timeout_ms = is_check || host->is_local ? HOST_STEP_MS : STEP_MS,
 		.captures_errors = true};
-	struct host_output output;
-	int status = host_run(host, &command, &output);
 
-	service_relay_messages(host, output.errors);
-	host_output_free(&output);
-	return service_relay_failure(host, status, "change the list of LUNs");
+	return service_relay_step(host, "change the list of LUNs", &command, NULL);
 }
 
-/* Adds the LUN on all hosts that respond, and on this host last. */
-static int add_lun_on_hosts(const struct host_list *hosts, const char *pool, const char *path)
+/* Adds the LUN on all hosts that respond, in reverse order. */
+static int add_lun_on_hosts(const struct host *hosts, uint32_t count, const char *pool,
+			    const char *path)
 {
 	int worst = 0;
 
-	for (int is_local = 0; is_local <= 1; is_local++)
-		for (const struct host *h = hosts->host; h < hosts->host + hosts->count; h++) {
-			int rc = h->is_local == is_local
-					 ? run_lun_step(h, pool, "--device-add", path, false)
-					 : 0;
-
-			if (rc)
-				worst = rc;
-		}
+	while (count--)
+		worst = run_lun_step(&hosts[count], pool, "--device-add", path, false) ?: worst;
 	return worst;
 }
 
@@ -211,18 +197,21 @@ static int release_removed_lun(const struct rf_config_volume *pool, const char *
 static int remove_lun_on_hosts(const struct host_list *hosts,
 			       const struct rf_config_volume *pool, const char *path)
 {
-	static struct host_list done;
-	int rc = 0;
+	for (uint32_t i = 0; i < hosts->count; i++) {
+		int rc = run_lun_step(&hosts->host[i], pool->name, "--device-remove", path,
+				      false);
 
-	for (int is_local = 1; is_local >= 0; is_local--)
-		for (const struct host *h = hosts->host; !rc && h < hosts->host + hosts->count;
-		     h++)
-			if (h->is_local == is_local &&
-			    !(rc = run_lun_step(h, pool->name, "--device-remove", path, false)))
-				done.host[done.count++] = *h;
-	if (rc)
-		add_lun_on_hosts(&done, pool->name, path);
-	return rc || access(path, F_OK) ? rc : release_removed_lun(pool, path);
+		if (rc) {
+			add_lun_on_hosts(hosts->host, i, pool->name, path);
+			return rc;
+		}
+	}
+	return access(path, F_OK) ? 0 : release_removed_lun(pool, path);
+}
+
+static int compare_local_first(const void *a, const void *b)
+{
+	return ((const struct host *)b)->is_local - ((const struct host *)a)->is_local;
 }
 
 /* Applies the tests of `ringfence init` to a LUN that no host of the pool uses yet. */
@@ -327,6 +316,7 @@ int pool_devices_change(const struct device_request *r)
 			    disk_config()->file[0]);
 	rc = membership_begin_operation(disk_config()) ?: inspect_lun(r, pool, &lun);
 	hosts_list(disk_config(), &hosts);
+	qsort(hosts.host, hosts.count, sizeof(*hosts.host), compare_local_first);
 	for (uint32_t i = 0; !rc && i < hosts.count; i++)
 		rc = run_lun_step(&hosts.host[i], pool->name,
 				  r->add ? "--device-add" : "--device-remove", lun.shared_path,
@@ -339,7 +329,8 @@ int pool_devices_change(const struct device_request *r)
 			"The pool will no longer protect the data on this LUN. Remove it?");
 	if (!rc && !r->dry_run) {
 		operation_detach();
-		rc = r->add ? add_lun_on_hosts(&hosts, pool->name, lun.shared_path)
+		rc = r->add ? add_lun_on_hosts(hosts.host, hosts.count, pool->name,
+					       lun.shared_path)
 			    : remove_lun_on_hosts(&hosts, pool, lun.shared_path);
 		if (rc)
 			return fail(rc, "The change is not complete. Correct the error, and "

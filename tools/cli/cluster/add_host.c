@@ -16,12 +16,10 @@ static int claim_node_id(uint32_t node, const char *operand)
 		.argv = HOST_ARGV("ringfence", "retire", id, "--replace-with", operand,
 				  install.dry_run ? "--dry-run" : "--yes"),
 		.timeout_ms = HOST_STEP_MS};
-	int status;
 
 	snprintf(id, sizeof(id), "%u", node);
 	install_record_change("members");
-	status = host_run(hosts_local(), &command, NULL);
-	return service_relay_failure(hosts_local(), status, "prepare the node ID");
+	return service_relay_step(hosts_local(), "prepare the node ID", &command, NULL);
 }
 
 int add_host_to_members(const char *operand)

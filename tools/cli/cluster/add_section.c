@@ -118,16 +118,13 @@ int add_section_to_hosts(const struct init_plan *p)
 	join.input_bytes = strlen(join.input);
 	for (uint32_t i = 1; !rc && i < p->members.count; i++) {
 		const struct host host = {.name = p->members.member[i].name};
-		struct host_output output;
-		int status = host_run(&host, &join, &output);
 
-		service_relay_messages(&host, output.errors);
-		host_output_free(&output);
-		if (status)
-			rc = fail(service_relay_failure(&host, status, "add the section"),
-				  "%s does not use %s yet. Correct the error, and run this "
-				  "command again without --hosts.",
-				  host.name, p->volume);
+		rc = service_relay_step(&host, "add the section", &join, NULL);
+		if (rc)
+			fail(rc,
+			     "%s does not use %s yet. Correct the error, and run this "
+			     "command again without --hosts.",
+			     host.name, p->volume);
 		else
 			install_print("%s has added %s.", host.name, p->volume);
 	}

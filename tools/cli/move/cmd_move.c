@@ -184,20 +184,16 @@ static int run_remote_step(const struct move_plan *p, const struct host *host, c
 						    : "the services to stop",
 		.captures_errors = true};
 	struct json_object *result, *clean;
-	struct host_output output;
-	int status;
+	int rc;
 
 	snprintf(node, sizeof(node), "%u", p->to.node);
 	snprintf(time, sizeof(time), "--timeout=%ums", timeout_ms);
-	status = host_run(host, &command, &output);
-	service_relay_messages(host, output.errors);
-	result = json_tokener_parse(output.text);
+	rc = service_relay_step(host, action, &command, &result);
 	clean = json_object_object_get(result, "clean");
 	if (clean)
 		stop_result = json_object_get_boolean(clean) ? STOP_CLEAN : STOP_UNCLEAN;
 	json_object_put(result);
-	host_output_free(&output);
-	return status ? service_relay_failure(host, status, action) : 0;
+	return rc;
 }
 
 static void print_move_result(const struct move_plan *p, bool is_verified, long long took_ms)

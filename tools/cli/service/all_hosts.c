@@ -107,6 +107,19 @@ int service_relay_failure(const struct host *host, int status, const char *actio
 		       : status;
 }
 
+int service_relay_step(const struct host *host, const char *action,
+		       const struct host_command *command, struct json_object **result)
+{
+	struct host_output output;
+	int status = host_run(host, command, &output);
+
+	service_relay_messages(host, output.errors);
+	if (result)
+		*result = json_tokener_parse(output.text);
+	host_output_free(&output);
+	return service_relay_failure(host, status, action);
+}
+
 static bool is_json_true(struct json_object *o, const char *key)
 {
 	return json_object_get_boolean(json_object_object_get(o, key));

@@ -21,5 +21,11 @@ int setup_all_hosts(const struct setup_request *request);
 void service_relay_messages(const struct host *host, char *messages);
 /* Returns the exit code for a nonzero result of host_run(), and explains a failure of ssh. */
 int service_relay_failure(const struct host *host, int status, const char *action);
+/*
+ * Runs a command, relays its captured messages, and returns its exit code. Sets *result to the
+ * JSON output or to NULL, unless `result` is NULL.
+ */
+int service_relay_step(const struct host *host, const char *action,
+		       const struct host_command *command, struct json_object **result);
 
 #endif

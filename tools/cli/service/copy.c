@@ -78,8 +78,7 @@ static int import_service(const char *name, struct json_object *options)
 		    if_nametoindex(text + strlen(INTERFACE_OPTION)))
 			argv[count++] = text;
 	}
-	return service_relay_failure(hosts_local(), host_run(hosts_local(), &command, NULL),
-				     "install a service");
+	return service_relay_step(hosts_local(), "install a service", &command, NULL);
 }
 
 int service_import_all(struct json_object *list, bool is_dry_run, unsigned *installed)

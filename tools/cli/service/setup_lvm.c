@@ -54,16 +54,12 @@ static int setup_lvm_on_host(const struct lvm_request *r, const struct host *hos
 		.timeout_ms = HOST_STEP_MS,
 		.captures_errors = true};
 	struct json_object *result, *row;
-	struct host_output output;
-	int status = host_run(host, &command, &output);
+	int rc = service_relay_step(host, "set up LVM", &command, &result);
 
-	service_relay_messages(host, output.errors);
-	result = json_tokener_parse(output.text);
 	if (is_plan == r->is_plan && result && !json_pointer_get(result, "/hosts/0", &row))
 		json_object_array_add(rows, json_object_get(row));
 	json_object_put(result);
-	host_output_free(&output);
-	return service_relay_failure(host, status, "set up LVM");
+	return rc;
 }
 
 static int setup_lvm_on_all_hosts(const struct lvm_request *r, const struct rf_config *c,
