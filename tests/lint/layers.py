@@ -57,7 +57,7 @@ _TABLE: list[tuple[str, str]] = [
 
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", "daemon/lib/cache"),
-    ("tools/lvm", "libringfence daemon/lib/format daemon/lib/sys"),
+    ("tools/lvm", "libringfence daemon/lib/area"),
     ("tools/common", "libringfence daemon/lib/format"),
     ("tools/exporter", "common"),
     ("tools/cli", "daemon/lib/config daemon/lib/status common"),

@@ -120,7 +120,7 @@ static void failed_lun_accounts_for_one_pv(void **state)
 
 static void record_format_is_stable_and_validated(void **state)
 {
-	struct sl_location at = {.offset = DISK_BYTES - LVM_BLOCK_BYTES};
+	struct sl_location at = {.offset = DISK_BYTES - 4096};
 	struct lvm_record record = {.name = "VGLK", .pool = {1}, .value = {2}};
 
 	(void)state;

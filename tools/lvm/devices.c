@@ -7,9 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/blockdev.h"
+#include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/block.h"
 
 bool lvm_id_parse(const char *text, struct lvm_id *id)
@@ -30,26 +31,15 @@ bool lvm_ids_are_equal(const struct lvm_id *a, const struct lvm_id *b)
 
 int lvm_read_direct(const char *path, uint64_t offset, void *out, size_t bytes)
 {
-	size_t skip = offset % LVM_BLOCK_BYTES;
-	size_t span = (skip + bytes + LVM_BLOCK_BYTES - 1) / LVM_BLOCK_BYTES * LVM_BLOCK_BYTES;
-	int rc = 0, fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
-	char *buffer;
+	int fd = rf_blockdev_open(path, O_RDONLY, NULL);
+	struct rf_blockdev device;
 	ssize_t got;
 
 	if (fd < 0)
-		return -errno;
-	buffer = aligned_alloc(LVM_BLOCK_BYTES, span);
-	if (!buffer)
-		rc = -ENOMEM;
-	else if ((got = pread(fd, buffer, span, (off_t)(offset - skip))) < 0)
-		rc = -errno;
-	else if ((size_t)got < skip + bytes)
-		rc = -EMSGSIZE;
-	else
-		memcpy(out, buffer + skip, bytes);
-	free(buffer);
+		return fd;
+	got = rf_blockdev_init(&device, fd) ?: rf_blockdev_read(&device, out, bytes, offset);
 	close(fd);
-	return rc;
+	return got < 0 ? (int)got : (size_t)got < bytes ? -EMSGSIZE : 0;
 }
 
 /*
@@ -68,19 +58,11 @@ static bool identify_device(const struct rf_block *block, struct lvm_device *dev
 	return rf_block_read(block, "dm/name", device->name, sizeof(device->name));
 }
 
-/* Returns the number of a block device, or 0 for any other path. */
-static dev_t get_device_number(const char *path)
-{
-	struct stat st;
-
-	return !stat(path, &st) && S_ISBLK(st.st_mode) ? st.st_rdev : 0;
-}
-
 bool lvm_device_find(const char *path, struct lvm_device *device)
 {
 	struct rf_block block;
 
-	return !rf_block_find(&block, "/sys", get_device_number(path)) &&
+	return !rf_block_find(&block, "/sys", rf_block_device_number(path)) &&
 	       identify_device(&block, device);
 }
 
@@ -114,7 +96,7 @@ int lvm_device_list(struct lvm_device **devices)
 static bool is_pool_lun(dev_t number, const struct ringfence_pool_info *pool)
 {
 	for (uint32_t i = 0; number && i < pool->devices; i++)
-		if (get_device_number(pool->device[i]) == number)
+		if (rf_block_device_number(pool->device[i]) == number)
 			return true;
 	return false;
 }

@@ -6,7 +6,6 @@
 #include <ringfence/ringfence.h>
 #include <stdbool.h>
 
-#define LVM_BLOCK_BYTES 4096u /* This alignment suits direct I/O with every sector size. */
 #define LVM_ID_CHARS 32
 #define LVM_NAME_BYTES 128
 

@@ -7,14 +7,15 @@
 #include <inttypes.h>
 #include <ringfence/error.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/blockdev.h"
 #include "daemon/lib/format/codec.h"
 #include "devices.h"
 #include "report.h"
 
 #define RECORD_VERSION 1u
+#define RESOURCE_BYTES 4096u /* This size suits direct I/O with every sector size. */
 /* A new lockspace record also erases the host leases that sanlock may have left behind it. */
 #define LOCKSPACE_BYTES (1u << 20)
 
@@ -79,13 +80,12 @@ static int write_direct(const struct sl_location *at, const void *block, size_t 
 int lvm_record_write(const struct sl_location *at, enum lvm_record_kind kind,
 		     const struct lvm_record *record)
 {
-	size_t bytes = kind == LVM_RECORD_LOCKSPACE ? LOCKSPACE_BYTES : LVM_BLOCK_BYTES;
-	struct lvm_record *block = aligned_alloc(LVM_BLOCK_BYTES, bytes);
+	size_t bytes = kind == LVM_RECORD_LOCKSPACE ? LOCKSPACE_BYTES : RESOURCE_BYTES;
+	struct lvm_record *block = rf_blockdev_alloc(bytes);
 	int rc;
 
 	if (!block)
 		return report_io_error(at, "write", -ENOMEM);
-	memset(block, 0, bytes);
 	*block = *record;
 	block->magic = htole32(kind);
 	block->version = htole32(RECORD_VERSION);
