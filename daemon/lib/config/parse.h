@@ -142,8 +142,8 @@ int rf_value_set_name(struct config_parser *p, const char *key, const char *valu
 bool rf_is_pool_key(const struct config_key *k);
 /* Checks that a [pool] section has its required keys and no others. Returns 0 or -EINVAL. */
 int rf_parse_check_pool_keys(struct config_parser *p, const struct rf_config_volume *v);
-/* Checks that a pool shares no storage with another section. Returns 0 or -EINVAL. */
-int rf_parse_check_pool_storage(struct config_parser *p, const struct rf_config_volume *v);
+/* Checks that a pool has a quorum area of its own. Returns 0 or -EINVAL. */
+int rf_parse_check_pool_area(struct config_parser *p, const struct rf_config_volume *v);
 /* Checks that an area is a pool exactly if it is configured as one. Returns 0 or -EINVAL. */
 int rf_config_check_area_type(const struct rf_config *c, uint32_t area,
 			      const struct rf_super *s, char *err, size_t err_bytes);

@@ -64,29 +64,16 @@ int rf_parse_check_pool_keys(struct config_parser *p, const struct rf_config_vol
 	return 0;
 }
 
-int rf_parse_check_pool_storage(struct config_parser *p, const struct rf_config_volume *v)
+int rf_parse_check_pool_area(struct config_parser *p, const struct rf_config_volume *v)
 {
 	const struct rf_config *c = p->config;
 
-	for (const struct rf_config_volume *w = c->volume; w < c->volume + c->volumes; w++) {
+	for (const struct rf_config_volume *w = c->volume; w < c->volume + c->volumes; w++)
 		if (w != v && w->area == v->area)
 			return parse_error_at(p, v->location,
 					      "pool %s: Its quorum area is also used by %s %s. "
 					      "Give the pool a quorum area of its own.",
 					      v->name, rf_config_section(w), w->name);
-		if (w != v && *v->device && !strcmp(w->device, v->device))
-			return parse_error_at(p, v->location,
-					      "pool %s: %s is also a device of %s %s. List "
-					      "each device only once.",
-					      v->name, v->device, rf_config_section(w),
-					      w->name);
-		for (uint32_t i = 0; i < c->area[w->area].disks; i++)
-			if (!strcmp(c->area[w->area].disk[i], v->device))
-				return parse_error_at(p, v->location,
-						      "pool %s: %s is a quorum disk. List only "
-						      "data LUNs in the key \"device\".",
-						      v->name, v->device);
-	}
 	return 0;
 }
 

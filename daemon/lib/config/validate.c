@@ -443,7 +443,7 @@ static bool is_quorum_disk(const struct rf_config *c, const char *path)
 }
 
 /*
- * Validates an additional device of a volume, which is any device but the first.
+ * Validates a device of a pool, or any device of a volume but the first.
  * - The device must not be a quorum disk or belong to another volume, because this volume uses
  *   all of it.
  * - The name of the device-mapper gate on top of it must be unique.
@@ -465,7 +465,7 @@ static int check_extra_device(struct config_parser *p, const struct rf_config_vo
 					"%s %s. List each device only once.",
 					rf_config_section(v), v->name, path, k + 1,
 					rf_config_section(w), w->name);
-		if (!strcmp(w->gate, gate))
+		if (*v->gate && !strcmp(w->gate, gate))
 			return parse_error_at(
 				p, v->location,
 				"%s %s: %s and volume %s both use the gate name %s for "
@@ -473,10 +473,11 @@ static int check_extra_device(struct config_parser *p, const struct rf_config_vo
 				rf_config_section(v), v->name, path, w->name, gate);
 	}
 	if (is_quorum_disk(c, path))
-		return parse_error_at(p, v->location,
-				      "%s %s: %s is a quorum disk. Only the first device "
-				      "of a volume may contain a quorum area.",
-				      rf_config_section(v), v->name, path);
+		return parse_error_at(
+			p, v->location,
+			"%s %s: %s is a quorum disk. Remove it from the key \"device\", "
+			"because only the first device of a volume may contain a quorum area.",
+			rf_config_section(v), v->name, path);
 	return 0;
 }
 
@@ -518,10 +519,10 @@ static int check_volumes(struct config_parser *p)
 	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes && !r;
 	     v++) {
 		if (v->is_pool)
-			r = rf_parse_check_pool_storage(p, v);
+			r = rf_parse_check_pool_area(p, v);
 		else if (*v->group)
 			r = check_volume_group(p, v);
-		for (uint32_t i = 1; i < v->devices && !r; i++)
+		for (uint32_t i = v->is_pool ? 0 : 1; i < v->devices && !r; i++)
 			r = check_extra_device(p, v, i);
 	}
 	return r;
