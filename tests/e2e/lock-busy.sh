@@ -21,17 +21,32 @@ for _ in 1 2 3 4; do
 	LAB_PIDS+=($!) writers+=($!)
 done
 
-for status in 0 143; do
-	say "A writer exits with $status, and its lock is free when the command returns."
-	expect_exit $status tool 1 lock pool0 job -c "${write[*]} count=1; exit $status"
+# expect_release STATUS SECONDS: a writer exits with STATUS, and its lock moves after at least SECONDS.
+expect_release() {
+	local begin=$SECONDS
+	expect_exit "$1" tool 1 lock pool0 job -c "${write[*]} count=1; exit $1"
+	expect "the release has waited for $2 s" [ $((SECONDS - begin)) -ge "$2" ]
 	expect_exit 0 tool 2 lock -n pool0 job true
-done
+}
+
+say "The lock of a writer is free when the command returns. A killed writer waits for the in-flight time."
+expect_release 0 0
+expect_release 143 12
 expect "the other programs still write" lab_is_running "${writers[0]}"
 expect "a busy LUN is not reported as stalled" eval '! lab_has_logged 1 lun-stalled'
 
-say "The status names a LUN on which only a read hangs."
 kill "${writers[@]}"
 wait "${writers[@]}" 2>/dev/null
+
+say "Without I/O statistics, an idle LUN proves nothing about the writes of a killed program."
+iostats=/sys/block/${LAB_LOOP##*/}/queue/iostats
+echo 0 >"$iostats"
+(expect_release 143 12)
+released=$?
+echo 1 >"$iostats"
+expect "the lock has moved after the in-flight time" [ $released = 0 ]
+
+say "The status names a LUN on which only a read hangs."
 kill -STOP "$server"
 dd "if=$LAB_DATA" of=/dev/null bs=4k count=1 iflag=direct status=none &
 wait_until 30 lab_has_logged 1 lun-stalled

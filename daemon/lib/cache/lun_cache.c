@@ -203,9 +203,17 @@ static int settle_device(int fd, const char *path, const char *name, void *relea
 
 int rf_lun_settle(const char *path, struct rf_lun_release release)
 {
-	/* A queue that holds writes back without counting them also holds back this read. */
-	if (release.inflight_ms)
-		rf_read_through_queues(path);
+	char target[PATH_MAX] = "";
+	uint64_t has_counters = 1;
+
+	read_counters(get_kernel_name(path, target), "queue/iostats", &has_counters, 1);
+	/*
+	 * A queue that holds writes back without counting them also holds back this read.
+	 * Without the read or the counters, only the in-flight time limits the writes.
+	 */
+	if (release.inflight_ms && *target && !(rf_read_through_queues(path) && has_counters))
+		for (; release.inflight_ms; release.inflight_ms--)
+			usleep(POLL_US);
 	return visit_lun(path, settle_device, &release);
 }
 
