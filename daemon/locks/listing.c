@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/area/records.h"
 #include "daemon/lib/format/timing.h"
 #include "service.h"
 
@@ -33,7 +34,7 @@ struct rf_lock_listing {
 		last_client; /* The client that is being served, and the previous one. */
 	uint32_t node; /* The node whose claim region is being read; 0 = `bucket` is being read.
 			*/
-	uint32_t bucket, rows;
+	uint32_t bucket, rows, retries; /* A record can be torn by a concurrent write. */
 	/* Bitmaps of the disks with an awaited read, a failed read, and a read in the kernel.
 	 */
 	uint32_t awaited, failed, busy;
@@ -137,16 +138,18 @@ static void send_host_locks(struct rf_lock_listing *s, uint32_t node)
 
 static void send_bucket(struct rf_lock_listing *s)
 {
-	for (uint32_t node = 1; node <= s->super->id.nodes; node++) {
+	for (uint32_t node = 1; node <= s->super->id.nodes; node++)
 		if (s->host[node - 1].copies <= s->super->disk_count / 2) {
 			struct rf_ctl_holder h =
 				rf_locks_describe_host(s->locks, node, "", RF_MODE_NONE);
 
-			finish_listing(s, EBADMSG, 0, &h);
+			if (++s->retries == RECORD_LOCK_READS)
+				finish_listing(s, EBADMSG, 0, &h);
 			return;
 		}
+	s->retries = 0;
+	for (uint32_t node = 1; node <= s->super->id.nodes; node++)
 		send_host_locks(s, node);
-	}
 	if (++s->bucket == s->super->lock_buckets || *s->query[s->client].name)
 		finish_listing(s, 0, 0, NULL);
 	else if (s->rows >= PAGE_ROWS)
@@ -223,7 +226,7 @@ static bool begin_listing(struct rf_lock_listing *s)
 		s->client = s->last_client = client;
 		s->node = s->super->id.nodes;
 		s->bucket = *q->name ? rf_lock_bucket(s->super, q->name) : q->cursor;
-		s->rows = 0;
+		s->rows = s->retries = 0;
 		s->failed = s->busy;
 		return true;
 	}

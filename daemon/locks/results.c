@@ -85,31 +85,26 @@ static uint32_t describe_result(char text[RF_CTL_TEXT_BYTES], int error,
 				const struct rf_ctl_holder *h)
 {
 	const struct lock_error *e = lock_errors;
-	char mode[96] = "";
+	char owner[48] = "";
+	size_t n = 0;
 
 	while (e->error != error && e->error != EIO)
 		e++;
-	if (!e->names_host) {
-		snprintf(text, RF_CTL_TEXT_BYTES, "%s", e->text);
+	if (e->names_host)
+		n = (size_t)snprintf(text, RF_CTL_TEXT_BYTES, "Node %u (%s) ", h->node,
+				     *h->host ? h->host : "unknown host");
+	if (error != EAGAIN) {
+		snprintf(text + n, RF_CTL_TEXT_BYTES - n, "%s", e->text);
 		return e->exit_code;
 	}
-	if (error == EAGAIN && h->flags & RF_CTL_LOCK_WAIT) {
-		snprintf(text, RF_CTL_TEXT_BYTES,
-			 "Node %u (%s) has an earlier request that waits for the lock in %s "
-			 "mode.",
-			 h->node, *h->host ? h->host : "unknown host", get_mode_name(h->mode));
-		return e->exit_code;
-	}
-	if (error == EAGAIN && h->pid)
-		snprintf(mode, sizeof(mode), " in %s mode for process %u.",
-			 get_mode_name(h->mode), h->pid);
-	else if (error == EAGAIN)
-		snprintf(mode, sizeof(mode), " in %s mode%s.", get_mode_name(h->mode),
-			 h->flags & RF_CTL_LOCK_ORPHAN
-				 ? " as an orphan of a program that has exited"
-				 : "");
-	snprintf(text, RF_CTL_TEXT_BYTES, "Node %u (%s) %s%s", h->node,
-		 *h->host ? h->host : "unknown host", e->text, mode);
+	if (h->pid)
+		snprintf(owner, sizeof(owner), " for process %u", h->pid);
+	snprintf(text + n, RF_CTL_TEXT_BYTES - n, "%s in %s mode%s.",
+		 h->flags & RF_CTL_LOCK_WAIT ? "has an earlier request that waits for the lock"
+					     : e->text,
+		 get_mode_name(h->mode),
+		 h->flags & RF_CTL_LOCK_ORPHAN ? " as an orphan of a program that has exited"
+					       : owner);
 	return e->exit_code;
 }
 

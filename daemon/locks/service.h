@@ -10,13 +10,11 @@
 
 struct rf_writeback {
 	struct rf_helper_client helper;
-	struct rf_timer retry; /* Fires after the helper has failed to start. */
 	struct rf_writeback_reply {
 		int32_t error;   /* The errno value of a failure; 0 = all devices are written
 				    back. */
 		uint32_t device; /* The index of the device that has failed. */
 	} reply;
-	bool is_buffered; /* Some closed session has used the page cache. */
 	/* The progress for each closed session, by the index of its control connection. */
 	enum {
 		RF_WRITEBACK_NONE,
@@ -36,7 +34,7 @@ struct rf_locks {
 	struct rf_lock_listing *listing;
 	struct rf_writeback writeback;
 	bool has_checked_sessions;
-	struct rf_timer session_timer; /* Runs while a program exists without a connection. */
+	struct rf_timer session_timer; /* Runs while a session exists without a connection. */
 	/* For each control connection, the eviction that it waits for; node 0 = none. */
 	struct rf_awaited_eviction {
 		uint64_t epoch;

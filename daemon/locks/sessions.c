@@ -124,8 +124,9 @@ bool rf_locks_may_close_session(void *daemon, uint32_t client, uint32_t volume)
 {
 	struct rf_locks *l = get_volume_locks(daemon, volume);
 
-	if (!l || !has_program(l, &l->arbiter.owners->session[client]))
-		return !l || rf_writeback_is_done(l, client);
+	if (!l || (!has_program(l, &l->arbiter.owners->session[client]) &&
+		   rf_writeback_is_done(l, client)))
+		return true;
 	schedule_session_poll(l, rf_loop_clock_ns() + POLL_NS);
 	return false;
 }

@@ -13,7 +13,7 @@
 #include "ringfence/error.h"
 #include "service.h"
 
-#define RETRY_NS 100000000ull
+#define RETRY_US 100000u
 
 /* A write error is reported only once, so this loop repeats only while a device is unusable. */
 static void write_back_pool(void *locks, int socket)
@@ -21,17 +21,19 @@ static void write_back_pool(void *locks, int socket)
 	const struct rf_locks *l = locks;
 	const struct rf_config *c = &l->area->daemon->config;
 	const struct rf_config_volume *v = &c->volume[l->lease];
-	struct rf_lun_release release = {l->writeback.is_buffered,
-					 l->area->area.super.timing.inflight_ms};
+	struct rf_lun_release release = {.inflight_ms = l->area->area.super.timing.inflight_ms};
 	struct rf_writeback_reply r = {0};
 
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		release.is_buffered |=
+			l->writeback.state[i] && l->arbiter.owners->session[i].is_buffered;
 	for (bool has_reported = false; r.device < v->devices; r.device += !r.error) {
 		r.error = -rf_lun_settle(rf_config_device(c, v, r.device), release);
 		if (r.error && !has_reported)
 			rf_packet_send(socket, &r, sizeof(r), NULL, 0);
 		has_reported = r.error != 0;
 		if (r.error)
-			usleep(RETRY_NS / 1000);
+			usleep(RETRY_US);
 	}
 	rf_packet_send(socket, &r, sizeof(r), NULL, 0);
 }
@@ -63,31 +65,21 @@ static void on_writeback_exit(void *locks, bool had_pending)
 	rf_control_wake(((struct rf_locks *)locks)->area->daemon->control);
 }
 
-static void on_writeback_retry(struct rf_timer *timer, uint64_t now_ns)
-{
-	(void)now_ns;
-	on_writeback_exit(timer->owner, false);
-}
-
 static void start_writeback(struct rf_locks *l)
 {
 	static const struct rf_helper_ops ops = {.on_reply = on_writeback_reply,
 						 .on_exit = on_writeback_exit};
 	struct rf_writeback *w = &l->writeback;
-	struct rf_loop *loop = l->area->daemon->loop;
 
 	if (!w->helper.ops) {
 		w->helper = (struct rf_helper_client){.ops = &ops,
 						      .ctx = l,
 						      .reply = &w->reply,
 						      .reply_bytes = sizeof(w->reply)};
-		w->retry = (struct rf_timer){.fire = on_writeback_retry, .owner = l};
-		rf_helper_client_attach(&w->helper, loop);
+		rf_helper_client_attach(&w->helper, l->area->daemon->loop);
 	}
-	if (rf_helper_client_start(&w->helper, "ringfence-sync", write_back_pool, l)) {
-		rf_loop_set_timer(loop, &w->retry, rf_loop_clock_ns() + RETRY_NS);
+	if (rf_helper_client_start(&w->helper, "ringfence-sync", write_back_pool, l))
 		return;
-	}
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
 		if (w->state[i] == RF_WRITEBACK_NEEDED)
 			w->state[i] = RF_WRITEBACK_RUNNING;
@@ -111,7 +103,6 @@ bool rf_writeback_is_done(struct rf_locks *l, uint32_t client)
 	}
 	if (w->state[client] == RF_WRITEBACK_NONE)
 		w->state[client] = RF_WRITEBACK_NEEDED;
-	w->is_buffered |= l->arbiter.owners->session[client].is_buffered;
 	if (!rf_helper_client_is_running(&w->helper))
 		start_writeback(l);
 	return false;
