@@ -26,7 +26,7 @@ expect_output "^PASS sectors +$LAB_AREA: Logical sectors have 512"
 expect_output "^(PASS|WARN) latency +$LAB_AREA: The slowest "
 expect_output '^WARN fence +vol0: The fence is advisory only'
 expect_output '^PASS mtu +eth0: The MTU is 1500'
-expect_output '^PASS firewall '
+expect_output '^SKIP firewall '
 expect_output '^SKIP multicast .*writes no heartbeats'
 expect_output '^WARN watchdog +The watchdog is off'
 [ "$sum" = "$(cksum <"$LAB_DISKS/shared")" ] || lab_fail "it wrote to the disk"
@@ -56,13 +56,14 @@ must 8 "both ways, seen by node 1" hears 1 2
 must 8 "both ways, seen by node 2" hears 2 1
 expect_exit 0 doctor 1 --config "$LAB/node1.conf"
 expect_output '^PASS daemon .*has joined'
+expect_output '^PASS firewall '
 lab_cut 2 in
 must 8 "it names the direction" eval \
 	"doctor 1 --config '$LAB/node1.conf' | grep -q 'FAIL multicast *node 2 .*Outgoing heartbeats.*Node 2 does not receive heartbeats from node 1'"
 must 8 "seen from the other end" eval \
 	"doctor 2 --config '$LAB/node2.conf' | grep -q 'FAIL multicast *node 1 .*Incoming heartbeats.*Node 2 .* does not receive heartbeats from node 1'"
 expect_exit 1 doctor 2 --config "$LAB/node2.conf"
-expect_output '^WARN firewall +eth0: .* drops heartbeats to 239.255.74.11, UDP port 7411, in chain inet cut in'
+expect_output '^WARN firewall +The heartbeats of node 1 do not reach UDP port 7411'
 expect_exit 1 doctor 1 --json --config "$LAB/node1.conf"
 expect_output '"schema": 1'
 expect_output '"verdict": "FAIL"'

@@ -113,7 +113,6 @@ $(call rf_unit_test,cli,test_locate.c area_fixture.c)
 $(call rf_unit_test,cli,test_area_open.c area_fixture.c)
 $(B)/tests/locate $(B)/tests/area-open: private LDLIBS += -Wl,--wrap=pread,--wrap=fstat,--wrap=ioctl
 $(call rf_unit_test,cli,test_cli_errors.c)
-$(call rf_unit_test,cli,test_nft_eval.c)
 $(call rf_unit_test,cli,test_node_stopped.c)
 $(call rf_unit_test,cli,test_fence_proof.c)
 $(call rf_unit_test,cli,test_array_summary.c)

@@ -38,7 +38,7 @@ arrives() {
 
 doctor_says() {
 	in_machine ringfence doctor >"$LAB/doctor" 2>&1
-	grep -Eq "$1" "$LAB/doctor" || lab_fail "no '$1' in: $(cat "$LAB/doctor")"
+	grep -Eq "$1" "$LAB/doctor"
 }
 
 served_to() {
@@ -56,8 +56,7 @@ try() {
 	expect_exit 0 in_machine systemctl start ringfenced.service
 	count_arrivals
 	never 2 "$name lets it in by itself" arrives '(IPv4|IPv6|IGMP)'
-	doctor_says '^WARN firewall .*drops heartbeats to 239'
-	doctor_says '^WARN firewall .*drops heartbeats to ff05'
+	must 60 "doctor names $name" doctor_says "^WARN firewall .*do not reach.* $name is active"
 	expect "doctor's advice is the page's" grep -qF -- "$allow" "$LAB/doctor"
 
 	expect_exit 0 in_machine sh -ec "$allow"
@@ -65,7 +64,7 @@ try() {
 	for what in IPv4 IPv6 IGMP; do
 		must 10 "$name lets $what in" arrives $what
 	done
-	doctor_says '^PASS firewall'
+	must 60 "doctor finds that the heartbeats arrive" doctor_says '^PASS firewall'
 
 	expect_exit 0 in_machine systemd-run nbdkit -f null 1M
 	must 10 "a server listens" served_to "$MACHINE_N"

@@ -265,7 +265,7 @@ static int run_doctor_checks(int argc, char **argv)
 	doctor_check_pools(&doctor);
 	worker_set_activity("network", "checking the network connections");
 	doctor_check_network(&doctor);
-	worker_set_activity("firewall", "reading the firewall rules");
+	worker_set_activity("firewall", "querying the firewall");
 	doctor_check_firewall(&doctor);
 	worker_set_activity("host",
 			    "doctor was checking this host's kernel modules and watchdog");

@@ -41,6 +41,9 @@ struct doctor {
 	 * Is true if reservations are also tested on devices with registered keys (--in-use).
 	 */
 	bool in_use;
+	/* Hold a running node whose heartbeats reach this host, and one whose do not; 0 = none.
+	 */
+	uint32_t heard_node, unheard_node;
 	struct {
 		/*
 		 * Is true if at least one disk of this quorum area could be opened. `set` holds
@@ -68,7 +71,7 @@ void doctor_check_reservations(struct doctor *d);
 void doctor_check_pools(struct doctor *d);
 /* Checks the network interfaces, and that the nodes receive each other's heartbeats. */
 void doctor_check_network(struct doctor *d);
-/* Checks whether the firewall of this host drops multicast heartbeats. */
+/* Names the firewall that may drop heartbeats. Call this after doctor_check_network(). */
 void doctor_check_firewall(const struct doctor *d);
 /*
  * Checks the dm-ringfence kernel module, the watchdog, and the daemon's memory locking and

@@ -108,8 +108,8 @@ static bool has_key_mismatch(const struct doctor *d, uint32_t node)
 	return false;
 }
 
-static void check_peer_connectivity(const struct doctor *d, uint32_t j,
-				    const struct rf_slot *self, const struct rf_slot *peer)
+static void check_peer_connectivity(struct doctor *d, uint32_t j, const struct rf_slot *self,
+				    const struct rf_slot *peer)
 {
 	const char *advice =
 		has_key_mismatch(d, j)
@@ -130,6 +130,10 @@ static void check_peer_connectivity(const struct doctor *d, uint32_t j,
 	char subject[RF_HOST_BYTES + 24];
 
 	snprintf(subject, sizeof(subject), "node %u (%s)", j, peer->host);
+	if (receives_peer || has_key_mismatch(d, j))
+		d->heard_node = j;
+	else
+		d->unheard_node = j;
 	if (receives_peer && peer_receives)
 		doctor_report(DOCTOR_PASS, "multicast", subject, NULL,
 			      "Heartbeats arrive in both directions.");
@@ -167,7 +171,7 @@ static bool read_slot_with_retry(const struct disk_set *set, uint32_t node, stru
 	return false;
 }
 
-static void check_peers_connectivity(const struct doctor *d, const struct disk_set *set,
+static void check_peers_connectivity(struct doctor *d, const struct disk_set *set,
 				     struct connectivity_sample *h)
 {
 	const struct rf_super *s = &set->area.super;
