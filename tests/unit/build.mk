@@ -102,6 +102,7 @@ $(call rf_unit_test,fencer,test_pr_stale.c pr_target.c)
 $(call rf_unit_test,fencer,test_pr_sessions.c pr_target.c)
 $(call rf_unit_test,fencer,test_array.c)
 $(call rf_unit_test,fencer,test_pr_array_test.c pr_target.c)
+$(call rf_unit_test,fencer,test_pr_inspection.c pr_target.c)
 $(call rf_unit_test,fencer,test_pr_probe.c pr_target.c)
 $(call rf_unit_test,fencer,test_pr_removal.c pr_target.c)
 

@@ -145,6 +145,37 @@ static void results_belong_to_one_firmware_and_use(void **state)
 	assert_false(describe("ACME", "Box", OTHER_WWID, false).test.is_done);
 }
 
+/* By default, SCST reports the name of each LUN as its product. */
+static void luns_behind_one_port_share_their_results(void **state)
+{
+	static const char address[] =
+		DISK "/../../connection3:0/iscsi_connection/connection3:0/persistent_address";
+	struct rf_array quorum, data;
+
+	(void)state;
+	put(address, "192.0.2.10");
+	quorum = describe("SCST_BIO", "quorum", OTHER_WWID, false);
+	store(&quorum, RF_ARRAY_REJECTED, RF_ARRAY_REJECTED);
+	data = describe("SCST_BIO", "data", OTHER_WWID, false);
+	assert_true(rf_array_is_same(&quorum, &data) && data.test.is_done);
+	assert_false(describe("ACME", "data", OTHER_WWID, false).test.is_done);
+	put(address, "192.0.2.11");
+	data = describe("SCST_BIO", "data", OTHER_WWID, false);
+	assert_false(rf_array_is_same(&quorum, &data) || data.test.is_done);
+}
+
+static void revision_of_the_array_overrides_sysfs(void **state)
+{
+	struct rf_array array = describe("ACME", "Box", OTHER_WWID, false);
+
+	(void)state;
+	store(&array, RF_ARRAY_REJECTED, RF_ARRAY_REJECTED);
+	strcpy(array.revision, "4.1");
+	assert_int_equal(rf_array_describe(&array, root, makedev(8, 0)), 0);
+	assert_string_equal(array.name, "ACME Box 4.1");
+	assert_false(array.test.is_done);
+}
+
 static void nvme_command_that_passes_is_a_defect(void **state)
 {
 	struct rf_array array = {.is_nvme = true};
@@ -186,6 +217,8 @@ int main(void)
 		TEST(known_defects_depend_on_the_use),
 		TEST(results_belong_to_one_firmware_and_use),
 		TEST(nvme_command_that_passes_is_a_defect),
+		TEST(luns_behind_one_port_share_their_results),
+		TEST(revision_of_the_array_overrides_sysfs),
 		TEST(commands_are_disabled_as_needed),
 	};
 

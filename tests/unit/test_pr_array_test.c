@@ -17,6 +17,8 @@
 static struct host first, second;
 static uint8_t medium[2 << 20];
 static bool has_silent_hole; /* WRITE SAME changes the medium but reports a conflict. */
+static enum rf_pr_status unmap_status;
+static unsigned failing_writes; /* This many write commands fail with a temporary error. */
 static char output[4096];
 
 static bool is_admitted(uint64_t path)
@@ -29,7 +31,9 @@ enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_w
 {
 	(void)dev;
 	if (form->command == RF_ARRAY_UNMAP)
-		return RF_PR_UNSUPPORTED;
+		return unmap_status;
+	if (failing_writes && failing_writes--)
+		return RF_PR_AMBIGUOUS;
 	if (is_admitted(path) || (has_silent_hole && form->command == RF_ARRAY_WRITE_SAME))
 		memcpy(medium + offset, data, form->command == RF_ARRAY_EMPTY_WRITE ? 0 : 512);
 	return is_admitted(path) ? RF_PR_OK : RF_PR_CONFLICT;
@@ -80,6 +84,8 @@ static int begin(void **state)
 	host_start(&second, 2, 4, 2);
 	memset(medium, 0, sizeof(medium));
 	has_silent_hole = false;
+	unmap_status = RF_PR_UNSUPPORTED;
+	failing_writes = 0;
 	*output = 0;
 	return 0;
 }
@@ -169,9 +175,70 @@ static void no_step_touches_data(void **state)
 	assert_int_equal(t.changes, 0);
 }
 
+static void commands_must_work_first(void **state)
+{
+	(void)state;
+	failing_writes = 3;
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	assert_string_equal(
+		output,
+		"WORKS 0\nWORKS 0\nWORKS 0\nWORKS 1\nWORKS 1\nWORKS 1\nWORKS 1\nWORKS 3\n");
+	*output = 0;
+	failing_writes = UINT32_MAX;
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	assert_null(strstr(output, "WORKS"));
+}
+
+/* Hyper-V reports an unsupported command as an error of the host. */
+static void host_error_of_one_command_is_no_failure(void **state)
+{
+	(void)state;
+	unmap_status = RF_PR_FAILED;
+	run_all_steps();
+	assert_null(strstr(output, "FAIL"));
+	assert_null(strstr(output, "WORKS 2"));
+}
+
+static void temporary_error_is_no_evidence(void **state)
+{
+	(void)state;
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	t.false_status_verb = RF_PR_PREEMPT_ABORT;
+	t.false_status = RF_PR_FAILED;
+	t.false_status_count = 1;
+	run_step(&first, "preempt");
+	assert_non_null(strstr(output, "FAIL PREEMPT AND ABORT failed"));
+	assert_null(strstr(output, "ABORT 0"));
+	run_step(&first, "finish");
+	run_step(&first, "prepare");
+	t.ignores_register = t.hides_conflicts = true;
+	run_step(&second, "reserve");
+	assert_non_null(strstr(output, "WRONG-STATE 0"));
+}
+
+static void preempted_host_must_register_again(void **state)
+{
+	(void)state;
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	run_step(&first, "preempt");
+	t.false_status_verb = RF_PR_REGISTER;
+	t.false_status = RF_PR_CONFLICT;
+	t.false_status_count = 2;
+	run_step(&second, "write");
+	assert_non_null(strstr(output, "FAIL REGISTER failed on path 1"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(commands_must_work_first, begin),
+		cmocka_unit_test_setup(host_error_of_one_command_is_no_failure, begin),
+		cmocka_unit_test_setup(temporary_error_is_no_evidence, begin),
+		cmocka_unit_test_setup(preempted_host_must_register_again, begin),
 		cmocka_unit_test_setup(correct_array_passes, begin),
 		cmocka_unit_test_setup(medium_outweighs_the_status, begin),
 		cmocka_unit_test_setup(wrong_reservation_type_is_found, begin),

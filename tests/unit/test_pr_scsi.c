@@ -15,6 +15,7 @@
 
 static unsigned registrations;
 static bool hides_truncation; /* as Linux's target does */
+static uint8_t sense_key;     /* PERSISTENT RESERVE OUT fails with this key. */
 
 static void put(uint8_t *to, uint64_t value, unsigned bytes)
 {
@@ -30,6 +31,13 @@ int __wrap_ioctl(int fd, unsigned long request, struct sg_io_hdr *io)
 	uint8_t *data = io->dxferp;
 
 	(void)fd, (void)request;
+	if (io->cmdp[0] == 0x5f) {
+		io->status = 2;
+		io->sb_len_wr = 18;
+		io->sbp[0] = 0x70;
+		io->sbp[2] = sense_key;
+		return 0;
+	}
 	if (io->dxfer_len > QEMU_BYTES_MAX) {
 		errno = EINVAL;
 		return -1;
@@ -72,9 +80,23 @@ static void long_list_falls_back_to_read_keys(void **state)
 	assert_int_equal(read_keys(RF_PR_KEYS_MAX), 3);
 }
 
+static void temporary_error_of_an_abort_is_a_failure(void **state)
+{
+	static struct rf_pr_dev_path path;
+
+	(void)state;
+	sense_key = 0x2; /* Not Ready */
+	assert_int_equal(rf_pr_scsi_command(&path, RF_PR_PREEMPT_ABORT, 1, 2), RF_PR_FAILED);
+	sense_key = 0xb; /* Aborted Command */
+	assert_int_equal(rf_pr_scsi_command(&path, RF_PR_PREEMPT_ABORT, 1, 2), RF_PR_FAILED);
+	sense_key = 0x5; /* Illegal Request */
+	assert_int_equal(rf_pr_scsi_command(&path, RF_PR_PREEMPT_ABORT, 1, 2), RF_PR_AMBIGUOUS);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(temporary_error_of_an_abort_is_a_failure),
 		cmocka_unit_test(full_status_fits),
 		cmocka_unit_test(long_list_falls_back_to_read_keys),
 	};

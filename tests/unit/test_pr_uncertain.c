@@ -155,10 +155,47 @@ static void last_epochs(void **state)
 	assert_false(may_write(&a));
 }
 
+static void generic_error_is_no_lack_of_a_tested_abort(void **state)
+{
+	(void)state;
+	take_reservation(&a, 5);
+	t.in_flight[0] = t.no_abort_check = t.array.test.has_abort = true;
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_UNCERTAIN);
+	assert_true(may_write(&a));
+	t.no_abort_check = false;
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
+	assert_false(t.in_flight[0]);
+}
+
+static void lost_abort_is_repeated_on_another_path(void **state)
+{
+	(void)state;
+	take_reservation(&a, 5);
+	t.in_flight[0] = t.loses_abort[8] = true;
+	assert_int_equal(take_reservation(&c, 6), RF_FENCE_FAILED);
+	t.now_ms += ABORT_LIMIT_MS;
+	assert_int_equal(take_reservation(&c, 6), RF_FENCE_OK);
+	assert_false(t.in_flight[0] || may_write(&a));
+}
+
+/* The key is gone, so the abort has arrived and waits for a write. */
+static void slow_abort_is_not_repeated(void **state)
+{
+	(void)state;
+	take_reservation(&a, 5);
+	t.abort_ends_ms = t.now_ms + 100 * ABORT_LIMIT_MS;
+	for (int i = 0; i < 5; i++, t.now_ms += ABORT_LIMIT_MS)
+		assert_int_equal(take_reservation(&c, 6), RF_FENCE_FAILED);
+	assert_false(t.is_aborting[9]);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup(f, begin)
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(generic_error_is_no_lack_of_a_tested_abort, begin),
+		cmocka_unit_test_setup(lost_abort_is_repeated_on_another_path, begin),
+		cmocka_unit_test_setup(slow_abort_is_not_repeated, begin),
 		TEST(key_disappears_meanwhile),
 		TEST(holder_between_two_reads),
 		TEST(stale_key_is_left),

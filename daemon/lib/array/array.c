@@ -2,28 +2,36 @@
 /* Identifies an array and this host's attachment to it through sysfs. See array.h. */
 #include <ctype.h>
 #include <errno.h>
+#include <linux/nvme_ioctl.h>
+#include <scsi/sg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/param.h>
 
 #include "array.h"
 #include "daemon/lib/sys/block.h"
 #include "daemon/lib/sys/sysfs.h"
 
-#define FIELD_BYTES 41u /* The longest identification is the model number of NVMe. */
+#define FIELD_BYTES 41u   /* The longest identification is the model number of NVMe. */
+#define COMMAND_MS 30000u /* A shorter timeout than that of data could start a reset. */
+#define INQUIRY 0x12
+#define INQUIRY_BYTES 36u
+#define NVME_IDENTIFY 0x06
+#define NVME_CONTROLLER 1
 
 struct path_walk {
 	struct rf_array array;
 	const char *sysfs;
 	unsigned paths;
+	char vendor[FIELD_BYTES], revision[FIELD_BYTES];
 };
 
-/* Reads an identification without its padding. A missing attribute reads as "". */
-static void read_identification(const struct rf_block *disk, const char *attribute,
-				char text[FIELD_BYTES])
+/* Removes the padding of an identification, and makes it printable. */
+static void clean_identification(char *text)
 {
-	size_t length = rf_block_read(disk, attribute, text, FIELD_BYTES) ? strlen(text) : 0;
+	size_t length = strlen(text);
 
 	while (length && text[length - 1] == ' ')
 		length--;
@@ -33,28 +41,103 @@ static void read_identification(const struct rf_block *disk, const char *attribu
 			*text = '?';
 }
 
-static int identify_array(struct rf_array *array, const struct rf_block *disk)
+/* A missing attribute reads as "". */
+static void read_identification(const struct rf_block *disk, const char *attribute,
+				char text[FIELD_BYTES])
 {
-	char vendor[FIELD_BYTES] = "NVMe", product[FIELD_BYTES], revision[FIELD_BYTES],
-	     wwid[FIELD_BYTES];
+	if (!rf_block_read(disk, attribute, text, FIELD_BYTES))
+		*text = 0;
+	clean_identification(text);
+}
+
+/* The revision is at byte 32 of the INQUIRY data, and at byte 64 of Identify Controller. */
+void rf_array_read_revision(int fd, char revision[RF_ARRAY_REVISION_BYTES])
+{
+	unsigned char cdb[6] = {INQUIRY, [4] = INQUIRY_BYTES};
+	char data[4096] = "";
+	struct sg_io_hdr io = {.interface_id = 'S',
+			       .dxfer_direction = SG_DXFER_FROM_DEV,
+			       .cmd_len = sizeof(cdb),
+			       .dxfer_len = INQUIRY_BYTES,
+			       .dxferp = data,
+			       .cmdp = cdb,
+			       .timeout = COMMAND_MS};
+	struct nvme_admin_cmd identify = {.opcode = NVME_IDENTIFY,
+					  .addr = (uintptr_t)data,
+					  .data_len = sizeof(data),
+					  .cdw10 = NVME_CONTROLLER};
+
+	if (!ioctl(fd, SG_IO, &io)) {
+		if (!io.status && !io.host_status && data[32])
+			snprintf(revision, RF_ARRAY_REVISION_BYTES, "%.4s", data + 32);
+	} else if (errno == ENOTTY && !ioctl(fd, NVME_IOCTL_ADMIN_CMD, &identify)) {
+		snprintf(revision, RF_ARRAY_REVISION_BYTES, "%.8s", data + 64);
+	}
+	clean_identification(revision);
+}
+
+static int identify_array(struct path_walk *walk, const struct rf_block *disk)
+{
+	struct rf_array *array = &walk->array;
+	char product[FIELD_BYTES], wwid[FIELD_BYTES];
 
 	array->is_nvme = !strncmp(rf_block_name(disk), "nvme", 4);
 	if (!array->is_nvme)
-		read_identification(disk, "device/vendor", vendor);
+		read_identification(disk, "device/vendor", walk->vendor);
 	read_identification(disk, "device/model", product);
-	read_identification(disk, array->is_nvme ? "device/firmware_rev" : "device/rev",
-			    revision);
+	if (!*strcpy(walk->revision, array->revision))
+		read_identification(disk, array->is_nvme ? "device/firmware_rev" : "device/rev",
+				    walk->revision);
 	read_identification(disk, "device/wwid", wwid);
-	if (!*product && !*revision)
+	if (!*product && !*walk->revision)
 		return -ENODATA;
-	array->target = rf_array_find_target(vendor, product, wwid, array->is_nvme);
+	array->target = rf_array_find_target(walk->vendor, product, wwid, array->is_nvme);
 	/* The precisions are the field sizes of INQUIRY and of Identify Controller. */
 	if (array->target.has_lun_as_product)
-		snprintf(array->name, sizeof(array->name), "%.8s %.8s", vendor, revision);
+		snprintf(array->name, sizeof(array->name), "%.8s %.8s", walk->vendor,
+			 walk->revision);
 	else
-		snprintf(array->name, sizeof(array->name), "%.8s %.40s %.8s", vendor, product,
-			 revision);
+		snprintf(array->name, sizeof(array->name), "%.8s %.40s %.8s", walk->vendor,
+			 product, walk->revision);
 	return 0;
+}
+
+bool rf_array_has_name(const struct rf_array *array, const char *name, size_t length)
+{
+	for (unsigned i = 0; length && i < RF_ARRAY_NAMES_MAX; i++)
+		if (strlen(array->names[i]) == length && !memcmp(array->names[i], name, length))
+			return true;
+	return false;
+}
+
+bool rf_array_is_same(const struct rf_array *a, const struct rf_array *b)
+{
+	for (unsigned i = 0; i < RF_ARRAY_NAMES_MAX; i++)
+		if (rf_array_has_name(a, b->names[i], strlen(b->names[i])))
+			return true;
+	return false;
+}
+
+/*
+ * Adds the name for the target port of a path. The attributes are those of the iSCSI, Fibre
+ * Channel and SAS transport classes. A virtual adapter shows no port of the array.
+ */
+static void add_port_name(struct path_walk *walk, const struct rf_block *disk)
+{
+	static const char *const attributes[] = {
+		"device/../../connection*/iscsi_connection/connection*/persistent_address",
+		"device/../fc_transport/target*/port_name", "device/sas_address"};
+	char address[FIELD_BYTES] = "", name[RF_ARRAY_NAME_BYTES];
+	unsigned n = 1;
+
+	for (size_t i = 0; !*address && i < sizeof(attributes) / sizeof(*attributes); i++)
+		read_identification(disk, attributes[i], address);
+	snprintf(name, sizeof(name), "%.8s at %s %.8s", walk->vendor, address, walk->revision);
+	while (n < RF_ARRAY_NAMES_MAX && *walk->array.names[n] &&
+	       strcmp(walk->array.names[n], name))
+		n++;
+	if (*address && n < RF_ARRAY_NAMES_MAX)
+		strcpy(walk->array.names[n], name);
 }
 
 /* Returns a number from sysfs, or 0 if it cannot be read. */
@@ -117,7 +200,9 @@ static int visit_paths(struct path_walk *walk, const struct rf_block *block)
 		return 0;
 	if (!rf_block_has(block, "dm/uuid")) {
 		add_attachment(walk, block);
-		return walk->paths++ ? 0 : identify_array(&walk->array, block);
+		rc = walk->paths++ ? 0 : identify_array(walk, block);
+		add_port_name(walk, block);
+		return rc;
 	}
 	rf_block_iter_begin(&slaves, block, RF_BLOCK_SLAVES);
 	while (!rc && rf_block_iter_next(&slaves))
@@ -130,10 +215,13 @@ int rf_array_describe(struct rf_array *array, const char *sysfs, dev_t device)
 {
 	struct path_walk walk = {
 		.array = {.is_pool = array->is_pool, .drain = array->drain, .can_reset = true},
-		.sysfs = sysfs};
+		.sysfs = sysfs,
+		.vendor = "NVMe"};
 	struct rf_block block;
-	int rc = rf_block_find(&block, sysfs, device) ?: visit_paths(&walk, &block);
+	int rc;
 
+	strcpy(walk.array.revision, array->revision);
+	rc = rf_block_find(&block, sysfs, device) ?: visit_paths(&walk, &block);
 	if (rc || !walk.paths)
 		return rc ?: -ENODEV;
 	rf_array_load_test(&walk.array);

@@ -13,6 +13,8 @@
 #include <sys/types.h>
 
 #define RF_ARRAY_NAME_BYTES 96u
+#define RF_ARRAY_NAMES_MAX 9u
+#define RF_ARRAY_REVISION_BYTES 9u
 /* ringfence creates at most this many registrations on one LUN. */
 #define RF_ARRAY_REGISTRATIONS_MAX 256u
 /*
@@ -76,12 +78,22 @@ struct rf_array_target {
 	bool keeps_sessions, forgets_sessions;
 	bool fences_only_write;  /* WRITE SAME and UNMAP pass a reservation. */
 	bool may_abort_locally;  /* An abort may miss the other controller. */
-	bool has_lun_as_product; /* The product identification differs between LUNs. */
+	bool has_lun_as_product; /* Results of version 0.3.0 omit the product from the name. */
 };
 
 struct rf_array {
-	/* The vendor, product and revision, which identify the results of the test. */
-	char name[RF_ARRAY_NAME_BYTES];
+	/*
+	 * The names identify the results of the test. The first consists of the vendor, the
+	 * product and the revision. The others have the address of a target port in place of
+	 * the product, because some arrays report a different product for each LUN. Unused
+	 * names are empty.
+	 */
+	union {
+		char name[RF_ARRAY_NAME_BYTES];
+		char names[RF_ARRAY_NAMES_MAX][RF_ARRAY_NAME_BYTES];
+	};
+	/* The result of rf_array_read_revision(), or "" to use the one in sysfs. */
+	char revision[RF_ARRAY_REVISION_BYTES];
 	struct rf_array_target target;
 	struct rf_array_test test;
 	bool is_pool; /* The description is for the reservation type of a pool. */
@@ -96,11 +108,21 @@ struct rf_array {
 extern const char *rf_array_results_path;
 
 /*
- * Describes the array behind the block device `device`. The caller sets is_pool and drain, and
- * the function fills in all other members. It reads files but sends no command. Returns 0, or
- * -errno if the array cannot be identified. The description is unchanged then.
+ * Describes the array behind the block device `device`. The caller sets is_pool, drain and
+ * revision, and the function fills in all other members. It reads files but sends no command.
+ * Returns 0, or -errno if the array cannot be identified. The description is unchanged then.
  */
 int rf_array_describe(struct rf_array *array, const char *sysfs, dev_t device);
+/*
+ * Asks the array for its firmware revision, through an open disk or multipath device. Linux
+ * reads it only when the disk appears (scsi_add_lun()), so sysfs misses an online update. The
+ * call can block for seconds. A failure leaves `revision` unchanged.
+ */
+void rf_array_read_revision(int fd, char revision[RF_ARRAY_REVISION_BYTES]);
+/* Returns true if one of the array's names is `name`, which has this length. */
+bool rf_array_has_name(const struct rf_array *array, const char *name, size_t length);
+/* Returns true if two LUNs have a name in common, so that a test of one covers the other. */
+bool rf_array_is_same(const struct rf_array *a, const struct rf_array *b);
 /* Returns the entry of the table of known targets. An unlisted array gets the defaults. */
 struct rf_array_target rf_array_find_target(const char *vendor, const char *product,
 					    const char *wwid, bool is_nvme);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Reads and formats the results of the array test. The file has one line for each array and
- * reservation type. A line consists of the results, a tab, and the name of the array.
+ * Reads and formats the results of the array test. The file has one line for each name of an
+ * array and each reservation type. A line consists of the results, a tab, and the name.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -42,8 +42,7 @@ static bool parse_results(const struct rf_array *array, const char *line,
 		   *tab = memchr(line, '\t', (size_t)(end - line));
 	char use[16], preempt[16], abort[16], answer[RF_ARRAY_COMMANDS][16];
 
-	if (!tab || (size_t)(end - tab - 1) != strlen(array->name) ||
-	    memcmp(tab + 1, array->name, strlen(array->name)) ||
+	if (!tab || !rf_array_has_name(array, tab + 1, (size_t)(end - tab - 1)) ||
 	    sscanf(line, RESULTS(WORD), use, preempt, abort, answer[0], answer[1], answer[2],
 		   answer[3]) != 7 ||
 	    strcmp(use, get_use_name(array)))
@@ -98,10 +97,12 @@ char *rf_array_update_results(const struct rf_array *array, const char *old)
 			fprintf(out, "%.*s\n", length, line);
 		line += length;
 	}
-	fprintf(out, RESULTS("%s") "\t%s\n", get_use_name(array),
-		test->can_preempt ? "yes" : "no", test->has_abort ? "yes" : "no",
-		answer_names[test->answer[0]], answer_names[test->answer[1]],
-		answer_names[test->answer[2]], answer_names[test->answer[3]], array->name);
+	for (unsigned i = 0; i < RF_ARRAY_NAMES_MAX && *array->names[i]; i++)
+		fprintf(out, RESULTS("%s") "\t%s\n", get_use_name(array),
+			test->can_preempt ? "yes" : "no", test->has_abort ? "yes" : "no",
+			answer_names[test->answer[0]], answer_names[test->answer[1]],
+			answer_names[test->answer[2]], answer_names[test->answer[3]],
+			array->names[i]);
 	if (!fclose(out))
 		return text;
 	free(text);

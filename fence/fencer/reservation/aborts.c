@@ -65,6 +65,32 @@ static bool is_holder_idle(const struct rf_pr *p, uint64_t now_ms)
 	       now_ms >= p->unsettled_holder.since_ms + AFTER_SIGNAL_MS;
 }
 
+/*
+ * Fibre Channel does not retransmit a lost frame, so the command would wait for its whole
+ * timeout. A listed key shows that the array has not executed it. Only the success of the
+ * second command ends the wait, because the first may have arrived meanwhile.
+ */
+void rf_pr_repeat_lost_abort(struct rf_pr *p)
+{
+	for (struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++) {
+		unsigned i = 0;
+
+		if (!w->is_pending || w->verb != RF_PR_PREEMPT_ABORT || w->is_replaced ||
+		    p->ops->now_ms(p->dev) - w->sent_ms < p->abort_ms)
+			continue;
+		w->sent_ms = p->ops->now_ms(p->dev);
+		while (i < p->path_count &&
+		       (p->path[i].is_pending || p->path[i].key != w->from ||
+			p->path[i].condition.is_offline))
+			i++;
+		if (i == p->path_count || !rf_pr_read_state(p) || !rf_pr_has_key(p, w->to) ||
+		    rf_pr_collect_pending(p, (unsigned)(w - p->path)))
+			continue;
+		if (rf_pr_send_now(p, i, RF_PR_PREEMPT_ABORT, w->from, w->to) == RF_PR_OK)
+			p->late_abort_status = RF_PR_OK;
+	}
+}
+
 const char *rf_pr_find_pending_abort(struct rf_pr *p)
 {
 	uint64_t now_ms = p->ops->now_ms(p->dev);
@@ -105,13 +131,15 @@ static bool is_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 /*
  * Return true if the `status` of a PREEMPT AND ABORT shows that the array does not support the
  * command. Some arrays return only a generic error. Such an error counts as "not supported" if
- * the key `victim` is still registered afterwards.
+ * the key `victim` is still registered afterwards, unless the array test has seen an abort
+ * work.
  */
 static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
 {
 	if (status != RF_PR_AMBIGUOUS)
 		return status == RF_PR_UNSUPPORTED;
-	if (!rf_pr_read_state(p) || !rf_pr_has_key(p, victim))
+	if (p->ops->get_array(p->dev)->test.has_abort || !rf_pr_read_state(p) ||
+	    !rf_pr_has_key(p, victim))
 		return false;
 	rf_pr_record_abort_result(p, victim, RF_PR_UNSUPPORTED);
 	return true;

@@ -4,9 +4,9 @@
  * leader, and the second the host that fails. The steps alternate between them:
  *
  *   prepare  The first fills a test area with a pattern that contains the key of this test.
- *   reserve  The second registers and reserves the LUN.
+ *   reserve  The second registers, reserves the LUN, and finds the commands that work for it.
  *   preempt  The first removes that key, changes its own, and checks and writes each path.
- *   write    The second checks each path, and sends each form of each write command.
+ *   write    The second checks each path, sends each write command, and registers again.
  *   finish   The first finds the commands that changed the area, and removes all traces.
  *
  * Only `prepare` accepts a LUN without the pattern, and it requires an empty area. No step can
@@ -27,6 +27,8 @@
 #define SECTOR_BYTES 512u
 #define AREA_OFFSET (1u << 20)
 #define ATTEMPTS 8u
+#define RETRY_MS 250u
+#define IDENTITY_ADVICE "Check that each host has its own initiator name or NVMe host ID"
 
 static const struct rf_pr_write_form forms[] = {
 	{RF_ARRAY_WRITE, false, 0x2a, false},      /* WRITE(10) */
@@ -155,17 +157,24 @@ static void prepare_lun(struct probe_run *r)
 		write_pattern(r, 0);
 }
 
+static enum rf_pr_status send_command(struct probe_run *r, unsigned path, enum rf_pr_verb verb,
+				      uint64_t own, uint64_t other)
+{
+	enum rf_pr_status s = rf_pr_probe_send(r, path, verb, own, other);
+
+	r->is_disturbed |= s != RF_PR_OK && s != RF_PR_CONFLICT && s != RF_PR_UNSUPPORTED;
+	return s;
+}
+
 /* Paths can share a registration, so a later path may find the key in place. */
-static bool register_paths(const struct probe_run *r, uint64_t from, uint64_t key)
+static bool register_paths(struct probe_run *r, uint64_t from, uint64_t key, const char *advice)
 {
 	for (unsigned i = 0; i < r->path_count; i++) {
-		enum rf_pr_status s = rf_pr_probe_send(r, i, RF_PR_REGISTER, from, key);
+		enum rf_pr_status s = send_command(r, i, RF_PR_REGISTER, from, key);
 
 		if (s != RF_PR_OK &&
-		    rf_pr_probe_send(r, i, RF_PR_REGISTER, key, key) == RF_PR_CONFLICT) {
-			rf_pr_probe_report(r, RF_PR_FINDING_FAIL,
-					   "Check that each host has its own initiator name or "
-					   "NVMe host ID",
+		    send_command(r, i, RF_PR_REGISTER, key, key) == RF_PR_CONFLICT) {
+			rf_pr_probe_report(r, RF_PR_FINDING_FAIL, advice,
 					   "REGISTER failed on path %u (%s)", i + 1,
 					   rf_pr_describe_status(s));
 			return false;
@@ -195,24 +204,80 @@ static bool check_sole_holder(struct probe_run *r, uint64_t key, const char *com
 		if (own && own == state->count && state->is_reserved && state->type == type &&
 		    (r->probe->is_pool || state->holder == key))
 			continue;
-		rf_pr_probe_report(r, RF_PR_FINDING_FAIL, NULL,
+		rf_pr_probe_report(r, RF_PR_FINDING_FAIL,
+				   r->is_disturbed ? "A command had failed before, so check "
+						     "the paths and the array"
+						   : NULL,
 				   "After %s, path %u shows %u expected keys, %u unexpected "
 				   "keys, and %s (type %u, key %016" PRIx64 ")",
 				   command, path + 1, own, state->count - own,
 				   state->is_reserved ? "a reservation" : "no reservation",
 				   state->is_reserved ? state->type : 0, state->holder);
-		rf_pr_probe_report_fact(r, "WRONG-STATE", 1);
+		rf_pr_probe_report_fact(r, "WRONG-STATE", !r->is_disturbed);
 		return false;
 	}
 	return true;
 }
 
+/*
+ * Send one form through one path. An error may be temporary, so the command is repeated. A
+ * lasting error on a path that still reads is the answer to this command, although storvsc
+ * reports it as a failure of the path (storvsc_handle_error() in drivers/scsi/storvsc_drv.c).
+ */
+static enum rf_pr_status send_form(const struct probe_run *r, unsigned path, unsigned i)
+{
+	void *dev = r->probe->dev;
+
+	for (unsigned n = 0; n < ATTEMPTS; n++) {
+		enum rf_pr_status s =
+			rf_pr_try_write(dev, r->id[path], &forms[i],
+					AREA_OFFSET + i * RF_PR_WRITE_BYTES, area[i]);
+
+		if (s == RF_PR_OK || s == RF_PR_CONFLICT || s == RF_PR_UNSUPPORTED)
+			return s;
+		r->probe->ops->sleep_ms(dev, n ? RETRY_MS : 0);
+	}
+	if (!rf_pr_transfer(dev, r->id[path], false, 0, area[FORM_COUNT], RF_PR_WRITE_BYTES))
+		return RF_PR_UNSUPPORTED;
+	rf_pr_probe_report(
+		r, RF_PR_FINDING_FAIL, "Check the paths", "Failed to send %s through path %u",
+		rf_array_command_name(r->probe->ops->get_array(dev), forms[i].command),
+		path + 1);
+	return RF_PR_FAILED;
+}
+
+static bool is_form_for_array(const struct probe_run *r, unsigned i)
+{
+	return forms[i].is_nvme == r->probe->ops->get_array(r->probe->dev)->is_nvme;
+}
+
+/* Prepare the data of the second initiator. Linux sends WRITE SAME only with zeros. */
+static void fill_form_data(const struct probe_run *r, unsigned i)
+{
+	if (forms[i].command == RF_ARRAY_WRITE)
+		fill_pattern(area[i], get_second_key(r));
+	else
+		memset(area[i], 0, sizeof(area[i]));
+}
+
+/* A command that fails after the preempt proves nothing unless it has worked before. */
 static void reserve_lun(struct probe_run *r)
 {
-	if (!check_test_lun(r) || !register_paths(r, 0, get_second_key(r)))
+	if (!check_test_lun(r) || !register_paths(r, 0, get_second_key(r), IDENTITY_ADVICE))
 		return;
-	rf_pr_probe_send(r, 0, RF_PR_RESERVE, get_second_key(r), 0);
-	check_sole_holder(r, get_second_key(r), "RESERVE");
+	send_command(r, 0, RF_PR_RESERVE, get_second_key(r), 0);
+	if (!check_sole_holder(r, get_second_key(r), "RESERVE"))
+		return;
+	for (unsigned i = 0; i < FORM_COUNT; i++) {
+		unsigned path = 0;
+
+		fill_form_data(r, i);
+		while (is_form_for_array(r, i) && path < r->path_count &&
+		       send_form(r, path, i) == RF_PR_OK)
+			path++;
+		if (path == r->path_count)
+			rf_pr_probe_report_fact(r, "WORKS", forms[i].command);
+	}
 }
 
 static void preempt_second_initiator(struct probe_run *r)
@@ -220,16 +285,25 @@ static void preempt_second_initiator(struct probe_run *r)
 	const struct rf_array *array = r->probe->ops->get_array(r->probe->dev);
 	/* A takeover ends with a change of the key (drain.c). */
 	uint64_t final = get_first_key(r), own = final + 2, victim = get_second_key(r);
-	bool has_abort = !r->probe->is_pool || rf_array_evicts_by_abort(array);
+	enum rf_pr_status s = RF_PR_UNSUPPORTED;
 
-	if (!check_test_lun(r) || !register_paths(r, 0, own))
+	if (!check_test_lun(r) || !register_paths(r, 0, own, IDENTITY_ADVICE))
 		return;
-	has_abort = has_abort &&
-		    rf_pr_probe_send(r, 0, RF_PR_PREEMPT_ABORT, own, victim) == RF_PR_OK;
-	if (!has_abort)
-		rf_pr_probe_send(r, 0, RF_PR_PREEMPT, own, victim);
-	rf_pr_probe_report_fact(r, "ABORT", has_abort);
-	if (!check_sole_holder(r, own, "PREEMPT") || !register_paths(r, own, final) ||
+	if (!r->probe->is_pool || rf_array_evicts_by_abort(array))
+		s = send_command(r, 0, RF_PR_PREEMPT_ABORT, own, victim);
+	/* An array that lacks the command returns the same generic error each time. */
+	if (s == RF_PR_AMBIGUOUS)
+		s = send_command(r, 0, RF_PR_PREEMPT_ABORT, own, victim);
+	if (s == RF_PR_FAILED || s == RF_PR_PENDING || s == RF_PR_ATTENTION) {
+		rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Check the paths and the array",
+				   "PREEMPT AND ABORT failed (%s)", rf_pr_describe_status(s));
+		return;
+	}
+	if (s != RF_PR_OK)
+		send_command(r, 0, RF_PR_PREEMPT, own, victim);
+	rf_pr_probe_report_fact(r, "ABORT", s == RF_PR_OK);
+	if (!check_sole_holder(r, own, "PREEMPT") ||
+	    !register_paths(r, own, final, IDENTITY_ADVICE) ||
 	    !check_sole_holder(r, final, "a change of the key"))
 		return;
 	for (unsigned path = 0; path < r->path_count; path++)
@@ -257,27 +331,16 @@ static void report_path(const struct probe_run *r, const char *fact, unsigned pa
 /* Send one form through each path. A command that the LUN does not support proves nothing. */
 static void try_form(const struct probe_run *r, unsigned i)
 {
-	const struct rf_array *array = r->probe->ops->get_array(r->probe->dev);
-
-	for (unsigned path = 0; forms[i].is_nvme == array->is_nvme && path < r->path_count;
-	     path++) {
-		enum rf_pr_status s = RF_PR_ATTENTION;
+	for (unsigned path = 0; is_form_for_array(r, i) && path < r->path_count; path++) {
+		enum rf_pr_status s = send_form(r, path, i);
 		enum rf_array_answer answer = RF_ARRAY_UNKNOWN;
 
-		for (unsigned n = 0; n < ATTEMPTS && s == RF_PR_ATTENTION; n++)
-			s = rf_pr_try_write(r->probe->dev, r->id[path], &forms[i],
-					    AREA_OFFSET + i * RF_PR_WRITE_BYTES, area[i]);
 		if (s == RF_PR_OK || s == RF_PR_CONFLICT)
 			answer = s == RF_PR_OK ? RF_ARRAY_ACCEPTED : RF_ARRAY_REJECTED;
 		if (forms[i].command == RF_ARRAY_EMPTY_WRITE)
 			report_path(r, "ANSWER", path, answer);
 		if (answer)
 			report_answer(r, forms[i].command, answer);
-		else if (s != RF_PR_UNSUPPORTED && s != RF_PR_AMBIGUOUS)
-			rf_pr_probe_report(r, RF_PR_FINDING_FAIL, "Check the paths",
-					   "Failed to send %s through path %u (%s)",
-					   rf_array_command_name(array, forms[i].command),
-					   path + 1, rf_pr_describe_status(s));
 	}
 }
 
@@ -286,13 +349,18 @@ static void write_while_fenced(struct probe_run *r)
 	if (!check_test_lun(r) || !check_sole_holder(r, get_first_key(r), "PREEMPT"))
 		return;
 	for (unsigned i = 0; i < FORM_COUNT; i++) {
-		/* Linux sends WRITE SAME only with zeros. */
-		if (forms[i].command == RF_ARRAY_WRITE)
-			fill_pattern(area[i], get_second_key(r));
-		else
-			memset(area[i], 0, sizeof(area[i]));
+		fill_form_data(r, i);
 		try_form(r, i);
 	}
+	/*
+	 * A preempted host must be able to lead again. Before version 0.13, libmpathpersist
+	 * remembers the removed key and rejects any other (do_mpath_persistent_reserve_out()).
+	 */
+	register_paths(r, 0, get_second_key(r),
+		       "A preempted host could never lead again. If it is a guest, upgrade "
+		       "multipath-tools on its hypervisor to 0.13 or later");
+	for (unsigned path = 0; path < r->path_count; path++)
+		send_command(r, path, RF_PR_REGISTER, get_second_key(r), 0);
 }
 
 static void finish_test(struct probe_run *r)

@@ -98,6 +98,11 @@ void rf_pr_dev_set_drain(struct rf_pr_dev *d, enum rf_array_drain drain)
 	d->array.drain = drain;
 }
 
+void rf_pr_dev_set_revision(struct rf_pr_dev *d, const char *revision)
+{
+	snprintf(d->array.revision, sizeof(d->array.revision), "%s", revision);
+}
+
 void rf_pr_dev_expect_new_path(struct rf_pr_dev *d)
 {
 	d->new_path_until_ms = dev_now_ms(NULL) + NEW_PATH_WINDOW_MS;
@@ -233,6 +238,7 @@ static void update_condition(const struct rf_pr_dev *d, struct rf_pr_dev_path *p
 	p->condition.is_held = hold.is_held;
 	p->outages = hold.outages;
 	p->blockdev.errors = errors;
+	p->blockdev.is_passive = n->is_passive;
 	p->blockdev.map = n->map;
 }
 

@@ -17,6 +17,7 @@
 #include "daemon/lib/cache/page_cache.h"
 #include "fence/fencer/params.h"
 #include "daemon/lib/sys/uevents.h"
+#include "inspection.h"
 #include "pool.h"
 #include "probe.h"
 
@@ -37,8 +38,9 @@ struct reservation {
 	struct rf_pr pr;
 	const char *device;
 	uint8_t area[RF_UUID_BYTES];
-	uint32_t volume, check_ms, missing_max;
+	uint32_t volume, position, check_ms, missing_max;
 	enum rf_array_drain drain;
+	struct rf_pr_inspection inspection;
 	bool has_open_commands; /* A command that passes the fence could not be disabled. */
 	/* The last logged error of a deferred takeover, a join or an eviction, or 0. */
 	int logged_error;
@@ -62,12 +64,8 @@ static int parse_reservation_params(struct reservation *r, char *const *params, 
 	uint32_t self = 0;
 	struct rf_param table[] = {
 		{.key = "device", .path = &r->device, .required = true},
-		/*
-		 * The parameter position= gives the index of the device within its volume. This
-		 * driver ignores it, because all devices of a volume use the same reservation
-		 * key.
-		 */
-		{.key = "position"},
+		/* The first device has position 1. All devices of a volume use the same key. */
+		{.key = "position", .number = &r->position, .max = RF_DEVICES_MAX},
 		RF_PARAMS_VOLUME_ID(r->area, &r->volume, &r->pr.node),
 		{.key = "missing-devices",
 		 .number = &r->missing_max,
@@ -183,6 +181,7 @@ static bool run_monitor(struct reservation *r, struct rf_pr_result *a)
 
 	r->has_open_commands = !rf_pr_dev_restrict_commands(p->dev);
 	rf_pr_dev_guard_paths(p->dev, p->held_key);
+	rf_pr_inspect(&r->inspection, p, r->position <= 1);
 	return is_lost;
 }
 
@@ -236,6 +235,14 @@ static uint32_t pr_get_caps(void *state, char *text, size_t bytes)
 		return 0;
 	}
 	can |= get_array_caps(r, text, bytes) | (r->pr.pool.host ? 0 : RF_FENCE_CAN_EXPECT);
+	if (*r->inspection.unfenced_path) {
+		snprintf(text, bytes,
+			 "The array does not fence this standby on %.16s. It may share the "
+			 "leader's "
+			 "hypervisor or initiator name. Separate the two hosts",
+			 r->inspection.unfenced_path);
+		return can | RF_FENCE_UNSAFE;
+	}
 	return can | (rf_pr_dev_lacks_iostats(r->pr.dev, text, bytes) ? RF_FENCE_UNSAFE : 0);
 }
 
@@ -552,6 +559,7 @@ static void pr_stop(void *state)
 	struct reservation *r = state;
 
 	rf_pr_admit_held_paths(&r->pr);
+	rf_pr_inspection_free(&r->inspection);
 	rf_pr_dev_free(r->pr.dev);
 	close(r->timer_fd);
 	if (r->epoll_fd >= 0) {

@@ -28,9 +28,12 @@
 #define SAM_CHECK_CONDITION 0x02
 #define SAM_BUSY 0x08
 #define SAM_TASK_SET_FULL 0x28
+#define SAM_TASK_ABORTED 0x40
 #define SENSE_RECOVERED 1
+#define SENSE_NOT_READY 2
 #define SENSE_ILLEGAL 5
 #define SENSE_ATTENTION 6
+#define SENSE_ABORTED 0xb
 
 static int append_key(struct rf_pr_state *state, uint64_t key)
 {
@@ -202,6 +205,16 @@ static enum rf_pr_status decode_sense_data(const uint8_t *sense, size_t bytes)
 		       : RF_PR_AMBIGUOUS;
 }
 
+/* Linux repeats a command after these errors (scsi_check_sense() in drivers/scsi/scsi_error.c).
+ */
+bool rf_pr_is_temporary_error(unsigned status, const uint8_t *sense, size_t bytes)
+{
+	unsigned key = bytes < 3 ? 0 : sense[(sense[0] & 0x7f) < 0x72 ? 2 : 1] & 0xf;
+
+	return status == SAM_TASK_ABORTED || (status == SAM_CHECK_CONDITION &&
+					      (key == SENSE_NOT_READY || key == SENSE_ABORTED));
+}
+
 enum rf_pr_status rf_pr_decode_scsi_status(unsigned host, unsigned status, const uint8_t *sense,
 					   size_t bytes)
 {
@@ -284,7 +297,7 @@ static const struct code_name scsi_statuses[] = {
 	{RF_PR_SCSI_CONFLICT, "RESERVATION CONFLICT"},
 	{SAM_TASK_SET_FULL, "TASK SET FULL"},
 	{0x30, "ACA ACTIVE"},
-	{0x40, "TASK ABORTED"},
+	{SAM_TASK_ABORTED, "TASK ABORTED"},
 	{0},
 };
 

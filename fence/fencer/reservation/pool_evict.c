@@ -129,7 +129,8 @@ static enum rf_pr_progress preempt_victim(struct rf_pr *p, const struct rf_array
 	/* The host may have unregistered paths that still have writes (rule PR_POOL_WHOLE). */
 	e->has_other_writes |= RF_RULE(PR_POOL_QUIET, is_unsettled);
 	s = send_eviction_command(p, is_plain ? RF_PR_PREEMPT : RF_PR_PREEMPT_ABORT);
-	p->lacks_abort |= !is_plain && (s == RF_PR_UNSUPPORTED || s == RF_PR_AMBIGUOUS);
+	p->lacks_abort |= !is_plain && (s == RF_PR_UNSUPPORTED ||
+					(s == RF_PR_AMBIGUOUS && !array->test.has_abort));
 	p->pool.needs_renewal = true;
 	rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
 			 "Failed to preempt key 0x%016" PRIx64

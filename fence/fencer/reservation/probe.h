@@ -12,6 +12,8 @@ struct probe_run {
 	enum rf_pr_status register_status[RF_PR_PATHS_MAX];
 	unsigned path_count;
 	struct rf_pr_state state;
+	/* A reservation command has had no clear result, so wrong keys are no evidence. */
+	bool is_disturbed;
 };
 
 void rf_pr_probe_report(const struct probe_run *r, enum rf_pr_finding finding,

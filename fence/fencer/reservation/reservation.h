@@ -175,6 +175,9 @@ struct rf_pr_path {
 	bool is_pending;
 	enum rf_pr_verb verb;
 	uint64_t from, to;
+	/* The time at which the pending command was sent, or was last repeated elsewhere. */
+	uint64_t sent_ms;
+	bool is_replaced; /* The pending abort has succeeded on another path. */
 	struct rf_pr_condition condition;
 	/*
 	 * These are the values of condition.events when the last REGISTER was sent, and when
@@ -472,6 +475,8 @@ int rf_pr_parse_nvme(const uint8_t *data, size_t bytes, bool extended,
 /* Classify the result of SG_IO from its host status (DID_*), SCSI status and sense data. */
 enum rf_pr_status rf_pr_decode_scsi_status(unsigned host, unsigned status, const uint8_t *sense,
 					   size_t bytes);
+/* Return true if the status and the sense data of SG_IO describe a condition that passes. */
+bool rf_pr_is_temporary_error(unsigned status, const uint8_t *sense, size_t bytes);
 /* Classify the result `r` of a linux/pr.h ioctl or an NVMe command. `error` is the errno if `r`
  * is negative. */
 enum rf_pr_status rf_pr_decode_nvme_status(int r, int error);
@@ -527,6 +532,8 @@ void rf_pr_dev_free(struct rf_pr_dev *dev);
 /* Select the reservation type and the command handling of a pool, before the first command. */
 void rf_pr_dev_use_for_pool(struct rf_pr_dev *dev);
 void rf_pr_dev_set_drain(struct rf_pr_dev *dev, enum rf_array_drain drain);
+/* Use this firmware revision from the next description of the array on. */
+void rf_pr_dev_set_revision(struct rf_pr_dev *dev, const char *revision);
 /*
  * Keep this host from sending commands that the array does not fence. Return false if that has
  * failed on a path.

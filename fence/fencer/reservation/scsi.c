@@ -114,6 +114,7 @@ static enum rf_pr_status send_scsi_command(struct rf_pr_dev_path *p, uint8_t *cd
 {
 	bool is_abort = cdb[0] == PR_OUT && cdb[1] == PR_OUT_PREEMPT_ABORT;
 	uint8_t sense[SENSE_BYTES] = {0};
+	enum rf_pr_status s;
 	struct sg_io_hdr io = {.interface_id = 'S',
 			       .dxfer_direction = direction,
 			       .cmd_len = 10,
@@ -130,7 +131,12 @@ static enum rf_pr_status send_scsi_command(struct rf_pr_dev_path *p, uint8_t *cd
 	if (ioctl(p->fd, SG_IO, &io))
 		return handle_sg_io_error(p, cdb, errno);
 	*received = io.resid >= 0 && io.resid <= (int)bytes ? bytes - (size_t)io.resid : 0;
-	return check_scsi_result(p, &io);
+	s = check_scsi_result(p, &io);
+	/* A generic error of an abort can mean that the array lacks the command (aborts.c). */
+	return is_abort && s == RF_PR_AMBIGUOUS &&
+			       rf_pr_is_temporary_error(io.status, sense, io.sb_len_wr)
+		       ? RF_PR_FAILED
+		       : s;
 }
 
 static void encode_scsi_key(uint8_t *to, uint64_t key)

@@ -12,11 +12,16 @@
 #include <scsi/sg.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "write_commands.h"
 
 #define TIMEOUT_MS 30000u
+#define ATTENTIONS_MAX 8u
+#define WRITE_10 0x2a
+#define NVME_FLUSH 0x00
 #define VERIFY_10 0x2f
 #define BYTCHK_BIT 0x02
 #define UNMAP_BIT 0x08
@@ -116,22 +121,20 @@ const char *rf_pr_get_path_name(void *dev, uint64_t path)
 	return rf_pr_dev_get_blockdev(dev, path)->name;
 }
 
-static int open_path(void *dev, uint64_t path, int flags)
+static int open_path(const char *name, int flags)
 {
-	char name[80];
+	char node[80];
 
-	snprintf(name, sizeof(name), "/dev/%s", rf_pr_get_path_name(dev, path));
-	return open(name, flags | O_CLOEXEC);
+	snprintf(node, sizeof(node), "/dev/%s", name);
+	return open(node, flags | O_CLOEXEC);
 }
 
-enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_write_form *form,
-				  uint32_t offset, uint8_t *data)
+static enum rf_pr_status send_write(int fd, const struct rf_pr_write_form *form,
+				    uint32_t offset, uint8_t *data)
 {
 	enum rf_pr_status s = RF_PR_FAILED;
-	int size, fd = open_path(dev, path, O_RDONLY);
+	int size;
 
-	if (fd < 0)
-		return s;
 	if (!ioctl(fd, BLKSSZGET, &size) && size > 0 && size <= (int)RF_PR_WRITE_BYTES) {
 		/* The count is never 0 for WRITE SAME, which could mean the rest of the LUN. */
 		struct block_range range = {offset / (uint32_t)size,
@@ -145,6 +148,38 @@ enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_w
 		    is_verify_rejected(fd, range, data))
 			s = RF_PR_CONFLICT;
 	}
+	return s;
+}
+
+enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_write_form *form,
+				  uint32_t offset, uint8_t *data)
+{
+	int fd = open_path(rf_pr_get_path_name(dev, path), O_RDONLY);
+	enum rf_pr_status s = fd < 0 ? RF_PR_FAILED : send_write(fd, form, offset, data);
+
+	if (fd >= 0)
+		close(fd);
+	return s;
+}
+
+enum rf_pr_status rf_pr_inspect_path(const struct rf_pr_blockdev *path, bool sends_write,
+				     char revision[RF_ARRAY_REVISION_BYTES])
+{
+	const struct rf_pr_write_form form = {RF_ARRAY_EMPTY_WRITE, path->is_nvme,
+					      path->is_nvme ? NVME_FLUSH : WRITE_10, false};
+	enum rf_pr_status s = sends_write ? RF_PR_ATTENTION : RF_PR_OK;
+	int fd = open_path(path->name, O_RDONLY | O_NONBLOCK);
+	uint8_t block[RF_PR_WRITE_BYTES] = {0};
+	struct stat st;
+
+	if (fd < 0)
+		return RF_PR_FAILED;
+	if (fstat(fd, &st) || st.st_rdev != makedev(path->major, path->minor))
+		s = RF_PR_FAILED;
+	else
+		rf_array_read_revision(fd, revision);
+	for (unsigned n = 0; n < ATTENTIONS_MAX && s == RF_PR_ATTENTION; n++)
+		s = send_write(fd, &form, 0, block);
 	close(fd);
 	return s;
 }
@@ -152,7 +187,8 @@ enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_w
 int rf_pr_transfer(void *dev, uint64_t path, bool is_write, uint32_t offset, uint8_t *data,
 		   size_t bytes)
 {
-	int rc, fd = open_path(dev, path, O_DIRECT | (is_write ? O_WRONLY : O_RDONLY));
+	int rc, fd = open_path(rf_pr_get_path_name(dev, path),
+			       O_DIRECT | (is_write ? O_WRONLY : O_RDONLY));
 	ssize_t done;
 
 	if (fd < 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Sends the commands that change the medium through one path, for the array test. */
+/* Sends the commands that change the medium through one path, for the checks of the array. */
 #ifndef RF_FENCE_FENCER_RESERVATION_WRITE_COMMANDS_H
 #define RF_FENCE_FENCER_RESERVATION_WRITE_COMMANDS_H
 
@@ -22,6 +22,9 @@ struct rf_pr_write_form {
  */
 enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_write_form *form,
 				  uint32_t offset, uint8_t *data);
+/* Read the firmware revision, and optionally send the empty write and return its result. */
+enum rf_pr_status rf_pr_inspect_path(const struct rf_pr_blockdev *path, bool sends_write,
+				     char revision[RF_ARRAY_REVISION_BYTES]);
 /* Return the name of a path, relative to /dev. */
 const char *rf_pr_get_path_name(void *dev, uint64_t path);
 /* Read or write with O_DIRECT. `data` is aligned to a page. Return 0 or -errno. */

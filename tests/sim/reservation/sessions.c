@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "fence/fencer/reservation/inspection.h"
 #include "fence/fencer/reservation/path_guard.h"
 #include "fence/fencer/reservation/probe.h"
 #include "fence/fencer/reservation/restrict.h"
@@ -30,6 +31,16 @@ int rf_pr_restrict_commands(const char *sysfs, const struct rf_array *array,
 {
 	(void)sysfs, (void)array, (void)path;
 	return 0;
+}
+
+void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_periodic)
+{
+	(void)n, (void)p, (void)is_periodic;
+}
+
+void rf_pr_inspection_free(struct rf_pr_inspection *n)
+{
+	(void)n;
 }
 
 int rf_pr_examine(char *const *params, struct rf_fence_reply *reply)

@@ -160,9 +160,9 @@ int fence_test_array(struct fence_facts *f, const char *device, const char *seco
 	int rc;
 
 	array_describe(&tested, device, NULL);
-	if (!*tested.name || strcmp(tested.name, f->array.name)) {
+	if (!rf_array_is_same(&tested, &f->array)) {
 		snprintf(f->untested_reason, sizeof(f->untested_reason),
-			 "The quorum disk comes from a different product (%s)",
+			 "The quorum disk comes from a different array (%s)",
 			 *tested.name ? tested.name : "unknown");
 		return 0;
 	}

@@ -80,6 +80,8 @@ static void record_fact(struct array_probe *t, const char *name, unsigned value)
 		t->has_wrong_state = value;
 	else if (!strcmp(name, "PATHS"))
 		t->paths = value;
+	else if (!strcmp(name, "WORKS") && value < RF_ARRAY_COMMANDS)
+		t->working |= 1u << value;
 	else if (!strcmp(name, "ACCEPTED") && value < RF_ARRAY_COMMANDS)
 		t->answer[value] = RF_ARRAY_ACCEPTED;
 	else if (!strcmp(name, "REJECTED") && value < RF_ARRAY_COMMANDS && !t->answer[value])

@@ -35,6 +35,7 @@ struct array_probe {
 	bool lacks_aptpl;   /* True if the array reports that a power loss removes the keys. */
 	bool has_wrong_state; /* True if a path showed the wrong keys or reservation. */
 	enum rf_array_answer answer[RF_ARRAY_COMMANDS];
+	unsigned working; /* Has bit N if command N has succeeded for a registered host. */
 	unsigned paths, registrations, probed_paths;
 	struct {
 		char name[32];

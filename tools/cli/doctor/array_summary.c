@@ -63,10 +63,13 @@ static void summarize_avoided_commands(struct array_probe *probe, const struct r
 				: "accepts");
 	else if (rf_array_must_avoid(array, RF_ARRAY_UNMAP))
 		array_probe_add(probe, DOCTOR_PASS, "",
-				"%s, so each host disables discards for this LUN",
 				array->test.answer[RF_ARRAY_UNMAP]
-					? "The array accepts UNMAP from a fenced host"
-					: "The tested LUN does not support UNMAP");
+					? "The array accepts UNMAP from a fenced host, so each "
+					  "host disables discards for this LUN"
+					: "The tested LUN does not support UNMAP, so each host "
+					  "disables discards for this LUN. To enable them, run "
+					  "`ringfence doctor --test-array` on a thin LUN, and "
+					  "reboot the hosts");
 }
 
 void array_summarize_protection(struct array_probe *probe, const struct rf_array *array)
@@ -121,11 +124,10 @@ static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_ar
 		cause = "the setting reservation-drain is wait";
 	} else if (!rf_array_evicts_by_abort(array) && array->is_iscsi) {
 		cause = "a logical unit reset can hang this array during large writes";
-		snprintf(
-			advice, sizeof(advice),
-			"To avoid the wait, limit max_sectors_kb to %u on all hosts. See POOLS "
-			"in ringfence-reservation(7)",
-			array->immediate_kb);
+		snprintf(advice, sizeof(advice),
+			 "To avoid the wait, limit max_sectors_kb to %u on all hosts. See "
+			 "ringfence-pools(7)",
+			 array->immediate_kb);
 	} else if (!rf_array_evicts_by_abort(array)) {
 		cause = "this array needs a logical unit reset, which the adapter may not "
 			"forward";

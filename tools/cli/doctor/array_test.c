@@ -4,12 +4,14 @@
  * initiator is a second host. If that host cannot take part, a second path of this host takes
  * its place, which works on arrays that register each path separately.
  */
+#include <fcntl.h>
 #include <signal.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "array_test.h"
 #include "daemon/lib/area/multipath.h"
@@ -28,16 +30,23 @@ enum trial_outcome {
 struct trial {
 	struct array_step first, second;
 	struct rf_array_test test;
+	unsigned working;                    /* See struct array_probe. */
 	char reason[ARRAY_REASON_BYTES / 2]; /* The first failure, or "". */
 };
 
 void array_describe(struct rf_array *array, const char *device,
 		    const struct rf_config_volume *v)
 {
+	int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
 	*array = (struct rf_array){.is_pool = v ? v->is_pool : array->is_pool,
 				   .target = rf_array_find_target("", "", "", false)};
 	if (v)
 		array->drain = rf_array_parse_drain(rf_config_setting(v, "drain"));
+	if (fd >= 0) {
+		rf_array_read_revision(fd, array->revision);
+		close(fd);
+	}
 	rf_array_describe(array, "/sys", rf_block_device_number(device));
 }
 
@@ -49,8 +58,17 @@ static bool run_trial_step(struct trial *t, struct array_step step, const char *
 	array_probe_run_step(&probe, &step);
 	t->test.has_abort |= probe.has_abort;
 	t->test.can_preempt &= !probe.has_wrong_state;
+	t->working |= probe.working;
 	for (unsigned i = 0; i < RF_ARRAY_COMMANDS; i++)
-		t->test.answer[i] = MAX(t->test.answer[i], probe.answer[i]);
+		if (t->working >> i & 1 || probe.answer[i] == RF_ARRAY_ACCEPTED)
+			t->test.answer[i] = MAX(t->test.answer[i], probe.answer[i]);
+	if (!strcmp(name, "reserve") && !probe.has_failed &&
+	    !(t->working & 1u << RF_ARRAY_WRITE))
+		array_probe_add(&probe, DOCTOR_FAIL,
+				"Allow it to write to the LUN, and install the same version on "
+				"all hosts",
+				"WRITE did not succeed on %s while that host was registered",
+				step.host->name);
 	if (probe.has_failed && !*t->reason)
 		snprintf(t->reason, sizeof(t->reason), "%s%s%s", probe.finding->text,
 			 *probe.finding->advice ? ". " : "", probe.finding->advice);

@@ -37,9 +37,10 @@ static void store_results_on_hosts(const struct rf_array *array, const struct ho
 	free(text);
 }
 
-/* Tests the array for the use that volume `v` makes of it. */
+/* Tests the spare LUN `device`, and stores the results for the data LUN that `array` describes.
+ */
 static int retest_array(struct rf_array *array, const char *device,
-			const struct rf_config *config, const struct rf_config_volume *v)
+			const struct rf_config *config)
 {
 	static struct host_list hosts;
 	static struct array_probe summary;
@@ -50,7 +51,6 @@ static int retest_array(struct rf_array *array, const char *device,
 	hosts_list(config, &hosts);
 	for (const struct host *h = hosts.host; h < hosts.host + hosts.count && !second; h++)
 		second = h->is_local ? NULL : h;
-	array_describe(array, device, v);
 	array->test = (struct rf_array_test){0};
 	if (!rf_array_find_defect(array))
 		rc = array_test_run(array, device, second, reason);
@@ -84,16 +84,15 @@ int doctor_test_array(const struct rf_config *config, const char *device)
 			continue;
 		for (uint32_t i = 0; !rc && i < v->devices && !is_tested[v->is_pool]; i++) {
 			array_describe(&used, rf_config_device(config, v, i), v);
-			is_tested[v->is_pool] = *used.name && !strcmp(used.name, spare.name);
+			is_tested[v->is_pool] = rf_array_is_same(&used, &spare);
 			if (is_tested[v->is_pool])
-				rc = retest_array(&spare, lun.shared_path, config, v);
+				rc = retest_array(&used, lun.shared_path, config);
 		}
 	}
 	if (!rc && !is_tested[0] && !is_tested[1])
-		return fail(
-			RF_EXIT_BAD_VALUE,
-			"%s: No device with a reservation comes from the same product (%s). "
-			"Specify an empty LUN of the array that holds the data.",
-			device, *spare.name ? spare.name : "unknown");
+		return fail(RF_EXIT_BAD_VALUE,
+			    "%s: No device with a reservation comes from the same array (%s). "
+			    "Specify an empty LUN of the array that holds the data.",
+			    device, *spare.name ? spare.name : "unknown");
 	return rc ?: doctor_print_summary();
 }
