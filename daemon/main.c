@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/signalfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "daemon/faults/path_monitor.h"
@@ -47,6 +48,11 @@
 #include "daemon/migrate/migrate.h"
 
 #define RR_PRIORITY 1
+/* These are the values of linux/ioprio.h, which older headers lack. Level 4 is the default. */
+#define IOPRIO_WHO_PROCESS 1
+#define IOPRIO_CLASS_SHIFT 13
+#define IOPRIO_CLASS_RT 1
+#define IOPRIO_BEST_EFFORT (2 << IOPRIO_CLASS_SHIFT | 4)
 #define SHUTDOWN_POLL_NS 200000000u
 #define LOG_FLUSH_TIMEOUT_NS 1000000000u
 #define BASE_FILES 41u
@@ -333,6 +339,18 @@ static void lock_memory(struct daemon *d)
 		       rf_error_text(errno));
 }
 
+/*
+ * Without an explicit I/O class, a real-time process gets the real-time class
+ * (task_nice_ioclass()). mq-deadline then delays all other requests during each of ours
+ * (dd_dispatch_request() in block/mq-deadline.c). A unit can still select that class.
+ */
+static void keep_io_class(void)
+{
+	if (syscall(SYS_ioprio_get, IOPRIO_WHO_PROCESS, 0) >> IOPRIO_CLASS_SHIFT !=
+	    IOPRIO_CLASS_RT)
+		syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0, IOPRIO_BEST_EFFORT);
+}
+
 static void set_realtime_priority(struct daemon *d)
 {
 	struct sched_param p = {.sched_priority = RR_PRIORITY};
@@ -345,6 +363,7 @@ static void set_realtime_priority(struct daemon *d)
 		       rf_error_text(errno));
 	if (fd >= 0)
 		close(fd);
+	keep_io_class();
 	d->realtime = sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &p) == 0;
 	if (!d->realtime)
 		rf_log(RF_LOG_WARNING,

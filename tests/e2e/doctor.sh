@@ -57,6 +57,9 @@ must 8 "both ways, seen by node 2" hears 2 1
 expect_exit 0 doctor 1 --config "$LAB/node1.conf"
 expect_output '^PASS daemon .*has joined'
 expect_output '^PASS firewall '
+# The real-time I/O class would make mq-deadline delay the I/O of other programs.
+expect_exit 0 ionice -p "${LAB_DAEMON[1]}"
+expect_output '^best-effort'
 lab_cut 2 in
 must 8 "it names the direction" eval \
 	"doctor 1 --config '$LAB/node1.conf' | grep -q 'FAIL multicast *node 2 .*Outgoing heartbeats.*Node 2 does not receive heartbeats from node 1'"
@@ -100,18 +103,6 @@ for fences in 'reservation, gate' 'gate, reservation'; do # both are looked at, 
 done
 wrong "^FAIL area +$LAB_DEV: No ringfence quorum area" "s,^area = .*,area = $LAB_DEV,"
 wrong "^FAIL device +$LAB/no-disk: Failed to access the device: No such file" "s,^area = .*,area = $LAB/no-disk,"
-lab_disk quick 16
-LAB_PROFILE=flash lab_format "$LAB_DEV"
-sed "s,$LAB_AREA,$LAB_DEV," "$LAB/node1.conf" >"$LAB/quick.conf"
-queue=/sys/block/${LAB_DEV#/dev/}/queue/scheduler
-was=$(sed 's/.*\[\(.*\)\].*/\1/' "$queue")
-for scheduler in mq-deadline none; do
-	say $scheduler >"$queue"
-	doctor 1 --config "$LAB/quick.conf" >"$LAB/with-$scheduler" 2>&1
-	say "$was" >"$queue"
-done
-expect "mq-deadline with flash is named" grep -Eq "^WARN scheduler +$LAB_DEV: The I/O scheduler mq-deadline on ${LAB_DEV#/dev/} .* 10 ms" "$LAB/with-mq-deadline"
-expect "and no other scheduler" eval "grep -q '^PASS sectors' '$LAB/with-none' && ! grep -q scheduler '$LAB/with-none'"
 printf '[watchdog]\nmode = required\ndevice = %s/no-dog\n' "$LAB" >"$LAB/dog"
 cat "$LAB/node1.conf" "$LAB/dog" >"$LAB/wrong.conf"
 expect_exit 1 doctor 1 --config "$LAB/wrong.conf"

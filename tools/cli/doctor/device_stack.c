@@ -47,8 +47,6 @@ static const struct {
 const struct device_stack host_device_stack = {"/sys", rf_dm_visit_targets};
 
 struct layer_search {
-	void (*check)(const struct device_stack *s, const struct rf_block *device,
-		      struct layer_search *f);
 	char *text;
 	size_t bytes;
 	/* Holds the kernel name of the block device that is being checked, such as "dm-3". */
@@ -109,21 +107,9 @@ static void check_layer_sharing(const struct device_stack *s, const struct rf_bl
 			record_unsafe_layer(f, unsafe_drivers[i].what, unsafe_drivers[i].why);
 }
 
-static void check_layer_scheduler(const struct device_stack *s, const struct rf_block *device,
-				  struct layer_search *f)
-{
-	char offered[128];
-
-	(void)s;
-	f->matched = rf_block_read(device, "queue/scheduler", offered, sizeof(offered)) &&
-		     strstr(offered, "[mq-deadline]");
-	if (f->matched)
-		snprintf(f->text, f->bytes, "%s", f->device);
-}
-
 /*
  * Checks a block device and, recursively, the devices on which it is stacked, until a problem
- * is found. `f` specifies the check and receives the result. A partition is first replaced with
+ * is found. `f` receives the result. A partition is first replaced with
  * its whole disk.
  */
 static void walk_device_layers(const struct device_stack *s, struct rf_block *device,
@@ -134,7 +120,7 @@ static void walk_device_layers(const struct device_stack *s, struct rf_block *de
 
 	rf_block_to_whole_disk(device);
 	f->device = rf_block_name(device);
-	f->check(s, device, f);
+	check_layer_sharing(s, device, f);
 	f->is_lower_layer = true;
 	rf_block_iter_begin(&slaves, device, RF_BLOCK_SLAVES);
 	while (!f->matched && rf_block_iter_next(&slaves))
@@ -145,31 +131,14 @@ static void walk_device_layers(const struct device_stack *s, struct rf_block *de
 			 rf_block_name(device), rf_error_text(-rc));
 }
 
-static bool search_device_stack(const struct device_stack *s, unsigned major, unsigned minor,
-				struct layer_search f)
-{
-	struct rf_block device;
-
-	*f.text = 0;
-	if (!rf_block_find(&device, s->sys, makedev(major, minor)))
-		walk_device_layers(s, &device, &f);
-	return f.matched;
-}
-
 bool device_stack_is_unsafe(const struct device_stack *s, unsigned major, unsigned minor,
 			    char *text, size_t bytes)
 {
-	return search_device_stack(s, major, minor,
-				   (struct layer_search){.check = check_layer_sharing,
-							 .text = text,
-							 .bytes = bytes});
-}
+	struct layer_search f = {.text = text, .bytes = bytes};
+	struct rf_block device;
 
-bool device_stack_uses_deadline(const struct device_stack *s, unsigned major, unsigned minor,
-				char *name, size_t bytes)
-{
-	return search_device_stack(s, major, minor,
-				   (struct layer_search){.check = check_layer_scheduler,
-							 .text = name,
-							 .bytes = bytes});
+	*text = 0;
+	if (!rf_block_find(&device, s->sys, makedev(major, minor)))
+		walk_device_layers(s, &device, &f);
+	return f.matched;
 }

@@ -28,11 +28,5 @@ extern const struct device_stack host_device_stack;
  */
 bool device_stack_is_unsafe(const struct device_stack *stack, unsigned major, unsigned minor,
 			    char *text, size_t bytes);
-/*
- * Returns true if the device or a layer below it uses the I/O scheduler mq-deadline, and stores
- * the kernel name of that layer in `name`.
- */
-bool device_stack_uses_deadline(const struct device_stack *stack, unsigned major,
-				unsigned minor, char *name, size_t bytes);
 
 #endif

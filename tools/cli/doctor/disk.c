@@ -34,7 +34,6 @@
  * `ringfence doctor` warns about the I/O scheduler of a quorum disk only if the heartbeat
  * interval is shorter than this number of milliseconds.
  */
-#define FAST_HEARTBEAT_MS 100u
 #define LATENCY_READS 64u
 
 static bool check_area_found(const struct disk *d)
@@ -159,32 +158,6 @@ static void check_disk_layers(const struct disk *d)
 		doctor_report(DOCTOR_FAIL, "layers", d->path,
 			      "Use a device that supports O_DIRECT.",
 			      "The device does not support direct I/O.");
-}
-
-/*
- * Warns if a quorum disk uses the I/O scheduler mq-deadline and heartbeats are frequent. The
- * daemon's I/O has a high priority, and mq-deadline holds back all lower-priority I/O while a
- * heartbeat is in flight. See dd_dispatch_request() in the kernel's block/mq-deadline.c.
- */
-static void check_io_scheduler(const struct disk *d)
-{
-	char name[64], advice[256];
-	struct stat st;
-
-	if (d->super.timing.heartbeat_ms >= FAST_HEARTBEAT_MS || fstat(d->fd, &st) ||
-	    !S_ISBLK(st.st_mode) ||
-	    !device_stack_uses_deadline(&host_device_stack, major(st.st_rdev),
-					minor(st.st_rdev), name, sizeof(name)))
-		return;
-	snprintf(
-		advice, sizeof(advice),
-		"If the device also holds data, run `echo none >/sys/block/%s/queue/scheduler` "
-		"and make the setting permanent with a udev rule.",
-		name);
-	doctor_report(DOCTOR_WARN, "scheduler", d->path, advice,
-		      "The I/O scheduler mq-deadline on %s delays other I/O during each "
-		      "heartbeat, which is written every %u ms.",
-		      name, d->super.timing.heartbeat_ms);
 }
 
 static void check_disk_writable(const struct disk *d)
@@ -446,7 +419,6 @@ static bool check_quorum_disk(struct doctor *d, unsigned a, const char *path)
 	check_disk_size(disk);
 	check_disk_identity(disk);
 	check_disk_layers(disk);
-	check_io_scheduler(disk);
 	check_disk_latency(d, a, disk);
 	if (!is_added)
 		disk_close(disk);
