@@ -9,7 +9,7 @@ struct target t;
 
 static unsigned nexus_of(uint64_t id)
 {
-	return (unsigned)(id & 0xff);
+	return (unsigned)(id & (t.registers_all_ports ? 0xfc : 0xff));
 }
 
 static void drop_registration(unsigned nexus)

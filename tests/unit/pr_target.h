@@ -25,8 +25,9 @@ struct target {
 	bool dead[NEXUS_MAX];
 	bool no_abort_illegal, no_abort_check, no_full, no_pr;
 	bool no_capabilities, no_type, no_aptpl;
-	bool ignores_register; /* REGISTER reports success but has no effect. */
-	bool skips_key_check;  /* REGISTER does not check the existing key. */
+	bool registers_all_ports; /* Each group of four nexuses shares one registration. */
+	bool ignores_register;    /* REGISTER reports success but has no effect. */
+	bool skips_key_check;     /* REGISTER does not check the existing key. */
 	/* A PREEMPT from the holder reports success but has no effect. */
 	bool ignores_preempt;
 	/*

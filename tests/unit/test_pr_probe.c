@@ -196,13 +196,23 @@ static void no_device(void **state)
 	       "not supported)");
 }
 
+static void paths_share_one_registration(void **state)
+{
+	(void)state;
+	t.registers_all_ports = true;
+	attempt(true, false);
+	expect("GOOD REGISTER succeeded on 2 of 2 paths");
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup(f, begin)
 	const struct CMUnitTest tests[] = {
-		TEST(good_target), TEST(read_only_probe),           TEST(reserved_device),
-		TEST(lacks_abort), TEST(target_with_little_status), TEST(misbehaving_targets),
-		TEST(no_device),
+		TEST(good_target),         TEST(read_only_probe),
+		TEST(reserved_device),     TEST(paths_share_one_registration),
+		TEST(read_only_probe),     TEST(reserved_device),
+		TEST(lacks_abort),         TEST(target_with_little_status),
+		TEST(misbehaving_targets), TEST(no_device),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

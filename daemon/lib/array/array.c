@@ -102,22 +102,6 @@ static int identify_array(struct path_walk *walk, const struct rf_block *disk)
 	return 0;
 }
 
-bool rf_array_has_name(const struct rf_array *array, const char *name, size_t length)
-{
-	for (unsigned i = 0; length && i < RF_ARRAY_NAMES_MAX; i++)
-		if (strlen(array->names[i]) == length && !memcmp(array->names[i], name, length))
-			return true;
-	return false;
-}
-
-bool rf_array_is_same(const struct rf_array *a, const struct rf_array *b)
-{
-	for (unsigned i = 0; i < RF_ARRAY_NAMES_MAX; i++)
-		if (rf_array_has_name(a, b->names[i], strlen(b->names[i])))
-			return true;
-	return false;
-}
-
 /*
  * Adds the name for the target port of a path. The attributes are those of the iSCSI, Fibre
  * Channel and SAS transport classes. A virtual adapter shows no port of the array.

@@ -119,8 +119,6 @@ int rf_array_describe(struct rf_array *array, const char *sysfs, dev_t device);
  * call can block for seconds. A failure leaves `revision` unchanged.
  */
 void rf_array_read_revision(int fd, char revision[RF_ARRAY_REVISION_BYTES]);
-/* Returns true if one of the array's names is `name`, which has this length. */
-bool rf_array_has_name(const struct rf_array *array, const char *name, size_t length);
 /* Returns true if two LUNs have a name in common, so that a test of one covers the other. */
 bool rf_array_is_same(const struct rf_array *a, const struct rf_array *b);
 /* Returns the entry of the table of known targets. An unlisted array gets the defaults. */

@@ -34,6 +34,23 @@ static bool parse_answer(const char *word, enum rf_array_answer *answer)
 	return false;
 }
 
+/* Returns true if one of the array's names is `name`, which has this length. */
+static bool has_array_name(const struct rf_array *array, const char *name, size_t length)
+{
+	for (unsigned i = 0; length && i < RF_ARRAY_NAMES_MAX; i++)
+		if (strlen(array->names[i]) == length && !memcmp(array->names[i], name, length))
+			return true;
+	return false;
+}
+
+bool rf_array_is_same(const struct rf_array *a, const struct rf_array *b)
+{
+	for (unsigned i = 0; i < RF_ARRAY_NAMES_MAX; i++)
+		if (has_array_name(a, b->names[i], strlen(b->names[i])))
+			return true;
+	return false;
+}
+
 /* Returns true if the line that starts at `line` holds valid results for this array. */
 static bool parse_results(const struct rf_array *array, const char *line,
 			  struct rf_array_test *test)
@@ -42,7 +59,7 @@ static bool parse_results(const struct rf_array *array, const char *line,
 		   *tab = memchr(line, '\t', (size_t)(end - line));
 	char use[16], preempt[16], abort[16], answer[RF_ARRAY_COMMANDS][16];
 
-	if (!tab || !rf_array_has_name(array, tab + 1, (size_t)(end - tab - 1)) ||
+	if (!tab || !has_array_name(array, tab + 1, (size_t)(end - tab - 1)) ||
 	    sscanf(line, RESULTS(WORD), use, preempt, abort, answer[0], answer[1], answer[2],
 		   answer[3]) != 7 ||
 	    strcmp(use, get_use_name(array)))

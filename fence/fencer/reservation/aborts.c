@@ -131,15 +131,16 @@ static bool is_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 /*
  * Return true if the `status` of a PREEMPT AND ABORT shows that the array does not support the
  * command. Some arrays return only a generic error. Such an error counts as "not supported" if
- * the key `victim` is still registered afterwards, unless the array test has seen an abort
- * work.
+ * the key `victim` is still registered afterwards. If the array has been tested, the test
+ * decides instead, because any error may be temporary.
  */
 static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
 {
-	if (status != RF_PR_AMBIGUOUS)
+	const struct rf_array_test *test = &p->ops->get_array(p->dev)->test;
+
+	if (status != RF_PR_AMBIGUOUS && (status != RF_PR_FAILED || !test->is_done))
 		return status == RF_PR_UNSUPPORTED;
-	if (p->ops->get_array(p->dev)->test.has_abort || !rf_pr_read_state(p) ||
-	    !rf_pr_has_key(p, victim))
+	if (test->has_abort || !rf_pr_read_state(p) || !rf_pr_has_key(p, victim))
 		return false;
 	rf_pr_record_abort_result(p, victim, RF_PR_UNSUPPORTED);
 	return true;

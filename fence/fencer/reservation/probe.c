@@ -179,6 +179,16 @@ static void report_keys(const struct probe_run *r)
 				   keys);
 }
 
+/* NVMe registers a host and not a path, and some SCSI arrays register all ports at once. */
+static bool shares_registration(const struct probe_run *r, unsigned path)
+{
+	for (unsigned i = 0; i < path && r->register_status[path] == RF_PR_CONFLICT; i++)
+		if (rf_pr_probe_send(r, path, RF_PR_REGISTER, get_test_key(r, i),
+				     get_test_key(r, i)) == RF_PR_OK)
+			return true;
+	return false;
+}
+
 static unsigned register_test_keys(struct probe_run *r)
 {
 	unsigned registered = 0;
@@ -189,7 +199,7 @@ static unsigned register_test_keys(struct probe_run *r)
 	if (read_probe_state(r) != RF_PR_OK)
 		return 0;
 	for (unsigned i = 0; i < r->path_count; i++)
-		registered += is_key_listed(r, get_test_key(r, i));
+		registered += is_key_listed(r, get_test_key(r, i)) || shares_registration(r, i);
 	return registered;
 }
 

@@ -315,7 +315,8 @@ static void serve_out(unsigned n, const struct pr_command *o, struct pr_response
 		if (mix.abort == ABORT_ILLEGAL)
 			set_scsi_status(a, SAM_CHECK, ILLEGAL_REQUEST, NO_SUCH_FIELD, 0);
 		else if (mix.abort == ABORT_VAGUE)
-			set_scsi_status(a, SAM_CHECK, 0xb, 0, 0); /* aborted command */
+			set_scsi_status(a, SAM_CHECK, 0x4, 0x44,
+					0); /* Internal target failure */
 		else
 			do_preempt(n, o, a);
 		return;
