@@ -177,7 +177,7 @@ def restrict_at_boot(trial: Trial) -> str:
 
 def repeat_array_test(trial: Trial) -> str:
     """A cluster without results, as after an upgrade, reports that until the test has run on a spare LUN."""
-    results, untested = "/var/lib/ringfence/arrays", "ringfence status | grep -i 'no test has shown'"
+    results, untested = "/var/lib/ringfence/arrays", "ringfence status | head -n 1 | grep UNTESTED"
     command = f"ringfence doctor --test-array {trial.cluster.array.device('spare')}"
     first = A.run(f"cat {results}")
     with expect_no_disruption(trial.cluster):

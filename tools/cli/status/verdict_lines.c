@@ -73,6 +73,8 @@ static void print_verdict_line(const char *prefix, const char *name, struct json
 	print_service_state(name, volume);
 	printf(" %s: %s", state == PLUGIN_OK ? "Protected" : "NOT protected",
 	       get_key_text(volume, "protection_text"));
+	if (json_object_get_boolean(json_object_object_get(volume, "array_untested")))
+		fputs(" The array is UNTESTED.", stdout);
 	if (*failover)
 		printf(" The last failover happened because %s.", failover);
 	putchar('\n');
