@@ -4,6 +4,8 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 
@@ -235,9 +237,39 @@ static void eviction_includes_and_names_the_wait(void **state)
 	assert_int_equal(estimate_eviction_ms(2000, "the grace period of 2.0 s"), ms + 2000);
 }
 
+static const char *find_hypervisor(const char *attribute, const char *text)
+{
+	char root[] = "/tmp/rf-dmi-XXXXXX", command[256];
+	const struct hypervisor *found;
+
+	assert_non_null(mkdtemp(root));
+	snprintf(command, sizeof(command),
+		 "cd %s && mkdir -p class/dmi/id && cd class/dmi/id && echo Virtual Machine "
+		 ">product_name && echo %s >%s",
+		 root, text, attribute);
+	assert_int_equal(system(command), 0);
+	found = platform_find_hypervisor(root);
+	snprintf(command, sizeof(command), "rm -r %s", root);
+	assert_int_equal(system(command), 0);
+	return found ? found->name : "none";
+}
+
+static void firmware_names_the_hypervisor(void **state)
+{
+	(void)state;
+	assert_string_equal(find_hypervisor("chassis_asset_tag", "None"), "Hyper-V");
+	assert_string_equal(
+		find_hypervisor("chassis_asset_tag", "7783-7084-3265-9085-8269-3286-77"),
+		"Azure");
+	assert_string_equal(find_hypervisor("sys_vendor", "Amazon EC2"), "AWS");
+	assert_string_equal(find_hypervisor("product_name", "KVM"), "KVM");
+	assert_string_equal(find_hypervisor("product_name", "PowerEdge R650"), "none");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(firmware_names_the_hypervisor),
 		cmocka_unit_test(suspect_follows_platform_and_links),
 		cmocka_unit_test(every_result_is_valid_during_a_stall),
 		cmocka_unit_test(unknown_settings_lengthen_the_timings),

@@ -471,6 +471,8 @@ static void a_controller_in_this_host(void **state)
 	/* The value with which images for Amazon EC2 boot. */
 	file("devices/pci/nvme0/nvme0n1/queue/io_timeout", "4294967295");
 	assert_unsafe(find(259, 0), RF_UNBOUNDED_TOO_LONG, 65534, "18 hours");
+	assert_true(find_transport(259, 0).has_unknown_timeout);
+	assert_int_equal(find_transport(259, 0).command_ms, 0);
 }
 
 /* Two controllers of one subsystem; the namespace itself has no limits. */

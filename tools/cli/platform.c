@@ -12,9 +12,51 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/sysfs.h"
 #include "platform.h"
 
 #define LOWER_PREFIX "lower_"
+#define KVM_ADVICE \
+	"The array sees only the hypervisor, so keep the hosts on separate hypervisors."
+
+static bool first_line_contains(const char *path, const char *text)
+{
+	char line[128];
+
+	return rf_sysfs_read_line(line, sizeof(line), "%s", path) && strstr(line, text);
+}
+
+/* The clouds come first, because they run on the hypervisors. cloud-init uses the same signs.
+ */
+const struct hypervisor *platform_find_hypervisor(const char *sysfs)
+{
+	static const struct {
+		const char *attribute, *text;
+		struct hypervisor hypervisor;
+	} signs[] = {
+		{"sys_vendor", "Amazon EC2", {"AWS", NULL}},
+		{"chassis_asset_tag", "7783-7084-3265-9085-8269-3286-77", {"Azure", NULL}},
+		{"product_name", "Google Compute Engine", {"Google Cloud", NULL}},
+		{"sys_vendor",
+		 "VMware",
+		 {"VMware", "Use physical RDMs, and keep the hosts on separate ESXi servers."}},
+		{"product_name",
+		 "Virtual Machine",
+		 {"Hyper-V", "Give each host its own virtual Fibre Channel ports, or use iSCSI "
+			     "inside the guest."}},
+		{"sys_vendor", "QEMU", {"KVM", KVM_ADVICE}},
+		{"product_name", "KVM", {"KVM", KVM_ADVICE}},
+		{"product_name", "OpenStack", {"KVM", KVM_ADVICE}},
+	};
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++) {
+		snprintf(path, sizeof(path), "%s/class/dmi/id/%s", sysfs, signs[i].attribute);
+		if (first_line_contains(path, signs[i].text))
+			return &signs[i].hypervisor;
+	}
+	return NULL;
+}
 
 #ifdef HAS_CPUID
 /*
@@ -31,17 +73,6 @@ enum platform platform_detect(void)
 	return memcmp(reg, "TCGTCGTCGTCG", sizeof(reg)) ? PLATFORM_VIRTUAL : PLATFORM_EMULATED;
 }
 #else
-static bool first_line_contains(const char *path, const char *text)
-{
-	FILE *f = fopen(path, "re");
-	char line[128];
-	bool found = f && fgets(line, sizeof(line), f) && strstr(line, text);
-
-	if (f)
-		fclose(f);
-	return found;
-}
-
 /* Without CPUID, only the firmware identifies a guest. Emulation cannot be distinguished. */
 enum platform platform_detect(void)
 {
@@ -53,19 +84,13 @@ enum platform platform_detect(void)
 		{"/proc/device-tree/ibm,partition-name", ""},
 		{"/proc/device-tree/compatible", "dummy-virt"},
 		{"/proc/sysinfo", ""},
-		{"/sys/class/dmi/id/sys_vendor", "QEMU"},
-		{"/sys/class/dmi/id/sys_vendor", "VMware"},
-		{"/sys/class/dmi/id/sys_vendor", "Amazon EC2"},
-		{"/sys/class/dmi/id/product_name", "KVM"},
 		{"/sys/class/dmi/id/product_name", "Virtual"},
-		{"/sys/class/dmi/id/product_name", "OpenStack"},
-		{"/sys/class/dmi/id/product_name", "Google Compute Engine"},
 	};
 
 	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
 		if (first_line_contains(signs[i].file, signs[i].text))
 			return PLATFORM_VIRTUAL;
-	return PLATFORM_BARE_METAL;
+	return platform_find_hypervisor("/sys") ? PLATFORM_VIRTUAL : PLATFORM_BARE_METAL;
 }
 #endif
 

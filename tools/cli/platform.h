@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Detects the properties of this host that can delay its heartbeats. */
+/* Detects the properties of this host that affect its heartbeats, its fence and its addresses.
+ */
 #ifndef RF_TOOLS_CLI_PLATFORM_H
 #define RF_TOOLS_CLI_PLATFORM_H
 
@@ -12,7 +13,15 @@ enum platform {
 	PLATFORM_EMULATED,
 };
 
+struct hypervisor {
+	const char *name;
+	/* Sentences about the reservations of a virtual disk, or NULL for a cloud. */
+	const char *advice;
+};
+
 enum platform platform_detect(void);
+/* Returns the hypervisor or cloud that the firmware names, or NULL. `sysfs` is "/sys". */
+const struct hypervisor *platform_find_hypervisor(const char *sysfs);
 /*
  * Looks up the interface through which this host reaches a numeric IP address. No packet is
  * sent. Returns false if the address is invalid or has no route.

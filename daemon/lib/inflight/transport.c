@@ -8,6 +8,9 @@
 #include "transport.h"
 #include "walk.h"
 
+/* A longer command timeout means "never", as nvme_core.io_timeout=4294967295 does on AWS. */
+#define DISABLED_TIMEOUT_MS (24 * 3600000u)
+
 #define TPGS_OFFSET 5u
 #define TPGS_MASK 0x30u
 
@@ -190,6 +193,10 @@ int rf_transport_find(const char *sysfs, __u32 major, __u32 minor, rf_flight_tab
 	t->is_multipath |= w.has_dm_multipath;
 	if (command->tries && command->ms != UNLIMITED_MS)
 		t->command_ms = command->ms / command->tries;
+	if (t->command_ms > DISABLED_TIMEOUT_MS) {
+		t->command_ms = 0;
+		t->has_unknown_timeout = true;
+	}
 	t->queue_ms = add_saturating(t->queue_ms, f.part[RF_FLIGHT_REMOVAL].ms);
 	t->queue_ms = add_saturating(t->queue_ms, w.has_unreadable_table
 							  ? UNLIMITED_MS

@@ -9,6 +9,7 @@
 #include "init_plan.h"
 #include "tools/cli/outages.h"
 #include "tools/cli/output.h"
+#include "tools/cli/platform.h"
 #include "tools/cli/timing_text.h"
 
 #define TITLE_COLUMNS 13
@@ -127,6 +128,7 @@ static uint32_t report_planned_array(const struct init_plan *p, struct json_obje
 {
 	static struct array_probe summary;
 	const struct fence_facts *facts = &p->facts;
+	const struct hypervisor *hypervisor = platform_find_hypervisor("/sys");
 	struct json_object *rows;
 	const char *title = "Array";
 	uint32_t wait_ms;
@@ -151,6 +153,9 @@ static uint32_t report_planned_array(const struct init_plan *p, struct json_obje
 			print_plan_item("", "%s.", facts->untested_reason);
 		title = "";
 	}
+	if (hypervisor && hypervisor->advice && !facts->array.is_iscsi && !facts->array.is_nvme)
+		print_plan_item("", "This host is a guest of %s. %s", hypervisor->name,
+				hypervisor->advice);
 	out_bool(plan, "array_tested", facts->array.test.is_done);
 	return wait_ms;
 }
@@ -185,23 +190,28 @@ static void report_planned_timing(const struct init_plan *p, struct json_object 
 	outages_add(plan, &in);
 }
 
-/* Returns true if the LUN has several iSCSI paths, and a failed one stops I/O for long. */
-static bool has_slow_iscsi_failover(const struct lun *lun)
+/*
+ * Returns true if the LUN has several iSCSI paths, and a failed one stops I/O for long. Shorter
+ * timeouts also fail the paths during a controller failover, so the queueing must outlast one.
+ */
+static bool has_slow_iscsi_failover(const struct lun *lun, uint32_t controller_failover_ms)
 {
 	struct rf_transport t;
 
 	rf_transport_of(lun->disk.path, &t);
 	return t.is_multipath && t.links > 1 && t.initiators &&
 	       t.initiator[0].kind == RF_INITIATOR_ISCSI_NAME && !t.has_unknown_timeout &&
-	       t.link_failure_ms > SHORT_PATH_FAILOVER_MS;
+	       t.link_failure_ms > SHORT_PATH_FAILOVER_MS &&
+	       t.queue_ms >= controller_failover_ms;
 }
 
 /* Offers shorter iSCSI timeouts if the array responds within a tenth of the shorter ping. */
 static void report_shorter_timeouts(const struct init_plan *p, struct json_object *plan)
 {
 	const uint32_t read_us = p->format.read_us;
-	const bool is_offered = has_slow_iscsi_failover(&p->data) && read_us &&
-				read_us <= SHORT_PING_MS * 1000 / 10;
+	const bool is_offered =
+		has_slow_iscsi_failover(&p->data, p->format.derived.controller_failover_ms) &&
+		read_us && read_us <= SHORT_PING_MS * 1000 / 10;
 
 	out_bool(plan, "shorter_timeouts_offered", is_offered);
 	if (is_offered)

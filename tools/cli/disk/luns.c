@@ -142,8 +142,10 @@ static int refuse_device_with_data(const struct disk *d, uint64_t at)
 		    ", so it cannot hold the quorum area or the array test. Nothing was "
 		    "written. `wipefs %s` "
 		    "lists known contents without erasing them. Specify an empty LUN of 16 MiB "
-		    "or more with --quorum-disk or --test-array.",
-		    d->path, at, d->path);
+		    "or more with --quorum-disk or --test-array. A new disk in a cloud can "
+		    "contain random data. "
+		    "If you are sure that the LUN is unused, erase it with `blkdiscard -z %s`.",
+		    d->path, at, d->path, d->path);
 }
 
 int lun_check_blank(const struct disk *d, const uint8_t *own_area, uint64_t area_bytes)

@@ -4,6 +4,7 @@
 
 #include "ringfence/error.h"
 #include "spec.h"
+#include "tools/cli/platform.h"
 
 /* Returns why a host cannot use an address (RFC 1122, 3.2.1.3; RFC 4291), or NULL. */
 static const char *find_address_defect(const struct service_address *a)
@@ -71,8 +72,15 @@ int spec_resolve_address(struct service_spec *r, unsigned i)
 
 int spec_check_addresses(const struct service_spec *r)
 {
+	const struct hypervisor *hypervisor = platform_find_hypervisor("/sys");
 	char interface[IF_NAMESIZE];
 
+	if (r->addresses.count && hypervisor && !hypervisor->advice)
+		note("Warning: The network of %s ignores ARP, so clients cannot follow "
+		     "--address "
+		     "to another host. Use a load balancer, or move the address with a promote "
+		     "hook. See VIRTUAL MACHINES AND CLOUDS in ringfence-reservation(7).",
+		     hypervisor->name);
 	if (r->interface && !if_nametoindex(r->interface))
 		note("Warning: The interface %s does not exist, so the service cannot start on "
 		     "this host. Check the name with `ip link`.",

@@ -71,7 +71,8 @@ static int check_mkfs_device(const struct service_spec *r, const char *device, b
 		rc = fail(RF_EXIT_UNSAFE,
 			  "%s already contains %s, so no filesystem was created and the "
 			  "service was not started. To use an existing filesystem, omit "
-			  "--mkfs. To erase the data, run mkfs.%s on this device yourself.",
+			  "--mkfs. To erase the data, run mkfs.%s on this device yourself. A "
+			  "new disk in a cloud can contain random data.",
 			  device, type, r->mkfs);
 	else if (*type)
 		note("%s already contains an %s filesystem, which is kept.", device, type);
