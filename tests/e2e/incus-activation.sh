@@ -99,6 +99,13 @@ for key in criu live_migrate_instance_progress; do
 done
 expect_refusal_without operations instance
 
+say "A busy member that Incus calls offline is not fenced while it still has the machine."
+set_incus OFFLINE a a
+expect_exit 0 activate 2 $VM
+client_expect lvm2 "set lvm/vg/$VM 0"
+set_operation "$URL" criu 400
+expect_refusal $VM "locked by other host"
+
 say "The member has returned after Incus has reassigned its machine."
 set_incus EVACUATED b
 expect_refusal $VM "locked by other host"
