@@ -60,6 +60,13 @@ expect_exit 124 on a timeout 8 ringfence move data --to b
 expect_output 'Waiting for ssh to log in on b'
 lab_filter 2 ''
 
+# The monitor of the lease gives up although the daemon keeps the lease, as after a slow restart.
+epoch=$(on a ringfence --json leader vol0 | jq .epoch)
+expect_exit 0 on a pkill -KILL -f '^ringfence .*run .* hold vol0'
+must 40 "a new leadership begins" eval "[ \"\$(on a ringfence --json leader vol0 | jq .epoch)\" != $epoch ]"
+await_first_line a '^data runs on'
+expect_exit 0 on a ringfence move data --to a
+
 # b would win the next election. It loses that rank with a different service, and without one.
 await_first_line a 'when b takes over'
 expect_exit 0 on b ringfence "${SERVICE[@]}" --local --mount-options noatime
