@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "daemon/control/server.h"
+#include "daemon/lib/format/names.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/format/voters.h"
 #include "daemon/hooks/dispatch.h"
@@ -14,6 +15,7 @@
 #include "network_faults.h"
 
 #define FAULT_POLL_NS 100000000ull
+#define SLOW_STEP_NS 2000000000ull
 /* A missing leader is reported after the expected failover time plus this margin. */
 #define LEADERLESS_MARGIN_NS 2000000000ull
 
@@ -28,6 +30,10 @@ static struct {
 	uint64_t since_ns;
 	/* The volume has had a stable leader at some time since the daemon started. */
 	bool was_led;
+	/* The role of this node, its start, and the duration at which it is next logged as
+	 * slow. */
+	enum rf_role role;
+	uint64_t role_since_ns, slow_after_ns;
 	uint64_t reported;
 	enum rf_wait_reason reported_reason;
 	/*
@@ -112,6 +118,37 @@ static void update_leaderless_state(struct daemon *d, uint32_t volume, uint64_t 
 		m->leaderless_reason = RF_WAIT_NOTHING;
 }
 
+/* Log a step of a takeover or a handover that is slow, at doubling intervals. */
+static void log_slow_step(struct daemon *d, uint32_t volume, uint64_t now_ns)
+{
+	static const char *const awaited[] = {
+		[RF_ROLE_CLAIMING] = "the quorum disks",
+		[RF_ROLE_EXCLUDING] = "the former leader to be fenced",
+		[RF_ROLE_OPENING] = "its fencer to grant write access",
+		[RF_ROLE_LOADING] = "the quorum disks",
+		[RF_ROLE_RECONCILING] = "the reconcile hook",
+		[RF_ROLE_CLOSING] = "its services and its last writes to end",
+	};
+	__typeof__(*fault_state) *s = &fault_state[volume];
+	struct rf_core_volume v;
+
+	rf_volume_core_view(&d->volume_state[volume], &v);
+	if (v.role != s->role) {
+		s->role = v.role;
+		s->role_since_ns = now_ns;
+		s->slow_after_ns = SLOW_STEP_NS;
+	}
+	if (v.role > RF_ROLE_CLOSING || !awaited[v.role] ||
+	    now_ns - s->role_since_ns < s->slow_after_ns)
+		return;
+	s->slow_after_ns = 2 * (now_ns - s->role_since_ns);
+	rf_log(RF_LOG_INFO,
+	       "slow-step volume=%s role=%s waited_ms=%llu msg=\"This node is waiting for "
+	       "%s.\"",
+	       d->config.volume[volume].name, rf_role_name(v.role),
+	       (now_ns - s->role_since_ns) / RF_MS_NS, awaited[v.role]);
+}
+
 static void report_fault_change(struct daemon *d, uint32_t volume, enum rf_fault t,
 				const struct rf_fault_report *a)
 {
@@ -174,6 +211,7 @@ static void on_fault_timer(struct rf_timer *t, uint64_t now_ns)
 	collect_area_faults(d, area_faults);
 	for (uint32_t i = 0; i < d->config.volumes && !d->leaving; i++) {
 		update_leaderless_state(d, i, now_ns);
+		log_slow_step(d, i, now_ns);
 		check_volume_faults(d, i, area_faults[d->volume_state[i].area_state->index]);
 	}
 	t->slack_ns = idle_slack_ns;
