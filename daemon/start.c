@@ -39,6 +39,7 @@
 #include "host_monitor.h"
 #include "daemon/storage/startup_wait.h"
 #include "daemon/health/failover.h"
+#include "daemon/lib/inflight/transport.h"
 #include "daemon/migrate/migrate.h"
 
 #define LOOP_ENTRIES 256u
@@ -287,6 +288,20 @@ static int create_disk_queue(struct area_state *p, struct iovec *memory)
 			     rf_events_observe_disk, p, memory);
 }
 
+/* Returns true if this kernel runs the initiator for every quorum disk (assumption A8). */
+static bool owns_paths(const struct rf_area *area)
+{
+	struct rf_transport t;
+	char path[32];
+
+	for (uint32_t i = 0; i < area->super.disk_count; i++) {
+		snprintf(path, sizeof(path), "/proc/self/fd/%d", area->fd[i]);
+		if (rf_transport_of(path, &t) || !t.links)
+			return false;
+	}
+	return true;
+}
+
 static int start_node(struct area_state *p, const char *socket, struct iovec *memory)
 {
 	struct daemon *d = p->daemon;
@@ -303,8 +318,7 @@ static int start_node(struct area_state *p, const char *socket, struct iovec *me
 	rf_host_name_read(cfg.host);
 	memcpy(cfg.boot_id, d->boot_id, sizeof(cfg.boot_id));
 	cfg.crashed = begin_incarnation(p, socket);
-	cfg.previous_boot =
-		rf_persistent_marker_create(socket, rf_super_origin(s), d->config.node);
+	rf_persistent_marker_create(socket, owns_paths(&p->area), &cfg);
 	p->owns_persistent_marker = cfg.previous_boot != RF_BOOT_CRASHED;
 	load_seen_epochs(p, socket, cfg.seen_epochs);
 	cfg.priority = rf_area_priority(p);

@@ -69,6 +69,9 @@ struct rf_core_config {
 	bool crashed;
 	enum rf_previous_boot previous_boot;
 	uint8_t boot_id[RF_UUID_BYTES];
+	/* ID of a boot whose kernel has certainly ended with all its queues, or else `boot_id`.
+	 */
+	uint8_t dead_boot_id[RF_UUID_BYTES];
 	char host[RF_HOST_BYTES];
 	/* Election priority of this node. Nodes with a higher priority campaign first. */
 	uint32_t priority;

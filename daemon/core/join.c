@@ -140,6 +140,8 @@ static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *rec
 	j->old_generation = s.generation;
 	j->unclean = !is_slot_closed(&s);
 	j->unused_ns = get_unused_time_ns(c, &s);
+	j->is_kernel_dead = !RF_RULE(
+		SAME_MACHINE, memcmp(s.boot_id, c->cfg.dead_boot_id, sizeof(s.boot_id)) != 0);
 	j->skips_lease_wait =
 		is_slot_writer_gone(c, &s) ||
 		(j->unused_ns && !RF_RULE(JOIN_FENCED, !is_fenced_at_storage(c, &s)));
@@ -191,6 +193,9 @@ static uint64_t get_watch_time_ns(const struct rf_core *c, uint64_t unused_ns)
 
 	if (!RF_RULE(JOIN_WAIT, true))
 		return 0;
+	/* Only the storage can still hold a write of a dead kernel (assumption A8). */
+	if (RF_RULE(DEAD_KERNEL, unused_ns && c->join.is_kernel_dead))
+		writes_ns = c->grace_ns;
 	return rf_max_u64(c->suspect_ns < slot_ns ? c->suspect_ns : slot_ns,
 			  subtract_or_zero(rf_max_u64(slot_ns, writes_ns), unused_ns));
 }

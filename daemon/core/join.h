@@ -79,6 +79,7 @@ struct join {
 	 * BOOT_REMAINDER); 0 = unknown.
 	 */
 	uint64_t unused_ns;
+	bool is_kernel_dead; /* The kernel that wrote the slot has ended (rule SAME_MACHINE). */
 	/* Reason in the last countdown log event, and the time at which the next one is due. */
 	enum rf_join_reason logged_reason;
 	uint64_t next_log_ns;

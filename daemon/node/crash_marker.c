@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "crash_marker.h"
+#include "daemon/lib/sys/sysfs.h"
 #include "ringfence/error.h"
 #include "seen_epochs.h"
 
@@ -113,22 +114,59 @@ static bool make_durable(const char *path)
 	return is_durable;
 }
 
-enum rf_previous_boot rf_persistent_marker_create(const char *socket,
-						  const uint8_t area[RF_UUID_BYTES],
-						  uint32_t node)
+/*
+ * Read the SMBIOS system UUID, and return false if it does not identify the machine. Some
+ * firmware has a placeholder. A container has a boot ID of its own, which is mounted over that
+ * of the kernel, and its restart ends no write.
+ */
+static bool read_machine_id(char *id, size_t bytes)
+{
+	struct statfs fs;
+
+	return !statfs("/proc/sys/kernel/random/boot_id", &fs) &&
+	       fs.f_type == PROC_SUPER_MAGIC &&
+	       rf_sysfs_read_line(id, bytes, "/sys/class/dmi/id/product_uuid") && *id &&
+	       !strstr(id, "-0006-000700080009");
+}
+
+/* Replace the identities in the marker. A failure only lengthens the next join. */
+static void exchange_identities(const char *path, struct rf_core_config *cfg)
+{
+	struct {
+		uint8_t boot[RF_UUID_BYTES];
+		char machine[48];
+	} old, own = {{0}, ""};
+	int fd = read_machine_id(own.machine, sizeof(own.machine))
+			 ? open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC)
+			 : -1;
+
+	if (fd < 0)
+		return;
+	if (read(fd, &old, sizeof(old)) == sizeof(old) &&
+	    !strncmp(old.machine, own.machine, sizeof(own.machine)))
+		memcpy(cfg->dead_boot_id, old.boot, sizeof(old.boot));
+	memcpy(own.boot, cfg->boot_id, sizeof(own.boot));
+	(void)!pwrite(fd, &own, sizeof(own), 0);
+	close(fd);
+}
+
+void rf_persistent_marker_create(const char *socket, bool owns_paths,
+				 struct rf_core_config *cfg)
 {
 	char path[RF_CRASH_MARKER_BYTES];
-	bool is_durable;
 	int rc;
 
-	if (!format_persistent_path(path, socket, area, node))
-		return RF_BOOT_UNKNOWN;
+	memcpy(cfg->dead_boot_id, cfg->boot_id, sizeof(cfg->boot_id));
+	if (!format_persistent_path(path, socket, rf_super_origin(&cfg->super), cfg->node))
+		return;
 	rc = create_marker_file(path);
+	if (owns_paths)
+		exchange_identities(path, cfg);
 	/* A new directory entry needs a flush of the directory as well (fsync(2)). */
-	is_durable = make_durable(path) && make_durable(RF_PERSISTENT_DIR);
+	if (make_durable(path) && make_durable(RF_PERSISTENT_DIR) && rc == 0)
+		cfg->previous_boot = RF_BOOT_CLEAN;
 	if (rc == -EEXIST)
-		return RF_BOOT_CRASHED;
-	return rc == 0 && is_durable ? RF_BOOT_CLEAN : RF_BOOT_UNKNOWN;
+		cfg->previous_boot = RF_BOOT_CRASHED;
 }
 
 /* The removal needs no flush, because a marker that reappears only delays the next join. */

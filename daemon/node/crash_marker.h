@@ -10,6 +10,7 @@
  * The marker is next to the control socket, in a directory that is emptied at boot. The host's
  * main daemon keeps a second marker in /var/lib/ringfence, the persistent marker. After a
  * reboot, its absence shows that no write of the previous boot is in flight (rule CLEAN_BOOT).
+ * It contains the identities of the boot and of the machine (rule SAME_MACHINE).
  */
 #ifndef RF_DAEMON_NODE_CRASH_MARKER_H
 #define RF_DAEMON_NODE_CRASH_MARKER_H
@@ -39,13 +40,12 @@ bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 void rf_crash_marker_remove(const char *path);
 
 /*
- * Durably create the persistent marker, and return what its previous state shows. Returns
- * RF_BOOT_UNKNOWN if this daemon cannot keep a marker that survives a reboot. This can block on
- * a disk, so do not call it while the event loop runs.
+ * Durably create the persistent marker, and set `previous_boot` and `dead_boot_id` in `cfg`
+ * from its previous state. `owns_paths` is true if no hypervisor queues the writes to a quorum
+ * disk. This can block on a disk, so do not call it while the event loop runs.
  */
-enum rf_previous_boot rf_persistent_marker_create(const char *socket,
-						  const uint8_t area[RF_UUID_BYTES],
-						  uint32_t node);
+void rf_persistent_marker_create(const char *socket, bool owns_paths,
+				 struct rf_core_config *cfg);
 /* Remove the persistent marker. Call this only if no write of this host can be in flight. */
 void rf_persistent_marker_remove(const char *socket, const uint8_t area[RF_UUID_BYTES],
 				 uint32_t node);

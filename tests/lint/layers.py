@@ -42,7 +42,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/health", "metrics reload"),
     ("daemon/roles", "health restart"),
     # Starts the features and connects them
-    ("daemon", "roles migrate"),
+    ("daemon", "roles migrate daemon/lib/inflight"),
 
     # A fence does not trust the daemon. It reads the quorum disks itself.
     ("fence/dm", ""),

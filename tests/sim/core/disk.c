@@ -570,6 +570,21 @@ void disk_orphan(struct sim *w, struct host *h)
 	}
 }
 
+void disk_end_queued_writes(struct sim *w, const struct host *h)
+{
+	uint64_t bound = w->super.timing.slot_timeout_ms * RF_MS_NS;
+
+	for (uint32_t i = 0; i < w->ops; i++) {
+		struct disk_op *op = w->op[i];
+
+		if (!op->used || op->host != h->index || !op->orphan ||
+		    op->land < w->now + bound)
+			continue;
+		op->wrote_at = op->end = op->land = w->now + rng_edge(&w->rng, 1, bound - 1);
+		schedule_event(w, op->land, EV_OP, op->host, op->index, ++op->serial, 0);
+	}
+}
+
 uint64_t disk_complete_after_exit(struct sim *w, struct host *h, uint64_t limit_ns)
 {
 	uint64_t completed = w->now;

@@ -631,6 +631,7 @@ static void profile_reboots(struct fault_mix *a, struct rng *r)
 	a->reboot_ppm = 500000;
 	a->weight[F_REBOOT] = 4;
 	a->restart_max_ns = rng_scale(r, 10 * MS, 2ull * a->timing.inflight_ms * MS);
+	a->has_machine_id = !a->is_diskless && rng_below(r, 2);
 }
 
 /* Runs two hosts with a fence at the storage, a short suspect timeout and a long lease. */

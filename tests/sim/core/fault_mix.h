@@ -156,6 +156,9 @@ struct fault_mix {
 	bool forgets_crash;
 	/* Hosts cannot keep a crash marker across a reboot. */
 	bool is_diskless;
+	/* Hosts have a machine identity, and a reboot ends their queued writes (assumption A8).
+	 */
+	bool has_machine_id;
 	/* Probability that a host reboots before its daemon starts again. */
 	uint32_t reboot_ppm;
 	/* Daemons may be paused for so long that another host takes their node ID. */

@@ -211,6 +211,10 @@ static void build_core_config(struct sim *w, struct host *h, struct rf_core_conf
 	h->area = h->crashed_area = w->area;
 	memcpy(cfg->boot_id, &h->boot, sizeof(h->boot));
 	cfg->boot_id[8] = (uint8_t)h->index;
+	cfg->boot_id[9] = 1; /* No boot ID equals an unwritten marker. */
+	memcpy(cfg->dead_boot_id, w->mix.has_machine_id ? h->marker_boot_id : cfg->boot_id,
+	       RF_UUID_BYTES);
+	memcpy(h->marker_boot_id, cfg->boot_id, RF_UUID_BYTES);
 	snprintf(cfg->host, sizeof(cfg->host), "host%u", h->is_clone ? h->id - 1 : h->index);
 	for (uint32_t v = 0; v < w->super.volumes && !h->bystander; v++) {
 		rf_bit_set(cfg->candidate, v, true);
@@ -350,6 +354,8 @@ void host_reboot(struct sim *w, struct host *h)
 	holder_discard(w, h);
 	if (h->alive)
 		end_daemon(w, h);
+	if (w->mix.has_machine_id)
+		disk_end_queued_writes(w, h);
 	area_switch_kill(h);
 	gate_reboot(w, h);
 	if (w->pool)

@@ -96,6 +96,8 @@
 	x(RETRY_PATH) \
 	x(SLOT_AGE) \
 	x(CLONE_AGE) \
+	x(DEAD_KERNEL) \
+	x(SAME_MACHINE) \
 	x(JOIN_THEN_LEAVE) \
 	x(GREET) \
 	x(READY_NOTICE) \

@@ -227,6 +227,7 @@ struct host {
 	bool alive, is_duplicate, absent, halted, joined, stopped, crashed;
 	/* The persistent crash marker exists. Unlike `crashed`, it survives a reboot. */
 	bool has_marker;
+	uint8_t marker_boot_id[RF_UUID_BYTES]; /* The boot that has last written the marker. */
 	/* This duplicate host has the same name as the host whose node ID it uses. */
 	bool is_clone;
 	/* The host's configuration contains no volume of the area. */
@@ -390,6 +391,8 @@ void disk_event(struct sim *w, const struct sim_event *e);
 void disks_format(struct sim *w);
 /* Detaches the pending operations of a host whose daemon has died. */
 void disk_orphan(struct sim *w, struct host *h);
+/* Ends the writes of a dead kernel within the time that assumption A8 gives the storage. */
+void disk_end_queued_writes(struct sim *w, const struct host *h);
 /* Clears all disk faults at the end of the fault phase. */
 void disk_clear_faults(struct sim *w);
 /*

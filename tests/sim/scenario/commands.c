@@ -94,6 +94,7 @@ static void cmd_cluster(struct script *s)
 	if (!writes || strcmp(writes, "on"))
 		a.write_every_ns = 1ull << 60;
 	a.is_diskless = option_number(s, "diskless", 0);
+	a.has_machine_id = option_number(s, "machine-id", 0);
 	a.has_restarts = option_number(s, "restarts", 0);
 	a.other_server = (uint8_t)option_number(s, "other-server", 0);
 	a.declares_fences = option_number(s, "strict", 0);
