@@ -47,6 +47,7 @@ expected() {
 		echo "644 usr/lib/systemd/system/$f"
 	done
 	for f in chroot modules reboot; do echo "644 usr/share/ringfence/systemd/hooks-$f.conf"; done
+	echo "755 usr/share/ringfence/systemd/await-key"
 	echo "755 usr/share/ringfence/systemd/daemon-ends"
 	echo "644 usr/lib/systemd/catalog/ringfence.catalog"
 	for f in ringfence ringfence-target; do

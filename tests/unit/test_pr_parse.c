@@ -309,10 +309,12 @@ static void paths_of_a_device(void **state)
 	put_alike("sde", 64, "naa.60014\n");
 	put_disk("block/sdf", "sdf", 80); /* says nothing of itself */
 	assert_int_equal(find(253, 0, node), 2);
-	assert_int_equal(rf_pr_find_same_wwid(sysfs, node, 2), 3);
+	assert_int_equal(rf_pr_find_same_wwid(sysfs, "naa.60014", node, 2), 3);
 	assert_string_equal(node[2].name, "sde");
-	assert_int_equal(find(8, 0, node), 1); /* no multipath device: it has no more paths */
-	assert_int_equal(rf_pr_find_same_wwid(sysfs, node, 1), 1);
+	assert_int_equal(node[2].map, 0);
+	/* The paths are also found after dev_loss_tmo has emptied the multipath device. */
+	assert_int_equal(rf_pr_find_same_wwid(sysfs, "naa.60014", node, 0), 3);
+	assert_int_equal(rf_pr_find_same_wwid(sysfs, "", node, 0), 0);
 	snprintf(command, sizeof(command), "rm -r %s", sysfs);
 	assert_int_equal(system(command), 0);
 }

@@ -44,10 +44,10 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 	return PATHS;
 }
 
-int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
-			 int count)
+int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
+			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], int count)
 {
-	(void)sysfs, (void)node;
+	(void)sysfs, (void)wwid, (void)node;
 	return count;
 }
 

@@ -79,7 +79,7 @@ void rf_array_read_revision(int fd, char revision[RF_ARRAY_REVISION_BYTES])
 static int identify_array(struct path_walk *walk, const struct rf_block *disk)
 {
 	struct rf_array *array = &walk->array;
-	char product[FIELD_BYTES], wwid[FIELD_BYTES];
+	char product[FIELD_BYTES];
 
 	array->is_nvme = !strncmp(rf_block_name(disk), "nvme", 4);
 	if (!array->is_nvme)
@@ -88,10 +88,12 @@ static int identify_array(struct path_walk *walk, const struct rf_block *disk)
 	if (!*strcpy(walk->revision, array->revision))
 		read_identification(disk, array->is_nvme ? "device/firmware_rev" : "device/rev",
 				    walk->revision);
-	read_identification(disk, "device/wwid", wwid);
+	if (!rf_block_read(disk, "device/wwid", array->wwid, sizeof(array->wwid)))
+		*array->wwid = 0;
 	if (!*product && !*walk->revision)
 		return -ENODATA;
-	array->target = rf_array_find_target(walk->vendor, product, wwid, array->is_nvme);
+	array->target =
+		rf_array_find_target(walk->vendor, product, array->wwid, array->is_nvme);
 	/* The precisions are the field sizes of INQUIRY and of Identify Controller. */
 	if (array->target.has_lun_as_product)
 		snprintf(array->name, sizeof(array->name), "%.8s %.8s", walk->vendor,

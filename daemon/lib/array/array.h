@@ -94,6 +94,7 @@ struct rf_array {
 	};
 	/* The result of rf_array_read_revision(), or "" to use the one in sysfs. */
 	char revision[RF_ARRAY_REVISION_BYTES];
+	char wwid[512]; /* The WWID of the LUN as sysfs shows it, or "". */
 	struct rf_array_target target;
 	struct rf_array_test test;
 	bool is_pool; /* The description is for the reservation type of a pool. */

@@ -25,6 +25,7 @@
 #include "path_guard.h"
 #include "restrict.h"
 #include "ringfence/error.h"
+#include "ringfence/rule.h"
 
 #define PATH_FAILOVER_MS 200u
 #define COMMAND_WAIT_MS 7000u
@@ -52,9 +53,8 @@ struct rf_pr_dev {
 	bool waits_for_each_path;
 	struct rf_array array;
 	uint64_t described_ms;     /* The time at which `array` was read, or 0. */
-	struct rf_pr_guard *guard; /* NULL until rf_pr_dev_guard_paths() is first called. */
-	/* A session of this array has lost its registration when it reconnected. */
-	bool has_restored_session;
+	struct rf_pr_guard *guard; /* NULL unless rf_pr_dev_guard_paths() has needed it. */
+	bool is_multipath;
 	/*
 	 * The array is slow with concurrent commands, so commands are sent on one path at a
 	 * time.
@@ -215,8 +215,11 @@ static int discover_blockdevs(struct rf_pr_dev *d, struct rf_pr_blockdev node[RF
 		if (!find_path_by_id(d, get_path_id(&node[i])))
 			d->described_ms = 0;
 	describe_array(d, st.st_rdev);
-	return dev_now_ms(NULL) < d->new_path_until_ms ? rf_pr_find_same_wwid("/sys", node, r)
-						       : r;
+	if (r > 0)
+		d->is_multipath = node->map;
+	if (!d->is_multipath || dev_now_ms(NULL) >= d->new_path_until_ms)
+		return r;
+	return rf_pr_find_same_wwid("/sys", d->array.wwid, node, r > 0 ? r : 0) ?: r;
 }
 
 /*
@@ -304,18 +307,27 @@ static void dev_admit_path(void *dev, uint64_t id)
 		rf_pr_guard_admit(d->guard, &p->blockdev, p->outages);
 }
 
-void rf_pr_dev_guard_paths(struct rf_pr_dev *d, bool is_registered)
+void rf_pr_dev_guard_paths(const struct rf_pr *p)
 {
-	struct rf_pr_blockdev node[RF_PR_PATHS_MAX];
+	struct rf_pr_dev *d = p->dev;
+	struct rf_pr_watch w = {.wwid = d->array.wwid,
+				.count = p->path_count,
+				.guards_sessions = p->held_key && d->array.is_iscsi &&
+						   !d->array.target.keeps_sessions,
+				.loses_sessions = d->array.target.forgets_sessions ||
+						  p->has_lost_session};
 
-	if (!d->guard && d->array.is_iscsi && !d->array.target.keeps_sessions)
+	for (unsigned i = 0; i < p->path_count; i++) {
+		w.path[i] = rf_pr_dev_get_blockdev(d, p->path[i].id);
+		w.lacks_key[i] =
+			RF_RULE(PR_UNREGISTERED,
+				p->held_key && !rf_pr_key_same(p->path[i].key, p->held_key));
+		w.has_registered_path |= !w.lacks_key[i];
+	}
+	if (!d->guard && d->is_multipath)
 		d->guard = rf_pr_guard_create();
-	if (!d->guard)
-		return;
-	for (unsigned i = 0; i < d->path_count; i++)
-		node[i] = d->path[i]->blockdev;
-	rf_pr_guard_watch(d->guard, node, d->path_count, is_registered,
-			  d->array.target.forgets_sessions || d->has_restored_session);
+	if (d->guard)
+		rf_pr_guard_watch(d->guard, &w);
 }
 
 bool rf_pr_dev_restrict_commands(struct rf_pr_dev *d)
@@ -399,7 +411,6 @@ static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int ty
 	j->was_concurrent = type == RF_PR_JOB_COMMAND && has_pending_command(d);
 	j->commands = 0;
 	j->avoids_full_status = !d->described_ms || d->array.target.has_unsafe_full_status;
-	d->has_restored_session |= changes_test_key(j) && p->outages && p->has_registered;
 	d->sent += type == RF_PR_JOB_COMMAND;
 	j->sequence = d->sent;
 	if (!p->worker)
@@ -470,7 +481,6 @@ static enum rf_pr_status wait_for_path_job(struct rf_pr_dev *d, struct rf_pr_dev
 		rf_workers_wait(can_yield ? URGENT_MS : limit_ms - (unsigned)waited);
 	}
 	p->job.collected = true;
-	p->has_registered |= j->type == RF_PR_JOB_COMMAND && j->status == RF_PR_OK;
 	detect_serialization(d, p);
 	return j->status;
 }

@@ -47,7 +47,6 @@ struct rf_pr_dev_path {
 	uint32_t outages; /* The guard's count when `condition` was determined. */
 	int fd;
 	bool is_pool;           /* The device belongs to a pool. */
-	bool has_registered;    /* A reservation command of this process has succeeded. */
 	bool lacks_full_status; /* The SCSI device does not support READ FULL STATUS. */
 	bool lacks_aptpl;       /* The device rejects registrations with APTPL or PTPL. */
 	bool has_short_host_id; /* The NVMe host identifier has 64 bits instead of 128. */

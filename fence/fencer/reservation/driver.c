@@ -180,7 +180,7 @@ static bool run_monitor(struct reservation *r, struct rf_pr_result *a)
 	bool is_lost = p->pool.host ? rf_pr_pool_monitor(p, a) : rf_pr_monitor(p, a);
 
 	r->has_open_commands = !rf_pr_dev_restrict_commands(p->dev);
-	rf_pr_dev_guard_paths(p->dev, p->held_key);
+	rf_pr_dev_guard_paths(p);
 	rf_pr_inspect(&r->inspection, p, r->position <= 1);
 	return is_lost;
 }
@@ -375,12 +375,9 @@ static bool pr_read_event(void *state, struct rf_fence_reply *reply)
 
 	if (r->uevent_fd >= 0 && rf_pr_has_new_disk(r->uevent_fd)) {
 		rf_pr_dev_expect_new_path(r->pr.dev);
-		/*
-		 * The new disk may be a new path to the array. A leader must register its
-		 * reservation key on that path immediately, or the array rejects writes sent
-		 * through it.
+		/* The disk may be a new path, whose uevent waits for the check (path_guard.h).
 		 */
-		due |= r->pr.held_key || r->pr.deferred_epoch;
+		due = true;
 	}
 	if (!due)
 		return false;
@@ -550,7 +547,7 @@ static void pr_serve(void *state, const struct rf_fence_request *request,
 
 	serve_request(r, request, reply);
 	if (!rf_pr_is_foreign_lease(&r->pr))
-		rf_pr_dev_guard_paths(r->pr.dev, r->pr.held_key);
+		rf_pr_dev_guard_paths(&r->pr);
 }
 
 /* Free the driver. The reservation stays in place until the next leader preempts it. */

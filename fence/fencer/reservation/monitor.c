@@ -152,6 +152,7 @@ static bool has_unregistered_session(struct rf_pr *p, uint64_t own_key)
 			rf_pr_send(p, i, RF_PR_REGISTER, own_key, own_key);
 		is_rejected |= w->is_rejected;
 	}
+	p->has_lost_session |= is_rejected;
 	return is_rejected;
 }
 

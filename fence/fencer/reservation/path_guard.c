@@ -5,7 +5,7 @@
  * DefaultTime2Wait (2 s) before it logs in again. Within that time, the guard does this:
  *
  * - It fails the path in the multipath device, and keeps multipathd from reinstating it.
- * - It makes the multipath device queue I/O for a while, because all paths may be held at once.
+ * - It makes the multipath device queue I/O for a while, if it may hold all paths at once.
  *
  * Commands that are already queued on a blocked disk run as soon as the session is back. They
  * return to the multipath device only if the session's recovery timeout expires first
@@ -22,6 +22,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -48,7 +49,7 @@ struct guarded_path {
 	struct rf_pr_blockdev disk;
 	uint32_t outages;
 	uint32_t held_outage; /* The last outage for which a hold has begun. */
-	bool is_down, is_held;
+	bool is_down, is_held, lacks_key;
 	bool is_failed;   /* multipathd has confirmed that it leaves the path failed. */
 	bool is_admitted; /* The driver has ended the hold, but the path is not back yet. */
 	/* The recovery timeout of the session before it was shortened, or "". */
@@ -57,6 +58,9 @@ struct guarded_path {
 
 struct rf_pr_guard {
 	pthread_t thread;
+	/* The file for await-key, or -1, and its contents. Only the driver uses them. */
+	int ready_fd;
+	char ready[RF_PR_PATHS_MAX * 48];
 	pthread_mutex_t lock; /* This lock protects all following members. */
 	pthread_cond_t changed;
 	struct guarded_path path[RF_PR_PATHS_MAX];
@@ -122,26 +126,46 @@ static void adjust_recovery_timeout(struct guarded_path *p, const struct rf_bloc
 	}
 }
 
+static void begin_hold(struct rf_pr_guard *g, struct guarded_path *p)
+{
+	set_marker("held", get_disk_number(p), p->disk.diskseq, true);
+	p->is_held = true;
+	g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
+}
+
+static bool has_working_path(const struct rf_pr_guard *g)
+{
+	for (const struct guarded_path *p = g->path; p < g->path + g->count; p++)
+		if (!p->is_down && !p->is_held)
+			return true;
+	return false;
+}
+
 /* Read the state of a path, and begin a hold if its session has failed. */
 static void poll_path(struct rf_pr_guard *g, struct guarded_path *p)
 {
 	struct rf_block disk;
+	enum rf_block_path_state state;
 	bool is_down;
 
 	if (rf_block_find(&disk, "/sys", get_disk_number(p)))
 		return;
-	is_down = rf_block_read_path_state(&disk) != RF_BLOCK_PATH_WORKING;
+	state = rf_block_read_path_state(&disk);
+	is_down = state != RF_BLOCK_PATH_WORKING;
 	if (is_down && !p->is_down) {
 		p->outages++;
 		p->is_admitted = false;
 	}
-	if (g->is_active && is_down && p->held_outage != p->outages) {
-		p->held_outage = p->outages;
-		set_marker("held", get_disk_number(p), p->disk.diskseq, true);
-		p->is_held = true;
-		g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
-	}
 	p->is_down = is_down;
+	/*
+	 * I/O waits on a recovering path. With `no_path_retry fail`, failing the last path
+	 * would end that wait with errors (set_no_path_retry() in libmultipath/structs_vec.c).
+	 */
+	if (g->is_active && is_down && p->held_outage != p->outages &&
+	    (g->fails_fast || state == RF_BLOCK_PATH_FAILED || has_working_path(g))) {
+		p->held_outage = p->outages;
+		begin_hold(g, p);
+	}
 	/* The kernel refuses to change the timeout of a failed session. */
 	if (!is_down)
 		adjust_recovery_timeout(p, &disk, g->is_active && g->fails_fast);
@@ -150,7 +174,8 @@ static void poll_path(struct rf_pr_guard *g, struct guarded_path *p)
 static void update_queueing(struct rf_pr_guard *g)
 {
 	dev_t map = g->path[0].disk.map;
-	bool is_needed = g->is_active && rf_fencer_now_ms() < g->queue_until_ms;
+	bool is_needed =
+		g->is_active && g->fails_fast && rf_fencer_now_ms() < g->queue_until_ms;
 
 	if (is_needed && !rf_pr_multipath_is_queueing(map)) {
 		set_marker("queueing", map, 0, true);
@@ -191,9 +216,8 @@ static void apply_hold(struct rf_pr_guard *g, struct guarded_path *p)
 			p->disk.name);
 	else if (!before.is_failed)
 		fprintf(stderr,
-			"ringfence-fencer: %s: The session has failed. The path is held back "
-			"until "
-			"its registration is confirmed.\n",
+			"ringfence-fencer: %s: The path is held back until its registration is "
+			"confirmed.\n",
 			p->disk.name);
 	p->is_failed = !rc && !before.is_admitted;
 	if (!p->is_failed) {
@@ -241,6 +265,7 @@ struct rf_pr_guard *rf_pr_guard_create(void)
 
 	if (!g)
 		return NULL;
+	g->ready_fd = -1;
 	pthread_mutex_init(&g->lock, NULL);
 	pthread_cond_init(&g->changed, NULL);
 	if (!pthread_create(&g->thread, NULL, run_guard, g))
@@ -249,15 +274,40 @@ struct rf_pr_guard *rf_pr_guard_create(void)
 	return NULL;
 }
 
-void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_blockdev *paths,
-		       unsigned count, bool is_active, bool fails_fast)
+/*
+ * List the disks that multipathd may use. The lock shows await-key that the fencer runs. It can
+ * fail while await-key tests it, so each call repeats it.
+ */
+static void publish_ready_paths(struct rf_pr_guard *g, const struct rf_pr_watch *w)
+{
+	char path[PATH_MAX], ready[sizeof(g->ready)] = "";
+	int bytes = 0;
+
+	snprintf(path, sizeof(path), STATE_DIR "/ready-%s", w->wwid);
+	if (g->ready_fd < 0 && *w->wwid && (!mkdir(STATE_DIR, 0755) || errno == EEXIST))
+		g->ready_fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	for (unsigned i = 0; i < w->count; i++)
+		if (w->path[i]->map || !w->lacks_key[i])
+			bytes += sprintf(ready + bytes, "%.20s %" PRIu64 "\n", w->path[i]->name,
+					 w->path[i]->diskseq);
+	if (g->ready_fd >= 0 && !flock(g->ready_fd, LOCK_SH | LOCK_NB) &&
+	    strcmp(ready, g->ready) && !ftruncate(g->ready_fd, 0) &&
+	    pwrite(g->ready_fd, ready, (size_t)bytes, 0) == bytes)
+		strcpy(g->ready, ready);
+}
+
+void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 {
 	struct guarded_path current[RF_PR_PATHS_MAX] = {0};
+	bool is_new_hold[RF_PR_PATHS_MAX] = {false};
 	unsigned n = 0;
 
+	publish_ready_paths(g, w);
 	pthread_mutex_lock(&g->lock);
-	for (const struct rf_pr_blockdev *disk = paths; disk < paths + count; disk++) {
+	for (unsigned i = 0; i < w->count; i++) {
+		const struct rf_pr_blockdev *disk = w->path[i];
 		const struct guarded_path *known = find_guarded_path(g, disk);
+		const bool lacks_key = w->lacks_key[i] && w->has_registered_path;
 		struct guarded_path *p = &current[n];
 
 		if (!disk->map)
@@ -266,17 +316,24 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_blockdev *paths
 		p->disk = *disk;
 		if (!known)
 			p->is_held = has_marker("held", get_disk_number(p), disk->diskseq);
-		if (p->is_held && is_active && !g->is_active)
+		if (p->is_held && w->guards_sessions && !g->is_active)
 			g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
-		n++;
+		is_new_hold[n++] = lacks_key && !p->lacks_key && !p->is_held;
+		p->lacks_key = lacks_key && !p->is_admitted;
 	}
 	if (n && !g->count)
 		g->is_queueing |= has_marker("queueing", current->disk.map, 0);
 	memcpy(g->path, current, n * sizeof(*current));
 	g->count = n;
-	g->is_active = is_active;
-	g->fails_fast = fails_fast;
-	pthread_cond_signal(&g->changed);
+	g->is_active = w->guards_sessions;
+	g->fails_fast = w->loses_sessions;
+	for (unsigned i = 0; i < n; i++)
+		if (is_new_hold[i]) {
+			begin_hold(g, &g->path[i]);
+			apply_hold(g, &g->path[i]);
+		}
+	if (has_work(g))
+		pthread_cond_signal(&g->changed);
 	pthread_mutex_unlock(&g->lock);
 }
 
@@ -328,5 +385,7 @@ void rf_pr_guard_destroy(struct rf_pr_guard *g)
 	pthread_cond_signal(&g->changed);
 	pthread_mutex_unlock(&g->lock);
 	pthread_join(g->thread, NULL);
+	if (g->ready_fd >= 0)
+		close(g->ready_fd);
 	free(g);
 }

@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Keeps data off an iSCSI path from the moment its session fails until the driver has confirmed
- * its registration (sessions.c). The kernel does not retry a reservation conflict on another
- * path, so a single write on an unregistered session would reach the service as an error.
+ * Keeps data off a path until the driver has confirmed its registration (sessions.c). The
+ * kernel does not retry a reservation conflict on another path (scsi_decide_disposition()), so
+ * a single write on an unregistered path would reach the service as an error. There are three
+ * cases:
+ *
+ * - A path of the multipath device lacks the key, because it was down during the takeover.
+ * - The session of an iSCSI path has failed, and the array may have dropped its registration.
+ * - A path is new. The udev helper await-key delays its uevent, on which multipathd would add
+ * it.
  */
 #ifndef RF_FENCE_FENCER_RESERVATION_PATH_GUARD_H
 #define RF_FENCE_FENCER_RESERVATION_PATH_GUARD_H
@@ -18,14 +24,22 @@ struct rf_pr_hold {
 	bool is_busy;
 };
 
+struct rf_pr_watch {
+	const char *wwid;
+	unsigned count;
+	const struct rf_pr_blockdev *path[RF_PR_PATHS_MAX];
+	bool lacks_key[RF_PR_PATHS_MAX]; /* The host may write, but the path has no known key.
+					  */
+	/* This is false if a restarted fencer has not identified any path yet. */
+	bool has_registered_path;
+	bool guards_sessions; /* A failed session begins a hold. */
+	bool loses_sessions;  /* The array is known to drop the key of a failed session. */
+};
+
 /* Return a guard with its own thread, or NULL if memory or a thread is unavailable. */
 struct rf_pr_guard *rf_pr_guard_create(void);
-/*
- * Set the paths of the device. New holds begin only while `is_active` is true. With
- * `fails_fast`, the guard also shortens the recovery timeout of their sessions.
- */
-void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_blockdev *paths,
-		       unsigned count, bool is_active, bool fails_fast);
+/* Set the paths. Those that lack the key have left service when this function returns. */
+void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w);
 struct rf_pr_hold rf_pr_guard_get_hold(struct rf_pr_guard *g,
 				       const struct rf_pr_blockdev *path);
 /* End the hold of a path, unless its count of outages is no longer `outages`. */

@@ -12,7 +12,6 @@
 #include <sys/sysmacros.h>
 
 #include "daemon/lib/sys/block.h"
-#include "daemon/lib/sys/sysfs.h"
 #include "daemon/lib/sys/uevents.h"
 #include "reservation.h"
 
@@ -149,16 +148,6 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 	return r ? r : f.count;
 }
 
-/*
- * Read the WWID of a disk (VPD page 0x83), which is identical on all paths to a LUN. Return
- * false if the disk has none.
- */
-static bool read_wwid(char *wwid, const char *sysfs, const char *disk)
-{
-	return rf_sysfs_read_line(wwid, TEXT_BYTES, "%s/block/%s/device/wwid", sysfs, disk) &&
-	       *wwid;
-}
-
 static bool is_path_listed(const struct path_search *f, const char *disk)
 {
 	for (int i = 0; i < f->count; i++)
@@ -167,28 +156,21 @@ static bool is_path_listed(const struct path_search *f, const char *disk)
 	return false;
 }
 
-int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
-			 int count)
+int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
+			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], int count)
 {
-	char err[TEXT_BYTES], wwid[TEXT_BYTES], other[TEXT_BYTES];
-	struct path_search f = {.map = count < 1 ? 0 : node->map,
-				.node = node,
-				.count = count,
-				.err = err,
-				.err_bytes = sizeof(err)};
+	char err[TEXT_BYTES], other[TEXT_BYTES];
+	struct path_search f = {
+		.node = node, .count = count, .err = err, .err_bytes = sizeof(err)};
 	struct rf_block_iter disks;
 
-	if (!f.map || !read_wwid(wwid, sysfs, node->name))
-		return count;
 	rf_block_iter_begin_disks(&disks, sysfs, "sd");
-	while (rf_block_iter_next(&disks)) {
-		const char *name = rf_block_name(&disks.block);
-
-		/* Paths beyond RF_PR_PATHS_MAX are ignored. */
-		if (!is_path_listed(&f, name) && read_wwid(other, sysfs, name) &&
+	/* Paths beyond RF_PR_PATHS_MAX are ignored. */
+	while (*wwid && rf_block_iter_next(&disks))
+		if (!is_path_listed(&f, rf_block_name(&disks.block)) &&
+		    rf_block_read(&disks.block, "device/wwid", other, sizeof(other)) &&
 		    !strcmp(wwid, other))
 			add_leaf_path(&f, &disks.block);
-	}
 	rf_block_iter_end(&disks);
 	return f.count;
 }

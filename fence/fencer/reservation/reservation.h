@@ -297,7 +297,8 @@ struct rf_pr {
 	 * takeover.
 	 */
 	bool has_stale_key;
-	bool is_unsupported;       /* The device does not support persistent reservations. */
+	bool has_lost_session; /* A session has lost its registration when it reconnected. */
+	bool is_unsupported;   /* The device does not support persistent reservations. */
 	bool registration_refused; /* REGISTER failed on every path. */
 	/* `commands` counts the commands sent since the last takeover began. */
 	unsigned commands;
@@ -513,11 +514,11 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 			 size_t err_bytes);
 
 /*
- * Add the SCSI disks that have the same WWID as node[0] but are not part of the multipath
+ * Add the SCSI disks that have this WWID (VPD page 0x83) but are not part of the multipath
  * device yet. Return the new number of paths.
  */
-int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
-			 int count);
+int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
+			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], int count);
 
 /* Return true if a SCSI disk has appeared since the last call. `fd` is from rf_uevents_open().
  * The kernel's event arrives before multipathd can add the disk to a device. */
@@ -540,10 +541,10 @@ void rf_pr_dev_set_revision(struct rf_pr_dev *dev, const char *revision);
  */
 bool rf_pr_dev_restrict_commands(struct rf_pr_dev *dev);
 /*
- * Start or stop holding back the paths whose sessions reconnect (path_guard.h). Call this after
- * each check and each change of the leadership.
+ * Hold back the paths that may lack the key of this host (path_guard.h). Call this after each
+ * check, and before the reply to each request.
  */
-void rf_pr_dev_guard_paths(struct rf_pr_dev *dev, bool is_registered);
+void rf_pr_dev_guard_paths(const struct rf_pr *p);
 /* Return the disk of a listed path. */
 const struct rf_pr_blockdev *rf_pr_dev_get_blockdev(const struct rf_pr_dev *dev, uint64_t path);
 /*

@@ -141,7 +141,8 @@ void rf_pr_admit_held_paths(struct rf_pr *p)
 	for (unsigned i = 0; i < p->path_count; i++)
 		is_safe &= !p->path[i].is_pending && !rf_pr_key_test(p->path[i].key);
 	for (unsigned i = 0; is_safe && i < p->path_count; i++)
-		p->ops->admit_path(p->dev, p->path[i].id);
+		if (!p->held_key || rf_pr_key_same(p->path[i].key, p->held_key))
+			p->ops->admit_path(p->dev, p->path[i].id);
 }
 
 /* Return false if the path needs a new registration, but the array is at its limit. */
@@ -149,9 +150,11 @@ static bool restore_held_path(struct rf_pr *p, unsigned path)
 {
 	const struct rf_pr_path *w = &p->path[path];
 	bool is_member = p->held_key && is_still_registered(p);
+	bool had_key = rf_pr_key_same(w->key, p->held_key);
 
 	if ((is_member || has_test_key(p)) && !rf_pr_identify_path(p, path))
 		return true;
+	p->has_lost_session |= is_member && had_key && !w->key;
 	if (is_member && !w->key && !rf_pr_has_room(p, 1))
 		return false;
 	if (is_member && !rf_pr_key_same(w->key, p->held_key))

@@ -27,7 +27,7 @@ bool rf_pr_is_path_due(struct rf_pr *p, unsigned path);
  * the paths are admitted unregistered. Return false if the array has no room for a path.
  */
 bool rf_pr_restore_held_paths(struct rf_pr *p);
-/* Admit the held paths as they are, before the fencer exits. This sends no command. */
+/* Admit the held paths that need no key, before the fencer exits. This sends no command. */
 void rf_pr_admit_held_paths(struct rf_pr *p);
 
 #endif

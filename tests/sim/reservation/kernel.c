@@ -68,10 +68,10 @@ bool rf_pr_has_new_disk(int fd)
 	return false;
 }
 
-int rf_pr_find_same_wwid(const char *sysfs, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
-			 int count)
+int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
+			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], int count)
 {
-	(void)sysfs, (void)node;
+	(void)sysfs, (void)wwid, (void)node;
 	return count;
 }
 
@@ -88,6 +88,7 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 		node[i] = (struct rf_pr_blockdev){.major = DISK_MAJOR,
 						  .minor = p->minor,
 						  .diskseq = p->diskseq,
+						  .map = !mix.nvme,
 						  .is_nvme = mix.nvme,
 						  .errors = mix.nvme ? 0 : p->errors,
 						  .is_offline = p->is_offline};

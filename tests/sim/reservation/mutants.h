@@ -43,6 +43,7 @@
 	x(PR_STAY_REGISTERED) \
 	x(PR_WAIT_RESTART) \
 	x(PR_UNCLEAR) \
+	x(PR_UNREGISTERED) \
 	x(PR_UNSETTLED)
 /* clang-format on */
 

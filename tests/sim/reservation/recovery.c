@@ -65,6 +65,22 @@ static void all_take_over(uint64_t settles)
 	}
 }
 
+/* Lets a host take over while one of its paths is down. That path must not carry data. */
+static void take_over_without_path(uint64_t settles)
+{
+	struct host *h = pick_follower();
+
+	if (!h || mix.nvme || mix.paths < 2 || violated)
+		return;
+	path_cut(h->path);
+	h->path->is_offline = true;
+	host_claims(h);
+	run_for(settles);
+	if (h->leads && !h->path->is_held && !target_lets_write(h->path->nexus))
+		report_violation("host %u leads, and can use an unregistered path",
+				 h->number + 1);
+}
+
 /* Lets another host complete a takeover just before the leader registers a returning path. */
 static void fence_during_restore(struct host *leader, uint64_t settles)
 {
@@ -114,6 +130,7 @@ void check_recovery(void)
 			check_returning_paths(h);
 			check_idle_array();
 			fence_during_restore(h, settles);
+			take_over_without_path(settles);
 		}
 	}
 }

@@ -64,13 +64,15 @@ static struct path *find_host_path(struct rf_pr_guard *g, const struct rf_pr_blo
 	return p;
 }
 
-void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_blockdev *paths,
-		       unsigned count, bool is_active, bool fails_fast)
+void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 {
-	(void)fails_fast;
-	((struct host *)g)->is_guarded = is_active;
-	for (unsigned i = 0; is_active && i < count; i++)
-		find_host_path(g, &paths[i])->is_held |= find_host_path(g, &paths[i])->cut;
+	((struct host *)g)->is_guarded = w->guards_sessions;
+	for (unsigned i = 0; i < w->count; i++) {
+		struct path *p = find_host_path(g, w->path[i]);
+
+		p->is_held |= (w->guards_sessions && p->cut) ||
+			      (w->lacks_key[i] && w->has_registered_path);
+	}
 }
 
 struct rf_pr_hold rf_pr_guard_get_hold(struct rf_pr_guard *g, const struct rf_pr_blockdev *disk)

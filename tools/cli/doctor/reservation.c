@@ -9,6 +9,7 @@
 
 #include "array_test.h"
 #include "daemon/lib/format/fence_caps.h"
+#include "daemon/lib/inflight/transport.h"
 #include "ringfence/reservation.h"
 #include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
@@ -145,6 +146,18 @@ static void check_pool_keys(const struct disk_set *set, const char *device,
 	}
 }
 
+static void check_queueing(const char *device)
+{
+	struct rf_transport t;
+
+	if (!rf_transport_of(device, &t) && t.is_multipath && t.portals && !t.queue_ms)
+		doctor_report(DOCTOR_WARN, "reservation", device,
+			      "Set `no_path_retry 12` in the `multipaths` entry of this LUN, "
+			      "unless your vendor prescribes another value.",
+			      "The device does not queue I/O, so a short loss of all paths "
+			      "causes I/O errors.");
+}
+
 void doctor_check_reservations(struct doctor *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
@@ -163,6 +176,8 @@ void doctor_check_reservations(struct doctor *d)
 
 			probe_reservations(&t, v, device, mode,
 					   set->area.super.timing.grace_ms);
+			if (needed)
+				check_queueing(device);
 			if (is_known && v->is_pool)
 				check_pool_keys(set, device, &t);
 			else if (is_known)

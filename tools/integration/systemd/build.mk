@@ -45,6 +45,6 @@ install-systemd: $(B)/ringfence.catalog
 	$(call rf_install_paths,$(UDEVRULESDIR),61-ringfence.rules,tools/integration/udev/61-ringfence.rules)
 	$(call rf_install,0644,$(CATALOGDIR),$(B)/ringfence.catalog)
 	$(call rf_install,0644,$(DATADIR)/systemd,$(addprefix tools/integration/systemd/hooks-,chroot.conf modules.conf reboot.conf))
-	$(call rf_install,0755,$(DATADIR)/systemd,tools/integration/systemd/daemon-ends)
+	$(call rf_install,0755,$(DATADIR)/systemd,tools/integration/systemd/daemon-ends tools/integration/udev/await-key)
 	$(call rf_install,0755,$(SYSCONFDIR)/ringfence/hooks.d,tools/integration/systemd/50-systemd)
 	$(if $(DESTDIR),,@tools/integration/systemd/prepare '$(SYSUSERSDIR)/ringfence.conf' '$(TMPFILESDIR)/ringfence.conf')
