@@ -312,7 +312,7 @@ help:
 	@echo 'check-fast     Run the unit tests and short simulations'
 	@echo 'check          Run lint and all tests that need no cluster manager, database or VM (root)'
 	@echo 'check-system   Test with real packages, service managers and VMs (root)'
-	@echo 'check-arrays   Test a volume and a pool on LIO, tgt, istgt and nvmet (root)'
+	@echo 'check-arrays   Test a volume and a pool on LIO, tgt, istgt, nvmet and Fibre Channel (root)'
 	@echo 'check-long     Run every remaining suite, which takes hours (root)'
 	@echo 'clean          Remove the build directory'
 	@echo

@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The cases of `make check-arrays`. Each starts on a protected cluster and returns a remark."""
 import os
+import re
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from arrays import AluaLio, Lio, Tgt
+from arrays import AluaLio, FibreChannel, Lio, Tgt
 from clusters import CANARY_BYTES, RECOVERY_S, Cluster, Pool, Volume
 from lab import PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
-from wire import CHANGES, FULL_STATUS, WRITES, Wire
+from wire import CHANGES, FULL_STATUS, WRITES, Wire, drop_fcoe_commands
 
 IDLE_S = int(os.environ.get("IDLE_SECONDS") or 10)
 STALL_S = 15
+MULTIPATHD_POLL_S = 5
 # A transition lasts longer than the lease of 35 s that the path timeouts alone would need.
 TRANSITION_S = 40
 # Under emulation, a takeover may exceed the plan by this time.
@@ -66,12 +68,12 @@ def repair_paths(trial: Trial) -> str:
     array = trial.cluster.array
     with expect_no_disruption(trial.cluster):
         for path in (PATH1, PATH2):
-            trial.active.cut(path)
+            array.set_path(trial.active, path, False)
             try:
                 array.wait_for_paths(trial.active, per_lun=1)
                 trial.cluster.client.wait_for_write(timeout=RECOVERY_S)
             finally:
-                trial.active.connect(path)
+                array.set_path(trial.active, path, True)
             array.wait_for_paths(trial.active)
     return "no error, same epoch"
 
@@ -97,10 +99,6 @@ def fail_controller_over(trial: Trial) -> str:
         client.wait_for_write(timeout=RECOVERY_S)
         array.set_states("non-optimized", "optimized")
     require(client.find_longest_gap(start) > TRANSITION_S - 2, "The transition did not stop the writes.")
-    # Later cases wait for udev. ringfence-timing(7) explains why udev can now be slow, and gives this remedy.
-    for host in (A, B):
-        for path in array.list_path_devices(host, "quorum"):
-            host.run(f"echo none >/sys/block/{path.removeprefix('/dev/')}/queue/scheduler")
     return "no error, same epoch"
 
 
@@ -204,12 +202,63 @@ def move_service(trial: Trial) -> str:
     return f"no grace period; {attack_canary(trial, trial.other, trial.active)}"
 
 
+def return_fabric(trial: Trial, is_removed: bool) -> str:
+    """Let a host get a new key without its second fabric, which then returns while the fencer cannot register it."""
+    cluster, array, host = trial.cluster, trial.cluster.array, trial.other
+    host.run("for port in /sys/class/fc_remote_ports/*; do "
+             f"echo {7 if is_removed else 600} >$port/dev_loss_tmo || :; done")
+    array.set_path(host, PATH2, False)
+    try:
+        array.wait_for_paths(host, per_lun=1)
+        expected = 1 if is_removed else 2
+        wait_until("the devices are removed", lambda: len(array.list_path_devices(host, "data")) == expected)
+        cluster.give_new_key(host)
+        require(len(array.list_path_devices(host, "data")) == expected, "The devices were not kept.")
+        with expect_no_disruption(cluster), drop_fcoe_commands("0x5e00-0x5fff", f"iifname {host.name}{PATH2}"):
+            array.set_path(host, PATH2, True)
+            host.wait_for("[ $(dmsetup status quorum | grep -oE ':[0-9]+ A ' | wc -l) = 2 ]")
+            time.sleep(2 * MULTIPATHD_POLL_S)
+            status = host.run("dmsetup status data")
+            require(len(re.findall(r":\d+ A ", status)) == 1, f"The unregistered path can carry data: {status}")
+    finally:
+        array.set_path(host, PATH2, True)
+    with expect_no_disruption(cluster):
+        array.set_path(host, PATH1, False)
+        try:
+            array.wait_for_paths(host, per_lun=1)
+            cluster.wait_for_write_of(host)
+        finally:
+            array.set_path(host, PATH1, True)
+    return "the path carried data only after its registration; no error, same epoch"
+
+
+def return_kept_devices(trial: Trial) -> str:
+    """A fabric is down during a takeover, and returns under load before dev_loss_tmo."""
+    return return_fabric(trial, False)
+
+
+def return_removed_devices(trial: Trial) -> str:
+    """A fabric is down during a takeover, and returns under load after dev_loss_tmo."""
+    return return_fabric(trial, True)
+
+
+def lose_abort(trial: Trial) -> str:
+    """The frame with the PREEMPT AND ABORT of a takeover is lost."""
+    start = time.monotonic()
+    with drop_fcoe_commands("0x5f05", "limit rate 1/hour burst 1 packets"):
+        trial.active.attempt("ringfence move data")
+        trial.cluster.client.wait_for_write(timeout=RECOVERY_S)
+    outage = trial.cluster.client.find_longest_gap(start)
+    require(outage < RECOVERY_S, f"The outage lasted {outage:.0f} s.")
+    return f"outage of {outage:.0f} s"
+
+
 def cut_array_power(trial: Trial) -> str:
     """LIO loses power in an idle cluster, and returns with its LUNs and the reservation."""
     array = trial.cluster.array
     assert isinstance(array, Lio)
     before = array.command("reservation", array.find_number("data"))
-    require("Reservation: iSCSI" in before, f"The LUN is not reserved: {before}")
+    require("Initiator:" in before, f"The LUN is not reserved: {before}")
     # The array has long written back whatever the last event changed.
     array.run("sync")
     time.sleep(3)
@@ -219,7 +268,7 @@ def cut_array_power(trial: Trial) -> str:
     # No host can have repaired the reservation, because the array does not listen yet.
     after = array.command("reservation", array.find_number("data"))
     array.listen()
-    require("Reservation: iSCSI" in after, f"The array has lost the reservation: {after}")
+    require("Initiator:" in after, f"The array has lost the reservation: {after}")
     in_parallel(array.wait_for_paths, (A, B))
     return "reservation restored"
 
@@ -254,6 +303,9 @@ CASES = {
     "udev": Case(restrict_at_boot, array=Tgt),
     "retest": Case(repeat_array_test),
     "move": Case(move_service, cluster=Volume),
+    "fabric-kept": Case(return_kept_devices, array=FibreChannel),
+    "fabric-gone": Case(return_removed_devices, array=FibreChannel),
+    "lost-frame": Case(lose_abort, array=FibreChannel, cluster=Volume),
     "array-power": Case(cut_array_power, array=Lio),
     "power": Case(cut_host_power),
 }

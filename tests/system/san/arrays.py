@@ -53,9 +53,12 @@ class Array:
     def find_number(self, lun: str) -> int:
         return self.first_lun + list(LUNS).index(lun)
 
+    def list_initiators(self) -> list[str]:
+        return list(HOSTS)
+
     def export(self) -> None:
         self.command("start", max(self.groups))
-        self.command("admit", *HOSTS)
+        self.command("admit", *self.list_initiators())
         for lun in LUNS:
             self.command("add", self.find_number(lun), self.find_backing(lun), *self.lun_options)
 
@@ -88,10 +91,16 @@ class Array:
         host.write_file("/etc/multipath.conf", self.describe_multipath(settings))
         host.run("mkdir -p /etc/multipath")
         host.write_file("/etc/multipath/wwids", "".join(f"/{self.wwid(lun)}/\n" for lun in LUNS))
-        host.run("multipathd reconfigure && " +
-                 "".join(f"iscsiadm -m discovery -t st -p {portal} -o new && " for portal in PORTALS.values()) +
-                 "iscsiadm -m node -o update -n node.startup -v automatic && systemctl restart open-iscsi")
+        host.run("multipathd reconfigure")
+        self.log_in(host)
         self.wait_for_devices(host)
+
+    def log_in(self, host: Guest) -> None:
+        host.run("".join(f"iscsiadm -m discovery -t st -p {portal} -o new && " for portal in PORTALS.values()) +
+                 "iscsiadm -m node -o update -n node.startup -v automatic && systemctl restart open-iscsi")
+
+    def set_path(self, host: Guest, path: int, is_up: bool) -> None:
+        (host.connect if is_up else host.cut)(path)
 
     def wait_for_devices(self, host: Guest) -> None:
         self.wait_for_paths(host)
@@ -189,7 +198,7 @@ class KernelArray(Guest, Array):
 
 class Lio(KernelArray):
     kind = "lio"
-    modules = ("iscsi_target_mod", "target_core_iblock")
+    modules: tuple[str, ...] = ("iscsi_target_mod", "target_core_iblock")
 
     def wwid(self, lun: str) -> str:
         return f"36001405{self.find_number(lun) + 1:025d}"
@@ -210,6 +219,29 @@ class AluaLio(Lio):
     def export(self) -> None:
         super().export()
         self.set_states("optimized", "non-optimized")
+
+
+class FibreChannel(Lio):
+    """LIO on two Fibre Channel fabrics, which FCoE forms on the storage networks."""
+
+    kind = "fc"
+    modules = ("fcoe", "tcm_fc", "target_core_iblock")
+    groups = (1, 2)
+
+    def list_initiators(self) -> list[str]:
+        return [f"{host.number:02}" for host in HOSTS.values()]
+
+    def log_in(self, host: Guest) -> None:
+        """Connect a host until its next boot."""
+        # FCoE expects a lossless network, but the emulated one drops frames in a long burst.
+        host.write_file("/etc/udev/rules.d/40-small-requests.rules", 'ACTION=="add|change", KERNEL=="sd*[!0-9]", '
+                        'ATTR{queue/max_sectors_kb}="16", ATTR{device/queue_depth}="2"\n')
+        host.write_file("/srv/array", (TOP / "tests/lib/vm/array").read_text())
+        host.run("udevadm control --reload && sh /srv/array fc connect eth1 eth2")
+
+    def set_path(self, host: Guest, path: int, is_up: bool) -> None:
+        """Change the carrier, because a fabric reports a lost port at once."""
+        host.control("set_link", name=f"n{path}", up=is_up)
 
 
 class Nvmet(KernelArray):

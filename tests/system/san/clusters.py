@@ -78,6 +78,13 @@ class Cluster:
         """Make the host write the last sector of the LUN and run the service as soon as it may."""
         raise NotImplementedError
 
+    def give_new_key(self, host: Host) -> None:
+        """Make the host that does not run the service register a new key and write with it."""
+        raise NotImplementedError
+
+    def wait_for_write_of(self, host: Host) -> None:
+        self.client.wait_for_write(host, RECOVERY_S)
+
 
 class Volume(Cluster):
     example = ("README.md", "san")
@@ -93,6 +100,10 @@ class Volume(Cluster):
 
     def await_takeover(self, host: Host) -> None:
         host.run("systemd-run --nice=-20 --service-type=exec /srv/rf-demo-probe vol0 /dev/mapper/vol0")
+
+    def give_new_key(self, host: Host) -> None:
+        host.run(f"ringfence move data --to {host.name}")
+        self.wait_for_write_of(host)
 
 
 class Pool(Cluster):
@@ -125,6 +136,16 @@ class Pool(Cluster):
     def start_counter(self) -> None:
         B.run("systemd-run --collect -u counter -p StandardError=truncate:/srv/counter.errors "
               f"ringfence lock --wait vms counter -- rf-demo-pool write {self.LV} {self.COUNTER_MIB << 8}")
+        self.wait_for_counter()
+
+    def give_new_key(self, host: Host) -> None:
+        host.run("systemctl stop counter && dmsetup remove --retry lv && systemctl stop ringfenced && "
+                 "systemctl start ringfenced")
+        host.wait_for("ringfence lock vms counter -- true", RECOVERY_S)
+        self.map_lv(host)
+        self.start_counter()
+
+    def wait_for_write_of(self, host: Host) -> None:
         self.wait_for_counter()
 
     def wait_until_protected(self) -> Host:

@@ -8,12 +8,14 @@ lists the time, the switch port and the header of each reservation command that 
 import re
 import select
 import socket
+import subprocess
 import threading
 import time
 from collections import Counter
 from collections.abc import Iterator
+from contextlib import contextmanager
 
-from lab import HOSTS, PATH1, PATH2, WORK
+from lab import HOSTS, PATH1, PATH2, WORK, require, run
 
 CHANGES, FULL_STATUS, WRITES = "reservation changes", "READ FULL STATUS", "writes"
 ETH_P_ALL = 3
@@ -26,24 +28,46 @@ READ_FULL_STATUS = (0x5e, 3)
 # NVMe over TCP: the header of a command capsule without digests, with its opcode.
 NVME_COMMAND = re.compile(rb"\x04\0\x48[\0\x48]..\0\0(.)\x40", re.S)
 NVME_OPCODES = {0x0d: CHANGES, 0x11: CHANGES, 0x15: CHANGES, 0x01: WRITES}
+# FC-BB-5 and FCP-4: an FCoE frame with the routing control value 6 is a command, and has its CDB at this offset.
+FCOE_COMMAND = re.compile(rb".{12}\x89\x06.{14}\x06.{35}(.)(.)", re.S)
+FCOE_CDB_OFFSET = 64
+
+
+def classify_scsi(found: re.Match[bytes]) -> Iterator[tuple[str, bytes]]:
+    opcode, action = ord(found[1]), ord(found[2]) & 0x1f
+    if (opcode, action) == READ_FULL_STATUS:
+        yield FULL_STATUS, found[0]
+    elif opcode in SCSI_OPCODES:
+        yield SCSI_OPCODES[opcode], found[0]
 
 
 def find_commands(frame: bytes) -> Iterator[tuple[str, bytes]]:
     """Yield the class and the header of each command of interest in an Ethernet frame."""
+    if command := FCOE_COMMAND.match(frame):
+        yield from classify_scsi(command)
     if len(frame) < 54 or frame[12:15] != b"\x08\x00\x45" or frame[23] != socket.IPPROTO_TCP:
         return
     port, payload = int.from_bytes(frame[36:38], "big"), frame[34 + (frame[46] >> 4) * 4:]
     if port == 3260:
         for found in ISCSI_COMMAND.finditer(payload):
-            opcode, action = ord(found[1]), ord(found[2]) & 0x1f
-            if (opcode, action) == READ_FULL_STATUS:
-                yield FULL_STATUS, found[0]
-            elif opcode in SCSI_OPCODES:
-                yield SCSI_OPCODES[opcode], found[0]
+            yield from classify_scsi(found)
     elif port == 4420:
         for found in NVME_COMMAND.finditer(payload):
             if ord(found[1]) in NVME_OPCODES:
                 yield NVME_OPCODES[ord(found[1])], found[0]
+
+
+@contextmanager
+def drop_fcoe_commands(cdbs: str, condition: str) -> Iterator[None]:
+    """Drop the commands whose first two CDB bytes match `cdbs`. Both arguments have the syntax of nft(8)."""
+    run("nft", "table bridge loss { chain loss { type filter hook forward priority 0; ether type 0x8906 @nh,112,8 6 "
+        f"@nh,{8 * (FCOE_CDB_OFFSET - 14)},16 {cdbs} {condition} counter drop; }}; }}")
+    try:
+        yield
+        require("counter packets 0 " not in subprocess.check_output(["nft", "list table bridge loss"], text=True),
+                "No frame was dropped.")
+    finally:
+        run("nft", "delete table bridge loss")
 
 
 class Wire:
