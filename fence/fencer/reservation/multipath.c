@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/sysmacros.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -42,6 +43,20 @@ static int exchange_packets(int fd, struct multipathd_packet *packet)
 	return memcmp(packet->text, "ok", 2) ? -ENODEV : 0;
 }
 
+static int run_multipathd_command(const char *verb, const char *kind, const char *name)
+{
+	struct multipathd_packet packet;
+	int rc, fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return -errno;
+	packet.bytes = 1 + (size_t)snprintf(packet.text, sizeof(packet.text), "%s %s %s", verb,
+					    kind, name);
+	rc = exchange_packets(fd, &packet);
+	close(fd);
+	return rc == -ECONNREFUSED || rc == -ENODEV ? 0 : rc;
+}
+
 /*
  * Send `verb` for a path to the kernel, and then to multipathd. Its command `fail path` also
  * disables the path checker, which would otherwise reinstate the path (cli_fail() in
@@ -50,23 +65,23 @@ static int exchange_packets(int fd, struct multipathd_packet *packet)
  */
 static int change_path(const struct rf_pr_blockdev *path, const char *verb)
 {
-	struct multipathd_packet packet;
-	int rc, fd;
+	char text[64];
+	int rc;
 
-	snprintf(packet.text, sizeof(packet.text), "%s_path %u:%u", verb, path->major,
-		 path->minor);
-	rc = rf_dm_message_target(path->map, packet.text);
+	snprintf(text, sizeof(text), "%s_path %u:%u", verb, path->major, path->minor);
+	rc = rf_dm_message_target(path->map, text);
 	/* multipathd must enable its checker again even if the path has left the table. */
 	if (rc && (rc != -EINVAL || !strcmp(verb, "fail")))
 		return rc;
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return -errno;
-	packet.bytes = 1 + (size_t)snprintf(packet.text, sizeof(packet.text), "%s path %s",
-					    verb, path->name);
-	rc = exchange_packets(fd, &packet);
-	close(fd);
-	return rc == -ECONNREFUSED || rc == -ENODEV ? 0 : rc;
+	return run_multipathd_command(verb, "path", path->name);
+}
+
+int rf_pr_multipath_reload(dev_t map)
+{
+	char name[16];
+
+	snprintf(name, sizeof(name), "dm-%u", minor(map));
+	return run_multipathd_command("reload", "map", name);
 }
 
 int rf_pr_multipath_fail(const struct rf_pr_blockdev *path)

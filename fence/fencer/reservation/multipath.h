@@ -14,5 +14,7 @@ bool rf_pr_multipath_is_failed(const struct rf_pr_blockdev *path);
 /* Return 1 if the device queues I/O while it has no path, 0 if it fails I/O, or -errno. */
 int rf_pr_multipath_is_queueing(dev_t map);
 int rf_pr_multipath_set_queueing(dev_t map, bool is_queueing);
+/* Make a multipath device adopt the queue limits of its paths. Return 0 or -errno. */
+int rf_pr_multipath_reload(dev_t map);
 
 #endif

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/block.h"
+#include "multipath.h"
 #include "restrict.h"
 
 #define DISK_ATTRIBUTE(name) "device/scsi_disk/*/" name
@@ -56,6 +57,7 @@ int rf_pr_restrict_commands(const char *sysfs, const struct rf_array *array,
 {
 	bool avoids_write_same = rf_array_must_avoid(array, RF_ARRAY_WRITE_SAME);
 	struct rf_block disk;
+	bool had_zeroing;
 	int rc;
 
 	/* A disk that has just been removed sends nothing. */
@@ -68,7 +70,13 @@ int rf_pr_restrict_commands(const char *sysfs, const struct rf_array *array,
 	if (rc || !avoids_write_same)
 		return rc;
 	create_marker(&disk, "write-same");
-	return disable_attribute(&disk, DISK_ATTRIBUTE("max_write_same_blocks"), "0");
+	had_zeroing = rf_block_read_u64(&disk, "queue/write_zeroes_max_bytes");
+	rc = disable_attribute(&disk, DISK_ATTRIBUTE("max_write_same_blocks"), "0");
+	/* dm-thin relies on the limit of the map, and has no fallback (dm_kcopyd_copy()). */
+	if (had_zeroing && path->map &&
+	    !rf_block_read_u64(&disk, "queue/write_zeroes_max_bytes"))
+		rf_pr_multipath_reload(path->map);
+	return rc;
 }
 
 void rf_pr_forget_restriction(const char *sysfs, const struct rf_pr_blockdev *path)

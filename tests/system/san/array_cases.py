@@ -161,6 +161,7 @@ def restrict_at_boot(trial: Trial) -> str:
     host = trial.other
     paths = " ".join(trial.cluster.array.list_path_devices(host, "data"))
     before = host.run(READ_RESTRICTIONS)
+    host.run("grep -x 0 /sys/block/$(basename $(realpath /dev/mapper/data))/queue/write_zeroes_max_bytes")
     host.run("pkill -STOP ringfence-fence")
     try:
         host.run(f"for path in {paths}; do cd /sys/block/${{path##*/}}/device/scsi_disk/*; "
