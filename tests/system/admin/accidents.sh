@@ -54,6 +54,20 @@ expect "the refused move has stopped the service" runs_app b
 [ "$(grep -c 'Password\|secret' "$LAB/terminal")" = 1 ] || lab_fail "$(cat "$LAB/terminal")"
 say 'admin ALL=(ALL) NOPASSWD: ALL' >"$(host_root b)/etc/sudoers.d/admin"
 
+# This sudo reads the password through a buffer, like sudo-rs 0.2.6. The new key must still arrive.
+# shellcheck disable=SC2016 # The script expands its arguments.
+say '#!/bin/sh
+[ "$2" = -S ] && dd bs=8192 count=1 of=/dev/null status=none && shift 4 && exec /usr/bin/sudo -n "$@"' >"$LAB/sudo"
+on b sh -c 'mkdir -p /usr/local/bin && cat >/usr/local/bin/sudo && chmod 755 /usr/local/bin/sudo' <"$LAB/sudo"
+{
+	wait_until 20 grep -qs 'Password for sudo on b' "$LAB/rotation" && say secret
+	wait_until 90 grep -q '^status=' "$LAB/rotation"
+} | on a script -qfc 'ringfence rotate-key; echo status=$?' /dev/null >"$LAB/rotation"
+[ "$(grep -c '^status=0\|Password for' "$LAB/rotation")" = 2 ] || lab_fail "$(cat "$LAB/rotation")"
+on b rm /usr/local/bin/sudo
+on a ringfence move data --to b --ssh "$SSH -tt" >"$LAB/out" 2>&1 </dev/null && lab_fail "the move has used a terminal"
+expect_output 'Remove -t from --ssh'
+
 # A command without a terminal says what it waits for.
 lab_filter 2 'chain in { type filter hook input priority 0; tcp dport 2222 drop; }'
 expect_exit 124 on a timeout 8 ringfence move data --to b

@@ -236,6 +236,10 @@ void operation_store_ssh_command(const char *command, bool on_all_hosts)
 
 	if (!command || rf_config_load(&config, RF_CONFIG_PATH, NULL, NULL, err, sizeof(err)))
 		return;
+	if (!hosts_ssh_option)
+		note("This host adopts the cluster's ssh command `%s`. To change it, "
+		     "edit " HOSTS_SSH_FILE ".",
+		     command);
 	hosts_list(&config, &hosts);
 	for (const struct host *h = hosts.host; h < hosts.host + hosts.count; h++)
 		if ((h->is_local || on_all_hosts) && host_run(h, &store, NULL))

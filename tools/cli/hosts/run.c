@@ -184,11 +184,17 @@ static void close_attempt(const struct attempt *a)
 static int run_attempt(struct attempt *a)
 {
 	const struct host_command *c = a->command;
-	const char *password = a->route ? a->route->password : "";
+	int start = 0;
 
-	a->fd[0] = hosts_create_memory_file(password, strlen(password));
-	if (c->input_bytes && pwrite(a->fd[0], c->input, c->input_bytes,
-				     (off_t)strlen(password)) != (ssize_t)c->input_bytes)
+	a->fd[0] = hosts_create_memory_file(NULL, 0);
+	if (a->route && *a->route->password)
+		start = dprintf(a->fd[0], "%s", a->route->password);
+	/* After a wrong password, sudo would count a further line as another attempt. */
+	if (start > 0 && c->input_bytes)
+		start += dprintf(a->fd[0], "%*s\n", SSH_PASSWORD_BYTES, SSH_INPUT_MARK);
+	if (start < 0 || lseek(a->fd[0], 0, SEEK_SET) ||
+	    (c->input_bytes &&
+	     pwrite(a->fd[0], c->input, c->input_bytes, start) != (ssize_t)c->input_bytes))
 		exit(fail(RF_EXIT_AGAIN, "Failed to write to an in-memory file: %m"));
 	a->fd[1] = hosts_create_memory_file(NULL, 0);
 	a->fd[2] = a->route || c->captures_errors ? hosts_create_memory_file(NULL, 0) : -1;
@@ -305,7 +311,8 @@ int host_report_failure(const struct host *host, int status, const char *action)
 	if (status == HOST_NOT_ROOT)
 		return fail(RF_EXIT_PERMISSION,
 			    "%s: Failed to %s, because the account is not root and sudo "
-			    "refused it. Allow the account to use sudo%s.",
+			    "refused it. Allow the account to use sudo%s. If sudo demands a "
+			    "tty, set `!requiretty` for the account in sudoers.",
 			    host->name, action,
 			    ssh_can_prompt()
 				    ? ""

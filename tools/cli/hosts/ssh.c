@@ -16,9 +16,12 @@
  * The login shell may be csh or fish, so it only starts a POSIX shell. The second script
  * ignores the loss of the connection, so that a step that has begun is completed.
  */
-#define LOGIN_SCRIPT                                             \
-	"PATH=$PATH:/usr/bin:/bin; echo; echo ringfence-login; " \
+#define LOGIN_SCRIPT                                                                         \
+	"[ -t 1 ] && echo A terminal would corrupt the data. Remove -t from --ssh. && exit " \
+	"1; "                                                                                \
+	"PATH=$PATH:/usr/bin:/bin; echo; echo ringfence-login; "                             \
 	"[ \"$(id -u)\" = 0 ] || set -- %s \"$@\"; exec \"$@\""
+#define SKIP_SCRIPT "until [ \"$l\" = " SSH_INPUT_MARK " ]; do read -r l || break; done; "
 #define START_SCRIPT                                                                          \
 	"export PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; cd " \
 	"/; "                                                                                 \
@@ -223,7 +226,6 @@ static void append_word(FILE *line, const char *prefix, const char *text)
 
 void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *argv)
 {
-	/* With -k, sudo always reads the password, which would otherwise reach the command. */
 	static const char *const sudo[] = {"sudo -n", "sudo -k -S -p \"\"", ""};
 	const unsigned user = r->login % LOGIN_USERS;
 	const size_t length = strlen(r->host);
@@ -231,8 +233,8 @@ void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *arg
 	size_t bytes;
 	FILE *stream = check_alloc(open_memstream(&line, &bytes));
 
-	fprintf(stream, "/bin/sh -c '" LOGIN_SCRIPT "' sh /bin/sh -c '" START_SCRIPT "' sh",
-		sudo[r->sudo]);
+	fprintf(stream, "/bin/sh -c '" LOGIN_SCRIPT "' sh /bin/sh -c '%s" START_SCRIPT "' sh",
+		sudo[r->sudo], *r->password ? SKIP_SCRIPT : "");
 	if (hosts_ssh_option)
 		append_word(stream, "RINGFENCE_SSH=", hosts_ssh_option);
 	if (hosts_caller_name)

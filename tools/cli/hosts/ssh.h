@@ -11,6 +11,13 @@
 /* The remote side prints these lines after the login, and just before the command as root. */
 #define SSH_LOGIN_LINE "ringfence-login\n"
 #define SSH_START_LINE "ringfence-start\n"
+/*
+ * This line follows a password, and the remote side discards its input up to it. Spaces pad it
+ * to SSH_PASSWORD_BYTES, because sudo-rs up to 0.2.6 reads the password through a buffer of 8
+ * KiB.
+ */
+#define SSH_INPUT_MARK "ringfence-input"
+#define SSH_PASSWORD_BYTES 9000
 
 /* One way to reach a host. A host keeps the first way that has worked. */
 struct ssh_route {
