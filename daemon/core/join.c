@@ -140,8 +140,8 @@ static void record_own_slot(struct rf_core *c, uint32_t disk, const uint8_t *rec
 	j->old_generation = s.generation;
 	j->unclean = !is_slot_closed(&s);
 	j->unused_ns = get_unused_time_ns(c, &s);
-	j->is_kernel_dead = !RF_RULE(
-		SAME_MACHINE, memcmp(s.boot_id, c->cfg.dead_boot_id, sizeof(s.boot_id)) != 0);
+	j->is_kernel_dead =
+		!RF_RULE(SAME_MACHINE, memcmp(s.boot_id, c->cfg.dead_boot_id, RF_UUID_BYTES));
 	j->skips_lease_wait =
 		is_slot_writer_gone(c, &s) ||
 		(j->unused_ns && !RF_RULE(JOIN_FENCED, !is_fenced_at_storage(c, &s)));
