@@ -16,7 +16,6 @@
 #include "daemon/io/sd_notify.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/locks/locks.h"
-#include "daemon/locks/counters.h"
 #include "daemon/metrics/rows.h"
 #include "daemon/faults/cluster_view.h"
 #include "daemon/faults/faults.h"

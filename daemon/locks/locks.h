@@ -31,4 +31,15 @@ int rf_locks_find_session(void *daemon, uint32_t volume, uint64_t id);
 bool rf_locks_may_close_session(void *daemon, uint32_t client, uint32_t volume);
 void rf_locks_drop_client(void *daemon, uint32_t client);
 
+/* Defines the counters that the lock service of a pool keeps for the status and the metrics. */
+struct rf_lock_counters {
+	/* Current number of local holders by mode, and how many of them are orphans. */
+	uint32_t shared, exclusive, orphans;
+	/* Results of the requests to acquire a lock since this daemon process started. */
+	uint64_t acquired, conflicts, failures;
+	uint64_t lost; /* Number of locks that were held when this host's lease ended. */
+};
+
+void rf_locks_get_counters(const struct rf_locks *locks, struct rf_lock_counters *out);
+
 #endif

@@ -4,7 +4,6 @@
 #define RF_DAEMON_LOCKS_SERVICE_H
 
 #include "arbiter.h"
-#include "counters.h"
 #include "daemon/io/helper_client.h"
 #include "locks.h"
 
@@ -85,14 +84,6 @@ void rf_locks_report_outcome(void *locks, uint32_t client, const struct rf_ctl_l
 
 /* Restore the saved sessions whose connections did not survive the restart. */
 void rf_sessions_restore(struct rf_locks *l);
-
-/* ---- writeback.c ---- */
-
-/*
- * Return true if the locks of a session whose program has exited may be released. Otherwise
- * start to wait for its writes, and wake the control server afterwards.
- */
-bool rf_writeback_is_done(struct rf_locks *l, uint32_t client);
 
 /* ---- listing.c ---- */
 

@@ -10,7 +10,7 @@
 #include "daemon/storage/heartbeat_monitor.h"
 #include "daemon/storage/scrub.h"
 #include "daemon/lib/format/names.h"
-#include "daemon/locks/counters.h"
+#include "daemon/locks/locks.h"
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
 #include "daemon/faults/leaderless.h"
