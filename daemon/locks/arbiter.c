@@ -21,6 +21,79 @@
 _Static_assert(ACQUISITIONS_MAX >= RF_CONTROL_CLIENTS_MAX,
 	       "a request must not wait behind requests for other locks");
 
+/* ---- The table of the local owners of a pool's locks ---- */
+
+/* Store a value after all earlier stores, so that a crash cannot expose a partial change. */
+#define PUBLISH(field, value) __atomic_store_n(&(field), value, __ATOMIC_RELEASE)
+
+struct rf_lock_match rf_owners_find(struct rf_lock_owners *t, const char *name,
+				    uint64_t session)
+{
+	struct rf_lock_match m = {.unused = t->end < RF_HOST_LOCKS_MAX ? &t->owner[t->end]
+								       : NULL};
+	const uint32_t hash = rf_lock_name_hash(name);
+
+	for (uint32_t i = t->end; i-- > 0;) {
+		struct rf_lock_owner *o = &t->owner[i];
+
+		if (o->mode == RF_MODE_NONE)
+			m.unused = o;
+		if (o->mode == RF_MODE_NONE || o->hash != hash || strcmp(t->name[i], name))
+			continue;
+		if (o->session == RF_ORPHAN)
+			m.orphan = o;
+		if (o->session == session && session != RF_ORPHAN)
+			m.own = o;
+		else
+			m.other = o;
+	}
+	return m;
+}
+
+/* Set the mode in which a session owns a lock. Returns false if the table is full. */
+static bool set_owner(struct rf_lock_owners *t, const struct rf_ctl_lock_arg *lock)
+{
+	struct rf_lock_match m = rf_owners_find(t, lock->name, lock->session);
+	struct rf_lock_owner *o = m.own ?: m.unused;
+
+	if (!m.own && lock->mode == RF_MODE_NONE)
+		return true;
+	if (!o)
+		return false;
+	if (!m.own) {
+		memcpy(t->name[o - t->owner], lock->name, RF_LOCK_NAME_BYTES);
+		o->hash = rf_lock_name_hash(lock->name);
+		o->session = lock->session;
+	}
+	o->is_persistent = (lock->flags & RF_CTL_LOCK_PERSISTENT) != 0;
+	PUBLISH(o->mode, lock->mode);
+	if (o == t->owner + t->end)
+		PUBLISH(t->end, t->end + 1);
+	return true;
+}
+
+const struct rf_lock_session *rf_owners_find_session(const struct rf_lock_owners *t,
+						     uint64_t id)
+{
+	for (uint32_t i = 0; id != RF_ORPHAN && i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (t->session[i].id == id)
+			return &t->session[i];
+	return NULL;
+}
+
+bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t client,
+			 bool counts_persistent)
+{
+	for (const struct rf_lock_owner *o = t->owner;
+	     t->session[client].id && o < t->owner + t->end; o++)
+		if (o->mode != RF_MODE_NONE && o->session == t->session[client].id &&
+		    (counts_persistent || !o->is_persistent))
+			return true;
+	return false;
+}
+
+/* ---- Requests ---- */
+
 void rf_arbiter_init(struct rf_arbiter *a)
 {
 	TAILQ_INIT(&a->queue);
@@ -28,10 +101,8 @@ void rf_arbiter_init(struct rf_arbiter *a)
 		a->may_have_surplus[i] = true;
 }
 
-static void mark_possible_surplus(void *arbiter, const char *name)
+static void mark_possible_surplus(struct rf_arbiter *a, const char *name)
 {
-	struct rf_arbiter *a = arbiter;
-
 	a->may_have_surplus[rf_lock_bucket(a->super, name)] = true;
 }
 
@@ -154,8 +225,8 @@ static int adopt_orphan(struct rf_arbiter *a, const struct rf_ctl_lock_arg *lock
 		return ENOENT;
 	if (o->mode != lock->mode)
 		return EUCLEAN;
-	__atomic_store_n(&o->session, lock->session, __ATOMIC_RELEASE);
-	rf_owners_set(a->owners, lock);
+	PUBLISH(o->session, lock->session);
+	set_owner(a->owners, lock);
 	return 0;
 }
 
@@ -173,14 +244,14 @@ static void change_host_mode(struct rf_arbiter *a, struct rf_lock_waiter *w,
 		return;
 	/* A repeated release goes to the core again, so that it waits for the disks. */
 	if (!acquires && needed == held && needed != RF_MODE_NONE) {
-		rf_owners_set(a->owners, &w->lock);
+		set_owner(a->owners, &w->lock);
 		finish_waiter(a, w, (struct rf_lock_outcome){0});
 		return;
 	}
 	if (a->operations >= (acquires ? ACQUISITIONS_MAX : RF_CORE_LOCK_REQUESTS))
 		return;
 	if (!acquires)
-		rf_owners_set(a->owners, &w->lock);
+		set_owner(a->owners, &w->lock);
 	submit_operation(a, w->lock.name, needed, w, acquires);
 }
 
@@ -233,7 +304,7 @@ static bool is_unresponsive(struct rf_arbiter *a, struct rf_lock_waiter *w)
 
 static void grant_lock(struct rf_arbiter *a, struct rf_lock_waiter *w)
 {
-	const int error = rf_owners_set(a->owners, &w->lock) ? 0 : ENOLCK;
+	const int error = set_owner(a->owners, &w->lock) ? 0 : ENOLCK;
 
 	finish_waiter(a, w, (struct rf_lock_outcome){.error = error});
 }
@@ -366,6 +437,8 @@ uint64_t rf_arbiter_advance(struct rf_arbiter *a, uint64_t now_ns)
 
 uint32_t rf_arbiter_set_epoch(struct rf_arbiter *a, uint64_t epoch)
 {
+	uint32_t removed = 0;
+
 	if (epoch == a->owners->epoch)
 		return 0;
 	/* A core that has halted does not answer its requests. */
@@ -373,7 +446,12 @@ uint32_t rf_arbiter_set_epoch(struct rf_arbiter *a, uint64_t epoch)
 		if (a->operation[i].waiter)
 			finish_waiter(a, a->operation[i].waiter,
 				      (struct rf_lock_outcome){.error = ESTALE});
-	return rf_owners_reset(a->owners, epoch);
+	/* Remove all locks, and return their number. Sessions stay open. */
+	for (uint32_t i = 0; i < a->owners->end; i++)
+		removed += a->owners->owner[i].mode != RF_MODE_NONE;
+	a->owners->end = 0;
+	PUBLISH(a->owners->epoch, epoch);
+	return removed;
 }
 
 void rf_arbiter_enqueue(struct rf_arbiter *a, uint32_t client, const struct rf_ctl_request *q,
@@ -393,8 +471,27 @@ void rf_arbiter_enqueue(struct rf_arbiter *a, uint32_t client, const struct rf_c
 
 void rf_arbiter_drop_client(struct rf_arbiter *a, uint32_t client)
 {
+	struct rf_lock_owners *t = a->owners;
+	const uint64_t id = t->session[client].id;
+
 	detach_waiter(a, &a->waiter[client]);
-	rf_owners_close_session(a->owners, client, mark_possible_surplus, a);
+	/*
+	 * Close the session of the control connection, if it has one. Its persistent locks
+	 * become orphans. Each other lock is removed.
+	 */
+	for (uint32_t i = 0; id && i < t->end; i++) {
+		struct rf_lock_owner *o = &t->owner[i];
+
+		if (o->mode == RF_MODE_NONE || o->session != id)
+			continue;
+		if (o->is_persistent) {
+			PUBLISH(o->session, RF_ORPHAN);
+		} else {
+			PUBLISH(o->mode, RF_MODE_NONE);
+			mark_possible_surplus(a, t->name[i]);
+		}
+	}
+	PUBLISH(t->session[client].id, 0);
 }
 
 void rf_arbiter_on_reply(struct rf_arbiter *a, const struct rf_core_lock_reply *reply)

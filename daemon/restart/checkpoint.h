@@ -23,7 +23,7 @@
 #include "restart.h"
 
 /*
- * The layout version of the structs in this file, in core/checkpoint.h, in locks/owners.h and
+ * The layout version of the structs in this file, in core/checkpoint.h, in locks/arbiter.h and
  * in the fencer protocol (ringfence/fence.h).
  */
 #define RF_CHECKPOINT_VERSION 1u
