@@ -230,6 +230,13 @@ static int adopt_orphan(struct rf_arbiter *a, const struct rf_ctl_lock_arg *lock
 	return 0;
 }
 
+static void grant_lock(struct rf_arbiter *a, struct rf_lock_waiter *w)
+{
+	const int error = set_owner(a->owners, &w->lock) ? 0 : ENOLCK;
+
+	finish_waiter(a, w, (struct rf_lock_outcome){.error = error});
+}
+
 /* Start a request that no local program prevents, for a lock that has no operation. */
 static void change_host_mode(struct rf_arbiter *a, struct rf_lock_waiter *w,
 			     const struct rf_lock_match *m)
@@ -244,8 +251,7 @@ static void change_host_mode(struct rf_arbiter *a, struct rf_lock_waiter *w,
 		return;
 	/* A repeated release goes to the core again, so that it waits for the disks. */
 	if (!acquires && needed == held && needed != RF_MODE_NONE) {
-		set_owner(a->owners, &w->lock);
-		finish_waiter(a, w, (struct rf_lock_outcome){0});
+		grant_lock(a, w);
 		return;
 	}
 	if (a->operations >= (acquires ? ACQUISITIONS_MAX : RF_CORE_LOCK_REQUESTS))
@@ -300,13 +306,6 @@ static bool is_unresponsive(struct rf_arbiter *a, struct rf_lock_waiter *w)
 	w->probed_ns = a->now_ns;
 	a->ops->probe(a->ctx, client, EAGAIN);
 	return false;
-}
-
-static void grant_lock(struct rf_arbiter *a, struct rf_lock_waiter *w)
-{
-	const int error = set_owner(a->owners, &w->lock) ? 0 : ENOLCK;
-
-	finish_waiter(a, w, (struct rf_lock_outcome){.error = error});
 }
 
 static void serve_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w)
@@ -369,13 +368,6 @@ static bool release_surplus_lock(struct rf_arbiter *a, uint32_t bucket)
 	return false;
 }
 
-static void release_surplus_locks(struct rf_arbiter *a)
-{
-	for (uint32_t i = 0; i < a->super->lock_buckets; i++)
-		while (a->may_have_surplus[i] && a->operations < RF_CORE_LOCK_REQUESTS)
-			a->may_have_surplus[i] = release_surplus_lock(a, i);
-}
-
 /* Let other hosts see a request that waits for local programs (rule LOCK_QUEUE). */
 static void update_place(struct rf_arbiter *a, uint32_t client)
 {
@@ -430,8 +422,9 @@ uint64_t rf_arbiter_advance(struct rf_arbiter *a, uint64_t now_ns)
 	for (uint32_t i = 0; a->operations && i < RF_CORE_LOCK_REQUESTS; i++)
 		if (a->operation[i].name[0] && !a->operation[i].waiter)
 			cancel_operation(a, &a->operation[i]);
-	if (a->owners->epoch)
-		release_surplus_locks(a);
+	for (uint32_t i = 0; a->owners->epoch && i < a->super->lock_buckets; i++)
+		while (a->may_have_surplus[i] && a->operations < RF_CORE_LOCK_REQUESTS)
+			a->may_have_surplus[i] = release_surplus_lock(a, i);
 	return next_ns;
 }
 
@@ -512,12 +505,10 @@ void rf_arbiter_on_reply(struct rf_arbiter *a, const struct rf_core_lock_reply *
 					   .node = reply->node,
 					   .mode = reply->mode,
 					   .is_waiter = reply->is_waiter};
-	if (reply->is_interim) {
-		op->obstacle = failure;
+	op->obstacle = failure;
+	if (reply->is_interim)
 		return;
-	}
 	if (w && w->is_probed && acquires && !failure.error) {
-		op->obstacle = failure;
 		w->is_offered = true;
 		w->probed_ns = 0;
 		a->ops->probe(a->ctx, (uint32_t)(w - a->waiter), EINPROGRESS);

@@ -5,21 +5,6 @@
 
 #include "service.h"
 
-static void send_host_row(const struct rf_locks *l, uint32_t client, uint32_t node)
-{
-	const struct daemon *d = l->area->daemon;
-	struct rf_ctl_host row = {.h.kind = RF_CTL_ROW_HOST,
-				  .node = node,
-				  .epoch = rf_locks_get_lease(l, node).epoch};
-	struct rf_core_peer peer;
-
-	rf_core_peer(rf_node_core(l->area->node), node, &peer);
-	row.is_alive = node == d->config.node || (peer.state == RF_SLOT_JOINED && !peer.lost);
-	rf_locks_get_host_name(l, node, row.name);
-	if (row.is_alive || row.epoch)
-		rf_control_send_row(d->control, client, &row, sizeof(row));
-}
-
 static void send_pool_rows(const struct rf_locks *l, uint32_t client)
 {
 	const struct daemon *d = l->area->daemon;
@@ -39,64 +24,69 @@ static void send_pool_rows(const struct rf_locks *l, uint32_t client)
 		snprintf(row.path, sizeof(row.path), "%s", rf_config_device(&d->config, v, i));
 		rf_control_send_row(d->control, client, &row, sizeof(row));
 	}
-	for (uint32_t node = 1; node <= pool.nodes; node++)
-		send_host_row(l, client, node);
+	for (uint32_t node = 1; node <= pool.nodes; node++) {
+		struct rf_ctl_host row = {.h.kind = RF_CTL_ROW_HOST,
+					  .node = node,
+					  .epoch = rf_locks_get_lease(l, node).epoch};
+		struct rf_core_peer peer;
+
+		rf_core_peer(rf_node_core(l->area->node), node, &peer);
+		row.is_alive =
+			node == d->config.node || (peer.state == RF_SLOT_JOINED && !peer.lost);
+		rf_locks_get_host_name(l, node, row.name);
+		if (row.is_alive || row.epoch)
+			rf_control_send_row(d->control, client, &row, sizeof(row));
+	}
 }
 
-static void serve_evict(struct rf_locks *l, uint32_t client, const struct rf_ctl_request *q)
+/* Serve an EVICT or a REWRITE_LOCKS request. */
+static void serve_admin_request(struct rf_locks *l, uint32_t client,
+				const struct rf_ctl_request *q)
 {
-	struct rf_event e = {.kind = RF_EV_ADMIN,
-			     .admin = {.verb = RF_ADMIN_EVICT, .node = q->node}};
-	const struct daemon *d = l->area->daemon;
+	struct rf_event e = {.kind = RF_EV_ADMIN, .admin.node = q->node};
+	const struct rf_super *super = &l->area->area.super;
+	struct rf_control *c = l->area->daemon->control;
 
-	if (q->node == d->config.node) {
+	if (q->node < 1 || q->node > super->id.nodes) {
 		rf_control_finish_request(
-			d->control, client, RF_EXIT_BAD_VALUE,
+			c, client, RF_EXIT_BAD_VALUE,
+			"%s: Invalid node ID %u. The pool has the node IDs 1 to %u.", l->name,
+			q->node, super->id.nodes);
+	} else if (q->verb != RF_CTL_EVICT && q->epoch >= super->lock_buckets) {
+		rf_control_finish_request(
+			c, client, RF_EXIT_BAD_VALUE,
+			"%s: Invalid request: the lock bucket does not exist.", l->name);
+	} else if (q->verb != RF_CTL_EVICT) {
+		e.admin.verb = RF_ADMIN_REWRITE_LOCKS;
+		e.admin.len = (uint32_t)q->epoch;
+		rf_area_dispatch(l->area, &e);
+		rf_control_finish_request(c, client, RF_EXIT_YES, "%s", "");
+	} else if (q->node == l->area->daemon->config.node) {
+		rf_control_finish_request(
+			c, client, RF_EXIT_BAD_VALUE,
 			"%s: A host cannot evict itself. Run the command on another host.",
 			l->name);
-		return;
-	}
-	if (!rf_locks_get_epoch(l)) {
+	} else if (!rf_locks_get_epoch(l)) {
 		rf_control_finish_request(
-			d->control, client, RF_EXIT_AGAIN,
+			c, client, RF_EXIT_AGAIN,
 			"%s: Cannot evict node %u, because this host's own lease is not "
 			"active. Run the command on another host.",
 			l->name, q->node);
-		return;
-	}
-	if (q->timeout_ms) {
-		l->eviction[client] = (struct rf_awaited_eviction){
-			rf_locks_get_lease(l, q->node).epoch, q->node};
-		l->may_await_eviction = true;
 	} else {
-		rf_control_finish_request(d->control, client, RF_EXIT_YES, "%s", "");
+		if (q->timeout_ms)
+			l->eviction[client] = (struct rf_awaited_eviction){
+				rf_locks_get_lease(l, q->node).epoch, q->node};
+		else
+			rf_control_finish_request(c, client, RF_EXIT_YES, "%s", "");
+		l->may_await_eviction |= q->timeout_ms != 0;
+		e.admin.verb = RF_ADMIN_EVICT;
+		rf_area_dispatch(l->area, &e);
 	}
-	rf_area_dispatch(l->area, &e);
-}
-
-static void serve_rewrite(struct rf_locks *l, uint32_t client, const struct rf_ctl_request *q)
-{
-	struct rf_event e = {.kind = RF_EV_ADMIN,
-			     .admin = {.verb = RF_ADMIN_REWRITE_LOCKS,
-				       .node = q->node,
-				       .len = (uint32_t)q->epoch}};
-	struct rf_control *control = l->area->daemon->control;
-
-	if (q->epoch >= l->area->area.super.lock_buckets) {
-		rf_control_finish_request(
-			control, client, RF_EXIT_BAD_VALUE,
-			"%s: Invalid request: the lock bucket does not exist.", l->name);
-		return;
-	}
-	rf_area_dispatch(l->area, &e);
-	rf_control_finish_request(control, client, RF_EXIT_YES, "%s", "");
 }
 
 static void serve_named_pool(struct rf_locks *l, uint32_t client,
 			     const struct rf_ctl_request *q, const struct rf_ctl_lock_arg *lock)
 {
-	const uint32_t nodes = l->area->area.super.id.nodes;
-
 	if (q->verb == RF_CTL_LOCK) {
 		for (uint32_t i = 0; q->node & RF_CTL_BUFFERED && i < RF_CONTROL_CLIENTS_MAX;
 		     i++)
@@ -106,15 +96,8 @@ static void serve_named_pool(struct rf_locks *l, uint32_t client,
 		rf_locks_wake(l);
 	} else if (q->verb == RF_CTL_HOLDERS) {
 		rf_listing_request(l->listing, client, lock);
-	} else if (q->node < 1 || q->node > nodes) {
-		rf_control_finish_request(
-			l->area->daemon->control, client, RF_EXIT_BAD_VALUE,
-			"%s: Invalid node ID %u. The pool has the node IDs 1 to %u.", l->name,
-			q->node, nodes);
-	} else if (q->verb == RF_CTL_EVICT) {
-		serve_evict(l, client, q);
 	} else {
-		serve_rewrite(l, client, q);
+		serve_admin_request(l, client, q);
 	}
 }
 
