@@ -135,16 +135,18 @@ bool rf_lock_table_set(struct rf_core *c, const struct rf_lock_entry *entry)
 	return true;
 }
 
-/* Withdraw the requests that the previous daemon did not complete. */
-static void withdraw_old_requests(struct rf_core *c, uint32_t bucket)
+/* Withdraw the incomplete requests of a record, and also its held locks if `releases` is set.
+ */
+static void withdraw_entries(struct rf_core *c, uint32_t bucket, bool releases)
 {
 	struct rf_lock_entry entry;
 	uint32_t cursor = 0;
 
 	while (rf_lock_record_next(get_lock_record(c, bucket), &cursor, &entry))
-		if (entry.wanted != entry.held) {
-			entry.wanted = entry.held;
+		if (releases || entry.wanted != entry.held) {
+			entry.wanted = entry.held = releases ? RF_MODE_NONE : entry.held;
 			rf_lock_table_set(c, &entry);
+			rf_lock_table_announce(c, bucket);
 			cursor = 0;
 		}
 }
@@ -169,37 +171,24 @@ static bool adopt_record(struct rf_core *c, uint32_t bucket)
 
 bool rf_lock_table_resume(struct rf_core *c, uint64_t epoch)
 {
+	struct saved_locks *s = get_saved_locks(c);
+
 	if (!RF_RULE(RESUME_LOCKS, true))
 		rf_lock_table_begin(c, epoch);
-	if (get_saved_locks(c)->epoch != epoch)
+	if (s->epoch != epoch)
 		return false;
-	for (uint32_t b = 0; b < c->super.lock_buckets; b++) {
-		uint8_t copy = get_saved_locks(c)->current[b];
-
-		if (!copy)
-			continue;
-		if (copy > 2 || !adopt_record(c, b)) {
-			get_saved_locks(c)->epoch = 0;
+	for (uint32_t b = 0; b < c->super.lock_buckets; b++)
+		if (s->current[b] > 2 || (s->current[b] && !adopt_record(c, b))) {
+			s->epoch = 0;
 			return false;
 		}
-	}
 	for (uint32_t b = 0; b < c->super.lock_buckets; b++)
 		if (get_lock_record(c, b)) {
-			withdraw_old_requests(c, b);
+			/* Withdraw the requests that the previous daemon did not complete. */
+			withdraw_entries(c, b, false);
 			rf_lock_table_rewrite(c, b);
 		}
 	return true;
-}
-
-static void remove_all_entries(struct rf_core *c, uint32_t bucket)
-{
-	struct rf_lock_entry entry;
-
-	while (rf_lock_record_next(get_lock_record(c, bucket), &(uint32_t){0}, &entry)) {
-		entry.held = entry.wanted = RF_MODE_NONE;
-		rf_lock_table_set(c, &entry);
-		rf_lock_table_announce(c, bucket);
-	}
 }
 
 bool rf_lock_table_clear(struct rf_core *c, uint64_t epoch)
@@ -212,7 +201,7 @@ bool rf_lock_table_clear(struct rf_core *c, uint64_t epoch)
 	for (uint32_t b = 0; b < c->super.lock_buckets; b++) {
 		if (!get_lock_record(c, b))
 			continue;
-		remove_all_entries(c, b);
+		withdraw_entries(c, b, true);
 		is_durable &=
 			rf_is_majority(c, rf_lock_table_disks(c, b, t->bucket[b].version));
 	}

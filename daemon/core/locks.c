@@ -171,13 +171,6 @@ static struct lock_request *allocate_request(struct rf_core *c, const struct rf_
 	return NULL;
 }
 
-static void cancel_request(struct rf_core *c, uint64_t id)
-{
-	rf_each_lock_request (c, r)
-		if (r->id == id && r->reported.result && rf_own_lease_epoch(c))
-			finish_request(c, r, r->reported);
-}
-
 void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *request)
 {
 	bool has_lease = rf_super_is_pool(&c->super) && rf_own_lease_epoch(c);
@@ -189,7 +182,10 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 		return;
 	}
 	if (request->cancels) {
-		cancel_request(c, request->id);
+		rf_each_lock_request (c, old)
+			if (old->id == request->id && old->reported.result &&
+			    rf_own_lease_epoch(c))
+				finish_request(c, old, old->reported);
 		return;
 	}
 	if (has_lease) {

@@ -38,7 +38,6 @@
 #include "join.h"
 #include "leadership.h"
 #include "lease.h"
-#include "lock_queue.h"
 #include "lock_table.h"
 #include "locks.h"
 #include "maintenance.h"
