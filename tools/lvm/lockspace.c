@@ -1,19 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "lockspace.h"
-
 #include <errno.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <ringfence/error.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/sysfs.h"
+#include "lockspace.h"
 #include "report.h"
-#include "vg_control.h"
 
 #define LOCKSPACE_PREFIX "lvm_"
 #define MEMBERSHIP "started"
@@ -303,6 +301,20 @@ int lvm_lockspace_start(const struct sl_lockspace *space, const struct lvm_bindi
 	LIST_INSERT_HEAD(&started, ls, link);
 	pthread_mutex_unlock(&started_mutex);
 	return 0;
+}
+
+bool lvm_pending_add(const char *pool, const char *vg)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), LVM_PENDING_DIRECTORY "/%s@%s", pool, vg);
+	if ((!mkdir(LVM_PENDING_DIRECTORY, 0700) || errno == EEXIST) &&
+	    (!mknod(path, S_IFREG | 0600, 0) || errno == EEXIST))
+		return true;
+	return report_error(false,
+			    "Failed to create %s: %s. Run `vgchange --lockstart %s` when this "
+			    "host has joined the pool.",
+			    path, rf_error_text(errno), vg);
 }
 
 void lvm_lockspace_stop(struct lvm_lockspace *ls)

@@ -73,4 +73,8 @@ int lvm_lockspace_check_lv(struct lvm_lockspace *ls, const char *resource);
 int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
 			   enum ringfence_mode mode);
 
+/* Each VG that the monitor must start has an empty file named POOL@VG in this directory. */
+#define LVM_PENDING_DIRECTORY "/run/ringfence-lvm"
+bool lvm_pending_add(const char *pool, const char *vg);
+
 #endif

@@ -10,20 +10,30 @@
 #include <err.h>
 #include <glob.h>
 #include <limits.h>
+#include <ringfence/error.h>
+#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/wait.h>
 #include <sysexits.h>
-#include <syslog.h>
 #include <unistd.h>
 
-#include "vg_control.h"
+#include "daemon/lib/sys/block.h"
+#include "lockspace.h"
+#include "report.h"
 
 #define RETRY_MAX_S 300u
 /* After a power loss, a host whose multipath devices queue I/O needs about 160 s to join. */
 #define LEASE_WAIT_S 300
 #define STOP_ATTEMPTS 5
+
+struct lvm_vg {
+	char name[LVM_NAME_BYTES];
+	struct lvm_device lock_lv; /* If the LV is not active, only the member `vg` is set. */
+	bool has_active_lvs;       /* An LV other than lvmlock is active. */
+};
 
 struct watch {
 	struct watch *next;
@@ -40,6 +50,130 @@ struct watch {
 };
 
 typedef bool vg_action(const char *pool, const struct lvm_vg *vg);
+
+/*
+ * Starts and stops a shared VG with the commands of LVM. Each function returns true on success.
+ */
+
+/*
+ * Any command can hang on dead storage. timeout(1) sends SIGKILL to its whole process group,
+ * including itself, so it does not wait for a command in an uninterruptible sleep.
+ */
+#define RUN_WITHIN(...) \
+	run_command((const char *const[]){"timeout", "-sKILL", __VA_ARGS__, NULL})
+#define RUN(...) RUN_WITHIN("60s", __VA_ARGS__)
+
+static bool run_command(const char *const *argv)
+{
+	pid_t pid;
+	int status,
+		error = posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)argv, environ);
+
+	if (error)
+		return report_error(false, "Failed to run %s: %s.", argv[0],
+				    rf_error_text(error));
+	return waitpid(pid, &status, 0) == pid && status == 0;
+}
+
+/* Unmounts and deactivates the LVs, and stops the lockspace. Fails if an LV stays open. */
+static bool stop_vg(const struct lvm_vg *vg)
+{
+	RUN("sh", "-c", "umount --quiet --all-targets --recursive /dev/$0/*", vg->name);
+	/* A VG that is not started rejects the deactivation, but can still be stopped. */
+	RUN("lvm", "vgchange", "-an", vg->name);
+	return RUN("lvm", "vgchange", "--lockstop", vg->name);
+}
+
+/*
+ * Removes a device. If it is open, the kernel marks it for removal, which keeps this host out
+ * of the pool until it is closed (rule PR_POOL_USERS). Its table is then replaced with the
+ * error target, which waits for the writes in flight.
+ */
+static bool disconnect_device(const struct lvm_device *device, bool can_write)
+{
+	const char *name = device->name;
+
+	if (!RUN("dmsetup", "remove", "--deferred", name))
+		return false;
+	if (!rf_dm_query_deferred_removal(name))
+		return true;
+	syslog(LOG_WARNING,
+	       "/dev/mapper/%s: The LV is still open, so this host cannot rejoin the pool. "
+	       "Unmount it, or stop the program that uses it.",
+	       name);
+	return can_write ? RUN("dmsetup", "wipe_table", "--force", name)
+			 : RUN_WITHIN("5s", "dmsetup", "wipe_table", "--force", "--noflush",
+				      "--nolockfs", name);
+}
+
+/* Disconnects all LVs except lvmlock. Each pass handles the top layer of the remaining ones. */
+static bool disconnect_lvs(const struct lvm_vg *vg, bool can_write)
+{
+	struct lvm_device *devices;
+	int before, count = lvm_device_list(&devices);
+
+	do {
+		before = count;
+		for (int i = count - 1; i >= 0; i--) {
+			const struct lvm_device *device = &devices[i];
+
+			if (!lvm_ids_are_equal(&device->vg, &vg->lock_lv.vg) ||
+			    lvm_ids_are_equal(&device->lv, &vg->lock_lv.lv) ||
+			    (!lvm_device_is_lower_layer(device) &&
+			     disconnect_device(device, can_write)))
+				devices[i] = devices[--count];
+		}
+	} while (count < before);
+	free(devices);
+	return count == 0;
+}
+
+/*
+ * Runs LVM's kill command, disconnects all LVs from the storage even if they are open, and
+ * drops the lockspace. Cached data is written first if `can_write` is set. The call can be
+ * repeated.
+ */
+static bool force_stop_vg(const struct lvm_vg *vg, bool can_write)
+{
+	/*
+	 * `lvmlockctl --kill` would first wait for lvmlockd, which can hang on the storage, and
+	 * would drop the locks while writes are in flight (do_kill() in LVM's lvmlockctl.c).
+	 */
+	RUN("sh", "-fc",
+	    "command=$(lvm lvmconfig --typeconfig full global/lvmlockctl_kill_command | cut -d "
+	    "'\"' -f 2); [ -z \"$command\" ] || exec $command $0",
+	    vg->name);
+	if (!disconnect_lvs(vg, can_write))
+		return false;
+	/* lvmlockctl fails if lvmlockd is not running or has not started the VG. */
+	RUN("lvmlockctl", "--drop", vg->name);
+	/*
+	 * A command that already had its lock may have activated an LV meanwhile. The lvmlock
+	 * LV is removed last, and that succeeds only if the lockspace has been dropped.
+	 */
+	return disconnect_lvs(vg, can_write) &&
+	       (!*vg->lock_lv.name || RUN("dmsetup", "remove", "--retry", vg->lock_lv.name));
+}
+
+/* Tests whether the array accepts a write of this host, which proves that it is not evicted. */
+static bool test_write(const struct lvm_vg *vg, const char *timeout)
+{
+	/* The block after the lockspace record is always zero (see LOCKSPACE_BYTES). */
+	return RUN_WITHIN(timeout, "sh", "-c",
+			  "exec dd if=/dev/zero of=/dev/mapper/$0 bs=4096 seek=1 count=1 "
+			  "oflag=direct conv=nocreat status=none",
+			  vg->lock_lv.name);
+}
+
+static bool is_pending(const char *pool, const char *vg)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), LVM_PENDING_DIRECTORY "/%s@%s", pool, vg);
+	return !access(path, F_OK);
+}
+
+/* ---- Monitor ---- */
 
 /*
  * Calls `action` for each VG whose lvmlock LV is active, or that was stopped with active LVs.
@@ -64,8 +198,7 @@ static int for_each_vg(const struct ringfence_pool_info *pool, vg_action *action
 			is_in_pool = is_in_pool || lvm_device_is_in_pool(&devices[i], pool);
 			devices[i] = devices[--count];
 		}
-		if (is_in_pool &&
-		    (*vg.lock_lv.name || lvm_pending_contains(pool->name, vg.name)))
+		if (is_in_pool && (*vg.lock_lv.name || is_pending(pool->name, vg.name)))
 			failures += !action(pool->name, &vg);
 	}
 	free(devices);
@@ -104,7 +237,7 @@ static bool start_pending_vgs(const char *pool)
 	for (size_t i = 0; i < marks.gl_pathc; i++) {
 		const char *mark = marks.gl_pathv[i], *vg = strrchr(mark, '@') + 1;
 
-		if (lvm_vg_start(vg)) {
+		if (RUN("lvm", "vgchange", "-qq", "--lockstart", vg)) {
 			syslog(LOG_NOTICE,
 			       "VG %s: The lockspace is started, and LVs can be activated.",
 			       vg);
@@ -128,7 +261,7 @@ static bool stop_after_loss(const char *pool, const struct lvm_vg *vg)
 	       "all LVs. Programs that use them will get I/O errors.",
 	       vg->name, pool);
 	lvm_pending_add(pool, vg->name);
-	if (lvm_vg_force_stop(vg, false))
+	if (force_stop_vg(vg, false))
 		return true;
 	syslog(LOG_ERR,
 	       "VG %s: Failed to deactivate all LVs, so this host cannot rejoin pool %s yet. "
@@ -146,7 +279,7 @@ static bool stop_unless_joined(const char *pool, const struct lvm_vg *vg)
 static bool stop_for_shutdown(const char *pool, const struct lvm_vg *vg)
 {
 	for (int i = 0; i < STOP_ATTEMPTS; i++) {
-		if (lvm_vg_stop(vg))
+		if (stop_vg(vg))
 			return true;
 		sleep(2);
 	}
@@ -154,7 +287,7 @@ static bool stop_for_shutdown(const char *pool, const struct lvm_vg *vg)
 	       "VG %s: LVs are still in use while this host leaves pool %s. Deactivating them "
 	       "by force. Add After=ringfence-lvm.service to the units that use them.",
 	       vg->name, pool);
-	return lvm_vg_force_stop(vg, true);
+	return force_stop_vg(vg, true);
 }
 
 static bool stop_all_vgs(void)
@@ -194,7 +327,7 @@ static struct watch *get_watch(const char *pool)
 static bool may_keep_running(const char *pool, const struct lvm_vg *vg)
 {
 	if (!vg->has_active_lvs || !*vg->lock_lv.name ||
-	    lvm_vg_test_write(vg, count_inactive_leases(pool) < 0 ? "180s" : "3s"))
+	    test_write(vg, count_inactive_leases(pool) < 0 ? "180s" : "3s"))
 		return true;
 	syslog(LOG_ERR,
 	       "VG %s: This host is isolated and cannot write, so it may have been evicted. "
@@ -235,7 +368,7 @@ static void check_pool(const struct ringfence_pool_info *pool, bool is_current)
 	} else if (watch->session && check_isolation(watch, pool)) {
 		/* The end of the lease fences queued writes and frees all locks. */
 		if (is_current)
-			lvm_pool_resign(pool->name);
+			RUN("ringfence", "resign", "--timeout=0", pool->name);
 		for_each_vg(pool, stop_after_loss);
 	} else if (!is_current) {
 		return; /* The locks remain valid while the daemon restarts. */
