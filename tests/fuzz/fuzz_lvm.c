@@ -12,8 +12,7 @@
 #include "daemon/lib/format/assert.h"
 #include "daemon/lib/format/codec.h"
 #include "fuzz.h"
-#include "tools/lvm/pv_check.h"
-#include "tools/lvm/record.h"
+#include "tools/lvm/devices.h"
 
 #define VG_ID "0123456789abcdef0123456789abcdef"
 #define DEVICE_BYTES 8192u

@@ -13,8 +13,7 @@
 
 #include <cmocka.h>
 
-#include "tools/lvm/pv_check.h"
-#include "tools/lvm/record.h"
+#include "tools/lvm/devices.h"
 
 #define DISK_BYTES (1 << 20)
 #define AREA_START 4096

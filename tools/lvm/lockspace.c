@@ -11,7 +11,6 @@
 
 #include "daemon/lib/sys/sysfs.h"
 #include "lockspace.h"
-#include "report.h"
 
 #define LOCKSPACE_PREFIX "lvm_"
 #define MEMBERSHIP "started"

@@ -13,8 +13,7 @@
 #include <stdatomic.h>
 #include <sys/queue.h>
 
-#include "pv_check.h"
-#include "sanlock_abi.h"
+#include "devices.h"
 
 /* Describes the pool that contains a VG. */
 struct lvm_binding {

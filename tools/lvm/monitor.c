@@ -22,7 +22,6 @@
 
 #include "daemon/lib/sys/block.h"
 #include "lockspace.h"
-#include "report.h"
 
 #define RETRY_MAX_S 300u
 /* After a power loss, a host whose multipath devices queue I/O needs about 160 s to join. */

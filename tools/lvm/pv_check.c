@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The layouts are those of lib/label/label.h and lib/format_text/layout.h in lvm2. */
-#include "pv_check.h"
-
 #include <endian.h>
 #include <errno.h>
 #include <stdio.h>
@@ -9,7 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "report.h"
+#include "devices.h"
 
 #define SECTOR_BYTES 512u
 #define LABEL_SECTORS 4u /* The label is in one of the first sectors of a PV. */

@@ -1,6 +1,4 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "record.h"
-
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +10,6 @@
 #include "daemon/lib/area/blockdev.h"
 #include "daemon/lib/format/codec.h"
 #include "devices.h"
-#include "report.h"
 
 #define RECORD_VERSION 1u
 #define RESOURCE_BYTES 4096u /* This size suits direct I/O with every sector size. */

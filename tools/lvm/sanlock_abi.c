@@ -14,8 +14,6 @@
 #include <unistd.h>
 
 #include "lockspace.h"
-#include "record.h"
-#include "report.h"
 
 /*
  * sanlock determines the signatures, and its timeouts and host limits do not apply to a pool.
