@@ -47,27 +47,11 @@ int lvm_list_pools(struct ringfence_pool_info **pools)
 			 : count;
 }
 
-static int check_pool(const char *path, const struct ringfence_pool_info *pool)
-{
-	if (!pool->is_enforced)
-		return report_error(
-			-ENOTSUP,
-			"%s: Pool %s has `fence = %s`, which cannot stop the writes of a "
-			"failed host. Set `fence = reservation` on all hosts.",
-			path, pool->name, pool->fence);
-	if (!pool->epoch)
-		return report_error(-ESTALE,
-				    "%s: This host has no active lease in pool %s. Run "
-				    "`ringfence status` to find the cause.",
-				    path, pool->name);
-	return 0;
-}
-
 int lvm_binding_find(const char *path, struct lvm_binding *binding)
 {
 	struct ringfence_pool_info *pools;
 	struct lvm_device device;
-	int rc, count, i = 0;
+	int rc = 0, count, i = 0;
 
 	if (!lvm_device_find(path, &device))
 		return report_error(-ENODEV, "%s: The device is not an active LV.", path);
@@ -76,18 +60,28 @@ int lvm_binding_find(const char *path, struct lvm_binding *binding)
 		return count;
 	while (i < count && !lvm_device_is_in_pool(&device, &pools[i]))
 		i++;
-	if (i < count) {
-		memcpy(binding->pool, pools[i].name, sizeof(binding->pool));
-		memcpy(binding->pool_uuid, pools[i].uuid, sizeof(binding->pool_uuid));
-		binding->vg = device.vg;
-		lvm_device_is_lock_lv(&device, binding->vg_name);
-		rc = check_pool(path, &pools[i]);
-	} else {
+	if (i == count) {
 		rc = report_error(-EXDEV,
 				  "%s: The VG is not on the LUNs of a pool, so it cannot be "
 				  "fenced. Use whole LUNs as PVs, and list them in one [pool] "
 				  "section of ringfence.conf.",
 				  path);
+	} else if (!pools[i].is_enforced) {
+		rc = report_error(
+			-ENOTSUP,
+			"%s: Pool %s has `fence = %s`, which cannot stop the writes of a "
+			"failed host. Set `fence = reservation` on all hosts.",
+			path, pools[i].name, pools[i].fence);
+	} else if (!pools[i].epoch) {
+		rc = report_error(-ESTALE,
+				  "%s: This host has no active lease in pool %s. Run "
+				  "`ringfence status` to find the cause.",
+				  path, pools[i].name);
+	} else {
+		memcpy(binding->pool, pools[i].name, sizeof(binding->pool));
+		memcpy(binding->pool_uuid, pools[i].uuid, sizeof(binding->pool_uuid));
+		binding->vg = device.vg;
+		lvm_device_is_lock_lv(&device, binding->vg_name);
 	}
 	ringfence_pool_list_free(pools, count);
 	return rc;
@@ -113,14 +107,6 @@ static int request_mode(struct lvm_lockspace *ls, const char *resource,
 	if (rc == -EAGAIN)
 		ls->conflict = failure.holder;
 	return rc == -EAGAIN ? rc : -EIO;
-}
-
-static struct lvm_inherited_lock *find_inherited(struct lvm_lockspace *ls, const char *resource)
-{
-	for (int i = 0; i < ls->inherited_count; i++)
-		if (!strncmp(ls->inherited[i].resource, resource, SL_NAME_BYTES))
-			return &ls->inherited[i];
-	return NULL;
 }
 
 /*
@@ -205,11 +191,13 @@ static int inherit_orphans(struct lvm_lockspace *ls)
 int lvm_lockspace_set_mode(struct lvm_lockspace *ls, const char *resource,
 			   enum ringfence_mode mode)
 {
-	struct lvm_inherited_lock *lock;
+	struct lvm_inherited_lock *lock = NULL;
 	int rc = 0;
 
 	pthread_mutex_lock(&ls->mutex);
-	lock = find_inherited(ls, resource);
+	for (int i = 0; !lock && i < ls->inherited_count; i++)
+		if (!strncmp(ls->inherited[i].resource, resource, SL_NAME_BYTES))
+			lock = &ls->inherited[i];
 	if (lock && mode == RINGFENCE_UNLOCKED) {
 		/* A command such as lvextend must not leave the LV active without a lock. */
 		request_mode(ls, resource, lock->mode, 0);

@@ -74,15 +74,6 @@ static bool run_command(const char *const *argv)
 	return waitpid(pid, &status, 0) == pid && status == 0;
 }
 
-/* Unmounts and deactivates the LVs, and stops the lockspace. Fails if an LV stays open. */
-static bool stop_vg(const struct lvm_vg *vg)
-{
-	RUN("sh", "-c", "umount --quiet --all-targets --recursive /dev/$0/*", vg->name);
-	/* A VG that is not started rejects the deactivation, but can still be stopped. */
-	RUN("lvm", "vgchange", "-an", vg->name);
-	return RUN("lvm", "vgchange", "--lockstop", vg->name);
-}
-
 /*
  * Removes a device. If it is open, the kernel marks it for removal, which keeps this host out
  * of the pool until it is closed (rule PR_POOL_USERS). Its table is then replaced with the
@@ -164,14 +155,6 @@ static bool test_write(const struct lvm_vg *vg, const char *timeout)
 			  vg->lock_lv.name);
 }
 
-static bool is_pending(const char *pool, const char *vg)
-{
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), LVM_PENDING_DIRECTORY "/%s@%s", pool, vg);
-	return !access(path, F_OK);
-}
-
 /* ---- Monitor ---- */
 
 /*
@@ -186,6 +169,7 @@ static int for_each_vg(const struct ringfence_pool_info *pool, vg_action *action
 	while (count > 0) {
 		struct lvm_vg vg = {.lock_lv.vg = devices[0].vg};
 		bool is_in_pool = false;
+		char mark[PATH_MAX];
 
 		for (int i = count - 1; i >= 0; i--) {
 			if (!lvm_ids_are_equal(&devices[i].vg, &vg.lock_lv.vg))
@@ -197,7 +181,9 @@ static int for_each_vg(const struct ringfence_pool_info *pool, vg_action *action
 			is_in_pool = is_in_pool || lvm_device_is_in_pool(&devices[i], pool);
 			devices[i] = devices[--count];
 		}
-		if (is_in_pool && (*vg.lock_lv.name || is_pending(pool->name, vg.name)))
+		snprintf(mark, sizeof(mark), LVM_PENDING_DIRECTORY "/%s@%s", pool->name,
+			 vg.name);
+		if (is_in_pool && (*vg.lock_lv.name || !access(mark, F_OK)))
 			failures += !action(pool->name, &vg);
 	}
 	free(devices);
@@ -278,7 +264,13 @@ static bool stop_unless_joined(const char *pool, const struct lvm_vg *vg)
 static bool stop_for_shutdown(const char *pool, const struct lvm_vg *vg)
 {
 	for (int i = 0; i < STOP_ATTEMPTS; i++) {
-		if (stop_vg(vg))
+		/* Unmounts and deactivates the LVs, and stops the lockspace. Fails if an LV
+		 * stays open. */
+		RUN("sh", "-c", "umount --quiet --all-targets --recursive /dev/$0/*", vg->name);
+		/* A VG that is not started rejects the deactivation, but can still be stopped.
+		 */
+		RUN("lvm", "vgchange", "-an", vg->name);
+		if (RUN("lvm", "vgchange", "--lockstop", vg->name))
 			return true;
 		sleep(2);
 	}
@@ -304,12 +296,11 @@ static bool stop_all_vgs(void)
 static struct watch *get_watch(const char *pool)
 {
 	static struct watch *watches;
-	struct watch *watch = watches;
+	struct watch *watch;
 
-	while (watch && strcmp(watch->pool, pool))
-		watch = watch->next;
-	if (watch)
-		return watch;
+	for (watch = watches; watch; watch = watch->next)
+		if (!strcmp(watch->pool, pool))
+			return watch;
 	watch = calloc(1, sizeof(*watch));
 	if (!watch)
 		err(EX_OSERR, "Failed to allocate memory");

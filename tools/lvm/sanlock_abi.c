@@ -63,9 +63,7 @@ int sanlock_register(void)
 {
 	int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
-	if (fd < 0)
-		return -errno;
-	return fd;
+	return fd < 0 ? -errno : fd;
 }
 
 /* lvmlockd requests that it is never killed, which is always the case. */
