@@ -3,7 +3,7 @@
 
 RFL_ABI := 0
 RFL_SOURCES := $(addprefix tools/libringfence/,\
-	client.c isolation.c pool.c pool_call.c pool_list.c reconnect.c ringfence.c state.c) \
+	client.c isolation.c pool.c reconnect.c ringfence.c state.c) \
 	$(call rf_sources,daemon/lib/cache)
 RFL_SHARED := $(B)/lib/libringfence.so.$(VERSION)
 LIBDIR ?= $(PREFIX)/lib
