@@ -118,17 +118,16 @@ static int get_remaining_ms(uint64_t until_ns)
 }
 
 /* Opens a session. A command that waits also waits for a daemon that is starting. */
-static int open_session(struct ringfence_pool **session, const char *pool, uint64_t until_ns,
-			struct ringfence_failure *failure)
+static int open_session(struct held_lock *h, const char *pool, uint64_t until_ns)
 {
 	uint64_t socket_due_ns = 0;
 	int rc;
 
-	if (!waits && !has_timeout)
-		return ringfence_pool_open(session, pool, tool.socket, 0, failure);
+	if (!waits)
+		return ringfence_pool_open(&h->session, pool, tool.socket, 0, &h->failure);
 	for (;; tool_sleep_ms(DAEMON_POLL_MS)) {
-		rc = ringfence_pool_open(session, pool, tool.socket, get_remaining_ms(until_ns),
-					 failure);
+		rc = ringfence_pool_open(&h->session, pool, tool.socket,
+					 get_remaining_ms(until_ns), &h->failure);
 		if (!socket_due_ns || rc != -ECONNREFUSED)
 			socket_due_ns = rfl_deadline_after(DAEMON_START_MS);
 		if ((rc != -EBUSY && rc != -ETIMEDOUT && rc != -ECONNREFUSED) ||
@@ -138,35 +137,25 @@ static int open_session(struct ringfence_pool **session, const char *pool, uint6
 }
 
 /* Opens a session and acquires the lock. Returns 0 or -errno. */
-static int acquire_lock(struct ringfence_pool **session, const char *pool, const char *name,
-			struct ringfence_failure *failure)
+static int acquire_lock(struct held_lock *h, const char *pool)
 {
 	const uint64_t until_ns = has_timeout ? rfl_deadline_after(timeout_ms) : UINT64_MAX;
-	const bool retries = waits || has_timeout;
-	const unsigned flags = (retries ? RINGFENCE_LOCK_WAIT : 0) |
+	const unsigned flags = (waits ? RINGFENCE_LOCK_WAIT : 0) |
 			       (adopts ? RINGFENCE_LOCK_ORPHAN : 0) |
 			       (skips_flush ? 0 : RINGFENCE_LOCK_BUFFERED);
 	int rc;
 
 	do {
-		ringfence_pool_close(*session);
-		rc = open_session(session, pool, until_ns, failure);
+		ringfence_pool_close(h->session);
+		rc = open_session(h, pool, until_ns);
 		if (rc)
 			continue;
-		(*session)->runs_command = true;
-		rc = ringfence_lock(*session, name,
+		h->session->runs_command = true;
+		rc = ringfence_lock(h->session, h->name,
 				    is_shared ? RINGFENCE_SHARED : RINGFENCE_EXCLUSIVE, flags,
-				    get_remaining_ms(until_ns), failure);
-	} while (rc == -ESTALE && retries && get_remaining_ms(until_ns));
+				    get_remaining_ms(until_ns), &h->failure);
+	} while (rc == -ESTALE && waits && get_remaining_ms(until_ns));
 	return rc == -ESTALE && has_timeout ? -ETIMEDOUT : rc;
-}
-
-static void set_lock_environment(const struct ringfence_pool *session, const char *name)
-{
-	launcher_setenv("RINGFENCE_POOL", "%s", session->lease->volume);
-	launcher_setenv("RINGFENCE_LOCK", "%s", name);
-	launcher_setenv("RINGFENCE_NODE_ID", "%u", session->lease->begin_event.node);
-	launcher_setenv("RINGFENCE_SOCKET", "%s", tool.socket);
 }
 
 /* Closing the session also releases the lock, but neither waits nor reports a failed flush. */
@@ -211,7 +200,10 @@ static int run_with_lock(struct held_lock *h, char **argv)
 	if (signals < 0 || (!closes && !(pass_to_command(lease->run_fd) &&
 					 pass_to_command(lease->presence_fd))))
 		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %m.", argv[0]);
-	set_lock_environment(h->session, h->name);
+	launcher_setenv("RINGFENCE_POOL", "%s", lease->volume);
+	launcher_setenv("RINGFENCE_LOCK", "%s", h->name);
+	launcher_setenv("RINGFENCE_NODE_ID", "%u", lease->begin_event.node);
+	launcher_setenv("RINGFENCE_SOCKET", "%s", tool.socket);
 	return launcher_run(&launch, signals);
 }
 
@@ -221,7 +213,7 @@ static void apply_flock_defaults(void)
 	has_flock_timeout |= has_timeout && tool.has_flock_syntax;
 	never_waits |= has_flock_timeout && !timeout_ms;
 	has_timeout = !never_waits && (has_timeout || has_flock_timeout);
-	waits = !never_waits && (waits || tool.has_flock_syntax);
+	waits = !never_waits && (waits || has_timeout || tool.has_flock_syntax);
 }
 
 static int run_lock_command(int argc, char **argv)
@@ -242,7 +234,7 @@ static int run_lock_command(int argc, char **argv)
 		return fail(tool.has_flock_syntax ? RF_EXIT_USAGE : RF_EXIT_BAD_VALUE,
 			    "Invalid --conflict-exit-code. Use a number from 0 to 255.");
 	apply_flock_defaults();
-	rc = acquire_lock(&h.session, argv[0], h.name, &h.failure);
+	rc = acquire_lock(&h, argv[0]);
 	/* flock(1) prints nothing for a conflict, and cron mails all output. */
 	if (rc == -EAGAIN && (never_waits || has_flock_timeout || tool.quiet) && !tool.verbose)
 		rc = get_lock_exit_code(rc);

@@ -143,13 +143,16 @@ static int await_owner_rewrite(const struct lock_repairs *l, const struct repair
 	return rc;
 }
 
-static int write_placeholder(const struct lock_repairs *l, const struct repair *p)
+int lock_repairs_write(const struct lock_repairs *l, const struct repair *p)
 {
 	const struct disk *d = &l->set->disk[p->disk];
 	const struct record *r = &p->record;
-	void *buf = disk_alloc_buffer(r->capacity_bytes);
+	void *buf;
 	int rc;
 
+	if (l->owner[r->index].remedy == &request_rewrite)
+		return await_owner_rewrite(l, p);
+	buf = disk_alloc_buffer(r->capacity_bytes);
 	rf_lock_record_init_placeholder(buf, &d->super.id, r->volume, r->index,
 					l->owner[r->index].last_epoch);
 	rc = disk_write(d, buf, r->capacity_bytes, d->base_bytes + r->offset_bytes);
@@ -160,11 +163,4 @@ static int write_placeholder(const struct lock_repairs *l, const struct repair *
 				 "Failed to write the lock record of node %u for bucket %u",
 				 r->index, r->volume)
 		  : 0;
-}
-
-int lock_repairs_write(const struct lock_repairs *l, const struct repair *p)
-{
-	if (l->owner[p->record.index].remedy == &request_rewrite)
-		return await_owner_rewrite(l, p);
-	return write_placeholder(l, p);
 }
