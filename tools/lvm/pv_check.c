@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The layouts are those of lib/label/label.h and lib/format_text/layout.h in lvm2. */
-#include <endian.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "daemon/lib/format/bytes.h"
 #include "devices.h"
 
 #define SECTOR_BYTES 512u
@@ -32,17 +32,9 @@ struct label {
 	bool is_unreadable;
 };
 
-static uint64_t load_le64(const void *bytes)
-{
-	uint64_t value;
-
-	memcpy(&value, bytes, sizeof(value));
-	return le64toh(value);
-}
-
 static struct label read_label(const char *path)
 {
-	char sectors[LABEL_SECTORS][SECTOR_BYTES];
+	uint8_t sectors[LABEL_SECTORS][SECTOR_BYTES];
 	struct label label = {.is_unreadable =
 				      lvm_read_direct(path, 0, sectors, sizeof(sectors))};
 
@@ -53,9 +45,10 @@ static struct label read_label(const char *path)
 			continue;
 		memcpy(label.pv.text, sectors[i] + LABEL_PV_ID, LVM_ID_CHARS);
 		/* An empty entry separates the data areas from the metadata areas. */
-		while (at + 3 * AREA_ENTRY_BYTES <= SECTOR_BYTES && load_le64(sectors[i] + at))
+		while (at + 3 * AREA_ENTRY_BYTES <= SECTOR_BYTES &&
+		       rf_little_endian(sectors[i] + at, 8))
 			at += AREA_ENTRY_BYTES;
-		label.metadata = load_le64(sectors[i] + at + AREA_ENTRY_BYTES);
+		label.metadata = rf_little_endian(sectors[i] + at + AREA_ENTRY_BYTES, 8);
 		break;
 	}
 	return label;
@@ -69,9 +62,9 @@ static bool read_metadata(struct lvm_pv_proof *area, char text[TEXT_BYTES])
 	if (!area->offset ||
 	    lvm_read_direct(area->path, area->offset, area->header, sizeof(area->header)))
 		return false;
-	size = load_le64(area->header + HEADER_AREA_SIZE);
-	start = load_le64(area->header + HEADER_TEXT_OFFSET);
-	bytes = MIN(load_le64(area->header + HEADER_TEXT_SIZE), TEXT_BYTES - 1);
+	size = rf_little_endian(area->header + HEADER_AREA_SIZE, 8);
+	start = rf_little_endian(area->header + HEADER_TEXT_OFFSET, 8);
+	bytes = MIN(rf_little_endian(area->header + HEADER_TEXT_SIZE, 8), TEXT_BYTES - 1);
 	if (!bytes || start >= size || (area->header[HEADER_FLAGS] & FLAG_IGNORED))
 		return false;
 	first = MIN(bytes, size - start);

@@ -29,11 +29,7 @@ struct pool_lease pool_read_lease(const struct disk_set *set, uint32_t node)
 
 static void append_pool_lock(struct pool_locks *locks, const struct pool_lock *lock)
 {
-	if (locks->count == locks->capacity) {
-		locks->capacity = 2 * locks->capacity + 64;
-		locks->list =
-			check_alloc(reallocarray(locks->list, locks->capacity, sizeof(*lock)));
-	}
+	locks->list = check_alloc(reallocarray(locks->list, locks->count + 1, sizeof(*lock)));
 	locks->list[locks->count++] = *lock;
 }
 

@@ -27,7 +27,7 @@ struct pool_lock {
 
 struct pool_locks {
 	struct pool_lock *list;
-	size_t count, capacity;
+	size_t count;
 };
 
 /*

@@ -12,6 +12,10 @@
 #include "tools/cli/hosts/hosts.h"
 
 #define LVM_TIMEOUT_MS 8000u
+#define LVM_QUERY(...)                                         \
+	((struct host_command){.argv = HOST_ARGV(__VA_ARGS__), \
+			       .timeout_ms = LVM_TIMEOUT_MS,   \
+			       .captures_errors = true})
 
 static void check_lock_records(const struct disk_set *set, const char *pool)
 {
@@ -109,28 +113,18 @@ static size_t check_volume_group(const struct rf_config *c, const struct rf_conf
 	return i;
 }
 
-static int run_lvm_query(const char *const *argv, struct host_output *output)
-{
-	const struct host_command query = {
-		.argv = argv, .timeout_ms = LVM_TIMEOUT_MS, .captures_errors = true};
-
-	return host_run(hosts_local(), &query, output);
-}
-
 static void check_volume_groups(const struct rf_config *c, const struct rf_config_volume *pool)
 {
 	/* With --readonly, LVM reads the metadata without taking locks (pvs(8)). */
-	const char *const *query = HOST_ARGV(
+	const struct host_command query = LVM_QUERY(
 		"lvm", "pvs", "--readonly", "--shared", "--foreign", "--reportformat=json",
 		"--sort=vg_uuid", "--options=pv_name,vg_name,vg_uuid,vg_lock_type");
 	struct json_object *doc, *pvs = NULL;
-	struct host_output output;
 	int status;
 
 	worker_set_activity(pool->name, "listing the LVM physical volumes");
-	status = run_lvm_query(query, &output);
-	doc = status ? NULL : json_tokener_parse(output.text);
-	if (doc && !json_pointer_get(doc, "/report/0/pv", &pvs) &&
+	status = host_run_json(hosts_local(), &query, &doc);
+	if (!status && doc && !json_pointer_get(doc, "/report/0/pv", &pvs) &&
 	    json_object_is_type(pvs, json_type_array))
 		for (size_t i = 0; i < json_object_array_length(pvs);)
 			i = check_volume_group(c, pool, pvs, i);
@@ -139,7 +133,6 @@ static void check_volume_groups(const struct rf_config *c, const struct rf_confi
 			DOCTOR_SKIP, "lvm", pool->name,
 			"Run `pvs --readonly --shared` as root to see the cause.",
 			"The volume groups were not checked, because LVM failed or timed out.");
-	host_output_free(&output);
 	json_object_put(doc);
 }
 
@@ -152,7 +145,7 @@ static void check_lvmlockd_loads(void)
 				     "LD_BIND_NOW=1 lvmlockd --version";
 	struct host_output output;
 
-	if (run_lvm_query(HOST_ARGV("sh", "-c", script), &output))
+	if (host_run(hosts_local(), &LVM_QUERY("sh", "-c", script), &output))
 		doctor_report(DOCTOR_FAIL, "lvm", "lvmlockd",
 			      "Upgrade ringfence-lvm, or install a version of LVM that "
 			      "ringfence-pools(7) lists.",
@@ -163,7 +156,8 @@ static void check_lvmlockd_loads(void)
 
 static void check_global_lock(void)
 {
-	int status = run_lvm_query(HOST_ARGV(rf_helper_path("lvm-setup"), "global-lock"), NULL);
+	int status = host_run(hosts_local(),
+			      &LVM_QUERY(rf_helper_path("lvm-setup"), "global-lock"), NULL);
 
 	if (status == RF_EXIT_NO || status == RF_EXIT_CANNOT_TELL)
 		doctor_report(DOCTOR_WARN, "lvm", "global-lock",
@@ -181,7 +175,7 @@ static void check_incus_path(void)
 		"^PATH=) || exit 0; command -v jq >/dev/null && grep -qs ringfence \"$(env "
 		"\"$path\" sh -c 'command -v lvchange')\"";
 
-	if (run_lvm_query(HOST_ARGV("sh", "-c", script), NULL))
+	if (host_run(hosts_local(), &LVM_QUERY("sh", "-c", script), NULL))
 		doctor_report(DOCTOR_WARN, "lvm", "incus",
 			      "Install ringfence-lvm and jq, and put /usr/libexec/incus first "
 			      "in the PATH of incus.service.",
