@@ -156,16 +156,6 @@ static void send_bucket(struct rf_lock_listing *s)
 		finish_listing(s, 0, s->bucket, NULL);
 }
 
-static void finish_listing_reads(struct rf_lock_listing *s)
-{
-	if (2 * (uint32_t)__builtin_popcount(s->failed) >= s->super->disk_count)
-		finish_listing(s, EIO, 0, NULL);
-	else if (s->node)
-		s->node--;
-	else
-		send_bucket(s);
-}
-
 static void on_listing_read(void *area, uint32_t op, uint32_t disk, int status, bool wrote,
 			    const uint8_t *data, size_t len, bool late)
 {
@@ -185,8 +175,14 @@ static void on_listing_read(void *area, uint32_t op, uint32_t disk, int status, 
 		merge_claim_region(s, data);
 	else
 		merge_lock_records(s, data);
-	if (!s->awaited && s->client != NO_CLIENT)
-		finish_listing_reads(s);
+	if (!s->awaited && s->client != NO_CLIENT) {
+		if (2 * (uint32_t)__builtin_popcount(s->failed) >= s->super->disk_count)
+			finish_listing(s, EIO, 0, NULL);
+		else if (s->node)
+			s->node--;
+		else
+			send_bucket(s);
+	}
 	advance_listing(s);
 }
 
