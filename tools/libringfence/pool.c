@@ -12,6 +12,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "daemon/lib/cache/lun_cache.h"
 #include "pool.h"
 #include "ringfence/drivers.h"
 #include "ringfence/error.h"
@@ -337,16 +338,9 @@ int ringfence_pool_holders(const char *socket, const char *pool, const char *nam
 
 /* ---- Sessions and locks ---- */
 
-static int fail_with_lease_error(const struct ringfence *lease, int rc,
-				 struct ringfence_failure *failure)
-{
-	if (lease && lease->socket_error)
-		return fail_with_socket_error(failure, lease->path, lease->socket_error);
-	return set_failure(failure, rc == -EAGAIN ? -EBUSY : rc, "%s", ringfence_error(lease));
-}
-
+/* Connects a session, and waits for this host's lease. Returns 0 or -errno. */
 static int connect_session(struct ringfence_pool *s, const char *volume, const char *socket,
-			   struct ringfence_failure *failure)
+			   int timeout_ms, struct ringfence_failure *failure)
 {
 	int rc = -EPIPE;
 
@@ -360,25 +354,25 @@ static int connect_session(struct ringfence_pool *s, const char *volume, const c
 		ringfence_close(s->lease);
 		rc = rfl_open(&s->lease, volume, socket, id | 1);
 	}
-	return rc ? fail_with_lease_error(s->lease, rc, failure) : 0;
-}
-
-static int await_host_lease(struct ringfence_pool *s, int timeout_ms,
-			    struct ringfence_failure *failure)
-{
-	int rc;
-
-	/* Even an active lease is reported in a separate packet, which a restart can delay. */
-	if (s->at_open->epoch && timeout_ms >= 0 && timeout_ms < RFL_RESTART_TIMEOUT_MS)
-		timeout_ms = RFL_RESTART_TIMEOUT_MS;
-	s->lease->never_expires = s->at_open->is_enforced;
-	rc = ringfence_acquire(s->lease, timeout_ms);
-	if (rc == -ETIMEDOUT)
-		return set_failure(failure, -ESTALE,
-				   "%s: Cannot use locks, because this host's lease in the "
-				   "pool is not active. Run `ringfence status` to see why.",
-				   s->lease->volume);
-	return rc ? fail_with_lease_error(s->lease, rc, failure) : 0;
+	if (!rc) {
+		/* Even an active lease is reported in a separate packet, which a restart can
+		 * delay. */
+		if (s->at_open->epoch && timeout_ms >= 0 && timeout_ms < RFL_RESTART_TIMEOUT_MS)
+			timeout_ms = RFL_RESTART_TIMEOUT_MS;
+		s->lease->never_expires = s->at_open->is_enforced;
+		rc = ringfence_acquire(s->lease, timeout_ms);
+		if (rc == -ETIMEDOUT)
+			return set_failure(
+				failure, -ESTALE,
+				"%s: Cannot use locks, because this host's lease in the "
+				"pool is not active. Run `ringfence status` to see why.",
+				s->lease->volume);
+	}
+	if (rc && s->lease && s->lease->socket_error)
+		return fail_with_socket_error(failure, s->lease->path, s->lease->socket_error);
+	return rc ? set_failure(failure, rc == -EAGAIN ? -EBUSY : rc, "%s",
+				ringfence_error(s->lease))
+		  : 0;
 }
 
 int ringfence_pool_open(struct ringfence_pool **session, const char *name, const char *socket,
@@ -395,7 +389,7 @@ int ringfence_pool_open(struct ringfence_pool **session, const char *name, const
 			  MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	rc = s->is_lost == MAP_FAILED ? set_failure(failure, -ENOMEM, RFL_NO_MEMORY_TEXT)
 				      : rfl_pool_find(socket, name, &s->at_open, failure);
-	rc = rc ?: connect_session(s, name, socket, failure) ?: await_host_lease(s, timeout_ms, failure);
+	rc = rc ?: connect_session(s, name, socket, timeout_ms, failure);
 	if (rc)
 		ringfence_pool_close(s);
 	else

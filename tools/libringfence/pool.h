@@ -5,7 +5,6 @@
 
 #include <pthread.h>
 
-#include "daemon/lib/cache/lun_cache.h"
 #include "internal.h"
 
 struct ringfence_pool {
