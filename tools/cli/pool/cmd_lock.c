@@ -123,14 +123,12 @@ static int open_session(struct held_lock *h, const char *pool, uint64_t until_ns
 	uint64_t socket_due_ns = 0;
 	int rc;
 
-	if (!waits)
-		return ringfence_pool_open(&h->session, pool, tool.socket, 0, &h->failure);
 	for (;; tool_sleep_ms(DAEMON_POLL_MS)) {
 		rc = ringfence_pool_open(&h->session, pool, tool.socket,
-					 get_remaining_ms(until_ns), &h->failure);
+					 waits ? get_remaining_ms(until_ns) : 0, &h->failure);
 		if (!socket_due_ns || rc != -ECONNREFUSED)
 			socket_due_ns = rfl_deadline_after(DAEMON_START_MS);
-		if ((rc != -EBUSY && rc != -ETIMEDOUT && rc != -ECONNREFUSED) ||
+		if ((rc != -EBUSY && rc != -ETIMEDOUT && rc != -ECONNREFUSED) || !waits ||
 		    !get_remaining_ms(until_ns) || !get_remaining_ms(socket_due_ns))
 			return rc;
 	}
@@ -207,15 +205,6 @@ static int run_with_lock(struct held_lock *h, char **argv)
 	return launcher_run(&launch, signals);
 }
 
-/* Applies the defaults of flock(1), in which -n overrides a timeout and -w 0 means -n. */
-static void apply_flock_defaults(void)
-{
-	has_flock_timeout |= has_timeout && tool.has_flock_syntax;
-	never_waits |= has_flock_timeout && !timeout_ms;
-	has_timeout = !never_waits && (has_timeout || has_flock_timeout);
-	waits = !never_waits && (waits || has_timeout || tool.has_flock_syntax);
-}
-
 static int run_lock_command(int argc, char **argv)
 {
 	char *shell = getenv("SHELL");
@@ -233,7 +222,11 @@ static int run_lock_command(int argc, char **argv)
 	if (conflict_code > 255)
 		return fail(tool.has_flock_syntax ? RF_EXIT_USAGE : RF_EXIT_BAD_VALUE,
 			    "Invalid --conflict-exit-code. Use a number from 0 to 255.");
-	apply_flock_defaults();
+	/* Apply the defaults of flock(1), in which -n overrides a timeout and -w 0 means -n. */
+	has_flock_timeout |= has_timeout && tool.has_flock_syntax;
+	never_waits |= has_flock_timeout && !timeout_ms;
+	has_timeout = !never_waits && (has_timeout || has_flock_timeout);
+	waits = !never_waits && (waits || has_timeout || tool.has_flock_syntax);
 	rc = acquire_lock(&h, argv[0]);
 	/* flock(1) prints nothing for a conflict, and cron mails all output. */
 	if (rc == -EAGAIN && (never_waits || has_flock_timeout || tool.quiet) && !tool.verbose)
