@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/format/names.h"
 #include "daemon/lib/format/utf8.h"
 #include "daemon/lib/log/log.h"
 #include "service.h"
@@ -37,11 +38,6 @@ static const struct lock_error {
 	{EIO, RF_EXIT_IO, false,
 	 "The quorum disks failed or timed out. Check the disks and their paths."},
 };
-
-static const char *get_mode_name(uint32_t mode)
-{
-	return mode == RF_MODE_SHARED ? "shared" : "exclusive";
-}
 
 void rf_locks_get_host_name(const struct rf_locks *l, uint32_t node, char name[RF_HOST_BYTES])
 {
@@ -102,7 +98,7 @@ static uint32_t describe_result(char text[RF_CTL_TEXT_BYTES], int error,
 	snprintf(text + n, RF_CTL_TEXT_BYTES - n, "%s in %s mode%s.",
 		 h->flags & RF_CTL_LOCK_WAIT ? "has an earlier request that waits for the lock"
 					     : e->text,
-		 get_mode_name(h->mode),
+		 rf_lock_mode_name(h->mode),
 		 h->flags & RF_CTL_LOCK_ORPHAN ? " as an orphan of a program that has exited"
 					       : owner);
 	return e->exit_code;
@@ -144,7 +140,7 @@ static void log_lock_failure(const struct rf_locks *l, const struct rf_ctl_lock_
 	       "%s pool=%s lock=%s requested=%s node=%u host=%s msg=\"Failed to acquire the "
 	       "lock. %s\"",
 	       error == EAGAIN ? "lock-conflict" : "lock-failed", l->name,
-	       escape_log_value(name, lock->name), get_mode_name(lock->mode), h->node,
+	       escape_log_value(name, lock->name), rf_lock_mode_name(lock->mode), h->node,
 	       escape_log_value(host, *h->host ? h->host : "-"), text);
 }
 

@@ -17,13 +17,6 @@ static const char *lookup_enum_name(const char *const *table, size_t count, unsi
 	return value < count && table[value] ? table[value] : "unknown";
 }
 
-const char *lock_mode_name(uint32_t mode)
-{
-	return mode == RF_MODE_EXCLUSIVE ? "exclusive"
-	       : mode == RF_MODE_SHARED  ? "shared"
-					 : "none";
-}
-
 const char *area_place_name(unsigned place)
 {
 	static const char *const t[] = {

@@ -14,7 +14,6 @@ struct json_object;
 #define RTT_ASSUMED_US 1000u
 
 /* These functions return the name of a value, or "unknown". They never return NULL. */
-const char *lock_mode_name(uint32_t mode);
 const char *area_place_name(unsigned place);
 const char *quorum_rule_name(unsigned rule);
 const char *slot_state_name(uint32_t state);

@@ -51,3 +51,10 @@ const char *rf_role_name(uint32_t role)
 {
 	return role <= RF_ROLE_LAST ? role_names[role] : "unknown";
 }
+
+const char *rf_lock_mode_name(uint32_t mode)
+{
+	return mode == RF_MODE_EXCLUSIVE ? "exclusive"
+	       : mode == RF_MODE_SHARED  ? "shared"
+					 : "none";
+}

@@ -12,6 +12,8 @@
  */
 const char *rf_cause_name(uint32_t cause);
 const char *rf_role_name(uint32_t role);
+/* Returns the static name of an RF_MODE_* value. */
+const char *rf_lock_mode_name(uint32_t mode);
 
 /*
  * The names of the methods by which a node can be fenced, indexed by the bit number of

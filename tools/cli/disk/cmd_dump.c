@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/format/names.h"
 #include "daemon/lib/format/utf8.h"
 #include "disk.h"
 #include "field.h"
@@ -103,8 +104,8 @@ static void print_lock_entries(const void *raw)
 	struct rf_lock_entry e;
 
 	for (uint32_t cursor = 0; rf_lock_record_next(raw, &cursor, &e);)
-		printf("  %-20s held %s, wanted %s: %s\n", "entry", lock_mode_name(e.held),
-		       lock_mode_name(e.wanted), rf_utf8_make_printable(e.name));
+		printf("  %-20s held %s, wanted %s: %s\n", "entry", rf_lock_mode_name(e.held),
+		       rf_lock_mode_name(e.wanted), rf_utf8_make_printable(e.name));
 }
 
 static void add_lock_entries(struct json_object *rows, const void *raw)
@@ -115,8 +116,8 @@ static void add_lock_entries(struct json_object *rows, const void *raw)
 		struct json_object *o = out_row(rows);
 
 		out_text(o, "name", rf_utf8_make_printable(e.name));
-		out_text(o, "held", lock_mode_name(e.held));
-		out_text(o, "wanted", lock_mode_name(e.wanted));
+		out_text(o, "held", rf_lock_mode_name(e.held));
+		out_text(o, "wanted", rf_lock_mode_name(e.wanted));
 	}
 }
 

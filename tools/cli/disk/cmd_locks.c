@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/format/names.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/format/utf8.h"
 #include "daemon/lib/sys/clock.h"
 #include "default_disks.h"
 #include "node_slots.h"
 #include "pool_read.h"
-#include "tools/cli/names.h"
 #include "tools/cli/output.h"
 
 static const char *wanted_name, *wanted_node;
@@ -81,7 +81,7 @@ static void add_lock_row(struct json_object *rows, const struct pool_lock *lock,
 
 	if (!lock->is_unreadable) {
 		out_text(o, "name", rf_utf8_make_printable(e.name));
-		out_text(o, "mode", lock_mode_name(e.wanted));
+		out_text(o, "mode", rf_lock_mode_name(e.wanted));
 		out_text(o, "state",
 			 e.held == e.wanted ? "held"
 			 : e.held           ? "converting"
