@@ -48,13 +48,6 @@ const void *rf_core_lock_record(const struct rf_core *c, uint32_t bucket)
 	return rf_own_lease_epoch(c) ? get_lock_record(c, bucket) : NULL;
 }
 
-uint32_t rf_core_lock_mode(const struct rf_core *c, const char *name)
-{
-	const void *record = rf_core_lock_record(c, rf_lock_bucket(&c->super, name));
-
-	return record ? rf_lock_record_find(record, name).held : RF_MODE_NONE;
-}
-
 void rf_lock_table_init(struct rf_core *c, struct lock_bucket *buckets)
 {
 	rf_assert(c->volumes == c->nodes);
@@ -300,8 +293,7 @@ static uint32_t append_trailer(struct rf_core *c, uint32_t bucket)
 	const uint32_t partner = rf_lock_partner(&c->super, bucket);
 	const void *witnessed = get_lock_record(c, partner);
 	struct rf_lock_trailer t = {.witness_seq = c->lock_table.bucket[partner].witness_seq,
-				    .witness_names =
-					    witnessed ? rf_lock_record_names(witnessed) : 0};
+				    .witness_names = rf_lock_record_names(witnessed)};
 
 	rf_lock_queue_fill_trailer(c, bucket, &t);
 	return rf_lock_trailer_encode(get_lock_record(c, bucket), &t);

@@ -176,6 +176,7 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 	bool has_lease = rf_super_is_pool(&c->super) && rf_own_lease_epoch(c);
 	struct rf_lock_entry entry = {0};
 	struct lock_request *r = NULL;
+	uint32_t bucket = 0;
 
 	if (request->sets_place) {
 		rf_lock_queue_set_place(c, request);
@@ -191,8 +192,8 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 	if (has_lease) {
 		rf_assert(rf_lock_name_is_valid(request->name));
 		rf_assert(request->mode <= RF_MODE_EXCLUSIVE);
-		for (uint32_t i = 0; request->name[i]; i++)
-			entry.name[i] = request->name[i];
+		bucket = rf_lock_bucket(&c->super, request->name);
+		entry = rf_lock_record_find(rf_core_lock_record(c, bucket), request->name);
 		r = allocate_request(c, &entry);
 	}
 	if (!r) {
@@ -201,14 +202,13 @@ void rf_locks_on_request(struct rf_core *c, const struct rf_core_lock_request *r
 			.result = has_lease ? RF_CORE_LOCK_BUSY : RF_CORE_LOCK_NO_LEASE};
 		return;
 	}
-	entry.held = (uint8_t)rf_core_lock_mode(c, entry.name);
 	if (request->mode < entry.held)
 		entry.held = (uint8_t)request->mode;
 	entry.wanted = entry.held;
 	*r = (struct lock_request){
 		.id = request->id,
 		.mode = request->mode,
-		.bucket = rf_lock_bucket(&c->super, entry.name),
+		.bucket = bucket,
 		.waits = request->waits,
 		.joins = request->joins && entry.held == request->mode,
 		.spares_readers = request->spares_readers,

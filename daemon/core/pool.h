@@ -70,8 +70,6 @@ struct rf_core_lock_reply {
 
 /* Return the size of rf_core_config.lock_table, which is 0 unless the area is a pool. */
 size_t rf_core_lock_table_bytes(const struct rf_super *super);
-/* Return the mode (RF_MODE_*) in which this host holds a lock. */
-uint32_t rf_core_lock_mode(const struct rf_core *core, const char *name);
 /*
  * Return this host's record for a bucket, for use with rf_lock_record_next(). The result is
  * NULL if the host has not used the bucket under its active lease.

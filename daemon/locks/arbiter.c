@@ -157,13 +157,6 @@ static void block_waiter(struct rf_arbiter *a, struct rf_lock_waiter *w,
 	}
 }
 
-static uint32_t get_host_mode(const struct rf_arbiter *a, const char *name)
-{
-	const void *record = a->ops->get_record(a->ctx, rf_lock_bucket(a->super, name));
-
-	return record ? rf_lock_record_find(record, name).held : RF_MODE_NONE;
-}
-
 /*
  * Return true for the locks that LVM takes in shared mode to start a VG or to read its metadata
  * (tools/lvm/lockspace.c). A host writes nothing under them in that mode.
@@ -177,7 +170,8 @@ static bool is_lvm_metadata_lock(const char *name)
 }
 
 static void submit_operation(struct rf_arbiter *a, const char name[RF_LOCK_NAME_BYTES],
-			     uint32_t mode, struct rf_lock_waiter *w, bool acquires)
+			     uint32_t mode, struct rf_lock_waiter *w, bool acquires,
+			     uint32_t held)
 {
 	struct rf_core_lock_request request = {.name = name, .mode = mode};
 	struct rf_lock_operation *op;
@@ -190,7 +184,7 @@ static void submit_operation(struct rf_arbiter *a, const char name[RF_LOCK_NAME_
 	memcpy(op->name, name, sizeof(op->name));
 	if (acquires) {
 		request.waits = w->until_ns > w->arrived_ns;
-		request.joins = mode == get_host_mode(a, name);
+		request.joins = mode == held;
 		request.spares_readers = is_lvm_metadata_lock(name);
 		request.waited_ms = (a->now_ns - w->arrived_ns) / RF_MS_NS;
 	}
@@ -241,7 +235,8 @@ static void grant_lock(struct rf_arbiter *a, struct rf_lock_waiter *w)
 static void change_host_mode(struct rf_arbiter *a, struct rf_lock_waiter *w,
 			     const struct rf_lock_match *m)
 {
-	const uint32_t held = get_host_mode(a, w->lock.name);
+	const void *record = a->ops->get_record(a->ctx, rf_lock_bucket(a->super, w->lock.name));
+	const uint32_t held = rf_lock_record_find(record, w->lock.name).held;
 	const uint32_t needed = m->other ? m->other->mode : w->lock.mode;
 	const struct rf_lock_owner *owner = m->own ?: m->other;
 	const bool acquires = w->lock.mode > (m->own ? m->own->mode : RF_MODE_NONE);
@@ -258,7 +253,7 @@ static void change_host_mode(struct rf_arbiter *a, struct rf_lock_waiter *w,
 		return;
 	if (!acquires)
 		set_owner(a->owners, &w->lock);
-	submit_operation(a, w->lock.name, needed, w, acquires);
+	submit_operation(a, w->lock.name, needed, w, acquires, held);
 }
 
 /* Handle a request for a lock whose operation belongs to another request. */
@@ -350,7 +345,7 @@ static bool release_surplus_lock(struct rf_arbiter *a, uint32_t bucket)
 	struct rf_lock_entry entry;
 	uint32_t cursor = 0;
 
-	while (record && rf_lock_record_next(record, &cursor, &entry)) {
+	while (rf_lock_record_next(record, &cursor, &entry)) {
 		const struct rf_lock_owner *o =
 			rf_owners_find(a->owners, entry.name, RF_ORPHAN).other;
 		uint32_t needed = o ? o->mode : RF_MODE_NONE;
@@ -362,7 +357,7 @@ static bool release_surplus_lock(struct rf_arbiter *a, uint32_t bucket)
 		if (op)
 			cancel_operation(a, op);
 		else
-			submit_operation(a, entry.name, needed, NULL, false);
+			submit_operation(a, entry.name, needed, NULL, false, entry.held);
 		return true;
 	}
 	return false;

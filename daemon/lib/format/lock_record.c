@@ -150,10 +150,11 @@ struct rf_lock_head rf_lock_record_head(const void *record)
 static const struct rf_disk_lock_entry *next_entry(const struct rf_disk_locks *r,
 						   uint32_t *cursor)
 {
-	const struct rf_disk_lock_entry *e = (const void *)(r->entries + *cursor);
+	const struct rf_disk_lock_entry *e;
 
-	if (*cursor >= rf_get32(r->entries_bytes))
+	if (!r || *cursor >= rf_get32(r->entries_bytes))
 		return NULL;
+	e = (const void *)(r->entries + *cursor);
 	*cursor += ENTRY_BYTES + e->name_bytes;
 	rf_assert(*cursor <= ENTRIES_BYTES_MAX && e->name_bytes < RF_LOCK_NAME_BYTES);
 	return e;

@@ -2,7 +2,7 @@
 /*
  * Builds, validates and searches the lock records of a pool (struct rf_disk_locks). A record
  * has a variable length, so these functions work on its encoded form. Every `record` argument
- * is a buffer of RF_LOCK_RECORD_BYTES.
+ * is a buffer of RF_LOCK_RECORD_BYTES. Functions that only search entries treat NULL as empty.
  */
 #ifndef RF_DAEMON_LIB_FORMAT_LOCK_RECORD_H
 #define RF_DAEMON_LIB_FORMAT_LOCK_RECORD_H

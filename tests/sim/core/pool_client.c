@@ -141,7 +141,10 @@ void pool_on_reply(struct sim *w, struct host *h, const struct rf_core_lock_repl
 static void adopt_locks(struct sim *w, struct host *h)
 {
 	for (uint32_t lock = 0; lock < w->mix.locks; lock++) {
-		uint32_t mode = rf_core_lock_mode(rf_node_core(h->node), pool_lock_name(lock));
+		const char *name = pool_lock_name(lock);
+		const void *record = rf_core_lock_record(rf_node_core(h->node),
+							 rf_lock_bucket(&w->super, name));
+		uint32_t mode = rf_lock_record_find(record, name).held;
 
 		if (mode < pool_host(h)->lock[lock].held)
 			violate_rule(w, "lock", "n%u has dropped lock %u while it is in use",
