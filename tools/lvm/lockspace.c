@@ -22,21 +22,8 @@
  */
 #define NO_TIMEOUT (-1)
 
-struct lock_name {
-	char text[RINGFENCE_LOCK_NAME_MAX + 1];
-};
-
 static pthread_mutex_t started_mutex = PTHREAD_MUTEX_INITIALIZER;
 static LIST_HEAD(lockspace_list, lvm_lockspace) started;
-
-static struct lock_name format_lock_name(const struct lvm_lockspace *ls, const char *resource)
-{
-	struct lock_name name;
-
-	snprintf(name.text, sizeof(name.text), "lvm/%.*s/%.*s", SL_NAME_BYTES, ls->vg_name,
-		 SL_NAME_BYTES, resource);
-	return name;
-}
 
 int lvm_list_pools(struct ringfence_pool_info **pools)
 {
@@ -90,15 +77,16 @@ int lvm_binding_find(const char *path, struct lvm_binding *binding)
 static int request_mode(struct lvm_lockspace *ls, const char *resource,
 			enum ringfence_mode mode, unsigned flags)
 {
-	struct lock_name name = format_lock_name(ls, resource);
+	char name[RINGFENCE_LOCK_NAME_MAX + 1];
 	int rc, timeout_ms = flags & RINGFENCE_LOCK_WAIT ? START_TIMEOUT_MS : NO_TIMEOUT;
 	struct ringfence_failure failure;
 
+	snprintf(name, sizeof(name), "%s%.*s", ls->prefix, SL_NAME_BYTES, resource);
 	if (mode == RINGFENCE_UNLOCKED)
-		rc = ringfence_unlock(ls->session, name.text, timeout_ms, &failure);
+		rc = ringfence_unlock(ls->session, name, timeout_ms, &failure);
 	else
-		rc = ringfence_lock(ls->session, name.text, mode,
-				    flags | RINGFENCE_LOCK_PERSISTENT, timeout_ms, &failure);
+		rc = ringfence_lock(ls->session, name, mode, flags | RINGFENCE_LOCK_PERSISTENT,
+				    timeout_ms, &failure);
 	/* The end of the host lease has already released every lock. */
 	if (!rc || (rc == -ESTALE && mode == RINGFENCE_UNLOCKED))
 		return 0;
@@ -159,7 +147,6 @@ static void *run_sweeper(void *argument)
  */
 static int inherit_orphans(struct lvm_lockspace *ls)
 {
-	struct lock_name prefix = format_lock_name(ls, "");
 	struct ringfence_holder *held;
 	struct ringfence_failure failure;
 	int rc, count = ringfence_pool_holders(NULL, ls->binding.pool, NULL,
@@ -173,7 +160,7 @@ static int inherit_orphans(struct lvm_lockspace *ls)
 		struct lvm_inherited_lock lock = {.mode = held[i].mode};
 
 		if (!(held[i].flags & RINGFENCE_LOCK_ORPHAN) ||
-		    strncmp(held[i].name, prefix.text, strlen(prefix.text)))
+		    strncmp(held[i].name, ls->prefix, strlen(ls->prefix)))
 			continue;
 		snprintf(lock.resource, sizeof(lock.resource), "%s",
 			 strrchr(held[i].name, '/') + 1);
@@ -276,6 +263,7 @@ int lvm_lockspace_start(const struct sl_lockspace *space, const struct lvm_bindi
 		return -ENOMEM;
 	memcpy(ls->name, space->name, SL_NAME_BYTES);
 	ls->vg_name = ls->name + strlen(LOCKSPACE_PREFIX);
+	snprintf(ls->prefix, sizeof(ls->prefix), "lvm/%s/", ls->vg_name);
 	ls->host_id = space->host_id;
 	ls->binding = *binding;
 	pthread_mutex_init(&ls->mutex, NULL);

@@ -41,6 +41,7 @@ struct lvm_lockspace {
 	LIST_ENTRY(lvm_lockspace) link;
 	char name[SL_NAME_BYTES + 1]; /* "lvm_" and the name of the VG. */
 	const char *vg_name;
+	char prefix[SL_NAME_BYTES + sizeof("lvm//")]; /* The start of each lock's name. */
 	uint64_t host_id; /* LVM's host ID. The pool identifies hosts by node ID instead. */
 	struct lvm_binding binding;
 	struct lvm_pv_proof proof;
