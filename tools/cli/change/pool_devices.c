@@ -287,23 +287,12 @@ static int inspect_lun(const struct device_request *r, const struct rf_config_vo
 	return rc;
 }
 
-static void print_lun_change(const struct device_request *r, const char *pool, const char *path)
-{
-	struct json_object *doc = out_doc();
-
-	out_text(doc, "pool", pool);
-	out_text(doc, "added", r->add ? path : NULL);
-	out_text(doc, "removed", r->remove ? path : NULL);
-	out_bool(doc, "dry_run", r->dry_run);
-	out_end(doc);
-	install_print("%s %s %s pool %s on all hosts.", path, r->dry_run ? "can be" : "was",
-		      r->add ? "added to" : "removed from", pool);
-}
-
 int pool_devices_change(const struct device_request *r)
 {
 	const struct rf_config_volume *pool = NULL;
 	static struct lun lun;
+	const char *path = lun.shared_path;
+	struct json_object *doc;
 	struct host_list hosts;
 	int rc = disk_find_pool(r->pool, &pool);
 
@@ -319,8 +308,7 @@ int pool_devices_change(const struct device_request *r)
 	qsort(hosts.host, hosts.count, sizeof(*hosts.host), compare_local_first);
 	for (uint32_t i = 0; !rc && i < hosts.count; i++)
 		rc = run_lun_step(&hosts.host[i], pool->name,
-				  r->add ? "--device-add" : "--device-remove", lun.shared_path,
-				  true);
+				  r->add ? "--device-add" : "--device-remove", path, true);
 	if (rc)
 		return fail(rc, "No host was changed.");
 	if (r->remove && !r->dry_run)
@@ -329,14 +317,21 @@ int pool_devices_change(const struct device_request *r)
 			"The pool will no longer protect the data on this LUN. Remove it?");
 	if (!rc && !r->dry_run) {
 		operation_detach();
-		rc = r->add ? add_lun_on_hosts(hosts.host, hosts.count, pool->name,
-					       lun.shared_path)
-			    : remove_lun_on_hosts(&hosts, pool, lun.shared_path);
+		rc = r->add ? add_lun_on_hosts(hosts.host, hosts.count, pool->name, path)
+			    : remove_lun_on_hosts(&hosts, pool, path);
 		if (rc)
 			return fail(rc, "The change is not complete. Correct the error, and "
 					"run this command again.");
 	}
-	if (!rc)
-		print_lun_change(r, pool->name, lun.shared_path);
-	return rc;
+	if (rc)
+		return rc;
+	doc = out_doc();
+	out_text(doc, "pool", pool->name);
+	out_text(doc, "added", r->add ? path : NULL);
+	out_text(doc, "removed", r->remove ? path : NULL);
+	out_bool(doc, "dry_run", r->dry_run);
+	out_end(doc);
+	install_print("%s %s %s pool %s on all hosts.", path, r->dry_run ? "can be" : "was",
+		      r->add ? "added to" : "removed from", pool->name);
+	return 0;
 }

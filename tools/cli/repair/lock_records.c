@@ -23,27 +23,20 @@
 #define POLLS_PER_REQUEST 25u
 #define REWRITE_TIMEOUT_MS 20000
 
-struct lock_remedy {
-	enum repair_verdict verdict;
-	const char *text; /* Completes a sentence that starts with the owner. */
-};
-
-static const struct lock_remedy reset_record = {
-	REPAIR_WRITE, "has no host lease and holds no locks. The record is reset to empty."};
-static const struct lock_remedy request_rewrite = {
-	REPAIR_WRITE,
-	"is running, and is asked to rewrite the record from memory. It keeps its locks."};
-static const struct lock_remedy await_rejoin = {
-	REPAIR_REFUSE, "is running without a host lease, so it cannot rewrite the record. Wait "
-		       "until it has rejoined the pool."};
-static const struct lock_remedy use_other_host = {
-	REPAIR_REFUSE,
+/* Each remedy completes a sentence that starts with the owner. */
+static const char reset_record[] =
+	"has no host lease and holds no locks. The record is reset to empty.";
+static const char request_rewrite[] =
+	"is running, and is asked to rewrite the record from memory. It keeps its locks.";
+static const char await_rejoin[] =
+	"is running without a host lease, so it cannot rewrite the record. Wait "
+	"until it has rejoined the pool.";
+static const char use_other_host[] =
 	"is running and must rewrite the record itself, but no daemon on this host can forward "
-	"the request. Use a host on which ringfenced serves the pool."};
-static const struct lock_remedy fence_owner = {
-	REPAIR_REFUSE,
+	"the request. Use a host on which ringfenced serves the pool.";
+static const char fence_owner[] =
 	"may still hold the locks in this record, because it has not been fenced. Start "
-	"ringfenced on its host, or evict it with `ringfence fence`."};
+	"ringfenced on its host, or evict it with `ringfence fence`.";
 
 static void on_served_pool(void *arg, const union rf_ctl_packet *row)
 {
@@ -56,8 +49,8 @@ static void on_served_pool(void *arg, const union rf_ctl_packet *row)
 }
 
 /* `live` is filled in when it is first needed, because that takes several heartbeats. */
-static const struct lock_remedy *inspect_lock_owner(struct lock_repairs *l, uint32_t node,
-						    struct liveness_report *live)
+static const char *inspect_lock_owner(struct lock_repairs *l, uint32_t node,
+				      struct liveness_report *live)
 {
 	/* The slot is read last, so a free slot proves that the claimed epoch has ended. */
 	const struct pool_lease lease = pool_read_lease(l->set, node);
@@ -68,23 +61,23 @@ static const struct lock_remedy *inspect_lock_owner(struct lock_repairs *l, uint
 
 	l->owner[node].last_epoch = lease.claimed;
 	if (lease.is_evicted)
-		return &reset_record;
+		return reset_record;
 	if (!merge_read_slot(l->merge, l->set, node, &m, &slot) ||
 	    !merge_has_majority(l->set, &m))
-		return &fence_owner;
+		return fence_owner;
 	is_open = rf_bit_get(slot.gate_open, rf_host_lease_of(node));
 	/* An epoch that was never opened may be undecided, so the node could still win it. */
 	if (slot.state == RF_SLOT_FREE && !is_open && lease.claimed == lease.fenced_below)
-		return &reset_record;
+		return reset_record;
 	if (!live->nodes)
 		node_alive_watch_all(l->set, live);
 	if (live->liveness[node] != LIVENESS_ALIVE)
-		return &fence_owner;
+		return fence_owner;
 	if (!is_open)
-		return &await_rejoin;
+		return await_rejoin;
 	if (!control_init_request(&request, RF_CTL_POOLS, ""))
 		control_query_quiet(&request, on_served_pool, l);
-	return *l->pool ? &request_rewrite : &use_other_host;
+	return *l->pool ? request_rewrite : use_other_host;
 }
 
 void lock_repairs_plan(struct lock_repairs *l, struct repair_plan *plan)
@@ -100,9 +93,10 @@ void lock_repairs_plan(struct lock_repairs *l, struct repair_plan *plan)
 		owner = &l->owner[p->record.index];
 		if (!owner->remedy)
 			owner->remedy = inspect_lock_owner(l, p->record.index, live);
-		p->verdict = owner->remedy->verdict;
+		if (owner->remedy != reset_record && owner->remedy != request_rewrite)
+			p->verdict = REPAIR_REFUSE;
 		snprintf(p->reason, sizeof(p->reason), "Node %u %s%s", p->record.index,
-			 owner->remedy->text,
+			 owner->remedy,
 			 p->verdict == REPAIR_REFUSE ? " Then repeat this command." : "");
 		plan->total[REPAIR_WRITE]--;
 		plan->total[p->verdict]++;
@@ -150,7 +144,7 @@ int lock_repairs_write(const struct lock_repairs *l, const struct repair *p)
 	void *buf;
 	int rc;
 
-	if (l->owner[r->index].remedy == &request_rewrite)
+	if (l->owner[r->index].remedy == request_rewrite)
 		return await_owner_rewrite(l, p);
 	buf = disk_alloc_buffer(r->capacity_bytes);
 	rf_lock_record_init_placeholder(buf, &d->super.id, r->volume, r->index,

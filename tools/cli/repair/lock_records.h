@@ -7,8 +7,8 @@
 
 /* Describes the node to which a lock record belongs, at the time of planning. */
 struct lock_owner {
-	const struct lock_remedy *remedy; /* NULL = the node has not been inspected. */
-	uint64_t last_epoch;              /* The last epoch that a placeholder covers. */
+	const char *remedy;  /* NULL = the node has not been inspected. */
+	uint64_t last_epoch; /* The last epoch that a placeholder covers. */
 };
 
 struct lock_repairs {
