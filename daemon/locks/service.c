@@ -208,10 +208,28 @@ static void serve_admin_request(struct rf_locks *l, uint32_t client,
 	}
 }
 
-static void serve_named_pool(struct rf_locks *l, uint32_t client,
-			     const struct rf_ctl_request *q, const struct rf_ctl_lock_arg *lock)
+void rf_locks_serve_request(void *daemon, uint32_t client, const struct rf_ctl_request *q,
+			    const struct rf_ctl_lock_arg *lock)
 {
-	if (q->verb == RF_CTL_LOCK) {
+	const struct daemon *d = daemon;
+	struct rf_locks *l = NULL;
+
+	for (uint32_t i = 0; !l && i < d->areas; i++) {
+		struct rf_locks *pool = d->area_state[i]->locks;
+
+		if (pool && q->verb == RF_CTL_POOLS)
+			send_pool_rows(pool, client);
+		else if (pool && !strcmp(pool->name, q->volume))
+			l = pool;
+	}
+	if (q->verb == RF_CTL_POOLS) {
+		rf_control_finish_request(d->control, client, RF_EXIT_YES, "%s", "");
+	} else if (!l) {
+		rf_control_finish_request(d->control, client, RF_EXIT_NO_SUCH,
+					  "Pool \"%s\" is not configured on this host. Run "
+					  "`ringfence status` to list the pools.",
+					  q->volume);
+	} else if (q->verb == RF_CTL_LOCK) {
 		for (uint32_t i = 0; q->node & RF_CTL_BUFFERED && i < RF_CONTROL_CLIENTS_MAX;
 		     i++)
 			if (l->arbiter.owners->session[i].id == lock->session)
@@ -223,30 +241,6 @@ static void serve_named_pool(struct rf_locks *l, uint32_t client,
 	} else {
 		serve_admin_request(l, client, q);
 	}
-}
-
-void rf_locks_serve_request(void *daemon, uint32_t client, const struct rf_ctl_request *q,
-			    const struct rf_ctl_lock_arg *lock)
-{
-	const struct daemon *d = daemon;
-
-	for (uint32_t i = 0; i < d->areas; i++) {
-		struct rf_locks *l = d->area_state[i]->locks;
-
-		if (l && q->verb == RF_CTL_POOLS) {
-			send_pool_rows(l, client);
-		} else if (l && !strcmp(l->name, q->volume)) {
-			serve_named_pool(l, client, q, lock);
-			return;
-		}
-	}
-	if (q->verb == RF_CTL_POOLS)
-		rf_control_finish_request(d->control, client, RF_EXIT_YES, "%s", "");
-	else
-		rf_control_finish_request(d->control, client, RF_EXIT_NO_SUCH,
-					  "Pool \"%s\" is not configured on this host. Run "
-					  "`ringfence status` to list the pools.",
-					  q->volume);
 }
 
 void rf_locks_drop_client(void *daemon, uint32_t client)

@@ -179,15 +179,6 @@ static int exchange_packets(struct rfl_pool_call *c, struct rf_ctl_done *done)
 	return rc;
 }
 
-static int get_reply_errno(const struct rfl_pool_call *c, uint32_t exit_code)
-{
-	if (c->result.error)
-		return -(int)c->result.error;
-	if (exit_code == RF_EXIT_NO_SUCH)
-		return -ENODEV;
-	return exit_code == RF_EXIT_AGAIN ? -EBUSY : rfl_exit_code_to_errno(exit_code);
-}
-
 /* Sends a request, and repeats it if the daemon restarts. Returns 0 or -errno. */
 static int call_daemon(struct rfl_pool_call *c, struct ringfence_failure *failure)
 {
@@ -206,7 +197,11 @@ static int call_daemon(struct rfl_pool_call *c, struct ringfence_failure *failur
 		return fail_with_socket_error(failure, c->socket, rc);
 	if (c->is_out_of_memory)
 		return set_failure(failure, -ENOMEM, RFL_NO_MEMORY_TEXT);
-	return set_failure(failure, get_reply_errno(c, done.code), "%s", done.text);
+	if (done.code == RF_EXIT_NO_SUCH)
+		rc = -ENODEV;
+	else
+		rc = done.code == RF_EXIT_AGAIN ? -EBUSY : rfl_exit_code_to_errno(done.code);
+	return set_failure(failure, -(int)c->result.error ?: rc, "%s", done.text);
 }
 
 /* Implements the libringfence functions that list pools and the holders of their locks. */
@@ -331,9 +326,7 @@ int ringfence_pool_holders(const char *socket, const char *pool, const char *nam
 		if (c.row[i].h.kind == RF_CTL_ROW_HOLDER)
 			(*holders)[count++] = convert_holder(&c.row[i].holder);
 	free(c.row);
-	if (rc)
-		return rc;
-	return *holders ? count : set_failure(failure, -ENOMEM, RFL_NO_MEMORY_TEXT);
+	return *holders ? count : rc ?: set_failure(failure, -ENOMEM, RFL_NO_MEMORY_TEXT);
 }
 
 /* ---- Sessions and locks ---- */
