@@ -97,8 +97,7 @@ bool rf_owners_has_locks(const struct rf_lock_owners *t, uint32_t client,
 void rf_arbiter_init(struct rf_arbiter *a)
 {
 	TAILQ_INIT(&a->queue);
-	for (uint32_t i = 0; i < a->super->lock_buckets; i++)
-		a->may_have_surplus[i] = true;
+	memset(a->may_have_surplus, true, sizeof(a->may_have_surplus));
 }
 
 static void mark_possible_surplus(struct rf_arbiter *a, const char *name)

@@ -17,7 +17,6 @@
 #define READ_TIMEOUT_NS (5000 * RF_MS_NS)
 /* A reply ends after about this many rows, so that it fits into the socket's buffer. */
 #define PAGE_ROWS 512u
-#define NO_CLIENT UINT32_MAX
 
 struct listed_host {
 	uint64_t fenced_below;
@@ -30,8 +29,8 @@ struct rf_lock_listing {
 	const struct rf_super *super;
 	struct rf_ctl_lock_arg query[RF_CONTROL_CLIENTS_MAX];
 	bool is_waiting[RF_CONTROL_CLIENTS_MAX];
-	uint32_t client,
-		last_client; /* The client that is being served, and the previous one. */
+	uint32_t client; /* The client that is being served, or else the previous one. */
+	bool is_serving;
 	uint32_t node; /* The node whose claim region is being read; 0 = `bucket` is being read.
 			*/
 	uint32_t bucket, rows, retries; /* A record can be torn by a concurrent write. */
@@ -51,7 +50,6 @@ struct rf_lock_listing *rf_listing_create(struct rf_locks *l)
 	if (s) {
 		s->locks = l;
 		s->super = super;
-		s->client = NO_CLIENT;
 	}
 	return s;
 }
@@ -82,7 +80,7 @@ static void finish_listing(struct rf_lock_listing *s, int error, uint32_t cursor
 			   const struct rf_ctl_holder *holder)
 {
 	rf_locks_send_result(s->locks, s->client, error, cursor, holder);
-	s->client = NO_CLIENT;
+	s->is_serving = false;
 }
 
 /* Find the fenced epochs (rule LOCK_FENCED). An unreadable ballot proves nothing. */
@@ -175,7 +173,7 @@ static void on_listing_read(void *area, uint32_t op, uint32_t disk, int status, 
 		merge_claim_region(s, data);
 	else
 		merge_lock_records(s, data);
-	if (!s->awaited && s->client != NO_CLIENT) {
+	if (!s->awaited && s->is_serving) {
 		if (2 * (uint32_t)__builtin_popcount(s->failed) >= s->super->disk_count)
 			finish_listing(s, EIO, 0, NULL);
 		else if (s->node)
@@ -213,13 +211,14 @@ static void submit_listing_reads(struct rf_lock_listing *s)
 static bool begin_listing(struct rf_lock_listing *s)
 {
 	for (uint32_t i = 1; i <= RF_CONTROL_CLIENTS_MAX; i++) {
-		const uint32_t client = (s->last_client + i) % RF_CONTROL_CLIENTS_MAX;
+		const uint32_t client = (s->client + i) % RF_CONTROL_CLIENTS_MAX;
 		const struct rf_ctl_lock_arg *q = &s->query[client];
 
 		if (!s->is_waiting[client])
 			continue;
 		s->is_waiting[client] = false;
-		s->client = s->last_client = client;
+		s->client = client;
+		s->is_serving = true;
 		s->node = s->super->id.nodes;
 		s->bucket = *q->name ? rf_lock_bucket(s->super, q->name) : q->cursor;
 		s->rows = s->retries = 0;
@@ -231,7 +230,7 @@ static bool begin_listing(struct rf_lock_listing *s)
 
 static void advance_listing(struct rf_lock_listing *s)
 {
-	while (!s->awaited && (s->client != NO_CLIENT || begin_listing(s))) {
+	while (!s->awaited && (s->is_serving || begin_listing(s))) {
 		submit_listing_reads(s);
 		if (!s->awaited)
 			finish_listing(s, EIO, 0, NULL);
@@ -256,5 +255,5 @@ void rf_listing_drop_client(struct rf_lock_listing *s, uint32_t client)
 {
 	s->is_waiting[client] = false;
 	if (s->client == client)
-		s->client = NO_CLIENT;
+		s->is_serving = false;
 }

@@ -130,23 +130,10 @@ static const char *escape_log_value(char *out, const char *value)
 	return rf_utf8_make_printable(out);
 }
 
-static void log_lock_failure(const struct rf_locks *l, const struct rf_ctl_lock_arg *lock,
-			     int error, const struct rf_ctl_holder *h)
-{
-	char name[4 * RF_LOCK_NAME_BYTES], host[4 * RF_HOST_BYTES], text[RF_CTL_TEXT_BYTES];
-
-	describe_result(text, error, h);
-	rf_log(error == EAGAIN ? RF_LOG_INFO : RF_LOG_WARNING,
-	       "%s pool=%s lock=%s requested=%s node=%u host=%s msg=\"Failed to acquire the "
-	       "lock. %s\"",
-	       error == EAGAIN ? "lock-conflict" : "lock-failed", l->name,
-	       escape_log_value(name, lock->name), rf_lock_mode_name(lock->mode), h->node,
-	       escape_log_value(host, *h->host ? h->host : "-"), text);
-}
-
 void rf_locks_report_outcome(void *locks, uint32_t client, const struct rf_ctl_lock_arg *lock,
 			     const struct rf_lock_outcome *o)
 {
+	char name[4 * RF_LOCK_NAME_BYTES], host[4 * RF_HOST_BYTES], text[RF_CTL_TEXT_BYTES];
 	struct rf_ctl_holder holder = {0};
 	struct rf_locks *l = locks;
 
@@ -168,6 +155,13 @@ void rf_locks_report_outcome(void *locks, uint32_t client, const struct rf_ctl_l
 	l->counters.acquired += !o->error;
 	l->counters.conflicts += o->error == EAGAIN;
 	l->counters.failures += o->error && o->error != EAGAIN;
-	if (o->error)
-		log_lock_failure(l, lock, o->error, &holder);
+	if (!o->error)
+		return;
+	describe_result(text, o->error, &holder);
+	rf_log(o->error == EAGAIN ? RF_LOG_INFO : RF_LOG_WARNING,
+	       "%s pool=%s lock=%s requested=%s node=%u host=%s msg=\"Failed to acquire the "
+	       "lock. %s\"",
+	       o->error == EAGAIN ? "lock-conflict" : "lock-failed", l->name,
+	       escape_log_value(name, lock->name), rf_lock_mode_name(lock->mode), holder.node,
+	       escape_log_value(host, *holder.host ? holder.host : "-"), text);
 }

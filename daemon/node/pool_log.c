@@ -20,13 +20,11 @@ static bool is_repeated_failure(const struct area_state *p, const struct rf_deci
 {
 	static uint64_t failed_epoch[RF_CONFIG_VOLUMES_MAX];
 	uint64_t *last = &failed_epoch[p->state_index[s->volume]];
+	const bool is_repeat = s->code == RF_DECISION_EVICT_FAILED && *last == s->epoch;
 
-	if (s->code != RF_DECISION_EVICT_FAILED)
-		return false;
-	if (*last == s->epoch)
-		return true;
-	*last = s->epoch;
-	return false;
+	if (s->code == RF_DECISION_EVICT_FAILED)
+		*last = s->epoch;
+	return is_repeat;
 }
 
 /* Return the message that replaces the one for volumes, or NULL. */
