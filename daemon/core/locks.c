@@ -479,14 +479,6 @@ static void assess_queue(struct rf_core *c, struct lock_request *r, struct lock_
 	a->is_settled = a->is_final && rf_lock_queue_is_lock_used(c, r);
 }
 
-/* Return true if the notices of a node can be expected to arrive. */
-static bool receives_notices(const struct rf_core *c, const struct lock_request *r,
-			     uint32_t node)
-{
-	return r->view[node].has_trailer && rf_peer_is_heard(c, node) &&
-	       c->now - c->peer[node].heard_ns < 2 * c->hb_ns;
-}
-
 /* End a request, unless it waits and the obstacle can end without a repair. */
 static void report_result(struct rf_core *c, struct lock_request *r,
 			  struct rf_core_lock_reply reply)
@@ -518,7 +510,10 @@ static void decide_request(struct rf_core *c, struct lock_request *r)
 			assess_node(c, r, j, &a);
 	assess_queue(c, r, &a);
 	r->has_queried = true;
-	r->awaits_notice = a.is_settled && receives_notices(c, r, a.reply.node);
+	/* Wait for a notice only if the notices of the node can be expected to arrive. */
+	r->awaits_notice = a.is_settled && r->view[a.reply.node].has_trailer &&
+			   rf_peer_is_heard(c, a.reply.node) &&
+			   c->now - c->peer[a.reply.node].heard_ns < 2 * c->hb_ns;
 	if (a.reply.result == RF_CORE_LOCK_OK) {
 		is_overdue &= !is_yielding || !r->waits;
 		a.is_final = r->joins || (!is_yielding && c->now < own->lease.deadline_ns);

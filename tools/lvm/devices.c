@@ -93,14 +93,6 @@ int lvm_device_list(struct lvm_device **devices)
 	return rc ?: count;
 }
 
-static bool is_pool_lun(dev_t number, const struct ringfence_pool_info *pool)
-{
-	for (uint32_t i = 0; number && i < pool->devices; i++)
-		if (rf_block_device_number(pool->device[i]) == number)
-			return true;
-	return false;
-}
-
 bool lvm_device_is_in_pool(const struct lvm_device *device,
 			   const struct ringfence_pool_info *pool)
 {
@@ -111,8 +103,13 @@ bool lvm_device_is_in_pool(const struct lvm_device *device,
 	if (rf_block_find_by_name(&block, "/sys", device->node))
 		return false;
 	rf_block_iter_begin(&slaves, &block, RF_BLOCK_SLAVES);
-	while (is_inside && rf_block_iter_next(&slaves))
-		is_inside = is_pool_lun(rf_block_number(&slaves.block), pool);
+	while (is_inside && rf_block_iter_next(&slaves)) {
+		const dev_t number = rf_block_number(&slaves.block);
+
+		is_inside = false;
+		for (uint32_t i = 0; number && !is_inside && i < pool->devices; i++)
+			is_inside = rf_block_device_number(pool->device[i]) == number;
+	}
 	return !rf_block_iter_end(&slaves) && slaves.count && is_inside;
 }
 

@@ -145,16 +145,6 @@ static bool force_stop_vg(const struct lvm_vg *vg, bool can_write)
 	       (!*vg->lock_lv.name || RUN("dmsetup", "remove", "--retry", vg->lock_lv.name));
 }
 
-/* Tests whether the array accepts a write of this host, which proves that it is not evicted. */
-static bool test_write(const struct lvm_vg *vg, const char *timeout)
-{
-	/* The block after the lockspace record is always zero (see LOCKSPACE_BYTES). */
-	return RUN_WITHIN(timeout, "sh", "-c",
-			  "exec dd if=/dev/zero of=/dev/mapper/$0 bs=4096 seek=1 count=1 "
-			  "oflag=direct conv=nocreat status=none",
-			  vg->lock_lv.name);
-}
-
 /* ---- Monitor ---- */
 
 /*
@@ -316,8 +306,15 @@ static struct watch *get_watch(const char *pool)
  */
 static bool may_keep_running(const char *pool, const struct lvm_vg *vg)
 {
+	/*
+	 * Test whether the array accepts a write of this host, which proves that it is not
+	 * evicted. The block after the lockspace record is always zero (see LOCKSPACE_BYTES).
+	 */
 	if (!vg->has_active_lvs || !*vg->lock_lv.name ||
-	    test_write(vg, count_inactive_leases(pool) < 0 ? "180s" : "3s"))
+	    RUN_WITHIN(count_inactive_leases(pool) < 0 ? "180s" : "3s", "sh", "-c",
+		       "exec dd if=/dev/zero of=/dev/mapper/$0 bs=4096 seek=1 count=1 "
+		       "oflag=direct conv=nocreat status=none",
+		       vg->lock_lv.name))
 		return true;
 	syslog(LOG_ERR,
 	       "VG %s: This host is isolated and cannot write, so it may have been evicted. "

@@ -104,17 +104,6 @@ static int apply_lun_list(bool *is_applied)
 	return rc || !needs_restart ? rc : install_restart_daemon();
 }
 
-static int await_lun_list(const char *pool, uint32_t luns)
-{
-	for (long long end_ms = rf_boot_ms() + SWITCH_MS; count_active_luns(pool) != (int)luns;
-	     tool_sleep_ms(POLL_MS))
-		if (rf_boot_ms() > end_ms)
-			return fail(RF_EXIT_TIMED_OUT,
-				    "ringfenced does not use the new list of LUNs yet. Run "
-				    "`ringfence status` to find the cause.");
-	return 0;
-}
-
 int pool_devices_change_here(const struct device_request *r)
 {
 	const char *before[RF_DEVICES_MAX], *after[RF_DEVICES_MAX];
@@ -152,7 +141,15 @@ int pool_devices_change_here(const struct device_request *r)
 	if (rc && !lifecycle_load_config(&edited, disk_config()->file[0]))
 		config_edit_list(&edited,
 				 &(struct list_edit){pool->name, false, pool->devices, before});
-	return rc || !is_applied ? rc : await_lun_list(pool->name, edit.count);
+	if (rc || !is_applied)
+		return rc;
+	for (long long end_ms = rf_boot_ms() + SWITCH_MS;
+	     count_active_luns(pool->name) != (int)edit.count; tool_sleep_ms(POLL_MS))
+		if (rf_boot_ms() > end_ms)
+			return fail(RF_EXIT_TIMED_OUT,
+				    "ringfenced does not use the new list of LUNs yet. Run "
+				    "`ringfence status` to find the cause.");
+	return 0;
 }
 
 static int run_lun_step(const struct host *host, const char *pool, const char *option,
