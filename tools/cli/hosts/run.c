@@ -206,12 +206,14 @@ static int run_attempt(struct attempt *a)
 static void report_login_text(const struct attempt *a)
 {
 	size_t bytes;
-	char *text = read_memory_file(a->fd[1], 0, &bytes),
-	     *line = text + strspn(text, " \r\n");
+	char *text = read_memory_file(a->fd[1], 0, &bytes), *line = NULL, *rest = text;
 
-	/* A forced command may print a cluster key as JSON. */
-	line[strcspn(line, "{\r\n")] = 0;
-	if (*line)
+	/* A forced command may print a cluster key as JSON. Login scripts print the first
+	 * lines. */
+	text[strcspn(text, "{")] = 0;
+	for (char *next; (next = strsep(&rest, "\r\n"));)
+		line = next[strspn(next, " ")] ? next : line;
+	if (line)
 		note("%s: The login printed this text instead of running the command: %s",
 		     a->host->name, rf_utf8_make_printable(line));
 	explicit_bzero(text, bytes);
