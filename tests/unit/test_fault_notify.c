@@ -38,6 +38,11 @@ const struct rf_core *rf_node_core(const struct rf_node *node)
 	return core;
 }
 
+void rf_volume_core_view(const struct volume_state *m, struct rf_core_volume *view)
+{
+	*view = (struct rf_core_volume){.role = core->volume[m->number].role};
+}
+
 const struct rf_path_state *rf_path_monitor_get(const struct volume_state *m,
 						enum rf_lun_use use)
 {
@@ -197,6 +202,22 @@ static void log_level_comes_from_fault_table(void **state)
 	assert_int_equal(last_level, RF_LOG_ERR);
 }
 
+static void slow_step_is_logged_while_it_lasts(void **state)
+{
+	(void)state;
+	core->volume[0].role = RF_ROLE_RECONCILING;
+	goes_on_for(2 * S_NS);
+	assert_null(strstr(said, "slow-step"));
+	goes_on_for(2 * S_NS);
+	assert_string_equal(said, "slow-step volume=vol0 role=reconciling waited_ms=2000 "
+				  "msg=\"This node is waiting for the reconcile hook.\"\n");
+	goes_on_for(S_NS);
+	assert_non_null(strstr(said, "waited_ms=4000"));
+	core->volume[0].role = RF_ROLE_ACTIVE;
+	goes_on_for(9 * S_NS);
+	assert_string_equal(said, "");
+}
+
 #define EACH(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
 int main(void)
@@ -206,6 +227,7 @@ int main(void)
 		EACH(a_reason_lasts_through_elections),
 		EACH(only_a_fault_wakes_the_daemon),
 		EACH(log_level_comes_from_fault_table),
+		EACH(slow_step_is_logged_while_it_lasts),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
