@@ -63,7 +63,9 @@ int sanlock_register(void)
 {
 	int fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
 
-	return fd < 0 ? -errno : fd;
+	if (fd < 0)
+		return -errno;
+	return fd;
 }
 
 /* lvmlockd requests that it is never killed, which is always the case. */

@@ -169,10 +169,11 @@ static int run_lun_step(const struct host *host, const char *pool, const char *o
 static int add_lun_on_hosts(const struct host *hosts, uint32_t count, const char *pool,
 			    const char *path)
 {
-	int worst = 0;
+	int rc, worst = 0;
 
 	while (count--)
-		worst = run_lun_step(&hosts[count], pool, "--device-add", path, false) ?: worst;
+		if ((rc = run_lun_step(&hosts[count], pool, "--device-add", path, false)))
+			worst = rc;
 	return worst;
 }
 
