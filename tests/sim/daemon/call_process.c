@@ -12,11 +12,13 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "calls.h"
+#include "entry.h"
 
 CALL(int, clock_gettime, clockid_t clock, struct timespec *t)
 {
@@ -293,6 +295,14 @@ CALL(int, sched_setscheduler, pid_t pid, int policy, const struct sched_param *p
 	(void)pid;
 	(void)policy;
 	(void)p;
+	return 0;
+}
+
+/* The I/O class has no effect on the simulated disks. */
+CALL(long, syscall, long number, ...)
+{
+	if (number != SYS_ioprio_get && number != SYS_ioprio_set)
+		days_unsimulated("syscall");
 	return 0;
 }
 
