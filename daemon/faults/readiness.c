@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Compares the status reports of the nodes. See readiness.h. */
+#include "daemon/lib/format/timing.h"
 #include "daemon/lib/status/fault_table.h"
 #include "readiness.h"
 
@@ -52,6 +53,16 @@ bool rf_readiness_explains_failover(enum rf_obstacle o, bool was_silent)
 		o == RF_OBSTACLE_UNDRAINED || o == RF_OBSTACLE_ROLLBACK);
 }
 
+/* A leader that resigns without a network can be suspected before its release is on the disks.
+ */
+static bool has_disk_heartbeat(const struct area_state *p, uint32_t node)
+{
+	struct rf_core_peer peer;
+
+	rf_core_peer(rf_node_core(p->node), node, &peer);
+	return rf_loop_clock_ns() - peer.disk_ns < p->area.super.timing.suspect_ms * RF_MS_NS;
+}
+
 /* Note the last obstacle of the other leader, which explains a failover to this node. */
 static void follow_leader(struct volume_state *m, const struct rf_core_volume *v)
 {
@@ -72,7 +83,9 @@ static void follow_leader(struct volume_state *m, const struct rf_core_volume *v
 	if (v->owner != self)
 		return;
 	f->epoch = v->epoch;
-	if (v->cause == RF_CAUSE_SILENCE && !rf_readiness_explains_failover(f->obstacle, true))
+	if (v->cause == RF_CAUSE_SILENCE &&
+	    !rf_readiness_explains_failover(f->obstacle,
+					    !has_disk_heartbeat(m->area_state, f->node)))
 		f->obstacle = RF_OBSTACLE_SILENT;
 }
 

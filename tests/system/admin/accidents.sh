@@ -113,6 +113,9 @@ ip -n "$LAB_TAG-b" link set p3 down
 await_first_line c 'eth0 of c has no link'
 ip -n "$LAB_TAG-b" link set p3 up
 await_first_line b 'when c takes over'
+# The stop outlasts the suspect timeout, so c campaigns before b has released the volume.
+expect_exit 0 on b sh -ec 'mkdir -p /run/systemd/system/app.service.d
+	printf "[Service]\nExecStopPost=sleep 1\n" >/run/systemd/system/app.service.d/slow.conf; systemctl daemon-reload'
 ip -n "$LAB_TAG-b" link set p2 down
 must 60 "the service runs on c" runs_app c
 await_first_line c '^data runs on c\. .*because b lost (its|the) network'
