@@ -4,10 +4,12 @@ import asyncio
 import contextlib
 import json
 import os
+import re
 import signal
 import subprocess
 import time
 from collections.abc import Callable, Coroutine
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -164,18 +166,27 @@ class Host:
             log = self.log.read_bytes()[self.log_offset:]
             self.is_starting = log.rfind(b" restarting node=") >= max(log.rfind(b" resumed "), log.rfind(b" joined "))
 
+    def find_resume_time(self) -> float:
+        """Returns when the daemon last began to serve requests, or the current time if it is still starting."""
+        log = self.log.read_bytes()[self.log_offset:]
+        events = re.findall(rb"([-0-9T:.]{23}Z) info (restarting|resumed|joined) node=", log)
+        if not events or events[-1][1] == b"restarting":
+            return time.monotonic()
+        return time.monotonic() - (time.time() - datetime.fromisoformat(events[-1][0].decode()).timestamp())
+
     def signal_daemon(self, number: int) -> int:
         """Returns the process ID of the daemon."""
         if not self.daemon_pid:
             raise Failure("no-effect", f"{self} has no daemon")
         self.is_exit_expected |= number not in (signal.SIGSTOP, signal.SIGCONT)
-        self.cluster.reconfigured_at = time.monotonic()
+        self.cluster.signalled_at = time.monotonic()
         send_signal(self.daemon_pid, number)
         return self.daemon_pid
 
     def kill_processes(self, program: str = "") -> None:
         """Kills the processes of this host that run `program`, or all of them. /proc shows only this lab."""
-        namespace, victims = os.readlink(f"/proc/{self.init_pid}/ns/net"), []
+        namespace = os.readlink(f"/proc/{self.init_pid}/ns/net")
+        victims = [self.daemon_pid] if self.daemon_pid else []  # A new daemon can still be running nsenter.
         self.is_exit_expected = True
         for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
             with contextlib.suppress(OSError):
@@ -214,7 +225,7 @@ class Cluster:
         self.hosts = [Host(self, node) for node in self.switch.ports]
         self.leases = {LEASE}  # Holds both lease times while a change may be in progress.
         self.lock_records_offset = 0
-        self.reconfigured_at = 0.0  # A daemon was last signalled, or a change last ran, at this time.
+        self.signalled_at = 0.0  # A daemon was last signalled at this time.
         self.violations: dict[str, str] = {}  # Holds the first violation that each oracle has found.
         self.tasks: list[asyncio.Task[None]] = []
         self.queries: list[asyncio.Task[object]] = []  # These add the state at each violation to the history.

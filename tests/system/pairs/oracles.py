@@ -188,9 +188,12 @@ class Oracles:
     def check_order(self, granted: Client) -> None:
         for waiter in self.workload.select("waiting"):
             queued_at = max(waiter.requested_at, waiter.resumed_at, self.records[waiter.host].disturbed_at,
-                            self.cluster.reconfigured_at)
+                            self.cluster.signalled_at)
             lead = granted.requested_at - queued_at
-            if granted.conflicts_with(waiter) and not waiter.is_suspended and lead > ARRIVAL_MARGIN:
+            if not granted.conflicts_with(waiter) or waiter.is_suspended or lead <= ARRIVAL_MARGIN:
+                continue
+            # A waiter gets a new place when its daemon has restarted, as it does to add a LUN (ringfence-pools(7)).
+            if granted.requested_at - waiter.host.find_resume_time() > ARRIVAL_MARGIN:
                 self.report("G4-overtaken", f"{granted} overtook {waiter}, which had arrived {lead:.0f} s earlier")
 
     # ---- the state after the repair ----
