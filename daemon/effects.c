@@ -248,32 +248,58 @@ static void record_decision(struct area_state *p, uint32_t volume, const struct 
 		       s->node, rf_core_slot_host(rf_node_core(p->node)));
 }
 
-/* Acts on a decision that the core never drops. needs_action() in core/step.c lists them. */
+/*
+ * Acts on a decision that the core never drops. `volume` is the index in the configuration, or
+ * UINT32_MAX for another host's lease in a pool and for a volume that is not configured.
+ */
 static void act_on_decision(struct area_state *p, uint32_t volume, const struct rf_decision *s)
 {
 	struct daemon *d = p->daemon;
+	const bool is_volume = volume != UINT32_MAX;
 
-	if (s->code == RF_DECISION_QUORUM && p->state_index[s->volume] != UINT32_MAX)
-		send_evict_hint(d, &d->volume_state[p->state_index[s->volume]], s->epoch, 0);
-	if (s->code == RF_DECISION_HOST_EVICTED) {
-		uint32_t pool = rf_config_index(d, p->state_index[s->volume]);
-
-		d->metrics->volume[pool].evictions++;
-		rf_hook_dispatch_decision(d, pool, s);
-	}
-	if (s->code == RF_DECISION_LEFT) {
+	switch ((enum rf_action)s->code) {
+	case RF_ACTION_QUORUM:
+		if (p->state_index[s->volume] != UINT32_MAX)
+			send_evict_hint(d, &d->volume_state[p->state_index[s->volume]],
+					s->epoch, 0);
+		break;
+	case RF_ACTION_POLICY:
+		if (is_volume)
+			rf_failover_on_policy(d);
+		break;
+	case RF_ACTION_IMPAIRED:
+		if (is_volume)
+			rf_failover_on_impairment(d, volume, s);
+		break;
+	case RF_ACTION_LOSING:
+		if (is_volume)
+			rf_hooks_prepare_demote(d->hooks, volume, d->config.volume[volume].name,
+						s->epoch);
+		break;
+	case RF_ACTION_CLOSED:
+		if (is_volume)
+			rf_fencers_replace_outdated(d, volume);
+		break;
+	case RF_ACTION_STATE_COMMITTED:
+	case RF_ACTION_STATE_REFUSED:
+		if (is_volume)
+			rf_leader_state_finish_commit(d, volume,
+						      s->code == RF_DECISION_STATE_COMMITTED);
+		break;
+	case RF_ACTION_NODE_EXCLUDED:
+		if (is_volume)
+			rf_hook_dispatch_exclusion(d, volume, s);
+		break;
+	case RF_ACTION_HOST_EVICTED:
+		volume = rf_config_index(d, p->state_index[s->volume]);
+		d->metrics->volume[volume].evictions++;
+		rf_hook_dispatch_eviction(d, volume, s);
+		break;
+	case RF_ACTION_LEFT:
 		p->left_cleanly = p->owns_persistent_marker = true;
 		rf_exit_message_set(d->exit_messages, p->index, RF_EXIT_MESSAGE_DIED, NULL, 0);
+		break;
 	}
-	if (volume == UINT32_MAX)
-		return;
-	if (s->code == RF_DECISION_CLOSED)
-		rf_fencers_replace_outdated(d, volume);
-	rf_failover_on_decision(d, volume, s);
-	rf_hook_dispatch_decision(d, volume, s);
-	if (s->code == RF_DECISION_STATE_COMMITTED || s->code == RF_DECISION_STATE_REFUSED)
-		rf_leader_state_finish_commit(d, volume,
-					      s->code == RF_DECISION_STATE_COMMITTED);
 }
 
 static void effect_handle_decision(void *ctx, const struct rf_decision *s)

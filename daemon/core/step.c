@@ -89,29 +89,21 @@ struct rf_effect *rf_emit(struct rf_core *c, enum rf_effect_kind kind)
 	return e;
 }
 
-/*
- * Return true if the daemon acts on this decision, for example by answering a client or running
- * a hook. rf_core_effects_max() reserves space for all such decisions of one step.
- */
+#define MARK_ACTION(code) [RF_DECISION_##code] = true,
+
+/* Return true if the daemon acts on this decision, for example by running a hook. */
 static bool needs_action(const struct rf_core *c, enum rf_decision_code code, uint64_t a)
 {
-	switch (code) {
-	case RF_DECISION_QUORUM:
-	case RF_DECISION_POLICY:
-	case RF_DECISION_IMPAIRED:
-	case RF_DECISION_LOSING:
-	case RF_DECISION_CLOSED:
-	case RF_DECISION_STATE_COMMITTED:
-	case RF_DECISION_STATE_REFUSED:
-	case RF_DECISION_HOST_EVICTED:
-	case RF_DECISION_LEFT:
-		return true;
-	/* The `fenced` hook of a volume runs for each node that was stopped by force. */
-	case RF_DECISION_NODE_EXCLUDED:
+	static const bool has_action[RF_DECISION_COUNT] = {RF_ACTIONS(MARK_ACTION)};
+
+	rf_assert(code < RF_DECISION_COUNT);
+	/*
+	 * The `fenced` hook of a volume runs for each node that was stopped by force, which
+	 * means that its writes were aborted or its lease expired.
+	 */
+	if (code == RF_DECISION_NODE_EXCLUDED)
 		return !rf_super_is_pool(&c->super) && a & (RF_WAY_ABORTED | RF_WAY_EXPIRED);
-	default:
-		return false;
-	}
+	return has_action[code];
 }
 
 /*
@@ -123,7 +115,6 @@ void rf_emit_decision(struct rf_core *c, const struct volume *v, enum rf_decisio
 {
 	bool is_required = needs_action(c, code, a);
 
-	rf_assert(code < RF_DECISION_COUNT);
 	if (!is_required && c->step.decisions >= c->step.decisions_max)
 		return;
 	c->step.decisions += !is_required;

@@ -279,7 +279,12 @@ static void log_impaired_handover(struct daemon *d, uint32_t volume,
 	d->metrics->volume[volume].health_handovers[has_start_failed]++;
 }
 
-void rf_failover_on_decision(struct daemon *d, uint32_t volume, const struct rf_decision *s)
+void rf_failover_on_policy(struct daemon *d)
+{
+	rf_loop_set_timer(d->loop, &d->failover->verdict_timer, rf_loop_clock_ns());
+}
+
+void rf_failover_on_impairment(struct daemon *d, uint32_t volume, const struct rf_decision *s)
 {
 	static const uint8_t obstacles[RF_IMPAIRMENTS] = {
 		[RF_IMPAIRED_DISKS] = RF_OBSTACLE_NO_STORAGE,
@@ -292,17 +297,14 @@ void rf_failover_on_decision(struct daemon *d, uint32_t volume, const struct rf_
 		[RF_IMPAIRED_GATEWAY] = RF_OBSTACLE_UNHEALTHY,
 		[RF_IMPAIRED_HOST] = RF_OBSTACLE_UNHEALTHY};
 
-	if (s->code == RF_DECISION_IMPAIRED)
-		d->volume_state[volume].given_up = (struct rf_failover_cause){
-			(uint8_t)d->config.node,
-			s->a == RF_IMPAIRED_GATEWAY && d->failover->lacks_link
-				? RF_OBSTACLE_SERVICE_LINK
-				: obstacles[s->a],
-			s->epoch + 1};
-	if (s->code == RF_DECISION_POLICY)
-		rf_loop_set_timer(d->loop, &d->failover->verdict_timer, rf_loop_clock_ns());
+	d->volume_state[volume].given_up = (struct rf_failover_cause){
+		(uint8_t)d->config.node,
+		s->a == RF_IMPAIRED_GATEWAY && d->failover->lacks_link
+			? RF_OBSTACLE_SERVICE_LINK
+			: obstacles[s->a],
+		s->epoch + 1};
 	/* Without a target, the core has logged the event `isolated`. */
-	else if (s->code == RF_DECISION_IMPAIRED && s->b)
+	if (s->b)
 		log_impaired_handover(d, volume, (enum rf_impairment_kind)s->a, (uint32_t)s->b);
 }
 

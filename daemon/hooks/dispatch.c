@@ -142,7 +142,7 @@ void rf_hook_dispatch_leader_change(struct daemon *d, uint32_t volume,
 				 c.volume_name, c.prev_leader);
 }
 
-static void dispatch_eviction_hook(struct daemon *d, uint32_t pool, const struct rf_decision *s)
+void rf_hook_dispatch_eviction(struct daemon *d, uint32_t pool, const struct rf_decision *s)
 {
 	struct rf_hooks_call c;
 
@@ -152,23 +152,11 @@ static void dispatch_eviction_hook(struct daemon *d, uint32_t pool, const struct
 			 s->node, c.volume_name);
 }
 
-void rf_hook_dispatch_decision(struct daemon *d, uint32_t volume, const struct rf_decision *s)
+void rf_hook_dispatch_exclusion(struct daemon *d, uint32_t volume, const struct rf_decision *s)
 {
 	struct rf_hooks_call c;
 	char methods[32];
 
-	if (s->code == RF_DECISION_LOSING)
-		rf_hooks_prepare_demote(d->hooks, volume, d->config.volume[volume].name,
-					s->epoch);
-	if (s->code == RF_DECISION_HOST_EVICTED)
-		dispatch_eviction_hook(d, volume, s);
-	/*
-	 * An exclusion needs an action only if the previous leader was stopped by force, which
-	 * means that its writes were aborted or its lease expired. The `fenced` hook does not
-	 * run if that node stopped writing voluntarily.
-	 */
-	if (s->code != RF_DECISION_NODE_EXCLUDED)
-		return;
 	rf_format_exclusion_methods(methods, sizeof(methods), (uint32_t)s->a);
 	init_hook_call(&c, d, volume, RF_HOOK_EVENT_FENCED, methods);
 	c.prev_leader = s->node;

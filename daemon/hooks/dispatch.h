@@ -39,8 +39,11 @@ int rf_hook_dispatch_leadership(struct daemon *daemon, uint32_t volume,
 void rf_hook_log_output(void *unused, bool warning, const char *from, const char *text);
 void rf_hook_dispatch_leader_change(struct daemon *daemon, uint32_t volume,
 				    const struct rf_core_volume *now, uint32_t leader);
-void rf_hook_dispatch_decision(struct daemon *daemon, uint32_t volume,
-			       const struct rf_decision *decision);
+/* Run the `fenced` hook for a host of a pool, or for the former leader of a volume. */
+void rf_hook_dispatch_eviction(struct daemon *daemon, uint32_t pool,
+			       const struct rf_decision *s);
+void rf_hook_dispatch_exclusion(struct daemon *daemon, uint32_t volume,
+				const struct rf_decision *decision);
 void rf_hook_dispatch_gate_refused(struct daemon *daemon, uint32_t volume, uint64_t refused);
 /* Submits the event `degraded` for a fault, or `recovered` if `fault` is NULL. */
 void rf_hook_dispatch_fault(struct daemon *daemon, uint32_t volume,
