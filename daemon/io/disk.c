@@ -454,16 +454,6 @@ int rf_disks_open(struct rf_disks **disks, struct rf_loop *loop,
 	return 0;
 }
 
-void rf_disks_close(struct rf_disks *d)
-{
-	for (uint32_t i = 0; i < RF_DISKS_MAX + REPLACED_DEVICES_MAX; i++)
-		if (d->device[i].fd >= 0)
-			close(d->device[i].fd);
-	munmap(d->base, buffer_pool_bytes(&d->config));
-	free(d->request);
-	free(d);
-}
-
 static bool is_current_device(const struct rf_disks *d, const struct disk_device *v)
 {
 	for (uint32_t i = 0; i < d->config.disks; i++)
@@ -501,9 +491,4 @@ int rf_disks_device(const struct rf_disks *d, uint32_t disk, uint64_t *offset)
 uint64_t rf_disks_submitted_count(const struct rf_disks *d)
 {
 	return d->submitted;
-}
-
-uint32_t rf_disks_inflight_count(const struct rf_disks *d)
-{
-	return d->inflight;
 }

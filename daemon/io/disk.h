@@ -93,8 +93,6 @@ typedef void (*rf_disks_observer_fn)(void *owner, uint32_t disk, int status, boo
 int rf_disks_open(struct rf_disks **disks, struct rf_loop *loop,
 		  const struct rf_disks_config *config, unsigned index,
 		  rf_disks_observer_fn observer, void *owner, struct iovec *memory);
-/* Closes the devices and frees the buffers. The event loop must already be closed. */
-void rf_disks_close(struct rf_disks *disks);
 /*
  * Replaces the descriptor of a disk. Requests in flight keep the old descriptor, which is
  * closed after them. Returns 0, or -EBUSY without taking `fd` if too many old descriptors still
@@ -115,7 +113,5 @@ int rf_disks_submit(struct rf_disks *disks, const struct rf_disk_request *reques
 int rf_disks_device(const struct rf_disks *disks, uint32_t disk, uint64_t *offset);
 /* Returns the total number of reads and writes that were submitted. */
 uint64_t rf_disks_submitted_count(const struct rf_disks *disks);
-/* Returns the number of requests that are in the kernel or wait for a buffer. */
-uint32_t rf_disks_inflight_count(const struct rf_disks *disks);
 
 #endif

@@ -30,11 +30,6 @@ static const struct decision_info decision_table[RF_DECISION_COUNT] = {
 #undef RF_DECISION
 };
 
-const char *rf_decision_name(uint32_t code)
-{
-	return code < RF_DECISION_COUNT ? decision_table[code].name : "?";
-}
-
 char rf_decision_level(uint32_t code)
 {
 	return code < RF_DECISION_COUNT ? decision_table[code].level : 'e';

@@ -26,8 +26,6 @@
  */
 size_t rf_decision_format(char *out, size_t bytes, const struct rf_decision *d,
 			  const char *volume);
-/* Return the event name of a decision as a string constant, or "?" if the code is unknown. */
-const char *rf_decision_name(uint32_t code);
 /* Return the log level of a decision: 'd' (debug), 'i' (info), 'w' (warning) or 'e' (error). */
 char rf_decision_level(uint32_t code);
 /*

@@ -28,12 +28,6 @@ int rf_epoch_lock_init(struct rf_epoch_lock *l)
 	return -rc;
 }
 
-void rf_epoch_lock_destroy(struct rf_epoch_lock *l)
-{
-	pthread_rwlock_destroy(&l->lock);
-	pthread_mutex_destroy(&l->view_lock);
-}
-
 bool rf_owner_equal(const struct rf_owner *a, const struct rf_owner *b)
 {
 	return a->epoch == b->epoch && a->node == b->node && a->incarnation == b->incarnation;

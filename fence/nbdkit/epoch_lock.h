@@ -80,7 +80,6 @@ enum rf_epoch_lock_verdict {
 };
 
 int rf_epoch_lock_init(struct rf_epoch_lock *l);
-void rf_epoch_lock_destroy(struct rf_epoch_lock *l);
 /*
  * Sets the initial epoch, owner and state in the epoch lock, which controls who may write to a
  * volume. Call this only at startup, before any client connects.

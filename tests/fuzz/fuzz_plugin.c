@@ -581,7 +581,6 @@ static void do_epoch_lock(void)
 		if (v == RF_EPOCH_LOCK_SAME && !error && how & 2)
 			require(rf_owner_equal(&l.view.owner, &o), "it is served");
 	}
-	rf_epoch_lock_destroy(&l);
 }
 
 /* ---- superblocks of any content ---- */

@@ -57,6 +57,7 @@ $(call rf_unit_test,daemon,test_helper_client.c)
 $(call rf_unit_test,daemon,test_hook_permission_hint.c hooks_support.c)
 $(call rf_unit_test,daemon,test_hooks.c hooks_support.c)
 $(call rf_unit_test,daemon,test_log.c)
+$(B)/tests/log: private LDLIBS += -Wl,--wrap=rf_journal_open
 $(call rf_unit_test,daemon,test_loop.c)
 $(call rf_unit_test,daemon,test_loop_fallback.c)
 $(B)/tests/loop-fallback: private LDLIBS += -Wl,--wrap=io_uring_queue_init_params,--wrap=io_uring_register_buf_ring

@@ -10,7 +10,8 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
-#include "daemon/io/disk.h"
+/* The tests count the pending requests and free the buffers, which the daemon never does. */
+#include "daemon/io/disk.c"
 #include "io_support.h"
 
 #define SECTOR 4096u
@@ -93,7 +94,12 @@ static void open_box(struct box *b, int fd, uint64_t offset, uint32_t small)
 static void close_box(struct box *b)
 {
 	rf_loop_close(b->loop);
-	rf_disks_close(b->disks);
+	for (uint32_t i = 0; i < RF_DISKS_MAX + REPLACED_DEVICES_MAX; i++)
+		if (b->disks->device[i].fd >= 0)
+			close(b->disks->device[i].fd);
+	munmap(b->disks->base, buffer_pool_bytes(&b->disks->config));
+	free(b->disks->request);
+	free(b->disks);
 	if (b->peer >= 0)
 		close(b->peer);
 }
@@ -160,7 +166,7 @@ static void a_chain_reads_what_it_wrote(void **state)
 	assert_int_equal(back[511], 0xa5);
 	assert_int_equal(back[512], 0);
 	assert_int_equal(rf_disks_submitted_count(b.disks), 2);
-	assert_int_equal(rf_disks_inflight_count(b.disks), 0);
+	assert_int_equal(b.disks->inflight, 0);
 	close_box(&b);
 }
 
@@ -257,7 +263,7 @@ static void oversized_request_is_rejected(void **state)
 	bad = q;
 	bad.op = 8;
 	assert_int_equal(rf_disks_submit(b.disks, &bad), 0);
-	assert_int_equal(rf_disks_inflight_count(b.disks), 2);
+	assert_int_equal(b.disks->inflight, 2);
 	assert_int_equal(b.count, 0); /* The rejection is reported from the event loop. */
 	assert_true(answers(&b, 3));
 	for (int i = 0; i < 3; i++)
@@ -376,7 +382,7 @@ static void unreadable_records_read_as_zeros(void **state)
 	assert_true(answers(&b, 2));
 	assert_int_equal(b.answer[1].status, -EIO);
 	assert_int_equal(b.answer[1].len, 0);
-	assert_int_equal(rf_disks_inflight_count(b.disks), 0);
+	assert_int_equal(b.disks->inflight, 0);
 	close_box(&b);
 }
 
@@ -421,18 +427,18 @@ static void late_request_is_reported_twice(void **state)
 	assert_int_equal(b.answer[0].status, -ETIME);
 	assert_true(b.answer[0].wrote); /* only the read is stuck */
 	assert_false(b.answer[0].late);
-	assert_int_equal(rf_disks_inflight_count(b.disks), 1);
+	assert_int_equal(b.disks->inflight, 1);
 
 	other = q; /* The timed-out request keeps its read buffer. */
 	other.op = 4;
 	other.deadline_ns = rf_loop_clock_ns() + LIMIT_NS;
 	assert_int_equal(rf_disks_submit(b.disks, &other), 0);
-	assert_int_equal(rf_disks_inflight_count(b.disks), 2);
+	assert_int_equal(b.disks->inflight, 2);
 
 	memset(bytes, 0x5a, sizeof(bytes));
 	assert_int_equal(write(b.peer, bytes, sizeof(bytes)), sizeof(bytes));
 	assert_true(answers(&b, 2));
-	assert_int_equal(rf_disks_inflight_count(b.disks), 1);
+	assert_int_equal(b.disks->inflight, 1);
 	assert_int_equal(write(b.peer, bytes, sizeof(bytes)), sizeof(bytes));
 	assert_true(answers(&b, 3));
 	assert_int_equal(b.answer[1].op + b.answer[2].op, 3 + 4);
@@ -523,7 +529,7 @@ static void hung_read_delays_only_reads_of_its_disk(void **state)
 		assert_int_equal(a->late, op == 2);
 		assert_int_equal(a->wrote, op == 3);
 	}
-	assert_int_equal(rf_disks_inflight_count(b.disks), 0);
+	assert_int_equal(b.disks->inflight, 0);
 	close_box(&b);
 }
 

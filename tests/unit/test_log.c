@@ -92,8 +92,6 @@ static void writes_directly_before_the_loop(void **state)
 	rf_log(RF_LOG_DEBUG, "hidden");
 	assert_non_null(strstr(logged(), "Z info one a=1\n"));
 	assert_null(strstr(content, "hidden"));
-	assert_true(rf_log_is_enabled(RF_LOG_INFO));
-	assert_false(rf_log_is_enabled(RF_LOG_DEBUG));
 }
 
 static void message_stays_on_one_line(void **state)
@@ -243,6 +241,15 @@ static struct {
 	char path[96];
 } journal;
 
+int __real_rf_journal_open(const char *socket_path);
+int __wrap_rf_journal_open(const char *socket_path);
+
+int __wrap_rf_journal_open(const char *socket_path)
+{
+	assert_string_equal(socket_path, RF_JOURNAL_SOCKET);
+	return __real_rf_journal_open(journal.path);
+}
+
 /* The log is standard error, and that is said to be the journal's. */
 static void be_a_service(void)
 {
@@ -255,7 +262,6 @@ static void be_a_service(void)
 	snprintf(text, sizeof(text), "%llu:%llu", (unsigned long long)st.st_dev,
 		 (unsigned long long)st.st_ino);
 	setenv("JOURNAL_STREAM", text, 1);
-	rf_log_set_journal_socket(journal.path);
 	assert_int_equal(rf_log_open("", RF_LOG_INFO), 0);
 }
 
@@ -276,7 +282,6 @@ static int begin_journal(void **state)
 static int end_journal(void **state)
 {
 	unsetenv("JOURNAL_STREAM");
-	rf_log_set_journal_socket(RF_JOURNAL_SOCKET);
 	dup2(journal.stderr_fd, STDERR_FILENO);
 	close(journal.stderr_fd);
 	if (journal.fd >= 0)

@@ -73,8 +73,6 @@ static struct {
 _Static_assert(!(RF_LOG_RING_BYTES & (RF_LOG_RING_BYTES - 1)),
 	       "the ring size must be a power of two, because head and tail can wrap");
 
-static const char *journal_socket = RF_JOURNAL_SOCKET;
-
 /*
  * Return true if `fd` is connected to the journal. systemd identifies that stream in
  * JOURNAL_STREAM=DEVICE:INODE.
@@ -98,18 +96,13 @@ int rf_log_open_file(const char *path)
 	return fd;
 }
 
-void rf_log_set_journal_socket(const char *path)
-{
-	journal_socket = path;
-}
-
 /*
  * Return the descriptor and format for the default log output. This is the native journal
  * socket if standard error is connected to the journal, and standard error otherwise.
  */
 static int open_default_output(enum log_format *form)
 {
-	int fd = is_journal(STDERR_FILENO) ? rf_journal_open(journal_socket) : -ENOTSUP;
+	int fd = is_journal(STDERR_FILENO) ? rf_journal_open(RF_JOURNAL_SOCKET) : -ENOTSUP;
 
 	*form = fd >= 0                     ? FORMAT_JOURNAL
 		: is_journal(STDERR_FILENO) ? FORMAT_LEVEL_PREFIX
@@ -182,11 +175,6 @@ bool rf_log_is_idle(void)
 bool rf_log_is_to_file(void)
 {
 	return logger.format == FORMAT_TIMESTAMP && logger.fd > STDERR_FILENO;
-}
-
-bool rf_log_is_enabled(enum rf_log_level level)
-{
-	return level <= logger.level;
 }
 
 uint64_t rf_log_lost_lines(void)

@@ -48,8 +48,6 @@ int rf_log_open_file(const char *path);
  * standard error.
  */
 void rf_log_redirect(int fd, enum rf_log_level level);
-/* Override the path of the journal socket. Tests call this before rf_log_open(). */
-void rf_log_set_journal_socket(const char *path);
 const char *rf_log_level_name(enum rf_log_level level);
 /*
  * Enlarge the ring buffer to at least `bytes`, if memory is available. Call this once, before
@@ -70,7 +68,6 @@ void rf_log_complete_write(ssize_t result);
 uint64_t rf_log_lost_lines(void);
 /* Return true if the log goes to a file, so that messages do not appear on standard error. */
 bool rf_log_is_to_file(void);
-bool rf_log_is_enabled(enum rf_log_level level);
 
 void rf_log(enum rf_log_level level, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

@@ -9,6 +9,12 @@
  */
 #include "oracle.h"
 
+static const char *const decision_names[] = {
+#define RF_DECISION(code, name, level, a, b, words) #name,
+#include "daemon/core/decision.def"
+#undef RF_DECISION
+};
+
 /*
  * Returns true if the host considers itself the leader with a valid lease for an epoch less
  * than `below`. This check is used for volumes without a fence.
@@ -57,8 +63,8 @@ static void check_excluded(struct sim *w, struct host *h, const struct rf_decisi
 		report_violation(
 			w, "fence",
 			"n%u says %s of epoch %llu on vol=%u while n%u may write under %llu",
-			h->id, rf_decision_name(d->code), (unsigned long long)d->epoch,
-			d->volume, other->id, (unsigned long long)other->gate[d->volume].epoch);
+			h->id, decision_names[d->code], (unsigned long long)d->epoch, d->volume,
+			other->id, (unsigned long long)other->gate[d->volume].epoch);
 	}
 }
 
@@ -69,7 +75,7 @@ static void check_known(struct sim *w, struct host *h, const struct rf_decision 
 	rf_core_volume(rf_node_core(h->node), d->volume, &v);
 	if (v.epoch > d->epoch)
 		violate_rule(w, "fence", "n%u says %s of epoch %llu on vol=%u and knows %llu",
-			     h->id, rf_decision_name(d->code), (unsigned long long)d->epoch,
+			     h->id, decision_names[d->code], (unsigned long long)d->epoch,
 			     d->volume, (unsigned long long)v.epoch);
 }
 
@@ -83,7 +89,7 @@ static void check_closed(struct sim *w, struct host *h, const struct rf_decision
 	if (g->in_flight || gate_admits(w, h, d->volume))
 		report_violation(w, "fence",
 				 "n%u says %s of epoch %llu on vol=%u, its gate passes writes",
-				 h->id, rf_decision_name(d->code), (unsigned long long)d->epoch,
+				 h->id, decision_names[d->code], (unsigned long long)d->epoch,
 				 d->volume);
 }
 
@@ -395,8 +401,8 @@ static void check_fresh(struct sim *w, struct host *h, const struct rf_decision 
 			w, "fence",
 			"n%u says %s of epoch %llu on vol=%u, its fresh read has its ballot on "
 			"%u of %u disks",
-			h->id, rf_decision_name(d->code), (unsigned long long)d->epoch,
-			d->volume, disks, w->super.disk_count);
+			h->id, decision_names[d->code], (unsigned long long)d->epoch, d->volume,
+			disks, w->super.disk_count);
 }
 
 static void check_leader_stops(struct sim *w, struct host *h, uint32_t volume,

@@ -41,7 +41,6 @@ static int teardown(void **state)
 	(void)state;
 	rf_sync_close(&durable);
 	close(fd);
-	rf_epoch_lock_destroy(&epoch_lock);
 	return 0;
 }
 
