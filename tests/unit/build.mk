@@ -25,6 +25,7 @@ $(call rf_unit_test,lib,test_claim.c support.c)
 $(call rf_unit_test,lib,test_record_validation.c records.c support.c)
 $(call rf_unit_test,lib,test_crc32c.c support.c)
 $(call rf_unit_test,lib,test_device_name.c)
+$(B)/tests/device-name: private LDLIBS += -Wl,--wrap=fstat,--wrap=rf_block_find
 $(call rf_unit_test,lib,test_exclusion.c)
 $(call rf_unit_test,lib,test_fence_caps.c support.c)
 $(call rf_unit_test,lib,test_geometry.c support.c)

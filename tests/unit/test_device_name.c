@@ -7,11 +7,16 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 
 #include <cmocka.h>
 
 #include "daemon/lib/area/device_id.h"
+#include "daemon/lib/sys/block.h"
 
 static const struct {
 	const char *a, *b;
@@ -73,11 +78,54 @@ static void all_names_of_page_83(void **state)
 		assert_false(rf_device_page83_has_id(page, n, model, "naa.5001405a01020304"));
 }
 
+static char sysfs[] = "/tmp/rf-device-name-XXXXXX";
+
+int __wrap_fstat(int fd, struct stat *st);
+int __real_rf_block_find(struct rf_block *block, const char *root, dev_t number);
+int __wrap_rf_block_find(struct rf_block *block, const char *root, dev_t number);
+
+/* The descriptor is the minor number of a virtio disk in `sysfs`. */
+int __wrap_fstat(int fd, struct stat *st)
+{
+	*st = (struct stat){.st_mode = S_IFBLK, .st_rdev = makedev(254, (unsigned)fd)};
+	return 0;
+}
+
+int __wrap_rf_block_find(struct rf_block *block, const char *root, dev_t number)
+{
+	(void)root;
+	return __real_rf_block_find(block, sysfs, number);
+}
+
+/* The serial number is an attribute of the disk (serial_show() in drivers/block/virtio_blk.c).
+ */
+static void partition_of_virtio_disk(void **state)
+{
+	char command[512], id[RF_DEVICE_ID_BYTES];
+
+	(void)state;
+	assert_non_null(mkdtemp(sysfs));
+	snprintf(command, sizeof(command),
+		 "cd %s && mkdir -p dev/block vda/vda2 && printf quorum >vda/serial && "
+		 "echo 2 >vda/vda2/partition && ln -s ../../vda dev/block/254:0 && "
+		 "ln -s ../../vda/vda2 dev/block/254:2",
+		 sysfs);
+	assert_int_equal(system(command), 0);
+	rf_device_id(id, 0);
+	assert_string_equal(id, "quorum");
+	rf_device_id(id, 2);
+	assert_string_equal(id, "quorum-p2");
+	assert_false(rf_device_has_id(2, id, "other-p2"));
+	snprintf(command, sizeof(command), "rm -r %s", sysfs);
+	assert_int_equal(system(command), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(names_of_one_device),
 		cmocka_unit_test(all_names_of_page_83),
+		cmocka_unit_test(partition_of_virtio_disk),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -213,9 +213,9 @@ static bool find_open_device(struct rf_block *block, int fd)
 void rf_device_id(char id[RF_DEVICE_ID_BYTES], int fd)
 {
 	/* For a partition, the sysfs directory ".." is the whole disk. */
-	static const char *const files[] = {"wwid",    "device/wwid",    "dm/uuid",
-					    "md/uuid", "device/serial",  "serial",
-					    "../wwid", "../device/wwid", "../device/serial"};
+	static const char *const files[] = {
+		"wwid",   "device/wwid", "dm/uuid",        "md/uuid",          "device/serial",
+		"serial", "../wwid",     "../device/wwid", "../device/serial", "../serial"};
 	char text[RF_DEVICE_ID_BYTES - 16] = "", part[8];
 	struct rf_block block;
 
