@@ -312,6 +312,7 @@ const struct rf_control_ops rf_control_backend_ops = {
 	.get_role = backend_get_role,
 	.check_handover_target = rf_handover_check_target,
 	.pick_handover_target = rf_handover_pick_target,
+	.get_obstacles = rf_handover_get_obstacles,
 	.status = backend_send_status,
 	.admin = backend_handle_admin,
 	.on_quiet = rf_events_on_control_quiet,

@@ -66,6 +66,19 @@ static void serve_quiet(struct rf_control *c, struct client *k, const struct rf_
 	rf_control_wake(c);
 }
 
+static void send_obstacles(struct rf_control *c, struct client *k, uint32_t volume,
+			   uint32_t node)
+{
+	struct rf_ctl_value row = {.h.kind = RF_CTL_ROW_VALUE,
+				   .row_kind = RF_CTL_ROW_NODE,
+				   .index = node,
+				   .is_known = 1,
+				   .number = c->ops.get_obstacles(c->ops.ctx, volume, node),
+				   .key = "obstacles"};
+
+	rf_client_send_row(k, &row, sizeof(row));
+}
+
 static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 				     const struct rf_ctl_request *q)
 {
@@ -91,6 +104,9 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 	else
 		code = c->ops.check_handover_target(c->ops.ctx, (uint32_t)v,
 						    q->verb == RF_CTL_RESIGN ? 0 : node, text);
+	k->wants_values = is_check && q->epoch == RF_CTL_WITH_VALUES;
+	if (k->wants_values)
+		send_obstacles(c, k, (uint32_t)v, node);
 	if (code || is_check) {
 		rf_client_send_done(k, code, "%s", text);
 		return;

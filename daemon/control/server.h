@@ -94,6 +94,8 @@ struct rf_control_ops {
 	 */
 	uint32_t (*pick_handover_target)(void *ctx, uint32_t volume, uint32_t *node,
 					 char text[RF_CTL_TEXT_BYTES]);
+	/* Return a bit for each obstacle of `node`, or of all standbys if that is 0. */
+	uint64_t (*get_obstacles)(void *ctx, uint32_t volume, uint32_t node);
 	/*
 	 * Send the reply to a status request, as a series of rows. `volume` selects the
 	 * content: a volume index for that volume, -1 for the complete status, or

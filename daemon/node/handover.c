@@ -48,6 +48,20 @@ static uint32_t accept_target(const struct volume_state *m, uint32_t node,
 	return RF_EXIT_YES;
 }
 
+uint64_t rf_handover_get_obstacles(void *ctx, uint32_t volume, uint32_t node)
+{
+	const struct volume_state *m = &((struct daemon *)ctx)->volume_state[volume];
+	struct rf_core_volume v;
+	uint64_t obstacles = 0;
+
+	_Static_assert(RF_OBSTACLE_COUNT <= 64, "Each obstacle needs a bit.");
+	rf_volume_core_view(m, &v);
+	for (uint32_t i = 1; i <= m->area_state->area.super.id.nodes; i++)
+		if (i != v.owner && (!node || i == node) && get_obstacle(m, i))
+			obstacles |= 1ull << get_obstacle(m, i);
+	return obstacles;
+}
+
 uint32_t rf_handover_check_target(void *ctx, uint32_t volume, uint32_t node,
 				  char text[RF_CTL_TEXT_BYTES])
 {

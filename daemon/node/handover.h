@@ -22,5 +22,7 @@ uint32_t rf_handover_check_target(void *ctx, uint32_t volume, uint32_t node,
  */
 uint32_t rf_handover_pick_target(void *ctx, uint32_t volume, uint32_t *node,
 				 char text[RF_CTL_TEXT_BYTES]);
+/* Return a bit for each obstacle of `node`, or of all standbys if that is 0. */
+uint64_t rf_handover_get_obstacles(void *ctx, uint32_t volume, uint32_t node);
 
 #endif

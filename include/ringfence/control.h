@@ -149,9 +149,11 @@ enum rf_ctl_verb {
 	RF_CTL_REWRITE_LOCKS = 26,
 	/*
 	 * Checks whether request.node could take over the volume from its leader, without
-	 * changing anything. With node 0, the daemon chooses the node. After a success, the
-	 * reply's text starts with "node ID", and continues with a comma and a warning if the
-	 * node is not ready.
+	 * changing anything. With node 0, the daemon chooses the node. With RF_CTL_WITH_VALUES,
+	 * a VALUE row with the key "obstacles" precedes the reply. Its index is the node, or 0
+	 * if none was found, and its number has a bit for each obstacle of that node, or of all
+	 * standbys. For clients of release 0.3.0, the text of a success starts with "node ID",
+	 * and continues with a comma and a warning if the node is not ready.
 	 */
 	RF_CTL_CHECK_HANDOVER = 27,
 	RF_CTL_VERB_LAST = 27,
@@ -187,8 +189,8 @@ struct rf_ctl_request {
 	 */
 	__u32 timeout_ms;
 	/*
-	 * The epoch of the leadership that the request applies to. STATUS and VOLUME requests
-	 * reuse this field for the flag RF_CTL_WITH_VALUES.
+	 * The epoch of the leadership that the request applies to. STATUS, VOLUME and
+	 * CHECK_HANDOVER requests reuse this field for the flag RF_CTL_WITH_VALUES.
 	 */
 	__u64 epoch;
 	char volume[RF_NAME_BYTES];

@@ -108,6 +108,13 @@ static uint32_t op_best(void *ctx, uint32_t volume, uint32_t *node,
 	return volume ? RF_EXIT_AGAIN : RF_EXIT_YES;
 }
 
+static uint64_t op_obstacles(void *ctx, uint32_t volume, uint32_t node)
+{
+	(void)ctx;
+	require(volume < VOLUMES, "volume exists (obstacles)");
+	return node;
+}
+
 static size_t row_bytes(uint32_t kind)
 {
 	switch (kind) {
@@ -657,6 +664,7 @@ static void open_server(void)
 						  .get_role = op_now,
 						  .check_handover_target = op_handover_target,
 						  .pick_handover_target = op_best,
+						  .get_obstacles = op_obstacles,
 						  .status = op_status,
 						  .admin = op_admin,
 						  .on_quiet = op_quiet,

@@ -64,6 +64,13 @@ static uint32_t handover_best(void *w, uint32_t volume, uint32_t *n,
 	return test_env.best ? RF_EXIT_YES : RF_EXIT_AGAIN;
 }
 
+static uint64_t mock_obstacles(void *w, uint32_t volume, uint32_t n)
+{
+	(void)w;
+	(void)volume;
+	return 1ull << (40 + n);
+}
+
 static void mock_status(void *w, int volume, rf_control_row_fn row, void *client)
 {
 	struct rf_ctl_volume v = {.h.kind = RF_CTL_ROW_VOLUME};
@@ -146,6 +153,7 @@ const struct rf_control_ops control_ops = {.find_volume = mock_find_volume,
 					   .get_role = mock_role_info,
 					   .check_handover_target = handover_target,
 					   .pick_handover_target = handover_best,
+					   .get_obstacles = mock_obstacles,
 					   .status = mock_status,
 					   .admin = mock_admin,
 					   .on_quiet = mock_quiet,

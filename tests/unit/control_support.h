@@ -41,6 +41,7 @@ union control_packet {
 	struct rf_ctl_event event;
 	struct rf_ctl_volume volume;
 	struct rf_ctl_data data;
+	struct rf_ctl_value value;
 	char bytes[8192];
 };
 extern union control_packet got;

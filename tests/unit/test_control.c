@@ -437,6 +437,30 @@ static void handover_without_target_picks_best(void **state)
 	close(fd);
 }
 
+static void handover_check_replies_with_a_value(void **state)
+{
+	struct rf_ctl_request q = control_init_request(RF_CTL_CHECK_HANDOVER, "b");
+	int fd = control_open_client();
+
+	(void)state;
+	test_env.best = 2;
+	control_query(fd, &q);
+	assert_int_equal(control_next(fd), RF_CTL_DONE);
+	q.epoch = RF_CTL_WITH_VALUES;
+	for (int best = 2; best >= 0; best -= 2) {
+		test_env.best = (uint32_t)best;
+		control_query(fd, &q);
+		assert_int_equal(control_next(fd), RF_CTL_ROW_VALUE);
+		assert_string_equal(got.value.key, "obstacles");
+		assert_int_equal(got.value.index, best);
+		assert_int_equal(got.value.number, 1ull << (40 + best));
+		assert_int_equal(control_next(fd), RF_CTL_DONE);
+		assert_int_equal(got.done.code, best ? RF_EXIT_YES : RF_EXIT_AGAIN);
+	}
+	assert_int_equal(test_env.verb, 0);
+	close(fd);
+}
+
 /* "Released" is not the end: the next line of a script uses the volume there. */
 static void handover_completes_with_next_leader(void **state)
 {
@@ -592,6 +616,7 @@ int main(void)
 		SERVED(resign_waits_for_the_release),
 		SERVED(handover_names_a_node),
 		SERVED(handover_without_target_picks_best),
+		SERVED(handover_check_replies_with_a_value),
 		SERVED(handover_completes_with_next_leader),
 		SERVED(run_is_quiet_only_when_all_are),
 		SERVED(reload_replies_after_reading),

@@ -107,11 +107,12 @@ int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *ar
 	return query_quietly(request, row, arg, NULL);
 }
 
-int control_query_text(struct rf_ctl_request *request, char text[RF_CTL_TEXT_BYTES])
+int control_query_text(struct rf_ctl_request *request, rf_ctl_row row, void *arg,
+		       char text[RF_CTL_TEXT_BYTES])
 {
 	snprintf(text, RF_CTL_TEXT_BYTES,
 		 "ringfenced does not respond. Run `ringfence status`.");
-	return query_quietly(request, NULL, NULL, text);
+	return query_quietly(request, row, arg, text);
 }
 
 /*

@@ -41,7 +41,8 @@ int control_query_quiet(struct rf_ctl_request *request, rf_ctl_row row, void *ar
  * Works like control_query_quiet() without rows, and stores the reply text, also after a
  * failure.
  */
-int control_query_text(struct rf_ctl_request *request, char text[RF_CTL_TEXT_BYTES]);
+int control_query_text(struct rf_ctl_request *request, rf_ctl_row row, void *arg,
+		       char text[RF_CTL_TEXT_BYTES]);
 /*
  * Works like control_query(), but appends `data` to the request and stores the daemon's reply
  * text in `text`.

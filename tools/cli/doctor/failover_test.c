@@ -101,8 +101,8 @@ static int run_test_script(const struct host *host, const char *script, struct j
 static void plan_round(struct json_object *leader, const struct host *to)
 {
 	struct json_object *round = out_row(json_object_object_get(leader, "rounds"));
-	char text[RF_CTL_TEXT_BYTES], volumes[256];
-	uint32_t node = to->node;
+	struct handover_check check = {.node = to->node};
+	char volumes[256];
 
 	out_text(round, "to", to->name);
 	out_int(round, "node", to->node);
@@ -112,9 +112,9 @@ static void plan_round(struct json_object *leader, const struct host *to)
 	out_array(round, "volumes");
 	out_array(round, "paths");
 	for_each_row (volume, leader, "leads")
-		if (handover_check(json_object_get_string(volume), &node, text)) {
+		if (handover_check(json_object_get_string(volume), &check)) {
 			out_text(round, "result", "skipped");
-			note("%s is skipped. %s", to->name, text);
+			note("%s is skipped. %s", to->name, check.text);
 			return;
 		}
 	note("Plan: Stop the services of %s on %s cleanly, let ringfenced hang there until %s "
@@ -240,13 +240,14 @@ static int verify_volume_users(const struct host *to, const char *expected)
 static int move_volume_home(const char *volume, const struct host *home)
 {
 	struct progress progress = progress_begin(0);
-	char text[RF_CTL_TEXT_BYTES], script[256];
-	uint32_t node = home->node;
+	const uint32_t node = home->node;
+	struct handover_check check = {.node = node};
+	char script[256];
 	struct rf_ctl_volume v;
 	int rc;
 
 	while (!(rc = service_await_leader(volume, rf_boot_ms() + REJOIN_MS, &v)) &&
-	       v.owner != node && handover_check(volume, &node, text) &&
+	       v.owner != node && handover_check(volume, &check) &&
 	       progress_note(&progress, "%s to become a standby", home->name) < REJOIN_MS)
 		tool_sleep_ms(POLL_MS);
 	if (!rc && v.owner != node) {

@@ -44,11 +44,10 @@ static bool is_local_node(const struct control_status *s, const struct rf_ctl_no
 /* A volume stays if its only alternative is a node that the daemon accepts as a last resort. */
 static bool is_ready_node(const struct rf_ctl_node *n, const struct rf_ctl_volume *v)
 {
-	char text[RF_CTL_TEXT_BYTES];
-	uint32_t node = n->node;
+	struct handover_check check = {.node = n->node};
 
-	return n->state == RF_SLOT_JOINED && !handover_check(v->name, &node, text) &&
-	       !strchr(text, ',');
+	return n->state == RF_SLOT_JOINED && !handover_check(v->name, &check) &&
+	       !check.obstacles;
 }
 
 /*

@@ -100,9 +100,9 @@ static int hand_over_to_best_node(const char *volume)
 
 static int run_handover(int argc, char **argv)
 {
-	char text[RF_CTL_TEXT_BYTES] = "";
 	uint32_t node = 0;
 	int rc = target ? resolve_handover_target(argv[0], &node) : 0;
+	struct handover_check check = {.node = node};
 
 	(void)argc;
 	if (rc)
@@ -110,9 +110,9 @@ static int run_handover(int argc, char **argv)
 	/*
 	 * The request itself reports a refusal. An earlier daemon does not support the check.
 	 */
-	rc = handover_await_check(argv[0], &(uint32_t){node}, text);
-	if (!rc && strchr(text, ','))
-		note("Warning: The volume goes to %s.", text);
+	rc = handover_await_check(argv[0], &check);
+	if (!rc && check.obstacles)
+		note("Warning: The volume goes to %s.", check.text);
 	if (!rc || rc == RF_EXIT_BAD_VALUE)
 		handover_warn_about_services(argv[0]);
 	return target ? send_leader_command(RF_CTL_HANDOVER, argv[0], node)

@@ -16,26 +16,38 @@
 #define POLL_MS 100
 #define CANCEL_S 5
 
-int handover_check(const char *volume, uint32_t *node, char text[RF_CTL_TEXT_BYTES])
+static void on_obstacles_row(void *ctx, const union rf_ctl_packet *p)
+{
+	struct handover_check *check = ctx;
+
+	if (p->h.kind != RF_CTL_ROW_VALUE || strcmp(p->value.key, "obstacles"))
+		return;
+	check->node = p->value.index;
+	check->obstacles = p->value.number;
+}
+
+int handover_check(const char *volume, struct handover_check *check)
 {
 	struct rf_ctl_request request;
 	int rc = control_init_request(&request, RF_CTL_CHECK_HANDOVER, volume);
 
-	*text = 0;
-	request.node = *node;
-	rc = rc ?: control_query_text(&request, text);
-	if (!rc)
-		sscanf(text, "node %u", node);
+	*check = (struct handover_check){.node = check->node};
+	request.node = check->node;
+	request.epoch = RF_CTL_WITH_VALUES;
+	rc = rc ?: control_query_text(&request, on_obstacles_row, check, check->text);
+	/* A daemon of release 0.3.0 names its choice only in the text. */
+	if (!rc && !check->node)
+		sscanf(check->text, "node %u", &check->node);
 	return rc;
 }
 
-int handover_await_check(const char *volume, uint32_t *node, char text[RF_CTL_TEXT_BYTES])
+int handover_await_check(const char *volume, struct handover_check *check)
 {
 	const long long until_ms = rf_boot_ms() + REPORT_WAIT_MS;
 	int rc;
 
-	while ((rc = handover_check(volume, node, text)) &&
-	       strstr(text, rf_obstacles[RF_OBSTACLE_NO_SERVICE].text)) {
+	while ((rc = handover_check(volume, check)) &&
+	       check->obstacles & 1ull << RF_OBSTACLE_NO_SERVICE) {
 		if (rf_boot_ms() >= until_ms)
 			return RF_EXIT_CONFIG;
 		tool_sleep_ms(POLL_MS);

@@ -5,16 +5,23 @@
 
 #include "tools/common/control_client.h"
 
+struct handover_check {
+	uint32_t node; /* The target, or 0 if the daemon shall choose it. */
+	/* Has a bit for each enum rf_obstacle. A target that is accepted with one is not ready.
+	 */
+	uint64_t obstacles;
+	char text[RF_CTL_TEXT_BYTES]; /* Describes the target, or the reason for a refusal. */
+};
+
 /*
- * Asks the daemon whether *node could take over the volume. If *node is 0, the daemon chooses
- * it. Returns an exit code without printing anything. `text` receives the reply that
- * RF_CTL_CHECK_HANDOVER describes.
+ * Asks the daemon whether check->node could take over the volume, and fills in `check`. Returns
+ * an exit code without printing anything.
  */
-int handover_check(const char *volume, uint32_t *node, char text[RF_CTL_TEXT_BYTES]);
+int handover_check(const char *volume, struct handover_check *check);
 /*
  * Works like handover_check(), but waits for the report of a service that was just installed.
  */
-int handover_await_check(const char *volume, uint32_t *node, char text[RF_CTL_TEXT_BYTES]);
+int handover_await_check(const char *volume, struct handover_check *check);
 /*
  * Warns if giving up the volume would cut off a running service. On a terminal, it then pauses.
  */

@@ -91,7 +91,7 @@ static struct host describe_move_host(const struct control_status *s, uint32_t a
 static int select_target(const struct control_status *s, const struct move_plan *p,
 			 uint32_t *node)
 {
-	char text[RF_CTL_TEXT_BYTES];
+	struct handover_check check;
 	int rc = 0;
 
 	*node = wanted_host ? rf_config_find_host(&move_config, wanted_host) : 0;
@@ -102,11 +102,13 @@ static int select_target(const struct control_status *s, const struct move_plan 
 		*node = p->volume.owner;
 	if (rc || *node == p->volume.owner)
 		return rc;
-	rc = handover_await_check(p->volume.name, node, text);
+	check.node = *node;
+	rc = handover_await_check(p->volume.name, &check);
 	if (rc)
-		return fail(rc, "%s Nothing was stopped.", text);
-	if (strchr(text, ',') && !step)
-		note("Warning: %s moves to %s.", p->name, text);
+		return fail(rc, "%s Nothing was stopped.", check.text);
+	if (check.obstacles && !step)
+		note("Warning: %s moves to %s.", p->name, check.text);
+	*node = check.node;
 	return 0;
 }
 
