@@ -2,9 +2,7 @@
 /* Determines this node's condition for a volume. See own_condition.h. */
 #include <stdio.h>
 #include <sys/param.h>
-#include <unistd.h>
 
-#include "daemon/lib/sys/file_lock.h"
 #include "daemon/node/daemon.h"
 #include "faults.h"
 #include "own_condition.h"
@@ -122,24 +120,6 @@ static uint8_t get_effective_fence(const struct volume_state *m)
 		       : (uint8_t)rf_fence_kind_from_can(0);
 }
 
-/* `ringfence move` locks a file beside the control socket while it stops the services. */
-static bool is_move_running(const struct volume_state *m)
-{
-	const struct daemon *d = m->area_state->daemon;
-	char path[PATH_MAX];
-	bool is_locked;
-	int fd;
-
-	snprintf(path, sizeof(path), "%s.move-%s", d->socket,
-		 d->config.volume[m - d->volume_state].name);
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0)
-		return false;
-	is_locked = rf_file_byte_is_locked(fd, 0);
-	close(fd);
-	return is_locked;
-}
-
 void rf_get_own_condition(struct rf_condition *c, const struct area_state *p, uint32_t number,
 			  uint64_t area_faults)
 {
@@ -177,7 +157,7 @@ void rf_get_own_condition(struct rf_condition *c, const struct area_state *p, ui
 	c->services = m->services;
 	c->is_starting = m->is_service_down && m->is_service_starting;
 	c->is_stopping = (v.role == RF_ROLE_CLOSING && v.handed_to) ||
-			 (m->is_service_down && is_move_running(m));
+			 (m->is_service_down && m->is_moving);
 	failover = v.role == RF_ROLE_ACTIVE ? &m->last_failover : &m->given_up;
 	if (failover->epoch == v.epoch && failover->obstacle) {
 		c->failed_node = failover->node;

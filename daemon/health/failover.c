@@ -431,6 +431,7 @@ static void apply_unit_findings(struct volume_state *m, struct leader_health *le
 	leader->is_service_stopped = leader->is_volume_stopped || f->found & FOUND(STOPPED);
 	m->is_service_down = f->services.count &&
 			     (!is_active || f->found & (down | FOUND(DOWN) | FOUND(STOPPED)));
+	m->is_moving = f->found & FOUND(MOVING);
 	leader->have_units_run |= f->services.count && !m->is_service_down;
 	m->is_service_starting = !leader->have_units_run && !leader->is_service_stopped;
 	leader->down_rounds = f->found & down ? leader->down_rounds + 1 : 0;
@@ -563,7 +564,7 @@ void rf_failover_on_role_change(struct daemon *d, uint32_t volume)
 	m->service_fault[0] = 0;
 	m->is_service_starting = m->is_service_down =
 		m->services.count && m->role == RF_ROLE_ACTIVE;
-	m->is_service_failing = false;
+	m->is_service_failing = m->is_moving = false;
 	m->no_handover_reason = NULL;
 }
 
@@ -571,11 +572,13 @@ void rf_failover_on_role_change(struct daemon *d, uint32_t volume)
 static void resume_leader_health(struct daemon *d, uint32_t volume)
 {
 	struct volume_state *m = &d->volume_state[volume];
-	const bool was_down = m->is_service_down, was_starting = m->is_service_starting;
+	const bool was_down = m->is_service_down, was_starting = m->is_service_starting,
+		   was_moving = m->is_moving;
 
 	rf_failover_on_role_change(d, volume);
 	m->is_service_down = was_down;
 	m->is_service_starting = was_starting;
+	m->is_moving = was_moving;
 	d->failover->volume[volume].leader.have_units_run = m->services.count && !was_starting;
 }
 

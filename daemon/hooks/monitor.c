@@ -7,8 +7,10 @@
 #include <unistd.h>
 
 #include "daemon/lib/config/service_definition.h"
+#include "daemon/lib/sys/file_lock.h"
 #include "daemon/lib/sys/service_state.h"
 #include "monitor.h"
+#include "ringfence/control.h"
 #include "runner.h"
 
 #define PROBE_TIMEOUT_MS 500
@@ -129,6 +131,21 @@ static void check_service_host(const struct service *s, void *ctx)
 	}
 }
 
+/* `ringfence move` locks a file beside the control socket while it stops the services. */
+static void check_move_lock(const struct service *s, void *round)
+{
+	char path[sizeof(RF_CTL_PATH ".move-") + RF_NAME_BYTES];
+	int fd;
+
+	snprintf(path, sizeof(path), RF_CTL_PATH ".move-%s", s->volume);
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return;
+	if (rf_file_byte_is_locked(fd, 0))
+		send_finding(round, RF_MONITOR_MOVING, s->volume, "");
+	close(fd);
+}
+
 static void check_service_units(const struct service *s, void *ctx)
 {
 	struct monitor_round *round = ctx;
@@ -180,6 +197,8 @@ static void run_monitor_round(uint64_t number)
 			      on_leader_target, &round) < 0)
 		round.has_timed_out = true;
 	rf_bus_close(&round.bus);
+	/* A move takes its lock before it stops a unit, so this test must follow the query. */
+	service_for_each(check_move_lock, &round);
 	send_finding(&round, round.has_timed_out ? RF_MONITOR_TIMED_OUT : RF_MONITOR_COMPLETE,
 		     "", "");
 }

@@ -34,6 +34,7 @@ enum rf_monitor_finding {
 	RF_MONITOR_FILESYSTEM, /* The text is the type of a mounted filesystem. */
 	RF_MONITOR_FULL,       /* A mounted filesystem is full. */
 	RF_MONITOR_DEVICES,    /* The devices of a leadership exist in /dev/ringfence. */
+	RF_MONITOR_MOVING,     /* A command holds the lock of `ringfence move`. */
 	/* These findings come from the rehearsal. Without a volume, they concern all volumes.
 	 */
 	RF_REHEARSAL_COMPLETE, /* The text is the validity of the result in milliseconds. */

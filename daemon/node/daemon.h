@@ -252,6 +252,7 @@ struct volume_state {
 	bool is_service_starting; /* The services have not yet run in this leadership. */
 	/* This node leads, but a service is still starting or was stopped on purpose. */
 	bool is_service_down;
+	bool is_moving; /* `ringfence move` or the failover test stops the services. */
 };
 
 struct daemon {
