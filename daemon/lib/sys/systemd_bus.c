@@ -78,7 +78,7 @@ int rf_bus_list_units(sd_bus *bus, char **names, bool are_patterns, rf_bus_unit_
 	if (r >= 0)
 		r = rf_bus.message_enter_container(reply, 'a', "(ssssssouso)");
 	while (r >= 0 && (r = rf_bus.message_read(reply, "(ssssssouso)", &u.name, NULL, &u.load,
-						  &u.active, &u.sub, NULL, &u.path, NULL,
+						  &u.active, &u.sub, NULL, &u.path, &u.job_id,
 						  &u.job, NULL)) > 0)
 		visit(&u, ctx);
 	rf_bus.message_unref(call);

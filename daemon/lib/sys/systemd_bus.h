@@ -59,6 +59,7 @@ enum rf_bus_route {
 struct rf_bus_unit {
 	const char *name, *load, *active, *sub, *path;
 	const char *job; /* Holds the type of the pending job, or "" if there is none. */
+	uint32_t job_id; /* Is 0 if no job is pending. */
 };
 typedef void rf_bus_unit_fn(const struct rf_bus_unit *unit, void *ctx);
 
@@ -89,7 +90,7 @@ struct rf_bus_object {
 	bool has_failed;
 };
 
-/* Returns a property of the D-Bus type 'b', 'i' or 't'. */
+/* Returns a property of the D-Bus type 'b', 'i', 'u' or 't'. */
 uint64_t rf_bus_get_number(struct rf_bus_object *o, const char *name, char type);
 /* Stores a string property in `text`, and returns `text`. */
 char *rf_bus_get_text(struct rf_bus_object *o, const char *name, char text[PATH_MAX]);

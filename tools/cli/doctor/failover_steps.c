@@ -64,7 +64,7 @@ static void add_service_start(const struct service *s, void *ctx)
 	starts->services++;
 	for (unsigned i = 0; i < s->files; i++)
 		units += service_file_unit(&s->file[i], unit[units].name);
-	if (!systemctl_show(unit, units, SYSTEMD_TIMEOUT_S))
+	if (!systemd_query_units(unit, units, SYSTEMD_TIMEOUT_S))
 		starts->last_us = UINT64_MAX;
 	for (unsigned i = 0; i < units; i++)
 		starts->last_us = MAX(starts->last_us, unit[i].changed_us);
@@ -83,7 +83,7 @@ static int check_may_hang(const struct rf_ctl_volume *v)
 			    "Volume %s has no service, so the test cannot stop its users "
 			    "cleanly. Run `ringfence setup service` first.",
 			    v->name);
-	if (!systemctl_show(&daemon, 1, SYSTEMD_TIMEOUT_S) || daemon.pid != s->daemon.pid)
+	if (!systemd_query_units(&daemon, 1, SYSTEMD_TIMEOUT_S) || daemon.pid != s->daemon.pid)
 		return fail(RF_EXIT_CONFIG,
 			    "Failed to verify that the daemon runs as ringfenced.service. Run "
 			    "`systemctl status ringfenced`.");

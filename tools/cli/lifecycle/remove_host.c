@@ -153,7 +153,7 @@ static bool is_managed_by_systemd(const struct removal *r)
 	pid_t pid = 0;
 
 	if (!systemd_is_running() ||
-	    (systemctl_show(&unit, 1, 60) && strcmp(unit.load, "loaded")))
+	    (systemd_query_units(&unit, 1, 60) && strcmp(unit.load, "loaded")))
 		return false;
 	return !strcmp(r->config_path, RF_CONFIG_PATH) ||
 	       (!find_cluster_daemon(r, &pid) && pid && unit.pid == (uint64_t)pid);

@@ -97,7 +97,8 @@ static void report_unclean_stop(struct stop_request *r, const char *unit, const 
 /* Returns the last unit in the start order that is stopping, or NULL if none is known. */
 static const struct unit_state *query_stopping_unit(struct volume_units *v)
 {
-	for (unsigned i = systemctl_show(v->unit, v->count, SYSTEMCTL_QUERY_S) ? v->count : 0;
+	for (unsigned i = systemd_query_units(v->unit, v->count, SYSTEMCTL_QUERY_S) ? v->count
+										    : 0;
 	     i--;)
 		if (!strcmp(v->unit[i].active, "deactivating"))
 			return &v->unit[i];
@@ -159,7 +160,7 @@ static const char *find_stop_defect(const struct unit_state *u)
 static void check_stop_results(struct volume_units *v, struct stop_request *r,
 			       uint64_t start_us)
 {
-	if (!systemctl_show(v->unit, v->count, SYSTEMCTL_QUERY_S)) {
+	if (!systemd_query_units(v->unit, v->count, SYSTEMCTL_QUERY_S)) {
 		report_unclean_stop(r, v->target[0], "systemd did not report the result");
 		return;
 	}
@@ -210,12 +211,14 @@ int stop_volume_units(const struct rf_ctl_volume *volume, struct stop_request *r
 }
 
 /* The job may have ended meanwhile, so an error is not shown. */
-static void cancel_unit_job(const char *job)
+static void cancel_unit_job(uint32_t id)
 {
+	char job[16];
 	const struct host_command command = {.argv = HOST_ARGV("systemctl", "cancel", job),
 					     .timeout_ms = SYSTEMCTL_QUERY_S * 1000,
 					     .captures_errors = true};
 
+	snprintf(job, sizeof(job), "%u", id);
 	host_run(hosts_local(), &command, NULL);
 }
 
@@ -224,9 +227,9 @@ int start_volume_units(const char *volume)
 	struct volume_units v = {0};
 	int rc = list_volume_units(&v, volume);
 
-	if (!rc && systemctl_show(v.unit, v.count, SYSTEMCTL_QUERY_S))
+	if (!rc && systemd_query_units(v.unit, v.count, SYSTEMCTL_QUERY_S))
 		for (const struct unit_state *u = v.unit; u < v.unit + v.count; u++)
-			if (u->job[0])
+			if (u->job)
 				cancel_unit_job(u->job);
 	rc = rc ?: control_leader_targets(&v, false, SERVICE_START_MS);
 	free(v.unit);

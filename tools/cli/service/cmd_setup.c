@@ -167,14 +167,14 @@ static bool is_volume_unit(const char *unit, const char *volume)
 
 /*
  * Waits until a unit has no pending systemd job, because `systemctl stop` of a target returns
- * before the target's units have stopped. Returns false if `systemctl show` fails.
+ * before the target's units have stopped. Returns false if the query fails.
  */
 static bool await_unit_job(struct unit_state *u)
 {
 	long long end = rf_boot_ms() + SYSTEMCTL_QUERY_S * 1000;
 
-	for (bool first = true; systemctl_show(u, 1, SYSTEMCTL_QUERY_S); first = false) {
-		if (!u->job[0] || rf_boot_ms() > end)
+	for (bool first = true; systemd_query_units(u, 1, SYSTEMCTL_QUERY_S); first = false) {
+		if (!u->job || rf_boot_ms() > end)
 			return true;
 		if (first)
 			note("Waiting for %s to finish starting or stopping.", u->name);
@@ -198,7 +198,9 @@ static int check_unit_can_change(struct file_change *c)
 		return 0;
 	if (!await_unit_job(&u))
 		return fail(RF_EXIT_UNREACHABLE,
-			    "Failed to query the unit state with `systemctl show %s`.", u.name);
+			    "%s: Failed to query the state of the unit. Check that `systemctl "
+			    "status` works.",
+			    u.name);
 	if (c->action == FILE_ACTION_WRITE && !is_generated_unit(u.name) &&
 	    strcmp(u.load, "loaded"))
 		return fail(RF_EXIT_NO_SUCH,
@@ -426,7 +428,7 @@ static int start_service_target(void)
 
 	snprintf(target.name, sizeof(target.name), "ringfence-%s.target", wanted.name);
 	if (!outcome.has_changed)
-		outcome.has_changed = !systemctl_show(&target, 1, SYSTEMCTL_QUERY_S) ||
+		outcome.has_changed = !systemd_query_units(&target, 1, SYSTEMCTL_QUERY_S) ||
 				      strcmp(target.active, "active");
 	rc = host_run(hosts_local(), &start, NULL);
 	if (rc)
@@ -466,9 +468,11 @@ static int query_own_unit(const char *owner, const char *suffix, bool *is_active
 	struct unit_state u = {0};
 
 	snprintf(u.name, sizeof(u.name), "ringfence-%s%s", owner, suffix);
-	if (systemd_is_running() && !systemctl_show(&u, 1, SYSTEMCTL_QUERY_S))
+	if (systemd_is_running() && !systemd_query_units(&u, 1, SYSTEMCTL_QUERY_S))
 		return fail(RF_EXIT_UNREACHABLE,
-			    "Failed to query the unit state with `systemctl show %s`.", u.name);
+			    "%s: Failed to query the state of the unit. Check that `systemctl "
+			    "status` works.",
+			    u.name);
 	*is_active = !strcmp(u.active, "active");
 	return 0;
 }

@@ -22,7 +22,7 @@ struct report_list {
 	struct service_report *row;
 	unsigned count;
 	/*
-	 * Is true once a call of systemctl has failed or timed out. The remaining services are
+	 * Is true once a query of systemd has failed or timed out. The remaining services are
 	 * then skipped, because each of their queries could time out as well.
 	 */
 	bool systemd_timed_out;
@@ -166,8 +166,8 @@ static void add_service_report(const struct service *s, void *arg)
 		r->state = "stopped";
 		return;
 	}
-	all->systemd_timed_out =
-		all->systemd_timed_out || !systemctl_show(unit, units, SYSTEMCTL_TIMEOUT_S);
+	all->systemd_timed_out = all->systemd_timed_out ||
+				 !systemd_query_units(unit, units, SYSTEMCTL_TIMEOUT_S);
 	if (all->systemd_timed_out)
 		strcpy(r->text, "systemd did not reply in time. The service may still be "
 				"running. Try again.");

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Runs systemctl(1) to control units and to read their state. */
-#include <fcntl.h>
+/* Controls units with systemctl(1), and reads their state and their configuration. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/systemd_bus.h"
 #include "systemctl.h"
 #include "tools/cli/hosts/hosts.h"
 
@@ -17,32 +17,22 @@ bool systemd_is_running(void)
 	return !access("/run/systemd/system", F_OK);
 }
 
-static pid_t spawn_systemctl(const char *const *argv, int output, unsigned seconds)
+int systemctl_try(const char *const *argv, unsigned seconds)
 {
-	pid_t pid = fork();
-
-	if (pid)
-		return pid;
-	dup2(output, STDOUT_FILENO);
-	dup2(output, STDERR_FILENO);
-	alarm(seconds); /* The alarm survives exec and kills systemctl at the timeout. */
-	execvp(argv[0], (char *const *)argv);
-	_exit(127);
-}
-
-static int wait_for_systemctl(pid_t pid)
-{
+	const pid_t pid = fork();
 	int status;
 
+	if (!pid) {
+		dup2(STDERR_FILENO, STDOUT_FILENO);
+		alarm(seconds); /* The alarm survives exec and kills systemctl at the timeout.
+				 */
+		execvp(argv[0], (char *const *)argv);
+		_exit(127);
+	}
 	if (pid < 0 || waitpid(pid, &status, 0) != pid)
 		return 1;
 	return WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM ? SYSTEMCTL_TIMED_OUT
 								  : status != 0;
-}
-
-int systemctl_try(const char *const *argv, unsigned seconds)
-{
-	return wait_for_systemctl(spawn_systemctl(argv, STDERR_FILENO, seconds));
 }
 
 int systemctl_run(const char *verb, const char *unit)
@@ -57,78 +47,51 @@ int systemctl_run(const char *verb, const char *unit)
 		    verb, unit ? " " : "", unit ?: "", COMMAND_TIMEOUT_S);
 }
 
-static void parse_unit_property(struct unit_state *u, char *value)
-{
-	const char *key = strsep(&value, "=");
+struct unit_query {
+	struct rf_bus_object object;
+	struct unit_state *next;
+};
 
-	if (!value)
+static void store_unit_state(const struct rf_bus_unit *unit, void *ctx)
+{
+	struct unit_query *q = ctx;
+	struct rf_bus_object *o = &q->object;
+	struct unit_state *u = q->next++;
+	char text[PATH_MAX];
+
+	snprintf(u->load, sizeof(u->load), "%s", unit->load);
+	snprintf(u->active, sizeof(u->active), "%s", unit->active);
+	snprintf(u->sub, sizeof(u->sub), "%s", unit->sub);
+	u->job = unit->job_id;
+	o->path = unit->path;
+	u->changed_us = rf_bus_get_number(o, "Unit.StateChangeTimestampMonotonic", 't');
+	if (strcmp(strrchr(unit->name, '.'), ".service"))
 		return;
-	value[strcspn(value, "\n")] = 0;
-	if (!strcmp(key, "LoadState"))
-		snprintf(u->load, sizeof(u->load), "%s", value);
-	else if (!strcmp(key, "ActiveState"))
-		snprintf(u->active, sizeof(u->active), "%s", value);
-	else if (!strcmp(key, "SubState"))
-		snprintf(u->sub, sizeof(u->sub), "%s", value);
-	else if (!strcmp(key, "StatusText"))
-		snprintf(u->text, sizeof(u->text), "%s", value);
-	else if (!strcmp(key, "Job"))
-		snprintf(u->job, sizeof(u->job), "%s", value);
-	else if (!strcmp(key, "Result"))
-		snprintf(u->result, sizeof(u->result), "%s", value);
-	else if (!strcmp(key, "ExecMainCode"))
-		parse_u64(value, 10, &u->exit_code);
-	else if (!strcmp(key, "ExecMainStatus"))
-		parse_u64(value, 10, &u->exit_status);
-	else if (!strcmp(key, "MainPID"))
-		parse_u64(value, 10, &u->pid);
-	else if (!strcmp(key, "StateChangeTimestampMonotonic"))
-		parse_u64(value, 10, &u->changed_us);
+	snprintf(u->result, sizeof(u->result), "%.23s",
+		 rf_bus_get_text(o, "Service.Result", text));
+	snprintf(u->text, sizeof(u->text), "%.255s",
+		 rf_bus_get_text(o, "Service.StatusText", text));
+	u->exit_code = rf_bus_get_number(o, "Service.ExecMainCode", 'i');
+	u->exit_status = rf_bus_get_number(o, "Service.ExecMainStatus", 'i');
+	u->pid = rf_bus_get_number(o, "Service.MainPID", 'u');
 }
 
-/*
- * Parses the output of `systemctl show`, which lists the units in the requested order with an
- * empty line between units.
- */
-static void parse_unit_states(FILE *in, struct unit_state *unit, unsigned units)
+bool systemd_query_units(struct unit_state *unit, unsigned units, unsigned seconds)
 {
-	char *line = NULL;
-	size_t capacity = 0;
+	char **names = check_alloc(calloc(units + 1, sizeof(*names)));
+	struct unit_query q = {.next = unit};
+	bool is_complete;
 
-	for (unsigned i = 0; i < units && getline(&line, &capacity, in) > 0;) {
-		if (line[0] == '\n')
-			i++;
-		else
-			parse_unit_property(&unit[i], line);
-	}
-	free(line);
-}
-
-bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds)
-{
-	const char **argv;
-	unsigned n = 0;
-	int fd[2];
-	FILE *in;
-	pid_t pid;
-
-	if (pipe2(fd, O_CLOEXEC))
-		return false;
-	argv = check_alloc(calloc(units + 5, sizeof(*argv)));
-	argv[n++] = "systemctl";
-	argv[n++] = "show";
-	argv[n++] = "--property=LoadState,ActiveState,SubState,StatusText,Job,MainPID,"
-		    "StateChangeTimestampMonotonic,Result,ExecMainCode,ExecMainStatus";
-	argv[n++] = "--";
 	for (unsigned i = 0; i < units; i++)
-		argv[n++] = unit[i].name;
-	pid = spawn_systemctl(argv, fd[1], seconds);
-	free(argv);
-	close(fd[1]);
-	in = check_alloc(fdopen(fd[0], "r"));
-	parse_unit_states(in, unit, units);
-	fclose(in);
-	return !wait_for_systemctl(pid);
+		names[i] = unit[i].name;
+	/* ListUnitsByNames loads each unit, and omits only an invalid name (dbus-manager.c). */
+	is_complete =
+		rf_bus_connect(&q.object.bus, RF_BUS_DIRECT, seconds * 1000) &&
+		rf_bus_list_units(q.object.bus, names, false, store_unit_state, &q) >= 0 &&
+		!q.object.has_failed && q.next == unit + units;
+	rf_bus_close(&q.object.bus);
+	free(names);
+	return is_complete;
 }
 
 char *systemctl_read_properties(const char *unit)

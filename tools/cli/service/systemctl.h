@@ -15,7 +15,7 @@
 struct unit_state {
 	char name[UNIT_NAME_BYTES];
 	char load[24], active[24], sub[32], result[24], text[256];
-	char job[16]; /* Holds the ID of a running or queued job, or "" if there is none. */
+	uint32_t job; /* Holds the ID of a running or queued job, or 0 if there is none. */
 	/* Hold si_code and si_status (waitid(2)) of the last main process. */
 	uint64_t exit_code, exit_status;
 	/*
@@ -37,9 +37,9 @@ int systemctl_try(const char *const *argv, unsigned seconds);
 int systemctl_run(const char *verb, const char *unit);
 /*
  * Reads the properties of the units whose names are set in the array `unit`. Returns false if
- * systemctl fails or does not finish within `seconds`.
+ * a query fails or systemd does not reply within `seconds`.
  */
-bool systemctl_show(struct unit_state *unit, unsigned units, unsigned seconds);
+bool systemd_query_units(struct unit_state *unit, unsigned units, unsigned seconds);
 
 /* Returns all properties of a unit, which the caller frees. Prints an error and returns NULL
  * after a failure. */
