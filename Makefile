@@ -71,8 +71,9 @@ endif
 # $(call rf_sources,DIRECTORIES) lists the C files of these directories.
 # ARCHIVES are NAMEs of rf_archive, PKGS names of pkg-config. An object belongs
 # to its source: however many programs list it, it is compiled once.
-# A test suite is a target that is listed in tests/build.mk. If a system suite needs
-# more than `all` and `tests`, it appends those files to CHECK_BUILDS.
+# A program whose name starts with rf- serves the tests, and only `test-programs` builds it.
+# A test suite is a target that is listed in tests/suites. If a system suite needs
+# more than `tests`, it appends those files to CHECK_BUILDS.
 
 PROGRAMS :=
 PLUGINS :=
@@ -134,46 +135,31 @@ $(B)/obj/tests/unit/%.o: RF_PKGS += cmocka
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all help check-unit check-install lint install uninstall clean dist tests
+.PHONY: all help check-unit check-install lint install uninstall clean dist tests test-programs
 
 # ---- on a fresh machine, these goals install the package groups of tools/packaging/bootstrap ----
 
-# $(call rf_needs,GROUPS,GOALS). `make lint` fails if a system suite or a long suite is missing.
+# $(call rf_needs,GROUPS,GOALS). The groups of each suite are in tests/suites.
 rf_needs = $(foreach goal,$(2),$(eval rf_packages_$(goal) := $(1)))
 $(call rf_needs,demo,demo)
-$(call rf_needs,services,demo-db check-services-stock)
 $(call rf_needs,san lab,bench-peers)
-$(call rf_needs,san,demo-san demo-pool check-pool-quick check-pool-packages check-incus bench-outage)
-$(call rf_needs,arrays,check-arrays check-arrays-quick)
-$(call rf_needs,check,check check-no-io-uring check-change check-upgrade check-fault-reporting \
-	check-fault-reporting-quick torture-e2e torture-operations soak check-mutants-e2e \
-	check-pool-pairs check-pool-pairs-quick)
-$(call rf_needs,check analysis,check-fuzz check-scenario-mutants check-sim check-sim-daemon \
-	check-sim-reservation check-model check-model-change check-model-full check-mutants coverage)
-$(call rf_needs,check vm,check-vm check-vm-quick check-san check-multi-lun check-stale-writes \
-	check-oldest-kernel check-integrity check-integrity-pool torture)
-$(call rf_needs,check vm kernel,check-nvme check-vm-debug)
-$(call rf_needs,check agents,check-agents)
-$(call rf_needs,check packages services,check-alerts check-deb check-services check-services-upgrade \
-	check-admin check-admin-quick check-manual check-firewall)
-$(call rf_needs,check packages services vm examples,check-services-examples check-services-vm check-services-zfs)
-$(call rf_needs,check packages rpm,check-rpm)
-$(call rf_needs,check roots container,check-container)
-$(call rf_needs,roots,check-debian-stable)
-$(call rf_needs,check cross,check-cross-arch)
+$(call rf_needs,san,bench-outage)
+$(call rf_needs,check,check)
 $(call rf_needs,all,check-system)
-$(call rf_needs,long,check-long)
-rf_package_groups := $(strip $(foreach goal,$(MAKECMDGOALS),$(rf_packages_$(goal))))
+$(call rf_needs,long,check-long check-release)
+rf_package_groups := $(strip $(foreach goal,$(MAKECMDGOALS),$(rf_packages_$(goal)) \
+	$(shell awk '$$1 == "$(goal)" && $$5 != "-" { gsub(",", " ", $$5); print $$5 }' tests/suites)))
 
+# The script exits with 77 if it lacks root or apt. The tests that need a missing package are then skipped.
 ifneq ($(rf_package_groups),)
 ifeq ($(findstring n,$(firstword -$(MAKEFLAGS)))$(RF_BOOTSTRAPPED),)
-ifneq ($(wildcard tools/packaging/bootstrap),)
 $(shell tools/packaging/bootstrap $(rf_package_groups) >&2)
-ifneq ($(.SHELLSTATUS),0)
-$(warning Failed to install the packages listed above. Continuing without them.)
+ifeq ($(.SHELLSTATUS),77)
+$(warning Continuing without the packages listed above.)
+else ifneq ($(.SHELLSTATUS),0)
+$(error Failed to install the packages listed above)
 endif
 export RF_BOOTSTRAPPED := 1
-endif
 endif
 endif
 
@@ -239,18 +225,21 @@ $(B)/lib/%.so:
 
 # ---- targets ----
 
-rf_built := $(patsubst %,$(B)/lib/%.a,$(ARCHIVES)) $(patsubst %,$(B)/bin/%,$(PROGRAMS)) \
-	$(patsubst %,$(B)/lib/%.so,$(PLUGINS)) $(RF_BUILT_EXTRA)
+rf_programs := $(PROGRAMS:%=$(B)/bin/%) $(PLUGINS:%=$(B)/lib/%.so) $(RF_BUILT_EXTRA)
+rf_test_programs := $(filter $(B)/bin/rf-% $(B)/lib/rf-%,$(rf_programs))
+rf_built := $(filter-out $(rf_test_programs),$(rf_programs))
 rf_tests := $(patsubst %,$(B)/tests/%,$(UNIT_TESTS))
 
 all: $(rf_built)
 
-tests: $(rf_tests)
+test-programs: all $(rf_test_programs)
+
+tests: test-programs $(rf_tests)
 
 check-unit: $(rf_tests)
 	@RF_SIDE_BY_SIDE=2 tests/lib/run unit $^
 
-lint: all
+lint: test-programs $(ARCHIVES:%=$(B)/lib/%.a)
 	@CC="$(CC)" tests/lint/run
 
 # The public headers. tools/libringfence installs ringfence.h.
@@ -314,7 +303,8 @@ help:
 	@echo 'check-system   Test with real packages, service managers and VMs (root)'
 	@echo 'check-arrays   Test a volume and a pool on LIO, tgt, istgt, nvmet and Fibre Channel (root)'
 	@echo 'check-long     Run every remaining suite, which takes hours (root)'
+	@echo 'check-release  Run every suite that has not passed with the same files, and print one table (root)'
 	@echo 'clean          Remove the build directory'
 	@echo
 	@echo 'Build variants: CC=clang SAN=address,undefined VARIANT=NAME EXTRA_CFLAGS=FLAGS'
-	@echo 'For single suites and benchmarks, see "make list-suites" and ringfence-hacking(7).'
+	@echo 'For single suites and benchmarks, see "make list-suites" and tests/README.md.'

@@ -72,6 +72,7 @@ E2E_TESTS := \
 	tests/e2e/lab-cleanup.sh \
 	tests/e2e/lab-suspend.sh \
 	tests/e2e/test-runner.sh \
+	tests/e2e/suite-runner.sh \
 	tests/e2e/late-storage.sh \
 	tests/e2e/nofile-limit.sh \
 	tests/e2e/log-write-failure.sh \
@@ -154,7 +155,7 @@ E2E_TESTS := \
 
 .PHONY: check-e2e
 
-check-e2e: all $(RF_E2E_EXTRA)
+check-e2e: test-programs $(RF_E2E_EXTRA)
 	@RF_SIDE_BY_SIDE=3 tests/lib/run e2e $(E2E_TESTS)
 
 # `make torture-e2e` injects random faults for MINUTES. `make check-long` includes a short run.
@@ -162,12 +163,12 @@ MINUTES ?= 5
 
 .PHONY: torture-e2e
 
-torture-e2e: all
+torture-e2e: test-programs
 	@tests/e2e/random-faults $(MINUTES) $(SEED)
 
 .PHONY: torture-operations
 
-torture-operations: all
+torture-operations: test-programs
 	@tests/e2e/random-operations $$(($(MINUTES) * 60)) $(SEED)
 
 # These files implement the rules of tests/e2e/mutants.h. E2E_MUTANT names the rule to disable.
@@ -177,5 +178,5 @@ $(call rf_objects,$(E2E_MUTANT_SOURCES)): RF_CPPFLAGS += -DRF_MUTANT=RF_MUTANT_$
 endif
 
 .PHONY: check-mutants-e2e
-check-mutants-e2e: all tests
+check-mutants-e2e: tests
 	$(rf_with_make) tests/e2e/check-mutants $(E2E_MUTANT_SOURCES)

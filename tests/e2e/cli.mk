@@ -16,6 +16,8 @@ E2E_TESTS += \
 	tests/e2e/disk-scrub.sh \
 	tests/e2e/disk-truncated.sh \
 	tests/e2e/disk-grown.sh \
+	tests/e2e/disk-grown-data.sh \
+	tests/e2e/doctor-nbd-server.sh \
 	tests/e2e/disk-repair-epoch.sh \
 	tests/e2e/disk-out-of-range.sh \
 	tests/e2e/disk-watch.sh \

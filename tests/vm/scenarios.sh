@@ -35,7 +35,7 @@ old_is_refused() { # NAME [VOLUME]
 	check "$1: the new leader goes on writing" 20 is_still_writing "$other" "${2:-vol0}"
 }
 begin_with() { # [VOLUME]
-	check "one writes to ${1:-vol0}, the other has joined" 120 ready "${1:-vol0}"
+	check "one writes to ${1:-vol0}, the other has joined" 120 has_leader "${1:-vol0}"
 }
 # Succeed if one node writes and the other has joined. Both conditions are checked together,
 # because on a busy machine the leader may change before the other node has joined.
@@ -46,7 +46,6 @@ ready() { # VOLUME
 # ---- scenarios ----
 
 freeze() {
-	begin_with || return
 	vm_monitor "$leader" stop
 	other_takes freeze
 	vm_monitor "$leader" cont
@@ -57,7 +56,6 @@ freeze() {
 # gate.
 change() {
 	local tried
-	begin_with || return
 	tried="$(count_refused "$leader") $(find_sole_writer vol2) $(count_refused "$(find_sole_writer vol2)" gate2)"
 	# shellcheck disable=SC2016 # for the shell of the node
 	on "$other" 'ringfence change --yes --nodes 3 --grace 1500ms $quorum' || fail "change" "$SAN_OUTPUT"
@@ -68,7 +66,6 @@ change() {
 
 # Delay writes of the old leader in its storage path, and release them after the takeover.
 cut_session() {
-	begin_with || return
 	set_storage_link "$leader" off
 	other_takes "session cut"
 	set_storage_link "$leader" on
@@ -78,7 +75,6 @@ cut_session() {
 # Stall the storage until the leader has lost its lease. Both nodes then claim the volume at
 # once.
 both_claim() {
-	check "both claim: the daemon of the writing node leads" 120 has_leader vol0 || return
 	local losses
 	losses=$(times_lost "$leader")
 	cost_before=$(costs)
@@ -100,7 +96,6 @@ claimed_anew() { [ "$(costs)" != "$cost_before" ] && one_writes; }
 costs() { read_takeover_cost 1 && read_takeover_cost 2; }
 
 crash() {
-	begin_with || return
 	vm_kill "$leader"
 	other_takes crash
 	end_vm "$leader"
@@ -171,6 +166,15 @@ joined() { on "$1" "tool status"; [[ $SAN_OUTPUT =~ follower|active ]]; }
 
 # ---- running the scenarios ----
 
+# Succeed if each volume has a leader that writes, and the other node is a standby. The variables
+# that `ready` sets then describe vol0.
+is_in_initial_state() {
+	local volume
+	for volume in "${VOLUMES[@]}" vol0; do
+		[ "$volume" = --volume ] || has_leader "$volume" || return
+	done
+}
+
 run_scenarios() { # NAME...
 	local begin so_far s n v
 	check "the other has joined" 60 joined "$other" || exit 1
@@ -179,7 +183,7 @@ run_scenarios() { # NAME...
 		begin=$SECONDS
 		so_far=$failed
 		failed=0
-		$s
+		check "$s: each volume has a leader and a standby" 120 is_in_initial_state && $s
 		[ $failed = 0 ] && echo "ok $LAB_NAME/$s ($((SECONDS - begin)) s)" || echo "not ok $LAB_NAME/$s"
 		failed=$((failed | so_far))
 	done

@@ -3,9 +3,9 @@
 .PHONY: demo demo-db
 
 demo:
-	+@$(rf_make) all
+	+@$(rf_make) test-programs
 	@tools/demo/demo
 
 demo-db:
-	+@$(rf_make) all
+	+@$(rf_make) test-programs
 	@tools/demo/demo-db

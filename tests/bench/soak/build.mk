@@ -4,5 +4,5 @@
 
 .PHONY: soak
 
-soak: all
+soak: test-programs
 	@tests/bench/soak/run $(MINUTES)

@@ -5,9 +5,9 @@ E2E_TESTS += tests/e2e/change/pool-absent-host.sh
 
 .PHONY: check-change bench-change
 
-check-change: all
+check-change: test-programs
 	@RF_SIDE_BY_SIDE=2 tests/lib/run change \
 		$(patsubst %,tests/e2e/change/%.sh,interrupted kill-at-each-write live maintenance old-release pool pool-absent-host pool-crash rejected-requests reports offline)
 
-bench-change: all
+bench-change: test-programs
 	@tests/e2e/change/live.sh

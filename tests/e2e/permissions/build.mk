@@ -4,6 +4,6 @@
 
 .PHONY: check-permissions
 
-check-permissions: all
+check-permissions: test-programs
 	@tests/lint/permissions
 	@tests/lib/run permissions tests/e2e/permissions/security-table.sh

@@ -2,7 +2,7 @@
 # Runs two releases in one cluster. FROM="COMMIT..." selects the earlier ones (default: all releases).
 
 .PHONY: check-upgrade
-check-upgrade: all
+check-upgrade: test-programs
 	@set -e; for commit in $(or $(FROM),84ea05c e8c4210 eb9f9b1f); do tests/e2e/upgrade/rolling $$commit; done
 	@tests/e2e/upgrade/pool
 	@tests/e2e/upgrade/pool-renewals

@@ -103,9 +103,9 @@ vm_print_log_path() {
 }
 
 # vm_boot NAME SCRIPT QEMU-ARGUMENTS [LAUNCH-OPTION...]: start a VM that runs tests/vm/guest/SCRIPT.sh.
-# This deletes the logs of an earlier VM with the same name. QEMU exits when the guest resets.
+# The logs of an earlier boot in this test are appended to NAME.earlier.*. QEMU exits when the guest resets.
 vm_boot() {
-	local state=$RF_MACHINES/$1 log=$RF_VM_LOGS/$1 accel=${RF_VM_ACCEL:-tcg} append qemu
+	local state=$RF_MACHINES/$1 log=$RF_VM_LOGS/$1 accel=${RF_VM_ACCEL:-tcg} append qemu part
 	read -rd '' -a qemu <<<"$3"
 	# On a busy host, the kernel may stand still for seconds before init runs. Later stalls are reported.
 	append="panic=-1 loglevel=7 rcupdate.rcu_cpu_stall_suppress_at_boot=1 rf.script=$2"
@@ -113,6 +113,13 @@ vm_boot() {
 	# leases would then expire at once. The emulated HPET stops during such a pause.
 	[ "$accel" != tcg ] || append+=" tsc=unstable"
 	mkdir -p "$RF_VM_LOGS"
+	for part in kernel out qemu; do
+		if [ -p "$state.in" ]; then
+			cat "$log.$part" >>"$log.earlier.$part"
+		else
+			rm -f "$log.earlier.$part"
+		fi
+	done
 	rm -f "$state".* "$log".{kernel,pid}
 	: >"$log.out"
 	mkfifo "$state.in" "$state.out"

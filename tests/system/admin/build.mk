@@ -8,8 +8,8 @@ ADMIN_SEEDS ?= 1..200
 ADMIN_LABS ?= 4
 
 .PHONY: check-admin check-admin-quick
-check-admin-quick: all
+check-admin-quick: test-programs
 	@RF_SIDE_BY_SIDE=3 tests/lib/run admin $(addprefix tests/system/admin/,random.sh accidents.sh sabotage.sh)
 
-check-admin: all
+check-admin: test-programs
 	@seq $(subst .., ,$(ADMIN_SEEDS)) | xargs -P $(ADMIN_LABS) -n 10 tests/system/admin/random.sh

@@ -13,5 +13,5 @@ AGENT_TESTS := \
 
 .PHONY: check-agents
 
-check-agents: all
+check-agents: test-programs
 	$(rf_with_make) tests/lib/run agents $(AGENT_TESTS)

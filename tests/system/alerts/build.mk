@@ -7,8 +7,8 @@ check-alerts:
 	@tests/lib/run alerts tests/system/alerts/alerts.sh
 
 # Checks that every output reports each fault, and prints the table of delays from the log.
-check-fault-reporting: all
+check-fault-reporting: test-programs
 	@tests/lib/run fault-reporting tests/system/alerts/fault-reporting.sh && cat $(B)/logs/fault-reporting/fault-reporting.log
 
-check-fault-reporting-quick: all
+check-fault-reporting-quick: test-programs
 	@RF_FAULTS="server_dead disk_fails daemon_dead" tests/lib/run fault-reporting tests/system/alerts/fault-reporting.sh

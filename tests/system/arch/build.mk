@@ -4,4 +4,4 @@
 
 .PHONY: check-cross-arch
 check-cross-arch:
-	@+tests/system/arch/run $(or $(ARCH),s390x arm64)
+	$(rf_with_make) tests/system/arch/run $(or $(ARCH),s390x arm64)

@@ -23,6 +23,6 @@ DEB_TESTS := \
 	tests/system/deb/udev.sh \
 	tests/system/deb/leader-target-unbound.sh
 
-check-deb: deb-next
+check-deb: deb-next test-programs
 	$(rf_with_make); export MAKE; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
 		tests/lib/run deb $(DEB_TESTS) && exit $$packages

@@ -16,20 +16,20 @@ RELEASE ?= stable
 rpm:
 	@tools/packaging/rpm/build $(B)/rpm
 
-check-no-io-uring: all $(addprefix $(B)/tests/,loop disk net fencer-client)
+check-no-io-uring: test-programs $(addprefix $(B)/tests/,loop disk net fencer-client)
 	@RF_SIDE_BY_SIDE=2 tests/lib/run no-io-uring tests/system/hosts/demo.sh tests/system/hosts/no-io-uring.sh
 
 check-debian-stable:
 	@tests/system/hosts/other-debian $(RELEASE) $(SUITES)
 
-check-rpm: deb
+check-rpm: deb test-programs
 	@tools/packaging/rpm/build $(B)/rpm
 	@tests/lib/run rpm tests/system/hosts/rpm.sh
 
-check-firewall: deb
+check-firewall: deb test-programs
 	@tests/lib/run firewall tests/system/hosts/firewall.sh
 
-check-container: deb
+check-container: deb test-programs
 	@tests/lib/run container tests/system/hosts/container.sh
 
 check-oldest-kernel: $(vm_bin) $(vm_programs) $(B)/bin/rf-no-uring

@@ -8,36 +8,36 @@ $(eval $(call rf_program,rf-demo-pool,tests/system/san/pool_load.c,,))
 .PHONY: demo-san demo-pool check-pool-quick check-pool-packages check-incus check-arrays check-arrays-quick bench-outage
 
 demo-san:
-	+@$(rf_make) all
+	+@$(rf_make) test-programs
 	+@$(rf_make) deb
 	@tests/system/san/demo-san $(STEPS)
 
 bench-outage:
-	+@$(rf_make) all
+	+@$(rf_make) test-programs
 	+@$(rf_make) deb
 	@tests/system/san/bench-outage $(STEPS)
 
 demo-pool:
-	+@$(rf_make) all
+	+@$(rf_make) test-programs
 	+@$(rf_make) $(if $(PACKAGES),deb-next,deb)
 	@tests/system/san/demo-pool $(STEPS)
 
-check-pool-packages: deb-next
+check-pool-packages: deb-next test-programs
 	@PACKAGES=1 tests/system/san/demo-pool
 
 check-incus:
-	+@$(rf_make) all
+	+@$(rf_make) test-programs
 	+@$(rf_make) deb
 	@tests/system/san/check-incus $(STEPS)
 
 check-arrays:
-	+@$(rf_make) all
+	+@$(rf_make) test-programs
 	+@$(rf_make) $(TREE:%=-C %) deb
 	@tests/system/san/check-arrays
 
 # These suites check no time limits, because they also run on loaded machines.
-check-pool-quick: deb
+check-pool-quick: deb test-programs
 	@NO_LIMITS=1 tests/system/san/demo-pool boot setup conflict restart freeze
 
-check-arrays-quick: deb
+check-arrays-quick: deb test-programs
 	@NO_LIMITS=1 ARRAYS=tgt CASES=idle,stall,fenced,power tests/system/san/check-arrays

@@ -3,21 +3,21 @@
 
 .PHONY: check-services check-services-examples check-services-stock check-services-upgrade check-services-vm check-services-zfs
 
-check-services: all
+check-services: test-programs
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh \
 		tests/system/services/failover.sh tests/system/services/parts.sh tests/system/services/adoption.sh \
 		tests/system/services/test-failover.sh
 
-check-services-stock: all
+check-services-stock: test-programs
 	@SLOW=1 tests/lib/run services-stock tests/system/services/stock.sh tests/system/services/adoption.sh
 
 # check-services-examples tests a container and a libvirt guest. check-services-vm tests each
 # fence, LVM and NFS in a virtual machine.
-check-services-examples check-services-vm: check-services-%: all
+check-services-examples check-services-vm: check-services-%: test-programs
 	@VM=$(firstword $(VM)) tests/lib/run services-$* tests/system/services/$*.sh
 
-check-services-zfs: all
+check-services-zfs: test-programs
 	@VM=$(firstword $(VM)) tests/system/services/vm.sh zfs
 
-check-services-upgrade: deb-next
+check-services-upgrade: deb-next test-programs
 	@tests/lib/run services-upgrade tests/system/services/upgrade.sh tests/system/services/old-units.sh

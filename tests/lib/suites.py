@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Reads the table tests/suites, and computes a digest of the files that each suite depends on."""
+import hashlib
+import re
+import subprocess
+from functools import cache
+from pathlib import Path
+from typing import NamedTuple
+
+# Each entry point runs the suites that have one of these values in the second column.
+ENTRY_POINTS = {"check-fast": {"fast"}, "check": {"fast", "check"}, "check-system": {"system"}, "check-long": {"long"},
+                "check-release": {"fast", "check", "system", "long"}}
+TESTED_EXAMPLE = re.compile(rb"<!-- example: test .*?```.*?```", re.S)
+
+
+class Suite(NamedTuple):
+    name: str
+    entry: str
+    kind: str
+    minutes: float
+    inputs: list[str]
+    description: str
+
+
+def read_suites() -> dict[str, Suite]:
+    """Return the suites of the source tree in the working directory, by name."""
+    suites = {}
+    for row, description in re.findall(r"^([a-z].*)\n\t(.*)", Path("tests/suites").read_text(), re.M):
+        name, entry, kind, minutes, _, inputs = row.split()
+        suites[name] = Suite(name, entry, kind, float(minutes), inputs.split(","), description)
+    return suites
+
+
+def select_suites(entry_point: str) -> list[Suite]:
+    return [suite for suite in read_suites().values() if suite.entry in ENTRY_POINTS[entry_point] and
+            not (entry_point == "check-release" and suite.kind == "subset")]
+
+
+@cache
+def list_sources() -> list[Path]:
+    """Return the files of the source tree, which has no git repository if it comes from an archive."""
+    command = ["find", ".", "-path", "./build", "-prune", "-o", "-name", "__pycache__", "-prune", "-o", "-print0"]
+    if Path(".git").exists():
+        command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    return sorted(filter(Path.is_file, map(Path, subprocess.check_output(command, text=True).split("\0"))))
+
+
+def read_relevant_part(suite: Suite, path: Path) -> bytes:
+    """Return the part of a file that can change the result of the suite."""
+    if "all" not in suite.inputs:
+        if path.suffix == ".md" and "pages" not in suite.inputs:
+            return b"".join(TESTED_EXAMPLE.findall(path.read_bytes()))
+        # The fragments of all suites define one build, and the two programs below only schedule the suites.
+        if path.parts[0] == "tests" and path.suffix != ".mk":
+            directory = path.parts[2 if path.parts[1] == "system" else 1]
+            if directory not in (*suite.inputs, "lib") or path.name in ("run-suites", "suites.py"):
+                return b""
+    return b"%o\0" % (path.stat().st_mode & 0o100) + path.read_bytes()
+
+
+def compute_digest(suite: Suite, settings: str) -> str:
+    """Return a digest of the files that the suite depends on, and of the variables that were passed to make."""
+    digest = hashlib.sha256(settings.encode())
+    for path in list_sources():
+        if content := read_relevant_part(suite, path):
+            digest.update(b"%s\0%d\0%s" % (bytes(path), len(content), content))
+    return digest.hexdigest()[:16]
