@@ -162,7 +162,7 @@ const char *rf_status_describe_fence(const char *driver, uint32_t can)
 	if (can & RF_FENCE_CAN_DEADLINE)
 		return "host gate without drain: The gate device blocks new writes when the "
 		       "lease expires, but does not wait for writes in flight. They may still "
-		       "complete during the grace time before a takeover.";
+		       "complete during the grace period before a takeover.";
 	return "the fencer has not said what it can do: The helper process ringfence-fencer "
 	       "has not yet reported whether it can block "
 	       "stale writes.";
@@ -211,7 +211,7 @@ bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, u
 	if (!peers_wait)
 		snprintf(text, bytes,
 			 "%s: The kernel may delay a write below the gate %s. Other nodes wait "
-			 "only for the grace time of %u ms. The gate blocks only new "
+			 "only for the grace period of %u ms. The gate blocks only new "
 			 "writes. Run `ringfence doctor`.",
 			 gate, time, grace_ms);
 	else if (s == RF_FENCE_HOLDS_EVER)

@@ -112,7 +112,7 @@ bool rf_status_describe_mismatch(char *text, size_t bytes, uint32_t node, const 
 uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat);
 /*
  * Write a warning to `text` if the kernel may delay a write that has passed the gate device for
- * longer than the grace time. `peers_wait` is true if other nodes wait for that delay before
+ * longer than the grace period. `peers_wait` is true if other nodes wait for that delay before
  * they take over (rule HELD). Returns false if there is no such delay.
  */
 bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, uint32_t can,

@@ -14,7 +14,7 @@
 
 /*
  * Return true if a write of the previous daemon may still reach a disk. Its result is unknown,
- * so it counts as failed until the grace time has passed (rule FAILED_WRITE_BUSY).
+ * so it counts as failed until the grace period has passed (rule FAILED_WRITE_BUSY).
  */
 static bool has_old_writes(const struct rf_core *c)
 {

@@ -10,7 +10,7 @@
 
 /* An acquisition can wait for an eviction, so some operations are reserved for releases. */
 #define ACQUISITIONS_MAX (RF_CORE_LOCK_REQUESTS - 2)
-/* A client of release eb9f9b1 repeats its request without a limit. This is its longest pause.
+/* A client of release 0.2.0 repeats its request without a limit. This is its longest pause.
  */
 #define REPEATED_WAIT_MS 512u
 /* A waiter that has not read a probe for this time is passed over (rule LOCK_OFFER). */

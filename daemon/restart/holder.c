@@ -436,7 +436,7 @@ static const char *wait_for_next_daemon(struct state_holder *s)
 /*
  * Records on the quorum disks that this node has left the cluster, by marking its slots
  * (heartbeat records) as free. If an earlier write may still be in flight, first waits for the
- * grace time, which is the longest time that a write may take (rule FREE_IDLE).
+ * grace period, which is the longest time that a write may take (rule FREE_IDLE).
  */
 static void release_slots(struct state_holder *s, uint32_t areas)
 {

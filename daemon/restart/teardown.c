@@ -130,7 +130,7 @@ static bool can_be_aborted(const struct teardown *w, uint32_t i)
 
 /*
  * Blocks new writes by closing the gate devices, and waits for in-flight writes to complete.
- * The wait is limited to the grace time, so that a hung device does not delay stopping the
+ * The wait is limited to the grace period, so that a hung device does not delay stopping the
  * services. Disarms the watchdog if every volume's writes have completed or can be aborted by
  * another node.
  */

@@ -6,9 +6,9 @@
  * - Its lease has just expired, and new writes are still being queued (the hold time).
  * - Its gate device rejects writes, and no write is in flight.
  *
- * The other nodes assume that in-flight writes complete within the grace time (assumption A4).
- * If they take longer, the daemon saves the reason to a file and stops petting. Petting resumes
- * if the writes complete before the reset.
+ * The other nodes assume that in-flight writes complete within the grace period (assumption
+ * A4). If they take longer, the daemon saves the reason to a file and stops petting. Petting
+ * resumes if the writes complete before the reset.
  *
  * A volume never causes a reset if the NBD server or the array rejects its stale writes. No
  * node waits for those writes, and a storage outage must not reset all hosts.
@@ -97,7 +97,7 @@ bool rf_watchdog_load_reset_reason(const char *path, const char *boot_id,
  */
 void rf_watchdog_record_in_history(struct daemon *d, const char *why, uint64_t unix_ns);
 /*
- * Returns the watchdog timeout in seconds: lease plus grace time, rounded up, and at least 2.
+ * Returns the watchdog timeout in seconds: lease plus grace period, rounded up, and at least 2.
  */
 uint32_t rf_watchdog_timeout_s(uint32_t lease_ms, uint32_t grace_ms);
 

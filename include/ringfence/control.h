@@ -245,7 +245,7 @@ struct rf_ctl_lock_arg {
 		__u32 cursor; /* For HOLDERS, 0 or the cursor of the previous reply. */
 		/*
 		 * For LOCK, the time for which the request waits in the lock's queue;
-		 * UINT32_MAX = no limit. Release eb9f9b1 ignores the field and reports the
+		 * UINT32_MAX = no limit. Release 0.2.0 ignores the field and reports the
 		 * conflict at once.
 		 */
 		__u32 wait_ms;

@@ -246,7 +246,7 @@ struct rf_wire_services {
 
 /*
  * These details follow the last condition of a report, with one element of `volume` for each
- * condition. Release eb9f9b1 neither sends nor reads them.
+ * condition. Release 0.2.0 neither sends nor reads them.
  */
 struct rf_wire_report_details {
 	char interface[16]; /* The interface of the sender's services or heartbeats, or "". */

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Checks how the maximum in-flight time of a write below a gate is reported. doctor must name
-# each setting that exceeds the grace time and explain how to reduce it. format and tune must
+# each setting that exceeds the grace period and explain how to reduce it. format and tune must
 # print the time. A fake sysfs, which only the tool sees, makes the loop device appear as a SCSI
 # disk.
 . "$(dirname "$0")/../lib/lab.sh"
@@ -33,15 +33,15 @@ limits 30 5
 as_scsi --version >"$LAB/out" 2>&1 || lab_skip "no mounts in a namespace of its own here"
 
 as_scsi doctor --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-expect_output "^WARN grace +vol0: The kernel may delay a write in the layers below $LAB_AREA for 1200 s, but the grace time .* is 200 ms. .* other nodes delay the failover"
+expect_output "^WARN grace +vol0: The kernel may delay a write in the layers below $LAB_AREA for 1200 s, but the grace period .* is 200 ms. .* other nodes delay the failover"
 expect_output '^WARN grace +sdx: .*for 180 s \(6 attempts\)'
 expect_output 'echo SECONDS > /sys/block/sdx/device/timeout'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x "$LAB_AREA" >"$LAB/out" 2>&1
-expect_output 'may delay a write for 1200 s on .* the grace time is 2000 ms. Other nodes wait'
+expect_output 'may delay a write for 1200 s on .* the grace period is 2000 ms. Other nodes wait'
 as_scsi format --dry-run --force --cluster lab --nodes 1 --volume x --grace 1200000ms "$LAB_AREA" >"$LAB/out" 2>&1
 silent 'fence = gate'
 expect_exit 0 as_scsi tune --for 1 "$LAB_AREA"
-expect_output 'for 1200 s on .* the grace time is 200 ms'
+expect_output 'for 1200 s on .* the grace period is 200 ms'
 
 # Without end: that protects nobody.
 limits 30 -1

@@ -145,7 +145,7 @@ static void dm(const char *name, const char *minor, const char *uuid)
 	place(path);
 }
 
-/* Return what a gate reports to the daemon, with a grace time of 2 s. */
+/* Return what a gate reports to the daemon, with a grace period of 2 s. */
 static uint32_t report(const struct rf_flight *f, unsigned mode, char text[RF_FENCE_TEXT_BYTES])
 {
 	struct rf_gate_inflight g = {.mode = mode};

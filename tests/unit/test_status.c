@@ -75,8 +75,8 @@ static void describes_inflight_time(void **state)
 		rf_status_describe_inflight(text, sizeof(text), "gate", GATE, false, 2000));
 	assert_true(rf_status_describe_inflight(
 		text, sizeof(text), "gate", GATE | 190u << RF_FENCE_HOLDS_SHIFT, false, 2000));
-	assert_non_null(
-		strstr(text, "for 190 s. Other nodes wait only for the grace time of 2000 ms"));
+	assert_non_null(strstr(
+		text, "for 190 s. Other nodes wait only for the grace period of 2000 ms"));
 	assert_true(rf_status_describe_inflight(
 		text, sizeof(text), "gate", GATE | 190u << RF_FENCE_HOLDS_SHIFT, true, 2000));
 	assert_non_null(strstr(text, "for 190 s. Other nodes wait that long"));

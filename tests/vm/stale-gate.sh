@@ -65,7 +65,7 @@ virtio_scsi() { expect_refusal /dev/path-a "virtio_scsi driver of .* ignores I/O
 virtio_blk_control() { setup /dev/vda gate "$ACCEPT" && echo "ok $scenario: a node leads"; }
 
 # With io.max on the device below the gate, 4 MiB would take 64 s. Node 2 waits only for the lease
-# and the grace time. Control: no limit.
+# and the grace period. Control: no limit.
 throttled() {
 	setup /dev/path-a gate "$ACCEPT" || return
 	run_or_fail 1 "tool is-leader vol0 && service_writes $GATE ${1:-65536}" || return

@@ -59,8 +59,8 @@ struct ringfence {
 	struct rf_ctl_event begin_event;
 	uint64_t epoch, incarnation;
 	/*
-	 * Hold the lease deadline and the grace time that the daemon last reported. Both values
-	 * remain set after the lease is lost.
+	 * Hold the lease deadline and the grace period that the daemon last reported. Both
+	 * values remain set after the lease is lost.
 	 */
 	uint64_t deadline_ns, grace_ns;
 	/*

@@ -20,8 +20,8 @@
 #define MS_NS 1000000u
 #define QUERY_INTERVAL_MIN_NS (20 * MS_NS)
 /*
- * The grace time is the period between the expiry of a lease and the start of the next leader.
- * An application may use the first quarter of it to stop. The rest is reserved for the
+ * The grace period is the period between the expiry of a lease and the start of the next
+ * leader. An application may use the first quarter of it to stop. The rest is reserved for the
  * application's in-flight writes to complete.
  */
 #define STOP_SHARE 4u

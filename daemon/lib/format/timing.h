@@ -3,7 +3,7 @@
  * Defines the timings of a quorum area and the rules that they must satisfy.
  *
  * The following failover from leader A to node B uses only host-side gates and the profile
- * "fast": heartbeat 100, suspect timeout 350, lease 1000, grace time 200, drift 1%. All times
+ * "fast": heartbeat 100, suspect timeout 350, lease 1000, grace period 200, drift 1%. All times
  * are in milliseconds.
  *
  *      0  A reads its clock and submits a slot write with "gate open" and sequence number s.
@@ -14,7 +14,7 @@
  *    356  B owns the next epoch, after the prevote (352) and Paxos phases 1 (354) and 2 (356).
  *         If A were running, its next renewal would find B's ballot and end its leadership.
  *    358  B reads A's slot again and still finds s. A's gate closes one lease plus drift after
- *         B first read s, and its last write ends one grace time later: 100 + 1010 + 200.
+ *         B first read s, and its last write ends one grace period later: 100 + 1010 + 200.
  *   1310  B opens its gate. With a fence at the storage, B would have opened at about 360.
  *
  * Each row of rf_timing_rules is a condition that this sequence depends on.

@@ -197,7 +197,7 @@ static enum rf_link_result read_export(struct rf_link *l, void *buf, uint32_t by
 /*
  * Read the NBD server's status report, which the server offers as the export `name`. Use the
  * export's NBD description string if that contains the report. Otherwise read the export's
- * data, because the nbdkit plugin of ringfence 0.1.0 (84ea05c) provides the report only there.
+ * data, because the nbdkit plugin of the first release of 0.1.0 provides the report only there.
  */
 enum rf_link_result rf_link_read_text(struct rf_link *l, const char *name, char *text,
 				      uint32_t bytes)

@@ -129,7 +129,7 @@ lab_path_resume() {
 	kill -CONT "${LAB_PATH_PID[$1]}"
 }
 
-# lab_path_resume_late NODE: resume after a stall that was longer than the lease and the grace time. A
+# lab_path_resume_late NODE: resume after a stall that was longer than the lease and the grace period. A
 # gate assumes that such I/O has failed (assumption A4), so the part vm fails it. Here the NBD server
 # rejects it.
 lab_path_resume_late() {

@@ -187,7 +187,7 @@ class Host(Machine):
         if "gate" in fence:
             text += f"gate = gate{self.number}\ngate-module = ringfence\n"
         if fence == "gate":
-            # The kernel knows no bound for these disks. The lab keeps within the grace time.
+            # The kernel knows no bound for these disks. The lab keeps within the grace period.
             text += "gate-flight = warn\n"
         self.config.write_text(text)
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 class Fence(NamedTuple):
     setting: str  # value of "fence =" in the configuration
     needs_vm: bool  # for device-mapper or SCSI
-    bounds_flight: bool  # the guarantee assumes that a write lands or fails within the grace time
+    bounds_flight: bool  # the guarantee assumes that a write lands or fails within the grace period
 
 
 FENCES = {
@@ -20,11 +20,11 @@ FENCES = {
 # Timings of the area in milliseconds. They leave room for five labs on two processors.
 TIMINGS_MS = {"heartbeat": 500, "suspect": 2000, "lease": 4000, "grace": 4000, "hold": 2000,
               "isolation": 3000, "slot-timeout": 3000, "in-flight": 8000}
-# For the fences at the storage. A reservation may wait for the grace time within one lease.
+# For the fences at the storage. A reservation may wait for the grace period within one lease.
 SHORT_GRACE_MS = 1000
 
 # The longest duration of a fault in seconds. LONG outlasts a failover. BRIEF is well within the
-# grace time. NEVER marks a fault that the guarantee excludes or that the setup does not have.
+# grace period. NEVER marks a fault that the guarantee excludes or that the setup does not have.
 LONG, BRIEF, NEVER = 14.0, 1.0, 0.0
 
 # "gate" and "expiry" assume a bounded in-flight time, so nothing may hold a write for long. They

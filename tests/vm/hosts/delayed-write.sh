@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Demonstrates a limitation of the gate. A write that has passed the gate is delayed for longer
-# than the lease and the grace time, which violates assumption A4 of the protocol. The write
+# than the lease and the grace period, which violates assumption A4 of the protocol. The write
 # reaches the disk after another node has taken over, although the writer receives an error. The
 # test counts such writes on the medium and reports them as a known limitation.
 # See tests/CASES 7.
@@ -21,4 +21,4 @@ lab_stop_writers
 lab_expect_only_stale_epoch "$old" "$epoch"
 [ "$(lab_count stale_landed)" -le 1 ] || lab_fail "one writer had more than one write on its way"
 say "# $(lab_count stale_landed) write of epoch $epoch landed after the takeover: it had passed the gate before"
-say "# a gate at the host cannot take it back: the grace time must be longer than drivers retry"
+say "# a gate at the host cannot take it back: the grace period must be longer than drivers retry"

@@ -223,7 +223,7 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 	else
 		doctor_report(DOCTOR_PASS, "grace", v->name, NULL,
 			      "The kernel can delay a write for at most %s in the layers below "
-			      "%s. This is within the grace time of %u ms that a failover "
+			      "%s. This is within the grace period of %u ms that a failover "
 			      "allows for in-flight writes.",
 			      time, device, super->timing.grace_ms);
 	report_bypassed_limit(v, device);

@@ -114,7 +114,8 @@ static const char *describe_stop_result(const struct stop_request *s)
 				 "process has lost all its leases, and a new ringfenced "
 				 "process has joined the cluster with the same node ID"
 			       : "stopped: the node is considered stopped because it writes no "
-				 "heartbeats, its leases have expired, and the grace time for "
+				 "heartbeats, its leases have expired, and the grace period "
+				 "for "
 				 "in-flight writes has passed";
 	case STOP_UNVERIFIED:
 		break;

@@ -6,7 +6,7 @@
  * The node's leases count as expired when its slot has been unchanged for (lease + hold)(1 +
  * drift) + grace (rule FENCE_EXPIRY). The hold time is the period after expiry in which writes
  * wait for a late lease renewal. If the slot records a maximum in-flight time above the grace
- * time, that time replaces the grace time (rule HELD).
+ * period, that time replaces the grace period (rule HELD).
  *
  * A node that takes over can wait less, because it writes a Paxos ballot that makes the old
  * leader's next renewal fail. This tool writes no ballot, so a paused leader could still renew

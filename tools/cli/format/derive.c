@@ -219,7 +219,7 @@ static void derive_in_flight(const struct timing_site *site, struct derived_timi
 
 void timing_derive(const struct timing_site *site, struct derived_timing *d)
 {
-	/* No setting of a host determines the grace time or the drift, so a profile supplies
+	/* No setting of a host determines the grace period or the drift, so a profile supplies
 	 * them. */
 	enum rf_profile base = site->lacks_abort ? RF_PROFILE_MULTIPATH : RF_PROFILE_SAN;
 

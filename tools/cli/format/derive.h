@@ -30,7 +30,7 @@ struct timing_site {
 	unsigned heartbeat_links, shared_links;
 	char shared_interface[IF_NAMESIZE];
 	/* The caller sets this if the array lacks PREEMPT AND ABORT, to get a longer grace
-	 * time. */
+	 * period. */
 	bool lacks_abort;
 };
 

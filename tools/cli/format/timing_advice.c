@@ -2,14 +2,14 @@
 /*
  * Chooses the default timings of `ringfence format` from the measured disk latency, unless they
  * are derived for a SAN (derive.h). Also warns if the kernel may delay a write for longer than
- * the grace time, which is the extra time that nodes wait after a lease has expired.
+ * the grace period, which is the extra time that nodes wait after a lease has expired.
  *
  * The command cannot measure the other hosts or the network. It therefore uses the short
  * heartbeat and timeouts of the profile "fast" only for local disks with fast reads and writes.
  *
- * The grace time and the maximum in-flight time of a write always come from the slower profile
- * "san". A measurement cannot give an upper limit for them. If they were too short, the result
- * would be data loss, not just an unnecessary failover.
+ * The grace period and the maximum in-flight time of a write always come from the slower
+ * profile "san". A measurement cannot give an upper limit for them. If they were too short, the
+ * result would be data loss, not just an unnecessary failover.
  */
 #include <stdio.h>
 

@@ -26,7 +26,8 @@ static bool grace_given;
 static const struct opt opts[] = {
 	{"for", "TIME", "Measure for this duration; default 10s", OPT_SEC, &duration_ms, NULL},
 	{"grace", "TIME",
-	 "Use this grace time in the proposed timings; it is the longest time that a write can "
+	 "Use this grace period in the proposed timings; it is the longest time that a write "
+	 "can "
 	 "stay in flight in the drivers and the transport",
 	 OPT_MS, &grace_ms, &grace_given},
 	{OPT_DISK_CONFIG},
@@ -190,9 +191,10 @@ static void describe_timing_constraint(char text[TIMING_TEXT_BYTES], enum rf_tim
 			timing_format_rule(text, rule, &p->proposed, p->r_us);
 			return;
 		}
-	snprintf(text, TIMING_TEXT_BYTES,
-		 "The grace time is not measured. It must cover the longest time that a write "
-		 "can be in flight.");
+	snprintf(
+		text, TIMING_TEXT_BYTES,
+		"The grace period is not measured. It must cover the longest time that a write "
+		"can be in flight.");
 }
 
 static void print_timing_comparison(struct json_object *doc, const struct tuning *p)

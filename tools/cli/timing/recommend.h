@@ -19,7 +19,7 @@
 uint32_t recommend_disk_rtt_us(uint32_t worst_us);
 /*
  * Computes the timings that `ringfence tune` proposes for the disk latency `r_us` and the
- * network round-trip time `rtt_us`. The grace time and the clock drift cannot be measured and
+ * network round-trip time `rtt_us`. The grace period and the clock drift cannot be measured and
  * are copied from `current`. Returns false if the disk is too slow for any valid timings.
  * *proposed then holds the closest values.
  */
