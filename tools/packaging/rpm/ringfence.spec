@@ -132,6 +132,7 @@ mkdir -p %{buildroot}%{_sysconfdir}/ringfence/conf.d
 tools/packaging/rpm/files %{buildroot} %{_libdir}
 
 %check
+%make_build build/bin/rf-scenario EXTRA_CFLAGS=-Wno-error
 build/bin/rf-scenario tests/sim/scenario/*.txt
 
 %post
