@@ -33,7 +33,7 @@ static void on_netlink_readable(struct rf_op *op, int res, bool more)
 	(void)res;
 	while ((n = recv(l->fd, buffer, sizeof(buffer), MSG_DONTWAIT)) > 0 ||
 	       errno == ENOBUFS) {
-		int left = n > 0 ? (int)n : 0;
+		ssize_t left = n > 0 ? n : 0;
 
 		/*
 		 * ENOBUFS means that notifications were lost, so report an unspecified change.

@@ -37,7 +37,7 @@ static bool lock_byte(int fd, int command, short type, off_t byte)
 
 int rf_state_file_lock(struct daemon *d)
 {
-	const char *path = rf_restart_path(d, RF_CTL_SESSIONS_SUFFIX + 1);
+	const char *path = rf_restart_path(d, &RF_CTL_SESSIONS_SUFFIX[1]);
 	uint64_t until_ns = rf_boot_ns() + OWNER_WAIT_NS;
 	bool has_kept_area = false;
 	char err[512];

@@ -239,8 +239,9 @@ static bool matches_by_position(const char *loaded, const char *current, bool is
 	const char *u = "", *v = "";
 	size_t m, n;
 
+	/* The sum advances in both tables, also after one of them has ended. */
 	for (unsigned i = 0;
-	     next_table_token(&loaded, &u, &m) | next_table_token(&current, &v, &n); i++) {
+	     next_table_token(&loaded, &u, &m) + next_table_token(&current, &v, &n); i++) {
 		bool region = i >= RF_GATE_FIXED_WORDS && m && n;
 		bool was_absent = region && m == 1 && *u == *RF_GATE_ABSENT;
 		bool is_absent = region && n == 1 && *v == *RF_GATE_ABSENT;

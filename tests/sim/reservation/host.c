@@ -328,11 +328,13 @@ void hosts_begin(void)
 		h->number = i;
 		if (i >= mix.hosts)
 			continue;
-		for (unsigned k = 0; k < mix.paths; k++)
+		for (unsigned k = 0; k < mix.paths; k++) {
+			minor++;
 			h->path[k] = (struct path){.host = h,
 						   .nexus = target_login(h),
-						   .minor = ++minor,
+						   .minor = minor,
 						   .diskseq = minor};
+		}
 		if (!has_chain(h))
 			fencer_starts(h);
 		writers_wake(h);

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Tests the supported platforms that ringfence-install(7) lists. Only the first target is part
+# Tests the supported platforms that ringfence-install(7) lists. Only the first two targets are part
 # of `make check-system`. The others need root and download their prerequisites.
 #
 #   make check-no-io-uring     Test without io_uring, and run the demo with and without it.
+#   make check-clang           Build the product with clang.
 #   make check-debian-stable   Test on Debian stable, or on RELEASE. SUITES selects the suites.
 #   make check-rpm             Lint, install, upgrade and remove the RPM packages.
 #   make check-firewall        Test with firewalld and with ufw.
@@ -11,10 +12,13 @@
 
 RELEASE ?= stable
 
-.PHONY: rpm check-no-io-uring check-debian-stable check-rpm check-firewall check-container check-oldest-kernel
+.PHONY: rpm check-clang check-no-io-uring check-debian-stable check-rpm check-firewall check-container check-oldest-kernel
 
 rpm:
 	@tools/packaging/rpm/build $(B)/rpm
+
+check-clang:
+	+@$(rf_make) CC=clang all
 
 check-no-io-uring: test-programs $(addprefix $(B)/tests/,loop disk net fencer-client)
 	@RF_SIDE_BY_SIDE=2 tests/lib/run no-io-uring tests/system/hosts/demo.sh tests/system/hosts/no-io-uring.sh
