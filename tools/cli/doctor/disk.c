@@ -30,10 +30,6 @@
 #include "daemon/lib/inflight/transport.h"
 #include "daemon/lib/area/configured.h"
 
-/*
- * `ringfence doctor` warns about the I/O scheduler of a quorum disk only if the heartbeat
- * interval is shorter than this number of milliseconds.
- */
 #define LATENCY_READS 64u
 
 static bool check_area_found(const struct disk *d)
