@@ -104,6 +104,18 @@ def numbers() -> Facts:
         yield names(running_text(page), wanted), f"{page} lacks \"{wanted}\" ({name})"
 
 
+def figures() -> Facts:
+    """Check that the README's outages are the medians of ringfence-performance(7), in the same order."""
+    def read_column(page: str, heading: str) -> list[str]:
+        table = pages.read(page).partition(heading)[2].partition("\n\n")[0]
+        return [row.split("|")[2] for row in table.splitlines()[2:]]
+
+    copied = re.findall(r"[\d.]+ s\b", " ".join(read_column("README.md", "| Event | The client's outage |")))
+    medians = [cell.partition("(")[0].strip()
+               for cell in read_column("man/ringfence-performance.7.md", "| Event | Outage | Floor |")]
+    yield bool(copied) and copied == medians, f"README.md has {copied}, but ringfence-performance(7) has {medians}"
+
+
 def paths_in(text: str, below: str) -> list[str]:
     found = re.findall(rf"(?<![\w/])/(?:{below})/[\w/.@-]*ringfence[\w/.@-]*", text.replace("\\-", "-"))
     return sorted({path.rstrip("./") for path in found})
