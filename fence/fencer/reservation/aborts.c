@@ -18,6 +18,7 @@
  */
 #include "ringfence/rule.h"
 #include "commands.h"
+#include "pool.h"
 
 /*
  * This is the delay between the holder's REGISTER in rf_pr_signal_no_abort() and another node's
@@ -66,27 +67,35 @@ static bool is_holder_idle(const struct rf_pr *p, uint64_t now_ms)
 }
 
 /*
+ * Return true if an abort with the key `own` can use the path. A fencer that evicts a host of a
+ * pool has registered no path itself. A path without the key only returns a conflict.
+ */
+static bool can_send_abort(const struct rf_pr *p, const struct rf_pr_path *w, uint64_t own)
+{
+	return !w->is_pending && !w->condition.is_offline &&
+	       (w->key == own || rf_pr_is_foreign_lease(p));
+}
+
+/*
  * Fibre Channel does not retransmit a lost frame, so the command would wait for its whole
- * timeout. A listed key shows that the array has not executed it. Only the success of the
- * second command ends the wait, because the first may have arrived meanwhile.
+ * timeout. A listed key shows that the array has not executed it. Only the success of a
+ * later command ends the wait, because the first may have arrived meanwhile.
  */
 void rf_pr_repeat_lost_abort(struct rf_pr *p)
 {
 	for (struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++) {
-		unsigned i = 0;
+		enum rf_pr_status s = RF_PR_CONFLICT;
 
 		if (!w->is_pending || w->verb != RF_PR_PREEMPT_ABORT || w->is_replaced ||
 		    p->ops->now_ms(p->dev) - w->sent_ms < p->abort_ms)
 			continue;
 		w->sent_ms = p->ops->now_ms(p->dev);
-		while (i < p->path_count &&
-		       (p->path[i].is_pending || p->path[i].key != w->from ||
-			p->path[i].condition.is_offline))
-			i++;
-		if (i == p->path_count || !rf_pr_read_state(p) || !rf_pr_has_key(p, w->to) ||
-		    rf_pr_collect_pending(p, (unsigned)(w - p->path)))
-			continue;
-		if (rf_pr_send_now(p, i, RF_PR_PREEMPT_ABORT, w->from, w->to) == RF_PR_OK)
+		for (unsigned i = 0; i < p->path_count && s == RF_PR_CONFLICT; i++)
+			if (can_send_abort(p, &p->path[i], w->from) && rf_pr_read_state(p) &&
+			    rf_pr_has_key(p, w->to) &&
+			    !rf_pr_collect_pending(p, (unsigned)(w - p->path)))
+				s = rf_pr_send_now(p, i, RF_PR_PREEMPT_ABORT, w->from, w->to);
+		if (s == RF_PR_OK)
 			p->late_abort_status = RF_PR_OK;
 	}
 }
