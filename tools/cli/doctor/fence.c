@@ -172,7 +172,7 @@ static void report_long_inflight(const struct rf_config_volume *v, const char *d
 		verdict, "grace", v->name,
 		"Shorten the timeouts that are listed below, or use fence = reservation, gate.",
 		"The kernel may delay a write in the layers below %s for %s, but the grace "
-		"time that a failover allows for in-flight writes is %u ms. %s.",
+		"period that a failover allows for in-flight writes is %u ms. %s.",
 		device, time, super->timing.grace_ms, consequence);
 	report_timeouts(f, super->timing.grace_ms, verdict);
 }

@@ -122,7 +122,7 @@ void warn_about_inflight_time(const struct disk *disk, unsigned disks, uint32_t 
 	}
 	rf_flight_time(worst.ms, time, sizeof(time));
 	note("With fence = gate alone, Linux may delay a write for %s on %s, but the grace "
-	     "time is "
+	     "period is "
 	     "%u ms. Other nodes wait for the longer of these two times before they take over "
 	     "from an unresponsive host, so a failover takes longer. This does not apply to "
 	     "`fence = reservation, gate` or `fence = target`.",
