@@ -131,7 +131,8 @@ static void check_service_host(const struct service *s, void *ctx)
 	}
 }
 
-/* `ringfence move` locks a file beside the control socket while it stops the services. */
+/* `ringfence move` locks a file beside the control socket while it stops the services. Their
+ * units always use the default socket. */
 static void check_move_lock(const struct service *s, void *round)
 {
 	char path[sizeof(RF_CTL_PATH ".move-") + RF_NAME_BYTES];

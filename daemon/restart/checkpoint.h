@@ -42,7 +42,8 @@ struct rf_saved_volume {
 	bool enforced; /* True if the volume needs a fencer process to block its writes. */
 	/* These fields of struct volume_state are 0 if version 0.3.0 or earlier has saved them.
 	 */
-	uint8_t is_service_down, is_service_starting, takeover_failure;
+	uint8_t is_service_down; /* Is 2 if a move has stopped the services. */
+	uint8_t is_service_starting, takeover_failure;
 	uint64_t sequence; /* Sequence number of the volume's last hook event. */
 	/* Hash of the arguments with which the volume's fencer was started. */
 	uint8_t fence_digest[16];

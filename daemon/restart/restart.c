@@ -385,7 +385,7 @@ void rf_restart_after_step(struct area_state *p)
 
 		saved->leader = m->leader;
 		saved->sequence = m->sequence;
-		saved->is_service_down = m->is_service_down;
+		saved->is_service_down = m->is_service_down ? 1 + m->is_moving : 0;
 		saved->is_service_starting = m->is_service_starting;
 		saved->takeover_failure = (uint8_t)m->takeover.failure;
 	}

@@ -344,6 +344,7 @@ static void restore_volume(struct restore_context *a, uint32_t i)
 	m->leader = restored->leader = saved->leader;
 	m->role = l->active ? RF_ROLE_ACTIVE : RF_ROLE_FOLLOWER;
 	m->is_service_down = l->active && saved->is_service_down;
+	m->is_moving = saved->is_service_down > 1;
 	m->is_service_starting = l->active && saved->is_service_starting;
 	if (saved->takeover_failure < RF_OBSTACLE_COUNT)
 		m->takeover.failure = saved->takeover_failure;
