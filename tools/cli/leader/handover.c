@@ -15,6 +15,7 @@
 #define REPORT_WAIT_MS 3000
 #define POLL_MS 100
 #define CANCEL_S 5
+#define NO_ROW UINT64_MAX
 
 static void on_obstacles_row(void *ctx, const union rf_ctl_packet *p)
 {
@@ -31,12 +32,15 @@ int handover_check(const char *volume, struct handover_check *check)
 	struct rf_ctl_request request;
 	int rc = control_init_request(&request, RF_CTL_CHECK_HANDOVER, volume);
 
-	*check = (struct handover_check){.node = check->node};
+	*check = (struct handover_check){.node = check->node, .obstacles = NO_ROW};
 	request.node = check->node;
 	request.epoch = RF_CTL_WITH_VALUES;
 	rc = rc ?: control_query_text(&request, on_obstacles_row, check, check->text);
-	/* A daemon of release 0.3.0 names its choice only in the text. */
-	if (!rc && !check->node)
+	if (check->obstacles != NO_ROW)
+		return rc;
+	/* A daemon of release 0.3.0 states its choice and a warning only in the text. */
+	check->obstacles = !rc && strchr(check->text, ',');
+	if (!rc)
 		sscanf(check->text, "node %u", &check->node);
 	return rc;
 }
