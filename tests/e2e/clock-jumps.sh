@@ -7,7 +7,7 @@
 
 lab_begin 2 --quorum survivors
 shift_lib=$LAB_BUILD/lib/rf-clockshift.so
-[ -f "$shift_lib" ] || lab_skip "needs $shift_lib; run make"
+[ -f "$shift_lib" ] || lab_skip "needs $shift_lib; run make tests"
 unshare --time --boottime 3600 --monotonic 3600 --fork true 2>/dev/null ||
 	lab_skip "no time namespaces here"
 lab_target

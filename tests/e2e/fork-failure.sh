@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 
 nofork=$LAB_BUILD/lib/rf-nofork.so
-[ -f "$nofork" ] || lab_skip "needs $nofork; run make"
+[ -f "$nofork" ] || lab_skip "needs $nofork; run make tests"
 
 # node: as lab_node does, where it may be denied processes.
 node() {

@@ -8,7 +8,7 @@
 . "$(dirname "$0")/../lib/notify.sh"
 
 swallow=$LAB_BUILD/lib/rf-swallow.so
-[ -f "$swallow" ] || lab_skip "needs $swallow; run make"
+[ -f "$swallow" ] || lab_skip "needs $swallow; run make tests"
 command -v jq >/dev/null || lab_skip "needs jq; run tools/packaging/bootstrap"
 SUSPECT_MS=350
 PATIENCE_S=2 # two leases

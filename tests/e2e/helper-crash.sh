@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../lib/protection.sh"
 
 nofork=$LAB_BUILD/lib/rf-nofork.so
-[ -f "$nofork" ] || lab_skip "needs $nofork; run make"
+[ -f "$nofork" ] || lab_skip "needs $nofork; run make tests"
 
 lab_conf_more() { printf '[hooks]\ndir = %s\n' "$LAB/hooks"; }
 list_helpers() { ps -o stat=,comm= --ppid "${LAB_DAEMON[$1]}" | awk '$1 !~ /Z/ { print $2 }' | grep -vx ringfence-fence | sort; }

@@ -39,10 +39,10 @@ def select_suites(entry_point: str) -> list[Suite]:
 @cache
 def list_sources() -> list[Path]:
     """Return the files of the source tree, which has no git repository if it comes from an archive."""
-    command = ["find", ".", "-path", "./build", "-prune", "-o", "-name", "__pycache__", "-prune", "-o", "-print0"]
-    if Path(".git").exists():
-        command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    return sorted(filter(Path.is_file, map(Path, subprocess.check_output(command, text=True).split("\0"))))
+    listing = subprocess.run("git ls-files -z --cached --others --exclude-standard --error-unmatch . 2>/dev/null || "
+                             "find . -path ./build -prune -o -name .git -prune -o -name __pycache__ -prune -o -print0",
+                             shell=True, check=True, text=True, stdout=subprocess.PIPE).stdout
+    return sorted(filter(Path.is_file, set(map(Path, listing.split("\0")))))
 
 
 def read_relevant_part(suite: Suite, path: Path) -> bytes:

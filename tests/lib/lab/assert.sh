@@ -116,7 +116,7 @@ lab_require_programs() {
 lab_require_built() {
 	local x
 	for x in "$@"; do
-		[ -x "$LAB_BIN/$x" ] || lab_skip "needs $LAB_BIN/$x; run make"
+		[ -x "$LAB_BIN/$x" ] || lab_skip "needs $LAB_BIN/$x; run make tests"
 	done
 }
 

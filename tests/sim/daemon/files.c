@@ -100,7 +100,7 @@ static void copy_file(const char *from, const char *to, mode_t mode)
 		if (write(out, buffer, (size_t)n) != n)
 			exit_with_error("%s: %s", to, strerror(errno));
 	if (n < 0)
-		exit_with_error("%s: %s (run make)", from, strerror(errno));
+		exit_with_error("%s: %s (run make tests)", from, strerror(errno));
 	close(in);
 	close(out);
 }
@@ -116,7 +116,7 @@ static void run_program(const char *program, const char *const *argv)
 	rc = posix_spawnp(&pid, program, &files, NULL, (char *const *)(uintptr_t)argv, environ);
 	posix_spawn_file_actions_destroy(&files);
 	if (rc)
-		exit_with_error("%s: %s (run make)", program, strerror(rc));
+		exit_with_error("%s: %s (run make tests)", program, strerror(rc));
 	if (waitpid(pid, &status, 0) != pid || status != 0)
 		exit_with_error("%s fails", program);
 }
