@@ -98,6 +98,8 @@ $(call rf_unit_test,fencer,test_pr_host.c)
 $(call rf_unit_test,fencer,test_pr_paths.c pr_target.c)
 $(B)/tests/pr-paths: private LDLIBS += -Wl,--wrap=stat,--wrap=open,--wrap=fstat,--wrap=close
 $(call rf_unit_test,fencer,test_pr_parse.c)
+$(call rf_unit_test,fencer,test_pr_empty_write.c)
+$(B)/tests/pr-empty-write: private LDLIBS += -Wl,--wrap=ioctl
 $(call rf_unit_test,fencer,test_pr_scsi.c)
 $(B)/tests/pr-scsi: private LDLIBS += -Wl,--wrap=ioctl
 $(call rf_unit_test,fencer,test_pr_stale.c pr_target.c)

@@ -71,23 +71,26 @@ static enum rf_pr_status send_scsi_write(int fd, const struct rf_pr_write_form *
 		put_big_endian(cdb + 2, range.first, 4);
 		put_big_endian(cdb + 7, range.count, 2);
 	}
-	if (ioctl(fd, SG_IO, &io))
+	if (ioctl(fd, SG_IO, &io) || rf_pr_is_temporary_error(io.status, sense, io.sb_len_wr))
 		return RF_PR_FAILED;
 	return rf_pr_decode_scsi_status(io.host_status, io.status, sense, io.sb_len_wr);
 }
 
 /*
- * Return true if the reservation rejects a VERIFY, which sends one block and only compares it.
+ * Return the answer of the reservation to a VERIFY, which sends one block and only compares it.
  * LIO decides by the direction of the data (core_scsi3_pr_seq_non_holder() in
  * drivers/target/target_core_pr.c), so it accepts an empty WRITE even from a fenced host.
  */
-static bool is_verify_rejected(int fd, struct block_range range, uint8_t *data)
+static enum rf_pr_status send_verify(int fd, struct block_range range, uint8_t *data)
 {
 	static const struct rf_pr_write_form verify = {RF_ARRAY_EMPTY_WRITE,
 						       .opcode = VERIFY_10};
+	enum rf_pr_status s;
 
 	range.count = 1;
-	return send_scsi_write(fd, &verify, range, data) == RF_PR_CONFLICT;
+	s = send_scsi_write(fd, &verify, range, data);
+	/* After a miscompare or without the command, the success of the empty WRITE remains. */
+	return s == RF_PR_AMBIGUOUS || s == RF_PR_UNSUPPORTED ? RF_PR_OK : s;
 }
 
 static enum rf_pr_status send_nvme_write(int fd, const struct rf_pr_write_form *form,
@@ -144,9 +147,8 @@ static enum rf_pr_status send_write(int fd, const struct rf_pr_write_form *form,
 			range.count = form->command == RF_ARRAY_WRITE;
 		s = form->is_nvme ? send_nvme_write(fd, form, range, data)
 				  : send_scsi_write(fd, form, range, data);
-		if (s == RF_PR_OK && !form->is_nvme && !range.count &&
-		    is_verify_rejected(fd, range, data))
-			s = RF_PR_CONFLICT;
+		if (s == RF_PR_OK && !form->is_nvme && !range.count)
+			s = send_verify(fd, range, data);
 	}
 	return s;
 }
