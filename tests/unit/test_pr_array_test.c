@@ -19,6 +19,7 @@ static uint8_t medium[2 << 20];
 static bool has_silent_hole; /* WRITE SAME changes the medium but reports a conflict. */
 static enum rf_pr_status unmap_status;
 static unsigned failing_writes; /* This many write commands fail with a temporary error. */
+static bool read_ends_outage;   /* The control read returns only when the writes work again. */
 static char output[4096];
 
 static bool is_admitted(uint64_t path)
@@ -50,6 +51,8 @@ int rf_pr_transfer(void *dev, uint64_t path, bool is_write, uint32_t offset, uin
 {
 	(void)dev;
 	assert_true(!is_write || is_admitted(path));
+	if (read_ends_outage && bytes == RF_PR_WRITE_BYTES)
+		failing_writes = 0;
 	memcpy(is_write ? medium + offset : data, is_write ? data : medium + offset, bytes);
 	return 0;
 }
@@ -83,7 +86,7 @@ static int begin(void **state)
 	host_start(&first, 1, 0, 2);
 	host_start(&second, 2, 4, 2);
 	memset(medium, 0, sizeof(medium));
-	has_silent_hole = false;
+	has_silent_hole = read_ends_outage = false;
 	unmap_status = RF_PR_UNSUPPORTED;
 	failing_writes = 0;
 	*output = 0;
@@ -201,6 +204,16 @@ static void host_error_of_one_command_is_no_failure(void **state)
 	assert_null(strstr(output, "WORKS 2"));
 }
 
+static void long_outage_is_no_lack_of_a_command(void **state)
+{
+	(void)state;
+	run_step(&first, "prepare");
+	failing_writes = UINT32_MAX;
+	read_ends_outage = true;
+	run_step(&second, "reserve");
+	assert_non_null(strstr(output, "WORKS 0\nWORKS 0\nWORKS 0\n"));
+}
+
 static void temporary_error_is_no_evidence(void **state)
 {
 	(void)state;
@@ -226,7 +239,7 @@ static void preempted_host_must_register_again(void **state)
 	run_step(&second, "reserve");
 	run_step(&first, "preempt");
 	t.false_status_verb = RF_PR_REGISTER;
-	t.false_status = RF_PR_CONFLICT;
+	t.false_status = RF_PR_AMBIGUOUS;
 	t.false_status_count = 2;
 	run_step(&second, "write");
 	assert_non_null(strstr(output, "FAIL REGISTER failed on path 1"));
@@ -237,6 +250,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(commands_must_work_first, begin),
 		cmocka_unit_test_setup(host_error_of_one_command_is_no_failure, begin),
+		cmocka_unit_test_setup(long_outage_is_no_lack_of_a_command, begin),
 		cmocka_unit_test_setup(temporary_error_is_no_evidence, begin),
 		cmocka_unit_test_setup(preempted_host_must_register_again, begin),
 		cmocka_unit_test_setup(correct_array_passes, begin),

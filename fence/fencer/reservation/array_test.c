@@ -167,14 +167,14 @@ static enum rf_pr_status send_command(struct probe_run *r, unsigned path, enum r
 }
 
 /* Paths can share a registration, so a later path may find the key in place. */
-static bool register_paths(struct probe_run *r, uint64_t from, uint64_t key, const char *advice)
+static bool register_paths(struct probe_run *r, uint64_t from, uint64_t key)
 {
 	for (unsigned i = 0; i < r->path_count; i++) {
 		enum rf_pr_status s = send_command(r, i, RF_PR_REGISTER, from, key);
 
 		if (s != RF_PR_OK &&
 		    send_command(r, i, RF_PR_REGISTER, key, key) == RF_PR_CONFLICT) {
-			rf_pr_probe_report(r, RF_PR_FINDING_FAIL, advice,
+			rf_pr_probe_report(r, RF_PR_FINDING_FAIL, IDENTITY_ADVICE,
 					   "REGISTER failed on path %u (%s)", i + 1,
 					   rf_pr_describe_status(s));
 			return false;
@@ -228,17 +228,22 @@ static enum rf_pr_status send_form(const struct probe_run *r, unsigned path, uns
 {
 	void *dev = r->probe->dev;
 
-	for (unsigned n = 0; n < ATTEMPTS; n++) {
+	for (unsigned n = 0;; n++) {
 		enum rf_pr_status s =
 			rf_pr_try_write(dev, r->id[path], &forms[i],
 					AREA_OFFSET + i * RF_PR_WRITE_BYTES, area[i]);
 
 		if (s == RF_PR_OK || s == RF_PR_CONFLICT || s == RF_PR_UNSUPPORTED)
 			return s;
+		if (n == ATTEMPTS)
+			return RF_PR_UNSUPPORTED;
 		r->probe->ops->sleep_ms(dev, n ? RETRY_MS : 0);
+		/* The kernel repeats this read during an outage, so one more attempt follows
+		 * it. */
+		if (n == ATTEMPTS - 1 && rf_pr_transfer(dev, r->id[path], false, 0,
+							area[FORM_COUNT], RF_PR_WRITE_BYTES))
+			break;
 	}
-	if (!rf_pr_transfer(dev, r->id[path], false, 0, area[FORM_COUNT], RF_PR_WRITE_BYTES))
-		return RF_PR_UNSUPPORTED;
 	rf_pr_probe_report(
 		r, RF_PR_FINDING_FAIL, "Check the paths", "Failed to send %s through path %u",
 		rf_array_command_name(r->probe->ops->get_array(dev), forms[i].command),
@@ -263,7 +268,7 @@ static void fill_form_data(const struct probe_run *r, unsigned i)
 /* A command that fails after the preempt proves nothing unless it has worked before. */
 static void reserve_lun(struct probe_run *r)
 {
-	if (!check_test_lun(r) || !register_paths(r, 0, get_second_key(r), IDENTITY_ADVICE))
+	if (!check_test_lun(r) || !register_paths(r, 0, get_second_key(r)))
 		return;
 	send_command(r, 0, RF_PR_RESERVE, get_second_key(r), 0);
 	if (!check_sole_holder(r, get_second_key(r), "RESERVE"))
@@ -287,7 +292,7 @@ static void preempt_second_initiator(struct probe_run *r)
 	uint64_t final = get_first_key(r), own = final + 2, victim = get_second_key(r);
 	enum rf_pr_status s = RF_PR_UNSUPPORTED;
 
-	if (!check_test_lun(r) || !register_paths(r, 0, own, IDENTITY_ADVICE))
+	if (!check_test_lun(r) || !register_paths(r, 0, own))
 		return;
 	if (!r->probe->is_pool || rf_array_evicts_by_abort(array))
 		s = send_command(r, 0, RF_PR_PREEMPT_ABORT, own, victim);
@@ -302,8 +307,7 @@ static void preempt_second_initiator(struct probe_run *r)
 	if (s != RF_PR_OK)
 		send_command(r, 0, RF_PR_PREEMPT, own, victim);
 	rf_pr_probe_report_fact(r, "ABORT", s == RF_PR_OK);
-	if (!check_sole_holder(r, own, "PREEMPT") ||
-	    !register_paths(r, own, final, IDENTITY_ADVICE) ||
+	if (!check_sole_holder(r, own, "PREEMPT") || !register_paths(r, own, final) ||
 	    !check_sole_holder(r, final, "a change of the key"))
 		return;
 	for (unsigned path = 0; path < r->path_count; path++)
@@ -344,6 +348,25 @@ static void try_form(const struct probe_run *r, unsigned i)
 	}
 }
 
+/*
+ * A preempted host must be able to lead again, with a new key. Before version 0.13,
+ * libmpathpersist remembers the removed key and rejects any other
+ * (do_mpath_persistent_reserve_out()). QEMU reports that as a generic error.
+ */
+static void check_new_registration(struct probe_run *r)
+{
+	const uint64_t key = get_first_key(r) + 3;
+	enum rf_pr_status s = send_command(r, 0, RF_PR_REGISTER, 0, key);
+
+	if (s != RF_PR_OK && send_command(r, 0, RF_PR_REGISTER, key, key) != RF_PR_OK)
+		rf_pr_probe_report(
+			r, RF_PR_FINDING_FAIL,
+			"A preempted host could never lead again. If it is a guest, upgrade "
+			"multipath-tools on its hypervisor to 0.13 or later",
+			"REGISTER failed on path 1 (%s)", rf_pr_describe_status(s));
+	send_command(r, 0, RF_PR_REGISTER, key, 0);
+}
+
 static void write_while_fenced(struct probe_run *r)
 {
 	if (!check_test_lun(r) || !check_sole_holder(r, get_first_key(r), "PREEMPT"))
@@ -352,15 +375,7 @@ static void write_while_fenced(struct probe_run *r)
 		fill_form_data(r, i);
 		try_form(r, i);
 	}
-	/*
-	 * A preempted host must be able to lead again. Before version 0.13, libmpathpersist
-	 * remembers the removed key and rejects any other (do_mpath_persistent_reserve_out()).
-	 */
-	register_paths(r, 0, get_second_key(r),
-		       "A preempted host could never lead again. If it is a guest, upgrade "
-		       "multipath-tools on its hypervisor to 0.13 or later");
-	for (unsigned path = 0; path < r->path_count; path++)
-		send_command(r, path, RF_PR_REGISTER, get_second_key(r), 0);
+	check_new_registration(r);
 }
 
 static void finish_test(struct probe_run *r)
