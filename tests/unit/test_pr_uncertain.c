@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "fence/fencer/reservation/pool.h"
+#include "fence/fencer/reservation/sessions.h"
 #include "pr_target.h"
 
 static struct host a, b, c;
@@ -177,6 +178,9 @@ static void lost_abort_is_repeated_on_another_path(void **state)
 	t.now_ms += ABORT_LIMIT_MS;
 	assert_int_equal(take_reservation(&c, 6), RF_FENCE_OK);
 	assert_false(t.in_flight[0] || may_write(&a));
+	/* The lost command still waits for its timeout, but must not keep other paths held. */
+	t.now_ms += ABORT_LIMIT_MS;
+	assert_false(rf_pr_may_register_late(&c.pr));
 }
 
 /* The fencer that evicts a host has registered no path itself. */
