@@ -3,6 +3,7 @@
  * Tests the per-path threads of the reservation driver against a simulated target
  * (pr_target.h). Some paths are slow or never respond.
  */
+#include <errno.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,6 +29,8 @@ static bool silent[PATHS];
 static bool is_first_path_slow; /* The first path answers when the last one gets a command. */
 static unsigned registered;     /* path SLOW for epoch 6 */
 static unsigned marks, unmarks;
+static dev_t map; /* The multipath device that contains the paths, or 0. */
+static bool is_map_removed;
 static struct host h;
 static struct rf_pr pr;
 static struct rf_pr_result a;
@@ -40,14 +43,16 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 {
 	(void)sysfs, (void)major, (void)minor, (void)err, (void)err_bytes;
 	for (unsigned i = 0; i < PATHS; i++)
-		node[i] = (struct rf_pr_blockdev){.minor = i, .diskseq = 1};
+		node[i] = (struct rf_pr_blockdev){.minor = i, .diskseq = 1, .map = map};
 	return PATHS;
 }
 
 int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
 			 struct rf_pr_blockdev node[RF_PR_PATHS_MAX], int count)
 {
-	(void)sysfs, (void)wwid, (void)node;
+	(void)sysfs, (void)wwid;
+	if (is_map_removed)
+		node[count++] = (struct rf_pr_blockdev){.diskseq = 2};
 	return count;
 }
 
@@ -95,7 +100,8 @@ int __wrap_stat(const char *name, struct stat *st);
 int __wrap_stat(const char *name, struct stat *st)
 {
 	(void)name;
-	return be_disk(st, 0);
+	errno = ENOENT;
+	return is_map_removed ? -1 : be_disk(st, 0);
 }
 
 int __wrap_open(const char *name, int flags, ...);
@@ -288,6 +294,22 @@ static void abort_is_marked(void **state)
 	assert_int_equal(unmarks, 1);
 }
 
+static void new_path_is_found_without_its_map(void **state)
+{
+	uint64_t id[RF_PR_PATHS_MAX];
+	char err[128];
+
+	(void)state;
+	map = makedev(253, 0);
+	assert_int_equal(pr.ops->list_paths(pr.dev, id, err, sizeof(err)), PATHS);
+	is_map_removed = true;
+	assert_int_equal(pr.ops->list_paths(pr.dev, id, err, sizeof(err)), -ENOENT);
+	rf_pr_dev_expect_new_path(pr.dev);
+	assert_int_equal(pr.ops->list_paths(pr.dev, id, err, sizeof(err)), 1);
+	is_map_removed = false;
+	map = 0;
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, start, stop)
@@ -296,6 +318,7 @@ int main(void)
 		TEST(a_late_answer_counts),
 		TEST(slow_read_is_collected),
 		TEST(abort_is_marked),
+		TEST(new_path_is_found_without_its_map),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

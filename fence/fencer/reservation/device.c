@@ -199,8 +199,8 @@ static void describe_array(struct rf_pr_dev *d, dev_t device)
 		d->described_ms = now_ms;
 }
 
-static int discover_blockdevs(struct rf_pr_dev *d, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
-			      char *err, size_t err_bytes)
+static int list_device_members(struct rf_pr_dev *d, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
+			       char *err, size_t err_bytes)
 {
 	struct stat st;
 	int r = stat(d->name, &st) ? -errno : S_ISBLK(st.st_mode) ? 0 : -ENOTBLK;
@@ -217,6 +217,18 @@ static int discover_blockdevs(struct rf_pr_dev *d, struct rf_pr_blockdev node[RF
 	describe_array(d, st.st_rdev);
 	if (r > 0)
 		d->is_multipath = node->map;
+	return r;
+}
+
+/*
+ * Also find new paths, even if multipathd has removed the device with its last path. It cannot
+ * create the device again until the path guard has admitted one of them.
+ */
+static int discover_blockdevs(struct rf_pr_dev *d, struct rf_pr_blockdev node[RF_PR_PATHS_MAX],
+			      char *err, size_t err_bytes)
+{
+	const int r = list_device_members(d, node, err, err_bytes);
+
 	if (!d->is_multipath || dev_now_ms(NULL) >= d->new_path_until_ms)
 		return r;
 	return rf_pr_find_same_wwid("/sys", d->array.wwid, node, r > 0 ? r : 0) ?: r;
