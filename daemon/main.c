@@ -342,7 +342,8 @@ static void lock_memory(struct daemon *d)
 /*
  * Without an explicit I/O class, a real-time process gets the real-time class
  * (task_nice_ioclass()). mq-deadline then delays all other requests during each of ours
- * (dd_dispatch_request() in block/mq-deadline.c). A unit can still select that class.
+ * (dd_dispatch_request() in block/mq-deadline.c). A unit can still select that class. The class
+ * belongs to a thread, so call this before the first worker starts.
  */
 static void keep_io_class(void)
 {
@@ -363,7 +364,6 @@ static void set_realtime_priority(struct daemon *d)
 		       rf_error_text(errno));
 	if (fd >= 0)
 		close(fd);
-	keep_io_class();
 	d->realtime = sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &p) == 0;
 	if (!d->realtime)
 		rf_log(RF_LOG_WARNING,
@@ -546,6 +546,7 @@ int main(int argc, char **argv)
 	d->started_ns = rf_loop_clock_ns();
 	rf_pause_open(d, o.socket);
 	rf_sd_notify_open();
+	keep_io_class();
 	code = open_daemon_signalfd(d);
 	if (!code)
 		code = check_kernel();
