@@ -42,7 +42,9 @@ static struct orders {
 	char text[64];
 	volatile uint64_t epoch;
 	volatile int64_t left_ms;
-	volatile uint64_t epoch_asked; /* of the last STATE_GET or WORK_LIST */
+	volatile uint64_t lease_end_ns; /* If this is not 0, the reply is late and describes
+					   this deadline. */
+	volatile uint64_t epoch_asked;  /* of the last STATE_GET or WORK_LIST */
 	volatile unsigned quiet;
 } * told;
 
@@ -88,6 +90,10 @@ static void give_volume(int fd)
 				  .lease_left_ms = told->left_ms,
 				  .grace_ms = told->grace_ms};
 
+	if (told->lease_end_ns) {
+		poll(NULL, 0, 100);
+		v.lease_left_ms = (int64_t)(told->lease_end_ns - now_ns()) / (int64_t)MS;
+	}
 	memcpy(v.driver, told->driver, sizeof(v.driver));
 	give(fd, &v, RF_CTL_ROW_VOLUME, sizeof(v));
 }
@@ -464,6 +470,22 @@ static void await_question(struct ringfence *r)
 	assert_int_equal(ringfence_check(r), 1);
 }
 
+/* A request waits in the socket while the daemon restarts. */
+static void late_reply_does_not_shorten_the_lease(void **state)
+{
+	struct ringfence *r = *state;
+	uint64_t deadline;
+
+	told->left_ms = 6000;
+	lead(r, 7);
+	deadline = told->lease_end_ns = ringfence_deadline_ns(r);
+	await_question(r);
+	assert_int_equal(ringfence_deadline_ns(r), deadline);
+	told->lease_end_ns = deadline - 500 * MS;
+	await_question(r);
+	assert_true(ringfence_deadline_ns(r) <= told->lease_end_ns);
+}
+
 static void lead_with_driver(struct ringfence *r, const char *driver)
 {
 	snprintf(told->driver, sizeof(told->driver), "%s", driver);
@@ -640,6 +662,7 @@ int main(void)
 		SERVED(every_cause_of_loss),
 		SERVED(forked_child_causes_no_wakeups),
 		SERVED(a_daemon_that_hangs_is_lost_with_its_lease),
+		SERVED(late_reply_does_not_shorten_the_lease),
 		SERVED(stop_deadline_follows_lease_and_grace),
 		SERVED(stop_deadline_is_absent_behind_a_gate),
 		SERVED(stop_deadline_of_a_reservation_needs_the_daemon),

@@ -191,6 +191,24 @@ static uint64_t get_reply_deadline_ns(const struct ringfence *r, uint64_t now)
 }
 
 /*
+ * The daemon has measured the remaining time at some moment since `asked_ns`, so that time
+ * gives a lower bound. A request can wait in the socket during a restart of the daemon, and the
+ * bound is then too early by that wait. The known deadline therefore stays if the reply agrees
+ * with it.
+ */
+static void update_deadline(struct ringfence *r, uint64_t asked_ns,
+			    const struct rf_ctl_volume *v)
+{
+	const uint64_t left_ns = (uint64_t)(v->lease_left_ms * MS_NS);
+	/* The daemon rounds down to milliseconds. */
+	const uint64_t latest_ns = rf_ctl_now_ns() + left_ns + MS_NS;
+
+	if (v->role != RF_ROLE_ACTIVE || r->deadline_ns < asked_ns + left_ns ||
+	    r->deadline_ns > latest_ns)
+		r->deadline_ns = asked_ns + left_ns;
+}
+
+/*
  * Asks the daemon for the current lease deadline and stores it. Returns this node's role
  * (RF_ROLE_*) in the epoch that the application acquired, or -errno.
  */
@@ -209,7 +227,7 @@ static int refresh_lease(struct ringfence *r)
 	if (v.epoch != r->epoch)
 		return RF_ROLE_FOLLOWER;
 	if (v.role == RF_ROLE_ACTIVE || (v.role == RF_ROLE_CLOSING && v.lease_left_ms > 0))
-		r->deadline_ns = now + (uint64_t)(v.lease_left_ms * MS_NS);
+		update_deadline(r, now, &v);
 	if (v.role != RF_ROLE_ACTIVE)
 		return v.role;
 	r->grace_ns = v.grace_ms * MS_NS;
