@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/core/actions.h"
 #include "daemon/control/server.h"
 #include "daemon/storage/scrub.h"
 #include "daemon/lib/format/timing.h"

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "actions.h"
 #include "state.h"
 
 void rf_step_init(struct rf_core *c, struct rf_effect *queue, uint8_t *arena,
