@@ -3,8 +3,8 @@
 #
 #   make check-integrity                  Inject each fault once for each fence, as part of
 #                                         `make check-system`.
-#   make check-integrity MINUTES=30       Test all fences in parallel for half an hour, and
-#                                         then a pool for as long.
+#   make check-integrity MINUTES=30       Test each of two groups of fences for half an hour,
+#                                         and then a pool for as long.
 #   make check-integrity FENCE="gate expiry" SEED=7
 #   make check-integrity TREE=../old      Test the programs and module of another built tree.
 #   make check-integrity-pool             Test a pool of three hosts with all its faults, as part of
