@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "fence/fencer/reservation/pool.h"
+#include "fence/fencer/reservation/sessions.h"
 #include "pr_target.h"
 
 #define CHECKS_PER_HOUR 3600u
@@ -54,6 +55,22 @@ static void idle_hour_changes_nothing(void **state)
 	assert_int_equal(count_changes(&b, CHECKS_PER_HOUR), 0);
 	t.condition[1].events++;
 	assert_int_equal(count_changes(&a, CHECKS_PER_HOUR), 1);
+}
+
+static void slow_path_is_held_only_after_a_takeover(void **state)
+{
+	(void)state;
+	t.register_ends_ms[1] = t.register_ends_ms[5] = UINT64_MAX;
+	host_start(&a, 1, 0, 2);
+	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK);
+	assert_int_equal(a.pr.path[1].key, 0);
+	assert_false(rf_pr_needs_hold(&a.pr, 1));
+	a.pr.path[1].condition.is_offline = true;
+	assert_true(rf_pr_needs_hold(&a.pr, 1));
+	t.register_ends_ms[1] = 0;
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
+	assert_false(rf_pr_needs_hold(&b.pr, 0));
+	assert_true(rf_pr_needs_hold(&b.pr, 1));
 }
 
 static void unavailable_path_gets_no_register(void **state)
@@ -175,6 +192,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(idle_hour_changes_nothing, begin),
+		cmocka_unit_test_setup(slow_path_is_held_only_after_a_takeover, begin),
 		cmocka_unit_test_setup(unavailable_path_gets_no_register, begin),
 		cmocka_unit_test_setup(all_held_paths_are_restored, begin),
 		cmocka_unit_test_setup(fenced_host_stays_fenced, begin),

@@ -356,6 +356,7 @@ static void run_takeover_rounds(struct rf_pr *p, struct rf_pr_result *a)
 		if (!wait_for_aborts(p, a))
 			return;
 		own_key = choose_key(p);
+		p->is_key_inherited = !(own_key & RF_PR_UNSETTLED) && !p->is_settling;
 		if (!run_takeover_round(p, own_key))
 			break;
 		waited |= p->ops->now_ms(p->dev) < p->grace_end_ms;

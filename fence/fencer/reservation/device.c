@@ -25,7 +25,7 @@
 #include "path_guard.h"
 #include "restrict.h"
 #include "ringfence/error.h"
-#include "ringfence/rule.h"
+#include "sessions.h"
 
 #define PATH_FAILOVER_MS 200u
 #define COMMAND_WAIT_MS 7000u
@@ -331,10 +331,8 @@ void rf_pr_dev_guard_paths(const struct rf_pr *p)
 
 	for (unsigned i = 0; i < p->path_count; i++) {
 		w.path[i] = rf_pr_dev_get_blockdev(d, p->path[i].id);
-		w.lacks_key[i] =
-			RF_RULE(PR_UNREGISTERED,
-				p->held_key && !rf_pr_key_same(p->path[i].key, p->held_key));
-		w.has_registered_path |= !w.lacks_key[i];
+		w.lacks_key[i] = p->held_key && !rf_pr_key_same(p->path[i].key, p->held_key);
+		w.needs_hold[i] = rf_pr_needs_hold(p, i);
 	}
 	if (!d->guard && d->is_multipath)
 		d->guard = rf_pr_guard_create();

@@ -49,7 +49,7 @@ struct guarded_path {
 	struct rf_pr_blockdev disk;
 	uint32_t outages;
 	uint32_t held_outage; /* The last outage for which a hold has begun. */
-	bool is_down, is_held, lacks_key;
+	bool is_down, is_held, needs_hold;
 	bool is_failed;   /* multipathd has confirmed that it leaves the path failed. */
 	bool is_admitted; /* The driver has ended the hold, but the path is not back yet. */
 	/* The recovery timeout of the session before it was shortened, or "". */
@@ -307,7 +307,6 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 	for (unsigned i = 0; i < w->count; i++) {
 		const struct rf_pr_blockdev *disk = w->path[i];
 		const struct guarded_path *known = find_guarded_path(g, disk);
-		const bool lacks_key = w->lacks_key[i] && w->has_registered_path;
 		struct guarded_path *p = &current[n];
 
 		if (!disk->map)
@@ -318,8 +317,8 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 			p->is_held = has_marker("held", get_disk_number(p), disk->diskseq);
 		if (p->is_held && w->guards_sessions && !g->is_active)
 			g->queue_until_ms = rf_fencer_now_ms() + QUEUE_MS;
-		is_new_hold[n++] = lacks_key && !p->lacks_key && !p->is_held;
-		p->lacks_key = lacks_key && !p->is_admitted;
+		is_new_hold[n++] = w->needs_hold[i] && !p->needs_hold && !p->is_held;
+		p->needs_hold = w->needs_hold[i] && !p->is_admitted;
 	}
 	if (n && !g->count)
 		g->is_queueing |= has_marker("queueing", current->disk.map, 0);

@@ -28,17 +28,16 @@ struct rf_pr_watch {
 	const char *wwid;
 	unsigned count;
 	const struct rf_pr_blockdev *path[RF_PR_PATHS_MAX];
-	bool lacks_key[RF_PR_PATHS_MAX]; /* The host may write, but the path has no known key.
-					  */
-	/* This is false if a restarted fencer has not identified any path yet. */
-	bool has_registered_path;
-	bool guards_sessions; /* A failed session begins a hold. */
-	bool loses_sessions;  /* The array is known to drop the key of a failed session. */
+	/* The host may write, but the path has no known key. */
+	bool lacks_key[RF_PR_PATHS_MAX];
+	bool needs_hold[RF_PR_PATHS_MAX]; /* See rf_pr_needs_hold(). */
+	bool guards_sessions;             /* A failed session begins a hold. */
+	bool loses_sessions; /* The array is known to drop the key of a failed session. */
 };
 
 /* Return a guard with its own thread, or NULL if memory or a thread is unavailable. */
 struct rf_pr_guard *rf_pr_guard_create(void);
-/* Set the paths. Those that lack the key have left service when this function returns. */
+/* Set the paths. Those that need a hold have left service when this function returns. */
 void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w);
 struct rf_pr_hold rf_pr_guard_get_hold(struct rf_pr_guard *g,
 				       const struct rf_pr_blockdev *path);

@@ -119,6 +119,7 @@ static enum rf_pr_progress advance_join(struct rf_pr *p, uint64_t key, struct rf
 	if (progress != RF_PR_FINISHED || a->result != RF_FENCE_OK)
 		return progress;
 	p->held_key = key;
+	p->is_key_inherited = false;
 	p->ops->set_read_only(p->dev, false);
 	rf_pr_set_result(a, RF_FENCE_OK, 0, "This host is registered on %u of %u paths",
 			 count_paths_with_key(p, key), p->path_count);
@@ -246,6 +247,7 @@ bool rf_pr_pool_monitor(struct rf_pr *p, struct rf_pr_result *a)
 static void resume_epoch(struct rf_pr *p, uint64_t key, struct rf_pr_result *a)
 {
 	p->held_key = key;
+	p->is_key_inherited = true;
 	rf_pr_expect_late_register(p);
 	if (!RF_RULE(PR_POOL_RESUME, true))
 		exclude_older_epochs(p, key, a);

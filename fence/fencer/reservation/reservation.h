@@ -253,6 +253,7 @@ struct rf_pr {
 	 * by the array. It is 0 if this node does not lead.
 	 */
 	uint64_t held_key;
+	bool is_key_inherited; /* An earlier fencer process has registered `held_key`. */
 	/* Until this time, the array may execute a REGISTER whose response was lost. */
 	uint64_t uncertain_until_ms;
 	/* All writes of this epoch had completed when its leader released it, or it is 0. */

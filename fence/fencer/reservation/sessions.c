@@ -90,6 +90,19 @@ bool rf_pr_is_path_due(struct rf_pr *p, unsigned path)
 	       is_path_responding(p, path);
 }
 
+bool rf_pr_needs_hold(const struct rf_pr *p, unsigned path)
+{
+	const struct rf_pr_path *w = &p->path[path];
+	bool has_registered_path = false;
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		has_registered_path |= rf_pr_key_same(p->path[i].key, p->held_key);
+	return RF_RULE(PR_UNREGISTERED,
+		       p->held_key && has_registered_path &&
+			       !rf_pr_key_same(w->key, p->held_key) &&
+			       (!p->is_key_inherited || w->condition.is_offline));
+}
+
 /* Return true if the last read shows that no other host has preempted p->held_key. */
 static bool is_still_registered(const struct rf_pr *p)
 {

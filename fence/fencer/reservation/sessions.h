@@ -23,6 +23,11 @@ bool rf_pr_has_room(const struct rf_pr *p, unsigned registrations);
  */
 bool rf_pr_is_path_due(struct rf_pr *p, unsigned path);
 /*
+ * Return true if a path must leave the multipath device, because it may lack p->held_key. A
+ * restarted fencer leaves a working path in service, because its predecessor has admitted it.
+ */
+bool rf_pr_needs_hold(const struct rf_pr *p, unsigned path);
+/*
  * Register each held path that has returned, and let it carry data again. Without p->held_key,
  * the paths are admitted unregistered. Return false if the array has no room for a path.
  */
