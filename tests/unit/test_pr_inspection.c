@@ -25,6 +25,7 @@ static struct rf_pr_inspection inspection;
 static struct rf_worker worker;
 static enum rf_pr_status answer; /* The array's answer to the empty write. */
 static unsigned writes;
+static bool is_first_lun;
 static char revision[RF_ARRAY_REVISION_BYTES];
 
 struct rf_worker *rf_worker_create(void (*work)(void *ctx), void (*end)(void *ctx), void *ctx)
@@ -78,7 +79,7 @@ static unsigned run_seconds(struct host *h, unsigned seconds)
 {
 	for (writes = 0; seconds--; t.now_ms += 1000) {
 		check_reservation(h);
-		rf_pr_inspect(&inspection, &h->pr, true);
+		rf_pr_inspect(&inspection, &h->pr, is_first_lun);
 	}
 	return writes;
 }
@@ -90,6 +91,7 @@ static int begin(void **state)
 	host_start(&leader, 1, 0, 2);
 	host_start(&standby, 2, 4, 2);
 	answer = RF_PR_CONFLICT;
+	is_first_lun = true;
 	*revision = 0;
 	return take_reservation(&leader, 5) != RF_FENCE_OK;
 }
@@ -140,6 +142,32 @@ static void temporary_error_changes_nothing(void **state)
 	assert_string_equal(inspection.unfenced_path, "sda");
 }
 
+static void further_lun_is_checked_hourly(void **state)
+{
+	(void)state;
+	is_first_lun = false;
+	run_seconds(&standby, 10);
+	assert_int_equal(run_seconds(&standby, 2 * HOUR_S), 2);
+}
+
+static void lasting_error_leaves_the_fence_unconfirmed(void **state)
+{
+	(void)state;
+	answer = RF_PR_UNSUPPORTED;
+	run_seconds(&standby, HOUR_S);
+	assert_false(inspection.is_unconfirmed);
+	answer = RF_PR_CONFLICT;
+	run_seconds(&standby, 310);
+	answer = RF_PR_AMBIGUOUS;
+	run_seconds(&standby, 530);
+	assert_false(inspection.is_unconfirmed);
+	run_seconds(&standby, 330);
+	assert_true(inspection.is_unconfirmed);
+	answer = RF_PR_CONFLICT;
+	run_seconds(&standby, 70);
+	assert_false(inspection.is_unconfirmed);
+}
+
 static void array_may_accept_every_empty_write(void **state)
 {
 	(void)state;
@@ -176,6 +204,9 @@ int main(void)
 						end),
 		cmocka_unit_test_setup_teardown(rate_is_low_until_a_path_changes, begin, end),
 		cmocka_unit_test_setup_teardown(temporary_error_changes_nothing, begin, end),
+		cmocka_unit_test_setup_teardown(further_lun_is_checked_hourly, begin, end),
+		cmocka_unit_test_setup_teardown(lasting_error_leaves_the_fence_unconfirmed,
+						begin, end),
 		cmocka_unit_test_setup_teardown(array_may_accept_every_empty_write, begin, end),
 		cmocka_unit_test_setup_teardown(lost_reservation_is_no_evidence, begin, end),
 		cmocka_unit_test_setup_teardown(leader_only_reads_the_revision, begin, end),

@@ -217,6 +217,11 @@ static uint32_t get_array_caps(const struct reservation *r, char *text, size_t b
 		snprintf(text, bytes,
 			 "Failed to disable WRITE SAME and UNMAP, which this array "
 			 "does not fence. Check that /sys is writable for ringfenced");
+	else if (r->inspection.is_unconfirmed)
+		snprintf(
+			text, bytes,
+			"It is unknown whether the array fences this standby, because its test "
+			"writes have failed for ten minutes. Check the array's log");
 	else
 		return array->test.is_done ? 0 : RF_FENCE_UNTESTED;
 	return RF_FENCE_DEFECT;

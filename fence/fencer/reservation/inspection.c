@@ -9,6 +9,12 @@
 
 /* The kernel logs each rejected command, so a periodic round is rare and uses one path. */
 #define INTERVAL_MS 300000u
+/* The LUNs of a volume usually share their initiators, so only the first needs that rate. */
+#define FURTHER_LUN_INTERVAL_MS 3600000u
+/* A round without an answer is repeated after this time, on all paths. */
+#define RETRY_MS 60000u
+/* An array that gives no answer in this many rounds does not have a temporary error. */
+#define UNANSWERED_MAX 10u
 /* A round starts at most this often, while a path flaps or the array accepts this host. */
 #define INTERVAL_MIN_MS 5000u
 
@@ -57,11 +63,14 @@ static void evaluate_round(struct rf_pr_inspection *n, struct rf_pr *p)
 		is_rejected |= j->status[i] == RF_PR_CONFLICT;
 		accepted = j->status[i] == RF_PR_OK ? j->path[i].name : accepted;
 	}
-	n->has_seen_rejection |= is_rejected;
-	/* Some arrays accept an empty write from every host. */
-	if (*accepted ? n->has_seen_rejection ||
-				test->answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_REJECTED
-		      : is_rejected)
+	/* Some arrays accept an empty write from every host, or do not support it. */
+	n->expects_rejection |=
+		is_rejected || test->answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_REJECTED;
+	if (!n->expects_rejection || !j->count)
+		return;
+	n->unanswered = *accepted || is_rejected ? 0 : n->unanswered + 1;
+	n->is_unconfirmed = n->unanswered >= UNANSWERED_MAX;
+	if (!n->unanswered)
 		strcpy(n->unfenced_path, accepted);
 }
 
@@ -105,27 +114,38 @@ static bool create_job(struct rf_pr_inspection *n)
 	return n->job;
 }
 
-void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_periodic)
+static uint32_t choose_interval(const struct rf_pr_inspection *n, bool is_first_lun)
+{
+	if (n->unanswered)
+		return RETRY_MS;
+	return is_first_lun ? INTERVAL_MS : FURTHER_LUN_INTERVAL_MS;
+}
+
+void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
 {
 	const uint64_t now_ms = p->ops->now_ms(p->dev), situation = summarize_situation(p);
 	const bool is_urgent = situation != n->situation || *n->unfenced_path;
+	const uint32_t interval_ms =
+		is_urgent ? INTERVAL_MIN_MS : choose_interval(n, is_first_lun);
 
 	if (!p->is_state_valid || (!n->job && !create_job(n)) ||
 	    !rf_worker_is_idle(n->job->worker))
 		return;
-	if (!must_be_rejected(p))
+	if (!must_be_rejected(p)) {
 		*n->unfenced_path = 0;
+		n->unanswered = 0;
+		n->is_unconfirmed = false;
+	}
 	if (n->is_running) {
 		/* A later read of the keys must show that the reservation has lasted. */
 		n->ended_ms = n->ended_ms ?: now_ms;
 		n->is_running = p->state_read_ms <= n->ended_ms;
 		if (!n->is_running)
 			evaluate_round(n, p);
-	} else if (is_urgent ? !n->rounds || now_ms - n->started_ms >= INTERVAL_MIN_MS
-			     : is_periodic && now_ms - n->started_ms >= INTERVAL_MS) {
+	} else if (!n->rounds || now_ms - n->started_ms >= interval_ms) {
 		n->situation = situation;
 		n->started_ms = now_ms;
-		start_round(n, p, is_urgent);
+		start_round(n, p, is_urgent || n->unanswered);
 	}
 }
 

@@ -17,16 +17,15 @@ struct rf_pr_inspection {
 	uint64_t started_ms;
 	uint64_t ended_ms; /* The time at which a round was found complete; 0 = not yet. */
 	unsigned rounds;
-	bool is_running, has_seen_rejection;
+	unsigned unanswered; /* Counts the consecutive rounds in which the write only failed. */
+	bool is_running, expects_rejection;
+	bool is_unconfirmed; /* The array has left the write unanswered for a long time. */
 	/* A path on which the array accepts this unregistered host, or "". */
 	char unfenced_path[64];
 };
 
-/*
- * Start or evaluate a round, without blocking. Call this after each read of the keys. Unless
- * `is_periodic` is set, a round starts only after a change of the paths or of the leader.
- */
-void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_periodic);
+/* Start or evaluate a round, without blocking. Call this after each read of the keys. */
+void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun);
 void rf_pr_inspection_free(struct rf_pr_inspection *n);
 
 #endif

@@ -33,9 +33,9 @@ int rf_pr_restrict_commands(const char *sysfs, const struct rf_array *array,
 	return 0;
 }
 
-void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_periodic)
+void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
 {
-	(void)n, (void)p, (void)is_periodic;
+	(void)n, (void)p, (void)is_first_lun;
 }
 
 void rf_pr_inspection_free(struct rf_pr_inspection *n)
@@ -70,8 +70,7 @@ void rf_pr_guard_watch(struct rf_pr_guard *g, const struct rf_pr_watch *w)
 	for (unsigned i = 0; i < w->count; i++) {
 		struct path *p = find_host_path(g, w->path[i]);
 
-		p->is_held |= (w->guards_sessions && p->cut) ||
-			      (w->lacks_key[i] && w->has_registered_path);
+		p->is_held |= (w->guards_sessions && p->cut) || w->needs_hold[i];
 	}
 }
 
