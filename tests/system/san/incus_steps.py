@@ -34,6 +34,17 @@ def choose_roles() -> tuple[Host, Host]:
     return lab.HOSTS[location], next(host for host in HOSTS if host.name != location)
 
 
+def enable_healing(host: Host) -> None:
+    """Apply the thresholds of the manual, with which Incus restarts the instances of a silent member."""
+    host.run(next(command for _, command in lab.read_setup_commands("man/ringfence-pools.7.md", "incus")
+                  if "healing_threshold" in command))
+
+
+def disable_healing(host: Host) -> None:
+    """A busy emulated host misses heartbeats. With the manual's thresholds, Incus would treat it as offline."""
+    host.run("incus config set cluster.offline_threshold=180 cluster.healing_threshold=0")
+
+
 def launch_writer() -> None:
     # Incus would not move a container whose network it does not manage.
     show(A, "incus launch --quiet writer writer --device root,size=256MiB --config cluster.evacuate=migrate --target b")
@@ -57,6 +68,7 @@ def restore(host: Host, other: Host) -> None:
     for source, target in itertools.permutations(HOSTS, 2):
         if host in (source, target):
             source.wait_for(f"incus query '/1.0?target={target.name}'")
+    disable_healing(other)
     show(other, f"incus cluster restore --force {host.name}")
     get_records().wait_for_write()
     get_records().verify(other)
@@ -84,6 +96,7 @@ def setup() -> None:
     A.run("ringfence init prod --pool vms --hosts a,b,c --data /dev/mapper/data --quorum-disk /dev/mapper/quorum --yes")
     lab.in_parallel(lambda host: host.run("ringfence join a"), (B, C))
     run_example("incus")
+    disable_healing(A)
     A.run("incus image import writer.tar --alias writer && "
           "incus profile device add default root disk path=/ pool=shared && "
           "incus profile device add default eth0 nic nictype=macvlan parent=eth1 name=eth0")
@@ -173,6 +186,7 @@ def measure_power_loss(name: str) -> None:
     figures = json.loads(FIGURES.read_text()) if FIGURES.exists() else {}
     for _ in range(ROUNDS):
         host, other = choose_roles()
+        enable_healing(other)
         with ThreadPoolExecutor() as threads:
             start = threads.submit(await_start, other)
             other.wait_for("pgrep -f '^incus monitor'")
@@ -201,6 +215,7 @@ def expect_single_writer(interrupt: Callable[[Host], object], resume: Callable[[
     """Let Incus start a second copy while the first one still exists. Return the host of the first copy."""
     host, other = choose_roles()
     records = get_records()
+    enable_healing(other)
     old = records.wait_for_write()
     interrupt(host)
     new = records.wait_for_write(unlike=old.copy)
@@ -267,6 +282,7 @@ def sanlock() -> None:
 def sanlock_network() -> None:
     """Show that the test can detect the fault. With sanlock, the loss of the network lets two copies write."""
     records = get_records()
+    enable_healing(A)
     old = records.wait_for_write()
     choose_roles()[0].cut(LAN)
     new = records.wait_for_write(unlike=old.copy)
