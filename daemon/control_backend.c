@@ -13,7 +13,6 @@
 #include "daemon/storage/scrub.h"
 #include "daemon/storage/heartbeat_monitor.h"
 #include "daemon/lib/format/timing.h"
-#include "daemon/io/sd_notify.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/locks/locks.h"
 #include "daemon/metrics/rows.h"
@@ -27,7 +26,6 @@
 #include "ringfenced.h"
 #include "daemon/node/handover.h"
 #include "daemon/health/key_mismatch.h"
-#include "daemon/health/health.h"
 #include "daemon/migrate/migrate.h"
 
 static int backend_find_volume(void *ctx, const char *name)

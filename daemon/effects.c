@@ -6,7 +6,6 @@
  */
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "daemon/core/actions.h"
 #include "daemon/control/server.h"

@@ -7,7 +7,6 @@
  * - If a reply cannot be sent, the client is disconnected.
  */
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -7,7 +7,6 @@
  * their sockets. The server therefore needs no request queue, and a reply never contains data
  * that was read before the request was made.
  */
-#include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Polls the storage paths through a helper process. See path_monitor.h. */
-#include <string.h>
 #include <unistd.h>
 
 #include "daemon/io/helper_client.h"

@@ -5,7 +5,6 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
-#include "daemon/reload/reload.h"
 #include "key_mismatch.h"
 #include "unicast_fallback.h"
 

@@ -10,7 +10,6 @@
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -18,7 +17,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/clock.h"
 #include "runner.h"
 
 /*

@@ -11,7 +11,6 @@
 #include "daemon/restart/checkpoint.h"
 
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 
 /* A pool whose locks outlast the daemon waits this long for disks that fail during a switch. */

@@ -13,7 +13,6 @@
 #include "link_monitor.h"
 #include "ringfence/error.h"
 #include "udp.h"
-#include "ringfence/limits.h"
 
 #define LINK_DEBOUNCE_NS 100000000ull
 #define RETRY_NS 5000000000ull

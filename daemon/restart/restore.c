@@ -3,10 +3,8 @@
  * Takes over the checkpoint and the descriptors from the previous daemon's state holder process
  * at startup. Without them, it takes over the pools that the state file has kept.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>

@@ -6,7 +6,6 @@
  */
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "daemon/lib/format/timing.h"
 #include "daemon/node/daemon.h"

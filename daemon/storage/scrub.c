@@ -9,7 +9,6 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
-#include "reopen.h"
 #include "ringfence/error.h"
 #include "scrub.h"
 

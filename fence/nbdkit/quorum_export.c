@@ -191,9 +191,13 @@ static write_check_fn *const write_checks[RF_KIND_LAST + 1] = {
 	[RF_KIND_STATE] = check_state_write, [RF_KIND_HISTORY] = check_history_write,
 };
 
-enum rf_quorum_verdict rf_quorum_check_shape(const struct rf_area *a,
-					     const struct rf_area_place *p,
-					     uint64_t offset_bytes, size_t bytes)
+/*
+ * Checks only the position and the length of a write. Returns RF_QUORUM_OK or the reason to
+ * refuse the write.
+ */
+static enum rf_quorum_verdict rf_quorum_check_shape(const struct rf_area *a,
+						    const struct rf_area_place *p,
+						    uint64_t offset_bytes, size_t bytes)
 {
 	if (!write_checks[p->kind])
 		return RF_QUORUM_READONLY;

@@ -54,13 +54,6 @@ enum rf_quorum_verdict rf_quorum_check_write(const struct rf_area *a,
 					     const struct rf_conn *conn,
 					     const struct rf_area_place *p, const void *buf,
 					     size_t bytes, const void *old);
-/*
- * Checks only the position and the length of a write. Returns RF_QUORUM_OK or the reason to
- * refuse the write.
- */
-enum rf_quorum_verdict rf_quorum_check_shape(const struct rf_area *a,
-					     const struct rf_area_place *p,
-					     uint64_t offset_bytes, size_t bytes);
 
 /*
  * Validates a write and performs it durably, while other writers of the same record wait.

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Parses `[cluster] hosts` and derives the node ID from the host name. */
-#include <errno.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/utf8.h"

@@ -2,7 +2,6 @@
 /* Computes the maximum in-flight time of a stack of block devices. See ringfence/flight.h. */
 #include <ctype.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/sysmacros.h>

@@ -172,7 +172,8 @@ bool rf_log_is_idle(void)
 	return !logger.writing;
 }
 
-bool rf_log_is_to_file(void)
+/* Return true if the log goes to a file, so that messages do not appear on standard error. */
+static bool rf_log_is_to_file(void)
 {
 	return logger.format == FORMAT_TIMESTAMP && logger.fd > STDERR_FILENO;
 }
@@ -460,14 +461,17 @@ static void report_lost_lines(void)
 	logger.notice_end = logger.head;
 }
 
-void rf_vlog(enum rf_log_level level, const char *format, va_list ap)
+void rf_log(enum rf_log_level level, const char *format, ...)
 {
 	char text[RF_LOG_LINE_BYTES];
+	va_list ap;
 	int n;
 
 	if (level > logger.level)
 		return;
+	va_start(ap, format);
 	n = vsnprintf(text, sizeof(text), format, ap);
+	va_end(ap);
 	if (n < 0)
 		return;
 	report_lost_lines();
@@ -477,15 +481,6 @@ void rf_vlog(enum rf_log_level level, const char *format, va_list ap)
 		start_async_write();
 	else
 		flush_ring();
-}
-
-void rf_log(enum rf_log_level level, const char *format, ...)
-{
-	va_list ap;
-
-	va_start(ap, format);
-	rf_vlog(level, format, ap);
-	va_end(ap);
 }
 
 void rf_log_set_async_writer(rf_log_writer start, void *arg)

@@ -66,12 +66,9 @@ void rf_log_set_async_writer(rf_log_writer start, void *arg);
  */
 void rf_log_complete_write(ssize_t result);
 uint64_t rf_log_lost_lines(void);
-/* Return true if the log goes to a file, so that messages do not appear on standard error. */
-bool rf_log_is_to_file(void);
 
 void rf_log(enum rf_log_level level, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-void rf_vlog(enum rf_log_level level, const char *format, va_list ap);
 /* Return true if no asynchronous write is in progress. */
 bool rf_log_is_idle(void);
 /* Switch the log to standard error. Call this after the log's descriptor has been closed. */

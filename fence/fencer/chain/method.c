@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tracks the state of each fence of a volume that uses several fences. See method.h. */
-#include <errno.h>
 #include <stdio.h>
 #include <sys/socket.h>
 

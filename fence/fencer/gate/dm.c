@@ -2,7 +2,6 @@
 /* Sends the gate driver's requests to device-mapper, mostly through libdevmapper. */
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <libdevmapper.h>
 #include <linux/dm-ioctl.h>
 #include <signal.h>

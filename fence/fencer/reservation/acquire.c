@@ -26,7 +26,6 @@
  * unregisters, because that would release the reservation and let every host write.
  */
 #include <errno.h>
-#include <inttypes.h>
 
 #include "commands.h"
 #include "ringfence/rule.h"

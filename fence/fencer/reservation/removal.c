@@ -9,7 +9,6 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "daemon/lib/sys/errmsg.h"
 #include "fence/fencer/multi_device.h"
