@@ -7,6 +7,8 @@
 #include "commands.h"
 #include "help.h"
 #include "hosts/operation.h"
+#include "hosts/relay.h"
+#include "output.h"
 #include "status/verdict_lines.h"
 
 static const struct command commands[] = {
@@ -35,6 +37,7 @@ static const struct command *find_subcommand(const char *name)
  */
 static int flush_results(int rc)
 {
+	out_finish();
 	if (fflush(stdout) || ferror(stdout))
 		return rc ? rc : fail(RF_EXIT_IO, "Failed to write to standard output: %m");
 	return rc;
@@ -52,6 +55,8 @@ static int run_command_line(int argc, char **argv)
 
 	if (socket && *socket)
 		tool.socket = socket;
+	if (argc == 2 && !strcmp(argv[1], "--relay"))
+		return flush_results(relay_serve());
 	rc = opt_parse_global(&argc, &argv, help_print_commands);
 	if (rc >= 0)
 		return flush_results(rc);
@@ -67,6 +72,8 @@ static int run_command_line(int argc, char **argv)
 			    argv[0]);
 	tool.command = c->name;
 	rc = opt_parse(c, &argc, &argv);
+	if (rc && (c->handler->is_operation || c->handler->can_change))
+		out_begin();
 	if (rc < 0)
 		rc = operation_check_caller() ?: -1;
 	if (rc < 0 && c->handler->is_operation)

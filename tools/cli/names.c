@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Converts values of the on-disk format and of the control protocol to names and JSON. */
 #include <stdio.h>
-#include <string.h>
 
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/status/fault_table.h"

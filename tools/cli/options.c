@@ -146,12 +146,17 @@ static bool store_option_value(const struct opt *o, const char *text)
 	switch (o->kind) {
 	case OPT_FLAG:
 	case OPT_UNSET:
-		*(bool *)o->target = o->kind == OPT_FLAG;
+	case OPT_DRY_RUN:
+		*(bool *)o->target = o->kind != OPT_UNSET;
+		tool.is_dry_run |= o->kind == OPT_DRY_RUN;
 		return true;
 	case OPT_TEXT:
+	case OPT_PATH:
+	case OPT_CONFIG:
 		*(const char **)o->target = text;
 		return true;
 	case OPT_LIST:
+	case OPT_PATHS:
 		return append_option_value(o->target, text);
 	case OPT_U32:
 		return parse_u32_option(o->target, text);
@@ -176,7 +181,7 @@ static const char *explain_invalid_option(enum opt_kind kind, const char *text)
 
 	if (kind == OPT_MS || kind == OPT_SEC)
 		return convert_duration(text, kind == OPT_SEC, &ms) ?: "";
-	if (kind == OPT_LIST)
+	if (kind == OPT_LIST || kind == OPT_PATHS)
 		return "There are too many values.";
 	if (!*text)
 		return "The value is empty.";
@@ -206,6 +211,7 @@ static const char *describe_expected_value(enum opt_kind kind)
 	case OPT_HEX64:
 		return "Specify a hexadecimal number of at most 64 bits.";
 	case OPT_LIST:
+	case OPT_PATHS:
 		return "Use this option at most 256 times.";
 	default:
 		return "Specify a non-negative integer.";

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -15,6 +16,13 @@
 #include "tools/common/tool.h"
 
 #define VALUE_BYTES 512
+#define PRETTY_FLAGS (JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED)
+
+/* The processes that a command forks share this state. It is NULL until out_begin(). */
+static struct {
+	bool has_changed, is_printed;
+} * report;
+static struct json_object *pending_doc;
 
 struct json_object *out_doc(void)
 {
@@ -157,15 +165,76 @@ struct json_object *out_row(struct json_object *array)
 	return o;
 }
 
+const char *json_row_text(struct json_object *row, const char *key)
+{
+	return json_object_get_string(json_object_object_get(row, key)) ?: "";
+}
+
+long long json_row_number(struct json_object *row, const char *key)
+{
+	return json_object_get_int64(json_object_object_get(row, key));
+}
+
+bool json_row_flag(struct json_object *row, const char *key)
+{
+	return json_object_get_boolean(json_object_object_get(row, key));
+}
+
 static void print_json_document(struct json_object *doc, int flags)
 {
 	puts(json_object_to_json_string_ext(doc, flags | JSON_C_TO_STRING_NOSLASHESCAPE));
 	json_object_put(doc);
 }
 
+void out_begin(void)
+{
+	void *shared = mmap(NULL, sizeof(*report), PROT_READ | PROT_WRITE,
+			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	report = check_alloc(shared == MAP_FAILED ? NULL : shared);
+	atexit(out_finish);
+}
+
+void out_set_changed(bool has_changed)
+{
+	if (report)
+		report->has_changed = has_changed;
+}
+
+void out_note_change(bool has_changed)
+{
+	if (has_changed)
+		out_set_changed(true);
+}
+
+bool out_has_changed(void)
+{
+	return report && report->has_changed;
+}
+
+void out_discard_report(void)
+{
+	report = NULL;
+}
+
+void out_finish(void)
+{
+	if (!report || !tool.json || report->is_printed)
+		return;
+	report->is_printed = true;
+	pending_doc = pending_doc ?: out_doc();
+	out_bool(pending_doc, "changed", report->has_changed);
+	out_bool(pending_doc, "dry_run", tool.is_dry_run);
+	print_json_document(pending_doc, PRETTY_FLAGS);
+	fflush(stdout);
+}
+
 void out_print(struct json_object *doc)
 {
-	print_json_document(doc, JSON_C_TO_STRING_PRETTY | JSON_C_TO_STRING_SPACED);
+	if (report && tool.json)
+		pending_doc = doc;
+	else
+		print_json_document(doc, PRETTY_FLAGS);
 }
 
 void out_line(struct json_object *doc)

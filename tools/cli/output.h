@@ -56,6 +56,31 @@ void out_uuid_text(char text[37], const uint8_t *uuid);
 struct json_object *out_array(struct json_object *o, const char *key);
 struct json_object *out_object(struct json_object *o, const char *key);
 struct json_object *out_row(struct json_object *array);
+/* Return the value of a key, or "", 0 or false if it is missing or null. */
+long long json_row_number(struct json_object *row, const char *key);
+const char *json_row_text(struct json_object *row, const char *key);
+bool json_row_flag(struct json_object *row, const char *key);
+
+/* Declares `row`, and visits each object in the list `key` of the JSON object `o`. */
+#define for_each_row(row, o, key)                                                    \
+	for (struct json_object * row, *row##_list = json_object_object_get(o, key); \
+	     row##_list; row##_list = NULL)                                          \
+		for (size_t row##_i = 0;                                             \
+		     (row = json_object_array_get_idx(row##_list, row##_i)); row##_i++)
+
+/*
+ * Begins the report of a command that can change something. With --json, out_print() then only
+ * keeps its document. out_finish() adds `changed` and `dry_run`, and prints exactly one
+ * document, also after a failure.
+ */
+void out_begin(void);
+void out_finish(void);
+/* Undoes out_begin() for a form of the command that changes nothing. */
+void out_discard_report(void);
+/* Records a change if `has_changed` is true. A dry run records what it would change. */
+void out_note_change(bool has_changed);
+bool out_has_changed(void);
+void out_set_changed(bool has_changed);
 
 /*
  * These functions print a document and free it. out_print() indents the JSON, and out_line()

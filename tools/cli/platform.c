@@ -26,6 +26,13 @@ static bool first_line_contains(const char *path, const char *text)
 	return rf_sysfs_read_line(line, sizeof(line), "%s", path) && strstr(line, text);
 }
 
+enum distribution platform_find_distribution(void)
+{
+	if (!access("/usr/bin/apt-get", X_OK))
+		return DISTRIBUTION_DEBIAN;
+	return access("/usr/bin/zypper", X_OK) ? DISTRIBUTION_RED_HAT : DISTRIBUTION_SUSE;
+}
+
 /* The clouds come first, because they run on the hypervisors. cloud-init uses the same signs.
  */
 const struct hypervisor *platform_find_hypervisor(const char *sysfs)

@@ -19,7 +19,11 @@ struct hypervisor {
 	const char *advice;
 };
 
+enum distribution { DISTRIBUTION_DEBIAN, DISTRIBUTION_RED_HAT, DISTRIBUTION_SUSE };
+
 enum platform platform_detect(void);
+/* Returns the family whose package names apply, judged by the package manager. */
+enum distribution platform_find_distribution(void);
 /* Returns the hypervisor or cloud that the firmware names, or NULL. `sysfs` is "/sys". */
 const struct hypervisor *platform_find_hypervisor(const char *sysfs);
 /*

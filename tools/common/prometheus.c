@@ -2,8 +2,6 @@
 /* Converts the daemon's metrics (ringfence/metrics.h) to the Prometheus text format. */
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "daemon/lib/format/utf8.h"
 #include "prometheus.h"

@@ -20,10 +20,17 @@ enum opt_kind {
 	OPT_UNSET, /* Takes no argument and clears a bool. */
 	OPT_TEXT,  /* Stores a string in a const char *. */
 	OPT_LIST,  /* Appends a string to a struct opt_list. The option may be repeated. */
-	OPT_U32,   /* Stores a number in a uint32_t. */
-	OPT_U64,   /* Stores a decimal or 0x-prefixed number in a uint64_t. */
-	OPT_HEX64, /* Stores a hexadecimal number in a uint64_t. */
-	OPT_MS,    /* Stores a duration as uint32_t milliseconds. A unit is required. */
+	/* Works like OPT_FLAG, and also sets tool.is_dry_run. */
+	OPT_DRY_RUN,
+	/* These kinds work like OPT_TEXT and OPT_LIST. An operation makes the paths absolute.
+	 */
+	OPT_PATH,
+	OPT_PATHS,
+	OPT_CONFIG, /* Works like OPT_PATH, and names the configuration file. */
+	OPT_U32,    /* Stores a number in a uint32_t. */
+	OPT_U64,    /* Stores a decimal or 0x-prefixed number in a uint64_t. */
+	OPT_HEX64,  /* Stores a hexadecimal number in a uint64_t. */
+	OPT_MS,     /* Stores a duration as uint32_t milliseconds. A unit is required. */
 	/* Stores a duration as uint32_t milliseconds. A number without a unit means seconds. */
 	OPT_SEC,
 	/* The entry is an alias of the previous option in the table. See OPT_FORMERLY. */
@@ -75,6 +82,7 @@ struct command_handler {
 	 */
 	unsigned operands_before_program;
 	bool is_operation; /* The command can change other hosts (hosts/operation.h). */
+	bool can_change;   /* The command is no operation, but can change something. */
 };
 
 struct command {
@@ -91,7 +99,7 @@ struct tool {
 	/* Holds the value of --color, which is "auto", "always" or "never". */
 	const char *color;
 	bool json;
-	bool quiet, verbose;
+	bool quiet, verbose, is_dry_run;
 	/* Is true if the line has no "--", and no option but -c follows an operand. */
 	bool has_flock_syntax;
 };

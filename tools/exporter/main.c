@@ -6,7 +6,6 @@
  * request times.
  */
 #include <arpa/inet.h>
-#include <errno.h>
 #include <getopt.h>
 #include <microhttpd.h>
 #include <signal.h>

@@ -6,6 +6,7 @@
 
 #include "config_steps.h"
 #include "daemon/lib/area/redirect.h"
+#include "tools/cli/output.h"
 #include "tools/cli/cluster/config_edit.h"
 #include "tools/cli/cluster/install.h"
 #include "tools/cli/disk/default_disks.h"
@@ -53,6 +54,7 @@ int area_key_update_here(bool dry_run)
 			note("%s: `area` of %s %s the new quorum disks.", hosts_local()->name,
 			     c->volume[i].name, dry_run ? "would name" : "now names");
 		has_changed = !dry_run;
+		out_note_change(dry_run);
 	}
 	return rc || !has_changed ? rc : install_restart_daemon();
 }
@@ -67,8 +69,8 @@ void area_key_update_hosts(void)
 	hosts_list(c, &hosts);
 	for (const struct host *h = hosts.host; h < hosts.host + hosts.count; h++)
 		if (host_run_step(h, "update the key `area`",
-				  HOST_ARGV("ringfence", "change", "--local", "--config",
-					    c->file[0])))
+				  HOST_ARGV("ringfence", "change", "--json", "--local",
+					    "--config", c->file[0])))
 			note("%s still needs the old quorum disks. Run `ringfence change "
 			     "--local` there before you unmap them.",
 			     h->name);

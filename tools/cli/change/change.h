@@ -109,7 +109,7 @@ int placement_absolute_path(char to[RF_NOTICE_PATH_BYTES], const char *path);
 
 /* Returns the number of settings that differ between the old and the new area. */
 unsigned change_count_differences(const struct change *c);
-void change_print_plan(const struct change *c, bool dry_run);
+void change_print_plan(const struct change *c);
 void change_print_state(struct rf_redirect *r);
 
 /*

@@ -18,6 +18,7 @@
 #include <sys/random.h>
 #include <sys/uio.h>
 #include <unistd.h>
+#include "tools/cli/output.h"
 
 #define RENEW_INTERVAL_NS (500 * RF_MS_NS)
 /*
@@ -98,6 +99,7 @@ static bool write_record_to_disks(const struct rf_area *disk_set,
 		repair_device_header(disk_set, d, io.iov_base);
 		rf_change_record_encode(io.iov_base, n);
 		rf_guard_add(io.iov_base);
+		out_note_change(true);
 		if (pwritev2(disk_set->fd[d], &io, 1, (off_t)change_record_offset(disk_set, d),
 			     RWF_DSYNC) == RF_STRIDE_MIN)
 			good |= 1u << d;

@@ -6,6 +6,7 @@
 #include "change.h"
 #include "config_steps.h"
 #include "daemon/lib/format/lock_record.h"
+#include "tools/cli/output.h"
 #include "tools/cli/disk/default_disks.h"
 #include "tools/cli/timing_text.h"
 
@@ -28,10 +29,10 @@ static const struct opt opts[] = {
 	{"disks", "DEVICES",
 	 "Move the area to these 1, 3 or 5 quorum disks, separated by commas", OPT_TEXT,
 	 &request.disks, &change_requested},
-	{"device-add", "DEVICE", "Add a data LUN to the pool on all hosts", OPT_TEXT,
+	{"device-add", "DEVICE", "Add a data LUN to the pool on all hosts", OPT_PATH,
 	 &devices.add, NULL},
 	{"device-remove", "DEVICE", "Remove an unused data LUN from the pool on all hosts",
-	 OPT_TEXT, &devices.remove, NULL},
+	 OPT_PATH, &devices.remove, NULL},
 	{"volume-add", "NAME", "Add a volume (repeatable)", OPT_LIST, &request.add,
 	 &change_requested},
 	{"volume-remove", "NAME",
@@ -78,8 +79,8 @@ static const struct opt opts[] = {
 	 OPT_FLAG, &is_local, NULL},
 	{HOSTS_OPT_SSH},
 	{OPT_DISK_CONFIG},
-	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &request.dry_run,
-	 NULL},
+	{"dry-run", NULL, "Show the plan without writing anything", OPT_DRY_RUN,
+	 &request.dry_run, NULL},
 	{"force", NULL,
 	 "Overwrite existing data on a new quorum disk, and assume that nodes which do not "
 	 "respond are powered off",
@@ -201,7 +202,8 @@ static int plan_and_change(struct change *c)
 	if (rc)
 		return rc;
 	if (!tool.json && !request.hides_plan)
-		change_print_plan(c, request.dry_run);
+		change_print_plan(c);
+	out_note_change(tool.is_dry_run && change_count_differences(c));
 	if (!request.dry_run && change_count_differences(c)) {
 		rc = prompt_for_confirmation(request.yes,
 					     "\nAfter this change, older ringfence releases "
@@ -209,7 +211,7 @@ static int plan_and_change(struct change *c)
 		rc = rc ? rc : change_execute(c);
 	}
 	if (!rc && tool.json && !request.hides_plan)
-		change_print_plan(c, request.dry_run);
+		change_print_plan(c);
 	if (!rc && request.grow.count)
 		note("--volume-grow only removes the size limit of a volume from the quorum "
 		     "area. After you have enlarged a LUN, run `ringfence grow` to use the new "

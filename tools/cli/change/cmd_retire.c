@@ -38,7 +38,8 @@ static const struct opt opts[] = {
 	 NULL},
 	{HOSTS_OPT_SSH},
 	{OPT_DISK_CONFIG},
-	{"dry-run", NULL, "Show the plan without changing anything", OPT_FLAG, &dry_run, NULL},
+	{"dry-run", NULL, "Show the plan without changing anything", OPT_DRY_RUN, &dry_run,
+	 NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{0},
 };
@@ -88,10 +89,11 @@ static int mark_pool_retirement(int disks, char **paths)
 
 static int retire_in_area(int disks, char **paths)
 {
-	const char *argv[8 + RF_DISKS_MAX] = {
-		"ringfence", "confirm-fenced", "--force", "--timeout", "9min", "--", node_id};
+	const char *argv[9 + RF_DISKS_MAX] = {"ringfence", "confirm-fenced", "--json",
+					      "--force",   "--timeout",      "9min",
+					      "--",        node_id};
 
-	memcpy(argv + 7, paths, (size_t)disks * sizeof(*paths));
+	memcpy(argv + 8, paths, (size_t)disks * sizeof(*paths));
 	if (is_powered_off && !request.dry_run &&
 	    host_run_step(hosts_local(), "record that the node is powered off", argv))
 		return RF_EXIT_UNSAFE;
@@ -142,7 +144,7 @@ static int resolve_listed_node(const struct rf_config *config)
  */
 static void resolve_unlisted_node(const struct rf_config *config)
 {
-	char *last = install_read_file(OPERATION_RETIRE_FILE), name[RF_HOST_BYTES];
+	char *last = hosts_read_file(OPERATION_RETIRE_FILE), name[RF_HOST_BYTES];
 	uint32_t node;
 	uint64_t id;
 
@@ -192,7 +194,6 @@ static void print_retirement(void)
 
 	out_int(doc, "node", retirement.node);
 	out_text(doc, "replacement", *replacement.name ? replacement.name : replace_with);
-	out_bool(doc, "dry_run", dry_run);
 	out_end(doc);
 	if (dry_run || is_local)
 		return;
@@ -239,7 +240,12 @@ static int run_retire(int argc, char **argv)
 		      : retire_in_areas(argc - 1, argv + 1, true);
 	snprintf(node_id, sizeof(node_id), "%u", retirement.node);
 	rc = rc ?: resolve_replacement(retirement.config);
+	if (!rc && !is_local && is_listed_in_hosts())
+		rc = host_entry_check_hosts(retirement.config, retirement.node);
 	rc = rc ?: confirm_retirement();
+	if (!rc && dry_run && is_listed_in_hosts())
+		out_note_change(
+			strcmp(retirement.config->host[retirement.node - 1], replacement.name));
 	if (!rc && !dry_run && !is_local) {
 		operation_detach();
 		rc = note_retired_name(retirement.config)

@@ -7,8 +7,6 @@
 #include "daemon/lib/format/lock_record.h"
 #include "daemon/lib/sys/clock.h"
 
-#include <string.h>
-
 #define POLL_MS 20u
 /*
  * The time to wait for the nodes to acknowledge a change. A daemon can take 5 s to notice the

@@ -96,8 +96,7 @@ static int apply_lun_list(bool *is_applied)
 					    .timeout_ms = HOST_STEP_MS};
 	struct json_object *doc;
 	int rc = service_relay_step(hosts_local(), "reload the configuration", &reload, &doc);
-	const bool needs_restart =
-		json_object_get_boolean(json_object_object_get(doc, "restart_needed"));
+	const bool needs_restart = json_row_flag(doc, "restart_needed");
 
 	json_object_put(doc);
 	*is_applied = !needs_restart || systemd_is_running();
@@ -121,11 +120,12 @@ int pool_devices_change_here(const struct device_request *r)
 			    "This host is not active in pool %s. Run `ringfence status` to "
 			    "find the cause.",
 			    pool->name);
+	index = find_pool_lun(pool, r->add ?: r->remove);
+	out_note_change(r->dry_run && (index == pool->devices) == !!r->add);
 	if (r->dry_run)
 		return 0;
 	operation_detach();
 	edit.section = pool->name;
-	index = find_pool_lun(pool, r->add ?: r->remove);
 	for (uint32_t i = 0; i < pool->devices; i++) {
 		before[i] = rf_config_device(disk_config(), pool, i);
 		if (r->add || i != index)
@@ -138,7 +138,7 @@ int pool_devices_change_here(const struct device_request *r)
 		return rc;
 	rc = apply_lun_list(&is_applied);
 	/* The host could not join at its next boot with a LUN that it has failed to fence. */
-	if (rc && !lifecycle_load_config(&edited, disk_config()->file[0]))
+	if (rc && !hosts_load_config(&edited, disk_config()->file[0]))
 		config_edit_list(&edited,
 				 &(struct list_edit){pool->name, false, pool->devices, before});
 	if (rc || !is_applied)
@@ -156,13 +156,17 @@ static int run_lun_step(const struct host *host, const char *pool, const char *o
 			const char *path, bool is_check)
 {
 	const struct host_command command = {
-		.argv = HOST_ARGV("ringfence", "change", "--local", "--config",
+		.argv = HOST_ARGV("ringfence", "change", "--json", "--local", "--config",
 				  disk_config()->file[0], option, path, pool,
 				  is_check ? "--dry-run" : NULL),
 		.timeout_ms = is_check || host->is_local ? HOST_STEP_MS : STEP_MS,
 		.captures_errors = true};
+	struct json_object *result;
+	int rc = service_relay_step(host, "change the list of LUNs", &command, &result);
 
-	return service_relay_step(host, "change the list of LUNs", &command, NULL);
+	out_note_change(tool.is_dry_run && json_row_flag(result, "changed"));
+	json_object_put(result);
+	return rc;
 }
 
 /* Adds the LUN on all hosts that respond, in reverse order. */
@@ -327,7 +331,6 @@ int pool_devices_change(const struct device_request *r)
 	out_text(doc, "pool", pool->name);
 	out_text(doc, "added", r->add ? path : NULL);
 	out_text(doc, "removed", r->remove ? path : NULL);
-	out_bool(doc, "dry_run", r->dry_run);
 	out_end(doc);
 	install_print("%s %s %s pool %s on all hosts.", path, r->dry_run ? "can be" : "was",
 		      r->add ? "added to" : "removed from", pool->name);

@@ -161,7 +161,7 @@ static void print_change_impact(const struct change *c, uint32_t settle_ms)
 		note("%s", votes);
 }
 
-void change_print_plan(const struct change *c, bool dry_run)
+void change_print_plan(const struct change *c)
 {
 	static const struct out_col cols[] = {{"SETTING", "what", 0, 0},
 					      {"BEFORE", "before", 0, 0},
@@ -171,7 +171,6 @@ void change_print_plan(const struct change *c, bool dry_run)
 	struct rf_old_leases old;
 
 	rf_migrate_read_leases(&from.store, RF_ALL_DISKS, &old);
-	out_bool(doc, "dry_run", dry_run);
 	out_bool(doc, "offline", c->request->offline);
 	out_int(doc, "settle_ms", old.quiesce_ms);
 	if (!tool.json && change_count_differences(c)) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Gives a node ID to a new host. See add_host.h. */
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "add_host.h"
 #include "host_entry.h"
@@ -13,12 +12,11 @@ static int claim_node_id(uint32_t node, const char *operand)
 {
 	char id[12];
 	const struct host_command command = {
-		.argv = HOST_ARGV("ringfence", "retire", id, "--replace-with", operand,
-				  install.dry_run ? "--dry-run" : "--yes"),
+		.argv = HOST_ARGV("ringfence", "retire", "--json", id, "--replace-with",
+				  operand, install.dry_run ? "--dry-run" : "--yes"),
 		.timeout_ms = HOST_STEP_MS};
 
 	snprintf(id, sizeof(id), "%u", node);
-	install_record_change("members");
 	return service_relay_step(hosts_local(), "prepare the node ID", &command, NULL);
 }
 
@@ -48,12 +46,18 @@ int add_host_to_members(const char *operand)
 	out_text(install.doc, "cluster", config.cluster);
 	out_text(install.doc, "host", added.name);
 	out_int(install.doc, "node", node);
+	rc = host_entry_check_hosts(&config, node);
+	if (rc)
+		return rc;
+	context_set(CONTEXT_COVERED, "1");
 	if (!install.dry_run)
 		operation_detach();
 	if (!has_slot)
 		rc = claim_node_id(node, operand);
 	else if (!install.dry_run)
 		rc = host_entry_update_hosts(&config, node, &added, false);
+	if (out_has_changed() || (!rc && !has_slot))
+		install_record_change("members");
 	if (!rc)
 		install_print("%s %s node %u of cluster '%s'.", added.name,
 			      install.dry_run ? "would be" : "is", node, config.cluster);
@@ -76,7 +80,7 @@ int add_host_request(const struct join_data *data, char **errors)
 	const struct host member = {.name = data->source};
 	char option[sizeof(struct member) + 16];
 	const struct host_command command = {
-		.argv = HOST_ARGV("ringfence", "join", option,
+		.argv = HOST_ARGV("ringfence", "join", "--json", option,
 				  install.dry_run ? "--dry-run" : NULL),
 		.timeout_ms = HOST_STEP_MS,
 		.captures_errors = true};
@@ -89,9 +93,9 @@ int add_host_request(const struct join_data *data, char **errors)
 		 self.address);
 	install_print("%s this host to the configuration of all members.",
 		      install.dry_run ? "Would add" : "Adding");
-	install_record_change("members");
 	status = host_run(&member, &command, &output);
 	*errors = output.errors;
-	free(output.text);
+	output.errors = NULL;
+	host_output_free(&output);
 	return status;
 }

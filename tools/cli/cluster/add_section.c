@@ -107,8 +107,8 @@ int add_section_check_hosts(const struct init_plan *p)
 int add_section_to_hosts(const struct init_plan *p)
 {
 	struct json_object *doc = out_doc();
-	struct host_command join = {.argv = HOST_ARGV("ringfence", "join", "--quiet", "--file",
-						      "-",
+	struct host_command join = {.argv = HOST_ARGV("ringfence", "join", "--json", "--quiet",
+						      "--file", "-",
 						      install.no_start ? "--no-start" : NULL),
 				    .timeout_ms = HOST_STEP_MS,
 				    .captures_errors = true};
@@ -125,7 +125,7 @@ int add_section_to_hosts(const struct init_plan *p)
 			     "%s does not use %s yet. Correct the error, and run this "
 			     "command again without --hosts.",
 			     host.name, p->volume);
-		else
+		else if (out_has_changed())
 			install_print("%s has added %s.", host.name, p->volume);
 	}
 	json_object_put(doc);

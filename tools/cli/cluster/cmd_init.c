@@ -25,11 +25,11 @@ static const struct opt opts[] = {
 	 "List all hosts as NAME[=ADDRESS],... with this host first (required for a new "
 	 "cluster)",
 	 OPT_TEXT, &options.hosts, NULL},
-	{"data", "DEVICE", "Protect this shared device (required)", OPT_TEXT, &options.data,
+	{"data", "DEVICE", "Protect this shared device (required)", OPT_PATH, &options.data,
 	 NULL},
 	{"quorum-disk", "DEVICE",
 	 "Store the heartbeats on this empty shared device (repeatable for 3 or 5 devices)",
-	 OPT_LIST, &options.quorum_disks, NULL},
+	 OPT_PATHS, &options.quorum_disks, NULL},
 	{"volume", "NAME", "Set the name of the volume; default vol0", OPT_TEXT,
 	 &options.volume, NULL},
 	{"pool", "NAME",
@@ -50,7 +50,7 @@ static const struct opt opts[] = {
 	{"port", "PORT", "Send heartbeats to this UDP port; default 7411", OPT_U32,
 	 &options.port, &options.has_port},
 	{"join-file", "FILE",
-	 "Write the key and the configuration to FILE, for joining without ssh", OPT_TEXT,
+	 "Write the key and the configuration to FILE, for joining without ssh", OPT_PATH,
 	 &options.join_file, NULL},
 	{HOSTS_OPT_SSH},
 	INSTALL_OPTIONS,
@@ -180,12 +180,24 @@ static const char *find_conflicting_option(const struct init_plan *p)
 	return options.has_port && p->port != c->net.port ? "--port" : NULL;
 }
 
+/* Returns the option that contradicts the existing quorum area, or NULL if none does. */
+static const char *find_area_conflict(const struct init_plan *p, const struct rf_super *super)
+{
+	struct rf_timing wanted;
+
+	if (p->nodes && p->nodes != super->id.nodes)
+		return "--nodes";
+	if (p->profile && rf_timing_profile(p->profile, &wanted) &&
+	    memcmp(&wanted, &super->timing, sizeof(wanted)))
+		return "--profile";
+	return super->timing.lease_ms < 2 * p->array_pause_ms ? "--array-pause" : NULL;
+}
+
 /* Checks that the existing cluster is the requested one, and reads its timings. */
 static int check_existing_cluster(const struct init_plan *p, struct rf_timing *timing)
 {
 	const struct rf_config *c = &p->config;
 	const char *conflict = find_conflicting_option(p);
-	struct rf_timing wanted;
 	struct disk_set set;
 	int rc;
 
@@ -200,19 +212,13 @@ static int check_existing_cluster(const struct init_plan *p, struct rf_timing *t
 	if (rc)
 		return rc;
 	*timing = set.area.super.timing;
-	if (p->nodes && p->nodes != set.area.super.id.nodes)
-		note("The pool keeps its %u node IDs, because --nodes applies only to a new "
-		     "pool. Use `ringfence change --nodes`.",
-		     set.area.super.id.nodes);
+	conflict = find_area_conflict(p, &set.area.super);
 	disk_set_close(&set);
-	if (p->profile && rf_timing_profile(p->profile, &wanted) &&
-	    memcmp(&wanted, timing, sizeof(wanted)))
-		note("The cluster keeps its timings, which differ from --profile %s. Use "
-		     "`ringfence change` to change them.",
-		     p->profile);
-	if (timing->lease_ms < 2 * p->array_pause_ms)
-		note("The cluster keeps its lease, which is too short for --array-pause. Use "
-		     "`ringfence change` to change the timings.");
+	if (conflict)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s exists, and its settings differ from %s. Nothing was changed. "
+			    "Omit that option, or apply it with `ringfence change`.",
+			    p->volume, conflict);
 	return 0;
 }
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Implements `ringfence join`, which adds this host to a running cluster. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -25,7 +24,7 @@ static bool is_export, lists_initiators;
 static const struct opt opts[] = {
 	{"file", "FILE",
 	 "Read the key and the configuration from FILE instead of a host; - is standard input",
-	 OPT_TEXT, &join_file, NULL},
+	 OPT_PATH, &join_file, NULL},
 	{"export", NULL, "Print the join file of this host's cluster, including the key",
 	 OPT_FLAG, &is_export, NULL},
 	{"initiators", NULL, "Print the iSCSI and NVMe identities of this member as JSON",
@@ -238,6 +237,12 @@ static int register_new_host(struct join *j)
 	if (rc)
 		return rc;
 	status = add_host_request(&j->data, &errors);
+	if (status == RF_EXIT_UNREACHABLE &&
+	    !host_entry_check_hosts(&j->config, j->config.node)) {
+		free(errors);
+		context_set_remote(CONTEXT_COVERED, "1");
+		status = add_host_request(&j->data, &errors);
+	}
 	if (!install.dry_run) {
 		json_object_put(j->data.doc);
 		rc = fetch_join_data(&j->data, member.name) ?: check_existing_files(j);
@@ -259,6 +264,7 @@ static int register_new_host(struct join *j)
 	if (rc)
 		return fail(rc, "This host has not joined. Correct the cause, and run this "
 				"command again.");
+	install_record_change("members");
 	if (!install.dry_run)
 		unlink(OPERATION_JOIN_FILE);
 	disk_set_close(&j->area);
@@ -311,7 +317,7 @@ static int install_join_files(struct join *j)
 					       "configuration");
 	if (j->has_added)
 		return append_added_sections(j);
-	text = install_read_file(RF_CONFIG_PATH);
+	text = hosts_read_file(RF_CONFIG_PATH);
 	if (text && strcmp(text, j->data.config_text))
 		note("%s differs from the configuration from %s, and was not replaced.",
 		     RF_CONFIG_PATH, j->data.source);
@@ -417,6 +423,8 @@ static int run_join(int argc, char **argv)
 			    "Specify exactly one of HOST, --file, --add, --export and "
 			    "--initiators. For example, "
 			    "run `ringfence join a` if `ringfence init` ran on the host a.");
+	if (is_export || lists_initiators)
+		out_discard_report();
 	if (is_export)
 		return print_join_data();
 	if (lists_initiators)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "install.h"
+#include "tools/cli/output.h"
 
 const char *config_find_value(const char *line, const char *key)
 {
@@ -53,7 +54,7 @@ int config_edit_files(const struct rf_config *config,
 	int rc = 0;
 
 	for (uint32_t i = 0; i < config->files && !rc; i++) {
-		char *text = install_read_file(config->file[i]);
+		char *text = hosts_read_file(config->file[i]);
 		char *edited = text ? edit(arg, text) : NULL;
 
 		if (edited && strcmp(edited, text)) {
@@ -70,6 +71,7 @@ int config_edit_files(const struct rf_config *config,
 	for (uint32_t i = 0; i < config->files; i++) {
 		if (rc && original[i])
 			rewrite_config_file(config->file[i], original[i]);
+		out_note_change(!rc && original[i]);
 		free(original[i]);
 	}
 	return rc;
@@ -173,7 +175,7 @@ int config_edit_list(const struct rf_config *config, const struct list_edit *edi
 int config_edit_append_section(const char *text, const char *name)
 {
 	char *copy = check_alloc(strdup(text)), *rest = copy, *result;
-	char *current = install_read_file(RF_CONFIG_PATH);
+	char *current = hosts_read_file(RF_CONFIG_PATH);
 	bool is_inside = false;
 	size_t bytes;
 	FILE *out = check_alloc(open_memstream(&result, &bytes));

@@ -3,12 +3,11 @@
  * Verifies the heartbeats of a joining host. Each node lists in its slot the nodes whose
  * datagrams it receives, so the quorum disks show both directions without a login on the peer.
  */
-#include <stdio.h>
-
 #include "daemon/lib/sys/clock.h"
 #include "heartbeats.h"
 #include "install.h"
 #include "tools/cli/fence/mailbox.h"
+#include "tools/cli/fence/node_alive.h"
 #include "tools/common/control_client.h"
 
 #define POLL_MS 100u
@@ -19,41 +18,24 @@ static long long get_heartbeat_deadline(const struct disk_set *set)
 	       (install.timeout_ms ?: 15000 + 2 * set->area.super.timing.suspect_ms);
 }
 
-/*
- * Marks each node whose slot has changed since the last call. Returns true if a peer is marked.
- */
-static bool sample_live_nodes(const struct disk_set *set, uint32_t self, uint64_t *seq,
-			      bool *is_live)
-{
-	bool has_peer = false;
-
-	for (uint32_t node = 1; node <= set->area.super.id.nodes; node++) {
-		struct rf_slot slot;
-
-		if (mailbox_read_slot(set, node, &slot) && slot.state == RF_SLOT_JOINED) {
-			is_live[node] |= seq[node] && slot.seq != seq[node];
-			seq[node] = slot.seq;
-		}
-		has_peer |= node != self && is_live[node];
-	}
-	return has_peer;
-}
-
 int heartbeats_find_live_nodes(const struct disk_set *set, const struct rf_config *config,
 			       bool is_live[RF_NODES_MAX + 1])
 {
-	long long earliest = rf_boot_ms() + 4ll * set->area.super.timing.heartbeat_ms;
 	long long deadline = get_heartbeat_deadline(set);
 	struct progress progress = progress_begin(0);
-	uint64_t seq[RF_NODES_MAX + 1] = {0};
-	bool has_peer;
+	struct liveness_report seen;
+	bool has_peer = false;
 
 	do {
-		tool_sleep_ms(POLL_MS);
 		progress_note(&progress, "the heartbeat of another host on %s",
 			      set->disk[0].path);
-		has_peer = sample_live_nodes(set, config->node, seq, is_live);
-	} while (rf_boot_ms() < (has_peer ? earliest : deadline));
+		node_alive_watch_all(set, &seen);
+		for (uint32_t node = 1; node <= seen.nodes; node++) {
+			is_live[node] |= seen.liveness[node] == LIVENESS_ALIVE;
+			has_peer |= node != config->node && is_live[node];
+		}
+		tool_sleep_ms(POLL_MS);
+	} while (!has_peer && rf_boot_ms() < deadline);
 	if (is_live[config->node] && !install_is_daemon_running())
 		return fail(RF_EXIT_UNSAFE,
 			    "Another running host already uses node ID %u, which belongs to "

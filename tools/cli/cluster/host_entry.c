@@ -10,6 +10,7 @@
 #include "daemon/lib/config/host_match.h"
 #include "host_entry.h"
 #include "install.h"
+#include "tools/cli/fence/node_alive.h"
 
 static void edit_hosts_line(struct host_edit *e, FILE *out, const char *line, const char *at)
 {
@@ -106,8 +107,9 @@ static int verify_host_entry(void *edit, const struct rf_config *old,
 	return 0;
 }
 
-int host_entry_replace(const struct rf_config *config, uint32_t node,
-		       const struct member *replacement)
+/* Edits the files of `config`, or none if the result is invalid. Returns an exit code. */
+static int host_entry_replace(const struct rf_config *config, uint32_t node,
+			      const struct member *replacement)
 {
 	struct host_edit e = {.node = node,
 			      .entries = config->hosts,
@@ -126,6 +128,34 @@ static int update_local_hosts_key(const struct rf_config *config, uint32_t node,
 		return rc;
 	return host_run_step(hosts_local(), "reload the configuration",
 			     HOST_ARGV("ringfence", "reload"));
+}
+
+static bool is_node_running(const struct rf_config *config, uint32_t node)
+{
+	static struct liveness_report report;
+	struct disk_set area;
+
+	if (disk_set_open_configured(&area, config->area))
+		return true;
+	node_alive_watch_all(&area, &report);
+	disk_set_close(&area);
+	return report.liveness[node] == LIVENESS_ALIVE;
+}
+
+int host_entry_check_hosts(const struct rf_config *config, uint32_t node)
+{
+	struct host_list hosts;
+
+	hosts_list(config, &hosts);
+	for (const struct host *h = hosts.host; h < hosts.host + hosts.count; h++)
+		if (!h->is_local && h->node != node && !context_get(CONTEXT_COVERED) &&
+		    host_run_step(h, "check the host", HOST_ARGV("true")) &&
+		    is_node_running(config, h->node))
+			return fail(RF_EXIT_UNREACHABLE,
+				    "%s could not receive the new list of hosts. Nothing was "
+				    "changed.",
+				    h->name);
+	return 0;
 }
 
 int host_entry_update_hosts(const struct rf_config *config, uint32_t node,
@@ -149,9 +179,9 @@ int host_entry_update_hosts(const struct rf_config *config, uint32_t node,
 			rc = update_local_hosts_key(config, node, replacement);
 		else if (h->node != node && !is_local)
 			rc = host_run_step(h, "update the configuration",
-					   HOST_ARGV("ringfence", "retire", id, "--local",
-						     "--yes", "--config", config->file[0],
-						     *option ? option : NULL));
+					   HOST_ARGV("ringfence", "retire", "--json", id,
+						     "--local", "--yes", "--config",
+						     config->file[0], *option ? option : NULL));
 		if (rc && !is_local)
 			fail(rc,
 			     "The entry of node %s has changed, but %s still uses the old list "

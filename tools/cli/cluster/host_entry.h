@@ -19,14 +19,16 @@ struct host_edit {
  * Returns the edited text of one file, which the caller frees. Pass the files in their order.
  */
 char *host_entry_edit_text(struct host_edit *e, const char *text);
-/* Edits the files of `config`, or none if the result is invalid. Returns an exit code. */
-int host_entry_replace(const struct rf_config *config, uint32_t node,
-		       const struct member *replacement);
 /*
  * Edits and reloads the configuration of every host except `node`, or only that of this host. A
  * host that fails does not keep the others from being updated. Returns an exit code.
  */
 int host_entry_update_hosts(const struct rf_config *config, uint32_t node,
 			    const struct member *replacement, bool is_local);
+/*
+ * Fails if a running host other than `node` is unreachable. A host that is down does not count,
+ * because two dead hosts could otherwise never be retired.
+ */
+int host_entry_check_hosts(const struct rf_config *config, uint32_t node);
 
 #endif

@@ -15,7 +15,7 @@
 
 static void read_pending_area(struct init_plan *p)
 {
-	char *text = install_read_file(INIT_PENDING_PATH);
+	char *text = hosts_read_file(INIT_PENDING_PATH);
 	size_t bytes = 0;
 
 	p->is_resumed = text &&
@@ -261,7 +261,7 @@ static void write_cluster_section(FILE *out, const struct init_plan *p)
 
 static int plan_cluster_config(struct init_plan *p)
 {
-	char err[1024], *current = p->existing ? install_read_file(RF_CONFIG_PATH) : NULL;
+	char err[1024], *current = p->existing ? hosts_read_file(RF_CONFIG_PATH) : NULL;
 	size_t bytes;
 	FILE *out = check_alloc(open_memstream(&p->config_text, &bytes));
 

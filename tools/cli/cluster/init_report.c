@@ -3,7 +3,6 @@
 #include <blkid.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "init_plan.h"

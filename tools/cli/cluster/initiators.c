@@ -6,7 +6,6 @@
  * choose the same session ID. An NVMe target uses only the host ID
  * (drivers/nvme/target/pr.c, nvmet_pr_find_registrant), and grants access by the host NQN.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -16,7 +15,6 @@
 #include "daemon/lib/sys/clock.h"
 #include "initiators.h"
 #include "tools/cli/fence/mailbox.h"
-#include "tools/cli/key/remote.h"
 #include "tools/cli/output.h"
 
 #define ASK_ONE_MS 10000u
@@ -51,8 +49,8 @@ static bool has_identity(struct json_object *list, const char *kind, const char 
 	struct json_object *row;
 
 	for (size_t i = 0; (row = get_identity_row(list, i)); i++)
-		if (!strcmp(remote_row_text(row, "kind"), kind) &&
-		    !strcasecmp(remote_row_text(row, "value"), value))
+		if (!strcmp(json_row_text(row, "kind"), kind) &&
+		    !strcasecmp(json_row_text(row, "value"), value))
 			return true;
 	return false;
 }
@@ -71,7 +69,7 @@ static void add_identity(struct json_object *list, const char *kind, const char 
 /* Adds the value that the next login will use. A session keeps the value of its own login. */
 static void add_configured_identity(struct json_object *list, const struct initiator_kind *kind)
 {
-	char *text = install_read_file(kind->file), *rest = text, *line;
+	char *text = hosts_read_file(kind->file), *rest = text, *line;
 	size_t prefix = strlen(kind->prefix);
 
 	while ((line = strsep(&rest, "\n"))) {
@@ -187,8 +185,8 @@ static int refuse_shared_identities(struct json_object *own, const char *host,
 	int rc = 0;
 
 	for (size_t i = 0; (row = get_identity_row(own, i)); i++) {
-		const char *key = remote_row_text(row, "kind"),
-			   *value = remote_row_text(row, "value");
+		const char *key = json_row_text(row, "kind"),
+			   *value = json_row_text(row, "value");
 		const struct initiator_kind *kind = initiator_kinds;
 
 		if (!has_identity(other, key, value))

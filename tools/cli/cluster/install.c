@@ -23,9 +23,7 @@ int install_begin(void)
 	static const char *const unknown[] = {"cluster", "host", "node", "role", "next"};
 
 	install.doc = out_doc();
-	out_bool(install.doc, "changed", false);
 	out_array(install.doc, "changes");
-	out_bool(install.doc, "dry_run", install.dry_run);
 	for (size_t i = 0; i < sizeof(unknown) / sizeof(*unknown); i++)
 		out_null(install.doc, unknown[i]);
 	if (geteuid())
@@ -40,8 +38,7 @@ int install_end(int rc)
 {
 	if (!rc && install.dry_run)
 		install_print("Dry run: The checks passed. Nothing was changed.");
-	else if (!rc &&
-		 !json_object_get_boolean(json_object_object_get(install.doc, "changed")))
+	else if (!rc && !out_has_changed())
 		install_print("This host was already set up. Nothing was changed.");
 	out_end(install.doc);
 	return rc;
@@ -62,7 +59,7 @@ void install_print(const char *format, ...)
 
 void install_record_change(const char *change)
 {
-	out_bool(install.doc, "changed", true);
+	out_note_change(true);
 	json_object_array_add(json_object_object_get(install.doc, "changes"),
 			      json_object_new_string(change));
 }
@@ -78,26 +75,6 @@ void install_print_next_step(const char *instruction, const char *command)
 {
 	out_text(install.doc, "next", command);
 	install_print("\nNext, %s:\n    %s", instruction, command);
-}
-
-char *install_read_file(const char *path)
-{
-	FILE *in = fopen(path, "re");
-	size_t capacity = 0;
-	char *text = NULL;
-	int error;
-
-	if (!in)
-		return NULL;
-	errno = ENODATA;
-	if (getdelim(&text, &capacity, 0, in) < 0 || ferror(in)) {
-		free(text);
-		text = NULL;
-	}
-	error = errno;
-	fclose(in);
-	errno = error;
-	return text;
 }
 
 /* Flushes the directory that contains `path`. Returns false with errno set on failure. */
@@ -143,7 +120,7 @@ static int replace_file_atomically(const char *path, const char *text, mode_t mo
 
 int install_file(const char *path, const char *text, mode_t mode, const char *change)
 {
-	char *current = install_read_file(path);
+	char *current = hosts_read_file(path);
 	bool is_current = current && !strcmp(current, text);
 	int rc;
 

@@ -19,18 +19,18 @@ struct install {
 };
 extern struct install install;
 
-#define INSTALL_OPTIONS                                                                \
-	{"no-start",        NULL, "Do not enable or start ringfenced", OPT_FLAG,       \
-	 &install.no_start, NULL},                                                     \
-		{"timeout",                                                            \
-		 "TIME",                                                               \
-		 "Wait at most this long for the daemon to become ready",              \
-		 OPT_SEC,                                                              \
-		 &install.timeout_ms,                                                  \
-		 NULL},                                                                \
-	{                                                                              \
-		"dry-run", NULL, "Run the checks without changing anything", OPT_FLAG, \
-			&install.dry_run, NULL                                         \
+#define INSTALL_OPTIONS                                                                   \
+	{"no-start",        NULL, "Do not enable or start ringfenced", OPT_FLAG,          \
+	 &install.no_start, NULL},                                                        \
+		{"timeout",                                                               \
+		 "TIME",                                                                  \
+		 "Wait at most this long for the daemon to become ready",                 \
+		 OPT_SEC,                                                                 \
+		 &install.timeout_ms,                                                     \
+		 NULL},                                                                   \
+	{                                                                                 \
+		"dry-run", NULL, "Run the checks without changing anything", OPT_DRY_RUN, \
+			&install.dry_run, NULL                                            \
 	}
 
 /* Checks the privileges, and takes the lock of operation_lock(). */
@@ -45,8 +45,6 @@ void install_record_identity(const struct rf_config *config);
 /* Prints the next step, and adds its command to the result. */
 void install_print_next_step(const char *instruction, const char *command);
 
-/* Returns the contents of a text file, which the caller frees, or NULL with errno set. */
-char *install_read_file(const char *path);
 /*
  * Replaces a file atomically and durably, unless it has this text already. `change` is the name
  * under which the result lists the file, or NULL.

@@ -2,7 +2,6 @@
 /* Creates and checks the data that a host needs to join a cluster. */
 #include <fcntl.h>
 #include <inttypes.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -124,7 +123,7 @@ static int export_device_identity(struct json_object *devices, const char *path)
 
 static int export_config_and_keys(struct json_object *doc, struct rf_config *config)
 {
-	char err[1024], key_text[KEYS_TEXT_BYTES], *text = install_read_file(RF_CONFIG_PATH);
+	char err[1024], key_text[KEYS_TEXT_BYTES], *text = hosts_read_file(RF_CONFIG_PATH);
 	struct rf_keys keys;
 	int rc;
 
@@ -150,7 +149,7 @@ int join_data_export(struct json_object *doc)
 {
 	static struct rf_config config;
 	struct disk_set area;
-	char *results = array_test_read_results();
+	char *results = hosts_read_file(rf_array_results_path);
 	int rc;
 
 	out_text(doc, "format", JOIN_FORMAT);
@@ -182,7 +181,7 @@ int join_data_export(struct json_object *doc)
 
 static bool is_join_document(struct json_object *doc)
 {
-	return !strcmp(remote_row_text(doc, "format"), JOIN_FORMAT);
+	return !strcmp(json_row_text(doc, "format"), JOIN_FORMAT);
 }
 
 /* The original standard output, if the join file is written there; otherwise -1. */
@@ -250,10 +249,9 @@ static bool append_new_host(struct json_object *doc)
 		if (name && rf_host_similarity(name, hosts_local()->name))
 			return false;
 	}
-	e.node = (uint32_t)json_object_get_int(json_object_object_get(doc, "spare_node"))
-			 ?: e.entries + 1;
+	e.node = (uint32_t)json_row_number(doc, "spare_node") ?: e.entries + 1;
 	memcpy(e.replacement.name, hosts_local()->name, RF_HOST_BYTES - 1);
-	text = host_entry_edit_text(&e, remote_row_text(doc, "config"));
+	text = host_entry_edit_text(&e, json_row_text(doc, "config"));
 	out_text(doc, "config", text);
 	free(text);
 	return true;
@@ -265,7 +263,7 @@ int join_data_parse(struct join_data *data)
 	char err[1024];
 
 	if (!is_join_document(data->doc) ||
-	    !keys_from_text(&data->keys, remote_row_text(data->doc, "keys")))
+	    !keys_from_text(&data->keys, json_row_text(data->doc, "keys")))
 		return fail(RF_EXIT_BAD_DATA,
 			    "%s: The join data is invalid or incomplete. Use the same release "
 			    "of ringfence on all hosts, and create a join file with `ringfence "
@@ -274,7 +272,7 @@ int join_data_parse(struct join_data *data)
 	data->is_new_host = append_new_host(data->doc);
 	data->array_results =
 		json_object_get_string(json_object_object_get(data->doc, "array_results"));
-	data->config_text = remote_row_text(data->doc, "config");
+	data->config_text = json_row_text(data->doc, "config");
 	if (rf_config_parse(c, "ringfence.conf", data->config_text, strlen(data->config_text),
 			    NULL, NULL, err, sizeof(err)))
 		return fail(RF_EXIT_CONFIG,
@@ -292,9 +290,8 @@ int join_data_parse(struct join_data *data)
 
 static int compare_open_device(const struct disk *d, struct json_object *expected)
 {
-	uint64_t bytes =
-		(uint64_t)json_object_get_int64(json_object_object_get(expected, "size_bytes"));
-	const char *id = remote_row_text(expected, "id");
+	uint64_t bytes = (uint64_t)json_row_number(expected, "size_bytes");
+	const char *id = json_row_text(expected, "id");
 
 	if (!*id != !*d->device_id || !rf_device_has_id(d->fd, d->device_id, id))
 		return fail(RF_EXIT_UNSAFE,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Starts the daemon for `ringfence init` and `ringfence join`, and waits until it is ready. */
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/obstacle.h"
@@ -58,6 +57,7 @@ static int change_daemon_unit(const char *verb)
 			    ". Read `journalctl -u ringfenced`, correct the cause, and run "
 			    "this command again.",
 			    verb);
+	out_note_change(true);
 	if (install.doc)
 		install_record_change(verb);
 	return 0;

@@ -11,7 +11,6 @@
 #include "daemon/lib/format/utf8.h"
 #include "disk.h"
 #include "field.h"
-#include "tools/cli/names.h"
 #include "tools/cli/output.h"
 #include "default_disks.h"
 #include "tools/common/tool.h"

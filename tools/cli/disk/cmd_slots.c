@@ -2,9 +2,7 @@
 /*
  * Implements `ringfence slots`, which reads from the quorum disks which host uses each node ID.
  */
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "disk.h"
 #include "daemon/lib/format/fence_caps.h"

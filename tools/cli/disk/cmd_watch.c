@@ -115,11 +115,11 @@ static const char help_text[] =
 
 static void print_watch_header(struct json_object *doc)
 {
-	int64_t waiting = json_object_get_int64(json_object_object_get(doc, "waiting_ms"));
+	int64_t waiting = json_row_number(doc, "waiting_ms");
 	char buf[64];
 
 	printf("%s  %s  every %u ms  by %s%s  last read %.1f ms, worst %.1f ms",
-	       json_object_get_string(json_object_object_get(doc, "cluster")),
+	       json_row_text(doc, "cluster"),
 	       out_value(json_object_object_get(doc, "unix_ms"), OUT_TIME, buf, sizeof(buf)),
 	       interval_ms, sort_names[view.sort], view.reverse ? " reversed" : "",
 	       json_object_get_double(json_object_object_get(doc, "reading_us")) / 1000,

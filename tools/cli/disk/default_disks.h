@@ -12,7 +12,7 @@ extern const char *disk_config_path;
 	"config", "FILE",                                                                \
 		"Read the node configuration, which names the quorum disks, from FILE; " \
 		"default " RF_CONFIG_PATH,                                               \
-		OPT_TEXT, &disk_config_path, NULL
+		OPT_CONFIG, &disk_config_path, NULL
 
 /* Returns the configuration, or NULL if it cannot be loaded. It prints nothing. */
 const struct rf_config *disk_config(void);

@@ -19,6 +19,7 @@
 #include "daemon/lib/area/device_id.h"
 #include "daemon/lib/area/multipath.h"
 #include "ringfence/error.h"
+#include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
 /*
@@ -193,6 +194,7 @@ int disk_write(const struct disk *d, const void *buf, size_t bytes, uint64_t off
 			continue;
 		if (n <= 0)
 			return n ? -errno : -EIO;
+		out_note_change(true);
 		done += (size_t)n;
 	}
 	return 0;

@@ -241,11 +241,6 @@ int disk_set_check_no_change(const struct disk_set *set);
  */
 int disk_set_check_not_copied(const struct disk_set *set);
 /*
- * Prints a warning if the devices that the command has opened (`set`) are less than a majority
- * of the cluster's quorum disks.
- */
-void disk_set_warn_minority(const struct disk_set *set);
-/*
  * Close the devices that are not members of the quorum area, such as duplicates and replaced
  * disks, and print a note for each. Call this before counting writes toward a majority.
  */

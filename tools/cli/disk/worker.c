@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "tools/cli/output.h"
 #include "tools/common/tool.h"
 #include "worker.h"
 
@@ -93,7 +94,8 @@ int worker_run(int (*work)(int argc, char **argv), int argc, char **argv, uint32
 
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		rc = work(argc, argv);
-		if (fflush(stdout) && !rc)
+		out_finish();
+		if ((fflush(stdout) || ferror(stdout)) && !rc)
 			rc = fail(RF_EXIT_IO, "Failed to write to standard output: %m");
 		_exit(rc);
 	}

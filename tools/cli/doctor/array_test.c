@@ -164,24 +164,10 @@ int array_test_run(struct rf_array *array, const char *device, const struct host
 		device, t.reason);
 }
 
-char *array_test_read_results(void)
-{
-	FILE *file = fopen(rf_array_results_path, "re");
-	char *text = NULL;
-	size_t bytes = 0;
-
-	if (file && getdelim(&text, &bytes, 0, file) < 0) {
-		free(text);
-		text = NULL;
-	}
-	if (file)
-		fclose(file);
-	return text;
-}
-
 char *array_test_format_results(const struct rf_array *array)
 {
-	char *old = array_test_read_results(), *text = rf_array_update_results(array, old);
+	char *old = hosts_read_file(rf_array_results_path),
+	     *text = rf_array_update_results(array, old);
 
 	free(old);
 	return check_alloc(text);
@@ -189,15 +175,8 @@ char *array_test_format_results(const struct rf_array *array)
 
 int array_test_store_results(const struct host *host, const char *text)
 {
-	const struct host_command command = {
-		.argv = HOST_ARGV("sh", "-ec",
-				  "mkdir -p \"${0%/*}\"; cat >\"$0.new\"; sync \"$0.new\"; "
-				  "mv \"$0.new\" \"$0\"; sync \"${0%/*}\"",
-				  rf_array_results_path),
-		.input = text,
-		.input_bytes = strlen(text),
-		.timeout_ms = STORE_MS};
-	int status = host_run(host, &command, NULL);
+	int status = host_replace_file(
+		host, &(struct host_file){rf_array_results_path, text, "644"}, STORE_MS);
 
 	return status ? host_report_failure(host, status, "store the results of the array test")
 		      : 0;

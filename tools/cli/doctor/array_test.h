@@ -25,8 +25,6 @@ int array_test_run(struct rf_array *array, const char *device, const struct host
 		   char reason[ARRAY_REASON_BYTES]);
 /* Returns this host's results file with array->test added. The caller frees the text. */
 char *array_test_format_results(const struct rf_array *array);
-/* Returns this host's results file, or NULL if there is none. The caller frees the text. */
-char *array_test_read_results(void);
 /* Replaces the results file of a host. */
 int array_test_store_results(const struct host *host, const char *text);
 

@@ -11,6 +11,7 @@
 #include "daemon/lib/status/fault_table.h"
 #include "failover.h"
 #include "ringfence/key.h"
+#include "tools/cli/output.h"
 #include "tools/cli/status/status_json.h"
 #include "tools/common/prometheus.h"
 #include "tools/common/tool.h"
@@ -267,6 +268,8 @@ static int run_doctor_checks(int argc, char **argv)
 	doctor_check_network(&doctor);
 	worker_set_activity("firewall", "querying the firewall");
 	doctor_check_firewall(&doctor);
+	worker_set_activity("selinux", "checking the labels of the mount points");
+	doctor_check_labels();
 	worker_set_activity("host",
 			    "doctor was checking this host's kernel modules and watchdog");
 	doctor_check_host(&doctor);
@@ -276,7 +279,6 @@ static int run_doctor_checks(int argc, char **argv)
 static int run_failover_test(void)
 {
 	const char *step = getenv(FAILOVER_STEP_VARIABLE);
-	char err[512];
 
 	if (spare_lun || strcmp(config_path, RF_CONFIG_PATH) ||
 	    strcmp(tool.socket, RF_CTL_PATH))
@@ -284,14 +286,16 @@ static int run_failover_test(void)
 					   "--test-array, --config and --socket.");
 	if (geteuid())
 		return fail(RF_EXIT_PERMISSION, "Only root may test a failover. Use sudo.");
-	if (rf_config_load(&doctor.config, config_path, NULL, NULL, err, sizeof(err)))
-		return fail(RF_EXIT_CONFIG, "%s", err);
+	if (hosts_load_config(&doctor.config, config_path))
+		return RF_EXIT_CONFIG;
 	return step ? failover_run_step(&doctor.config, step)
 		    : failover_run_test(&doctor.config, yes);
 }
 
 static int run_doctor(int argc, char **argv)
 {
+	if (spare_lun || (tests_failover && !getenv(FAILOVER_STEP_VARIABLE)))
+		out_begin();
 	if (tests_failover)
 		return run_failover_test();
 	if (spare_lun)

@@ -73,6 +73,8 @@ void doctor_check_pools(struct doctor *d);
 void doctor_check_network(struct doctor *d);
 /* Names the firewall that may drop heartbeats. Call this after doctor_check_network(). */
 void doctor_check_firewall(const struct doctor *d);
+/* Checks the mount points of the services if SELinux is enabled. */
+void doctor_check_labels(void);
 /*
  * Checks the dm-ringfence kernel module, the watchdog, and the daemon's memory locking and
  * real-time priority.

@@ -33,13 +33,6 @@ uint32_t failover_describe_devices(struct json_object *devices, const struct rf_
 int failover_check_paths(struct json_object *paths, const struct rf_config_volume *v,
 			 const char *device);
 
-/* Declares `row`, and visits each object in the list `key` of the JSON object `o`. */
-#define for_each_row(row, o, key)                                                    \
-	for (struct json_object * row, *row##_list = json_object_object_get(o, key); \
-	     row##_list; row##_list = NULL)                                          \
-		for (size_t row##_i = 0;                                             \
-		     (row = json_object_array_get_idx(row##_list, row##_i)); row##_i++)
-
 /* Combines two exit codes. A failure takes precedence over an inconclusive result. */
 static inline int failover_get_worse(int a, int b)
 {

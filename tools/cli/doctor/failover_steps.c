@@ -13,6 +13,7 @@
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/sys/clock.h"
 #include "failover.h"
+#include "tools/cli/output.h"
 #include "tools/cli/history/history.h"
 #include "tools/cli/move/steps.h"
 #include "tools/cli/outages.h"
@@ -236,8 +237,7 @@ static int run_hang_step(struct json_object *doc)
 			   *paths = out_array(doc, "paths");
 	struct json_object *plan = out_doc();
 	int rc = run_plan_step(plan);
-	const int64_t expected_ms =
-		json_object_get_int64(json_object_object_get(plan, "expected_takeover_ms"));
+	const int64_t expected_ms = json_row_number(plan, "expected_takeover_ms");
 	long long start_ms;
 
 	json_object_put(plan);

@@ -56,11 +56,6 @@ static const struct out_col round_cols[] = {
 
 static struct host_list test_hosts;
 
-static int64_t get_row_number(struct json_object *row, const char *key)
-{
-	return json_object_get_int64(json_object_object_get(row, key));
-}
-
 static const struct host *find_test_host(int64_t node)
 {
 	for (uint32_t i = 0; i < test_hosts.count; i++)
@@ -78,12 +73,12 @@ static int run_test_script(const struct host *host, const char *script, struct j
 					     .captures_errors = true};
 	struct host_output output;
 	int status = host_run(host, &command, &output);
-	struct json_object *reply = json_tokener_parse(output.text);
+	struct json_object *reply = json_object_get(output.json);
 
 	service_relay_messages(host, output.errors);
 	host_output_free(&output);
 	if (row && json_object_is_type(reply, json_type_object)) {
-		status = status ?: (int)get_row_number(reply, "status");
+		status = status ?: (int)json_row_number(reply, "status");
 		json_object_object_foreach (reply, key, value)
 			if (strcmp(key, "schema") && strcmp(key, "status"))
 				json_object_object_add(row, key, json_object_get(value));
@@ -123,13 +118,13 @@ static void plan_round(struct json_object *leader, const struct host *to)
 	     "for the move back.",
 	     out_value(json_object_object_get(leader, "leads"), OUT_LIST, volumes,
 		       sizeof(volumes)),
-	     remote_row_text(leader, "host"), to->name,
-	     (double)get_row_number(leader, "expected_takeover_ms") / 1000);
+	     json_row_text(leader, "host"), to->name,
+	     (double)json_row_number(leader, "expected_takeover_ms") / 1000);
 }
 
 static bool is_round_skipped(struct json_object *round)
 {
-	return !strcmp(remote_row_text(round, "result"), "skipped");
+	return !strcmp(json_row_text(round, "result"), "skipped");
 }
 
 static int plan_test(struct json_object *doc)
@@ -150,7 +145,7 @@ static int plan_test(struct json_object *doc)
 		out_array(row, "rounds");
 		for (uint32_t i = 0; i < test_hosts.count; i++)
 			if (&test_hosts.host[i] != h &&
-			    get_row_number(row, "expected_takeover_ms"))
+			    json_row_number(row, "expected_takeover_ms"))
 				plan_round(row, &test_hosts.host[i]);
 		for_each_row (round, row, "rounds")
 			has_round |= !is_round_skipped(round);
@@ -172,7 +167,7 @@ static int run_on_other_standbys(struct json_object *leader, const struct json_o
 		if (other != round && !is_round_skipped(other))
 			rc = failover_get_worse(
 				rc,
-				run_test_script(find_test_host(get_row_number(other, "node")),
+				run_test_script(find_test_host(json_row_number(other, "node")),
 						script, NULL));
 	return rc;
 }
@@ -185,7 +180,7 @@ static int verify_new_leader(const struct host *to, struct json_object *round)
 	int64_t ms = 0;
 
 	for_each_row (row, round, "volumes") {
-		const char *volume = remote_row_text(row, "volume");
+		const char *volume = json_row_text(row, "volume");
 
 		if (!json_object_object_get_ex(json_object_object_get(reply, "start_ms"),
 					       volume, &time) &&
@@ -199,7 +194,7 @@ static int verify_new_leader(const struct host *to, struct json_object *round)
 	}
 	out_int_if(round, "start_ms", is_timed, ms);
 	out_int_if(round, "outage_ms", is_timed,
-		   get_row_number(round, "stop_ms") + get_row_number(round, "takeover_ms") +
+		   json_row_number(round, "stop_ms") + json_row_number(round, "takeover_ms") +
 			   ms);
 	json_object_put(reply);
 	return rc;
@@ -275,8 +270,8 @@ static const char *get_result_name(int rc)
 
 static int run_test_round(struct json_object *leader, struct json_object *round)
 {
-	const struct host *from = find_test_host(get_row_number(leader, "node")),
-			  *to = find_test_host(get_row_number(round, "node"));
+	const struct host *from = find_test_host(json_row_number(leader, "node")),
+			  *to = find_test_host(json_row_number(round, "node"));
 	struct host_output users;
 	int rc, return_rc = 0;
 	long long start_ms;
@@ -292,7 +287,7 @@ static int run_test_round(struct json_object *leader, struct json_object *round)
 	if (rc)
 		run_test_script(from, AWAIT_JOB(TEST_UNIT), NULL);
 	run_on_other_standbys(leader, round, "systemctl stop '" PAUSE_UNIT ".*'");
-	if (get_row_number(round, "takeover_ms"))
+	if (json_row_number(round, "takeover_ms"))
 		rc = failover_get_worse(rc, verify_new_leader(to, round)
 						    ?: verify_volume_users(to, users.text));
 	host_output_free(&users);
@@ -300,7 +295,7 @@ static int run_test_round(struct json_object *leader, struct json_object *round)
 	for_each_row (volume, leader, "leads")
 		return_rc = failover_get_worse(
 			return_rc, move_volume_home(json_object_get_string(volume), from));
-	out_int_if(round, "return_ms", !return_rc && get_row_number(round, "takeover_ms"),
+	out_int_if(round, "return_ms", !return_rc && json_row_number(round, "takeover_ms"),
 		   rf_boot_ms() - start_ms);
 	for_each_row (volume, leader, "leads")
 		service_await_verdict(json_object_get_string(volume));
@@ -333,20 +328,20 @@ static void print_test_report(struct json_object *doc)
 
 	for_each_row (host, doc, "hosts") {
 		printf("\nHost %s runs ringfence %s on Linux %s.\n",
-		       remote_row_text(host, "host"), remote_row_text(host, "release"),
-		       remote_row_text(host, "kernel"));
+		       json_row_text(host, "host"), json_row_text(host, "release"),
+		       json_row_text(host, "kernel"));
 		print_report_table(host, "devices", devices, OUT_COLUMN_COUNT(devices));
 	}
 	for_each_row (host, doc, "hosts")
 		for_each_row (round, host, "rounds") {
-			printf("\nFailover from %s to %s: %s\n", remote_row_text(host, "host"),
-			       remote_row_text(round, "to"), remote_row_text(round, "result"));
-			if (get_row_number(round, "stop_ms"))
+			printf("\nFailover from %s to %s: %s\n", json_row_text(host, "host"),
+			       json_row_text(round, "to"), json_row_text(round, "result"));
+			if (json_row_number(round, "stop_ms"))
 				out_pairs(round, round_cols, OUT_COLUMN_COUNT(round_cols));
 			print_report_table(round, "volumes", phases, OUT_COLUMN_COUNT(phases));
 			print_report_table(round, "paths", paths, OUT_COLUMN_COUNT(paths));
 		}
-	printf("\nResult of the failover test: %s\n", remote_row_text(doc, "result"));
+	printf("\nResult of the failover test: %s\n", json_row_text(doc, "result"));
 }
 
 int failover_run_test(const struct rf_config *config, bool yes)
@@ -361,6 +356,7 @@ int failover_run_test(const struct rf_config *config, bool yes)
 		return rc;
 	}
 	operation_detach();
+	out_note_change(true);
 	for_each_row (leader, doc, "hosts")
 		for_each_row (round, leader, "rounds")
 			if ((!rc || rc == RF_EXIT_CANNOT_TELL) && !is_round_skipped(round))

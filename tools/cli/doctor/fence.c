@@ -6,7 +6,6 @@
  *   over. The kernel's I/O timeouts must therefore be shorter than the time that the other
  *   nodes wait.
  */
-#include <errno.h>
 #include <string.h>
 #include <unistd.h>
 

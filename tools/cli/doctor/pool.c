@@ -7,6 +7,7 @@
 
 #include "daemon/lib/sys/helper.h"
 #include "doctor.h"
+#include "tools/cli/output.h"
 #include "tools/cli/disk/pool_read.h"
 #include "tools/cli/disk/worker.h"
 #include "tools/cli/hosts/hosts.h"
@@ -62,9 +63,7 @@ static bool is_on_pool_lun(const struct rf_config *c, const struct rf_config_vol
 
 static const char *get_pv_field(struct json_object *pvs, size_t i, const char *key)
 {
-	struct json_object *pv = json_object_array_get_idx(pvs, i);
-
-	return json_object_get_string(json_object_object_get(pv, key)) ?: "";
+	return json_row_text(json_object_array_get_idx(pvs, i), key);
 }
 
 /*

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Implements `ringfence doctor --test-array`, which repeats the array test on a spare LUN. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "array_test.h"
 #include "daemon/lib/area/multipath.h"

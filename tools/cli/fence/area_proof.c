@@ -5,10 +5,6 @@
  */
 #include "area_proof.h"
 
-#include <stdio.h>
-#include <string.h>
-
-#include "daemon/lib/format/fence_verdict.h"
 #include "daemon/lib/format/lock_record.h"
 #include "mailbox.h"
 #include "tools/cli/output.h"

@@ -373,9 +373,11 @@ static int run_confirm_fenced(int argc, char **argv)
 	return worker_run(confirm_in_worker, argc, argv, timeout_given ? timeout_ms : 30000);
 }
 
-const struct command_handler cmd_fence = {.opts = fence_opts, .run = run_fence};
+const struct command_handler cmd_fence = {
+	.opts = fence_opts, .run = run_fence, .can_change = true};
 
-const struct command_handler cmd_unfence = {.opts = unfence_opts, .run = run_unfence};
+const struct command_handler cmd_unfence = {
+	.opts = unfence_opts, .run = run_unfence, .can_change = true};
 
-const struct command_handler cmd_confirm_fenced = {.opts = confirm_opts,
-						   .run = run_confirm_fenced};
+const struct command_handler cmd_confirm_fenced = {
+	.opts = confirm_opts, .run = run_confirm_fenced, .can_change = true};

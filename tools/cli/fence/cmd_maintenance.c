@@ -254,6 +254,8 @@ static int maintenance_in_area(struct json_object *areas, const struct disk_set 
 {
 	struct rf_maintenance m;
 	int rc = read_latest_maintenance(set, &m), answered;
+	const bool is_repeated =
+		!rc && action == ACTION_OFF && !is_maintenance_active(&m) && !out_has_changed();
 
 	/*
 	 * `maintenance on` fails here if the mailbox of any node is unreadable. `maintenance
@@ -263,6 +265,8 @@ static int maintenance_in_area(struct json_object *areas, const struct disk_set 
 		return rc;
 	if (action != ACTION_STATUS)
 		rc = write_maintenance(set, &m);
+	if (is_repeated)
+		out_set_changed(false);
 	if (rc && action != ACTION_STATUS)
 		return rc;
 	answered = report_maintenance(out_row(areas), set, &m);
@@ -336,4 +340,5 @@ static int run_maintenance(int argc, char **argv)
 	return rc ? rc : worker_run(maintenance_in_worker, argc, argv, DISK_TIMEOUT_MS);
 }
 
-const struct command_handler cmd_maintenance = {.opts = opts, .run = run_maintenance};
+const struct command_handler cmd_maintenance = {
+	.opts = opts, .run = run_maintenance, .can_change = true};

@@ -3,7 +3,6 @@
  * Sends stop and maintenance requests to a node through its mailbox, a record on each quorum
  * disk that the node's daemon reads regularly. Each write is verified by reading it back.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>

@@ -68,6 +68,7 @@ static void watch_slots(const struct disk_set *set, struct liveness_report *out,
 			uint32_t limit_ms, bool until_first)
 {
 	struct slot_snapshot first = {.is_readable = {0}}, now = {.is_readable = {0}};
+	static uint32_t announced_ms;
 	struct merge_reader g;
 	uint32_t i;
 
@@ -75,8 +76,11 @@ static void watch_slots(const struct disk_set *set, struct liveness_report *out,
 	out->nodes = set->area.super.id.nodes;
 	merge_init(&g, set);
 	sample_slots(&first, out, &g, set);
-	note("Watching the quorum disks for heartbeats for %u ms to detect running nodes.",
-	     limit_ms);
+	if (limit_ms != announced_ms)
+		note("Watching the quorum disks for heartbeats for %u ms to detect running "
+		     "nodes.",
+		     limit_ms);
+	announced_ms = limit_ms;
 	do {
 		tool_sleep_ms(POLL_MS);
 		out->watched_ms += POLL_MS;

@@ -5,6 +5,7 @@
 
 #include "daemon/lib/format/voters.h"
 #include "format.h"
+#include "tools/cli/output.h"
 #include "tools/cli/timing_text.h"
 #include "tools/cli/disk/default_disks.h"
 #include "tools/common/tool.h"
@@ -63,8 +64,8 @@ static const struct opt opts[] = {
 	 "Set the maximum size of the application state that a leader can store on the quorum "
 	 "disks (4096 to 65536, default 5088)",
 	 OPT_U32, &options.state_bytes, NULL},
-	{"dry-run", NULL, "Show the plan without writing anything", OPT_FLAG, &options.dry_run,
-	 NULL},
+	{"dry-run", NULL, "Show the plan without writing anything", OPT_DRY_RUN,
+	 &options.dry_run, NULL},
 	{"force", NULL, "Overwrite existing data, even if the device is in use", OPT_FLAG,
 	 &options.force, NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &is_confirmed, NULL},
@@ -127,6 +128,7 @@ static int format_devices(struct format_plan *p)
 		note("%s", p->timing_reason);
 	if (!options.dry_run)
 		return confirm_and_format(p);
+	out_note_change(true);
 	format_print_plan(p);
 	return 0;
 }
@@ -148,4 +150,4 @@ static int run_format(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_format = {.opts = opts, .run = run_format};
+const struct command_handler cmd_format = {.opts = opts, .run = run_format, .can_change = true};

@@ -29,7 +29,7 @@ static const struct opt opts[] = {
 	 &cluster, NULL},
 	{"force", NULL, "Erase the area even if nodes may be running or the device is in use",
 	 OPT_FLAG, &force, NULL},
-	{"dry-run", NULL, "Show what would be erased without writing anything", OPT_FLAG,
+	{"dry-run", NULL, "Show what would be erased without writing anything", OPT_DRY_RUN,
 	 &dry_run, NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{0},
@@ -216,7 +216,7 @@ static void print_wipe_result(const struct disk_set *set)
 
 	out_text(doc, "cluster", set->area.super.cluster_name);
 	out_uuid(doc, "area_uuid", rf_super_origin(&set->area.super));
-	out_bool(doc, "dry_run", dry_run);
+	out_note_change(true);
 	a = out_array(doc, "disks");
 	for (i = 0; i < set->count; i++) {
 		struct json_object *o = out_row(a);
@@ -279,4 +279,4 @@ static int run_wipe(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_wipe = {.opts = opts, .run = run_wipe};
+const struct command_handler cmd_wipe = {.opts = opts, .run = run_wipe, .can_change = true};

@@ -77,7 +77,7 @@ struct format_plan {
 	char timing_reason[400];
 	/* True for each disk that is mounted or that another program has opened exclusively. */
 	bool in_use[RF_DISKS_MAX];
-	bool force, dry_run;
+	bool force;
 };
 
 /*

@@ -271,7 +271,6 @@ static struct json_object *build_format_plan_json(const struct format_plan *p)
 	struct json_object *doc = out_doc();
 	uint32_t r_us = p->write_us > p->read_us ? p->write_us : p->read_us;
 
-	out_bool(doc, "dry_run", p->dry_run);
 	out_text(doc, "cluster", s->cluster_name);
 	if (p->pool) {
 		out_text(doc, "pool", p->pool);

@@ -7,7 +7,6 @@
 #include <sys/random.h>
 #include <time.h>
 
-#include "daemon/lib/area/device_id.h"
 #include "format.h"
 #include "tools/cli/timing_text.h"
 
@@ -378,7 +377,6 @@ int format_prepare(struct format_plan *p, const struct format_request *r,
 		return fail(RF_EXIT_USAGE, "Expected 1, 3 or 5 devices, but got %u.", count);
 	p->super.disk_count = (uint8_t)count;
 	p->force = r->force;
-	p->dry_run = r->dry_run;
 	rc = parse_format_options(p, &complete);
 	while (p->disks < count && !rc)
 		rc = open_disk_to_format(p, paths[p->disks]);

@@ -4,7 +4,6 @@
  * from the wall clocks of different hosts, so they are used only for display and never for
  * ordering.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -231,7 +230,7 @@ int history_run(int argc, char **argv, const char *volume, uint32_t last,
 	return rc;
 }
 
-const char *history_phase_name(enum history_phase p)
+static const char *history_phase_name(enum history_phase p)
 {
 	static const char *const names[PHASE_COUNT] = {"suspect", "prevote", "claim",
 						       "exclude", "open",    "reconcile"};

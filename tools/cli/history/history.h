@@ -63,7 +63,6 @@ enum history_phase {
 	PHASE_RECONCILE,
 	PHASE_COUNT,
 };
-const char *history_phase_name(enum history_phase p);
 uint32_t history_phase_us(const struct rf_history *h, enum history_phase p);
 /*
  * Returns the total duration of a leader change in microseconds, which is the sum of its

@@ -4,7 +4,6 @@
  * differ or be wrong, so the spans are ordered by epoch and adjusted so that they never
  * overlap.
  */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

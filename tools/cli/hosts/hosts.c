@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Lists the hosts of a cluster, and asks for confirmation before a command changes them. */
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
@@ -16,6 +18,40 @@ const struct host *hosts_local(void)
 	if (!*name && !gethostname(name, sizeof(name) - 1))
 		rf_utf8_make_printable(name);
 	return &local;
+}
+
+char *hosts_read_file(const char *path)
+{
+	FILE *in = fopen(path, "re");
+	size_t capacity = 0;
+	char *text = NULL;
+	int error;
+
+	if (!in)
+		return NULL;
+	errno = ENODATA;
+	if (getdelim(&text, &capacity, 0, in) < 0 || ferror(in)) {
+		free(text);
+		text = NULL;
+	}
+	error = errno;
+	fclose(in);
+	errno = error;
+	return text;
+}
+
+static void on_config_warning(void *arg, const char *line)
+{
+	(void)arg;
+	note_verbose("%s", line);
+}
+
+int hosts_load_config(struct rf_config *config, const char *path)
+{
+	char err[512];
+	int rc = rf_config_load(config, path, on_config_warning, NULL, err, sizeof(err));
+
+	return rc ? fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err) : 0;
 }
 
 void hosts_list(const struct rf_config *config, struct host_list *list)

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Lists the hosts of a cluster, and runs commands on this host or on another one through ssh.
+ * Lists the hosts of a cluster, and runs the steps of an operation. A step is one command on
+ * one host. It reaches another host through ssh (ssh.h) or the relay (relay.h).
  */
 #ifndef RF_TOOLS_CLI_HOSTS_HOSTS_H
 #define RF_TOOLS_CLI_HOSTS_HOSTS_H
 
 #include <json-c/json.h>
 
+#include "context.h"
 #include "daemon/lib/config/config.h"
 #include "tools/common/tool.h"
 
@@ -21,6 +23,10 @@ struct host_list {
 	struct host host[RF_NODES_MAX + 1];
 };
 
+/* Returns the contents of a text file, which the caller frees, or NULL with errno set. */
+char *hosts_read_file(const char *path);
+/* Loads a configuration file, and prints any error. Returns an exit code. */
+int hosts_load_config(struct rf_config *config, const char *path);
 /*
  * Lists the entries of `[cluster] hosts` in the order of their node IDs, without retired IDs.
  * The list always contains this host, and contains no other host if the key is not set. The
@@ -43,10 +49,6 @@ extern const char *hosts_ssh_option; /* The value of --ssh, or NULL. */
  */
 const char *hosts_get_ssh_command(void);
 extern bool hosts_has_logged_in; /* A command has started on another host. */
-/*
- * Other hosts refuse a step unless their configuration lists this name. NULL omits that check.
- */
-extern const char *hosts_caller_name;
 
 struct host_command {
 	/*
@@ -71,7 +73,8 @@ struct host_command {
 /* The output of a command. After host_run(), both strings are valid and may be empty. */
 struct host_output {
 	char *text, *errors;
-	size_t bytes; /* The length of `text`. */
+	size_t bytes;             /* The length of `text`. */
+	struct json_object *json; /* `text` as JSON, or NULL. */
 };
 
 #define HOST_TIMED_OUT (-1)
@@ -86,10 +89,18 @@ struct host_output {
  * a negative HOST_* value. A remote command runs as root, through sudo if necessary, and its
  * output contains nothing from login scripts. A long wait is announced. After a timeout, a
  * remote command may still be running. Standard output is discarded if `output` is NULL. ssh
- * can ask for a password or a host key only on a terminal.
+ * can ask for a password or a host key only on a terminal. If the command prints a JSON object,
+ * its key `changed` counts for this command too.
  */
 int host_run(const struct host *host, const struct host_command *command,
 	     struct host_output *output);
+struct host_file {
+	const char *path, *text;
+	const char *mode; /* An octal mode for chmod(1). The file keeps its owner. */
+};
+/* Replaces a file atomically and durably. Returns the result of host_run(). */
+int host_replace_file(const struct host *host, const struct host_file *file,
+		      uint32_t timeout_ms);
 /* Erases and frees the strings in `output`. */
 void host_output_free(struct host_output *output);
 #define HOST_STEP_MS 900000u

@@ -58,7 +58,7 @@ int membership_begin_operation(const struct rf_config *config)
 	denial = membership_find_denial(config, &area);
 	disk_set_close(&area);
 	if (config->is_node_derived)
-		hosts_caller_name = config->host[config->node - 1];
+		context_set_remote(CONTEXT_CALLER, config->host[config->node - 1]);
 	if (denial)
 		return fail(RF_EXIT_UNSAFE,
 			    "This host is not a member of cluster '%s', because %s. Nothing "

@@ -14,11 +14,10 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/sysfs.h"
-#include "daemon/lib/sys/systemd_bus.h"
 #include "operation.h"
 #include "ssh.h"
+#include "tools/cli/output.h"
 
 #define LOCK_PATH "/run/ringfence-operation.lock"
 /* The caller's process locks the first byte. The worker inherits the lock on the second. */
@@ -42,7 +41,7 @@ int operation_lock(void)
 	char path[PATH_MAX] = LOCK_PATH;
 	static int fd; /* The locks are held until the process exits. */
 
-	if (fd || getenv("RINGFENCE_IN_OPERATION") || geteuid())
+	if (fd || context_get(CONTEXT_LOCKED) || geteuid())
 		return 0;
 	if (strcmp(tool.socket, RF_CTL_PATH))
 		snprintf(path, sizeof(path), "%s.operation", tool.socket);
@@ -52,7 +51,7 @@ int operation_lock(void)
 			       ? 0
 			       : fail(RF_EXIT_IO, "%s: Failed to open the lock file: %m", path);
 	/* The caller of a remote command may have died, so its repetition must wait for it. */
-	if (!getenv("RINGFENCE_REMOTE") && !lock_operation_byte(fd, F_SETLK, CALLER_BYTE))
+	if (!context_get(CONTEXT_REMOTE) && !lock_operation_byte(fd, F_SETLK, CALLER_BYTE))
 		return fail(RF_EXIT_AGAIN, "Another ringfence command on this host is changing "
 					   "the cluster. Wait until it has finished.");
 	for (; !lock_operation_byte(fd, F_OFD_SETLK, WORKER_BYTE); tool_sleep_ms(POLL_MS))
@@ -62,7 +61,8 @@ int operation_lock(void)
 			return fail(RF_EXIT_AGAIN,
 				    "An interrupted command still runs as the process "
 				    "ringfence-op. Wait longer, or kill that process.");
-	return setenv("RINGFENCE_IN_OPERATION", "1", 1);
+	context_set(CONTEXT_LOCKED, "1");
+	return 0;
 }
 
 static void on_interrupt(int number)
@@ -104,40 +104,11 @@ __attribute__((noreturn)) static void relay_worker(const int from[2])
 				(void)!write(STDOUT_FILENO + i, data, (size_t)bytes);
 		}
 	}
+	out_finish();
 	_exit(WIFEXITED(status)
 		      ? WEXITSTATUS(status)
 		      : fail(RF_EXIT_AGAIN, "The process that made the change was killed. Run "
 					    "the same command again to complete the change."));
-}
-
-static bool is_in_unit(const char *unit)
-{
-	int fd = open("/proc/self/cgroup", O_RDONLY | O_CLOEXEC);
-	char text[4096] = "";
-
-	if (fd >= 0) {
-		(void)!read(fd, text, sizeof(text) - 1);
-		close(fd);
-	}
-	return strstr(text, unit);
-}
-
-/* systemd kills all processes of a login session or a unit that ends. A failure is harmless. */
-static void enter_own_scope(void)
-{
-	sd_bus *bus = NULL;
-	char unit[64];
-
-	snprintf(unit, sizeof(unit), "ringfence-operation-%d.scope", (int)getpid());
-	if (rf_bus_connect(&bus, RF_BUS_DIRECT, STEP_MS / 10) &&
-	    rf_bus.call_method(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
-			       "StartTransientUnit", NULL, NULL, "ssa(sv)a(sa(sv))", unit,
-			       "fail", 2, "PIDs", "au", 1, (uint32_t)getpid(), "CollectMode",
-			       "s", "inactive-or-failed", 0) >= 0)
-		/* The call only queues a job. An earlier child would stay in the old unit. */
-		for (int ms = 0; ms < STEP_MS / 30 && !is_in_unit(unit); ms++)
-			tool_sleep_ms(1);
-	rf_bus_close(&bus);
 }
 
 static void log_orphan_result(int status, void *caller)
@@ -163,7 +134,7 @@ void operation_detach(void)
 	int out[2], err[2];
 
 	/* A step that a worker has started is independent of the caller already. */
-	if (worker || getenv("RINGFENCE_IN_WORKER"))
+	if (worker || context_get(CONTEXT_DETACHED))
 		return;
 	fflush(NULL);
 	signal(SIGUSR1, on_interrupt);
@@ -192,10 +163,10 @@ void operation_detach(void)
 	close(out[0]);
 	close(err[0]);
 	(void)!freopen("/dev/null", "r", stdin);
-	setenv("RINGFENCE_IN_WORKER", "1", 1);
+	context_set(CONTEXT_DETACHED, "1");
 	prctl(PR_SET_NAME, "ringfence-op");
 	on_exit(log_orphan_result, (void *)(intptr_t)caller);
-	enter_own_scope();
+	process_enter_own_scope();
 }
 
 void operation_make_absolute(const char **path)
@@ -210,7 +181,7 @@ void operation_make_absolute(const char **path)
 
 int operation_check_caller(void)
 {
-	const char *caller = getenv("RINGFENCE_CALLER");
+	const char *caller = context_get(CONTEXT_CALLER);
 	static struct rf_config config;
 	char err[512];
 
@@ -225,14 +196,9 @@ int operation_check_caller(void)
 
 void operation_store_ssh_command(const char *command, bool on_all_hosts)
 {
-	static const char script[] =
-		"f=" HOSTS_SSH_FILE "; printf '%s\\n' \"$1\" >$f~ && mv $f~ $f";
-	const struct host_command store = {.argv = HOST_ARGV("sh", "-c", script, "sh", command),
-					   .timeout_ms = STEP_MS,
-					   .captures_errors = true};
 	static struct rf_config config;
 	struct host_list hosts;
-	char err[512];
+	char err[512], line[1024];
 
 	if (!command || rf_config_load(&config, RF_CONFIG_PATH, NULL, NULL, err, sizeof(err)))
 		return;
@@ -240,9 +206,12 @@ void operation_store_ssh_command(const char *command, bool on_all_hosts)
 		note("This host adopts the cluster's ssh command `%s`. To change it, "
 		     "edit " HOSTS_SSH_FILE ".",
 		     command);
+	snprintf(line, sizeof(line), "%s\n", command);
 	hosts_list(&config, &hosts);
 	for (const struct host *h = hosts.host; h < hosts.host + hosts.count; h++)
-		if ((h->is_local || on_all_hosts) && host_run(h, &store, NULL))
+		if ((h->is_local || on_all_hosts) &&
+		    host_replace_file(h, &(struct host_file){HOSTS_SSH_FILE, line, "644"},
+				      STEP_MS))
 			note("%s: Failed to store the value of --ssh. Repeat that option for "
 			     "commands on that host.",
 			     h->name);
@@ -251,22 +220,19 @@ void operation_store_ssh_command(const char *command, bool on_all_hosts)
 /* Makes the paths in the options absolute. Returns false if the command must store nothing. */
 static bool prepare_options(const struct opt *opts)
 {
-	bool may_store = true;
+	bool may_store = !tool.is_dry_run;
 
 	operation_make_absolute(&tool.socket);
 	for (const struct opt *o = opts; o->name; o++) {
 		struct opt_list *list = o->target;
+		const char **path = o->target;
 
-		if (!strcmp(o->name, "dry-run") || !strcmp(o->name, "check"))
-			may_store &= !*(bool *)o->target;
-		if (!strcmp(o->name, "config"))
-			may_store &= !strcmp(*(const char **)o->target ?: RF_CONFIG_PATH,
-					     RF_CONFIG_PATH);
-		if (!o->arg || (strcmp(o->arg, "FILE") && strcmp(o->arg, "DEVICE")))
-			continue;
-		for (unsigned i = 0; i < (o->kind == OPT_LIST ? list->count : 1); i++)
-			operation_make_absolute(o->kind == OPT_LIST ? &list->item[i]
-								    : o->target);
+		if (o->kind == OPT_CONFIG && *path && strcmp(*path, RF_CONFIG_PATH))
+			may_store = false;
+		if (o->kind == OPT_PATH || o->kind == OPT_CONFIG)
+			operation_make_absolute(path);
+		for (unsigned i = 0; o->kind == OPT_PATHS && i < list->count; i++)
+			operation_make_absolute(&list->item[i]);
 	}
 	return may_store;
 }

@@ -3,6 +3,7 @@
  * Runs a command on this host or through ssh. Input and output are in-memory files, so secrets
  * are never stored on a disk and a process that outlives the command cannot block the caller.
  */
+#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
@@ -16,12 +17,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/systemd_bus.h"
 #include "daemon/lib/sys/pidfd.h"
 #include "daemon/lib/format/utf8.h"
 #include "ssh.h"
 
 #define POLL_MS 10
+#define SCOPE_MS 6000
 #define LOGIN_MS 60000
 /* The time to answer the questions of ssh. This is the default LoginGraceTime of sshd. */
 #define PASSWORD_MS 120000
@@ -230,8 +232,18 @@ static int explain_failed_login(struct attempt *a, int status)
 	return status == HOST_TIMED_OUT ? HOST_LOGIN_TIMED_OUT : status ?: HOST_NOT_RUN;
 }
 
-int host_run(const struct host *host, const struct host_command *command,
-	     struct host_output *output)
+/* Selects the next way to run a command that has not started. Returns false if there is none.
+ */
+static bool try_next_route(const struct attempt *a, int status)
+{
+	if (a->output_start >= 0 || status == HOST_TIMED_OUT)
+		return false;
+	return a->has_logged_in ? ssh_try_next_sudo(a->route, !a->command->may_lack_root)
+				: ssh_try_next_login(a->route);
+}
+
+int host_run_process(const struct host *host, const struct host_command *command,
+		     struct host_output *output)
 {
 	struct attempt a = {host, command, host->is_local ? NULL : ssh_find_route(host->name),
 			    .fd = {-1, -1, -1}};
@@ -241,89 +253,44 @@ int host_run(const struct host *host, const struct host_command *command,
 	/* ssh would interpret a name that begins with a dash as an option. */
 	if (a.route && (!*host->name || host->name[*host->name == '['] == '-'))
 		status = fail(HOST_UNREACHABLE, "'%s' is not a valid host name.", host->name);
-	else /* A command that has not started can safely be tried in another way. */
-		while (status = run_attempt(&a),
-		       a.output_start < 0 && status != HOST_TIMED_OUT &&
-			       (a.has_logged_in
-					? ssh_try_next_sudo(a.route, !command->may_lack_root)
-					: ssh_try_next_login(a.route)))
+	else
+		for (status = run_attempt(&a); try_next_route(&a, status);
+		     status = run_attempt(&a))
 			close_attempt(&a);
 	if (a.output_start < 0)
 		status = explain_failed_login(&a, status);
 	hosts_has_logged_in |= a.output_start > 0;
-	if (output) {
-		output->text = read_memory_file(a.fd[1], a.output_start, &output->bytes);
-		output->errors = read_memory_file(a.fd[2], a.errors_copied, &error_bytes);
-	}
+	output->text = read_memory_file(a.fd[1], a.output_start, &output->bytes);
+	output->errors = read_memory_file(a.fd[2], a.errors_copied, &error_bytes);
 	close_attempt(&a);
 	return status;
 }
 
-void host_output_free(struct host_output *output)
+static bool is_in_unit(const char *unit)
 {
-	if (output->text)
-		explicit_bzero(output->text, output->bytes);
-	free(output->text);
-	free(output->errors);
-	*output = (struct host_output){0};
+	int fd = open("/proc/self/cgroup", O_RDONLY | O_CLOEXEC);
+	char text[4096] = "";
+
+	if (fd >= 0) {
+		(void)!read(fd, text, sizeof(text) - 1);
+		close(fd);
+	}
+	return strstr(text, unit);
 }
 
-int host_run_json(const struct host *host, const struct host_command *command,
-		  struct json_object **document)
+void process_enter_own_scope(void)
 {
-	struct host_output output;
-	int status = host_run(host, command, &output);
+	sd_bus *bus = NULL;
+	char unit[64];
 
-	*document = json_tokener_parse(output.text);
-	host_output_free(&output);
-	return status;
-}
-
-int host_run_step(const struct host *host, const char *action, const char *const *argv)
-{
-	const struct host_command command = {.argv = argv, .timeout_ms = HOST_STEP_MS};
-	int status = host_run(host, &command, NULL);
-
-	if (status == HOST_NOT_FOUND)
-		return fail(RF_EXIT_UNREACHABLE,
-			    "%s: Failed to %s, because %s was not found. Install that program.",
-			    host->name, action, argv[0]);
-	return status ? host_report_failure(host, status, action) : 0;
-}
-
-int host_report_failure(const struct host *host, int status, const char *action)
-{
-	if (status == HOST_TIMED_OUT)
-		return fail(
-			RF_EXIT_TIMED_OUT,
-			"%s: Failed to %s, because the command timed out. Check that the host "
-			"and its storage respond, and try again.",
-			host->name, action);
-	if ((status == HOST_UNREACHABLE && !host->is_local) || status == HOST_LOGIN_TIMED_OUT)
-		return fail(status == HOST_UNREACHABLE ? RF_EXIT_UNREACHABLE
-						       : RF_EXIT_TIMED_OUT,
-			    "%s: Failed to %s, because %s. Check that `%s %s true` works%s, or "
-			    "specify the port and the account with --ssh, as in --ssh 'ssh -p "
-			    "2222 -l admin'.",
-			    host->name, action,
-			    status == HOST_UNREACHABLE ? "ssh could not connect or log in"
-						       : "the ssh login timed out",
-			    hosts_get_ssh_command(), host->name,
-			    ssh_can_prompt() ? "" : " without asking a question");
-	if (status == HOST_NOT_ROOT)
-		return fail(RF_EXIT_PERMISSION,
-			    "%s: Failed to %s, because the account is not root and sudo "
-			    "refused it. Allow the account to use sudo%s. If sudo demands a "
-			    "tty, set `!requiretty` for the account in sudoers.",
-			    host->name, action,
-			    ssh_can_prompt()
-				    ? ""
-				    : " without a password, or run this command on a terminal");
-	if (status == HOST_NOT_FOUND)
-		return fail(RF_EXIT_UNREACHABLE,
-			    "%s: Failed to %s, because a program was not found. Install the "
-			    "missing program, and try again.",
-			    host->name, action);
-	return fail(RF_EXIT_IO, "%s: Failed to %s. The command exited with status %d.",
-		    host->name, action, status);
+	snprintf(unit, sizeof(unit), "ringfence-operation-%d.scope", (int)getpid());
+	if (rf_bus_connect(&bus, RF_BUS_DIRECT, SCOPE_MS) &&
+	    rf_bus.call_method(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
+			       "StartTransientUnit", NULL, NULL, "ssa(sv)a(sa(sv))", unit,
+			       "fail", 2, "PIDs", "au", 1, (uint32_t)getpid(), "CollectMode",
+			       "s", "inactive-or-failed", 0) >= 0)
+		/* The call only queues a job. An earlier child would stay in the old unit. */
+		for (int ms = 0; ms < SCOPE_MS / 3 && !is_in_unit(unit); ms++)
+			tool_sleep_ms(1);
+	rf_bus_close(&bus);
 }

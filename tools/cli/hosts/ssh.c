@@ -10,6 +10,7 @@
 
 #include "daemon/lib/sys/sysfs.h"
 #include "ssh.h"
+#include "tools/cli/output.h"
 
 #define ANCESTORS_MAX 8
 /*
@@ -22,19 +23,11 @@
 	"PATH=$PATH:/usr/bin:/bin; echo; echo ringfence-login; "                             \
 	"[ \"$(id -u)\" = 0 ] || set -- %s \"$@\"; exec \"$@\""
 #define SKIP_SCRIPT "until [ \"$l\" = " SSH_INPUT_MARK " ]; do read -r l || break; done; "
-#define START_SCRIPT                                                                          \
-	"export PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; cd " \
-	"/; "                                                                                 \
-	"umask 022; trap \"\" HUP PIPE; echo ringfence-start; exec env RINGFENCE_REMOTE=1 "   \
-	"\"$@\""
+#define START_SCRIPT                                                            \
+	"export PATH=$PATH:" SSH_PATH "; cd /; umask 022; trap \"\" HUP PIPE; " \
+	"echo ringfence-start; exec env \"$@\""
 
-/*
- * Under sudo, root first tries its own keys without a question. The user who called sudo is
- * next, because many sites allow only that account to log in.
- */
-enum login_user { LOGIN_ROOT_QUIETLY, LOGIN_SUDO_USER, LOGIN_SELF, LOGIN_USERS };
-
-const char *hosts_ssh_option, *hosts_caller_name;
+const char *hosts_ssh_option;
 static char control_directory[2][sizeof("/tmp/ringfence-ssh.XXXXXX")];
 
 char *hosts_quote_for_shell(const char *text)
@@ -70,12 +63,10 @@ const char *hosts_get_ssh_command(void)
 {
 	static char stored[1024];
 
-	if (hosts_ssh_option)
-		return hosts_ssh_option;
-	return getenv("RINGFENCE_SSH")
-		       ?: rf_sysfs_read_line(stored, sizeof(stored), HOSTS_SSH_FILE) && *stored
-			  ? stored
-			  : "ssh";
+	if (hosts_ssh_option || context_get(CONTEXT_SSH))
+		return hosts_ssh_option ?: context_get(CONTEXT_SSH);
+	return rf_sysfs_read_line(stored, sizeof(stored), HOSTS_SSH_FILE) && *stored ? stored
+										     : "ssh";
 }
 
 static const struct passwd *find_sudo_user(void)
@@ -86,7 +77,7 @@ static const struct passwd *find_sudo_user(void)
 	return user && user->pw_uid ? user : NULL;
 }
 
-static unsigned get_first_login(void)
+static enum ssh_user get_first_user(void)
 {
 	return find_sudo_user() ? LOGIN_ROOT_QUIETLY : LOGIN_SELF;
 }
@@ -100,7 +91,7 @@ struct ssh_route *ssh_find_route(const char *host)
 		r++;
 	if (!r->host || strcmp(r->host, host))
 		*r = (struct ssh_route){.host = check_alloc(strdup(host)),
-					.login = get_first_login()};
+					.user = get_first_user()};
 	return r;
 }
 
@@ -111,13 +102,13 @@ bool ssh_try_next_login(struct ssh_route *r)
 {
 	const bool has_fallback = !hosts_ssh_option && strcmp(hosts_get_ssh_command(), "ssh");
 
-	if (++r->login % LOGIN_USERS == LOGIN_SELF && !ssh_can_prompt())
-		r->login++;
-	if (r->login % LOGIN_USERS)
+	if (r->user == LOGIN_ROOT_QUIETLY || (r->user == LOGIN_SUDO_USER && ssh_can_prompt())) {
+		r->user++;
 		return true;
-	r->login =
-		(r->login == LOGIN_USERS && has_fallback ? LOGIN_USERS : 0) + get_first_login();
-	return r->login >= LOGIN_USERS;
+	}
+	r->user = get_first_user();
+	r->is_plain = has_fallback && !r->is_plain;
+	return r->is_plain;
 }
 
 bool ssh_try_next_sudo(struct ssh_route *r, bool needs_root)
@@ -158,9 +149,8 @@ static void remove_control_directories(void)
  */
 const char *ssh_prepare(const struct ssh_route *r)
 {
-	const struct passwd *user =
-		r->login % LOGIN_USERS == LOGIN_SUDO_USER ? find_sudo_user() : NULL;
-	const char *ssh = r->login < LOGIN_USERS ? hosts_get_ssh_command() : "ssh";
+	const struct passwd *user = r->user == LOGIN_SUDO_USER ? find_sudo_user() : NULL;
+	const char *ssh = r->is_plain ? "ssh" : hosts_get_ssh_command();
 	char *directory = control_directory[user != NULL];
 	static char shared[1280];
 
@@ -216,18 +206,29 @@ static bool become_sudo_user(void)
 	       !setuid(user->pw_uid);
 }
 
-static void append_word(FILE *line, const char *prefix, const char *text)
+/* Appends `text` as one word, or as the value of a variable unless `variable` is "". */
+static void append_word(FILE *line, const char *variable, const char *text)
 {
 	char *word = hosts_quote_for_shell(text);
 
-	fprintf(line, " %s%s", prefix, word);
+	fprintf(line, " %s%s%s", variable, *variable ? "=" : "", word);
 	free(word);
+}
+
+static void append_context(FILE *line)
+{
+	struct json_object *context = context_for_remote_step();
+
+	context_set_remote(CONTEXT_SSH, hosts_ssh_option);
+	append_word(line, CONTEXT_VARIABLE, json_object_to_json_string(context));
+	for (const struct context_name *n = context_names; n->released; n++)
+		if (*json_row_text(context, n->key))
+			append_word(line, n->released, json_row_text(context, n->key));
 }
 
 void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *argv)
 {
 	static const char *const sudo[] = {"sudo -n", "sudo -k -S -p \"\"", ""};
-	const unsigned user = r->login % LOGIN_USERS;
 	const size_t length = strlen(r->host);
 	char *line = NULL;
 	size_t bytes;
@@ -235,19 +236,16 @@ void ssh_exec(const struct ssh_route *r, const char *ssh, const char *const *arg
 
 	fprintf(stream, "/bin/sh -c '" LOGIN_SCRIPT "' sh /bin/sh -c '%s" START_SCRIPT "' sh",
 		sudo[r->sudo], *r->password ? SKIP_SCRIPT : "");
-	if (hosts_ssh_option)
-		append_word(stream, "RINGFENCE_SSH=", hosts_ssh_option);
-	if (hosts_caller_name)
-		append_word(stream, "RINGFENCE_CALLER=", hosts_caller_name);
+	append_context(stream);
 	for (size_t i = 0; argv[i]; i++)
 		append_word(stream, "", argv[i]);
 	fclose(stream);
 	/*
 	 * Without a controlling terminal, ssh fails instead of asking a question on /dev/tty.
 	 */
-	if (!ssh_can_prompt() || user == LOGIN_ROOT_QUIETLY)
+	if (!ssh_can_prompt() || r->user == LOGIN_ROOT_QUIETLY)
 		setsid();
-	if (user == LOGIN_SUDO_USER && !become_sudo_user())
+	if (r->user == LOGIN_SUDO_USER && !become_sudo_user())
 		return;
 	/* ssh does not accept the brackets around an IPv6 address. */
 	execlp("sh", "sh", "-c", "eval \"exec $1\" '\"$2\" \"$3\"'", "sh", ssh,

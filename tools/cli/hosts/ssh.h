@@ -18,11 +18,19 @@
  */
 #define SSH_INPUT_MARK "ringfence-input"
 #define SSH_PASSWORD_BYTES 9000
+/* Every step finds the programs of these directories. */
+#define SSH_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 /* One way to reach a host. A host keeps the first way that has worked. */
 struct ssh_route {
 	const char *host;
-	unsigned login; /* Selects the ssh command and the local user that runs it. */
+	/*
+	 * The local user that runs ssh. Under sudo, root first tries its own keys without a
+	 * question. The user who called sudo is next, because many sites allow only that
+	 * account to log in.
+	 */
+	enum ssh_user { LOGIN_ROOT_QUIETLY, LOGIN_SUDO_USER, LOGIN_SELF } user;
+	bool is_plain; /* Use ssh instead of the stored command. */
 	enum { SUDO_WITHOUT_PASSWORD, SUDO_WITH_PASSWORD, SUDO_OMITTED } sudo;
 	char password[256]; /* The password for sudo, with a newline, or "". */
 };
@@ -37,5 +45,10 @@ const char *ssh_prepare(const struct ssh_route *route);
 void ssh_exec(const struct ssh_route *route, const char *ssh, const char *const *argv);
 /* Returns true if ssh can ask the user a question. */
 bool ssh_can_prompt(void);
+/* Works like host_run() without the relay. `output` must not be NULL. */
+int host_run_process(const struct host *host, const struct host_command *command,
+		     struct host_output *output);
+/* systemd kills all processes of a login session or a unit that ends. A failure is harmless. */
+void process_enter_own_scope(void);
 
 #endif

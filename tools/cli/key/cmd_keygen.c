@@ -2,13 +2,14 @@
 /* Implements `ringfence keygen`, which creates a key file with one new random cluster key. */
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ringfence/key.h"
+#include "remote.h"
+#include "tools/cli/output.h"
 #include "tools/cli/disk/output_file.h"
 #include "tools/common/tool.h"
 
@@ -18,21 +19,6 @@ static const struct opt opts[] = {
 	{"id", "ID", "Set the key ID, 0 to 255; default 0", OPT_U32, &key_id, NULL},
 	{0},
 };
-
-static int generate_key_line(char *text, size_t bytes)
-{
-	uint8_t key[RF_KEY_BYTES];
-	size_t used, i;
-
-	if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key))
-		return fail(RF_EXIT_AGAIN, "Failed to get random bytes for the key: %m");
-	used = (size_t)snprintf(text, bytes, "%u ", key_id);
-	for (i = 0; i < sizeof(key); i++)
-		used += (size_t)snprintf(text + used, bytes - used, "%02x", key[i]);
-	snprintf(text + used, bytes - used, "\n");
-	explicit_bzero(key, sizeof(key));
-	return 0;
-}
 
 static int create_key_file(const char *path, int *fd)
 {
@@ -62,23 +48,29 @@ static int write_key_file(const char *path, const char *text)
 	close(fd);
 	if (rc)
 		unlink(path);
+	out_note_change(!rc);
 	return rc;
 }
 
 static int run_keygen(int argc, char **argv)
 {
-	char text[16 + 2 * RF_KEY_BYTES + 2];
-	int rc;
+	struct rf_keys keys = {1, {{.id = (uint8_t)key_id}}};
+	char text[KEYS_TEXT_BYTES];
+	int rc = 0;
 
 	(void)argc;
 	if (key_id > 255)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "--id %u: The key ID is out of range. Use 0 to 255.", key_id);
-	rc = generate_key_line(text, sizeof(text));
-	if (!rc && output_file_is_stdout(argv[0]))
+	randombytes_buf(keys.key[0].bytes, RF_KEY_BYTES);
+	keys_to_text(&keys, text);
+	explicit_bzero(&keys, sizeof(keys));
+	if (output_file_is_stdout(argv[0])) {
+		out_discard_report();
 		fputs(text, stdout);
-	else if (!rc)
+	} else {
 		rc = write_key_file(argv[0], text);
+	}
 	explicit_bzero(text, sizeof(text));
 	if (!rc)
 		note("%s: Created key %u. Copy the file to every node and storage host, with "
@@ -87,4 +79,4 @@ static int run_keygen(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_keygen = {.opts = opts, .run = run_keygen};
+const struct command_handler cmd_keygen = {.opts = opts, .run = run_keygen, .can_change = true};

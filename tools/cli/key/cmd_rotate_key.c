@@ -19,6 +19,7 @@
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/config/fence_args.h"
 #include "remote.h"
+#include "tools/cli/output.h"
 #include "tools/cli/hosts/membership.h"
 #include "tools/cli/node_arg.h"
 #include "tools/common/control_client.h"
@@ -38,9 +39,10 @@ static const struct opt opts[] = {
 	{HOSTS_OPT_SSH},
 	{"timeout", "TIME", "Limit the run time of each command on a host; default 60s",
 	 OPT_SEC, &timeout_ms, NULL},
-	{"dry-run", NULL, "Check all hosts without changing any key", OPT_FLAG, &dry_run, NULL},
+	{"dry-run", NULL, "Check all hosts without changing any key", OPT_DRY_RUN, &dry_run,
+	 NULL},
 	{"config", "FILE", "Read this node's configuration from FILE; default " RF_CONFIG_PATH,
-	 OPT_TEXT, &config_path, NULL},
+	 OPT_CONFIG, &config_path, NULL},
 	{0},
 };
 
@@ -83,7 +85,7 @@ static uint32_t get_row_node_id(struct json_object *node)
 {
 	uint64_t id;
 
-	return parse_u64(remote_row_text(node, "node"), 10, &id) && id <= RF_NODES_MAX
+	return parse_u64(json_row_text(node, "node"), 10, &id) && id <= RF_NODES_MAX
 		       ? (uint32_t)id
 		       : 0;
 }
@@ -100,7 +102,7 @@ static int mark_skipped_node(const char *name)
 	for (unsigned i = 0; i < hosts; i++)
 		for (size_t n = 0; (row = remote_status_row(&host[i], "nodes", n)); n++)
 			rf_host_match_add(&match, get_row_node_id(row),
-					  remote_row_text(row, "host"));
+					  json_row_text(row, "host"));
 	if (!match.node && !parse_u64(name, 10, &id)) {
 		note("--without %s has no effect, because no node has this host name.", name);
 		return 0;
@@ -116,8 +118,8 @@ static bool host_has_node_id(const struct key_host *h, const char *area_uuid, co
 	struct json_object *area;
 
 	for (size_t i = 0; (area = remote_status_row(h, "areas", i)); i++)
-		if (!strcmp(remote_row_text(area, "area_uuid"), area_uuid) &&
-		    !strcmp(remote_row_text(area, "node"), id))
+		if (!strcmp(json_row_text(area, "area_uuid"), area_uuid) &&
+		    !strcmp(json_row_text(area, "node"), id))
 			return true;
 	return false;
 }
@@ -135,16 +137,16 @@ static bool is_retired_node(uint32_t node)
  */
 static bool is_node_unlisted(const struct key_host *by, struct json_object *node)
 {
-	struct json_object *area = remote_status_row(
-		by, "areas", strtoul(remote_row_text(node, "area"), NULL, 10));
-	const char *id = remote_row_text(node, "node"), *name = remote_row_text(node, "host");
+	struct json_object *area =
+		remote_status_row(by, "areas", strtoul(json_row_text(node, "area"), NULL, 10));
+	const char *id = json_row_text(node, "node"), *name = json_row_text(node, "host");
 
 	for (unsigned i = 0; i < hosts; i++)
-		if (host_has_node_id(&host[i], remote_row_text(area, "area_uuid"), id))
+		if (host_has_node_id(&host[i], json_row_text(area, "area_uuid"), id))
 			return false;
 	if (is_skipped[get_row_node_id(node)] || is_retired_node(get_row_node_id(node)))
 		return false;
-	return *name || strcmp(remote_row_text(node, "state"), "free");
+	return *name || strcmp(json_row_text(node, "state"), "free");
 }
 
 /*
@@ -168,9 +170,9 @@ static int check_all_nodes_listed(void)
 					  "Node %s (%s) would be left with the old key. Add "
 					  "its host to the command line, or skip it with "
 					  "--without %s.",
-					  remote_row_text(node, "node"),
-					  remote_row_text(node, "host"),
-					  remote_row_text(node, "node"));
+					  json_row_text(node, "node"),
+					  json_row_text(node, "host"),
+					  json_row_text(node, "node"));
 	return rc;
 }
 
@@ -272,8 +274,8 @@ static bool is_local_host(const struct key_host *h)
 {
 	struct json_object *area = remote_status_row(host, "areas", 0);
 
-	return host_has_node_id(h, remote_row_text(area, "area_uuid"),
-				remote_row_text(area, "node"));
+	return host_has_node_id(h, json_row_text(area, "area_uuid"),
+				json_row_text(area, "node"));
 }
 
 /*
@@ -367,15 +369,14 @@ static int run_rotate_key(int argc, char **argv)
 {
 	struct rf_keys old;
 	char err[512];
-	int rc = rf_config_load(&config, config_path, NULL, NULL, err, sizeof(err));
+	int rc = hosts_load_config(&config, config_path);
 
 	/* Disable core dumps, because they would contain the keys. */
 	prctl(PR_SET_DUMPABLE, 0);
 	/* An interrupted rotation may still change the key file, so the lock comes first. */
-	if (!rc && (rc = membership_begin_operation(&config)))
+	if (rc || (rc = membership_begin_operation(&config)))
 		return rc;
-	if (!rc)
-		rc = rf_keys_load(&old, config.key_file, err, sizeof(err));
+	rc = rf_keys_load(&old, config.key_file, err, sizeof(err));
 	if (rc)
 		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
 	host = check_alloc(
@@ -391,6 +392,7 @@ static int run_rotate_key(int argc, char **argv)
 		rc = add_key_host(storage_hosts.item[i], false);
 	if (!rc)
 		rc = check_rotation_possible(&old);
+	out_note_change(!rc && dry_run);
 	if (!rc && dry_run)
 		note("Dry run: All hosts responded, and every node is accounted for (listed on "
 		     "the command line or skipped). No key was changed.");

@@ -9,17 +9,7 @@
 #include <unistd.h>
 
 #include "remote.h"
-
-/*
- * This shell script atomically replaces a key file with its standard input. Its arguments are
- * the path and the number of keys. The script checks that it has received one line per key,
- * because a broken ssh connection looks like a normal end of input.
- */
-static const char replace_file_script[] =
-	"set -e; umask 077; f=$(readlink -e \"$1\"); new=$(mktemp \"$f.XXXXXX\"); "
-	"trap 'rm -f \"$new\"' EXIT; cat >\"$new\"; [ $(wc -l <\"$new\") = \"$2\" ]; "
-	"chown --reference=\"$f\" \"$new\"; sync \"$new\"; mv -f \"$new\" \"$f\"; "
-	"sync \"${f%/*}/\"";
+#include "tools/cli/output.h"
 
 size_t keys_to_text(const struct rf_keys *keys, char text[KEYS_TEXT_BYTES])
 {
@@ -46,6 +36,19 @@ bool keys_from_text(struct rf_keys *keys, const char *text)
 	return !rc;
 }
 
+/* Explains a result of host_run() that the command itself has not, and returns that result. */
+static int report_lost_host(const struct key_host *h, int status)
+{
+	if (status == HOST_TIMED_OUT)
+		fail(RF_EXIT_TIMED_OUT,
+		     "%s: The command timed out after %u ms. Check the connection, or increase "
+		     "--timeout.",
+		     h->name, h->timeout_ms);
+	else if (status < 0 || status == HOST_UNREACHABLE)
+		host_report_failure(&(struct host){.name = h->name}, status, "run a command");
+	return status;
+}
+
 /*
  * Runs a program on a host with the cluster keys, if any, on its standard input. Returns the
  * result of host_run().
@@ -63,14 +66,7 @@ static int run_on_key_host(const struct key_host *h, const char *const *argv,
 	int status = host_run(&host, &command, output);
 
 	explicit_bzero(text, sizeof(text));
-	if (status == HOST_TIMED_OUT)
-		fail(RF_EXIT_TIMED_OUT,
-		     "%s: The command timed out after %u ms. Check the connection, or increase "
-		     "--timeout.",
-		     h->name, h->timeout_ms);
-	else if (status < 0 || status == HOST_UNREACHABLE)
-		host_report_failure(&host, status, "run a command");
-	return status;
+	return report_lost_host(h, status);
 }
 
 bool run_with_keys(char *const *argv, const struct rf_keys *keys, uint32_t timeout_ms)
@@ -89,13 +85,6 @@ struct json_object *remote_status_row(const struct key_host *h, const char *list
 							  : NULL;
 }
 
-const char *remote_row_text(struct json_object *row, const char *key)
-{
-	const char *text = json_object_get_string(json_object_object_get(row, key));
-
-	return text ? text : "";
-}
-
 int remote_query_status(struct key_host *h)
 {
 	struct host_output output;
@@ -103,7 +92,7 @@ int remote_query_status(struct key_host *h)
 		run_on_key_host(h, HOST_ARGV("ringfence", "--json", "status"), NULL, &output);
 
 	json_object_put(h->status);
-	h->status = json_tokener_parse(output.text);
+	h->status = json_object_get(output.json);
 	host_output_free(&output);
 	if (status && status != RF_EXIT_NOBODY_LEADS)
 		return fail(RF_EXIT_UNREACHABLE,
@@ -125,7 +114,7 @@ static bool daemon_has_keys(const struct key_host *h, const struct rf_keys *keys
 
 	for (unsigned i = 0; i < keys->count; i++) {
 		rf_key_print(fingerprint, &keys->key[i]);
-		if (strcmp(remote_row_text(remote_status_row(h, "keys", i), "fingerprint"),
+		if (strcmp(json_row_text(remote_status_row(h, "keys", i), "fingerprint"),
 			   fingerprint))
 			return false;
 	}
@@ -153,12 +142,14 @@ int remote_read_keys(const struct key_host *h, struct rf_keys *keys)
 
 int remote_install_keys(struct key_host *h, const struct rf_keys *keys)
 {
-	char count[16];
+	const struct host host = {.name = h->name, .is_local = h->is_local};
+	char text[KEYS_TEXT_BYTES];
 	int rc;
 
-	snprintf(count, sizeof(count), "%u", keys->count);
-	if (run_on_key_host(h, HOST_ARGV("sh", "-c", replace_file_script, "sh", h->file, count),
-			    keys, NULL))
+	keys_to_text(keys, text);
+	rc = host_replace_file(&host, &(struct host_file){h->file, text, "600"}, h->timeout_ms);
+	explicit_bzero(text, sizeof(text));
+	if (report_lost_host(h, rc))
 		return fail(RF_EXIT_IO,
 			    "%s: Failed to replace the key file %s. Check the permissions and "
 			    "free space of its directory.",

@@ -47,11 +47,6 @@ int remote_query_status(struct key_host *h);
  * or NULL if there is no such element.
  */
 struct json_object *remote_status_row(const struct key_host *h, const char *list, size_t i);
-/*
- * Returns the value of a key in a status row as a string, or an empty string if the value is
- * null.
- */
-const char *remote_row_text(struct json_object *row, const char *key);
 
 /*
  * Runs a local program and passes the cluster keys on its standard input. Returns false if the

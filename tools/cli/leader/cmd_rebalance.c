@@ -8,7 +8,6 @@
  * because other hosts may be rebalancing at the same time.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "handover.h"
 #include "tools/common/control_client.h"
@@ -21,7 +20,7 @@ static bool dry_run;
 static uint32_t wait_ms = WAIT_MS;
 
 static const struct opt opts[] = {
-	{"dry-run", NULL, "Show the planned handovers without performing them", OPT_FLAG,
+	{"dry-run", NULL, "Show the planned handovers without performing them", OPT_DRY_RUN,
 	 &dry_run, NULL},
 	{"timeout", "TIME", "Wait at most TIME for each new leader; default 10s", OPT_SEC,
 	 &wait_ms, NULL},
@@ -156,6 +155,7 @@ static int rebalance_volumes(struct control_status *s, uint32_t *planned,
 				add_move_row(moves, &s->volume[k], to, !dry_run && !rc);
 				planned[k] = dry_run ? to->node : 0;
 			}
+		out_note_change(!rc || rc == RF_EXIT_TIMED_OUT);
 		worst = rc ? rc : worst;
 		if (dry_run)
 			continue;
@@ -193,4 +193,5 @@ static int run_rebalance(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_rebalance = {.opts = opts, .run = run_rebalance};
+const struct command_handler cmd_rebalance = {
+	.opts = opts, .run = run_rebalance, .can_change = true};

@@ -64,6 +64,7 @@ static void on_config_change_row(void *arg, const union rf_ctl_packet *p)
 		out_text(o, "to", p->change.to);
 	}
 	out_bool(o, "applied", p->change.applied);
+	out_note_change(p->change.applied);
 	t->restart_count += !p->change.applied;
 }
 
@@ -95,4 +96,4 @@ static int run_reload(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_reload = {.opts = opts, .run = run_reload};
+const struct command_handler cmd_reload = {.opts = opts, .run = run_reload, .can_change = true};

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "handover.h"
+#include "tools/cli/output.h"
 #include "tools/cli/node_arg.h"
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
@@ -45,7 +46,10 @@ static int send_leader_command(unsigned verb, const char *volume, uint32_t node)
 		return rc;
 	request.node = node;
 	request.timeout_ms = wait_ms;
-	return control_query(&request, NULL, NULL);
+	rc = control_query(&request, NULL, NULL);
+	/* The daemon continues after a timeout. */
+	out_note_change(*volume && (!rc || rc == RF_EXIT_TIMED_OUT));
+	return rc;
 }
 
 static int run_resign(int argc, char **argv)
@@ -93,6 +97,7 @@ static int hand_over_to_best_node(const char *volume)
 	request.timeout_ms = wait_ms;
 	if (!rc)
 		rc = control_query_data(&request, NULL, 0, text);
+	out_note_change(!rc || rc == RF_EXIT_TIMED_OUT);
 	if (!rc && !tool.verbose)
 		note("%s: %s", volume, text);
 	return rc;
@@ -119,24 +124,26 @@ static int run_handover(int argc, char **argv)
 		      : hand_over_to_best_node(argv[0]);
 }
 
-static int run_pause(int argc, char **argv)
+static int run_pause_or_resume(int argc, char **argv)
 {
+	const bool pauses = !strcmp(tool.command, "pause");
+	struct control_status s = {0};
+	int rc = tool.json ? control_get_status(&s) : 0;
+
 	(void)argc;
 	(void)argv;
-	return send_leader_command(RF_CTL_PAUSE, "", 0);
+	rc = rc ?: send_leader_command(pauses ? RF_CTL_PAUSE : RF_CTL_RESUME, "", 0);
+	out_note_change((!rc || rc == RF_EXIT_IO) && pauses != (s.daemon.paused_unix_ns != 0));
+	control_status_free(&s);
+	return rc;
 }
 
-static int run_resume(int argc, char **argv)
-{
-	(void)argc;
-	(void)argv;
-	return send_leader_command(RF_CTL_RESUME, "", 0);
-}
+const struct command_handler cmd_resign = {
+	.opts = resign_opts, .run = run_resign, .can_change = true};
 
-const struct command_handler cmd_resign = {.opts = resign_opts, .run = run_resign};
+const struct command_handler cmd_handover = {
+	.opts = handover_opts, .run = run_handover, .can_change = true};
 
-const struct command_handler cmd_handover = {.opts = handover_opts, .run = run_handover};
+const struct command_handler cmd_pause = {.run = run_pause_or_resume, .can_change = true};
 
-const struct command_handler cmd_pause = {.run = run_pause};
-
-const struct command_handler cmd_resume = {.run = run_resume};
+const struct command_handler cmd_resume = {.run = run_pause_or_resume, .can_change = true};

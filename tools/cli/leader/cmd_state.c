@@ -11,10 +11,10 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "tools/cli/output.h"
 #include "tools/common/control_client.h"
 #include "tools/cli/disk/committed_state.h"
 #include "tools/common/tool.h"
@@ -140,11 +140,15 @@ static int commit_state_file(const char *volume, const char *file)
 		return rc;
 	request.epoch = epoch;
 	request.timeout_ms = wait_ms;
-	return control_query_data(&request, bytes, length, text);
+	rc = control_query_data(&request, bytes, length, text);
+	out_note_change(!rc);
+	return rc;
 }
 
 static int run_state(int argc, char **argv)
 {
+	if (!strcmp(argv[0], "get"))
+		out_discard_report();
 	if (!strcmp(argv[0], "get") && argc == 2)
 		return devices.count ? get_state_from_disk(argv[1])
 				     : get_state_from_daemon(argv[1]);
@@ -155,4 +159,4 @@ static int run_state(int argc, char **argv)
 		    "`ringfence state put VOLUME [FILE]`.");
 }
 
-const struct command_handler cmd_state = {.opts = opts, .run = run_state};
+const struct command_handler cmd_state = {.opts = opts, .run = run_state, .can_change = true};

@@ -5,9 +5,7 @@
  * `ringfence state`. After a failover, the list is passed to the new leader's recovery script
  * (the reconcile hook).
  */
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "tools/common/control_client.h"
@@ -95,6 +93,7 @@ static int list_work(const char *volume)
 	struct json_object *doc = out_doc(), *a;
 	int rc;
 
+	out_discard_report();
 	out_text(doc, "volume", volume);
 	a = out_array(doc, "work");
 	rc = devices.count ? list_work_from_disk(volume, a) : list_work_from_daemon(volume, a);
@@ -124,6 +123,7 @@ static int send_work_request(unsigned verb, const char *volume, const char *id,
 	struct rf_ctl_work_arg arg = {.id = ""};
 	char text[RF_CTL_TEXT_BYTES] = "";
 	struct rf_ctl_request request;
+	struct json_object *doc;
 	int rc = control_init_request(&request, verb, volume);
 
 	if (!rc)
@@ -135,7 +135,11 @@ static int send_work_request(unsigned verb, const char *volume, const char *id,
 	request.epoch = epoch;
 	request.timeout_ms = wait_ms;
 	rc = control_query_data(&request, &arg, sizeof(arg), text);
-	if (!rc && *text)
+	out_note_change(!rc && strcmp(text, "begun before"));
+	doc = out_doc();
+	out_text(doc, "result", rc ? NULL : text);
+	out_end(doc);
+	if (!rc && *text && !tool.json)
 		puts(text);
 	return rc;
 }
@@ -154,4 +158,4 @@ static int run_work(int argc, char **argv)
 		    "`ringfence work end VOLUME ID` or `ringfence work list VOLUME`.");
 }
 
-const struct command_handler cmd_work = {.opts = opts, .run = run_work};
+const struct command_handler cmd_work = {.opts = opts, .run = run_work, .can_change = true};

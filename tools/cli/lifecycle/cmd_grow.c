@@ -3,7 +3,6 @@
  * Implements `ringfence grow`. Every host must see the new size before the leader grows the
  * filesystem, because a host with a smaller device could not mount it after a failover.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "lifecycle.h"
@@ -20,7 +19,7 @@ static const struct opt opts[] = {
 	 &local_only, NULL},
 	{HOSTS_OPT_SSH},
 	{"config", "FILE", "Read the node configuration from FILE; default " RF_CONFIG_PATH,
-	 OPT_TEXT, &config_path, NULL},
+	 OPT_CONFIG, &config_path, NULL},
 	{"step", "NAME", "Run one step on this host; the command uses this option through ssh",
 	 OPT_TEXT, &step, NULL},
 	{0},
@@ -127,7 +126,7 @@ static int compare_device_size(const struct host *host, struct json_object *row,
 {
 	struct json_object *now = json_object_object_get(row, "bytes"),
 			   *old = json_object_object_get(row, "old_bytes");
-	const char *device = json_object_get_string(json_object_object_get(row, "device"));
+	const char *device = json_row_text(row, "device");
 	uint64_t bytes = json_object_get_uint64(now);
 	char old_text[32], text[32];
 	const char *size = out_value(now, OUT_BYTES, text, sizeof(text));
@@ -137,6 +136,7 @@ static int compare_device_size(const struct host *host, struct json_object *row,
 	else
 		note("%s: The size of %s has changed from %s to %s.", host->name, device,
 		     out_value(old, OUT_BYTES, old_text, sizeof(old_text)), size);
+	out_note_change(bytes != json_object_get_uint64(old));
 	if (*expected_bytes && *expected_bytes != bytes)
 		return fail(RF_EXIT_AGAIN,
 			    "The hosts see different sizes for %s, so the filesystem was not "
@@ -170,8 +170,7 @@ static int rescan_on_host(const struct host *host, const char *volume, struct js
 		rc = compare_device_size(host, json_object_array_get_idx(devices, i),
 					 &bytes[i]);
 	out_text(row, "host", host->name);
-	out_bool(row, "leader",
-		 json_object_get_boolean(json_object_object_get(reply, "leader")));
+	out_bool(row, "leader", json_row_flag(reply, "leader"));
 	json_object_object_add(row, "devices", json_object_get(devices));
 	json_object_put(reply);
 	return rc;
@@ -195,7 +194,7 @@ static int grow_on_hosts(const struct rf_config_volume *v, struct json_object *r
 		rc = rescan_on_host(h, volume, row, bytes);
 		if (rc)
 			return rc;
-		if (json_object_get_boolean(json_object_object_get(row, "leader")))
+		if (json_row_flag(row, "leader"))
 			leader = h;
 	}
 	if (v->is_pool) {
@@ -209,8 +208,8 @@ static int grow_on_hosts(const struct rf_config_volume *v, struct json_object *r
 	if (leader)
 		return host_run_step(
 			leader, "grow the volume",
-			HOST_ARGV("ringfence", "grow", tool.quiet ? "-q" : "--local", "--step",
-				  "content", "--config", config_path, "--", volume));
+			HOST_ARGV("ringfence", "grow", "--json", tool.quiet ? "-q" : "--local",
+				  "--step", "content", "--config", config_path, "--", volume));
 	if (!local_only)
 		return fail(RF_EXIT_NOBODY_LEADS,
 			    "Volume %s has no leader, so its filesystem was not grown. Check "
@@ -225,7 +224,7 @@ static int grow_on_hosts(const struct rf_config_volume *v, struct json_object *r
 static int run_grow(int argc, char **argv)
 {
 	uint32_t index = 0;
-	int rc = lifecycle_load_config(&config, config_path)
+	int rc = hosts_load_config(&config, config_path)
 			 ?: find_volume_to_grow(argc ? argv[0] : NULL, &index);
 	const struct rf_config_volume *v = &config.volume[index];
 	struct json_object *doc;

@@ -20,14 +20,14 @@ static const char *step_name;
 static const struct opt opts[] = {
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{"dry-run", NULL, "Run the checks and show the plan without changing anything",
-	 OPT_FLAG, &dry_run, NULL},
+	 OPT_DRY_RUN, &dry_run, NULL},
 	{"local", NULL, "Remove only this host, and leave the shared storage unchanged",
 	 OPT_FLAG, &local_only, NULL},
 	{"down", "HOST", "Skip a host that is powered off or already removed; may be repeated",
 	 OPT_LIST, &removal.down, NULL},
 	{HOSTS_OPT_SSH},
 	{"config", "FILE", "Read the node configuration from FILE; default " RF_CONFIG_PATH,
-	 OPT_TEXT, &removal.config_path, NULL},
+	 OPT_CONFIG, &removal.config_path, NULL},
 	{"step", "NAME", "Run one step on this host; the command uses this option through ssh",
 	 OPT_TEXT, &step_name, NULL},
 	{0},
@@ -127,6 +127,7 @@ static int execute_removal(void)
 	int rc;
 
 	operation_detach();
+	out_note_change(true);
 	/*
 	 * All nodes are paused first, so that none takes over. The services stop before any
 	 * daemon, because a leader that has lost its voters could no longer let them write
@@ -147,8 +148,7 @@ static void print_removal_result(const char *cluster)
 	struct json_object *doc = out_doc(), *names;
 
 	out_text(doc, "cluster", cluster);
-	out_bool(doc, "dry_run", dry_run);
-	out_bool(doc, "changed", hosts.count);
+	out_note_change(hosts.count);
 	names = out_array(doc, "hosts");
 	for (uint32_t i = 0; i < hosts.count; i++)
 		json_object_array_add(names, json_object_new_string(hosts.host[i].name));
@@ -186,13 +186,14 @@ static int limit_to_this_host_unless_member(void)
 		     "because %s.",
 		     c->cluster, denial);
 	local_only = denial;
-	hosts_caller_name = c->is_node_derived ? c->host[c->node - 1] : NULL;
+	if (c->is_node_derived)
+		context_set_remote(CONTEXT_CALLER, c->host[c->node - 1]);
 	return 0;
 }
 
 static int remove_configured_cluster(const char *cluster)
 {
-	int rc = lifecycle_load_config(&removal.config, removal.config_path);
+	int rc = hosts_load_config(&removal.config, removal.config_path);
 
 	if (rc)
 		return rc;

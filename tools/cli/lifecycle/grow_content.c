@@ -6,12 +6,14 @@
 #include <mntent.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
 #include "lifecycle.h"
+#include "tools/cli/output.h"
 #include "tools/cli/disk/disk.h"
 
 #define MAPPER_DIR "/dev/mapper/"
@@ -107,8 +109,10 @@ static int grow_filesystem(const char *device, const struct mntent *m)
 {
 	const struct host *host = hosts_local();
 	const char *action = "grow the filesystem";
+	struct statvfs before = {0}, after = {0};
 	int rc;
 
+	statvfs(m->mnt_dir, &before);
 	if (!strcmp(m->mnt_type, "xfs"))
 		rc = host_run_step(host, action, HOST_ARGV("xfs_growfs", m->mnt_dir));
 	else if (!strcmp(m->mnt_type, "ext4") || !strcmp(m->mnt_type, "ext3"))
@@ -119,6 +123,7 @@ static int grow_filesystem(const char *device, const struct mntent *m)
 			    "supported. The device has its new size. Use the filesystem's own "
 			    "tool.",
 			    host->name, m->mnt_dir, m->mnt_type);
+	out_note_change(!statvfs(m->mnt_dir, &after) && after.f_blocks != before.f_blocks);
 	if (!rc)
 		note("%s: The %s filesystem on %s uses the whole device.", host->name,
 		     m->mnt_type, m->mnt_dir);
@@ -157,6 +162,7 @@ static int grow_physical_volume(const struct rf_config *config,
 	}
 	rc = host_run_step(hosts_local(), "grow the LVM physical volume",
 			   HOST_ARGV("lvm", "pvresize", "--devices", list, device));
+	out_note_change(!rc);
 	if (!rc)
 		note("%s: The LVM physical volume on %s uses the whole device. Assign the "
 		     "space with `lvextend --resizefs --devices %s`.",

@@ -10,10 +10,6 @@
 
 #include "tools/cli/hosts/membership.h"
 
-/* common.c */
-
-int lifecycle_load_config(struct rf_config *config, const char *path);
-
 /* grow_device.c */
 
 /* Returns the size of a block device in bytes, or 0 if it is unknown. Prints nothing. */

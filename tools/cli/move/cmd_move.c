@@ -29,7 +29,7 @@ static const struct opt opts[] = {
 	 "300s",
 	 OPT_SEC, &timeout_ms, &has_timeout},
 	{HOSTS_OPT_SSH},
-	{"config", "FILE", "Read the list of hosts from FILE", OPT_TEXT, &config_path, NULL},
+	{"config", "FILE", "Read the list of hosts from FILE", OPT_CONFIG, &config_path, NULL},
 	{"step", "STEP",
 	 "Run only one step, without ssh: release on the leader, or await on the new leader",
 	 OPT_TEXT, &step, NULL},
@@ -205,7 +205,6 @@ static void print_move_result(const struct move_plan *p, bool is_verified, long 
 	out_text(doc, "volume", p->volume.name);
 	out_text(doc, "from", p->from.name);
 	out_text(doc, "to", p->to.name);
-	out_bool(doc, "changed", p->from.node != p->to.node);
 	out_bool(doc, "verified", is_verified);
 	if (stop_result == STOP_UNKNOWN)
 		out_null(doc, "clean");
@@ -240,6 +239,7 @@ static int execute_move(const struct move_plan *p)
 		return check.rc;
 	start_ms = rf_boot_ms();
 	operation_detach();
+	out_note_change(true);
 	if (!step)
 		note("Stopping the services of %s on %s.", p->volume.name, p->from.name);
 	rc = p->from.is_local ? move_release_volume(p->volume.name, p->to.node,

@@ -117,7 +117,7 @@ static int stop_device_unit(struct volume_units *v, struct stop_request *r, bool
 					   POLL_S);
 		const struct unit_state *u;
 
-		if (status != SYSTEMCTL_TIMED_OUT)
+		if (status != HOST_TIMED_OUT)
 			return status ? host_report_failure(hosts_local(), status,
 							    "stop the services")
 				      : 0;

@@ -32,7 +32,7 @@ static const struct opt opts[] = {
 	 "Record the identities (WWIDs) of these devices after they have permanently replaced "
 	 "the original quorum disks",
 	 OPT_FLAG, &accept_identity, NULL},
-	{"dry-run", NULL, "Show the planned repairs without writing anything", OPT_FLAG,
+	{"dry-run", NULL, "Show the planned repairs without writing anything", OPT_DRY_RUN,
 	 &dry_run, NULL},
 	{"all-stopped", NULL, "Confirm that ringfenced is stopped on every host of the cluster",
 	 OPT_FLAG, &all_stopped, NULL},
@@ -233,7 +233,7 @@ static void print_repair_plan_json(const struct repair_context *w)
 	unsigned i;
 
 	out_text(doc, "cluster", w->set.area.super.cluster_name);
-	out_bool(doc, "dry_run", dry_run);
+	out_note_change(dry_run && w->plan.total[REPAIR_WRITE]);
 	a = out_array(doc, "records");
 	for (i = 0; i < w->plan.count; i++) {
 		const struct repair *p = &w->plan.list[i];
@@ -429,4 +429,4 @@ static int run_repair(int argc, char **argv)
 	return rc;
 }
 
-const struct command_handler cmd_repair = {.opts = opts, .run = run_repair};
+const struct command_handler cmd_repair = {.opts = opts, .run = run_repair, .can_change = true};

@@ -127,6 +127,7 @@ static int accept_disk_identities(struct disk_set *set, struct json_object *list
 			continue;
 		report_accepted_disk(list, d, dry_run);
 		rc = dry_run ? 0 : update_superblock_identity(d);
+		out_note_change(dry_run);
 		++*accepted;
 	}
 	return rc;
@@ -148,7 +149,6 @@ int repair_accept_identity(struct disk_set *set, bool dry_run)
 			    desc.name, set->area.super.disk_count);
 	if (tool.json) {
 		doc = out_doc();
-		out_bool(doc, "dry_run", dry_run);
 		list = out_array(doc, "accepted");
 	}
 	rc = accept_disk_identities(set, list, dry_run, &accepted);

@@ -7,7 +7,6 @@
  * That copy includes every completed write, because each write reaches a majority of the disks
  * and any two majorities share a disk.
  */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

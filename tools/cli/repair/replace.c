@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "daemon/lib/format/signature.h"
-#include "daemon/lib/area/device_id.h"
 #include "daemon/lib/sys/clock.h"
 #include "tools/cli/format/format.h"
 #include "daemon/lib/format/timing.h"
@@ -462,7 +461,7 @@ static void print_replace_result(const struct disk_replacement *j, bool dry_run)
 	}
 	doc = out_doc();
 	out_text(doc, "cluster", j->super.cluster_name);
-	out_bool(doc, "dry_run", dry_run);
+	out_note_change(true);
 	out_text(doc, "device", j->disk.path);
 	out_int(doc, "disk", j->super.disk_index);
 	out_print(doc);

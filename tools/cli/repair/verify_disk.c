@@ -3,7 +3,6 @@
  * Checks each quorum disk and each record for `ringfence verify`, and compares the copies of a
  * record across disks.
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -42,10 +42,10 @@ static void forward_option(struct argument_list *a, const struct opt *o)
 	const struct opt_list *list = o->target;
 	char time[16];
 
-	if (o->kind == OPT_FLAG && *(bool *)o->target && strcmp(o->name, "check") &&
-	    strcmp(o->name, "yes"))
+	if (o->kind == OPT_FLAG && *(bool *)o->target && strcmp(o->name, "yes"))
 		add_argument(a, "--", o->name);
-	if (o->kind == OPT_TEXT && *(const char **)o->target && o->target != &hosts_ssh_option)
+	if ((o->kind == OPT_TEXT || o->kind == OPT_CONFIG) && *(const char **)o->target &&
+	    o->target != &hosts_ssh_option)
 		add_option_value(a, o, *(const char **)o->target);
 	for (unsigned i = 0; o->kind == OPT_LIST && i < list->count; i++)
 		add_option_value(a, o, list->item[i]);
@@ -115,14 +115,9 @@ int service_relay_step(const struct host *host, const char *action,
 
 	service_relay_messages(host, output.errors);
 	if (result)
-		*result = json_tokener_parse(output.text);
+		*result = json_object_get(output.json);
 	host_output_free(&output);
 	return service_relay_failure(host, status, action);
-}
-
-static bool is_json_true(struct json_object *o, const char *key)
-{
-	return json_object_get_boolean(json_object_object_get(o, key));
 }
 
 /* Checks every host. A removal drops the hosts that lack the service from the list. */
@@ -135,7 +130,6 @@ static int check_all_hosts(const struct setup_request *r, struct host_list *host
 		struct host host = hosts->host[i];
 		struct host_output output;
 		int status = run_setup_on_host(r, &host, true, &output);
-		struct json_object *result = json_tokener_parse(output.text);
 
 		if (!r->is_removal || status != RF_EXIT_NO_SUCH) {
 			if (status || (r->is_check_only && !survey[count]))
@@ -144,12 +138,11 @@ static int check_all_hosts(const struct setup_request *r, struct host_list *host
 				rc = service_relay_failure(&host, status, "check the service");
 			survey[count] = survey[count]
 						?: json_object_get(json_object_object_get(
-							   result, "survey"));
+							   output.json, "survey"));
 			json_object_put(check_result[count]);
-			check_result[count] = json_object_get(result);
+			check_result[count] = json_object_get(output.json);
 			hosts->host[count++] = host;
 		}
-		json_object_put(result);
 		host_output_free(&output);
 	}
 	hosts->count = count;
@@ -163,19 +156,17 @@ static int check_all_hosts(const struct setup_request *r, struct host_list *host
 
 /* Merges the JSON output of one host into the result, and prints a line for the host. */
 static void record_host_result(const struct setup_request *r, const struct host *host,
-			       const char *text, struct json_object *doc)
+			       struct json_object *result, struct json_object *doc)
 {
-	struct json_object *result = json_tokener_parse(text);
 	struct json_object *row = out_row(json_object_object_get(doc, "hosts"));
-	bool has_changed = is_json_true(result, "changed");
+	bool has_changed = json_row_flag(result, "changed");
 
 	out_text(row, "host", host->name);
 	out_bool(row, "changed", has_changed);
-	if (has_changed)
-		out_bool(doc, "changed", true);
+	out_note_change(has_changed);
 	if (json_object_object_get(result, "leader"))
 		out_text(doc, "leader", host->name);
-	if (is_json_true(result, "running"))
+	if (json_row_flag(result, "running"))
 		out_bool(doc, "running", true);
 	if (host->is_local)
 		json_object_object_add(
@@ -186,8 +177,7 @@ static void record_host_result(const struct setup_request *r, const struct host 
 		       : r->is_removal                 ? "was removed"
 		       : has_changed                   ? "is installed"
 						       : "is unchanged",
-		       host->name, is_json_true(result, "running") ? " and runs there" : "");
-	json_object_put(result);
+		       host->name, json_row_flag(result, "running") ? " and runs there" : "");
 }
 
 static int apply_on_host(const struct setup_request *r, const struct host *host,
@@ -198,7 +188,7 @@ static int apply_on_host(const struct setup_request *r, const struct host *host,
 
 	service_relay_messages(host, output.errors);
 	if (!status)
-		record_host_result(r, host, output.text, doc);
+		record_host_result(r, host, output.json, doc);
 	host_output_free(&output);
 	if (!status)
 		return 0;
@@ -294,8 +284,6 @@ int setup_all_hosts(const struct setup_request *r)
 	int rc;
 
 	out_text(doc, "service", r->spec->name);
-	out_bool(doc, "dry_run", r->is_check_only);
-	out_bool(doc, "changed", false);
 	out_null(doc, "leader");
 	out_bool(doc, "running", false);
 	out_array(doc, "files");
@@ -303,8 +291,7 @@ int setup_all_hosts(const struct setup_request *r)
 	hosts_list(&r->spec->config, &hosts);
 	rc = examine_all_hosts(r, &hosts);
 	for (uint32_t i = 0; !rc && r->is_check_only && i < hosts.count; i++)
-		record_host_result(r, &hosts.host[i],
-				   json_object_to_json_string(check_result[i]), doc);
+		record_host_result(r, &hosts.host[i], check_result[i], doc);
 	if (!rc && !r->is_check_only)
 		rc = apply_on_all_hosts(r, &hosts, doc);
 	if (!rc && !r->is_check_only && r->leader && !json_object_object_get(doc, "leader"))
@@ -312,15 +299,12 @@ int setup_all_hosts(const struct setup_request *r)
 			  "The service is installed, but no host led volume %s during its "
 			  "installation. Run the command again.",
 			  r->spec->volume);
-	if (!rc && is_json_true(doc, "running")) {
+	if (!rc && json_row_flag(doc, "running")) {
 		service_await_verdict(r->spec->volume);
 		fflush(stdout);
 		note("Next, prove that a failover works with `ringfence doctor "
 		     "--test-failover`.");
 	}
-	if (rc)
-		json_object_put(doc);
-	else
-		out_end(doc);
+	out_end(doc);
 	return rc;
 }

@@ -79,14 +79,14 @@ static const struct opt opts[] = {
 	{"local", NULL, "Change only this host, even if the configuration lists other hosts",
 	 OPT_FLAG, &is_local, NULL},
 	{HOSTS_OPT_SSH},
-	{"check", NULL, "Check the hosts without changing anything", OPT_FLAG, &is_check_only,
-	 NULL},
-	{"config", "FILE", "Read the node configuration from FILE", OPT_TEXT, &spec.config_path,
-	 NULL},
+	{"check", NULL, "Check the hosts without changing anything", OPT_DRY_RUN,
+	 &is_check_only, NULL},
+	{"config", "FILE", "Read the node configuration from FILE", OPT_CONFIG,
+	 &spec.config_path, NULL},
 	{"dry-run", NULL,
 	 "Print the systemd units and other files that would be generated, without changing "
 	 "anything",
-	 OPT_FLAG, &dry_run, NULL},
+	 OPT_DRY_RUN, &dry_run, NULL},
 	{"remove", NULL, "Remove the files of the service, but keep its data", OPT_FLAG,
 	 &removing, NULL},
 	{"force", NULL, "Replace or remove edited files, and copy links that leave the volume",
@@ -275,6 +275,7 @@ static int apply_file_changes(void)
 {
 	int rc = 0;
 
+	out_note_change(outcome.has_changed);
 	for (unsigned i = 0; !rc && i < changes; i++)
 		if (change[i].unit_to_stop[0])
 			rc = systemctl_run("stop", change[i].unit_to_stop);
@@ -307,8 +308,7 @@ static void print_file_changes(void)
 	struct json_object *doc = out_doc(), *files;
 
 	out_text(doc, "service", wanted.name);
-	out_bool(doc, "dry_run", dry_run || is_check_only);
-	out_bool(doc, "changed", outcome.has_changed);
+	out_note_change(outcome.has_changed);
 	out_text(doc, "leader", outcome.is_leader ? hosts_local()->name : NULL);
 	out_bool(doc, "running", outcome.is_running);
 	out_array(doc, "hosts");

@@ -53,8 +53,7 @@ static bool is_service_current(const char *name, struct json_object *row)
 	for (unsigned i = 0; i < s.files; i++)
 		if (access(s.file[i].path, F_OK))
 			return false;
-	return service_get_checksums(&s) ==
-	       json_object_get_int64(json_object_object_get(row, "checksums"));
+	return service_get_checksums(&s) == json_row_number(row, "checksums");
 }
 
 static int import_service(const char *name, struct json_object *options)
@@ -87,8 +86,7 @@ int service_import_all(struct json_object *list, bool is_dry_run, unsigned *inst
 	int first_rc = 0;
 
 	for (size_t i = 0; (row = service_export_get(list, i)); i++) {
-		const char *name =
-			json_object_get_string(json_object_object_get(row, "name")) ?: "";
+		const char *name = json_row_text(row, "name");
 		int rc;
 
 		if (is_service_current(name, row))

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "spec.h"
+#include "tools/cli/output.h"
 #include "tools/cli/hosts/hosts.h"
 
 #define MKFS_TIMEOUT_MS 3600000
@@ -95,6 +96,7 @@ static int run_mkfs(const char *type, const char *device, const char *label)
 
 	if (status)
 		return host_report_failure(hosts_local(), status, "create the filesystem");
+	out_note_change(true);
 	note("Created an %s filesystem on %s.", type, device);
 	return 0;
 }

@@ -79,27 +79,16 @@ static int setup_lvm_on_all_hosts(const struct lvm_request *r, const struct rf_c
 	return rc ? fail(rc, "Correct the error, and run the command again.") : 0;
 }
 
-/* Prints the changes of all hosts. Returns true if there are any. */
-static bool print_lvm_changes(const struct lvm_request *r, struct json_object *rows)
+static void print_lvm_changes(const struct lvm_request *r, struct json_object *doc)
 {
-	bool has_changes = false;
-
-	for (size_t i = 0; i < json_object_array_length(rows); i++) {
-		struct json_object *row = json_object_array_get_idx(rows, i);
-		struct json_object *changes = json_object_object_get(row, "changes");
-
-		for (size_t k = 0; k < json_object_array_length(changes); k++) {
-			has_changes = true;
+	for_each_row (row, doc, "hosts")
+		for_each_row (change, row, "changes") {
+			out_note_change(true);
 			if (!tool.json && !tool.quiet)
-				printf("%s: %s: %s\n",
-				       json_object_get_string(
-					       json_object_object_get(row, "host")),
+				printf("%s: %s: %s\n", json_row_text(row, "host"),
 				       r->is_plan ? "Planned" : "Done",
-				       json_object_get_string(
-					       json_object_array_get_idx(changes, k)));
+				       json_object_get_string(change));
 		}
-	}
-	return has_changes;
 }
 
 int setup_lvm(const struct lvm_request *request)
@@ -121,7 +110,6 @@ int setup_lvm(const struct lvm_request *request)
 	r.pool = pool->name;
 	doc = out_doc();
 	out_text(doc, "vg", r.vg);
-	out_bool(doc, "dry_run", r.is_plan);
 	rows = out_array(doc, "hosts");
 	if (r.is_local) {
 		row = out_row(rows);
@@ -130,7 +118,7 @@ int setup_lvm(const struct lvm_request *request)
 	} else {
 		rc = setup_lvm_on_all_hosts(&r, disk_config(), rows);
 	}
-	out_bool(doc, "changed", print_lvm_changes(&r, rows));
+	print_lvm_changes(&r, doc);
 	out_end(doc);
 	if (!rc && !r.is_plan && !r.is_local)
 		note("The shared VG %s is started on %s.", r.vg,

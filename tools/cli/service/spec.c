@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "spec.h"
+#include "tools/cli/hosts/hosts.h"
+#include "tools/cli/platform.h"
 
 /*
  * LVM allows these characters in names, besides letters and digits. See VALID NAMES in lvm(8).
@@ -40,17 +42,11 @@ int spec_check_lvm_name(const char *what, const char *name)
 	return check_name_syntax(what, name, LVM_NAME_PUNCTUATION, LVM_NAME_MAX);
 }
 
-static void on_spec_config_warning(void *arg, const char *line)
-{
-	(void)arg;
-	note_verbose("%s", line);
-}
-
 void service_load_hosts(struct rf_config *config, const char *path)
 {
 	char err[512];
 
-	if (!rf_config_load(config, path, on_spec_config_warning, NULL, err, sizeof(err)))
+	if (!rf_config_load(config, path, NULL, NULL, err, sizeof(err)))
 		return;
 	config->hosts = 0;
 	if (!access(path, F_OK))
@@ -86,14 +82,12 @@ static int check_direct_device(const struct service_spec *r)
 
 static int resolve_service_volume(struct service_spec *r)
 {
-	char err[512];
-	int rc = rf_config_load(&r->config, r->config_path, on_spec_config_warning, NULL, err,
-				sizeof(err));
+	int rc = hosts_load_config(&r->config, r->config_path);
 	const struct rf_config_volume *v;
 	uint32_t i = 0, volumes = 0;
 
 	if (rc)
-		return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
+		return rc;
 	for (uint32_t k = 0; k < r->config.volumes; k++)
 		if (!r->config.volume[k].is_pool) {
 			i = k;
@@ -411,30 +405,40 @@ int spec_check_programs(const struct service_spec *r)
 {
 	const struct {
 		bool needed;
-		const char *program, *package;
+		const char *program;
+		/* The package for each enum distribution. NULL repeats the previous name. */
+		const char *package[3];
 	} all[] = {
-		{true, "ringfence", "ringfence"},
-		{r->data_path == DATA_PATH_NBD && needs_nbdfuse(r), "nbdfuse", "libnbd-bin"},
+		{true, "ringfence", {"ringfence"}},
+		{r->data_path == DATA_PATH_NBD && needs_nbdfuse(r),
+		 "nbdfuse",
+		 {"libnbd-bin", "nbdfuse"}},
 		{r->data_path == DATA_PATH_NBD && !needs_nbdfuse(r) &&
 			 !is_program_installed("nbdfuse"),
-		 "nbd-client", "nbd-client"},
-		{r->data_path == DATA_PATH_LUN, "dmsetup", "dmsetup"},
-		{r->mkfs && !strcmp(r->mkfs, "xfs"), "mkfs.xfs", "xfsprogs"},
-		{r->mkfs && !strcmp(r->mkfs, "ext4"), "mkfs.ext4", "e2fsprogs"},
-		{r->group != NULL, "vgchange", "lvm2"},
-		{r->addresses.count > 0, "ip", "iproute2"},
-		{has_address_family(r, AF_INET), "arping", "iputils-arping"},
-		{has_address_family(r, AF_INET6), "ndptool", "libndp-tools"},
+		 "nbd-client",
+		 {"nbd-client", "nbd"}},
+		{r->data_path == DATA_PATH_LUN, "dmsetup", {"dmsetup", "device-mapper"}},
+		{r->mkfs && !strcmp(r->mkfs, "xfs"), "mkfs.xfs", {"xfsprogs"}},
+		{r->mkfs && !strcmp(r->mkfs, "ext4"), "mkfs.ext4", {"e2fsprogs"}},
+		{r->group != NULL, "vgchange", {"lvm2"}},
+		{r->addresses.count > 0, "ip", {"iproute2", "iproute", "iproute2"}},
+		{has_address_family(r, AF_INET), "arping", {"iputils-arping", "iputils"}},
+		{has_address_family(r, AF_INET6), "ndptool", {"libndp-tools", "libndp"}},
 	};
 	char hook[PATH_MAX];
 	int rc = 0;
 
-	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
+		const char *const *package = all[i].package + platform_find_distribution();
+
+		while (!*package)
+			package--;
 		if (all[i].needed && !is_program_installed(all[i].program))
 			rc = fail(RF_EXIT_CONFIG,
 				  "The service needs the program %s, which is not installed. "
-				  "Install it (Debian package: %s).",
-				  all[i].program, all[i].package);
+				  "Install the package %s.",
+				  all[i].program, *package);
+	}
 	snprintf(hook, sizeof(hook), "%s/50-systemd", r->config.hooks.dir);
 	if (access(hook, X_OK))
 		rc = fail(RF_EXIT_CONFIG,

@@ -25,11 +25,6 @@ void survey_write(struct json_object *doc, const struct service_spec *r,
 	out_bool(o, "in_use", r->is_in_use);
 }
 
-static long long get_survey_number(struct json_object *survey, const char *key)
-{
-	return json_object_get_int64(json_object_object_get(survey, key));
-}
-
 static const char *get_survey_item(struct json_object *survey, const char *key, size_t i)
 {
 	struct json_object *list = json_object_object_get(survey, key);
@@ -78,17 +73,17 @@ int survey_merge(struct service_spec *r, const struct host_list *hosts,
 	int rc = 0;
 
 	for (uint32_t i = 0; i < hosts->count; i++) {
-		if (get_survey_number(survey[i], "in_use") ||
+		if (json_row_number(survey[i], "in_use") ||
 		    (!source && hosts->host[i].is_local))
 			source = survey[i];
-		is_installed |= !survey[i] || get_survey_number(survey[i], "installed");
+		is_installed |= !survey[i] || json_row_number(survey[i], "installed");
 		for (uint32_t k = 0; !rc && k < hosts->count; k++)
 			rc = merge_units(r, hosts, survey, i, k);
 	}
 	for (size_t i = 0; (id = get_survey_item(source, "ids", i)); i++)
 		add_missing_item(&r->ids, id);
-	r->is_in_use = get_survey_number(source, "in_use");
-	if (!rc && r->copies && !is_installed && !get_survey_number(source, "sample_kib"))
+	r->is_in_use = json_row_number(source, "in_use");
+	if (!rc && r->copies && !is_installed && !json_row_number(source, "sample_kib"))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "--copy: %s is empty or missing on this host. Correct --mount, run "
 			    "the command on the host with the data, or omit --copy. No host "
@@ -97,8 +92,8 @@ int survey_merge(struct service_spec *r, const struct host_list *hosts,
 	/* A package installation leaves a small, unused database on each host. */
 	for (uint32_t i = 0;
 	     !rc && r->copies && !r->replaces_local && !is_installed && i < hosts->count; i++)
-		if (get_survey_number(survey[i], "sample_kib") >
-		    2 * get_survey_number(source, "sample_kib"))
+		if (json_row_number(survey[i], "sample_kib") >
+		    2 * json_row_number(source, "sample_kib"))
 			rc = fail(RF_EXIT_UNSAFE,
 				  "--copy copies the data of this host, but %s has much more "
 				  "data in the mount point. Run the command there, or add "

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/systemd_bus.h"
@@ -19,20 +18,10 @@ bool systemd_is_running(void)
 
 int systemctl_try(const char *const *argv, unsigned seconds)
 {
-	const pid_t pid = fork();
-	int status;
+	const struct host_command command = {argv, .timeout_ms = seconds * 1000,
+					     .activity = ""};
 
-	if (!pid) {
-		dup2(STDERR_FILENO, STDOUT_FILENO);
-		alarm(seconds); /* The alarm survives exec and kills systemctl at the timeout.
-				 */
-		execvp(argv[0], (char *const *)argv);
-		_exit(127);
-	}
-	if (pid < 0 || waitpid(pid, &status, 0) != pid)
-		return 1;
-	return WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM ? SYSTEMCTL_TIMED_OUT
-								  : status != 0;
+	return host_run(hosts_local(), &command, NULL);
 }
 
 int systemctl_run(const char *verb, const char *unit)

@@ -9,7 +9,6 @@
 #include "daemon/lib/sys/service_list.h"
 
 #define SYSTEMCTL_QUERY_S 30
-#define SYSTEMCTL_TIMED_OUT (-1)
 
 /* Holds the properties of a systemd unit. See org.freedesktop.systemd1(5). */
 struct unit_state {
@@ -30,8 +29,7 @@ struct unit_state {
  * or during an image build.
  */
 bool systemd_is_running(void);
-/* Runs systemctl for at most `seconds`. Returns 0, 1 after a failure, or SYSTEMCTL_TIMED_OUT.
- */
+/* Runs systemctl for at most `seconds`. Returns the result of host_run(). */
 int systemctl_try(const char *const *argv, unsigned seconds);
 /* Runs `systemctl VERB UNIT` and returns an exit code. `unit` may be NULL. */
 int systemctl_run(const char *verb, const char *unit);

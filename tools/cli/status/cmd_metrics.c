@@ -3,10 +3,8 @@
  * `ringfence metrics` writes the daemon's metrics in the Prometheus text format to standard
  * output or a file.
  */
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -48,11 +48,11 @@ static bool is_heartbeat_flag(const char *problem)
 /* Show a node's problem in the table, because its slot and its health flags can be outdated. */
 static void merge_problem_into_row(struct json_object *o, const char *problem, bool has_flags)
 {
-	const char *health = json_object_get_string(json_object_object_get(o, "health")) ?: "";
+	const char *health = json_row_text(o, "health");
 	const char *pool_state =
 		json_object_get_string(json_object_object_get(o, "pool_state"));
 
-	if (json_object_get_boolean(json_object_object_get(o, "silent")))
+	if (json_row_flag(o, "silent"))
 		out_text(o, "state", "joined,silent");
 	if (pool_state && !strcmp(pool_state, "evicted"))
 		out_text(o, "state", pool_state);
@@ -70,7 +70,7 @@ static void add_node_row(struct json_object *list, const struct control_status *
 	const char *problem;
 
 	json_node(o, s, n);
-	problem = json_object_get_string(json_object_object_get(o, "problem")) ?: "";
+	problem = json_row_text(o, "problem");
 	if (!should_list_node(n) && strcmp(problem, "joining"))
 		json_object_array_del_idx(list, json_object_array_length(list) - 1, 1);
 	else if (!tool.json)

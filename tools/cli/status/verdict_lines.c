@@ -8,11 +8,6 @@
 #include "verdict_lines.h"
 
 /* Return the text of a key, or "" if it is null. */
-static const char *get_key_text(struct json_object *o, const char *key)
-{
-	return json_object_get_string(json_object_object_get(o, key)) ?: "";
-}
-
 /* Return an element of the list under `key`, or NULL after the last one. */
 static struct json_object *get_list_element(struct json_object *o, const char *key, size_t i)
 {
@@ -21,12 +16,12 @@ static struct json_object *get_list_element(struct json_object *o, const char *k
 
 static bool has_protection_level(struct json_object *volume, enum rf_protection level)
 {
-	return !strcmp(get_key_text(volume, "protection"), rf_protection_name(level));
+	return !strcmp(json_row_text(volume, "protection"), rf_protection_name(level));
 }
 
 static enum plugin_state get_volume_state(struct json_object *volume)
 {
-	if (!*get_key_text(volume, "protection"))
+	if (!*json_row_text(volume, "protection"))
 		return PLUGIN_UNKNOWN;
 	if (has_protection_level(volume, RF_PROTECTION_FULL))
 		return PLUGIN_OK;
@@ -39,19 +34,19 @@ static enum plugin_state get_volume_state(struct json_object *volume)
  */
 static void print_service_state(const char *name, struct json_object *volume)
 {
-	const char *state = get_key_text(volume, "service_state"),
-		   *host = get_key_text(volume, "leader_host");
+	const char *state = json_row_text(volume, "service_state"),
+		   *host = json_row_text(volume, "leader_host");
 
 	if (!*state)
 		state = has_protection_level(volume, RF_PROTECTION_DOWN) ? "unknown" : "up";
-	if (json_object_get_boolean(json_object_object_get(volume, "pool")))
+	if (json_row_flag(volume, "pool"))
 		printf("Pool %s is %s on this host.", name,
 		       has_protection_level(volume, RF_PROTECTION_DOWN) ? "DOWN" : "active");
 	else if (!strcmp(state, "up"))
 		printf("%s runs on %s.", name,
-		       *host                              ? host
-		       : *get_key_text(volume, "runs_on") ? get_key_text(volume, "runs_on")
-							  : "another host");
+		       *host                               ? host
+		       : *json_row_text(volume, "runs_on") ? json_row_text(volume, "runs_on")
+							   : "another host");
 	else if (!strcmp(state, "unknown"))
 		printf("%s may be up or down; this host cannot tell.", name);
 	else
@@ -60,7 +55,7 @@ static void print_service_state(const char *name, struct json_object *volume)
 
 static void print_verdict_line(const char *prefix, const char *name, struct json_object *volume)
 {
-	const char *failover = get_key_text(volume, "last_failover");
+	const char *failover = json_row_text(volume, "last_failover");
 	enum plugin_state state = get_volume_state(volume);
 
 	fputs(prefix, stdout);
@@ -72,8 +67,8 @@ static void print_verdict_line(const char *prefix, const char *name, struct json
 	}
 	print_service_state(name, volume);
 	printf(" %s: %s", state == PLUGIN_OK ? "Protected" : "NOT protected",
-	       get_key_text(volume, "protection_text"));
-	if (json_object_get_boolean(json_object_object_get(volume, "array_untested")))
+	       json_row_text(volume, "protection_text"));
+	if (json_row_flag(volume, "array_untested"))
 		fputs(" The array is UNTESTED.", stdout);
 	if (*failover)
 		printf(" The last failover happened because %s.", failover);
@@ -83,14 +78,14 @@ static void print_verdict_line(const char *prefix, const char *name, struct json
 static void print_volume_verdict(const char *prefix, struct json_object *status,
 				 struct json_object *volume)
 {
-	const char *name = get_key_text(volume, "volume");
+	const char *name = json_row_text(volume, "volume");
 	struct json_object *service;
 	bool has_service = false;
 
 	for (size_t i = 0; (service = get_list_element(status, "services", i)); i++) {
-		if (strcmp(get_key_text(service, "on_volume"), name))
+		if (strcmp(json_row_text(service, "on_volume"), name))
 			continue;
-		print_verdict_line(prefix, get_key_text(service, "service"), volume);
+		print_verdict_line(prefix, json_row_text(service, "service"), volume);
 		has_service = true;
 	}
 	if (!has_service)

@@ -79,12 +79,9 @@ static void print_timing_text(const struct timing_report *s, struct json_object 
 		       rf_timing_rules[rule].reason);
 	}
 	printf("%sworst failover after a crash, by lease expiry:     %lld ms\n",
-	       explain ? "\n" : "",
-	       (long long)json_object_get_int64(
-		       json_object_object_get(doc, "failover_expiry_ms")));
+	       explain ? "\n" : "", (long long)json_row_number(doc, "failover_expiry_ms"));
 	printf("worst failover after a crash, with storage fence:  %lld ms\n",
-	       (long long)json_object_get_int64(
-		       json_object_object_get(doc, "failover_target_ms")));
+	       (long long)json_row_number(doc, "failover_target_ms"));
 	puts("\nWith a fence at the storage (reservation or target):");
 	outages_print(doc);
 	if (s->stall_us)

@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "tools/cli/format/format.h"
@@ -174,9 +173,7 @@ static void print_sample_statistics(const char *name, struct samples *s)
 
 static long long get_nested_ms(struct json_object *doc, const char *part, const char *key)
 {
-	struct json_object *o = json_object_object_get(doc, part);
-
-	return (long long)json_object_get_int64(json_object_object_get(o, key));
+	return json_row_number(json_object_object_get(doc, part), key);
 }
 
 /*

@@ -7,14 +7,15 @@
  */
 #include <errno.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/wait.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "daemon/lib/area/configured.h"
 #include "daemon/lib/config/fence_args.h"
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/log/log.h"
+#include "tools/cli/hosts/hosts.h"
+#include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
 /* With --all, a busy gate is tried again, because udev or an exiting fencer may have it open.
@@ -43,24 +44,9 @@ static const struct opt detach_opts[] = {
 	{0},
 };
 
-static void on_attach_config_warning(void *arg, const char *line)
-{
-	(void)arg;
-	note_verbose("%s", line);
-}
-
-static int load_gate_config(void)
-{
-	char err[512];
-	int rc = rf_config_load(&config, config_path, on_attach_config_warning, NULL, err,
-				sizeof(err));
-
-	return rc ? fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err) : 0;
-}
-
 static int find_gate_volume(const char *name, uint32_t *volume)
 {
-	int rc = load_gate_config();
+	int rc = hosts_load_config(&config, config_path);
 	uint32_t i;
 
 	if (rc)
@@ -95,18 +81,30 @@ static int open_gate_area(uint32_t volume)
 		    "%s", err);
 }
 
-/*
- * Replaces this process with the fencer, which attaches or detaches the gate and then exits.
- * Returns an exit code only if the fencer cannot be executed.
- */
-static int exec_gate_driver(const char *option, uint32_t volume, bool with_area)
+/* Returns a number that changes when the volume's gate is created, replaced or removed. */
+static ino_t identify_gate(const struct rf_config_volume *v)
+{
+	char path[sizeof("/dev/mapper/") + sizeof(v->gate)];
+	struct stat st;
+
+	snprintf(path, sizeof(path), "/dev/mapper/%s", v->gate);
+	return stat(path, &st) ? 0 : st.st_ino;
+}
+
+/* Runs the fencer, which attaches or detaches the gate. Returns an exit code. */
+static int run_gate_driver(const char *option, uint32_t volume, bool with_area)
 {
 	const struct rf_config_volume *v = &config.volume[volume];
 	const struct rf_driver_facts *f = rf_config_find_fence(v, RF_CAP_MAPS_DEVICE);
-	const char *path = rf_helper_path("ringfence-fencer");
 	static struct rf_fence_args a;
+	const struct host_command fencer = {(const char *const *)a.argv,
+					    .timeout_ms = HOST_NO_TIMEOUT, .activity = ""};
+	const ino_t before = identify_gate(v);
+	struct host_output output;
+	int status;
 
-	rf_fence_args_add(&a, "%s", path);
+	a.count = 0;
+	rf_fence_args_add(&a, "%s", rf_helper_path("ringfence-fencer"));
 	rf_fence_args_add(&a, "%s", option);
 	rf_fence_args_add(&a, "%s", f->name);
 	if (with_area)
@@ -116,12 +114,14 @@ static int exec_gate_driver(const char *option, uint32_t volume, bool with_area)
 		rf_fence_args_add(&a, "name=%s", v->gate);
 	for (uint32_t i = 0; !with_area && i < v->devices; i++)
 		rf_fence_args_add(&a, "device=%s", rf_config_device(&config, v, i));
-	if (tool.quiet && !freopen("/dev/null", "w", stdout))
-		return fail(RF_EXIT_IO, "Failed to open /dev/null: %m.");
-	execvp(path, a.argv);
-	return fail(RF_EXIT_UNREACHABLE,
-		    "Failed to execute %s: %m. Check that ringfence is completely installed.",
-		    path);
+	status = host_run(hosts_local(), &fencer, &output);
+	if (!tool.quiet && !tool.json)
+		fputs(output.text, stdout);
+	host_output_free(&output);
+	out_note_change(identify_gate(v) != before);
+	return status < HOST_NOT_FOUND
+		       ? status
+		       : host_report_failure(hosts_local(), status, "run the fencer");
 }
 
 static int run_attach(int argc, char **argv)
@@ -132,19 +132,7 @@ static int run_attach(int argc, char **argv)
 	(void)argc;
 	if (!rc)
 		rc = open_gate_area(volume);
-	return rc ? rc : exec_gate_driver("--attach", volume, true);
-}
-
-static int detach_in_child(uint32_t volume)
-{
-	pid_t pid = fork();
-	int status;
-
-	if (!pid)
-		_exit(exec_gate_driver("--detach", volume, false));
-	if (pid < 0 || waitpid(pid, &status, 0) < 0)
-		return fail(RF_EXIT_IO, "Failed to run ringfence-fencer: %m.");
-	return WIFEXITED(status) ? WEXITSTATUS(status) : RF_EXIT_IO;
+	return rc ? rc : run_gate_driver("--attach", volume, true);
 }
 
 /* Removes as many gates as possible, and returns the exit code of the first failure. */
@@ -156,7 +144,8 @@ static int detach_all_volumes(void)
 	for (uint32_t i = 0; i < config.volumes; i++) {
 		if (!rf_config_find_fence(&config.volume[i], RF_CAP_MAPS_DEVICE))
 			continue;
-		while ((rc = detach_in_child(i)) == RF_EXIT_NO && retries++ < BUSY_RETRIES)
+		while ((rc = run_gate_driver("--detach", i, false)) == RF_EXIT_NO &&
+		       retries++ < BUSY_RETRIES)
 			tool_sleep_ms(BUSY_RETRY_MS);
 		result = result ?: rc;
 	}
@@ -172,11 +161,12 @@ static int run_detach(int argc, char **argv)
 		return fail(RF_EXIT_USAGE,
 			    "Invalid arguments. Specify either a VOLUME or --all.");
 	if (all_volumes)
-		return load_gate_config() ?: detach_all_volumes();
+		return hosts_load_config(&config, config_path) ?: detach_all_volumes();
 	rc = find_gate_volume(argv[0], &volume);
-	return rc ? rc : exec_gate_driver("--detach", volume, false);
+	return rc ? rc : run_gate_driver("--detach", volume, false);
 }
 
-const struct command_handler cmd_attach = {.opts = opts, .run = run_attach};
+const struct command_handler cmd_attach = {.opts = opts, .run = run_attach, .can_change = true};
 
-const struct command_handler cmd_detach = {.opts = detach_opts, .run = run_detach};
+const struct command_handler cmd_detach = {
+	.opts = detach_opts, .run = run_detach, .can_change = true};
