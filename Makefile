@@ -4,6 +4,7 @@
 #
 #   make CC=clang                 another compiler
 #   make SAN=address,undefined    sanitizers
+#   make STATIC_SODIUM=1          no run-time dependency on libsodium, which RHEL lacks
 #   make VARIANT=x EXTRA_CFLAGS=…  any other build, beside the normal one
 #
 # Each variant has its own directory under build/. A fragment (build.mk) describes what one
@@ -88,7 +89,8 @@ RF_LIB := librf-shared librf-format
 rf_sources = $(sort $(wildcard $(addsuffix /*.c,$(1))))
 rf_objects = $(patsubst %.c,$(B)/obj/%.o,$(1))
 rf_archives = $(patsubst %,$(B)/lib/%.a,$(1))
-rf_flags = $(if $(strip $(RF_PKGS)),$$($(PKG_CONFIG) --$(1) $(sort $(RF_PKGS))))
+rf_flags = $(if $(strip $(RF_PKGS)),$$($(PKG_CONFIG) --$(1) $(sort $(RF_PKGS))$(rf_static_filter)))
+rf_static_filter := $(if $(STATIC_SODIUM), | sed 's/-lsodium/-l:libsodium.a -Wl$(comma)--exclude-libs=libsodium.a/')
 # Runs make on every processor, unless the caller has passed -j.
 rf_make = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$$(nproc))
 # Prefixes a recipe line whose script calls make. A literal `+` or $(MAKE) would also run the
@@ -176,6 +178,7 @@ include tools/libringfence/build.mk
 include tools/lvm/build.mk
 include tools/integration/systemd/build.mk
 include tools/integration/firewall/build.mk
+include tools/integration/build.mk
 include man/build.mk
 include tests/build.mk
 
@@ -282,9 +285,10 @@ check-install: all
 clean:
 	@rm -rf build
 
-dist:
-	@mkdir -p build
-	@git archive --prefix=ringfence-$(VERSION)/ -o build/ringfence-$(VERSION).tar.gz HEAD
+# The archive contains the built manual, so that its users need no pandoc.
+dist: man
+	@git archive --prefix=ringfence-$(VERSION)/man/built/ $(rf_man_pages:%=--add-file=%) \
+		--prefix=ringfence-$(VERSION)/ -o build/ringfence-$(VERSION).tar.gz HEAD
 	$(call say,DIST,build/ringfence-$(VERSION).tar.gz)
 
 help:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Converts each NAME.SECTION.md in man/ and man/dev/ to a manual page with pandoc. Without pandoc,
-# `make` and `make install` leave the pages out, and `make man` fails.
+# the pages come from man/built, which a source archive contains. Without either, `make` and
+# `make install` leave the pages out, and `make man` fails.
 
 PANDOC ?= pandoc
 
@@ -10,19 +11,24 @@ rf_man_links := $(shell sed -n 's/^COMMAND.[a-z_]*, "\([a-z-]*\)".*/ringfence-\1
 	ringfence-planning.7=ringfence-guide.7 ringfence-tasks.7=ringfence-guide.7 \
 	ringfence-health.7=ringfence-services.7 ringfence-watchdog.7=ringfence.conf.5
 rf_has_pandoc := $(shell command -v $(PANDOC))
+rf_has_manual := $(rf_has_pandoc)$(wildcard man/built)
 
 .PHONY: man install-man
 
 $(rf_man_pages): $(B)/man/%: man/%.md man/manpage.lua man/manpage.template Makefile
-	$(if $(rf_has_pandoc),,$(error Cannot build the manual pages: $(PANDOC) is not installed))
+	$(if $(rf_has_manual),,$(error Cannot build the manual pages: $(PANDOC) is not installed))
 	$(call say,MAN,$@)
 	@mkdir -p $(@D)
+ifeq ($(rf_has_pandoc),)
+	@cp man/built/$(@F) $@
+else
 	@$(PANDOC) --from gfm-emoji-autolink_bare_uris --to man --wrap none --lua-filter man/manpage.lua \
 		--template man/manpage.template --variable version=$(VERSION) --output $@ $<
+endif
 
 man: $(rf_man_pages)
 
-ifneq ($(rf_has_pandoc),)
+ifneq ($(rf_has_manual),)
 # The pages are the same in every variant, so only the default build includes them.
 all: $(if $(rf_variant),,man)
 

@@ -57,6 +57,10 @@ expected() {
 	echo "644 usr/lib/sysusers.d/ringfence.conf"
 	echo "644 usr/lib/tmpfiles.d/ringfence.conf"
 	echo "644 usr/lib/udev/rules.d/61-ringfence.rules"
+	find tools/integration/ansible -type f -printf '644 usr/share/ansible/collections/ansible_collections/ringfence/ha/%P\n'
+	echo "644 usr/share/ringfence/selinux/ringfence.cil"
+	echo "755 usr/share/ringfence/selinux/load"
+	echo "644 etc/sos/extras.d/ringfence"
 	echo "644 etc/needrestart/conf.d/ringfence.conf"
 	echo "755 etc/ringfence/hooks.d/50-systemd"
 	echo "644 usr/share/bash-completion/completions/ringfence"

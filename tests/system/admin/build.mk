@@ -3,13 +3,17 @@
 #
 #   make check-admin-quick                 Run two random sequences, each mistake, and the tests of ssh.
 #   make check-admin ADMIN_SEEDS=1..200    Run these sequences in ADMIN_LABS clusters side by side.
+#   make check-ansible                     Test the Ansible role.
 
 ADMIN_SEEDS ?= 1..200
 ADMIN_LABS ?= 4
 
-.PHONY: check-admin check-admin-quick
+.PHONY: check-admin check-admin-quick check-ansible
 check-admin-quick: test-programs
-	@RF_SIDE_BY_SIDE=3 tests/lib/run admin $(addprefix tests/system/admin/,random.sh accidents.sh sabotage.sh)
+	@RF_SIDE_BY_SIDE=3 tests/lib/run admin $(addprefix tests/system/admin/,random.sh accidents.sh sabotage.sh relay.sh)
 
 check-admin: test-programs
 	@seq $(subst .., ,$(ADMIN_SEEDS)) | xargs -P $(ADMIN_LABS) -n 10 tests/system/admin/random.sh
+
+check-ansible: deb test-programs
+	@tests/lib/run ansible tests/system/admin/ansible.sh

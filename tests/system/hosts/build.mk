@@ -4,6 +4,7 @@
 #
 #   make check-no-io-uring     Test without io_uring, and run the demo with and without it.
 #   make check-clang           Build the product with clang.
+#   make check-sysroots        Build for EL 9 and EL 10, with gcc 7 and the newest gcc.
 #   make check-debian-stable   Test on Debian stable, or on RELEASE. SUITES selects the suites.
 #   make check-rpm             Lint, install, upgrade and remove the RPM packages.
 #   make check-firewall        Test with firewalld and with ufw.
@@ -12,13 +13,16 @@
 
 RELEASE ?= stable
 
-.PHONY: rpm check-clang check-no-io-uring check-debian-stable check-rpm check-firewall check-container check-oldest-kernel
+.PHONY: rpm check-clang check-sysroots check-no-io-uring check-debian-stable check-rpm check-firewall check-container check-oldest-kernel
 
 rpm:
 	@tools/packaging/rpm/build $(B)/rpm
 
 check-clang:
 	+@$(rf_make) CC=clang all
+
+check-sysroots:
+	$(rf_with_make) tests/system/hosts/sysroots $(PAIRS)
 
 check-no-io-uring: test-programs $(addprefix $(B)/tests/,loop disk net fencer-client)
 	@RF_SIDE_BY_SIDE=2 tests/lib/run no-io-uring tests/system/hosts/demo.sh tests/system/hosts/no-io-uring.sh

@@ -5,7 +5,8 @@ $(eval $(call rf_program,rf-demo-service,tests/system/san/service.c,,))
 $(eval $(call rf_program,rf-demo-probe,tests/system/san/probe.c,libringfence,))
 $(eval $(call rf_program,rf-demo-pool,tests/system/san/pool_load.c,,))
 
-.PHONY: demo-san demo-pool check-pool-quick check-pool-packages check-incus check-arrays check-arrays-quick bench-outage
+.PHONY: demo-san demo-pool check-pool-quick check-pool-packages check-incus check-arrays check-arrays-quick bench-outage \
+	check-ansible-san check-selinux
 
 demo-san:
 	+@$(rf_make) test-programs
@@ -25,10 +26,10 @@ demo-pool:
 check-pool-packages: deb-next test-programs
 	@PACKAGES=1 tests/system/san/demo-pool
 
-check-incus:
+check-incus check-ansible-san check-selinux:
 	+@$(rf_make) test-programs
 	+@$(rf_make) deb
-	@tests/system/san/check-incus $(STEPS)
+	@tests/system/san/$@ $(STEPS)
 
 check-arrays:
 	+@$(rf_make) test-programs

@@ -9,6 +9,14 @@
 # The private library of ringfence-lvm must not satisfy a dependency on sanlock.
 %global __provides_exclude_from ^%{_libdir}/ringfence/lvm/
 %global units ringfence-exporter.service ringfenced.service
+# RHEL has libsodium only in EPEL, which many sites forbid on their servers.
+%if 0%{?fedora} || 0%{?suse_version}
+%bcond_with static_sodium
+%else
+%bcond_without static_sodium
+%endif
+# A new warning from an untested compiler must not fail the build. The archive contains the manual.
+%global make_flags EXTRA_CFLAGS=-Wno-error PANDOC=no-pandoc %{?with_static_sodium:STATIC_SODIUM=1}
 
 Name:           ringfence
 Version:        0.3.0
@@ -19,7 +27,6 @@ Source0:        %{name}-%{version}.tar.gz
 BuildRequires:  gcc
 BuildRequires:  glibc-devel >= 2.34
 BuildRequires:  make
-BuildRequires:  pandoc
 BuildRequires:  pkgconfig(blkid)
 BuildRequires:  pkgconfig(devmapper)
 BuildRequires:  pkgconfig(inih)
@@ -31,6 +38,9 @@ BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(liburing) >= 2.3
 BuildRequires:  pkgconfig(nbdkit)
 BuildRequires:  pkgconfig(smartcols)
+%if %{with static_sodium}
+BuildRequires:  libsodium-static
+%endif
 Requires:       device-mapper
 Requires:       e2fsprogs
 Requires:       (iproute or iproute2)
@@ -115,16 +125,24 @@ This package contains the promotable resource agent ocf:ringfence:volume and
 the fence agent fence_ringfence for Pacemaker. It also contains example
 configurations for keepalived and HAProxy.
 
+%package ansible
+Summary:        Ansible role that sets up ringfence clusters
+BuildArch:      noarch
+Recommends:     ansible-core
+
+%description ansible
+The role ringfence.ha.cluster creates, extends and removes clusters whose hosts
+cannot log in to each other. Install this package on the Ansible controller.
+
 %prep
 %setup -q
 
 %build
 %set_build_flags
-# A new warning from an untested compiler must not fail the package build.
-%make_build all man EXTRA_CFLAGS=-Wno-error
+%make_build all man %{make_flags}
 
 %install
-%make_install install-dkms install-lvm PREFIX=%{_prefix} LIBDIR=%{_libdir} \
+%make_install install-dkms install-lvm %{make_flags} PREFIX=%{_prefix} LIBDIR=%{_libdir} \
     PLUGINDIR=%{_libdir}/nbdkit/plugins EXAMPLEDIR=%{_datadir}/doc/libringfence-devel/examples
 # rpm reads the dependencies of a library only if it is executable.
 chmod 755 %{buildroot}%{_libdir}/libringfence.so.%{version} %{buildroot}%{_libdir}/ringfence/lvm/*
@@ -132,10 +150,11 @@ mkdir -p %{buildroot}%{_sysconfdir}/ringfence/conf.d
 tools/packaging/rpm/files %{buildroot} %{_libdir}
 
 %check
-%make_build build/bin/rf-scenario EXTRA_CFLAGS=-Wno-error
+%make_build build/bin/rf-scenario %{make_flags}
 build/bin/rf-scenario tests/sim/scenario/*.txt
 
 %post
+%{_datadir}/ringfence/selinux/load || :
 if command -v systemctl >/dev/null; then
     systemd-sysusers ringfence.conf || :
     systemd-tmpfiles --create ringfence.conf || :
@@ -143,6 +162,7 @@ if command -v systemctl >/dev/null; then
 fi
 
 %preun
+[ "$1" -ne 0 ] || %{_datadir}/ringfence/selinux/load --remove || :
 if [ "$1" -eq 0 ] && command -v systemctl >/dev/null; then
     systemctl --no-reload disable %{units} || :
     [ ! -d /run/systemd/system ] || systemctl stop %{units} || :
@@ -230,6 +250,8 @@ systemctl daemon-reload || :
 %files lvm -f ringfence-lvm.files
 
 %files agents -f ringfence-agents.files
+
+%files ansible -f ringfence-ansible.files
 
 %changelog
 * Wed Dec 30 2026 ringfence maintainers <ringfence@example.org> - 0.3.0-1

@@ -1,0 +1,109 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+---
+argument_specs:
+  main:
+    short_description: Create, extend or remove a ringfence cluster
+    description: The hosts of the play form the cluster. ringfence(8) describes the options that the keys are named after.
+    options:
+      ringfence_cluster_name:
+        type: str
+        default: prod
+        description: The name of the cluster.
+      ringfence_cluster_present:
+        type: bool
+        default: true
+        description: If false, the role removes the cluster from all hosts. The data and the packages remain.
+      ringfence_address:
+        type: str
+        description: The heartbeat address of a new host, as a host variable. The default is the address of its name.
+      ringfence_volumes:
+        type: list
+        elements: dict
+        description: The volumes, which one host writes at a time.
+        options:
+          name: &name
+            type: str
+            required: true
+            description: The name.
+          data: &data
+            type: str
+            required: true
+            description: The data LUN.
+          quorum_disks: &quorum_disks
+            type: list
+            elements: str
+            required: true
+            description: One, three or five empty LUNs. The array test runs on them.
+          fence: &init_option
+            type: str
+            description: The option of `ringfence init`.
+          profile: *init_option
+          array_pause: *init_option
+      ringfence_pools:
+        type: list
+        elements: dict
+        description: The pools, which all hosts write at the same time.
+        options:
+          name: *name
+          data: *data
+          quorum_disks: *quorum_disks
+          fence: *init_option
+          profile: *init_option
+          array_pause: *init_option
+          nodes: *init_option
+          vg:
+            type: str
+            description: A shared LVM volume group on the pool.
+      ringfence_services:
+        type: list
+        elements: dict
+        description: The services. Their units must be installed on all hosts before the role runs.
+        options:
+          name: *name
+          state:
+            type: str
+            choices: [present, absent]
+            description: With absent, the role stops and removes the service, but keeps its data.
+          mounts: &setup_list
+            type: list
+            elements: str
+            description: The values of the repeatable option of `ringfence setup service`.
+          addresses: *setup_list
+          units: *setup_list
+          volume: &setup_option
+            type: str
+            description: The option of `ringfence setup service`.
+          vg: *setup_option
+          mkfs: *setup_option
+          mount_options: *setup_option
+          interface: *setup_option
+          gateway: *setup_option
+          failover: *setup_option
+          stop_timeout: *setup_option
+          copy_from:
+            type: str
+            description: The inventory name of a host whose files in the mount points are copied to the volume once.
+      ringfence_restart_services:
+        type: bool
+        default: true
+        description: If false, the role fails instead of stopping a service whose units must change.
+      ringfence_rotate_key:
+        type: bool
+        default: false
+        description: If true, each run replaces the cluster key. Set it on the command line.
+      ringfence_manage_firewall:
+        type: bool
+        default: true
+        description: If true, the role opens the heartbeat port in an active firewalld or ufw, and closes it at a removal.
+      ringfence_packages:
+        type: list
+        elements: str
+        description: The packages to install from the hosts' repositories. The default is ringfence, and ringfence-lvm for a VG.
+      ringfence_package_files:
+        type: list
+        elements: path
+        description: Package files on the controller, which replace ringfence_packages. List ringfence first.
+      ringfence_check_signatures:
+        type: bool
+        default: true
+        description: If false, the role installs RPM files without a signature.

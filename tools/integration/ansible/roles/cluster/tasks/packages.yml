@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+---
+- name: Install the packages from the repositories
+  ansible.builtin.package:
+    name: "{{ ringfence_packages }}"
+    state: present
+  when: ringfence_packages | length > 0 and ringfence_package_files | length == 0
+
+- name: Copy the package files
+  ansible.builtin.copy:
+    src: "{{ item }}"
+    dest: /var/cache/ringfence/
+    mode: "0644"
+    directory_mode: "0755"
+  loop: "{{ ringfence_package_files }}"
+  register: __ringfence_copies
+
+- name: Install the package files
+  vars:
+    __ringfence_files: "{{ ringfence_package_files | map('basename') | map('regex_replace', '^', '/var/cache/ringfence/') | list }}"
+  when: ringfence_package_files | length > 0 and not (ansible_check_mode and __ringfence_copies is changed)
+  block:
+    - name: Install the Debian packages
+      ansible.builtin.apt:
+        deb: "{{ item }}"
+      loop: "{{ __ringfence_files }}"
+      when: ansible_facts.pkg_mgr == 'apt'
+
+    - name: Install the RPM packages
+      ansible.builtin.package:
+        name: "{{ __ringfence_files }}"
+        state: present
+        disable_gpg_check: "{{ not ringfence_check_signatures | bool }}"
+      when: ansible_facts.pkg_mgr != 'apt'

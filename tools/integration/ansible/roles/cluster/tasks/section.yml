@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+---
+- name: Run init
+  ansible.builtin.include_tasks: command.yml
+  vars:
+    __ringfence_options: "{{ __ringfence_section | dict2items | selectattr('key', 'in', ['data', 'fence', 'profile', 'array_pause', 'nodes']) }}"
+    __ringfence_argv: >-
+      {{ ['init', '--yes', '--' ~ __ringfence_section.kind, __ringfence_section.name | string]
+         + (['--hosts', __ringfence_new_hosts] if __ringfence_new_hosts is defined else [])
+         + __ringfence_options | map(attribute='key') | map('replace', '_', '-') | map('regex_replace', '^', '--')
+           | zip(__ringfence_options | map(attribute='value') | map('string')) | flatten
+         + ['--quorum-disk'] | product(__ringfence_section.quorum_disks) | flatten
+         + ['--', ringfence_cluster_name] }}
