@@ -77,7 +77,7 @@ bash -n "$inst/usr/share/bash-completion/completions/ringfence"
 
 # Without pandoc, everything but the manual pages is installed.
 rm -rf "$inst.bare"
-"${MAKE:-make}" -s install DESTDIR="$inst.bare" PREFIX=/usr PLUGINDIR=$plugins PANDOC=no-such-pandoc |
+"${MAKE:-make}" -s install DESTDIR="$inst.bare" PREFIX=/usr PLUGINDIR=$plugins PANDOC=no-such-pandoc rf_has_manual= |
 	grep 'manual pages are not installed'
 diff <(expected | grep -v usr/share/man/ | sort) <(cd "$inst.bare" && find . -type f -printf '%m %P\n' | sort)
 

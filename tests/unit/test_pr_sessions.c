@@ -60,14 +60,13 @@ static void idle_hour_changes_nothing(void **state)
 static void slow_path_is_held_only_after_a_takeover(void **state)
 {
 	(void)state;
-	t.register_ends_ms[1] = t.register_ends_ms[5] = UINT64_MAX;
+	t.dead[1] = t.dead[5] = true;
 	host_start(&a, 1, 0, 2);
 	assert_int_equal(take_reservation(&a, 5), RF_FENCE_OK);
 	assert_int_equal(a.pr.path[1].key, 0);
 	assert_false(rf_pr_needs_hold(&a.pr, 1));
 	a.pr.path[1].condition.is_offline = true;
 	assert_true(rf_pr_needs_hold(&a.pr, 1));
-	t.register_ends_ms[1] = 0;
 	assert_int_equal(take_reservation(&b, 6), RF_FENCE_OK);
 	assert_false(rf_pr_needs_hold(&b.pr, 0));
 	assert_true(rf_pr_needs_hold(&b.pr, 1));

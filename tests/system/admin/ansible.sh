@@ -68,9 +68,9 @@ export ANSIBLE_HOME=$LAB/home ANSIBLE_SSH_CONTROL_PATH_DIR=$LAB/control ANSIBLE_
 dpkg-deb -x "$LAB_BUILD"/deb/ringfence-ansible_*.deb "$LAB/package"
 export ANSIBLE_COLLECTIONS_PATH=$LAB/package/usr/share/ansible/collections
 write_play 'units: [app]'
-play 'a*,b*' changed --check
+play 'a-*,b-*' changed --check
 expect "check mode has created a cluster" [ -z "$(read_key a)" ]
-play 'a*,b*' changed
+play 'a-*,b-*' changed
 is_protected a 'when b takes over'
 
 mkdir -p "$LAB/repository/tools/integration"
@@ -78,12 +78,12 @@ cp -r "$LAB_ROOT/tools/integration/ansible" "$LAB/repository/tools/integration/"
 expect_exit 0 sh -ec "cd '$LAB/repository'; git init -q; git add .; git -c user.name=test -c user.email=test@example.org commit -qm test"
 export ANSIBLE_COLLECTIONS_PATH=$LAB/galaxy
 expect_exit 0 ansible-galaxy collection install "git+file://$LAB/repository#/tools/integration/ansible" </dev/null
-play 'a*,b*' unchanged
+play 'a-*,b-*' unchanged
 
 # The new host comes first, so it must not create a second cluster.
-play 'c*,a*,b*' changed --check
+play 'c-*,a-*,b-*' changed --check
 expect "check mode has added a host" [ -z "$(read_key c)" ]
-play 'c*,a*,b*' changed
+play 'c-*,a-*,b-*' changed
 expect_exit 0 on c ringfence is-leader vms
 expect "c lacks the service" test -e "$(host_root c)/etc/systemd/system/ringfence-data.target"
 

@@ -12,8 +12,16 @@ EXAMPLE=$("$LAB_ROOT/tests/system/manual/example" man/ringfence.8.md relay)
 
 # Replaces ssh in the example. The host DOWN is unreachable.
 ssh() {
-	[ "$1" = "${DOWN-}" ] || { on "$1" "${@:3}" && return; }
-	jq '{host: .sender, session, status: 255}'
+	if [ "$1" = "${DOWN-}" ]; then
+		jq '{host: .sender, session, status: 255}'
+	else
+		on "$1" "${@:3}"
+	fi
+}
+
+# deliver HOST FILE
+deliver() {
+	on "$1" ringfence --relay <"$2"
 }
 
 compose() {
@@ -95,9 +103,10 @@ eval "$EXAMPLE" >"$LAB/out"
 expect_output 'Step 3 of 3'
 expect "the key is unchanged" [ "$(read_key a)" != "$old" ]
 expect "the keys differ" [ "$(read_key a)$(read_key a)" = "$(read_key b)$(read_key c)" ]
-on b ringfence --relay <"$LAB/abandoned" >"$LAB/late"
-expect_exit 75 on a ringfence --relay <"$LAB/late"
-expect_exit 65 on a ringfence --relay <<<'{"host": "a", "argv": "true"}'
+deliver b "$LAB/abandoned" >"$LAB/late"
+expect_exit 75 deliver a "$LAB/late"
+say '{"host": "a", "argv": "true"}' >"$LAB/invalid"
+expect_exit 65 deliver a "$LAB/invalid"
 expect "a message was left behind" [ -z "$(on a ls /run/ringfence-relay)" ]
 
 reports 0 true relay c move data --to b

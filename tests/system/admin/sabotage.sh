@@ -64,7 +64,7 @@ done
 await_protection
 
 define_mistake HARMFUL address 'added to eth0 outside' 'ip address add 192.0.2.20/24 dev eth0' 'ip address delete 192.0.2.20/24 dev eth0'
-define_deletion nbdfuse 'Install nbdfuse' /usr/bin/nbdfuse
+define_deletion nbdfuse 'Install the package nbdfuse' /usr/bin/nbdfuse
 # The containers share a kernel, so the edit makes ext4 look like a module that is not loaded.
 define_mistake HARMFUL module 'cannot load its ext4 module' \
 	'sed -i s,/sys/fs/\\\$1,/no\&, /etc/ringfence/steps/filesystem; echo install fs-ext4 /bin/false >/etc/modprobe.d/no.conf' \

@@ -12,11 +12,12 @@ static int claim_node_id(uint32_t node, const char *operand)
 {
 	char id[12];
 	const struct host_command command = {
-		.argv = HOST_ARGV("ringfence", "retire", "--json", id, "--replace-with",
-				  operand, install.dry_run ? "--dry-run" : "--yes"),
+		.argv = HOST_ARGV("ringfence", "retire", id, "--replace-with", operand,
+				  install.dry_run ? "--dry-run" : "--yes"),
 		.timeout_ms = HOST_STEP_MS};
 
 	snprintf(id, sizeof(id), "%u", node);
+	out_note_change(true);
 	return service_relay_step(hosts_local(), "prepare the node ID", &command, NULL);
 }
 
@@ -50,13 +51,14 @@ int add_host_to_members(const char *operand)
 	if (rc)
 		return rc;
 	context_set(CONTEXT_COVERED, "1");
+	context_set(CONTEXT_SSH, hosts_ssh_option ?: context_get(CONTEXT_SSH));
 	if (!install.dry_run)
 		operation_detach();
 	if (!has_slot)
 		rc = claim_node_id(node, operand);
 	else if (!install.dry_run)
 		rc = host_entry_update_hosts(&config, node, &added, false);
-	if (out_has_changed() || (!rc && !has_slot))
+	if (out_has_changed())
 		install_record_change("members");
 	if (!rc)
 		install_print("%s %s node %u of cluster '%s'.", added.name,

@@ -34,7 +34,6 @@ int heartbeats_find_live_nodes(const struct disk_set *set, const struct rf_confi
 			is_live[node] |= seen.liveness[node] == LIVENESS_ALIVE;
 			has_peer |= node != config->node && is_live[node];
 		}
-		tool_sleep_ms(POLL_MS);
 	} while (!has_peer && rf_boot_ms() < deadline);
 	if (is_live[config->node] && !install_is_daemon_running())
 		return fail(RF_EXIT_UNSAFE,

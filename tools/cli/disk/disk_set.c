@@ -367,10 +367,6 @@ int disk_set_open_any(struct disk_set *set, int argc, char **argv)
  * With less than a majority of the quorum disks, the output may be stale. A write completes
  * once a majority has it, so all of the available disks may have missed it.
  */
-/*
- * Prints a warning if the devices that the command has opened (`set`) are less than a majority
- * of the cluster's quorum disks.
- */
 static void disk_set_warn_minority(const struct disk_set *set)
 {
 	if (set->count && !rf_area_has_majority(&set->area))

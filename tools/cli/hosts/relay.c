@@ -149,7 +149,8 @@ static void run_session(const char *session, struct json_object *step)
 		out_text(result, "host", json_row_text(step, "sender"));
 		out_text(result, "session", json_row_text(step, "session"));
 	}
-	post_message(session, ".out", result);
+	if (is_session_alive(session))
+		post_message(session, ".out", result);
 }
 
 /* A configuration manager that was interrupted leaves sessions that wait for a result. */

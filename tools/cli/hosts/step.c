@@ -35,8 +35,9 @@ int host_replace_file(const struct host *host, const struct host_file *file,
 		"mkdir -p \"$(dirname \"$1\")\"; f=$(readlink -f \"$1\"); new=$(mktemp "
 		"\"$f.XXXXXX\"); "
 		"trap 'rm -f \"$new\"' EXIT; cat >\"$new\"; [ $(wc -c <\"$new\") = $2 ]; "
-		"chmod $3 \"$new\"; [ ! -e \"$f\" ] || chown --reference=\"$f\" \"$new\"; "
-		"[ \"$(cksum <\"$new\")\" = \"$(cksum 2>/dev/null <\"$f\")\" ] || c=true; "
+		"chmod $3 \"$new\"; [ ! -e \"$f\" ] || chown $(stat -c %u:%g \"$f\") \"$new\"; "
+		"[ \"$(sha256sum <\"$new\")\" = \"$(sha256sum 2>/dev/null <\"$f\")\" ] || "
+		"c=true; "
 		"sync \"$new\"; mv -f \"$new\" \"$f\"; sync \"${f%/*}/\"; "
 		"echo \"{\\\"changed\\\": ${c:-false}}\"";
 	char bytes[24];

@@ -134,8 +134,9 @@ static int check_all_hosts(const struct setup_request *r, struct host_list *host
 		if (!r->is_removal || status != RF_EXIT_NO_SUCH) {
 			if (status || (r->is_check_only && !survey[count]))
 				service_relay_messages(&host, output.errors);
-			if (status)
-				rc = service_relay_failure(&host, status, "check the service");
+			status = service_relay_failure(&host, status, "check the service");
+			/* A running unit must not hide an invalid service on another host. */
+			rc = status && (!rc || rc == RF_EXIT_NO) ? status : rc;
 			survey[count] = survey[count]
 						?: json_object_get(json_object_object_get(
 							   output.json, "survey"));

@@ -228,6 +228,7 @@ static int check_unit_can_change(struct file_change *c)
 			    u.name, u.name,
 			    spec.mkfs && !spec.is_in_use ? ", or add --copy to move its data"
 							 : "");
+	/* The Ansible role recognizes the first words. */
 	return fail(RF_EXIT_NO,
 		    "Cannot change the systemd unit %s while it is %s. Run `systemctl stop "
 		    "ringfence-%s.target` on %s, and repeat the command.",

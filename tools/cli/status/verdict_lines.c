@@ -7,7 +7,6 @@
 #include "tools/cli/output.h"
 #include "verdict_lines.h"
 
-/* Return the text of a key, or "" if it is null. */
 /* Return an element of the list under `key`, or NULL after the last one. */
 static struct json_object *get_list_element(struct json_object *o, const char *key, size_t i)
 {

@@ -6,6 +6,10 @@
     fail_msg: Define ringfence_volumes or ringfence_pools.
     quiet: true
 
+- name: Forget the results of an earlier run
+  ansible.builtin.set_fact:
+    __ringfence_absent: []
+
 - name: Create the cluster
   ansible.builtin.include_tasks: section.yml
   vars:
@@ -52,6 +56,7 @@
       loop_control:
         loop_var: __ringfence_pool
         label: "{{ __ringfence_pool.vg }}"
+      when: __ringfence_pool.name not in __ringfence_absent
 
     - name: Set up the services
       ansible.builtin.include_tasks: service.yml
@@ -59,6 +64,7 @@
       loop_control:
         loop_var: __ringfence_service
         label: "{{ __ringfence_service.name }}"
+      when: __ringfence_absent | length == 0 or __ringfence_service.volume | default(__ringfence_absent[0]) not in __ringfence_absent
 
     - name: Replace the cluster key
       ansible.builtin.include_tasks: command.yml

@@ -28,4 +28,4 @@
       ansible.builtin.debug:
         msg: "{{ __ringfence_message.errors.splitlines() }}"
       changed_when: not __ringfence_message.output or (__ringfence_message.output | from_json).changed
-      failed_when: __ringfence_message.status not in [0] + __ringfence_tolerated | default([])
+      failed_when: __ringfence_message.status != 0 and not __ringfence_is_tolerated | default(false)

@@ -4,6 +4,7 @@
   when: __ringfence_message.host is defined
   vars:
     __ringfence_to: "{{ __ringfence_host_of[__ringfence_message.host | default('') | lower] | default('') }}"
+    __ringfence_newline: "\n"
   block:
     - name: Pass the message to its host
       ansible.builtin.command:
@@ -16,6 +17,7 @@
       changed_when: false
       failed_when: false
       ignore_unreachable: true
+      any_errors_fatal: false
       no_log: true
 
     # If a step is undeliverable, its sender can still undo its changes.
@@ -24,7 +26,8 @@
         __ringfence_message: >-
           {{ __ringfence_delivery.stdout | from_json if __ringfence_delivery.rc | default(1) == 0 else
              {'status': 255, 'output': '', 'errors': __ringfence_message.host ~ ': ' ~
-               (__ringfence_delivery.stderr | default('', true) or 'The host is unreachable, lacks ringfence, or is not in the play.') ~ '\n'}
+               (__ringfence_delivery.stderr | default('', true) or 'The host is unreachable, lacks ringfence, or is not in the play.')
+               ~ __ringfence_newline}
              | combine({'host': __ringfence_message.sender, 'session': __ringfence_message.session}
                        if __ringfence_message.sender is defined else {}) }}
       no_log: true

@@ -11,3 +11,8 @@
            | zip(__ringfence_options | map(attribute='value') | map('string')) | flatten
          + ['--quorum-disk'] | product(__ringfence_section.quorum_disks) | flatten
          + ['--', ringfence_cluster_name] }}
+
+- name: Note a volume or pool that check mode has not created
+  ansible.builtin.set_fact:
+    __ringfence_absent: "{{ __ringfence_absent + [__ringfence_section.name] }}"
+  when: ansible_check_mode and 'area' in (__ringfence_message.output | default('{}', true) | from_json).changes | default([])

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `ringfence setup` exits with 1 if a running unit must change, and with 105 if there is no service to remove.
 ---
 - name: Install, change or remove the service
   vars:
     __ringfence_on: "{{ __ringfence_service.copy_from | default(inventory_hostname) }}"
     __ringfence_target: "ringfence-{{ __ringfence_service.name }}.target"
     __ringfence_is_absent: "{{ __ringfence_service.state | default('present') == 'absent' }}"
+    __ringfence_is_blocked: >-
+      {{ ringfence_restart_services | bool and __ringfence_message.status == 1
+         and 'Cannot change the systemd unit' in __ringfence_message.errors
+         and 'outside the control' not in __ringfence_message.errors }}
     __ringfence_options: >-
       {{ __ringfence_service | dict2items
          | selectattr('key', 'in', ['volume', 'vg', 'mkfs', 'mount_options', 'interface', 'gateway', 'failover', 'stop_timeout']) }}
@@ -22,11 +25,12 @@
     - name: Run setup
       ansible.builtin.include_tasks: command.yml
       vars:
-        __ringfence_tolerated: "{{ ([1] if ringfence_restart_services | bool else []) + ([105] if __ringfence_is_absent else []) }}"
+        # The status 105 means that there is no service to remove.
+        __ringfence_is_tolerated: "{{ __ringfence_is_blocked or __ringfence_is_absent and __ringfence_message.status == 105 }}"
 
     - name: Keep the result, which the second attempt replaces
       ansible.builtin.set_fact:
-        __ringfence_needs_stop: "{{ __ringfence_message.status | default(0) == 1 }}"
+        __ringfence_needs_stop: "{{ __ringfence_is_blocked }}"
 
     - name: Restart the service for the change
       when: __ringfence_needs_stop
@@ -59,4 +63,4 @@
 
         - name: Report the failure
           ansible.builtin.fail:
-            msg: "Service {{ __ringfence_service.name }} was not changed. Correct the error above."
+            msg: "Service {{ __ringfence_service.name }} could not be changed. Correct the error above."
