@@ -47,7 +47,7 @@ reports() {
 	local status=0
 	"${@:3}" >"$LAB/json" 2>"$LAB/out" || status=$?
 	[ "$status $(jq -sc 'map(.changed)' "$LAB/json")" = "$1 [$2]" ] ||
-		lab_fail "${*:3}: Expected $1 and changed=$2, but got $status: $(cat "$LAB/json" "$LAB/out")"
+		lab_fail "${*:3}: Expected $1 and changed=$2, but got $status: $(grep -v '"text":' "$LAB/json" | xargs; cat "$LAB/out")"
 }
 
 # converges COMMAND...: the dry run predicts a change, the command makes it, and a repetition makes none.
@@ -81,7 +81,8 @@ reports 0 true relay a "${INIT[@]}" --hosts a,b --profile fast
 converges relay b join a
 reports 0 false relay a "${INIT[@]}" --profile fast
 reports 107 false relay a "${INIT[@]}" --profile san
-PLAN=--check converges relay a "${SERVICE[@]}"
+# Without --id, the repetition would add the group that owns the new data.
+PLAN=--check converges relay a "${SERVICE[@]}" --id "group:app:$(on a id -g app)"
 
 # Without the relay, or with an unreachable host, a command fails before its first change.
 before=$(describe_hosts)

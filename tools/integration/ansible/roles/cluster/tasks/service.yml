@@ -31,6 +31,7 @@
     - name: Keep the result, which the second attempt replaces
       ansible.builtin.set_fact:
         __ringfence_needs_stop: "{{ __ringfence_is_blocked }}"
+        __ringfence_has_changed: "{{ __ringfence_is_blocked or (__ringfence_message.output | from_json).changed }}"
 
     - name: Restart the service for the change
       when: __ringfence_needs_stop
@@ -64,3 +65,8 @@
         - name: Report the failure
           ansible.builtin.fail:
             msg: "Service {{ __ringfence_service.name }} could not be changed. Correct the error above."
+
+    # Otherwise the next run would add them to the service, and report a change.
+    - name: Record the owners of the files that the service has created
+      ansible.builtin.include_tasks: command.yml
+      when: __ringfence_has_changed and not __ringfence_is_absent and not ansible_check_mode
