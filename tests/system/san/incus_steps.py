@@ -53,6 +53,8 @@ def launch_writer() -> None:
 
 def wait_for_incus(host: Host) -> None:
     host.wait_for("systemctl is-active incus && incus storage info shared && lvmlockctl --info | grep '^LS '", 900)
+    # lvmlockd already lists a lockspace while sanlock joins it, which takes minutes after a power loss.
+    host.wait_for("! sanlock client gets | grep -w ADD && ! incus storage list -f csv | grep UNAVAILABLE", 900)
 
 
 def restore(host: Host, other: Host) -> None:
