@@ -22,6 +22,7 @@ PATH_POLL = 2
 LATE_MARGIN = 6
 NOTIFICATION_TIMEOUT = 12
 ARRIVAL_MARGIN = 5  # Requests that arrive within this time may be served in any order.
+FIRST_WRITE = 3  # A guest writes for the first time within this time after its grant.
 OVERLOAD = 1.5  # A lab that does not run for this long has itself stalled its storage and network.
 
 
@@ -163,6 +164,12 @@ class Oracles:
         if not self.records[host].has_keys:
             return waiter.host.has_hung_lun
         if other.kind == "guest" and other.granted_at and host.has_hung_lun:
+            return True
+        # A job's release waits if anything wrote to the hung LUN meanwhile (ringfence-pools(7)), as a new guest does.
+        if other.kind == "job" and other.granted_at and host.has_hung_lun and any(
+                guest.kind == "guest" and guest.host is host and
+                other.requested_at - FIRST_WRITE < guest.granted_at < other.granted_at + FIRST_WRITE
+                for guest in self.workload.clients):
             return True
         return other.state == "held" and not other.turn_seconds
 

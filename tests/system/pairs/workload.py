@@ -8,6 +8,7 @@ import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from cluster import TICK, Cluster, Failure, Host, read_process_state, send_signal, wait_for_exit, wait_until
 from fabric import LUNS
@@ -41,6 +42,10 @@ class Client:
     @property
     def is_holding(self) -> bool:
         return self.state == "held" and any(read_process_state(pid) != "Z" for pid in self.pids)
+
+    def has_sent_request(self) -> bool:
+        """Returns True while `ringfence lock` has a connection for its request beside that of its session."""
+        return sum(fd.is_socket() for fd in Path(f"/proc/{self.process.pid}/fd").glob("*")) > 1
 
     def conflicts_with(self, other: "Client") -> bool:
         return other is not self and other.lock == self.lock and not self.kind == other.kind == "shared"
@@ -160,16 +165,17 @@ class Workload:
         """
         await asyncio.gather(*(self.hold(host, f"private{host.node}", "exclusive") for host in hosts))
         guests = await asyncio.gather(*(self.hold(host, f"vm{host.node}", "guest") for host in hosts))
-        for guest in guests:
-            for host in hosts:
-                if host is not guest.host:
-                    self.request(host, guest.lock, "guest")
+        waiters = [self.request(host, guest.lock, "guest")
+                   for guest in guests for host in hosts if host is not guest.host]
         for seconds in (1.3, 2.1, 2.9):
             self.request(hosts[0], "turns", "shared", seconds)
         for host in hosts[1:]:
             self.request(host, "turns", "exclusive", 0.5)
         if not await wait_until(lambda: all(guest.writes > 1 for guest in guests)):
             raise Failure("setup", "a guest does not write")
+        # A command that finds no daemon fails, so no fault may begin before the waiters have their sessions.
+        if not all(await asyncio.gather(*(wait_until(waiter.has_sent_request) for waiter in waiters))):
+            raise Failure("setup", "a waiter has not requested its lock")
 
     def drain(self) -> None:
         self.is_draining = True
