@@ -188,10 +188,10 @@ static void print_json_document(struct json_object *doc, int flags)
 
 void out_begin(void)
 {
-	void *shared = mmap(NULL, sizeof(*report), PROT_READ | PROT_WRITE,
-			    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-
-	report = check_alloc(shared == MAP_FAILED ? NULL : shared);
+	report = mmap(NULL, sizeof(*report), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS,
+		      -1, 0);
+	if (report == MAP_FAILED)
+		check_alloc(NULL);
 	atexit(out_finish);
 }
 

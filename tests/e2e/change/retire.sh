@@ -78,7 +78,7 @@ expect_exit 1 grep -F 10.99.0.4 "$conf"
 # The host c becomes unreachable after the checks, and catches up afterwards.
 # shellcheck disable=SC2016 # The command expands its arguments.
 expect_exit 69 on a ringfence retire 2 --replace-with d=10.99.0.4 --yes \
-	--ssh 'sh -c '\''case $1 in *retire*) exit 255 ;; esac; exec ssh "$0" "$1"'\'
+	--ssh 'sh -c '\''case $1 in *ringfence[[:space:]]retire*) exit 255 ;; esac; exec ssh "$0" "$1"'\'
 expect_output "ringfence retire 2 --local --replace-with=d=10.99.0.4"
 expect_exit 0 on c ringfence retire 2 --local --replace-with=d=10.99.0.4 --yes
 expect_json '.node == 2' on d ringfence join a

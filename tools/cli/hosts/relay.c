@@ -183,7 +183,8 @@ static int start_session(struct json_object *step, char session[PATH_BYTES])
 	if (pid)
 		return 0;
 	run_session(session, step);
-	_exit(unlink(path) != 0);
+	unlink(path);
+	_exit(0);
 }
 
 int relay_serve(void)
