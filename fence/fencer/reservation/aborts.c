@@ -77,9 +77,27 @@ static bool can_send_abort(const struct rf_pr *p, const struct rf_pr_path *w, ui
 }
 
 /*
+ * Return true if the `status` of a PREEMPT AND ABORT shows that the array does not support the
+ * command. Some arrays return only a generic error. Such an error counts as "not supported" if
+ * the key `victim` is still registered afterwards. If the array has been tested, the test
+ * decides instead, because any error may be temporary.
+ */
+static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
+{
+	const struct rf_array_test *test = &p->ops->get_array(p->dev)->test;
+
+	if (status != RF_PR_AMBIGUOUS && (status != RF_PR_FAILED || !test->is_done))
+		return status == RF_PR_UNSUPPORTED;
+	if (test->has_abort || !rf_pr_read_state(p) || !rf_pr_has_key(p, victim))
+		return false;
+	rf_pr_record_abort_result(p, victim, RF_PR_UNSUPPORTED);
+	return true;
+}
+
+/*
  * Fibre Channel does not retransmit a lost frame, so the command would wait for its whole
- * timeout. A listed key shows that the array has not executed it. Only the success of a
- * later command ends the wait, because the first may have arrived meanwhile.
+ * timeout. A listed key shows that the array has not executed it. The first command may
+ * arrive meanwhile, so the wait ends only if a later one succeeds or is not supported.
  */
 void rf_pr_repeat_lost_abort(struct rf_pr *p)
 {
@@ -87,7 +105,7 @@ void rf_pr_repeat_lost_abort(struct rf_pr *p)
 		enum rf_pr_status s = RF_PR_CONFLICT;
 
 		if (!w->is_pending || w->verb != RF_PR_PREEMPT_ABORT || w->is_replaced ||
-		    p->ops->now_ms(p->dev) - w->sent_ms < p->abort_ms)
+		    !RF_RULE(PR_LOST_ABORT, p->ops->now_ms(p->dev) - w->sent_ms >= p->abort_ms))
 			continue;
 		w->sent_ms = p->ops->now_ms(p->dev);
 		for (unsigned i = 0; i < p->path_count && s == RF_PR_CONFLICT; i++)
@@ -95,8 +113,8 @@ void rf_pr_repeat_lost_abort(struct rf_pr *p)
 			    rf_pr_has_key(p, w->to) &&
 			    !rf_pr_collect_pending(p, (unsigned)(w - p->path)))
 				s = rf_pr_send_now(p, i, RF_PR_PREEMPT_ABORT, w->from, w->to);
-		if (s == RF_PR_OK)
-			p->late_abort_status = RF_PR_OK;
+		if (s == RF_PR_OK || is_abort_unsupported(p, w->to, s))
+			p->late_abort_status = s;
 	}
 }
 
@@ -135,24 +153,6 @@ static bool is_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
 	return rf_pr_key_test(key) ||
 	       (rf_pr_key_ours(key, p->tag) && rf_pr_key_epoch(key) < rf_pr_key_epoch(own_key));
-}
-
-/*
- * Return true if the `status` of a PREEMPT AND ABORT shows that the array does not support the
- * command. Some arrays return only a generic error. Such an error counts as "not supported" if
- * the key `victim` is still registered afterwards. If the array has been tested, the test
- * decides instead, because any error may be temporary.
- */
-static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
-{
-	const struct rf_array_test *test = &p->ops->get_array(p->dev)->test;
-
-	if (status != RF_PR_AMBIGUOUS && (status != RF_PR_FAILED || !test->is_done))
-		return status == RF_PR_UNSUPPORTED;
-	if (test->has_abort || !rf_pr_read_state(p) || !rf_pr_has_key(p, victim))
-		return false;
-	rf_pr_record_abort_result(p, victim, RF_PR_UNSUPPORTED);
-	return true;
 }
 
 /*

@@ -52,6 +52,7 @@ bool rf_pr_is_aborting(struct rf_pr *p)
 
 void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_status status)
 {
+	bool is_definite = status == RF_PR_OK || status == RF_PR_UNSUPPORTED;
 	uint64_t now_ms = p->ops->now_ms(p->dev);
 
 	/*
@@ -59,12 +60,11 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 	 * key `victim` was still registered. The array therefore never executed an earlier,
 	 * unconfirmed PREEMPT AND ABORT of that key, so stop waiting for the earlier command.
 	 */
-	if ((status == RF_PR_OK || status == RF_PR_UNSUPPORTED) &&
-	    p->lost_abort.victim == victim)
+	if (is_definite && p->lost_abort.victim == victim)
 		p->lost_abort.until_ms = 0;
 	for (struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++)
 		w->is_replaced |=
-			status == RF_PR_OK && w->verb == RF_PR_PREEMPT_ABORT && w->to == victim;
+			is_definite && w->verb == RF_PR_PREEMPT_ABORT && w->to == victim;
 	if (!RF_RULE(PR_UNCLEAR, status == RF_PR_FAILED || status == RF_PR_AMBIGUOUS))
 		return;
 	p->lost_abort.victim =

@@ -19,6 +19,7 @@
 	x(PR_HOLD) \
 	x(PR_IN_PLACE) \
 	x(PR_KEY_CHANGE) \
+	x(PR_LOST_ABORT) \
 	x(PR_OTHER_ABORT) \
 	x(PR_OWN_ABORT) \
 	x(PR_PLAIN) \

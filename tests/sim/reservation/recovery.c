@@ -4,6 +4,7 @@
  * turn, and the second takeover must not wait for the grace period.
  */
 #include "fence/fencer/driver.h"
+#include "fence/fencer/reservation/commands.h"
 #include "world.h"
 
 void run_for(uint64_t us)
@@ -81,6 +82,21 @@ static void take_over_without_path(uint64_t settles)
 				 h->number + 1);
 }
 
+/* Loses the PREEMPT AND ABORT of a takeover, which must then complete on the other path. */
+static void take_over_with_lost_abort(uint64_t settles)
+{
+	struct host *h = pick_follower();
+
+	if (!h || mix.nvme || mix.paths < 2 || violated)
+		return;
+	h->loses_abort = true;
+	host_claims(h);
+	/* The driver repeats the command in the first request that begins after the limit. */
+	run_for((mix.abort_ms + 2 * RF_PR_WAIT_MS) * MS + 2 * settles);
+	if (h->settled_epoch != epochs)
+		report_violation("a lost abort blocks the takeover of host %u", h->number + 1);
+}
+
 /* Lets another host complete a takeover just before the leader registers a returning path. */
 static void fence_during_restore(struct host *leader, uint64_t settles)
 {
@@ -130,7 +146,10 @@ void check_recovery(void)
 			check_returning_paths(h);
 			check_idle_array();
 			fence_during_restore(h, settles);
-			take_over_without_path(settles);
+			if (rng_below(&sim_rng, 2))
+				take_over_without_path(settles);
+			else
+				take_over_with_lost_abort(settles);
 		}
 	}
 }

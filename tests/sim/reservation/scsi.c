@@ -11,7 +11,8 @@
 #include "world.h"
 
 #define ATTEMPTS_MAX 256u
-#define TIMEOUT_US (7 * SECOND) /* This value equals the kernel's BLK_MIN_SG_TIMEOUT. */
+#define TIMEOUT_US (7 * SECOND)         /* This value equals the kernel's BLK_MIN_SG_TIMEOUT. */
+#define ABORT_TIMEOUT_US (600 * SECOND) /* The driver gives PREEMPT AND ABORT this timeout. */
 
 struct attempt {
 	bool waited_for, in_transit, queued;
@@ -140,6 +141,9 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 		p->is_offline = true;
 		schedule_event(rng_scale(&sim_rng, MS, SECOND), on_attempt_ended, a,
 			       DID_NO_CONNECT);
+	} else if (p->host->loses_abort && !o->in && o->action == OUT_PREEMPT_ABORT) {
+		p->host->loses_abort = false;
+		schedule_event(ABORT_TIMEOUT_US, on_attempt_ended, a, DID_TIME_OUT);
 	} else if (rng_ppm(&sim_rng, mix.command_fault_ppm)) {
 		inject_command_fault(a);
 	} else {

@@ -232,7 +232,8 @@ struct host {
 	bool is_guarded;  /* The path guard holds each path that fails. */
 	/* The next registration of a held path is delayed by this time, unless it is 0. */
 	uint64_t pause_before_restore;
-	bool is_dying; /* The fencer is being killed, so its cleanup has no effect. */
+	bool loses_abort; /* The fabric drops the host's next PREEMPT AND ABORT. */
+	bool is_dying;    /* The fencer is being killed, so its cleanup has no effect. */
 	/* The gate has been closed since the host revoked this epoch. 0 means that it is open.
 	 */
 	uint64_t revoked;
