@@ -84,13 +84,7 @@ static void handle_spawn_request(struct rf_helper_server *server,
 
 static void serve_spawn_requests(void *daemon, int socket)
 {
-	int32_t reply;
-
-	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
-						   .ctx = daemon,
-						   .reply = &reply,
-						   .reply_bytes = sizeof(reply),
-						   .handle = handle_spawn_request});
+	rf_helper_answer(daemon, socket, handle_spawn_request, sizeof(int32_t));
 }
 
 /*

@@ -96,13 +96,7 @@ static void handle_host_request(struct rf_helper_server *server,
 
 static void serve_host_requests(void *daemon, int socket)
 {
-	struct host_reply reply;
-
-	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
-						   .ctx = daemon,
-						   .reply = &reply,
-						   .reply_bytes = sizeof(reply),
-						   .handle = handle_host_request});
+	rf_helper_answer(daemon, socket, handle_host_request, sizeof(struct host_reply));
 }
 
 static void on_host_reply(void *daemon, const struct rf_helper_request *q,

@@ -101,13 +101,7 @@ static void handle_path_request(struct rf_helper_server *server,
 
 static void serve_path_requests(void *daemon, int socket)
 {
-	struct path_reply reply;
-
-	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
-						   .ctx = daemon,
-						   .reply = &reply,
-						   .reply_bytes = sizeof(reply),
-						   .handle = handle_path_request});
+	rf_helper_answer(daemon, socket, handle_path_request, sizeof(struct path_reply));
 }
 
 void rf_path_state_update(struct rf_path_state *s, const struct rf_path_count *count,

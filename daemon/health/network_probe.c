@@ -53,14 +53,7 @@ static void handle_probe_request(struct rf_helper_server *server,
 
 static void serve_probe_requests(void *daemon, int socket)
 {
-	struct probe_result reply;
-	struct rf_helper_server server = {.socket = socket,
-					  .ctx = daemon,
-					  .reply = &reply,
-					  .reply_bytes = sizeof(reply),
-					  .handle = handle_probe_request};
-
-	rf_helper_serve(&server);
+	rf_helper_answer(daemon, socket, handle_probe_request, sizeof(struct probe_result));
 }
 
 /* The finding stays in the reply buffer, from which the next poll returns it. */

@@ -45,14 +45,7 @@ static void handle_lookup_request(struct rf_helper_server *server,
 
 static void serve_lookup_requests(void *daemon, int socket)
 {
-	struct name_lookup reply;
-	struct rf_helper_server server = {.socket = socket,
-					  .ctx = daemon,
-					  .reply = &reply,
-					  .reply_bytes = sizeof(reply),
-					  .handle = handle_lookup_request};
-
-	rf_helper_serve(&server);
+	rf_helper_answer(daemon, socket, handle_lookup_request, sizeof(struct name_lookup));
 }
 
 static bool is_host_name(const struct rf_net_config *c, uint32_t i)

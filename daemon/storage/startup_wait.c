@@ -109,18 +109,12 @@ static void handle_probe_request(struct rf_helper_server *server,
 
 static void serve_probe_requests(void *daemon, int socket)
 {
-	struct probe_reply reply;
-
 	/*
 	 * Log only errors in the helper process, because the daemon already logs the missing
 	 * disks.
 	 */
 	rf_log_open("", RF_LOG_ERR);
-	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
-						   .ctx = daemon,
-						   .reply = &reply,
-						   .reply_bytes = sizeof(reply),
-						   .handle = handle_probe_request});
+	rf_helper_answer(daemon, socket, handle_probe_request, sizeof(struct probe_reply));
 }
 
 /*

@@ -70,13 +70,8 @@ static void handle_device_request(struct rf_helper_server *server,
 
 static void serve_device_requests(void *daemon, int socket)
 {
-	struct device_check_reply reply;
-
-	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
-						   .ctx = daemon,
-						   .reply = &reply,
-						   .reply_bytes = sizeof(reply),
-						   .handle = handle_device_request});
+	rf_helper_answer(daemon, socket, handle_device_request,
+			 sizeof(struct device_check_reply));
 }
 
 static void set_device_missing(struct daemon *d, uint32_t volume, const char *text)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Creates helper processes, transfers their packets and runs their serving loop. */
+#include <alloca.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -144,4 +145,13 @@ void rf_helper_serve(struct rf_helper_server *s)
 		if (s->after_reply && !s->has_failed)
 			s->after_reply(s->ctx, &request);
 	}
+}
+
+void rf_helper_answer(void *ctx, int socket, rf_helper_handler *handle, size_t reply_bytes)
+{
+	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
+						   .ctx = ctx,
+						   .reply = alloca(reply_bytes),
+						   .reply_bytes = reply_bytes,
+						   .handle = handle});
 }

@@ -53,6 +53,9 @@ struct rf_helper_request {
 	uint64_t value;
 };
 
+struct rf_helper_server;
+typedef void rf_helper_handler(struct rf_helper_server *, const struct rf_helper_request *);
+
 struct rf_helper_server {
 	/*
 	 * The state of a helper process's request loop. Set the members from `socket` to
@@ -66,8 +69,7 @@ struct rf_helper_server {
 	 * This callback handles one request. It writes the response to `reply`, and stores any
 	 * descriptors to send at the start of the array `fd`.
 	 */
-	void (*handle)(struct rf_helper_server *server,
-		       const struct rf_helper_request *request);
+	rf_helper_handler *handle;
 	/*
 	 * This optional callback runs after the reply has been sent, for slow work that must
 	 * not delay the reply.
@@ -85,6 +87,8 @@ struct rf_helper_server {
 	bool has_failed;
 };
 
+/* Calls rf_helper_serve() with a reply buffer of its own, and without `after_reply`. */
+void rf_helper_answer(void *ctx, int socket, rf_helper_handler *handle, size_t reply_bytes);
 /* Answers requests in order, until the daemon closes the socket or a reply cannot be sent. */
 void rf_helper_serve(struct rf_helper_server *server);
 /*
