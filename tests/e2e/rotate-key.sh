@@ -56,6 +56,8 @@ unchanged 2 "not a valid host name" -- -v
 rf -q keygen --id 254 "$LAB/foreign"
 unchanged 107 "differ from the keys on this host" "$two" "$three" --storage "s:$LAB/foreign"
 cp -p "$LAB/first" "$LAB/copy"
+unchanged 107 "rotation was rolled back" --json "$two" "$three" --storage "s:$LAB/copy"
+expect_output '"changed": false'
 unchanged 78 "3: The daemon did not load the keys" "$two" "3:$LAB/copy" "$storage"
 
 # Three steps on three other hosts.

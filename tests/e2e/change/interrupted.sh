@@ -53,8 +53,12 @@ change_begin --history 32
 must 10 "it is proposed" area_is '.under_way == "proposed"'
 kill -KILL "$CHANGE"
 must 5 "status says so" node_is 1 '.waiting | test("proposed")'
+expect_exit 0 change --finish --dry-run --json
+expect_output '"changed": true'
 expect_exit 0 change --finish
 expect "nothing has happened" area_is '.changes == 0 and .under_way == "none"'
+expect_exit 0 change --finish --dry-run --json
+expect_output '"changed": false'
 all_are '.waiting == null'
 
 say "the command, after it"
@@ -65,10 +69,11 @@ all_are '.hold_ms == 400 and .waiting == null'
 expect "in the same epoch" [ "$(epoch 1)" = "$before" ]
 
 say "the leader, too"
-dead=$LAB_LEADER
+# On a slow machine, another node takes over before the stopped leader is killed.
+dead=$LAB_LEADER mark=$(lab_mark)
 decide_without "$dead" --hold 300ms
 lab_kill_with_holder "$dead"
-must 15 "another one writes" lab_wrote_since "$LAB_MARK"
+must 15 "another one writes" lab_wrote_since "$mark"
 lab_node "$dead"
 all_are '.hold_ms == 300'
 

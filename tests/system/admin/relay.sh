@@ -64,7 +64,7 @@ converges() {
 describe_hosts() {
 	local host
 	for host in a b c; do
-		find "$(host_root $host)/etc/ringfence" -type f ! -name join-pending -exec cksum {} + | sort
+		find "$(host_root $host)/etc/ringfence" -type f -exec cksum {} + | sort
 	done
 }
 

@@ -241,6 +241,7 @@ static int change_area(int argc, char **argv)
 	for (int i = 0; i < argc && !rc; i++)
 		rc = add_device_arg(argv[i]);
 	rc = rc ? rc : open_current_area(&c.redirect, write);
+	out_note_change(!rc && finish && !write && c.redirect.record.stage != RF_STAGE_DONE);
 	if (!rc && write) {
 		rc = abandon ? change_abandon(&c) : change_finish_interrupted(&c);
 		rc = rc ? rc : open_current_area(&c.redirect, write);

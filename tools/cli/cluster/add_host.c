@@ -12,12 +12,11 @@ static int claim_node_id(uint32_t node, const char *operand)
 {
 	char id[12];
 	const struct host_command command = {
-		.argv = HOST_ARGV("ringfence", "retire", id, "--replace-with", operand,
-				  install.dry_run ? "--dry-run" : "--yes"),
+		.argv = HOST_ARGV("ringfence", "retire", "--json", id, "--replace-with",
+				  operand, install.dry_run ? "--dry-run" : "--yes"),
 		.timeout_ms = HOST_STEP_MS};
 
 	snprintf(id, sizeof(id), "%u", node);
-	out_note_change(true);
 	return service_relay_step(hosts_local(), "prepare the node ID", &command, NULL);
 }
 
@@ -58,7 +57,7 @@ int add_host_to_members(const char *operand)
 		rc = claim_node_id(node, operand);
 	else if (!install.dry_run)
 		rc = host_entry_update_hosts(&config, node, &added, false);
-	if (out_has_changed())
+	if (out_has_changed() || (!rc && !has_slot))
 		install_record_change("members");
 	if (!rc)
 		install_print("%s %s node %u of cluster '%s'.", added.name,

@@ -261,6 +261,12 @@ static int register_new_host(struct join *j)
 			  member.name);
 	}
 	free(errors);
+	/* The member has refused before its first change, so nothing is pending. */
+	if (status == RF_EXIT_UNREACHABLE && j->data.is_new_host && !out_has_changed() &&
+	    !install.dry_run)
+		unlink(OPERATION_JOIN_FILE);
+	else if (!install.dry_run)
+		out_note_change(true);
 	if (rc)
 		return fail(rc, "This host has not joined. Correct the cause, and run this "
 				"command again.");

@@ -332,11 +332,12 @@ static int rotate_cluster_key(const struct rf_keys *old)
 	rc = distribute_keys(&both, &both);
 	if (!rc)
 		rc = check_servers_accept_key(&only);
+	if (rc && distribute_keys(old, &both))
+		return fail_rotation_incomplete(rc);
+	out_set_changed(!rc);
 	if (rc)
-		return distribute_keys(old, &both)
-			       ? fail_rotation_incomplete(rc)
-			       : fail(rc, "The key rotation was rolled back. All hosts still "
-					  "use the previous key.");
+		return fail(rc, "The key rotation was rolled back. All hosts still use the "
+				"previous key.");
 	note("Step 1 of 3: All hosts accept the new key %u (%s).", only.key[0].id, fingerprint);
 
 	both.key[0] = only.key[0];

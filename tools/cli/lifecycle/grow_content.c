@@ -153,6 +153,11 @@ static int grow_physical_volume(const struct rf_config *config,
 				const struct rf_config_volume *v, const char *device)
 {
 	char list[RF_DEVICES_MAX * RF_CONFIG_PATH_BYTES] = "";
+	const struct host_command query = {
+		.argv = HOST_ARGV("lvm", "pvs", "--reportformat=json", "--units=b", "-opv_size",
+				  "--devices", list, device),
+		.timeout_ms = HOST_STEP_MS};
+	struct json_object *before, *after;
 	int rc;
 
 	for (uint32_t i = 0; i < v->devices; i++) {
@@ -160,9 +165,13 @@ static int grow_physical_volume(const struct rf_config *config,
 			strcat(list, ",");
 		find_top_device(config, v, i, list + strlen(list));
 	}
+	host_run_json(hosts_local(), &query, &before);
 	rc = host_run_step(hosts_local(), "grow the LVM physical volume",
 			   HOST_ARGV("lvm", "pvresize", "--devices", list, device));
-	out_note_change(!rc);
+	host_run_json(hosts_local(), &query, &after);
+	out_note_change(!rc && !(before && json_object_equal(before, after)));
+	json_object_put(before);
+	json_object_put(after);
 	if (!rc)
 		note("%s: The LVM physical volume on %s uses the whole device. Assign the "
 		     "space with `lvextend --resizefs --devices %s`.",

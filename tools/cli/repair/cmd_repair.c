@@ -381,11 +381,13 @@ static int restore_guard_signature(struct disk *d)
 {
 	void *header = disk_alloc_buffer(RF_STRIDE_MIN);
 	struct rf_super s;
+	bool is_missing = d->super.place != RF_PLACE_END &&
+			  !disk_read(d, header, RF_STRIDE_MIN, 0) &&
+			  rf_super_decode(header, &s) == RF_RECORD_OK && rf_guard_add(header);
 	int rc = 0;
 
-	if (d->super.place != RF_PLACE_END && !disk_read(d, header, RF_STRIDE_MIN, 0) &&
-	    rf_super_decode(header, &s) == RF_RECORD_OK && rf_guard_add(header) &&
-	    !(rc = disk_reopen_writable(d, false))) {
+	out_note_change(is_missing && dry_run);
+	if (is_missing && !dry_run && !(rc = disk_reopen_writable(d, false))) {
 		rc = disk_write(d, header, RF_STRIDE_MIN, 0);
 		if (rc)
 			rc = disk_fail_io(d, rc, "Failed to write the guard signature");
@@ -423,7 +425,7 @@ static int run_repair(int argc, char **argv)
 					: repair_area(&w);
 	if (!rc && !dry_run)
 		rc = disk_set_check_not_copied(&w.set);
-	for (unsigned i = 0; i < w.set.count && !rc && !dry_run; i++)
+	for (unsigned i = 0; i < w.set.count && !rc; i++)
 		rc = restore_guard_signature(&w.set.disk[i]);
 	disk_set_close(&w.set);
 	return rc;
