@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Exports the LUNs of lab.py through two portals with tests/lib/vm/array, and attaches the hosts to them."""
+import itertools
 import os
 import shlex
 import subprocess
@@ -242,6 +243,17 @@ class FibreChannel(Lio):
     def set_path(self, host: Guest, path: int, is_up: bool) -> None:
         """Change the carrier, because a fabric reports a lost port at once."""
         host.control("set_link", name=f"n{path}", up=is_up)
+
+    def set_fabrics(self, is_up: bool) -> None:
+        for host, path in itertools.product(HOSTS.values(), PORTALS):
+            self.set_path(host, path, is_up)
+
+    def pause(self) -> None:
+        """Take both fabrics down. After a pause of the target, Linux 6.1 panics in fc_fcp_timeout() on the hosts."""
+        self.set_fabrics(False)
+
+    def resume(self) -> None:
+        self.set_fabrics(True)
 
 
 class Nvmet(KernelArray):
