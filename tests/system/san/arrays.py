@@ -4,10 +4,12 @@ import itertools
 import os
 import shlex
 import subprocess
+import time
 from pathlib import Path
 
 from lab import (HERE, HOSTS, LUNS, NETWORKS, PATH1, PATH2, TOP, WORK, Guest, create_file, fetch_kernel, in_parallel,
                  require, run, wait_until)
+from wire import FCP_COMMAND
 
 PORTALS = {path: f"{NETWORKS[path]}.10" for path in (PATH1, PATH2)}
 
@@ -242,7 +244,16 @@ class FibreChannel(Lio):
 
     def set_path(self, host: Guest, path: int, is_up: bool) -> None:
         """Change the carrier, because a fabric reports a lost port at once."""
-        host.control("set_link", name=f"n{path}", up=is_up)
+        if is_up:
+            host.control("set_link", name=f"n{path}", up=True)
+            return
+        # If a write loses its data frames, tcm_fc never frees it (ft_recv_seq() in drivers/target/tcm_fc/tfc_cmd.c),
+        # and the host cannot log in again. The port therefore loses only new commands for a second.
+        run("nft", "table bridge cut { chain cut { type filter hook forward priority 0; "
+            f"iifname {host.name}{path} {FCP_COMMAND} drop; }}; }}")
+        time.sleep(1)
+        host.control("set_link", name=f"n{path}", up=False)
+        run("nft", "delete table bridge cut")
 
     def set_fabrics(self, is_up: bool) -> None:
         for host, path in itertools.product(HOSTS.values(), PORTALS):

@@ -31,6 +31,8 @@ NVME_OPCODES = {0x0d: CHANGES, 0x11: CHANGES, 0x15: CHANGES, 0x01: WRITES}
 # FC-BB-5 and FCP-4: an FCoE frame with the routing control value 6 is a command, and has its CDB at this offset.
 FCOE_COMMAND = re.compile(rb".{12}\x89\x06.{14}\x06.{35}(.)(.)", re.S)
 FCOE_CDB_OFFSET = 64
+# This expression of nft(8) matches an FCoE frame whose R_CTL field is that of FCP_CMND.
+FCP_COMMAND = "ether type 0x8906 @nh,112,8 6"
 
 
 def classify_scsi(found: re.Match[bytes]) -> Iterator[tuple[str, bytes]]:
@@ -60,8 +62,8 @@ def find_commands(frame: bytes) -> Iterator[tuple[str, bytes]]:
 @contextmanager
 def drop_fcoe_commands(cdbs: str, condition: str) -> Iterator[None]:
     """Drop the commands whose first two CDB bytes match `cdbs`. Both arguments have the syntax of nft(8)."""
-    run("nft", "table bridge loss { chain loss { type filter hook forward priority 0; ether type 0x8906 @nh,112,8 6 "
-        f"@nh,{8 * (FCOE_CDB_OFFSET - 14)},16 {cdbs} {condition} counter drop; }}; }}")
+    run("nft", "table bridge loss { chain loss { type filter hook forward priority 0; "
+        f"{FCP_COMMAND} @nh,{8 * (FCOE_CDB_OFFSET - 14)},16 {cdbs} {condition} counter drop; }}; }}")
     try:
         yield
         require("counter packets 0 " not in subprocess.check_output(["nft", "list table bridge loss"], text=True),
