@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Creates helper processes, transfers their packets and runs their serving loop. */
-#include <alloca.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -149,9 +148,11 @@ void rf_helper_serve(struct rf_helper_server *s)
 
 void rf_helper_answer(void *ctx, int socket, rf_helper_handler *handle, size_t reply_bytes)
 {
+	_Alignas(max_align_t) uint8_t reply[reply_bytes];
+
 	rf_helper_serve(&(struct rf_helper_server){.socket = socket,
 						   .ctx = ctx,
-						   .reply = alloca(reply_bytes),
+						   .reply = reply,
 						   .reply_bytes = reply_bytes,
 						   .handle = handle});
 }
