@@ -87,7 +87,8 @@ static void take_over_with_lost_abort(uint64_t settles)
 {
 	struct host *h = pick_follower();
 
-	if (!h || mix.nvme || mix.paths < 2 || violated)
+	/* A chain fails requests sooner, so the simulated daemon would run out of attempts. */
+	if (!h || has_chain(h) || mix.nvme || mix.paths < 2 || violated)
 		return;
 	h->loses_abort = true;
 	host_claims(h);
