@@ -15,7 +15,10 @@ has_no_pending_resignation() { [[ $(on "$HOST" systemctl list-units --full 'run-
 
 leader=$(on "$HOST" ringfence leader vol0)
 expect_exit 0 on "$HOST" sh -ec 'cp /usr/share/ringfence/keepalived/keepalived.conf /etc/keepalived/
-	ln -s /usr/share/ringfence/keepalived/leads /etc/ringfence/hooks.d/60-keepalived'
+	ln -s /usr/share/ringfence/keepalived/leads /etc/ringfence/hooks.d/60-keepalived
+	mkdir -p /etc/systemd/system/keepalived.service.d
+	printf "[Service]\nKillMode=mixed\n" >/etc/systemd/system/keepalived.service.d/override.conf
+	systemctl daemon-reload'
 for action in start reload restart restart 'stop start'; do
 	for verb in $action; do
 		expect_exit 0 on "$HOST" systemctl "$verb" keepalived
