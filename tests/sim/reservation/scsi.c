@@ -141,7 +141,10 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 		p->is_offline = true;
 		schedule_event(rng_scale(&sim_rng, MS, SECOND), on_attempt_ended, a,
 			       DID_NO_CONNECT);
-	} else if (p->host->loses_abort && !o->in && o->action == OUT_PREEMPT_ABORT) {
+	} else if (p->host->loses_abort && !o->in && o->action == OUT_PREEMPT_ABORT &&
+		   target_has_key(o->other)) {
+		/* If the key is already gone, the driver cannot tell a lost abort from a slow
+		 * one. */
 		p->host->loses_abort = false;
 		schedule_event(ABORT_TIMEOUT_US, on_attempt_ended, a, DID_TIME_OUT);
 	} else if (rng_ppm(&sim_rng, mix.command_fault_ppm)) {

@@ -106,6 +106,14 @@ bool target_lets_write(unsigned nexus)
 	return t.holder < 0 || t.nexus[nexus].key;
 }
 
+bool target_has_key(uint64_t key)
+{
+	for (unsigned i = 0; i < t.count; i++)
+		if (t.nexus[i].key == key)
+			return true;
+	return false;
+}
+
 static void set_scsi_status(struct pr_response *a, uint8_t status, uint8_t sense, uint8_t asc,
 			    uint8_t ascq)
 {

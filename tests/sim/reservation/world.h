@@ -180,6 +180,7 @@ bool target_write(unsigned nexus, uint64_t submitted, uint64_t lands_in);
 bool target_is_aborting(const struct host *host);
 void target_power_cut(void);
 bool target_lets_write(unsigned nexus);
+bool target_has_key(uint64_t key);
 
 /* scsi.c and kernel.c simulate the Linux layers below the driver. */
 
