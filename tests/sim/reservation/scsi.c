@@ -15,7 +15,7 @@
 #define ABORT_TIMEOUT_US (600 * SECOND) /* The driver gives PREEMPT AND ABORT this timeout. */
 
 struct attempt {
-	bool waited_for, in_transit, queued;
+	bool waited_for, in_transit, queued, is_lost;
 	struct fiber *fiber;
 	uint64_t run_id;
 	const struct host *host;
@@ -98,7 +98,8 @@ static bool comes_second(const struct attempt *a)
 {
 	for (const struct attempt *b = attempts; b < attempts + ATTEMPTS_MAX; b++)
 		if (b->nexus != a->nexus && b->waited_for && b->fiber->run_id == b->run_id &&
-		    !b->queued && !b->command.in && b->fiber->host == a->fiber->host)
+		    !b->queued && !b->is_lost && !b->command.in &&
+		    b->fiber->host == a->fiber->host)
 			return !a->command.in;
 	return false;
 }
@@ -146,6 +147,7 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 		/* If the key is already gone, the driver cannot tell a lost abort from a slow
 		 * one. */
 		p->host->loses_abort = false;
+		a->is_lost = true;
 		schedule_event(ABORT_TIMEOUT_US, on_attempt_ended, a, DID_TIME_OUT);
 	} else if (rng_ppm(&sim_rng, mix.command_fault_ppm)) {
 		inject_command_fault(a);
