@@ -75,8 +75,7 @@ static bool is_earlier_waiter(const struct rf_core *c, const struct lock_request
 	const struct lock_view *view = &r->view[node];
 	const bool has_lapsed = c->peer[node].health & RF_HEALTH_NO_RENEWAL;
 
-	/* LOCK_QUEUE: Without a network, a record can show a lease whose claim is still unread.
-	 */
+	/* LOCK_QUEUE: Without a network, a record can show a lease with an unread claim. */
 	if (!view->place.mode || view->head.epoch < lease->claim.epoch ||
 	    (view->head.epoch == lease->claim.epoch && !rf_eviction_host_leads(c, lease)))
 		return false;

@@ -58,7 +58,8 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 	/*
 	 * If this PREEMPT AND ABORT succeeded or was rejected as unsupported, the reservation
 	 * key `victim` was still registered. The array therefore never executed an earlier,
-	 * unconfirmed PREEMPT AND ABORT of that key, so stop waiting for the earlier command.
+	 * unconfirmed PREEMPT AND ABORT of that key, so stop waiting for the earlier command
+	 * (rule PR_LOST_ABORT).
 	 */
 	if (is_definite && p->lost_abort.victim == victim)
 		p->lost_abort.until_ms = 0;

@@ -177,7 +177,7 @@ struct rf_pr_path {
 	uint64_t from, to;
 	/* The time at which the pending command was sent, or was last repeated elsewhere. */
 	uint64_t sent_ms;
-	bool is_replaced; /* Another path has answered the pending abort. */
+	bool is_replaced; /* A repetition has ended the wait for this abort. */
 	struct rf_pr_condition condition;
 	/*
 	 * These are the values of condition.events when the last REGISTER was sent, and when

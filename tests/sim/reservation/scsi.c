@@ -144,8 +144,7 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 			       DID_NO_CONNECT);
 	} else if (p->host->loses_abort && !o->in && o->action == OUT_PREEMPT_ABORT &&
 		   target_has_key(o->other)) {
-		/* If the key is already gone, the driver cannot tell a lost abort from a slow
-		 * one. */
+		/* Without the key, a lost abort looks like a slow one. */
 		p->host->loses_abort = false;
 		a->is_lost = true;
 		schedule_event(ABORT_TIMEOUT_US, on_attempt_ended, a, DID_TIME_OUT);

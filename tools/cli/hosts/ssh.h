@@ -26,7 +26,7 @@ struct ssh_route {
 	const char *host;
 	/*
 	 * The local user that runs ssh. Under sudo, root first tries its own keys without a
-	 * prompt. The user who called sudo is next, because many sites allow only that
+	 * prompt. The invoking user of sudo is next, because many sites allow only that
 	 * account to log in.
 	 */
 	enum ssh_user { LOGIN_ROOT_QUIETLY, LOGIN_SUDO_USER, LOGIN_SELF } user;
