@@ -100,8 +100,6 @@ static enum rf_pr_status sim_command(void *dev, uint64_t id, enum rf_pr_verb ver
 		t.is_aborting[n] = t.now_ms < t.abort_ends_ms;
 		return t.is_aborting[n] ? RF_PR_PENDING : RF_PR_OK;
 	}
-	if (t.loses_abort[n] && verb == RF_PR_PREEMPT_ABORT)
-		return RF_PR_PENDING;
 	t.changes++;
 	s = begin_command(n);
 	if (s != RF_PR_OK)

@@ -43,7 +43,6 @@ struct target {
 	bool hides_conflicts;   /* Reservation conflicts are reported as generic errors. */
 	uint64_t abort_ends_ms; /* An abort gets no response before this time. */
 	bool is_aborting[NEXUS_MAX];
-	bool loses_abort[NEXUS_MAX]; /* An abort of this nexus never reaches the target. */
 	uint64_t
 		register_ends_ms[NEXUS_MAX]; /* A REGISTER of the nexus runs until this time. */
 	bool has_locked_up; /* A key was preempted while a command of its nexus was running. */

@@ -169,40 +169,6 @@ static void generic_error_is_no_lack_of_a_tested_abort(void **state)
 	assert_false(t.in_flight[0]);
 }
 
-static void lost_abort_is_repeated_on_another_path(void **state)
-{
-	(void)state;
-	take_reservation(&a, 5);
-	t.in_flight[0] = t.loses_abort[8] = true;
-	assert_int_equal(take_reservation(&c, 6), RF_FENCE_FAILED);
-	t.now_ms += ABORT_LIMIT_MS;
-	assert_int_equal(take_reservation(&c, 6), RF_FENCE_OK);
-	assert_false(t.in_flight[0] || may_write(&a));
-	/* The lost command still waits for its timeout, but must not keep other paths held. */
-	t.now_ms += ABORT_LIMIT_MS;
-	assert_false(rf_pr_may_register_late(&c.pr));
-}
-
-/* The fencer that evicts a host has registered no path itself. */
-static void lost_abort_of_an_eviction_is_repeated(void **state)
-{
-	(void)state;
-	strcpy(t.array.name, "An array that follows SPC");
-	t.type = RF_PR_ALL_REGISTRANTS;
-	t.holder = 8;
-	t.key[0] = key(1, 1);
-	t.key[8] = t.key[9] = key(3, 1);
-	t.in_flight[0] = t.loses_abort[8] = true;
-	c.pr.pool.host = 1;
-	c.pr.is_nonblocking = true;
-	rf_pr_pool_serve(&c.pr, RF_FENCE_EVICT, 2, &c.a);
-	assert_int_equal(c.a.result, RF_FENCE_UNCERTAIN);
-	t.now_ms += ABORT_LIMIT_MS;
-	rf_pr_pool_serve(&c.pr, RF_FENCE_EVICT, 2, &c.a);
-	assert_int_equal(c.a.result, RF_FENCE_OK);
-	assert_false(t.in_flight[0] || t.key[0]);
-}
-
 /* The key is gone, so the abort has arrived and waits for a write. */
 static void slow_abort_is_not_repeated(void **state)
 {
@@ -219,8 +185,6 @@ int main(void)
 #define TEST(f) cmocka_unit_test_setup(f, begin)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(generic_error_is_no_lack_of_a_tested_abort, begin),
-		cmocka_unit_test_setup(lost_abort_is_repeated_on_another_path, begin),
-		cmocka_unit_test_setup(lost_abort_of_an_eviction_is_repeated, begin),
 		cmocka_unit_test_setup(slow_abort_is_not_repeated, begin),
 		TEST(key_disappears_meanwhile),
 		TEST(holder_between_two_reads),

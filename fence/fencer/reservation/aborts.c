@@ -18,7 +18,6 @@
  */
 #include "ringfence/rule.h"
 #include "commands.h"
-#include "pool.h"
 
 /*
  * This is the delay between the holder's REGISTER in rf_pr_signal_no_abort() and another node's
@@ -67,16 +66,6 @@ static bool is_holder_idle(const struct rf_pr *p, uint64_t now_ms)
 }
 
 /*
- * Return true if an abort with the key `own` can use the path. A fencer that evicts a host of a
- * pool has registered no path itself. A path without the key only returns a conflict.
- */
-static bool can_send_abort(const struct rf_pr *p, const struct rf_pr_path *w, uint64_t own)
-{
-	return !w->is_pending && !w->condition.is_offline &&
-	       (w->key == own || rf_pr_is_foreign_lease(p));
-}
-
-/*
  * Return true if the `status` of a PREEMPT AND ABORT shows that the array does not support the
  * command. Some arrays return only a generic error. Such an error counts as "not supported" if
  * the key `victim` is still registered afterwards. If the array has been tested, the test
@@ -92,30 +81,6 @@ static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_st
 		return false;
 	rf_pr_record_abort_result(p, victim, RF_PR_UNSUPPORTED);
 	return true;
-}
-
-/*
- * Fibre Channel does not retransmit a lost frame, so the command would wait for its whole
- * timeout. A listed key shows that the array has not executed it. The first command may
- * arrive meanwhile, so the wait ends only if a later one succeeds or is not supported.
- */
-void rf_pr_repeat_lost_abort(struct rf_pr *p)
-{
-	for (struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++) {
-		enum rf_pr_status s = RF_PR_CONFLICT;
-
-		if (!w->is_pending || w->verb != RF_PR_PREEMPT_ABORT || w->is_replaced ||
-		    !RF_RULE(PR_LOST_ABORT, p->ops->now_ms(p->dev) - w->sent_ms >= p->abort_ms))
-			continue;
-		w->sent_ms = p->ops->now_ms(p->dev);
-		for (unsigned i = 0; i < p->path_count && s == RF_PR_CONFLICT; i++)
-			if (can_send_abort(p, &p->path[i], w->from) && rf_pr_read_state(p) &&
-			    rf_pr_has_key(p, w->to) &&
-			    !rf_pr_collect_pending(p, (unsigned)(w - p->path)))
-				s = rf_pr_send_now(p, i, RF_PR_PREEMPT_ABORT, w->from, w->to);
-		if (s == RF_PR_OK || is_abort_unsupported(p, w->to, s))
-			p->late_abort_status = s;
-	}
 }
 
 const char *rf_pr_find_pending_abort(struct rf_pr *p)

@@ -393,7 +393,6 @@ static bool wait_for_own_abort(struct rf_pr *p)
 {
 	uint64_t end_ms = p->is_nonblocking ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
 
-	rf_pr_repeat_lost_abort(p);
 	while (rf_pr_is_aborting(p))
 		if (!rf_pr_pause(p, end_ms))
 			return false;

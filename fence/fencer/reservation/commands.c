@@ -45,7 +45,7 @@ bool rf_pr_is_aborting(struct rf_pr *p)
 {
 	for (unsigned i = 0; i < p->path_count; i++)
 		if (p->path[i].is_pending && rf_pr_is_abort_verb(p->path[i].verb) &&
-		    !rf_pr_collect_pending(p, i) && !p->path[i].is_replaced)
+		    !rf_pr_collect_pending(p, i))
 			return RF_RULE(PR_OWN_ABORT, true);
 	return false;
 }
@@ -59,13 +59,10 @@ void rf_pr_record_abort_result(struct rf_pr *p, uint64_t victim, enum rf_pr_stat
 	 * If this PREEMPT AND ABORT succeeded or was rejected as unsupported, the reservation
 	 * key `victim` was still registered. The array therefore never executed an earlier,
 	 * unconfirmed PREEMPT AND ABORT of that key, so stop waiting for the earlier command
-	 * (rule PR_LOST_ABORT).
+	 * (rule PR_UNCLEAR).
 	 */
 	if (is_definite && p->lost_abort.victim == victim)
 		p->lost_abort.until_ms = 0;
-	for (struct rf_pr_path *w = p->path; w < p->path + p->path_count; w++)
-		w->is_replaced |=
-			is_definite && w->verb == RF_PR_PREEMPT_ABORT && w->to == victim;
 	if (!RF_RULE(PR_UNCLEAR, status == RF_PR_FAILED || status == RF_PR_AMBIGUOUS))
 		return;
 	p->lost_abort.victim =
@@ -138,8 +135,6 @@ static void record_late_result(struct rf_pr *p, struct rf_pr_path *w, enum rf_pr
 			rf_pr_expect_late_register(p);
 		return;
 	}
-	if (w->is_replaced)
-		return;
 	p->late_abort_status = s;
 	rf_pr_record_abort_result(p, w->to, s);
 	if (s != RF_PR_OK)
@@ -170,18 +165,12 @@ void rf_pr_submit_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb verb, uint64_t own,
 			     uint64_t other)
 {
-	if (rf_pr_is_aborting(p) || !rf_pr_collect_pending(p, path))
-		return RF_PR_FAILED;
-	return rf_pr_send_now(p, path, verb, own, other);
-}
-
-enum rf_pr_status rf_pr_send_now(struct rf_pr *p, unsigned path, enum rf_pr_verb verb,
-				 uint64_t own, uint64_t other)
-{
 	struct rf_pr_path *w = &p->path[path];
 	enum rf_pr_status s = RF_PR_ATTENTION;
 	bool is_abort = rf_pr_is_abort_verb(verb);
 
+	if (rf_pr_is_aborting(p) || !rf_pr_collect_pending(p, path))
+		return RF_PR_FAILED;
 	w->sent_events = w->condition.events;
 	for (unsigned i = 0; i < ATTEMPTS && s == RF_PR_ATTENTION; i++) {
 		p->commands++;
@@ -197,8 +186,6 @@ enum rf_pr_status rf_pr_send_now(struct rf_pr *p, unsigned path, enum rf_pr_verb
 	w->verb = verb;
 	w->from = own;
 	w->to = other;
-	w->sent_ms = p->ops->now_ms(p->dev);
-	w->is_replaced = false;
 	return is_abort ? RF_PR_PENDING : RF_PR_FAILED;
 }
 

@@ -167,10 +167,5 @@ static inline uint64_t rf_pr_get_state_key(const struct rf_pr *p, unsigned i)
 {
 	return i < p->state.count ? p->state.key[i] : p->state.holder;
 }
-/* Work like rf_pr_send() on an idle path, even while another path has a pending abort. */
-enum rf_pr_status rf_pr_send_now(struct rf_pr *p, unsigned path, enum rf_pr_verb verb,
-				 uint64_t own, uint64_t other);
-/* Repeat a PREEMPT AND ABORT on another path if it has had no effect for p->abort_ms. */
-void rf_pr_repeat_lost_abort(struct rf_pr *p);
 
 #endif

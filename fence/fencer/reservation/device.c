@@ -19,6 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "device.h"
 #include "fence/fencer/worker.h"
 #include "host_activity.h"
@@ -76,11 +77,8 @@ struct rf_pr_dev *rf_pr_dev_create(const char *name, bool (*urgent)(void))
 
 static uint64_t dev_now_ms(void *dev)
 {
-	struct timespec ts;
-
 	(void)dev;
-	clock_gettime(CLOCK_BOOTTIME, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
+	return (uint64_t)rf_boot_ms();
 }
 
 void rf_pr_dev_wait_for_each_path(struct rf_pr_dev *d)
@@ -421,6 +419,7 @@ static bool start_path_job(struct rf_pr_dev *d, struct rf_pr_dev_path *p, int ty
 	j->was_concurrent = type == RF_PR_JOB_COMMAND && has_pending_command(d);
 	j->commands = 0;
 	j->avoids_full_status = !d->described_ms || d->array.target.has_unsafe_full_status;
+	j->can_lose_frames = d->array.can_reset && !d->array.is_iscsi;
 	d->sent += type == RF_PR_JOB_COMMAND;
 	j->sequence = d->sent;
 	if (!p->worker)

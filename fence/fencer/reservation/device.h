@@ -35,6 +35,8 @@ struct rf_pr_job {
 	 */
 	bool was_concurrent;
 	bool avoids_full_status; /* A read must not send READ FULL STATUS. */
+	bool can_lose_frames;    /* The transport is Fibre Channel or SAS. */
+	bool has_timed_out; /* The last SCSI command of this job got no response in time. */
 	enum rf_pr_status status;
 	struct rf_pr_state state;
 	unsigned commands;

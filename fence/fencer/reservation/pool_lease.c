@@ -148,7 +148,6 @@ static void begin_eviction(struct rf_pr *p, uint64_t key)
 static enum rf_pr_progress advance_exclusion(struct rf_pr *p, uint64_t key,
 					     struct rf_pr_result *a)
 {
-	rf_pr_repeat_lost_abort(p);
 	if (rf_pr_is_aborting(p)) {
 		rf_pr_set_result(a, RF_FENCE_FAILED, EINPROGRESS,
 				 "The array is still aborting commands, so a write of node %u "

@@ -175,9 +175,6 @@ struct rf_pr_path {
 	bool is_pending;
 	enum rf_pr_verb verb;
 	uint64_t from, to;
-	/* The time at which the pending command was sent, or was last repeated elsewhere. */
-	uint64_t sent_ms;
-	bool is_replaced; /* A repetition has ended the wait for this abort. */
 	struct rf_pr_condition condition;
 	/*
 	 * These are the values of condition.events when the last REGISTER was sent, and when

@@ -27,15 +27,19 @@
 #include <sys/ioctl.h>
 
 #include "daemon/lib/format/bytes.h"
+#include "daemon/lib/sys/clock.h"
 #include "device.h"
 #include "ringfence/error.h"
+#include "ringfence/rule.h"
 
 #define TIMEOUT_MS 30000u
 /*
  * PREEMPT AND ABORT gets a much longer timeout than other commands. Its response is the only
- * sign that the aborted writes have ended, and a timeout would lose that response.
+ * sign that the aborted writes have ended, and a timeout would lose that response. A transport
+ * that can lose frames keeps the normal timeout, and spends this time in end_timed_out_abort().
  */
 #define ABORT_TIMEOUT_MS 600000u
+#define RESET_INTERVAL_S 2
 /*
  * QEMU rejects transfers that are longer than this (PR_HELPER_DATA_SIZE in scsi/pr-helper.h).
  */
@@ -113,6 +117,7 @@ static enum rf_pr_status send_scsi_command(struct rf_pr_dev_path *p, uint8_t *cd
 					   size_t *received)
 {
 	bool is_abort = cdb[0] == PR_OUT && cdb[1] == PR_OUT_PREEMPT_ABORT;
+	bool waits_long = is_abort && !RF_RULE(PR_LOST_ABORT, p->job.can_lose_frames);
 	uint8_t sense[SENSE_BYTES] = {0};
 	enum rf_pr_status s;
 	struct sg_io_hdr io = {.interface_id = 'S',
@@ -124,12 +129,14 @@ static enum rf_pr_status send_scsi_command(struct rf_pr_dev_path *p, uint8_t *cd
 			       .cmdp = cdb,
 			       .sbp = sense,
 			       .flags = AT_HEAD,
-			       .timeout = is_abort ? ABORT_TIMEOUT_MS : TIMEOUT_MS};
+			       .timeout = waits_long ? ABORT_TIMEOUT_MS : TIMEOUT_MS};
 
 	cdb[7] = (uint8_t)(bytes >> 8);
 	cdb[8] = (uint8_t)bytes;
+	p->job.has_timed_out = false;
 	if (ioctl(p->fd, SG_IO, &io))
 		return handle_sg_io_error(p, cdb, errno);
+	p->job.has_timed_out = io.duration >= io.timeout && (io.host_status || io.status);
 	*received = io.resid >= 0 && io.resid <= (int)bytes ? bytes - (size_t)io.resid : 0;
 	s = check_scsi_result(p, &io);
 	/* A generic error of an abort can mean that the array lacks the command (aborts.c). */
@@ -196,6 +203,59 @@ static enum rf_pr_status reset_logical_unit(struct rf_pr_dev_path *p)
 	return RF_PR_FAILED;
 }
 
+static enum rf_pr_status send_pr_in(struct rf_pr_dev_path *p, uint8_t action, size_t *received)
+{
+	uint8_t cdb[10] = {PR_IN, action};
+
+	memset(p->data, 0, IN_BYTES);
+	return send_scsi_command(p, cdb, SG_DXFER_FROM_DEV, p->data, IN_BYTES, received);
+}
+
+/* Return true if the READ KEYS data of a path is valid and lists `key`. */
+static bool is_key_listed(struct rf_pr_dev_path *p, size_t received, uint64_t key)
+{
+	if (rf_pr_parse_keys(p->data, received, &p->job.state))
+		return false;
+	for (unsigned i = 0; i < p->job.state.count; i++)
+		if (p->job.state.key[i] == key)
+			return true;
+	return false;
+}
+
+/*
+ * Wait until a PREEMPT AND ABORT of `victim` that has timed out cannot be running (rule
+ * PR_SLOW_ABORT). If the key is gone, the response was lost, or the array still waits for a
+ * write. A logical unit reset covers both cases, because it completes only after all commands
+ * have ended (core_tmr_lun_reset() in drivers/target/target_core_tmr.c). The wait also ends if
+ * the path fails, like the wait for the response itself.
+ */
+static void end_timed_out_abort(struct rf_pr_dev_path *p, uint64_t victim)
+{
+	while ((uint64_t)rf_boot_ms() < p->job.started_ms + ABORT_TIMEOUT_MS) {
+		size_t received = 0;
+		enum rf_pr_status s = send_pr_in(p, PR_IN_READ_KEYS, &received);
+
+		if (s == RF_PR_FAILED && !p->job.has_timed_out)
+			return;
+		if (s == RF_PR_OK && is_key_listed(p, received, victim))
+			return;
+		if (s != RF_PR_ATTENTION && reset_logical_unit(p) == RF_PR_OK)
+			return;
+		nanosleep(&(struct timespec){.tv_sec = RESET_INTERVAL_S}, NULL);
+	}
+}
+
+static enum rf_pr_status preempt_and_abort(struct rf_pr_dev_path *p, uint64_t own,
+					   uint64_t victim)
+{
+	enum rf_pr_status s = send_pr_out(p, PR_OUT_PREEMPT_ABORT, own, victim, 0);
+
+	if (!RF_RULE(PR_SLOW_ABORT, p->job.has_timed_out))
+		return s;
+	end_timed_out_abort(p, victim);
+	return RF_PR_FAILED;
+}
+
 enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb verb,
 				     uint64_t own, uint64_t other)
 {
@@ -207,21 +267,13 @@ enum rf_pr_status rf_pr_scsi_command(struct rf_pr_dev_path *p, enum rf_pr_verb v
 	case RF_PR_PREEMPT:
 		return send_pr_out(p, PR_OUT_PREEMPT, own, other, 0);
 	case RF_PR_PREEMPT_ABORT:
-		return send_pr_out(p, PR_OUT_PREEMPT_ABORT, own, other, 0);
+		return preempt_and_abort(p, own, other);
 	case RF_PR_CLEAR:
 		return send_pr_out(p, PR_OUT_CLEAR, own, 0, 0);
 	case RF_PR_RESET:
 		return reset_logical_unit(p);
 	}
 	return RF_PR_FAILED;
-}
-
-static enum rf_pr_status send_pr_in(struct rf_pr_dev_path *p, uint8_t action, size_t *received)
-{
-	uint8_t cdb[10] = {PR_IN, action};
-
-	memset(p->data, 0, IN_BYTES);
-	return send_scsi_command(p, cdb, SG_DXFER_FROM_DEV, p->data, IN_BYTES, received);
 }
 
 /* Return true if the READ FULL STATUS data may be incomplete. Linux's target reports only the

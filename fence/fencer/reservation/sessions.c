@@ -15,8 +15,7 @@ bool rf_pr_may_register_late(struct rf_pr *p)
 	bool is_pending = p->ops->has_orphaned_abort(p->dev);
 
 	for (unsigned i = 0; i < p->path_count; i++)
-		is_pending |= !rf_pr_collect_pending(p, i) && !p->path[i].is_replaced &&
-			      p->path[i].from != p->path[i].to;
+		is_pending |= !rf_pr_collect_pending(p, i) && p->path[i].from != p->path[i].to;
 	if (is_pending)
 		rf_pr_expect_late_register(p);
 	return RF_RULE(PR_POOL_LATE, p->ops->now_ms(p->dev) < p->uncertain_until_ms);

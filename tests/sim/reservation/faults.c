@@ -89,6 +89,8 @@ void fault_mix_draw(void)
 	mix.has_releases = !is_pool && !rng_below(&sim_rng, 3);
 	if (is_pool)
 		adapt_to_pool();
+	else
+		mix.can_reset = mix.check_ms % 4 == 0;
 	/* A command whose response is lost may arrive up to a grace period late. */
 	mix.abort_ms = mix.grace_ms + 200;
 	/* A reset waits for a stalled write, however long that takes. */
@@ -191,6 +193,11 @@ void faults_begin(void)
 		doctor_start(any_host());
 	schedule_event(rng_below(&sim_rng, 100 * MS), on_claim_timer, NULL, 0);
 	schedule_event(rng_below(&sim_rng, mix.fault_us), on_fault_timer, NULL, 0);
+}
+
+bool can_lose_frames(void)
+{
+	return mix.can_reset && !mix.nvme && !mix.forgets_sessions;
 }
 
 bool faults_have_ended(void)

@@ -152,8 +152,6 @@ static uint64_t load_be64(const uint8_t *p)
  * (nvme_tcp_timeout()), which also disrupts data I/O. No command may therefore have a shorter
  * timeout than data I/O.
  */
-#define SD_TIMEOUT_MS 30000u
-
 static void check_command_timeout(bool is, unsigned ms)
 {
 	if (is)
@@ -165,6 +163,7 @@ static int sg_io(struct path *p, struct sg_io_hdr *io)
 	const uint8_t *cdb = io->cmdp, *out = io->dxferp;
 	struct pr_command o = {
 		.in = cdb[0] == 0x5e, .action = cdb[1] & 0x1f, .type = cdb[2] & 0xf};
+	const uint64_t sent_at = now;
 	struct result r;
 	size_t bytes;
 
@@ -177,7 +176,9 @@ static int sg_io(struct path *p, struct sg_io_hdr *io)
 		report_violation("QEMU rejects a reservation command of %u bytes",
 				 io->dxfer_len);
 	check_command_timeout(io->timeout < SD_TIMEOUT_MS, io->timeout);
+	o.timeout_us = io->timeout * MS;
 	scsi_attempt(p, &o, &r);
+	io->duration = (unsigned)((now - sent_at) / MS);
 	running->keys_read_at =
 		r.response.keys_read_at ? r.response.keys_read_at : running->keys_read_at;
 	io->host_status = r.host;
@@ -219,7 +220,9 @@ static int reset_lun(struct path *p)
 {
 	struct result r;
 
-	scsi_attempt(p, &(struct pr_command){.action = OUT_RESET}, &r);
+	scsi_attempt(
+		p, &(struct pr_command){.action = OUT_RESET, .timeout_us = SD_TIMEOUT_MS * MS},
+		&r);
 	errno = EIO;
 	return r.host ? -1 : 0;
 }

@@ -361,6 +361,8 @@ void pool_check_recovery(void)
 	victim_epoch = hosts[0].user_epoch;
 	if (stall_us || rng_below(&sim_rng, 2))
 		fail_while_leaving(&hosts[0], stall_us);
+	if (can_lose_frames())
+		hosts[1].lost_frame = (enum lost_frame)rng_below(&sim_rng, 3);
 	hosts[0].frozen_until = now + 300 * SECOND;
 	for (unsigned i = 0; i < 120 && !violated && leases[0].claimed == victim_epoch; i++) {
 		start_eviction(&hosts[0]);

@@ -4,8 +4,10 @@
  * turn, and the second takeover must not wait for the grace period.
  */
 #include "fence/fencer/driver.h"
-#include "fence/fencer/reservation/commands.h"
 #include "world.h"
+
+/* A write that stalls for this time outlasts an abort and the first reset. */
+#define LONG_STALL_US (75 * SECOND)
 
 void run_for(uint64_t us)
 {
@@ -82,20 +84,36 @@ static void take_over_without_path(uint64_t settles)
 				 h->number + 1);
 }
 
-/* Loses the PREEMPT AND ABORT of a takeover, which must then complete on the other path. */
-static void take_over_with_lost_abort(uint64_t settles)
+/*
+ * Lets the PREEMPT AND ABORT of a takeover time out, because a frame is lost or a write of
+ * `leader` stalls. The takeover must complete soon after the timeout, but not before that write
+ * has ended. Returns the leader afterwards.
+ */
+static struct host *take_over_after_timeout(struct host *leader, uint64_t settles)
 {
 	struct host *h = pick_follower();
+	bool stalls = mix.abort == ABORT_GOOD && !mix.aborts_locally && !mix.has_releases &&
+		      !rng_below(&sim_rng, 3);
 
-	/* A chain fails requests sooner, so the simulated daemon would run out of attempts. */
-	if (!h || has_chain(h) || mix.nvme || mix.paths < 2 || violated)
-		return;
-	h->loses_abort = true;
+	if (!h || !can_lose_frames() || violated)
+		return leader;
+	if (stalls)
+		target_stall_write(leader, LONG_STALL_US);
+	else
+		h->lost_frame = rng_below(&sim_rng, 2) ? LOSES_COMMAND : LOSES_RESPONSE;
 	host_claims(h);
-	/* The driver repeats the command in the first request that begins after the limit. */
-	run_for((mix.abort_ms + 2 * RF_PR_WAIT_MS) * MS + 2 * settles);
+	for (uint64_t end = now + (stalls ? LONG_STALL_US : SD_TIMEOUT_MS * MS) +
+			    mix.abort_ms * MS + 3 * settles;
+	     now < end && !violated;) {
+		run_for(SECOND);
+		h->tries = 0; /* The daemon keeps its epoch and repeats the request. */
+	}
+	if (h->lost_frame)
+		report_violation("host %u has sent no abort", h->number + 1);
 	if (h->settled_epoch != epochs)
-		report_violation("a lost abort blocks the takeover of host %u", h->number + 1);
+		report_violation("an abort that timed out blocks the takeover of host %u",
+				 h->number + 1);
+	return h;
 }
 
 /* Lets another host complete a takeover just before the leader registers a returning path. */
@@ -146,11 +164,8 @@ void check_recovery(void)
 		if (n) {
 			check_returning_paths(h);
 			check_idle_array();
-			fence_during_restore(h, settles);
-			if (rng_below(&sim_rng, 2))
-				take_over_without_path(settles);
-			else
-				take_over_with_lost_abort(settles);
+			fence_during_restore(take_over_after_timeout(h, settles), settles);
+			take_over_without_path(settles);
 		}
 	}
 }

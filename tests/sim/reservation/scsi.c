@@ -11,8 +11,7 @@
 #include "world.h"
 
 #define ATTEMPTS_MAX 256u
-#define TIMEOUT_US (7 * SECOND)         /* This value equals the kernel's BLK_MIN_SG_TIMEOUT. */
-#define ABORT_TIMEOUT_US (600 * SECOND) /* The driver gives PREEMPT AND ABORT this timeout. */
+#define TIMEOUT_US (7 * SECOND) /* This value equals the kernel's BLK_MIN_SG_TIMEOUT. */
 
 struct attempt {
 	bool waited_for, in_transit, queued, is_lost;
@@ -65,7 +64,10 @@ static void on_command_arrival(void *who, uint64_t answered)
 	      a->nexus, a->command.in ? "in " : "out ", a->command.action, a->command.key,
 	      a->command.other, a->result.response.status, a->result.response.sense,
 	      a->result.response.asc, answered ? "" : " (unheard)");
-	if (answered)
+	if (answered && a->command.timeout_us &&
+	    a->result.response.takes_us > a->command.timeout_us)
+		schedule_event(a->command.timeout_us, on_attempt_ended, a, DID_TIME_OUT);
+	else if (answered)
 		schedule_event(a->result.response.takes_us + a->queued * QUEUED_US +
 				       rng_scale(&sim_rng, 20, 5 * MS),
 			       on_attempt_ended, a, DID_OK);
@@ -142,12 +144,13 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 		p->is_offline = true;
 		schedule_event(rng_scale(&sim_rng, MS, SECOND), on_attempt_ended, a,
 			       DID_NO_CONNECT);
-	} else if (p->host->loses_abort && !o->in && o->action == OUT_PREEMPT_ABORT &&
-		   target_has_key(o->other)) {
-		/* Without the key, a lost abort looks like a slow one. */
-		p->host->loses_abort = false;
+	} else if (p->host->lost_frame && !o->in && o->action == OUT_PREEMPT_ABORT) {
 		a->is_lost = true;
-		schedule_event(ABORT_TIMEOUT_US, on_attempt_ended, a, DID_TIME_OUT);
+		a->in_transit = p->host->lost_frame == LOSES_RESPONSE;
+		p->host->lost_frame = LOSES_NOTHING;
+		if (a->in_transit)
+			schedule_event(MS, on_command_arrival, a, 0);
+		schedule_event(o->timeout_us, on_attempt_ended, a, DID_TIME_OUT);
 	} else if (rng_ppm(&sim_rng, mix.command_fault_ppm)) {
 		inject_command_fault(a);
 	} else {

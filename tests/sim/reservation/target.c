@@ -106,14 +106,6 @@ bool target_lets_write(unsigned nexus)
 	return t.holder < 0 || t.nexus[nexus].key;
 }
 
-bool target_has_key(uint64_t key)
-{
-	for (unsigned i = 0; i < t.count; i++)
-		if (t.nexus[i].key == key)
-			return true;
-	return false;
-}
-
 static void set_scsi_status(struct pr_response *a, uint8_t status, uint8_t sense, uint8_t asc,
 			    uint8_t ascq)
 {
@@ -500,8 +492,15 @@ bool target_write(unsigned n, uint64_t submitted, uint64_t lands_in)
 	w->stalls = mix.stall_us && holder && (is_pool || x->key == holder) &&
 		    !rng_below(&sim_rng, 4);
 	w->lands_at = now + (w->stalls ? rng_edge(&sim_rng, MS, mix.stall_us) : lands_in);
+	w->stalls |= lands_in > mix.abort_ms * MS;
 	schedule_event(w->lands_at - now, complete_write, w, 0);
 	return true;
+}
+
+void target_stall_write(struct host *h, uint64_t us)
+{
+	t.nexus[h->path->nexus].attentions = 0;
+	h->in_flight += target_write(h->path->nexus, now, us);
 }
 
 void target_power_cut(void)

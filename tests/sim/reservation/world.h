@@ -21,6 +21,7 @@
 #define MS 1000ull /* Simulated time is counted in microseconds. */
 #define SECOND (1000 * MS)
 #define NEVER UINT64_MAX
+#define SD_TIMEOUT_MS 30000u /* Linux gives each read and write this timeout. */
 
 #define HOSTS_MAX 3u
 #define PATHS_MAX 2u
@@ -146,6 +147,7 @@ struct pr_command {
 	unsigned action, type;
 	uint64_t key, other;
 	bool aptpl;
+	uint64_t timeout_us; /* The host gives up after this time. 0 means never. */
 	bool restores; /* The command registers a path that the guard of a leader holds. */
 	uint64_t keys_read_at; /* A preempt is based on the keys that were read at this time. */
 };
@@ -180,7 +182,8 @@ bool target_write(unsigned nexus, uint64_t submitted, uint64_t lands_in);
 bool target_is_aborting(const struct host *host);
 void target_power_cut(void);
 bool target_lets_write(unsigned nexus);
-bool target_has_key(uint64_t key);
+/* Stalls a write of the leader `h` in the target for `us` microseconds. */
+void target_stall_write(struct host *h, uint64_t us);
 
 /* scsi.c and kernel.c simulate the Linux layers below the driver. */
 
@@ -233,8 +236,9 @@ struct host {
 	bool is_guarded;  /* The path guard holds each path that fails. */
 	/* The next registration of a held path is delayed by this time, unless it is 0. */
 	uint64_t pause_before_restore;
-	bool loses_abort; /* The fabric drops the host's next PREEMPT AND ABORT. */
-	bool is_dying;    /* The fencer is being killed, so its cleanup has no effect. */
+	/* The fabric drops this frame of the host's next PREEMPT AND ABORT. */
+	enum lost_frame { LOSES_NOTHING, LOSES_COMMAND, LOSES_RESPONSE } lost_frame;
+	bool is_dying; /* The fencer is being killed, so its cleanup has no effect. */
 	/* The gate has been closed since the host revoked this epoch. 0 means that it is open.
 	 */
 	uint64_t revoked;
@@ -278,6 +282,8 @@ void writers_wake(struct host *h);
 void faults_begin(void);
 void faults_end(void);
 bool faults_have_ended(void);
+/* Returns true if the hosts are attached through Fibre Channel. */
+bool can_lose_frames(void);
 void run_for(uint64_t us);
 void check_recovery(void);
 void doctors_begin(void);

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from arrays import AluaLio, FibreChannel, Lio, Tgt
 from clusters import CANARY_BYTES, RECOVERY_S, Cluster, Pool, Volume
 from lab import PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
-from wire import CHANGES, FULL_STATUS, WRITES, Wire, drop_fcoe_commands
+from wire import CHANGES, FCP_CDB, FCP_COMMAND, FCP_EXCHANGE, FCP_RESPONSE, FULL_STATUS, WRITES, Wire, drop_frames
 
 IDLE_S = int(os.environ.get("IDLE_SECONDS") or 10)
 STALL_S = 15
@@ -24,6 +24,7 @@ OVERWRITES = ("dd if=/dev/zero of={device} bs=4k seek={offset}B count=1 oflag=di
               "blkdiscard -f -z -o {offset} -l {size} {device}",
               "blkdiscard -f -o {offset} -l {size} {device}",
               "fallocate --punch-hole -o {offset} -l {size} {device}")
+RESERVATION_COMMAND, PREEMPT_AND_ABORT = f"{FCP_COMMAND} {FCP_CDB} 0x5e00-0x5fff", f"{FCP_COMMAND} {FCP_CDB} 0x5f05"
 READ_RESTRICTIONS = "cd /sys/class/scsi_disk && grep . */provisioning_mode */max_write_same_blocks"
 
 
@@ -215,7 +216,7 @@ def return_fabric(trial: Trial, is_removed: bool) -> str:
         wait_until("the devices are removed", lambda: len(array.list_path_devices(host, "data")) == expected)
         cluster.give_new_key(host)
         require(len(array.list_path_devices(host, "data")) == expected, "The devices were not kept.")
-        with expect_no_disruption(cluster), drop_fcoe_commands("0x5e00-0x5fff", f"iifname {host.name}{PATH2}"):
+        with expect_no_disruption(cluster), drop_frames(f"iifname {host.name}{PATH2} {RESERVATION_COMMAND}"):
             array.set_path(host, PATH2, True)
             host.wait_for("[ $(dmsetup status quorum | grep -oE ':[0-9]+ A ' | wc -l) = 2 ]")
             time.sleep(2 * MULTIPATHD_POLL_S)
@@ -243,15 +244,28 @@ def return_removed_devices(trial: Trial) -> str:
     return return_fabric(trial, True)
 
 
-def lose_abort(trial: Trial) -> str:
-    """The frame with the PREEMPT AND ABORT of a takeover is lost."""
+def move_with_lost_frame(trial: Trial, rules: str) -> str:
     start = time.monotonic()
-    with drop_fcoe_commands("0x5f05", "limit rate 1/hour burst 1 packets"):
+    with drop_frames(f"{rules} limit rate 1/hour burst 1 packets"):
         trial.active.attempt("ringfence move data")
         trial.cluster.client.wait_for_write(timeout=RECOVERY_S)
     outage = trial.cluster.client.find_longest_gap(start)
     require(outage < RECOVERY_S, f"The outage lasted {outage:.0f} s.")
     return f"outage of {outage:.0f} s"
+
+
+def lose_abort(trial: Trial) -> str:
+    """The frame with the PREEMPT AND ABORT of a takeover is lost."""
+    return move_with_lost_frame(trial, PREEMPT_AND_ABORT)
+
+
+def lose_response(trial: Trial) -> str:
+    """The array executes the PREEMPT AND ABORT of a takeover, but its response is lost."""
+    since = trial.other.run("date +%s").strip()
+    remark = move_with_lost_frame(trial, f"{PREEMPT_AND_ABORT} add @exchanges {{ {FCP_EXCHANGE} }}; "
+                                  f'oifname "{trial.other.name}*" {FCP_RESPONSE} {FCP_EXCHANGE} @exchanges')
+    trial.other.run(f"journalctl -u ringfenced --since @{since} | grep 'PREEMPT AND ABORT failed'")
+    return remark
 
 
 def cut_array_power(trial: Trial) -> str:
@@ -307,6 +321,7 @@ CASES = {
     "fabric-kept": Case(return_kept_devices, array=FibreChannel),
     "fabric-gone": Case(return_removed_devices, array=FibreChannel),
     "lost-frame": Case(lose_abort, array=FibreChannel, cluster=Volume),
+    "lost-reply": Case(lose_response, array=FibreChannel, cluster=Volume),
     "array-power": Case(cut_array_power, array=Lio),
     "power": Case(cut_host_power),
 }

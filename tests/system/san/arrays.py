@@ -9,7 +9,7 @@ from pathlib import Path
 
 from lab import (HERE, HOSTS, LUNS, NETWORKS, PATH1, PATH2, TOP, WORK, Guest, create_file, fetch_kernel, in_parallel,
                  require, run, wait_until)
-from wire import FCP_COMMAND
+from wire import FCP_COMMAND, drop_frames
 
 PORTALS = {path: f"{NETWORKS[path]}.10" for path in (PATH1, PATH2)}
 
@@ -249,11 +249,9 @@ class FibreChannel(Lio):
             return
         # If a write loses its data frames, tcm_fc never frees it (ft_recv_seq() in drivers/target/tcm_fc/tfc_cmd.c),
         # and the host cannot log in again. The port therefore loses only new commands for a second.
-        run("nft", "table bridge cut { chain cut { type filter hook forward priority 0; "
-            f"iifname {host.name}{path} {FCP_COMMAND} drop; }}; }}")
-        time.sleep(1)
-        host.control("set_link", name=f"n{path}", up=False)
-        run("nft", "delete table bridge cut")
+        with drop_frames(f"iifname {host.name}{path} {FCP_COMMAND}", is_required=False):
+            time.sleep(1)
+            host.control("set_link", name=f"n{path}", up=False)
 
     def set_fabrics(self, is_up: bool) -> None:
         for host, path in itertools.product(HOSTS.values(), PORTALS):

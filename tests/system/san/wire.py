@@ -5,6 +5,7 @@ The count does not depend on the target or on ringfence. It finds command header
 not have to follow a connection from its start. A retransmitted command counts again. The file wire.log
 lists the time, the switch port and the header of each reservation command that was counted.
 """
+import itertools
 import re
 import select
 import socket
@@ -18,6 +19,7 @@ from contextlib import contextmanager
 from lab import HOSTS, PATH1, PATH2, WORK, require, run
 
 CHANGES, FULL_STATUS, WRITES = "reservation changes", "READ FULL STATUS", "writes"
+TABLE_NUMBERS = itertools.count()
 ETH_P_ALL = 3
 SO_RCVBUFFORCE = 33
 # RFC 7143, section 11.3: the header of a SCSI command, with the first two bytes of its CDB.
@@ -28,11 +30,11 @@ READ_FULL_STATUS = (0x5e, 3)
 # NVMe over TCP: the header of a command capsule without digests, with its opcode.
 NVME_COMMAND = re.compile(rb"\x04\0\x48[\0\x48]..\0\0(.)\x40", re.S)
 NVME_OPCODES = {0x0d: CHANGES, 0x11: CHANGES, 0x15: CHANGES, 0x01: WRITES}
-# FC-BB-5 and FCP-4: an FCoE frame with the routing control value 6 is a command, and has its CDB at this offset.
+# FC-BB-5 and FCP-4: an FCoE frame with the routing control value 6 is a command, and has its CDB at byte 64.
 FCOE_COMMAND = re.compile(rb".{12}\x89\x06.{14}\x06.{35}(.)(.)", re.S)
-FCOE_CDB_OFFSET = 64
-# This expression of nft(8) matches an FCoE frame whose R_CTL field is that of FCP_CMND.
-FCP_COMMAND = "ether type 0x8906 @nh,112,8 6"
+# These expressions of nft(8) match the R_CTL field of FCP_CMND and FCP_RSP, and name the OX_ID and two CDB bytes.
+FCP_COMMAND, FCP_RESPONSE = "ether type 0x8906 @nh,112,8 6", "ether type 0x8906 @nh,112,8 7"
+FCP_EXCHANGE, FCP_CDB = "@nh,240,16", "@nh,400,16"
 
 
 def classify_scsi(found: re.Match[bytes]) -> Iterator[tuple[str, bytes]]:
@@ -60,16 +62,17 @@ def find_commands(frame: bytes) -> Iterator[tuple[str, bytes]]:
 
 
 @contextmanager
-def drop_fcoe_commands(cdbs: str, condition: str) -> Iterator[None]:
-    """Drop the commands whose first two CDB bytes match `cdbs`. Both arguments have the syntax of nft(8)."""
-    run("nft", "table bridge loss { chain loss { type filter hook forward priority 0; "
-        f"{FCP_COMMAND} @nh,{8 * (FCOE_CDB_OFFSET - 14)},16 {cdbs} {condition} counter drop; }}; }}")
+def drop_frames(rules: str, is_required: bool = True) -> Iterator[None]:
+    """Drop the frames that match the last of the nft(8) rules. An earlier rule can fill the set @exchanges."""
+    table = f"table bridge loss{next(TABLE_NUMBERS)}"
+    run("nft", f"{table} {{ set exchanges {{ typeof {FCP_EXCHANGE}; flags dynamic; }}; "
+        f"chain loss {{ type filter hook forward priority 0; {rules} counter drop; }}; }}")
     try:
         yield
-        require("counter packets 0 " not in subprocess.check_output(["nft", "list table bridge loss"], text=True),
+        require(not is_required or "packets 0 " not in subprocess.check_output(["nft", "list", table], text=True),
                 "No frame was dropped.")
     finally:
-        run("nft", "delete table bridge loss")
+        run("nft", "delete", table)
 
 
 class Wire:
