@@ -40,7 +40,9 @@ class Cluster:
         if result.returncode == REFUSED:
             raise Refusal(find_reason(errors))
         require(result.returncode == 0, f"`ringfence init` exited with {result.returncode}.")
-        PLAN.write_text(json.dumps(json.loads(result.stdout)["plan"], indent=1))
+        plan = json.loads(result.stdout)["plan"]
+        require(not plan["shorter_timeouts_offered"], "The offered timeouts would also apply to the spare LUN.")
+        PLAN.write_text(json.dumps(plan, indent=1))
 
     def set_up(self) -> None:
         """Create the cluster, and start the service on host a."""

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/area/multipath.h"
+#include "daemon/lib/sys/block.h"
 #include "init_plan.h"
 #include "tools/cli/outages.h"
 #include "tools/cli/output.h"
@@ -204,13 +206,39 @@ static bool has_slow_iscsi_failover(const struct lun *lun, uint32_t controller_f
 	       t.queue_ms >= controller_failover_ms;
 }
 
+/*
+ * Returns true unless the plan has every LUN that this host has from the array's vendor.
+ * multipath.conf(5) cannot set fast_io_fail_tmo for one LUN, so the others would get it too.
+ */
+static bool has_other_luns_of_vendor(const struct init_plan *p)
+{
+	const struct rf_array *data = &p->facts.array;
+	struct rf_block_iter disks;
+	bool has_other = false;
+
+	rf_block_iter_begin_disks(&disks, "/sys", "sd");
+	while (!has_other && rf_block_iter_next(&disks)) {
+		struct rf_array disk = {0}, quorum = {0};
+
+		has_other = rf_array_describe(&disk, "/sys", rf_block_number(&disks.block)) ||
+			    (!strncmp(disk.name, data->name, strcspn(data->name, " ")) &&
+			     strcmp(disk.wwid, data->wwid));
+		for (unsigned i = 0; has_other && i < p->quorum_disks; i++)
+			has_other = rf_array_describe(
+					    &quorum, "/sys",
+					    rf_block_device_number(p->quorum[i].disk.path)) ||
+				    strcmp(disk.wwid, quorum.wwid);
+	}
+	return rf_block_iter_end(&disks) || has_other;
+}
+
 /* Offers shorter iSCSI timeouts if the array responds within a tenth of the shorter ping. */
 static void report_shorter_timeouts(const struct init_plan *p, struct json_object *plan)
 {
 	const uint32_t read_us = p->format.read_us;
 	const bool is_offered =
 		has_slow_iscsi_failover(&p->data, p->format.derived.controller_failover_ms) &&
-		read_us && read_us <= SHORT_PING_MS * 1000 / 10;
+		read_us && read_us <= SHORT_PING_MS * 1000 / 10 && !has_other_luns_of_vendor(p);
 
 	out_bool(plan, "shorter_timeouts_offered", is_offered);
 	if (is_offered)
