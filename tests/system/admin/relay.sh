@@ -93,6 +93,9 @@ DOWN=b reports 69 false relay c join a
 expect_output 'b could not receive the new list'
 expect "a failed command has changed a host" [ "$(describe_hosts)" = "$before" ]
 expect "the area has grown" [ "$(directly a slots --all | jq '.slots | length')" = 2 ]
+# The marker of an interrupted attempt is not a change of this one.
+on c touch /etc/ringfence/join-pending
+DOWN=b reports 69 false relay c join a
 
 converges relay c join a
 expect "b does not list c" grep -q '^hosts.*\bc$' "$(host_root b)/etc/ringfence/ringfence.conf"
@@ -135,4 +138,7 @@ reports 69 false directly a retire c --yes
 converges relay a retire c --yes
 converges relay a remove prod --yes
 expect "b has kept its configuration" [ ! -e "$(host_root b)/etc/ringfence/ringfence.conf" ]
+reports 0 true relay a "${INIT[@]}" --hosts a,b --array-pause 40
+reports 0 false relay a "${INIT[@]}" --array-pause 40
+reports 107 false relay a "${INIT[@]}" --array-pause 35
 say "the relay replaces ssh, and each command reports whether it has changed something"

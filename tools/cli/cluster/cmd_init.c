@@ -183,6 +183,8 @@ static const char *find_conflicting_option(const struct init_plan *p)
 /* Returns the option that contradicts the existing quorum area, or NULL if none does. */
 static const char *find_area_conflict(const struct init_plan *p, const struct rf_super *super)
 {
+	struct derived_timing derived;
+	struct timing_site site;
 	struct rf_timing wanted;
 
 	if (p->nodes && p->nodes != super->id.nodes)
@@ -190,7 +192,11 @@ static const char *find_area_conflict(const struct init_plan *p, const struct rf
 	if (p->profile && rf_timing_profile(p->profile, &wanted) &&
 	    memcmp(&wanted, &super->timing, sizeof(wanted)))
 		return "--profile";
-	return super->timing.lease_ms < 2 * p->array_pause_ms ? "--array-pause" : NULL;
+	if (!p->array_pause_ms)
+		return NULL;
+	init_inspect_storage(p, &site);
+	timing_derive(&site, &derived);
+	return super->timing.lease_ms != derived.timing.lease_ms ? "--array-pause" : NULL;
 }
 
 /* Checks that the existing cluster is the requested one, and reads its timings. */

@@ -223,6 +223,7 @@ static bool needs_registration(const struct join *j)
 static int register_new_host(struct join *j)
 {
 	const struct host member = {.name = j->data.source};
+	const bool is_first_attempt = !install.dry_run && access(OPERATION_JOIN_FILE, F_OK);
 	struct member self;
 	char *errors;
 	int rc, status;
@@ -263,10 +264,10 @@ static int register_new_host(struct join *j)
 	free(errors);
 	/* The member has refused before its first change, so nothing is pending. */
 	if (status == RF_EXIT_UNREACHABLE && j->data.is_new_host && !out_has_changed() &&
-	    !install.dry_run)
+	    is_first_attempt)
 		unlink(OPERATION_JOIN_FILE);
-	else if (!install.dry_run)
-		out_note_change(true);
+	else
+		out_note_change(is_first_attempt);
 	if (rc)
 		return fail(rc, "This host has not joined. Correct the cause, and run this "
 				"command again.");

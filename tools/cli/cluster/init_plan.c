@@ -145,18 +145,23 @@ static int plan_cluster_fence(struct init_plan *p)
 	return p->fence ? 0 : fail(RF_EXIT_UNSAFE, "%s: %s", p->data.disk.path, refusal);
 }
 
+void init_inspect_storage(const struct init_plan *p, struct timing_site *site)
+{
+	timing_site_init(site);
+	site->array_pause_ms = p->array_pause_ms;
+	timing_site_add_device(site, p->data.disk.path);
+	for (unsigned i = 0; p->quorum != &p->data && i < p->quorum_disks; i++)
+		timing_site_add_device(site, p->quorum[i].disk.path);
+}
+
 static void inspect_cluster_site(struct init_plan *p, struct timing_site *site)
 {
 	char multicast[IF_NAMESIZE], unicast[IF_NAMESIZE];
 	const char *peer = p->members.member[1].address;
 
-	timing_site_init(site);
-	site->array_pause_ms = p->array_pause_ms;
+	init_inspect_storage(p, site);
 	site->lacks_abort = p->fence->has_reservation &&
 			    array_lacks_abort(&p->facts.probe, &p->facts.array);
-	timing_site_add_device(site, p->data.disk.path);
-	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks; i++)
-		timing_site_add_device(site, p->quorum[i].disk.path);
 	timing_site_add_heartbeat(site, peer);
 	/* Do not send multicast into a network other than the one between the hosts. */
 	p->has_multicast = platform_find_route(RF_WIRE_GROUP4_DEFAULT, multicast) &&

@@ -47,6 +47,8 @@ struct init_plan {
 	struct rf_config config;
 };
 
+/* Fills in the facts that determine the lease. */
+void init_inspect_storage(const struct init_plan *p, struct timing_site *site);
 /* Tests the devices and completes the plan. It writes no file and no sector. */
 int init_make_plan(struct init_plan *p);
 /* Checks that the devices are unused, and that formatting would overwrite no data. */
