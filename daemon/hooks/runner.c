@@ -12,6 +12,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -371,25 +372,20 @@ static void run_health_check_if_due(void)
 		rf_runner_report_health(false);
 }
 
-static uint64_t earlier_ns(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 static int poll_timeout_ms(uint64_t at_ns)
 {
 	uint64_t now = rf_runner_now_ns();
 
 	if (*rf_runner.setup->config.health_command && !rf_runner.job[HEALTH_JOB].reaper)
-		at_ns = earlier_ns(at_ns, rf_runner.health_ns);
+		at_ns = MIN(at_ns, rf_runner.health_ns);
 	for (int i = 0; i < JOBS_MAX; i++) {
 		const struct hook_job *j = &rf_runner.job[i];
 
 		if (!j->reaper)
 			continue;
-		at_ns = earlier_ns(at_ns, j->kill_reason ? j->kill_ns : j->deadline_ns);
+		at_ns = MIN(at_ns, j->kill_reason ? j->kill_ns : j->deadline_ns);
 		if (j->reaper_exited || j->killed)
-			at_ns = earlier_ns(at_ns, now + CHECK_MS * 1000000ull);
+			at_ns = MIN(at_ns, now + CHECK_MS * 1000000ull);
 	}
 	/*
 	 * Wake up again soon if a queued request has no running job. The reply to that request
@@ -397,7 +393,7 @@ static int poll_timeout_ms(uint64_t at_ns)
 	 */
 	for (uint32_t i = 0; i < rf_runner.count; i++)
 		if (!find_running_job(&queue_entry(i)->call))
-			at_ns = earlier_ns(at_ns, now + CHECK_MS * 1000000ull);
+			at_ns = MIN(at_ns, now + CHECK_MS * 1000000ull);
 	if (at_ns == UINT64_MAX)
 		return -1;
 	return at_ns <= now ? 0 : (int)((at_ns - now) / 1000000u) + 1;

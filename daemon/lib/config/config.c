@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,13 +21,6 @@
 
 /* The size of inih's line buffer, minus the newline and the NUL. */
 #define LINE_MAX_BYTES 198
-
-static unsigned min3(unsigned a, unsigned b, unsigned c)
-{
-	unsigned m = a < b ? a : b;
-
-	return m < c ? m : c;
-}
 
 static unsigned edit_distance(const char *a, const char *b)
 {
@@ -44,7 +38,7 @@ static unsigned edit_distance(const char *a, const char *b)
 			unsigned up = row[j];
 
 			row[j] =
-				min3(up + 1, row[j - 1] + 1, diagonal + (a[i - 1] != b[j - 1]));
+				MIN(MIN(up, row[j - 1]) + 1, diagonal + (a[i - 1] != b[j - 1]));
 			diagonal = up;
 		}
 	}

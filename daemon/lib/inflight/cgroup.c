@@ -94,7 +94,7 @@ static bool check_limit_file(struct throttle_search *s, const char *dir,
  */
 static void check_cgroup_tree(struct throttle_search *s, const char *dir, unsigned depth)
 {
-	bool descend = !depth || !strcmp(rf_walk_basename(dir), "unified");
+	bool descend = !depth || !strcmp(basename(dir), "unified");
 	char child[PATH_MAX];
 	struct dirent *e;
 	DIR *d;

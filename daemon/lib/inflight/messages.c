@@ -118,7 +118,7 @@ const char *rf_flight_explain_unbounded(const struct rf_flight *f, char *text, s
 		return "Shorten the timeouts or use `fence = reservation, gate`";
 	case RF_UNBOUNDED_CGROUP:
 		snprintf(text, bytes, "a cgroup throttles writes to %.16s (%.32s)", device,
-			 rf_walk_basename(f->detail));
+			 basename(f->detail));
 		return "Remove the limit, or use `fence = reservation, gate`";
 	case RF_UNBOUNDED_UNREADABLE:
 		snprintf(text, bytes, "the settings of %.20s cannot be read", device);

@@ -16,7 +16,7 @@
 static uint64_t measure_nvme_path(struct inflight_walk *w, const char *disk,
 				  const char *controller)
 {
-	bool is_hidden = strchr(rf_walk_basename(disk) + 4, 'c');
+	bool is_hidden = strchr(basename(disk) + 4, 'c');
 	char parameters[PATH_MAX];
 	uint32_t tries;
 	uint64_t ms;
@@ -31,11 +31,11 @@ static uint64_t measure_nvme_path(struct inflight_walk *w, const char *disk,
 	if (!rf_walk_exists(controller, "ctrl_loss_tmo"))
 		ms = multiply_saturating(ms, 2);
 	tries = rf_walk_read_attempts(parameters, "max_retries");
-	ms = rf_walk_record_timeout(
-		w, RF_FLIGHT_COMMAND, disk,
-		tries ? multiply_saturating(ms, tries) : UNLIMITED_MS, tries,
-		"%s%.60s/%.60s/queue/io_timeout", is_hidden ? "class/nvme/" : "",
-		is_hidden ? rf_walk_basename(controller) : "block", rf_walk_basename(disk));
+	ms = rf_walk_record_timeout(w, RF_FLIGHT_COMMAND, disk,
+				    tries ? multiply_saturating(ms, tries) : UNLIMITED_MS,
+				    tries, "%s%.60s/%.60s/queue/io_timeout",
+				    is_hidden ? "class/nvme/" : "",
+				    is_hidden ? basename(controller) : "block", basename(disk));
 	return add_saturating(ms, rf_walk_record_link(w, "nvme", controller));
 }
 
@@ -76,7 +76,7 @@ static uint64_t measure_shared_namespace(struct inflight_walk *w, const char *he
 	struct dirent *e;
 
 	rf_walk_record_unbounded(w->result, RF_UNBOUNDED_NVME_MULTIPATH, head, "");
-	sscanf(rf_walk_basename(head), "nvme%un%u", &s, &n);
+	sscanf(basename(head), "nvme%un%u", &s, &n);
 	w->is_in_nvme_multipath = true;
 	while (d && (e = readdir(d)))
 		if (!strncmp(e->d_name, "nvme", 4) && e->d_name[4] &&
@@ -90,13 +90,12 @@ static uint64_t measure_shared_namespace(struct inflight_walk *w, const char *he
 		ms = add_saturating(
 			ms, rf_walk_record_timeout(w, RF_FLIGHT_REMOVAL, head, removal_ms, 0,
 						   "block/%.60s/delayed_removal_secs",
-						   rf_walk_basename(head)));
+						   basename(head)));
 	return ms;
 }
 
 uint64_t rf_walk_measure_nvme(struct inflight_walk *w, const char *disk, const char *device)
 {
-	return strstr(rf_walk_basename(device), "subsys")
-		       ? measure_shared_namespace(w, disk, device)
-		       : measure_nvme_path(w, disk, device);
+	return strstr(basename(device), "subsys") ? measure_shared_namespace(w, disk, device)
+						  : measure_nvme_path(w, disk, device);
 }

@@ -43,12 +43,12 @@ static uint64_t measure_error_recovery(struct inflight_walk *w, const char *disk
 			RESET_SETTLE_MS);
 		return rf_walk_record_timeout(
 			w, RF_FLIGHT_RECOVERY, disk, multiply_saturating(ms, tries), tries,
-			"class/scsi_host/%.60s/eh_deadline", rf_walk_basename(host));
+			"class/scsi_host/%.60s/eh_deadline", basename(host));
 	}
 	ms = add_saturating(multiply_saturating(step_ms, RECOVERY_STEPS), 2 * RESET_SETTLE_MS);
 	return rf_walk_record_timeout(w, RF_FLIGHT_RECOVERY, disk,
 				      multiply_saturating(ms, tries), tries,
-				      "block/%.60s/device/eh_timeout", rf_walk_basename(disk));
+				      "block/%.60s/device/eh_timeout", basename(disk));
 }
 
 /* The port of an SRP host is a sibling of its targets, not their parent (scsi_transport_srp.c,
@@ -107,11 +107,10 @@ static uint64_t measure_scsi_transport(struct inflight_walk *w, const char *disk
 		*slash = 0;
 		for (size_t i = 0; i < sizeof(links) / sizeof(*links); i++) {
 			snprintf(object, sizeof(object), "%s/%s/%.60s", dir, links[i],
-				 rf_walk_basename(dir));
+				 basename(dir));
 			ms = add_saturating(ms, rf_walk_record_link(w, links[i], object));
 		}
-		snprintf(object, sizeof(object), "%s/scsi_host/%.60s", dir,
-			 rf_walk_basename(dir));
+		snprintf(object, sizeof(object), "%s/scsi_host/%.60s", dir, basename(dir));
 		if (!rf_walk_exists(object, "."))
 			continue;
 		check_host_driver(w, disk, object);
@@ -133,7 +132,7 @@ static bool has_operation(const char *disk, const char *limit)
 
 uint64_t rf_walk_measure_scsi(struct inflight_walk *w, const char *disk, const char *device)
 {
-	const char *name = rf_walk_basename(disk), *address = rf_walk_basename(device);
+	const char *name = basename(disk), *address = basename(device);
 	char retries[128];
 	uint32_t tries;
 	uint64_t ms;

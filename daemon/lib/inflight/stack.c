@@ -42,12 +42,12 @@ static uint64_t measure_leaf_disk(struct inflight_walk *w, const char *dir)
 {
 	char link[PATH_MAX], device[PATH_MAX];
 
-	if (is_memory_device(rf_walk_basename(dir)))
+	if (is_memory_device(basename(dir)))
 		return 0;
 	if (!rf_walk_join_path(link, dir, "device") || !realpath(link, device))
 		return rf_walk_record_unbounded(w->result, RF_UNBOUNDED_DRIVER, dir, "");
-	return strncmp(rf_walk_basename(dir), "nvme", 4) ? rf_walk_measure_scsi(w, dir, device)
-							 : rf_walk_measure_nvme(w, dir, device);
+	return strncmp(basename(dir), "nvme", 4) ? rf_walk_measure_scsi(w, dir, device)
+						 : rf_walk_measure_nvme(w, dir, device);
 }
 
 /*

@@ -49,7 +49,7 @@ static void add_endpoint(struct rf_transport *t, const char *dir, const char *st
 	if (t->endpoints < RF_PORTALS_MAX &&
 	    rf_walk_read_attribute(text, sizeof(text), dir, state) && !strcmp(text, working))
 		snprintf(t->endpoint[t->endpoints++], sizeof(*t->endpoint), "%.15s",
-			 rf_walk_basename(dir));
+			 basename(dir));
 }
 
 /* Record an identity of the iSCSI session or the NVMe controller at `dir`, if it has one. */

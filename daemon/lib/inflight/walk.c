@@ -25,13 +25,6 @@ bool rf_walk_exists(const char *dir, const char *name)
 	return rf_walk_join_path(path, dir, name) && !access(path, F_OK);
 }
 
-const char *rf_walk_basename(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? slash + 1 : path;
-}
-
 bool rf_walk_read_attribute(char *text, size_t bytes, const char *dir, const char *name)
 {
 	return rf_sysfs_read_line(text, bytes, "%s/%s", dir, name);
@@ -95,7 +88,7 @@ uint64_t rf_walk_record_timeout(struct inflight_walk *w, enum rf_flight_cause ca
 		return ms;
 	p->ms = ms;
 	p->tries = tries;
-	snprintf(p->device, sizeof(p->device), "%.63s", rf_walk_basename(device));
+	snprintf(p->device, sizeof(p->device), "%.63s", basename(device));
 	va_start(ap, setting);
 	vsnprintf(p->setting, sizeof(p->setting), setting, ap);
 	va_end(ap);
@@ -112,7 +105,7 @@ uint64_t rf_walk_record_link(struct inflight_walk *w, const char *class, const c
 	if (w->on_link)
 		w->on_link(w, class, dir, setting, ms);
 	return rf_walk_record_timeout(w, RF_FLIGHT_LINK, dir, ms, 0, "class/%s/%.60s/%s", class,
-				      rf_walk_basename(dir), setting);
+				      basename(dir), setting);
 }
 
 uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded why,
@@ -125,8 +118,7 @@ uint64_t rf_walk_record_unbounded(struct rf_flight *f, enum rf_flight_unbounded 
 	if (f->unbounded && f->unbounded != RF_UNBOUNDED_UNREADABLE)
 		return 0;
 	f->unbounded = why;
-	snprintf(f->unbounded_device, sizeof(f->unbounded_device), "%.63s",
-		 rf_walk_basename(device));
+	snprintf(f->unbounded_device, sizeof(f->unbounded_device), "%.63s", basename(device));
 	snprintf(f->detail, sizeof(f->detail), "%.255s", detail);
 	return 0;
 }

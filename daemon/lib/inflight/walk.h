@@ -46,7 +46,6 @@ static inline uint64_t max_duration(uint64_t a, uint64_t b)
 /* Store "dir/name" in `path`. Returns false if it does not fit. */
 bool rf_walk_join_path(char path[PATH_MAX], const char *dir, const char *name);
 bool rf_walk_exists(const char *dir, const char *name);
-const char *rf_walk_basename(const char *path);
 /* Read the first line of an attribute. Returns false if it cannot be read. */
 bool rf_walk_read_attribute(char *text, size_t bytes, const char *dir, const char *name);
 /*

@@ -67,9 +67,7 @@ int rf_block_find_by_name(struct rf_block *block, const char *sysfs, const char 
 
 const char *rf_block_name(const struct rf_block *block)
 {
-	const char *slash = strrchr(block->dir, '/');
-
-	return slash ? slash + 1 : block->dir;
+	return basename(block->dir);
 }
 
 bool rf_block_to_whole_disk(struct rf_block *block)

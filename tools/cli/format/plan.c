@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "daemon/lib/area/state_payload.h"
 #include "format.h"
@@ -74,18 +75,13 @@ static int plan_state_size(struct format_plan *p, uint32_t state_bytes)
 	return 0;
 }
 
-static uint64_t align_up(uint64_t v, uint64_t to)
-{
-	return (v + to - 1) / to * to;
-}
-
 static int plan_disk_offset(struct format_plan *p, unsigned i)
 {
 	uint32_t stride = p->super.id.stride_bytes;
 	uint64_t area = p->super.area_strides * stride;
 	uint64_t size = p->disk[i].size_bytes / stride * stride;
 	uint64_t head =
-		p->super.place == RF_PLACE_START ? align_up(area, DATA_ALIGN_BYTES) : area;
+		p->super.place == RF_PLACE_START ? roundup(area, DATA_ALIGN_BYTES) : area;
 	uint64_t rest = p->super.place == RF_PLACE_WHOLE ? 0 : DATA_ALIGN_BYTES;
 
 	if (size < head + rest)
@@ -117,7 +113,7 @@ void format_get_data_range(const struct rf_super *super, uint64_t size_bytes,
 		*data_bytes = offset_bytes;
 	if (super->place != RF_PLACE_START)
 		return;
-	*data_offset_bytes = align_up(super->area_strides * stride, DATA_ALIGN_BYTES);
+	*data_offset_bytes = roundup(super->area_strides * stride, DATA_ALIGN_BYTES);
 	*data_bytes = size_bytes / stride * stride - *data_offset_bytes;
 }
 
