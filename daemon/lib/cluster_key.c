@@ -86,17 +86,6 @@ static int check_key_file_access(const struct key_file_parser *t, const struct s
 	return 0;
 }
 
-static int parse_hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	if (c >= 'a' && c <= 'f')
-		return c - 'a' + 10;
-	if (c >= 'A' && c <= 'F')
-		return c - 'A' + 10;
-	return -1;
-}
-
 static bool is_blank_char(char c)
 {
 	return c == ' ' || c == '\t' || c == '\r';
@@ -117,17 +106,8 @@ static int parse_key_id(const char **p)
 
 static bool parse_key_hex(const char **p, __u8 bytes[RF_KEY_BYTES])
 {
-	unsigned i;
-
-	for (i = 0; i < RF_KEY_BYTES; i++, *p += 2) {
-		int high = parse_hex_digit((*p)[0]);
-		int low = high < 0 ? -1 : parse_hex_digit((*p)[1]);
-
-		if (low < 0)
-			return false;
-		bytes[i] = (__u8)(high << 4 | low);
-	}
-	return true;
+	return strspn(*p, "0123456789abcdefABCDEF") >= 2 * RF_KEY_BYTES &&
+	       !sodium_hex2bin(bytes, RF_KEY_BYTES, *p, 2 * RF_KEY_BYTES, NULL, NULL, p);
 }
 
 static int add_key(const struct key_file_parser *t, struct rf_keys *keys, const char *p)
@@ -372,20 +352,12 @@ static bool parse_decimal_field(const char **next, uint64_t max, uint64_t *out)
  */
 static bool parse_hex_field(const char **next, __u8 *out, size_t bytes)
 {
-	size_t len, i;
+	size_t len;
 	const char *p = next_name_field(next, &len);
 
-	if (!p || len != 2 * bytes)
+	if (!p || len != 2 * bytes || strspn(p, "0123456789abcdef") < len)
 		return false;
-	for (i = 0; i < len; i++) {
-		if (parse_hex_digit(p[i]) < 0 || (p[i] >= 'A' && p[i] <= 'F'))
-			return false;
-		if (i % 2)
-			out[i / 2] |= (__u8)parse_hex_digit(p[i]);
-		else
-			out[i / 2] = (__u8)(parse_hex_digit(p[i]) << 4);
-	}
-	return true;
+	return !sodium_hex2bin(out, bytes, p, len, NULL, NULL, NULL);
 }
 
 static bool parse_kind_field(const char **next, enum rf_conn_kind *kind)
