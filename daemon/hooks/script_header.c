@@ -21,6 +21,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/sysfs.h"
 #include "dispatch.h"
 #include "protocol.h"
 #include "ringfence/error.h"
@@ -109,11 +110,8 @@ static bool find_header_tag(const char *header, const char *tag, char line[HEADE
  */
 static void read_script_header(const char *path, char header[HEADER_BYTES + 2])
 {
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	ssize_t n = fd < 0 ? 0 : read(fd, header + 1, HEADER_BYTES);
+	ssize_t n = rf_sysfs_read(path, header + 1, HEADER_BYTES);
 
-	if (fd >= 0)
-		close(fd);
 	header[0] = '\n';
 	header[n > 0 ? n + 1 : 1] = 0;
 }

@@ -7,6 +7,7 @@
 #include "daemon/control/server.h"
 #include "daemon/control/status.h"
 #include "daemon/faults/cluster_view.h"
+#include "daemon/faults/disk_faults.h"
 #include "daemon/storage/heartbeat_monitor.h"
 #include "daemon/storage/scrub.h"
 #include "daemon/lib/format/names.h"
@@ -162,17 +163,6 @@ static void emit_volume_info(struct metric_writer *t, const struct daemon *d, ui
 	t->node = 0;
 }
 
-/*
- * Return the longest suffix of `path` that fits into `bytes`, including the NUL. The end of a
- * path identifies a device better than its start.
- */
-static const char *path_tail(const char *path, size_t bytes)
-{
-	size_t n = strlen(path);
-
-	return n < bytes ? path : path + n - bytes + 1;
-}
-
 static void emit_fault_metrics(struct metric_writer *t, const struct daemon *d, uint32_t volume)
 {
 	uint64_t faults = rf_faults_detect(d, volume);
@@ -184,7 +174,7 @@ static void emit_fault_metrics(struct metric_writer *t, const struct daemon *d, 
 		if (faults >> i & 1)
 			rf_faults_describe(&a, d, volume, i);
 		emit_metric_2_labels(t, RF_METRIC_TROUBLE, a.cause,
-				     path_tail(a.device, RF_METRIC_LABEL_BYTES),
+				     rf_get_path_tail(a.device, RF_METRIC_LABEL_BYTES - 1),
 				     faults >> i & 1);
 	}
 }
@@ -292,7 +282,7 @@ static void emit_disk_info(struct metric_writer *t, const struct area_state *p)
 	char disk[16];
 
 	for (uint32_t i = 0; i < p->area.super.disk_count; i++) {
-		t->volume = path_tail(rf_scrub_device_path(p, i), RF_NAME_BYTES);
+		t->volume = rf_get_path_tail(rf_scrub_device_path(p, i), RF_NAME_BYTES - 1);
 		snprintf(disk, sizeof(disk), "%u", i);
 		emit_metric(t, RF_METRIC_DISK_INFO, disk, 1);
 	}

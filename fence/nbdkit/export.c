@@ -9,11 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "state_dir.h"
 #include "plugin.h"
 #include "ringfence/error.h"
@@ -55,10 +55,7 @@ static enum rf_refusal verdict_to_refusal(enum rf_epoch_lock_verdict v)
 
 static uint64_t now_us(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000000 + (uint64_t)ts.tv_nsec / 1000;
+	return rf_clock_ns(CLOCK_MONOTONIC) / 1000;
 }
 
 static enum rf_refusal switch_volume_epoch(struct rf_target *t, struct rf_volume *v,

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Counts refused connections and requests by reason, and logs them with a rate limit. */
 #include <inttypes.h>
-#include <time.h>
 
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "plugin.h"
 
 #define LOG_INTERVAL_NS 1000000000ll
@@ -71,11 +71,9 @@ const char *rf_refusal_name(enum rf_refusal why)
 /* Returns true for at most one thread per log interval and refusal reason. */
 static bool may_log_refusal(struct rf_reject_counters *t, enum rf_refusal why)
 {
-	struct timespec ts;
 	long long now, last = atomic_load_explicit(&t->logged_ns[why], memory_order_relaxed);
 
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	now = ts.tv_sec * 1000000000ll + ts.tv_nsec;
+	now = (long long)rf_clock_ns(CLOCK_MONOTONIC);
 	if (last && now - last < LOG_INTERVAL_NS)
 		return false;
 	return atomic_compare_exchange_strong(&t->logged_ns[why], &last, now);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "process_tree.h"
+#include "sysfs.h"
 
 /*
  * Limit the depth of the search through the process tree, so that the search finishes even if
@@ -132,19 +133,14 @@ pid_t rf_tree_fork(const struct rf_tree *t)
 bool rf_tree_is_empty(const struct rf_tree *t)
 {
 	char path[RF_TREE_PATH_BYTES + 32], text[128] = "";
-	ssize_t n;
-	int fd;
 
 	if (!*t->cgroup)
 		return true;
 	snprintf(path, sizeof(path), "%s/cgroup.events", t->cgroup);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
+	if (rf_sysfs_read(path, text, sizeof(text) - 1) < 0)
 		return true; /* The cgroup was removed, which is possible only when it is empty.
 			      */
-	n = read(fd, text, sizeof(text) - 1);
-	close(fd);
-	return n <= 0 || !strstr(text, "populated 1");
+	return !strstr(text, "populated 1");
 }
 
 void rf_tree_destroy(struct rf_tree *t)
@@ -178,14 +174,9 @@ static pid_t read_parent_pid(pid_t pid)
 {
 	char path[64], text[512], *end;
 	ssize_t n;
-	int fd;
 
 	snprintf(path, sizeof(path), "/proc/%d/stat", (int)pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return -1;
-	n = read(fd, text, sizeof(text) - 1);
-	close(fd);
+	n = rf_sysfs_read(path, text, sizeof(text) - 1);
 	text[n > 0 ? n : 0] = 0;
 	/*
 	 * The format is "PID (name) STATE PPID". The name can contain any character, so search

@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "cache.h"
+#include "daemon/lib/sys/clock.h"
 #include "fence/fencer/multi_device.h"
 #include "instance.h"
 #include "ringfence/error.h"
@@ -243,7 +244,7 @@ static void grant_gate(struct gate *g, const struct rf_fence_request *request,
 		       struct rf_fence_reply *reply)
 {
 	const struct rf_fence_reply initial_reply = *reply;
-	uint64_t now_ns = rf_flakey_now_ns(), until_ms = rf_fencer_now_ms();
+	uint64_t now_ns = rf_boot_ns(), until_ms = rf_fencer_now_ms();
 	uint64_t third_ms =
 		request->deadline_ns > now_ns ? (request->deadline_ns - now_ns) / 3000000 : 0;
 

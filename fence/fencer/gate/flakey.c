@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "flakey.h"
 
 /*
@@ -19,14 +19,6 @@
 /* dm-flakey measures time in jiffies, so the deadline gets a margin of two ticks at HZ=100. */
 #define TICKS_NS 20000000ull
 #define LOAD_ATTEMPTS 3u
-
-uint64_t rf_flakey_now_ns(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_BOOTTIME, &ts);
-	return (uint64_t)ts.tv_sec * RF_FLAKEY_NS_PER_S + (uint64_t)ts.tv_nsec;
-}
 
 /*
  * Build the dm-flakey table. When the gate is closed, the feature error_writes fails only
@@ -153,7 +145,7 @@ static int preload_until(const char *name, struct rf_flakey *f, uint64_t deadlin
 {
 	f->end_s = (uint32_t)(deadline_ns / RF_FLAKEY_NS_PER_S + 1);
 	for (unsigned i = 0; i < LOAD_ATTEMPTS; i++) {
-		uint64_t before = rf_flakey_now_ns(),
+		uint64_t before = rf_boot_ns(),
 			 margin_ns = LOAD_NS + i * RF_FLAKEY_NS_PER_S / 2, up_ns;
 		int r;
 
@@ -163,7 +155,7 @@ static int preload_until(const char *name, struct rf_flakey *f, uint64_t deadlin
 		up_ns = f->up_s * RF_FLAKEY_NS_PER_S;
 		*until_ns = before + up_ns - TICKS_NS;
 		r = preload_flakey_table(name, f);
-		if (r || rf_flakey_now_ns() + up_ns + TICKS_NS <= deadline_ns)
+		if (r || rf_boot_ns() + up_ns + TICKS_NS <= deadline_ns)
 			return r;
 		rf_dm_clear_inactive_table(name);
 	}

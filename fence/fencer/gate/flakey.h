@@ -39,7 +39,6 @@ struct rf_flakey {
 	bool gate_reads;
 };
 
-uint64_t rf_flakey_now_ns(void);
 void rf_flakey_build_table(const struct rf_flakey *f, struct rf_dm_table *table);
 /*
  * Read the active dm table of the dm-flakey device `name` into `f`. If the fencer did not

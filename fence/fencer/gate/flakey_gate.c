@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/errmsg.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "ringfence/error.h"
@@ -68,8 +69,8 @@ static void derive_gate_state(const struct rf_flakey_gate *k, struct rf_dm_statu
 	 * flight. Report it as draining until a dm table swap has waited for those writes.
 	 */
 	else
-		s->state = !changed && rf_flakey_now_ns() < until_ns ? RF_GATE_OPEN
-								     : RF_GATE_SHUTTING;
+		s->state =
+			!changed && rf_boot_ns() < until_ns ? RF_GATE_OPEN : RF_GATE_SHUTTING;
 	snprintf(s->close_reason, sizeof(s->close_reason), "%s",
 		 changed ? "table replaced" : "expired");
 }
@@ -178,7 +179,7 @@ static int reload_open_lease(struct rf_flakey_gate *k, uint64_t sectors, uint32_
 	if (r)
 		return r;
 	k->loaded = next;
-	if (rf_flakey_now_ns() >= k->until_ns)
+	if (rf_boot_ns() >= k->until_ns)
 		/*
 		 * The previous lease expired before the dm table with the renewed lease became
 		 * active, so writes may already have failed.
@@ -190,7 +191,7 @@ static int reload_open_lease(struct rf_flakey_gate *k, uint64_t sectors, uint32_
 
 static int renew_flakey_gate(struct rf_flakey_gate *k, uint32_t lease_ms)
 {
-	uint64_t now = rf_flakey_now_ns();
+	uint64_t now = rf_boot_ns();
 
 	if (now >= k->until_ns)
 		return -ESHUTDOWN;
@@ -236,7 +237,7 @@ int rf_flakey_gate_grant(struct rf_flakey_gate *k, const struct rf_dm_status *s,
 {
 	int r;
 
-	if (q->deadline_ns > rf_flakey_now_ns() + lease_ms * MS_NS)
+	if (q->deadline_ns > rf_boot_ns() + lease_ms * MS_NS)
 		return -ERANGE;
 	k->deadline_ns = q->deadline_ns;
 	if (s->is_gate && s->state == RF_GATE_OPEN && k->epoch == q->epoch)
