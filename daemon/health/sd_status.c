@@ -5,7 +5,6 @@
  * start timeout, so that the wait is not treated as a hang (tests/CASES, case 28).
  */
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -14,6 +13,7 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/io/sd_notify.h"
 #include "daemon/faults/faults.h"
+#include "daemon/lib/sys/text.h"
 #include "daemon/node/daemon.h"
 #include "health.h"
 
@@ -26,61 +26,44 @@
 
 static struct rf_timer status_timer, watchdog_timer;
 
-struct status_text {
-	char text[200];
-	size_t used;
-};
+#define STATUS_BYTES 200
 
-__attribute__((format(printf, 2, 3))) static void append_status(struct status_text *w,
-								const char *format, ...)
+static void append_leader_status(char *text, const char *name, const struct rf_core_volume *v)
 {
-	va_list ap;
-	int n;
-
-	if (w->used >= sizeof(w->text))
-		return;
-	va_start(ap, format);
-	n = vsnprintf(w->text + w->used, sizeof(w->text) - w->used, format, ap);
-	va_end(ap);
-	if (n > 0)
-		w->used += (size_t)n;
+	rf_append(text, STATUS_BYTES,
+		  "%sleader of %s, epoch %" PRIu64 ", margin %" PRId64 " ms", *text ? "; " : "",
+		  name, v->epoch, v->margin_min_ns / (int64_t)RF_MS_NS);
 }
 
-static void append_leader_status(struct status_text *w, const char *name,
-				 const struct rf_core_volume *v)
-{
-	append_status(w, "%sleader of %s, epoch %" PRIu64 ", margin %" PRId64 " ms",
-		      w->used ? "; " : "", name, v->epoch,
-		      v->margin_min_ns / (int64_t)RF_MS_NS);
-}
-
-static void append_follower_status(struct status_text *w, const struct daemon *d,
-				   uint32_t volume, const struct rf_core_volume *v)
+static void append_follower_status(char *text, const struct daemon *d, uint32_t volume,
+				   const struct rf_core_volume *v)
 {
 	char why[RF_CTL_TEXT_BYTES];
 	size_t length;
 
 	rf_faults_format_wait_reason(why, sizeof(why), d, volume, true);
-	append_status(w, "%s%s: ", w->used ? "; " : "", d->config.volume[volume].name);
+	rf_append(text, STATUS_BYTES, "%s%s: ", *text ? "; " : "",
+		  d->config.volume[volume].name);
 	length = strlen(why);
 	if (length)
-		append_status(w, "no leader: %.*s", (int)(length - (why[length - 1] == '.')),
-			      why);
+		rf_append(text, STATUS_BYTES, "no leader: %.*s",
+			  (int)(length - (why[length - 1] == '.')), why);
 	else if (v->role == RF_ROLE_STOPPED)
-		append_status(w, "stopped");
+		rf_append(text, STATUS_BYTES, "stopped");
 	else if (v->role > RF_ROLE_FOLLOWER)
-		append_status(w, "%s", rf_role_name(v->role));
+		rf_append(text, STATUS_BYTES, "%s", rf_role_name(v->role));
 	else if (v->has_leader)
-		append_status(w, "node %u leads, epoch %" PRIu64, v->owner, v->epoch);
+		rf_append(text, STATUS_BYTES, "node %u leads, epoch %" PRIu64, v->owner,
+			  v->epoch);
 	else
-		append_status(w, "no leader");
+		rf_append(text, STATUS_BYTES, "no leader");
 }
 
 /*
  * Append the status of all volumes. The volumes that this node leads come first, because the
  * text may be truncated.
  */
-static void append_volume_statuses(struct status_text *w, struct daemon *d)
+static void append_volume_statuses(char *text, struct daemon *d)
 {
 	for (int leads = 1; leads >= 0; leads--) {
 		for (uint32_t i = 0; i < d->config.volumes; i++) {
@@ -91,13 +74,13 @@ static void append_volume_statuses(struct status_text *w, struct daemon *d)
 			if ((v.role == RF_ROLE_ACTIVE) != leads)
 				continue;
 			if (d->config.volume[i].is_pool)
-				append_status(w, "%s%s pool %s", w->used ? "; " : "",
-					      leads ? "active in" : "not active in",
-					      d->config.volume[i].name);
+				rf_append(text, STATUS_BYTES, "%s%s pool %s", *text ? "; " : "",
+					  leads ? "active in" : "not active in",
+					  d->config.volume[i].name);
 			else if (leads)
-				append_leader_status(w, d->config.volume[i].name, &v);
+				append_leader_status(text, d->config.volume[i].name, &v);
 			else
-				append_follower_status(w, d, i, &v);
+				append_follower_status(text, d, i, &v);
 		}
 	}
 }
@@ -106,8 +89,7 @@ static void append_volume_statuses(struct status_text *w, struct daemon *d)
  * Append to the systemd status why this node has not yet joined a quorum area. Returns the
  * remaining wait in milliseconds, or 0 if it is unknown.
  */
-static uint64_t append_join_status(struct status_text *w, struct daemon *d,
-				   const struct area_state *p)
+static uint64_t append_join_status(char *text, struct daemon *d, const struct area_state *p)
 {
 	uint64_t now = rf_loop_clock_ns();
 	struct rf_core_self self;
@@ -115,28 +97,28 @@ static uint64_t append_join_status(struct status_text *w, struct daemon *d,
 
 	rf_core_self(rf_node_core(p->node), &self);
 	rf_status_fill_area(&row, rf_node_core(p->node), &p->area.super, d->config.node, now);
-	append_status(w, "%s", row.waiting);
+	rf_append(text, STATUS_BYTES, "%s", row.waiting);
 	return self.join_until_ns > now ? (self.join_until_ns - now) / RF_MS_NS : 0;
 }
 
 void rf_sd_status_update(struct daemon *d)
 {
-	struct status_text w = {.used = 0};
+	char text[STATUS_BYTES] = "";
 
 	if (!rf_sd_notify_is_enabled())
 		return;
 	if (d->leaving)
-		append_status(&w, "shutting down");
+		rf_append(text, STATUS_BYTES, "shutting down");
 	for (uint32_t i = 0; i < d->areas && !d->leaving; i++) {
 		if (d->area_state[i]->joined || d->area_state[i]->halted)
 			continue;
-		rf_sd_notify_extend_timeout(append_join_status(&w, d, d->area_state[i]) +
+		rf_sd_notify_extend_timeout(append_join_status(text, d, d->area_state[i]) +
 					    START_MARGIN_MS);
-		rf_sd_notify_status("%s", w.text);
+		rf_sd_notify_status("%s", text);
 		return;
 	}
-	append_volume_statuses(&w, d);
-	rf_sd_notify_status("%s", w.text);
+	append_volume_statuses(text, d);
+	rf_sd_notify_status("%s", text);
 }
 
 static void on_status_timer(struct rf_timer *t, uint64_t now_ns)

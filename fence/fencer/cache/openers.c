@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,20 +10,8 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/block.h"
+#include "daemon/lib/sys/text.h"
 #include "openers.h"
-
-__attribute__((format(printf, 3, 4))) static void append_opener(char *text, size_t bytes,
-								const char *fmt, ...)
-{
-	size_t at = strlen(text);
-	va_list ap;
-
-	if (at + 1 >= bytes)
-		return;
-	va_start(ap, fmt);
-	vsnprintf(text + at, bytes - at, fmt, ap);
-	va_end(ap);
-}
 
 /*
  * Append the mount points of the device to `text`. Return 1 if the device is mounted, or 0
@@ -40,7 +27,7 @@ static int add_mounts(dev_t device, char *text, size_t bytes)
 	while (f && fgets(line, sizeof(line), f))
 		if (sscanf(line, "%*s %*s %31s %*s %255s", dev, mount_point) == 2 &&
 		    !strcmp(dev, wanted_dev)) {
-			append_opener(text, bytes, " mount %s", mount_point);
+			rf_append(text, bytes, " mount %s", mount_point);
 			found = 1;
 		}
 	if (f)
@@ -64,7 +51,7 @@ static int add_holders(dev_t device, char *text, size_t bytes)
 		return 0;
 	rf_block_iter_begin(&holders, &block, RF_BLOCK_HOLDERS);
 	while (rf_block_iter_next(&holders))
-		append_opener(text, bytes, " device %.32s", rf_block_name(&holders.block));
+		rf_append(text, bytes, " device %.32s", rf_block_name(&holders.block));
 	rf_block_iter_end(&holders);
 	return (int)holders.count;
 }
@@ -85,8 +72,7 @@ static int add_loop_devices(dev_t device, char *text, size_t bytes)
 		if (rf_block_read(&loops.block, "loop/backing_file", file, sizeof(file)) &&
 		    !strncmp(file, "/dev/", 5) && !stat(file, &st) && S_ISBLK(st.st_mode) &&
 		    st.st_rdev == device) {
-			append_opener(text, bytes, " device %.32s",
-				      rf_block_name(&loops.block));
+			rf_append(text, bytes, " device %.32s", rf_block_name(&loops.block));
 			found++;
 		}
 	rf_block_iter_end(&loops);
@@ -136,7 +122,7 @@ static void add_processes(dev_t device, char *text, size_t bytes)
 			snprintf(name, sizeof(name), "?");
 		if (f)
 			fclose(f);
-		append_opener(text, bytes, " process %s (%s)", e->d_name, name);
+		rf_append(text, bytes, " process %s (%s)", e->d_name, name);
 	}
 	if (d)
 		closedir(d);
@@ -157,6 +143,6 @@ void rf_describe_openers(dev_t device, int open_count, char *text, size_t bytes)
 	if (found < open_count)
 		add_processes(device, text, bytes);
 	if (!text[0])
-		append_opener(text, bytes,
-			      " a memory mapping, or a process or mount in another namespace");
+		rf_append(text, bytes,
+			  " a memory mapping, or a process or mount in another namespace");
 }

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <linux/fs.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +14,7 @@
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/errmsg.h"
+#include "daemon/lib/sys/text.h"
 #include "ringfence/error.h"
 #include "table.h"
 
@@ -125,17 +125,6 @@ static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, 
 	return 0;
 }
 
-__attribute__((format(printf, 2, 3))) static void append_table_text(struct rf_gate_table *t,
-								    const char *fmt, ...)
-{
-	size_t at = strlen(t->params);
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(t->params + at, sizeof(t->params) - at, fmt, ap);
-	va_end(ap);
-}
-
 /*
  * Append a device as MAJOR:MINOR, the form that the kernel prints, so that tables can be
  * compared.
@@ -149,16 +138,16 @@ static void append_table_device(struct rf_gate_table *t, const char *path, uint6
 	 * Loading that table then fails, so no error check is needed here.
 	 */
 	stat(path, &st);
-	append_table_text(t, "%u:%u %" PRIu64 " ", major(st.st_rdev), minor(st.st_rdev),
-			  offset / SECTOR);
+	rf_append(t->params, sizeof(t->params), "%u:%u %" PRIu64 " ", major(st.st_rdev),
+		  minor(st.st_rdev), offset / SECTOR);
 }
 
 static void append_table_uuid(struct rf_gate_table *t, const __u8 *u)
 {
-	append_table_text(
-		t, "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-%02x%02x%02x%02x%02x%02x ",
-		u[0], u[1], u[2], u[3], u[4], u[5], u[6], u[7], u[8], u[9], u[10], u[11], u[12],
-		u[13], u[14], u[15]);
+	rf_append(t->params, sizeof(t->params),
+		  "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-%02x%02x%02x%02x%02x%02x ", u[0],
+		  u[1], u[2], u[3], u[4], u[5], u[6], u[7], u[8], u[9], u[10], u[11], u[12],
+		  u[13], u[14], u[15]);
 }
 
 /*
@@ -180,7 +169,7 @@ static void append_claim_region(struct rf_gate_table *t, const struct rf_area *a
 	 * number of disks to compute a majority.
 	 */
 	else
-		append_table_text(t, RF_GATE_ABSENT " 0 ");
+		rf_append(t->params, sizeof(t->params), RF_GATE_ABSENT " 0 ");
 }
 
 static void format_table_line(struct rf_gate_table *t, const struct rf_area *a, uint64_t offset)
@@ -190,19 +179,19 @@ static void format_table_line(struct rf_gate_table *t, const struct rf_area *a, 
 	t->params[0] = 0;
 	append_table_device(t, t->device, offset);
 	snprintf(t->data, sizeof(t->data), "%.*s", (int)strlen(t->params) - 1, t->params);
-	append_table_text(t, "%u %u %u %u ", t->node, t->volume, a->super.id.nodes,
-			  a->super.id.stride_bytes);
+	rf_append(t->params, sizeof(t->params), "%u %u %u %u ", t->node, t->volume,
+		  a->super.id.nodes, a->super.id.stride_bytes);
 	append_table_uuid(t, a->super.id.cluster);
 	append_table_uuid(t, a->super.id.area);
-	append_table_text(t, "%u %u %u %u ", t->lease_ms, t->check_ms, t->hold_ms,
-			  a->super.disk_count);
+	rf_append(t->params, sizeof(t->params), "%u %u %u %u ", t->lease_ms, t->check_ms,
+		  t->hold_ms, a->super.disk_count);
 	for (i = 0; i < a->super.disk_count; i++)
 		append_claim_region(t, a, i);
 	t->params[strlen(t->params) - 1] = 0;
 	if (features)
-		append_table_text(t, " %u%s%s", features,
-				  t->gate_reads ? " " RF_GATE_FEATURE_READS : "",
-				  t->conflict ? " " RF_GATE_FEATURE_CONFLICT : "");
+		rf_append(t->params, sizeof(t->params), " %u%s%s", features,
+			  t->gate_reads ? " " RF_GATE_FEATURE_READS : "",
+			  t->conflict ? " " RF_GATE_FEATURE_CONFLICT : "");
 	snprintf(t->uuid, sizeof(t->uuid), RF_GATE_UUID_PREFIX);
 	for (i = 0; i < RF_UUID_BYTES; i++)
 		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", rf_super_origin(&a->super)[i]);
