@@ -16,7 +16,6 @@
 #include <stdint.h>
 
 #include "daemon/control/server.h"
-#include "daemon/control/server.h"
 #include "daemon/io/loop.h"
 #include "daemon/lib/area/records.h"
 

@@ -43,7 +43,6 @@ struct ballot_tally {
 	 * number.
 	 */
 	unsigned top_disks;
-	bool differ;
 };
 
 static void tally_ballot(struct ballot_tally *v, uint32_t node, const struct rf_ballot *b,

@@ -333,7 +333,7 @@ static int run_tune(int argc, char **argv)
 {
 	struct disk disk[RF_DISKS_MAX];
 	struct tuning p = {.r_us = 0};
-	struct measurement m = {.has_daemon = false};
+	struct measurement m = {.from_daemon = false};
 	unsigned opened = 0;
 	int rc = disk_use_default_or_daemon(&argc, &argv);
 

@@ -78,10 +78,8 @@ static void on_latency_row(void *arg, const union rf_ctl_packet *row)
 static int sample_daemon_status(struct measurement *m)
 {
 	struct rf_ctl_request request = {.verb = RF_CTL_STATUS};
-	int rc = control_query_quiet(&request, on_latency_row, m);
 
-	m->has_daemon |= !rc;
-	return rc;
+	return control_query_quiet(&request, on_latency_row, m);
 }
 
 static void merge_histogram(struct rf_histogram *to, const struct rf_histogram *h, bool largest)
@@ -179,7 +177,7 @@ int measure_latencies(struct measurement *m, const struct disk *disk, unsigned d
 	unsigned next = 0;
 	int rc = 0;
 
-	*m = (struct measurement){.has_daemon = false};
+	*m = (struct measurement){.from_daemon = false};
 	prometheus_query(&before, true);
 	while (!rc && (now = rf_boot_ms()) - begin < duration_ms) {
 		if (now - polled >= STATUS_INTERVAL_MS) {
@@ -212,5 +210,5 @@ void measure_free(struct measurement *m)
 	free(m->reads.us);
 	free(m->disk.us);
 	free(m->rtt.us);
-	*m = (struct measurement){.has_daemon = false};
+	*m = (struct measurement){.from_daemon = false};
 }

@@ -23,7 +23,6 @@ struct measurement {
 	 */
 	struct samples rtt;
 	struct stall_histograms stalls;
-	bool has_daemon;
 	/*
 	 * True if the scheduling delays in stalls.host were measured by the daemon. False if
 	 * this command measured its own.
