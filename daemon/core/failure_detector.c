@@ -51,6 +51,27 @@ void rf_detector_on_slot(struct rf_core *c, uint32_t node, const struct rf_slot 
 	}
 }
 
+/*
+ * Count the duration of this node's join as silence of a leader whose slot was already old and
+ * has not changed since (rule JOIN_SILENCE). A joining node ignores datagrams, so it first
+ * listens for two heartbeats. Any later restart of the timeout stays in effect.
+ */
+void rf_detector_on_unchanged_slot(struct rf_core *c, uint32_t node)
+{
+	const struct peer *p = &c->peer[node];
+	bool is_silent = !p->progress_ns && !p->heard_ns && !p->copied &&
+			 p->first_age_ns >= c->super.timing.slot_timeout_ms * RF_MS_NS;
+
+	if (!RF_RULE(JOIN_SILENCE, is_silent) || rf_super_is_pool(&c->super) ||
+	    p->first_ns + c->suspect_ns > c->join.joined_ns ||
+	    c->now < c->join.joined_ns + 2 * c->hb_ns)
+		return;
+	rf_each_volume (c, v)
+		if (v->claim.owner == node &&
+		    v->detector.seen_ns < c->join.joined_ns + c->hb_ns)
+			v->detector.seen_ns = p->first_ns;
+}
+
 void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg_entry *e)
 {
 	struct volume *v = &c->volume[e->volume];

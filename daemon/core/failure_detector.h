@@ -62,6 +62,8 @@ void rf_detector_on_epoch_sector(struct volume *v);
 void rf_detector_on_adopted_owner(const struct rf_core *c, struct volume *v);
 /* Notify the failure detector that `node` has written its slot on the quorum disks again. */
 void rf_detector_on_slot(struct rf_core *c, uint32_t node, const struct rf_slot *s);
+/* Notify the failure detector that a read has found no new record in the slot of `node`. */
+void rf_detector_on_unchanged_slot(struct rf_core *c, uint32_t node);
 void rf_detector_on_heartbeat(struct rf_core *c, uint32_t from, const struct rf_msg_entry *e);
 /*
  * Notify the failure detector that the daemon of `node` is restarting. This has no effect if

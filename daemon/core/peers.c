@@ -388,6 +388,8 @@ void rf_peer_on_slot(struct rf_core *c, uint32_t node, uint32_t disk, const uint
 		rf_self_repair_check_ballot(c, &c->volume[s.damaged - 1]);
 	if (has_progressed || p->first_ns == c->now)
 		rf_detector_on_slot(c, node, &s);
+	else
+		rf_detector_on_unchanged_slot(c, node);
 	if (has_progressed && s.health & RF_HEALTH_RESTARTING)
 		handle_peer_restart(c, node, s.seq, s.restart_ms * RF_MS_NS);
 	handle_slot_votes(c, node, &s);

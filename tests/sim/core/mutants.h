@@ -98,6 +98,7 @@
 	x(CLONE_AGE) \
 	x(DEAD_KERNEL) \
 	x(SAME_MACHINE) \
+	x(JOIN_SILENCE) \
 	x(JOIN_THEN_LEAVE) \
 	x(GREET) \
 	x(READY_NOTICE) \
