@@ -46,7 +46,7 @@ bool rf_flusher_handle_request(const struct rf_fence_request *request)
  * W drains for longer than another way would be waited for; L is late to say hello;
  * K is kept out by a reservation; O refuses its first grant only, P, too, and finds a newer
  * epoch at the next. A is at the storage (e) or at the gate (g); B reports an older write at a
- * grant; Q fails its first revoke only; U fails a status. T delays each grant. */
+ * grant; Q fails its first revoke only; U fails a status. T delays each grant. X is unsafe. */
 static uint32_t result_of(const char *how, const struct rf_fence_request *q)
 {
 	static unsigned grants, revokes;
@@ -86,6 +86,8 @@ static int run_fake_method(char **argv)
 	r.can = *how == 'e' ? EVICTS : *how == 'g' ? GATES : 0;
 	if (strchr(how, 'A'))
 		r.can |= *how == 'e' ? RF_FENCE_AT_RESERVATION : RF_FENCE_AT_GATE;
+	if (strchr(how, 'X'))
+		r.can |= RF_FENCE_UNSAFE;
 	send(RF_FENCE_FD, &r, sizeof(r), MSG_NOSIGNAL);
 	if (r.result != RF_FENCE_OK)
 		return 1;
@@ -440,6 +442,18 @@ static void failed_method_is_retried(void **state)
 	until_said(EVICTS, "eO");
 }
 
+static void unsafe_gate_names_the_failed_fence(void **state)
+{
+	struct rf_fence_reply r = launch("eAG", "gAX", NULL);
+
+	(void)state;
+	assert_false(r.can & RF_FENCE_UNSAFE);
+	request(RF_FENCE_GRANT, 5);
+	while (r.verb || !(r.can & RF_FENCE_UNSAFE))
+		r = receive();
+	assert_non_null(strstr(r.text, "The fence `eAG` has failed"));
+}
+
 /* Who is of no use here has nothing to say about what is drained. */
 static void unavailable_methods_drain_nothing(void **state)
 {
@@ -690,6 +704,7 @@ int main(void)
 		TEST(refusing_method_can_grant_later),
 		TEST(a_newer_epoch_is_found_later),
 		TEST(failed_method_is_retried),
+		TEST(unsafe_gate_names_the_failed_fence),
 		TEST(unavailable_methods_drain_nothing),
 		TEST(storage_before_gate),
 		TEST(revoked_while_granting),

@@ -104,14 +104,23 @@ void rf_chain_send_failure(int error)
 static void send_chain_hello(void)
 {
 	struct rf_fence_reply r = {.id = RF_FENCE_HELLO_ID, .result = RF_FENCE_OK};
-	const struct chain_method *unsafe = find_unsafe_method();
+	const struct chain_method *unsafe = find_unsafe_method(), *storage = NULL;
 
 	for (unsigned i = 0; i < rf_chain.method_count; i++) {
 		r.identity ^= rf_chain.method[i].identity;
 		if (!unsafe && rf_chain.method[i].can & RF_FENCE_DEFECT)
 			unsafe = &rf_chain.method[i];
+		if (rf_fencer_has(rf_chain.method[i].can, RF_CAP_ABORTS))
+			storage = &rf_chain.method[i];
 	}
-	if (unsafe)
+	/* The gate would advise a fence at the storage, which this volume already has. */
+	if (unsafe && storage && rf_fencer_has(unsafe->can, RF_CAP_MAPS_DEVICE))
+		rf_reply_set_text(
+			&r,
+			"The fence `%.20s` has failed, and the gate alone cannot stop late "
+			"writes. Check the storage and `journalctl -u ringfenced`",
+			storage->name);
+	else if (unsafe)
 		rf_reply_set_text(&r, "%s", unsafe->unsafe_reason);
 	else
 		rf_reply_set_text(&r, "active fence: %s", get_active_method_name());

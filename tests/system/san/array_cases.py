@@ -245,6 +245,7 @@ def return_removed_devices(trial: Trial) -> str:
 
 
 def move_with_lost_frame(trial: Trial, rules: str) -> str:
+    """libfc detects the loss before the timeout (fc_fcp_rec_resp()), so only the simulator covers PR_SLOW_ABORT."""
     start = time.monotonic()
     with drop_frames(f"{rules} limit rate 1/hour burst 1 packets"):
         trial.active.attempt("ringfence move data")
