@@ -136,13 +136,12 @@ def write_while_fenced(trial: Trial) -> str:
     pool = trial.cluster
     if not isinstance(pool, Pool):
         return attack_canary(trial, trial.active, trial.other)
-    B.control("stop")
+    pool.array.freeze(B)
     try:
         A.run("ringfence lock vms counter -- true")
         counter = pool.read_counter()
     finally:
-        B.control("cont")
-        B.disconnect()
+        pool.array.thaw(B)
     # The mapping keeps b from rejoining. A read-only flag would hide what the array does with the commands.
     B.wait_for("! systemctl is-active counter", RECOVERY_S)
     B.run(f"blockdev --setrw {pool.array.device('data')} {' '.join(pool.array.list_path_devices(B, 'data'))}")

@@ -105,6 +105,13 @@ class Array:
     def set_path(self, host: Guest, path: int, is_up: bool) -> None:
         (host.connect if is_up else host.cut)(path)
 
+    def freeze(self, host: Guest) -> None:
+        host.control("stop")
+
+    def thaw(self, host: Guest) -> None:
+        host.control("cont")
+        host.disconnect()
+
     def wait_for_devices(self, host: Guest) -> None:
         self.wait_for_paths(host)
         host.wait_for("udevadm settle" + "".join(f" && [ -b {self.device(lun)} ]" for lun in LUNS))
@@ -252,6 +259,19 @@ class FibreChannel(Lio):
         with drop_frames(f"iifname {host.name}{path} {FCP_COMMAND}", is_required=False):
             time.sleep(1)
             host.control("set_link", name=f"n{path}", up=False)
+
+    def freeze(self, host: Guest) -> None:
+        """The target drops a port that sends no beacons (fcoe_ctlr_vn_age()), and only a new link ends that state."""
+        for path in PORTALS:
+            self.set_path(host, path, False)
+        super().freeze(host)
+
+    def thaw(self, host: Guest) -> None:
+        super().thaw(host)
+        host.wait_for("! grep -x Online /sys/class/fc_remote_ports/*/port_state")
+        for path in PORTALS:
+            self.set_path(host, path, True)
+        self.wait_for_paths(host)
 
     def set_fabrics(self, is_up: bool) -> None:
         for host, path in itertools.product(HOSTS.values(), PORTALS):
