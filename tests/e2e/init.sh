@@ -52,10 +52,10 @@ expect_exit 107 on b ringfence "${unenforced[@]}" --yes
 expect_output "ringfence join a"
 
 # ---- data is never overwritten ----
-refuses 107 "contains data" init prod --hosts a,b --data "$QUORUM" --quorum-disk "$DATA" --fence expiry --yes
+refuses 107 "contains data.*lsblk" init prod --hosts a,b --data "$QUORUM" --quorum-disk "$DATA" --fence expiry --yes
 refuses 107 "contains data.*--quorum-disk" init prod --hosts a,b --data "$DATA" --yes
 write_bytes "$QUORUM" 3000320 "data without a signature"
-refuses 107 "contains data at byte 3000320" "${unenforced[@]}" --yes
+refuses 107 "contains data at byte 3000320.*blkdiscard" "${unenforced[@]}" --yes
 erase_cluster
 on a mkdir /run/data
 expect "failed to mount the data LUN" on a mount -o ro "$DATA" /run/data

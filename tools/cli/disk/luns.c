@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Names and checks the shared devices of a new cluster. */
+#include <blkid.h>
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -135,17 +136,26 @@ static bool is_blank_record(const char *record, const uint8_t *own_area)
 		!memcmp(header.area, own_area, RF_UUID_BYTES));
 }
 
-static int refuse_device_with_data(const struct disk *d, uint64_t at)
+/* Suggests erasing the device only if neither libblkid nor `record` identifies its contents. */
+static int refuse_device_with_data(const struct disk *d, const char *record, uint64_t at)
 {
+	const uint32_t magic = htole32(RF_DISK_MAGIC);
+	blkid_probe probe = blkid_new_probe_from_filename(d->path);
+	bool is_unknown = probe && !blkid_probe_enable_partitions(probe, 1) &&
+			  blkid_do_safeprobe(probe) == 1 &&
+			  !memmem(record, RF_RECORD_BYTES, &magic, sizeof(magic));
+
+	blkid_free_probe(probe);
 	return fail(RF_EXIT_UNSAFE,
 		    "%s: The device contains data at byte %" PRIu64
 		    ", so it cannot hold the quorum area or the array test. Nothing was "
-		    "written. `wipefs %s` "
-		    "lists known contents without erasing them. Specify an empty LUN of 16 MiB "
-		    "or more with --quorum-disk or --test-array. A new disk in a cloud can "
-		    "contain random data. "
-		    "If you are sure that the LUN is unused, erase it with `blkdiscard -z %s`.",
-		    d->path, at, d->path, d->path);
+		    "written. Specify an empty LUN of 16 MiB or more with --quorum-disk or "
+		    "--test-array. %s %s`.",
+		    d->path, at,
+		    is_unknown ? "A new disk in a cloud can contain random data. If you are "
+				 "sure that the LUN is unused, erase it with `blkdiscard -z"
+			       : "To identify the contents, run `lsblk -f",
+		    d->path);
 }
 
 int lun_check_blank(const struct disk *d, const uint8_t *own_area, uint64_t area_bytes)
@@ -166,7 +176,7 @@ int lun_check_blank(const struct disk *d, const uint8_t *own_area, uint64_t area
 			rf_guard_remove(chunk);
 		for (size_t i = 0; i < bytes && !rc; i += RF_RECORD_BYTES)
 			if (!is_blank_record(chunk + i, own_area))
-				rc = refuse_device_with_data(d, at + i);
+				rc = refuse_device_with_data(d, chunk + i, at + i);
 	}
 	free(chunk);
 	return rc;
