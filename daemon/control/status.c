@@ -119,8 +119,8 @@ bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 static const char *describe_doubtful_array(uint32_t can)
 {
 	if (can & RF_FENCE_DEFECT)
-		return "storage: The array has a defect that can let stale writes pass. Run "
-		       "`ringfence doctor`.";
+		return "storage: The array can let stale writes pass. The fault unsafe-fence "
+		       "gives the cause.";
 	if (!(can & RF_FENCE_UNTESTED))
 		return NULL;
 	if (can & RF_FENCE_CAN_DRAIN)

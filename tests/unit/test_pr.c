@@ -420,6 +420,19 @@ static void foreign_key(void **state)
 	assert_non_null(strstr(a.a.text, "is also registered with epoch"));
 }
 
+/* The array would reject the writes of a node that leads with its gate alone. */
+static void foreign_key_forbids_leading(void **state)
+{
+	(void)state;
+	take_reservation(&a, 5);
+	t.key[15] = 0xabcdef;
+	t.now_ms += 5000;
+	assert_int_equal(take_reservation(&b, 6), RF_FENCE_FAILED);
+	assert_int_equal(b.a.error, EBADE);
+	assert_int_equal(take_reservation(&a, 7), RF_FENCE_FAILED);
+	assert_int_equal(a.a.error, EBUSY);
+}
+
 /* The doctor's: harmless, and dropped. */
 static void test_key(void **state)
 {
@@ -634,6 +647,7 @@ int main(void)
 		TEST(two_nodes_claim_concurrently),
 		TEST(stale_claim_meanwhile),
 		TEST(foreign_key),
+		TEST(foreign_key_forbids_leading),
 		TEST(test_key),
 		TEST(foreign_type),
 		TEST(epoch_does_not_fit),

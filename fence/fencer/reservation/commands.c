@@ -334,7 +334,14 @@ bool rf_pr_is_sole_registrant(const struct rf_pr *p, uint64_t own_key)
 	return p->state.count > 0;
 }
 
-static bool find_foreign_key(const struct rf_pr *p, uint64_t *key)
+bool rf_pr_is_reserved_by_other(const struct rf_pr *p)
+{
+	return !p->pool.host && p->state.is_reserved &&
+	       (!rf_pr_key_ours(p->state.holder, p->tag) ||
+		rf_pr_key_node(p->state.holder) != p->node);
+}
+
+bool rf_pr_find_foreign_key(const struct rf_pr *p, uint64_t *key)
 {
 	for (unsigned i = 0; i < p->state.count; i++)
 		if (!rf_pr_key_ours(p->state.key[i], p->tag) &&
@@ -420,10 +427,11 @@ bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_res
 		a->epoch = epoch;
 		return false;
 	}
-	if (!find_foreign_key(p, &key) && !has_foreign_holder(p))
+	if (!rf_pr_find_foreign_key(p, &key) && !has_foreign_holder(p))
 		return true;
-	if (find_foreign_key(p, &key))
-		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,
+	if (rf_pr_find_foreign_key(p, &key))
+		rf_pr_set_result(a, RF_FENCE_FAILED,
+				 rf_pr_is_reserved_by_other(p) ? EBADE : EBUSY,
 				 "A foreign key 0x%016" PRIx64
 				 " is registered on the device (see `sg_persist --in -k`). "
 				 "Find its owner and remove it",

@@ -89,6 +89,11 @@ bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms);
 bool rf_pr_is_lease_key(const struct rf_pr *p, uint64_t key);
 /* Return true if the array listed the reservation key `key` when the keys were last read. */
 bool rf_pr_has_key(const struct rf_pr *p, uint64_t key);
+/* Return true, and store the key, if the last read shows a key of another cluster or program.
+ */
+bool rf_pr_find_foreign_key(const struct rf_pr *p, uint64_t *key);
+/* Return true if another host holds a volume's reservation, so that a gate alone is useless. */
+bool rf_pr_is_reserved_by_other(const struct rf_pr *p);
 /* Return true if `own_key` holds the reservation and no other key is registered. */
 bool rf_pr_is_sole_registrant(const struct rf_pr *p, uint64_t own_key);
 /*

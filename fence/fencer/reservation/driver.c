@@ -207,7 +207,16 @@ static uint32_t get_array_caps(const struct reservation *r, char *text, size_t b
 {
 	const struct rf_array *array = r->pr.ops->get_array(r->pr.dev);
 	const char *defect = rf_array_find_defect(array);
+	uint64_t key;
 
+	if (r->pr.is_state_valid && rf_pr_find_foreign_key(&r->pr, &key)) {
+		snprintf(text, bytes,
+			 "The foreign key 0x%016" PRIx64
+			 " lets its host write, and prevents a takeover. Find its owner with "
+			 "`sg_persist`, and remove it",
+			 key);
+		return rf_pr_is_reserved_by_other(&r->pr) ? RF_FENCE_UNSAFE : RF_FENCE_DEFECT;
+	}
 	if (defect)
 		snprintf(text, bytes,
 			 "The reservation is unreliable, because %s. Move the data to "

@@ -203,6 +203,21 @@ def move_service(trial: Trial) -> str:
     return f"no grace period; {attack_canary(trial, trial.other, trial.active)}"
 
 
+def register_foreign_key(trial: Trial) -> str:
+    """Another program registers the standby. Both hosts report that, and the service does not move."""
+    path = trial.cluster.array.list_path_devices(trial.other, "data")[0]
+    register = f"sg_turs -n 3 {path}; sg_persist -no --register-ignore --param-aptpl {path} --param-sark"
+    with expect_no_disruption(trial.cluster):
+        trial.other.run(f"{register}=abc")
+        try:
+            in_parallel(lambda host: host.wait_for("ringfence status | grep 'foreign key 0x0*abc'", 30), (A, B))
+            require(not any(host.succeeds("ringfence status --check") for host in (A, B)), "The status is Protected.")
+            require(not trial.active.succeeds("ringfence move data"), "The service has moved.")
+        finally:
+            trial.other.run(f"{register}=0")
+    return "reported on both hosts; no error, same epoch"
+
+
 def return_fabric(trial: Trial, is_removed: bool) -> str:
     """Let a host get a new key without its second fabric, which then returns while the fencer cannot register it."""
     cluster, array, host = trial.cluster, trial.cluster.array, trial.other
@@ -317,6 +332,7 @@ CASES = {
     "fenced": Case(write_while_fenced),
     "udev": Case(restrict_at_boot, array=Tgt),
     "retest": Case(repeat_array_test),
+    "foreign-key": Case(register_foreign_key, array=Lio, cluster=Volume),
     "move": Case(move_service, cluster=Volume),
     "fabric-kept": Case(return_kept_devices, array=FibreChannel),
     "fabric-gone": Case(return_removed_devices, array=FibreChannel),
