@@ -117,6 +117,16 @@ static void shared_identity_is_found_and_cleared(void **state)
 	assert_string_equal(inspection.unfenced_path, "");
 }
 
+static void new_registration_is_checked_at_once(void **state)
+{
+	(void)state;
+	run_seconds(&standby, 10);
+	t.key[4] = t.key[0];
+	answer = RF_PR_OK;
+	run_seconds(&standby, 10);
+	assert_string_equal(inspection.unfenced_path, "sda");
+}
+
 static void rate_is_low_until_a_path_changes(void **state)
 {
 	(void)state;
@@ -201,6 +211,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(shared_identity_is_found_and_cleared, begin,
+						end),
+		cmocka_unit_test_setup_teardown(new_registration_is_checked_at_once, begin,
 						end),
 		cmocka_unit_test_setup_teardown(rate_is_low_until_a_path_changes, begin, end),
 		cmocka_unit_test_setup_teardown(temporary_error_changes_nothing, begin, end),

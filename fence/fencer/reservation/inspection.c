@@ -95,9 +95,11 @@ static void start_round(struct rf_pr_inspection *n, struct rf_pr *p, bool uses_a
 	rf_worker_start(j->worker);
 }
 
+/* Return a value that changes with the leader, the number of registrations and the paths. */
 static uint64_t summarize_situation(const struct rf_pr *p)
 {
-	uint64_t sum = must_be_rejected(p) ? p->state.holder : 1;
+	uint64_t sum =
+		must_be_rejected(p) ? p->state.holder + ((uint64_t)p->state.count << 48) : 1;
 
 	for (unsigned i = 0; i < p->path_count; i++)
 		sum += p->path[i].condition.is_offline ? 0 : p->path[i].id;
