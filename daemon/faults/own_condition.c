@@ -34,7 +34,10 @@ static enum rf_obstacle find_volume_obstacle(const struct volume_state *m,
 	if (m->device_missing[0] || m->missing_count > missing_max ||
 	    rf_path_monitor_get(m, RF_LUN_DATA)->unreachable_devices > missing_max)
 		return RF_OBSTACLE_NO_DEVICE;
-	if (m->fence_unavailable || m->fence_error[0])
+	/* An unbounded in-flight time prevents the next campaign, but the leader still serves.
+	 */
+	if ((m->fence_unavailable || m->fence_error[0]) &&
+	    (m->role != RF_ROLE_ACTIVE || m->max_inflight_s != RF_FENCE_HOLDS_EVER))
 		return RF_OBSTACLE_FENCE;
 	if (rf_is_pool(m->area_state) && m->role != RF_ROLE_ACTIVE)
 		return RF_OBSTACLE_NO_LEASE;

@@ -95,6 +95,7 @@ await "stock gate: the node leads" leads
 echo "1:1 wbps=4096" >$CGROUP/service/io.max
 await "stock gate: the limit is a fault" grep -q 'unsafe-fence.*a cgroup throttles writes to ram1' /tmp/un/log
 leads && ok "stock gate: the node still leads" || not_ok "stock gate: the node has stopped leading"
+await "stock gate: the status shows that it serves" status_has '^vol .* on .*NOT protected'
 doctor_reports "stock gate: doctor names the file" 'I/O limit is set in /sys/fs/cgroup/service/io.max'
 echo "1:1 wbps=max" >$CGROUP/service/io.max
 is_cleared() { status_has '^vol: host gate (dm-flakey)' && ! status_has 'throttles\|indefinitely'; }
