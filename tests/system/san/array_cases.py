@@ -300,6 +300,11 @@ def cut_array_power(trial: Trial) -> str:
     array.listen()
     require("Initiator:" in after, f"The array has lost the reservation: {after}")
     in_parallel(array.wait_for_paths, (A, B))
+    if isinstance(trial.cluster, Pool):
+        # Rule EVICT_OWN_IO would delay the eviction of the next case for this long after the outage.
+        trial.cluster.wait_until_protected()
+        timing = A.query("timing")
+        time.sleep((timing["lease_ms"] + timing["suspect_ms"]) / 1000)
     return "reservation restored"
 
 
