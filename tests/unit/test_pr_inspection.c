@@ -117,6 +117,21 @@ static void shared_identity_is_found_and_cleared(void **state)
 	assert_string_equal(inspection.unfenced_path, "");
 }
 
+static void start_can_wait_for_the_first_answer(void **state)
+{
+	unsigned reads = 0;
+
+	(void)state;
+	t.array.test.answer[RF_ARRAY_EMPTY_WRITE] = RF_ARRAY_REJECTED;
+	answer = RF_PR_OK;
+	do {
+		assert_true(++reads <= 3);
+		t.now_ms += 50;
+		check_reservation(&standby);
+	} while (rf_pr_inspect(&inspection, &standby.pr, true));
+	assert_string_equal(inspection.unfenced_path, "sda");
+}
+
 static void new_registration_is_checked_at_once(void **state)
 {
 	(void)state;
@@ -213,6 +228,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(shared_identity_is_found_and_cleared, begin,
 						end),
 		cmocka_unit_test_setup_teardown(new_registration_is_checked_at_once, begin,
+						end),
+		cmocka_unit_test_setup_teardown(start_can_wait_for_the_first_answer, begin,
 						end),
 		cmocka_unit_test_setup_teardown(rate_is_low_until_a_path_changes, begin, end),
 		cmocka_unit_test_setup_teardown(temporary_error_changes_nothing, begin, end),

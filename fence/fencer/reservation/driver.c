@@ -23,6 +23,7 @@
 
 #define CHECK_MS 1000u
 #define GRACE_MS 2000u
+#define FIRST_INSPECTION_MS 2000u
 /*
  * The normal interval between reservation checks (check-ms) is divided by this number while a
  * path still has to be registered or unregistered.
@@ -192,7 +193,15 @@ static void pr_begin(void *state)
 
 	if (rf_pr_is_foreign_lease(&r->pr))
 		return;
+	/* The uevent of a new path may have begun to wait for the previous fencer (await-key).
+	 */
+	rf_pr_dev_expect_new_path(r->pr.dev);
 	run_monitor(r, &a);
+	/* A restart must not make an unfenced standby count as fenced. */
+	for (uint64_t end_ms = rf_fencer_now_ms() + FIRST_INSPECTION_MS;
+	     rf_pr_inspect(&r->inspection, &r->pr, r->position <= 1) &&
+	     rf_pr_pause(&r->pr, end_ms);)
+		rf_pr_read_state(&r->pr);
 	if (r->pr.is_unsupported)
 		snprintf(r->unusable_reason, sizeof(r->unusable_reason),
 			 "%.64s does not support persistent reservations", r->device);
@@ -232,7 +241,7 @@ static uint32_t get_array_caps(const struct reservation *r, char *text, size_t b
 			"It is unknown whether the array fences this standby, because its test "
 			"writes have failed for ten minutes. Check the array's log");
 	else
-		return array->test.is_done ? 0 : RF_FENCE_UNTESTED;
+		return array->test.is_done || !r->pr.path_count ? 0 : RF_FENCE_UNTESTED;
 	return RF_FENCE_DEFECT;
 }
 
@@ -251,9 +260,10 @@ static uint32_t pr_get_caps(void *state, char *text, size_t bytes)
 	can |= get_array_caps(r, text, bytes) | (r->pr.pool.host ? 0 : RF_FENCE_CAN_EXPECT);
 	if (*r->inspection.unfenced_path) {
 		snprintf(text, bytes,
-			 "The array does not fence this standby on %.16s. It may share the "
-			 "leader's "
-			 "hypervisor or initiator name. Separate the two hosts",
+			 "The array does not fence this standby on %.16s. Check that it does "
+			 "not "
+			 "share the leader's hypervisor or initiator name, then let the leader "
+			 "resign",
 			 r->inspection.unfenced_path);
 		return can | RF_FENCE_UNSAFE;
 	}

@@ -123,16 +123,17 @@ static uint32_t choose_interval(const struct rf_pr_inspection *n, bool is_first_
 	return is_first_lun ? INTERVAL_MS : FURTHER_LUN_INTERVAL_MS;
 }
 
-void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
+bool rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
 {
 	const uint64_t now_ms = p->ops->now_ms(p->dev), situation = summarize_situation(p);
 	const bool is_urgent = situation != n->situation || *n->unfenced_path;
 	const uint32_t interval_ms =
 		is_urgent ? INTERVAL_MIN_MS : choose_interval(n, is_first_lun);
 
-	if (!p->is_state_valid || (!n->job && !create_job(n)) ||
-	    !rf_worker_is_idle(n->job->worker))
-		return;
+	if (!p->is_state_valid || (!n->job && !create_job(n)))
+		return false;
+	if (!rf_worker_is_idle(n->job->worker))
+		return n->job->sends_write;
 	if (!must_be_rejected(p)) {
 		*n->unfenced_path = 0;
 		n->unanswered = 0;
@@ -149,6 +150,7 @@ void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lu
 		n->started_ms = now_ms;
 		start_round(n, p, is_urgent || n->unanswered);
 	}
+	return n->is_running && n->job->sends_write;
 }
 
 void rf_pr_inspection_free(struct rf_pr_inspection *n)

@@ -24,8 +24,11 @@ struct rf_pr_inspection {
 	char unfenced_path[64];
 };
 
-/* Start or evaluate a round, without blocking. Call this after each read of the keys. */
-void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun);
+/*
+ * Start or evaluate a round, without blocking. Call this after each read of the keys. Return
+ * true while the result of a write is outstanding.
+ */
+bool rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun);
 void rf_pr_inspection_free(struct rf_pr_inspection *n);
 
 #endif

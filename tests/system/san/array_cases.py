@@ -7,12 +7,13 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
-from arrays import AluaLio, FibreChannel, Lio, Tgt
+from arrays import PORTALS, AluaLio, FibreChannel, Lio, Tgt
 from clusters import CANARY_BYTES, RECOVERY_S, Cluster, Pool, Volume
 from lab import PATH1, PATH2, A, B, Host, in_parallel, read_medium, require, wait_until
 from wire import CHANGES, FCP_CDB, FCP_COMMAND, FCP_EXCHANGE, FCP_RESPONSE, FULL_STATUS, WRITES, Wire, drop_frames
 
 IDLE_S = int(os.environ.get("IDLE_SECONDS") or 10)
+IQN = "iqn.2026-01.test.ringfence"
 STALL_S = 15
 MULTIPATHD_POLL_S = 5
 # A transition lasts longer than the lease of 35 s that the path timeouts alone would need.
@@ -218,6 +219,38 @@ def register_foreign_key(trial: Trial) -> str:
     return "reported on both hosts; no error, same epoch"
 
 
+def share_identity(trial: Trial) -> str:
+    """The standby gets a path with the leader's initiator name. A restart of its daemon does not hide that."""
+    host, node = trial.other, f"iscsiadm -m node -T {IQN}:array -p {PORTALS[PATH2]} -I twin"
+    with expect_no_disruption(trial.cluster):
+        # The path does not join the multipath device while udev is stopped.
+        host.run("iscsiadm -m iface -I twin -o new && "
+                 f"iscsiadm -m iface -I twin -o update -n iface.initiatorname -v {IQN}:{trial.active.name} && "
+                 f"{node} -o new && udevadm control --stop-exec-queue")
+        try:
+            host.run(f"{node} --login")
+            host.wait_for("ringfence status | grep 'does not fence this standby'", 60)
+            states = host.run("systemctl restart ringfenced; for n in 1 2 3 4 5 6; do ringfence status; done; :")
+            require("Protected:" not in states and "does not fence this standby" in states,
+                    f"The restart has cleared the fault:\n{states}")
+        finally:
+            host.run(f"udevadm control --start-exec-queue; udevadm settle; {node} --logout; {node} -o delete; "
+                     "iscsiadm -m iface -I twin -o delete")
+            # The daemon reports the removed path until its next start.
+            host.run("udevadm settle; systemctl restart ringfenced")
+    return "reported before and after a restart; no error, same epoch"
+
+
+def clear_reservation(trial: Trial) -> str:
+    """The array loses the reservation. The status names the fence as the cause of the failover."""
+    path = trial.cluster.array.list_path_devices(trial.active, "data")[0]
+    trial.active.run(f"sg_persist -no --clear --param-rk=$(sg_persist -nk {path} | tail -n 1 | xargs) {path}")
+    trial.cluster.client.wait_for_write(trial.other, RECOVERY_S)
+    cause = f"{trial.active.name} could not use its fence"
+    in_parallel(lambda host: host.wait_for(f"ringfence status | grep 'because {cause}'", 30), (A, B))
+    return cause
+
+
 def return_fabric(trial: Trial, is_removed: bool) -> str:
     """Let a host get a new key without its second fabric, which then returns while the fencer cannot register it."""
     cluster, array, host = trial.cluster, trial.cluster.array, trial.other
@@ -327,6 +360,8 @@ class Case(NamedTuple):
     # The case applies only to arrays and clusters of these classes.
     array: type = object
     cluster: type = object
+    # The case omits the arrays of these classes.
+    exceptions: tuple[type, ...] = ()
 
 
 CASES = {
@@ -338,6 +373,8 @@ CASES = {
     "udev": Case(restrict_at_boot, array=Tgt),
     "retest": Case(repeat_array_test),
     "foreign-key": Case(register_foreign_key, array=Lio, cluster=Volume),
+    "twin": Case(share_identity, array=Lio, cluster=Volume, exceptions=(AluaLio, FibreChannel)),
+    "cleared": Case(clear_reservation, array=Lio, cluster=Volume, exceptions=(AluaLio, FibreChannel)),
     "move": Case(move_service, cluster=Volume),
     "fabric-kept": Case(return_kept_devices, array=FibreChannel),
     "fabric-gone": Case(return_removed_devices, array=FibreChannel),
