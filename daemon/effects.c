@@ -272,6 +272,9 @@ static void act_on_decision(struct area_state *p, uint32_t volume, const struct 
 			rf_failover_on_impairment(d, volume, s);
 		break;
 	case RF_ACTION_LOSING:
+		if (is_volume && s->a == RF_CAUSE_GATE)
+			d->volume_state[volume].given_up = (struct rf_failover_cause){
+				(uint8_t)d->config.node, RF_OBSTACLE_FENCE, s->epoch + 1};
 		if (is_volume)
 			rf_hooks_prepare_demote(d->hooks, volume, d->config.volume[volume].name,
 						s->epoch);
