@@ -73,9 +73,9 @@ int doctor_test_array(const struct rf_config *config, const char *device)
 	static struct lun lun;
 	struct rf_array spare = {0}, used;
 	bool is_tested[2] = {false, false}; /* The index is 1 for the type of a pool. */
-	int rc = lun_open(&lun, device) ?: lun_check_unused(device) ?: lun_check_blank(&lun.disk, NULL, 0);
+	int rc = lun_open(&lun, device) ?: check_not_configured(config, device);
 
-	rc = rc ?: check_not_configured(config, device);
+	rc = rc ?: lun_check_blank(&lun.disk, NULL, 0) ?: lun_check_unused(device);
 	array_describe(&spare, device, NULL);
 	for (const struct rf_config_volume *v = config->volume;
 	     !rc && v < config->volume + config->volumes; v++) {
