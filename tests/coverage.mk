@@ -8,6 +8,8 @@
 # build/coverage/never lists the branches that were never taken, as "FILE:LINE: source".
 
 COVERAGE_SEEDS ?= 1..300
+# The suite fails below these percentages of the lines and of the branches.
+COVERAGE_THRESHOLDS := 90 80
 COVERAGE_TESTS := crc32c geometry timing records record-validation wire claim core core-edge-cases nbd-quorum-write-check
 
 ifeq ($(VARIANT),coverage)
@@ -17,9 +19,8 @@ $(B)/obj/daemon/core/%.o $(B)/obj/daemon/lib/format/%.o: CFLAGS += --coverage -O
 LDFLAGS += --coverage
 
 .PHONY: coverage-run
-coverage-run: $(patsubst %,$(B)/tests/%,$(COVERAGE_TESTS)) $(B)/bin/rf-sim \
-		$(patsubst %,$(B)/bin/%,$(filter rf-scenario,$(PROGRAMS)))
-	@tests/lib/coverage $(B) $(COVERAGE_SEEDS) $(COVERAGE_TESTS)
+coverage-run: $(patsubst %,$(B)/tests/%,$(COVERAGE_TESTS)) $(B)/bin/rf-sim $(B)/bin/rf-scenario
+	@tests/lib/coverage $(B) $(COVERAGE_SEEDS) $(COVERAGE_THRESHOLDS) $(COVERAGE_TESTS)
 endif
 
 .PHONY: coverage

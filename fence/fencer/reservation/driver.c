@@ -260,10 +260,8 @@ static uint32_t pr_get_caps(void *state, char *text, size_t bytes)
 	can |= get_array_caps(r, text, bytes) | (r->pr.pool.host ? 0 : RF_FENCE_CAN_EXPECT);
 	if (*r->inspection.unfenced_path) {
 		snprintf(text, bytes,
-			 "The array does not fence this standby on %.16s. Check that it does "
-			 "not "
-			 "share the leader's hypervisor or initiator name, then let the leader "
-			 "resign",
+			 "The array does not fence this standby on %.16s. It may share the "
+			 "leader's hypervisor or initiator name. Separate the two hosts",
 			 r->inspection.unfenced_path);
 		return can | RF_FENCE_UNSAFE;
 	}
