@@ -162,16 +162,11 @@ bool rf_hooks_is_executable(const char *path)
 	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && st.st_mode & 0111;
 }
 
-static int compare_script_names(const struct dirent **a, const struct dirent **b)
-{
-	return strcmp((*a)->d_name, (*b)->d_name);
-}
-
 void rf_hooks_list_scripts(struct rf_script_list *list, const char *directory,
 			   const char *event)
 {
 	struct dirent **entry = NULL;
-	const int count = scandir(directory, &entry, is_script_name, compare_script_names);
+	const int count = scandir(directory, &entry, is_script_name, alphasort);
 	int error = count < 0 && errno != ENOENT && errno != ENOTDIR ? errno : 0;
 
 	for (int i = 0; i < count; i++) {

@@ -353,11 +353,6 @@ static int plugin_can_write(void *handle)
 	       (e->conn.kind == RF_CONN_QUORUM && !e->area->is_read_only[e->disk]);
 }
 
-static int plugin_can_flush(void *handle)
-{
-	return plugin_can_write(handle);
-}
-
 static int plugin_can_trim(void *handle)
 {
 	return is_data_export(handle);
@@ -456,11 +451,6 @@ static int plugin_zero(void *handle, uint32_t count, uint64_t offset, uint32_t f
 		handle, count, offset, flags & NBDKIT_FLAG_MAY_TRIM, flags & NBDKIT_FLAG_FUA));
 }
 
-static int plugin_can_fast_zero(void *handle)
-{
-	return is_data_export(handle);
-}
-
 static int plugin_trim(void *handle, uint32_t count, uint64_t offset, uint32_t flags)
 {
 	if (!is_data_export(handle))
@@ -504,10 +494,10 @@ static struct nbdkit_plugin plugin = {
 	.export_description = plugin_export_description,
 	.block_size = plugin_block_size,
 	.can_write = plugin_can_write,
-	.can_flush = plugin_can_flush,
+	.can_flush = plugin_can_write,
 	.can_trim = plugin_can_trim,
 	.can_fua = plugin_can_fua,
-	.can_fast_zero = plugin_can_fast_zero,
+	.can_fast_zero = plugin_can_trim,
 	.can_multi_conn = plugin_can_multi_conn,
 	.pread = plugin_pread,
 	.pwrite = plugin_pwrite,
