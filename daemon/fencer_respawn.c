@@ -157,7 +157,7 @@ void rf_fencers_replace_outdated(struct daemon *d, uint32_t volume)
 {
 	struct rf_fencer *fencer = d->volume_state[volume].fencer;
 
-	if (rf_fencer_can_flush(fencer) || d->leaving ||
+	if (!rf_fencer_is_outdated(fencer) || d->leaving ||
 	    !rf_helper_client_is_running(&d->fencers->client))
 		return;
 	rf_log(RF_LOG_INFO,

@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -13,6 +14,7 @@
 #include "daemon/lib/sys/pidfd.h"
 #include "daemon/lib/format/utf8.h"
 #include "fencer_client.h"
+#include "ringfence/claim.h"
 #include "ringfence/error.h"
 
 #define PENDING_REQUESTS_MAX 16u
@@ -23,6 +25,8 @@
  * `refused` of the saved HELLO message, which is otherwise unused.
  */
 #define CHECKPOINT_CAN_FLUSH 1u
+/* The field `epoch` of that message identifies the fencer's version. 0.3.0 leaves it at 0. */
+#define CHECKPOINT_VERSION rf_crc32c(RF_VERSION, strlen(RF_VERSION))
 
 struct pending_request {
 	uint64_t id; /* The request ID, or 0 if this entry is free. */
@@ -42,7 +46,8 @@ struct rf_fencer {
 	int pidfd; /* A pidfd for a fencer process that is not a child of this daemon, or -1. */
 	int fd;
 	/* True if the fencer belongs to an earlier ringfence version without RF_FENCE_FLUSH. */
-	bool is_outdated;
+	bool lacks_flush;
+	bool is_outdated; /* The fencer belongs to another ringfence version. */
 	/* The fencer's entry in the restart checkpoint, or NULL. */
 	struct rf_fencer_checkpoint *checkpoint;
 };
@@ -94,7 +99,8 @@ int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *che
 				.fd = checkpoint->fd,
 				.pidfd = checkpoint->pidfd,
 				.checkpoint = checkpoint,
-				.is_outdated = !rf_fencer_checkpoint_can_flush(checkpoint),
+				.lacks_flush = !rf_fencer_checkpoint_can_flush(checkpoint),
+				.is_outdated = checkpoint->hello.epoch != CHECKPOINT_VERSION,
 				/*
 				 * Use the clock as the first request ID, so that it exceeds
 				 * every ID that the previous daemon sent to this fencer.
@@ -111,7 +117,12 @@ bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoin
 
 bool rf_fencer_can_flush(const struct rf_fencer *f)
 {
-	return !f->is_outdated;
+	return !f->lacks_flush;
+}
+
+bool rf_fencer_is_outdated(const struct rf_fencer *f)
+{
+	return f->is_outdated;
 }
 
 void rf_fencer_set_checkpoint(struct rf_fencer *f, struct rf_fencer_checkpoint *checkpoint)
@@ -207,7 +218,8 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 	 */
 	rf_utf8_make_printable(r->text);
 	if (r->verb == 0 && r->id == RF_FENCE_HELLO_ID) {
-		r->refused = f->is_outdated ? 0 : CHECKPOINT_CAN_FLUSH;
+		r->refused = f->lacks_flush ? 0 : CHECKPOINT_CAN_FLUSH;
+		r->epoch = f->is_outdated ? 0 : CHECKPOINT_VERSION;
 		if (f->checkpoint)
 			f->checkpoint->hello = *r;
 		if (r->result == RF_FENCE_OK || r->result == RF_FENCE_BUSY)
@@ -299,7 +311,7 @@ void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
 		close(f->pidfd);
 	f->pidfd = pidfd;
 	f->fd = fd;
-	f->is_outdated = false;
+	f->lacks_flush = f->is_outdated = false;
 	fcntl(fd, F_SETFL, O_NONBLOCK);
 	rf_fencer_set_checkpoint(f, f->checkpoint);
 	rf_loop_poll(f->loop, &f->op, fd);

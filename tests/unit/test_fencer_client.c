@@ -176,6 +176,34 @@ static bool answers(struct heard *h, int count)
 	return io_run(h->loop, enough, h, LIMIT_NS);
 }
 
+static bool is_outdated_after_restart(struct rf_fencer_checkpoint *checkpoint)
+{
+	struct rf_fencer *resumed;
+	bool is_outdated;
+
+	assert_int_equal(rf_fencer_resume(&resumed, checkpoint, 5, &(struct rf_fencer_ops){0}),
+			 0);
+	assert_true(rf_fencer_can_flush(resumed));
+	is_outdated = rf_fencer_is_outdated(resumed);
+	free(resumed);
+	return is_outdated;
+}
+
+static void only_another_version_is_outdated(void **state)
+{
+	struct rf_fencer_checkpoint checkpoint;
+	struct heard h;
+
+	(void)state;
+	start(&h, "obey");
+	rf_fencer_set_checkpoint(h.fencer, &checkpoint);
+	assert_true(io_run(h.loop, said_hello, &h, LIMIT_NS));
+	assert_false(is_outdated_after_restart(&checkpoint));
+	checkpoint.hello.epoch = 0; /* 0.3.0 has saved the message. */
+	assert_true(is_outdated_after_restart(&checkpoint));
+	stop(&h);
+}
+
 static void reports_capabilities(void **state)
 {
 	struct heard h;
@@ -338,6 +366,7 @@ int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(reports_capabilities),
+		cmocka_unit_test(only_another_version_is_outdated),
 		cmocka_unit_test(request_gets_reply),
 		cmocka_unit_test(reply_has_requested_epoch),
 		cmocka_unit_test(gate_closing_itself_is_reported),
