@@ -180,6 +180,25 @@ static void slow_abort_is_not_repeated(void **state)
 	assert_false(t.is_aborting[9]);
 }
 
+static void new_pool_path_is_not_polled_after_a_restart(void **state)
+{
+	unsigned changes;
+
+	(void)state;
+	t.holder = 8;
+	t.key[8] = key(3, 5);
+	t.type = RF_PR_ALL_REGISTRANTS;
+	c.pr.pool.host = 3;
+	rf_pr_pool_serve(&c.pr, RF_FENCE_GRANT, 5, &c.a);
+	assert_false(rf_pr_pool_monitor(&c.pr, &c.a));
+	for (changes = t.changes; t.now_ms < c.pr.uncertain_until_ms; t.now_ms += 100)
+		assert_false(rf_pr_pool_monitor(&c.pr, &c.a));
+	assert_int_equal(t.changes, changes);
+	assert_int_equal(t.key[9], 0);
+	assert_false(rf_pr_pool_monitor(&c.pr, &c.a));
+	assert_int_equal(t.key[9], key(3, 5));
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup(f, begin)
@@ -192,6 +211,7 @@ int main(void)
 		TEST(half_settled_holder_stays),
 		TEST(abort_support_is_probed_again),
 		TEST(last_epochs),
+		TEST(new_pool_path_is_not_polled_after_a_restart),
 		TEST(doctor_left_a_key_here),
 	};
 

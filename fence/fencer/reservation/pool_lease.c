@@ -52,9 +52,10 @@ static bool check_no_writer(struct rf_pr *p, bool is_joining, struct rf_pr_resul
 
 	/* Test the queues first, because find_user() would block while they are stalled. */
 	if (!p->ops->probe_queues(p->dev)) {
-		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,
-				 "This host is queueing I/O of an ended host lease. Check the "
-				 "paths to the array");
+		rf_pr_set_result(
+			a, RF_FENCE_FAILED, EBUSY,
+			"The LUN is missing or queues I/O, which may belong to an ended "
+			"host lease. Check the paths to the array");
 		return false;
 	}
 	if (RF_RULE(PR_POOL_USERS, p->ops->find_user(p->dev, is_joining, user, sizeof(user)))) {
@@ -200,10 +201,14 @@ static bool maintain_paths(struct rf_pr *p)
 		if (!rf_pr_is_path_due(p, i) || !rf_pr_identify_path(p, i) ||
 		    rf_pr_key_same(p->path[i].key, p->held_key))
 			continue;
-		if (rf_pr_has_room(p, 1))
-			rf_pr_add_path(p, i);
-		else
+		/* The kernel logs each test of an unregistered path, so wait until it can
+		 * register. */
+		if (!rf_pr_has_room(p, 1))
 			p->path[i].retry_ms = p->ops->now_ms(p->dev) + NO_ROOM_RETRY_MS;
+		else if (rf_pr_may_register_late(p))
+			p->path[i].retry_ms = p->uncertain_until_ms;
+		else
+			rf_pr_add_path(p, i);
 		rejected++;
 	}
 	p->unregistered_paths = p->path_count - count_paths_with_key(p, p->held_key);
