@@ -50,8 +50,8 @@ static bool report_obstacle(struct rf_verdict *v, const struct rf_verdict_node *
 	const char *interface = is_link_obstacle(obstacle) ? n->condition.interface : "";
 
 	if (obstacle == RF_OBSTACLE_JOINING && n->condition.join_left_s)
-		return set_verdict_reason(v, o->cause, "%s %s. Its wait ends in %u s.", n->host,
-					  o->text, n->condition.join_left_s);
+		return set_verdict_reason(v, o->cause, "%s %s. This step takes up to %u s.",
+					  n->host, o->text, n->condition.join_left_s);
 	return set_verdict_reason(v, o->cause, "%s%s%s %s.%s%s", interface,
 				  *interface ? " of " : "", n->host, o->text,
 				  *o->remedy ? " " : "", o->remedy);

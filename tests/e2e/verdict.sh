@@ -104,7 +104,7 @@ await_on_both unprotected priority-0 'b has priority = 0'
 lab_kill_with_holder 2
 await_verdict 1 unprotected node-silent 'b is not responding'
 lab_node 2
-await_verdict 1 unprotected joining 'b is still joining the cluster\. Its wait ends in [0-9]+ s'
+await_verdict 1 unprotected joining 'b is still joining the cluster\. This step takes up to [0-9]+ s'
 await_verdict 2 down joining 'b is still joining'
 must 30 "the table of nodes shows the joining node" lists_standby_as 'joining$'
 say "verdict: both hosts agree under each fault and after each repair"
