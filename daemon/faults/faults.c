@@ -134,13 +134,6 @@ static bool is_wait_explained(enum rf_wait_reason why, uint64_t faults)
 	return faults & explained_by[why];
 }
 
-static const struct rf_config_volume *get_volume_config(const struct volume_state *m)
-{
-	const struct daemon *d = m->area_state->daemon;
-
-	return rf_volume_config(d, (uint32_t)(m - d->volume_state));
-}
-
 /*
  * Store the device path or network address in a fault report. A path that is too long is
  * truncated at the front, because its end identifies the device best.
@@ -198,7 +191,7 @@ static bool is_fence_failing(const struct volume_state *m)
 
 static void describe_fence_failure(struct rf_fault_report *r, const struct volume_state *m)
 {
-	const struct rf_config_volume *v = get_volume_config(m);
+	const struct rf_config_volume *v = rf_config_of(m);
 
 	if (is_fence_failing(m))
 		m = find_failing_fence(m);
@@ -287,7 +280,7 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume
 	if (is_fence_unsafe(m))
 		m = find_unsafe_fence(m);
 	text = rf_unsafe_text(m);
-	set_report_device(r, get_volume_config(m)->device);
+	set_report_device(r, rf_config_of(m)->device);
 	/*
 	 * The message about a fence that differs from the leader's fence already states its
 	 * consequence, so do not append the general warning about unsafe fences to it.
@@ -305,7 +298,7 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume
 
 static void describe_undrained(struct rf_fault_report *r, const struct volume_state *m)
 {
-	set_report_device(r, get_volume_config(m)->device);
+	set_report_device(r, rf_config_of(m)->device);
 }
 
 static bool is_service_check_failing(const struct volume_state *m)

@@ -343,6 +343,13 @@ static inline const struct rf_config_volume *rf_volume_config(const struct daemo
 	return &d->config.volume[rf_config_index(d, i)];
 }
 
+static inline const struct rf_config_volume *rf_config_of(const struct volume_state *m)
+{
+	const struct daemon *d = m->area_state->daemon;
+
+	return rf_volume_config(d, (uint32_t)(m - d->volume_state));
+}
+
 static inline bool rf_is_pool(const struct area_state *p)
 {
 	return rf_super_is_pool(&p->area.super);

@@ -18,11 +18,6 @@ struct group_summary {
 	uint32_t handed_to;
 };
 
-static const struct rf_config_volume *volume_config(const struct volume_state *m)
-{
-	return &m->area_state->daemon->config.volume[m->area_state->config_index[m->number]];
-}
-
 static bool owns_volume(const struct rf_core_volume *v)
 {
 	return v->role >= RF_ROLE_EXCLUDING && v->role <= RF_ROLE_ACTIVE;
@@ -100,7 +95,7 @@ static void release_grouped_volume(struct volume_state *m, const struct volume_s
 	rf_log(RF_LOG_INFO,
 	       "group %s: Releasing volume %s because this node cannot lead volume %s of the "
 	       "same group.",
-	       volume_config(m)->group, volume_config(m)->name, volume_config(blocker)->name);
+	       rf_config_of(m)->group, rf_config_of(m)->name, rf_config_of(blocker)->name);
 	e.admin.verb = to ? RF_ADMIN_HANDOVER : RF_ADMIN_RESIGN;
 	e.admin.volume = m->number;
 	e.admin.node = to;
@@ -139,8 +134,8 @@ static void warn_if_group_incomplete(struct volume_state *first,
 		       "group %s: This node won the election for volume %s, but cannot "
 		       "activate it until it also wins volume %s of the same group. Run "
 		       "`ringfence status`, and check that all hosts configure the same group.",
-		       volume_config(first)->group, volume_config(first)->name,
-		       volume_config(not_owned)->name);
+		       rf_config_of(first)->group, rf_config_of(first)->name,
+		       rf_config_of(not_owned)->name);
 	}
 }
 
@@ -195,7 +190,7 @@ static void link_group(struct volume_state *first)
 	for (uint32_t n = first->number + 1; n < p->area.super.volumes; n++) {
 		struct volume_state *m = find_grouped_volume(p, n);
 
-		if (!m || strcmp(volume_config(m)->group, volume_config(first)->group))
+		if (!m || strcmp(rf_config_of(m)->group, rf_config_of(first)->group))
 			continue;
 		m->group.first = first;
 		last->group.next = m;
