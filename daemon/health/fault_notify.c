@@ -127,13 +127,16 @@ static void log_slow_step(struct daemon *d, uint32_t volume, uint64_t now_ns)
 		[RF_ROLE_OPENING] = "its fencer to grant write access",
 		[RF_ROLE_LOADING] = "the quorum disks",
 		[RF_ROLE_RECONCILING] = "the reconcile hook",
+		[RF_ROLE_ACTIVE] = "its services to start",
 		[RF_ROLE_CLOSING] = "its services and its last writes to end",
 	};
 	__typeof__(*fault_state) *s = &fault_state[volume];
+	const struct volume_state *m = &d->volume_state[volume];
 	struct rf_core_volume v;
 
-	rf_volume_core_view(&d->volume_state[volume], &v);
-	if (v.role != s->role) {
+	rf_volume_core_view(m, &v);
+	if (v.role != s->role ||
+	    (v.role == RF_ROLE_ACTIVE && !(m->is_service_down && m->is_service_starting))) {
 		s->role = v.role;
 		s->role_since_ns = now_ns;
 		s->slow_after_ns = SLOW_STEP_NS;

@@ -216,6 +216,10 @@ static void slow_step_is_logged_while_it_lasts(void **state)
 	core->volume[0].role = RF_ROLE_ACTIVE;
 	goes_on_for(9 * S_NS);
 	assert_string_equal(said, "");
+	managed.is_service_down = managed.is_service_starting = true;
+	goes_on_for(3 * S_NS);
+	assert_string_equal(said, "slow-step volume=vol0 role=active waited_ms=2000 "
+				  "msg=\"This node is waiting for its services to start.\"\n");
 }
 
 #define EACH(f) cmocka_unit_test_setup_teardown(f, begin, end)
