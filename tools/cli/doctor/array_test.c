@@ -70,8 +70,9 @@ static bool run_trial_step(struct trial *t, struct array_step step, const char *
 				"WRITE did not succeed on %s while that host was registered",
 				step.host->name);
 	if (probe.has_failed && !*t->reason)
-		snprintf(t->reason, sizeof(t->reason), "%s%s%s", probe.finding->text,
-			 *probe.finding->advice ? ". " : "", probe.finding->advice);
+		snprintf(t->reason, sizeof(t->reason), "On %s: %s%s%s", step.host->name,
+			 probe.finding->text, *probe.finding->advice ? ". " : "",
+			 probe.finding->advice);
 	return !probe.has_failed;
 }
 
