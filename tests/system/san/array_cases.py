@@ -373,7 +373,7 @@ CASES = {
     "udev": Case(restrict_at_boot, array=Tgt),
     "retest": Case(repeat_array_test),
     "foreign-key": Case(register_foreign_key, array=Lio, cluster=Volume),
-    "twin": Case(share_identity, array=Lio, cluster=Volume, exceptions=(AluaLio, FibreChannel)),
+    "twin": Case(share_identity, array=Lio, cluster=Volume, exceptions=(FibreChannel,)),
     "cleared": Case(clear_reservation, array=Lio, cluster=Volume, exceptions=(AluaLio, FibreChannel)),
     "move": Case(move_service, cluster=Volume),
     "fabric-kept": Case(return_kept_devices, array=FibreChannel),
