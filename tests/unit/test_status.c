@@ -33,7 +33,7 @@ static void reports_weakest_fence(void **state)
 	begins("reservation", STORAGE | GATE | RF_FENCE_UNTESTED,
 	       "storage and host gate: A reservation");
 	begins("reservation", STORAGE | GATE | RF_FENCE_DEFECT,
-	       "storage: The array has a defect");
+	       "storage: The array can let stale writes pass.");
 	begins("reservation", STORAGE | GATE, "storage and host gate: ");
 	begins("target", STORAGE | RF_FENCE_CAN_DRAIN, "target: ");
 	begins("gate", GATE, "host gate: ");
