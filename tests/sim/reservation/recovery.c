@@ -48,7 +48,8 @@ static void check_visible_epoch(const struct host *leader)
 		struct rf_fence_request q = {.verb = RF_FENCE_STATUS, .node = h->number + 1};
 		struct rf_fence_reply r = {.result = RF_FENCE_FAILED};
 
-		if (!h->state) /* A chain has not restarted its fencer yet. */
+		/* The driver is not reentrant, and a chain may not have restarted it yet. */
+		if (!h->state || !h->waits)
 			continue;
 		rf_driver_reservation.serve(h->state, &q, &r);
 		if (r.result != RF_FENCE_OK || r.epoch != leader->epoch)
