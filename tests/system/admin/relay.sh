@@ -139,6 +139,7 @@ converges relay a retire c --yes
 converges relay a remove prod --yes
 expect "b has kept its configuration" [ ! -e "$(host_root b)/etc/ringfence/ringfence.conf" ]
 reports 0 true relay a "${INIT[@]}" --hosts a,b --array-pause 40
+reports 0 true relay b join a
 reports 0 false relay a "${INIT[@]}" --array-pause 40
 reports 107 false relay a "${INIT[@]}" --array-pause 35
 say "the relay replaces ssh, and each command reports whether it has changed something"
