@@ -315,6 +315,9 @@ static void paths_of_a_device(void **state)
 	/* The paths are also found after dev_loss_tmo has emptied the multipath device. */
 	assert_int_equal(rf_pr_find_same_wwid(sysfs, "naa.60014", node, 0), 3);
 	assert_int_equal(rf_pr_find_same_wwid(sysfs, "", node, 0), 0);
+	/* A path of another multipath device is not new. */
+	put("mpath-other\n", "block/sde/holders/dm-9/dm/uuid");
+	assert_int_equal(rf_pr_find_same_wwid(sysfs, "naa.60014", node, 0), 2);
 	snprintf(command, sizeof(command), "rm -r %s", sysfs);
 	assert_int_equal(system(command), 0);
 }

@@ -169,7 +169,9 @@ int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
 	while (*wwid && rf_block_iter_next(&disks))
 		if (!is_path_listed(&f, rf_block_name(&disks.block)) &&
 		    rf_block_read(&disks.block, "device/wwid", other, sizeof(other)) &&
-		    !strcmp(wwid, other))
+		    !strcmp(wwid, other) &&
+		    !rf_block_matches(&disks.block, "holders/dm-*/dm/uuid",
+				      RF_MULTIPATH_UUID_PREFIX "*"))
 			add_leaf_path(&f, &disks.block);
 	rf_block_iter_end(&disks);
 	return f.count;

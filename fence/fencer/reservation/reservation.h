@@ -512,7 +512,7 @@ int rf_pr_find_blockdevs(const char *sysfs, uint32_t major, uint32_t minor,
 			 size_t err_bytes);
 
 /*
- * Add the SCSI disks that have this WWID (VPD page 0x83) but are not part of the multipath
+ * Add the SCSI disks that have this WWID (VPD page 0x83) but are not part of any multipath
  * device yet. Return the new number of paths.
  */
 int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
