@@ -9,7 +9,7 @@
 
 COVERAGE_SEEDS ?= 1..300
 # The suite fails below these percentages of the lines and of the branches.
-COVERAGE_THRESHOLDS := 90 80
+COVERAGE_THRESHOLDS := 93 87
 COVERAGE_TESTS := crc32c geometry timing records record-validation wire claim core core-edge-cases nbd-quorum-write-check
 
 ifeq ($(VARIANT),coverage)
