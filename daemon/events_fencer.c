@@ -139,8 +139,7 @@ static void on_late_fencer_failure(void *owner, uint32_t volume, const struct rf
  * over. If this node already leads the volume, it remains the leader, but it enters no new
  * election.
  */
-static void set_unbounded_inflight_fault(struct volume_state *m,
-					 const struct rf_config_volume *v)
+static void set_unbounded_inflight_fault(struct volume_state *m)
 {
 	m->fence_unavailable = true;
 	snprintf(m->fence_error, sizeof(m->fence_error),
@@ -148,7 +147,7 @@ static void set_unbounded_inflight_fault(struct volume_state *m,
 		 "below the gate indefinitely. No node could safely take over from this host");
 	m->fence_advice = "Run `ringfence doctor` for the cause, or accept the risk by setting "
 			  "gate-flight = warn in ringfence.conf.";
-	if (rf_config_find_fence(v, RF_CAP_ABORTS))
+	if (rf_config_find_fence(rf_config_of(m), RF_CAP_ABORTS))
 		m->fence_advice = "The fence at the storage has failed and will be retried. "
 				  "Run `ringfence doctor` for the cause.";
 }
@@ -178,7 +177,7 @@ static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_
 	m->fence_unavailable = !ready;
 	m->capabilities = ready ? capabilities : 0;
 	if (m->max_inflight_s == RF_FENCE_HOLDS_EVER)
-		set_unbounded_inflight_fault(m, rf_volume_config(d, volume));
+		set_unbounded_inflight_fault(m);
 	else if (ready)
 		m->fence_error[0] = 0;
 	if (ready) {
