@@ -23,6 +23,7 @@
 
 #define CHECK_MS 1000u
 #define GRACE_MS 2000u
+/* A starting standby waits at most this long for the result of its first test write. */
 #define FIRST_INSPECTION_MS 2000u
 /*
  * The normal interval between reservation checks (check-ms) is divided by this number while a
@@ -193,8 +194,7 @@ static void pr_begin(void *state)
 
 	if (rf_pr_is_foreign_lease(&r->pr))
 		return;
-	/* The uevent of a new path may have begun to wait for the previous fencer (await-key).
-	 */
+	/* udev may be holding a path that appeared before this fencer started (await-key). */
 	rf_pr_dev_expect_new_path(r->pr.dev);
 	run_monitor(r, &a);
 	/* A restart must not make an unfenced standby count as fenced. */

@@ -201,8 +201,7 @@ static bool maintain_paths(struct rf_pr *p)
 		if (!rf_pr_is_path_due(p, i) || !rf_pr_identify_path(p, i) ||
 		    rf_pr_key_same(p->path[i].key, p->held_key))
 			continue;
-		/* The kernel logs each test of an unregistered path, so wait until it can
-		 * register. */
+		/* The kernel logs each test of the path, so pause during rule PR_POOL_LATE. */
 		if (!rf_pr_has_room(p, 1))
 			p->path[i].retry_ms = p->ops->now_ms(p->dev) + NO_ROOM_RETRY_MS;
 		else if (rf_pr_may_register_late(p))
