@@ -24,6 +24,7 @@ static struct host leader, standby;
 static struct rf_pr_inspection inspection;
 static struct rf_worker worker;
 static enum rf_pr_status answer; /* The array's answer to the empty write. */
+static uint64_t worker_done_ms;  /* A round lasts until this time. */
 static unsigned writes;
 static bool is_first_lun;
 static char revision[RF_ARRAY_REVISION_BYTES];
@@ -42,7 +43,8 @@ void rf_worker_start(struct rf_worker *w)
 
 bool rf_worker_is_idle(struct rf_worker *w)
 {
-	return w;
+	(void)w;
+	return !inspection.rounds || t.now_ms >= worker_done_ms;
 }
 
 void rf_worker_destroy(struct rf_worker *w)
@@ -84,6 +86,11 @@ static unsigned run_seconds(struct host *h, unsigned seconds)
 	return writes;
 }
 
+static bool is_unconfirmed(void)
+{
+	return inspection.unanswered >= RF_PR_UNANSWERED_MAX;
+}
+
 static int begin(void **state)
 {
 	(void)state;
@@ -93,6 +100,7 @@ static int begin(void **state)
 	answer = RF_PR_CONFLICT;
 	is_first_lun = true;
 	*revision = 0;
+	worker_done_ms = 0;
 	return take_reservation(&leader, 5) != RF_FENCE_OK;
 }
 
@@ -117,19 +125,29 @@ static void shared_identity_is_found_and_cleared(void **state)
 	assert_string_equal(inspection.unfenced_path, "");
 }
 
-static void start_can_wait_for_the_first_answer(void **state)
+static void first_round_has_its_result_at_once(void **state)
 {
-	unsigned reads = 0;
-
 	(void)state;
 	t.array.test.answer[RF_ARRAY_EMPTY_WRITE] = RF_ARRAY_REJECTED;
 	answer = RF_PR_OK;
-	do {
-		assert_true(++reads <= 3);
-		t.now_ms += 50;
-		check_reservation(&standby);
-	} while (rf_pr_inspect(&inspection, &standby.pr, true));
+	run_seconds(&standby, 1);
 	assert_string_equal(inspection.unfenced_path, "sda");
+	assert_false(is_unconfirmed());
+}
+
+static void fence_is_unconfirmed_until_the_first_answer(void **state)
+{
+	(void)state;
+	t.array.test.answer[RF_ARRAY_EMPTY_WRITE] = RF_ARRAY_REJECTED;
+	answer = RF_PR_AMBIGUOUS;
+	worker_done_ms = t.now_ms + 10000;
+	for (unsigned s = 0; s < 20; s++) {
+		run_seconds(&standby, 1);
+		assert_true(is_unconfirmed());
+	}
+	answer = RF_PR_CONFLICT;
+	run_seconds(&standby, 60);
+	assert_false(is_unconfirmed());
 }
 
 static void new_registration_is_checked_at_once(void **state)
@@ -180,17 +198,17 @@ static void lasting_error_leaves_the_fence_unconfirmed(void **state)
 	(void)state;
 	answer = RF_PR_UNSUPPORTED;
 	run_seconds(&standby, HOUR_S);
-	assert_false(inspection.is_unconfirmed);
+	assert_false(is_unconfirmed());
 	answer = RF_PR_CONFLICT;
 	run_seconds(&standby, 310);
 	answer = RF_PR_AMBIGUOUS;
 	run_seconds(&standby, 530);
-	assert_false(inspection.is_unconfirmed);
+	assert_false(is_unconfirmed());
 	run_seconds(&standby, 330);
-	assert_true(inspection.is_unconfirmed);
+	assert_true(is_unconfirmed());
 	answer = RF_PR_CONFLICT;
 	run_seconds(&standby, 70);
-	assert_false(inspection.is_unconfirmed);
+	assert_false(is_unconfirmed());
 }
 
 static void array_may_accept_every_empty_write(void **state)
@@ -206,6 +224,7 @@ static void lost_reservation_is_no_evidence(void **state)
 	(void)state;
 	t.array.test.answer[RF_ARRAY_EMPTY_WRITE] = RF_ARRAY_REJECTED;
 	answer = RF_PR_OK;
+	worker_done_ms = t.now_ms + 3000;
 	assert_int_equal(run_seconds(&standby, 1), 2);
 	t.generation++; /* The leader has lost its key and has registered again. */
 	answer = RF_PR_CONFLICT;
@@ -229,8 +248,9 @@ int main(void)
 						end),
 		cmocka_unit_test_setup_teardown(new_registration_is_checked_at_once, begin,
 						end),
-		cmocka_unit_test_setup_teardown(start_can_wait_for_the_first_answer, begin,
-						end),
+		cmocka_unit_test_setup_teardown(first_round_has_its_result_at_once, begin, end),
+		cmocka_unit_test_setup_teardown(fence_is_unconfirmed_until_the_first_answer,
+						begin, end),
 		cmocka_unit_test_setup_teardown(rate_is_low_until_a_path_changes, begin, end),
 		cmocka_unit_test_setup_teardown(temporary_error_changes_nothing, begin, end),
 		cmocka_unit_test_setup_teardown(further_lun_is_checked_hourly, begin, end),

@@ -23,8 +23,6 @@
 
 #define CHECK_MS 1000u
 #define GRACE_MS 2000u
-/* A starting standby waits at most this long for the result of its first test write. */
-#define FIRST_INSPECTION_MS 2000u
 /*
  * The normal interval between reservation checks (check-ms) is divided by this number while a
  * path still has to be registered or unregistered.
@@ -197,11 +195,6 @@ static void pr_begin(void *state)
 	/* udev may be holding a path that appeared before this fencer started (await-key). */
 	rf_pr_dev_expect_new_path(r->pr.dev);
 	run_monitor(r, &a);
-	/* A restart must not make an unfenced standby count as fenced. */
-	for (uint64_t end_ms = rf_fencer_now_ms() + FIRST_INSPECTION_MS;
-	     rf_pr_inspect(&r->inspection, &r->pr, r->position <= 1) &&
-	     rf_pr_pause(&r->pr, end_ms);)
-		rf_pr_read_state(&r->pr);
 	if (r->pr.is_unsupported)
 		snprintf(r->unusable_reason, sizeof(r->unusable_reason),
 			 "%.64s does not support persistent reservations", r->device);
@@ -235,11 +228,10 @@ static uint32_t get_array_caps(const struct reservation *r, char *text, size_t b
 		snprintf(text, bytes,
 			 "Failed to disable WRITE SAME and UNMAP, which this array "
 			 "does not fence. Check that /sys is writable for ringfenced");
-	else if (r->inspection.is_unconfirmed)
-		snprintf(
-			text, bytes,
-			"It is unknown whether the array fences this standby, because its test "
-			"writes have failed for ten minutes. Check the array's log");
+	else if (r->inspection.unanswered >= RF_PR_UNANSWERED_MAX)
+		snprintf(text, bytes,
+			 "It is unknown whether the array fences this standby, because its "
+			 "test writes fail or hang. Check the array's log");
 	else
 		return array->test.is_done || !r->pr.path_count ? 0 : RF_FENCE_UNTESTED;
 	return RF_FENCE_DEFECT;

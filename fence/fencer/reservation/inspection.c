@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "commands.h"
 #include "fence/fencer/worker.h"
 #include "inspection.h"
 #include "write_commands.h"
@@ -13,10 +14,10 @@
 #define FURTHER_LUN_INTERVAL_MS 3600000u
 /* A round without an answer is repeated after this time, on all paths. */
 #define RETRY_MS 60000u
-/* An array that gives no answer in this many rounds does not have a temporary error. */
-#define UNANSWERED_MAX 10u
 /* A round starts at most this often, while a path flaps or the array accepts this host. */
 #define INTERVAL_MIN_MS 5000u
+/* A standby waits at most this long for the result of its first round. */
+#define FIRST_ROUND_MS 2000u
 
 struct rf_pr_inspection_job {
 	struct rf_worker *worker;
@@ -50,7 +51,6 @@ static bool must_be_rejected(const struct rf_pr *p)
 static void evaluate_round(struct rf_pr_inspection *n, struct rf_pr *p)
 {
 	const struct rf_pr_inspection_job *j = n->job;
-	const struct rf_array_test *test = &p->ops->get_array(p->dev)->test;
 	const char *accepted = "";
 	bool is_rejected = false;
 
@@ -63,13 +63,10 @@ static void evaluate_round(struct rf_pr_inspection *n, struct rf_pr *p)
 		is_rejected |= j->status[i] == RF_PR_CONFLICT;
 		accepted = j->status[i] == RF_PR_OK ? j->path[i].name : accepted;
 	}
-	/* Some arrays accept an empty write from every host, or do not support it. */
-	n->expects_rejection |=
-		is_rejected || test->answer[RF_ARRAY_EMPTY_WRITE] == RF_ARRAY_REJECTED;
+	n->expects_rejection |= is_rejected;
 	if (!n->expects_rejection || !j->count)
 		return;
 	n->unanswered = *accepted || is_rejected ? 0 : n->unanswered + 1;
-	n->is_unconfirmed = n->unanswered >= UNANSWERED_MAX;
 	if (!n->unanswered)
 		strcpy(n->unfenced_path, accepted);
 }
@@ -123,7 +120,8 @@ static uint32_t choose_interval(const struct rf_pr_inspection *n, bool is_first_
 	return is_first_lun ? INTERVAL_MS : FURTHER_LUN_INTERVAL_MS;
 }
 
-bool rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
+/* Start or evaluate a round. Return true while the result of a write is outstanding. */
+static bool advance_round(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
 {
 	const uint64_t now_ms = p->ops->now_ms(p->dev), situation = summarize_situation(p);
 	const bool is_urgent = situation != n->situation || *n->unfenced_path;
@@ -137,7 +135,6 @@ bool rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lu
 	if (!must_be_rejected(p)) {
 		*n->unfenced_path = 0;
 		n->unanswered = 0;
-		n->is_unconfirmed = false;
 	}
 	if (n->is_running) {
 		/* A later read of the keys must show that the reservation has lasted. */
@@ -151,6 +148,22 @@ bool rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lu
 		start_round(n, p, is_urgent || n->unanswered);
 	}
 	return n->is_running && n->job->sends_write;
+}
+
+void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
+{
+	const uint64_t end_ms = p->ops->now_ms(p->dev) + FIRST_ROUND_MS;
+	const bool is_first_round = !n->rounds;
+
+	/* Some arrays accept an empty write from every host, or do not support it. */
+	n->expects_rejection |= p->ops->get_array(p->dev)->test.answer[RF_ARRAY_EMPTY_WRITE] ==
+				RF_ARRAY_REJECTED;
+	if (!advance_round(n, p, is_first_lun) || !is_first_round)
+		return;
+	/* A restart must not make an unfenced standby count as fenced. */
+	n->unanswered = n->expects_rejection ? RF_PR_UNANSWERED_MAX : 0;
+	while (advance_round(n, p, is_first_lun) && rf_pr_pause(p, end_ms))
+		rf_pr_read_state(p);
 }
 
 void rf_pr_inspection_free(struct rf_pr_inspection *n)

@@ -10,6 +10,9 @@
 
 #include "reservation.h"
 
+/* An array that gives no answer in this many rounds does not have a temporary error. */
+#define RF_PR_UNANSWERED_MAX 10u
+
 /* Only inspection.c writes this structure. It starts zeroed. */
 struct rf_pr_inspection {
 	struct rf_pr_inspection_job *job;
@@ -17,18 +20,15 @@ struct rf_pr_inspection {
 	uint64_t started_ms;
 	uint64_t ended_ms; /* The time at which a round was found complete; 0 = not yet. */
 	unsigned rounds;
-	unsigned unanswered; /* Counts the consecutive rounds in which the write only failed. */
+	/* Counts consecutive rounds without an answer. A new standby starts at the limit. */
+	unsigned unanswered;
 	bool is_running, expects_rejection;
-	bool is_unconfirmed; /* The array has left the write unanswered for a long time. */
 	/* A path on which the array accepts this unregistered host, or "". */
 	char unfenced_path[64];
 };
 
-/*
- * Start or evaluate a round, without blocking. Call this after each read of the keys. Return
- * true while the result of a write is outstanding.
- */
-bool rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun);
+/* Continue the checks after each read of the keys. Only the first round blocks. */
+void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun);
 void rf_pr_inspection_free(struct rf_pr_inspection *n);
 
 #endif

@@ -33,10 +33,9 @@ int rf_pr_restrict_commands(const char *sysfs, const struct rf_array *array,
 	return 0;
 }
 
-bool rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
+void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
 {
 	(void)n, (void)p, (void)is_first_lun;
-	return false;
 }
 
 void rf_pr_inspection_free(struct rf_pr_inspection *n)

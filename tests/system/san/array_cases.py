@@ -213,7 +213,8 @@ def register_foreign_key(trial: Trial) -> str:
         try:
             in_parallel(lambda host: host.wait_for("ringfence status | grep 'foreign key 0x0*abc'", 30), (A, B))
             require(not any(host.succeeds("ringfence status --check") for host in (A, B)), "The status is Protected.")
-            require(not trial.active.succeeds("ringfence move data"), "The service has moved.")
+            move = trial.active.attempt("ringfence move data")
+            require(move.returncode and "Nothing was stopped" in move.stdout, f"The move began:\n{move.stdout}")
         finally:
             trial.other.run(f"{register}=0")
     return "reported on both hosts; no error, same epoch"
