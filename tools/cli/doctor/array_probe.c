@@ -141,7 +141,8 @@ void array_probe_run_step(struct array_probe *t, const struct array_step *step)
 				  "reservation", device, name,
 				  step->is_pool ? "pool=1" : "pool=0", test, path),
 		.timeout_ms = step->host->is_local ? LOCAL_MS : REMOTE_MS,
-		.captures_errors = true};
+		.captures_errors = true,
+		.activity = "a test of the array"};
 	struct host_output output;
 	int status;
 
