@@ -8,8 +8,6 @@
  * the write and the read succeeded and every record was readable. The phase needs a success on
  * a majority of the disks.
  */
-#include <string.h>
-
 #include "state.h"
 
 /*

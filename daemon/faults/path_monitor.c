@@ -5,7 +5,6 @@
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/cache/lun_cache.h"
 #include "daemon/lib/format/timing.h"
-#include "daemon/lib/log/log.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/node/daemon.h"
 #include "path_monitor.h"

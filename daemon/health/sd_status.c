@@ -5,7 +5,6 @@
  * start timeout, so that the wait is not treated as a hang (tests/CASES, case 28).
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "daemon/control/status.h"

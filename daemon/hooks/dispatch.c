@@ -13,7 +13,6 @@
 
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/names.h"
-#include "daemon/lib/format/timing.h"
 #include "daemon/node/decision_text.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"

@@ -4,7 +4,6 @@
  * and the daemon applies the settings that can change at run time.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include "change_record.h"
 #include "codec_bytes.h"
 #include "utf8.h"
-#include "fields.h"
 
 #include <string.h>
 

@@ -2,7 +2,6 @@
 /* Decides whether a previous leader has been fenced. See fence_verdict.h. */
 #include "fence_verdict.h"
 
-#include "assert.h"
 #include "ringfence/rule.h"
 
 /*

@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 int placement_absolute_path(char to[RF_NOTICE_PATH_BYTES], const char *path)

@@ -3,7 +3,6 @@
 #include <glob.h>
 #include <libgen.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/block.h"

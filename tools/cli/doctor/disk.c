@@ -24,7 +24,6 @@
 #include "daemon/lib/format/voters.h"
 #include "ringfence/error.h"
 #include "tools/cli/timing_text.h"
-#include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "daemon/lib/inflight/transport.h"

@@ -14,7 +14,6 @@
 #include "ringfence/error.h"
 #include "tools/cli/fence/mailbox.h"
 #include "ringfence/flight.h"
-#include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
 
 struct host_fence {

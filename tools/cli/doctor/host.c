@@ -22,7 +22,6 @@
 #include "daemon/lib/inflight/flakey_limits.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "tools/cli/platform.h"
-#include "tools/common/tool.h"
 
 #define WATCHDOG_DEFAULT "/dev/watchdog0"
 

@@ -11,7 +11,6 @@
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/inflight/transport.h"
 #include "ringfence/reservation.h"
-#include "tools/common/tool.h"
 #include "tools/cli/disk/worker.h"
 
 /* A failover that is in progress should complete within this number of seconds. */

@@ -16,7 +16,6 @@
 #include "daemon/lib/format/signature.h"
 #include "daemon/lib/sys/clock.h"
 #include "format.h"
-#include "daemon/lib/format/timing.h"
 #include "tools/common/tool.h"
 
 #define MEASURE_WRITES 16u

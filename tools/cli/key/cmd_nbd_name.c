@@ -15,7 +15,6 @@
 #include "daemon/lib/format/fence_caps.h"
 #include "tools/common/control_client.h"
 #include "tools/cli/output.h"
-#include "ringfence/fence.h"
 #include "ringfence/key.h"
 #include "tools/common/tool.h"
 

@@ -5,7 +5,6 @@
  */
 #include <string.h>
 
-#include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "steps.h"
 #include "tools/cli/hosts/membership.h"

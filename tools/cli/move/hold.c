@@ -10,7 +10,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemon/lib/format/names.h"
 #include "hold.h"
 #include "tools/cli/service/files.h"
 #include "tools/common/tool.h"

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "hold.h"
 #include "steps.h"

@@ -13,7 +13,6 @@
 #include "daemon/lib/format/signature.h"
 #include "daemon/lib/sys/clock.h"
 #include "tools/cli/format/format.h"
-#include "daemon/lib/format/timing.h"
 #include "tools/cli/output.h"
 #include "resync.h"
 #include "repair.h"

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "await.h"
-#include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/service_state.h"
 #include "tools/common/control_client.h"

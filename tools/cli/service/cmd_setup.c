@@ -10,7 +10,6 @@
 
 #include "all_hosts.h"
 #include "await.h"
-#include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "setup_lvm.h"
 #include "survey.h"

@@ -8,10 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/lib/format/names.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/service_state.h"
-#include "files.h"
 #include "report.h"
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"

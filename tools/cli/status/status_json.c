@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Generates the JSON of status and events from daemon/lib/status/status_keys.def. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
