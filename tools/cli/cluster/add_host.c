@@ -53,6 +53,11 @@ int add_host_to_members(const char *operand)
 	context_set(CONTEXT_SSH, hosts_ssh_option ?: context_get(CONTEXT_SSH));
 	if (!install.dry_run)
 		operation_detach();
+	if (has_slot && *added.address && !members_is_peer(&config.net, added.address)) {
+		note("Warning: %s is already a member. Its heartbeat address changes to %s.",
+		     added.name, added.address);
+		out_note_change(install.dry_run);
+	}
 	if (!has_slot)
 		rc = claim_node_id(node, operand);
 	else if (!install.dry_run)

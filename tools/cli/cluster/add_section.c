@@ -119,11 +119,11 @@ int add_section_to_hosts(const struct init_plan *p)
 	for (uint32_t i = 1; !rc && i < p->members.count; i++) {
 		const struct host host = {.name = p->members.member[i].name};
 
-		rc = service_relay_step(&host, "add the section", &join, NULL);
+		rc = service_relay_step(&host, "check or add the section", &join, NULL);
 		if (rc)
 			fail(rc,
-			     "%s does not use %s yet. Correct the error, and run this "
-			     "command again without --hosts.",
+			     "It is unknown whether %s uses %s. Correct the error, and run "
+			     "this command again. It needs no --hosts.",
 			     host.name, p->volume);
 		else if (out_has_changed())
 			install_print("%s has added %s.", host.name, p->volume);

@@ -259,6 +259,8 @@ int host_run_process(const struct host *host, const struct host_command *command
 			close_attempt(&a);
 	if (a.output_start < 0)
 		status = explain_failed_login(&a, status);
+	else if (a.route && a.route->sudo == SUDO_OMITTED && status == EXIT_FAILURE)
+		status = HOST_NOT_ROOT;
 	hosts_has_logged_in |= a.output_start > 0;
 	output->text = read_memory_file(a.fd[1], a.output_start, &output->bytes);
 	output->errors = read_memory_file(a.fd[2], a.errors_copied, &error_bytes);

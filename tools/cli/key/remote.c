@@ -130,8 +130,7 @@ int remote_read_keys(const struct key_host *h, struct rf_keys *keys)
 	host_output_free(&output);
 	if (status)
 		return fail(RF_EXIT_UNREACHABLE,
-			    "%s: Failed to read the key file %s. Check that the host is "
-			    "reachable and that the file is readable.",
+			    "%s: Failed to read the key file %s. Correct the error above.",
 			    h->name, h->file);
 	if (is_valid)
 		return 0;
