@@ -12,11 +12,7 @@ EXAMPLE=$("$LAB_ROOT/tests/system/manual/example" man/ringfence.8.md relay)
 
 # Replaces ssh in the example. The host DOWN is unreachable.
 ssh() {
-	if [ "$1" = "${DOWN-}" ]; then
-		jq '{host: .sender, session, status: 255}'
-	else
-		on "$1" "${@:3}"
-	fi
+	[ "$1" != "${DOWN-}" ] && on "$1" "${@:3}"
 }
 
 # deliver HOST FILE
@@ -32,10 +28,7 @@ compose() {
 relay() {
 	local message host
 	message=$(compose "$@")
-	eval "$(sed '1d; $d' <<<"$EXAMPLE")"
-	jq -j .output <<<"$message"
-	jq -j .errors <<<"$message" >&2
-	return "$(jq .status <<<"$message")"
+	eval "$(sed 1d <<<"$EXAMPLE")"
 }
 
 directly() {
@@ -82,15 +75,40 @@ converges relay b join a
 reports 0 false relay a "${INIT[@]}" --profile fast
 reports 107 false relay a "${INIT[@]}" --profile san
 # Without --id, the repetition would add the group that owns the new data.
-PLAN=--check converges relay a "${SERVICE[@]}" --id "group:app:$(on a id -g app)"
+SERVICE+=(--id "group:app:$(on a id -g app)")
+PLAN=--check converges relay a "${SERVICE[@]}"
+on b rm /etc/systemd/system/ringfence-data-announce.service
+converges relay a "${SERVICE[@]}"
+
+# A mistake is found before the restart, or else the standby takes over with the previous definition.
+started=$(on a systemctl show -p InvocationID app)
+reports 1 false relay b "${SERVICE[@]}" --mount-options noatime
+reports 2 false relay b "${SERVICE[@]}" --restart --mount-options noatme
+reports 107 false relay b "${SERVICE[@]}" --restart --mkfs xfs
+reports 107 false relay b "${SERVICE[@]}" --restart --address 10.99.0.1/24
+reports 0 false relay b "${SERVICE[@]}" --restart
+expect "the service was restarted" [ "$(on a systemctl show -p InvocationID app)" = "$started" ]
+SERVICE+=(--restart --address 10.99.0.21/24 --mount-options 'nodev,nofail,commit=7')
+converges relay b "${SERVICE[@]}"
+expect "the new options are not in use" on a sh -ec 'findmnt -O commit=7 /srv/data; ip address | grep 10.99.0.21'
+reports 1 true relay b "${SERVICE[@]}" --interface eth9
+must 60 "b runs the previous definition" runs_app b
+reports 0 true relay b "${SERVICE[@]}"
+must 60 "a can take over" first_line_is a 'when a takes over'
+reports 0 true relay b move data --to a
+reports 0 true relay a join --add b=10.99.0.77 --dry-run
+expect_output 'already a member'
 
 # Without the relay, or with an unreachable host, a command fails before its first change.
 before=$(describe_hosts)
 reports 69 false directly a join --add c
 reports 69 false directly a rotate-key
-reports 69 false directly a "${SERVICE[@]}" --mount-options noatime
+reports 69 false directly a "${SERVICE[@]}" --stop-timeout 20s
 DOWN=b reports 69 false relay c join a
 expect_output 'b could not receive the new list'
+say 'Defaults requiretty' >>"$(host_root b)/etc/sudoers.d/admin"
+reports 69 false directly a rotate-key --ssh "$SSH -i /mnt/lab/id"
+expect_output '!requiretty'
 expect "a failed command has changed a host" [ "$(describe_hosts)" = "$before" ]
 expect "the area has grown" [ "$(directly a slots --all | jq '.slots | length')" = 2 ]
 # The marker of an interrupted attempt is not a change of this one.
@@ -103,7 +121,7 @@ expect "b does not list c" grep -q '^hosts.*\bc$' "$(host_root b)/etc/ringfence/
 # The carrier stops after the first step. The next command must not wait for the abandoned one.
 old=$(read_key a)
 compose a rotate-key | on a ringfence --relay >"$LAB/abandoned"
-eval "$EXAMPLE" >"$LAB/out"
+eval "$EXAMPLE" >"$LAB/out" 2>&1
 expect_output 'Step 3 of 3'
 expect "the key is unchanged" [ "$(read_key a)" != "$old" ]
 expect "the keys differ" [ "$(read_key a)$(read_key a)" = "$(read_key b)$(read_key c)" ]
@@ -136,6 +154,8 @@ reports 107 false directly c keygen /tmp/key
 expect_exit 0 on c systemctl stop ringfenced
 reports 69 false directly a retire c --yes
 converges relay a retire c --yes
+reports 0 true relay a setup --remove data --restart
+expect_exit 3 runs_app b
 converges relay a remove prod --yes
 expect "b has kept its configuration" [ ! -e "$(host_root b)/etc/ringfence/ringfence.conf" ]
 reports 0 true relay a "${INIT[@]}" --hosts a,b --array-pause 40

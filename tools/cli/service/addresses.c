@@ -70,16 +70,29 @@ int spec_resolve_address(struct service_spec *r, unsigned i)
 	return 0;
 }
 
-int spec_check_addresses(const struct service_spec *r)
+static bool service_has_address(const struct service *s, const struct service_address *a)
+{
+	struct service_part part;
+
+	for (unsigned i = 0; i < s->files; i++) {
+		service_part_load(&s->file[i], &part);
+		for (unsigned k = 0; k < part.addresses; k++)
+			if (service_address_equals(a, &part.address[k]))
+				return true;
+	}
+	return false;
+}
+
+int spec_check_addresses(const struct service_spec *r, const struct service *running)
 {
 	const struct hypervisor *hypervisor = platform_find_hypervisor("/sys");
 	char interface[IF_NAMESIZE];
 
 	if (r->addresses.count && hypervisor && !hypervisor->advice)
 		note("Warning: The network of %s ignores ARP, so clients cannot follow "
-		     "--address "
-		     "to another host. Use a load balancer, or move the address with a promote "
-		     "hook. See VIRTUAL MACHINES AND CLOUDS in ringfence-reservation(7).",
+		     "--address to another host. Use a load balancer, or move the address with "
+		     "a promote hook. See VIRTUAL MACHINES AND CLOUDS in "
+		     "ringfence-reservation(7).",
 		     hypervisor->name);
 	if (r->interface && !if_nametoindex(r->interface))
 		note("Warning: The interface %s does not exist, so the service cannot start on "
@@ -92,7 +105,7 @@ int spec_check_addresses(const struct service_spec *r)
 			return fail(RF_EXIT_IO,
 				    "Failed to list the IP addresses of this host: %s.",
 				    rf_error_text(-found));
-		if (found)
+		if (found && !(running && service_has_address(running, &r->address[i])))
 			return fail(RF_EXIT_UNSAFE,
 				    "--address %s is already assigned to %s. A service address "
 				    "moves with the leader, so this host would lose it. Use a "

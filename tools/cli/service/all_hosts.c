@@ -14,6 +14,7 @@
 #define CHECK_TIMEOUT_MS 300000
 /* This limit includes the creation of the filesystems and the start of the service. */
 #define APPLY_TIMEOUT_MS 4000000
+#define LAST_TURN 2
 #define ARGUMENTS_MAX (8 * RF_VOLUMES_MAX + 64)
 
 struct argument_list {
@@ -258,8 +259,19 @@ static int fetch_volume(const struct service_spec *spec, const struct host *lead
 
 /*
  * The leader comes last, so that the service is protected as soon as it runs. The source of a
- * copy comes first, so that no other host has changed if the volume is unsuitable.
+ * copy comes first, so that no other host has changed if the volume is unsuitable. So does a
+ * restart, so that a failed start leads to a failover to the previous definition.
  */
+static unsigned find_turn(const struct setup_request *r, const struct host *h,
+			  bool runs_service)
+{
+	if (r->spec->copies && !r->spec->is_in_use)
+		return !h->is_local;
+	if (r->spec->may_restart && runs_service)
+		return 0;
+	return h->node == r->leader ? LAST_TURN : 1;
+}
+
 static int apply_on_all_hosts(const struct setup_request *r, const struct host_list *hosts,
 			      struct json_object *doc)
 {
@@ -271,10 +283,11 @@ static int apply_on_all_hosts(const struct setup_request *r, const struct host_l
 	for (const struct host *h = hosts->host; is_copy && h < end; h++)
 		if (h->node == r->leader && !h->is_local)
 			rc = fetch_volume(r->spec, h);
-	for (int is_last = 0; is_last <= 1; is_last++)
-		for (const struct host *h = hosts->host; !rc && h < end; h++)
-			if ((is_copy ? !h->is_local : h->node == r->leader) == is_last)
-				rc = apply_on_host(r, h, doc);
+	for (unsigned turn = 0; turn <= LAST_TURN; turn++)
+		for (uint32_t i = 0; !rc && i < hosts->count; i++)
+			if (turn == find_turn(r, &hosts->host[i],
+					      json_row_flag(check_result[i], "running")))
+				rc = apply_on_host(r, &hosts->host[i], doc);
 	return rc;
 }
 

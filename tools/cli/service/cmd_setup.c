@@ -23,7 +23,7 @@ static const char *lvm_pool;
 static bool dry_run, removing, force, is_local, is_check_only, skips_start, yes;
 /* Describes what the command did on this host. */
 static struct {
-	bool has_changed, is_leader, is_running;
+	bool has_changed, is_leader, is_running, is_restarted;
 } outcome;
 
 static const struct opt opts[] = {
@@ -73,6 +73,8 @@ static const struct opt opts[] = {
 	 &spec.gateway, NULL},
 	{"no-start", NULL, "Install the service without starting it", OPT_FLAG, &skips_start,
 	 NULL},
+	{"restart", NULL, "Stop the service if a running unit must change, and start it again",
+	 OPT_FLAG, &spec.may_restart, NULL},
 	{"pool", "POOL", "Create the shared volume group in POOL; default the only pool",
 	 OPT_TEXT, &lvm_pool, NULL},
 	{"local", NULL, "Change only this host, even if the configuration lists other hosts",
@@ -100,12 +102,13 @@ enum file_action { FILE_ACTION_KEEP, FILE_ACTION_WRITE, FILE_ACTION_REMOVE };
 static const char *const action_names[] = {"keep", "write", "remove"};
 
 static struct service installed, wanted;
+static char target_unit[UNIT_NAME_BYTES];
 static bool is_installed;
 static struct file_change {
 	const struct service_file *file;
 	enum file_action action;
 	/*
-	 * Holds the name of a generated systemd unit that must be stopped before this file is
+	 * Holds the name of a systemd unit that must be stopped before this file is
 	 * changed. The string is empty if no unit has to be stopped.
 	 */
 	char unit_to_stop[UNIT_NAME_BYTES];
@@ -227,11 +230,14 @@ static int check_unit_can_change(struct file_change *c)
 			    u.name, u.name,
 			    spec.mkfs && !spec.is_in_use ? ", or add --copy to move its data"
 							 : "");
-	/* The Ansible role recognizes the first words. */
-	return fail(RF_EXIT_NO,
-		    "Cannot change the systemd unit %s while it is %s. Run `systemctl stop "
-		    "ringfence-%s.target` on %s, and repeat the command.",
-		    u.name, u.active, installed.name, hosts_local()->name);
+	if (!spec.may_restart)
+		return fail(RF_EXIT_NO,
+			    "Cannot change the systemd unit %s while it is %s. Add --restart, "
+			    "or first run `systemctl stop ringfence-%s.target` on %s.",
+			    u.name, u.active, installed.name, hosts_local()->name);
+	outcome.is_restarted = true;
+	strcpy(c->unit_to_stop, u.name);
+	return 0;
 }
 
 static int check_file_changes(void)
@@ -263,7 +269,15 @@ static int check_file_changes(void)
 			       strstr(c->file->path, "-address.service") &&
 			       !service_file_has_same_settings(c->file);
 	}
-	return rc || !new_address ? rc : spec_check_addresses(&spec);
+	if (rc || !new_address)
+		return rc;
+	return spec_check_addresses(&spec, outcome.is_restarted ? &installed : NULL);
+}
+
+static int stop_service_unit(const char *unit)
+{
+	return host_run_step(hosts_local(), "stop the service",
+			     HOST_ARGV("systemctl", "stop", "--", unit));
 }
 
 /*
@@ -273,12 +287,12 @@ static int check_file_changes(void)
  */
 static int apply_file_changes(void)
 {
-	int rc = 0;
+	int rc = outcome.is_restarted ? stop_service_unit(target_unit) : 0;
 
 	out_note_change(outcome.has_changed);
 	for (unsigned i = 0; !rc && i < changes; i++)
 		if (change[i].unit_to_stop[0])
-			rc = systemctl_run("stop", change[i].unit_to_stop);
+			rc = stop_service_unit(change[i].unit_to_stop);
 	for (unsigned i = 0; !rc && i < changes; i++)
 		if (change[i].action == FILE_ACTION_REMOVE)
 			rc = service_file_remove(change[i].file->path);
@@ -399,6 +413,7 @@ static int load_named_service(int argc, char **argv)
 			    "characters ._- (the first character must not be a dot or a dash).",
 			    spec.name, RF_NAME_BYTES - 1);
 	strcpy(wanted.name, spec.name);
+	snprintf(target_unit, sizeof(target_unit), "ringfence-%s.target", spec.name);
 	rc = service_load(&installed, spec.name);
 	is_installed = !rc;
 	if (!rc || rc == -ENOENT)
@@ -414,26 +429,34 @@ static int load_named_service(int argc, char **argv)
 static bool needs_leader(void)
 {
 	return !removing && !dry_run && !is_check_only &&
-	       (spec.mkfs || spec.copies ||
+	       (spec.mkfs || spec.copies || outcome.is_restarted ||
 		(spec.config.hosts && !skips_start && systemd_is_running()));
+}
+
+/* Stores whether the unit ringfence-OWNER`suffix` is active. Returns an exit code. */
+static int query_own_unit(const char *owner, const char *suffix, bool *is_active)
+{
+	struct unit_state u = {0};
+
+	snprintf(u.name, sizeof(u.name), "ringfence-%s%s", owner, suffix);
+	if (systemd_is_running() && !systemd_query_units(&u, 1, SYSTEMCTL_QUERY_S))
+		return fail(RF_EXIT_UNREACHABLE,
+			    "%s: Failed to query the state of the unit. Check that `systemctl "
+			    "status` works.",
+			    u.name);
+	*is_active = !strcmp(u.active, "active");
+	return 0;
 }
 
 static int start_service_target(void)
 {
-	struct unit_state target = {0};
-	struct host_command start = {
-		.argv = HOST_ARGV("systemctl", "start", "--no-block", target.name),
-		.timeout_ms = SERVICE_START_MS};
-	int rc;
+	int rc = query_own_unit(spec.name, ".target", &outcome.is_running);
 
-	snprintf(target.name, sizeof(target.name), "ringfence-%s.target", wanted.name);
-	if (!outcome.has_changed)
-		outcome.has_changed = !systemd_query_units(&target, 1, SYSTEMCTL_QUERY_S) ||
-				      strcmp(target.active, "active");
-	rc = host_run(hosts_local(), &start, NULL);
-	if (rc)
-		return host_report_failure(hosts_local(), rc, "start the service");
-	rc = service_await_running(&wanted, rf_boot_ms() + SERVICE_START_MS);
+	outcome.has_changed |= !outcome.is_running;
+	if (!rc)
+		rc = host_run_step(hosts_local(), "start the service",
+				   HOST_ARGV("systemctl", "start", "--no-block", target_unit));
+	rc = rc ?: service_await_running(&wanted, rf_boot_ms() + SERVICE_START_MS);
 	outcome.is_running = !rc;
 	if (!rc && !is_local)
 		service_await_verdict(wanted.volume);
@@ -460,21 +483,6 @@ static int activate_on_leader(void)
 		rc = spec_create_filesystems(&spec, &wanted, &created);
 	outcome.has_changed |= created > 0;
 	return rc || skips_start ? rc : start_service_target();
-}
-
-/* Stores whether the unit ringfence-OWNER`suffix` is active. Returns an exit code. */
-static int query_own_unit(const char *owner, const char *suffix, bool *is_active)
-{
-	struct unit_state u = {0};
-
-	snprintf(u.name, sizeof(u.name), "ringfence-%s%s", owner, suffix);
-	if (systemd_is_running() && !systemd_query_units(&u, 1, SYSTEMCTL_QUERY_S))
-		return fail(RF_EXIT_UNREACHABLE,
-			    "%s: Failed to query the state of the unit. Check that `systemctl "
-			    "status` works.",
-			    u.name);
-	*is_active = !strcmp(u.active, "active");
-	return 0;
 }
 
 static int examine_this_host(void)
@@ -613,6 +621,9 @@ static int run_setup_service(int argc, char **argv)
 		return rc;
 	if (removing && !is_local)
 		service_load_hosts(&spec.config, spec.config_path);
+	/* A dry run must work without the other hosts, but its key `changed` covers them. */
+	if (spec.config.hosts && !is_local && dry_run && tool.json && !geteuid())
+		setup_all_hosts(&(struct setup_request){&spec, opts, 0, removing, true});
 	if (!spec.config.hosts || is_local || dry_run)
 		return setup_this_host();
 	rc = membership_begin_operation(&spec.config);
@@ -628,8 +639,8 @@ static int run_setup(int argc, char **argv)
 	if (argc != 2 || strcmp(argv[0], "lvm"))
 		return run_setup_service(argc, argv);
 	if (removing || force || skips_start || spec.volume || spec.group || spec.mkfs ||
-	    spec.copies || spec.replaces_local || spec.ids.count || spec.mounts.count ||
-	    spec.addresses.count || spec.units.count)
+	    spec.may_restart || spec.copies || spec.replaces_local || spec.ids.count ||
+	    spec.mounts.count || spec.addresses.count || spec.units.count)
 		return fail(RF_EXIT_USAGE, "`ringfence setup lvm` accepts only --pool, "
 					   "--local, --ssh, --check, --dry-run and --config.");
 	return setup_lvm(&(struct lvm_request){argv[1], spec.config_path, lvm_pool, is_local,

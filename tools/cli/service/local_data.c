@@ -133,6 +133,11 @@ int spec_check_mounts(const struct service_spec *r)
 				    "--mount %s: Not a directory. Remove the file, or choose "
 				    "another path.",
 				    m->directory);
+		if (!m->is_new && r->is_in_use)
+			rc = run_data_script(HOST_ARGV("unshare", "--mount", "sh", "-s",
+						       "options", m->directory, r->mkfs ?: "",
+						       r->mount_options),
+					     NULL);
 		if (!m->is_new || !m->kib || r->copies)
 			continue;
 		if (r->mkfs && !r->replaces_local)

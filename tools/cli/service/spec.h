@@ -30,7 +30,7 @@ struct service_spec {
 	const char *mkfs, *failover, *gateway;
 	struct opt_list mounts, addresses, units, ids;
 	uint32_t stop_ms;
-	bool has_stop_timeout, copies, replaces_local;
+	bool has_stop_timeout, copies, replaces_local, may_restart;
 
 	/* spec_resolve() and spec_examine_*() set the remaining fields. */
 	struct rf_config config;
@@ -69,8 +69,8 @@ bool is_path_prefix(const char *directory, const char *path);
  * Returns an exit code.
  */
 int spec_check_programs(const struct service_spec *r);
-/* Checks that no service address is already assigned to this host. Returns an exit code. */
-int spec_check_addresses(const struct service_spec *r);
+/* Fails if this host has a service address, except from `running`, which may be NULL. */
+int spec_check_addresses(const struct service_spec *r, const struct service *running);
 /*
  * Sets the faults that cause a failover, and the gateways to test. Without --failover, an
  * installed service keeps its setting. Returns an exit code.

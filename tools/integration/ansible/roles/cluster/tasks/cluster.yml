@@ -6,6 +6,12 @@
     fail_msg: Define ringfence_volumes or ringfence_pools.
     quiet: true
 
+- name: Check the hosts
+  ansible.builtin.assert:
+    that: __ringfence_members | length > 0 or __ringfence_hosts | length > 1
+    fail_msg: The play must contain all hosts of the cluster, including its existing members. Omit --limit.
+    quiet: true
+
 - name: Forget the results of an earlier run
   ansible.builtin.set_fact:
     __ringfence_absent: []

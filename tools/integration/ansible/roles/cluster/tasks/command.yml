@@ -6,7 +6,7 @@
   vars:
     __ringfence_origin: "{{ __ringfence_on | default(inventory_hostname) }}"
     __ringfence_title: "ringfence {{ __ringfence_argv | first }} on {{ __ringfence_origin }}"
-    # A dry run of setup examines only one host.
+    # A dry run of setup succeeds even if the service is invalid.
     __ringfence_check: "{{ [] if not ansible_check_mode else ['--check'] if __ringfence_argv | first == 'setup' else ['--dry-run'] }}"
   block:
     - name: Begin {{ __ringfence_title }}

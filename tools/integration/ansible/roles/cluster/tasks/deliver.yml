@@ -25,8 +25,9 @@
       ansible.builtin.set_fact:
         __ringfence_message: >-
           {{ __ringfence_delivery.stdout | from_json if __ringfence_delivery.rc | default(1) == 0 else
-             {'status': 255, 'output': '', 'errors': __ringfence_message.host ~ ': ' ~
-               (__ringfence_delivery.stderr | default('', true) or 'The host is unreachable, lacks ringfence, or is not in the play.')
+             {'status': 255, 'output': '', 'errors':
+               (__ringfence_delivery.stderr | default('', true) or
+                'Host ' ~ __ringfence_message.host ~ ' is unreachable, lacks ringfence, or is not in the play.')
                ~ __ringfence_newline}
              | combine({'host': __ringfence_message.sender, 'session': __ringfence_message.session}
                        if __ringfence_message.sender is defined else {}) }}
