@@ -16,6 +16,9 @@ next=${version%.*}.$((${version##*.} + 1))
 mkdir "$LAB/now"
 cp "$LAB_BUILD"/rpm/*.rpm "$LAB/now/" || lab_skip "needs packages; run make rpm"
 expect_exit 0 rpmlint --strict -r "$LAB_ROOT/tools/packaging/rpm/ringfence.rpmlintrc" "$LAB"/now/*.rpm
+expect_exit 0 rpm -qp --requires "$LAB"/now/*."$(uname -m)".rpm
+expect_output '^liburing'
+! grep sodium "$LAB/out" || lab_fail "A package needs libsodium, which RHEL has only in EPEL."
 
 # The later version is made from the source package, so that is whole.
 rpm2cpio "$LAB"/now/*.src.rpm | cpio -i --quiet --to-stdout '*.tar.gz' | tar -C "$LAB" -xz
