@@ -5,16 +5,13 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
-#include <time.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "driver.h"
 
 uint64_t rf_fencer_now_ms(void)
 {
-	struct timespec ts;
-
-	clock_gettime(CLOCK_MONOTONIC, &ts);
-	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
+	return rf_clock_ns(CLOCK_MONOTONIC) / 1000000;
 }
 
 void rf_reply_set_text(struct rf_fence_reply *reply, const char *fmt, ...)

@@ -4,8 +4,8 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "worker.h"
 
 /* A lane walks sysfs recursively, with several path buffers at each level. */
@@ -176,15 +176,8 @@ void rf_worker_destroy(struct rf_worker *w)
 void rf_workers_wait(unsigned ms)
 {
 	struct lane *lane = &pool.lane[own_lane];
-	struct timespec end;
+	const struct timespec end = rf_make_deadline(ms);
 
-	clock_gettime(CLOCK_MONOTONIC, &end);
-	end.tv_sec += ms / 1000;
-	end.tv_nsec += (long)(ms % 1000) * 1000000;
-	if (end.tv_nsec >= 1000000000) {
-		end.tv_sec++;
-		end.tv_nsec -= 1000000000;
-	}
 	pthread_mutex_lock(&pool.lock);
 	while (!lane->has_completion &&
 	       !pthread_cond_timedwait(&lane->job_completed, &pool.lock, &end))

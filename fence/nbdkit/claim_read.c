@@ -6,8 +6,8 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "claim_read.h"
 
 #define DISK_READS_MAX 64u
@@ -296,20 +296,9 @@ static void start_disk_reader(struct claim_query *q, unsigned disk)
 	free(r);
 }
 
-static struct timespec make_deadline(unsigned ms)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	t.tv_nsec += ms % 1000 * 1000000l;
-	t.tv_sec += ms / 1000 + t.tv_nsec / 1000000000l;
-	t.tv_nsec %= 1000000000l;
-	return t;
-}
-
 static void query_all_disks(struct claim_query *q)
 {
-	struct timespec until = make_deadline(WAIT_MS);
+	struct timespec until = rf_make_deadline(WAIT_MS);
 	bool has_majority = false;
 	unsigned i;
 	int rc = 0;
@@ -320,7 +309,7 @@ static void query_all_disks(struct claim_query *q)
 	while (!is_query_final(q) && rc != ETIMEDOUT) {
 		if (!has_majority && has_majority_result(q)) {
 			has_majority = true;
-			until = make_deadline(MINORITY_WAIT_MS);
+			until = rf_make_deadline(MINORITY_WAIT_MS);
 		}
 		rc = pthread_cond_timedwait(&q->changed, &q->lock, &until);
 	}

@@ -11,11 +11,11 @@
  * may be unable to read the quorum disks and no node waits for the thread.
  */
 #include <signal.h>
-#include <time.h>
 
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "plugin.h"
 #include "ringfence/error.h"
 
@@ -42,10 +42,8 @@ static void check_volume_claim(struct rf_target *t, struct rf_volume *v)
 /* Wait for the next check. Returns false if the thread must stop. */
 static bool wait_interval(void)
 {
-	struct timespec until;
+	const struct timespec until = rf_make_deadline(INTERVAL_S * 1000);
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += INTERVAL_S;
 	pthread_mutex_lock(&stop_lock);
 	while (!atomic_load(&should_stop) &&
 	       !pthread_cond_clockwait(&stop_requested, &stop_lock, CLOCK_MONOTONIC, &until))

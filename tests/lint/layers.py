@@ -11,7 +11,8 @@ import os
 _TABLE: list[tuple[str, str]] = [
     # Shared code. fence/ and tools/ use nothing else of daemon/.
     ("daemon/lib/format", ""),
-    ("daemon/lib/sys", ""),
+    ("daemon/lib/sys/clock.h", ""),
+    ("daemon/lib/sys", "daemon/lib/sys/clock.h"),
     ("daemon/lib/cache", ""),
     ("daemon/lib", "daemon/lib/sys"),
     ("daemon/lib/status", ""),
@@ -47,7 +48,7 @@ _TABLE: list[tuple[str, str]] = [
     # A fence does not trust the daemon. It reads the quorum disks itself.
     ("fence/dm", ""),
     ("fence/nbdkit", "daemon/lib/area"),
-    ("fence/fencer", ""),
+    ("fence/fencer", "daemon/lib/sys/clock.h"),
     ("fence/fencer/cache", "fence/fencer daemon/lib/cache daemon/lib/sys"),
     ("fence/fencer/chain", "cache daemon/lib/format"),
     ("fence/fencer/gate", "cache daemon/lib/area daemon/lib/inflight"),
@@ -58,7 +59,7 @@ _TABLE: list[tuple[str, str]] = [
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", "daemon/lib/cache"),
     ("tools/lvm", "libringfence daemon/lib/area"),
-    ("tools/common", "libringfence daemon/lib/format"),
+    ("tools/common", "libringfence daemon/lib/format daemon/lib/sys/clock.h"),
     ("tools/exporter", "common"),
     ("tools/cli", "daemon/lib/config daemon/lib/status common"),
     ("tools/cli/disk", "tools/cli daemon/lib/area"),

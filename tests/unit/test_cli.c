@@ -45,11 +45,6 @@ void note(const char *fmt, ...)
 	(void)fmt;
 }
 
-void note_verbose(const char *fmt, ...)
-{
-	(void)fmt;
-}
-
 void rf_assert_failed(const char *what, const char *file, int line)
 {
 	printf("%s at %s:%d\n", what, file, line);

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/assert.h"
 #include "ringfence/error.h"
 #include "tool.h"
@@ -65,17 +65,6 @@ void note(const char *fmt, ...)
 	va_end(ap);
 }
 
-void note_verbose(const char *fmt, ...)
-{
-	va_list ap;
-
-	if (!tool.verbose || tool.quiet)
-		return;
-	va_start(ap, fmt);
-	print_tool_message(fmt, ap);
-	va_end(ap);
-}
-
 bool should_prompt(bool yes)
 {
 	return !yes && !tool.json && isatty(STDIN_FILENO) && isatty(STDERR_FILENO);
@@ -102,22 +91,14 @@ void tool_sleep_ms(uint32_t ms)
 	nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000l}, NULL);
 }
 
-static long long get_elapsed_ms(long long since_ms)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_BOOTTIME, &t);
-	return t.tv_sec * 1000ll + t.tv_nsec / 1000000 - since_ms;
-}
-
 struct progress progress_begin(long long silent_ms)
 {
-	return (struct progress){get_elapsed_ms(0), FIRST_NOTE_MS + silent_ms};
+	return (struct progress){rf_boot_ms(), FIRST_NOTE_MS + silent_ms};
 }
 
 long long progress_note(struct progress *p, const char *fmt, ...)
 {
-	const long long elapsed_ms = get_elapsed_ms(p->start_ms);
+	const long long elapsed_ms = rf_boot_ms() - p->start_ms;
 	char *subject;
 	va_list ap;
 

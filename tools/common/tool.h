@@ -117,7 +117,7 @@ __attribute__((format(printf, 1, 2))) void note(const char *fmt, ...);
  */
 #define note_result(code, ...) (note(__VA_ARGS__), (code))
 /* Prints an informational message to stderr only if -v was given. */
-__attribute__((format(printf, 1, 2))) void note_verbose(const char *fmt, ...);
+#define note_verbose(...) (tool.verbose ? note(__VA_ARGS__) : (void)0)
 
 /*
  * Returns true if the command should ask for confirmation. Returns false with --yes or --json,

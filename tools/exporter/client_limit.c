@@ -7,7 +7,8 @@
 #include <stdint.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <time.h>
+
+#include "daemon/lib/sys/clock.h"
 
 struct http_client {
 	bool in_use, disconnected;
@@ -23,14 +24,6 @@ struct http_client {
 
 static struct http_client clients[HTTP_CLIENTS_SOCKETS];
 static pthread_mutex_t clients_lock = PTHREAD_MUTEX_INITIALIZER;
-
-static uint64_t monotonic_now_ns(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
 
 static uint64_t client_network(const struct sockaddr *sa)
 {
@@ -102,7 +95,7 @@ static struct http_client *register_client(struct MHD_Connection *c)
 	*p = (struct http_client){
 		.in_use = true,
 		.fd = fd->connect_fd,
-		.since_ns = monotonic_now_ns(),
+		.since_ns = rf_clock_ns(CLOCK_MONOTONIC),
 		.network = client_network(address->client_addr),
 	};
 	return p;
@@ -135,7 +128,7 @@ void client_limit_on_completed(void *arg, struct MHD_Connection *c, void **reque
 	if (!p)
 		return;
 	pthread_mutex_lock(&clients_lock);
-	p->since_ns = monotonic_now_ns();
+	p->since_ns = rf_clock_ns(CLOCK_MONOTONIC);
 	pthread_mutex_unlock(&clients_lock);
 }
 
@@ -144,7 +137,7 @@ void client_limit_expire(void)
 	uint64_t now;
 
 	pthread_mutex_lock(&clients_lock);
-	now = monotonic_now_ns();
+	now = rf_clock_ns(CLOCK_MONOTONIC);
 	for (struct http_client *p = clients; p < clients + HTTP_CLIENTS_SOCKETS; p++)
 		if (is_http_client_open(p) &&
 		    now - p->since_ns >= HTTP_REQUEST_TIMEOUT_S * 1000000000ull)

@@ -32,4 +32,12 @@ static inline uint64_t rf_unix_ns(void)
 	return rf_clock_ns(CLOCK_REALTIME);
 }
 
+/* Returns the time on CLOCK_MONOTONIC at which a wait of `ms` ends. */
+static inline struct timespec rf_make_deadline(unsigned ms)
+{
+	const uint64_t ns = rf_clock_ns(CLOCK_MONOTONIC) + ms * 1000000ull;
+
+	return (struct timespec){(time_t)(ns / 1000000000u), (long)(ns % 1000000000u)};
+}
+
 #endif

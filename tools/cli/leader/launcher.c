@@ -110,7 +110,8 @@ static int relay_to_supervisor(struct relay *r, const struct launch *l, int sign
 		if (message.kind == SUPERVISOR_DETACHED)
 			return message.exit_code;
 		r->shares_group = l->group != 0;
-		(message.kind == SUPERVISOR_STARTED ? note_verbose : note)("%s", message.text);
+		if (message.kind != SUPERVISOR_STARTED || tool.verbose)
+			note("%s", message.text);
 	}
 }
 
