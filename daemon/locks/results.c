@@ -19,7 +19,7 @@ static const struct lock_error {
 	{EAGAIN, RF_EXIT_NO, true, "holds the lock"},
 	{EHOSTDOWN, RF_EXIT_AGAIN, true,
 	 "holds the lock, does not respond, and could not be fenced. Check the fence and "
-	 "maintenance mode with `ringfence status`."},
+	 "maintenance mode with `ringfence status`. After a storage stall, retry."},
 	{EBADMSG, RF_EXIT_BAD_DATA, true,
 	 "has a corrupt lock record on the quorum disks. Run `ringfence repair`."},
 	{ESTALE, RF_EXIT_LEASE_LOST, false,

@@ -139,7 +139,8 @@ def write_while_fenced(trial: Trial) -> str:
         return attack_canary(trial, trial.active, trial.other)
     pool.array.freeze(B)
     try:
-        A.run("ringfence lock vms counter -- true")
+        # After the stall of an earlier case, rule EVICT_OWN_IO can outlast a request that does not wait.
+        A.run(f"timeout {RECOVERY_S} ringfence lock --wait vms counter -- true")
         counter = pool.read_counter()
     finally:
         pool.array.thaw(B)
