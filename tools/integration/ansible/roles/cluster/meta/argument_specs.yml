@@ -83,6 +83,9 @@ argument_specs:
           copy_from:
             type: str
             description: The inventory name of a host whose files in the mount points are copied to the volume once.
+          replace_local:
+            type: bool
+            description: If true, the service uses the volume although the mount points contain files.
       ringfence_restart_services:
         type: bool
         default: true

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# These commands need no other collection. They use the definitions that the package has installed.
+# These commands need no other collection. firewalld reads a new service definition only at a reload, which
+# would discard its runtime rules, so it gets the port. `ringfence init` configures unicast, which needs no IGMP.
 ---
 - name: Query the firewalls
   ansible.builtin.shell: |
     if firewall-cmd --state; then
-      firewall-cmd --query-service=ringfence && firewall-cmd --permanent --query-service=ringfence &&
+      firewall-cmd --query-port=7411/udp && firewall-cmd --permanent --query-port=7411/udp &&
         echo firewalld-open || echo firewalld-closed
     fi
     case $(LC_ALL=C ufw status) in
@@ -21,13 +22,10 @@
   changed_when: true
   when: item.state in __ringfence_firewall.stdout_lines and item.opens == ringfence_cluster_present | bool
   loop:
-    # The first reload reads the service definition.
-    - {state: firewalld-closed, opens: true, command: firewall-cmd --reload}
-    - {state: firewalld-closed, opens: true, command: firewall-cmd --permanent --add-service=ringfence}
-    - {state: firewalld-closed, opens: true, command: firewall-cmd --add-service=ringfence}
-    - {state: firewalld-open, opens: false, command: firewall-cmd --permanent --remove-service=ringfence}
-    - {state: firewalld-open, opens: false, command: firewall-cmd --remove-service=ringfence}
-    - {state: ufw-closed, opens: true, command: ufw allow in proto igmp to 224.0.0.0/4}
+    - {state: firewalld-closed, opens: true, command: firewall-cmd --permanent --add-port=7411/udp}
+    - {state: firewalld-closed, opens: true, command: firewall-cmd --add-port=7411/udp}
+    - {state: firewalld-open, opens: false, command: firewall-cmd --permanent --remove-port=7411/udp}
+    - {state: firewalld-open, opens: false, command: firewall-cmd --remove-port=7411/udp}
     - {state: ufw-closed, opens: true, command: ufw allow ringfence}
     - {state: ufw-open, opens: false, command: ufw delete allow ringfence}
   loop_control:

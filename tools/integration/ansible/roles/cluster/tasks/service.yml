@@ -14,6 +14,7 @@
            + ['--mount'] | product(__ringfence_service.mounts | default([])) | flatten
            + ['--address'] | product(__ringfence_service.addresses | default([])) | flatten
            + ['--unit'] | product(__ringfence_service.units | default([])) | flatten
+           + (['--replace-local'] if __ringfence_service.replace_local | default(false) | bool else [])
            + (['--copy'] if __ringfence_service.copy_from is defined else []))
          + (['--restart'] if ringfence_restart_services | bool else [])
          + ['--', 'service', __ringfence_service.name | string] }}
