@@ -175,6 +175,14 @@ long long json_row_number(struct json_object *row, const char *key)
 	return json_object_get_int64(json_object_object_get(row, key));
 }
 
+struct json_object *json_row_item(struct json_object *row, const char *key, size_t i)
+{
+	struct json_object *list = key ? json_object_object_get(row, key) : row;
+
+	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
+							  : NULL;
+}
+
 bool json_row_flag(struct json_object *row, const char *key)
 {
 	return json_object_get_boolean(json_object_object_get(row, key));

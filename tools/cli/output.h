@@ -60,6 +60,8 @@ struct json_object *out_row(struct json_object *array);
 long long json_row_number(struct json_object *row, const char *key);
 const char *json_row_text(struct json_object *row, const char *key);
 bool json_row_flag(struct json_object *row, const char *key);
+/* Returns an element of the list `key`, or of `row` if `key` is NULL. A missing one is NULL. */
+struct json_object *json_row_item(struct json_object *row, const char *key, size_t i);
 
 /* Declares `row`, and visits each object in the list `key` of the JSON object `o`. */
 #define for_each_row(row, o, key)                                                    \

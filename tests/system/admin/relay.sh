@@ -80,22 +80,35 @@ PLAN=--check converges relay a "${SERVICE[@]}"
 on b rm /etc/systemd/system/ringfence-data-announce.service
 converges relay a "${SERVICE[@]}"
 
-# A mistake is found before the restart, or else the standby takes over with the previous definition.
+# A mistake is found before the restart, or else the previous definition returns.
 started=$(on a systemctl show -p InvocationID app)
 reports 1 false relay b "${SERVICE[@]}" --mount-options noatime
 reports 2 false relay b "${SERVICE[@]}" --restart --mount-options noatme
 reports 107 false relay b "${SERVICE[@]}" --restart --mkfs xfs
 reports 107 false relay b "${SERVICE[@]}" --restart --address 10.99.0.1/24
+reports 107 false relay b setup service data --unit app --restart
 reports 0 false relay b "${SERVICE[@]}" --restart
 expect "the service was restarted" [ "$(on a systemctl show -p InvocationID app)" = "$started" ]
 SERVICE+=(--restart --address 10.99.0.21/24 --mount-options 'nodev,nofail,commit=7')
 converges relay b "${SERVICE[@]}"
 expect "the new options are not in use" on a sh -ec 'findmnt -O commit=7 /srv/data; ip address | grep 10.99.0.21'
-reports 1 true relay b "${SERVICE[@]}" --interface eth9
-must 60 "b runs the previous definition" runs_app b
-reports 0 true relay b "${SERVICE[@]}"
-must 60 "a can take over" first_line_is a 'when a takes over'
-reports 0 true relay b move data --to a
+reports 1 true relay b "${SERVICE[@]}" --interface eth9 --failover none
+must 60 "the previous definition runs" first_line_is a '^data runs on .*when . takes over'
+for host in a b; do
+	printf '[Service]\nType=oneshot\nExecStart=false\n' >"$(host_root $host)/etc/systemd/system/bad.service"
+done
+for _ in 1 2; do
+	reports 1 true relay b "${SERVICE[@]}" --unit bad
+	must 60 "the previous definition runs" first_line_is a '^data runs on'
+done
+reports 0 false relay b "${SERVICE[@]}"
+must 60 "the standby can take over" first_line_is a 'when . takes over'
+expect_exit 0 relay b move data --to a
+
+# After an interrupted change, a repeated join leaves the running service alone.
+reports 0 true directly a "${SERVICE[@]}" --local --address 10.99.0.22/24
+reports 0 false relay a join b
+reports 0 true relay a "${SERVICE[@]}"
 reports 0 true relay a join --add b=10.99.0.77 --dry-run
 expect_output 'already a member'
 

@@ -352,7 +352,7 @@ static int start_and_verify_standby(const struct join *j)
 		install_print_next_step(
 			"set up LVM or use `ringfence lock`, as the guide describes",
 			"man ringfence-pools");
-	else if (!rc && !service_export_get(json_object_object_get(j->data.doc, "services"), 0))
+	else if (!rc && !json_row_item(j->data.doc, "services", 0))
 		install_print_next_step("set up a service on the leader. Omit --mkfs if the "
 					"LUN has a filesystem",
 					"ringfence setup service NAME --mkfs xfs --mount "

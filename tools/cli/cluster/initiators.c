@@ -37,18 +37,12 @@ static const struct initiator_kind {
 				  "uuidgen", "disconnect and reconnect the controllers"},
 };
 
-static struct json_object *get_identity_row(struct json_object *list, size_t i)
-{
-	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
-							  : NULL;
-}
-
 /* iSCSI names and UUIDs are not case-sensitive. */
 static bool has_identity(struct json_object *list, const char *kind, const char *value)
 {
 	struct json_object *row;
 
-	for (size_t i = 0; (row = get_identity_row(list, i)); i++)
+	for (size_t i = 0; (row = json_row_item(list, NULL, i)); i++)
 		if (!strcmp(json_row_text(row, "kind"), kind) &&
 		    !strcasecmp(json_row_text(row, "value"), value))
 			return true;
@@ -184,7 +178,7 @@ static int refuse_shared_identities(struct json_object *own, const char *host,
 	struct json_object *row;
 	int rc = 0;
 
-	for (size_t i = 0; (row = get_identity_row(own, i)); i++) {
+	for (size_t i = 0; (row = json_row_item(own, NULL, i)); i++) {
 		const char *key = json_row_text(row, "kind"),
 			   *value = json_row_text(row, "value");
 		const struct initiator_kind *kind = initiator_kinds;

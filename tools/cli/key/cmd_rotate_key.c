@@ -100,7 +100,7 @@ static int mark_skipped_node(const char *name)
 	int rc;
 
 	for (unsigned i = 0; i < hosts; i++)
-		for (size_t n = 0; (row = remote_status_row(&host[i], "nodes", n)); n++)
+		for (size_t n = 0; (row = json_row_item(host[i].status, "nodes", n)); n++)
 			rf_host_match_add(&match, get_row_node_id(row),
 					  json_row_text(row, "host"));
 	if (!match.node && !parse_u64(name, 10, &id)) {
@@ -117,7 +117,7 @@ static bool host_has_node_id(const struct key_host *h, const char *area_uuid, co
 {
 	struct json_object *area;
 
-	for (size_t i = 0; (area = remote_status_row(h, "areas", i)); i++)
+	for (size_t i = 0; (area = json_row_item(h->status, "areas", i)); i++)
 		if (!strcmp(json_row_text(area, "area_uuid"), area_uuid) &&
 		    !strcmp(json_row_text(area, "node"), id))
 			return true;
@@ -137,8 +137,8 @@ static bool is_retired_node(uint32_t node)
  */
 static bool is_node_unlisted(const struct key_host *by, struct json_object *node)
 {
-	struct json_object *area =
-		remote_status_row(by, "areas", strtoul(json_row_text(node, "area"), NULL, 10));
+	struct json_object *area = json_row_item(
+		by->status, "areas", strtoul(json_row_text(node, "area"), NULL, 10));
 	const char *id = json_row_text(node, "node"), *name = json_row_text(node, "host");
 
 	for (unsigned i = 0; i < hosts; i++)
@@ -164,7 +164,7 @@ static int check_all_nodes_listed(void)
 	for (unsigned i = 0; i < skipped_nodes.count && !rc; i++)
 		rc = mark_skipped_node(skipped_nodes.item[i]);
 	for (unsigned i = 0; i < hosts && !rc; i++)
-		for (size_t n = 0; (node = remote_status_row(&host[i], "nodes", n)); n++)
+		for (size_t n = 0; (node = json_row_item(host[i].status, "nodes", n)); n++)
 			if (is_node_unlisted(&host[i], node))
 				rc = fail(RF_EXIT_UNSAFE,
 					  "Node %s (%s) would be left with the old key. Add "
@@ -272,7 +272,7 @@ static int check_rotation_possible(const struct rf_keys *old)
 
 static bool is_local_host(const struct key_host *h)
 {
-	struct json_object *area = remote_status_row(host, "areas", 0);
+	struct json_object *area = json_row_item(host->status, "areas", 0);
 
 	return host_has_node_id(h, json_row_text(area, "area_uuid"),
 				json_row_text(area, "node"));

@@ -77,14 +77,6 @@ bool run_with_keys(char *const *argv, const struct rf_keys *keys, uint32_t timeo
 	return !run_on_key_host(&local, (const char *const *)argv, keys, NULL);
 }
 
-struct json_object *remote_status_row(const struct key_host *h, const char *list, size_t i)
-{
-	struct json_object *rows = json_object_object_get(h->status, list);
-
-	return json_object_is_type(rows, json_type_array) ? json_object_array_get_idx(rows, i)
-							  : NULL;
-}
-
 int remote_query_status(struct key_host *h)
 {
 	struct host_output output;
@@ -99,7 +91,7 @@ int remote_query_status(struct key_host *h)
 			    "%s: Failed to query ringfenced. Start the daemon on that host. If "
 			    "the host is a storage host, specify it with --storage.",
 			    h->name);
-	if (remote_status_row(h, "keys", 0))
+	if (json_row_item(h->status, "keys", 0))
 		return 0;
 	return fail(RF_EXIT_CANNOT_TELL,
 		    "%s: The daemon does not report its keys for cluster authentication. It is "
@@ -114,11 +106,11 @@ static bool daemon_has_keys(const struct key_host *h, const struct rf_keys *keys
 
 	for (unsigned i = 0; i < keys->count; i++) {
 		rf_key_print(fingerprint, &keys->key[i]);
-		if (strcmp(json_row_text(remote_status_row(h, "keys", i), "fingerprint"),
+		if (strcmp(json_row_text(json_row_item(h->status, "keys", i), "fingerprint"),
 			   fingerprint))
 			return false;
 	}
-	return !remote_status_row(h, "keys", keys->count);
+	return !json_row_item(h->status, "keys", keys->count);
 }
 
 int remote_read_keys(const struct key_host *h, struct rf_keys *keys)

@@ -42,11 +42,6 @@ int remote_read_keys(const struct key_host *h, struct rf_keys *keys);
  */
 int remote_install_keys(struct key_host *h, const struct rf_keys *keys);
 int remote_query_status(struct key_host *h);
-/*
- * Returns element `i` of the array named `list` in the host's `ringfence --json status` output,
- * or NULL if there is no such element.
- */
-struct json_object *remote_status_row(const struct key_host *h, const char *list, size_t i);
 
 /*
  * Runs a local program and passes the cluster keys on its standard input. Returns false if the

@@ -260,7 +260,7 @@ static int fetch_volume(const struct service_spec *spec, const struct host *lead
 /*
  * The leader comes last, so that the service is protected as soon as it runs. The source of a
  * copy comes first, so that no other host has changed if the volume is unsuitable. So does a
- * restart, so that a failed start leads to a failover to the previous definition.
+ * restart, so that all other hosts have the previous definition if the start fails.
  */
 static unsigned find_turn(const struct setup_request *r, const struct host *h,
 			  bool runs_service)

@@ -10,6 +10,7 @@
 
 #include "all_hosts.h"
 #include "await.h"
+#include "copy.h"
 #include "daemon/lib/sys/clock.h"
 #include "setup_lvm.h"
 #include "survey.h"
@@ -253,7 +254,7 @@ static int check_file_changes(void)
 		rc = spec_check_mounts(&spec)
 			     ?: spec_check_gateways(&spec, &installed, &wanted);
 	if (!rc && !removing && !force)
-		rc = spec_check_links(&spec);
+		rc = spec_check_links(&spec) ?: spec_check_dropped_mounts(&spec, &installed);
 	for (struct file_change *c = change; !rc && c < change + changes; c++) {
 		if (c->action == FILE_ACTION_KEEP)
 			continue;
@@ -433,24 +434,9 @@ static bool needs_leader(void)
 		(spec.config.hosts && !skips_start && systemd_is_running()));
 }
 
-/* Stores whether the unit ringfence-OWNER`suffix` is active. Returns an exit code. */
-static int query_own_unit(const char *owner, const char *suffix, bool *is_active)
-{
-	struct unit_state u = {0};
-
-	snprintf(u.name, sizeof(u.name), "ringfence-%s%s", owner, suffix);
-	if (systemd_is_running() && !systemd_query_units(&u, 1, SYSTEMCTL_QUERY_S))
-		return fail(RF_EXIT_UNREACHABLE,
-			    "%s: Failed to query the state of the unit. Check that `systemctl "
-			    "status` works.",
-			    u.name);
-	*is_active = !strcmp(u.active, "active");
-	return 0;
-}
-
 static int start_service_target(void)
 {
-	int rc = query_own_unit(spec.name, ".target", &outcome.is_running);
+	int rc = systemd_query_own_unit(spec.name, ".target", &outcome.is_running);
 
 	outcome.has_changed |= !outcome.is_running;
 	if (!rc)
@@ -467,7 +453,6 @@ static int start_service_target(void)
 static int activate_on_leader(void)
 {
 	struct rf_ctl_volume row;
-	unsigned created = 0;
 	int rc = control_get_volume(wanted.volume, &row);
 
 	/*
@@ -480,8 +465,7 @@ static int activate_on_leader(void)
 		return rc;
 	outcome.is_leader = true;
 	if (spec.mkfs && (!spec.copies || spec.is_in_use))
-		rc = spec_create_filesystems(&spec, &wanted, &created);
-	outcome.has_changed |= created > 0;
+		rc = spec_create_filesystems(&spec, &wanted);
 	return rc || skips_start ? rc : start_service_target();
 }
 
@@ -493,7 +477,7 @@ static int examine_this_host(void)
 	if (spec.mounts.count)
 		snprintf(last, sizeof(last), "-mount%.0u.service",
 			 spec.mounts.count > 1 ? spec.mounts.count : 0);
-	rc = query_own_unit(spec.name, last, &spec.is_in_use);
+	rc = systemd_query_own_unit(spec.name, last, &spec.is_in_use);
 	rc = rc ?: spec_examine_units(&spec, &installed, &wanted);
 	rc = rc ?: spec_examine_mounts(&spec, &installed, &wanted);
 	return rc ?: spec_plan_failover(&spec, &installed, &wanted);
@@ -508,8 +492,8 @@ static int predict_changes(void)
 
 	snprintf(leader, sizeof(leader), "leader@%s",
 		 removing ? installed.volume : wanted.volume);
-	rc = query_own_unit(leader, ".target", &outcome.is_leader)
-		     ?: query_own_unit(spec.name, ".target", &outcome.is_running);
+	rc = systemd_query_own_unit(leader, ".target", &outcome.is_leader)
+		     ?: systemd_query_own_unit(spec.name, ".target", &outcome.is_running);
 	outcome.has_changed |= spec_disable_units(&spec, false) ||
 			       (outcome.is_leader && !outcome.is_running && !skips_start &&
 				(spec.mkfs || spec.copies || spec.config.hosts));
@@ -525,7 +509,6 @@ static int prepare_copy(void)
 	bool is_added[SERVICE_FILES_MAX] = {false};
 	char unit[UNIT_NAME_BYTES];
 	struct rf_ctl_volume row;
-	unsigned created = 0;
 	int rc = service_await_leader(spec.volume, rf_boot_ms() + LEADER_TIMEOUT_MS, &row);
 
 	if (!rc && row.role != RF_ROLE_ACTIVE)
@@ -545,7 +528,7 @@ static int prepare_copy(void)
 		rc = is_added[i] ? service_file_write(f) : 0;
 	}
 	rc = rc ?: systemctl_run("daemon-reload", NULL);
-	rc = rc ?: spec_create_filesystems(&spec, &wanted, &created);
+	rc = rc ?: spec_create_filesystems(&spec, &wanted);
 	rc = rc ?: spec_run_copy_step(&spec, "check");
 	rc = rc ?: spec_run_copy_step(&spec, "mark");
 	if (!rc)
@@ -581,8 +564,19 @@ static int change_this_host(void)
 		    spec.name);
 }
 
+/* Undoes a failed restart. A failover may have begun, but one is not always possible. */
+static void restore_service(struct json_object *options)
+{
+	note("Restoring the previous definition of service %s.", spec.name);
+	spec.mkfs = NULL;
+	service_free(&wanted);
+	if (!service_import(spec.name, options, true) && !service_load(&wanted, spec.name))
+		activate_on_leader();
+}
+
 static int setup_this_host(void)
 {
+	struct json_object *previous;
 	bool applies = !dry_run && !is_check_only;
 	int rc = removing ? 0 : examine_this_host();
 
@@ -594,6 +588,7 @@ static int setup_this_host(void)
 	if (!removing)
 		spec_generate_files(&spec, &wanted);
 	plan_file_changes();
+	previous = service_export_options(&installed);
 	if (!dry_run)
 		rc = check_file_changes();
 	if (!rc)
@@ -602,10 +597,14 @@ static int setup_this_host(void)
 		load_filesystem_modules();
 	if (!rc && needs_leader())
 		rc = activate_on_leader();
+	if (rc == RF_EXIT_NO && spec.may_restart && is_installed && needs_leader() &&
+	    out_has_changed())
+		restore_service(previous);
 	if (!rc)
 		print_file_changes();
 	if (!rc && applies)
 		print_setup_advice();
+	json_object_put(previous);
 	service_free(&wanted);
 	return rc;
 }

@@ -24,13 +24,21 @@ static void export_option(void *options, const char *name, const char *value, bo
 	free(option);
 }
 
+struct json_object *service_export_options(const struct service *s)
+{
+	struct json_object *options = check_alloc(json_object_new_array());
+
+	service_for_each_option(s, export_option, options);
+	return options;
+}
+
 static void export_service(const struct service *s, void *list)
 {
 	struct json_object *row = out_row(list);
 
 	out_text(row, "name", s->name);
 	out_int(row, "checksums", service_get_checksums(s));
-	service_for_each_option(s, export_option, out_array(row, "options"));
+	json_object_object_add(row, "options", service_export_options(s));
 }
 
 void service_export_all(struct json_object *list)
@@ -38,34 +46,32 @@ void service_export_all(struct json_object *list)
 	service_for_each(export_service, list);
 }
 
-struct json_object *service_export_get(struct json_object *list, size_t i)
-{
-	return json_object_is_type(list, json_type_array) ? json_object_array_get_idx(list, i)
-							  : NULL;
-}
-
+/* A running service counts as current, because the other host has then missed its change. */
 static bool is_service_current(const char *name, struct json_object *row)
 {
 	static struct service s;
+	bool is_running;
 
 	if (service_load(&s, name))
 		return false;
 	for (unsigned i = 0; i < s.files; i++)
 		if (access(s.file[i].path, F_OK))
 			return false;
-	return service_get_checksums(&s) == json_row_number(row, "checksums");
+	return service_get_checksums(&s) == json_row_number(row, "checksums") ||
+	       (!systemd_query_own_unit(name, ".target", &is_running) && is_running);
 }
 
-static int import_service(const char *name, struct json_object *options)
+int service_import(const char *name, struct json_object *options, bool is_forced)
 {
 	const char *argv[4 * SERVICE_FILES_MAX] = {"ringfence",  "setup",   "--local",
-						   "--no-start", "service", name};
+						   "--no-start", "service", name,
+						   "--restart",  "--force"};
 	const struct host_command command = {.argv = argv, .timeout_ms = HOST_STEP_MS};
 	struct json_object *option;
-	size_t count = 6;
+	size_t count = is_forced ? 8 : 6;
 
 	for (size_t i = 0; count < sizeof(argv) / sizeof(*argv) - 1 &&
-			   (option = service_export_get(options, i));
+			   (option = json_row_item(options, NULL, i));
 	     i++) {
 		const char *text = json_object_get_string(option);
 
@@ -77,6 +83,7 @@ static int import_service(const char *name, struct json_object *options)
 		    if_nametoindex(text + strlen(INTERFACE_OPTION)))
 			argv[count++] = text;
 	}
+	argv[count] = NULL;
 	return service_relay_step(hosts_local(), "install a service", &command, NULL);
 }
 
@@ -85,14 +92,14 @@ int service_import_all(struct json_object *list, bool is_dry_run, unsigned *inst
 	struct json_object *row;
 	int first_rc = 0;
 
-	for (size_t i = 0; (row = service_export_get(list, i)); i++) {
+	for (size_t i = 0; (row = json_row_item(list, NULL, i)); i++) {
 		const char *name = json_row_text(row, "name");
+		struct json_object *options = json_object_object_get(row, "options");
 		int rc;
 
 		if (is_service_current(name, row))
 			continue;
-		rc = is_dry_run ? 0
-				: import_service(name, json_object_object_get(row, "options"));
+		rc = is_dry_run ? 0 : service_import(name, options, false);
 		*installed += !rc;
 		first_rc = first_rc ?: rc;
 	}

@@ -8,8 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "spec.h"
-#include "tools/cli/hosts/hosts.h"
+#include "all_hosts.h"
 
 static int run_data_script(const char *const *argv, struct host_output *output)
 {
@@ -17,9 +16,7 @@ static int run_data_script(const char *const *argv, struct host_output *output)
 					     HOST_NO_TIMEOUT, .activity = ""};
 	int status = host_run(hosts_local(), &command, output);
 
-	return status >= HOST_NOT_FOUND
-		       ? host_report_failure(hosts_local(), status, "read the local data")
-		       : status;
+	return service_relay_failure(hosts_local(), status, "read the local data");
 }
 
 void service_add_id(struct service *s, bool is_group, const char *name)
@@ -150,6 +147,25 @@ int spec_check_mounts(const struct service_spec *r)
 		     m->directory);
 	}
 	return rc;
+}
+
+int spec_check_dropped_mounts(const struct service_spec *r, const struct service *installed)
+{
+	struct service_part part;
+
+	for (unsigned i = 0; r->may_restart && r->units.count && i < installed->files; i++) {
+		bool is_kept = false;
+
+		service_part_load(&installed->file[i], &part);
+		for (unsigned k = 0; k < r->mounts.count; k++)
+			is_kept |= !strcmp(part.directory, r->mount[k].directory);
+		if (part.kind == PART_FILESYSTEM && !is_kept)
+			return fail(RF_EXIT_UNSAFE,
+				    "%s would not be mounted, so the units could use old local "
+				    "files. Keep that mount, or remove the service first.",
+				    part.directory);
+	}
+	return 0;
 }
 
 int spec_check_links(const struct service_spec *r)

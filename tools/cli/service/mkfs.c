@@ -114,8 +114,7 @@ static int start_block_devices(const struct service *s)
 	return systemctl_run("start", previous);
 }
 
-int spec_create_filesystems(const struct service_spec *r, const struct service *s,
-			    unsigned *created)
+int spec_create_filesystems(const struct service_spec *r, const struct service *s)
 {
 	bool is_blank[SPEC_ITEMS_MAX] = {false};
 	int rc = start_block_devices(s);
@@ -127,7 +126,6 @@ int spec_create_filesystems(const struct service_spec *r, const struct service *
 			/* An installed service must not start on the empty filesystem. */
 			rc = run_mkfs(r->mkfs, r->mount[i].device,
 				      r->copies && !r->mount[i].is_new ? r->copy_label : "");
-			*created += !rc;
 		}
 	return rc;
 }

@@ -83,9 +83,8 @@ int spec_plan_failover(const struct service_spec *r, const struct service *insta
  */
 int spec_check_gateways(const struct service_spec *r, const struct service *installed,
 			struct service *s);
-/* Opens the devices, and creates and counts the filesystems of --mkfs. Returns an exit code. */
-int spec_create_filesystems(const struct service_spec *r, const struct service *s,
-			    unsigned *created);
+/* Opens the devices, and creates the filesystems of --mkfs. Returns an exit code. */
+int spec_create_filesystems(const struct service_spec *r, const struct service *s);
 void spec_generate_files(const struct service_spec *r, struct service *s);
 /* Checks that no other machine replies for a service address. Returns an exit code. */
 int spec_probe_addresses(const struct service_spec *r);
@@ -105,6 +104,8 @@ int spec_examine_mounts(struct service_spec *r, const struct service *installed,
 int spec_check_mounts(const struct service_spec *r);
 /* Checks that --copy leaves no linked directory behind. Returns an exit code. */
 int spec_check_links(const struct service_spec *r);
+/* Fails if --restart would start the units without one of their filesystems. */
+int spec_check_dropped_mounts(const struct service_spec *r, const struct service *installed);
 int spec_stop_units(const struct service_spec *r);
 /* Runs the action check, mark or copy of steps/local-data for each mount. */
 int spec_run_copy_step(const struct service_spec *r, const char *step);

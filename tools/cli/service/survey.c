@@ -27,9 +27,7 @@ void survey_write(struct json_object *doc, const struct service_spec *r,
 
 static const char *get_survey_item(struct json_object *survey, const char *key, size_t i)
 {
-	struct json_object *list = json_object_object_get(survey, key);
-
-	return list ? json_object_get_string(json_object_array_get_idx(list, i)) : NULL;
+	return json_object_get_string(json_row_item(survey, key, i));
 }
 
 static void add_missing_item(struct opt_list *list, const char *item)

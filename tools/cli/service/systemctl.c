@@ -83,6 +83,20 @@ bool systemd_query_units(struct unit_state *unit, unsigned units, unsigned secon
 	return is_complete;
 }
 
+int systemd_query_own_unit(const char *owner, const char *suffix, bool *is_active)
+{
+	struct unit_state u = {0};
+
+	snprintf(u.name, sizeof(u.name), "ringfence-%s%s", owner, suffix);
+	if (systemd_is_running() && !systemd_query_units(&u, 1, SYSTEMCTL_QUERY_S))
+		return fail(RF_EXIT_UNREACHABLE,
+			    "%s: Failed to query the state of the unit. Check that `systemctl "
+			    "status` works.",
+			    u.name);
+	*is_active = !strcmp(u.active, "active");
+	return 0;
+}
+
 char *systemctl_read_properties(const char *unit)
 {
 	const struct host_command show = {.argv = HOST_ARGV("systemctl", "show", "--", unit),

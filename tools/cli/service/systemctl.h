@@ -31,6 +31,8 @@ struct unit_state {
 bool systemd_is_running(void);
 /* Runs systemctl for at most `seconds`. Returns the result of host_run(). */
 int systemctl_try(const char *const *argv, unsigned seconds);
+/* Stores whether the unit ringfence-OWNER`suffix` is active. Returns an exit code. */
+int systemd_query_own_unit(const char *owner, const char *suffix, bool *is_active);
 /* Runs `systemctl VERB UNIT` and returns an exit code. `unit` may be NULL. */
 int systemctl_run(const char *verb, const char *unit);
 /*

@@ -7,12 +7,6 @@
 #include "tools/cli/output.h"
 #include "verdict_lines.h"
 
-/* Return an element of the list under `key`, or NULL after the last one. */
-static struct json_object *get_list_element(struct json_object *o, const char *key, size_t i)
-{
-	return json_object_array_get_idx(json_object_object_get(o, key), i);
-}
-
 static bool has_protection_level(struct json_object *volume, enum rf_protection level)
 {
 	return !strcmp(json_row_text(volume, "protection"), rf_protection_name(level));
@@ -81,7 +75,7 @@ static void print_volume_verdict(const char *prefix, struct json_object *status,
 	struct json_object *service;
 	bool has_service = false;
 
-	for (size_t i = 0; (service = get_list_element(status, "services", i)); i++) {
+	for (size_t i = 0; (service = json_row_item(status, "services", i)); i++) {
 		if (strcmp(json_row_text(service, "on_volume"), name))
 			continue;
 		print_verdict_line(prefix, json_row_text(service, "service"), volume);
@@ -95,7 +89,7 @@ void print_verdict_lines(struct json_object *status)
 {
 	struct json_object *volume;
 
-	for (size_t i = 0; (volume = get_list_element(status, "volumes", i)); i++)
+	for (size_t i = 0; (volume = json_row_item(status, "volumes", i)); i++)
 		print_volume_verdict("", status, volume);
 }
 
@@ -105,7 +99,7 @@ void print_plugin_lines(struct json_object *status)
 	struct json_object *volume;
 
 	for (int state = PLUGIN_UNKNOWN; state >= PLUGIN_OK; state--)
-		for (size_t i = 0; (volume = get_list_element(status, "volumes", i)); i++)
+		for (size_t i = 0; (volume = json_row_item(status, "volumes", i)); i++)
 			if ((int)get_volume_state(volume) == state)
 				print_volume_verdict(prefixes[state], status, volume);
 }
@@ -115,7 +109,7 @@ enum plugin_state get_plugin_state(struct json_object *status)
 	enum plugin_state worst = PLUGIN_OK;
 	struct json_object *volume;
 
-	for (size_t i = 0; (volume = get_list_element(status, "volumes", i)); i++)
+	for (size_t i = 0; (volume = json_row_item(status, "volumes", i)); i++)
 		if (get_volume_state(volume) > worst)
 			worst = get_volume_state(volume);
 	return worst;
