@@ -55,6 +55,14 @@ char *next_list_item(char **rest)
 	return item + strspn(item, " \t");
 }
 
+int fail_invalid_name(const char *what, const char *name)
+{
+	return fail(RF_EXIT_BAD_VALUE,
+		    "Invalid %s '%s': use 1 to %u letters, digits, dots, underscores or "
+		    "hyphens. Do not begin with a dot or a hyphen.",
+		    what, name, RF_NAME_BYTES - 1);
+}
+
 bool is_valid_name(const char *name)
 {
 	const char *c;

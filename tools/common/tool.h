@@ -172,5 +172,7 @@ bool parse_u64(const char *text, int base, uint64_t *value);
 char *next_list_item(char **rest);
 /* Returns true if `text` is a valid name for a cluster or a volume. */
 bool is_valid_name(const char *text);
+/* Prints the rules for such a name, and returns an exit code. */
+int fail_invalid_name(const char *what, const char *name);
 
 #endif

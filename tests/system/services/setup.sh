@@ -44,7 +44,7 @@ refusals() {
 	setup 2 colon service app --mount /srv/a:b
 	setup 2 "without '..'" service app --mount /srv/../a
 	setup 0 ' /srv/..data$' service app --dry-run --mount /srv//..data/
-	setup 2 'first character' service .a --unit app
+	setup 2 'not begin with a dot' service .a --unit app
 	for value in ringfenced multipathd.service ringfence-app-mount2; do
 		setup 2 'depends on this unit' service app --unit $value
 	done

@@ -31,10 +31,7 @@ static int check_volume_name_free(struct change *c, const char *name,
 	const struct rf_volume_desc *v = find_planned_volume(c, name);
 
 	if (!is_valid_name(name))
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid volume name '%s': use 1 to %u letters, digits, dots, "
-			    "underscores or hyphens.",
-			    name, RF_NAME_BYTES - 1);
+		return fail_invalid_name("volume name", name);
 	if (v && v != owner)
 		return fail(
 			RF_EXIT_BAD_VALUE,
@@ -219,10 +216,7 @@ static int apply_cluster_changes(struct rf_super *s, const struct change_request
 		return fail(RF_EXIT_BAD_VALUE, "Invalid --history %u: expected %u to %u.",
 			    request->history, RF_HISTORY_MIN, RF_HISTORY_MAX);
 	if (request->cluster && !is_valid_name(request->cluster))
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid --cluster-rename '%s': use 1 to %u letters, digits, dots, "
-			    "underscores or hyphens.",
-			    request->cluster, RF_NAME_BYTES - 1);
+		return fail_invalid_name("--cluster-rename", request->cluster);
 	if (request->cluster && !request->offline)
 		return fail(
 			RF_EXIT_UNSAFE,

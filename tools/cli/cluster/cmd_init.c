@@ -95,10 +95,7 @@ static int parse_init_options(struct init_plan *p, const char *cluster)
 	if (!options.data || (!options.hosts && access(RF_CONFIG_PATH, F_OK)))
 		return fail_missing_options();
 	if (!is_valid_name(cluster) || !is_valid_name(p->volume))
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid name '%s': use 1 to %u letters, digits, dots, underscores "
-			    "or hyphens.",
-			    is_valid_name(cluster) ? p->volume : cluster, RF_NAME_BYTES - 1);
+		return fail_invalid_name("name", is_valid_name(cluster) ? p->volume : cluster);
 	if (disks > RF_DISKS_MAX || (disks && disks % 2 == 0))
 		return fail(RF_EXIT_USAGE, "Expected 1, 3 or 5 quorum disks, but got %u.",
 			    disks);

@@ -15,10 +15,7 @@ static int add_volume_name(struct format_plan *p, const char *name)
 	uint32_t v;
 
 	if (!is_valid_name(name))
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid volume name '%s': use 1 to %u letters, digits, dots, "
-			    "underscores or hyphens.",
-			    name, RF_NAME_BYTES - 1);
+		return fail_invalid_name("volume name", name);
 	for (v = 0; v < p->super.volumes; v++)
 		if (!strcmp(p->names[v], name))
 			return fail(RF_EXIT_BAD_VALUE, "The volume name '%s' is listed twice.",

@@ -249,12 +249,17 @@ static int check_file_changes(void)
 	if (geteuid())
 		return fail(RF_EXIT_PERMISSION, "This command must run as root. Use --dry-run "
 						"to show the files without root.");
+	if (*spec.dropped_mount && spec.may_restart && spec.units.count && !force)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s would not be mounted, so the units could use old local files. "
+			    "Keep that mount, or remove the service first.",
+			    spec.dropped_mount);
 	rc = removing ? 0 : spec_check_programs(&spec) ?: spec_check_conflicts(&spec);
 	if (!rc && !removing)
 		rc = spec_check_mounts(&spec)
 			     ?: spec_check_gateways(&spec, &installed, &wanted);
 	if (!rc && !removing && !force)
-		rc = spec_check_links(&spec) ?: spec_check_dropped_mounts(&spec, &installed);
+		rc = spec_check_links(&spec);
 	for (struct file_change *c = change; !rc && c < change + changes; c++) {
 		if (c->action == FILE_ACTION_KEEP)
 			continue;
@@ -409,10 +414,7 @@ static int load_named_service(int argc, char **argv)
 		return fail(RF_EXIT_USAGE, "--pool applies only to `ringfence setup lvm`.");
 	spec.name = argv[argc - 1];
 	if (!is_valid_name(spec.name))
-		return fail(RF_EXIT_BAD_VALUE,
-			    "Invalid service name '%s'. Use 1 to %u letters, digits and the "
-			    "characters ._- (the first character must not be a dot or a dash).",
-			    spec.name, RF_NAME_BYTES - 1);
+		return fail_invalid_name("service name", spec.name);
 	strcpy(wanted.name, spec.name);
 	snprintf(target_unit, sizeof(target_unit), "ringfence-%s.target", spec.name);
 	rc = service_load(&installed, spec.name);

@@ -98,11 +98,18 @@ int spec_examine_mounts(struct service_spec *r, const struct service *installed,
 
 	for (struct spec_mount *m = r->mount; !rc && m < r->mount + r->mounts.count; m++) {
 		m->is_new = true;
-		for (unsigned i = 0; i < installed->files; i++) {
-			service_part_load(&installed->file[i], &part);
-			m->is_new &= strcmp(part.directory, m->directory) != 0;
-		}
 		rc = survey_mount_point(r, m, s);
+	}
+	for (unsigned i = 0; i < installed->files; i++) {
+		struct spec_mount *m = r->mount, *end = m + r->mounts.count;
+
+		service_part_load(&installed->file[i], &part);
+		while (m < end && strcmp(part.directory, m->directory))
+			m++;
+		if (m < end)
+			m->is_new = false;
+		else if (part.kind == PART_FILESYSTEM)
+			strcpy(r->dropped_mount, part.directory);
 	}
 	for (unsigned i = 0; !r->ids.count && !r->is_in_use && i < installed->ids; i++)
 		service_add_id(s, installed->id[i].is_group, installed->id[i].name);
@@ -147,25 +154,6 @@ int spec_check_mounts(const struct service_spec *r)
 		     m->directory);
 	}
 	return rc;
-}
-
-int spec_check_dropped_mounts(const struct service_spec *r, const struct service *installed)
-{
-	struct service_part part;
-
-	for (unsigned i = 0; r->may_restart && r->units.count && i < installed->files; i++) {
-		bool is_kept = false;
-
-		service_part_load(&installed->file[i], &part);
-		for (unsigned k = 0; k < r->mounts.count; k++)
-			is_kept |= !strcmp(part.directory, r->mount[k].directory);
-		if (part.kind == PART_FILESYSTEM && !is_kept)
-			return fail(RF_EXIT_UNSAFE,
-				    "%s would not be mounted, so the units could use old local "
-				    "files. Keep that mount, or remove the service first.",
-				    part.directory);
-	}
-	return 0;
 }
 
 int spec_check_links(const struct service_spec *r)

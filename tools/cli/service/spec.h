@@ -42,6 +42,7 @@ struct service_spec {
 		bool is_new;   /* The installed service does not mount this directory. */
 		long long kib; /* Holds the size of a sample of the contents, or 0 for none. */
 	} mount[SPEC_ITEMS_MAX];
+	char dropped_mount[300]; /* An installed mount point that the options omit, or "". */
 	char unit[SPEC_ITEMS_MAX][UNIT_NAME_BYTES];
 	struct service_address address[SPEC_ITEMS_MAX];
 	unsigned members; /* Counts the units that are bound to the service (members.c). */
@@ -104,8 +105,6 @@ int spec_examine_mounts(struct service_spec *r, const struct service *installed,
 int spec_check_mounts(const struct service_spec *r);
 /* Checks that --copy leaves no linked directory behind. Returns an exit code. */
 int spec_check_links(const struct service_spec *r);
-/* Fails if --restart would start the units without one of their filesystems. */
-int spec_check_dropped_mounts(const struct service_spec *r, const struct service *installed);
 int spec_stop_units(const struct service_spec *r);
 /* Runs the action check, mark or copy of steps/local-data for each mount. */
 int spec_run_copy_step(const struct service_spec *r, const char *step);
