@@ -31,8 +31,10 @@ enum rf_pr_status rf_pr_try_write(void *dev, uint64_t path, const struct rf_pr_w
 				  uint32_t offset, uint8_t *data)
 {
 	(void)dev;
-	if (form->command == RF_ARRAY_UNMAP)
+	if (form->command == RF_ARRAY_UNMAP) {
+		t.now_ms += unmap_status == RF_PR_PENDING ? 30000 : 0;
 		return unmap_status;
+	}
 	if (failing_writes && failing_writes--)
 		return RF_PR_AMBIGUOUS;
 	if (is_admitted(path) || (has_silent_hole && form->command == RF_ARRAY_WRITE_SAME))
@@ -204,6 +206,19 @@ static void host_error_of_one_command_is_no_failure(void **state)
 	assert_null(strstr(output, "WORKS 2"));
 }
 
+static void unanswered_command_times_out_only_twice(void **state)
+{
+	const uint64_t start_ms = t.now_ms;
+
+	(void)state;
+	unmap_status = RF_PR_PENDING;
+	run_step(&first, "prepare");
+	run_step(&second, "reserve");
+	assert_in_range(t.now_ms - start_ms, 60000, 61000);
+	assert_null(strstr(output, "FAIL"));
+	assert_null(strstr(output, "WORKS 2"));
+}
+
 static void long_outage_is_no_lack_of_a_command(void **state)
 {
 	(void)state;
@@ -250,6 +265,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(commands_must_work_first, begin),
 		cmocka_unit_test_setup(host_error_of_one_command_is_no_failure, begin),
+		cmocka_unit_test_setup(unanswered_command_times_out_only_twice, begin),
 		cmocka_unit_test_setup(long_outage_is_no_lack_of_a_command, begin),
 		cmocka_unit_test_setup(temporary_error_is_no_evidence, begin),
 		cmocka_unit_test_setup(preempted_host_must_register_again, begin),

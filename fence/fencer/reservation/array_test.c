@@ -28,6 +28,7 @@
 #define AREA_OFFSET (1u << 20)
 #define ATTEMPTS 8u
 #define RETRY_MS 250u
+#define RETRIES_MS 20000u
 #define IDENTITY_ADVICE "Check that each host has its own initiator name or NVMe host ID"
 
 static const struct rf_pr_write_form forms[] = {
@@ -227,6 +228,7 @@ static bool check_sole_holder(struct probe_run *r, uint64_t key, const char *com
 static enum rf_pr_status send_form(const struct probe_run *r, unsigned path, unsigned i)
 {
 	void *dev = r->probe->dev;
+	const uint64_t end_ms = r->probe->ops->now_ms(dev) + RETRIES_MS;
 
 	for (unsigned n = 0;; n++) {
 		enum rf_pr_status s =
@@ -237,6 +239,9 @@ static enum rf_pr_status send_form(const struct probe_run *r, unsigned path, uns
 			return s;
 		if (n == ATTEMPTS)
 			return RF_PR_UNSUPPORTED;
+		/* Each attempt can time out, as the empty write does on istgt. */
+		if (r->probe->ops->now_ms(dev) >= end_ms)
+			n = ATTEMPTS - 1;
 		r->probe->ops->sleep_ms(dev, n ? RETRY_MS : 0);
 		/* The kernel repeats this read during an outage, so one more attempt follows
 		 * it. */

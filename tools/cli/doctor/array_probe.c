@@ -18,8 +18,7 @@
 #include "ringfence/reservation.h"
 
 /* The fencer limits the time of each command, so this limit mainly applies to ssh. */
-#define LOCAL_MS 600000u
-#define REMOTE_MS 60000u
+#define STEP_MS 600000u
 
 void array_probe_add(struct array_probe *t, enum doctor_verdict verdict, const char *advice,
 		     const char *format, ...)
@@ -140,7 +139,7 @@ void array_probe_run_step(struct array_probe *t, const struct array_step *step)
 		.argv = HOST_ARGV(rf_helper_path("ringfence-fencer"), "--examine",
 				  "reservation", device, name,
 				  step->is_pool ? "pool=1" : "pool=0", test, path),
-		.timeout_ms = step->host->is_local ? LOCAL_MS : REMOTE_MS,
+		.timeout_ms = STEP_MS,
 		.captures_errors = true,
 		.activity = "a test of the array"};
 	struct host_output output;
