@@ -11,8 +11,7 @@ import os
 _TABLE: list[tuple[str, str]] = [
     # Shared code. fence/ and tools/ use nothing else of daemon/.
     ("daemon/lib/format", ""),
-    ("daemon/lib/sys/clock.h", ""),
-    ("daemon/lib/sys", "daemon/lib/sys/clock.h"),
+    ("daemon/lib/sys", ""),
     ("daemon/lib/cache", ""),
     ("daemon/lib", "daemon/lib/sys"),
     ("daemon/lib/status", ""),
@@ -48,7 +47,7 @@ _TABLE: list[tuple[str, str]] = [
     # A fence does not trust the daemon. It reads the quorum disks itself.
     ("fence/dm", ""),
     ("fence/nbdkit", "daemon/lib/area"),
-    ("fence/fencer", "daemon/lib/sys/clock.h"),
+    ("fence/fencer", "daemon/lib/sys"),
     ("fence/fencer/cache", "fence/fencer daemon/lib/cache daemon/lib/sys"),
     ("fence/fencer/chain", "cache daemon/lib/format"),
     ("fence/fencer/gate", "cache daemon/lib/area daemon/lib/inflight"),
@@ -59,7 +58,7 @@ _TABLE: list[tuple[str, str]] = [
     # The tools use the on-disk records and the control socket.
     ("tools/libringfence", "daemon/lib/cache"),
     ("tools/lvm", "libringfence daemon/lib/area"),
-    ("tools/common", "libringfence daemon/lib/format daemon/lib/sys/clock.h"),
+    ("tools/common", "libringfence daemon/lib/format daemon/lib/sys"),
     ("tools/exporter", "common"),
     ("tools/cli", "daemon/lib/config daemon/lib/status common"),
     ("tools/cli/disk", "tools/cli daemon/lib/area"),
