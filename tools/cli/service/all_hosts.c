@@ -189,6 +189,7 @@ static int apply_on_host(const struct setup_request *r, const struct host *host,
 	int status = run_setup_on_host(r, host, false, &output);
 
 	service_relay_messages(host, output.errors);
+	out_note_change(!output.json); /* A host whose result is lost may have changed. */
 	if (!status)
 		record_host_result(r, host, output.json, doc);
 	host_output_free(&output);

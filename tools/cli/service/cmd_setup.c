@@ -599,8 +599,8 @@ static int setup_this_host(void)
 		load_filesystem_modules();
 	if (!rc && needs_leader())
 		rc = activate_on_leader();
-	if (rc == RF_EXIT_NO && spec.may_restart && is_installed && needs_leader() &&
-	    out_has_changed())
+	if ((rc == RF_EXIT_NO || rc == RF_EXIT_TIMED_OUT) && spec.may_restart && is_installed &&
+	    needs_leader() && out_has_changed())
 		restore_service(previous);
 	if (!rc)
 		print_file_changes();
