@@ -98,6 +98,10 @@ expect "the keys differ" [ "$(read_key a)$(read_key a)" = "$(read_key b)$(read_k
 expect "the key is unchanged" [ "$(sort -u "$LAB/keys" | wc -l)" = 2 ]
 play all unchanged --check
 
+expect_exit 0 on a sh -c 'grep ^[a-z] /etc/sos/extras.d/ringfence | sh -e'
+expect "sosreport lacks the slots of an area" [ "$(grep -c '^NODE.*SEQ' "$LAB/out")" = 2 ]
+cat "$LAB/out" >>"$LAB/all-output"
+
 play all changed -e ringfence_cluster_present=false
 expect "a key remains" [ -z "$(read_key a)$(read_key b)$(read_key c)" ]
 play all unchanged -e ringfence_cluster_present=false
