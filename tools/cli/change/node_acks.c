@@ -3,6 +3,8 @@
  * Reads the nodes' slots on the quorum disks during `ringfence change` to find out which nodes
  * are running, which accept the change, and which have switched to the new area.
  */
+#include <sys/param.h>
+
 #include "change.h"
 #include "daemon/lib/format/lock_record.h"
 #include "daemon/lib/sys/clock.h"
@@ -143,11 +145,6 @@ int node_acks_check_lagging(struct change *c)
 	return 0;
 }
 
-static uint32_t node_silence_timeout_ms(const struct rf_timing *t)
-{
-	return t->slot_timeout_ms > t->lease_ms ? t->slot_timeout_ms : t->lease_ms;
-}
-
 /*
  * Checks whether node `n` has accepted the proposed change of the quorum area. Returns 0 if the
  * node has accepted or is not running, and -1 if it has not answered yet. Returns an exit code
@@ -179,7 +176,7 @@ static int check_node_ack(const struct change *c, uint32_t n)
 	if (!is_node_joined(n))
 		return 0;
 	if (!monitor.is_alive[n])
-		return monitor_elapsed_ms() < node_silence_timeout_ms(t) ? -1 : 0;
+		return monitor_elapsed_ms() < MAX(t->slot_timeout_ms, t->lease_ms) ? -1 : 0;
 	if (n > c->plan.super.id.nodes)
 		return fail_for_node(n, "Node %u (%s) is running, so its ID cannot be removed. "
 					"Stop ringfenced on that node first.");

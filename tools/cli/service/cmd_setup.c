@@ -623,8 +623,12 @@ static int run_setup_service(int argc, char **argv)
 	if (removing && !is_local)
 		service_load_hosts(&spec.config, spec.config_path);
 	/* A dry run must work without the other hosts, but its key `changed` covers them. */
-	if (spec.config.hosts && !is_local && dry_run && tool.json && !geteuid())
+	if (spec.config.hosts && !is_local && dry_run && tool.json && !geteuid()) {
+		const unsigned resolved_units = spec.units.count;
+
 		setup_all_hosts(&(struct setup_request){&spec, opts, 0, removing, true});
+		spec.units.count = resolved_units;
+	}
 	if (!spec.config.hosts || is_local || dry_run)
 		return setup_this_host();
 	rc = membership_begin_operation(&spec.config);

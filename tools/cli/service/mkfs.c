@@ -122,10 +122,9 @@ int spec_create_filesystems(const struct service_spec *r, const struct service *
 	for (unsigned i = 0; !rc && r->mkfs && i < r->mounts.count; i++)
 		rc = check_mkfs_device(r, r->mount[i].device, &is_blank[i]);
 	for (unsigned i = 0; !rc && i < r->mounts.count; i++)
-		if (is_blank[i]) {
-			/* An installed service must not start on the empty filesystem. */
+		/* An installed service must not start on the empty filesystem. */
+		if (is_blank[i])
 			rc = run_mkfs(r->mkfs, r->mount[i].device,
 				      r->copies && !r->mount[i].is_new ? r->copy_label : "");
-		}
 	return rc;
 }
