@@ -555,7 +555,7 @@ static int change_this_host(void)
 	operation_detach();
 	rc = is_copy ? prepare_copy() : 0;
 	rc = rc ?: apply_file_changes();
-	if (!rc && stops_units())
+	if (!rc && (stops_units() || outcome.is_restarted))
 		rc = spec_stop_units(&spec);
 	if (rc || !is_copy || !(rc = spec_run_copy_step(&spec, "copy")))
 		return rc;
