@@ -63,7 +63,7 @@ follow_advice() {
 		run "${BASH_REMATCH[1]}" sh -c "${BASH_REMATCH[2]}"
 	elif [[ $text =~ \(([a-d])\)\ has\ not\ left.*Stop\ ringfenced\ on\ that\ host ]]; then
 		run "${BASH_REMATCH[1]}" systemctl stop ringfenced || grep -q 'powered off, and add --force' <<<"$text"
-	elif [[ $text =~ Run\ $command\ on\ ([a-d]),\ and\ repeat ]]; then
+	elif [[ $text =~ [Rr]un\ $command\ on\ ([a-d])(,\ and\ repeat|\.) ]]; then
 		run "${BASH_REMATCH[2]}" sh -c "${BASH_REMATCH[1]}"
 	elif [[ $text =~ is\ obsolete,\ run\ $command,\ and\ repeat ]]; then
 		run "$1" sh -c "${BASH_REMATCH[1]} --yes"
