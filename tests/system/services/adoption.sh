@@ -217,6 +217,7 @@ move_timeout() {
 	on "$HOST" ringfence move data --timeout 1s >"$LAB/move" 2>&1 &
 	move=$!
 	must 30 "the move gives up" grep -q 'Timed out .* app.service' "$LAB/move"
+	must 30 "the start waits for the stop" on "$HOST" sh -c 'systemctl list-jobs | grep "app.service *start"'
 	expect_exit 0 on "$HOST" systemctl stop delay
 	wait $move
 	expect "the move printed: $(cat "$LAB/move")" grep -q 'run on this host again' "$LAB/move"

@@ -210,16 +210,19 @@ int stop_volume_units(const struct rf_ctl_volume *volume, struct stop_request *r
 	return rc;
 }
 
-/* The job may have ended meanwhile, so an error is not shown. */
-static void cancel_unit_job(uint32_t id)
+/* A job may have ended meanwhile, so an error is not shown. */
+static void cancel_unit_jobs(const struct volume_units *v, bool of_activators)
 {
 	char job[16];
 	const struct host_command command = {.argv = HOST_ARGV("systemctl", "cancel", job),
 					     .timeout_ms = SYSTEMCTL_QUERY_S * 1000,
 					     .captures_errors = true};
 
-	snprintf(job, sizeof(job), "%u", id);
-	host_run(hosts_local(), &command, NULL);
+	for (const struct unit_state *u = v->unit; u < v->unit + v->count; u++) {
+		snprintf(job, sizeof(job), "%u", u->job);
+		if (u->job && is_activator_unit(u->name) == of_activators)
+			host_run(hosts_local(), &command, NULL);
+	}
 }
 
 int start_volume_units(const char *volume)
@@ -227,10 +230,14 @@ int start_volume_units(const char *volume)
 	struct volume_units v = {0};
 	int rc = list_volume_units(&v, volume);
 
-	if (!rc && systemd_query_units(v.unit, v.count, SYSTEMCTL_QUERY_S))
-		for (const struct unit_state *u = v.unit; u < v.unit + v.count; u++)
-			if (u->job)
-				cancel_unit_job(u->job);
+	/*
+	 * A socket would stop as soon as the job of its service is cancelled, and cannot start
+	 * while that service is still stopping (socket_start() in systemd's socket.c).
+	 */
+	if (!rc && systemd_query_units(v.unit, v.count, SYSTEMCTL_QUERY_S)) {
+		cancel_unit_jobs(&v, true);
+		cancel_unit_jobs(&v, false);
+	}
 	rc = rc ?: control_leader_targets(&v, false, SERVICE_START_MS);
 	free(v.unit);
 	return rc;
