@@ -89,8 +89,13 @@ int node_acks_check_support(struct change *c)
 				    "record (slot) of node %u is unreadable. Run `ringfence "
 				    "verify` for details.",
 				    n);
-		if (is_node_joined(n) && !c->retired_seq[n] &&
-		    !(monitor.slot[n].change & RF_CHANGE_ABLE))
+		if (!is_node_joined(n) || c->retired_seq[n])
+			continue;
+		if (monitor.slot[n].held_s == RF_FENCE_HOLDS_EVER)
+			return fail_for_node(
+				n, "Node %u (%s) may delay a write indefinitely, so the change "
+				   "would never end. Run `ringfence doctor` on that host.");
+		if (!(monitor.slot[n].change & RF_CHANGE_ABLE))
 			return fail_for_node(
 				n,
 				"Node %u (%s) has joined with a release of ringfence that is "
