@@ -28,7 +28,7 @@
 #define AREA_OFFSET (1u << 20)
 #define ATTEMPTS 8u
 #define RETRY_MS 250u
-#define RETRIES_MS 20000u
+#define FORM_LIMIT_MS 20000u
 #define IDENTITY_ADVICE "Check that each host has its own initiator name or NVMe host ID"
 
 static const struct rf_pr_write_form forms[] = {
@@ -228,7 +228,7 @@ static bool check_sole_holder(struct probe_run *r, uint64_t key, const char *com
 static enum rf_pr_status send_form(const struct probe_run *r, unsigned path, unsigned i)
 {
 	void *dev = r->probe->dev;
-	const uint64_t end_ms = r->probe->ops->now_ms(dev) + RETRIES_MS;
+	const uint64_t end_ms = r->probe->ops->now_ms(dev) + FORM_LIMIT_MS;
 
 	for (unsigned n = 0;; n++) {
 		enum rf_pr_status s =

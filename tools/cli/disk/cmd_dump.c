@@ -4,6 +4,7 @@
  * records.
  */
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -251,10 +252,8 @@ static void add_record_hex(struct json_object *o, const uint8_t *raw, unsigned b
 			   bool known)
 {
 	char text[2 * RF_LOCK_RECORD_BYTES + 1];
-	unsigned i;
 
-	for (i = 0; i < bytes; i++)
-		snprintf(text + 2 * i, 3, "%02x", raw[i]);
+	sodium_bin2hex(text, sizeof(text), raw, bytes);
 	out_text(o, "hex", show_hex && known ? text : NULL);
 }
 

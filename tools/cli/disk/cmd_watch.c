@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "tools/cli/output.h"
@@ -169,16 +170,6 @@ static void draw_watch_screen(void)
 	json_object_put(doc);
 }
 
-static void double_interval(void)
-{
-	interval_ms = interval_ms > INTERVAL_MAX_MS / 2 ? INTERVAL_MAX_MS : 2 * interval_ms;
-}
-
-static void halve_interval(void)
-{
-	interval_ms = interval_ms < 2 * INTERVAL_MIN_MS ? INTERVAL_MIN_MS : interval_ms / 2;
-}
-
 /* Handles a key press. Returns false if the command must exit. */
 static bool handle_watch_key(int key)
 {
@@ -197,10 +188,10 @@ static bool handle_watch_key(int key)
 		view.reverse = !view.reverse;
 		break;
 	case '+':
-		double_interval();
+		interval_ms = MIN(2ull * interval_ms, INTERVAL_MAX_MS);
 		break;
 	case '-':
-		halve_interval();
+		interval_ms = MAX(interval_ms / 2, INTERVAL_MIN_MS);
 		break;
 	case 'j':
 		view.top++;

@@ -35,11 +35,6 @@ static const struct out_col cols[] = {
 	{"MOVED", "moved", OUT_YESNO, 0},
 };
 
-static bool is_local_node(const struct control_status *s, const struct rf_ctl_node *n)
-{
-	return n->node == s->area[n->area].node;
-}
-
 /* A volume stays if its only alternative is a node that the daemon accepts as a last resort. */
 static bool is_ready_node(const struct rf_ctl_node *n, const struct rf_ctl_volume *v)
 {
@@ -84,7 +79,7 @@ static const struct rf_ctl_node *choose_rebalance_target(const struct control_st
 
 		if (n->area != v->area)
 			continue;
-		if (is_local_node(s, n)) {
+		if (n->node == s->area[n->area].node) {
 			self = n;
 			continue;
 		}
