@@ -136,9 +136,9 @@ static void run_seed(struct sim *w, const struct options *o, uint64_t seed)
 	if (!o->mutant) {
 		print_fault_mix(w);
 		printf("violation: %s\nagain: rf-sim --seeds %" PRIu64 "..%" PRIu64
-		       " --trace%s%s\n",
+		       " --trace%s%s%s\n",
 		       w->violation, seed, seed, o->profile ? " --profile " : "",
-		       o->profile ? o->profile : "");
+		       o->profile ? o->profile : "", o->outcomes ? " --outcomes" : "");
 	} else {
 		printf("mutant %s killed by seed %" PRIu64 " (%s): %s\n", o->mutant, seed,
 		       a.profile, w->violation);
