@@ -2,6 +2,10 @@
 # Defines the entry points, which run the suites that tests/suites assigns to them. The fragment in
 # the directory of a suite defines its target. See README.md.
 
+# SUITE-quick is the part of a long suite that CI runs. Both can share a recipe, which uses these functions.
+rf_is_quick = $(filter %-quick,$@)
+rf_seeds = --seeds 1..$$(($(1) / $(if $(rf_is_quick),10,1))) --jobs 2
+
 include tests/lint/build.mk
 include tests/unit/build.mk
 include tests/unit/nbdkit/build.mk

@@ -156,7 +156,7 @@ E2E_TESTS := \
 .PHONY: check-e2e
 
 check-e2e: test-programs $(RF_E2E_EXTRA)
-	@RF_SIDE_BY_SIDE=3 tests/lib/run e2e $(E2E_TESTS)
+	@RF_SIDE_BY_SIDE=4 tests/lib/run e2e $(E2E_TESTS)
 
 # `make torture-e2e` injects random faults for MINUTES. `make check-long` includes a short run.
 MINUTES ?= 5

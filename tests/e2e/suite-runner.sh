@@ -20,7 +20,7 @@ expect_repeated() {
 disks_begin make python3
 mkdir -p "$LAB"/tree/{daemon,man,tests/{vm,sim,lib}}
 printf '%s\n\tThis suite is a part of the test.\n' 'vm long - 1 - vm' 'sim system idle 1 - sim' 'manual check - 1 - pages' \
-	'quick system subset 1 - vm' 'skips none - 1 - vm' 'fails none - 1 - vm' 'hangs none - 0.02 - vm' >"$LAB/tree/tests/suites"
+	'quick system idle,subset 1 - vm' 'skips none - 1 - vm' 'fails none - 1 - vm' 'hangs none - 0.02 - vm' >"$LAB/tree/tests/suites"
 sed 's/^ */\t/;s/^\t\([a-z ]*:$\)/\1/' >"$LAB/tree/Makefile" <<END
 vm sim manual quick:
   @echo \$@ >>../ran

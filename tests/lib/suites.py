@@ -16,7 +16,8 @@ TESTED_EXAMPLE = re.compile(rb"<!-- example: test .*?```.*?```", re.S)
 class Suite(NamedTuple):
     name: str
     entry: str
-    kind: str
+    is_idle: bool
+    is_subset: bool
     minutes: float
     inputs: list[str]
     description: str
@@ -26,14 +27,15 @@ def read_suites() -> dict[str, Suite]:
     """Return the suites of the source tree in the working directory, by name."""
     suites = {}
     for row, description in re.findall(r"^([a-z].*)\n\t(.*)", Path("tests/suites").read_text(), re.M):
-        name, entry, kind, minutes, _, inputs = row.split()
-        suites[name] = Suite(name, entry, kind, float(minutes), inputs.split(","), description)
+        name, entry, flags, minutes, _, inputs = row.split()
+        suites[name] = Suite(name, entry, "idle" in flags, "subset" in flags, float(minutes), inputs.split(","),
+                             description)
     return suites
 
 
 def select_suites(entry_point: str) -> list[Suite]:
     return [suite for suite in read_suites().values() if suite.entry in ENTRY_POINTS[entry_point] and
-            not (entry_point == "check-release" and suite.kind == "subset")]
+            not (entry_point == "check-release" and suite.is_subset)]
 
 
 @cache

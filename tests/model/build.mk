@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Verifies the Promela models. `make check-model` is exhaustive for two nodes.
 
-.PHONY: check-model check-model-change check-model-full
+.PHONY: check-model check-model-change check-model-full check-model-locks
 
 check-model:
 	@tests/model/run quick
+
+check-model-locks:
+	@tests/model/run locks
 
 check-model-full:
 	@tests/model/run full

@@ -3,7 +3,7 @@
 #
 #   make sim SEEDS=1..200000 JOBS=2   Run many seeds.
 #   make sim-pool                     Run 1,000,000 fault schedules in pools.
-#   make check-sim                    Run 2,000 seeds, as part of `make check-system`.
+#   make check-sim                    Run hundreds of seeds of each profile.
 #   make check-mutants                Disable each rule in turn. An oracle must detect that.
 
 RF_SIM_SOURCES := \
@@ -58,7 +58,7 @@ $(eval $(call rf_program,rf-sim,tests/sim/core/main.c,librf-sim librf-core librf
 SEEDS ?= 1..2000
 JOBS ?= 2
 
-.PHONY: sim sim-pool sim-scale check-sim check-sim-short check-mutants
+.PHONY: sim sim-pool sim-scale check-sim check-sim-quick check-sim-short check-mutants
 sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds $(SEEDS) --jobs $(JOBS)
 
@@ -67,23 +67,23 @@ POOL_SEEDS ?= 1..20000
 sim-pool: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds $(POOL_SEEDS) --jobs $(JOBS) --profile pool
 
-check-sim: $(B)/bin/rf-sim
-	@$(B)/bin/rf-sim --seeds 1..2400 --jobs 2
-	@$(B)/bin/rf-sim --seeds 1..500 --jobs 2 --profile restarts
-	@$(B)/bin/rf-sim --seeds 1..800 --jobs 2 --profile moves
-	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile rollback
-	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile clones
-	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile direct
-	@$(B)/bin/rf-sim --seeds 1..150 --jobs 2 --profile impaired
-	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile repair
-	@$(B)/bin/rf-sim --seeds 1..1000 --jobs 2 --profile replace --outcomes
-	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile servers
-	@$(B)/bin/rf-sim --seeds 1..300 --jobs 2 --profile reboots
-	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile split
+check-sim check-sim-quick: $(B)/bin/rf-sim
+	@$(B)/bin/rf-sim $(call rf_seeds,2400)
+	@$(B)/bin/rf-sim $(call rf_seeds,500) --profile restarts
+	@$(B)/bin/rf-sim $(call rf_seeds,800) --profile moves
+	@$(B)/bin/rf-sim $(call rf_seeds,300) --profile rollback
+	@$(B)/bin/rf-sim $(call rf_seeds,300) --profile clones
+	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile direct
+	@$(B)/bin/rf-sim $(call rf_seeds,150) --profile impaired
+	@$(B)/bin/rf-sim $(call rf_seeds,1000) --profile repair
+	@$(B)/bin/rf-sim $(call rf_seeds,1000) --profile replace --outcomes
+	@$(B)/bin/rf-sim $(call rf_seeds,300) --profile servers
+	@$(B)/bin/rf-sim $(call rf_seeds,300) --profile reboots
+	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile split
 	@$(B)/bin/rf-sim --seeds 507 --profile split
-	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile ballots
-	@$(B)/bin/rf-sim --seeds 1..200 --jobs 2 --profile pool
-	@$(B)/bin/rf-sim --seeds 1..600 --jobs 2 --profile pool-moves
+	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile ballots
+	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile pool
+	@$(B)/bin/rf-sim $(call rf_seeds,600) --profile pool-moves
 
 check-sim-short: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..50 --jobs 2

@@ -2,7 +2,7 @@
 # Runs the real daemon for days of virtual time under a simulated kernel (see daemon_sim.h).
 #
 #   make check-sim-daemon            Simulate one day with one fault per hour, and a pool with
-#                                    one fault per minute, as part of `make check-system`.
+#                                    one fault per minute.
 #   make sim-daemon DAYS=30 JOBS=2   Simulate more days, in parallel clusters.
 #   make sim-daemon DAYS=3 SEED=77   Use another seed.
 #   make sim-daemon POOL=1           Simulate a pool instead of volumes.
@@ -57,7 +57,7 @@ RF_BUILT_EXTRA += $(B)/lib/rf-sim-daemon.so
 DAYS ?= 1
 SEED ?= 1
 
-.PHONY: sim-daemon check-sim-daemon
+.PHONY: sim-daemon check-sim-daemon check-sim-daemon-quick
 sim-daemon: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ringfence
 	@$(B)/bin/rf-sim-daemon --days $(DAYS) --jobs $(JOBS) --seed $(SEED) $(if $(POOL),--pool --every 1)
 
@@ -65,3 +65,7 @@ check-sim-daemon: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ring
 	@tests/sim/daemon/check-injected-bugs $(B)/bin/rf-sim-daemon
 	@$(B)/bin/rf-sim-daemon --pool --days 0.01 --every 1 --seed 2
 	@$(B)/bin/rf-sim-daemon --days 1
+
+check-sim-daemon-quick: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ringfence
+	@$(B)/bin/rf-sim-daemon --pool --days 0.005 --every 1 --seed 2
+	@$(B)/bin/rf-sim-daemon --days 0.08

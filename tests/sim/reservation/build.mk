@@ -2,7 +2,8 @@
 # Runs the real reservation driver against a model of a storage target.
 #
 #   make sim-reservation SEEDS=1..500000 JOBS=2   Run many seeds.
-#   make check-sim-reservation                    Run 10,000 seeds, and disable each rule once.
+#   make check-sim-reservation                    Run 16,000 seeds.
+#   make check-mutants-reservation                Disable each rule once.
 
 RF_RESERVE_WRAPS := __poll_chk clock_gettime close fcntl fstat ioctl nanosleep open poll \
 	read recv rf_array_describe rf_pr_parse_full_status rf_pr_parse_keys rf_pr_parse_nvme rf_pr_preempt_older rf_pr_acquire send stat timerfd_create \
@@ -19,7 +20,8 @@ $(eval $(call rf_program,rf-sim-reservation,$(call rf_sources,tests/sim/reservat
 	$(addprefix daemon/lib/sys/,block.c sysfs.c)))
 $(B)/bin/rf-sim-reservation: private LDLIBS += $(RF_RESERVE_WRAPS:%=-Wl,--wrap=%)
 
-.PHONY: sim-reservation sim-reservation-mutants check-sim-reservation
+.PHONY: sim-reservation sim-reservation-mutants check-mutants-reservation check-sim-reservation \
+	check-sim-reservation-quick
 sim-reservation: $(B)/bin/rf-sim-reservation
 	@$(B)/bin/rf-sim-reservation --seeds $(SEEDS) --jobs $(JOBS)
 
@@ -29,9 +31,11 @@ sim-reservation-mutants:
 		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/sim/reservation" \
 		build/reserve-mutant/bin/rf-sim-reservation
 
-check-sim-reservation: $(B)/bin/rf-sim-reservation sim-reservation-mutants
+check-mutants-reservation: sim-reservation-mutants
 	@build/reserve-mutant/bin/rf-sim-reservation --seeds 1..10000 --jobs 2 --mutants
-	@$(B)/bin/rf-sim-reservation --seeds 1..10000 --jobs 2
-	@$(B)/bin/rf-sim-reservation --seeds 1..4000 --jobs 2 --luns
-	@$(B)/bin/rf-sim-reservation --seeds 1..1000 --jobs 2 --queues
-	@$(B)/bin/rf-sim-reservation --seeds 1..1000 --jobs 2 --pool
+
+check-sim-reservation check-sim-reservation-quick: $(B)/bin/rf-sim-reservation
+	@$(B)/bin/rf-sim-reservation $(call rf_seeds,10000)
+	@$(B)/bin/rf-sim-reservation $(call rf_seeds,4000) --luns
+	@$(B)/bin/rf-sim-reservation $(call rf_seeds,1000) --queues
+	@$(B)/bin/rf-sim-reservation $(call rf_seeds,1000) --pool

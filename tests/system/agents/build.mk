@@ -14,4 +14,4 @@ AGENT_TESTS := \
 .PHONY: check-agents
 
 check-agents: test-programs
-	$(rf_with_make) tests/lib/run agents $(AGENT_TESTS)
+	$(rf_with_make) RF_SIDE_BY_SIDE=3 tests/lib/run agents $(AGENT_TESTS)

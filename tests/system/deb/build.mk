@@ -2,10 +2,15 @@
 # Builds the Debian packages, checks them with lintian, and tests their installation, use and
 # removal.
 
-.PHONY: deb deb-next check-deb
+.PHONY: deb deb-next check-deb check-deb-quick
 
+# Many suites need the packages, so they are kept until a source, a program or their directory changes.
 deb: all
-	$(rf_with_make) tools/packaging/debian/build $(B)/deb
+	$(rf_with_make); export MAKE; \
+	if [ -n "$$(find Makefile LICENSE README.md daemon fence include man tools $(rf_built) $(B)/deb \
+		-newer $(B)/deb.built -print -quit 2>&1)" ]; then \
+		tools/packaging/debian/build $(B)/deb && touch $(B)/deb.built; \
+	fi
 
 # Upgrade tests install these packages, which have a higher version number.
 deb-next: deb
@@ -26,3 +31,6 @@ DEB_TESTS := \
 check-deb: deb-next test-programs
 	$(rf_with_make); export MAKE; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
 		tests/lib/run deb $(DEB_TESTS) && exit $$packages
+
+check-deb-quick: deb-next test-programs
+	$(rf_with_make) RF_SIDE_BY_SIDE=2 tests/lib/run deb $(addprefix tests/system/deb/,deb.sh two-hosts.sh udev.sh)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs the black-box test of data integrity. See ringfence-hacking(7).
 #
-#   make check-integrity                  Inject each fault once for each fence, as part of
-#                                         `make check-system`.
+#   make check-integrity                  Inject each fault once for each fence.
+#   make check-integrity-quick            Test only the fences that need no virtual machine.
 #   make check-integrity MINUTES=30       Test each of two groups of fences for half an hour,
 #                                         and then a pool for as long.
 #   make check-integrity FENCE="gate expiry" SEED=7
@@ -17,10 +17,13 @@ $(eval $(call rf_program,rf-pool-load,tests/system/integrity/pool_load.c,librf-f
 # Other fragments give MINUTES a default for their own targets.
 integrity_minutes = $(if $(filter file,$(origin MINUTES)),0,$(MINUTES))
 
-.PHONY: check-integrity check-integrity-pool check-integrity-checker
+.PHONY: check-integrity check-integrity-quick check-integrity-pool check-integrity-checker
 check-integrity: $(B)/bin/rf-load $(B)/bin/rf-pool-load $(if $(TREE),,$(vm_programs) $(B)/lib/nbdkit-ringfence-plugin.so)
 	@PYTHONDONTWRITEBYTECODE=1 tests/system/integrity/run --fences '$(FENCE)' --minutes $(integrity_minutes) \
 		--seed $(SEED) --kernel $(lastword $(VM)) $(TREE:%=--tree %)
+
+check-integrity-quick:
+	+@$(rf_make) check-integrity FENCE='target expiry'
 
 check-integrity-pool:
 	+@$(rf_make) check-integrity FENCE=pool MINUTES=$(or $(filter-out 0,$(integrity_minutes)),10)
