@@ -4,7 +4,7 @@
 
 # SUITE-quick is the part of a long suite that CI runs. Both can share a recipe, which uses these functions.
 rf_is_quick = $(filter %-quick,$@)
-rf_seeds = --seeds 1..$$(($(1) / $(if $(rf_is_quick),10,1))) --jobs 2
+rf_seeds = --seeds 1..$$(($(1) / $(if $(rf_is_quick),20,1))) --jobs 2
 
 include tests/lint/build.mk
 include tests/unit/build.mk

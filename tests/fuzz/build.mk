@@ -2,7 +2,7 @@
 # Builds the fuzzers from the product's sources, with libFuzzer, ASan and UBSan.
 #
 #   make fuzz SECONDS=600          Run each fuzzer for that long.
-#   make check-fuzz                Run each fuzzer briefly, as part of `make check-system`.
+#   make check-fuzz                Run each fuzzer for 30 s.
 
 FUZZ_DIR := build/fuzz
 FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_name \
@@ -10,7 +10,7 @@ FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_na
 FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 	-fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
 # These variables list the sources and libraries of each fuzzer. They end in the fuzzer's name.
-FUZZ_CODEC := $(call rf_sources,daemon/lib/format)
+FUZZ_CODEC := $(patsubst %.c,$(FUZZ_DIR)/%.o,$(call rf_sources,daemon/lib/format))
 FUZZ_SRC_fuzz_config := $(filter-out %/fence_args.c %/net_check.c,$(call rf_sources,daemon/lib/config)) \
 	$(addprefix daemon/lib/sys/,file_permissions.c service_list.c) $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_config := -linih
@@ -36,13 +36,18 @@ FUZZ_SRC_fuzz_record := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_rows := daemon/lib/area/state_payload.c daemon/lib/format/utf8.c tools/libringfence/client.c
 SECONDS ?= 60
 
+$(FUZZ_CODEC): $(FUZZ_DIR)/%.o: %.c
+	@mkdir -p $(@D)
+	@clang $(FUZZ_CFLAGS) -MMD -MP -c -o $@ $<
+-include $(FUZZ_CODEC:.o=.d)
+
 define rf_fuzzer
 $$(FUZZ_DIR)/$(1): tests/fuzz/$(1).c tests/fuzz/fuzz.h $$(FUZZ_SRC_$(1)) \
 		$$(wildcard daemon/*.h daemon/*/*.h daemon/lib/*/*.h daemon/*/*.def \
 			fence/nbdkit/*.h tools/lvm/*.h include/ringfence/*.h)
 	$$(call say,FUZZ,$$@)
 	@mkdir -p $$(@D)
-	@clang $$(FUZZ_CFLAGS) -o $$@ $$(filter %.c,$$^) $$(FUZZ_LIB_$(1))
+	@clang $$(FUZZ_CFLAGS) -o $$@ $$(filter %.c %.o,$$^) $$(FUZZ_LIB_$(1))
 endef
 $(foreach f,$(FUZZERS),$(eval $(call rf_fuzzer,$(f))))
 
@@ -52,11 +57,11 @@ $(FUZZ_DIR)/seeds: tests/fuzz/seeds $(wildcard tests/unit/golden/*.hex) man/ring
 	@tests/fuzz/seeds $@
 	@touch $@
 
-.PHONY: fuzz check-fuzz
+.PHONY: fuzz check-fuzz check-fuzz-quick
 fuzz: $(addprefix $(FUZZ_DIR)/,$(FUZZERS)) | $(FUZZ_DIR)/seeds
 	@tests/fuzz/run $(SECONDS) $^
 
-check-fuzz: $(addprefix $(FUZZ_DIR)/,$(FUZZERS)) | $(FUZZ_DIR)/seeds
-	@tests/fuzz/run 5 $^
+check-fuzz check-fuzz-quick: $(addprefix $(FUZZ_DIR)/,$(FUZZERS)) | $(FUZZ_DIR)/seeds
+	@tests/fuzz/run $(if $(rf_is_quick),2,30) $^
 
 CHECK_BUILDS += $(addprefix $(FUZZ_DIR)/,$(FUZZERS))

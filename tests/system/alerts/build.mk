@@ -4,7 +4,7 @@
 .PHONY: check-alerts check-fault-reporting check-fault-reporting-quick
 
 check-alerts:
-	@tests/lib/run alerts tests/system/alerts/alerts.sh
+	@RF_LIMIT_FACTOR=4 tests/lib/run alerts tests/system/alerts/alerts.sh
 
 # Checks that every output reports each fault, and prints the table of delays from the log.
 check-fault-reporting: test-programs

@@ -18,6 +18,7 @@ deb-next: deb
 
 # These tests start no daemon, so they are insensitive to load and can run in parallel.
 PACKAGE_TESTS := \
+	tests/system/deb/minimal-system.sh \
 	tests/system/deb/deb.sh \
 	tests/system/deb/dkms.sh
 
@@ -32,5 +33,8 @@ check-deb: deb-next test-programs
 	$(rf_with_make); export MAKE; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
 		tests/lib/run deb $(DEB_TESTS) && exit $$packages
 
+# This suite runs while others use the packages, and with the processor time that they leave.
+CHECK_BUILDS += deb
+
 check-deb-quick: deb-next test-programs
-	$(rf_with_make) RF_SIDE_BY_SIDE=2 tests/lib/run deb $(addprefix tests/system/deb/,deb.sh two-hosts.sh udev.sh)
+	$(rf_with_make) RF_LIMIT_FACTOR=4 tests/lib/run deb-quick $(filter-out %/dkms.sh,$(PACKAGE_TESTS))

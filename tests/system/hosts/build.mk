@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Tests the supported platforms that ringfence-install(7) lists. Only the first two targets are part
-# of `make check-system`. The others need root and download their prerequisites.
+# Tests the supported platforms that ringfence-install(7) lists. All targets but the first two need root
+# and download their prerequisites.
 #
 #   make check-no-io-uring     Test without io_uring, and run the demo with and without it.
 #   make check-clang           Build the product with clang.
@@ -13,13 +13,17 @@
 
 RELEASE ?= stable
 
-.PHONY: rpm check-clang check-sysroots check-no-io-uring check-debian-stable check-rpm check-firewall check-container check-oldest-kernel
+.PHONY: rpm check-clang check-clang-quick check-sysroots check-no-io-uring check-debian-stable check-rpm check-firewall check-container check-oldest-kernel
 
 rpm:
 	@tools/packaging/rpm/build $(B)/rpm
 
 check-clang:
 	+@$(rf_make) CC=clang all
+
+# Most of clang's warnings need no optimization, which takes most of the time.
+check-clang-quick:
+	+@$(rf_make) CC=clang VARIANT=quick EXTRA_CFLAGS='-O0 -g0 -U_FORTIFY_SOURCE' all
 
 check-sysroots:
 	$(rf_with_make) tests/system/hosts/sysroots $(PAIRS)

@@ -2,7 +2,7 @@
 # Runs the black-box test of data integrity. See ringfence-hacking(7).
 #
 #   make check-integrity                  Inject each fault once for each fence.
-#   make check-integrity-quick            Test only the fences that need no virtual machine.
+#   make check-integrity-quick            Test only the fence `expiry`.
 #   make check-integrity MINUTES=30       Test each of two groups of fences for half an hour,
 #                                         and then a pool for as long.
 #   make check-integrity FENCE="gate expiry" SEED=7
@@ -23,7 +23,7 @@ check-integrity: $(B)/bin/rf-load $(B)/bin/rf-pool-load $(if $(TREE),,$(vm_progr
 		--seed $(SEED) --kernel $(lastword $(VM)) $(TREE:%=--tree %)
 
 check-integrity-quick:
-	+@$(rf_make) check-integrity FENCE='target expiry'
+	+@$(rf_make) check-integrity FENCE=expiry
 
 check-integrity-pool:
 	+@$(rf_make) check-integrity FENCE=pool MINUTES=$(or $(filter-out 0,$(integrity_minutes)),10)

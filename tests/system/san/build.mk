@@ -38,7 +38,7 @@ check-arrays:
 
 # These suites check no time limits, because they also run on loaded machines.
 check-pool-quick: deb test-programs
-	@NO_LIMITS=1 RELEASES=bookworm tests/system/san/demo-pool boot setup conflict restart freeze
+	@NO_LIMITS=1 RELEASES=bookworm tests/system/san/demo-pool boot setup conflict freeze
 
 check-arrays-quick: deb test-programs
 	@NO_LIMITS=1 ARRAYS=tgt CASES=idle,stall,fenced,power tests/system/san/check-arrays

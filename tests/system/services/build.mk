@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Tests the recipes of ringfence-services(7) under a real systemd.
 
-.PHONY: check-services check-services-examples check-services-stock check-services-upgrade check-services-vm check-services-zfs
+.PHONY: check-services check-services-quick check-services-examples check-services-stock check-services-upgrade check-services-vm check-services-zfs
 
 check-services: test-programs
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh \
 		tests/system/services/failover.sh tests/system/services/parts.sh tests/system/services/adoption.sh \
 		tests/system/services/test-failover.sh
+
+check-services-quick: test-programs
+	@RF_SIDE_BY_SIDE=3 tests/lib/run services $(addprefix tests/system/services/,database.sh setup.sh parts.sh)
 
 check-services-stock: test-programs
 	@SLOW=1 tests/lib/run services-stock tests/system/services/stock.sh tests/system/services/adoption.sh

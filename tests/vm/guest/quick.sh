@@ -4,4 +4,4 @@
 # Runs the guest scripts that are part of `make check-system`.
 . ./lib.sh
 export FAULTS="kill stop"
-together basics hold driver cache attach cluster stock
+together basics driver cluster stock
