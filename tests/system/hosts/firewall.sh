@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# limit: 300
+# limit: 400
 # Installs the packages on one host that runs firewalld and one that runs ufw. The firewalls
 # must first drop the heartbeats, and doctor must report that. After the command from
 # ringfence-install(7), the heartbeats must arrive and doctor must not report the firewall.
@@ -45,6 +45,14 @@ served_to() {
 	in_node "$1" timeout 1 nbdinfo --size "nbd://10.99.0.$MACHINE_N/"
 }
 
+# run_role IS-PRESENT CHANGES: run the firewall tasks of the Ansible role.
+run_role() {
+	expect_exit 0 in_machine env LC_ALL=C.UTF-8 ansible-playbook -c local -i localhost, -e "ringfence_cluster_present=$1" \
+		/mnt/lab/play.yml </dev/null
+	expect_output " changed=$2 "
+	count_arrivals
+}
+
 # try FIREWALL COMMAND...: which starts it.
 try() {
 	local name=$1 allow what
@@ -58,6 +66,12 @@ try() {
 	never 2 "$name lets it in by itself" arrives '(IPv4|IPv6|IGMP)'
 	must 60 "doctor names $name" doctor_says "^WARN firewall .*do not reach.* $name is active"
 	expect "doctor's advice is the page's" grep -qF -- "$allow" "$LAB/doctor"
+
+	run_role true 1
+	run_role true 0
+	must 10 "the role opens $name" arrives IPv4
+	run_role false 1
+	run_role false 0
 
 	expect_exit 0 in_machine sh -ec "$allow"
 	count_arrivals
@@ -82,6 +96,8 @@ for i in 1 2 3; do
 	bridge -n "$LAB_TAG-b" link set dev "p$i" mcast_router 2
 done
 cp "$LAB_BUILD"/deb/{,nbdkit-plugin-}ringfence_*.deb "$LAB/" || lab_skip "needs packages; run make deb"
+cp "$LAB_ROOT/tools/integration/ansible/roles/cluster/tasks/firewall.yml" "$LAB/"
+say '[{hosts: all, gather_facts: false, tasks: [import_tasks: firewall.yml]}]' >"$LAB/play.yml"
 MACHINE_DEVICES=("$LAB_AREA")
 lab_target
 lab_node 3
