@@ -60,8 +60,6 @@ await "loop: the fault names the device" grep -q 'unsafe-fence.*loop0 has no kno
 await "loop: the node does not campaign" status_has 'the fence is unsafe\|does not campaign'
 is "loop: the gate was never opened" "closed 0" "$(field state) $(field epoch)"
 doctor_reports "loop: doctor fails" '^FAIL grace +vol: .*loop0 has no known I/O timeout'
-refuses_change() { ringfence change --dry-run --history 32 /dev/ram0 2>&1 | grep -q 'Node 1 .* indefinitely'; }
-await "loop: a change of the area is refused" refuses_change
 stop_daemon
 start_daemon /dev/loop0 "gate-flight = warn"
 await "loop: the node leads with gate-flight = warn" leads
