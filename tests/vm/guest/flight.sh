@@ -85,6 +85,20 @@ echo "0 131072 multipath 1 queue_if_no_path 0 1 1 round-robin 0 1 1 8:0 1000" |
 conf /dev/mapper/mp
 said "multipath that queues" '^FAIL grace +vol: .* below /dev/mapper/mp indefinitely'
 said "and what ends it" 'dmsetup message mp 0 fail_if_no_path'
+
+# The slot of such a node declares an unlimited time, which a change of the area would have to wait for.
+ringfence format --cluster vm --nodes 1 --volume vol --profile san --yes /dev/ram0 >/tmp/at/format 2>&1
+{ cat /tmp/at/conf && echo 'area = /dev/ram0'; } >/tmp/at/queue.conf
+ringfenced --config /tmp/at/queue.conf --socket /tmp/at/sock >/tmp/at/log 2>&1 &
+daemon=$!
+refuses_change() {
+	! ringfence change --dry-run --history 32 /dev/ram0 >/tmp/at/out 2>&1 && grep -q 'Node 1 .* indefinitely' /tmp/at/out
+}
+until_true 1500 refuses_change && ok "a change is refused" || { not_ok "a change is refused"; tail /tmp/at/out /tmp/at/log; }
+kill -TERM $daemon
+wait $daemon
+ringfence detach --config /tmp/at/queue.conf vol >/dev/null
+
 dmsetup message mp 0 fail_if_no_path
 said "one path that fails" '^WARN grace +vol: .* below /dev/mapper/mp for 156 s'
 dmsetup remove mp
