@@ -169,6 +169,8 @@ reports 69 false directly a retire c --yes
 converges relay a retire c --yes
 reports 0 true relay a setup service data --address 10.99.0.21/24 --restart --force
 expect_exit 1 on b findmnt /srv/data
+reports 0 true relay a "${SERVICE[@]}"
+must 60 "the application runs again" runs_app b
 reports 0 true relay a setup --remove data --restart
 expect_exit 3 runs_app b
 converges relay a remove prod --yes
