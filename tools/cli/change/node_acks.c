@@ -91,6 +91,7 @@ int node_acks_check_support(struct change *c)
 				    n);
 		if (!is_node_joined(n) || c->retired_seq[n])
 			continue;
+		/* The change would have to wait for this node's writes (rule HELD). */
 		if (monitor.slot[n].held_s == RF_FENCE_HOLDS_EVER)
 			return fail_for_node(
 				n, "Node %u (%s) may delay a write indefinitely, so the change "
