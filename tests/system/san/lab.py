@@ -35,9 +35,8 @@ GATEWAY = "192.0.2.254"
 # The data LUN ends with this many bytes that are too few for a filesystem block; see probe.c.
 TAIL = 1024
 LUNS = {"data": (1 << 30) + TAIL, "quorum": 16 << 20}
-# Address randomization and CPU mitigations are slow under emulation. So is the HPET, to which the kernel would
-# switch when a busy emulator makes the TSC look unstable.
-KERNEL_OPTIONS = "net.ifnames=0 quiet norandmaps mitigations=off tsc=reliable"
+# When a busy emulator makes the TSC look unstable, the kernel would switch to the HPET, which is slow to emulate.
+KERNEL_OPTIONS = "net.ifnames=0 quiet tsc=reliable"
 # These jobs would occupy the emulated CPU at random times.
 MASKED_UNITS = ("apt-daily.timer", "apt-daily-upgrade.timer", "e2scrub_reap.service", "dpkg-db-backup.timer")
 

@@ -47,7 +47,7 @@ array() {
 boot() {
 	printf '%s\n' '[Service]' "ExecStart=sh -c 'bash /mnt/lab/guest.sh $* >/dev/ttyS1 2>&1; poweroff -ffn'" \
 		>"$MACHINE/etc/systemd/system/guest.service"
-	vm_run_script services 1700 "$qemu" --memory 2048 --append mitigations=off
+	vm_run_script services 1700 "$qemu" --memory 2048
 }
 
 # The first boot ends as the page says: in a panic. The array keeps the pool for the second.
