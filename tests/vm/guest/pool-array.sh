@@ -72,14 +72,15 @@ is "the next writer's data stays" "ok n" "$(rfvm io /dev/mapper/h2-1 write $AT 1
 
 # A new path is registered. After a reboot, the key of a former session is preempted.
 stop_host 3
-use_paths 3 1 0
+hide_path 3 1 1
 start_host 3
 join 3 4
 use_paths 3 1 0 1
+dmsetup remove hidden
 until_true 20000 has_keys 3 2
 is "a new path is registered" "2 4" "$(count_keys 3) $(count_writable 3)"
 stop_host 3
-use_paths 3 1 1
+hide_path 3 1 0
 start_host 3
 join 3 5
 is "the old session's key is gone, and the host writes" "1 ok" "$(count_keys 3) $(rfvm io /dev/mapper/h3-1 write 0 1)"
@@ -104,5 +105,12 @@ matches "the last host cannot write" "[!o]*" "$(rfvm io /dev/mapper/h1-1 write 0
 join 1 4
 is "the last host writes again" ok "$(rfvm io /dev/mapper/h1-1 write 0 1)"
 for host in 1 2 3; do stop_host $host; done
+
+use_paths 1 1 1
+start_host 1
+join 1 5
+is "a path that is not in the map yet is registered" "2 4 ok" \
+	"$(count_keys 1) $(count_writable 1) $(rfvm io /dev/mapper/h1-1 write 0 1)"
+stop_host 1
 matches "the pool's keys are removed" "*no reservation and no keys*" \
 	"$(ringfence-fencer --release reservation device=/dev/mapper/h2-1 $POOL volume=1 node=2 pool-host=2 pool-self=2)"

@@ -20,6 +20,9 @@ multipath_target() { # HOST LUN PATH...
 	for path in "$@"; do printf ' %s 1' "$(path_node $host $lun $path)"; done
 }
 use_paths() { echo "0 $SECTORS $(multipath_target "$@")" | dmsetup load h$1-$2 && dmsetup resume h$1-$2; }
+# hide_path HOST LUN PATH: move a path to the map `hidden`. The hosts share one kernel, so each of their
+# fencers would treat a path without a map as its own new path.
+hide_path() { make_map hidden "$(multipath_target "$@")" mpath && use_paths $1 $2 $((1 - $3)); }
 set_paths() { # HOST offline|running
 	local lun path
 	for lun in 0 1; do for path in 0 1; do echo $2 >"$(path_dir $1 $lun $path)/device/state"; done; done
