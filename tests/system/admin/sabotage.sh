@@ -47,6 +47,8 @@ record_first_lines() {
 	must 10 "the status is polled" grep -q Protected "$LAB/lines"
 	"$@"
 	await_protection
+	# The standby learns the end of a move later than the leader.
+	await_status "$OTHER" "^data runs on machine$HOST\."
 	rm "$LAB/polling"
 	wait "${pollers[@]}"
 }
