@@ -156,8 +156,12 @@ moves() {
 	runs_on "$OTHER"
 	must 10 "both addresses are announced" announced "$OTHER"
 	must 20 "the program is killed, the mount hangs" status_says "$HOST" 'stopping: .*mount.service.*namespace'
-	expect_exit 0 on "$OTHER" ringfence handover "$LAB_VOLUME" --wait 0
+	must 30 "the leader knows of the mount" status_says "$OTHER" 'has not stopped the services'
+	expect_exit 75 on "$OTHER" ringfence handover "$LAB_VOLUME" --wait 0
+	# The host must not take the volume even when it has no leader.
+	expect_exit 0 on "$OTHER" systemctl stop ringfenced
 	must 30 "that host refuses to lead" on "$HOST" sh -c 'journalctl -u ringfenced | grep "have not stopped on this host"'
+	expect_exit 0 on "$OTHER" systemctl start ringfenced
 	runs_on "$OTHER"
 	expect_exit 0 on "$HOST" systemctl stop copy
 	must 20 "it has cleaned up" status_says "$HOST" 'service app: stopped$'
