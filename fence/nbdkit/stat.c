@@ -3,54 +3,35 @@
  * Formats the key=value lines of the stat export. This code never waits for a write in flight.
  */
 #include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/sys/text.h"
 #include "plugin.h"
 #include "ringfence/error.h"
 
-struct stat_buffer {
-	char *at;
-	size_t capacity;
-};
+#define append_stat(text, ...) rf_append(text, RF_STAT_BYTES, __VA_ARGS__)
 
-__attribute__((format(printf, 2, 3))) static void append_stat(struct stat_buffer *t,
-							      const char *fmt, ...)
-{
-	va_list ap;
-	int n;
-
-	va_start(ap, fmt);
-	n = vsnprintf(t->at, t->capacity, fmt, ap);
-	va_end(ap);
-	if (n < 0 || (size_t)n >= t->capacity)
-		n = (int)t->capacity - 1;
-	t->at += n;
-	t->capacity -= (size_t)n;
-}
-
-static void append_area_stat(struct stat_buffer *t, const struct rf_area *a)
+static void append_area_stat(char *text, const struct rf_area *a)
 {
 	unsigned i;
 
-	append_stat(t, "stat=1\narea=");
+	append_stat(text, "stat=1\narea=");
 	for (i = 0; i < RF_UUID_BYTES; i++)
-		append_stat(t, "%02x", rf_super_origin(&a->super)[i]);
-	append_stat(t, "\n");
+		append_stat(text, "%02x", rf_super_origin(&a->super)[i]);
+	append_stat(text, "\n");
 }
 
-static void append_owner_stat(struct stat_buffer *t, struct rf_volume *v)
+static void append_owner_stat(char *text, struct rf_volume *v)
 {
 	static const char *const states[] = {"idle", "serving", "ended"};
 	struct rf_epoch_lock_view view = rf_volume_get_view(v);
 
-	append_stat(t, "volume=%u\nname=%s\nstate=%s\n", v->number, v->name,
+	append_stat(text, "volume=%u\nname=%s\nstate=%s\n", v->number, v->name,
 		    states[view.state]);
-	append_stat(t, "epoch=%" PRIu64 "\nnode=%u\nincarnation=%016" PRIx64 "\n",
+	append_stat(text, "epoch=%" PRIu64 "\nnode=%u\nincarnation=%016" PRIx64 "\n",
 		    view.owner.epoch, view.owner.node, view.owner.incarnation);
-	append_stat(t, "devices=%u\nserver=%016" PRIx64 "\n", v->devices, v->identity);
-	append_stat(t, "switching=%u\n", atomic_load(&v->epoch_lock.waiting));
+	append_stat(text, "devices=%u\nserver=%016" PRIx64 "\n", v->devices, v->identity);
+	append_stat(text, "switching=%u\n", atomic_load(&v->epoch_lock.waiting));
 }
 
 static const char *const claim_result_names[] = {
@@ -68,8 +49,8 @@ static const char *const claim_result_names[] = {
  * Epoch numbers are reported only if a majority of the disks was read. A minority could wrongly
  * suggest that no epoch exists.
  */
-static void append_disk_stat(struct stat_buffer *t, struct rf_target *target,
-			     struct rf_volume *v, const struct rf_owner *requester)
+static void append_disk_stat(char *text, struct rf_target *target, struct rf_volume *v,
+			     const struct rf_owner *requester)
 {
 	bool idle = rf_epoch_lock_get_view(&v->epoch_lock).state == RF_EPOCH_LOCK_IDLE;
 	struct rf_claim_read r;
@@ -87,21 +68,21 @@ static void append_disk_stat(struct stat_buffer *t, struct rf_target *target,
 		return;
 	rf_volume_update_bound(v, &r);
 	if (requester->epoch)
-		append_stat(t, "disk_says=%s\n", claim_result_names[r.result]);
+		append_stat(text, "disk_says=%s\n", claim_result_names[r.result]);
 	else if (!idle)
 		return;
 	if (r.disks_read < r.majority)
 		return;
 	if (r.sector_state)
-		append_stat(t,
+		append_stat(text,
 			    "disk_epoch=%" PRIu64 "\ndisk_node=%u\ndisk_incarnation=%016" PRIx64
 			    "\n",
 			    r.sector.epoch, r.sector.node, r.sector.incarnation);
-	append_stat(t, "disk_decided=%" PRIu64 "\ndisk_instance=%" PRIu64 "\n",
+	append_stat(text, "disk_decided=%" PRIu64 "\ndisk_instance=%" PRIu64 "\n",
 		    r.highest_decided, r.highest_instance);
 }
 
-static void append_write_loss_stat(struct stat_buffer *t, const struct rf_target *target,
+static void append_write_loss_stat(char *text, const struct rf_target *target,
 				   const struct rf_volume *v)
 {
 	int error = rf_sync_get_error(v->sync);
@@ -110,50 +91,52 @@ static void append_write_loss_stat(struct stat_buffer *t, const struct rf_target
 	if (!error)
 		return;
 	rf_write_loss_format_advice(target, v, advice, sizeof(advice));
-	append_stat(t, "lost_writes=%s\nlost_advice=%s\n", rf_error_text(-error), advice);
+	append_stat(text, "lost_writes=%s\nlost_advice=%s\n", rf_error_text(-error), advice);
 }
 
 /*
  * Appends a warning if the server's setup breaks the fencing guarantee. The fence driver passes
  * the text to the daemon, so the text must fit in RF_FENCE_TEXT_BYTES.
  */
-static void append_unsafe_stat(struct stat_buffer *t, const struct rf_target *target,
+static void append_unsafe_stat(char *text, const struct rf_target *target,
 			       const struct rf_volume *v)
 {
 	if (v->is_wrong_device)
-		append_stat(t, "unsafe=The NBD server's device is not the one that was "
-			       "formatted. Correct volume= on the server, or add "
-			       "accept-device= as its log shows.\n");
+		append_stat(text, "unsafe=The NBD server's device is not the one that was "
+				  "formatted. Correct volume= on the server, or add "
+				  "accept-device= as its log shows.\n");
 	else if (!target->state_dir && !rf_target_is_strict(target))
 		append_stat(
-			t, "unsafe=The NBD server has no state-dir, so it cannot detect writes "
-			   "lost in "
-			   "a crash or power cut. Restart it with state-dir=DIR.\n");
+			text,
+			"unsafe=The NBD server has no state-dir, so it cannot detect writes "
+			"lost in "
+			"a crash or power cut. Restart it with state-dir=DIR.\n");
 }
 
-static void append_refused_stat(struct stat_buffer *t, const char *prefix,
+static void append_refused_stat(char *text, const char *prefix,
 				const struct rf_reject_counters *counters)
 {
 	unsigned i;
 
-	append_stat(t, "%s=%llu\n", prefix, rf_reject_log_total(counters));
+	append_stat(text, "%s=%llu\n", prefix, rf_reject_log_total(counters));
 	for (i = 1; i < RF_REFUSE_COUNT; i++) {
 		unsigned long long n = atomic_load(&counters->count[i]);
 
 		if (n)
-			append_stat(t, "%s_%s=%llu\n", prefix, rf_refusal_name(i), n);
+			append_stat(text, "%s_%s=%llu\n", prefix, rf_refusal_name(i), n);
 	}
 }
 
 size_t rf_stat_format(struct rf_target *target, struct rf_volume *v,
 		      const struct rf_owner *requester, char text[RF_STAT_BYTES])
 {
-	struct stat_buffer t = {text, RF_STAT_BYTES};
+	size_t length;
 
-	append_area_stat(&t, &target->initial.area);
-	append_owner_stat(&t, v);
-	append_write_loss_stat(&t, target, v);
-	append_unsafe_stat(&t, target, v);
+	*text = 0;
+	append_area_stat(text, &target->initial.area);
+	append_owner_stat(text, v);
+	append_write_loss_stat(text, target, v);
+	append_unsafe_stat(text, target, v);
 	/*
 	 * Before the cluster moves to a new quorum area, the fencer asks whether the NBD server
 	 * can open that area (RF_FENCE_PREPARE and RF_FENCE_MOVE). The fencer encodes its
@@ -161,16 +144,17 @@ size_t rf_stat_format(struct rf_target *target, struct rf_volume *v,
 	 * area's ID in place of the ID of the daemon run (`incarnation`).
 	 */
 	if (!requester->epoch && requester->incarnation)
-		append_stat(&t, "reaches=%d\n",
+		append_stat(text, "reaches=%d\n",
 			    rf_migrate_can_reach(target, requester->incarnation));
-	append_disk_stat(&t, target, v, requester);
-	append_stat(&t, "connections=%u\nadmitted=%llu\n", atomic_load(&v->connections),
+	append_disk_stat(text, target, v, requester);
+	append_stat(text, "connections=%u\nadmitted=%llu\n", atomic_load(&v->connections),
 		    atomic_load(&v->admitted));
-	append_stat(&t, "switches=%llu\nshuts=%llu\nlast_switch_us=%llu\n",
+	append_stat(text, "switches=%llu\nshuts=%llu\nlast_switch_us=%llu\n",
 		    atomic_load(&v->switches), atomic_load(&v->closes),
 		    atomic_load(&v->last_switch_us));
-	append_refused_stat(&t, "refused", &v->refused);
-	append_refused_stat(&t, "target_refused", &target->refused);
-	memset(t.at, '\n', t.capacity);
-	return RF_STAT_BYTES - t.capacity;
+	append_refused_stat(text, "refused", &v->refused);
+	append_refused_stat(text, "target_refused", &target->refused);
+	length = strlen(text);
+	memset(text + length, '\n', RF_STAT_BYTES - length);
+	return length;
 }
