@@ -4,7 +4,7 @@
 # tests/compat/README.md describes the hosts and the locks of the stored pool.
 . "$(dirname "$0")/../lib/lab.sh"
 
-disks_begin jq xz nbdkit
+disks_begin jq xz nbdkit strace
 area=$LAB_DISKS/area
 truncate -s 32M "$area"
 
@@ -65,7 +65,8 @@ expect_unreadable() {
 	expect_output "may still be held"
 	expect "the corrupt records are not $1" test "$(rf locks --json "$area" 2>/dev/null | jq -c '[.unreadable[].node]')" = "$1"
 }
-expect_exit 1 rf repair --dry-run "$area"
+expect_exit 1 strace -f -o "$LAB/reads" -e trace=/pread "$LAB_BIN/ringfence" repair --dry-run "$area"
+expect "the trace does not show the readahead of the lock records" grep -Eq '= [0-9]{6,}$' "$LAB/reads"
 expect_unreadable '[1,3,4]'
 expect_exit 1 rf repair "$area"
 expect_unreadable '[1]'

@@ -206,6 +206,8 @@ static void plan_record_repairs(struct repair_plan *a, const struct disk_set *se
 		uint32_t volume =
 			r.kind == RF_KIND_LOCKS ? rf_host_lease_of(r.index) : r.volume;
 
+		if (r.kind == RF_KIND_LOCKS)
+			merge_read_ahead_from(g, &set->area.super, &r);
 		repair_plan_record(set, g, &r, &scans[volume], per_disk);
 		for (unsigned i = 0; i < set->count; i++) {
 			if (r.kind == RF_KIND_VOLUME && per_disk[i].verdict == REPAIR_REFUSE)
@@ -215,6 +217,7 @@ static void plan_record_repairs(struct repair_plan *a, const struct disk_set *se
 				append_repair(a, &per_disk[i]);
 		}
 	}
+	merge_set_readahead(g, 0, 0); /* Later reads must see what has been written since. */
 	free(per_disk);
 }
 
