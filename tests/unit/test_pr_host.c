@@ -7,10 +7,12 @@
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -94,7 +96,7 @@ static struct rf_pr_activity activity;
 
 static void assert_busy(uint32_t major, const char *text)
 {
-	rf_pr_read_activity(root, major, 0, &activity);
+	rf_pr_read_activity(root, makedev(major, 0), true, &activity);
 	assert_string_equal(activity.busy_reason, text);
 }
 
@@ -150,6 +152,17 @@ static void disabled_statistics_are_reported(void **state)
 	assert_string_equal(activity.no_iostats_device, "sda");
 }
 
+static void holders_can_be_skipped(void **state)
+{
+	(void)state;
+	write_file("dm-1", "inflight", "0 1");
+	write_file("sda", "queue/iostats", "0");
+	assert_int_equal(mkdir(path_of("sda", "mq"), 0700), 0);
+	rf_pr_read_activity(root, makedev(253, 0), false, &activity);
+	assert_string_equal(activity.busy_reason, "");
+	assert_string_equal(activity.no_iostats_device, "sda");
+}
+
 static void abort_mark_lasts_until_close(void **state)
 {
 	int earlier = open(path_of("sda", "stat"), O_RDONLY);
@@ -176,6 +189,7 @@ int main(void)
 		TEST(hidden_nvme_path_counts),
 		TEST(unknown_is_not_idle),
 		TEST(disabled_statistics_are_reported),
+		TEST(holders_can_be_skipped),
 		TEST(abort_mark_lasts_until_close),
 	};
 

@@ -56,10 +56,10 @@ int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
 	return count;
 }
 
-void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
+void rf_pr_read_activity(const char *sysfs, dev_t device, bool with_holders,
 			 struct rf_pr_activity *activity)
 {
-	(void)sysfs, (void)major, (void)minor;
+	(void)sysfs, (void)device, (void)with_holders;
 	memset(activity, 0, sizeof(*activity));
 }
 

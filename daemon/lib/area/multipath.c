@@ -35,7 +35,8 @@ static bool find_whole_map(const char *sys, dev_t device, char partition[8],
 {
 	struct rf_block block;
 
-	if (rf_block_find(&block, sys, device))
+	/* A map is not a path, and its holders can be thousands of LVs. */
+	if (rf_block_find(&block, sys, device) || rf_block_is_multipath(&block))
 		return false;
 	if (!rf_block_read(&block, "partition", partition, 8))
 		partition[0] = 0;

@@ -589,31 +589,33 @@ static bool dev_probe_queues(void *dev)
 	       rf_pr_queue_probe_run(d->probe, COMMAND_WAIT_MS, d->has_urgent_request);
 }
 
-static void read_activity(const struct rf_pr_dev *d, struct rf_pr_activity *activity)
+static struct rf_pr_activity read_activity(const struct rf_pr_dev *d, bool with_holders)
 {
+	struct rf_pr_activity activity = {.busy_reason = "the device node is missing"};
 	struct stat st;
 
-	if (stat(d->name, &st))
-		*activity =
-			(struct rf_pr_activity){.busy_reason = "the device node is missing"};
-	else
-		rf_pr_read_activity("/sys", major(st.st_rdev), minor(st.st_rdev), activity);
+	if (!stat(d->name, &st))
+		rf_pr_read_activity("/sys", st.st_rdev, with_holders, &activity);
+	return activity;
 }
 
 static bool dev_is_idle(void *dev, char *why, size_t why_bytes)
 {
-	struct rf_pr_activity activity;
+	const struct rf_pr_activity activity = read_activity(dev, true);
 
-	read_activity(dev, &activity);
 	snprintf(why, why_bytes, "%s", activity.busy_reason);
 	return !*activity.busy_reason;
 }
 
+/*
+ * This check follows every status request, so it skips the holders, which can be thousands of
+ * LVs. It concerns only request-based devices, and multipath is the only dm target of that kind
+ * (clone_and_map_rq in drivers/md/dm-mpath.c).
+ */
 bool rf_pr_dev_lacks_iostats(const struct rf_pr_dev *d, char *text, size_t bytes)
 {
-	struct rf_pr_activity activity;
+	const struct rf_pr_activity activity = read_activity(d, false);
 
-	read_activity(d, &activity);
 	if (*activity.no_iostats_device)
 		snprintf(text, bytes,
 			 "I/O statistics are disabled, so writes of an older epoch cannot be "

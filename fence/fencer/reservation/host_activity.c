@@ -20,7 +20,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/block.h"
@@ -98,18 +97,19 @@ static void read_stacked_devices(struct rf_pr_activity *a, const char *sysfs,
 				rf_block_name(block));
 }
 
-void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
+void rf_pr_read_activity(const char *sysfs, dev_t device, bool with_holders,
 			 struct rf_pr_activity *activity)
 {
 	struct rf_block block;
 
 	memset(activity, 0, sizeof(*activity));
-	if (rf_block_find(&block, sysfs, makedev(major, minor))) {
+	if (rf_block_find(&block, sysfs, device)) {
 		set_busy_reason(activity, "the device is missing in sysfs");
 		return;
 	}
 	/* Read the device stack from the top down, because a write moves in that direction. */
-	read_stacked_devices(activity, sysfs, &block, RF_BLOCK_HOLDERS);
+	if (with_holders)
+		read_stacked_devices(activity, sysfs, &block, RF_BLOCK_HOLDERS);
 	read_device(activity, sysfs, &block);
 	read_stacked_devices(activity, sysfs, &block, RF_BLOCK_SLAVES);
 }

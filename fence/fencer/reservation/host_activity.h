@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
+#include <sys/types.h>
 
 struct rf_pr_activity {
 	/*
@@ -19,9 +19,9 @@ struct rf_pr_activity {
 	char no_iostats_device[32];
 };
 
-/* Read the request counters of a device and of all devices stacked above and below it. A
- * counter that cannot be read counts as busy. */
-void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
+/* Read the request counters of a device, of all devices below it, and optionally of all devices
+ * above it. A counter that cannot be read counts as busy. */
+void rf_pr_read_activity(const char *sysfs, dev_t device, bool with_holders,
 			 struct rf_pr_activity *activity);
 
 /*

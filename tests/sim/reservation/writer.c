@@ -114,12 +114,12 @@ void writers_wake(struct host *h)
 
 /* The following functions implement fence/fencer/reservation/host_activity.h. */
 
-void rf_pr_read_activity(const char *sysfs, uint32_t major, uint32_t minor,
+void rf_pr_read_activity(const char *sysfs, dev_t device, bool with_holders,
 			 struct rf_pr_activity *activity)
 {
 	struct host *h = running->host;
 
-	(void)sysfs, (void)major, (void)minor;
+	(void)sysfs, (void)device, (void)with_holders;
 	memset(activity, 0, sizeof(*activity));
 	if (h->in_flight)
 		strcpy(activity->busy_reason, "writes are in flight");

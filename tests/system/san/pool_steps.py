@@ -446,11 +446,13 @@ def from_sanlock() -> None:
 
 
 def measure_idle_cost(host: Machine) -> tuple[float, float]:
-    """Return the requests to both LUNs and the CPU milliseconds of the three daemons, per second."""
+    """Return the requests to both LUNs and the CPU milliseconds of the daemons and their helpers, per second."""
     before, after = (sample.split() for sample in host.run(
         "sample() { cut -d' ' -f1 /proc/uptime; awk '{ n += $1 + $5 } END { print n }' /sys/block/dm-[01]/stat; "
-        "for p in $(cat /tmp/ringfenced.pid /tmp/lvmlockd.pid /tmp/monitor.pid); do cat /proc/$p/task/*/schedstat; "
-        "done | awk '{ n += $1 / 1e6 } END { print n }'; }; sample; sleep 20; echo :; sample").split(":"))
+        "cat $files 2>/dev/null | awk '{ n += $1 / 1e6 } END { print n }'; }; "
+        "list() { for p; do echo /proc/$p/task/'*'/schedstat; list $(cat /proc/$p/task/*/children); done; }; "
+        "files=$(list $(cat /tmp/ringfenced.pid /tmp/lvmlockd.pid /tmp/monitor.pid)); "
+        "sample; sleep 20; echo :; sample").split(":"))
     seconds, requests, cpu_ms = (float(new) - float(old) for old, new in zip(before, after))
     return requests / seconds, cpu_ms / seconds
 
@@ -485,9 +487,12 @@ def scale() -> None:
     add_many_lvs(B)
     show(B, "vgchange -y --locktype sanlock --lockopt skipgl vg")
     on_both(start_vg)
+    count_faults = "grep -c 'degraded .*cause=fence' /var/log/ringfenced || true"
+    faults = B.run(count_faults)
     show(B, "lvchange -aey @many")
     held = sum(mode == "exclusive" and node == B.number for _, mode, node, _ in list_holders(A))
     require(held == MANY_LVS, f"b holds {held} locks instead of {MANY_LVS}.")
     many = report(f"{held} LVs")
     expect_locked(A, "m1000")
+    require_limit(B.run(count_faults) == faults, "The active LVs have delayed the replies of the fencer.")
     require_limit(many[0] <= 1.2 * one[0] and many[1] <= 2 * one[1], "The idle cost has grown with the locks.")
