@@ -5,8 +5,8 @@
  * are executed but never reported as complete. If the file has the suffix ".writes", only the
  * completions of writes are hidden.
  *
- * The library tags these operations at submission, and redirects a hidden completion to a
- * handler that does nothing.
+ * The library redirects such an operation to a handler that does nothing. It does so at
+ * submission, because the kernel can add a completion to the ring at any time.
  */
 #include <dlfcn.h>
 #include <liburing.h>
@@ -16,10 +16,6 @@
 #include <unistd.h>
 
 #include "daemon/io/loop.h"
-
-/* READS and WRITES are tag bits that no user-space address contains. */
-#define READS (1ull << 63)
-#define WRITES (1ull << 62)
 
 static void ignore_completion(struct rf_op *op, int res, bool more)
 {
@@ -39,33 +35,18 @@ static bool trigger_file_exists(const char *suffix)
 	return file && access(path, F_OK) == 0;
 }
 
-static void mark_disk_sqes(struct io_uring *ring)
+static void redirect_disk_sqes(struct io_uring *ring)
 {
 	const struct io_uring_sq *sq = &ring->sq;
+	const bool hides_reads = trigger_file_exists("");
+	const bool hides_writes = hides_reads || trigger_file_exists(".writes");
 
 	for (unsigned i = sq->sqe_head; i != sq->sqe_tail; i++) {
 		struct io_uring_sqe *sqe = &sq->sqes[i & sq->ring_mask];
 
-		if (sqe->opcode == IORING_OP_READ_FIXED)
-			sqe->user_data |= READS;
-		if (sqe->opcode == IORING_OP_WRITE_FIXED)
-			sqe->user_data |= WRITES;
-	}
-}
-
-static void filter_completions(struct io_uring *ring)
-{
-	unsigned long long swallow = trigger_file_exists("")          ? READS | WRITES
-				     : trigger_file_exists(".writes") ? WRITES
-								      : 0;
-	struct io_uring_cqe *cqe;
-	unsigned head;
-
-	io_uring_for_each_cqe(ring, head, cqe)
-	{
-		if (cqe->user_data & swallow)
-			cqe->user_data = (unsigned long)&discarded_op;
-		cqe->user_data &= ~(READS | WRITES);
+		if ((sqe->opcode == IORING_OP_READ_FIXED && hides_reads) ||
+		    (sqe->opcode == IORING_OP_WRITE_FIXED && hides_writes))
+			io_uring_sqe_set_data(sqe, &discarded_op);
 	}
 }
 
@@ -75,12 +56,9 @@ __attribute__((visibility("default"))) int io_uring_submit_and_wait_timeout(
 {
 	static int (*next)(struct io_uring *, struct io_uring_cqe **, unsigned,
 			   struct __kernel_timespec *, sigset_t *);
-	int rc;
 
 	if (!next)
 		next = (__typeof__(next))dlsym(RTLD_NEXT, "io_uring_submit_and_wait_timeout");
-	mark_disk_sqes(ring);
-	rc = next(ring, cqe, n, limit, mask);
-	filter_completions(ring);
-	return rc;
+	redirect_disk_sqes(ring);
+	return next(ring, cqe, n, limit, mask);
 }
