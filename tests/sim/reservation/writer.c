@@ -119,12 +119,13 @@ void rf_pr_read_activity(const char *sysfs, dev_t device, bool with_holders,
 {
 	struct host *h = running->host;
 
-	(void)sysfs, (void)device, (void)with_holders;
+	(void)sysfs, (void)device;
 	memset(activity, 0, sizeof(*activity));
-	if (h->in_flight)
-		strcpy(activity->busy_reason, "writes are in flight");
-	else
+	/* A write may wait in a device above the LUN, so only a complete walk finds it. */
+	if (!h->in_flight)
 		h->idle_at = now;
+	else if (with_holders)
+		strcpy(activity->busy_reason, "writes are in flight");
 }
 
 bool rf_read_through_queues(const char *device)
