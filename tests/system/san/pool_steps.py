@@ -454,6 +454,7 @@ def measure_idle_cost(host: Machine) -> tuple[float, float]:
         "files=$(list $(cat /tmp/ringfenced.pid /tmp/lvmlockd.pid /tmp/monitor.pid)); "
         "sample; sleep 20; echo :; sample").split(":"))
     seconds, requests, cpu_ms = (float(new) - float(old) for old, new in zip(before, after))
+    require(requests > 0 and cpu_ms > 0, f"{host.name}: The counters of the idle cost have not advanced.")
     return requests / seconds, cpu_ms / seconds
 
 
@@ -487,7 +488,7 @@ def scale() -> None:
     add_many_lvs(B)
     show(B, "vgchange -y --locktype sanlock --lockopt skipgl vg")
     on_both(start_vg)
-    count_faults = "grep -c 'degraded .*cause=fence' /var/log/ringfenced || true"
+    count_faults = "grep -c 'degraded .*cause=fence' /var/log/ringfenced || [ $? = 1 ]"
     faults = B.run(count_faults)
     show(B, "lvchange -aey @many")
     held = sum(mode == "exclusive" and node == B.number for _, mode, node, _ in list_holders(A))
