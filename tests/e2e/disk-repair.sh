@@ -40,7 +40,7 @@ later() {
 	expect_output "starts epoch $3,"
 	cmp "$x" "$LAB_DISKS/before" || lab_fail "--dry-run wrote: $1"
 	expect_exit 0 rf repair --all-stopped "$x"
-	expect_output '4 records written'
+	expect_output 'Records written and read back from the quorum disks: 4$'
 	rf verify "$x" >"$LAB/out"
 	grep -E 'epoch of|ballot of' "$LAB/out" && lab_fail "not good after that: $1"
 	[[ $(sector) =~ ^' epoch '$3'; incarnation 0x7265706169720000; owner 1; state released;'$ ]] ||
@@ -57,7 +57,7 @@ for stride in 0 $copy; do
 	tear "$stride"
 	cp "$x" "$LAB_DISKS/before"
 	expect_exit 0 rf repair --dry-run "$x"
-	expect_output '1 records would be written'
+	expect_output 'Records that would be written: 1$'
 	cmp "$x" "$LAB_DISKS/before" || lab_fail "--dry-run wrote"
 	repaired
 done
@@ -224,7 +224,7 @@ done
 expect_exit 1 rf repair "${three[0]}" "${three[1]}"
 expect_output 'Specify all quorum disks'
 expect_exit 0 rf repair "${three[@]}"
-expect_output '6 records written'
+expect_output 'Records written and read back from the quorum disks: 6$'
 for q in "${three[@]}"; do
 	cmp "$q" "$q-clean" || lab_fail "$q: not what was there"
 done
@@ -250,7 +250,7 @@ expect_exit 1 rf repair "${three[@]}"
 expect_output 'lost on a majority of the disks'
 expect_exit 1 rf repair --all-stopped "${three[0]}" "${three[1]}"
 expect_exit 0 rf repair --all-stopped "${three[@]}"
-expect_output '12 records written'
+expect_output 'Records written and read back from the quorum disks: 12$'
 expect_exit 0 rf verify "${three[@]}"
 
 # A slot that one disk has lost, of a node that may be alive: it writes it anew itself, and

@@ -287,7 +287,8 @@ struct merge_reader {
 void merge_init(struct merge_reader *g, const struct disk_set *set);
 /*
  * Enables readahead for a byte range, given as offsets from the start of the area. Use it when
- * the records in that range will be read once each, in ascending order.
+ * the records in that range will be read once each, in ascending order. An empty range
+ * disables readahead.
  */
 void merge_set_readahead(struct merge_reader *g, uint64_t from_bytes, uint64_t to_bytes);
 /* Manages the readahead of a pass over the whole area. Call it for each record in turn. */

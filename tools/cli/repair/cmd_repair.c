@@ -278,11 +278,12 @@ static int report_repair_result(struct repair_context *w, int rc)
 		rc = RF_EXIT_NO;
 	if (rc == RF_EXIT_UNSAFE || rc == RF_EXIT_NO)
 		fail(rc,
-		     "%u records were not repaired. See the reasons in the list of records.",
+		     "Records that were not repaired: %u. See the reasons in the list of "
+		     "records.",
 		     w->plan.total[REPAIR_REFUSE]);
 	if (w->plan.total[REPAIR_WRITE] && !tool.json)
-		printf(dry_run ? "%u records would be written\n"
-			       : "%u records written and read back from the quorum disks\n",
+		printf(dry_run ? "Records that would be written: %u\n"
+			       : "Records written and read back from the quorum disks: %u\n",
 		       w->plan.total[REPAIR_WRITE]);
 	return rc;
 }
@@ -298,7 +299,7 @@ static int repair_area(struct repair_context *w)
 	liveness_rc = check_nodes_stopped(&w->set, &w->plan);
 	print_repair_plan(w);
 	if (w->plan.total[REPAIR_WRITE] && !dry_run) {
-		rc = prompt_for_confirmation(yes, "Write these %u records?",
+		rc = prompt_for_confirmation(yes, "Write the listed records (%u)?",
 					     w->plan.total[REPAIR_WRITE]);
 		if (!rc)
 			rc = revalidate_repair_plan(w);

@@ -206,6 +206,7 @@ static void plan_record_repairs(struct repair_plan *a, const struct disk_set *se
 		uint32_t volume =
 			r.kind == RF_KIND_LOCKS ? rf_host_lease_of(r.index) : r.volume;
 
+		/* A pool has thousands of these. Other repairs read records out of order. */
 		if (r.kind == RF_KIND_LOCKS)
 			merge_read_ahead_from(g, &set->area.super, &r);
 		repair_plan_record(set, g, &r, &scans[volume], per_disk);
