@@ -124,6 +124,18 @@ static void a_gate_on_a_path_bypasses_the_map(void **state)
 	assert_non_null(strstr(text, "The gate vol1 uses one path of /dev/x"));
 }
 
+/* The upper device has the UUID of a map, so a search among the holders would return it. */
+static void the_holders_of_a_map_are_not_searched(void **state)
+{
+	struct rf_dm_device map;
+
+	(void)state;
+	add_dm_device(MAP, "mpatha", "mpath-36001", "sda sdb");
+	add_dm_device(OTHER, "upper", "mpath-36002", "dm-4");
+	assert_false(rf_multipath_find_map(sys, makedev(9, MAP), &map));
+	assert_false(is_bypassed(MAP));
+}
+
 #define WITH_PATHS(test) cmocka_unit_test_setup_teardown(test, create_paths, remove_sysfs)
 
 int main(void)
@@ -133,6 +145,7 @@ int main(void)
 		WITH_PATHS(other_holders_are_not_maps),
 		WITH_PATHS(a_partition_maps_only_to_the_same_partition),
 		WITH_PATHS(a_gate_on_a_path_bypasses_the_map),
+		WITH_PATHS(the_holders_of_a_map_are_not_searched),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -31,6 +31,7 @@ static unsigned registered;     /* path SLOW for epoch 6 */
 static unsigned marks, unmarks;
 static dev_t map; /* The multipath device that contains the paths, or 0. */
 static bool is_map_removed;
+static unsigned walks[2]; /* The walks through sysfs, without and with the holders. */
 static struct host h;
 static struct rf_pr pr;
 static struct rf_pr_result a;
@@ -59,7 +60,8 @@ int rf_pr_find_same_wwid(const char *sysfs, const char *wwid,
 void rf_pr_read_activity(const char *sysfs, dev_t device, bool with_holders,
 			 struct rf_pr_activity *activity)
 {
-	(void)sysfs, (void)device, (void)with_holders;
+	(void)sysfs, (void)device;
+	walks[with_holders]++;
 	memset(activity, 0, sizeof(*activity));
 }
 
@@ -310,6 +312,19 @@ static void new_path_is_found_without_its_map(void **state)
 	map = 0;
 }
 
+static void only_the_check_for_pending_writes_visits_the_holders(void **state)
+{
+	char text[200];
+
+	(void)state;
+	walks[false] = walks[true] = 0;
+	assert_false(rf_pr_dev_lacks_iostats(pr.dev, text, sizeof(text)));
+	assert_int_equal(walks[false], 1);
+	assert_int_equal(walks[true], 0);
+	assert_true(pr.ops->is_idle(pr.dev, text, sizeof(text)));
+	assert_int_equal(walks[true], 1);
+}
+
 int main(void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown(f, start, stop)
@@ -319,6 +334,7 @@ int main(void)
 		TEST(slow_read_is_collected),
 		TEST(abort_is_marked),
 		TEST(new_path_is_found_without_its_map),
+		TEST(only_the_check_for_pending_writes_visits_the_holders),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

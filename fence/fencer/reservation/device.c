@@ -610,7 +610,7 @@ static bool dev_is_idle(void *dev, char *why, size_t why_bytes)
 /*
  * This check follows every status request, so it skips the holders, which can be thousands of
  * LVs. It concerns only request-based devices, and multipath is the only dm target of that kind
- * (clone_and_map_rq in drivers/md/dm-mpath.c).
+ * that passes requests on (clone_and_map_rq in drivers/md/dm-mpath.c).
  */
 bool rf_pr_dev_lacks_iostats(const struct rf_pr_dev *d, char *text, size_t bytes)
 {
