@@ -14,6 +14,7 @@
 
 #include "crash_marker.h"
 #include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/sys/text.h"
 #include "ringfence/error.h"
 #include "seen_epochs.h"
 
@@ -22,13 +23,10 @@ bool rf_crash_marker_path(char path[RF_CRASH_MARKER_BYTES], const char *socket,
 {
 	const char *slash = strrchr(socket, '/');
 	int dir = slash ? (int)(slash - socket) : 1;
-	char id[2 * RF_UUID_BYTES + 1];
 	int n;
 
-	for (unsigned b = 0; b < RF_UUID_BYTES; b++)
-		snprintf(id + 2 * b, 3, "%02x", area[b]);
 	n = snprintf(path, RF_CRASH_MARKER_BYTES, "%.*s/life-%s-%u", dir, slash ? socket : ".",
-		     id, node);
+		     rf_uuid_hex(area), node);
 	return n > 0 && n < (int)RF_CRASH_MARKER_BYTES;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/text.h"
 #include "ringfence/control.h"
 #include "ringfence/error.h"
 #include "ringfence/reservation.h"
@@ -50,12 +51,8 @@ static int write_epoch(int fd, uint32_t volume, uint64_t epoch)
 static void format_epochs_path(char path[RF_SEEN_PATH_BYTES], const char *dir, int dir_length,
 			       const uint8_t area[RF_UUID_BYTES], uint32_t node)
 {
-	char id[2 * RF_UUID_BYTES + 1];
-
-	for (unsigned b = 0; b < RF_UUID_BYTES; b++)
-		snprintf(id + 2 * b, 3, "%02x", area[b]);
-	if (snprintf(path, RF_SEEN_PATH_BYTES, "%.*s/epochs-%s-%u", dir_length, dir, id,
-		     node) >= (int)RF_SEEN_PATH_BYTES)
+	if (snprintf(path, RF_SEEN_PATH_BYTES, "%.*s/epochs-%s-%u", dir_length, dir,
+		     rf_uuid_hex(area), node) >= (int)RF_SEEN_PATH_BYTES)
 		path[0] = 0;
 }
 

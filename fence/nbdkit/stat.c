@@ -11,16 +11,6 @@
 
 #define append_stat(text, ...) rf_append(text, RF_STAT_BYTES, __VA_ARGS__)
 
-static void append_area_stat(char *text, const struct rf_area *a)
-{
-	unsigned i;
-
-	append_stat(text, "stat=1\narea=");
-	for (i = 0; i < RF_UUID_BYTES; i++)
-		append_stat(text, "%02x", rf_super_origin(&a->super)[i]);
-	append_stat(text, "\n");
-}
-
 static void append_owner_stat(char *text, struct rf_volume *v)
 {
 	static const char *const states[] = {"idle", "serving", "ended"};
@@ -133,7 +123,8 @@ size_t rf_stat_format(struct rf_target *target, struct rf_volume *v,
 	size_t length;
 
 	*text = 0;
-	append_area_stat(text, &target->initial.area);
+	append_stat(text, "stat=1\narea=%s\n",
+		    rf_uuid_hex(rf_super_origin(&target->initial.area.super)));
 	append_owner_stat(text, v);
 	append_write_loss_stat(text, target, v);
 	append_unsafe_stat(text, target, v);

@@ -14,6 +14,7 @@
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include "daemon/lib/sys/text.h"
 #include "state_dir.h"
 #include "plugin.h"
 #include "ringfence/error.h"
@@ -41,13 +42,10 @@ static struct {
 static bool format_state_path(const struct rf_target *t, uint32_t number, const char *suffix,
 			      char path[RF_STATE_DIR_PATH_BYTES])
 {
-	char area[2 * RF_UUID_BYTES + 1];
-	unsigned i;
+	const char *area = rf_uuid_hex(rf_super_origin(&t->initial.area.super));
 
 	if (!t->state_dir)
 		return false;
-	for (i = 0; i < RF_UUID_BYTES; i++)
-		snprintf(area + 2 * i, 3, "%02x", rf_super_origin(&t->initial.area.super)[i]);
 	return (size_t)snprintf(path, RF_STATE_DIR_PATH_BYTES, "%s/%s-%u.%s", t->state_dir,
 				area, number, suffix) < RF_STATE_DIR_PATH_BYTES;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "daemon/lib/format/utf8.h"
+#include "daemon/lib/sys/text.h"
 #include "prometheus.h"
 #include "tool.h"
 
@@ -96,14 +97,11 @@ static void print_label(FILE *out, bool *first, const char *name, const char *by
 static bool print_labels(FILE *out, const struct metric_family *f,
 			 const struct rf_ctl_metric *r)
 {
-	char text[2 * RF_UUID_BYTES + 1];
+	char text[12];
 	bool first = true;
 
-	if (f->scope != 'd' && f->scope != 'v') {
-		for (unsigned i = 0; i < RF_UUID_BYTES; i++)
-			snprintf(text + 2 * i, 3, "%02x", r->area[i]);
-		print_label(out, &first, "area", text);
-	}
+	if (f->scope != 'd' && f->scope != 'v')
+		print_label(out, &first, "area", rf_uuid_hex(r->area));
 	if (f->scope == 'p' || f->scope == 'n') {
 		snprintf(text, sizeof(text), "%u", r->node);
 		print_label(out, &first, "node", text);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "daemon/lib/format/lock_record.h"
+#include "daemon/lib/sys/text.h"
 #include "fence_args.h"
 
 void rf_fence_args_add(struct rf_fence_args *a, const char *format, ...)
@@ -24,7 +25,6 @@ void rf_fence_args_add_driver(struct rf_fence_args *a, const struct rf_config *c
 			      const struct rf_super *area, uint32_t number)
 {
 	const struct rf_config_area *disks = &c->area[v->area];
-	char id[2 * RF_UUID_BYTES + 1];
 
 	for (uint32_t i = 0; i < v->settings; i++)
 		if (!strcmp(v->setting[i].fence, f->word))
@@ -43,9 +43,7 @@ void rf_fence_args_add_driver(struct rf_fence_args *a, const struct rf_config *c
 		rf_fence_args_add(a, "key-file=%s", c->key_file);
 	if (f->takes & RF_TAKES_GRACE)
 		rf_fence_args_add(a, "grace-ms=%u", area->timing.grace_ms);
-	for (unsigned i = 0; i < RF_UUID_BYTES; i++)
-		snprintf(id + 2 * i, 3, "%02x", rf_super_origin(area)[i]);
-	rf_fence_args_add(a, "area=%s", id);
+	rf_fence_args_add(a, "area=%s", rf_uuid_hex(rf_super_origin(area)));
 	rf_fence_args_add(a, "volume=%u", number);
 	rf_fence_args_add(a, "node=%u", c->node);
 	if (rf_super_is_pool(area)) {

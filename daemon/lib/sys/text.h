@@ -19,4 +19,14 @@ __attribute__((format(printf, 3, 4))) static inline void rf_append(char *text, s
 	va_end(ap);
 }
 
+static inline const char *rf_format_uuid_hex(char text[33], const unsigned char uuid[16])
+{
+	for (unsigned i = 0; i < 16; i++)
+		snprintf(text + 2 * i, 3, "%02x", uuid[i]);
+	return text;
+}
+
+/* Returns the 32 hex digits of a UUID. The string lasts until the end of the caller's block. */
+#define rf_uuid_hex(uuid) rf_format_uuid_hex((char[33]){0}, uuid)
+
 #endif

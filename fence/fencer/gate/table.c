@@ -192,10 +192,8 @@ static void format_table_line(struct rf_gate_table *t, const struct rf_area *a, 
 		rf_append(t->params, sizeof(t->params), " %u%s%s", features,
 			  t->gate_reads ? " " RF_GATE_FEATURE_READS : "",
 			  t->conflict ? " " RF_GATE_FEATURE_CONFLICT : "");
-	snprintf(t->uuid, sizeof(t->uuid), RF_GATE_UUID_PREFIX);
-	for (i = 0; i < RF_UUID_BYTES; i++)
-		snprintf(t->uuid + strlen(t->uuid), 3, "%02x", rf_super_origin(&a->super)[i]);
-	snprintf(t->uuid + strlen(t->uuid), 12, "-%u-%u", t->volume, t->node);
+	snprintf(t->uuid, sizeof(t->uuid), RF_GATE_UUID_PREFIX "%s-%u-%u",
+		 rf_uuid_hex(rf_super_origin(&a->super)), t->volume, t->node);
 	if (t->position > 1)
 		snprintf(t->uuid + strlen(t->uuid), 12, ".%u", t->position);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "daemon/lib/area/device_id.h"
+#include "daemon/lib/sys/text.h"
 #include "verify.h"
 
 /*
@@ -183,25 +184,16 @@ static const char *advice_for_record(const struct record *r, unsigned verdict)
 	return record_repair_advice(r);
 }
 
-static void format_foreign_cluster(char text[80], const void *raw)
-{
-	const struct rf_disk_header *h = raw;
-	int i, n = snprintf(text, 80, ": cluster ");
-
-	for (i = 0; i < (int)RF_UUID_BYTES; i++)
-		n += snprintf(text + n, 80 - (size_t)n, "%02x", h->cluster[i]);
-}
-
 static void add_bad_record_finding(const struct disk_set *set, struct findings *out, int disk,
 				   const struct record *r, const struct merged_record *m,
-				   const void *raw)
+				   const struct rf_disk_header *header)
 {
 	unsigned v = m->verdict[disk];
 	bool io = v == RECORD_IO_ERROR && m->error[disk] != DISK_BEYOND_END;
 	char cluster_text[80] = "";
 
 	if (v == RF_RECORD_FOREIGN)
-		format_foreign_cluster(cluster_text, raw);
+		sprintf(cluster_text, ": cluster %s", rf_uuid_hex(header->cluster));
 	finding_add(out, set, io ? SEV_IO : SEV_DAMAGE, disk, r, advice_for_record(r, v),
 		    "%s%s", merge_verdict_text(v, m->error[disk]), cluster_text);
 }
