@@ -140,13 +140,23 @@ static void describe_fallback(struct area_state *p, const struct peer_link *l)
 }
 
 /*
- * Return how long heartbeats must be lost before `no-network` is reported. This exceeds the
+ * Return true if heartbeats have been lost long enough to report `no-network`. This exceeds the
  * time that a starting node needs, and the time after which a peer falls back to unicast.
  */
-static uint64_t get_loss_threshold_ns(const struct area_state *p)
+static bool is_loss_persistent(const struct area_state *p, uint32_t node)
 {
-	return RF_LOSS_THRESHOLD_NS +
-	       (1000 + 4ull * p->area.super.timing.heartbeat_ms) * RF_MS_NS;
+	const uint64_t margin_ns = (1000 + 4ull * p->area.super.timing.heartbeat_ms) * RF_MS_NS;
+	const uint64_t loss_ns = network.loss_ns[p->index][node];
+
+	return loss_ns && network.poll_ns - loss_ns >= RF_LOSS_THRESHOLD_NS + margin_ns;
+}
+
+bool rf_network_faults_is_unreachable(const struct area_state *p, uint32_t node)
+{
+	struct peer_link l;
+
+	return get_peer_link(&l, p, node) && l.is_outgoing_lost &&
+	       (is_loss_persistent(p, node) || rf_unicast_fallback_get_address(p, node));
 }
 
 /* Describe the first broken link of each kind. Return true if any other node is running. */
@@ -171,8 +181,7 @@ static bool check_peer_links(struct area_state *p, bool restart_timers)
 		network.has_loss |= *loss_ns != 0;
 		if (!p->multicast_fault[0] && rf_unicast_fallback_get_address(p, n))
 			describe_fallback(p, &l);
-		if (!p->network_fault[0] && *loss_ns &&
-		    network.poll_ns - *loss_ns >= get_loss_threshold_ns(p))
+		if (!p->network_fault[0] && is_loss_persistent(p, n))
 			describe_loss(p->network_fault, p, &l);
 	}
 	return has_peer;

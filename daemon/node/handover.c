@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "daemon.h"
+#include "daemon/health/network_faults.h"
 #include "handover.h"
 
 static const char *volume_name(const struct volume_state *m)
@@ -12,9 +13,26 @@ static const char *volume_name(const struct volume_state *m)
 		.name;
 }
 
+/*
+ * A datagram names the next leader (rule HANDOVER). A node that receives none must win an
+ * election instead, which maintenance mode forbids, and in which a reachable standby is faster.
+ */
 static enum rf_obstacle get_obstacle(const struct volume_state *m, uint32_t node)
 {
-	return rf_core_obstacle(rf_node_core(m->area_state->node), m->number, node);
+	const struct area_state *p = m->area_state;
+	const struct rf_core *core = rf_node_core(p->node);
+	const enum rf_obstacle o = rf_core_obstacle(core, m->number, node);
+	struct rf_core_peer peer;
+
+	if (rf_obstacles[o].effect >= RF_EFFECT_BLOCKS || m->role != RF_ROLE_ACTIVE ||
+	    !rf_network_faults_is_unreachable(p, node))
+		return o;
+	for (uint32_t i = 1; i <= p->area.super.id.nodes; i++)
+		if (i != p->daemon->config.node && !rf_network_faults_is_unreachable(p, i) &&
+		    !rf_core_obstacle(core, m->number, i))
+			return RF_OBSTACLE_UNREACHABLE;
+	rf_core_peer(core, node, &peer);
+	return peer.health & RF_HEALTH_MAINTENANCE ? RF_OBSTACLE_UNREACHABLE : o;
 }
 
 /* Append "Node N is ...", unless the sentence does not fit into the buffer. */

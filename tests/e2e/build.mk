@@ -29,6 +29,7 @@ E2E_TESTS := \
 	tests/e2e/leader-kill.sh \
 	tests/e2e/handover.sh \
 	tests/e2e/handover-superseded.sh \
+	tests/e2e/handover-unreachable.sh \
 	tests/e2e/resume-move.sh \
 	tests/e2e/fence-expiry.sh \
 	tests/e2e/page-cache.sh \
