@@ -36,6 +36,16 @@ arrives() {
 	in_node "$MACHINE_N" nft list table inet cut | grep -Eq "packets [1-9].*\"$1\""
 }
 
+# expect_opened_by COMMAND
+expect_opened_by() {
+	local what
+	expect_exit 0 in_machine sh -ec "$1"
+	count_arrivals
+	for what in IPv4 IPv6 IGMP; do
+		must 10 "'$1' lets $what in" arrives $what
+	done
+}
+
 doctor_says() {
 	in_machine ringfence doctor >"$LAB/doctor" 2>&1
 	grep -Eq "$1" "$LAB/doctor"
@@ -55,7 +65,7 @@ run_role() {
 
 # try FIREWALL COMMAND...: which starts it.
 try() {
-	local name=$1 allow what
+	local name=$1 allow advice
 	allow=$(page_example "$name")
 	boot_with "$name"
 	expect_exit 0 in_machine "${@:2}"
@@ -65,7 +75,12 @@ try() {
 	count_arrivals
 	never 2 "$name lets it in by itself" arrives '(IPv4|IPv6|IGMP)'
 	must 60 "doctor names $name" doctor_says "^WARN firewall .*do not reach.* $name is active"
-	expect "doctor's advice is the page's" grep -qF -- "$allow" "$LAB/doctor"
+	advice=$(grep -A 1 '^WARN firewall' "$LAB/doctor" | cut -s -d '`' -f 2)
+	expect_opened_by "$advice"
+	advice=${advice//--add-/--remove-}
+	expect_exit 0 in_machine sh -ec "${advice//ufw allow/ufw delete allow}"
+	count_arrivals
+	never 2 "$name stays open without the rules" arrives '(IPv4|IPv6|IGMP)'
 
 	run_role true 1
 	run_role true 0
@@ -73,11 +88,7 @@ try() {
 	run_role false 1
 	run_role false 0
 
-	expect_exit 0 in_machine sh -ec "$allow"
-	count_arrivals
-	for what in IPv4 IPv6 IGMP; do
-		must 10 "$name lets $what in" arrives $what
-	done
+	expect_opened_by "$allow"
 	must 60 "doctor finds that the heartbeats arrive" doctor_says '^PASS firewall'
 
 	expect_exit 0 in_machine systemd-run nbdkit -f null 1M

@@ -3,29 +3,24 @@
  * Implements the `ringfence doctor` check of the local firewall. The evidence is the traffic
  * that arrives, because a reading of the rules can miss one that drops heartbeats.
  */
+#include <stdio.h>
+
 #include "doctor.h"
-#include "ringfence/wire.h"
 #include "tools/cli/hosts/hosts.h"
 
 #define QUERY_MS 10000u
 
-/*
- * The first `firewall-cmd --reload` makes firewalld read the definition of the ringfence
- * service, which may have been installed after firewalld started. The second activates the
- * rule.
- */
 static const struct firewall {
 	const char *test; /* This shell command succeeds if the firewall is active. */
-	const char *finding, *advice;
+	const char *finding, *advice_before_port, *advice_after_port;
 } firewalls[] = {
 	{"firewall-cmd --state", " The firewall firewalld is active.",
-	 "Run `firewall-cmd --reload && firewall-cmd --permanent --add-service=ringfence && "
-	 "firewall-cmd --reload`."},
+	 "Run `firewall-cmd --permanent --add-port=",
+	 "/udp && firewall-cmd --permanent --add-protocol=igmp && firewall-cmd --reload`."},
 	{"LC_ALL=C ufw status | grep -x 'Status: active'", " The firewall ufw is active.",
-	 "Run `ufw allow ringfence && ufw allow in proto igmp to 224.0.0.0/4`."},
-	{NULL, "",
-	 "Check that the rules of `nft list ruleset` and `iptables-save` allow that port and "
-	 "IGMP."},
+	 "Run `ufw allow ", "/udp && ufw allow in proto igmp to 224.0.0.0/4`."},
+	{NULL, "", "Check that `nft list ruleset` and `iptables-save` allow UDP port ",
+	 " and IGMP, here and on the sender."},
 };
 
 static const struct firewall *find_active_firewall(void)
@@ -47,6 +42,7 @@ void doctor_check_firewall(const struct doctor *d)
 {
 	const uint16_t port = d->config.net.port;
 	const struct firewall *f;
+	char advice[200];
 
 	if (d->heard_node && !d->unheard_node) {
 		doctor_report(DOCTOR_PASS, "firewall", NULL, NULL,
@@ -54,12 +50,11 @@ void doctor_check_firewall(const struct doctor *d)
 		return;
 	}
 	f = find_active_firewall();
+	snprintf(advice, sizeof(advice), "%s%u%s", f->advice_before_port, port,
+		 f->advice_after_port);
 	if (d->unheard_node)
 		doctor_report(
-			DOCTOR_WARN, "firewall", NULL,
-			port == RF_WIRE_PORT_DEFAULT
-				? f->advice
-				: "Allow that port and IGMP in the firewall.",
+			DOCTOR_WARN, "firewall", NULL, advice,
 			"The heartbeats of node %u do not reach UDP port %u of this host.%s",
 			d->unheard_node, port, f->finding);
 	else
