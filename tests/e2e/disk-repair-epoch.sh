@@ -30,7 +30,7 @@ for lost in ballot both; do
 	expect_output 'ringfence repair --all-stopped'
 	grep -q 'format' "$LAB/out" && lab_fail "verify says format: $(cat "$LAB/out")"
 	expect_exit 107 rf repair --all-stopped "$LAB_AREA"
-	expect_output "are running: node [1-3] \(.*Stop ringfenced on their hosts first"
+	expect_output "are running: node [1-3] \(.*stop ringfenced on all hosts first"
 	for i in "${!LAB_DAEMON[@]}"; do
 		lab_kill_with_holder "$i"
 	done

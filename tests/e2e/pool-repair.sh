@@ -58,6 +58,9 @@ for node in 1 2; do
 	expect_exit 1 rf verify "${disks[@]}"
 	expect_output "locks of node 1 in bucket"
 	expect_exit 1 rf --socket "$LAB/none" repair "${disks[@]}"
+	# One disk cannot show that the owner is running, which is no reason to evict it.
+	expect_exit 1 tool "$node" repair "${disks[0]}"
+	expect_output "Node 1 may still hold the locks in this record. Specify all quorum disks"
 	# On a loaded machine, the owner can miss enough heartbeats to be reported as silent.
 	must 60 "the owner rewrites its record" tool "$node" repair "${disks[@]}"
 	for disk in "${disks[@]}"; do

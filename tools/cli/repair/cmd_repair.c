@@ -102,7 +102,9 @@ static bool find_running_nodes(const struct disk_set *set, char why[REPAIR_REASO
 	if (a->count[LIVENESS_ALIVE]) {
 		node_alive_format_list(a, LIVENESS_ALIVE, nodes, sizeof(nodes));
 		snprintf(why, REPAIR_REASON_BYTES,
-			 "These nodes are running: %s. Stop ringfenced on their hosts first.",
+			 "At least these nodes are running: %s. Nodes rewrite their own "
+			 "records, so repeat the command. If it is refused again, stop "
+			 "ringfenced on all hosts first.",
 			 nodes);
 	} else if (!all_stopped && a->count[unsure]) {
 		node_alive_format_list(a, unsure, nodes, sizeof(nodes));

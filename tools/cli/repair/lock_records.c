@@ -34,9 +34,11 @@ static const char await_rejoin[] =
 static const char use_other_host[] =
 	"is running and must rewrite the record itself, but no daemon on this host can forward "
 	"the request. Use a host on which ringfenced serves the pool.";
+static const char specify_all_disks[] =
+	"may still hold the locks in this record. Specify all quorum disks to check that.";
 static const char fence_owner[] =
 	"may still hold the locks in this record, because it has not been fenced. Start "
-	"ringfenced on its host, or evict it with `ringfence fence`.";
+	"ringfenced on its host, or evict it with `ringfence fence --wait`.";
 
 static void on_served_pool(void *arg, const union rf_ctl_packet *row)
 {
@@ -64,7 +66,7 @@ static const char *inspect_lock_owner(struct lock_repairs *l, uint32_t node,
 		return reset_record;
 	if (!merge_read_slot(l->merge, l->set, node, &m, &slot) ||
 	    !merge_has_majority(l->set, &m))
-		return fence_owner;
+		return disk_set_is_complete(l->set) ? fence_owner : specify_all_disks;
 	is_open = rf_bit_get(slot.gate_open, rf_host_lease_of(node));
 	/* An epoch that was never opened may be undecided, so the node could still win it. */
 	if (slot.state == RF_SLOT_FREE && !is_open && lease.claimed == lease.fenced_below)
