@@ -13,6 +13,9 @@
  */
 #include "state.h"
 
+/* Number of heartbeats between two checks of a volume without a leader. */
+#define SCRUB_HEARTBEATS 4u
+
 static bool is_region_damaged(const struct rf_core *c, const struct volume *v)
 {
 	return v->claim.unreadable && v->repair.damaged_ns &&
@@ -72,6 +75,8 @@ static void rewrite_own_ballot(struct rf_core *c, struct volume *v, uint32_t dis
 		rf_ballot_update(c, v);
 	log_record_repaired(c, v, disk, RF_KIND_BALLOT);
 	rf_push_rewrite(c, v, OP_BALLOT, disk);
+	/* A replaced disk lacks this node's ballots of all volumes. */
+	rf_self_repair_check_ballot(c, &c->volume[(v->number + 1) % c->volumes]);
 }
 
 /*
@@ -151,6 +156,12 @@ void rf_self_repair_check_ballot(struct rf_core *c, struct volume *v)
  */
 void rf_self_repair_tick(struct rf_core *c)
 {
+	struct volume *next = &c->volume[c->heartbeat.count / SCRUB_HEARTBEATS % c->volumes];
+
+	/* No renewal or election reads the host lease of an unused node ID, for example. */
+	if (!(c->heartbeat.count % SCRUB_HEARTBEATS) && next->role == RF_ROLE_FOLLOWER &&
+	    rf_is_leaderless(c, next))
+		rf_self_repair_check_ballot(c, next);
 	rf_each_volume (c, v)
 		if (v->ballot.is_lost || (is_region_damaged(c, v) && rf_is_leaderless(c, v)))
 			rf_claim_request_read(c, v);
