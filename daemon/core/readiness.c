@@ -21,7 +21,7 @@ static enum rf_obstacle get_reported_obstacle(const struct volume *v, uint32_t n
 		v->readiness.reported[node] ? v->readiness.reported[node] - 1 : 0;
 
 	if (rf_obstacles[o].health & ~IMPRECISE_FLAGS || o == RF_OBSTACLE_JOINING ||
-	    o == RF_OBSTACLE_PRIORITY || !rf_obstacles[o].effect)
+	    !rf_obstacles[o].effect)
 		return RF_OBSTACLE_NONE;
 	return o;
 }

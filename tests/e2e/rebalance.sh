@@ -30,7 +30,7 @@ LAB_DATA=
 lab_nodes 1
 must 15 "node 1 leads all" leads 1 6
 expect_exit 0 tool 1 rebalance
-expect "alone it has no more than its share" grep -q "no more than its share" "$LAB/out"
+expect "a single node moves nothing" grep -q "no ready node" "$LAB/out"
 
 lab_node 2
 must 10 "node 2 knows the leader" lab_knows_leader 2 1
@@ -54,4 +54,13 @@ expect_exit 0 tool 2 reload
 must 5 "node 2 knows that node 1 is better" eval 'tool 2 nodes | grep -Eq "^ *2 .* 50 "'
 expect_exit 0 tool 2 rebalance
 expect "node 1 leads all again" leads 1 6
+
+# Heartbeats carry only the highest priority of an area, so they do not show this.
+sed -i "/^\[volume $LAB_VOLUME\]/{n;s/50/0/}" "$LAB/node2.conf"
+expect_exit 0 tool 2 reload
+must 5 "node 1 reports the priority" eval 'tool 1 status | grep "has priority = 0"'
+expect_exit 75 tool 1 handover "$LAB_VOLUME" --to 2
+expect_output "Cannot hand over .* has priority = 0"
+expect "the refusal has ended a leadership" leads 1 6
+expect_exit 0 tool 1 handover vol2 --to 2
 say "rebalance: 3 and 3, then 6 and 0"

@@ -180,8 +180,9 @@ static int run_rebalance(int argc, char **argv)
 	if (!tool.json && json_object_array_length(moves))
 		out_table(moves, cols, OUT_COLUMN_COUNT(cols));
 	else if (!tool.json && !rc)
-		note("No volume needs to move. The volumes are spread evenly enough that this "
-		     "host leads no more than its share.");
+		note("No volume moves, because no ready node has a higher priority or would "
+		     "even out the load. `ringfence status` shows whether the other nodes are "
+		     "ready.");
 	out_end(doc);
 	free(planned);
 	control_status_free(&s);
