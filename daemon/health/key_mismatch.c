@@ -125,9 +125,8 @@ static void format_key_copy_advice(char *text, size_t bytes, const struct area_s
 			 file);
 	else
 		snprintf(text, bytes,
-			 "Copy %.200s from one host to the other, then run `ringfence reload` "
-			 "on "
-			 "the host that received it.",
+			 "Copy %.200s from the host whose key has not changed to the other "
+			 "host, then run `ringfence reload` there.",
 			 file);
 }
 
@@ -163,8 +162,11 @@ static void describe_key_mismatch(char text[RF_CTL_KEY_TEXT_BYTES], const struct
 	struct rf_core_peer peer;
 
 	rf_core_peer(rf_node_core(p->node), node, &peer);
+	/* The list of an absent node dates from before the change of its key. */
 	format_key_copy_advice(advice, sizeof(advice), p,
-			       rf_bitmap_count(peer.hears, p->area.super.id.nodes));
+			       peer.state != RF_SLOT_JOINED || peer.lost
+				       ? 1
+				       : rf_bitmap_count(peer.hears, p->area.super.id.nodes));
 	switch (classify_mismatch(p, node, s)) {
 	case MISMATCH_FOREIGN_SENDER:
 		snprintf(text, bytes,

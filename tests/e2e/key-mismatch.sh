@@ -84,6 +84,18 @@ good() {
 }
 must 8 "nothing is left of it" good 1
 
+# A standby of two hosts returns with a wrong key. Its old slot must not make that key appear to be the right one.
+must 8 "node 3 hears node 1" heard 3 1
+lab_stop_node 2
+must 15 "node 1 leads" eval 'lab_is_leader 1 || tool 3 handover "$LAB_VOLUME" --to 1'
+lab_stop_node 3
+cat "$LAB/key3" >"$LAB/own3"
+lab_node 3
+must 20 "node 1 keeps its key" shows 1 3 "Copy $LAB/own1 from the host whose key has not changed"
+cat "$LAB/own1" >"$LAB/own3"
+expect_exit 0 tool 3 reload
+must 15 "node 1 hears node 3 again" good 1
+
 # A copy of the cluster in the same network, with a key of its own: nobody's files are wrong.
 cp "$LAB_DISKS/shared" "$LAB_DISKS/copy"
 lab_attach_loop "$LAB_DISKS/copy"
