@@ -20,6 +20,7 @@ void rf_core_self(const struct rf_core *c, struct rf_core_self *out)
 		.disks = c->disks,
 		.disks_good = c->disks - rf_count_disks(bad),
 		.disks_bad = bad,
+		.disks_rolled_back = c->rollback.disks,
 		.disks_overwritten = c->overwrite.disks,
 		.unshared_node = rf_sharing_find_refuted(c),
 		.has_rival = c->rivals.is_confirmed,

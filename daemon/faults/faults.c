@@ -246,19 +246,20 @@ static void describe_quorum_disk(struct rf_fault_report *r, const struct volume_
 		set_report_device(r, p->area.disks.disk[p->area.path[disk]]);
 	if (rf_describe_write_error(r, p, disk))
 		return;
-	snprintf(r->text, sizeof(r->text),
-		 "Quorum disk %s %s. %s. Check the device and its paths, then run `ringfence "
-		 "verify`.",
-		 r->device,
-		 self.health & RF_HEALTH_WRITE_FAILING  ? "fails writes"
-		 : self.health & RF_HEALTH_READ_FAILING ? "fails reads"
-							: "is not responding",
+	snprintf(r->text, sizeof(r->text), "Quorum disk %s %s. %s. %s", r->device,
+		 self.disks_rolled_back >> disk & 1      ? "was rolled back"
+		 : self.health & RF_HEALTH_WRITE_FAILING ? "fails writes"
+		 : self.health & RF_HEALTH_READ_FAILING  ? "fails reads"
+							 : "is not responding",
 		 self.disks_good > self.disks / 2 && self.disks_bad
 			 ? "A majority of the quorum disks still works"
 		 : rf_is_pool(p)
 			 ? "This host cannot acquire locks in the meantime"
 			 : "If this continues, this node loses its volumes when their leases "
-			   "expire");
+			   "expire",
+		 self.disks_rolled_back >> disk & 1
+			 ? rf_obstacles[RF_OBSTACLE_ROLLBACK].remedy
+			 : "Check the device and its paths, then run `ringfence verify`.");
 }
 
 static const struct volume_state *find_unsafe_fence(const struct volume_state *m)

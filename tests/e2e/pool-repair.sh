@@ -5,7 +5,8 @@
 lab_use pool
 
 lab_needs jq
-lab_begin_pool 2
+# Node 3 never starts, so that no renewal reads its host lease.
+lab_begin_pool 3
 disks=()
 for name in q1 q2 q3; do
 	lab_disk "$name" 4
@@ -42,6 +43,13 @@ expect_exit 74 rf locks "${disks[0]}"
 
 expect_exit 0 rf repair --replace "${disks[2]}" "${disks[@]:0:2}"
 expect_exit 0 shows_locks "${disks[2]}"
+must 60 "the nodes write all their ballots to the new disk" rf verify "${disks[@]}"
+
+# ---- a ballot in the unused host lease ----
+ballot=$(rf dump --json --all --record ballot "${disks[0]}" | jq -e '.records[] | select(.volume == 2 and .index == 1).offset_bytes') ||
+	lab_fail "The dump lacks the ballot."
+write_bytes "${disks[0]}" "$ballot" rot
+must 60 "node 1 rewrites its ballot" rf verify "${disks[@]}"
 
 # corrupt DISK...: destroy the second sector of the record.
 corrupt() {
@@ -106,3 +114,12 @@ expect_exit 0 rf repair --all-stopped --above 50 "${disks[@]}"
 lab_start_pool 1 2
 expect_exit 0 tool 2 lock "$LAB_POOL" "${names[0]}" -- true
 expect "the epoch was not raised" lab_status_is 2 ".volumes[0].epoch > 50"
+
+# ---- the status names the rollback of one disk ----
+# A heartbeat can overwrite the old slot before its node has read it, so the copy is repeated.
+reports_rollback() {
+	dd if="$LAB/snapshot" of="${disks[2]}" bs=1M oflag=direct status=none
+	tool 1 status | grep "Quorum disk ${disks[2]} was rolled back. A majority"
+}
+dd if="${disks[2]}" of="$LAB/snapshot" bs=1M iflag=direct status=none
+must 60 "the status names the rollback" reports_rollback
