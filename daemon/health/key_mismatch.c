@@ -130,6 +130,12 @@ static void format_key_copy_advice(char *text, size_t bytes, const struct area_s
 			 file);
 }
 
+/* Only the slot of a running peer lists the nodes that it hears with its current key. */
+static bool is_running(const struct rf_core_peer *peer)
+{
+	return peer->disk_ns && peer->state == RF_SLOT_JOINED && !peer->lost;
+}
+
 static enum mismatch_kind classify_mismatch(const struct area_state *p, uint32_t node,
 					    const struct peer_mismatch *s)
 {
@@ -147,7 +153,7 @@ static enum mismatch_kind classify_mismatch(const struct area_state *p, uint32_t
 	 * node's datagrams. Rely on the record only if this node has seen it change, because it
 	 * could otherwise be stale or come from a cloned disk.
 	 */
-	return peer.disk_ns && rf_bit_get(peer.hears, p->daemon->config.node - 1)
+	return is_running(&peer) && rf_bit_get(peer.hears, p->daemon->config.node - 1)
 		       ? MISMATCH_MISSING_LOCALLY
 		       : MISMATCH_NO_COMMON_KEY;
 }
@@ -162,11 +168,9 @@ static void describe_key_mismatch(char text[RF_CTL_KEY_TEXT_BYTES], const struct
 	struct rf_core_peer peer;
 
 	rf_core_peer(rf_node_core(p->node), node, &peer);
-	/* The list of an absent node dates from before the change of its key. */
-	format_key_copy_advice(advice, sizeof(advice), p,
-			       peer.state != RF_SLOT_JOINED || peer.lost
-				       ? 1
-				       : rf_bitmap_count(peer.hears, p->area.super.id.nodes));
+	format_key_copy_advice(
+		advice, sizeof(advice), p,
+		is_running(&peer) ? rf_bitmap_count(peer.hears, p->area.super.id.nodes) : 1);
 	switch (classify_mismatch(p, node, s)) {
 	case MISMATCH_FOREIGN_SENDER:
 		snprintf(text, bytes,
