@@ -46,7 +46,7 @@ expect_exit 0 shows_locks "${disks[2]}"
 must 60 "the nodes write all their ballots to the new disk" rf verify "${disks[@]}"
 
 # ---- a ballot in the unused host lease ----
-ballot=$(rf dump --json --all --record ballot "${disks[0]}" | jq -e '.records[] | select(.volume == 2 and .index == 1).offset_bytes') ||
+ballot=$(rf dump --json --unused --record claims "${disks[0]}" | jq -e '.records[] | select(.record == "ballot" and .volume == 2 and .index == 1).offset_bytes') ||
 	lab_fail "The dump lacks the ballot."
 write_bytes "${disks[0]}" "$ballot" rot
 must 60 "node 1 rewrites its ballot" rf verify "${disks[@]}"
