@@ -7,6 +7,7 @@
 
 #include "faults.h"
 #include "daemon/lib/format/fence_caps.h"
+#include "daemon/lib/sys/text.h"
 #include "daemon/node/daemon.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/format/timing.h"
@@ -192,13 +193,11 @@ static bool is_fence_failing(const struct volume_state *m)
 static void describe_fence_failure(struct rf_fault_report *r, const struct volume_state *m)
 {
 	const struct rf_config_volume *v = rf_config_of(m);
+	const char *uri = rf_config_setting(v, "uri");
 
 	if (is_fence_failing(m))
 		m = find_failing_fence(m);
-	set_report_device(r, v->device);
-	for (uint32_t i = 0; i < v->settings; i++)
-		if (!strcmp(v->setting[i].key, "uri"))
-			set_report_device(r, v->setting[i].value);
+	set_report_device(r, *uri ? uri : v->device);
 	if (m->fence_error[0])
 		snprintf(r->text, sizeof(r->text), "%.*s. %c%s",
 			 length_without_period(m->fence_error), m->fence_error,
@@ -310,11 +309,9 @@ static bool is_service_check_failing(const struct volume_state *m)
 /* Append the reason why the volume was not handed over although its health check fails. */
 static void describe_failed_check(struct rf_fault_report *r, const struct volume_state *m)
 {
-	size_t n = strlen(r->text);
-
 	if (m->no_handover_reason)
-		snprintf(r->text + n, sizeof(r->text) - n,
-			 " The volume is not handed over because %s.", m->no_handover_reason);
+		rf_append(r->text, sizeof(r->text),
+			  " The volume is not handed over because %s.", m->no_handover_reason);
 }
 
 static void describe_service_check(struct rf_fault_report *r, const struct volume_state *m)

@@ -27,8 +27,7 @@ static enum rf_obstacle find_area_obstacle(const struct area_state *p,
 static enum rf_obstacle find_volume_obstacle(const struct volume_state *m,
 					     const struct rf_core_self *self)
 {
-	const struct daemon *d = m->area_state->daemon;
-	uint32_t missing_max = d->config.volume[m - d->volume_state].missing_devices;
+	uint32_t missing_max = rf_config_of(m)->missing_devices;
 	struct rf_core_volume v;
 
 	if (m->device_missing[0] || m->missing_count > missing_max ||
@@ -46,7 +45,7 @@ static enum rf_obstacle find_volume_obstacle(const struct volume_state *m,
 	if (self->health & RF_HEALTH_BARRED)
 		return rf_obstacle_from_health(self->health &
 					       (RF_HEALTH_BARRED | RF_HEALTH_SERVICE_LINK));
-	if (!d->config.volume[m - d->volume_state].priority)
+	if (!rf_config_of(m)->priority)
 		return RF_OBSTACLE_PRIORITY;
 	if (m->takeover.rehearsal && m->role != RF_ROLE_ACTIVE)
 		return m->takeover.rehearsal;

@@ -5,13 +5,8 @@
 
 #include "daemon.h"
 #include "daemon/health/network_faults.h"
+#include "daemon/lib/sys/errmsg.h"
 #include "handover.h"
-
-static const char *volume_name(const struct volume_state *m)
-{
-	return m->area_state->daemon->config.volume[m->area_state->config_index[m->number]]
-		.name;
-}
 
 /*
  * A datagram names the next leader (rule HANDOVER). A node that receives none must win an
@@ -87,28 +82,26 @@ uint32_t rf_handover_check_target(void *ctx, uint32_t volume, uint32_t node,
 	struct rf_core_volume v;
 
 	rf_volume_core_view(m, &v);
-	if (v.unreadable) {
-		snprintf(text, RF_CTL_TEXT_BYTES,
-			 "Cannot release %s: one of its election records is unreadable, so no "
-			 "other node could take over. Run `ringfence verify`.",
-			 volume_name(m));
-		return RF_EXIT_AGAIN;
-	}
+	if (v.unreadable)
+		return rf_errmsg(
+			text, RF_CTL_TEXT_BYTES, RF_EXIT_AGAIN,
+			"Cannot release %s: one of its election records is unreadable, so no "
+			"other node could take over. Run `ringfence verify`.",
+			rf_config_of(m)->name);
 	if (!node)
 		return RF_EXIT_YES;
-	if (node > m->area_state->area.super.id.nodes || node == v.owner) {
-		snprintf(text, RF_CTL_TEXT_BYTES,
-			 "Cannot hand over %s: node %u %s. Run `ringfence nodes` to list the "
-			 "nodes.",
-			 volume_name(m), node,
-			 node == m->area_state->daemon->config.node ? "is this node"
-			 : node == v.owner                          ? "is the leader"
-								    : "does not exist");
-		return RF_EXIT_NO_SUCH;
-	}
+	if (node > m->area_state->area.super.id.nodes || node == v.owner)
+		return rf_errmsg(
+			text, RF_CTL_TEXT_BYTES, RF_EXIT_NO_SUCH,
+			"Cannot hand over %s: node %u %s. Run `ringfence nodes` to list the "
+			"nodes.",
+			rf_config_of(m)->name, node,
+			node == m->area_state->daemon->config.node ? "is this node"
+			: node == v.owner                          ? "is the leader"
+								   : "does not exist");
 	if (rf_obstacles[get_obstacle(m, node)].effect <= RF_EFFECT_LAST_RESORT)
 		return accept_target(m, node, text);
-	snprintf(text, RF_CTL_TEXT_BYTES, "Cannot hand over %s.", volume_name(m));
+	snprintf(text, RF_CTL_TEXT_BYTES, "Cannot hand over %s.", rf_config_of(m)->name);
 	append_obstacle(text, m, node, true);
 	return RF_EXIT_AGAIN;
 }
@@ -128,7 +121,7 @@ uint32_t rf_handover_pick_target(void *ctx, uint32_t volume, uint32_t *node,
 		return code;
 	rf_volume_core_view(m, &v);
 	snprintf(text, RF_CTL_TEXT_BYTES, "Cannot hand over %s: no other node can take over.",
-		 volume_name(m));
+		 rf_config_of(m)->name);
 	for (uint32_t i = 1; i <= nodes; i++) {
 		rf_core_peer(core, i, &peer);
 		if (i == v.owner || (peer.state == RF_SLOT_FREE && !peer.incarnation))

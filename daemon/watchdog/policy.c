@@ -11,6 +11,7 @@
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/lib/sys/sysfs.h"
+#include "daemon/lib/sys/errmsg.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
 #include "device.h"
@@ -26,17 +27,14 @@ bool rf_watchdog_is_volume_safe(const struct rf_watchdog_volume *v, uint64_t now
 {
 	if (v->fences_at_storage)
 		return true;
-	if (v->draining_ns && now_ns - v->draining_ns > v->grace_ns) {
-		snprintf(text, RF_WATCHDOG_TEXT_BYTES, "%s did not drain within %" PRIu64 " ms",
-			 v->name, (uint64_t)(v->grace_ns / RF_MS_NS));
-		return false;
-	}
-	if (v->lease_ns && now_ns > v->lease_ns + v->hold_ns + v->grace_ns) {
-		snprintf(text, RF_WATCHDOG_TEXT_BYTES,
-			 "%s is still open %" PRIu64 " ms after its lease expired", v->name,
-			 (uint64_t)((now_ns - v->lease_ns) / RF_MS_NS));
-		return false;
-	}
+	if (v->draining_ns && now_ns - v->draining_ns > v->grace_ns)
+		return rf_errmsg(text, RF_WATCHDOG_TEXT_BYTES, false,
+				 "%s did not drain within %" PRIu64 " ms", v->name,
+				 (uint64_t)(v->grace_ns / RF_MS_NS));
+	if (v->lease_ns && now_ns > v->lease_ns + v->hold_ns + v->grace_ns)
+		return rf_errmsg(text, RF_WATCHDOG_TEXT_BYTES, false,
+				 "%s is still open %" PRIu64 " ms after its lease expired",
+				 v->name, (uint64_t)((now_ns - v->lease_ns) / RF_MS_NS));
 	return true;
 }
 

@@ -6,7 +6,6 @@
  */
 #include <errno.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,6 +13,7 @@
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include "daemon/lib/sys/errmsg.h"
 #include "daemon/lib/sys/secret.h"
 #include "plugin.h"
 #include "ringfence/error.h"
@@ -71,25 +71,22 @@ int rf_key_file_open(const struct rf_target *t, char *err, size_t err_bytes)
 	 * Without -f, nbdkit continues in a child process. The child must inherit the keys
 	 * because it may be unable to read the key file.
 	 */
-	if (!keys || rf_secret_set_inherited(keys, KEYS_BYTES, true)) {
-		snprintf(err, err_bytes,
-			 "Failed to allocate memory for the cluster keys and exclude it from "
-			 "core dumps.");
-		return -ENOMEM;
-	}
-	if (original_uid == 0 && !stat(t->key_path, &st) && seteuid(st.st_uid)) {
-		snprintf(err, err_bytes,
-			 "key file %s: Failed to switch to the user that owns the file: %s",
-			 t->key_path, rf_error_text(errno));
-		return -EPERM;
-	}
+	if (!keys || rf_secret_set_inherited(keys, KEYS_BYTES, true))
+		return rf_errmsg(
+			err, err_bytes, -ENOMEM,
+			"Failed to allocate memory for the cluster keys and exclude it from "
+			"core dumps.");
+	if (original_uid == 0 && !stat(t->key_path, &st) && seteuid(st.st_uid))
+		return rf_errmsg(
+			err, err_bytes, -EPERM,
+			"key file %s: Failed to switch to the user that owns the file: %s",
+			t->key_path, rf_error_text(errno));
 	rc = load_key_file(t, err, err_bytes);
-	if (geteuid() != original_uid && seteuid(original_uid)) {
-		snprintf(err, err_bytes,
-			 "Failed to switch back to uid %u after reading the key file: %s",
-			 (unsigned)original_uid, rf_error_text(errno));
-		return -EPERM;
-	}
+	if (geteuid() != original_uid && seteuid(original_uid))
+		return rf_errmsg(
+			err, err_bytes, -EPERM,
+			"Failed to switch back to uid %u after reading the key file: %s",
+			(unsigned)original_uid, rf_error_text(errno));
 	return rc;
 }
 

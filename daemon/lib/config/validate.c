@@ -13,6 +13,7 @@
 #include "parse.h"
 #include "daemon/lib/device_label.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/lib/sys/errmsg.h"
 
 static const struct rf_config_location no_location;
 
@@ -259,14 +260,12 @@ static int assign_fence_settings(struct config_parser *p, struct rf_config_volum
  */
 static int check_gate_flight_setting(struct config_parser *p, const struct rf_config_volume *v)
 {
-	for (uint32_t k = 0; k < v->settings; k++)
-		if (v->fences > 1 && !strcmp(v->setting[k].key, "flight") &&
-		    !strcmp(v->setting[k].value, "refuse"))
-			return parse_error_at(
-				p, volume_key_location(p, v, "gate-flight"),
-				"volume %s: gate-flight = refuse is valid only with fence = "
-				"gate and no other fence. Remove the gate-flight line.",
-				v->name);
+	if (v->fences > 1 && !strcmp(rf_config_setting(v, "flight"), "refuse"))
+		return parse_error_at(
+			p, volume_key_location(p, v, "gate-flight"),
+			"volume %s: gate-flight = refuse is valid only with fence = "
+			"gate and no other fence. Remove the gate-flight line.",
+			v->name);
 	return 0;
 }
 
@@ -666,29 +665,26 @@ int rf_config_check_superblock(const struct rf_config *c, uint32_t area,
 	const char *disk = c->area[area].disk[0];
 	int r = 0;
 
-	if (strcmp(c->cluster, s->cluster_name)) {
-		snprintf(err, err_bytes,
-			 "%s: The cluster name is \"%s\", but %s belongs to cluster \"%s\". "
-			 "Check the device path and [cluster] name.",
-			 c->file[0], c->cluster, disk, s->cluster_name);
-		return -EINVAL;
-	}
+	if (strcmp(c->cluster, s->cluster_name))
+		return rf_errmsg(
+			err, err_bytes, -EINVAL,
+			"%s: The cluster name is \"%s\", but %s belongs to cluster \"%s\". "
+			"Check the device path and [cluster] name.",
+			c->file[0], c->cluster, disk, s->cluster_name);
 	if (rf_config_check_area_type(c, area, s, err, err_bytes))
 		return -EINVAL;
-	if (c->node > s->id.nodes) {
-		snprintf(err, err_bytes,
-			 "%s: node-id is %u, but %s was formatted for nodes 1 to %u. Give this "
-			 "host an unused ID in that range.",
-			 c->file[0], c->node, disk, s->id.nodes);
-		return -EINVAL;
-	}
-	if (c->area[area].disks != s->disk_count && !(s->incompat & ~RF_INCOMPAT_POOL)) {
-		snprintf(err, err_bytes,
-			 "%s: %s: The configuration lists %u quorum disks, but the area has "
-			 "%u. Correct the key \"area\".",
-			 c->file[0], disk, c->area[area].disks, s->disk_count);
-		return -EINVAL;
-	}
+	if (c->node > s->id.nodes)
+		return rf_errmsg(
+			err, err_bytes, -EINVAL,
+			"%s: node-id is %u, but %s was formatted for nodes 1 to %u. Give this "
+			"host an unused ID in that range.",
+			c->file[0], c->node, disk, s->id.nodes);
+	if (c->area[area].disks != s->disk_count && !(s->incompat & ~RF_INCOMPAT_POOL))
+		return rf_errmsg(
+			err, err_bytes, -EINVAL,
+			"%s: %s: The configuration lists %u quorum disks, but the area has "
+			"%u. Correct the key \"area\".",
+			c->file[0], disk, c->area[area].disks, s->disk_count);
 	for (size_t i = 0; i < rf_config_keys_count && !r; i++)
 		if (rf_config_keys[i].type == TYPE_DISK_MS ||
 		    rf_config_keys[i].type == TYPE_DISK_NUMBER ||

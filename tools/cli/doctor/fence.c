@@ -80,10 +80,7 @@ static void compare_host_fences(const struct disk_set *set, const char *name, ui
 
 static bool has_setting(const struct rf_config_volume *v, const char *key, const char *value)
 {
-	for (uint32_t i = 0; i < v->settings; i++)
-		if (!strcmp(v->setting[i].key, key) && !strcmp(v->setting[i].value, value))
-			return true;
-	return false;
+	return !strcmp(rf_config_setting(v, key), value);
 }
 
 /*

@@ -22,6 +22,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "daemon/lib/sys/errmsg.h"
 #include "daemon/lib/sys/clock.h"
 #include "repair.h"
 
@@ -168,21 +169,19 @@ bool repair_rebuild_epoch(const struct disk_set *set, struct merge_reader *g, ui
 	struct ballot_tally v;
 
 	memset(e, 0, sizeof(*e));
-	if (!disk_set_is_complete(set)) {
-		snprintf(why, REPAIR_REASON_BYTES,
-			 "The quorum area has %u disks, but only %u were given. Specify all "
-			 "quorum disks.",
-			 set->area.super.disk_count, disk_set_count_members(set));
-		return false;
-	}
+	if (!disk_set_is_complete(set))
+		return rf_errmsg(
+			why, REPAIR_REASON_BYTES, false,
+			"The quorum area has %u disks, but only %u were given. Specify all "
+			"quorum disks.",
+			set->area.super.disk_count, disk_set_count_members(set));
 	tally_ballots(&v, set, g, volume);
-	if (!v.all_readable) {
-		snprintf(why, REPAIR_REASON_BYTES,
-			 "The election record (ballot) of node %u is lost, so the record of "
-			 "the current epoch and its leader cannot be rebuilt.",
-			 v.bad_node);
-		return false;
-	}
+	if (!v.all_readable)
+		return rf_errmsg(
+			why, REPAIR_REASON_BYTES, false,
+			"The election record (ballot) of node %u is lost, so the record of "
+			"the current epoch and its leader cannot be rebuilt.",
+			v.bad_node);
 	if (!derive_epoch_record(set, g, volume, &v, e, why))
 		return false;
 	if (sector && sector->epoch == e->epoch && sector->owner == e->owner &&
