@@ -127,9 +127,9 @@ static int await_owner_rewrite(const struct lock_repairs *l, const struct repair
 		if (rf_boot_ms() > until_ms)
 			return fail(RF_EXIT_TIMED_OUT,
 				    "%s: Node %u did not rewrite its lock record for bucket %u "
-				    "within %d s. Run the command on that node's host. If it "
-				    "fails there too, stop ringfenced on that host and repeat "
-				    "the command.",
+				    "within %d s. Repair the network to that host, or run the "
+				    "command there. Stopping ringfenced there also permits the "
+				    "repair, but frees its locks.",
 				    l->set->disk[p->disk].path, p->record.index,
 				    p->record.volume, REWRITE_TIMEOUT_MS / 1000);
 		if (polls % POLLS_PER_REQUEST == 0)

@@ -13,6 +13,7 @@
 #include "daemon/lib/format/signature.h"
 #include "daemon/lib/sys/clock.h"
 #include "tools/cli/format/format.h"
+#include "tools/cli/disk/luns.h"
 #include "tools/cli/output.h"
 #include "resync.h"
 #include "repair.h"
@@ -99,7 +100,9 @@ static int choose_missing_disk_index(struct disk_replacement *j)
 static int check_replacement_contents(const struct disk_replacement *j)
 {
 	const struct disk *d = &j->disk;
+	const struct rf_super *s = &j->super;
 	bool in_use;
+	int rc = 0;
 
 	if ((d->found == FOUND_GOOD || d->found == FOUND_COPY) &&
 	    rf_area_compare(&j->set->area.super, &d->super) != RF_AREA_OTHER) {
@@ -120,7 +123,10 @@ static int check_replacement_contents(const struct disk_replacement *j)
 		 */
 		return 0;
 	}
-	return format_check_device(d, false, &in_use);
+	/* Data need not have a signature. Only the first disk can hold data beside the area. */
+	if (s->disk_index || s->place == RF_PLACE_WHOLE)
+		rc = lun_check_blank(d, s->id.area, s->area_strides * s->id.stride_bytes);
+	return rc ?: format_check_device(d, false, &in_use);
 }
 
 static int check_replacement_geometry(struct disk_replacement *j)
