@@ -41,12 +41,12 @@ void rf_detector_on_slot(struct rf_core *c, uint32_t node, const struct rf_slot 
 {
 	rf_assert(node != c->me);
 	rf_each_volume (c, v) {
-		if (v->claim.owner != node || v->claim.state != RF_EPOCH_CLAIMED)
-			continue;
-		if (v->claim.owner_incarnation == s->incarnation &&
-		    rf_bit_get(s->leads, v->number))
+		const bool owns = v->claim.owner == node && v->claim.state == RF_EPOCH_CLAIMED;
+		const bool leads = rf_bit_get(s->leads, v->number);
+
+		if (owns && leads && v->claim.owner_incarnation == s->incarnation)
 			restart_timeout(c, v);
-		else
+		else if (owns || (leads && v->role == RF_ROLE_FOLLOWER))
 			rf_claim_request_read(c, v);
 	}
 }

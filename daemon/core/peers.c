@@ -572,6 +572,7 @@ static bool is_declaration_read_due(const struct rf_core *c, const struct peer *
  * - It may be alive, or was alive until recently.
  * - Its slot has not been read successfully yet.
  * - `is_full_scan` is set.
+ * - It has run before and may have returned without a network. This read is less frequent.
  */
 static bool needs_slot_scan(const struct rf_core *c, uint32_t node, bool is_full_scan)
 {
@@ -585,7 +586,8 @@ static bool needs_slot_scan(const struct rf_core *c, uint32_t node, bool is_full
 	 */
 	if (rf_peer_is_heard(c, node) && c->now - p->progress_ns < c->suspect_ns)
 		return RF_RULE(LATE_FENCE, is_declaration_read_due(c, p));
-	if (is_full_scan || rf_peer_may_be_alive(c, node) || p->state <= 1)
+	if (is_full_scan || rf_peer_may_be_alive(c, node) || p->state <= 1 ||
+	    (p->incarnation && c->now - p->read_submitted_ns >= c->nodes * c->hb_ns))
 		return true;
 	return p->state == RF_SLOT_JOINED && p->progress_ns &&
 	       c->now - p->progress_ns < 2 * c->suspect_ns;

@@ -4,9 +4,12 @@
 # refuse the handover unless the node will win an ordinary election.
 . "$(dirname "$0")/../lib/lab.sh"
 
+LAB_FENCE=expiry
+
 # Node 3 would be the best target.
 lab_conf_more() {
-	say "priority = $((100 + $1))"
+	local common="priority = $((100 + $1))"$'\ngroup = db'
+	printf '%s\n' "$common" "[volume log]" "area = $LAB_AREA" "fence = expiry" "$common"
 }
 
 shows() { grep -Eq -- "$3" <<<"$(tool "$1" "$2")"; }
@@ -19,8 +22,7 @@ expect_refusal() {
 	expect "node $1 has lost the volume" lab_is_leader "$1"
 }
 
-lab_begin 3
-lab_target
+lab_begin 3 --volume log
 lab_nodes 1 2 3
 must 8 "a first leader" lab_find_leader
 [ "$LAB_LEADER" = 1 ] || must 15 "node 1 takes over" tool "$LAB_LEADER" handover "$LAB_VOLUME" --to 1
@@ -40,3 +42,13 @@ expect_exit 0 rf maintenance off --config "$LAB/node2.conf"
 must 5 "node 3 has left maintenance mode" eval '! shows 2 nodes "^ *3 .*maintenance"'
 expect_exit 0 tool 2 handover "$LAB_VOLUME" --to 3
 must 5 "node 3 leads" lab_is_leader 3
+
+# Only the disks show that a standby has returned, and who leads the second volume of the group.
+must 5 "node 3 leads the group" tool 3 is-leader log
+lab_stop_node 2
+must 5 "node 2 has left" eval '! shows 3 nodes "^ *2 .*joined"'
+lab_node 2
+must 15 "node 3 sees that node 2 has returned" shows 3 nodes "^ *2 .*joined"
+must 15 "node 2 takes over" tool 3 handover "$LAB_VOLUME" --to 2
+must 5 "node 2 leads the group" tool 2 is-leader log
+must 5 "node 3 knows the leader of the second volume" eval 'tool 3 leader log | grep "^node 2 "'
