@@ -65,7 +65,7 @@ static int list_volume_units(struct volume_units *v, const char *volume)
 	for (unsigned i = 0; i < 2; i++) {
 		char *properties;
 
-		snprintf(name, sizeof(name), "ringfence-leader@%s.target", v->instance[i]);
+		snprintf(name, sizeof(name), "ringfence-leader@%.231s.target", v->instance[i]);
 		strcpy(v->target[i], name);
 		add_volume_unit(v, name);
 		properties = systemctl_read_properties(name);
