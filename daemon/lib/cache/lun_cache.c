@@ -163,18 +163,6 @@ int rf_lun_cache_drop(const char *path)
 }
 
 /*
- * Unlike fsync(2), this call sends no command if no page is dirty. It also returns an earlier
- * write error that no process has received yet (errseq_sample() in lib/errseq.c).
- */
-static int write_dirty_pages(int fd)
-{
-	const unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
-			       SYNC_FILE_RANGE_WAIT_AFTER;
-
-	return sync_file_range(fd, 0, 0, flags) ? -errno : 0;
-}
-
-/*
  * A write through io_uring outlives its process (io_ring_exit_work() in io_uring/io_uring.c),
  * and no counter names its origin. This function therefore waits for a moment without any
  * write. If other holders leave no such moment, the device must complete as many requests as
@@ -183,7 +171,7 @@ static int write_dirty_pages(int fd)
 static int settle_device(int fd, const char *path, const char *name, void *release)
 {
 	struct rf_lun_release *r = release;
-	int rc = r->is_buffered && !is_mounted_ext4(name) ? write_dirty_pages(fd) : 0;
+	int rc = r->is_buffered && !is_mounted_ext4(name) ? rf_page_cache_write_fd(fd) : 0;
 	struct write_counts first, now;
 	uint64_t completed = 0;
 

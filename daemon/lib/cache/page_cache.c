@@ -25,24 +25,25 @@
  */
 #define INVALIDATE_BYTES ((size_t)1 << 30)
 
-/*
- * Write back all dirty pages and ignore write errors. A page is clean after a failed write, and
- * the program that dirtied it gets the error from its own fsync(2).
- */
-static void write_back_pages(int fd)
+int rf_page_cache_write_fd(int fd)
 {
-	sync_file_range(fd, 0, 0,
-			SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
-				SYNC_FILE_RANGE_WAIT_AFTER);
+	const unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
+			       SYNC_FILE_RANGE_WAIT_AFTER;
+
+	return sync_file_range(fd, 0, 0, flags) ? -errno : 0;
 }
 
+/*
+ * This function and the next ignore write errors. A page is clean after a failed write, and the
+ * program that dirtied it gets the error from its own fsync(2).
+ */
 int rf_page_cache_write_back(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return -errno;
-	write_back_pages(fd);
+	rf_page_cache_write_fd(fd);
 	close(fd);
 	return 0;
 }
@@ -55,7 +56,7 @@ int rf_page_cache_drop(const char *path)
 		return -errno;
 	rc = ioctl(fd, BLKFLSBUF) ? -errno : 0;
 	if (rc == -EACCES) { /* BLKFLSBUF needs CAP_SYS_ADMIN, so fall back to fadvise. */
-		write_back_pages(fd);
+		rf_page_cache_write_fd(fd);
 		rc = -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 	}
 	close(fd);

@@ -13,6 +13,11 @@
 
 /* Write back the dirty pages of the block device at `path`, and keep them in the cache. */
 int rf_page_cache_write_back(const char *path);
+/*
+ * Unlike fsync(2), this call sends no command if no page is dirty. It also returns an earlier
+ * write error that no process has received yet (errseq_sample() in lib/errseq.c).
+ */
+int rf_page_cache_write_fd(int fd);
 
 /*
  * Write back the dirty pages of the block device at `path` and drop its cached pages. Linux
