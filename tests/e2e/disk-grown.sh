@@ -38,4 +38,15 @@ expect_exit 0 another --force
 expect_exit 0 rf probe "$dev"
 expect_output "area of cluster 'new'"
 [ "$(grep -c "already holds a quorum area" <(another 2>&1))" = 1 ] || lab_fail "two areas"
+
+# udev probes each LV at its activation and after each write. A long search would make `lvchange -an` fail.
+DM_LV_NAME=lv expect_exit 0 rf probe --export "$dev"
+truncate -s 1G "$LAB_DISKS/lv"
+lab_attach_loop "$LAB_DISKS/lv"
+count_reads() { awk '{print $1}' "/sys/block/${LAB_LOOP##*/}/stat"; }
+udevadm settle 2>/dev/null
+before=$(count_reads)
+DM_LV_NAME=lv expect_exit 2 rf probe --export "$LAB_LOOP"
+reads=$(($(count_reads) - before))
+((reads > 0 && reads <= 20)) || lab_fail "The probe of an LV has made $reads reads."
 say "grown by 300 MiB: leads on, starts again, not formatted"

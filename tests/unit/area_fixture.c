@@ -120,7 +120,7 @@ int fresh(void **state)
 enum locate_result tool_finds(struct disk *d, bool deep)
 {
 	assert_int_equal(disk_open(d, path, O_RDONLY), 0);
-	assert_int_equal(disk_locate(d, deep), 0);
+	assert_int_equal(disk_locate(d, deep ? RF_LOCATE_INSPECT : RF_LOCATE_QUICK), 0);
 	disk_close(d);
 	return d->found;
 }

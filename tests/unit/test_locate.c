@@ -160,7 +160,7 @@ static void nothing_but_a_bad_sector(void **state)
 	assert_non_null(strstr(text, "bad sector"));
 	assert_int_equal(daemon_finds(NULL, text), -ENODATA);
 	assert_int_equal(disk_open(&d, path, O_RDONLY), 0);
-	assert_int_equal(disk_locate(&d, true), RF_EXIT_IO);
+	assert_int_equal(disk_locate(&d, RF_LOCATE_INSPECT), RF_EXIT_IO);
 	disk_close(&d);
 }
 
@@ -347,14 +347,14 @@ static void another_device_is_accepted(void **state)
 	assert_int_equal(disk_open(d, path, O_RDWR), 0);
 	rf_volume_encode(raw, &s.id, 0, &desc);
 	assert_int_equal(disk_write(d, raw, 4096, rf_geo_volume(&s, 0)), 0);
-	assert_int_equal(disk_locate(d, false), 0);
+	assert_int_equal(disk_locate(d, RF_LOCATE_QUICK), 0);
 	assert_true(disk_set_add(&set));
 	strcpy(d->device_id, "mpath-3600b");
 	assert_int_equal(repair_accept_identity(&set, true), 0);
-	assert_int_equal(disk_locate(d, false), 0);
+	assert_int_equal(disk_locate(d, RF_LOCATE_QUICK), 0);
 	assert_string_equal(d->super.device_id, "naa.600a");
 	assert_int_equal(repair_accept_identity(&set, false), 0);
-	assert_int_equal(disk_locate(d, false), 0);
+	assert_int_equal(disk_locate(d, RF_LOCATE_QUICK), 0);
 	assert_int_equal(d->found, FOUND_GOOD);
 	assert_string_equal(d->super.device_id, "mpath-3600b");
 	assert_int_equal(d->super.seq, s.seq);

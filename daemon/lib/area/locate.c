@@ -156,7 +156,8 @@ static bool try_fixed_places(struct area_search *s, const struct rf_locate_hints
 
 static bool try_former_ends(struct area_search *s, enum rf_locate_effort effort)
 {
-	const unsigned max_reads = effort == RF_LOCATE_QUICK     ? 256
+	const unsigned max_reads = effort == RF_LOCATE_NO_GUESS  ? 0
+				   : effort == RF_LOCATE_QUICK   ? 256
 				   : effort == RF_LOCATE_INSPECT ? 16384
 								 : 4096;
 	uint64_t at;

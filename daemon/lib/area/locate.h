@@ -35,6 +35,7 @@ enum rf_locate_effort {
 	 * which probes every device and must be fast.
 	 */
 	RF_LOCATE_QUICK,
+	RF_LOCATE_NO_GUESS, /* Omit the scans, and try no round numbers as former sizes. */
 	/*
 	 * Search hardest, for diagnostic commands. Try more of the sizes that the device may
 	 * have had before it grew, and accept any valid superblock as a last resort.

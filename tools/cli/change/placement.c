@@ -138,7 +138,7 @@ static int open_planned_disk(struct change *c, unsigned i)
 				RF_EXIT_BAD_VALUE,
 				"%s and %s are the same device. List each device only once.",
 				other->path, d->path);
-	rc = disk_locate(d, true);
+	rc = disk_locate(d, RF_LOCATE_INSPECT);
 	return rc                      ? rc
 	       : holds_this_area(c, d) ? check_existing_disk(d)
 				       : check_new_disk(c, d, &c->plan.in_use[i]);

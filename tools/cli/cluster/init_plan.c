@@ -45,7 +45,7 @@ static bool find_area_member(const char *path, struct rf_slot *slot)
 static int check_no_foreign_area(struct disk *d, const uint8_t *own_area)
 {
 	struct rf_slot slot;
-	int rc = disk_locate(d, false);
+	int rc = disk_locate(d, RF_LOCATE_QUICK);
 
 	if (rc || (d->found != FOUND_GOOD && d->found != FOUND_COPY) ||
 	    (own_area && !memcmp(d->super.id.area, own_area, RF_UUID_BYTES)))

@@ -178,9 +178,10 @@ static int run_probe(int argc, char **argv)
 	(void)argc;
 	if (rc)
 		return rc;
-	rc = disk_locate(&d, false);
+	/* 11-dm-lvm.rules sets this variable. LVM cannot deactivate an LV while it is open. */
+	rc = disk_locate(&d, getenv("DM_LV_NAME") ? RF_LOCATE_NO_GUESS : RF_LOCATE_QUICK);
 	if (!rc && d.found == FOUND_NOTHING && has_orphaned_records(&d))
-		rc = disk_locate(&d, true); /* Search the device for the backup superblock. */
+		rc = disk_locate(&d, RF_LOCATE_INSPECT); /* Search for the backup superblock. */
 	if (!rc)
 		rc = report_probe_result(&d);
 	disk_close(&d);

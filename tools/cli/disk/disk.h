@@ -137,11 +137,10 @@ int disk_read(const struct disk *d, void *buf, size_t bytes, uint64_t offset_byt
  */
 int disk_write(const struct disk *d, const void *buf, size_t bytes, uint64_t offset_bytes);
 /*
- * Locates the quorum area on a device and stores the result in `d`. With `deep`, the first and
- * last 64 MiB are searched for a backup superblock if necessary. Prints any I/O error and
+ * Locates the quorum area on a device and stores the result in `d`. Prints any I/O error and
  * returns an exit code.
  */
-int disk_locate(struct disk *d, bool deep);
+int disk_locate(struct disk *d, enum rf_locate_effort effort);
 /*
  * Returns 0 if the device holds a usable superblock. Otherwise prints the reason and returns an
  * exit code.

@@ -156,10 +156,9 @@ int disk_set_check_not_copied(const struct disk_set *set)
 		    set->disk[0].path);
 }
 
-int disk_locate(struct disk *d, bool deep)
+int disk_locate(struct disk *d, enum rf_locate_effort effort)
 {
-	const struct rf_locate_hints hints = {.effort = deep ? RF_LOCATE_INSPECT
-							     : RF_LOCATE_QUICK};
+	const struct rf_locate_hints hints = {.effort = effort};
 	struct rf_location loc;
 	struct rf_blockdev dev;
 	int rc = rf_blockdev_init(&dev, d->fd);
@@ -333,7 +332,7 @@ static int add_disk_to_set(struct disk_set *set, const char *path)
 
 	if (rc)
 		return rc;
-	rc = disk_locate(d, true);
+	rc = disk_locate(d, RF_LOCATE_INSPECT);
 	if (!rc)
 		rc = accept_set_disk(set, d);
 	if (rc)

@@ -404,7 +404,7 @@ static bool check_quorum_disk(struct doctor *d, unsigned a, const char *path)
 	worker_set_activity(path, "reading the quorum area");
 	check_disk_writable(disk);
 	check_disk_not_mounted(disk);
-	if (disk_locate(disk, true) || !check_area_found(disk)) {
+	if (disk_locate(disk, RF_LOCATE_INSPECT) || !check_area_found(disk)) {
 		disk_close(disk);
 		return false;
 	}

@@ -46,7 +46,7 @@ static int open_mailbox_disk(struct disk_set *set, const char *path)
 	rc = disk_open(d, path, O_RDWR);
 	if (rc)
 		return rc;
-	rc = disk_locate(d, true);
+	rc = disk_locate(d, RF_LOCATE_INSPECT);
 	if (!rc)
 		rc = check_mailbox_disk(d);
 	if (!rc && !disk_set_add(set))

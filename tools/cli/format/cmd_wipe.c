@@ -165,7 +165,7 @@ static int verify_area_erased(const struct disk *d)
 
 	if (rc)
 		return rc;
-	rc = disk_locate(&again, false);
+	rc = disk_locate(&again, RF_LOCATE_QUICK);
 	if (!rc && again.found != FOUND_NOTHING)
 		rc = fail(RF_EXIT_IO,
 			  "%s: A superblock is still present after the wipe. Another host may "

@@ -354,7 +354,7 @@ static int open_disk_to_format(struct format_plan *p, const char *path)
 		return rc;
 	rc = check_disk_not_repeated(p, d);
 	if (!rc)
-		rc = disk_locate(d, true);
+		rc = disk_locate(d, RF_LOCATE_INSPECT);
 	if (!rc)
 		rc = format_check_device(d, p->force, &p->in_use[p->disks]);
 	if (!rc)

@@ -58,7 +58,7 @@ int remove_open_remaining_disks(const struct rf_config_area *area, struct disk_s
 
 		if (rc)
 			return rc;
-		rc = disk_locate(&d, false);
+		rc = disk_locate(&d, RF_LOCATE_QUICK);
 		if (d.found != FOUND_NOTHING)
 			remaining[found++] = (char *)paths[i];
 		disk_close(&d);

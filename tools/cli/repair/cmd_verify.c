@@ -180,7 +180,7 @@ static int open_disk_to_verify(struct disk_set *set, struct findings *unusable,
 	int rc = disk_open(d, path, O_RDONLY);
 
 	if (!rc) {
-		rc = disk_locate(d, true);
+		rc = disk_locate(d, RF_LOCATE_INSPECT);
 		if (!rc)
 			rc = accept_verified_disk(set);
 		if (rc)

@@ -164,7 +164,7 @@ static int open_replacement_disk(struct disk_replacement *j, const char *path)
 
 	if (rc)
 		return rc;
-	rc = disk_locate(&j->disk, true);
+	rc = disk_locate(&j->disk, RF_LOCATE_INSPECT);
 	if (!rc)
 		rc = check_replacement_contents(j);
 	return rc ? rc : check_replacement_geometry(j);

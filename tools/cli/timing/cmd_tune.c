@@ -340,7 +340,7 @@ static int run_tune(int argc, char **argv)
 	while (!rc && opened < (unsigned)argc) {
 		rc = disk_open(&disk[opened], argv[opened], O_RDONLY);
 		if (!rc)
-			rc = disk_locate(&disk[opened++], false);
+			rc = disk_locate(&disk[opened++], RF_LOCATE_QUICK);
 	}
 	if (!rc)
 		rc = read_current_timing(&p, disk, opened);
