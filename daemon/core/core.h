@@ -606,9 +606,8 @@ struct rf_core_self {
 	uint32_t health, disks, disks_good, write_us, read_us, worst_us;
 	/* Bitmap of the failing or rolled-back disks. Bit 0 is the first disk. */
 	uint32_t disks_bad;
-	uint32_t disks_rolled_back;
-	/* Bitmap of the disks that no longer hold the area. These disks also count as bad. */
-	uint32_t disks_overwritten;
+	/* Bitmaps of the bad disks that no longer hold the area, or that were rolled back. */
+	uint32_t disks_overwritten, disks_rolled_back;
 	/* Bitmap of the disks on which a write of the previous daemon may be in flight. */
 	uint8_t disks_pending;
 	int write_error[RF_DISKS_MAX]; /* The errno of the last write to each disk, or 0. */

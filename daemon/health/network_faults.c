@@ -140,23 +140,13 @@ static void describe_fallback(struct area_state *p, const struct peer_link *l)
 }
 
 /*
- * Return true if heartbeats have been lost long enough to report `no-network`. This exceeds the
+ * Return how long heartbeats must be lost before `no-network` is reported. This exceeds the
  * time that a starting node needs, and the time after which a peer falls back to unicast.
  */
-static bool is_loss_persistent(const struct area_state *p, uint32_t node)
+static uint64_t get_loss_threshold_ns(const struct area_state *p)
 {
-	const uint64_t margin_ns = (1000 + 4ull * p->area.super.timing.heartbeat_ms) * RF_MS_NS;
-	const uint64_t loss_ns = network.loss_ns[p->index][node];
-
-	return loss_ns && network.poll_ns - loss_ns >= RF_LOSS_THRESHOLD_NS + margin_ns;
-}
-
-bool rf_network_faults_is_unreachable(const struct area_state *p, uint32_t node)
-{
-	struct peer_link l;
-
-	return get_peer_link(&l, p, node) && l.is_outgoing_lost &&
-	       (is_loss_persistent(p, node) || rf_unicast_fallback_get_address(p, node));
+	return RF_LOSS_THRESHOLD_NS +
+	       (1000 + 4ull * p->area.super.timing.heartbeat_ms) * RF_MS_NS;
 }
 
 /* Describe the first broken link of each kind. Return true if any other node is running. */
@@ -164,9 +154,12 @@ static bool check_peer_links(struct area_state *p, bool restart_timers)
 {
 	bool has_peer = false;
 
+	memset(p->unreachable_nodes, 0, sizeof(p->unreachable_nodes));
 	for (uint32_t n = 1; n <= p->area.super.id.nodes; n++) {
 		uint64_t *loss_ns = &network.loss_ns[p->index][n];
+		const bool has_fallback = rf_unicast_fallback_get_address(p, n);
 		struct peer_link l;
+		bool persists;
 
 		if (!get_peer_link(&l, p, n)) {
 			*loss_ns = 0;
@@ -179,9 +172,12 @@ static bool check_peer_links(struct area_state *p, bool restart_timers)
 		else if (!*loss_ns || restart_timers)
 			*loss_ns = network.poll_ns;
 		network.has_loss |= *loss_ns != 0;
-		if (!p->multicast_fault[0] && rf_unicast_fallback_get_address(p, n))
+		persists = *loss_ns && network.poll_ns - *loss_ns >= get_loss_threshold_ns(p);
+		if (l.is_outgoing_lost && (persists || has_fallback))
+			rf_bit_set(p->unreachable_nodes, n - 1, true);
+		if (!p->multicast_fault[0] && has_fallback)
 			describe_fallback(p, &l);
-		if (!p->network_fault[0] && is_loss_persistent(p, n))
+		if (!p->network_fault[0] && persists)
 			describe_loss(p->network_fault, p, &l);
 	}
 	return has_peer;

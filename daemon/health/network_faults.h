@@ -15,14 +15,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct area_state;
 struct daemon;
 
 /* Update the network faults of all areas. Call this several times per second. */
 void rf_network_faults_poll(struct daemon *daemon, uint64_t now_ns);
 /* Return true if no problem is being timed, so that the next poll can be delayed. */
 bool rf_network_faults_is_idle(const struct daemon *daemon);
-/* Return true if a running node has persistently missed the heartbeats of this node. */
-bool rf_network_faults_is_unreachable(const struct area_state *area, uint32_t node);
 
 #endif

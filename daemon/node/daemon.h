@@ -57,6 +57,8 @@ struct area_state {
 	char multicast_fault[RF_CTL_TROUBLE_BYTES];
 	/* The messages of the faults `local-network` and `no-network`; "" = not active. */
 	char local_network_fault[RF_CTL_TROUBLE_BYTES], network_fault[RF_CTL_TROUBLE_BYTES];
+	/* Bitmap of the running nodes that persistently miss this node's heartbeats. */
+	uint8_t unreachable_nodes[RF_NODES_MAX / 8];
 	/* The host and quorum disk of the last rival (rule ONE_AREA), for its fault message. */
 	char rival_host[RF_HOST_BYTES], rival_device[RF_WIRE_DEVICE_BYTES];
 	struct rf_single_path single_path;

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "daemon.h"
-#include "daemon/health/network_faults.h"
 #include "daemon/lib/sys/errmsg.h"
 #include "handover.h"
 
@@ -20,10 +19,10 @@ static enum rf_obstacle get_obstacle(const struct volume_state *m, uint32_t node
 	struct rf_core_peer peer;
 
 	if (rf_obstacles[o].effect >= RF_EFFECT_BLOCKS || m->role != RF_ROLE_ACTIVE ||
-	    !rf_network_faults_is_unreachable(p, node))
+	    !rf_bit_get(p->unreachable_nodes, node - 1))
 		return o;
 	for (uint32_t i = 1; i <= p->area.super.id.nodes; i++)
-		if (i != p->daemon->config.node && !rf_network_faults_is_unreachable(p, i) &&
+		if (i != p->daemon->config.node && !rf_bit_get(p->unreachable_nodes, i - 1) &&
 		    !rf_core_obstacle(core, m->number, i))
 			return RF_OBSTACLE_UNREACHABLE;
 	rf_core_peer(core, node, &peer);
