@@ -177,13 +177,16 @@ bool rf_migrate_read_volume(struct rf_store *from, uint32_t disks, const uint8_t
 	uint32_t good = 0;
 
 	*out = (struct rf_migrated_state){.state.payload = calloc(1, rf_geo_payload_bytes(s))};
-	rf_for_each_disk (from, disks, d) {
-		if (!out->state.payload || !read_old_claim_region(from, d, volume, buf) ||
-		    !find_highest_epoch(&s->id, buf, volume, new_area_id, &highest) ||
-		    !from->read(from, d, rf_geo_state(s, volume, 1, 0), buf, states_bytes))
-			continue;
-		rf_newest_state_scan_disk(&out->state, s, volume, buf);
-		good |= 1u << d;
+	rf_for_each_disk (from, disks, d)
+		if (out->state.payload && read_old_claim_region(from, d, volume, buf) &&
+		    find_highest_epoch(&s->id, buf, volume, new_area_id, &highest))
+			good |= 1u << d;
+	/* Only a leader writes state, and most host leases of a pool have never had one. */
+	rf_for_each_disk (from, (highest.claimed ? good : 0), d) {
+		if (from->read(from, d, rf_geo_state(s, volume, 1, 0), buf, states_bytes))
+			rf_newest_state_scan_disk(&out->state, s, volume, buf);
+		else
+			good &= ~(1u << d);
 	}
 	free(buf);
 	out->epoch = highest.claimed;
