@@ -66,7 +66,7 @@ for volume in index vol0 log index; do
 	expect "a handover of $volume moves all" leads_all $from
 done
 expect_exit 0 tool 2 rebalance
-expect "one group cannot be spread: $(cat "$LAB/out")" grep -q "no more than its share" "$LAB/out"
+expect "one group cannot be spread: $(cat "$LAB/out")" grep -q "no ready node" "$LAB/out"
 
 epoch=$(lab_epoch 2 log)
 restart_daemon USR2 2
