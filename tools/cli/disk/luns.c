@@ -149,7 +149,8 @@ static int refuse_device_with_data(const struct disk *d, const char *record, uin
 	return fail(RF_EXIT_UNSAFE,
 		    "%s: The device contains data at byte %" PRIu64
 		    ", so it cannot hold the quorum area or the array test. Nothing was "
-		    "written. Specify an empty LUN of 16 MiB or more. %s %s`.",
+		    "written. Specify an empty LUN of 16 MiB or more with --quorum-disk, "
+		    "--test-array or --replace. %s %s`.",
 		    d->path, at,
 		    is_unknown ? "A new disk in a cloud can contain random data. If you are "
 				 "sure that the LUN is unused, erase it with `blkdiscard -z"
