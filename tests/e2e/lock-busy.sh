@@ -9,14 +9,16 @@
 lab_begin_pool 2 --lease 5s --inflight 12s --suspect 2s --isolation 4s
 lab_use_test_fencer 1 2
 mkdir "$LAB_DISKS/slow"
-lab_serve_nbd "$LAB_DISKS/slow/sock" "$LAB/slow.log" --filter=delay memory 64M wdelay=50ms
+# Parallel writes could complete together, and would then leave the LUN idle for a moment.
+lab_serve_nbd "$LAB_DISKS/slow/sock" "$LAB/slow.log" --filter=noparallel --filter=delay memory 64M \
+	serialize=all-requests wdelay=50ms
 server=$LAB_NBD_PID
 lab_mount_nbd "$LAB_DISKS/slow/disk" --unix "$LAB_DISKS/slow/sock"
 lab_attach_loop "$LAB_DISKS/slow/disk" --direct-io=on
 ln -sf "$LAB_LOOP" "$LAB_DATA"
 lab_start_pool 1 2
 write=(dd if=/dev/zero "of=$LAB_DATA" bs=4k oflag=direct status=none)
-for _ in 1 2 3 4; do
+for _ in {1..8}; do
 	"${write[@]}" &
 	LAB_PIDS+=($!) writers+=($!)
 done
