@@ -177,12 +177,17 @@ agreed() {
 	done
 }
 
-# The leader's daemon ends by this signal, and the next one goes on.
+count_resumptions() { grep -c ' resumed ' /tmp/rf/$leader.log; }
+has_resumed_since() { [ "$(count_resumptions)" -gt "$1" ] && leads $leader; }
+# restart SIGNAL: stop the leader's daemon, and wait until its successor has resumed. The log is written
+# asynchronously (daemon/lib/log/log.h), so the reply to is-leader can precede the log line.
 restart() {
+	resumptions=$(count_resumptions)
 	kill "-$1" "$(node_pid $leader)"
 	wait "$(node_pid $leader)" 2>/dev/null
 	start_node $leader
-	until_true 10000 leads $leader || not_ok "$1: node $leader does not go on: $(tail -n 5 /tmp/rf/$leader.log)"
+	until_true 10000 has_resumed_since "$resumptions" ||
+		not_ok "$1: node $leader did not resume: $(tail -n 5 /tmp/rf/$leader.log)"
 }
 bench_restart() {
 	until_true 20000 agreed || not_ok "the nodes do not agree"
@@ -194,7 +199,7 @@ bench_restart() {
 	changed=$(($(field epoch gate$leader) - first))
 	refused=$(rf-check --device /dev/ram0 --offset "$offset" --blocks 64 /tmp/rf/*.writes | sed -n 's/.* refused=\([0-9]*\).*/\1/p')
 	is "bench-restart: restarts=$restarts kills=$restarts epochs_changed=$changed refused=$refused longest_write_pause_ms=$(rf-gap --pause /tmp/rf/*.writes)" \
-		"0 0 $((2 * restarts))" "$changed $refused $(grep -c ' resumed ' /tmp/rf/$leader.log)"
+		"0 0 $((2 * restarts))" "$changed $refused $(count_resumptions)"
 }
 fault_nobody_comes() { # it steps aside, and no daemon follows
 	kill -USR2 "$(node_pid $old)"
@@ -211,7 +216,7 @@ if [ -n "$STOCK" ]; then
 	is "so does doctor" 1 "$(tool doctor --config /tmp/rf/1.conf | grep -c '^PASS *gate .*dm-flakey from the standard kernel')"
 	restart USR2
 	is "the gate stays open over a restart of the daemon" "1 open" \
-		"$(grep -c ' resumed ' /tmp/rf/$leader.log) $(is_shut $leader || echo open)"
+		"$(count_resumptions) $(is_shut $leader || echo open)"
 fi
 minutes=$(sed -n 's/.*rf.minutes=\([0-9]*\).*/\1/p' /proc/cmdline)
 if [ -n "$restarts" ]; then
