@@ -336,15 +336,20 @@ def select_steps(steps: dict[str, Callable[[], None]], usage: str) -> list[str]:
     return names
 
 
+def run_keeping_logs(action: Callable[[], None], save_logs: Callable[[], None]) -> None:
+    """Save the logs after any error, because unexpected output of a host can also cause an error in the test."""
+    try:
+        action()
+    except Exception:
+        save_logs()
+        raise
+
+
 def run_steps(steps: dict[str, Callable[[], None]], names: list[str], save_logs: Callable[[], None]) -> None:
     for name in names:
         start = time.monotonic()
         print(f"\n== {name}: {steps[name].__doc__}")
-        try:
-            steps[name]()
-        except Failure:
-            save_logs()
-            raise
+        run_keeping_logs(steps[name], save_logs)
         print(f"ok {name} ({time.monotonic() - start:.0f} s)")
     print(f"{PROGRAM}: PASS")
 
