@@ -447,12 +447,17 @@ def from_sanlock() -> None:
 
 def measure_idle_cost(host: Machine) -> tuple[float, float]:
     """Return the requests to both LUNs and the CPU milliseconds of the daemons and their helpers, per second."""
-    before, after = (sample.split() for sample in host.run(
+    # Threads and helpers can exit at any time, but the daemons must not. The fields 14 to 17 of proc_pid_stat(5)
+    # keep the time of exited threads and children, in units of 10 ms.
+    output = host.run(
         "sample() { cut -d' ' -f1 /proc/uptime; awk '{ n += $1 + $5 } END { print n }' /sys/block/dm-[01]/stat; "
-        "cat $files 2>/dev/null | awk '{ n += $1 / 1e6 } END { print n }'; }; "
-        "list() { for p; do echo /proc/$p/task/'*'/schedstat; list $(cat /proc/$p/task/*/children); done; }; "
-        "files=$(list $(cat /tmp/ringfenced.pid /tmp/lvmlockd.pid /tmp/monitor.pid)); "
-        "sample; sleep 20; echo :; sample").split(":"))
+        "cat $files 2>/dev/null | sed 's/(.*)/name/' | awk '{ n += $14 + $15 + $16 + $17 } END { print n * 10 }'; }; "
+        "list() { for p; do echo /proc/$p/stat; list $(cat /proc/$p/task/*/children 2>/dev/null); done; }; "
+        "daemons=$(cat /tmp/ringfenced.pid /tmp/lvmlockd.pid /tmp/monitor.pid); files=$(list $daemons); "
+        "sample; sleep 20; sample; for p in $daemons; do kill -0 $p; done")
+    values = output.split()
+    require(len(values) == 6, f"{host.name}: The measurement of the idle cost has failed:\n{output}")
+    before, after = values[:3], values[3:]
     seconds, requests, cpu_ms = (float(new) - float(old) for old, new in zip(before, after))
     require(requests > 0 and cpu_ms > 0, f"{host.name}: The counters of the idle cost have not advanced.")
     return requests / seconds, cpu_ms / seconds
