@@ -198,9 +198,10 @@ bool rf_eviction_is_host_alive(const struct rf_core *c, const struct volume *v,
 	rf_assert(v->is_foreign_lease && since_ns <= c->now);
 	if (!rf_eviction_host_leads(c, v))
 		return false;
+	/* The first slot update that this node reads can be the last write of a dead host. */
 	return !RF_RULE(LOCK_PROBE,
 			v->detector.seen_ns <= since_ns ||
-				rf_max_u64(p->heard_ns, p->progress_ns) <= since_ns);
+				rf_max_u64(p->heard_ns, p->previous_progress_ns) <= since_ns);
 }
 
 bool rf_eviction_awaits_fence(const struct volume *v)
