@@ -495,10 +495,12 @@ def scale() -> None:
     on_both(start_vg)
     count_faults = "grep -c 'degraded .*cause=fence' /var/log/ringfenced || [ $? = 1 ]"
     faults = B.run(count_faults)
+    fencers = set(B.run("pidof ringfence-fencer").split())
     show(B, "lvchange -aey @many")
     held = sum(mode == "exclusive" and node == B.number for _, mode, node, _ in list_holders(A))
     require(held == MANY_LVS, f"b holds {held} locks instead of {MANY_LVS}.")
     many = report(f"{held} LVs")
     expect_locked(A, "m1000")
+    require(fencers <= set(B.run("pidof ringfence-fencer").split()), "A fencer of b has exited.")
     require_limit(B.run(count_faults) == faults, "The active LVs have delayed the replies of the fencer.")
     require_limit(many[0] <= 1.2 * one[0] and many[1] <= 2 * one[1], "The idle cost has grown with the locks.")
