@@ -6,7 +6,8 @@
 # run_suites STATUS ARGUMENT...: check the exit status of the runner, and set RAN to the suites that have run.
 run_suites() {
 	: >"$LAB/ran"
-	expect_exit "$1" env -u MAKEFLAGS -C "$LAB/tree" RF_BUILD="$LAB/tree/build" "$LAB_ROOT/tests/lib/run-suites" "${@:2}"
+	expect_exit "$1" env -u MAKEFLAGS -u MINUTES -C "$LAB/tree" RF_BUILD="$LAB/tree/build" \
+		"$LAB_ROOT/tests/lib/run-suites" "${@:2}"
 	RAN=$(sort "$LAB/ran" | xargs)
 }
 
