@@ -111,7 +111,7 @@ static uint64_t draw_ticket(struct rf_core *c, const struct lock_request *r)
 	return ticket;
 }
 
-uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r)
+uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r, bool has_obstacle)
 {
 	struct lock_turn *t = &r->turn;
 	uint64_t tickets = 0, turn_ns = TURN_HEARTBEATS * c->hb_ns;
@@ -131,7 +131,8 @@ uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r)
 			if (c->now - c->volume[rf_host_lease_of(j)].detector.seen_ns < turn_ns)
 				turn_ns = c->lease_ns;
 		}
-	if (tickets != t->earlier_tickets || rf_lock_queue_is_lock_used(c, r))
+	/* An obstacle such as an unreadable record also blocks the earlier waiters. */
+	if (tickets != t->earlier_tickets || has_obstacle || rf_lock_queue_is_lock_used(c, r))
 		t->progress_ns = c->now;
 	t->earlier_tickets = tickets;
 	return RF_RULE(LOCK_TURN, c->now - t->progress_ns >= turn_ns) ? 0 : earlier;

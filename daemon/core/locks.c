@@ -462,7 +462,7 @@ static void assess_node(struct rf_core *c, const struct lock_request *r, uint32_
 /* Make the request yield to an earlier waiter (rule LOCK_QUEUE). */
 static void assess_queue(struct rf_core *c, struct lock_request *r, struct lock_assessment *a)
 {
-	const uint32_t node = rf_lock_queue_advance(c, r);
+	const uint32_t node = rf_lock_queue_advance(c, r, a->reply.result != RF_CORE_LOCK_OK);
 	struct volume *lease;
 
 	a->must_yield |= node != 0;

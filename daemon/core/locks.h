@@ -112,7 +112,7 @@ bool rf_lock_queue_is_lock_used(const struct rf_core *c, const struct lock_reque
 /* Return true if no earlier waiter is known whose record is unchanged. */
 bool rf_lock_queue_may_be_next(const struct rf_core *c, const struct lock_request *r);
 /* Update the turn of a request. Returns a node that must be served first, or 0. */
-uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r);
+uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r, bool has_obstacle);
 void rf_lock_queue_fill_trailer(const struct rf_core *c, uint32_t bucket,
 				struct rf_lock_trailer *trailer);
 
