@@ -59,7 +59,8 @@ static void check_leftover_keys(struct volume_state *m, const struct rf_fence_re
 		struct rf_core_peer peer;
 
 		rf_core_peer(rf_node_core(p->node), node, &peer);
-		if (!has_key || peer.state != RF_SLOT_FREE)
+		/* Without the quorum disks, this node cannot see that a host has joined. */
+		if (!has_key || peer.state != RF_SLOT_FREE || p->is_heartbeat_late)
 			*since_ns = 0;
 		else if (!*since_ns)
 			*since_ns = rf_loop_clock_ns();

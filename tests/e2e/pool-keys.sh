@@ -23,6 +23,8 @@ expect_no_fault() {
 LAB_TIMING=(--profile fast --lease 2s)
 lab_begin_pool 3 --nodes 4
 lab_use_test_fencer 1 2 3
+lab_path 1
+lab_conf 1 | sed "s|^device = .*|device = $LAB_DATA|" >"$LAB/node1.conf"
 lab_start_pool 1 2 3
 
 say "A host leaves with its key, after another host has left without one."
@@ -46,4 +48,13 @@ expect_exit 0 tool 1 fence --config "$LAB/node1.conf" 2 --wait
 expect "the key is removed" test ! -e "$LAB_DATA.key2"
 expect_no_fault
 lab_start_pool 2
+
+say "A host without quorum disks cannot see a join, so it must not report the new key."
+lab_stop_node 3
+must 20 "node 3 has left" lab_pool_host_is 1 3 left
+lab_path_fail 1 read
+lab_path_fail 1 write
+lab_start_pool 3
+must 20 "node 1 has lost the quorum disk" lab_has_logged 1 storage-lost
+lab_hold_fault 8
 expect_exit 1 lab_has_logged 1 'Node [134] has left the pool but'
