@@ -92,7 +92,8 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 	if (v < 0)
 		return;
 	c->ops.get_role(c->ops.ctx, (uint32_t)v, &now);
-	if (!is_check && !rf_role_holds_epoch(now.role)) {
+	/* A daemon that waits for its quorum disks has no callbacks for the check. */
+	if (!(is_check && c->ops.check_handover_target) && !rf_role_holds_epoch(now.role)) {
 		rf_client_send_done(
 			k, RF_EXIT_NO,
 			"This node does not lead %s. Run the command on the leader.",
