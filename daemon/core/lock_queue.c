@@ -131,7 +131,7 @@ uint32_t rf_lock_queue_advance(struct rf_core *c, struct lock_request *r, bool h
 			if (c->now - c->volume[rf_host_lease_of(j)].detector.seen_ns < turn_ns)
 				turn_ns = c->lease_ns;
 		}
-	/* An obstacle such as an unreadable record also blocks the earlier waiters. */
+	/* A lock is not free while an unreadable record may contain it (rule LOCK_TURN). */
 	if (tickets != t->earlier_tickets || has_obstacle || rf_lock_queue_is_lock_used(c, r))
 		t->progress_ns = c->now;
 	t->earlier_tickets = tickets;
