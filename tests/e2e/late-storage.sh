@@ -22,7 +22,9 @@ tool 1 status >"$LAB/out" 2>&1
 expect_output "$missing"
 tool 1 is-leader "$LAB_VOLUME" && lab_fail "it says that it leads"
 expect_exit 1 tool 1 handover "$LAB_VOLUME"
+expect_output "does not lead"
 expect_exit 1 tool 1 handover "$LAB_VOLUME" --to 1
+expect_output "does not lead"
 expect_exit 75 tool 1 state get "$LAB_VOLUME"
 from=$(heard_lines)
 must 8 "the watchdog is fed" heard_since "$from" '^WATCHDOG=1$'

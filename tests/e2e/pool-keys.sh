@@ -49,7 +49,7 @@ expect "the key is removed" test ! -e "$LAB_DATA.key2"
 expect_no_fault
 lab_start_pool 2
 
-say "A host without quorum disks cannot see a join, so it must not report the new key."
+say "Node 3 joins while node 1 cannot read the quorum disk. Node 1 must not report a leftover key."
 lab_stop_node 3
 must 20 "node 3 has left" lab_pool_host_is 1 3 left
 lab_path_fail 1 read
