@@ -48,6 +48,10 @@ write_bytes "$LAB_DEV" 8192 "data without a signature"
 expect_exit 107 rf repair --replace "$LAB_DEV" "${disk[1]}" "${disk[3]}"
 expect_output "contains data at byte 8192"
 expect "the data was overwritten" grep -q "data without a signature" "$LAB_DEV"
+# repair has no option --force, so it must not advise that option for a file that is in use.
+lab_disk attached 4
+expect_exit 107 rf repair --replace "$LAB_DISKS/attached" "${disk[1]}" "${disk[3]}"
+expect_output "Use a blank device that is not in use"
 expect_exit 0 rf repair --dry-run --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
 expect_output "would become disk 2"
 expect_exit 2 rf verify "${disk[@]}"

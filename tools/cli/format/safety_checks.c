@@ -261,8 +261,9 @@ int format_check_device(const struct disk *d, bool force, bool *in_use)
 	if (rc)
 		return rc;
 	if (count && !force)
-		return fail(RF_EXIT_UNSAFE,
-			    "%s: Nothing was written. To overwrite this device, use --force.",
-			    d->path);
+		return fail(RF_EXIT_UNSAFE, "%s: Nothing was written. %s", d->path,
+			    strcmp(tool.command, "repair")
+				    ? "To overwrite this device, use --force."
+				    : "Use a blank device that is not in use.");
 	return 0;
 }
