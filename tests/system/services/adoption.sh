@@ -207,6 +207,8 @@ hung_takeover() {
 busy_filesystem() {
 	start_holder copy unshare --mount
 	run "$HOST" 0 'mount.service was not clean .*still in use' move data
+	# A host reports this only after STOPPING_ROUNDS, so runs_on could otherwise pass before the report.
+	must 30 "the leader knows of the mount" status_says "$OTHER" 'has not stopped the services'
 	expect_exit 0 on "$HOST" systemctl stop copy
 	runs_on "$OTHER"
 }
