@@ -114,3 +114,13 @@ is "a path that is not in the map yet is registered" "2 4 ok" \
 stop_host 1
 matches "the pool's keys are removed" "*no reservation and no keys*" \
 	"$(ringfence-fencer --release reservation device=/dev/mapper/h2-1 $POOL volume=1 node=2 pool-host=2 pool-self=2)"
+
+# Both sessions of a host share a portal group. Under a volume's reservation, which has one holder, that
+# works with open-iscsi. The scenario second_session of tests/vm/san shows an initiator with which it fails.
+use_paths 1 1 0 1
+printf 'wait\nevict 1\ngrant 1\n' | rfvm fence /bin/ringfence-fencer reservation device=/dev/mapper/h2-1 $POOL \
+	volume=0 node=2 grace-ms=200 abort-ms=400 >/tmp/out 2>>/tmp/fencer.err
+matches "a volume's leader reserves the LUN" "*reserved with type 5*2 registered keys*" \
+	"$(ringfence-fencer --examine reservation device=/dev/mapper/h2-1 try=no)"
+is "the leader writes on both paths of one portal group" "ok ok" \
+	"$(rfvm io "$(path_node 2 1 0)" write 0 1) $(rfvm io "$(path_node 2 1 1)" write 0 1)"
