@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The faults and operations of the demonstration. Each starts on a protected cluster and returns a remark."""
+import json
 import re
 import time
 from collections.abc import Callable
@@ -80,9 +81,15 @@ class Trial:
 
 
 def read_event_uptime(host: Guest, event: str) -> float:
-    """Return the uptime in seconds at which the daemon first logged an event."""
-    log = host.run("journalctl -b -u ringfenced -o short-monotonic")
-    return float(re.findall(rf"^\[ *([\d.]+)\] \S+ \S+ {event} ", log, re.M)[0])
+    """Return the uptime in seconds at which the daemon first logged an event.
+
+    The fields with two underscores tell when journald received the entry (systemd.journal-fields(7)), which can be
+    much later on a booting host. The time of sending exists only on the real-time clock.
+    """
+    entries = map(json.loads, host.run("journalctl -b -u ringfenced -o json").splitlines())
+    entry = next(entry for entry in entries if entry["MESSAGE"].startswith(f"{event} "))
+    delay = int(entry["__REALTIME_TIMESTAMP"]) - int(entry["_SOURCE_REALTIME_TIMESTAMP"])
+    return (int(entry["__MONOTONIC_TIMESTAMP"]) - delay) / 1e6
 
 
 def measure_join(host: Guest) -> float:
