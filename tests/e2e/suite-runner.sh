@@ -6,8 +6,8 @@
 # run_suites STATUS ARGUMENT...: check the exit status of the runner, and set RAN to the suites that have run.
 run_suites() {
 	: >"$LAB/ran"
-	expect_exit "$1" env -u MAKEFLAGS -u MINUTES -C "$LAB/tree" RF_BUILD="$LAB/tree/build" \
-		"$LAB_ROOT/tests/lib/run-suites" "${@:2}"
+	expect_exit "$1" env -u MAKEFLAGS -u MINUTES -C "$tree" RF_BUILD="$tree/${build-build}" \
+		XDG_CACHE_HOME="$LAB/cache" "$LAB_ROOT/tests/lib/run-suites" "${@:2}"
 	RAN=$(sort "$LAB/ran" | xargs)
 }
 
@@ -19,6 +19,7 @@ expect_repeated() {
 }
 
 disks_begin make python3
+tree=$LAB/tree
 mkdir -p "$LAB"/tree/{daemon,man,tests/{vm,sim,lib}}
 printf '%s\n\tThis suite is a part of the test.\n' 'vm long - 1 - vm' 'sim system idle 1 - sim' 'manual check - 1 - pages' \
 	'quick system idle,subset 1 - vm' 'skips none - 1 - vm' 'fails none - 1 - vm' 'hangs none - 0.02 - vm' >"$LAB/tree/tests/suites"
@@ -39,6 +40,12 @@ expect_output '^3 passed, 0 failed, 0 skipped$'
 run_suites 0 --resume check-release
 expect "an unchanged tree repeats '$RAN'" [ -z "$RAN" ]
 expect_output '^vm  *passed earlier'
+cp -a "$tree" "$LAB/clone" && rm -r "$LAB/clone/build"
+tree=$LAB/clone run_suites 0 --resume check-release
+expect "another checkout of the same files repeats '$RAN'" [ -z "$RAN" ]
+expect_output '^3 passed, 0 failed, 0 skipped$'
+build=build/clang run_suites 0 --resume check-release
+expect "another variant runs every suite, and not '$RAN'" [ "$RAN" = "manual sim vm" ]
 expect_repeated man/page.md manual
 expect_repeated man/page.md "manual sim vm" $'<!-- example: test tests/vm/x -->\n```sh\ntrue\n```'
 expect_repeated tests/vm/script vm

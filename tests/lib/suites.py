@@ -61,7 +61,7 @@ def read_relevant_part(suite: Suite, path: Path) -> bytes:
 
 
 def compute_digest(suite: Suite, settings: str) -> str:
-    """Return a digest of the files that the suite depends on, and of the variables that were passed to make."""
+    """Return a digest of the files that the suite depends on, and of the settings of the build."""
     digest = hashlib.sha256(settings.encode())
     for path in list_sources():
         if content := read_relevant_part(suite, path):
