@@ -12,7 +12,10 @@ POOL=area=00000000000000000000000000000002
 make_map() { echo "0 $SECTORS $2" | dmsetup create -u "${3:-test}-$1" $1 && dmsetup mknodes $1; } # NAME TARGET [UUID]
 path_dir() { echo /sys/class/scsi_device/$((2 * $1 - 2 + $3)):0:0:$2/device/block/*; } # HOST LUN PATH
 path_node() { echo "/dev/$(basename "$(path_dir "$@")")"; }
-has_path() { [ -b "$(path_node "$@")" ]; }
+# The node of a disk exists before its probe ends with this message. In Linux 6.12, a change of the queue limits
+# deadlocks with the probe. queue_attr_store() (block/blk-sysfs.c) freezes the queue and then waits for the lock
+# of the limits, which sd_revalidate_disk() (drivers/scsi/sd.c) holds while it sends commands.
+has_path() { dmesg | grep -qF "[$(basename "$(path_dir "$@")")] Attached SCSI disk"; }
 multipath_target() { # HOST LUN PATH...
 	local host=$1 lun=$2 path
 	shift 2
