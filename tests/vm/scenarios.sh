@@ -53,12 +53,12 @@ freeze() {
 }
 
 # Change the quorum area while one volume uses a reservation, and another a reservation and a
-# gate.
+# gate. The change also sets the lease for the later scenarios.
 change() {
-	local tried
+	local tried lease=$((3 * SLOW))s
 	tried="$(count_refused "$leader") $(find_sole_writer vol2) $(count_refused "$(find_sole_writer vol2)" gate2)"
-	# shellcheck disable=SC2016 # for the shell of the node
-	on "$other" 'ringfence change --yes --nodes 3 --grace 1500ms $quorum' || fail "change" "$SAN_OUTPUT"
+	on "$other" "ringfence change --yes --nodes 3 --grace 1500ms --lease $lease --in-flight $lease \$quorum" ||
+		fail "change" "$SAN_OUTPUT"
 	before=$(count_accepted "$leader")
 	check "change: the leader writes on" 30 is_still_writing "$leader"
 	check "change: no write was refused" 1 [ "$(count_refused "$leader") $(find_sole_writer vol2) $(count_refused "$(find_sole_writer vol2)" gate2)" = "$tried" ]
