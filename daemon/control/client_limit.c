@@ -14,6 +14,7 @@
 
 #include "client.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/helper.h"
 
 /* Size of the send buffer of each client socket. It holds a complete status reply. */
 #define SEND_BUFFER_BYTES (4 << 20)
@@ -154,14 +155,6 @@ static bool is_peer_root(int fd)
 	return credentials.uid == 0 || credentials.uid == geteuid();
 }
 
-static void set_send_buffer(int fd)
-{
-	int bytes = SEND_BUFFER_BYTES;
-
-	if (setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes)) < 0)
-		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
-}
-
 /*
  * Send an error to a new connection and close it. The request is read first, because closing a
  * socket with unread data gives the client ECONNRESET instead of the reply.
@@ -224,7 +217,7 @@ void rf_client_accept(struct rf_control *c)
 				      "Try again later.");
 		return;
 	}
-	set_send_buffer(fd);
+	rf_packet_set_buffer(fd, SEND_BUFFER_BYTES);
 	memset(k, 0, sizeof(*k));
 	k->fd = fd;
 	k->is_root = root;

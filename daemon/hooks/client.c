@@ -115,14 +115,6 @@ static int resolve_hook_user(struct rf_hooks_setup *s, char *err, size_t bytes)
 	return 0;
 }
 
-static void set_runner_send_buffer(int fd)
-{
-	int bytes = SEND_BUFFER_BYTES;
-
-	if (setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes)) < 0)
-		setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
-}
-
 __attribute__((noreturn)) static void become_runner(const struct rf_hooks_setup *setup, int fd,
 						    int delay_ms)
 {
@@ -144,8 +136,8 @@ static int fork_runner(struct rf_hooks *h, const struct rf_hooks_setup *setup, i
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) < 0)
 		return -errno;
-	set_runner_send_buffer(pair[0]);
-	set_runner_send_buffer(pair[1]);
+	rf_packet_set_buffer(pair[0], SEND_BUFFER_BYTES);
+	rf_packet_set_buffer(pair[1], SEND_BUFFER_BYTES);
 	pid = fork();
 	if (pid == 0)
 		become_runner(setup, pair[1], delay_ms);

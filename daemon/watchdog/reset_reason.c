@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/directory.h"
 #include "policy.h"
 
 static int write_reset_line(int fd, const char *boot_id, const char *text)
@@ -22,25 +23,6 @@ static int write_reset_line(int fd, const char *boot_id, const char *text)
 	if (write(fd, line, (size_t)n) != n)
 		return errno ? -errno : -EIO;
 	return fsync(fd) ? -errno : 0;
-}
-
-static int sync_parent_directory(const char *path)
-{
-	char dir[256];
-	char *slash;
-	int fd, rc;
-
-	snprintf(dir, sizeof(dir), "%s", path);
-	slash = strrchr(dir, '/');
-	if (!slash)
-		return -EINVAL;
-	*slash = 0;
-	fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
-	rc = fsync(fd) ? -errno : 0;
-	close(fd);
-	return rc;
 }
 
 static int create_reset_file(const char *path)
@@ -71,7 +53,7 @@ int rf_watchdog_save_reset_reason(const char *path, const char *boot_id, const c
 		return fd;
 	rc = write_reset_line(fd, boot_id, text);
 	close(fd);
-	return rc ? rc : sync_parent_directory(path);
+	return rc ? rc : rf_sync_parent_directory(path);
 }
 
 /*

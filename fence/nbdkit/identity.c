@@ -23,6 +23,7 @@
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include "daemon/lib/sys/directory.h"
 #include "daemon/lib/format/utf8.h"
 #include "state_dir.h"
 #include "plugin.h"
@@ -61,7 +62,7 @@ static int hash_file(crypto_generichash_state *hash, const char *path, bool with
  * file is created atomically, because several nbdkit processes may share the directory. Returns
  * 0, also if another process created the file first, or -errno.
  */
-static int create_seed(const char *directory, const char *path)
+static int create_seed(const char *path)
 {
 	char temp[RF_STATE_DIR_PATH_BYTES + 8], text[2 * SEED_BYTES + 1];
 	unsigned char seed[SEED_BYTES];
@@ -79,7 +80,7 @@ static int create_seed(const char *directory, const char *path)
 		rc = -errno;
 	close(fd);
 	unlink(temp);
-	return rc ? rc : rf_sync_directory(directory);
+	return rc ? rc : rf_sync_parent_directory(path);
 }
 
 /*
@@ -94,7 +95,7 @@ static bool hash_seed(crypto_generichash_state *hash, const char *directory)
 	if (!directory)
 		return false;
 	snprintf(path, sizeof(path), "%s/identity", directory);
-	rc = access(path, F_OK) ? create_seed(directory, path) : 0;
+	rc = access(path, F_OK) ? create_seed(path) : 0;
 	if (!rc)
 		rc = hash_file(hash, path, true);
 	if (rc)

@@ -14,6 +14,7 @@
 #define NBDKIT_API_VERSION 2
 #include <nbdkit-plugin.h>
 
+#include "daemon/lib/sys/directory.h"
 #include "daemon/lib/sys/text.h"
 #include "state_dir.h"
 #include "plugin.h"
@@ -87,17 +88,6 @@ int rf_state_dir_open(const struct rf_target *t, char *err, size_t err_bytes)
 			     "fail. Make the directory writable "
 			     "for the server's user.",
 			     t->state_dir, rf_error_text(errno));
-	return rc;
-}
-
-int rf_sync_directory(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
-
-	if (fd < 0)
-		return -errno;
-	rc = fsync(fd) ? -errno : 0;
-	close(fd);
 	return rc;
 }
 
@@ -221,7 +211,7 @@ static int write_record_locked(const struct rf_target *t, const struct rf_volume
 	if (!rc && rename(temp, path))
 		rc = -errno;
 	if (!rc)
-		rc = rf_sync_directory(t->state_dir);
+		rc = rf_sync_parent_directory(path);
 	*names_durable = !rc;
 	return rc;
 }
@@ -272,5 +262,5 @@ int rf_state_dir_bind(const struct rf_target *t, const struct rf_volume *v)
 		return 0;
 	format_parameter(v, parameter);
 	unlink(path);
-	return symlink(parameter, path) ? -errno : rf_sync_directory(t->state_dir);
+	return symlink(parameter, path) ? -errno : rf_sync_parent_directory(path);
 }

@@ -37,8 +37,6 @@ enum rf_state_dir_file {
  * an epoch there. Returns 0, or -errno with a message in `err`.
  */
 int rf_state_dir_open(const struct rf_target *t, char *err, size_t err_bytes);
-/* Make the entries of a directory durable. Returns 0 or -errno. */
-int rf_sync_directory(const char *path);
 /*
  * Builds the path of a state file. Returns false if state-dir is not set or the path is too
  * long.

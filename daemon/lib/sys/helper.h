@@ -12,7 +12,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/types.h>
+#include <sys/socket.h>
 
 /*
  * Returns the path of a ringfence program. The function searches the directory of the running
@@ -34,6 +34,13 @@ int rf_helper_start(struct rf_helper *h, const char *name, void (*work)(void *ar
 		    void *arg);
 
 #define RF_HELPER_FDS 2u /* The maximum number of descriptors in one packet. */
+
+/* Sets the size of the send buffer. Exceeding wmem_max requires CAP_NET_ADMIN (socket(7)). */
+static inline void rf_packet_set_buffer(int socket, int bytes)
+{
+	if (setsockopt(socket, SOL_SOCKET, SO_SNDBUFFORCE, &bytes, sizeof(bytes)) < 0)
+		setsockopt(socket, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof(bytes));
+}
 
 /* Sends a packet without blocking. Returns 0, -EAGAIN if the socket is full, or -errno. */
 int rf_packet_try_send(int socket, const void *packet, size_t bytes);

@@ -2,7 +2,6 @@
 /* Writes the files of `ringfence init` and `ringfence join`, and builds their result. */
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -12,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/directory.h"
 #include "install.h"
 #include "tools/cli/key/remote.h"
 #include "tools/cli/output.h"
@@ -77,26 +77,13 @@ void install_print_next_step(const char *instruction, const char *command)
 	install_print("\nNext, %s:\n    %s", instruction, command);
 }
 
-/* Flushes the directory that contains `path`. Returns false with errno set on failure. */
-static bool sync_parent_directory(const char *path)
-{
-	char *copy = check_alloc(strdup(path));
-	int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	bool is_synced = fd >= 0 && !fsync(fd);
-
-	if (fd >= 0)
-		close(fd);
-	free(copy);
-	return is_synced;
-}
-
 static int replace_file_atomically(const char *path, const char *text, mode_t mode)
 {
 	char temporary[PATH_MAX + 8];
 	int fd, rc = 0;
 
 	if (mkdir(INSTALL_DIRECTORY, 0755) ? errno != EEXIST
-					   : !sync_parent_directory(INSTALL_DIRECTORY))
+					   : rf_sync_parent_directory(INSTALL_DIRECTORY))
 		return fail(RF_EXIT_IO, "%s: Failed to create the directory: %m",
 			    INSTALL_DIRECTORY);
 	snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
@@ -107,7 +94,7 @@ static int replace_file_atomically(const char *path, const char *text, mode_t mo
 			    "the command again.",
 			    path);
 	if (fchmod(fd, mode) || dprintf(fd, "%s", text) < 0 || fsync(fd) ||
-	    rename(temporary, path) || !sync_parent_directory(path)) {
+	    rename(temporary, path) || rf_sync_parent_directory(path)) {
 		rc = fail(RF_EXIT_IO,
 			  "%s: Failed to write the file: %m. Check its directory, and run the "
 			  "command again.",
