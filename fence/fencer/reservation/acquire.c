@@ -27,8 +27,8 @@
  */
 #include <errno.h>
 
-#include "commands.h"
 #include "ringfence/rule.h"
+#include "sessions.h"
 
 #define ROUNDS_MAX 6u
 #define GRACE_POLL_MS 20u
@@ -151,6 +151,11 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 	p->registration_refused = !register_all_paths(p, own_key);
 	if (p->registration_refused)
 		return false;
+	/* A restarted fencer leaves the device writable, so it must not unregister a path. */
+	for (unsigned i = 0; p->is_read_only && i < p->state.count; i++)
+		if (rf_pr_key_node(p->state.key[i]) == p->node &&
+		    !rf_pr_key_same(p->state.key[i], own_key))
+			rf_pr_require_renewal(p);
 	update_replaced_keys(p, own_key, before);
 	if (!p->state.is_reserved)
 		rf_pr_reserve(p, own_key);
@@ -209,18 +214,25 @@ static bool wait_for_grace(struct rf_pr *p)
 	return true;
 }
 
+/* Return true if a path was unregistered, which the next round must register again. */
+static bool begin_renewal(struct rf_pr *p, uint64_t own_key)
+{
+	unsigned registered = rf_pr_count_paths(p, own_key);
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		if (p->path[i].key == own_key)
+			rf_pr_unregister_for_renewal(p, i);
+	return rf_pr_count_paths(p, own_key) < registered;
+}
+
 static void complete_takeover(struct rf_pr *p, uint64_t own_key, bool waited,
 			      struct rf_pr_result *a)
 {
-	unsigned registered = 0;
-
-	for (unsigned i = 0; i < p->path_count; i++)
-		registered += p->path[i].key == own_key;
 	p->held_key = own_key;
 	p->takeover_commands = p->commands;
 	rf_pr_set_result(a, RF_FENCE_OK, 0,
 			 "The device is reserved on %u of %u paths, commands=%u%s%s",
-			 registered, p->path_count, p->commands,
+			 rf_pr_count_paths(p, own_key), p->path_count, p->commands,
 			 waited ? "; waited for the grace period because " : "",
 			 waited ? p->grace_reason : "");
 }
@@ -273,14 +285,6 @@ static uint64_t choose_key(const struct rf_pr *p)
 	return p->state.is_reserved && rf_pr_key_same(p->state.holder, p->takeover_key)
 		       ? p->state.holder
 		       : p->takeover_key;
-}
-
-static bool is_takeover_registered(const struct rf_pr *p)
-{
-	for (unsigned i = 0; i < p->path_count; i++)
-		if (rf_pr_key_same(p->path[i].key, p->takeover_key))
-			return true;
-	return rf_pr_has_key(p, p->takeover_key);
 }
 
 /*
@@ -361,6 +365,11 @@ static void run_takeover_rounds(struct rf_pr *p, struct rf_pr_result *a)
 		waited |= p->ops->now_ms(p->dev) < p->grace_end_ms;
 		if (!rf_pr_is_sole_registrant(p, own_key) || rf_pr_find_pending_abort(p))
 			continue;
+		if (begin_renewal(p, own_key)) {
+			if (rf_pr_read_state(p))
+				continue;
+			break;
+		}
 		if (p->ops->now_ms(p->dev) < p->grace_end_ms) {
 			if (wait_for_grace(p))
 				continue;
@@ -442,7 +451,8 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 		return;
 	if (!rf_pr_may_proceed(p, own_key, a))
 		rf_pr_unregister_stale(p);
-	else if ((!block_writers(p) && is_takeover_registered(p)) ||
+	else if ((!block_writers(p) &&
+		  (rf_pr_count_paths(p, own_key) || rf_pr_has_key(p, own_key))) ||
 		 (rf_pr_drain(p, a) && refresh_pr_state(p, a)))
 		run_takeover_rounds(p, a);
 	/*

@@ -112,6 +112,7 @@ static void record_session(struct rf_pr *p, struct rf_pr_path *w, uint64_t from,
 	if (s == RF_PR_OK) {
 		w->confirmed_events = w->sent_events;
 		w->is_rejected = false;
+		w->needs_renewal &= from || !to;
 		w->backoff_ms = 0;
 	} else if (s == RF_PR_CONFLICT) {
 		w->is_rejected |= from == to && to == w->key;
@@ -257,6 +258,15 @@ bool rf_pr_refresh_paths(struct rf_pr *p, struct rf_pr_result *a)
 	return false;
 }
 
+bool rf_pr_read_keys(struct rf_pr *p, struct rf_pr_result *a)
+{
+	if (!rf_pr_refresh_paths(p, a))
+		return false;
+	if (!rf_pr_read_state(p))
+		rf_pr_report_not_acquired(p, a);
+	return p->is_state_valid;
+}
+
 static bool replace_path_key(struct rf_pr *p, unsigned path, uint64_t from, uint64_t own_key,
 			     enum rf_pr_status *s)
 {
@@ -320,6 +330,15 @@ bool rf_pr_has_key(const struct rf_pr *p, uint64_t key)
 		if (rf_pr_key_same(rf_pr_get_state_key(p, i), key))
 			return true;
 	return false;
+}
+
+unsigned rf_pr_count_paths(const struct rf_pr *p, uint64_t key)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		count += rf_pr_key_same(p->path[i].key, key);
+	return count;
 }
 
 bool rf_pr_is_sole_registrant(const struct rf_pr *p, uint64_t own_key)

@@ -67,6 +67,8 @@ bool rf_pr_read_state(struct rf_pr *p);
  * Return false, and store the error in `a`, if the device has no path.
  */
 bool rf_pr_refresh_paths(struct rf_pr *p, struct rf_pr_result *a);
+/* Update the paths and read the keys. Return false, and store the error in `a`, on failure. */
+bool rf_pr_read_keys(struct rf_pr *p, struct rf_pr_result *a);
 /*
  * Register `own_key` on one path, replacing any older key of this node. Return true on success.
  */
@@ -89,6 +91,8 @@ bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms);
 bool rf_pr_is_lease_key(const struct rf_pr *p, uint64_t key);
 /* Return true if the array listed the reservation key `key` when the keys were last read. */
 bool rf_pr_has_key(const struct rf_pr *p, uint64_t key);
+/* Return the number of paths that have `key`, with or without the unsettled flag. */
+unsigned rf_pr_count_paths(const struct rf_pr *p, uint64_t key);
 /* Return true, and store the key, if the last read shows a key of another cluster or program.
  */
 bool rf_pr_find_foreign_key(const struct rf_pr *p, uint64_t *key);

@@ -18,13 +18,8 @@ void rf_pr_verify(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	uint64_t own_key = rf_pr_key(p->tag, p->node, epoch);
 
 	a->epoch = epoch;
-	if (!rf_pr_check_epoch_range(epoch, a) || !rf_pr_refresh_paths(p, a))
-		return;
-	if (!rf_pr_read_state(p)) {
-		rf_pr_report_not_acquired(p, a);
-		return;
-	}
-	if (!rf_pr_may_proceed(p, own_key, a))
+	if (!rf_pr_check_epoch_range(epoch, a) || !rf_pr_read_keys(p, a) ||
+	    !rf_pr_may_proceed(p, own_key, a))
 		return;
 	if (rf_pr_is_sole_registrant(p, own_key))
 		rf_pr_set_result(a, RF_FENCE_OK, 0, "reserved");
@@ -45,16 +40,11 @@ void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	a->epoch = epoch;
 	p->held_key = 0;
 	p->is_released = true;
-	if (!rf_pr_refresh_paths(p, a))
-		return;
-	if (!rf_pr_read_state(p)) {
-		if (p->is_unsupported && !held)
+	if (!rf_pr_read_keys(p, a)) {
+		if (p->path_count && p->is_unsupported && !held)
 			rf_pr_set_result(a, RF_FENCE_OK, 0,
 					 "This node has no write access to revoke, because the "
-					 "device does not "
-					 "support persistent reservations");
-		else
-			rf_pr_report_not_acquired(p, a);
+					 "device does not support persistent reservations");
 		return;
 	}
 	if (epoch && epoch <= RF_PR_EPOCH_MAX && !rf_pr_may_proceed(p, own_key, a) &&

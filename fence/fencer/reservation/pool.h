@@ -33,6 +33,8 @@ enum rf_pr_progress {
 	RF_PR_RETRY,    /* The next step needs a pause. The result states the reason. */
 };
 
+/* Return a key that the eviction must remove, or 0. */
+uint64_t rf_pr_find_victim(const struct rf_pr *p, const struct rf_pr_state *state);
 /*
  * Take one step to remove the keys that the lease's host registered before
  * p->pool.eviction.epoch, and to end their writes. The caller has just read the keys.

@@ -35,13 +35,12 @@ static bool may_preempt_unsettled(const struct rf_pr *p)
 }
 
 /*
- * Return a key that the eviction must remove, or 0. A test key of `ringfence doctor` may belong
- * to any host, and lets that host write.
+ * A test key of `ringfence doctor` may belong to any host, and lets that host write.
  *
  * An unsettled key comes first while it forbids the eviction. Otherwise it comes last, so that
  * a node that continues the eviction does not mistake an abort of the other keys for complete.
  */
-static uint64_t find_victim(const struct rf_pr *p, const struct rf_pr_state *state)
+uint64_t rf_pr_find_victim(const struct rf_pr *p, const struct rf_pr_state *state)
 {
 	uint64_t victim = 0, flip = may_preempt_unsettled(p) ? RF_PR_UNSETTLED : 0;
 
@@ -131,7 +130,6 @@ static enum rf_pr_progress preempt_victim(struct rf_pr *p, const struct rf_array
 	s = send_eviction_command(p, is_plain ? RF_PR_PREEMPT : RF_PR_PREEMPT_ABORT);
 	p->lacks_abort |= !is_plain && (s == RF_PR_UNSUPPORTED ||
 					(s == RF_PR_AMBIGUOUS && !array->test.has_abort));
-	p->pool.needs_renewal = true;
 	rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
 			 "Failed to preempt key 0x%016" PRIx64
 			 " of node %u. Check the paths and run `ringfence doctor`",
@@ -186,7 +184,7 @@ static bool do_paths_agree(struct rf_pr *p)
 
 	for (unsigned i = 0; i < p->path_count; i++)
 		if (i != p->preferred_path && rf_pr_read_path(p, i, &state) == RF_PR_OK &&
-		    find_victim(p, &state)) {
+		    rf_pr_find_victim(p, &state)) {
 			p->preferred_path = i;
 			return false;
 		}
@@ -197,7 +195,7 @@ enum rf_pr_progress rf_pr_advance_eviction(struct rf_pr *p, struct rf_pr_result 
 {
 	struct rf_pr_eviction *e = &p->pool.eviction;
 	const struct rf_array *array = p->ops->get_array(p->dev);
-	uint64_t victim = find_victim(p, &p->state);
+	uint64_t victim = rf_pr_find_victim(p, &p->state);
 
 	if (e->is_pending) {
 		record_eviction_result(p, p->late_abort_status);

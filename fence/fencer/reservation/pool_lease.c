@@ -19,30 +19,12 @@
 #define REVOKE_DRAIN_MS 2000u
 #define NO_ROOM_RETRY_MS 60000u
 
-static bool read_pool_keys(struct rf_pr *p, struct rf_pr_result *a)
-{
-	if (!rf_pr_refresh_paths(p, a))
-		return false;
-	if (!rf_pr_read_state(p))
-		rf_pr_report_not_acquired(p, a);
-	return p->is_state_valid;
-}
-
 static bool has_lease_key(const struct rf_pr *p)
 {
 	for (unsigned i = 0; i < p->state.count; i++)
 		if (rf_pr_is_lease_key(p, p->state.key[i]))
 			return true;
 	return false;
-}
-
-static unsigned count_paths_with_key(const struct rf_pr *p, uint64_t key)
-{
-	unsigned count = 0;
-
-	for (unsigned i = 0; i < p->path_count; i++)
-		count += rf_pr_key_same(p->path[i].key, key);
-	return count;
 }
 
 /* Return true if this host has no write pending, and no user of the device can start one. */
@@ -68,35 +50,21 @@ static bool check_no_writer(struct rf_pr *p, bool is_joining, struct rf_pr_resul
 	return rf_pr_drain(p, a);
 }
 
-/*
- * Unregister and register each path once. Linux's target has one "registered" flag for all
- * sessions of an initiator on a port. Removing the key of an old session clears that flag
- * (DEF_PR_REG_ACTIVE in __core_scsi3_free_registration()), and only a new registration sets it.
- */
-static bool renew_registrations(struct rf_pr *p, uint64_t key)
-{
-	for (unsigned i = 0; p->pool.needs_renewal && i < p->path_count; i++)
-		if (p->path[i].key == key && rf_pr_identify_path(p, i) &&
-		    p->path[i].key == key && !rf_pr_renew_path(p, i))
-			return false;
-	p->pool.needs_renewal = false;
-	return true;
-}
-
-static bool register_host(struct rf_pr *p, uint64_t key)
+static bool register_host(struct rf_pr *p, uint64_t key, bool may_renew)
 {
 	for (unsigned i = 0; i < p->path_count; i++)
-		if (rf_pr_identify_path(p, i))
-			rf_pr_set_path_key(p, i, key);
+		if (rf_pr_identify_path(p, i) && rf_pr_set_path_key(p, i, key) && may_renew &&
+		    p->path[i].needs_renewal && !rf_pr_renew_path(p, i))
+			return false;
 	if (!p->state.is_reserved)
 		rf_pr_reserve(p, key);
-	return renew_registrations(p, key) && !rf_pr_may_register_late(p) &&
-	       rf_pr_read_state(p) && p->state.is_reserved && rf_pr_has_key(p, key) &&
-	       count_paths_with_key(p, key);
+	return !rf_pr_may_register_late(p) && rf_pr_read_state(p) && p->state.is_reserved &&
+	       rf_pr_has_key(p, key) && rf_pr_count_paths(p, key);
 }
 
 static enum rf_pr_progress advance_join(struct rf_pr *p, uint64_t key, struct rf_pr_result *a)
 {
+	bool has_older_key = rf_pr_find_victim(p, &p->state);
 	enum rf_pr_progress progress;
 
 	/* A host that still has keys replaces them, and needs a registration to do so. */
@@ -109,21 +77,25 @@ static enum rf_pr_progress advance_join(struct rf_pr *p, uint64_t key, struct rf
 			p->state.count, p->ops->get_array(p->dev)->target.registrations_max);
 		return RF_PR_FINISHED;
 	}
-	if (!register_host(p, key)) {
+	if (!register_host(p, key, !has_older_key)) {
 		rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EIO,
 				 "Failed to register this host and reserve the LUN for the "
 				 "pool. Check the paths and run `ringfence doctor`");
 		return RF_PR_RETRY;
 	}
+	if (has_older_key)
+		rf_pr_require_renewal(p);
 	/* Older keys remain on failed paths and on the sessions of an earlier boot. */
 	progress = rf_pr_advance_eviction(p, a);
 	if (progress != RF_PR_FINISHED || a->result != RF_FENCE_OK)
 		return progress;
+	if (has_older_key) /* That key is gone now, so the paths can be renewed. */
+		return advance_join(p, key, a);
 	p->held_key = key;
 	p->is_key_inherited = false;
 	p->ops->set_read_only(p->dev, false);
 	rf_pr_set_result(a, RF_FENCE_OK, 0, "This host is registered on %u of %u paths",
-			 count_paths_with_key(p, key), p->path_count);
+			 rf_pr_count_paths(p, key), p->path_count);
 	return RF_PR_FINISHED;
 }
 
@@ -142,7 +114,8 @@ static void begin_eviction(struct rf_pr *p, uint64_t key)
 
 	*e = (struct rf_pr_eviction){.epoch = epoch,
 				     .is_drained = epoch == 1 || !may_have_writes};
-	p->pool.needs_renewal = has_lease_key(p);
+	if (has_lease_key(p))
+		rf_pr_require_renewal(p);
 	p->lacks_abort = false;
 }
 
@@ -156,7 +129,7 @@ static enum rf_pr_progress advance_exclusion(struct rf_pr *p, uint64_t key,
 				 p->pool.host);
 		return RF_PR_RETRY;
 	}
-	if (!read_pool_keys(p, a) || !rf_pr_may_proceed(p, key, a))
+	if (!rf_pr_read_keys(p, a) || !rf_pr_may_proceed(p, key, a))
 		return RF_PR_FINISHED;
 	if (p->pool.eviction.epoch != rf_pr_key_epoch(key))
 		begin_eviction(p, key);
@@ -210,13 +183,13 @@ static bool maintain_paths(struct rf_pr *p)
 			rf_pr_add_path(p, i);
 		rejected++;
 	}
-	p->unregistered_paths = p->path_count - count_paths_with_key(p, p->held_key);
+	p->unregistered_paths = p->path_count - rf_pr_count_paths(p, p->held_key);
 	return rejected < p->path_count || p->unregistered_paths < p->path_count;
 }
 
 bool rf_pr_pool_monitor(struct rf_pr *p, struct rf_pr_result *a)
 {
-	if (!read_pool_keys(p, a))
+	if (!rf_pr_read_keys(p, a))
 		return false; /* A storage outage does not end the lease. */
 	rf_pr_settle_paths(p);
 	if (!p->held_key) {
@@ -261,7 +234,7 @@ static void resume_epoch(struct rf_pr *p, uint64_t key, struct rf_pr_result *a)
 /* Return true if this host has no key. If `may_unregister` is true, try to remove it first. */
 static bool confirm_unregistered(struct rf_pr *p, bool may_unregister, struct rf_pr_result *a)
 {
-	if (!read_pool_keys(p, a))
+	if (!rf_pr_read_keys(p, a))
 		return p->is_unsupported;
 	if (may_unregister && has_lease_key(p))
 		rf_pr_drop_paths(p);
@@ -314,7 +287,7 @@ static void leave_pool(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 
 static void verify_registration(struct rf_pr *p, uint64_t key, struct rf_pr_result *a)
 {
-	if (!read_pool_keys(p, a))
+	if (!rf_pr_read_keys(p, a))
 		return;
 	if (p->state.is_reserved && rf_pr_has_key(p, key))
 		rf_pr_set_result(a, RF_FENCE_OK, 0, "This host is registered");

@@ -57,6 +57,7 @@ bool rf_pr_renew_path(struct rf_pr *p, unsigned path)
 	n = count_pool_keys(p);
 	if (n.own_settled + n.other_settled && !rf_pr_set_path_key(p, path, 0))
 		return false;
+	p->path[path].needs_renewal = false;
 	return rf_pr_set_path_key(p, path, key);
 }
 

@@ -97,10 +97,7 @@ static uint64_t get_test_key(const struct probe_run *r, unsigned path)
 
 static bool is_key_listed(const struct probe_run *r, uint64_t key)
 {
-	for (unsigned i = 0; i < r->state.count; i++)
-		if (r->state.key[i] == key)
-			return true;
-	return false;
+	return rf_pr_find_key(&r->state, key) < r->state.count;
 }
 
 static void report_capabilities(const struct probe_run *r)

@@ -55,16 +55,6 @@ static int read_remaining_keys(struct rf_pr_removal *r, char *err, size_t err_by
 			 "Failed to read the reservation keys. Check the paths to the array");
 }
 
-/* Return the position of the first registration of `key`, or s->count if there is none. */
-static unsigned find_registration(const struct rf_pr_state *s, uint64_t key)
-{
-	unsigned i = 0;
-
-	while (i < s->count && s->key[i] != key)
-		i++;
-	return i;
-}
-
 static bool is_selected_key(const struct rf_pr_removal *r, uint64_t key)
 {
 	return r->selects_test_keys ? rf_pr_key_test(key) : rf_pr_key_ours(key, r->tag);
@@ -73,7 +63,7 @@ static bool is_selected_key(const struct rf_pr_removal *r, uint64_t key)
 static bool is_distinct_volume_key(const struct rf_pr_removal *r, unsigned i)
 {
 	return is_selected_key(r, r->state.key[i]) &&
-	       find_registration(&r->state, r->state.key[i]) == i;
+	       rf_pr_find_key(&r->state, r->state.key[i]) == i;
 }
 
 /* Return a selected key that is registered or holds the reservation, or 0. */
@@ -102,7 +92,7 @@ static void preempt_remaining_keys(struct rf_pr_removal *r, unsigned first_path)
 	uint64_t own = r->selects_test_keys ? rf_pr_key_for_test(0)
 					    : rf_pr_key(r->tag, 1, 1) | RF_PR_UNSETTLED;
 
-	while (find_registration(&r->state, own) < r->state.count)
+	while (rf_pr_find_key(&r->state, own) < r->state.count)
 		own++;
 	for (unsigned n = 0; n < r->path_count; n++) {
 		unsigned path = (first_path + n) % r->path_count;

@@ -90,6 +90,16 @@ struct rf_pr_state {
 	unsigned type; /* The reservation type uses the SCSI numbering. */
 };
 
+/* Return the position of the first registration of `key`, or s->count if there is none. */
+static inline unsigned rf_pr_find_key(const struct rf_pr_state *s, uint64_t key)
+{
+	unsigned i = 0;
+
+	while (i < s->count && s->key[i] != key)
+		i++;
+	return i;
+}
+
 /* Holds the reservation capabilities that the array reports. */
 struct rf_pr_caps {
 	bool reports_types; /* The array reports which reservation types it supports. */
@@ -183,6 +193,13 @@ struct rf_pr_path {
 	uint64_t sent_events, confirmed_events;
 	bool is_rejected; /* The array has shown that the session no longer has `key`. */
 	/*
+	 * True if the path must be unregistered and registered again (rule PR_RENEW). Linux's
+	 * target has one "registered" flag for all sessions of an initiator on a port. Removing
+	 * the key of an old session clears that flag (DEF_PR_REG_ACTIVE in
+	 * __core_scsi3_free_registration()), and only a new registration sets it.
+	 */
+	bool needs_renewal;
+	/*
 	 * After the array has answered a REGISTER with an error, the periodic check sends no
 	 * other before `retry_ms`. The delay `backoff_ms` doubles with each error.
 	 */
@@ -215,8 +232,6 @@ struct rf_pr_pool {
 	 */
 	uint32_t host;
 	uint64_t ended_epoch; /* This epoch and all older epochs are never registered again. */
-	/* True if the join must replace each registration once (renew_registrations()). */
-	bool needs_renewal;
 	/* The last epoch whose eviction found the host quiet, and the time at which it did. */
 	uint64_t quiet_epoch, quiet_since_ms;
 	struct rf_pr_eviction eviction;

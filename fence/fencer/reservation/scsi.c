@@ -214,12 +214,8 @@ static enum rf_pr_status send_pr_in(struct rf_pr_dev_path *p, uint8_t action, si
 /* Return true if the READ KEYS data of a path is valid and lists `key`. */
 static bool is_key_listed(struct rf_pr_dev_path *p, size_t received, uint64_t key)
 {
-	if (rf_pr_parse_keys(p->data, received, &p->job.state))
-		return false;
-	for (unsigned i = 0; i < p->job.state.count; i++)
-		if (p->job.state.key[i] == key)
-			return true;
-	return false;
+	return !rf_pr_parse_keys(p->data, received, &p->job.state) &&
+	       rf_pr_find_key(&p->job.state, key) < p->job.state.count;
 }
 
 /*

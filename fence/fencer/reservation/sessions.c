@@ -64,6 +64,33 @@ bool rf_pr_set_path_key(struct rf_pr *p, unsigned path, uint64_t key)
 	return s == RF_PR_OK;
 }
 
+void rf_pr_require_renewal(struct rf_pr *p)
+{
+	const struct rf_array *array = p->ops->get_array(p->dev);
+	/* The drain `reset` marks an appliance on which Linux's target is not recognized. */
+	bool is_linux =
+		array->target.has_host_registrations || array->drain == RF_ARRAY_DRAIN_RESET;
+
+	for (unsigned i = 0; i < p->path_count; i++)
+		p->path[i].needs_renewal = RF_RULE(PR_RENEW, is_linux);
+}
+
+void rf_pr_unregister_for_renewal(struct rf_pr *p, unsigned path)
+{
+	struct rf_pr_path *w = &p->path[path];
+	enum rf_pr_status s = RF_PR_CONFLICT;
+
+	if (!w->needs_renewal || !w->key)
+		return;
+	/* Only the holder of a volume can repeat a RESERVE (core_scsi3_pro_reserve()). */
+	if (!p->pool.host)
+		s = rf_pr_send(p, path, RF_PR_RESERVE, w->key, 0);
+	if (s == RF_PR_OK || rf_pr_count_paths(p, w->key) == 1)
+		w->needs_renewal = false;
+	else if (s == RF_PR_CONFLICT)
+		rf_pr_set_path_key(p, path, 0);
+}
+
 bool rf_pr_has_room(const struct rf_pr *p, unsigned registrations)
 {
 	return p->state.count + registrations <=
@@ -92,13 +119,10 @@ bool rf_pr_is_path_due(struct rf_pr *p, unsigned path)
 bool rf_pr_needs_hold(const struct rf_pr *p, unsigned path)
 {
 	const struct rf_pr_path *w = &p->path[path];
-	bool has_registered_path = false;
 
-	for (unsigned i = 0; i < p->path_count; i++)
-		has_registered_path |= rf_pr_key_same(p->path[i].key, p->held_key);
 	return RF_RULE(PR_UNREGISTERED,
-		       p->held_key && has_registered_path &&
-			       !rf_pr_key_same(w->key, p->held_key) &&
+		       p->held_key && rf_pr_count_paths(p, p->held_key) &&
+			       (w->needs_renewal || !rf_pr_key_same(w->key, p->held_key)) &&
 			       (!p->is_key_inherited || w->condition.is_offline));
 }
 
@@ -168,13 +192,15 @@ static bool restore_held_path(struct rf_pr *p, unsigned path)
 	if ((is_member || has_test_key(p)) && !rf_pr_identify_path(p, path))
 		return true;
 	p->has_lost_session |= is_member && had_key && !w->key;
+	if (is_member)
+		rf_pr_unregister_for_renewal(p, path);
 	if (is_member && !w->key && !rf_pr_has_room(p, 1))
 		return false;
 	if (is_member && !rf_pr_key_same(w->key, p->held_key))
 		register_held_path(p, path);
 	if (RF_RULE(PR_HOLD, rf_pr_key_test(w->key)))
 		rf_pr_set_path_key(p, path, 0);
-	if (!is_member || rf_pr_key_same(w->key, p->held_key))
+	if (!is_member || (rf_pr_key_same(w->key, p->held_key) && !w->needs_renewal))
 		admit_path(p, path);
 	return true;
 }

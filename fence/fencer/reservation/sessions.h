@@ -35,4 +35,9 @@ bool rf_pr_restore_held_paths(struct rf_pr *p);
 /* Admit the held paths that need no key, before the fencer exits. This sends no command. */
 void rf_pr_admit_held_paths(struct rf_pr *p);
 
+/* Record that the array removes an older key of this host (rule PR_RENEW). */
+void rf_pr_require_renewal(struct rf_pr *p);
+/* Unregister a path that needs a renewal, unless that could release the reservation. */
+void rf_pr_unregister_for_renewal(struct rf_pr *p, unsigned path);
+
 #endif

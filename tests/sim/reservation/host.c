@@ -213,7 +213,7 @@ static void schedule_renewal(struct host *h)
 	schedule_event(HEARTBEAT_US, on_renew_timer, h, ++h->turn);
 }
 
-static void end_leadership(struct host *h)
+void end_leadership(struct host *h)
 {
 	h->leads = false;
 	if (!h->is_revoking)
@@ -331,7 +331,7 @@ void hosts_begin(void)
 		for (unsigned k = 0; k < mix.paths; k++) {
 			minor++;
 			h->path[k] = (struct path){.host = h,
-						   .nexus = target_login(h),
+						   .nexus = target_login(h, k),
 						   .minor = minor,
 						   .diskseq = minor};
 		}

@@ -129,9 +129,13 @@ void oracle_landed(const struct admission *a)
 	for (unsigned i = 0; i < count; i++) {
 		if (grants[i].host == a->host || grants[i].epoch <= a->epoch)
 			continue;
-		if (a->free && forgot_at > grants[i].looked_at) {
+		/* After a loss of the keys, a stale host can take over and then restore a path.
+		 */
+		bool has_forgotten = forgot_at > grants[i].looked_at;
+
+		if (a->free && has_forgotten) {
 			counters.forgotten++;
-		} else if (!a->free && !a->restored && registered_late(a)) {
+		} else if (!a->free && (!a->restored || has_forgotten) && registered_late(a)) {
 			counters.late++;
 		} else if (a->raced) {
 			counters.raced++;

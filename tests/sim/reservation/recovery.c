@@ -117,6 +117,22 @@ static struct host *take_over_after_timeout(struct host *leader, uint64_t settle
 	return h;
 }
 
+/* Lets the leader take over again while the array still lists a former session of it. */
+static void take_over_with_new_session(struct host *h, uint64_t settles)
+{
+	struct path *p = &h->path[rng_below(&sim_rng, mix.paths)];
+
+	if (!mix.aborts_by_key || target_is_nearly_full() || violated)
+		return;
+	end_leadership(h);
+	run_for(settles);
+	path_cut(p);
+	path_restore(p, true);
+	host_claims(h);
+	run_for(settles);
+	check_only_leader_writes(h);
+}
+
 /* Lets another host complete a takeover just before the leader registers a returning path. */
 static void fence_during_restore(struct host *leader, uint64_t settles)
 {
@@ -163,6 +179,7 @@ void check_recovery(void)
 			check_only_leader_writes(h);
 		check_visible_epoch(h);
 		if (n) {
+			take_over_with_new_session(h, settles);
 			check_returning_paths(h);
 			check_idle_array();
 			fence_during_restore(take_over_after_timeout(h, settles), settles);

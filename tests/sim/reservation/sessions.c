@@ -116,7 +116,7 @@ void path_restore(void *who, uint64_t is_new_disk)
 	p->cut = p->is_offline = false;
 	if ((!is_new_disk && !mix.forgets_sessions) || target_is_full())
 		return;
-	p->nexus = target_login(p->host);
+	p->nexus = target_login(p->host, (unsigned)(p - p->host->path));
 	target_forget_known_key(p->nexus);
 	if (is_new_disk) {
 		p->diskseq += 100;

@@ -26,9 +26,11 @@
 
 struct nexus {
 	struct host *host;
-	uint64_t key;   /* This is the registered key, or 0 if none is registered. */
-	uint64_t since; /* The key was registered at this time. */
-	uint64_t known; /* The host knows that this epoch is registered. */
+	unsigned port;   /* The successive sessions of a path use the same target port. */
+	bool is_blocked; /* See set_port_blocked(). */
+	uint64_t key;    /* This is the registered key, or 0 if none is registered. */
+	uint64_t since;  /* The key was registered at this time. */
+	uint64_t known;  /* The host knows that this epoch is registered. */
 	/* This is the known epoch at the time when another host removed the key. */
 	uint64_t taken;
 	uint64_t epoch_since; /* The key got its current epoch at this time. */
@@ -79,14 +81,14 @@ static void queue_unit_attention(unsigned n, uint8_t asc, uint8_t ascq)
 	x->ascq[x->attentions++] = ascq;
 }
 
-unsigned target_login(struct host *host)
+unsigned target_login(struct host *host, unsigned port)
 {
 	for (unsigned i = 0; mix.nvme && i < t.count; i++)
 		if (t.nexus[i].host == host)
 			return i;
 	if (t.count == NEXUS_MAX)
 		abort();
-	t.nexus[t.count] = (struct nexus){.host = host};
+	t.nexus[t.count] = (struct nexus){.host = host, .port = port};
 	queue_unit_attention(t.count, 0x29, 0); /* power on, reset, or bus device reset */
 	return t.count++;
 }
@@ -103,7 +105,21 @@ bool target_is_nearly_full(void)
 
 bool target_lets_write(unsigned nexus)
 {
-	return t.holder < 0 || t.nexus[nexus].key;
+	const struct nexus *x = &t.nexus[nexus];
+
+	return t.holder < 0 || (x->key && (!x->is_blocked || t.holder == (int)nexus));
+}
+
+/*
+ * The Linux target has one flag for all sessions of an initiator on a port. The removal of any
+ * of their registrations blocks the writes of all but the holder, until the next new
+ * registration (DEF_PR_REG_ACTIVE in drivers/target/target_core_pr.c).
+ */
+static void set_port_blocked(const struct nexus *changed, bool is_blocked)
+{
+	for (struct nexus *x = t.nexus; mix.aborts_by_key && x < t.nexus + t.count; x++)
+		if (x->host == changed->host && x->port == changed->port)
+			x->is_blocked = is_blocked;
 }
 
 static void set_scsi_status(struct pr_response *a, uint8_t status, uint8_t sense, uint8_t asc,
@@ -184,6 +200,8 @@ static void do_register(unsigned n, const struct pr_command *o, struct pr_respon
 		x->epoch_since = now;
 		x->registered_free = t.holder < 0;
 	}
+	if (!x->key != !o->other)
+		set_port_blocked(x, !o->other);
 	x->key = o->other;
 	writers_wake(x->host);
 	t.aptpl = o->aptpl;
@@ -288,6 +306,7 @@ static void do_preempt(unsigned n, const struct pr_command *o, struct pr_respons
 		if (t.nexus[i].key != o->other || i == n)
 			continue;
 		t.nexus[i].key = 0;
+		set_port_blocked(&t.nexus[i], true);
 		t.nexus[i].taken = t.nexus[i].known;
 		queue_unit_attention(i, 0x2a, 5); /* registrations preempted */
 	}

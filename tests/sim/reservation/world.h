@@ -167,7 +167,7 @@ struct pr_response {
 
 void target_begin(void);
 /* Creates an I_T nexus for a session that the target treats as new, and returns its index. */
-unsigned target_login(struct host *host);
+unsigned target_login(struct host *host, unsigned port);
 bool target_is_full(void);
 bool target_is_nearly_full(void);
 void target_serve(unsigned nexus, const struct pr_command *o, struct pr_response *a);
@@ -269,6 +269,7 @@ extern uint64_t epochs; /* This is the last epoch that was decided. */
 
 void hosts_begin(void);
 void host_claims(struct host *h);
+void end_leadership(struct host *h);
 void host_timer(struct host *h, uint64_t us);
 void fencer_starts(struct host *h);
 void fencer_submit(struct host *h, const struct rf_fence_request *q);
