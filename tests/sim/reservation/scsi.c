@@ -120,6 +120,7 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 {
 	bool restores = p->is_held && p->host->is_guarded && !o->in &&
 			o->action == OUT_REGISTER && !o->key;
+	const uint64_t diskseq = p->diskseq;
 	struct attempt *a;
 
 	if (is_pool && !o->in && o->action == OUT_REGISTER && !o->key)
@@ -140,8 +141,10 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 	a->command.restores = restores;
 	a->queued = one_at_a_time && comes_second(a);
 	running->host->queued_commands += a->queued;
-	if (p->cut) {
-		p->is_offline = true;
+	/* If the disk was removed during a pause, its descriptor cannot reach the new session.
+	 */
+	if (p->cut || p->diskseq != diskseq) {
+		p->is_offline |= p->cut;
 		schedule_event(rng_scale(&sim_rng, MS, SECOND), on_attempt_ended, a,
 			       DID_NO_CONNECT);
 	} else if (p->host->lost_frame && !o->in && o->action == OUT_PREEMPT_ABORT) {
