@@ -5,6 +5,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -28,21 +29,15 @@ static int write_reset_line(int fd, const char *boot_id, const char *text)
 static int create_reset_file(const char *path)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
-	char dir[256];
 
 	if (fd >= 0)
 		return fd;
 	if (errno != ENOENT)
 		return -errno;
-	snprintf(dir, sizeof(dir), "%s", path);
-	if (strrchr(dir, '/'))
-		*strrchr(dir, '/') = 0;
-	if (mkdir(dir, 0755) != 0)
+	if (mkdir(dirname(strdupa(path)), 0755) != 0)
 		return -errno;
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
-	if (fd < 0)
-		return -errno;
-	return fd;
+	return fd < 0 ? -errno : fd;
 }
 
 int rf_watchdog_save_reset_reason(const char *path, const char *boot_id, const char *text)

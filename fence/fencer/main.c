@@ -45,11 +45,8 @@ static bool is_chain_method;
 
 static struct rf_fence_reply make_driver_reply(const struct rf_driver *d)
 {
-	struct rf_fence_reply r;
+	struct rf_fence_reply r = {.magic = RF_FENCE_MAGIC, .can = d->can};
 
-	memset(&r, 0, sizeof(r));
-	r.magic = RF_FENCE_MAGIC;
-	r.can = d->can;
 	snprintf(r.driver, sizeof(r.driver), "%s", d->name);
 	return r;
 }

@@ -266,10 +266,9 @@ static void grant_gate(struct gate *g, const struct rf_fence_request *request,
 static void gate_begin(void *state)
 {
 	struct gate *g = state;
-	struct rf_fence_reply reply;
+	struct rf_fence_reply reply = {0};
 	struct rf_dm_status s;
 
-	memset(&reply, 0, sizeof(reply));
 	if (rf_gate_get_status(g, &s, &reply) && (s.is_gate || s.is_flakey) &&
 	    s.state != RF_GATE_CLOSED)
 		rf_gate_drain(g, &s, &reply);
@@ -408,10 +407,9 @@ static bool gate_read_event(void *state, struct rf_fence_reply *reply)
 static void gate_stop(void *state)
 {
 	struct gate *g = state;
-	struct rf_fence_reply reply;
+	struct rf_fence_reply reply = {0};
 	struct rf_dm_status s;
 
-	memset(&reply, 0, sizeof(reply));
 	if (rf_gate_get_status(g, &s, &reply) && s.state != RF_GATE_CLOSED &&
 	    (s.is_flakey ? s.state != RF_GATE_SHUT : s.is_gate && !is_gate_closed(&s)))
 		rf_gate_drain(g, &s, &reply);
