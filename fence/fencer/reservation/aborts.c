@@ -208,10 +208,9 @@ void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key)
 
 	for (unsigned i = 0; i < s.count; i++) {
 		/* Each path of a host registers the same key, so skip repeated keys. */
-		bool is_duplicate = s.is_reserved && s.key[i] == s.holder;
+		bool is_duplicate = (s.is_reserved && s.key[i] == s.holder) ||
+				    rf_pr_find_key(&s, s.key[i]) < i;
 
-		for (unsigned k = 0; k < i; k++)
-			is_duplicate |= s.key[k] == s.key[i];
 		if (!is_duplicate)
 			preempt_if_older(p, own_key, s.key[i]);
 	}

@@ -22,7 +22,7 @@
  * - A node that finds an "unsettled" key of another fencer waits for the grace period.
  * - No node unregisters its key while its writes may be in flight (rf_pr_unregister_stale()).
  *
- * A takeover never sends REGISTER AND IGNORE EXISTING KEY or CLEAR. The holder never
+ * A takeover never sends REGISTER AND IGNORE EXISTING KEY or CLEAR. The holder's path never
  * unregisters, because that would release the reservation and let every host write.
  */
 #include <errno.h>
@@ -151,7 +151,7 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 	p->registration_refused = !register_all_paths(p, own_key);
 	if (p->registration_refused)
 		return false;
-	/* A restarted fencer leaves the device writable, so it must not unregister a path. */
+	/* A restarted fencer whose epoch holds the reservation must not disturb its writes. */
 	for (unsigned i = 0; p->is_read_only && i < p->state.count; i++)
 		if (rf_pr_key_node(p->state.key[i]) == p->node &&
 		    !rf_pr_key_same(p->state.key[i], own_key))

@@ -112,7 +112,6 @@ static void record_session(struct rf_pr *p, struct rf_pr_path *w, uint64_t from,
 	if (s == RF_PR_OK) {
 		w->confirmed_events = w->sent_events;
 		w->is_rejected = false;
-		w->needs_renewal &= from || !to;
 		w->backoff_ms = 0;
 	} else if (s == RF_PR_CONFLICT) {
 		w->is_rejected |= from == to && to == w->key;
@@ -181,6 +180,8 @@ enum rf_pr_status rf_pr_send(struct rf_pr *p, unsigned path, enum rf_pr_verb ver
 		rf_pr_record_abort_result(p, other, s);
 	if (verb == RF_PR_REGISTER)
 		record_session(p, w, own, other, s);
+	/* A late result does not count, because the old key may have been removed since. */
+	w->needs_renewal &= verb != RF_PR_REGISTER || s != RF_PR_OK || own || !other;
 	if (s != RF_PR_PENDING)
 		return s;
 	w->is_pending = verb == RF_PR_REGISTER || is_abort;

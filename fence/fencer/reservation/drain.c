@@ -85,7 +85,8 @@ static enum rf_pr_status change_key_on_path(struct rf_pr *p, unsigned path, uint
 		s = rf_pr_send(p, path, RF_PR_REGISTER, to, to);
 	if (s == RF_PR_OK)
 		p->path[path].key = to;
-	return s;
+	/* An interrupted renewal may have unregistered the path, which is no preempt. */
+	return s == RF_PR_CONFLICT && p->path[path].needs_renewal ? RF_PR_FAILED : s;
 }
 
 enum rf_pr_status rf_pr_change_key(struct rf_pr *p, uint64_t from, uint64_t to)

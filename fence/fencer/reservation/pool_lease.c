@@ -54,8 +54,11 @@ static bool register_host(struct rf_pr *p, uint64_t key, bool may_renew)
 {
 	for (unsigned i = 0; i < p->path_count; i++)
 		if (rf_pr_identify_path(p, i) && rf_pr_set_path_key(p, i, key) && may_renew &&
-		    p->path[i].needs_renewal && !rf_pr_renew_path(p, i))
+		    p->path[i].needs_renewal && !rf_pr_renew_path(p, i)) {
+			/* Paths in one portal group share the flag. */
+			rf_pr_require_renewal(p);
 			return false;
+		}
 	if (!p->state.is_reserved)
 		rf_pr_reserve(p, key);
 	return !rf_pr_may_register_late(p) && rf_pr_read_state(p) && p->state.is_reserved &&

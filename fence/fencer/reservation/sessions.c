@@ -69,7 +69,7 @@ void rf_pr_require_renewal(struct rf_pr *p)
 	const struct rf_array *array = p->ops->get_array(p->dev);
 	/* The drain `reset` marks an appliance on which Linux's target is not recognized. */
 	bool is_linux =
-		array->target.has_host_registrations || array->drain == RF_ARRAY_DRAIN_RESET;
+		array->target.has_host_registrations || !rf_array_evicts_by_abort(array);
 
 	for (unsigned i = 0; i < p->path_count; i++)
 		p->path[i].needs_renewal = RF_RULE(PR_RENEW, is_linux);
@@ -82,7 +82,7 @@ void rf_pr_unregister_for_renewal(struct rf_pr *p, unsigned path)
 
 	if (!w->needs_renewal || !w->key)
 		return;
-	/* Only the holder of a volume can repeat a RESERVE (core_scsi3_pro_reserve()). */
+	/* RESERVE succeeds only on the path that is the holder (core_scsi3_pro_reserve()). */
 	if (!p->pool.host)
 		s = rf_pr_send(p, path, RF_PR_RESERVE, w->key, 0);
 	if (s == RF_PR_OK || rf_pr_count_paths(p, w->key) == 1)
@@ -119,9 +119,13 @@ bool rf_pr_is_path_due(struct rf_pr *p, unsigned path)
 bool rf_pr_needs_hold(const struct rf_pr *p, unsigned path)
 {
 	const struct rf_pr_path *w = &p->path[path];
+	bool has_usable_path = false;
 
+	for (unsigned i = 0; i < p->path_count; i++)
+		has_usable_path |= rf_pr_key_same(p->path[i].key, p->held_key) &&
+				   !p->path[i].needs_renewal;
 	return RF_RULE(PR_UNREGISTERED,
-		       p->held_key && rf_pr_count_paths(p, p->held_key) &&
+		       p->held_key && has_usable_path &&
 			       (w->needs_renewal || !rf_pr_key_same(w->key, p->held_key)) &&
 			       (!p->is_key_inherited || w->condition.is_offline));
 }

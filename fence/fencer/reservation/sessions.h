@@ -23,8 +23,9 @@ bool rf_pr_has_room(const struct rf_pr *p, unsigned registrations);
  */
 bool rf_pr_is_path_due(struct rf_pr *p, unsigned path);
 /*
- * Return true if a path must leave the multipath device, because it may lack p->held_key. A
- * restarted fencer leaves a working path in service, because its predecessor has admitted it.
+ * Return true if a path must leave the multipath device, because it may lack p->held_key or
+ * needs a renewal. A restarted fencer leaves a working path in service, because its predecessor
+ * has admitted it.
  */
 bool rf_pr_needs_hold(const struct rf_pr *p, unsigned path);
 /*
@@ -35,7 +36,7 @@ bool rf_pr_restore_held_paths(struct rf_pr *p);
 /* Admit the held paths that need no key, before the fencer exits. This sends no command. */
 void rf_pr_admit_held_paths(struct rf_pr *p);
 
-/* Record that the array removes an older key of this host (rule PR_RENEW). */
+/* Mark all paths for rule PR_RENEW, because the array lists an older key of this host. */
 void rf_pr_require_renewal(struct rf_pr *p);
 /* Unregister a path that needs a renewal, unless that could release the reservation. */
 void rf_pr_unregister_for_renewal(struct rf_pr *p, unsigned path);

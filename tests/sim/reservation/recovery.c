@@ -128,8 +128,12 @@ static void take_over_with_new_session(struct host *h, uint64_t settles)
 	run_for(settles);
 	path_cut(p);
 	path_restore(p, true);
+	/* The response may arrive after the driver has continued on the other paths. */
+	p->register_us = rng_below(&sim_rng, 2) ? rng_scale(&sim_rng, 100 * MS, 400 * MS) : 0;
 	host_claims(h);
-	run_for(settles);
+	run_for(SECOND);
+	p->register_us = 0;
+	run_for(2 * settles);
 	check_only_leader_writes(h);
 }
 

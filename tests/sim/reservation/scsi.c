@@ -19,6 +19,7 @@ struct attempt {
 	uint64_t run_id;
 	const struct host *host;
 	unsigned nexus;
+	uint64_t register_us; /* See struct path. */
 	struct pr_command command;
 	struct result result;
 };
@@ -60,6 +61,9 @@ static void on_command_arrival(void *who, uint64_t answered)
 	counters.commands++;
 	counters.changes += !a->command.in;
 	target_serve(a->nexus, &a->command, &a->result.response);
+	if (!a->command.in && a->command.action == OUT_REGISTER &&
+	    a->result.response.status == SAM_GOOD)
+		a->result.response.takes_us += a->register_us;
 	trace("  target: host %u.%u %s%u %016lx %016lx -> %02x/%x/%02x%s", a->host->number + 1,
 	      a->nexus, a->command.in ? "in " : "out ", a->command.action, a->command.key,
 	      a->command.other, a->result.response.status, a->result.response.sense,
@@ -136,6 +140,7 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 			      .host = p->host,
 			      .run_id = running->run_id,
 			      .nexus = p->nexus,
+			      .register_us = p->register_us,
 			      .command = *o};
 	a->command.keys_read_at = running->host->preempt_keys_read_at;
 	a->command.restores = restores;

@@ -196,6 +196,8 @@ struct path {
 	bool is_offline; /* The kernel has detected the loss of the session. */
 	bool is_held;    /* The multipath device sends no data to the path. */
 	uint32_t outages, errors, writes_in_transit;
+	uint64_t register_us; /* The response to a successful REGISTER is delayed by this time.
+			       */
 };
 
 /* Holds the result of one attempt to run a command. `host` is the Linux DID_* code. */
