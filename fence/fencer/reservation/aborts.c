@@ -30,21 +30,9 @@
  */
 #define SIGNALS_MAX 30u
 
-/*
- * Return the index of a path on which this fencer registered the reservation holder's key.
- * Return -1 if this fencer is not the holder.
- */
-static int find_holder_path(const struct rf_pr *p)
-{
-	for (unsigned i = 0; p->state.is_reserved && i < p->path_count; i++)
-		if (p->path[i].key == p->state.holder)
-			return (int)i;
-	return -1;
-}
-
 void rf_pr_signal_no_abort(struct rf_pr *p)
 {
-	int path = find_holder_path(p);
+	int path = rf_pr_find_path(p, p->state.holder);
 
 	if (path < 0 || !(p->state.holder & RF_PR_UNSETTLED) || p->signals == SIGNALS_MAX ||
 	    rf_pr_find_pending_abort(p) || (p->may_hide_writes && !rf_pr_wait_idle(p, 0)))
@@ -102,7 +90,7 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 	    !(p->lost_abort.victim && rf_pr_has_key(p, p->lost_abort.victim)))
 		return "This host's PREEMPT AND ABORT failed and may still be running";
 	if (RF_RULE(PR_OTHER_ABORT,
-		    p->unsettled_holder.key && find_holder_path(p) < 0 &&
+		    p->unsettled_holder.key && rf_pr_find_path(p, p->state.holder) < 0 &&
 			    !is_holder_idle(p, now_ms) &&
 			    now_ms < p->unsettled_holder.since_ms + p->abort_ms))
 		return "The PREEMPT AND ABORT of an unfinished takeover may be pending";
@@ -201,11 +189,17 @@ static void preempt_if_older(struct rf_pr *p, uint64_t own_key, uint64_t key)
  * Preempt all keys of older epochs, and the reservation holder's key last. Preempting the
  * holder makes this host the holder. From then on, Linux's NVMe target would ignore this host's
  * preempt commands but report success (nvmet_pr_preempt()).
+ *
+ * Linux's SCSI target needs the opposite order for this host's own keys. After the removal of
+ * one of them, it may accept a preempt only from the holder (rule PR_RENEW).
  */
 void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key)
 {
 	const struct rf_pr_state s = p->state;
+	bool is_holder_first = p->path[0].needs_renewal && rf_pr_key_node(s.holder) == p->node;
 
+	if (s.is_reserved && is_holder_first)
+		preempt_if_older(p, own_key, s.holder);
 	for (unsigned i = 0; i < s.count; i++) {
 		/* Each path of a host registers the same key, so skip repeated keys. */
 		bool is_duplicate = (s.is_reserved && s.key[i] == s.holder) ||
@@ -214,6 +208,6 @@ void rf_pr_preempt_older(struct rf_pr *p, uint64_t own_key)
 		if (!is_duplicate)
 			preempt_if_older(p, own_key, s.key[i]);
 	}
-	if (s.is_reserved)
+	if (s.is_reserved && !is_holder_first)
 		preempt_if_older(p, own_key, s.holder);
 }

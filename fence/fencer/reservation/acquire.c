@@ -64,10 +64,8 @@ static unsigned register_all_paths(struct rf_pr *p, uint64_t own_key)
  */
 static bool is_own_takeover_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
-	for (unsigned i = 0; key == own_key && i < p->path_count; i++)
-		if (p->path[i].key == own_key)
-			return true;
-	return rf_pr_key_same(key, p->held_key);
+	return (key == own_key && rf_pr_find_path(p, key) >= 0) ||
+	       rf_pr_key_same(key, p->held_key);
 }
 
 /*
@@ -123,11 +121,8 @@ void rf_pr_reserve(struct rf_pr *p, uint64_t own_key)
  */
 static void update_replaced_keys(struct rf_pr *p, uint64_t own_key, uint64_t before)
 {
-	if (!before || before == own_key)
+	if (!before || before == own_key || rf_pr_find_path(p, before) >= 0)
 		return;
-	for (unsigned i = 0; i < p->path_count; i++)
-		if (p->path[i].key == before)
-			return;
 	/*
 	 * Update the cached reservation keys. Compare them with rf_pr_key_same(), which ignores
 	 * the "unsettled" bit (takeover in progress). This host may have cleared that bit since

@@ -333,6 +333,14 @@ bool rf_pr_has_key(const struct rf_pr *p, uint64_t key)
 	return false;
 }
 
+int rf_pr_find_path(const struct rf_pr *p, uint64_t key)
+{
+	for (unsigned i = 0; key && i < p->path_count; i++)
+		if (p->path[i].key == key)
+			return (int)i;
+	return -1;
+}
+
 unsigned rf_pr_count_paths(const struct rf_pr *p, uint64_t key)
 {
 	unsigned count = 0;

@@ -128,8 +128,12 @@ static void take_over_with_new_session(struct host *h, uint64_t settles)
 	run_for(settles);
 	path_cut(p);
 	path_restore(p, true);
-	/* The response may arrive after the driver has continued on the other paths. */
-	p->register_us = rng_below(&sim_rng, 2) ? rng_scale(&sim_rng, 100 * MS, 400 * MS) : 0;
+	/*
+	 * The response may arrive after the driver has continued on the other paths. An array
+	 * that queues a second command would then exceed the daemon's timeout.
+	 */
+	if (!one_at_a_time && rng_below(&sim_rng, 2))
+		p->register_us = rng_scale(&sim_rng, 100 * MS, 400 * MS);
 	host_claims(h);
 	run_for(SECOND);
 	p->register_us = 0;
