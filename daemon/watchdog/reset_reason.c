@@ -37,7 +37,9 @@ static int create_reset_file(const char *path)
 	if (mkdir(dirname(strdupa(path)), 0755) != 0)
 		return -errno;
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
-	return fd < 0 ? -errno : fd;
+	if (fd < 0)
+		return -errno;
+	return fd;
 }
 
 int rf_watchdog_save_reset_reason(const char *path, const char *boot_id, const char *text)
