@@ -45,6 +45,12 @@ void note(const char *fmt, ...)
 	(void)fmt;
 }
 
+void *check_alloc(void *p)
+{
+	assert_non_null(p);
+	return p;
+}
+
 void rf_assert_failed(const char *what, const char *file, int line)
 {
 	printf("%s at %s:%d\n", what, file, line);

@@ -34,10 +34,8 @@ struct json_object *out_doc(void)
 
 void out_text(struct json_object *o, const char *key, const char *text)
 {
-	char *copy = text ? strdup(text) : NULL;
+	char *copy = text ? check_alloc(strdup(text)) : NULL;
 
-	if (text && !copy)
-		exit(fail(RF_EXIT_AGAIN, "Out of memory"));
 	json_object_object_add(o, key,
 			       text ? json_object_new_string(rf_utf8_sanitize(copy)) : NULL);
 	free(copy);

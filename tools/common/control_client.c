@@ -222,10 +222,8 @@ void control_note_waiting(const char *name)
  */
 static void *append_array_item(void *array, unsigned *count, size_t bytes, const void *item)
 {
-	char *grown = reallocarray(array, *count + 1u, bytes);
+	char *grown = check_alloc(reallocarray(array, *count + 1u, bytes));
 
-	if (!grown)
-		exit(fail(RF_EXIT_AGAIN, "out of memory"));
 	memcpy(grown + *count * bytes, item, bytes);
 	++*count;
 	return grown;

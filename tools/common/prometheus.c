@@ -46,9 +46,7 @@ static void on_metric_row(void *arg, const union rf_ctl_packet *packet)
 		return;
 	if (p->count == p->capacity) {
 		p->capacity = p->capacity ? 2 * p->capacity : 256;
-		p->row = reallocarray(p->row, p->capacity, sizeof(*p->row));
-		if (!p->row)
-			exit(fail(RF_EXIT_AGAIN, "out of memory"));
+		p->row = check_alloc(reallocarray(p->row, p->capacity, sizeof(*p->row)));
 	}
 	p->row[p->count++] = packet->metric;
 }

@@ -135,12 +135,9 @@ static int format_devices(struct format_plan *p)
 
 static int run_format(int argc, char **argv)
 {
-	struct format_plan *p = calloc(1, sizeof(*p));
-	int rc;
+	struct format_plan *p = check_alloc(calloc(1, sizeof(*p)));
+	int rc = disk_config_path ? disk_require_config() : 0;
 
-	if (!p)
-		return fail(RF_EXIT_AGAIN, "Out of memory.");
-	rc = disk_config_path ? disk_require_config() : 0;
 	if (!rc)
 		rc = format_prepare(p, &options, (const char *const *)argv, (unsigned)argc);
 	if (!rc)

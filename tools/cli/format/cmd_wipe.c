@@ -98,12 +98,10 @@ static int check_device_not_in_use(const struct disk *d)
 
 static int check_wipe_allowed(const struct disk_set *set)
 {
-	struct liveness_report *a = malloc(sizeof(*a));
+	struct liveness_report *a = check_alloc(malloc(sizeof(*a)));
 	unsigned i;
 	int rc = 0;
 
-	if (!a)
-		return fail(RF_EXIT_AGAIN, "Out of memory.");
 	if (cluster && strcmp(cluster, set->area.super.cluster_name))
 		rc = fail(RF_EXIT_BAD_VALUE,
 			  "%s: The quorum area belongs to cluster '%s', not '%s'. Nothing was "

@@ -22,10 +22,7 @@
 static void add_latency_sample(struct samples *s, uint32_t us)
 {
 	if (!s->us)
-		s->us = malloc(SAMPLES_MAX * sizeof(*s->us));
-	if (!s->us)
-		exit(fail(RF_EXIT_AGAIN,
-			  "Failed to store the latency samples: Cannot allocate memory."));
+		s->us = check_alloc(malloc(SAMPLES_MAX * sizeof(*s->us)));
 	if (s->count < SAMPLES_MAX)
 		s->us[s->count++] = us;
 	if (us > s->worst_us)
