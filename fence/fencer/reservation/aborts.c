@@ -65,7 +65,7 @@ static bool is_abort_unsupported(struct rf_pr *p, uint64_t victim, enum rf_pr_st
 
 	if (status != RF_PR_AMBIGUOUS && (status != RF_PR_FAILED || !test->is_done))
 		return status == RF_PR_UNSUPPORTED;
-	if (test->has_abort || !rf_pr_read_state(p) || !rf_pr_has_key(p, victim))
+	if (test->has_abort || !rf_pr_read_state(p) || !rf_pr_count_key(p, victim))
 		return false;
 	rf_pr_record_abort_result(p, victim, RF_PR_UNSUPPORTED);
 	return true;
@@ -87,7 +87,7 @@ const char *rf_pr_find_pending_abort(struct rf_pr *p)
 	 * proves that the preempted host has no writes in flight.
 	 */
 	if (now_ms < p->lost_abort.until_ms &&
-	    !(p->lost_abort.victim && rf_pr_has_key(p, p->lost_abort.victim)))
+	    !(p->lost_abort.victim && rf_pr_count_key(p, p->lost_abort.victim)))
 		return "This host's PREEMPT AND ABORT failed and may still be running";
 	if (RF_RULE(PR_OTHER_ABORT,
 		    p->unsettled_holder.key && rf_pr_find_path(p, p->state.holder) < 0 &&

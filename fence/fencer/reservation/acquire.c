@@ -172,7 +172,7 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 	 * If the array does not list this host's reservation key, another node has removed it
 	 * with PREEMPT. Mark all paths as unregistered.
 	 */
-	if (!rf_pr_has_key(p, own_key))
+	if (!rf_pr_count_key(p, own_key))
 		for (unsigned i = 0; i < p->path_count; i++)
 			p->path[i].key = 0;
 	if (RF_RULE(PR_WAIT_RESTART,
@@ -209,7 +209,7 @@ static bool wait_for_grace(struct rf_pr *p)
 	return true;
 }
 
-/* Return true if a path was unregistered, which the next round must register again. */
+/* Return true if rule PR_RENEW has unregistered a path, which the next round registers. */
 static bool begin_renewal(struct rf_pr *p, uint64_t own_key)
 {
 	unsigned registered = rf_pr_count_paths(p, own_key);
@@ -248,26 +248,6 @@ static void report_takeover_failure(struct rf_pr *p, struct rf_pr_result *a)
 				 pending);
 	else
 		rf_pr_report_not_acquired(p, a);
-}
-
-/*
- * Wait until no PREEMPT AND ABORT can still be running on the array. Return false, with the
- * reason in `a`, if the wait fails or a newer epoch has taken over.
- */
-static bool wait_for_aborts(struct rf_pr *p, struct rf_pr_result *a)
-{
-	uint64_t end_ms = p->is_nonblocking ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
-
-	while (rf_pr_may_proceed(p, p->takeover_key, a)) {
-		if (!rf_pr_find_pending_abort(p))
-			return true;
-		if (!rf_pr_pause(p, end_ms) || !rf_pr_read_state(p)) {
-			report_takeover_failure(p, a);
-			return false;
-		}
-	}
-	rf_pr_unregister_stale(p);
-	return false;
 }
 
 /*
@@ -334,12 +314,43 @@ static bool block_writers(struct rf_pr *p)
 
 void rf_pr_unblock_writers(struct rf_pr *p)
 {
-	/* An abort that failed in the transport may still arrive (rule PR_READ_ONLY). */
-	if (!p->is_unblock_due || p->deferred_epoch || rf_pr_is_aborting(p) ||
-	    p->ops->now_ms(p->dev) < p->lost_abort.until_ms)
+	/* A failed abort, or that of a former fencer, may still arrive (rule PR_READ_ONLY). */
+	if (!p->is_unblock_due || p->deferred_epoch || p->ops->has_orphaned_abort(p->dev) ||
+	    rf_pr_is_aborting(p) || p->ops->now_ms(p->dev) < p->lost_abort.until_ms)
 		return;
 	p->ops->set_read_only(p->dev, false);
 	p->is_unblock_due = false;
+}
+
+/*
+ * Wait until no PREEMPT AND ABORT can still be running on the array, and then for this host's
+ * writes. The drain comes last, because the read-only flag does not stop every writer. Return
+ * false, with the reason in `a`, if a wait fails or a newer epoch has taken over.
+ */
+static bool prepare_round(struct rf_pr *p, struct rf_pr_result *a)
+{
+	uint64_t key = p->takeover_key;
+	uint64_t end_ms = p->is_nonblocking ? 0 : p->ops->now_ms(p->dev) + RF_PR_WAIT_MS;
+	bool is_new_key = !rf_pr_count_paths(p, key) && !rf_pr_count_key(p, key);
+	bool must_drain = is_new_key;
+
+	while (rf_pr_may_proceed(p, key, a)) {
+		must_drain |= block_writers(p);
+		if (rf_pr_find_pending_abort(p)) {
+			must_drain |= is_new_key;
+			if (rf_pr_pause(p, end_ms) && rf_pr_read_state(p))
+				continue;
+			report_takeover_failure(p, a);
+			return false;
+		}
+		if (!must_drain)
+			return true;
+		if (!rf_pr_drain(p, a) || !refresh_pr_state(p, a))
+			return false;
+		must_drain = false;
+	}
+	rf_pr_unregister_stale(p);
+	return false;
 }
 
 static void run_takeover_rounds(struct rf_pr *p, struct rf_pr_result *a)
@@ -349,9 +360,7 @@ static void run_takeover_rounds(struct rf_pr *p, struct rf_pr_result *a)
 	for (unsigned n = 0; n < ROUNDS_MAX && !is_busy; n++) {
 		uint64_t own_key;
 
-		if (block_writers(p) && !(rf_pr_drain(p, a) && refresh_pr_state(p, a)))
-			return;
-		if (!wait_for_aborts(p, a))
+		if (!prepare_round(p, a))
 			return;
 		own_key = choose_key(p);
 		p->is_key_inherited = !(own_key & RF_PR_UNSETTLED) && !p->is_settling;
@@ -444,12 +453,7 @@ void rf_pr_acquire(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
 	}
 	if (!refresh_pr_state(p, a))
 		return;
-	if (!rf_pr_may_proceed(p, own_key, a))
-		rf_pr_unregister_stale(p);
-	else if ((!block_writers(p) &&
-		  (rf_pr_count_paths(p, own_key) || rf_pr_has_key(p, own_key))) ||
-		 (rf_pr_drain(p, a) && refresh_pr_state(p, a)))
-		run_takeover_rounds(p, a);
+	run_takeover_rounds(p, a);
 	/*
 	 * Clear the read-only flag after every successful takeover, because a fencer that was
 	 * killed during a takeover leaves the flag set.

@@ -325,12 +325,13 @@ bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 	return replace_path_key(p, path, own_key, own_key, &s);
 }
 
-bool rf_pr_has_key(const struct rf_pr *p, uint64_t key)
+unsigned rf_pr_count_key(const struct rf_pr *p, uint64_t key)
 {
+	unsigned count = 0;
+
 	for (unsigned i = 0; i < rf_pr_count_state_keys(p); i++)
-		if (rf_pr_key_same(rf_pr_get_state_key(p, i), key))
-			return true;
-	return false;
+		count += rf_pr_key_same(rf_pr_get_state_key(p, i), key);
+	return count;
 }
 
 int rf_pr_find_path(const struct rf_pr *p, uint64_t key)
@@ -495,7 +496,7 @@ void rf_pr_unregister_stale(struct rf_pr *p)
 		bool granted = rf_pr_key_epoch(holder) > rf_pr_key_epoch(key) &&
 			       !(holder & RF_PR_UNSETTLED);
 
-		if (key && rf_pr_has_key(p, key)) {
+		if (key && rf_pr_count_key(p, key)) {
 			if (RF_RULE(PR_STAY_REGISTERED, !granted)) {
 				p->has_stale_key |= !rf_pr_key_same(holder, key);
 				continue;

@@ -89,8 +89,8 @@ bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms);
 
 /* Return true if `key` belongs to the volume or the host lease that this fencer serves. */
 bool rf_pr_is_lease_key(const struct rf_pr *p, uint64_t key);
-/* Return true if the array listed the reservation key `key` when the keys were last read. */
-bool rf_pr_has_key(const struct rf_pr *p, uint64_t key);
+/* Return how often the last read has shown `key`, as a registration or as the holder. */
+unsigned rf_pr_count_key(const struct rf_pr *p, uint64_t key);
 /* Return the index of a path on which this fencer has registered exactly `key`, or -1. */
 int rf_pr_find_path(const struct rf_pr *p, uint64_t key);
 /* Return the number of paths that have `key`, with or without the unsettled flag. */

@@ -85,7 +85,7 @@ static enum rf_pr_status change_key_on_path(struct rf_pr *p, unsigned path, uint
 		s = rf_pr_send(p, path, RF_PR_REGISTER, to, to);
 	if (s == RF_PR_OK)
 		p->path[path].key = to;
-	/* An interrupted renewal may have unregistered the path, which is no preempt. */
+	/* Rule PR_RENEW may have unregistered the path, which is no preempt. */
 	return s == RF_PR_CONFLICT && p->path[path].needs_renewal ? RF_PR_FAILED : s;
 }
 

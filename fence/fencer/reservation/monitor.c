@@ -153,7 +153,7 @@ static bool has_unregistered_session(struct rf_pr *p, uint64_t own_key)
 static void clear_preempted_keys(struct rf_pr *p)
 {
 	for (unsigned i = 0; i < p->path_count; i++)
-		if (!p->path[i].is_pending && !rf_pr_has_key(p, p->path[i].key))
+		if (!p->path[i].is_pending && !rf_pr_count_key(p, p->path[i].key))
 			p->path[i].key = 0;
 }
 

@@ -62,7 +62,7 @@ static bool register_host(struct rf_pr *p, uint64_t key, bool may_renew)
 	if (!p->state.is_reserved)
 		rf_pr_reserve(p, key);
 	return !rf_pr_may_register_late(p) && rf_pr_read_state(p) && p->state.is_reserved &&
-	       rf_pr_has_key(p, key) && rf_pr_count_paths(p, key);
+	       rf_pr_count_key(p, key) && rf_pr_count_paths(p, key);
 }
 
 static enum rf_pr_progress advance_join(struct rf_pr *p, uint64_t key, struct rf_pr_result *a)
@@ -111,9 +111,9 @@ static void begin_eviction(struct rf_pr *p, uint64_t key)
 	 * without an abort. This host has drained its own writes, but an interrupted join may
 	 * have preempted the key of an earlier boot.
 	 */
-	bool may_have_writes = rf_pr_is_foreign_lease(p)
-				       ? RF_RULE(PR_POOL_ABSENT, true)
-				       : rf_pr_has_key(p, key) || (e->epoch && !e->is_drained);
+	bool may_have_writes = rf_pr_is_foreign_lease(p) ? RF_RULE(PR_POOL_ABSENT, true)
+							 : rf_pr_count_key(p, key) ||
+								   (e->epoch && !e->is_drained);
 
 	*e = (struct rf_pr_eviction){.epoch = epoch,
 				     .is_drained = epoch == 1 || !may_have_writes};
@@ -203,7 +203,7 @@ bool rf_pr_pool_monitor(struct rf_pr *p, struct rf_pr_result *a)
 		rf_pr_set_result(a, RF_FENCE_FAILED, ENOENT,
 				 "The reservation is lost, so no host is fenced. Check whether "
 				 "the array was restarted without APTPL");
-	else if (!rf_pr_has_key(p, p->held_key))
+	else if (!rf_pr_count_key(p, p->held_key))
 		rf_pr_set_result(a, RF_FENCE_FAILED, ENOENT,
 				 "The reservation is lost: key 0x%016" PRIx64
 				 " was removed. This host rejoins when nothing uses the LUN",
@@ -292,7 +292,7 @@ static void verify_registration(struct rf_pr *p, uint64_t key, struct rf_pr_resu
 {
 	if (!rf_pr_read_keys(p, a))
 		return;
-	if (p->state.is_reserved && rf_pr_has_key(p, key))
+	if (p->state.is_reserved && rf_pr_count_key(p, key))
 		rf_pr_set_result(a, RF_FENCE_OK, 0, "This host is registered");
 	else
 		rf_pr_set_result(a, RF_FENCE_FAILED, ENOENT,

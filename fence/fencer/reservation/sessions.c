@@ -135,7 +135,7 @@ static bool is_still_registered(const struct rf_pr *p)
 {
 	struct rf_pr_result a;
 
-	return p->state.is_reserved && rf_pr_has_key(p, p->held_key) &&
+	return p->state.is_reserved && rf_pr_count_key(p, p->held_key) &&
 	       (rf_pr_may_proceed(p, p->held_key, &a) || a.result != RF_FENCE_STALE);
 }
 
@@ -146,16 +146,25 @@ static bool is_still_registered(const struct rf_pr *p)
  * therefore gets a test key first, which every takeover and eviction removes. If the host's key
  * is still listed afterwards, no fence has completed, and none can complete without finding
  * this path's registration. Replacing the test key fails if it has been removed.
+ *
+ * A preempt just before that replacement would be undone, and a second abort of the key would
+ * miss the writes for which the first one still waits. The key is then listed only once,
+ * instead of once for each registration (SPC-4, READ KEYS), so the path gives it up again.
  */
 static void register_held_path(struct rf_pr *p, unsigned path)
 {
 	uint64_t test_key =
 		rf_pr_key_for_test((uint64_t)p->node << 24 | (p->held_key & 0xffff) << 8);
+	uint32_t generation;
 
 	if (RF_RULE(PR_RESTORE, !rf_pr_set_path_key(p, path, test_key) ||
 					!rf_pr_read_state(p) || !is_still_registered(p)))
 		return;
-	rf_pr_set_path_key(p, path, p->held_key);
+	generation = p->state.generation + 1;
+	if (rf_pr_set_path_key(p, path, p->held_key) && rf_pr_read_state(p) &&
+	    RF_RULE(PR_POOL_UNDONE,
+		    p->state.generation != generation && rf_pr_count_key(p, p->held_key) == 1))
+		rf_pr_set_path_key(p, path, 0);
 }
 
 static bool has_test_key(const struct rf_pr *p)

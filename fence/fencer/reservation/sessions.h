@@ -24,8 +24,8 @@ bool rf_pr_has_room(const struct rf_pr *p, unsigned registrations);
 bool rf_pr_is_path_due(struct rf_pr *p, unsigned path);
 /*
  * Return true if a path must leave the multipath device, because it may lack p->held_key or
- * needs a renewal. A restarted fencer leaves a working path in service, because its predecessor
- * has admitted it.
+ * needs a renewal (rule PR_RENEW). A restarted fencer leaves a working path in service, because
+ * its predecessor has admitted it.
  */
 bool rf_pr_needs_hold(const struct rf_pr *p, unsigned path);
 /*

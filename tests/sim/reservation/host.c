@@ -255,7 +255,10 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 	} else if (!r->verb || r->result == RF_FENCE_STALE) {
 		end_leadership(h);
 	} else if (good && r->verb == RF_FENCE_EVICT) {
-		send_fence_request(h, RF_FENCE_GRANT, h->epoch);
+		/* The core ignores a result that follows the revoke
+		 * (rf_exclusion_on_evicted()). */
+		if (!h->is_revoking)
+			send_fence_request(h, RF_FENCE_GRANT, h->epoch);
 	} else if (good || h->tries++ < TRIES) {
 		h->leads |= good;
 		schedule_renewal(h);
@@ -280,6 +283,18 @@ void fencer_restarts(struct host *h)
 		schedule_renewal(h);
 }
 
+/* Restarts a fencer, and pauses the next host so that it cannot remove a late key first. */
+static void restart_fencer(void *host, uint64_t arg)
+{
+	struct host *h = host;
+
+	(void)arg;
+	trace("host %u: its fencer is restarted", h->number + 1);
+	fencer_restarts(h);
+	hosts[(h->number + 1) % mix.hosts].frozen_until =
+		now + (mix.grace_ms + 2 * mix.check_ms) * MS + SECOND;
+}
+
 void host_before_register(struct host *h, bool restores)
 {
 	uint64_t pause = restores ? h->pause_before_restore : 0;
@@ -291,6 +306,9 @@ void host_before_register(struct host *h, bool restores)
 	host_claims(&hosts[(h->number + 1) % mix.hosts]);
 	trace("host %u: is paused before a REGISTER", h->number + 1);
 	h->frozen_until = now + (pause ?: rng_below(&sim_rng, mix.grace_ms * MS));
+	/* A new fencer must not mistake the registration for one that may carry data. */
+	if (pause && rng_below(&sim_rng, 2))
+		schedule_event(pause + rng_scale(&sim_rng, 100, 10 * MS), restart_fencer, h, 0);
 	h->pause_before_restore = 0;
 	fiber_sleep(0);
 }

@@ -264,8 +264,9 @@ int main(int argc, char **argv)
 	t = &sums->tally;
 	printf("reserve: seeds=%" PRIu64 " grants=%" PRIu64 " commands=%" PRIu64
 	       " landed=%" PRIu64 " refused=%" PRIu64 " late_registrants=%" PRIu64
-	       " forgotten=%" PRIu64 " raced=%" PRIu64 " violations=%" PRIu64 "\n",
+	       " forgotten=%" PRIu64 " raced=%" PRIu64 " unrenewed=%" PRIu64
+	       " violations=%" PRIu64 "\n",
 	       sums->seeds, t->grants, t->commands, t->landed, t->refused, t->late,
-	       t->forgotten, t->raced, sums->violations);
+	       t->forgotten, t->raced, t->unrenewed, sums->violations);
 	return sums->violations != 0;
 }

@@ -21,8 +21,10 @@ static struct lease {
 	uint64_t excluded; /* No write of an epoch before this one may land. */
 	/* The time at which programs began to write in each epoch, or 0. */
 	uint64_t used_since[EPOCHS_MAX];
+	uint64_t joined_at;
 	bool is_off;    /* The host has no power, and an administrator has confirmed that. */
 	bool is_doomed; /* The host loses power permanently when it next leaves. */
+	bool is_evicted_next; /* The other hosts evict the host when it next restores a path. */
 } leases[HOSTS_MAX];
 
 static struct pool_fencer {
@@ -107,10 +109,12 @@ static void step_own_lease(struct pool_fencer *f)
 
 	if (l->phase == JOINING) {
 		f->epoch = f->epoch ? f->epoch : claim_epoch(l);
-		if (serve_request(f, RF_FENCE_EVICT).result == RF_FENCE_OK)
+		if (serve_request(f, RF_FENCE_EVICT).result == RF_FENCE_OK) {
 			l->phase = ACTIVE;
-		else if (l->claimed > f->epoch)
+			l->joined_at = now;
+		} else if (l->claimed > f->epoch) {
 			l->phase = LEAVING;
+		}
 	} else if (l->phase == ACTIVE) {
 		renew_lease(f);
 	} else if (serve_request(f, RF_FENCE_REVOKE).result == RF_FENCE_OK) {
@@ -226,6 +230,25 @@ void pool_before_register(struct host *h)
 	fiber_sleep(0);
 }
 
+static void evict_first_host(void *fencer, uint64_t arg)
+{
+	(void)arg;
+	((struct pool_fencer *)fencer)->epoch = claim_epoch(&leases[0]);
+}
+
+void pool_before_test_key_change(struct host *h)
+{
+	if (!leases[h->number].is_evicted_next)
+		return;
+	leases[h->number].is_evicted_next = false;
+	target_stall_write(h, mix.abort_ms * MS);
+	evict_first_host(&fencers[1][0], 0);
+	schedule_event(2 * HEARTBEAT_US + 50 * MS, evict_first_host, &fencers[2][0], 0);
+	trace("host %u: is paused before it replaces a test key", h->number + 1);
+	h->frozen_until = now + 2 * HEARTBEAT_US;
+	fiber_sleep(0);
+}
+
 static void power_on(void *owner, uint64_t arg)
 {
 	struct host *h = owner;
@@ -328,6 +351,41 @@ static void interrupt_storage(void)
 	faults_end();
 }
 
+/*
+ * A restarted fencer does not know which paths still need a renewal, so only a join repairs
+ * them. ringfence-protocol(7) states this limit of rule PR_RENEW. The totals count each case.
+ */
+static void rejoin_after_missed_renewal(void)
+{
+	for (unsigned i = 0; i < mix.hosts * mix.paths; i++) {
+		struct host *h = &hosts[i / mix.paths];
+
+		if (leases[h->number].phase == ACTIVE &&
+		    h->died_at > leases[h->number].joined_at &&
+		    target_is_blocked(h->path[i % mix.paths].nexus)) {
+			counters.unrenewed++;
+			end_lease(h);
+		}
+	}
+}
+
+/*
+ * Lets host 1 put its key on a returning path just after host 2 has preempted that key. While
+ * the abort waits for a stalled write, host 3 evicts host 1 as well.
+ */
+static void evict_twice_during_restore(void)
+{
+	if (mix.hosts < 3 || mix.paths < 2 || !mix.forgets_sessions || target_is_nearly_full())
+		return;
+	leases[0].is_evicted_next = true;
+	path_cut(&hosts[0].path[1]);
+	schedule_event(SECOND, path_restore, &hosts[0].path[1], 0);
+	run_for((mix.abort_ms + 3 * mix.check_ms) * MS + 3 * SECOND);
+	if (leases[0].is_evicted_next)
+		report_violation("host 1 has not restored its path");
+	await(can_all_hosts_write, "let an evicted host rejoin");
+}
+
 /* Makes a host leave under load and lose power between its commands. */
 static void fail_while_leaving(struct host *h, uint64_t stall_us)
 {
@@ -349,11 +407,13 @@ void pool_check_recovery(void)
 	is_recovering = true;
 	faults_end();
 	run_for(10 * SECOND);
+	rejoin_after_missed_renewal();
 	await(can_all_hosts_write, "register all hosts");
 	/* Only a join removes an unsettled key from a session that no longer exists. */
 	end_lease(&hosts[0]);
 	await(can_all_hosts_write, "let a host rejoin");
 	epoch = hosts[1].user_epoch;
+	evict_twice_during_restore();
 	check_returning_paths(&hosts[1]);
 	check_idle_array();
 	if (!rng_below(&sim_rng, 16))

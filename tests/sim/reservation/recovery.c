@@ -8,6 +8,8 @@
 
 /* A write that stalls for this time outlasts an abort and the first reset. */
 #define LONG_STALL_US (75 * SECOND)
+/* A write that stalls for this time outlasts the grace period and the abort limit. */
+#define STALL_US (20 * SECOND)
 
 void run_for(uint64_t us)
 {
@@ -141,6 +143,45 @@ static void take_over_with_new_session(struct host *h, uint64_t settles)
 	check_only_leader_writes(h);
 }
 
+/* Checks rule PR_READ_ONLY for a takeover that ends while it waits for an earlier abort. */
+static void interrupt_waiting_takeover(struct host *h)
+{
+	host_claims(h);
+	run_for(SECOND / 2);
+	end_leadership(h);
+	run_for(SECOND / 2);
+	if (!h->is_read_only && !has_chain(h))
+		report_violation("host %u can write while its abort is pending", h->number + 1);
+}
+
+/*
+ * Lets a write of `leader` stall while its next takeover waits for an earlier abort. If that
+ * takeover changes the key, the abort of the next host misses the write. Returns that host.
+ */
+static struct host *stall_write_during_wait(struct host *leader, uint64_t settles)
+{
+	struct host *h = pick_follower();
+
+	if (!h || !mix.aborts_by_key || mix.abort != ABORT_GOOD || mix.has_releases || violated)
+		return leader;
+	end_leadership(leader);
+	run_for(settles);
+	leader->abort_marked_until = now + 2 * SECOND;
+	interrupt_waiting_takeover(leader);
+	host_claims(leader);
+	run_for(SECOND / 2);
+	target_stall_write(leader, STALL_US);
+	run_for(SECOND);
+	host_claims(h);
+	for (uint64_t end = now + STALL_US + mix.abort_ms * MS + 3 * settles;
+	     now < end && !violated;) {
+		run_for(SECOND);
+		h->tries = 0;
+	}
+	check_only_leader_writes(h);
+	return h;
+}
+
 /* Lets another host complete a takeover just before the leader registers a returning path. */
 static void fence_during_restore(struct host *leader, uint64_t settles)
 {
@@ -187,6 +228,7 @@ void check_recovery(void)
 			check_only_leader_writes(h);
 		check_visible_epoch(h);
 		if (n) {
+			h = stall_write_during_wait(h, settles);
 			take_over_with_new_session(h, settles);
 			check_returning_paths(h);
 			check_idle_array();

@@ -131,6 +131,9 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 		pool_before_register(p->host);
 	else if (!o->in && o->action == OUT_REGISTER && !o->key)
 		host_before_register(p->host, restores);
+	if (is_pool && !o->in && o->action == OUT_REGISTER && rf_pr_key_test(o->key) &&
+	    o->other && !rf_pr_key_test(o->other))
+		pool_before_test_key_change(p->host);
 	if (is_pool && !o->in && o->action == OUT_REGISTER &&
 	    (o->key | o->other) & RF_PR_UNSETTLED)
 		pool_on_unsettled_key(p->host, !o->other);

@@ -110,6 +110,11 @@ bool target_lets_write(unsigned nexus)
 	return t.holder < 0 || (x->key && (!x->is_blocked || t.holder == (int)nexus));
 }
 
+bool target_is_blocked(unsigned nexus)
+{
+	return t.nexus[nexus].key && !target_lets_write(nexus);
+}
+
 /*
  * The Linux target has one flag for all sessions of an initiator on a port. The removal of any
  * of their registrations blocks the writes of all but the holder, until the next new
@@ -511,7 +516,7 @@ bool target_write(unsigned n, uint64_t submitted, uint64_t lands_in)
 	w->stalls = mix.stall_us && holder && (is_pool || x->key == holder) &&
 		    !rng_below(&sim_rng, 4);
 	w->lands_at = now + (w->stalls ? rng_edge(&sim_rng, MS, mix.stall_us) : lands_in);
-	w->stalls |= lands_in > mix.abort_ms * MS;
+	w->stalls |= lands_in > mix.grace_ms * MS;
 	schedule_event(w->lands_at - now, complete_write, w, 0);
 	return true;
 }

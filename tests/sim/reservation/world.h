@@ -182,6 +182,8 @@ bool target_write(unsigned nexus, uint64_t submitted, uint64_t lands_in);
 bool target_is_aborting(const struct host *host);
 void target_power_cut(void);
 bool target_lets_write(unsigned nexus);
+/* Returns true if the target rejects the writes of a nexus although it is registered. */
+bool target_is_blocked(unsigned nexus);
 /* Stalls a write of the leader `h` in the target for `us` microseconds. */
 void target_stall_write(struct host *h, uint64_t us);
 
@@ -250,6 +252,8 @@ struct host {
 	uint64_t idle_at;        /* The driver last found no write in flight at this time. */
 	/* The following fields model the fencer. */
 	uint64_t died_at; /* The previous fencer process died at this time. */
+	/* An abort of an earlier fencer process counts as pending until this time. */
+	uint64_t abort_marked_until;
 	struct fiber fencer;
 	void *state; /* This is the driver's private state. */
 	bool waits;
@@ -346,6 +350,8 @@ void pool_stop_fencers(const struct host *h);
 void pool_disturb(struct host *h);
 /* May pause and evict a host that is about to create a registration. */
 void pool_before_register(struct host *h);
+/* May let two hosts evict a host that is about to replace the test key of a restored path. */
+void pool_before_test_key_change(struct host *h);
 /* May cut the power of a host that sends a REGISTER from or to an unsettled key. */
 void pool_on_unsettled_key(struct host *h, bool unregisters);
 /* Checks a write that has landed. The target last lost its keys at `forgot_at`, or never if 0.
@@ -354,7 +360,7 @@ void pool_check_write(const struct admission *a, uint64_t forgot_at);
 void pool_check_recovery(void);
 
 struct sim_counters {
-	uint64_t grants, landed, refused, late, forgotten, raced, commands;
+	uint64_t grants, landed, refused, late, forgotten, raced, unrenewed, commands;
 	uint64_t changes; /* Counts the PERSISTENT RESERVE OUT commands. */
 };
 extern struct sim_counters counters;

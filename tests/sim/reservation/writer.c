@@ -155,7 +155,7 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 
 /*
  * The model does not store the mark of a pending abort, so that rule PR_OTHER_ABORT is
- * exercised.
+ * exercised. Only the recovery check sets one.
  */
 void rf_pr_mark_abort(int fd, bool is_pending)
 {
@@ -165,5 +165,7 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 bool rf_pr_is_abort_marked(int fd)
 {
 	(void)fd;
+	if (now < running->host->abort_marked_until)
+		return true;
 	return (is_pool || mix.forgets_sessions) && scsi_has_orphaned_register(running->host);
 }
