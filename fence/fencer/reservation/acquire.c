@@ -324,8 +324,8 @@ void rf_pr_unblock_writers(struct rf_pr *p)
 
 /*
  * Wait until no PREEMPT AND ABORT can still be running on the array, and then for this host's
- * writes. The drain comes last, because the read-only flag does not stop every writer. Return
- * false, with the reason in `a`, if a wait fails or a newer epoch has taken over.
+ * writes (rule PR_DRAIN). The drain comes last, because the read-only flag does not stop every
+ * writer. Return false, with the reason in `a`, if a wait fails or a newer epoch appears.
  */
 static bool prepare_round(struct rf_pr *p, struct rf_pr_result *a)
 {

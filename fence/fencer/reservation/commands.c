@@ -395,11 +395,7 @@ bool rf_pr_is_lease_key(const struct rf_pr *p, uint64_t key)
 	       (!p->pool.host || rf_pr_key_node(key) == p->pool.host);
 }
 
-/*
- * Each ringfence reservation key encodes an epoch. Return the highest epoch found in `own_key`
- * and in this volume's keys on the array.
- */
-static uint64_t get_newest_epoch(const struct rf_pr *p, uint64_t own_key)
+uint64_t rf_pr_get_newest_epoch(const struct rf_pr *p, uint64_t own_key)
 {
 	uint64_t epoch = rf_pr_key_epoch(own_key);
 
@@ -414,7 +410,7 @@ static uint64_t get_newest_epoch(const struct rf_pr *p, uint64_t own_key)
 
 bool rf_pr_get_visible_epoch(const struct rf_pr *p, uint64_t *epoch)
 {
-	*epoch = get_newest_epoch(p, 0);
+	*epoch = rf_pr_get_newest_epoch(p, 0);
 	return p->is_state_valid &&
 	       p->ops->now_ms(p->dev) - p->state_read_ms < p->state_max_age_ms / 2;
 }
@@ -438,7 +434,7 @@ static uint32_t find_rival_node(const struct rf_pr *p, uint64_t own_key)
 
 bool rf_pr_may_proceed(const struct rf_pr *p, uint64_t own_key, struct rf_pr_result *a)
 {
-	uint64_t epoch = get_newest_epoch(p, own_key), key;
+	uint64_t epoch = rf_pr_get_newest_epoch(p, own_key), key;
 
 	if (find_rival_node(p, own_key)) {
 		rf_pr_set_result(a, RF_FENCE_FAILED, EBUSY,

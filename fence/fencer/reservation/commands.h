@@ -89,6 +89,11 @@ bool rf_pr_pause(struct rf_pr *p, uint64_t end_ms);
 
 /* Return true if `key` belongs to the volume or the host lease that this fencer serves. */
 bool rf_pr_is_lease_key(const struct rf_pr *p, uint64_t key);
+/*
+ * Each ringfence reservation key encodes an epoch. Return the highest epoch found in `own_key`
+ * and in this volume's keys on the array.
+ */
+uint64_t rf_pr_get_newest_epoch(const struct rf_pr *p, uint64_t own_key);
 /* Return how often the last read has shown `key`, as a registration or as the holder. */
 unsigned rf_pr_count_key(const struct rf_pr *p, uint64_t key);
 /* Return the index of a path on which this fencer has registered exactly `key`, or -1. */

@@ -65,13 +65,8 @@ void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
  */
 static bool is_held_by_other(const struct rf_pr *p, uint64_t own_key)
 {
-	if (!p->state.is_reserved || !rf_pr_key_same(p->state.holder, own_key))
-		return true;
-	for (unsigned i = 0; i < p->state.count; i++)
-		if (rf_pr_key_ours(p->state.key[i], p->tag) &&
-		    rf_pr_key_epoch(p->state.key[i]) > rf_pr_key_epoch(own_key))
-			return true;
-	return false;
+	return !p->state.is_reserved || !rf_pr_key_same(p->state.holder, own_key) ||
+	       rf_pr_get_newest_epoch(p, own_key) > rf_pr_key_epoch(own_key);
 }
 
 static bool report_lost_reservation(struct rf_pr *p, struct rf_pr_result *a)
@@ -110,17 +105,15 @@ static bool register_missing_paths(struct rf_pr *p, uint64_t own_key)
 	bool filled = false;
 	bool is_due[RF_PR_PATHS_MAX] = {false};
 
-	p->unregistered_paths = 0;
 	for (unsigned i = 0; i < p->path_count; i++)
 		is_due[i] = !rf_pr_key_same(p->path[i].key, own_key) &&
 			    rf_pr_is_path_due(p, i) && rf_pr_has_room(p, 1);
 	for (unsigned i = 0; i < p->path_count; i++)
 		if (is_due[i])
 			rf_pr_submit_register(p, i, own_key);
-	for (unsigned i = 0; i < p->path_count; i++) {
+	for (unsigned i = 0; i < p->path_count; i++)
 		filled |= is_due[i] && rf_pr_register(p, i, own_key);
-		p->unregistered_paths += !rf_pr_key_same(p->path[i].key, own_key);
-	}
+	p->unregistered_paths = p->path_count - rf_pr_count_paths(p, own_key);
 	return filled;
 }
 

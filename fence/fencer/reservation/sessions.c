@@ -133,10 +133,8 @@ bool rf_pr_needs_hold(const struct rf_pr *p, unsigned path)
 /* Return true if the last read shows that no other host has preempted p->held_key. */
 static bool is_still_registered(const struct rf_pr *p)
 {
-	struct rf_pr_result a;
-
 	return p->state.is_reserved && rf_pr_count_key(p, p->held_key) &&
-	       (rf_pr_may_proceed(p, p->held_key, &a) || a.result != RF_FENCE_STALE);
+	       rf_pr_get_newest_epoch(p, p->held_key) == rf_pr_key_epoch(p->held_key);
 }
 
 /*
@@ -149,22 +147,23 @@ static bool is_still_registered(const struct rf_pr *p)
  *
  * A preempt just before that replacement would be undone, and a second abort of the key would
  * miss the writes for which the first one still waits. The key is then listed only once,
- * instead of once for each registration (SPC-4, READ KEYS), so the path gives it up again.
+ * instead of once for each registration (SPC-4, READ KEYS), so the path gives it up again. It
+ * also does so after an error, and stays held as for a renewal until that has succeeded.
  */
 static void register_held_path(struct rf_pr *p, unsigned path)
 {
 	uint64_t test_key =
 		rf_pr_key_for_test((uint64_t)p->node << 24 | (p->held_key & 0xffff) << 8);
-	uint32_t generation;
+	uint32_t expected_generation;
 
 	if (RF_RULE(PR_RESTORE, !rf_pr_set_path_key(p, path, test_key) ||
 					!rf_pr_read_state(p) || !is_still_registered(p)))
 		return;
-	generation = p->state.generation + 1;
-	if (rf_pr_set_path_key(p, path, p->held_key) && rf_pr_read_state(p) &&
-	    RF_RULE(PR_POOL_UNDONE,
-		    p->state.generation != generation && rf_pr_count_key(p, p->held_key) == 1))
-		rf_pr_set_path_key(p, path, 0);
+	expected_generation = p->state.generation + 1;
+	if (!rf_pr_set_path_key(p, path, p->held_key) || !rf_pr_read_state(p) ||
+	    RF_RULE(PR_POOL_UNDONE, p->state.generation != expected_generation &&
+					    rf_pr_count_key(p, p->held_key) == 1))
+		p->path[path].needs_renewal |= !rf_pr_set_path_key(p, path, 0);
 }
 
 static bool has_test_key(const struct rf_pr *p)
@@ -221,10 +220,17 @@ static bool restore_held_path(struct rf_pr *p, unsigned path)
 bool rf_pr_restore_held_paths(struct rf_pr *p)
 {
 	bool has_room = true;
+	unsigned first = 0;
 
-	for (unsigned i = 0; i < p->path_count; i++)
+	/* Begin with a renewal, so that other paths do not copy a key that was preempted. */
+	while (first < p->path_count && !p->path[first].needs_renewal)
+		first++;
+	for (unsigned n = 0; n < p->path_count; n++) {
+		unsigned i = (first + n) % p->path_count;
+
 		if (p->path[i].condition.is_held && !rf_pr_may_register_late(p) &&
 		    is_path_responding(p, i) && rf_pr_read_state(p))
 			has_room &= restore_held_path(p, i);
+	}
 	return has_room;
 }

@@ -14,6 +14,7 @@
 
 #define HEARTBEAT_US (100 * MS)
 #define EPOCHS_MAX 1024u
+#define OUTAGE_US (5 * SECOND)
 
 static struct lease {
 	enum { JOINING, ACTIVE, LEAVING } phase;
@@ -24,7 +25,9 @@ static struct lease {
 	uint64_t joined_at;
 	bool is_off;    /* The host has no power, and an administrator has confirmed that. */
 	bool is_doomed; /* The host loses power permanently when it next leaves. */
-	bool is_evicted_next; /* The other hosts evict the host when it next restores a path. */
+	/* These faults hit the host when it next replaces the test key of a restored path. */
+	enum { NO_FAULT, TWO_EVICTIONS, EVICTION_AND_OUTAGE } restore_fault;
+	bool is_unaware; /* The host does not learn that its lease has been claimed. */
 } leases[HOSTS_MAX];
 
 static struct pool_fencer {
@@ -90,7 +93,8 @@ static void renew_lease(struct pool_fencer *f)
 	if (l->claimed == f->epoch && !f->host->user_epoch) {
 		f->host->user_epoch = f->epoch;
 		l->used_since[f->epoch] = now;
-	} else if (l->claimed > f->epoch && (is_recovering || !rng_below(&sim_rng, 20))) {
+	} else if (l->claimed > f->epoch && !l->is_unaware &&
+		   (is_recovering || !rng_below(&sim_rng, 20))) {
 		end_lease(f->host);
 	}
 }
@@ -236,17 +240,34 @@ static void evict_first_host(void *fencer, uint64_t arg)
 	((struct pool_fencer *)fencer)->epoch = claim_epoch(&leases[0]);
 }
 
+/* Interrupts or resumes all paths of a host, which keep their sessions. */
+static void set_outage(void *owner, uint64_t is_cut)
+{
+	struct host *h = owner;
+
+	for (unsigned i = 0; i < mix.paths; i++)
+		h->path[i].cut = h->path[i].is_offline = is_cut;
+}
+
 void pool_before_test_key_change(struct host *h)
 {
-	if (!leases[h->number].is_evicted_next)
+	struct lease *l = &leases[h->number];
+
+	if (l->restore_fault == NO_FAULT)
 		return;
-	leases[h->number].is_evicted_next = false;
-	target_stall_write(h, mix.abort_ms * MS);
+	l->is_unaware = l->restore_fault == EVICTION_AND_OUTAGE;
+	l->restore_fault = NO_FAULT;
+	target_stall_write(h, l->is_unaware ? 5 * OUTAGE_US : mix.abort_ms * MS);
 	evict_first_host(&fencers[1][0], 0);
-	schedule_event(2 * HEARTBEAT_US + 50 * MS, evict_first_host, &fencers[2][0], 0);
+	if (!l->is_unaware)
+		schedule_event(2 * HEARTBEAT_US + 50 * MS, evict_first_host, &fencers[2][0], 0);
 	trace("host %u: is paused before it replaces a test key", h->number + 1);
 	h->frozen_until = now + 2 * HEARTBEAT_US;
 	fiber_sleep(0);
+	if (l->is_unaware) {
+		schedule_event(1, set_outage, h, true);
+		schedule_event(OUTAGE_US, set_outage, h, false);
+	}
 }
 
 static void power_on(void *owner, uint64_t arg)
@@ -369,20 +390,48 @@ static void rejoin_after_missed_renewal(void)
 	}
 }
 
-/*
- * Lets host 1 put its key on a returning path just after host 2 has preempted that key. While
- * the abort waits for a stalled write, host 3 evicts host 1 as well.
- */
-static void evict_twice_during_restore(void)
+static bool can_restore_path(void)
 {
-	if (mix.hosts < 3 || mix.paths < 2 || !mix.forgets_sessions || target_is_nearly_full())
-		return;
-	leases[0].is_evicted_next = true;
+	return mix.paths > 1 && mix.forgets_sessions && !target_is_nearly_full();
+}
+
+static bool has_fault_occurred(void)
+{
+	return leases[0].restore_fault == NO_FAULT;
+}
+
+/* Lets host 1 put its key on a returning path just after host 2 has preempted that key. */
+static void evict_during_restore(void)
+{
 	path_cut(&hosts[0].path[1]);
 	schedule_event(SECOND, path_restore, &hosts[0].path[1], 0);
-	run_for((mix.abort_ms + 3 * mix.check_ms) * MS + 3 * SECOND);
-	if (leases[0].is_evicted_next)
-		report_violation("host 1 has not restored its path");
+	await(has_fault_occurred, "restore a path");
+}
+
+/* While the abort of host 2 waits for a stalled write, host 3 evicts host 1 as well. */
+static void evict_twice_during_restore(void)
+{
+	if (mix.hosts < 3 || !can_restore_path())
+		return;
+	leases[0].restore_fault = TWO_EVICTIONS;
+	evict_during_restore();
+	await(can_all_hosts_write, "let an evicted host rejoin");
+}
+
+/*
+ * An outage lets the read of rule PR_POOL_UNDONE fail. Host 1 must remove the returned key
+ * afterwards, while the abort of host 2 still waits for a stalled write.
+ */
+static void lose_paths_during_restore(void)
+{
+	if (!can_restore_path() || mix.abort != ABORT_GOOD || mix.aborts_locally)
+		return;
+	leases[0].restore_fault = EVICTION_AND_OUTAGE;
+	evict_during_restore();
+	run_for(4 * OUTAGE_US);
+	if (target_lets_write(hosts[0].path[1].nexus))
+		report_violation("host 1 keeps a key that it put back after the preempt");
+	leases[0].is_unaware = false;
 	await(can_all_hosts_write, "let an evicted host rejoin");
 }
 
@@ -414,6 +463,7 @@ void pool_check_recovery(void)
 	await(can_all_hosts_write, "let a host rejoin");
 	epoch = hosts[1].user_epoch;
 	evict_twice_during_restore();
+	lose_paths_during_restore();
 	check_returning_paths(&hosts[1]);
 	check_idle_array();
 	if (!rng_below(&sim_rng, 16))

@@ -87,6 +87,15 @@ static void take_over_without_path(uint64_t settles)
 				 h->number + 1);
 }
 
+/* Lets `h` repeat its request for `us` microseconds, as a daemon does that keeps its epoch. */
+static void repeat_request(struct host *h, uint64_t us)
+{
+	for (uint64_t end = now + us; now < end && !violated;) {
+		run_for(SECOND);
+		h->tries = 0;
+	}
+}
+
 /*
  * Lets the PREEMPT AND ABORT of a takeover time out, because a frame is lost or a write of
  * `leader` stalls. The takeover must complete soon after the timeout, but not before that write
@@ -105,12 +114,8 @@ static struct host *take_over_after_timeout(struct host *leader, uint64_t settle
 	else
 		h->lost_frame = rng_below(&sim_rng, 2) ? LOSES_COMMAND : LOSES_RESPONSE;
 	host_claims(h);
-	for (uint64_t end = now + (stalls ? LONG_STALL_US : SD_TIMEOUT_MS * MS) +
-			    mix.abort_ms * MS + 3 * settles;
-	     now < end && !violated;) {
-		run_for(SECOND);
-		h->tries = 0; /* The daemon keeps its epoch and repeats the request. */
-	}
+	repeat_request(h, (stalls ? LONG_STALL_US : SD_TIMEOUT_MS * MS) + mix.abort_ms * MS +
+				  3 * settles);
 	if (h->lost_frame)
 		report_violation("host %u has sent no abort", h->number + 1);
 	if (h->settled_epoch != epochs)
@@ -173,11 +178,7 @@ static struct host *stall_write_during_wait(struct host *leader, uint64_t settle
 	target_stall_write(leader, STALL_US);
 	run_for(SECOND);
 	host_claims(h);
-	for (uint64_t end = now + STALL_US + mix.abort_ms * MS + 3 * settles;
-	     now < end && !violated;) {
-		run_for(SECOND);
-		h->tries = 0;
-	}
+	repeat_request(h, STALL_US + mix.abort_ms * MS + 3 * settles);
 	check_only_leader_writes(h);
 	return h;
 }

@@ -350,7 +350,7 @@ void pool_stop_fencers(const struct host *h);
 void pool_disturb(struct host *h);
 /* May pause and evict a host that is about to create a registration. */
 void pool_before_register(struct host *h);
-/* May let two hosts evict a host that is about to replace the test key of a restored path. */
+/* May let other hosts evict a host that is about to replace the test key of a restored path. */
 void pool_before_test_key_change(struct host *h);
 /* May cut the power of a host that sends a REGISTER from or to an unsettled key. */
 void pool_on_unsettled_key(struct host *h, bool unregisters);
