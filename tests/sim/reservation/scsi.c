@@ -14,7 +14,7 @@
 #define TIMEOUT_US (7 * SECOND) /* This value equals the kernel's BLK_MIN_SG_TIMEOUT. */
 
 struct attempt {
-	bool waited_for, in_transit, queued, is_lost;
+	bool waited_for, in_transit, queued, is_lost, has_ended;
 	struct fiber *fiber;
 	uint64_t run_id;
 	const struct host *host;
@@ -44,6 +44,7 @@ static void on_attempt_ended(void *who, uint64_t host)
 {
 	struct attempt *a = who;
 
+	a->has_ended = true;
 	a->result.host = (uint8_t)host;
 	if (host == DID_OK && a->fiber->run_id == a->run_id)
 		target_response_seen(a->nexus, &a->command, &a->result.response);
@@ -116,6 +117,16 @@ bool scsi_has_orphaned_register(const struct host *h)
 		if (a->in_transit && a->host == h && a->fiber->run_id != a->run_id &&
 		    !a->command.in && a->command.action == OUT_REGISTER &&
 		    (is_pool || rf_pr_key_test(a->command.other)))
+			return true;
+	return false;
+}
+
+bool scsi_has_orphaned_abort(const struct host *h)
+{
+	for (const struct attempt *a = attempts; a < attempts + ATTEMPTS_MAX; a++)
+		if (a->waited_for && !a->has_ended && a->host == h &&
+		    a->fiber->run_id != a->run_id && !a->command.in &&
+		    a->command.action == OUT_PREEMPT_ABORT)
 			return true;
 	return false;
 }

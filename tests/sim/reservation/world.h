@@ -213,6 +213,8 @@ void scsi_begin(void);
 void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r);
 /* Returns true if a REGISTER of a dead fencer on `h` is still on its way to the target. */
 bool scsi_has_orphaned_register(const struct host *h);
+/* Returns true if a thread of a dead fencer process still waits for a PREEMPT AND ABORT. */
+bool scsi_has_orphaned_abort(const struct host *h);
 void kernel_begin(void);
 void workers_begin(void);
 

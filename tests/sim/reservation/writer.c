@@ -153,10 +153,7 @@ int rf_pr_set_read_only(const char *device, bool is_read_only)
 	return 0;
 }
 
-/*
- * The model does not store the mark of a pending abort, so that rule PR_OTHER_ABORT is
- * exercised. Only the recovery check sets one.
- */
+/* The model derives the mark from the commands that a dead fencer process still waits for. */
 void rf_pr_mark_abort(int fd, bool is_pending)
 {
 	(void)fd, (void)is_pending;
@@ -165,7 +162,8 @@ void rf_pr_mark_abort(int fd, bool is_pending)
 bool rf_pr_is_abort_marked(int fd)
 {
 	(void)fd;
-	if (now < running->host->abort_marked_until)
+	if (now < running->host->abort_marked_until ||
+	    (!is_pool && scsi_has_orphaned_abort(running->host)))
 		return true;
 	return (is_pool || mix.forgets_sessions) && scsi_has_orphaned_register(running->host);
 }
