@@ -148,7 +148,7 @@ static bool run_takeover_round(struct rf_pr *p, uint64_t own_key)
 		return false;
 	/* A restarted fencer whose epoch holds the reservation must not disturb its writes. */
 	for (unsigned i = 0; p->is_read_only && i < p->state.count; i++)
-		if (rf_pr_key_node(p->state.key[i]) == p->node &&
+		if (rf_pr_is_own_older_key(p, p->state.key[i], own_key) &&
 		    !rf_pr_key_same(p->state.key[i], own_key))
 			rf_pr_require_renewal(p);
 	update_replaced_keys(p, own_key, before);

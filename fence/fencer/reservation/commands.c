@@ -277,12 +277,7 @@ static bool replace_path_key(struct rf_pr *p, unsigned path, uint64_t from, uint
 	return *s == RF_PR_OK;
 }
 
-/*
- * Return true if this host may try to replace the registered `key` with `own_key`. This is
- * allowed for an older key of this node, and for a test key of `ringfence doctor`. If the test
- * key belongs to another host, the attempt fails harmlessly.
- */
-static bool is_own_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
+bool rf_pr_is_own_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key)
 {
 	return rf_pr_key_test(key) ||
 	       (rf_pr_key_ours(key, p->tag) && rf_pr_key_node(key) == p->node &&
@@ -310,7 +305,7 @@ bool rf_pr_register(struct rf_pr *p, unsigned path, uint64_t own_key)
 	for (unsigned i = 0; p->is_state_valid && i < p->state.count; i++) {
 		uint64_t key = p->state.key[i];
 
-		if (is_own_older_key(p, key, own_key) && key != before &&
+		if (rf_pr_is_own_older_key(p, key, own_key) && key != before &&
 		    replace_path_key(p, path, key, own_key, &s))
 			return true;
 	}

@@ -94,6 +94,11 @@ bool rf_pr_is_lease_key(const struct rf_pr *p, uint64_t key);
  * and in this volume's keys on the array.
  */
 uint64_t rf_pr_get_newest_epoch(const struct rf_pr *p, uint64_t own_key);
+/*
+ * Return true if `key` may be an earlier registration of this host: an older key of this node,
+ * or any test key. An attempt to replace the test key of another host fails harmlessly.
+ */
+bool rf_pr_is_own_older_key(const struct rf_pr *p, uint64_t key, uint64_t own_key);
 /* Return how often the last read has shown `key`, as a registration or as the holder. */
 unsigned rf_pr_count_key(const struct rf_pr *p, uint64_t key);
 /* Return the index of a path on which this fencer has registered exactly `key`, or -1. */

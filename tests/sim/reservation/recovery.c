@@ -148,6 +148,27 @@ static void take_over_with_new_session(struct host *h, uint64_t settles)
 	check_only_leader_writes(h);
 }
 
+/* Lets a host take over while a former session of it has a test key. Returns the new leader. */
+static struct host *take_over_with_test_key(struct host *leader, uint64_t settles)
+{
+	struct host *h = pick_follower();
+	struct path *p;
+
+	if (!h || !mix.aborts_by_key || target_is_nearly_full() || violated)
+		return leader;
+	end_leadership(leader); /* A leader would preempt the test key. */
+	run_for(settles);
+	p = &h->path[mix.paths - 1];
+	target_leave_test_key(p->nexus);
+	path_cut(p);
+	path_restore(p, true);
+	run_for(settles);
+	host_claims(h);
+	run_for(2 * settles);
+	check_only_leader_writes(h);
+	return h;
+}
+
 /* Checks rule PR_READ_ONLY for a takeover that ends while it waits for an earlier abort. */
 static void interrupt_waiting_takeover(struct host *h)
 {
@@ -231,6 +252,7 @@ void check_recovery(void)
 		if (n) {
 			h = stall_write_during_wait(h, settles);
 			take_over_with_new_session(h, settles);
+			h = take_over_with_test_key(h, settles);
 			check_returning_paths(h);
 			check_idle_array();
 			fence_during_restore(take_over_after_timeout(h, settles), settles);

@@ -435,6 +435,11 @@ void target_response_seen(unsigned n, const struct pr_command *o, const struct p
 	t.nexus[n].known = o->other ? rf_pr_key_epoch(o->other) : 0;
 }
 
+void target_leave_test_key(unsigned n)
+{
+	t.nexus[n].key = rf_pr_key_for_test(0);
+}
+
 void target_forget_known_key(unsigned n)
 {
 	t.nexus[n].known = t.nexus[n].taken = 0;

@@ -184,6 +184,8 @@ void target_power_cut(void);
 bool target_lets_write(unsigned nexus);
 /* Returns true if the target rejects the writes of a nexus although it is registered. */
 bool target_is_blocked(unsigned nexus);
+/* Registers a test key, as a `ringfence doctor` does that is then interrupted. */
+void target_leave_test_key(unsigned nexus);
 /* Stalls a write of the leader `h` in the target for `us` microseconds. */
 void target_stall_write(struct host *h, uint64_t us);
 
