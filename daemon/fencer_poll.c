@@ -2,6 +2,7 @@
 /* Polls the status of the fencer processes for monitoring. The core never sees the replies. */
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "daemon/faults/faults.h"
 #include "daemon/faults/fence_mismatch.h"
@@ -112,11 +113,8 @@ static uint64_t fence_poll_interval_ns(const struct daemon *d)
 {
 	uint32_t ms = FENCE_POLL_MAX_MS;
 
-	for (uint32_t i = 0; i < d->areas; i++) {
-		uint32_t poll_ms = rf_faults_report_delay_ms(d->area_state[i]) * 9 / 20;
-
-		ms = poll_ms < ms ? poll_ms : ms;
-	}
+	for (uint32_t i = 0; i < d->areas; i++)
+		ms = MIN(ms, rf_faults_report_delay_ms(d->area_state[i]) * 9 / 20);
 	return ms * RF_MS_NS;
 }
 

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "faults.h"
@@ -27,9 +28,7 @@
 
 uint32_t rf_faults_report_delay_ms(const struct area_state *p)
 {
-	uint32_t ms = p->area.super.timing.suspect_ms;
-
-	return ms > REPORT_DELAY_MIN_MS ? ms : REPORT_DELAY_MIN_MS;
+	return MAX(p->area.super.timing.suspect_ms, REPORT_DELAY_MIN_MS);
 }
 
 void rf_faults_get_wait_reason(struct rf_core_wait *w, const struct daemon *d, uint32_t volume)

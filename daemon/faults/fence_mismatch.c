@@ -10,17 +10,19 @@
 /*
  * A follower reports a fault when the leader's SCSI reservation is missing from this many
  * consecutive status replies of its fencer process. One reply is not enough, because the leader
- * may not have registered its key yet.
+ * may not have registered its key yet. If the key has been visible, the array has probably lost
+ * it. The leader then gets more time to notice that, because the fault prevents a takeover.
  */
-#define MISSES_MAX 3u
+#define MISSES_MAX 3
+#define MISSES_AFTER_LOSS_MAX 16
 
 /*
- * Counts, for each volume, how many times in a row the fencer process did not see the leader's
- * SCSI reservation. `epoch` identifies the leadership that the count applies to.
+ * Counts, for each volume, how many more times in a row the fencer process may miss the
+ * leader's SCSI reservation. `epoch` identifies the leadership that the count applies to.
  */
 static struct reservation_view {
 	uint64_t epoch;
-	uint32_t misses;
+	int64_t misses_left;
 } reservation_views[RF_CONFIG_VOLUMES_MAX];
 
 static const char *get_consequence(const struct volume_state *m)
@@ -130,8 +132,9 @@ void rf_fence_mismatch_check_view(struct volume_state *m, uint64_t visible)
 	    rf_fence_devices_differ(&m->fence.id, &v.leader_fence.id))
 		return;
 	if (visible >= v.epoch || view->epoch != v.epoch)
-		*view = (struct reservation_view){.epoch = v.epoch};
-	if (visible < v.epoch && ++view->misses < MISSES_MAX)
+		*view = (struct reservation_view){
+			v.epoch, visible >= v.epoch ? MISSES_AFTER_LOSS_MAX : MISSES_MAX};
+	if (visible < v.epoch && --view->misses_left > 0)
 		return;
 	m->fence.id.server = visible < v.epoch ? RF_SERVER_SEPARATE : 0;
 	if (visible < v.epoch)
