@@ -68,12 +68,12 @@ lab_path_resume 2
 lab_heal 2
 expect_lock_kept
 
-say "The array loses a key, and its owner gets time to notice that."
+say "The array loses the key of node 2. Node 1 does not report a fault at once."
 rm "$LAB/new.key2"
 lab_hold_fault 5
 lab_has_logged 1 'is not visible' && lab_fail "a lost key counts at once as a separate reservation"
 
-say "The owner keeps its lease, so the hosts do not share their reservations."
+say "Node 2 still renews its lease, so the hosts do not share their reservations."
 must 30 "the missing key is reported" lab_has_logged 1 'reservation of node 2 is not visible'
 mkdir "$LAB/new.key2" # The fencer sees this key, but cannot remove it.
 must 30 "the fault clears" lab_status_is 1 '.volumes[0].trouble_cause != "unsafe-fence"'

@@ -430,7 +430,7 @@ static void lose_paths_during_restore(void)
 	evict_during_restore();
 	run_for(4 * OUTAGE_US);
 	if (target_lets_write(hosts[0].path[1].nexus))
-		report_violation("host 1 keeps a key that it put back after the preempt");
+		report_violation("host 1 still has a key that it registered after the preempt");
 	leases[0].is_unaware = false;
 	await(can_all_hosts_write, "let an evicted host rejoin");
 }
