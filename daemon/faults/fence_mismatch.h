@@ -16,8 +16,8 @@ struct volume_state;
  */
 void rf_fence_mismatch_check(struct volume_state *m);
 /*
- * Check that this host sees the leader's SCSI reservation. The check detects hosts that use
- * different gateways to one LUN, which report the same device identity but keep separate
+ * Check that this host sees the leader's SCSI reservation (rule SAME_POINT). This detects hosts
+ * that use different gateways to one LUN, which have the same device identity but keep separate
  * reservations. `visible` is the epoch of the reservation that this host's fencer process sees.
  */
 void rf_fence_mismatch_check_view(struct volume_state *m, uint64_t visible);

@@ -193,9 +193,9 @@ struct rf_pr_path {
 	uint64_t sent_events, confirmed_events;
 	bool is_rejected; /* The array has shown that the session no longer has `key`. */
 	/*
-	 * True if the path must be unregistered and registered again (rule PR_RENEW). Linux's
-	 * target has one "registered" flag for all sessions of an initiator on a port. Removing
-	 * the key of an old session clears that flag (DEF_PR_REG_ACTIVE in
+	 * True if the path must be unregistered and registered again (rules PR_POOL_UNDONE and
+	 * PR_RENEW). Linux's target has one "registered" flag for all sessions of an initiator
+	 * on a port. Removing the key of an old session clears that flag (DEF_PR_REG_ACTIVE in
 	 * __core_scsi3_free_registration()), and only a new registration sets it.
 	 */
 	bool needs_renewal;

@@ -222,7 +222,7 @@ bool rf_pr_restore_held_paths(struct rf_pr *p)
 	bool has_room = true;
 	unsigned first = 0;
 
-	/* Begin with a renewal, so that other paths do not copy a key that was preempted. */
+	/* Renew first, so that no other path copies a preempted key (rule PR_POOL_UNDONE). */
 	while (first < p->path_count && !p->path[first].needs_renewal)
 		first++;
 	for (unsigned n = 0; n < p->path_count; n++) {
