@@ -6,8 +6,8 @@
 # run_suites STATUS ARGUMENT...: check the exit status of the runner, and set RAN to the suites that have run.
 run_suites() {
 	: >"$LAB/ran"
-	expect_exit "$1" env -u MAKEFLAGS -u MINUTES -C "$tree" RF_BUILD="$tree/${build-build}" \
-		XDG_CACHE_HOME="$LAB/cache" "$LAB_ROOT/tests/lib/run-suites" "${@:2}"
+	expect_exit "$1" env -u MINUTES -C "$tree" MAKEFLAGS="${flags-}" RF_BUILD="$tree/${build-build}" \
+		XDG_CACHE_HOME="$LAB/${cache-cache}" RESULTS_FILE="${results-}" "$LAB_ROOT/tests/lib/run-suites" "${@:2}"
 	RAN=$(sort "$LAB/ran" | xargs)
 }
 
@@ -22,10 +22,13 @@ disks_begin make python3
 tree=$LAB/tree
 mkdir -p "$LAB"/tree/{daemon,man,tests/{vm,sim,lib}}
 printf '%s\n\tThis suite is a part of the test.\n' 'vm long - 1 - vm' 'sim system idle 1 - sim' 'manual check - 1 - pages' \
-	'quick system idle,subset 1 - vm' 'skips none - 1 - vm' 'fails none - 1 - vm' 'hangs none - 0.02 - vm' >"$LAB/tree/tests/suites"
+	'quick system idle,subset 1 - vm' 'skips none - 1 - vm' 'fails none - 1 - vm' 'hangs none - 0.02 - vm' \
+	'lint none - 1 - all' >"$LAB/tree/tests/suites"
 sed 's/^ */\t/;s/^\t\([a-z ]*:$\)/\1/' >"$LAB/tree/Makefile" <<END
 vm sim manual quick:
   @echo \$@ >>../ran
+lint:
+  @echo \$@ >>../ran; printf 'ok one\\nok two\\n' >build/results/lint; test ! -e ../broken
 skips:
   @printf 'ok one\\nskip two\\n' >build/results/other-name
 fails:
@@ -46,6 +49,8 @@ expect "another checkout of the same files repeats '$RAN'" [ -z "$RAN" ]
 expect_output '^3 passed, 0 failed, 0 skipped$'
 build=build/clang run_suites 0 --resume check-release
 expect "another variant runs every suite, and not '$RAN'" [ "$RAN" = "manual sim vm" ]
+flags=" -- SEEDS=1" run_suites 0 --resume vm
+expect "a variable of make repeats the suite" [ "$RAN" = vm ]
 expect_repeated man/page.md manual
 expect_repeated man/page.md "manual sim vm" $'<!-- example: test tests/vm/x -->\n```sh\ntrue\n```'
 expect_repeated tests/vm/script vm
@@ -53,6 +58,29 @@ expect_repeated tests/lib/library "manual sim vm"
 expect_repeated daemon/main.c "manual sim vm"
 run_suites 0 check-system
 expect "other entry points ignore stored results" [ "$RAN" = "quick sim" ]
+
+say "A file in the tree carries the results to a machine with an empty cache."
+results=tests/results flags=" -- RESULTS_FILE=tests/results" run_suites 0 --resume lint vm
+expect "a new file has no results, but only '$RAN' ran" [ "$RAN" = "lint vm" ]
+cp -a "$tree" "$LAB/moved"
+tree=$LAB/moved cache=empty results=tests/results run_suites 0 --resume lint vm sim
+expect "the other machine runs the remaining suite, and not '$RAN'" [ "$RAN" = sim ]
+expect_output '^4 passed, 0 failed, 0 skipped$'
+tree=$LAB/moved cache=empty run_suites 0 --resume vm
+expect "the file counts only on request" [ "$RAN" = vm ]
+
+say "A failure removes an earlier result for the same files."
+touch "$LAB/broken"
+results=tests/results run_suites 1 lint
+results=tests/results run_suites 1 --resume lint vm
+expect "only the failed suite runs again, and not '$RAN'" [ "$RAN" = lint ]
+
+say "A file with other content is not overwritten."
+results=Makefile run_suites 1 --resume vm
+expect_output 'Makefile: Failed to read the results: Line 1 is not'
+expect "the file is unchanged" cmp "$tree/Makefile" "$LAB/moved/Makefile"
+results=tests/vm run_suites 1 --resume vm
+expect_output 'Not a regular file'
 
 run_suites 0 skips
 expect_output '^1 passed, 0 failed, 1 skipped$'

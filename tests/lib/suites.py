@@ -10,6 +10,7 @@ from typing import NamedTuple
 # Each entry point runs the suites that have one of these values in the second column.
 ENTRY_POINTS = {"check-fast": {"fast"}, "check": {"fast", "check"}, "check-system": {"system"}, "check-long": {"long"},
                 "check-release": {"fast", "check", "system", "long"}}
+RUNNER_FILES = ("run-suites", "suites.py", "suite_results.py")
 TESTED_EXAMPLE = re.compile(rb"<!-- example: test .*?```.*?```", re.S)
 
 
@@ -52,18 +53,19 @@ def read_relevant_part(suite: Suite, path: Path) -> bytes:
     if "all" not in suite.inputs:
         if path.suffix == ".md" and "pages" not in suite.inputs:
             return b"".join(TESTED_EXAMPLE.findall(path.read_bytes()))
-        # The fragments of all suites define one build, and the two programs below only schedule the suites.
+        # The fragments of all suites define one build, and RUNNER_FILES only schedule the suites.
         if path.parts[0] == "tests" and path.suffix != ".mk":
             directory = path.parts[2 if path.parts[1] == "system" else 1]
-            if directory not in (*suite.inputs, "lib") or path.name in ("run-suites", "suites.py"):
+            if directory not in (*suite.inputs, "lib") or path.name in RUNNER_FILES:
                 return b""
     return b"%o\0" % (path.stat().st_mode & 0o100) + path.read_bytes()
 
 
-def compute_digest(suite: Suite, settings: str) -> str:
-    """Return a digest of the files that the suite depends on, and of the settings of the build."""
-    digest = hashlib.sha256(settings.encode())
+def compute_digest(suite: Suite, results_file: Path) -> str:
+    """Return a digest of the files that the suite depends on. `results_file` may be in the source tree."""
+    digest = hashlib.sha256()
+    root = Path.cwd()
     for path in list_sources():
-        if content := read_relevant_part(suite, path):
+        if root / path != results_file and (content := read_relevant_part(suite, path)):
             digest.update(b"%s\0%d\0%s" % (bytes(path), len(content), content))
     return digest.hexdigest()[:16]
