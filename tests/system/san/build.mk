@@ -31,7 +31,12 @@ check-incus check-ansible-san check-selinux:
 	+@$(rf_make) deb
 	@tests/system/san/$@ $(STEPS)
 
-check-arrays:
+# Each array is also a suite, so that an interrupted release check repeats only one of them.
+RF_ARRAY_SUITES := $(addprefix check-arrays-,lio lio-alua tgt istgt nvmet fc)
+.PHONY: $(RF_ARRAY_SUITES)
+$(RF_ARRAY_SUITES): export ARRAYS = $(@:check-arrays-%=%)
+
+check-arrays $(RF_ARRAY_SUITES):
 	+@$(rf_make) test-programs
 	+@$(rf_make) $(TREE:%=-C %) deb
 	@tests/system/san/check-arrays
