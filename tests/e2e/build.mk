@@ -140,6 +140,7 @@ E2E_TESTS := \
 	tests/e2e/pool-keys.sh \
 	tests/e2e/pool-and-volume.sh \
 	tests/e2e/pool-lease.sh \
+	tests/e2e/reservation-view.sh \
 	tests/e2e/pool-users.sh \
 	tests/e2e/incus-activation.sh \
 	tests/e2e/pool-resume.sh \

@@ -68,13 +68,13 @@ lab_path_resume 2
 lab_heal 2
 expect_lock_kept
 
-say "The array loses the key of node 2. Node 1 does not report a fault at once."
+say "The key of node 2 disappears while that node renews its lease, so the hosts do not share their reservations."
+touch "$LAB_DATA.status1"
+must 30 "node 1 sees both keys" grep -q 'keys=3$' "$LAB_DATA.status1"
 rm "$LAB/new.key2"
-lab_hold_fault 5
-lab_has_logged 1 'is not visible' && lab_fail "a lost key counts at once as a separate reservation"
-
-say "Node 2 still renews its lease, so the hosts do not share their reservations."
-must 30 "the missing key is reported" lab_has_logged 1 'reservation of node 2 is not visible'
+must 60 "the missing key is reported" lab_has_logged 1 'reservation of node 2 is not visible'
+misses=$(grep -c 'keys=1$' "$LAB_DATA.status1")
+expect "node 1 waits for 16 replies without the key, and not $misses" [ "$misses" -ge 16 ]
 mkdir "$LAB/new.key2" # The fencer sees this key, but cannot remove it.
 must 30 "the fault clears" lab_status_is 1 '.volumes[0].trouble_cause != "unsafe-fence"'
 

@@ -4,10 +4,6 @@
 # of pool_fencer.c replaces the reservation driver.
 . "$(dirname "$0")/../lib/lab.sh"
 
-status_is() {
-	tool "$1" --json status | json_true ".volumes[0] | $2" >/dev/null
-}
-
 lab_begin 2 --quorum survivors
 lab_use_test_fencer 1 2
 lab_nodes 1 2
@@ -18,8 +14,8 @@ must 30 "node $new has joined" lab_knows_leader "$new" "$old"
 
 echo "16 0 The device has a foreign reservation" >"$LAB_DATA.error"
 lab_kill_with_holder "$old"
-must 30 "the fault is reported" status_is "$new" \
-	'.trouble_cause == "takeover-fails" and .protection_cause == "takeover-fails"'
+must 30 "the fault is reported" lab_status_is "$new" \
+	'.volumes[0] | .trouble_cause == "takeover-fails" and .protection_cause == "takeover-fails"'
 tool "$new" status >"$LAB/status"
 expect "the status names the host and the error" grep -q \
 	"takeover from node $old (.*) has been failing for [0-9]* s: The device has a foreign reservation" "$LAB/status"

@@ -7,6 +7,9 @@
  * While the file DEVICE.error exists, each attempt to fence another node fails, unless that
  * node is a quiet host of a pool. The file holds the errno value, the delay of the reply in
  * milliseconds, and the message. This also works for a volume.
+ *
+ * A status reply reports the epoch in DEVICE.holder as the holder of a volume's reservation. If
+ * DEVICE.statusN exists, each such reply on node N appends that epoch and the bitmap of keys.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -144,6 +147,23 @@ static bool inject_failure(struct rf_fence_reply *r)
 	return true;
 }
 
+static void report_status(unsigned node, struct rf_fence_reply *r)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	for (unsigned bit = 0; bit < 8; bit++)
+		r->present[0] |= (uint8_t)(has_all_keys(bit + 1) << bit);
+	snprintf(path, sizeof(path), "%s.holder", devices[0]);
+	r->epoch = strtoull(read_text(path), NULL, 10);
+	snprintf(path, sizeof(path), "%s.status%u", devices[0], node);
+	fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+	if (fd < 0)
+		return;
+	dprintf(fd, "epoch=%llu keys=%u\n", (unsigned long long)r->epoch, r->present[0]);
+	close(fd);
+}
+
 int main(int argc, char **argv)
 {
 	struct rf_fence_reply r = {.magic = RF_FENCE_MAGIC,
@@ -171,8 +191,8 @@ int main(int argc, char **argv)
 		if (q.verb == RF_FENCE_EVICT ||
 		    (q.verb == RF_FENCE_REVOKE && host && host == self))
 			change_keys(&q, &r);
-		for (unsigned bit = 0; q.verb == RF_FENCE_STATUS && bit < 8; bit++)
-			r.present[0] |= (uint8_t)(has_all_keys(bit + 1) << bit);
+		if (q.verb == RF_FENCE_STATUS)
+			report_status(q.node, &r);
 	}
 	return 0;
 }

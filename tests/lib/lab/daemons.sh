@@ -116,6 +116,11 @@ lab_is_leader() {
 	lab_query_role "$1" 1
 }
 
+# lab_status_is NODE FILTER: succeed if the jq filter is true for the status of the node.
+lab_status_is() {
+	tool "$1" --json status | json_true "$2" >/dev/null
+}
+
 # lab_is_not_leader NODE: succeed only if the daemon replies that it does not lead.
 lab_is_not_leader() {
 	lab_query_role "$1" 2

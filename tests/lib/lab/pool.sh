@@ -29,11 +29,6 @@ lab_start_pool() {
 	done
 }
 
-# lab_status_is NODE FILTER: succeed if the jq filter is true for the status of the node.
-lab_status_is() {
-	tool "$1" --json status | json_true "$2" >/dev/null
-}
-
 # lab_pool_host_is OBSERVER NODE STATE: succeed if OBSERVER shows NODE in that state.
 lab_pool_host_is() {
 	lab_status_is "$1" ".nodes[$2 - 1].pool_state == \"$3\""
