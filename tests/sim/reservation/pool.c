@@ -252,19 +252,20 @@ static void set_outage(void *owner, uint64_t is_cut)
 void pool_before_test_key_change(struct host *h)
 {
 	struct lease *l = &leases[h->number];
+	const bool has_outage = l->restore_fault == EVICTION_AND_OUTAGE;
 
 	if (l->restore_fault == NO_FAULT)
 		return;
-	l->is_unaware = l->restore_fault == EVICTION_AND_OUTAGE;
+	l->is_unaware = has_outage;
 	l->restore_fault = NO_FAULT;
-	target_stall_write(h, l->is_unaware ? 5 * OUTAGE_US : mix.abort_ms * MS);
+	target_stall_write(h, has_outage ? 5 * OUTAGE_US : mix.abort_ms * MS);
 	evict_first_host(&fencers[1][0], 0);
-	if (!l->is_unaware)
+	if (!has_outage)
 		schedule_event(2 * HEARTBEAT_US + 50 * MS, evict_first_host, &fencers[2][0], 0);
 	trace("host %u: is paused before it replaces a test key", h->number + 1);
 	h->frozen_until = now + 2 * HEARTBEAT_US;
 	fiber_sleep(0);
-	if (l->is_unaware) {
+	if (has_outage) {
 		schedule_event(1, set_outage, h, true);
 		schedule_event(OUTAGE_US, set_outage, h, false);
 	}
