@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "daemon/control/server.h"
@@ -85,7 +86,7 @@ static bool send_daemon_row(struct daemon *d, rf_control_row_fn row, void *clien
 	rf_watchdog_fill_status(d, &r);
 	r.datagrams_sent = net.sent;
 	for (uint32_t i = 0; i < RF_REJECT_COUNT; i++) {
-		r.rejected_by_reason[i] = rf_status_clamp_count(d->rejected[i]);
+		r.rejected_by_reason[i] = (uint32_t)MIN(d->rejected[i], UINT32_MAX);
 		r.datagrams_rejected += d->rejected[i];
 	}
 	for (uint32_t i = 0; i < d->areas; i++)

@@ -38,11 +38,6 @@ static void fill_timings(struct rf_ctl_area *row, const struct rf_timing *t)
 	row->epsilon_ppm = t->epsilon_ppm;
 }
 
-uint32_t rf_status_clamp_count(uint64_t count)
-{
-	return count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
-}
-
 /*
  * Write into an area's status row why this node has not joined the cluster yet, and the
  * remaining wait if it is known (tests/CASES, case 28).

@@ -78,10 +78,6 @@ void rf_status_send_verdict_metrics(const struct rf_verdict *verdict, const char
  */
 void rf_status_set_driver(struct rf_ctl_volume *row, const char *fences);
 /*
- * Convert a counter for a 32-bit field. The result saturates at UINT32_MAX instead of wrapping.
- */
-uint32_t rf_status_clamp_count(uint64_t count);
-/*
  * Return true if the fence driver in effect rejects writes at the storage. `can` holds the
  * combined capabilities of all fences of the volume.
  */

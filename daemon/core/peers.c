@@ -57,8 +57,7 @@ bool rf_peer_may_be_alive(const struct rf_core *c, uint32_t node)
 	uint64_t since = p->progress_ns ? p->progress_ns : p->first_ns, silent_ns;
 	bool was_read;
 
-	if (since < c->last_input.wakeup_ns)
-		since = c->last_input.wakeup_ns;
+	since = rf_max_u64(since, c->last_input.wakeup_ns);
 	silent_ns = c->now - since;
 	was_read = p->progress_ns && p->read_ns >= since + c->suspect_ns;
 

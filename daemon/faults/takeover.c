@@ -80,8 +80,7 @@ static void record_failure(struct volume_state *m, const struct rf_fence_reply *
 		f->node = rf_host_of_lease(m->number);
 	else if (w.reason == RF_WAIT_EXCLUSION)
 		f->node = w.node;
-	if (r->epoch > f->epoch)
-		f->epoch = r->epoch;
+	f->epoch = MAX(f->epoch, r->epoch);
 	f->last_ns = rf_loop_clock_ns();
 	/* A fencer that waits lets requests time out, and only its own replies give a cause. */
 	if (r->error != ETIMEDOUT || !f->has_cause)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/queue.h>
 #include <unistd.h>
 
@@ -216,9 +217,7 @@ static bool is_medium_error(int res)
 
 static uint32_t next_record_bytes(const struct disk_io *r)
 {
-	uint32_t left = r->read_len - r->retry_offset, unit = r->disks->config.record_bytes;
-
-	return left < unit ? left : unit;
+	return MIN(r->read_len - r->retry_offset, r->disks->config.record_bytes);
 }
 
 static void read_single_record(struct disk_io *r)

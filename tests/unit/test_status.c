@@ -57,14 +57,6 @@ static void reports_only_effective_protection(void **state)
 		begins(advisory[i], STORAGE | GATE, "advisory only: ");
 }
 
-static void counts_saturate(void **state)
-{
-	(void)state;
-	assert_int_equal(rf_status_clamp_count(UINT32_MAX - 1ull), UINT32_MAX - 1);
-	assert_int_equal(rf_status_clamp_count(UINT32_MAX), UINT32_MAX);
-	assert_int_equal(rf_status_clamp_count(1ull << 32), UINT32_MAX);
-}
-
 /* Others count with the grace: a host that may hold a write for longer says so. */
 static void describes_inflight_time(void **state)
 {
@@ -199,7 +191,6 @@ int main(void)
 		cmocka_unit_test(core_value_matches_fixed_row),
 		cmocka_unit_test(reports_weakest_fence),
 		cmocka_unit_test(reports_only_effective_protection),
-		cmocka_unit_test(counts_saturate),
 		cmocka_unit_test(describes_inflight_time),
 		cmocka_unit_test(inflight_time_that_peers_wait),
 		cmocka_unit_test(hosts_with_different_fences),

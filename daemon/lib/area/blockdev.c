@@ -9,17 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "ringfence/format.h"
 
 #define DIRECT_ALIGN 4096u
-
-static size_t align_up(size_t bytes, size_t unit)
-{
-	return (bytes + unit - 1) / unit * unit;
-}
 
 static struct abbreviation {
 	struct abbreviation *next;
@@ -102,7 +98,7 @@ int rf_blockdev_init(struct rf_blockdev *dev, int fd)
 
 void *rf_blockdev_alloc(size_t bytes)
 {
-	size_t aligned_bytes = align_up(bytes ? bytes : 1, DIRECT_ALIGN);
+	size_t aligned_bytes = roundup(bytes ? bytes : 1, DIRECT_ALIGN);
 	void *buf = aligned_alloc(DIRECT_ALIGN, aligned_bytes);
 
 	return buf ? memset(buf, 0, aligned_bytes) : NULL;
@@ -135,7 +131,7 @@ ssize_t rf_blockdev_read(const struct rf_blockdev *dev, void *buf, size_t bytes,
 	 * 4096-byte alignment.
 	 */
 	const size_t unit = dev->is_file ? DIRECT_ALIGN : dev->sector_bytes;
-	const size_t skip = offset % unit, aligned_bytes = align_up(skip + bytes, unit);
+	const size_t skip = offset % unit, aligned_bytes = roundup(skip + bytes, unit);
 	uint8_t *bounce;
 	ssize_t n;
 

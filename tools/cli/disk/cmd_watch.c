@@ -57,8 +57,7 @@ static uint32_t sample_interval_ms(void)
 {
 	uint32_t ms = view.w.set->area.super.timing.heartbeat_ms;
 
-	if (ms < INTERVAL_MIN_MS)
-		ms = INTERVAL_MIN_MS;
+	ms = MAX(ms, INTERVAL_MIN_MS);
 	return ms < interval_ms ? ms : interval_ms;
 }
 

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -28,11 +29,6 @@
  */
 #define FILE_SECTOR 4096u
 
-static size_t round_up(size_t bytes, uint32_t to)
-{
-	return (bytes + to - 1) / to * to;
-}
-
 void *disk_alloc_buffer(size_t bytes)
 {
 	void *p;
@@ -41,7 +37,7 @@ void *disk_alloc_buffer(size_t bytes)
 	 * Records are transferred in whole sectors, so the buffer must hold at least one sector
 	 * of the largest supported size.
 	 */
-	bytes = round_up(bytes, RF_STRIDE_MAX);
+	bytes = roundup(bytes, RF_STRIDE_MAX);
 	if (posix_memalign(&p, RF_STRIDE_MAX, bytes))
 		exit(fail(RF_EXIT_AGAIN,
 			  "Failed to allocate an I/O buffer of %zu bytes: Cannot allocate "
@@ -159,7 +155,7 @@ static uint32_t io_unit_bytes(const struct disk *d)
  */
 int disk_read(const struct disk *d, void *buf, size_t bytes, uint64_t offset_bytes)
 {
-	size_t want = round_up(bytes, io_unit_bytes(d)), got = 0;
+	size_t want = roundup(bytes, io_unit_bytes(d)), got = 0;
 	ssize_t n;
 
 	if (offset_bytes > d->size_bytes || bytes > d->size_bytes - offset_bytes)

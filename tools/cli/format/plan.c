@@ -29,8 +29,7 @@ static uint32_t largest_sector_bytes(const struct format_plan *p, bool physical)
 		v = p->disk[i].logical_bytes;
 		if (physical && p->disk[i].physical_bytes > v)
 			v = p->disk[i].physical_bytes;
-		if (v > max)
-			max = v;
+		max = MAX(max, v);
 	}
 	return max;
 }
@@ -39,8 +38,7 @@ static int plan_sector_sizes(struct format_plan *p)
 {
 	uint32_t stride = largest_sector_bytes(p, true);
 
-	if (stride < RF_STRIDE_MIN)
-		stride = RF_STRIDE_MIN;
+	stride = MAX(stride, RF_STRIDE_MIN);
 	if (stride > RF_STRIDE_MAX || (stride & (stride - 1)))
 		return fail(RF_EXIT_BAD_VALUE,
 			    "%s: The sector size of %u bytes is not supported. It must be a "
@@ -177,8 +175,7 @@ static int measure_format_reads(struct format_plan *p, unsigned disk)
 					    p->offset_bytes[disk]);
 		best = us < best ? us : best;
 	}
-	if (best > p->read_us)
-		p->read_us = best;
+	p->read_us = MAX(p->read_us, best);
 	return 0;
 }
 

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/signature.h"
@@ -258,13 +259,11 @@ static int check_write_latency(struct format_plan *p, unsigned disk)
 		rc = measure_format_writes(p, disk, &us);
 		if (rc)
 			return rc;
-		if (us < best)
-			best = us;
+		best = MIN(best, us);
 		if (format_is_latency_acceptable(p, best))
 			break;
 	}
-	if (best > p->write_us)
-		p->write_us = best;
+	p->write_us = MAX(p->write_us, best);
 	format_choose_default_timing(p);
 	rc = format_validate_timing(&p->super.timing, best);
 	if (rc)
