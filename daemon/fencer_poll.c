@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Polls the status of the fencer processes for monitoring. The core never sees the replies. */
+/* Polls the status of the fencer processes. The core never sees the replies themselves. */
 #include <errno.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "daemon/faults/cluster_view.h"
 #include "daemon/faults/faults.h"
 #include "daemon/faults/fence_mismatch.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/storage/timing_monitor.h"
+#include "ringfence/rule.h"
 #include "ringfenced.h"
 
 /* Interval at which the daemon compares the measured latencies with the configured timeouts. */
@@ -45,28 +47,44 @@ static void set_fencer_hung(struct volume_state *m, bool is_hung)
 	}
 }
 
-/* Finds a host that has left the pool and has kept a key, for the fault `leftover-key`. */
+/*
+ * Finds a host that has left the pool and has kept a key, for the fault `leftover-key`. Repeats
+ * an eviction that has missed a key on a LUN that was being added.
+ */
 static void check_leftover_keys(struct volume_state *m, const struct rf_fence_reply *r)
 {
 	static uint64_t first_seen_ns[RF_CONFIG_VOLUMES_MAX];
+	static uint64_t fenced_below[RF_CONFIG_VOLUMES_MAX]; /* The value at the last reply. */
 	struct area_state *p = m->area_state;
 
 	p->leftover_key_node = 0;
 	while ((m = rf_next_foreign_lease(m))) {
-		uint64_t *since_ns = &first_seen_ns[m - p->daemon->volume_state];
+		const ptrdiff_t i = m - p->daemon->volume_state;
 		const uint32_t node = rf_host_of_lease(m->number);
-		const bool has_key =
-			rf_bit_get(r->present, m->number) || r->partial_node == node;
+		struct rf_event evict = {.kind = RF_EV_ADMIN,
+					 .admin = {.verb = RF_ADMIN_EVICT, .node = node}};
+		struct rf_core_volume lease;
 		struct rf_core_peer peer;
+		bool has_left, was_missed;
 
+		rf_volume_core_view(m, &lease);
 		rf_core_peer(rf_node_core(p->node), node, &peer);
+		has_left = peer.state == RF_SLOT_FREE &&
+			   (rf_bit_get(r->present, m->number) || r->partial_node == node);
+		was_missed = r->partial_node == node && rf_is_host_evicted(&lease, node);
 		/* Without the quorum disks, this node cannot see that a host has joined. */
-		if (!has_key || peer.state != RF_SLOT_FREE || p->is_heartbeat_late)
-			*since_ns = 0;
-		else if (!*since_ns)
-			*since_ns = rf_loop_clock_ns();
-		else if (rf_loop_clock_ns() - *since_ns > KEY_LIST_AGE_NS)
+		if (!(has_left || was_missed) || p->is_heartbeat_late)
+			first_seen_ns[i] = 0;
+		else if (!first_seen_ns[i] || fenced_below[i] != lease.fenced_below)
+			first_seen_ns[i] = rf_loop_clock_ns();
+		fenced_below[i] = lease.fenced_below;
+		if (!first_seen_ns[i] ||
+		    rf_loop_clock_ns() - first_seen_ns[i] <= KEY_LIST_AGE_NS)
+			continue;
+		if (has_left)
 			p->leftover_key_node = node;
+		if (RF_RULE(EVICT_AGAIN, was_missed))
+			rf_area_dispatch(p, &evict);
 	}
 }
 

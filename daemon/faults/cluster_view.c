@@ -40,6 +40,11 @@ static bool has_other_key(const struct area_state *p, uint32_t node)
 const char *const rf_pool_host_state_names[RF_POOL_HOST_STATES] = {
 	"unused", "active", "joining", "silent", "evicted", "left"};
 
+bool rf_is_host_evicted(const struct rf_core_volume *lease, uint32_t node)
+{
+	return lease->owner && lease->owner != node && lease->fenced_below >= lease->epoch;
+}
+
 enum rf_pool_host_state rf_get_pool_host_state(const struct area_state *p, uint32_t node)
 {
 	struct rf_core_volume lease;
@@ -55,7 +60,7 @@ enum rf_pool_host_state rf_get_pool_host_state(const struct area_state *p, uint3
 	     !rf_bit_get(peer.gate_open, rf_host_lease_of(node))) ||
 	    (!lease.epoch && peer.state != RF_SLOT_JOINED))
 		return peer.incarnation ? RF_POOL_HOST_LEFT : RF_POOL_HOST_UNUSED;
-	if (lease.owner && lease.owner != node && lease.fenced_below >= lease.epoch)
+	if (rf_is_host_evicted(&lease, node))
 		return RF_POOL_HOST_EVICTED;
 	if (node == p->daemon->config.node)
 		return RF_POOL_HOST_JOINING;

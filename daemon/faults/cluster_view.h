@@ -27,6 +27,8 @@ enum rf_pool_host_state {
 
 extern const char *const rf_pool_host_state_names[RF_POOL_HOST_STATES];
 
+/* Return true if the latest epoch of the host lease of `node` is a completed eviction. */
+bool rf_is_host_evicted(const struct rf_core_volume *lease, uint32_t node);
 /* Return the state of a host in a pool that this node has joined. */
 enum rf_pool_host_state rf_get_pool_host_state(const struct area_state *area_state,
 					       uint32_t node);

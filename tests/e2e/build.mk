@@ -138,6 +138,7 @@ E2E_TESTS := \
 	tests/e2e/pool-setup.sh \
 	tests/e2e/pool-hosts.sh \
 	tests/e2e/pool-keys.sh \
+	tests/e2e/pool-added-lun.sh \
 	tests/e2e/pool-and-volume.sh \
 	tests/e2e/pool-lease.sh \
 	tests/e2e/reservation-view.sh \
@@ -174,7 +175,8 @@ torture-operations: test-programs
 	@tests/e2e/random-operations $$(($(MINUTES) * 60)) $(SEED)
 
 # These files implement the rules of tests/e2e/mutants.h. E2E_MUTANT names the rule to disable.
-E2E_MUTANT_SOURCES := daemon/locks/sessions.c tools/libringfence/isolation.c tools/libringfence/pool.c
+E2E_MUTANT_SOURCES := daemon/fencer_poll.c daemon/locks/sessions.c tools/libringfence/isolation.c \
+	tools/libringfence/pool.c
 ifdef E2E_MUTANT
 $(call rf_objects,$(E2E_MUTANT_SOURCES)): RF_CPPFLAGS += -DRF_MUTANT=RF_MUTANT_$(E2E_MUTANT)+0 -Itests/e2e
 endif

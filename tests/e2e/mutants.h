@@ -10,6 +10,7 @@
 
 /* clang-format off */
 #define RF_PROGRAM_MUTANTS(x) \
+	x(EVICT_AGAIN) \
 	x(LOCK_ISOLATION) \
 	x(LOCK_WRITEBACK) \
 	x(RESUME_SESSIONS)

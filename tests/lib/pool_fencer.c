@@ -121,12 +121,13 @@ static void change_keys(const struct rf_fence_request *q, struct rf_fence_reply 
 	}
 }
 
-static bool has_all_keys(unsigned node)
+static unsigned count_keys(unsigned node)
 {
+	unsigned keys = 0;
+
 	for (unsigned i = 0; i < device_count; i++)
-		if (access(get_key_path(devices[i], node), F_OK))
-			return false;
-	return true;
+		keys += !access(get_key_path(devices[i], node), F_OK);
+	return keys;
 }
 
 /* Return true if a failure is injected, and store that failure in the reply. */
@@ -152,8 +153,14 @@ static void report_status(unsigned node, struct rf_fence_reply *r)
 	char path[PATH_MAX];
 	int fd;
 
-	for (unsigned bit = 0; bit < 8; bit++)
-		r->present[0] |= (uint8_t)(has_all_keys(bit + 1) << bit);
+	for (unsigned bit = 0; bit < 8; bit++) {
+		const unsigned keys = count_keys(bit + 1);
+
+		if (keys == device_count)
+			r->present[0] |= (uint8_t)(1u << bit);
+		else if (keys)
+			r->partial_node = bit + 1;
+	}
 	snprintf(path, sizeof(path), "%s.holder", devices[0]);
 	r->epoch = strtoull(read_text(path), NULL, 10);
 	snprintf(path, sizeof(path), "%s.status%u", devices[0], node);

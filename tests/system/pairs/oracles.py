@@ -217,6 +217,8 @@ class Oracles:
 
     async def check_end_state(self) -> None:
         members = self.cluster.members
+        # The key of a retired host on an added LUN is removed after a delay (rule EVICT_AGAIN).
+        await wait_until(lambda: not any(h.list_registered_luns() for h in self.cluster.hosts if not h.is_member))
         await asyncio.gather(*map(self.check_status, members))
         status, output = await members[0].administer("verify")
         if status:

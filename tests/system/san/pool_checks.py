@@ -118,6 +118,12 @@ def map_without_lock(host: Guest, lv: str) -> Iterator[None]:
     host.wait_for(f"! dmsetup table vg-{lv} | grep linear")
 
 
+def read_key(host: Guest, device: str) -> int:
+    """Return the key that the host has registered on a LUN of the pool."""
+    keys = (int(key, 16) for key in host.run(f"sg_persist -k {device} | grep '^ *0x'").split())
+    return next(key for key in keys if key >> 40 & 0xff == host.number)
+
+
 def freeze_and_evict(victim: Guest, survivor: Guest) -> None:
     """Take the LV of a paused host, which then continues to write and has to rejoin the pool."""
     lv = victim.name

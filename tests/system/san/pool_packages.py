@@ -11,7 +11,7 @@ from arrays import ARRAY, boot_lab
 from faults import measure_join, read_event_uptime
 from lab import A, B, BUILD, LAN, PATH1, PATH2, WORK, find_package, require
 from pool_checks import (Writer, expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_locks,
-                         map_without_lock, show, wait_until_started)
+                         map_without_lock, read_key, show, wait_until_started)
 
 
 def build_image() -> None:
@@ -84,9 +84,30 @@ def remove_lun() -> None:
     expect_keys("data2", "NO")
 
 
+def add_lun_on_a() -> None:
+    show(A, f"ringfence change --local --device-add /dev/disk/by-id/dm-uuid-mpath-{ARRAY.wwid('data2')}")
+
+
+def check_missed_key() -> None:
+    """A host loses power just after it has registered on a new LUN. It loses that key too (rule EVICT_AGAIN)."""
+    key = read_key(B, "/dev/mapper/data")
+    path = "/dev/$(ls /sys/block/$(basename $(realpath /dev/mapper/data2))/slaves | head -n 1)"
+    B.run(f"sync && sg_persist --out --register -S {key:x} {path} && sg_persist --out --reserve -T 7 -K {key:x} {path}")
+    B.power_off()
+    show(A, "lvchange -aey vg/b && lvchange -an vg/b")
+    expect_keys("data2", "1")
+    with expect_no_disruption(A):
+        add_lun_on_a()
+        A.wait_for("journalctl -b -u ringfenced | tac | sed '/add-devices/q' | grep host-evicted")
+    expect_keys("data2", "2")
+    B.power_on()
+    wait_until_booted(B)
+    show(B, "lvchange -aey vg/b")
+
+
 def check_eviction_during_add() -> None:
     """A host is evicted although only the other host has added a LUN. A repetition completes the change."""
-    show(A, f"ringfence change --local --device-add /dev/disk/by-id/dm-uuid-mpath-{ARRAY.wwid('data2')}")
+    add_lun_on_a()
     freeze_and_evict(B, A)
     with expect_no_disruption(A, B):
         show(B, "ringfence change --device-add /dev/mapper/data2")
@@ -305,8 +326,8 @@ def check_freeze() -> None:
 STEPS: dict[str, Callable[[], None]] = {
     "boot": boot, "pool": create_pool, "setup": create_vg, "restart": check_restarts, "freeze": check_freeze,
     "power-loss": check_power_loss, "add-lun": add_lun, "filesystem": check_filesystem, "remove-lun": remove_lun,
-    "evict-add": check_eviction_during_add, "global-lock": check_global_lock, "isolation": check_isolation,
-    "daemon-down": check_daemon_down, "change": change_area, "add-volume": add_volume,
-    "slow-udev": check_slow_udev, "reboot": check_reboot, "busy-reboot": check_busy_reboot, "remove": check_removal,
-    "add-pool": add_pool,
+    "missed-key": check_missed_key, "evict-add": check_eviction_during_add, "global-lock": check_global_lock,
+    "isolation": check_isolation, "daemon-down": check_daemon_down, "change": change_area,
+    "add-volume": add_volume, "slow-udev": check_slow_udev, "reboot": check_reboot, "busy-reboot": check_busy_reboot,
+    "remove": check_removal, "add-pool": add_pool,
 }

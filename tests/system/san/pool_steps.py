@@ -11,7 +11,7 @@ import pool_lab
 from arrays import ARRAY
 from lab import LAN, WORK, read_setup_commands, require, wait_until
 from pool_checks import (Writer, expect_failure, expect_locked, expect_no_disruption, freeze_and_evict, list_holders,
-                         list_locks, read_field, require_limit, show, wait_until_started)
+                         list_locks, read_field, read_key, require_limit, show, wait_until_started)
 from pool_lab import A, B, DATA, LOG, QUORUM, Machine, on_both
 
 SUSPECT_S = 3.5  # The suspect timeout of the profile `san`.
@@ -375,11 +375,7 @@ def takeover() -> None:
 @step
 def unsettled() -> None:
     """A host that dies while it changes its key keeps its locks until its power-off is confirmed."""
-    def read_key(host: Machine) -> int:
-        keys = (int(key, 16) for key in A.run(f"sg_persist -k {FIRST_PATH} | grep '^ *0x'").split())
-        return next(key for key in keys if key >> 40 & 0xff == host.number)
-
-    marked = read_key(B) | UNSETTLED
+    marked = read_key(B, FIRST_PATH) | UNSETTLED
     B.run(f"kill -STOP $(pidof ringfence-fencer) && sg_persist --out --register-ignore -S {marked:x} {FIRST_PATH}")
     B.power_off()
     expect_failure(A, "lvchange -aey vg/b", "lock failed")
