@@ -51,7 +51,7 @@ def marks() -> Facts:
 
 
 def commands() -> Facts:
-    rules = " ".join(re.findall(r"^([a-z][\w -]*):", sources("Makefile", "[dfmt]*/**/*.mk"), re.M)).split()
+    rules = " ".join(re.findall(r"^([a-z][\w $()-]*):", sources("Makefile", "[dfmt]*/**/*.mk"), re.M)).split()
     for page in pages.all_pages():
         marked = re.findall(r"`([^`]+)`", pages.without_blocks(pages.read(page)))
         for phrase in sorted({" ".join(phrase.split()) for phrase in marked}):
