@@ -24,7 +24,7 @@ demo-pool:
 	@tests/system/san/demo-pool $(STEPS)
 
 check-pool-packages: deb-next test-programs
-	@PACKAGES=1 tests/system/san/demo-pool
+	@PACKAGES=1 tests/system/san/demo-pool $(STEPS)
 
 check-incus check-ansible-san check-selinux:
 	+@$(rf_make) test-programs
