@@ -7,8 +7,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from lab import (HERE, HOSTS, LUNS, NETWORKS, PATH1, PATH2, TOP, WORK, Guest, create_file, fetch_kernel, in_parallel,
-                 require, run, wait_until)
+from lab import (HERE, HOSTS, LUNS, NETWORKS, PATH1, PATH2, TOP, WORK, Guest, boot_new, create_file, fetch_kernel,
+                 in_parallel, require, run, wait_until)
 from wire import FCP_COMMAND, drop_frames
 
 PORTALS = {path: f"{NETWORKS[path]}.10" for path in (PATH1, PATH2)}
@@ -317,6 +317,6 @@ ARRAY = Lio()
 def boot_lab(settings: str = "") -> None:
     """Boot new hosts and ARRAY, and log the hosts in."""
     ARRAY.create()
-    in_parallel(lambda host: host.boot_new(), HOSTS.values())
+    boot_new(HOSTS.values())
     in_parallel(lambda host: host.run("apt-get update"), HOSTS.values())
     in_parallel(lambda host: ARRAY.attach(host, settings), HOSTS.values())

@@ -16,7 +16,7 @@ import sys
 import time
 import uuid
 import zlib
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from pathlib import Path
@@ -247,6 +247,7 @@ class DebianGuest(Guest):
         (root / "usr/sbin/policy-rc.d").unlink()
 
     def create_disk(self) -> None:
+        """No other thread may start a process meanwhile, because an inherited file would keep the mount busy."""
         root = self.file("mount")
         root.mkdir(exist_ok=True)
         run("cp", "--sparse=always", WORK / f"{self.release}.img", self.file("img"))
@@ -283,11 +284,6 @@ class Host(DebianGuest):
         """Run a shell command. If `typed` is given, the command has a terminal with that input."""
         return subprocess.run([*self.ssh("-tt" if typed else "-T"), f"cd /srv; {command}"], input=typed, timeout=600,
                               errors="replace", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-
-    def boot_new(self) -> None:
-        self.create_disk()
-        self.power_on()
-        self.wait_for("true")
 
     def save(self) -> None:
         """Store the memory of this host, and power it off. The memory is valid as long as the disk is unchanged."""
@@ -352,6 +348,17 @@ def run_steps(steps: dict[str, Callable[[], None]], names: list[str], save_logs:
         run_keeping_logs(steps[name], save_logs)
         print(f"ok {name} ({time.monotonic() - start:.0f} s)")
     print(f"{PROGRAM}: PASS")
+
+
+def boot_new(hosts: Collection[Host]) -> None:
+    """Give each host a new disk, and wait until all of them have booted."""
+    def boot(host: Host) -> None:
+        host.power_on()
+        host.wait_for("true")
+
+    for host in hosts:
+        host.create_disk()
+    in_parallel(boot, hosts)
 
 
 def save_journals() -> None:

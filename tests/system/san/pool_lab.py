@@ -130,7 +130,8 @@ def start() -> None:
     (WORK / "key").unlink(missing_ok=True)
     subprocess.run([lab.BUILD / "bin/ringfence", "keygen", WORK / "key"], check=True, capture_output=True)
     ARRAY.create()
-    on_both(Machine.create_disk)
+    A.create_disk()
+    B.create_disk()
     on_both(Machine.boot)
 
 
