@@ -329,12 +329,16 @@ task_change_luns() {
 	pool_task data2 $HAS_LUN change vms "${options[HAS_LUN]}" "${POOL_LUN}data2" --yes
 }
 
+# The command restarts each daemon, which must be back within the shortest lease of the volume and the pool.
+# The profile `fast` leaves 0.9 s for that, but a restart can take 1.3 s while four labs share two cores.
 task_change_pool() {
 	local suspect
 	task_add_pool
+	run "$RUNNER" ringfence change vol0 --lease 4s --yes || fail "the lease of the volume cannot be changed"
 	POOL_DISK=$((3 - POOL_DISK)) POOL_NODES=$((POOL_NODES + RANDOM % 2))
 	pick suspect 500ms 600ms
-	pool_task "quorum$POOL_DISK" 1 change vms --disks "${POOL_LUN}quorum$POOL_DISK" --nodes $POOL_NODES --suspect "$suspect" --yes
+	pool_task "quorum$POOL_DISK" 1 change vms --disks "${POOL_LUN}quorum$POOL_DISK" --nodes $POOL_NODES \
+		--suspect "$suspect" --lease 4s --yes
 }
 
 # ---- the whole cluster ----
