@@ -470,6 +470,8 @@ static bool is_subscription(const struct rf_ctl_request *q)
 		return false;
 	if (q->verb == RF_CTL_WATCH && !q->volume[0])
 		return true;
+	if (q->verb == RF_CTL_SESSION && q->node == RF_CTL_SESSION_REATTACH)
+		return false; /* op_find_session() finds no session, so the request fails. */
 	return (q->verb == RF_CTL_WATCH || q->verb == RF_CTL_RUN ||
 		(q->verb == RF_CTL_SESSION && q->epoch)) &&
 	       op_find(NULL, q->volume) >= 0;
