@@ -14,8 +14,10 @@ LAB_HOST=(- san-a.example.org SAN-B)
 fence() {
 	local i=$1
 	shift
+	# shellcheck disable=SC2016
 	printf '%s\n' "nodename=ignored" "pcmk_unknown=1" "# a comment" "config=$LAB/node$i.conf" "$@" |
-		in_node "$i" env PATH="$LAB_BIN:$PATH" "$agent"
+		in_node "$i" env PATH="$LAB_BIN:$PATH" \
+			unshare --uts sh -c 'hostname "$1" && exec "$2"' sh "${LAB_HOST[i]}" "$agent"
 }
 
 expect_exit 0 env -i "$agent" -o metadata
@@ -64,11 +66,22 @@ grep -q 'acknowledged the stop request' "$LAB/out" || lab_fail "off: $(cat "$LAB
 expect "the node was told" lab_has_logged 2 ' stop-ordered '
 expect_exit 2 fence 1 action=status plug=2
 expect_exit 1 fence 1 action=on plug=2
+# Pacemaker can pass the failed request of the fenced host to the survivor.
+expect_exit 1 fence 1 action=off plug=1
+grep -q 'all other nodes are fenced' "$LAB/out" || lab_fail "off of the survivor: $(cat "$LAB/out")"
+expect_exit 0 fence 1 action=status plug=1
 lab_stop_node 2
 lab_node 2
 must 8 "who was restarted is on, though nobody took the order back" fence 1 action=status plug=2
 must 8 "it is back" fence 2 action=on plug=2
 expect_exit 0 fence 1 action=status plug=2
+
+# A host can fence itself while another node remains.
+expect_exit 0 fence 2 action=off plug=2
+expect_exit 2 fence 1 action=status plug=2
+lab_stop_node 2
+lab_node 2
+must 8 "node 2 has rejoined" fence 2 action=on plug=2
 
 # A stopped process cannot answer. Only the disk is asked: no daemon is left here. That its
 # leases run out proves nothing, its application may write on; off is success when another
