@@ -66,7 +66,7 @@ grep -q 'acknowledged the stop request' "$LAB/out" || lab_fail "off: $(cat "$LAB
 expect "the node was told" lab_has_logged 2 ' stop-ordered '
 expect_exit 2 fence 1 action=status plug=2
 expect_exit 1 fence 1 action=on plug=2
-# Pacemaker can pass the failed request of the fenced host to the survivor.
+# Pacemaker can pass the failed request of the fenced host to the survivor (rule LAST_SURVIVOR).
 expect_exit 1 fence 1 action=off plug=1
 grep -q 'all other nodes are fenced' "$LAB/out" || lab_fail "off of the survivor: $(cat "$LAB/out")"
 expect_exit 0 fence 1 action=status plug=1

@@ -79,7 +79,7 @@ lab_heal 1
 lab_heal 2
 must 30 "Corosync has merged the partitions" has_two_members $winner
 # Pacemaker passes a request that the fenced node cannot serve to the target itself. The fenced node's own
-# request does this only if the LAN returns at the right moment, so the test makes another one.
+# request does this only if the LAN returns at the right moment, so the test makes another one (rule LAST_SURVIVOR).
 in_pm $winner stonith_admin --fence pm$winner --timeout 10 >"$LAB/out" 2>&1 && lab_fail "the survivor fenced itself"
 must 10 "the survivor refuses to fence itself" grep -rq 'all other nodes are fenced' "$LAB/pm$winner/var/log"
 never "${WATCH_SECONDS:-5}" "the survivor was fenced" has_stopped $winner
