@@ -18,7 +18,7 @@ mark=$("$LAB_BIN/rf-mark")
 plug "$first" down
 must 5 "the other one writes" lab_wrote_since "$mark"
 say "unplugged node $first: $LAB_GAP"
-expect "the leader says why" lab_has_logged "$first" ' isolated .*hears=1 beating=2'
+must 30 "the leader logs that it is isolated" lab_has_logged "$first" ' isolated .*hears=1 beating=2'
 must 3 "nodes show it" eval 'tool "$other" nodes | grep -Eq "^ *$first .*no-link"'
 plug "$first" up
 must 5 "there is a carrier again" lab_has_logged "$first" "has a carrier again"

@@ -29,7 +29,8 @@ rm "$LAB"/epochs-*
 dd if="$LAB/copy" of="$LAB_AREA" bs=1M oflag=direct conv=notrunc status=none
 lab_nodes 1 2 3
 must 30 "each node knows that the disk is behind" all_know
-grep -hq "NBD server has served epoch $served, but the quorum disk has epoch" "$LAB"/node?.log || lab_fail "not both epochs"
+must 30 "a node logs both epochs" \
+	grep -q "NBD server has served epoch $served, but the quorum disk has epoch" "$LAB"/node?.log
 grep -q "reason=disk_behind .* current=$served " "$LAB/target.log" || lab_fail "the target says nothing"
 spent=$(epoch)
 [ "$spent" -le $((old + 4)) ] || lab_fail "epochs $old to $spent were spent in vain"

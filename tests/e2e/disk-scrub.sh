@@ -45,6 +45,7 @@ tear $((mailbox2 * 4096))
 look_anew
 must 20 "a lost mailbox is shown" shown "^$LAB_AREA: The record 'mailbox of node 2' is corrupt or torn .*ringfence repair"
 expect "one record counts" metric 1
+must 30 "node 2 logs the damage" lab_has_logged 2 'damaged .*mailbox of node 2'
 [ "$(grep -c 'damaged .*mailbox of node 2' "$LAB/node2.log")" = 1 ] || lab_fail "not said once"
 expect_exit 1 tool 2 doctor --config "$LAB/node2.conf"
 expect_output "FAIL damage .*mailbox of node 2"

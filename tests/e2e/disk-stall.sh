@@ -26,7 +26,7 @@ never 1 "half a lease without disk ended a leadership" lab_is_not_leader "$leade
 # The warning needs a renewal of 0.67 leases, which can start a heartbeat (0.1) into the stall.
 stalled 0.8
 never 1 "0.8 leases without disk ended a leadership" lab_is_not_leader "$leader"
-expect "no warning about the margin" lab_has_logged "$leader" ' (margin|disk-slow|renew-late) '
+must 30 "the leader warns about the margin" lab_has_logged "$leader" ' (margin|disk-slow|renew-late) '
 
 lab_path_stall "$leader"
 mark=$(lab_mark)

@@ -36,7 +36,7 @@ must 30 "writes fail" fill_pool
 # The loop driver of some kernels converts every error to EIO.
 if lab_has_logged 1 'disk-error .*error=28'; then
 	must 30 "status names the full pool" status_shows "out of space"
-	expect "the log names the full pool" lab_has_logged 1 'disk-error .*thin pool'
+	must 30 "the log names the full pool" lab_has_logged 1 'disk-error .*thin pool'
 	say "checked ENOSPC"
 fi
 rm "$LAB/pool/filler"

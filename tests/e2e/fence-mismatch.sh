@@ -42,6 +42,6 @@ must 8 "doctor names the pair" doctor_says 1 \
 must 15 "node 2 leads" eval 'tool 1 handover "$LAB_VOLUME" --to 2 >/dev/null 2>&1; lab_is_leader 2'
 must 8 "node 1 names it" says 1 '^vol0: Node 2 \(.*\) uses fence expiry, this host uses target. If that node hangs'
 expect "and lists it" lists 1 target expiry
-expect "its log has it" lab_has_logged 1 ' fence-differs .*node=2'
+must 30 "node 1 logs the different fence" lab_has_logged 1 ' fence-differs .*node=2'
 expect "of node 2 its own is the weakest" says 2 '^vol0: advisory only'
 say "fences: equal, different, named"

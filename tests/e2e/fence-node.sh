@@ -36,7 +36,7 @@ expect_output 'is still running'
 expect_exit 0 rf --json fence "$victim" --wait "$LAB_AREA"
 expect_output '"way": "answered"'
 expect_output '"verified": true'
-expect "the node says that it was ordered" lab_has_logged "$victim" ' stop-ordered '
+must 30 "the node logs the stop request" lab_has_logged "$victim" ' stop-ordered '
 must 5 "another node leads" lab_find_other_leader "$victim"
 never 1 "a node that was told to stop leads" lab_is_leader "$victim"
 # Once more: there is nothing left to do, and it says the same.

@@ -17,7 +17,7 @@ lab_node 1
 must 10 "node 1 leads" lab_is_leader 1
 lab_node 2
 must 10 "node 2 reports the lists" status_has 2 'unsafe-fence: Node 1 lists different devices .*\(2 there, 1 here\)'
-expect "its log has the fault" lab_has_logged 2 ' degraded .*cause=unsafe-fence'
+must 30 "node 2 logs the fault" lab_has_logged 2 ' degraded .*cause=unsafe-fence'
 lab_stop_node 2
 LAB_DATA="$LAB_AREA, $LAB_DEV" lab_conf 2 >"$LAB/node2.conf"
 lab_node 2

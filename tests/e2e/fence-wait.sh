@@ -35,7 +35,7 @@ lab_node 2
 expect_exit 0 rf --json fence 1 --wait --timeout 20 "$LAB_AREA"
 mark=$(lab_mark)
 expect_output '"way": "aborted"'
-expect "node 2 has shut it out" lab_has_logged 2 ' out .*way=aborted'
+must 30 "node 2 logs the abort" lab_has_logged 2 ' out .*way=aborted'
 never 1 "an application wrote after its node was reported fenced" writes_on "$mark"
 expect "it tried to" lab_is_running "${LAB_WRITER[1]}"
 lab_signal CONT 1 >/dev/null

@@ -52,9 +52,9 @@ mark=$(lab_mark)
 tool "$first" resign "$LAB_VOLUME" >/dev/null 2>&1
 must 8 "somebody else writes" lab_wrote_since "$mark"
 say "after the resignation: $LAB_GAP"
-expect "the gate that could not be shut was said" lab_has_logged "$first" ' (undrained|superseded|closed) '
+must 30 "the leader logs the end of its access" lab_has_logged "$first" ' (undrained|superseded|closed) '
 must 8 "another fencer is there" has_fencer "$first"
-expect "the log says so" lab_has_logged "$first" 'fencer .*was restarted'
+must 30 "the daemon logs the restart of the fencer" lab_has_logged "$first" 'fencer .*was restarted'
 
 # It leads again, with the other one.
 drained() { ! tool "$first" status | grep -q undrained; }
@@ -70,7 +70,7 @@ for k in 1 2 3; do
 	kill -KILL "$(fencer_of "${LAB_DAEMON[$first]}")"
 	must 3 "its death $k is seen" eval '! has_fencer "$first"'
 done
-expect "the wait grows" [ "$(grep -o 'restarted in [0-9]* ms' "$LAB/node$first.log" | grep -o '[0-9]*' | sort -n | tail -n 1)" -ge 2000 ]
+must 30 "the wait grows to 2 s or more" lab_has_logged "$first" 'restarted in ([2-9]|[0-9]{2,})[0-9]{3} ms'
 mark=$("$LAB_BIN/rf-mark")
 wrote() { [ "$("$LAB_BIN/rf-gap" --last "$LAB"/write[0-9]*.log)" -gt "$mark" ]; }
 must 15 "somebody writes" wrote

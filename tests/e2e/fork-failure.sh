@@ -64,5 +64,5 @@ node
 must 8 "it leads with two" lab_is_leader 1
 expect "with a chain" has_fencer chain
 cannot_wait "a chain" 'chain: Failed to restart the fencer process for the target fence: Resource temporarily unavailable'
-expect "the same chain" lab_has_logged 1 'chain: Restarted the fencer process for the target fence'
+must 30 "the daemon restarts the same chain" lab_has_logged 1 'chain: Restarted the fencer process for the target fence'
 say "no-process: said at the start, tried again and again after it"

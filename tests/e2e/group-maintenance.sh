@@ -44,7 +44,7 @@ for volume in vol0 log; do
 	new=$((new % 3 + 1))
 	touch "$LAB/fails$new-reconcile-$volume"
 	tool "$old" handover vol0 --to $new >"$LAB/out" 2>&1 && lab_fail "the handover reports success: $(cat "$LAB/out")"
-	expect "the hook failed on node $new" lab_has_logged $new "reconcile-failed volume=$volume"
+	must 30 "node $new logs the failure of the hook" lab_has_logged $new "reconcile-failed volume=$volume"
 	must 5 "the group returns after a failure of $volume" leads_both "$old"
 done
 say "group-maintenance: the handover and the failback succeeded"

@@ -42,7 +42,7 @@ mark=$(lab_mark)
 lab_cut "$first"
 must 15 "the other one writes" lab_wrote_since "$mark"
 say "node $first cut off: $LAB_GAP"
-expect "the leader says why" lab_has_logged "$first" " unhealthy .*to=$other "
+must 30 "the leader logs the cause" lab_has_logged "$first" " unhealthy .*to=$other "
 lab_heal "$first"
 must 10 "it has the gateway again" barred 0
 expect "the volume stays where it is" lab_is_leader $other

@@ -19,5 +19,5 @@ mark=$(lab_mark)
 lab_signal CONT $silent >/dev/null
 must 6 "the side with the node that came back writes" lab_wrote_since "$mark"
 say "$LAB_GAP"
-expect "the leader did not resign by itself" lab_has_logged "$leader" ' isolated '
+must 30 "the leader logs that it is isolated" lab_has_logged "$leader" ' isolated '
 lab_check

@@ -25,7 +25,7 @@ expect_exit 0 tool 2 pause # once more is since the first time
 lab_kill_node 2
 lab_node 2
 must 8 "node 2 is back" lab_knows_leader 2 1
-expect "it says that it is still paused" lab_has_logged 2 'This node was paused before the daemon restarted'
+must 30 "node 2 logs that it is still paused" lab_has_logged 2 'This node was paused before the daemon restarted'
 must 3 "its slot says so" eval 'tool 1 nodes | grep -Eq "^ *2 .*paused"'
 [ "$(($(since) / 1000))" = $((first / 1000)) ] || lab_fail "since $(since), not $first"
 tool 2 status >"$LAB/out"

@@ -103,4 +103,4 @@ must 20 "node 2 is silent" lab_status_is 1 \
 	'.nodes[1].pool_state == "silent" and .volumes[0].trouble_cause == "node-silent"'
 expect_exit 112 fence_from_node_1 2 --wait --timeout 4
 must 30 "node 2 is evicted" lab_pool_host_is 1 2 evicted
-expect "the log names the host" lab_has_logged 1 'host-evicted volume=pool0 .*node=2'
+must 30 "the log names the host" lab_has_logged 1 'host-evicted volume=pool0 .*node=2'

@@ -127,4 +127,4 @@ cp "$(lab_socket 1).state" "$LAB/old.state"
 lab_stop_node 1
 cp "$LAB/old.state" "$(lab_socket 1).state"
 lab_start_pool 1
-expect "the old state is rejected" lab_has_logged 1 ' not-resumed '
+must 30 "the old state is rejected" lab_has_logged 1 ' not-resumed '

@@ -27,7 +27,8 @@ FAULT='.volumes[0].trouble_cause == "unsafe-fence"'
 
 say "The standby has never seen the reservation, so the hosts do not share their reservations."
 must 30 "the standby reports the fault" lab_status_is "$standby" "$FAULT"
-expect "the fault names the leader" lab_has_logged "$standby" "reservation of node $leader is not visible"
+# The status shows a fault at once, but the daemon logs it from a timer (fault_notify.c).
+must 30 "the fault names the leader" lab_has_logged "$standby" "reservation of node $leader is not visible"
 must 30 "the leader has no standby" lab_status_is "$leader" '.volumes[0].standby == null'
 show_reservation "$leader" "$standby"
 must 30 "the fault clears" lab_status_is "$standby" "$FAULT | not"

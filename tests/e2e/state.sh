@@ -121,7 +121,7 @@ must 8 "node 2 leads" lab_is_leader 2
 [ "$(tool 2 work begin "$LAB_VOLUME" copy:7)" = repeated ] || lab_fail "not counted as repeated"
 [ "$(keys 2 node) $(keys 2 times)" = "2 2" ] || lab_fail "now node 2's: $(keys 2 times)"
 [ "$(keys 2 text)" = "copy of segment 7" ] || lab_fail "its text: $(keys 2 text)"
-expect "in the log" lab_has_logged 2 "id=copy:7: This work item was started again"
+must 30 "node 2 logs the repeated work item" lab_has_logged 2 "id=copy:7: This work item was started again"
 tool 2 metrics >"$LAB/figures"
 grep -q "^ringfence_work_repeated_total{volume=\"$LAB_VOLUME\"} 1\$" "$LAB/figures" || lab_fail "not in the figures"
 grep -q "^ringfence_work_unfinished{volume=\"$LAB_VOLUME\"} 1\$" "$LAB/figures" || lab_fail "not unfinished"

@@ -50,5 +50,5 @@ start_with_node_1_leading 'so its writes can continue'
 lines=$(lab_count_log_lines 2)
 lab_kill_with_holder 1
 must 10 "node 2 takes over" lab_is_leader 2
-expect "node 2 has waited for the lease" lab_has_logged_since 2 "$lines" ' out .*node=1 .*way=expired'
+must 30 "node 2 has waited for the lease" lab_has_logged_since 2 "$lines" ' out .*node=1 .*way=expired'
 expect_exit 112 rf fence 1 --wait --timeout 3 "$LAB_AREA"

@@ -26,10 +26,11 @@ for i in 1 2 3; do
 	must 3 "its health says why it had to" health $i no-multicast
 done
 for i in 1 2 3; do
+	must 30 "node $i logs the fault" lab_has_logged $i ' warning degraded .*cause=no-multicast '
 	[ "$(grep -c ' warning degraded .*cause=no-multicast ' "$LAB/node$i.log")" = 1 ] || lab_fail "not said once"
 done
 lab_find_leader
 lab_kill_node "$LAB_LEADER"
 must 5 "a failover" lab_find_leader
-expect "by votes over the network" lab_has_logged "$LAB_LEADER" ' quorum .* votes=2 '
+must 30 "the new leader logs votes from the network" lab_has_logged "$LAB_LEADER" ' quorum .* votes=2 '
 say "multicast died: heard by unicast, said once"

@@ -29,7 +29,7 @@ mode=automatic
 lab_conf 1 >"$LAB/node1.conf"
 lab_nodes 1
 must 8 "it leads" lab_find_leader
-expect "the log says that there is none" lab_has_logged 1 'watchdog: .*Continuing without a watchdog'
+must 30 "the daemon logs that it has no watchdog" lab_has_logged 1 'watchdog: .*Continuing without a watchdog'
 expect_exit 0 tool 1 status
 grep -q "^watchdog: none: .*no-watchdog" "$LAB/out" || lab_fail "status: $(cat "$LAB/out")"
 expect_exit 0 tool 1 --json status
@@ -58,7 +58,8 @@ lab_kill_with_holder 1
 printf '%s vol0 did not drain within 500 ms\n' 0000-another-boot >"$LAB/var/watchdog"
 one_life
 must 20 "the next incarnation leads" lab_find_leader
-expect "the log says why" lab_has_logged 1 'watchdog: This host was reset by the watchdog because volume vol0 did not drain within 500 ms'
+must 30 "the daemon logs the cause of the reset" lab_has_logged 1 \
+	'watchdog: This host was reset by the watchdog because volume vol0 did not drain within 500 ms'
 expect_exit 0 tool 1 status
 grep -q '^reset by watchdog: vol0 did not drain' "$LAB/out" || lab_fail "status: $(cat "$LAB/out")"
 expect "the history says which leadership that was" [ "$(ended)" = "$stuck" ]

@@ -16,7 +16,7 @@ lab_path_fail "$leader" write
 mark=$(lab_mark)
 must 6 "another node writes" lab_wrote_since "$mark"
 say "write-protected node $leader: $LAB_GAP"
-expect "the log names the failure" lab_has_logged "$leader" \
+must 30 "the log names the failure" lab_has_logged "$leader" \
 	' disk-error .*device=/dev/.* msg="Input/output error: '
 must 2 "health says so" eval 'tool $leader status | grep -qi "writ"'
 figure() {

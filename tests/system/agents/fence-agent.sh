@@ -63,7 +63,7 @@ expect_exit 0 fence 1 action=on plug=2
 # A node that is alive obeys; it stays off until its daemon is restarted.
 expect_exit 0 fence 1 $'\xef\xbb\xbfAction = "OFF"\r' $'plug = 2\r'
 grep -q 'acknowledged the stop request' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
-expect "the node was told" lab_has_logged 2 ' stop-ordered '
+must 30 "node 2 logs the stop request" lab_has_logged 2 ' stop-ordered '
 expect_exit 2 fence 1 action=status plug=2
 expect_exit 1 fence 1 action=on plug=2
 # Pacemaker can pass the failed request of the fenced host to the survivor (rule LAST_SURVIVOR).
