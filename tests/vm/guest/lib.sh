@@ -192,8 +192,11 @@ serve_commands() {
 	stty -F "$orders" raw -echo
 	exec 8<>"$orders" 9>&1
 	echo "$1 listens"
-	while read -r id line <&8; do
-		eval "$line" </dev/null >/tmp/said 2>&1 8>&-
+	# If a background job exits, `read` in BusyBox's ash starts again and loses the characters that it has
+	# received (shell_builtin_read() in shell/shell_common.c). A subshell has no jobs.
+	while line=$(read -r line <&8 && printf %s "$line"); do
+		id=${line%% *}
+		eval "${line#"$id"}" </dev/null >/tmp/said 2>&1 8>&-
 		rc=$?
 		sed "s/^/$id: /" /tmp/said
 		echo "did $id $rc"
