@@ -92,6 +92,8 @@ matches "a lease resumes during a storage outage" "ok 1*" "$(request 2 'grant 1'
 set_paths 2 running
 matches "the lease continues after the outage" "ok 1*" "$(request 2 'verify 1')"
 
+# For one grace period, a new fencer expects a late REGISTER of its predecessor (rule PR_POOL_LATE).
+lasts 250
 matches "host 2 leaves" "ok 1*unregistered*" "$(request 2 'revoke 1')"
 began=$(uptime_cs)
 matches "a host that has left needs no wait" "ok 2*reset*" "$(evict 1 2 2)"
