@@ -33,6 +33,7 @@ fill_pool() {
 	status_shows "fails writes"
 }
 must 30 "writes fail" fill_pool
+must 30 "the daemon logs the failed write" lab_has_logged 1 ' disk-error '
 # The loop driver of some kernels converts every error to EIO.
 if lab_has_logged 1 'disk-error .*error=28'; then
 	must 30 "status names the full pool" status_shows "out of space"

@@ -46,15 +46,16 @@ first=$LAB_LEADER
 # It dies, and the leadership has to end before another one is there.
 fencer=$(fencer_of "${LAB_DAEMON[$first]}")
 expect "the leader has a fencer" [ -n "$fencer" ]
+line=$(lab_count_log_lines "$first")
 kill -KILL "$fencer"
-must 3 "the daemon says that its fencer died" lab_has_logged "$first" 'fencer .*The fencer exited'
+must 3 "the daemon says that its fencer died" lab_has_logged_since "$first" "$line" 'fencer .*The fencer exited'
 mark=$(lab_mark)
 tool "$first" resign "$LAB_VOLUME" >/dev/null 2>&1
 must 8 "somebody else writes" lab_wrote_since "$mark"
 say "after the resignation: $LAB_GAP"
-must 30 "the leader logs the end of its access" lab_has_logged "$first" ' (undrained|superseded|closed) '
+must 30 "the leader logs the end of its access" lab_has_logged_since "$first" "$line" ' (undrained|superseded|closed) '
 must 8 "another fencer is there" has_fencer "$first"
-must 30 "the daemon logs the restart of the fencer" lab_has_logged "$first" 'fencer .*was restarted'
+must 30 "the daemon logs the restart of the fencer" lab_has_logged_since "$first" "$line" 'fencer .*was restarted'
 
 # It leads again, with the other one.
 drained() { ! tool "$first" status | grep -q undrained; }

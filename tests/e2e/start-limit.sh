@@ -40,7 +40,7 @@ must 5 "it says what it waits for" told '^STATUS=joining: \(Waiting for\|Checkin
 must 10 "ready" told '^READY=1'
 expect "READY before the wait was over" eval \
 	'[ "$(grep -n EXTEND_TIMEOUT "$LAB/told" | head -n 1 | cut -d: -f1)" -lt "$(grep -n READY "$LAB/told" | cut -d: -f1)" ]'
-must 30 "the daemon logs the wait" lab_has_logged_since 1 "$lines" 'wait'
+must 30 "the daemon logs the wait" lab_has_logged_since 1 "$lines" ' join-wait '
 must 8 "it leads again" lab_is_leader 1
 must 5 "the status says that" told '^STATUS=.*lead'
 lab_stop_node 1
