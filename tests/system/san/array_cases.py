@@ -336,15 +336,17 @@ def cut_array_power(trial: Trial) -> str:
     require("Initiator:" in after, f"The array has lost the reservation: {after}")
     in_parallel(array.wait_for_paths, (A, B))
     if isinstance(trial.cluster, Pool):
-        # Rule EVICT_OWN_IO would delay the eviction of the next case for this long after the outage.
         trial.cluster.wait_until_protected()
-        timing = A.query("timing")
-        time.sleep((timing["lease_ms"] + timing["suspect_ms"]) / 1000)
     return "reservation restored"
 
 
 def cut_host_power(trial: Trial) -> str:
     """The leader, or the host that created the reservation of the pool, loses power. This case is the last."""
+    if isinstance(trial.cluster, Pool):
+        # Rule EVICT_OWN_IO delays an eviction for up to this long after the storage outage of an earlier case.
+        # That time does not pass on a host while a case freezes it.
+        timing = A.query("timing")
+        time.sleep((timing["lease_ms"] + timing["suspect_ms"]) / 1000)
     promise = trial.cluster.read_promise()
     trial.cluster.await_takeover(trial.other)
     before, start = read_medium(-512, 512), time.monotonic()
