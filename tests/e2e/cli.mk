@@ -24,6 +24,7 @@ E2E_TESTS += \
 	tests/e2e/tutorial.sh \
 	tests/e2e/troubleshooting.sh \
 	tests/e2e/options.sh \
+	tests/e2e/system-calls.sh \
 	tests/e2e/rotate-key.sh \
 	tests/e2e/run.sh \
 	tests/e2e/state.sh \

@@ -22,6 +22,7 @@ create_mocks() {
 	END
 	cat >"$LAB/bin/ringfence" <<-END
 		#!/bin/bash
+		[ "\$1" != --sys ] || exec "$LAB_BIN/ringfence" "\$@"
 		[ ! -e "$LAB/\$1.fails" ] &&
 			exec "$LAB_BIN/ringfence" --socket "$(lab_socket 2)" "\$1" --config "$LAB/node2.conf" "\${@:2}"
 	END

@@ -136,6 +136,24 @@ static void record_format_is_stable_and_validated(void **state)
 	assert_int_equal(lvm_record_write(&at, LVM_RECORD_RESOURCE, &record), -EMSGSIZE);
 }
 
+static void write_test_spares_the_record_and_reports_errors(void **state)
+{
+	struct lvm_record record = {.name = "lvm_vg"};
+	struct sl_location at = {0};
+	char byte;
+
+	(void)state;
+	strcpy(at.path, paths[0]);
+	assert_int_equal(lvm_record_write(&at, LVM_RECORD_LOCKSPACE, &record), 0);
+	put(0, 4096, "x", 1);
+	assert_int_equal(lvm_record_test_write(&at), 0);
+	assert_int_equal(pread(disks[0], &byte, 1, 4096), 1);
+	assert_int_equal(byte, 0);
+	assert_int_equal(lvm_record_read(&at, LVM_RECORD_LOCKSPACE, &record), 0);
+	at.offset = DISK_BYTES;
+	assert_int_equal(lvm_record_test_write(&at), -EMSGSIZE);
+}
+
 static void hyphens_in_names_are_decoded(void **state)
 {
 	char vg[LVM_NAME_BYTES];
@@ -155,6 +173,7 @@ int main(void)
 		DISK_TEST(metadata_of_another_vg_is_skipped),
 		DISK_TEST(failed_lun_accounts_for_one_pv),
 		DISK_TEST(record_format_is_stable_and_validated),
+		DISK_TEST(write_test_spares_the_record_and_reports_errors),
 		cmocka_unit_test(hyphens_in_names_are_decoded),
 	};
 

@@ -10,6 +10,7 @@
 #include "hosts/relay.h"
 #include "output.h"
 #include "status/verdict_lines.h"
+#include "system_calls.h"
 
 static const struct command commands[] = {
 #define GROUP(title)
@@ -92,6 +93,8 @@ int main(int argc, char **argv)
 	bool has_status = false, has_check = false;
 	int rc;
 
+	if (argc > 1 && !strcmp(argv[1], "--sys"))
+		return system_calls_run(argc - 2, argv + 2);
 	for (int i = 1; i < argc; i++) {
 		has_status |= !strcmp(argv[i], "status");
 		has_check |= has_status && !strcmp(argv[i], "--check");

@@ -93,6 +93,11 @@ int lvm_record_read(const struct sl_location *at, enum lvm_record_kind kind,
 /* Fills in the magic number, version and checksum of the written copy. */
 int lvm_record_write(const struct sl_location *at, enum lvm_record_kind kind,
 		     const struct lvm_record *record);
+/*
+ * Rewrites the unused block after the lockspace record at `at` with zeros, bypassing all
+ * caches. Returns 0 if the storage has accepted the write, or a negative errno.
+ */
+int lvm_record_test_write(const struct sl_location *at);
 
 /* Logs to syslog, because lvmlockd passes only an error number on to the LVM command. */
 

@@ -7,11 +7,13 @@
  * It polls the state instead of running as a hook, because some cases have no event: the daemon
  * lost its state in a crash, or an LVM command activated the lvmlock LV without a lease.
  */
+#include <endian.h>
 #include <err.h>
+#include <errno.h>
 #include <glob.h>
 #include <limits.h>
+#include <ringfence/control.h>
 #include <ringfence/error.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,12 +23,15 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/block.h"
+#include "daemon/lib/sys/program.h"
 #include "lockspace.h"
 
 #define RETRY_MAX_S 300u
 /* After a power loss, a host whose multipath devices queue I/O needs about 160 s to join. */
 #define LEASE_WAIT_S 300
 #define STOP_ATTEMPTS 5
+/* The global lock is in this slot of the lvmlock LV (GL_LOCK_BEGIN in lvm2). */
+#define GLOBAL_LOCK_SLOT 65ull
 
 struct lvm_vg {
 	char name[LVM_NAME_BYTES];
@@ -54,24 +59,18 @@ typedef bool vg_action(const char *pool, const struct lvm_vg *vg);
  * Starts and stops a shared VG with the commands of LVM. Each function returns true on success.
  */
 
-/*
- * Any command can hang on dead storage. timeout(1) sends SIGKILL to its whole process group,
- * including itself, so it does not wait for a command in an uninterruptible sleep.
- */
-#define RUN_WITHIN(...) \
-	run_command((const char *const[]){"timeout", "-sKILL", __VA_ARGS__, NULL})
-#define RUN(...) RUN_WITHIN("60s", __VA_ARGS__)
+/* Any command can hang on dead storage, so each has a time limit. */
+#define RUN_WITHIN(seconds, ...) run_command(seconds, (const char *const[]){__VA_ARGS__, NULL})
+#define RUN(...) RUN_WITHIN(60, __VA_ARGS__)
 
-static bool run_command(const char *const *argv)
+static bool run_command(unsigned seconds, const char *const *argv)
 {
-	pid_t pid;
-	int status,
-		error = posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)argv, environ);
+	const int status = rf_program_run_within(argv, seconds * 1000);
 
-	if (error)
+	if (status < 0)
 		return report_error(false, "Failed to run %s: %s.", argv[0],
-				    rf_error_text(error));
-	return waitpid(pid, &status, 0) == pid && status == 0;
+				    rf_error_text(-status));
+	return !status;
 }
 
 /*
@@ -92,7 +91,7 @@ static bool disconnect_device(const struct lvm_device *device, bool can_write)
 	       "Unmount it, or stop the program that uses it.",
 	       name);
 	return can_write ? RUN("dmsetup", "wipe_table", "--force", name)
-			 : RUN_WITHIN("5s", "dmsetup", "wipe_table", "--force", "--noflush",
+			 : RUN_WITHIN(5, "dmsetup", "wipe_table", "--force", "--noflush",
 				      "--nolockfs", name);
 }
 
@@ -300,21 +299,37 @@ static struct watch *get_watch(const char *pool)
 	return watch;
 }
 
+static void locate_lock_lv(const char *name, struct sl_location *at)
+{
+	*at = (struct sl_location){0};
+	snprintf(at->path, sizeof(at->path), "/dev/mapper/%s", name);
+}
+
+/*
+ * Returns true if the array accepts a write of this host in time, which proves that the host is
+ * not evicted. A child process writes, because the write can block forever.
+ */
+static bool can_write_within(unsigned seconds, const struct lvm_device *lock_lv)
+{
+	const pid_t pid = fork();
+	struct sl_location at;
+
+	if (pid)
+		return pid > 0 && !rf_program_wait_within(pid, seconds * 1000);
+	/* A blocked child must not keep the sessions of the monitor open. */
+	close_range(STDERR_FILENO + 1, ~0u, 0);
+	locate_lock_lv(lock_lv->name, &at);
+	_exit(lvm_record_test_write(&at) ? EX_IOERR : EX_OK);
+}
+
 /*
  * Returns false if the LVs must stop after the isolation timeout. Without a daemon, the timeout
  * is no evidence of an outage, so the write gets enough time for a path failover.
  */
 static bool may_keep_running(const char *pool, const struct lvm_vg *vg)
 {
-	/*
-	 * Test whether the array accepts a write of this host, which proves that it is not
-	 * evicted. The block after the lockspace record is always zero (see LOCKSPACE_BYTES).
-	 */
 	if (!vg->has_active_lvs || !*vg->lock_lv.name ||
-	    RUN_WITHIN(count_inactive_leases(pool) < 0 ? "180s" : "3s", "sh", "-c",
-		       "exec dd if=/dev/zero of=/dev/mapper/$0 bs=4096 seek=1 count=1 "
-		       "oflag=direct conv=nocreat status=none",
-		       vg->lock_lv.name))
+	    can_write_within(count_inactive_leases(pool) < 0 ? 180 : 3, &vg->lock_lv))
 		return true;
 	syslog(LOG_ERR,
 	       "VG %s: This host is isolated and cannot write, so it may have been evicted. "
@@ -380,6 +395,9 @@ static _Noreturn void monitor_pools(void)
 		struct ringfence_pool_info *listed;
 		int rc = ringfence_pool_list(NULL, &listed, NULL);
 
+		/* Collect the children that have exceeded their time limit. */
+		while (waitpid(-1, NULL, WNOHANG) > 0)
+			;
 		if (rc >= 0) {
 			ringfence_pool_list_free(pools, count);
 			pools = listed;
@@ -403,6 +421,28 @@ static int wait_for_leases(void)
 	return EX_TEMPFAIL;
 }
 
+/*
+ * Reads the records of an lvmlock LV, because lvmlockd misses changes by other hosts. Returns
+ * the exit status: the VG has the global lock, has it disabled, or is unreadable.
+ */
+static int query_global_lock(const char *lock_lv)
+{
+	struct lvm_record record;
+	struct sl_location at;
+
+	locate_lock_lv(lock_lv, &at);
+	if (lvm_record_read(&at, LVM_RECORD_LOCKSPACE, &record))
+		return RF_EXIT_CANNOT_TELL;
+	/* The flags 0x10 to 0x80 select slots of 1 to 8 MiB. */
+	at.offset = GLOBAL_LOCK_SLOT * ((le32toh(record.geometry) & 0xf0) >> 4) << 20;
+	if (lvm_record_read(&at, LVM_RECORD_RESOURCE, &record))
+		return RF_EXIT_CANNOT_TELL;
+	if (!strncmp(record.name, "GLLK", sizeof(record.name)))
+		return RF_EXIT_YES;
+	return strncmp(record.name, "_GLLK_disabled", sizeof(record.name)) ? RF_EXIT_CANNOT_TELL
+									   : RF_EXIT_NO;
+}
+
 int main(int argc, char **argv)
 {
 	const char *command = argc == 2 ? argv[1] : "";
@@ -414,7 +454,9 @@ int main(int argc, char **argv)
 		return wait_for_leases();
 	if (!strcmp(command, "stop"))
 		return stop_all_vgs() ? EX_OK : EX_UNAVAILABLE;
-	fputs("Usage: ringfence-lvm monitor|wait|stop\n"
+	if (argc == 3 && !strcmp(argv[1], "global-lock"))
+		return query_global_lock(argv[2]);
+	fputs("Usage: ringfence-lvm monitor|wait|stop|global-lock LV\n"
 	      "systemd runs this program. See ringfence-pools(7).\n",
 	      stderr);
 	return EX_USAGE;

@@ -91,3 +91,15 @@ int lvm_record_write(const struct sl_location *at, enum lvm_record_kind kind,
 	free(block);
 	return report_io_error(at, "write", rc);
 }
+
+int lvm_record_test_write(const struct sl_location *at)
+{
+	struct sl_location unused = *at;
+	void *zeros = rf_blockdev_alloc(RESOURCE_BYTES);
+	int rc;
+
+	unused.offset += RESOURCE_BYTES;
+	rc = zeros ? write_direct(&unused, zeros, RESOURCE_BYTES) : -ENOMEM;
+	free(zeros);
+	return rc;
+}

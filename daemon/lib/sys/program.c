@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -10,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "clock.h"
 #include "errmsg.h"
 #include "program.h"
 #include "ringfence/error.h"
@@ -128,4 +130,50 @@ bool rf_program_succeeds(char *const *argv, char *const *environment,
 	for (char *end; (end = strchr(why, '\n'));)
 		*end = end[1] ? ' ' : 0;
 	return !status;
+}
+
+int rf_program_wait_within(pid_t pid, uint32_t ms)
+{
+	const long long end_ms = rf_boot_ms() + ms;
+	sigset_t child, previous;
+	int status, rc;
+
+	/* A blocked SIGCHLD stays pending, so an exit after waitpid(2) is not missed. */
+	sigemptyset(&child);
+	sigaddset(&child, SIGCHLD);
+	sigprocmask(SIG_BLOCK, &child, &previous);
+	while (!(rc = waitpid(pid, &status, WNOHANG))) {
+		const long long left_ms = end_ms - rf_boot_ms();
+
+		if (left_ms <= 0)
+			break;
+		sigtimedwait(&child, NULL,
+			     &(struct timespec){left_ms / 1000, left_ms % 1000 * 1000000});
+	}
+	if (rc > 0) {
+		rc = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	} else if (rc < 0) {
+		rc = -errno;
+	} else {
+		kill(getpgid(pid) == pid ? -pid : pid, SIGKILL);
+		rc = -ETIMEDOUT;
+	}
+	sigprocmask(SIG_SETMASK, &previous, NULL);
+	return rc;
+}
+
+int rf_program_run_within(const char *const *argv, uint32_t ms)
+{
+	posix_spawnattr_t attributes;
+	pid_t pid;
+	int error = posix_spawnattr_init(&attributes);
+
+	if (error)
+		return -error;
+	/* If the parent has ignored SIGCHLD, the kernel would discard the exit status. */
+	signal(SIGCHLD, SIG_DFL);
+	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+	error = posix_spawnp(&pid, argv[0], NULL, &attributes, (char *const *)argv, environ);
+	posix_spawnattr_destroy(&attributes);
+	return error ? -error : rf_program_wait_within(pid, ms);
 }

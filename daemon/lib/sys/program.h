@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Checks whether a program could be executed, and runs programs that only test something. */
+/* Checks whether a program could be executed, and runs tests and programs with a time limit. */
 #ifndef RF_DAEMON_LIB_SYS_PROGRAM_H
 #define RF_DAEMON_LIB_SYS_PROGRAM_H
 
 #include <limits.h>
 #include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
 
 /* The directories in which systemd and the hooks search for programs (systemd.exec(5)). */
 #define RF_PROGRAM_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -31,5 +33,15 @@ bool rf_program_examine(struct rf_program *p, const char *name,
  */
 bool rf_program_succeeds(char *const *argv, char *const *environment,
 			 char why[RF_PROGRAM_TEXT_BYTES]);
+
+/*
+ * Waits at most `ms` for a child of a process with one thread. Returns its exit status, 128
+ * plus the number of a fatal signal, or a negative errno. After -ETIMEDOUT, the child and any
+ * process group that it leads have received SIGKILL. The child is not awaited then, because
+ * dead storage can keep it in an uninterruptible sleep.
+ */
+int rf_program_wait_within(pid_t pid, uint32_t ms);
+/* Runs a program in a new process group. Returns like rf_program_wait_within(). */
+int rf_program_run_within(const char *const *argv, uint32_t ms);
 
 #endif

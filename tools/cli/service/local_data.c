@@ -2,6 +2,7 @@
 /* Examines and copies the contents of the mount points with the script steps/local-data. */
 #include <blkid/blkid.h>
 #include <grp.h>
+#include <limits.h>
 #include <mntent.h>
 #include <pwd.h>
 #include <stdlib.h>
@@ -172,24 +173,23 @@ int spec_check_links(const struct service_spec *r)
 
 int spec_run_copy_step(const struct service_spec *r, const char *step)
 {
+	char program[sizeof("RINGFENCE=") + PATH_MAX] = "RINGFENCE=";
 	int rc = 0;
 
+	if (!realpath("/proc/self/exe", strchr(program, 0)))
+		return fail(RF_EXIT_IO, "Failed to find the file of this program: %m");
 	for (const struct spec_mount *m = r->mount; !rc && m < r->mount + r->mounts.count;
 	     m++) {
-		const char *argv[16 + SPEC_UNITS_MAX] = {"env",
-							 tool.quiet ? "QUIET=1" : "QUIET=",
-							 "unshare",
-							 "--mount",
-							 "sh",
-							 "-s",
-							 step,
-							 m->directory,
-							 m->device,
-							 r->copy_label,
-							 m->is_new ? "new" : "installed"};
+		const char *argv[16 + SPEC_UNITS_MAX] = {
+			"env",         tool.quiet ? "QUIET=1" : "QUIET=",
+			program,       "unshare",
+			"--mount",     "sh",
+			"-s",          step,
+			m->directory,  m->device,
+			r->copy_label, m->is_new ? "new" : "installed"};
 
 		for (unsigned i = 0; i < r->members; i++)
-			argv[11 + i] = r->member[i];
+			argv[12 + i] = r->member[i];
 		rc = run_data_script(argv, NULL);
 	}
 	return rc;
