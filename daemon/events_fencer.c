@@ -169,8 +169,6 @@ static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_
 	 */
 	if (hello->identity)
 		m->fence.id.server = hello->identity;
-	rf_unsafe_set(m, RF_UNSAFE_CONFIG,
-		      rf_config_unsafe_fence(rf_volume_config(d, volume)) ?: "");
 	m->max_inflight_s = rf_status_max_inflight_s(m->fence.kind, capabilities,
 						     m->area_state->area.super.compat);
 	m->fence_status_overdue = false;

@@ -19,7 +19,6 @@ struct volume_state;
  * its own message.
  */
 enum rf_unsafe_source {
-	RF_UNSAFE_CONFIG, /* The configuration combines fences in an unsafe way. */
 	/* The fencer process reported that its fence is unsafe (RF_FENCE_UNSAFE). */
 	RF_UNSAFE_DRIVER,
 	/*

@@ -30,6 +30,15 @@ checked 0 "[health]" "interval = 1.5s" "[hooks]" "timeout = 1h"
 expect_output "^\[health\] timeout = 1500 ms$"
 checked 78 "[hooks]" "timeout = 1e3 ms"
 
+# A volume needs one of the five fences, also in the daemon itself.
+five='Set fence to "reservation, gate", "reservation", "target", "gate" or "expiry"'
+checked 78 "[volume log]" "area = $LAB/disk"
+expect_output "conf:9: volume log: No fence is set. $five"
+expect_exit 78 "$LAB_BIN/ringfenced" --config "$LAB/conf" --socket "$LAB/socket"
+expect_output "conf:9: volume log: No fence is set. $five"
+checked 78 "[volume log]" "area = $LAB/disk" "device = $LAB/data" "fence = reservation, expiry"
+expect_output "conf:12: volume log: Invalid fence \"reservation, expiry\". $five"
+
 # The disks are asked where they are there.
 checked 0
 expect_output "not compared with the quorum disks: $LAB/disk: Failed to open the quorum disk"

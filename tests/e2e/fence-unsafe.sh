@@ -27,22 +27,6 @@ lab_stop_node 2
 lab_stop_node 1
 [ -z "${STORE:-}" ] || xz -c <"$LAB_AREA" >"$STORE"
 
-# A new area refuses the combination. An existing one is led, with a lasting fault.
-lab_target
-LAB_FENCE=target lab_conf 1 | sed 's/^fence = .*/fence = target, gate/' >"$LAB/node1.conf"
-in_node 1 "$LAB_BIN/ringfenced" --check-config --config "$LAB/node1.conf" >"$LAB/out" 2>&1
-expect_output 'fence = target, gate is unsafe: .*Set fence = target'
-lab_node 1
-must 10 "the combination is refused" status_has 1 'unsafe-fence: writes to the NBD server bypass the gate.*does not campaign'
-expect "node 1 does not lead" lab_is_not_leader 1
-lab_stop_node 1
-"$LAB_BIN/rf-seed" "$LAB_AREA" compat 0 1
-lines=$(lab_count_log_lines 1)
-lab_node 1
-must 10 "node 1 campaigns in an area of an earlier release" lab_has_logged_since 1 "$lines" ' decided '
-must 10 "the fault lasts" lab_has_logged_since 1 "$lines" 'cause=unsafe-fence .*a stale write can reach the volume'
-must 5 "the slot has the fault" eval 'rf slots "$LAB_AREA" | grep -q unsafe-fence'
-
 xz -dc "$LAB_ROOT/tests/e2e/change/area-strict.img.xz" >"$LAB/stored"
 expect_exit 0 rf verify "$LAB/stored"
 expect_exit 0 rf dump --record claims "$LAB/stored"

@@ -113,9 +113,9 @@ must 5 "node 1 hears node 2" heard 1 2
 more="gate-reads = refuse
 	[network]
 	ttl = 9"
-sed -i 's/^fence = expiry/fence = gate, expiry/' "$LAB/node2.conf"
+sed -i 's/^fence = expiry/fence = gate/' "$LAB/node2.conf"
 write_conf
-sed -i 's/^fence = expiry/fence = gate, expiry/' "$LAB/node2.conf"
+sed -i 's/^fence = expiry/fence = gate/' "$LAB/node2.conf"
 for n in 1 2; do
 	expect_exit 0 tool 2 reload
 	shown '[network] ttl' | grep -Eq ' 1 +9 +no$' || lab_fail "ttl: $(cat "$LAB/out")"

@@ -53,8 +53,10 @@ static int parse_hosts(const char *hosts)
 {
 	char text[512], err[512];
 
-	snprintf(text, sizeof(text),
-		 "[cluster]\nname=c\nnode-id=3\nhosts=%s\n[volume v]\ndevice=/v\n", hosts);
+	snprintf(
+		text, sizeof(text),
+		"[cluster]\nname=c\nnode-id=3\nhosts=%s\n[volume v]\ndevice=/v\nfence=expiry\n",
+		hosts);
 	return rf_config_parse(&config, "c", text, strlen(text), NULL, NULL, err, sizeof(err));
 }
 

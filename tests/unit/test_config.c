@@ -210,45 +210,77 @@ static void rejects_other_encodings(void **state)
 	assert_non_null(strstr(err, "carriage return"));
 }
 
+#define VOLUME "[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\n"
+#define FIVE_FENCES                                                                     \
+	"Set fence to \"reservation, gate\", \"reservation\", \"target\", \"gate\" or " \
+	"\"expiry\". Only \"expiry\" rejects no stale write. See ringfence(7)."
+
 static void fences_in_order(void **state)
 {
 	(void)state;
-	assert_int_equal(parse("[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\n"
-			       "gate-reads=pass\nfence=reservation, target gate,expiry\n"
-			       "nbd-uri=nbd://h\n"),
-			 0);
-	assert_int_equal(c.volume[0].fences, 4);
+	assert_int_equal(parse(VOLUME "gate-reads=pass\nfence=Reservation  GATE,\n"), 0);
+	assert_string_equal(c.volume[0].fence, "reservation, gate");
+	assert_int_equal(c.volume[0].fences, 2);
 	assert_string_equal(c.volume[0].fence_name[0], "reservation");
-	assert_string_equal(c.volume[0].fence_name[3], "expiry");
+	assert_string_equal(c.volume[0].fence_name[1], "gate");
 	assert_string_equal(c.volume[0].setting[0].fence, "gate");
-	assert_string_equal(c.volume[0].setting[1].fence, "target");
 	assert_string_equal(c.volume[0].gate, "v");
+}
+
+/* Tries every list of up to three names. */
+static void accepts_only_five_fences(void **state)
+{
+	static const char *const words[] = {"", "reservation,", "target,", "gate,", "expiry,"};
+	char accepted[200] = "";
+
+	(void)state;
+	for (unsigned i = 1; i < 5 * 5 * 5; i++) {
+		char list[64], text[256];
+
+		if (!(i % 5) || (i >= 25 && !(i / 5 % 5)))
+			continue;
+		snprintf(list, sizeof(list), "%s%s%s", words[i / 25], words[i / 5 % 5],
+			 words[i % 5]);
+		snprintf(text, sizeof(text), VOLUME "fence=%s\n%s", list,
+			 strstr(list, "target") ? "nbd-uri=nbd://h\n" : "");
+		if (parse(text))
+			assert_non_null(strstr(err, FIVE_FENCES));
+		else
+			strcat(strcat(accepted, c.volume[0].fence), "|");
+	}
+	assert_string_equal(accepted, "reservation|target|gate|expiry|reservation, gate|");
 }
 
 /* Each is told what it takes, and no setting of another. */
 static void builds_arguments_of_each_fence(void **state)
 {
-	static const char *const words[] = {
-		"driver reservation device=/a grace-ms=70",
-		"driver target uri=nbd://h key-file=/etc/ringfence/key",
-		"driver gate reads=pass name=v device=/a disk=/q",
-		"driver none",
+	static const struct {
+		const char *config, *driver, *arguments;
+	} rows[] = {
+		{VOLUME "fence=reservation, gate\ngate-reads=pass\n", "reservation",
+		 " device=/a grace-ms=70"},
+		{VOLUME "fence=reservation, gate\ngate-reads=pass\n", "gate",
+		 " reads=pass name=v device=/a disk=/q"},
+		{VOLUME "fence=target\nnbd-uri=nbd://h\n", "target",
+		 " uri=nbd://h key-file=/etc/ringfence/key"},
+		{VOLUME "fence=expiry\n", "none", ""},
 	};
 	const struct rf_super area = {.timing.grace_ms = 70};
 	static struct rf_fence_args a;
 
-	fences_in_order(state);
-	for (uint32_t i = 0; i < c.volume[0].fences; i++) {
-		const struct rf_driver_facts *f = rf_driver_facts(c.volume[0].fence_name[i]);
-		char told[400] = "driver", want[400];
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		char told[400] = "", want[400];
 
+		assert_int_equal(parse(rows[i].config), 0);
 		a.count = 0;
-		rf_fence_args_add(&a, "%s", f->name);
-		rf_fence_args_add_driver(&a, &c, &c.volume[0], f, &area, 3);
+		rf_fence_args_add_driver(&a, &c, &c.volume[0], rf_driver_facts(rows[i].driver),
+					 &area, 3);
 		for (unsigned w = 0; a.argv[w]; w++)
 			snprintf(told + strlen(told), sizeof(told) - strlen(told), " %s",
 				 a.argv[w]);
-		snprintf(want, sizeof(want), "%s area=%032d volume=3 node=1", words[i], 0);
+		snprintf(want, sizeof(want), "%s area=%032d volume=3 node=1", rows[i].arguments,
+			 0);
 		assert_string_equal(told, want);
 	}
 }
@@ -273,13 +305,12 @@ static void has_defaults(void **state)
 static void logs_warnings(void **state)
 {
 	(void)state;
-	assert_int_equal(parse("[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/dev/sdb\n"),
+	assert_int_equal(parse("[cluster]\nname=x\nnode-id=1\n[volume "
+			       "v]\ndevice=/dev/sdb\nfence=expiry\n"),
 			 0);
 	assert_string_equal(warnings,
 			    "c:5: device /dev/sdb: This device name can change at the next "
-			    "boot. Use a path in /dev/disk/by-id or /dev/mapper.\nc:4: volume "
-			    "v: No fence is set, so stale writes are not refused. Set a fence, "
-			    "or set fence = expiry to accept this risk.\n");
+			    "boot. Use a path in /dev/disk/by-id or /dev/mapper.\n");
 	assert_int_equal(parse(GOOD "[health]\ncommand = test -e /a ; test -e /b\n"), 0);
 	assert_string_equal(c.hooks.health_command, "test -e /a");
 	assert_non_null(strstr(warnings, "c:8: command: The text after the semicolon in \"test "
@@ -372,9 +403,9 @@ static const struct {
 	 "c:8: volume w: /a is also in another quorum area. Volumes that share a quorum disk "
 	 "must list the same disks in the key \"area\"."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=magic\n",
-	 "c:6: volume v: Unknown fence \"magic\". Use reservation, target, gate or expiry."},
+	 "c:6: volume v: Invalid fence \"magic\". " FIVE_FENCES},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=none\n", /* a driver */
-	 "c:6: volume v: Unknown fence \"none\". Use reservation, target, gate or expiry."},
+	 "c:6: volume v: Invalid fence \"none\". " FIVE_FENCES},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=target\n",
 	 "c:6: volume v: fence = target requires the key nbd-uri."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\ndevice=/a\nfence=expiry\nnbd-uri=nbd://h\n",
@@ -394,15 +425,13 @@ static const struct {
 	 "its own device, formatted with --reserve whole."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/a\nfence=reservation\n",
 	 "c:6: volume v: fence = reservation requires the key device."},
-	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\nfence=expiry, gate\n",
-	 "c:7: volume v: expiry is the fallback fence and must be last in the fence list."},
-	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\nfence=gate gate\n",
-	 "c:7: volume v: The fence list contains gate twice."},
-	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\nfence=,\n",
-	 "c:7: volume v: The fence list is empty."},
+	{VOLUME, "c:4: volume v: No fence is set. " FIVE_FENCES},
+	{VOLUME "fence=gate, expiry\n",
+	 "c:7: volume v: Invalid fence \"gate, expiry\". " FIVE_FENCES},
+	{VOLUME "fence=,\n", "c:7: volume v: Invalid fence \",\". " FIVE_FENCES},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\n"
 	 "fence=reservation gate\nnbd-uri=nbd://h\n",
-	 "c:8: volume v: nbd-uri is not used by fence = reservation gate. Remove the line or "
+	 "c:8: volume v: nbd-uri is not used by fence = reservation, gate. Remove the line or "
 	 "change the fence."},
 	{"[cluster]\nname=x\nnode-id=1\n[volume v]\narea=/q\ndevice=/a\n"
 	 "fence=reservation gate\ngate-flight=refuse\n",
@@ -662,6 +691,7 @@ int main(void)
 		cmocka_unit_test(normalizes_input),
 		cmocka_unit_test(rejects_other_encodings),
 		cmocka_unit_test(fences_in_order),
+		cmocka_unit_test(accepts_only_five_fences),
 		cmocka_unit_test(builds_arguments_of_each_fence),
 		cmocka_unit_test(logs_warnings),
 		cmocka_unit_test(names_each_error),

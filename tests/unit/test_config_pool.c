@@ -25,8 +25,9 @@ static void pool_is_the_own_lease(void **state)
 	char name[RF_NAME_BYTES];
 
 	(void)state;
-	assert_int_equal(
-		parse_sections("[volume v]\narea = /r\n" POOL "[pool p]\ndevice = /c\n"), 0);
+	assert_int_equal(parse_sections("[volume v]\nfence = expiry\narea = /r\n" POOL
+					"[pool p]\ndevice = /c\n"),
+			 0);
 	assert_null(rf_config_find_pool(&config, 0));
 	pool = rf_config_find_pool(&config, 1);
 	assert_int_equal(pool->devices, 3);
@@ -50,15 +51,15 @@ static void invalid_pools_are_rejected(void **state)
 		 "pool p: fence = reservation requires"},
 		{"[pool p]\narea = /q\nfence = gate\n", "does not work with a pool"},
 		{"[pool p]\narea = /q\nfence = reservation, expiry\n",
-		 "does not work with a pool"},
+		 "Invalid fence \"reservation, expiry\". Set fence = reservation, or"},
 		{"[pool p]\narea = /q\ndevice = /q\nfence = expiry\n", "is a quorum disk"},
 		{POOL "priority = 1\n", "f:8: pool p: The key \"priority\""},
 		{POOL "missing-devices = 0\n", "applies only to volumes"},
 		{POOL "colour = red\n", "Unknown key in [pool]"},
 		{POOL "[volume p]\n", "A pool has the same name"},
-		{POOL "[volume v]\narea = /q\n", "also used by volume v"},
-		{POOL "[volume v]\narea = /r\ndevice = /a\n", "only once"},
-		{POOL "[volume v]\narea = /r\ndevice = /b\n", "only once"},
+		{POOL "[volume v]\nfence = expiry\narea = /q\n", "also used by volume v"},
+		{POOL "[volume v]\nfence = expiry\narea = /r\ndevice = /a\n", "only once"},
+		{POOL "[volume v]\nfence = expiry\narea = /r\ndevice = /b\n", "only once"},
 	};
 
 	(void)state;

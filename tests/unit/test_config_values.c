@@ -64,7 +64,7 @@ static const struct value_case {
 	{"volume v", "area", "/dev/a:/dev/b:/dev/c", REJECTED, "several paths"},
 	{"volume v", "device", "/dev/a; /dev/b ; LUN 4", ACCEPTED, "/dev/a /dev/b /dev/v"},
 	{"volume v", "device", "/dev/a; LUN 4", REJECTED, "absolute path"},
-	{"volume v", "fence", "gate ; expiry", AMBIGUOUS, "semicolon"},
+	{"volume v", "fence", "expiry ; gate", AMBIGUOUS, "semicolon"},
 	{"hooks", "timeout", "1.5\ts", ACCEPTED, "1500 ms"},
 	{"hooks", "timeout", "1,5 s", REJECTED, "decimal point"},
 	{"hooks", "timeout", "1 min 30 s", REJECTED, "one unit"},
@@ -103,8 +103,9 @@ static void reads_or_reports_each_value(void **state)
 
 		snprintf(text, sizeof(text),
 			 "[%s]\n%s = %s\n[cluster]\nname = c\nnode-id = 1\n[volume v]\ndevice "
-			 "= /dev/v\n",
-			 t->section, t->key, t->value);
+			 "= /dev/v\n%s",
+			 t->section, t->key, t->value,
+			 strcmp(t->key, "fence") ? "fence = expiry\n" : "");
 		snprintf(key, sizeof(key), "[%s] %s", t->section, t->key);
 		*entries = 0;
 		if (!rf_config_parse(&c, "c", text, strlen(text), keep_first_warning, NULL,

@@ -37,9 +37,12 @@ static void parses_device_lists(void **state)
 {
 	static const char *const rows[][2] = {
 		{"device = /a, /b,/c /d\t/e,", "/a|/b|/c|/d|/e|"},
-		{"device = /a\n[volume w]\ndevice = /w /x\n[volume v]\ndevice = /b", "/a|/b|"},
+		{"device = /a\n[volume w]\nfence=expiry\ndevice = /w /x\n[volume v]\ndevice = "
+		 "/b",
+		 "/a|/b|"},
 		{"device = \"/a\", '/b c' # log", "/a|/b c|"},
-		{"device = /a /b\n[volume w]\ndevice = /w /x\n[volume v]\ndevice = /c",
+		{"device = /a /b\n[volume w]\nfence=expiry\ndevice = /w /x\n[volume v]\ndevice "
+		 "= /c",
 		 "/a|/b|/c|"},
 		{"device = /my disk", "/my disk|"},
 		{"device = /iqn.x,t,0x1-lun-0", "/iqn.x,t,0x1-lun-0|"},
@@ -62,7 +65,7 @@ static void rejects_overlapping_devices(void **state)
 	(void)state;
 	refused("device = /a, b", "\"b\". The value must be an absolute path");
 	refused("device = /a /b /a", "/a is already listed as device 1 of volume v");
-	refused("device = /a /b\n[volume w]\ndevice = /b",
+	refused("device = /a /b\n[volume w]\nfence=expiry\ndevice = /b",
 		"already listed as device 1 of volume w");
 	refused("device = /a /q\narea = /q", "/q is a quorum disk");
 	refused("device = /a /b\n[volume v.2]\ndevice = /c\nfence = gate",
@@ -72,8 +75,10 @@ static void rejects_overlapping_devices(void **state)
 static void a_group_is_in_one_area(void **state)
 {
 	(void)state;
-	assert_int_equal(parse("device = /a\ngroup = g\n[volume w]\narea = /a\ngroup = g"), 0);
-	refused("device = /a\ngroup = g\n[volume w]\narea = /b\ngroup = g",
+	assert_int_equal(
+		parse("device = /a\ngroup = g\n[volume w]\nfence=expiry\narea = /a\ngroup = g"),
+		0);
+	refused("device = /a\ngroup = g\n[volume w]\nfence=expiry\narea = /b\ngroup = g",
 		"different quorum areas");
 }
 
@@ -89,7 +94,9 @@ static void enforces_device_limits(void **state)
 	sprintf(text + n, "device = /more");
 	refused(text, "at most 128");
 	for (unsigned i = RF_DEVICES_MAX - 1; i < RF_CONFIG_EXTRA_DEVICES_MAX; i++)
-		n += sprintf(text + n, "[volume w%u]\narea=/q\ndevice=/a%u /b%u\n", i, i, i);
+		n += sprintf(text + n,
+			     "[volume w%u]\nfence=expiry\narea=/q\ndevice=/a%u /b%u\n", i, i,
+			     i);
 	assert_int_equal(parse(text), 0);
 	sprintf(text + n, "device = /more");
 	refused(text, "at most 256 devices");

@@ -145,7 +145,7 @@ static void inject_fault(enum rf_fault fault)
 		core_self.disks_bad = 1;
 		break;
 	case RF_FAULT_UNSAFE_FENCE:
-		rf_unsafe_set(&volumes[1], RF_UNSAFE_CONFIG, "Add a gate.");
+		rf_unsafe_set(&volumes[1], RF_UNSAFE_DRIVER, "Add a gate.");
 		break;
 	case RF_FAULT_SERVICE_CHECK:
 		volumes[1].is_service_failing = true;

@@ -26,7 +26,7 @@
 #define RF_CONFIG_EXTRA_DEVICES_MAX 256u
 #define RF_CONFIG_GATE_BYTES (RF_NAME_BYTES + 12)
 #define RF_CONFIG_SETTINGS_MAX 6u
-#define RF_CONFIG_FENCES_MAX 4u
+#define RF_CONFIG_FENCES_MAX 2u
 #define RF_CONFIG_PORT RF_WIRE_PORT_DEFAULT
 
 struct rf_config_location {
@@ -69,11 +69,9 @@ struct rf_config_volume {
 	uint32_t area; /* The volume's quorum area, as an index into rf_config.area. */
 	/* A node with a higher priority campaigns first. With 0, this node never campaigns. */
 	uint32_t priority;
-	/* The fence list as written in the file, or "expiry" by default. */
+	/* The value of the key `fence`, in its standard spelling. */
 	char fence[64];
-	/*
-	 * Number of entries in fence_name, which lists the fences in the order they are tried.
-	 */
+	/* Number of entries in fence_name. The volume needs all of these fences. */
 	uint32_t fences;
 	char fence_name[RF_CONFIG_FENCES_MAX][16];
 	uint32_t settings;
@@ -208,12 +206,6 @@ bool rf_config_lists_device(const struct rf_config *c, const struct rf_config_vo
 			    const char *path);
 /* Returns true if a persistent reservation is the only fence of the volume. */
 bool rf_config_has_only_reservation(const struct rf_config_volume *v);
-/*
- * Checks whether the volume's fences can safely be combined. They cannot if some writes would
- * bypass one of them. Returns NULL if they can, or else a message with the cause and the
- * remedy.
- */
-const char *rf_config_unsafe_fence(const struct rf_config_volume *v);
 /* Returns the value of a fence setting of the volume, or "" if it is not set. */
 const char *rf_config_setting(const struct rf_config_volume *v, const char *setting);
 /*

@@ -56,11 +56,6 @@ int rf_parse_check_pool_keys(struct config_parser *p, const struct rf_config_vol
 				      "pool %s: No quorum disk is configured. Set area to the "
 				      "disks that were given to `ringfence format --pool`.",
 				      v->name);
-	if (!*v->fence)
-		return parse_error_at(p, v->location,
-				      "pool %s: No fence is set. Set fence = reservation, or "
-				      "set fence = expiry if the locks protect no disk.",
-				      v->name);
 	return 0;
 }
 

@@ -4,11 +4,11 @@
  * as a whole and against the superblock of an area.
  */
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <errno.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "parse.h"
 #include "daemon/lib/device_label.h"
@@ -131,14 +131,6 @@ static int finish_area(struct config_parser *p, struct rf_config_volume *v)
 	return add_area(p, v, p->area_disk[i], p->area_disk_count[i]);
 }
 
-/* Returns the driver for a name in the `fence` key, or NULL if the name is unknown. */
-static const struct rf_driver_facts *find_fence_driver(const char *fence_name)
-{
-	const struct rf_driver_facts *f = rf_driver_facts(fence_name);
-
-	return f && !strcmp(f->word, fence_name) ? f : NULL;
-}
-
 static bool driver_has_setting(const struct rf_driver_facts *f, const char *setting)
 {
 	for (size_t i = 0; f->settings[i]; i++)
@@ -151,77 +143,84 @@ const struct rf_driver_facts *rf_config_find_fence(const struct rf_config_volume
 						   uint32_t caps)
 {
 	for (uint32_t i = 0; i < v->fences; i++)
-		if (rf_fencer_has(find_fence_driver(v->fence_name[i])->can, caps))
-			return find_fence_driver(v->fence_name[i]);
+		if (rf_fencer_has(rf_driver_facts(v->fence_name[i])->can, caps))
+			return rf_driver_facts(v->fence_name[i]);
 	return NULL;
 }
 
 bool rf_config_has_fence_setting(const struct rf_config_volume *v, const char *setting)
 {
 	for (uint32_t i = 0; i < v->fences; i++)
-		if (driver_has_setting(find_fence_driver(v->fence_name[i]), setting))
+		if (driver_has_setting(rf_driver_facts(v->fence_name[i]), setting))
 			return true;
 	return false;
 }
 
-/* Formats the names of all fences as a list, such as "reservation, target, gate or expiry". */
-static void format_fence_names(char *text, size_t bytes)
-{
-	size_t count = 0, used = 0;
+/* The valid values of the key `fence`. The section GUARANTEES of ringfence(7) compares them. */
+static const char *const fence_lists[] = {"reservation, gate", "reservation", "target", "gate",
+					  "expiry"};
+#define FENCE_LIST_COUNT (sizeof(fence_lists) / sizeof(*fence_lists))
+#define POOL_FENCE_ADVICE \
+	"Set fence = reservation, or set fence = expiry if the locks protect no disk."
 
-	while (rf_driver_at(count))
-		count++;
-	for (size_t i = count; i-- && used < bytes;)
-		used += (size_t)snprintf(text + used, bytes - used, "%s%s",
-					 rf_driver_at(i)->word,
-					 i > 1 ? ", "
-					 : i   ? " or "
-					       : "");
+/* Returns true if both lists have the same words in the same order. Case is ignored. */
+static bool has_same_words(const char *a, const char *b)
+{
+	for (;;) {
+		size_t bytes;
+
+		a += strspn(a, RF_LIST_SEPARATORS);
+		b += strspn(b, RF_LIST_SEPARATORS);
+		bytes = strcspn(a, RF_LIST_SEPARATORS);
+		if (bytes != strcspn(b, RF_LIST_SEPARATORS) || strncasecmp(a, b, bytes) != 0)
+			return false;
+		if (!bytes)
+			return true;
+		a += bytes;
+		b += bytes;
+	}
 }
 
-/* Appends one name from the `fence` key to the volume's fence list. Returns 0 or -EINVAL. */
-static int add_fence(struct config_parser *p, struct rf_config_volume *v,
-		     const char *fence_name)
+/* Reports that the key `fence` is missing or invalid, and names the valid values. */
+static int reject_fence(struct config_parser *p, const struct rf_config_volume *v)
 {
-	char all[200];
+	char cause[sizeof(v->fence) + 32] = "No fence is set", valid[128];
+	size_t used = 0;
 
-	if (!find_fence_driver(fence_name)) {
-		format_fence_names(all, sizeof(all));
+	if (*v->fence)
+		snprintf(cause, sizeof(cause), "Invalid fence \"%s\"", v->fence);
+	if (v->is_pool)
 		return parse_error_at(p, volume_key_location(p, v, "fence"),
-				      "%s %s: Unknown fence \"%s\". Use %s.",
-				      rf_config_section(v), v->name, fence_name, all);
-	}
-	for (uint32_t i = 0; i < v->fences; i++) {
-		if (!strcmp(v->fence_name[i], fence_name))
-			return parse_error_at(p, volume_key_location(p, v, "fence"),
-					      "%s %s: The fence list contains %s twice.",
-					      rf_config_section(v), v->name, fence_name);
-		if (!find_fence_driver(v->fence_name[i])->can)
-			return parse_error_at(p, volume_key_location(p, v, "fence"),
-					      "%s %s: %s is the fallback fence and must be "
-					      "last in the fence list.",
-					      rf_config_section(v), v->name, v->fence_name[i]);
-	}
-	snprintf(v->fence_name[v->fences++], sizeof(v->fence_name[0]), "%s", fence_name);
-	return 0;
+				      "pool %s: %s. " POOL_FENCE_ADVICE, v->name, cause);
+	for (size_t i = 0; i < FENCE_LIST_COUNT && used < sizeof(valid); i++)
+		used += (size_t)snprintf(valid + used, sizeof(valid) - used, "%s\"%s\"",
+					 i == FENCE_LIST_COUNT - 1 ? " or "
+					 : i                       ? ", "
+								   : "",
+					 fence_lists[i]);
+	return parse_error_at(p, volume_key_location(p, v, "fence"),
+			      "volume %s: %s. Set fence to %s. Only \"expiry\" rejects no "
+			      "stale write. See ringfence(7).",
+			      v->name, cause, valid);
 }
 
+/* Gives the key `fence` its standard spelling and splits it into names. Returns 0 or -EINVAL.
+ */
 static int parse_fence_list(struct config_parser *p, struct rf_config_volume *v)
 {
 	char text[sizeof(v->fence)], *save = NULL;
-	int r = 0;
+	size_t i = 0;
 
-	for (char *c = v->fence; *c; c++)
-		*c = (char)tolower((unsigned char)*c);
+	while (i < FENCE_LIST_COUNT && !has_same_words(v->fence, fence_lists[i]))
+		i++;
+	if (i == FENCE_LIST_COUNT)
+		return reject_fence(p, v);
+	strncpy(v->fence, fence_lists[i], sizeof(v->fence) - 1);
 	memcpy(text, v->fence, sizeof(text));
-	for (char *fence_name = strtok_r(text, RF_LIST_SEPARATORS, &save); fence_name && !r;
-	     fence_name = strtok_r(NULL, RF_LIST_SEPARATORS, &save))
-		r = add_fence(p, v, fence_name);
-	if (!r && !v->fences)
-		r = parse_error_at(p, volume_key_location(p, v, "fence"),
-				   "%s %s: The fence list is empty.", rf_config_section(v),
-				   v->name);
-	return r;
+	for (char *name = strtok_r(text, RF_LIST_SEPARATORS, &save); name;
+	     name = strtok_r(NULL, RF_LIST_SEPARATORS, &save))
+		snprintf(v->fence_name[v->fences++], sizeof(v->fence_name[0]), "%s", name);
+	return 0;
 }
 
 /* Returns the configuration key for a fence setting, for example "nbd-uri" for "uri". */
@@ -241,7 +240,7 @@ static int assign_fence_settings(struct config_parser *p, struct rf_config_volum
 
 		*s->fence = 0;
 		for (uint32_t i = 0; i < v->fences; i++)
-			if (driver_has_setting(find_fence_driver(v->fence_name[i]), s->key))
+			if (driver_has_setting(rf_driver_facts(v->fence_name[i]), s->key))
 				memcpy(s->fence, v->fence_name[i], sizeof(s->fence));
 		if (!*s->fence)
 			return parse_error_at(
@@ -329,16 +328,6 @@ static int check_fence_requirements(struct config_parser *p, const struct rf_con
 	return f->takes & RF_NEEDS_SETTING ? check_required_setting(p, v, f) : 0;
 }
 
-const char *rf_config_unsafe_fence(const struct rf_config_volume *v)
-{
-	if (!rf_config_find_fence(v, RF_CAP_USES_SERVER) ||
-	    !rf_config_find_fence(v, RF_CAP_MAPS_DEVICE | RF_CAP_RESERVES_DEVICE))
-		return NULL;
-	return "writes to the NBD server bypass the gate device and the reservation, and "
-	       "direct writes bypass the NBD server. Set fence = target, or remove target from "
-	       "`fence`";
-}
-
 bool rf_config_has_only_reservation(const struct rf_config_volume *v)
 {
 	return v->fences == 1 && rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE);
@@ -368,39 +357,25 @@ static int check_missing_devices(struct config_parser *p, const struct rf_config
 static int check_pool_fence(struct config_parser *p, const struct rf_config_volume *v)
 {
 	if (!v->is_pool || rf_config_has_only_reservation(v) ||
-	    !find_fence_driver(v->fence_name[0])->can)
+	    rf_config_find_fence(v, RF_CAP_ADVISORY))
 		return 0;
 	return parse_error_at(
 		p, volume_key_location(p, v, "fence"),
-		"pool %s: fence = %s does not work with a pool. Set fence = reservation, or "
-		"set fence = expiry if the locks protect no disk.",
-		v->name, v->fence);
+		"pool %s: fence = %s does not work with a pool. " POOL_FENCE_ADVICE, v->name,
+		v->fence);
 }
 
 static int finish_fence(struct config_parser *p, struct rf_config_volume *v)
 {
-	int r;
+	int r = parse_fence_list(p, v);
 
-	if (!*v->fence) {
-		snprintf(v->fence, sizeof(v->fence), "expiry");
-		rf_parse_warn(p, v->location,
-			      "volume %s: No fence is set, so stale writes are not refused. "
-			      "Set a fence, or set fence = expiry to accept this risk.",
-			      v->name);
-	}
-	r = parse_fence_list(p, v);
 	r = r ? r : check_pool_fence(p, v);
 	r = r ? r : assign_fence_settings(p, v);
 	r = r ? r : finish_gate(p, v);
 	r = r ? r : check_gate_flight_setting(p, v);
 	for (uint32_t i = 0; i < v->fences && !r; i++)
-		r = check_fence_requirements(p, v, find_fence_driver(v->fence_name[i]));
-	r = r ? r : check_missing_devices(p, v);
-	if (!r && rf_config_unsafe_fence(v))
-		rf_parse_warn(p, volume_key_location(p, v, "fence"),
-			      "volume %s: fence = %s is unsafe: %s", v->name, v->fence,
-			      rf_config_unsafe_fence(v));
-	return r;
+		r = check_fence_requirements(p, v, rf_driver_facts(v->fence_name[i]));
+	return r ? r : check_missing_devices(p, v);
 }
 
 const char *rf_config_device(const struct rf_config *c, const struct rf_config_volume *v,

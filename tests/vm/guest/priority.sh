@@ -29,6 +29,7 @@ measure() {
 		[volume vol]
 		device = /dev/ram0
 		area = $2
+		fence = expiry
 	END
 	ringfenced --config /tmp/pr/conf --socket /tmp/pr/sock >/tmp/pr/log 2>&1 &
 	daemon=$!

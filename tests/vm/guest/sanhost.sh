@@ -58,7 +58,7 @@ plain && cat >>/tmp/node.conf <<-END
 	[volume vol1]
 	device = $(disk_at 4)
 	area = $quorum
-	fence = reservation, expiry
+	fence = reservation
 END
 
 # ---- what the host asks for, beside what orders.sh has ----
