@@ -182,7 +182,7 @@ static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_
 		rf_unsafe_set(m, RF_UNSAFE_DRIVER,
 			      capabilities & RF_FENCE_UNSAFE ? hello->text : "");
 		rf_unsafe_set(m, RF_UNSAFE_ARRAY,
-			      capabilities & RF_FENCE_DEFECT ? hello->text : "");
+			      rf_fence_has_defect(capabilities) ? hello->text : "");
 	}
 	rf_volume_update_eligibility(m);
 }

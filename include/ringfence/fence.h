@@ -167,6 +167,17 @@ enum rf_fence_result {
 #define RF_FENCE_DEFECT 0x400u
 /* No test has shown that the array rejects all kinds of writes from a fenced host. */
 #define RF_FENCE_UNTESTED 0x1000u
+/*
+ * The only defect of the array is that a restart removes its keys (no APTPL or PTPL). The
+ * fencer sets this flag together with RF_FENCE_DEFECT. The administrator can accept this risk.
+ */
+#define RF_FENCE_LOSES_KEYS 0x2000u
+
+/* Returns 1 if the array has a defect that no setting accepts. */
+static inline int rf_fence_has_defect(__u32 can)
+{
+	return (can & (RF_FENCE_DEFECT | RF_FENCE_LOSES_KEYS)) == RF_FENCE_DEFECT;
+}
 
 /*
  * The host's kernel may delay a write for up to RF_FENCE_HOLDS_S seconds. With

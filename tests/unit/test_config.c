@@ -146,7 +146,7 @@ static void prints_every_key(void **state)
 					  "quorum=survivors\n[volume d]\ndevice=/d\n"
 					  "fence=gate\ngate-reads=Refuse\ngroup=g\n"
 					  "[volume r]\ndevice=/r\narea=/q\nfence=reservation\n"
-					  "reservation-drain=wait\n"),
+					  "reservation-drain=abort\n"),
 			 0);
 	*warnings = 0;
 	rf_config_show(&c, as_a_file, NULL);

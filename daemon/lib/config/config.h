@@ -63,6 +63,8 @@ struct rf_config_volume {
 	/* A node may lead although it cannot reach this many devices. 0 requires all devices.
 	 */
 	uint32_t missing_devices;
+	/* The administrator accepts an array without a test, or one that loses its keys. */
+	bool accepts_untested_array, accepts_key_loss;
 	char gate[RF_NAME_BYTES];
 	/* Volumes with the same group name have the same leader. "" means no group. */
 	char group[RF_NAME_BYTES];

@@ -31,7 +31,9 @@ bool rf_is_pool_key(const struct config_key *k)
 {
 	return k->section == SECTION_VOLUME &&
 	       (!strcmp(k->name, "area") || !strcmp(k->name, "device") ||
-		!strcmp(k->name, "fence") || !strcmp(k->name, "reservation-drain"));
+		!strcmp(k->name, "fence") || !strcmp(k->name, "reservation-drain") ||
+		!strcmp(k->name, "accept-untested-array") ||
+		!strcmp(k->name, "accept-key-loss"));
 }
 
 int rf_parse_check_pool_keys(struct config_parser *p, const struct rf_config_volume *v)
