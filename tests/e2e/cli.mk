@@ -12,6 +12,7 @@ E2E_TESTS += \
 	tests/e2e/disk-history.sh \
 	tests/e2e/disk-timeline.sh \
 	tests/e2e/disk-wipe.sh \
+	tests/e2e/disk-unasked.sh \
 	tests/e2e/disk-repair.sh \
 	tests/e2e/disk-scrub.sh \
 	tests/e2e/disk-truncated.sh \

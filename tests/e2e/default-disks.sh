@@ -17,7 +17,7 @@ for command in slots history timeline dump verify 'watch --once' 'repair --dry-r
 done
 expect_exit 0 rf verify --cluster lab "$LAB/image"
 expect_exit 0 rf slots --config "$LAB/missing.conf" "$LAB_AREA"
-expect_exit 64 rf repair --config "$conf" --replace "$LAB/image"
+expect_exit 64 rf repair --yes --config "$conf" --replace "$LAB/image"
 printf '[volume other]\narea = %s\nfence = expiry\n' "$LAB/image" | cat "$conf" - >"$LAB/two.conf"
 expect_exit 64 rf slots --config "$LAB/two.conf"
 expect_output 'defines 2 quorum areas'

@@ -50,7 +50,7 @@ on_san() { # PROGRAM ARGUMENT...
 		"$LAB" "$LAB_BIN/$1" --socket "$(lab_socket 1)" "${@:2}"
 }
 format_lun() {
-	on_san ringfence format --config "$conf" --cluster lab --nodes 1 --volume vol0 --force "$@" "$LAB_AREA"
+	on_san ringfence format --yes --config "$conf" --cluster lab --nodes 1 --volume vol0 --force "$@" "$LAB_AREA"
 }
 run_doctor() {
 	on_san ringfence doctor --config "$conf" >"$LAB/out" 2>&1

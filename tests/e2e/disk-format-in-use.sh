@@ -19,7 +19,7 @@ done
 expect_exit 0 disk slots "$LAB_AREA"
 grep -q joined "$LAB/out" || lab_fail "no slot says joined: $(cat "$LAB/out")"
 
-expect_exit 107 disk format --force --cluster lab --nodes 3 --volume v --profile fast "$LAB_AREA"
+expect_exit 107 disk format --yes --force --cluster lab --nodes 3 --volume v --profile fast "$LAB_AREA"
 grep -q 'a running node writes to it' "$LAB/out" || lab_fail "does not say why: $(cat "$LAB/out")"
 lab_find_leader || must 5 "a leader after the refusal" lab_find_leader
 
@@ -27,5 +27,5 @@ for i in 1 2 3; do
 	lab_stop_node $i
 done
 expect_exit 0 disk verify "$LAB_AREA"
-expect_exit 0 disk format --force --cluster new --nodes 3 --volume v --profile fast "$LAB_AREA"
+expect_exit 0 disk format --yes --force --cluster new --nodes 3 --volume v --profile fast "$LAB_AREA"
 expect_exit 0 disk verify --cluster new "$LAB_AREA"

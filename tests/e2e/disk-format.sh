@@ -139,7 +139,7 @@ grep -q 'timings of profile fast.*--profile san' "$LAB/note" || lab_fail "$(cat 
 # Bad values: each with its own words, nothing written.
 while IFS='|' read -r code pattern options; do
 	# shellcheck disable=SC2086
-	expect_exit "$code" rf format --cluster lab --nodes 3 --volume vol0 $options "$LAB_DEV"
+	expect_exit "$code" rf format --yes --cluster lab --nodes 3 --volume vol0 $options "$LAB_DEV"
 	expect_output "$pattern"
 done <<-END
 	2|lease 250 ms >= 3 \* heartbeat 100 ms|--profile fast --lease 250ms --hold 100ms --suspect 250ms
@@ -163,13 +163,13 @@ done <<-END
 	2|listed twice|--volume vol0
 	2|volume name|--volume a/b
 END
-expect_exit 64 rf format --cluster lab --nodes 3 --volume vol0 "$LAB_DEV" "$LAB_DEV"
+expect_exit 64 rf format --yes --cluster lab --nodes 3 --volume vol0 "$LAB_DEV" "$LAB_DEV"
 expect_output '1, 3 or 5 devices'
 expect_exit 2 make_area "$LAB_DEV" "$LAB_DEV" "$LAB_DEV"
 expect_output 'same device'
-expect_exit 64 rf format --cluster lab --volume vol0 "$LAB_DEV"
-expect_exit 64 rf format --nodes 3 --volume vol0 "$LAB_DEV"
-expect_exit 64 rf format --cluster lab --nodes 3 "$LAB_DEV"
+expect_exit 64 rf format --yes --cluster lab --volume vol0 "$LAB_DEV"
+expect_exit 64 rf format --yes --nodes 3 --volume vol0 "$LAB_DEV"
+expect_exit 64 rf format --yes --cluster lab --nodes 3 "$LAB_DEV"
 expect_exit 74 make_area "$LAB_DISKS/absent"
 expect_exit 74 make_area /dev/null
 lab_disk small 1

@@ -15,7 +15,7 @@ losetup -c "$dev" || lab_skip "losetup -c does not work here"
 expect "the device has grown" [ "$(blockdev --getsize64 "$dev")" -gt "$was" ]
 
 another() {
-	rf format --cluster new --nodes 2 --volume v --profile fast --reserve end "$@" "$dev"
+	rf format --yes --cluster new --nodes 2 --volume v --profile fast --reserve end "$@" "$dev"
 }
 expect_exit 0 rf probe "$dev"
 expect_output "area of cluster 'lab'"

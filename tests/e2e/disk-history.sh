@@ -10,7 +10,7 @@ lab_use seed
 disks_begin
 image=$LAB_DISKS/area
 truncate -s 32M "$image"
-expect_exit 0 rf format --cluster lab --nodes 3 --volumes 2:vol0,spare --profile fast "$image"
+expect_exit 0 rf format --yes --cluster lab --nodes 3 --volumes 2:vol0,spare --profile fast "$image"
 
 # Nobody ever led.
 expect_exit 0 rf history "$image"

@@ -31,7 +31,7 @@ number() {
 for sector in 512 4096; do
 	for place in start end whole; do
 		filled "$sector-$place" --sector-size $sector
-		expect_exit 0 make_area --json --reserve $place "$LAB_DEV"
+		expect_exit 0 make_area --json --force --reserve $place "$LAB_DEV"
 		from=$(number area_offset_bytes)
 		to=$(number area_end_bytes)
 		[ "$(number sector_bytes)" = $sector ] || lab_fail "sector is not $sector"
@@ -53,12 +53,12 @@ expect_exit 0 rf verify "$LAB_DISKS/odd"
 
 # Large shapes fit together; too large ones are refused with what they need.
 lab_disk large 256
-expect_exit 0 rf format --cluster big --nodes 128 --volumes 16 --history 16 --profile fast \
+expect_exit 0 rf format --yes --cluster big --nodes 128 --volumes 16 --history 16 --profile fast \
 	--reserve whole "$LAB_DEV"
 expect_exit 0 rf verify "$LAB_DEV"
-expect_exit 2 rf format --force --cluster big --nodes 128 --volumes 256 --reserve whole "$LAB_DEV"
+expect_exit 2 rf format --yes --force --cluster big --nodes 128 --volumes 256 --reserve whole "$LAB_DEV"
 expect_output 'too small'
-expect_exit 0 rf format --force --cluster few --nodes 1 --volumes 3:a,b,c --reserve whole "$LAB_DEV"
+expect_exit 0 rf format --yes --force --cluster few --nodes 1 --volumes 3:a,b,c --reserve whole "$LAB_DEV"
 expect_exit 0 rf dump --record superblock "$LAB_DEV"
 expect_output 'name +c$'
 

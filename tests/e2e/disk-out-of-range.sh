@@ -21,7 +21,7 @@ damaged() {
 }
 mended() {
 	[ -z "${LAB_DAEMON[1]:-}" ] || lab_kill_with_holder 1
-	expect_exit 0 rf repair --all-stopped "$LAB_AREA"
+	expect_exit 0 rf repair --yes --all-stopped "$LAB_AREA"
 	expect_exit 0 rf verify "$LAB_AREA"
 	lab_nodes 1
 	must 10 "node 1 leads after $1" lab_is_leader 1

@@ -53,7 +53,7 @@ expect_exit 0 wipefs --all "$LAB_AREA"
 expect_exit 0 rf repair --dry-run --json "$LAB_AREA"
 expect_output '"changed": true'
 has_guard && lab_fail "wipefs does not recognize the disk"
-expect_exit 0 rf repair "$LAB_AREA"
+expect_exit 0 rf repair --yes "$LAB_AREA"
 expect "repair restores the signature" has_guard
 
 overwrite_and_recover mkfs.ext4 -qF

@@ -29,16 +29,16 @@ for lost in ballot both; do
 	expect_exit 1 rf verify "$LAB_AREA"
 	expect_output 'ringfence repair --all-stopped'
 	grep -q 'format' "$LAB/out" && lab_fail "verify says format: $(cat "$LAB/out")"
-	expect_exit 107 rf repair --all-stopped "$LAB_AREA"
+	expect_exit 107 rf repair --yes --all-stopped "$LAB_AREA"
 	expect_output "are running: node [1-3] \(.*stop ringfenced on all hosts first"
 	for i in "${!LAB_DAEMON[@]}"; do
 		lab_kill_with_holder "$i"
 	done
 	[ $lost = ballot ] || tear $epoch
-	expect_exit 1 rf repair "$LAB_AREA"
+	expect_exit 1 rf repair --yes "$LAB_AREA"
 	expect_output '--all-stopped to continue with a new, higher epoch'
 	mark=$(lab_mark)
-	expect_exit 0 rf repair --all-stopped "$LAB_AREA"
+	expect_exit 0 rf repair --yes --all-stopped "$LAB_AREA"
 	expect_output 'starts epoch [1-9][0-9]{9},'
 	expect_exit 0 rf verify "$LAB_AREA"
 	lab_nodes 1 2 3
@@ -66,10 +66,10 @@ for _ in 1 2; do
 	lab_stop_node 2
 done
 dd if="$LAB_DISKS/snapshot" of="$LAB_AREA" bs=4096 conv=notrunc,fsync status=none
-expect_exit 0 rf repair --all-stopped "$LAB_AREA"
+expect_exit 0 rf repair --yes --all-stopped "$LAB_AREA"
 expect_output 'nothing to repair'
-expect_exit 64 rf repair --above "$was" "$LAB_AREA"
-expect_exit 0 rf repair --all-stopped --above "$was" "$LAB_AREA"
+expect_exit 64 rf repair --yes --above "$was" "$LAB_AREA"
+expect_exit 0 rf repair --yes --all-stopped --above "$was" "$LAB_AREA"
 expect_exit 0 rf verify "$LAB_AREA"
 mark=$(lab_mark)
 lab_nodes 1 2 3

@@ -12,7 +12,7 @@ for q in 1 2 3; do
 	lab_disk "quorum$q" 4
 	disk[q]=$LAB_DEV
 done
-expect_exit 0 rf format --cluster lab --nodes 4 --voters 1-3 --volume "$LAB_VOLUME" \
+expect_exit 0 rf format --yes --cluster lab --nodes 4 --voters 1-3 --volume "$LAB_VOLUME" \
 	--profile fast --reserve whole "${disk[@]}"
 dd if=/dev/zero of="$LAB_DATA" bs=1M count=1 conv=notrunc,fsync status=none
 LAB_AREA="${disk[1]},${disk[2]},${disk[3]}" LAB_OFFSET=0
@@ -32,7 +32,7 @@ lab_start_workload
 echo kept | tool "$LAB_LEADER" state put "$LAB_VOLUME" || lab_fail "state put"
 lab_stop_node 3
 must 30 "somebody leads" lab_find_leader
-expect_exit 2 rf repair --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
+expect_exit 2 rf repair --yes --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
 expect_output "nodes resume using it automatically"
 
 blank 2
@@ -45,17 +45,17 @@ expect_exit 2 rf verify "${disk[@]}"
 expect_output "not a disk of this quorum area"
 lab_disk raw 4
 write_bytes "$LAB_DEV" 8192 "data without a signature"
-expect_exit 107 rf repair --replace "$LAB_DEV" "${disk[1]}" "${disk[3]}"
+expect_exit 107 rf repair --yes --replace "$LAB_DEV" "${disk[1]}" "${disk[3]}"
 expect_output "contains data at byte 8192"
 expect "the data was overwritten" grep -q "data without a signature" "$LAB_DEV"
 # repair has no option --force, so it must not advise that option for a file that is in use.
 lab_disk attached 4
-expect_exit 107 rf repair --replace "$LAB_DISKS/attached" "${disk[1]}" "${disk[3]}"
+expect_exit 107 rf repair --yes --replace "$LAB_DISKS/attached" "${disk[1]}" "${disk[3]}"
 expect_output "Use a blank device that is not in use"
 expect_exit 0 rf repair --dry-run --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
 expect_output "would become disk 2"
 expect_exit 2 rf verify "${disk[@]}"
-expect_exit 0 rf repair --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
+expect_exit 0 rf repair --yes --replace "${disk[2]}" "${disk[1]}" "${disk[3]}"
 expect_output "is disk 2 of cluster 'lab'"
 grep -q 'does not use' "$LAB/out" && lab_fail "somebody does not take it: $(cat "$LAB/out")"
 must 60 "all three are used" good 3
@@ -72,7 +72,7 @@ must 30 "it leads" lab_find_leader
 say "$LAB_GAP"
 
 # The first one as it was comes back, after another one took its place.
-expect_exit 0 rf repair --replace "${disk[1]}" "${disk[2]}" "${disk[3]}"
+expect_exit 0 rf repair --yes --replace "${disk[1]}" "${disk[2]}" "${disk[3]}"
 must 60 "all three are used" good 3
 dd if="$LAB_DISKS/old1" of="${disk[1]}" bs=1M conv=notrunc,fsync status=none
 replaced() {

@@ -36,7 +36,7 @@ spent=$(epoch)
 [ "$spent" -le $((old + 4)) ] || lab_fail "epochs $old to $spent were spent in vain"
 
 for i in 1 2 3; do lab_stop_node $i; done
-expect_exit 0 "$LAB_BIN/ringfence" repair --all-stopped --above "$served" "$LAB_AREA"
+expect_exit 0 "$LAB_BIN/ringfence" repair --yes --all-stopped --above "$served" "$LAB_AREA"
 mark=$(lab_mark)
 lab_nodes 1 2 3
 must 30 "somebody writes" lab_wrote_since "$mark"

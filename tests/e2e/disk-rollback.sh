@@ -37,7 +37,7 @@ stop_all
 
 # Who was stopped first has seen least.
 seen=$(sed -n 's/.* disk-behind .*seen=\([0-9]*\).*/\1/p' "$LAB"/node?.log | sort -n | tail -n 1)
-expect_exit 0 "$LAB_BIN/ringfence" repair --all-stopped --above "$seen" "$LAB_AREA"
+expect_exit 0 "$LAB_BIN/ringfence" repair --yes --all-stopped --above "$seen" "$LAB_AREA"
 lab_nodes 1 2 3
 must 20 "a leader after the repair" lab_find_leader
 now=$(tool "$LAB_LEADER" --json status | json_true '.volumes[0].epoch')

@@ -51,7 +51,7 @@ expect_exit 1 tool 2 doctor --config "$LAB/node2.conf"
 expect_output "FAIL damage .*mailbox of node 2"
 expect_exit 0 tool 2 --json status
 expect_output '"record": "mailbox of node 2"'
-expect_exit 0 rf repair "$LAB_AREA"
+expect_exit 0 rf repair --yes "$LAB_AREA"
 look_anew
 must 20 "it is good again" metric 0
 shown 'mailbox of node 2' && lab_fail "still shown"

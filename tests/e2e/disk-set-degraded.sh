@@ -98,9 +98,9 @@ done
 
 # One of another area was not meant; what writes wants all of them.
 truncate -s 4M "$LAB_DISKS/other"
-expect_exit 0 rf format --cluster prod --nodes 3 --volume vol0 --profile fast "$LAB_DISKS/other"
+expect_exit 0 rf format --yes --cluster prod --nodes 3 --volume vol0 --profile fast "$LAB_DISKS/other"
 expect_exit 65 rf history "${q[0]}" "$LAB_DISKS/other" "${q[2]}"
-expect_exit 74 rf repair "$LAB_DISKS/none" "${q[1]}" "${q[2]}"
+expect_exit 74 rf repair --yes "$LAB_DISKS/none" "${q[1]}" "${q[2]}"
 expect_exit 74 rf wipe --yes "$LAB_DISKS/none" "${q[1]}" "${q[2]}"
 for x in "${q[@]}"; do
 	cmp "$x" "$x-clean" || lab_fail "$x was written"

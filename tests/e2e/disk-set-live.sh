@@ -11,7 +11,7 @@ for i in 2 3; do
 	lab_disk "quorum$i" 32
 	disks+=("$LAB_DEV")
 done
-expect_exit 0 rf format --force --cluster lab --nodes 3 --profile fast --volume "$LAB_VOLUME" \
+expect_exit 0 rf format --yes --force --cluster lab --nodes 3 --profile fast --volume "$LAB_VOLUME" \
 	--reserve whole "${disks[@]}"
 LAB_AREA="${disks[0]}, ${disks[1]}, ${disks[2]}" LAB_DATA=
 lab_nodes 1 2 3
@@ -24,7 +24,7 @@ done
 epoch=$(tool "$LAB_LEADER" leader "$LAB_VOLUME" | sed 's/.* epoch //')
 expect_exit 0 rf dump --record claims "${disks[@]}"
 grep -q "^  epoch  *$epoch$" "$LAB/out" || lab_fail "dump does not show epoch $epoch: $(cat "$LAB/out")"
-expect_exit 107 rf format --force --cluster x --nodes 3 --volume v --reserve whole "${disks[@]}"
+expect_exit 107 rf format --yes --force --cluster x --nodes 3 --volume v --reserve whole "${disks[@]}"
 for i in 1 2 3; do
 	lab_stop_node $i
 done

@@ -69,7 +69,7 @@ expect_exit 1 rf verify "$x"
 # Another cluster wrote one of its records here.
 lab_disk other 32
 other=$LAB_DEV
-expect_exit 0 rf format --cluster prod --nodes 3 --volume vol0 --profile fast "$other"
+expect_exit 0 rf format --yes --cluster prod --nodes 3 --volume vol0 --profile fast "$other"
 fresh
 copy_record "$other" $slot2 "$x" $slot2
 expect_exit 1 rf verify "$x"

@@ -9,7 +9,7 @@ lab_use seed
 disks_begin
 image=$LAB_DISKS/area
 truncate -s 16M "$image"
-expect_exit 0 rf format --cluster lab --nodes 3 --volume vol0 --profile san \
+expect_exit 0 rf format --yes --cluster lab --nodes 3 --volume vol0 --profile san \
 	--heartbeat 400ms "$image"
 seed_past "$image"
 bytes=$((89 * 4096))
@@ -80,11 +80,11 @@ unchanged() {
 expect_exit 0 rf wipe --dry-run "$image"
 expect_output "Would erase .* bytes 0 to $((bytes - 1))\.$"
 unchanged --dry-run
-expect_exit 2 rf wipe --cluster prod "$image"
+expect_exit 2 rf wipe --yes --cluster prod "$image"
 unchanged --cluster
 # A slot that a crash left, as long as it is silent: perhaps alive.
 seed "$image" slot 0 2 state=0x892f902b incarnation=77 host=san-b generation=1
-expect_exit 107 rf wipe "$image"
+expect_exit 107 rf wipe --yes "$image"
 expect_output 'node 2 \(san-b\) may still be running: the heartbeat slot on the quorum disk shows no clean shutdown'
 expect_exit 0 rf verify "$image"
 # Two readings: a slot that moves is alive.
@@ -96,7 +96,7 @@ expect_exit 0 rf verify "$image"
 ) &
 writer=$!
 LAB_PIDS+=("$writer")
-expect_exit 107 rf wipe "$image"
+expect_exit 107 rf wipe --yes "$image"
 kill $writer
 wait $writer 2>/dev/null
 expect_output 'quorum area that is in use by node 2 \(san-b\)'
@@ -104,23 +104,23 @@ expect_exit 0 rf verify "$image"
 # An unreadable slot may be anybody's.
 seed "$image" slot 0 2 state=0x59c3a61d
 write_bytes "$image" $((4096 + 300)) torn
-expect_exit 107 rf wipe "$image"
+expect_exit 107 rf wipe --yes "$image"
 expect_output 'node 1 may still be running: the heartbeat slot on the quorum disk is unreadable'
-expect_exit 0 rf wipe --force "$image"
+expect_exit 0 rf wipe --yes --force "$image"
 expect_output ': Erased the quorum area'
 expect_exit 2 rf verify "$image"
 cmp -n "$bytes" "$image" /dev/zero || lab_fail "not all of the area was erased"
 cmp <(tail -c +$((bytes + 1)) "$image") <(tail -c +$((bytes + 1)) "$LAB_DISKS/clean") ||
 	lab_fail "data beside the area was written"
-expect_exit 2 rf wipe "$image"
+expect_exit 2 rf wipe --yes "$image"
 # Free slots need no force; several disks go together; the end of a device.
-expect_exit 0 rf wipe "$LAB_DISKS/end"
+expect_exit 0 rf wipe --yes "$LAB_DISKS/end"
 expect_exit 2 rf verify "$LAB_DISKS/end"
 for i in 1 2 3; do
 	truncate -s 8M "$LAB_DISKS/q$i"
 done
 expect_exit 0 make_area --reserve whole "$LAB_DISKS"/q[123]
-expect_exit 0 rf wipe "$LAB_DISKS"/q[123]
+expect_exit 0 rf wipe --yes "$LAB_DISKS"/q[123]
 for i in 1 2 3; do
 	expect_exit 2 rf dump "$LAB_DISKS/q$i"
 done
@@ -136,12 +136,12 @@ signal.pause()' "$loop" >"$LAB/held" &
 	holder=$!
 	LAB_PIDS+=("$holder")
 	must 5 "the device is held" grep -q held "$LAB/held"
-	expect_exit 107 rf wipe "$loop"
+	expect_exit 107 rf wipe --yes "$loop"
 	expect_output 'in use'
 	expect_exit 0 rf verify "$loop"
 	kill $holder
 	wait $holder 2>/dev/null
 fi
-expect_exit 0 rf wipe "$loop"
+expect_exit 0 rf wipe --yes "$loop"
 expect_exit 2 rf verify "$loop"
 exit 0

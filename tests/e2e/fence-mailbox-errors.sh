@@ -101,7 +101,7 @@ for i in 1 2 3; do
 	lab_disk "quorum$i" 16
 	disks+=("$LAB_DEV")
 done
-expect_exit 0 rf format --cluster lab --nodes 2 --quorum survivors --profile fast \
+expect_exit 0 rf format --yes --cluster lab --nodes 2 --quorum survivors --profile fast \
 	--volume "$LAB_VOLUME" --reserve whole "${disks[@]}"
 LAB_AREA="${disks[0]}, ${disks[1]}, ${disks[2]}" LAB_DATA=
 rm "$LAB"/node?.conf

@@ -11,7 +11,7 @@ disk() {
 	"$LAB_BIN/ringfence" "$@"
 }
 make_area() {
-	disk format --cluster x --nodes 2 --volume v --profile fast "$@"
+	disk format --yes --cluster x --nodes 2 --volume v --profile fast "$@"
 }
 
 # refuses NAME: format exits non-zero, names what it found, changes nothing.

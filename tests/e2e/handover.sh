@@ -23,7 +23,7 @@ lab_conf_more() {
 lab_begin 3
 # repair leaves out 2^16 epochs
 # shellcheck disable=SC2016
-expect_exit 0 in_node 1 sh -c 'PATH=$0:$PATH ringfence repair --all-stopped --above $1 "$2"' \
+expect_exit 0 in_node 1 sh -c 'PATH=$0:$PATH ringfence repair --yes --all-stopped --above $1 "$2"' \
 	"$LAB_BIN" $(((1 << 32) - (1 << 16) - 6)) "$LAB_AREA"
 lab_target
 lab_start_workload

@@ -45,7 +45,7 @@ map_lun b 3601 "$other"
 refuses 107 "different LUN.*bytes" a
 map_lun b 3601 "$DATA"
 map_lun b 3602 "$other"
-expect_exit 0 rf format --cluster prod --nodes 2 --volume vol0 --reserve whole --profile san "$other"
+expect_exit 0 rf format --yes --cluster prod --nodes 2 --volume vol0 --reserve whole --profile san "$other"
 refuses 107 "quorum area is not the one" a
 dd if="$QUORUM" of="$other" bs=1M iflag=direct oflag=direct status=none
 refuses 69 "snapshot or a clone" a --timeout 1

@@ -100,7 +100,7 @@ unset "LAB_DAEMON[1]"
 # A device that is there and answers nothing, as multipath without a path: Timed out probing the quorum disks.
 if command -v nbdfuse >/dev/null && [ -w /dev/fuse ]; then
 	lab_disk hangs 8
-	expect_exit 0 rf format --cluster lab --nodes 1 --quorum survivors --volume "$LAB_VOLUME" \
+	expect_exit 0 rf format --yes --cluster lab --nodes 1 --quorum survivors --volume "$LAB_VOLUME" \
 		--profile fast --reserve whole "$LAB_DEV"
 	rm "$LAB/node1.conf"
 	lab_path 1 hangs

@@ -9,7 +9,7 @@ area=$LAB_DISKS/area
 truncate -s 32M "$area"
 
 # ---- format ----
-format=(rf format --cluster lab --profile san "$area" --pool)
+format=(rf format --yes --cluster lab --profile san "$area" --pool)
 for option in --volume=v --voters=1 --reserve=start --quorum=majority; do
 	expect_exit 64 "${format[@]}" vms "$option"
 done
@@ -68,9 +68,9 @@ expect_unreadable() {
 expect_exit 1 strace -f -o "$LAB/reads" -e trace=/pread "$LAB_BIN/ringfence" repair --dry-run "$area"
 expect "the trace does not show the readahead of the lock records" grep -Eq '= [0-9]{6,}$' "$LAB/reads"
 expect_unreadable '[1,3,4]'
-expect_exit 1 rf repair "$area"
+expect_exit 1 rf repair --yes "$area"
 expect_unreadable '[1]'
 # A host without a daemon can still be writing to the devices of the pool.
-expect_exit 1 rf repair --all-stopped "$area"
+expect_exit 1 rf repair --yes --all-stopped "$area"
 expect_output "Node 1 may still hold the locks"
 expect_unreadable '[1]'

@@ -41,7 +41,7 @@ must 60 "node 1 holds the locks" shows_locks "${disks[1]}"
 offset=$(jq '.records[0].offset_bytes' "$LAB/dump.json")
 expect_exit 74 rf locks "${disks[0]}"
 
-expect_exit 0 rf repair --replace "${disks[2]}" "${disks[@]:0:2}"
+expect_exit 0 rf repair --yes --replace "${disks[2]}" "${disks[@]:0:2}"
 expect_exit 0 shows_locks "${disks[2]}"
 must 60 "the nodes write all their ballots to the new disk" rf verify "${disks[@]}"
 
@@ -65,12 +65,12 @@ for node in 1 2; do
 	expect_exit 65 rf locks --config "$LAB/node2.conf" "$LAB_POOL"
 	expect_exit 1 rf verify "${disks[@]}"
 	expect_output "locks of node 1 in bucket"
-	expect_exit 1 rf --socket "$LAB/none" repair "${disks[@]}"
+	expect_exit 1 rf --socket "$LAB/none" repair --yes "${disks[@]}"
 	# One disk cannot show that the owner is running, which is no reason to evict it.
-	expect_exit 1 tool "$node" repair "${disks[0]}"
+	expect_exit 1 tool "$node" repair --yes "${disks[0]}"
 	expect_output "Node 1 may still hold the locks in this record. Specify all quorum disks"
 	# On a loaded machine, the owner can miss enough heartbeats to be reported as silent.
-	must 60 "the owner rewrites its record" tool "$node" repair "${disks[@]}"
+	must 60 "the owner rewrites its record" tool "$node" repair --yes "${disks[@]}"
 	for disk in "${disks[@]}"; do
 		expect_exit 0 shows_locks "$disk"
 	done
@@ -82,10 +82,10 @@ expect "the holder has lost a lock" wait "$holder"
 lab_stop_node 1
 write_bytes "${disks[0]}" "$offset" rot
 expect_exit 0 rf locks "${disks[@]}"
-expect_exit 0 rf repair "${disks[@]}"
+expect_exit 0 rf repair --yes "${disks[@]}"
 write_bytes "${disks[0]}" "$offset" rot
 write_bytes "${disks[1]}" "$offset" rot
-expect_exit 0 rf repair "${disks[@]}"
+expect_exit 0 rf repair --yes "${disks[@]}"
 expect_output "reset to empty"
 expect_exit 0 tool 2 lock "$LAB_POOL" "${names[0]}" -- true
 expect "the repaired record has caused an eviction" test "$(grep -c host-evicted "$LAB/node2.log")" = 0
@@ -110,7 +110,7 @@ lab_stop_node 2
 expect_exit 0 rf verify "${disks[@]}"
 
 # ---- the recovery from a rollback also works for host leases ----
-expect_exit 0 rf repair --all-stopped --above 50 "${disks[@]}"
+expect_exit 0 rf repair --yes --all-stopped --above 50 "${disks[@]}"
 lab_start_pool 1 2
 expect_exit 0 tool 2 lock "$LAB_POOL" "${names[0]}" -- true
 expect "the epoch was not raised" lab_status_is 2 ".volumes[0].epoch > 50"

@@ -51,7 +51,7 @@ say "back: $LAB_GAP"
 
 lab_disk foreign 16
 foreign=$LAB_DEV
-"$LAB_BIN/ringfence" format --cluster lab --nodes 3 --volume "$LAB_VOLUME" --reserve whole \
+"$LAB_BIN/ringfence" format --yes --cluster lab --nodes 3 --volume "$LAB_VOLUME" --reserve whole \
 	--profile fast "$foreign" >/dev/null 2>&1 || lab_fail "format of another area"
 sed "s|^area = .*|area = ${devs[0]},${devs[1]},$foreign|" <(lab_conf "$leader") >"$LAB/node$leader.conf"
 lab_node "$leader"

@@ -72,18 +72,25 @@ bool should_prompt(bool yes)
 
 int prompt_for_confirmation(bool yes, const char *fmt, ...)
 {
-	char answer[8] = "";
+	char answer[16] = "";
 	va_list ap;
 
-	if (!should_prompt(yes))
+	if (yes)
 		return 0;
+	if (!should_prompt(false))
+		return fail(
+			RF_EXIT_USAGE,
+			"The command cannot ask for confirmation without a terminal or with "
+			"--json. Nothing was changed. Add --yes to confirm.");
+	fflush(stdout);
 	va_start(ap, fmt);
 	vfprintf(stderr, fmt, ap);
 	va_end(ap);
-	fputs(" Type yes: ", stderr);
-	if (fgets(answer, sizeof(answer), stdin) && !strcmp(answer, "yes\n"))
+	fputs(" [y/N] ", stderr);
+	if (fgets(answer, sizeof(answer), stdin) &&
+	    (!strcasecmp(answer, "y\n") || !strcasecmp(answer, "yes\n")))
 		return 0;
-	return fail(RF_EXIT_NO, "Cancelled. Nothing was written.");
+	return fail(RF_EXIT_NO, "Cancelled. Nothing was changed.");
 }
 
 void tool_sleep_ms(uint32_t ms)

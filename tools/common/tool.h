@@ -125,8 +125,9 @@ __attribute__((format(printf, 1, 2))) void note(const char *fmt, ...);
  */
 bool should_prompt(bool yes);
 /*
- * Asks for confirmation on stderr if should_prompt() is true. Returns 0 if no prompt is needed
- * or the user types "yes", and RF_EXIT_NO otherwise.
+ * Asks a question that the user answers with yes or no. Returns 0 if `yes` is set or the user
+ * agrees, and RF_EXIT_NO if the user declines. Without a terminal or with --json, the function
+ * prints that --yes is required and returns RF_EXIT_USAGE.
  */
 __attribute__((format(printf, 2, 3))) int prompt_for_confirmation(bool yes, const char *fmt,
 								  ...);

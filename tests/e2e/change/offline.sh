@@ -72,6 +72,6 @@ truncate -s 16M "$LAB_DISKS/spare3"
 losetup -c "$LAB_AREA"
 expect_exit 0 change --offline --disks "${spare[0]}" --cluster-rename other
 expect "it is found from the former end" area_is ".disks == [\"${spare[0]}\"] and .cluster == \"other\""
-expect_exit 107 change --offline --volume-grow vol0
-expect_exit 0 change --offline --volume-grow vol0 --force
+expect_exit 107 change --offline --volume-grow vol0 --force
+expect_exit 0 change --offline --volume-grow vol0 --overwrite
 verified

@@ -70,7 +70,7 @@ lab_format() {
 # make_area DEVICE... [OPTION...]: format an area for three nodes and one volume. Return the exit
 # status of the tool, so that a test can expect a refusal.
 make_area() {
-	rf format --cluster lab --nodes 3 --volume vol0 --profile fast "$@"
+	rf format --yes --cluster lab --nodes 3 --volume vol0 --profile fast "$@"
 }
 
 # Format three new quorum disks for a single node and append them to the array `disks`. Remove the
@@ -81,7 +81,7 @@ make_three_quorum_disks() {
 		lab_disk "quorum$q" 4
 		disks+=("$LAB_DEV")
 	done
-	expect_exit 0 rf format --cluster lab --nodes 1 --quorum survivors --volume "$LAB_VOLUME" \
+	expect_exit 0 rf format --yes --cluster lab --nodes 1 --quorum survivors --volume "$LAB_VOLUME" \
 		--profile fast --reserve whole "${disks[@]}"
 	rm "$LAB/node1.conf"
 }

@@ -101,7 +101,7 @@ served() {
 }
 does storage "useradd --system nbd || id nbd"
 example $plugin user storage
-does san-a "ringfence format --cluster prod --nodes 1 --volume db --profile fast --reserve whole /dev/disk/by-id/scsi-Q
+does san-a "ringfence format --yes --cluster prod --nodes 1 --volume db --profile fast --reserve whole /dev/disk/by-id/scsi-Q
 	sed -i 's/vol0/db/; s,^device = .*,area = /dev/disk/by-id/scsi-Q,' /etc/ringfence/ringfence.conf"
 saved $plugin defaults storage /etc/default/ringfence-target
 example $plugin unit storage

@@ -110,6 +110,8 @@ session() {
 attempt() {
 	local script
 	script=$(text "$1" "$2") || return
+	# The test has no terminal on which it could confirm a command.
+	script=$(sed -E '/--yes/! s/ringfence (format|wipe|repair|change) /&--yes /' <<<"$script")
 	if [[ $script =~ ^[a-z-]+#\  ]]; then
 		session "$script"
 	else

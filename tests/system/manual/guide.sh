@@ -20,7 +20,7 @@ task() {
 		*' doctor') command+=" | grep -c 'PASS config'" ;;
 		*' --test-failover') command+=' --yes; [ $? = 112 ]' ;; # Lease expiry rejects no write.
 		esac
-		[[ ! $command =~ ^ringfence\ (init|retire|remove) ]] || command+=' --yes'
+		[[ ! $command =~ ^ringfence\ (init|retire|remove|format|wipe|repair|change) ]] || command+=' --yes'
 		for host in "${MEMBERS[@]}"; do
 			[[ $prompt = each# || $prompt = "$host#" ]] || continue
 			say "$host# $command"

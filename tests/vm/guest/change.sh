@@ -37,7 +37,7 @@ begin() {
 	shift
 	for i in 0 1 2 3; do dd if=/dev/zero of=/dev/ram$i bs=1M count=2 oflag=direct 2>/dev/null; done
 	rm -f /tmp/rf/writes /tmp/rf/enough /tmp/rf/failed
-	ringfence -q format --cluster vm --nodes 3 --quorum survivors --volumes 2:timed,files --history 8 "$@" /dev/ram0 >/dev/null
+	ringfence -q format --yes --cluster vm --nodes 3 --quorum survivors --volumes 2:timed,files --history 8 "$@" /dev/ram0 >/dev/null
 	node_conf vm 1 lo /tmp/rf/key >/tmp/rf/conf <<-END
 		[volume timed]
 		device = /dev/ram0

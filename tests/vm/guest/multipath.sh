@@ -46,7 +46,7 @@ survives_cut() {
 	dmsetup message mpatha 0 reinstate_path /dev/sda
 }
 
-ringfence -q format --cluster vm --nodes 1 --volume vol0 --profile fast --lease 5s --in-flight 5s /dev/sda >/dev/null
+ringfence -q format --yes --cluster vm --nodes 1 --volume vol0 --profile fast --lease 5s --in-flight 5s /dev/sda >/dev/null
 start_daemon gate
 check "a disk without a map is no fault" has_no_fault
 

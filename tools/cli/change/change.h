@@ -44,7 +44,7 @@ struct change_request {
 	bool timing_given[RF_DRIFT];
 	uint32_t nodes, history, state_bytes;
 	bool has_nodes, has_history, has_state;
-	bool offline, force, dry_run, yes, hides_plan;
+	bool offline, force, overwrites, dry_run, yes, hides_plan;
 	bool finishes_interrupted; /* Even a dry run first completes an interrupted change. */
 	struct retirement *retire; /* The node to retire, or NULL. */
 };

@@ -81,10 +81,12 @@ static const struct opt opts[] = {
 	{OPT_DISK_CONFIG},
 	{"dry-run", NULL, "Show the plan without writing anything", OPT_DRY_RUN,
 	 &request.dry_run, NULL},
-	{"force", NULL,
-	 "Overwrite existing data on a new quorum disk, and assume that nodes which do not "
-	 "respond are powered off",
-	 OPT_FLAG, &request.force, NULL},
+	{"force", NULL, "Confirm that the nodes which do not respond are powered off", OPT_FLAG,
+	 &request.force, NULL},
+	{"overwrite", NULL,
+	 "Overwrite existing data on a new quorum disk, or a former quorum area with "
+	 "--volume-grow",
+	 OPT_FLAG, &request.overwrites, NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &request.yes, NULL},
 	{0},
 };
@@ -181,6 +183,17 @@ static int open_current_area(struct rf_redirect *r, bool write)
 	return 0;
 }
 
+/* A change that destroys nothing needs no confirmation in a script. */
+static int confirm_change(void)
+{
+	const bool destroys = request.disks || request.remove.count;
+
+	return prompt_for_confirmation(
+		request.yes || (!destroys && !should_prompt(false)),
+		"\nAfter this change, older ringfence releases cannot use "
+		"the quorum area. Apply this change?");
+}
+
 static int plan_and_change(struct change *c)
 {
 	int rc;
@@ -205,10 +218,7 @@ static int plan_and_change(struct change *c)
 		change_print_plan(c);
 	out_note_change(tool.is_dry_run && change_count_differences(c));
 	if (!request.dry_run && change_count_differences(c)) {
-		rc = prompt_for_confirmation(request.yes,
-					     "\nAfter this change, older ringfence releases "
-					     "cannot use the quorum area. Apply this change?");
-		rc = rc ? rc : change_execute(c);
+		rc = confirm_change() ?: change_execute(c);
 	}
 	if (!rc && tool.json && !request.hides_plan)
 		change_print_plan(c);

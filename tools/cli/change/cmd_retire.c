@@ -184,8 +184,9 @@ static int confirm_retirement(void)
 			      "corrupt the data.",
 			      node_id);
 	return dry_run ? 0
-		       : hosts_confirm(yes, "Retire the node? Releases without `ringfence "
-					    "change` cannot use the quorum area afterwards.");
+		       : prompt_for_confirmation(
+				 yes, "Retire the node? Releases without `ringfence "
+				      "change` cannot use the quorum area afterwards.");
 }
 
 static void print_retirement(void)

@@ -104,7 +104,7 @@ static int grow_planned_volume(struct change *c, const char *name)
 	if (!v)
 		return fail_no_such_volume(name);
 	if (v->data_bytes && !v->data_offset_bytes &&
-	    (!c->request->force || !change_old_super(c)->changes))
+	    (!c->request->overwrites || !change_old_super(c)->changes))
 		return fail(
 			RF_EXIT_UNSAFE,
 			"Volume '%s' cannot grow, because it would overwrite the quorum area "
@@ -112,7 +112,7 @@ static int grow_planned_volume(struct change *c, const char *name)
 			"area to other disks with `ringfence change --disks`.\n  2. Update the "
 			"`area` setting in every configuration file.\n  3. Erase the old "
 			"quorum area with `ringfence wipe` on the volume's device.\n  4. "
-			"Repeat `ringfence change --volume-grow` with --force.",
+			"Repeat `ringfence change --volume-grow` with --overwrite.",
 			name);
 	v->data_bytes = 0;
 	return 0;

@@ -115,7 +115,7 @@ static int check_new_disk(struct change *c, const struct disk *d, bool *in_use)
 				    "%s: This device holds the data of volume '%s' and cannot "
 				    "become a quorum disk.",
 				    d->path, c->old_volumes[v].name);
-	rc = format_check_device(d, c->request->force, in_use);
+	rc = format_check_device(d, c->plan.overrides, in_use);
 	return rc ? rc : format_check_no_live_nodes(d);
 }
 
@@ -174,7 +174,7 @@ static int choose_area_offset(struct change *c, unsigned i)
 	c->plan.offset_bytes[i] = bytes <= before                 ? first
 				  : c->place[i] == RF_PLACE_START ? end - bytes
 								  : used_end;
-	return 0;
+	return holds_this_area(c, d) ? 0 : format_check_blank(&c->plan, i, RF_PLACE_WHOLE);
 }
 
 int placement_plan(struct change *c)
@@ -183,7 +183,7 @@ int placement_plan(struct change *c)
 	int rc = check_old_disk_identities(&c->redirect.old_area);
 
 	rc = rc ? rc : resolve_disk_paths(c);
-
+	c->plan.overrides.data = c->request->overwrites;
 	for (unsigned i = 0; i < c->plan.super.disk_count && !rc; i++)
 		rc = open_planned_disk(c, i);
 	rc = rc ? rc

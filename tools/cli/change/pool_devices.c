@@ -314,7 +314,7 @@ int pool_devices_change(const struct device_request *r)
 	if (rc)
 		return fail(rc, "No host was changed.");
 	if (r->remove && !r->dry_run)
-		rc = hosts_confirm(
+		rc = prompt_for_confirmation(
 			r->yes,
 			"The pool will no longer protect the data on this LUN. Remove it?");
 	if (!rc && !r->dry_run) {

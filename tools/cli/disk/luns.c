@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,6 +21,8 @@
 
 /* The length of the blank check at each end of a device, unless the area is longer. */
 #define BLANK_BYTES (64ull << 20)
+/* No state record with its payload is longer. */
+#define STATE_BYTES_MAX (2u * RF_STRIDE_MAX)
 /* The longest path that fits into a line of the configuration together with its key. */
 #define SHARED_PATH_MAX 185u
 
@@ -124,28 +127,45 @@ int lun_check_unused(const char *path)
 		    path, path);
 }
 
-static bool is_blank_record(const char *record, const uint8_t *own_area)
+/* Describes a search for data. */
+struct data_search {
+	const uint8_t *own_area; /* The records of this area count as blank; NULL = none. */
+	bool ignores_remains;    /* The records of any area count as blank. */
+	uint64_t payload_end; /* The payload of the last such record can extend to this byte. */
+	uint64_t at;
+};
+
+static bool is_blank_record(struct data_search *s, const char *record)
 {
 	static const char zeros[RF_RECORD_BYTES];
 	struct rf_disk_header header;
 
 	memcpy(&header, record, sizeof(header));
-	return !memcmp(record, zeros, sizeof(zeros)) ||
-	       !memcmp(record, RF_ARRAY_TEST_MARK, strlen(RF_ARRAY_TEST_MARK)) ||
-	       (own_area && le32toh(header.magic) == RF_DISK_MAGIC &&
-		!memcmp(header.area, own_area, RF_UUID_BYTES));
+	if (le32toh(header.magic) != RF_DISK_MAGIC)
+		return s->at < s->payload_end || !memcmp(record, zeros, sizeof(zeros)) ||
+		       !memcmp(record, RF_ARRAY_TEST_MARK, strlen(RF_ARRAY_TEST_MARK));
+	if (s->ignores_remains)
+		s->payload_end =
+			s->at + (le16toh(header.kind) == RF_KIND_STATE ? STATE_BYTES_MAX
+								       : RF_STRIDE_MIN);
+	return s->ignores_remains ||
+	       (s->own_area && !memcmp(header.area, s->own_area, RF_UUID_BYTES));
 }
 
-/* Suggests erasing the device only if neither libblkid nor `record` identifies its contents. */
-static int refuse_device_with_data(const struct disk *d, const char *record, uint64_t at)
+/* Suggests erasing the device only if neither libblkid nor the record at `at` identifies its
+ * contents. */
+static int refuse_device_with_data(const struct disk *d, uint64_t at)
 {
+	char *record = disk_alloc_buffer(RF_RECORD_BYTES);
 	const uint32_t magic = htole32(RF_DISK_MAGIC);
 	blkid_probe probe = blkid_new_probe_from_filename(d->path);
 	bool is_unknown = probe && !blkid_probe_enable_partitions(probe, 1) &&
 			  blkid_do_safeprobe(probe) == 1 &&
+			  !disk_read(d, record, RF_RECORD_BYTES, at) &&
 			  !memmem(record, RF_RECORD_BYTES, &magic, sizeof(magic));
 
 	blkid_free_probe(probe);
+	free(record);
 	return fail(RF_EXIT_UNSAFE,
 		    "%s: The device contains data at byte %" PRIu64
 		    ", so it cannot hold the quorum area or the array test. Nothing was "
@@ -158,26 +178,65 @@ static int refuse_device_with_data(const struct disk *d, const char *record, uin
 		    d->path);
 }
 
-int lun_check_blank(const struct disk *d, const uint8_t *own_area, uint64_t area_bytes)
+/* Advances s->at to the first record that is not blank, or to `end`. */
+static int search_range(const struct disk *d, struct data_search *s, uint64_t end)
 {
 	char *chunk = disk_alloc_buffer(DISK_READ_MAX);
 	int rc = 0;
 
-	for (uint64_t at = 0; at < d->size_bytes && !rc; at += DISK_READ_MAX) {
-		size_t bytes;
+	for (uint64_t from = s->at; from == s->at && from < end; from += DISK_READ_MAX) {
+		const size_t bytes = MIN(end - from, DISK_READ_MAX);
 
-		if (at >= BLANK_BYTES && at >= area_bytes && at + BLANK_BYTES < d->size_bytes)
-			at = d->size_bytes - BLANK_BYTES;
-		bytes = d->size_bytes - at < DISK_READ_MAX ? d->size_bytes - at : DISK_READ_MAX;
-		rc = disk_read(d, chunk, bytes, at);
-		if (rc)
-			rc = disk_fail_io(d, rc, "Failed to read at byte %" PRIu64, at);
-		else if (own_area && !at)
+		memset(chunk, 0, DISK_READ_MAX);
+		rc = disk_read(d, chunk, bytes, from);
+		if (rc) {
+			rc = disk_fail_io(d, rc, "Failed to read at byte %" PRIu64, from);
+			break;
+		}
+		if ((s->own_area || s->ignores_remains) && !from)
 			rf_guard_remove(chunk);
-		for (size_t i = 0; i < bytes && !rc; i += RF_RECORD_BYTES)
-			if (!is_blank_record(chunk + i, own_area))
-				rc = refuse_device_with_data(d, chunk + i, at + i);
+		while (s->at < from + bytes && is_blank_record(s, chunk + (s->at - from)))
+			s->at = MIN(s->at + RF_RECORD_BYTES, end);
 	}
 	free(chunk);
 	return rc;
+}
+
+/* Advances s->at to the first data at either end of the device, or to the size of the device.
+ */
+static int search_ends(const struct disk *d, struct data_search *s, uint64_t area_bytes)
+{
+	const uint64_t head = MIN(d->size_bytes, MAX(BLANK_BYTES, area_bytes));
+	const int rc = search_range(d, s, head);
+
+	if (rc || s->at < head)
+		return rc;
+	if (head + BLANK_BYTES + DISK_READ_MAX < d->size_bytes)
+		s->at = (d->size_bytes - BLANK_BYTES) / DISK_READ_MAX * DISK_READ_MAX;
+	return search_range(d, s, d->size_bytes);
+}
+
+int lun_check_blank(const struct disk *d, const uint8_t *own_area, uint64_t area_bytes)
+{
+	struct data_search s = {.own_area = own_area};
+	const int rc = search_ends(d, &s, area_bytes);
+
+	return rc || s.at == d->size_bytes ? rc : refuse_device_with_data(d, s.at);
+}
+
+int lun_check_area_blank(const struct disk *d, const struct lun_area *area, const char *option)
+{
+	const uint64_t end = area->is_whole ? d->size_bytes : area->offset_bytes + area->bytes;
+	struct data_search s = {.ignores_remains = true, .at = area->offset_bytes};
+	const int rc =
+		area->is_whole ? search_ends(d, &s, area->bytes) : search_range(d, &s, end);
+
+	if (rc || s.at == end)
+		return rc;
+	return fail(
+		RF_EXIT_UNSAFE,
+		"%s: Refusing to overwrite: The device contains data at byte %" PRIu64
+		", in the space for the quorum area. Encrypted data and some databases have "
+		"no signature. Nothing was written. If you no longer need that data, use %s.",
+		d->path, s.at, option);
 }

@@ -26,4 +26,17 @@ int lun_check_unused(const char *path);
  */
 int lun_check_blank(const struct disk *d, const uint8_t *own_area, uint64_t area_bytes);
 
+/* The space that a new quorum area claims. */
+struct lun_area {
+	uint64_t offset_bytes, bytes;
+	bool is_whole; /* The area claims the device, so both of its ends are tested. */
+};
+
+/*
+ * Fails unless the space contains only zeros, or the remains of a quorum area that an
+ * interrupted command has left. The caller must check for an intact area. The error advises
+ * `option`.
+ */
+int lun_check_area_blank(const struct disk *d, const struct lun_area *area, const char *option);
+
 #endif

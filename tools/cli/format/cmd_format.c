@@ -66,8 +66,8 @@ static const struct opt opts[] = {
 	 OPT_U32, &options.state_bytes, NULL},
 	{"dry-run", NULL, "Show the plan without writing anything", OPT_DRY_RUN,
 	 &options.dry_run, NULL},
-	{"force", NULL, "Overwrite existing data, even if the device is in use", OPT_FLAG,
-	 &options.force, NULL},
+	{"force", NULL, "Overwrite existing data", OPT_FLAG, &options.force, NULL},
+	{FORMAT_OPT_IGNORE_BUSY(options.ignores_busy)},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &is_confirmed, NULL},
 	{OPT_DISK_CONFIG},
 	{0},
@@ -140,6 +140,8 @@ static int run_format(int argc, char **argv)
 
 	if (!rc)
 		rc = format_prepare(p, &options, (const char *const *)argv, (unsigned)argc);
+	for (unsigned i = 0; !rc && i < p->disks; i++)
+		rc = format_check_blank(p, i, p->super.place);
 	if (!rc)
 		rc = format_devices(p);
 	format_close(p);

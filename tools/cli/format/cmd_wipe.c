@@ -13,6 +13,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "format.h"
 #include "tools/cli/fence/node_alive.h"
 #include "tools/cli/output.h"
 #include "daemon/lib/format/fence_caps.h"
@@ -22,13 +23,13 @@
 #define EARLIER_AREAS_BYTES (16ull << 20)
 
 static const char *cluster;
-static bool force, dry_run, yes;
+static bool force, ignores_busy, dry_run, yes;
 
 static const struct opt opts[] = {
 	{"cluster", "NAME", "Erase the area only if it belongs to this cluster", OPT_TEXT,
 	 &cluster, NULL},
-	{"force", NULL, "Erase the area even if nodes may be running or the device is in use",
-	 OPT_FLAG, &force, NULL},
+	{"force", NULL, "Erase the area even if nodes may be running", OPT_FLAG, &force, NULL},
+	{FORMAT_OPT_IGNORE_BUSY(ignores_busy)},
 	{"dry-run", NULL, "Show what would be erased without writing anything", OPT_DRY_RUN,
 	 &dry_run, NULL},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
@@ -82,14 +83,14 @@ static int check_device_not_in_use(const struct disk *d)
 {
 	int fd;
 
-	if (!d->is_block_device || force)
+	if (!d->is_block_device || ignores_busy)
 		return 0;
 	fd = open(d->path, O_RDONLY | O_EXCL | O_CLOEXEC);
 	if (fd < 0 && errno == EBUSY)
 		return fail(RF_EXIT_UNSAFE,
 			    "%s: Refusing to wipe a device that is in use. It is mounted or "
 			    "held by another device. Unmount it, remove its gate with "
-			    "`ringfence detach`, or use --force.",
+			    "`ringfence detach`, or use --ignore-busy.",
 			    d->path);
 	if (fd >= 0)
 		close(fd);
@@ -178,7 +179,7 @@ static int wipe_disk(struct disk *d)
 {
 	uint32_t stride = d->super.id.stride_bytes;
 	uint64_t bytes = wipeable_area_bytes(d), copy = rf_geo_backup_super(&d->super);
-	int rc = disk_reopen_writable(d, !force);
+	int rc = disk_reopen_writable(d, !ignores_busy);
 
 	if (!rc)
 		rc = erase_range(d, 0, stride);

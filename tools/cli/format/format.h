@@ -22,6 +22,15 @@
  */
 #define FORMAT_STATE_DEFAULT 5088u
 
+/* Holds the risks that the user has accepted. Each has its own option. */
+struct format_overrides {
+	bool data; /* Existing data may be overwritten. */
+	bool busy; /* The device may be in use on this host. */
+};
+#define FORMAT_OPT_IGNORE_BUSY(flag)                                \
+	.name = "ignore-busy", .kind = OPT_FLAG, .target = &(flag), \
+	.help = "Write to a device that is mounted or otherwise in use on this host"
+
 /* Describes the area to create. The members correspond to the options of `ringfence format`. */
 struct format_request {
 	const char *cluster, *pool, *volumes, *reserve, *profile, *quorum, *epsilon, *voters;
@@ -29,7 +38,7 @@ struct format_request {
 	struct rf_timing timing;
 	bool given[RF_DRIFT]; /* Each entry is true if an option set that timing value. */
 	uint32_t nodes, history, state_bytes;
-	bool dry_run, force;
+	bool dry_run, force, ignores_busy;
 	/*
 	 * The facts from which to derive the timings if no profile or timing is given. With
 	 * NULL, the timings are derived only if a quorum disk is on a SAN.
@@ -77,7 +86,7 @@ struct format_plan {
 	char timing_reason[400];
 	/* True for each disk that is mounted or that another program has opened exclusively. */
 	bool in_use[RF_DISKS_MAX];
-	bool force;
+	struct format_overrides overrides;
 };
 
 /*
@@ -112,7 +121,9 @@ int format_plan_geometry(struct format_plan *p, uint32_t state_bytes);
  * RF_EXIT_UNSAFE, or the exit code of an error that prevented the check. Sets *in_use if the
  * device cannot be opened exclusively.
  */
-int format_check_device(const struct disk *d, bool force, bool *in_use);
+int format_check_device(const struct disk *d, struct format_overrides overrides, bool *in_use);
+/* Fails if the planned area would overwrite data on disk `i`, unless that is allowed. */
+int format_check_blank(const struct format_plan *p, unsigned i, uint8_t place);
 /*
  * Watches the node slots of an existing quorum area on `d` for four heartbeat intervals. Fails
  * if a slot changes, because its node is then running.

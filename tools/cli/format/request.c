@@ -356,7 +356,7 @@ static int open_disk_to_format(struct format_plan *p, const char *path)
 	if (!rc)
 		rc = disk_locate(d, RF_LOCATE_INSPECT);
 	if (!rc)
-		rc = format_check_device(d, p->force, &p->in_use[p->disks]);
+		rc = format_check_device(d, p->overrides, &p->in_use[p->disks]);
 	if (!rc)
 		rc = format_check_no_live_nodes(d);
 	p->disks++;
@@ -373,7 +373,7 @@ int format_prepare(struct format_plan *p, const struct format_request *r,
 	if (count != 1 && count != 3 && count != 5)
 		return fail(RF_EXIT_USAGE, "Expected 1, 3 or 5 devices, but got %u.", count);
 	p->super.disk_count = (uint8_t)count;
-	p->force = r->force;
+	p->overrides = (struct format_overrides){r->force, r->ignores_busy};
 	rc = parse_format_options(p, &complete);
 	while (p->disks < count && !rc)
 		rc = open_disk_to_format(p, paths[p->disks]);
@@ -390,8 +390,8 @@ int format_execute(struct format_plan *p)
 	int rc = 0;
 
 	/*
-	 * Open each device exclusively, unless it is in use and --force was given. An exclusive
-	 * open of a device that is in use would fail.
+	 * Open each device exclusively, unless --ignore-busy has allowed a device that is in
+	 * use. An exclusive open of a device that is in use would fail.
 	 */
 	for (unsigned i = 0; i < p->disks && !rc; i++)
 		rc = disk_reopen_writable(&p->disk[i], !p->in_use[i]);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Checks whether a device holds data or is in use before it is formatted. Every finding is
- * printed. --force overrides all findings except a quorum area that a running node still writes
- * to.
+ * printed. Data and use have separate overrides. A quorum area that a running node still writes
+ * to has none.
  */
 #include <blkid.h>
 #include <errno.h>
@@ -18,20 +18,37 @@
 #include "daemon/lib/sys/block.h"
 #include "daemon/lib/format/signature.h"
 #include "format.h"
+#include "tools/cli/disk/luns.h"
 #include "tools/cli/disk/output_file.h"
 #include "tools/common/tool.h"
 
-static void report_format_obstacle(const struct disk *d, unsigned *count, bool force,
-				   const char *what, const char *detail)
+/* Counts the findings of one kind. */
+struct obstacles {
+	const char
+		*option; /* The option that overrides these findings; NULL = there is none. */
+	bool is_overridden;
+	unsigned count;
+};
+
+/* Returns the option with which the running command overwrites data, or NULL. */
+static const char *get_overwrite_option(void)
 {
-	++*count;
-	if (force)
-		note("%s: Ignored because of --force: %s%s.", d->path, what, detail);
-	else
-		fail(0, "%s: Refusing to overwrite: %s%s.", d->path, what, detail);
+	return !strcmp(tool.command, "format")   ? "--force"
+	       : !strcmp(tool.command, "change") ? "--overwrite"
+						 : NULL;
 }
 
-static void report_signature(const struct disk *d, blkid_probe pr, unsigned *count, bool force)
+static void report_format_obstacle(const struct disk *d, struct obstacles *found,
+				   const char *what, const char *detail)
+{
+	found->count++;
+	if (!found->is_overridden)
+		fail(0, "%s: Refusing to overwrite: %s%s.", d->path, what, detail);
+	else if (found->option)
+		note("%s: Ignored because of %s: %s%s.", d->path, found->option, what, detail);
+}
+
+static void report_signature(const struct disk *d, blkid_probe pr, struct obstacles *found)
 {
 	const char *type = NULL, *offset = "?", *usage = NULL;
 	char text[160];
@@ -39,8 +56,7 @@ static void report_signature(const struct disk *d, blkid_probe pr, unsigned *cou
 	if (!blkid_probe_lookup_value(pr, "PTTYPE", &type, NULL)) {
 		blkid_probe_lookup_value(pr, "PTMAGIC_OFFSET", &offset, NULL);
 		snprintf(text, sizeof(text), "%s, signature at byte %s", type, offset);
-		report_format_obstacle(d, count, force,
-				       "The device holds a partition table: ", text);
+		report_format_obstacle(d, found, "The device holds a partition table: ", text);
 		return;
 	}
 	if (blkid_probe_lookup_value(pr, "TYPE", &type, NULL))
@@ -52,7 +68,7 @@ static void report_signature(const struct disk *d, blkid_probe pr, unsigned *cou
 	blkid_probe_lookup_value(pr, "USAGE", &usage, NULL);
 	snprintf(text, sizeof(text), "%s (%s), signature at byte %s", type,
 		 usage ? usage : "unknown use", offset);
-	report_format_obstacle(d, count, force, "The device holds data: ", text);
+	report_format_obstacle(d, found, "The device holds data: ", text);
 }
 
 static blkid_probe create_blkid_probe(const char *path)
@@ -70,7 +86,7 @@ static blkid_probe create_blkid_probe(const char *path)
 	return pr;
 }
 
-static int check_signatures(const struct disk *d, unsigned *count, bool force)
+static int check_signatures(const struct disk *d, struct obstacles *found)
 {
 	blkid_probe pr = create_blkid_probe(d->path);
 	int rc;
@@ -79,13 +95,13 @@ static int check_signatures(const struct disk *d, unsigned *count, bool force)
 		return fail(RF_EXIT_IO, "%s: Failed to probe for existing signatures: %m",
 			    d->path);
 	while (!(rc = blkid_do_probe(pr)))
-		report_signature(d, pr, count, force);
+		report_signature(d, pr, found);
 	if (rc > 0) {
 		blkid_reset_probe(pr);
 		rc = blkid_do_safeprobe(pr);
 		if (rc == -2)
 			report_format_obstacle(
-				d, count, force,
+				d, found,
 				"The device holds conflicting filesystem, RAID or partition "
 				"table signatures. Run wipefs on the device to list them",
 				"");
@@ -98,7 +114,7 @@ static int check_signatures(const struct disk *d, unsigned *count, bool force)
 		  : 0;
 }
 
-static void check_existing_area(const struct disk *d, unsigned *count, bool force)
+static void check_existing_area(const struct disk *d, struct obstacles *found)
 {
 	char text[160], when[32] = "?";
 	time_t t = (time_t)d->super.created_unix_s;
@@ -107,7 +123,7 @@ static void check_existing_area(const struct disk *d, unsigned *count, bool forc
 	if (d->found == FOUND_NOTHING)
 		return;
 	if (d->found == FOUND_DAMAGED) {
-		report_format_obstacle(d, count, force,
+		report_format_obstacle(d, found,
 				       "The device holds a corrupt ringfence superblock", "");
 		return;
 	}
@@ -115,8 +131,7 @@ static void check_existing_area(const struct disk *d, unsigned *count, bool forc
 		strftime(when, sizeof(when), "%Y-%m-%d %H:%M:%SZ", &tm);
 	snprintf(text, sizeof(text), "cluster '%s', %u nodes, %u volumes, created %s",
 		 d->super.cluster_name, d->super.id.nodes, d->super.volumes, when);
-	report_format_obstacle(d, count, force,
-			       "The device already holds a quorum area: ", text);
+	report_format_obstacle(d, found, "The device already holds a quorum area: ", text);
 }
 
 static uint64_t sum_slot_sequences(const struct disk *d, void *buf)
@@ -209,10 +224,9 @@ static bool is_opened_exclusively(const char *path)
 	return false;
 }
 
-static void check_block_device_use(const struct disk *d, unsigned *count, bool force,
-				   bool *in_use)
+static void check_block_device_use(const struct disk *d, struct obstacles *found, bool *in_use)
 {
-	unsigned before = *count;
+	unsigned before = found->count;
 	const struct mntent *m;
 	char user[256];
 	struct stat st;
@@ -221,49 +235,70 @@ static void check_block_device_use(const struct disk *d, unsigned *count, bool f
 		return;
 	m = disk_find_mount(st.st_rdev, NULL);
 	if (m)
-		report_format_obstacle(d, count, force, "The device is in use: mounted on ",
+		report_format_obstacle(d, found, "The device is in use: mounted on ",
 				       m->mnt_dir);
 	if (is_swap_device(&st))
-		report_format_obstacle(d, count, force, "The device is in use as swap", "");
+		report_format_obstacle(d, found, "The device is in use as swap", "");
 	if (find_device_holder(&st, user, sizeof(user)))
-		report_format_obstacle(d, count, force,
+		report_format_obstacle(d, found,
 				       "The device is in use by another block device: ", user);
 	*in_use = is_opened_exclusively(d->path);
-	if (*in_use && *count == before)
+	if (*in_use && found->count == before)
 		report_format_obstacle(
-			d, count, force, "The device is in use: ",
+			d, found, "The device is in use: ",
 			"another program has opened it or one of its partitions exclusively");
 }
 
-static void check_image_file_use(const struct disk *d, unsigned *count, bool force)
+static void check_image_file_use(const struct disk *d, struct obstacles *found)
 {
 	char loop[64];
 	struct stat st;
 
 	if (!fstat(d->fd, &st) && output_file_find_loop(&st, loop, sizeof(loop)))
-		report_format_obstacle(d, count, force,
-				       "The image file is in use as the backing file of ",
-				       loop);
+		report_format_obstacle(
+			d, found, "The image file is in use as the backing file of ", loop);
 }
 
-int format_check_device(const struct disk *d, bool force, bool *in_use)
+static int refuse_device(const struct disk *d, const struct obstacles *found,
+			 const char *action)
 {
-	unsigned count = 0;
+	if (!found->count || found->is_overridden)
+		return 0;
+	if (!found->option)
+		return fail(RF_EXIT_UNSAFE,
+			    "%s: Nothing was written. Use a blank device that is not in use.",
+			    d->path);
+	return fail(RF_EXIT_UNSAFE, "%s: Nothing was written. To %s, use %s.", d->path, action,
+		    found->option);
+}
+
+int format_check_device(const struct disk *d, struct format_overrides overrides, bool *in_use)
+{
+	struct obstacles data = {get_overwrite_option(), overrides.data, 0};
+	struct obstacles use = {strcmp(tool.command, "format") ? NULL : "--ignore-busy",
+				overrides.busy, 0};
 	int rc;
 
 	*in_use = false;
 	if (d->is_block_device)
-		check_block_device_use(d, &count, force, in_use);
+		check_block_device_use(d, &use, in_use);
 	else
-		check_image_file_use(d, &count, force);
-	check_existing_area(d, &count, force);
-	rc = check_signatures(d, &count, force);
-	if (rc)
-		return rc;
-	if (count && !force)
-		return fail(RF_EXIT_UNSAFE, "%s: Nothing was written. %s", d->path,
-			    strcmp(tool.command, "repair")
-				    ? "To overwrite this device, use --force."
-				    : "Use a blank device that is not in use.");
-	return 0;
+		check_image_file_use(d, &use);
+	check_existing_area(d, &data);
+	rc = check_signatures(d, &data);
+	return rc ?: refuse_device(d, &use, "write to this device while it is in use")
+		  ?: refuse_device(d, &data, "overwrite this device");
+}
+
+int format_check_blank(const struct format_plan *p, unsigned i, uint8_t place)
+{
+	const uint64_t bytes = p->super.area_strides * p->super.id.stride_bytes;
+	/* `ringfence change` uses all the space before the data of the volume. */
+	const struct lun_area area = {p->offset_bytes[i],
+				      place == RF_PLACE_START ? p->data_offset_bytes : bytes,
+				      place == RF_PLACE_WHOLE};
+
+	return p->overrides.data
+		       ? 0
+		       : lun_check_area_blank(&p->disk[i], &area, get_overwrite_option());
 }

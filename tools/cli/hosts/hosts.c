@@ -65,22 +65,3 @@ void hosts_list(const struct rf_config *config, struct host_list *list)
 		list->host[list->count++] =
 			(struct host){hosts_local()->name, config->node, true};
 }
-
-int hosts_confirm(bool yes, const char *question)
-{
-	char answer[16] = "";
-
-	if (yes)
-		return 0;
-	if (!should_prompt(false))
-		return fail(
-			RF_EXIT_USAGE,
-			"The command cannot ask for confirmation without a terminal or with "
-			"--json. Nothing was changed. Add --yes to confirm.");
-	fflush(stdout);
-	fprintf(stderr, "%s [y/N] ", question);
-	if (fgets(answer, sizeof(answer), stdin) &&
-	    (!strcasecmp(answer, "y\n") || !strcasecmp(answer, "yes\n")))
-		return 0;
-	return fail(RF_EXIT_NO, "Cancelled. Nothing was changed.");
-}

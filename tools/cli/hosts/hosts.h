@@ -123,11 +123,6 @@ int hosts_create_memory_file(const void *data, size_t bytes);
 /* Returns `text` as one word for a POSIX shell. The caller frees the result. */
 char *hosts_quote_for_shell(const char *text);
 
-/*
- * Asks a question that the user answers with yes or no. Returns 0 if `yes` is set or the user
- * agrees, and RF_EXIT_NO if the user declines. Without a terminal or with --json, the function
- * prints that --yes is required and returns RF_EXIT_USAGE.
- */
-int hosts_confirm(bool yes, const char *question);
+#define hosts_confirm prompt_for_confirmation
 
 #endif

@@ -214,7 +214,7 @@ static int remove_configured_cluster(const char *cluster)
 		print_removal_plan(&removal.config);
 	if (rc || dry_run)
 		return rc;
-	return hosts_confirm(yes, "Remove the cluster?") ?: execute_removal();
+	return prompt_for_confirmation(yes, "Remove the cluster?") ?: execute_removal();
 }
 
 static int run_remove(int argc, char **argv)

@@ -215,14 +215,16 @@ static int release_area_volumes(const struct removal *r, uint32_t area,
 
 /*
  * `ringfence wipe` needs --force for a crashed node, which the caller has checked to be down.
+ * A partition or map on the data beside the area does not prevent the removal.
  */
 static int wipe_area_disks(const struct removal *r, const struct disk_set *set)
 {
-	const char *argv[8 + RF_DISKS_MAX] = {
-		"ringfence", "wipe", "-q", "--yes", "--force", "--cluster", r->config.cluster};
+	const char *argv[9 + RF_DISKS_MAX] = {"ringfence", "wipe",           "-q",
+					      "--yes",     "--force",        "--ignore-busy",
+					      "--cluster", r->config.cluster};
 
 	for (unsigned i = 0; i < set->count; i++)
-		argv[7 + i] = set->disk[i].path;
+		argv[8 + i] = set->disk[i].path;
 	return set->count ? host_run_step(hosts_local(), "run `ringfence wipe`", argv) : 0;
 }
 

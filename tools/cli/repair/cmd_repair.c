@@ -423,9 +423,10 @@ static int run_repair(int argc, char **argv)
 	if (!rc)
 		rc = reject_duplicate_disks(&w.set);
 	if (!rc)
-		rc = accept_identity    ? repair_accept_identity(&w.set, dry_run)
-		     : replacement_path ? repair_replace_disk(&w.set, replacement_path, dry_run)
-					: repair_area(&w);
+		rc = accept_identity ? repair_accept_identity(&w.set, dry_run, yes)
+		     : replacement_path
+			     ? repair_replace_disk(&w.set, replacement_path, dry_run, yes)
+			     : repair_area(&w);
 	if (!rc && !dry_run)
 		rc = disk_set_check_not_copied(&w.set);
 	for (unsigned i = 0; i < w.set.count && !rc; i++)

@@ -133,11 +133,12 @@ static int accept_disk_identities(struct disk_set *set, struct json_object *list
 	return rc;
 }
 
-int repair_accept_identity(struct disk_set *set, bool dry_run)
+int repair_accept_identity(struct disk_set *set, bool dry_run, bool yes)
 {
 	struct json_object *doc = NULL, *list = NULL;
 	struct rf_volume_desc desc;
 	bool moved = has_volume_device_changed(set, &desc);
+	bool has_changed = moved;
 	unsigned accepted = moved;
 	int rc;
 
@@ -147,6 +148,13 @@ int repair_accept_identity(struct disk_set *set, bool dry_run)
 			    "describes the volume must be updated on every quorum disk. "
 			    "Specify all %u quorum disks.",
 			    desc.name, set->area.super.disk_count);
+	for (unsigned i = 0; i < set->count; i++)
+		has_changed |=
+			has_identity_changed(&set->disk[i], set->disk[i].super.device_id);
+	rc = prompt_for_confirmation(yes || dry_run || !has_changed,
+				     "Have these devices permanently replaced the originals?");
+	if (rc)
+		return rc;
 	if (tool.json) {
 		doc = out_doc();
 		list = out_array(doc, "accepted");

@@ -133,10 +133,10 @@ void repair_plan_build(struct repair_plan *out, const struct disk_set *set,
 void repair_plan_free(struct repair_plan *r);
 
 /* Record the current device IDs in the area and print what changed. Returns an exit code. */
-int repair_accept_identity(struct disk_set *set, bool dry_run);
+int repair_accept_identity(struct disk_set *set, bool dry_run, bool yes);
 
 /* Turn the blank device at `path` into the missing quorum disk. `set` holds the remaining
  * disks, which must be a majority. Prints any error and returns an exit code. */
-int repair_replace_disk(const struct disk_set *set, const char *path, bool dry_run);
+int repair_replace_disk(const struct disk_set *set, const char *path, bool dry_run, bool yes);
 
 #endif

@@ -97,10 +97,22 @@ static int choose_missing_disk_index(struct disk_replacement *j)
 	return 0;
 }
 
+/* check_replacement_geometry() rejects a device that is too small. */
+static void place_replacement_area(struct disk_replacement *j)
+{
+	const uint64_t stride = j->super.id.stride_bytes, strides = j->disk.size_bytes / stride;
+	const bool is_at_end =
+		j->super.place == RF_PLACE_END && strides > j->super.area_strides;
+
+	j->super.area_offset_bytes = is_at_end ? (strides - j->super.area_strides) * stride : 0;
+}
+
 static int check_replacement_contents(const struct disk_replacement *j)
 {
 	const struct disk *d = &j->disk;
 	const struct rf_super *s = &j->super;
+	const struct lun_area area = {s->area_offset_bytes,
+				      s->area_strides * s->id.stride_bytes, false};
 	bool in_use;
 	int rc = 0;
 
@@ -125,8 +137,10 @@ static int check_replacement_contents(const struct disk_replacement *j)
 	}
 	/* Data need not have a signature. Only the first disk can hold data beside the area. */
 	if (s->disk_index || s->place == RF_PLACE_WHOLE)
-		rc = lun_check_blank(d, s->id.area, s->area_strides * s->id.stride_bytes);
-	return rc ?: format_check_device(d, false, &in_use);
+		rc = lun_check_blank(d, s->id.area, area.bytes);
+	else if (area.bytes <= d->size_bytes)
+		rc = lun_check_area_blank(d, &area, "`blkdiscard -z` on that space");
+	return rc ?: format_check_device(d, (struct format_overrides){0}, &in_use);
 }
 
 static int check_replacement_geometry(struct disk_replacement *j)
@@ -146,8 +160,6 @@ static int check_replacement_geometry(struct disk_replacement *j)
 			    "%s: The device is too small. It has %" PRIu64
 			    " bytes, but the quorum area needs %" PRIu64 " bytes.",
 			    d->path, d->size_bytes, j->super.area_strides * stride);
-	j->super.area_offset_bytes =
-		j->super.place == RF_PLACE_END ? (strides - j->super.area_strides) * stride : 0;
 	memcpy(j->super.device_id, d->device_id, sizeof(j->super.device_id));
 	for (unsigned i = 0; i < j->set->count; i++)
 		if (disk_is_same(d, &j->set->disk[i]))
@@ -165,9 +177,8 @@ static int open_replacement_disk(struct disk_replacement *j, const char *path)
 	if (rc)
 		return rc;
 	rc = disk_locate(&j->disk, RF_LOCATE_INSPECT);
-	if (!rc)
-		rc = check_replacement_contents(j);
-	return rc ? rc : check_replacement_geometry(j);
+	place_replacement_area(j);
+	return rc ?: check_replacement_contents(j) ?: check_replacement_geometry(j);
 }
 
 static void poll_node_liveness(struct disk_replacement *j, bool first)
@@ -489,7 +500,7 @@ static int resync_replacement_disk(struct disk_replacement *j)
 	return rc ? rc : write_replacement_super(&j->disk, &j->super, 0);
 }
 
-int repair_replace_disk(const struct disk_set *set, const char *path, bool dry_run)
+int repair_replace_disk(const struct disk_set *set, const char *path, bool dry_run, bool yes)
 {
 	struct disk_replacement *j = check_alloc(calloc(1, sizeof(*j)));
 	int rc;
@@ -503,7 +514,10 @@ int repair_replace_disk(const struct disk_set *set, const char *path, bool dry_r
 	if (!rc)
 		rc = open_replacement_disk(j, path);
 	if (!rc && !dry_run)
-		rc = resync_replacement_disk(j);
+		rc = prompt_for_confirmation(yes, "Overwrite %s with disk %u of cluster '%s'?",
+					     path, j->super.disk_index + 1u,
+					     j->super.cluster_name)
+			     ?: resync_replacement_disk(j);
 	if (!rc)
 		print_replace_result(j, dry_run);
 	if (!rc && !dry_run)
