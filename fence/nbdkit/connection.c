@@ -38,7 +38,7 @@
 /* nbdkit can call .open twice per connection, for NBD_OPT_INFO and then for NBD_OPT_GO. */
 #define OPENS_PER_CONNECTION 2
 
-bool rf_is_tcp(int fd)
+static bool is_tcp(int fd)
 {
 	int protocol = 0;
 	socklen_t len = sizeof(protocol);
@@ -47,7 +47,7 @@ bool rf_is_tcp(int fd)
 	       protocol == IPPROTO_TCP;
 }
 
-void rf_for_each_descriptor(void (*call)(int fd))
+static void for_each_descriptor(void (*call)(int fd))
 {
 	DIR *fds = opendir("/proc/self/fd");
 	const struct dirent *e;
@@ -68,7 +68,7 @@ static void enable_keepalive(int fd)
 	const int on = 1, idle = IDLE_S, interval = PROBE_INTERVAL_S, probes = PROBES;
 	const unsigned unsent_ms = (IDLE_S + PROBE_INTERVAL_S * PROBES) * 1000;
 
-	if (!rf_is_tcp(fd))
+	if (!is_tcp(fd))
 		return;
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle));
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof(interval));
@@ -102,14 +102,14 @@ static void count_early_connections(int fd)
 
 void rf_keepalive_init(void)
 {
-	rf_for_each_descriptor(enable_keepalive);
-	rf_for_each_descriptor(count_early_connections);
+	for_each_descriptor(enable_keepalive);
+	for_each_descriptor(count_early_connections);
 }
 
 void rf_keepalive_on_open(void)
 {
 	if (atomic_load(&early_opens) > 0 && atomic_fetch_sub(&early_opens, 1) > 0)
-		rf_for_each_descriptor(enable_keepalive);
+		for_each_descriptor(enable_keepalive);
 }
 
 /*
@@ -130,7 +130,7 @@ static pthread_t thread;
 static bool thread_started;
 static atomic_bool is_unloading;
 
-bool rf_is_client_socket(int fd)
+static bool is_client_socket(int fd)
 {
 	int type = 0, is_listening = 1;
 	socklen_t len = sizeof(type);
@@ -142,7 +142,7 @@ bool rf_is_client_socket(int fd)
 
 static void shutdown_client_socket(int fd)
 {
-	if (rf_is_client_socket(fd))
+	if (is_client_socket(fd))
 		shutdown(fd, SHUT_RD);
 }
 
@@ -159,7 +159,7 @@ static void *run_shutdown_thread(void *unused)
 	 * just before it stopped listening.
 	 */
 	while (!atomic_load(&is_unloading)) {
-		rf_for_each_descriptor(shutdown_client_socket);
+		for_each_descriptor(shutdown_client_socket);
 		nanosleep(&retry_delay, NULL);
 	}
 	return unused;

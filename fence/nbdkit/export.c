@@ -313,11 +313,23 @@ static uint32_t strip_device_suffix(char *name)
 	return (uint32_t)strtoul(dot + 1, NULL, 10);
 }
 
+/* Removes the suffix RF_CONN_TAKE_OVER from an export name. Returns true if it was present. */
+static bool strip_take_over_suffix(char *name)
+{
+	char *dot = strrchr(name, '.');
+
+	if (!dot || strcmp(dot, RF_CONN_TAKE_OVER))
+		return false;
+	*dot = 0;
+	return true;
+}
+
 struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 {
 	struct rf_export *e = calloc(1, sizeof(*e));
 	char signed_name[RF_CONN_NAME_BYTES];
 	enum rf_refusal why;
+	bool takes_over;
 	uint32_t device;
 	int rc;
 
@@ -327,6 +339,7 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 	}
 	e->target = t;
 	snprintf(signed_name, sizeof(signed_name), "%s", name ? name : "");
+	takes_over = strip_take_over_suffix(signed_name);
 	device = strip_device_suffix(signed_name);
 	rc = rf_key_file_verify_name(t, signed_name, &e->conn);
 	if (rc) {
@@ -343,6 +356,8 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 	}
 	if (e->conn.kind == RF_CONN_DATA) {
 		rf_writer_init(&e->writer);
+		if (takes_over)
+			rf_writer_check(e);
 		atomic_fetch_add(&e->volume->connections, 1);
 	}
 	return e;

@@ -118,11 +118,12 @@ static int set_reads(const char *value)
 static int set_writers(const char *value)
 {
 	if (strcmp(value, "many") && strcmp(value, "one")) {
-		nbdkit_error("writers=%s: Invalid value. Use writers=many or writers=one.",
-			     value);
+		nbdkit_error("writers=%s: Invalid value. Remove the parameter.", value);
 		return -1;
 	}
-	target.is_single_writer = !strcmp(value, "one");
+	if (!strcmp(value, "many"))
+		nbdkit_error("writers=many: Only the newest connection to a device can write. "
+			     "Continuing without multi-conn. Remove the parameter.");
 	return 0;
 }
 
@@ -162,7 +163,7 @@ static int plugin_config(const char *key, const char *value)
 	if (!strcmp(key, "state-dir"))
 		return (target.state_dir = nbdkit_absolute_path(value)) ? 0 : -1;
 	nbdkit_error("Unknown parameter %s. The valid parameters are volume, area, key-file, "
-		     "state-dir, reads, writers and accept-device.",
+		     "state-dir, reads and accept-device.",
 		     key);
 	return -1;
 }
@@ -318,7 +319,8 @@ static const char *plugin_export_description(void *handle)
 	 * connected to.
 	 */
 	if (e->conn.kind == RF_CONN_DATA) {
-		snprintf(text, sizeof(text), "server=%016" PRIx64, e->volume->identity);
+		snprintf(text, sizeof(text), "server=%016" PRIx64 " " RF_CONN_ONE_WRITER,
+			 e->volume->identity);
 		return nbdkit_strdup_intern(text);
 	}
 	if (e->conn.kind != RF_CONN_STAT)
@@ -364,13 +366,10 @@ static int plugin_can_fua(void *handle)
 	return NBDKIT_FUA_NATIVE;
 }
 
-/*
- * Offers multi-conn, except for data exports with writers=one. All connections share one page
- * cache, so a flush on one connection covers the writes of all connections.
- */
+/* Offers no multi-conn for a data export, because a device has one writer (reconnect.c). */
 static int plugin_can_multi_conn(void *handle)
 {
-	return !target.is_single_writer || !is_data_export(handle);
+	return !is_data_export(handle);
 }
 
 static int finish_nbd_request(int rc)
@@ -480,7 +479,6 @@ static struct nbdkit_plugin plugin = {
 		"key-file=PATH        (required) Read the cluster keys from this file\n"
 		"volume=NAME:PATH[,PATH...]  Serve this volume; may be repeated\n"
 		"state-dir=DIR        Store the server identity and epochs across restarts\n"
-		"writers=many|one     Allow many writing connections, or one (default many)\n"
 		"accept-device=ID     Serve this device although it is not the formatted one\n"
 		"reads=open|refuse    Allow or refuse reads after an epoch ends (default open)",
 	.get_ready = plugin_get_ready,

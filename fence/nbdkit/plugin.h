@@ -138,13 +138,8 @@ struct rf_cache {
 struct rf_writer {
 	/* Connections are numbered from 1 in the order in which they were opened. */
 	uint64_t serial;
-	/*
-	 * Avoids checking on every write whether a reconnect has replaced this connection. The
-	 * field holds the serial number of the device's newest writing connection at the last
-	 * check, or 0 before the first check. The check is repeated only when an even newer
-	 * connection has written.
-	 */
-	atomic_ullong checked_serial;
+	/* True once the connection has waited for the writes of older connections. */
+	atomic_bool is_registered;
 	/*
 	 * True if a newer connection has replaced this connection, so all its writes are
 	 * refused.
@@ -218,7 +213,6 @@ struct rf_target {
 	bool reads_refused;
 	/* True if no majority of the quorum disks responded at startup. */
 	bool disks_unresponsive;
-	bool is_single_writer; /* True if the parameter writers=one is set. */
 	/* The device identities from the accept-device= parameters. */
 	const char *accepted_device[RF_VOLUMES_MAX];
 	unsigned accepted_devices;
@@ -355,9 +349,8 @@ void rf_writer_init(struct rf_writer *w);
  */
 bool rf_writer_is_checked(const struct rf_export *e, bool is_write);
 /*
- * Checks whether this connection may still write to the device. Returns false if the client has
- * reconnected and a newer connection has replaced this one. The call can block, so make it in
- * the thread of the request and without the epoch lock.
+ * Makes this connection the writer of the device. Returns false if a newer connection has
+ * replaced it. The call can block, so make it without the epoch lock.
  */
 bool rf_writer_check(struct rf_export *e);
 
@@ -410,10 +403,6 @@ int rf_data_flush(struct rf_export *e);
  */
 void rf_keepalive_init(void);
 void rf_keepalive_on_open(void);
-bool rf_is_tcp(int fd);
-/* Returns true for a stream socket that is not listening. */
-bool rf_is_client_socket(int fd);
-void rf_for_each_descriptor(void (*call)(int fd));
 
 /*
  * Starts the thread that closes client connections at shutdown. Stop the thread before the

@@ -27,6 +27,8 @@
  *                context "rf-nbd-1", id 1)
  *
  * A data name opens the first device of the volume. With the suffix `.N`, it opens device N.
+ * With RF_CONN_TAKE_OVER at its end, the handshake makes all older connections to that device
+ * read-only. Otherwise the first write does that.
  */
 #ifndef RINGFENCE_KEY_H
 #define RINGFENCE_KEY_H
@@ -40,6 +42,12 @@
 #define RF_KEY_BYTES 32u
 /* Maximum size of a signed NBD export name, including the NUL. */
 #define RF_CONN_NAME_BYTES 192u
+#define RF_CONN_TAKE_OVER ".writer"
+/*
+ * The description of a data export contains this word if the server refuses the writes of
+ * replaced connections and accepts RF_CONN_TAKE_OVER.
+ */
+#define RF_CONN_ONE_WRITER "writers=one"
 #define RF_KEY_KDF_NBD 1u
 #define RF_KEY_KDF_PRINT 3u
 /*

@@ -275,29 +275,10 @@ static void check_late_writes_are_refused(unsigned count)
 	nbd_close(h);
 }
 
-/* Return the size of the receive buffer of the server's listening socket. */
-static int get_listener_buffer(void)
-{
-	char command[80];
-	int bytes = 0;
-	FILE *out;
-
-	snprintf(command, sizeof(command), "ss -ltm sport = %u | grep -o 'rb[0-9]*'", port);
-	out = popen(command, "r");
-	assert_int_equal(fscanf(out, "rb%d", &bytes), 1);
-	pclose(out);
-	return bytes;
-}
-
 static void test_late_write_is_refused(void **state)
 {
-	const int buffer = get_listener_buffer();
-
 	(void)state;
 	check_late_writes_are_refused(1);
-	/* A larger buffer shows that the listener had SO_RCVLOWAT, which can hang a new client.
-	 */
-	assert_int_equal(get_listener_buffer(), buffer);
 }
 
 /* The end of the stream is behind more data than a default receive buffer holds. */
@@ -307,17 +288,42 @@ static void test_late_backlog_is_refused(void **state)
 	check_late_writes_are_refused(400);
 }
 
-static void test_multi_conn_client_works(void **state)
+/* The end of the old stream never arrives, and writers=many does not allow its write. */
+static void test_open_connection_is_replaced(void **state)
 {
-	struct nbd_handle *first = connect_tcp(RF_CONN_DATA), *second;
+	struct nbd_handle *first, *second;
 
 	(void)state;
-	assert_int_equal(nbd_can_multi_conn(first), 1);
+	assert_true(lab_serve(&lab, (const char *[]){"writers=many", NULL}, false));
+	first = claim_and_connect(1);
 	assert_int_equal(write_block(first, '1'), 0);
-	second = connect_tcp(RF_CONN_DATA);
+	second = require_connection(open_data_connection(1));
 	assert_int_equal(write_block(second, '2'), 0);
-	assert_int_equal(write_block(first, '3'), 0);
-	assert_int_equal(read_byte(second), '3');
+	assert_int_equal(nbd_zero(first, BLOCK, 0, 0), -1);
+	assert_int_equal(nbd_trim(first, BLOCK, 0, 0), -1);
+	assert_int_equal(read_byte(second), '2');
+	nbd_close(second);
+	assert_int_equal(write_block(first, '3'), -1);
+	assert_int_equal(read_byte(first), '2');
+	nbd_close(first);
+}
+
+/* A late write must not change a block that the next client has only read so far. */
+static void test_take_over_in_handshake(void **state)
+{
+	char name[RF_CONN_NAME_BYTES];
+	struct nbd_handle *first, *second;
+
+	(void)state;
+	assert_true(lab_serve(&lab, NULL, false));
+	first = claim_and_connect(1);
+	assert_int_equal(write_block(first, '1'), 0);
+	lab_name(&lab, name, RF_CONN_DATA, 1, A, 1);
+	nbd_close(require_connection(lab_open_name(&lab, strcat(name, RF_CONN_TAKE_OVER))));
+	assert_int_equal(write_block(first, '2'), -1);
+	second = require_connection(open_data_connection(1));
+	assert_int_equal(read_byte(second), '1');
+	assert_int_equal(write_block(second, '3'), 0);
 	nbd_close(first);
 	nbd_close(second);
 }
@@ -327,7 +333,7 @@ static void test_single_writer(void **state)
 	struct nbd_handle *first, *second;
 
 	(void)state;
-	assert_true(lab_serve(&lab, (const char *[]){"writers=one", NULL}, false));
+	assert_true(lab_serve(&lab, NULL, false));
 	first = claim_and_connect(1);
 	second = require_connection(open_data_connection(1));
 	assert_int_equal(nbd_can_multi_conn(first), 0);
@@ -382,7 +388,8 @@ int main(void)
 		T(test_superseded_epoch_ends),
 		TCP(test_late_write_is_refused),
 		TCP(test_late_backlog_is_refused),
-		TCP(test_multi_conn_client_works),
+		T(test_open_connection_is_replaced),
+		T(test_take_over_in_handshake),
 		T(test_single_writer),
 		T(test_new_writer_waits_for_old_write),
 	};

@@ -49,8 +49,7 @@ static void test_switch(void **state)
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	assert_int_equal(nbd_get_size(a), LAB_DATA_BYTES);
-	assert_true(nbd_can_multi_conn(a) && nbd_can_fua(a) && nbd_can_trim(a) &&
-		    nbd_can_zero(a) && nbd_can_flush(a));
+	assert_true(nbd_can_fua(a) && nbd_can_trim(a) && nbd_can_zero(a) && nbd_can_flush(a));
 	assert_int_equal(write_at(a, 'a', 0), 0);
 	assert_int_equal(nbd_flush(a, 0), 0);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
@@ -476,45 +475,51 @@ static void test_last_epochs(void **state)
 
 /* ---- a storm of writes does not delay a switch ---- */
 
-static atomic_bool storm_over;
-
-static void *write_until_refused(void *arg)
+static int retire_write(void *first_error, int *error)
 {
-	char mine[4096];
+	if (!*(int *)first_error)
+		*(int *)first_error = *error;
+	return 1;
+}
+
+/* Keeps all threads of the server busy. Returns the first error of a write. */
+static void *write_until_refused(void *h)
+{
+	static char mine[4096];
+	static int error;
+	const nbd_completion_callback done = {.callback = retire_write, .user_data = &error};
 
 	memset(mine, 'w', sizeof(mine));
-	while (!atomic_load(&storm_over))
-		if (nbd_pwrite(arg, mine, sizeof(mine), 0, 0))
-			return NULL;
-	return NULL;
+	while (!error || nbd_aio_in_flight(h) > 0) {
+		if (!error && nbd_aio_in_flight(h) < 32)
+			nbd_aio_pwrite(h, mine, sizeof(mine), 0, done, 0);
+		else if (nbd_poll(h, -1) < 0)
+			break;
+	}
+	return &error;
 }
 
 static void test_switch_under_write_load(void **state)
 {
-	enum { WRITERS = 6 };
-	struct nbd_handle *h[WRITERS], *b;
-	pthread_t t[WRITERS];
-	int i;
+	struct nbd_handle *a, *b;
+	pthread_t writer;
+	void *error;
 
 	(void)state;
 	assert_true(lab_serve(&lab, NULL, false));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
-	atomic_store(&storm_over, false);
-	for (i = 0; i < WRITERS; i++) {
-		h[i] = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
-		pthread_create(&t[i], NULL, write_until_refused, h[i]);
-	}
+	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
+	pthread_create(&writer, NULL, write_until_refused, a);
 	LAB_WAIT(lab_stat(&lab, "admitted") > 200);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
 	b = require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 2));
-	for (i = 0; i < WRITERS; i++)
-		pthread_join(t[i], NULL); /* each ends by being refused */
+	pthread_join(writer, &error);
+	assert_int_equal(*(int *)error, ESHUTDOWN);
 	assert_int_equal(write_at(b, 'b', 0), 0);
 	assert_int_equal(disk_byte(0), 'b');
 	print_message("# switch under a storm took %llu us\n",
 		      (unsigned long long)lab_stat(&lab, "last_switch_us"));
-	for (i = 0; i < WRITERS; i++)
-		nbd_close(h[i]);
+	nbd_close(a);
 	nbd_close(b);
 }
 
