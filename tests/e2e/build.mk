@@ -35,6 +35,7 @@ E2E_TESTS := \
 	tests/e2e/page-cache.sh \
 	tests/e2e/rebalance.sh \
 	tests/e2e/several-devices.sh \
+	tests/e2e/nbd-proxy.sh \
 	tests/e2e/nbd-volumes.sh \
 	tests/e2e/device-expiry.sh \
 	tests/e2e/data-path.sh \

@@ -61,6 +61,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/common", "libringfence daemon/lib/format daemon/lib/sys"),
     ("tools/exporter", "common"),
     ("tools/cli", "daemon/lib/config daemon/lib/status common"),
+    ("tools/cli/nbd", "tools/cli"),
     ("tools/cli/disk", "tools/cli daemon/lib/area"),
     ("tools/cli/history", "disk"),
     ("tools/cli/fence", "disk"),
@@ -78,7 +79,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/cluster", "doctor format key"),
     ("tools/cli/lifecycle", "cluster"),
     ("tools/cli/change", "lifecycle"),
-    ("tools/cli/main.c", "change leader lifecycle move pool repair timing"),
+    ("tools/cli/main.c", "change leader lifecycle move nbd pool repair timing"),
 ]
 
 # Files of these layers may call each other as they like.

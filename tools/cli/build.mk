@@ -2,8 +2,8 @@
 # Builds the ringfence command.
 
 RF_CLI_SOURCES := $(call rf_sources,tools/cli $(addprefix tools/cli/,\
-	change cluster disk doctor fence format history hosts key leader lifecycle move pool \
-	repair service status timing))
+	change cluster disk doctor fence format history hosts key leader lifecycle move nbd \
+	pool repair service status timing))
 RF_CLI_PKGS := json-c smartcols blkid libsodium inih
 
 $(eval $(call rf_program,ringfence,$(RF_CLI_SOURCES),librf-tools libringfence $(RF_LIB),$(RF_CLI_PKGS)))

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/*
- * Implements `ringfence nbd-name`, which prints the export name that this node needs to connect
- * to the NBD server. The name is signed with the cluster key (ringfence/key.h). It identifies
- * the quorum area, volume, epoch and daemon instance (incarnation). These values come from the
- * local daemon unless options override them.
- */
+/* Builds and signs the export name of a volume. See export_name.h. */
 #include <errno.h>
 #include <ini.h>
 #include <stdio.h>
@@ -14,62 +9,12 @@
 #include "daemon/lib/config/config.h"
 #include "daemon/lib/format/fence_caps.h"
 #include "tools/common/control_client.h"
-#include "tools/cli/output.h"
-#include "ringfence/key.h"
-#include "tools/common/tool.h"
+#include "export_name.h"
 
 #define CONFIG_PATH "/etc/ringfence/ringfence.conf"
 #define KEY_PATH "/etc/ringfence/key"
 
-static const char *key_file, *config_path = CONFIG_PATH, *kind_text = "data";
-static uint64_t epoch, incarnation;
-static uint32_t node, device = 1;
-static bool epoch_given, incarnation_given, node_given, config_given;
-
-static const struct opt opts[] = {
-	{"kind", "KIND",
-	 "Select the export type: data (the volume), quorum (the quorum area), stat (server "
-	 "status) or shut (ends the epoch on the server); default data",
-	 OPT_TEXT, &kind_text, NULL},
-	{"device", "N", "Select a device of the volume, counted from 1; default 1", OPT_U32,
-	 &device, NULL},
-	{"epoch", "E",
-	 "Create the export name for this epoch instead of the epoch that this node currently "
-	 "leads",
-	 OPT_U64, &epoch, &epoch_given},
-	{"incarnation", "HEX",
-	 "Use this daemon instance ID (incarnation) instead of the local daemon's", OPT_HEX64,
-	 &incarnation, &incarnation_given},
-	{"node", "N", "Use this node ID instead of the local node ID", OPT_U32, &node,
-	 &node_given},
-	{"key-file", "FILE",
-	 "Sign with this key file instead of the configured [auth] key-file", OPT_TEXT,
-	 &key_file, NULL},
-	{"config", "FILE", "Read the key-file setting from this configuration file", OPT_TEXT,
-	 &config_path, &config_given},
-	{0},
-};
-
-static int parse_connection_kind(enum rf_conn_kind *kind)
-{
-	static const struct {
-		const char *name;
-		enum rf_conn_kind kind;
-	} kinds[] = {{"data", RF_CONN_DATA},
-		     {"quorum", RF_CONN_QUORUM},
-		     {"stat", RF_CONN_STAT},
-		     {"shut", RF_CONN_SHUT}};
-	size_t i;
-
-	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (!strcmp(kinds[i].name, kind_text)) {
-			*kind = kinds[i].kind;
-			return 0;
-		}
-	return fail(RF_EXIT_BAD_VALUE,
-		    "--kind %s: Invalid export type. Use data, quorum, stat or shut.",
-		    kind_text);
-}
+struct export_options export_options = {.config_path = CONFIG_PATH, .device = 1};
 
 static int on_key_file_setting(void *user, const char *section, const char *name,
 			       const char *value)
@@ -88,13 +33,14 @@ static int read_configured_key_path(char path[4096])
 {
 	static struct rf_config loaded;
 	char err[512];
-	int rc = rf_config_load(&loaded, config_path, NULL, NULL, err, sizeof(err));
+	int rc = rf_config_load(&loaded, export_options.config_path, NULL, NULL, err,
+				sizeof(err));
 
 	if (!rc)
 		snprintf(path, 4096, "%s", loaded.key_file);
-	if (!rc || (rc == -ENOENT && !config_given))
+	if (!rc || (rc == -ENOENT && !export_options.config_given))
 		return 0;
-	if (rc != -EINVAL || ini_parse(config_path, on_key_file_setting, path))
+	if (rc != -EINVAL || ini_parse(export_options.config_path, on_key_file_setting, path))
 		return fail(
 			rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG,
 			"%s\nFix the configuration, or specify the key file with --key-file.",
@@ -106,11 +52,12 @@ static int read_configured_key_path(char path[4096])
 static int load_signing_keys(struct rf_keys *keys)
 {
 	char path[4096] = KEY_PATH, err[512];
-	int rc = key_file ? 0 : read_configured_key_path(path);
+	int rc = export_options.key_file ? 0 : read_configured_key_path(path);
 
 	if (rc)
 		return rc;
-	rc = rf_keys_load(keys, key_file ? key_file : path, err, sizeof(err));
+	rc = rf_keys_load(keys, export_options.key_file ? export_options.key_file : path, err,
+			  sizeof(err));
 	if (!rc)
 		return 0;
 	return fail(rc == -EACCES ? RF_EXIT_PERMISSION : RF_EXIT_CONFIG, "%s", err);
@@ -136,14 +83,16 @@ static int select_connection_epoch(const struct rf_ctl_volume *v, const struct r
 {
 	bool is_owner = v->owner == conn->node && v->owner_incarnation == conn->incarnation;
 
-	conn->epoch = epoch_given ? epoch : is_owner ? v->epoch : 0;
-	if (epoch_given || is_owner || conn->kind == RF_CONN_QUORUM ||
+	conn->epoch = export_options.epoch_given ? export_options.epoch
+		      : is_owner                 ? v->epoch
+						 : 0;
+	if (export_options.epoch_given || is_owner || conn->kind == RF_CONN_QUORUM ||
 	    conn->kind == RF_CONN_STAT)
 		return 0;
 	return fail(RF_EXIT_NO,
 		    "%s: Node %u of cluster '%s' does not own epoch %llu (the owner is node "
 		    "%u), so it is not the leader of this volume. Run this command on the "
-		    "leader, or specify an epoch with --epoch.",
+		    "leader, or specify an epoch with `ringfence nbd-name --epoch`.",
 		    v->name, conn->node, a->cluster, (unsigned long long)v->epoch, v->owner);
 }
 
@@ -161,8 +110,9 @@ static int build_connection_id(const struct control_status *s, const char *name,
 	a = &s->area[v->area];
 	memcpy(conn->area, a->area_uuid, sizeof(conn->area));
 	conn->volume = v->volume;
-	conn->node = node_given ? node : a->node;
-	conn->incarnation = incarnation_given ? incarnation : a->incarnation;
+	conn->node = export_options.node_given ? export_options.node : a->node;
+	conn->incarnation =
+		export_options.incarnation_given ? export_options.incarnation : a->incarnation;
 	if (!conn->node || conn->node > RF_NODES_MAX)
 		return fail(RF_EXIT_BAD_VALUE,
 			    "--node %u: The node ID is out of range. Use 1 to %u.", conn->node,
@@ -206,56 +156,47 @@ static int check_target_fence(const char *volume)
 		    volume, volume);
 }
 
-static void print_export_name(const struct rf_conn *conn, const struct rf_keys *keys)
+static void sign_name(const struct rf_conn *conn, const struct rf_keys *keys,
+		      char name[RF_CONN_NAME_BYTES])
 {
-	char first[RF_CONN_NAME_BYTES], name[RF_CONN_NAME_BYTES];
-	struct json_object *doc;
+	char first[RF_CONN_NAME_BYTES];
 
 	rf_conn_name(first, conn, keys);
-	rf_numbered_device_name(name, sizeof(name), first, device);
-	if (!tool.json) {
-		puts(name);
-		return;
-	}
-	doc = out_doc();
-	out_text(doc, "name", name);
-	out_text(doc, "kind", kind_text);
-	out_uuid(doc, "area_uuid", conn->area);
-	out_int(doc, "volume", conn->volume);
-	out_int(doc, "device", device);
-	out_int(doc, "node", conn->node);
-	out_u64(doc, "incarnation", conn->incarnation);
-	out_format(doc, "incarnation_hex", "%016llx", (unsigned long long)conn->incarnation);
-	out_u64(doc, "epoch", conn->epoch);
-	out_print(doc);
+	rf_numbered_device_name(name, RF_CONN_NAME_BYTES, first, export_options.device);
 }
 
-static int run_nbd_name(int argc, char **argv)
+int export_sign(const struct rf_conn *conn, char name[RF_CONN_NAME_BYTES])
 {
-	struct rf_conn conn = {0};
-	struct control_status s;
 	struct rf_keys keys;
-	int rc = parse_connection_kind(&conn.kind);
+	int rc = load_signing_keys(&keys);
 
-	(void)argc;
-	if (!rc && (!device || device > RF_DEVICES_MAX))
-		rc = fail(RF_EXIT_BAD_VALUE,
-			  "--device %u: The device number is out of range. Use 1 to %u.",
-			  device, RF_DEVICES_MAX);
 	if (!rc)
-		rc = load_signing_keys(&keys);
-	if (rc)
-		return rc;
-	rc = control_get_status(&s);
-	if (!rc && conn.kind == RF_CONN_DATA && !epoch_given)
-		rc = check_target_fence(argv[0]);
-	if (!rc)
-		rc = build_connection_id(&s, argv[0], &conn);
-	if (!rc)
-		print_export_name(&conn, &keys);
-	control_status_free(&s);
+		sign_name(conn, &keys, name);
 	explicit_bzero(&keys, sizeof(keys));
 	return rc;
 }
 
-const struct command_handler cmd_nbd_name = {.opts = opts, .run = run_nbd_name};
+int export_find(const char *volume, struct rf_conn *conn, char name[RF_CONN_NAME_BYTES])
+{
+	struct control_status s;
+	struct rf_keys keys;
+	int rc;
+
+	if (!export_options.device || export_options.device > RF_DEVICES_MAX)
+		return fail(RF_EXIT_BAD_VALUE,
+			    "--device %u: The device number is out of range. Use 1 to %u.",
+			    export_options.device, RF_DEVICES_MAX);
+	rc = load_signing_keys(&keys);
+	if (rc)
+		return rc;
+	rc = control_get_status(&s);
+	if (!rc && conn->kind == RF_CONN_DATA && !export_options.epoch_given)
+		rc = check_target_fence(volume);
+	if (!rc)
+		rc = build_connection_id(&s, volume, conn);
+	if (!rc)
+		sign_name(conn, &keys, name);
+	control_status_free(&s);
+	explicit_bzero(&keys, sizeof(keys));
+	return rc;
+}
