@@ -59,9 +59,9 @@ refusals() {
 	setup 2 Repeat service app --address 192.0.2.20/24,192.0.2.21/24
 	setup 2 twice service app --address fd99::20/64 --address fd99:0::20/48
 	setup 2 stop-timeout service app --unit app --stop-timeout 1,5s
-	on "$HOST" sh -ec "sed s,nbd://,nbds://, /etc/ringfence/ringfence.conf >/tmp/c; mv /usr/bin/nbdfuse /usr/bin/nbd-client"
-	setup 78 'program nbdfuse' service app --mount /a --config /tmp/c
-	on "$HOST" mv /usr/bin/nbd-client /usr/bin/nbdfuse
+	on "$HOST" mv /usr/bin/nbdfuse /usr/bin/nbdfuse.absent
+	setup 78 'program nbd-client' service app --mount /a
+	on "$HOST" mv /usr/bin/nbdfuse.absent /usr/bin/nbdfuse
 	setup 2 'Invalid value' service app --unit app --failover often
 	setup 69 'does not reply' service app --address 192.0.2.20/24 --gateway 192.0.2.99
 	setup 107 'dedicated address' service app --address "192.0.2.$HOST/24"

@@ -388,18 +388,6 @@ static bool has_address_family(const struct service_spec *r, int family)
 	return false;
 }
 
-/* Returns true if nbd-client cannot use the NBD URI. See kernel_can in steps/device. */
-static bool needs_nbdfuse(const struct service_spec *r)
-{
-	const char *uri = rf_config_setting(r->configured, "uri");
-
-	if (strpbrk(uri, "%&@"))
-		return true;
-	if (!strncmp(uri, "nbd://", 6))
-		return strchr(uri, '?') != NULL;
-	return strncmp(uri, "nbd+unix://", 11) || !strstr(uri, "?socket=");
-}
-
 int spec_check_programs(const struct service_spec *r)
 {
 	const struct {
@@ -409,11 +397,7 @@ int spec_check_programs(const struct service_spec *r)
 		const char *package[3];
 	} all[] = {
 		{true, "ringfence", {"ringfence"}},
-		{r->data_path == DATA_PATH_NBD && needs_nbdfuse(r),
-		 "nbdfuse",
-		 {"libnbd-bin", "nbdfuse"}},
-		{r->data_path == DATA_PATH_NBD && !needs_nbdfuse(r) &&
-			 !is_program_installed("nbdfuse"),
+		{r->data_path == DATA_PATH_NBD && !is_program_installed("nbdfuse"),
 		 "nbd-client",
 		 {"nbd-client", "nbd"}},
 		{r->data_path == DATA_PATH_LUN, "dmsetup", {"dmsetup", "device-mapper"}},
