@@ -49,8 +49,8 @@ int rf_multi_device_run_command(int (*command)(char *const *params,
 				char *const *params, struct rf_fence_reply *reply);
 
 /*
- * Return true if this error of a GRANT request makes it unsafe for this host to lead, so that
- * the volume's other fences must not be used as a fallback.
+ * Return true if this error of a GRANT request shows that leading would be unsafe. Such an
+ * error is reported in preference to the errors of other devices.
  * - EBADE means that a reservation rejects this host's writes.
  * - EINPROGRESS means that a write of an older epoch may still be in flight.
  */

@@ -29,16 +29,17 @@ fencer() {
 }
 has_fencer() { [ -n "$(fencer "$1")" ]; }
 said_times() { [ "$(grep -c "$1" "$LAB/node1.log")" -ge "$2" ]; }
+# cannot_wait DRIVER MESSAGE EXIT: kill a fencer while no process can start, and then allow its restart.
+# EXIT is the exit status of `ringfence status` meanwhile.
 cannot_wait() {
 	touch "$LAB/no"
-	kill -KILL "$(fencer target)"
+	kill -KILL "$(fencer "$1")"
 	must 8 "$1: it says that nobody can be started" lab_has_logged 1 "$2"
 	must 8 "$1: and tries again" said_times "$2" 2
-	expect_exit 0 tool 1 status
-	has_fencer target && lab_fail "$1: there is one all the same"
+	expect_exit "$3" tool 1 status
+	has_fencer "$1" && lab_fail "$1: there is one all the same"
 	rm "$LAB/no"
-	must 15 "$1: another fencer" has_fencer target
-	must 15 "$1: it leads" lab_is_leader 1
+	must 15 "$1: another fencer" has_fencer "$1"
 }
 
 lab_begin 1
@@ -55,14 +56,18 @@ rm "$LAB/no"
 
 node
 must 8 "it leads" lab_is_leader 1
-cannot_wait "one fence" 'fencer volume=.*: Failed to restart the fencer: Resource temporarily unavailable'
+cannot_wait target 'fencer volume=.*: Failed to restart the fencer: Resource temporarily unavailable' 0
+must 15 "it leads again" lab_is_leader 1
 lab_stop_node 1
 
-sed -i 's/^\( *fence = \)target$/\1target, expiry/' "$LAB/node1.conf"
+# A loop device has no reservations, so this node runs its fencers but does not lead.
+lab_disk data 16
+LAB_DATA=$LAB_DEV LAB_FENCE='reservation, gate' lab_conf 1 >"$LAB/node1.conf"
 : >"$LAB/node1.log"
 node
-must 8 "it leads with two" lab_is_leader 1
+must 8 "it joins" lab_has_logged 1 ' joined '
+must 8 "the chain starts the reservation fence" has_fencer reservation
 expect "with a chain" has_fencer chain
-cannot_wait "a chain" 'chain: Failed to restart the fencer process for the target fence: Resource temporarily unavailable'
-must 30 "the daemon restarts the same chain" lab_has_logged 1 'chain: Restarted the fencer process for the target fence'
+cannot_wait reservation 'chain: Failed to restart the fencer process for the reservation fence: Resource temporarily unavailable' 113
+must 30 "the daemon restarts the same chain" lab_has_logged 1 'chain: Restarted the fencer process for the reservation fence'
 say "no-process: said at the start, tried again and again after it"

@@ -1,9 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Configures fence = reservation on a device without persistent reservations. The node must log
-# an error and must not lead, and doctor must fail. With expiry as a second fence, the node must
-# lead, status must report the weaker protection, and the unusable fence must not delay a
-# resignation.
+# an error and must not lead, and doctor must fail. The same must hold for
+# fence = reservation, gate, because every listed fence must work.
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=reservation
@@ -19,17 +18,13 @@ expect_exit 1 tool 1 doctor --config "$LAB/node1.conf"
 grep -q '^FAIL reservation .*Persistent reservations are unavailable' "$LAB/out" || lab_fail "doctor: $(cat "$LAB/out")"
 lab_stop_node 1
 
-LAB_FENCE='reservation, expiry'
-lab_conf 1 >"$LAB/node1.conf"
+LAB_FENCE='reservation, gate'
 : >"$LAB/node1.log"
+lab_conf 1 >"$LAB/node1.conf"
 lab_nodes 1
-must 8 "led by the next way" lab_find_leader
-advisory() { tool 1 status | grep -q 'vol0: advisory only'; }
-must 8 "status says what it is worth" advisory
-expect_exit 0 tool 1 resign "$LAB_VOLUME"
-must 8 "it ends" lab_has_logged 1 ' closed volume=vol0 .*epoch=1 '
-expect "nothing was left undrained" eval '! lab_has_logged 1 " undrained "'
-must 8 "led again" lab_find_leader
+must 8 "it reports the failed fence" lab_has_logged 1 \
+	'error degraded volume=vol0 cause=fence .*does not support persistent reservations'
+must 8 "it joins with both fences" lab_has_logged 1 ' joined '
+never 2 "the node campaigns without its reservation" lab_has_logged 1 ' decided '
 lab_stop_node 1
-expect "it left in order" lab_has_logged 1 ' closed volume=vol0 .*epoch=2 '
-say "no-reservations: said, not led; led by expiry, and ended"
+say "no-reservations: reported, and not led"

@@ -54,7 +54,9 @@ static void takeover_from_a_hung_daemon(void **state)
 		{&gateway, &array, PENDING, UNENFORCED},
 		{&array, &gate, PENDING, UNENFORCED},
 		{&two_luns, &array, PENDING, SUFFICIENT},
-		{&array_gate, &gate, PENDING, SUFFICIENT},
+		{&array_gate, &gate, PENDING, UNENFORCED},
+		{&array_gate, &gateway, PENDING, UNENFORCED},
+		{&array_gate, &server_a, PENDING, UNENFORCED},
 		{&gate, &gate, PENDING, PROVEN},
 		{&gate, &server_a, PENDING, PROVEN},
 		{&gate, &array, PROVEN, PROVEN},
@@ -82,10 +84,12 @@ static int judge_revoke(const struct rf_fence *old, const struct rf_fence *by)
 		old, &(struct rf_fence_evidence){.revoked_by = by, .is_expired = true});
 }
 
-static void time_replaces_a_drain_only_with_a_deadline(void **state)
+static void time_replaces_a_drain_only_for_a_gate_alone(void **state)
 {
 	(void)state;
 	assert_int_equal(judge_revoke(&gate, NULL), PROVEN);
+	assert_int_equal(judge_revoke(&array_gate, NULL), UNENFORCED);
+	assert_int_equal(judge_revoke(&array_gate, &array_gate), PROVEN);
 	assert_int_equal(judge_revoke(&server_a, NULL), UNENFORCED);
 	assert_int_equal(judge_revoke(&server_a, &server_a), PROVEN);
 	assert_int_equal(judge_revoke(&server_a, &server_b), UNENFORCED);
@@ -169,7 +173,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(takeover_from_a_hung_daemon),
-		cmocka_unit_test(time_replaces_a_drain_only_with_a_deadline),
+		cmocka_unit_test(time_replaces_a_drain_only_for_a_gate_alone),
 		cmocka_unit_test(a_host_that_is_off_counts_after_its_lease),
 		cmocka_unit_test(device_lists_are_compared_by_their_luns),
 		cmocka_unit_test(an_eviction_counts_with_one_extra_lun),

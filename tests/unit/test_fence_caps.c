@@ -31,12 +31,11 @@ static void each_capability_belongs_to_the_expected_kinds(void **state)
 		uint32_t cap;
 		char kinds[RF_FENCED_LAST + 2];
 	} rows[] = {
-		{RF_CAP_DECLARED, ".xxxxxx"},          {RF_CAP_ADVISORY, ".x....."},
-		{RF_CAP_ENFORCES, "..xxxxx"},          {RF_CAP_ABORTS, "...xxxx"},
-		{RF_CAP_DEADLINE, "..x.x.x"},          {RF_CAP_DRAINS, "..x.xxx"},
-		{RF_CAP_DECLARES_INFLIGHT, "..x...."}, {RF_CAP_MAPS_DEVICE, "..x.x.x"},
-		{RF_CAP_RESERVES_DEVICE, "...xx.."},   {RF_CAP_USES_SERVER, ".....xx"},
-		{RF_CAP_TWO_PATHS, "......x"},
+		{RF_CAP_DECLARED, ".xxxxxx"},    {RF_CAP_ADVISORY, ".x....."},
+		{RF_CAP_ENFORCES, "..xxxxx"},    {RF_CAP_ABORTS, "...xxxx"},
+		{RF_CAP_DRAINS, "..x.xxx"},      {RF_CAP_DECLARES_INFLIGHT, "..x...."},
+		{RF_CAP_MAPS_DEVICE, "..x.x.x"}, {RF_CAP_RESERVES_DEVICE, "...xx.."},
+		{RF_CAP_USES_SERVER, ".....xx"}, {RF_CAP_TWO_PATHS, "......x"},
 	};
 
 	(void)state;
@@ -74,8 +73,6 @@ static void table_agrees_with_each_driver(void **state)
 		assert_int_equal(rf_fencer_has(can, RF_CAP_ENFORCES), can != 0);
 		assert_int_equal(rf_fencer_has(can, RF_CAP_ABORTS),
 				 !!(can & RF_FENCE_CAN_EVICT));
-		assert_int_equal(rf_fencer_has(can, RF_CAP_DEADLINE),
-				 !!(can & RF_FENCE_CAN_DEADLINE));
 		assert_int_equal(rf_fencer_has(can, RF_CAP_DRAINS),
 				 !!(can & RF_FENCE_CAN_DRAIN));
 		assert_int_equal(rf_fencer_has(can, RF_CAP_MAPS_DEVICE),

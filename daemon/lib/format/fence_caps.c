@@ -6,7 +6,7 @@
 #include "ringfence/format.h"
 
 #define ENFORCING (RF_CAP_DECLARED | RF_CAP_ENFORCES)
-#define GATE (ENFORCING | RF_CAP_MAPS_DEVICE | RF_CAP_DEADLINE | RF_CAP_DRAINS)
+#define GATE (ENFORCING | RF_CAP_MAPS_DEVICE | RF_CAP_DRAINS)
 #define RESERVATION (ENFORCING | RF_CAP_RESERVES_DEVICE | RF_CAP_ABORTS)
 #define TARGET (ENFORCING | RF_CAP_USES_SERVER | RF_CAP_ABORTS | RF_CAP_DRAINS)
 
@@ -22,7 +22,8 @@ static const struct fence_kind {
 	[RF_FENCED_TARGET] = {"target", TARGET},
 	/*
 	 * A node with the fence "target+gate" has two write paths. The host's gate device
-	 * checks direct writes to the LUN, and the NBD server checks writes over NBD.
+	 * checks direct writes to the LUN, and the NBD server checks writes over NBD. Only
+	 * release 0.4.0 and earlier accept this fence, but their slots can still name it.
 	 */
 	[RF_FENCED_TARGET_GATE] = {"target+gate", TARGET | GATE | RF_CAP_TWO_PATHS},
 };

@@ -35,31 +35,29 @@ enum rf_fence_cap {
 	 * this fence.
 	 */
 	RF_CAP_ABORTS = 1u << 3,
-	/* The fence admits no write after the lease has expired. */
-	RF_CAP_DEADLINE = 1u << 4,
 	/*
 	 * When the fence confirms that it has revoked write access, no write is in flight any
 	 * more.
 	 */
-	RF_CAP_DRAINS = 1u << 5,
+	RF_CAP_DRAINS = 1u << 4,
 	/*
 	 * The node publishes how long its writes can stay in flight. The fence is safe only if
 	 * other nodes wait that long before they take over (rule HELD).
 	 */
-	RF_CAP_DECLARES_INFLIGHT = 1u << 6,
+	RF_CAP_DECLARES_INFLIGHT = 1u << 5,
 	/* Writes pass through a mapped device that the fence creates on the host. */
-	RF_CAP_MAPS_DEVICE = 1u << 7,
+	RF_CAP_MAPS_DEVICE = 1u << 6,
 	/* The device rejects the writes of all hosts except the leader, and every host can read
 	 * the leader's epoch from it. */
-	RF_CAP_RESERVES_DEVICE = 1u << 8,
+	RF_CAP_RESERVES_DEVICE = 1u << 7,
 	/* Writes go to a server that checks the cluster key and the epoch. The host does not
 	 * need access to the device. */
-	RF_CAP_USES_SERVER = 1u << 9,
+	RF_CAP_USES_SERVER = 1u << 8,
 	/*
 	 * The node has two write paths, one through its gate device and one through an NBD
 	 * server. Both paths must be blocked to fence the node (rule BOTH_PATHS).
 	 */
-	RF_CAP_TWO_PATHS = 1u << 10,
+	RF_CAP_TWO_PATHS = 1u << 9,
 };
 
 /* Return true if the RF_FENCED_* value `kind` has at least one of the capabilities `caps`. */

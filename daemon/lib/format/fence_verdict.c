@@ -100,15 +100,6 @@ static bool is_fenced_later(const struct rf_fence *old, const struct rf_fence *n
 			rf_fence_has(next->kind, RF_CAP_ADVISORY));
 }
 
-/*
- * Return true if a fence of this kind rejects all new writes of its host once the lease has
- * expired.
- */
-static bool deadline_covers_all_writes(uint32_t kind)
-{
-	return rf_fence_has(kind, RF_CAP_DEADLINE) && !rf_fence_has(kind, RF_CAP_TWO_PATHS);
-}
-
 enum rf_exclusion rf_fence_evaluate(const struct rf_fence *old,
 				    const struct rf_fence_evidence *e)
 {
@@ -127,9 +118,12 @@ enum rf_exclusion rf_fence_evaluate(const struct rf_fence *old,
 		return RF_EXCLUSION_PROVEN;
 	if (was_revoked || e->is_superseded || is_fenced_later(old, e->next))
 		return RF_EXCLUSION_SUFFICIENT;
-	if (!rf_fence_has(old->kind, RF_CAP_ABORTS) || deadline_covers_all_writes(old->kind))
-		return RF_EXCLUSION_SUFFICIENT;
-	return RF_EXCLUSION_UNENFORCED;
+	/*
+	 * Lease expiry never replaces a fence at the storage, even if the node also has a gate.
+	 * A gate stops neither a write that has passed it nor a paused virtual machine.
+	 */
+	return rf_fence_has(old->kind, RF_CAP_ABORTS) ? RF_EXCLUSION_UNENFORCED
+						      : RF_EXCLUSION_SUFFICIENT;
 }
 
 enum rf_exclusion rf_fence_evaluate_takeover(const struct rf_fence *old,
@@ -146,6 +140,5 @@ bool rf_fenced_stops(uint32_t leader, uint32_t hangs)
 
 	if (!rf_fence_has(leader, RF_CAP_DECLARED) || !rf_fence_has(hangs, RF_CAP_DECLARED))
 		return true;
-	return deadline_covers_all_writes(hangs) ||
-	       rf_fence_evaluate_takeover(&old, &next) == RF_EXCLUSION_PROVEN;
+	return rf_fence_evaluate_takeover(&old, &next) == RF_EXCLUSION_PROVEN;
 }

@@ -57,8 +57,8 @@ struct rf_fence_evidence {
 enum rf_exclusion {
 	RF_EXCLUSION_PENDING, /* The node's lease may still be running. */
 	/*
-	 * The node may still be able to write. Its own fence does not block all writes
-	 * automatically when its lease expires, and no other node's fence has blocked them.
+	 * The node may still be able to write. It relies on a fence at the storage, and no
+	 * other node has blocked its writes there.
 	 */
 	RF_EXCLUSION_UNENFORCED,
 	/*

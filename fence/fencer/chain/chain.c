@@ -4,28 +4,24 @@
  *
  *     ringfence-fencer chain [evict-ms=N] [grant-ms=N] driver=NAME KEY=VALUE... driver=...
  *
- * Each fence, called a method in this code, runs in its own fencer process, so a hung device
- * delays no other fence. The chain never blocks. It forwards the daemon's requests as follows:
- * - EVICT (fence the previous leader) goes to the fences in order until one succeeds.
- * - GRANT (allow this node's writes) goes to the fences in order. At least one fence must
- *   accept it. So must every fence that can drain, which means wait for its writes in flight. A
- *   fence that enforces no lease deadline gets one GRANT per epoch. A failed fence still gets
- *   the later GRANT requests of the epoch, but the chain does not wait for its reply.
+ * The daemon uses it for `fence = reservation, gate`. Every fence of a chain must work, and
+ * none replaces another. Each fence, called a method in this code, runs in its own fencer
+ * process, so a hung reservation does not delay the closing of the gate. The chain never
+ * blocks. It forwards the daemon's requests as follows:
+ * - EVICT (fence the previous leader) goes to the fences that can evict.
+ * - GRANT (allow this node's writes) goes to the fences in order, and the first failure fails
+ *   it. The gate therefore opens only after the reservation has accepted the epoch. A fence
+ *   that enforces no lease deadline gets no renewals while it holds the epoch.
  * - REVOKE (block this node's writes) goes to all fences at once. It succeeds when every fence
- *   that can drain has drained.
+ *   that can drain, which means wait for its writes in flight, has drained.
  * - If any fence replies STALE (a newer epoch exists), the chain replies STALE.
  *
- * If the chain includes a reservation, it refuses EVICT and GRANT while this host's gate may
- * have writes of an older epoch in flight. GRANT also fails if the reservation fence does not
- * respond or finds an older write.
+ * The chain refuses EVICT and GRANT while a fence is starting or has failed, and while this
+ * host's gate may have writes of an older epoch in flight.
  *
- * The chain refuses EVICT and GRANT until every fence has reported its capabilities. Otherwise
- * a node could lead without its preferred fence just because that fence is slow to start.
- *
- * If a fence fails, exits or times out, the chain sends the daemon a new capability message
- * (HELLO) without that fence. The fence is used again after a delay, or when a late reply shows
- * that it works. A fence that exited is restarted with increasing delays. It protects the
- * current leader again once the new process has accepted a GRANT.
+ * If a fence exits or reports that it is unusable, the chain reports itself as failed in a
+ * capability message (HELLO). A fence that exited is restarted with increasing delays, and
+ * must accept the current epoch before the gate is renewed again.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -41,7 +37,6 @@
 #include "fence/fencer/cache/flusher.h"
 #include "fence/fencer/driver.h"
 #include "job.h"
-#include "ringfence/error.h"
 
 /*
  * DEFAULT_TIMEOUT_MS is the default time limit for one EVICT or GRANT request, in total for all
@@ -75,31 +70,6 @@ static void handle_daemon_request(void)
 }
 
 /*
- * Handle a fence's reply that no pending request of the daemon is waiting for. Either the
- * request has timed out, or it was a GRANT (allow writes) that was sent in the background. If
- * the reply shows that a newer epoch exists, notify the daemon, which then stops leading.
- */
-static void handle_late_reply(struct chain_method *m, struct rf_fence_reply *r)
-{
-	rf_method_record_reply(m, r);
-	if (r->verb != RF_FENCE_GRANT && r->verb != RF_FENCE_EVICT)
-		return;
-	if (r->verb == RF_FENCE_GRANT)
-		m->grant_offered = false;
-	if (r->result == RF_FENCE_OK)
-		rf_method_mark_verified(m, r->verb, r->epoch);
-	else
-		rf_method_mark_degraded(m);
-	rf_chain_update_hello();
-	if (r->result == RF_FENCE_STALE && rf_chain.epoch) {
-		r->verb = 0;
-		r->id = RF_FENCE_SHUT_ID;
-		r->epoch = rf_chain.epoch;
-		rf_chain_send_reply(r);
-	}
-}
-
-/*
  * Handle the capability message (HELLO) of one fence, and always send the daemon a new HELLO. A
  * leading daemon responds by repeating its GRANT request, which a restarted fence needs to
  * learn the epoch.
@@ -114,30 +84,33 @@ static void handle_method_hello(struct chain_method *m, const struct rf_fence_re
 	if (!m->hello_received)
 		m->can_drain = r->can & RF_FENCE_CAN_DRAIN;
 	m->hello_received = true;
-	rf_chain.reported_name = NULL;
 	m->failed = r->result != RF_FENCE_OK && r->result != RF_FENCE_BUSY;
-	m->can = m->failed ? 0 : r->can;
+	m->can = r->can ?: m->can;
 	m->identity = r->identity;
-	memcpy(m->unsafe_reason, r->text, sizeof(m->unsafe_reason));
-	if (m->failed)
-		rf_chain_log_error("%s: %s", m->name, r->text);
-	rf_chain_update_hello();
+	memcpy(m->reason, r->text, sizeof(m->reason));
+	if (m->failed) {
+		m->granted_epoch = 0;
+		fprintf(stderr, "ringfence-fencer: chain: %s: %s\n", m->name, m->reason);
+	}
+	rf_chain_send_hello();
 }
 
 static void handle_method_exit(unsigned i)
 {
 	struct chain_method *m = &rf_chain.method[i];
 
-	/* Do not log the exit if the fence has already reported why it failed. */
-	if (!m->failed)
-		rf_chain_log_error("The fencer process for the %s fence exited unexpectedly",
-				   m->name);
+	/* Keep the reason if this process has already reported why it failed. */
+	if (!m->failed || !m->hello_received) {
+		snprintf(m->reason, sizeof(m->reason),
+			 "The fencer process exited unexpectedly");
+		fprintf(stderr, "ringfence-fencer: chain: %s: %s\n", m->name, m->reason);
+	}
 	close(m->fd);
 	m->fd = -1;
+	m->failed = true;
 	m->granted_epoch = 0;
-	m->grant_offered = m->forbids_leading = false;
 	rf_method_schedule_restart(m);
-	rf_chain_update_hello();
+	rf_chain_send_hello();
 	rf_chain_jobs_fail_method(i);
 }
 
@@ -167,24 +140,12 @@ static void handle_method_reply(unsigned i)
 		 */
 		rf_chain_send_reply(&r);
 	} else {
+		/* A reply after the timeout can still confirm that the gate has drained. */
+		rf_method_record_reply(m, &r);
 		j = rf_chain_job_find(i, &r);
 		if (j)
 			rf_chain_job_handle_reply(j, i, &r);
-		else
-			handle_late_reply(m, &r);
 	}
-}
-
-/*
- * Treat a failed fence as working again, and report that to the daemon in a capability message
- * (HELLO). If this node leads, the daemon repeats its GRANT request, which tests the fence.
- * Otherwise the fence is tested when this node next becomes leader.
- */
-static void retry_degraded_method(struct chain_method *m)
-{
-	m->is_degraded = false;
-	rf_chain.reported_name = NULL;
-	rf_chain_update_hello();
 }
 
 static int get_chain_timeout_ms(void)
@@ -195,8 +156,9 @@ static int get_chain_timeout_ms(void)
 		if (rf_chain.job[k].request.verb && rf_chain.job[k].deadline_ms < earliest_ms)
 			earliest_ms = rf_chain.job[k].deadline_ms;
 	for (unsigned i = 0; i < rf_chain.method_count; i++)
-		if (rf_method_next_timer_ms(&rf_chain.method[i]) < earliest_ms)
-			earliest_ms = rf_method_next_timer_ms(&rf_chain.method[i]);
+		if (rf_chain.method[i].restart_at_ms &&
+		    rf_chain.method[i].restart_at_ms < earliest_ms)
+			earliest_ms = rf_chain.method[i].restart_at_ms;
 	if (earliest_ms == UINT64_MAX)
 		return -1;
 	return earliest_ms > now ? (int)(earliest_ms - now) : 0;
@@ -212,10 +174,6 @@ static void run_chain_timers(void)
 	for (unsigned i = 0; i < rf_chain.method_count; i++)
 		if (rf_chain.method[i].restart_at_ms && rf_chain.method[i].restart_at_ms <= now)
 			rf_method_restart(&rf_chain.method[i]);
-	for (unsigned i = 0; i < rf_chain.method_count; i++)
-		if (rf_chain.method[i].is_degraded &&
-		    rf_chain.method[i].degraded_until_ms <= now)
-			retry_degraded_method(&rf_chain.method[i]);
 }
 
 static bool parse_ms_param(const char *param, const char *key, uint32_t *to)
@@ -309,10 +267,7 @@ int rf_chain_run(char *const *params)
 	for (unsigned i = 0; i < rf_chain.method_count && !rc; i++)
 		rc = rf_method_start(&rf_chain.method[i]);
 	if (rc) {
-		rf_chain_log_error(
-			"Failed to start the fencer processes for this volume's fences: %s",
-			rf_error_text(-rc));
-		rf_chain_send_failure(-rc);
+		rf_chain_send_start_failure(-rc);
 		return 1;
 	}
 	while (!rf_chain.daemon_closed)

@@ -38,10 +38,7 @@ static void finish_chain_job(struct chain_job *j, enum rf_fence_result result)
 	j->reply.verb = j->request.verb;
 	j->reply.id = j->request.id;
 	j->reply.result = result;
-	/*
-	 * The daemon's request can succeed even if one of the volume's fences failed. Do not
-	 * report that fence's error code in a successful reply.
-	 */
+	/* A REVOKE can succeed although a fence that cannot drain has failed. */
 	if (result == RF_FENCE_OK)
 		j->reply.error = 0;
 	else if (!*j->reply.text)
@@ -49,7 +46,6 @@ static void finish_chain_job(struct chain_job *j, enum rf_fence_result result)
 					     "that ringfenced requested");
 	if (j->request.verb == RF_FENCE_GRANT && result == RF_FENCE_OK)
 		rf_chain.epoch = j->request.epoch;
-	rf_chain_update_hello();
 	rf_chain_send_reply(&j->reply);
 	j->request.verb = 0;
 }
@@ -64,105 +60,30 @@ static bool applies_to_method(const struct chain_job *j, const struct chain_meth
 }
 
 /*
- * Return true if the chain must wait for this fence before it answers the daemon. It always
- * must, except for a lease renewal. A renewal waits only for fences in the data path, which are
- * those that enforce the lease deadline or can drain writes.
- */
-static bool must_wait_for_method(const struct chain_job *j, const struct chain_method *m)
-{
-	return j->request.verb != RF_FENCE_GRANT || j->request.epoch != rf_chain.epoch ||
-	       m->can & (RF_FENCE_CAN_DEADLINE | RF_FENCE_CAN_DRAIN);
-}
-
-static void offer_grant(const struct chain_job *j, struct chain_method *m)
-{
-	if (!m->grant_offered)
-		m->grant_offered = rf_method_send(m, &j->request);
-}
-
-/*
- * Return true if the daemon's GRANT request has succeeded, which requires all of the following:
- * - Every fence in the data path (every fence that can drain writes) has accepted the epoch.
- * - At least one fence has accepted the epoch. The driver `none` always accepts it.
- * - No fence has reported an error that makes leading unsafe (rf_error_forbids_leading()).
- */
-static bool is_grant_complete(const struct chain_job *j)
-{
-	bool any = false;
-
-	for (unsigned i = 0; i < rf_chain.method_count; i++) {
-		const struct chain_method *m = &rf_chain.method[i];
-		bool succeeded = j->result[i] == RESULT_OK ||
-				 (rf_method_is_alive(m) && !(m->can & RF_FENCE_CAN_DEADLINE) &&
-				  m->granted_epoch == j->request.epoch);
-
-		if ((!succeeded && m->can & RF_FENCE_CAN_DRAIN) ||
-		    RF_RULE(CHAIN_BLOCKED, m->forbids_leading))
-			return false;
-		any |= succeeded;
-	}
-	return any;
-}
-
-/*
- * Return true if a timeout of this fence forbids this host to lead, even with another fence.
- * The PREEMPT AND ABORT of a reservation may still be running, so the previous leader's writes
- * may still reach the disk (rule CHAIN_BLOCKED).
- */
-static bool is_timeout_fatal(const struct chain_job *j, unsigned i)
-{
-	return j->request.verb == RF_FENCE_GRANT &&
-	       rf_fencer_has(rf_chain.method[i].can, RF_CAP_RESERVES_DEVICE);
-}
-
-/* Return how long to wait for one fence before trying the next fence. */
-static uint64_t get_method_timeout_ms(const struct chain_job *j)
-{
-	bool evict = j->request.verb == RF_FENCE_EVICT;
-	unsigned n = 0;
-
-	/* No fallback is possible, so leave only enough time to open the gate and to reply. */
-	if (is_timeout_fatal(j, j->current_method))
-		return rf_chain.grant_ms - rf_chain.grant_ms / 8;
-	for (unsigned i = 0; i < rf_chain.method_count; i++)
-		n += applies_to_method(j, &rf_chain.method[i]);
-	return (evict ? rf_chain.evict_ms : rf_chain.grant_ms) / (n ? n : 1);
-}
-
-/*
  * Forward the daemon's EVICT (fence the previous leader) or GRANT (allow this node's writes)
- * request to the volume's next fence, in the configured order. If no fence is left, send the
- * result to the daemon.
+ * request to the volume's next fence, in the configured order. Send the result to the daemon
+ * when a fence has failed or none is left.
  */
 static void advance_sequential_job(struct chain_job *j)
 {
-	bool evict = j->request.verb == RF_FENCE_EVICT;
+	bool is_done = j->request.verb == RF_FENCE_GRANT;
 
-	for (; j->current_method < rf_chain.method_count; j->current_method++) {
-		if (!applies_to_method(j, &rf_chain.method[j->current_method]))
+	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+		if (!applies_to_method(j, &rf_chain.method[i]))
 			continue;
-		if (!must_wait_for_method(j, &rf_chain.method[j->current_method])) {
-			offer_grant(j, &rf_chain.method[j->current_method]);
-			continue;
-		}
-		if (j->result[j->current_method] == RESULT_OK && evict)
-			break;
-		if (j->result[j->current_method] == RESULT_NOT_SENT &&
-		    forward_to_method(j, j->current_method)) {
-			j->deadline_ms = rf_fencer_now_ms() + get_method_timeout_ms(j);
+		if (j->result[i] == RESULT_NOT_SENT)
+			forward_to_method(j, i);
+		if (j->result[i] == RESULT_PENDING)
+			return;
+		is_done = j->result[i] == RESULT_OK;
+		/* A fence that has lost the epoch since its reply must accept it again. */
+		if (!is_done || (j->request.verb == RF_FENCE_GRANT &&
+				 rf_chain.method[i].granted_epoch != j->request.epoch)) {
+			finish_chain_job(j, RF_FENCE_FAILED);
 			return;
 		}
-		if (j->result[j->current_method] == RESULT_PENDING)
-			return;
-		if (j->result[j->current_method] == RESULT_FAILED)
-			rf_method_mark_degraded(&rf_chain.method[j->current_method]);
 	}
-	if (evict)
-		finish_chain_job(j, j->current_method < rf_chain.method_count
-					    ? RF_FENCE_OK
-					    : RF_FENCE_FAILED);
-	else
-		finish_chain_job(j, is_grant_complete(j) ? RF_FENCE_OK : RF_FENCE_FAILED);
+	finish_chain_job(j, is_done ? RF_FENCE_OK : RF_FENCE_FAILED);
 }
 
 /*
@@ -171,7 +92,7 @@ static void advance_sequential_job(struct chain_job *j)
  * - For REVOKE, every fence that can drain writes must reply, even if it has failed or is still
  *   starting. An earlier run of the daemon may have left such a fence open (rule
  *   EARLIER_GATES).
- * - For REVOKE in a chain where no fence can drain writes, every working fence must reply.
+ * - For REVOKE in a chain where no fence can drain writes, every fence must reply.
  */
 static bool is_reply_required(const struct chain_job *j, const struct chain_method *m)
 {
@@ -181,27 +102,16 @@ static bool is_reply_required(const struct chain_job *j, const struct chain_meth
 		return true;
 	for (unsigned i = 0; i < rf_chain.method_count; i++)
 		drains |= rf_chain.method[i].can_drain;
-	return drains ? m->can_drain : rf_method_is_alive(m) && !m->is_degraded;
+	return !drains || m->can_drain;
 }
 
-/*
- * Return the index of a working reservation fence, or else of a working NBD server fence, or -1
- * if there is neither. When the daemon requests the volume's fence status, the reply contains
- * the epoch of the returned fence.
- */
+/* Return the index of the fence at the storage, whose epoch a STATUS reply has, or -1. */
 static int find_storage_method(void)
 {
-	int found = -1;
-
-	for (unsigned i = 0; i < rf_chain.method_count; i++) {
-		const struct chain_method *m = &rf_chain.method[i];
-
-		if (rf_method_is_alive(m) && !m->is_degraded &&
-		    rf_fencer_has(m->can, RF_CAP_ABORTS) &&
-		    (found < 0 || rf_fencer_has(m->can, RF_CAP_RESERVES_DEVICE)))
-			found = (int)i;
-	}
-	return found;
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
+		if (rf_fencer_has(rf_chain.method[i].can, RF_CAP_ABORTS))
+			return (int)i;
+	return -1;
 }
 
 /*
@@ -265,7 +175,6 @@ void rf_chain_job_handle_reply(struct chain_job *j, unsigned i, const struct rf_
 	struct chain_method *m = &rf_chain.method[i];
 
 	merge_method_reply(j, m, r);
-	rf_method_record_reply(m, r);
 	if (r->result == RF_FENCE_STALE) {
 		j->reply.epoch = r->epoch;
 		finish_chain_job(j, RF_FENCE_STALE);
@@ -274,8 +183,8 @@ void rf_chain_job_handle_reply(struct chain_job *j, unsigned i, const struct rf_
 	j->result[i] = r->result == RF_FENCE_OK ? RESULT_OK : RESULT_FAILED;
 	if (r->verb == RF_FENCE_STATUS && find_storage_method() == (int)i)
 		j->reply.epoch = r->epoch;
-	if (is_sequential_job(j) && r->result == RF_FENCE_OK)
-		rf_method_mark_verified(m, r->verb, r->epoch);
+	if (r->verb == RF_FENCE_GRANT && r->result == RF_FENCE_OK)
+		m->granted_epoch = j->request.epoch;
 	advance_chain_job(j);
 }
 
@@ -284,12 +193,14 @@ void rf_chain_job_handle_timeout(struct chain_job *j)
 	for (unsigned i = 0; i < rf_chain.method_count; i++) {
 		if (j->result[i] != RESULT_PENDING)
 			continue;
-		j->result[i] = RF_RULE(CHAIN_LATE, true) ? RESULT_FAILED : RESULT_OK;
+		j->result[i] = RESULT_FAILED;
+		if (!RF_RULE(CHAIN_LATE, true)) {
+			j->result[i] = RESULT_OK;
+			rf_chain.method[i].granted_epoch = j->request.epoch;
+		}
 		rf_reply_set_text(&j->reply, "%s: The request to the fencer process timed out",
 				  rf_chain.method[i].name);
 		j->reply.error = ETIMEDOUT;
-		if (is_timeout_fatal(j, i))
-			rf_chain.method[i].forbids_leading = true;
 	}
 	advance_chain_job(j);
 }
@@ -334,11 +245,8 @@ static void cancel_pending_grants(void)
 			finish_chain_job(&rf_chain.job[k], RF_FENCE_FAILED);
 		}
 	rf_chain.epoch = 0;
-	for (unsigned i = 0; i < rf_chain.method_count; i++) {
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
 		rf_chain.method[i].granted_epoch = 0;
-		rf_chain.method[i].grant_offered = false;
-	}
-	rf_chain_update_hello();
 }
 
 /*
@@ -381,7 +289,7 @@ static bool has_older_gate(const struct rf_fence_request *request)
 	for (unsigned i = 0; has_reservation && i < rf_chain.method_count; i++) {
 		struct chain_method *m = &rf_chain.method[i];
 
-		if (m->can && m->unrevoked_epoch && m->unrevoked_epoch < request->epoch) {
+		if (m->unrevoked_epoch && m->unrevoked_epoch < request->epoch) {
 			rf_method_send(m, &revoke);
 			found = true;
 		}
@@ -407,8 +315,27 @@ static void repeat_unconfirmed_revoke(const struct rf_fence_request *status)
 	}
 }
 
+static uint32_t get_timeout_ms(uint32_t verb)
+{
+	if (verb == RF_FENCE_EVICT)
+		return rf_chain.evict_ms;
+	if (verb == RF_FENCE_GRANT)
+		return rf_chain.grant_ms;
+	return verb == RF_FENCE_REVOKE ? DRAIN_TIMEOUT_MS : QUERY_TIMEOUT_MS;
+}
+
+/* Return a fence that is starting or has failed, or NULL if all fences work. */
+static const struct chain_method *find_unavailable_method(void)
+{
+	for (unsigned i = 0; i < rf_chain.method_count; i++)
+		if (!rf_method_is_alive(&rf_chain.method[i]))
+			return &rf_chain.method[i];
+	return NULL;
+}
+
 void rf_chain_job_start(const struct rf_fence_request *request)
 {
+	const struct chain_method *unavailable = find_unavailable_method();
 	struct chain_job *j = NULL;
 
 	for (unsigned i = 0; i < JOBS_MAX && !j; i++)
@@ -420,9 +347,7 @@ void rf_chain_job_start(const struct rf_fence_request *request)
 	memset(j, 0, sizeof(*j));
 	j->request = *request;
 	j->reply.epoch = request->epoch;
-	j->deadline_ms =
-		rf_fencer_now_ms() +
-		(request->verb == RF_FENCE_REVOKE ? DRAIN_TIMEOUT_MS : QUERY_TIMEOUT_MS);
+	j->deadline_ms = rf_fencer_now_ms() + get_timeout_ms(request->verb);
 	for (unsigned i = 0; i < METHODS_MAX; i++)
 		j->result[i] = RESULT_NOT_SENT;
 	if (request->verb == RF_FENCE_REVOKE) {
@@ -435,9 +360,11 @@ void rf_chain_job_start(const struct rf_fence_request *request)
 		forward_to_method(j, i);
 	if (request->verb == RF_FENCE_STATUS && !rf_chain.epoch)
 		repeat_unconfirmed_revoke(request);
-	if (is_sequential_job(j) && !rf_chain.hello_sent) {
-		rf_reply_set_text(&j->reply, "Not all fences of this volume have started yet. "
-					     "The node will try again");
+	if (is_sequential_job(j) && unavailable) {
+		j->reply.error = EPIPE;
+		rf_reply_set_text(&j->reply, "%s: %s", unavailable->name,
+				  unavailable->failed ? unavailable->reason
+						      : "The fencer process is still starting");
 		finish_chain_job(j, RF_FENCE_FAILED);
 		return;
 	}

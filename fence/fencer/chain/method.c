@@ -5,17 +5,9 @@
 
 #include "method.h"
 #include "daemon/lib/format/fence_caps.h"
-#include "fence/fencer/multi_device.h"
 #include "fence/fencer/driver.h"
 #include "ringfence/error.h"
 #include "ringfence/restart.h"
-
-/*
- * After a fence driver fails a request, it counts as not working for a delay between these two
- * limits. The delay doubles with each consecutive failure.
- */
-#define DEGRADED_MIN_MS 2000u
-#define DEGRADED_MAX_MS 60000u
 
 void rf_method_schedule_restart(struct chain_method *m)
 {
@@ -30,7 +22,7 @@ void rf_method_restart(struct chain_method *m)
 	int rc;
 
 	m->restart_at_ms = 0;
-	m->hello_received = m->failed = m->is_degraded = false;
+	m->hello_received = false;
 	rc = rf_method_start(m);
 	if (rc) {
 		rf_method_schedule_restart(m);
@@ -43,27 +35,6 @@ void rf_method_restart(struct chain_method *m)
 	fprintf(stderr,
 		"ringfence-fencer: chain: Restarted the fencer process for the %s fence.\n",
 		m->name);
-}
-
-void rf_method_mark_degraded(struct chain_method *m)
-{
-	uint32_t doubled_ms = 2 * m->degraded_ms;
-
-	if (m->is_degraded || !m->can)
-		return;
-	m->is_degraded = true;
-	m->degraded_ms = doubled_ms < DEGRADED_MIN_MS   ? DEGRADED_MIN_MS
-			 : doubled_ms > DEGRADED_MAX_MS ? DEGRADED_MAX_MS
-							: doubled_ms;
-	m->degraded_until_ms = rf_fencer_now_ms() + m->degraded_ms;
-}
-
-uint64_t rf_method_next_timer_ms(const struct chain_method *m)
-{
-	uint64_t restart_ms = m->restart_at_ms ? m->restart_at_ms : UINT64_MAX;
-
-	return m->is_degraded && m->degraded_until_ms < restart_ms ? m->degraded_until_ms
-								   : restart_ms;
 }
 
 bool rf_method_send(struct chain_method *m, const struct rf_fence_request *q)
@@ -80,9 +51,6 @@ void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply 
 {
 	bool is_drained;
 
-	if (r->verb == RF_FENCE_GRANT)
-		m->forbids_leading =
-			r->result != RF_FENCE_OK && rf_error_forbids_leading(r->error);
 	if (r->verb != RF_FENCE_REVOKE || !rf_fencer_has(m->can, RF_CAP_MAPS_DEVICE))
 		return;
 	is_drained = r->result == RF_FENCE_OK || r->result == RF_FENCE_STALE;
@@ -95,12 +63,4 @@ void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply 
 		 * unrevoked_epoch to 1, which counts as older than any later epoch.
 		 */
 		m->unrevoked_epoch = 1;
-}
-
-void rf_method_mark_verified(struct chain_method *m, uint32_t verb, uint64_t epoch)
-{
-	m->is_degraded = false;
-	m->degraded_ms = 0;
-	if (verb == RF_FENCE_GRANT)
-		m->granted_epoch = epoch;
 }

@@ -23,41 +23,24 @@ struct chain_method {
 	int fd;
 	/*
 	 * `hello_received` is true once the fence has reported its capabilities. `failed` is
-	 * true if it reported that it is unusable.
+	 * true from the time when it reports that it is unusable, or exits, until it works
+	 * again.
 	 */
 	bool hello_received, failed;
-	/*
-	 * The last request to this fence failed, so the fence is temporarily treated as not
-	 * working.
-	 */
-	bool is_degraded;
 	/*
 	 * The fence can wait for its writes in flight (drain). This is also assumed until the
 	 * fence reports its capabilities.
 	 */
 	bool can_drain;
-	/*
-	 * True while this fence has not answered a request to allow this node's writes (GRANT)
-	 * that was sent in the background, without waiting for the result.
-	 */
-	bool grant_offered;
-	/*
-	 * True if this fence failed to allow this node's writes in a way that makes leading
-	 * unsafe, for example because an older write may be in flight. The node must then not
-	 * lead, even if the volume's other fences work.
-	 */
-	bool forbids_leading;
+	/* The last capabilities that the fence has reported. They remain after a failure. */
 	uint32_t can;
 	/*
 	 * `identity` is the ID of the device or NBD server that enforces this fence, or 0 if
 	 * the fence has not reported one.
 	 */
 	uint64_t identity;
-	/*
-	 * If the fence reports an unsafe setup (RF_FENCE_UNSAFE), this text gives the cause and
-	 * the remedy.
-	 */
-	char unsafe_reason[RF_FENCE_TEXT_BYTES];
+	/* Why the fence has failed, or why it reports its setup as unsafe or defective. */
+	char reason[RF_FENCE_TEXT_BYTES];
 	/*
 	 * The newest epoch for which this fence's gate device (a dm device on this host) may
 	 * still pass writes or have writes in flight. It is 0 once the device blocks writes and
@@ -69,8 +52,7 @@ struct chain_method {
 	uint64_t granted_epoch;
 	/* `restart_at_ms` is 0 unless a restart of the process is scheduled. */
 	uint64_t started_ms, restart_at_ms;
-	uint64_t degraded_until_ms;
-	uint32_t restart_delay_ms, degraded_ms;
+	uint32_t restart_delay_ms;
 	char name[16];
 };
 
@@ -86,25 +68,8 @@ int rf_method_start(struct chain_method *m);
  */
 void rf_method_schedule_restart(struct chain_method *m);
 void rf_method_restart(struct chain_method *m);
-/*
- * Treat a failed fence as not working until its next retry. The retry delay doubles with each
- * consecutive failure.
- */
-void rf_method_mark_degraded(struct chain_method *m);
-/*
- * Record two facts from a fence's reply: whether a failure makes it unsafe for this node to
- * lead (`forbids_leading`), and which epoch may still have writes in flight
- * (`unrevoked_epoch`).
- */
+/* Record from a fence's reply which epoch may still have writes in flight. */
 void rf_method_record_reply(struct chain_method *m, const struct rf_fence_reply *r);
-/*
- * Record that a fence has completed a request successfully, so it is treated as working again.
- */
-void rf_method_mark_verified(struct chain_method *m, uint32_t verb, uint64_t epoch);
-/*
- * Return the time of the next restart or retry of a fence, or UINT64_MAX if none is scheduled.
- */
-uint64_t rf_method_next_timer_ms(const struct chain_method *m);
 /* Send a request to a fence without blocking. Returns false if it could not be sent. */
 bool rf_method_send(struct chain_method *m, const struct rf_fence_request *q);
 /*
