@@ -64,8 +64,7 @@ void rf_cache_advance(struct rf_core *c, struct volume *v)
  * Handle the result of a page cache flush.
  *
  * BUSY means that the device was flushed, but a file system that is mounted on it still has
- * cached data. The daemon reports this as a fault. If the quorum area is in strict mode
- * (RF_COMPAT_STRICT), the node also gives up the leadership.
+ * cached data. The daemon reports this as a fault. The node also gives up the leadership.
  *
  * If the flush fails while a new leader is loading the volume's stored state, the node gives up
  * the leadership, because it would keep renewing a lease that it cannot use. Any other failed
@@ -82,7 +81,7 @@ void rf_cache_on_flushed(struct rf_core *c, struct volume *v, uint32_t result)
 	v->flush.retry_ns = c->now + c->hb_ns;
 	if (v->role == RF_ROLE_CLOSING) {
 		rf_leadership_report_drain(c, v, v->flush.is_done);
-	} else if ((result == RF_FENCE_BUSY && c->super.compat & RF_COMPAT_STRICT) ||
+	} else if (result == RF_FENCE_BUSY ||
 		   (!v->flush.is_done && v->role == RF_ROLE_LOADING)) {
 		rf_emit_own_decision(c, v, RF_DECISION_GATE_FAILED, RF_FENCE_FLUSH, result);
 		rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);

@@ -75,17 +75,7 @@ static bool may_earlier_gate_be_open(const struct rf_core *c, const struct volum
 		.is_superseded = v->declarations.opened_epoch > v->ballot.record.instance,
 		.is_host_down = c->is_old_host_down};
 
-	if (rf_fence_evaluate(&old, &evidence) != RF_EXCLUSION_UNENFORCED)
-		return false;
-	/*
-	 * The previous daemon obtained write access through a fence that the current
-	 * configuration cannot reach, so this daemon can never revoke that access. In strict
-	 * mode (RF_COMPAT_STRICT), keep reporting that this host may write to the volume.
-	 * Otherwise assume that its writes have stopped.
-	 */
-	if (v->earlier.is_revoked || !v->is_candidate)
-		return c->super.compat & RF_COMPAT_STRICT;
-	return true;
+	return rf_fence_evaluate(&old, &evidence) == RF_EXCLUSION_UNENFORCED;
 }
 
 void rf_earlier_gates_evaluate(struct rf_core *c)

@@ -488,8 +488,7 @@ static bool are_all_excluded(struct rf_core *c, struct volume *v)
 			all = false;
 			continue;
 		}
-		if (RF_RULE(UNENFORCED, result == RF_EXCLUSION_UNENFORCED &&
-						c->super.compat & RF_COMPAT_STRICT)) {
+		if (RF_RULE(UNENFORCED, result == RF_EXCLUSION_UNENFORCED)) {
 			abandon_exclusion(c, v, j);
 			return false;
 		}

@@ -24,15 +24,10 @@ const char *rf_unsafe_text(const struct volume_state *m)
 	return NULL;
 }
 
-bool rf_unsafe_is_local(const struct volume_state *m)
+bool rf_unsafe_is_refused(const struct volume_state *m)
 {
 	const char *text = rf_unsafe_text(m);
 
 	return text && text != m->unsafe[RF_UNSAFE_MISMATCH] &&
 	       text != m->unsafe[RF_UNSAFE_ARRAY];
-}
-
-bool rf_unsafe_is_refused(const struct volume_state *m)
-{
-	return rf_unsafe_is_local(m) && m->area_state->area.super.compat & RF_COMPAT_STRICT;
 }

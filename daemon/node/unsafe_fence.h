@@ -3,9 +3,8 @@
  * Tracks setups in which a fence operates but cannot guarantee that stale writes are rejected.
  * Such a setup is reported as the fault "unsafe-fence".
  *
- * The fault also prevents the node from campaigning for the volume, if the quorum area has the
- * flag RF_COMPAT_STRICT. Areas formatted by earlier versions lack that flag, so that an upgrade
- * does not stop a running service. The fault never ends an existing leadership.
+ * The fault also prevents the node from campaigning for the volume. It never ends an
+ * existing leadership.
  */
 #ifndef RF_DAEMON_NODE_UNSAFE_FENCE_H
 #define RF_DAEMON_NODE_UNSAFE_FENCE_H
@@ -50,11 +49,9 @@ bool rf_unsafe_set(struct volume_state *m, enum rf_unsafe_source source, const c
  */
 const char *rf_unsafe_text(const struct volume_state *m);
 /*
- * Return true if this node's own fence is unsafe, as opposed to only differing from the
- * leader's fence or relying on a defective array.
+ * Return true if this node's own fence is unsafe, which prevents it from campaigning. A fence
+ * that only differs from the leader's fence or relies on a defective array does not count.
  */
-bool rf_unsafe_is_local(const struct volume_state *m);
-/* Return true if an unsafe setup prevents this node from campaigning for the volume. */
 bool rf_unsafe_is_refused(const struct volume_state *m);
 
 #endif

@@ -156,8 +156,7 @@ enum rf_fence_result {
 /*
  * The fence works, but cannot guarantee to reject stale writes with this host's setup. The
  * fencer's status packet (HELLO) gives the cause and the remedy in `text`, and the daemon
- * reports a fault. If the quorum area has the flag RF_COMPAT_STRICT, the node also does not try
- * to become leader.
+ * reports a fault. The node does not try to become leader.
  */
 #define RF_FENCE_UNSAFE 0x200u
 /*
@@ -180,10 +179,10 @@ static inline int rf_fence_has_defect(__u32 can)
 }
 
 /*
- * The host's kernel may delay a write for up to RF_FENCE_HOLDS_S seconds. With
- * RF_FENCE_HOLDS_COUNTS, other nodes wait that long before they take over. With
- * RF_FENCE_HOLDS_ACCEPTED, they do not wait, because the administrator accepts the risk of a
- * late write.
+ * The host's kernel may delay a write for up to RF_FENCE_HOLDS_S seconds. Other nodes wait
+ * that long before they take over. With RF_FENCE_HOLDS_ACCEPTED, they do not wait, because the
+ * administrator accepts the risk of a late write. The daemon ignores RF_FENCE_HOLDS_COUNTS,
+ * which the fencers of 0.4.0 and earlier set.
  */
 #define RF_FENCE_HOLDS_COUNTS 0x80u
 #define RF_FENCE_HOLDS_ACCEPTED 0x100u

@@ -144,6 +144,10 @@ struct rf_disk_header {
  * the area. An unknown flag in ro_compat allows only read access. Unknown flags in compat are
  * ignored.
  */
+/*
+ * The next two flags enable a safety rule in 0.4.0 and earlier, so `ringfence format` sets them.
+ * Later releases apply both rules in every area.
+ */
 /* A host whose kernel may delay a write indefinitely must not become leader. */
 #define RF_COMPAT_HELD 0x1ull
 #define RF_COMPAT_STRICT 0x2ull /* A node whose fence is unsafe does not campaign. */

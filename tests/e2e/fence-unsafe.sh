@@ -1,8 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Checks that the fault unsafe-fence is reported if hosts have different device lists, or fences
-# that do not protect the same writes. The test also covers an area with the STRICT bit, as this
-# version first wrote it.
+# Checks that the fault unsafe-fence is reported if hosts have different device lists. The test also
+# covers an area with the STRICT bit, as this version first wrote it.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors

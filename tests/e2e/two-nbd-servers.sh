@@ -44,11 +44,11 @@ expect_exit 0 rf confirm-fenced --force 1 "$LAB_AREA"
 must 10 "node 2 leads when node 1 is confirmed to be off" lab_is_leader 2
 lab_stop_node 2
 
-# In an area of an earlier release the failover still happens, but it proves nothing.
-"$LAB_BIN/rf-seed" "$LAB_AREA" compat 0 1
-start_with_node_1_leading 'so its writes can continue'
+# The same holds in an area that release 0.1.0 has formatted without the STRICT bit.
+"$LAB_BIN/rf-seed" "$LAB_AREA" compat 0 0
+start_with_node_1_leading 'so this node cannot take over'
 lines=$(lab_count_log_lines 2)
 lab_kill_with_holder 1
-must 10 "node 2 takes over" lab_is_leader 2
-must 30 "node 2 has waited for the lease" lab_has_logged_since 2 "$lines" ' out .*node=1 .*way=expired'
+must 10 "node 2 refuses to take over in the old area" lab_has_logged_since 2 "$lines" ' cannot-fence .*node=1'
+expect "node 2 does not lead in the old area" lab_is_not_leader 2
 expect_exit 112 rf fence 1 --wait --timeout 3 "$LAB_AREA"

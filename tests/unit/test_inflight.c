@@ -165,11 +165,9 @@ static void assert_unsafe(struct rf_flight f, enum rf_flight_unbounded why, uint
 	char text[RF_FENCE_TEXT_BYTES];
 
 	assert_int_equal(f.unbounded, why);
-	assert_int_equal(report(&f, RF_INFLIGHT_BY_AREA, text), can | RF_FENCE_UNSAFE);
+	assert_int_equal(report(&f, RF_INFLIGHT_WAIT, text), can | RF_FENCE_UNSAFE);
 	assert_non_null(strstr(text, words));
 	assert_non_null(strstr(text, "fence = "));
-	assert_int_equal(report(&f, RF_INFLIGHT_WAIT, text),
-			 can | RF_FENCE_UNSAFE | RF_FENCE_HOLDS_COUNTS);
 	assert_int_equal(report(&f, RF_INFLIGHT_WARN, text), can | RF_FENCE_HOLDS_ACCEPTED);
 	assert_int_equal(report(&f, RF_INFLIGHT_REFUSE, text), 0);
 }
@@ -233,7 +231,7 @@ static void discard_and_write_zeroes_have_fixed_timeouts(void **state)
 	assert_int_equal(find(8, 0).ms, 180000 + 420000);
 	file("devices/host0/target/0:0:0:0/block/sda/queue/write_zeroes_max_bytes", "1048576");
 	f = find(8, 0);
-	assert_int_equal(report(&f, RF_INFLIGHT_BY_AREA, text),
+	assert_int_equal(report(&f, RF_INFLIGHT_WAIT, text),
 			 RF_FENCE_AT_GATE | (720u + 420u) << RF_FENCE_HOLDS_SHIFT);
 	rf_flight_advise(&f, rf_flight_longest(&f), text, sizeof(text));
 	assert_non_null(strstr(text, "echo 0 > /sys/class/scsi_disk/0:0:0:0/max_write_same"));

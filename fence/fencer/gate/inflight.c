@@ -14,12 +14,8 @@
 /*
  * Convert the longest time that the kernel can delay a write to seconds, for the daemon.
  *
- * If a device timeout is switched off, return RF_FENCE_HOLDS_EVER (unlimited). That value
- * always prevents this node from becoming leader, even if the quorum area lacks the flag for
- * strict safety checks (RF_COMPAT_STRICT).
- *
- * In all other cases, return the sum of the known timeouts, even if the real delay could be
- * longer. This avoids leaving a running cluster without a leader.
+ * If a device timeout is switched off, return RF_FENCE_HOLDS_EVER (unlimited). In all other
+ * cases, return the sum of the known timeouts, even if the real delay could be longer.
  */
 static uint32_t to_inflight_seconds(uint64_t ms)
 {
@@ -58,8 +54,7 @@ uint32_t rf_gate_inflight_apply(const struct rf_gate_inflight *g, uint32_t can)
 		return g->inflight_s || g->is_unbounded ? 0 : can;
 	if (g->mode == RF_INFLIGHT_WARN)
 		return can | RF_FENCE_HOLDS_ACCEPTED;
-	return can | (g->mode == RF_INFLIGHT_WAIT ? RF_FENCE_HOLDS_COUNTS : 0) |
-	       (g->is_unbounded ? RF_FENCE_UNSAFE : 0);
+	return can | (g->is_unbounded ? RF_FENCE_UNSAFE : 0);
 }
 
 /*

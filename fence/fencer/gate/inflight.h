@@ -21,8 +21,7 @@
 
 struct rf_gate_inflight {
 	enum {
-		RF_INFLIGHT_BY_AREA = 0,
-		RF_INFLIGHT_WAIT,
+		RF_INFLIGHT_WAIT = 0,
 		RF_INFLIGHT_WARN,
 		RF_INFLIGHT_REFUSE
 	} mode;

@@ -56,12 +56,12 @@ static bool parse_refuse_as_param(void *ctx, const char *value)
 
 static bool parse_flight_param(void *ctx, const char *value)
 {
-	static const char *const names[] = {"", "wait", "warn", "refuse"};
+	static const char *const names[] = {"wait", "warn", "refuse"};
 	struct rf_gate_inflight *f = &((struct gate *)ctx)->inflight;
 
 	for (f->mode = RF_INFLIGHT_REFUSE; f->mode && strcmp(value, names[f->mode]);)
 		f->mode--;
-	return f->mode != RF_INFLIGHT_BY_AREA;
+	return !strcmp(value, names[f->mode]);
 }
 
 static bool parse_module_param(void *ctx, const char *value)
