@@ -69,6 +69,18 @@ expect_exit 1 grep -F "$(cut -d' ' -f2 "$etc/key")" "$LAB/ssh.log" "$LAB/result.
 # shellcheck disable=SC2016 # expanded by the inner shell
 expect_json '.changed == false and .role == "standby"' on b sh -c 'ringfence join --file - "$1" <"$0"' "$file"
 
+# ---- no file with the key stays readable ----
+# is_made_private COMMAND...: the command runs with a public copy of the join file.
+is_made_private() {
+	chmod 644 "$file"
+	"$@" && [ "$(stat -c %a "$file")" = 600 ] && json_true .keys "$file" >/dev/null
+}
+export_to_file() { on a ringfence "$@" >"$file"; }
+expect "init leaves its file public" is_made_private on a ringfence "${INIT[@]}" --fence expiry --yes --join-file "$file"
+expect "init leaves its output public" is_made_private export_to_file "${INIT[@]}" --fence expiry --yes --join-file -
+expect "the export is public" is_made_private export_to_file join --export
+expect "join leaves its input public" is_made_private on b ringfence join --file "$file"
+
 # ---- heartbeats in one direction only ----
 reports_one_direction() {
 	! on b ringfence join a --timeout 1 >"$LAB/out" 2>&1 &&

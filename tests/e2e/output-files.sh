@@ -22,6 +22,18 @@ for output in - /dev/stdout; do
 	[[ $(rf keygen $output) =~ ^0\ [0-9a-f]{64}$ ]] || lab_fail "keygen $output"
 	[[ $(rf timeline --svg $output area.img) == *'</svg>' ]] || lab_fail "timeline --svg $output"
 done
+
+# write_secret COMMAND...: redirect the output to a file that everybody may read.
+write_secret() {
+	install -m 666 /dev/null secret
+	"$@" >secret
+	expect "$* leaves the mode $(stat -c %a secret)" [ "$(stat -c %a secret)" = 600 ]
+	expect "$* has printed nothing" [ -s secret ]
+}
+write_secret rf keygen -
+write_secret rf image --to - "$LAB_AREA"
+write_secret unshare --mount sh -c 'mount -t tmpfs run /run && exec "$0" --relay' "$LAB_BIN/ringfence" \
+	<<<'{"host": "a", "argv": ["true"]}'
 expect_exit 64 rf --json image --to - "$LAB_AREA"
 expect "a file named - was created" [ ! -e ./- ]
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Implements `ringfence join`, which adds this host to a running cluster. */
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include "initiators.h"
 #include "join_data.h"
 #include "tools/cli/disk/luns.h"
+#include "tools/cli/disk/output_file.h"
 #include "tools/cli/output.h"
 #include "tools/cli/service/all_hosts.h"
 #include "tools/cli/service/copy.h"
@@ -58,9 +60,10 @@ static int print_join_data(void)
 	if (isatty(STDOUT_FILENO))
 		return fail(RF_EXIT_USAGE,
 			    "The join data contains the cluster key and is not printed on a "
-			    "terminal. Redirect the output to a file that only root can read.");
+			    "terminal. Redirect the output to a file.");
 	doc = out_doc();
-	rc = join_data_export(doc);
+	rc = output_file_make_private(STDOUT_FILENO, "Standard output")
+		     ?: join_data_export(doc);
 	if (rc)
 		json_object_put(doc);
 	else
@@ -90,15 +93,18 @@ static int fetch_join_data(struct join_data *data, const char *name)
 
 static int read_join_file(struct join_data *data)
 {
-	data->source = join_file;
-	if (!strcmp(join_file, "-")) {
-		data->source = "standard input";
-		data->doc = json_object_from_fd(STDIN_FILENO);
-	} else if (access(join_file, R_OK)) {
+	const bool is_stdin = !strcmp(join_file, "-");
+	const int fd = is_stdin ? STDIN_FILENO : open(join_file, O_RDONLY | O_CLOEXEC);
+
+	data->source = is_stdin ? "standard input" : join_file;
+	if (fd < 0)
 		return fail(RF_EXIT_IO, "%s: Failed to read the join file: %m", join_file);
-	} else {
-		data->doc = json_object_from_file(join_file);
-	}
+	data->doc = json_object_from_fd(fd);
+	/* The copy to this host may have lost the mode. A read-only medium is still usable. */
+	if (!install.dry_run && *json_row_text(data->doc, "keys"))
+		output_file_make_private(fd, data->source);
+	if (!is_stdin)
+		close(fd);
 	return join_data_parse(data);
 }
 

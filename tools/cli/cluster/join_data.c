@@ -195,7 +195,7 @@ static int reserve_stdout(void)
 	stream_fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
 	if (stream_fd < 0 || dup2(STDERR_FILENO, STDOUT_FILENO) < 0)
 		return fail(RF_EXIT_IO, "Failed to redirect standard output: %m");
-	return 0;
+	return install.dry_run ? 0 : output_file_make_private(stream_fd, "Standard output");
 }
 
 int join_data_check_destination(const char *path)
@@ -229,6 +229,9 @@ int join_data_write_file(const char *path)
 		rc = install_file(path,
 				  json_object_to_json_string_ext(doc, JSON_C_TO_STRING_PRETTY),
 				  0600, "join-file");
+	/* install_file() keeps a file that has this text already. */
+	if (!rc && stream_fd < 0 && !install.dry_run && chmod(path, 0600))
+		rc = fail(RF_EXIT_IO, "%s: Failed to set the mode 600: %m", path);
 	json_object_put(doc);
 	return rc;
 }

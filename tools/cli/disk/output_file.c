@@ -77,3 +77,21 @@ int output_file_check(const char *path, int inputs, char *const input[])
 		    "%s: The output is %s%s, so it is not overwritten. Choose another path.",
 		    path, problem, loop);
 }
+
+static bool is_open_to_others(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) || (S_ISREG(st.st_mode) && st.st_mode & 077);
+}
+
+int output_file_make_private(int fd, const char *name)
+{
+	/* The mode also masks an ACL (acl(5)). Some filesystems ignore it without an error. */
+	if (!is_open_to_others(fd) || (!fchmod(fd, 0600) && !is_open_to_others(fd)))
+		return 0;
+	return fail(RF_EXIT_UNSAFE,
+		    "%s: Failed to set the mode 600, so other users could read the file. Use a "
+		    "file that you own, on a filesystem with permissions.",
+		    name);
+}

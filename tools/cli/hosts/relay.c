@@ -22,6 +22,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "relay.h"
 #include "ssh.h"
+#include "tools/cli/disk/output_file.h"
 #include "tools/cli/output.h"
 
 #define DIRECTORY "/run/ringfence-relay/"
@@ -49,8 +50,10 @@ static bool is_session_alive(const char *session)
 static void post_message(const char *session, const char *suffix, struct json_object *message)
 {
 	char path[PATH_BYTES], temporary[PATH_BYTES];
+	const int fd = open(format_session_path(temporary, session, "~"),
+			    O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
-	if (json_object_to_file(format_session_path(temporary, session, "~"), message) ||
+	if (fd < 0 || json_object_to_fd(fd, message, JSON_C_TO_STRING_PLAIN) || close(fd) ||
 	    rename(temporary, format_session_path(path, session, suffix)))
 		exit(fail(RF_EXIT_IO, "%s: Failed to write the message: %m", temporary));
 }
@@ -196,6 +199,8 @@ int relay_serve(void)
 
 	if (geteuid())
 		return fail(RF_EXIT_PERMISSION, "Permission denied. Run --relay as root.");
+	if (output_file_make_private(STDOUT_FILENO, "Standard output"))
+		return RF_EXIT_UNSAFE;
 	snprintf(session, sizeof(session), "%s", json_row_text(message, "session"));
 	if (json_object_is_type(argv, json_type_array) && json_object_array_length(argv) &&
 	    *json_row_text(message, "host"))

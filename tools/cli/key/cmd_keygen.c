@@ -67,7 +67,9 @@ static int run_keygen(int argc, char **argv)
 	explicit_bzero(&keys, sizeof(keys));
 	if (output_file_is_stdout(argv[0])) {
 		out_discard_report();
-		fputs(text, stdout);
+		rc = output_file_make_private(STDOUT_FILENO, "Standard output");
+		if (!rc)
+			fputs(text, stdout);
 	} else {
 		rc = write_key_file(argv[0], text);
 	}

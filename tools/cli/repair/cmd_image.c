@@ -328,6 +328,9 @@ static int stream_image(const struct disk_set *set)
 		return fail(RF_EXIT_USAGE,
 			    "--to - writes one binary image. Specify one DEVICE, "
 			    "omit --json, and redirect the output.");
+	rc = output_file_make_private(STDOUT_FILENO, c.path);
+	if (rc)
+		return rc;
 	c.fd = memfd_create("image", MFD_CLOEXEC);
 	if (c.fd < 0)
 		return fail(RF_EXIT_AGAIN, "Failed to allocate memory for the image: %m");
