@@ -17,7 +17,7 @@ lab_start_pool 1 2
 hold_lock 2 unlimited --isolation-timeout 0
 unlimited=$WORKER
 hold_lock 1 default --kill-after 100ms
-default=$HOLDER
+default=$HOLDER default_worker=$WORKER
 hold_lock 1 short --isolation-timeout 1500ms --kill-after 100ms
 client_start library 1
 client_expect library "set library $EXCLUSIVE"
@@ -34,6 +34,8 @@ lab_cut 1
 kill -STOP "${LAB_DAEMON[2]}"
 expect_holder_exit 110
 client_expect library await-loss
+never 5 "the short lease has shortened the default timeout" lab_has_exited "$default_worker"
+must 60 "the default timeout expires" lab_has_exited "$default"
 HOLDER=$default expect_holder_exit 110
 expect "the cause is reported" [ "$(grep -c 'neither the quorum disks nor all other hosts' "$LAB/lock.log")" = 2 ]
 expect "the command without a limit runs" lab_is_running "$unlimited"

@@ -13,6 +13,8 @@
 
 #define MS_NS 1000000ull
 #define DEFAULT_LEASES 3
+/* A short lease must not turn an ordinary stall into the loss of all locks. */
+#define DEFAULT_MIN_NS (30000 * MS_NS)
 /* This lease time, that of the profile "san", applies until the daemon has answered. */
 #define ASSUMED_LEASE_NS (10000 * MS_NS)
 #define QUERIES_PER_TIMEOUT 4
@@ -66,8 +68,10 @@ static int query_contact(struct contact_report *c, uint16_t verb)
 
 static uint64_t get_isolation_timeout_ns(const struct ringfence *r)
 {
+	const uint64_t default_ns = MAX(DEFAULT_LEASES * r->longest_lease_ns, DEFAULT_MIN_NS);
+
 	/* A shorter timeout would expire between two heartbeats. */
-	return MAX(r->isolation.timeout_ns ?: DEFAULT_LEASES * r->longest_lease_ns,
+	return MAX(r->isolation.timeout_ns ?: default_ns,
 		   2 * MS_NS * r->isolation.heartbeat_ms);
 }
 

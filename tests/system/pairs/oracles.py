@@ -12,9 +12,8 @@ from dataclasses import dataclass
 
 from cluster import HEARTBEAT, LEASE, PROGRESS_TIMEOUT, SUSPECT, TICK, Host, wait_until
 from fabric import LUNS, QUORUM
-from workload import Client, Workload
+from workload import ISOLATION_TIMEOUT, Client, Workload
 
-ISOLATION_LEASES = 3
 RENEWAL_TIMEOUT = max(LEASE, 8) + SUSPECT
 # A timeout starts at the last heartbeat before a fault, and ends at the first one after the repair.
 EARLY_MARGIN = 2 * HEARTBEAT + TICK
@@ -86,7 +85,7 @@ class Oracles:
         record.may_be_evicted |= (host.is_dismissed or record.silent > SUSPECT - EARLY_MARGIN or
                                   record.unrenewed > RENEWAL_TIMEOUT - EARLY_MARGIN - PATH_POLL)
         # The library samples the contact four times in each timeout.
-        record.may_stop_jobs |= record.isolated > 0.75 * ISOLATION_LEASES * min(self.cluster.leases) - EARLY_MARGIN
+        record.may_stop_jobs |= record.isolated > 0.75 * ISOLATION_TIMEOUT - EARLY_MARGIN
         if not host.reads_quorum:
             record.uninformed_at = now
         if not self.is_working(host) or host.has_hung_lun or len(self.cluster.leases) > 1:
@@ -122,7 +121,7 @@ class Oracles:
             return
         if now - max(record.evicted_at, record.uninformed_at, client.resumed_at) > NOTIFICATION_TIMEOUT:
             self.report("G1-not-notified", f"{client} was not notified of the eviction")
-        overdue = max(record.isolated, now - record.evicted_at) - ISOLATION_LEASES * max(self.cluster.leases)
+        overdue = max(record.isolated, now - record.evicted_at) - ISOLATION_TIMEOUT
         if client.is_job and overdue > LATE_MARGIN:
             self.report("G1-not-stopped", f"{client} runs on an evicted host after its isolation timeout")
 

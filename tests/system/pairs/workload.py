@@ -10,8 +10,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from cluster import TICK, Cluster, Failure, Host, read_process_state, send_signal, wait_for_exit, wait_until
+from cluster import LEASE, TICK, Cluster, Failure, Host, read_process_state, send_signal, wait_for_exit, wait_until
 from fabric import LUNS
+
+# The default of at least 30 s would outlast the faults.
+ISOLATION_TIMEOUT = 3 * LEASE
 
 
 @dataclass(eq=False)
@@ -93,7 +96,8 @@ class Workload:
         command = ["rf-pair-client", str(number), kind, lock]
         if kind in ("guest", "job"):
             device = [f"{self.cluster.directory}/{LUNS[0]}"] if kind == "guest" else []
-            command = ["ringfence", "lock", "pool0", lock, "--wait", "--", *command[:3], *device]
+            command = ["ringfence", "lock", "pool0", lock, "--wait", "--isolation-timeout", f"{ISOLATION_TIMEOUT}s",
+                       "--", *command[:3], *device]
         process = host.spawn(*command, stdin=subprocess.PIPE, stdout=self.writer)
         client = Client(number, host, lock, kind, process, turn_seconds)
         self.clients.append(client)
