@@ -15,6 +15,7 @@
 #include "crash_marker.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "daemon/lib/sys/text.h"
+#include "daemon/lib/sys/virtualization.h"
 #include "ringfence/error.h"
 #include "seen_epochs.h"
 
@@ -113,15 +114,18 @@ static bool make_durable(const char *path)
 }
 
 /*
- * Read the SMBIOS system UUID, and return false if it does not identify the machine. Some
- * firmware has a placeholder. A container has a boot ID of its own, which is mounted over that
- * of the kernel, and its restart ends no write.
+ * Read the SMBIOS system UUID, and return false unless it identifies a machine that cannot run
+ * twice (assumption A8). A hypervisor keeps the UUID when it restarts the guest of an isolated
+ * host or restores a backup, although the first instance may still run. Some firmware has a
+ * placeholder. A container has a boot ID of its own, which is mounted over that of the kernel,
+ * and its restart ends no write.
  */
 static bool read_machine_id(char *id, size_t bytes)
 {
 	struct statfs fs;
 
-	return !statfs("/proc/sys/kernel/random/boot_id", &fs) &&
+	return platform_is_certainly_physical(platform_detect(), "/sys") &&
+	       !statfs("/proc/sys/kernel/random/boot_id", &fs) &&
 	       fs.f_type == PROC_SUPER_MAGIC &&
 	       rf_sysfs_read_line(id, bytes, "/sys/class/dmi/id/product_uuid") && *id &&
 	       !strstr(id, "-0006-000700080009");

@@ -10,7 +10,8 @@
  * The marker is next to the control socket, in a directory that is emptied at boot. The host's
  * main daemon keeps a second marker in /var/lib/ringfence, the persistent marker. After a
  * reboot, its absence shows that no write of the previous boot is in flight (rule CLEAN_BOOT).
- * It contains the identities of the boot and of the machine (rule SAME_MACHINE).
+ * On a physical host, it contains the identities of the boot and of the machine (rule
+ * SAME_MACHINE).
  */
 #ifndef RF_DAEMON_NODE_CRASH_MARKER_H
 #define RF_DAEMON_NODE_CRASH_MARKER_H

@@ -266,10 +266,46 @@ static void firmware_names_the_hypervisor(void **state)
 	assert_string_equal(find_hypervisor("product_name", "PowerEdge R650"), "none");
 }
 
+/* Judges a host whose sysfs a shell command creates in the directory of the DMI attributes. */
+static bool is_physical(enum platform detected, const char *setup)
+{
+	char root[] = "/tmp/rf-dmi-XXXXXX", command[256];
+	bool result;
+
+	assert_non_null(mkdtemp(root));
+	snprintf(command, sizeof(command),
+		 "cd %s && mkdir -p hypervisor class/dmi/id && cd class/dmi/id && %s", root,
+		 setup);
+	assert_int_equal(system(command), 0);
+	result = platform_is_certainly_physical(detected, root);
+	snprintf(command, sizeof(command), "rm -r %s", root);
+	assert_int_equal(system(command), 0);
+	return result;
+}
+
+static void only_known_hardware_is_certainly_physical(void **state)
+{
+	(void)state;
+#if defined(__x86_64__) || defined(__i386__)
+	assert_true(is_physical(PLATFORM_BARE_METAL, "echo HPE >sys_vendor"));
+#else
+	assert_false(is_physical(PLATFORM_BARE_METAL, "echo HPE >sys_vendor"));
+#endif
+	assert_false(is_physical(PLATFORM_VIRTUAL, "echo HPE >sys_vendor"));
+	assert_false(is_physical(PLATFORM_EMULATED, "echo HPE >sys_vendor"));
+	assert_false(is_physical(PLATFORM_BARE_METAL, "echo VMware, Inc. >sys_vendor"));
+	assert_false(is_physical(PLATFORM_BARE_METAL, "echo QEMU >sys_vendor"));
+	assert_false(is_physical(PLATFORM_BARE_METAL,
+				 "echo HPE >sys_vendor && echo xen >../../../hypervisor/type"));
+	assert_false(is_physical(PLATFORM_BARE_METAL, "echo >sys_vendor"));
+	assert_false(is_physical(PLATFORM_BARE_METAL, "true"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(firmware_names_the_hypervisor),
+		cmocka_unit_test(only_known_hardware_is_certainly_physical),
 		cmocka_unit_test(suspect_follows_platform_and_links),
 		cmocka_unit_test(every_result_is_valid_during_a_stall),
 		cmocka_unit_test(unknown_settings_lengthen_the_timings),

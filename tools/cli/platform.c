@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Detects virtualization and network interfaces that share a link. See platform.h. */
-#if defined(__x86_64__) || defined(__i386__)
-#include <cpuid.h>
-#define HAS_CPUID
-#endif
+/* Detects the distribution, routes and network interfaces that share a link. See platform.h. */
 #include <dirent.h>
 #include <ifaddrs.h>
 #include <limits.h>
@@ -12,19 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/sysfs.h"
 #include "platform.h"
 
 #define LOWER_PREFIX "lower_"
-#define KVM_ADVICE \
-	"The array sees only the hypervisor, so keep the hosts on separate hypervisors."
-
-static bool first_line_contains(const char *path, const char *text)
-{
-	char line[128];
-
-	return rf_sysfs_read_line(line, sizeof(line), "%s", path) && strstr(line, text);
-}
 
 enum distribution platform_find_distribution(void)
 {
@@ -32,74 +18,6 @@ enum distribution platform_find_distribution(void)
 		return DISTRIBUTION_DEBIAN;
 	return access("/usr/bin/zypper", X_OK) ? DISTRIBUTION_RED_HAT : DISTRIBUTION_SUSE;
 }
-
-/* The clouds come first, because they run on the hypervisors. cloud-init uses the same signs.
- */
-const struct hypervisor *platform_find_hypervisor(const char *sysfs)
-{
-	static const struct {
-		const char *attribute, *text;
-		struct hypervisor hypervisor;
-	} signs[] = {
-		{"sys_vendor", "Amazon EC2", {"AWS", NULL}},
-		{"chassis_asset_tag", "7783-7084-3265-9085-8269-3286-77", {"Azure", NULL}},
-		{"product_name", "Google Compute Engine", {"Google Cloud", NULL}},
-		{"sys_vendor",
-		 "VMware",
-		 {"VMware", "Use physical RDMs, and keep the hosts on separate ESXi servers."}},
-		{"product_name",
-		 "Virtual Machine",
-		 {"Hyper-V", "Give each host its own virtual Fibre Channel ports, or use iSCSI "
-			     "inside the guest."}},
-		{"sys_vendor", "QEMU", {"KVM", KVM_ADVICE}},
-		{"product_name", "KVM", {"KVM", KVM_ADVICE}},
-		{"product_name", "OpenStack", {"KVM", KVM_ADVICE}},
-	};
-	char path[PATH_MAX];
-
-	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++) {
-		snprintf(path, sizeof(path), "%s/class/dmi/id/%s", sysfs, signs[i].attribute);
-		if (first_line_contains(path, signs[i].text))
-			return &signs[i].hypervisor;
-	}
-	return NULL;
-}
-
-#ifdef HAS_CPUID
-/*
- * Bit 31 of ECX in CPUID leaf 1 indicates a hypervisor, and leaf 0x40000000 holds its
- * signature. QEMU without KVM has a signature of its own (systemd, src/basic/virt.c).
- */
-enum platform platform_detect(void)
-{
-	unsigned eax, reg[3];
-
-	if (!__get_cpuid(1, &eax, &reg[0], &reg[1], &reg[2]) || !(reg[1] >> 31))
-		return PLATFORM_BARE_METAL;
-	__cpuid(0x40000000, eax, reg[0], reg[1], reg[2]);
-	return memcmp(reg, "TCGTCGTCGTCG", sizeof(reg)) ? PLATFORM_VIRTUAL : PLATFORM_EMULATED;
-}
-#else
-/* Without CPUID, only the firmware identifies a guest. Emulation cannot be distinguished. */
-enum platform platform_detect(void)
-{
-	static const struct {
-		const char *file, *text; /* An empty text matches any content. */
-	} signs[] = {
-		{"/sys/hypervisor/type", ""},
-		{"/proc/device-tree/hypervisor/compatible", ""},
-		{"/proc/device-tree/ibm,partition-name", ""},
-		{"/proc/device-tree/compatible", "dummy-virt"},
-		{"/proc/sysinfo", ""},
-		{"/sys/class/dmi/id/product_name", "Virtual"},
-	};
-
-	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
-		if (first_line_contains(signs[i].file, signs[i].text))
-			return PLATFORM_VIRTUAL;
-	return platform_find_hypervisor("/sys") ? PLATFORM_VIRTUAL : PLATFORM_BARE_METAL;
-}
-#endif
 
 static bool format_numeric_host(const struct sockaddr *address, char text[NI_MAXHOST])
 {

@@ -7,25 +7,12 @@
 #include <net/if.h>
 #include <stdbool.h>
 
-enum platform {
-	PLATFORM_BARE_METAL,
-	PLATFORM_VIRTUAL,
-	PLATFORM_EMULATED,
-};
-
-struct hypervisor {
-	const char *name;
-	/* Sentences about the reservations of a virtual disk, or NULL for a cloud. */
-	const char *advice;
-};
+#include "daemon/lib/sys/virtualization.h"
 
 enum distribution { DISTRIBUTION_DEBIAN, DISTRIBUTION_RED_HAT, DISTRIBUTION_SUSE };
 
-enum platform platform_detect(void);
 /* Returns the family whose package names apply, judged by the package manager. */
 enum distribution platform_find_distribution(void);
-/* Returns the hypervisor or cloud that the firmware names, or NULL. `sysfs` is "/sys". */
-const struct hypervisor *platform_find_hypervisor(const char *sysfs);
 /*
  * Looks up the interface through which this host reaches a numeric IP address. No packet is
  * sent. Returns false if the address is invalid or has no route.
