@@ -187,9 +187,8 @@ static void print_config_key(void *arg, const struct rf_config_key_change *key)
 }
 
 /*
- * Implements --check-config and returns the exit code. The check fails if a health command
- * contains an unquoted semicolon, which turns the rest of the line into a comment. A normal
- * start only warns about this, because earlier versions accepted it.
+ * Implements --check-config and returns the exit code. The check also fails for an ambiguous
+ * line, about which a normal start only warns.
  */
 static int run_config_check(struct daemon *d, const struct options *o)
 {

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Runs `ringfenced --check-config` on valid files, invalid files, and a file in which the end of
-# a command would be ignored as a comment. Checks the exit status and the output.
+# Runs `ringfenced --check-config` on valid files, invalid files, and a file with an
+# ambiguous line. Checks the exit status and the output.
 . "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin
@@ -20,8 +20,9 @@ expect_output "conf: good"
 expect_output "^\[health\] command = test -e /a$"
 checked 0 "[health]" 'command = "test -e /a ; test -e /b"'
 expect_output "^\[health\] command = .*test -e /a ; test -e /b"
-checked 1 "[health]" "command = test -e /a ; test -e /b"
+checked 78 "[health]" "command = test -e /a ; test -e /b"
 expect_output "conf:10: command: The text after the semicolon"
+checked 1 "[hooks]" "timeout = 30.000 ms"
 expect_output "conf: not good"
 checked 78 "[health]" "interval = sometimes"
 expect_output "conf:10: Invalid interval"

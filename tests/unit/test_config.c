@@ -311,10 +311,6 @@ static void logs_warnings(void **state)
 	assert_string_equal(warnings,
 			    "c:5: device /dev/sdb: This device name can change at the next "
 			    "boot. Use a path in /dev/disk/by-id or /dev/mapper.\n");
-	assert_int_equal(parse(GOOD "[health]\ncommand = test -e /a ; test -e /b\n"), 0);
-	assert_string_equal(c.hooks.health_command, "test -e /a");
-	assert_non_null(strstr(warnings, "c:8: command: The text after the semicolon in \"test "
-					 "-e /a ;\" is a comment and does not run"));
 }
 
 static const struct {
@@ -326,6 +322,12 @@ static const struct {
 				"starting at 1, or list all host names in [cluster] hosts."},
 	{"[cluster]\nname=x\nnode-id=1\n",
 	 "c: No volume is configured. Add a [volume NAME] section or a [pool NAME] section."},
+	{GOOD "[health]\ncommand = test -e /a ; test -e /b\n",
+	 "c:8: command: The text after the semicolon in \"test -e /a ;\" is a comment and does "
+	 "not run. Put all commands in one pair of quotes, or begin the comment with #."},
+	{"[cluster] name = x\n",
+	 "c:1: The setting after the section header is not used. Move it "
+	 "to a line of its own."},
 	{"name = x\n", "c:1: Key \"name\" appears before any [section] header."},
 	{"[cluster\n", "c:1: Invalid section header: the closing ']' is missing."},
 	{"[clustr]\n", "c:1: Unknown section [clustr]. Did you mean [cluster]?"},

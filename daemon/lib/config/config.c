@@ -190,7 +190,8 @@ static int begin_section(struct config_parser *p, const char *line)
 	if (!end)
 		return parse_error(p, "Invalid section header: the closing ']' is missing.");
 	if (end[strcspn(end, "=#")] == '=')
-		parse_ambiguous(p, "The setting after the section header is not used. Move it "
+		return parse_error(p,
+				   "The setting after the section header is not used. Move it "
 				   "to a line of its own.");
 	line += 1 + strspn(line + 1, " \t");
 	while (end > line && (end[-1] == ' ' || end[-1] == '\t'))
@@ -261,7 +262,7 @@ static bool needs_quotes(const struct config_parser *p, const char *text)
 }
 
 /*
- * Returns true if the configuration key holds a shell command. The parser warns about a
+ * Returns true if the configuration key holds a shell command. The parser rejects a
  * semicolon in such a value, because it starts a comment and does not separate commands.
  */
 static bool is_command(const struct config_parser *p, const char *name)
@@ -280,8 +281,9 @@ static int on_ini_key(void *arg, const char *section, const char *name, const ch
 	rf_normalize_unescape(text);
 	memcpy(unquoted, text, sizeof(unquoted));
 	rf_normalize_unquote(unquoted);
-	if (*p->semicolon_comment && !strcmp(text, unquoted) && is_command(p, name))
-		parse_ambiguous(
+	if (!p->failed && *p->semicolon_comment && !strcmp(text, unquoted) &&
+	    is_command(p, name))
+		return !parse_error(
 			p,
 			"%s: The text after the semicolon in \"%s ;\" is a comment and "
 			"does not run. Put all commands in one pair of quotes, or begin "

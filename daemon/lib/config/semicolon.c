@@ -13,6 +13,7 @@
 #include "parse.h"
 
 #define LIST_ADVICE "Separate entries with commas, or begin the comment with #."
+#define UNUSED_ENTRY "%s: \"%s\" after the semicolon is a comment and is not used. " LIST_ADVICE
 
 /* Returns true for a numeric address, even if it is a mistyped IPv4 address. */
 static bool is_numeric_address(const char *word)
@@ -113,10 +114,14 @@ int rf_parse_semicolon_comment(struct config_parser *p, const struct config_key 
 	static const struct {
 		const char *key;
 		bool (*is_entry)(const char *word);
+		bool protects_data; /* A lost entry would leave data without its fence or
+				       quorum. */
 	} lists[] = {
-		{"multicast", is_numeric_address}, {"interface", resembles_interface},
-		{"area", is_absolute_path},        {"device", is_absolute_path},
-		{"fence", is_fence_name},
+		{"multicast", is_numeric_address, false},
+		{"interface", resembles_interface, false},
+		{"area", is_absolute_path, true},
+		{"device", is_absolute_path, true},
+		{"fence", is_fence_name, true},
 	};
 	const char *comment = p->semicolon_comment;
 
@@ -124,12 +129,13 @@ int rf_parse_semicolon_comment(struct config_parser *p, const struct config_key 
 		return continue_peer_list(p, k);
 	if (k->parse_item == rf_value_add_host)
 		return reject_possible_host(p, k->name, comment);
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
-		if (!strcmp(k->name, lists[i].key) &&
-		    begins_with_entries(comment, lists[i].is_entry))
-			parse_ambiguous(p,
-					"%s: \"%s\" after the semicolon is a comment and is "
-					"not used. " LIST_ADVICE,
-					k->name, comment);
+	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
+		if (strcmp(k->name, lists[i].key) ||
+		    !begins_with_entries(comment, lists[i].is_entry))
+			continue;
+		if (lists[i].protects_data)
+			return parse_error(p, UNUSED_ENTRY, k->name, comment);
+		parse_ambiguous(p, UNUSED_ENTRY, k->name, comment);
+	}
 	return 0;
 }
