@@ -127,6 +127,10 @@ static enum rf_pr_progress preempt_victim(struct rf_pr *p, const struct rf_array
 		return report_unsettled_key(p, a);
 	/* The host may have unregistered paths that still have writes (rule PR_POOL_WHOLE). */
 	e->has_other_writes |= RF_RULE(PR_POOL_QUIET, is_unsettled);
+	/* The abort of an eviction in between may still wait for a write of this key. */
+	e->has_other_writes |=
+		RF_RULE(PR_POOL_NEXT, rf_pr_is_lease_key(p, e->victim) &&
+					      rf_pr_key_epoch(e->victim) + 1 != e->epoch);
 	s = send_eviction_command(p, is_plain ? RF_PR_PREEMPT : RF_PR_PREEMPT_ABORT);
 	p->lacks_abort |= !is_plain && (s == RF_PR_UNSUPPORTED ||
 					(s == RF_PR_AMBIGUOUS && !array->test.has_abort));

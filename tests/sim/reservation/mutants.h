@@ -29,6 +29,7 @@
 	x(PR_POOL_LAST) \
 	x(PR_POOL_LATE) \
 	x(PR_POOL_LEAVE) \
+	x(PR_POOL_NEXT) \
 	x(PR_POOL_PLAIN) \
 	x(PR_POOL_QUIET) \
 	x(PR_POOL_RESET) \

@@ -27,7 +27,8 @@ static struct lease {
 	bool is_doomed; /* The host loses power permanently when it next leaves. */
 	/* These faults hit the host when it next replaces the test key of a restored path. */
 	enum { NO_FAULT, TWO_EVICTIONS, EVICTION_AND_OUTAGE } restore_fault;
-	bool is_unaware; /* The host does not learn that its lease has been claimed. */
+	bool pauses_again; /* The host is also paused after it has replaced that key. */
+	bool is_unaware;   /* The host does not learn that its lease has been claimed. */
 } leases[HOSTS_MAX];
 
 static struct pool_fencer {
@@ -271,6 +272,18 @@ void pool_before_test_key_change(struct host *h)
 	}
 }
 
+void pool_after_test_key_change(struct host *h)
+{
+	struct lease *l = &leases[h->number];
+
+	if (!l->pauses_again || l->restore_fault != NO_FAULT)
+		return;
+	l->pauses_again = false;
+	trace("host %u: is paused after it has replaced a test key", h->number + 1);
+	h->frozen_until = now + 5 * SECOND;
+	fiber_sleep(0);
+}
+
 static void power_on(void *owner, uint64_t arg)
 {
 	struct host *h = owner;
@@ -409,12 +422,16 @@ static void evict_during_restore(void)
 	await(has_fault_occurred, "restore a path");
 }
 
-/* While the abort of host 2 waits for a stalled write, host 3 evicts host 1 as well. */
+/*
+ * While the abort of host 2 waits for a stalled write, host 3 evicts host 1 as well. Host 1
+ * either removes its returned key in time (rule PR_POOL_UNDONE), or is paused (PR_POOL_NEXT).
+ */
 static void evict_twice_during_restore(void)
 {
 	if (mix.hosts < 3 || !can_restore_path())
 		return;
 	leases[0].restore_fault = TWO_EVICTIONS;
+	leases[0].pauses_again = rng_below(&sim_rng, 2);
 	evict_during_restore();
 	await(can_all_hosts_write, "let an evicted host rejoin");
 }

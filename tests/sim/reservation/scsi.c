@@ -135,6 +135,9 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 {
 	bool restores = p->is_held && p->host->is_guarded && !o->in &&
 			o->action == OUT_REGISTER && !o->key;
+	bool replaces_test_key = is_pool && !o->in && o->action == OUT_REGISTER &&
+				 rf_pr_key_test(o->key) && o->other &&
+				 !rf_pr_key_test(o->other);
 	const uint64_t diskseq = p->diskseq;
 	struct attempt *a;
 
@@ -142,8 +145,7 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 		pool_before_register(p->host);
 	else if (!o->in && o->action == OUT_REGISTER && !o->key)
 		host_before_register(p->host, restores);
-	if (is_pool && !o->in && o->action == OUT_REGISTER && rf_pr_key_test(o->key) &&
-	    o->other && !rf_pr_key_test(o->other))
+	if (replaces_test_key)
 		pool_before_test_key_change(p->host);
 	if (is_pool && !o->in && o->action == OUT_REGISTER &&
 	    (o->key | o->other) & RF_PR_UNSETTLED)
@@ -183,4 +185,6 @@ void scsi_attempt(struct path *p, const struct pr_command *o, struct result *r)
 	*r = a->result;
 	p->errors += r->host || r->response.status;
 	a->waited_for = false;
+	if (replaces_test_key)
+		pool_after_test_key_change(p->host);
 }

@@ -356,6 +356,8 @@ void pool_disturb(struct host *h);
 void pool_before_register(struct host *h);
 /* May let other hosts evict a host that is about to replace the test key of a restored path. */
 void pool_before_test_key_change(struct host *h);
+/* May pause that host again, before it can find that it has put a preempted key back. */
+void pool_after_test_key_change(struct host *h);
 /* May cut the power of a host that sends a REGISTER from or to an unsettled key. */
 void pool_on_unsettled_key(struct host *h, bool unregisters);
 /* Checks a write that has landed. The target last lost its keys at `forgot_at`, or never if 0.
