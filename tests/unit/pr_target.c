@@ -268,6 +268,7 @@ void sim_begin(void)
 	t.holder = -1;
 	t.now_ms = 1000000;
 	strcpy(t.array.name, "simulated");
+	t.array.target.has_complete_abort = true;
 	t.array.target.registrations_max = RF_ARRAY_REGISTRATIONS_MAX;
 }
 

@@ -101,13 +101,29 @@ static void only_linux_target_gets_a_reset(void **state)
 	array = describe("LIO-ORG ", "data", OTHER_WWID, true);
 	assert_string_equal(array.name, "LIO-ORG 4.0");
 	assert_true(rf_array_evicts_by_reset(&array));
-	array.drain = RF_ARRAY_DRAIN_WAIT;
-	assert_false(rf_array_evicts_by_reset(&array) || rf_array_evicts_by_abort(&array));
 	array = describe("FREEBSD ", "CTLDISK ", OTHER_WWID, true);
 	assert_true(rf_array_evicts_by_abort(&array));
 	assert_false(rf_array_evicts_by_reset(&array));
 	array.drain = RF_ARRAY_DRAIN_RESET;
 	assert_true(rf_array_evicts_by_reset(&array));
+}
+
+static void only_a_proven_abort_is_trusted(void **state)
+{
+	struct rf_array array = describe("LIO-ORG ", "data", "naa.6001405abc", false);
+
+	(void)state;
+	assert_true(rf_array_trusts_abort(&array));
+	array = describe("SYNOLOGY", "Storage", "naa.6001405abc", false);
+	assert_false(rf_array_trusts_abort(&array));
+	array = describe("ACME", "Box", OTHER_WWID, false);
+	store(&array, RF_ARRAY_REJECTED, RF_ARRAY_REJECTED);
+	array.test.has_abort = true;
+	assert_false(rf_array_trusts_abort(&array));
+	array.drain = RF_ARRAY_DRAIN_RESET;
+	assert_false(rf_array_trusts_abort(&array));
+	array.drain = RF_ARRAY_DRAIN_ABORT;
+	assert_true(rf_array_trusts_abort(&array));
 }
 
 static void known_defects_depend_on_the_use(void **state)
@@ -214,6 +230,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(only_linux_target_gets_a_reset),
+		TEST(only_a_proven_abort_is_trusted),
 		TEST(known_defects_depend_on_the_use),
 		TEST(results_belong_to_one_firmware_and_use),
 		TEST(nvme_command_that_passes_is_a_defect),

@@ -47,10 +47,15 @@ static void takeover_waits_only_without_a_trusted_abort(void **state)
 	struct rf_array array = make_tested_array("SCST_BIO", false, true);
 
 	(void)state;
-	assert_int_equal(summarize(&array), 0);
-	assert_true(has_finding(DOCTOR_WARN, "reservation-drain = wait"));
-	array.drain = RF_ARRAY_DRAIN_WAIT;
 	assert_int_equal(summarize(&array), GRACE_MS);
+	assert_true(has_finding(DOCTOR_WARN, "another controller"));
+	array.drain = RF_ARRAY_DRAIN_ABORT;
+	assert_int_equal(summarize(&array), 0);
+	array = make_tested_array("LIO-ORG", false, true);
+	assert_int_equal(summarize(&array), 0);
+	array = make_tested_array("ACME", false, true);
+	assert_int_equal(summarize(&array), GRACE_MS);
+	assert_true(has_finding(DOCTOR_PASS, "waits for the grace period"));
 	array = make_tested_array("ACME", false, false);
 	assert_int_equal(summarize(&array), GRACE_MS);
 	assert_true(has_finding(DOCTOR_WARN, "at least 10 s"));
@@ -63,7 +68,11 @@ static void eviction_without_abort_or_reset_waits_30_seconds(void **state)
 	(void)state;
 	assert_int_equal(summarize(&array), 30000);
 	array.test.has_abort = true;
+	assert_int_equal(summarize(&array), GRACE_MS);
+	array.drain = RF_ARRAY_DRAIN_ABORT;
 	assert_int_equal(summarize(&array), 0);
+	array = make_tested_array("SCST_BIO", true, true);
+	assert_int_equal(summarize(&array), 30000);
 	array = make_tested_array("LIO-ORG", true, true);
 	array.is_iscsi = true;
 	array.immediate_kb = 64;

@@ -156,13 +156,16 @@ static void clean_release_needs_no_grace_period(void **state)
 	assert_true(time_takeover(&b, 9, 7) >= GRACE_MS);
 }
 
-static void setting_adds_a_wait_to_each_abort(void **state)
+static void unproven_abort_is_followed_by_a_wait(void **state)
 {
 	(void)state;
 	assert_int_equal(time_takeover(&b, 6, 0), 0);
-	t.array.drain = RF_ARRAY_DRAIN_WAIT;
+	t.array.target.has_complete_abort = false;
 	assert_true(time_takeover(&a, 7, 0) >= GRACE_MS);
-	assert_non_null(strstr(a.a.text, "reservation-drain"));
+	assert_non_null(strstr(a.a.text, "may miss writes"));
+	assert_int_equal(time_takeover(&b, 8, 7), 0);
+	t.array.drain = RF_ARRAY_DRAIN_ABORT;
+	assert_int_equal(time_takeover(&a, 9, 0), 0);
 }
 
 static void corrupt_reservation_is_named(void **state)
@@ -197,7 +200,7 @@ int main(void)
 		cmocka_unit_test_setup(fenced_host_stays_fenced, begin),
 		cmocka_unit_test_setup(full_array_ends_the_leadership, begin),
 		cmocka_unit_test_setup(clean_release_needs_no_grace_period, begin),
-		cmocka_unit_test_setup(setting_adds_a_wait_to_each_abort, begin),
+		cmocka_unit_test_setup(unproven_abort_is_followed_by_a_wait, begin),
 		cmocka_unit_test_setup(corrupt_reservation_is_named, begin),
 		cmocka_unit_test_setup(pool_host_does_not_exceed_the_limit, begin),
 	};

@@ -59,9 +59,8 @@ enum rf_array_drain {
 	RF_ARRAY_DRAIN_AUTO,
 	RF_ARRAY_DRAIN_ABORT,
 	RF_ARRAY_DRAIN_RESET,
-	RF_ARRAY_DRAIN_WAIT,
 };
-#define RF_ARRAY_DRAIN_NAMES "auto", "abort", "reset", "wait"
+#define RF_ARRAY_DRAIN_NAMES "auto", "abort", "reset"
 
 /* Holds what is known about one implementation from its source. See known_targets.c. */
 struct rf_array_target {
@@ -76,8 +75,10 @@ struct rf_array_target {
 	bool has_host_registrations;
 	/* A session keeps or loses its registration when it reconnects. Both may be false. */
 	bool keeps_sessions, forgets_sessions;
-	bool fences_only_write;  /* WRITE SAME and UNMAP pass a reservation. */
-	bool may_abort_locally;  /* An abort may miss the other controller. */
+	bool fences_only_write; /* WRITE SAME and UNMAP pass a reservation. */
+	/* A test with a stalled write has shown that an abort waits for that write. */
+	bool has_complete_abort;
+	bool may_abort_locally;  /* An abort is known to miss the other controller. */
 	bool has_lun_as_product; /* Results of version 0.3.0 omit the product from the name. */
 };
 
@@ -159,6 +160,15 @@ static inline bool rf_array_must_avoid(const struct rf_array *array,
 	return !array->is_nvme && array->test.answer[command] != RF_ARRAY_REJECTED;
 }
 
+/*
+ * Returns true if a successful PREEMPT AND ABORT proves that the preempted host's writes have
+ * ended. The array test cannot show this, because a host cannot stall a write in the array.
+ */
+static inline bool rf_array_trusts_abort(const struct rf_array *array)
+{
+	return array->drain == RF_ARRAY_DRAIN_ABORT || array->target.has_complete_abort;
+}
+
 /* Returns true if an eviction from a pool tries PREEMPT AND ABORT (rule PR_POOL_PLAIN). */
 static inline bool rf_array_evicts_by_abort(const struct rf_array *array)
 {
@@ -173,7 +183,7 @@ static inline bool rf_array_evicts_by_abort(const struct rf_array *array)
  */
 static inline bool rf_array_evicts_by_reset(const struct rf_array *array)
 {
-	if (rf_array_evicts_by_abort(array) || array->drain == RF_ARRAY_DRAIN_WAIT)
+	if (rf_array_evicts_by_abort(array))
 		return false;
 	return array->can_reset || (array->drain == RF_ARRAY_DRAIN_RESET && !array->is_iscsi);
 }

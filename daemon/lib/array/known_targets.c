@@ -5,8 +5,11 @@
  * Each property names the source from which it is known.
  */
 #include <fnmatch.h>
+#include <string.h>
 
 #include "array.h"
+
+#define LIO_VENDOR "LIO-ORG"
 
 /* Linux 6.12, drivers/target/target_core_pr.c unless another file is named. */
 static const struct rf_array_target linux_scsi_target = {
@@ -64,7 +67,7 @@ static const struct known_target {
 	const char *vendor, *product, *wwid;
 	const struct rf_array_target *target;
 } known_targets[] = {
-	{false, "LIO-ORG", "*", "*", &linux_scsi_target},
+	{false, LIO_VENDOR, "*", "*", &linux_scsi_target},
 	/* Appliances change the vendor, but often keep the IEEE company ID 001405. */
 	{false, "*", "*", "naa.6001405*", &linux_scsi_target},
 	{false, "IET", "VIRTUAL-DISK", "*", &tgt},
@@ -92,6 +95,12 @@ struct rf_array_target rf_array_find_target(const char *vendor, const char *prod
 			break;
 		}
 	}
+	/*
+	 * core_tmr_drain_state_list() in target_core_tmr.c waits for each aborted command, and
+	 * tests/vm/stale-reservation.sh confirms it. An appliance with another vendor may have
+	 * added a second controller to that code.
+	 */
+	found.has_complete_abort = !is_nvme && !strcmp(vendor, LIO_VENDOR);
 	if (!found.registrations_max)
 		found.registrations_max = RF_ARRAY_REGISTRATIONS_MAX;
 	return found;

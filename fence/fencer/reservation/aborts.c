@@ -127,9 +127,9 @@ static const char *unless_released(const struct rf_pr *p, uint64_t victim, const
 /* Return the reason to wait although the array has accepted an abort of `victim`, or NULL. */
 static const char *check_abort_trusted(const struct rf_pr *p, uint64_t victim)
 {
-	if (!RF_RULE(PR_DISTRUST, p->ops->get_array(p->dev)->drain == RF_ARRAY_DRAIN_WAIT))
+	if (!RF_RULE(PR_PLAIN, !rf_array_trusts_abort(p->ops->get_array(p->dev))))
 		return NULL;
-	return unless_released(p, victim, "reservation-drain is set to wait");
+	return unless_released(p, victim, "an abort on this array may miss writes");
 }
 
 /*

@@ -615,7 +615,7 @@ const struct rf_driver rf_driver_reservation = {
 		"2000)\n"
 		"    abort-ms=N         Assume that an abort can run this long (default "
 		"30000)\n"
-		"    drain=METHOD       End old writes by auto, abort, reset or wait\n"
+		"    drain=METHOD       End old writes by auto, abort or reset\n"
 		"    check-ms=N         Check the reservation at this interval (default "
 		"1000)\n",
 	.can = rf_can_reservation,

@@ -15,6 +15,7 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <sys/param.h>
 
 #include "pool.h"
 #include "ringfence/rule.h"
@@ -72,13 +73,14 @@ static uint64_t find_sender_key(const struct rf_pr *p)
 static void record_eviction_result(struct rf_pr *p, enum rf_pr_status status)
 {
 	struct rf_pr_eviction *e = &p->pool.eviction;
-	bool is_abort_trusted =
-		!RF_RULE(PR_DISTRUST, p->ops->get_array(p->dev)->drain == RF_ARRAY_DRAIN_WAIT);
+	bool is_trusted =
+		!RF_RULE(PR_POOL_WAIT, !rf_array_trusts_abort(p->ops->get_array(p->dev)));
 
 	e->is_pending = status == RF_PR_PENDING;
-	e->is_drained = status == RF_PR_OK &&
-			(e->verb == RF_PR_RESET || (e->verb == RF_PR_PREEMPT_ABORT &&
-						    is_abort_trusted && !e->has_other_writes));
+	e->is_aborted =
+		status == RF_PR_OK && e->verb == RF_PR_PREEMPT_ABORT && !e->has_other_writes;
+	e->is_drained =
+		(status == RF_PR_OK && e->verb == RF_PR_RESET) || (e->is_aborted && is_trusted);
 	if (status != RF_PR_OK)
 		p->preferred_path++;
 }
@@ -141,13 +143,15 @@ static enum rf_pr_progress preempt_victim(struct rf_pr *p, const struct rf_array
 	return s == RF_PR_OK ? RF_PR_CONTINUE : RF_PR_RETRY;
 }
 
-/* End the writes of removed keys that no successful PREEMPT AND ABORT has covered. */
+/* End the writes of removed keys that no trusted PREEMPT AND ABORT has covered. */
 static enum rf_pr_progress drain_array(struct rf_pr *p, const struct rf_array *array,
 				       struct rf_pr_result *a)
 {
 	struct rf_pr_eviction *e = &p->pool.eviction;
-	/* Nothing has ended the writes, or the abort of another node may still be running. */
-	uint32_t wait_ms = p->abort_ms < p->grace_ms ? p->grace_ms : p->abort_ms;
+	/* Without an own abort, nothing has ended the writes, or another abort may be running.
+	 */
+	bool needs_abort_limit = !e->is_aborted || array->target.may_abort_locally;
+	uint32_t wait_ms = MAX(p->grace_ms, needs_abort_limit ? p->abort_ms : 0);
 
 	if (RF_RULE(PR_POOL_RESET, rf_array_evicts_by_reset(array))) {
 		rf_pr_set_result(a, RF_FENCE_UNCERTAIN, EINPROGRESS,
@@ -162,8 +166,8 @@ static enum rf_pr_progress drain_array(struct rf_pr *p, const struct rf_array *a
 	e->is_drained =
 		!RF_RULE(PR_POOL_WAIT, p->state_read_ms - e->absent_since_ms <= wait_ms);
 	rf_pr_set_result(a, RF_FENCE_FAILED, EINPROGRESS,
-			 "Waiting %u ms for the writes of node %u to end, because the array "
-			 "has not confirmed an abort",
+			 "Waiting %u ms for the writes of node %u to end, because no abort "
+			 "has proved that they have ended",
 			 wait_ms, p->pool.host);
 	return e->is_drained ? RF_PR_CONTINUE : RF_PR_RETRY;
 }
@@ -171,7 +175,7 @@ static enum rf_pr_progress drain_array(struct rf_pr *p, const struct rf_array *a
 static const char *describe_drain(const struct rf_pr_eviction *e)
 {
 	if (e->absent_since_ms)
-		return "; waited for its writes because the array confirmed no abort";
+		return "; waited for its writes because no abort proved their end";
 	if (e->verb == RF_PR_RESET)
 		return "; a logical unit reset ended its writes";
 	return e->victim ? "; PREEMPT AND ABORT ended its writes" : "";
@@ -211,7 +215,7 @@ enum rf_pr_progress rf_pr_advance_eviction(struct rf_pr *p, struct rf_pr_result 
 		/* The host's own key may be gone although its abort is still running. */
 		e->has_other_writes |= rf_pr_key_test(victim) && !e->is_drained;
 		e->victim = victim;
-		e->is_drained = false;
+		e->is_aborted = e->is_drained = false;
 		e->absent_since_ms = 0;
 	}
 	if (e->is_drained && !do_paths_agree(p)) {

@@ -221,6 +221,8 @@ struct rf_pr_eviction {
 	bool is_pending;
 	/* True if a PREEMPT AND ABORT of `victim` would not cover all writes of the host. */
 	bool has_other_writes;
+	bool is_aborted; /* The array has confirmed an abort that covers all writes of the host.
+			  */
 	bool is_drained; /* The array has no write that a removed key admitted. */
 	/* The time of the first read that showed no key to remove, or 0. */
 	uint64_t absent_since_ms;

@@ -86,6 +86,7 @@ void fault_mix_draw(void)
 	mix.aborts_by_key = !mix.nvme && rng_below(&sim_rng, 2);
 	mix.forgets_sessions = !mix.nvme && !mix.aborts_by_key && rng_below(&sim_rng, 2);
 	mix.aborts_locally = !mix.aborts_by_key && !mix.stall_us && !rng_below(&sim_rng, 6);
+	mix.trusts_abort = !mix.aborts_by_key && !mix.aborts_locally && mix.check_ms % 3;
 	mix.has_releases = !is_pool && !rng_below(&sim_rng, 3);
 	if (is_pool)
 		adapt_to_pool();
@@ -106,7 +107,7 @@ void fault_mix_describe(void)
 	       "grace=%u "
 	       "check=%u "
 	       "wrong_ppm=%u claim_ms=%u fault_ms=%u by_key=%d stall_ms=%u depth=%u "
-	       "forgets=%d local_abort=%d releases=%d\n",
+	       "forgets=%d local_abort=%d trusts_abort=%d releases=%d\n",
 	       mix.hosts,
 	       mix.chained ? "no"
 	       : mix.gate  ? "reservation,gate"
@@ -115,7 +116,8 @@ void fault_mix_describe(void)
 	       aborts[mix.abort], mix.full_status, mix.aptpl, mix.grace_ms, mix.check_ms,
 	       mix.command_fault_ppm, (unsigned)(mix.claim_us / MS),
 	       (unsigned)(mix.fault_us / MS), mix.aborts_by_key, (unsigned)(mix.stall_us / MS),
-	       mix.depth, mix.forgets_sessions, mix.aborts_locally, mix.has_releases);
+	       mix.depth, mix.forgets_sessions, mix.aborts_locally, mix.trusts_abort,
+	       mix.has_releases);
 }
 
 static struct host *any_host(void)

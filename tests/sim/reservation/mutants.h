@@ -13,7 +13,6 @@
 	x(CHAIN_BLOCKED) \
 	x(CHAIN_LATE) \
 	x(CHAIN_OLD_GATE) \
-	x(PR_DISTRUST) \
 	x(PR_DRAIN) \
 	x(PR_FREE) \
 	x(PR_HOLD) \

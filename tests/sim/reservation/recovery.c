@@ -240,7 +240,8 @@ void check_recovery(void)
 		if (!h->leads)
 			report_violation("all is well, and host %u is not granted epoch %lu",
 					 h->number + 1, (unsigned long)h->epoch);
-		else if (n && h->waited && mix.abort == ABORT_GOOD && !mix.aborts_locally)
+		else if (n && h->waited && mix.abort == ABORT_GOOD &&
+			 (mix.aborts_by_key || mix.trusts_abort))
 			report_violation("all is well, and host %u waited the grace",
 					 h->number + 1);
 		else if (h->queued_commands)

@@ -22,7 +22,7 @@ int __wrap_rf_array_describe(struct rf_array *array, const char *sysfs, dev_t de
 	array->is_nvme = mix.nvme;
 	array->is_iscsi = mix.forgets_sessions;
 	array->can_reset = mix.can_reset;
-	array->drain = mix.aborts_locally ? RF_ARRAY_DRAIN_WAIT : RF_ARRAY_DRAIN_AUTO;
+	array->drain = mix.trusts_abort ? RF_ARRAY_DRAIN_ABORT : RF_ARRAY_DRAIN_AUTO;
 	return 0;
 }
 

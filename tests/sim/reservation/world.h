@@ -87,7 +87,8 @@ struct fault_mix {
 	 * does.
 	 */
 	bool aborts_by_key;
-	bool aborts_locally;   /* An abort misses all writes, and reservation-drain is wait. */
+	bool aborts_locally;   /* An abort misses all writes, and the hosts do not know that. */
+	bool trusts_abort;     /* The setting reservation-drain is abort. */
 	bool forgets_sessions; /* Each reconnection creates a nexus without a registration. */
 	bool has_releases;     /* A host stops writing when it has revoked its epoch. */
 	bool can_reset;        /* The hosts can send a logical unit reset. */

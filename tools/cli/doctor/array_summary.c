@@ -78,33 +78,50 @@ void array_summarize_protection(struct array_probe *probe, const struct rf_array
 	summarize_avoided_commands(probe, array);
 }
 
+static bool is_abort_supported(const struct array_probe *probe, const struct rf_array *array)
+{
+	return array->test.is_done ? array->test.has_abort
+				   : !probe->has_register || probe->has_abort;
+}
+
 bool array_lacks_abort(const struct array_probe *probe, const struct rf_array *array)
 {
-	return array->test.is_done ? !array->test.has_abort
-				   : probe->has_register && !probe->has_abort;
+	return !is_abort_supported(probe, array) ||
+	       (array->target.may_abort_locally && !rf_array_trusts_abort(array));
+}
+
+/* Returns why an abort does not prove that old writes have ended, or NULL if it does. */
+static const char *explain_wait(const struct array_probe *probe, const struct rf_array *array)
+{
+	if (!is_abort_supported(probe, array))
+		return "the array does not support PREEMPT AND ABORT";
+	if (rf_array_trusts_abort(array))
+		return NULL;
+	return array->target.may_abort_locally
+		       ? "an abort on this array misses the writes that entered through "
+			 "another controller"
+		       : "it is unknown whether an abort on this array covers all writes";
 }
 
 static uint32_t summarize_takeover(struct array_probe *probe, const struct rf_array *array,
 				   uint32_t grace_ms)
 {
 	uint32_t needed_ms = rf_timing_profiles[RF_PROFILE_MULTIPATH].timing.grace_ms;
+	bool is_too_short = array_lacks_abort(probe, array) && grace_ms < needed_ms;
+	const char *cause = explain_wait(probe, array);
 	char advice[128];
 
-	if (!array_lacks_abort(probe, array) && array->drain != RF_ARRAY_DRAIN_WAIT) {
-		if (array->test.is_done || probe->has_register)
-			array_probe_add(probe, DOCTOR_PASS, "",
-					"The array supports PREEMPT AND ABORT");
+	if (is_abort_supported(probe, array) && (array->test.is_done || probe->has_register))
+		array_probe_add(probe, DOCTOR_PASS, "", "The array supports PREEMPT AND ABORT");
+	if (!cause)
 		return 0;
-	}
 	snprintf(advice, sizeof(advice),
 		 "Raise it to at least %u s with `ringfence change --grace`", needed_ms / 1000);
-	array_probe_add(
-		probe, grace_ms < needed_ms ? DOCTOR_WARN : DOCTOR_PASS, advice,
-		"%s, so a takeover after a failure waits for the grace period of %.1f s",
-		array->drain == RF_ARRAY_DRAIN_WAIT
-			? "The setting reservation-drain is wait"
-			: "The array does not support PREEMPT AND ABORT",
-		grace_ms / 1000.0);
+	array_probe_add(probe, is_too_short ? DOCTOR_WARN : DOCTOR_PASS,
+			is_too_short ? advice : "",
+			"A takeover after a failure waits for the grace period of %.1f s, "
+			"because %s",
+			grace_ms / 1000.0, cause);
 	return grace_ms;
 }
 
@@ -112,7 +129,7 @@ static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_ar
 				   uint32_t grace_ms)
 {
 	uint32_t wait_ms = MAX(grace_ms, RF_ARRAY_ABORT_MS);
-	const char *cause = "the array does not support PREEMPT AND ABORT";
+	const char *cause = explain_wait(probe, array);
 	char advice[192] = "";
 
 	if (rf_array_evicts_by_reset(array)) {
@@ -120,9 +137,7 @@ static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_ar
 				"An eviction uses PREEMPT and a logical unit reset");
 		return 0;
 	}
-	if (array->drain == RF_ARRAY_DRAIN_WAIT) {
-		cause = "the setting reservation-drain is wait";
-	} else if (!rf_array_evicts_by_abort(array) && array->is_iscsi) {
+	if (!rf_array_evicts_by_abort(array) && array->is_iscsi) {
 		cause = "a logical unit reset can hang this array during large writes";
 		snprintf(advice, sizeof(advice),
 			 "To avoid the wait, limit max_sectors_kb to %u on all hosts. See "
@@ -134,10 +149,12 @@ static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_ar
 		snprintf(advice, sizeof(advice),
 			 "To avoid the wait, attach the LUN with this host's own iSCSI "
 			 "initiator");
-	} else if (!array_lacks_abort(probe, array)) {
+	} else if (!cause) {
 		array_probe_add(probe, DOCTOR_PASS, "", "An eviction uses PREEMPT AND ABORT%s",
 				array->test.is_done ? "" : " if the array supports it");
 		return 0;
+	} else if (!array_lacks_abort(probe, array)) {
+		wait_ms = grace_ms;
 	}
 	array_probe_add(probe, *advice ? DOCTOR_WARN : DOCTOR_PASS, advice,
 			"An eviction waits %.1f s for the host's writes, because %s",
@@ -154,12 +171,6 @@ uint32_t array_summarize(struct array_probe *probe, const struct rf_array *array
 			probe, DOCTOR_WARN, "Enable APTPL on the array if possible",
 			"Keys do not survive a power loss (APTPL), so no host is fenced "
 			"after a restart of the array until a host registers again");
-	if (array->target.may_abort_locally && array->drain != RF_ARRAY_DRAIN_WAIT)
-		array_probe_add(probe, DOCTOR_WARN,
-				"If it has two controllers, set reservation-drain = wait in "
-				"ringfence.conf on all hosts",
-				"An abort on this array misses the writes that entered through "
-				"another controller");
 	return array->is_pool ? summarize_eviction(probe, array, grace_ms)
 			      : summarize_takeover(probe, array, grace_ms);
 }

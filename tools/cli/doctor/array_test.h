@@ -28,7 +28,7 @@ char *array_test_format_results(const struct rf_array *array);
 /* Replaces the results file of a host. */
 int array_test_store_results(const struct host *host, const char *text);
 
-/* Returns true if the array test or the probe has found no PREEMPT AND ABORT. */
+/* Returns true if the array has no PREEMPT AND ABORT, or one that is known to miss writes. */
 bool array_lacks_abort(const struct array_probe *probe, const struct rf_array *array);
 /* Adds findings to `probe` that state which writes of a fenced host are stopped. */
 void array_summarize_protection(struct array_probe *probe, const struct rf_array *array);
