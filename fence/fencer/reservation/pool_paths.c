@@ -55,9 +55,12 @@ bool rf_pr_renew_path(struct rf_pr *p, unsigned path)
 	if (!rf_pr_set_path_key(p, path, key | RF_PR_UNSETTLED) || !rf_pr_read_state(p))
 		return false;
 	n = count_pool_keys(p);
-	if (n.own_settled + n.other_settled && !rf_pr_set_path_key(p, path, 0))
-		return false;
-	p->path[path].needs_renewal = false;
+	/* The only settled key must keep the reservation, so its renewal remains due. */
+	if (n.own_settled + n.other_settled) {
+		if (!rf_pr_set_path_key(p, path, 0))
+			return false;
+		p->path[path].needs_renewal = false;
+	}
 	return rf_pr_set_path_key(p, path, key);
 }
 
