@@ -113,6 +113,9 @@ bool rf_status_fences_at_storage(const char *driver, uint32_t can)
 /* Return a description that replaces the usual one if the array is in doubt, or else NULL. */
 static const char *describe_doubtful_array(uint32_t can)
 {
+	if (can & RF_FENCE_LOSES_KEYS)
+		return "storage: A reservation is in use, but stale writes can pass after a "
+		       "restart of the array, which removes all keys.";
 	if (can & RF_FENCE_DEFECT)
 		return "storage: The array can let stale writes pass. The fault unsafe-fence "
 		       "gives the cause.";

@@ -295,7 +295,17 @@ static void describe_unsafe_fence(struct rf_fault_report *r, const struct volume
 			   "volume after a failover.");
 }
 
-static void describe_undrained(struct rf_fault_report *r, const struct volume_state *m)
+static bool has_unaccepted_key_loss(const struct volume_state *m)
+{
+	return m->capabilities & RF_FENCE_LOSES_KEYS && !rf_config_of(m)->accepts_key_loss;
+}
+
+static bool has_unaccepted_untested_array(const struct volume_state *m)
+{
+	return m->capabilities & RF_FENCE_UNTESTED && !rf_config_of(m)->accepts_untested_array;
+}
+
+static void describe_data_device(struct rf_fault_report *r, const struct volume_state *m)
 {
 	set_report_device(r, rf_config_of(m)->device);
 }
@@ -557,7 +567,7 @@ static const struct fault_detector {
 	[RF_FAULT_TAKEOVER] = {NULL, rf_is_takeover_failing, rf_describe_failing_takeover},
 	[RF_FAULT_QUORUM_DISK] = {is_quorum_disk_failing, NULL, describe_quorum_disk},
 	[RF_FAULT_UNSAFE_FENCE] = {NULL, is_fence_unsafe, describe_unsafe_fence},
-	[RF_FAULT_UNDRAINED] = {NULL, NULL, describe_undrained},
+	[RF_FAULT_UNDRAINED] = {NULL, NULL, describe_data_device},
 	[RF_FAULT_SERVICE_CHECK] = {NULL, is_service_check_failing, describe_service_check},
 	[RF_FAULT_HOST_CHECK] = {NULL, NULL, describe_host_check},
 	[RF_FAULT_NODE_SILENT] = {has_silent_node, NULL, describe_silent_node},
@@ -570,6 +580,8 @@ static const struct fault_detector {
 	[RF_FAULT_TIMINGS_TOO_SHORT] = {are_timings_too_short, NULL, NULL},
 	[RF_FAULT_HELPER_DIED] = {has_helper_died, NULL, NULL},
 	[RF_FAULT_MAINTENANCE] = {NULL, NULL, describe_maintenance},
+	[RF_FAULT_ARRAY_LOSES_KEYS] = {NULL, has_unaccepted_key_loss, describe_data_device},
+	[RF_FAULT_ARRAY_UNTESTED] = {NULL, has_unaccepted_untested_array, describe_data_device},
 	[RF_FAULT_REHEARSAL] = {NULL, is_rehearsal_failing, describe_rehearsal},
 	[RF_FAULT_BROKEN_HOOK] = {NULL, has_broken_hook, describe_broken_hook},
 };

@@ -29,7 +29,9 @@ static bool is_key_reloadable(const struct config_key *k)
 	return k->section == SECTION_HOOKS || k->section == SECTION_HEALTH ||
 	       k->section == SECTION_LOG || k->parse_item == rf_value_add_host ||
 	       (k->section == SECTION_NETWORK && !strcmp(k->name, "peers")) ||
-	       (k->section == SECTION_VOLUME && !strcmp(k->name, "priority"));
+	       (k->section == SECTION_VOLUME &&
+		(!strcmp(k->name, "priority") || !strcmp(k->name, "accept-untested-array") ||
+		 !strcmp(k->name, "accept-key-loss")));
 }
 
 /*

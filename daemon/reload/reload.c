@@ -26,6 +26,12 @@
 
 enum reload_packet_kind { RELOAD_WARNING = 1, RELOAD_CHANGE, RELOAD_FENCER, RELOAD_END };
 
+/* The keys of a volume or pool that can change without a restart. */
+struct reloaded_volume {
+	uint32_t priority;
+	bool accepts_untested_array, accepts_key_loss;
+};
+
 /* The result of a reload, with all settings that a running daemon can apply. */
 struct reloaded_config {
 	/* An RF_EXIT_* code. After a failure, only `text` is valid and holds the error. */
@@ -45,7 +51,7 @@ struct reloaded_config {
 	 * This array is indexed by a volume's position in the running configuration, not in the
 	 * new file.
 	 */
-	uint32_t priority[RF_CONFIG_VOLUMES_MAX];
+	struct reloaded_volume volume[RF_CONFIG_VOLUMES_MAX];
 	struct rf_hooks_setup hooks;
 	struct rf_keys keys;
 };
@@ -245,6 +251,13 @@ static void copy_peers(struct rf_net_config *to, const struct rf_net_config *fro
 	memcpy(to->peer_name, from->peer_name, sizeof(to->peer_name));
 }
 
+static void apply_volume_keys(struct rf_config_volume *v, const struct reloaded_volume *keys)
+{
+	v->priority = keys->priority;
+	v->accepts_untested_array = keys->accepts_untested_array;
+	v->accepts_key_loss = keys->accepts_key_loss;
+}
+
 /*
  * Copies the settings that can change without a restart into `f`, which is sent to the daemon.
  * Also updates this helper process's copy of the running configuration.
@@ -255,10 +268,12 @@ static void merge_reloadable_keys(struct reload_helper *h, struct reloaded_confi
 
 	for (uint32_t i = 0; i < running->volumes; i++) {
 		uint32_t now = rf_config_find_volume(loaded, running->volume[i].name);
+		const struct rf_config_volume *v =
+			now < loaded->volumes ? &loaded->volume[now] : &running->volume[i];
 
-		if (now < loaded->volumes)
-			running->volume[i].priority = loaded->volume[now].priority;
-		f->priority[i] = running->volume[i].priority;
+		f->volume[i] = (struct reloaded_volume){v->priority, v->accepts_untested_array,
+							v->accepts_key_loss};
+		apply_volume_keys(&running->volume[i], &f->volume[i]);
 	}
 	f->hosts = running->hosts = loaded->hosts;
 	memcpy(f->host, loaded->host, sizeof(f->host));
@@ -348,10 +363,10 @@ void rf_reload_on_signal(struct daemon *d)
 		       "Restart ringfenced to load the new configuration.");
 }
 
-static void apply_priorities(struct daemon *d, const struct reloaded_config *f)
+static void apply_volume_settings(struct daemon *d, const struct reloaded_config *f)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		d->config.volume[i].priority = f->priority[i];
+		apply_volume_keys(&d->config.volume[i], &f->volume[i]);
 	for (uint32_t i = 0; i < d->areas; i++) {
 		struct rf_event e = {.kind = RF_EV_ADMIN};
 
@@ -393,7 +408,7 @@ static void apply_reload(struct rf_reload *r, const struct reloaded_config *f, i
 	if (f->peers_reloadable)
 		apply_peers(d, f);
 	apply_hook_config(d, f);
-	apply_priorities(d, f);
+	apply_volume_settings(d, f);
 	/* Rescan the quorum disks, so that the status reflects a repair immediately. */
 	for (uint32_t i = 0; i < d->areas; i++)
 		rf_scrub_restart(d->area_state[i]);

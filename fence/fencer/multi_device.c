@@ -236,6 +236,7 @@ uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes)
 {
 	struct multi_device *all = state;
 	uint32_t bits = 0, holds_s = 0;
+	bool has_defect = false;
 
 	for (unsigned i = 0; i < all->count; i++) {
 		char device_text[RF_FENCE_TEXT_BYTES] = "";
@@ -245,6 +246,10 @@ uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes)
 
 		if (is_slowest)
 			holds_s = RF_FENCE_HOLDS_S(can);
+		/* An accepted loss of keys must not hide the defect of another device. */
+		if (has_defect && can & RF_FENCE_LOSES_KEYS)
+			can &= ~(RF_FENCE_DEFECT | RF_FENCE_LOSES_KEYS);
+		has_defect |= rf_fence_has_defect(can);
 		if (!can || (!(bits & RF_FENCE_UNSAFE) &&
 			     (is_slowest || can & (RF_FENCE_UNSAFE | RF_FENCE_DEFECT))))
 			snprintf(text, bytes, "%s", device_text);
@@ -252,6 +257,8 @@ uint32_t rf_multi_device_get_caps(void *state, char *text, size_t bytes)
 			return 0;
 		bits |= can & CAPABILITY_MASK;
 	}
+	if (has_defect)
+		bits &= ~RF_FENCE_LOSES_KEYS;
 	return bits | holds_s << RF_FENCE_HOLDS_SHIFT;
 }
 

@@ -10,6 +10,8 @@
  *
  * A status reply reports the epoch in DEVICE.holder as the holder of a volume's reservation. If
  * DEVICE.statusN exists, each such reply on node N appends that epoch and the bitmap of keys.
+ *
+ * If DEVICE.flags exists at the start, the fencer adds the number in it to its capabilities.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -171,6 +173,22 @@ static void report_status(unsigned node, struct rf_fence_reply *r)
 	close(fd);
 }
 
+static uint32_t read_extra_flags(void)
+{
+	char path[PATH_MAX];
+	unsigned flags;
+	FILE *file;
+
+	snprintf(path, sizeof(path), "%s.flags", devices[0]);
+	file = fopen(path, "re");
+	if (!file)
+		return 0;
+	if (fscanf(file, "%u", &flags) != 1)
+		abort();
+	fclose(file);
+	return flags;
+}
+
 int main(int argc, char **argv)
 {
 	struct rf_fence_reply r = {.magic = RF_FENCE_MAGIC,
@@ -185,6 +203,9 @@ int main(int argc, char **argv)
 			host = (unsigned)atoi(argv[i] + 10);
 		else if (!strncmp(argv[i], "pool-self=", 10))
 			self = (unsigned)atoi(argv[i] + 10);
+	r.can |= read_extra_flags();
+	snprintf(r.text, sizeof(r.text), "%s",
+		 r.can & RF_FENCE_DEFECT ? "The array has a defect" : "");
 	while (write(DAEMON_FD, &r, sizeof(r)) > 0) {
 		do { /* A request without an ID is a hint, which gets no reply. */
 			if (read(DAEMON_FD, &q, sizeof(q)) <= 0)

@@ -330,6 +330,20 @@ static void lanes_are_parallel_and_bounded(void **state)
 		assert_int_equal(visits[i], 1);
 }
 
+static void key_loss_hides_no_other_defect(void **state)
+{
+	const uint32_t key_loss = RF_FENCE_DEFECT | RF_FENCE_LOSES_KEYS;
+	char text[16];
+
+	(void)state;
+	fake[0].can = fake[1].can = fake[2].can = rf_can_reservation | key_loss;
+	assert_int_equal(rf_multi_device_get_caps(all, text, sizeof(text)) & key_loss,
+			 key_loss);
+	fake[1].can &= ~RF_FENCE_LOSES_KEYS;
+	assert_true(rf_fence_has_defect(rf_multi_device_get_caps(all, text, sizeof(text))));
+	assert_string_equal(text, "2");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -345,6 +359,7 @@ int main(void)
 						start_with_missing_device, down),
 		cmocka_unit_test_teardown(pool_status_shows_a_key_on_one_device, down),
 		cmocka_unit_test(lanes_are_parallel_and_bounded),
+		cmocka_unit_test_setup_teardown(key_loss_hides_no_other_defect, up, down),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

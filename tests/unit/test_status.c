@@ -34,6 +34,8 @@ static void reports_weakest_fence(void **state)
 	       "storage and host gate: A reservation");
 	begins("reservation", STORAGE | GATE | RF_FENCE_DEFECT,
 	       "storage: The array can let stale writes pass.");
+	begins("reservation", STORAGE | RF_FENCE_DEFECT | RF_FENCE_LOSES_KEYS,
+	       "storage: A reservation is in use, but stale writes can pass after a restart");
 	begins("reservation", STORAGE | GATE, "storage and host gate: ");
 	begins("target", STORAGE | RF_FENCE_CAN_DRAIN, "target: ");
 	begins("gate", GATE, "host gate: ");

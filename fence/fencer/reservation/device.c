@@ -56,6 +56,7 @@ struct rf_pr_dev {
 	uint64_t described_ms;     /* The time at which `array` was read, or 0. */
 	struct rf_pr_guard *guard; /* NULL unless rf_pr_dev_guard_paths() has needed it. */
 	bool is_multipath;
+	bool loses_keys; /* See rf_pr_dev_loses_keys(). */
 	/*
 	 * The array is slow with concurrent commands, so commands are sent on one path at a
 	 * time.
@@ -348,6 +349,11 @@ bool rf_pr_dev_restrict_commands(struct rf_pr_dev *d)
 	return is_restricted;
 }
 
+bool rf_pr_dev_loses_keys(const struct rf_pr_dev *d)
+{
+	return d->loses_keys;
+}
+
 /* Return true if a job creates, replaces or removes a test key. */
 static bool changes_test_key(const struct rf_pr_job *j)
 {
@@ -490,6 +496,8 @@ static enum rf_pr_status wait_for_path_job(struct rf_pr_dev *d, struct rf_pr_dev
 		rf_workers_wait(can_yield ? URGENT_MS : limit_ms - (unsigned)waited);
 	}
 	p->job.collected = true;
+	d->loses_keys |= p->lacks_aptpl || (j->type == RF_PR_JOB_READ_CAPS &&
+					    j->status == RF_PR_OK && !j->caps.aptpl);
 	detect_serialization(d, p);
 	return j->status;
 }

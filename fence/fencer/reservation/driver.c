@@ -42,6 +42,7 @@ struct reservation {
 	enum rf_array_drain drain;
 	struct rf_pr_inspection inspection;
 	bool has_open_commands; /* A command that passes the fence could not be disabled. */
+	bool has_asked_caps;    /* The array has answered the query for its capabilities. */
 	/* The last logged error of a deferred takeover, a join or an eviction, or 0. */
 	int logged_error;
 	/* `epoll_fd` combines `timer_fd` and `uevent_fd`. */
@@ -174,6 +175,21 @@ static int pr_start(void **state, char *const *params, char *err, size_t err_byt
 	return 0;
 }
 
+/* Let the device find out whether the array keeps its keys, even if this host has none. */
+static void ask_capabilities(struct reservation *r)
+{
+	const struct rf_pr *p = &r->pr;
+	const struct rf_pr_path *path = &p->path[p->preferred_path];
+	struct rf_pr_caps caps;
+	enum rf_pr_status s;
+
+	if (r->has_asked_caps || !p->is_state_valid || p->preferred_path >= p->path_count ||
+	    path->is_pending)
+		return;
+	s = p->ops->read_caps(p->dev, path->id, &caps);
+	r->has_asked_caps = s != RF_PR_ATTENTION && s != RF_PR_FAILED && s != RF_PR_PENDING;
+}
+
 static bool run_monitor(struct reservation *r, struct rf_pr_result *a)
 {
 	struct rf_pr *p = &r->pr;
@@ -181,6 +197,7 @@ static bool run_monitor(struct reservation *r, struct rf_pr_result *a)
 
 	r->has_open_commands = !rf_pr_dev_restrict_commands(p->dev);
 	rf_pr_dev_guard_paths(p);
+	ask_capabilities(r);
 	rf_pr_inspect(&r->inspection, p, r->position <= 1);
 	return is_lost;
 }
@@ -202,6 +219,20 @@ static void pr_begin(void *state)
 	else if (a.error == ENOTBLK || a.error == EINVAL)
 		snprintf(r->unusable_reason, sizeof(r->unusable_reason), "%.128s", a.text);
 	arm_check_timer(r);
+}
+
+/* Return the flags of the risks that the administrator can accept. */
+static uint32_t get_array_risks(const struct reservation *r, char *text, size_t bytes)
+{
+	const struct rf_array *array = r->pr.ops->get_array(r->pr.dev);
+	uint32_t untested = array->test.is_done || !r->pr.path_count ? 0 : RF_FENCE_UNTESTED;
+
+	if (!rf_pr_dev_loses_keys(r->pr.dev))
+		return untested;
+	snprintf(
+		text, bytes,
+		"The array loses its keys when it restarts. Enable APTPL or PTPL on the array");
+	return untested | RF_FENCE_DEFECT | RF_FENCE_LOSES_KEYS;
 }
 
 /* Return the flags that state how far the array is known to enforce the fence. */
@@ -233,7 +264,7 @@ static uint32_t get_array_caps(const struct reservation *r, char *text, size_t b
 			 "It is unknown whether the array fences this standby, because its "
 			 "test writes fail or hang. Check the array's log");
 	else
-		return array->test.is_done || !r->pr.path_count ? 0 : RF_FENCE_UNTESTED;
+		return get_array_risks(r, text, bytes);
 	return RF_FENCE_DEFECT;
 }
 

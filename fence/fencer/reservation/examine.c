@@ -92,6 +92,9 @@ int rf_pr_examine(char *const *params, struct rf_fence_reply *reply)
 		rf_pr_run_test_step(t, e.step, path);
 	else
 		rf_pr_probe_device(t);
+	/* An array that does not report its capabilities has answered the REGISTER. */
+	if (rf_pr_dev_loses_keys(t->dev))
+		print_fact("APTPL", 0);
 	if (!e.step && rf_pr_dev_lacks_iostats(t->dev, text, sizeof(text)))
 		print_finding(RF_PR_FINDING_FAIL, text, NULL);
 	rf_pr_dev_free(t->dev);

@@ -556,6 +556,11 @@ void rf_pr_dev_set_revision(struct rf_pr_dev *dev, const char *revision);
  */
 bool rf_pr_dev_restrict_commands(struct rf_pr_dev *dev);
 /*
+ * Return true if the array has reported that it lacks APTPL or PTPL, or has rejected that flag
+ * in a REGISTER.
+ */
+bool rf_pr_dev_loses_keys(const struct rf_pr_dev *dev);
+/*
  * Hold back the paths that may lack the key of this host (path_guard.h). Call this after each
  * check, and before the reply to each request.
  */

@@ -402,10 +402,9 @@ int __wrap_ioctl(int fd, unsigned long request, ...)
 		return mix.nvme ? -1 : sg_io(f->path, what);
 	case SG_SCSI_RESET:
 		return reset_lun(f->path);
-	case NVME_IOCTL_ADMIN_CMD: /* Identify Namespace reports all reservation capabilities.
-				    */
-		((uint8_t *)(uintptr_t)((struct nvme_passthru_cmd *)what)->addr)[31] =
-			0xff; // NOLINT
+	case NVME_IOCTL_ADMIN_CMD: /* Identify Namespace reports all types. Bit 0 is PTPL. */
+		((uint8_t *)(uintptr_t)((struct nvme_passthru_cmd *)what)->addr)[31] = // NOLINT
+			0xfe | mix.aptpl;
 		return 0;
 	case NVME_IOCTL_ID:
 		return 1;

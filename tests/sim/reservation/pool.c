@@ -484,6 +484,8 @@ void pool_check_recovery(void)
 	lose_paths_during_restore();
 	check_returning_paths(&hosts[1]);
 	check_idle_array();
+	if (!violated)
+		check_key_loss_report(&fencers[1][1].fiber, fencers[1][1].state);
 	if (!rng_below(&sim_rng, 16))
 		interrupt_storage();
 	victim_epoch = hosts[0].user_epoch;

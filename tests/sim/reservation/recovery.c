@@ -46,13 +46,14 @@ static void check_only_leader_writes(const struct host *leader)
 /* The daemon detects hosts that do not share reservations by the epoch in this reply. */
 static void check_visible_epoch(const struct host *leader)
 {
-	for (const struct host *h = hosts; h < hosts + mix.hosts; h++) {
+	for (struct host *h = hosts; h < hosts + mix.hosts; h++) {
 		struct rf_fence_request q = {.verb = RF_FENCE_STATUS, .node = h->number + 1};
 		struct rf_fence_reply r = {.result = RF_FENCE_FAILED};
 
 		/* The driver is not reentrant, and a chain may not have restarted it yet. */
 		if (!h->state || !h->waits)
 			continue;
+		check_key_loss_report(&h->fencer, h->state);
 		rf_driver_reservation.serve(h->state, &q, &r);
 		if (r.result != RF_FENCE_OK || r.epoch != leader->epoch)
 			report_violation(

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "fence/fencer/driver.h"
 #include "fence/fencer/reservation/inspection.h"
 #include "fence/fencer/reservation/path_guard.h"
 #include "fence/fencer/reservation/probe.h"
@@ -122,6 +123,20 @@ void path_restore(void *who, uint64_t is_new_disk)
 		p->diskseq += 100;
 		p->is_held = false;
 	}
+}
+
+void check_key_loss_report(struct fiber *fiber, void *fencer)
+{
+	const uint32_t flags = RF_FENCE_DEFECT | RF_FENCE_LOSES_KEYS;
+	char text[RF_FENCE_TEXT_BYTES] = "";
+	uint32_t can;
+
+	running = fiber;
+	can = rf_driver_reservation.get_caps(fencer, text, sizeof(text));
+	running = NULL;
+	if ((can & flags) != (mix.aptpl ? 0 : flags))
+		report_violation("the array has aptpl=%d, and a fencer reports 0x%x: %s",
+				 mix.aptpl, can, text);
 }
 
 void check_idle_array(void)

@@ -307,6 +307,8 @@ void path_cut(struct path *p);
 void path_restore(void *path, uint64_t is_new_disk);
 /* Checks that no reservation is changed while nothing happens. */
 void check_idle_array(void);
+/* Checks that this idle fencer reports a defect if, and only if, the array lacks APTPL. */
+void check_key_loss_report(struct fiber *fiber, void *fencer);
 /* Checks that a host that may write survives the reconnection of one or all sessions. */
 void check_returning_paths(struct host *h);
 /* May pause a host that is about to create a registration, and start another takeover. */

@@ -27,6 +27,8 @@ class Array:
     groups = (1, 1)
     # This shell command prints the number of working paths to all LUNs.
     count_paths = "multipathd show topology | grep -cE 'active (ready|ghost)'"
+    # The target supports APTPL or PTPL.
+    keeps_keys = True
 
     def prepare(self) -> None:
         """Download and build whatever the array needs."""
@@ -150,6 +152,7 @@ class ProcessArray(Array):
 
 class Tgt(ProcessArray):
     kind = "tgt"
+    keeps_keys = False
     first_lun = 1
 
     def wwid(self, lun: str) -> str:
@@ -289,6 +292,7 @@ class Nvmet(KernelArray):
     """The NVMe over TCP target, which has reservations since Linux 6.13. The hosts use native multipathing."""
 
     kind = "nvmet"
+    keeps_keys = False
     series = "newest"
     modules = ("nvmet-tcp",)
     port = 4420

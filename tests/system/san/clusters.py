@@ -34,6 +34,10 @@ class Cluster:
         self.array, self.client = array, client
 
     def run_init(self, host: Host, command: str) -> None:
+        if not self.array.keeps_keys:
+            result = host.attempt(f"{command} --yes")
+            require(result.returncode == REFUSED, "`ringfence init` has accepted an array that loses its keys.")
+            command += " --accept-key-loss"
         result = host.attempt(f"{command} --yes --json 2>init.errors")
         errors = host.run("cat init.errors")
         print(errors, end="")

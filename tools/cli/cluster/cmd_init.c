@@ -16,6 +16,7 @@
 static struct {
 	const char *hosts, *data, *volume, *pool, *fence, *profile, *join_file;
 	struct opt_list quorum_disks;
+	struct accepted_risks accepted;
 	uint32_t port, nodes, array_pause_ms;
 	bool has_array_pause, has_port, has_nodes, yes;
 } options = {.port = RF_CONFIG_PORT};
@@ -41,6 +42,12 @@ static const struct opt opts[] = {
 	 "Use this fence instead of the strongest safe one: 'reservation,gate', reservation, "
 	 "gate or expiry",
 	 OPT_TEXT, &options.fence, NULL},
+	{"accept-untested-array", NULL,
+	 "Use an array although no test has shown that it rejects a fenced host", OPT_FLAG,
+	 &options.accepted.untested_array, NULL},
+	{"accept-key-loss", NULL,
+	 "Use an array although a fenced host can write after the array has restarted",
+	 OPT_FLAG, &options.accepted.key_loss, NULL},
 	{"profile", "NAME",
 	 "Use a timing profile instead of derived timings: " RF_PROFILE_NAMES, OPT_TEXT,
 	 &options.profile, NULL},
@@ -90,6 +97,7 @@ static int parse_init_options(struct init_plan *p, const char *cluster)
 	p->cluster = cluster;
 	p->volume = options.pool ?: options.volume ?: "vol0";
 	p->profile = options.profile;
+	p->accepted = options.accepted;
 	p->port = options.port;
 	p->array_pause_ms = options.array_pause_ms;
 	if (!options.data || (!options.hosts && access(RF_CONFIG_PATH, F_OK)))
@@ -174,6 +182,10 @@ static const char *find_conflicting_option(const struct init_plan *p)
 		return "--quorum-disk";
 	if (p->fence && p->fence != fence_find_choice(v->fence))
 		return "--fence";
+	if (p->accepted.untested_array && !v->accepts_untested_array)
+		return "--" ACCEPT_UNTESTED_ARRAY;
+	if (p->accepted.key_loss && !v->accepts_key_loss)
+		return "--" ACCEPT_KEY_LOSS;
 	return options.has_port && p->port != c->net.port ? "--port" : NULL;
 }
 

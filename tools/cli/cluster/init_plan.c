@@ -145,6 +145,17 @@ static int plan_cluster_fence(struct init_plan *p)
 	return p->fence ? 0 : fail(RF_EXIT_UNSAFE, "%s: %s", p->data.disk.path, refusal);
 }
 
+static int check_array_risks(const struct init_plan *p)
+{
+	struct accepted_risks accepted = p->accepted;
+
+	/* A dry run cannot test the array, and its plan states that. */
+	accepted.untested_array |= install.dry_run;
+	return p->fence->has_reservation
+		       ? array_check_risks(&p->facts, p->data.disk.path, &accepted)
+		       : 0;
+}
+
 void init_inspect_storage(const struct init_plan *p, struct timing_site *site)
 {
 	timing_site_init(site);
@@ -282,6 +293,10 @@ static int plan_cluster_config(struct init_plan *p)
 	for (unsigned i = 0; p->facts.has_quorum_disk && i < p->quorum_disks; i++)
 		fprintf(out, "area = %s\n", p->quorum[i].shared_path);
 	fprintf(out, "fence = %s\n", p->fence->list);
+	if (p->accepted.untested_array)
+		fputs(ACCEPT_UNTESTED_ARRAY " = yes\n", out);
+	if (p->accepted.key_loss)
+		fputs(ACCEPT_KEY_LOSS " = yes\n", out);
 	if (fclose(out))
 		check_alloc(NULL);
 	if (rf_config_parse(&p->config, RF_CONFIG_PATH, p->config_text, bytes, NULL, NULL, err,
@@ -314,6 +329,7 @@ int init_make_plan(struct init_plan *p)
 	rc = init_check_devices(p);
 	rc = rc ?: p->existing ? add_section_check_hosts(p) : members_resolve(&p->members);
 	rc = rc ?: plan_cluster_fence(p);
+	rc = rc ?: check_array_risks(p);
 	rc = rc ?: check_gate_name(p);
 	rc = rc ?: plan_cluster_area(p);
 	rc = rc ?: check_gate_limits(p);

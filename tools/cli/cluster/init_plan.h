@@ -6,7 +6,7 @@
 #ifndef RF_TOOLS_CLI_CLUSTER_INIT_PLAN_H
 #define RF_TOOLS_CLI_CLUSTER_INIT_PLAN_H
 
-#include "fence_choice.h"
+#include "array_risks.h"
 #include "install.h"
 #include "tools/cli/disk/luns.h"
 #include "members.h"
@@ -22,6 +22,7 @@ struct init_plan {
 	/* The caller fills in the request. `profile` and `fence` are NULL to choose them. */
 	const char *cluster, *volume, *profile;
 	const struct fence_choice *fence;
+	struct accepted_risks accepted;
 	uint32_t port;
 	uint32_t array_pause_ms; /* The value of --array-pause, or 0. */
 	bool is_pool;            /* True if `volume` names a pool. */

@@ -63,6 +63,8 @@ static void print_verdict_line(const char *prefix, const char *name, struct json
 	       json_row_text(volume, "protection_text"));
 	if (json_row_flag(volume, "array_untested"))
 		fputs(" The array is UNTESTED.", stdout);
+	if (json_row_flag(volume, "array_loses_keys"))
+		fputs(" The array LOSES ITS KEYS in a restart.", stdout);
 	if (*failover)
 		printf(" The last failover happened because %s.", failover);
 	putchar('\n');

@@ -39,6 +39,10 @@ argument_specs:
             description: The option of `ringfence init`.
           profile: *init_option
           array_pause: *init_option
+          accept_untested_array: &init_flag
+            type: bool
+            description: If true, the role passes this option to `ringfence init`.
+          accept_key_loss: *init_flag
       ringfence_pools:
         type: list
         elements: dict
@@ -50,6 +54,8 @@ argument_specs:
           fence: *init_option
           profile: *init_option
           array_pause: *init_option
+          accept_untested_array: *init_flag
+          accept_key_loss: *init_flag
           nodes: *init_option
           vg:
             type: str

@@ -9,6 +9,8 @@
          + (['--hosts', __ringfence_new_hosts] if __ringfence_new_hosts is defined else [])
          + __ringfence_options | map(attribute='key') | map('replace', '_', '-') | map('regex_replace', '^', '--')
            | zip(__ringfence_options | map(attribute='value') | map('string')) | flatten
+         + (['--accept-untested-array'] if __ringfence_section.accept_untested_array | default(false) | bool else [])
+         + (['--accept-key-loss'] if __ringfence_section.accept_key_loss | default(false) | bool else [])
          + ['--quorum-disk'] | product(__ringfence_section.quorum_disks) | flatten
          + ['--', ringfence_cluster_name] }}
 
