@@ -47,6 +47,7 @@ static int create_sysfs(void **state)
 	rf_array_results_path = results;
 	rf_pr_restricted_dir = markers;
 	put(DISK "/block/sda/queue/max_sectors_kb", "1280");
+	put(DISK "/block/sda/queue/discard_max_bytes", "4096");
 	put(ATTRIBUTES "/provisioning_mode", "unmap");
 	put(ATTRIBUTES "/max_write_same_blocks", "65535");
 	put("class/iscsi_session/session3/immediate_data", "1");
@@ -208,6 +209,7 @@ static void commands_are_disabled_as_needed(void **state)
 	struct rf_array array = describe("ACME", "Box", OTHER_WWID, false);
 
 	(void)state;
+	store(&array, RF_ARRAY_REJECTED, RF_ARRAY_REJECTED);
 	assert_int_equal(rf_pr_restrict_commands(root, &array, &sda), 0);
 	assert_int_equal(shell("grep -qx unmap " ATTRIBUTES "/provisioning_mode"), 0);
 	store(&array, RF_ARRAY_REJECTED, RF_ARRAY_ACCEPTED);
@@ -224,6 +226,67 @@ static void commands_are_disabled_as_needed(void **state)
 	assert_int_not_equal(rf_pr_restrict_commands(root, &array, &sda), 0);
 }
 
+static void commands_are_disabled_until_a_test_has_passed(void **state)
+{
+	struct rf_array array = describe("ACME", "Box", OTHER_WWID, false);
+
+	(void)state;
+	assert_int_equal(rf_pr_restrict_commands(root, &array, &sda), 0);
+	assert_int_equal(shell("grep -qx disabled " ATTRIBUTES "/provisioning_mode"), 0);
+	assert_int_equal(shell("grep -qx 0 " ATTRIBUTES "/max_write_same_blocks"), 0);
+	assert_int_equal(rf_pr_restrict_device(root, &array, makedev(8, 0)), 0);
+	assert_int_equal(shell("grep -qx 0 " DISK "/block/sda/queue/discard_max_bytes"), 0);
+	assert_int_equal(shell("test -e markers/discard-" OTHER_WWID), 0);
+	store(&array, RF_ARRAY_REJECTED, RF_ARRAY_REJECTED);
+	assert_int_equal(rf_pr_restrict_commands(root, &array, &sda), 0);
+	assert_int_not_equal(shell("test -e markers"), 0);
+}
+
+/* Creates dm-N above the device in the directory `below`. */
+static void stack_device(unsigned n, const char *uuid, const char *below)
+{
+	assert_int_equal(
+		shell("d=devices/dm-%u && mkdir -p $d/dm $d/queue $d/slaves $d/holders "
+		      "%s/holders && "
+		      "echo %s >$d/dm/uuid && echo 1280 >$d/queue/max_sectors_kb && "
+		      "echo 4096 >$d/queue/discard_max_bytes && ln -s $PWD/%s $d/slaves && "
+		      "ln -s $PWD/$d %s/holders && ln -s $PWD/$d dev/block/253:%u",
+		      n, below, uuid, below, below, n),
+		0);
+}
+
+static void map_and_gate_reject_discards(void **state)
+{
+	struct rf_array array = describe("ACME", "Box", OTHER_WWID, false);
+
+	(void)state;
+	stack_device(0, "mpath-1", DISK "/block/sda");
+	stack_device(1, "RINGFENCE-lease", "devices/dm-0");
+	stack_device(2, "RINGFENCE-gate", "devices/dm-1");
+	assert_int_equal(rf_pr_restrict_device(root, &array, makedev(253, 0)), 0);
+	assert_int_equal(
+		shell("[ $(grep -lx 0 devices/dm-?/queue/discard_max_bytes | wc -l) = 3 ]"), 0);
+	assert_int_equal(shell("grep -qx 1280 devices/dm-0/queue/max_sectors_kb"), 0);
+}
+
+static void paths_get_the_write_limit_after_their_map(void **state)
+{
+	struct rf_array array = describe("LIO-ORG", "data", OTHER_WWID, true);
+	const dev_t map = makedev(253, 0);
+
+	(void)state;
+	stack_device(0, "mpath-1", DISK "/block/sda");
+	put("devices/dm-0/inflight", "       0       10");
+	assert_int_equal(rf_pr_restrict_device(root, &array, map), 0);
+	assert_int_equal(rf_array_describe(&array, root, map), 0);
+	assert_true(rf_array_evicts_by_reset(&array));
+	assert_int_equal(rf_pr_restrict_device(root, &array, map), 0);
+	assert_int_equal(shell("grep -qx 1280 " DISK "/block/sda/queue/max_sectors_kb"), 0);
+	put("devices/dm-0/inflight", "       0        0");
+	assert_int_equal(rf_pr_restrict_device(root, &array, map), 0);
+	assert_int_equal(shell("grep -qx 64 " DISK "/block/sda/queue/max_sectors_kb"), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create_sysfs, remove_sysfs)
 
 int main(void)
@@ -237,6 +300,9 @@ int main(void)
 		TEST(luns_behind_one_port_share_their_results),
 		TEST(revision_of_the_array_overrides_sysfs),
 		TEST(commands_are_disabled_as_needed),
+		TEST(commands_are_disabled_until_a_test_has_passed),
+		TEST(map_and_gate_reject_discards),
+		TEST(paths_get_the_write_limit_after_their_map),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the times and the warnings that `init` and `doctor` derive from an array's description.
- */
+/* Tests the times, warnings and refusals that `init` and `doctor` derive from an array. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include "tools/cli/doctor/array_test.h"
+#include "tools/cli/cluster/array_risks.h"
 
 /* cmocka defines a macro named fail, which would replace the declaration in tool.h. */
 #include <cmocka.h>
@@ -75,10 +74,9 @@ static void eviction_without_abort_or_reset_waits_30_seconds(void **state)
 	assert_int_equal(summarize(&array), 30000);
 	array = make_tested_array("LIO-ORG", true, true);
 	array.is_iscsi = true;
-	array.immediate_kb = 64;
 	assert_int_equal(summarize(&array), 30000);
-	assert_true(has_finding(DOCTOR_WARN, "max_sectors_kb to 64"));
-	array.can_reset = true;
+	assert_true(has_finding(DOCTOR_WARN, "ImmediateData"));
+	array.immediate_kb = 64;
 	assert_int_equal(summarize(&array), 0);
 	assert_true(has_finding(DOCTOR_PASS, "logical unit reset"));
 }
@@ -102,11 +100,37 @@ static void only_a_test_supports_the_claim(void **state)
 	assert_true(has_finding(DOCTOR_FAIL, "tgt corrupts"));
 }
 
+static struct fence_facts facts;
+
+static int check_risks(bool untested_array, bool key_loss)
+{
+	return array_check_risks(&facts, "/dev/data",
+				 &(struct accepted_risks){.untested_array = untested_array,
+							  .key_loss = key_loss});
+}
+
+static void each_risk_needs_its_own_acceptance(void **state)
+{
+	(void)state;
+	facts.array.test.is_done = true;
+	assert_int_equal(check_risks(false, false), 0);
+	facts.probe.lacks_aptpl = true;
+	assert_int_equal(check_risks(true, false), RF_EXIT_UNSAFE);
+	assert_int_equal(check_risks(false, true), 0);
+	facts.array.test.is_done = false;
+	assert_int_equal(check_risks(false, true), RF_EXIT_UNSAFE);
+	assert_int_equal(check_risks(true, true), 0);
+	facts.probe.lacks_aptpl = false;
+	assert_int_equal(check_risks(false, true), RF_EXIT_UNSAFE);
+	assert_int_equal(check_risks(true, false), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(takeover_waits_only_without_a_trusted_abort),
 		cmocka_unit_test(eviction_without_abort_or_reset_waits_30_seconds),
+		cmocka_unit_test(each_risk_needs_its_own_acceptance),
 		cmocka_unit_test(only_a_test_supports_the_claim),
 	};
 

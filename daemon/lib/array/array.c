@@ -25,6 +25,7 @@ struct path_walk {
 	struct rf_array array;
 	const char *sysfs;
 	unsigned paths;
+	uint64_t device_kb; /* The largest request of the described device, or 0 if unknown. */
 	char vendor[FIELD_BYTES], revision[FIELD_BYTES];
 };
 
@@ -168,6 +169,7 @@ static void add_attachment(struct path_walk *walk, const struct rf_block *disk)
 		uint64_t write_kb = rf_block_read_u64(disk, "queue/max_sectors_kb");
 		unsigned immediate_kb = get_immediate_kb(walk->sysfs, session);
 
+		write_kb = MIN(write_kb, walk->device_kb ?: write_kb);
 		array->can_reset &= write_kb && write_kb <= immediate_kb;
 		array->immediate_kb =
 			array->is_iscsi ? MIN(array->immediate_kb, immediate_kb) : immediate_kb;
@@ -207,7 +209,11 @@ int rf_array_describe(struct rf_array *array, const char *sysfs, dev_t device)
 	int rc;
 
 	strcpy(walk.array.revision, array->revision);
-	rc = rf_block_find(&block, sysfs, device) ?: visit_paths(&walk, &block);
+	rc = rf_block_find(&block, sysfs, device);
+	if (rc)
+		return rc;
+	walk.device_kb = rf_block_read_u64(&block, "queue/max_sectors_kb");
+	rc = visit_paths(&walk, &block);
 	if (rc || !walk.paths)
 		return rc ?: -ENODEV;
 	rf_array_load_test(&walk.array);

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
+#include <unistd.h>
 
 #define RF_ARRAY_NAME_BYTES 96u
 #define RF_ARRAY_NAMES_MAX 9u
@@ -75,7 +76,6 @@ struct rf_array_target {
 	bool has_host_registrations;
 	/* A session keeps or loses its registration when it reconnects. Both may be false. */
 	bool keeps_sessions, forgets_sessions;
-	bool fences_only_write; /* WRITE SAME and UNMAP pass a reservation. */
 	/* A test with a stalled write has shown that an abort waits for that write. */
 	bool has_complete_abort;
 	bool may_abort_locally;  /* An abort is known to miss the other controller. */
@@ -150,13 +150,14 @@ const char *rf_array_find_defect(const struct rf_array *array);
 
 /*
  * Returns true if the hosts must not send WRITE SAME or UNMAP. A tested LUN that lacks a
- * command proves nothing about it, because the data LUN may be thinly provisioned.
+ * command proves nothing about it, because the data LUN may be thinly provisioned. Linux cannot
+ * disable NVMe's Write Zeroes, and an NVMe command that passes the test is a defect.
  */
 static inline bool rf_array_must_avoid(const struct rf_array *array,
 				       enum rf_array_command command)
 {
 	if (!array->test.is_done)
-		return array->target.fences_only_write;
+		return !array->is_nvme || command == RF_ARRAY_UNMAP;
 	return !array->is_nvme && array->test.answer[command] != RF_ARRAY_REJECTED;
 }
 
@@ -175,6 +176,20 @@ static inline bool rf_array_evicts_by_abort(const struct rf_array *array)
 	if (array->drain == RF_ARRAY_DRAIN_RESET && !array->is_nvme)
 		return false;
 	return array->drain == RF_ARRAY_DRAIN_ABORT || !array->target.aborts_by_holder;
+}
+
+/*
+ * Returns the largest write that a host may send, or 0 if there is no limit. Another host's
+ * reset can hang the target during a write that does not fit in immediate data
+ * (add_attachment()). Linux accepts no limit below the page size.
+ */
+static inline unsigned rf_array_get_write_limit_kb(const struct rf_array *array)
+{
+	bool is_needed = array->is_pool && !rf_array_evicts_by_abort(array);
+
+	return is_needed && array->immediate_kb * 1024l >= sysconf(_SC_PAGESIZE)
+		       ? array->immediate_kb
+		       : 0;
 }
 
 /*

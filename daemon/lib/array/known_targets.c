@@ -36,8 +36,6 @@ static const struct rf_array_target tgt = {
 	.pool_defect = "tgt corrupts its reservation when the host that created it is evicted",
 	/* lookup_registration_by_nexus() in usr/spc.c compares the session's creation time. */
 	.forgets_sessions = true,
-	/* sbc_template in usr/sbc.c has no conflict flags for WRITE SAME and UNMAP. */
-	.fences_only_write = true,
 };
 
 /* scsi_pr_get_registrant() in SPDK's lib/scsi/scsi_pr.c compares the address of a freed port.

@@ -40,6 +40,7 @@
 
 struct rf_pr_dev {
 	const char *name;
+	dev_t number; /* The device that `name` referred to at the last listing. */
 	bool (*has_urgent_request)(void);
 	struct rf_pr_dev_path *path[RF_PR_PATHS_MAX];
 	unsigned path_count;
@@ -213,6 +214,7 @@ static int list_device_members(struct rf_pr_dev *d, struct rf_pr_blockdev node[R
 	for (int i = 0; i < r; i++)
 		if (!find_path_by_id(d, get_path_id(&node[i])))
 			d->described_ms = 0;
+	d->number = st.st_rdev;
 	describe_array(d, st.st_rdev);
 	if (r > 0)
 		d->is_multipath = node->map;
@@ -341,8 +343,14 @@ void rf_pr_dev_guard_paths(const struct rf_pr *p)
 
 bool rf_pr_dev_restrict_commands(struct rf_pr_dev *d)
 {
-	bool is_restricted = true;
+	bool is_restricted = true, can_complete_requests = false;
 
+	for (unsigned i = 0; i < d->path_count; i++)
+		can_complete_requests |=
+			!d->path[i]->condition.is_offline && !d->path[i]->condition.is_held;
+	/* A new limit waits for the queued requests, which may wait for this fencer. */
+	if (can_complete_requests)
+		is_restricted = !rf_pr_restrict_device("/sys", &d->array, d->number);
 	for (unsigned i = 0; i < d->path_count; i++)
 		is_restricted &=
 			!rf_pr_restrict_commands("/sys", &d->array, &d->path[i]->blockdev);

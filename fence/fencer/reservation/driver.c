@@ -41,8 +41,9 @@ struct reservation {
 	uint32_t volume, position, check_ms, missing_max;
 	enum rf_array_drain drain;
 	struct rf_pr_inspection inspection;
-	bool has_open_commands; /* A command that passes the fence could not be disabled. */
-	bool has_asked_caps;    /* The array has answered the query for its capabilities. */
+	bool has_open_commands;  /* A command that passes the fence could not be disabled. */
+	uint64_t restricted_key; /* The last key whose grant has renewed the restrictions. */
+	bool has_asked_caps;     /* The array has answered the query for its capabilities. */
 	/* The last logged error of a deferred takeover, a join or an eviction, or 0. */
 	int logged_error;
 	/* `epoll_fd` combines `timer_fd` and `uevent_fd`. */
@@ -257,8 +258,9 @@ static uint32_t get_array_caps(const struct reservation *r, char *text, size_t b
 			 defect);
 	else if (r->has_open_commands)
 		snprintf(text, bytes,
-			 "Failed to disable WRITE SAME and UNMAP, which this array "
-			 "does not fence. Check that /sys is writable for ringfenced");
+			 "Failed to disable WRITE SAME and UNMAP, or to limit max_sectors_kb, "
+			 "as "
+			 "this array requires. Check that /sys is writable for ringfenced");
 	else if (r->inspection.unanswered >= RF_PR_UNANSWERED_MAX)
 		snprintf(text, bytes,
 			 "It is unknown whether the array fences this standby, because its "
@@ -591,6 +593,12 @@ static void pr_serve(void *state, const struct rf_fence_request *request,
 	struct reservation *r = state;
 
 	serve_request(r, request, reply);
+	/* The device may have appeared since the last check, and programs write after the
+	 * reply. */
+	if (r->pr.held_key && r->pr.held_key != r->restricted_key) {
+		r->has_open_commands = !rf_pr_dev_restrict_commands(r->pr.dev);
+		r->restricted_key = r->pr.held_key;
+	}
 	if (!rf_pr_is_foreign_lease(&r->pr))
 		rf_pr_dev_guard_paths(&r->pr);
 }

@@ -551,8 +551,8 @@ void rf_pr_dev_set_drain(struct rf_pr_dev *dev, enum rf_array_drain drain);
 /* Use this firmware revision from the next description of the array on. */
 void rf_pr_dev_set_revision(struct rf_pr_dev *dev, const char *revision);
 /*
- * Keep this host from sending commands that the array does not fence. Return false if that has
- * failed on a path.
+ * Keep this host from sending commands that the array does not fence, or that can hang it.
+ * Return false if that has failed.
  */
 bool rf_pr_dev_restrict_commands(struct rf_pr_dev *dev);
 /*

@@ -34,6 +34,12 @@ int rf_pr_restrict_commands(const char *sysfs, const struct rf_array *array,
 	return 0;
 }
 
+int rf_pr_restrict_device(const char *sysfs, const struct rf_array *array, dev_t number)
+{
+	(void)sysfs, (void)array, (void)number;
+	return 0;
+}
+
 void rf_pr_inspect(struct rf_pr_inspection *n, struct rf_pr *p, bool is_first_lun)
 {
 	(void)n, (void)p, (void)is_first_lun;

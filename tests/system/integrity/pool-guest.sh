@@ -23,7 +23,6 @@ prepare_disk() { # PATH LUN
 	local disk
 	disk=$(print_disk "$@")
 	echo 600 >"/sys/block/${disk#/dev/}/device/timeout"
-	echo 64 >"/sys/block/${disk#/dev/}/queue/max_sectors_kb" # This allows an eviction to use a reset.
 }
 
 make_map() { # NAME UUID-PREFIX LUN TARGET

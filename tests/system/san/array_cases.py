@@ -125,11 +125,7 @@ def attack_canary(trial: Trial, owner: Host, fenced: Host) -> str:
             require(result.returncode <= 1 and not any(text in result.stdout for text in ("No such", "--help", "busy")),
                     f"`{command}` did not reach the device: {result.stdout}")
         if not when:
-            before = fenced.attempt(READ_RESTRICTIONS).stdout
             fenced.run(rescan)
-            # ringfence-reservation(7) states that the fencer's next check disables discards again.
-            wait_until("the disks have their settings again",
-                       lambda: fenced.attempt(READ_RESTRICTIONS).stdout == before, RECOVERY_S)
     return f"{2 * len(commands)} commands of {fenced.name} changed nothing"
 
 

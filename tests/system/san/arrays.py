@@ -318,9 +318,9 @@ class Nvmet(KernelArray):
 ARRAY = Lio()
 
 
-def boot_lab(settings: str = "") -> None:
+def boot_lab() -> None:
     """Boot new hosts and ARRAY, and log the hosts in."""
     ARRAY.create()
     boot_new(HOSTS.values())
     in_parallel(lambda host: host.run("apt-get update"), HOSTS.values())
-    in_parallel(lambda host: ARRAY.attach(host, settings), HOSTS.values())
+    in_parallel(lambda host: ARRAY.attach(host), HOSTS.values())

@@ -87,7 +87,7 @@ def reboot(host: Host) -> None:
 def boot() -> None:
     """Boot three hosts with multipath and an iSCSI array, and form an Incus cluster."""
     FIGURES.unlink(missing_ok=True)
-    boot_lab(" max_sectors_kb 64\n")
+    boot_lab()
     form_cluster()
     show(A, "incus version && incus cluster list -f csv")
 

@@ -19,7 +19,6 @@ defaults {
 }
 overrides {
     no_path_retry queue
-    max_sectors_kb 64
 }
 blacklist {
     devnode "^vd"
@@ -49,6 +48,7 @@ after-crash = yes
 area = {QUORUM}
 device = {DATA}
 fence = reservation
+accept-untested-array = yes
 """
 
 

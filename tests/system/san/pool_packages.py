@@ -30,8 +30,8 @@ def run_example(name: str) -> None:
 
 
 def boot() -> None:
-    """Boot two hosts and an array, with the multipath setting that ringfence-pools(7) asks for."""
-    boot_lab(" max_sectors_kb 64\n")
+    """Boot two hosts and an array."""
+    boot_lab()
 
 
 def create_pool() -> None:

@@ -288,7 +288,7 @@ def corrupt() -> None:
         expect_locked(A, "b")
         corrupt_record()
         expect_failure(A, f"ringfence verify {QUORUM}", f"bucket {bucket}")
-        show(B, f"ringfence repair {QUORUM}")
+        show(B, f"ringfence repair --yes {QUORUM}")
         A.run(f"ringfence verify {QUORUM}")
         expect_locked(A, "b")
 

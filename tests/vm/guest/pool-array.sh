@@ -3,8 +3,15 @@
 # Tests the pool mode of the reservation driver against Linux's iSCSI target, without a daemon.
 . ./poollib.sh
 
+list_write_limits() { # HOST, on LUN 1
+	cat "/sys/block/dm-$(dmsetup info -c --noheadings -o minor h$1-1)/queue/max_sectors_kb" \
+		"$(path_dir $1 1 0)/queue/max_sectors_kb" "$(path_dir $1 1 1)/queue/max_sectors_kb" | xargs
+}
+has_write_limit() { [ "$(list_write_limits $1)" = "64 64 64" ]; }
+
 for host in 1 2 3; do
 	start_host $host
+	matches "host $host limits its writes before it joins" "64 *" "$(list_write_limits $host)"
 	join $host 1
 done
 is "all hosts write on all paths" "4 4 4" "$(count_writable 1) $(count_writable 2) $(count_writable 3)"
@@ -99,7 +106,9 @@ began=$(uptime_cs)
 matches "a host that has left needs no wait" "ok 2*reset*" "$(evict 1 2 2)"
 echo "# starting a fencer and evicting a host from two LUNs took $(($(uptime_cs) - began))0 ms"
 for path in 0 1; do echo 120 >"$(path_dir 1 1 $path)/queue/max_sectors_kb"; done
-matches "a host with large writes sends no reset" "ok 3*waited*" "$(evict 1 2 3)"
+use_paths 1 1 0 1
+until_true 20000 has_write_limit 1
+is "the fencer restores the limit of a reloaded map and its paths" "64 64 64" "$(list_write_limits 1)"
 matches "host 3 leaves" "ok 5*unregistered*" "$(request 3 'revoke 5')"
 matches "the last host keeps a key" "ok 3*read-only*" "$(request 1 'revoke 3')"
 is "the other hosts stay fenced" "0 0" "$(count_writable 2) $(count_writable 3)"

@@ -45,7 +45,6 @@ for lun in 0 1; do
 			echo "0 0 $lun" >/sys/class/scsi_host/host$((2 * host - 2 + path))/scan
 			until_true 5000 has_path $host $lun $path || { not_ok "host $host lacks LUN $lun"; exit 1; }
 			echo 300 >"$(path_dir $host $lun $path)/device/timeout"
-			echo 64 >"$(path_dir $host $lun $path)/queue/max_sectors_kb"
 		done
 		make_map h$host-$lun "$(multipath_target $host $lun 0 1)" mpath
 	done

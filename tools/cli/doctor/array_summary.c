@@ -53,14 +53,18 @@ static void summarize_fencing(struct array_probe *probe, const struct rf_array *
 
 static void summarize_avoided_commands(struct array_probe *probe, const struct rf_array *array)
 {
-	if (rf_array_must_avoid(array, RF_ARRAY_WRITE_SAME))
+	if (!array->test.is_done)
+		array_probe_add(
+			probe, DOCTOR_PASS, "",
+			"Each host disables %s for this LUN until the array has passed the "
+			"test and the host has rebooted",
+			array->is_nvme ? "discards" : "WRITE SAME and UNMAP");
+	else if (rf_array_must_avoid(array, RF_ARRAY_WRITE_SAME))
 		array_probe_add(
 			probe, DOCTOR_PASS, "",
 			"The array %s WRITE SAME from a fenced host, so each host disables "
 			"WRITE SAME and UNMAP for this LUN. Discards have no effect",
-			array->test.is_done && !array->test.answer[RF_ARRAY_WRITE_SAME]
-				? "may accept"
-				: "accepts");
+			!array->test.answer[RF_ARRAY_WRITE_SAME] ? "may accept" : "accepts");
 	else if (rf_array_must_avoid(array, RF_ARRAY_UNMAP))
 		array_probe_add(probe, DOCTOR_PASS, "",
 				array->test.answer[RF_ARRAY_UNMAP]
@@ -132,17 +136,26 @@ static uint32_t summarize_eviction(struct array_probe *probe, const struct rf_ar
 	const char *cause = explain_wait(probe, array);
 	char advice[192] = "";
 
+	/* A fencer sets this limit before its host joins. */
+	if (rf_array_get_write_limit_kb(array)) {
+		array_probe_add(probe, DOCTOR_PASS, "",
+				"An eviction uses PREEMPT and a logical unit reset, so each "
+				"host limits "
+				"its requests to %u KiB",
+				rf_array_get_write_limit_kb(array));
+		return 0;
+	}
 	if (rf_array_evicts_by_reset(array)) {
 		array_probe_add(probe, DOCTOR_PASS, "",
 				"An eviction uses PREEMPT and a logical unit reset");
 		return 0;
 	}
 	if (!rf_array_evicts_by_abort(array) && array->is_iscsi) {
-		cause = "a logical unit reset can hang this array during large writes";
+		cause = "a logical unit reset can hang this array during writes without "
+			"immediate data";
 		snprintf(advice, sizeof(advice),
-			 "To avoid the wait, limit max_sectors_kb to %u on all hosts. See "
-			 "ringfence-pools(7)",
-			 array->immediate_kb);
+			 "To avoid the wait, enable ImmediateData for the iSCSI sessions of "
+			 "all hosts");
 	} else if (!rf_array_evicts_by_abort(array)) {
 		cause = "this array needs a logical unit reset, which the adapter may not "
 			"forward";
