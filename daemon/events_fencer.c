@@ -147,9 +147,6 @@ static void set_unbounded_inflight_fault(struct volume_state *m)
 		 "below the gate indefinitely. No node could safely take over from this host");
 	m->fence_advice = "Run `ringfence doctor` for the cause, or accept the risk by setting "
 			  "gate-flight = warn in ringfence.conf.";
-	if (rf_config_find_fence(rf_config_of(m), RF_CAP_ABORTS))
-		m->fence_advice = "The fence at the storage has failed and will be retried. "
-				  "Run `ringfence doctor` for the cause.";
 }
 
 static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_reply *hello)
@@ -169,8 +166,7 @@ static void on_fencer_hello(void *owner, uint32_t volume, const struct rf_fence_
 	 */
 	if (hello->identity)
 		m->fence.id.server = hello->identity;
-	m->max_inflight_s = rf_status_max_inflight_s(m->fence.kind, capabilities,
-						     m->area_state->area.super.compat);
+	m->max_inflight_s = rf_status_max_inflight_s(m->fence.kind, capabilities);
 	m->fence_status_overdue = false;
 	m->fence_unavailable = !ready;
 	m->capabilities = ready ? capabilities : 0;

@@ -166,14 +166,11 @@ const char *rf_status_describe_fence(const char *driver, uint32_t can)
 	       "stale writes.";
 }
 
-uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat)
+uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can)
 {
-	bool refuses = compat & RF_COMPAT_HELD || can & RF_FENCE_HOLDS_COUNTS;
-	uint16_t s = (uint16_t)RF_FENCE_HOLDS_S(can);
-
 	if (!rf_fence_has(fenced, RF_CAP_DECLARES_INFLIGHT) || can & RF_FENCE_HOLDS_ACCEPTED)
 		return 0;
-	return s == RF_FENCE_HOLDS_EVER && !refuses ? 0 : s;
+	return (uint16_t)RF_FENCE_HOLDS_S(can);
 }
 
 bool rf_status_describe_inflight(char *text, size_t bytes, const char *driver, uint32_t can,

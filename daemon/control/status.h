@@ -100,12 +100,8 @@ bool rf_status_describe_mismatch(char *text, size_t bytes, uint32_t node, const 
  *
  * The result is 0 if the storage itself rejects late writes. It is RF_FENCE_HOLDS_EVER if the
  * delay has no limit, and this host then cannot become leader.
- *
- * Quorum areas that an earlier version formatted (see `compat`) are an exception, so that an
- * upgrade does not stop a running service. There, an unlimited delay gives 0 and only causes a
- * warning, unless the configuration requests the strict behavior.
  */
-uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can, uint64_t compat);
+uint16_t rf_status_max_inflight_s(uint32_t fenced, uint32_t can);
 /*
  * Write a warning to `text` if the kernel may delay a write that has passed the gate device for
  * longer than the grace period. `peers_wait` is true if other nodes wait for that delay before

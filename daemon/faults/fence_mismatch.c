@@ -25,12 +25,7 @@ static struct reservation_view {
 	int64_t misses_left;
 } reservation_views[RF_CONFIG_VOLUMES_MAX];
 
-static const char *get_consequence(const struct volume_state *m)
-{
-	return m->area_state->area.super.compat & RF_COMPAT_STRICT
-		       ? "so this node cannot take over the volume if the leader fails"
-		       : "so its writes can continue after this node replaces it as leader";
-}
+#define NO_TAKEOVER "so this node cannot take over the volume if the leader fails"
 
 static void describe_fence_mismatch(char *text, size_t bytes, const struct volume_state *m,
 				    const struct rf_core_volume *v)
@@ -49,18 +44,18 @@ static void describe_fence_mismatch(char *text, size_t bytes, const struct volum
 		snprintf(text, bytes,
 			 "Node %u does not see the reservations of the other hosts, %s. "
 			 "Connect all hosts to the LUN through the same target or gateway",
-			 v->owner, get_consequence(m));
+			 v->owner, NO_TAKEOVER);
 	else if (leader->kind == m->fence.kind)
 		snprintf(text, bytes,
 			 "Node %u writes through another NBD server, %s. Set nbd-uri to the "
 			 "same server on all hosts",
-			 v->owner, get_consequence(m));
+			 v->owner, NO_TAKEOVER);
 	else
 		snprintf(text, bytes,
 			 "Node %u has fence %s and this node has %s, %s. Configure the same "
 			 "fence on all hosts",
 			 v->owner, rf_fence_kind_name(leader->kind),
-			 rf_fence_kind_name(m->fence.kind), get_consequence(m));
+			 rf_fence_kind_name(m->fence.kind), NO_TAKEOVER);
 }
 
 /*

@@ -114,7 +114,7 @@ static void summarize_faults(struct rf_condition *c, uint64_t faults,
 	}
 }
 
-/* Return the fence in effect. A list of fences can have fallen back to lease expiry. */
+/* Return the fence in effect, which is lease expiry until a fencer has reported. */
 static uint8_t get_effective_fence(const struct volume_state *m)
 {
 	const struct rf_driver_facts *driver = rf_driver_facts(m->driver);

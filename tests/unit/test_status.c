@@ -89,29 +89,18 @@ static void describes_inflight_time(void **state)
 	begins("gate", GATE | 190u << RF_FENCE_HOLDS_SHIFT, "host gate: ");
 }
 
-/* For how long others wait for it, by area and by the setting gate-flight. */
+/* For how long others wait for it, by fence and by the setting gate-flight. */
 static void inflight_time_that_peers_wait(void **state)
 {
 	const uint32_t finite = GATE | 190u << RF_FENCE_HOLDS_SHIFT;
 	const uint32_t ever = GATE | RF_FENCE_HOLDS_EVER << RF_FENCE_HOLDS_SHIFT;
-	const uint64_t released = 0;
 
 	(void)state;
-	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, finite, RF_COMPAT_HELD), 190);
-	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, finite, released), 190);
-	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, ever, RF_COMPAT_HELD),
-			 RF_FENCE_HOLDS_EVER);
-	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, ever, released), 0);
-	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, ever | RF_FENCE_HOLDS_COUNTS,
-						  released),
-			 RF_FENCE_HOLDS_EVER);
-	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE,
-						  finite | RF_FENCE_HOLDS_ACCEPTED,
-						  RF_COMPAT_HELD),
-			 0);
+	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, finite), 190);
+	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_GATE, ever), RF_FENCE_HOLDS_EVER);
 	assert_int_equal(
-		rf_status_max_inflight_s(RF_FENCED_RESERVATION_GATE, finite, RF_COMPAT_HELD),
-		0);
+		rf_status_max_inflight_s(RF_FENCED_GATE, finite | RF_FENCE_HOLDS_ACCEPTED), 0);
+	assert_int_equal(rf_status_max_inflight_s(RF_FENCED_RESERVATION_GATE, finite), 0);
 }
 
 /* Of two hosts, can each stop the writes of the other should its daemon hang? */
@@ -122,7 +111,7 @@ static void hosts_with_different_fences(void **state)
 		const char *says; /* which of them cannot be stopped */
 	} t[] = {
 		{RF_FENCED_TARGET, RF_FENCED_TARGET, NULL},
-		{RF_FENCED_GATE, RF_FENCED_RESERVATION_GATE, NULL},
+		{RF_FENCED_GATE, RF_FENCED_RESERVATION_GATE, "If this host hangs"},
 		{RF_FENCED_RESERVATION, RF_FENCED_RESERVATION_GATE, NULL},
 		{RF_FENCED_TARGET_GATE, RF_FENCED_GATE, "If that node hangs"},
 		{RF_FENCED_UNKNOWN, RF_FENCED_GATE, NULL},

@@ -108,7 +108,7 @@ unsigned rf_pr_count_paths(const struct rf_pr *p, uint64_t key);
 /* Return true, and store the key, if the last read shows a key of another cluster or program.
  */
 bool rf_pr_find_foreign_key(const struct rf_pr *p, uint64_t *key);
-/* Return true if another host holds a volume's reservation, so that a gate alone is useless. */
+/* Return true if another host holds a volume's reservation. */
 bool rf_pr_is_reserved_by_other(const struct rf_pr *p);
 /* Return true if `own_key` holds the reservation and no other key is registered. */
 bool rf_pr_is_sole_registrant(const struct rf_pr *p, uint64_t own_key);

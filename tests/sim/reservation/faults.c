@@ -24,7 +24,7 @@ static void make_rough(void)
 	mix.short_writes = false;
 }
 
-/* Aborts wait for stalled writes, and one host could fall back to its gate meanwhile. */
+/* Aborts wait for stalled writes, and the chain of one host can time out meanwhile. */
 static void make_stalling(void)
 {
 	mix.abort = ABORT_GOOD;

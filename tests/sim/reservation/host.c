@@ -200,7 +200,7 @@ static void on_renew_timer(void *who, uint64_t turn)
 		h->is_revoking = true;
 		send_fence_request(h, RF_FENCE_REVOKE, epoch);
 	} else {
-		/* With a gate, the expiry of the old lease replaces an EVICT that fails. */
+		/* After the old lease has expired, the core leaves the eviction to a GRANT. */
 		bool has_expired = has_chain(h) && mix.gate && h->tries > 1;
 
 		send_fence_request(h, h->leads || has_expired ? RF_FENCE_GRANT : RF_FENCE_EVICT,
@@ -221,15 +221,11 @@ void end_leadership(struct host *h)
 	h->is_revoking = true;
 }
 
-/*
- * Returns true if the reply proves that other hosts are fenced. A grant by the gate alone does
- * not.
- */
+/* Returns true if the reply claims that other hosts are fenced. Every grant does. */
 static bool is_exclusion_proof(const struct rf_fence_reply *r)
 {
 	return r->result == RF_FENCE_OK &&
-	       (r->verb == RF_FENCE_EVICT ||
-		(r->verb == RF_FENCE_GRANT && !strcmp(r->driver, "reservation")));
+	       (r->verb == RF_FENCE_EVICT || r->verb == RF_FENCE_GRANT);
 }
 
 void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
@@ -244,10 +240,6 @@ void daemon_handle_reply(struct host *h, const struct rf_fence_reply *r)
 	h->waited |= strstr(r->text, "waited for the grace period") != NULL;
 	if (!h->epoch || epoch != h->epoch || (!r->verb && r->id == RF_FENCE_HELLO_ID))
 		return;
-	if (good && r->verb == RF_FENCE_GRANT && !h->leads && !is_exclusion_proof(r) &&
-	    target_is_aborting(h))
-		report_violation("host %u leads through its gate while its abort is pending",
-				 h->number + 1);
 	if (r->verb == RF_FENCE_REVOKE) {
 		h->revoked = mix.has_releases ? h->epoch : 0;
 		h->epoch = 0;

@@ -10,7 +10,6 @@
 
 /* clang-format off */
 #define RF_MUTANTS(x) \
-	x(CHAIN_BLOCKED) \
 	x(CHAIN_LATE) \
 	x(CHAIN_OLD_GATE) \
 	x(PR_DRAIN) \

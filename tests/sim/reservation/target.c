@@ -254,14 +254,6 @@ static uint64_t abort_writes(unsigned sender, uint64_t key)
 	return ends_at - now;
 }
 
-bool target_is_aborting(const struct host *host)
-{
-	for (const struct nexus *x = t.nexus; x < t.nexus + t.count; x++)
-		if (x->host == host && x->aborts_until > now && x->aborts_since > host->died_at)
-			return true;
-	return false;
-}
-
 /*
  * Checks a preempt of a host whose abort is pending. In the second unavoidable race, the
  * preempt was decided before that host's key held the reservation. Any other such preempt locks

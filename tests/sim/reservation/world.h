@@ -179,8 +179,6 @@ void target_response_seen(unsigned nexus, const struct pr_command *o,
 void target_forget_known_key(unsigned nexus);
 /* Return false if the write is rejected. An accepted write lands after `lands_in`. */
 bool target_write(unsigned nexus, uint64_t submitted, uint64_t lands_in);
-/* Return true if an abort that `host` has sent is waiting for a stalled write. */
-bool target_is_aborting(const struct host *host);
 void target_power_cut(void);
 bool target_lets_write(unsigned nexus);
 /* Returns true if the target rejects the writes of a nexus although it is registered. */

@@ -105,23 +105,16 @@ static void report_timeouts(struct rf_flight *f, uint64_t limit_ms, enum doctor_
 
 /*
  * Returns true if the daemon will refuse to become leader of the volume because the kernel can
- * delay a write for too long. `f` holds the longest possible delay, and `compat` holds the
- * feature flags of the quorum area.
+ * delay a write for too long. `f` holds the longest possible delay.
  */
-static bool is_refused(const struct rf_config_volume *v, const struct rf_flight *f,
-		       uint64_t compat)
+static bool is_refused(const struct rf_config_volume *v, const struct rf_flight *f)
 {
-	if (has_setting(v, "flight", "refuse"))
-		return true;
-	if (has_setting(v, "flight", "warn") || !rf_flight_is_unbounded(f))
-		return false;
-	return compat & RF_COMPAT_STRICT ||
-	       (f->ms == RF_FLIGHT_EVER &&
-		(compat & RF_COMPAT_HELD || has_setting(v, "flight", "wait")));
+	return has_setting(v, "flight", "refuse") ||
+	       (rf_flight_is_unbounded(f) && !has_setting(v, "flight", "warn"));
 }
 
 static void report_unbounded(const struct rf_config_volume *v, const char *device,
-			     struct rf_flight *f, uint64_t compat)
+			     struct rf_flight *f)
 {
 	enum doctor_verdict verdict =
 		has_setting(v, "flight", "warn") ? DOCTOR_WARN : DOCTOR_FAIL;
@@ -138,7 +131,7 @@ static void report_unbounded(const struct rf_config_volume *v, const char *devic
 		"The kernel may delay a write in the layers below %s indefinitely, because %s. "
 		"%s.",
 		device, cause,
-		is_refused(v, f, compat)
+		is_refused(v, f)
 			? "This node therefore refuses to become the leader of this volume, "
 			  "because a delayed write could reach the disk after a failover"
 			: "A stale write can reach the disk after a failover");
@@ -154,7 +147,7 @@ static void report_long_inflight(const struct rf_config_volume *v, const char *d
 {
 	const char *consequence = "If this host stops responding, other nodes delay the "
 				  "failover until such a write can no longer be in flight";
-	bool refused = is_refused(v, f, super->compat);
+	bool refused = is_refused(v, f);
 	enum doctor_verdict verdict = refused ? DOCTOR_FAIL : DOCTOR_WARN;
 	char time[32];
 
@@ -209,7 +202,7 @@ static void check_in_flight_time(const struct rf_config_volume *v, const char *d
 		return;
 	}
 	if (rf_flight_is_unbounded(&f)) {
-		report_unbounded(v, device, &f, super->compat);
+		report_unbounded(v, device, &f);
 		return;
 	}
 	rf_flight_time(f.ms, time, sizeof(time));
