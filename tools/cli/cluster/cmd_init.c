@@ -266,8 +266,8 @@ static int store_array_results(const struct rf_array *array)
 static int confirm_and_write_area(struct init_plan *p)
 {
 	char uuid[37];
-	int rc = hosts_confirm(options.yes, p->existing ? "Add this to the cluster?"
-							: "Create this cluster?");
+	int rc = prompt_for_confirmation(options.yes, p->existing ? "Add this to the cluster?"
+								  : "Create this cluster?");
 
 	if (!rc)
 		operation_detach();

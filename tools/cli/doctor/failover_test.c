@@ -350,7 +350,7 @@ int failover_run_test(const struct rf_config *config, bool yes)
 	int rc = membership_begin_operation(config);
 
 	hosts_list(config, &test_hosts);
-	rc = rc ?: plan_test(doc) ?: hosts_confirm(yes, "Interrupt the services for this test?");
+	rc = rc ?: plan_test(doc) ?: prompt_for_confirmation(yes, "Interrupt the services for this test?");
 	if (rc) {
 		json_object_put(doc);
 		return rc;

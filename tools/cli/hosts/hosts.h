@@ -123,6 +123,4 @@ int hosts_create_memory_file(const void *data, size_t bytes);
 /* Returns `text` as one word for a POSIX shell. The caller frees the result. */
 char *hosts_quote_for_shell(const char *text);
 
-#define hosts_confirm prompt_for_confirmation
-
 #endif
