@@ -28,6 +28,7 @@ install-lvm: $(LVM_LIBRARY) $(B)/bin/ringfence-lvm
 	$(call rf_install,0644,$(LVMLIBDIR),$(LVM_LIBRARY))
 	$(call rf_install,0755,$(LIBEXECDIR),$(B)/bin/ringfence-lvm)
 	$(call rf_install_paths,$(LIBEXECDIR),lvm-setup,tools/lvm/setup,0755)
+	$(call rf_install_paths,$(LIBEXECDIR),lvm-await-stops,tools/lvm/await-stops,0755)
 	$(call rf_install,0755,$(INCUSDIR),$(wildcard tools/lvm/incus/*))
 	$(call rf_install_paths,$(UNITDIR),ringfence-lvm.service,tools/lvm/systemd/ringfence-lvm.service)
 	$(call rf_install_paths,$(UNITDIR)/incus.service.d,ringfence-lvm.conf,tools/lvm/systemd/incus.conf)

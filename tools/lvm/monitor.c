@@ -265,7 +265,7 @@ static bool stop_for_shutdown(const char *pool, const struct lvm_vg *vg)
 	}
 	syslog(LOG_WARNING,
 	       "VG %s: LVs are still in use while this host leaves pool %s. Deactivating them "
-	       "by force. Add After=ringfence-lvm.service to the units that use them.",
+	       "by force. Check for users that systemd does not stop at shutdown.",
 	       vg->name, pool);
 	return force_stop_vg(vg, true);
 }
