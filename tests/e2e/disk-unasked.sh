@@ -85,3 +85,25 @@ refused 107 'in use' "$LAB_DEV" rf change --offline --disks "$LAB_DEV" --yes --f
 expect_exit 0 rf "${end[@]}" --force --ignore-busy
 refused 107 'use --ignore-busy' "$LAB_DEV" rf wipe --yes --force "$LAB_DEV"
 expect_exit 0 rf wipe --yes --ignore-busy "$LAB_DEV"
+
+say "a device that this host mirrors becomes a quorum disk only on a storage host"
+lab_disk mirror 16
+mirror=$LAB_DEV
+entry=$(realpath "/sys/class/block/${mirror##*/}")
+mkdir -p "$LAB/md"/{md,slaves,holders}
+cat "$entry/dev" >"$LAB/md/dev"
+echo raid1 >"$LAB/md/md/level"
+# on_raid ARGUMENT...: run the tool while sysfs describes the loop device as an md array.
+on_raid() {
+	unshare -m sh -c 'mount --bind "$0" "$1" && shift && exec "$@"' "$LAB/md" "$entry" "$LAB_BIN/ringfence" "$@"
+}
+three=("$LAB_DISKS"/three{1,2,3})
+truncate -s 4M "${three[@]}"
+expect_exit 0 rf "${format[@]}" --reserve whole --yes "${three[@]}"
+reason='software RAID array.*add --storage-host'
+refused 107 "$reason" "$mirror" on_raid "${format[@]}" --yes --force --ignore-busy "$mirror"
+refused 107 "$reason" "$mirror" on_raid change --offline --disks "$mirror" --yes --overwrite "${three[@]}"
+refused 107 "$reason" "$mirror" on_raid repair --yes --replace "$mirror" "${three[@]:1}"
+expect_exit 0 on_raid change --offline --disks "$mirror" --dry-run --storage-host "${three[@]}"
+expect_exit 0 on_raid repair --replace "$mirror" --dry-run --storage-host "${three[@]:1}"
+expect_exit 0 on_raid "${format[@]}" --yes --storage-host "$mirror"

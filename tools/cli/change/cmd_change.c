@@ -87,6 +87,7 @@ static const struct opt opts[] = {
 	 "Overwrite existing data on a new quorum disk, or a former quorum area with "
 	 "--volume-grow",
 	 OPT_FLAG, &request.overwrites, NULL},
+	{FORMAT_OPT_STORAGE_HOST},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &request.yes, NULL},
 	{0},
 };

@@ -15,7 +15,7 @@
 #include <sys/sysmacros.h>
 
 #include "daemon/lib/area/write_error.h"
-#include "device_stack.h"
+#include "tools/cli/disk/device_stack.h"
 #include "doctor.h"
 #include "daemon/lib/area/device_id.h"
 #include "daemon/lib/area/volumes.h"

@@ -68,6 +68,7 @@ static const struct opt opts[] = {
 	 &options.dry_run, NULL},
 	{"force", NULL, "Overwrite existing data", OPT_FLAG, &options.force, NULL},
 	{FORMAT_OPT_IGNORE_BUSY(options.ignores_busy)},
+	{FORMAT_OPT_STORAGE_HOST},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &is_confirmed, NULL},
 	{OPT_DISK_CONFIG},
 	{0},

@@ -31,6 +31,12 @@ struct format_overrides {
 	.name = "ignore-busy", .kind = OPT_FLAG, .target = &(flag), \
 	.help = "Write to a device that is mounted or otherwise in use on this host"
 
+/* True if the nodes reach the new quorum disks only through this host, which serves them. */
+extern bool format_is_storage_host;
+#define FORMAT_OPT_STORAGE_HOST                                                      \
+	.name = "storage-host", .kind = OPT_FLAG, .target = &format_is_storage_host, \
+	.help = "Accept a mirrored, cached or thin device, because only this host opens it"
+
 /* Describes the area to create. The members correspond to the options of `ringfence format`. */
 struct format_request {
 	const char *cluster, *pool, *volumes, *reserve, *profile, *quorum, *epsilon, *voters;

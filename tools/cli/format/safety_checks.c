@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -19,6 +20,7 @@
 #include "daemon/lib/format/signature.h"
 #include "format.h"
 #include "tools/cli/disk/luns.h"
+#include "tools/cli/disk/device_stack.h"
 #include "tools/cli/disk/output_file.h"
 #include "tools/common/tool.h"
 
@@ -272,14 +274,42 @@ static int refuse_device(const struct disk *d, const struct obstacles *found,
 		    found->option);
 }
 
+bool format_is_storage_host;
+
+/* All hosts must read the same contents (assumption A5 in ringfence-protocol(7)). */
+static int check_device_layers(const struct disk *d)
+{
+	char text[256];
+	struct stat st;
+
+	if (format_is_storage_host || !d->is_block_device)
+		return 0;
+	if (fstat(d->fd, &st))
+		return disk_fail_io(d, -errno, "Failed to examine the device");
+	if (!device_stack_is_unsafe(&host_device_stack, major(st.st_rdev), minor(st.st_rdev),
+				    text, sizeof(text)))
+		return *text ? fail(RF_EXIT_IO, "%s: %s Run this command as root.", d->path,
+				    text)
+			     : 0;
+	return fail(RF_EXIT_UNSAFE,
+		    "%s: %s Nothing was written. Use a LUN as the quorum disk.%s", d->path,
+		    text,
+		    strcmp(tool.command, "init")
+			    ? " If the nodes reach the device only through an NBD or iSCSI "
+			      "server on this host, add --storage-host."
+			    : "");
+}
+
 int format_check_device(const struct disk *d, struct format_overrides overrides, bool *in_use)
 {
 	struct obstacles data = {get_overwrite_option(), overrides.data, 0};
 	struct obstacles use = {strcmp(tool.command, "format") ? NULL : "--ignore-busy",
 				overrides.busy, 0};
-	int rc;
+	int rc = check_device_layers(d);
 
 	*in_use = false;
+	if (rc)
+		return rc;
 	if (d->is_block_device)
 		check_block_device_use(d, &use, in_use);
 	else

@@ -12,6 +12,7 @@
 
 #include "daemon/lib/format/signature.h"
 #include "tools/cli/fence/node_alive.h"
+#include "tools/cli/format/format.h"
 #include "tools/cli/output.h"
 #include "lock_records.h"
 #include "ringfence/reservation.h"
@@ -44,6 +45,7 @@ static const struct opt opts[] = {
 	 "Recreate the lost on-disk record of volume number N with the volume name NAME; may "
 	 "be repeated",
 	 OPT_LIST, &names, NULL},
+	{FORMAT_OPT_STORAGE_HOST},
 	{"yes", NULL, "Do not ask for confirmation", OPT_FLAG, &yes, NULL},
 	{OPT_DISK_CONFIG},
 	{0},

@@ -4,8 +4,8 @@
  * quorum disk (assumption A5 in ringfence-protocol(7)), so no layer may mirror, remap or cache
  * blocks on a single host.
  */
-#ifndef RF_TOOLS_CLI_DOCTOR_DEVICE_STACK_H
-#define RF_TOOLS_CLI_DOCTOR_DEVICE_STACK_H
+#ifndef RF_TOOLS_CLI_DISK_DEVICE_STACK_H
+#define RF_TOOLS_CLI_DISK_DEVICE_STACK_H
 
 #include <stdbool.h>
 #include <stddef.h>
