@@ -25,7 +25,7 @@ refuses 74 "Please login as the user admin.$" a --ssh forced
 expect_output "--join-file"
 refuses 74 "Run .ringfence init. on a first" a
 expect_json '.role == "leader" and .plan.multicast and [.plan.hosts[].address] == ["10.99.0.1", "10.99.0.2"]' \
-	on a ringfence "${INIT[@]}" --fence expiry --yes --join-file "$file"
+	on a ringfence "${INIT[@]}" --fence expiry --profile san --yes --join-file "$file"
 expect "the join file is not private" test "$(stat -c %a "$file")" = 600
 head -c 300 "$file" >"$LAB/edited.json"
 refuses 65 "invalid or incomplete" --file "$LAB/edited.json"
@@ -33,6 +33,10 @@ jq '.config |= sub("hosts = a, b"; "hosts = a, c")' "$file" >"$LAB/edited.json"
 refuses 78 "B.example.org.*does not match" --file "$LAB/edited.json"
 jq '.config |= sub("hosts = a, b"; "node-id = 1")' "$file" >"$LAB/edited.json"
 refuses 78 "sets node-id" --file "$LAB/edited.json"
+
+# ---- longer storage timeouts than the member, for which the cluster was not formatted ----
+jq '.derived_inflight_ms = [1000]' "$file" >"$LAB/edited.json"
+refuses 107 "longer storage timeouts.*change --in-flight 120000ms" --file "$LAB/edited.json"
 
 # ---- wrong LUNs ----
 jq '.devices[].id = "naa.6001"' "$file" >"$LAB/edited.json"

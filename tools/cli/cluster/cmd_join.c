@@ -205,7 +205,8 @@ static int check_data_devices(const struct join *j)
 		rc = cluster_open_area(&set, c, a);
 		if (rc)
 			break;
-		rc = check_area_devices(j, a, &set.area.super);
+		rc = check_area_devices(j, a, &set.area.super)
+			     ?: join_data_compare_timeouts(&j->data, a, &set.area.super);
 		disk_set_close(&set);
 	}
 	return rc;

@@ -16,6 +16,7 @@
 #include "daemon/lib/config/host_match.h"
 #include "host_entry.h"
 #include "tools/cli/doctor/array_test.h"
+#include "tools/cli/format/site.h"
 #include "tools/cli/key/remote.h"
 #include "tools/cli/output.h"
 #include "tools/cli/service/copy.h"
@@ -145,6 +146,13 @@ static int export_config_and_keys(struct json_object *doc, struct rf_config *con
 	return 0;
 }
 
+static void export_inflight_times(const struct rf_config *config, struct json_object *array)
+{
+	for (uint32_t i = 0; i < config->areas; i++)
+		json_object_array_add(
+			array, json_object_new_int64(site_derive_inflight_ms(config, i)));
+}
+
 int join_data_export(struct json_object *doc)
 {
 	static struct rf_config config;
@@ -171,6 +179,7 @@ int join_data_export(struct json_object *doc)
 	if (rc)
 		return rc;
 	initiators_export(doc, &config, &area);
+	export_inflight_times(&config, out_array(doc, "derived_inflight_ms"));
 	out_int(doc, "spare_node", cluster_find_spare_node(&config, &area));
 	out_text(doc, "ssh_command",
 		 access(HOSTS_SSH_FILE, F_OK) ? NULL : hosts_get_ssh_command());
@@ -358,4 +367,28 @@ int join_data_compare_areas(const struct join_data *data, const struct rf_config
 			  config->area[0].disk[0], data->source);
 	json_object_put(found);
 	return rc;
+}
+
+int join_data_compare_timeouts(const struct join_data *data, uint32_t area,
+			       const struct rf_super *super)
+{
+	struct json_object *times = json_object_object_get(data->doc, "derived_inflight_ms");
+	uint32_t own_ms = site_derive_inflight_ms(&data->config, area);
+
+	/*
+	 * The area may have a shorter time than the member derives, because the user has chosen
+	 * a profile or an array pause. That choice covers a host with the same timeouts.
+	 */
+	if (!json_object_is_type(times, json_type_array) ||
+	    own_ms <= super->timing.inflight_ms ||
+	    own_ms <= json_object_get_int64(json_object_array_get_idx(times, area)))
+		return 0;
+	return fail(
+		RF_EXIT_UNSAFE,
+		"%s: This host has longer storage timeouts than the member, so its writes can "
+		"outlast the cluster's in-flight time of %u ms. Give all hosts the same "
+		"multipath and transport settings, or run `ringfence change --in-flight %ums "
+		"%s` on a member. Then join again.",
+		data->config.area[area].disk[0], super->timing.inflight_ms, own_ms,
+		data->config.area[area].disk[0]);
 }

@@ -39,6 +39,13 @@ int join_data_compare_devices(const struct join_data *data);
 /* Checks that the quorum areas in `config` are those of the cluster in `data`. */
 int join_data_compare_areas(const struct join_data *data, const struct rf_config *config);
 
+/*
+ * Checks that this host cannot delay a write for longer than an area allows. The join data of
+ * an older release permits no comparison.
+ */
+int join_data_compare_timeouts(const struct join_data *data, uint32_t area,
+			       const struct rf_super *super);
+
 /* Returns true if the last host with this ID has left, or is confirmed to be powered off. */
 bool cluster_is_slot_spare(const struct disk_set *set, uint32_t node);
 /*

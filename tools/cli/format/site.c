@@ -35,12 +35,23 @@ static void add_heartbeat_routes(struct timing_site *site, const union rf_net_ad
 			timing_site_add_heartbeat(site, text);
 }
 
-static void add_configured_site(struct timing_site *site, const struct rf_config *c,
-				uint32_t area)
+static void add_data_devices(struct timing_site *site, const struct rf_config *c, uint32_t area)
 {
 	for (const struct rf_config_volume *v = c->volume; v < c->volume + c->volumes; v++)
 		for (uint32_t i = 0; v->area == area && i < v->devices; i++)
 			timing_site_add_device(site, rf_config_device(c, v, i));
+}
+
+static void add_quorum_disks(struct timing_site *site, const struct rf_config *c, uint32_t area)
+{
+	for (uint32_t i = 0; i < c->area[area].disks; i++)
+		timing_site_add_device(site, c->area[area].disk[i]);
+}
+
+static void add_configured_site(struct timing_site *site, const struct rf_config *c,
+				uint32_t area)
+{
+	add_data_devices(site, c, area);
 	for (uint32_t i = 0; i < c->net.interfaces; i++)
 		timing_site_add_heartbeat(site, c->net.interface[i]);
 	if (!site->heartbeat_links)
@@ -70,10 +81,21 @@ bool site_inspect_area(struct timing_site *site, const char *cluster, uint32_t a
 	timing_site_init(site);
 	if (!c || area >= c->areas || strcmp(c->cluster, cluster) != 0)
 		return false;
-	for (uint32_t i = 0; i < c->area[area].disks; i++)
-		timing_site_add_device(site, c->area[area].disk[i]);
+	add_quorum_disks(site, c, area);
 	add_configured_site(site, c, area);
 	return rf_transport_is_san(&site->storage);
+}
+
+uint32_t site_derive_inflight_ms(const struct rf_config *config, uint32_t area)
+{
+	struct derived_timing derived;
+	struct timing_site site;
+
+	timing_site_init(&site);
+	add_quorum_disks(&site, config, area);
+	add_data_devices(&site, config, area);
+	timing_derive(&site, &derived);
+	return derived.timing.inflight_ms;
 }
 
 bool site_has_storage_fence(const char *quorum_disk)
