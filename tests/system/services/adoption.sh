@@ -45,8 +45,8 @@ acl = [(1, 6, -1), (2, 4, 4711), (4, 0, -1), (16, 4, -1), (32, 0, -1)]
 os.setxattr("file", "system.posix_acl_access", struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *e) for e in acl))'
 }
 
-describe_data() {
-	on "$HOST" sh -ec 'cd /srv/data; stat -c "%U %a" .; stat -c "%U %a %h %s %Y" file; head -c 4 .link
+describe_data() { # [SUBDIRECTORY]
+	on "$HOST" env "files=${1-.}" sh -ec 'cd /srv/data; stat -c "%U %a" .; cd $files; stat -c "%U %a %h %s %Y" file; head -c 4 .link
 		python3 -c "import os; print([os.getxattr(\"file\", n) for n in (\"trusted.note\", \"system.posix_acl_access\")])"'
 }
 
@@ -86,8 +86,8 @@ refusals() {
 		run "$HOST" 0 '^  "changed": *true' "${data[@]}" --copy --json $n
 	done
 	on "$HOST" ln -s /var/log /srv/data/wal
-	run "$HOST" 107 'wal leads to /var/log' "${data[@]}" --copy --check
-	run "$HOST" 0 . "${data[@]}" --copy --check --force
+	run "$HOST" 107 'wal leads to /var/log' "${data[@]}" --copy --check --force
+	run "$HOST" 0 . "${data[@]}" --copy --check --copy-links
 	on "$HOST" rm /srv/data/wal
 	on "$HOST" fallocate -l 90M /srv/data/big
 	run "$HOST" 107 'Use a larger device' "${data[@]}" --copy
@@ -120,6 +120,10 @@ interrupted_copy() {
 	run "$OTHER" 107 "interrupted copy from node $HOST" "${data[@]}" --copy
 	must 30 "the status explains the outage" status_says "$OTHER" 'copy .* is incomplete'
 	expect_exit 1 on "$OTHER" findmnt /srv/data
+	# The local files are still the only data, so a removal returns to them.
+	run "$HOST" 0 '^remove' setup --remove data --local --restart
+	expect_exit 0 on "$HOST" sh -ec 'systemctl enable app.socket suite; systemctl start app; test -e /srv/data/file'
+	run "$HOST" 0 . "${data[@]}" --replace-local --local --no-start
 	run "$HOST" 0 'doctor --test-failover' "${data[@]}" --copy
 	# The start has failed on the other host, which counts as a standby again after a success.
 	run "$HOST" 0 'runs on' move data --to "$OTHER"
@@ -137,7 +141,8 @@ repetition() {
 		run $n 0 '^  "changed": *false' "${data[@]}" --copy --json --check
 	done
 	expect_exit 0 on "$HOST" sh -ec 'touch /srv/data/newer; systemctl stop ringfence-vol0-device'
-	expect "the original has changed" [ "$(describe_data)" = "$original" ]
+	expect "the original has changed" [ "$(describe_data ringfence-outdated)" = "$original" ]
+	expect "an original is in its place" [ "$(on "$HOST" ls -A /srv/data)" = ringfence-outdated ]
 	run "$HOST" 0 '^  "changed": *true' "${data[@]}" --json --check
 	run "$HOST" 0 'not copied again' "${data[@]}" --copy
 	runs_on "$HOST"
@@ -241,6 +246,17 @@ crash_behind_umbrella() {
 	runs_on "$OTHER"
 }
 
+removal() {
+	local n
+	run "$HOST" 107 'add --drop-mount' setup service data --unit suite --restart --force
+	run "$HOST" 0 'app.service starts only while its data is mounted' setup --remove data --restart
+	for n in 1 2; do
+		expect_exit 1 on $n systemctl start app
+		expect_output 'assert'
+		expect_exit 0 on $n sh -ec 'mount -t tmpfs data /srv/data; systemctl start app; systemctl stop app'
+	done
+}
+
 LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
 HOST=$OTHER OTHER=$((3 - HOST)) # The host with the data does not lead.
 install_app 1
@@ -250,7 +266,7 @@ expect_exit 0 on "$OTHER" systemctl enable --now suite
 create_data
 original=$(describe_data) || lab_fail "the data is unreadable"
 for step in refusals interrupted_copy repetition broken_socket rejoin clean_move ${SLOW:+hung_takeover busy_filesystem} move_timeout \
-	unclean_move crash_behind_umbrella; do
+	unclean_move crash_behind_umbrella removal; do
 	$step
 	say "$SECONDS s: $step"
 done

@@ -12,6 +12,7 @@
 #include "await.h"
 #include "copy.h"
 #include "daemon/lib/sys/clock.h"
+#include "originals.h"
 #include "setup_lvm.h"
 #include "survey.h"
 #include "tools/cli/output.h"
@@ -21,7 +22,8 @@
 
 static struct service_spec spec = {.config_path = RF_CONFIG_PATH, .stop_ms = 30000};
 static const char *lvm_pool;
-static bool dry_run, removing, force, is_local, is_check_only, skips_start, yes;
+static bool force, copies_links, drops_mount;
+static bool dry_run, removing, is_local, is_check_only, skips_start, yes;
 /* Describes what the command did on this host. */
 static struct {
 	bool has_changed, is_leader, is_running, is_restarted;
@@ -91,8 +93,12 @@ static const struct opt opts[] = {
 	 OPT_DRY_RUN, &dry_run, NULL},
 	{"remove", NULL, "Remove the files of the service, but keep its data", OPT_FLAG,
 	 &removing, NULL},
-	{"force", NULL, "Replace or remove edited files, and copy links that leave the volume",
-	 OPT_FLAG, &force, NULL},
+	{"force", NULL, "Replace or remove edited files", OPT_FLAG, &force, NULL},
+	{"copy-links", NULL, "Copy links that lead to directories outside the volume", OPT_FLAG,
+	 &copies_links, NULL},
+	{"drop-mount", NULL,
+	 "Let the units use local files in place of a mount that is no longer given", OPT_FLAG,
+	 &drops_mount, NULL},
 	{"yes", NULL, "Accept this option for scripts; the command asks no question", OPT_FLAG,
 	 &yes, NULL},
 	{0},
@@ -249,16 +255,16 @@ static int check_file_changes(void)
 	if (geteuid())
 		return fail(RF_EXIT_PERMISSION, "This command must run as root. Use --dry-run "
 						"to show the files without root.");
-	if (*spec.dropped_mount && spec.may_restart && spec.units.count && !force)
+	if (*spec.dropped_mount && spec.units.count && !drops_mount)
 		return fail(RF_EXIT_UNSAFE,
 			    "%s would not be mounted, so the units could use old local files. "
-			    "Keep that mount, or remove the service first.",
+			    "Keep that mount, or add --drop-mount.",
 			    spec.dropped_mount);
 	rc = removing ? 0 : spec_check_programs(&spec) ?: spec_check_conflicts(&spec);
 	if (!rc && !removing)
 		rc = spec_check_mounts(&spec)
 			     ?: spec_check_gateways(&spec, &installed, &wanted);
-	if (!rc && !removing && !force)
+	if (!rc && !removing && !copies_links)
 		rc = spec_check_links(&spec);
 	for (struct file_change *c = change; !rc && c < change + changes; c++) {
 		if (c->action == FILE_ACTION_KEEP)
@@ -286,6 +292,26 @@ static int stop_service_unit(const char *unit)
 			     HOST_ARGV("systemctl", "stop", "--", unit));
 }
 
+/* Returns true, and the name of the unit, if the file is the drop-in of a user's service unit.
+ */
+static bool is_user_drop_in(const struct service_file *f, char unit[UNIT_NAME_BYTES])
+{
+	return service_file_unit(f, unit) && !is_generated_unit(unit);
+}
+
+static int guard_leaving_units(void)
+{
+	char unit[UNIT_NAME_BYTES];
+	int rc = 0;
+
+	for (const struct file_change *c = change; !rc && c < change + changes; c++)
+		if (c->action == FILE_ACTION_REMOVE && is_user_drop_in(c->file, unit))
+			rc = originals_guard_unit(&installed, unit);
+	if (!rc && removing)
+		originals_forget_copies(&installed);
+	return rc;
+}
+
 /*
  * Installs the files of a service and returns an exit code. The steps are: stop units, remove
  * obsolete files, save the list of the service's files, and write the new files. The list is
@@ -294,11 +320,13 @@ static int stop_service_unit(const char *unit)
 static int apply_file_changes(void)
 {
 	int rc = outcome.is_restarted ? stop_service_unit(target_unit) : 0;
+	char unit[UNIT_NAME_BYTES];
 
 	out_note_change(outcome.has_changed);
 	for (unsigned i = 0; !rc && i < changes; i++)
 		if (change[i].unit_to_stop[0])
 			rc = stop_service_unit(change[i].unit_to_stop);
+	rc = rc ?: guard_leaving_units();
 	for (unsigned i = 0; !rc && i < changes; i++)
 		if (change[i].action == FILE_ACTION_REMOVE)
 			rc = service_file_remove(change[i].file->path);
@@ -306,6 +334,9 @@ static int apply_file_changes(void)
 	for (unsigned i = 0; !rc && i < changes; i++)
 		if (change[i].action == FILE_ACTION_WRITE)
 			rc = service_file_write(change[i].file);
+	for (unsigned i = 0; !rc && i < wanted.files; i++)
+		if (is_user_drop_in(&wanted.file[i], unit))
+			rc = originals_release_unit(unit);
 	if (!rc)
 		outcome.has_changed |= spec_disable_units(&spec, true) > 0;
 	return rc || !systemd_is_running() ? rc : systemctl_run("daemon-reload", NULL);
@@ -375,8 +406,7 @@ static void print_setup_advice(void)
 	char unit[UNIT_NAME_BYTES];
 
 	for (const struct file_change *c = change; c < change + changes; c++)
-		if (c->action == FILE_ACTION_REMOVE && service_file_unit(c->file, unit) &&
-		    !is_generated_unit(unit))
+		if (c->action == FILE_ACTION_REMOVE && is_user_drop_in(c->file, unit))
 			note("%s no longer depends on this host being the leader of volume %s, "
 			     "so nothing prevents it from running on several hosts at once. "
 			     "Make sure that the unit does not start at boot.",
@@ -557,13 +587,21 @@ static int change_this_host(void)
 	rc = rc ?: apply_file_changes();
 	if (!rc && (stops_units() || outcome.is_restarted))
 		rc = spec_stop_units(&spec);
-	if (rc || !is_copy || !(rc = spec_run_copy_step(&spec, "copy")))
+	if (rc)
 		return rc;
-	return fail(rc,
-		    "The service stays stopped until the copy is complete. To return to the "
-		    "local data instead, run `ringfence setup --remove %s`, and enable and "
-		    "start your units.",
-		    spec.name);
+	rc = is_copy ? spec_run_copy_step(&spec, "copy") : 0;
+	if (rc)
+		return fail(
+			rc,
+			"The service stays stopped until the copy is complete. To return to "
+			"the "
+			"local data instead, run `ringfence setup --remove %s`, and enable and "
+			"start your units.",
+			spec.name);
+	originals_forget_copies(&wanted);
+	if (is_copy)
+		originals_set_aside(&spec);
+	return 0;
 }
 
 /* Undoes a failed restart. A failover may have begun, but one is not always possible. */
@@ -643,9 +681,9 @@ static int run_setup(int argc, char **argv)
 {
 	if (argc != 2 || strcmp(argv[0], "lvm"))
 		return run_setup_service(argc, argv);
-	if (removing || force || skips_start || spec.volume || spec.group || spec.mkfs ||
-	    spec.may_restart || spec.copies || spec.replaces_local || spec.ids.count ||
-	    spec.mounts.count || spec.addresses.count || spec.units.count)
+	if (removing || force || copies_links || drops_mount || skips_start || spec.volume ||
+	    spec.group || spec.mkfs || spec.may_restart || spec.copies || spec.replaces_local ||
+	    spec.ids.count || spec.mounts.count || spec.addresses.count || spec.units.count)
 		return fail(RF_EXIT_USAGE, "`ringfence setup lvm` accepts only --pool, "
 					   "--local, --ssh, --check, --dry-run and --config.");
 	return setup_lvm(&(struct lvm_request){argv[1], spec.config_path, lvm_pool, is_local,

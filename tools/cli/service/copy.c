@@ -63,12 +63,12 @@ static bool is_service_current(const char *name, struct json_object *row)
 
 int service_import(const char *name, struct json_object *options, bool is_forced)
 {
-	const char *argv[4 * SERVICE_FILES_MAX] = {"ringfence",  "setup",   "--local",
-						   "--no-start", "service", name,
-						   "--restart",  "--force"};
+	const char *argv[4 * SERVICE_FILES_MAX] = {"ringfence",    "setup",     "--local",
+						   "--no-start",   "service",   name,
+						   "--drop-mount", "--restart", "--force"};
 	const struct host_command command = {.argv = argv, .timeout_ms = HOST_STEP_MS};
 	struct json_object *option;
-	size_t count = is_forced ? 8 : 6;
+	size_t count = is_forced ? 9 : 7;
 
 	for (size_t i = 0; count < sizeof(argv) / sizeof(*argv) - 1 &&
 			   (option = json_row_item(options, NULL, i));
