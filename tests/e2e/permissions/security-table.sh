@@ -77,7 +77,7 @@ name_of() {
 
 # ---- anybody on the host ----
 
-# Any user on a node can read: the leader and the metrics if ringfence-exporter runs, and export names on command lines.
+# Any user on a node can read: the leader and the metrics if ringfence-exporter runs.
 anybody_sees() {
 	local path
 	# Not in_node: the pid must be the exporter's own.
@@ -90,12 +90,14 @@ anybody_sees() {
 	done
 	gets 77 anybody "$LEADER" status
 	said 'as root or as a member of the group ringfence'
-	# as nbdkit-ringfence-plugin(1) opens a volume
-	touch "$USERS_DIR/data"
-	nbdfuse "$USERS_DIR/data" "nbd+unix:///$(name_of data)?socket=$USERS_DIR/target.sock" &
+	# The proxy has no name in its arguments, and its socket is private.
+	ip netns exec "$LAB_TAG-n$LEADER" "$USERS_DIR/ringfence" --socket "$(lab_socket "$LEADER")" nbd-proxy \
+		--config "$LAB/node$LEADER.conf" "$LAB_VOLUME" "$USERS_DIR/proxy.sock" &
 	LAB_PIDS+=($!)
-	LAB_MOUNTS+=("$USERS_DIR/data")
-	must 5 "nbdfuse shows its name" as anybody grep -aq 'rf1\.data\.' /proc/$!/cmdline
+	must 5 "root reaches the volume" nbdinfo --size "nbd+unix:///?socket=$USERS_DIR/proxy.sock"
+	expect_exit 1 as anybody grep -aq 'rf1\.' /proc/$!/cmdline
+	expect_exit 1 as anybody nbdinfo --size "nbd+unix:///?socket=$USERS_DIR/proxy.sock"
+	expect_output 'Permission denied'
 }
 
 # Any user on a node can change: nothing without an export name.
