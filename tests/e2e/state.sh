@@ -129,3 +129,14 @@ expect_exit 0 tool 2 work end "$LAB_VOLUME" copy:7
 expect_exit 0 tool 2 work list "$LAB_VOLUME"
 [ ! -s "$LAB/out" ] || lab_fail "work out of nothing: $(cat "$LAB/out")"
 say "state and work: kept over a death"
+
+say "One disk of three may have missed the newest state, so it gives no answer."
+three=("$LAB_DISKS"/q{1,2,3})
+truncate -s 4M "${three[@]}"
+expect_exit 0 make_area --yes --reserve whole "${three[@]}"
+for query in "state get" "work list"; do
+	expect_exit 0 rf $query vol0 --device "${three[0]}" --device "${three[2]}"
+	expect_exit 74 rf $query vol0 --device "${three[0]}" --device "$LAB_DISKS/none"
+	expect_output 'a newer state may exist'
+	expect_exit 74 rf $query vol0 --device "${three[0]}" --device "${three[0]}"
+done

@@ -21,36 +21,39 @@ static int find_volume_number(const struct disk_set *set, const char *volume, ui
 			      volume);
 }
 
+/*
+ * Reads each state record from a majority of the disks. A commit completes on a majority, so
+ * fewer disks may all have missed the newest state.
+ */
 static int read_state_records(struct committed_state *k, const struct disk_set *set,
 			      uint32_t number)
 {
 	const struct rf_super *s = &set->area.super;
 	size_t bytes = (size_t)rf_geo_half_bytes(s);
 	void *half = disk_alloc_buffer(bytes);
-	unsigned unread = 0;
+	bool is_complete = true;
 
-	for (unsigned d = 0; d < set->count; d++)
-		for (uint32_t i = 0; i < 2 * s->id.nodes; i++) {
-			uint32_t node = i / 2 + 1, which = i % 2;
-			uint64_t at =
-				set->disk[d].base_bytes + rf_geo_state(s, number, node, which);
+	for (uint32_t i = 0; is_complete && i < 2 * s->id.nodes; i++) {
+		uint32_t node = i / 2 + 1, which = i % 2, readable = 0;
+		uint64_t at = rf_geo_state(s, number, node, which);
 
-			if (disk_read(&set->disk[d], half, bytes, at))
-				unread++;
-			else
-				rf_newest_state_scan_half(&k->newest, s, number, node, which,
-							  half);
+		for (const struct disk *d = set->disk; d < set->disk + set->count; d++) {
+			if (disk_read(d, half, bytes, d->base_bytes + at))
+				continue;
+			readable |= disk_member_bit(d);
+			rf_newest_state_scan_half(&k->newest, s, number, node, which, half);
 		}
+		is_complete = rf_store_is_majority(&set->area.store, readable);
+	}
 	free(half);
-	if (unread)
-		note("Failed to read %u state records from the quorum disks. They may contain "
-		     "newer application state than the readable records. Check the disks with "
-		     "`ringfence verify`.",
-		     unread);
-	return unread && !k->newest.node
-		       ? fail(RF_EXIT_IO, "Failed to read the committed state from the quorum "
-					  "disks. Check the disks with `ringfence verify`.")
-		       : 0;
+	if (is_complete)
+		return 0;
+	return fail(RF_EXIT_IO,
+		    "%s: Failed to read the committed state from a majority of the quorum "
+		    "disks, so a newer state may exist. Specify all disks with --device, and "
+		    "check them with `ringfence verify`. `ringfence dump --record state` shows "
+		    "the copy on one disk.",
+		    set->disk[0].path);
 }
 
 static int load_committed_state(struct committed_state *k, const struct disk_set *set,

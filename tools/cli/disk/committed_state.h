@@ -26,8 +26,9 @@ struct committed_state {
 /*
  * Reads the newest application state of a volume from the given quorum disks. The commit that
  * wrote this state may still be in progress. Prints any error and returns an exit code:
- * RF_EXIT_NO_SUCH for an unknown volume, RF_EXIT_BAD_DATA for an invalid state, or a code from
- * disk_set_open(). Always call committed_state_free() afterwards.
+ * RF_EXIT_NO_SUCH for an unknown volume, RF_EXIT_BAD_DATA for an invalid state, RF_EXIT_IO
+ * without a majority of the disks, or a code from disk_set_open(). Always call
+ * committed_state_free() afterwards.
  */
 int committed_state_read(struct committed_state *state, const struct opt_list *devices,
 			 const char *volume);
