@@ -130,6 +130,21 @@ expect_exit 0 tool 2 work list "$LAB_VOLUME"
 [ ! -s "$LAB/out" ] || lab_fail "work out of nothing: $(cat "$LAB/out")"
 say "state and work: kept over a death"
 
+say "A script of an earlier leadership cannot change the state of this one."
+# in_epoch VOLUME EPOCH ARGUMENT...: run the tool with the environment of a hook.
+in_epoch() {
+	RINGFENCE_VOLUME=$1 RINGFENCE_EPOCH=$2 tool 2 "${@:3}"
+}
+now=$(tool 2 leader "$LAB_VOLUME" | awk '{print $NF}')
+expect_exit 0 in_epoch "$LAB_VOLUME" "$now" work begin "$LAB_VOLUME" current
+expect_exit 110 in_epoch "$LAB_VOLUME" 1 state put "$LAB_VOLUME" /dev/null
+expect_exit 110 in_epoch "$LAB_VOLUME" 1 work begin "$LAB_VOLUME" late
+expect_exit 110 in_epoch "$LAB_VOLUME" 1 work end "$LAB_VOLUME" current
+expect "the state is unchanged" [ "$(in_epoch "$LAB_VOLUME" 1 state get "$LAB_VOLUME")" = short ]
+expect "the work is unchanged" [ "$(keys 2 id)" = current ]
+expect_exit 0 in_epoch "$LAB_VOLUME" 1 work begin --epoch "$now" "$LAB_VOLUME" explicit
+expect_exit 0 in_epoch other 1 work end "$LAB_VOLUME" current
+
 say "One disk of three may have missed the newest state, so it gives no answer."
 three=("$LAB_DISKS"/q{1,2,3})
 truncate -s 4M "${three[@]}"

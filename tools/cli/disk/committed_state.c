@@ -103,3 +103,12 @@ void committed_state_free(struct committed_state *k)
 {
 	free(k->newest.payload);
 }
+
+uint64_t committed_state_epoch(const char *volume, uint64_t option)
+{
+	const char *own_volume = getenv("RINGFENCE_VOLUME"), *epoch = getenv("RINGFENCE_EPOCH");
+
+	if (option || !own_volume || !epoch || strcmp(own_volume, volume))
+		return option;
+	return strtoull(epoch, NULL, 10);
+}

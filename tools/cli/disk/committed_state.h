@@ -34,4 +34,11 @@ int committed_state_read(struct committed_state *state, const struct opt_list *d
 			 const char *volume);
 void committed_state_free(struct committed_state *state);
 
+/*
+ * Returns the epoch in which a change of the volume's state must be made, or 0 for any epoch.
+ * Without the option --epoch, a hook or a command under `ringfence run` is bound to its own
+ * leadership, so that it cannot modify the state of a later one.
+ */
+uint64_t committed_state_epoch(const char *volume, uint64_t option);
+
 #endif

@@ -138,7 +138,7 @@ static int commit_state_file(const char *volume, const char *file)
 		rc = control_init_request(&request, RF_CTL_STATE_PUT, volume);
 	if (rc)
 		return rc;
-	request.epoch = epoch;
+	request.epoch = committed_state_epoch(volume, epoch);
 	request.timeout_ms = wait_ms;
 	rc = control_query_data(&request, bytes, length, text);
 	out_note_change(!rc);

@@ -132,7 +132,7 @@ static int send_work_request(unsigned verb, const char *volume, const char *id,
 		rc = copy_work_field(arg.text, sizeof(arg.text), description, "text");
 	if (rc)
 		return rc;
-	request.epoch = epoch;
+	request.epoch = committed_state_epoch(volume, epoch);
 	request.timeout_ms = wait_ms;
 	rc = control_query_data(&request, &arg, sizeof(arg), text);
 	out_note_change(!rc && strcmp(text, "begun before"));
