@@ -20,6 +20,7 @@
 #include "daemon/faults/cluster_view.h"
 #include "daemon/faults/faults.h"
 #include "daemon/node/daemon.h"
+#include "daemon/node/data_path.h"
 #include "daemon/node/pause.h"
 #include "daemon/reload/reload.h"
 #include "daemon/state/leader_state.h"
@@ -195,7 +196,6 @@ static void send_device_rows(void *ctx, uint32_t volume, rf_control_row_fn row, 
 	const struct volume_state *m = &((struct daemon *)ctx)->volume_state[volume];
 	const struct rf_driver_facts *fence = find_data_path_fence(v);
 	uint32_t at = fence ? fence->can & RF_FENCE_AT_ANY : 0, count = v->devices;
-	char gate[RF_CONFIG_GATE_BYTES];
 
 	if (!count && rf_fencer_has(at, RF_CAP_USES_SERVER))
 		count = 1; /* This host has no local device for the volume, so report the URI of
@@ -206,13 +206,7 @@ static void send_device_rows(void *ctx, uint32_t volume, rf_control_row_fn row, 
 
 		if (v->missing_devices && !rf_bit_get(m->present_devices, i))
 			r.at |= RF_CTL_DEVICE_MISSING;
-		if (rf_fencer_has(at, RF_CAP_USES_SERVER))
-			snprintf(r.path, sizeof(r.path), "%s", rf_config_setting(v, "uri"));
-		else if (rf_fencer_has(at, RF_CAP_MAPS_DEVICE))
-			snprintf(r.path, sizeof(r.path), "/dev/mapper/%s",
-				 rf_config_gate(v, i, gate, sizeof(gate)));
-		else
-			snprintf(r.path, sizeof(r.path), "%s", rf_config_device(c, v, i));
+		rf_format_data_path(r.path, sizeof(r.path), c, v, i);
 		if (!row(client, &r, sizeof(r)))
 			return;
 	}

@@ -16,6 +16,7 @@
 #include "daemon/node/decision_text.h"
 #include "daemon/lib/log/log.h"
 #include "daemon/node/daemon.h"
+#include "daemon/node/data_path.h"
 #include "daemon/faults/faults.h"
 #include "dispatch.h"
 #include "client.h"
@@ -61,7 +62,8 @@ static void init_hook_call(struct rf_hooks_call *c, struct daemon *d, uint32_t v
 	snprintf(c->reason, sizeof(c->reason), "%s", reason);
 	snprintf(c->cluster, sizeof(c->cluster), "%s", d->config.cluster);
 	snprintf(c->volume_name, sizeof(c->volume_name), "%s", d->config.volume[volume].name);
-	snprintf(c->device, sizeof(c->device), "%s", d->config.volume[volume].device);
+	rf_format_data_path(c->device, sizeof(c->device), &d->config, &d->config.volume[volume],
+			    0);
 	snprintf(c->host, sizeof(c->host), "%s", d->host);
 }
 
@@ -107,7 +109,8 @@ int rf_hook_dispatch_leadership(struct daemon *d, uint32_t volume, const struct 
 	snprintf(c.cluster, sizeof(c.cluster), "%s", d->config.cluster);
 	snprintf(c.host, sizeof(c.host), "%s", d->host);
 	snprintf(c.volume_name, sizeof(c.volume_name), "%s", d->config.volume[volume].name);
-	snprintf(c.device, sizeof(c.device), "%s", d->config.volume[volume].device);
+	rf_format_data_path(c.device, sizeof(c.device), &d->config, &d->config.volume[volume],
+			    0);
 	snprintf(c.desc, sizeof(c.desc), "%s epoch %llu of %s: %s", c.event,
 		 (unsigned long long)c.epoch, c.volume_name, c.reason);
 	return rf_hooks_run(d->hooks, &c);

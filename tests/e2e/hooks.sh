@@ -35,6 +35,7 @@ hooks_of() {
 		esac
 		test \$1 != reconcile || cp "\$RINGFENCE_WORK_FILE" "$LAB/unfinished$1"
 		echo "\$1 \$2 \$3 \$4 \$RINGFENCE_REASON" >>"$LAB/events$1"
+		echo "\$RINGFENCE_DEVICE" >"$LAB/device$1"
 		echo "heard \$1"
 		test ! -e "$LAB/\$1-fails$1" || exit 5
 		trap '' TERM
@@ -86,6 +87,8 @@ forget
 
 # Clean handover: demote here, then reconcile and promote there; unfinished work is
 # handed over with it.
+expect "a hook gets the fenced path, not the device below it" \
+	[ "target $(cat "$LAB/device1")" = "$(tool 1 devices "$LAB_VOLUME")" ]
 expect_exit 0 tool 1 work begin "$LAB_VOLUME" move:3 "segment 3"
 must 12 "handover" tool 1 handover "$LAB_VOLUME" --to 2
 must 10 "node 2 leads" lab_is_leader 2
