@@ -135,7 +135,7 @@ static enum rf_refusal open_data_export(struct rf_target *t, struct rf_volume *v
 	 * writes. The leader's fencer process notices that the epoch has ended, and the nodes
 	 * hold a new election.
 	 */
-	if (!rf_restart_allows_epoch(t, v, o->epoch))
+	if (!rf_restart_allows_epoch(v, o->epoch))
 		return rf_volume_end_epoch(t, v, o) ? RF_REFUSE_ENDED : RF_REFUSE_SYNC;
 	why = switch_volume_epoch(t, v, o, RF_EPOCH_LOCK_SERVING);
 	if (why == RF_REFUSE_NONE)

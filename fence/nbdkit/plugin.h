@@ -171,20 +171,12 @@ struct rf_volume {
 	 */
 	atomic_ullong recorded_epoch;
 	pthread_mutex_t record_lock;
-	/* True if state-dir contained a `.served` file for the volume at startup. */
-	bool has_served_record;
 	/*
 	 * The epoch whose writes the previous nbdkit process synced when it shut down cleanly,
 	 * or 0 if there is none. No data of that epoch was lost, so its leader may keep writing
 	 * after the restart.
 	 */
 	uint64_t synced_epoch;
-	/*
-	 * True if the device's ID differs from the ID that `ringfence format` recorded. Such a
-	 * device is served only if the quorum area was formatted by an earlier release, which
-	 * did not set the STRICT flag.
-	 */
-	bool is_wrong_device;
 	struct rf_cache cache;
 	struct rf_epoch_lock epoch_lock;
 	/*
@@ -224,16 +216,6 @@ struct rf_target {
 	 */
 	struct rf_reject_counters refused;
 };
-
-/*
- * Returns true if the quorum area was formatted with the STRICT flag. The NBD server must then
- * refuse an unsafe configuration, such as a data device other than the one that `ringfence
- * format` recorded.
- */
-static inline bool rf_target_is_strict(const struct rf_target *t)
-{
-	return t->initial.area.super.compat & RF_COMPAT_STRICT;
-}
 
 /* Holds the state of one client connection to an export. */
 struct rf_export {
@@ -329,8 +311,7 @@ bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
  * Returns false if the previous server process may have lost writes that it had acknowledged to
  * that leader. The epoch must then end.
  */
-bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *v,
-			     uint64_t epoch);
+bool rf_restart_allows_epoch(const struct rf_volume *v, uint64_t epoch);
 /*
  * Prepares for a clean shutdown of the NBD server. Syncs the volume and records that no data
  * was lost, so that the current leader may keep writing after the server restarts.

@@ -61,21 +61,9 @@ bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 	return is_marked;
 }
 
-bool rf_restart_allows_epoch(const struct rf_target *t, const struct rf_volume *v,
-			     uint64_t epoch)
+bool rf_restart_allows_epoch(const struct rf_volume *v, uint64_t epoch)
 {
-	if (epoch > atomic_load(&v->pre_start_epoch))
-		return true;
-	if (v->has_served_record)
-		return epoch == v->synced_epoch;
-	/*
-	 * The volume has no `.served` state file, because the previous NBD server process had
-	 * no state-dir or ran an older software version. It is therefore unknown whether that
-	 * process synced its writes. Reject the leader's epoch, unless an older version
-	 * formatted the quorum area (no STRICT flag). The exception keeps an upgrade from
-	 * stopping a service.
-	 */
-	return !rf_target_is_strict(t);
+	return epoch > atomic_load(&v->pre_start_epoch) || epoch == v->synced_epoch;
 }
 
 void rf_restart_prepare(const struct rf_target *t, struct rf_volume *v)

@@ -84,25 +84,6 @@ static void append_write_loss_stat(char *text, const struct rf_target *target,
 	append_stat(text, "lost_writes=%s\nlost_advice=%s\n", rf_error_text(-error), advice);
 }
 
-/*
- * Appends a warning if the server's setup breaks the fencing guarantee. The fence driver passes
- * the text to the daemon, so the text must fit in RF_FENCE_TEXT_BYTES.
- */
-static void append_unsafe_stat(char *text, const struct rf_target *target,
-			       const struct rf_volume *v)
-{
-	if (v->is_wrong_device)
-		append_stat(text, "unsafe=The NBD server's device is not the one that was "
-				  "formatted. Correct volume= on the server, or add "
-				  "accept-device= as its log shows.\n");
-	else if (!target->state_dir && !rf_target_is_strict(target))
-		append_stat(
-			text,
-			"unsafe=The NBD server has no state-dir, so it cannot detect writes "
-			"lost in "
-			"a crash or power cut. Restart it with state-dir=DIR.\n");
-}
-
 static void append_refused_stat(char *text, const char *prefix,
 				const struct rf_reject_counters *counters)
 {
@@ -127,7 +108,6 @@ size_t rf_stat_format(struct rf_target *target, struct rf_volume *v,
 		    rf_uuid_hex(rf_super_origin(&target->initial.area.super)));
 	append_owner_stat(text, v);
 	append_write_loss_stat(text, target, v);
-	append_unsafe_stat(text, target, v);
 	/*
 	 * Before the cluster moves to a new quorum area, the fencer asks whether the NBD server
 	 * can open that area (RF_FENCE_PREPARE and RF_FENCE_MOVE). The fencer encodes its

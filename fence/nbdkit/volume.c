@@ -162,18 +162,12 @@ static int check_device_identity(const struct rf_target *t, struct rf_volume *v,
 
 	if (rf_descriptor_matches_device(t, desc, v->device->fd, id))
 		return 0;
-	report_device_error(v, v->device->path, err, err_bytes, 0,
-			    "The device has identity %s, but the volume was formatted on %s. "
-			    "It may be a snapshot, a clone or the wrong LUN. Correct the path, "
-			    "or add accept-device=%s if this is the right device.",
-			    id, desc->device_id, id);
-	if (rf_target_is_strict(t))
-		return -EMEDIUMTYPE;
-	nbdkit_error("%s Continuing with this device, because the quorum area was formatted by "
-		     "an earlier release that did not enforce device identities.",
-		     err);
-	v->is_wrong_device = true;
-	return 0;
+	return report_device_error(
+		v, v->device->path, err, err_bytes, -EMEDIUMTYPE,
+		"The device has identity %s, but the volume was formatted on %s. "
+		"It may be a snapshot, a clone or the wrong LUN. Correct the path, "
+		"or add accept-device=%s if this is the right device.",
+		id, desc->device_id, id);
 }
 
 /*
@@ -280,7 +274,6 @@ static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 				       err_bytes);
 	if (rc)
 		return rc;
-	v->has_served_record = served.epoch != 0;
 	v->synced_epoch = status == RF_SERVED_UNSYNCED ? 0 : served.epoch;
 	if (status == RF_SERVED_UNSYNCED && served.epoch > ended.epoch) {
 		nbdkit_error("volume %s: The previous server process did not record a final "

@@ -155,7 +155,6 @@ static void test_epoch_survives_upgrade(void **state)
 	FILE *f;
 
 	(void)state;
-	lab_set_strict(&lab);
 	start_with_state();
 	write_and_close(claim_and_connect(1));
 	lab_stop(&lab);
@@ -169,10 +168,9 @@ static void test_epoch_survives_upgrade(void **state)
 	write_and_close(open_data_connection(1));
 }
 
-static void test_strict_area_needs_record(void **state)
+static void test_epoch_needs_record_to_resume(void **state)
 {
 	(void)state;
-	lab_set_strict(&lab);
 	assert_true(lab_serve(&lab, NULL, false));
 	write_and_close(claim_and_connect(1));
 	lab_stop(&lab);
@@ -384,7 +382,7 @@ int main(void)
 		T(test_cache_is_dropped_after_foreign_epoch),
 		T(test_epoch_survives_only_clean_restart),
 		T(test_epoch_survives_upgrade),
-		T(test_strict_area_needs_record),
+		T(test_epoch_needs_record_to_resume),
 		T(test_superseded_epoch_ends),
 		TCP(test_late_write_is_refused),
 		TCP(test_late_backlog_is_refused),

@@ -261,7 +261,7 @@ static void test_target_restart(void **state)
 	uint64_t refused;
 
 	(void)state;
-	assert_true(lab_serve(&lab, NULL, false));
+	assert_true(lab_resume(&lab, 0));
 	lab_epoch(&lab, -1, 1, 1, A, RF_EPOCH_CLAIMED);
 	f = start_target(&lab, 1, "10000");
 	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
@@ -272,7 +272,7 @@ static void test_target_restart(void **state)
 	lab_stop(&lab);
 	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_FAILED);
 	lab_slot(&lab, -1, 1, A, true);
-	assert_true(lab_serve(&lab, NULL, false));
+	assert_true(lab_resume(&lab, 1));
 	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 1).result, RF_FENCE_OK);
 	assert_true(lab_stat_is(&lab, "state", "serving"));
 	/* its counters begin anew, those told to the daemon go on */
@@ -529,8 +529,7 @@ static void test_lost_writes(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	assert_int_equal(r.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_CAN_EXPECT |
-					RF_FENCE_AT_TARGET | RF_FENCE_UNSAFE);
-	assert_non_null(strstr(r.text, "no state-dir"));
+					RF_FENCE_AT_TARGET);
 	stop_fencer(&f);
 	lab_stop(&lab);
 	medium_remove(&m);

@@ -170,12 +170,6 @@ static void format_area(struct lab *lab)
 		format_volume(lab, record, i);
 }
 
-void lab_set_strict(struct lab *lab)
-{
-	lab->super.compat |= RF_COMPAT_STRICT;
-	format_area(lab);
-}
-
 static void make_file(const char *path, uint64_t bytes, int *keep)
 {
 	int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -385,6 +379,20 @@ bool lab_serve(struct lab *lab, const char *const *extra, bool slow)
 		lab_poll_delay();
 	}
 	return true;
+}
+
+bool lab_resume(struct lab *lab, uint64_t epoch)
+{
+	char param[320], path[400];
+	FILE *f;
+
+	snprintf(param, sizeof(param), "state-dir=%s", lab->dir);
+	snprintf(path, sizeof(path), "%s/a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5a5-0.served", lab->dir);
+	f = fopen(path, "we");
+	assert_non_null(f);
+	fprintf(f, "rf-served-1 %llu 1 0000000000000001 0\n", (unsigned long long)epoch);
+	assert_int_equal(fclose(f), 0);
+	return lab_serve(lab, (const char *[]){param, NULL}, false);
 }
 
 void lab_stop(struct lab *lab)

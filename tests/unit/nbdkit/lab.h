@@ -42,8 +42,6 @@ bool lab_can_run(void);
 /* Creates a lab with 1, 3 or 5 quorum disks and the volumes "v0" and "v1". */
 void lab_make(struct lab *lab, unsigned disks);
 void lab_remove(struct lab *lab);
-/* Format the area again, with RF_COMPAT_STRICT. */
-void lab_set_strict(struct lab *lab);
 
 /*
  * Starts nbdkit, and returns false if it fails to start. `extra` is NULL or a NULL-terminated
@@ -51,6 +49,8 @@ void lab_set_strict(struct lab *lab);
  * file lab->gate exists.
  */
 bool lab_serve(struct lab *lab, const char *const *extra, bool slow);
+/* Starts nbdkit with the state-dir that a clean shutdown in this epoch of volume 0 leaves. */
+bool lab_resume(struct lab *lab, uint64_t epoch);
 void lab_stop(struct lab *lab);
 /* Returns true if a line of the server's log contains `text`. */
 bool lab_log_contains(const struct lab *lab, const char *text);

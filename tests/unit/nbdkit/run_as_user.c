@@ -37,9 +37,8 @@ static void test_own_file(void **state)
 	(void)state;
 	assert_int_equal(chown(lab.key, NOBODY, (gid_t)-1), 0);
 	assert_int_equal(chmod(lab.dir, 0711), 0);
-	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
-	lab_slot(&lab, -1, 1, A, true);
 	assert_true(lab_serve(&lab, as_nobody, false));
+	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
 	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
 	rotate_key(9);
 	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
@@ -52,9 +51,8 @@ static void test_own_file(void **state)
 static void test_file_of_root(void **state)
 {
 	(void)state;
-	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
-	lab_slot(&lab, -1, 1, A, true);
 	assert_true(lab_serve(&lab, as_nobody, false));
+	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
 	LAB_WAIT(lab_log_contains(&lab, "uid 65534 and will not detect key changes"));
 	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
 }

@@ -32,8 +32,7 @@ static void test_server_unavailable(void **state)
 	assert_true(lab_serve(&lab, NULL, false));
 	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
 	assert_int_equal(r.can, RF_FENCE_CAN_EVICT | RF_FENCE_CAN_DRAIN | RF_FENCE_CAN_EXPECT |
-					RF_FENCE_AT_TARGET | RF_FENCE_UNSAFE);
-	assert_non_null(strstr(r.text, "no state-dir"));
+					RF_FENCE_AT_TARGET);
 	lab_epoch(&lab, -1, 2, 1, A, RF_EPOCH_CLAIMED);
 	assert_int_equal(call_fencer(&f, RF_FENCE_GRANT, 1, A, 2).result, RF_FENCE_OK);
 

@@ -20,7 +20,7 @@ static void test_restart(void **state)
 
 	(void)state;
 	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
-	assert_true(lab_serve(&lab, NULL, false));
+	assert_true(lab_resume(&lab, 7));
 	assert_int_equal(lab_stat(&lab, "epoch"), 7);
 	assert_int_equal(lab_stat(&lab, "disk_epoch"), 7);
 	assert_int_equal(lab_stat(&lab, "disk_node"), 1);
@@ -88,7 +88,7 @@ static void test_disk_missing(void **state)
 	(void)state;
 	lab_epoch(&lab, 1, 1, 1, A, RF_EPOCH_CLAIMED);
 	assert_int_equal(unlink(lab.area[0]), 0);
-	assert_true(lab_serve(&lab, NULL, false));
+	assert_true(lab_resume(&lab, 1));
 	lab_slot(&lab, -1, 1, A, true);
 	a = require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
 	nbd_close(a);
@@ -144,7 +144,7 @@ static void test_corrupt_ballot(void **state)
 	nbd_close(a);
 	nbd_close(b);
 	lab_stop(&lab);
-	assert_true(lab_serve(&lab, NULL, false));
+	assert_true(lab_resume(&lab, 7));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 7));
 	assert_int_equal(lab_stat(&lab, "refused_unreadable"), 1);
 	lab_ballot(&lab, -1, 4, 0, 0); /* its owner wrote it again */
@@ -161,7 +161,7 @@ static void test_corrupt_ballot_at_start(void **state)
 	(void)state;
 	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
 	corrupt_ballot(-1, 4);
-	assert_true(lab_serve(&lab, NULL, false));
+	assert_true(lab_resume(&lab, 8));
 	lab_ballot(&lab, -1, 4, 8, 1u << RF_BALLOT_NODE_BITS | 4);
 	lab_epoch(&lab, -1, 8, 4, C, RF_EPOCH_CLAIMED);
 	assert_null(lab_open(&lab, RF_CONN_DATA, 4, C, 8)); /* served before the start? */
@@ -177,7 +177,7 @@ static void test_corrupt_ballot_on_one_disk(void **state)
 	lab_epoch(&lab, -1, 7, 1, A, RF_EPOCH_CLAIMED);
 	lab_slot(&lab, -1, 1, A, true);
 	corrupt_ballot(0, 4);
-	assert_true(lab_serve(&lab, NULL, false));
+	assert_true(lab_resume(&lab, 7));
 	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 7)));
 	lab_epoch(&lab, -1, 8, 2, B, RF_EPOCH_CLAIMED);
 	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 2, B, 8)));
