@@ -307,7 +307,7 @@ static uint32_t strip_device_suffix(char *name)
 	char *dot = strrchr(name, '.');
 	size_t digits = dot ? strspn(dot + 1, "0123456789") : 0;
 
-	if (!digits || digits > 2 || dot[1 + digits] || dot[1] == '0')
+	if (!digits || digits > 3 || dot[1 + digits] || dot[1] == '0')
 		return 1;
 	*dot = 0;
 	return (uint32_t)strtoul(dot + 1, NULL, 10);

@@ -106,6 +106,28 @@ static void test_cache_is_dropped_after_foreign_epoch(void **state)
 	nbd_close(first);
 }
 
+static void test_last_device_opens(void **state)
+{
+	static char paths[RF_DEVICES_MAX * 300];
+	char name[RF_CONN_NAME_BYTES], *end = paths + sprintf(paths, "volume=v1:");
+	struct rf_conn conn = {.kind = RF_CONN_STAT, .volume = 1, .node = 1};
+
+	(void)state;
+	for (unsigned i = 1; i <= RF_DEVICES_MAX; i++) {
+		char *path = end;
+
+		end += sprintf(path, "%s/%u", lab.dir, i);
+		assert_int_equal(close(creat(path, 0600)), 0);
+		assert_int_equal(truncate(path, LAB_DATA_BYTES), 0);
+		*end++ = ',';
+	}
+	end[-1] = 0;
+	assert_true(lab_serve(&lab, (const char *[]){paths, NULL}, false));
+	memcpy(conn.area, rf_super_origin(&lab.super), RF_UUID_BYTES);
+	rf_conn_name(name, &conn, &lab.keys);
+	nbd_close(require_connection(lab_open_name(&lab, strcat(name, ".128"))));
+}
+
 /* ---- restarts ---- */
 
 static void start_with_state(void)
@@ -380,6 +402,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		T(test_cache_is_dropped_after_foreign_epoch),
+		T(test_last_device_opens),
 		T(test_epoch_survives_only_clean_restart),
 		T(test_epoch_survives_upgrade),
 		T(test_epoch_needs_record_to_resume),
