@@ -4,10 +4,12 @@
  *
  * The program overwrites both exports. In each round, it runs the same requests against each
  * server for a short time, so that other activity on the machine affects both alike. It prints
- * the median ratio of the rounds and its 95 % confidence interval.
+ * the median ratio of the rounds and its 95 % confidence interval. If CONNECTIONS is set in the
+ * environment, the requests in flight to the baseline are spread over that many connections.
  */
 #include <err.h>
 #include <libnbd.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +22,7 @@
 #define MEASURE_S 0.02
 #define ROUNDS_MIN 6
 #define ROUNDS_MAX 10000
+#define CONNECTIONS_MAX 16
 
 enum operation { READ, WRITE, WRITE_FUA, WRITE_FLUSH, ZERO, TRIM };
 
@@ -39,6 +42,7 @@ static const struct load {
 };
 
 static char buffer[LARGE];
+static int baseline_connections = 1;
 
 static double read_clock_s(void)
 {
@@ -84,8 +88,8 @@ static int64_t submit_request(struct nbd_handle *nbd, const struct load *load, u
 	}
 }
 
-/* Runs a load at random offsets and returns the number of requests per second. */
-static double run_load(struct nbd_handle *nbd, const struct load *load, double seconds)
+/* Runs a load at random offsets and returns the number of requests. */
+static unsigned run_load(struct nbd_handle *nbd, const struct load *load, double seconds)
 {
 	uint64_t blocks = (uint64_t)require_success(nbd_get_size(nbd)) / load->bytes;
 	double start = read_clock_s();
@@ -102,23 +106,54 @@ static double run_load(struct nbd_handle *nbd, const struct load *load, double s
 	} while (read_clock_s() - start < seconds);
 	while (nbd_aio_in_flight(nbd) > 0)
 		require_success(nbd_poll(nbd, -1));
-	return requests / (read_clock_s() - start);
+	return requests;
+}
+
+struct client {
+	pthread_t thread;
+	struct nbd_handle *nbd;
+	struct load load;
+	unsigned requests;
+};
+
+static void *run_client(void *data)
+{
+	struct client *c = data;
+
+	c->requests = run_load(c->nbd, &c->load, MEASURE_S);
+	return NULL;
 }
 
 /*
- * Returns the requests per second of one server. Each call uses a new connection, so that the
+ * Returns the requests per second of one server. Each call uses new connections, so that the
  * placement of the server's threads and buffers does not favour one server for a whole run.
  */
-static double measure_server(const char *uri, const struct load *load)
+static double measure_server(const char *uri, const struct load *load, int connections)
 {
-	struct nbd_handle *nbd = nbd_create();
-	double rate;
+	const int count = connections < load->depth ? connections : load->depth;
+	struct client clients[CONNECTIONS_MAX], *c;
+	unsigned requests = 0;
+	double start, rate;
 
-	require_success(nbd ? nbd_connect_uri(nbd, uri) : -1);
-	run_load(nbd, load, WARM_UP_S);
-	rate = run_load(nbd, load, MEASURE_S);
-	require_success(nbd_shutdown(nbd, 0));
-	nbd_close(nbd);
+	for (c = clients; c < clients + count; c++) {
+		*c = (struct client){.nbd = nbd_create(), .load = *load};
+		c->load.depth /= count;
+		require_success(c->nbd ? nbd_connect_uri(c->nbd, uri) : -1);
+		run_load(c->nbd, &c->load, WARM_UP_S);
+	}
+	start = read_clock_s();
+	for (c = clients; c < clients + count; c++)
+		if (pthread_create(&c->thread, NULL, run_client, c))
+			errx(1, "Failed to start a thread");
+	for (c = clients; c < clients + count; c++) {
+		pthread_join(c->thread, NULL);
+		requests += c->requests;
+	}
+	rate = requests / (read_clock_s() - start);
+	for (c = clients; c < clients + count; c++) {
+		require_success(nbd_shutdown(c->nbd, 0));
+		nbd_close(c->nbd);
+	}
 	return rate;
 }
 
@@ -139,6 +174,7 @@ static double sort_for_median(double *values, int count)
 /* Prints the result of one load and returns the median ratio. */
 static double compare_servers(char *const uri[2], const struct load *load, int rounds)
 {
+	const int connections[2] = {1, baseline_connections};
 	static double rates[2][ROUNDS_MAX], ratios[ROUNDS_MAX];
 	int margin = 0;
 	double ratio;
@@ -146,8 +182,8 @@ static double compare_servers(char *const uri[2], const struct load *load, int r
 	for (int round = 0; round < rounds; round++) {
 		int first = round % 2;
 
-		rates[first][round] = measure_server(uri[first], load);
-		rates[!first][round] = measure_server(uri[!first], load);
+		rates[first][round] = measure_server(uri[first], load, connections[first]);
+		rates[!first][round] = measure_server(uri[!first], load, connections[!first]);
 		ratios[round] = rates[0][round] / rates[1][round];
 	}
 	ratio = sort_for_median(ratios, rounds);
@@ -182,6 +218,10 @@ int main(int argc, char **argv)
 		     "Usage: rf-nbd-compare ROUNDS URI BASELINE-URI [LOAD...], with %d to %d "
 		     "rounds",
 		     ROUNDS_MIN, ROUNDS_MAX);
+	if (getenv("CONNECTIONS"))
+		baseline_connections = atoi(getenv("CONNECTIONS"));
+	if (baseline_connections < 1 || baseline_connections > CONNECTIONS_MAX)
+		errx(2, "CONNECTIONS: Invalid value. Use 1 to %d", CONNECTIONS_MAX);
 	memset(buffer, 1, sizeof(buffer));
 	for (int i = 0; i < count; i++) {
 		double ratio = compare_servers(
