@@ -62,7 +62,7 @@ lead san-a
 does san-a "dd if=area.img of=/dev/mapper/san bs=1M count=1 oflag=direct"
 must 20 "the old copy is noticed" on each "(ringfence status || :) | grep disk-put-back"
 does each "systemctl stop ringfenced"
-does san-a "ringfence repair --all-stopped --above 1000"
+does san-a "ringfence repair --yes --all-stopped --above 1000"
 does each "systemctl start ringfenced"
 data_is_whole san-a
 does san-a "ringfence --json leader vol0 | jq -en 'input | [.. | .epoch? | numbers][0] > 1000'"
