@@ -47,9 +47,11 @@ expect "the file is intact" grep -qx precious "$LAB/file"
 
 # A client can start the proxy itself.
 head -c 4M /dev/urandom >"$LAB/random"
-expect_exit 0 nbdcopy --flush -- "$LAB/random" [ "${proxy[@]}" vol0 ]
+expect_exit 0 tool 1 run vol0 -- nbdcopy --flush -- "$LAB/random" [ "${proxy[@]}" vol0 ]
 expect "the medium has the data" cmp "$LAB/random" <(medium 1024)
 expect "the data is read back" cmp -n 4M "$LAB/random" <(nbdcopy -- [ "${proxy[@]}" vol0 ] - 2>/dev/null)
+lab_mount_nbd "$LAB/disk" [ "${proxy[@]}" vol0 ]
+expect "nbdfuse reads the data" cmp -n 4M "$LAB/random" "$LAB/disk"
 
 # The socket of a killed proxy is reused, and that of a running proxy is not.
 start_proxy a
