@@ -15,8 +15,9 @@ count_warnings() {
 
 disks_begin
 mkdir "$LAB/bin" "$LAB/default"
-expect "1.32.5 is reported" [ "$(count_warnings 1.32.5 'LISTEN="--ipaddr ::1"')" = 1 ]
-expect "a comment does not count" [ "$(count_warnings '1.32.4 (Example)' '# LISTEN=--threads=1')" = 1 ]
-expect "16 threads do not count" [ "$(count_warnings 1.32.5 'LISTEN=--threads=16')" = 1 ]
+expect "the default is safe" [ "$(count_warnings 1.32.5 'LISTEN="--ipaddr ::1"')" = 0 ]
+expect "a comment does not count" [ "$(count_warnings 1.32.5 '# LISTEN=--threads=4')" = 0 ]
+expect "4 threads are reported" [ "$(count_warnings '1.32.4 (Example)' 'LISTEN="-t 4"')" = 1 ]
+expect "16 threads are reported" [ "$(count_warnings 1.32.5 'LISTEN=--threads=16')" = 1 ]
 expect "one thread is safe" [ "$(count_warnings 1.32.5 'LISTEN="--ipaddr ::1 --threads=1"')" = 0 ]
-expect "1.34.0 is safe" [ "$(count_warnings 1.34.0 '')" = 0 ]
+expect "1.34.0 is safe" [ "$(count_warnings 1.34.0 'LISTEN=--threads=16')" = 0 ]

@@ -10,10 +10,11 @@
 #define TARGET_SETTINGS "/etc/default/ringfence-target"
 #define COMMAND_MS 5000u
 
-static bool has_one_thread(void)
+/* Returns true if the settings override the single thread that the unit selects. */
+static bool has_more_threads(void)
 {
 	const struct host_command search = {
-		.argv = HOST_ARGV("grep", "-Eq", "^[^#]*(--threads[= ]|-t *)1([^0-9]|$)",
+		.argv = HOST_ARGV("grep", "-Eq", "^[^#]*(--threads[= ]|-t *)([02-9]|1[0-9])",
 				  TARGET_SETTINGS),
 		.timeout_ms = COMMAND_MS};
 
@@ -41,11 +42,10 @@ void doctor_check_nbd_server(void)
 		return;
 	if (!host_run(hosts_local(), &query, &output) &&
 	    sscanf(output.text, "nbdkit %15s", version) == 1 && aborts_on_disconnect(version) &&
-	    !has_one_thread())
+	    has_more_threads())
 		doctor_report(DOCTOR_WARN, "nbd-server", NULL,
-			      "Upgrade to nbdkit 1.34 or later. Otherwise add --threads=1 to "
-			      "LISTEN in " TARGET_SETTINGS
-			      ", which slows down parallel requests.",
+			      "Upgrade to nbdkit 1.34 or later, or remove --threads from "
+			      "LISTEN in " TARGET_SETTINGS ".",
 			      "nbdkit %s can abort when a client disconnects with requests in "
 			      "flight. That ends the epochs of all its volumes.",
 			      version);
