@@ -297,10 +297,9 @@ def check_power_loss() -> None:
     wait_until_booted(B)
     inflight = B.query("timing")["inflight_ms"] / 1000
     print(f"b joined {measure_join(B):.0f} s after it had found its storage. The in-flight time is {inflight:.0f} s.")
-    # The host does not wait for the queues of its dead kernel (rule DEAD_KERNEL).
+    # A virtual machine can run twice, so only its uptime counts towards the in-flight time (rule BOOT_REMAINDER).
     uptime = read_event_uptime(B, "joined")
-    require(B.query("timing")["slot_timeout_ms"] / 1000 <= uptime < inflight,
-            f"b joined at an uptime of {uptime:.1f} s, which is not between the slot timeout and the in-flight time.")
+    require(uptime >= inflight, f"b joined at an uptime of {uptime:.1f} s, before the in-flight time had passed.")
     expect_locked(B, "b")
     writer.expect_no_errors()
     writer.stop()
