@@ -38,12 +38,12 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	switch ((enum rf_admin)e->admin.verb) {
 	case RF_ADMIN_RESIGN:
 		if (leads)
-			rf_leadership_lose(c, v, RF_CAUSE_RESIGNED, 0);
+			rf_stop_begin(c, v, RF_CAUSE_RESIGNED, 0);
 		break;
 	case RF_ADMIN_HANDOVER:
 		if (leads && !rf_super_is_pool(&c->super) && e->admin.node - 1 < c->nodes &&
 		    e->admin.node != c->me)
-			rf_leadership_lose(c, v, RF_CAUSE_HANDOVER, e->admin.node);
+			rf_stop_begin(c, v, RF_CAUSE_HANDOVER, e->admin.node);
 		break;
 	case RF_ADMIN_PAUSE:
 	case RF_ADMIN_RESUME:
@@ -104,8 +104,8 @@ void rf_admin_on_mailbox(struct rf_core *c, const struct rf_mailbox *m)
 
 /*
  * Give up the leadership of all volumes when the daemon shuts down or `ringfence fence` has
- * asked this node to stop. The node acknowledges such a stop request on the quorum disks after
- * all its writes have drained (rule ORDER).
+ * asked this node to stop. Such a stop request does not wait for the programs, and the node
+ * acknowledges it on the quorum disks after all its writes have drained (rule ORDER).
  */
 void rf_admin_advance(struct rf_core *c)
 {
@@ -114,8 +114,12 @@ void rf_admin_advance(struct rf_core *c)
 	if (!c->admin.is_leaving && !c->admin.pending_stop_seq)
 		return;
 	rf_each_volume (c, v) {
-		rf_leadership_lose(
-			c, v, c->admin.is_leaving ? RF_CAUSE_SHUTDOWN : RF_CAUSE_ORDERED, 0);
+		if (c->admin.pending_stop_seq)
+			rf_leadership_lose(
+				c, v,
+				c->admin.is_leaving ? RF_CAUSE_SHUTDOWN : RF_CAUSE_ORDERED, 0);
+		else
+			rf_stop_begin(c, v, RF_CAUSE_SHUTDOWN, 0);
 		busy |= v->role == RF_ROLE_CLOSING || v->earlier.is_open;
 	}
 	if (busy || !c->admin.pending_stop_seq)

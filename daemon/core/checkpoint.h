@@ -55,6 +55,7 @@ struct rf_checkpoint_volume {
 	bool work_started; /* Hooks or client programs may have run under this leadership. */
 	/* The node is the active leader, and its promote hook has been started. */
 	bool active;
+	uint8_t handover_to; /* The target of the orderly stop of an active leader; 0 = none. */
 };
 
 struct rf_core_checkpoint {

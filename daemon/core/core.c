@@ -67,7 +67,7 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 	struct volume *v = find_volume(c, e->fence.volume);
 
 	if (e->kind == RF_EV_FENCE || e->kind == RF_EV_HOOK || e->kind == RF_EV_WORK_STOPPED ||
-	    e->kind == RF_EV_HISTORY)
+	    e->kind == RF_EV_HISTORY || e->kind == RF_EV_STOP)
 		rf_step_set_scope(c, v);
 	switch (e->kind) {
 	case RF_EV_TICK:
@@ -91,6 +91,10 @@ static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 	case RF_EV_WORK_STOPPED:
 		if (v)
 			rf_leadership_on_quiet(v, e->quiet.epoch);
+		break;
+	case RF_EV_STOP:
+		if (v)
+			rf_stop_on_event(c, v, e);
 		break;
 	case RF_EV_ADMIN:
 		rf_admin_on_command(c, find_volume(c, e->admin.volume), e);
@@ -135,6 +139,7 @@ static void advance_volume(struct rf_core *c, struct volume *v)
 {
 	rf_leadership_check(c, v);
 	rf_policy_advance(c, v);
+	rf_stop_advance(c, v);
 	rf_eviction_advance(c, v);
 	rf_earlier_gate_advance(c, v);
 	rf_declaration_advance(c, v);

@@ -203,7 +203,8 @@ enum rf_event_kind {
 	RF_EV_LOCK,       /* The host requests, converts or releases a lock of its pool. */
 	RF_EV_PRESENCE,   /* A host that uses a volume of this area has reported its rank. */
 	RF_EV_OBSTACLE,   /* The status report of this node or of a peer has changed. */
-	RF_EV_LAST = RF_EV_OBSTACLE,
+	RF_EV_STOP,       /* The stop that RF_DO_STOP has requested continues or has ended. */
+	RF_EV_LAST = RF_EV_STOP,
 };
 
 enum rf_admin {
@@ -307,6 +308,11 @@ struct rf_event {
 			uint64_t epoch;
 		} quiet;
 		struct {
+			uint32_t volume;
+			uint64_t epoch;
+			bool is_done;
+		} stop;
+		struct {
 			uint32_t verb, volume, node;
 			const uint8_t *data;
 			uint32_t len;
@@ -404,6 +410,11 @@ enum rf_effect_kind {
 	RF_DO_LOCK, /* Report the result of a lock request. */
 	/* Stop all work under this leadership. Report completion with RF_EV_WORK_STOPPED. */
 	RF_DO_CANCEL,
+	/*
+	 * Stop the programs and write the caches back, while the gate stays open. Report the
+	 * progress and the end with RF_EV_STOP. RF_DO_CANCEL aborts the stop.
+	 */
+	RF_DO_STOP,
 	RF_DO_HOOK, /* Run the hooks of one type. Report the result with RF_EV_HOOK. */
 	RF_DO_SEND, /* Send a datagram. */
 	/* Prepare the datagram that notifies the other nodes if this daemon exits. */
@@ -484,6 +495,10 @@ struct rf_effect {
 			uint32_t volume;
 			uint64_t epoch;
 		} cancel;
+		struct rf_stop_request {
+			uint32_t volume, cause;
+			uint64_t epoch;
+		} stop;
 		struct {
 			uint32_t volume, hook;
 			uint64_t epoch, prev_epoch, deadline_ns;
@@ -661,6 +676,8 @@ struct rf_core_volume {
 	bool is_leader_open;
 	/* All epochs below this one are known to be fenced (rule LOCK_FENCED). */
 	uint64_t fenced_below;
+	/* While the leader stops its programs, why it gives the volume up; otherwise 0. */
+	uint32_t stop_cause;
 	/* While the leadership is ending, the ID of the handover target; 0 = none. */
 	uint32_t handed_to;
 	/* The node delays its next campaign because its fence or reconcile hook failed. */

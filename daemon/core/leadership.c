@@ -8,9 +8,9 @@
  * 3. loads the committed state and runs the reconcile hook,
  * 4. becomes the active leader and runs the promote hook.
  *
- * When the leadership ends, the node:
+ * A voluntary end begins with the orderly stop of stop.c. When the leadership ends, the node:
  * 1. revokes its write access and drains its writes,
- * 2. stops all work and runs the demote hook,
+ * 2. stops all remaining work and runs the demote hook,
  * 3. flushes the page cache,
  * 4. records in its slot on the quorum disks that it has stopped writing,
  * 5. marks the epoch as released, unless a newer epoch exists.
@@ -179,14 +179,15 @@ void rf_leadership_on_hook(struct rf_core *c, struct volume *v, uint32_t hook, u
 		return;
 	if (v->role == RF_ROLE_CLOSING) {
 		v->closing.hooks &= (uint8_t)~HOOK_BIT(hook);
-	} else if (v->role == RF_ROLE_RECONCILING && hook == RF_HOOK_RECONCILE) {
+	} else if (v->role == RF_ROLE_RECONCILING && hook == RF_HOOK_RECONCILE &&
+		   !v->stop.cause) {
 		if (status == 0) {
 			become_active(c, v);
 			return;
 		}
 		rf_emit_own_decision(c, v, RF_DECISION_RECONCILE_FAILED,
 				     (uint64_t)(int64_t)status, 0);
-		rf_leadership_lose(c, v, RF_CAUSE_RECONCILE, 0);
+		rf_stop_begin(c, v, RF_CAUSE_RECONCILE, 0);
 	}
 }
 
@@ -262,10 +263,11 @@ void rf_leadership_lose(struct rf_core *c, struct volume *v, enum rf_cause cause
 	v->leadership.history.end_reason =
 		v->policy.given_up_epoch == v->leadership.epoch ? cause : RF_CAUSE_NONE;
 	v->leadership.history.end_cause = rf_cause_is_health(cause) ? RF_CAUSE_HANDOVER : cause;
+	rf_stop_on_closing(v);
 	rf_lease_on_closing(v);
 	rf_impairment_on_closing(v);
 	rf_holdoff_on_closing(c, v);
-	/* Close the write gate before stopping any service (rule GATE_FIRST). */
+	/* Close the write gate before stopping the remaining work (rule GATE_FIRST). */
 	revoke_epoch(c, v);
 	if (to)
 		rf_campaign_nominate(c, v);

@@ -208,6 +208,11 @@ static enum rf_policy_verdict evaluate_impairment(const struct rf_core *c,
 	return RF_POLICY_GIVE_UP;
 }
 
+static bool is_storage_fault(enum rf_impairment_kind kind)
+{
+	return kind <= RF_IMPAIRED_FENCE;
+}
+
 static void give_up_volume(struct rf_core *c, struct volume *v, uint32_t to)
 {
 	enum rf_cause cause = impairment_types[v->policy.kind].cause;
@@ -222,8 +227,11 @@ static void give_up_volume(struct rf_core *c, struct volume *v, uint32_t to)
 				     c->impaired.alive);
 	}
 	rf_emit_own_decision(c, v, RF_DECISION_IMPAIRED, v->policy.kind, to);
-	rf_leadership_lose(c, v, cause, to);
-	rf_assert(v->role == RF_ROLE_CLOSING);
+	if (is_storage_fault(v->policy.kind))
+		rf_leadership_lose(c, v, cause, to);
+	else
+		rf_stop_begin(c, v, cause, to);
+	rf_assert(v->role == RF_ROLE_CLOSING || v->stop.cause);
 }
 
 void rf_policy_advance(struct rf_core *c, struct volume *v)
@@ -236,8 +244,11 @@ void rf_policy_advance(struct rf_core *c, struct volume *v)
 		return;
 	for (enum rf_impairment_kind kind = 0; kind < RF_IMPAIRMENTS; kind++) {
 		uint32_t to = 0;
-		enum rf_policy_verdict verdict = evaluate_impairment(c, v, kind, &to);
+		enum rf_policy_verdict verdict = RF_POLICY_UNIMPAIRED;
 
+		/* Only a loss of storage interrupts an orderly stop. */
+		if (!v->stop.cause || is_storage_fault(kind))
+			verdict = evaluate_impairment(c, v, kind, &to);
 		if (verdict <= v->policy.verdict)
 			continue;
 		v->policy.verdict = verdict;

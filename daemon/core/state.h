@@ -54,6 +54,7 @@
 #include "self_repair.h"
 #include "sharing.h"
 #include "step.h"
+#include "stop.h"
 
 /*
  * A newly started daemon continues its sequence numbers at the highest number that it has read
@@ -97,6 +98,7 @@ struct volume {
 	/* These members hold the state of this node's leadership of the volume. */
 	enum rf_role role;             /* leadership.c */
 	struct leadership leadership;  /* leadership.c */
+	struct stop stop;              /* stop.c */
 	struct closing closing;        /* leadership.c */
 	struct exclusion exclusion;    /* exclusion.c */
 	struct rf_epoch sector_record; /* exclusion.c */

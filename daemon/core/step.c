@@ -43,11 +43,13 @@ void rf_step_set_scope(struct rf_core *c, struct volume *v)
 
 /*
  * Return true if the queued action `e` must be dropped because this node has lost the
- * leadership since queuing it. This applies to requests for write access and to requests to
- * fence the old leader.
+ * leadership since queuing it. This applies to requests for write access, to requests to
+ * fence the old leader, and to the orderly stop.
  */
 static bool is_effect_withdrawn(const struct rf_core *c, const struct rf_effect *e)
 {
+	if (e->kind == RF_DO_STOP)
+		return !rf_owns_epoch(&c->volume[e->stop.volume]);
 	return (e->kind == RF_DO_GRANT || e->kind == RF_DO_EVICT) &&
 	       !rf_owns_epoch(&c->volume[e->fence.volume]);
 }

@@ -87,7 +87,7 @@ static bool is_unconditional_effect(enum rf_effect_kind kind)
 {
 	return kind == RF_DO_REVOKE || kind == RF_DO_HALT || kind == RF_DO_IO ||
 	       kind == RF_DO_CANCEL || kind == RF_DO_FLUSH || kind == RF_DO_DECISION ||
-	       kind == RF_DO_LOCK;
+	       kind == RF_DO_LOCK || kind == RF_DO_STOP;
 }
 
 static int apply_effect(struct rf_node *n, const struct rf_effect *e)
@@ -110,6 +110,9 @@ static int apply_effect(struct rf_node *n, const struct rf_effect *e)
 		return 0;
 	case RF_DO_CANCEL:
 		return n->ops.cancel(ctx, e);
+	case RF_DO_STOP:
+		n->ops.stop(ctx, &e->stop);
+		return 0;
 	case RF_DO_HOOK:
 		return n->ops.hook(ctx, e);
 	case RF_DO_SEND:
@@ -190,7 +193,7 @@ static bool needs_checkpoint(const struct rf_node *n, const struct rf_event *eve
 
 		needed = RF_RULE(CHECKPOINT_FIRST,
 				 e->kind == RF_DO_REVOKE || e->kind == RF_DO_HALT ||
-					 e->kind == RF_DO_HOOK ||
+					 e->kind == RF_DO_HOOK || e->kind == RF_DO_STOP ||
 					 e->kind == RF_DO_EXIT_MESSAGE ||
 					 (e->kind == RF_DO_IO && e->io.write_len));
 	}

@@ -27,6 +27,7 @@ struct rf_effect_ops {
 	/* Deliver the result of RF_EV_LOCK. It may be NULL unless the area is a pool. */
 	void (*lock)(void *ctx, const struct rf_core_lock_reply *reply);
 	int (*cancel)(void *ctx, const struct rf_effect *e);
+	void (*stop)(void *ctx, const struct rf_stop_request *request);
 	int (*hook)(void *ctx, const struct rf_effect *e);
 	int (*send)(void *ctx, const struct rf_effect *e);
 	/*

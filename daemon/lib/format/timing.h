@@ -43,8 +43,8 @@ enum rf_profile {
 #define RF_PROFILE_NAMES "flash, fast, san or multipath"
 
 /*
- * The daemon renews a lease for at most this long while the leader's services are stopping
- * (rule STOP_BOUND). The value is the default of systemd's TimeoutStopSec.
+ * A leader that gives up its volume renews the lease for at most this long while its stop makes
+ * no progress (rule STOP_BOUND). The value is the default of systemd's TimeoutStopSec.
  */
 #define RF_STOP_MAX_MS 90000u
 

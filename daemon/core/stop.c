@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Delays the voluntary end of a leadership until the daemon has stopped the programs and has
+ * written the caches back (rule STOP_FIRST).
+ *
+ * The node keeps its role meanwhile. It renews and announces its lease like any other leader,
+ * and every event that ends a leadership at once also ends this one. The stop therefore needs
+ * no safety rule of its own.
+ */
+#include "state.h"
+
+static bool has_lasted(const struct rf_core *c, const struct volume *v,
+		       enum rf_impairment_kind kind)
+{
+	const struct rf_impairment i = rf_impairment_get(c, v, kind);
+
+	return i.since_ns && c->now >= i.since_ns + i.confirm_ns;
+}
+
+/*
+ * Return true if this node cannot write its caches back (rule STOP_SKIP). The loss of the
+ * quorum disks needs no test for a volume, because it ends the lease.
+ */
+static bool has_lost_storage(const struct rf_core *c, const struct volume *v)
+{
+	return RF_RULE(STOP_SKIP, has_lasted(c, v, RF_IMPAIRED_DEVICE) ||
+					  has_lasted(c, v, RF_IMPAIRED_FENCE) ||
+					  rf_own_lease_has_lapsed(c));
+}
+
+static bool is_target_usable(const struct rf_core *c, const struct volume *v, uint32_t to)
+{
+	return to &&
+	       rf_obstacles[rf_core_obstacle(c, v->number, to)].effect <= RF_EFFECT_LAST_RESORT;
+}
+
+void rf_stop_begin(struct rf_core *c, struct volume *v, enum rf_cause cause, uint32_t to)
+{
+	const bool has_work = v->role == RF_ROLE_RECONCILING || v->role == RF_ROLE_ACTIVE;
+
+	if (v->stop.cause)
+		return;
+	if (!RF_RULE(STOP_FIRST, has_work) || has_lost_storage(c, v)) {
+		rf_leadership_lose(c, v, cause, to);
+		return;
+	}
+	rf_assert(cause && !v->is_foreign_lease);
+	v->stop = (struct stop){.cause = cause,
+				.handover_to = to,
+				.was_target_usable = is_target_usable(c, v, to),
+				.since_ns = c->now,
+				.progress_ns = c->now};
+	rf_emit_own_decision(c, v, RF_DECISION_STOPPING, cause, to);
+	rf_emit(c, RF_DO_STOP)->stop =
+		(struct rf_stop_request){v->number, cause, v->leadership.epoch};
+}
+
+/*
+ * End the leadership. If the target has failed during the stop, any node may take over, and
+ * this node does not let the others campaign first (rule STOP_TARGET).
+ */
+static void finish_stop(struct rf_core *c, struct volume *v)
+{
+	const struct stop s = v->stop;
+	const bool has_lost_target = RF_RULE(
+		STOP_TARGET, s.was_target_usable && !is_target_usable(c, v, s.handover_to));
+
+	rf_assert(s.cause && rf_owns_epoch(v));
+	rf_leadership_lose(c, v, s.cause, has_lost_target ? 0 : s.handover_to);
+	if (has_lost_target)
+		rf_holdoff_on_handover(c, v, c->me);
+}
+
+void rf_stop_on_event(struct rf_core *c, struct volume *v, const struct rf_event *e)
+{
+	if (!v->stop.cause || e->stop.epoch != v->leadership.epoch)
+		return;
+	v->stop.progress_ns = c->now;
+	if (e->stop.is_done)
+		finish_stop(c, v);
+}
+
+void rf_stop_on_closing(struct volume *v)
+{
+	rf_assert(v->role == RF_ROLE_CLOSING);
+	v->stop = (struct stop){0};
+}
+
+void rf_stop_advance(struct rf_core *c, struct volume *v)
+{
+	if (!v->stop.cause || !rf_owns_epoch(v))
+		return;
+	if (!has_lost_storage(c, v) &&
+	    !RF_RULE(STOP_BOUND, c->now - v->stop.progress_ns >= RF_STOP_MAX_MS * RF_MS_NS))
+		return;
+	rf_emit_own_decision(c, v, RF_DECISION_STOP_ABANDONED, c->now - v->stop.since_ns, 0);
+	finish_stop(c, v);
+}
