@@ -53,7 +53,7 @@ void rf_resume_on_old_io_done(struct rf_core *c)
 static void restore_core_volume(struct rf_core *c, struct volume *v,
 				const struct rf_checkpoint_volume *saved)
 {
-	rf_assert(!saved->active || (saved->open && saved->work_started && !saved->cause));
+	rf_assert(!saved->active || (saved->open && saved->work_started));
 	rf_leadership_restore(v, saved);
 	if (saved->epoch)
 		rf_claim_learn_decided(c, v, saved->epoch, c->me, c->incarnation);

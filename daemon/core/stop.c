@@ -18,6 +18,16 @@ static bool has_lasted(const struct rf_core *c, const struct volume *v,
 }
 
 /*
+ * Return true if the host of a pool cannot renew its lease. The lease outlasts a restart of the
+ * daemon, so a new daemon first gets one lease time for a renewal.
+ */
+static bool has_lost_pool(const struct rf_core *c, const struct volume *v)
+{
+	return rf_own_lease_has_lapsed(c) &&
+	       (v->impaired.no_device_ns || c->now >= c->cfg.now_ns + c->lease_ns);
+}
+
+/*
  * Return true if this node cannot write its caches back (rule STOP_SKIP). The loss of the
  * quorum disks needs no test for a volume, because it ends the lease.
  */
@@ -25,7 +35,7 @@ static bool has_lost_storage(const struct rf_core *c, const struct volume *v)
 {
 	return RF_RULE(STOP_SKIP, has_lasted(c, v, RF_IMPAIRED_DEVICE) ||
 					  has_lasted(c, v, RF_IMPAIRED_FENCE) ||
-					  rf_own_lease_has_lapsed(c));
+					  has_lost_pool(c, v));
 }
 
 static bool is_target_usable(const struct rf_core *c, const struct volume *v, uint32_t to)
