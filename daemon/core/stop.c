@@ -72,8 +72,8 @@ void rf_stop_begin(struct rf_core *c, struct volume *v, enum rf_cause cause, uin
 static void finish_stop(struct rf_core *c, struct volume *v)
 {
 	const struct stop s = v->stop;
-	const bool has_lost_target = RF_RULE(
-		STOP_TARGET, s.was_target_usable && !is_target_usable(c, v, s.handover_to));
+	const bool has_lost_target = RF_RULE(STOP_TARGET, s.was_target_usable) &&
+				     !is_target_usable(c, v, s.handover_to);
 
 	rf_assert(s.cause && rf_owns_epoch(v));
 	rf_leadership_lose(c, v, s.cause, has_lost_target ? 0 : s.handover_to);
