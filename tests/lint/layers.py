@@ -18,6 +18,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/lib/log", "format"),
     ("daemon/lib/inflight", "sys"),
     ("daemon/lib/array", "sys"),
+    ("daemon/lib/stop", "cache sys"),
     ("daemon/lib/config", "daemon/lib sys log array"),
     ("daemon/lib/area", "config"),
 
@@ -31,9 +32,10 @@ _TABLE: list[tuple[str, str]] = [
     # One feature each
     ("daemon/faults", "node lib/cache"),
     ("daemon/watchdog", "node"),
-    ("daemon/hooks", "faults"),
+    ("daemon/hooks", "faults lib/stop"),
     ("daemon/storage", "node control"),
     ("daemon/state", "control hooks"),
+    ("daemon/stop", "control hooks"),
     ("daemon/locks", "node control lib/cache"),
     ("daemon/metrics", "storage state watchdog locks"),
     ("daemon/restart", "state watchdog locks"),
@@ -42,7 +44,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/health", "metrics reload"),
     ("daemon/roles", "health restart"),
     # Starts the features and connects them
-    ("daemon", "roles migrate daemon/lib/inflight"),
+    ("daemon", "roles migrate stop daemon/lib/inflight"),
 
     # A fence does not trust the daemon. It reads the quorum disks itself.
     ("fence/dm", ""),
@@ -60,7 +62,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/lvm", "libringfence daemon/lib/area"),
     ("tools/common", "libringfence daemon/lib/format daemon/lib/sys"),
     ("tools/exporter", "common"),
-    ("tools/cli", "daemon/lib/config daemon/lib/status common"),
+    ("tools/cli", "daemon/lib/config daemon/lib/status daemon/lib/stop common"),
     ("tools/cli/nbd", "tools/cli"),
     ("tools/cli/disk", "tools/cli daemon/lib/area"),
     ("tools/cli/history", "disk"),
@@ -72,8 +74,8 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/cli/service", "hosts"),
     ("tools/cli/status", "service"),
     ("tools/cli/format", "fence daemon/lib/inflight"),
-    ("tools/cli/move", "leader service"),
-    ("tools/cli/doctor", "status history key move daemon/lib/inflight"),
+    ("tools/cli/move", "leader status"),
+    ("tools/cli/doctor", "status history key leader daemon/lib/inflight"),
     ("tools/cli/timing", "format status"),
     ("tools/cli/repair", "format history"),
     ("tools/cli/cluster", "doctor format key"),

@@ -19,20 +19,17 @@
 /* A device that completes no request for this time does not count as working. */
 #define STALL_MS 1000u
 
-/* The device is open as `fd`. Its kernel `name` is empty unless it is a block device. */
-typedef int device_action(int fd, const char *path, const char *name, void *arg);
-
 struct write_counts {
 	uint64_t completed; /* Reads count too, because a queued read counts as pending. */
 	uint64_t merged, pending;
 	bool has_reads;
 };
 
-static int visit_stack(const char *path, const char *name, device_action *action, void *arg);
+static int visit_stack(const char *path, const char *name, rf_lun_action *action, void *arg);
 
 /* Visits the devices in a sysfs directory of the device `name` whose names have a prefix. */
 static int visit_upper_devices(const char *name, const char *directory, const char *prefix,
-			       device_action *action, void *arg)
+			       rf_lun_action *action, void *arg)
 {
 	const struct dirent *entry;
 	char path[PATH_MAX];
@@ -60,7 +57,7 @@ static int visit_upper_devices(const char *name, const char *directory, const ch
  * Applies the action from the top down, as a write moves. A partition is a subdirectory whose
  * name starts with the name of its disk. A device that has been removed needs no action.
  */
-static int visit_stack(const char *path, const char *name, device_action *action, void *arg)
+static int visit_stack(const char *path, const char *name, rf_lun_action *action, void *arg)
 {
 	int holders = *name ? visit_upper_devices(name, "holders", "", action, arg) : 0;
 	int partitions = *name ? visit_upper_devices(name, ".", name, action, arg) : 0;
@@ -87,7 +84,7 @@ static const char *get_kernel_name(const char *path, char target[PATH_MAX])
 	return readlink(link, target, PATH_MAX - 1) < 0 ? "" : basename(target);
 }
 
-static int visit_lun(const char *path, device_action *action, void *arg)
+int rf_lun_visit(const char *path, rf_lun_action *action, void *arg)
 {
 	char target[PATH_MAX] = "";
 
@@ -159,7 +156,7 @@ static int drop_cached_pages(int fd, const char *path, const char *name, void *a
 
 int rf_lun_cache_drop(const char *path)
 {
-	return visit_lun(path, drop_cached_pages, NULL);
+	return rf_lun_visit(path, drop_cached_pages, NULL);
 }
 
 /*
@@ -202,7 +199,18 @@ int rf_lun_settle(const char *path, struct rf_lun_release release)
 	if (release.inflight_ms && *target && !(rf_read_through_queues(path) && has_counters))
 		for (; release.inflight_ms; release.inflight_ms--)
 			usleep(POLL_US);
-	return visit_lun(path, settle_device, &release);
+	return rf_lun_visit(path, settle_device, &release);
+}
+
+uint64_t rf_lun_count_requests(const char *name)
+{
+	struct write_counts w;
+	uint64_t has_counters = 1;
+
+	if (!*name)
+		return 0;
+	read_counters(name, "queue/iostats", &has_counters, 1);
+	return !has_counters ? UINT64_MAX : count_writes(name, &w) ? 0 : w.completed;
 }
 
 uint64_t rf_lun_get_progress(const char *path)
@@ -232,5 +240,5 @@ uint64_t rf_lun_get_stall_mark(const char *path)
 {
 	uint64_t mark = 0;
 
-	return !rf_lun_get_progress(path) || visit_lun(path, add_to_mark, &mark) ? 0 : mark;
+	return !rf_lun_get_progress(path) || rf_lun_visit(path, add_to_mark, &mark) ? 0 : mark;
 }

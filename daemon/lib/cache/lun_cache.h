@@ -25,6 +25,16 @@ struct rf_lun_release {
 int rf_lun_cache_drop(const char *path);
 int rf_lun_settle(const char *path, struct rf_lun_release release);
 
+/* The device is open as `fd`. Its kernel `name` is empty unless it is a block device. */
+typedef int rf_lun_action(int fd, const char *path, const char *name, void *arg);
+/* Applies an action to the same devices from the top down. Returns the first -errno or 0. */
+int rf_lun_visit(const char *path, rf_lun_action *action, void *arg);
+
+/*
+ * Returns the number of requests that the device with this kernel name has completed, or
+ * UINT64_MAX if its I/O statistics are turned off.
+ */
+uint64_t rf_lun_count_requests(const char *name);
 /* Returns 0 if no I/O is pending, and otherwise a value that changes when one completes. */
 uint64_t rf_lun_get_progress(const char *path);
 /*

@@ -441,6 +441,7 @@ static void set_config_defaults(struct rf_config *c)
 	c->net.ttl = 1;
 	c->hooks.timeout_ms = 30000;
 	c->hooks.kill_ms = 5000;
+	c->hooks.stop_ms = 10000;
 	c->hooks.health_interval_ms = 10000;
 	c->hooks.health_timeout_ms = 5000;
 	c->hooks.health_start_ms = 300000;

@@ -79,6 +79,8 @@ const struct config_key rf_config_keys[] = {
 	 NULL, NULL},
 	{SECTION_HOOKS, "kill-after", TYPE_DURATION, CONFIG_FIELD(hooks.kill_ms), 10, HOUR_MS,
 	 NULL, NULL},
+	{SECTION_HOOKS, "stop-timeout", TYPE_DURATION, CONFIG_FIELD(hooks.stop_ms), 10, HOUR_MS,
+	 NULL, NULL},
 	{SECTION_HOOKS, "pre-campaign", TYPE_CHOICE, CONFIG_FIELD(hooks.pre_campaign), 0, 0,
 	 NULL, no_yes_choices},
 	{SECTION_HEALTH, "command", TYPE_TEXT, CONFIG_FIELD(hooks.health_command), 0, 0, NULL,

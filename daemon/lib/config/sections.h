@@ -59,6 +59,8 @@ struct rf_hooks_config {
 	/* The user that runs hooks, or "" for the daemon's user. */
 	char user[32];
 	uint32_t timeout_ms, kill_ms;
+	/* The time that programs get to stop when a fault ends the leadership. */
+	uint32_t stop_ms;
 	/* If 1, the node campaigns only after the pre-campaign hook has succeeded. */
 	uint8_t pre_campaign;
 	char health_command[200]; /* Shell command that checks the host, or "" for none. */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Connects to systemd over D-Bus. See systemd_bus.h. */
+#include <ctype.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <stdio.h>
@@ -58,6 +59,19 @@ void rf_bus_close(sd_bus **bus)
 {
 	if (*bus)
 		*bus = rf_bus.close_unref(*bus);
+}
+
+char *rf_bus_escape_instance(char *escaped, const char *name)
+{
+	char *to = escaped;
+
+	for (const unsigned char *c = (const void *)name; *c; c++)
+		if (isalnum(*c) || *c == ':' || *c == '_' || (*c == '.' && (char *)c != name))
+			*to++ = (char)*c;
+		else
+			to += sprintf(to, "\\x%02x", *c);
+	*to = 0;
+	return escaped;
 }
 
 int rf_bus_list_units(sd_bus *bus, char **names, bool are_patterns, rf_bus_unit_fn *visit,

@@ -70,6 +70,11 @@ typedef void rf_bus_unit_fn(const struct rf_bus_unit *unit, void *ctx);
 bool rf_bus_connect(sd_bus **bus, enum rf_bus_route route, uint32_t timeout_ms);
 void rf_bus_close(sd_bus **bus);
 /*
+ * Escapes a name without a slash as in "String Escaping for Inclusion in Unit Names" of
+ * systemd.unit(5). Returns `escaped`, which needs four bytes for each byte of the name.
+ */
+char *rf_bus_escape_instance(char *escaped, const char *name);
+/*
  * Calls `visit` for each unit in the NULL-terminated list `names`, in that order. With
  * `are_patterns`, visits the loaded units that match instead. Returns 0 or -errno.
  */

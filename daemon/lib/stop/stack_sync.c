@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Writes back a stack of block devices and filesystems. See stack_sync.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "daemon/lib/cache/lun_cache.h"
+#include "daemon/lib/cache/page_cache.h"
+#include "daemon/lib/sys/block.h"
+#include "ringfence/error.h"
+#include "stack_sync.h"
+
+/* Equal paths in two mount namespaces can make a loop device seem to be stacked on itself. */
+#define LOOP_DEPTH_MAX 3u
+
+struct stack_walk {
+	struct rf_stack_sync *sync;
+	const struct rf_mounts *mounts;
+	unsigned loop_depth;
+};
+
+static void record_sync_error(const struct stack_walk *w, const char *path, int rc)
+{
+	if (rc && !*w->sync->error)
+		snprintf(w->sync->error, sizeof(w->sync->error),
+			 "The writeback of %.100s failed: %s.", path, rf_error_text(-rc));
+}
+
+/*
+ * Returns true if `file` is the block device `device`, or has a path inside a filesystem on it.
+ * LOOP_GET_STATUS64 is not used, because it can block on the storage of any other loop device.
+ */
+static bool is_stored_on(const struct rf_mounts *mounts, const char *file, dev_t device)
+{
+	struct stat st;
+
+	if (!strncmp(file, "/dev/", 5) && !stat(file, &st) && S_ISBLK(st.st_mode))
+		return st.st_rdev == device;
+	for (const struct rf_mount *m = mounts->mount; m < mounts->mount + mounts->count; m++) {
+		const size_t n = strlen(m->path);
+
+		if (m->device == device && !strncmp(file, m->path, n) &&
+		    (!file[n] || file[n] == '/'))
+			return true;
+	}
+	return false;
+}
+
+static void visit_disk_node(const struct rf_block *disk, rf_device_path_fn *visit, void *ctx)
+{
+	char path[NAME_MAX + sizeof("/dev/")];
+
+	snprintf(path, sizeof(path), "/dev/%s", rf_block_name(disk));
+	visit(ctx, path);
+}
+
+/* A loop device does not claim its backing device, so sysfs does not list it as a holder. */
+static void visit_loop_devices(const struct rf_mounts *mounts, dev_t device,
+			       rf_device_path_fn *visit, void *ctx)
+{
+	struct rf_block_iter loops;
+	char file[PATH_MAX];
+
+	rf_block_iter_begin_disks(&loops, "/sys", "loop");
+	while (rf_block_iter_next(&loops))
+		if (rf_block_read(&loops.block, "loop/backing_file", file, sizeof(file)) &&
+		    is_stored_on(mounts, file, device))
+			visit_disk_node(&loops.block, visit, ctx);
+	rf_block_iter_end(&loops);
+}
+
+void rf_list_nbd_clients(const struct rf_mounts *mounts, rf_device_path_fn *visit, void *ctx)
+{
+	struct rf_block_iter disks;
+
+	rf_block_iter_begin_disks(&disks, "/sys", "nbd");
+	while (rf_block_iter_next(&disks))
+		if (rf_block_has(&disks.block, "pid"))
+			visit_disk_node(&disks.block, visit, ctx);
+	rf_block_iter_end(&disks);
+	visit_loop_devices(mounts, 0, visit, ctx);
+}
+
+/* Syncs the filesystem on `device` through the first of its mounts that is reachable. */
+static void sync_filesystem(const struct stack_walk *w, dev_t device)
+{
+	const struct rf_mount *end = w->mounts->mount + w->mounts->count;
+
+	for (const struct rf_mount *m = w->mounts->mount; m < end; m++) {
+		char path[PATH_MAX];
+		struct stat st = {0};
+		int fd, rc;
+
+		if (m->device != device)
+			continue;
+		snprintf(path, sizeof(path), "/proc/%d/root%s", (int)m->pid, m->path);
+		fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		rc = fd < 0 || fstat(fd, &st) ? -errno : 0;
+		/* Another mount may hide this one. A filesystem that was shut down gives EIO.
+		 */
+		if (!rc && major(st.st_dev) && st.st_dev != device)
+			rc = -ENOENT;
+		if (!rc || rc == -EIO)
+			record_sync_error(w, m->path, rc ?: syncfs(fd) ? -errno : 0);
+		if (fd >= 0)
+			close(fd);
+		if (!rc && st.st_dev == device)
+			return;
+	}
+}
+
+static int sync_device(int fd, const char *path, const char *name, void *walk);
+
+static void sync_stack(void *walk, const char *path)
+{
+	struct stack_walk upper = *(const struct stack_walk *)walk;
+
+	if (upper.loop_depth++ <= LOOP_DEPTH_MAX)
+		record_sync_error(&upper, path, rf_lun_visit(path, sync_device, &upper));
+}
+
+static int sync_device(int fd, const char *path, const char *name, void *walk)
+{
+	const struct stack_walk *w = walk;
+	struct stat st;
+
+	if (fstat(fd, &st))
+		return -errno;
+	if (*name)
+		visit_loop_devices(w->mounts, st.st_rdev, sync_stack, walk);
+	snprintf(w->sync->name, sizeof(w->sync->name), "%s", name);
+	/*
+	 * A new descriptor would report an error of an earlier epoch that no process has
+	 * received (errseq_sample() in lib/errseq.c). This call only consumes such an error.
+	 */
+	sync_file_range(fd, 0, 1, SYNC_FILE_RANGE_WAIT_BEFORE);
+	if (*name) {
+		sync_filesystem(w, st.st_rdev);
+		/*
+		 * BLKFLSBUF also syncs a filesystem that no path reaches, as after a lazy
+		 * unmount, but reports no error (blkdev_flushbuf() in block/ioctl.c).
+		 */
+		rf_page_cache_drop(path);
+	}
+	record_sync_error(w, path, rf_page_cache_write_fd(fd));
+	return 0;
+}
+
+void rf_stack_sync_run(struct rf_stack_sync *sync, const struct rf_mounts *mounts,
+		       const char *path)
+{
+	sync_stack(&(struct stack_walk){.sync = sync, .mounts = mounts}, path);
+	sync->is_done = true;
+}

@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Follows the dependencies that propagate a stop (systemd.unit(5)). See unit_list.h. */
+#include <fnmatch.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "unit_list.h"
+
+static struct rf_bound_unit *find_bound_unit(const struct rf_unit_list *l, const char *name)
+{
+	rf_each_unit (l, u)
+		if (!strcmp(u->name, name))
+			return u;
+	return NULL;
+}
+
+static enum rf_unit_kind classify_unit(const char *name)
+{
+	const char *type = strrchr(name, '.') ?: "";
+
+	if (!strcmp(type, ".target"))
+		return RF_UNIT_OTHER;
+	return !strcmp(type, ".mount") || !strcmp(type, ".automount") || !strcmp(type, ".swap")
+		       ? RF_UNIT_STORAGE
+		       : RF_UNIT_PROGRAM;
+}
+
+static bool add_bound_unit(struct rf_unit_list *l, const char *name)
+{
+	struct rf_bound_unit *u;
+
+	if (find_bound_unit(l, name))
+		return true;
+	u = reallocarray(l->unit, l->count + 1, sizeof(*u));
+	if (!u)
+		return false;
+	l->unit = u;
+	u += l->count;
+	*u = (struct rf_bound_unit){.kind = classify_unit(name)};
+	snprintf(u->name, sizeof(u->name), "%s", name);
+	if (rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", name, &u->path) < 0)
+		return false;
+	l->count++;
+	return true;
+}
+
+static bool add_dependent_units(struct rf_unit_list *l, sd_bus *bus, unsigned index)
+{
+	static const char *const properties[] = {"Unit.BoundBy", "Unit.RequiredBy",
+						 "Unit.ConsistsOf"};
+	struct rf_bus_object o = {.bus = bus, .path = l->unit[index].path};
+
+	for (size_t i = 0; i < sizeof(properties) / sizeof(*properties); i++) {
+		char **names = rf_bus_get_list(&o, properties[i]);
+
+		for (char **name = names; name && *name; name++)
+			o.has_failed |= !add_bound_unit(l, *name);
+		rf_bus_free_list(names);
+	}
+	if (l->unit[index].kind != RF_UNIT_OTHER && !l->unit[index].after)
+		l->unit[index].after = rf_bus_get_list(&o, "Unit.After");
+	return !o.has_failed;
+}
+
+/* A drop-in belongs to a unit of the administrator, and any other unit file to a step. */
+static void classify_generated_units(const struct service *s, void *list)
+{
+	char name[UNIT_NAME_BYTES];
+
+	for (unsigned i = 0; i < s->files; i++) {
+		struct rf_bound_unit *u =
+			service_file_unit(&s->file[i], name) && !strstr(s->file[i].path, ".d/")
+				? find_bound_unit(list, name)
+				: NULL;
+
+		if (u)
+			u->kind = fnmatch("*-cutoff.service", name, 0) ? RF_UNIT_STORAGE
+								       : RF_UNIT_OTHER;
+	}
+}
+
+bool rf_unit_list_load(struct rf_unit_list *l, sd_bus *bus, const char *volume)
+{
+	char escaped[4 * RF_NAME_BYTES], target[UNIT_NAME_BYTES];
+	const char *instance[] = {volume, rf_bus_escape_instance(escaped, volume)};
+	bool is_complete = true;
+
+	for (unsigned i = 0; i < 2; i++) {
+		snprintf(target, sizeof(target), "ringfence-leader@%.231s.target", instance[i]);
+		is_complete &= add_bound_unit(l, target);
+	}
+	for (unsigned i = 0; is_complete && i < l->count; i++)
+		is_complete = add_dependent_units(l, bus, i);
+	service_for_each(classify_generated_units, l);
+	return is_complete;
+}
+
+static void store_unit_state(const struct rf_bus_unit *state, void *list)
+{
+	struct rf_bound_unit *u = find_bound_unit(list, state->name);
+
+	if (!u)
+		return;
+	u->has_failed = !strcmp(state->active, "failed");
+	u->is_stopping = !strcmp(state->job, "stop");
+	u->is_running = *state->job || (!u->has_failed && strcmp(state->active, "inactive"));
+	u->was_running |= u->is_running;
+	u->is_requested = false;
+}
+
+bool rf_unit_list_query(struct rf_unit_list *l, sd_bus *bus)
+{
+	char **names = calloc(l->count + 1, sizeof(*names));
+	bool has_replied;
+
+	for (unsigned i = 0; names && i < l->count; i++)
+		names[i] = l->unit[i].name;
+	has_replied = names && rf_bus_list_units(bus, names, false, store_unit_state, l) >= 0;
+	free(names);
+	return has_replied;
+}
+
+void rf_unit_list_free(struct rf_unit_list *l)
+{
+	rf_each_unit (l, u) {
+		free(u->path);
+		rf_bus_free_list(u->after);
+	}
+	free(l->unit);
+	*l = (struct rf_unit_list){0};
+}

@@ -1,0 +1,240 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Stops the units of a volume over D-Bus (org.freedesktop.systemd1(5)). See units.h. */
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "unit_list.h"
+#include "units.h"
+
+#define CALL_TIMEOUT_MS 5000u
+#define QUERY_MIN_MS 10
+#define QUERY_MAX_MS 200u
+/* Without a limit from the caller, systemd may fail to reply for this long. */
+#define NO_REPLY_MS 90000
+/* This replaces TimeoutStopSec=infinity. systemd forces a reboot after 30 minutes. */
+#define UNLIMITED_STOP_MS (15 * 60000)
+#define KILL_INTERVAL_MS 1000
+/* A process in uninterruptible sleep survives SIGKILL, so the wait for its exit is limited. */
+#define KILLED_WAIT_MS 3000
+/* A generated unit may report for this long that something blocks its stop. */
+#define BLOCKED_MS 2000
+
+struct unit_step {
+	struct rf_unit_stop *stop;
+	enum rf_unit_kind kind;
+	sd_bus *bus;
+	struct rf_unit_list list;
+	bool is_loaded;
+	const struct rf_bound_unit *running; /* A unit of that kind that has not stopped. */
+};
+
+void rf_units_hold(const char *volume)
+{
+	char escaped[4 * RF_NAME_BYTES], path[PATH_MAX], target[64];
+	const char *instance[] = {volume, rf_bus_escape_instance(escaped, volume)};
+	static int fd = -1;
+
+	if (fd < 0)
+		fd = open("/run", O_PATH | O_CLOEXEC);
+	/* Unlike /proc/PID, this path does not reappear when the process ID is reused. */
+	snprintf(target, sizeof(target), "/proc/%d/fd/%d/ringfence", (int)getpid(), fd);
+	for (unsigned i = 0; i < 2; i++) {
+		snprintf(path, sizeof(path), RF_UNITS_HOLD_PREFIX "%s", instance[i]);
+		unlink(path);
+		/* Without the hold, a unit that starts again is stopped again. */
+		(void)!symlink(target, path);
+	}
+}
+
+static void record_defect(const struct unit_step *s, const char *unit, const char *cause)
+{
+	if (!*s->stop->defect)
+		snprintf(s->stop->defect, sizeof(s->stop->defect),
+			 "The stop of %.55s was not clean (%.110s).", unit, cause);
+}
+
+#define CALL_MANAGER(s, method, ...)                                                     \
+	rf_bus.call_method((s)->bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager", \
+			   method, NULL, NULL, __VA_ARGS__)
+
+/*
+ * Requests the stop of a unit, after that of all units that are ordered after it. systemd
+ * orders only the jobs that are queued, and would start an earlier request at once.
+ */
+static void request_unit_stop(struct unit_step *s, struct rf_bound_unit *u)
+{
+	if (u->kind != s->kind || !u->is_running || u->is_stopping || u->is_requested)
+		return;
+	u->is_requested = true;
+	rf_each_unit (&s->list, later)
+		if (rf_bus_list_has(later->after, u->name))
+			request_unit_stop(s, later);
+	CALL_MANAGER(s, "StopUnit", "ss", u->name, "replace");
+}
+
+/* Stops each unit that runs, also if it was started again. Returns false without a reply. */
+static bool advance_unit_step(struct unit_step *s)
+{
+	s->running = NULL;
+	if (!rf_bus_connect(&s->bus, RF_BUS_DIRECT, CALL_TIMEOUT_MS) ||
+	    !(s->is_loaded =
+		      s->is_loaded || rf_unit_list_load(&s->list, s->bus, s->stop->volume)) ||
+	    !rf_unit_list_query(&s->list, s->bus)) {
+		rf_bus_close(&s->bus);
+		return false;
+	}
+	rf_each_unit (&s->list, u) {
+		request_unit_stop(s, u);
+		if (u->kind == s->kind && u->is_running)
+			s->running = u;
+	}
+	return true;
+}
+
+/* systemd signals each change of a unit on a direct connection, which ends the wait. */
+static void await_unit_change(struct unit_step *s)
+{
+	char awaited[RF_STOP_TEXT_BYTES] = "systemd to reply";
+
+	if (s->running)
+		snprintf(awaited, sizeof(awaited), "%.150s to stop", s->running->name);
+	if (s->stop->on_wait)
+		s->stop->on_wait(s->stop->ctx, awaited);
+	if (s->bus)
+		rf_bus.wait(s->bus, QUERY_MAX_MS * 1000);
+	poll(NULL, 0, s->bus ? QUERY_MIN_MS : (int)QUERY_MAX_MS);
+}
+
+/* Returns why the stop of a unit was not clean, or NULL. */
+static const char *find_stop_defect(const struct unit_step *s, const struct rf_bound_unit *u,
+				    char text[PATH_MAX])
+{
+	struct rf_bus_object o = {.bus = s->bus, .path = u->path};
+	uint64_t status;
+
+	if (!u->was_running || !strstr(u->name, ".service"))
+		return NULL;
+	if (u->kind == RF_UNIT_STORAGE)
+		return strstr(rf_bus_get_text(&o, "Service.StatusText", text), "SIGKILL")
+			       ? text
+			       : NULL;
+	if (!u->has_failed)
+		return NULL;
+	if (!strcmp(rf_bus_get_text(&o, "Service.Result", text), "timeout"))
+		return "it exceeded its stop timeout and was killed";
+	status = rf_bus_get_number(&o, "Service.ExecMainStatus", 'i');
+	/* Shells and Java exit with this status after an orderly stop. */
+	return status == 128 + SIGTERM ? NULL : "it has failed";
+}
+
+static void finish_unit_step(struct unit_step *s)
+{
+	char text[PATH_MAX];
+
+	if (!s->bus)
+		record_defect(s, "the units", "systemd did not reply");
+	rf_each_unit (&s->list, u) {
+		const char *defect =
+			s->bus && u->kind == s->kind ? find_stop_defect(s, u, text) : NULL;
+
+		if (defect)
+			record_defect(s, u->name, defect);
+		if (s->bus && u->kind == s->kind && u->has_failed)
+			CALL_MANAGER(s, "ResetFailedUnit", "s", u->name);
+	}
+	rf_bus_close(&s->bus);
+	rf_unit_list_free(&s->list);
+}
+
+/* Returns true if a program still runs for which systemd has no stop timeout. */
+static bool has_unlimited_stop(const struct unit_step *s)
+{
+	rf_each_unit (&s->list, u) {
+		struct rf_bus_object o = {.bus = s->bus, .path = u->path};
+
+		if (u->kind == RF_UNIT_PROGRAM && u->is_running &&
+		    rf_bus_get_number(&o, "Service.TimeoutStopUSec", 't') == UINT64_MAX)
+			return true;
+	}
+	return false;
+}
+
+static void kill_programs(struct unit_step *s)
+{
+	record_defect(s, s->running->name, "it did not stop in time and was killed");
+	rf_each_unit (&s->list, u)
+		if (u->kind == RF_UNIT_PROGRAM && u->is_running)
+			CALL_MANAGER(s, "KillUnit", "ssi", u->name, "all", SIGKILL);
+}
+
+void rf_units_stop_programs(struct rf_unit_stop *stop)
+{
+	struct unit_step s = {.stop = stop, .kind = RF_UNIT_PROGRAM};
+	const long long start_ms = rf_boot_ms();
+	long long limit_ms = (long long)(stop->kill_ns / 1000000), reply_ms = start_ms;
+
+	for (long long kill_ms = 0;; await_unit_change(&s)) {
+		const bool has_replied = advance_unit_step(&s);
+		const long long now_ms = rf_boot_ms();
+
+		reply_ms = has_replied ? now_ms : reply_ms;
+		if (!limit_ms && s.running && now_ms - start_ms >= UNLIMITED_STOP_MS &&
+		    has_unlimited_stop(&s))
+			limit_ms = now_ms;
+		if ((has_replied && !s.running) || now_ms - reply_ms >= NO_REPLY_MS)
+			break;
+		if (!limit_ms || now_ms < limit_ms)
+			continue;
+		if (s.running && now_ms >= kill_ms) {
+			kill_programs(&s);
+			kill_ms = now_ms + KILL_INTERVAL_MS;
+		}
+		if (now_ms >= limit_ms + KILLED_WAIT_MS)
+			break;
+	}
+	finish_unit_step(&s);
+}
+
+/* Returns a generated unit whose status text, in `text`, reports what blocks its stop. */
+static const struct rf_bound_unit *find_blocked_unit(const struct unit_step *s,
+						     char text[PATH_MAX])
+{
+	rf_each_unit (&s->list, u) {
+		struct rf_bus_object o = {.bus = s->bus, .path = u->path};
+
+		if (s->bus && u->kind == RF_UNIT_STORAGE && u->is_running &&
+		    *rf_bus_get_text(&o, "Service.StatusText", text))
+			return u;
+	}
+	return NULL;
+}
+
+bool rf_units_stop_storage(struct rf_unit_stop *stop)
+{
+	struct unit_step s = {.stop = stop, .kind = RF_UNIT_STORAGE};
+	const long long start_ms = rf_boot_ms();
+	bool was_running = false;
+	char text[PATH_MAX];
+
+	for (; !advance_unit_step(&s) || s.running; await_unit_change(&s)) {
+		const long long waited_ms = rf_boot_ms() - start_ms;
+		const struct rf_bound_unit *blocked =
+			waited_ms >= BLOCKED_MS ? find_blocked_unit(&s, text) : NULL;
+
+		was_running = true;
+		if (!blocked && waited_ms < UNMOUNT_SECONDS * 1000)
+			continue;
+		if (blocked)
+			record_defect(&s, blocked->name, text);
+		else if (s.running)
+			record_defect(&s, s.running->name, "it timed out");
+		break;
+	}
+	finish_unit_step(&s);
+	return was_running;
+}

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Starts and supervises one writeback process for each device of a volume. See writeback.h. */
+#include <argz.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemon/lib/cache/lun_cache.h"
+#include "daemon/lib/sys/clock.h"
+#include "ringfence/error.h"
+#include "stack_sync.h"
+#include "writeback.h"
+
+#define WRITEBACK_POLL_MS 200
+
+struct writeback_worker {
+	struct rf_stack_sync sync; /* The child process writes this member. */
+	const char *path;
+	pid_t pid; /* Is 0 when the result is known. */
+	/* The device may belong to another volume, so its failure is not one of this volume. */
+	bool is_optional;
+	uint64_t mark;
+	long long progress_ms;
+};
+
+struct device_list {
+	char *paths; /* An argz(3) vector. */
+	size_t bytes, required;
+	int error;
+};
+
+static void add_listed_device(void *list, const char *path)
+{
+	struct device_list *l = list;
+
+	l->error = l->error ?: argz_add(&l->paths, &l->bytes, path);
+}
+
+static void list_volume_devices(struct device_list *l, const struct rf_writeback *w,
+				const struct rf_mounts *mounts)
+{
+	char pattern[PATH_MAX];
+	glob_t links;
+
+	snprintf(pattern, sizeof(pattern), "/dev/ringfence/%s/*", w->volume);
+	if (!glob(pattern, 0, NULL, &links))
+		for (size_t i = 0; i < links.gl_pathc; i++)
+			add_listed_device(l, links.gl_pathv[i]);
+	globfree(&links);
+	if (w->devices_bytes)
+		l->error = l->error
+				   ?: argz_append(&l->paths, &l->bytes, w->devices,
+						  w->devices_bytes);
+	l->required = argz_count(l->paths, l->bytes);
+	if (w->uses_server && !l->required)
+		rf_list_nbd_clients(mounts, add_listed_device, l);
+}
+
+static void fail_worker(struct writeback_worker *k, const char *cause)
+{
+	snprintf(k->sync.error, sizeof(k->sync.error), "The writeback of %.60s %.110s.",
+		 k->path, cause);
+	k->pid = 0;
+}
+
+/* The child keeps only `exit_fd` open, because it may block on the storage indefinitely. */
+static void start_worker(struct writeback_worker *k, const struct rf_mounts *mounts,
+			 int exit_fd)
+{
+	const pid_t pid = fork();
+
+	if (!pid) {
+		dup2(exit_fd, 0);
+		close_range(1, ~0u, 0);
+		rf_stack_sync_run(&k->sync, mounts, k->path);
+		_exit(0);
+	}
+	k->pid = pid;
+	k->progress_ms = rf_boot_ms();
+	if (pid < 0)
+		fail_worker(k, "failed, because no process could be started");
+}
+
+static void supervise_worker(struct writeback_worker *k, uint32_t stall_ms, bool has_exited)
+{
+	char name[sizeof(k->sync.name)] = "", cause[110];
+	uint64_t mark;
+
+	if (waitpid(k->pid, NULL, has_exited ? 0 : WNOHANG)) {
+		k->pid = 0;
+		if (!k->sync.is_done)
+			fail_worker(k, "was killed");
+		return;
+	}
+	memcpy(name, k->sync.name, sizeof(name) - 1);
+	mark = rf_lun_count_requests(name);
+	if (mark != k->mark || mark == UINT64_MAX)
+		k->progress_ms = rf_boot_ms();
+	k->mark = mark;
+	if (rf_boot_ms() - k->progress_ms < stall_ms)
+		return;
+	kill(k->pid, SIGKILL);
+	snprintf(cause, sizeof(cause), "timed out, because %s completed no request for %u s",
+		 *name ? name : "the device", stall_ms / 1000);
+	fail_worker(k, cause);
+}
+
+static void await_workers(const struct rf_writeback *w, struct writeback_worker *worker,
+			  size_t count, int exit_fd)
+{
+	for (const char *busy = ""; busy;) {
+		const bool have_exited = poll(&(struct pollfd){.fd = exit_fd, .events = POLLIN},
+					      1, WRITEBACK_POLL_MS) > 0;
+		char awaited[RF_STOP_TEXT_BYTES];
+
+		busy = NULL;
+		for (struct writeback_worker *k = worker; k < worker + count; k++) {
+			if (k->pid)
+				supervise_worker(k, w->stall_ms, have_exited);
+			busy = k->pid ? k->path : busy;
+		}
+		if (!busy || !w->on_wait)
+			continue;
+		snprintf(awaited, sizeof(awaited), "the writeback of %.150s", busy);
+		w->on_wait(w->ctx, awaited);
+	}
+}
+
+/* Returns 0 or -errno. The failure of a device is stored in `text` instead. */
+static int run_workers(const struct rf_writeback *w, const struct device_list *l,
+		       const struct rf_mounts *mounts, char text[RF_STOP_TEXT_BYTES])
+{
+	const size_t count = argz_count(l->paths, l->bytes);
+	struct writeback_worker *worker;
+	const char *path = NULL;
+	int exits[2], rc;
+
+	if (pipe2(exits, O_CLOEXEC))
+		return -errno;
+	worker = mmap(NULL, count * sizeof(*worker), PROT_READ | PROT_WRITE,
+		      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	rc = worker == MAP_FAILED ? -errno : 0;
+	for (size_t i = 0; !rc && i < count; i++) {
+		worker[i].path = path = argz_next(l->paths, l->bytes, path);
+		worker[i].is_optional = i >= l->required;
+		start_worker(&worker[i], mounts, exits[1]);
+	}
+	close(exits[1]);
+	if (!rc) {
+		await_workers(w, worker, count, exits[0]);
+		for (size_t i = 0; i < count && !*text; i++)
+			if (!worker[i].is_optional)
+				strcpy(text, worker[i].sync.error);
+		munmap(worker, count * sizeof(*worker));
+	}
+	close(exits[0]);
+	return rc;
+}
+
+bool rf_writeback_run(const struct rf_writeback *w, char text[RF_STOP_TEXT_BYTES])
+{
+	struct device_list l = {0};
+	struct rf_mounts mounts;
+	int rc = rf_mounts_load(&mounts);
+
+	*text = 0;
+	list_volume_devices(&l, w, &mounts);
+	if (l.bytes)
+		rc = run_workers(w, &l, &mounts, text) ?: rc;
+	rc = rc ?: -l.error;
+	if (rc && !*text)
+		snprintf(text, RF_STOP_TEXT_BYTES, "The writeback of %s failed: %s.", w->volume,
+			 rf_error_text(-rc));
+	free(l.paths);
+	rf_mounts_free(&mounts);
+	return !*text;
+}
