@@ -7,11 +7,11 @@ $(eval $(call rf_archive,librf-format,$(call rf_sources,daemon/lib/format)))
 $(eval $(call rf_archive,librf-core,$(call rf_sources,daemon/core)))
 
 $(eval $(call rf_archive,librf-shared,\
-	$(call rf_sources,daemon/lib $(addprefix daemon/lib/,area array cache config inflight log status sys)),libsodium inih))
+	$(call rf_sources,daemon/lib $(addprefix daemon/lib/,area array cache config inflight log status stop sys)),libsodium inih))
 
 # tests/sim/daemon loads the same objects under a simulated kernel.
 RF_DAEMON_SOURCES := $(call rf_sources,daemon $(addprefix daemon/,\
-	control faults health hooks io locks metrics migrate net node reload restart roles state storage watchdog))
+	control faults health hooks io locks metrics migrate net node reload restart roles state stop storage watchdog))
 
 $(eval $(call rf_program,ringfenced,$(RF_DAEMON_SOURCES),librf-core $(RF_LIB),liburing libsodium inih))
 

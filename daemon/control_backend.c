@@ -25,6 +25,8 @@
 #include "daemon/reload/reload.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
+#include "daemon/stop/sequence.h"
+#include "daemon/stop/move.h"
 #include "ringfenced.h"
 #include "daemon/node/handover.h"
 #include "daemon/health/key_mismatch.h"
@@ -62,7 +64,20 @@ static void backend_get_role(void *ctx, uint32_t volume, struct rf_control_role_
 					     .prev_epoch = v.prev_epoch,
 					     .prev_node = v.prev_owner,
 					     .incarnation = m->area_state->incarnation,
-					     .deadline_ns = v.lease_ns};
+					     .deadline_ns = v.lease_ns,
+					     .is_stopping = v.stop_cause != 0};
+}
+
+static uint32_t backend_get_stop_result(void *ctx, uint32_t volume, uint64_t epoch,
+					char text[RF_CTL_TEXT_BYTES])
+{
+	return rf_stop_get_result(ctx, volume, epoch, text);
+}
+
+static uint32_t backend_move(void *ctx, uint32_t volume, const struct rf_ctl_request *request,
+			     char text[RF_CTL_TEXT_BYTES])
+{
+	return rf_move_serve(ctx, volume, request, rf_effects_send_message, text);
 }
 
 static bool send_daemon_row(struct daemon *d, rf_control_row_fn row, void *client)
@@ -306,6 +321,8 @@ const struct rf_control_ops rf_control_backend_ops = {
 	.check_handover_target = rf_handover_check_target,
 	.pick_handover_target = rf_handover_pick_target,
 	.get_obstacles = rf_handover_get_obstacles,
+	.get_stop_result = backend_get_stop_result,
+	.move = backend_move,
 	.status = backend_send_status,
 	.admin = backend_handle_admin,
 	.on_quiet = rf_events_on_control_quiet,

@@ -23,6 +23,7 @@
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
+#include "daemon/stop/sequence.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
 #include "daemon/health/failover.h"
@@ -126,10 +127,22 @@ static int effect_cancel_work(void *ctx, const struct rf_effect *e)
 	if (volume == UINT32_MAX)
 		return -ENOENT;
 	m = &d->volume_state[volume];
+	rf_stop_end(d, volume);
 	m->cancel_epoch = e->cancel.epoch;
 	m->control_quiet = m->hooks_quiet = false;
 	rf_control_cancel(d->control, volume, e->cancel.epoch);
 	return rf_hooks_cancel(d->hooks, volume, e->cancel.epoch);
+}
+
+static void effect_begin_stop(void *ctx, const struct rf_stop_request *request)
+{
+	struct area_state *p = ctx;
+	uint32_t volume = p->config_index[request->volume];
+
+	if (volume == UINT32_MAX)
+		return;
+	rf_failover_on_stop(p->daemon, volume);
+	rf_stop_start(p->daemon, volume, request->epoch);
 }
 
 static int effect_run_hook(void *ctx, const struct rf_effect *e)
@@ -277,7 +290,7 @@ static void act_on_decision(struct area_state *p, uint32_t volume, const struct 
 				(uint8_t)d->config.node, RF_OBSTACLE_FENCE, s->epoch + 1};
 		if (is_volume)
 			rf_hooks_prepare_demote(d->hooks, volume, d->config.volume[volume].name,
-						s->epoch);
+						s->epoch, rf_daemon_has_units(d));
 		break;
 	case RF_ACTION_CLOSED:
 		if (is_volume)
@@ -348,6 +361,7 @@ void rf_effects_get_ops(struct area_state *p, struct rf_effect_ops *ops)
 				      .fence = effect_fence,
 				      .lock = rf_locks_on_core_reply,
 				      .cancel = effect_cancel_work,
+				      .stop = effect_begin_stop,
 				      .hook = effect_run_hook,
 				      .send = effect_send_message,
 				      .set_exit_message = effect_set_exit_message,

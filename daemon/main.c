@@ -63,6 +63,8 @@ static struct {
 	struct rf_timer shutdown_timer, poll_timer;
 	/* Time at which the daemon exits even if the shutdown is incomplete. */
 	uint64_t shutdown_deadline_ns;
+	/* Time at which the daemon exits if the shutdown waits only for storage. */
+	uint64_t storage_deadline_ns;
 } main_loop;
 
 /*
@@ -240,6 +242,22 @@ static bool waits_only_for_storage(const struct daemon *d)
 	return true;
 }
 
+static void extend_shutdown(const struct daemon *d)
+{
+	main_loop.shutdown_deadline_ns =
+		rf_loop_clock_ns() + rf_shutdown_timeout_ms(d) * RF_MS_NS;
+	rf_sd_notify_extend_timeout(rf_shutdown_timeout_ms(d) + 5000);
+}
+
+/* Returns true while an orderly stop runs. Each of its steps has a limit of its own. */
+static bool has_orderly_stop(const struct daemon *d)
+{
+	for (uint32_t i = 0; i < d->config.volumes; i++)
+		if (d->volume_state[i].is_stopping)
+			return true;
+	return false;
+}
+
 /*
  * Stops the event loop at the shutdown deadline, so that a gate that does not drain or a
  * process that does not exit cannot block the shutdown of the host.
@@ -248,7 +266,12 @@ static void on_shutdown_timer(struct rf_timer *t, uint64_t now_ns)
 {
 	struct daemon *d = t->owner;
 
-	if (now_ns < main_loop.shutdown_deadline_ns && !waits_only_for_storage(d)) {
+	if (has_orderly_stop(d)) {
+		extend_shutdown(d);
+		main_loop.storage_deadline_ns = now_ns + rf_max_lease_expiry_ms(d) * RF_MS_NS;
+	}
+	if (now_ns < main_loop.shutdown_deadline_ns &&
+	    (now_ns < main_loop.storage_deadline_ns || !waits_only_for_storage(d))) {
 		rf_loop_set_timer(d->loop, t, now_ns + SHUTDOWN_POLL_NS);
 		return;
 	}
@@ -267,12 +290,12 @@ static void begin_shutdown(struct daemon *d)
 	}
 	d->leaving = true;
 	main_loop.shutdown_timer = (struct rf_timer){.fire = on_shutdown_timer, .owner = d};
-	main_loop.shutdown_deadline_ns =
-		rf_loop_clock_ns() + rf_shutdown_timeout_ms(d) * RF_MS_NS;
+	main_loop.storage_deadline_ns =
+		rf_loop_clock_ns() + rf_max_lease_expiry_ms(d) * RF_MS_NS;
 	rf_loop_set_timer(d->loop, &main_loop.shutdown_timer,
-			  rf_loop_clock_ns() + rf_max_lease_expiry_ms(d) * RF_MS_NS);
+			  rf_loop_clock_ns() + SHUTDOWN_POLL_NS);
 	rf_sd_notify_stopping();
-	rf_sd_notify_extend_timeout(rf_shutdown_timeout_ms(d) + 5000);
+	extend_shutdown(d);
 	rf_sd_status_update(d);
 	for (uint32_t i = 0; i < d->areas; i++)
 		if (!d->area_state[i]->is_spared)

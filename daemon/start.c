@@ -34,6 +34,7 @@
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
+#include "daemon/stop/sequence.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
 #include "host_monitor.h"
@@ -507,7 +508,8 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	d->watchdog = &policy;
 	rf_host_name_read(d->host);
 	read_boot_id(d->boot_id);
-	if (rf_next_leader_init(d) != 0 || rf_failover_init(d) != 0 ||
+	d->has_systemd = !access("/run/systemd/system", F_OK);
+	if (rf_next_leader_init(d) != 0 || rf_stop_init(d) != 0 || rf_failover_init(d) != 0 ||
 	    rf_metrics_open(d->metrics, d->config.volumes, d->config.areas) != 0 ||
 	    getrandom(&d->incarnation, sizeof(d->incarnation), 0) != 8 ||
 	    getrandom(&salt, sizeof(salt), 0) != 8)

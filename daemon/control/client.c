@@ -130,7 +130,7 @@ static const char *find_pool_refusal(uint32_t verb)
 	if (verb == RF_CTL_RUN)
 		return "has no leader. Use `ringfence lock` to run a command on one host at a "
 		       "time";
-	if (verb == RF_CTL_HANDOVER || verb == RF_CTL_CHECK_HANDOVER)
+	if (verb == RF_CTL_HANDOVER || verb == RF_CTL_CHECK_HANDOVER || verb == RF_CTL_MOVE)
 		return "has no leader to hand over. Release a lock to let another host acquire "
 		       "it";
 	return rf_verb_uses_state(verb) ? "stores no state or work items. Use a volume for them"

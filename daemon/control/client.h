@@ -82,6 +82,7 @@ struct client {
 	 * has not yet confirmed that the command has stopped (QUIET).
 	 */
 	bool begun;
+	bool is_guard; /* The client has registered with RF_CTL_RUN_GUARD. */
 	/* True if the event in `pending_event` has not been sent to the client yet. */
 	bool has_pending_event;
 	uint64_t epoch;
@@ -112,6 +113,7 @@ struct rf_control {
 		bool pending;
 		bool reading; /* The state is being read from the quorum disks for a client. */
 		bool cancelled;
+		bool spares_guards; /* The cancellation is that of an orderly stop. */
 		uint64_t epoch;
 	} volume[RF_CONTROL_VOLUMES_MAX];
 };

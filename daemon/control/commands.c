@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Validates and serves the requests that arrive on the control socket. */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "client.h"
 #include "ringfence/error.h"
@@ -35,6 +37,20 @@ static void serve_watch(struct rf_control *c, struct client *k, const struct rf_
 	rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 }
 
+/*
+ * Makes the client's process the owner of the daemon's socket, for rf_control_kill_clients().
+ * Unlike a stored ID, the owner survives a restart of the daemon, and is 0 after the process
+ * has exited (f_getown() in fs/fcntl.c). The socket does not have O_ASYNC, so it sends no
+ * signal.
+ */
+static void record_client_process(const struct client *k)
+{
+	struct ucred peer = {0};
+
+	if (!getsockopt(k->fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof(peer)}))
+		fcntl(k->fd, F_SETOWN, peer.pid);
+}
+
 static void serve_run(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
 	if (!check_subscriber_limit(c, k))
@@ -45,6 +61,9 @@ static void serve_run(struct rf_control *c, struct client *k, const struct rf_ct
 	if (q->verb == RF_CTL_SESSION && !rf_client_open_session(c, k, q->epoch))
 		return;
 	k->run = true;
+	k->is_guard = q->verb == RF_CTL_RUN && q->node == RF_CTL_RUN_GUARD;
+	if (q->verb == RF_CTL_RUN)
+		record_client_process(k);
 	rf_client_save_checkpoint(c, k);
 	rf_client_send_done(k, RF_EXIT_YES, "%s", "");
 	rf_client_begin_if_leader(c, k);
@@ -132,6 +151,18 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 				    k->target_name);
 	}
 	rf_control_arm_timer(c);
+}
+
+static void serve_move(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
+{
+	char text[RF_CTL_TEXT_BYTES] = "ringfenced is waiting for its quorum disks.";
+	const int v = rf_client_find_volume(c, k, q);
+	uint32_t code;
+
+	if (v < 0)
+		return;
+	code = c->ops.move ? c->ops.move(c->ops.ctx, (uint32_t)v, q, text) : RF_EXIT_AGAIN;
+	rf_client_send_done(k, code, "%s", text);
 }
 
 static void serve_pause(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
@@ -276,6 +307,9 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 	case RF_CTL_HANDOVER:
 	case RF_CTL_CHECK_HANDOVER:
 		serve_resign_or_handover(c, k, q);
+		break;
+	case RF_CTL_MOVE:
+		serve_move(c, k, q);
 		break;
 	case RF_CTL_RUN:
 	case RF_CTL_SESSION:

@@ -54,7 +54,8 @@ void rf_client_reattach_session(struct rf_control *c, struct client *k,
 		return;
 	index = c->ops.find_session(c->ops.ctx, (uint32_t)volume, q->epoch);
 	c->ops.get_role(c->ops.ctx, (uint32_t)volume, &now);
-	if (index < 0 || now.role != RF_ROLE_ACTIVE || c->client[index].epoch != now.epoch)
+	if (index < 0 || now.role != RF_ROLE_ACTIVE || now.is_stopping ||
+	    c->client[index].epoch != now.epoch)
 		rf_client_send_done(k, RF_EXIT_LEASE_LOST, "The session has lost its locks.");
 	else if (rf_client_move_connection(c, k, &c->client[index]))
 		rf_client_send_done(&c->client[index], RF_EXIT_YES, "%s", "");

@@ -3,7 +3,9 @@
  * Sends asynchronous messages to clients of the control socket: events, the requests to start
  * (BEGIN) and stop (END) the command of `ringfence run`, and replies that had to wait.
  */
+#include <fcntl.h>
 #include <linux/sockios.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -65,7 +67,7 @@ void rf_client_begin_if_leader(struct rf_control *c, struct client *k)
 	struct rf_control_role_info now = {0};
 
 	c->ops.get_role(c->ops.ctx, (uint32_t)k->volume, &now);
-	if (now.role == RF_ROLE_ACTIVE && !k->is_disconnected)
+	if (now.role == RF_ROLE_ACTIVE && !now.is_stopping && !k->is_disconnected)
 		send_begin_event(c, k, &now,
 				 c->ops.volume_name(c->ops.ctx, (uint32_t)k->volume));
 }
@@ -77,7 +79,7 @@ void rf_control_on_resumed(struct rf_control *c)
 			rf_client_begin_if_leader(c, &c->client[i]);
 }
 
-static void send_end_event(struct rf_control *c, struct client *k)
+static void send_end_event(struct rf_control *c, struct client *k, uint64_t deadline_ns)
 {
 	struct rf_ctl_event *e = &k->pending_event;
 
@@ -91,20 +93,26 @@ static void send_end_event(struct rf_control *c, struct client *k)
 		return;
 	}
 	e->event = RF_CTL_EV_END;
-	e->role = RF_ROLE_CLOSING;
+	e->role = deadline_ns ? RF_ROLE_ACTIVE : RF_ROLE_CLOSING;
+	e->deadline_ns = deadline_ns;
 	fill_event_header(c, e);
 	k->has_pending_event = true;
 	rf_client_flush_pending(c, k);
 }
 
+/* Returns true if the client works on the volume, and the last cancellation applies to it. */
+static bool is_running_client(const struct rf_control *c, const struct client *k,
+			      uint32_t volume)
+{
+	return k->fd >= 0 && k->run && k->begun && (uint32_t)k->volume == volume &&
+	       !(k->is_guard && c->volume[volume].spares_guards);
+}
+
 static bool has_running_client(const struct rf_control *c, uint32_t volume)
 {
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
-		const struct client *k = &c->client[i];
-
-		if (k->fd >= 0 && k->run && k->begun && (uint32_t)k->volume == volume)
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (is_running_client(c, &c->client[i], volume))
 			return true;
-	}
 	return false;
 }
 
@@ -118,17 +126,36 @@ void rf_control_report_quiet(struct rf_control *c)
 	}
 }
 
-void rf_control_cancel(struct rf_control *c, uint32_t volume, uint64_t epoch)
+static void end_running_clients(struct rf_control *c, uint32_t volume, uint64_t epoch,
+				uint64_t deadline_ns)
 {
 	c->volume[volume].cancelled = true;
+	c->volume[volume].spares_guards = deadline_ns != 0;
 	c->volume[volume].epoch = epoch;
-	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
-		struct client *k = &c->client[i];
-
-		if (k->fd >= 0 && k->run && k->begun && (uint32_t)k->volume == volume)
-			send_end_event(c, k);
-	}
+	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++)
+		if (is_running_client(c, &c->client[i], volume))
+			send_end_event(c, &c->client[i], deadline_ns);
 	rf_control_wake(c);
+}
+
+void rf_control_cancel(struct rf_control *c, uint32_t volume, uint64_t epoch)
+{
+	end_running_clients(c, volume, epoch, 0);
+}
+
+void rf_control_request_stop(struct rf_control *c, uint32_t volume, uint64_t deadline_ns)
+{
+	end_running_clients(c, volume, 0, deadline_ns);
+}
+
+void rf_control_kill_clients(struct rf_control *c, uint32_t volume)
+{
+	for (const struct client *k = c->client; k < c->client + RF_CONTROL_CLIENTS_MAX; k++) {
+		const pid_t pid = is_running_client(c, k, volume) ? fcntl(k->fd, F_GETOWN) : 0;
+
+		if (pid > 1)
+			kill(pid, SIGKILL);
+	}
 }
 
 void rf_control_send_reload_row(struct rf_control *c, const struct rf_ctl_change *row)
@@ -182,11 +209,25 @@ bool rf_role_holds_epoch(enum rf_role role)
 
 static void reply_to_released(struct rf_control *c, const struct rf_control_role_change *ch)
 {
+	char cause[RF_CTL_TEXT_BYTES];
+	const bool has_failed = c->ops.get_stop_result &&
+				c->ops.get_stop_result(c->ops.ctx, ch->volume, ch->own_epoch,
+						       cause) == RF_EXIT_IO;
+
 	for (uint32_t i = 0; i < RF_CONTROL_CLIENTS_MAX; i++) {
 		struct client *k = &c->client[i];
 
 		if (k->fd < 0 || k->wait_volume != ch->volume)
 			continue;
+		if (has_failed &&
+		    (k->waiting_verb == RF_CTL_HANDOVER || k->waiting_verb == RF_CTL_RESIGN)) {
+			k->waiting_verb = 0;
+			rf_client_send_done(
+				k, RF_EXIT_IO,
+				"%.130s The volume was released, and unsynced data may "
+				"be lost.",
+				cause);
+		}
 		if (k->waiting_verb == RF_CTL_HANDOVER && !k->released_epoch)
 			k->released_epoch = ch->own_epoch;
 		if (k->waiting_verb != RF_CTL_RESIGN)

@@ -23,6 +23,7 @@ static void save_client(struct rf_control *c, const struct client *k, bool survi
 	s->is_root = k->is_root;
 	s->watch = k->watch;
 	s->run = k->run;
+	s->is_guard = k->is_guard;
 	s->epoch = begin_unsent ? 0 : k->epoch;
 	s->begun = k->begun && !begin_unsent;
 	/*
@@ -62,6 +63,7 @@ static int restore_client(struct rf_control *c, uint32_t i, struct rf_client_che
 			     .is_root = s.is_root,
 			     .watch = s.watch,
 			     .run = s.run,
+			     .is_guard = s.is_guard,
 			     .volume = s.volume,
 			     .begun = s.begun,
 			     .epoch = s.epoch,

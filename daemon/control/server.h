@@ -52,6 +52,7 @@ struct rf_control_role_info {
 	uint64_t epoch, incarnation, deadline_ns;
 	uint64_t prev_epoch; /* The epoch before this leadership; 0 = none. */
 	uint32_t prev_node;  /* The owner of that epoch. */
+	bool is_stopping;    /* The orderly stop has begun, so no client may start its work. */
 };
 
 /*
@@ -68,7 +69,7 @@ struct rf_control_checkpoint {
 		 * that the client subscribed to (-1 for all volumes or no subscription).
 		 */
 		int32_t fd, volume;
-		bool is_root, watch, run, begun;
+		bool is_root, watch, run, begun, is_guard;
 	} client[RF_CONTROL_CLIENTS_MAX];
 };
 
@@ -96,6 +97,15 @@ struct rf_control_ops {
 					 char text[RF_CTL_TEXT_BYTES]);
 	/* Return a bit for each obstacle of `node`, or of all standbys if that is 0. */
 	uint64_t (*get_obstacles)(void *ctx, uint32_t volume, uint32_t node);
+	/*
+	 * Return RF_EXIT_IO, with the cause in `text`, if the orderly stop of `epoch` has
+	 * failed. The callback is optional.
+	 */
+	uint32_t (*get_stop_result)(void *ctx, uint32_t volume, uint64_t epoch,
+				    char text[RF_CTL_TEXT_BYTES]);
+	/* Answer RF_CTL_MOVE. The callback is NULL while the daemon waits for its storage. */
+	uint32_t (*move)(void *ctx, uint32_t volume, const struct rf_ctl_request *request,
+			 char text[RF_CTL_TEXT_BYTES]);
 	/*
 	 * Send the reply to a status request, as a series of rows. `volume` selects the
 	 * content: a volume index for that volume, -1 for the complete status, or
@@ -253,6 +263,16 @@ void rf_control_finish_reload(struct rf_control *control, uint32_t code, const c
  * if the volume had no such clients.
  */
 void rf_control_cancel(struct rf_control *control, uint32_t volume, uint64_t epoch);
+/*
+ * Work like rf_control_cancel() with the epoch 0, but notify the clients that the gate stays
+ * open until `deadline_ns`.
+ */
+void rf_control_request_stop(struct rf_control *control, uint32_t volume, uint64_t deadline_ns);
+/*
+ * Send SIGKILL to the process of each such client that has not stopped. The sessions of a pool
+ * are spared, because a program such as lvmlockd may serve other pools too.
+ */
+void rf_control_kill_clients(struct rf_control *control, uint32_t volume);
 
 /* ---- pools (pool_requests.c) ---- */
 

@@ -552,8 +552,9 @@ void rf_failover_on_role_change(struct daemon *d, uint32_t volume)
 {
 	struct volume_state *m = &d->volume_state[volume];
 
+	m->is_stopping &= m->role == RF_ROLE_ACTIVE;
 	/* Health checks cause handovers, which a pool does not have. */
-	if (d->config.volume[volume].is_pool)
+	if (d->config.volume[volume].is_pool || m->is_stopping)
 		return;
 	d->failover->volume[volume].leader =
 		(struct leader_health){.epoch = m->role == RF_ROLE_ACTIVE ? m->epoch : 0,
@@ -565,6 +566,18 @@ void rf_failover_on_role_change(struct daemon *d, uint32_t volume)
 	m->is_service_starting = m->is_service_down =
 		m->services.count && m->role == RF_ROLE_ACTIVE;
 	m->is_service_failing = m->is_moving = false;
+	m->no_handover_reason = NULL;
+}
+
+void rf_failover_on_stop(struct daemon *d, uint32_t volume)
+{
+	struct volume_state *m = &d->volume_state[volume];
+
+	d->failover->volume[volume].leader = (struct leader_health){.had_services = true};
+	m->is_stopping = true;
+	m->service_fault[0] = 0;
+	m->is_service_starting = m->is_service_failing = false;
+	m->is_service_down = m->is_moving = !d->config.volume[volume].is_pool;
 	m->no_handover_reason = NULL;
 }
 
@@ -591,7 +604,8 @@ static void on_leader_check_timer(struct rf_timer *t, uint64_t now_ns)
 	for (uint32_t i = 0; i < d->config.volumes; i++) {
 		/* A restarted daemon resumes its leaderships without reporting a role change.
 		 */
-		if (d->volume_state[i].role == RF_ROLE_ACTIVE && !u->volume[i].leader.epoch)
+		if (d->volume_state[i].role == RF_ROLE_ACTIVE && !u->volume[i].leader.epoch &&
+		    !d->volume_state[i].is_stopping)
 			resume_leader_health(d, i);
 		/* The status must show the limit handovers-per-hour before a check fails. */
 		if (u->volume[i].leader.epoch && rf_volume_has_checks(&d->volume_state[i]))
@@ -640,7 +654,7 @@ static void add_installed_service(const struct service *s, void *daemon)
 void rf_failover_attach(struct daemon *d)
 {
 	/* The first status report must not deny the services while the monitor is starting. */
-	if (!access("/run/systemd/system", F_OK))
+	if (d->has_systemd)
 		service_for_each(add_installed_service, d);
 	rf_hooks_subscribe_monitor(d->hooks, on_monitor_report);
 	d->failover->timer = (struct rf_timer){.fire = on_leader_check_timer, .owner = d};

@@ -16,6 +16,8 @@ struct rf_decision;
 int rf_failover_init(struct daemon *daemon);
 /* Start running `leader-command` periodically for each volume that this node leads. */
 void rf_failover_attach(struct daemon *daemon);
+/* Ends the checks of a leadership whose orderly stop begins. */
+void rf_failover_on_stop(struct daemon *daemon, uint32_t volume);
 /* Reset the health-check results of a volume after the role of this node has changed. */
 void rf_failover_on_role_change(struct daemon *daemon, uint32_t volume);
 /*

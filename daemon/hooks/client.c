@@ -38,10 +38,10 @@
  */
 #define ATTEMPTS_MAX 3u
 /*
- * Maximum number of requests per volume that can await a reply from the hook runner: one cancel
- * request, and one for each of the hooks pre-campaign, reconcile, promote, lost and demote.
+ * Maximum number of requests per volume that can await a reply from the hook runner: two cancel
+ * requests, and the hooks pre-campaign, reconcile, promote, pre-demote, lost and demote.
  */
-#define UNANSWERED_PER_VOLUME 6u
+#define UNANSWERED_PER_VOLUME 8u
 
 /*
  * A request that the hook runner has not answered yet: either a leadership event, such as
@@ -365,13 +365,27 @@ int rf_hooks_set_state(struct rf_hooks *h, uint32_t volume, const void *state,
 }
 
 void rf_hooks_prepare_demote(struct rf_hooks *h, uint32_t volume, const char *name,
-			     uint64_t epoch)
+			     uint64_t epoch, bool has_units)
 {
-	struct hook_demote_hint q = {
-		.verb = HOOK_PREPARE_DEMOTE, .volume = volume, .epoch = epoch};
+	struct hook_demote_hint q = {.verb = HOOK_PREPARE_DEMOTE,
+				     .volume = volume,
+				     .epoch = epoch,
+				     .has_units = has_units};
 
 	snprintf(q.volume_name, sizeof(q.volume_name), "%s", name);
 	send_to_runner(h, &q, sizeof(q));
+}
+
+int rf_hooks_send_stop(struct rf_hooks *h, enum rf_stop_action action,
+		       const struct rf_stop_order *order, const char *devices)
+{
+	struct hook_stop_packet q = {.verb = HOOK_STOP, .action = action, .order = *order};
+	struct iovec part[2] = {{&q, sizeof(q)}, {(void *)devices, order->devices_bytes}};
+	struct msghdr m = {.msg_iov = part, .msg_iovlen = 2};
+
+	if (h->died)
+		return -EPIPE;
+	return sendmsg(h->fd, &m, MSG_NOSIGNAL | MSG_DONTWAIT) < 0 ? -errno : 0;
 }
 
 int rf_hooks_cancel(struct rf_hooks *h, uint32_t volume, uint64_t epoch)
@@ -403,6 +417,10 @@ static void handle_runner_reply(struct rf_hooks *h, const struct hook_reply *r)
 		if (h->on_monitor)
 			h->on_monitor(o->ctx, &(struct rf_monitor_report){r->hook, r->epoch,
 									  r->from, r->text});
+		break;
+	case HOOK_STOP_REPORT:
+		if (o->on_stop_report)
+			o->on_stop_report(o->ctx, r->volume, r->epoch, r->hook, r->text);
 		break;
 	case HOOK_HEALTH:
 		if (o->on_health)

@@ -69,10 +69,47 @@ struct rf_hooks_call {
 	uint32_t node, leader, prev_leader; /* Node IDs, where 0 means no node. */
 	uint64_t epoch, prev_epoch, sequence, unix_ns;
 	uint64_t deadline_ns; /* Lease deadline on CLOCK_BOOTTIME, or 0 if there is no lease. */
+	uint32_t timeout_ms;  /* Time limit of the event, or 0 for the configured one. */
 	char event[20], role[20], prev_role[20], reason[24];
 	char cluster[RF_NAME_BYTES], volume_name[RF_NAME_BYTES], host[RF_HOST_BYTES];
 	char device[RF_HOOKS_PATH_BYTES];
 	char desc[400];
+};
+
+/* Returns the time limit of an event, or of the health command if `call` is NULL. */
+static inline uint32_t rf_hooks_get_timeout_ms(const struct rf_hooks_config *config,
+					       const struct rf_hooks_call *call)
+{
+	if (!call || call->is_health_check)
+		return config->health_timeout_ms;
+	return call->timeout_ms ?: config->timeout_ms;
+}
+
+/* Describes the orderly stop of a volume to the process that runs it (stopper.c). */
+struct rf_stop_order {
+	uint32_t volume;
+	uint32_t stall_ms; /* The writeback fails after this time without progress. */
+	uint64_t epoch;
+	/* CLOCK_BOOTTIME at which the units are killed; 0 = each has its own stop timeout. */
+	uint64_t kill_ns;
+	uint32_t devices_bytes; /* Size of the argz(3) vector with the volume's devices. */
+	bool has_units, uses_server;
+	char name[RF_NAME_BYTES];
+};
+
+enum rf_stop_action {
+	RF_STOP_BEGIN,      /* Stop the units, in place of any earlier stop of the volume. */
+	RF_STOP_WRITE_BACK, /* Write the caches back and unmount, once the units have stopped.
+			     */
+	RF_STOP_END,        /* Abort the stop, and let the units start again. */
+};
+
+/* The stop process repeats a report about twice a second. */
+enum rf_stop_stage {
+	RF_STOP_WAITING,       /* The text names what the process waits for. */
+	RF_STOP_UNITS_STOPPED, /* The process waits for RF_STOP_WRITE_BACK. */
+	RF_STOP_WRITTEN,       /* The text is empty, or explains why a stop was not clean. */
+	RF_STOP_FAILED,        /* The text explains why the writeback has failed. */
 };
 
 struct rf_config;
@@ -101,6 +138,9 @@ struct rf_hooks_ops {
 	 */
 	void (*on_line)(void *ctx, bool warning, const char *from, const char *text);
 	void (*on_health)(void *ctx, bool passed);
+	/* Receives a report about an orderly stop. This callback may be NULL. */
+	void (*on_stop_report)(void *ctx, uint32_t volume, uint64_t epoch,
+			       enum rf_stop_stage stage, const char *text);
 	/* Reports that the process that runs hook scripts has died and was not restarted. */
 	void (*on_runner_exit)(void *ctx);
 	/*
@@ -161,12 +201,15 @@ int rf_hooks_set_state(struct rf_hooks *hooks, uint32_t volume, const void *stat
  */
 #define RF_HOOKS_STATE_MAX 131072u
 /*
- * Notifies the hook runner that the volume's demote hook will run as soon as the in-flight
- * writes have completed. To save time, the runner can already query systemd for the
- * dependencies of the volume's unit.
+ * Notifies the hook runner that the volume's gate is closing. With `has_units`, the runner
+ * drops the addresses of the services at once, so that their clients get no I/O errors. To save
+ * time in the demote hook, it also queries systemd for the dependencies of the volume's unit.
  */
 void rf_hooks_prepare_demote(struct rf_hooks *hooks, uint32_t volume, const char *name,
-			     uint64_t epoch);
+			     uint64_t epoch, bool has_units);
+/* Controls the orderly stop of order->volume. Returns 0 or -errno. */
+int rf_hooks_send_stop(struct rf_hooks *hooks, enum rf_stop_action action,
+		       const struct rf_stop_order *order, const char *devices);
 /*
  * Cancels the volume's leadership events that were submitted so far. Their processes receive
  * SIGTERM, and SIGKILL after kill_ms. `on_quiet` is called when all have exited. Returns 0 or

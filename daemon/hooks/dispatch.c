@@ -116,6 +116,23 @@ int rf_hook_dispatch_leadership(struct daemon *d, uint32_t volume, const struct 
 	return rf_hooks_run(d->hooks, &c);
 }
 
+int rf_hook_dispatch_pre_demote(struct daemon *d, uint32_t volume, uint32_t timeout_ms)
+{
+	struct rf_core_volume v;
+	struct rf_hooks_call c;
+
+	rf_volume_core_view(&d->volume_state[volume], &v);
+	init_hook_call(&c, d, volume, RF_HOOK_EVENT_PRE_DEMOTE, rf_cause_name(v.stop_cause));
+	c.is_notification = false;
+	c.timeout_ms = timeout_ms;
+	c.prev_leader = v.prev_owner;
+	c.prev_epoch = v.prev_epoch;
+	strcpy(c.role, "leader");
+	strcpy(c.prev_role, "leader");
+	return submit_hook_call(d, &c, "pre-demote epoch %" PRIu64 " of %s: %s", c.epoch,
+				c.volume_name, rf_cause_name(v.stop_cause));
+}
+
 void rf_hook_log_output(void *owner, bool warning, const char *from, const char *text)
 {
 	(void)owner;

@@ -20,7 +20,8 @@ enum rf_hook_event {
 	RF_HOOK_EVENT_DEGRADED,
 	RF_HOOK_EVENT_RECOVERED,
 	RF_HOOK_EVENT_PRE_CAMPAIGN,
-	RF_HOOK_EVENT_LAST = RF_HOOK_EVENT_PRE_CAMPAIGN,
+	RF_HOOK_EVENT_PRE_DEMOTE,
+	RF_HOOK_EVENT_LAST = RF_HOOK_EVENT_PRE_DEMOTE,
 	/*
 	 * This event runs the health check `[health] leader-command` instead of hook scripts.
 	 */
@@ -35,6 +36,8 @@ const char *rf_hook_event_name(uint32_t hook);
  */
 int rf_hook_dispatch_leadership(struct daemon *daemon, uint32_t volume,
 				const struct rf_effect *e);
+/* Submits the event pre-demote with a time limit. Returns 0 or -errno. */
+int rf_hook_dispatch_pre_demote(struct daemon *daemon, uint32_t volume, uint32_t timeout_ms);
 /* Logs one line of a hook's output. This is the rf_hooks_ops.on_line callback. */
 void rf_hook_log_output(void *unused, bool warning, const char *from, const char *text);
 void rf_hook_dispatch_leader_change(struct daemon *daemon, uint32_t volume,

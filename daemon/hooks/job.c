@@ -35,6 +35,20 @@ bool rf_runner_reply(const struct hook_reply *r)
 	return true;
 }
 
+pid_t rf_runner_fork(const char *name)
+{
+	const pid_t runner = getpid(), pid = fork();
+
+	if (pid)
+		return pid;
+	prctl(PR_SET_NAME, name);
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
+	if (getppid() != runner)
+		_exit(0);
+	return 0;
+}
+
 /*
  * Adds advice to an EPERM error in a hook script's output, because ringfenced.service drops
  * some capabilities that only a few hooks need. Returns true and fills in `advice` if the line
@@ -317,15 +331,15 @@ static void signal_lease_lost(struct hook_job *j)
 
 static bool runs_under_lease(const struct rf_hooks_call *c)
 {
-	return !strcmp(c->event, "reconcile") || !strcmp(c->event, "promote");
+	return !strcmp(c->event, "reconcile") || !strcmp(c->event, "promote") ||
+	       !strcmp(c->event, "pre-demote");
 }
 
 static void init_job_from_call(struct hook_job *j, const struct rf_hooks_call *call)
 {
 	const struct rf_hooks_config *c = &rf_runner.setup->config;
 
-	j->deadline_ns = rf_runner_deadline_ns(
-		call && !call->is_health_check ? c->timeout_ms : c->health_timeout_ms);
+	j->deadline_ns = rf_runner_deadline_ns(rf_hooks_get_timeout_ms(c, call));
 	snprintf(j->from, sizeof(j->from), "health");
 	if (!call)
 		return;
@@ -458,7 +472,7 @@ static void finish_job(struct hook_job *j, bool health)
 	j->reaper = 0;
 }
 
-void rf_jobs_reap(void)
+void rf_jobs_reap(void (*on_exit)(pid_t pid))
 {
 	struct signalfd_siginfo info;
 	pid_t pid;
@@ -466,6 +480,7 @@ void rf_jobs_reap(void)
 	while (read(rf_runner.signals, &info, sizeof(info)) > 0)
 		;
 	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
+		on_exit(pid);
 		for (int i = 0; i < JOBS_MAX; i++) {
 			struct hook_job *j = &rf_runner.job[i];
 

@@ -131,8 +131,10 @@ static void check_service_host(const struct service *s, void *ctx)
 	}
 }
 
-/* `ringfence move` locks a file beside the control socket while it stops the services. Their
- * units always use the default socket. */
+/*
+ * The failover test locks a file beside the control socket while it stops the services. Their
+ * units always use the default socket.
+ */
 static void check_move_lock(const struct service *s, void *round)
 {
 	char path[sizeof(RF_CTL_PATH ".move-") + RF_NAME_BYTES];
@@ -198,7 +200,8 @@ static void run_monitor_round(uint64_t number)
 			      on_leader_target, &round) < 0)
 		round.has_timed_out = true;
 	rf_bus_close(&round.bus);
-	/* A move takes its lock before it stops a unit, so this test must follow the query. */
+	/* The test takes its lock before it stops a unit, so this test must follow the query.
+	 */
 	service_for_each(check_move_lock, &round);
 	send_finding(&round, round.has_timed_out ? RF_MONITOR_TIMED_OUT : RF_MONITOR_COMPLETE,
 		     "", "");

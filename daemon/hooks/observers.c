@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Keeps the service monitor and the rehearsal running as children of the hook runner. */
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -24,18 +23,12 @@ static bool is_child_running(pid_t pid)
 
 static void keep_observer_running(pid_t *pid, const char *name, void (*run)(void))
 {
-	const pid_t runner = getpid();
-
 	if (is_child_running(*pid))
 		return;
-	*pid = fork();
+	*pid = rf_runner_fork(name);
 	if (*pid)
 		return;
-	prctl(PR_SET_NAME, name);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
-	if (getppid() == runner)
-		run();
+	run();
 	_exit(0);
 }
 

@@ -18,7 +18,7 @@
  * an older program after an upgrade. Increase it for a format change that leaves the packet
  * sizes unchanged. rf_hooks_version() detects size changes by itself.
  */
-#define HOOK_PACKETS_VERSION 1u
+#define HOOK_PACKETS_VERSION 2u
 
 /*
  * The requests that the daemon sends to the process that runs hook scripts. Each request is one
@@ -29,7 +29,8 @@ enum hook_verb {
 	HOOK_CANCEL = 2,
 	HOOK_SET_STATE = 3,
 	HOOK_SETUP = 4,
-	HOOK_PREPARE_DEMOTE = 5
+	HOOK_PREPARE_DEMOTE = 5,
+	HOOK_STOP = 6,
 };
 
 struct hook_request {
@@ -61,15 +62,19 @@ struct hook_setup_packet {
 	struct rf_hooks_setup setup;
 };
 
-/*
- * The packet for HOOK_PREPARE_DEMOTE, which gives the process that runs hook scripts advance
- * notice of a demote hook. After an upgrade, that process may still run an earlier ringfence
- * version. It then ignores the packet, because it knows no request of this struct's size.
- */
+/* HOOK_PREPARE_DEMOTE announces that a gate is closing. See rf_hooks_prepare_demote(). */
 struct hook_demote_hint {
 	uint32_t verb, volume;
 	uint64_t epoch;
 	char volume_name[RF_NAME_BYTES];
+	bool has_units;
+};
+
+/* HOOK_STOP controls the orderly stop of a volume. */
+struct hook_stop_packet {
+	uint32_t verb, action; /* `action` is an enum rf_stop_action. */
+	struct rf_stop_order order;
+	char devices[];
 };
 
 enum hook_reply_kind {
@@ -79,6 +84,7 @@ enum hook_reply_kind {
 	HOOK_HEALTH = 4,
 	/* Carries a struct rf_monitor_report in the fields hook, epoch, from and text. */
 	HOOK_MONITOR = 5,
+	HOOK_STOP_REPORT = 6, /* Carries an enum rf_stop_stage in the field hook. */
 };
 
 struct hook_reply {

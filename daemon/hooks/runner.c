@@ -18,6 +18,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "daemon/lib/stop/addresses.h"
 #include "runner.h"
 
 /*
@@ -318,6 +319,13 @@ static void handle_setup_packet(const struct rf_hooks_setup *setup)
 	rf_runner.health_needs_reset |= removed;
 }
 
+static const struct hook_demote_hint *drop_addresses(const struct hook_demote_hint *q)
+{
+	if (q->has_units)
+		rf_addresses_drop(q->volume_name);
+	return q;
+}
+
 static void read_daemon_requests(void)
 {
 	static union {
@@ -325,6 +333,7 @@ static void read_daemon_requests(void)
 		struct hook_setup_packet change;
 		struct hook_state_packet volume_state;
 		struct hook_demote_hint ending;
+		struct hook_stop_packet stop;
 		uint8_t bytes[sizeof(struct hook_state_packet) + RF_HOOKS_STATE_MAX];
 	} in;
 	struct hook_demote_hint hint = {0};
@@ -336,7 +345,10 @@ static void read_daemon_requests(void)
 		else if (in.change.verb == HOOK_SETUP && n == sizeof(in.change))
 			handle_setup_packet(&in.change.setup);
 		else if (in.ending.verb == HOOK_PREPARE_DEMOTE && n == sizeof(in.ending))
-			hint = in.ending;
+			hint = *drop_addresses(&in.ending);
+		else if (in.stop.verb == HOOK_STOP &&
+			 (size_t)n == sizeof(in.stop) + in.stop.order.devices_bytes)
+			rf_stopper_handle_packet(&in.stop);
 		else if (n == sizeof(in.q))
 			enqueue_request(&in.q);
 	if (n == 0 || (errno != EAGAIN && errno != EINTR))
@@ -431,7 +443,7 @@ static void wait_for_runner_events(uint64_t until_ns)
 		poll(NULL, 0, CHECK_MS);
 	if (!rf_runner.daemon_gone)
 		read_daemon_requests();
-	rf_jobs_reap();
+	rf_jobs_reap(rf_stopper_on_exit);
 }
 
 /* Terminates all jobs and exits. No hook may keep running after the daemon has exited. */

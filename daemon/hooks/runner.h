@@ -22,9 +22,9 @@
 #define QUEUE_NOTIFY_MAX 256
 /*
  * Any other hook is refused at this length. All volumes can end at once, and each then queues a
- * cancel request, a health check, and the hooks lost, demote and pre-campaign.
+ * cancel request, a health check, and the hooks pre-demote, lost, demote and pre-campaign.
  */
-#define QUEUE_RUNS_MAX (QUEUE_NOTIFY_MAX + 5 * RF_VOLUMES_MAX)
+#define QUEUE_RUNS_MAX (QUEUE_NOTIFY_MAX + 6 * RF_VOLUMES_MAX)
 /* The remaining entries are reserved for cancel requests, which must always be accepted. */
 #define QUEUE_MAX (QUEUE_RUNS_MAX + 2 * RF_VOLUMES_MAX)
 
@@ -152,7 +152,8 @@ void rf_job_terminate(struct hook_job *j, int32_t why);
  */
 bool rf_job_report(struct hook_job *j, int32_t status);
 bool rf_runner_report_health(bool passed);
-void rf_jobs_reap(void); /* Reaps the subreapers that have exited. */
+/* Reaps the children that have exited, and calls `on_exit` for each. */
+void rf_jobs_reap(void (*on_exit)(pid_t pid));
 /*
  * Forwards the output of all jobs, enforces their timeouts and reports those that have
  * finished.
@@ -174,6 +175,16 @@ bool rf_systemd_unit_stop(const char *template, const struct rf_hooks_call *call
  * so that the caller can query systemd in advance.
  */
 bool rf_systemd_unit_is_independent(const char *template, const struct rf_hooks_call *call);
+
+/*
+ * Forks a child that is not a job. It dies with the runner, and keeps only the socket to the
+ * daemon open. Returns as fork(2) does.
+ */
+pid_t rf_runner_fork(const char *name);
+
+void rf_stopper_handle_packet(struct hook_stop_packet *packet);
+/* Forgets a child of the runner that has been reaped, if it was a stop process. */
+void rf_stopper_on_exit(pid_t pid);
 
 /*
  * Starts the service monitor and the rehearsal if they are needed and not running. Returns the

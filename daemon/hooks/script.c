@@ -122,8 +122,7 @@ static void build_hook_environment(const struct rf_hooks_setup *setup,
 	set_env_number("PREV_LEADER", c->prev_leader);
 	set_env_text("REASON", c->reason);
 	set_env_utf8("DESC", c->desc);
-	set_env_number("DEADLINE_MS", c->is_health_check ? setup->config.health_timeout_ms
-							 : setup->config.timeout_ms);
+	set_env_number("DEADLINE_MS", rf_hooks_get_timeout_ms(&setup->config, c));
 	set_env_number("LEASE_FD", RF_HOOKS_LEASE_FD);
 	set_env_fd_path("STATE_FILE", RF_HOOKS_STATE_FD);
 	set_env_fd_path("WORK_FILE", RF_HOOKS_WORK_FD);

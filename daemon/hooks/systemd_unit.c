@@ -5,7 +5,6 @@
  * handover. libsystemd is loaded only in the hook runner, and only under systemd, because the
  * daemon would lock the library in memory.
  */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,20 +84,6 @@ static int stop_unit(const char *unit)
 	return call_manager("StopUnit", unit);
 }
 
-/*
- * Escapes a volume name as in "String Escaping for Inclusion in Unit Names" of systemd.unit(5).
- * Volume names contain no slash.
- */
-static void escape_unit_name(char *to, const char *name)
-{
-	for (const unsigned char *c = (const void *)name; *c; c++)
-		if (isalnum(*c) || *c == ':' || *c == '_' || (*c == '.' && (char *)c != name))
-			*to++ = (char)*c;
-		else
-			to += sprintf(to, "\\x%02x", *c);
-	*to = 0;
-}
-
 static bool apply_to_instance(int (*action)(const char *unit), const char *template,
 			      const char *instance)
 {
@@ -127,7 +112,7 @@ static bool apply_to_units(int (*action)(const char *unit), const char *template
 		return false;
 	if (!rf_bus_connect(&system_bus, RF_BUS_SYSTEM, BUS_TIMEOUT_MS))
 		return disconnect_bus();
-	escape_unit_name(escaped, call->volume_name);
+	rf_bus_escape_instance(escaped, call->volume_name);
 	return apply_to_instance(action, template, call->volume_name) &&
 	       (!strcmp(escaped, call->volume_name) ||
 		apply_to_instance(action, template, escaped));

@@ -254,7 +254,8 @@ struct volume_state {
 	bool is_service_starting; /* The services have not yet run in this leadership. */
 	/* This node leads, but a service is still starting or was stopped on purpose. */
 	bool is_service_down;
-	bool is_moving; /* `ringfence move` or the failover test stops the services. */
+	bool is_moving;   /* An orderly stop or the failover test stops the services. */
+	bool is_stopping; /* The orderly stop of this leadership has begun. */
 };
 
 struct daemon {
@@ -283,6 +284,7 @@ struct daemon {
 	struct rf_fencers *fencers;
 	/* This array has one element per configured volume. */
 	struct rf_next_leader_watch *next_leader;
+	struct rf_volume_stop *stop; /* One element for each configured volume. */
 	struct rf_failover *failover;
 	struct rf_metrics *metrics;
 	struct rf_watchdog_policy *watchdog;
@@ -313,6 +315,7 @@ struct daemon {
 	uint32_t fencer_count; /* The length of volume_state. Each element has one fencer. */
 	uint64_t received, rejected[RF_REJECT_COUNT];
 	bool memory_locked, realtime, leaving;
+	bool has_systemd; /* systemd is the service manager of this host. */
 	/* A helper process has exited, and only a daemon restart replaces it. */
 	bool helper_died;
 	/* A helper process has exited, and the daemon is trying to restart it. */
@@ -407,5 +410,7 @@ uint64_t rf_max_lease_expiry_ms(const struct daemon *daemon);
  * and for the hooks then to run until their timeouts.
  */
 uint64_t rf_shutdown_timeout_ms(const struct daemon *daemon);
+/* Returns true if systemd runs, and its units use the control socket of this daemon. */
+bool rf_daemon_has_units(const struct daemon *daemon);
 
 #endif

@@ -46,7 +46,7 @@ static struct group_summary summarize_group(struct volume_state *first)
 		set_first_match(&s.ineligible, m,
 				v.role < RF_ROLE_CLAIMING && !can_campaign_for(m, &v));
 		set_first_match(&s.not_owned, m, !owns_volume(&v));
-		set_first_match(&s.closing, m, v.role == RF_ROLE_CLOSING);
+		set_first_match(&s.closing, m, v.role == RF_ROLE_CLOSING || v.stop_cause);
 		set_first_match(&s.active, m, v.role == RF_ROLE_ACTIVE);
 		set_first_match(&s.not_ready, m,
 				v.role != RF_ROLE_ACTIVE &&
@@ -90,7 +90,7 @@ static void release_grouped_volume(struct volume_state *m, const struct volume_s
 	 * Do not release a volume that has an unreadable record on the quorum disks. No other
 	 * node could take it over, so the protocol core would refuse the release.
 	 */
-	if (!owns_volume(&v) || v.unreadable)
+	if (!owns_volume(&v) || v.stop_cause || v.unreadable)
 		return;
 	rf_log(RF_LOG_INFO,
 	       "group %s: Releasing volume %s because this node cannot lead volume %s of the "

@@ -398,8 +398,9 @@ void rf_restart_after_step(struct area_state *p)
 static bool is_daemon_idle(const struct daemon *d)
 {
 	for (uint32_t i = 0; i < d->config.volumes; i++)
-		if (d->volume_state[i].role > RF_ROLE_CANDIDATE &&
-		    d->volume_state[i].role != RF_ROLE_ACTIVE)
+		if (d->volume_state[i].is_stopping ||
+		    (d->volume_state[i].role > RF_ROLE_CANDIDATE &&
+		     d->volume_state[i].role != RF_ROLE_ACTIVE))
 			return false;
 	return !rf_hooks_pending_count(d->hooks) && rf_control_is_idle(d->control);
 }

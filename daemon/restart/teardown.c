@@ -138,8 +138,14 @@ static void close_gates(struct teardown *w)
 {
 	bool safe = !w->daemon->restart->holder_volume_count;
 
-	for_each_closing (w, i)
+	for_each_closing (w, i) {
+		if (w->checkpoint->hooks >= 0)
+			rf_hooks_prepare_demote(
+				w->daemon->hooks, i, w->daemon->config.volume[i].name,
+				rf_checkpoint_leadership(w->checkpoint, i)->epoch,
+				rf_daemon_has_units(w->daemon));
 		send_revoke(w, i);
+	}
 	for_each_closing (w, i) {
 		wait_for_drain(
 			w, i,

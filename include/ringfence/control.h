@@ -45,7 +45,8 @@ enum rf_ctl_verb {
 	RF_CTL_WATCH = 3,
 	/*
 	 * Makes this node give up the leadership of request.volume. The daemon replies when
-	 * another node can take over.
+	 * another node can take over. Here and for HANDOVER, the result RF_EXIT_IO means that
+	 * the leadership has ended, but its writeback has failed.
 	 */
 	RF_CTL_RESIGN = 4,
 	/*
@@ -65,7 +66,7 @@ enum rf_ctl_verb {
 	 * sends a BEGIN event when the node is the active leader, and an END event when the
 	 * work must stop. When all of its processes have exited, the client sends QUIET on the
 	 * same connection or closes the connection. The daemon does not release the epoch
-	 * before then.
+	 * before then. request.node is 0 or RF_CTL_RUN_GUARD.
 	 */
 	RF_CTL_RUN = 8,
 	RF_CTL_QUIET = 9,
@@ -156,9 +157,20 @@ enum rf_ctl_verb {
 	 * and continues with a comma and a warning if the node is not ready.
 	 */
 	RF_CTL_CHECK_HANDOVER = 27,
-	RF_CTL_VERB_LAST = 27,
+	/*
+	 * Asks the owner of request.epoch, which may be another host, to hand the volume over
+	 * to request.node. The daemon replies at once, and the client repeats the request while
+	 * the result is RF_EXIT_TIMED_OUT. The text then names what the stop waits for, or is
+	 * empty if the owner has not replied since the last request. RF_EXIT_YES means that the
+	 * stop is complete, and its text is a warning. RF_EXIT_IO means that the writeback has
+	 * failed.
+	 */
+	RF_CTL_MOVE = 28,
+	RF_CTL_VERB_LAST = 28,
 };
 
+/* The client provides storage, so it stops only after the writeback of an orderly stop. */
+#define RF_CTL_RUN_GUARD 1u
 #define RF_CTL_SESSION_REATTACH 1u
 /*
  * If a pool has `fence = reservation`, the path of the control socket with this suffix names a
@@ -742,8 +754,10 @@ enum rf_ctl_what {
 	 */
 	RF_CTL_EV_BEGIN = 4,
 	/*
-	 * The leadership has ended, so a client that registered with RF_CTL_RUN must stop its
-	 * work. The write gate is already closed.
+	 * The leadership ends, so a client that registered with RF_CTL_RUN must stop its work.
+	 * With the role RF_ROLE_ACTIVE, the gate stays open until the client has stopped, or
+	 * until `deadline_ns`. With RF_ROLE_CLOSING, the gate is already closed. A client can
+	 * receive both events.
 	 */
 	RF_CTL_EV_END = 5,
 };

@@ -283,6 +283,24 @@ struct rf_wire_presence {
 } __attribute__((packed));
 
 /*
+ * A move message asks the owner of an epoch to hand its volume over, or answers that request.
+ * The sender repeats its request until a reply has another code than RF_EXIT_TIMED_OUT.
+ */
+#define RF_WIRE_MOVE 0x82u
+
+struct rf_wire_move {
+	__u8 kind; /* Always RF_WIRE_MOVE. */
+	__u8 is_reply;
+	__u8 receiver;    /* ID of the node for which the message is meant. */
+	__u8 next_leader; /* ID of the target of the handover. */
+	__le16 volume;
+	__u8 code; /* In a reply, this field and `text` hold the result of RF_CTL_MOVE. */
+	__u8 zero;
+	__le64 epoch;
+	char text[200];
+} __attribute__((packed));
+
+/*
  * The size of the largest IP packet that a node sends: a full status report with the IPv6 and
  * UDP headers. Receivers accept more (RF_MESSAGE_BYTES).
  */
@@ -294,6 +312,7 @@ _Static_assert(RF_WIRE_PACKET_BYTES <= 1280, "A packet must fit the minimum MTU 
 _Static_assert(sizeof(struct rf_wire_condition) == 40, "condition");
 _Static_assert(sizeof(struct rf_wire_report) <= RF_MESSAGE_BYTES, "report");
 _Static_assert(sizeof(struct rf_wire_presence) <= sizeof(struct rf_wire_report), "presence");
+_Static_assert(sizeof(struct rf_wire_move) == 216, "move");
 _Static_assert(sizeof(struct rf_wire_envelope) == 48, "envelope");
 _Static_assert(sizeof(struct rf_wire_entry) == 12, "entry");
 _Static_assert(sizeof(struct rf_wire_heartbeat) == 60, "heartbeat");

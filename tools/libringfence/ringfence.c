@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -289,6 +290,9 @@ static int read_lease_events(struct ringfence *r, int timeout_ms)
 			return rc;
 		if (p.h.kind == RF_CTL_DONE && p.done.code == RF_EXIT_AGAIN)
 			return -EAGAIN;
+		if (p.h.kind == RF_CTL_EVENT && p.event.event == RF_CTL_EV_END &&
+		    p.event.role == RF_ROLE_ACTIVE)
+			r->stop_ns = p.event.deadline_ns;
 		/* A daemon of an earlier release would begin a new session, which has no locks.
 		 */
 		if (p.h.kind == RF_CTL_DONE
@@ -347,8 +351,8 @@ int ringfence_check(struct ringfence *r)
 /*
  * Updates the deadline by which the application must stop after the leadership has ended. The
  * deadline can be extended in two cases:
- * - The node gave up the leadership voluntarily, and no fence rejects stale writes. The daemon
- *   then keeps renewing the lease until the application has stopped.
+ * - The node gives up the leadership voluntarily. The daemon then keeps renewing the lease
+ *   until the application has stopped.
  * - The fence is a persistent reservation. The storage then rejects the application's writes
  *   until this host becomes leader again. A running daemon does not become leader before the
  *   application has stopped, and a restarted daemon first waits for one lease time. Each reply
@@ -358,15 +362,16 @@ static void follow_stopping_lease(struct ringfence *r)
 {
 	uint64_t queried_ns = rf_ctl_now_ns();
 	char reason[sizeof(r->error)];
+	bool is_waiting;
 	int role;
 
 	memcpy(reason, r->error, sizeof(reason));
 	role = refresh_lease(r);
 	memcpy(r->error, reason, sizeof(reason));
-	if (r->is_enforced && role == RF_ROLE_CLOSING)
+	is_waiting = role == RF_ROLE_ACTIVE || role == RF_ROLE_CLOSING;
+	if (r->is_enforced && is_waiting)
 		r->deadline_ns = queried_ns + r->longest_lease_ns;
-	r->is_final =
-		(role >= 0 && role != RF_ROLE_CLOSING) || rf_ctl_now_ns() >= r->deadline_ns;
+	r->is_final = (role >= 0 && !is_waiting) || rf_ctl_now_ns() >= r->deadline_ns;
 	schedule_lease_query(r);
 }
 
@@ -377,15 +382,16 @@ uint64_t ringfence_stop_deadline_ns(struct ringfence *r)
 	if (!r->held)
 		return 0;
 	if (r->is_drained)
-		return UINT64_MAX;
+		return r->stop_ns;
 	if (r->lost && !r->is_final && (now >= r->next_query_ns || now >= r->deadline_ns))
 		follow_stopping_lease(r);
-	return r->deadline_ns + r->grace_ns / STOP_SHARE;
+	return MIN(r->stop_ns, r->deadline_ns + r->grace_ns / STOP_SHARE);
 }
 
 static int open_run_connection(struct ringfence *r)
 {
-	struct rf_ctl_request q = {.verb = RF_CTL_RUN};
+	struct rf_ctl_request q = {.verb = RF_CTL_RUN,
+				   .node = r->is_guard ? RF_CTL_RUN_GUARD : 0};
 	struct epoll_event e = {.events = EPOLLIN};
 	int rc;
 
@@ -413,6 +419,7 @@ static void begin_leadership(struct ringfence *r, const struct rf_ctl_event *e)
 	r->begin_event = *e;
 	r->deadline_ns = e->deadline_ns;
 	r->grace_ns = r->longest_lease_ns = 0;
+	r->stop_ns = UINT64_MAX;
 	r->epoch = e->epoch;
 	r->incarnation = e->incarnation;
 	*r->error = 0;
@@ -490,7 +497,8 @@ int ringfence_release(struct ringfence *r)
 	return 0;
 }
 
-int rfl_open(struct ringfence **handle, const char *volume, const char *path, uint64_t session)
+int rfl_open(struct ringfence **handle, const char *volume, const char *path, uint64_t session,
+	     bool is_guard)
 {
 	struct ringfence *r = calloc(1, sizeof(*r));
 	struct epoll_event e = {.events = EPOLLIN};
@@ -499,6 +507,7 @@ int rfl_open(struct ringfence **handle, const char *volume, const char *path, ui
 	if (!r)
 		return -ENOMEM;
 	r->session = session;
+	r->is_guard = is_guard;
 	r->run_fd = r->presence_fd = r->timer = -1;
 	r->epoll = epoll_create1(EPOLL_CLOEXEC);
 	path = path ? path : RF_CTL_PATH;
@@ -523,7 +532,7 @@ int rfl_open(struct ringfence **handle, const char *volume, const char *path, ui
 
 int ringfence_open(struct ringfence **handle, const char *volume, const char *path)
 {
-	return rfl_open(handle, volume, path, 0);
+	return rfl_open(handle, volume, path, 0, false);
 }
 
 void ringfence_close(struct ringfence *r)
