@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/stop/addresses.h"
+#include "daemon/lib/stop/writeback.h"
 #include "daemon/lib/sys/program.h"
 #include "system_calls.h"
 #include "tools/common/tool.h"
@@ -38,10 +40,30 @@ static int run_with_limit(char **argv, uint32_t ms)
 	return status < 0 ? fail(EXIT_NOT_RUN, "Failed to run %s: %m", *argv) : status;
 }
 
+static int write_back_volume(const char *volume)
+{
+	const struct rf_writeback w = {.volume = volume, .stall_ms = RF_WRITEBACK_STALL_MS};
+	char error[RF_STOP_TEXT_BYTES];
+
+	return rf_writeback_run(&w, error) ? 0 : fail(RF_EXIT_IO, "%s", error);
+}
+
+static int drop_address(const struct service_address *address, const char *text)
+{
+	errno = -rf_address_drop(address);
+	return errno ? fail(RF_EXIT_IO, "Failed to remove the address %s: %m", text) : 0;
+}
+
 int system_calls_run(int argc, char **argv)
 {
+	struct service_address address;
 	uint32_t ms;
 
+	if (argc == 2 && !strcmp(argv[0], "writeback"))
+		return write_back_volume(argv[1]);
+	if (argc == 2 && !strcmp(argv[0], "drop-address") &&
+	    service_address_parse(argv[1], &address))
+		return drop_address(&address, argv[1]);
 	if (argc > 1 && !strcmp(argv[0], "fsync"))
 		return flush_paths(fsync, argv + 1);
 	if (argc > 1 && !strcmp(argv[0], "syncfs"))
@@ -49,5 +71,6 @@ int system_calls_run(int argc, char **argv)
 	if (argc > 2 && !strcmp(argv[0], "limit") && parse_ms(argv[1], true, &ms))
 		return run_with_limit(argv + 2, ms);
 	return fail(RF_EXIT_USAGE, "Invalid arguments. Use --sys fsync PATH..., --sys syncfs "
-				   "PATH... or --sys limit TIME COMMAND...");
+				   "PATH..., --sys writeback VOLUME, --sys drop-address "
+				   "ADDRESS/PREFIX or --sys limit TIME COMMAND...");
 }

@@ -3,19 +3,23 @@
  * Implements the steps of the failover test that act on one host. A daemon hangs as a whole, so
  * each step concerns all volumes that the host leads.
  */
+#include <argz.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/utsname.h>
 
 #include "daemon/lib/format/fence_caps.h"
+#include "daemon/lib/stop/units.h"
+#include "daemon/lib/stop/writeback.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/systemd_bus.h"
 #include "failover.h"
 #include "tools/cli/output.h"
 #include "tools/cli/history/history.h"
-#include "tools/cli/move/steps.h"
 #include "tools/cli/outages.h"
 #include "tools/cli/service/await.h"
 #include "tools/cli/status/status_json.h"
@@ -214,7 +218,7 @@ static int check_volume_fenced(struct json_object *paths, const struct rf_ctl_vo
 	return rc;
 }
 
-/* Takes the lock of `ringfence move` until the exit, so that the status shows "moving". */
+/* Locks a file until the exit, so that the status shows "moving". */
 static int lock_tested_volume(const char *volume)
 {
 	char path[sizeof(RF_CTL_PATH ".move-") + RF_NAME_BYTES];
@@ -224,10 +228,86 @@ static int lock_tested_volume(const char *volume)
 	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
 	if (fd < 0 || fcntl(fd, F_SETLK, &(struct flock){.l_type = F_WRLCK}))
 		return fail(RF_EXIT_AGAIN,
-			    "%s: Failed to lock the file: %m. Wait for any move to finish.",
+			    "%s: Failed to lock the file: %m. Wait for any other failover test "
+			    "to finish.",
 			    path);
 	/* cppcheck-suppress resourceLeak */
 	return 0;
+}
+
+static void note_stop_progress(void *progress, const char *awaited)
+{
+	progress_note(progress, "%s", awaited);
+}
+
+static int control_leader_targets(const char *verb, const char *volume)
+{
+	char escaped[4 * RF_NAME_BYTES], target[2][UNIT_NAME_BYTES];
+	const char *instance[] = {volume, rf_bus_escape_instance(escaped, volume)};
+	const struct host_command command = {
+		.argv = HOST_ARGV("systemctl", verb, "--", target[0],
+				  strcmp(volume, escaped) ? target[1] : NULL),
+		.timeout_ms = SERVICE_START_MS};
+	int status;
+
+	for (unsigned i = 0; i < 2; i++)
+		snprintf(target[i], sizeof(target[i]), "ringfence-leader@%.231s.target",
+			 instance[i]);
+	status = systemd_is_running() ? host_run(hosts_local(), &command, NULL) : 0;
+	return status ? host_report_failure(hosts_local(), status,
+					    strcmp(verb, "stop") ? "start the services"
+								 : "stop the services")
+		      : 0;
+}
+
+static int write_volume_back(const struct rf_ctl_volume *v, struct progress *progress)
+{
+	const struct rf_config_volume *c = get_volume_config(v);
+	struct rf_writeback w = {.volume = v->name,
+				 .uses_server = rf_config_find_fence(c, RF_CAP_USES_SERVER),
+				 .stall_ms = RF_WRITEBACK_STALL_MS,
+				 .on_wait = note_stop_progress,
+				 .ctx = progress};
+	char *devices = NULL, error[RF_STOP_TEXT_BYTES];
+	bool is_written;
+
+	for (uint32_t i = 0; !w.uses_server && i < c->devices; i++)
+		if (argz_add(&devices, &w.devices_bytes, rf_config_device(local.config, c, i)))
+			check_alloc(NULL);
+	w.devices = devices;
+	is_written = rf_writeback_run(&w, error);
+	free(devices);
+	return is_written ? 0
+			  : fail(RF_EXIT_IO, "%s The test has not fenced this host.", error);
+}
+
+/*
+ * Runs the steps of an orderly stop for all volumes, but keeps their leaderships for the test.
+ * Returns 0 only after a clean stop.
+ */
+static int stop_led_volumes(void)
+{
+	struct progress progress = progress_begin(0);
+	struct rf_unit_stop units = {.on_wait = note_stop_progress, .ctx = &progress};
+	int rc = 0;
+
+	for_each_led_volume (v)
+		if (systemd_is_running()) {
+			units.volume = v->name;
+			rf_units_hold(v->name);
+			rf_units_stop_programs(&units);
+		}
+	for_each_led_volume (v) {
+		units.volume = v->name;
+		rc = rc ?: write_volume_back(v, &progress);
+		if (!rc && !*units.defect && systemd_is_running())
+			rf_units_stop_storage(&units);
+	}
+	if (!rc && *units.defect)
+		return fail(RF_EXIT_NO, "%s Check the journal of that unit.", units.defect);
+	for_each_led_volume (v)
+		rc = rc ?: control_leader_targets("stop", v->name);
+	return rc;
 }
 
 /* Leaves the daemon stopped. The unit of this step lets it continue (failover_test.c). */
@@ -249,8 +329,7 @@ static int run_hang_step(struct json_object *doc)
 	for_each_led_volume (v)
 		rc = rc ?: lock_tested_volume(v->name);
 	start_ms = rf_boot_ms();
-	for_each_led_volume (v)
-		rc = rc ?: move_stop_services(v->name, 0);
+	rc = rc ?: stop_led_volumes();
 	if (rc)
 		return rc;
 	out_int(doc, "stop_ms", rf_boot_ms() - start_ms);
@@ -268,6 +347,13 @@ static int run_hang_step(struct json_object *doc)
 	for_each_led_volume (v)
 		rc = failover_get_worse(rc, check_volume_fenced(paths, v));
 	return rc;
+}
+
+static int restart_services(const char *volume)
+{
+	const int rc = lock_tested_volume(volume) ?: control_leader_targets("start", volume);
+
+	return rc ?: service_await_volume(volume, SERVICE_START_MS);
 }
 
 /*
@@ -290,8 +376,7 @@ static int run_recover_step(void)
 		       rf_boot_ms() - start_ms < local.status.area[v->area].suspect_ms)
 			tool_sleep_ms(POLL_MS);
 		if (now.role == RF_ROLE_ACTIVE)
-			rc = failover_get_worse(rc, lock_tested_volume(v->name)
-							    ?: move_start_services(v->name));
+			rc = failover_get_worse(rc, restart_services(v->name));
 	}
 	return rc;
 }
@@ -304,13 +389,13 @@ static int run_verify_step(struct json_object *doc)
 	int rc = 0;
 
 	for_each_led_volume (v)
-		rc = rc ?: move_await_services(v->name, SERVICE_START_MS);
+		rc = rc ?: service_await_volume(v->name, SERVICE_START_MS);
 	tool_sleep_ms(MIN_RUN_MS);
 	for_each_led_volume (v) {
 		struct service_starts starts = {.volume = v->name};
 		int64_t ns;
 
-		rc = rc ?: move_await_services(v->name, SERVICE_START_MS);
+		rc = rc ?: service_await_volume(v->name, SERVICE_START_MS);
 		service_for_each(add_service_start, &starts);
 		ns = (int64_t)(boot_ns + starts.last_us * 1000 - v->since_unix_ns);
 		if (!rc && starts.services)

@@ -14,15 +14,13 @@
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 
-#define WAIT_MS 10000
-
 static bool dry_run;
-static uint32_t wait_ms = WAIT_MS;
+static uint32_t wait_ms = HANDOVER_WAIT_MS;
 
 static const struct opt opts[] = {
 	{"dry-run", NULL, "Show the planned handovers without performing them", OPT_DRY_RUN,
 	 &dry_run, NULL},
-	{"timeout", "TIME", "Wait at most TIME for each new leader; default 10s", OPT_SEC,
+	{"timeout", "TIME", "Wait at most TIME for each new leader; default 300s", OPT_SEC,
 	 &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
@@ -107,7 +105,6 @@ static int request_handover(const struct rf_ctl_volume *v, uint32_t node)
 	struct rf_ctl_request request;
 	int rc = control_init_request(&request, RF_CTL_HANDOVER, v->name);
 
-	handover_warn_about_services(v->name);
 	request.node = node;
 	request.timeout_ms = wait_ms;
 	return rc ? rc : control_query(&request, NULL, NULL);
@@ -150,7 +147,7 @@ static int rebalance_volumes(struct control_status *s, uint32_t *planned,
 				add_move_row(moves, &s->volume[k], to, !dry_run && !rc);
 				planned[k] = dry_run ? to->node : 0;
 			}
-		out_note_change(!rc || rc == RF_EXIT_TIMED_OUT);
+		out_note_change(handover_has_begun(rc));
 		worst = rc ? rc : worst;
 		if (dry_run)
 			continue;

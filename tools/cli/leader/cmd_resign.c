@@ -11,15 +11,13 @@
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
-#define WAIT_MS 10000
-
-static uint32_t wait_ms = WAIT_MS;
+static uint32_t wait_ms = HANDOVER_WAIT_MS;
 static const char *target;
 
 static const struct opt resign_opts[] = {
 	{"timeout", "TIME",
 	 "Wait at most TIME until this node has given up the leadership (0 does not wait); "
-	 "default 10s",
+	 "default 300s",
 	 OPT_SEC, &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
@@ -31,7 +29,7 @@ static const struct opt handover_opts[] = {
 	 "health",
 	 OPT_TEXT, &target, NULL},
 	{"timeout", "TIME",
-	 "Wait at most TIME for the new leader (0 does not wait); default 10s", OPT_SEC,
+	 "Wait at most TIME for the new leader (0 does not wait); default 300s", OPT_SEC,
 	 &wait_ms, NULL},
 	{OPT_FORMERLY("wait")},
 	{0},
@@ -47,15 +45,13 @@ static int send_leader_command(unsigned verb, const char *volume, uint32_t node)
 	request.node = node;
 	request.timeout_ms = wait_ms;
 	rc = control_query(&request, NULL, NULL);
-	/* The daemon continues after a timeout. */
-	out_note_change(*volume && (!rc || rc == RF_EXIT_TIMED_OUT));
+	out_note_change(*volume && handover_has_begun(rc));
 	return rc;
 }
 
 static int run_resign(int argc, char **argv)
 {
 	(void)argc;
-	handover_warn_about_services(argv[0]);
 	return send_leader_command(RF_CTL_RESIGN, argv[0], 0);
 }
 
@@ -97,7 +93,7 @@ static int hand_over_to_best_node(const char *volume)
 	request.timeout_ms = wait_ms;
 	if (!rc)
 		rc = control_query_data(&request, NULL, 0, text);
-	out_note_change(!rc || rc == RF_EXIT_TIMED_OUT);
+	out_note_change(handover_has_begun(rc));
 	if (!rc && !tool.verbose)
 		note("%s: %s", volume, text);
 	return rc;
@@ -118,8 +114,6 @@ static int run_handover(int argc, char **argv)
 	rc = handover_await_check(argv[0], &check);
 	if (!rc && check.obstacles)
 		note("Warning: The volume goes to %s.", check.text);
-	if (!rc || rc == RF_EXIT_BAD_VALUE)
-		handover_warn_about_services(argv[0]);
 	return target ? send_leader_command(RF_CTL_HANDOVER, argv[0], node)
 		      : hand_over_to_best_node(argv[0]);
 }

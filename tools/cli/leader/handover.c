@@ -2,11 +2,9 @@
 /* Checks a handover before it begins. See handover.h. */
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "daemon/lib/format/obstacle.h"
 #include "daemon/lib/sys/clock.h"
-#include "daemon/lib/sys/service_list.h"
 #include "handover.h"
 #include "tools/common/tool.h"
 #include "tools/libringfence/client.h"
@@ -14,7 +12,6 @@
 /* The service monitor and the status reports need this time to announce a new service. */
 #define REPORT_WAIT_MS 3000
 #define POLL_MS 100
-#define CANCEL_S 5
 #define NO_ROW UINT64_MAX
 
 static void on_obstacles_row(void *ctx, const union rf_ctl_packet *p)
@@ -57,40 +54,4 @@ int handover_await_check(const char *volume, struct handover_check *check)
 		tool_sleep_ms(POLL_MS);
 	}
 	return rc;
-}
-
-struct service_warning {
-	const struct control_status *status;
-	const char *volume;
-	bool has_warned;
-};
-
-static void warn_about_service(const struct service *s, void *ctx)
-{
-	struct service_warning *w = ctx;
-	char devices[sizeof("/dev/ringfence/") + RF_NAME_BYTES];
-
-	snprintf(devices, sizeof(devices), "/dev/ringfence/%s", s->volume);
-	if (access(devices, F_OK) ||
-	    !control_is_same_group(control_find_volume(w->status, w->volume),
-				   control_find_volume(w->status, s->volume)))
-		return;
-	w->has_warned = true;
-	note("Warning: For the running service %s, this acts like a power failure, and "
-	     "unsynced data is lost. `ringfence move %s` stops the service cleanly first.",
-	     s->name, s->name);
-}
-
-void handover_warn_about_services(const char *volume)
-{
-	struct control_status status = {0};
-	struct service_warning w = {&status, volume, false};
-
-	if (!access(SERVICES_DIR, F_OK) && !control_get_status(&status))
-		service_for_each(warn_about_service, &w);
-	control_status_free(&status);
-	if (!w.has_warned || tool.quiet || !should_prompt(false))
-		return;
-	note("Continuing in %d s. Press Ctrl-C to cancel.", CANCEL_S);
-	tool_sleep_ms(CANCEL_S * 1000);
 }

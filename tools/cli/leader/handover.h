@@ -5,6 +5,9 @@
 
 #include "tools/common/control_client.h"
 
+/* The default time limit of a command that waits for an orderly stop. */
+#define HANDOVER_WAIT_MS 300000
+
 struct handover_check {
 	uint32_t node; /* The target, or 0 if the daemon shall choose it. */
 	/* Has a bit for each enum rf_obstacle. A target that is accepted with one is not ready.
@@ -22,9 +25,14 @@ int handover_check(const char *volume, struct handover_check *check);
  * Works like handover_check(), but waits for the report of a service that was just installed.
  */
 int handover_await_check(const char *volume, struct handover_check *check);
+
 /*
- * Warns if giving up the volume would cut off a running service. On a terminal, it then pauses.
+ * Returns true if a request to resign or hand over that ended with `rc` has changed the
+ * cluster. The daemon continues after a timeout and after a failed writeback.
  */
-void handover_warn_about_services(const char *volume);
+static inline bool handover_has_begun(int rc)
+{
+	return !rc || rc == RF_EXIT_TIMED_OUT || rc == RF_EXIT_IO;
+}
 
 #endif

@@ -165,11 +165,11 @@ static uint64_t kill_if_due(struct supervisor *s)
 	if (s->is_killed || now_ns >= s->kill_ns || now_ns >= stop_ns) {
 		job_signal(&s->job, SIGKILL);
 		if (!s->is_killed && now_ns < s->kill_ns)
-			report_to_parent(s, SUPERVISOR_WARNING,
-					 "The program was killed "
-					 "before --kill-after elapsed. This host's lease has "
-					 "expired, so another host may take over, and the "
-					 "fence might not block this program's writes.");
+			report_to_parent(
+				s, SUPERVISOR_WARNING,
+				"The program was killed before --kill-after elapsed, "
+				"because this host's lease has expired or the daemon's "
+				"time limit for a stop was reached.");
 		s->is_killed = true;
 		return now_ns + KILL_RETRY_NS;
 	}

@@ -78,6 +78,35 @@ int service_await_running(const struct service *s, long long until_ms)
 	return rc;
 }
 
+struct service_wait {
+	const char *volume;
+	long long until_ms;
+	int rc;
+};
+
+static void await_volume_service(const struct service *s, void *ctx)
+{
+	struct service_wait *w = ctx;
+
+	if (!w->rc && !strcmp(s->volume, w->volume))
+		w->rc = service_await_running(s, w->until_ms);
+}
+
+int service_await_volume(const char *volume, uint32_t timeout_ms)
+{
+	struct service_wait w = {volume, rf_boot_ms() + timeout_ms, 0};
+	struct rf_ctl_volume row;
+
+	w.rc = service_await_leader(volume, w.until_ms, &row);
+	if (!w.rc && row.role != RF_ROLE_ACTIVE)
+		return fail(RF_EXIT_NO,
+			    "Volume %s is now led by %s instead of this host. Run `ringfence "
+			    "status` and `ringfence history` on this host to find the cause.",
+			    volume, row.owner_host);
+	service_for_each(await_volume_service, &w);
+	return w.rc;
+}
+
 /* Returns true if the volume is unprotected for a cause that a setup or a move has removed. */
 static bool is_verdict_outdated(const struct control_status *s)
 {

@@ -14,6 +14,8 @@
 int service_await_leader(const char *volume, long long until_ms, struct rf_ctl_volume *row);
 /* Waits until all units of a service are active on this leader. Returns an exit code. */
 int service_await_running(const struct service *s, long long until_ms);
+/* Waits until this host leads the volume and all its services run. Returns an exit code. */
+int service_await_volume(const char *volume, uint32_t timeout_ms);
 /*
  * Waits a few seconds at most until the local daemon knows that the services of a volume run.
  * The daemons poll systemd, so `ringfence status` would otherwise still report an outage.

@@ -14,9 +14,6 @@
 #include "daemon/lib/sys/service_list.h"
 #include "systemctl.h"
 
-/* This path, followed by the name of a volume, exists while a move keeps its units stopped. */
-#define SERVICE_HOLD_PREFIX "/run/ringfence-hold-"
-
 enum file_state { FILE_ABSENT, FILE_SAME, FILE_DIFFERS, FILE_EDITED };
 
 /*

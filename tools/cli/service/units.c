@@ -5,10 +5,12 @@
  * administrator's units. The IP address does not wait for the volume group and the mounts, so
  * that the clients learn its new location meanwhile.
  *
- * When the leadership ends, a hook stops ringfence-leader@.target, and the next leader waits
- * for that hook. Stopping the target waits for every unit that has After= on it. The units
- * above therefore have no such dependency, so that a service that hangs while stopping cannot
- * delay the next leader.
+ * Before a voluntary end, the daemon stops these units itself (daemon/lib/stop/units.h).
+ *
+ * When the leadership has ended, a hook stops ringfence-leader@.target, and the next leader
+ * waits for that hook. Stopping the target waits for every unit that has After= on it. The
+ * units above therefore have no such dependency, so that a service that hangs while stopping
+ * cannot delay the next leader.
  *
  * Two additional units do have After= on the target. When they stop, one makes all I/O on the
  * device fail and the other removes the IP address.
@@ -17,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/stop/units.h"
 #include "spec.h"
 
 /*
@@ -225,9 +228,10 @@ static void end_step_unit(const struct unit_chain *c, FILE *f, bool last)
 		fprintf(f,
 			"# The application's units are expected to fail when the fence rejects "
 			"their writes,\n"
-			"# so their failed state is cleared. A move reads that state first.\n"
+			"# so their failed state is cleared. An orderly stop reads that state "
+			"first.\n"
 			"ExecStop=-sh -c 'test -e $$0 || exec systemctl reset-failed "
-			"\"$$@\"' " SERVICE_HOLD_PREFIX "%s",
+			"\"$$@\"' " RF_UNITS_HOLD_PREFIX "%s",
 			c->spec->volume);
 		write_member_arguments(f, c->spec);
 	}
@@ -258,15 +262,16 @@ static void write_mount_unit(struct unit_chain *c, unsigned i)
 	end_step_unit(c, f, i + 1 == r->mounts.count && !r->addresses.count);
 }
 
-static void write_address_commands(FILE *f, const struct service_spec *r, const char *action)
+static void write_address_commands(FILE *f, const struct service_spec *r, const char *start,
+				   const char *stop)
 {
 	fputs("Environment=\"ADDRESSES=", f);
 	for (unsigned i = 0; i < r->addresses.count; i++)
 		fprintf(f, "%s%s", i ? " " : "", r->addresses.item[i]);
 	fprintf(f,
 		"\"\nExecStart=" STEPS_DIR "/address %s $ADDRESSES\n"
-		"ExecStopPost=" STEPS_DIR "/address stop $ADDRESSES\n",
-		action);
+		"ExecStopPost=" STEPS_DIR "/address %s $ADDRESSES\n",
+		start, stop);
 }
 
 static void write_address_units(struct unit_chain *c)
@@ -289,24 +294,26 @@ static void write_address_units(struct unit_chain *c)
 		r->name);
 	if (r->interface)
 		fprintf(f, "Environment=INTERFACE=%s\n", r->interface);
-	write_address_commands(f, r, "start");
+	write_address_commands(f, r, "start", "stop");
 	end_step_unit(c, f, true);
 
-	f = begin_step_unit(&branch, r->name, "announce",
-			    "# This unit announces the service IP addresses to the network "
-			    "while the service starts.\n# Stopping this unit removes the "
-			    "addresses immediately, so that the next leader can\n# use them "
-			    "even if the service hangs on this host.\n");
+	f = begin_step_unit(
+		&branch, r->name, "announce",
+		"# This unit announces the service IP addresses to the network "
+		"while the service starts.\n# If this host no longer leads, stopping "
+		"this unit removes the addresses immediately,\n# so that the next "
+		"leader can use them even if the service hangs on this host.\n");
 	fprintf(f,
 		"Description=IP address announcements for ringfence service %s\n"
 		"After=ringfence-leader@%s.target\n\n[Service]\nRemainAfterExit=yes\n"
 		"CPUWeight=1000\n",
 		r->name, r->volume);
-	write_address_commands(f, r, "announce");
+	fprintf(f, "Environment=VOLUME=%s\n", r->volume);
+	write_address_commands(f, r, "announce", "abandon");
 	fprintf(f,
 		"# ringfenced reloads this unit when an address has disappeared.\n"
-		"ExecReload=env VOLUME=%s%s%s " STEPS_DIR "/address restore $ADDRESSES\n",
-		r->volume, r->interface ? " INTERFACE=" : "", r->interface ?: "");
+		"ExecReload=env%s%s " STEPS_DIR "/address restore $ADDRESSES\n",
+		r->interface ? " INTERFACE=" : "", r->interface ?: "");
 	service_file_end(c->service, f);
 }
 
