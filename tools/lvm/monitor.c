@@ -355,12 +355,34 @@ static bool check_isolation(struct watch *watch, const struct ringfence_pool_inf
 	return watch->is_isolated;
 }
 
+/* Returns true if the daemon has ended the session, but keeps the lease until the LVs stop. */
+static bool is_leaving_in_order(const struct watch *watch)
+{
+	struct ringfence_pool_info *pools;
+	const int count = ringfence_pool_list(NULL, &pools, NULL);
+	bool is_active = false;
+
+	for (int i = 0; i < count; i++)
+		is_active |= !strcmp(pools[i].name, watch->pool) &&
+			     pools[i].epoch == ringfence_pool_epoch(watch->session);
+	ringfence_pool_list_free(pools, count);
+	return is_active && !watch->is_isolated;
+}
+
+static bool stop_before_leaving(const char *pool, const struct lvm_vg *vg)
+{
+	lvm_pending_add(pool, vg->name);
+	return stop_for_shutdown(pool, vg);
+}
+
 /* Runs once a second. If the daemon did not respond, `pool` is its last report. */
 static void check_pool(const struct ringfence_pool_info *pool, bool is_current)
 {
 	struct watch *watch = get_watch(pool->name);
 
 	if (watch->session && !ringfence_pool_check(watch->session, NULL)) {
+		if (is_leaving_in_order(watch) && for_each_vg(pool, stop_before_leaving))
+			return;
 		if (count_inactive_leases(pool->name) && for_each_vg(pool, stop_after_loss))
 			return;
 		ringfence_pool_close(watch->session);
