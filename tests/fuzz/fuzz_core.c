@@ -36,7 +36,8 @@ struct fuzz_state {
 	struct pending pending[PENDING_MAX];
 	struct rf_effect fence[64], hook[64];
 	uint32_t fences, hooks;
-	uint64_t revoked[VOLUMES]; /* highest epoch ever revoked */
+	uint64_t revoked[VOLUMES];  /* highest epoch ever revoked */
+	uint64_t stopping[VOLUMES]; /* epoch of the last orderly stop */
 	bool halted;
 	struct rf_super super;
 };
@@ -137,6 +138,11 @@ static void record_effect(struct fuzz_state *w, const struct rf_effect *e)
 		break;
 	case RF_DO_DECISION:
 		require(e->decision.code < RF_DECISION_COUNT, "decision is known");
+		break;
+	case RF_DO_STOP:
+		require(e->stop.epoch > w->revoked[e->stop.volume], "no stop after a revoke");
+		require(e->stop.epoch > w->stopping[e->stop.volume], "one stop per epoch");
+		w->stopping[e->stop.volume] = e->stop.epoch;
 		break;
 	case RF_DO_HALT:
 		w->halted = true;
@@ -240,14 +246,28 @@ static void do_fence(struct fuzz_state *w)
 	step_core(w, &e);
 }
 
+/* Reports the progress or the end of a stop, which may belong to an earlier leadership. */
+static void do_stop(struct fuzz_state *w, uint8_t how)
+{
+	struct rf_event e = {.kind = RF_EV_STOP};
+
+	e.stop.volume = how % VOLUMES;
+	e.stop.epoch = w->stopping[e.stop.volume] - (how >= 240);
+	e.stop.is_done = how / VOLUMES % 4;
+	step_core(w, &e);
+}
+
 static void do_hook(struct fuzz_state *w)
 {
 	struct rf_event e = {.kind = RF_EV_HOOK};
 	struct rf_effect h;
 
 	if (!w->hooks) {
+		const uint8_t how = feed_u8(&w->feed);
+
+		do_stop(w, how);
 		e.kind = RF_EV_WORK_STOPPED;
-		e.quiet.volume = feed_u8(&w->feed) % VOLUMES;
+		e.quiet.volume = how % VOLUMES;
 		e.quiet.epoch = w->revoked[e.quiet.volume];
 		step_core(w, &e);
 		return;

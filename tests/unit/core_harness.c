@@ -8,7 +8,8 @@
 
 void clear_recorded_effects(struct core_fixture *w)
 {
-	w->grants = w->revokes = w->cancels = w->halts = w->writes = w->lost_hooks = 0;
+	w->grants = w->revokes = w->cancels = w->stops = w->halts = w->writes = w->lost_hooks =
+		0;
 	memset(w->logged, 0, sizeof(w->logged));
 }
 
@@ -54,6 +55,10 @@ static void record_effect(struct core_fixture *w, const struct rf_effect *e)
 		w->cancels++;
 		w->cancelled = true;
 		w->cancel_epoch = e->cancel.epoch;
+		break;
+	case RF_DO_STOP:
+		w->stops++;
+		w->stop_epoch = e->stop.epoch;
 		break;
 	case RF_DO_HALT:
 		w->halts++;
@@ -129,12 +134,24 @@ static void complete_cancel(struct core_fixture *w)
 	step(w, &e);
 }
 
+void complete_stop(struct core_fixture *w)
+{
+	struct rf_event e = {.kind = RF_EV_STOP,
+			     .stop = {.epoch = w->stop_epoch, .is_done = true}};
+
+	assert_int_not_equal(w->stop_epoch, 0);
+	w->stop_epoch = 0;
+	step(w, &e);
+}
+
 void deliver_next_event(struct core_fixture *w)
 {
 	struct rf_event tick = {.kind = RF_EV_TICK};
 	uint64_t wake;
 
-	if (w->pendings) {
+	if (w->stop_epoch && !w->is_stop_held) {
+		complete_stop(w);
+	} else if (w->pendings) {
 		complete_io(w);
 	} else if (w->fences) {
 		complete_fence(w);

@@ -23,12 +23,14 @@ struct core_fixture {
 	/* The harness still has to report to the core that the cancelled work has stopped. */
 	bool cancelled;
 	uint64_t cancel_epoch;
+	uint64_t stop_epoch; /* The epoch of the orderly stop that is running; 0 = none. */
+	bool is_stop_held;   /* The harness does not report the end of that stop. */
 	uint32_t grant_result, revoke_result;
 	int hook_status; /* Every hook exits with this status. */
 	/* The next write returns this status. A failed write does not reach the disk. */
 	int write_status;
 	/* The following fields record the core's effects since clear_recorded_effects(). */
-	uint32_t grants, revokes, cancels, halts, writes, halt_reason, lost_hooks;
+	uint32_t grants, revokes, cancels, stops, halts, writes, halt_reason, lost_hooks;
 	bool logged[RF_DECISION_COUNT];
 };
 
@@ -41,6 +43,8 @@ void clear_recorded_effects(struct core_fixture *w);
 void step(struct core_fixture *w, struct rf_event *e);
 /* Completes the disk operation that was submitted last. */
 void complete_io(struct core_fixture *w);
+/* Reports that the running orderly stop has ended. */
+void complete_stop(struct core_fixture *w);
 /* Delivers the event that would occur next if the disk, fence and hooks all respond. */
 void deliver_next_event(struct core_fixture *w);
 enum rf_role role(const struct core_fixture *w);

@@ -22,6 +22,7 @@ static void resign(struct core_fixture *w)
 	struct rf_event e = {.kind = RF_EV_ADMIN, .admin = {.verb = RF_ADMIN_RESIGN}};
 
 	step(w, &e);
+	complete_stop(w);
 }
 
 static void a_hook_that_fails_costs_few_epochs(void **state)
@@ -40,6 +41,7 @@ static void a_hook_that_fails_costs_few_epochs(void **state)
 	assert_false(w->logged[RF_DECISION_HOLDOFF]); /* once */
 	clear_recorded_effects(w);
 	run_until_logged(w, RF_DECISION_RECONCILE_FAILED);
+	complete_stop(w);
 	assert_in_range(v->holdoff.until_ns - w->now_ns, longest, longest + longest / 8);
 
 	/* The cause is mended, and somebody says so. */

@@ -53,10 +53,48 @@ static void released_leader_is_not_reported(void **state)
 	assert_false(v.has_leader);
 }
 
+static void stopping_leader_is_reported(void **state)
+{
+	struct rf_event handover = {.kind = RF_EV_ADMIN,
+				    .admin = {.verb = RF_ADMIN_HANDOVER, .node = 2}};
+	struct rf_event ends[] = {
+		{.kind = RF_EV_STOP, .stop = {.epoch = 9, .is_done = true}},
+		{.kind = RF_EV_STOP, .stop = {.volume = 9, .epoch = 1, .is_done = true}},
+		{.kind = RF_EV_STOP, .stop = {.epoch = 1}},
+	};
+	struct core_fixture *w = *state;
+	struct rf_core_volume v;
+
+	w->is_stop_held = true;
+	step(w, &handover);
+	step(w, &handover);
+	/* None of these events ends the running stop. */
+	for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++)
+		step(w, &ends[i]);
+	for (int i = 0; i < 200; i++)
+		deliver_next_event(w);
+	rf_core_volume(w->core, 0, &v);
+	assert_true(v.has_leader && v.lease_ns > w->now_ns);
+	assert_int_equal(v.role, RF_ROLE_ACTIVE);
+	assert_int_equal(v.stop_cause, RF_CAUSE_HANDOVER);
+	assert_int_equal(v.handed_to, 2);
+	assert_int_equal(w->stops, 1);
+	assert_int_equal(w->revokes, 0);
+
+	complete_stop(w);
+	rf_core_volume(w->core, 0, &v);
+	assert_int_equal(v.role, RF_ROLE_CLOSING);
+	assert_int_equal(v.stop_cause, 0);
+	assert_int_equal(v.handed_to, 2);
+	assert_int_equal(w->revokes, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(released_leader_is_not_reported,
+						core_setup_two_nodes, core_teardown),
+		cmocka_unit_test_setup_teardown(stopping_leader_is_reported,
 						core_setup_two_nodes, core_teardown),
 	};
 

@@ -28,6 +28,7 @@ RF_SIM_SOURCES := \
 	tests/sim/core/oracle_fence.c \
 	tests/sim/core/oracle_liveness.c \
 	tests/sim/core/oracle_state.c \
+	tests/sim/core/oracle_stop.c \
 	tests/sim/core/oracle_write.c \
 	tests/sim/core/oracle_lock.c \
 	tests/sim/core/pool_client.c \
@@ -39,6 +40,8 @@ RF_SIM_SOURCES := \
 	tests/sim/core/replace.c \
 	tests/sim/core/scale.c \
 	tests/sim/core/snapshot.c \
+	tests/sim/core/stop.c \
+	tests/sim/core/stop_mix.c \
 	tests/sim/core/holder.c \
 	tests/sim/core/target.c \
 	tests/sim/core/duplicate_node.c \
@@ -84,10 +87,13 @@ check-sim check-sim-quick: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile ballots
 	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile pool
 	@$(B)/bin/rf-sim $(call rf_seeds,600) --profile pool-moves
+	@$(B)/bin/rf-sim $(call rf_seeds,600) --profile stops
+	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile orderly
 
 check-sim-short: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds 1..50 --jobs 2
 	@$(B)/bin/rf-sim --seeds 1..10 --jobs 2 --profile pool
+	@$(B)/bin/rf-sim --seeds 1..20 --jobs 2 --profile stops
 	@tests/sim/core/test-compare-traces $(B)/bin/rf-sim
 
 # Prints the simulated cost of 3 to 128 nodes and 1 to 256 volumes.

@@ -55,7 +55,7 @@ static void dirty_page(struct sim *w, struct host *h, uint32_t volume)
 			     STEP_KERNEL_WRITEBACK, d->dirty);
 }
 
-static void write_back(struct sim *w, struct host *h, uint32_t volume)
+void direct_write_back(struct sim *w, struct host *h, uint32_t volume)
 {
 	struct direct *d = &h->gate[volume].direct;
 
@@ -169,6 +169,12 @@ void direct_start(struct sim *w, struct host *h, const struct rf_effect *promote
 	schedule_direct_step(w, h, volume, w->now + 1, STEP_PROGRAM, d->program);
 }
 
+void direct_stop(struct sim *w, struct host *h, uint32_t volume)
+{
+	if (w->mix.direct && !w->mix.unsupervised)
+		send_sigterm(w, &h->gate[volume].direct);
+}
+
 bool direct_cancel(struct sim *w, struct host *h, const struct rf_effect *cancel)
 {
 	struct direct *d = &h->gate[cancel->cancel.volume].direct;
@@ -210,7 +216,7 @@ static void make_pass(struct sim *w, struct host *h, uint32_t volume)
 	uint64_t clock = host_clock(w, h), deadline = d->pass_deadline_ns;
 
 	if (clock >= deadline)
-		write_back(w, h, volume);
+		direct_write_back(w, h, volume);
 	d->has_pass = clock < deadline + grace_ns(w);
 	if (d->has_pass)
 		schedule_direct_step(
@@ -244,7 +250,7 @@ bool direct_serve(struct sim *w, struct host *h, uint32_t volume, const struct f
 {
 	if (r->verb == RF_FENCE_FLUSH) {
 		h->gate[volume].direct.flush = *r;
-		write_back(w, h, volume);
+		direct_write_back(w, h, volume);
 		finish_waiting(w, h, volume);
 		return true;
 	}
@@ -274,6 +280,6 @@ void direct_event(struct sim *w, const struct sim_event *e)
 	} else if (step == STEP_FENCER_PASS) {
 		make_pass(w, h, volume);
 	} else if (d->dirty.epoch == e->b) {
-		write_back(w, h, volume);
+		direct_write_back(w, h, volume);
 	}
 }

@@ -722,7 +722,7 @@ static void add_migrations(struct fault_mix *a)
 
 void fault_mix_print_profiles(void)
 {
-	puts("swarm\nrestarts\nmoves\npool-moves");
+	puts("swarm\nrestarts\nmoves\npool-moves\nstops\norderly");
 	for (uint32_t i = 0; i < PROFILES; i++)
 		puts(profiles[i].name);
 }
@@ -741,6 +741,14 @@ int fault_mix_draw(struct fault_mix *a, uint64_t seed, const char *profile)
 		a->has_restarts = a->has_migrations = true;
 		a->weight[F_LOCK_CORRUPT] = a->weight[F_LOCK_REPEAT] = 0;
 		a->torn_disk[0] = false;
+		return 0;
+	}
+	if (profile && !strcmp(profile, "stops")) {
+		fault_mix_draw_stops(a, seed);
+		return 0;
+	}
+	if (profile && !strcmp(profile, "orderly")) {
+		fault_mix_draw_orderly(a, seed);
 		return 0;
 	}
 	if (profile && !strcmp(profile, "restarts")) {

@@ -184,6 +184,11 @@ struct fault_mix {
 	uint64_t stop_ns;
 	/* Only the daemon signals that program, as it would with a demote hook. */
 	bool unsupervised;
+	/* In an orderly stop, the programs and then the writeback need up to this long. */
+	uint64_t programs_stop_ns, writeback_ns;
+	uint32_t writeback_hang_ppm;
+	/* Leaderships end only voluntarily. Hosts, disks and the network always work. */
+	bool is_fault_free;
 	/* This is the fence of a pool, or DIRECT_OFF if the area is not a pool. */
 	enum direct_fence pool;
 	uint32_t locks, lock_buckets;
@@ -207,5 +212,10 @@ const char *fault_name(enum fault f);
 void fault_mix_draw_pool(struct fault_mix *a, struct rng *r);
 /* Turns the area into a pool with one host lease per node. */
 void fault_mix_set_pool(struct fault_mix *a, enum direct_fence fence);
+
+/* stop_mix.c */
+/* Adds slow and hanging stops to the mix of another profile. */
+void fault_mix_draw_stops(struct fault_mix *a, uint64_t seed);
+void fault_mix_draw_orderly(struct fault_mix *a, uint64_t seed);
 
 #endif

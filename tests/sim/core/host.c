@@ -75,6 +75,14 @@ static int port_cancel(void *ctx, const struct rf_effect *e)
 	return check_kill_point(h) ? -ECANCELED : cancel_start(h->sim, h, e);
 }
 
+static void port_stop(void *ctx, const struct rf_stop_request *request)
+{
+	struct host *h = ctx;
+
+	if (!check_kill_point(h))
+		stop_start(h->sim, h, request->volume, request->epoch);
+}
+
 static int port_hook(void *ctx, const struct rf_effect *e)
 {
 	struct host *h = ctx;
@@ -230,6 +238,7 @@ void host_start(struct sim *w, struct host *h)
 		.fence = port_fence,
 		.lock = port_lock,
 		.cancel = port_cancel,
+		.stop = port_stop,
 		.hook = port_hook,
 		.send = port_send,
 		.set_exit_message = port_exit_message,
@@ -526,6 +535,8 @@ void host_handle_event(struct sim *w, const struct sim_event *e)
 			heap_push(&w->heap, &later);
 		} else if (e->kind == EV_FENCE_REPLY) {
 			on_fence_reply(w, h, e);
+		} else if (e->kind == EV_STOP) {
+			stop_event(w, h, e);
 		} else {
 			on_hook_finished(w, h, e);
 		}

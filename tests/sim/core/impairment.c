@@ -41,6 +41,10 @@ void impairment_set(struct sim *w, struct host *h, uint32_t volume,
 		return;
 	trace(w, "n%u vol=%u impairment %u %s", h->id, volume, kind,
 	      is_present ? "begins" : "ends");
+	if (kind == RF_IMPAIRED_DEVICE || kind == RF_IMPAIRED_FENCE) {
+		h->gate[volume].storage_faults &= ~(1u << kind);
+		h->gate[volume].storage_faults |= (uint32_t)is_present << kind;
+	}
 	if (is_present) {
 		report_history(w, h, volume);
 		e.impairment.state.since_ns = now_ns;

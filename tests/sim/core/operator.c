@@ -21,6 +21,8 @@ int hook_start(struct sim *w, struct host *h, const struct rf_effect *e)
 {
 	bool fails = w->phase == PHASE_FAULTS && rng_ppm(&w->rng, w->mix.hook_fail_ppm);
 
+	if (e->hook.hook == RF_HOOK_RECONCILE)
+		stop_on_work(h, e->hook.volume, e->hook.epoch);
 	if (e->hook.hook == RF_HOOK_PROMOTE)
 		h->gate[e->hook.volume].has_opener = true;
 	if (e->hook.hook == RF_HOOK_PROMOTE && w->mix.direct)
@@ -33,6 +35,7 @@ int hook_start(struct sim *w, struct host *h, const struct rf_effect *e)
 
 int cancel_start(struct sim *w, struct host *h, const struct rf_effect *e)
 {
+	h->gate[e->cancel.volume].work.is_stopping = false;
 	if (direct_cancel(w, h, e))
 		return 0;
 	schedule_event(w, w->now + hook_time(w), EV_QUIET, h->index, e->cancel.volume,

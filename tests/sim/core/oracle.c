@@ -189,8 +189,10 @@ void oracle_died(struct sim *w, struct host *h)
 
 void oracle_stepped(struct sim *w, struct host *h)
 {
-	if (host_in_current_area(w, h))
-		oracle_fence_stepped(w, h);
+	if (!host_in_current_area(w, h))
+		return;
+	oracle_fence_stepped(w, h);
+	oracle_stop_stepped(w, h);
 }
 
 void oracle_decision(struct sim *w, struct host *h, const struct rf_decision *d)
@@ -204,6 +206,7 @@ void oracle_decision(struct sim *w, struct host *h, const struct rf_decision *d)
 	oracle_fence_decision(w, h, d);
 	oracle_state_decision(w, h, d);
 	oracle_live_decision(w, h, d);
+	oracle_stop_decision(w, h, d);
 }
 
 void oracle_sent(struct sim *w, struct host *h, const struct rf_effect *e)

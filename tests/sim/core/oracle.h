@@ -10,6 +10,8 @@
  * 5. oracle_liveness.c: A leader is elected in time, and a healthy leader stays.
  * 6. oracle_lock.c: In a pool, hosts that are not fenced never hold conflicting locks, and no
  *    write lands after its lock has moved. pool_schedule.c checks the liveness of a pool.
+ * 7. oracle_stop.c: A working host that gives a leadership up loses no cached write, and no
+ *    standby suspects it meanwhile.
  *
  * The oracles observe records, writes, datagrams and decisions. They read the core's internal
  * state only through the views that `ringfence status` also uses.
@@ -173,5 +175,8 @@ void oracle_live_decision(struct sim *w, struct host *h, const struct rf_decisio
 void oracle_live_sent(struct sim *w, struct host *h, const struct rf_effect *e);
 void oracle_live_audit(struct sim *w);
 uint64_t oracle_live_bound(const struct sim *w);
+/* Oracle 7 checks the orderly stop. */
+void oracle_stop_decision(struct sim *w, struct host *h, const struct rf_decision *d);
+void oracle_stop_stepped(struct sim *w, struct host *h);
 
 #endif

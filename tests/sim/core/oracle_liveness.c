@@ -233,7 +233,7 @@ static bool all_volumes_have_leader(struct sim *w)
 
 		if (h)
 			rf_core_volume(rf_node_core(h->node), v, &view);
-		else
+		if (!h || view.stop_cause)
 			all = false;
 		if (o->leader[v] != (h ? h->index + 1 : 0) || o->leader_epoch[v] != view.epoch)
 			o->stable_since = w->now;

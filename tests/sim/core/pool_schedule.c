@@ -22,7 +22,10 @@ static uint32_t count_members(const struct sim *w)
 
 static bool has_active_lease(const struct sim *w, const struct host *h)
 {
-	return host_leads(w, h, rf_host_lease_of(h->id)) && !pool_is_fenced(w, h);
+	const uint32_t lease = rf_host_lease_of(h->id);
+
+	return host_leads(w, h, lease) && !h->gate[lease].work.is_stopping &&
+	       !pool_is_fenced(w, h);
 }
 
 void pool_write_placeholders(struct sim *w, const struct host *h)

@@ -43,6 +43,7 @@ enum event_kind {
 	EV_FENCE_REPLY, /* A fencer's reply arrives. */
 	EV_HOOK,        /* A hook exits. */
 	EV_QUIET,       /* All work that ran under a leadership has stopped. */
+	EV_STOP,        /* An orderly stop advances. */
 	EV_WRITER,      /* The application issues a write. */
 	EV_LAST_WRITE,  /* The application issues a write just before the lease deadline. */
 	EV_ARRIVE,      /* A write reaches the NBD server. */
@@ -172,6 +173,19 @@ struct direct {
 	struct fence_request flush;
 };
 
+/* The programs of one leadership, their cached writes and their orderly stop (stop.c). */
+struct work {
+	uint32_t area;
+	uint64_t epoch;
+	bool is_dirty; /* The cache holds writes that have not reached the volume. */
+	bool is_lost;  /* The leadership has ended with a dirty cache. */
+	bool has_stop_begun, is_stopping;
+	bool hangs;            /* The writeback makes no progress. */
+	uint64_t programs_end; /* The programs stop at this simulator time. */
+	uint64_t writeback_ns; /* The rest of the writeback takes this long. */
+	uint64_t reported_ns;  /* Host clock at the start of the stop or at its last report. */
+};
+
 struct gate {          /* Models the gate of one volume on one host. */
 	uint32_t area; /* Identifies the area for which the gate was created. */
 	/* These identify the current gate instance, or are 0 if none exists. */
@@ -192,6 +206,9 @@ struct gate {          /* Models the gate of one volume on one host. */
 	/* Holds a grant request that is pending in the fencer of a dead daemon. */
 	struct fence_request stuck;
 	struct direct direct;
+	struct work work;
+	/* Bit n is set while the host reports the impairment n of its device or its fence. */
+	uint32_t storage_faults;
 };
 
 #define SERVERS 2u /* This many NBD servers can export the same volume. */
@@ -469,6 +486,9 @@ bool volume_at_target(const struct sim *w, uint32_t volume);
 void direct_describe_fence(struct sim *w, struct host *h);
 void direct_start(struct sim *w, struct host *h, const struct rf_effect *promote);
 bool direct_cancel(struct sim *w, struct host *h, const struct rf_effect *cancel);
+/* Signals a supervised program. The others run until the work is cancelled. */
+void direct_stop(struct sim *w, struct host *h, uint32_t volume);
+void direct_write_back(struct sim *w, struct host *h, uint32_t volume);
 void direct_set_deadline(struct sim *w, struct host *h, uint32_t volume, uint64_t deadline_ns);
 bool direct_serve(struct sim *w, struct host *h, uint32_t volume,
 		  const struct fence_request *r);
@@ -539,6 +559,11 @@ void operator_admin(struct sim *w, struct host *h, uint32_t verb, uint32_t volum
 void operator_put(struct sim *w, struct host *h, uint32_t volume);
 void operator_stop(struct sim *w, uint32_t node);
 void operator_format(struct sim *w);
+
+/* stop.c */
+void stop_on_work(struct host *h, uint32_t volume, uint64_t epoch);
+void stop_start(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch);
+void stop_event(struct sim *w, struct host *h, const struct sim_event *e);
 
 /* faults.c */
 void fault_next(struct sim *w);

@@ -315,6 +315,7 @@ static void dispatch_event(struct sim *w, const struct sim_event *e)
 	case EV_FENCE_REPLY:
 	case EV_HOOK:
 	case EV_QUIET:
+	case EV_STOP:
 	case EV_RESUME:
 	case EV_START:
 	case EV_KILL:

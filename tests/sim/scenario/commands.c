@@ -531,6 +531,14 @@ static void cmd_hooks(struct script *s)
 	s->w->mix.hook_fail_ppm = parse_failure_ppm(s);
 }
 
+/* Implements "stops programs=TIME writeback=TIME hangs=1" for all later orderly stops. */
+static void cmd_stops(struct script *s)
+{
+	s->w->mix.programs_stop_ns = option_time(s, "programs", 0);
+	s->w->mix.writeback_ns = option_time(s, "writeback", 0);
+	s->w->mix.writeback_hang_ppm = option_number(s, "hangs", 0) ? 1000000 : 0;
+}
+
 /*
  * Implements "fences fail|mute|work". A failing fence may still execute a revoke, but a mute
  * fence never does.
@@ -658,6 +666,7 @@ static const struct {
 	{"fence", cmd_fence},
 	{"holds", cmd_inflight_time},
 	{"hooks", cmd_hooks},
+	{"stops", cmd_stops},
 	{"fences", cmd_fences},
 	{"gate-shuts", cmd_close_gate},
 	{"old-lease", cmd_old_lease},

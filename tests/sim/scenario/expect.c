@@ -140,6 +140,16 @@ static void expect_gate(struct script *s)
 		fail(s, "the gate of n%u is %s", h->id, open ? "open" : "shut");
 }
 
+static void expect_cache(struct script *s)
+{
+	struct host *h = parse_host(s, next_word(s, "a node"));
+	const struct work *k = &h->gate[volume_of(s)].work;
+	const char *state = k->is_lost ? "lost" : k->is_dirty ? "dirty" : "written";
+
+	if (strcmp(next_word(s, "dirty, written or lost"), state))
+		fail(s, "the cache of n%u is %s", h->id, state);
+}
+
 static void expect_role(struct script *s)
 {
 	struct host *h = parse_host(s, next_word(s, "a node"));
@@ -297,21 +307,14 @@ bool run_expect_command(struct script *s, const char *verb)
 		const char *name;
 		void (*run)(struct script *s);
 	} verbs[] = {
-		{"expect", expect_any_time},
-		{"expect-within", expect_within},
-		{"expect-between", expect_between},
-		{"expect-none", expect_none},
-		{"expect-any", expect_any},
-		{"expect-gate", expect_gate},
-		{"expect-role", expect_role},
-		{"expect-dead", expect_dead},
-		{"expect-alive", expect_alive},
-		{"expect-ops", expect_ops},
-		{"expect-count", expect_count},
-		{"expect-peer", expect_peer},
-		{"expect-fenced", fence_expect},
-		{"expect-refused", expect_refused},
-		{"until", cmd_until},
+		{"expect", expect_any_time},        {"expect-within", expect_within},
+		{"expect-between", expect_between}, {"expect-none", expect_none},
+		{"expect-any", expect_any},         {"expect-gate", expect_gate},
+		{"expect-cache", expect_cache},     {"expect-role", expect_role},
+		{"expect-dead", expect_dead},       {"expect-alive", expect_alive},
+		{"expect-ops", expect_ops},         {"expect-count", expect_count},
+		{"expect-peer", expect_peer},       {"expect-fenced", fence_expect},
+		{"expect-refused", expect_refused}, {"until", cmd_until},
 	};
 
 	for (uint32_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++) {
