@@ -35,7 +35,7 @@ static void check_end(struct sim *w, struct host *h, const struct rf_decision *d
 {
 	struct work *k = &h->gate[d->volume].work;
 
-	if (k->epoch != d->epoch || !k->is_dirty || k->is_lost)
+	if (k->area != h->area || k->epoch != d->epoch || !k->is_dirty || k->is_lost)
 		return;
 	k->is_lost = true;
 	if (w->mix.is_fault_free || (!is_forced_end(d->a) && !may_skip_stop(w, h, d->volume)))
