@@ -180,6 +180,8 @@ struct work {
 	bool is_dirty; /* The cache holds writes that have not reached the volume. */
 	bool is_lost;  /* The leadership has ended with a dirty cache. */
 	bool has_stop_begun, is_stopping;
+	bool awaits_daemon;    /* The writeback begins only at stop_allow_writeback(). */
+	uint32_t serial;       /* Identifies the only EV_STOP that is still valid. */
 	bool hangs;            /* The writeback makes no progress. */
 	uint64_t programs_end; /* The programs stop at this simulator time. */
 	uint64_t writeback_ns; /* The rest of the writeback takes this long. */
@@ -563,6 +565,7 @@ void operator_format(struct sim *w);
 /* stop.c */
 void stop_on_work(struct host *h, uint32_t volume, uint64_t epoch);
 void stop_start(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch);
+void stop_allow_writeback(struct sim *w, struct host *h, uint32_t volume);
 void stop_event(struct sim *w, struct host *h, const struct sim_event *e);
 
 /* faults.c */

@@ -24,6 +24,13 @@ static uint64_t draw_duration(struct sim *w, uint64_t longest_ns)
 				     : rng_edge(&w->rng, 0, longest_ns);
 }
 
+static void schedule_stop_step(struct sim *w, struct host *h, uint32_t volume, uint64_t ns)
+{
+	struct work *k = &h->gate[volume].work;
+
+	schedule_event(w, w->now + ns, EV_STOP, h->index, volume, k->epoch, ++k->serial);
+}
+
 void stop_start(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch)
 {
 	struct work *k = &h->gate[volume].work;
@@ -38,8 +45,15 @@ void stop_start(struct sim *w, struct host *h, uint32_t volume, uint64_t epoch)
 	}
 	k->has_stop_begun = k->is_stopping = true;
 	k->reported_ns = host_clock(w, h);
+	k->awaits_daemon = w->program;
 	direct_stop(w, h, volume);
-	schedule_event(w, w->now, EV_STOP, h->index, volume, epoch, 0);
+	schedule_stop_step(w, h, volume, 0);
+}
+
+void stop_allow_writeback(struct sim *w, struct host *h, uint32_t volume)
+{
+	h->gate[volume].work.awaits_daemon = false;
+	schedule_stop_step(w, h, volume, 0);
 }
 
 /* Writes one dirty page. Returns false if the fence holds the write back or rejects it. */
@@ -74,10 +88,18 @@ void stop_event(struct sim *w, struct host *h, const struct sim_event *e)
 	uint64_t step_ns = w->super.timing.heartbeat_ms * RF_MS_NS;
 	bool has_progress = true;
 
-	if (!k->is_stopping || k->epoch != e->b)
+	if (!k->is_stopping || k->epoch != e->b || k->serial != e->c)
 		return;
-	if (w->phase != PHASE_FAULTS ||
-	    (w->now >= k->programs_end && !k->writeback_ns && !k->hangs)) {
+	if (w->phase != PHASE_FAULTS) {
+		k->programs_end = k->writeback_ns = 0;
+		k->hangs = false;
+	}
+	if (w->now >= k->programs_end && k->awaits_daemon) {
+		schedule_stop_step(w, h, e->a, REPORT_EVERY_NS);
+		report_stop(w, h, e->a, false);
+		return;
+	}
+	if (w->now >= k->programs_end && !k->writeback_ns && !k->hangs) {
 		trace(w, "n%u has written the cache of vol=%u back", h->id, e->a);
 		k->is_dirty = k->is_stopping = false;
 		report_stop(w, h, e->a, true);
@@ -92,7 +114,7 @@ void stop_event(struct sim *w, struct host *h, const struct sim_event *e)
 	} else {
 		has_progress = false;
 	}
-	schedule_event(w, w->now + step_ns, EV_STOP, h->index, e->a, e->b, 0);
+	schedule_stop_step(w, h, e->a, step_ns);
 	if (has_progress && host_clock(w, h) - k->reported_ns >= REPORT_EVERY_NS)
 		report_stop(w, h, e->a, false);
 }

@@ -202,6 +202,44 @@ static void serve_hook(struct machine *m, const struct hook_request *q)
 	}
 }
 
+static void begin_writeback(struct machine *m, uint32_t number)
+{
+	if (test_env->pool ? lock_clients_hold_locks(m) : number == 0 && worker_is_running(m))
+		report_violation(test_env, "stop",
+				 "n%u writes vol=%u back while a program runs", m->host->id,
+				 number);
+	stop_allow_writeback(test_env, m->host, number);
+}
+
+static void serve_stop(struct machine *m, const struct hook_stop_packet *q)
+{
+	const uint32_t number = m->daemon->volume_state[q->order.volume].number;
+
+	if (q->action == RF_STOP_BEGIN)
+		stop_start(test_env, m->host, number, q->order.epoch);
+	else if (q->action == RF_STOP_WRITE_BACK)
+		begin_writeback(m, number);
+	else
+		m->host->gate[number].work.is_stopping = false;
+}
+
+static void on_stop_report(struct machine *m, const struct rf_event *e)
+{
+	const struct work *k = &m->host->gate[e->stop.volume].work;
+	struct child *c = child_runner(m);
+	struct hook_reply r = {.kind = HOOK_STOP_REPORT,
+			       .volume = m->daemon->area_state[0]->config_index[e->stop.volume],
+			       .hook = RF_STOP_WAITING,
+			       .epoch = e->stop.epoch};
+
+	if (e->stop.is_done)
+		r.hook = RF_STOP_WRITTEN;
+	else if (k->awaits_daemon && test_env->now >= k->programs_end)
+		r.hook = RF_STOP_UNITS_STOPPED;
+	if (c)
+		send_to_daemon(m, c, &r, sizeof(r));
+}
+
 static void on_hook_finished(struct machine *m, const struct rf_event *e)
 {
 	const struct area_state *p = m->daemon->area_state[0];
@@ -298,6 +336,7 @@ static void read_child_requests(struct machine *m, struct child *c)
 	union {
 		struct rf_fence_request fence;
 		struct hook_request hook;
+		struct hook_stop_packet stop;
 		char room[2 * RF_HOOKS_STATE_MAX];
 	} q;
 	ssize_t n;
@@ -311,6 +350,8 @@ static void read_child_requests(struct machine *m, struct child *c)
 	while ((n = recv(c->fd, &q, sizeof(q), MSG_DONTWAIT)) > 0) {
 		if (c->kind == CHILD_FENCER && n == (ssize_t)sizeof(q.fence))
 			serve_fence(m, c, &q.fence);
+		else if (c->kind == CHILD_RUNNER && q.stop.verb == HOOK_STOP)
+			serve_stop(m, &q.stop);
 		else if (c->kind == CHILD_RUNNER)
 			serve_hook(m, &q.hook);
 	}
@@ -332,6 +373,8 @@ void child_event(struct machine *m, const struct rf_event *e)
 {
 	if (e->kind == RF_EV_FENCE)
 		on_fence_reply(m, e);
+	else if (e->kind == RF_EV_STOP)
+		on_stop_report(m, e);
 	else
 		on_hook_finished(m, e);
 }

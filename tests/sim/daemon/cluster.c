@@ -97,6 +97,7 @@ static void init_fault_mix(struct fault_mix *a, uint64_t seed)
 	a->restart_min_ns = 200 * RF_MS_NS;
 	a->restart_max_ns = 4 * SECOND_NS;
 	a->write_every_ns = SECOND_NS;
+	a->programs_stop_ns = a->writeback_ns = 4 * SECOND_NS;
 }
 
 static void turn_into_pool(struct fault_mix *a)

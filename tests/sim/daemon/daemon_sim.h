@@ -318,6 +318,7 @@ void plant_second(void);
 bool plant_drops_completions(const struct machine *m);
 
 /* worker.c */
+bool worker_is_running(struct machine *m);
 void worker_second(struct machine *m, bool peace);
 void worker_quiet(struct machine *m, uint32_t number, uint32_t serial);
 
@@ -325,6 +326,7 @@ void worker_quiet(struct machine *m, uint32_t number, uint32_t serial);
 /* This is true from a fault that can silence or stop a host until the next fault. */
 extern bool may_lose_locks;
 void lock_clients_begin(void);
+bool lock_clients_hold_locks(const struct machine *m);
 void lock_clients_step(uint32_t number);
 void lock_clients_on_daemon_exit(struct machine *m);
 

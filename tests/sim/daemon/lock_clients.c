@@ -218,6 +218,15 @@ void lock_clients_step(uint32_t number)
 		       number);
 }
 
+bool lock_clients_hold_locks(const struct machine *m)
+{
+	for (const struct lock_program *p = programs; p < programs + MACHINES * PROGRAMS; p++)
+		for (uint32_t i = 0; p->machine == m && is_open(&p->session) && i < LOCKS; i++)
+			if (p->held[i])
+				return true;
+	return false;
+}
+
 void lock_clients_on_daemon_exit(struct machine *m)
 {
 	pool_host(m->host)->idle_at = test_env->now + STEP_NS;

@@ -268,6 +268,7 @@ static void on_host_event(struct sim *w, struct host *h, struct rf_event *e)
 	case RF_EV_FENCE:
 	case RF_EV_HOOK:
 	case RF_EV_WORK_STOPPED:
+	case RF_EV_STOP:
 		child_event(m, e);
 		break;
 	case RF_EV_ADMIN:

@@ -62,6 +62,13 @@ static void check_work_epoch(const struct machine *m, const struct client *c)
 				 (unsigned long long)(v.role == RF_ROLE_ACTIVE ? v.epoch : 0));
 }
 
+bool worker_is_running(struct machine *m)
+{
+	const struct client *c = worker_of(m);
+
+	return c && c->a;
+}
+
 void worker_second(struct machine *m, bool fault_free)
 {
 	struct client *c = m->daemon ? worker_of(m) : NULL;
