@@ -139,7 +139,7 @@ struct fault_mix {
 	uint32_t drift_ppm; /* Host clocks run slower than real time by at most this rate. */
 	bool drift_beyond;
 	uint8_t fence[RF_VOLUMES_MAX]; /* Each element is an enum fence. */
-	/* The hosts declare their fences, and the area has RF_COMPAT_STRICT. */
+	/* The hosts declare their fences. */
 	bool declares_fences;
 	/* If bit i is set, host i uses a second NBD server for the same medium. */
 	uint8_t other_server;

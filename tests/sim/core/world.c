@@ -146,7 +146,6 @@ static void init_superblock(struct sim *w)
 	s->timing = a->timing;
 	s->incompat = a->pool ? RF_INCOMPAT_POOL : 0;
 	s->lock_buckets = a->lock_buckets;
-	s->compat = a->declares_fences ? RF_COMPAT_STRICT : 0;
 	for (uint32_t n = 0; n < a->nodes; n++)
 		rf_bit_set(s->voters, n, true);
 	s->area_strides = rf_geo_strides(s);

@@ -97,7 +97,7 @@ static void cmd_cluster(struct script *s)
 	a.has_machine_id = option_number(s, "machine-id", 0);
 	a.has_restarts = option_number(s, "restarts", 0);
 	a.other_server = (uint8_t)option_number(s, "other-server", 0);
-	a.declares_fences = option_number(s, "strict", 0);
+	a.declares_fences = option_number(s, "declare", 0);
 	choose_pool(s, &a);
 	/* A nonzero weight reserves a host for the command "twin". */
 	a.weight[F_DUPLICATE_NODE] = 1;
