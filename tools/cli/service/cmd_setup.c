@@ -414,8 +414,9 @@ static void print_setup_advice(void)
 	if (!removing)
 		print_failover_settings();
 	if (spec.members && !spec.has_stop_timeout && (outcome.is_leader || !spec.config.hosts))
-		note("A move kills a unit only after its own stop timeout. A failover does not "
-		     "wait for the unit.");
+		note("A move kills a unit only after its own stop timeout. After a fault, the "
+		     "unit gets %g s.",
+		     spec.config.hooks.stop_ms / 1000.0);
 	if (removing || spec.config.hosts)
 		return;
 	if (outcome.is_running)
