@@ -179,6 +179,7 @@ include tools/lvm/build.mk
 include tools/integration/systemd/build.mk
 include tools/integration/firewall/build.mk
 include tools/integration/build.mk
+include tools/packaging/build.mk
 include man/build.mk
 include tests/build.mk
 

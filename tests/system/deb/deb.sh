@@ -78,8 +78,26 @@ expect_exit 0 in_root bash -c '. /usr/share/bash-completion/completions/ringfenc
 	complete -p ringfence && COMP_WORDS=(ringfence hand) COMP_CWORD=1 && _ringfence && echo "${COMPREPLY[*]}"'
 said_of '^handover$'
 
+# ---- not upgraded: the new release rejects a configuration that the installed one accepts ----
+
+printf '[cluster]\nname = c\nnode-id = 1\n[volume v]\narea = /dev/mapper/q\n' >"$MACHINE/etc/ringfence/ringfence.conf"
+# This script stands in for the daemon of 0.4.0, which accepts a volume without a fence.
+mv "$MACHINE/usr/sbin/ringfenced" "$LAB/ringfenced"
+printf '#!/bin/sh\n' | install -m 755 /dev/stdin "$MACHINE/usr/sbin/ringfenced"
+root_files >"$LAB/installed"
+expect_exit 1 in_root sh -c 'dpkg --force-unsafe-io -i /mnt/next/ringfence_*.deb'
+said_of 'was not installed, because it rejects the configuration'
+said_of '^/etc/ringfence/ringfence.conf:4: volume v: No fence is set. Set fence to '
+root_files | diff "$LAB/installed" - >"$LAB/left" || lab_fail "the refused upgrade changed files: $(cat "$LAB/left")"
+mv "$LAB/ringfenced" "$MACHINE/usr/sbin/ringfenced"
+expect_exit 0 in_root dpkg-query -W -f '${Status} ${Version}' ringfence
+said_of "^install ok installed $version\$"
+expect_exit 0 in_root dpkg --verify ringfence
+! grep -E ' /usr/(s?bin|libexec)/' "$LAB/out" || lab_fail "the refused upgrade replaced a program"
+
 # ---- upgraded: what the administrator wrote stays, and nobody is asked ----
 
+# No release can run a daemon with this partial configuration, so it does not stop the upgrade.
 printf '[cluster]\nname = mine\n' >"$MACHINE/etc/ringfence/ringfence.conf"
 echo '# mine' >>"$MACHINE/etc/ringfence/hooks.d/50-systemd"
 expect_exit 0 in_root sh -c 'dpkg --force-unsafe-io -i /mnt/next/*.deb'

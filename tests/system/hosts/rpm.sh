@@ -82,11 +82,16 @@ must 20 "it leads" leads_here
 
 old=$(property ringfenced.service MainPID)
 in_machine sh -c 'printf "[health]\ninterval = sometimes\n" >/etc/ringfence/conf.d/health.conf'
-rpm_there --reinstall 'now/*.rpm'
+in_machine sh -c "cd /mnt/lab && rpm --nodeps -U next/ringfence-$next-*.rpm" >"$LAB/out" 2>&1 &&
+	lab_fail "the upgrade accepted an invalid configuration"
 expect "a refused configuration is named" grep -q 'health.conf:2: Invalid interval' "$LAB/out"
+expect "the old package stays" [ "$(in_machine rpm -q --qf '%{VERSION}' ringfence)" = "$version" ]
+expect "the old program stays" in_machine cmp /usr/sbin/ringfenced "/proc/$old/exe"
 expect "and the daemon goes on" [ "$(property ringfenced.service MainPID)" = "$old" ]
-expect "dkms still has the module" dkms_has "$version"
 in_machine rm /etc/ringfence/conf.d/health.conf
+rpm_there --reinstall 'now/*.rpm'
+expect "dkms still has the module" dkms_has "$version"
+must 20 "it leads after the reinstallation" leads_here
 
 in_machine sh -c 'echo "# mine" >>/etc/ringfence/hooks.d/50-systemd'
 before=$(epoch)

@@ -41,6 +41,7 @@ BuildRequires:  pkgconfig(smartcols)
 %if %{with static_sodium}
 BuildRequires:  libsodium-static
 %endif
+Requires(pre):  coreutils
 Requires:       device-mapper
 Requires:       e2fsprogs
 Requires:       (iproute or iproute2)
@@ -148,10 +149,13 @@ cannot log in to each other. Install this package on the Ansible controller.
 chmod 755 %{buildroot}%{_libdir}/libringfence.so.%{version} %{buildroot}%{_libdir}/ringfence/lvm/*
 mkdir -p %{buildroot}%{_sysconfdir}/ringfence/conf.d
 tools/packaging/rpm/files %{buildroot} %{_libdir}
+tools/packaging/common/print-upgrade-check build/bin/ringfence-parse-config %{version} >upgrade-check
 
 %check
 %make_build build/bin/rf-scenario %{make_flags}
 build/bin/rf-scenario tests/sim/scenario/*.txt
+
+%pre -f upgrade-check
 
 %post
 %{_datadir}/ringfence/selinux/load || :
@@ -179,7 +183,7 @@ systemctl daemon-reload || :
 udevadm control --reload 2>/dev/null || :
 systemctl try-restart ringfence-exporter.service || :
 systemctl -q is-active ringfenced.service || exit 0
-# If the new version rejects the configuration, leave the old daemon running.
+# This check also covers the key file and the quorum disks. If it fails, leave the old daemon running.
 why=$(ringfenced --check-config 2>&1)
 if [ $? -eq 78 ]; then
     echo "ringfenced was not restarted because the new version rejects the configuration:" >&2
