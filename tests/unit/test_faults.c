@@ -186,6 +186,12 @@ static void inject_fault(enum rf_fault fault)
 	case RF_FAULT_TIMINGS_TOO_SHORT:
 		area.timings_too_short = true;
 		break;
+	case RF_FAULT_ARRAY_LOSES_KEYS:
+		volumes[1].capabilities |= RF_FENCE_LOSES_KEYS;
+		break;
+	case RF_FAULT_ARRAY_UNTESTED:
+		volumes[1].capabilities |= RF_FENCE_UNTESTED;
+		break;
 	case RF_FAULT_HELPER_DIED:
 		daemon_state.helper_died = true;
 		break;
