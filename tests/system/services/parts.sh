@@ -67,6 +67,21 @@ stalled_storage() {
 	on_leader 'kill -CONT $(pidof nbdfuse)'
 }
 
+private_export_name() {
+	on_leader 'ps -eww -o args >/tmp/ps; grep -q nbdfuse /tmp/ps; ! grep -q "rf1[.]data" /tmp/ps'
+}
+
+# The filesystem must continue on the same mount, with the data that it has not synced.
+server_restart() {
+	local before
+	before=$(on "$HOST" pidof nbdfuse)
+	on_leader 'echo kept >/srv/app/unsynced'
+	lab_stop_process "$LAB_TARGET"
+	lab_target
+	on_leader 'sync -f /srv/app; [ "$(dd if=/srv/app/unsynced iflag=direct status=none)" = kept ]'
+	expect "the devices were restarted" [ "$(on "$HOST" pidof nbdfuse)" = "$before" ]
+}
+
 is_unprotected() {
 	! on "$OTHER" ringfence status --check
 }
@@ -92,7 +107,7 @@ lab_needs xfs_io ndptool
 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
 expect_exit 0 on "$OTHER" "${app[@]}" --failover none
 expect_exit 0 on "$HOST" "${app[@]}" --failover none --mkfs ext4
-for step in restored_addresses neighbouring_address reported_faults stalled_storage failovers; do
+for step in restored_addresses neighbouring_address reported_faults stalled_storage private_export_name server_restart failovers; do
 	$step
 	say "$SECONDS s: $step"
 done
