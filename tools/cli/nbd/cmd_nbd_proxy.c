@@ -113,6 +113,12 @@ static int listen_at(const char *path)
 	return fd;
 }
 
+static int accept_client(int listener)
+{
+	/* cppcheck-suppress nullPointer ; accept(2) allows a NULL address. */
+	return accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+}
+
 /* Serves each client in a child process, which ends with this process. Returns only on failure.
  */
 static int serve_clients(struct upstream *u, const char *path)
@@ -123,7 +129,7 @@ static int serve_clients(struct upstream *u, const char *path)
 	if (listener < 0)
 		return fail(RF_EXIT_IO, "%s: Failed to create the socket: %m", path);
 	signal(SIGCHLD, SIG_IGN);
-	while ((client = accept4(listener, NULL, NULL, SOCK_CLOEXEC)) >= 0) {
+	while ((client = accept_client(listener)) >= 0) {
 		pid_t child = fork();
 
 		if (!child) {
@@ -150,7 +156,7 @@ static bool is_socket_activated(void)
  */
 static int serve_parent(struct upstream *u)
 {
-	int client = accept4(ACTIVATION_FD, NULL, NULL, SOCK_CLOEXEC);
+	int client = accept_client(ACTIVATION_FD);
 
 	if (client < 0)
 		return fail(RF_EXIT_IO, "Failed to accept a client: %m");

@@ -31,15 +31,17 @@ struct attempt {
 
 static int load_libnbd(void)
 {
-	void *library = dlopen("libnbd.so.0", RTLD_NOW);
-	bool is_loaded = library != NULL;
+	static void *library;
+	bool is_loaded;
 
+	library = dlopen("libnbd.so.0", RTLD_NOW);
+	is_loaded = library != NULL;
 	if (library) {
 		LIBNBD_FUNCTIONS(RESOLVE)
 	}
 	if (is_loaded)
 		return 0;
-	return fail(RF_EXIT_CONFIG, "Failed to load libnbd: %s. Install libnbd 1.14 or later.",
+	return fail(RF_EXIT_CONFIG, "Failed to load libnbd: %s. Install or upgrade libnbd.",
 		    library ? "A function is missing" : dlerror());
 }
 
