@@ -247,6 +247,8 @@ removal() {
 	setup 107 edited "${app[@]}"
 	setup 107 edited --remove app
 	setup 0 'app.service no longer depends' service app --remove --force
+	expect_exit 1 on "$HOST" systemctl start app
+	expect_exit 0 on "$HOST" sh -ec 'cd /etc/systemd/system; rm app.service.d/after-ringfence.conf; rmdir app.service.d'
 	expect "the other service runs on" status_says "$HOST" 'service second: running'
 	expect_exit 0 on "$HOST" systemctl stop ringfence-second.target
 	setup 0 '^remove .*vol0-device' --remove second
