@@ -168,7 +168,7 @@ moves() {
 	must 10 "a host leads" hosts_led
 }
 
-# The filesystem fails with the server, and a failover would race with the manual restart.
+# A failover would race with the manual restart of the devices.
 server_restarts() {
 	setup 0 '^keep' "${app[@]}" --failover network
 	lab_stop_process "$LAB_TARGET"
@@ -206,25 +206,20 @@ slow_unmount_at_shutdown() {
 	expect_exit 1 insist_at_shutdown 11
 }
 
-epoch_is_above() {
-	[ "$(on "$HOST" ringfence --json leader vol0 | jq .epoch)" -gt "$1" ]
-}
-
-# A closed socket that still retransmits to the server could carry a write of the previous client.
+# The start of the devices alone must make the server refuse the write of an earlier client.
 undelivered_write() {
-	local epoch
-	epoch=$(on "$HOST" ringfence --json leader vol0 | jq .epoch)
 	expect_exit 0 on "$HOST" systemctl stop ringfence-vol0-device
-	expect_exit 0 on_client nft 'table ip cut { chain in { type filter hook input priority 0;
-		tcp sport 4711 tcp flags & (psh | fin) != 0 drop; }; }'
-	expect_exit 0 on "$HOST" python3 -c 'import socket
-s = socket.create_connection(("10.98.0.10", 10809), source_address=("", 4711))
-s.recv(100)
-s.send(b"x")'
-	expect_exit 1 on "$HOST" systemctl start ringfence-vol0-device
-	must 30 "a new epoch begins" epoch_is_above "$epoch"
-	on_client nft delete table ip cut
-	must 30 "a host leads" hosts_led
+	expect_exit 0 on "$HOST" python3 -c 'import errno, socket, struct, subprocess
+name = subprocess.check_output(["ringfence", "nbd-name", "vol0"]).strip()
+stream = socket.create_connection(("10.98.0.10", 10809)).makefile("rwb")
+stream.write(struct.pack(">I8sII", 3, b"IHAVEOPT", 1, len(name)) + name)
+stream.flush()
+assert len(stream.read(28)) == 28
+subprocess.check_call(["systemctl", "start", "ringfence-vol0-device"])
+stream.write(struct.pack(">IHHQQI", 0x25609513, 0, 1, 1, 0, 512) + bytes(512))
+stream.flush()
+assert struct.unpack(">IIQ", stream.read(16))[1] == errno.ESHUTDOWN'
+	expect_exit 0 on "$HOST" systemctl start ringfence-app.target
 	runs_on "$HOST"
 }
 
