@@ -25,6 +25,7 @@ RF_E2E_EXTRA := $(B)/lib/rf-clockshift.so $(B)/lib/rf-nofork.so $(B)/lib/rf-swal
 
 # The longest test starts first, so that it does not run alone at the end.
 E2E_TESTS := \
+	tests/e2e/array-risks.sh \
 	tests/e2e/disk-replace.sh \
 	tests/e2e/leader-kill.sh \
 	tests/e2e/handover.sh \
