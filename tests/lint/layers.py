@@ -62,6 +62,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/lvm", "libringfence daemon/lib/area"),
     ("tools/common", "libringfence daemon/lib/format daemon/lib/sys"),
     ("tools/exporter", "common"),
+    ("tools/packaging", "daemon/lib/config"),
     ("tools/cli", "daemon/lib/config daemon/lib/status daemon/lib/stop common"),
     ("tools/cli/nbd", "tools/cli"),
     ("tools/cli/disk", "tools/cli daemon/lib/area"),

@@ -303,6 +303,9 @@ epoch=$(epoch_here)
 in_machine sh -c 'printf "[health]\ninterval = sometimes\n" >/etc/ringfence/conf.d/health.conf'
 expect_exit 0 in_machine /var/lib/dpkg/info/ringfence.postinst configure 0.1.0
 grep -q 'health.conf:2: Invalid interval' "$LAB/out" || lab_fail "postinst: $(cat "$LAB/out")"
+expect_exit 1 in_machine sh -c 'dpkg -i /mnt/lab/next/ringfence_*.deb'
+grep -q 'health.conf:2: Invalid interval' "$LAB/out" || lab_fail "preinst: $(cat "$LAB/out")"
+expect "the old program stays" in_machine cmp /usr/sbin/ringfenced "/proc/$old/exe"
 expect "the old daemon goes on" [ "$(daemon_pid)" = "$old" ]
 in_machine rm /etc/ringfence/conf.d/health.conf
 in_machine rm /run/ringfence/ringfenced.sock.lock # as that release, which keeps no life
