@@ -26,7 +26,7 @@ static struct lease {
 	bool is_off;    /* The host has no power, and an administrator has confirmed that. */
 	bool is_doomed; /* The host loses power permanently when it next leaves. */
 	/* These faults hit the host when it next replaces the test key of a restored path. */
-	enum { NO_FAULT, TWO_EVICTIONS, EVICTION_AND_OUTAGE } restore_fault;
+	enum { NO_FAULT, TWO_EVICTIONS, REPEATED_EVICTION, EVICTION_AND_OUTAGE } restore_fault;
 	bool pauses_again; /* The host is also paused after it has replaced that key. */
 	bool is_unaware;   /* The host does not learn that its lease has been claimed. */
 } leases[HOSTS_MAX];
@@ -241,6 +241,12 @@ static void evict_first_host(void *fencer, uint64_t arg)
 	((struct pool_fencer *)fencer)->epoch = claim_epoch(&leases[0]);
 }
 
+static void restart_fencers(void *host, uint64_t arg)
+{
+	(void)arg;
+	fencer_restarts(host);
+}
+
 /* Interrupts or resumes all paths of a host, which keep their sessions. */
 static void set_outage(void *owner, uint64_t is_cut)
 {
@@ -254,6 +260,7 @@ void pool_before_test_key_change(struct host *h)
 {
 	struct lease *l = &leases[h->number];
 	const bool has_outage = l->restore_fault == EVICTION_AND_OUTAGE;
+	const bool is_repeated = l->restore_fault == REPEATED_EVICTION;
 
 	if (l->restore_fault == NO_FAULT)
 		return;
@@ -261,7 +268,9 @@ void pool_before_test_key_change(struct host *h)
 	l->restore_fault = NO_FAULT;
 	target_stall_write(h, has_outage ? 5 * OUTAGE_US : mix.abort_ms * MS);
 	evict_first_host(&fencers[1][0], 0);
-	if (!has_outage)
+	if (is_repeated)
+		schedule_event(2 * HEARTBEAT_US + 100 * MS, restart_fencers, &hosts[1], 0);
+	else if (!has_outage)
 		schedule_event(2 * HEARTBEAT_US + 50 * MS, evict_first_host, &fencers[2][0], 0);
 	trace("host %u: is paused before it replaces a test key", h->number + 1);
 	h->frozen_until = now + 2 * HEARTBEAT_US;
@@ -436,6 +445,16 @@ static void evict_twice_during_restore(void)
 	await(can_all_hosts_write, "let an evicted host rejoin");
 }
 
+/* A new fencer of host 2 repeats the eviction in the same epoch (rule PR_POOL_UNDONE). */
+static void repeat_eviction_during_restore(void)
+{
+	if (!can_restore_path())
+		return;
+	leases[0].restore_fault = REPEATED_EVICTION;
+	evict_during_restore();
+	await(can_all_hosts_write, "let an evicted host rejoin");
+}
+
 /*
  * An outage lets the read of rule PR_POOL_UNDONE fail. Host 1 must remove the returned key
  * afterwards, while the abort of host 2 still waits for a stalled write.
@@ -481,6 +500,7 @@ void pool_check_recovery(void)
 	await(can_all_hosts_write, "let a host rejoin");
 	epoch = hosts[1].user_epoch;
 	evict_twice_during_restore();
+	repeat_eviction_during_restore();
 	lose_paths_during_restore();
 	check_returning_paths(&hosts[1]);
 	check_idle_array();

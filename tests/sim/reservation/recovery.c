@@ -170,6 +170,28 @@ static struct host *take_over_with_test_key(struct host *leader, uint64_t settle
 	return h;
 }
 
+/* Checks rule PR_REGISTRANT for a holder that leads again while another host has a key. */
+static void lead_again_beside_registrant(struct host *leader, uint64_t settles)
+{
+	struct host *h = pick_follower();
+
+	if (!h || !mix.aborts_by_key || target_is_nearly_full() || violated)
+		return;
+	end_leadership(leader);
+	run_for(settles);
+	target_leave_test_key(h->path->nexus);
+	path_cut(h->path);
+	path_restore(h->path, true);
+	run_for(settles);
+	leader->waited = false;
+	host_claims(leader);
+	run_for(2 * settles);
+	if (!leader->waited && !has_chain(leader)) /* A chain does not pass on the reason. */
+		report_violation("host %u trusts an abort that misses the writes of host %u",
+				 leader->number + 1, h->number + 1);
+	check_only_leader_writes(leader);
+}
+
 /* Checks rule PR_READ_ONLY for a takeover that ends while it waits for an earlier abort. */
 static void interrupt_waiting_takeover(struct host *h)
 {
@@ -255,6 +277,7 @@ void check_recovery(void)
 			h = stall_write_during_wait(h, settles);
 			take_over_with_new_session(h, settles);
 			h = take_over_with_test_key(h, settles);
+			lead_again_beside_registrant(h, settles);
 			check_returning_paths(h);
 			check_idle_array();
 			fence_during_restore(take_over_after_timeout(h, settles), settles);
