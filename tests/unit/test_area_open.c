@@ -181,10 +181,10 @@ static void tool_does_not_count_replaced_disk(void **state)
 	}
 	assert_tool_members(&set, 2, 0x2, false);
 	assert_int_equal(set.disk[0].role, DISK_REPLACED);
-	assert_int_equal(repair_replace_disk(&set, path, true), RF_EXIT_BAD_VALUE);
+	assert_int_equal(repair_replace_disk(&set, path, true, false), RF_EXIT_BAD_VALUE);
 	disk_set_close(&set);
 	assert_tool_members(&set, 3, 0x6, true);
-	assert_int_equal(repair_replace_disk(&set, path, true), RF_EXIT_BAD_VALUE);
+	assert_int_equal(repair_replace_disk(&set, path, true, false), RF_EXIT_BAD_VALUE);
 	disk_set_close(&set);
 	assert_int_equal(open_set_mailboxes(2), RF_EXIT_BAD_VALUE);
 	assert_int_equal(open_set_mailboxes(3), 0);
