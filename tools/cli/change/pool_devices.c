@@ -16,6 +16,7 @@
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
 #include "tools/cli/cluster/add_section.h"
+#include "tools/cli/cluster/array_risks.h"
 #include "tools/cli/cluster/config_edit.h"
 #include "tools/cli/cluster/join_data.h"
 #include "tools/cli/disk/default_disks.h"
@@ -221,6 +222,8 @@ static int test_added_lun(const struct rf_config_volume *pool, const struct lun 
 			  bool dry_run)
 {
 	static struct fence_facts facts = {.is_pool = true, .has_quorum_disk = true};
+	const struct accepted_risks accepted = {pool->accepts_untested_array,
+						pool->accepts_key_loss, true};
 	const char *refusal;
 	struct disk_set set;
 	bool is_begun;
@@ -237,8 +240,10 @@ static int test_added_lun(const struct rf_config_volume *pool, const struct lun 
 	if (is_begun)
 		return 0;
 	rc = fence_test_device(&facts, lun->disk.path, dry_run);
-	if (rc || fence_choose(&facts, fence_find_choice(pool->fence), &refusal))
+	if (rc)
 		return rc;
+	if (fence_choose(&facts, fence_find_choice(pool->fence), &refusal))
+		return array_check_risks(&facts, lun->disk.path, &accepted);
 	return fail(RF_EXIT_UNSAFE,
 		    "%s: The LUN cannot be fenced, because %s. Use another array.",
 		    lun->disk.path,
