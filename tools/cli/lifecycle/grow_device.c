@@ -33,6 +33,7 @@ uint64_t grow_get_device_bytes(const char *path)
  */
 static int rescan_scsi_disk(const struct rf_block *disk, const char *name)
 {
+	const bool had_discards = rf_block_read_u64(disk, "queue/discard_max_bytes");
 	char path[PATH_MAX + 16], state[32];
 	int fd, rc = 0;
 
@@ -51,6 +52,14 @@ static int rescan_scsi_disk(const struct rf_block *disk, const char *name)
 			  "%s: Failed to rescan %s: %m.", hosts_local()->name, name);
 	if (fd >= 0)
 		close(fd);
+	/* Before Linux 6.9, a rescan enables discards that the array may not fence. */
+	if (!rc && !had_discards && rf_block_read_u64(disk, "queue/discard_max_bytes") &&
+	    rf_block_write(disk, "queue/discard_max_bytes", "0"))
+		rc = fail(
+			RF_EXIT_IO,
+			"%s: Failed to disable discards on %s after its rescan. Set "
+			"queue/discard_max_bytes of that disk to 0, and run the command again.",
+			hosts_local()->name, name);
 	return rc;
 }
 
