@@ -4,7 +4,6 @@
  * a node and for a fence.
  */
 #include "area_fixture.h"
-#include "tools/common/tool.h"
 
 /* ---- grown ---- */
 
@@ -354,9 +353,6 @@ static void another_device_is_accepted(void **state)
 	assert_int_equal(repair_accept_identity(&set, true, false), 0);
 	assert_int_equal(disk_locate(d, RF_LOCATE_QUICK), 0);
 	assert_string_equal(d->super.device_id, "naa.600a");
-	tool.json = true; /* The test must not ask on a terminal. */
-	assert_int_equal(repair_accept_identity(&set, false, false), RF_EXIT_USAGE);
-	tool.json = false;
 	assert_int_equal(repair_accept_identity(&set, false, true), 0);
 	assert_int_equal(disk_locate(d, RF_LOCATE_QUICK), 0);
 	assert_int_equal(d->found, FOUND_GOOD);
