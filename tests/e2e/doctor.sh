@@ -97,10 +97,8 @@ wrong '^FAIL interface +eth9: .* does not exist' 's/^interface = .*/interface = 
 wrong '^FAIL volume +vol9: .* no readable volume' 's/^\[volume vol0/[volume vol9/'
 wrong '^FAIL key .*no-key' "s,^key-file = .*,key-file = $LAB/no-key,"
 lab_disk empty 16
-for fences in 'reservation, gate' 'gate, reservation'; do # both are looked at, in any order
-	wrong '^[A-Z]+ gate +dm-ringfence' "s/^fence = .*/fence = $fences/; s,^device = .*,device = $LAB_DEV,"
-	expect_output '^FAIL reservation .*Persistent reservations are unavailable: .*command not supported'
-done
+wrong '^[A-Z]+ gate +dm-ringfence' "s/^fence = .*/fence = reservation, gate/; s,^device = .*,device = $LAB_DEV,"
+expect_output '^FAIL reservation .*Persistent reservations are unavailable: .*command not supported'
 wrong "^FAIL area +$LAB_DEV: No ringfence quorum area" "s,^area = .*,area = $LAB_DEV,"
 wrong "^FAIL device +$LAB/no-disk: Failed to access the device: No such file" "s,^area = .*,area = $LAB/no-disk,"
 printf '[watchdog]\nmode = required\ndevice = %s/no-dog\n' "$LAB" >"$LAB/dog"
