@@ -5,8 +5,10 @@
  * command talks only to the local daemon, which reaches the leader over the heartbeat network.
  */
 #include <string.h>
+#include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "tools/cli/hosts/operation.h"
 #include "tools/cli/leader/handover.h"
 #include "tools/cli/node_arg.h"
 #include "tools/cli/output.h"
@@ -333,6 +335,10 @@ static int run_move(int argc, char **argv)
 	if (!timeout_ms)
 		return fail(RF_EXIT_BAD_VALUE, "--timeout must be greater than 0.");
 	service_load_hosts(&move_config, config_path);
+	/* The unmount kills every process whose working directory is on the volume. */
+	operation_make_absolute(&tool.socket);
+	if (chdir("/"))
+		return fail(RF_EXIT_AGAIN, "Failed to change to the root directory: %m.");
 	rc = control_get_status(&s) ?: find_moved_volume(&s, &plan);
 	if (!rc && step && !strcmp(step, "await")) {
 		rc = service_await_volume(plan.volume.name, timeout_ms);
