@@ -34,7 +34,7 @@ expect_exit 0 on c ringfence join '[fd99::1]' --ssh "$SSH"
 expect "c has not received the service" test -e "$(host_root c)/etc/systemd/system/ringfence-data.target"
 expect_exit 3 on c ringfence status --check --no-such-option
 
-# The move removes the address through which its caller has logged in. It needs no --ssh.
+# The move removes the address through which its caller has logged in.
 on c timeout 60 ssh -tt -p 2222 admin@10.99.0.20 sudo ringfence move data --to b >"$LAB/session" 2>&1 </dev/null &
 must 40 "the service runs on b" runs_app b
 on c pkill -x ssh
@@ -44,14 +44,23 @@ await_first_line c '^data runs on b\. '
 # sudo needs a password. The message names the remedy, and on a terminal the command asks once.
 say 'admin ALL=(ALL) ALL' >"$(host_root b)/etc/sudoers.d/admin"
 on b usermod -p "$(openssl passwd -6 secret)" admin
-expect_exit 77 on a ringfence move data --to a
+expect_exit 77 on a ringfence "${SERVICE[@]}"
 expect_output 'sudo refused it.*run this command on a terminal'
-expect "the refused move has stopped the service" runs_app b
+expect "the refused command has stopped the service" runs_app b
 {
 	wait_until 20 grep -q 'Password for sudo on b' "$LAB/terminal" && say secret
-	wait_until 60 grep -q 'runs on a\|Failed' "$LAB/terminal"
-} | on a script -qefc 'ringfence move data --to a' /dev/null >"$LAB/terminal" || lab_fail "$(cat "$LAB/terminal")"
-[ "$(grep -c 'Password\|secret' "$LAB/terminal")" = 1 ] || lab_fail "$(cat "$LAB/terminal")"
+	wait_until 60 grep -q '^status=' "$LAB/terminal"
+} | on a script -qfc "ringfence ${SERVICE[*]}; echo status=\$?" /dev/null >"$LAB/terminal"
+[ "$(grep -c '^status=0\|Password\|secret' "$LAB/terminal")" = 2 ] && grep -q '^status=0' "$LAB/terminal" ||
+	lab_fail "$(cat "$LAB/terminal")"
+
+# A move needs no login. With fence = expiry, the devices must stay writable until the service has stopped.
+expect_exit 0 on b sh -ec 'mkdir -p /run/systemd/system/app.service.d
+	printf "%s\n" [Service] "ExecStop=sleep 1" "ExecStop=test ! -e /run/ringfence-devices/vol0/cut" \
+		"ExecStop=+touch /srv/data/saved" >/run/systemd/system/app.service.d/save.conf; systemctl daemon-reload'
+expect_exit 0 on a ringfence move data --to a
+expect "the service could not save its state" on a test -e /srv/data/saved
+expect_exit 0 on b sh -ec 'rm /run/systemd/system/app.service.d/save.conf; systemctl daemon-reload'
 say 'admin ALL=(ALL) NOPASSWD: ALL' >"$(host_root b)/etc/sudoers.d/admin"
 
 # This sudo reads the password through a buffer, like sudo-rs 0.2.6. The new key must still arrive.
@@ -65,12 +74,12 @@ on b sh -c 'mkdir -p /usr/local/bin && cat >/usr/local/bin/sudo && chmod 755 /us
 } | on a script -qfc 'ringfence rotate-key; echo status=$?' /dev/null >"$LAB/rotation"
 [ "$(grep -c '^status=0\|Password for' "$LAB/rotation")" = 2 ] || lab_fail "$(cat "$LAB/rotation")"
 on b rm /usr/local/bin/sudo
-on a ringfence move data --to b --ssh "$SSH -tt" >"$LAB/out" 2>&1 </dev/null && lab_fail "the move has used a terminal"
+on a ringfence "${SERVICE[@]}" --ssh "$SSH -tt" >"$LAB/out" 2>&1 </dev/null && lab_fail "the command has used a terminal"
 expect_output 'Remove -t from --ssh'
 
 # A command without a terminal says what it waits for.
 lab_filter 2 'chain in { type filter hook input priority 0; tcp dport 2222 drop; }'
-expect_exit 124 on a timeout 8 ringfence move data --to b
+expect_exit 124 on a timeout 8 ringfence "${SERVICE[@]}"
 expect_output 'Waiting for ssh to log in on b'
 lab_filter 2 ''
 

@@ -74,14 +74,10 @@ follow_advice() {
 	fi || fail "the advice has failed"
 }
 
-has_no_worker() {
-	! on "$1" pgrep -x ringfence-op >/dev/null
-}
-
 # interrupt HOST ARGUMENT...: start ringfence, and kill either the caller or all of its processes. The
 # moment is a part of the seed, so the test sleeps.
 interrupt() {
-	local host=$1 victims delay_ms=$((RANDOM % 900)) member
+	local host=$1 victims delay_ms=$((RANDOM % 900))
 	pick victims caller caller 'caller and worker'
 	log "$host# ringfence ${*:2} (killing the $victims after $delay_ms ms)"
 	on "$host" rm -f /run/caller
@@ -94,19 +90,12 @@ interrupt() {
 	KILLS=$((KILLS + 1))
 	DIRECTORY=
 	[ "$2" = move ] || return 0
-	# Only a move can cause an outage. If its worker was killed too, the status must give the remedy.
-	for member in "${MEMBERS[@]}"; do
-		wait_until 60 has_no_worker "$member" || fail "the move does not end"
-	done
-	[ "$victims" = caller ] || wait_until 30 has_service_or_follows_status "$host" || fail "the service stays down"
-	wait_until 30 find_runner || fail "the service runs nowhere after the move was killed"
+	# Only a move can cause an outage. The daemon completes a move that has begun.
+	wait_until 60 is_settled || fail "the service runs nowhere after the move was killed"
 }
 
-has_service_or_follows_status() {
-	find_runner && return
-	[[ $(first_line "$1") =~ is\ DOWN.*on\ ([a-d])\ is\ stopped\.\ Run\ \`([^\`]*)\` ]] &&
-		run "${BASH_REMATCH[1]}" sh -c "${BASH_REMATCH[2]}"
-	return 1
+is_settled() {
+	find_runner && first_line_is "$RUNNER" "^data runs on $RUNNER\."
 }
 
 # task HOST ARGUMENT...: run ringfence until it succeeds.
@@ -284,9 +273,12 @@ task_change_service() {
 }
 
 task_handover() {
-	run "$RUNNER" ringfence handover vol0 || fail "the handover has failed"
-	grep -q 'like a power failure.*ringfence move data' "$LAB/out" || fail "the handover gives no warning"
-	wait_until 30 eval "! runs_app $RUNNER" || fail "the service stays on $RUNNER"
+	local before=$RUNNER
+	run "$RUNNER" sh -ec "rm -f /srv/data/unsynced; echo $SEED.$WRITES >/srv/data/unsynced; ringfence handover vol0" ||
+		fail "the handover has failed"
+	! runs_app "$before" || fail "the service stays on $before"
+	wait_until 30 find_runner || fail "the service runs nowhere after the handover"
+	run "$RUNNER" grep -x "$SEED.$WRITES" /srv/data/unsynced || fail "the handover has lost a file"
 }
 
 # ---- tasks of a pool ----
