@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # limit: 300
 # Sets up PostgreSQL with Debian's unit and the commands of ringfence-services(7). The test
-# restarts the daemons, hands the volume over while the database hangs during its stop, cuts the
+# restarts the daemons, fences the leader while the database hangs during its stop, cuts the
 # power, and reboots each host. No acknowledged row may be lost.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/server-options.sh"
@@ -27,9 +27,12 @@ hung_stop() {
 	expect_exit 0 on "$old" systemd-run -u copy -p Type=notify -p NotifyAccess=all \
 		unshare --mount sh -c 'systemd-notify --ready; exec sleep infinity'
 	on "$old" kill -STOP "$pid"
-	hand_to "$OTHER"
+	must 30 "a handover begins" on "$old" ringfence handover "$LAB_VOLUME" --timeout 0
+	must 30 "status names the database" status_says "$old" "stopping: $DB_UNIT: .*process $pid"
+	expect_exit 0 on "$OTHER" ringfence fence "$old" --wait
 	db_commits_on "$OTHER"
 	no_address "$old"
+	expect_exit 0 on "$old" systemctl restart ringfenced
 	must 5 "status names the database" status_says "$old" "stopping: $DB_UNIT: .*process $pid"
 	# A start takes the place of the stops that wait their turn: they must come back.
 	on "$old" systemctl start --no-block "$DB_UNIT"
