@@ -6,10 +6,10 @@
 check-services: test-programs
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh \
 		tests/system/services/failover.sh tests/system/services/parts.sh tests/system/services/adoption.sh \
-		tests/system/services/test-failover.sh tests/system/services/lvm-shutdown.sh
+		tests/system/services/test-failover.sh tests/system/services/lvm-shutdown.sh tests/system/services/orderly-stop.sh
 
 check-services-quick: test-programs
-	@RF_SIDE_BY_SIDE=3 tests/lib/run services $(addprefix tests/system/services/,database.sh setup.sh parts.sh)
+	@RF_SIDE_BY_SIDE=3 tests/lib/run services $(addprefix tests/system/services/,orderly-stop.sh database.sh setup.sh parts.sh)
 
 check-services-stock: test-programs
 	@SLOW=1 tests/lib/run services-stock tests/system/services/stock.sh tests/system/services/adoption.sh
