@@ -147,9 +147,12 @@ static bool must_stay_joined(const struct rf_core *c)
 	return is_rolled_back(c) || rf_earlier_gates_are_open(c);
 }
 
+/* A shutdown can precede the first slot record, which never frees the slot (rule FIRST_OPEN).
+ */
 static bool may_free_slot(const struct rf_core *c)
 {
-	return c->admin.is_leaving && !must_stay_joined(c) && are_volumes_idle(c);
+	return c->admin.is_leaving && c->join.stage == JOIN_DONE && !must_stay_joined(c) &&
+	       are_volumes_idle(c);
 }
 
 static void encode_slot(struct rf_core *c)

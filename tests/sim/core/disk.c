@@ -201,6 +201,8 @@ static bool path_affects_op(const struct sim *w, const struct path *p, const str
 		return !op->writes && op->read_count == 2;
 	case SLOW_CLAIMS:
 		return !op->writes && op->read_count == w->super.id.nodes + 1;
+	case SLOW_HEAD:
+		return !op->writes && op->read_stride == 0;
 	default:
 		return true;
 	}

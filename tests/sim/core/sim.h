@@ -99,6 +99,7 @@ struct path {
 		SLOW_READS,  /* Only operations without a write are slow. */
 		SLOW_OWN,    /* Only reads of the node's own slot and mailbox are slow. */
 		SLOW_CLAIMS, /* Only reads of a claim region are slow. */
+		SLOW_HEAD,   /* Only reads that begin at the superblock are slow. */
 	} only;
 	/* A slow read returns the data from the time of its submission (scenarios only). */
 	bool stale;

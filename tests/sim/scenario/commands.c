@@ -296,12 +296,12 @@ static struct path *path_of(struct script *s)
 
 /*
  * Parses the option only=, which limits a delay to writes, to operations without a write
- * ("reads"), to reads of the node's slot and mailbox ("own"), or to reads of a claim region
- * ("claims").
+ * ("reads"), to reads of the node's slot and mailbox ("own"), to reads of a claim region
+ * ("claims"), or to reads of the superblock ("head").
  */
 static void slow_only(struct script *s, struct path *p)
 {
-	static const char *const what[] = {"all", "writes", "reads", "own", "claims"};
+	static const char *const what[] = {"all", "writes", "reads", "own", "claims", "head"};
 	const char *only = option_text(s, "only");
 
 	p->only = SLOW_ALL;
@@ -309,7 +309,7 @@ static void slow_only(struct script *s, struct path *p)
 		if (!strcmp(only, what[i]))
 			p->only = i;
 	if (only && strcmp(only, what[p->only]))
-		fail(s, "only=writes, reads, own or claims");
+		fail(s, "only=writes, reads, own, claims or head");
 }
 
 /*
