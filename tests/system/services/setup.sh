@@ -234,6 +234,7 @@ removal() {
 	setup 1 'is active' --remove app
 	setup 107 'app already uses this address' service second --address 192.0.2.20/25
 	setup 107 'app already uses this device' service second --mount /srv/second
+	setup 107 'could hide the other' service second --mount /srv/app/below
 	setup 1 'also belongs to service app' service second --unit app
 	setup 0 '^keep .*vol0-device' service second --address 198.51.100.1/32 --interface eth1
 	expect_exit 0 on "$HOST" systemctl start ringfence-second.target

@@ -27,18 +27,20 @@ static int check_part_conflict(const struct service_spec *r, const struct servic
 				return fail_conflict("--address", r->addresses.item[i], service,
 						     "address");
 	for (unsigned i = 0; p->kind == PART_FILESYSTEM && i < r->mounts.count; i++) {
-		/* /dev/GROUP selects the only logical volume of the group. */
-		if (is_path_prefix(p->device, r->mount[i].device) ||
-		    is_path_prefix(r->mount[i].device, p->device))
-			return fail_conflict("--mount", r->mounts.item[i], service, "device");
 		if (!strcmp(p->directory, r->mount[i].directory))
 			return fail_conflict("--mount", r->mounts.item[i], service,
 					     "mount point");
 		if (is_path_prefix(p->directory, r->mount[i].directory) ||
 		    is_path_prefix(r->mount[i].directory, p->directory))
-			note("Warning: Service %s mounts %s. Services start in any order, so "
-			     "one mount can hide the other. Put both mounts into one service.",
-			     service, p->directory);
+			return fail(RF_EXIT_UNSAFE,
+				    "--mount %s: Service %s mounts %s. Services start in any "
+				    "order, so one mount could hide the other. Choose another "
+				    "mount point, or put both mounts into one service.",
+				    r->mounts.item[i], service, p->directory);
+		/* /dev/GROUP selects the only logical volume of the group. */
+		if (is_path_prefix(p->device, r->mount[i].device) ||
+		    is_path_prefix(r->mount[i].device, p->device))
+			return fail_conflict("--mount", r->mounts.item[i], service, "device");
 	}
 	for (unsigned i = 0; i < r->members; i++)
 		if (!strcmp(p->unit, r->member[i]))
