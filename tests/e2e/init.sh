@@ -61,6 +61,17 @@ on a mkdir /run/data
 expect "failed to mount the data LUN" on a mount -o ro "$DATA" /run/data
 refuses 107 "mounted or in use" "${unenforced[@]}" --yes
 on a umount /run/data
+# The hosts share a kernel, so b needs a device of its own to be the only user of the LUN.
+lab_disk mounted 16
+mkfs.ext4 -q "$LAB_DEV" || lab_fail "failed to create a filesystem"
+map_lun b 3601 "$LAB_DEV"
+on b mkdir /run/data
+expect "failed to mount the data LUN on b" on b mount "$LAB_DEV" /run/data
+refuses 107 "b: .* is mounted or in use on that host" "${unenforced[@]}" --yes
+on b umount /run/data
+map_lun b 3601 "$DATA"
+refuses 0 "is kept. No host of the cluster" "${unenforced[@]}" --dry-run
+refuses 0 "is kept. Make sure that no" "${unenforced[@]}" --dry-run --ssh false
 data=$(checksum_file "$DATA")
 
 # ---- the fence follows from the array test, whose findings a script supplies ----

@@ -54,6 +54,18 @@ static int drop_address(const struct service_address *address, const char *text)
 	return errno ? fail(RF_EXIT_IO, "Failed to remove the address %s: %m", text) : 0;
 }
 
+/* Mounts, swap, md and device-mapper all claim a device exclusively (open(2), O_EXCL). */
+static int check_unclaimed(const char *device)
+{
+	const int fd = open(device, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return fail(errno == EBUSY ? RF_EXIT_UNSAFE : RF_EXIT_IO,
+			    "%s: Failed to open the device exclusively: %m", device);
+	close(fd);
+	return 0;
+}
+
 int system_calls_run(int argc, char **argv)
 {
 	struct service_address address;
@@ -70,7 +82,10 @@ int system_calls_run(int argc, char **argv)
 		return flush_paths(syncfs, argv + 1);
 	if (argc > 2 && !strcmp(argv[0], "limit") && parse_ms(argv[1], true, &ms))
 		return run_with_limit(argv + 2, ms);
-	return fail(RF_EXIT_USAGE, "Invalid arguments. Use --sys fsync PATH..., --sys syncfs "
-				   "PATH..., --sys writeback VOLUME, --sys drop-address "
-				   "ADDRESS/PREFIX or --sys limit TIME COMMAND...");
+	if (argc == 2 && !strcmp(argv[0], "unused"))
+		return check_unclaimed(argv[1]);
+	return fail(RF_EXIT_USAGE,
+		    "Invalid arguments. Use --sys fsync PATH..., --sys syncfs PATH..., --sys "
+		    "writeback VOLUME, --sys drop-address ADDRESS/PREFIX, --sys unused DEVICE "
+		    "or --sys limit TIME COMMAND...");
 }

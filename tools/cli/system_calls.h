@@ -8,6 +8,7 @@
  *   ringfence --sys limit TIME COMMAND...  Run a command with rf_program_run_within().
  *   ringfence --sys writeback VOLUME       Write back all caches on a service's devices.
  *   ringfence --sys drop-address ADDRESS   Remove an address with rf_address_drop().
+ *   ringfence --sys unused DEVICE          Exit with 107 if the device is mounted or claimed.
  */
 #ifndef RF_TOOLS_CLI_SYSTEM_CALLS_H
 #define RF_TOOLS_CLI_SYSTEM_CALLS_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Checks the devices of a new cluster, and plans its fence, quorum area and configuration. */
+#include <blkid.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +13,8 @@
 #include "init_plan.h"
 #include "tools/cli/doctor/doctor.h"
 #include "tools/cli/fence/mailbox.h"
+
+#define HOST_CHECK_MS 60000u
 
 static void read_pending_area(struct init_plan *p)
 {
@@ -92,6 +95,49 @@ int init_check_devices(struct init_plan *p)
 		return rc;
 	return check_no_foreign_area(&p->data.disk, NULL)
 		       ?: lun_check_unused(p->data.disk.path);
+}
+
+static void read_data_contents(struct init_plan *p)
+{
+	blkid_probe probe = blkid_new_probe_from_filename(p->data.disk.path);
+	const char *type = "";
+
+	if (probe && !blkid_probe_enable_partitions(probe, 1) && !blkid_do_safeprobe(probe) &&
+	    blkid_probe_lookup_value(probe, "TYPE", &type, NULL))
+		blkid_probe_lookup_value(probe, "PTTYPE", &type, NULL);
+	snprintf(p->contents, sizeof(p->contents), "%s", type);
+	blkid_free_probe(probe);
+}
+
+/*
+ * The first leader would reject the writes of a host that still uses the existing data, and
+ * that host would lose its cache. The plan warns if a host cannot be asked.
+ */
+static int check_other_hosts(struct init_plan *p)
+{
+	const struct host_command test = {
+		.argv = HOST_ARGV("ringfence", "--sys", "unused", p->data.shared_path),
+		.timeout_ms = HOST_CHECK_MS,
+		.captures_errors = true};
+
+	read_data_contents(p);
+	for (uint32_t i = 1; *p->contents && i < p->members.count; i++) {
+		const struct host host = {.name = p->members.member[i].name};
+		struct host_output output;
+		const int status = host_run(&host, &test, &output);
+
+		host_output_free(&output);
+		if (status == RF_EXIT_UNSAFE)
+			return fail(RF_EXIT_UNSAFE,
+				    "%s: %s is mounted or in use on that host. Nothing was "
+				    "changed. "
+				    "Unmount or deactivate it there, remove it from "
+				    "/etc/fstab, and "
+				    "run the command again.",
+				    host.name, p->data.disk.path);
+		p->has_unchecked_host |= status != 0;
+	}
+	return 0;
 }
 
 /* Runs the array test, unless its result cannot change the plan or is already known. */
@@ -328,6 +374,7 @@ int init_make_plan(struct init_plan *p)
 	read_pending_area(p);
 	rc = init_check_devices(p);
 	rc = rc ?: p->existing ? add_section_check_hosts(p) : members_resolve(&p->members);
+	rc = rc ?: check_other_hosts(p);
 	rc = rc ?: plan_cluster_fence(p);
 	rc = rc ?: check_array_risks(p);
 	rc = rc ?: check_gate_name(p);

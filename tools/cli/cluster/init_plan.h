@@ -41,6 +41,8 @@ struct init_plan {
 	 */
 	bool is_resumed;
 	uint8_t pending_area[RF_UUID_BYTES];
+	char contents[32];       /* The type of the signature on the data device, or "". */
+	bool has_unchecked_host; /* A host could not report whether it uses those contents. */
 	struct fence_facts facts;
 	bool has_multicast;
 	struct format_plan format;

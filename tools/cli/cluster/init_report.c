@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Shows the plan of `ringfence init` as text or JSON. */
-#include <blkid.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -78,21 +77,17 @@ static void report_planned_lun(const char *title, const struct lun *lun,
 
 static void report_data_contents(const struct init_plan *p, struct json_object *row)
 {
-	blkid_probe probe = blkid_new_probe_from_filename(p->data.disk.path);
-	const char *type = NULL;
+	const char *type = *p->contents ? p->contents : NULL;
 
-	if (probe && !blkid_probe_enable_partitions(probe, 1) && !blkid_do_safeprobe(probe) &&
-	    blkid_probe_lookup_value(probe, "TYPE", &type, NULL))
-		blkid_probe_lookup_value(probe, "PTTYPE", &type, NULL);
 	out_text(row, "contents", type);
 	if (type)
-		print_plan_item("",
-				"The device contains %s, which is kept. Make sure that no "
-				"other host has mounted it.",
-				type);
+		print_plan_item("", "The device contains %s, which is kept.%s", type,
+				p->has_unchecked_host
+					? " Make sure that no other host has mounted it, "
+					  "because not all hosts could be asked."
+					: " No host of the cluster has mounted it.");
 	else if (p->facts.has_quorum_disk)
 		print_plan_item("", "Nothing is written to this device.");
-	blkid_free_probe(probe);
 }
 
 static void report_planned_storage(const struct init_plan *p, struct json_object *plan)
