@@ -90,9 +90,10 @@ array_reports 'HOLDER 0\n' 1
 refuses 75 "did not finish" "${INIT[@]}" --yes
 array_reports 'HOLDER 0\nFACT REGISTERED 2\nFACT ABORT 1\n'
 refuses 107 "need a LUN of their own" init prod --hosts a,b --data "$QUORUM" --yes
+refuses 107 "array is untested.*--accept-untested-array" "${INIT[@]}" --yes
 expect_json '.plan | (.fence | startswith("reservation")) and .placement == "whole" and .timing_reasons != [] and
 	.array_tested == false and (.array[0] | contains("has not been tested"))' \
-	on a "$program" "${INIT[@]}" --yes --no-start
+	on a "$program" "${INIT[@]}" --yes --no-start --accept-untested-array --accept-key-loss
 program=ringfence
 erase_cluster
 
