@@ -101,6 +101,8 @@ struct rf_failover {
 		/* Bit i is set if the core was last notified that impairment i is present. */
 		uint32_t reported;
 		char no_handover_reason[RF_CTL_TEXT_BYTES];
+		/* Describes the failed service. A stop resets `leader` before it is logged. */
+		char service_text[RF_CTL_TEXT_BYTES];
 	} volume[];
 };
 
@@ -248,6 +250,11 @@ static const char *describe_due_check(const struct daemon *d, uint32_t volume,
 		return d->gateway_fault;
 	if (kind == RF_IMPAIRED_HOST)
 		return "To find the cause, run the `command` of the [health] section manually.";
+	return d->failover->volume[volume].service_text;
+}
+
+static const char *describe_failed_service(const struct daemon *d, uint32_t volume)
+{
 	if (leads_without_services(d, volume))
 		return "This host lacks the services of the volume. Repeat `ringfence join`.";
 	if (d->failover->volume[volume].leader.failed_rounds >= UNIT_FAILURE_ROUNDS)
@@ -365,6 +372,9 @@ static void report_checks(struct daemon *d, uint32_t volume)
 
 		if (!present && !(*reported & 1u << k))
 			continue;
+		if (present && (k == RF_IMPAIRED_START || k == RF_IMPAIRED_SERVICE))
+			strcpy(d->failover->volume[volume].service_text,
+			       describe_failed_service(d, volume));
 		*reported = (*reported & ~(1u << k)) | present;
 		publish_handover_limit(m->area_state);
 		rf_area_dispatch(m->area_state, &e);
