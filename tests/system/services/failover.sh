@@ -81,6 +81,7 @@ refused_moves() {
 	run "$HOST" 105 'No such host' move data --to c
 	run "$OTHER" 0 'already on' move data --to "${names[HOST]}"
 	on "$OTHER" mv /etc/ringfence/services/data /tmp/
+	must 30 "the leader learns of the removal" status_says "$HOST" 'lacks a service'
 	run "$HOST" 78 'data is not installed\|lacks a service' move data
 	on "$OTHER" mv /tmp/data /etc/ringfence/services/
 	await_protection
@@ -90,18 +91,18 @@ refused_moves() {
 	expect_exit 1 on "$HOST" test -e /run/stopping
 }
 
-# disturbed_move COMMAND...: run COMMAND while a move stops the service, which must then restart.
+# disturbed_move COMMAND...: run COMMAND while a move stops the service. The stop must continue.
 disturbed_move() {
 	await_protection
 	on "$HOST" sh -c 'rm -f /run/stopping; touch /run/hold'
 	: >"$LAB/move"
 	on "$HOST" sh -c 'echo $$ >/run/move.pid; exec env --default-signal=INT ringfence move data' >"$LAB/move" 2>&1 &
 	wait_until 30 on "$HOST" test -e /run/stopping || lab_fail "the move did not stop the service: $(cat "$LAB/move")"
-	run "$HOST" 75 'Another ringfence command' move data
+	local move=$!
+	run "$OTHER" 124 'app.service to stop.*The move continues' move data --timeout 2s
 	"$@"
 	on "$HOST" rm /run/hold
-	must 60 "the service restarts" grep -q 'run on this host again' "$LAB/move"
-	runs_on "$HOST"
+	wait $move
 }
 
 pause_standby() {
@@ -111,7 +112,10 @@ pause_standby() {
 
 moves() {
 	disturbed_move on "$HOST" sh -c 'kill -INT $(cat /run/move.pid)'
+	runs_on "$OTHER"
 	disturbed_move pause_standby
+	expect "the move printed: $(cat "$LAB/move")" grep -q "became the leader instead of ${names[OTHER]}" "$LAB/move"
+	runs_on "$HOST"
 	expect_exit 0 on "$OTHER" ringfence resume
 	await_protection
 	run "$HOST" 0 "data runs on ${names[OTHER]}. .* took" move data
