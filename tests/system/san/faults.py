@@ -11,7 +11,7 @@ from lab import A, B, LAN, NETWORKS, PATH1, PATH2, TAIL, WORK, Guest, read_mediu
 
 CONFIG = "/etc/ringfence/ringfence.conf"
 QUORUM_BY_WWN = f"/dev/disk/by-id/wwn-0x{ARRAY.wwid('quorum')[1:]}"
-# A new leader must write within this time after the suspect timeout.
+# A new leader must write within this time after the suspect timeout and one heartbeat (ringfence-timing(7)).
 TAKEOVER_LIMIT_S = 1
 # After an orderly shutdown, a host must join within this time after it has found its storage.
 JOIN_LIMIT_S = 2
@@ -54,12 +54,13 @@ class Trial:
         return "no failover"
 
     def time_takeover(self, inject: Callable[[], object]) -> str:
-        suspect = self.standby.query("timing")["suspect_ms"] / 1000
+        timing = self.standby.query("timing")
+        detection = (timing["suspect_ms"] + timing["heartbeat_ms"]) / 1000
         self.standby.run("systemd-run --nice=-20 --service-type=exec /srv/rf-demo-probe vol0 /dev/mapper/vol0")
         before, start = read_last_sector(), time.monotonic()
         inject()
         wait_until("the standby writes", lambda: read_last_sector() != before, interval=0.01)
-        remark = self.check_time("first write", time.monotonic() - start, suspect + TAKEOVER_LIMIT_S)
+        remark = self.check_time("first write", time.monotonic() - start, detection + TAKEOVER_LIMIT_S)
         self.client.wait_for_write(self.standby)
         wait_until_unprotected(self.standby)
         return remark
@@ -161,11 +162,17 @@ def lose_array(trial: Trial) -> str:
     return f"resumed {time.monotonic() - start:.1f} s after its return"
 
 
-def move_service(trial: Trial) -> str:
-    trial.leader.run("echo unsynced >/srv/data/note && ringfence move data")
-    trial.client.wait_for_write(trial.standby)
-    trial.standby.run("grep unsynced /srv/data/note && dmesg | grep 'XFS.*Ending' | tail -n 1 | grep 'clean mount'")
-    return "clean unmount"
+def keep_unsynced_file(inject: Callable[[Trial], object]) -> Callable[[Trial], str]:
+    """Require that a file without a sync survives the event, and that the filesystem was unmounted cleanly."""
+    def run(trial: Trial) -> str:
+        line = f"unsynced-{trial.epoch}"
+        trial.leader.run(f"echo {line} >/srv/data/note")
+        inject(trial)
+        trial.client.wait_for_write(trial.standby)
+        trial.standby.run(f"grep -x {line} /srv/data/note")
+        trial.standby.run("dmesg | grep 'XFS.*Ending' | tail -n 1 | grep 'clean mount'")
+        return "unsynced file kept, clean unmount"
+    return run
 
 
 def run_failover_test(trial: Trial) -> str:
@@ -181,12 +188,6 @@ def run_failover_test(trial: Trial) -> str:
     trial.leader.run("grep tested /srv/data/test-note")
     trial.standby.run("dmesg | grep 'XFS.*Ending' | tail -n 1 | grep 'clean mount'")
     return f"rejected on 2 paths, reported outage {test['outage_ms'] / 1000:.1f} s"
-
-
-def kill_service(trial: Trial) -> str:
-    trial.leader.run("systemctl kill -s KILL my")
-    trial.client.wait_for_write(trial.standby)
-    return "failover"
 
 
 def grow_lun(trial: Trial) -> str:
@@ -208,12 +209,13 @@ FAULTS: dict[str, tuple[str, Callable[[Trial], str]]] = {
     "storage": ("Both paths of the leader cut", cut_leader(PATH1, PATH2)),
     "stall": ("Array unreachable for 15 s", stall_array),
     "array": ("Array unreachable for 100 s", lose_array),
-    "lan": ("Leader's LAN cut", cut_leader(LAN)),
+    "lan": ("Leader's LAN cut", keep_unsynced_file(cut_leader(LAN))),
     "reboot": ("Leader rebooted", lambda trial: trial.reboot(trial.leader)),
     "reboot-next": ("Next leader rebooted", lambda trial: trial.reboot(trial.leader)),
     "reboot-both": ("Both hosts rebooted", lambda trial: trial.reboot(A, B)),
     "grow": ("LUN grown", grow_lun),
-    "move": ("Planned move", move_service),
+    "move": ("Planned move", keep_unsynced_file(lambda trial: trial.standby.run("ringfence move data"))),
+    "handover": ("Handover", keep_unsynced_file(lambda trial: trial.leader.run("ringfence handover vol0"))),
     "test": ("Failover test", run_failover_test),
-    "service": ("Service killed", kill_service),
+    "service": ("Service killed", keep_unsynced_file(lambda trial: trial.leader.run("systemctl kill -s KILL my"))),
 }
