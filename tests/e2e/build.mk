@@ -29,6 +29,9 @@ E2E_TESTS := \
 	tests/e2e/disk-replace.sh \
 	tests/e2e/leader-kill.sh \
 	tests/e2e/handover.sh \
+	tests/e2e/orderly-stop.sh \
+	tests/e2e/stop-writeback.sh \
+	tests/e2e/pool-stop.sh \
 	tests/e2e/handover-superseded.sh \
 	tests/e2e/handover-unreachable.sh \
 	tests/e2e/resume-move.sh \

@@ -78,7 +78,7 @@ must 10 "reconcile, then promote" heard 1 reconcile promote
 expect "arguments" grep -q "^promote $LAB_VOLUME leader 1 first$" "$LAB/events1"
 must 10 "output in the log" lab_has_logged 1 "hook promote $LAB_VOLUME: heard promote"
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
-must 10 "demote" heard 1 reconcile promote demote
+must 10 "demote" heard 1 reconcile promote pre-demote demote
 never 2 "node 2 leads though its check fails" lab_is_leader 2
 must 12 "node 1 leads again" lab_is_leader 1
 must 10 "its hooks ran" promoted 1
@@ -92,7 +92,7 @@ expect "a hook gets the fenced path, not the device below it" \
 expect_exit 0 tool 1 work begin "$LAB_VOLUME" move:3 "segment 3"
 must 12 "handover" tool 1 handover "$LAB_VOLUME" --to 2
 must 10 "node 2 leads" lab_is_leader 2
-must 10 "demote, nothing lost" heard 1 demote
+must 10 "demote, nothing lost" heard 1 pre-demote demote
 must 10 "reconcile, then promote" heard 2 reconcile promote
 grep -Pq '^move:3\t\d+\t1\t1\t\d+\tsegment 3$' "$LAB/unfinished2" ||
 	lab_fail "work for the reconcile hook: $(cat "$LAB/unfinished2")"
@@ -111,7 +111,7 @@ expect "the one who leads after all is named" grep -q "but node 2 became the lea
 must 12 "it says so" lab_has_logged 1 "reconcile-failed .* status=5"
 must 12 "node 2 leads again" lab_is_leader 2
 must 10 "its hooks ran" promoted 2
-expect "never promoted" heard 1 reconcile lost demote
+expect "never promoted" heard 1 reconcile pre-demote lost demote
 
 # One that refuses everywhere is tried less and less often: said once, and why; once it is
 # mended `resume` tries at once.
