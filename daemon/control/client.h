@@ -65,6 +65,8 @@ struct client {
 	uint64_t released_epoch;
 	/* Boot-clock time at which the pending request times out. 0 means no timeout. */
 	uint64_t wait_deadline_ns;
+	/* The timeout of a pending RESIGN or HANDOVER once the gate closes; 0 = unchanged. */
+	uint32_t closing_timeout_ms;
 	/*
 	 * True while the server postpones reading the client's next request. The request must
 	 * wait for another read or change of the committed state of the volume
@@ -195,6 +197,8 @@ void rf_client_begin_if_leader(struct rf_control *c, struct client *k);
  * for the volume and has not finished releasing the volume.
  */
 bool rf_role_holds_epoch(enum rf_role role);
+/* Start the timeouts that apply after the orderly stop of a volume. */
+void rf_control_on_closing(struct rf_control *c, uint32_t volume);
 void rf_control_report_quiet(struct rf_control *c);
 
 /* ---- state_requests.c ---- */

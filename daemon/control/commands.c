@@ -140,6 +140,9 @@ static void serve_resign_or_handover(struct rf_control *c, struct client *k,
 	if (q->timeout_ms)
 		rf_client_start_wait(c, k, q, v);
 	k->handover_target = node;
+	k->closing_timeout_ms = (uint32_t)q->epoch;
+	if (now.role == RF_ROLE_CLOSING)
+		rf_control_on_closing(c, (uint32_t)v);
 	r = c->ops.admin(c->ops.ctx, q->verb, (uint32_t)v, node);
 	if (r < 0) {
 		k->waiting_verb = 0;

@@ -207,6 +207,18 @@ bool rf_role_holds_epoch(enum rf_role role)
 	return role >= RF_ROLE_EXCLUDING && role <= RF_ROLE_CLOSING;
 }
 
+void rf_control_on_closing(struct rf_control *c, uint32_t volume)
+{
+	for (struct client *k = c->client; k < c->client + RF_CONTROL_CLIENTS_MAX; k++) {
+		if (k->fd < 0 || k->wait_volume != volume || !k->closing_timeout_ms ||
+		    (k->waiting_verb != RF_CTL_RESIGN && k->waiting_verb != RF_CTL_HANDOVER))
+			continue;
+		k->wait_deadline_ns = rf_boot_ns() + k->closing_timeout_ms * 1000000ull;
+		k->closing_timeout_ms = 0;
+	}
+	rf_control_arm_timer(c);
+}
+
 static void reply_to_released(struct rf_control *c, const struct rf_control_role_change *ch)
 {
 	char cause[RF_CTL_TEXT_BYTES];
@@ -312,6 +324,8 @@ void rf_control_on_role_change(struct rf_control *c, const struct rf_control_rol
 		e.event = RF_CTL_EV_LEADER;
 		rf_control_broadcast_event(c, &e);
 	}
+	if (ch->role == RF_ROLE_CLOSING)
+		rf_control_on_closing(c, ch->volume);
 	if (rf_role_holds_epoch(ch->prev_role) && !rf_role_holds_epoch(ch->role))
 		reply_to_released(c, ch);
 	for (uint32_t i = 0; ch->role == RF_ROLE_ACTIVE && i < RF_CONTROL_CLIENTS_MAX; i++) {

@@ -202,7 +202,9 @@ struct rf_ctl_request {
 	__u32 timeout_ms;
 	/*
 	 * The epoch of the leadership that the request applies to. STATUS, VOLUME and
-	 * CHECK_HANDOVER requests reuse this field for the flag RF_CTL_WITH_VALUES.
+	 * CHECK_HANDOVER requests reuse this field for the flag RF_CTL_WITH_VALUES. For RESIGN
+	 * and HANDOVER, it is 0, or a timeout in milliseconds that applies after the orderly
+	 * stop.
 	 */
 	__u64 epoch;
 	char volume[RF_NAME_BYTES];

@@ -15,13 +15,13 @@
 #include "tools/common/tool.h"
 
 static bool dry_run;
-static uint32_t wait_ms = HANDOVER_WAIT_MS;
+static struct handover_timeout timeout;
 
 static const struct opt opts[] = {
 	{"dry-run", NULL, "Show the planned handovers without performing them", OPT_DRY_RUN,
 	 &dry_run, NULL},
-	{"timeout", "TIME", "Wait at most TIME for each new leader; default 300s", OPT_SEC,
-	 &wait_ms, NULL},
+	{"timeout", "TIME", "Wait at most TIME for each new leader; default 10s after the stop",
+	 OPT_SEC, &timeout.ms, &timeout.is_given},
 	{OPT_FORMERLY("wait")},
 	{0},
 };
@@ -106,7 +106,7 @@ static int request_handover(const struct rf_ctl_volume *v, uint32_t node)
 	int rc = control_init_request(&request, RF_CTL_HANDOVER, v->name);
 
 	request.node = node;
-	request.timeout_ms = wait_ms;
+	handover_set_timeout(&request, timeout);
 	return rc ? rc : control_query(&request, NULL, NULL);
 }
 

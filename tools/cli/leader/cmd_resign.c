@@ -11,14 +11,14 @@
 #include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
-static uint32_t wait_ms = HANDOVER_WAIT_MS;
+static struct handover_timeout timeout;
 static const char *target;
 
 static const struct opt resign_opts[] = {
 	{"timeout", "TIME",
 	 "Wait at most TIME until this node has given up the leadership (0 does not wait); "
-	 "default 300s",
-	 OPT_SEC, &wait_ms, NULL},
+	 "default 10s after the stop",
+	 OPT_SEC, &timeout.ms, &timeout.is_given},
 	{OPT_FORMERLY("wait")},
 	{0},
 };
@@ -29,8 +29,8 @@ static const struct opt handover_opts[] = {
 	 "health",
 	 OPT_TEXT, &target, NULL},
 	{"timeout", "TIME",
-	 "Wait at most TIME for the new leader (0 does not wait); default 300s", OPT_SEC,
-	 &wait_ms, NULL},
+	 "Wait at most TIME for the new leader (0 does not wait); default 10s after the stop",
+	 OPT_SEC, &timeout.ms, &timeout.is_given},
 	{OPT_FORMERLY("wait")},
 	{0},
 };
@@ -43,7 +43,8 @@ static int send_leader_command(unsigned verb, const char *volume, uint32_t node)
 	if (rc)
 		return rc;
 	request.node = node;
-	request.timeout_ms = wait_ms;
+	if (*volume)
+		handover_set_timeout(&request, timeout);
 	rc = control_query(&request, NULL, NULL);
 	out_note_change(*volume && handover_has_begun(rc));
 	return rc;
@@ -90,7 +91,7 @@ static int hand_over_to_best_node(const char *volume)
 	char text[RF_CTL_TEXT_BYTES] = "";
 	int rc = control_init_request(&request, RF_CTL_HANDOVER, volume);
 
-	request.timeout_ms = wait_ms;
+	handover_set_timeout(&request, timeout);
 	if (!rc)
 		rc = control_query_data(&request, NULL, 0, text);
 	out_note_change(handover_has_begun(rc));

@@ -12,6 +12,8 @@
 /* The service monitor and the status reports need this time to announce a new service. */
 #define REPORT_WAIT_MS 3000
 #define POLL_MS 100
+#define DEFAULT_WAIT_MS 10000
+#define STOP_WAIT_MS (24 * 3600 * 1000)
 #define NO_ROW UINT64_MAX
 
 static void on_obstacles_row(void *ctx, const union rf_ctl_packet *p)
@@ -54,4 +56,10 @@ int handover_await_check(const char *volume, struct handover_check *check)
 		tool_sleep_ms(POLL_MS);
 	}
 	return rc;
+}
+
+void handover_set_timeout(struct rf_ctl_request *request, struct handover_timeout timeout)
+{
+	request->timeout_ms = timeout.is_given ? timeout.ms : STOP_WAIT_MS;
+	request->epoch = timeout.is_given ? 0 : DEFAULT_WAIT_MS;
 }

@@ -5,8 +5,11 @@
 
 #include "tools/common/control_client.h"
 
-/* The default time limit of a command that waits for an orderly stop. */
-#define HANDOVER_WAIT_MS 300000
+/* Holds the option --timeout of a command that gives up a volume. */
+struct handover_timeout {
+	uint32_t ms;
+	bool is_given;
+};
 
 struct handover_check {
 	uint32_t node; /* The target, or 0 if the daemon shall choose it. */
@@ -25,6 +28,12 @@ int handover_check(const char *volume, struct handover_check *check);
  * Works like handover_check(), but waits for the report of a service that was just installed.
  */
 int handover_await_check(const char *volume, struct handover_check *check);
+
+/*
+ * Sets the timeouts of a request to resign or hand over. The default of 10 s counts from the
+ * end of the orderly stop, whose steps have their own limits.
+ */
+void handover_set_timeout(struct rf_ctl_request *request, struct handover_timeout timeout);
 
 /*
  * Returns true if a request to resign or hand over that ended with `rc` has changed the
