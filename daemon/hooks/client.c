@@ -338,7 +338,8 @@ int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
 {
 	struct hook_request q = {.verb = HOOK_RUN, .call = *call};
 	/* Without a runner, only the hooks that clean up wait for its restart. */
-	bool may_wait = call->hook == RF_HOOK_DEMOTE || call->hook == RF_HOOK_LOST;
+	bool may_wait = call->hook == RF_HOOK_DEMOTE || call->hook == RF_HOOK_LOST ||
+			call->hook == RF_HOOK_EVENT_PRE_DEMOTE;
 	int rc = h->died && !may_wait ? -EPIPE : send_request(h, &q);
 
 	/*

@@ -34,9 +34,11 @@ await_protection_cause helper-died
 must 30 "the hook runner is missing" lab_has_logged 1 'hook runner exited and could not be restarted'
 expect_exit 0 tool 1 is-leader "$LAB_VOLUME"
 tool 1 handover "$LAB_VOLUME" --to 2 >"$LAB/handover" 2>&1 &
-must 30 "node 1 steps down" lab_is_not_leader 1
+must 30 "the stop begins" lab_has_logged 1 ' stopping '
+never 1 "the gate closes without a writeback" lab_is_not_leader 1
 rm "$LAB/no"
 must 30 "all helpers are restarted" has_all_helpers
+must 30 "the delayed pre-demote hook runs" grep -qx 'pre-demote 1' "$LAB/events"
 must 30 "the delayed demote hook runs" grep -qx 'demote 1' "$LAB/events"
 must 30 "node 2 leads" lab_is_leader 2
 
