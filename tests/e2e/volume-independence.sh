@@ -69,7 +69,7 @@ must 30 "node 1 still leads all volumes" has_roles 1 active $volumes
 must 30 "the new daemon has received a heartbeat of the handover target" hears_peer
 expect "the new daemon uses the same fencers" [ "$(list_fencers)" = "$fencers" ]
 
-# The open descriptor keeps a dirty page in the cache, so the flush of vol1 must hang.
+# The open descriptor keeps a dirty page in the cache, so the writeback of vol1 must hang.
 exec {device}>"${LAB_PATH_DEV[$hung]}"
 lab_path_stall $hung
 dd if=/dev/zero bs=64k count=1 status=none >&"$device"
@@ -79,14 +79,15 @@ for i in 1 2; do
 	tool 1 handover "vol$i" --to 2 >/dev/null 2>&1 &
 	LAB_PIDS+=($!)
 done
-must 30 "vol1 and vol2 wait for their fencers" has_roles 1 closing 2
+must 30 "vol1 waits for its writeback" lab_has_logged 1 ' stopping volume=vol1 '
+must 30 "vol2 waits for its fencer" has_roles 1 closing 1
 for i in 0 $(seq 3 $((volumes - 1))); do
 	expect_exit 0 tool 1 handover "vol$i" --to 2
 done
 must 30 "the other volumes have moved" has_roles 2 active $((volumes - 2))
-expect "vol1 and vol2 are still waiting" has_roles 1 closing 2
+expect "vol1 and vol2 are still waiting" has_roles 1 follower $((volumes - 2))
 
 lab_path_resume $hung
 kill -CONT "$suspended"
 exec {device}>&-
-must 60 "node 1 releases vol1 and vol2" has_roles 1 closing 0
+must 60 "node 1 releases vol1 and vol2" has_roles 1 follower $volumes
