@@ -101,10 +101,15 @@ part_target() {
 	local disks
 	disks=$(disk 1),$(disk 2)
 	area "device = $disks" 'fence = target' 'nbd-uri = nbd://127.0.0.1/'
-	nbdkit --ipaddr 127.0.0.1 ringfence "area=$area" key-file=/etc/ringfence/key "volume=vol0:$disks"
+	echo "TARGET='area=$area volume=vol0:$disks'" >/etc/default/ringfence-target
+	check "the server starts" systemctl start ringfence-target
 	lead
 	check "the example for LVM" bash -e /mnt/lab/lvm
 	check "on two NBD devices of the kernel" lies_on 'nbd[0-9]+'
+	check "no command line has an export name" not grep -qs 'rf1[.]data' /proc/[0-9]*/cmdline
+	check "the server restarts" systemctl restart ringfence-target
+	check "the filesystem continues" dd if=/dev/zero of=/srv/db/restarted bs=1M count=4 conv=fsync
+	check "in the same epoch" eval 'ringfence leader vol0 | grep -q " 1$"'
 	cut_off /srv/db /srv/db/log
 	cleans_up
 	check "no connection is left" soon not grep -qs . /sys/block/nbd*/pid
