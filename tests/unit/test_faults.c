@@ -120,6 +120,10 @@ static void inject_flag(enum rf_fault fault)
 		paths[1][RF_LUN_DATA].stalled_lun = "/dev/mapper/data";
 	if (fault == RF_FAULT_BROKEN_HOOK)
 		strcpy(volumes[1].takeover.warning.text, "Correct the mode.");
+	if (fault == RF_FAULT_ARRAY_LOSES_KEYS)
+		volumes[1].capabilities |= RF_FENCE_LOSES_KEYS;
+	if (fault == RF_FAULT_ARRAY_UNTESTED)
+		volumes[1].capabilities |= RF_FENCE_UNTESTED;
 }
 
 /* Create the condition of a fault on volume 1. */
@@ -185,12 +189,6 @@ static void inject_fault(enum rf_fault fault)
 		break;
 	case RF_FAULT_TIMINGS_TOO_SHORT:
 		area.timings_too_short = true;
-		break;
-	case RF_FAULT_ARRAY_LOSES_KEYS:
-		volumes[1].capabilities |= RF_FENCE_LOSES_KEYS;
-		break;
-	case RF_FAULT_ARRAY_UNTESTED:
-		volumes[1].capabilities |= RF_FENCE_UNTESTED;
 		break;
 	case RF_FAULT_HELPER_DIED:
 		daemon_state.helper_died = true;
