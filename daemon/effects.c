@@ -290,7 +290,7 @@ static void act_on_decision(struct area_state *p, uint32_t volume, const struct 
 				(uint8_t)d->config.node, RF_OBSTACLE_FENCE, s->epoch + 1};
 		if (is_volume)
 			rf_hooks_prepare_demote(d->hooks, volume, d->config.volume[volume].name,
-						s->epoch, rf_daemon_has_units(d));
+						s->epoch, d->has_units);
 		break;
 	case RF_ACTION_CLOSED:
 		if (is_volume)

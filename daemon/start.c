@@ -34,6 +34,7 @@
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
+#include "daemon/lib/sys/systemd_bus.h"
 #include "daemon/stop/sequence.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"
@@ -508,7 +509,7 @@ int rf_daemon_start(struct daemon *d, const char *config_path, const char *socke
 	d->watchdog = &policy;
 	rf_host_name_read(d->host);
 	read_boot_id(d->boot_id);
-	d->has_systemd = !access("/run/systemd/system", F_OK);
+	d->has_units = !strcmp(socket, RF_CTL_PATH) && !access(RF_SYSTEMD_SOCKET, F_OK);
 	if (rf_next_leader_init(d) != 0 || rf_stop_init(d) != 0 || rf_failover_init(d) != 0 ||
 	    rf_metrics_open(d->metrics, d->config.volumes, d->config.areas) != 0 ||
 	    getrandom(&d->incarnation, sizeof(d->incarnation), 0) != 8 ||

@@ -664,7 +664,7 @@ static void add_installed_service(const struct service *s, void *daemon)
 void rf_failover_attach(struct daemon *d)
 {
 	/* The first status report must not deny the services while the monitor is starting. */
-	if (d->has_systemd)
+	if (!access("/run/systemd/system", F_OK))
 		service_for_each(add_installed_service, d);
 	rf_hooks_subscribe_monitor(d->hooks, on_monitor_report);
 	d->failover->timer = (struct rf_timer){.fire = on_leader_check_timer, .owner = d};

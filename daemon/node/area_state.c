@@ -3,8 +3,6 @@
  * Helpers through which all daemon modules send events to the protocol core and query it. See
  * daemon.h.
  */
-#include <string.h>
-
 #include "daemon.h"
 #include "daemon/lib/sys/clock.h"
 
@@ -84,9 +82,4 @@ uint64_t rf_shutdown_timeout_ms(const struct daemon *d)
 {
 	return rf_max_lease_expiry_ms(d) + 2ull * d->config.hooks.timeout_ms +
 	       d->config.hooks.kill_ms + 5000;
-}
-
-bool rf_daemon_has_units(const struct daemon *d)
-{
-	return d->has_systemd && !strcmp(d->socket, RF_CTL_PATH);
 }

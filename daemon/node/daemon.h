@@ -315,7 +315,8 @@ struct daemon {
 	uint32_t fencer_count; /* The length of volume_state. Each element has one fencer. */
 	uint64_t received, rejected[RF_REJECT_COUNT];
 	bool memory_locked, realtime, leaving;
-	bool has_systemd; /* systemd is the service manager of this host. */
+	/* The daemon can reach systemd, whose units use the control socket of this daemon. */
+	bool has_units;
 	/* A helper process has exited, and only a daemon restart replaces it. */
 	bool helper_died;
 	/* A helper process has exited, and the daemon is trying to restart it. */
@@ -410,7 +411,5 @@ uint64_t rf_max_lease_expiry_ms(const struct daemon *daemon);
  * and for the hooks then to run until their timeouts.
  */
 uint64_t rf_shutdown_timeout_ms(const struct daemon *daemon);
-/* Returns true if systemd runs, and its units use the control socket of this daemon. */
-bool rf_daemon_has_units(const struct daemon *daemon);
 
 #endif

@@ -143,7 +143,7 @@ static void close_gates(struct teardown *w)
 			rf_hooks_prepare_demote(
 				w->daemon->hooks, i, w->daemon->config.volume[i].name,
 				rf_checkpoint_leadership(w->checkpoint, i)->epoch,
-				rf_daemon_has_units(w->daemon));
+				w->daemon->has_units);
 		send_revoke(w, i);
 	}
 	for_each_closing (w, i) {

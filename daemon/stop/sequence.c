@@ -104,7 +104,7 @@ static void start_stop_process(struct rf_volume_stop *s, uint64_t now_ns)
 		.epoch = s->epoch,
 		.kill_ns = s->is_planned ? 0 : s->clients_ns,
 		.stall_ms = MAX(RF_WRITEBACK_STALL_MS, s->is_planned ? inflight_ms : 0),
-		.has_units = rf_daemon_has_units(s->daemon),
+		.has_units = s->daemon->has_units,
 		.uses_server = rf_config_find_fence(v, RF_CAP_USES_SERVER) != NULL};
 	char *end = devices;
 

@@ -32,7 +32,7 @@ static bool open_bus(sd_bus **bus, enum rf_bus_route route)
 	if (route == RF_BUS_SYSTEM || geteuid())
 		return rf_bus.open_system(bus) >= 0;
 	return rf_bus.new(bus) >= 0 &&
-	       rf_bus.set_address(*bus, "unix:path=/run/systemd/private") >= 0 &&
+	       rf_bus.set_address(*bus, "unix:path=" RF_SYSTEMD_SOCKET) >= 0 &&
 	       rf_bus.start(*bus) >= 0;
 }
 

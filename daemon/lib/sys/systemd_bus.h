@@ -12,6 +12,7 @@
 #include <systemd/sd-bus.h>
 
 #define RF_SYSTEMD "org.freedesktop.systemd1"
+#define RF_SYSTEMD_SOCKET "/run/systemd/private"
 #define RF_SYSTEMD_PATH "/org/freedesktop/systemd1"
 
 #define RF_BUS_FUNCTIONS(F)        \
