@@ -29,13 +29,19 @@ static bool has_lost_pool(const struct rf_core *c, const struct volume *v)
 
 /*
  * Return true if this node cannot write its caches back (rule STOP_SKIP). The loss of the
- * quorum disks needs no test for a volume, because it ends the lease.
+ * quorum disks needs no test for a volume, because it ends the lease. The host of a pool keeps
+ * its lease, so a stop that has begun outlasts a stall as it does the loss of the data paths.
  */
 static bool has_lost_storage(const struct rf_core *c, const struct volume *v)
 {
-	return RF_RULE(STOP_SKIP, has_lasted(c, v, RF_IMPAIRED_DEVICE) ||
-					  has_lasted(c, v, RF_IMPAIRED_FENCE) ||
-					  has_lost_pool(c, v));
+	const uint64_t stall_ns =
+		v->stop.cause ? rf_impairment_get(c, v, RF_IMPAIRED_DEVICE).confirm_ns : 0;
+
+	return RF_RULE(STOP_SKIP,
+		       has_lasted(c, v, RF_IMPAIRED_DEVICE) ||
+			       has_lasted(c, v, RF_IMPAIRED_FENCE) ||
+			       (has_lost_pool(c, v) &&
+				(!stall_ns || c->now >= v->lease.deadline_ns + stall_ns)));
 }
 
 static bool is_target_usable(const struct rf_core *c, const struct volume *v, uint32_t to)
