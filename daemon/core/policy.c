@@ -234,6 +234,13 @@ static void give_up_volume(struct rf_core *c, struct volume *v, uint32_t to)
 	rf_assert(v->role == RF_ROLE_CLOSING || v->stop.cause);
 }
 
+void rf_policy_resume_stop(struct volume *v, enum rf_cause cause)
+{
+	rf_assert(v->role == RF_ROLE_ACTIVE);
+	if (cause == RF_CAUSE_ISOLATED || rf_cause_is_health(cause))
+		v->policy.given_up_epoch = v->leadership.epoch;
+}
+
 void rf_policy_advance(struct rf_core *c, struct volume *v)
 {
 	enum rf_policy_verdict before = v->policy.verdict;

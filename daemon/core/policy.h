@@ -20,6 +20,8 @@ struct policy {
 
 /* Handle RF_EV_HISTORY. */
 void rf_policy_on_history(struct volume *v, const struct rf_event *e);
+/* Let the history record the fault for which the previous daemon began an orderly stop. */
+void rf_policy_resume_stop(struct volume *v, enum rf_cause cause);
 void rf_policy_advance(struct rf_core *c, struct volume *v);
 
 #endif

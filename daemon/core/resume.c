@@ -129,8 +129,10 @@ static void resume_leadership(struct rf_core *c, struct volume *v,
 		rf_leadership_lose(c, v, RF_CAUSE_GATE, 0);
 	}
 	/* The programs of an interrupted stop may be gone already (rule RESUME_STOP). */
-	if (RF_RULE(RESUME_STOP, v->role == RF_ROLE_ACTIVE && saved->cause))
+	if (RF_RULE(RESUME_STOP, v->role == RF_ROLE_ACTIVE && saved->cause)) {
+		rf_policy_resume_stop(v, saved->cause);
 		rf_stop_begin(c, v, saved->cause, saved->handover_to);
+	}
 }
 
 static void finish_resume(struct rf_core *c)

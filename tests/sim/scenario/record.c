@@ -155,9 +155,10 @@ static bool history_text(struct script *s, const struct record_location *p, uint
 
 	if (rf_history_decode(r, &s->w->super.id, p->volume, index, &x) != RF_RECORD_OK)
 		return false;
-	snprintf(out, n, " epoch=%llu owner=%u prev_owner=%u cause=%s end_cause=%s",
+	snprintf(out, n,
+		 " epoch=%llu owner=%u prev_owner=%u cause=%s end_cause=%s end_reason=%s",
 		 (unsigned long long)x.epoch, x.owner, x.prev_owner, rf_cause_name(x.cause),
-		 rf_cause_name(x.end_cause));
+		 rf_cause_name(x.end_cause), rf_cause_name(x.end_reason));
 	return true;
 }
 
