@@ -79,10 +79,10 @@ kill -TERM "${LAB_DAEMON[1]}"
 client_expect c await-loss
 expect_holder_exit 110
 client_expect c "set late $SHARED" ESTALE
-must 10 "the loss is logged" lab_has_logged 1 'locks-revoked pool=pool0 .* locks=60[01]'
-never 1 "node 1 released its lease despite an open session" lab_has_logged 1 ' closed volume=pool0 '
+never 1 "node 1 gave up its locks despite an open session" lab_has_logged 1 'locks-revoked| losing volume=pool0 '
 client_kill c
 must 30 "node 1 exits" lab_has_daemon_exited 1
+expect "the loss is logged" lab_has_logged 1 'locks-revoked pool=pool0 .* locks=60[01]'
 client_expect b "holders *" "0 ok"
 client_expect b "many vm $EXCLUSIVE 0 1"
 lab_has_logged 2 ' host-evicted ' && lab_fail "the lock of a stopped host needed an eviction"
