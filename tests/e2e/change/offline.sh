@@ -18,11 +18,13 @@ stored() {
 }
 
 content() {
-	rf state get vol0 --device "$1" && rf work list vol0 --device "$1" && rf history "$1"
+	rf state get vol0 "${@/#/--device=}" && rf work list vol0 "${@/#/--device=}" && rf history "$1"
 }
 
 same_content() {
-	expect "$1: state, work and history" [ "$(content "$(disks_now | head -n 1)" 2>/dev/null)" = "$before" ]
+	local disks
+	mapfile -t disks < <(disks_now)
+	expect "$1: state, work and history" [ "$(content "${disks[@]}" 2>/dev/null)" = "$before" ]
 	verified
 }
 
