@@ -14,7 +14,7 @@ lab_conf_more() {
 		[restart]
 		after-crash = yes
 		[health]
-		leader-command = test ! -e $LAB/sick$1
+		leader-command = test ! -e $LAB/sick$1 && touch $LAB/checked$1
 		interval = 1s
 		timeout = 1s
 		failures = 1
@@ -79,6 +79,13 @@ begin_slow_stop() {
 	must 10 "the program gets SIGTERM" test -e "$LAB/stopping"
 }
 
+# A check counts as failed only after it has passed once.
+fail_check() {
+	rm -f "$LAB/checked$leader"
+	must 10 "the check passes" test -e "$LAB/checked$leader"
+	touch "$LAB/sick$leader"
+}
+
 expect_saved() {
 	must 30 "the standby takes over after $1" lab_is_leader $standby
 	expect "the program has saved its state after $1" holds "saved$epoch"
@@ -104,7 +111,7 @@ expect_saved "a shutdown"
 lab_node "$leader"
 
 start_program
-touch "$LAB/sick$leader"
+fail_check
 expect_saved "a failed check"
 rm "$LAB/sick$leader"
 
@@ -164,7 +171,7 @@ settle
 stubborn=$!
 LAB_PIDS+=($stubborn)
 must 10 "the program leads" grep -q leads "$LAB/stubborn.out"
-touch "$LAB/sick$leader"
+fail_check
 must 30 "the standby takes over from a program that does not stop" lab_is_leader $standby
 rm "$LAB/sick$leader"
 expect_exit 137 wait $stubborn
