@@ -98,7 +98,9 @@ static void check_layer_sharing(const struct device_stack *s, const struct rf_bl
 					    ? reason_mirrored
 					    : reason_exclusive);
 	}
-	if (rf_block_read(device, "dm/name", name, sizeof(name)) &&
+	/* A multipath map has no other target. */
+	if (!rf_block_is_multipath(device) &&
+	    rf_block_read(device, "dm/name", name, sizeof(name)) &&
 	    s->targets(rf_block_number(device), RF_DM_TABLE, check_dm_target, f) && !f->matched)
 		snprintf(f->text, f->bytes, "Failed to read the device-mapper table of %s.",
 			 name);
