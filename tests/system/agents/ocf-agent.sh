@@ -146,6 +146,21 @@ expect_exit 0 ocf 1 start
 must 8 "node 1 leads" lab_is_leader 1
 expect_exit 0 ocf 1 promote
 
+# A failed stop would fence the node, although an incomplete writeback has released the volume too.
+tool 1 run "$LAB_VOLUME" -- sh -c 'trap "touch $0.stops" TERM; touch $0; until [ -e $0.ends ]; do sleep 0.1; done' "$LAB/job" &
+must 8 "the program runs" test -e "$LAB/job"
+ocf 1 demote >"$LAB/demote" 2>&1 &
+demote=$!
+must 8 "the stop begins" test -e "$LAB/job.stops"
+expect_exit 112 tool 2 fence 1 "$LAB_AREA"
+must 8 "the leadership ends" eval "! lab_is_leader 1"
+touch "$LAB/job.ends"
+wait $demote && grep -q 'before the writeback' "$LAB/demote" || lab_fail "demote: $(cat "$LAB/demote")"
+lab_stop_node 1
+lab_node 1
+must 8 "node 1 leads again" lab_is_leader 1
+expect_exit 0 ocf 1 promote
+
 # A daemon that dies: failed where promoted; demote and stop go through.
 lab_kill_node 1
 expect_exit 9 ocf 1 monitor
