@@ -86,9 +86,18 @@ enum file_state service_file_state(const struct service_file *f)
 /* Returns true for a comment, an empty line, or a setting that may change in an active unit. */
 static bool is_harmless_line(const char *line)
 {
-	static const char *const prefixes[] = {
-		"#",         "\n",         "Description=",    "ExecReload=", "After=",
-		"Requires=", "CPUWeight=", "TimeoutStopSec=", "ExecStop=-"};
+	static const char *const prefixes[] = {"#",
+					       "\n",
+					       "Description=",
+					       "ExecReload=",
+					       "After=",
+					       "Requires=",
+					       "CPUWeight=",
+					       "TimeoutStopSec=",
+					       "ExecStop=-",
+					       "AssertPathExists=",
+					       "Environment=VOLUME=",
+					       "ExecStopPost=" STEPS_DIR "/address "};
 
 	for (size_t i = 0; i < sizeof(prefixes) / sizeof(*prefixes); i++)
 		if (!strncmp(line, prefixes[i], strlen(prefixes[i])))
