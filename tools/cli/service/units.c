@@ -337,6 +337,11 @@ static void write_unit_drop_in(const struct unit_chain *c, const char *unit)
 		"IgnoreOnIsolate=yes\n",
 		c->spec->volume, c->last, c->last, c->spec->name);
 	write_storage_dependency(c, f);
+	fprintf(f,
+		"# This path exists during an orderly stop, while the storage is still "
+		"active.\n"
+		"AssertPathExists=!" RF_UNITS_HOLD_PREFIX "%s\n",
+		c->spec->volume);
 	if (is_activator_unit(unit)) {
 		fputs("# By default, this unit would have to start before basic.target.\n"
 		      "DefaultDependencies=no\n",
