@@ -64,7 +64,8 @@ static void record_defect(const struct unit_step *s, const char *unit, const cha
 
 /*
  * Requests the stop of a unit, after that of all units that are ordered after it. systemd
- * orders only the jobs that are queued, and would start an earlier request at once.
+ * orders only the jobs that are queued, and would start an earlier request at once. No later
+ * start, such as a socket activation, can replace the job (--job-mode in systemctl(1)).
  */
 static void request_unit_stop(struct unit_step *s, struct rf_bound_unit *u)
 {
@@ -74,7 +75,7 @@ static void request_unit_stop(struct unit_step *s, struct rf_bound_unit *u)
 	rf_each_unit (&s->list, later)
 		if (rf_bus_list_has(later->after, u->name))
 			request_unit_stop(s, later);
-	CALL_MANAGER(s, "StopUnit", "ss", u->name, "replace");
+	CALL_MANAGER(s, "StopUnit", "ss", u->name, "replace-irreversibly");
 }
 
 /* Stops each unit that runs, also if it was started again. Returns false without a reply. */
