@@ -51,11 +51,17 @@ void rf_units_hold(const char *volume)
 	}
 }
 
+/* Appends the first defect of each unit, if there is room for it. */
 static void record_defect(const struct unit_step *s, const char *unit, const char *cause)
 {
-	if (!*s->stop->defect)
-		snprintf(s->stop->defect, sizeof(s->stop->defect),
-			 "The stop of %.55s was not clean (%.110s).", unit, cause);
+	char *text = s->stop->defect, subject[80];
+	const size_t used = strlen(text), room = sizeof(s->stop->defect) - used;
+
+	snprintf(subject, sizeof(subject), "The stop of %.55s ", unit);
+	if (!strstr(text, subject) &&
+	    (size_t)snprintf(text + used, room, "%s%swas not clean (%.110s).", used ? " " : "",
+			     subject, cause) >= room)
+		text[used] = 0;
 }
 
 #define CALL_MANAGER(s, method, ...)                                                     \
