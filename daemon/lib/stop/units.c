@@ -97,7 +97,8 @@ static bool advance_unit_step(struct unit_step *s)
 	}
 	rf_each_unit (&s->list, u) {
 		request_unit_stop(s, u);
-		if (u->kind == s->kind && u->is_running)
+		if (u->kind == s->kind && u->is_running &&
+		    !(s->running && s->running->is_deactivating))
 			s->running = u;
 	}
 	return true;
