@@ -197,13 +197,14 @@ clean_move() {
 	expect "the stop did not complete once" [ "$(on "$HOST" grep -c '' /srv/data/stops)" = $((stops + 1)) ]
 }
 
-# The next leader does not wait for a unit with a long stop timeout, and that unit is killed.
+# After a fence request, the next leader does not wait for a unit with a long stop timeout, and that unit is killed.
 hung_takeover() {
 	local old=$HOST
 	start_holder delay flock /run/delay
-	hand_to "$OTHER"
+	expect_exit 0 on "$OTHER" ringfence fence "$old" --wait
 	must 25 "the other host starts the application" on "$OTHER" systemctl is-active app
 	expect "the unit did not hang" has_state app deactivating
+	expect_exit 0 on "$old" systemctl restart ringfenced
 	must 60 "the unit is killed" status_says "$old" 'service data: stopped$'
 	expect_exit 0 on "$old" systemctl stop delay
 	runs_on "$OTHER"
@@ -219,16 +220,11 @@ busy_filesystem() {
 }
 
 move_timeout() {
-	local move
 	start_holder delay flock /run/delay
-	on "$HOST" ringfence move data --timeout 1s >"$LAB/move" 2>&1 &
-	move=$!
-	must 30 "the move gives up" grep -q 'Timed out .* app.service' "$LAB/move"
-	must 30 "the start waits for the stop" on "$HOST" sh -c 'systemctl list-jobs | grep "app.service *start"'
+	run "$HOST" 124 'Timed out .* app.service.*The move continues' move data --timeout 1s
+	expect "the stop was cancelled" has_state app deactivating
 	expect_exit 0 on "$HOST" systemctl stop delay
-	wait $move
-	expect "the move printed: $(cat "$LAB/move")" grep -q 'run on this host again' "$LAB/move"
-	runs_on "$HOST"
+	runs_on "$OTHER"
 }
 
 unclean_move() {
@@ -236,7 +232,7 @@ unclean_move() {
 	start_holder delay flock /run/delay
 	start_holder sitter env -C /srv/data
 	run "$OTHER" 0 '"clean": *false' --quiet --json move data
-	expect "the kills were not reported" [ "$(grep -c 'not clean .*\(stop timeout\|SIGKILL\)' "$LAB/out")" = 2 ]
+	expect "the kills were not reported" grep -q 'not clean .*stop timeout.* not clean .*SIGKILL' "$LAB/out"
 	expect_exit 0 on "$HOST" systemctl stop delay
 	runs_on "$OTHER"
 }

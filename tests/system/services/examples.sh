@@ -90,7 +90,8 @@ guest() {
 	END
 	for n in 1 2; do
 		on $n sh -c 'echo "cgroup_controllers = []" >>/etc/libvirt/qemu.conf'
-		example $n libvirt
+		# This guest ignores the power button, so the handover waits for the whole stop timeout.
+		EXAMPLE_EDIT='s/--stop-timeout 2min/--stop-timeout 3s/' example $n libvirt
 	done
 	expect_exit 0 on "$HOST" sh -ec 'systemctl start ringfence-guest-mount; cp /mnt/lab/guest.* /srv/guest/'
 	tour guest qemu-system-x86_64 booted

@@ -150,8 +150,13 @@ serves "$OTHER" "power failure"
 host_on "$OTHER"
 has_idle_standby
 
-# The fence rejects the last writes, and Redis then refuses to exit.
 hand_to "$OTHER"
-serves "$OTHER" "handover without a stop"
+serves "$OTHER" handover
+has_idle_standby
+
+# The fence rejects the last writes, and Redis then refuses to exit.
+expect_exit 0 on "$OTHER" ringfence fence "$HOST" --wait
+expect_exit 0 on "$HOST" systemctl restart ringfenced
+serves "$OTHER" "fence request"
 must 90 "the former leader cleans up" status_says "$OTHER" 'service .*: stopped$'
 has_idle_standby
