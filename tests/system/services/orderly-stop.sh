@@ -145,6 +145,14 @@ lan_cable() {
 	ip -n "$LAB_TAG-b" link set "p$OTHER" up
 }
 
+# move_busy_filesystem PATTERN: the report of the busy host is late, and must not arrive in the next round.
+move_busy_filesystem() {
+	on_leader 'ringfence move data'
+	expect_output "mount.service was not clean .*$1"
+	expect_move
+	must 30 "the leader knows of the mount" status_says "$HOST" 'has not stopped the services'
+}
+
 loop_device() {
 	on_leader 'truncate -s 1M /srv/data/image; losetup --find --show /srv/data/image'
 	local loop
@@ -152,9 +160,7 @@ loop_device() {
 	LAB_LOOPS+=("$loop")
 	# Only the last close of a block device writes its cache back.
 	on_leader "systemd-run -u keeper -p Type=exec -p StandardInput=file:$loop sleep infinity; echo cached >$loop"
-	on_leader 'ringfence move data'
-	expect_output 'mount.service was not clean .*busy'
-	expect_move
+	move_busy_filesystem busy
 	on_leader 'grep -a cached /srv/data/image'
 	expect_exit 0 on "$OTHER" sh -ec "systemctl stop keeper; losetup --detach $loop"
 	unset 'LAB_LOOPS[-1]'
@@ -163,9 +169,7 @@ loop_device() {
 # Only the other namespace has the filesystem after the unmount, so the unmount writes nothing back.
 mount_namespace() {
 	start_holder copy unshare --mount
-	on_leader 'ringfence move data'
-	expect_output 'mount.service was not clean .*still in use'
-	expect_move
+	move_busy_filesystem 'still in use'
 	expect_exit 0 on "$OTHER" systemctl stop copy
 }
 
