@@ -145,8 +145,8 @@ struct rf_disk_header {
  * ignored.
  */
 /*
- * The next two flags enable a safety rule in 0.4.0 and earlier, so `ringfence format` sets them.
- * Later releases apply both rules in every area.
+ * The next two flags enable a safety rule in 0.4.0 and earlier, so `ringfence format` sets
+ * them. Later releases apply both rules in every area.
  */
 /* A host whose kernel may delay a write indefinitely must not become leader. */
 #define RF_COMPAT_HELD 0x1ull

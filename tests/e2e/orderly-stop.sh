@@ -169,7 +169,7 @@ END
 settle
 "$LAB/stubborn" "$LAB_VOLUME" "$(lab_socket "$leader")" >"$LAB/stubborn.out" &
 stubborn=$!
-LAB_PIDS+=($stubborn)
+LAB_PIDS+=($!)
 must 10 "the program leads" grep -q leads "$LAB/stubborn.out"
 fail_check
 must 30 "the standby takes over from a program that does not stop" lab_is_leader $standby

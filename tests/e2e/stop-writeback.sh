@@ -35,7 +35,7 @@ survives() {
 	rm -f "$LAB/ready" "$LAB/at-demote"
 	device=$LAB_DATA line=unsynced-$1 unshare --mount sh -ec "cd $LAB; $2; touch $LAB/ready; exec sleep infinity" &
 	user=$!
-	LAB_PIDS+=($user)
+	LAB_PIDS+=($!)
 	must 30 "the line is written" test -e "$LAB/ready"
 	lab_stop_node 1
 	expect "$1: the line is on the medium when the gate closes" grep -qa "unsynced-$1" "$LAB/at-demote"

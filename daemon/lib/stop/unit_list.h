@@ -20,8 +20,8 @@ struct rf_bound_unit {
 	/* The next four members hold the result of the last query. */
 	bool is_running, is_stopping, has_failed;
 	bool is_deactivating; /* The stop no longer waits for that of another unit. */
-	bool was_running;  /* Any query has found the unit running. */
-	bool is_requested; /* The caller has requested the stop since the last query. */
+	bool was_running;     /* Any query has found the unit running. */
+	bool is_requested;    /* The caller has requested the stop since the last query. */
 };
 
 struct rf_unit_list {

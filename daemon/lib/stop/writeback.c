@@ -170,13 +170,13 @@ bool rf_writeback_run(const struct rf_writeback *w, char text[RF_STOP_TEXT_BYTES
 {
 	struct device_list l = {0};
 	struct rf_mounts mounts;
-	int rc = rf_mounts_load(&mounts);
+	const int mounts_rc = rf_mounts_load(&mounts);
+	int rc;
 
 	*text = 0;
 	list_volume_devices(&l, w, &mounts);
-	if (l.bytes)
-		rc = run_workers(w, &l, &mounts, text) ?: rc;
-	rc = rc ?: -l.error;
+	rc = l.bytes ? run_workers(w, &l, &mounts, text) : 0;
+	rc = rc ?: mounts_rc ?: -l.error;
 	if (rc && !*text)
 		snprintf(text, RF_STOP_TEXT_BYTES, "The writeback of %s failed: %s.", w->volume,
 			 rf_error_text(-rc));

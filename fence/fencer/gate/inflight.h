@@ -20,11 +20,7 @@
 #include "ringfence/flight.h"
 
 struct rf_gate_inflight {
-	enum {
-		RF_INFLIGHT_WAIT = 0,
-		RF_INFLIGHT_WARN,
-		RF_INFLIGHT_REFUSE
-	} mode;
+	enum { RF_INFLIGHT_WAIT = 0, RF_INFLIGHT_WARN, RF_INFLIGHT_REFUSE } mode;
 	/* 1 if a reservation also protects the volume, so the array rejects a late write. */
 	uint32_t is_reserved;
 	/*
