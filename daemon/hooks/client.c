@@ -353,7 +353,7 @@ int rf_hooks_run(struct rf_hooks *h, const struct rf_hooks_call *call)
 int rf_hooks_set_state(struct rf_hooks *h, uint32_t volume, const void *state,
 		       uint32_t state_bytes, const void *work, uint32_t work_bytes)
 {
-	struct hook_state_packet k = {HOOK_SET_STATE, volume, state_bytes, work_bytes};
+	struct hook_state_packet k = {HOOK_SET_STATE, volume, state_bytes, work_bytes, !state};
 	struct iovec part[3] = {
 		{&k, sizeof(k)}, {(void *)state, state_bytes}, {(void *)work, work_bytes}};
 	struct msghdr m = {.msg_iov = part, .msg_iovlen = 3};

@@ -192,7 +192,9 @@ void rf_hooks_dispatch(struct rf_hooks *hooks);
 int rf_hooks_run(struct rf_hooks *hooks, const struct rf_hooks_call *call);
 /*
  * Sets the application state that was last committed for the volume, and its list of unfinished
- * work. Later hook scripts of the volume receive both as files. Returns 0 or -errno.
+ * work. Later hook scripts of the volume receive both as files. `state` is NULL if the stored
+ * state could not be decoded, and the scripts then cannot open either file. Returns 0 or
+ * -errno.
  */
 int rf_hooks_set_state(struct rf_hooks *hooks, uint32_t volume, const void *state,
 		       uint32_t state_bytes, const void *work, uint32_t work_bytes);

@@ -54,6 +54,7 @@ struct hook_state_packet {
 	 * follow this header, in that order.
 	 */
 	uint32_t state_bytes, work_bytes;
+	uint32_t is_unreadable; /* Nonzero if the stored state could not be decoded. */
 };
 
 /* HOOK_SETUP sets the configuration for later events and health checks. */

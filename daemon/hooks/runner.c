@@ -298,6 +298,7 @@ static void handle_state_packet(const struct hook_state_packet *k, size_t n)
 		return;
 	replace_buffer(&to->state, &to->state_bytes, bytes, k->state_bytes);
 	replace_buffer(&to->work, &to->work_bytes, bytes + k->state_bytes, k->work_bytes);
+	to->is_unreadable = k->is_unreadable;
 }
 
 static void handle_setup_packet(const struct rf_hooks_setup *setup)

@@ -112,6 +112,7 @@ struct rf_runner {
 	struct hook_volume_state {
 		void *state, *work;
 		uint32_t state_bytes, work_bytes;
+		bool is_unreadable;
 	} volume_state[RF_VOLUMES_MAX];
 	uint64_t health_ns; /* Time of the next run of the health command. */
 	bool health_reported;

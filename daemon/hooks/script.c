@@ -21,6 +21,7 @@
 #include "daemon/lib/format/utf8.h"
 #include "protocol.h"
 #include "ringfence/error.h"
+#include "runner.h"
 
 #define EXIT_CANNOT_RUN 126
 
@@ -56,11 +57,17 @@ static void set_env_number(const char *name, uint64_t value)
  * Sets an environment variable to the /proc path of a memfd. A memfd needs no cleanup and is
  * not visible in any directory.
  */
-static void set_env_fd_path(const char *name, int fd)
+/*
+ * A state that could not be decoded must not look empty. Its variable names a path below a
+ * file, so every open fails with ENOTDIR. With an unset variable, cat would read stdin instead.
+ */
+static void set_env_state_path(const char *name, int fd, uint32_t volume)
 {
-	char text[32];
+	char text[64];
 
-	snprintf(text, sizeof(text), "/proc/self/fd/%d", fd);
+	snprintf(text, sizeof(text), "/proc/self/fd/%d%s", fd,
+		 rf_runner.volume_state[volume % RF_VOLUMES_MAX].is_unreadable ? "/unreadable"
+									       : "");
 	set_env_text(name, text);
 }
 
@@ -124,8 +131,8 @@ static void build_hook_environment(const struct rf_hooks_setup *setup,
 	set_env_utf8("DESC", c->desc);
 	set_env_number("DEADLINE_MS", rf_hooks_get_timeout_ms(&setup->config, c));
 	set_env_number("LEASE_FD", RF_HOOKS_LEASE_FD);
-	set_env_fd_path("STATE_FILE", RF_HOOKS_STATE_FD);
-	set_env_fd_path("WORK_FILE", RF_HOOKS_WORK_FD);
+	set_env_state_path("STATE_FILE", RF_HOOKS_STATE_FD, c->volume);
+	set_env_state_path("WORK_FILE", RF_HOOKS_WORK_FD, c->volume);
 	set_env_number("SEQUENCE", c->sequence);
 	set_env_time("TIMESTAMP", c->unix_ns);
 	/*

@@ -46,12 +46,14 @@ static void decode_committed_state(struct daemon *d, uint32_t volume, uint32_t b
 int rf_leader_state_sync_hooks(struct daemon *d, uint32_t volume)
 {
 	struct rf_leader_state *k = d->volume_state[volume].state;
+	const void *user = k->blob.user_bytes ? (const void *)k->blob.user : "";
 	char lines[RF_WORK_LINES_BYTES];
 	int rc;
 
 	if (!k->needs_hook_update)
 		return 0;
-	rc = rf_hooks_set_state(d->hooks, volume, k->blob.user, k->blob.user_bytes, lines,
+	rc = rf_hooks_set_state(d->hooks, volume, k->decode_error ? NULL : user,
+				k->blob.user_bytes, lines,
 				(uint32_t)rf_work_format_lines(&k->blob, lines, sizeof(lines)));
 	k->needs_hook_update = rc != 0;
 	return rc;
@@ -72,7 +74,7 @@ void rf_leader_state_load(struct daemon *d, uint32_t volume, uint64_t epoch)
 		rf_log(RF_LOG_ERR,
 		       "state volume=%s epoch=%" PRIu64
 		       ": Failed to decode the volume's committed state (%u bytes). Hooks "
-		       "receive an empty state, and this node does not overwrite the stored "
+		       "cannot read it, and this node does not overwrite the stored "
 		       "state. %s",
 		       d->config.volume[volume].name, epoch, v.state_bytes,
 		       k->decode_error == -EPROTONOSUPPORT

@@ -389,6 +389,22 @@ static void gets_state_work_and_lease(void **state)
 			 -EMSGSIZE);
 }
 
+static void unreadable_state_is_not_empty(void **state)
+{
+	(void)state;
+	write_hook_script("10-read", 0755,
+			  "cat $RINGFENCE_STATE_FILE 2>/dev/null; s=$?\n"
+			  "cat $RINGFENCE_WORK_FILE 2>/dev/null; echo state=$s work=$?");
+	start_hook_runner();
+	assert_int_equal(rf_hooks_set_state(hooks, 0, NULL, 0, "", 0), 0);
+	run_hook(0, 1, "reconcile", 5);
+	wait_for_hooks(&test_env.done, 1, NULL);
+	assert_true(output_contains("line reconcile v0: state=1 work=1\n"));
+	assert_int_equal(rf_hooks_set_state(hooks, 0, "", 0, "", 0), 0);
+	run_hook(0, 2, "promote", 5);
+	wait_for_hooks(NULL, 0, "promote v0: state=0 work=0");
+}
+
 /* Beside the events of a leadership, and not ended with it. */
 static void notifications_run_in_parallel(void **state)
 {
@@ -695,6 +711,7 @@ int main(void)
 		HOOK(cancel_kills_scripts_ignoring_sigterm),
 		HOOK(cancel_finds_detached_processes),
 		HOOK(gets_state_work_and_lease),
+		HOOK(unreadable_state_is_not_empty),
 		HOOK(notifications_run_in_parallel),
 		HOOK(cancel_of_nothing_is_quiet_at_once),
 		HOOK(completes_when_process_group_exits),
