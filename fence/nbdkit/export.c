@@ -324,12 +324,26 @@ static bool strip_take_over_suffix(char *name)
 	return true;
 }
 
+/* Removes the suffix RF_CONN_RESUME from an export name. Returns its serial number, or 0. */
+static uint64_t strip_resume_suffix(char *name)
+{
+	char *suffix = strstr(name, RF_CONN_RESUME), *end;
+	const uint64_t serial =
+		suffix ? strtoull(suffix + strlen(RF_CONN_RESUME), &end, 16) : 0;
+
+	if (!serial || *end)
+		return 0;
+	*suffix = 0;
+	return serial;
+}
+
 struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 {
 	struct rf_export *e = calloc(1, sizeof(*e));
 	char signed_name[RF_CONN_NAME_BYTES];
 	enum rf_refusal why;
 	bool takes_over;
+	uint64_t serial;
 	uint32_t device;
 	int rc;
 
@@ -340,6 +354,7 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 	e->target = t;
 	snprintf(signed_name, sizeof(signed_name), "%s", name ? name : "");
 	takes_over = strip_take_over_suffix(signed_name);
+	serial = strip_resume_suffix(signed_name);
 	device = strip_device_suffix(signed_name);
 	rc = rf_key_file_verify_name(t, signed_name, &e->conn);
 	if (rc) {
@@ -349,13 +364,14 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 	}
 	e->owner = (struct rf_owner){e->conn.epoch, e->conn.incarnation, e->conn.node};
 	why = admit_export(t, e, device);
+	if (why == RF_REFUSE_NONE && e->conn.kind == RF_CONN_DATA && !rf_writer_init(e, serial))
+		why = RF_REFUSE_NAME;
 	if (why != RF_REFUSE_NONE) {
 		log_rejected_open(t, e, why);
 		free(e);
 		return NULL;
 	}
 	if (e->conn.kind == RF_CONN_DATA) {
-		rf_writer_init(&e->writer);
 		if (takes_over)
 			rf_writer_check(e);
 		atomic_fetch_add(&e->volume->connections, 1);

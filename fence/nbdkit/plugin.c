@@ -319,8 +319,10 @@ static const char *plugin_export_description(void *handle)
 	 * connected to.
 	 */
 	if (e->conn.kind == RF_CONN_DATA) {
-		snprintf(text, sizeof(text), "server=%016" PRIx64 " " RF_CONN_ONE_WRITER,
-			 e->volume->identity);
+		snprintf(text, sizeof(text),
+			 "server=%016" PRIx64 " " RF_CONN_ONE_WRITER " " RF_CONN_SERIAL
+			 "%" PRIx64,
+			 e->volume->identity, e->writer.serial);
 		return nbdkit_strdup_intern(text);
 	}
 	if (e->conn.kind != RF_CONN_STAT)

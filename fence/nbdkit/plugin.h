@@ -117,8 +117,8 @@ struct rf_device {
 	uint64_t offset_bytes, bytes;
 	struct rf_sync sync;
 	/*
-	 * The serial number of the most recently opened connection that has written to the
-	 * device, or 0 if no connection has written.
+	 * The highest serial number of a connection that has written to the device, or 0 if no
+	 * connection has written.
 	 */
 	atomic_ullong newest_writer;
 };
@@ -136,7 +136,7 @@ struct rf_cache {
  * replaced this one, late writes from this connection are refused.
  */
 struct rf_writer {
-	/* Connections are numbered from 1 in the order in which they were opened. */
+	/* Orders the connections by the age of their clients, and then by their own age. */
 	uint64_t serial;
 	/* True once the connection has waited for the writes of older connections. */
 	atomic_bool is_registered;
@@ -187,6 +187,8 @@ struct rf_volume {
 	struct rf_write_loss write_loss;
 	atomic_ullong admitted, switches, closes, last_switch_us;
 	atomic_uint connections;
+	/* The serial number of the first connection of the newest client, or 0. */
+	atomic_ullong newest_client;
 	struct rf_reject_counters refused;
 };
 
@@ -322,7 +324,11 @@ void rf_cache_init(struct rf_cache *cache);
 /* Drop the page cache if it may be stale for this epoch. Call this before each request. */
 void rf_cache_validate(struct rf_volume *v, uint64_t epoch);
 
-void rf_writer_init(struct rf_writer *w);
+/*
+ * Numbers a connection. `serial` is the number that a reconnecting client requests, or 0 for a
+ * new client. Returns false if the number belongs to no client of the volume.
+ */
+bool rf_writer_init(struct rf_export *e, uint64_t serial);
 /*
  * Returns true if the connection is already known not to have been replaced by a reconnect. The
  * write or flush can then skip the slower rf_writer_check(). The caller must hold the epoch

@@ -8,6 +8,8 @@
  * NBD does not identify clients, so the server cannot distinguish an abandoned connection from
  * a working one. Each device therefore has one writer, which is the most recently opened
  * connection that has written or has asked to be the writer. Older connections can only read.
+ * A client that reconnects with RF_CONN_RESUME keeps its place in that order, also across a
+ * restart of the server. Otherwise its repeated writes would replace those of a later client.
  */
 #include <time.h>
 
@@ -20,12 +22,18 @@
  */
 #define REPLY_SPACING_NS 10000000
 
-void rf_writer_init(struct rf_writer *w)
-{
-	static atomic_ullong connections;
+/* Each client gets this many serial numbers, one for each of its connections. */
+#define SERIALS_PER_CLIENT (1ull << 28)
 
-	w->serial = atomic_fetch_add(&connections, 1) + 1;
-	w->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
+bool rf_writer_init(struct rf_export *e, uint64_t serial)
+{
+	atomic_ullong *newest = &e->volume->newest_client;
+
+	e->writer.lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
+	e->writer.serial =
+		serial ?: atomic_fetch_add(newest, SERIALS_PER_CLIENT) + SERIALS_PER_CLIENT;
+	return !serial || (serial % SERIALS_PER_CLIENT &&
+			   serial < atomic_load(newest) + SERIALS_PER_CLIENT);
 }
 
 /*

@@ -18,10 +18,10 @@
 #include "plugin.h"
 #include "ringfence/error.h"
 
-static bool record_served(const struct rf_target *t, const struct rf_volume *v,
-			  const struct rf_owner *o, int status)
+static bool record_epoch(const struct rf_target *t, const struct rf_volume *v,
+			 enum rf_state_dir_file kind, const struct rf_owner *o, int status)
 {
-	int rc = rf_state_dir_write(t, v, RF_STATE_DIR_SERVED, o, status);
+	int rc = rf_state_dir_write(t, v, kind, o, status);
 
 	if (rc)
 		nbdkit_error("volume %s: Failed to record epoch %" PRIu64
@@ -52,7 +52,7 @@ bool rf_restart_mark_unsynced(const struct rf_target *t, struct rf_volume *v,
 		 * write must be refused, because the epoch would wrongly continue after a
 		 * crash.
 		 */
-		is_marked = record_served(t, v, o, RF_SERVED_UNSYNCED) ||
+		is_marked = record_epoch(t, v, RF_STATE_DIR_SERVED, o, RF_SERVED_UNSYNCED) ||
 			    o->epoch != v->synced_epoch;
 		if (is_marked)
 			atomic_store(&v->recorded_epoch, o->epoch);
@@ -70,6 +70,7 @@ void rf_restart_prepare(const struct rf_target *t, struct rf_volume *v)
 {
 	struct rf_epoch_lock_view view = rf_volume_get_view(v);
 
-	if (view.state == RF_EPOCH_LOCK_SERVING && rf_volume_end_epoch(t, v, &view.owner))
-		record_served(t, v, &view.owner, 0);
+	if (view.state == RF_EPOCH_LOCK_SERVING && rf_volume_end_epoch(t, v, &view.owner) &&
+	    record_epoch(t, v, RF_STATE_DIR_WRITERS, &view.owner, 0))
+		record_epoch(t, v, RF_STATE_DIR_SERVED, &view.owner, 0);
 }

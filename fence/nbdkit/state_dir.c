@@ -26,6 +26,7 @@ static const char *const file_suffixes[] = {
 	[RF_STATE_DIR_CLOSED] = "shut",
 	[RF_STATE_DIR_SERVED] = "served",
 	[RF_STATE_DIR_FAILED] = "failed",
+	[RF_STATE_DIR_WRITERS] = "writers",
 };
 
 /*
@@ -126,6 +127,11 @@ static void print_state_record(FILE *f, const struct rf_volume *v, enum rf_state
 	size_t n = format_record_line(line, kind, o, error);
 
 	fwrite(line, 1, n, f);
+	if (kind == RF_STATE_DIR_WRITERS) {
+		fprintf(f, "%llx\n", atomic_load(&v->newest_client));
+		for (uint32_t i = 0; i < v->devices; i++)
+			fprintf(f, "%llx\n", atomic_load(&v->device[i].newest_writer));
+	}
 	if (kind == RF_STATE_DIR_FAILED)
 		fprintf(f,
 			"%s (%s): The device lost writes: %s.\n"
@@ -187,6 +193,33 @@ int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
 	return rc;
 }
 
+int rf_state_dir_load_writers(const struct rf_target *t, struct rf_volume *v)
+{
+	char path[RF_STATE_DIR_PATH_BYTES];
+	unsigned long long client = 0, writer;
+	struct rf_owner ignored;
+	bool is_valid;
+	int error;
+	FILE *f;
+
+	if (!rf_state_dir_get_path(t, v, RF_STATE_DIR_WRITERS, path))
+		return t->state_dir ? -ENAMETOOLONG : 0;
+	f = fopen(path, "re");
+	if (!f)
+		return errno == ENOENT ? 0 : -errno;
+	is_valid = parse_state_record(f, RF_STATE_DIR_WRITERS, &ignored, &error) == 1 &&
+		   fscanf(f, "%llx", &client) == 1;
+	atomic_store(&v->newest_client, client);
+	/* A device that was added to the volume has no line. */
+	for (uint32_t i = 0; is_valid && i < v->devices && !feof(f); i++)
+		if (fscanf(f, "%llx", &writer) == 1)
+			atomic_store(&v->device[i].newest_writer, writer);
+		else
+			is_valid = feof(f);
+	fclose(f);
+	return is_valid ? 0 : -EINVAL;
+}
+
 /*
  * Writes a state file unless it already holds a later epoch, which can happen with concurrent
  * connections. The caller holds the volume's file lock. Returns 0 or -errno.
@@ -202,7 +235,7 @@ static int write_record_locked(const struct rf_target *t, const struct rf_volume
 
 	if (rf_state_dir_read(t, v, kind, &old, &ignored) == 1 && old.epoch > o->epoch)
 		return 0;
-	if (*names_durable && kind != RF_STATE_DIR_FAILED &&
+	if (*names_durable && kind != RF_STATE_DIR_FAILED && kind != RF_STATE_DIR_WRITERS &&
 	    overwrite_record(path, kind, o, error))
 		return 0;
 	snprintf(temp, sizeof(temp), "%s.new", path);

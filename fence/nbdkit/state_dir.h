@@ -7,6 +7,8 @@
  * - .shut holds the last epoch that was ended on request.
  * - .served holds the newest epoch that was allowed to write, and whether all writes of that
  *   epoch have been synced to the device.
+ * - .writers holds the serial numbers of the newest client and of each device's writer, as of
+ *   the last clean shutdown.
  * - .name holds the volume= parameter under which the volume was last served.
  * - .failed marks that writes were lost. It remains until an administrator removes it.
  */
@@ -22,6 +24,7 @@ enum rf_state_dir_file {
 	RF_STATE_DIR_CLOSED = 0,
 	RF_STATE_DIR_SERVED,
 	RF_STATE_DIR_FAILED,
+	RF_STATE_DIR_WRITERS,
 };
 
 /*
@@ -55,6 +58,11 @@ int rf_state_dir_write(const struct rf_target *t, const struct rf_volume *v,
  */
 int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
 		      enum rf_state_dir_file kind, struct rf_owner *o, int *error);
+/*
+ * Restores the serial numbers of `v` from its `.writers` file. Returns 0, also if there is no
+ * such file, or -errno.
+ */
+int rf_state_dir_load_writers(const struct rf_target *t, struct rf_volume *v);
 
 /*
  * Record in state-dir which volume number the volume= parameter of `v` refers to, so that the

@@ -230,12 +230,11 @@ void rf_volume_check_claim(struct rf_target *t, struct rf_volume *v, const struc
 	rf_volume_update_bound(v, r);
 }
 
-static int read_state_record(const struct rf_target *t, const struct rf_volume *v,
-			     enum rf_state_dir_file kind, struct rf_owner *o, int *status,
-			     char *err, size_t err_bytes)
+/* Returns 0 if the result `rc` of reading a state file is no error, or `rc` with a message. */
+static int report_state_error(const struct rf_target *t, const struct rf_volume *v,
+			      enum rf_state_dir_file kind, int rc, char *err, size_t err_bytes)
 {
 	char path[RF_STATE_DIR_PATH_BYTES] = "(unknown path)";
-	int rc = rf_state_dir_read(t, v, kind, o, status);
 
 	if (rc >= 0)
 		return 0;
@@ -248,6 +247,14 @@ static int read_state_record(const struct rf_target *t, const struct rf_volume *
 			path);
 	return REPORT_VOLUME_ERROR(v, err, err_bytes, rc, "Failed to read %s: %s", path,
 				   rf_error_text(-rc));
+}
+
+static int read_state_record(const struct rf_target *t, const struct rf_volume *v,
+			     enum rf_state_dir_file kind, struct rf_owner *o, int *status,
+			     char *err, size_t err_bytes)
+{
+	return report_state_error(t, v, kind, rf_state_dir_read(t, v, kind, o, status), err,
+				  err_bytes);
 }
 
 /*
@@ -272,6 +279,9 @@ static int init_epoch_floor(struct rf_target *t, struct rf_volume *v, char *err,
 	if (!rc)
 		rc = read_state_record(t, v, RF_STATE_DIR_SERVED, &served, &status, err,
 				       err_bytes);
+	if (!rc)
+		rc = report_state_error(t, v, RF_STATE_DIR_WRITERS,
+					rf_state_dir_load_writers(t, v), err, err_bytes);
 	if (rc)
 		return rc;
 	v->synced_epoch = status == RF_SERVED_UNSYNCED ? 0 : served.epoch;

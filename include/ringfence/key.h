@@ -29,6 +29,11 @@
  * A data name opens the first device of the volume. With the suffix `.N`, it opens device N.
  * With RF_CONN_TAKE_OVER at its end, the handshake makes all older connections to that device
  * read-only. Otherwise the first write does that.
+ *
+ * The description of a data export contains RF_CONN_SERIAL and the connection's serial number
+ * in hex. A client that reconnects ends its name with RF_CONN_RESUME and the next higher
+ * number. The new connection then replaces the client's previous one, but not those of later
+ * clients.
  */
 #ifndef RINGFENCE_KEY_H
 #define RINGFENCE_KEY_H
@@ -43,6 +48,8 @@
 /* Maximum size of a signed NBD export name, including the NUL. */
 #define RF_CONN_NAME_BYTES 192u
 #define RF_CONN_TAKE_OVER ".writer"
+#define RF_CONN_RESUME ".resume-"
+#define RF_CONN_SERIAL "serial="
 /*
  * The description of a data export contains this word if the server refuses the writes of
  * replaced connections and accepts RF_CONN_TAKE_OVER.

@@ -83,6 +83,19 @@ start_proxy b --take-over
 expect_exit 1 writes new late
 expect "--take-over needs no write" holds newer
 
+# A client that has not noticed its replacement cannot take the device back with a reconnect.
+connect b idle
+expect "the idle client writes once" writes idle idle
+connect b reader
+connect b active
+expect "the active client writes" writes active active
+restart_server TERM
+restart_server TERM
+expect_exit 1 writes idle late
+expect_exit 1 writes reader late
+expect "no replaced client has written after the restart" holds active
+expect "the active client continues" writes active again
+
 # The server restarts while requests are in flight. Each block is written once, so none may be lost.
 head -c 4M /dev/urandom >"$LAB/random"
 LAB_TARGET_FILTERS+=" --filter=delay" LAB_TARGET_PARAMS=delay-write=20ms restart_server TERM

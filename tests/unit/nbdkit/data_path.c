@@ -328,6 +328,28 @@ static void test_open_connection_is_replaced(void **state)
 	nbd_close(first);
 }
 
+static struct nbd_handle *resume_connection(unsigned long long serial)
+{
+	char name[RF_CONN_NAME_BYTES];
+
+	lab_name(&lab, name, RF_CONN_DATA, 1, A, 1);
+	sprintf(name + strlen(name), RF_CONN_RESUME "%llx", serial);
+	return lab_open_name(&lab, name);
+}
+
+/* A serial number from the future would keep every later client from writing. */
+static void test_resume_needs_known_client(void **state)
+{
+	struct nbd_handle *first;
+
+	(void)state;
+	assert_true(lab_serve(&lab, NULL, false));
+	first = claim_and_connect(1);
+	assert_null(resume_connection(~0ull));
+	assert_int_equal(write_block(first, '1'), 0);
+	nbd_close(first);
+}
+
 /* A late write must not change a block that the next client has only read so far. */
 static void test_take_over_in_handshake(void **state)
 {
@@ -411,6 +433,7 @@ int main(void)
 		TCP(test_late_backlog_is_refused),
 		T(test_open_connection_is_replaced),
 		T(test_take_over_in_handshake),
+		T(test_resume_needs_known_client),
 		T(test_single_writer),
 		T(test_new_writer_waits_for_old_write),
 	};

@@ -118,8 +118,7 @@ static bool send_requests(struct forwarder *f)
 
 		if (s->state != SLOT_QUEUED)
 			continue;
-		/* A new connection would take the device back from the client that replaced
-		 * this one. */
+		/* A fenced client can never write again. */
 		if (!f->nbd &&
 		    (f->is_fenced || !(f->nbd = upstream_connect(f->upstream, f->client))))
 			return false;

@@ -15,6 +15,7 @@
 /* This is twice the time that the unit ringfence-target has for its stop. */
 #define RESTART_MS 120000
 #define RETRY_MS 100
+#define SUFFIX_BYTES (sizeof(RF_CONN_RESUME) + 16)
 
 struct libnbd_functions libnbd;
 
@@ -23,7 +24,7 @@ struct attempt {
 	struct nbd_handle *nbd; /* Is NULL after a failure. */
 	bool is_refused;        /* The server has answered, so a retry is useless. */
 	char error[256];
-	uint64_t server;
+	uint64_t server, serial;
 	bool has_one_writer;
 };
 
@@ -48,11 +49,14 @@ static int load_libnbd(void)
 static void read_description(struct attempt *a)
 {
 	char *description = libnbd.get_export_description(a->nbd);
+	const char *serial;
 
 	if (!description)
 		return;
 	sscanf(description, "server=%" SCNx64, &a->server);
 	a->has_one_writer = strstr(description, RF_CONN_ONE_WRITER) != NULL;
+	serial = strstr(description, RF_CONN_SERIAL);
+	a->serial = serial ? strtoull(serial + strlen(RF_CONN_SERIAL), NULL, 16) : 0;
 	free(description);
 }
 
@@ -60,7 +64,7 @@ static void read_description(struct attempt *a)
 static struct attempt open_export(const struct upstream *u, const char *suffix)
 {
 	struct nbd_handle *nbd = check_alloc(libnbd.create());
-	char name[RF_CONN_NAME_BYTES + sizeof(RF_CONN_TAKE_OVER)];
+	char name[RF_CONN_NAME_BYTES + SUFFIX_BYTES];
 	struct attempt a = {0};
 
 	snprintf(name, sizeof(name), "%s%s", u->name, suffix);
@@ -149,13 +153,16 @@ struct nbd_handle *upstream_connect(struct upstream *u, int client)
 {
 	const long long until_ms = rf_boot_ms() + RESTART_MS;
 	struct pollfd hangup = {.fd = client};
+	char suffix[SUFFIX_BYTES] = "";
 	const char *obstacle;
 	struct attempt a;
 
 	/* The key may have been rotated. If it is unreadable, the previous name may still work.
 	 */
 	export_sign(&u->conn, u->name);
-	while (!(a = open_export(u, "")).nbd) {
+	if (u->serial)
+		snprintf(suffix, sizeof(suffix), RF_CONN_RESUME "%" PRIx64, u->serial + 1);
+	while (!(a = open_export(u, suffix)).nbd) {
 		if (a.is_refused || rf_boot_ms() > until_ms) {
 			report_attempt(u, &a);
 			return NULL;
@@ -175,5 +182,6 @@ struct nbd_handle *upstream_connect(struct upstream *u, int client)
 	if (!a.has_one_writer)
 		discard_on_close(a.nbd);
 	u->was_connected = true;
+	u->serial = a.serial;
 	return a.nbd;
 }

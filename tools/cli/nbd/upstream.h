@@ -39,6 +39,7 @@ struct upstream {
 	bool is_read_only;
 	/* True if this process has had a connection for its client before. */
 	bool was_connected;
+	uint64_t serial; /* The server's number for that connection; 0 = it gave none. */
 };
 
 /*
