@@ -53,6 +53,20 @@ expect "the data is read back" cmp -n 4M "$LAB/random" <(nbdcopy -- [ "${proxy[@
 lab_mount_nbd "$LAB/disk" [ "${proxy[@]}" vol0 ]
 expect "nbdfuse reads the data" cmp -n 4M "$LAB/random" "$LAB/disk"
 
+# A client that gets a stop signal together with its proxy can still save its data.
+start_proxy stopped
+connect stopped saver
+pkill -TERM --parent "$PROXY"
+kill -TERM "$PROXY"
+must 30 "the stopped proxy removes its socket" test ! -e "$LAB/stopped.proxy"
+expect "the client writes after SIGTERM" writes saver saved
+expect "the medium has the saved data" holds saved
+umount "$LAB/saver"
+expect "the proxy exits after its last client" wait "$PROXY"
+lab_mount_nbd "$LAB/starter" [ "${proxy[@]}" vol0 ]
+expect "nbdfuse has started a proxy" pkill -TERM --parent "${LAB_PIDS[-1]}"
+expect "that proxy also serves after SIGTERM" writes starter started
+
 # The socket of a killed proxy is reused, and that of a running proxy is not.
 start_proxy a
 kill -KILL "$PROXY"

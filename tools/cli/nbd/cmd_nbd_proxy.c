@@ -5,14 +5,17 @@
  * client of the proxy needs no name, because the proxy signs the name in its own memory.
  */
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/lib/format/fence_caps.h"
@@ -119,30 +122,69 @@ static int accept_client(int listener)
 	return accept4(listener, NULL, NULL, SOCK_CLOEXEC);
 }
 
-/* Serves each client in a child process, which ends with this process. Returns only on failure.
+/*
+ * Blocks the signals that request a stop, and returns them. `ringfence run`, systemd and a
+ * terminal send them to the client and the proxy at once, and the client may still have to save
+ * its data.
  */
+static sigset_t block_stop_signals(void)
+{
+	static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
+	struct sigaction action;
+	sigset_t set;
+
+	sigemptyset(&set);
+	for (size_t i = 0; i < sizeof(signals) / sizeof(*signals); i++)
+		if (!sigaction(signals[i], NULL, &action) && action.sa_handler != SIG_IGN)
+			sigaddset(&set, signals[i]);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	return set;
+}
+
+/* Serves a client in a child process, which is killed if this process dies. */
+static void start_forwarder(struct upstream *u, const char *path, int listener, int client)
+{
+	const pid_t parent = getpid(), child = fork();
+
+	if (!child) {
+		close(listener);
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		_exit(getppid() == parent ? forward_requests(u, client) : 0);
+	}
+	if (child < 0)
+		fail(RF_EXIT_IO, "%s: Failed to start a process for a client: %m", path);
+	close(client);
+}
+
+/* Accepts clients until a stop signal, and then waits until they have left. Returns an exit
+ * code. */
 static int serve_clients(struct upstream *u, const char *path)
 {
-	const pid_t parent = getpid();
-	int listener = listen_at(path), client;
+	const sigset_t stop_signals = block_stop_signals();
+	const int stop = signalfd(-1, &stop_signals, SFD_CLOEXEC);
+	const int listener = stop < 0 ? -1 : listen_at(path);
+	struct pollfd fds[] = {{.fd = stop, .events = POLLIN},
+			       {.fd = listener, .events = POLLIN}};
+	int client, rc = 0;
 
 	if (listener < 0)
 		return fail(RF_EXIT_IO, "%s: Failed to create the socket: %m", path);
 	signal(SIGCHLD, SIG_IGN);
-	while ((client = accept_client(listener)) >= 0) {
-		pid_t child = fork();
-
-		if (!child) {
-			close(listener);
-			prctl(PR_SET_PDEATHSIG, SIGKILL);
-			_exit(getppid() == parent ? forward_requests(u, client) : 0);
-		}
-		if (child < 0)
-			fail(RF_EXIT_IO, "%s: Failed to start a process for a client: %m",
-			     path);
-		close(client);
+	while (!rc && !fds[0].revents) {
+		if (poll(fds, 2, -1) <= 0 || !fds[1].revents)
+			continue;
+		client = accept_client(listener);
+		if (client < 0)
+			rc = fail(RF_EXIT_IO, "%s: Failed to accept a client: %m", path);
+		else
+			start_forwarder(u, path, listener, client);
 	}
-	return fail(RF_EXIT_IO, "%s: Failed to accept a client: %m", path);
+	unlink(path);
+	close(listener);
+	/* Because SIGCHLD is ignored, this call returns when all children have exited
+	 * (wait(2)). */
+	wait(NULL);
+	return rc;
 }
 
 static bool is_socket_activated(void)
@@ -161,6 +203,7 @@ static int serve_parent(struct upstream *u)
 	if (client < 0)
 		return fail(RF_EXIT_IO, "Failed to accept a client: %m");
 	close(ACTIVATION_FD);
+	block_stop_signals();
 	return forward_requests(u, client);
 }
 
