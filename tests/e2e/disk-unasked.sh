@@ -47,6 +47,18 @@ done
 expect_exit 2 rf probe "$area"
 expect_exit 0 rf "${format[@]}" --yes "$area"
 
+say "--force replaces an area, but not the data of its volume"
+lab_disk grown 32
+expect_exit 0 rf "${format[@]}" --yes "$LAB_DEV"
+write_bytes "$LAB_DEV" $((1 << 20)) volume-data
+write_bytes "$LAB_DEV" $(((32 << 20) - 11)) volume-data
+expect_exit 0 rf "${format[@]}" --yes --force "$LAB_DEV"
+larger=("${format[@]}" --history 1024 --yes --force "$LAB_DEV")
+refused 107 'data at byte 1048576.*ringfence wipe' "$LAB_DEV" rf "${larger[@]}"
+refused 107 'ringfence wipe' "$LAB_DEV" rf "${format[@]}" --reserve end --yes --force "$LAB_DEV"
+expect_exit 0 rf wipe --yes "$LAB_DEV"
+expect_exit 0 rf "${larger[@]}"
+
 say "repair, wipe and change ask before they write"
 expect_exit 0 rf repair "$area"
 write_bytes "$area" 100 rot

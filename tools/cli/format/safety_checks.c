@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <time.h>
@@ -320,6 +321,28 @@ int format_check_device(const struct disk *d, struct format_overrides overrides,
 		  ?: refuse_device(d, &data, "overwrite this device");
 }
 
+/*
+ * Fails if the new area would extend into the data of a volume of the existing area. --force
+ * is needed to replace any area, so it does not imply that this data may be overwritten too.
+ */
+static int check_volume_data_spared(const struct disk *d, const struct lun_area *area)
+{
+	uint64_t offset = 0, bytes = 0, from, to;
+
+	if ((d->found != FOUND_GOOD && d->found != FOUND_COPY) ||
+	    d->super.place == RF_PLACE_WHOLE)
+		return 0;
+	format_get_data_range(&d->super, d->size_bytes, d->base_bytes, &offset, &bytes);
+	from = MAX(offset, area->offset_bytes);
+	to = MIN(offset + bytes, area->offset_bytes + area->bytes);
+	if (from >= to)
+		return 0;
+	return lun_check_area_blank(
+		d, &(struct lun_area){from, to - from, false},
+		"`ringfence wipe` first. It belongs to the volume of the existing "
+		"area. To keep it, give the new area the same size and place");
+}
+
 int format_check_blank(const struct format_plan *p, unsigned i, uint8_t place)
 {
 	const uint64_t bytes = p->super.area_strides * p->super.id.stride_bytes;
@@ -329,6 +352,6 @@ int format_check_blank(const struct format_plan *p, unsigned i, uint8_t place)
 				      place == RF_PLACE_WHOLE};
 
 	return p->overrides.data
-		       ? 0
+		       ? check_volume_data_spared(&p->disk[i], &area)
 		       : lun_check_area_blank(&p->disk[i], &area, get_overwrite_option());
 }
