@@ -82,6 +82,9 @@ ps -ww -o args --pid "${LAB_PIDS[*]}" --ppid "$PROXY" >"$LAB/ps"
 expect "ps shows the proxy" grep -q nbd-proxy "$LAB/ps"
 expect "ps shows no export name" eval '! grep -qFf "$LAB/name" "$LAB/ps"'
 
+ip netns exec "$LAB_TAG-n1" ss --tcp --processes --options >"$LAB/sockets"
+expect "the proxy probes its idle connection" grep -q '"ringfence".*keepalive' "$LAB/sockets"
+
 # A reader leaves the writer alone. A later writer replaces it, also across a restart.
 connect a new
 expect "the second client reads" grep -aqm1 '^one ' "$LAB/new"

@@ -2,6 +2,8 @@
 /* Connects to the NBD server. See upstream.h. */
 #include <dlfcn.h>
 #include <inttypes.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +17,7 @@
 /* This is twice the time that the unit ringfence-target has for its stop. */
 #define RESTART_MS 120000
 #define RETRY_MS 100
+#define KEEPALIVE_S 10
 #define SUFFIX_BYTES (sizeof(RF_CONN_RESUME) + 16)
 
 struct libnbd_functions libnbd;
@@ -149,6 +152,20 @@ static void discard_on_close(struct nbd_handle *nbd)
 		   sizeof(abort_at_once));
 }
 
+/*
+ * Detects a connection that the server has dropped during a network outage. A request that the
+ * server had already received would otherwise wait forever. The options fail on a Unix socket,
+ * which needs none.
+ */
+static void enable_keepalive(struct nbd_handle *nbd)
+{
+	const int fd = libnbd.aio_get_fd(nbd), on = 1, interval_s = KEEPALIVE_S;
+
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &interval_s, sizeof(interval_s));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &interval_s, sizeof(interval_s));
+	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+}
+
 struct nbd_handle *upstream_connect(struct upstream *u, int client)
 {
 	const long long until_ms = rf_boot_ms() + RESTART_MS;
@@ -181,6 +198,7 @@ struct nbd_handle *upstream_connect(struct upstream *u, int client)
 	}
 	if (!a.has_one_writer)
 		discard_on_close(a.nbd);
+	enable_keepalive(a.nbd);
 	u->was_connected = true;
 	u->serial = a.serial;
 	return a.nbd;
