@@ -3,6 +3,7 @@
 
 .PHONY: check-upgrade
 check-upgrade: test-programs
-	@set -e; for commit in $(or $(FROM),84ea05c e8c4210 eb9f9b1f d8f23de2); do tests/e2e/upgrade/rolling $$commit; done
+	@set -e; for commit in $(or $(FROM),84ea05c e8c4210 eb9f9b1f d8f23de2 0bb833ae); do tests/e2e/upgrade/rolling $$commit; done
 	@tests/e2e/upgrade/pool
 	@tests/e2e/upgrade/pool-renewals
+	@tests/e2e/upgrade/server
