@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/stop/addresses.h"
+#include "daemon/lib/stop/shutdown.h"
 #include "daemon/lib/stop/writeback.h"
 #include "daemon/lib/sys/program.h"
 #include "system_calls.h"
@@ -76,6 +77,8 @@ int system_calls_run(int argc, char **argv)
 	if (argc == 2 && !strcmp(argv[0], "drop-address") &&
 	    service_address_parse(argv[1], &address))
 		return drop_address(&address, argv[1]);
+	if (argc == 1 && !strcmp(argv[0], "has-programs"))
+		return rf_shutdown_has_programs() ? RF_EXIT_YES : RF_EXIT_NO;
 	if (argc > 1 && !strcmp(argv[0], "fsync"))
 		return flush_paths(fsync, argv + 1);
 	if (argc > 1 && !strcmp(argv[0], "syncfs"))
@@ -86,6 +89,6 @@ int system_calls_run(int argc, char **argv)
 		return check_unclaimed(argv[1]);
 	return fail(RF_EXIT_USAGE,
 		    "Invalid arguments. Use --sys fsync PATH..., --sys syncfs PATH..., --sys "
-		    "writeback VOLUME, --sys drop-address ADDRESS/PREFIX, --sys unused DEVICE "
-		    "or --sys limit TIME COMMAND...");
+		    "writeback VOLUME, --sys drop-address ADDRESS/PREFIX, --sys unused DEVICE, "
+		    "--sys has-programs or --sys limit TIME COMMAND...");
 }
