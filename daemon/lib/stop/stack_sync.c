@@ -2,9 +2,11 @@
 /* Writes back a stack of block devices and filesystems. See stack_sync.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/mount.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
@@ -85,6 +87,24 @@ void rf_list_nbd_clients(const struct rf_mounts *mounts, rf_device_path_fn *visi
 	visit_loop_devices(mounts, 0, visit, ctx);
 }
 
+/*
+ * Opens the root of a mount. A mount of this namespace is opened through a detached copy
+ * (open_tree(2)), because steps/filesystem kills each process that keeps the original busy. The
+ * kernel copies no mount of another namespace, but that script does not unmount one either.
+ */
+static int open_mount_root(const char *path)
+{
+	const int copy =
+		(int)syscall(SYS_open_tree, AT_FDCWD, path, OPEN_TREE_CLONE | O_CLOEXEC);
+	const int fd = openat(copy, copy < 0 ? path : ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const int error = errno;
+
+	if (copy >= 0)
+		close(copy);
+	errno = error;
+	return fd;
+}
+
 /* Syncs the filesystem on `device` through the first of its mounts that is reachable. */
 static void sync_filesystem(const struct stack_walk *w, dev_t device)
 {
@@ -98,7 +118,7 @@ static void sync_filesystem(const struct stack_walk *w, dev_t device)
 		if (m->device != device)
 			continue;
 		snprintf(path, sizeof(path), "/proc/%d/root%s", (int)m->pid, m->path);
-		fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+		fd = open_mount_root(path);
 		rc = fd < 0 || fstat(fd, &st) ? -errno : 0;
 		/* Another mount may hide this one. A filesystem that was shut down gives EIO.
 		 */
