@@ -110,6 +110,7 @@ enum rf_stop_stage {
 	RF_STOP_UNITS_STOPPED, /* The process waits for RF_STOP_WRITE_BACK. */
 	RF_STOP_WRITTEN,       /* The text is empty, or explains why a stop was not clean. */
 	RF_STOP_FAILED,        /* The text explains why the writeback has failed. */
+	RF_STOP_EXITED,        /* The process has died. The hook runner sends this report. */
 };
 
 struct rf_config;

@@ -25,6 +25,7 @@
 
 /* Holds the process of each volume, or 0. An entry is cleared before its ID can be reused. */
 static pid_t stopper_pid[RF_VOLUMES_MAX];
+static uint64_t stopper_epoch[RF_VOLUMES_MAX];
 
 static void send_stop_report(const struct rf_stop_order *o, enum rf_stop_stage stage,
 			     const char *text)
@@ -112,15 +113,24 @@ void rf_stopper_handle_packet(struct hook_stop_packet *q)
 {
 	pid_t *pid = &stopper_pid[q->order.volume % RF_VOLUMES_MAX];
 
+	if (q->action == RF_STOP_BEGIN)
+		stopper_epoch[q->order.volume % RF_VOLUMES_MAX] = q->order.epoch;
 	if (*pid)
 		kill(*pid, q->action == RF_STOP_WRITE_BACK ? WRITE_BACK_SIGNAL : SIGKILL);
 	if (q->action != RF_STOP_WRITE_BACK)
 		*pid = q->action == RF_STOP_BEGIN ? start_stopper(q) : 0;
 }
 
+/* If the report does not fit into the socket, the daemon notices the silence instead. */
 void rf_stopper_on_exit(pid_t pid)
 {
-	for (uint32_t i = 0; i < RF_VOLUMES_MAX; i++)
-		if (stopper_pid[i] == pid)
-			stopper_pid[i] = 0;
+	for (uint32_t i = 0; i < RF_VOLUMES_MAX; i++) {
+		if (stopper_pid[i] != pid)
+			continue;
+		stopper_pid[i] = 0;
+		rf_runner_reply(&(struct hook_reply){.kind = HOOK_STOP_REPORT,
+						     .volume = i,
+						     .hook = RF_STOP_EXITED,
+						     .epoch = stopper_epoch[i]});
+	}
 }

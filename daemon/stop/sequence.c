@@ -270,6 +270,10 @@ void rf_stop_on_report(void *daemon, uint32_t volume, uint64_t epoch, enum rf_st
 
 	if (!s || s->step < STEP_PROGRAMS || epoch != s->epoch)
 		return;
+	if (stage == RF_STOP_EXITED) {
+		s->restart_ns = 0;
+		return;
+	}
 	s->restart_ns = rf_loop_clock_ns() + STOPPER_SILENCE_NS;
 	snprintf(s->awaited, sizeof(s->awaited), "%s", stage == RF_STOP_WAITING ? text : "");
 	if (stage == RF_STOP_UNITS_STOPPED) {
