@@ -59,7 +59,9 @@ uint32_t rf_move_serve(struct daemon *d, uint32_t volume, const struct rf_ctl_re
 		return rf_errmsg(text, RF_CTL_TEXT_BYTES, RF_EXIT_BAD_VALUE,
 				 "Invalid request: a move needs an epoch and a node ID.");
 	rf_volume_core_view(m, &v);
-	if (v.own_epoch == q->epoch)
+	/* This host may have been elected again since its stop. */
+	if (v.own_epoch == q->epoch ||
+	    rf_stop_get_result(d, volume, q->epoch, text) != RF_EXIT_CANNOT_TELL)
 		return serve_move_as_owner(d, volume, q->epoch, q->node, text);
 	if (f->epoch != q->epoch && v.epoch != q->epoch)
 		return rf_errmsg(
