@@ -12,7 +12,7 @@
 #   host_reboot N                   Reboot host N.
 #   hand_to N                       Hand the volume over to host N.
 #
-# A script may redefine lab_conf_more, and hosts_install, which acts on the selected machine.
+# A script may redefine lab_conf_more, hosts_add_disks, and hosts_install, which acts on the selected machine.
 # With HOSTS_PATHS=1, each host has its own path to the quorum disk (see lab_path).
 
 lab_use container
@@ -43,6 +43,10 @@ example() {
 
 hosts_install() {
 	hosts_install_tree
+}
+
+hosts_add_disks() {
+	:
 }
 
 hosts_install_tree() {
@@ -100,6 +104,7 @@ hosts_begin() {
 	LAB_MOUNTS+=("$LAB_DISKS/fusectl")
 	MACHINE_DEVICES+=(/dev/fuse /dev/loop-control)
 	hosts_network
+	hosts_add_disks
 	lab_target
 	for n in 1 2; do
 		[ -z "${HOSTS_PATHS-}" ] || lab_path $n

@@ -1,0 +1,161 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 400
+#
+# tests/system/services/stop-accidents.sh [STEP...]
+#
+# Ends the leadership of a group of two volumes while something else goes wrong. The service of the
+# first volume also writes to the second one, on which none of its units depends.
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/server-options.sh"
+. "$(dirname "$0")/../../lib/service-hosts.sh"
+
+ROUND=0
+
+lab_conf_more() {
+	printf '%s\n' 'group = db' '[volume wal]' "area = $LAB_AREA" 'fence = target' \
+		"nbd-uri = $(lab_print_target_uri)" 'group = db'
+}
+
+hosts_add_disks() {
+	lab_disk wal 32
+	LAB_TARGET_PARAMS=volume=wal:$LAB_DEV
+}
+
+on_leader() {
+	expect_exit 0 on "$HOST" sh -ec "$1"
+}
+
+install_units() {
+	on "$1" sh -c 'cat >/usr/bin/record-stop; chmod +x /usr/bin/record-stop' <<-'END'
+		#!/bin/sh -e
+		touch /run/stopping
+		while [ -e /run/hold ]; do sleep 0.1; done
+		ip -oneline address | grep -qF ' 192.0.2.20/'
+		echo "$1" >>/srv/wal/log
+	END
+	expect_exit 0 on "$1" sh -ec 'printf "%s\n" [Service] "ExecStart=sleep infinity" "ExecStop=record-stop app" \
+		>/lib/systemd/system/app.service
+		ip route replace default via 192.0.2.100
+		ringfence setup service data --volume vol0 --mkfs ext4 --mount /srv/data --address 192.0.2.20/24 --unit app
+		ringfence setup service log --volume wal --mkfs ext4 --mount /srv/wal'
+}
+
+await_standby() {
+	must 60 "host $OTHER can take over" on "$HOST" ringfence status --check
+}
+
+begin_round() {
+	await_standby
+	on_leader "rm -f /run/stopping /srv/wal/log; echo $((++ROUND)) >/srv/wal/log"
+}
+
+# expect_log ENTRIES: check the entries that this round has added to the log, in any order.
+expect_log() {
+	must 60 "the service runs on host $HOST" on "$HOST" systemctl is-active app
+	must 60 "the log is mounted on host $HOST" on "$HOST" sort /srv/wal/log -o /run/sorted
+	on_leader 'cat /run/sorted'
+	expect "the log is '$(xargs <"$LAB/out")' instead of '$ROUND $1'" [ "$(xargs <"$LAB/out")" = "$ROUND $1" ]
+}
+
+expect_move() {
+	HOST=$OTHER OTHER=$((3 - OTHER))
+	expect_log "$1"
+}
+
+start_held_move() {
+	on_leader 'touch /run/hold'
+	on "$HOST" sh -c 'ringfence move data & echo $! >/run/move.pid; wait $!' >"$LAB/move" 2>&1 &
+	MOVE=$!
+	must 30 "the stop begins" on "$HOST" test -e /run/stopping
+}
+
+expect_move_status() {
+	wait "$MOVE"
+	local status=$?
+	expect "the move has exited with $status: $(cat "$LAB/move")" [ $status = "$1" ]
+}
+
+# The unit "own" depends only on the leadership, and "client" only on the daemon. The first takes longer
+# than the cutoff unit waits by itself. The unit "below" can stop only after the unmount.
+shutdown() {
+	on_leader 'bound="-p BindsTo=ringfence-leader@vol0.target -p After=ringfence-leader@vol0.target"
+		systemd-run -u own $bound -p "ExecStop=sh -c \"sleep 25; record-stop own\"" sleep infinity
+		systemd-run -u client -p After=ringfenced.service -p "ExecStop=sh -c \"sleep 28; record-stop client\"" \
+			ringfence run vol0 sleep infinity
+		systemd-run -u below $bound -p Before=ringfence-log-mount.service sleep infinity
+		touch /run/hold
+		systemd-run -p DefaultDependencies=no sh -c "sleep 3; rm /run/hold"'
+	on "$HOST" systemctl reboot 2>/dev/null
+	must 120 "host $HOST goes down" lab_has_exited "${MACHINE_PID[$HOST]}"
+	host_off "$HOST"
+	expect_move 'app client own'
+	host_on "$OTHER"
+}
+
+# A frozen filesystem would outlive its container.
+thaw() {
+	on "$1" sh -c 'mountpoint -q /srv/data && fsfreeze --unfreeze /srv/data' 2>/dev/null
+}
+
+# A process waits for the frozen filesystem, and survives SIGKILL meanwhile.
+frozen_filesystem() {
+	on_leader 'fsfreeze --freeze /srv/data; systemd-run --collect -p Type=exec -p WorkingDirectory=/srv/data touch blocked'
+	lab_on_exit thaw "$HOST"
+	on_leader 'ringfence move data'
+	expect_move app
+	await_standby
+}
+
+# The unmount is retried throughout the second writeback, because a loop device keeps writing.
+slow_writeback() {
+	on_leader 'truncate -s 4M /srv/data/image
+		loop=$(losetup --find --show /srv/data/image)
+		systemd-run -u writer -p Type=exec -p StandardInput=file:$loop \
+			sh -c "while head -c 4M /dev/urandom >$loop; do sleep 0.3; done"
+		losetup --detach $loop
+		tc qdisc add dev eth1 root tbf rate 16mbit burst 64k latency 400ms
+		ringfence move data
+		tc qdisc delete dev eth1 root
+		systemctl stop writer || :'
+	expect_output 'mount.service was not clean .*busy'
+	expect_move app
+}
+
+has_stop_processes() {
+	[ "$(on "$HOST" pgrep -cx -r RSD ringfence-stop)" = "$1" ]
+}
+
+# The daemon must not wait for the 20 s after which it replaces a silent process.
+killed_stop_process() {
+	start_held_move
+	must 30 "each volume has a stop process" has_stop_processes 2
+	on_leader 'pids=$(pgrep -x ringfence-stop); kill -KILL $pids; for pid in $pids; do while [ -e /proc/$pid ]; do sleep 0.1; done; done'
+	must 10 "the stop processes are replaced" has_stop_processes 2
+	on_leader 'rm /run/hold'
+	expect_move_status 0
+	expect_move app
+}
+
+# The command asks for the result only after its host has been elected again.
+paused_standby() {
+	start_held_move
+	expect_exit 0 on "$OTHER" ringfence pause
+	on_leader 'kill -STOP $(cat /run/move.pid); rm /run/stopping /run/hold'
+	must 60 "the leader runs the service again" status_says "$HOST" '^data runs on'
+	on_leader 'kill -CONT $(cat /run/move.pid)'
+	expect_move_status 75
+	expect_log app
+	expect_exit 0 on "$OTHER" ringfence resume
+}
+
+lab_needs tc fsfreeze
+LAB_MIB=64 hosts_begin --volume wal --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+install_units "$OTHER"
+install_units "$HOST"
+[ $# != 0 ] || set -- paused_standby killed_stop_process frozen_filesystem slow_writeback shutdown
+for step; do
+	begin_round
+	$step
+	say "$SECONDS s: $step"
+done
