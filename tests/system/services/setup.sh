@@ -223,6 +223,23 @@ assert struct.unpack(">IIQ", stream.read(16))[1] == errno.ESHUTDOWN'
 	runs_on "$HOST"
 }
 
+# doctor reports the scripts of another release until the setup is repeated.
+scripts_of_another_release() {
+	on "$HOST" python3 -c 'import re
+path = "/etc/ringfence/steps/device"
+body, trailer = re.fullmatch(rb"(?s)(.*)(\n# By .*Checksum )\w+\n", open(path, "rb").read()).groups()
+body += b"# another release\n"
+crc = 0xffffffff
+for byte in body:
+    crc ^= byte
+    for _ in range(8):
+        crc = crc >> 1 ^ 0x82f63b78 * (crc & 1)
+open(path, "wb").write(body + trailer + b"%08x\n" % (crc ^ 0xffffffff))' || lab_fail "the script was not changed"
+	expect "doctor reports the script" grep -q '^WARN services' <(on "$HOST" ringfence doctor)
+	setup 0 '' "${app[@]}"
+	expect "the setup has ended the warning" eval '! on "$HOST" ringfence doctor | grep -q "^WARN services"'
+}
+
 removal() {
 	setup 0 '^keep' "${app[@]}"
 	expect "a missing gateway is reported" grep -q 'no default gateway' "$LAB/out"
@@ -263,7 +280,7 @@ for n in 1 2; do
 done
 before=$(files)
 for step in refusals outdated first_start moves server_restarts await_is_signalled slow_unmount_at_shutdown \
-	undelivered_write removal; do
+	undelivered_write scripts_of_another_release removal; do
 	$step
 	say "$SECONDS s: $step"
 done

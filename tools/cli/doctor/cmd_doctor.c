@@ -270,6 +270,8 @@ static int run_doctor_checks(int argc, char **argv)
 	doctor_check_firewall(&doctor);
 	worker_set_activity("selinux", "checking the labels of the mount points");
 	doctor_check_labels();
+	worker_set_activity("services", "reading the scripts of the services");
+	doctor_check_services();
 	worker_set_activity("host",
 			    "doctor was checking this host's kernel modules and watchdog");
 	doctor_check_host(&doctor);
