@@ -187,6 +187,7 @@ static int create_sealed_memfd(const char *name, const void *bytes, uint32_t n)
 struct job_fds {
 	const struct rf_hooks_call *call;
 	int out, status, lease, state, work;
+	bool is_state_unreadable;
 };
 
 static void dup_to_fd(int fd, int at)
@@ -221,7 +222,7 @@ static void run_event_process(void *arg)
 	signal(SIGXFSZ, SIG_DFL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	rf_hooks_event_main(rf_runner.setup, e->call);
+	rf_hooks_event_main(rf_runner.setup, e->call, e->is_state_unreadable);
 }
 
 /*
@@ -293,6 +294,7 @@ static int open_job_fds(struct hook_job *j, struct job_fds *e, const struct rf_h
 	fcntl(j->status_fd, F_SETFL, O_NONBLOCK);
 	*e = (struct job_fds){
 		.call = call,
+		.is_state_unreadable = k && k->is_unreadable,
 		.out = pipes[1],
 		.status = pipes[3],
 		.lease = pipes[4],

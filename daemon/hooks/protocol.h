@@ -146,7 +146,8 @@ __attribute__((noreturn)) void rf_hooks_runner_main(const struct rf_hooks_setup 
  * is unsafe or unreadable.
  */
 __attribute__((noreturn)) void rf_hooks_event_main(const struct rf_hooks_setup *setup,
-						   const struct rf_hooks_call *call);
+						   const struct rf_hooks_call *call,
+						   bool is_state_unreadable);
 
 struct rf_script_list {
 	char *paths; /* An argz(3) vector in the order of execution, which the caller frees. */

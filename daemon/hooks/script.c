@@ -21,7 +21,6 @@
 #include "daemon/lib/format/utf8.h"
 #include "protocol.h"
 #include "ringfence/error.h"
-#include "runner.h"
 
 #define EXIT_CANNOT_RUN 126
 
@@ -61,13 +60,12 @@ static void set_env_number(const char *name, uint64_t value)
  * A state that could not be decoded must not look empty. Its variable names a path below a
  * file, so every open fails with ENOTDIR. With an unset variable, cat would read stdin instead.
  */
-static void set_env_state_path(const char *name, int fd, uint32_t volume)
+static void set_env_state_path(const char *name, int fd, bool is_unreadable)
 {
 	char text[64];
 
 	snprintf(text, sizeof(text), "/proc/self/fd/%d%s", fd,
-		 rf_runner.volume_state[volume % RF_VOLUMES_MAX].is_unreadable ? "/unreadable"
-									       : "");
+		 is_unreadable ? "/unreadable" : "");
 	set_env_text(name, text);
 }
 
@@ -105,7 +103,7 @@ static void set_pool_environment(const struct rf_config *c, const char *name)
 }
 
 static void build_hook_environment(const struct rf_hooks_setup *setup,
-				   const struct rf_hooks_call *c)
+				   const struct rf_hooks_call *c, bool is_state_unreadable)
 {
 	clearenv();
 	setenv("PATH", RF_PROGRAM_PATH, 1);
@@ -131,8 +129,8 @@ static void build_hook_environment(const struct rf_hooks_setup *setup,
 	set_env_utf8("DESC", c->desc);
 	set_env_number("DEADLINE_MS", rf_hooks_get_timeout_ms(&setup->config, c));
 	set_env_number("LEASE_FD", RF_HOOKS_LEASE_FD);
-	set_env_state_path("STATE_FILE", RF_HOOKS_STATE_FD, c->volume);
-	set_env_state_path("WORK_FILE", RF_HOOKS_WORK_FD, c->volume);
+	set_env_state_path("STATE_FILE", RF_HOOKS_STATE_FD, is_state_unreadable);
+	set_env_state_path("WORK_FILE", RF_HOOKS_WORK_FD, is_state_unreadable);
 	set_env_number("SEQUENCE", c->sequence);
 	set_env_time("TIMESTAMP", c->unix_ns);
 	/*
@@ -239,7 +237,8 @@ static void kill_own_group(int sig)
 	kill(0, SIGKILL);
 }
 
-void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c)
+void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hooks_call *c,
+			 bool is_state_unreadable)
 {
 	char *health[] = {"/bin/sh", "-c", (char *)setup->config.health_command, NULL};
 	struct rf_script_list list = {0};
@@ -249,7 +248,7 @@ void rf_hooks_event_main(const struct rf_hooks_setup *setup, const struct rf_hoo
 	prctl(PR_SET_PDEATHSIG, SIGHUP);
 	if (chdir("/") < 0)
 		_exit(EXIT_CANNOT_RUN);
-	build_hook_environment(setup, c);
+	build_hook_environment(setup, c, is_state_unreadable);
 	/* The hook user may be unable to read the header of a script for other events. */
 	if (c && !c->is_health_check)
 		rf_hooks_list_call_scripts(&list, setup, c);
