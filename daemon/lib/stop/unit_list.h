@@ -17,11 +17,12 @@ struct rf_bound_unit {
 	char name[UNIT_NAME_BYTES], *path;
 	enum rf_unit_kind kind;
 	char **after; /* The units that stop only after this one. */
-	/* The next four members hold the result of the last query. */
+	/* The next five members hold the result of the last query. */
 	bool is_running, is_stopping, has_failed;
 	bool is_deactivating; /* The stop no longer waits for that of another unit. */
-	bool was_running;     /* Any query has found the unit running. */
-	bool is_requested;    /* The caller has requested the stop since the last query. */
+	uint32_t job_id;
+	bool was_running;  /* Any query has found the unit running. */
+	bool is_requested; /* The caller has requested the stop since the last query. */
 };
 
 struct rf_unit_list {

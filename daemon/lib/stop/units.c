@@ -208,6 +208,34 @@ void rf_units_stop_programs(struct rf_unit_stop *stop)
 	finish_unit_step(&s);
 }
 
+/*
+ * The services come last. A socket would stop as soon as the job of its service is cancelled,
+ * and cannot start while that service is still stopping (socket_start() in systemd's socket.c).
+ */
+static void cancel_stop_jobs(struct unit_step *s)
+{
+	for (int of_services = 0; of_services < 2; of_services++)
+		rf_each_unit (&s->list, u)
+			if (u->is_stopping && of_services == !!strstr(u->name, ".service"))
+				CALL_MANAGER(s, "CancelJob", "u", u->job_id);
+}
+
+void rf_units_undo_stop(const char *volume)
+{
+	struct unit_step s = {0};
+
+	if (rf_bus_connect(&s.bus, RF_BUS_DIRECT, CALL_TIMEOUT_MS) &&
+	    rf_unit_list_load(&s.list, s.bus, volume) && rf_unit_list_query(&s.list, s.bus)) {
+		cancel_stop_jobs(&s);
+		/* A start reaches no unit behind a target that has remained active. */
+		rf_each_unit (&s.list, u)
+			if (u->is_running && strstr(u->name, ".target"))
+				CALL_MANAGER(&s, "StartUnit", "ss", u->name, "replace");
+	}
+	rf_bus_close(&s.bus);
+	rf_unit_list_free(&s.list);
+}
+
 /* Returns a generated unit whose status text, in `text`, reports what blocks its stop. */
 static const struct rf_bound_unit *find_blocked_unit(const struct unit_step *s,
 						     char text[PATH_MAX])

@@ -36,5 +36,7 @@ void rf_units_stop_programs(struct rf_unit_stop *stop);
  * filesystem. Returns false if no such unit was active.
  */
 bool rf_units_stop_storage(struct rf_unit_stop *stop);
+/* Cancels an incomplete stop, and requests the start of the units that it has stopped. */
+void rf_units_undo_stop(const char *volume);
 
 #endif

@@ -351,9 +351,13 @@ static int run_hang_step(struct json_object *doc)
 
 static int restart_services(const char *volume)
 {
-	const int rc = lock_tested_volume(volume) ?: control_leader_targets("start", volume);
+	const int rc = lock_tested_volume(volume);
 
-	return rc ?: service_await_volume(volume, SERVICE_START_MS);
+	if (rc)
+		return rc;
+	rf_units_undo_stop(volume);
+	return control_leader_targets("start", volume)
+		       ?: service_await_volume(volume, SERVICE_START_MS);
 }
 
 /*
