@@ -51,6 +51,27 @@ void rf_units_hold(const char *volume)
 	}
 }
 
+bool rf_units_include_caller(const char *volume)
+{
+	struct rf_unit_list list = {0};
+	sd_bus_message *reply = NULL;
+	bool is_included = false;
+	sd_bus *bus = NULL;
+	const char *path;
+
+	if (rf_bus_connect(&bus, geteuid() ? RF_BUS_SYSTEM : RF_BUS_DIRECT, CALL_TIMEOUT_MS) &&
+	    rf_bus.call_method(bus, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
+			       "GetUnitByPID", NULL, &reply, "u", (uint32_t)getpid()) >= 0 &&
+	    rf_bus.message_read(reply, "o", &path) > 0 && rf_unit_list_load(&list, bus, volume))
+		rf_each_unit (&list, u)
+			is_included |= u->kind == RF_UNIT_PROGRAM && !strcmp(u->path, path);
+	if (reply)
+		rf_bus.message_unref(reply);
+	rf_unit_list_free(&list);
+	rf_bus_close(&bus);
+	return is_included;
+}
+
 /* Appends the first defect of each unit, if there is room for it. */
 static void record_defect(const struct unit_step *s, const char *unit, const char *cause)
 {

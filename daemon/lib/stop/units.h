@@ -7,6 +7,7 @@
 #ifndef RF_DAEMON_LIB_STOP_UNITS_H
 #define RF_DAEMON_LIB_STOP_UNITS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "daemon/lib/sys/service_list.h"
@@ -29,6 +30,8 @@ struct rf_unit_stop {
 
 /* Keeps the units of the volume from starting until the calling process exits. */
 void rf_units_hold(const char *volume);
+/* Returns true if the stop of a volume waits for the unit of the calling process. */
+bool rf_units_include_caller(const char *volume);
 /* Stops the programs. Returns when they have stopped, or shortly after they were killed. */
 void rf_units_stop_programs(struct rf_unit_stop *stop);
 /*

@@ -181,10 +181,10 @@ own_stop_timeout() {
 	expect_move
 }
 
-# The command waits for the stop of its own unit.
+# The stop waits for the unit, so the command must not wait for the stop.
 resignation_in_unit() {
-	start_bound_holder quitter -p TimeoutStopSec=2 -p 'ExecStop=ringfence resign vol0'
-	on_leader 'ringfence pause; systemctl stop quitter'
+	start_bound_holder quitter -p TimeoutStopSec=30 -p 'ExecStop=ringfence resign vol0' -p 'ExecStop=touch /run/resigned'
+	on_leader 'ringfence pause; systemctl stop quitter; test -e /run/resigned'
 	expect_move
 	expect_exit 0 on "$OTHER" ringfence resume
 }

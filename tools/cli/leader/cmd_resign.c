@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "daemon/lib/stop/units.h"
 #include "handover.h"
 #include "tools/cli/output.h"
 #include "tools/cli/node_arg.h"
@@ -50,9 +51,19 @@ static int send_leader_command(unsigned verb, const char *volume, uint32_t node)
 	return rc;
 }
 
+/* The stop waits for the volume's units, so a command in such a unit cannot wait for it. */
+static void avoid_waiting_for_own_unit(const char *volume)
+{
+	if ((timeout.is_given && !timeout.ms) || !rf_units_include_caller(volume))
+		return;
+	timeout = (struct handover_timeout){.is_given = true};
+	note("The command does not wait, because its own unit must stop first.");
+}
+
 static int run_resign(int argc, char **argv)
 {
 	(void)argc;
+	avoid_waiting_for_own_unit(argv[0]);
 	return send_leader_command(RF_CTL_RESIGN, argv[0], 0);
 }
 
@@ -115,6 +126,7 @@ static int run_handover(int argc, char **argv)
 	rc = handover_await_check(argv[0], &check);
 	if (!rc && check.obstacles)
 		note("Warning: The volume goes to %s.", check.text);
+	avoid_waiting_for_own_unit(argv[0]);
 	return target ? send_leader_command(RF_CTL_HANDOVER, argv[0], node)
 		      : hand_over_to_best_node(argv[0]);
 }
