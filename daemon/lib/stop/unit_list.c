@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/sys/service_parts.h"
 #include "unit_list.h"
 
 static struct rf_bound_unit *find_bound_unit(const struct rf_unit_list *l, const char *name)
@@ -63,6 +64,55 @@ static bool add_dependent_units(struct rf_unit_list *l, sd_bus *bus, unsigned in
 	return !o.has_failed;
 }
 
+struct mount_user_search {
+	struct rf_unit_list *list;
+	sd_bus *bus;
+	const char *volume;
+	bool has_failed;
+};
+
+/*
+ * RequiresMountsFor= and WorkingDirectory= only order a service after a mount that has no unit
+ * file (unit_add_mount_dependencies() in systemd's unit.c), so no stop propagates to it.
+ */
+static void add_services_after_mount(struct mount_user_search *q, const char *directory)
+{
+	char name[4 * sizeof(((struct service_part *)0)->directory) + sizeof(".mount")];
+	char *end = name, *path = NULL, **users;
+	struct rf_bus_object o = {.bus = q->bus};
+
+	/* A slash becomes a dash, and only the first character of the name cannot be a dot. */
+	rf_bus_escape_instance(name, directory + 1);
+	while ((end = strstr(end, "\\x2f"))) {
+		*end++ = '-';
+		memmove(end, end + 3, strlen(end + 3) + 1);
+	}
+	strcat(name, ".mount");
+	if (strlen(name) >= UNIT_NAME_BYTES ||
+	    rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", name, &path) < 0)
+		return;
+	o.path = path;
+	users = rf_bus_get_list(&o, "Unit.Before");
+	for (char **user = users; user && *user; user++)
+		if (!fnmatch("*.service", *user, 0))
+			o.has_failed |= !add_bound_unit(q->list, *user);
+	q->has_failed |= o.has_failed;
+	rf_bus_free_list(users);
+	free(path);
+}
+
+static void add_mount_users(const struct service *s, void *search)
+{
+	struct mount_user_search *q = search;
+	struct service_part part;
+
+	for (unsigned i = 0; i < s->files && !strcmp(s->volume, q->volume); i++) {
+		service_part_load(&s->file[i], &part);
+		if (part.kind == PART_FILESYSTEM)
+			add_services_after_mount(q, part.directory);
+	}
+}
+
 /* A drop-in belongs to a unit of the administrator, and any other unit file to a step. */
 static void classify_generated_units(const struct service *s, void *list)
 {
@@ -84,8 +134,11 @@ bool rf_unit_list_load(struct rf_unit_list *l, sd_bus *bus, const char *volume)
 {
 	char escaped[4 * RF_NAME_BYTES], target[UNIT_NAME_BYTES];
 	const char *instance[] = {volume, rf_bus_escape_instance(escaped, volume)};
-	bool is_complete = true;
+	struct mount_user_search search = {.list = l, .bus = bus, .volume = volume};
+	bool is_complete;
 
+	service_for_each(add_mount_users, &search);
+	is_complete = !search.has_failed;
 	for (unsigned i = 0; i < 2; i++) {
 		snprintf(target, sizeof(target), "ringfence-leader@%.231s.target", instance[i]);
 		is_complete &= add_bound_unit(l, target);

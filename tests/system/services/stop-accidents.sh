@@ -93,6 +93,14 @@ shutdown() {
 	host_on "$OTHER"
 }
 
+# No dependency of this unit leads to the leadership.
+mount_user() {
+	on_leader 'systemd-run -u user -p RequiresMountsFor=/srv/wal -p "ExecStop=record-stop user" sleep infinity
+		ringfence --json move data'
+	expect_output '"clean": *true'
+	expect_move 'app user'
+}
+
 # A frozen filesystem would outlive its container.
 thaw() {
 	on "$1" sh -c 'mountpoint -q /srv/data && fsfreeze --unfreeze /srv/data' 2>/dev/null
@@ -153,7 +161,7 @@ lab_needs tc fsfreeze
 LAB_MIB=64 hosts_begin --volume wal --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
 install_units "$OTHER"
 install_units "$HOST"
-[ $# != 0 ] || set -- paused_standby killed_stop_process frozen_filesystem slow_writeback shutdown
+[ $# != 0 ] || set -- paused_standby mount_user killed_stop_process frozen_filesystem slow_writeback shutdown
 for step; do
 	begin_round
 	$step
