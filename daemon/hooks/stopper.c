@@ -15,6 +15,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "daemon/lib/stop/thaw.h"
 #include "daemon/lib/stop/units.h"
 #include "daemon/lib/stop/writeback.h"
 #include "runner.h"
@@ -82,6 +83,7 @@ __attribute__((noreturn)) static void run_stopper(struct hook_stop_packet *q,
 
 	if (q->order.has_units) {
 		rf_units_hold(q->order.name);
+		rf_thaw_filesystems(q->order.name);
 		rf_units_stop_programs(&units);
 	}
 	do

@@ -103,16 +103,24 @@ mount_user() {
 
 # A frozen filesystem would outlive its container.
 thaw() {
-	on "$1" sh -c 'mountpoint -q /srv/data && fsfreeze --unfreeze /srv/data' 2>/dev/null
+	on "$1" sh -c 'mountpoint -q /srv/wal && fsfreeze --unfreeze /srv/wal' 2>/dev/null
 }
 
-# A process waits for the frozen filesystem, and survives SIGKILL meanwhile.
+# The service writes to the frozen filesystem when it stops.
 frozen_filesystem() {
-	on_leader 'fsfreeze --freeze /srv/data; systemd-run --collect -p Type=exec -p WorkingDirectory=/srv/data touch blocked'
 	lab_on_exit thaw "$HOST"
-	on_leader 'ringfence move data'
+	on_leader 'fsfreeze --freeze /srv/wal; ringfence --json move data'
+	expect_output '"clean": *true'
 	expect_move app
-	await_standby
+}
+
+# The daemon takes no part in this stop. Without a thaw, the filesystem would outlive its mount.
+frozen_unmount() {
+	lab_on_exit thaw "$HOST"
+	on_leader 'fsfreeze --freeze /srv/wal; systemctl stop --no-block ringfence-log.target'
+	must 30 "the filesystem is released" status_says "$HOST" 'service log: stopped'
+	on_leader 'systemctl start ringfence-log.target; echo restarted >>/srv/wal/log'
+	expect_log restarted
 }
 
 # The unmount is retried throughout the second writeback, because a loop device keeps writing.
@@ -161,7 +169,7 @@ lab_needs tc fsfreeze
 LAB_MIB=64 hosts_begin --volume wal --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
 install_units "$OTHER"
 install_units "$HOST"
-[ $# != 0 ] || set -- paused_standby mount_user killed_stop_process frozen_filesystem slow_writeback shutdown
+[ $# != 0 ] || set -- paused_standby mount_user killed_stop_process frozen_filesystem frozen_unmount slow_writeback shutdown
 for step; do
 	begin_round
 	$step
