@@ -337,6 +337,19 @@ static uint64_t strip_resume_suffix(char *name)
 	return serial;
 }
 
+/*
+ * Gives a data connection its serial number, and returns the reason for a refusal. A new client
+ * outdates the stored order, so an epoch that continues from a clean shutdown must no longer
+ * survive a crash. The next server would give the same number to another client.
+ */
+static enum rf_refusal number_connection(struct rf_export *e, uint64_t serial)
+{
+	if (!serial && e->owner.epoch == e->volume->synced_epoch &&
+	    !rf_restart_mark_unsynced(e->target, e->volume, &e->owner))
+		return RF_REFUSE_SYNC;
+	return rf_writer_init(e, serial) ? RF_REFUSE_NONE : RF_REFUSE_NAME;
+}
+
 struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 {
 	struct rf_export *e = calloc(1, sizeof(*e));
@@ -364,8 +377,8 @@ struct rf_export *rf_export_open(struct rf_target *t, const char *name)
 	}
 	e->owner = (struct rf_owner){e->conn.epoch, e->conn.incarnation, e->conn.node};
 	why = admit_export(t, e, device);
-	if (why == RF_REFUSE_NONE && e->conn.kind == RF_CONN_DATA && !rf_writer_init(e, serial))
-		why = RF_REFUSE_NAME;
+	if (why == RF_REFUSE_NONE && e->conn.kind == RF_CONN_DATA)
+		why = number_connection(e, serial);
 	if (why != RF_REFUSE_NONE) {
 		log_rejected_open(t, e, why);
 		free(e);

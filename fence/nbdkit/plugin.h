@@ -117,8 +117,8 @@ struct rf_device {
 	uint64_t offset_bytes, bytes;
 	struct rf_sync sync;
 	/*
-	 * The highest serial number of a connection that has written to the device, or 0 if no
-	 * connection has written.
+	 * The highest serial number of a connection that has written to the device. Connections
+	 * with lower numbers cannot write.
 	 */
 	atomic_ullong newest_writer;
 };
@@ -187,7 +187,7 @@ struct rf_volume {
 	struct rf_write_loss write_loss;
 	atomic_ullong admitted, switches, closes, last_switch_us;
 	atomic_uint connections;
-	/* The serial number of the first connection of the newest client, or 0. */
+	/* The serial number of the first connection of the newest client. */
 	atomic_ullong newest_client;
 	struct rf_reject_counters refused;
 };
@@ -324,6 +324,11 @@ void rf_cache_init(struct rf_cache *cache);
 /* Drop the page cache if it may be stale for this epoch. Call this before each request. */
 void rf_cache_validate(struct rf_volume *v, uint64_t epoch);
 
+/*
+ * Numbers the following clients after `newest_client`, or after a random number if that is 0.
+ * No earlier client can write until the caller restores the writer of a device.
+ */
+void rf_writer_start_order(struct rf_volume *v, uint64_t newest_client);
 /*
  * Numbers a connection. `serial` is the number that a reconnecting client requests, or 0 for a
  * new client. Returns false if the number belongs to no client of the volume.

@@ -11,6 +11,7 @@
  * A client that reconnects with RF_CONN_RESUME keeps its place in that order, also across a
  * restart of the server. Otherwise its repeated writes would replace those of a later client.
  */
+#include <sodium.h>
 #include <time.h>
 
 #include "plugin.h"
@@ -24,6 +25,19 @@
 
 /* Each client gets this many serial numbers, one for each of its connections. */
 #define SERIALS_PER_CLIENT (1ull << 28)
+
+void rf_writer_start_order(struct rf_volume *v, uint64_t newest_client)
+{
+	if (!newest_client) {
+		/* No client of a lost order may match a client of the new one. */
+		randombytes_buf(&newest_client, sizeof(newest_client));
+		newest_client = newest_client / 2 / SERIALS_PER_CLIENT * SERIALS_PER_CLIENT;
+	}
+	atomic_store(&v->newest_client, newest_client);
+	for (uint32_t i = 0; i < v->devices; i++)
+		atomic_store(&v->device[i].newest_writer,
+			     newest_client + SERIALS_PER_CLIENT - 1);
+}
 
 bool rf_writer_init(struct rf_export *e, uint64_t serial)
 {

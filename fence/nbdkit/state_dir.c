@@ -193,29 +193,34 @@ int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
 	return rc;
 }
 
+/* Reads a serial number. Returns false unless the file has a complete line with one. */
+static bool read_serial(FILE *f, unsigned long long *serial)
+{
+	return fscanf(f, "%llx", serial) == 1 && fgetc(f) == '\n';
+}
+
 int rf_state_dir_load_writers(const struct rf_target *t, struct rf_volume *v)
 {
 	char path[RF_STATE_DIR_PATH_BYTES];
-	unsigned long long client = 0, writer;
+	unsigned long long serial = 0;
 	struct rf_owner ignored;
 	bool is_valid;
 	int error;
 	FILE *f;
 
+	rf_writer_start_order(v, 0);
 	if (!rf_state_dir_get_path(t, v, RF_STATE_DIR_WRITERS, path))
 		return t->state_dir ? -ENAMETOOLONG : 0;
 	f = fopen(path, "re");
 	if (!f)
 		return errno == ENOENT ? 0 : -errno;
 	is_valid = parse_state_record(f, RF_STATE_DIR_WRITERS, &ignored, &error) == 1 &&
-		   fscanf(f, "%llx", &client) == 1;
-	atomic_store(&v->newest_client, client);
-	/* A device that was added to the volume has no line. */
-	for (uint32_t i = 0; is_valid && i < v->devices && !feof(f); i++)
-		if (fscanf(f, "%llx", &writer) == 1)
-			atomic_store(&v->device[i].newest_writer, writer);
-		else
-			is_valid = feof(f);
+		   read_serial(f, &serial);
+	rf_writer_start_order(v, serial);
+	/* A device that was added to the volume has no line. Only new clients can write to it.
+	 */
+	for (uint32_t i = 0; is_valid && i < v->devices && read_serial(f, &serial); i++)
+		atomic_store(&v->device[i].newest_writer, serial);
 	fclose(f);
 	return is_valid ? 0 : -EINVAL;
 }

@@ -59,8 +59,8 @@ int rf_state_dir_write(const struct rf_target *t, const struct rf_volume *v,
 int rf_state_dir_read(const struct rf_target *t, const struct rf_volume *v,
 		      enum rf_state_dir_file kind, struct rf_owner *o, int *error);
 /*
- * Restores the serial numbers of `v` from its `.writers` file. Returns 0, also if there is no
- * such file, or -errno.
+ * Restores the serial numbers of `v` from its `.writers` file. Without that file, no earlier
+ * client can write. Returns 0 or -errno.
  */
 int rf_state_dir_load_writers(const struct rf_target *t, struct rf_volume *v);
 

@@ -350,6 +350,71 @@ static void test_resume_needs_known_client(void **state)
 	nbd_close(first);
 }
 
+/* Closes a connection, and returns the serial number with which its client would resume. */
+static unsigned long long close_for_resume(struct nbd_handle *h)
+{
+	char *description = nbd_get_export_description(h);
+	unsigned long long serial;
+
+	assert_non_null(description);
+	serial = strtoull(strstr(description, RF_CONN_SERIAL) + strlen(RF_CONN_SERIAL), NULL,
+			  16);
+	free(description);
+	nbd_close(h);
+	return serial + 1;
+}
+
+static void assert_cannot_write(unsigned long long serial)
+{
+	struct nbd_handle *h = resume_connection(serial);
+
+	if (h)
+		assert_int_equal(write_block(h, 'o'), -1);
+	nbd_close(h);
+}
+
+/* A crash forgets the number of a client that has only connected. */
+static void test_new_client_outdates_stored_order(void **state)
+{
+	struct nbd_handle *idle;
+
+	(void)state;
+	start_with_state();
+	write_and_close(claim_and_connect(1));
+	stop_cleanly();
+	start_with_state();
+	idle = require_connection(open_data_connection(1));
+	lab_stop(&lab);
+	nbd_close(idle);
+	start_with_state();
+	assert_null(open_data_connection(1));
+}
+
+static void test_lost_order_admits_no_earlier_client(void **state)
+{
+	static const char *const damages[] = {"rm", "sed -i '$d'", "truncate -s -3"};
+	char command[400];
+
+	(void)state;
+	start_with_state();
+	nbd_close(claim_and_connect(1));
+	for (size_t i = 0; i < sizeof(damages) / sizeof(*damages); i++) {
+		const unsigned long long replaced =
+			close_for_resume(require_connection(open_data_connection(1)));
+
+		write_and_close(open_data_connection(1));
+		stop_cleanly();
+		snprintf(command, sizeof(command), "%s %s/state/*.writers", damages[i],
+			 lab.dir);
+		assert_int_equal(system(command), 0);
+		start_with_state();
+		for (int reader = 0; reader < 8; reader++)
+			nbd_close(require_connection(open_data_connection(1)));
+		assert_cannot_write(replaced);
+		write_and_close(open_data_connection(1));
+	}
+}
+
 /* A late write must not change a block that the next client has only read so far. */
 static void test_take_over_in_handshake(void **state)
 {
@@ -427,6 +492,8 @@ int main(void)
 		T(test_last_device_opens),
 		T(test_epoch_survives_only_clean_restart),
 		T(test_epoch_survives_upgrade),
+		T(test_new_client_outdates_stored_order),
+		T(test_lost_order_admits_no_earlier_client),
 		T(test_epoch_needs_record_to_resume),
 		T(test_superseded_epoch_ends),
 		TCP(test_late_write_is_refused),

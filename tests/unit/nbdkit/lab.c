@@ -459,6 +459,7 @@ struct nbd_handle *lab_open_name(struct lab *lab, const char *name)
 
 	assert_non_null(h);
 	assert_int_equal(nbd_set_strict_mode(h, 0), 0);
+	assert_int_equal(nbd_set_full_info(h, true), 0);
 	assert_int_equal(nbd_set_export_name(h, name), 0);
 	if (!nbd_connect_unix(h, lab->sock))
 		return h;
