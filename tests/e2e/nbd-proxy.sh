@@ -75,6 +75,14 @@ start_proxy a
 expect_exit 78 "${proxy[@]}" vol0 "$LAB/a.proxy"
 expect "only the owner may connect" [ "$(stat -c %a "$LAB/a.proxy")" = 600 ]
 
+# A proxy that stops leaves the socket of its replacement alone.
+previous=$PROXY
+rm "$LAB/a.proxy"
+start_proxy a
+kill -TERM "$previous"
+expect "the previous proxy exits" wait "$previous"
+expect "the socket of the new proxy remains" test -S "$LAB/a.proxy"
+
 connect a old
 expect "the first client writes" writes old one
 tool 1 nbd-name --key-file "$LAB/key" vol0 >"$LAB/name" || lab_fail "no export name"

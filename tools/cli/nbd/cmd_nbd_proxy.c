@@ -60,35 +60,33 @@ static int find_server(struct upstream *u)
 		    u->volume, u->volume);
 }
 
-/* Returns true if `address` is a socket that a terminated process has left behind. */
-static bool is_stale_socket(const struct sockaddr_un *address)
+/* Removes `path` if it is a socket on which no process listens. */
+static void remove_stale_socket(const char *path)
 {
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	struct stat st;
-	bool is_stale;
 	int fd;
 
-	if (lstat(address->sun_path, &st) || !S_ISSOCK(st.st_mode))
-		return false;
+	if (lstat(path, &st) || !S_ISSOCK(st.st_mode))
+		return;
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
 	/* A datagram socket gets EPROTOTYPE from a live listener, and creates no connection. */
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	is_stale = connect(fd, (const struct sockaddr *)address, sizeof(*address)) &&
-		   errno == ECONNREFUSED;
+	if (connect(fd, (struct sockaddr *)&address, sizeof(address)) && errno == ECONNREFUSED)
+		unlink(path);
 	close(fd);
-	return is_stale;
 }
 
 /* Checks that the socket can be created, and removes a stale one. Returns an exit code. */
 static int prepare_path(const char *path)
 {
-	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	struct sockaddr_un address;
 	struct stat st;
 
 	if (!*path || strlen(path) + sizeof("~") > sizeof(address.sun_path))
 		return fail(RF_EXIT_BAD_VALUE, "%s: Invalid socket path. Use 1 to %zu bytes.",
 			    path, sizeof(address.sun_path) - sizeof("~"));
-	strcpy(address.sun_path, path);
-	if (is_stale_socket(&address))
-		unlink(path);
+	remove_stale_socket(path);
 	if (!lstat(path, &st))
 		return fail(RF_EXIT_CONFIG,
 			    "%s: The path exists and is not an unused socket. Stop its owner, "
@@ -107,8 +105,7 @@ static int listen_at(const char *path)
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s~", path);
-	if (is_stale_socket(&address))
-		unlink(address.sun_path);
+	remove_stale_socket(address.sun_path);
 	umask(0177);
 	if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof(address)) ||
 	    listen(fd, SOMAXCONN) || rename(address.sun_path, path))
@@ -179,8 +176,8 @@ static int serve_clients(struct upstream *u, const char *path)
 		else
 			start_forwarder(u, path, listener, client);
 	}
-	unlink(path);
 	close(listener);
+	remove_stale_socket(path);
 	/* Because SIGCHLD is ignored, this call returns when all children have exited
 	 * (wait(2)). */
 	wait(NULL);
