@@ -19,6 +19,8 @@ answer() { # KEY COMMAND...
 	"$LAB_ROOT/tests/lib/terminal" 'see [y/N]' "key $1"$'\n' -- "$LAB_BIN/ringfence" "${@:2}" | sed -n 1p
 }
 
+superblocks() { rf --json dump --record superblock "$1" | sed -n 's/.*"offset_bytes": \([0-9]*\).*/\1/p'; }
+
 format=(format --cluster lab --nodes 3 --volume vol0 --profile fast)
 
 say "format protects data without a signature, wherever the area is"
@@ -41,7 +43,7 @@ refused 64 'Add --yes' "$area" rf --json "${format[@]}" "$area"
 expect "format ignores a no" [ "$(answer n "${format[@]}" "$area")" = 1 ]
 expect_exit 2 rf probe "$area"
 expect "format ignores a yes" [ "$(answer y "${format[@]}" "$area")" = 0 ]
-for offset in $(rf --json dump --record superblock "$area" | sed -n 's/.*"offset_bytes": \([0-9]*\).*/\1/p'); do
+for offset in $(superblocks "$area"); do
 	copy_record /dev/zero 0 "$area" $((offset / 4096))
 done
 expect_exit 2 rf probe "$area"
@@ -56,8 +58,21 @@ expect_exit 0 rf "${format[@]}" --yes --force "$LAB_DEV"
 larger=("${format[@]}" --history 1024 --yes --force "$LAB_DEV")
 refused 107 'data at byte 1048576.*ringfence wipe' "$LAB_DEV" rf "${larger[@]}"
 refused 107 'ringfence wipe' "$LAB_DEV" rf "${format[@]}" --reserve end --yes --force "$LAB_DEV"
+refused 107 'ringfence wipe' "$LAB_DEV" rf "${format[@]}" --reserve whole --yes --force "$LAB_DEV"
 expect_exit 0 rf wipe --yes "$LAB_DEV"
 expect_exit 0 rf "${larger[@]}"
+
+say "a smaller area does not shift the volume, and a corrupt area still protects it"
+write_bytes "$LAB_DEV" $((8 << 20)) volume-data
+refused 107 'data at byte 8388608.*ringfence wipe' "$LAB_DEV" rf "${format[@]}" --yes --force "$LAB_DEV"
+lab_disk corrupt 32
+expect_exit 0 rf "${format[@]}" --yes "$LAB_DEV"
+write_bytes "$LAB_DEV" $((1 << 20)) volume-data
+for offset in $(superblocks "$LAB_DEV"); do
+	write_bytes "$LAB_DEV" $((offset + 100)) rot
+done
+refused 107 'volume of the corrupt area' "$LAB_DEV" rf "${format[@]}" --history 1024 --yes --force "$LAB_DEV"
+expect_exit 0 rf "${format[@]}" --yes --force "$LAB_DEV"
 
 say "repair, wipe and change ask before they write"
 expect_exit 0 rf repair "$area"

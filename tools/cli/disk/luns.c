@@ -19,8 +19,6 @@
 #include "luns.h"
 #include "tools/common/tool.h"
 
-/* The length of the blank check at each end of a device, unless the area is longer. */
-#define BLANK_BYTES (64ull << 20)
 /* No state record with its payload is longer. */
 #define STATE_BYTES_MAX (2u * RF_STRIDE_MAX)
 /* The longest path that fits into a line of the configuration together with its key. */
@@ -206,13 +204,13 @@ static int search_range(const struct disk *d, struct data_search *s, uint64_t en
  */
 static int search_ends(const struct disk *d, struct data_search *s, uint64_t area_bytes)
 {
-	const uint64_t head = MIN(d->size_bytes, MAX(BLANK_BYTES, area_bytes));
+	const uint64_t head = MIN(d->size_bytes, MAX(LUN_BLANK_BYTES, area_bytes));
 	const int rc = search_range(d, s, head);
 
 	if (rc || s->at < head)
 		return rc;
-	if (head + BLANK_BYTES + DISK_READ_MAX < d->size_bytes)
-		s->at = (d->size_bytes - BLANK_BYTES) / DISK_READ_MAX * DISK_READ_MAX;
+	if (head + LUN_BLANK_BYTES + DISK_READ_MAX < d->size_bytes)
+		s->at = (d->size_bytes - LUN_BLANK_BYTES) / DISK_READ_MAX * DISK_READ_MAX;
 	return search_range(d, s, d->size_bytes);
 }
 
@@ -236,7 +234,8 @@ int lun_check_area_blank(const struct disk *d, const struct lun_area *area, cons
 	return fail(
 		RF_EXIT_UNSAFE,
 		"%s: Refusing to overwrite: The device contains data at byte %" PRIu64
-		", in the space for the quorum area. Encrypted data and some databases have "
+		", in the space that the new quorum area affects. Encrypted data and some "
+		"databases have "
 		"no signature. Nothing was written. If you no longer need that data, use %s.",
 		d->path, s.at, option);
 }

@@ -7,6 +7,9 @@
 #include "daemon/lib/config/config.h"
 #include "tools/cli/disk/disk.h"
 
+/* The length of the blank check at each end of a device, unless the area is longer. */
+#define LUN_BLANK_BYTES (64ull << 20)
+
 struct lun {
 	struct disk disk; /* The open device. Messages use the name that the user has given. */
 	/* The name for the configuration. If the device has a WWID, it is valid on every host.

@@ -11,6 +11,8 @@
 #include "tools/cli/disk/disk.h"
 #include "tools/common/tool.h"
 
+/* A volume that follows an area begins at a multiple of this size. */
+#define DATA_ALIGN_BYTES (1ull << 20)
 #define FORMAT_HISTORY_DEFAULT 64u
 /* A pool gets spare node IDs, because `ringfence change` cannot add any later. */
 #define FORMAT_POOL_NODES_DEFAULT 16u

@@ -16,7 +16,6 @@
 #include "tools/cli/outages.h"
 #include "tools/cli/names.h"
 
-#define DATA_ALIGN_BYTES (1ull << 20)
 #define MEASURE_READS 64u
 #define MEASURE_ROUNDS 3u
 

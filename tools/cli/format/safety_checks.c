@@ -321,26 +321,56 @@ int format_check_device(const struct disk *d, struct format_overrides overrides,
 		  ?: refuse_device(d, &data, "overwrite this device");
 }
 
-/*
- * Fails if the new area would extend into the data of a volume of the existing area. --force
- * is needed to replace any area, so it does not imply that this data may be overwritten too.
- */
-static int check_volume_data_spared(const struct disk *d, const struct lun_area *area)
+/* Fails if the area overlaps data in the range from `offset` to `end`. Returns an exit code. */
+static int check_overlap_blank(const struct disk *d, const struct lun_area *area,
+			       uint64_t offset, uint64_t end, const char *advice)
 {
-	uint64_t offset = 0, bytes = 0, from, to;
+	const uint64_t from = MAX(offset, area->offset_bytes);
+	const uint64_t to = MIN(end, area->offset_bytes + area->bytes);
 
+	return from < to ? lun_check_area_blank(d, &(struct lun_area){from, to - from, false},
+						advice)
+			 : 0;
+}
+
+/*
+ * Fails if the new area would destroy the data of a volume of the existing area. --force is
+ * needed to replace any area, so it does not imply that this data may be lost too.
+ */
+static int check_volume_data_spared(const struct format_plan *p, unsigned i,
+				    const struct lun_area *area)
+{
+	static const char advice[] =
+		"`ringfence wipe` first. It belongs to the volume of the existing "
+		"area. To keep it, give the new area the same size and place";
+	const struct disk *d = &p->disk[i];
+	uint64_t offset = 0, bytes = 0;
+
+	/* The size of a corrupt area is unknown, so a volume can begin at the first boundary.
+	 */
+	if (d->found == FOUND_DAMAGED && !d->base_bytes)
+		return check_overlap_blank(
+			d, area, DATA_ALIGN_BYTES, d->size_bytes,
+			"`blkdiscard -z` on that space. It may belong to the volume of the "
+			"corrupt "
+			"area. To keep it, give the new area the same size and place");
 	if ((d->found != FOUND_GOOD && d->found != FOUND_COPY) ||
 	    d->super.place == RF_PLACE_WHOLE)
 		return 0;
 	format_get_data_range(&d->super, d->size_bytes, d->base_bytes, &offset, &bytes);
-	from = MAX(offset, area->offset_bytes);
-	to = MIN(offset + bytes, area->offset_bytes + area->bytes);
-	if (from >= to)
-		return 0;
-	return lun_check_area_blank(
-		d, &(struct lun_area){from, to - from, false},
-		"`ringfence wipe` first. It belongs to the volume of the existing "
-		"area. To keep it, give the new area the same size and place");
+	/*
+	 * A volume that begins elsewhere looks empty, and a dedicated disk is later written
+	 * anywhere. The start of the old volume must therefore be blank too.
+	 */
+	if (!d->super.disk_index && (i || area->is_whole || p->data_offset_bytes != offset)) {
+		const int rc = check_overlap_blank(
+			d, &(struct lun_area){offset, LUN_BLANK_BYTES, false}, offset,
+			MIN(offset + bytes, d->size_bytes), advice);
+
+		if (rc)
+			return rc;
+	}
+	return check_overlap_blank(d, area, offset, offset + bytes, advice);
 }
 
 int format_check_blank(const struct format_plan *p, unsigned i, uint8_t place)
@@ -352,6 +382,6 @@ int format_check_blank(const struct format_plan *p, unsigned i, uint8_t place)
 				      place == RF_PLACE_WHOLE};
 
 	return p->overrides.data
-		       ? check_volume_data_spared(&p->disk[i], &area)
+		       ? check_volume_data_spared(p, i, &area)
 		       : lun_check_area_blank(&p->disk[i], &area, get_overwrite_option());
 }
