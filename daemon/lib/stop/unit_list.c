@@ -1,12 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Follows the dependencies that propagate a stop (systemd.unit(5)). See unit_list.h. */
+#include <fcntl.h>
 #include <fnmatch.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "daemon/lib/sys/service_parts.h"
 #include "unit_list.h"
+
+#define MOUNT_NOTICE_MS 2000
+#define MOUNT_POLL_MS 20
 
 static struct rf_bound_unit *find_bound_unit(const struct rf_unit_list *l, const char *name)
 {
@@ -72,12 +78,32 @@ struct mount_user_search {
 };
 
 /*
+ * systemd reads the mount table at most five times per second (mount_enumerate() in its
+ * mount.c), and orders no service after a mount that it has not seen yet.
+ */
+static void await_mount_unit(struct rf_bus_object *mount, const char *directory)
+{
+	char state[PATH_MAX];
+	struct statx st;
+
+	if (statx(AT_FDCWD, directory, AT_STATX_DONT_SYNC, 0, &st) ||
+	    !(st.stx_attributes & STATX_ATTR_MOUNT_ROOT))
+		return;
+	for (int ms = 0; ms < MOUNT_NOTICE_MS; ms += MOUNT_POLL_MS) {
+		if (!strcmp(rf_bus_get_text(mount, "Unit.LoadState", state), "loaded") ||
+		    mount->has_failed)
+			return;
+		poll(NULL, 0, MOUNT_POLL_MS);
+	}
+}
+
+/*
  * RequiresMountsFor= and WorkingDirectory= only order a service after a mount that has no unit
  * file (unit_add_mount_dependencies() in systemd's unit.c), so no stop propagates to it.
  */
 static void add_services_after_mount(struct mount_user_search *q, const char *directory)
 {
-	char name[4 * sizeof(((struct service_part *)0)->directory) + sizeof(".mount")];
+	char name[4 * PATH_MAX + sizeof(".mount")];
 	char *end = name, *path = NULL, **users;
 	struct rf_bus_object o = {.bus = q->bus};
 
@@ -92,6 +118,7 @@ static void add_services_after_mount(struct mount_user_search *q, const char *di
 	    rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", name, &path) < 0)
 		return;
 	o.path = path;
+	await_mount_unit(&o, directory);
 	users = rf_bus_get_list(&o, "Unit.Before");
 	for (char **user = users; user && *user; user++)
 		if (!fnmatch("*.service", *user, 0))
@@ -105,11 +132,12 @@ static void add_mount_users(const struct service *s, void *search)
 {
 	struct mount_user_search *q = search;
 	struct service_part part;
+	char directory[PATH_MAX];
 
 	for (unsigned i = 0; i < s->files && !strcmp(s->volume, q->volume); i++) {
 		service_part_load(&s->file[i], &part);
-		if (part.kind == PART_FILESYSTEM)
-			add_services_after_mount(q, part.directory);
+		if (part.kind == PART_FILESYSTEM && realpath(part.directory, directory))
+			add_services_after_mount(q, directory);
 	}
 }
 
