@@ -323,6 +323,7 @@ const struct rf_control_ops rf_control_backend_ops = {
 	.get_obstacles = rf_handover_get_obstacles,
 	.get_stop_result = backend_get_stop_result,
 	.move = backend_move,
+	.leave = rf_stop_leave,
 	.status = backend_send_status,
 	.admin = backend_handle_admin,
 	.on_quiet = rf_events_on_control_quiet,

@@ -168,6 +168,20 @@ static void serve_move(struct rf_control *c, struct client *k, const struct rf_c
 	rf_client_send_done(k, code, "%s", text);
 }
 
+static void serve_leave(struct rf_control *c, struct client *k)
+{
+	rf_client_send_done(k, c->ops.leave ? c->ops.leave(c->ops.ctx) : RF_EXIT_YES, "%s", "");
+}
+
+static void serve_run_or_session(struct rf_control *c, struct client *k,
+				 const struct rf_ctl_request *q)
+{
+	if (q->verb == RF_CTL_SESSION && q->node == RF_CTL_SESSION_REATTACH)
+		rf_client_reattach_session(c, k, q);
+	else
+		serve_run(c, k, q);
+}
+
 static void serve_pause(struct rf_control *c, struct client *k, const struct rf_ctl_request *q)
 {
 	int r = c->ops.admin(c->ops.ctx, q->verb, 0, 0);
@@ -314,12 +328,12 @@ void rf_request_serve(struct rf_control *c, struct client *k, const struct rf_ct
 	case RF_CTL_MOVE:
 		serve_move(c, k, q);
 		break;
+	case RF_CTL_LEAVE:
+		serve_leave(c, k);
+		break;
 	case RF_CTL_RUN:
 	case RF_CTL_SESSION:
-		if (q->verb == RF_CTL_SESSION && q->node == RF_CTL_SESSION_REATTACH)
-			rf_client_reattach_session(c, k, q);
-		else
-			serve_run(c, k, q);
+		serve_run_or_session(c, k, q);
 		break;
 	case RF_CTL_QUIET:
 		serve_quiet(c, k, q);

@@ -106,6 +106,8 @@ struct rf_control_ops {
 	/* Answer RF_CTL_MOVE. The callback is NULL while the daemon waits for its storage. */
 	uint32_t (*move)(void *ctx, uint32_t volume, const struct rf_ctl_request *request,
 			 char text[RF_CTL_TEXT_BYTES]);
+	/* Answer RF_CTL_LEAVE with an exit code. The callback is optional. */
+	uint32_t (*leave)(void *ctx);
 	/*
 	 * Send the reply to a status request, as a series of rows. `volume` selects the
 	 * content: a volume index for that volume, -1 for the complete status, or

@@ -56,6 +56,14 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	case RF_ADMIN_SHUTDOWN:
 		c->admin.is_leaving = true;
 		break;
+	case RF_ADMIN_LEAVE:
+		if (rf_super_is_pool(&c->super))
+			break;
+		c->admin.is_paused = true;
+		rf_each_volume (c, other)
+			if (rf_owns_epoch(other))
+				rf_stop_begin(c, other, RF_CAUSE_SHUTDOWN, 0);
+		break;
 	case RF_ADMIN_PRIORITY:
 		c->admin.priority = e->admin.node;
 		break;

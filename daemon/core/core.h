@@ -193,7 +193,9 @@ enum rf_admin {
 	RF_ADMIN_ADD_DEVICES = 12,
 	/* The kernel has completed all I/O of the earlier daemons (rule RESUME_OLD_IO). */
 	RF_ADMIN_OLD_IO_DONE = 13,
-	RF_ADMIN_LAST = 13,
+	/* Pause, and give up all volumes because the host shuts down. A pool ignores this. */
+	RF_ADMIN_LEAVE = 14,
+	RF_ADMIN_LAST = 14,
 };
 
 struct rf_event {

@@ -240,6 +240,23 @@ void rf_stop_end(struct daemon *d, uint32_t volume)
 	advance_stop_soon(s);
 }
 
+/*
+ * The caller is a generated unit. It does not wait for the other units here, because one of
+ * them may be ordered to stop after it.
+ */
+uint32_t rf_stop_leave(void *daemon)
+{
+	struct daemon *d = daemon;
+	uint32_t code = RF_EXIT_YES;
+
+	rf_dispatch_to_all_areas(
+		d, &(struct rf_event){.kind = RF_EV_ADMIN, .admin.verb = RF_ADMIN_LEAVE});
+	for (const struct rf_volume_stop *s = d->stop; s < d->stop + d->config.volumes; s++)
+		if (s->step == STEP_BEGIN || (s->step && (s->awaits_hook || s->awaits_clients)))
+			code = RF_EXIT_TIMED_OUT;
+	return code;
+}
+
 void rf_stop_on_clients_stopped(struct daemon *d, uint32_t volume)
 {
 	d->stop[volume].awaits_clients = false;

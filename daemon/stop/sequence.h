@@ -23,6 +23,8 @@ int rf_stop_init(struct daemon *daemon);
 void rf_stop_start(struct daemon *daemon, uint32_t volume, uint64_t epoch);
 /* Ends the stop, if there is one, because the gate is closing. */
 void rf_stop_end(struct daemon *daemon, uint32_t volume);
+/* This is the callback rf_control_ops.leave. See RF_CTL_LEAVE. */
+uint32_t rf_stop_leave(void *daemon);
 
 void rf_stop_on_clients_stopped(struct daemon *daemon, uint32_t volume);
 void rf_stop_on_hook_done(struct daemon *daemon, uint32_t volume, uint64_t epoch,

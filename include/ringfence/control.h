@@ -166,7 +166,12 @@ enum rf_ctl_verb {
 	 * failed.
 	 */
 	RF_CTL_MOVE = 28,
-	RF_CTL_VERB_LAST = 28,
+	/*
+	 * Begins the orderly stop of all volumes, but not of pools, as the host shuts down. The
+	 * daemon replies at once, with RF_EXIT_TIMED_OUT while a script or a client still runs.
+	 */
+	RF_CTL_LEAVE = 29,
+	RF_CTL_VERB_LAST = 29,
 };
 
 /* The client provides storage, so it stops only after the writeback of an orderly stop. */

@@ -10,6 +10,7 @@
 #include "daemon/lib/stop/writeback.h"
 #include "daemon/lib/sys/program.h"
 #include "system_calls.h"
+#include "tools/common/control_client.h"
 #include "tools/common/tool.h"
 
 #define EXIT_NOT_RUN 127
@@ -67,6 +68,19 @@ static int check_unclaimed(const char *device)
 	return 0;
 }
 
+/* Returns true if the host shuts down, and a program of any volume has yet to stop. */
+static bool stop_shutdown_programs(void)
+{
+	const enum rf_shutdown_state state = rf_shutdown_query();
+	struct rf_ctl_request request;
+	char text[RF_CTL_TEXT_BYTES];
+
+	if (state != RF_SHUTDOWN_UNITS_STOPPED)
+		return state == RF_SHUTDOWN_HAS_UNITS;
+	return !control_init_request(&request, RF_CTL_LEAVE, "") &&
+	       control_query_text(&request, NULL, NULL, text) == RF_EXIT_TIMED_OUT;
+}
+
 int system_calls_run(int argc, char **argv)
 {
 	struct service_address address;
@@ -78,7 +92,7 @@ int system_calls_run(int argc, char **argv)
 	    service_address_parse(argv[1], &address))
 		return drop_address(&address, argv[1]);
 	if (argc == 1 && !strcmp(argv[0], "has-programs"))
-		return rf_shutdown_has_programs() ? RF_EXIT_YES : RF_EXIT_NO;
+		return stop_shutdown_programs() ? RF_EXIT_YES : RF_EXIT_NO;
 	if (argc > 1 && !strcmp(argv[0], "fsync"))
 		return flush_paths(fsync, argv + 1);
 	if (argc > 1 && !strcmp(argv[0], "syncfs"))

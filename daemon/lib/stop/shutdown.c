@@ -72,7 +72,7 @@ static bool load_shutdown_units(struct shutdown_query *q)
 	return rf_bus_list_units(q->bus, targets, true, add_leader_target, q) >= 0;
 }
 
-bool rf_shutdown_has_programs(void)
+enum rf_shutdown_state rf_shutdown_query(void)
 {
 	struct shutdown_query q = {0};
 	char *all[] = {"*", NULL};
@@ -89,5 +89,8 @@ bool rf_shutdown_has_programs(void)
 	rf_bus_close(&q.bus);
 	rf_bus_free_list(q.clients);
 	rf_unit_list_free(&q.list);
-	return q.has_program && q.is_advancing;
+	if (!is_loaded)
+		return RF_SHUTDOWN_NONE;
+	return q.has_program && q.is_advancing ? RF_SHUTDOWN_HAS_UNITS
+					       : RF_SHUTDOWN_UNITS_STOPPED;
 }

@@ -2,19 +2,23 @@
 /*
  * During a shutdown of the host, systemd stops the units before the daemon begins its orderly
  * stop. A program that is ordered only after the daemon, the leadership or another volume of a
- * group would lose the storage that it uses. The generated steps therefore wait for all
- * programs.
+ * group would lose the storage that it uses. The generated steps therefore wait for all such
+ * units. They then request the orderly stop with RF_CTL_LEAVE, and wait for its other programs.
  */
 #ifndef RF_DAEMON_LIB_STOP_SHUTDOWN_H
 #define RF_DAEMON_LIB_STOP_SHUTDOWN_H
 
-#include <stdbool.h>
+enum rf_shutdown_state {
+	/* This includes a failed query, because the caller must still write its caches back. */
+	RF_SHUTDOWN_NONE,
+	/*
+	 * A unit with a program of any volume has yet to stop. One that is ordered to stop
+	 * after a generated step does not count.
+	 */
+	RF_SHUTDOWN_HAS_UNITS,
+	RF_SHUTDOWN_UNITS_STOPPED,
+};
 
-/*
- * Returns true if the host shuts down, and a program of any volume has yet to stop. A program
- * that is ordered to stop after a generated step does not count. Without a reply from systemd,
- * the result is false, because the caller must still write its caches back.
- */
-bool rf_shutdown_has_programs(void);
+enum rf_shutdown_state rf_shutdown_query(void);
 
 #endif

@@ -139,7 +139,8 @@ void client_admin(struct machine *m, const struct rf_event *e)
 	static const uint32_t verbs[] = {
 		[RF_ADMIN_RESIGN] = RF_CTL_RESIGN,       [RF_ADMIN_HANDOVER] = RF_CTL_HANDOVER,
 		[RF_ADMIN_PAUSE] = RF_CTL_PAUSE,         [RF_ADMIN_RESUME] = RF_CTL_RESUME,
-		[RF_ADMIN_STATE_PUT] = RF_CTL_STATE_PUT, [RF_ADMIN_EVICT] = RF_CTL_EVICT};
+		[RF_ADMIN_STATE_PUT] = RF_CTL_STATE_PUT, [RF_ADMIN_EVICT] = RF_CTL_EVICT,
+		[RF_ADMIN_LEAVE] = RF_CTL_LEAVE};
 	struct client *c;
 
 	if (e->admin.verb == RF_ADMIN_SHUTDOWN) {

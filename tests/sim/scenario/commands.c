@@ -623,7 +623,7 @@ static const struct {
 } operations[] = {
 	{"resign", RF_ADMIN_RESIGN},     {"handover", RF_ADMIN_HANDOVER},
 	{"admin-pause", RF_ADMIN_PAUSE}, {"admin-resume", RF_ADMIN_RESUME},
-	{"shutdown", RF_ADMIN_SHUTDOWN},
+	{"shutdown", RF_ADMIN_SHUTDOWN}, {"leave", RF_ADMIN_LEAVE},
 };
 
 static const struct {

@@ -77,8 +77,15 @@ expect_move_status() {
 }
 
 # The unit "own" depends only on the leadership, and "client" only on the daemon. The first takes longer
-# than the cutoff unit waits by itself. The unit "below" can stop only after the unmount.
+# than the cutoff unit waits by itself. The unit "below" can stop only after the unmount. The script
+# must find both volumes and the address.
 shutdown() {
+	on "$HOST" sh -c 'mkdir -p /etc/ringfence/hooks.d/vol0; cd /etc/ringfence/hooks.d/vol0; cat >save; chmod +x save' <<-'END'
+		#!/bin/sh
+		# ringfence-events: pre-demote
+		sleep 2
+		mountpoint -q /srv/data && record-stop "hook-$RINGFENCE_REASON"
+	END
 	on_leader 'bound="-p BindsTo=ringfence-leader@vol0.target -p After=ringfence-leader@vol0.target"
 		systemd-run -u own $bound -p "ExecStop=sh -c \"sleep 25; record-stop own\"" sleep infinity
 		systemd-run -u client -p After=ringfenced.service -p "ExecStop=sh -c \"sleep 28; record-stop client\"" \
@@ -89,8 +96,9 @@ shutdown() {
 	on "$HOST" systemctl reboot 2>/dev/null
 	must 120 "host $HOST goes down" lab_has_exited "${MACHINE_PID[$HOST]}"
 	host_off "$HOST"
-	expect_move 'app client own'
+	expect_move 'app client hook-shutdown own'
 	host_on "$OTHER"
+	expect_exit 0 on "$OTHER" rm /etc/ringfence/hooks.d/vol0/save
 }
 
 # No dependency of this unit leads to the leadership.
