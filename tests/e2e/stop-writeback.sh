@@ -18,7 +18,7 @@ LAB_AREA=$LAB_DEV
 lab_format "$LAB_AREA" --quorum survivors --reserve whole --profile san
 
 # The event demote follows the closing of the gate, and precedes any other flush.
-mkdir "$LAB/hooks" "$LAB/mnt"
+mkdir "$LAB"/{hooks,mnt,inner}
 cat >"$LAB/hooks/10-copy" <<END
 #!/bin/sh
 # ringfence-events: demote
@@ -47,8 +47,15 @@ survives page-cache 'exec 3<>$device; echo $line >&3'
 survives namespace 'mount $device mnt; echo $line >mnt/file'
 survives hidden 'mount $device mnt; echo $line >mnt/file; mount -t tmpfs none mnt'
 survives lazy-unmount 'mount $device mnt; exec 3>mnt/file; umount -l mnt; echo $line >&3'
-survives loop-device 'mount $device mnt; truncate -s 8M mnt/image; mkfs.ext4 -q mnt/image; mkdir -p inner
-	mount -o loop mnt/image inner; echo $line >inner/file'
+
+# sysfs shows no usable path of the backing file in the last three cases.
+image='mount $device mnt; truncate -s 8M mnt/image; mkfs.ext4 -q mnt/image'
+survives loop-device "$image"'; mount -o loop mnt/image inner; echo $line >inner/file'
+survives loop-lazy-unmount "$image"'; mount -o loop mnt/image inner; umount -l mnt; echo $line >inner/file'
+survives loop-from-sandbox "$image"'; loop=$(unshare --mount losetup --find --show mnt/image)
+	mount $loop inner; losetup --detach $loop; echo $line >inner/file'
+survives loop-on-private-node 'mount -t tmpfs none mnt; cp -a $device mnt/disk; mount -o loop mnt/disk inner
+	echo $line >inner/file'
 
 # The backing file is on a full filesystem, so the writeback fails.
 mkdir "$LAB/small"

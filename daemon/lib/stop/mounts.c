@@ -124,3 +124,10 @@ void rf_mounts_free(struct rf_mounts *mounts)
 	free(mounts->mount);
 	mounts->mount = NULL;
 }
+
+bool rf_mount_contains(const struct rf_mount *m, const char *file)
+{
+	const size_t n = strlen(m->path);
+
+	return !strncmp(file, m->path, n) && (!file[n] || file[n] == '/');
+}

@@ -21,5 +21,7 @@ struct rf_mounts {
 /* Reads the mounts of block devices and of FUSE. Returns 0 or -errno. */
 int rf_mounts_load(struct rf_mounts *mounts);
 void rf_mounts_free(struct rf_mounts *mounts);
+/* Returns true if `file` is the mount point or a path below it. */
+bool rf_mount_contains(const struct rf_mount *mount, const char *file);
 
 #endif

@@ -22,6 +22,7 @@
 struct stack_walk {
 	struct rf_stack_sync *sync;
 	const struct rf_mounts *mounts;
+	const struct rf_loop_devices *loops;
 	unsigned loop_depth;
 };
 
@@ -32,59 +33,22 @@ static void record_sync_error(const struct stack_walk *w, const char *path, int 
 			 "The writeback of %.100s failed: %s.", path, rf_error_text(-rc));
 }
 
-/*
- * Returns true if `file` is the block device `device`, or has a path inside a filesystem on it.
- * LOOP_GET_STATUS64 is not used, because it can block on the storage of any other loop device.
- */
-static bool is_stored_on(const struct rf_mounts *mounts, const char *file, dev_t device)
-{
-	struct stat st;
-
-	if (!strncmp(file, "/dev/", 5) && !stat(file, &st) && S_ISBLK(st.st_mode))
-		return st.st_rdev == device;
-	for (const struct rf_mount *m = mounts->mount; m < mounts->mount + mounts->count; m++) {
-		const size_t n = strlen(m->path);
-
-		if (m->device == device && !strncmp(file, m->path, n) &&
-		    (!file[n] || file[n] == '/'))
-			return true;
-	}
-	return false;
-}
-
-static void visit_disk_node(const struct rf_block *disk, rf_device_path_fn *visit, void *ctx)
+void rf_list_nbd_clients(const struct rf_loop_devices *loops, rf_device_path_fn *visit,
+			 void *ctx)
 {
 	char path[NAME_MAX + sizeof("/dev/")];
-
-	snprintf(path, sizeof(path), "/dev/%s", rf_block_name(disk));
-	visit(ctx, path);
-}
-
-/* A loop device does not claim its backing device, so sysfs does not list it as a holder. */
-static void visit_loop_devices(const struct rf_mounts *mounts, dev_t device,
-			       rf_device_path_fn *visit, void *ctx)
-{
-	struct rf_block_iter loops;
-	char file[PATH_MAX];
-
-	rf_block_iter_begin_disks(&loops, "/sys", "loop");
-	while (rf_block_iter_next(&loops))
-		if (rf_block_read(&loops.block, "loop/backing_file", file, sizeof(file)) &&
-		    is_stored_on(mounts, file, device))
-			visit_disk_node(&loops.block, visit, ctx);
-	rf_block_iter_end(&loops);
-}
-
-void rf_list_nbd_clients(const struct rf_mounts *mounts, rf_device_path_fn *visit, void *ctx)
-{
 	struct rf_block_iter disks;
 
 	rf_block_iter_begin_disks(&disks, "/sys", "nbd");
 	while (rf_block_iter_next(&disks))
-		if (rf_block_has(&disks.block, "pid"))
-			visit_disk_node(&disks.block, visit, ctx);
+		if (rf_block_has(&disks.block, "pid")) {
+			snprintf(path, sizeof(path), "/dev/%s", rf_block_name(&disks.block));
+			visit(ctx, path);
+		}
 	rf_block_iter_end(&disks);
-	visit_loop_devices(mounts, 0, visit, ctx);
+	rf_each_loop_device (loops, l)
+		if (l->is_on_fuse)
+			visit(ctx, l->path);
 }
 
 /*
@@ -150,8 +114,9 @@ static int sync_device(int fd, const char *path, const char *name, void *walk)
 
 	if (fstat(fd, &st))
 		return -errno;
-	if (*name)
-		visit_loop_devices(w->mounts, st.st_rdev, sync_stack, walk);
+	rf_each_loop_device (w->loops, l)
+		if (*name && rf_loop_device_is_on(l, w->mounts, st.st_rdev))
+			sync_stack(walk, l->path);
 	snprintf(w->sync->name, sizeof(w->sync->name), "%s", name);
 	/*
 	 * A new descriptor would report an error of an earlier epoch that no process has
@@ -171,8 +136,8 @@ static int sync_device(int fd, const char *path, const char *name, void *walk)
 }
 
 void rf_stack_sync_run(struct rf_stack_sync *sync, const struct rf_mounts *mounts,
-		       const char *path)
+		       const struct rf_loop_devices *loops, const char *path)
 {
-	sync_stack(&(struct stack_walk){.sync = sync, .mounts = mounts}, path);
+	sync_stack(&(struct stack_walk){.sync = sync, .mounts = mounts, .loops = loops}, path);
 	sync->is_done = true;
 }

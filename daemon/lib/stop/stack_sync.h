@@ -3,7 +3,7 @@
 #ifndef RF_DAEMON_LIB_STOP_STACK_SYNC_H
 #define RF_DAEMON_LIB_STOP_STACK_SYNC_H
 
-#include "mounts.h"
+#include "loops.h"
 #include "progress.h"
 
 /* Holds the state of a writeback, which another process may read at any time. */
@@ -18,10 +18,11 @@ struct rf_stack_sync {
  * top down, and then the device itself. Blocks for as long as the storage does.
  */
 void rf_stack_sync_run(struct rf_stack_sync *sync, const struct rf_mounts *mounts,
-		       const char *path);
+		       const struct rf_loop_devices *loops, const char *path);
 
 typedef void rf_device_path_fn(void *ctx, const char *path);
 /* Visits the connected NBD devices, and the loop devices on FUSE, as nbdfuse(1) needs them. */
-void rf_list_nbd_clients(const struct rf_mounts *mounts, rf_device_path_fn *visit, void *ctx);
+void rf_list_nbd_clients(const struct rf_loop_devices *loops, rf_device_path_fn *visit,
+			 void *ctx);
 
 #endif

@@ -36,6 +36,8 @@ struct device_list {
 	char *paths; /* An argz(3) vector. */
 	size_t bytes, required;
 	int error;
+	struct rf_mounts mounts;
+	struct rf_loop_devices loops;
 };
 
 static void add_listed_device(void *list, const char *path)
@@ -45,8 +47,7 @@ static void add_listed_device(void *list, const char *path)
 	l->error = l->error ?: argz_add(&l->paths, &l->bytes, path);
 }
 
-static void list_volume_devices(struct device_list *l, const struct rf_writeback *w,
-				const struct rf_mounts *mounts)
+static void list_volume_devices(struct device_list *l, const struct rf_writeback *w)
 {
 	char pattern[PATH_MAX];
 	glob_t links;
@@ -62,7 +63,7 @@ static void list_volume_devices(struct device_list *l, const struct rf_writeback
 						  w->devices_bytes);
 	l->required = argz_count(l->paths, l->bytes);
 	if (w->uses_server && !l->required)
-		rf_list_nbd_clients(mounts, add_listed_device, l);
+		rf_list_nbd_clients(&l->loops, add_listed_device, l);
 }
 
 static void fail_worker(struct writeback_worker *k, const char *cause)
@@ -73,15 +74,14 @@ static void fail_worker(struct writeback_worker *k, const char *cause)
 }
 
 /* The child keeps only `exit_fd` open, because it may block on the storage indefinitely. */
-static void start_worker(struct writeback_worker *k, const struct rf_mounts *mounts,
-			 int exit_fd)
+static void start_worker(struct writeback_worker *k, const struct device_list *l, int exit_fd)
 {
 	const pid_t pid = fork();
 
 	if (!pid) {
 		dup2(exit_fd, 0);
 		close_range(1, ~0u, 0);
-		rf_stack_sync_run(&k->sync, mounts, k->path);
+		rf_stack_sync_run(&k->sync, &l->mounts, &l->loops, k->path);
 		_exit(0);
 	}
 	k->pid = pid;
@@ -137,7 +137,7 @@ static void await_workers(const struct rf_writeback *w, struct writeback_worker 
 
 /* Returns 0 or -errno. The failure of a device is stored in `text` instead. */
 static int run_workers(const struct rf_writeback *w, const struct device_list *l,
-		       const struct rf_mounts *mounts, char text[RF_STOP_TEXT_BYTES])
+		       char text[RF_STOP_TEXT_BYTES])
 {
 	const size_t count = argz_count(l->paths, l->bytes);
 	struct writeback_worker *worker;
@@ -152,7 +152,7 @@ static int run_workers(const struct rf_writeback *w, const struct device_list *l
 	for (size_t i = 0; !rc && i < count; i++) {
 		worker[i].path = path = argz_next(l->paths, l->bytes, path);
 		worker[i].is_optional = i >= l->required;
-		start_worker(&worker[i], mounts, exits[1]);
+		start_worker(&worker[i], l, exits[1]);
 	}
 	close(exits[1]);
 	if (!rc) {
@@ -169,18 +169,19 @@ static int run_workers(const struct rf_writeback *w, const struct device_list *l
 bool rf_writeback_run(const struct rf_writeback *w, char text[RF_STOP_TEXT_BYTES])
 {
 	struct device_list l = {0};
-	struct rf_mounts mounts;
-	const int mounts_rc = rf_mounts_load(&mounts);
+	const int mounts_rc = rf_mounts_load(&l.mounts);
+	const int loops_rc = rf_loop_devices_load(&l.loops, &l.mounts);
 	int rc;
 
 	*text = 0;
-	list_volume_devices(&l, w, &mounts);
-	rc = l.bytes ? run_workers(w, &l, &mounts, text) : 0;
-	rc = rc ?: mounts_rc ?: -l.error;
+	list_volume_devices(&l, w);
+	rc = l.bytes ? run_workers(w, &l, text) : 0;
+	rc = rc ?: mounts_rc ?: loops_rc ?: -l.error;
 	if (rc && !*text)
 		snprintf(text, RF_STOP_TEXT_BYTES, "The writeback of %s failed: %s.", w->volume,
 			 rf_error_text(-rc));
 	free(l.paths);
-	rf_mounts_free(&mounts);
+	rf_loop_devices_free(&l.loops);
+	rf_mounts_free(&l.mounts);
 	return !*text;
 }

@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Queries the loop devices with LOOP_GET_STATUS64 (loop(4)). See loops.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/loop.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/sysmacros.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/block.h"
+#include "loops.h"
+
+#define QUERY_TIMEOUT_MS 3000
+
+struct loop_reply {
+	size_t index;
+	pid_t pid;
+	dev_t lower;
+	int error;
+};
+
+static bool has_path_on(const char *file, const struct rf_mounts *mounts, dev_t device)
+{
+	for (const struct rf_mount *m = mounts->mount; m < mounts->mount + mounts->count; m++)
+		if (m->device == device && rf_mount_contains(m, file))
+			return true;
+	return false;
+}
+
+bool rf_loop_device_is_on(const struct rf_loop_device *l, const struct rf_mounts *mounts,
+			  dev_t device)
+{
+	return l->lower ? l->lower == device : has_path_on(l->file, mounts, device);
+}
+
+static int add_loop_device(struct rf_loop_devices *loops, const struct rf_block *disk,
+			   const struct rf_mounts *mounts)
+{
+	struct rf_loop_device *l;
+	char file[PATH_MAX];
+
+	if (!rf_block_read(disk, "loop/backing_file", file, sizeof(file)))
+		return 0;
+	l = reallocarray(loops->loop, loops->count + 1, sizeof(*l));
+	if (!l)
+		return -ENOMEM;
+	loops->loop = l;
+	l += loops->count;
+	*l = (struct rf_loop_device){.number = rf_block_number(disk),
+				     .file = strdup(file),
+				     .is_on_fuse = has_path_on(file, mounts, 0)};
+	snprintf(l->path, sizeof(l->path), "/dev/%.20s", rf_block_name(disk));
+	loops->count += !!l->file;
+	return l->file ? 0 : -ENOMEM;
+}
+
+/*
+ * The ioctl reads the attributes of the backing file (loop_get_status() in
+ * drivers/block/loop.c). That blocks if an NFS or FUSE server hangs, so each query has its own
+ * process.
+ */
+static int start_loop_query(const struct rf_loop_devices *loops, size_t index, int reply_fd)
+{
+	struct loop_reply r = {.index = index};
+	struct loop_info64 info = {0};
+	const pid_t pid = fork();
+	int fd;
+
+	if (pid)
+		return pid < 0 ? -errno : 0;
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	dup2(reply_fd, 0);
+	close_range(1, ~0u, 0);
+	fd = open(loops->loop[index].path, O_RDONLY | O_CLOEXEC);
+	r.error = fd < 0 || ioctl(fd, LOOP_GET_STATUS64, &info) ? errno : 0;
+	close(fd);
+	r.pid = getpid();
+	r.lower = info.lo_rdevice ?: info.lo_device;
+	_exit(write(0, &r, sizeof(r)) < 0);
+}
+
+static void store_loop_reply(struct rf_loop_device *l, const struct loop_reply *r)
+{
+	/* btrfs and the filesystems without a block device have anonymous numbers. */
+	if (major(r->lower))
+		l->lower = r->lower;
+	else /* nbdfuse(1) can mount a single file, whose path is "/" after a lazy unmount. */
+		l->is_on_fuse = r->error == ENOTCONN || !strcmp(l->file, "/");
+}
+
+static int query_loop_devices(struct rf_loop_devices *loops)
+{
+	struct loop_reply r;
+	int replies[2], rc = 0;
+
+	if (pipe2(replies, O_CLOEXEC))
+		return -errno;
+	for (size_t i = 0; !rc && i < loops->count; i++)
+		if (!loops->loop[i].is_on_fuse)
+			rc = start_loop_query(loops, i, replies[1]);
+	close(replies[1]);
+	while (poll(&(struct pollfd){.fd = replies[0], .events = POLLIN}, 1, QUERY_TIMEOUT_MS) >
+		       0 &&
+	       read(replies[0], &r, sizeof(r)) == sizeof(r)) {
+		store_loop_reply(&loops->loop[r.index], &r);
+		waitpid(r.pid, NULL, 0);
+	}
+	close(replies[0]);
+	return rc;
+}
+
+int rf_loop_devices_load(struct rf_loop_devices *loops, const struct rf_mounts *mounts)
+{
+	struct rf_block_iter disks;
+	int rc = 0;
+
+	*loops = (struct rf_loop_devices){0};
+	rf_block_iter_begin_disks(&disks, "/sys", "loop");
+	while (!rc && rf_block_iter_next(&disks))
+		rc = add_loop_device(loops, &disks.block, mounts);
+	rf_block_iter_end(&disks);
+	return query_loop_devices(loops) ?: rc;
+}
+
+void rf_loop_devices_free(struct rf_loop_devices *loops)
+{
+	rf_each_loop_device (loops, l)
+		free(l->file);
+	free(loops->loop);
+	*loops = (struct rf_loop_devices){0};
+}
