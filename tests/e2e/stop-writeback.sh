@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Checks that an orderly stop writes every cache on the volume back before the gate closes, also if no
 # path of the daemon reaches the filesystem, and that a failed writeback fails the command.
+# limit: 240
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry
@@ -9,7 +10,7 @@ lab_conf_more() {
 	printf '[hooks]\ndir = %s\n' "$LAB/hooks"
 }
 
-lab_needs mkfs.ext4 unshare
+lab_needs mkfs.ext4 mkfs.xfs unshare fallocate
 lab_begin 1 --quorum survivors --profile san
 lab_disk data 32
 LAB_DATA=$LAB_DEV
@@ -26,21 +27,29 @@ cp "$LAB_DISKS/data" "$LAB/at-demote"
 END
 chmod 755 "$LAB/hooks/10-copy"
 
-# survives NAME SCRIPT: SCRIPT runs in its own mount namespace and writes the line NAME without a sync.
-survives() {
-	local user
+# start_user SCRIPT: start the leader, and run SCRIPT in a mount namespace that remains until stop_user.
+start_user() {
 	lab_node 1
 	must 60 "the node leads" lab_is_leader 1
-	expect_exit 0 mkfs.ext4 -qF "$LAB_DATA"
 	rm -f "$LAB/ready" "$LAB/at-demote"
-	device=$LAB_DATA line=unsynced-$1 unshare --mount sh -ec "cd $LAB; $2; touch $LAB/ready; exec sleep infinity" &
+	device=$LAB_DATA unshare --mount sh -ec "cd $LAB; $1; touch $LAB/ready; exec sleep infinity" &
 	user=$!
 	LAB_PIDS+=($!)
-	must 30 "the line is written" test -e "$LAB/ready"
+	must 30 "the data is written" test -e "$LAB/ready"
+}
+
+stop_user() {
+	kill $user
+	wait $user
+	must 30 "the filesystem is unmounted" test ! -e "/sys/fs/ext4/${LAB_DATA##*/}" -a ! -e "/sys/fs/xfs/${LAB_DATA##*/}"
+}
+
+# survives NAME SCRIPT: SCRIPT writes the line NAME without a sync.
+survives() {
+	start_user "mkfs.ext4 -qF \$device; line=unsynced-$1; $2"
 	lab_stop_node 1
 	expect "$1: the line is on the medium when the gate closes" grep -qa "unsynced-$1" "$LAB/at-demote"
-	kill $user
-	must 30 "the filesystem is unmounted" test ! -e "/sys/fs/ext4/${LAB_DATA##*/}"
+	stop_user
 }
 
 survives page-cache 'exec 3<>$device; echo $line >&3'
@@ -57,18 +66,30 @@ survives loop-from-sandbox "$image"'; loop=$(unshare --mount losetup --find --sh
 survives loop-on-private-node 'mount -t tmpfs none mnt; cp -a $device mnt/disk; mount -o loop mnt/disk inner
 	echo $line >inner/file'
 
-# The backing file is on a full filesystem, so the writeback fails.
+# The backing file is on a filesystem that gets full, so the writeback fails.
 mkdir "$LAB/small"
-expect_exit 0 mount -t tmpfs -o size=64k none "$LAB/small"
+expect_exit 0 mount -t tmpfs -o size=80m none "$LAB/small"
 lab_on_exit umount -l "$LAB/small"
-truncate -s 8M "$LAB/small/data"
+truncate -s 320M "$LAB/small/data"
 lab_attach_loop "$LAB/small/data"
-LAB_DATA=$LAB_LOOP lab_conf 1 >"$LAB/node1.conf"
-lab_node 1
-must 60 "the node leads" lab_is_leader 1
-exec 3<>"$LAB_LOOP"
-head -c 1M /dev/urandom >&3
-expect_exit 74 tool 1 resign "$LAB_VOLUME"
-exec 3>&-
-expect_output "writeback of $LAB_LOOP failed"
-expect "the failure is logged" lab_has_logged 1 "writeback-failed volume=$LAB_VOLUME"
+LAB_DATA=$LAB_LOOP
+lab_conf 1 >"$LAB/node1.conf"
+
+# fails SCRIPT: SCRIPT opens the descriptor 3, to which data is written after the storage has failed.
+fails() {
+	rm -f "$LAB/small/filler"
+	expect_exit 0 fallocate --punch-hole --length 320M "$LAB/small/data"
+	start_user "$1; cat /dev/zero >small/filler 2>/dev/null || head -c 1M /dev/urandom >&3"
+	expect_exit 74 tool 1 resign "$LAB_VOLUME"
+	expect_output "writeback of $LAB_DATA failed"
+	expect "the failure is logged" lab_has_logged 1 "writeback-failed volume=$LAB_VOLUME"
+	lab_stop_node 1
+	stop_user
+}
+
+fails 'exec 3<>$device'
+for type in ext4 xfs; do
+	file="mkfs.$type -q \$device; mount \$device mnt; exec 3>mnt/file; sync -f mnt"
+	fails "$file; umount -l mnt"
+	fails "$file; mount -t tmpfs none mnt"
+done

@@ -69,8 +69,9 @@ static int open_mount_root(const char *path)
 	return fd;
 }
 
-/* Syncs the filesystem on `device` through the first of its mounts that is reachable. */
-static void sync_filesystem(const struct stack_walk *w, dev_t device)
+/* Syncs the filesystem on `device` through one of its mounts. Returns false if none is
+ * reachable. */
+static bool sync_filesystem(const struct stack_walk *w, dev_t device)
 {
 	const struct rf_mount *end = w->mounts->mount + w->mounts->count;
 
@@ -93,7 +94,60 @@ static void sync_filesystem(const struct stack_walk *w, dev_t device)
 		if (fd >= 0)
 			close(fd);
 		if (!rc && st.st_dev == device)
-			return;
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Opens the root of the filesystem that is in use on `path`, through a new detached mount.
+ * Returns -1 with errno on failure. The kernel reuses the superblock and ignores the options
+ * (get_tree_bdev() in fs/super.c). If the filesystem has been unmounted meanwhile, the unusable
+ * option makes the call fail before it writes.
+ */
+static int open_live_filesystem(const char *path, const char *type, const char *option,
+				const char *value)
+{
+	const int context = (int)syscall(SYS_fsopen, type, FSOPEN_CLOEXEC);
+	int mount = -1, fd = -1, error;
+
+	if (context < 0)
+		return -1;
+	if (!syscall(SYS_fsconfig, context, FSCONFIG_SET_STRING, "source", path, 0) &&
+	    !syscall(SYS_fsconfig, context, FSCONFIG_SET_STRING, option, value, 0) &&
+	    !syscall(SYS_fsconfig, context, FSCONFIG_CMD_CREATE, NULL, NULL, 0))
+		mount = (int)syscall(SYS_fsmount, context, FSMOUNT_CLOEXEC, 0);
+	if (mount >= 0)
+		fd = openat(mount, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	error = errno;
+	if (mount >= 0)
+		close(mount);
+	close(context);
+	errno = error;
+	return fd;
+}
+
+/* Syncs a filesystem that no path reaches, because it is hidden or was lazily unmounted. */
+static void sync_unreachable_filesystem(const struct stack_walk *w, const char *path,
+					const char *name)
+{
+	static const struct {
+		const char *type, *option, *unusable_value;
+	} types[] = {{"ext4", "sb", "4294967295"}, {"xfs", "logdev", "/dev/null"}};
+	char live[PATH_MAX];
+
+	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++) {
+		int fd;
+
+		snprintf(live, sizeof(live), "/sys/fs/%s/%s", types[i].type, name);
+		if (access(live, F_OK))
+			continue;
+		fd = open_live_filesystem(path, types[i].type, types[i].option,
+					  types[i].unusable_value);
+		if (fd >= 0 ? syncfs(fd) : errno == EIO)
+			record_sync_error(w, path, -errno);
+		if (fd >= 0)
+			close(fd);
 	}
 }
 
@@ -124,10 +178,11 @@ static int sync_device(int fd, const char *path, const char *name, void *walk)
 	 */
 	sync_file_range(fd, 0, 1, SYNC_FILE_RANGE_WAIT_BEFORE);
 	if (*name) {
-		sync_filesystem(w, st.st_rdev);
+		if (!sync_filesystem(w, st.st_rdev))
+			sync_unreachable_filesystem(w, path, name);
 		/*
-		 * BLKFLSBUF also syncs a filesystem that no path reaches, as after a lazy
-		 * unmount, but reports no error (blkdev_flushbuf() in block/ioctl.c).
+		 * BLKFLSBUF also syncs an unreachable filesystem of any other type, but
+		 * reports no error (blkdev_flushbuf() in block/ioctl.c).
 		 */
 		rf_page_cache_drop(path);
 	}
