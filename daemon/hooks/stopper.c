@@ -53,14 +53,18 @@ static void report_stop_progress(void *order, const char *awaited)
 
 static void write_back_and_unmount(struct hook_stop_packet *q, struct rf_unit_stop *units)
 {
+	char error[RF_STOP_TEXT_BYTES], warning[RF_STOP_TEXT_BYTES] = "";
+	/* The devices of a service are gone when the writeback is repeated. */
+	const bool has_service = rf_writeback_has_service(q->order.name);
 	const struct rf_writeback writeback = {.volume = q->order.name,
 					       .devices = q->devices,
 					       .devices_bytes = q->order.devices_bytes,
-					       .uses_server = q->order.uses_server,
+					       .uses_server =
+						       q->order.uses_server && !has_service,
+					       .warning = warning,
 					       .stall_ms = q->order.stall_ms,
 					       .on_wait = report_stop_progress,
 					       .ctx = &q->order};
-	char error[RF_STOP_TEXT_BYTES];
 
 	/* A process that kept a filesystem busy may have written until it was killed. */
 	if (rf_writeback_run(&writeback, error) && q->order.has_units &&
@@ -69,7 +73,8 @@ static void write_back_and_unmount(struct hook_stop_packet *q, struct rf_unit_st
 	if (*error)
 		send_stop_report(&q->order, RF_STOP_FAILED, error);
 	else
-		send_stop_report(&q->order, RF_STOP_WRITTEN, units->defect);
+		send_stop_report(&q->order, RF_STOP_WRITTEN,
+				 *warning ? warning : units->defect);
 }
 
 __attribute__((noreturn)) static void run_stopper(struct hook_stop_packet *q,

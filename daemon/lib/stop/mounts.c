@@ -29,10 +29,10 @@ static void unescape_mount_path(char *path)
 	*to = 0;
 }
 
-static int add_mount(struct rf_mounts *mounts, pid_t pid, const char *line)
+static int add_mount(struct rf_mounts *mounts, pid_t pid, bool is_local, const char *line)
 {
 	const char *type = strstr(line, " - ");
-	struct rf_mount m = {.pid = pid}, *grown;
+	struct rf_mount m = {.pid = pid, .is_local = is_local}, *grown;
 	char source[256] = "";
 	unsigned major, minor;
 	struct stat st;
@@ -61,7 +61,7 @@ static int add_mount(struct rf_mounts *mounts, pid_t pid, const char *line)
 }
 
 /* A process that has exited meanwhile has no mounts. */
-static int add_process_mounts(struct rf_mounts *mounts, pid_t pid)
+static int add_process_mounts(struct rf_mounts *mounts, pid_t pid, bool is_local)
 {
 	char path[64], *line = NULL;
 	size_t capacity = 0;
@@ -73,7 +73,7 @@ static int add_process_mounts(struct rf_mounts *mounts, pid_t pid)
 	if (!in)
 		return 0;
 	while (!rc && getline(&line, &capacity, in) > 0)
-		rc = add_mount(mounts, pid, line);
+		rc = add_mount(mounts, pid, is_local, line);
 	free(line);
 	fclose(in);
 	return rc;
@@ -93,12 +93,14 @@ int rf_mounts_load(struct rf_mounts *mounts)
 {
 	DIR *processes = opendir("/proc");
 	const struct dirent *e;
+	struct stat own = {0};
 	void *seen = NULL;
 	int rc = 0;
 
 	*mounts = (struct rf_mounts){0};
 	if (!processes)
 		return -errno;
+	stat("/proc/self/ns/mnt", &own);
 	while (!rc && (e = readdir(processes))) {
 		const pid_t pid = atoi(e->d_name);
 		char path[64];
@@ -109,7 +111,7 @@ int rf_mounts_load(struct rf_mounts *mounts)
 		    tfind((void *)(uintptr_t)st.st_ino, &seen, compare_namespaces))
 			continue;
 		rc = tsearch((void *)(uintptr_t)st.st_ino, &seen, compare_namespaces)
-			     ? add_process_mounts(mounts, pid)
+			     ? add_process_mounts(mounts, pid, st.st_ino == own.st_ino)
 			     : -ENOMEM;
 	}
 	tdestroy(seen, keep_namespace_key);

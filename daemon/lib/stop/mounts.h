@@ -8,9 +8,10 @@
 #include <sys/types.h>
 
 struct rf_mount {
-	dev_t device; /* The block device that holds the filesystem; 0 = it is a FUSE mount. */
-	pid_t pid;    /* A process in the mount namespace. */
-	char *path;   /* The mount point, as that process sees it. */
+	dev_t device;  /* The block device that holds the filesystem; 0 = it is a FUSE mount. */
+	pid_t pid;     /* A process in the mount namespace. */
+	char *path;    /* The mount point, as that process sees it. */
+	bool is_local; /* The mount is in the namespace of the caller. */
 };
 
 struct rf_mounts {

@@ -2,6 +2,7 @@
 /* Writes back a stack of block devices and filesystems. See stack_sync.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/mount.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +13,6 @@
 
 #include "daemon/lib/cache/lun_cache.h"
 #include "daemon/lib/cache/page_cache.h"
-#include "daemon/lib/sys/block.h"
 #include "ringfence/error.h"
 #include "stack_sync.h"
 
@@ -31,24 +31,6 @@ static void record_sync_error(const struct stack_walk *w, const char *path, int 
 	if (rc && !*w->sync->error)
 		snprintf(w->sync->error, sizeof(w->sync->error),
 			 "The writeback of %.100s failed: %s.", path, rf_error_text(-rc));
-}
-
-void rf_list_nbd_clients(const struct rf_loop_devices *loops, rf_device_path_fn *visit,
-			 void *ctx)
-{
-	char path[NAME_MAX + sizeof("/dev/")];
-	struct rf_block_iter disks;
-
-	rf_block_iter_begin_disks(&disks, "/sys", "nbd");
-	while (rf_block_iter_next(&disks))
-		if (rf_block_has(&disks.block, "pid")) {
-			snprintf(path, sizeof(path), "/dev/%s", rf_block_name(&disks.block));
-			visit(ctx, path);
-		}
-	rf_block_iter_end(&disks);
-	rf_each_loop_device (loops, l)
-		if (l->is_on_fuse)
-			visit(ctx, l->path);
 }
 
 /*

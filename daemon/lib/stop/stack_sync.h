@@ -20,9 +20,4 @@ struct rf_stack_sync {
 void rf_stack_sync_run(struct rf_stack_sync *sync, const struct rf_mounts *mounts,
 		       const struct rf_loop_devices *loops, const char *path);
 
-typedef void rf_device_path_fn(void *ctx, const char *path);
-/* Visits the connected NBD devices, and the loop devices on FUSE, as nbdfuse(1) needs them. */
-void rf_list_nbd_clients(const struct rf_loop_devices *loops, rf_device_path_fn *visit,
-			 void *ctx);
-
 #endif

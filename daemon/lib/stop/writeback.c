@@ -16,35 +16,51 @@
 
 #include "daemon/lib/cache/lun_cache.h"
 #include "daemon/lib/sys/clock.h"
+#include "nbd_clients.h"
 #include "ringfence/error.h"
 #include "stack_sync.h"
 #include "writeback.h"
 
 #define WRITEBACK_POLL_MS 200
+#define LINKS_DIRECTORY "/dev/ringfence"
 
 struct writeback_worker {
 	struct rf_stack_sync sync; /* The child process writes this member. */
 	const char *path;
 	pid_t pid; /* Is 0 when the result is known. */
-	/* The device may belong to another volume, so its failure is not one of this volume. */
-	bool is_optional;
 	uint64_t mark;
 	long long progress_ms;
 };
 
 struct device_list {
 	char *paths; /* An argz(3) vector. */
-	size_t bytes, required;
+	size_t bytes;
+	size_t required; /* Counts the first paths, which are taken to belong to the volume. */
 	int error;
 	struct rf_mounts mounts;
 	struct rf_loop_devices loops;
 };
 
-static void add_listed_device(void *list, const char *path)
+static void add_listed_device(struct device_list *l, const char *path)
+{
+	l->error = l->error ?: argz_add(&l->paths, &l->bytes, path);
+}
+
+static void add_nbd_client(void *list, const char *path, bool is_local)
 {
 	struct device_list *l = list;
 
-	l->error = l->error ?: argz_add(&l->paths, &l->bytes, path);
+	l->required += is_local;
+	l->error =
+		l->error ?: argz_insert(&l->paths, &l->bytes, is_local ? l->paths : NULL, path);
+}
+
+bool rf_writeback_has_service(const char *volume)
+{
+	char links[PATH_MAX];
+
+	snprintf(links, sizeof(links), LINKS_DIRECTORY "/%s", volume);
+	return !access(links, F_OK);
 }
 
 static void list_volume_devices(struct device_list *l, const struct rf_writeback *w)
@@ -52,7 +68,7 @@ static void list_volume_devices(struct device_list *l, const struct rf_writeback
 	char pattern[PATH_MAX];
 	glob_t links;
 
-	snprintf(pattern, sizeof(pattern), "/dev/ringfence/%s/*", w->volume);
+	snprintf(pattern, sizeof(pattern), LINKS_DIRECTORY "/%s/*", w->volume);
 	if (!glob(pattern, 0, NULL, &links))
 		for (size_t i = 0; i < links.gl_pathc; i++)
 			add_listed_device(l, links.gl_pathv[i]);
@@ -62,8 +78,11 @@ static void list_volume_devices(struct device_list *l, const struct rf_writeback
 				   ?: argz_append(&l->paths, &l->bytes, w->devices,
 						  w->devices_bytes);
 	l->required = argz_count(l->paths, l->bytes);
-	if (w->uses_server && !l->required)
-		rf_list_nbd_clients(&l->loops, add_listed_device, l);
+	if (!w->uses_server || l->required)
+		return;
+	rf_list_nbd_clients(&l->mounts, &l->loops, add_nbd_client, l);
+	if (l->required > 1)
+		l->required = 0;
 }
 
 static void fail_worker(struct writeback_worker *k, const char *cause)
@@ -135,6 +154,19 @@ static void await_workers(const struct rf_writeback *w, struct writeback_worker 
 	}
 }
 
+/* Keeps the first failure in `text`, and the first warning. */
+static void report_worker(const struct rf_writeback *w, const struct writeback_worker *k,
+			  bool is_required, char text[RF_STOP_TEXT_BYTES])
+{
+	if (!*k->sync.error || *text)
+		return;
+	if (is_required || !w->warning)
+		strcpy(text, k->sync.error);
+	else if (!*w->warning)
+		snprintf(w->warning, RF_STOP_TEXT_BYTES,
+			 "%.130s %.16s may belong to this volume.", k->sync.error, k->path);
+}
+
 /* Returns 0 or -errno. The failure of a device is stored in `text` instead. */
 static int run_workers(const struct rf_writeback *w, const struct device_list *l,
 		       char text[RF_STOP_TEXT_BYTES])
@@ -151,15 +183,13 @@ static int run_workers(const struct rf_writeback *w, const struct device_list *l
 	rc = worker == MAP_FAILED ? -errno : 0;
 	for (size_t i = 0; !rc && i < count; i++) {
 		worker[i].path = path = argz_next(l->paths, l->bytes, path);
-		worker[i].is_optional = i >= l->required;
 		start_worker(&worker[i], l, exits[1]);
 	}
 	close(exits[1]);
 	if (!rc) {
 		await_workers(w, worker, count, exits[0]);
-		for (size_t i = 0; i < count && !*text; i++)
-			if (!worker[i].is_optional)
-				strcpy(text, worker[i].sync.error);
+		for (size_t i = 0; i < count; i++)
+			report_worker(w, &worker[i], i < l->required, text);
 		munmap(worker, count * sizeof(*worker));
 	}
 	close(exits[0]);

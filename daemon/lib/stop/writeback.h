@@ -20,6 +20,11 @@ struct rf_writeback {
 	size_t devices_bytes;
 	/* The volume is on an NBD server, to which any NBD client of this host may lead. */
 	bool uses_server;
+	/*
+	 * Receives the failure of an NBD client that is one of several, and so may belong to
+	 * another volume. Has RF_STOP_TEXT_BYTES. If it is NULL, every failure counts.
+	 */
+	char *warning;
 	uint32_t stall_ms; /* The writeback of a device fails after this time without progress.
 			    */
 	rf_stop_progress_fn *on_wait; /* May be NULL. */
@@ -31,5 +36,7 @@ struct rf_writeback {
  * true, or false with the first cause in `text`. A failed device does not affect the others.
  */
 bool rf_writeback_run(const struct rf_writeback *request, char text[RF_STOP_TEXT_BYTES]);
+/* Returns true if a generated service provides the devices of a volume. */
+bool rf_writeback_has_service(const char *volume);
 
 #endif

@@ -1,0 +1,90 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# limit: 300
+#
+# tests/system/services/stop-own-units.sh [STEP...]
+#
+# Ends the leadership of a volume that has no generated service. The administrator's own units and
+# NBD clients use the volume.
+. "$(dirname "$0")/../../lib/lab.sh"
+. "$(dirname "$0")/server-options.sh"
+. "$(dirname "$0")/../../lib/service-hosts.sh"
+
+BOUND='-p BindsTo=ringfence-leader@vol0.target -p After=ringfence-leader@vol0.target'
+
+on_leader() {
+	expect_exit 0 on "$HOST" sh -ec "$1"
+}
+
+# move STATUS: move the volume. The variables HOST and OTHER remain until the step has ended.
+move() {
+	expect_exit "$1" on "$HOST" ringfence --json move vol0
+}
+
+# attach NAME SERVER...: mount a new filesystem at /srv/NAME through nbdfuse, which runs in the unit NAME.
+attach() {
+	on_leader "mkdir -p /srv/$1; touch /run/$1; rm -f /run/$1.pid
+		systemd-run --collect -u $1 ${WRAPPER-} nbdfuse -C 1 -P /run/$1.pid /run/$1 [ ${*:2} ]"
+	must 30 "nbdfuse is ready" on "$HOST" test -s "/run/$1.pid"
+	on_leader "loop=\$(losetup --find --show /run/$1); mkfs.ext4 -qF \$loop; mount \$loop /srv/$1; losetup --detach \$loop
+		sync -f /srv/$1; echo unsynced-$step >/srv/$1/file"
+}
+
+attach_volume() {
+	attach data ringfence nbd-proxy vol0
+}
+
+detach() {
+	on_leader "umount /srv/$1; systemctl stop $1 || :; umount --lazy --no-canonicalize /run/$1 || :"
+}
+
+is_on_medium() {
+	grep -qa "unsynced-$step" "$LAB_DATA"
+}
+
+own_client() {
+	attach_volume
+	move 0
+	expect_output '"clean": *true'
+	expect "the file is on the medium" is_on_medium
+	detach data
+}
+
+dead_proxy() {
+	attach_volume
+	on_leader 'kill -KILL $(pgrep -P $(cat /run/data.pid))'
+	move 74
+	expect_output 'writeback of .* failed'
+	detach data
+}
+
+# The client is a program, so it exits before the writeback.
+stopped_client() {
+	WRAPPER=$BOUND attach_volume
+	move 74
+	expect_output 'writeback of .* failed'
+	detach data
+}
+
+# Either client could belong to the volume.
+foreign_client() {
+	attach_volume
+	attach foreign nbdkit --exit-with-parent memory 16M
+	on_leader 'systemctl stop foreign'
+	move 0
+	expect_output '"clean": *false'
+	expect_output '/dev/loop[0-9]+ may belong to'
+	expect "the file is on the medium" is_on_medium
+	detach foreign
+	detach data
+}
+
+LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+[ $# != 0 ] || set -- own_client dead_proxy stopped_client foreign_client
+for step; do
+	must 60 "host $HOST leads" on "$HOST" systemctl -q is-active ringfence-leader@vol0.target
+	must 60 "host $OTHER can take over" on "$HOST" ringfence status --check
+	$step
+	HOST=$OTHER OTHER=$((3 - OTHER))
+	say "$SECONDS s: $step"
+done
