@@ -139,6 +139,18 @@ static void await_unit_change(struct unit_step *s)
 	poll(NULL, 0, s->bus ? QUERY_MIN_MS : (int)QUERY_MAX_MS);
 }
 
+/* Returns true if the last start of a service has ended before its main process was started. */
+static bool has_never_started(struct rf_bus_object *o)
+{
+	const uint64_t begin_us =
+		rf_bus_get_number(o, "Unit.InactiveExitTimestampMonotonic", 't');
+
+	return rf_bus_get_number(o, "Unit.ActiveEnterTimestampMonotonic", 't') < begin_us &&
+	       rf_bus_get_number(o, "Service.ExecMainStartTimestampMonotonic", 't') <
+		       begin_us &&
+	       !o->has_failed;
+}
+
 /* Returns why the stop of a unit was not clean, or NULL. */
 static const char *find_stop_defect(const struct unit_step *s, const struct rf_bound_unit *u,
 				    char text[PATH_MAX])
@@ -156,6 +168,9 @@ static const char *find_stop_defect(const struct unit_step *s, const struct rf_b
 		return NULL;
 	if (!strcmp(rf_bus_get_text(&o, "Service.Result", text), "timeout"))
 		return "it exceeded its stop timeout and was killed";
+	/* systemd counts its own SIGTERM to ExecStartPre= as a failure. */
+	if (has_never_started(&o))
+		return NULL;
 	status = rf_bus_get_number(&o, "Service.ExecMainStatus", 'i');
 	/* Shells and Java exit with this status after an orderly stop. */
 	return status == 128 + SIGTERM ? NULL : "it has failed";

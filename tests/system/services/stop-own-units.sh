@@ -79,8 +79,21 @@ foreign_client() {
 	detach data
 }
 
+starting_unit() {
+	on_leader "systemd-run --no-block -u early $BOUND -p 'ExecStartPre=sh -c \"touch /run/early; exec sleep infinity\"' sleep infinity"
+	must 30 "the unit starts" on "$HOST" test -e /run/early
+	move 0
+	expect_output '"clean": *true'
+}
+
+failing_stop() {
+	on_leader "systemd-run -u failing $BOUND -p ExecStop=false sleep infinity"
+	move 0
+	expect_output 'failing.service was not clean .it has failed'
+}
+
 LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
-[ $# != 0 ] || set -- own_client dead_proxy stopped_client foreign_client
+[ $# != 0 ] || set -- own_client dead_proxy stopped_client foreign_client starting_unit failing_stop
 for step; do
 	must 60 "host $HOST leads" on "$HOST" systemctl -q is-active ringfence-leader@vol0.target
 	must 60 "host $OTHER can take over" on "$HOST" ringfence status --check
