@@ -186,8 +186,10 @@ static void store_unit_state(const struct rf_bus_unit *state, void *list)
 	u->has_failed = !strcmp(state->active, "failed");
 	u->is_stopping = !strcmp(state->job, "stop");
 	u->is_deactivating = !strcmp(state->active, "deactivating");
+	u->is_killed = strstr(state->sub, "sigkill");
 	u->job_id = state->job_id;
-	u->is_running = *state->job || (!u->has_failed && strcmp(state->active, "inactive"));
+	u->is_running = !u->is_abandoned &&
+			(*state->job || (!u->has_failed && strcmp(state->active, "inactive")));
 	u->was_running |= u->is_running;
 	u->is_requested = false;
 }

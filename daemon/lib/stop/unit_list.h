@@ -17,12 +17,16 @@ struct rf_bound_unit {
 	char name[UNIT_NAME_BYTES], *path;
 	enum rf_unit_kind kind;
 	char **after; /* The units that stop only after this one. */
-	/* The next five members hold the result of the last query. */
+	/* The next six members hold the result of the last query. */
 	bool is_running, is_stopping, has_failed;
 	bool is_deactivating; /* The stop no longer waits for that of another unit. */
+	bool is_killed;       /* systemd has sent SIGKILL, and waits for the exit. */
 	uint32_t job_id;
-	bool was_running;  /* Any query has found the unit running. */
-	bool is_requested; /* The caller has requested the stop since the last query. */
+	bool was_running;    /* Any query has found the unit running. */
+	bool is_requested;   /* The caller has requested the stop since the last query. */
+	long long killed_ms; /* The time at which the caller first saw `is_killed`, or 0. */
+	bool is_abandoned; /* The caller no longer waits, so the unit does not count as running.
+			    */
 };
 
 struct rf_unit_list {

@@ -29,7 +29,7 @@ struct unit_step {
 	enum rf_unit_kind kind;
 	sd_bus *bus;
 	struct rf_unit_list list;
-	bool is_loaded;
+	bool is_loaded, has_abandoned;
 	const struct rf_bound_unit *running; /* A unit of that kind that has not stopped. */
 };
 
@@ -216,6 +216,47 @@ static void kill_programs(struct unit_step *s)
 			CALL_MANAGER(s, "KillUnit", "ssi", u->name, "all", SIGKILL);
 }
 
+/*
+ * Ends the wait for each program that has survived the SIGKILL after its stop timeout. systemd
+ * would wait for that timeout up to three more times (service_dispatch_timer() in its
+ * service.c).
+ */
+static void abandon_unkillable_programs(struct unit_step *s, long long now_ms)
+{
+	char result[PATH_MAX];
+
+	rf_each_unit (&s->list, u) {
+		struct rf_bus_object o = {.bus = s->bus, .path = u->path};
+
+		u->killed_ms = u->is_killed ? u->killed_ms ?: now_ms : 0;
+		if (u->kind != RF_UNIT_PROGRAM || !u->is_running || !u->killed_ms ||
+		    now_ms - u->killed_ms < KILLED_WAIT_MS ||
+		    strcmp(rf_bus_get_text(&o, "Service.Result", result), "timeout"))
+			continue;
+		u->is_abandoned = s->has_abandoned = true;
+		record_defect(s, u->name, "it has not exited after SIGKILL");
+	}
+}
+
+static bool has_running_successor(const struct unit_step *s, const struct rf_bound_unit *u)
+{
+	rf_each_unit (&s->list, later)
+		if (later->kind == s->kind && later->is_running &&
+		    rf_bus_list_has(later->after, u->name))
+			return true;
+	return false;
+}
+
+/* Starts the next of the stop jobs that systemd has queued behind an abandoned unit. */
+static void bypass_abandoned_programs(struct unit_step *s)
+{
+	if (!s->has_abandoned || !s->running || s->running->is_deactivating)
+		return;
+	rf_each_unit (&s->list, u)
+		if (u->kind == s->kind && u->is_running && !has_running_successor(s, u))
+			CALL_MANAGER(s, "StopUnit", "ss", u->name, "ignore-dependencies");
+}
+
 void rf_units_stop_programs(struct rf_unit_stop *stop)
 {
 	struct unit_step s = {.stop = stop, .kind = RF_UNIT_PROGRAM};
@@ -226,7 +267,11 @@ void rf_units_stop_programs(struct rf_unit_stop *stop)
 		const bool has_replied = advance_unit_step(&s);
 		const long long now_ms = rf_boot_ms();
 
-		reply_ms = has_replied ? now_ms : reply_ms;
+		if (has_replied) {
+			reply_ms = now_ms;
+			abandon_unkillable_programs(&s, now_ms);
+			bypass_abandoned_programs(&s);
+		}
 		if (!limit_ms && s.running && now_ms - start_ms >= UNLIMITED_STOP_MS &&
 		    has_unlimited_stop(&s))
 			limit_ms = now_ms;

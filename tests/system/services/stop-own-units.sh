@@ -92,8 +92,31 @@ failing_stop() {
 	expect_output 'failing.service was not clean .it has failed'
 }
 
+thaw() {
+	on "$1" sh -c 'mountpoint -q /srv/frozen && fsfreeze --unfreeze /srv/frozen' 2>/dev/null
+}
+
+# A write to a frozen filesystem ignores SIGKILL. systemd waits for the timeout once in each of four states.
+# The unit "lower" is ordered before the blocked unit, and must still stop while this host leads.
+unkillable_unit() {
+	lab_on_exit thaw "$HOST"
+	on_leader "truncate -s 8M /run/image; mkfs.ext4 -q /run/image; mount -m -o loop /run/image /srv/frozen
+		fsfreeze --freeze /srv/frozen
+		systemd-run -u lower $BOUND -p 'ExecStop=ringfence is-leader vol0' -p 'ExecStop=touch /run/stopped' sleep infinity
+		systemd-run -u blocked $BOUND -p After=lower.service -p Type=exec -p TimeoutStopSec=12 touch /srv/frozen/file"
+	must 30 "the unit blocks" on "$HOST" pgrep -x -r D touch
+	on "$HOST" ringfence move vol0 >"$LAB/move" 2>&1 &
+	must 90 "host $OTHER takes over" on "$OTHER" ringfence is-leader vol0
+	on_leader 'systemctl is-active blocked | grep -x deactivating; test -e /run/stopped'
+	thaw "$HOST"
+	expect_exit 0 wait $!
+	expect "the move has printed: $(cat "$LAB/move")" grep -q 'blocked.service was not clean' "$LAB/move"
+	must 30 "the filesystem is unmounted" on "$HOST" umount /srv/frozen
+}
+
+lab_needs fsfreeze
 LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
-[ $# != 0 ] || set -- own_client dead_proxy stopped_client foreign_client starting_unit failing_stop
+[ $# != 0 ] || set -- own_client dead_proxy stopped_client foreign_client starting_unit failing_stop unkillable_unit
 for step; do
 	must 60 "host $HOST leads" on "$HOST" systemctl -q is-active ringfence-leader@vol0.target
 	must 60 "host $OTHER can take over" on "$HOST" ringfence status --check
