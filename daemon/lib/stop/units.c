@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Stops the units of a volume over D-Bus (org.freedesktop.systemd1(5)). See units.h. */
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -23,6 +24,7 @@
 #define KILLED_WAIT_MS 3000
 /* A generated unit may report for this long that something blocks its stop. */
 #define BLOCKED_MS 2000
+#define TIMEOUT_DEFECT "it exceeded its stop timeout and was killed"
 
 struct unit_step {
 	struct rf_unit_stop *stop;
@@ -158,6 +160,8 @@ static const char *find_stop_defect(const struct unit_step *s, const struct rf_b
 	struct rf_bus_object o = {.bus = s->bus, .path = u->path};
 	uint64_t status;
 
+	if (u->was_running && u->has_failed && !fnmatch("*.scope", u->name, 0))
+		return TIMEOUT_DEFECT;
 	if (!u->was_running || !strstr(u->name, ".service"))
 		return NULL;
 	if (u->kind == RF_UNIT_STORAGE)
@@ -167,7 +171,7 @@ static const char *find_stop_defect(const struct unit_step *s, const struct rf_b
 	if (!u->has_failed)
 		return NULL;
 	if (!strcmp(rf_bus_get_text(&o, "Service.Result", text), "timeout"))
-		return "it exceeded its stop timeout and was killed";
+		return TIMEOUT_DEFECT;
 	/* systemd counts its own SIGTERM to ExecStartPre= as a failure. */
 	if (has_never_started(&o))
 		return NULL;

@@ -92,6 +92,14 @@ failing_stop() {
 	expect_output 'failing.service was not clean .it has failed'
 }
 
+killed_scope() {
+	on_leader "systemd-run -u launcher systemd-run --scope -u stubborn $BOUND -p TimeoutStopSec=1 \
+		env --ignore-signal=TERM sh -c 'touch /run/scope; exec sleep infinity'"
+	must 30 "the scope runs" on "$HOST" test -e /run/scope
+	move 0
+	expect_output 'stubborn.scope was not clean .*killed'
+}
+
 thaw() {
 	on "$1" sh -c 'mountpoint -q /srv/frozen && fsfreeze --unfreeze /srv/frozen' 2>/dev/null
 }
@@ -116,7 +124,8 @@ unkillable_unit() {
 
 lab_needs fsfreeze
 LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
-[ $# != 0 ] || set -- own_client dead_proxy stopped_client foreign_client starting_unit failing_stop unkillable_unit
+[ $# != 0 ] || set -- own_client dead_proxy stopped_client foreign_client starting_unit failing_stop killed_scope \
+	unkillable_unit
 for step; do
 	must 60 "host $HOST leads" on "$HOST" systemctl -q is-active ringfence-leader@vol0.target
 	must 60 "host $OTHER can take over" on "$HOST" ringfence status --check
