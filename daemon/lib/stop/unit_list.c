@@ -13,6 +13,8 @@
 
 #define MOUNT_NOTICE_MS 2000
 #define MOUNT_POLL_MS 20
+/* This limit ends the search in an ordering cycle. */
+#define MOUNT_DEPTH_MAX 4u
 
 static struct rf_bound_unit *find_bound_unit(const struct rf_unit_list *l, const char *name)
 {
@@ -101,10 +103,30 @@ static void await_mount_unit(struct rf_bus_object *mount, const char *directory)
  * RequiresMountsFor= and WorkingDirectory= only order a service after a mount that has no unit
  * file (unit_add_mount_dependencies() in systemd's unit.c), so no stop propagates to it.
  */
+static void add_services_after_unit(struct mount_user_search *q, const char *path,
+				    unsigned depth)
+{
+	struct rf_bus_object o = {.bus = q->bus, .path = path};
+	char **users = rf_bus_get_list(&o, "Unit.Before"), *upper;
+
+	for (char **user = users; user && *user; user++) {
+		if (!fnmatch("*.service", *user, 0))
+			o.has_failed |= !add_bound_unit(q->list, *user);
+		/* A bind mount or a mounted image is ordered after the mount of its source. */
+		if (fnmatch("*.mount", *user, 0) || depth == MOUNT_DEPTH_MAX ||
+		    rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", *user, &upper) < 0)
+			continue;
+		add_services_after_unit(q, upper, depth + 1);
+		free(upper);
+	}
+	q->has_failed |= o.has_failed;
+	rf_bus_free_list(users);
+}
+
 static void add_services_after_mount(struct mount_user_search *q, const char *directory)
 {
 	char name[4 * PATH_MAX + sizeof(".mount")];
-	char *end = name, *path = NULL, **users;
+	char *end = name, *path = NULL;
 	struct rf_bus_object o = {.bus = q->bus};
 
 	/* A slash becomes a dash, and only the first character of the name cannot be a dot. */
@@ -119,12 +141,8 @@ static void add_services_after_mount(struct mount_user_search *q, const char *di
 		return;
 	o.path = path;
 	await_mount_unit(&o, directory);
-	users = rf_bus_get_list(&o, "Unit.Before");
-	for (char **user = users; user && *user; user++)
-		if (!fnmatch("*.service", *user, 0))
-			o.has_failed |= !add_bound_unit(q->list, *user);
 	q->has_failed |= o.has_failed;
-	rf_bus_free_list(users);
+	add_services_after_unit(q, path, 0);
 	free(path);
 }
 

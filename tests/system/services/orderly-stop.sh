@@ -173,6 +173,14 @@ mount_namespace() {
 	expect_exit 0 on "$OTHER" systemctl stop copy
 }
 
+# No dependency of this unit names the filesystem of the service.
+bind_mount_user() {
+	on_leader 'systemctl stop front; systemd-mount --type none --options bind /srv/data /srv/bound'
+	start_holder user -p RequiresMountsFor=/srv/bound -p After=app.service -p 'ExecStop=sh -c "echo user >>/srv/bound/log"'
+	on_leader 'ringfence move data'
+	expect_move 'front user app db'
+}
+
 # The unit's timeout exceeds stop-timeout, and systemd records which of them has ended it.
 own_stop_timeout() {
 	start_bound_holder stubborn -p TimeoutStopSec=4 -p 'ExecStopPost=sh -c "echo $SERVICE_RESULT >/run/result"' \
@@ -213,7 +221,7 @@ for n in "$OTHER" "$HOST"; do
 done
 # A host that has given up the volume does not campaign for a while, unless its daemon has been stopped since.
 [ $# != 0 ] || set -- daemon_stop resignation handover move_from_standby target_stop loop_device mount_namespace \
-	own_stop_timeout daemon_restart resignation_in_unit failed_unit lan_cable fence_request
+	bind_mount_user own_stop_timeout daemon_restart resignation_in_unit failed_unit lan_cable fence_request
 for step; do
 	begin_round
 	$step
