@@ -35,9 +35,10 @@ static uint32_t serve_move_as_owner(struct daemon *d, uint32_t volume, uint64_t 
 	code = rf_handover_check_target(d, volume, to, text);
 	if (code)
 		return code;
-	rf_area_dispatch(m->area_state,
-			 &(struct rf_event){.kind = RF_EV_ADMIN,
-					    .admin = {RF_ADMIN_HANDOVER, m->number, to}});
+	rf_area_dispatch(m->area_state, &(struct rf_event){.kind = RF_EV_ADMIN,
+							   .admin = {.verb = RF_ADMIN_HANDOVER,
+								     .volume = m->number,
+								     .node = to}});
 	/* A node that has started no work needs no stop. */
 	if (v.role < RF_ROLE_RECONCILING)
 		return rf_errmsg(text, RF_CTL_TEXT_BYTES, RF_EXIT_YES, "%s", "");
