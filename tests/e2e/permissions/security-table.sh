@@ -90,6 +90,7 @@ anybody_sees() {
 	done
 	gets 77 anybody "$LEADER" status
 	said 'as root or as a member of the group ringfence'
+	must 10 "a leader" leader_of "$LAB_VOLUME"
 	# The proxy has no name in its arguments, and its socket is private.
 	ip netns exec "$LAB_TAG-n$LEADER" "$USERS_DIR/ringfence" --socket "$(lab_socket "$LEADER")" nbd-proxy \
 		--config "$LAB/node$LEADER.conf" "$LAB_VOLUME" "$USERS_DIR/proxy.sock" &
