@@ -18,10 +18,17 @@ lab_socket() {
 # command, which must exec the daemon. Other kinds of host redefine this function.
 lab_spawn_daemon() {
 	local i=$1
-	# With in_node, $! would be a subshell and not the daemon.
+	# With in_node, $! would be a subshell and not the daemon. The stop of an NBD volume writes back each loop
+	# device on FUSE, so such a daemon must not list the paths of other hosts and other tests.
 	# shellcheck disable=SC2016 # expanded by the inner shell
-	ip netns exec "$LAB_TAG-n$i" unshare --uts sh -c '[ -z "$1" ] || printf %s "$1" >/proc/sys/kernel/hostname; shift; exec "$@"' - \
-		"${LAB_HOST[i]-}" ${LAB_UNDER-} "${LAB_PROGRAM[i]-$LAB_BIN/ringfenced}" --config "$LAB/node$i.conf" \
+	ip netns exec "$LAB_TAG-n$i" unshare --uts sh -ec '[ -z "$1" ] || printf %s "$1" >/proc/sys/kernel/hostname
+		if [ "$2" = target ]; then
+			mount -t tmpfs tmpfs /sys/block
+			[ -z "$3" ] || ln -s "../class/block/${3##*/}" /sys/block
+		fi
+		shift 3; exec "$@"' - \
+		"${LAB_HOST[i]-}" "${LAB_FENCE:-target}" "${LAB_PATH_DEV[$i]-}" \
+		${LAB_UNDER-} "${LAB_PROGRAM[i]-$LAB_BIN/ringfenced}" --config "$LAB/node$i.conf" \
 		--socket "$(lab_socket "$i")" >>"$LAB/node$i.log" 2>&1 &
 	LAB_DAEMON[$i]=$!
 	LAB_PIDS+=($!)
