@@ -92,7 +92,9 @@ struct rf_stop_order {
 	uint64_t epoch;
 	/* CLOCK_BOOTTIME at which the units are killed; 0 = each has its own stop timeout. */
 	uint64_t kill_ns;
-	uint32_t devices_bytes; /* Size of the argz(3) vector with the volume's devices. */
+	/* Size of the argz(3) vector with the devices, or with `uses_server` the quorum disks.
+	 */
+	uint32_t devices_bytes;
 	bool has_units, uses_server;
 	char name[RF_NAME_BYTES];
 };

@@ -56,15 +56,17 @@ static void write_back_and_unmount(struct hook_stop_packet *q, struct rf_unit_st
 	char error[RF_STOP_TEXT_BYTES], warning[RF_STOP_TEXT_BYTES] = "";
 	/* The devices of a service are gone when the writeback is repeated. */
 	const bool has_service = rf_writeback_has_service(q->order.name);
-	const struct rf_writeback writeback = {.volume = q->order.name,
-					       .devices = q->devices,
-					       .devices_bytes = q->order.devices_bytes,
-					       .uses_server =
-						       q->order.uses_server && !has_service,
-					       .warning = warning,
-					       .stall_ms = q->order.stall_ms,
-					       .on_wait = report_stop_progress,
-					       .ctx = &q->order};
+	const struct rf_writeback writeback = {
+		.volume = q->order.name,
+		.devices = q->devices,
+		.devices_bytes = q->order.uses_server ? 0 : q->order.devices_bytes,
+		.quorum_disks = q->devices,
+		.quorum_disks_bytes = q->order.uses_server ? q->order.devices_bytes : 0,
+		.uses_server = q->order.uses_server && !has_service,
+		.warning = warning,
+		.stall_ms = q->order.stall_ms,
+		.on_wait = report_stop_progress,
+		.ctx = &q->order};
 
 	/* A process that kept a filesystem busy may have written until it was killed. */
 	if (rf_writeback_run(&writeback, error) && q->order.has_units &&

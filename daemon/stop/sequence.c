@@ -92,6 +92,17 @@ static bool is_planned_stop(const struct rf_volume_stop *s)
 	return true;
 }
 
+/* Stores at most RF_DEVICES_MAX paths as an argz(3) vector, and returns its end. */
+static char *list_quorum_disks(const struct rf_config *c, char *end)
+{
+	uint32_t count = 0;
+
+	for (const struct rf_config_area *a = c->area; a < c->area + c->areas; a++)
+		for (uint32_t i = 0; i < a->disks && count++ < RF_DEVICES_MAX; i++)
+			end = stpcpy(end, a->disk[i]) + 1;
+	return end;
+}
+
 /* The stop process repeats all of its steps, each of which is idempotent. */
 static void start_stop_process(struct rf_volume_stop *s, uint64_t now_ns)
 {
@@ -111,6 +122,8 @@ static void start_stop_process(struct rf_volume_stop *s, uint64_t now_ns)
 	strcpy(order.name, v->name);
 	for (uint32_t i = 0; rf_fencer_has_cache(v) && i < v->devices; i++)
 		end = stpcpy(end, rf_config_device(&s->daemon->config, v, i)) + 1;
+	if (order.uses_server)
+		end = list_quorum_disks(&s->daemon->config, devices);
 	order.devices_bytes = (uint32_t)(end - devices);
 	s->step = STEP_PROGRAMS;
 	s->awaits_units = true;

@@ -31,6 +31,7 @@ E2E_TESTS := \
 	tests/e2e/handover.sh \
 	tests/e2e/orderly-stop.sh \
 	tests/e2e/stop-writeback.sh \
+	tests/e2e/stop-quorum-path.sh \
 	tests/e2e/pool-stop.sh \
 	tests/e2e/handover-superseded.sh \
 	tests/e2e/handover-unreachable.sh \

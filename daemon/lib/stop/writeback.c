@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -37,6 +38,7 @@ struct device_list {
 	size_t bytes;
 	size_t required; /* Counts the first paths, which are taken to belong to the volume. */
 	int error;
+	const struct rf_writeback *request;
 	struct rf_mounts mounts;
 	struct rf_loop_devices loops;
 };
@@ -46,10 +48,25 @@ static void add_listed_device(struct device_list *l, const char *path)
 	l->error = l->error ?: argz_add(&l->paths, &l->bytes, path);
 }
 
+static bool is_quorum_disk(const struct rf_writeback *w, const char *path)
+{
+	struct stat client, st;
+
+	if (stat(path, &client))
+		return false;
+	for (const char *disk = NULL;
+	     (disk = argz_next(w->quorum_disks, w->quorum_disks_bytes, disk));)
+		if (!stat(disk, &st) && S_ISBLK(st.st_mode) && st.st_rdev == client.st_rdev)
+			return true;
+	return false;
+}
+
 static void add_nbd_client(void *list, const char *path, bool is_local)
 {
 	struct device_list *l = list;
 
+	if (is_quorum_disk(l->request, path))
+		return;
 	l->required += is_local;
 	l->error =
 		l->error ?: argz_insert(&l->paths, &l->bytes, is_local ? l->paths : NULL, path);
@@ -198,7 +215,7 @@ static int run_workers(const struct rf_writeback *w, const struct device_list *l
 
 bool rf_writeback_run(const struct rf_writeback *w, char text[RF_STOP_TEXT_BYTES])
 {
-	struct device_list l = {0};
+	struct device_list l = {.request = w};
 	const int mounts_rc = rf_mounts_load(&l.mounts);
 	const int loops_rc = rf_loop_devices_load(&l.loops, &l.mounts);
 	int rc;

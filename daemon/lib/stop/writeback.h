@@ -20,6 +20,9 @@ struct rf_writeback {
 	size_t devices_bytes;
 	/* The volume is on an NBD server, to which any NBD client of this host may lead. */
 	bool uses_server;
+	/* This argz(3) vector lists devices that are no such clients. */
+	const char *quorum_disks;
+	size_t quorum_disks_bytes;
 	/*
 	 * Receives the failure of an NBD client that is one of several, and so may belong to
 	 * another volume. Has RF_STOP_TEXT_BYTES. If it is NULL, every failure counts.
