@@ -83,7 +83,7 @@ static int start_loop_query(const struct rf_loop_devices *loops, size_t index, i
 	close(fd);
 	r.pid = getpid();
 	r.lower = info.lo_rdevice ?: info.lo_device;
-	_exit(write(0, &r, sizeof(r)) < 0);
+	_exit(write(0, &r, sizeof(r)) < 0 ? EXIT_FAILURE : EXIT_SUCCESS);
 }
 
 static void store_loop_reply(struct rf_loop_device *l, const struct loop_reply *r)
