@@ -61,13 +61,19 @@ static void handle_rename(struct rf_core *c, const struct rf_event *e)
 		rf_peer_read_slot(c, e->rename.node);
 }
 
+static bool affects_one_volume(const struct rf_event *e)
+{
+	return e->kind == RF_EV_FENCE || e->kind == RF_EV_HOOK ||
+	       e->kind == RF_EV_WORK_STOPPED || e->kind == RF_EV_HISTORY ||
+	       e->kind == RF_EV_STOP;
+}
+
 static void dispatch_event(struct rf_core *c, const struct rf_event *e)
 {
 	/* The members of the event union that use `v` all start with the volume number. */
 	struct volume *v = find_volume(c, e->fence.volume);
 
-	if (e->kind == RF_EV_FENCE || e->kind == RF_EV_HOOK || e->kind == RF_EV_WORK_STOPPED ||
-	    e->kind == RF_EV_HISTORY || e->kind == RF_EV_STOP)
+	if (affects_one_volume(e))
 		rf_step_set_scope(c, v);
 	switch (e->kind) {
 	case RF_EV_TICK:
