@@ -56,7 +56,7 @@ void rf_admin_on_command(struct rf_core *c, struct volume *v, const struct rf_ev
 	case RF_ADMIN_SHUTDOWN:
 		c->admin.is_leaving = true;
 		break;
-	case RF_ADMIN_LEAVE:
+	case RF_ADMIN_LEAVE: /* A shutdown of the host is a voluntary end (rule STOP_FIRST). */
 		if (rf_super_is_pool(&c->super))
 			break;
 		c->admin.is_paused = true;
