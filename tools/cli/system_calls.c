@@ -68,7 +68,11 @@ static int check_unclaimed(const char *device)
 	return 0;
 }
 
-/* Returns true if the host shuts down, and a program of any volume has yet to stop. */
+/*
+ * Returns true if the host shuts down, and a program of any volume has yet to stop. If the
+ * daemon does not reply, the result is false, because the caller must still write its caches
+ * back.
+ */
 static bool stop_shutdown_programs(void)
 {
 	const enum rf_shutdown_state state = rf_shutdown_query();
@@ -91,7 +95,7 @@ int system_calls_run(int argc, char **argv)
 	if (argc == 2 && !strcmp(argv[0], "drop-address") &&
 	    service_address_parse(argv[1], &address))
 		return drop_address(&address, argv[1]);
-	if (argc == 1 && !strcmp(argv[0], "has-programs"))
+	if (argc == 1 && !strcmp(argv[0], "stop-programs"))
 		return stop_shutdown_programs() ? RF_EXIT_YES : RF_EXIT_NO;
 	if (argc > 1 && !strcmp(argv[0], "fsync"))
 		return flush_paths(fsync, argv + 1);
@@ -104,5 +108,5 @@ int system_calls_run(int argc, char **argv)
 	return fail(RF_EXIT_USAGE,
 		    "Invalid arguments. Use --sys fsync PATH..., --sys syncfs PATH..., --sys "
 		    "writeback VOLUME, --sys drop-address ADDRESS/PREFIX, --sys unused DEVICE, "
-		    "--sys has-programs or --sys limit TIME COMMAND...");
+		    "--sys stop-programs or --sys limit TIME COMMAND...");
 }
