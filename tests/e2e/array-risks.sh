@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Checks that a cluster on an array that is untested or loses its keys has a leader but is not
-# protected, and that each risk needs its own setting. The stand-in fencer reports the array.
+# protected, and that each risk needs its own setting. The mock fencer reports the array.
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors --reserve whole

@@ -251,7 +251,7 @@ static void accepts_only_five_fences(void **state)
 	assert_string_equal(accepted, "reservation|target|gate|expiry|reservation, gate|");
 }
 
-/* Each is told what it takes, and no setting of another. */
+/* Each fence receives its own settings as arguments, and none of another fence. */
 static void builds_arguments_of_each_fence(void **state)
 {
 	static const struct {
@@ -270,18 +270,18 @@ static void builds_arguments_of_each_fence(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		char told[400] = "", want[400];
+		char arguments[400] = "", want[400];
 
 		assert_int_equal(parse(rows[i].config), 0);
 		a.count = 0;
 		rf_fence_args_add_driver(&a, &c, &c.volume[0], rf_driver_facts(rows[i].driver),
 					 &area, 3);
 		for (unsigned w = 0; a.argv[w]; w++)
-			snprintf(told + strlen(told), sizeof(told) - strlen(told), " %s",
-				 a.argv[w]);
+			snprintf(arguments + strlen(arguments),
+				 sizeof(arguments) - strlen(arguments), " %s", a.argv[w]);
 		snprintf(want, sizeof(want), "%s area=%032d volume=3 node=1", rows[i].arguments,
 			 0);
-		assert_string_equal(told, want);
+		assert_string_equal(arguments, want);
 	}
 }
 
