@@ -146,15 +146,18 @@ slow_writeback() {
 	expect_move app
 }
 
+# The short-lived children of a stop process have its name too.
+LIST_STOP_PROCESSES='pgrep -x -r RSD -P "$(pgrep -ox ringfence-hooks)" ringfence-stop'
+
 has_stop_processes() {
-	[ "$(on "$HOST" pgrep -cx -r RSD ringfence-stop)" = "$1" ]
+	[ "$(on "$HOST" sh -c "$LIST_STOP_PROCESSES" | wc -l)" = "$1" ]
 }
 
 # The daemon must not wait for the 20 s after which it replaces a silent process.
 killed_stop_process() {
 	start_held_move
 	must 30 "each volume has a stop process" has_stop_processes 2
-	on_leader 'pids=$(pgrep -x ringfence-stop); kill -KILL $pids; for pid in $pids; do while [ -e /proc/$pid ]; do sleep 0.1; done; done'
+	on_leader "pids=\$($LIST_STOP_PROCESSES)"'; kill -KILL $pids; for pid in $pids; do while [ -e /proc/$pid ]; do sleep 0.1; done; done'
 	must 10 "the stop processes are replaced" has_stop_processes 2
 	on_leader 'rm /run/hold'
 	expect_move_status 0
