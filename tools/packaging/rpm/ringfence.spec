@@ -32,10 +32,12 @@ BuildRequires:  pkgconfig(devmapper)
 BuildRequires:  pkgconfig(inih)
 BuildRequires:  pkgconfig(json-c)
 BuildRequires:  pkgconfig(libmicrohttpd)
+BuildRequires:  pkgconfig(libmnl)
 BuildRequires:  pkgconfig(libnbd)
 BuildRequires:  pkgconfig(libsodium)
 BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(liburing) >= 2.3
+BuildRequires:  pkgconfig(mount)
 BuildRequires:  pkgconfig(nbdkit)
 BuildRequires:  pkgconfig(smartcols)
 %if %{with static_sodium}
