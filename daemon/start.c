@@ -34,7 +34,7 @@
 #include "daemon/restart/restart.h"
 #include "daemon/state/leader_state.h"
 #include "daemon/watchdog/policy.h"
-#include "daemon/lib/sys/systemd_bus.h"
+#include "daemon/service/systemd_bus.h"
 #include "daemon/stop/sequence.h"
 #include "ringfenced.h"
 #include "fencer_respawn.h"

@@ -13,7 +13,7 @@
 #include "daemon/hooks/client.h"
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/log/log.h"
-#include "daemon/lib/config/service_definition.h"
+#include "daemon/service/service_definition.h"
 #include "daemon/metrics/counters.h"
 #include "daemon/node/daemon.h"
 #include "failover.h"

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/lib/config/service_definition.h"
+#include "daemon/service/service_definition.h"
 #include "daemon/lib/sys/file_lock.h"
-#include "daemon/lib/sys/service_state.h"
+#include "daemon/service/service_state.h"
 #include "monitor.h"
 #include "ringfence/control.h"
 #include "runner.h"

@@ -4,7 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "daemon/lib/sys/service_list.h"
+#include "daemon/service/service_list.h"
 #include "monitor.h"
 #include "rehearsal.h"
 #include "runner.h"

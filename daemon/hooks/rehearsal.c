@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/format/utf8.h"
-#include "daemon/lib/sys/service_rehearsal.h"
+#include "daemon/service/service_rehearsal.h"
 #include "rehearsal.h"
 #include "runner.h"
 

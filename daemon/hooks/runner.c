@@ -18,7 +18,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "daemon/lib/stop/addresses.h"
+#include "daemon/service/stop/addresses.h"
 #include "runner.h"
 
 /*

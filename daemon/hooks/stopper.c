@@ -15,9 +15,9 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "daemon/lib/stop/thaw.h"
-#include "daemon/lib/stop/units.h"
-#include "daemon/lib/stop/writeback.h"
+#include "daemon/service/stop/thaw.h"
+#include "daemon/service/stop/units.h"
+#include "daemon/service/stop/writeback.h"
 #include "runner.h"
 
 #define REPORT_INTERVAL_MS 500

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/lib/sys/systemd_bus.h"
+#include "daemon/service/systemd_bus.h"
 #include "runner.h"
 
 /*

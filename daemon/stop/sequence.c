@@ -10,7 +10,7 @@
 #include "daemon/hooks/dispatch.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/log/log.h"
-#include "daemon/lib/stop/writeback.h"
+#include "daemon/service/stop/writeback.h"
 #include "daemon/node/fencer_args.h"
 #include "sequence.h"
 

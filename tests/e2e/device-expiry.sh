@@ -11,7 +11,7 @@ lab_disk data 8
 LAB_DATA=$LAB_DEV
 
 mkdir "$LAB/bin"
-cp "$LAB_ROOT"/tools/cli/service/steps/{common,device} "$LAB/bin/"
+cp "$LAB_ROOT"/tools/cli/lib/service/steps/{common,device} "$LAB/bin/"
 cat >"$LAB/bin/dmsetup" <<END
 #!/bin/sh
 [ "\$1" != create ] || cp -a /run/data "/dev/mapper/\$2"

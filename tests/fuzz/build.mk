@@ -12,7 +12,7 @@ FUZZ_CFLAGS := -std=gnu11 -O1 -g -Iinclude -I. -D_GNU_SOURCE \
 # These variables list the sources and libraries of each fuzzer. They end in the fuzzer's name.
 FUZZ_CODEC := $(patsubst %.c,$(FUZZ_DIR)/%.o,$(call rf_sources,daemon/lib/format))
 FUZZ_SRC_fuzz_config := $(filter-out %/fence_args.c %/net_check.c,$(call rf_sources,daemon/lib/config)) \
-	$(addprefix daemon/lib/sys/,file_permissions.c service_list.c) $(FUZZ_CODEC)
+	daemon/lib/sys/file_permissions.c $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_config := -linih
 FUZZ_SRC_fuzz_control := daemon/control/server.c daemon/control/state_requests.c \
 	daemon/control/replies.c daemon/control/client.c daemon/control/commands.c \

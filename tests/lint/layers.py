@@ -18,7 +18,7 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/lib/log", "format"),
     ("daemon/lib/inflight", "sys"),
     ("daemon/lib/array", "sys"),
-    ("daemon/lib/stop", "cache sys"),
+    ("daemon/service/stop", "cache sys"),
     ("daemon/lib/config", "daemon/lib sys log array"),
     ("daemon/lib/area", "config"),
 
@@ -63,7 +63,7 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/common", "libringfence daemon/lib/format daemon/lib/sys"),
     ("tools/exporter", "common"),
     ("tools/packaging", "daemon/lib/config"),
-    ("tools/cli", "daemon/lib/config daemon/lib/status daemon/lib/stop common"),
+    ("tools/cli", "daemon/lib/config daemon/lib/status daemon/service/stop common"),
     ("tools/cli/nbd", "tools/cli"),
     ("tools/cli/disk", "tools/cli daemon/lib/area"),
     ("tools/cli/history", "disk"),

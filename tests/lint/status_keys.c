@@ -15,9 +15,9 @@
 
 #include "daemon/lib/format/names.h"
 #include "daemon/lib/status/status_keys.h"
-#include "tools/cli/status/status_json.h"
+#include "tools/cli/lib/status/status_json.h"
 #include "tools/cli/output.h"
-#include "tools/cli/service/report.h"
+#include "tools/cli/lib/service/report.h"
 #include "tools/cli/names.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))

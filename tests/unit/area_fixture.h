@@ -26,8 +26,8 @@
 #include "daemon/lib/area/volumes.h"
 #include "daemon/lib/format/timing.h"
 #include "ringfence/control.h"
-#include "tools/cli/disk/disk.h"
-#include "tools/cli/repair/repair.h"
+#include "tools/cli/lib/disk/disk.h"
+#include "tools/cli/commands/repair/repair.h"
 
 #define MIB (1ull << 20)
 #define GIB (1ull << 30)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests how a quorum area is opened from several disks, change records and paths. */
 #include "area_fixture.h"
-#include "tools/cli/fence/mailbox.h"
+#include "tools/cli/lib/fence/mailbox.h"
 
 /* ---- several disks ---- */
 

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "tools/cli/cluster/array_risks.h"
+#include "tools/cli/lib/cluster/array_risks.h"
 
 /* cmocka defines a macro named fail, which would replace the declaration in tool.h. */
 #include <cmocka.h>

@@ -20,7 +20,7 @@
 #undef fail /* the tool has a function of that name */
 
 #include "tools/common/control_client.h"
-#include "tools/cli/timing/recommend.h"
+#include "tools/cli/commands/timing/recommend.h"
 #include "tools/cli/timing_text.h"
 #include "tools/common/tool.h"
 #include "daemon/lib/format/assert.h"

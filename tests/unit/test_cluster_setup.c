@@ -10,8 +10,8 @@
 #include <cmocka.h>
 #undef fail /* tool.h declares a function with this name. */
 
-#include "tools/cli/cluster/fence_choice.h"
-#include "tools/cli/hosts/hosts.h"
+#include "tools/cli/lib/cluster/fence_choice.h"
+#include "tools/cli/lib/hosts/hosts.h"
 
 static struct rf_config config;
 

@@ -12,10 +12,10 @@
 #include <cmocka.h>
 
 #include "ringfence/gate.h"
-#include "tools/cli/format/derive.h"
+#include "tools/cli/lib/format/derive.h"
 #include "tools/cli/outages.h"
 #include "tools/cli/output.h"
-#include "tools/cli/timing/recommend.h"
+#include "tools/cli/commands/timing/recommend.h"
 
 static const struct rf_transport iscsi = {.links = 2,
 					  .is_multipath = true,

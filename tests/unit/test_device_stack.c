@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "tools/cli/disk/device_stack.h"
+#include "tools/cli/lib/disk/device_stack.h"
 
 static char sys[] = "/tmp/rf-stack.XXXXXX";
 

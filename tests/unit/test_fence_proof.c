@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "tools/cli/fence/volume_proof.h"
+#include "tools/cli/lib/fence/volume_proof.h"
 #include "daemon/lib/format/assert.h"
 
 void rf_assert_failed(const char *what, const char *file, int line)

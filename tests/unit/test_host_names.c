@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "ringfence/control.h"
-#include "tools/cli/cluster/host_entry.h"
+#include "tools/cli/lib/cluster/host_entry.h"
 #include "tools/cli/node_arg.h"
 
 #include <cmocka.h>

@@ -3,8 +3,8 @@
 #include <errno.h>
 
 #include "support.h"
-#include "tools/cli/disk/pool_read.h"
-#include "tools/cli/repair/resync.h"
+#include "tools/cli/lib/disk/pool_read.h"
+#include "tools/cli/commands/repair/resync.h"
 
 #define DISKS 3u
 #define SH RF_MODE_SHARED

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "tools/cli/fence/node_stopped.h"
+#include "tools/cli/lib/fence/node_stopped.h"
 #include "daemon/lib/format/assert.h"
 #include "daemon/lib/format/timing.h"
 

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "tools/cli/service/files.h"
+#include "tools/cli/lib/service/files.h"
 
 static bool has_same_settings(const char *installed, const char *wanted)
 {

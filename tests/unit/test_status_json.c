@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the JSON that tools/cli/status/status_json.c generates from the key table. */
+/* Tests the JSON that tools/cli/lib/status/status_json.c generates from the key table. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "tools/cli/output.h"
-#include "tools/cli/status/status_json.h"
+#include "tools/cli/lib/status/status_json.h"
 
 static void assert_json_at(struct json_object *doc, const char *pointer, const char *expected)
 {

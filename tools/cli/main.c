@@ -6,10 +6,10 @@
 
 #include "commands.h"
 #include "help.h"
-#include "hosts/operation.h"
-#include "hosts/relay.h"
+#include "tools/cli/lib/hosts/operation.h"
+#include "tools/cli/lib/hosts/relay.h"
 #include "output.h"
-#include "status/verdict_lines.h"
+#include "tools/cli/commands/status/verdict_lines.h"
 #include "system_calls.h"
 
 static const struct command commands[] = {

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "daemon/lib/stop/addresses.h"
-#include "daemon/lib/stop/shutdown.h"
-#include "daemon/lib/stop/writeback.h"
+#include "daemon/service/stop/addresses.h"
+#include "daemon/service/stop/shutdown.h"
+#include "daemon/service/stop/writeback.h"
 #include "daemon/lib/sys/program.h"
 #include "system_calls.h"
 #include "tools/common/control_client.h"

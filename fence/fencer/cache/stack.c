@@ -13,7 +13,7 @@
 
 /*
  * The service units create dm devices whose names start with this prefix
- * (tools/cli/service/steps/device).
+ * (tools/cli/lib/service/steps/device).
  */
 #define SERVICE_MAP_PREFIX "ringfence-"
 

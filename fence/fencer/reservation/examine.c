@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Implements `ringfence-fencer --examine reservation`, which runs the probe or a step of the
- * array test and prints the results for tools/cli/doctor/array_probe.c.
+ * array test and prints the results for tools/cli/lib/checks/array_probe.c.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -52,8 +52,8 @@ RF_SIM_SOURCES := \
 	daemon/migrate/switch.c \
 	daemon/lib/area/store.c \
 	daemon/lib/area/records.c \
-	tools/cli/repair/new_epoch.c \
-	tools/cli/repair/resync.c
+	tools/cli/commands/repair/new_epoch.c \
+	tools/cli/commands/repair/resync.c
 
 $(eval $(call rf_archive,librf-sim,$(RF_SIM_SOURCES),libsodium))
 $(eval $(call rf_program,rf-sim,tests/sim/core/main.c,librf-sim librf-core librf-format,libsodium))

@@ -2,12 +2,12 @@
 /*
  * Simulates the permanent loss of records in a claim region, and the administrator's repair.
  * All nodes are stopped, their pending writes complete or are dropped, and the real repair code
- * (tools/cli/repair/new_epoch.c) starts a later epoch. The gates of the stopped nodes are left
- * as they are.
+ * (tools/cli/commands/repair/new_epoch.c) starts a later epoch. The gates of the stopped nodes
+ * are left as they are.
  */
 #include <string.h>
 
-#include "tools/cli/repair/new_epoch.h"
+#include "tools/cli/commands/repair/new_epoch.h"
 #include "sim.h"
 
 static bool is_record_readable(const struct sim *w, uint32_t disk, const struct record *r)

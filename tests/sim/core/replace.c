@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Simulates the replacement of a failed quorum disk with a blank one while the nodes run. The
- * real code of `ringfence repair --replace` (tools/cli/repair/resync.c) fills the new disk, and
- * each node then starts to use it at a different time.
+ * real code of `ringfence repair --replace` (tools/cli/commands/repair/resync.c) fills the new
+ * disk, and each node then starts to use it at a different time.
  */
 #include <string.h>
 
-#include "tools/cli/repair/resync.h"
+#include "tools/cli/commands/repair/resync.h"
 #include "sim.h"
 
 static uint64_t slot_seq(struct sim *w, uint32_t without, uint32_t node)

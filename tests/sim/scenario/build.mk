@@ -13,7 +13,7 @@ $(eval $(call rf_program,rf-scenario,\
 	tests/sim/scenario/record.c \
 	tests/sim/scenario/run.c \
 	tests/sim/scenario/tokens.c \
-	tools/cli/fence/node_stopped.c,librf-sim librf-core librf-format,libsodium))
+	tools/cli/lib/fence/node_stopped.c,librf-sim librf-core librf-format,libsodium))
 
 .PHONY: check-scenario check-scenario-mutants
 check-scenario: $(B)/bin/rf-scenario

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * Simulates `ringfence fence --wait` in a scenario by passing reads of the slot to the
- * command's real code (tools/cli/fence/node_stopped.c). Once that code reports the node as
+ * command's real code (tools/cli/lib/fence/node_stopped.c). Once that code reports the node as
  * stopped, the node must not be able to write (oracle 2).
  */
 #include <string.h>
 
-#include "tools/cli/fence/node_stopped.h"
+#include "tools/cli/lib/fence/node_stopped.h"
 #include "daemon/lib/format/timing.h"
 #include "scenario.h"
 

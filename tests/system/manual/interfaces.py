@@ -14,8 +14,8 @@ REFERENCE = "man/ringfence.8.md"
 
 @cache
 def commands_by_source() -> dict[str, list[str]]:
-    """Map the text of each tools/cli/*/cmd_*.c to the commands that it implements."""
-    texts = [path.read_text(encoding="utf-8") for path in sorted(pages.ROOT.glob("tools/cli/*/cmd_*.c"))]
+    """Map the text of each tools/cli/commands/*/cmd_*.c to the commands that it implements."""
+    texts = [path.read_text(encoding="utf-8") for path in sorted(pages.ROOT.glob("tools/cli/commands/*/cmd_*.c"))]
     return {text: [name.replace("_", "-") for name in re.findall(r"struct command_handler cmd_(\w+) =", text)]
             for text in texts}
 
@@ -118,7 +118,7 @@ def variables() -> Facts:
     yield from same("man/ringfence-hooks.7.md", re.findall(r'\bset_env_\w+\("(\w+)"', sources("daemon/hooks/*.c")),
                     re.findall(r"RINGFENCE_(\w+)", tags(pages.sections("man/ringfence-hooks.7.md")["ENVIRONMENT"])))
     environment = pages.sections("man/ringfence-hooks.7.md")["ENVIRONMENT"]
-    for variable in re.findall(r'"(RINGFENCE_\w+)"', sources("tools/cli/leader/*.c")):
+    for variable in re.findall(r'"(RINGFENCE_\w+)"', sources("tools/cli/commands/leader/cmd_run.c")):
         yield names(environment, variable), f"ringfence-hooks(7) lacks {variable}"
 
 

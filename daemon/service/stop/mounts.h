@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Lists the mounts of all mount namespaces. No function accesses a filesystem's storage. */
+#ifndef RF_DAEMON_SERVICE_STOP_MOUNTS_H
+#define RF_DAEMON_SERVICE_STOP_MOUNTS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+struct rf_mount {
+	dev_t device;  /* The block device that holds the filesystem; 0 = it is a FUSE mount. */
+	pid_t pid;     /* A process in the mount namespace. */
+	char *path;    /* The mount point, as that process sees it. */
+	bool is_local; /* The mount is in the namespace of the caller. */
+};
+
+struct rf_mounts {
+	struct rf_mount *mount;
+	size_t count;
+};
+
+/* Reads the mounts of block devices and of FUSE. Returns 0 or -errno. */
+int rf_mounts_load(struct rf_mounts *mounts);
+void rf_mounts_free(struct rf_mounts *mounts);
+/* Returns true if `file` is the mount point or a path below it. */
+bool rf_mount_contains(const struct rf_mount *mount, const char *file);
+
+#endif

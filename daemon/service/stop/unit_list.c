@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Follows the dependencies that propagate a stop (systemd.unit(5)). See unit_list.h. */
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "daemon/service/service_parts.h"
+#include "unit_list.h"
+
+#define MOUNT_NOTICE_MS 2000
+#define MOUNT_POLL_MS 20
+/* This limit ends the search in an ordering cycle. */
+#define MOUNT_DEPTH_MAX 4u
+
+static struct rf_bound_unit *find_bound_unit(const struct rf_unit_list *l, const char *name)
+{
+	rf_each_unit (l, u)
+		if (!strcmp(u->name, name))
+			return u;
+	return NULL;
+}
+
+static enum rf_unit_kind classify_unit(const char *name)
+{
+	const char *type = strrchr(name, '.') ?: "";
+
+	if (!strcmp(type, ".target"))
+		return RF_UNIT_OTHER;
+	return !strcmp(type, ".mount") || !strcmp(type, ".automount") || !strcmp(type, ".swap")
+		       ? RF_UNIT_STORAGE
+		       : RF_UNIT_PROGRAM;
+}
+
+static bool add_bound_unit(struct rf_unit_list *l, const char *name)
+{
+	struct rf_bound_unit *u;
+
+	if (find_bound_unit(l, name))
+		return true;
+	u = reallocarray(l->unit, l->count + 1, sizeof(*u));
+	if (!u)
+		return false;
+	l->unit = u;
+	u += l->count;
+	*u = (struct rf_bound_unit){.kind = classify_unit(name)};
+	snprintf(u->name, sizeof(u->name), "%s", name);
+	if (rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", name, &u->path) < 0)
+		return false;
+	l->count++;
+	return true;
+}
+
+static bool add_dependent_units(struct rf_unit_list *l, sd_bus *bus, unsigned index)
+{
+	static const char *const properties[] = {"Unit.BoundBy", "Unit.RequiredBy",
+						 "Unit.ConsistsOf"};
+	struct rf_bus_object o = {.bus = bus, .path = l->unit[index].path};
+
+	for (size_t i = 0; i < sizeof(properties) / sizeof(*properties); i++) {
+		char **names = rf_bus_get_list(&o, properties[i]);
+
+		for (char **name = names; name && *name; name++)
+			o.has_failed |= !add_bound_unit(l, *name);
+		rf_bus_free_list(names);
+	}
+	if (l->unit[index].kind != RF_UNIT_OTHER && !l->unit[index].after)
+		l->unit[index].after = rf_bus_get_list(&o, "Unit.After");
+	return !o.has_failed;
+}
+
+struct mount_user_search {
+	struct rf_unit_list *list;
+	sd_bus *bus;
+	const char *volume;
+	bool has_failed;
+};
+
+/*
+ * systemd reads the mount table at most five times per second (mount_enumerate() in its
+ * mount.c), and orders no service after a mount that it has not seen yet.
+ */
+static void await_mount_unit(struct rf_bus_object *mount, const char *directory)
+{
+	char state[PATH_MAX];
+	struct statx st;
+
+	if (statx(AT_FDCWD, directory, AT_STATX_DONT_SYNC, 0, &st) ||
+	    !(st.stx_attributes & STATX_ATTR_MOUNT_ROOT))
+		return;
+	for (int ms = 0; ms < MOUNT_NOTICE_MS; ms += MOUNT_POLL_MS) {
+		if (!strcmp(rf_bus_get_text(mount, "Unit.LoadState", state), "loaded") ||
+		    mount->has_failed)
+			return;
+		poll(NULL, 0, MOUNT_POLL_MS);
+	}
+}
+
+/*
+ * RequiresMountsFor= and WorkingDirectory= only order a service after a mount that has no unit
+ * file (unit_add_mount_dependencies() in systemd's unit.c), so no stop propagates to it.
+ */
+static void add_services_after_unit(struct mount_user_search *q, const char *path,
+				    unsigned depth)
+{
+	struct rf_bus_object o = {.bus = q->bus, .path = path};
+	char **users = rf_bus_get_list(&o, "Unit.Before"), *upper;
+
+	for (char **user = users; user && *user; user++) {
+		if (!fnmatch("*.service", *user, 0))
+			o.has_failed |= !add_bound_unit(q->list, *user);
+		/* A bind mount or a mounted image is ordered after the mount of its source. */
+		if (fnmatch("*.mount", *user, 0) || depth == MOUNT_DEPTH_MAX ||
+		    rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", *user, &upper) < 0)
+			continue;
+		add_services_after_unit(q, upper, depth + 1);
+		free(upper);
+	}
+	q->has_failed |= o.has_failed;
+	rf_bus_free_list(users);
+}
+
+static void add_services_after_mount(struct mount_user_search *q, const char *directory)
+{
+	char name[4 * PATH_MAX + sizeof(".mount")];
+	char *end = name, *path = NULL;
+	struct rf_bus_object o = {.bus = q->bus};
+
+	/* A slash becomes a dash, and only the first character of the name cannot be a dot. */
+	rf_bus_escape_instance(name, directory + 1);
+	while ((end = strstr(end, "\\x2f"))) {
+		*end++ = '-';
+		memmove(end, end + 3, strlen(end + 3) + 1);
+	}
+	strcat(name, ".mount");
+	if (strlen(name) >= UNIT_NAME_BYTES ||
+	    rf_bus.path_encode(RF_SYSTEMD_PATH "/unit", name, &path) < 0)
+		return;
+	o.path = path;
+	await_mount_unit(&o, directory);
+	q->has_failed |= o.has_failed;
+	add_services_after_unit(q, path, 0);
+	free(path);
+}
+
+static void add_mount_users(const struct service *s, void *search)
+{
+	struct mount_user_search *q = search;
+	struct service_part part;
+	char directory[PATH_MAX];
+
+	for (unsigned i = 0; i < s->files && !strcmp(s->volume, q->volume); i++) {
+		service_part_load(&s->file[i], &part);
+		if (part.kind == PART_FILESYSTEM && realpath(part.directory, directory))
+			add_services_after_mount(q, directory);
+	}
+}
+
+/* A drop-in belongs to a unit of the administrator, and any other unit file to a step. */
+static void classify_generated_units(const struct service *s, void *list)
+{
+	char name[UNIT_NAME_BYTES];
+
+	for (unsigned i = 0; i < s->files; i++) {
+		struct rf_bound_unit *u =
+			service_file_unit(&s->file[i], name) && !strstr(s->file[i].path, ".d/")
+				? find_bound_unit(list, name)
+				: NULL;
+
+		if (u)
+			u->kind = fnmatch("*-cutoff.service", name, 0) ? RF_UNIT_STORAGE
+								       : RF_UNIT_OTHER;
+	}
+}
+
+bool rf_unit_list_load(struct rf_unit_list *l, sd_bus *bus, const char *volume)
+{
+	char escaped[4 * RF_NAME_BYTES], target[UNIT_NAME_BYTES];
+	const char *instance[] = {volume, rf_bus_escape_instance(escaped, volume)};
+	struct mount_user_search search = {.list = l, .bus = bus, .volume = volume};
+	bool is_complete;
+
+	service_for_each(add_mount_users, &search);
+	is_complete = !search.has_failed;
+	for (unsigned i = 0; i < 2; i++) {
+		snprintf(target, sizeof(target), "ringfence-leader@%.231s.target", instance[i]);
+		is_complete &= add_bound_unit(l, target);
+	}
+	for (unsigned i = 0; is_complete && i < l->count; i++)
+		is_complete = add_dependent_units(l, bus, i);
+	service_for_each(classify_generated_units, l);
+	return is_complete;
+}
+
+static void store_unit_state(const struct rf_bus_unit *state, void *list)
+{
+	struct rf_bound_unit *u = find_bound_unit(list, state->name);
+
+	if (!u)
+		return;
+	u->has_failed = !strcmp(state->active, "failed");
+	u->is_stopping = !strcmp(state->job, "stop");
+	u->is_deactivating = !strcmp(state->active, "deactivating");
+	u->is_killed = strstr(state->sub, "sigkill");
+	u->job_id = state->job_id;
+	u->is_running = !u->is_abandoned &&
+			(*state->job || (!u->has_failed && strcmp(state->active, "inactive")));
+	u->was_running |= u->is_running;
+	u->is_requested = false;
+}
+
+bool rf_unit_list_query(struct rf_unit_list *l, sd_bus *bus)
+{
+	char **names = calloc(l->count + 1, sizeof(*names));
+	bool has_replied;
+
+	for (unsigned i = 0; names && i < l->count; i++)
+		names[i] = l->unit[i].name;
+	has_replied = names && rf_bus_list_units(bus, names, false, store_unit_state, l) >= 0;
+	free(names);
+	return has_replied;
+}
+
+void rf_unit_list_free(struct rf_unit_list *l)
+{
+	rf_each_unit (l, u) {
+		free(u->path);
+		rf_bus_free_list(u->after);
+	}
+	free(l->unit);
+	*l = (struct rf_unit_list){0};
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Connects to systemd over D-Bus. See systemd_bus.h. */
+#include <ctype.h>
+#include <dlfcn.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "daemon/lib/sys/clock.h"
+#include "systemd_bus.h"
+
+struct rf_bus_functions rf_bus;
+
+#define RESOLVE(name) is_loaded &= (rf_bus.name = dlsym(library, "sd_bus_" #name)) != NULL;
+
+static bool load_libsystemd(void)
+{
+	static bool is_loaded;
+	void *library = is_loaded ? NULL : dlopen("libsystemd.so.0", RTLD_NOW);
+
+	if (library) {
+		is_loaded = true;
+		RF_BUS_FUNCTIONS(RESOLVE)
+	}
+	return is_loaded;
+}
+
+static bool open_bus(sd_bus **bus, enum rf_bus_route route)
+{
+	if (route == RF_BUS_SYSTEM || geteuid())
+		return rf_bus.open_system(bus) >= 0;
+	return rf_bus.new(bus) >= 0 &&
+	       rf_bus.set_address(*bus, "unix:path=" RF_SYSTEMD_SOCKET) >= 0 &&
+	       rf_bus.start(*bus) >= 0;
+}
+
+bool rf_bus_connect(sd_bus **bus, enum rf_bus_route route, uint32_t timeout_ms)
+{
+	long long until_ms = rf_boot_ms() + timeout_ms, now;
+	int r;
+
+	if (!*bus && (!load_libsystemd() || !open_bus(bus, route) ||
+		      rf_bus.set_method_call_timeout(*bus, timeout_ms * 1000ull) < 0))
+		return false;
+	/* Complete the handshake here, because a method call would wait for it without a
+	 * timeout. */
+	while ((r = rf_bus.process(*bus, NULL)) >= 0 && (now = rf_boot_ms()) < until_ms) {
+		if (!r && rf_bus.is_ready(*bus) > 0)
+			return true;
+		if (!r && rf_bus.wait(*bus, (uint64_t)(until_ms - now) * 1000) < 0)
+			break;
+	}
+	return false;
+}
+
+void rf_bus_close(sd_bus **bus)
+{
+	if (*bus)
+		*bus = rf_bus.close_unref(*bus);
+}
+
+char *rf_bus_escape_instance(char *escaped, const char *name)
+{
+	char *to = escaped;
+
+	for (const unsigned char *c = (const void *)name; *c; c++)
+		if (isalnum(*c) || *c == ':' || *c == '_' || (*c == '.' && (char *)c != name))
+			*to++ = (char)*c;
+		else
+			to += sprintf(to, "\\x%02x", *c);
+	*to = 0;
+	return escaped;
+}
+
+int rf_bus_list_units(sd_bus *bus, char **names, bool are_patterns, rf_bus_unit_fn *visit,
+		      void *ctx)
+{
+	sd_bus_message *call = NULL, *reply = NULL;
+	struct rf_bus_unit u;
+	int r = rf_bus.message_new_method_call(
+		bus, &call, RF_SYSTEMD, RF_SYSTEMD_PATH, RF_SYSTEMD ".Manager",
+		are_patterns ? "ListUnitsByPatterns" : "ListUnitsByNames");
+
+	if (r >= 0 && are_patterns)
+		r = rf_bus.message_append_strv(call, NULL); /* Do not filter by state. */
+	if (r >= 0)
+		r = rf_bus.message_append_strv(call, names);
+	if (r >= 0)
+		r = rf_bus.call(bus, call, 0, NULL, &reply);
+	if (r >= 0)
+		r = rf_bus.message_enter_container(reply, 'a', "(ssssssouso)");
+	while (r >= 0 && (r = rf_bus.message_read(reply, "(ssssssouso)", &u.name, NULL, &u.load,
+						  &u.active, &u.sub, NULL, &u.path, &u.job_id,
+						  &u.job, NULL)) > 0)
+		visit(&u, ctx);
+	rf_bus.message_unref(call);
+	rf_bus.message_unref(reply);
+	return r;
+}
+
+/* Returns a message whose next item is the value of a property, or NULL. */
+static sd_bus_message *get_bus_property(struct rf_bus_object *o, const char *name,
+					const char *type)
+{
+	const char *dot = strchr(name, '.');
+	sd_bus_message *reply = NULL;
+	char interface[64];
+	int r;
+
+	if (o->has_failed)
+		return NULL;
+	snprintf(interface, sizeof(interface), RF_SYSTEMD ".%.*s", (int)(dot - name), name);
+	r = rf_bus.get_property(o->bus, RF_SYSTEMD, o->path, interface, dot + 1, NULL, &reply,
+				type);
+	/* sd-bus maps the error UnknownProperty to EBADR (bus-error.c). */
+	o->has_failed = r < 0 && r != -EBADR;
+	return reply;
+}
+
+uint64_t rf_bus_get_number(struct rf_bus_object *o, const char *name, char type)
+{
+	const char signature[] = {type, 0};
+	sd_bus_message *reply = get_bus_property(o, name, signature);
+	uint64_t wide = 0;
+	uint32_t narrow = 0;
+
+	if (reply)
+		rf_bus.message_read(reply, signature, type == 't' ? (void *)&wide : &narrow);
+	rf_bus.message_unref(reply);
+	return wide | narrow;
+}
+
+char *rf_bus_get_text(struct rf_bus_object *o, const char *name, char text[PATH_MAX])
+{
+	sd_bus_message *reply = get_bus_property(o, name, "s");
+	const char *value = "";
+
+	if (reply)
+		rf_bus.message_read(reply, "s", &value);
+	snprintf(text, PATH_MAX, "%s", value);
+	rf_bus.message_unref(reply);
+	return text;
+}
+
+sd_bus_message *rf_bus_get_array(struct rf_bus_object *o, const char *name, const char *type)
+{
+	sd_bus_message *reply = get_bus_property(o, name, type);
+
+	if (reply)
+		rf_bus.message_enter_container(reply, 'a', type + 1);
+	return reply;
+}
+
+bool rf_bus_has_items(struct rf_bus_object *o, const char *name, const char *type)
+{
+	sd_bus_message *reply = rf_bus_get_array(o, name, type);
+	const bool has_items = reply && !rf_bus.message_at_end(reply, false);
+
+	rf_bus.message_unref(reply);
+	return has_items;
+}
+
+char **rf_bus_get_list(struct rf_bus_object *o, const char *name)
+{
+	sd_bus_message *reply = get_bus_property(o, name, "as");
+	char **list = NULL;
+
+	if (reply && rf_bus.message_read_strv(reply, &list) < 0)
+		o->has_failed = true;
+	rf_bus.message_unref(reply);
+	return list;
+}
+
+bool rf_bus_is_umbrella(struct rf_bus_object *o)
+{
+	sd_bus_message *reply = rf_bus_get_array(o, "Service.ExecStart", "a(sasbttttuii)");
+	const char *program = "true";
+	bool is_umbrella;
+
+	if (reply && rf_bus.message_enter_container(reply, 'r', NULL) > 0)
+		rf_bus.message_read(reply, "s", &program);
+	is_umbrella = !strcmp(basename(program), "true") || !strcmp(basename(program), "echo");
+	rf_bus.message_unref(reply);
+	return is_umbrella;
+}
+
+char **rf_bus_get_members(struct rf_bus_object *o)
+{
+	char **members = rf_bus_get_list(o, "Unit.ConsistsOf"), **end = members, **wanted;
+
+	if (!members)
+		return NULL;
+	wanted = rf_bus_get_list(o, "Unit.Wants");
+	for (char **name = members; *name; name++)
+		if (rf_bus_list_has(wanted, *name) && strstr(*name, ".service"))
+			*end++ = *name;
+		else
+			free(*name);
+	*end = NULL;
+	rf_bus_free_list(wanted);
+	return members;
+}
+
+bool rf_bus_list_has(char *const *list, const char *item)
+{
+	while (list && *list)
+		if (!strcmp(*list++, item))
+			return true;
+	return false;
+}
+
+void rf_bus_free_list(char **list)
+{
+	for (char **item = list; item && *item; item++)
+		free(*item);
+	free(list);
+}

@@ -1,0 +1,453 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Implements the steps of the failover test that act on one host. A daemon hangs as a whole, so
+ * each step concerns all volumes that the host leads.
+ */
+#include <argz.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/utsname.h>
+
+#include "daemon/lib/format/fence_caps.h"
+#include "daemon/service/stop/units.h"
+#include "daemon/service/stop/writeback.h"
+#include "daemon/lib/sys/clock.h"
+#include "daemon/service/systemd_bus.h"
+#include "failover.h"
+#include "tools/cli/output.h"
+#include "tools/cli/lib/history/history.h"
+#include "tools/cli/outages.h"
+#include "tools/cli/lib/service/await.h"
+#include "tools/cli/lib/status/status_json.h"
+
+#define POLL_MS 50
+#define KEEP_ALIVE_MS 4000
+#define SYSTEMD_TIMEOUT_S 10
+/* A takeover may exceed its estimate by this time before the leader continues. */
+#define TAKEOVER_MARGIN_MS 30000
+/* A service must run for this time, in which every daemon also records the run. */
+#define MIN_RUN_MS 4000
+#define ABSTAIN_S 60
+
+static struct {
+	const struct rf_config *config;
+	struct control_status status;
+	struct disk_set area[RF_AREAS_MAX];
+} local;
+
+#define for_each_volume(v)                                        \
+	for (const struct rf_ctl_volume *v = local.status.volume; \
+	     v < local.status.volume + local.status.volumes; v++)
+#define for_each_led_volume(v) \
+	for_each_volume (v)    \
+		if (v->role == RF_ROLE_ACTIVE && !control_is_pool(&local.status, v))
+
+static const struct rf_config_volume *get_volume_config(const struct rf_ctl_volume *v)
+{
+	return &local.config->volume[rf_config_find_volume(local.config, v->name)];
+}
+
+struct service_starts {
+	const char *volume;
+	unsigned services;
+	uint64_t last_us; /* CLOCK_MONOTONIC at the last start of a unit; UINT64_MAX = unknown.
+			   */
+};
+
+static void add_service_start(const struct service *s, void *ctx)
+{
+	struct unit_state unit[SERVICE_FILES_MAX] = {0};
+	struct service_starts *starts = ctx;
+	unsigned units = 0;
+
+	if (strcmp(s->volume, starts->volume))
+		return;
+	starts->services++;
+	for (unsigned i = 0; i < s->files; i++)
+		units += service_file_unit(&s->file[i], unit[units].name);
+	if (!systemd_query_units(unit, units, SYSTEMD_TIMEOUT_S))
+		starts->last_us = UINT64_MAX;
+	for (unsigned i = 0; i < units; i++)
+		starts->last_us = MAX(starts->last_us, unit[i].changed_us);
+}
+
+/* Checks that a hang of this leader would cut off no program, and would cause a failover. */
+static int check_may_hang(const struct rf_ctl_volume *v)
+{
+	const struct control_status *s = &local.status;
+	struct unit_state daemon = {.name = "ringfenced.service"};
+	struct service_starts starts = {.volume = v->name};
+
+	service_for_each(add_service_start, &starts);
+	if (!starts.services)
+		return fail(RF_EXIT_UNSAFE,
+			    "Volume %s has no service, so the test cannot stop its users "
+			    "cleanly. Run `ringfence setup service` first.",
+			    v->name);
+	if (!systemd_query_units(&daemon, 1, SYSTEMD_TIMEOUT_S) || daemon.pid != s->daemon.pid)
+		return fail(RF_EXIT_CONFIG,
+			    "Failed to verify that the daemon runs as ringfenced.service. Run "
+			    "`systemctl status ringfenced`.");
+	if (s->daemon.watchdog != RF_CTL_WATCHDOG_OFF &&
+	    s->daemon.watchdog != RF_CTL_WATCHDOG_NONE)
+		return fail(
+			RF_EXIT_UNSAFE,
+			"The watchdog could reset this host while ringfenced hangs. Disable it "
+			"in ringfence.conf for the test, and restart ringfenced.");
+	for_each_volume (pool)
+		if (status_get_value(s, pool, "locks")->number)
+			return fail(RF_EXIT_UNSAFE,
+				    "This host could lose its locks in pool %s while "
+				    "ringfenced hangs. Release them first.",
+				    pool->name);
+	if (!status_get_value(s, v, "standby")->is_known &&
+	    strcmp(status_get_value(s, v, "protection_cause")->text, "unenforced"))
+		return fail(RF_EXIT_AGAIN, "Volume %s is not protected: %s", v->name,
+			    status_get_value(s, v, "protection_text")->text);
+	return 0;
+}
+
+static int run_plan_step(struct json_object *doc)
+{
+	struct json_object *leads = out_array(doc, "leads"),
+			   *devices = out_array(doc, "devices");
+	struct utsname system;
+	uint64_t expected_ms = 0;
+	int rc = 0;
+
+	out_text(doc, "release", local.status.daemon.release);
+	out_text(doc, "kernel", uname(&system) ? NULL : system.release);
+	for_each_volume (v) {
+		const struct rf_ctl_area *area = &local.status.area[v->area];
+		const struct rf_timing timing = timing_from_area_row(area);
+		struct outage_inputs in = {.timing = &timing,
+					   .disk_us = area->write_us,
+					   .waits_for_lease =
+						   !rf_fencer_has(v->can, RF_CAP_ABORTS)};
+
+		if (rf_config_find_volume(local.config, v->name) >= local.config->volumes)
+			return fail(
+				RF_EXIT_CONFIG,
+				"Volume %s is no longer in ringfence.conf. Restart ringfenced.",
+				v->name);
+		if (control_is_pool(&local.status, v))
+			continue;
+		in.fence_wait_ms = failover_describe_devices(
+			devices, local.config, get_volume_config(v), timing.grace_ms);
+		if (v->role != RF_ROLE_ACTIVE)
+			continue;
+		json_object_array_add(leads, json_object_new_string(v->name));
+		expected_ms = MAX(expected_ms, outages_estimate_takeover_ms(&in));
+		rc = rc ?: check_may_hang(v);
+	}
+	out_int_if(doc, "expected_takeover_ms", expected_ms, (int64_t)expected_ms);
+	return rc;
+}
+
+/*
+ * Sends the keep-alive of the stopped daemon, which WatchdogSec= would otherwise kill. Root may
+ * send notifications on behalf of another process; see --pid in systemd-notify(1).
+ */
+static void send_keep_alive(void)
+{
+	static long long next_ms;
+	char pid[32];
+	const struct host_command notify = {
+		.argv = HOST_ARGV("systemd-notify", "--no-block", pid, "WATCHDOG=1"),
+		.timeout_ms = KEEP_ALIVE_MS};
+
+	if (rf_boot_ms() < next_ms)
+		return;
+	next_ms = rf_boot_ms() + KEEP_ALIVE_MS;
+	snprintf(pid, sizeof(pid), "--pid=%u", local.status.daemon.pid);
+	host_run(hosts_local(), &notify, NULL);
+}
+
+/* Waits on the quorum disks for the next active leader, and appends its phases to `rows`. */
+static int await_takeover(struct json_object *rows, const struct rf_ctl_volume *v,
+			  long long until_ms)
+{
+	struct json_object *row;
+	struct rf_history h;
+
+	while (!history_read_current(&local.area[v->area], v->volume, &h) ||
+	       h.epoch <= v->epoch) {
+		if (rf_boot_ms() > until_ms)
+			return fail(RF_EXIT_NO,
+				    "No standby took over %s in time. Run `journalctl -u "
+				    "ringfenced` on the standby.",
+				    v->name);
+		send_keep_alive();
+		tool_sleep_ms(POLL_MS);
+	}
+	row = out_row(rows);
+	out_text(row, "volume", v->name);
+	history_add_change(row, &h);
+	if (h.cause != RF_CAUSE_SILENCE)
+		return fail(RF_EXIT_NO,
+			    "Volume %s moved for another reason than the hang. Run `ringfence "
+			    "history`.",
+			    v->name);
+	return 0;
+}
+
+static int check_volume_fenced(struct json_object *paths, const struct rf_ctl_volume *v)
+{
+	const struct rf_config_volume *c = get_volume_config(v);
+	int rc = 0;
+
+	if (!rf_fencer_has(v->can, RF_CAP_ENFORCES))
+		return fail(RF_EXIT_CANNOT_TELL,
+			    "No fence rejects stale writes to %s. Run `ringfence doctor`.",
+			    v->name);
+	if (!rf_config_find_fence(c, RF_CAP_RESERVES_DEVICE)) {
+		note("Volume %s uses no reservation, so the test sends no write to its fence.",
+		     v->name);
+		return 0;
+	}
+	for (uint32_t i = 0; i < c->devices; i++) {
+		send_keep_alive();
+		rc = failover_get_worse(
+			rc,
+			failover_check_paths(paths, c, rf_config_device(local.config, c, i)));
+	}
+	return rc;
+}
+
+/* Locks a file until the exit, so that the status shows "moving". */
+static int lock_tested_volume(const char *volume)
+{
+	char path[sizeof(RF_CTL_PATH ".move-") + RF_NAME_BYTES];
+	int fd;
+
+	snprintf(path, sizeof(path), RF_CTL_PATH ".move-%s", volume);
+	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd < 0 || fcntl(fd, F_SETLK, &(struct flock){.l_type = F_WRLCK}))
+		return fail(RF_EXIT_AGAIN,
+			    "%s: Failed to lock the file: %m. Wait for any other failover test "
+			    "to finish.",
+			    path);
+	/* cppcheck-suppress resourceLeak */
+	return 0;
+}
+
+static void note_stop_progress(void *progress, const char *awaited)
+{
+	progress_note(progress, "%s", awaited);
+}
+
+static int control_leader_targets(const char *verb, const char *volume)
+{
+	char escaped[4 * RF_NAME_BYTES], target[2][UNIT_NAME_BYTES];
+	const char *instance[] = {volume, rf_bus_escape_instance(escaped, volume)};
+	const struct host_command command = {
+		.argv = HOST_ARGV("systemctl", verb, "--", target[0],
+				  strcmp(volume, escaped) ? target[1] : NULL),
+		.timeout_ms = SERVICE_START_MS};
+	int status;
+
+	for (unsigned i = 0; i < 2; i++)
+		snprintf(target[i], sizeof(target[i]), "ringfence-leader@%.231s.target",
+			 instance[i]);
+	status = systemd_is_running() ? host_run(hosts_local(), &command, NULL) : 0;
+	return status ? host_report_failure(hosts_local(), status,
+					    strcmp(verb, "stop") ? "start the services"
+								 : "stop the services")
+		      : 0;
+}
+
+static int write_volume_back(const struct rf_ctl_volume *v, struct progress *progress)
+{
+	const struct rf_config_volume *c = get_volume_config(v);
+	struct rf_writeback w = {.volume = v->name,
+				 .uses_server = rf_config_find_fence(c, RF_CAP_USES_SERVER),
+				 .stall_ms = RF_WRITEBACK_STALL_MS,
+				 .on_wait = note_stop_progress,
+				 .ctx = progress};
+	char *devices = NULL, error[RF_STOP_TEXT_BYTES];
+	bool is_written;
+
+	for (uint32_t i = 0; !w.uses_server && i < c->devices; i++)
+		if (argz_add(&devices, &w.devices_bytes, rf_config_device(local.config, c, i)))
+			check_alloc(NULL);
+	w.devices = devices;
+	is_written = rf_writeback_run(&w, error);
+	free(devices);
+	return is_written ? 0
+			  : fail(RF_EXIT_IO, "%s The test has not fenced this host.", error);
+}
+
+/*
+ * Runs the steps of an orderly stop for all volumes, but keeps their leaderships for the test.
+ * Returns 0 only after a clean stop.
+ */
+static int stop_led_volumes(void)
+{
+	struct progress progress = progress_begin(0);
+	struct rf_unit_stop units = {.on_wait = note_stop_progress, .ctx = &progress};
+	int rc = 0;
+
+	for_each_led_volume (v)
+		if (systemd_is_running()) {
+			units.volume = v->name;
+			rf_units_hold(v->name);
+			rf_units_stop_programs(&units);
+		}
+	for_each_led_volume (v) {
+		units.volume = v->name;
+		rc = rc ?: write_volume_back(v, &progress);
+		if (!rc && !*units.defect && systemd_is_running())
+			rf_units_stop_storage(&units);
+	}
+	if (!rc && *units.defect)
+		return fail(RF_EXIT_NO, "%s Check the journal of that unit.", units.defect);
+	for_each_led_volume (v)
+		rc = rc ?: control_leader_targets("stop", v->name);
+	return rc;
+}
+
+/* Leaves the daemon stopped. The unit of this step lets it continue (failover_test.c). */
+static int run_hang_step(struct json_object *doc)
+{
+	struct json_object *volumes = out_array(doc, "volumes"),
+			   *paths = out_array(doc, "paths");
+	struct json_object *plan = out_doc();
+	int rc = run_plan_step(plan);
+	const int64_t expected_ms = json_row_number(plan, "expected_takeover_ms");
+	long long start_ms;
+
+	json_object_put(plan);
+	if (!rc && !expected_ms)
+		return fail(RF_EXIT_AGAIN,
+			    "This host no longer leads a volume. Repeat the test.");
+	for (uint32_t i = 0; !rc && i < local.config->areas; i++)
+		rc = disk_set_open_configured(&local.area[i], &local.config->area[i]);
+	for_each_led_volume (v)
+		rc = rc ?: lock_tested_volume(v->name);
+	start_ms = rf_boot_ms();
+	rc = rc ?: stop_led_volumes();
+	if (rc)
+		return rc;
+	out_int(doc, "stop_ms", rf_boot_ms() - start_ms);
+	start_ms = rf_boot_ms();
+	if (kill((pid_t)local.status.daemon.pid, SIGSTOP))
+		return fail(RF_EXIT_AGAIN,
+			    "Failed to suspend ringfenced: %m. Repeat the test.");
+	for_each_led_volume (v)
+		rc = rc
+			     ?: await_takeover(volumes, v,
+					       start_ms + expected_ms + TAKEOVER_MARGIN_MS);
+	if (rc)
+		return rc;
+	out_int(doc, "takeover_ms", rf_boot_ms() - start_ms);
+	for_each_led_volume (v)
+		rc = failover_get_worse(rc, check_volume_fenced(paths, v));
+	return rc;
+}
+
+static int restart_services(const char *volume)
+{
+	const int rc = lock_tested_volume(volume);
+
+	if (rc)
+		return rc;
+	rf_units_undo_stop(volume);
+	return control_leader_targets("start", volume)
+		       ?: service_await_volume(volume, SERVICE_START_MS);
+}
+
+/*
+ * Starts the services of the volumes that this host still leads. It waits for one suspect
+ * timeout first, because a takeover that has just begun would cut them off.
+ */
+static int run_recover_step(void)
+{
+	const long long start_ms = rf_boot_ms();
+	int rc = 0;
+
+	/* A stop of this target cuts off the devices even if a start cancels it. */
+	host_run_step(hosts_local(), "wait for the stop",
+		      HOST_ARGV("sh", "-c", AWAIT_JOB("ringfence-leader@.* stop ")));
+	for_each_led_volume (v) {
+		struct rf_ctl_volume now = *v;
+
+		while ((control_get_volume_quiet(v->name, &now) ||
+			now.role == RF_ROLE_ACTIVE) &&
+		       rf_boot_ms() - start_ms < local.status.area[v->area].suspect_ms)
+			tool_sleep_ms(POLL_MS);
+		if (now.role == RF_ROLE_ACTIVE)
+			rc = failover_get_worse(rc, restart_services(v->name));
+	}
+	return rc;
+}
+
+/* Checks that the services start and keep running, and adds the duration of each start. */
+static int run_verify_step(struct json_object *doc)
+{
+	struct json_object *times = out_object(doc, "start_ms");
+	const uint64_t boot_ns = rf_unix_ns() - rf_clock_ns(CLOCK_MONOTONIC);
+	int rc = 0;
+
+	for_each_led_volume (v)
+		rc = rc ?: service_await_volume(v->name, SERVICE_START_MS);
+	tool_sleep_ms(MIN_RUN_MS);
+	for_each_led_volume (v) {
+		struct service_starts starts = {.volume = v->name};
+		int64_t ns;
+
+		rc = rc ?: service_await_volume(v->name, SERVICE_START_MS);
+		service_for_each(add_service_start, &starts);
+		ns = (int64_t)(boot_ns + starts.last_us * 1000 - v->since_unix_ns);
+		if (!rc && starts.services)
+			out_int_if(times, v->name, starts.last_us != UINT64_MAX && ns > 0,
+				   ns / 1000000);
+	}
+	return rc;
+}
+
+/* Limits the pause of a standby. It returns when no service has been moving for ABSTAIN_S. */
+static int run_abstain_step(void)
+{
+	int rc = 0;
+
+	for (unsigned idle_s = 0; !rc && idle_s < ABSTAIN_S; idle_s++) {
+		for_each_volume (v)
+			if (!strcmp(status_get_value(&local.status, v, "service_state")->text,
+				    "moving"))
+				idle_s = 0;
+		tool_sleep_ms(1000);
+		control_status_free(&local.status);
+		rc = control_get_status(&local.status);
+	}
+	return rc;
+}
+
+int failover_run_step(const struct rf_config *config, const char *step)
+{
+	const bool is_recovery = !strcmp(step, "recover");
+	int rc = control_get_status(&local.status);
+	struct json_object *doc;
+
+	/* If systemd is restarting the daemon, that daemon may resume the leadership. */
+	for (unsigned i = 0; rc && is_recovery && i < SYSTEMD_TIMEOUT_S; i++) {
+		tool_sleep_ms(1000);
+		rc = control_get_status(&local.status);
+	}
+	if (rc || is_recovery)
+		return rc ?: run_recover_step();
+	local.config = config;
+	doc = out_doc();
+	if (!strcmp(step, "plan"))
+		rc = run_plan_step(doc);
+	else if (!strcmp(step, "hang"))
+		rc = run_hang_step(doc);
+	else
+		rc = strcmp(step, "verify") ? run_abstain_step() : run_verify_step(doc);
+	out_int(doc, "status", rc);
+	out_print(doc);
+	return 0;
+}

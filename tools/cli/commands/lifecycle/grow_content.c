@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Grows the layers above a LUN on the leader: the gate or linear map, and its content. */
+#include <blkid/blkid.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <mntent.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include "daemon/lib/area/multipath.h"
+#include "daemon/lib/sys/clock.h"
+#include "tools/cli/lib/cluster/lifecycle.h"
+#include "tools/cli/output.h"
+#include "tools/cli/lib/disk/disk.h"
+
+#define MAPPER_DIR "/dev/mapper/"
+#define GATE_WAIT_MS 60000
+#define GATE_POLL_MS 100u
+
+/* Waits for the fencer, which extends the gate by itself (fence/fencer/gate/upkeep.c). */
+static int await_gate_size(const char *gate, uint64_t bytes)
+{
+	long long end_ms = rf_boot_ms() + GATE_WAIT_MS;
+
+	while (grow_get_device_bytes(gate) < bytes) {
+		if (rf_boot_ms() > end_ms)
+			return fail(
+				RF_EXIT_TIMED_OUT,
+				"%s: Timed out while waiting for the gate %s to grow. Check "
+				"`journalctl -u ringfenced`. If ringfence was upgraded during "
+				"this leadership, run `ringfence move` first.",
+				hosts_local()->name, gate);
+		tool_sleep_ms(GATE_POLL_MS);
+	}
+	return 0;
+}
+
+static bool is_linear_map(const char *map)
+{
+	const struct host_command query = {.argv = HOST_ARGV("dmsetup", "table", map),
+					   .timeout_ms = HOST_STEP_MS};
+	struct host_output table;
+	bool is_linear =
+		!host_run(hosts_local(), &query, &table) && strstr(table.text, " linear ");
+
+	host_output_free(&table);
+	return is_linear;
+}
+
+/* Returns true if the service units have begun to cut off the volume's maps (steps/device). */
+static bool is_volume_cut_off(const char *volume)
+{
+	char marker[PATH_MAX];
+
+	snprintf(marker, sizeof(marker), "/run/ringfence-devices/%s/cut", volume);
+	return !access(marker, F_OK);
+}
+
+/*
+ * Extends the linear map of a service. A map that was cut off must never work again, so the
+ * check follows the load. A cutoff that starts later replaces the loaded table.
+ */
+static int grow_linear_map(const char *volume, const char *map, const char *lun, uint64_t bytes)
+{
+	const char *action = "grow the linear map of the service";
+	dev_t number = rf_block_device_number(lun);
+	char table[96];
+	int rc;
+
+	snprintf(table, sizeof(table), "0 %" PRIu64 " linear %u:%u 0", bytes / 512,
+		 major(number), minor(number));
+	rc = host_run_step(hosts_local(), action,
+			   HOST_ARGV("dmsetup", "load", map, "--table", table));
+	if (rc)
+		return rc;
+	if (is_volume_cut_off(volume))
+		host_run_step(hosts_local(), "cut off the linear map",
+			      HOST_ARGV("dmsetup", "wipe_table", "--force", "--noflush",
+					"--nolockfs", "--noudevsync", map));
+	else if (!is_linear_map(map))
+		host_run_step(hosts_local(), "discard the new table",
+			      HOST_ARGV("dmsetup", "clear", map));
+	else
+		return host_run_step(
+			hosts_local(), action,
+			HOST_ARGV("dmsetup", "resume", "--nolockfs", "--noflush", map));
+	return fail(RF_EXIT_AGAIN,
+		    "%s: Cannot grow %s, because its service is stopping. Check `ringfence "
+		    "status`.",
+		    hosts_local()->name, map);
+}
+
+static bool is_physical_volume(const char *device)
+{
+	blkid_probe probe = blkid_new_probe_from_filename(device);
+	const char *type = NULL;
+	bool found = probe && !blkid_do_safeprobe(probe) &&
+		     !blkid_probe_lookup_value(probe, "TYPE", &type, NULL) &&
+		     !strcmp(type, "LVM2_member");
+
+	blkid_free_probe(probe);
+	return found;
+}
+
+static int grow_filesystem(const char *device, const struct mntent *m)
+{
+	const struct host *host = hosts_local();
+	const char *action = "grow the filesystem";
+	struct statvfs before = {0}, after = {0};
+	int rc;
+
+	statvfs(m->mnt_dir, &before);
+	if (!strcmp(m->mnt_type, "xfs"))
+		rc = host_run_step(host, action, HOST_ARGV("xfs_growfs", m->mnt_dir));
+	else if (!strcmp(m->mnt_type, "ext4") || !strcmp(m->mnt_type, "ext3"))
+		rc = host_run_step(host, action, HOST_ARGV("resize2fs", device));
+	else
+		return fail(RF_EXIT_NO,
+			    "%s: Cannot grow the filesystem on %s, because the type %s is not "
+			    "supported. The device has its new size. Use the filesystem's own "
+			    "tool.",
+			    host->name, m->mnt_dir, m->mnt_type);
+	out_note_change(!statvfs(m->mnt_dir, &after) && after.f_blocks != before.f_blocks);
+	if (!rc)
+		note("%s: The %s filesystem on %s uses the whole device.", host->name,
+		     m->mnt_type, m->mnt_dir);
+	return rc;
+}
+
+/* Stores the path of the device that applications use for device `i` of the volume. */
+static void find_top_device(const struct rf_config *config, const struct rf_config_volume *v,
+			    uint32_t i, char path[RF_CONFIG_PATH_BYTES])
+{
+	char gate[RF_CONFIG_GATE_BYTES];
+
+	if (rf_config_find_fence(v, RF_CAP_MAPS_DEVICE)) {
+		snprintf(path, RF_CONFIG_PATH_BYTES, MAPPER_DIR "%s",
+			 rf_config_gate(v, i, gate, sizeof(gate)));
+		return;
+	}
+	snprintf(path, RF_CONFIG_PATH_BYTES, MAPPER_DIR "ringfence-%s-%u", v->name, i + 1);
+	if (!rf_block_device_number(path))
+		snprintf(path, RF_CONFIG_PATH_BYTES, "%s", rf_config_device(config, v, i));
+}
+
+/*
+ * LVM gets a list of devices, because it would also find each physical volume below the fence.
+ */
+static int grow_physical_volume(const struct rf_config *config,
+				const struct rf_config_volume *v, const char *device)
+{
+	char list[RF_DEVICES_MAX * RF_CONFIG_PATH_BYTES] = "";
+	const struct host_command query = {
+		.argv = HOST_ARGV("lvm", "pvs", "--reportformat=json", "--units=b", "-opv_size",
+				  "--devices", list, device),
+		.timeout_ms = HOST_STEP_MS};
+	struct json_object *before, *after;
+	int rc;
+
+	for (uint32_t i = 0; i < v->devices; i++) {
+		if (i)
+			strcat(list, ",");
+		find_top_device(config, v, i, list + strlen(list));
+	}
+	host_run_json(hosts_local(), &query, &before);
+	rc = host_run_step(hosts_local(), "grow the LVM physical volume",
+			   HOST_ARGV("lvm", "pvresize", "--devices", list, device));
+	host_run_json(hosts_local(), &query, &after);
+	out_note_change(!rc && !(before && json_object_equal(before, after)));
+	json_object_put(before);
+	json_object_put(after);
+	if (!rc)
+		note("%s: The LVM physical volume on %s uses the whole device. Assign the "
+		     "space with `lvextend --resizefs --devices %s`.",
+		     hosts_local()->name, device, list);
+	return rc;
+}
+
+int grow_volume_content(const struct rf_config *config, const struct rf_config_volume *v,
+			uint32_t i, uint64_t offset_bytes)
+{
+	const char *lun = rf_config_device(config, v, i);
+	uint64_t bytes = grow_get_device_bytes(lun);
+	char top[RF_CONFIG_PATH_BYTES];
+	const struct mntent *m;
+	int rc = 0;
+
+	find_top_device(config, v, i, top);
+	if (rf_config_find_fence(v, RF_CAP_MAPS_DEVICE))
+		rc = await_gate_size(top, bytes - offset_bytes);
+	else if (strcmp(top, lun) && grow_get_device_bytes(top) < bytes)
+		rc = grow_linear_map(v->name, top + strlen(MAPPER_DIR), lun, bytes);
+	if (rc)
+		return rc;
+	m = disk_find_mount(rf_block_device_number(top), MNTOPT_RW);
+	if (m)
+		return grow_filesystem(top, m);
+	if (is_physical_volume(top))
+		return grow_physical_volume(config, v, top);
+	note("%s: No filesystem was grown, because %s is not mounted for writing. If it "
+	     "contains one, mount it and run this command again.",
+	     hosts_local()->name, top);
+	return 0;
+}

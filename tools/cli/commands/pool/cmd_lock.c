@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * Implements `ringfence lock`, which runs a command while this host holds a lock of a pool. The
+ * command is supervised in the same manner as that of `ringfence run`.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <paths.h>
+#include <stdlib.h>
+#include <sysexits.h>
+#include <unistd.h>
+
+#include "tools/cli/lib/run/launcher.h"
+#include "tools/common/tool.h"
+#include "tools/libringfence/pool.h"
+
+#define UNLOCK_TIMEOUT_MS 10000
+/* A daemon that is being started creates its control socket within this time. */
+#define DAEMON_START_MS 3000
+#define DAEMON_POLL_MS 100
+/* Shell scripts use the descriptors below this number for their own redirections. */
+#define INHERITED_FD_MIN 10
+
+static uint32_t timeout_ms, isolation_ms, kill_after_ms = LAUNCHER_KILL_AFTER_MS,
+					  conflict_code = RF_EXIT_NO;
+static bool is_shared, waits, never_waits, has_timeout, has_flock_timeout, has_isolation,
+	has_conflict_code, adopts, closes, never_forks, skips_flush;
+static const char *shell_command;
+
+static const struct opt opts[] = {
+	{"shared", NULL, "Acquire a shared lock instead of an exclusive lock", OPT_FLAG,
+	 &is_shared, NULL},
+	{OPT_ALSO("s")},
+	{"exclusive", NULL, "Acquire an exclusive lock, which is the default", OPT_UNSET,
+	 &is_shared, NULL},
+	{OPT_ALSO("x")},
+	{OPT_ALSO("e")},
+	{"wait", NULL, "Wait until the lock is free; the default in a line without --",
+	 OPT_FLAG, &waits, NULL},
+	{"nonblocking", NULL, "Fail without a message if the lock is held", OPT_FLAG,
+	 &never_waits, NULL},
+	{OPT_ALSO("nb")},
+	{OPT_ALSO("n")},
+	{"timeout", "TIME",
+	 "Wait at most TIME for the lock; in a line with --, then exit with 124", OPT_SEC,
+	 &timeout_ms, &has_timeout},
+	{"w", "TIME", "Wait at most TIME for the lock, then fail as with -n", OPT_SEC,
+	 &timeout_ms, &has_flock_timeout},
+	{"conflict-exit-code", "N", "Exit with status N if the lock is held; default 1",
+	 OPT_U32, &conflict_code, &has_conflict_code},
+	{OPT_ALSO("E")},
+	{"command", "COMMAND", "Run COMMAND, which is one argument, with $SHELL -c", OPT_TEXT,
+	 &shell_command, NULL},
+	{OPT_ALSO("c")},
+	{"close", NULL, "Release the lock when the command exits, even if its children remain",
+	 OPT_FLAG, &closes, NULL},
+	{OPT_ALSO("o")},
+	{"no-fork", NULL, "Do nothing; accepted for compatibility with flock", OPT_FLAG,
+	 &never_forks, NULL},
+	{OPT_ALSO("F")},
+	{"adopt", NULL, "Take over an orphaned lock that a program on this host left behind",
+	 OPT_FLAG, &adopts, NULL},
+	{"no-flush", NULL, "Do not flush the page cache of the pool's devices", OPT_FLAG,
+	 &skips_flush, NULL},
+	{"isolation-timeout", "TIME",
+	 "Stop the command if this host is cut off for TIME, or never if TIME is 0", OPT_SEC,
+	 &isolation_ms, &has_isolation},
+	{"kill-after", "TIME", "Send SIGKILL to the command TIME after SIGTERM; default 10s",
+	 OPT_SEC, &kill_after_ms, NULL},
+	{0},
+};
+
+struct held_lock {
+	struct ringfence_pool *session;
+	const char *name;
+	struct ringfence_failure failure;
+};
+
+static int get_lock_exit_code(int error)
+{
+	const int timeout_code =
+		has_flock_timeout || has_conflict_code ? (int)conflict_code : RF_EXIT_TIMED_OUT;
+
+	switch (-error) {
+	case EAGAIN:
+		return has_timeout ? timeout_code : (int)conflict_code;
+	case ETIMEDOUT:
+		return has_timeout ? timeout_code : RF_EXIT_UNREACHABLE;
+	case ECONNREFUSED:
+	case EPROTO:
+		return RF_EXIT_UNREACHABLE;
+	case ENODEV:
+	case ENOENT:
+		return RF_EXIT_NO_SUCH;
+	case EINVAL:
+	case EUCLEAN:
+		return RF_EXIT_BAD_VALUE;
+	case EACCES:
+		return RF_EXIT_PERMISSION;
+	case EBADMSG:
+		return RF_EXIT_BAD_DATA;
+	case EIO:
+	case EREMOTEIO:
+		return RF_EXIT_IO;
+	case ESTALE:
+		return RF_EXIT_LEASE_LOST;
+	default:
+		return RF_EXIT_AGAIN;
+	}
+}
+
+static int get_remaining_ms(uint64_t until_ns)
+{
+	long long ms = rfl_ms_until(until_ns);
+
+	return ms < INT_MAX ? (int)ms : INT_MAX;
+}
+
+/* Opens a session. A command that waits also waits for a daemon that is starting. */
+static int open_session(struct held_lock *h, const char *pool, uint64_t until_ns)
+{
+	uint64_t socket_due_ns = 0;
+	int rc;
+
+	for (;; tool_sleep_ms(DAEMON_POLL_MS)) {
+		rc = ringfence_pool_open(&h->session, pool, tool.socket,
+					 waits ? get_remaining_ms(until_ns) : 0, &h->failure);
+		if (!socket_due_ns || rc != -ECONNREFUSED)
+			socket_due_ns = rfl_deadline_after(DAEMON_START_MS);
+		if ((rc != -EBUSY && rc != -ETIMEDOUT && rc != -ECONNREFUSED) || !waits ||
+		    !get_remaining_ms(until_ns) || !get_remaining_ms(socket_due_ns))
+			return rc;
+	}
+}
+
+/* Opens a session and acquires the lock. Returns 0 or -errno. */
+static int acquire_lock(struct held_lock *h, const char *pool)
+{
+	const uint64_t until_ns = has_timeout ? rfl_deadline_after(timeout_ms) : UINT64_MAX;
+	const unsigned flags = (waits ? RINGFENCE_LOCK_WAIT : 0) |
+			       (adopts ? RINGFENCE_LOCK_ORPHAN : 0) |
+			       (skips_flush ? 0 : RINGFENCE_LOCK_BUFFERED);
+	int rc;
+
+	do {
+		ringfence_pool_close(h->session);
+		rc = open_session(h, pool, until_ns);
+		if (rc)
+			continue;
+		h->session->runs_command = true;
+		rc = ringfence_lock(h->session, h->name,
+				    is_shared ? RINGFENCE_SHARED : RINGFENCE_EXCLUSIVE, flags,
+				    get_remaining_ms(until_ns), &h->failure);
+	} while (rc == -ESTALE && waits && get_remaining_ms(until_ns));
+	return rc == -ESTALE && has_timeout ? -ETIMEDOUT : rc;
+}
+
+/* Closing the session also releases the lock, but neither waits nor reports a failed flush. */
+static const char *release_lock(void *lock, bool was_killed)
+{
+	struct held_lock *h = lock;
+	int rc;
+
+	h->session->was_killed = was_killed;
+	rc = ringfence_unlock(h->session, h->name, UNLOCK_TIMEOUT_MS, &h->failure);
+	return rc == -EREMOTEIO ? h->failure.text : NULL;
+}
+
+static bool pass_to_command(int fd)
+{
+	return fd < 0 || fcntl(fd, F_DUPFD, INHERITED_FD_MIN) >= 0;
+}
+
+static int run_with_lock(struct held_lock *h, char **argv)
+{
+	struct ringfence *lease = h->session->lease;
+	struct launch launch = {.lease = lease,
+				.argv = argv,
+				.kill_after_ms = kill_after_ms,
+				.leftovers = closes ? LEFTOVERS_RUN_WITHOUT_LEASE
+						    : LEFTOVERS_KEEP_LEASE,
+				.exec_failure_code = tool.has_flock_syntax ? EX_UNAVAILABLE : 0,
+				.finish = release_lock,
+				.arg = h};
+	int signals;
+
+	ringfence_pool_set_isolation_timeout(
+		h->session, has_isolation && !isolation_ms ? -1 : (int)isolation_ms);
+	if (!(lease->never_expires ? ringfence_check(lease) : rfl_check_now(lease)))
+		return fail(RF_EXIT_LEASE_LOST, "%s. The command was not started.",
+			    ringfence_error(lease));
+	signals = launcher_open_signals();
+	/*
+	 * As with flock(1), the command inherits the descriptors that own the lock. Its
+	 * descendants then keep the lock even if both processes of this tool are killed.
+	 */
+	if (signals < 0 || (!closes && !(pass_to_command(lease->run_fd) &&
+					 pass_to_command(lease->presence_fd))))
+		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %m.", argv[0]);
+	launcher_setenv("RINGFENCE_POOL", "%s", lease->volume);
+	launcher_setenv("RINGFENCE_LOCK", "%s", h->name);
+	launcher_setenv("RINGFENCE_NODE_ID", "%u", lease->begin_event.node);
+	launcher_setenv("RINGFENCE_SOCKET", "%s", tool.socket);
+	return launcher_run(&launch, signals);
+}
+
+static int run_lock_command(int argc, char **argv)
+{
+	char *shell = getenv("SHELL");
+	char *shell_argv[] = {shell && *shell ? shell : (char *)_PATH_BSHELL, (char *)"-c",
+			      (char *)shell_command, NULL};
+	struct held_lock h = {.name = argv[1]};
+	int rc;
+
+	if ((argc > 2) == (shell_command != NULL))
+		return fail(RF_EXIT_USAGE,
+			    "Specify either a command or -c with one argument. "
+			    "Usage: ringfence lock [OPTION...] POOL NAME COMMAND");
+	if (closes && never_forks)
+		return fail(RF_EXIT_USAGE, "--close and --no-fork cannot be used together.");
+	if (conflict_code > 255)
+		return fail(tool.has_flock_syntax ? RF_EXIT_USAGE : RF_EXIT_BAD_VALUE,
+			    "Invalid --conflict-exit-code. Use a number from 0 to 255.");
+	/* Apply the defaults of flock(1), in which -n overrides a timeout and -w 0 means -n. */
+	has_flock_timeout |= has_timeout && tool.has_flock_syntax;
+	never_waits |= has_flock_timeout && !timeout_ms;
+	has_timeout = !never_waits && (has_timeout || has_flock_timeout);
+	waits = !never_waits && (waits || has_timeout || tool.has_flock_syntax);
+	rc = acquire_lock(&h, argv[0]);
+	/* flock(1) prints nothing for a conflict, and cron mails all output. */
+	if (rc == -EAGAIN && (never_waits || has_flock_timeout || tool.quiet) && !tool.verbose)
+		rc = get_lock_exit_code(rc);
+	else if (rc)
+		rc = fail(get_lock_exit_code(rc), "%s", h.failure.text);
+	else
+		rc = run_with_lock(&h, shell_command ? shell_argv : argv + 2);
+	ringfence_pool_close(h.session);
+	return rc;
+}
+
+const struct command_handler cmd_lock = {
+	.opts = opts, .run = run_lock_command, .operands_before_program = 2};

@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * `ringfence leader` prints a volume's leader. `ringfence is-leader` tests whether this host
+ * leads it.
+ */
+#include <stdio.h>
+
+#include "tools/cli/output.h"
+#include "tools/cli/lib/status/status_json.h"
+#include "tools/common/tool.h"
+
+/*
+ * Return the exit code of `ringfence leader`. A node cannot determine whether there is a leader
+ * if it has not joined the cluster or cannot read the volume's claim records on the quorum
+ * disks.
+ */
+static int leader_exit_code(const struct rf_ctl_volume *v)
+{
+	if (v->has_leader)
+		return RF_EXIT_YES;
+	return v->role == RF_ROLE_JOINING || v->unreadable ? RF_EXIT_CANNOT_TELL : RF_EXIT_NO;
+}
+
+static void print_volume_json(const struct control_status *s)
+{
+	struct json_object *doc = out_doc();
+
+	json_volume(doc, s, s->volume);
+	out_print(doc);
+}
+
+static void print_leader(const char *name, const struct rf_ctl_volume *v)
+{
+	if (v->has_leader)
+		printf("node %u (%s) epoch %llu\n", v->owner,
+		       v->owner_host[0] ? v->owner_host : "host unknown",
+		       (unsigned long long)v->epoch);
+	else if (leader_exit_code(v) == RF_EXIT_CANNOT_TELL)
+		note("%s: Cannot determine the leader because %s.", name,
+		     v->role == RF_ROLE_JOINING ? "this node has not joined yet"
+						: "a record on the quorum disks is unreadable. "
+						  "Run `ringfence verify`");
+	else
+		puts("no leader");
+}
+
+static int run_leader(int argc, char **argv)
+{
+	struct control_status s;
+	int rc = control_volume_status(argv[0], &s);
+
+	(void)argc;
+	if (!rc && control_is_pool(&s, s.volume))
+		rc = fail(RF_EXIT_BAD_VALUE,
+			  "%s is a pool, which has no leader. Run `ringfence status` to see "
+			  "its hosts, or `ringfence locks` to see its locks.",
+			  argv[0]);
+	if (!rc) {
+		if (tool.json)
+			print_volume_json(&s);
+		else
+			print_leader(argv[0], s.volume);
+		rc = leader_exit_code(s.volume);
+	}
+	control_status_free(&s);
+	return rc;
+}
+
+/*
+ * Return true if this node is the active leader and its lease is valid. The role alone is not
+ * sufficient, because the gate closes at the lease deadline before the daemon changes the role.
+ */
+static bool is_leading(const struct rf_ctl_volume *v)
+{
+	return v->role == RF_ROLE_ACTIVE && v->lease_left_ms > 0;
+}
+
+static int run_is_leader(int argc, char **argv)
+{
+	struct control_status s;
+	int rc = control_volume_status(argv[0], &s);
+
+	(void)argc;
+	if (!rc) {
+		if (tool.json)
+			print_volume_json(&s);
+		rc = is_leading(s.volume) ? RF_EXIT_YES : RF_EXIT_NO;
+	}
+	control_status_free(&s);
+	return rc;
+}
+
+const struct command_handler cmd_leader = {.run = run_leader};
+
+const struct command_handler cmd_is_leader = {.run = run_is_leader};

@@ -1,0 +1,399 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/*
+ * `ringfence status` shows the areas and volumes as the local daemon sees them, once or
+ * continuously.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "daemon/lib/format/last_run.h"
+#include "daemon/lib/status/fault_table.h"
+#include "tools/cli/output.h"
+#include "tools/cli/lib/service/report.h"
+#include "tools/cli/lib/status/status_json.h"
+#include "tools/common/tool.h"
+#include "verdict_lines.h"
+
+#define REDRAW_MS 1000
+
+static bool watch, check;
+
+static const struct opt opts[] = {
+	{"watch", NULL,
+	 "Refresh the status every second and on each event until interrupted (-w)", OPT_FLAG,
+	 &watch, NULL},
+	{"check", NULL,
+	 "Print only the verdicts, and exit like a monitoring plugin (0 if protected)",
+	 OPT_FLAG, &check, NULL},
+	{0},
+};
+
+static const struct out_col area_cols[] = {
+	{"CLUSTER", "cluster", 0, 0},
+	{"NODE", "node", 0, true},
+	{"JOINED", "joined", OUT_YESNO, 0},
+	{"DISKS", "disks", 0, true},
+	{"GOOD", "disks_good", 0, true},
+	{"QUORUM", "quorum", 0, 0},
+	{"HEARTBEAT", "heartbeat_ms", OUT_MS, true},
+	{"LEASE", "lease_ms", OUT_MS, true},
+	{"WORST-IO", "worst_us", OUT_US, true},
+	{"HEALTH", "health", 0, 0},
+};
+
+static const struct out_col volume_cols[] = {
+	{"VOLUME", "volume", 0, 0},
+	{"ROLE", "role", 0, 0},
+	{"LEADER", "leader", 0, true},
+	{"HOST", "leader_host", 0, 0},
+	{"EPOCH", "epoch", 0, true},
+	{"SINCE", "since_unix_ms", OUT_TIME, 0},
+	{"CAUSE", "cause", 0, 0},
+	{"LEASE-LEFT", "lease_left_ms", OUT_MS, true},
+	{"SILENT", "silent_ms", OUT_MS, true},
+	{"REFUSED", "writes_refused", 0, true},
+	{"FENCE", "fence", 0, 0},
+};
+
+static const struct out_col pool_cols[] = {
+	{"POOL", "volume", 0, 0},    {"LEASE", "role", 0, 0},
+	{"EPOCH", "epoch", 0, true}, {"SINCE", "since_unix_ms", OUT_TIME, 0},
+	{"LOCKS", "locks", 0, true}, {"FENCE", "fence", 0, 0},
+};
+
+static const struct out_col pool_host_cols[] = {
+	{"POOL", "volume", 0, 0},      {"NODE", "node", 0, true},    {"HOST", "host", 0, 0},
+	{"STATE", "pool_state", 0, 0}, {"PROBLEM", "problem", 0, 0},
+};
+
+static void add_pool_host_rows(struct json_object *rows, const struct control_status *s,
+			       const struct rf_ctl_volume *pool)
+{
+	for (unsigned i = 0; i < s->nodes; i++) {
+		const struct rf_ctl_node *n = &s->node[i];
+		struct json_object *row;
+
+		if (n->area != pool->area || !n->incarnation)
+			continue;
+		row = out_row(rows);
+		json_node(row, s, n);
+		out_text(row, "volume", pool->name);
+		if (n->state == RF_SLOT_FREE)
+			out_null(row, "problem");
+	}
+}
+
+static void print_table_unless_empty(struct json_object *rows, const struct out_col *cols,
+				     unsigned count)
+{
+	if (!json_object_array_length(rows))
+		return;
+	putchar('\n');
+	out_table(rows, cols, count);
+}
+
+static void print_volume_tables(const struct control_status *s)
+{
+	struct json_object *doc = out_doc(), *volumes = out_array(doc, "volumes");
+	struct json_object *pools = out_array(doc, "pools"), *hosts = out_array(doc, "hosts");
+
+	for (unsigned i = 0; i < s->volumes; i++) {
+		const struct rf_ctl_volume *v = &s->volume[i];
+		bool is_pool = control_is_pool(s, v);
+		struct json_object *row = out_row(is_pool ? pools : volumes);
+
+		json_volume(row, s, v);
+		if (is_pool && v->role == RF_ROLE_FOLLOWER)
+			out_text(row, "role", "none");
+		if (is_pool)
+			add_pool_host_rows(hosts, s, v);
+	}
+	print_table_unless_empty(volumes, volume_cols, OUT_COLUMN_COUNT(volume_cols));
+	print_table_unless_empty(pools, pool_cols, OUT_COLUMN_COUNT(pool_cols));
+	print_table_unless_empty(hosts, pool_host_cols, OUT_COLUMN_COUNT(pool_host_cols));
+	json_object_put(doc);
+}
+
+static void print_wait_reason(const struct control_status *s, const struct rf_ctl_volume *v)
+{
+	if (!control_is_pool(s, v))
+		printf("%s: no leader: %s\n", v->name, v->waiting);
+	else if (!strstr(v->trouble, v->waiting))
+		printf("%s: not active in the pool: %s\n", v->name, v->waiting);
+}
+
+static void print_watchdog_notes(const struct rf_ctl_daemon *d)
+{
+	if (d->watchdog == RF_CTL_WATCHDOG_NONE)
+		printf("watchdog: none: %s\n", d->watchdog_text);
+	if (d->watchdog == RF_CTL_WATCHDOG_SOFT)
+		puts("watchdog: soft: This host uses a software watchdog, which cannot reset "
+		     "the host if the kernel hangs.");
+	if (d->watchdog == RF_CTL_WATCHDOG_FIRING)
+		printf("watchdog: This host is about to be reset: %s\n", d->watchdog_text);
+	if (d->watchdog_last[0])
+		printf("reset by watchdog: %s\n", d->watchdog_last);
+}
+
+static void print_paused_note(const struct rf_ctl_daemon *d)
+{
+	struct json_object *at = json_object_new_int64((int64_t)(d->paused_unix_ns / 1000000));
+	char text[32];
+
+	printf("paused since %s: This node does not campaign. Run `ringfence resume` to end "
+	       "the pause.\n",
+	       out_value(at, OUT_TIME, text, sizeof(text)));
+	json_object_put(at);
+}
+
+/*
+ * Prints the protection that the fence of a volume gives. The daemon's text contains labels
+ * that are released JSON values, so this function rewords the unclear labels for the user.
+ */
+static void print_fence_protection(const struct rf_ctl_volume *v)
+{
+	static const char *const omitted[] = {"stock ",
+					      "the fencer has not said what it can do: "};
+	const char *text = v->weakest, *colon = strchr(text, ':');
+
+	if (colon && !strcmp(colon, ": no answer")) {
+		printf("%s: %.*s: not responding\n", v->name, (int)(colon - text), text);
+		return;
+	}
+	for (size_t i = 0; i < sizeof(omitted) / sizeof(*omitted); i++)
+		if (!strncmp(text, omitted[i], strlen(omitted[i])))
+			text += strlen(omitted[i]);
+	printf("%s: %s\n", v->name, text);
+}
+
+/*
+ * Print a volume's most serious fault and the limitations of its fence. The fault "no leader"
+ * is omitted because it is printed on a separate line. The limitations are omitted if the fence
+ * itself has failed.
+ */
+static void print_fence_notes(const struct rf_ctl_volume *v)
+{
+	bool fails = !strcmp(v->trouble_cause, rf_fault_types[RF_FAULT_FENCE].cause);
+
+	if (control_volume_has_fault(v))
+		printf("%s: %s: %s\n", v->name, v->trouble_cause, v->trouble);
+	if (v->weakest[0] && !fails)
+		print_fence_protection(v);
+}
+
+static void print_service_note(const struct service_report *r)
+{
+	printf("%s: service %s: %s%s%s%s%s\n", r->volume, r->name, r->state,
+	       r->unit[0] ? ": " : "", r->unit, r->text[0] ? ": " : "", r->text);
+}
+
+static void print_standby_note(const struct standby_report *r)
+{
+	struct json_object *at = json_object_new_int64(r->last_run_ms);
+	char text[32];
+
+	if (r->last_run_ms)
+		printf("standby %s: last seen running %s at %s\n", r->host, r->service,
+		       out_value(at, OUT_TIME, text, sizeof(text)));
+	else
+		printf("standby %s: This host has no record of %s running there. Run "
+		       "`ringfence doctor --test-failover`.\n",
+		       r->host, r->service);
+	json_object_put(at);
+}
+
+/*
+ * Print the lines below the status tables, such as wait reasons, faults and fence limitations.
+ */
+static void print_status_notes(const struct control_status *s)
+{
+	unsigned i;
+
+	for (i = 0; i < s->areas; i++) {
+		if (s->area[i].waiting[0])
+			printf("node %u of '%s': %s\n", s->area[i].node, s->area[i].cluster,
+			       s->area[i].waiting);
+		if (s->area[i].health & RF_CTL_HEALTH_STILL)
+			printf("node %u of '%s': The heartbeat of this node has not reached "
+			       "the "
+			       "quorum disks for %" PRId64
+			       " ms. Check the disks and the log.\n",
+			       s->area[i].node, s->area[i].cluster,
+			       own_heartbeat_age_ms(s, &s->area[i]));
+	}
+	for (i = 0; i < s->volumes; i++)
+		if (s->volume[i].waiting[0])
+			print_wait_reason(s, &s->volume[i]);
+	for (i = 0; i < s->volumes; i++)
+		print_fence_notes(&s->volume[i]);
+	/* A message about a whole disk already starts with the device name. */
+	for (i = 0; i < s->damages; i++)
+		printf("%s%s%s\n", s->damage[i].record[0] ? s->damage[i].device : "",
+		       s->damage[i].record[0] ? ": " : "", s->damage[i].text);
+	for (i = 0; i < s->services; i++)
+		print_service_note(&s->service[i]);
+	for (i = 0; i < s->standbys; i++)
+		print_standby_note(&s->standby[i]);
+	print_key_notes(s);
+	if (s->daemon.paused_unix_ns)
+		print_paused_note(&s->daemon);
+	print_watchdog_notes(&s->daemon);
+	if (s->daemon.threads)
+		puts("disks: The daemon uses threads for disk I/O because io_uring is not "
+		     "available.");
+	if (s->daemon.log_lost)
+		printf("log: %llu lines were lost because the log was too slow or not "
+		       "writable.\n",
+		       (unsigned long long)s->daemon.log_lost);
+}
+
+static void print_status(const struct control_status *s)
+{
+	struct json_object *doc = json_status(s);
+
+	if (tool.json) {
+		if (watch)
+			out_line(doc);
+		else
+			out_print(doc);
+		return;
+	}
+	print_verdict_lines(doc);
+	putchar('\n');
+	out_table(json_object_object_get(doc, "areas"), area_cols, OUT_COLUMN_COUNT(area_cols));
+	print_volume_tables(s);
+	print_status_notes(s);
+	json_object_put(doc);
+}
+
+static bool all_volumes_have_leader(const struct control_status *s)
+{
+	for (unsigned i = 0; i < s->volumes; i++)
+		if (s->volume[i].waiting[0])
+			return false;
+	return true;
+}
+
+static void add_standby_reports(struct control_status *s, const struct service_report *service)
+{
+	const struct rf_ctl_volume *v = control_find_volume(s, service->volume);
+	char path[sizeof(RF_LAST_RUN_PATH) + RF_NAME_BYTES + 8];
+	struct stat st;
+
+	for (const struct rf_ctl_node *n = s->node; v && n < s->node + s->nodes; n++) {
+		if (n->area != v->area || n->node == v->owner || n->state != RF_SLOT_JOINED ||
+		    is_node_silent(s, n))
+			continue;
+		snprintf(path, sizeof(path), RF_LAST_RUN_PATH, v->name,
+			 rf_last_run_id(s->area[v->area].cluster_uuid, n->host));
+		s->standby = check_alloc(
+			reallocarray(s->standby, s->standbys + 1, sizeof(*s->standby)));
+		s->standby[s->standbys++] = (struct standby_report){
+			service->name, n->host, stat(path, &st) ? 0 : st.st_mtime * 1000LL};
+	}
+}
+
+/* Query the daemon and the services. Return an exit code. The caller frees s->service. */
+static int collect_status(struct control_status *s)
+{
+	int rc = control_get_status(s);
+
+	if (!rc && tool.json)
+		control_get_fences(s);
+	if (!rc)
+		s->service = service_collect_reports(&s->services);
+	for (unsigned i = 0; !rc && i < s->services; i++)
+		add_standby_reports(s, &s->service[i]);
+	return rc;
+}
+
+static enum plugin_state run_as_plugin(void)
+{
+	enum plugin_state state = PLUGIN_UNKNOWN;
+	struct control_status s;
+
+	if (!collect_status(&s)) {
+		struct json_object *doc = json_status(&s);
+
+		state = get_plugin_state(doc);
+		if (tool.json)
+			out_print(json_object_get(doc));
+		else
+			print_plugin_lines(doc);
+		json_object_put(doc);
+	} else if (!tool.json) {
+		puts("UNKNOWN: Failed to query ringfenced on this host. Run `ringfence "
+		     "status`.");
+	}
+	free(s.service);
+	control_status_free(&s);
+	return state;
+}
+
+static int query_and_print_status(bool *has_leaders)
+{
+	struct control_status s;
+	int rc = collect_status(&s);
+
+	if (!rc)
+		print_status(&s);
+	free(s.service);
+	*has_leaders = all_volumes_have_leader(&s);
+	control_status_free(&s);
+	return rc;
+}
+
+/*
+ * Wait for an event, but at most one second. All queued events are consumed, so that they cause
+ * only one refresh. Returns an exit code.
+ */
+static int wait_for_status_event(int fd)
+{
+	union rf_ctl_packet p;
+	int rc = rf_ctl_receive(fd, &p, REDRAW_MS);
+
+	while (rc > 0)
+		rc = rf_ctl_receive(fd, &p, 0);
+	return rc < 0 ? control_fail_unreachable(rc) : 0;
+}
+
+static int watch_status(void)
+{
+	bool clear = !tool.json && isatty(STDOUT_FILENO);
+	int rc = 0, fd = control_open(RF_CTL_WATCH, "");
+	bool has_leaders;
+
+	if (fd < 0)
+		return -fd;
+	while (!rc) {
+		if (clear)
+			fputs("\033[H\033[2J", stdout);
+		rc = query_and_print_status(&has_leaders);
+		fflush(stdout);
+		if (!rc)
+			rc = ferror(stdout) ? RF_EXIT_IO : wait_for_status_event(fd);
+	}
+	close(fd);
+	return rc;
+}
+
+static int run_status(int argc, char **argv)
+{
+	bool has_leaders = true;
+	int rc;
+
+	(void)argc;
+	(void)argv;
+	if (check && watch)
+		return fail(RF_EXIT_USAGE, "Specify only one of --check and --watch.");
+	if (check)
+		return run_as_plugin();
+	rc = watch ? watch_status() : query_and_print_status(&has_leaders);
+	return rc || has_leaders ? rc : RF_EXIT_NOBODY_LEADS;
+}
+
+const struct command_handler cmd_status = {.opts = opts, .run = run_status};

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Waits for the leader of a volume and for its services. Deadlines are in rf_boot_ms(). */
+#ifndef RF_TOOLS_CLI_LIB_SERVICE_AWAIT_H
+#define RF_TOOLS_CLI_LIB_SERVICE_AWAIT_H
+
+#include "files.h"
+#include "ringfence/control.h"
+
+/* The default time for a service to start, which includes its crash recovery. */
+#define SERVICE_START_MS 300000u
+
+/* Waits until another host leads the volume or this host is its active leader. Returns an exit
+ * code. */
+int service_await_leader(const char *volume, long long until_ms, struct rf_ctl_volume *row);
+/* Waits until all units of a service are active on this leader. Returns an exit code. */
+int service_await_running(const struct service *s, long long until_ms);
+/* Waits until this host leads the volume and all its services run. Returns an exit code. */
+int service_await_volume(const char *volume, uint32_t timeout_ms);
+/*
+ * Waits a few seconds at most until the local daemon knows that the services of a volume run.
+ * The daemons poll systemd, so `ringfence status` would otherwise still report an outage.
+ */
+void service_await_verdict(const char *volume);
+
+#endif

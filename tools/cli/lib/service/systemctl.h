@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Declares the functions that query and control systemd. */
+#ifndef RF_TOOLS_CLI_LIB_SERVICE_SYSTEMCTL_H
+#define RF_TOOLS_CLI_LIB_SERVICE_SYSTEMCTL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "daemon/service/service_list.h"
+
+#define SYSTEMCTL_QUERY_S 30
+
+/* Holds the properties of a systemd unit. See org.freedesktop.systemd1(5). */
+struct unit_state {
+	char name[UNIT_NAME_BYTES];
+	char load[24], active[24], sub[32], result[24], text[256];
+	uint32_t job; /* Holds the ID of a running or queued job, or 0 if there is none. */
+	/* Hold si_code and si_status (waitid(2)) of the last main process. */
+	uint64_t exit_code, exit_status;
+	/*
+	 * Hold the unit's main PID and the CLOCK_MONOTONIC time of its last state change. Each
+	 * field is 0 if systemd reports no value.
+	 */
+	uint64_t pid, changed_us;
+};
+
+/*
+ * Returns true if systemd manages this system, as sd_booted(3) does. Returns false in a chroot
+ * or during an image build.
+ */
+bool systemd_is_running(void);
+/* Runs systemctl for at most `seconds`. Returns the result of host_run(). */
+int systemctl_try(const char *const *argv, unsigned seconds);
+/* Stores whether the unit ringfence-OWNER`suffix` is active. Returns an exit code. */
+int systemd_query_own_unit(const char *owner, const char *suffix, bool *is_active);
+/* Runs `systemctl VERB UNIT` and returns an exit code. `unit` may be NULL. */
+int systemctl_run(const char *verb, const char *unit);
+/*
+ * Reads the properties of the units whose names are set in the array `unit`. Returns false if
+ * a query fails or systemd does not reply within `seconds`.
+ */
+bool systemd_query_units(struct unit_state *unit, unsigned units, unsigned seconds);
+
+/* Returns all properties of a unit, which the caller frees. Prints an error and returns NULL
+ * after a failure. */
+char *systemctl_read_properties(const char *unit);
+/* Returns the value of a property, which ends at a newline. A missing property is empty. */
+const char *unit_property(const char *properties, const char *key);
+/* Copies the next word of a value and advances *list. Returns false at the end of the value. */
+bool unit_next_word(const char **list, char word[UNIT_NAME_BYTES]);
+/* Returns true if a property contains `word`, or any word if that is NULL. */
+bool unit_property_has(const char *properties, const char *key, const char *word);
+
+#endif
