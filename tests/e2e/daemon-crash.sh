@@ -11,7 +11,7 @@ lab_conf_more() {
 }
 
 LAB_FENCE=expiry
-lab_begin 3 --lease 60s --inflight 60s --suspect 1s --isolation 2s
+lab_begin 3 --lease 60s --in-flight 60s --suspect 1s --isolation 2s
 lab_nodes 1 2 3
 must 15 "somebody leads" lab_find_leader
 n=$LAB_LEADER

@@ -147,12 +147,12 @@ done <<-END
 	2|suspect 2000 ms <= lease|--profile fast --suspect 2s --isolation 3s
 	2|isolation 100 ms >= suspect|--profile fast --isolation 100ms
 	2|hold 5000 ms <= lease|--profile fast --hold 5s
-	2|in-flight 10 ms >= lease|--profile fast --inflight 10ms
+	2|in-flight 10 ms >= lease|--profile fast --in-flight 10ms
 	2|duration with a unit|--lease 1000
 	2|fast, san or multipath|--profile turbo
 	2|start, end or whole|--reserve middle
 	2|majority or survivors|--quorum anarchy
-	2|1ppm to 10%|--epsilon 20%
+	2|1ppm to 10%|--drift 20%
 	2|8 to 1024|--history 7
 	2|4096 to|--state-bytes 1
 	64|cannot be used together|--volumes 2

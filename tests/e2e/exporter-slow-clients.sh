@@ -18,7 +18,7 @@ code() {
 }
 
 # a lease that a busy machine renews in time: /leader is to say no for nothing else here
-lab_begin 1 --suspect 1s --isolation 1500ms --lease 10s --inflight 10s
+lab_begin 1 --suspect 1s --isolation 1500ms --lease 10s --in-flight 10s
 ip netns exec "$LAB_TAG-n1" "$LAB_BIN/ringfence-exporter" --socket "$(lab_socket 1)" --listen 127.0.0.1:0 \
 	>"$LAB/exporter.log" 2>&1 &
 LAB_PIDS+=($!)

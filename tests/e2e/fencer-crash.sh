@@ -94,7 +94,7 @@ tries() {
 }
 begun=$(tries)
 said=$(troubles)
-tool "$first" resign "$LAB_VOLUME" --wait 100ms >/dev/null 2>&1 # cannot be drained
+tool "$first" resign "$LAB_VOLUME" --timeout 100ms >/dev/null 2>&1 # cannot be drained
 tried() { [ "$(tries)" -gt $((begun + 20)) ]; }
 must 15 "it is tried again and again" tried
 said=$(($(troubles) - said))

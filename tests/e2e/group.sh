@@ -31,7 +31,7 @@ has() {
 }
 leads_all() { has "$1" active 3; }
 
-lab_begin 2 --quorum survivors --volume log --volume index --lease 3s --inflight 3s
+lab_begin 2 --quorum survivors --volume log --volume index --lease 3s --in-flight 3s
 lab_disk log 4
 for i in 1 2; do
 	mkdir -m 755 "$LAB/hooks$i"

@@ -14,7 +14,7 @@ has_all_helpers() { [ "$(list_helpers 1)" = "$helpers" ]; }
 kill_helper() { kill -KILL "$(pgrep -x -P "${LAB_DAEMON[$1]}" "$2")" || lab_fail "node $1 has no $2"; }
 
 lab_require_programs jq
-lab_begin 2 --quorum survivors --heartbeat 400ms --suspect 5s --isolation 60s --lease 60s --inflight 60s
+lab_begin 2 --quorum survivors --heartbeat 400ms --suspect 5s --isolation 60s --lease 60s --in-flight 60s
 lab_target
 mkdir -m 755 "$LAB/hooks"
 printf '#!/bin/sh\necho "$1 $RINGFENCE_NODE_ID" >>"%s"\n' "$LAB/events" >"$LAB/hooks/note"

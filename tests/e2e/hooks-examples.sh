@@ -43,7 +43,7 @@ is_filesystem_clean() { dumpe2fs -h "$LAB/filesystem" 2>/dev/null | grep -q 'sta
 
 lab_require_programs curl python3 ss mke2fs e2fsck debugfs dumpe2fs
 lab_begin 2 --quorum survivors --suspect 1s --isolation 1500ms --lease 5s --slot-timeout 1200ms \
-	--inflight 6s
+	--in-flight 6s
 mkdir -m 755 "$LAB/hooks" "$LAB/hooks/$LAB_VOLUME"
 install_example fsck "$LAB_VOLUME/10-fsck" "device=$LAB/filesystem"
 install_example address "$LAB_VOLUME/20-address" "address=$ADDRESS/24"

@@ -65,7 +65,7 @@ forget() {
 # Every event is counted below: a daemon that gets no CPU for half a second must
 # not be taken for dead, so silence is longer here than a loaded machine makes it.
 lab_begin 2 --quorum survivors --suspect 1s --isolation 1500ms --lease 5s --slot-timeout 1200ms \
-	--inflight 6s
+	--in-flight 6s
 hooks_of 1
 hooks_of 2
 touch "$LAB/sick2"
@@ -151,7 +151,7 @@ forget
 must 12 "node 1 or 2 leads" lab_find_leader
 leader=$LAB_LEADER
 other=$((3 - leader))
-tool "$leader" run "$LAB_VOLUME" --grace 1 -- \
+tool "$leader" run "$LAB_VOLUME" --kill-after 1 -- \
 	sh -c "trap '' TERM; echo \$\$ >$LAB/work; while :; do sleep 0.1; done" >"$LAB/run.log" 2>&1 &
 run=$!
 LAB_PIDS+=("$run")

@@ -30,7 +30,7 @@ expect_refusal() {
 }
 
 lab_require_programs jq
-lab_begin 2 --quorum survivors --heartbeat 400ms --suspect 5s --isolation 60s --lease 60s --inflight 60s
+lab_begin 2 --quorum survivors --heartbeat 400ms --suspect 5s --isolation 60s --lease 60s --in-flight 60s
 lab_target
 LAB_HOST=([1]=a [2]=b)
 lab_conf 2 | sed 's/^node-id.*/hosts = a, b/' >"$LAB/node2.conf"

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
-lab_begin_pool 2 --lease 5s --inflight 12s --suspect 2s --isolation 4s
+lab_begin_pool 2 --lease 5s --in-flight 12s --suspect 2s --isolation 4s
 lab_use_test_fencer 1 2
 mkdir "$LAB_DISKS/slow"
 # Parallel writes could complete together, and would then leave the LUN idle for a moment.

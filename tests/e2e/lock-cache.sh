@@ -7,7 +7,7 @@
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
 lab_require_programs addpart python3
-lab_begin_pool 2 --lease 5s --inflight 5s --suspect 2s --isolation 4s
+lab_begin_pool 2 --lease 5s --in-flight 5s --suspect 2s --isolation 4s
 lab_disk lun 8
 lab_path 1 lun
 lun=('' "${LAB_PATH_DEV[1]}")

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
-lab_begin_pool 2 --lease 5s --inflight 5s --suspect 2s --isolation 4s
+lab_begin_pool 2 --lease 5s --in-flight 5s --suspect 2s --isolation 4s
 lab_start_pool 1 2
 
 expect_exit 0 tool 1 lock pool0 'a "b"' -- printenv RINGFENCE_LOCK

@@ -6,7 +6,7 @@
 . "$LAB_ROOT/tests/lib/lock-clients.sh"
 
 lab_require_programs flock python3
-lab_begin_pool 1 --nodes 2 --lease 5s --inflight 5s --suspect 2s --isolation 4s
+lab_begin_pool 1 --nodes 2 --lease 5s --in-flight 5s --suspect 2s --isolation 4s
 lab_start_pool 1
 
 RINGFENCE_SOCKET=$(lab_socket 1) python3 "$LAB_ROOT/tests/lib/compare_flock.py" "$LAB_BIN/ringfence" pool0 "$LAB" ||

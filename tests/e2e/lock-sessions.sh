@@ -17,7 +17,7 @@ for i in 1 2 3; do
 	lab_disk "quorum$i" 16
 	disks+=("$LAB_DEV")
 done
-lab_format "${disks[@]}" --lease 20s --inflight 20s --suspect 5s --isolation 10s
+lab_format "${disks[@]}" --lease 20s --in-flight 20s --suspect 5s --isolation 10s
 LAB_AREA=${disks[0]},${disks[1]},${disks[2]}
 lab_start_pool 1 2
 client_start a 1

@@ -23,7 +23,7 @@ lab_start_workload
 begun=$(epoch)
 
 lab_path_fail 9 write
-tool "$LAB_LEADER" resign "$LAB_VOLUME" --wait 100ms >/dev/null 2>&1 # cannot be drained
+tool "$LAB_LEADER" resign "$LAB_VOLUME" --timeout 100ms >/dev/null 2>&1 # cannot be drained
 must 20 "the target says what happened" grep -q "The device lost writes" "$LAB/target.log"
 lab_path_repair 9 # too late: what was to be written is gone
 must 30 "every node hears of it" all_know

@@ -20,7 +20,7 @@ else
 fi
 
 lab_require_programs jq
-lab_begin 2 --quorum survivors --heartbeat 400ms --suspect 5s --isolation 60s --lease 60s --inflight 60s
+lab_begin 2 --quorum survivors --heartbeat 400ms --suspect 5s --isolation 60s --lease 60s --in-flight 60s
 lab_target
 cgroup=$parent/$LAB_TAG
 mkdir "$cgroup" || lab_skip "cannot create a cgroup"

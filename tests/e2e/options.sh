@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Checks that options and environment variables of the tool work as documented, under both their
-# current and their former names.
+# Checks that options and environment variables of the tool work as documented.
 . "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry
@@ -31,7 +30,7 @@ expect "room for 7000 bytes, not $room" [ "$room" -ge 7000 ]
 truncate -s "$room" "$LAB/state"
 expect_exit 0 tool 1 state put --timeout 10 vol0 "$LAB/state"
 truncate -s +1 "$LAB/state"
-expect_exit 2 tool 1 state put --wait 10 vol0 "$LAB/state"
+expect_exit 2 tool 1 state put --timeout 10 vol0 "$LAB/state"
 lab_disk blank 8
 planned() {
 	local key=$1
@@ -41,9 +40,7 @@ planned() {
 expect "the default" [ "$(planned .state_max_bytes)" = 5088 ]
 expect "the most" [ "$(planned .state_max_bytes --state-bytes 261632)" = 65536 ]
 expect_output "exceeds the maximum size .* Using 65536 bytes"
-for names in "--in-flight 7s --drift 2%" "--inflight 7s --epsilon 2%"; do
-	expect "$names" [ "$(planned '[.inflight_ms, .epsilon_ppm]' $names)" = "[7000,20000]" ]
-done
+expect "timings" [ "$(planned '[.inflight_ms, .epsilon_ppm]' --in-flight 7s --drift 2%)" = "[7000,20000]" ]
 
 # A value is read as written, or rejected with the cause.
 expect "blanks" [ "$(planned '[.inflight_ms, .epsilon_ppm]' --in-flight '7 s' --drift '2 %')" = "[7000,20000]" ]
@@ -67,9 +64,7 @@ expect_exit 0 tool 1 work begin vol0 7 größe
 LC_ALL=C.UTF-8 expect_exit 0 tool 1 work list vol0
 expect_output größe
 
-for name in --kill-after --grace; do
-	expect "$name" [ "$(tool 1 run $name 3s vol0 -- printenv RINGFENCE_DEADLINE_MS)" = 3000 ]
-done
+expect --kill-after [ "$(tool 1 run --kill-after 3s vol0 -- printenv RINGFENCE_DEADLINE_MS)" = 3000 ]
 expect_exit 0 tool 1 run vol0 -- "$LAB_BIN/ringfence" is-leader vol0
 RINGFENCE_SOCKET=$LAB/none expect_exit 0 tool 1 is-leader vol0
 

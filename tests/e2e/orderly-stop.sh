@@ -23,7 +23,7 @@ lab_conf_more() {
 }
 
 lab_needs nbdcopy cc
-lab_begin 2 --quorum survivors --heartbeat 100ms --suspect 2s --isolation 4s --lease 3s --inflight 3s --slot-timeout 3s
+lab_begin 2 --quorum survivors --heartbeat 100ms --suspect 2s --isolation 4s --lease 3s --in-flight 3s --slot-timeout 3s
 lab_target
 
 # `write NODE TEXT` stores a line in the first block of the volume, through the fence.

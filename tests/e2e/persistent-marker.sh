@@ -22,7 +22,7 @@ boot_node() {
 
 lab_begin 1
 # The long in-flight time keeps a node waiting after a crash until the test stops it.
-lab_format "$LAB_AREA" --force --inflight 60s
+lab_format "$LAB_AREA" --force --in-flight 60s
 lab_target
 mkdir -p "$LAB/var/ringfence"
 lab_node 1

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 . "$(dirname "$0")/../lib/lock-clients.sh"
 
-lab_begin_pool 2 --nodes 4 --heartbeat 100ms --suspect 2s --isolation 4s --lease 3s --inflight 3s --slot-timeout 3s
+lab_begin_pool 2 --nodes 4 --heartbeat 100ms --suspect 2s --isolation 4s --lease 3s --in-flight 3s --slot-timeout 3s
 lab_use_test_fencer 1 2
 lab_start_pool 1 2
 

@@ -169,9 +169,9 @@ must 5 "the new hooks run" grep -q promote "$LAB/events"
 # A file system that hangs: the reload waits, the daemon does not.
 mkfifo "$LAB/conf.d/stuck.conf"
 epoch=$(tool 2 --json status | jq '.volumes[0].epoch')
-expect_exit 124 tool 2 reload --wait 1
+expect_exit 124 tool 2 reload --timeout 1
 says 'Check whether its file system hangs'
-expect_exit 75 tool 2 reload --wait 1
+expect_exit 75 tool 2 reload --timeout 1
 expect_exit 0 timeout 2 "$LAB_BIN/ringfence" --socket "$(lab_socket 2)" status
 log_level=warning
 write_conf

@@ -17,7 +17,7 @@ lab_disk data 8
 LAB_DATA=$LAB_DEV
 lab_disk area 8
 LAB_AREA=$LAB_DEV
-lab_format "$LAB_AREA" --volume gone --volume stays --quorum survivors --lease 60s --inflight 60s --suspect 1s --isolation 2s
+lab_format "$LAB_AREA" --volume gone --volume stays --quorum survivors --lease 60s --in-flight 60s --suspect 1s --isolation 2s
 lab_target
 lab_node 1
 declare -A session

@@ -13,7 +13,7 @@ lab_conf_more() {
 }
 
 ulimit -c 0
-lab_begin 3 --lease 5s --inflight 5s --suspect 1s --isolation 2s
+lab_begin 3 --lease 5s --in-flight 5s --suspect 1s --isolation 2s
 lab_target
 touch "$LAB/promote-waits"
 lab_start_workload

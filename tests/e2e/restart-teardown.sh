@@ -31,7 +31,7 @@ given_away() {
 
 # Without a fence: only a slot that says closed spares the others the lease.
 LAB_FENCE=expiry
-lab_begin 3 --lease 60s --inflight 60s --suspect 1s --isolation 2s
+lab_begin 3 --lease 60s --in-flight 60s --suspect 1s --isolation 2s
 lab_path 1
 lab_nodes 1 2 3
 

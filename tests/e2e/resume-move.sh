@@ -4,7 +4,7 @@
 # refuses a handover directly after `ringfence pause` (rule READY_NOTICE).
 . "$(dirname "$0")/../lib/lab.sh"
 
-lab_begin 2 --quorum survivors --heartbeat 1s --suspect 5s --isolation 10s --lease 10s --inflight 10s --slot-timeout 5s
+lab_begin 2 --quorum survivors --heartbeat 1s --suspect 5s --isolation 10s --lease 10s --in-flight 10s --slot-timeout 5s
 lab_target
 lab_nodes 1
 must 30 "node 1 leads" lab_is_leader 1

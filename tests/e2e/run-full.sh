@@ -15,7 +15,7 @@ lists_both_faults() {
 }
 
 lab_require_programs jq
-lab_begin 2 --quorum survivors --heartbeat 400ms --suspect 5s --isolation 60s --lease 60s --inflight 60s
+lab_begin 2 --quorum survivors --heartbeat 400ms --suspect 5s --isolation 60s --lease 60s --in-flight 60s
 lab_target
 mkdir "$LAB/run1" "$LAB/run2"
 mount -t tmpfs -o size=64k,nr_inodes=32,mode=755 none "$LAB/run1" || lab_skip "cannot mount a tmpfs"

@@ -31,7 +31,7 @@ work() {
 	local i=$1 name=$2
 	shift 2
 	# not by the function: the pid must be that of `run` itself
-	"$LAB_BIN/ringfence" --socket "$(lab_socket "$i")" run --grace 300ms "$@" "$LAB_VOLUME" \
+	"$LAB_BIN/ringfence" --socket "$(lab_socket "$i")" run --kill-after 300ms "$@" "$LAB_VOLUME" \
 		-- "$LAB/work" "$LAB/$name" >"$LAB/$name.out" 2>&1 &
 	RUN=$!
 	LAB_PIDS+=("$RUN")
@@ -65,7 +65,7 @@ expect_output '^-q --help$'
 expect_exit 0 tool 1 run "$LAB_VOLUME" sh -c '(while kill -0 $$; do :; done 2>/dev/null; sleep 0.1; echo complete) &'
 expect_output '^complete$'
 begin=${EPOCHREALTIME//[!0-9]/}
-expect_exit 0 tool 1 run --grace 200ms "$LAB_VOLUME" -- \
+expect_exit 0 tool 1 run --kill-after 200ms "$LAB_VOLUME" -- \
 	bash -c "setsid bash -c 'trap \"\" TERM; sleep 60' & echo \$! >$LAB/left"
 [ $((${EPOCHREALTIME//[!0-9]/} - begin)) -lt 5000000 ] || lab_fail "run waited for a stray"
 expect_output "child processes did not finish"
@@ -87,7 +87,7 @@ epoch=$(sed -n 's/^RINGFENCE_EPOCH=//p' "$LAB/resigned.env")
 "$LAB_BIN/ringfence" --socket "$(lab_socket 1)" events --follow "$LAB_VOLUME" \
 	>"$LAB/events" 2>/dev/null &
 LAB_PIDS+=($!)
-expect_exit 0 tool 1 resign --wait 5s "$LAB_VOLUME"
+expect_exit 0 tool 1 resign --timeout 5s "$LAB_VOLUME"
 ended resigned 110
 [ -s "$LAB/resigned.lease" ] || lab_fail "the lease descriptor said nothing"
 must 5 "events say it" grep -q '"event":"role"' "$LAB/events"
@@ -118,7 +118,7 @@ expect_exit 105 tool 1 nbd-name --key-file "$LAB/key" other
 lab_node 2
 must 8 "node 2 follows" tool 2 leader "$LAB_VOLUME"
 expect_exit 1 tool 2 is-leader "$LAB_VOLUME"
-expect_exit 124 tool 2 run --wait 300ms "$LAB_VOLUME" -- true
+expect_exit 124 tool 2 run --timeout 300ms "$LAB_VOLUME" -- true
 [ "$(grep -c 'Waiting for this host to become the leader. The current leader is node 1 (.*)' "$LAB/out")" -eq 1 ] ||
 	lab_fail "run does not say once what it waits for: $(cat "$LAB/out")"
 expect_exit 1 tool 2 resign "$LAB_VOLUME"

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_require_programs jq
-lab_begin 2 --quorum survivors --volume other --heartbeat 300ms --suspect 1500ms --isolation 60s --lease 60s --inflight 60s
+lab_begin 2 --quorum survivors --volume other --heartbeat 300ms --suspect 1500ms --isolation 60s --lease 60s --in-flight 60s
 LAB_HOST=([1]=a [2]=b)
 lab_path 1
 lab_path 2

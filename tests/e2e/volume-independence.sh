@@ -43,7 +43,7 @@ count_address_layouts() {
 	done | sort -u | wc -l
 }
 
-options=(--nodes 32 --voters 1 --heartbeat 500ms --suspect 30s --lease 30s --inflight 30s --isolation 60s)
+options=(--nodes 32 --voters 1 --heartbeat 500ms --suspect 30s --lease 30s --in-flight 30s --isolation 60s)
 for ((i = 1; i < volumes; i++)); do
 	options+=(--volume "vol$i")
 done

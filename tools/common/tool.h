@@ -33,7 +33,7 @@ enum opt_kind {
 	OPT_MS,     /* Stores a duration as uint32_t milliseconds. A unit is required. */
 	/* Stores a duration as uint32_t milliseconds. A number without a unit means seconds. */
 	OPT_SEC,
-	/* The entry is an alias of the previous option in the table. See OPT_FORMERLY. */
+	/* The entry is an alias of the previous option in the table. See OPT_ALSO. */
 	OPT_ALIAS,
 };
 
@@ -53,13 +53,8 @@ struct opt {
 	bool *given;
 };
 
-/*
- * Declares a name that earlier releases used for the preceding option. The parser still accepts
- * that name.
- */
-#define OPT_FORMERLY(former) .name = former, .kind = OPT_ALIAS
 /* Declares another spelling of the preceding option. */
-#define OPT_ALSO OPT_FORMERLY
+#define OPT_ALSO(spelling) .name = spelling, .kind = OPT_ALIAS
 
 static inline const struct opt *opt_resolve_alias(const struct opt *o)
 {

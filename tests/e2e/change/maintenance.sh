@@ -26,7 +26,7 @@ finish_change() {
 	wait "$CHANGE" || lab_fail "the change failed: $(cat "$LAB/change.out")"
 }
 
-lab_begin 2 --quorum survivors --lease 2s --inflight 2s
+lab_begin 2 --quorum survivors --lease 2s --in-flight 2s
 lab_nodes 1 2
 must 10 "a node leads" lab_find_leader
 must 10 "node 2 has joined" node_is 2 true

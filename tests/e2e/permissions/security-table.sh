@@ -168,7 +168,7 @@ root_changes() {
 
 # Root on a node can stop: everything.
 root_stops() {
-	gets 0 root "$LEADER" resign --wait 5s db
+	gets 0 root "$LEADER" resign --timeout 5s db
 	must 10 "another leader of db" leader_of db
 }
 

@@ -89,7 +89,7 @@ vm_start_tgt() {
 vm_set_timing() {
 	local pair
 	TIMING=()
-	for pair in heartbeat=250 suspect=1000 lease=3000 grace=500 hold=400 isolation=1500 slot-timeout=3000 inflight=3000; do
+	for pair in heartbeat=250 suspect=1000 lease=3000 grace=500 hold=400 isolation=1500 slot-timeout=3000 in-flight=3000; do
 		TIMING+=("--${pair%=*}" "$((${pair#*=} * $1))ms")
 	done
 }

@@ -16,7 +16,7 @@ lab_use qemu
 LAB_FENCE=gate
 LAB_FAULT_FACTOR=4 # LAB_TIMING is that much slower than the profile "fast".
 LAB_TIMING=(--heartbeat 400ms --suspect 1500ms --lease 4s --grace 500ms --hold 800ms
-	--isolation 2s --slot-timeout 4s --inflight 4s)
+	--isolation 2s --slot-timeout 4s --in-flight 4s)
 # A SCSI disk can hold a write for minutes. The other nodes do not wait that long in these tests.
 LAB_VOLUME_SETTING="gate-flight = warn"
 LAB_AREA=/dev/mapper/low

@@ -9,7 +9,7 @@
 
 command -v haproxy >/dev/null || lab_skip "needs haproxy; run tools/packaging/bootstrap"
 
-pm_begin 3 --suspect 1s --isolation 1500ms --lease 5s --slot-timeout 1200ms --inflight 6s
+pm_begin 3 --suspect 1s --isolation 1500ms --lease 5s --slot-timeout 1200ms --in-flight 6s
 ip -n "$LAB_TAG-b" addr add 10.99.0.254/24 dev br0
 for i in 1 2 3; do
 	pm_node $i ringfenced "ringfence-exporter --listen 10.99.0.$i:9847" "$(clients_of $i)"

@@ -16,7 +16,7 @@ pm_etc() {
 	cp "$LAB/stage/usr/share/ringfence/keepalived/keepalived.conf" "$1/keepalived/"
 }
 
-pm_begin 3 --suspect 1s --isolation 1500ms --lease 5s --slot-timeout 1200ms --inflight 6s
+pm_begin 3 --suspect 1s --isolation 1500ms --lease 5s --slot-timeout 1200ms --in-flight 6s
 ip -n "$LAB_TAG-b" addr add 10.99.0.254/24 dev br0
 for i in 1 2 3; do
 	ip -n "$LAB_TAG-n$i" -oneline -tshort monitor address >"$LAB/address$i" &

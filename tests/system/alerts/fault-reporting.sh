@@ -307,7 +307,7 @@ host_cut() {
 }
 
 # The timings are longer than in other tests, so that machine load does not cause a fault.
-lab_begin 3 --heartbeat 500ms --suspect ${SUSPECT_MS}ms --isolation 3s --lease 6s --slot-timeout 3s --inflight 7s
+lab_begin 3 --heartbeat 500ms --suspect ${SUSPECT_MS}ms --isolation 3s --lease 6s --slot-timeout 3s --in-flight 7s
 lab_path 1 # All three nodes share this path.
 LAB_PATH_DEV[2]=${LAB_PATH_DEV[1]}
 LAB_PATH_DEV[3]=${LAB_PATH_DEV[1]}

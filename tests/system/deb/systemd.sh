@@ -220,7 +220,7 @@ in_machine systemd-analyze security --no-pager ringfenced.service | tail -n 1
 hold
 # 75: node 2 cannot be handed to yet; 124: under way.
 handing_over() {
-	in_machine ringfence handover "$LAB_VOLUME" --to 2 --wait 100ms >"$LAB/handover" 2>&1
+	in_machine ringfence handover "$LAB_VOLUME" --to 2 --timeout 100ms >"$LAB/handover" 2>&1
 	[ $? -eq 124 ]
 }
 must 15 "a handover begins" handing_over

@@ -253,7 +253,7 @@ removal() {
 	done
 }
 
-LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 HOST=$OTHER OTHER=$((3 - HOST)) # The host with the data does not lead.
 install_app 1
 install_app 2

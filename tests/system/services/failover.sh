@@ -192,7 +192,7 @@ removal() {
 }
 
 lab_needs mkfs.xfs ndptool
-hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 prepare_host 1
 prepare_host 2
 for step in installation refused_moves moves orderly_stops failed_unit network_failure removal; do

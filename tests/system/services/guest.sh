@@ -41,7 +41,7 @@ disk() {
 area() {
 	area=$(disk area)
 	ringfence -q format --cluster vm --nodes 1 --volume vol0 --yes --reserve whole --heartbeat 300ms --suspect 1s \
-		--lease 10s --grace 500ms --hold 1s --isolation 5s --slot-timeout 3s --inflight 10s "$area" >/dev/null || exit
+		--lease 10s --grace 500ms --hold 1s --isolation 5s --slot-timeout 3s --in-flight 10s "$area" >/dev/null || exit
 	printf '%s\n' '[cluster]' 'name = vm' 'node-id = 1' '[network]' 'interface = eth0' '[volume vol0]' \
 		"area = $area" "$@" >/etc/ringfence/ringfence.conf
 }

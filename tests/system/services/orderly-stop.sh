@@ -214,7 +214,7 @@ fence_request() {
 	must 60 "the other host runs the service" on "$OTHER" systemctl is-active app
 }
 
-LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 for n in "$OTHER" "$HOST"; do
 	install_units "$n"
 	expect_exit 0 on "$n" ringfence setup service data --mkfs ext4 --mount /srv/data --address 192.0.2.20/24 --unit db --unit app

@@ -104,7 +104,7 @@ failovers() {
 }
 
 lab_needs xfs_io ndptool
-hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 expect_exit 0 on "$OTHER" "${app[@]}" --failover none
 expect_exit 0 on "$HOST" "${app[@]}" --failover none --mkfs ext4
 for step in restored_addresses neighbouring_address reported_faults stalled_storage private_export_name server_restart failovers; do

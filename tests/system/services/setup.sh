@@ -157,7 +157,7 @@ moves() {
 	must 10 "both addresses are announced" announced "$OTHER"
 	must 20 "the program is killed, the mount hangs" status_says "$HOST" 'stopping: .*mount.service.*namespace'
 	must 30 "the leader knows of the mount" status_says "$OTHER" 'has not stopped the services'
-	expect_exit 75 on "$OTHER" ringfence handover "$LAB_VOLUME" --wait 0
+	expect_exit 75 on "$OTHER" ringfence handover "$LAB_VOLUME" --timeout 0
 	# The host must not take the volume even when it has no leader.
 	expect_exit 0 on "$OTHER" systemctl stop ringfenced
 	must 30 "that host refuses to lead" on "$HOST" sh -c 'journalctl -u ringfenced | grep "have not stopped on this host"'

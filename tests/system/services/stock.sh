@@ -114,7 +114,7 @@ has_idle_standby() {
 }
 
 lab_needs mkfs.xfs apt-get pg_createcluster
-hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 install_packages
 must 30 "a host leads" hosts_led
 echo "192.0.2.$OTHER" >"$LAB/address"

@@ -177,7 +177,7 @@ paused_standby() {
 }
 
 lab_needs tc fsfreeze
-LAB_MIB=64 hosts_begin --volume wal --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+LAB_MIB=64 hosts_begin --volume wal --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 install_units "$OTHER"
 install_units "$HOST"
 [ $# != 0 ] || set -- paused_standby mount_user killed_stop_process frozen_filesystem frozen_unmount slow_writeback shutdown

@@ -123,7 +123,7 @@ unkillable_unit() {
 }
 
 lab_needs fsfreeze
-LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+LAB_MIB=64 hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 [ $# != 0 ] || set -- own_client dead_proxy stopped_client foreign_client starting_unit failing_stop killed_scope \
 	unkillable_unit
 for step; do

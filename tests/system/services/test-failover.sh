@@ -169,7 +169,7 @@ broken_standby() {
 	expect_exit 0 on "$HOST" sh -c "systemctl is-active app && grep -x $LINE /srv/data/lines"
 }
 
-hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --inflight 5s --slot-timeout 5s
+hosts_begin --heartbeat 200ms --suspect 3s --isolation 5s --lease 5s --in-flight 5s --slot-timeout 5s
 prepare_host 1
 prepare_host 2
 for step in refusals success local_data killed_command killed_during_stop killed_during_hang lost_ssh no_takeover broken_standby; do

@@ -8,7 +8,7 @@
 # dm-flakey gates.
 . ./lib.sh
 if [ -n "$STOCK" ]; then
-	timing() { echo --profile san --inflight 10s --slot-timeout 4s; }
+	timing() { echo --profile san --in-flight 10s --slot-timeout 4s; }
 	is_shut() { [ "$(rfvm io /dev/mapper/gate$1 write 1048576 1)" = EIO ]; }
 	writes_at() { ! is_shut $1; }
 	over() { dmsetup table gate$1+lease | grep -q 'flakey [^ ]* [0-9]* 0 '; }

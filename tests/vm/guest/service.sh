@@ -68,7 +68,7 @@ done
 [ "$(status_of "$main" VmLck | tr -dc 0-9)" -gt 1000 ] && ok "memory is locked" || not_ok "memory is not locked"
 said 'Failed to set real-time\|Failed to lock the daemon' && not_ok "priority or memory denied" || ok "real time and memory lock are granted"
 
-inside ringfence resign vol0 --wait 10s >/tmp/resign 2>&1
+inside ringfence resign vol0 --timeout 10s >/tmp/resign 2>&1
 is "resigned: a write is refused" ENODEV "$(io write 0 1)"
 leading "again"
 
@@ -96,7 +96,7 @@ inside /lib/systemd/systemd-udevd --daemon --resolve-names=never >/tmp/udev.log 
 sed -i '/^gate = /a gate-module = flakey' /etc/ringfence/ringfence.conf
 inside systemctl start ringfenced.service
 until_true 15000 leads && ok "stock gate: it leads" || { not_ok "stock gate: it does not lead"; tell; }
-mkfs.ext4 -qF -L data $DEV && inside ringfence resign vol0 --wait 10s >/tmp/resign 2>&1
+mkfs.ext4 -qF -L data $DEV && inside ringfence resign vol0 --timeout 10s >/tmp/resign 2>&1
 until_true 30000 leads || { not_ok "stock gate: it does not lead again"; tell; }
 labelled() { [ "$(readlink -f /dev/disk/by-label/data)" = "$(readlink -f $DEV)" ]; }
 until_true 5000 labelled && ok "stock gate: udev finds the filesystem on it" || not_ok "stock gate: no link by label"

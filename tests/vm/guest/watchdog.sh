@@ -78,7 +78,7 @@ first() {
 	dmsetup suspend --noflush --nolockfs low
 	in_flight() { [ "$(field in_flight)" -gt 0 ]; }
 	until_true 5000 in_flight || not_ok "nothing is in flight"
-	tool resign --wait 0 vol0 >/dev/null 2>&1
+	tool resign --timeout 0 vol0 >/dev/null 2>&1
 	until_true 20000 said "did not drain within" && ok "the drain does not end, and it says so" ||
 		{ not_ok "it drained?"; tail -n 5 /tmp/log; }
 	tool status | grep -q "about to be reset" && ok "status says that a reset comes" ||

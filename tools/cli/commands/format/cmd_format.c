@@ -46,10 +46,9 @@ static const struct opt opts[] = {
 	 &options.given[value]},
 	TIMING_TIMES(X)
 #undef X
-		{OPT_FORMERLY("inflight")},
-	{"drift", "DRIFT", "Set the maximum clock drift between hosts, such as 1% or 10000ppm",
-	 OPT_TEXT, &options.epsilon, NULL},
-	{OPT_FORMERLY("epsilon")},
+		{"drift", "DRIFT",
+		 "Set the maximum clock drift between hosts, such as 1% or 10000ppm", OPT_TEXT,
+		 &options.epsilon, NULL},
 	{"quorum", "RULE",
 	 "Choose the votes needed to elect a leader: majority (more than half of all voters) "
 	 "or survivors (more than half of the voters that still write disk heartbeats); "

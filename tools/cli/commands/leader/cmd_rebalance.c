@@ -22,7 +22,6 @@ static const struct opt opts[] = {
 	 &dry_run, NULL},
 	{"timeout", "TIME", "Wait at most TIME for each new leader; default 10s after the stop",
 	 OPT_SEC, &timeout.ms, &timeout.is_given},
-	{OPT_FORMERLY("wait")},
 	{0},
 };
 

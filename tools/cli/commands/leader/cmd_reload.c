@@ -17,7 +17,6 @@ static uint32_t wait_ms = WAIT_MS;
 static const struct opt opts[] = {
 	{"timeout", "TIME", "Wait at most TIME for the daemon's reply; default 10s", OPT_SEC,
 	 &wait_ms, NULL},
-	{OPT_FORMERLY("wait")},
 	{0},
 };
 

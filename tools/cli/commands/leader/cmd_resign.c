@@ -20,7 +20,6 @@ static const struct opt resign_opts[] = {
 	 "Wait at most TIME until this node has given up the leadership (0 does not wait); "
 	 "default 10s after the stop",
 	 OPT_SEC, &timeout.ms, &timeout.is_given},
-	{OPT_FORMERLY("wait")},
 	{0},
 };
 
@@ -32,7 +31,6 @@ static const struct opt handover_opts[] = {
 	{"timeout", "TIME",
 	 "Wait at most TIME for the new leader (0 does not wait); default 10s after the stop",
 	 OPT_SEC, &timeout.ms, &timeout.is_given},
-	{OPT_FORMERLY("wait")},
 	{0},
 };
 

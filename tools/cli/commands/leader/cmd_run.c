@@ -30,10 +30,8 @@ static const struct opt opts[] = {
 	{"timeout", "TIME",
 	 "Exit with status 124 if this host is not the leader within TIME; default no limit",
 	 OPT_SEC, &wait_ms, &wait_limited},
-	{OPT_FORMERLY("wait")},
 	{"kill-after", "TIME", "Send SIGKILL to the command TIME after SIGTERM; default 10s",
 	 OPT_SEC, &grace_ms, NULL},
-	{OPT_FORMERLY("grace")},
 	{0},
 };
 

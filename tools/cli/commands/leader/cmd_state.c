@@ -34,7 +34,6 @@ static const struct opt opts[] = {
 	{"timeout", "TIME",
 	 "With `put`, exit with status 124 if the state is not stored within TIME; default 10s",
 	 OPT_SEC, &wait_ms, NULL},
-	{OPT_FORMERLY("wait")},
 	{0},
 };
 

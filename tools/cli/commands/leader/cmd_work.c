@@ -29,7 +29,6 @@ static const struct opt opts[] = {
 	 "With `begin` or `end`, exit with status 124 if the change is not stored within TIME; "
 	 "default 10s",
 	 OPT_SEC, &wait_ms, NULL},
-	{OPT_FORMERLY("wait")},
 	{0},
 };
 
