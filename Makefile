@@ -55,7 +55,7 @@ endif
 
 RF_CPPFLAGS := -Iinclude -I. -D_GNU_SOURCE -DRF_VERSION='"$(VERSION)"'
 RF_CFLAGS := -std=gnu11 -O2 -g $(WARN) $(HARDEN) $(SANFLAGS) -fPIC -fvisibility=hidden
-RF_LDFLAGS := $(SANFLAGS) -Wl,-z,relro,-z,now
+RF_LDFLAGS := $(SANFLAGS) -Wl,-z,relro,-z,now -Wl,--as-needed
 
 # Assertions must never be compiled out.
 ifneq ($(findstring NDEBUG,$(EXTRA_CFLAGS) $(CFLAGS) $(CPPFLAGS)),)
@@ -72,6 +72,7 @@ endif
 # $(call rf_sources,DIRECTORIES) lists the C files of these directories.
 # ARCHIVES are NAMEs of rf_archive, PKGS names of pkg-config. An object belongs
 # to its source: however many programs list it, it is compiled once.
+# Whatever links an archive also gets the PKGS of that archive, and the linker drops the unused ones.
 # A program whose name starts with rf- serves the tests, and only `test-programs` builds it.
 # A test suite is a target that is listed in tests/suites. If a system suite needs
 # more than `tests`, it appends those files to CHECK_BUILDS.
@@ -89,7 +90,8 @@ RF_LIB := librf-shared librf-format
 rf_sources = $(sort $(wildcard $(addsuffix /*.c,$(1))))
 rf_objects = $(patsubst %.c,$(B)/obj/%.o,$(1))
 rf_archives = $(patsubst %,$(B)/lib/%.a,$(1))
-rf_flags = $(if $(strip $(RF_PKGS)),$$($(PKG_CONFIG) --$(1) $(sort $(RF_PKGS))$(rf_static_filter)))
+rf_target_pkgs = $(sort $(RF_PKGS) $(foreach a,$(filter %.a,$^),$(rf_pkgs_of_$(notdir $(a)))))
+rf_flags = $(if $(rf_target_pkgs),$$($(PKG_CONFIG) --$(1) $(rf_target_pkgs)$(rf_static_filter)))
 rf_static_filter := $(if $(STATIC_SODIUM), | sed 's/-lsodium/-l:libsodium.a -Wl$(comma)--exclude-libs=libsodium.a/')
 # Runs make on every processor, unless the caller has passed -j.
 rf_make = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$$(nproc))
@@ -107,6 +109,7 @@ endef
 define rf_archive
 $(call rf_compile,$(2),$(3))
 ARCHIVES += $(1)
+rf_pkgs_of_$(strip $(1)).a := $(3)
 $(B)/lib/$(strip $(1)).a: $(call rf_objects,$(2)) $(sort $(dir $(2)))
 endef
 
