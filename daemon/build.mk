@@ -7,7 +7,8 @@ $(eval $(call rf_archive,librf-format,$(call rf_sources,daemon/lib/format)))
 $(eval $(call rf_archive,librf-core,$(call rf_sources,daemon/core)))
 
 $(eval $(call rf_archive,librf-shared,\
-	$(call rf_sources,daemon/lib $(addprefix daemon/lib/,area array cache config inflight log status sys) daemon/service daemon/service/stop),libsodium inih))
+	$(call rf_sources,daemon/lib $(addprefix daemon/lib/,area array cache config inflight log status sys) daemon/service daemon/service/stop),\
+	devmapper inih libmnl libsodium libsystemd mount))
 
 # tests/sim/daemon loads the same objects under a simulated kernel.
 RF_DAEMON_SOURCES := $(call rf_sources,daemon $(addprefix daemon/,\
