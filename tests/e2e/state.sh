@@ -58,6 +58,9 @@ expect_exit 1 tool 1 work end "$LAB_VOLUME" unknown
 # Work of this leader; many at once are one after the other.
 [ "$(tool 1 work begin "$LAB_VOLUME" copy:7 'copy of segment 7')" = begun ] || lab_fail "begin"
 [ "$(tool 1 work begin "$LAB_VOLUME" copy:7)" = "begun before" ] || lab_fail "begun twice"
+[ "$(tool 1 work begin "$LAB_VOLUME" copy:7 'copy of segment 7')" = "begun before" ] || lab_fail "the same text"
+expect_exit 2 tool 1 work begin "$LAB_VOLUME" copy:7 'copy of segment 8'
+expect_output 'has begun with the text "copy of segment 7"'
 pids=()
 for id in a b c d e f; do
 	tool 1 work begin "$LAB_VOLUME" "$id" >/dev/null &

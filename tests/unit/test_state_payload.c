@@ -117,12 +117,14 @@ static void repeated_work_is_counted(void **state)
 	char lines[RF_WORK_LINES_BYTES];
 	struct rf_blob b = {.work_count = 0};
 	struct rf_work quiet = {.epoch = 9, .node = 2, .id = "a"};
+	struct rf_work other = {.epoch = 3, .node = 3, .id = "a", .text = "another job"};
 	size_t n;
 
 	(void)state;
 	begin(&b, "a", 3, RF_WORK_NEW);
 	begin(&b, "b", 3, RF_WORK_NEW);
 	begin(&b, "a", 3, RF_WORK_ALREADY_BEGUN);
+	assert_int_equal(rf_work_begin(&b, &other), RF_WORK_ID_IN_USE);
 	assert_int_equal(b.repeated, 0);
 	assert_int_equal(rf_work_begin(&b, &quiet), RF_WORK_REPEATED);
 	assert_int_equal(b.repeated, 1);

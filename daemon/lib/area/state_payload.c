@@ -149,7 +149,8 @@ enum rf_work_begin_result rf_work_begin(struct rf_blob *b, const struct rf_work 
 		return RF_WORK_NEW;
 	}
 	if (w->epoch == work->epoch)
-		return RF_WORK_ALREADY_BEGUN;
+		return *work->text && strcmp(work->text, w->text) ? RF_WORK_ID_IN_USE
+								  : RF_WORK_ALREADY_BEGUN;
 	w->epoch = work->epoch;
 	w->unix_ns = work->unix_ns;
 	w->node = work->node;

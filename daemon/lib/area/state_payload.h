@@ -68,6 +68,8 @@ enum rf_work_begin_result {
 	 * unfinished jobs is unchanged.
 	 */
 	RF_WORK_ALREADY_BEGUN,
+	/* This leader has started a job with the same ID and another description. */
+	RF_WORK_ID_IN_USE,
 	/*
 	 * A previous leader started the same job and did not finish it. The stored count of
 	 * attempts to run the job was incremented.
