@@ -50,9 +50,9 @@ must 30 "the temporary lock is released" client_answers b "holders temporary" ok
 client_expect c "holders lv $LOCAL" "1:$EXCLUSIVE:orphan ok"
 client_expect b "set lv $SHARED" "1:$EXCLUSIVE EAGAIN"
 client_expect c "set lv $SHARED $ADOPT" EUCLEAN
-expect_exit 1 tool 1 lock pool0 lv -- true
+expect_exit 1 tool 1 lock -nv pool0 lv -- true
 expect_output orphan
-expect_exit 0 tool 1 lock pool0 lv --adopt -- true
+expect_exit 0 tool 1 lock -n pool0 lv --adopt -- true
 client_expect c "many vm $EXCLUSIVE $((ADOPT | PERSISTENT)) 600"
 
 # Restarts during requests cause no error, no second holder and no leaked lock.
@@ -63,7 +63,7 @@ for ((i = 0; i < ${ROUNDS:-1}; i++)); do
 	for signal in KILL USR2 KILL; do
 		for node in 1 2; do
 			restart_daemon $signal $node
-			expect_exit 0 tool $node lock pool0 probe -- true
+			expect_exit 0 tool $node lock -n pool0 probe -- true
 		done
 	done
 done
@@ -72,7 +72,7 @@ for client in b c; do
 	client_receive $client ok || lab_fail "client $client: $(cat "$LAB/$client.log")"
 done
 must 10 "exactly the earlier locks remain" client_answers b "holders *" "601 ok"
-expect_exit 1 tool 2 lock pool0 job -- true
+expect_exit 1 tool 2 lock -nv pool0 job -- true
 
 # The end of the lease is reported, and the host waits until its sessions are closed.
 kill -TERM "${LAB_DAEMON[1]}"

@@ -84,4 +84,4 @@ tool 1 fence --config "$LAB/node1.conf" 2 --wait --timeout 2500ms && lab_fail "f
 rmdir "$LAB/new.key2"
 expect_exit 0 tool 1 --json fence --config "$LAB/node1.conf" 2 --wait --timeout 60
 expect_output '"proof": "aborted"'
-expect_exit 0 tool 1 lock pool0 disk -- true
+expect_exit 0 tool 1 lock -n pool0 disk -- true

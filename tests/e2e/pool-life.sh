@@ -43,7 +43,7 @@ map_lun b 3612 "$LAB_DEV"
 expect_json '.dry_run and .plan.pool == "vms"' on b ringfence "${add[@]}" --dry-run
 expect_exit 1 grep vms "$LAB/b/etc/ringfence/ringfence.conf"
 expect_json '.changed' on b ringfence "${add[@]}"
-"$LAB/bin/on" b ringfence lock vms backup -- sleep 1000 &
+"$LAB/bin/on" b ringfence lock -n vms backup -- sleep 1000 &
 holder=$!
 LAB_PIDS+=("$holder")
 must 60 "b holds the lock" on a sh -c 'ringfence locks | grep "^backup .* held"'

@@ -26,7 +26,7 @@ done
 mkfifo "$LAB/release"
 command=(cat "$LAB/release")
 for name in "${names[@]}"; do
-	command=("$LAB_BIN/ringfence" --socket "$(lab_socket 1)" lock "$LAB_POOL" "$name" -- "${command[@]}")
+	command=("$LAB_BIN/ringfence" --socket "$(lab_socket 1)" lock -n "$LAB_POOL" "$name" -- "${command[@]}")
 done
 "${command[@]}" &
 holder=$!
@@ -87,7 +87,7 @@ write_bytes "${disks[0]}" "$offset" rot
 write_bytes "${disks[1]}" "$offset" rot
 expect_exit 0 rf repair --yes "${disks[@]}"
 expect_output "reset to empty"
-expect_exit 0 tool 2 lock "$LAB_POOL" "${names[0]}" -- true
+expect_exit 0 tool 2 lock -n "$LAB_POOL" "${names[0]}" -- true
 expect "the repaired record has caused an eviction" test "$(grep -c host-evicted "$LAB/node2.log")" = 0
 
 # ---- the same write lands after the owner has rejoined and has taken the locks again ----
@@ -100,7 +100,7 @@ for disk in "${disks[@]}"; do
 	must 60 "node 1 holds the locks again" shows_locks "$disk"
 	dd if="$LAB/repaired" of="$disk" bs=4096 seek=$((offset / 4096)) oflag=direct status=none
 done
-expect_exit 1 tool 2 lock "$LAB_POOL" "${names[0]}" -- true
+expect_exit 1 tool 2 lock -nv "$LAB_POOL" "${names[0]}" -- true
 expect_output "Node 1"
 must 60 "the owner restores its record" shows_locks "${disks[0]}"
 : >"$LAB/release"
@@ -112,7 +112,7 @@ expect_exit 0 rf verify "${disks[@]}"
 # ---- the recovery from a rollback also works for host leases ----
 expect_exit 0 rf repair --yes --all-stopped --above 50 "${disks[@]}"
 lab_start_pool 1 2
-expect_exit 0 tool 2 lock "$LAB_POOL" "${names[0]}" -- true
+expect_exit 0 tool 2 lock -n "$LAB_POOL" "${names[0]}" -- true
 expect "the epoch was not raised" lab_status_is 2 ".volumes[0].epoch > 50"
 
 # ---- the status names the rollback of one disk ----

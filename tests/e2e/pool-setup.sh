@@ -34,7 +34,7 @@ expect_json '.role == "member" and .plan.pool == "vms"' on a ringfence "${pool[@
 expect_json '.role == "member" and .node == 2' on b ringfence join a
 
 mkfifo "$LAB/release"
-"$LAB/bin/on" b ringfence lock vms backup -- cat "$LAB/release" &
+"$LAB/bin/on" b ringfence lock -n vms backup -- cat "$LAB/release" &
 holder=$!
 LAB_PIDS+=("$holder")
 is_held_by_b() {
@@ -67,7 +67,7 @@ kill -KILL "$(cat "$LAB/e/daemon.pid")"
 rm "$LAB/e/daemon.pid"
 must 60 "the dead host is retired" on a ringfence retire e --force --replace-with d=10.99.0.4 --yes
 expect_json '.role == "member" and .node == 3' on d ringfence join b
-expect_exit 0 on d ringfence lock vms other -- true
+expect_exit 0 on d ringfence lock -n vms other -- true
 expect_exit 0 on a ringfence grow vms
 expect_output "All hosts see the same sizes.*pvresize"
 

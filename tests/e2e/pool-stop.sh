@@ -21,7 +21,7 @@ for leave in leave_by_resigning leave_by_shutdown; do
 	rm -f "$LAB"/{running,stopping,result}
 	touch "$LAB/hold"
 	must 30 "the host has joined" lab_status_is 1 '.volumes[0].role == "active"'
-	tool 1 lock --kill-after 60s "$LAB_POOL" data -- bash -c "
+	tool 1 lock --kill-after 60s "$LAB_POOL" data bash -c "
 		trap 'touch $LAB/stopping; while [ -e $LAB/hold ]; do sleep 0.05; done; ls $LAB_DATA.key1 >$LAB/result; exit' TERM
 		touch $LAB/running; sleep infinity & wait" >>"$LAB/lock.log" 2>&1 &
 	LAB_PIDS+=($!)

@@ -18,9 +18,9 @@ expect_host_3_yields() {
 	for i in 3 1 2; do
 		must 30 "host $i reports the fault" has_fault $i
 	done
-	expect_exit "$1" tool 1 lock pool0 job -- true
-	expect_exit "$1" tool 2 lock pool0 job -- true
-	! tool 3 lock pool0 job -- true 2>"$LAB/refusal" || lab_fail "host 3 has granted a lock"
+	expect_exit "$1" tool 1 lock -n pool0 job -- true
+	expect_exit "$1" tool 2 lock -n pool0 job -- true
+	! tool 3 lock -n pool0 job -- true 2>"$LAB/refusal" || lab_fail "host 3 has granted a lock"
 }
 
 lab_begin_pool 3
@@ -65,7 +65,7 @@ expect_output "$other"
 
 say "The earlier side stops."
 lab_stop_node 1
-expect_exit 75 tool 3 lock pool0 job -- true
+expect_exit 75 tool 3 lock -n pool0 job -- true
 lab_stop_node 2
 must 30 "the fault ends" eval '! has_fault 3'
-expect_exit 0 tool 3 lock pool0 job -- true
+expect_exit 0 tool 3 lock -n pool0 job -- true

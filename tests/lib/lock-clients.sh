@@ -50,7 +50,7 @@ client_expect() {
 # WORKER to that of a child of its command. The command ignores SIGTERM, and ends with WORKER.
 hold_lock() {
 	rm -f "$LAB/worker"
-	"$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" lock "$LAB_POOL" "${@:2}" -- \
+	"$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" lock "${@:3}" "$LAB_POOL" "$2" \
 		sh -c "trap '' TERM; sleep 1000 & echo \$! >$LAB/worker; wait" 2>>"$LAB/lock.log" &
 	HOLDER=$!
 	must 30 "the command runs under the lock $2" test -s "$LAB/worker"

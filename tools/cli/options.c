@@ -317,30 +317,17 @@ static int check_color_option(void)
 		    tool.color);
 }
 
-/*
- * Replaces the next argument with -w if it is the --wait of flock(1), which takes a time. In a
- * line with "--", --wait is also a flag, so the next word is a time only if it is one operand
- * too many.
- */
-static void respell_flock_wait(const struct opt_set *s, unsigned operands, int argc,
-			       char **argv)
+/* Replaces the next argument with -w if it is the `--wait TIME` of flock(1). */
+static void respell_flock_wait(int argc, char **argv)
 {
 	const int next = optind ?: 1;
-	int dashes = next;
 	uint32_t ms;
 
-	if (next + 1 >= argc || !find_option(s, 'w'))
+	if (next + 1 >= argc)
 		return;
 	if (!strncmp(argv[next], "--wait=", 7))
 		argv[next] = memcpy(argv[next] + 5, "-w", 2);
-	if (strcmp(argv[next], "--wait") || !parse_ms(argv[next + 1], true, &ms))
-		return;
-	for (; dashes < argc && strcmp(argv[dashes], "--"); dashes++)
-		if (dashes > next && *argv[dashes] == '-' && operands)
-			return;
-	if (dashes == argc ? !operands
-			   : dashes - next - 2 + operands == s->operands_before_program &&
-				     *argv[dashes - 1] != '-')
+	else if (!strcmp(argv[next], "--wait") && parse_ms(argv[next + 1], true, &ms))
 		argv[next] = (char *)"-w";
 }
 
@@ -356,7 +343,8 @@ static int parse_up_to_program(const struct opt_set *s, int argc, char **argv)
 
 	tool.has_flock_syntax = true;
 	for (; rc < 0; end = optind) {
-		respell_flock_wait(s, operands, argc, argv);
+		if (!operands && find_option(s, 'w'))
+			respell_flock_wait(argc, argv);
 		c = getopt_long(argc, argv, s->shorts, s->longs, NULL);
 		if (c == -1 || (c == 1 && operands == s->operands_before_program)) {
 			optind -= c == 1;

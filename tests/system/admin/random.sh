@@ -302,7 +302,7 @@ pool_task() {
 		run "$host" ringfence wait vms --leader --timeout 30s || fail "$host is not in the pool"
 	done
 	pick holder "${MEMBERS[@]}"
-	run "$holder" systemd-run --collect --unit holder ringfence lock vms held -- sleep infinity
+	run "$holder" systemd-run --collect --unit holder ringfence lock -n vms held -- sleep infinity
 	wait_until 30 on "$holder" sh -c 'ringfence locks | grep "^held .* held "' || fail "$holder does not get the lock"
 	pick host "${MEMBERS[@]}"
 	task "$host" "${@:3}"

@@ -147,7 +147,7 @@ class Pool(Cluster):
     def give_new_key(self, host: Host) -> None:
         host.run("systemctl stop counter && dmsetup remove --retry lv && systemctl stop ringfenced && "
                  "systemctl start ringfenced")
-        host.wait_for("ringfence lock vms counter -- true", RECOVERY_S)
+        host.wait_for("ringfence lock -n vms counter -- true", RECOVERY_S)
         self.map_lv(host)
         self.start_counter()
 

@@ -24,8 +24,8 @@
 
 static uint32_t timeout_ms, isolation_ms, kill_after_ms = LAUNCHER_KILL_AFTER_MS,
 					  conflict_code = RF_EXIT_NO;
-static bool is_shared, waits, never_waits, has_timeout, has_flock_timeout, has_isolation,
-	has_conflict_code, adopts, closes, never_forks, skips_flush;
+static bool is_shared, waits, never_waits, has_timeout, has_isolation, adopts, closes,
+	never_forks, skips_flush;
 static const char *shell_command;
 
 static const struct opt opts[] = {
@@ -36,19 +36,17 @@ static const struct opt opts[] = {
 	 &is_shared, NULL},
 	{OPT_ALSO("x")},
 	{OPT_ALSO("e")},
-	{"wait", NULL, "Wait until the lock is free; the default in a line without --",
-	 OPT_FLAG, &waits, NULL},
+	{"wait", NULL, "Wait until the lock is free; this is the default", OPT_FLAG, &waits,
+	 NULL},
 	{"nonblocking", NULL, "Fail without a message if the lock is held", OPT_FLAG,
 	 &never_waits, NULL},
 	{OPT_ALSO("nb")},
 	{OPT_ALSO("n")},
-	{"timeout", "TIME",
-	 "Wait at most TIME for the lock; in a line with --, then exit with 124", OPT_SEC,
+	{"timeout", "TIME", "Wait at most TIME for the lock, then fail as with -n", OPT_SEC,
 	 &timeout_ms, &has_timeout},
-	{"w", "TIME", "Wait at most TIME for the lock, then fail as with -n", OPT_SEC,
-	 &timeout_ms, &has_flock_timeout},
+	{OPT_ALSO("w")},
 	{"conflict-exit-code", "N", "Exit with status N if the lock is held; default 1",
-	 OPT_U32, &conflict_code, &has_conflict_code},
+	 OPT_U32, &conflict_code, NULL},
 	{OPT_ALSO("E")},
 	{"command", "COMMAND", "Run COMMAND, which is one argument, with $SHELL -c", OPT_TEXT,
 	 &shell_command, NULL},
@@ -79,14 +77,11 @@ struct held_lock {
 
 static int get_lock_exit_code(int error)
 {
-	const int timeout_code =
-		has_flock_timeout || has_conflict_code ? (int)conflict_code : RF_EXIT_TIMED_OUT;
-
 	switch (-error) {
 	case EAGAIN:
-		return has_timeout ? timeout_code : (int)conflict_code;
+		return (int)conflict_code;
 	case ETIMEDOUT:
-		return has_timeout ? timeout_code : RF_EXIT_UNREACHABLE;
+		return has_timeout ? (int)conflict_code : RF_EXIT_UNREACHABLE;
 	case ECONNREFUSED:
 	case EPROTO:
 		return RF_EXIT_UNREACHABLE;
@@ -180,7 +175,7 @@ static int run_with_lock(struct held_lock *h, char **argv)
 				.kill_after_ms = kill_after_ms,
 				.leftovers = closes ? LEFTOVERS_RUN_WITHOUT_LEASE
 						    : LEFTOVERS_KEEP_LEASE,
-				.exec_failure_code = tool.has_flock_syntax ? EX_UNAVAILABLE : 0,
+				.exec_failure_code = EX_UNAVAILABLE,
 				.finish = release_lock,
 				.arg = h};
 	int signals;
@@ -220,16 +215,20 @@ static int run_lock_command(int argc, char **argv)
 	if (closes && never_forks)
 		return fail(RF_EXIT_USAGE, "--close and --no-fork cannot be used together.");
 	if (conflict_code > 255)
-		return fail(tool.has_flock_syntax ? RF_EXIT_USAGE : RF_EXIT_BAD_VALUE,
+		return fail(RF_EXIT_USAGE,
 			    "Invalid --conflict-exit-code. Use a number from 0 to 255.");
+	if (!tool.has_flock_syntax && !waits && !never_waits && !has_timeout)
+		return fail(
+			RF_EXIT_USAGE,
+			"A line with \"--\" or with an option after POOL must state whether "
+			"it waits for the lock. Add -n to fail at once, or --wait to wait.");
 	/* Apply the defaults of flock(1), in which -n overrides a timeout and -w 0 means -n. */
-	has_flock_timeout |= has_timeout && tool.has_flock_syntax;
-	never_waits |= has_flock_timeout && !timeout_ms;
-	has_timeout = !never_waits && (has_timeout || has_flock_timeout);
-	waits = !never_waits && (waits || has_timeout || tool.has_flock_syntax);
+	never_waits |= has_timeout && !timeout_ms;
+	has_timeout &= !never_waits;
+	waits = !never_waits;
 	rc = acquire_lock(&h, argv[0]);
 	/* flock(1) prints nothing for a conflict, and cron mails all output. */
-	if (rc == -EAGAIN && (never_waits || has_flock_timeout || tool.quiet) && !tool.verbose)
+	if (rc == -EAGAIN && !tool.verbose)
 		rc = get_lock_exit_code(rc);
 	else if (rc)
 		rc = fail(get_lock_exit_code(rc), "%s", h.failure.text);
