@@ -7,7 +7,7 @@ E2E_TESTS += tests/e2e/change/pool-absent-host.sh
 
 check-change: test-programs
 	@RF_SIDE_BY_SIDE=2 tests/lib/run change \
-		$(patsubst %,tests/e2e/change/%.sh,interrupted kill-at-each-write live maintenance old-release pool pool-absent-host pool-crash rejected-requests reports offline)
+		$(patsubst %,tests/e2e/change/%.sh,interrupted kill-at-each-write live maintenance pool pool-absent-host pool-crash rejected-requests reports offline)
 
 bench-change: test-programs
 	@tests/e2e/change/live.sh
