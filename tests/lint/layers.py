@@ -4,12 +4,14 @@
 Each row names a layer and the layers that it may use. It may also use what those use. They must be
 listed earlier, so the table has no cycles. A name is relative to the parent directory, unless it
 starts at the top of the tree. A widely shared file, or the main file of a program, has its own row.
-Every layer may use include/ringfence.
+Every layer may use include/ringfence. Each directory of tools/cli/commands may use all of tools/cli/lib,
+and nothing of another such directory.
 """
+import glob
 import os
 
 _TABLE: list[tuple[str, str]] = [
-    # Shared code. fence/ and tools/ use nothing else of daemon/.
+    # Formats, areas, configuration and system calls
     ("daemon/lib/format", ""),
     ("daemon/lib/sys", ""),
     ("daemon/lib/cache", ""),
@@ -18,9 +20,12 @@ _TABLE: list[tuple[str, str]] = [
     ("daemon/lib/log", "format"),
     ("daemon/lib/inflight", "sys"),
     ("daemon/lib/array", "sys"),
-    ("daemon/service/stop", "cache sys"),
     ("daemon/lib/config", "daemon/lib sys log array"),
     ("daemon/lib/area", "config"),
+
+    # The services of this host, which the daemon and the command both inspect and stop
+    ("daemon/service", "lib/sys"),
+    ("daemon/service/stop", "daemon/service daemon/lib/cache"),
 
     # The protocol, and the I/O that it needs
     ("daemon/core", "lib/format lib/status"),
@@ -32,7 +37,7 @@ _TABLE: list[tuple[str, str]] = [
     # One feature each
     ("daemon/faults", "node lib/cache"),
     ("daemon/watchdog", "node"),
-    ("daemon/hooks", "faults lib/stop"),
+    ("daemon/hooks", "faults service/stop"),
     ("daemon/storage", "node control"),
     ("daemon/state", "control hooks"),
     ("daemon/stop", "control hooks"),
@@ -64,25 +69,17 @@ _TABLE: list[tuple[str, str]] = [
     ("tools/exporter", "common"),
     ("tools/packaging", "daemon/lib/config"),
     ("tools/cli", "daemon/lib/config daemon/lib/status daemon/service/stop common"),
-    ("tools/cli/nbd", "tools/cli"),
-    ("tools/cli/disk", "tools/cli daemon/lib/area"),
-    ("tools/cli/history", "disk"),
-    ("tools/cli/fence", "disk"),
-    ("tools/cli/leader", "disk"),
-    ("tools/cli/pool", "leader"),
-    ("tools/cli/hosts", "fence"),
-    ("tools/cli/key", "hosts"),
-    ("tools/cli/service", "hosts"),
-    ("tools/cli/status", "service"),
-    ("tools/cli/format", "fence daemon/lib/inflight"),
-    ("tools/cli/move", "leader status"),
-    ("tools/cli/doctor", "status history key leader daemon/lib/inflight"),
-    ("tools/cli/timing", "format status"),
-    ("tools/cli/repair", "format history"),
-    ("tools/cli/cluster", "doctor format key"),
-    ("tools/cli/lifecycle", "cluster"),
-    ("tools/cli/change", "lifecycle"),
-    ("tools/cli/main.c", "change leader lifecycle move nbd pool repair timing"),
+    # The code that commands share
+    ("tools/cli/lib/disk", "tools/cli daemon/lib/area"),
+    ("tools/cli/lib/run", "tools/common"),
+    ("tools/cli/lib/history", "disk"),
+    ("tools/cli/lib/fence", "disk"),
+    ("tools/cli/lib/format", "disk daemon/lib/inflight"),
+    ("tools/cli/lib/hosts", "fence"),
+    ("tools/cli/lib/checks", "hosts daemon/lib/inflight"),
+    ("tools/cli/lib/service", "hosts"),
+    ("tools/cli/lib/status", "service"),
+    ("tools/cli/lib/cluster", "checks format service"),
 ]
 
 # Files of these layers may call each other as they like.
@@ -101,6 +98,11 @@ NAMED = {layer: {_full(layer, other) for other in uses.split()} for layer, uses 
 LAYERS: dict[str, set[str]] = {}  # each with all that it may use, itself too
 for _layer, _others in NAMED.items():
     LAYERS[_layer] = {_layer}.union(*(LAYERS[_other] for _other in _others))
+
+_SHARED = set().union(*(uses for layer, uses in LAYERS.items() if layer.startswith("tools/cli/lib/")))
+_GROUPS = glob.glob("tools/cli/commands/*", root_dir=os.path.join(os.path.dirname(__file__), "../.."))
+LAYERS.update({group: _SHARED | {group} for group in _GROUPS})
+LAYERS["tools/cli/main.c"] = _SHARED | {"tools/cli/main.c", *_GROUPS}
 
 
 def layer_of(path: str) -> str:

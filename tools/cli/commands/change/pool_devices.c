@@ -15,12 +15,12 @@
 #include "config_steps.h"
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
-#include "tools/cli/lib/cluster/add_section.h"
 #include "tools/cli/lib/cluster/array_risks.h"
 #include "tools/cli/lib/cluster/config_edit.h"
 #include "tools/cli/lib/cluster/join_data.h"
 #include "tools/cli/lib/disk/default_disks.h"
-#include "tools/cli/lib/cluster/lifecycle.h"
+#include "tools/cli/lib/disk/luns.h"
+#include "tools/cli/lib/cluster/remove_storage.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/service/all_hosts.h"
 #include "tools/cli/lib/service/systemctl.h"
@@ -64,7 +64,7 @@ static int check_lun_change(const struct device_request *r, const struct rf_conf
 {
 	const char *path = r->add ?: r->remove;
 	const bool is_listed = find_pool_lun(pool, path) < pool->devices;
-	const struct rf_config_volume *user = add_section_find_user(disk_config(), path);
+	const struct rf_config_volume *user = disk_find_user(disk_config(), path);
 
 	if (user && !is_listed)
 		return fail(RF_EXIT_UNSAFE,

@@ -6,11 +6,12 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "tools/cli/lib/cluster/add_section.h"
+#include "add_section.h"
 #include "tools/cli/lib/cluster/config_edit.h"
 #include "daemon/lib/area/multipath.h"
-#include "tools/cli/lib/cluster/init_plan.h"
+#include "init_plan.h"
 #include "tools/cli/lib/cluster/join_data.h"
+#include "tools/cli/lib/disk/default_disks.h"
 #include "tools/cli/output.h"
 
 static struct {
@@ -368,7 +369,7 @@ static bool is_new_section(const struct init_plan *p)
 	return c->hosts && !strcmp(c->cluster, p->cluster) && has_configured_hosts(p) &&
 	       rf_config_find_volume(c, p->volume) == c->volumes &&
 	       (!options.has_port || p->port == c->net.port) &&
-	       !add_section_find_user(c, options.data);
+	       !disk_find_user(c, options.data);
 }
 
 static int initialize_host(struct init_plan *p)

@@ -6,7 +6,7 @@
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/block.h"
-#include "tools/cli/lib/cluster/init_plan.h"
+#include "init_plan.h"
 #include "tools/cli/outages.h"
 #include "tools/cli/output.h"
 #include "tools/cli/platform.h"

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "doctor.h"
 #include "daemon/lib/status/fault_table.h"
 #include "failover.h"
 #include "ringfence/key.h"

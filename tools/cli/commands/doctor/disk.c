@@ -16,7 +16,7 @@
 
 #include "daemon/lib/area/write_error.h"
 #include "tools/cli/lib/disk/device_stack.h"
-#include "tools/cli/lib/checks/doctor.h"
+#include "doctor.h"
 #include "daemon/lib/area/device_id.h"
 #include "daemon/lib/area/volumes.h"
 #include "daemon/lib/area/multipath.h"

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/cli/lib/checks/doctor.h"
+#include "doctor.h"
 #include "daemon/lib/format/fence_verdict.h"
 #include "ringfence/error.h"
 #include "tools/cli/lib/fence/mailbox.h"

@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 
-#include "tools/cli/lib/checks/doctor.h"
+#include "doctor.h"
 #include "tools/cli/lib/hosts/hosts.h"
 
 #define QUERY_MS 10000u

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "daemon/service/service_definition.h"
-#include "tools/cli/lib/checks/doctor.h"
+#include "doctor.h"
 #include "tools/cli/lib/hosts/hosts.h"
 
 #define QUERY_MS 10000u

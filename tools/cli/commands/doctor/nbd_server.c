@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/cli/lib/checks/doctor.h"
+#include "doctor.h"
 #include "tools/cli/lib/hosts/hosts.h"
 
 #define TARGET_SETTINGS "/etc/default/ringfence-target"

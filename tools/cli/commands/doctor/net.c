@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tools/cli/lib/checks/doctor.h"
+#include "doctor.h"
 #include "daemon/lib/config/address.h"
 #include "daemon/lib/config/net_check.h"
 #include "tools/cli/lib/fence/mailbox.h"

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/helper.h"
-#include "tools/cli/lib/checks/doctor.h"
+#include "doctor.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/disk/pool_read.h"
 #include "tools/cli/lib/disk/worker.h"

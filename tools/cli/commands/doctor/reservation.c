@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "doctor.h"
 #include "tools/cli/lib/checks/array_test.h"
 #include "daemon/lib/format/fence_caps.h"
 #include "daemon/lib/inflight/transport.h"

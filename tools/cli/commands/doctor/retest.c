@@ -2,6 +2,7 @@
 /* Implements `ringfence doctor --test-array`, which repeats the array test on a spare LUN. */
 #include <stdlib.h>
 
+#include "doctor.h"
 #include "tools/cli/lib/checks/array_test.h"
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/format/fence_caps.h"

@@ -6,7 +6,7 @@
  */
 #include <stdlib.h>
 
-#include "tools/cli/lib/checks/doctor.h"
+#include "doctor.h"
 #include "tools/cli/lib/service/files.h"
 #include "tools/common/tool.h"
 

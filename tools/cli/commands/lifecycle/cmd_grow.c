@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "tools/cli/lib/cluster/lifecycle.h"
+#include "lifecycle.h"
 #include "tools/cli/lib/disk/disk.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/service/files.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tools/cli/lib/cluster/lifecycle.h"
+#include "lifecycle.h"
 #include "tools/cli/output.h"
 
 static struct removal removal = {.config_path = RF_CONFIG_PATH};

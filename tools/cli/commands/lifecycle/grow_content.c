@@ -12,7 +12,7 @@
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
-#include "tools/cli/lib/cluster/lifecycle.h"
+#include "lifecycle.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/disk/disk.h"
 

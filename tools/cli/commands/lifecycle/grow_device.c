@@ -9,7 +9,7 @@
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/block.h"
-#include "tools/cli/lib/cluster/lifecycle.h"
+#include "lifecycle.h"
 #include "ringfence/error.h"
 
 static uint64_t read_sysfs_size(const struct rf_block *block)

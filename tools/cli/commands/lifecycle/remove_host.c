@@ -10,7 +10,7 @@
 
 #include "daemon/lib/array/array.h"
 #include "daemon/lib/sys/sysfs.h"
-#include "tools/cli/lib/cluster/lifecycle.h"
+#include "lifecycle.h"
 #include "tools/cli/lib/disk/pool_read.h"
 #include "tools/cli/lib/service/files.h"
 #include "tools/common/control_client.h"

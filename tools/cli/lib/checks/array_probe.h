@@ -6,7 +6,9 @@
 #include <signal.h>
 
 #include "daemon/lib/array/array.h"
-#include "doctor.h"
+#include "daemon/lib/config/config.h"
+#include "report.h"
+#include "tools/cli/lib/disk/disk.h"
 #include "tools/cli/lib/hosts/hosts.h"
 
 #define ARRAY_FINDINGS_MAX 24u

@@ -3,7 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "doctor.h"
+#include "report.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 

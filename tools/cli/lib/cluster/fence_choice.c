@@ -7,6 +7,7 @@
 #include "fence_choice.h"
 #include "ringfence/flight.h"
 #include "ringfence/reservation.h"
+#include "tools/cli/lib/checks/gate_support.h"
 #include "tools/cli/platform.h"
 #include "tools/common/tool.h"
 
@@ -187,7 +188,7 @@ int fence_test_device(struct fence_facts *f, const char *device, bool dry_run)
 	f->array.is_pool = f->is_pool;
 	array_describe(&f->array, device, NULL);
 	f->has_reservations = !t->has_failed && (t->has_register || dry_run);
-	f->has_gate_module = !f->is_pool && doctor_is_gate_available(device, UINT32_MAX);
+	f->has_gate_module = !f->is_pool && gate_is_available(device, UINT32_MAX);
 	f->is_virtual = platform_detect() != PLATFORM_BARE_METAL;
 	f->is_inflight_bounded = !rf_flight_below_gate(device, true, &flight) &&
 				 !rf_flight_is_unbounded(&flight);
@@ -237,7 +238,7 @@ int fence_check_on_joining_host(const struct rf_config_volume *v, const char *de
 	struct array_probe t;
 
 	if (rf_config_find_fence(v, RF_CAP_MAPS_DEVICE) &&
-	    !doctor_is_gate_available(device, area->timing.lease_ms))
+	    !gate_is_available(device, area->timing.lease_ms))
 		return fail(RF_EXIT_UNSAFE, "volume %s: " NO_GATE_MODULE, v->name);
 	if (!rf_config_find_fence(v, RF_CAP_RESERVES_DEVICE))
 		return 0;

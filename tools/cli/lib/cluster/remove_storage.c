@@ -10,7 +10,7 @@
 #include "daemon/lib/config/host_match.h"
 #include "daemon/lib/config/fence_args.h"
 #include "daemon/lib/sys/helper.h"
-#include "lifecycle.h"
+#include "remove_storage.h"
 #include "join_data.h"
 #include "tools/cli/lib/fence/node_alive.h"
 

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "daemon/lib/area/multipath.h"
 #include "default_disks.h"
 #include "disk.h"
 #include "tools/common/control_client.h"
@@ -152,4 +153,20 @@ int disk_use_default_or_daemon(int *argc, char ***argv)
 		return disk_use_default(argc, argv);
 	close(fd);
 	return 0;
+}
+
+const struct rf_config_volume *disk_find_user(const struct rf_config *c, const char *path)
+{
+	const dev_t device = rf_block_device_number(path);
+
+	for (const struct rf_config_volume *v = c->volume; device && v < c->volume + c->volumes;
+	     v++) {
+		for (uint32_t i = 0; i < v->devices; i++)
+			if (rf_block_device_number(rf_config_device(c, v, i)) == device)
+				return v;
+		for (uint32_t i = 0; i < c->area[v->area].disks; i++)
+			if (rf_block_device_number(c->area[v->area].disk[i]) == device)
+				return v;
+	}
+	return NULL;
 }

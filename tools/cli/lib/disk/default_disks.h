@@ -41,5 +41,7 @@ int disk_use_default_or_daemon(int *argc, char ***argv);
 int disk_use_pool(int *argc, char ***argv);
 /* Finds the pool `name` in the configuration, or the only pool if `name` is NULL. */
 int disk_find_pool(const char *name, const struct rf_config_volume **pool);
+/* Returns the volume or pool that uses `path` for its data or its quorum area, or NULL. */
+const struct rf_config_volume *disk_find_user(const struct rf_config *c, const char *path);
 
 #endif

@@ -5,33 +5,13 @@
  * briefly registers keys on an unused device. A real test is needed because a storage array may
  * report capabilities that do not work.
  */
-#ifndef RF_TOOLS_CLI_LIB_CHECKS_DOCTOR_H
-#define RF_TOOLS_CLI_LIB_CHECKS_DOCTOR_H
+#ifndef RF_TOOLS_CLI_COMMANDS_DOCTOR_DOCTOR_H
+#define RF_TOOLS_CLI_COMMANDS_DOCTOR_DOCTOR_H
 
 #include "daemon/lib/config/config.h"
 #include "tools/common/control_client.h"
+#include "tools/cli/lib/checks/report.h"
 #include "tools/cli/lib/disk/disk.h"
-
-enum doctor_verdict {
-	DOCTOR_PASS,
-	DOCTOR_WARN, /* The checked item works, but with a risk or a limitation. */
-	DOCTOR_FAIL, /* The checked item will not work, or does not protect the data. */
-	DOCTOR_SKIP, /* The check was skipped. The text of the finding gives the reason. */
-	DOCTOR_VERDICTS,
-};
-
-/*
- * Reports one finding. `advice` is the recommended action, or NULL if there is none. The advice
- * is omitted for DOCTOR_PASS.
- */
-void doctor_report(enum doctor_verdict verdict, const char *check, const char *subject,
-		   const char *advice, const char *fmt, ...)
-	__attribute__((format(printf, 5, 6)));
-/*
- * Prints how many checks passed, warned, failed and were skipped. Returns RF_EXIT_NO if any
- * check failed, and RF_EXIT_YES otherwise.
- */
-int doctor_print_summary(void);
 
 struct doctor {
 	struct rf_config config;
@@ -84,10 +64,5 @@ void doctor_check_services(void);
 void doctor_check_host(struct doctor *d);
 /* Checks the nbdkit of ringfence-target.service, which needs no configuration file. */
 void doctor_check_nbd_server(void);
-/*
- * Returns true if dm-ringfence or dm-flakey can provide a gate for `device`. It reports
- * nothing.
- */
-bool doctor_is_gate_available(const char *device, uint32_t lease_ms);
 
 #endif

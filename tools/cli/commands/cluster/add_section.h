@@ -3,14 +3,11 @@
  * Declares the steps that `ringfence init` needs to add a volume or pool to a running cluster.
  * Functions that return int print any error and return an exit code.
  */
-#ifndef RF_TOOLS_CLI_LIB_CLUSTER_ADD_SECTION_H
-#define RF_TOOLS_CLI_LIB_CLUSTER_ADD_SECTION_H
+#ifndef RF_TOOLS_CLI_COMMANDS_CLUSTER_ADD_SECTION_H
+#define RF_TOOLS_CLI_COMMANDS_CLUSTER_ADD_SECTION_H
 
 #include "init_plan.h"
 
-/* Returns the volume or pool that uses `path` for its data or its quorum area, or NULL. */
-const struct rf_config_volume *add_section_find_user(const struct rf_config *c,
-						     const char *path);
 /* Checks that this host is a member, and takes the members of the plan from p->config. */
 int add_section_begin(struct init_plan *p);
 /* Checks that the LUNs are not configured yet, and that all hosts have them. */

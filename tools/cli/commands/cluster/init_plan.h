@@ -3,13 +3,13 @@
  * Plans a new cluster for `ringfence init`. Functions that return int print any error and
  * return an exit code.
  */
-#ifndef RF_TOOLS_CLI_LIB_CLUSTER_INIT_PLAN_H
-#define RF_TOOLS_CLI_LIB_CLUSTER_INIT_PLAN_H
+#ifndef RF_TOOLS_CLI_COMMANDS_CLUSTER_INIT_PLAN_H
+#define RF_TOOLS_CLI_COMMANDS_CLUSTER_INIT_PLAN_H
 
-#include "array_risks.h"
-#include "install.h"
+#include "tools/cli/lib/cluster/array_risks.h"
+#include "tools/cli/lib/cluster/install.h"
 #include "tools/cli/lib/disk/luns.h"
-#include "members.h"
+#include "tools/cli/lib/cluster/members.h"
 #include "tools/cli/lib/format/format.h"
 
 /*

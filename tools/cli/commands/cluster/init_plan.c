@@ -11,7 +11,7 @@
 #include "daemon/lib/config/host_match.h"
 #include "daemon/lib/inflight/flakey_limits.h"
 #include "init_plan.h"
-#include "tools/cli/lib/checks/doctor.h"
+#include "tools/cli/lib/checks/gate_support.h"
 #include "tools/cli/lib/fence/mailbox.h"
 
 #define HOST_CHECK_MS 60000u
@@ -280,7 +280,7 @@ static int check_gate_limits(const struct init_plan *p)
 						       p->format.super.timing.lease_ms, false);
 
 	if (!p->fence->has_gate || !why ||
-	    doctor_is_gate_available(p->data.disk.path, p->format.super.timing.lease_ms))
+	    gate_is_available(p->data.disk.path, p->format.super.timing.lease_ms))
 		return 0;
 	return fail(RF_EXIT_UNSAFE,
 		    "%s: The gate cannot be used, because dm-flakey %s. Install dm-ringfence "

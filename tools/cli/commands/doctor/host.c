@@ -21,46 +21,10 @@
 #include "daemon/lib/sys/vmgen.h"
 #include "daemon/lib/inflight/flakey_limits.h"
 #include "daemon/lib/sys/sysfs.h"
+#include "tools/cli/lib/checks/gate_support.h"
 #include "tools/cli/platform.h"
 
 #define WATCHDOG_DEFAULT "/dev/watchdog0"
-
-static bool is_module_listed(const char *list, const char *file)
-{
-	char path[256], line[512];
-	bool found = false;
-	struct utsname u;
-	FILE *f;
-
-	uname(&u);
-	snprintf(path, sizeof(path), "/lib/modules/%s/modules.%s", u.release, list);
-	f = fopen(path, "re");
-	while (f && !found && fgets(line, sizeof(line), f))
-		found = strstr(line, file) != NULL;
-	if (f)
-		fclose(f);
-	return found;
-}
-
-static bool is_flakey_available(void)
-{
-	return !access("/sys/module/dm_flakey", F_OK) ||
-	       is_module_listed("dep", "dm-flakey.ko") ||
-	       is_module_listed("builtin", "dm-flakey.ko");
-}
-
-static bool is_own_module_available(void)
-{
-	return !access("/sys/module/dm_ringfence", F_OK) ||
-	       is_module_listed("dep", "dm-ringfence.ko");
-}
-
-bool doctor_is_gate_available(const char *device, uint32_t lease_ms)
-{
-	return is_own_module_available() ||
-	       (is_flakey_available() &&
-		!rf_flakey_unsupported_reason(device, lease_ms, false));
-}
 
 static void check_gate_module(void)
 {
@@ -81,7 +45,7 @@ static void check_gate_module(void)
 	else if (access("/sys/module/dm_ringfence", F_OK) == 0)
 		doctor_report(DOCTOR_PASS, "gate", "dm-ringfence", NULL,
 			      "The kernel module is loaded.");
-	else if (is_module_listed("dep", "dm-ringfence.ko"))
+	else if (gate_is_module_listed("dep", "dm-ringfence.ko"))
 		doctor_report(DOCTOR_WARN, "gate", "dm-ringfence",
 			      "Run `modprobe dm-ringfence`.",
 			      "The module is installed for kernel %s, but it is not loaded.",
@@ -109,7 +73,7 @@ static bool uses_flakey_gate(const struct rf_config_volume *v)
 	if (*wanted && strcmp(wanted, "auto"))
 		return !strcmp(wanted, RF_GATE_STOCK_TARGET);
 	snprintf(lease, sizeof(lease), "/dev/mapper/%s" RF_GATE_STOCK_SUFFIX, v->gate);
-	return !access(lease, F_OK) || !is_own_module_available();
+	return !access(lease, F_OK) || !gate_has_own_module();
 }
 
 /*
@@ -127,7 +91,7 @@ static bool check_flakey_gate(const struct doctor *d, const struct rf_config_vol
 	 */
 	if (!d->area[v->area].is_usable)
 		return true;
-	if (!is_flakey_available()) {
+	if (!gate_has_flakey()) {
 		doctor_report(DOCTOR_FAIL, "gate", v->name,
 			      "Install the dm-flakey module or the dm-ringfence module.",
 			      "The dm-flakey module is not installed for the running kernel.");

@@ -7,26 +7,10 @@
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/config/address.h"
-#include "join_data.h"
+#include "tools/cli/lib/cluster/join_data.h"
+#include "tools/cli/lib/disk/default_disks.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/service/all_hosts.h"
-
-const struct rf_config_volume *add_section_find_user(const struct rf_config *c,
-						     const char *path)
-{
-	const dev_t device = rf_block_device_number(path);
-
-	for (const struct rf_config_volume *v = c->volume; device && v < c->volume + c->volumes;
-	     v++) {
-		for (uint32_t i = 0; i < v->devices; i++)
-			if (rf_block_device_number(rf_config_device(c, v, i)) == device)
-				return v;
-		for (uint32_t i = 0; i < c->area[v->area].disks; i++)
-			if (rf_block_device_number(c->area[v->area].disk[i]) == device)
-				return v;
-	}
-	return NULL;
-}
 
 /* Stores the heartbeat address of any other host, from which the plan derives the interface. */
 static void find_peer_address(const struct rf_net_config *net, char address[INET6_ADDRSTRLEN])
@@ -70,8 +54,7 @@ int add_section_begin(struct init_plan *p)
 
 static int check_lun_on_hosts(const struct init_plan *p, const struct lun *lun)
 {
-	const struct rf_config_volume *user =
-		add_section_find_user(p->existing, lun->disk.path);
+	const struct rf_config_volume *user = disk_find_user(p->existing, lun->disk.path);
 	const struct host_command test = {.argv = HOST_ARGV("test", "-b", lun->shared_path),
 					  .timeout_ms = HOST_STEP_MS};
 
