@@ -249,9 +249,6 @@ check-unit: $(rf_tests)
 lint: test-programs $(ARCHIVES:%=$(B)/lib/%.a)
 	@CC="$(CC)" tests/lint/run
 
-# The public headers. tools/libringfence installs ringfence.h.
-HEADERS := blob claim control drivers error fence flight format gate key limits metrics notice reservation restart rule wire
-
 # The default is the directory in which nbdkit searches for plugins.
 PLUGINDIR ?= $(shell $(PKG_CONFIG) --variable=plugindir nbdkit)
 
@@ -263,7 +260,6 @@ $(foreach f,$(3),@printf '  %-7s %s\n' INSTALL $(DESTDIR)$(2)/$(notdir $(f)) && 
 endef
 
 install: all install-lib install-man
-	$(call rf_install,0644,$(INCLUDEDIR)/ringfence,$(HEADERS:%=include/ringfence/%.h))
 	$(call rf_install,0755,$(SBINDIR),$(addprefix $(B)/bin/,ringfenced ringfence-exporter))
 	$(call rf_install,0755,$(BINDIR),$(filter $(B)/bin/ringfence,$(rf_built)))
 	$(call rf_install,0755,$(LIBEXECDIR),$(filter $(B)/bin/ringfence-fencer,$(rf_built)))
