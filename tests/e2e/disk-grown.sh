@@ -44,7 +44,7 @@ DM_LV_NAME=lv expect_exit 0 rf probe --export "$dev"
 truncate -s 1G "$LAB_DISKS/lv"
 lab_attach_loop "$LAB_DISKS/lv"
 count_reads() { awk '{print $1}' "/sys/block/${LAB_LOOP##*/}/stat"; }
-udevadm settle 2>/dev/null
+lab_exclude_udev "$LAB_LOOP"
 before=$(count_reads)
 DM_LV_NAME=lv expect_exit 2 rf probe --export "$LAB_LOOP"
 reads=$(($(count_reads) - before))

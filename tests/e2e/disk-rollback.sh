@@ -24,7 +24,7 @@ command -v jq >/dev/null || lab_skip "needs jq; run tools/packaging/bootstrap"
 lab_nodes 1 2 3
 must 20 "a first leader" lab_find_leader
 stop_all
-dd if="$LAB_AREA" of="$LAB/copy" bs=1M count=1 status=none
+dd if="$LAB_AREA" of="$LAB/copy" bs=1M count=1 iflag=direct status=none
 lab_nodes 1 2 3
 must 20 "a second leader" lab_find_leader
 stop_all

@@ -71,6 +71,7 @@ lab_signal STOP 1 >/dev/null
 ordered() {
 	rf --json slots "$LAB_AREA" | grep -q '"order": "stop"'
 }
+lab_exclude_udev "$path"
 count_reads() {
 	awk '{ print $1 }' "/sys/class/block/$(basename "$(realpath "$path")")/stat"
 }
@@ -78,8 +79,8 @@ has_read() {
 	[ "$(count_reads)" -ge "$1" ]
 }
 # The faults begin once the tool has verified its write and is polling the slot.
-(wait_until 10 ordered
-wait_until 10 has_read $(($(count_reads) + 4))
+(wait_until 30 ordered
+wait_until 30 has_read $(($(count_reads) + 4))
 while [ ! -e "$LAB/enough" ]; do
 	lab_path_fail 1 read
 	touch "$LAB/reads-failed"

@@ -30,8 +30,8 @@ refuses ext4 ext4
 lab_disk table 32
 # An old partition table: one Linux partition, from sector 63.
 printf '\x80\0\1\0\x83\0\x3f\0\x3f\0\0\0\0\x10\0\0' |
-	dd of="$LAB_DEV" bs=1 seek=446 conv=notrunc 2>/dev/null
-printf '\x55\xaa' | dd of="$LAB_DEV" bs=1 seek=510 conv=notrunc 2>/dev/null
+	dd of="$LAB_DEV" bs=1 seek=446 conv=notrunc,fsync 2>/dev/null
+printf '\x55\xaa' | dd of="$LAB_DEV" bs=1 seek=510 conv=notrunc,fsync 2>/dev/null
 refuses table 'dos\|partition'
 lab_disk swap 32
 mkswap -q "$LAB_DEV" >/dev/null 2>&1 && refuses swap swap

@@ -18,6 +18,7 @@ lab_disk parted 8
 parted=()
 for node in 1 2; do
 	lab_attach_loop "$LAB_DISKS/parted" --partscan
+	lab_exclude_udev "$LAB_LOOP"
 	addpart "$LAB_LOOP" 1 2048 8192 || lab_fail "addpart failed to add a partition to $LAB_LOOP"
 	parted[node]=${LAB_LOOP}p1
 	must 5 "the partition has a device node" test -b "${parted[node]}"

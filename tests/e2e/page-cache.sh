@@ -3,7 +3,6 @@
 # Checks that no cached or dirty page of a volume's devices survives into the next epoch. Each
 # node has its own loop devices, and therefore its own page cache. The script keeps the devices
 # open, which prevents the flush that Linux does at the last close.
-# limit: 90
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry
@@ -17,6 +16,7 @@ for node in 1 2; do
 	first[node]=$LAB_LOOP
 	lab_attach_loop "$LAB_DISKS/second" --partscan
 	second[node]=$LAB_LOOP
+	lab_exclude_udev "$LAB_LOOP"
 	addpart "${second[node]}" 1 2048 16384 || lab_skip "cannot add a partition"
 	must 5 "the partition has a device node" test -b "${second[node]}p1"
 	sleep infinity 3<"${first[node]}" 4<"${second[node]}p1" &

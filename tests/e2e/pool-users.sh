@@ -33,6 +33,7 @@ must 20 "an exclusive claim is found" eval \
 [ $? = 77 ] || expect "a registered file is found" grep -q '^an io_uring of process' "$LAB/ring.log"
 
 say "A partition counts only while it has a writer."
+lab_exclude_udev "$lun"
 echo , | sfdisk -q --no-reread --no-tell-kernel "$lun"
 partx -a "$lun"
 must 20 "the partition is no user" is_unused

@@ -42,6 +42,16 @@ lab_detach_loop() {
 	losetup -d "$1"
 }
 
+# lab_exclude_udev DEVICE: wait for a running probe of udev, and prevent further ones until exit. udevd
+# reads a device, and rereads its partition table, after each close by a writer. It skips a disk that is
+# locked with flock(2), and the partitions of that disk (https://systemd.io/BLOCK_DEVICE_LOCKING). The
+# device stays open, so use this only if the test counts I/O or adds partitions.
+lab_exclude_udev() {
+	local fd
+	exec {fd}<"$1"
+	flock --exclusive "$fd" || lab_fail "cannot lock $1"
+}
+
 # lab_disk NAME MIB [LOSETUP-OPTION...]: create a disk that is backed by $LAB_DISKS/NAME, and set
 # LAB_DEV to it.
 lab_disk() {
