@@ -11,20 +11,10 @@ shift_lib=$LAB_BUILD/lib/rf-clockshift.so
 unshare --time --boottime 3600 --monotonic 3600 --fork true 2>/dev/null ||
 	lab_skip "no time namespaces here"
 lab_target
-lab_conf 1 >"$LAB/node1.conf"
-lab_conf 2 >"$LAB/node2.conf"
-ip netns exec "$LAB_TAG-n1" env LD_PRELOAD="$shift_lib" RF_CLOCKSHIFT="$LAB/hour" \
-	"$LAB_BIN/ringfenced" --config "$LAB/node1.conf" --socket "$(lab_socket 1)" \
-	>>"$LAB/node1.log" 2>&1 &
-LAB_DAEMON[1]=$!
-LAB_PIDS+=($!)
+LAB_UNDER="env LD_PRELOAD=$shift_lib RF_CLOCKSHIFT=$LAB/hour" lab_node 1
 lab_writer 1
 must 8 "node 1 leads" lab_is_leader 1
-ip netns exec "$LAB_TAG-n2" unshare --time --boottime 3600 --monotonic 3600 \
-	"$LAB_BIN/ringfenced" --config "$LAB/node2.conf" --socket "$(lab_socket 2)" \
-	>>"$LAB/node2.log" 2>&1 &
-LAB_DAEMON[2]=$!
-LAB_PIDS+=($!)
+LAB_UNDER="unshare --time --boottime 3600 --monotonic 3600" lab_node 2
 must 8 "node 2 joins" lab_has_logged 2 ' joined '
 
 touch "$LAB/hour"

@@ -10,10 +10,7 @@ nofork=$LAB_BUILD/lib/rf-nofork.so
 
 # node: as lab_node does, where it may be denied processes.
 node() {
-	ip netns exec "$LAB_TAG-n1" env LD_PRELOAD="$nofork" RF_NOFORK="$LAB/no" \
-		"$LAB_BIN/ringfenced" --config "$LAB/node1.conf" --socket "$(lab_socket 1)" >>"$LAB/node1.log" 2>&1 &
-	LAB_DAEMON[1]=$!
-	LAB_PIDS+=($!)
+	LAB_UNDER="env LD_PRELOAD=$nofork RF_NOFORK=$LAB/no" lab_node 1
 }
 # below PID: the fencers of a process, and of its helper; theirs too.
 below() {

@@ -28,10 +28,11 @@ lab_on_exit remove_cgroup
 [ -f "$cgroup/$limit" ] || lab_skip "the memory controller is not delegated"
 mkdir -m 755 "$LAB/hooks"
 lab_conf 1 >"$LAB/node1.conf"
-# `ip netns exec` would mount a new /sys, which hides the cgroups.
+# `ip netns exec` would mount a new /sys, which hides the cgroups. lab_spawn_daemon explains /sys/block.
 (
 	echo "$BASHPID" >"$cgroup/cgroup.procs" &&
-		exec nsenter --net="/run/netns/$LAB_TAG-n1" "$LAB_BIN/ringfenced" --config "$LAB/node1.conf" --socket "$(lab_socket 1)"
+		exec nsenter --net="/run/netns/$LAB_TAG-n1" unshare --mount sh -c 'mount -t tmpfs tmpfs /sys/block && exec "$@"' - \
+			"$LAB_BIN/ringfenced" --config "$LAB/node1.conf" --socket "$(lab_socket 1)"
 ) >>"$LAB/node1.log" 2>&1 &
 LAB_DAEMON[1]=$!
 LAB_PIDS+=($!)

@@ -14,10 +14,7 @@ lab_conf_more() {
 }
 # node FILES: as lab_node does, with such a limit.
 node() {
-	ip netns exec "$LAB_TAG-n1" prlimit --nofile="$1" "$LAB_BIN/ringfenced" \
-		--config "$LAB/node1.conf" --socket "$(lab_socket 1)" >>"$LAB/node1.log" 2>&1 &
-	LAB_DAEMON[1]=$!
-	LAB_PIDS+=($!)
+	LAB_UNDER="prlimit --nofile=$1" lab_node 1
 }
 below() {
 	local p
