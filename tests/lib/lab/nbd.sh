@@ -5,6 +5,9 @@
 
 # If this is an address of the switch, lab_target listens there instead of on a Unix socket.
 LAB_TARGET_ADDRESS=
+# The servers stand for storage hardware, which does not compete with the hosts for a processor. At the
+# normal priority, a busy machine would turn them into a disk that stalls.
+LAB_STORAGE_PRIORITY=(nice -n -15)
 
 # lab_serve_nbd ENDPOINT LOG NBDKIT-ARGUMENT...: start nbdkit, wait until it listens, and set
 # LAB_NBD_PID. ENDPOINT is the absolute path of a Unix socket, or an IP address of the switch.
@@ -16,7 +19,7 @@ lab_serve_nbd() {
 		server=(ip netns exec "$LAB_TAG-b" nbdkit -f -P "$2.pid" --ipaddr "$1") ready=(-s "$2.pid")
 	fi
 	rm -f "${ready[1]}"
-	"${server[@]}" "${@:3}" >>"$2" 2>&1 &
+	"${LAB_STORAGE_PRIORITY[@]}" "${server[@]}" "${@:3}" >>"$2" 2>&1 &
 	LAB_NBD_PID=$!
 	LAB_PIDS+=($!)
 	must 30 "nbdkit listens on $1" test "${ready[@]}"
@@ -29,7 +32,7 @@ lab_mount_nbd() {
 	[ "$1" != -r ] || file=$2
 	command -v nbdfuse >/dev/null && [ -w /dev/fuse ] || lab_skip "needs nbdfuse and /dev/fuse"
 	touch "$file"
-	nbdfuse "$@" >>"$LAB/fuse.log" 2>&1 &
+	"${LAB_STORAGE_PRIORITY[@]}" nbdfuse "$@" >>"$LAB/fuse.log" 2>&1 &
 	LAB_PIDS+=($!)
 	LAB_MOUNTS+=("$file")
 	must 30 "nbdfuse provides $file" test -s "$file"
