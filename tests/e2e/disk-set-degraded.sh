@@ -92,7 +92,7 @@ fresh
 mkfifo "$LAB/pipe"
 for c in history verify dump "watch --once" probe repair "wipe --yes" "image --to $LAB_DISKS/p"; do
 	# shellcheck disable=SC2086 # words
-	expect_exit 74 timeout 5 "$LAB_BIN/ringfence" $c "$LAB/pipe"
+	expect_exit 74 timeout $LAB_HANG_S "$LAB_BIN/ringfence" $c "$LAB/pipe"
 	expect_output 'neither a block device nor an image file'
 done
 

@@ -18,7 +18,7 @@ lab_nodes 1 2 3
 must 8 "a first leader" lab_find_leader
 for _ in 1 2 3; do
 	expect_exit 0 rf verify "${disks[@]}"
-	expect_exit 0 tool "$LAB_LEADER" resign --timeout 5s "$LAB_VOLUME"
+	expect_exit 0 tool "$LAB_LEADER" resign --timeout 30s "$LAB_VOLUME"
 	must 8 "another leader" lab_find_leader
 done
 epoch=$(tool "$LAB_LEADER" leader "$LAB_VOLUME" | sed 's/.* epoch //')

@@ -33,8 +33,11 @@ expect_output '^WARN watchdog +The watchdog is off'
 
 # A node that joins during the test is not reported as unreachable. The test stops the worker
 # process of doctor in its sampling interval, and starts node 2 meanwhile.
-stop_sampling_worker() {
-	worker=$(pgrep -P "$doctor_pid") && grep -q nanosleep "/proc/$worker/wchan" && kill -STOP "$worker"
+stop_sampling_worker() { # This uses only builtins, so that a busy machine cannot miss the interval.
+	local call=
+	read -r worker <"/proc/$doctor_pid/task/$doctor_pid/children"
+	read -r call <"/proc/$worker/wchan"
+	[[ $call = *nanosleep* ]] && kill -STOP "$worker"
 }
 lab_node 1
 must 8 "node 1 joins" lab_has_logged 1 ' joined '

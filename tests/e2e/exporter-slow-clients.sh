@@ -13,8 +13,9 @@ slow() {
 	LAB_PIDS+=($!)
 	must 5 "$name: connected" grep -q there "$LAB/$name"
 }
+# ringfence-exporter(8) closes a slow client after 10 s. A request must not have to wait for that.
 code() {
-	in_node 1 curl -s -m 1 -o "$LAB/body" -w '%{http_code}' "http://127.0.0.1:$port$1"
+	in_node 1 curl -s -m 8 -o "$LAB/body" -w '%{http_code}' "http://127.0.0.1:$port$1"
 }
 
 # a lease that a busy machine renews in time: /leader is to say no for nothing else here
@@ -40,5 +41,5 @@ for ((i = 0; i < 10; i++)); do
 done
 must 5 "a slow one of another address is not thrown out for the crowd" grep -q '^HTTP/1.1 200' "$LAB/patient"
 must 13 "no request takes for ever" grep -q '^ended after' "$LAB/alone"
-expect "about ten seconds" grep -Eq '^ended after (9|1[012])\.' "$LAB/alone"
+expect "the limit is the 10 s of ringfence-exporter(8)" grep -Eq '^ended after (9|1[0-4])\.' "$LAB/alone"
 say "slow clients: $(tail -n 1 "$LAB/alone"), $(grep -c '^ended' "$LAB/crowd") of the crowd thrown out"

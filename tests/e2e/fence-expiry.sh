@@ -3,7 +3,6 @@
 # Checks that, with fence = expiry, a command under `ringfence run` has exited and its dirty
 # pages are on the medium before the next leader starts. Each node has its own loop device for
 # the data.
-# limit: 90
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

@@ -36,7 +36,7 @@ age_ms() {
 	tool 1 --json status | json_true '.areas[0].heartbeat_age_ms'
 }
 
-# From the last beat to what is said: the suspect time, and a look in four of it.
+# HEARTBEAT in ringfenced(8) promises the message after the suspect timeout. The daemon measures that time.
 stops() {
 	local ms
 	"$@"
@@ -74,7 +74,7 @@ lab_path 1
 lab_conf 1 >"$LAB/node1.conf"
 
 node
-[ "$(age_ms)" -lt $SUSPECT_MS ] || lab_fail "a heartbeat that is too old"
+must 3 "the status shows a recent heartbeat" eval '[ "$(age_ms)" -lt $SUSPECT_MS ]'
 log=$(lab_count_log_lines 1)
 stops lab_path_stall 1
 all_say

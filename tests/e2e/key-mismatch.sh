@@ -27,7 +27,7 @@ shows() {
 says() { # NODE WHOM TEXT: its log, status and doctor
 	must 12 "the log of node $1: $3" refused "$1" "$2" "$3"
 	# the log is a suspect time ahead where one refusal follows closely on another
-	wait_until 3 shows "$@" || lab_fail "status of node $1, not: $3: $(cat "$LAB/out")"
+	wait_until $LAB_HANG_S shows "$@" || lab_fail "status of node $1, not: $3: $(cat "$LAB/out")"
 	[ "$1" = 1 ] || return 0 # a doctor takes his time
 	in_node "$1" "$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" doctor --config "$LAB/node$1.conf" >"$LAB/out" 2>&1
 	grep -Eq "^FAIL key +node $2 \([^)]+\) at .*$3" "$LAB/out" || lab_fail "doctor of node $1, not: $3: $(cat "$LAB/out")"

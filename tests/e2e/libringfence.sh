@@ -8,7 +8,8 @@
 lab_use restart
 
 command -v pkg-config >/dev/null || lab_skip "needs pkg-config; run tools/packaging/bootstrap"
-lab_begin 1 --quorum survivors
+# A restart must fit into the lease, which a busy host can miss with the profile `fast` (ringfenced(8)).
+lab_begin 1 --quorum survivors --lease 3s --in-flight 3s
 lab_target
 
 root=$LAB/root
@@ -55,7 +56,7 @@ example shared
 must 5 "it leads" grep -q "^leadership 1$" "$LAB/shared.out"
 grep -q "^unfinished left of node 1: by somebody$" "$LAB/shared.out" || lab_fail "unfinished work"
 restart_daemon USR2 1
-lab_hold_fault 1.5 # beyond the lease that the first daemon has told it
+lab_hold_fault 3.5 # beyond the lease that the first daemon has told it
 expect "it leads on over a restart" lab_is_running "$EXAMPLE"
 expect_exit 0 tool 1 resign "$LAB_VOLUME"
 ended shared "lost: $LAB_VOLUME: The leadership has ended"

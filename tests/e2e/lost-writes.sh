@@ -35,8 +35,8 @@ grep -qF "$marker" "$LAB/target.log" || lab_fail "the log does not name $marker"
 lab_stop_process "$LAB_TARGET"
 serve
 mark=$(lab_mark)
-sleep 5 # longer than the nodes wait between two looks at the target
-expect "a restart alone does not clear it" eval '! lab_find_leader'
+# The nodes probe the server more often than every 5 s.
+never 5 "a restart alone has cleared the failure" lab_find_leader
 expect "no epoch is spent on it" [ "$(epoch)" -eq "$spent" ]
 
 rm "$marker"

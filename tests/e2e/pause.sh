@@ -63,7 +63,7 @@ read_only || lab_fail "cannot make its directory read-only"
 expect_exit 74 tool 2 pause
 grep -q 'now paused, but' "$LAB/out" || lab_fail "says: $(cat "$LAB/out")"
 expect "paused" [ "$(since)" -gt "$first" ]
-expect_exit 0 tool 2 resign "$LAB_VOLUME" --timeout 5s
+expect_exit 0 tool 2 resign "$LAB_VOLUME" --timeout 30s
 never 2 "a paused node leads" lab_is_leader 2
 lab_kill_node 2
 lab_node 2

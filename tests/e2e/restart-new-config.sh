@@ -36,10 +36,10 @@ sed -i -e '/^\[volume gone\]/,+2d' -e '/^nbd-uri/d' -e 's/^fence = target/fence 
 restart_daemon USR2 1
 for volume in vol0 gone; do
 	expect_session_lost "${session[$volume]}"
-	expect "$volume: demote" wait_until 5 grep -q "^demote $volume 1" "$LAB/events1"
+	must 5 "$volume: demote" grep -q "^demote $volume 1" "$LAB/events1"
 	must 10 "$volume is led again, without a wait for the lease" eval \
 		"tool 2 is-leader $volume || tool 1 is-leader $volume"
-	expect "$volume: in the next epoch" wait_until 5 eval "[ \$(lab_epoch 2 $volume) = 2 ]"
+	must 5 "$volume: in the next epoch" eval "[ \$(lab_epoch 2 $volume) = 2 ]"
 done
 restart_await_log 1 ' released volume=vol0 node=1 epoch=1 '
 restart_daemon USR2 1

@@ -13,7 +13,7 @@ lab_conf_more() {
 }
 
 ulimit -c 0
-lab_begin 3 --lease 5s --in-flight 5s --suspect 1s --isolation 2s
+lab_begin 3 --lease 10s --in-flight 10s --suspect 3s --isolation 4s
 lab_target
 touch "$LAB/promote-waits"
 lab_start_workload
@@ -51,7 +51,7 @@ lab_heal $other
 expect "nodes show it" eval "tool $other nodes | grep -Eq '^ *$n .*restarting'"
 printf '[watchdog]\nmode = required\ndevice = /dev/null\n' | cat "$LAB/node$n.conf" - >"$LAB/bad.conf"
 expect_exit 78 in_node "$n" "$LAB_BIN/ringfenced" -c "$LAB/bad.conf" -s "$(lab_socket "$n")"
-lab_hold_fault 1.2
+lab_hold_fault 3.2
 lab_node "$n"
 restart_await_log "$n" ' resumed '
 
@@ -60,7 +60,7 @@ one_ended() {
 	lab_has_exited "$first" || lab_has_exited "${LAB_DAEMON[$n]}"
 }
 kill -STOP "${LAB_DAEMON[$n]}"
-(lab_hold_fault 0.5 && kill -CONT "${LAB_DAEMON[$n]}") &
+(lab_hold_fault 1 && kill -CONT "${LAB_DAEMON[$n]}") &
 expect_exit 78 in_node "$n" "$LAB_BIN/ringfenced" -c "$LAB/node$n.conf" -s "$(lab_socket "$n")"
 wait $!
 restart_end_daemon KILL "$n"

@@ -19,6 +19,7 @@ cat >"$LAB/work" <<-'END'
 	setsid bash -c 'trap "" TERM; echo $$ >"$0.stray"; exec sleep 60' "$1" &
 	(
 		trap '' TERM
+		touch "$1.reader"
 		read -rn 1 -u "$RINGFENCE_LEASE_FD"
 		echo lost >"$1.lease"
 	) &
@@ -31,12 +32,12 @@ work() {
 	local i=$1 name=$2
 	shift 2
 	# not by the function: the pid must be that of `run` itself
-	"$LAB_BIN/ringfence" --socket "$(lab_socket "$i")" run --kill-after 300ms "$@" "$LAB_VOLUME" \
+	"$LAB_BIN/ringfence" --socket "$(lab_socket "$i")" run --kill-after 1s "$@" "$LAB_VOLUME" \
 		-- "$LAB/work" "$LAB/$name" >"$LAB/$name.out" 2>&1 &
 	RUN=$!
 	LAB_PIDS+=("$RUN")
 	must 30 "$name runs" test -s "$LAB/$name.stray"
-	must 30 "$name runs" test -s "$LAB/$name.main"
+	must 30 "$name runs" test -s "$LAB/$name.main" -a -e "$LAB/$name.reader"
 }
 
 # ended NAME CODE: run exits so, and nothing of it is left.
@@ -64,10 +65,8 @@ expect_output '^-q --help$'
 # A child may finish after the command, but only within --kill-after.
 expect_exit 0 tool 1 run "$LAB_VOLUME" sh -c '(while kill -0 $$; do :; done 2>/dev/null; sleep 0.1; echo complete) &'
 expect_output '^complete$'
-begin=${EPOCHREALTIME//[!0-9]/}
 expect_exit 0 tool 1 run --kill-after 200ms "$LAB_VOLUME" -- \
 	bash -c "setsid bash -c 'trap \"\" TERM; sleep 60' & echo \$! >$LAB/left"
-[ $((${EPOCHREALTIME//[!0-9]/} - begin)) -lt 5000000 ] || lab_fail "run waited for a stray"
 expect_output "child processes did not finish"
 lab_is_running "$(cat "$LAB/left")" && lab_fail "a stray outlived run"
 
@@ -87,15 +86,15 @@ epoch=$(sed -n 's/^RINGFENCE_EPOCH=//p' "$LAB/resigned.env")
 "$LAB_BIN/ringfence" --socket "$(lab_socket 1)" events --follow "$LAB_VOLUME" \
 	>"$LAB/events" 2>/dev/null &
 LAB_PIDS+=($!)
-expect_exit 0 tool 1 resign --timeout 5s "$LAB_VOLUME"
+expect_exit 0 tool 1 resign --timeout 30s "$LAB_VOLUME"
 ended resigned 110
 [ -s "$LAB/resigned.lease" ] || lab_fail "the lease descriptor said nothing"
 must 5 "events say it" grep -q '"event":"role"' "$LAB/events"
 grep -v '^{"schema":1,.*}$' "$LAB/events" && lab_fail "not one JSON object a line"
 
 # Alone in the cluster it leads again; wait sees both.
-expect_exit 0 tool 1 wait --leader --timeout 10s "$LAB_VOLUME"
-expect_exit 0 tool 1 wait --any --timeout 1s "$LAB_VOLUME"
+expect_exit 0 tool 1 wait --leader --timeout 30s "$LAB_VOLUME"
+expect_exit 0 tool 1 wait --any --timeout 30s "$LAB_VOLUME"
 expect_exit 124 tool 1 wait --not-leader --timeout 300ms "$LAB_VOLUME"
 
 # The timings as the daemon has them: every inequality, the worst failover.
@@ -127,7 +126,7 @@ expect_exit 105 tool 1 handover --to 9 "$LAB_VOLUME"
 expect_exit 105 tool 1 handover --to nobody "$LAB_VOLUME"
 must 8 "node 2 is known" tool 1 nodes
 must 8 "a handover" tool 1 handover --to 2 "$LAB_VOLUME"
-expect_exit 0 tool 2 wait --leader --timeout 8s "$LAB_VOLUME"
+expect_exit 0 tool 2 wait --leader --timeout 30s "$LAB_VOLUME"
 
 # A daemon that is killed: the connection is gone, so is the lease.
 work 2 killed

@@ -70,7 +70,7 @@ leader_of() {
 
 # name_of KIND: a connection name of the leader of the volume, made with a copy of the key.
 name_of() {
-	wait_until 10 leader_of "$LAB_VOLUME" || lab_fail "nobody leads $LAB_VOLUME"
+	wait_until $LAB_HANG_S leader_of "$LAB_VOLUME" || lab_fail "nobody leads $LAB_VOLUME"
 	gets 0 keeper "$LEADER" nbd-name --key-file "$USERS_DIR/keeper.key" --kind "$1" "$LAB_VOLUME"
 	cat "$LAB/out"
 }

@@ -5,6 +5,7 @@
 
 LAB_POLL_S=0.02     # wait_until checks its condition at this interval, in seconds.
 LAB_TIMEOUT_FACTOR= # If this factor is not empty, it replaces RF_LIMIT_FACTOR.
+LAB_HANG_S=30       # must waits at least this long, in seconds.
 LAB_FAULT_FACTOR=1  # lab_hold_fault multiplies its durations by this factor.
 
 say() {
@@ -44,9 +45,11 @@ wait_until() {
 	return 0
 }
 
-# must SECONDS DESCRIPTION COMMAND...: fail the test unless COMMAND succeeds within the timeout.
+# must SECONDS DESCRIPTION COMMAND...: wait until COMMAND succeeds, which can take SECONDS on an idle
+# machine. The limit only detects a hang, so it is never less than LAB_HANG_S. To show that the product
+# does not wait for a timer, make that timer longer than this limit.
 must() {
-	local limit=$1 words=$2
+	local limit=$(($1 > LAB_HANG_S ? $1 : LAB_HANG_S)) words=$2
 	shift 2
 	wait_until "$limit" "$@" || lab_fail "not within $limit s: $words"
 }

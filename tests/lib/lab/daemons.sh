@@ -112,15 +112,14 @@ tool() {
 	"$LAB_BIN/ringfence" --socket "$(lab_socket "$i")" "$@"
 }
 
-# lab_query_role NODE SECONDS: return the exit status of `ringfence is-leader`, or 124 if the daemon
-# does not reply in time.
+# lab_query_role NODE: return the exit status of `ringfence is-leader`, which has its own timeout.
 lab_query_role() {
-	timeout "$2" "$LAB_BIN/ringfence" --socket "$(lab_socket "$1")" is-leader "$LAB_VOLUME" >/dev/null 2>&1
+	tool "$1" is-leader "$LAB_VOLUME" >/dev/null 2>&1
 }
 
-# lab_is_leader NODE: succeed if the daemon replies within a second that it leads.
+# lab_is_leader NODE: succeed if the daemon replies that it leads.
 lab_is_leader() {
-	lab_query_role "$1" 1
+	lab_query_role "$1"
 }
 
 # lab_status_is NODE FILTER: succeed if the jq filter is true for the status of the node.
@@ -130,7 +129,7 @@ lab_status_is() {
 
 # lab_is_not_leader NODE: succeed only if the daemon replies that it does not lead.
 lab_is_not_leader() {
-	lab_query_role "$1" 2
+	lab_query_role "$1"
 	[ $? -eq 1 ]
 }
 
