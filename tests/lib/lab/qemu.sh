@@ -107,11 +107,7 @@ vm_print_log_path() {
 vm_boot() {
 	local state=$RF_MACHINES/$1 log=$RF_VM_LOGS/$1 accel=${RF_VM_ACCEL:-tcg} append qemu part
 	read -rd '' -a qemu <<<"$3"
-	# On a busy host, the kernel may stand still for seconds before init runs. Later stalls are reported.
-	append="panic=-1 loglevel=7 rcupdate.rcu_cpu_stall_suppress_at_boot=1 rf.script=$2"
-	# The emulator passes this machine's TSC on, which advances while this machine itself is paused. All
-	# leases would then expire at once. The emulated HPET stops during such a pause.
-	[ "$accel" != tcg ] || append+=" tsc=unstable"
+	append="panic=-1 loglevel=7 rf.script=$2"
 	mkdir -p "$RF_VM_LOGS"
 	for part in kernel out qemu; do
 		if [ -p "$state.in" ]; then
