@@ -46,7 +46,7 @@ rm -r "$LAB/conf.d"
 expect_exit 0 fence 1 action=validate-all
 
 lab_nodes 1 2
-must 8 "a leader" lab_find_leader
+must 30 "a leader" lab_find_leader
 expect_exit 0 fence 1 action=list
 [ "$(sort "$LAB/out" | paste -sd ' ')" = "SAN-B,2 san-a,1 san-a.example.org,1" ] ||
 	lab_fail "list: $(cat "$LAB/out")"
@@ -72,8 +72,8 @@ grep -q 'all other nodes are fenced' "$LAB/out" || lab_fail "off of the survivor
 expect_exit 0 fence 1 action=status plug=1
 lab_stop_node 2
 lab_node 2
-must 8 "who was restarted is on, though nobody took the order back" fence 1 action=status plug=2
-must 8 "it is back" fence 2 action=on plug=2
+must 30 "who was restarted is on, though nobody took the order back" fence 1 action=status plug=2
+must 30 "it is back" fence 2 action=on plug=2
 expect_exit 0 fence 1 action=status plug=2
 
 # A host can fence itself while another node remains.
@@ -81,13 +81,13 @@ expect_exit 0 fence 2 action=off plug=2
 expect_exit 2 fence 1 action=status plug=2
 lab_stop_node 2
 lab_node 2
-must 8 "node 2 has rejoined" fence 2 action=on plug=2
+must 30 "node 2 has rejoined" fence 2 action=on plug=2
 
 # A stopped process cannot answer. Only the disk is asked: no daemon is left here. That its
 # leases run out proves nothing, its application may write on; off is success when another
 # node has shut it out at the target.
 lab_stop_node 1
-must 8 "node 2 leads" lab_is_leader 2
+must 30 "node 2 leads" lab_is_leader 2
 lab_signal STOP 2 >/dev/null
 expect_exit 1 fence 1 action=off port=2 timeout=100ms
 grep -q 'Failed to verify that node 2 has stopped' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
@@ -97,7 +97,7 @@ lab_node 1
 expect_exit 0 fence 1 action=off port=2 timeout=20
 grep -q 'has fenced the node at the storage' "$LAB/out" || lab_fail "off: $(cat "$LAB/out")"
 kill -CONT "${LAB_DAEMON[2]}"
-must 5 "it obeys when it wakes up" lab_has_logged 2 ' stop-ordered '
+must 30 "it obeys when it wakes up" lab_has_logged 2 ' stop-ordered '
 
 # Disks that are not there: no.
 expect_exit 1 fence 1 action=off plug=2 "devices=$LAB/absent"

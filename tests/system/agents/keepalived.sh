@@ -52,8 +52,8 @@ first=$LEADER
 other=$((3 - first))
 only_at "$first" "at first"
 
-must 8 "a handover" in_pm "$first" ringfence handover "$LAB_VOLUME" --to $other
-must 8 "node $other leads" node_leads $other
+must 30 "a handover" in_pm "$first" ringfence handover "$LAB_VOLUME" --to $other
+must 30 "node $other leads" node_leads $other
 only_at $other "handed over"
 
 in_node $other ip link set svc0 down

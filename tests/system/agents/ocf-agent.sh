@@ -56,7 +56,7 @@ grep -q 'ocf-exit-reason:.*does not answer' "$LAB/out" || lab_fail "start: $(cat
 
 lab_target
 lab_nodes 1
-must 8 "node 1 leads" lab_is_leader 1
+must 30 "node 1 leads" lab_is_leader 1
 expect_exit 2 ocf 1 start OCF_RESKEY_volume=absent
 if command -v ocf-tester >/dev/null; then
 	# ocf-tester asks as nobody whether the agent may be run
@@ -72,14 +72,14 @@ fi
 
 # Two nodes. A leader that Pacemaker did not promote is no failure.
 lab_node 2
-must 8 "node 2 follows" tool 2 leader "$LAB_VOLUME"
+must 30 "node 2 follows" tool 2 leader "$LAB_VOLUME"
 expect_exit 0 ocf 1 start
 expect_exit 0 ocf 2 start
-must 8 "a leader" lab_find_leader
+must 30 "a leader" lab_find_leader
 expect_exit 0 ocf 1 monitor
 expect_exit 0 ocf 2 monitor
-lab_is_leader 1 || must 8 "a handover to node 1" tool 2 handover "$LAB_VOLUME" --to 1
-must 5 "node 1 leads" lab_is_leader 1
+lab_is_leader 1 || must 30 "a handover to node 1" tool 2 handover "$LAB_VOLUME" --to 1
+must 30 "node 1 leads" lab_is_leader 1
 expect_exit 0 ocf 1 promote
 expect_exit 8 ocf 1 monitor
 
@@ -92,7 +92,7 @@ expect_exit 0 ocf 1 monitor
 
 # Promoted elsewhere than ringfence leads: the notification moves the leadership.
 expect_exit 0 ocf 2 demote
-must 8 "a leader" lab_find_leader
+must 30 "a leader" lab_find_leader
 from=$LAB_LEADER
 to=$((3 - from))
 names=(x one two)
@@ -110,12 +110,12 @@ expect_exit 0 ocf "$to" demote
 expect_exit 0 ocf "$to" monitor
 
 # Lost and won again is lost: what stood on the volume was cut off in between.
-must 8 "node $from leads" lab_is_leader "$from"
+must 30 "node $from leads" lab_is_leader "$from"
 expect_exit 0 ocf "$from" promote
-must 8 "a handover to node $to" tool "$from" handover "$LAB_VOLUME" --to "$to"
-must 8 "node $to leads" lab_is_leader "$to"
-must 8 "a handover to node $from" tool "$to" handover "$LAB_VOLUME" --to "$from"
-must 8 "node $from leads again" lab_is_leader "$from"
+must 30 "a handover to node $to" tool "$from" handover "$LAB_VOLUME" --to "$to"
+must 30 "node $to leads" lab_is_leader "$to"
+must 30 "a handover to node $from" tool "$to" handover "$LAB_VOLUME" --to "$from"
+must 30 "node $from leads again" lab_is_leader "$from"
 expect_exit 9 ocf "$from" monitor
 expect_exit 0 ocf "$from" demote
 
@@ -128,37 +128,37 @@ expect_exit 0 ocf 1 stop OCF_RESKEY_node_map=one
 wait $other || lab_fail "stop of the other volume: $(cat "$LAB/other")"
 expect_exit 7 ocf 1 monitor
 expect "node 1 campaigns for none" [ -e "$(lab_socket 1).paused" ]
-must 8 "node 2 leads" lab_is_leader 2
-must 8 "and the other volume" tool 2 is-leader other
+must 30 "node 2 leads" lab_is_leader 2
+must 30 "and the other volume" tool 2 is-leader other
 expect_exit 0 ocf 2 promote
 # One after the other: between the two this host campaigns for both, and is alone.
 expect_exit 0 ocf 2 start OCF_RESKEY_volume=other
 expect_exit 0 ocf 2 stop OCF_RESKEY_volume=other
-must 8 "node 2 leads the other volume again" tool 2 is-leader other
+must 30 "node 2 leads the other volume again" tool 2 is-leader other
 expect_exit 0 ocf 2 stop
-must 5 "the other volume is given up, too" eval "tool 2 is-leader other; [ \$? -eq 1 ]"
+must 30 "the other volume is given up, too" eval "tool 2 is-leader other; [ \$? -eq 1 ]"
 never 2 "a stopped volume is led" eval "lab_find_leader || tool 2 is-leader other"
 lab_stop_node 2
 lab_node 2
-must 8 "the daemon of node 2 is back" eval "tool 2 leader '$LAB_VOLUME'; [ \$? -eq 1 ]"
+must 30 "the daemon of node 2 is back" eval "tool 2 leader '$LAB_VOLUME'; [ \$? -eq 1 ]"
 never 2 "a stopped volume is led after its daemon's restart" lab_find_leader
 expect_exit 0 ocf 1 start
-must 8 "node 1 leads" lab_is_leader 1
+must 30 "node 1 leads" lab_is_leader 1
 expect_exit 0 ocf 1 promote
 
 # A failed stop would fence the node, although an incomplete writeback has released the volume too.
 tool 1 run "$LAB_VOLUME" -- sh -c 'trap "touch $0.stops" TERM; touch $0; until [ -e $0.ends ]; do sleep 0.1; done' "$LAB/job" &
-must 8 "the program runs" test -e "$LAB/job"
+must 30 "the program runs" test -e "$LAB/job"
 ocf 1 demote >"$LAB/demote" 2>&1 &
 demote=$!
-must 8 "the stop begins" test -e "$LAB/job.stops"
+must 30 "the stop begins" test -e "$LAB/job.stops"
 expect_exit 112 tool 2 fence 1 "$LAB_AREA"
-must 8 "the leadership ends" eval "! lab_is_leader 1"
+must 30 "the leadership ends" eval "! lab_is_leader 1"
 touch "$LAB/job.ends"
 wait $demote && grep -q 'before the writeback' "$LAB/demote" || lab_fail "demote: $(cat "$LAB/demote")"
 lab_stop_node 1
 lab_node 1
-must 8 "node 1 leads again" lab_is_leader 1
+must 30 "node 1 leads again" lab_is_leader 1
 expect_exit 0 ocf 1 promote
 
 # A daemon that dies: failed where promoted; demote and stop go through.

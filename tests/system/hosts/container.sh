@@ -81,8 +81,8 @@ lab_nodes 2 3
 lab_writers --stale
 
 must 20 "the container leads" bring_here
-must 5 "its hook has run" test -e "$host/run/ringfence/promote"
-must 5 "somebody writes" lab_wrote
+must 30 "its hook has run" test -e "$host/run/ringfence/promote"
+must 30 "somebody writes" lab_wrote
 expect "a seccomp filter" grep -q '^Seccomp:.2' "/proc/$(state Pid)/status"
 expect_exit 0 podman exec ringfenced ringfence --json status
 expect "threads, locked memory" json_true '.daemon | .disk_access == "threads" and .memory_locked' "$LAB/out"

@@ -353,7 +353,7 @@ def cut_host_power(trial: Trial) -> str:
     seconds = time.monotonic() - start
     trial.cluster.client.wait_for_write(trial.other, RECOVERY_S)
     remark = f"first write after {seconds:.1f} s, planned {promise:.1f} s"
-    require(seconds <= promise + SLACK_S or os.environ.get("NO_LIMITS"), f"The takeover was late: {remark}.")
+    require(seconds <= promise + SLACK_S, f"The takeover was late: {remark}.")
     return remark
 
 

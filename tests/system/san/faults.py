@@ -11,10 +11,6 @@ from lab import A, B, LAN, NETWORKS, PATH1, PATH2, TAIL, WORK, Guest, read_mediu
 
 CONFIG = "/etc/ringfence/ringfence.conf"
 QUORUM_BY_WWN = f"/dev/disk/by-id/wwn-0x{ARRAY.wwid('quorum')[1:]}"
-# A new leader must write within this time after the suspect timeout and one heartbeat (ringfence-timing(7)).
-TAKEOVER_LIMIT_S = 1
-# After an orderly shutdown, a host must join within this time after it has found its storage.
-JOIN_LIMIT_S = 2
 
 
 def wait_until_protected() -> None:
@@ -54,13 +50,13 @@ class Trial:
         return "no failover"
 
     def time_takeover(self, inject: Callable[[], object]) -> str:
-        timing = self.standby.query("timing")
-        detection = (timing["suspect_ms"] + timing["heartbeat_ms"]) / 1000
+        # This is the row "Crash, fence at the storage" of ringfence-timing(7): S + HB + C + one preempt.
+        limit = self.standby.query("timing")["failover_target_ms"] / 1000
         self.standby.run("systemd-run --nice=-20 --service-type=exec /srv/rf-demo-probe vol0 /dev/mapper/vol0")
         before, start = read_last_sector(), time.monotonic()
         inject()
         wait_until("the standby writes", lambda: read_last_sector() != before, interval=0.01)
-        remark = self.check_time("first write", time.monotonic() - start, detection + TAKEOVER_LIMIT_S)
+        remark = self.check_time("first write", time.monotonic() - start, limit)
         self.client.wait_for_write(self.standby)
         wait_until_unprotected(self.standby)
         return remark
@@ -78,7 +74,8 @@ class Trial:
             require("Stopped open-iscsi" in shutdown, f"{host.name} did not log its shutdown.")
             errors = re.findall(r".*(?:Failed with result|Cannot dismantle|I/O error|unhealthy).*", shutdown)
             require(not errors, f"The shutdown of {host.name} was not clean: {errors}")
-        return self.check_time("joined", max(map(measure_join, hosts)), JOIN_LIMIT_S)
+        # Only after a power failure does a node first watch its slot for the suspect timeout (ringfence-timing(7)).
+        return self.check_time("joined", max(map(measure_join, hosts)), A.query("timing")["suspect_ms"] / 1000)
 
 
 def read_event_uptime(host: Guest, event: str) -> float:

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Observes the locks of the pool and the writes that reach the medium."""
 import json
-import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -24,10 +23,6 @@ def expect_failure(host: Guest, command: str, text: str) -> None:
             f"{host.name}: `{command}` should fail with '{text}', but returned {result.returncode}:\n{result.stdout}")
     line = next(line for line in result.stdout.splitlines() if text in line)
     print(f"{host.name}# {command}\n   {line.strip()}")
-
-
-def require_limit(is_met: bool, text: str) -> None:
-    require(is_met or bool(os.environ.get("NO_LIMITS")), text)
 
 
 def read_field(host: Guest, lv: str, field: str) -> str:

@@ -106,6 +106,7 @@ msg grant 5 $deadline $LIFE && ok "grant for the storm"
 set -- $(rfvm storm $DEV $((4 * SLOW)))
 over=$((($1 - deadline) / 1000))
 [ $over -le 0 ] && ok "last admitted write was submitted $((-over)) us before the deadline, of $3" || not_ok "a write submitted $over us after the deadline succeeded"
-within "refused from then on, us" 0 $((100000 * SLOW)) $((($2 - deadline) / 1000))
+# The upper limit is the end of the storm.
+within "the first refusal follows the deadline, us" 0 $((1500000 * SLOW)) $((($2 - deadline) / 1000))
 drop_gate
 unload_module

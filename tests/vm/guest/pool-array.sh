@@ -69,7 +69,7 @@ until_true 20000 has_keys 3 0
 evict 2 3 3 >/tmp/second &
 second=$!
 until_true 20000 are_resets_pending 2 || not_ok "both hosts send a reset"
-lasts 250
+lasts $((GRACE_MS + 50))
 is "no eviction ends while a write is stalled beyond the grace period" "" "$(cat /tmp/first /tmp/second && read_medium | tr -d '\0')"
 release_write
 wait $first $second
@@ -100,7 +100,7 @@ set_paths 2 running
 matches "the lease continues after the outage" "ok 1*" "$(request 2 'verify 1')"
 
 # For one grace period, a new fencer expects a late REGISTER of its predecessor (rule PR_POOL_LATE).
-lasts 250
+lasts $((GRACE_MS + 50))
 matches "host 2 leaves" "ok 1*unregistered*" "$(request 2 'revoke 1')"
 began=$(uptime_cs)
 matches "a host that has left needs no wait" "ok 2*reset*" "$(evict 1 2 2)"
@@ -130,7 +130,7 @@ matches "the pool's keys are removed" "*no reservation and no keys*" \
 # works with open-iscsi. The scenario second_session of tests/vm/san shows an initiator with which it fails.
 use_paths 1 1 0 1
 printf 'wait\nevict 1\ngrant 1\n' | rfvm fence /bin/ringfence-fencer reservation device=/dev/mapper/h2-1 $POOL \
-	volume=0 node=2 grace-ms=200 abort-ms=400 >/tmp/out 2>>/tmp/fencer.err
+	volume=0 node=2 grace-ms=$GRACE_MS abort-ms=400 >/tmp/out 2>>/tmp/fencer.err
 matches "a volume's leader reserves the LUN" "*reserved with type 5*2 registered keys*" \
 	"$(ringfence-fencer --examine reservation device=/dev/mapper/h2-1 try=no)"
 is "the leader writes on both paths of one portal group" "ok ok" \

@@ -7,6 +7,7 @@
 for m in dm-switch dm-multipath dm-round-robin; do modprobe $m; done
 dmesg -n 3
 AT=$((8 << 20)) # The test block is at this byte offset.
+GRACE_MS=200
 POOL=area=00000000000000000000000000000002
 
 make_map() { echo "0 $SECTORS $2" | dmsetup create -u "${3:-test}-$1" $1 && dmsetup mknodes $1; } # NAME TARGET [UUID]
@@ -52,7 +53,7 @@ done
 
 run_fencer() { # HOST LEASE
 	rfvm fence /bin/ringfence-fencer reservation device=/dev/mapper/h$1-1 device=/dev/mapper/h$1-0 $POOL \
-		volume=0 node=$1 pool-self=$1 pool-host=$2 grace-ms=200 abort-ms=400 2>>/tmp/fencer.err
+		volume=0 node=$1 pool-self=$1 pool-host=$2 grace-ms=$GRACE_MS abort-ms=400 2>>/tmp/fencer.err
 }
 # start_host HOST: start the fencer of the host's own lease. Descriptor 3 + HOST carries its requests.
 start_host() {
