@@ -20,7 +20,7 @@ START = (f"mount -t xfs {ARRAY.device(LUN)} /srv/floor && ip address add {ADDRES
          f"{{ arping -q -U -c 2 -I eth0 {ADDRESS[0]} & }} && systemctl start floor")
 STOP = f"systemctl stop floor && ip address delete {ADDRESS[0]}/24 dev eth0 && umount /srv/floor"
 # This reservation type is "write exclusive, registrants only".
-PERSIST = "sg_persist --out --no-inquiry --prout-type=5"
+PERSIST = "--out --no-inquiry --prout-type=5"
 # The unit of a position in the log of XFS is 512 bytes.
 AGED_LOG_BLOCKS = 2 * 1024 * 1024 // 512
 
@@ -103,15 +103,16 @@ class Floor:
         """Return the time to evict a host at the array, and to start the service on its dirty filesystem."""
         paths = {host: ARRAY.list_path_devices(host, LUN) for host in (old, new)}
         for host, devices in paths.items():
-            # The first command of each path receives the unit attention of the last measurement.
-            host.run("".join(f"sg_turs -n 3 {device}; {PERSIST} --register-ignore --param-sark={host.number} {device}"
-                             " || exit; " for device in devices))
-        old.run(f"{PERSIST} --reserve --param-rk={old.number} {paths[old][0]}")
+            for device in devices:
+                host.run_sg_persist(f"{PERSIST} --register-ignore --param-sark={host.number} {device}")
+        old.run_sg_persist(f"{PERSIST} --reserve --param-rk={old.number} {paths[old][0]}")
         as_new = f"{PERSIST} --param-rk={new.number} {paths[new][0]}"
+        # This command receives any pending unit attention, so that the measured command needs no repetition.
+        new.run_sg_persist(f"-k {paths[new][0]}")
         with self.serve(old, new) as (old_shell, new_shell):
             old_shell.run(f"xfs_io -x -c shutdown /srv/floor && {STOP}")
             start = time.monotonic()
-            new_shell.run(f"{as_new} --preempt-abort --param-sark={old.number} && {START}")
+            new_shell.run(f"sg_persist {as_new} --preempt-abort --param-sark={old.number} && {START}")
             self.client.wait_for_write(new)
-        new.run(f"{as_new} --clear")
+        new.run_sg_persist(f"{as_new} --clear")
         return self.client.find_first_write(new, start) - start

@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import platform
+import re
 import shlex
 import shutil
 import signal
@@ -35,13 +36,11 @@ GATEWAY = "192.0.2.254"
 # The data LUN ends with this many bytes that are too few for a filesystem block; see probe.c.
 TAIL = 1024
 LUNS = {"data": (1 << 30) + TAIL, "quorum": 16 << 20}
-# When a busy emulator makes the TSC look unstable, the kernel would switch to the HPET, which is slow to emulate.
-KERNEL_OPTIONS = "net.ifnames=0 quiet tsc=reliable"
-# QEMU 7.2 omits the memory barriers of a machine that can have only one CPU; see tcg_gen_mb() and CF_PARALLEL in
-# its source. A virtio queue can then lose a notification and stop permanently. Room for a second CPU avoids that.
-PROCESSORS = "1,maxcpus=2"
+KERNEL_OPTIONS = "net.ifnames=0 quiet"
 # With this exit status, the device has reported a unit attention and has not executed the command; see sg3_utils(8).
 UNIT_ATTENTION = 6
+# A path can have several unit attentions pending, and each command receives one.
+UNIT_ATTENTIONS_MAX = 10
 # These jobs would occupy the emulated CPU at random times.
 MASKED_UNITS = ("apt-daily.timer", "apt-daily-upgrade.timer", "e2scrub_reap.service", "dpkg-db-backup.timer")
 
@@ -132,7 +131,7 @@ class Guest:
         for n in range(len(NETWORKS)):
             devices += ["-netdev", f"tap,id=n{n},ifname={self.name}{n},script=no,downscript=no", "-device",
                         f"virtio-net-pci,netdev=n{n},romfile=,mac=52:54:00:00:{n:02}:{self.number:02}"]
-        run(TOP / "tests/lib/vm/launch", "--cpu", "qemu64", "--cpus", PROCESSORS,
+        run(TOP / "tests/lib/vm/launch", "--cpu", "qemu64", "--clock", "tsc",
             "--daemonize", self.file("pid"), "--append", KERNEL_OPTIONS,
             "--console", self.file("console"), "--disk", f"system={self.file('img')}", *self.describe_boot(),
             "-uuid", str(uuid.uuid5(uuid.NAMESPACE_DNS, self.name)), "-qmp", f"unix:{self.name}.qmp,server,nowait",
@@ -201,13 +200,20 @@ class Guest:
 
     def run_sg_persist(self, arguments: str) -> str:
         """Run sg_persist, and repeat it after a unit attention, which an action of another host can leave on a path."""
-        for _ in range(10):
+        for _ in range(UNIT_ATTENTIONS_MAX + 1):
             result = self.attempt(f"sg_persist {arguments}")
             if result.returncode != UNIT_ATTENTION:
                 break
         require(result.returncode == 0,
                 f"{self.name}: `sg_persist {arguments}` exited with {result.returncode}:\n{result.stdout}")
         return result.stdout
+
+    def count_keys(self, device: str) -> int:
+        """Return the number of registered keys on a LUN."""
+        output = self.run_sg_persist(f"-k {device}")
+        if not (match := re.search(r"(\d+|NO) registered reservation key", output)):
+            raise Failure(f"{self.name}: sg_persist printed no number of keys for {device}:\n{output}")
+        return 0 if match[1] == "NO" else int(match[1])
 
     def wait_for(self, command: str, timeout: float = 300) -> None:
         wait_until(f"`{command}` succeeds on {self.name}", lambda: self.succeeds(command), timeout, interval=2)

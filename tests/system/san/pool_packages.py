@@ -63,16 +63,16 @@ def check_restarts() -> None:
     print(f"a runs ringfenced {old}, and b runs {new}.")
 
 
-def expect_keys(lun: str, text: str) -> None:
-    keys = A.run_sg_persist(f"-k /dev/mapper/{lun}")
-    require(f"{text} registered" in keys, f"The LUN {lun} should have {text} registered keys:\n{keys}")
+def expect_keys(lun: str, expected: int) -> None:
+    count = A.count_keys(f"/dev/mapper/{lun}")
+    require(count == expected, f"The LUN {lun} has {count} registered keys instead of {expected}.")
 
 
 def add_lun() -> None:
     """Add a second LUN to the pool and the VG while both hosts write."""
     with expect_no_disruption(A, B):
         run_example("add-lun")
-    expect_keys("data2", "4")
+    expect_keys("data2", 4)
     show(B, "lvcreate -y -L 32M -n files vg /dev/mapper/data2 && mkfs.ext4 -q /dev/vg/files")
 
 
@@ -82,7 +82,7 @@ def remove_lun() -> None:
     B.run("lvremove -y vg/files")
     with expect_no_disruption(A, B):
         run_example("remove-lun")
-    expect_keys("data2", "NO")
+    expect_keys("data2", 0)
 
 
 def add_lun_on_a() -> None:
@@ -98,11 +98,11 @@ def check_missed_key() -> None:
     B.run_sg_persist(f"--out --reserve -T 7 -K {key:x} {path}")
     B.power_off()
     show(A, "lvchange -aey vg/b && lvchange -an vg/b")
-    expect_keys("data2", "1")
+    expect_keys("data2", 1)
     with expect_no_disruption(A):
         add_lun_on_a()
         A.wait_for("journalctl -b -u ringfenced | tac | sed '/add-devices/q' | grep host-evicted")
-    expect_keys("data2", "2")
+    expect_keys("data2", 2)
     B.power_on()
     wait_until_booted(B)
     show(B, "lvchange -aey vg/b")
@@ -114,7 +114,7 @@ def check_eviction_during_add() -> None:
     freeze_and_evict(B, A)
     with expect_no_disruption(A, B):
         show(B, "ringfence change --device-add /dev/mapper/data2")
-    expect_keys("data2", "4")
+    expect_keys("data2", 4)
 
 
 def change_area() -> None:
@@ -315,7 +315,7 @@ def check_removal() -> None:
     require(not list_locks(A), "The removed VG still has locks.")
     show(A, "ringfence remove prod --yes")
     for lun in ("data", "data2"):
-        expect_keys(lun, "NO")
+        expect_keys(lun, 0)
     for host in (A, B):
         host.run("blockdev --setrw /dev/mapper/data && dd if=/dev/zero of=/dev/mapper/data bs=2M count=1 oflag=direct")
 
