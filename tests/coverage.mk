@@ -1,28 +1,33 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Measures with gcov which lines and branches of the core and the format code the fast tests
-# reach.
+# Measures with gcov which lines and branches of the whole product the unit tests, the scenarios and
+# the simulators of the core and of the reservation driver reach. tests/coverage-thresholds has the
+# least percentages for each part.
 #
 #   make coverage                  Build in build/coverage, run the tests and print a table.
 #   make coverage COVERAGE_SEEDS=1..2000
 #
-# build/coverage/never lists the branches that were never taken, as "FILE:LINE: source".
+# build/coverage/files has the figures of each file. build/coverage/never lists the lines and branches
+# that no test has reached, as "FILE:LINE: source".
 
 COVERAGE_SEEDS ?= 1..300
-# The suite fails below these percentages of the lines and of the branches.
-COVERAGE_THRESHOLDS := 93 87
-COVERAGE_TESTS := crc32c geometry timing records record-validation wire claim core core-edge-cases nbd-quorum-write-check
 
 ifeq ($(VARIANT),coverage)
-# Only the core and the format code are instrumented. They are not optimized, so that each
-# branch corresponds to a branch in the source.
-$(B)/obj/daemon/core/%.o $(B)/obj/daemon/lib/format/%.o: CFLAGS += --coverage -O0
+# The product is not optimized, so that each branch corresponds to a branch in the source.
+$(B)/obj/daemon/%.o $(B)/obj/fence/%.o $(B)/obj/tools/%.o: CFLAGS += --coverage -O0 -g0 -U_FORTIFY_SOURCE -Wno-error
+$(B)/obj/tests/%.o: CFLAGS += -O1 -g0 -Wno-error
 LDFLAGS += --coverage
 
+# A simulator writes its counters only if it runs a single job. 70 volumes do not fit into one heartbeat message.
 .PHONY: coverage-run
-coverage-run: $(patsubst %,$(B)/tests/%,$(COVERAGE_TESTS)) $(B)/bin/rf-sim $(B)/bin/rf-scenario
-	@tests/lib/coverage $(B) $(COVERAGE_SEEDS) $(COVERAGE_THRESHOLDS) $(COVERAGE_TESTS)
+coverage-run: all $(UNIT_TESTS:%=$(B)/tests/%) $(addprefix $(B)/bin/,rf-sim rf-scenario rf-sim-reservation)
+	@find $(B)/obj -name '*.gcda' -delete
+	@RF_SIDE_BY_SIDE=2 RF_LIMIT_FACTOR=4 tests/lib/run coverage $(filter $(B)/tests/%,$^) tests/sim/scenario/scripts.sh
+	@$(B)/bin/rf-sim --jobs 1 --seeds $(COVERAGE_SEEDS)
+	@$(B)/bin/rf-sim --jobs 1 --seeds 1..2 --volumes 70
+	@for kind in '' --luns --queues --pool; do $(B)/bin/rf-sim-reservation --jobs 1 --seeds $(COVERAGE_SEEDS) $$kind || exit; done
+	@$(call rf_record,thresholds,^total ) tests/lib/coverage $(B)
 endif
 
 .PHONY: coverage
 coverage:
-	+@$(MAKE) --no-print-directory VARIANT=coverage CC=gcc SAN= coverage-run
+	+@$(rf_make) VARIANT=coverage CC=gcc SAN= coverage-run
