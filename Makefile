@@ -149,11 +149,12 @@ rf_needs = $(foreach goal,$(2),$(eval rf_packages_$(goal) := $(1)))
 $(call rf_needs,demo,demo)
 $(call rf_needs,san lab,bench-peers)
 $(call rf_needs,san,bench-outage)
-$(call rf_needs,check,check)
-$(call rf_needs,all,check-system)
-$(call rf_needs,long,check-long check-release)
-rf_package_groups := $(strip $(foreach goal,$(MAKECMDGOALS),$(rf_packages_$(goal)) \
-	$(shell awk '$$1 == "$(goal)" && $$5 != "-" { gsub(",", " ", $$5); print $$5 }' tests/suites)))
+# $(call rf_selection,GOAL) names the suites that a goal runs, or a column of tests/suites.
+rf_selection = $(if $(filter check,$(1)),$(or $(SUITES),check),$(1:check-release=release))
+rf_suite_groups = $(shell awk -v name='$(1)' 'BEGIN { column["check"] = 2; column["ci"] = 3; column["release"] = 4 } \
+	/^[a-z]/ && (name in column ? $$column[name] != "-" : $$1 == name) { print $$7 }' tests/suites)
+rf_package_groups := $(sort $(foreach goal,$(MAKECMDGOALS),$(rf_packages_$(goal)) \
+	$(foreach name,$(call rf_selection,$(goal)),$(subst $(comma), ,$(call rf_suite_groups,$(name))))))
 
 # The script exits with 77 if it lacks root or apt. The tests that need a missing package are then skipped.
 ifneq ($(rf_package_groups),)
@@ -302,13 +303,10 @@ help:
 	@echo 'demo-san       Set up two emulated hosts on an iSCSI array and inject faults (root)'
 	@echo 'demo-pool      Share an LVM volume group between two emulated hosts and inject faults (root)'
 	@echo 'lint           Check structure, style and the manual, and run static analysis'
-	@echo 'check-fast     Run the unit tests and short simulations'
-	@echo 'check          Run lint and all tests that need no cluster manager, database or VM (root)'
-	@echo 'check-system   Test with real packages, service managers and VMs (root)'
-	@echo 'check-arrays   Test a volume and a pool on LIO, tgt, istgt, nvmet and Fibre Channel (root)'
-	@echo 'check-long     Run every remaining suite, which takes hours (root)'
-	@echo 'check-release  Run every suite that has not passed with the same files, and print one table (root)'
+	@echo 'check          Run lint and the tests that a change usually needs, in ten minutes (root)'
+	@echo 'check-release  Run everything that blocks a release, in 2.5 hours, and write a report (root)'
+	@echo 'list-suites    List the suites; each is a target, and QUICK=1 selects its short form'
 	@echo 'clean          Remove the build directory'
 	@echo
 	@echo 'Build variants: CC=clang SAN=address,undefined VARIANT=NAME EXTRA_CFLAGS=FLAGS'
-	@echo 'For single suites and benchmarks, see "make list-suites" and tests/README.md.'
+	@echo '.ci/run runs "make check" and a part of each other kind of test. See tests/README.md.'

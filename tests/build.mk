@@ -2,9 +2,16 @@
 # Defines the entry points, which run the suites that tests/suites assigns to them. The fragment in
 # the directory of a suite defines its target. See README.md.
 
-# SUITE-quick is the part of a long suite that CI runs. Both can share a recipe, which uses these functions.
-rf_is_quick = $(filter %-quick,$@)
-rf_seeds = --seeds 1..$$(($(1) / $(if $(rf_is_quick),20,1))) --jobs 2
+# QUICK=1 selects the short form of a suite. A suite without a short form ignores it.
+ifneq ($(filter-out 0 1,$(QUICK)),)
+$(error QUICK=$(QUICK) is invalid. Use QUICK=1 or QUICK=0)
+endif
+rf_quick := $(filter 1,$(QUICK))
+# $(call rf_record,NAME,REGEX) prefixes a command that writes no results itself. See tests/lib/record.
+rf_record = tests/lib/record $(1) '$(2)'
+# $(call rf_simulate,NAME,PROGRAM,SEEDS) runs that many seeds of a simulator, or 5 % of them in the short form.
+rf_simulate = $(call rf_record,$(1),: seeds=[1-9].* violations=0) $(B)/bin/$(2) \
+	--seeds 1..$$(($(3) / $(if $(rf_quick),20,1))) --jobs 2
 
 include tests/lint/build.mk
 include tests/unit/build.mk
@@ -37,21 +44,19 @@ include tests/bench/build.mk
 include tests/bench/soak/build.mk
 include tests/coverage.mk
 
-.PHONY: check check-fast check-system check-long check-release list-suites
+.PHONY: check check-release list-suites
+
+# A skipped test does not qualify a release. check-integrity injects faults for MINUTES into each group of fences.
+check-release: RF_STRICT = 1
+check-release: export MINUTES = 2
 
 # Everything is built first, because compiling would disturb the suites that depend on the clock.
 # A test that does not build fails in its own suite.
-check check-fast: rf_prebuild = tests
-check-system check-long check-release: rf_prebuild = tests $(CHECK_BUILDS)
-check-release: rf_options = --resume
-
-# MINUTES is the duration of each torture and soak test. The command line can override it.
-check-long check-release: export MINUTES = 2
-
-check check-fast check-system check-long check-release:
+check check-release:
 	+@$(rf_make) all
-	+@$(rf_make) -k $(rf_prebuild) || :
-	$(rf_with_make) tests/lib/run-suites $(rf_options) $(if $(RF_STRICT),--strict) $(or $(SUITES),$@)
+	+@$(rf_make) -k tests $(if $(filter ci release,$(call rf_selection,$@)),$(CHECK_BUILDS)) || :
+	$(rf_with_make) tests/lib/run-suites $(if $(rf_quick),--quick) $(if $(RF_STRICT),--strict) \
+		$(if $(filter release,$(call rf_selection,$@)),--report) $(call rf_selection,$@)
 
 list-suites:
 	@tests/lib/run-suites --list

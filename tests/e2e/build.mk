@@ -167,18 +167,18 @@ E2E_TESTS := \
 check-e2e: test-programs $(RF_E2E_EXTRA)
 	@RF_SIDE_BY_SIDE=4 tests/lib/run e2e $(E2E_TESTS)
 
-# `make torture-e2e` injects random faults for MINUTES. `make check-long` includes a short run.
+# `make torture-e2e` injects random faults for MINUTES.
 MINUTES ?= 5
 
 .PHONY: torture-e2e
 
 torture-e2e: test-programs
-	@tests/e2e/random-faults $(MINUTES) $(SEED)
+	@$(call rf_record,torture-e2e,^torture: .* faults=[1-9]) tests/e2e/random-faults $(MINUTES) $(SEED)
 
 .PHONY: torture-operations
 
 torture-operations: test-programs
-	@tests/e2e/random-operations $$(($(MINUTES) * 60)) $(SEED)
+	@$(call rf_record,torture-operations,^storm: bursts=[1-9]) tests/e2e/random-operations $$(($(MINUTES) * 60)) $(SEED)
 
 # These files implement the rules of tests/e2e/mutants.h. E2E_MUTANT names the rule to disable.
 E2E_MUTANT_SOURCES := daemon/fencer_poll.c daemon/locks/sessions.c tools/libringfence/isolation.c \
@@ -189,4 +189,4 @@ endif
 
 .PHONY: check-mutants-e2e
 check-mutants-e2e: tests
-	$(rf_with_make) tests/e2e/check-mutants $(E2E_MUTANT_SOURCES)
+	$(rf_with_make) $(call rf_record,mutants-e2e,^mutant .* killed by ) tests/e2e/check-mutants $(E2E_MUTANT_SOURCES)

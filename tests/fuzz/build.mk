@@ -2,7 +2,7 @@
 # Builds the fuzzers from the product's sources, with libFuzzer, ASan and UBSan.
 #
 #   make fuzz SECONDS=600          Run each fuzzer for that long.
-#   make check-fuzz                Run each fuzzer for 30 s.
+#   make check-fuzz                Run each fuzzer for 30 s, or for 2 s with QUICK=1.
 
 FUZZ_DIR := build/fuzz
 FUZZERS := fuzz_config fuzz_control fuzz_core fuzz_datagram fuzz_message fuzz_name \
@@ -57,11 +57,11 @@ $(FUZZ_DIR)/seeds: tests/fuzz/seeds $(wildcard tests/unit/golden/*.hex) man/ring
 	@tests/fuzz/seeds $@
 	@touch $@
 
-.PHONY: fuzz check-fuzz check-fuzz-quick
+.PHONY: fuzz check-fuzz
 fuzz: $(addprefix $(FUZZ_DIR)/,$(FUZZERS)) | $(FUZZ_DIR)/seeds
 	@tests/fuzz/run $(SECONDS) $^
 
-check-fuzz check-fuzz-quick: $(addprefix $(FUZZ_DIR)/,$(FUZZERS)) | $(FUZZ_DIR)/seeds
-	@tests/fuzz/run $(if $(rf_is_quick),2,30) $^
+check-fuzz: $(addprefix $(FUZZ_DIR)/,$(FUZZERS)) | $(FUZZ_DIR)/seeds
+	@tests/fuzz/run $(if $(rf_quick),2,30) $^
 
 CHECK_BUILDS += $(addprefix $(FUZZ_DIR)/,$(FUZZERS))

@@ -8,4 +8,4 @@ demo:
 
 demo-db:
 	+@$(rf_make) test-programs
-	@tools/demo/demo-db
+	@$(call rf_record,demo-db,^demo-db: .* PASS) tools/demo/demo-db

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make soak` simulates a long uptime with a heartbeat of 2 ms. `make check-long` includes a
-# short run.
+# `make soak` simulates a long uptime with a heartbeat of 2 ms.
 
 .PHONY: soak
 
 soak: test-programs
-	@tests/bench/soak/run $(MINUTES)
+	@$(call rf_record,soak,^soak: .* operations=[1-9]) tests/bench/soak/run $(MINUTES)

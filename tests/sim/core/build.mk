@@ -61,7 +61,7 @@ $(eval $(call rf_program,rf-sim,tests/sim/core/main.c,librf-sim librf-core librf
 SEEDS ?= 1..2000
 JOBS ?= 2
 
-.PHONY: sim sim-pool sim-scale check-sim check-sim-quick check-sim-short check-mutants
+.PHONY: sim sim-pool sim-scale check-sim check-mutants
 sim: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds $(SEEDS) --jobs $(JOBS)
 
@@ -70,30 +70,25 @@ POOL_SEEDS ?= 1..20000
 sim-pool: $(B)/bin/rf-sim
 	@$(B)/bin/rf-sim --seeds $(POOL_SEEDS) --jobs $(JOBS) --profile pool
 
-check-sim check-sim-quick: $(B)/bin/rf-sim
-	@$(B)/bin/rf-sim $(call rf_seeds,2400)
-	@$(B)/bin/rf-sim $(call rf_seeds,500) --profile restarts
-	@$(B)/bin/rf-sim $(call rf_seeds,800) --profile moves
-	@$(B)/bin/rf-sim $(call rf_seeds,300) --profile rollback
-	@$(B)/bin/rf-sim $(call rf_seeds,300) --profile clones
-	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile direct
-	@$(B)/bin/rf-sim $(call rf_seeds,150) --profile impaired
-	@$(B)/bin/rf-sim $(call rf_seeds,1000) --profile repair
-	@$(B)/bin/rf-sim $(call rf_seeds,1000) --profile replace --outcomes
-	@$(B)/bin/rf-sim $(call rf_seeds,300) --profile servers
-	@$(B)/bin/rf-sim $(call rf_seeds,300) --profile reboots
-	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile split
-	@$(B)/bin/rf-sim --seeds 507 --profile split
-	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile ballots
-	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile pool
-	@$(B)/bin/rf-sim $(call rf_seeds,600) --profile pool-moves
-	@$(B)/bin/rf-sim $(call rf_seeds,600) --profile stops
-	@$(B)/bin/rf-sim $(call rf_seeds,200) --profile orderly
-
-check-sim-short: $(B)/bin/rf-sim
-	@$(B)/bin/rf-sim --seeds 1..50 --jobs 2
-	@$(B)/bin/rf-sim --seeds 1..10 --jobs 2 --profile pool
-	@$(B)/bin/rf-sim --seeds 1..20 --jobs 2 --profile stops
+check-sim: $(B)/bin/rf-sim
+	@$(call rf_simulate,sim/default,rf-sim,2400)
+	@$(call rf_simulate,sim/restarts,rf-sim,500) --profile restarts
+	@$(call rf_simulate,sim/moves,rf-sim,800) --profile moves
+	@$(call rf_simulate,sim/rollback,rf-sim,300) --profile rollback
+	@$(call rf_simulate,sim/clones,rf-sim,300) --profile clones
+	@$(call rf_simulate,sim/direct,rf-sim,200) --profile direct
+	@$(call rf_simulate,sim/impaired,rf-sim,150) --profile impaired
+	@$(call rf_simulate,sim/repair,rf-sim,1000) --profile repair
+	@$(call rf_simulate,sim/replace,rf-sim,1000) --profile replace --outcomes
+	@$(call rf_simulate,sim/servers,rf-sim,300) --profile servers
+	@$(call rf_simulate,sim/reboots,rf-sim,300) --profile reboots
+	@$(call rf_simulate,sim/split,rf-sim,200) --profile split
+	@$(call rf_record,sim/split-507,: seeds=1 .* violations=0) $(B)/bin/rf-sim --seeds 507 --profile split
+	@$(call rf_simulate,sim/ballots,rf-sim,200) --profile ballots
+	@$(call rf_simulate,sim/pool,rf-sim,200) --profile pool
+	@$(call rf_simulate,sim/pool-moves,rf-sim,600) --profile pool-moves
+	@$(call rf_simulate,sim/stops,rf-sim,600) --profile stops
+	@$(call rf_simulate,sim/orderly,rf-sim,200) --profile orderly
 	@tests/sim/core/test-compare-traces $(B)/bin/rf-sim
 
 # Prints the simulated cost of 3 to 128 nodes and 1 to 256 volumes.
@@ -105,4 +100,5 @@ check-mutants: $(B)/bin/rf-sim $(B)/bin/rf-scenario
 	@$(MAKE) --no-print-directory VARIANT=mutant \
 		EXTRA_CFLAGS="-DRF_MUTANT=rf_mutant -Itests/sim/core" \
 		build/mutant/bin/rf-sim build/mutant/bin/rf-scenario
-	@JOBS=$(JOBS) tests/sim/core/check-mutants build/mutant/bin/rf-sim $(B)/bin/rf-sim
+	@JOBS=$(JOBS) $(call rf_record,mutants,^mutants: killed [1-9]) \
+		tests/sim/core/check-mutants build/mutant/bin/rf-sim $(B)/bin/rf-sim

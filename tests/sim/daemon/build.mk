@@ -57,15 +57,12 @@ RF_BUILT_EXTRA += $(B)/lib/rf-sim-daemon.so
 DAYS ?= 1
 SEED ?= 1
 
-.PHONY: sim-daemon check-sim-daemon check-sim-daemon-quick
+.PHONY: sim-daemon check-sim-daemon
 sim-daemon: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ringfence
 	@$(B)/bin/rf-sim-daemon --days $(DAYS) --jobs $(JOBS) --seed $(SEED) $(if $(POOL),--pool --every 1)
 
+rf_simulate_days = $(call rf_record,sim-daemon/$(1),^sim-daemon: .* violations=0) $(B)/bin/rf-sim-daemon
 check-sim-daemon: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ringfence
-	@tests/sim/daemon/check-injected-bugs $(B)/bin/rf-sim-daemon
-	@$(B)/bin/rf-sim-daemon --pool --days 0.01 --every 1 --seed 2
-	@$(B)/bin/rf-sim-daemon --days 1
-
-check-sim-daemon-quick: $(B)/bin/rf-sim-daemon $(B)/lib/rf-sim-daemon.so $(B)/bin/ringfence
-	@$(B)/bin/rf-sim-daemon --pool --days 0.005 --every 1 --seed 2
-	@$(B)/bin/rf-sim-daemon --days 0.08
+	$(if $(rf_quick),,@tests/sim/daemon/check-injected-bugs $(B)/bin/rf-sim-daemon)
+	@$(call rf_simulate_days,pool) --pool --days $(if $(rf_quick),0.005,0.01) --every 1 --seed 2
+	@$(call rf_simulate_days,volumes) --days $(if $(rf_quick),0.08,1)

@@ -20,8 +20,7 @@ $(eval $(call rf_program,rf-sim-reservation,$(call rf_sources,tests/sim/reservat
 	$(addprefix daemon/lib/sys/,block.c sysfs.c)))
 $(B)/bin/rf-sim-reservation: private LDLIBS += $(RF_RESERVE_WRAPS:%=-Wl,--wrap=%)
 
-.PHONY: sim-reservation sim-reservation-mutants check-mutants-reservation check-sim-reservation \
-	check-sim-reservation-quick
+.PHONY: sim-reservation sim-reservation-mutants check-mutants-reservation check-sim-reservation
 sim-reservation: $(B)/bin/rf-sim-reservation
 	@$(B)/bin/rf-sim-reservation --seeds $(SEEDS) --jobs $(JOBS)
 
@@ -32,10 +31,11 @@ sim-reservation-mutants:
 		build/reserve-mutant/bin/rf-sim-reservation
 
 check-mutants-reservation: sim-reservation-mutants
-	@build/reserve-mutant/bin/rf-sim-reservation --seeds 1..10000 --jobs 2 --mutants
+	@$(call rf_record,mutants-reservation,^reserve: mutants killed [1-9]) \
+		build/reserve-mutant/bin/rf-sim-reservation --seeds 1..10000 --jobs 2 --mutants
 
-check-sim-reservation check-sim-reservation-quick: $(B)/bin/rf-sim-reservation
-	@$(B)/bin/rf-sim-reservation $(call rf_seeds,10000)
-	@$(B)/bin/rf-sim-reservation $(call rf_seeds,4000) --luns
-	@$(B)/bin/rf-sim-reservation $(call rf_seeds,1000) --queues
-	@$(B)/bin/rf-sim-reservation $(call rf_seeds,1000) --pool
+check-sim-reservation: $(B)/bin/rf-sim-reservation
+	@$(call rf_simulate,sim-reservation/default,rf-sim-reservation,10000)
+	@$(call rf_simulate,sim-reservation/luns,rf-sim-reservation,4000) --luns
+	@$(call rf_simulate,sim-reservation/queues,rf-sim-reservation,1000) --queues
+	@$(call rf_simulate,sim-reservation/pool,rf-sim-reservation,1000) --pool

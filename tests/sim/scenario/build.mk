@@ -22,4 +22,4 @@ check-scenario: $(B)/bin/rf-scenario
 check-scenario-mutants:
 	+@$(rf_make) VARIANT=mutant EXTRA_CFLAGS='-DRF_MUTANT=rf_mutant -Itests/sim/core' \
 		build/mutant/bin/rf-scenario
-	@build/mutant/bin/rf-scenario --kills tests/sim/scenario/*.txt
+	@$(call rf_record,scenario-mutants,^ok - .* kills ) build/mutant/bin/rf-scenario --kills tests/sim/scenario/*.txt

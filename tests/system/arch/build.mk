@@ -4,4 +4,5 @@
 
 .PHONY: check-cross-arch
 check-cross-arch:
-	$(rf_with_make) tests/system/arch/run $(or $(ARCH),s390x arm64)
+	$(rf_with_make) $(call rf_record,cross-arch,^check-cross-arch: .* cases=[1-9]) \
+		tests/system/arch/run $(or $(ARCH),s390x arm64)

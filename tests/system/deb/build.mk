@@ -2,7 +2,7 @@
 # Builds the Debian packages, checks them with lintian, and tests their installation, use and
 # removal.
 
-.PHONY: deb deb-next check-deb check-deb-quick
+.PHONY: deb deb-next check-deb
 
 # Many suites need the packages, so they are kept until a source, a program or their directory changes.
 deb: all
@@ -30,11 +30,12 @@ DEB_TESTS := \
 	tests/system/deb/leader-target-unbound.sh
 
 check-deb: deb-next test-programs
+ifeq ($(rf_quick),)
 	$(rf_with_make); export MAKE; RF_SIDE_BY_SIDE=2 tests/lib/run packages $(PACKAGE_TESTS); packages=$$?; \
 		tests/lib/run deb $(DEB_TESTS) && exit $$packages
+else
+	$(rf_with_make) RF_LIMIT_FACTOR=4 tests/lib/run packages $(filter-out %/dkms.sh,$(PACKAGE_TESTS))
+endif
 
-# This suite runs while others use the packages, and with the processor time that they leave.
+# The short form runs while other suites use the packages, and with the processor time that they leave.
 CHECK_BUILDS += deb
-
-check-deb-quick: deb-next test-programs
-	$(rf_with_make) RF_LIMIT_FACTOR=4 tests/lib/run deb-quick $(filter-out %/dkms.sh,$(PACKAGE_TESTS))

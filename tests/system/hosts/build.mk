@@ -13,26 +13,24 @@
 
 RELEASE ?= stable
 
-.PHONY: rpm check-clang check-clang-quick check-sysroots check-no-io-uring check-debian-stable check-rpm check-firewall check-container check-oldest-kernel
+.PHONY: rpm check-clang check-sysroots check-no-io-uring check-debian-stable check-rpm check-firewall check-container check-oldest-kernel
 
 rpm:
 	@tools/packaging/rpm/build $(B)/rpm
 
-check-clang:
-	+@$(rf_make) CC=clang all
-
 # Most of clang's warnings need no optimization, which takes most of the time.
-check-clang-quick:
-	+@$(rf_make) CC=clang VARIANT=quick EXTRA_CFLAGS='-O0 -g0 -U_FORTIFY_SOURCE' all
+check-clang:
+	+@$(rf_make) CC=clang SAN= VARIANT=$(if $(rf_quick),quick EXTRA_CFLAGS='-O0 -g0 -U_FORTIFY_SOURCE') all
+	@$(call rf_record,clang,^ringfenced [0-9]) build/clang$(if $(rf_quick),-quick)/bin/ringfenced --version
 
 check-sysroots:
-	$(rf_with_make) tests/system/hosts/sysroots $(PAIRS)
+	$(rf_with_make) $(call rf_record,sysroots,^sysroots: PASS) tests/system/hosts/sysroots $(PAIRS)
 
 check-no-io-uring: test-programs $(addprefix $(B)/tests/,loop disk net fencer-client)
 	@RF_SIDE_BY_SIDE=2 tests/lib/run no-io-uring tests/system/hosts/demo.sh tests/system/hosts/no-io-uring.sh
 
 check-debian-stable:
-	@tests/system/hosts/other-debian $(RELEASE) $(SUITES)
+	@$(call rf_record,debian-stable,^[1-9][0-9]* passed) tests/system/hosts/other-debian $(RELEASE) $(SUITES)
 
 check-rpm: deb test-programs
 	@tools/packaging/rpm/build $(B)/rpm
@@ -46,4 +44,5 @@ check-container: deb test-programs
 
 check-oldest-kernel: $(vm_bin) $(vm_programs) $(B)/bin/rf-no-uring
 	@tests/vm/fetch 5.10 bullseye
-	@RF_VM_GATE= RF_VM_APPEND=rf.slow=2 tests/vm/boot 5.10 oldest --programs $(B)/bin/rf-no-uring
+	@RF_VM_GATE= RF_VM_APPEND=rf.slow=2 $(call rf_record,oldest-kernel,^ok ) \
+		tests/vm/boot 5.10 oldest --programs $(B)/bin/rf-no-uring

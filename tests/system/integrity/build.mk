@@ -2,13 +2,12 @@
 # Runs the black-box test of data integrity. See ringfence-hacking(7).
 #
 #   make check-integrity                  Inject each fault once for each fence.
-#   make check-integrity-quick            Test only the fence `expiry`.
+#   make check-integrity QUICK=1          Test only the fence `expiry`.
 #   make check-integrity MINUTES=30       Test each of two groups of fences for half an hour,
 #                                         and then a pool for as long.
 #   make check-integrity FENCE="gate expiry" SEED=7
 #   make check-integrity TREE=../old      Test the programs and module of another built tree.
-#   make check-integrity-pool             Test a pool of three hosts with all its faults, as part of
-#                                         `make check-long`.
+#   make check-integrity-pool             Test a pool of three hosts with all its faults.
 #   make check-integrity-checker          Run the unit tests of the checker.
 
 $(eval $(call rf_program,rf-load,tests/system/integrity/load.c,,))
@@ -17,13 +16,10 @@ $(eval $(call rf_program,rf-pool-load,tests/system/integrity/pool_load.c,librf-f
 # Other fragments give MINUTES a default for their own targets.
 integrity_minutes = $(if $(filter file,$(origin MINUTES)),0,$(MINUTES))
 
-.PHONY: check-integrity check-integrity-quick check-integrity-pool check-integrity-checker
+.PHONY: check-integrity check-integrity-pool check-integrity-checker
 check-integrity: $(B)/bin/rf-load $(B)/bin/rf-pool-load $(if $(TREE),,$(vm_programs) $(B)/lib/nbdkit-ringfence-plugin.so)
-	@PYTHONDONTWRITEBYTECODE=1 tests/system/integrity/run --fences '$(FENCE)' --minutes $(integrity_minutes) \
-		--seed $(SEED) --kernel $(lastword $(VM)) $(TREE:%=--tree %)
-
-check-integrity-quick:
-	+@$(rf_make) check-integrity FENCE=expiry
+	@PYTHONDONTWRITEBYTECODE=1 tests/system/integrity/run --fences '$(or $(FENCE),$(if $(rf_quick),expiry))' \
+		--minutes $(integrity_minutes) --seed $(SEED) --kernel $(lastword $(VM)) $(TREE:%=--tree %)
 
 check-integrity-pool:
 	+@$(rf_make) check-integrity FENCE=pool MINUTES=$(or $(filter-out 0,$(integrity_minutes)),10)

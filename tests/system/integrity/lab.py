@@ -65,6 +65,7 @@ def run_faults(cluster: Cluster, fence: str, seed: int, seconds: float) -> None:
     for kind, longest in kinds.items():
         for attempt in range(RETRIES):
             if kind not in faults.effective:
+                log(f"repeat {kind} {attempt + 2}")
                 run_burst(faults, [Step(kind, 3 * attempt, longest / 2, 0, attempt)])
 
 

@@ -4,7 +4,7 @@
 #   make check-pool-pairs                  Run all pairs.
 #   make check-pool-pairs PAIRS='change+daemon-crash fence+*' SEED=7
 #   make check-pool-pairs TREE=../old      Test the programs and the library of another built tree.
-#   make check-pool-pairs-quick            Run a sample, as part of `make check-system`.
+#   make check-pool-pairs QUICK=1          Run each event in only one pair.
 
 # The client uses the shared library, so that the test can substitute that of another tree.
 $(B)/bin/rf-pair-client: $(B)/obj/tests/system/pairs/client.o $(B)/lib/libringfence.so.$(VERSION)
@@ -16,9 +16,6 @@ $(B)/bin/rf-pair-client: $(B)/obj/tests/system/pairs/client.o $(B)/lib/libringfe
 pairs_programs = $(addprefix $(B)/bin/,rf-pair-client rf-pool-fencer $(if $(TREE),,ringfence ringfenced))
 pairs_run = PYTHONDONTWRITEBYTECODE=1 tests/system/pairs/run --seed $(SEED) $(TREE:%=--tree %)
 
-.PHONY: check-pool-pairs check-pool-pairs-quick
+.PHONY: check-pool-pairs
 check-pool-pairs: $(pairs_programs)
-	@$(pairs_run) $(PAIRS:%='%')
-
-check-pool-pairs-quick: $(pairs_programs)
-	@$(pairs_run) --sample
+	@$(pairs_run) $(if $(rf_quick),--sample) $(PAIRS:%='%')

@@ -5,13 +5,14 @@ $(eval $(call rf_program,rf-demo-service,tests/system/san/service.c,,))
 $(eval $(call rf_program,rf-demo-probe,tests/system/san/probe.c,libringfence,))
 $(eval $(call rf_program,rf-demo-pool,tests/system/san/pool_load.c,,))
 
-.PHONY: demo-san demo-pool check-pool-quick check-pool-packages check-incus check-arrays check-arrays-quick bench-outage \
-	check-ansible-san check-selinux
+.PHONY: demo-san demo-pool check-pool-packages check-incus check-arrays bench-outage check-ansible-san check-selinux
+.PHONY: check-san-lab
 
-demo-san:
-	+@$(rf_make) test-programs
-	+@$(rf_make) deb
-	@tests/system/san/demo-san $(STEPS)
+check-san-lab:
+	@PYTHONDONTWRITEBYTECODE=1 tests/lib/run san-lab tests/system/san/test_lab.py
+
+# $(call san_record,PROGRAM). The step `stop` only powers the machines off, so it has no result.
+san_record = $(if $(filter stop,$(STEPS)),,$(call rf_record,$@,^$(1): PASS))
 
 bench-outage:
 	+@$(rf_make) test-programs
@@ -21,29 +22,20 @@ bench-outage:
 demo-pool:
 	+@$(rf_make) test-programs
 	+@$(rf_make) $(if $(PACKAGES),deb-next,deb)
-	@tests/system/san/demo-pool $(STEPS)
+	@$(if $(rf_quick),RELEASES=bookworm) $(call san_record,$@) \
+		tests/system/san/demo-pool $(or $(STEPS),$(if $(rf_quick),boot setup conflict freeze))
 
 check-pool-packages: deb-next test-programs
-	@PACKAGES=1 tests/system/san/demo-pool $(STEPS)
+	@PACKAGES=1 $(call san_record,demo-pool) tests/system/san/demo-pool $(STEPS)
 
-check-incus check-ansible-san check-selinux:
+demo-san check-incus check-ansible-san check-selinux:
 	+@$(rf_make) test-programs
 	+@$(rf_make) deb
-	@tests/system/san/$@ $(STEPS)
+	@$(call san_record,$@) tests/system/san/$@ $(STEPS)
 
-# Each array is also a suite, so that an interrupted release check repeats only one of them.
-RF_ARRAY_SUITES := $(addprefix check-arrays-,lio lio-alua tgt istgt nvmet fc)
-.PHONY: $(RF_ARRAY_SUITES)
-$(RF_ARRAY_SUITES): export ARRAYS = $(@:check-arrays-%=%)
-
-check-arrays $(RF_ARRAY_SUITES):
+# ARRAYS=lio selects one array.
+check-arrays:
 	+@$(rf_make) test-programs
 	+@$(rf_make) $(TREE:%=-C %) deb
-	@tests/system/san/check-arrays
-
-# These suites check no time limits, because they also run on loaded machines.
-check-pool-quick: deb test-programs
-	@NO_LIMITS=1 RELEASES=bookworm tests/system/san/demo-pool boot setup conflict freeze
-
-check-arrays-quick: deb test-programs
-	@NO_LIMITS=1 ARRAYS=tgt CASES=idle,stall,fenced,power tests/system/san/check-arrays
+	@$(if $(rf_quick),ARRAYS=tgt CASES=idle$(comma)stall$(comma)fenced$(comma)power) \
+		$(call rf_record,$@,^[|] .* (passes|refused by init)) tests/system/san/check-arrays

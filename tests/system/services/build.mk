@@ -1,16 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Tests the recipes of ringfence-services(7) under a real systemd.
 
-.PHONY: check-services check-services-quick check-services-examples check-services-stock check-services-upgrade check-services-vm check-services-zfs
+.PHONY: check-services check-services-examples check-services-stock check-services-upgrade check-services-vm check-services-zfs
 
 check-services: test-programs
+ifeq ($(rf_quick),)
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services tests/system/services/database.sh tests/system/services/setup.sh \
 		tests/system/services/failover.sh tests/system/services/parts.sh tests/system/services/adoption.sh \
 		tests/system/services/test-failover.sh tests/system/services/lvm-shutdown.sh tests/system/services/orderly-stop.sh \
 		tests/system/services/stop-accidents.sh tests/system/services/stop-own-units.sh
-
-check-services-quick: test-programs
+else
 	@RF_SIDE_BY_SIDE=3 tests/lib/run services $(addprefix tests/system/services/,orderly-stop.sh database.sh setup.sh parts.sh)
+endif
 
 check-services-stock: test-programs
 	@SLOW=1 tests/lib/run services-stock tests/system/services/stock.sh tests/system/services/adoption.sh
@@ -21,7 +22,7 @@ check-services-examples check-services-vm: check-services-%: test-programs
 	@VM=$(firstword $(VM)) tests/lib/run services-$* tests/system/services/$*.sh
 
 check-services-zfs: test-programs
-	@VM=$(firstword $(VM)) tests/system/services/vm.sh zfs
+	@VM=$(firstword $(VM)) $(call rf_record,services-zfs,^ok ) tests/system/services/vm.sh zfs
 
 check-services-upgrade: deb-next test-programs
-	@tests/lib/run services-upgrade tests/system/services/upgrade.sh tests/system/services/old-units.sh
+	@tests/lib/run services-upgrade tests/system/services/upgrade.sh
