@@ -107,13 +107,16 @@ int __wrap_stat(const char *name, struct stat *st)
 	return 0;
 }
 
+int __real_open(const char *name, int flags, ...);
 int __wrap_open(const char *name, int flags, ...);
 int __wrap_open(const char *name, int flags, ...)
 {
-	struct host *h = running->host;
+	struct host *h;
 	unsigned minor;
 
-	(void)flags;
+	if (!running) /* libgcov writes its counters at exit. */
+		return __real_open(name, flags, 0666);
+	h = running->host;
 	for (unsigned i = 0; i < mix.paths; i++)
 		if (sscanf(name, "/dev/%u", &minor) == 1 && h->path[i].minor == minor)
 			return new_file((struct file){&h->path[i], h->path[i].diskseq, NULL});
