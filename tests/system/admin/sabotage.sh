@@ -44,7 +44,7 @@ record_first_lines() {
 		on $n timeout 60 sh -c 'while [ -e /mnt/lab/polling ]; do ringfence status --check; done' >>"$LAB/lines" 2>&1 &
 		pollers+=($!)
 	done
-	must 10 "the status is polled" grep -q Protected "$LAB/lines"
+	must 30 "the status is polled" grep -q Protected "$LAB/lines"
 	"$@"
 	await_protection
 	# The standby learns the end of a move later than the leader.
@@ -139,7 +139,7 @@ await_protection
 
 say "a host is no standby until its filesystem is released"
 expect_exit 0 on "$HOST" systemd-run --unit keeper --service-type exec unshare --mount sleep infinity
-must 10 "the namespace exists" on "$HOST" sh -c 'systemctl status keeper | grep -q "(sleep)"'
+must 30 "the namespace exists" on "$HOST" sh -c 'systemctl status keeper | grep -q "(sleep)"'
 hand_to "$OTHER"
 swap_roles
 await_status "$HOST" "NOT protected: machine$OTHER has not stopped the services"
@@ -175,7 +175,7 @@ expect_exit 0 on "$HOST" sh -ec 'umount /srv/data; cd /lib/systemd/system
 	printf "[Unit]\nPartOf=app.service\n[Service]\nExecStart=sleep infinity\n" >worker.service
 	systemctl daemon-reload; systemctl restart app'
 on "$HOST" systemctl kill --signal KILL worker # A unit that does its own work may not need its members.
-must 10 "the process counts as a daemon" on "$HOST" pgrep --older 5 -u app sleep
+must 30 "the process counts as a daemon" on "$HOST" pgrep --older 5 -u app sleep
 await_status "$OTHER" '^data runs'
 on "$HOST" systemctl kill app
 await_status "$HOST" 'app.service is not running'

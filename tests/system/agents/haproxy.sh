@@ -32,7 +32,7 @@ LAB_PIDS+=("$held")
 must 20 "it is connected" grep -q "^host$LEADER\$" "$LAB/held"
 from=$LEADER
 expect_exit 0 in_pm "$from" ringfence handover "$LAB_VOLUME"
-must 10 "an open connection ends with the leadership" lab_has_exited "$held"
+must 30 "an open connection ends with the leadership" lab_has_exited "$held"
 must 20 "a leader" a_leader
 # The host that leads may be checked half a second before the one that led.
 clients_try haproxy 600

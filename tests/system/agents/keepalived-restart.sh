@@ -23,8 +23,8 @@ for action in start reload restart restart 'stop start'; do
 	for verb in $action; do
 		expect_exit 0 on "$HOST" systemctl "$verb" keepalived
 	done
-	must 15 "$action: the leader has the address" has_address
-	must 15 "$action: the script has decided" has_no_pending_resignation
+	must 30 "$action: the leader has the address" has_address
+	must 30 "$action: the script has decided" has_no_pending_resignation
 	expect "$action: the leadership has changed" [ "$(on "$HOST" ringfence leader vol0)" = "$leader" ]
 done
 

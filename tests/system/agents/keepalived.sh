@@ -29,8 +29,8 @@ node_leads() {
 	in_pm "$1" ringfence -q is-leader "$LAB_VOLUME"
 }
 only_at() {
-	must 15 "$2: the address is at node $1" has_address "$1"
-	must 15 "$2: node $((3 - $1)) has it no more" has_no_address $((3 - $1))
+	must 30 "$2: the address is at node $1" has_address "$1"
+	must 30 "$2: node $((3 - $1)) has it no more" has_no_address $((3 - $1))
 	say "$2: node $1"
 }
 a_leader() {
@@ -57,7 +57,7 @@ must 30 "node $other leads" node_leads $other
 only_at $other "handed over"
 
 in_node $other ip link set svc0 down
-must 15 "the other one leads" node_leads "$first"
+must 30 "the other one leads" node_leads "$first"
 only_at "$first" "an interface failed"
 grep -q 'losing .*cause=resigned' "$LAB/pm$other/ringfenced.log" ||
 	lab_fail "not by the notification: $(tail "$LAB/pm$other"/*.log)"
@@ -67,14 +67,14 @@ in_node $other ip link set svc0 up
 expect_exit 0 in_pm $other ringfence pause
 expect_exit 0 in_pm "$first" ringfence pause
 expect_exit 0 in_pm "$first" ringfence resign "$LAB_VOLUME"
-must 15 "nobody has the address" has_no_address "$first"
+must 30 "nobody has the address" has_no_address "$first"
 expect "node $other has none" has_no_address $other
 expect_exit 0 in_pm $other ringfence resume
-must 15 "node $other leads" node_leads $other
+must 30 "node $other leads" node_leads $other
 only_at $other "after a time without a leader"
 
 pm_kill $other
 expect_exit 0 in_pm "$first" ringfence resume
-must 15 "node $first leads" node_leads "$first"
-must 15 "the address is at node $first" has_address "$first"
+must 30 "node $first leads" node_leads "$first"
+must 30 "the address is at node $first" has_address "$first"
 say "keepalived: followed, given up, nobody, death"

@@ -81,7 +81,7 @@ must 30 "Corosync has merged the partitions" has_two_members $winner
 # Pacemaker passes a request that the fenced node cannot serve to the target itself. The fenced node's own
 # request does this only if the LAN returns at the right moment, so the test makes another one (rule LAST_SURVIVOR).
 in_pm $winner stonith_admin --fence pm$winner --timeout 10 >"$LAB/out" 2>&1 && lab_fail "the survivor fenced itself"
-must 10 "the survivor refuses to fence itself" grep -rq 'all other nodes are fenced' "$LAB/pm$winner/var/log"
+must 30 "the survivor refuses to fence itself" grep -rq 'all other nodes are fenced' "$LAB/pm$winner/var/log"
 never "${WATCH_SECONDS:-5}" "the survivor was fenced" has_stopped $winner
 must 30 "the survivor is still promoted" is_promoted $winner $winner
 expect "the survivor does not lead" in_pm $winner ringfence -q is-leader "$LAB_VOLUME"

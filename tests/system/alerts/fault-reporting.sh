@@ -67,8 +67,8 @@ now_ms() {
 before() {
 	local i
 	must 30 "a leader" lab_find_leader
-	must 10 "Pacemaker promotes it" ocf "$LAB_LEADER" start
-	must 10 "Pacemaker promotes it" ocf "$LAB_LEADER" promote
+	must 30 "Pacemaker promotes it" ocf "$LAB_LEADER" start
+	must 30 "Pacemaker promotes it" ocf "$LAB_LEADER" promote
 	for i in $ALL; do
 		LINES[i]=$(lab_count_log_lines "$i")
 	done

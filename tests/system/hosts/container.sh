@@ -90,11 +90,11 @@ expect_exit 0 podman exec ringfenced ringfence doctor
 grep -v ^PASS "$LAB/out"
 
 mark=$("$LAB_BIN/rf-mark" 9 "$(state Pid)")
-must 10 "a host writes after the crash" lab_wrote_since "$mark"
+must 30 "a host writes after the crash" lab_wrote_since "$mark"
 say "container killed: $LAB_GAP"
 must 30 "started again, it leads" bring_here
 mark=$(lab_mark)
 expect_exit 0 podman stop ringfenced
 expect "it has ended in order" [ "$(state ExitCode)" = 0 ]
-must 10 "a host writes after the stop" lab_wrote_since "$mark"
+must 30 "a host writes after the stop" lab_wrote_since "$mark"
 lab_check

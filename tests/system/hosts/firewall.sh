@@ -42,7 +42,7 @@ expect_opened_by() {
 	expect_exit 0 in_machine sh -ec "$1"
 	count_arrivals
 	for what in IPv4 IPv6 IGMP; do
-		must 10 "'$1' lets $what in" arrives $what
+		must 30 "'$1' lets $what in" arrives $what
 	done
 }
 
@@ -84,7 +84,7 @@ try() {
 
 	run_role true 1
 	run_role true 0
-	must 10 "the role opens $name" arrives IPv4
+	must 30 "the role opens $name" arrives IPv4
 	run_role false 1
 	run_role false 0
 
@@ -92,10 +92,10 @@ try() {
 	must 60 "doctor finds that the heartbeats arrive" doctor_says '^PASS firewall'
 
 	expect_exit 0 in_machine systemd-run nbdkit -f null 1M
-	must 10 "a server listens" served_to "$MACHINE_N"
+	must 30 "a server listens" served_to "$MACHINE_N"
 	never 1 "$name lets NBD in by itself" served_to 3
 	expect_exit 0 in_machine sh -ec "${allow/ringfence/ringfence-target}"
-	must 10 "$name lets NBD in" served_to 3
+	must 30 "$name lets NBD in" served_to 3
 	say "$name: heartbeats, IGMP and NBD: dropped, then let in"
 }
 

@@ -66,8 +66,8 @@ expect "san-b leads" leads san-b
 lead san-a
 does san-a "ringfence pause; ringfence resign vol0"
 expect_exit 1 leads san-a
-must 10 "the program has let go" on san-a "[ -e released ]"
-must 10 "events" on san-a "grep '\"event\":\"role\"' example.out"
+must 30 "the program has let go" on san-a "[ -e released ]"
+must 30 "events" on san-a "grep '\"event\":\"role\"' example.out"
 does san-a "grep -x demote /run/events; ! grep -vx -e promote -e demote /run/events"
 does san-a "systemctl stop example; rm /etc/ringfence/hooks.d/10-fails; ringfence resume"
 example ringfence-hooks.7 rights

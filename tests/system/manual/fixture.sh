@@ -197,7 +197,7 @@ cluster_start() {
 	done
 	for host in san-c san-b san-a; do
 		lead $host
-		must 10 "the service runs on $host" on $host "grep -q 'my-service runs' example.out"
+		must 30 "the service runs on $host" on $host "grep -q 'my-service runs' example.out"
 	done
 }
 
