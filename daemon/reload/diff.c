@@ -225,20 +225,6 @@ static const char *fence_setting_value(const struct rf_config_volume *v,
 		       : "";
 }
 
-static void format_disk_param_key(char text[RF_CONFIG_PATH_BYTES], const struct config_key *k,
-				  const struct rf_config *c)
-{
-	uint32_t value = c->disk_param[k->offset].value;
-
-	if (!c->disk_param[k->offset].location.line)
-		snprintf(text, RF_CONFIG_PATH_BYTES, "as on the disk");
-	else if (k->type == TYPE_DISK_CHOICE)
-		snprintf(text, RF_CONFIG_PATH_BYTES, "%s", k->choices[value - 1]);
-	else
-		snprintf(text, RF_CONFIG_PATH_BYTES, "%u%s", value,
-			 k->type == TYPE_DISK_MS ? " ms" : "");
-}
-
 /*
  * Formats the value of a key. `at` points to the rf_config, or to the rf_config_volume for a
  * volume key.
@@ -280,18 +266,6 @@ static void compare_key(const struct config_diff *d, const struct config_key *k)
 {
 	char a[RF_CONFIG_PATH_BYTES], b[RF_CONFIG_PATH_BYTES];
 
-	if (k->type == TYPE_DISK_MS || k->type == TYPE_DISK_NUMBER ||
-	    k->type == TYPE_DISK_CHOICE) {
-		format_disk_param_key(b, k, d->new_config);
-		/*
-		 * A reload never lists a setting as changed if the setting is also stored in
-		 * the quorum disk's superblock. rf_config_check_superblock() rejects a
-		 * configuration whose value differs from the superblock.
-		 */
-		if (d->include_unchanged)
-			report_key(d, k, NULL, b, b);
-		return;
-	}
 	if (k->type == TYPE_LIST) {
 		d->include_unchanged ? show_list_key(d, k, NULL) : compare_list(d, k);
 		return;

@@ -191,7 +191,7 @@ static bool area_has_disk(const struct rf_config_area *a, const char *disk)
  * Checks the new configuration against the superblocks of the open areas. Returns 0, or -EINVAL
  * with a message in `err`.
  */
-static int check_disk_params(const struct reload_helper *h, char *err, size_t bytes)
+static int check_superblocks(const struct reload_helper *h, char *err, size_t bytes)
 {
 	const struct daemon *d = h->daemon;
 
@@ -224,7 +224,7 @@ static int load_and_validate(struct reload_helper *h, struct reloaded_config *f,
 				f->text, sizeof(f->text));
 
 	if (!rc)
-		rc = check_disk_params(h, f->text, sizeof(f->text));
+		rc = check_superblocks(h, f->text, sizeof(f->text));
 	if (!rc)
 		rc = rf_keys_load(&f->keys, h->running->key_file, f->text, sizeof(f->text));
 	if (!rc)

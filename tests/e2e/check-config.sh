@@ -51,12 +51,12 @@ expect_exit 0 make_area "$LAB_DEV"
 checked 78
 expect_output "no volume named 'db'"
 expect_exit 0 make_area --force --volume db "$LAB_DEV"
-checked 0 "[cluster]" "nodes = 3"
+checked 0
 grep "not compared" "$LAB/out" && lab_fail "the disk is there"
-checked 78 "[cluster]" "nodes = 4"
-expect_output "conf:10: .*nodes"
+checked 78 "[cluster]" "nodes = 3"
+expect_output "conf:10: .*nodes.* Remove this line"
 checked 78 "[timing]" "heartbeat = 1 s"
-expect_output "conf:10: .*heartbeat"
+expect_output "conf:9: .*timing.* Remove this section"
 expect_exit 0 make_area --force --volume db --cluster other "$LAB_DEV"
 checked 78
 expect_output "belongs to cluster 'other'"

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Starts a daemon with a node ID that is in use, with another quorum area at the expected path,
-# with a node ID that the area lacks, and with timings that differ from the disk. Each start
-# must fail, log both conflicting values, and write nothing.
+# with a node ID that the area lacks, and with timings in the configuration. Each start must
+# fail, log the cause, and write nothing.
 # See tests/CASES 10, 11, 14 and 15.
 . "$(dirname "$0")/../lib/lab.sh"
 
@@ -42,7 +42,7 @@ lab_is_running "${LAB_DAEMON[1]}" || lab_fail "the first holder of the id died"
 	say "lease = 2 s"
 } >"$LAB/node3.conf"
 lab_node 3
-refused 3 "a lease that the disk does not have" '(2000|2 s).*1000|1000.*(2000|2 s)'
+refused 3 "a lease in the configuration" 'The quorum disks store the timings'
 
 sed 's/^name = .*/name = other/' <(lab_conf 3) >"$LAB/node3.conf"
 lab_node 3

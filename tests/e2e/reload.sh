@@ -82,10 +82,9 @@ must 2 "the log says so, too" said2 'reload-failed: The running configuration is
 more=
 write_conf
 mkdir "$LAB/conf.d"
-echo '[timing]
-lease = 77s' >"$LAB/conf.d/facts.conf"
-expect_exit 78 tool 2 reload # what the disk decides is compared
-says 'facts.conf:2: lease = 77000 ms'
+printf '[timing]\nlease = 77s\n' >"$LAB/conf.d/facts.conf"
+expect_exit 78 tool 2 reload # A drop-in file is read as well.
+says 'facts.conf:1: Unknown section'
 rm "$LAB/conf.d/facts.conf"
 mv "$LAB/key" "$LAB/key.away"
 expect_exit 78 tool 2 reload

@@ -128,7 +128,7 @@ static void as_a_file(void *arg, const struct rf_config_key_change *key)
 	const char *end = strchr(key->key, ']') + 1;
 
 	(void)arg;
-	if (strcmp(key->to, "none") != 0 && strcmp(key->to, "as on the disk") != 0)
+	if (strcmp(key->to, "none") != 0)
 		snprintf(warnings + n, sizeof(warnings) - n, "%.*s\n%s = \"%s\"\n",
 			 (int)(end - key->key), key->key, end, key->to);
 }
@@ -140,10 +140,7 @@ static void prints_every_key(void **state)
 	char name[40];
 
 	(void)state;
-	assert_int_equal(parse(EVERYTHING "[timing]\nheartbeat=1s\nsuspect=2s\nlease=3s\n"
-					  "grace=4s\nhold=5s\nisolation=6s\nslot-timeout=7s\n"
-					  "in-flight=8s\ndrift-ppm=9\n[cluster]\nnodes=3\n"
-					  "quorum=survivors\n[volume d]\ndevice=/d\n"
+	assert_int_equal(parse(EVERYTHING "[volume d]\ndevice=/d\n"
 					  "fence=gate\ngate-reads=Refuse\ngroup=g\n"
 					  "[volume r]\ndevice=/r\narea=/q\nfence=reservation\n"
 					  "reservation-drain=abort\n"),
@@ -361,8 +358,15 @@ static const struct {
 	 "c:2: Invalid node-id \"129\". The value must be from 1 to 128."},
 	{"[cluster]\nnode-id = 99999999999999999999\n",
 	 "c:2: Invalid node-id \"99999999999999999999\". The value must be from 1 to 128."},
-	{"[cluster]\nquorum = all\n",
-	 "c:2: Invalid quorum \"all\". The value must be one of majority, survivors."},
+	{"[cluster]\nquorum = majority\n",
+	 "c:2: Unknown key in [cluster]: \"quorum\". The quorum disks store this value, and "
+	 "`ringfence change` sets it. Remove this line."},
+	{"[cluster]\nNodes = 3\n",
+	 "c:2: Unknown key in [cluster]: \"Nodes\". The quorum disks store this value, and "
+	 "`ringfence change` sets it. Remove this line."},
+	{"\n[timing]\nlease = 1 s\n",
+	 "c:2: Unknown section [timing]. The quorum disks store the timings, and "
+	 "`ringfence change` sets them. Remove this section."},
 	{"[network]\nport = 65536\n",
 	 "c:2: Invalid port \"65536\". The value must be from 1 to 65535."},
 	{"[network]\nmulticast = 10.0.0.1\n",
@@ -595,26 +599,8 @@ static void compares_with_the_disk(void **state)
 
 	(void)state;
 	strcpy(s.cluster_name, "prod");
-	s.timing.lease_ms = 1000;
-	s.timing.heartbeat_ms = 100;
-	assert_int_equal(parse(GOOD "[timing]\nlease = 1 s\nheartbeat=100ms\n[cluster]\n"
-				    "nodes = 3\nquorum = majority\n"),
-			 0);
+	assert_int_equal(parse(GOOD), 0);
 	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), 0);
-	s.timing.lease_ms = 2000;
-	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err, "c:8: lease = 1000 ms does not match quorum disk "
-				 "/dev/mapper/v, which has 2000 ms. Remove this line.");
-	s.timing.lease_ms = 1000;
-	s.quorum = RF_QUORUM_SURVIVORS;
-	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err, "c:12: quorum = majority does not match quorum disk "
-				 "/dev/mapper/v, which has survivors. Remove this line.");
-	s.quorum = RF_QUORUM_MAJORITY;
-	s.id.nodes = 4;
-	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
-	assert_string_equal(err, "c:11: nodes = 3 does not match quorum disk /dev/mapper/v, "
-				 "which has 4. Remove this line.");
 	s.id.nodes = 1;
 	assert_int_equal(rf_config_check_superblock(&c, 0, &s, err, sizeof(err)), -EINVAL);
 	assert_string_equal(err, "c: node-id is 2, but /dev/mapper/v was formatted for nodes 1 "
@@ -655,7 +641,6 @@ static void reports_changed_keys(void **state)
 {
 	(void)state;
 	assert_string_equal(differ(GOOD, GOOD), "");
-	assert_string_equal(differ(GOOD, GOOD "[timing]\nlease = 3 s\n"), ""); /* the disk's */
 	assert_string_equal(differ(GOOD, GOOD "[log]\nlevel = debug\nfile = /x\n[hooks]\n"
 					      "timeout = 7s\npre-campaign = yes\n"),
 			    "now [hooks] timeout: 30000 ms -> 7000 ms\n"

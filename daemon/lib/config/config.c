@@ -76,6 +76,13 @@ static int report_unknown_key(struct config_parser *p, const char *name)
 								: rf_section_names[p->section];
 	const char *suggested;
 
+	if (p->section == SECTION_CLUSTER &&
+	    (!strcasecmp(name, "nodes") || !strcasecmp(name, "quorum")))
+		return parse_error(
+			p,
+			"Unknown key in [cluster]: \"%s\". The quorum disks store "
+			"this value, and `ringfence change` sets it. Remove this line.",
+			name);
 	for (size_t i = 0; i < rf_config_keys_count; i++) {
 		if (rf_config_keys[i].section != p->section &&
 		    !strcmp(rf_config_keys[i].name, name))
@@ -166,6 +173,12 @@ static int report_unknown_section(struct config_parser *p, const char *name)
 	struct suggestion n = {NULL, UINT_MAX};
 	const char *suggested;
 
+	if (!strcasecmp(name, "timing"))
+		return parse_error(
+			p,
+			"Unknown section [%s]. The quorum disks store the timings, and "
+			"`ringfence change` sets them. Remove this section.",
+			name);
 	for (int i = SECTION_CLUSTER; i < SECTION_COUNT; i++)
 		update_suggestion(&n, name, rf_section_names[i]);
 	update_suggestion(&n, name, "pool");

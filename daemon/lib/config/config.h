@@ -83,26 +83,6 @@ struct rf_config_volume {
 
 enum rf_config_watchdog { RF_WATCHDOG_OFF, RF_WATCHDOG_AUTOMATIC, RF_WATCHDOG_REQUIRED };
 
-/*
- * The parameters that are stored in the superblock of the quorum area. They are optional in the
- * configuration file. If one is set there, it must match the superblock
- * (rf_config_check_superblock()).
- */
-enum rf_config_disk_param {
-	RF_DISK_PARAM_HEARTBEAT,
-	RF_DISK_PARAM_SUSPECT,
-	RF_DISK_PARAM_LEASE,
-	RF_DISK_PARAM_GRACE,
-	RF_DISK_PARAM_HOLD,
-	RF_DISK_PARAM_ISOLATION,
-	RF_DISK_PARAM_SLOT_TIMEOUT,
-	RF_DISK_PARAM_INFLIGHT,
-	RF_DISK_PARAM_EPSILON, /* The clock drift in parts per million. */
-	RF_DISK_PARAM_NODES,
-	RF_DISK_PARAM_QUORUM, /* The quorum rule, an RF_QUORUM_* value. */
-	RF_DISK_PARAM_COUNT
-};
-
 enum { RF_AFTER_CRASH_AUTO, RF_AFTER_CRASH_YES, RF_AFTER_CRASH_NO };
 
 struct rf_config {
@@ -151,15 +131,6 @@ struct rf_config {
 	uint8_t log_level; /* The log level, an enum rf_log_level value. */
 	/* Path of the log file, or "" for standard error. */
 	char log_file[RF_CONFIG_PATH_BYTES];
-
-	struct {
-		/*
-		 * File and line that set this superblock parameter. The line is 0 if it is not
-		 * configured.
-		 */
-		struct rf_config_location location;
-		uint32_t value;
-	} disk_param[RF_DISK_PARAM_COUNT];
 
 	uint32_t files;
 	char file[RF_CONFIG_FILES_MAX][RF_CONFIG_PATH_BYTES];

@@ -10,7 +10,7 @@ const char *const rf_section_names[SECTION_COUNT] = {
 	[SECTION_AUTH] = "auth",         [SECTION_VOLUME] = "volume",
 	[SECTION_WATCHDOG] = "watchdog", [SECTION_HOOKS] = "hooks",
 	[SECTION_HEALTH] = "health",     [SECTION_LOG] = "log",
-	[SECTION_TIMING] = "timing",     [SECTION_RESTART] = "restart",
+	[SECTION_RESTART] = "restart",
 };
 
 const char *const rf_watchdog_mode_names[] = {"off", "automatic", "required", NULL};
@@ -22,13 +22,11 @@ static const char *const after_crash_choices[] = {"auto", "yes", "no", NULL};
 static const char *const gate_module_choices[] = {"auto", "ringfence", "flakey", NULL};
 static const char *const reservation_drain_choices[] = {RF_ARRAY_DRAIN_NAMES, NULL};
 static const char *const log_level_choices[] = {"error", "warning", "info", "debug", NULL};
-const char *const rf_quorum_mode_names[] = {"majority", "survivors", NULL};
 
 #define CONFIG_FIELD(field) \
 	offsetof(struct rf_config, field), sizeof(((struct rf_config *)0)->field)
 #define VOLUME_FIELD(field) \
 	offsetof(struct rf_config_volume, field), sizeof(((struct rf_config_volume *)0)->field)
-#define DISK_PARAM(which) (which), 0
 #define HOUR_MS 3600000u
 
 const struct config_key rf_config_keys[] = {
@@ -36,10 +34,6 @@ const struct config_key rf_config_keys[] = {
 	{SECTION_CLUSTER, "node-id", TYPE_NUMBER, CONFIG_FIELD(node), 1, RF_NODES_MAX, NULL,
 	 NULL},
 	{SECTION_CLUSTER, "hosts", TYPE_LIST, 0, 0, 0, 0, rf_value_add_host, NULL},
-	{SECTION_CLUSTER, "nodes", TYPE_DISK_NUMBER, DISK_PARAM(RF_DISK_PARAM_NODES), 1,
-	 RF_NODES_MAX, NULL, NULL},
-	{SECTION_CLUSTER, "quorum", TYPE_DISK_CHOICE, DISK_PARAM(RF_DISK_PARAM_QUORUM), 0, 0,
-	 NULL, rf_quorum_mode_names},
 	{SECTION_NETWORK, "multicast", TYPE_LIST, 0, 0, 0, 0, rf_value_add_group, NULL},
 	{SECTION_NETWORK, "interface", TYPE_LIST, 0, 0, 0, 0, rf_value_add_interface, NULL},
 	{SECTION_NETWORK, "peers", TYPE_LIST, 0, 0, 0, 0, rf_value_add_peer, NULL},
@@ -108,24 +102,6 @@ const struct config_key rf_config_keys[] = {
 	{SECTION_LOG, "level", TYPE_CHOICE, CONFIG_FIELD(log_level), 0, 0, NULL,
 	 log_level_choices},
 	{SECTION_LOG, "file", TYPE_PATH, CONFIG_FIELD(log_file), 0, 0, NULL, NULL},
-	{SECTION_TIMING, "heartbeat", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_HEARTBEAT), 1,
-	 HOUR_MS, NULL, NULL},
-	{SECTION_TIMING, "suspect", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_SUSPECT), 1, HOUR_MS,
-	 NULL, NULL},
-	{SECTION_TIMING, "lease", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_LEASE), 1, HOUR_MS,
-	 NULL, NULL},
-	{SECTION_TIMING, "grace", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_GRACE), 1, HOUR_MS,
-	 NULL, NULL},
-	{SECTION_TIMING, "hold", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_HOLD), 1, HOUR_MS, NULL,
-	 NULL},
-	{SECTION_TIMING, "isolation", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_ISOLATION), 1,
-	 HOUR_MS, NULL, NULL},
-	{SECTION_TIMING, "slot-timeout", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_SLOT_TIMEOUT),
-	 1, HOUR_MS, NULL, NULL},
-	{SECTION_TIMING, "in-flight", TYPE_DISK_MS, DISK_PARAM(RF_DISK_PARAM_INFLIGHT), 1,
-	 HOUR_MS, NULL, NULL},
-	{SECTION_TIMING, "drift-ppm", TYPE_DISK_NUMBER, DISK_PARAM(RF_DISK_PARAM_EPSILON), 0,
-	 1000000, NULL, NULL},
 };
 _Static_assert(sizeof(rf_config_keys) / sizeof(*rf_config_keys) <= RF_CONFIG_KEYS_MAX,
 	       "increase RF_CONFIG_KEYS_MAX");

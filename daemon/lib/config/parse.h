@@ -15,7 +15,6 @@ enum config_section {
 	SECTION_HOOKS,
 	SECTION_HEALTH,
 	SECTION_LOG,
-	SECTION_TIMING,
 	SECTION_RESTART,
 	SECTION_COUNT
 };
@@ -92,13 +91,6 @@ enum config_key_type {
 	TYPE_LIST,
 	/* The value must be one of `choices`. The field stores its index in one byte. */
 	TYPE_CHOICE,
-	TYPE_DISK_MS,
-	TYPE_DISK_NUMBER,
-	/*
-	 * A superblock parameter whose value must be one of `choices`. The field stores its
-	 * index plus 1.
-	 */
-	TYPE_DISK_CHOICE,
 	/*
 	 * A configuration setting of this type is passed on to the driver of the volume's
 	 * fence.
@@ -121,7 +113,6 @@ extern const char *const rf_section_names[SECTION_COUNT];
 extern const struct config_key rf_config_keys[];
 extern const size_t rf_config_keys_count;
 extern const char *const rf_watchdog_mode_names[];
-extern const char *const rf_quorum_mode_names[];
 
 /*
  * The following functions parse and store one value. They return 0, or record an error and

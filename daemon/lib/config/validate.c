@@ -570,75 +570,10 @@ int rf_parse_finish(struct config_parser *p)
 	return check_volumes(p);
 }
 
-/*
- * The values on the quorum disk take precedence over the configuration (tests/CASES, cases 14
- * and 15).
- */
-
-static uint32_t get_disk_param(const struct rf_super *s, enum rf_config_disk_param which)
-{
-	const struct rf_timing *t = &s->timing;
-
-	switch (which) {
-	case RF_DISK_PARAM_HEARTBEAT:
-		return t->heartbeat_ms;
-	case RF_DISK_PARAM_SUSPECT:
-		return t->suspect_ms;
-	case RF_DISK_PARAM_LEASE:
-		return t->lease_ms;
-	case RF_DISK_PARAM_GRACE:
-		return t->grace_ms;
-	case RF_DISK_PARAM_HOLD:
-		return t->hold_ms;
-	case RF_DISK_PARAM_ISOLATION:
-		return t->isolation_ms;
-	case RF_DISK_PARAM_SLOT_TIMEOUT:
-		return t->slot_timeout_ms;
-	case RF_DISK_PARAM_INFLIGHT:
-		return t->inflight_ms;
-	case RF_DISK_PARAM_EPSILON:
-		return t->epsilon_ppm;
-	case RF_DISK_PARAM_NODES:
-		return s->id.nodes;
-	default:
-		return s->quorum;
-	}
-}
-
-static void format_disk_param(char *to, size_t bytes, enum config_key_type kind, uint32_t value)
-{
-	if (kind == TYPE_DISK_CHOICE)
-		snprintf(to, bytes, "%s",
-			 value >= 1 && value <= 2 ? rf_quorum_mode_names[value - 1] : "?");
-	else
-		snprintf(to, bytes, "%u%s", value, kind == TYPE_DISK_MS ? " ms" : "");
-}
-
-static int compare_disk_param(const struct rf_config *c, const struct config_key *k,
-			      const struct rf_super *s, const char *disk, char *err,
-			      size_t err_bytes)
-{
-	struct rf_config_location at = c->disk_param[k->offset].location;
-	uint32_t configured = c->disk_param[k->offset].value;
-	uint32_t on_disk = get_disk_param(s, (enum rf_config_disk_param)k->offset);
-	char a[32], b[32];
-
-	if (!at.line || configured == on_disk)
-		return 0;
-	format_disk_param(a, sizeof(a), k->type, configured);
-	format_disk_param(b, sizeof(b), k->type, on_disk);
-	snprintf(
-		err, err_bytes,
-		"%s:%u: %s = %s does not match quorum disk %s, which has %s. Remove this line.",
-		c->file[at.file], at.line, k->name, a, disk, b);
-	return -EINVAL;
-}
-
 int rf_config_check_superblock(const struct rf_config *c, uint32_t area,
 			       const struct rf_super *s, char *err, size_t err_bytes)
 {
 	const char *disk = c->area[area].disk[0];
-	int r = 0;
 
 	if (strcmp(c->cluster, s->cluster_name))
 		return rf_errmsg(
@@ -660,10 +595,5 @@ int rf_config_check_superblock(const struct rf_config *c, uint32_t area,
 			"%s: %s: The configuration lists %u quorum disks, but the area has "
 			"%u. Correct the key \"area\".",
 			c->file[0], disk, c->area[area].disks, s->disk_count);
-	for (size_t i = 0; i < rf_config_keys_count && !r; i++)
-		if (rf_config_keys[i].type == TYPE_DISK_MS ||
-		    rf_config_keys[i].type == TYPE_DISK_NUMBER ||
-		    rf_config_keys[i].type == TYPE_DISK_CHOICE)
-			r = compare_disk_param(c, &rf_config_keys[i], s, disk, err, err_bytes);
-	return r;
+	return 0;
 }

@@ -398,29 +398,6 @@ int rf_value_add_device(struct config_parser *p, const char *key, const char *it
 	return set_path(p, key, item, to);
 }
 
-static int set_disk_param(struct config_parser *p, const struct config_key *k,
-			  const char *value)
-{
-	uint32_t n = 0;
-	int r;
-
-	if (k->type == TYPE_DISK_MS)
-		r = set_duration(p, k->name, value, k->min, k->max, &n);
-	else if (k->type == TYPE_DISK_NUMBER)
-		r = set_number(p, k->name, value, k->min, k->max, &n);
-	else
-		r = set_choice(p, k->name, value, k->choices, &n);
-	/*
-	 * `n` is the zero-based position of the configured word in the list of allowed words.
-	 * The superblock stores it as an RF_QUORUM_* value, and those values start at 1.
-	 */
-	if (k->type == TYPE_DISK_CHOICE)
-		n++;
-	p->config->disk_param[k->offset].value = n;
-	p->config->disk_param[k->offset].location = p->location;
-	return r;
-}
-
 static int set_fence_setting(struct config_parser *p, const struct config_key *k,
 			     const char *value)
 {
@@ -453,7 +430,7 @@ int rf_value_set(struct config_parser *p, const struct config_key *k, const char
 	char *to = (k->section == SECTION_VOLUME ? (char *)p->volume : (char *)p->config) +
 		   k->offset;
 	uint32_t n = 0;
-	int r;
+	int r = -EINVAL;
 
 	switch (k->type) {
 	case TYPE_TEXT:
@@ -475,8 +452,6 @@ int rf_value_set(struct config_parser *p, const struct config_key *k, const char
 	case TYPE_CHOICE:
 		r = set_choice(p, k->name, value, k->choices, &n);
 		break;
-	default:
-		return set_disk_param(p, k, value);
 	}
 	if (!r)
 		store_integer(to, k->bytes, n);

@@ -37,7 +37,7 @@ def keys() -> Facts:
 def defaults() -> Facts:
     for section, name, value in re.findall(r"^(\[\w+).*?\] (\S+) = (.*)", programs.check_config("").stdout, re.M):
         key = f"{section}] {name}"
-        if key not in NO_FIXED_DEFAULT and value not in ("none", "as on the disk"):
+        if key not in NO_FIXED_DEFAULT and value != "none":
             value = re.sub(r":\d+$", "", value)  # The multicast port has its own key.
             yield names(written().get(key, ""), normal(f"default {value}")), f"{PAGE}: {key} lacks its default {value}"
 
