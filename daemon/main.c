@@ -188,20 +188,14 @@ static void print_config_key(void *arg, const struct rf_config_key_change *key)
 	printf("%s = %s\n", key->key, key->to);
 }
 
-/*
- * Implements --check-config and returns the exit code. The check also fails for an ambiguous
- * line, about which a normal start only warns.
- */
+/* Implements --check-config and returns the exit code. */
 static int run_config_check(struct daemon *d, const struct options *o)
 {
 	if (rf_storage_contradicts_config(d))
 		return RF_EXIT_CONFIG;
 	rf_config_show(&d->config, print_config_key, NULL);
-	printf("%s: %s\n", o->config,
-	       d->config.has_ambiguous_value ? "not good: A line is ambiguous and may not have "
-					       "the intended effect. See the warning above."
-					     : "good");
-	return d->config.has_ambiguous_value ? RF_EXIT_NO : RF_EXIT_YES;
+	printf("%s: good\n", o->config);
+	return RF_EXIT_YES;
 }
 
 static void on_control_or_hooks_ready(struct rf_op *op, int res, bool more)

@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Runs `ringfenced --check-config` on valid files, invalid files, and a file with an
-# ambiguous line. Checks the exit status and the output.
+# Runs `ringfenced --check-config` on valid and invalid files. Checks the exit status and the output.
 . "$(dirname "$0")/../lib/lab.sh"
 
 disks_begin
@@ -22,8 +21,10 @@ checked 0 "[health]" 'command = "test -e /a ; test -e /b"'
 expect_output "^\[health\] command = .*test -e /a ; test -e /b"
 checked 78 "[health]" "command = test -e /a ; test -e /b"
 expect_output "conf:10: command: The text after the semicolon"
-checked 1 "[hooks]" "timeout = 30.000 ms"
-expect_output "conf: not good"
+checked 78 "[hooks]" "timeout = 30.000 ms"
+expect_output "conf:10: Invalid timeout"
+checked 78 "[network]" "peers = 192.0.2.1 ; 192.0.2.2"
+expect_output "conf:10: peers: .* after the semicolon"
 checked 78 "[health]" "interval = sometimes"
 expect_output "conf:10: Invalid interval"
 

@@ -11,7 +11,7 @@
 
 #include "daemon/lib/config/config.h"
 
-enum outcome { ACCEPTED, AMBIGUOUS, REJECTED };
+enum outcome { ACCEPTED, REJECTED };
 
 static const struct value_case {
 	const char *section, *key, *value;
@@ -21,7 +21,7 @@ static const struct value_case {
 	const char *expected;
 } cases[] = {
 #define PEERS "network", "peers"
-	{PEERS, "10.0.0.1 ; 10.0.0.2 ; two hosts", ACCEPTED, "10.0.0.1:7411 10.0.0.2:7411"},
+	{PEERS, "10.0.0.1 ; 10.0.0.2 ; two hosts", REJECTED, "semicolon"},
 	{PEERS, "10.0.0.1;10.0.0.2:9", ACCEPTED, "10.0.0.1:7411 10.0.0.2:9"},
 	{PEERS, "10.0.0.1 ; db1", ACCEPTED, "10.0.0.1:7411"},
 	{PEERS, "10.0.0.1 ; was 10.0.0.9", ACCEPTED, "10.0.0.1:7411"},
@@ -31,7 +31,7 @@ static const struct value_case {
 	{PEERS, "db1, 2b.example.org.:9", ACCEPTED, "db1:7411 2b.example.org.:9"},
 	{PEERS, "fe80::1%late0 [fe80::2%7]:9", ACCEPTED, "[fe80::1%late0]:7411 [fe80::2%7]:9"},
 	{PEERS, "db1 ; db2", REJECTED, "a host or a comment"},
-	{PEERS, "10.0.0.1 ; 10.0.0.020", REJECTED, "leading zero"},
+	{PEERS, "10.0.0.1 ; 10.0.0.020", REJECTED, "semicolon"},
 	{PEERS, "10.0.0.010", REJECTED, "leading zero"},
 	{PEERS, "10.1.2", REJECTED, "four decimal"},
 	{PEERS, "10.0.0.1 7411", REJECTED, "four decimal"},
@@ -44,14 +44,14 @@ static const struct value_case {
 	{PEERS, "fe80::1%eth0:7411", REJECTED, "The zone"},
 	{PEERS, "[]", REJECTED, "Write an address"},
 	{PEERS, "0.0.0.0", REJECTED, "one host"},
-	{PEERS, "2001:db8::7:7411", AMBIGUOUS, "not a port"},
+	{PEERS, "2001:db8::7:7411", ACCEPTED, "[2001:db8::7:7411]:7411"},
 	{"network", "multicast", "239.1", REJECTED, "four decimal"},
 	{"network", "multicast", "group", REJECTED, "multicast address"},
-	{"network", "multicast", "239.0.0.1 ; ff05::1", AMBIGUOUS, "semicolon"},
+	{"network", "multicast", "239.0.0.1 ; ff05::1", REJECTED, "semicolon"},
 	{"network", "interface", "eth0;eth1", ACCEPTED, "eth0 eth1"},
 	{"network", "interface", "eth0 ; the 10G link", ACCEPTED, "eth0"},
-	{"network", "interface", "eth0 ; eth1", AMBIGUOUS, "semicolon"},
-	{"network", "interface", "10.0.0.1", AMBIGUOUS, "is an address"},
+	{"network", "interface", "eth0 ; eth1", REJECTED, "semicolon"},
+	{"network", "interface", "10.0.0.1", REJECTED, "is an address"},
 	{"network", "port", "010", ACCEPTED, "10"},
 	{"network", "port", "7,411", REJECTED, "without separators"},
 	{"network", "port", "-1", REJECTED, "must be a number"},
@@ -70,8 +70,8 @@ static const struct value_case {
 	{"hooks", "timeout", "1,5 s", REJECTED, "decimal point"},
 	{"hooks", "timeout", "1 min 30 s", REJECTED, "one unit"},
 	{"hooks", "timeout", "4294967396 ms", REJECTED, "must be from"},
-	{"hooks", "timeout", "30.000 ms", AMBIGUOUS, "read as 30 ms"},
-	{"restart", "within", "0.0001 s", AMBIGUOUS, "read as 0 ms"},
+	{"hooks", "timeout", "30.000 ms", REJECTED, "read as 30 ms"},
+	{"restart", "within", "0.0001 s", REJECTED, "read as 0 ms"},
 };
 
 static char message[512], entries[512];
@@ -111,7 +111,7 @@ static void reads_or_reports_each_value(void **state)
 		*entries = 0;
 		if (!rf_config_parse(&c, "c", text, strlen(text), keep_first_warning, NULL,
 				     message, sizeof(message))) {
-			outcome = c.has_ambiguous_value ? AMBIGUOUS : ACCEPTED;
+			outcome = ACCEPTED;
 			rf_config_show(&c, collect_entries, key);
 		}
 		if (outcome != t->outcome ||

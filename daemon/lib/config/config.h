@@ -100,11 +100,6 @@ struct rf_config {
 	 * Path of the file with the cluster's secret keys. The path is never an empty string.
 	 */
 	char key_file[RF_CONFIG_PATH_BYTES];
-	/*
-	 * True if a line probably does not do what its author meant. The daemon starts, as
-	 * earlier releases did, but `ringfenced --check-config` fails.
-	 */
-	bool has_ambiguous_value;
 
 	uint32_t areas, volumes;
 	struct rf_config_area area[RF_AREAS_MAX];

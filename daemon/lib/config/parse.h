@@ -63,9 +63,6 @@ void rf_parse_warn(struct config_parser *p, struct rf_config_location at, const 
 		   ...) __attribute__((format(printf, 3, 4)));
 #define parse_error_at(p, ...) rf_parse_error(p, __VA_ARGS__)
 #define parse_error(p, ...) rf_parse_error(p, (p)->location, __VA_ARGS__)
-/* Warns about the current line and makes `ringfenced --check-config` fail. */
-#define parse_ambiguous(p, ...) \
-	((p)->config->has_ambiguous_value = true, rf_parse_warn(p, (p)->location, __VA_ARGS__))
 
 /* Returns the reason why the text cannot be read line by line, or NULL if it can. */
 const char *rf_normalize_check_encoding(const char *text, size_t len);

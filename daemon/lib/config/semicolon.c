@@ -13,7 +13,6 @@
 #include "parse.h"
 
 #define LIST_ADVICE "Separate entries with commas, or begin the comment with #."
-#define UNUSED_ENTRY "%s: \"%s\" after the semicolon is a comment and is not used. " LIST_ADVICE
 
 /* Returns true for a numeric address, even if it is a mistyped IPv4 address. */
 static bool is_numeric_address(const char *word)
@@ -77,35 +76,18 @@ static int reject_possible_host(struct config_parser *p, const char *key, const 
 		key, comment);
 }
 
-/* Adds the addresses after a semicolon to `peers`, because a surplus peer does no harm. */
-static int continue_peer_list(struct config_parser *p, const struct config_key *k)
+static int check_peer_comment(struct config_parser *p, const char *comment)
 {
 	const struct rf_net_config *net = &p->config->net;
-	const char *rest = p->semicolon_comment;
-	char entries[RF_CONFIG_VALUE_BYTES];
 
-	while (begins_with_entries(rest, is_numeric_address)) {
-		size_t length = strcspn(rest, ";#");
-		int rc;
-
-		snprintf(entries, sizeof(entries), "%.*s", (int)length, rest);
-		rf_parse_warn(
-			p, p->location,
-			"peers: \"%s\" after the semicolon is used as a peer. " LIST_ADVICE,
-			entries);
-		rc = rf_value_set(p, k, entries);
-		if (rc)
-			return rc;
-		rest += length + strspn(rest + length, "; \t");
-	}
 	if (net->peer[net->peers - 1].sa.sa_family == AF_UNSPEC)
-		return reject_possible_host(p, k->name, rest);
+		return reject_possible_host(p, "peers", comment);
 	/* A name after a numeric address is usually the label of that address. */
-	if (begins_with_single_word(rest))
+	if (begins_with_single_word(comment))
 		rf_parse_warn(p, p->location,
 			      "peers: \"%s\" after the semicolon is a comment, not a "
 			      "peer. " LIST_ADVICE,
-			      rest);
+			      comment);
 	return 0;
 }
 
@@ -114,28 +96,23 @@ int rf_parse_semicolon_comment(struct config_parser *p, const struct config_key 
 	static const struct {
 		const char *key;
 		bool (*is_entry)(const char *word);
-		bool protects_data; /* A lost entry would leave data without its fence or
-				       quorum. */
 	} lists[] = {
-		{"multicast", is_numeric_address, false},
-		{"interface", resembles_interface, false},
-		{"area", is_absolute_path, true},
-		{"device", is_absolute_path, true},
-		{"fence", is_fence_name, true},
+		{"peers", is_numeric_address},      {"multicast", is_numeric_address},
+		{"interface", resembles_interface}, {"area", is_absolute_path},
+		{"device", is_absolute_path},       {"fence", is_fence_name},
 	};
 	const char *comment = p->semicolon_comment;
 
+	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+		if (!strcmp(k->name, lists[i].key) &&
+		    begins_with_entries(comment, lists[i].is_entry))
+			return parse_error(p,
+					   "%s: \"%s\" after the semicolon is a comment and is "
+					   "not used. " LIST_ADVICE,
+					   k->name, comment);
 	if (k->parse_item == rf_value_add_peer)
-		return continue_peer_list(p, k);
+		return check_peer_comment(p, comment);
 	if (k->parse_item == rf_value_add_host)
 		return reject_possible_host(p, k->name, comment);
-	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++) {
-		if (strcmp(k->name, lists[i].key) ||
-		    !begins_with_entries(comment, lists[i].is_entry))
-			continue;
-		if (lists[i].protects_data)
-			return parse_error(p, UNUSED_ENTRY, k->name, comment);
-		parse_ambiguous(p, UNUSED_ENTRY, k->name, comment);
-	}
 	return 0;
 }

@@ -126,10 +126,11 @@ static int set_duration(struct config_parser *p, const char *key, const char *va
 		/* The author of 30.000 ms probably means 30 seconds. */
 		if ((units[i].ms == 1 && point && strspn(point + 1, "0123456789") == 3) ||
 		    (n > 0 && !*to_ms))
-			parse_ambiguous(p,
-					"%s: \"%s\" is read as %u ms. Write whole milliseconds "
-					"without a thousands separator.",
-					key, value, *to_ms);
+			return parse_error(
+				p,
+				"Invalid %s \"%s\". The value would be read as %u ms. Write "
+				"whole milliseconds without a thousands separator.",
+				key, value, *to_ms);
 		return 0;
 	}
 	return parse_error(p, "Invalid %s \"%s\". %s", key, value, explain_invalid_unit(end));
@@ -276,11 +277,12 @@ static void check_ipv6_peer(struct config_parser *p, const char *item, const str
 			      "peers: The link-local address %s has no zone, so the kernel can "
 			      "choose the wrong interface. Add one, as in fe80::7%%eth0.",
 			      item);
+	/* This is no error, because `ringfence init` writes addresses without brackets. */
 	if (*item != '[' && strtoul(strrchr(item, ':') + 1, NULL, 10) == p->config->net.port)
-		parse_ambiguous(p,
-				"peers: The last number of %s is part of the address, not a "
-				"port. Write [ADDRESS]:PORT or [ADDRESS].",
-				item);
+		rf_parse_warn(p, p->location,
+			      "peers: The last number of %s is part of the address, not a "
+			      "port. Write [ADDRESS]:PORT or [ADDRESS].",
+			      item);
 }
 
 int rf_value_add_peer(struct config_parser *p, const char *key, const char *item)
@@ -317,7 +319,7 @@ int rf_value_add_interface(struct config_parser *p, const char *key, const char 
 	union rf_net_addr a;
 
 	if (!rf_address_parse(item, &a, name) && a.sa.sa_family != AF_UNSPEC)
-		parse_ambiguous(
+		return parse_error(
 			p,
 			"%s: %s is an address. Write the name of the interface, such as eth0.",
 			key, item);
