@@ -126,7 +126,12 @@ static bool wait_for_nbd_completion(struct rf_link *l, const struct nbd_completi
 	return true;
 }
 
-static enum rf_link_result negotiate_export(struct rf_link *l, const char *name, bool go)
+/*
+ * Use NBD_OPT_INFO, for which nbdkit opens the export as for NBD_OPT_GO
+ * (finish_newstyle_options() in server/protocol-handshake-newstyle.c). This avoids the request
+ * threads that nbdkit starts for each connection, 16 by default.
+ */
+enum rf_link_result rf_link_probe_export(struct rf_link *l, const char *name)
 {
 	/*
 	 * The completion record is static, because libnbd may still run the callback after this
@@ -139,8 +144,7 @@ static enum rf_link_result negotiate_export(struct rf_link *l, const char *name,
 	memset(&o, 0, sizeof(o));
 	/* Ask for the NBD export description, in which the server sends its status text. */
 	nbd_set_full_info(l->nbd, true);
-	if (nbd_set_export_name(l->nbd, name) ||
-	    (go ? nbd_aio_opt_go : nbd_aio_opt_info)(l->nbd, cb)) {
+	if (nbd_set_export_name(l->nbd, name) || nbd_aio_opt_info(l->nbd, cb)) {
 		rf_link_store_nbd_error(l);
 		rf_link_close(l);
 		return RF_LINK_UNREACHABLE;
@@ -149,7 +153,7 @@ static enum rf_link_result negotiate_export(struct rf_link *l, const char *name,
 		rf_link_close(l);
 		return RF_LINK_NO_REPLY;
 	}
-	if (!o.error && (go ? nbd_aio_is_ready(l->nbd) : nbd_get_size(l->nbd) >= 0))
+	if (!o.error && nbd_get_size(l->nbd) >= 0)
 		return RF_LINK_OK;
 	if (nbd_aio_is_negotiating(l->nbd)) {
 		set_link_error(l, EACCES, "The NBD server rejected the export");
@@ -165,56 +169,18 @@ static enum rf_link_result negotiate_export(struct rf_link *l, const char *name,
 	return RF_LINK_NO_REPLY;
 }
 
-/*
- * Use NBD_OPT_INFO, for which nbdkit opens the export as for NBD_OPT_GO
- * (finish_newstyle_options() in server/protocol-handshake-newstyle.c). This avoids the request
- * threads that nbdkit starts for each connection, 16 by default.
- */
-enum rf_link_result rf_link_probe_export(struct rf_link *l, const char *name)
+enum rf_link_result rf_link_read_description(struct rf_link *l, const char *name, char *text,
+					     size_t bytes)
 {
-	return negotiate_export(l, name, false);
-}
-
-static enum rf_link_result read_export(struct rf_link *l, void *buf, uint32_t bytes)
-{
-	static struct nbd_completion o;
-	nbd_completion_callback cb = {.callback = on_nbd_completion, .user_data = &o};
-
-	memset(&o, 0, sizeof(o));
-	if (nbd_aio_pread(l->nbd, buf, bytes, 0, cb, 0) < 0) {
-		rf_link_store_nbd_error(l);
-		rf_link_close(l);
-		return RF_LINK_NO_REPLY;
-	}
-	if (wait_for_nbd_completion(l, &o) && !o.error)
-		return RF_LINK_OK;
-	if (o.done)
-		set_link_error(l, o.error, "Failed to read from the NBD server");
-	rf_link_close(l);
-	return RF_LINK_NO_REPLY;
-}
-
-/*
- * Read the NBD server's status report, which the server offers as the export `name`. Use the
- * export's NBD description string if that contains the report. Otherwise read the export's
- * data, because the nbdkit plugin of the first release of 0.1.0 provides the report only there.
- */
-enum rf_link_result rf_link_read_text(struct rf_link *l, const char *name, char *text,
-				      uint32_t bytes)
-{
-	enum rf_link_result rc;
+	enum rf_link_result rc = rf_link_probe_export(l, name);
 	char *description;
 
-	rc = rf_link_probe_export(l, name);
 	if (rc != RF_LINK_OK)
 		return rc;
 	description = nbd_get_export_description(l->nbd);
-	if (description && !strncmp(description, "stat=", strlen("stat=")))
-		snprintf(text, bytes + 1, "%s", description);
-	else if ((rc = negotiate_export(l, name, true)) == RF_LINK_OK)
-		rc = read_export(l, text, bytes);
+	snprintf(text, bytes, "%s", description ? description : "");
 	free(description);
-	return rc;
+	return RF_LINK_OK;
 }
 
 uint64_t rf_link_server_identity(const struct rf_link *l)

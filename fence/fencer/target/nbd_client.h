@@ -46,12 +46,9 @@ enum rf_link_result rf_link_connect(struct rf_link *l, const char *uri);
  * can still request another export.
  */
 enum rf_link_result rf_link_probe_export(struct rf_link *l, const char *name);
-/*
- * Read up to `bytes` of text from the status export `name`. The buffer `text` needs one extra
- * byte and must outlive the connection.
- */
-enum rf_link_result rf_link_read_text(struct rf_link *l, const char *name, char *text,
-				      uint32_t bytes);
+/* Probe the export `name`, and store its NBD description in `text`, or "" if it has none. */
+enum rf_link_result rf_link_read_description(struct rf_link *l, const char *name, char *text,
+					     size_t bytes);
 /*
  * Return true if the server has not closed an unused connection that is in the negotiation
  * phase.

@@ -103,10 +103,9 @@ static bool parse_stat_report(struct stat_report *r, char *text)
 	char *line, *save = NULL;
 
 	memset(r, 0, sizeof(*r));
-	r->devices = 1; /* An older server does not report the number of devices. */
 	for (line = strtok_r(text, "\n", &save); line; line = strtok_r(NULL, "\n", &save))
 		parse_stat_line(r, line);
-	return *r->state;
+	return *r->state && r->devices;
 }
 
 /*
@@ -137,18 +136,16 @@ static enum rf_link_result read_stat_export(struct target *t, struct rf_link *l,
 	struct rf_conn c =
 		rf_target_make_conn(t, RF_CONN_STAT, subject ? subject->incarnation : 0,
 				    subject ? subject->epoch : 0);
-	/*
-	 * The buffer is static, because a late reply must not write to a released stack frame.
-	 */
-	static char text[STAT_BYTES + 1];
+	char text[STAT_BYTES + 1];
 	char name[RF_CONN_NAME_BYTES];
 	enum rf_link_result rc;
 
 	rf_target_make_export_name(t, &c, name);
-	rc = rf_link_read_text(l, name, text, STAT_BYTES);
+	rc = rf_link_read_description(l, name, text, sizeof(text));
 	if (rc == RF_LINK_OK && !parse_stat_report(r, text)) {
 		snprintf(l->text, sizeof(l->text),
-			 "The NBD server sent an invalid status report");
+			 "The NBD server sent no valid status report. Upgrade ringfence on the "
+			 "server");
 		l->error = EPROTO;
 		rc = RF_LINK_NO_REPLY;
 	}

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "fencer_harness.h"
 #include "fixture.h"
@@ -62,6 +63,29 @@ static void test_server_of_other_area(void **state)
 	f = spawn_fencer(argv, &r);
 	r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
 	assert_non_null(strstr(r.text, "rejects this node"));
+	stop_fencer(&f);
+}
+
+/* The null plugin accepts every export, and sends no description of the status export. */
+static void test_server_without_status(void **state)
+{
+	struct rf_fence_reply r;
+	struct fencer f;
+
+	(void)state;
+	lab.pid = fork();
+	assert_true(lab.pid >= 0);
+	if (!lab.pid) {
+		execlp("nbdkit", "nbdkit", "--exit-with-parent", "-U", lab.sock, "null", "4096",
+		       NULL);
+		_exit(127);
+	}
+	LAB_WAIT(access(lab.sock, F_OK) == 0);
+	f = start_target(&lab, 1, "5000");
+	do
+		r = wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_FAILED);
+	while (!strstr(r.text, "Upgrade ringfence on the server"));
+	assert_int_equal(r.can, 0);
 	stop_fencer(&f);
 }
 
@@ -144,11 +168,9 @@ static void test_switch_at_new_server_fails(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		T(test_server_unavailable),
-		T(test_server_of_other_area),
-		T(test_identity_is_durable_and_unique),
-		T(test_new_server_is_reported),
-		T(test_switch_at_new_server_fails),
+		T(test_server_unavailable),     T(test_server_of_other_area),
+		T(test_server_without_status),  T(test_identity_is_durable_and_unique),
+		T(test_new_server_is_reported), T(test_switch_at_new_server_fails),
 	};
 
 	if (!lab_can_run())
