@@ -38,27 +38,23 @@ static void only_absent_regions_may_differ(void **state)
 	}
 }
 
-static void order_of_regions_may_differ(void **state)
+static void order_of_regions_must_match(void **state)
 {
 	static const char loaded[] = HEAD "1:2 8 1:3 8 - 0";
 
 	(void)state;
 	for (unsigned is_open = 0; is_open <= 1; is_open++) {
-		assert_true(rf_gate_table_is_reusable(loaded, HEAD "- 0 1:2 8 1:3 8", is_open));
-		assert_int_equal(
-			rf_gate_table_is_reusable(loaded, HEAD "1:1 8 1:2 8 1:3 8", is_open),
-			is_open);
 		assert_false(
-			rf_gate_table_is_reusable(loaded, HEAD "1:2 8 1:4 8 - 0", is_open));
+			rf_gate_table_is_reusable(loaded, HEAD "- 0 1:2 8 1:3 8", is_open));
 		assert_false(
-			rf_gate_table_is_reusable(loaded, HEAD "- 0 1:2 8 1:3 16", is_open));
+			rf_gate_table_is_reusable(loaded, HEAD "1:3 8 1:2 8 - 0", is_open));
 	}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {cmocka_unit_test(only_absent_regions_may_differ),
-					   cmocka_unit_test(order_of_regions_may_differ)};
+					   cmocka_unit_test(order_of_regions_must_match)};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -221,7 +221,7 @@ static bool next_table_token(const char **at, const char **token, size_t *bytes)
 	return *bytes;
 }
 
-static bool matches_by_position(const char *loaded, const char *current, bool is_open)
+bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open)
 {
 	const char *u = "", *v = "";
 	size_t m, n;
@@ -247,83 +247,4 @@ static bool matches_by_position(const char *loaded, const char *current, bool is
 		}
 	}
 	return true;
-}
-
-/*
- * Holds the arguments of a dm-ringfence table, split into parts. Each entry of `region` is the
- * text "DEVICE OFFSET", which locates the volume's election records on one quorum disk.
- */
-struct table_parts {
-	/* The length of the dm table's argument text up to the list of quorum disks. */
-	size_t head_bytes;
-	unsigned regions;
-	struct {
-		const char *text;
-		size_t bytes;
-	} region[RF_DISKS_MAX];
-	const char *features;
-};
-
-/* Split a gate's table line into its parts. Return false if the line is incomplete. */
-static bool split_table_line(const char *line, struct table_parts *p)
-{
-	const char *at = line, *token = "";
-	unsigned long count;
-	size_t bytes;
-
-	for (unsigned i = 0; i < RF_GATE_FIXED_WORDS; i++)
-		if (!next_table_token(&at, &token, &bytes))
-			return false;
-	p->head_bytes = (size_t)(at - line);
-	count = strtoul(token, NULL, 10);
-	if (count > RF_DISKS_MAX)
-		return false;
-	for (p->regions = 0; count; count--) {
-		const char *device;
-
-		if (!next_table_token(&at, &device, &bytes) ||
-		    !next_table_token(&at, &token, &bytes))
-			return false;
-		if (*device == *RF_GATE_ABSENT)
-			continue;
-		p->region[p->regions].text = device;
-		p->region[p->regions++].bytes = (size_t)(at - device);
-	}
-	p->features = at;
-	return true;
-}
-
-static bool has_all_regions(const struct table_parts *p, const struct table_parts *subset)
-{
-	for (unsigned i = 0; i < subset->regions; i++) {
-		bool found = false;
-
-		for (unsigned k = 0; k < p->regions && !found; k++)
-			found = p->region[k].bytes == subset->region[i].bytes &&
-				!memcmp(p->region[k].text, subset->region[i].text,
-					p->region[k].bytes);
-		if (!found)
-			return false;
-	}
-	return true;
-}
-
-/*
- * Compare the dm table in the kernel (`loaded`) with a newly built table (`current`). All
- * arguments except the quorum disks must be equal. The disks must match in one of two ways:
- * - As sets, ignoring their order, because an earlier release may have loaded them in a
- *   different order.
- * - By position, skipping absent disks. This accepts the case that one disk has come back while
- *   another has gone missing.
- */
-bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open)
-{
-	struct table_parts was, now;
-
-	if (!split_table_line(loaded, &was) || !split_table_line(current, &now) ||
-	    was.head_bytes != now.head_bytes || memcmp(loaded, current, was.head_bytes) ||
-	    strcmp(was.features, now.features))
-		return false;
-	return has_all_regions(&was, &now) || (is_open && has_all_regions(&now, &was)) ||
-	       matches_by_position(loaded, current, is_open);
 }

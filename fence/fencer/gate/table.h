@@ -47,9 +47,9 @@ int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *area, char
 
 /*
  * Return true if a dm-ringfence device that has never allowed writes can keep its table
- * `loaded` instead of getting the newly built table `current`. The two tables may differ in the
- * order of the quorum disks and in which disks are missing. If a missing disk has come back,
- * the old table is kept only if a program has the device open (`is_open`).
+ * `loaded` instead of getting the newly built table `current`. The two tables may differ only
+ * in which quorum disks are missing. If a missing disk has come back, the old table is kept
+ * only if a program has the device open (`is_open`).
  */
 bool rf_gate_table_is_reusable(const char *loaded, const char *current, bool is_open);
 
