@@ -663,8 +663,6 @@ struct rf_core_peer {
 	uint64_t net_ns, disk_ns;
 	/* The node has stopped sending heartbeats without leaving cleanly. */
 	bool lost;
-	/* The node's slot showed that its daemon accepts status reports (RF_WIRE_REPORT). */
-	bool accepts_reports;
 	/*
 	 * The incarnation whose heartbeat the disks have contradicted (rule NOT_SHARED), or 0.
 	 */

@@ -85,7 +85,6 @@ struct peer {
 	 * (RF_CHANGE_COPIED).
 	 */
 	bool copied;
-	bool accepts_reports; /* The peer's slot has the flag RF_CHANGE_REPORTS. */
 };
 
 void rf_peers_init(struct rf_core *c, struct peer *peers);

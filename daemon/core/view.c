@@ -149,7 +149,6 @@ void rf_core_peer(const struct rf_core *c, uint32_t node, struct rf_core_peer *o
 		.seq = me ? c->slot.seq : p->seq,
 		.net_ns = me ? c->now : p->heard_ns,
 		.disk_ns = me ? c->now : p->progress_ns,
-		.accepts_reports = me || p->accepts_reports,
 		.unshared_incarnation =
 			c->sharing.node[node].rounds ? c->sharing.node[node].incarnation : 0,
 		.gate_open = me ? s->gate_open : p->gate_open,

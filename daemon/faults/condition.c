@@ -63,12 +63,19 @@ void rf_condition_decode(struct rf_condition *out, const struct rf_wire_conditio
 							 in->paths[use].has_one_path_map, 0};
 }
 
+size_t rf_report_details_bytes(uint32_t count)
+{
+	return offsetof(struct rf_wire_report_details, volume) +
+	       count * sizeof(struct rf_wire_services);
+}
+
 bool rf_report_is_valid(const void *message, size_t len, uint32_t volumes)
 {
 	const struct rf_wire_report *r = message;
 	const size_t header = offsetof(struct rf_wire_report, volume);
 
 	return len >= header && r->count <= RF_WIRE_REPORT_VOLUMES &&
-	       len >= header + r->count * sizeof(r->volume[0]) &&
+	       len >= header + r->count * sizeof(r->volume[0]) +
+			       rf_report_details_bytes(r->count) &&
 	       (uint32_t)rf_get16(r->first) + r->count <= volumes;
 }

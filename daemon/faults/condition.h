@@ -28,5 +28,7 @@ void rf_condition_decode(struct rf_condition *out, const struct rf_wire_conditio
 			 const struct rf_wire_services *services);
 /* Return true if a message is a complete status report for an area with `volumes` volumes. */
 bool rf_report_is_valid(const void *message, size_t len, uint32_t volumes);
+/* Return the length of the details that follow `count` conditions in a report. */
+size_t rf_report_details_bytes(uint32_t count);
 
 #endif

@@ -33,7 +33,6 @@ static struct {
 		struct stored_report *report; /* One element for each node and volume. */
 		char interface[RF_NODES_MAX + 1][16]; /* The index is the node ID. */
 		uint64_t compared_ns; /* Time of the last comparison; 0 = one is due. */
-		bool has_received;    /* A peer has sent a report, so it also accepts them. */
 		bool has_new_peer;    /* A peer has started and needs this node's report. */
 	} area[RF_AREAS_MAX];
 } reports;
@@ -59,39 +58,12 @@ static bool is_report_time_current(const struct area_state *p, uint64_t at_ns)
 	return at_ns && rf_loop_clock_ns() - at_ns < REPEATS_UNTIL_STALE * get_repeat_ns(p);
 }
 
-/*
- * Return true if a peer accepts reports and no running peer would reject them. Every datagram
- * reaches all nodes, and earlier versions count a report as a malformed datagram.
- */
-static bool may_send_reports(const struct area_state *p)
-{
-	bool has_receiver = reports.area[p->index].has_received;
-	struct rf_core_peer peer;
-
-	for (uint32_t node = 1; node <= p->area.super.id.nodes; node++) {
-		if (node == p->daemon->config.node)
-			continue;
-		rf_core_peer(rf_node_core(p->node), node, &peer);
-		if (peer.accepts_reports)
-			has_receiver = true;
-		else if (peer.state == RF_SLOT_JOINED && is_report_time_current(p, peer.net_ns))
-			return false;
-	}
-	return has_receiver;
-}
-
 static uint32_t get_host_sum(const struct area_state *p, uint32_t node)
 {
 	struct rf_core_peer peer;
 
 	rf_core_peer(rf_node_core(p->node), node, &peer);
 	return rf_crc32c(peer.host, strlen(peer.host));
-}
-
-static size_t get_details_bytes(uint32_t count)
-{
-	return offsetof(struct rf_wire_report_details, volume) +
-	       count * sizeof(struct rf_wire_services);
 }
 
 /* Send the report for the volumes from number `first` on, if it has changed or is due. */
@@ -130,8 +102,8 @@ static void send_report_if_due(struct area_state *p, uint32_t first, uint64_t no
 		sent[i].incarnation = p->incarnation;
 	}
 	reports.area[p->index].compared_ns = 0;
-	memcpy(mempcpy(message, &r, bytes), &details, get_details_bytes(r.count));
-	reports.send(p, message, bytes + get_details_bytes(r.count));
+	memcpy(mempcpy(message, &r, bytes), &details, rf_report_details_bytes(r.count));
+	reports.send(p, message, bytes + rf_report_details_bytes(r.count));
 }
 
 static void compare_reports(struct area_state *p, uint32_t number)
@@ -156,12 +128,10 @@ static void on_report_timer(struct rf_timer *t, uint64_t now_ns)
 
 		if (p->halted || p->resuming)
 			continue;
-		if (may_send_reports(p)) {
-			for (uint32_t first = 0; first < rf_reports_count(p);
-			     first += RF_WIRE_REPORT_VOLUMES)
-				send_report_if_due(p, first, now_ns);
-			a->has_new_peer = false;
-		}
+		for (uint32_t first = 0; first < rf_reports_count(p);
+		     first += RF_WIRE_REPORT_VOLUMES)
+			send_report_if_due(p, first, now_ns);
+		a->has_new_peer = false;
 		/*
 		 * Without a change, the comparison only has to notice that a report is stale.
 		 */
@@ -203,18 +173,14 @@ bool rf_reports_receive(struct area_state *p, const struct rf_datagram_info *fro
 	const struct rf_wire_report *r = (const void *)message;
 	struct area_reports *a = &reports.area[p->index];
 	struct rf_wire_report_details details = {0};
-	const uint8_t *end;
 
 	if (!rf_report_is_valid(message, from->len, rf_reports_count(p)))
 		return false;
 	if (from->from == p->daemon->config.node)
 		return true;
-	end = (const uint8_t *)(r->volume + r->count);
-	if (end + get_details_bytes(r->count) <= message + from->len)
-		memcpy(&details, end, get_details_bytes(r->count));
+	memcpy(&details, r->volume + r->count, rf_report_details_bytes(r->count));
 	details.interface[sizeof(details.interface) - 1] = 0;
 	strcpy(a->interface[from->from], rf_utf8_make_printable(details.interface));
-	a->has_received = true;
 	for (uint32_t i = 0; i < r->count; i++) {
 		struct stored_report *old =
 			find_stored_report(p, from->from, rf_get16(r->first) + i);

@@ -328,8 +328,8 @@ struct rf_disk_slot {
  */
 #define RF_CHANGE_SETTLED 0x4u
 /*
- * The node's daemon accepts status reports (RF_WIRE_REPORT in wire.h). This flag is unrelated
- * to migration. It is stored in the field `change`, whose unknown bits all versions ignore.
+ * Every daemon sets this flag, because 0.4.0 sends status reports (RF_WIRE_REPORT in wire.h)
+ * only while all running nodes have it. It is unrelated to migration.
  */
 #define RF_CHANGE_REPORTS 0x8u
 

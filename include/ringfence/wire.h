@@ -191,8 +191,7 @@ struct rf_wire_lock_query {
 /*
  * A status report describes the sender's condition for `count` consecutive volumes. It serves
  * only status and metrics, so it is not one of the protocol's messages (enum rf_wire_kind).
- * Nodes send reports only while all running nodes have the slot flag RF_CHANGE_REPORTS. A
- * receiver ignores unknown flags and any bytes after the last volume.
+ * A receiver ignores unknown flags and any bytes after the details.
  */
 #define RF_WIRE_REPORT 0x80u
 #define RF_WIRE_REPORT_VOLUMES 24u
@@ -246,7 +245,7 @@ struct rf_wire_services {
 
 /*
  * These details follow the last condition of a report, with one element of `volume` for each
- * condition. Release 0.2.0 neither sends nor reads them.
+ * condition.
  */
 struct rf_wire_report_details {
 	char interface[16]; /* The interface of the sender's services or heartbeats, or "". */

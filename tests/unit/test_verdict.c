@@ -253,7 +253,7 @@ static void malformed_reports_are_harmless(void **state)
 
 	(void)state;
 	for (size_t len = 0; len <= sizeof(r); len++)
-		assert_int_equal(rf_report_is_valid(&r, len, 2), len >= 88);
+		assert_int_equal(rf_report_is_valid(&r, len, 2), len >= 116);
 	assert_false(rf_report_is_valid(&r, sizeof(r), 1));
 	memset(&r, 0xff, sizeof(r));
 	r.count = 1;
