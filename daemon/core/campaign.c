@@ -293,8 +293,7 @@ void rf_campaign_check_handover(struct rf_core *c, struct volume *v)
 
 /*
  * Notify the target of a handover that it may start claiming the next epoch. The notification
- * is a vote with election round 0. No real election uses round 0, so earlier software versions
- * ignore it.
+ * is a vote with election round 0. No real election uses round 0.
  */
 void rf_campaign_nominate(struct rf_core *c, struct volume *v)
 {

@@ -14,7 +14,7 @@
 /*
  * Intervals, in heartbeats, at which a follower rereads the leader's fence details from the
  * quorum disks while they are incomplete. The longer interval applies if the leader publishes
- * neither its NBD server nor its devices, as earlier software versions do. It also applies to
+ * neither its NBD server nor its devices, as with a gate alone. It also applies to
  * a leader with reservations, whose device list can change at any time.
  */
 #define RECHECK_BEATS 8u

@@ -95,7 +95,7 @@ enum rf_obstacle rf_core_obstacle(const struct rf_core *c, uint32_t volume, uint
 	if (!is_running(c, &peer))
 		return RF_OBSTACLE_SILENT;
 	o = rf_readiness_get(c, v, node);
-	/* Such a node runs release 0.1.0, lacks the volume, or is still starting its fencer. */
+	/* Such a node lacks the volume or is still starting its fencer. */
 	if (!o && !v->readiness.reported[node] &&
 	    !rf_fence_has(rf_fence_kinds_get(peer.fenced, volume), RF_CAP_DECLARED))
 		return RF_OBSTACLE_UNDECLARED;

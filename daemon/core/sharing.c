@@ -184,8 +184,9 @@ bool rf_sharing_is_undecided(const struct rf_core *c)
 }
 
 /*
- * A host of an older release reports no rank. Nodes that outnumber such hosts continue, so that
- * one stray clone does not disable their failover.
+ * A host reports no rank if it does not see the contradiction itself, for example because only
+ * its writes miss the shared disks. Nodes that outnumber such hosts continue, so that one
+ * faulty host does not disable their failover.
  */
 bool rf_sharing_blocks_grants(const struct rf_core *c)
 {

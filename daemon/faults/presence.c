@@ -5,21 +5,17 @@
 #include "daemon/lib/format/codec_bytes.h"
 #include "daemon/lib/format/timing.h"
 #include "daemon/lib/format/utf8.h"
-#include "daemon/lib/log/log.h"
 #include "disk_faults.h"
 #include "presence.h"
 #include "ringfence/claim.h"
 
 #define FIXED_BYTES offsetof(struct rf_wire_presence, name_sum)
-/* A host that ignores this many heartbeats of this node runs an older release. */
-#define UNANSWERED_LIMIT 50u
 
 static struct area_presence {
 	__le64 echo[RF_WIRE_PRESENCE_ECHOES]; /* The clocks that the next message returns. */
 	uint32_t echoes;
 	uint64_t sent_ns;
 } areas[RF_AREAS_MAX];
-static uint64_t unanswered;
 
 static __le32 get_name_sum(const struct daemon *d, uint32_t volume)
 {
@@ -134,29 +130,6 @@ static void receive_presence(struct area_state *p, const struct rf_datagram_info
 		answer_clock(p, m->clock_ns, send);
 }
 
-/*
- * Log once that the hosts of another area do not answer. Only this node's own heartbeats count,
- * because a joining or paused node receives many heartbeats without sending one.
- */
-static void warn_if_unanswered(const struct area_state *p, uint32_t node)
-{
-	static uint64_t counted_seq;
-	struct rf_core_self self;
-
-	rf_core_self(rf_node_core(p->node), &self);
-	if (self.durable == counted_seq)
-		return;
-	counted_seq = self.durable;
-	if (++unanswered == UNANSWERED_LIMIT)
-		rf_log(RF_LOG_WARNING,
-		       "area-unknown node=%u msg=\"A host with this cluster key uses "
-		       "another quorum area, and does not report its volumes. It probably runs "
-		       "an older release. If it serves a volume or pool of this host, both "
-		       "hosts can write. Compare the UUIDs of the areas with "
-		       "`ringfence probe` on all hosts.\"",
-		       node);
-}
-
 /* Pass the last heartbeat of a host to all areas, because that host may be a rival of any. */
 static void report_departure(struct daemon *d, const struct rf_datagram_info *from)
 {
@@ -179,8 +152,7 @@ bool rf_presence_on_message(struct daemon *d, const struct rf_datagram_info *fro
 	if (from->len >= sizeof(*heartbeat) && message[0] == RF_WIRE_HEARTBEAT) {
 		/*
 		 * The slot of a restarted peer contradicts the last heartbeat of its previous
-		 * incarnation. Do not answer the new one, because earlier releases count a
-		 * presence message as malformed.
+		 * incarnation. The new incarnation shares the disks and needs no answer.
 		 */
 		for (uint32_t i = 0; i < d->areas; i++)
 			if (is_foreign ||
@@ -188,8 +160,6 @@ bool rf_presence_on_message(struct daemon *d, const struct rf_datagram_info *fro
 			     get_unshared_incarnation(d->area_state[i], from->from) ==
 				     from->incarnation))
 				answer_clock(d->area_state[i], heartbeat->clock_ns, send);
-		if (is_foreign)
-			warn_if_unanswered(d->area_state[0], from->from);
 		/* The exit message of a crash has an empty bitmap too (rule LEAVE_NOTICE). */
 		if (from->from - 1u < RF_NODES_MAX &&
 		    !rf_bit_get(heartbeat->hears, from->from - 1) &&
@@ -200,8 +170,6 @@ bool rf_presence_on_message(struct daemon *d, const struct rf_datagram_info *fro
 	    m->count > RF_WIRE_PRESENCE_NAMES ||
 	    from->len < FIXED_BYTES + m->count * sizeof(__le32))
 		return false;
-	if (is_foreign)
-		unanswered = 0;
 	for (uint32_t i = 0; i < d->areas; i++)
 		receive_presence(d->area_state[i], from, m, send);
 	return true;

@@ -64,7 +64,7 @@ static bool has_series_ended(const struct volume_state *m)
 	rf_core_volume(rf_node_core(m->area_state->node), m->number, &v);
 	if (v.fenced_below >= f->epoch)
 		return true;
-	/* A leader of an earlier release does not declare that it has opened its fence. */
+	/* A leader with only a gate does not declare that it has opened its fence. */
 	return rf_loop_clock_ns() - f->last_ns > get_wait_limit_ns(m->area_state) &&
 	       (!f->is_reported || (v.has_leader && v.epoch > f->epoch));
 }

@@ -29,7 +29,7 @@ enum rf_state_dir_file {
 
 /*
  * This value in the `error` field of a `.served` file means that the epoch may have unsynced
- * writes. Earlier ringfence versions do not use the field and always write 0.
+ * writes. After a clean shutdown, the field is 0.
  */
 #define RF_SERVED_UNSYNCED (-1)
 

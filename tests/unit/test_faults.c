@@ -361,7 +361,7 @@ static void takeover_fault_stays_until_another_node_succeeds(void **state)
 	core_volume = (struct rf_core_volume){.epoch = 6};
 	clock_ns += 3600000 * RF_MS_NS;
 	assert_true(rf_is_takeover_failing(&volumes[1]));
-	core_volume.has_leader = true; /* An earlier release declares no opened epoch. */
+	core_volume.has_leader = true; /* A leader with a gate declares no opened epoch. */
 	assert_false(rf_is_takeover_failing(&volumes[1]));
 }
 
