@@ -98,15 +98,10 @@ void rf_fencer_poll_on_reply(struct daemon *d, uint32_t volume, const struct rf_
 	if (r->result != RF_FENCE_OK)
 		return;
 	rf_hook_dispatch_gate_refused(d, volume, r->refused);
-	/*
-	 * Compare the fence's epoch with the daemon's only if the fencer reports one.
-	 * Fencers of earlier ringfence versions, which also cannot flush, report no
-	 * epoch.
-	 */
 	if (rf_is_pool(m->area_state)) {
 		rf_fence_mismatch_check_keys(m, r->present);
 		check_leftover_keys(m, r);
-	} else if (rf_fencer_can_flush(m->fencer)) {
+	} else {
 		rf_fence_mismatch_check_view(m, r->epoch);
 	}
 }

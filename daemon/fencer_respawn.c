@@ -96,8 +96,7 @@ static void reset_cache_state(struct daemon *d, uint32_t volume)
 {
 	struct volume_state *m = &d->volume_state[volume];
 
-	m->has_cache = !m->own_lease && rf_fencer_has_cache(&d->config.volume[volume]) &&
-		       rf_fencer_can_flush(m->fencer);
+	m->has_cache = !m->own_lease && rf_fencer_has_cache(&d->config.volume[volume]);
 	rf_unsafe_set(m, RF_UNSAFE_CACHE, "");
 }
 

@@ -67,7 +67,7 @@ struct rf_core_checkpoint {
 	 * for this node's slot record, and the second is for all other records.
 	 */
 	uint8_t slot_in_flight, other_in_flight;
-	/* The disks that RF_LOCK_WRITE_IN_FLIGHT refers to; 0 = all disks (release 0.2.0). */
+	/* The disks that RF_LOCK_WRITE_IN_FLIGHT refers to. */
 	uint8_t locks_in_flight;
 	bool is_kept; /* See rf_core_config.is_kept. */
 	/* Sequence number of the slot that is durable on each disk. */

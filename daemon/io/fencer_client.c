@@ -20,12 +20,11 @@
 #define PENDING_REQUESTS_MAX 16u
 #define STOP_TIMEOUT_MS 4000
 /*
- * This flag records that the fencer supports RF_FENCE_FLUSH, in the state that is saved for a
- * daemon restart. The layout of that state cannot change, so the flag reuses the field
- * `refused` of the saved HELLO message, which is otherwise unused.
+ * The saved HELLO message has this value in its unused field `refused`. A daemon takes a fencer
+ * without it for one that lacks RF_FENCE_FLUSH.
  */
 #define CHECKPOINT_CAN_FLUSH 1u
-/* The field `epoch` of that message identifies the fencer's version. 0.3.0 leaves it at 0. */
+/* The field `epoch` of that message identifies the fencer's version. */
 #define CHECKPOINT_VERSION rf_crc32c(RF_VERSION, strlen(RF_VERSION))
 
 struct pending_request {
@@ -45,8 +44,6 @@ struct rf_fencer {
 	pid_t pid; /* Process ID if the fencer is a child of the daemon, otherwise 0. */
 	int pidfd; /* A pidfd for a fencer process that is not a child of this daemon, or -1. */
 	int fd;
-	/* True if the fencer belongs to an earlier ringfence version without RF_FENCE_FLUSH. */
-	bool lacks_flush;
 	bool is_outdated; /* The fencer belongs to another ringfence version. */
 	/* The fencer's entry in the restart checkpoint, or NULL. */
 	struct rf_fencer_checkpoint *checkpoint;
@@ -99,7 +96,6 @@ int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *che
 				.fd = checkpoint->fd,
 				.pidfd = checkpoint->pidfd,
 				.checkpoint = checkpoint,
-				.lacks_flush = !rf_fencer_checkpoint_can_flush(checkpoint),
 				.is_outdated = checkpoint->hello.epoch != CHECKPOINT_VERSION,
 				/*
 				 * Use the clock as the first request ID, so that it exceeds
@@ -110,14 +106,9 @@ int rf_fencer_resume(struct rf_fencer **fencer, struct rf_fencer_checkpoint *che
 	return 0;
 }
 
-bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoint)
+bool rf_fencer_can_resume(const struct rf_fencer_checkpoint *checkpoint)
 {
-	return checkpoint->hello.refused == CHECKPOINT_CAN_FLUSH;
-}
-
-bool rf_fencer_can_flush(const struct rf_fencer *f)
-{
-	return !f->lacks_flush;
+	return !checkpoint->hello.magic || checkpoint->hello.refused == CHECKPOINT_CAN_FLUSH;
 }
 
 bool rf_fencer_is_outdated(const struct rf_fencer *f)
@@ -218,7 +209,7 @@ static void handle_fencer_reply(struct rf_fencer *f, struct rf_fence_reply *r)
 	 */
 	rf_utf8_make_printable(r->text);
 	if (r->verb == 0 && r->id == RF_FENCE_HELLO_ID) {
-		r->refused = f->lacks_flush ? 0 : CHECKPOINT_CAN_FLUSH;
+		r->refused = CHECKPOINT_CAN_FLUSH;
 		r->epoch = f->is_outdated ? 0 : CHECKPOINT_VERSION;
 		if (f->checkpoint)
 			f->checkpoint->hello = *r;
@@ -311,7 +302,7 @@ void rf_fencer_adopt(struct rf_fencer *f, int fd, int pidfd)
 		close(f->pidfd);
 	f->pidfd = pidfd;
 	f->fd = fd;
-	f->lacks_flush = f->is_outdated = false;
+	f->is_outdated = false;
 	fcntl(fd, F_SETFL, O_NONBLOCK);
 	rf_fencer_set_checkpoint(f, f->checkpoint);
 	rf_loop_poll(f->loop, &f->op, fd);

@@ -62,13 +62,8 @@ struct rf_fencer_checkpoint {
 	struct rf_fence_reply hello;
 };
 
-/*
- * The next two functions return true if the fencer process can flush the page cache
- * (RF_FENCE_FLUSH). A fencer that still runs an earlier ringfence version after an upgrade
- * cannot.
- */
-bool rf_fencer_can_flush(const struct rf_fencer *fencer);
-bool rf_fencer_checkpoint_can_flush(const struct rf_fencer_checkpoint *checkpoint);
+/* Returns false if the saved fencer process is too old for this daemon to take it over. */
+bool rf_fencer_can_resume(const struct rf_fencer_checkpoint *checkpoint);
 /* Returns true if a daemon of another ringfence version has started the fencer process. */
 bool rf_fencer_is_outdated(const struct rf_fencer *fencer);
 /*

@@ -40,8 +40,7 @@ struct rf_saved_volume {
 	/* The leader that was last reported to hooks, or 0 for none. */
 	uint32_t leader;
 	bool enforced; /* True if the volume needs a fencer process to block its writes. */
-	/* These fields of struct volume_state are 0 if version 0.3.0 or earlier has saved them.
-	 */
+	/* Copies of the fields of struct volume_state. */
 	uint8_t is_service_down; /* Is 2 if a move has stopped the services. */
 	uint8_t is_service_starting, takeover_failure;
 	uint64_t sequence; /* Sequence number of the volume's last hook event. */

@@ -274,6 +274,25 @@ static bool match_volumes(struct restore_context *a, const struct rf_daemon_chec
 }
 
 /*
+ * Returns true if the saved state has a part that this daemon would misread: a fencer that
+ * cannot flush the page cache, or lock writes in flight without their disks.
+ */
+static bool is_too_old(const struct restore_context *a)
+{
+	for (uint32_t i = 0; !a->is_from_file && i < a->old->volumes; i++)
+		if (rf_checkpoint_leadership(a->old, i)->open &&
+		    !rf_fencer_can_resume(&a->old->volume[i].fencer))
+			return true;
+	for (uint32_t i = 0; i < a->old->areas; i++) {
+		const struct rf_core_checkpoint *core = rf_checkpoint_current_core(a->old, i);
+
+		if (core->other_in_flight & RF_LOCK_WRITE_IN_FLIGHT && !core->locks_in_flight)
+			return true;
+	}
+	return false;
+}
+
+/*
  * Selects which quorum areas and volumes to take over from the previous daemon's saved state.
  * Returns NULL on success, or the reason why none of the state can be used.
  *
@@ -293,6 +312,8 @@ static const char *select_restorable_state(struct restore_context *a, uint32_t v
 		       "state";
 	if (!read_checkpoint(a, file))
 		return "the saved state is unreadable or invalid";
+	if (is_too_old(a))
+		return "that daemon or one of its fencers is older than version 0.3.0";
 	if (a->old->node != r->checkpoint->node)
 		return "the node-id has changed";
 	match_areas(a, r->checkpoint);

@@ -97,8 +97,7 @@ static bool flush_volume_cache(struct teardown *w, uint32_t i, uint32_t ms)
 	uint64_t until_ns = rf_boot_ns() + ms * RF_MS_NS;
 	struct rf_fence_reply r;
 
-	if (!rf_fencer_has_cache(&w->daemon->config.volume[i]) ||
-	    !rf_fencer_checkpoint_can_flush(f))
+	if (!rf_fencer_has_cache(&w->daemon->config.volume[i]))
 		return true;
 	if (f->fd < 0 || rf_packet_try_send(f->fd, &q, sizeof(q)) != 0)
 		return false;

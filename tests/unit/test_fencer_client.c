@@ -181,9 +181,9 @@ static bool is_outdated_after_restart(struct rf_fencer_checkpoint *checkpoint)
 	struct rf_fencer *resumed;
 	bool is_outdated;
 
+	assert_true(rf_fencer_can_resume(checkpoint));
 	assert_int_equal(rf_fencer_resume(&resumed, checkpoint, 5, &(struct rf_fencer_ops){0}),
 			 0);
-	assert_true(rf_fencer_can_flush(resumed));
 	is_outdated = rf_fencer_is_outdated(resumed);
 	free(resumed);
 	return is_outdated;
@@ -199,8 +199,10 @@ static void only_another_version_is_outdated(void **state)
 	rf_fencer_set_checkpoint(h.fencer, &checkpoint);
 	assert_true(io_run(h.loop, said_hello, &h, LIMIT_NS));
 	assert_false(is_outdated_after_restart(&checkpoint));
-	checkpoint.hello.epoch = 0; /* 0.3.0 has saved the message. */
+	checkpoint.hello.epoch = 0; /* 0.4.0 has inherited the fencer. */
 	assert_true(is_outdated_after_restart(&checkpoint));
+	checkpoint.hello.refused = 0; /* The fencer cannot flush. */
+	assert_false(rf_fencer_can_resume(&checkpoint));
 	stop(&h);
 }
 
