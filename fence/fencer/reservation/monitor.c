@@ -65,8 +65,9 @@ void rf_pr_release(struct rf_pr *p, uint64_t epoch, struct rf_pr_result *a)
  */
 static bool is_held_by_other(const struct rf_pr *p, uint64_t own_key)
 {
-	return !p->state.is_reserved || !rf_pr_key_same(p->state.holder, own_key) ||
-	       rf_pr_get_newest_epoch(p, own_key) > rf_pr_key_epoch(own_key);
+	if (!p->state.is_reserved || !rf_pr_key_same(p->state.holder, own_key))
+		return true;
+	return rf_pr_get_newest_epoch(p, own_key) > rf_pr_key_epoch(own_key);
 }
 
 static bool report_lost_reservation(struct rf_pr *p, struct rf_pr_result *a)
@@ -112,7 +113,8 @@ static bool register_missing_paths(struct rf_pr *p, uint64_t own_key)
 		if (is_due[i])
 			rf_pr_submit_register(p, i, own_key);
 	for (unsigned i = 0; i < p->path_count; i++)
-		filled |= is_due[i] && rf_pr_register(p, i, own_key);
+		if (is_due[i] && rf_pr_register(p, i, own_key))
+			filled = true;
 	p->unregistered_paths = p->path_count - rf_pr_count_paths(p, own_key);
 	return filled;
 }

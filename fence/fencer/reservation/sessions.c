@@ -138,6 +138,24 @@ static bool is_still_registered(const struct rf_pr *p)
 }
 
 /*
+ * Replace the test key of a path with the key of this host. Return false if a command has
+ * failed, or if the replacement may have undone a preempt (rule PR_POOL_UNDONE).
+ */
+static bool replace_test_key(struct rf_pr *p, unsigned path)
+{
+	const uint32_t expected_generation = p->state.generation + 1;
+	bool has_other_change, is_only_registration;
+
+	if (!rf_pr_set_path_key(p, path, p->held_key))
+		return false;
+	if (!rf_pr_read_state(p))
+		return false;
+	has_other_change = p->state.generation != expected_generation;
+	is_only_registration = rf_pr_count_key(p, p->held_key) == 1;
+	return !RF_RULE(PR_POOL_UNDONE, has_other_change && is_only_registration);
+}
+
+/*
  * Give a held path the key of this host again (rule PR_RESTORE).
  *
  * REGISTER cannot depend on other keys, and this host may be fenced at any moment. The path
@@ -154,16 +172,14 @@ static void register_held_path(struct rf_pr *p, unsigned path)
 {
 	uint64_t test_key =
 		rf_pr_key_for_test((uint64_t)p->node << 24 | (p->held_key & 0xffff) << 8);
-	uint32_t expected_generation;
 
 	if (RF_RULE(PR_RESTORE, !rf_pr_set_path_key(p, path, test_key) ||
 					!rf_pr_read_state(p) || !is_still_registered(p)))
 		return;
-	expected_generation = p->state.generation + 1;
-	if (!rf_pr_set_path_key(p, path, p->held_key) || !rf_pr_read_state(p) ||
-	    RF_RULE(PR_POOL_UNDONE, p->state.generation != expected_generation &&
-					    rf_pr_count_key(p, p->held_key) == 1))
-		p->path[path].needs_renewal |= !rf_pr_set_path_key(p, path, 0);
+	if (replace_test_key(p, path))
+		return;
+	if (!rf_pr_set_path_key(p, path, 0))
+		p->path[path].needs_renewal = true;
 }
 
 static bool has_test_key(const struct rf_pr *p)
