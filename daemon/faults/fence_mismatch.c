@@ -128,7 +128,9 @@ void rf_fence_mismatch_check_view(struct volume_state *m, uint64_t visible)
 		return;
 	if (visible >= v.epoch || view->epoch != v.epoch)
 		*view = (struct reservation_view){
-			v.epoch, visible >= v.epoch ? MISSES_AFTER_LOSS_MAX : MISSES_MAX};
+			.epoch = v.epoch,
+			.misses_left = visible >= v.epoch ? MISSES_AFTER_LOSS_MAX : MISSES_MAX,
+		};
 	if (visible < v.epoch && --view->misses_left > 0)
 		return;
 	m->fence.id.server = visible < v.epoch ? RF_SERVER_SEPARATE : 0;
