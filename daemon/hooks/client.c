@@ -76,11 +76,8 @@ struct rf_hooks {
 	uint32_t pending;
 	struct rf_hooks_setup setup;
 	struct unanswered *unanswered; /* The unanswered requests, oldest first. */
-	/*
-	 * The number of used and of allocated entries in `unanswered`. If `capacity` is 0, a
-	 * hook runner that dies is not restarted.
-	 */
-	uint32_t count, capacity;
+	uint32_t count, capacity;      /* The used and the allocated entries of `unanswered`. */
+	bool may_restart;              /* A hook runner that dies is restarted. */
 	/* Time at which the hook runner process was last restarted, or 0 if it never was. */
 	uint64_t restarted_ns;
 	/* ID of a hook runner process that has died but has not been reaped yet, or 0. */
@@ -191,6 +188,7 @@ int rf_hooks_enable_restart(struct rf_hooks *h, uint32_t volumes)
 	if (!h->unanswered)
 		return -ENOMEM;
 	h->capacity = capacity;
+	h->may_restart = true;
 	return 0;
 }
 
@@ -244,7 +242,8 @@ void rf_hooks_redirect(struct rf_hooks *h, const struct rf_hooks_ops *ops)
 {
 	h->ops = *ops;
 	h->on_monitor = NULL;
-	h->capacity = h->count = 0;
+	h->may_restart = false;
+	h->count = 0;
 }
 
 void rf_hooks_subscribe_monitor(struct rf_hooks *h, rf_monitor_fn *on_report)
@@ -268,7 +267,7 @@ static void remember_request(struct rf_hooks *h, const struct hook_request *q)
 		h->unanswered[i].is_cancelled |=
 			h->unanswered[i].request.verb == HOOK_RUN &&
 			h->unanswered[i].request.call.volume == q->call.volume;
-	if (!q->call.is_notification && h->count < h->capacity)
+	if (!q->call.is_notification && h->may_restart && h->count < h->capacity)
 		h->unanswered[h->count++] = (struct unanswered){.request = *q, .attempts = 1};
 }
 
@@ -305,7 +304,7 @@ int rf_hooks_fd(const struct rf_hooks *h)
  */
 static int check_sent(const struct rf_hooks *h, int rc)
 {
-	return h->capacity && (rc == -EPIPE || rc == -ECONNRESET) ? 0 : rc;
+	return h->may_restart && (rc == -EPIPE || rc == -ECONNRESET) ? 0 : rc;
 }
 
 static int send_to_runner(struct rf_hooks *h, const void *packet, size_t bytes)
@@ -535,7 +534,7 @@ void rf_hooks_dispatch(struct rf_hooks *h)
 
 	if (h->died) {
 		(void)!read(h->fd, &(uint64_t){0}, sizeof(uint64_t));
-		if (h->capacity)
+		if (h->may_restart)
 			restart_runner(h);
 		return;
 	}
@@ -550,7 +549,7 @@ void rf_hooks_dispatch(struct rf_hooks *h)
 			handle_runner_reply(h, &r);
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
-	if (h->capacity && restart_runner(h))
+	if (h->may_restart && restart_runner(h))
 		return;
 	h->died = true;
 	replace_dead_socket(h);
