@@ -86,7 +86,8 @@ static int identify_array(struct path_walk *walk, const struct rf_block *disk)
 	if (!array->is_nvme)
 		read_identification(disk, "device/vendor", walk->vendor);
 	read_identification(disk, "device/model", product);
-	if (!*strcpy(walk->revision, array->revision))
+	strcpy(walk->revision, array->revision);
+	if (!*walk->revision)
 		read_identification(disk, array->is_nvme ? "device/firmware_rev" : "device/rev",
 				    walk->revision);
 	if (!rf_block_read(disk, "device/wwid", array->wwid, sizeof(array->wwid)))
