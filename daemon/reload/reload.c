@@ -13,6 +13,7 @@
 #include "daemon/hooks/dispatch.h"
 #include "daemon/io/helper_client.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/lib/sys/text.h"
 #include "daemon/node/daemon.h"
 #include "daemon/restart/checkpoint.h"
 #include "daemon/storage/scrub.h"
@@ -149,19 +150,12 @@ static void send_key_change(void *arg, const struct rf_config_key_change *c)
 	send_partial_reply(h, RELOAD_CHANGE);
 }
 
-/*
- * Formats the ID of the key that encrypts datagrams, and the IDs of all accepted keys. The
- * format is a released value in the JSON output of `ringfence reload`, and must not change.
- */
-static void format_key_ids(char text[256], const struct rf_keys *keys)
+/* Formats the IDs of all accepted keys. The first of them encrypts the datagrams. */
+static void format_key_ids(char *text, size_t bytes, const struct rf_keys *keys)
 {
-	char ids[192] = "";
-	int n = 0;
-
-	for (unsigned i = 0; i < keys->count && n >= 0 && n < (int)sizeof(ids); i++)
-		n += snprintf(ids + n, sizeof(ids) - (size_t)n, "%s%u", i ? ", " : "",
-			      keys->key[i].id);
-	snprintf(text, 256, "%u seals, accepted %s", keys->key[0].id, ids);
+	*text = 0;
+	for (unsigned i = 0; i < keys->count; i++)
+		rf_append(text, bytes, "%s%u", i ? ", " : "", keys->key[i].id);
 }
 
 static void send_auth_key_change(struct reload_helper *h, const struct rf_keys *keys)
@@ -173,9 +167,9 @@ static void send_auth_key_change(struct reload_helper *h, const struct rf_keys *
 	    !memcmp(keys->key, running->key, keys->count * sizeof(keys->key[0])))
 		return;
 	r->applied = true;
-	snprintf(r->key, sizeof(r->key), "[auth] keys in the file");
-	format_key_ids(r->from, running);
-	format_key_ids(r->to, keys);
+	snprintf(r->key, sizeof(r->key), "[auth] key-ids");
+	format_key_ids(r->from, sizeof(r->from), running);
+	format_key_ids(r->to, sizeof(r->to), keys);
 	send_partial_reply(h, RELOAD_CHANGE);
 }
 

@@ -138,13 +138,13 @@ must 5 "the signal reloads" said2 'reload: \[volume vol0\] priority = 0, was 100
 cat "$LAB/key.new" >>"$LAB/key"
 expect_exit 0 tool 1 reload
 expect_exit 0 tool 2 reload
-shown '[auth] keys in the file' | grep -q 'accept key IDs 0, 9' || lab_fail "keys: $(cat "$LAB/out")"
+shown '[auth] key-ids' | grep -Eq ' 0 +0, 9 +yes' || lab_fail "keys: $(cat "$LAB/out")"
 cat "$LAB/key.new" >"$LAB/key"
 expect_exit 0 tool 1 --json reload
-json_true 'any(.changes[]; .key == "[auth] keys in the file" and .from == "0 seals, accepted 0, 9" and
-	.to == "9 seals, accepted 9")' <"$LAB/out" || lab_fail "released values: $(cat "$LAB/out")"
+json_true 'any(.changes[]; .key == "[auth] key-ids" and .from == "0, 9" and .to == "9")' <"$LAB/out" ||
+	lab_fail "key IDs: $(cat "$LAB/out")"
 expect_exit 0 tool 2 reload
-says 'encrypt with key 9'
+shown '[auth] key-ids' | grep -Eq ' 0, 9 +9 +yes' || lab_fail "keys: $(cat "$LAB/out")"
 seals() {
 	tool 1 --json metrics 2>/dev/null | grep -c seal
 }

@@ -32,19 +32,6 @@ struct reload_result {
 	unsigned restart_count;
 };
 
-/* Adds the daemon's list of key IDs to a table row, reworded for the user. */
-static void add_key_ids(struct json_object *o, const char *column, const char *value)
-{
-	static const char separator[] = " seals, accepted ";
-	const char *at = strstr(value, separator);
-
-	if (at)
-		out_format(o, column, "datagrams: encrypt with key %.*s, accept key IDs %s",
-			   (int)(at - value), value, at + strlen(separator));
-	else
-		out_text(o, column, value);
-}
-
 static void on_config_change_row(void *arg, const union rf_ctl_packet *p)
 {
 	struct reload_result *t = arg;
@@ -53,15 +40,9 @@ static void on_config_change_row(void *arg, const union rf_ctl_packet *p)
 	if (p->h.kind != RF_CTL_ROW_CHANGE)
 		return;
 	o = out_row(t->changes);
-	if (!tool.json && !strcmp(p->change.key, "[auth] keys in the file")) {
-		out_format(o, "key", "%s (cluster encryption keys)", p->change.key);
-		add_key_ids(o, "from", p->change.from);
-		add_key_ids(o, "to", p->change.to);
-	} else {
-		out_text(o, "key", p->change.key);
-		out_text(o, "from", p->change.from);
-		out_text(o, "to", p->change.to);
-	}
+	out_text(o, "key", p->change.key);
+	out_text(o, "from", p->change.from);
+	out_text(o, "to", p->change.to);
 	out_bool(o, "applied", p->change.applied);
 	out_note_change(p->change.applied);
 	t->restart_count += !p->change.applied;
