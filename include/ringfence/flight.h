@@ -103,10 +103,7 @@ struct rf_flight {
 	__u64 ms;
 	struct rf_flight_part part[RF_FLIGHT_CAUSES];
 	/* Name of the first device with an unbounded in-flight time; empty if there is none. */
-	union {
-		char unbounded_device[RF_FLIGHT_NAME_BYTES];
-		char untold[RF_FLIGHT_NAME_BYTES]; /* The released name. */
-	};
+	char unbounded_device[RF_FLIGHT_NAME_BYTES];
 	enum rf_flight_unbounded unbounded;
 	/*
 	 * Name of the driver, device-mapper target or cgroup file that can delay a write
@@ -155,7 +152,6 @@ void rf_flight_time(__u64 ms, char *text, size_t bytes);
 /* Write a description of the timeout `cause` to `text`. */
 void rf_flight_describe_cause(const struct rf_flight *f, enum rf_flight_cause cause, char *text,
 			      size_t bytes);
-#define rf_flight_say rf_flight_describe_cause /* The released name. */
 /*
  * Formats advice on how an administrator can shorten the I/O timeout that `cause` selects. The
  * advice contains the command to run and is stored in `text`.
