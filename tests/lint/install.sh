@@ -17,7 +17,7 @@ tools/packaging/set-version --check
 "${MAKE:-make}" --no-print-directory install DESTDIR="$inst" PREFIX=/usr PLUGINDIR=$plugins
 
 expected() {
-	for f in include/ringfence/*.h; do echo "644 usr/$f"; done
+	echo "644 usr/include/ringfence/ringfence.h"
 	for f in man/*.[1-8].md man/dev/*.[1-8].md ringfence-{planning,tasks,health,watchdog}.7 \
 		$("$inst/usr/bin/ringfence" --help --verbose | sed -n 's/^  \([a-z][a-z-]*\) .*/ringfence-\1.8/p'); do
 		f=${f%.md}
