@@ -11,7 +11,7 @@ plugins=/usr/lib/test-nbdkit
 version=$(sed -n 's/^VERSION := //p' Makefile)
 tools/packaging/set-version --check
 # `make -n` must not run any test script. A script that ran would create the directory RF_BUILD.
-"${MAKE:-make}" -n check-fast RF_BUILD="$inst" >/dev/null
+"${MAKE:-make}" -n check RF_BUILD="$inst" >/dev/null
 [ ! -e "$inst" ] || { echo "make -n has run something" && exit 1; }
 ! grep -r --include=Makefile --include='*.mk' '+@MAKE=' Makefile tests tools || { echo "use rf_with_make" && exit 1; }
 "${MAKE:-make}" --no-print-directory install DESTDIR="$inst" PREFIX=/usr PLUGINDIR=$plugins
