@@ -18,9 +18,12 @@
 
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/nofile_limit.h"
+#include "daemon/lib/sys/process.h"
 #include "runner.h"
 
 #define LINES_PER_SECOND 200
+
+_Static_assert(RF_HOOKS_SOCKET_FD == RF_CHILD_FD, "rf_runner_fork() keeps the socket open.");
 
 struct rf_runner rf_runner;
 
@@ -37,16 +40,10 @@ bool rf_runner_reply(const struct hook_reply *r)
 
 pid_t rf_runner_fork(const char *name)
 {
-	const pid_t runner = getpid(), pid = fork();
-
-	if (pid)
-		return pid;
-	prctl(PR_SET_NAME, name);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
-	if (getppid() != runner)
-		_exit(0);
-	return 0;
+	return rf_fork(&(struct rf_child){.name = name,
+					  .death_signal = SIGKILL,
+					  .fds = RF_STREAMS_AND(RF_INHERIT),
+					  .closes_other_fds = true});
 }
 
 /*
@@ -369,7 +366,7 @@ int rf_job_start(struct hook_job *j, const struct rf_hooks_call *call)
 			 (int)(j - rf_runner.job));
 		rf_tree_create(&j->tree, name);
 		fflush(NULL);
-		pid = fork();
+		pid = rf_fork(NULL);
 		if (pid == 0)
 			run_job_child(j, &e, runner);
 		err = errno;
@@ -401,7 +398,7 @@ static void rf_job_hear_keeper(struct hook_job *j)
 	if (j->status_fd < 0 || read(j->status_fd, &status, sizeof(status)) != sizeof(status))
 		return;
 	j->exited = true;
-	j->status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	j->status = rf_exit_code(status);
 }
 
 bool rf_job_report(struct hook_job *j, int32_t status)

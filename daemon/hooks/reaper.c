@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "protocol.h"
+#include "daemon/lib/sys/process.h"
 #include "daemon/lib/sys/process_tree.h"
 
 #define KILL_RETRY_NS 20000000
@@ -61,7 +62,7 @@ void rf_hooks_reaper_main(pid_t runner, struct rf_tree *tree, void (*event)(void
 	if (getppid() != runner)
 		_exit(1); /* Detect a hook runner (the parent) that died before PR_SET_PDEATHSIG
 			     took effect. */
-	pid = rf_tree_fork(tree);
+	pid = rf_fork(&(struct rf_child){.cgroup = tree->cgroup});
 	if (pid == 0) {
 		sigprocmask(SIG_SETMASK, &before, NULL);
 		event(arg);

@@ -8,7 +8,6 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +18,7 @@
 
 #include "daemon/lib/config/config.h"
 #include "daemon/lib/format/utf8.h"
+#include "daemon/lib/sys/process.h"
 #include "protocol.h"
 #include "ringfence/error.h"
 
@@ -163,7 +163,7 @@ static void switch_to_hook_user(const struct rf_hooks_setup *s)
 static int spawn_and_wait(char *const argv[])
 {
 	pid_t pid;
-	int status, error = posix_spawn(&pid, argv[0], NULL, NULL, argv, environ);
+	int status, error = -rf_spawn(argv, RF_INHERIT, &pid);
 
 	if (error) {
 		fprintf(stderr,
@@ -175,7 +175,7 @@ static int spawn_and_wait(char *const argv[])
 	while (waitpid(pid, &status, 0) < 0)
 		if (errno != EINTR)
 			return EXIT_CANNOT_RUN;
-	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	return rf_exit_code(status);
 }
 
 static int run_script(const char *path, const struct rf_hooks_call *c)

@@ -28,6 +28,7 @@
 #include "daemon/lib/log/log.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/pidfd.h"
+#include "daemon/lib/sys/process.h"
 #include "daemon/net/exit_message.h"
 #include "daemon/watchdog/device.h"
 
@@ -93,18 +94,14 @@ static int write_slot_to_all_disks(const struct area_state *p,
 {
 	struct rf_core_checkpoint *core_checkpoint =
 		rf_checkpoint_current_core(p->daemon->restart->checkpoint, p->index);
-	pid_t pid[RF_DISKS_MAX], holder = getpid();
+	pid_t pid[RF_DISKS_MAX];
 	bool is_hung = false;
 	int written = 0;
 
 	for (uint32_t i = 0; i < p->area.super.disk_count; i++) {
-		pid[i] = fork();
-		if (pid[i])
-			continue;
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		_exit(getppid() == holder
-			      ? (int)write_slot_to_disk(p, i, previous, core_checkpoint->slot)
-			      : SLOT_NOT_TRIED);
+		pid[i] = rf_fork(&(struct rf_child){.death_signal = SIGKILL});
+		if (!pid[i])
+			_exit((int)write_slot_to_disk(p, i, previous, core_checkpoint->slot));
 	}
 	for (uint32_t i = 0; i < p->area.super.disk_count; i++) {
 		enum slot_write_result result = wait_for_slot_writer(pid[i], until_ns);

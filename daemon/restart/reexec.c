@@ -7,6 +7,7 @@
 #include "daemon/lib/sys/nofile_limit.h"
 #include "daemon/lib/log/log.h"
 #include "checkpoint.h"
+#include "daemon/lib/sys/process.h"
 #include "ringfence/error.h"
 
 #include <errno.h>
@@ -102,7 +103,7 @@ void rf_reexec(struct rf_restart *r, uint64_t new_area_id)
 	if (startup.notify)
 		setenv("NOTIFY_SOCKET", startup.notify, 1);
 	if (setenv(REEXEC_VARIABLE, value, 1) == 0 && fcntl(r->reexec_fd, F_SETFD, 0) == 0)
-		execv("/proc/self/exe", startup.argv);
+		rf_exec("/proc/self/exe", startup.argv);
 	rf_log(RF_LOG_ERR,
 	       "change: Failed to re-execute ringfenced to switch to a new quorum area or "
 	       "device "

@@ -22,6 +22,7 @@
 #include "daemon/control/status.h"
 #include "daemon/io/sd_notify.h"
 #include "daemon/lib/log/log.h"
+#include "daemon/lib/sys/process.h"
 #include "daemon/node/daemon.h"
 #include "daemon/node/pause.h"
 #include "retry_delay.h"
@@ -55,7 +56,6 @@ __attribute__((noreturn)) static void read_disk_and_exit(const char *path)
 	uint8_t sector[RF_RECORD_BYTES];
 	struct rf_blockdev dev;
 
-	close_range(0, ~0u, 0);
 	if (rf_blockdev_init(&dev, rf_blockdev_open(path, O_RDONLY, NULL)) == 0)
 		rf_blockdev_read(&dev, sector, sizeof(sector), 0);
 	_exit(0);
@@ -68,10 +68,11 @@ __attribute__((noreturn)) static void read_disk_and_exit(const char *path)
  */
 static uint8_t find_silent_paths(const struct rf_config_area *area, pid_t *reader)
 {
+	const struct rf_child child = {.closes_other_fds = true};
 	const uint64_t until_ns = rf_boot_ns() + TICK_NS;
 
 	for (uint32_t i = 0; i < area->disks && area->disks > 1; i++)
-		if (!reader[i] && (reader[i] = fork()) == 0)
+		if (!reader[i] && (reader[i] = rf_fork(&child)) == 0)
 			read_disk_and_exit(area->disk[i]);
 	for (;;) {
 		bool is_late = rf_boot_ns() >= until_ns;

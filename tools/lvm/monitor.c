@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/block.h"
+#include "daemon/lib/sys/process.h"
 #include "daemon/lib/sys/program.h"
 #include "lockspace.h"
 
@@ -311,13 +312,13 @@ static void locate_lock_lv(const char *name, struct sl_location *at)
  */
 static bool can_write_within(unsigned seconds, const struct lvm_device *lock_lv)
 {
-	const pid_t pid = fork();
+	/* A blocked child must not keep the sessions of the monitor open. */
+	const pid_t pid = rf_fork(&(struct rf_child){
+		.fds = RF_FDS(RF_INHERIT, RF_INHERIT, RF_INHERIT), .closes_other_fds = true});
 	struct sl_location at;
 
 	if (pid)
 		return pid > 0 && !rf_program_wait_within(pid, seconds * 1000);
-	/* A blocked child must not keep the sessions of the monitor open. */
-	close_range(STDERR_FILENO + 1, ~0u, 0);
 	locate_lock_lv(lock_lv->name, &at);
 	_exit(lvm_record_test_write(&at) ? EX_IOERR : EX_OK);
 }

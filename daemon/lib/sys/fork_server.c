@@ -2,8 +2,6 @@
 /* Implements both sides of a fork server. See fork_server.h. */
 #include <errno.h>
 #include <poll.h>
-#include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -13,32 +11,12 @@
 #include "fork_server.h"
 
 #define SERVER_OPTION "--fork-server"
-#define CHILD_FD 3
 #define REQUEST_BYTES 4096u
 #define REQUEST_ARGS 128u
 
 /* The contiguous arguments of main(), which the kernel shows in /proc/PID/cmdline. */
 static char *command_line;
 static size_t command_line_bytes;
-
-int rf_spawn(char *const *argv, int child_fd, pid_t *pid)
-{
-	posix_spawn_file_actions_t files;
-	posix_spawnattr_t attr;
-	sigset_t none;
-	int rc;
-
-	sigemptyset(&none);
-	posix_spawn_file_actions_init(&files);
-	posix_spawn_file_actions_adddup2(&files, child_fd, CHILD_FD);
-	posix_spawnattr_init(&attr);
-	posix_spawnattr_setsigmask(&attr, &none);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
-	rc = posix_spawnp(pid, argv[0], &files, &attr, argv, environ);
-	posix_spawn_file_actions_destroy(&files);
-	posix_spawnattr_destroy(&attr);
-	return -rc;
-}
 
 int rf_fork_server_start(struct rf_helper *server, const char *program)
 {
@@ -110,13 +88,13 @@ static bool fork_requested_child(int fd)
 	char byte = 0;
 	pid_t pid;
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, replied) || (pid = fork()) < 0)
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET, 0, replied) || (pid = rf_fork(NULL)) < 0)
 		_exit(1);
 	if (!pid) {
 		pid_t self = getpid();
 
-		if (rf_packet_send(CHILD_FD, &self, sizeof(self), NULL, 0) ||
-		    dup2(fd, CHILD_FD) < 0)
+		if (rf_packet_send(RF_CHILD_FD, &self, sizeof(self), NULL, 0) ||
+		    dup2(fd, RF_CHILD_FD) < 0)
 			_exit(1);
 		rf_packet_try_send(replied[1], &byte, 1);
 	}
@@ -141,9 +119,9 @@ void rf_fork_server_run(int *argc, char ***argv)
 	    strlen((*argv)[2]) != REQUEST_BYTES)
 		return;
 	do {
-		poll(&(struct pollfd){.fd = CHILD_FD, .events = POLLIN}, 1, -1);
+		poll(&(struct pollfd){.fd = RF_CHILD_FD, .events = POLLIN}, 1, -1);
 		memset(command_line, 0, command_line_bytes);
-		bytes = rf_packet_try_receive(CHILD_FD, command_line, REQUEST_BYTES, &fd, 1);
+		bytes = rf_packet_try_receive(RF_CHILD_FD, command_line, REQUEST_BYTES, &fd, 1);
 		if (bytes <= 0 || fd < 0)
 			_exit(bytes ? 1 : 0);
 	} while (!fork_requested_child(fd));

@@ -14,9 +14,8 @@
 #define RF_DAEMON_LIB_SYS_FORK_SERVER_H
 
 #include "helper.h"
+#include "process.h"
 
-/* Executes a program with `child_fd` as its descriptor 3. Returns 0 or -errno. */
-int rf_spawn(char *const *argv, int child_fd, pid_t *pid);
 /* Starts `program` as a fork server. Returns 0 or -errno. */
 int rf_fork_server_start(struct rf_helper *server, const char *program);
 /*

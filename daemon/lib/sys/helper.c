@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "helper.h"
+#include "process.h"
 
 const char *rf_helper_path(const char *name)
 {
@@ -33,20 +33,16 @@ const char *rf_helper_path(const char *name)
 int rf_helper_start(struct rf_helper *h, const char *name, void (*work)(void *arg, int socket),
 		    void *arg)
 {
-	pid_t daemon = getpid();
 	int pair[2], rc;
 
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
 		return -errno;
-	h->pid = fork();
+	h->pid = rf_fork(&(struct rf_child){.name = name,
+					    .death_signal = SIGKILL,
+					    .fds = RF_STREAMS_AND(pair[1]),
+					    .closes_other_fds = true});
 	if (h->pid == 0) {
-		prctl(PR_SET_NAME, name);
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		if (getppid() != daemon)
-			_exit(1); /* The daemon exited before PR_SET_PDEATHSIG took effect. */
-		dup2(pair[1], 3);
-		close_range(4, ~0u, 0);
-		work(arg, 3);
+		work(arg, RF_CHILD_FD);
 		_exit(0);
 	}
 	rc = h->pid < 0 ? -errno : 0;

@@ -3,16 +3,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "clock.h"
 #include "errmsg.h"
+#include "process.h"
 #include "program.h"
 #include "ringfence/error.h"
 
@@ -90,7 +89,7 @@ bool rf_program_examine(struct rf_program *p, const char *name, char why[RF_PROG
 }
 
 __attribute__((noreturn)) static void execute_test_program(char *const *argv,
-							   char *const *environment, int output)
+							   char *const *environment)
 {
 	sigset_t none;
 
@@ -98,15 +97,11 @@ __attribute__((noreturn)) static void execute_test_program(char *const *argv,
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	signal(SIGTERM, SIG_DFL);
 	signal(SIGPIPE, SIG_DFL);
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	dup2(output, STDOUT_FILENO);
-	dup2(output, STDERR_FILENO);
-	close_range(STDERR_FILENO + 1, ~0u, 0);
 	clearenv();
 	setenv("PATH", RF_PROGRAM_PATH, 1);
 	while (environment && *environment)
 		putenv(*environment++);
-	execvp(argv[0], argv);
+	rf_exec(argv[0], argv);
 	dprintf(STDERR_FILENO, "%s cannot be executed: %s.", argv[0], rf_error_text(errno));
 	_exit(1);
 }
@@ -115,11 +110,14 @@ bool rf_program_succeeds(char *const *argv, char *const *environment,
 			 char why[RF_PROGRAM_TEXT_BYTES])
 {
 	const int output = memfd_create("ringfence-output", MFD_CLOEXEC);
-	const pid_t pid = output < 0 ? -1 : fork();
+	const struct rf_child child = {.death_signal = SIGKILL,
+				       .fds = RF_FDS(RF_INHERIT, output, output),
+				       .closes_other_fds = true};
+	const pid_t pid = output < 0 ? -1 : rf_fork(&child);
 	int status = -1;
 
 	if (!pid)
-		execute_test_program(argv, environment, output);
+		execute_test_program(argv, environment);
 	memset(why, 0, RF_PROGRAM_TEXT_BYTES);
 	if (pid < 0 || waitpid(pid, &status, 0) < 0 ||
 	    pread(output, why, RF_PROGRAM_TEXT_BYTES - 1, 0) < 0)
@@ -151,7 +149,7 @@ int rf_program_wait_within(pid_t pid, uint32_t ms)
 			     &(struct timespec){left_ms / 1000, left_ms % 1000 * 1000000});
 	}
 	if (rc > 0) {
-		rc = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+		rc = rf_exit_code(status);
 	} else if (rc < 0) {
 		rc = -errno;
 	} else {
@@ -164,16 +162,9 @@ int rf_program_wait_within(pid_t pid, uint32_t ms)
 
 int rf_program_run_within(const char *const *argv, uint32_t ms)
 {
-	posix_spawnattr_t attributes;
 	pid_t pid;
-	int error = posix_spawnattr_init(&attributes);
 
-	if (error)
-		return -error;
 	/* If the parent has ignored SIGCHLD, the kernel would discard the exit status. */
 	signal(SIGCHLD, SIG_DFL);
-	posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-	error = posix_spawnp(&pid, argv[0], NULL, &attributes, (char *const *)argv, environ);
-	posix_spawnattr_destroy(&attributes);
-	return error ? -error : rf_program_wait_within(pid, ms);
+	return rf_spawn_group((char *const *)argv, &pid) ?: rf_program_wait_within(pid, ms);
 }

@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/block.h"
+#include "daemon/lib/sys/process.h"
 #include "loops.h"
 
 #define QUERY_TIMEOUT_MS 3000
@@ -70,14 +70,12 @@ static int start_loop_query(const struct rf_loop_devices *loops, size_t index, i
 {
 	struct loop_reply r = {.index = index};
 	struct loop_info64 info = {0};
-	const pid_t pid = fork();
+	const pid_t pid = rf_fork(&(struct rf_child){
+		.death_signal = SIGKILL, .fds = RF_FDS(reply_fd), .closes_other_fds = true});
 	int fd;
 
 	if (pid)
 		return pid < 0 ? -errno : 0;
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	dup2(reply_fd, 0);
-	close_range(1, ~0u, 0);
 	fd = open(loops->loop[index].path, O_RDONLY | O_CLOEXEC);
 	r.error = fd < 0 || ioctl(fd, LOOP_GET_STATUS64, &info) ? errno : 0;
 	close(fd);

@@ -9,6 +9,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/process.h"
 #include "daemon/service/service_parts.h"
 #include "thaw.h"
 
@@ -43,9 +44,8 @@ static void thaw_service(const struct service *s, void *volume)
 /* FITHAW waits for any sync of the filesystem, because both take the lock s_umount. */
 void rf_thaw_filesystems(const char *volume)
 {
-	if (fork())
+	if (rf_fork(&(struct rf_child){.closes_other_fds = true}))
 		return;
-	close_range(0, ~0u, 0);
 	service_for_each(thaw_service, (void *)volume);
 	_exit(0);
 }

@@ -17,6 +17,7 @@
 
 #include "daemon/lib/cache/lun_cache.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/process.h"
 #include "nbd_clients.h"
 #include "ringfence/error.h"
 #include "stack_sync.h"
@@ -112,11 +113,10 @@ static void fail_worker(struct writeback_worker *k, const char *cause)
 /* The child keeps only `exit_fd` open, because it may block on the storage indefinitely. */
 static void start_worker(struct writeback_worker *k, const struct device_list *l, int exit_fd)
 {
-	const pid_t pid = fork();
+	const pid_t pid =
+		rf_fork(&(struct rf_child){.fds = RF_FDS(exit_fd), .closes_other_fds = true});
 
 	if (!pid) {
-		dup2(exit_fd, 0);
-		close_range(1, ~0u, 0);
 		rf_stack_sync_run(&k->sync, &l->mounts, &l->loops, k->path);
 		_exit(0);
 	}

@@ -10,12 +10,15 @@
 #include <unistd.h>
 
 #include "chain.h"
+#include "daemon/lib/sys/process.h"
 #include "method.h"
 #include "fence/fencer/driver.h"
 
 #define STOP_MS 2500
 
 static int (*method_main)(char **argv);
+
+_Static_assert(RF_FENCE_FD == RF_CHILD_FD, "A method finds its socket at RF_FENCE_FD.");
 
 void rf_chain_set_method_main(int (*run)(char **argv))
 {
@@ -32,20 +35,17 @@ int rf_method_start(struct chain_method *m)
 		waitpid(m->pid, NULL, WNOHANG);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fds))
 		return -errno;
-	pid = fork();
+	/* Without execve(), the child shares the memory of the libraries (fork_server.h). */
+	pid = rf_fork(
+		&(struct rf_child){.fds = RF_STREAMS_AND(fds[1]), .closes_other_fds = true});
 	if (pid < 0) {
 		rc = -errno;
 		close(fds[0]);
 		close(fds[1]);
 		return rc;
 	}
-	if (!pid) {
-		/* Without execve(), the child shares the memory of the libraries
-		 * (fork_server.h). */
-		if (dup2(fds[1], RF_FENCE_FD) < 0 || close_range(RF_FENCE_FD + 1, ~0u, 0))
-			_exit(127);
+	if (!pid)
 		_exit(method_main(m->argv));
-	}
 	close(fds[1]);
 	m->pid = pid;
 	m->fd = fds[0];

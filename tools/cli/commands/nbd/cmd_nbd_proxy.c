@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -19,6 +18,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/format/fence_caps.h"
+#include "daemon/lib/sys/process.h"
 #include "tools/common/control_client.h"
 #include "export_name.h"
 #include "forward.h"
@@ -141,12 +141,11 @@ static sigset_t block_stop_signals(void)
 /* Serves a client in a child process, which is killed if this process dies. */
 static void start_forwarder(struct upstream *u, const char *path, int listener, int client)
 {
-	const pid_t parent = getpid(), child = fork();
+	const pid_t child = rf_fork(&(struct rf_child){.death_signal = SIGKILL});
 
 	if (!child) {
 		close(listener);
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		_exit(getppid() == parent ? forward_requests(u, client) : 0);
+		_exit(forward_requests(u, client));
 	}
 	if (child < 0)
 		fail(RF_EXIT_IO, "%s: Failed to start a process for a client: %m", path);

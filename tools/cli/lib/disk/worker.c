@@ -7,11 +7,11 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/process.h"
 #include "tools/cli/output.h"
 #include "tools/common/tool.h"
 #include "worker.h"
@@ -86,14 +86,12 @@ int worker_run(int (*work)(int argc, char **argv), int argc, char **argv, uint32
 			    "Failed to allocate shared memory for the worker process: %m");
 	atomic_store(&shared->deadline_ns, rf_boot_ns() + first_ms * 1000000ull);
 	fflush(NULL);
-	pid = fork();
+	pid = rf_fork(&(struct rf_child){.death_signal = SIGKILL});
 	if (pid < 0)
 		return fail(RF_EXIT_AGAIN, "Failed to start the worker process: %m");
 	if (!pid) {
-		int rc;
+		int rc = work(argc, argv);
 
-		prctl(PR_SET_PDEATHSIG, SIGKILL);
-		rc = work(argc, argv);
 		out_finish();
 		if ((fflush(stdout) || ferror(stdout)) && !rc)
 			rc = fail(RF_EXIT_IO, "Failed to write to standard output: %m");

@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <syslog.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/process.h"
 #include "daemon/lib/sys/sysfs.h"
 #include "operation.h"
 #include "ssh.h"
@@ -139,7 +139,7 @@ void operation_detach(void)
 	fflush(NULL);
 	signal(SIGUSR1, on_interrupt);
 	if (chdir("/") || pipe2(out, O_CLOEXEC) || pipe2(err, O_CLOEXEC) ||
-	    (worker = fork()) < 0)
+	    (worker = rf_fork(&(struct rf_child){.name = "ringfence-op"})) < 0)
 		exit(fail(RF_EXIT_AGAIN,
 			  "Failed to start a child process: %m. Nothing was changed."));
 	if (worker) {
@@ -164,7 +164,6 @@ void operation_detach(void)
 	close(err[0]);
 	(void)!freopen("/dev/null", "r", stdin);
 	context_set(CONTEXT_DETACHED, "1");
-	prctl(PR_SET_NAME, "ringfence-op");
 	on_exit(log_orphan_result, (void *)(intptr_t)caller);
 	process_enter_own_scope();
 }

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/process.h"
 #include "job.h"
 #include "ringfence/error.h"
 #include "tools/common/tool.h"
@@ -23,13 +24,7 @@ static void exec_job_command(char **argv, int exec_failure_code)
 {
 	int error;
 
-	/*
-	 * Have the kernel kill the user's command when its parent, the supervisor process,
-	 * dies. Normally the main process of `ringfence run` would kill the command in that
-	 * case, but both processes may be killed at once.
-	 */
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	execvp(argv[0], argv);
+	rf_exec(argv[0], argv);
 	error = errno;
 	fprintf(stderr, "ringfence %s: Failed to execute %s: %s.\n", tool.command, argv[0],
 		rf_error_text(error));
@@ -50,7 +45,12 @@ int job_start(struct job *j, char **argv, pid_t group, int exec_failure_code,
 	*j = (struct job){.has_own_group = !group, .has_children = true};
 	format_cgroup_name(name, sizeof(name), getpid());
 	rf_tree_create(&j->tree, name);
-	pid = rf_tree_fork(&j->tree);
+	/*
+	 * Have the kernel kill the user's command when its parent, the supervisor process,
+	 * dies. Normally the main process of `ringfence run` would kill the command in that
+	 * case, but both processes may be killed at once.
+	 */
+	pid = rf_fork(&(struct rf_child){.death_signal = SIGKILL, .cgroup = j->tree.cgroup});
 	if (pid < 0) {
 		int error = errno;
 
@@ -76,7 +76,7 @@ void job_reap(struct job *j)
 		if (pid != j->leader)
 			continue;
 		j->leader_exited = true;
-		j->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+		j->exit_code = rf_exit_code(status);
 	}
 	/*
 	 * Having no child processes left does not prove that the user's command has exited

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/lib/sys/process.h"
 #include "job.h"
 #include "launcher.h"
 #include "ringfence/error.h"
@@ -151,7 +152,7 @@ int launcher_run(struct launch *l, int signals)
 	l->group = choose_process_group();
 	l->signal_mask = original_mask;
 	if (!rc && !socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link))
-		pid = fork();
+		pid = rf_fork(NULL);
 	if (pid < 0)
 		return fail(RF_EXIT_AGAIN, "%s: Failed to start the command: %s.", l->argv[0],
 			    rf_error_text(rc ? -rc : errno));
