@@ -10,8 +10,27 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/block.h"
+#include "daemon/lib/sys/mount_table.h"
 #include "daemon/lib/sys/text.h"
 #include "openers.h"
+
+struct mount_list {
+	dev_t device;
+	char *text;
+	size_t bytes;
+	bool has_mount;
+};
+
+static int list_mount(void *list, struct libmnt_fs *fs)
+{
+	struct mount_list *l = list;
+
+	if (mnt_fs_get_devno(fs) == l->device) {
+		rf_append(l->text, l->bytes, " mount %.255s", mnt_fs_get_target(fs));
+		l->has_mount = true;
+	}
+	return 0;
+}
 
 /*
  * Append the mount points of the device to `text`. Return 1 if the device is mounted, or 0
@@ -19,20 +38,10 @@
  */
 static int add_mounts(dev_t device, char *text, size_t bytes)
 {
-	FILE *f = fopen("/proc/self/mountinfo", "re");
-	char line[1024], mount_point[256], wanted_dev[32], dev[32];
-	int found = 0;
+	struct mount_list list = {device, text, bytes, false};
 
-	snprintf(wanted_dev, sizeof(wanted_dev), "%u:%u", major(device), minor(device));
-	while (f && fgets(line, sizeof(line), f))
-		if (sscanf(line, "%*s %*s %31s %*s %255s", dev, mount_point) == 2 &&
-		    !strcmp(dev, wanted_dev)) {
-			rf_append(text, bytes, " mount %s", mount_point);
-			found = 1;
-		}
-	if (f)
-		fclose(f);
-	return found;
+	rf_mount_table_visit(RF_OWN_MOUNTS, list_mount, &list);
+	return list.has_mount;
 }
 
 bool rf_has_mount(dev_t device)

@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +14,7 @@
 #include <sys/sysmacros.h>
 
 #include "daemon/lib/area/write_error.h"
+#include "daemon/lib/sys/mount_table.h"
 #include "tools/cli/lib/disk/device_stack.h"
 #include "doctor.h"
 #include "daemon/lib/area/device_id.h"
@@ -171,14 +171,14 @@ static void check_disk_writable(const struct disk *d)
  */
 static void check_disk_not_mounted(const struct disk *d)
 {
-	const struct mntent *m;
+	struct rf_mount_point m;
 	struct stat st;
 
-	if (d->is_block_device && !fstat(d->fd, &st) && (m = disk_find_mount(st.st_rdev, NULL)))
+	if (d->is_block_device && !fstat(d->fd, &st) && rf_mount_find(st.st_rdev, NULL, &m) > 0)
 		doctor_report(DOCTOR_WARN, "device", d->path, RF_MOUNTED_DISK_REMEDY,
 			      "The quorum disk is mounted on %s. If the kernel refuses writes "
 			      "to a mounted device, ringfenced cannot renew its leases.",
-			      m->mnt_dir);
+			      m.directory);
 }
 
 static void check_working_paths(const char *path, dev_t device)

@@ -3,7 +3,6 @@
 #include <blkid/blkid.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -12,6 +11,7 @@
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
+#include "daemon/lib/sys/mount_table.h"
 #include "lifecycle.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/disk/disk.h"
@@ -105,28 +105,28 @@ static bool is_physical_volume(const char *device)
 	return found;
 }
 
-static int grow_filesystem(const char *device, const struct mntent *m)
+static int grow_filesystem(const char *device, const struct rf_mount_point *m)
 {
 	const struct host *host = hosts_local();
 	const char *action = "grow the filesystem";
 	struct statvfs before = {0}, after = {0};
 	int rc;
 
-	statvfs(m->mnt_dir, &before);
-	if (!strcmp(m->mnt_type, "xfs"))
-		rc = host_run_step(host, action, HOST_ARGV("xfs_growfs", m->mnt_dir));
-	else if (!strcmp(m->mnt_type, "ext4") || !strcmp(m->mnt_type, "ext3"))
+	statvfs(m->directory, &before);
+	if (!strcmp(m->type, "xfs"))
+		rc = host_run_step(host, action, HOST_ARGV("xfs_growfs", m->directory));
+	else if (!strcmp(m->type, "ext4") || !strcmp(m->type, "ext3"))
 		rc = host_run_step(host, action, HOST_ARGV("resize2fs", device));
 	else
 		return fail(RF_EXIT_NO,
 			    "%s: Cannot grow the filesystem on %s, because the type %s is not "
 			    "supported. The device has its new size. Use the filesystem's own "
 			    "tool.",
-			    host->name, m->mnt_dir, m->mnt_type);
-	out_note_change(!statvfs(m->mnt_dir, &after) && after.f_blocks != before.f_blocks);
+			    host->name, m->directory, m->type);
+	out_note_change(!statvfs(m->directory, &after) && after.f_blocks != before.f_blocks);
 	if (!rc)
-		note("%s: The %s filesystem on %s uses the whole device.", host->name,
-		     m->mnt_type, m->mnt_dir);
+		note("%s: The %s filesystem on %s uses the whole device.", host->name, m->type,
+		     m->directory);
 	return rc;
 }
 
@@ -185,7 +185,7 @@ int grow_volume_content(const struct rf_config *config, const struct rf_config_v
 	const char *lun = rf_config_device(config, v, i);
 	uint64_t bytes = grow_get_device_bytes(lun);
 	char top[RF_CONFIG_PATH_BYTES];
-	const struct mntent *m;
+	struct rf_mount_point m;
 	int rc = 0;
 
 	find_top_device(config, v, i, top);
@@ -195,9 +195,12 @@ int grow_volume_content(const struct rf_config *config, const struct rf_config_v
 		rc = grow_linear_map(v->name, top + strlen(MAPPER_DIR), lun, bytes);
 	if (rc)
 		return rc;
-	m = disk_find_mount(rf_block_device_number(top), MNTOPT_RW);
-	if (m)
-		return grow_filesystem(top, m);
+	rc = rf_mount_find(rf_block_device_number(top), "rw", &m);
+	if (rc < 0)
+		return fail(RF_EXIT_IO, RF_OWN_MOUNTS ": Failed to read the mount table: %s.",
+			    strerror(-rc));
+	if (rc)
+		return grow_filesystem(top, &m);
 	if (is_physical_volume(top))
 		return grow_physical_volume(config, v, top);
 	note("%s: No filesystem was grown, because %s is not mounted for writing. If it "

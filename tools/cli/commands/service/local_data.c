@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Examines and copies the contents of the mount points with the script steps/local-data. */
 #include <blkid/blkid.h>
+#include <errno.h>
 #include <grp.h>
 #include <limits.h>
-#include <mntent.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "daemon/lib/area/multipath.h"
+#include "daemon/lib/sys/mount_table.h"
 #include "tools/cli/lib/service/all_hosts.h"
 
 static int run_data_script(const char *const *argv, struct host_output *output)
@@ -47,32 +49,46 @@ static bool add_id_argument(struct service *s, const char *text)
 	return true;
 }
 
-/* Fails if a table in the format of fstab(5) mounts a device of the volume directly. */
-static int check_mount_table(const struct service_spec *r, const char *path)
+struct table_check {
+	const struct service_spec *spec;
+	const char *path;
+};
+
+static int check_mount_entry(void *check, struct libmnt_fs *fs)
 {
-	FILE *table = setmntent(path, "re");
+	const struct table_check *c = check;
+	const struct service_spec *r = c->spec;
+	const char *directory = mnt_fs_get_target(fs);
+	char *source;
+	dev_t device;
 	int rc = 0;
 
-	for (const struct mntent *m; !rc && table && (m = getmntent(table));) {
-		char *source = blkid_evaluate_spec(m->mnt_fsname, NULL);
-		struct stat a, b;
-
-		for (uint32_t i = 0; source && *source == '/' && i < r->configured->devices;
-		     i++)
-			if (!hasmntopt(m, "noauto") && !stat(source, &a) &&
-			    S_ISBLK(a.st_mode) &&
-			    !stat(rf_config_device(&r->config, r->configured, i), &b) &&
-			    a.st_rdev == b.st_rdev)
-				rc = fail(RF_EXIT_UNSAFE,
-					  "%s belongs to volume %s, but %s lists it as a mount "
-					  "on %s. Run `umount %s`, and remove it from "
-					  "/etc/fstab.",
-					  source, r->volume, path, m->mnt_dir, m->mnt_dir);
-		free(source);
-	}
-	if (table)
-		endmntent(table);
+	if (!mnt_fs_get_source(fs) || rf_mount_has_option(fs, "noauto"))
+		return 0;
+	source = blkid_evaluate_spec(mnt_fs_get_source(fs), NULL);
+	device = source && *source == '/' ? rf_block_device_number(source) : 0;
+	for (uint32_t i = 0; device && !rc && i < r->configured->devices; i++)
+		if (device ==
+		    rf_block_device_number(rf_config_device(&r->config, r->configured, i)))
+			rc = fail(RF_EXIT_UNSAFE,
+				  "%s belongs to volume %s, but %s lists it as a mount "
+				  "on %s. Run `umount %s`, and remove it from "
+				  "/etc/fstab.",
+				  source, r->volume, c->path, directory, directory);
+	free(source);
 	return rc;
+}
+
+/* Fails if a mount table mounts a device of the volume directly. The table may be absent. */
+static int check_mount_table(const struct service_spec *r, const char *path)
+{
+	const int rc =
+		rf_mount_table_visit(path, check_mount_entry, &(struct table_check){r, path});
+
+	if (rc < 0 && rc != -ENOENT)
+		return fail(RF_EXIT_IO, "%s: Failed to read the mount table: %s.", path,
+			    strerror(-rc));
+	return rc > 0 ? rc : 0;
 }
 
 static int survey_mount_point(struct service_spec *r, struct spec_mount *m, struct service *s)

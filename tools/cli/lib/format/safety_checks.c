@@ -7,7 +7,6 @@
 #include <blkid.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +18,7 @@
 
 #include "daemon/lib/sys/block.h"
 #include "daemon/lib/format/signature.h"
+#include "daemon/lib/sys/mount_table.h"
 #include "format.h"
 #include "tools/cli/lib/disk/luns.h"
 #include "tools/cli/lib/disk/device_stack.h"
@@ -230,16 +230,15 @@ static bool is_opened_exclusively(const char *path)
 static void check_block_device_use(const struct disk *d, struct obstacles *found, bool *in_use)
 {
 	unsigned before = found->count;
-	const struct mntent *m;
+	struct rf_mount_point m;
 	char user[256];
 	struct stat st;
 
 	if (fstat(d->fd, &st))
 		return;
-	m = disk_find_mount(st.st_rdev, NULL);
-	if (m)
+	if (rf_mount_find(st.st_rdev, NULL, &m) > 0)
 		report_format_obstacle(d, found, "The device is in use: mounted on ",
-				       m->mnt_dir);
+				       m.directory);
 	if (is_swap_device(&st))
 		report_format_obstacle(d, found, "The device is in use as swap", "");
 	if (find_device_holder(&st, user, sizeof(user)))
