@@ -20,7 +20,7 @@ rf_unit_test = $(eval $(call rf_test,$(subst _,-,$(patsubst test_%.c,%,$(firstwo
 	$(addprefix tests/unit/,$(2)),$(rf_unit_archives_$(1)),$(rf_unit_pkgs_$(1))))
 
 $(call rf_unit_test,lib,test_block.c)
-$(B)/tests/block: private LDLIBS += -Wl,--wrap=open,--wrap=ioctl,--wrap=readdir
+$(B)/tests/block: private LDLIBS += -Wl,--wrap=readdir
 $(call rf_unit_test,lib,test_claim.c support.c)
 $(call rf_unit_test,lib,test_record_validation.c records.c support.c)
 $(call rf_unit_test,lib,test_crc32c.c support.c)
@@ -29,7 +29,9 @@ $(B)/tests/device-name: private LDLIBS += -Wl,--wrap=fstat,--wrap=rf_block_find
 $(call rf_unit_test,lib,test_exclusion.c)
 $(call rf_unit_test,lib,test_fence_caps.c support.c)
 $(call rf_unit_test,lib,test_geometry.c support.c)
+$(call rf_unit_test,lib,test_mounts.c)
 $(call rf_unit_test,lib,test_multipath.c)
+$(call rf_unit_test,lib,test_process.c)
 $(call rf_unit_test,lib,test_process_tree.c)
 $(call rf_unit_test,lib,test_records.c records.c support.c)
 $(call rf_unit_test,lib,test_state_payload.c)

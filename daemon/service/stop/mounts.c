@@ -1,122 +1,143 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads /proc/PID/mountinfo (proc_pid_mountinfo(5)) once for each namespace. See mounts.h. */
+/*
+ * Reads /proc/PID/mountinfo. That file shows only the mounts below the root directory of the
+ * process (proc_pid_mountinfo(5)), so it is read once for each pair of mount namespace and
+ * root. See mounts.h.
+ */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <search.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
+#include <unistd.h>
 
+#include "daemon/lib/sys/mount_table.h"
 #include "mounts.h"
 
-/* Replaces the octal escapes, such as \040 for a space. */
-static void unescape_mount_path(char *path)
+struct mount_scan {
+	struct rf_mounts *mounts;
+	ino_t own_namespace;
+	void *views; /* The results of describe_view() so far, in a tree of tsearch(3). */
+	/* The process whose table is being read, and its mount namespace. */
+	pid_t pid;
+	ino_t namespace;
+};
+
+static int add_mount(void *scan, struct libmnt_fs *fs)
 {
-	unsigned char c;
-	char *to = path;
+	const struct mount_scan *s = scan;
+	struct rf_mounts *mounts = s->mounts;
+	struct rf_mount m = {.device = rf_mount_get_device(fs),
+			     .pid = s->pid,
+			     .is_local = s->namespace == s->own_namespace};
+	struct rf_mount *grown;
 
-	for (const char *from = path; *from; to++)
-		if (*from == '\\' && strspn(from + 1, "01234567") >= 3 &&
-		    sscanf(from + 1, "%3hho", &c) == 1) {
-			*to = (char)c;
-			from += 4;
-		} else {
-			*to = *from++;
-		}
-	*to = 0;
-}
-
-static int add_mount(struct rf_mounts *mounts, pid_t pid, bool is_local, const char *line)
-{
-	const char *type = strstr(line, " - ");
-	struct rf_mount m = {.pid = pid, .is_local = is_local}, *grown;
-	char source[256] = "";
-	unsigned major, minor;
-	struct stat st;
-
-	if (!type || sscanf(line, "%*s %*s %u:%u %*s %ms", &major, &minor, &m.path) != 3)
+	if (!m.device && strncmp(mnt_fs_get_fstype(fs), "fuse", 4))
 		return 0;
-	sscanf(type, " - %*s %255s", source);
-	/* btrfs has an anonymous device number, so only its source names the device. */
-	if (major)
-		m.device = makedev(major, minor);
-	else if (!strncmp(source, "/dev/", 5) && !stat(source, &st) && S_ISBLK(st.st_mode))
-		m.device = st.st_rdev;
-	if (!m.device && strncmp(type, " - fuse", 7)) {
-		free(m.path);
-		return 0;
-	}
 	grown = reallocarray(mounts->mount, mounts->count + 1, sizeof(m));
-	if (!grown) {
-		free(m.path);
+	if (!grown)
 		return -ENOMEM;
-	}
-	unescape_mount_path(m.path);
 	mounts->mount = grown;
+	m.path = strdup(mnt_fs_get_target(fs));
+	if (!m.path)
+		return -ENOMEM;
 	mounts->mount[mounts->count++] = m;
 	return 0;
 }
 
-/* A process that has exited meanwhile has no mounts. */
-static int add_process_mounts(struct rf_mounts *mounts, pid_t pid, bool is_local)
+/* Returns the inode of the mount namespace of a process, or 0 if it is not accessible. */
+static ino_t read_mount_namespace(const char *process)
 {
-	char path[64], *line = NULL;
-	size_t capacity = 0;
-	int rc = 0;
-	FILE *in;
+	char path[NAME_MAX + 16];
+	struct stat st;
 
-	snprintf(path, sizeof(path), "/proc/%d/mountinfo", (int)pid);
-	in = fopen(path, "re");
-	if (!in)
-		return 0;
-	while (!rc && getline(&line, &capacity, in) > 0)
-		rc = add_mount(mounts, pid, is_local, line);
-	free(line);
-	fclose(in);
+	snprintf(path, sizeof(path), "/proc/%s/ns/mnt", process);
+	return stat(path, &st) ? 0 : st.st_ino;
+}
+
+/*
+ * Allocates a text that identifies the namespace and the root of a process. Returns 0 or
+ * -errno. stat(2) of the root could block on its storage, so the text has the path of the root.
+ * A root that is hidden or unmounted can have the same path as another, so the beginning of the
+ * mount table follows.
+ */
+static int describe_view(const struct mount_scan *s, const char *table, char **view)
+{
+	char link[32], root[PATH_MAX] = "", head[128] = "";
+	const int fd = open(table, O_RDONLY | O_CLOEXEC);
+	int rc = 0;
+
+	if (fd < 0)
+		return -errno;
+	snprintf(link, sizeof(link), "/proc/%d/root", (int)s->pid);
+	if (read(fd, head, sizeof(head) - 1) < 0 ||
+	    (readlink(link, root, sizeof(root) - 1) < 0 && errno != ENAMETOOLONG))
+		rc = -errno;
+	close(fd);
+	if (!rc && asprintf(view, "%ju %s %s", (uintmax_t)s->namespace, root, head) < 0)
+		rc = -ENOMEM;
 	return rc;
 }
 
-static int compare_namespaces(const void *a, const void *b)
+static int compare_views(const void *a, const void *b)
 {
-	return ((uintptr_t)a > (uintptr_t)b) - ((uintptr_t)a < (uintptr_t)b);
+	return strcmp(a, b);
 }
 
-static void keep_namespace_key(void *key)
+/* A view counts as read only after a success, because the process may exit at any time. */
+static int add_process_mounts(struct mount_scan *s)
 {
-	(void)key;
+	char table[32], *view;
+	int rc;
+
+	snprintf(table, sizeof(table), "/proc/%d/mountinfo", (int)s->pid);
+	rc = describe_view(s, table, &view);
+	if (rc)
+		return rc;
+	if (!tfind(view, &s->views, compare_views)) {
+		rc = rf_mount_table_visit(table, add_mount, s);
+		if (!rc && tsearch(view, &s->views, compare_views))
+			return 0;
+	}
+	free(view);
+	return rc;
+}
+
+/*
+ * Returns true for the errors of a process that is exiting or has become inaccessible
+ * (mounts_open_common() in fs/proc_namespace.c).
+ */
+static bool is_process_gone(int rc)
+{
+	return rc == -ENOENT || rc == -ESRCH || rc == -EINVAL || rc == -EACCES;
 }
 
 int rf_mounts_load(struct rf_mounts *mounts)
 {
+	struct mount_scan s = {.mounts = mounts, .own_namespace = read_mount_namespace("self")};
 	DIR *processes = opendir("/proc");
 	const struct dirent *e;
-	struct stat own = {0};
-	void *seen = NULL;
-	int rc = 0;
+	int error = 0;
 
 	*mounts = (struct rf_mounts){0};
 	if (!processes)
 		return -errno;
-	stat("/proc/self/ns/mnt", &own);
-	while (!rc && (e = readdir(processes))) {
-		const pid_t pid = atoi(e->d_name);
-		char path[64];
-		struct stat st;
+	while ((e = readdir(processes))) {
+		int rc;
 
-		snprintf(path, sizeof(path), "/proc/%d/ns/mnt", (int)pid);
-		if (pid <= 0 || stat(path, &st) ||
-		    tfind((void *)(uintptr_t)st.st_ino, &seen, compare_namespaces))
-			continue;
-		rc = tsearch((void *)(uintptr_t)st.st_ino, &seen, compare_namespaces)
-			     ? add_process_mounts(mounts, pid, st.st_ino == own.st_ino)
-			     : -ENOMEM;
+		s.pid = atoi(e->d_name);
+		s.namespace = s.pid > 0 ? read_mount_namespace(e->d_name) : 0;
+		rc = s.namespace ? add_process_mounts(&s) : 0;
+		if (!error && !is_process_gone(rc))
+			error = rc;
 	}
-	tdestroy(seen, keep_namespace_key);
+	tdestroy(s.views, free);
 	closedir(processes);
-	return rc;
+	return error;
 }
 
 void rf_mounts_free(struct rf_mounts *mounts)

@@ -9,7 +9,7 @@
 
 struct rf_mount {
 	dev_t device;  /* The block device that holds the filesystem; 0 = it is a FUSE mount. */
-	pid_t pid;     /* A process in the mount namespace. */
+	pid_t pid;     /* A process that sees the mount. */
 	char *path;    /* The mount point, as that process sees it. */
 	bool is_local; /* The mount is in the namespace of the caller. */
 };
@@ -19,7 +19,10 @@ struct rf_mounts {
 	size_t count;
 };
 
-/* Reads the mounts of block devices and of FUSE. Returns 0 or -errno. */
+/*
+ * Reads the mounts of block devices and of FUSE. A mount appears once for each root directory
+ * from which it is visible. Returns 0 or -errno.
+ */
 int rf_mounts_load(struct rf_mounts *mounts);
 void rf_mounts_free(struct rf_mounts *mounts);
 /* Returns true if `file` is the mount point or a path below it. */
