@@ -121,7 +121,7 @@ static void costs_nothing_for_the_others_on_the_host(void **state)
 	rf_tree_signal(&no_cgroup, root, 0, SIGKILL);
 	after = reads();
 	waitpid(root, NULL, 0);
-	if (before < 0 || access("/proc/thread-self/children", F_OK) != 0)
+	if (before < 0)
 		skip();
 	assert_in_range(after - before, 1, NEIGHBOURS / 2);
 }

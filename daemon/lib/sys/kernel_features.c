@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Checks that the kernel provides three recent system calls for which ringfence has no
- * fallback. The Linux versions are from the manual pages of the calls.
+ * Checks that the kernel provides the interfaces for which ringfence has no fallback.
+ * The Linux versions are from the manual pages of the calls.
  *
  * - close_range(2), from Linux 5.9, keeps child processes from inheriting disks and sockets.
  * - pidfd_open(2), from Linux 5.3, and pidfd_send_signal(2), from Linux 5.1, are needed to kill
  *   a hung hook script or fencer process.
+ * - The lists of children in /proc, from CONFIG_PROC_CHILDREN, show the processes to kill.
  *
  * Other kernel features are not checked. Some are older: IPV6_MULTICAST_ALL (4.20),
  * MADV_WIPEONFORK (4.14) and RWF_DSYNC (4.7). The rest are optional: io_uring, clone3,
@@ -17,6 +18,8 @@
 #include "kernel_features.h"
 #include "pidfd.h"
 #include "ringfence/error.h"
+
+#define CHILDREN_FILE "/proc/thread-self/children"
 
 /*
  * Returns true if the result of a test call shows that the system call is missing or blocked.
@@ -46,10 +49,19 @@ bool rf_kernel_lacks_syscall(char *err, size_t err_bytes)
 {
 	const char *call = find_missing_syscall();
 
-	if (call)
+	if (call) {
 		snprintf(err, err_bytes,
 			 "The system call %s(2) is unavailable: %s. Use Linux 5.9 or later, "
 			 "and allow this call in any seccomp filter.",
 			 call, rf_error_text(errno));
-	return call != NULL;
+		return true;
+	}
+	if (!access(CHILDREN_FILE, F_OK))
+		return false;
+	snprintf(
+		err, err_bytes,
+		CHILDREN_FILE
+		" is unavailable: %s. Mount /proc, and use a kernel with CONFIG_PROC_CHILDREN.",
+		rf_error_text(errno));
+	return true;
 }

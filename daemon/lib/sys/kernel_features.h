@@ -11,8 +11,8 @@
 #include <stddef.h>
 
 /*
- * Returns true if a required system call is unavailable. `err` then names the call and the
- * remedy.
+ * Returns true if a required system call or file of /proc is unavailable. `err` then names it
+ * and the remedy.
  */
 bool rf_kernel_lacks_syscall(char *err, size_t err_bytes);
 

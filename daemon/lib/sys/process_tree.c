@@ -4,16 +4,15 @@
  */
 #include <dirent.h>
 #include <fcntl.h>
-#include <linux/sched.h>
 #include <signal.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
+#include "mount_table.h"
+#include "pidfd.h"
 #include "process_tree.h"
 #include "sysfs.h"
 
@@ -24,23 +23,26 @@
 #define DEPTH_MAX 4096
 #define SCANS_MAX 8
 
+static int store_cgroup_mount(void *mount, struct libmnt_fs *fs)
+{
+	if (strcmp(mnt_fs_get_fstype(fs), "cgroup2"))
+		return 0;
+	snprintf(mount, RF_TREE_PATH_BYTES, "%s", mnt_fs_get_target(fs));
+	return 1;
+}
+
 /*
  * Returns the mount point of cgroup v2, or "" if it is not mounted. The result is cached,
  * because hosts with containers can have thousands of mounts.
  */
 static const char *find_cgroup_mount(void)
 {
-	static char mount[256];
-	static bool searched;
-	char line[1024], at[256], type[16];
-	FILE *f = searched ? NULL : fopen("/proc/self/mounts", "re");
+	static char mount[RF_TREE_PATH_BYTES];
+	static bool has_searched;
 
-	while (f && !*mount && fgets(line, sizeof(line), f))
-		if (sscanf(line, "%*s %255s %15s", at, type) == 2 && !strcmp(type, "cgroup2"))
-			memcpy(mount, at, sizeof(mount));
-	if (f)
-		fclose(f);
-	searched = true;
+	if (!has_searched)
+		has_searched =
+			rf_mount_table_visit(RF_OWN_MOUNTS, store_cgroup_mount, mount) >= 0;
 	return mount;
 }
 
@@ -64,18 +66,18 @@ static bool get_own_cgroup(char *path, size_t bytes)
 	return *at && snprintf(path, bytes, "%s%s", mount, at[1] ? at : "") < (int)bytes;
 }
 
-static int write_cgroup_file(const struct rf_tree *t, const char *file, const char *text)
+/* Does nothing before Linux 5.14, which added cgroup.kill. */
+static void kill_cgroup(const struct rf_tree *t)
 {
 	char path[RF_TREE_PATH_BYTES + 32];
-	int fd, rc = -1;
+	int fd;
 
-	snprintf(path, sizeof(path), "%s/%s", t->cgroup, file);
+	snprintf(path, sizeof(path), "%s/cgroup.kill", t->cgroup);
 	fd = open(path, O_WRONLY | O_CLOEXEC);
-	if (fd >= 0)
-		rc = write(fd, text, strlen(text)) == (ssize_t)strlen(text) ? 0 : -1;
-	if (fd >= 0)
-		close(fd);
-	return rc;
+	if (fd < 0)
+		return;
+	(void)!write(fd, "1", 1);
+	close(fd);
 }
 
 void rf_tree_find(struct rf_tree *t, const char *name)
@@ -92,42 +94,6 @@ void rf_tree_create(struct rf_tree *t, const char *name)
 	rf_tree_find(t, name);
 	if (*t->cgroup && mkdir(t->cgroup, 0755) < 0)
 		*t->cgroup = 0;
-}
-
-/*
- * Forks a child directly into a cgroup with CLONE_INTO_CGROUP (clone(2)). Moving a process
- * afterwards waits for an RCU grace period (cgroup_threadgroup_rwsem), which takes longer than
- * most hooks run.
- */
-static pid_t clone_into_cgroup(const char *cgroup)
-{
-	struct clone_args args = {.flags = CLONE_INTO_CGROUP, .exit_signal = SIGCHLD};
-	int fd = open(cgroup, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	pid_t pid;
-
-	if (fd < 0)
-		return -1;
-	args.cgroup = (uint64_t)fd;
-	pid = (pid_t)syscall(SYS_clone3, &args, sizeof(args));
-	close(fd);
-	return pid;
-}
-
-pid_t rf_tree_fork(const struct rf_tree *t)
-{
-	pid_t pid = *t->cgroup ? clone_into_cgroup(t->cgroup) : -1;
-
-	if (pid >= 0)
-		return pid;
-	pid = fork(); /* clone3() is unavailable before Linux 5.7, or seccomp blocks it. */
-	if (pid == 0 && *t->cgroup)
-		(void)!write_cgroup_file(t, "cgroup.procs",
-					 /*
-					  * Ignore a failure to join the cgroup, because a scan
-					  * of /proc still finds the child.
-					  */
-					 "0");
-	return pid;
 }
 
 bool rf_tree_is_empty(const struct rf_tree *t)
@@ -225,35 +191,11 @@ static void add_children(struct pid_list *p, pid_t parent)
 		closedir(tasks);
 }
 
-/*
- * Finds the descendants of `root` by reading every process in /proc. This is slow on a busy
- * host, so it is used only if the kernel does not list the children of a process.
- */
-static void scan_proc_for_descendants(struct pid_list *p, pid_t root)
-{
-	DIR *dir = opendir("/proc");
-	struct dirent *e;
-
-	while (dir && (e = readdir(dir))) {
-		pid_t pid = (pid_t)atoi(e->d_name);
-
-		if (pid > 1 && pid != root && is_descendant(pid, root))
-			append_pid(p, pid);
-	}
-	if (dir)
-		closedir(dir);
-}
-
 static void collect_descendants(struct pid_list *p, pid_t root)
 {
 	size_t generation;
 
 	p->count = 0;
-	/* This file exists only with CONFIG_PROC_CHILDREN. */
-	if (access("/proc/thread-self/children", F_OK) != 0) {
-		scan_proc_for_descendants(p, root);
-		return;
-	}
 	add_children(p, root);
 	generation = p->count;
 	for (size_t i = 0, depth = 1; i < p->count && depth < DEPTH_MAX; i++) {
@@ -271,12 +213,12 @@ static void collect_descendants(struct pid_list *p, pid_t root)
  */
 static void signal_descendant(pid_t pid, pid_t root, int sig)
 {
-	int fd = (int)syscall(SYS_pidfd_open, pid, 0);
+	int fd = pidfd_open(pid, 0);
 
 	if (fd < 0)
 		return;
 	if (is_descendant(pid, root))
-		syscall(SYS_pidfd_send_signal, fd, sig, NULL, 0);
+		pidfd_send_signal(fd, sig, NULL, 0);
 	close(fd);
 }
 
@@ -286,7 +228,7 @@ void rf_tree_signal(const struct rf_tree *t, pid_t root, pid_t except_pgid, int 
 	size_t before;
 
 	if (sig == SIGKILL && *t->cgroup)
-		(void)!write_cgroup_file(t, "cgroup.kill", "1");
+		kill_cgroup(t);
 	/*
 	 * A child that exits while the kernel lists the children can hide its siblings
 	 * (proc(5)). Repeat the scan until two scans find the same number of processes.

@@ -3,10 +3,10 @@
  * Tracks all descendants of a process, including those that left its process group and session
  * with setsid(2). The hook runner and `ringfence run` use this module.
  *
- * Two mechanisms work together. A subreaper above the tree adopts orphaned processes, so that
- * all descendants stay below one process and can be found in /proc. If the host allows it, the
- * tree also gets a cgroup (version 2). cgroup.kill kills all members atomically, even processes
- * that fork faster than /proc can be scanned.
+ * A subreaper above the tree adopts orphaned processes, so that all descendants stay below one
+ * process and are listed in /proc/PID/task/TID/children. If the host allows it, the tree also
+ * gets a cgroup (version 2). Only the cgroup covers a subreaper that is killed, processes that
+ * fork faster than the lists can be read, and processes that the caller may not signal.
  */
 #ifndef RF_DAEMON_LIB_SYS_PROCESS_TREE_H
 #define RF_DAEMON_LIB_SYS_PROCESS_TREE_H
@@ -24,18 +24,16 @@ struct rf_tree {
 	char cgroup[RF_TREE_PATH_BYTES];
 };
 
-/* Creates a cgroup with this name below the caller's cgroup, if the host allows it. */
+/*
+ * Creates a cgroup with this name below the caller's cgroup, if the host allows it. Pass
+ * `tree->cgroup` to rf_fork() to start the first process.
+ */
 void rf_tree_create(struct rf_tree *tree, const char *name);
 /*
  * Sets up `tree` to track the processes in the existing cgroup `name`, which is a child of the
  * caller's cgroup. Use this when another process has already called rf_tree_create().
  */
 void rf_tree_find(struct rf_tree *tree, const char *name);
-/*
- * Forks the first process of the tree, and returns as fork(2) does. The caller must be
- * single-threaded.
- */
-pid_t rf_tree_fork(const struct rf_tree *tree);
 /*
  * Sends a signal to all descendants of `root`, except members of the process group
  * `except_pgid`. Pass 0 for `root` if it has exited, and 0 for `except_pgid` to exempt no
