@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests the block device module against a sysfs made of files and a mock of device-mapper. */
+/* Tests the block device module against a sysfs made of files and a mock of libdevmapper. */
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/dm-ioctl.h>
+#include <libdevmapper.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,21 +19,16 @@
 static char sys[32];
 
 static struct mock {
-	int readdir_error, ioctl_error;
-	uint32_t targets, reply_bytes; /* A smaller buffer than `reply_bytes` is too small. */
-	uint32_t request_flags, reply_flags;
+	int readdir_error, open_error, ioctl_error;
+	uintptr_t targets;
+	bool is_removal_deferred;
+	/* These fields record the calls of the library. */
+	int task_type;
+	bool is_control_open, skips_flush, wipes_reply;
 } mock;
 
-int __real_open(const char *path, int flags, ...);
-int __wrap_open(const char *path, int flags, ...);
 struct dirent *__real_readdir(DIR *dir);
 struct dirent *__wrap_readdir(DIR *dir);
-int __wrap_ioctl(int fd, unsigned long command, struct dm_ioctl *io);
-
-int __wrap_open(const char *path, int flags, ...)
-{
-	return __real_open(strcmp(path, "/dev/mapper/control") ? path : "/dev/null", flags);
-}
 
 struct dirent *__wrap_readdir(DIR *dir)
 {
@@ -43,21 +38,86 @@ struct dirent *__wrap_readdir(DIR *dir)
 	return NULL;
 }
 
-int __wrap_ioctl(int fd, unsigned long command, struct dm_ioctl *io)
+int dm_driver_version(char *version, size_t bytes)
 {
-	(void)fd, (void)command;
-	errno = mock.ioctl_error;
-	mock.request_flags = io->flags;
-	io->flags = io->data_size < mock.reply_bytes ? DM_BUFFER_FULL_FLAG : mock.reply_flags;
-	io->target_count = mock.targets;
-	for (uint32_t i = 0; i < mock.targets; i++) {
-		struct dm_target_spec *t = (void *)((char *)io + io->data_start + i * 64);
+	snprintf(version, bytes, "4.47.0");
+	errno = mock.open_error;
+	mock.is_control_open = !mock.open_error;
+	return mock.is_control_open;
+}
 
-		t->next = (i + 1) * 64;
-		strcpy(t->target_type, "linear");
-		snprintf((char *)(t + 1), 16, "8:%u", i);
-	}
-	return mock.ioctl_error ? -1 : 0;
+void dm_lib_release(void)
+{
+	mock.is_control_open = false;
+}
+
+struct dm_task *dm_task_create(int type)
+{
+	mock.task_type = type;
+	mock.skips_flush = mock.wipes_reply = false;
+	return test_malloc(1);
+}
+
+void dm_task_destroy(struct dm_task *task)
+{
+	test_free(task);
+}
+
+int dm_task_set_name(struct dm_task *task, const char *name)
+{
+	return task && !strcmp(name, "lv");
+}
+
+int dm_task_set_major_minor(struct dm_task *task, int major, int minor, int may_change_major)
+{
+	return task && major == 253 && !minor && !may_change_major;
+}
+
+int dm_task_no_flush(struct dm_task *task)
+{
+	return mock.skips_flush = task;
+}
+
+int dm_task_secure_data(struct dm_task *task)
+{
+	return mock.wipes_reply = task;
+}
+
+/* Like _do_dm_ioctl() in the library, succeeds for the status of a missing device. */
+int dm_task_run(struct dm_task *task)
+{
+	(void)task;
+	assert_true(mock.is_control_open);
+	return !mock.ioctl_error ||
+	       (mock.ioctl_error == ENXIO && mock.task_type != DM_DEVICE_TABLE);
+}
+
+int dm_task_get_errno(struct dm_task *task)
+{
+	(void)task;
+	return mock.ioctl_error;
+}
+
+int dm_task_get_info(struct dm_task *task, struct dm_info *info)
+{
+	(void)task;
+	*info = (struct dm_info){.exists = !mock.ioctl_error,
+				 .deferred_remove = mock.is_removal_deferred ? 1 << 17 : 0};
+	return 1;
+}
+
+void *dm_get_next_target(struct dm_task *task, void *next, uint64_t *start, uint64_t *sectors,
+			 char **type, char **parameters)
+{
+	static char text[32];
+	const uintptr_t index = (uintptr_t)next;
+
+	(void)task;
+	*start = *sectors = 0;
+	snprintf(text, sizeof(text), "8:%u", (unsigned)index);
+	*type = mock.targets ? "linear" : NULL;
+	*parameters = mock.targets ? text : NULL;
+	return index + 1 < mock.targets ? (void *)(index + 1) : NULL;
 }
 
 static void edit_sysfs(const char *commands)
@@ -301,25 +361,30 @@ static void dm_reply_is_complete_or_an_error(void **state)
 	(void)state;
 	assert_int_equal(query(RF_DM_TABLE, 0), -ENODATA);
 	mock.targets = 2;
-	mock.reply_bytes = 1u << 20;
 	assert_int_equal(query(RF_DM_TABLE, 0), 0);
 	assert_string_equal(visited, "linear 8:0;linear 8:1;");
-	assert_true(mock.request_flags & DM_STATUS_TABLE_FLAG);
+	assert_int_equal(mock.task_type, DM_DEVICE_TABLE);
+	assert_true(mock.wipes_reply);
 	assert_int_equal(query(RF_DM_STATUS, -E2BIG), -E2BIG);
 	assert_string_equal(visited, "linear 8:0;");
-	assert_int_equal(mock.request_flags, DM_NOFLUSH_FLAG | DM_SECURE_DATA_FLAG);
-	mock.reply_bytes = UINT32_MAX;
-	assert_int_equal(query(RF_DM_TABLE, 0), -ENOBUFS);
+	assert_int_equal(mock.task_type, DM_DEVICE_STATUS);
+	assert_true(mock.skips_flush);
+	assert_false(mock.is_control_open);
+	mock.ioctl_error = ENXIO;
+	assert_int_equal(query(RF_DM_STATUS, 0), -ENXIO);
 	assert_string_equal(visited, "");
+	assert_int_equal(rf_dm_count_openers(makedev(253, 0)), -ENXIO);
 	mock.ioctl_error = EACCES;
 	assert_int_equal(query(RF_DM_TABLE, 0), -EACCES);
+	mock.open_error = EPERM;
+	assert_int_equal(query(RF_DM_TABLE, 0), -EPERM);
 }
 
 static void deferred_removal_is_reported(void **state)
 {
 	(void)state;
 	assert_int_equal(rf_dm_query_deferred_removal("lv"), 0);
-	mock.reply_flags = DM_DEFERRED_REMOVE;
+	mock.is_removal_deferred = true;
 	assert_int_equal(rf_dm_query_deferred_removal("lv"), 1);
 	mock.ioctl_error = ENXIO;
 	assert_int_equal(rf_dm_query_deferred_removal("lv"), 0);

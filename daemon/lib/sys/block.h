@@ -132,7 +132,7 @@ bool rf_block_iter_next(struct rf_block_iter *iter);
  */
 int rf_block_iter_end(struct rf_block_iter *iter);
 
-/* ---- Device-mapper. These functions need CAP_SYS_ADMIN, but not libdevmapper. ---- */
+/* ---- Device-mapper. These functions need CAP_SYS_ADMIN, and are thread-safe. ---- */
 
 enum rf_dm_report { RF_DM_TABLE, RF_DM_STATUS };
 

@@ -1,112 +1,158 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * Queries device-mapper with the ioctls of drivers/md/dm-ioctl.c, because only the fencer links
- * libdevmapper. See block.h.
+ * Queries device-mapper with libdevmapper. See block.h.
+ *
+ * The library keeps one descriptor of /dev/mapper/control, and opens it without a lock and
+ * without O_CLOEXEC (_open_control() in libdm/ioctl/libdm-iface.c). The first of several
+ * concurrent requests therefore opens it, and the last one closes it. The requests themselves
+ * hold no lock, so that a device that hangs does not delay the others. They use neither udev
+ * cookies nor device nodes, for which the library has further unlocked state.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <linux/dm-ioctl.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
+#include <libdevmapper.h>
+#include <pthread.h>
+#include <sys/sysmacros.h>
 
 #include "block.h"
 
-#define REPLY_BYTES_MIN (16u << 10)
-#define REPLY_BYTES_MAX (16u << 20)
+static pthread_mutex_t library_lock = PTHREAD_MUTEX_INITIALIZER;
+static unsigned library_users;
 
-/* Sends a request whose buffer has `bytes` bytes. Returns 0 or -errno. */
-static int send_request(unsigned long command, struct dm_ioctl *io, uint32_t bytes)
+/* The callers report errors themselves. The library would write to standard error. */
+static void discard_log_message(int level, const char *file, int line, int error,
+				const char *format, ...)
 {
-	int rc, fd = open("/dev/mapper/control", O_RDWR | O_CLOEXEC);
+	(void)level, (void)file, (void)line, (void)error, (void)format;
+}
 
-	if (fd < 0)
-		return -errno;
-	io->version[0] = DM_VERSION_MAJOR;
-	io->data_size = bytes;
-	io->data_start = sizeof(*io);
-	rc = ioctl(fd, command, io) ? -errno : 0;
-	close(fd);
+/* Returns 0 or -errno. Call release_library() in both cases. */
+static int acquire_library(void)
+{
+	/* After a failed version check, the library fails without setting errno. */
+	static int last_error = EIO;
+	char version[32];
+	int rc = 0;
+
+	pthread_mutex_lock(&library_lock);
+	if (!library_users++)
+		dm_log_with_errno_init(discard_log_message);
+	errno = 0;
+	if (!dm_driver_version(version, sizeof(version))) {
+		last_error = errno ?: last_error;
+		rc = -last_error;
+	}
+	pthread_mutex_unlock(&library_lock);
 	return rc;
 }
 
-/* In a reply, `next` is an offset from the first target (retrieve_status()). */
-static int visit_reply(const struct dm_ioctl *io, rf_dm_target_visitor visit, void *ctx)
+static void release_library(void)
 {
-	const char *data = (const char *)io + io->data_start;
-	int rc = io->target_count ? 0 : -ENODATA;
+	pthread_mutex_lock(&library_lock);
+	if (!--library_users)
+		dm_lib_release();
+	pthread_mutex_unlock(&library_lock);
+}
 
-	for (uint32_t i = 0, at = 0; !rc && i < io->target_count; i++) {
-		const struct dm_target_spec *target = (const void *)(data + at);
+struct dm_request {
+	int type;
+	const char *name; /* Selects the device, or is NULL if `number` does. */
+	dev_t number;
+	const char *message;
+	rf_dm_target_visitor visit;
+	void *ctx;
+	struct dm_info info; /* Receives the state of the device. */
+};
 
-		rc = visit(ctx, target->target_type, (const char *)(target + 1));
-		at = target->next;
+/*
+ * Without "no flush", the status of a thin pool commits its metadata. "Secure data" wipes the
+ * kernel's copy of the reply, because a dm-crypt table contains the key.
+ */
+static bool prepare_task(struct dm_task *task, const struct dm_request *q)
+{
+	if (q->message && !dm_task_set_message(task, q->message))
+		return false;
+	if (q->visit && (!dm_task_no_flush(task) || !dm_task_secure_data(task)))
+		return false;
+	if (q->name)
+		return dm_task_set_name(task, q->name);
+	return dm_task_set_major_minor(task, (int)major(q->number), (int)minor(q->number), 0);
+}
+
+static int visit_targets(struct dm_task *task, const struct dm_request *q)
+{
+	void *next = NULL;
+	int rc;
+
+	do {
+		char *type = NULL, *parameters = NULL;
+		uint64_t start, sectors;
+
+		next = dm_get_next_target(task, next, &start, &sectors, &type, &parameters);
+		rc = type ? q->visit(q->ctx, type, parameters) : -ENODATA;
+	} while (!rc && next);
+	return rc;
+}
+
+static int run_task(struct dm_task *task, struct dm_request *q)
+{
+	if (!prepare_task(task, q))
+		return -EIO;
+	if (!dm_task_run(task) || !dm_task_get_info(task, &q->info))
+		return -(dm_task_get_errno(task) ?: EIO);
+	/* The library reports the status of a missing device as a success. */
+	if (dm_task_get_errno(task) == ENXIO)
+		return -ENXIO;
+	return q->visit ? visit_targets(task, q) : 0;
+}
+
+/* Returns 0, the result of the visitor, or -errno. */
+static int send_request(struct dm_request *q)
+{
+	int rc = acquire_library();
+	struct dm_task *task = rc ? NULL : dm_task_create(q->type);
+
+	if (task) {
+		rc = run_task(task, q);
+		dm_task_destroy(task);
+	} else if (!rc) {
+		rc = -ENOMEM;
 	}
+	release_library();
 	return rc;
 }
 
 int rf_dm_visit_targets(dev_t number, enum rf_dm_report report, rf_dm_target_visitor visit,
 			void *ctx)
 {
-	for (uint32_t bytes = REPLY_BYTES_MIN; bytes <= REPLY_BYTES_MAX; bytes *= 4) {
-		struct dm_ioctl *io = calloc(1, bytes);
-		bool is_truncated;
-		int rc;
+	struct dm_request q = {.type = report == RF_DM_TABLE ? DM_DEVICE_TABLE
+							     : DM_DEVICE_STATUS,
+			       .number = number,
+			       .visit = visit,
+			       .ctx = ctx};
 
-		if (!io)
-			return -ENOMEM;
-		io->dev = number;
-		/*
-		 * Without DM_NOFLUSH_FLAG, the status of a thin pool commits its metadata. Both
-		 * copies of the reply are wiped, because a dm-crypt table contains the key.
-		 */
-		io->flags = DM_NOFLUSH_FLAG | DM_SECURE_DATA_FLAG |
-			    (report == RF_DM_TABLE ? DM_STATUS_TABLE_FLAG : 0);
-		rc = send_request(DM_TABLE_STATUS, io, bytes);
-		is_truncated = !rc && (io->flags & DM_BUFFER_FULL_FLAG);
-		if (!rc && !is_truncated)
-			rc = visit_reply(io, visit, ctx);
-		explicit_bzero(io, bytes);
-		free(io);
-		if (!is_truncated)
-			return rc;
-	}
-	return -ENOBUFS;
+	return send_request(&q);
 }
 
-/* sysfs does not show the mark. __dev_status() reports it. */
 int rf_dm_query_deferred_removal(const char *name)
 {
-	struct dm_ioctl status = {0};
-	int rc;
+	struct dm_request q = {.type = DM_DEVICE_INFO, .name = name};
+	const int rc = send_request(&q);
 
-	snprintf(status.name, sizeof(status.name), "%s", name);
-	rc = send_request(DM_DEV_STATUS, &status, sizeof(status));
 	if (rc)
 		return rc == -ENXIO ? 0 : rc;
-	return !!(status.flags & DM_DEFERRED_REMOVE);
+	return !!q.info.deferred_remove;
 }
 
 int rf_dm_count_openers(dev_t number)
 {
-	struct dm_ioctl status = {.dev = number};
+	struct dm_request q = {.type = DM_DEVICE_INFO, .number = number};
 
-	return send_request(DM_DEV_STATUS, &status, sizeof(status)) ?: status.open_count;
+	return send_request(&q) ?: q.info.open_count;
 }
 
 int rf_dm_message_target(dev_t number, const char *text)
 {
-	struct {
-		struct dm_ioctl io;
-		uint64_t
-			sector; /* These two members have the layout of struct dm_target_msg. */
-		char text[64];
-	} request = {.io.dev = number};
+	struct dm_request q = {.type = DM_DEVICE_TARGET_MSG, .number = number, .message = text};
 
-	if (strlen(text) >= sizeof(request.text))
-		return -EINVAL;
-	strcpy(request.text, text);
-	return send_request(DM_TARGET_MSG, &request.io, sizeof(request));
+	return send_request(&q);
 }

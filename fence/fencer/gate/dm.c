@@ -62,6 +62,8 @@ static struct dm_task *create_dm_task(int type, const char *name)
 	struct dm_task *t;
 
 	dm_log_with_errno_init(on_libdevmapper_log);
+	/* Closing a gate must not need a free descriptor, also after a query of block.h. */
+	dm_hold_control_dev(1);
 	last_error[0] = 0;
 	errno = 0;
 	t = dm_task_create(type);
