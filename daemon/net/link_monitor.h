@@ -11,7 +11,7 @@
 struct rf_link_monitor {
 	struct rf_loop *loop;
 	struct rf_op op;
-	int fd;
+	struct mnl_socket *socket; /* Is NULL while the monitor is closed. */
 	/*
 	 * This callback runs when a network interface appears, disappears or changes its
 	 * carrier state. `ifindex` is 0 if an IP address changed or the affected interface is

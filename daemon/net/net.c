@@ -417,7 +417,6 @@ int rf_net_open(struct rf_net **net, struct rf_loop *loop, const struct rf_net_c
 		return rc;
 	*n = (struct rf_net){.loop = loop, .config = *c, .ops = *ops};
 	n->udp4 = n->udp6 = (struct rf_udp){-1, -1};
-	n->link_monitor.fd = -1;
 	n->refresh_timer = (struct rf_timer){.fire = on_refresh_timer, .owner = n};
 	n->destination = calloc(max_destinations + 1, sizeof(*n->destination));
 	snprintf(err, size, "Failed to set up the network: Cannot allocate memory");

@@ -3,135 +3,105 @@
 #include <errno.h>
 #include <linux/rtnetlink.h>
 #include <netinet/in.h>
-#include <string.h>
-#include <unistd.h>
+#include <stdio.h>
 
 #include "netif.h"
+#include "netlink.h"
 
-typedef void (*reply_parser)(struct rf_netif *netif, struct nlmsghdr *h);
-
-static int read_netlink_replies(int fd, reply_parser parse, struct rf_netif *netif)
+static int parse_link_info(const struct nlattr *a, void *netif)
 {
-	static _Alignas(struct nlmsghdr) char buffer[32768];
-	ssize_t left;
+	struct rf_netif *n = netif;
 
-	while ((left = recv(fd, buffer, sizeof(buffer), 0)) > 0)
-		for (struct nlmsghdr *h = (void *)buffer; NLMSG_OK(h, left);
-		     h = NLMSG_NEXT(h, left)) {
-			if (h->nlmsg_flags & NLM_F_DUMP_INTR)
-				return -EAGAIN;
-			/* Both messages begin with 0 or a negative errno value. */
-			if (h->nlmsg_type == NLMSG_ERROR || h->nlmsg_type == NLMSG_DONE)
-				return *(const int *)NLMSG_DATA(h);
-			parse(netif, h);
-		}
-	return -EIO;
+	if (mnl_attr_get_type(a) == IFLA_INFO_SLAVE_KIND)
+		snprintf(n->master_kind, sizeof(n->master_kind), "%s", mnl_attr_get_str(a));
+	return MNL_CB_OK;
 }
 
-/* Returns 0, the error in the kernel's reply, or -EIO if the request cannot be sent. */
-static int query_netlink(const void *request, size_t bytes, reply_parser parse,
-			 struct rf_netif *netif)
+static int parse_link_attribute(const struct nlattr *a, void *netif)
 {
-	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE), rc;
+	struct rf_netif *n = netif;
 
-	if (fd < 0)
-		return -EIO;
-	rc = send(fd, request, bytes, 0) < 0 ? -EIO : read_netlink_replies(fd, parse, netif);
-	close(fd);
-	return rc;
+	switch (mnl_attr_get_type(a)) {
+	case IFLA_IFNAME:
+		snprintf(n->name, sizeof(n->name), "%s", mnl_attr_get_str(a));
+		break;
+	case IFLA_MTU:
+		n->mtu = mnl_attr_get_u32(a);
+		break;
+	case IFLA_MASTER:
+		n->master = mnl_attr_get_u32(a);
+		break;
+	case IFLA_LINKINFO:
+		return mnl_attr_parse_nested(a, parse_link_info, n);
+	}
+	return MNL_CB_OK;
 }
 
-static struct rtattr *find_attribute(struct rtattr *a, size_t bytes, int type)
+static int parse_link_reply(const struct nlmsghdr *h, void *netif)
 {
-	for (ssize_t left = (ssize_t)bytes; RTA_OK(a, left); a = RTA_NEXT(a, left))
-		if ((a->rta_type & NLA_TYPE_MASK) == type)
-			return a;
-	return NULL;
-}
-
-static void copy_attribute(void *to, size_t capacity, const struct rtattr *a)
-{
-	if (a && RTA_PAYLOAD(a) <= capacity)
-		memcpy(to, a + 1, RTA_PAYLOAD(a));
-}
-
-static void parse_link_reply(struct rf_netif *n, struct nlmsghdr *h)
-{
-	struct ifinfomsg *link = NLMSG_DATA(h);
-	struct rtattr *all = (void *)(link + 1);
-	size_t bytes = IFLA_PAYLOAD(h);
-	struct rtattr *info = find_attribute(all, bytes, IFLA_LINKINFO);
+	const struct ifinfomsg *link = mnl_nlmsg_get_payload(h);
+	struct rf_netif *n = netif;
 
 	n->flags = link->ifi_flags;
-	copy_attribute(n->name, sizeof(n->name), find_attribute(all, bytes, IFLA_IFNAME));
-	copy_attribute(&n->mtu, sizeof(n->mtu), find_attribute(all, bytes, IFLA_MTU));
-	copy_attribute(&n->master, sizeof(n->master), find_attribute(all, bytes, IFLA_MASTER));
-	if (info)
-		copy_attribute(
-			n->master_kind, sizeof(n->master_kind),
-			find_attribute(info + 1, RTA_PAYLOAD(info), IFLA_INFO_SLAVE_KIND));
+	return mnl_attr_parse(h, sizeof(*link), parse_link_attribute, n);
 }
 
-static void parse_address_reply(struct rf_netif *n, struct nlmsghdr *h)
+static int parse_address_reply(const struct nlmsghdr *h, void *netif)
 {
-	const struct ifaddrmsg *a = NLMSG_DATA(h);
+	const struct ifaddrmsg *a = mnl_nlmsg_get_payload(h);
+	struct rf_netif *n = netif;
 
-	if (a->ifa_index != n->index || a->ifa_flags & IFA_F_TENTATIVE)
-		return;
-	n->has_ipv4 |= a->ifa_family == AF_INET;
-	n->has_ipv6 |= a->ifa_family == AF_INET6;
-}
-
-static void parse_route_reply(struct rf_netif *n, struct nlmsghdr *h)
-{
-	struct rtmsg *route = NLMSG_DATA(h);
-
-	copy_attribute(&n->index, sizeof(n->index),
-		       find_attribute((void *)(route + 1), RTM_PAYLOAD(h), RTA_OIF));
+	if (a->ifa_index == n->index && !(a->ifa_flags & IFA_F_TENTATIVE)) {
+		n->has_ipv4 |= a->ifa_family == AF_INET;
+		n->has_ipv6 |= a->ifa_family == AF_INET6;
+	}
+	return MNL_CB_OK;
 }
 
 int rf_netif_get(struct rf_netif *netif, unsigned index)
 {
-	const struct {
-		struct nlmsghdr h;
-		struct ifinfomsg body;
-	} link = {{sizeof(link), RTM_GETLINK, NLM_F_REQUEST | NLM_F_ACK, 0, 0},
-		  {.ifi_index = (int)index}};
-	const struct {
-		struct nlmsghdr h;
-		struct ifaddrmsg body;
-	} addresses = {{sizeof(addresses), RTM_GETADDR, NLM_F_REQUEST | NLM_F_DUMP, 0, 0}, {0}};
+	struct rf_netlink_request q;
+	struct ifinfomsg *link = rf_netlink_begin(&q, RTM_GETLINK, NLM_F_ACK, sizeof(*link));
 	int rc;
 
 	*netif = (struct rf_netif){.index = index};
-	rc = query_netlink(&link, sizeof(link), parse_link_reply, netif);
-	return rc ? rc
-		  : query_netlink(&addresses, sizeof(addresses), parse_address_reply, netif);
+	link->ifi_index = (int)index;
+	rc = rf_netlink_send(NETLINK_ROUTE, &q, parse_link_reply, netif);
+	if (rc)
+		return rc;
+	rf_netlink_begin(&q, RTM_GETADDR, NLM_F_DUMP, sizeof(struct ifaddrmsg));
+	return rf_netlink_send(NETLINK_ROUTE, &q, parse_address_reply, netif);
+}
+
+static int parse_route_attribute(const struct nlattr *a, void *index)
+{
+	if (mnl_attr_get_type(a) == RTA_OIF)
+		*(int *)index = (int)mnl_attr_get_u32(a);
+	return MNL_CB_OK;
+}
+
+static int parse_route_reply(const struct nlmsghdr *h, void *index)
+{
+	return mnl_attr_parse(h, sizeof(struct rtmsg), parse_route_attribute, index);
 }
 
 int rf_netif_find_route(const struct sockaddr *to)
 {
 	const struct sockaddr_in *in = (const void *)to;
 	const struct sockaddr_in6 *in6 = (const void *)to;
-	bool is_ipv6 = to->sa_family == AF_INET6;
-	size_t bytes = is_ipv6 ? sizeof(in6->sin6_addr) : sizeof(in->sin_addr);
-	struct {
-		struct nlmsghdr h;
-		struct rtmsg body;
-		struct rtattr destination;
-		struct in6_addr address;
-	} q = {.h = {(uint32_t)(sizeof(q) - sizeof(q.address) + bytes), RTM_GETROUTE,
-		     NLM_F_REQUEST | NLM_F_ACK, 0, 0},
-	       .body = {.rtm_family = (uint8_t)to->sa_family,
-			.rtm_dst_len = (uint8_t)(8 * bytes)},
-	       .destination = {(uint16_t)RTA_LENGTH(bytes), RTA_DST}};
-	struct rf_netif netif = {0};
-	int rc;
+	const bool is_ipv6 = to->sa_family == AF_INET6;
+	const size_t bytes = is_ipv6 ? sizeof(in6->sin6_addr) : sizeof(in->sin_addr);
+	struct rf_netlink_request q;
+	struct rtmsg *route = rf_netlink_begin(&q, RTM_GETROUTE, NLM_F_ACK, sizeof(*route));
+	int index = 0, rc;
 
-	memcpy(&q.address, is_ipv6 ? (const void *)&in6->sin6_addr : &in->sin_addr, bytes);
-	rc = query_netlink(&q, q.h.nlmsg_len, parse_route_reply, &netif);
+	route->rtm_family = (uint8_t)to->sa_family;
+	route->rtm_dst_len = (uint8_t)(8 * bytes);
+	mnl_attr_put(q.header, RTA_DST, bytes,
+		     is_ipv6 ? (const void *)&in6->sin6_addr : &in->sin_addr);
+	rc = rf_netlink_send(NETLINK_ROUTE, &q, parse_route_reply, &index);
 	/* The last three errors stand for unreachable, prohibit and blackhole (ip-route(8)). */
 	if (rc == -ENETUNREACH || rc == -EHOSTUNREACH || rc == -EACCES || rc == -EINVAL)
 		return 0;
-	return rc ? rc : (int)netif.index;
+	return rc ? rc : index;
 }

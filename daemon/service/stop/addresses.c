@@ -12,42 +12,10 @@
 #include <unistd.h>
 
 #include "addresses.h"
+#include "daemon/lib/sys/netlink.h"
 
 #define CONNECTED_STATES \
 	~(1u << TCP_LISTEN | 1u << TCP_CLOSE | 1u << TCP_TIME_WAIT | 1u << TCP_SYN_RECV)
-
-struct diag_request {
-	struct nlmsghdr h;
-	struct inet_diag_req_v2 r;
-};
-
-/* Sends a request on a new socket. Returns the socket or -errno. */
-static int send_netlink_request(int protocol, const struct nlmsghdr *h)
-{
-	const int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol);
-	const int error = fd < 0 || send(fd, h, h->nlmsg_len, 0) < 0 ? errno : 0;
-
-	if (error && fd >= 0)
-		close(fd);
-	return error ? -error : fd;
-}
-
-/* Sends a request that has the flag NLM_F_ACK. Returns its result, which is 0 or -errno. */
-static int call_netlink(int protocol, const struct nlmsghdr *h)
-{
-	const int fd = send_netlink_request(protocol, h);
-	struct {
-		struct nlmsghdr h;
-		struct nlmsgerr result;
-	} reply;
-	int rc;
-
-	if (fd < 0)
-		return fd;
-	rc = recv(fd, &reply, sizeof(reply), 0) < 0 ? -errno : reply.result.error;
-	close(fd);
-	return rc;
-}
 
 /* An IPv6 socket also accepts IPv4 connections, with an IPv4-mapped address. */
 static bool uses_address(const struct inet_diag_msg *m, const struct service_address *a)
@@ -62,32 +30,36 @@ static bool uses_address(const struct inet_diag_msg *m, const struct service_add
 	       !memcmp(source + 3, &a->ip, 4);
 }
 
-/* The connections remain if the kernel lacks CONFIG_INET_DIAG_DESTROY. */
+static struct inet_diag_req_v2 *begin_tcp_request(struct rf_netlink_request *q, uint16_t type,
+						  uint16_t flags, uint8_t family)
+{
+	struct inet_diag_req_v2 *r = rf_netlink_begin(q, type, flags, sizeof(*r));
+
+	*r = (struct inet_diag_req_v2){.sdiag_family = family,
+				       .sdiag_protocol = IPPROTO_TCP,
+				       .idiag_states = CONNECTED_STATES};
+	return r;
+}
+
+/* The connection remains if the kernel lacks CONFIG_INET_DIAG_DESTROY. */
+static int reset_connection(const struct nlmsghdr *h, void *address)
+{
+	const struct inet_diag_msg *m = mnl_nlmsg_get_payload(h);
+	struct rf_netlink_request q;
+
+	if (uses_address(m, address)) {
+		begin_tcp_request(&q, SOCK_DESTROY, NLM_F_ACK, m->idiag_family)->id = m->id;
+		rf_netlink_send(NETLINK_SOCK_DIAG, &q, NULL, NULL);
+	}
+	return MNL_CB_OK;
+}
+
 static void reset_connections(const struct service_address *a, uint8_t family)
 {
-	struct diag_request q = {
-		{.nlmsg_len = sizeof(q), SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP},
-		{family, IPPROTO_TCP, .idiag_states = CONNECTED_STATES}};
-	const int fd = send_netlink_request(NETLINK_SOCK_DIAG, &q.h);
-	_Alignas(struct nlmsghdr) char replies[32768];
-	bool is_done = fd < 0;
-	ssize_t n;
+	struct rf_netlink_request q;
 
-	q.h.nlmsg_type = SOCK_DESTROY;
-	q.h.nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK;
-	while (!is_done && (n = recv(fd, replies, sizeof(replies), 0)) > 0)
-		for (const struct nlmsghdr *h = (void *)replies; !is_done && NLMSG_OK(h, n);
-		     h = NLMSG_NEXT(h, n)) {
-			const struct inet_diag_msg *m = NLMSG_DATA(h);
-
-			is_done = h->nlmsg_type != SOCK_DIAG_BY_FAMILY;
-			if (is_done || !uses_address(m, a))
-				continue;
-			q.r.id = m->id;
-			call_netlink(NETLINK_SOCK_DIAG, &q.h);
-		}
-	if (fd >= 0)
-		close(fd);
+	begin_tcp_request(&q, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, family);
+	rf_netlink_send(NETLINK_SOCK_DIAG, &q, reset_connection, (void *)a);
 }
 
 /*
@@ -110,18 +82,8 @@ static void promote_secondary_addresses(const char *interface)
 
 int rf_address_drop(const struct service_address *a)
 {
-	const unsigned short bytes = a->family == AF_INET ? 4 : sizeof(a->ip);
-	struct {
-		struct nlmsghdr h;
-		struct ifaddrmsg m;
-		struct rtattr local;
-		struct in6_addr ip;
-	} q = {{.nlmsg_len = sizeof(q) - sizeof(q.ip) + bytes,
-		RTM_DELADDR,
-		NLM_F_REQUEST | NLM_F_ACK},
-	       {.ifa_family = (uint8_t)a->family, .ifa_prefixlen = (uint8_t)a->prefix},
-	       {RTA_LENGTH(bytes), IFA_LOCAL},
-	       a->ip};
+	struct rf_netlink_request q;
+	struct ifaddrmsg *m = rf_netlink_begin(&q, RTM_DELADDR, NLM_F_ACK, sizeof(*m));
 	char interface[IF_NAMESIZE];
 	int rc = service_address_find(a, interface);
 
@@ -132,8 +94,11 @@ int rf_address_drop(const struct service_address *a)
 		reset_connections(a, AF_INET);
 	}
 	reset_connections(a, AF_INET6);
-	q.m.ifa_index = if_nametoindex(interface);
-	rc = call_netlink(NETLINK_ROUTE, &q.h);
+	m->ifa_family = (uint8_t)a->family;
+	m->ifa_prefixlen = (uint8_t)a->prefix;
+	m->ifa_index = if_nametoindex(interface);
+	mnl_attr_put(q.header, IFA_LOCAL, a->family == AF_INET ? 4 : sizeof(a->ip), &a->ip);
+	rc = rf_netlink_send(NETLINK_ROUTE, &q, NULL, NULL);
 	/* The daemon and a unit can remove the same address at once. */
 	return rc == -EADDRNOTAVAIL && !service_address_find(a, interface) ? 0 : rc;
 }

@@ -278,6 +278,41 @@ CALL(int, socket, int domain, int type, int protocol)
 			   KIND_NET);
 }
 
+/*
+ * libmnl would open a socket of the real host. Its handle is opaque, so the descriptor plus 1
+ * serves as one. No notification arrives, and a request fails.
+ */
+struct mnl_socket;
+
+CALL(struct mnl_socket *, mnl_socket_open2, int protocol, int flags)
+{
+	return (void *)(intptr_t)(__wrap_socket(AF_NETLINK, SOCK_RAW | flags, protocol) + 1);
+}
+
+CALL(int, mnl_socket_get_fd, const struct mnl_socket *handle)
+{
+	return (int)(intptr_t)handle - 1;
+}
+
+CALL(int, mnl_socket_bind, struct mnl_socket *handle, unsigned groups, pid_t port)
+{
+	(void)handle, (void)groups, (void)port;
+	return 0;
+}
+
+CALL(ssize_t, mnl_socket_sendto, const struct mnl_socket *handle, const void *data,
+     size_t bytes)
+{
+	(void)handle, (void)data, (void)bytes;
+	errno = EOPNOTSUPP;
+	return -1;
+}
+
+CALL(int, mnl_socket_close, struct mnl_socket *handle)
+{
+	return __wrap_close(__wrap_mnl_socket_get_fd(handle));
+}
+
 /* No kernel event ever arrives, because no simulated machine is restored from a snapshot. */
 CALL(ssize_t, recvfrom, int fd, void *data, size_t bytes, int flags, struct sockaddr *from,
      socklen_t *from_bytes)
