@@ -34,6 +34,12 @@
 
 enum slot_write_result { SLOT_WRITTEN, SLOT_NOT_TRIED, SLOT_RESULT_UNKNOWN, SLOT_WRITE_HUNG };
 
+/* The child processes that were killed while a quorum disk hung, and may still have I/O. */
+static struct {
+	pid_t pid[RF_AREAS_MAX * RF_DISKS_MAX];
+	uint32_t count;
+} hung_writers;
+
 /*
  * Writes this node's slot (heartbeat record) to one quorum disk. Runs in a child process. It
  * first reads the slot, and writes only if the slot matches `previous`, the last state that was
@@ -85,6 +91,19 @@ static enum slot_write_result wait_for_slot_writer(pid_t pid, uint64_t until_ns)
 }
 
 /*
+ * Returns true once all hung writers have exited. Their I/O is synchronous, so the kernel has
+ * then completed it. Returns false if a writer still hangs at until_ns.
+ */
+static bool wait_for_hung_writers(uint64_t until_ns)
+{
+	for (; hung_writers.count; hung_writers.count--)
+		if (wait_for_slot_writer(hung_writers.pid[hung_writers.count - 1], until_ns) ==
+		    SLOT_WRITE_HUNG)
+			return false;
+	return true;
+}
+
+/*
  * Writes this node's slot (heartbeat record), as saved in the checkpoint, to all disks of a
  * quorum area. It uses one process per disk, because any disk can hang. Returns the number of
  * disks written, or -1 if a write hangs.
@@ -95,7 +114,7 @@ static int write_slot_to_all_disks(const struct area_state *p,
 	struct rf_core_checkpoint *core_checkpoint =
 		rf_checkpoint_current_core(p->daemon->restart->checkpoint, p->index);
 	pid_t pid[RF_DISKS_MAX];
-	bool is_hung = false;
+	const uint32_t hung_before = hung_writers.count;
 	int written = 0;
 
 	for (uint32_t i = 0; i < p->area.super.disk_count; i++) {
@@ -109,9 +128,10 @@ static int write_slot_to_all_disks(const struct area_state *p,
 		if (result != SLOT_NOT_TRIED)
 			rf_bit_set(&core_checkpoint->slot_in_flight, i, result != SLOT_WRITTEN);
 		written += result == SLOT_WRITTEN;
-		is_hung |= result == SLOT_WRITE_HUNG;
+		if (result == SLOT_WRITE_HUNG)
+			hung_writers.pid[hung_writers.count++] = pid[i];
 	}
-	return is_hung ? -1 : written;
+	return hung_writers.count > hung_before ? -1 : written;
 }
 
 /*
@@ -177,8 +197,6 @@ struct state_holder {
 	 * other nodes.
 	 */
 	uint32_t death_announced;
-	/* True if a write of this process to a quorum disk hangs. */
-	bool has_hung_write;
 	/*
 	 * The connection to the restarted daemon on this host, which receives the saved state.
 	 */
@@ -416,8 +434,7 @@ static const char *wait_for_next_daemon(struct state_holder *s)
 	       s->shared->planned ? "exited for a restart" : "crashed");
 	if (!wait_for_daemon_io(s, s->areas & ~s->kept, until))
 		return "a quorum disk has not completed the daemon's last write";
-	s->has_hung_write = !rf_holder_mark_restarting(s->daemon, s->areas & ~s->kept, until);
-	if (s->has_hung_write)
+	if (!rf_holder_mark_restarting(s->daemon, s->areas & ~s->kept, until))
 		return "a quorum disk is not responding";
 	while (rf_wait_readable(s->shared->listen, until) && rf_boot_ns() < until) {
 		/* cppcheck-suppress nullPointer ; accept(2) allows a NULL address. */
@@ -432,15 +449,18 @@ static const char *wait_for_next_daemon(struct state_holder *s)
 
 /*
  * Records on the quorum disks that this node has left the cluster, by marking its slots
- * (heartbeat records) as free. If an earlier write may still be in flight, first waits for the
- * grace period, which is the longest time that a write may take (rule FREE_IDLE).
+ * (heartbeat records) as free. If the result of an earlier write of the daemon or of this
+ * process is unknown, first waits for its completion and then for the grace period, which is
+ * the longest time that a write may take (rule FREE_IDLE).
  */
 static void release_slots(struct state_holder *s, uint32_t areas)
 {
-	uint64_t expiry_ns = rf_max_lease_expiry_ms(s->daemon) * RF_MS_NS, completed_ns;
+	const uint64_t expiry_ns = rf_max_lease_expiry_ms(s->daemon) * RF_MS_NS;
+	const uint64_t until_ns = rf_boot_ns() + expiry_ns;
+	uint64_t completed_ns;
 
-	if (!areas || s->has_hung_write || s->shared->holder_volume_count ||
-	    !wait_for_daemon_io(s, areas, rf_boot_ns() + expiry_ns))
+	if (!areas || s->shared->holder_volume_count || !wait_for_hung_writers(until_ns) ||
+	    !wait_for_daemon_io(s, areas, until_ns))
 		return;
 	completed_ns = rf_boot_ns();
 	for (uint32_t a = 0; a < s->checkpoint->areas; a++) {
