@@ -150,7 +150,7 @@ signed_modules_only() {
 # Print the timing options of `ringfence format` for tests with daemons. With the default SLOW
 # factor, the lease is 2500 ms.
 timing() {
-	for t in heartbeat=125 suspect=450 lease=1250 grace=250 hold=200 isolation=600 slot-timeout=1250 inflight=1250; do
+	for t in heartbeat=125 suspect=450 lease=1250 grace=250 hold=200 isolation=600 slot-timeout=1250 in-flight=1250; do
 		echo "--${t%=*} $((${t#*=} * SLOW))ms"
 	done
 }
