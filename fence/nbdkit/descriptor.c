@@ -9,28 +9,10 @@
 #include <nbdkit-plugin.h>
 
 #include "daemon/lib/area/device_id.h"
+#include "daemon/lib/area/volume_table.h"
 #include "daemon/lib/sys/block.h"
 #include "state_dir.h"
 #include "plugin.h"
-
-static bool read_descriptor(const struct rf_area *a, uint32_t number,
-			    struct rf_volume_desc *out)
-{
-	void *buf = rf_blockdev_alloc(a->super.id.stride_bytes);
-	struct rf_volume_desc desc;
-	bool found = false;
-
-	for (uint32_t d = 0; buf && d < a->super.disk_count && !found; d++) {
-		if (!rf_area_has_disk(a, d) || rf_area_read(a, d, buf, a->super.id.stride_bytes,
-							    rf_geo_volume(&a->super, number)))
-			continue;
-		found = rf_volume_decode(buf, &a->super.id, number, &desc) == RF_RECORD_OK;
-		if (found)
-			*out = desc;
-	}
-	free(buf);
-	return found;
-}
 
 /*
  * Returns true for a removed volume. `ringfence change --volume-remove` appends "(removed:N)"
@@ -39,11 +21,6 @@ static bool read_descriptor(const struct rf_area *a, uint32_t number,
 static bool is_volume_removed(const struct rf_volume_desc *desc)
 {
 	return strchr(desc->name, '(');
-}
-
-static bool has_volume_name(const struct rf_volume_desc *desc, const char *name)
-{
-	return !strcmp(desc->name, name) || !strcmp(desc->former_name, name);
 }
 
 /*
@@ -58,25 +35,28 @@ int rf_descriptor_find(struct rf_target *t, struct rf_volume *v, struct rf_volum
 	 * Caches the on-disk volume descriptors of the quorum area, so that each is read only
 	 * once even if the server has several volumes.
 	 */
-	static struct rf_volume_desc known[RF_VOLUMES_MAX];
+	static struct rf_volume_table table;
 	const struct rf_volume_desc *match = NULL;
 	int rc = -ENOENT;
 
 	for (uint32_t n = 0; n < t->initial.area.super.volumes; n++) {
-		if (!known[n].name[0] && !read_descriptor(&t->initial.area, n, &known[n])) {
+		const struct rf_volume_desc *desc =
+			rf_volume_table_load(&table, &t->initial.area, n);
+
+		if (!desc) {
 			rc = -EIO;
-		} else if (!is_volume_removed(&known[n]) && rf_state_dir_is_bound(t, v, n)) {
-			match = &known[n];
+		} else if (!is_volume_removed(desc) && rf_state_dir_is_bound(t, v, n)) {
+			match = desc;
 			break;
-		} else if (!match && has_volume_name(&known[n], v->name)) {
-			match = &known[n];
+		} else if (!match && rf_volume_has_name(desc, v->name)) {
+			match = desc;
 		}
 	}
 	if (!match)
 		return rc;
-	v->number = (uint32_t)(match - known);
+	v->number = (uint32_t)(match - table.desc);
 	*out = *match;
-	if (!has_volume_name(match, v->name))
+	if (!rf_volume_has_name(match, v->name))
 		nbdkit_error("volume %s: The volume was renamed to %s. Continuing with the old "
 			     "name. Update the volume= parameter.",
 			     v->name, match->name);

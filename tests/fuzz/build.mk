@@ -30,7 +30,7 @@ FUZZ_SRC_fuzz_message := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_name := daemon/lib/cluster_key.c daemon/lib/sys/secret.c
 FUZZ_LIB_fuzz_name := -lsodium
 FUZZ_SRC_fuzz_plugin := $(addprefix fence/nbdkit/,claim_read.c epoch_lock.c quorum_export.c served_area.c sync.c) \
-	$(addprefix daemon/lib/area/,area.c blockdev.c grown_device.c locate.c open.c redirect.c store.c) $(FUZZ_CODEC)
+	$(addprefix daemon/lib/area/,area.c blockdev.c grown_device.c locate.c members.c open.c redirect.c store.c) $(FUZZ_CODEC)
 FUZZ_LIB_fuzz_plugin := -Wl,--wrap=pthread_create
 FUZZ_SRC_fuzz_record := $(FUZZ_CODEC)
 FUZZ_SRC_fuzz_rows := daemon/lib/area/state_payload.c daemon/lib/format/utf8.c tools/libringfence/client.c

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Tests how a quorum area is opened from several disks, change records and paths. */
 #include "area_fixture.h"
+#include "daemon/lib/area/volume_table.h"
+#include "tools/cli/commands/repair/verify.h"
 #include "tools/cli/lib/fence/mailbox.h"
 
 /* ---- several disks ---- */
@@ -128,8 +130,7 @@ static void assert_tool_members(struct disk_set *set, unsigned count, uint32_t m
 				bool is_majority)
 {
 	char *argv[] = {set_path[0], set_path[1], set_path[2]};
-	const struct merged_record all_valid = {
-		.verdict = {RF_RECORD_OK, RF_RECORD_OK, RF_RECORD_OK}};
+	const struct merged_record all_valid = {.valid = members};
 
 	assert_int_equal(disk_set_open(set, (int)count, argv), 0);
 	assert_int_equal(set->count, count);
@@ -457,6 +458,149 @@ static void long_paths_are_opened(void **state)
 	}
 }
 
+/* ---- the daemon and the tool agree ---- */
+
+static void open_tool_set(struct disk_set *set)
+{
+	char *argv[] = {set_path[0], set_path[1], set_path[2]};
+
+	assert_int_equal(disk_set_open(set, 3, argv), 0);
+}
+
+static void write_descriptor(unsigned disk, const struct rf_volume_desc *desc)
+{
+	const struct rf_super s = set_superblock(0);
+	uint8_t raw[RF_RECORD_BYTES];
+
+	rf_volume_encode(raw, &s.id, 0, desc);
+	write_record(set_path[disk], raw, rf_geo_volume(&s, 0));
+}
+
+/* Return the sequence number of the descriptor that both readers find, or 0 for none. */
+static uint64_t find_descriptor(const char *name, int tool_result)
+{
+	static struct rf_config config = {.volumes = 1};
+	static struct rf_area_volumes volumes;
+	const struct rf_config_area paths = set_paths();
+	struct rf_volume_desc desc = {.seq = 0};
+	struct disk_set set;
+	struct rf_area a;
+	uint32_t number;
+	char text[400];
+
+	strcpy(config.volume[0].name, name);
+	volumes.desc[0].seq = 0;
+	assert_int_equal(rf_area_open(&a, &paths, &node_options, text, sizeof(text)), 0);
+	assert_int_equal(rf_area_find_volumes(&a, &volumes, &config, 0, text, sizeof(text)),
+			 tool_result ? -ESRCH : 0);
+	rf_area_close(&a);
+	open_tool_set(&set);
+	assert_int_equal(disk_set_look_up_volume(&set, name, &desc, &number), tool_result);
+	disk_set_close(&set);
+	assert_int_equal(desc.seq, volumes.desc[0].seq);
+	return desc.seq;
+}
+
+static void newest_descriptor_counts(void **state)
+{
+	(void)state;
+	assert_int_equal(find_descriptor("v", -ENODATA), 0);
+	write_descriptor(0, &(struct rf_volume_desc){.seq = 1, .name = "v"});
+	assert_int_equal(find_descriptor("v", 0), 1);
+	write_descriptor(2,
+			 &(struct rf_volume_desc){.seq = 2, .name = "v", .former_name = "u"});
+	assert_int_equal(find_descriptor("v", 0), 2);
+	assert_int_equal(find_descriptor("u", 0), 2);
+	assert_int_equal(find_descriptor("w", -ESRCH), 0);
+}
+
+static void replaced_disk_supplies_no_record(void **state)
+{
+	const struct rf_super first = set_superblock(0);
+	const struct record r = record_locate(&first, RF_KIND_VOLUME, 0, 0, 0);
+	struct merged_record m;
+	struct merge_reader g;
+	struct disk_set set;
+
+	(void)state;
+	for (uint8_t i = 1; i < 3; i++) {
+		struct rf_super s = set_superblock(i);
+
+		s.seq = 2;
+		write_set_disk(i, &s);
+	}
+	write_descriptor(0, &(struct rf_volume_desc){.seq = 9, .name = "v"});
+	open_tool_set(&set);
+	merge_init(&g, &set);
+	merge_read(&g, &set, &r, &m);
+	assert_int_equal(m.seq[0], 9);
+	assert_int_equal(m.newest, -1);
+	assert_int_equal(m.verdict[m.shown], RF_RECORD_BAD_MAGIC);
+	write_descriptor(2, &(struct rf_volume_desc){.seq = 1, .name = "v"});
+	merge_read(&g, &set, &r, &m);
+	assert_int_equal(m.newest, 2);
+	assert_false(merge_has_majority(&set, &m));
+	merge_free(&g);
+	disk_set_close(&set);
+	assert_int_equal(find_descriptor("v", 0), 1);
+}
+
+static void error_names_the_outvoted_disk(void **state)
+{
+	const struct rf_config_area paths = set_paths();
+	struct rf_super s = set_superblock(0);
+	struct rf_area a;
+	char text[400];
+
+	(void)state;
+	for (unsigned i = 0; i < 3; i++) {
+		s = set_superblock(0);
+		s.voters[0] = i == 0 ? 3 : 7;
+		s.id.area[0] = i == 1 ? 9 : 1;
+		s.ro_compat = i == 2;
+		write_set_disk(0, &s);
+		assert_int_equal(rf_area_open(&a, &paths, &node_options, text, sizeof(text)),
+				 -EMEDIUMTYPE);
+		assert_memory_equal(text, set_path[0], strlen(set_path[0]));
+		assert_int_equal(open_set(&fence_options, 3), 0x6);
+	}
+}
+
+/* Return the number of findings of `ringfence verify` about the superblocks. */
+static uint64_t count_disk_findings(unsigned severity)
+{
+	struct findings findings;
+	struct disk_set set;
+
+	findings_init(&findings);
+	open_tool_set(&set);
+	verify_disks(&set, &findings);
+	disk_set_close(&set);
+	free(findings.list);
+	return findings.total[severity];
+}
+
+static void verify_rejects_what_nodes_reject(void **state)
+{
+	struct rf_super s = set_superblock(1);
+
+	(void)state;
+	s.compat = RF_COMPAT_HELD;
+	write_set_disk(1, &s);
+	assert_set_opens(-EMEDIUMTYPE, 0x5);
+	assert_int_equal(count_disk_findings(SEV_DAMAGE), 1);
+	/* An interrupted `repair --replace` has raised all backups, but only one primary. */
+	for (uint8_t i = 0; i < 3; i++) {
+		s = set_superblock(i);
+		write_set_disk(i, &s);
+		s.seq = 2;
+		write_superblock(set_path[i], &s, 1);
+	}
+	write_superblock(set_path[2], &s, 0);
+	assert_set_opens(0x7, 0x7);
+	assert_int_equal(count_disk_findings(SEV_FOREIGN), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -489,6 +633,14 @@ int main(void)
 		cmocka_unit_test_setup_teardown(scan_skips_unsupported_image, create_set,
 						remove_set),
 		cmocka_unit_test_setup_teardown(long_paths_are_opened, create_set, remove_set),
+		cmocka_unit_test_setup_teardown(newest_descriptor_counts, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(replaced_disk_supplies_no_record, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(error_names_the_outvoted_disk, create_set,
+						remove_set),
+		cmocka_unit_test_setup_teardown(verify_rejects_what_nodes_reject, create_set,
+						remove_set),
 	};
 
 	return cmocka_run_group_tests(tests, make, take_away);

@@ -104,25 +104,6 @@ enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_sup
 	return memcmp(record_a, record_b, RF_RECORD_BYTES) ? RF_AREA_DIFFERENT : RF_AREA_SAME;
 }
 
-unsigned rf_area_pick_reference(const struct rf_super *supers, unsigned count)
-{
-	unsigned best = 0;
-	int most = 0;
-
-	for (unsigned i = 0; i < count; i++) {
-		uint32_t disks = 0;
-
-		for (unsigned k = 0; k < count; k++)
-			if (rf_area_compare(&supers[i], &supers[k]) == RF_AREA_SAME)
-				disks |= 1u << supers[k].disk_index;
-		if (__builtin_popcount(disks) > most) {
-			most = __builtin_popcount(disks);
-			best = i;
-		}
-	}
-	return best;
-}
-
 static void init_from_first_disk(struct rf_area *area, const struct rf_super *super)
 {
 	area->store = (struct rf_store){*super, on_store_read, on_store_write};
@@ -183,7 +164,7 @@ int rf_area_disk_of_path(const struct rf_area *area, uint32_t path)
 	return -1;
 }
 
-static void close_area_disk(struct rf_area *area, uint32_t disk)
+void rf_area_close_disk(struct rf_area *area, uint32_t disk)
 {
 	close(area->fd[disk]);
 	area->fd[disk] = -1;
@@ -193,7 +174,7 @@ static void close_area_disk(struct rf_area *area, uint32_t disk)
 void rf_area_close(struct rf_area *area)
 {
 	rf_for_each_disk (&area->store, area->present, d)
-		close_area_disk(area, d);
+		rf_area_close_disk(area, d);
 }
 
 uint64_t rf_area_newest_seq(const struct rf_area *area)
@@ -203,46 +184,6 @@ uint64_t rf_area_newest_seq(const struct rf_area *area)
 	rf_for_each_disk (&area->store, area->present, d)
 		newest = area->seq[d] > newest ? area->seq[d] : newest;
 	return newest;
-}
-
-/*
- * Detect a quorum disk that `ringfence repair --replace` has replaced. The command raises the
- * superblock sequence number on every disk except the replaced one, first in the backup
- * superblocks and then in the primaries. A disk was therefore replaced if both of its
- * superblocks still have an old number. Such a disk must not count toward a majority, because
- * other nodes count its replacement.
- */
-bool rf_area_disk_is_replaced(const struct rf_area_disk *disk, uint64_t newest_seq)
-{
-	const uint64_t at = disk->offset + rf_geo_backup_super(&disk->super);
-	uint8_t record[RF_RECORD_BYTES];
-	struct rf_blockdev dev;
-	struct rf_super backup;
-
-	if (disk->super.seq >= newest_seq)
-		return false;
-	return rf_blockdev_init(&dev, disk->fd) != 0 ||
-	       rf_blockdev_read(&dev, record, sizeof(record), at) != RF_RECORD_BYTES ||
-	       rf_super_decode(record, &backup) != RF_RECORD_OK ||
-	       !rf_uuid_equal(backup.id.area, disk->super.id.area) || backup.seq < newest_seq;
-}
-
-uint32_t rf_area_drop_replaced(struct rf_area *area)
-{
-	const uint64_t newest = rf_area_newest_seq(area);
-	const uint32_t was_transient = area->present;
-
-	rf_for_each_disk (&area->store, was_transient, d) {
-		struct rf_area_disk disk = {
-			.fd = area->fd[d], .offset = area->offset[d], .super = area->super};
-
-		disk.super.seq = area->seq[d];
-		if (!rf_area_disk_is_replaced(&disk, newest))
-			continue;
-		close_area_disk(area, d);
-		area->path[d] = RF_AREA_NO_PATH;
-	}
-	return was_transient & ~area->present;
 }
 
 bool rf_area_is_standalone(int fd, const struct rf_super *super, uint64_t offset)

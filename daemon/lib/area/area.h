@@ -102,13 +102,6 @@ enum rf_area_match {
 enum rf_area_match rf_area_compare(const struct rf_super *a, const struct rf_super *b);
 
 /*
- * Choose the reference superblock when the disks disagree. Return the index in `supers` of the
- * superblock that most quorum disks match, counting each disk once. In a tie, the lowest index
- * is returned.
- */
-unsigned rf_area_pick_reference(const struct rf_super *supers, unsigned count);
-
-/*
  * Add a disk to the area if its superblock matches. Return the result of the comparison. After
  * RF_AREA_SAME, the area owns disk->fd.
  */
@@ -123,14 +116,6 @@ bool rf_area_add_device(struct rf_area *area, int fd, const char *path,
 
 /* Return the highest superblock sequence number among the open disks of the area. */
 uint64_t rf_area_newest_seq(const struct rf_area *area);
-/*
- * Return true if `ringfence repair --replace` has replaced this disk. `newest_seq` is the
- * highest superblock sequence number on the other disks, or 0 if it is unknown.
- */
-bool rf_area_disk_is_replaced(const struct rf_area_disk *disk, uint64_t newest_seq);
-/* Close the disks that were replaced. Call this after adding all disks. Return one bit for each
- * disk that was closed. */
-uint32_t rf_area_drop_replaced(struct rf_area *area);
 
 /* Return true if `ringfence change` has created this area or has replaced it. */
 static inline bool rf_super_has_migrated(const struct rf_super *super)
@@ -140,6 +125,7 @@ static inline bool rf_super_has_migrated(const struct rf_super *super)
 
 /* Close all disks. The superblock and the paths remain valid. */
 void rf_area_close(struct rf_area *area);
+void rf_area_close_disk(struct rf_area *area, uint32_t disk);
 
 /*
  * Return true if the quorum area on this disk is the result of a completed `ringfence change`,
@@ -168,15 +154,9 @@ static inline uint64_t rf_area_bytes(const struct rf_area *area)
 	return area->super.area_strides * area->super.id.stride_bytes;
 }
 
-/*
- * Return the number of bytes to read with O_DIRECT for one record. This can be less than the
- * space that is reserved for the record on disk (the stride). The padding is skipped, so that a
- * bad sector in the padding cannot make the record unreadable.
- */
 static inline size_t rf_area_record_read_bytes(const struct rf_area *area)
 {
-	return area->super.sector_bytes > RF_STRIDE_MIN ? area->super.sector_bytes
-							: RF_STRIDE_MIN;
+	return rf_store_record_bytes(&area->store);
 }
 
 /*

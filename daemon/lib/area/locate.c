@@ -389,3 +389,19 @@ bool rf_locate_confirm_area(int fd, const struct rf_change_location *where,
 	*offset = loc.offset;
 	return true;
 }
+
+unsigned rf_locate_find_misfits(const struct rf_blockdev *dev, const struct rf_super *super,
+				uint64_t offset)
+{
+	const uint64_t area_bytes = super->area_strides * super->id.stride_bytes;
+	/*
+	 * An NBD export of a quorum area contains only the area, so the area starts at byte 0.
+	 * After `ringfence change`, the superblock may record a nonzero offset, which refers to
+	 * the underlying device.
+	 */
+	const bool is_export = super->changes && !offset && dev->size_bytes == area_bytes;
+
+	return (offset != super->area_offset_bytes && !is_export ? RF_MISFIT_OFFSET : 0) |
+	       (dev->sector_bytes > super->sector_bytes ? RF_MISFIT_SECTOR : 0) |
+	       (dev->size_bytes < offset + area_bytes ? RF_MISFIT_SIZE : 0);
+}

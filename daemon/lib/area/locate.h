@@ -105,4 +105,13 @@ int rf_locate_named_area(const struct rf_blockdev *dev, const struct rf_change_l
 bool rf_locate_confirm_area(int fd, const struct rf_change_location *where,
 			    struct rf_super *super, uint64_t *offset);
 
+/* The reasons why an area cannot be used on the device on which it was found. */
+#define RF_MISFIT_OFFSET 0x1u /* The area is not at the offset at which it was formatted. */
+#define RF_MISFIT_SECTOR 0x2u /* The device has larger sectors than the area. */
+#define RF_MISFIT_SIZE 0x4u   /* The device ends before the area does. */
+
+/* Return the RF_MISFIT_* bits for an area that was found at `offset` of `dev`. */
+unsigned rf_locate_find_misfits(const struct rf_blockdev *dev, const struct rf_super *super,
+				uint64_t offset);
+
 #endif

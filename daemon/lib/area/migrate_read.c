@@ -11,34 +11,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-static uint32_t read_newest_record(struct rf_store *s, uint32_t disks, struct rf_record_id at,
-				   union rf_decoded_record *decoded)
-{
-	const struct record r = record_locate(&s->super, at.kind, at.volume, at.index, at.part);
-	uint8_t *buf = rf_store_alloc_buffer(s->super.id.stride_bytes), newest[RF_RECORD_BYTES];
-	uint32_t good = 0;
-
-	memset(decoded, 0, sizeof(*decoded));
-	rf_for_each_disk (s, disks, d) {
-		if (!buf || !s->read(s, d, r.offset_bytes, buf, s->super.id.stride_bytes) ||
-		    record_check(buf, &s->super, &r) != RF_RECORD_OK)
-			continue;
-		if (!good || record_is_newer(&r, buf, newest))
-			memcpy(newest, buf, sizeof(newest));
-		good |= 1u << d;
-	}
-	if (good)
-		record_decode(newest, &s->super, &r, decoded, sizeof(*decoded));
-	free(buf);
-	return good;
-}
-
-uint32_t rf_store_get(struct rf_store *s, struct rf_record_id at,
-		      union rf_decoded_record *decoded)
-{
-	return read_newest_record(s, RF_ALL_DISKS, at, decoded);
-}
-
 static uint32_t write_store_record(struct rf_store *s, uint32_t disks, struct rf_record_id at,
 				   const void *decoded, const struct rf_newest_state *state)
 {
@@ -204,7 +176,7 @@ void rf_migrate_read_leases(struct rf_store *from, uint32_t disks, struct rf_old
 
 	memset(out, 0, sizeof(*out));
 	for (uint32_t n = 1; n <= from->super.id.nodes; n++) {
-		uint32_t good = read_newest_record(
+		uint32_t good = rf_store_get_from(
 			from, disks, (struct rf_record_id){RF_KIND_SLOT, 0, n, 0}, &r);
 
 		/*

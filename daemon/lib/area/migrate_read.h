@@ -11,16 +11,9 @@
 #ifndef RF_DAEMON_LIB_AREA_MIGRATE_READ_H
 #define RF_DAEMON_LIB_AREA_MIGRATE_READ_H
 
-#include "store.h"
+#include "copies.h"
 #include "newest_state.h"
-#include "records.h"
 
-/*
- * Reads the newest valid copy of any record except a superblock. `decoded` is zeroed if there
- * is no valid copy. Returns the mask of disks that have a valid copy.
- */
-uint32_t rf_store_get(struct rf_store *s, struct rf_record_id at,
-		      union rf_decoded_record *decoded);
 /*
  * Writes a record to the disks in the mask `disks`. Returns the mask of disks that were
  * written.

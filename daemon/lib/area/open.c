@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/sys/errmsg.h"
+#include "members.h"
 #include "redirect.h"
 #include "ringfence/error.h"
 
@@ -53,6 +54,8 @@ struct open_context {
 	char *err;
 	size_t err_bytes;
 	enum rf_locate_effort effort;
+	/* The superblock of another disk, which shows where to find the area, or NULL. */
+	const struct rf_super *known;
 };
 
 #define open_error(ctx, rc, ...) rf_errmsg((ctx)->err, (ctx)->err_bytes, rc, __VA_ARGS__)
@@ -106,11 +109,6 @@ bool rf_area_error_is_transient(int rc)
 	}
 }
 
-static const struct rf_super *known_superblock(const struct open_context *ctx)
-{
-	return ctx->area->super.disk_count ? &ctx->area->super : NULL;
-}
-
 static int open_disk_device(const struct open_context *ctx, const char *path,
 			    struct rf_area_disk *disk)
 {
@@ -158,12 +156,12 @@ static int report_no_superblock(const struct open_context *ctx, const char *path
 				  "%s: The superblock of the quorum area is corrupt. Run "
 				  "`ringfence verify %s` for details",
 				  path, path);
-	if (!known_superblock(ctx))
+	if (!ctx->known)
 		return open_error(ctx, -ENOMEDIUM,
 				  "%s: No quorum area found. The device is the wrong one or is "
 				  "not formatted. Check it with `ringfence verify %s`",
 				  path, path);
-	rf_area_describe_blank(text, sizeof(text), path, known_superblock(ctx)->disk_count > 1);
+	rf_area_describe_blank(text, sizeof(text), path, ctx->known->disk_count > 1);
 	return open_error(ctx, -ENOMEDIUM, "%s", text);
 }
 
@@ -203,7 +201,7 @@ static int locate_on_disk(const struct open_context *ctx, const char *path,
 {
 	const struct rf_area *area = ctx->area;
 	const struct rf_locate_hints hints = {.effort = ctx->effort,
-					      .known = known_superblock(ctx),
+					      .known = ctx->known,
 					      .last_offset =
 						      last_offset_of_path(area, disk->path)};
 	struct rf_location loc = {.status = RF_LOCATE_NONE};
@@ -227,7 +225,7 @@ static int locate_on_disk(const struct open_context *ctx, const char *path,
 static int check_area_is_current(const struct open_context *ctx, const char *path,
 				 const struct rf_area_disk *disk)
 {
-	const struct rf_super *super = &disk->super, *known = known_superblock(ctx);
+	const struct rf_super *super = &disk->super, *known = ctx->known;
 
 	if (ctx->area->is_redirected)
 		return rf_uuid_equal(super->id.area, ctx->area->location.area)
@@ -263,27 +261,22 @@ static int check_device_fits(const struct open_context *ctx, const char *path,
 {
 	const struct rf_super *super = &disk->super;
 	const uint64_t area_bytes = super->area_strides * super->id.stride_bytes;
-	/*
-	 * Do not report an offset mismatch for an NBD export of a quorum area. The export
-	 * contains only the area, so the area starts at byte 0. After `ringfence change`, the
-	 * superblock may record a nonzero offset, which refers to the underlying device.
-	 */
-	const bool is_export = super->changes && !disk->offset && dev->size_bytes == area_bytes;
+	const unsigned misfits = rf_locate_find_misfits(dev, super, disk->offset);
 
-	if (disk->offset != super->area_offset_bytes && !is_export)
+	if (misfits & RF_MISFIT_OFFSET)
 		return open_error(ctx, -EMEDIUMTYPE,
 				  "%s: The quorum area was formatted at offset %" PRIu64
 				  " but was found at offset %" PRIu64
 				  ". The device is a copy or was resized. Check that the path "
 				  "refers to the original device",
 				  path, super->area_offset_bytes, disk->offset);
-	if (dev->sector_bytes > super->sector_bytes)
+	if (misfits & RF_MISFIT_SECTOR)
 		return open_error(ctx, -EINVAL,
 				  "%s: The device has %u-byte sectors, but the quorum area was "
 				  "formatted for %u-byte sectors. Use the original device, or "
 				  "format the area again",
 				  path, dev->sector_bytes, super->sector_bytes);
-	if (dev->size_bytes < disk->offset + area_bytes)
+	if (misfits & RF_MISFIT_SIZE)
 		return open_error(ctx, -ENOSPC,
 				  "%s: The device has %" PRIu64
 				  " bytes, but its quorum area needs %" PRIu64
@@ -293,38 +286,42 @@ static int check_device_fits(const struct open_context *ctx, const char *path,
 	return 0;
 }
 
+static int report_other_area(const struct open_context *ctx, const char *path)
+{
+	return open_error(ctx, -EMEDIUMTYPE,
+			  "%s: This quorum disk belongs to another area. Check the paths in "
+			  "`area`",
+			  path);
+}
+
+static int report_other_settings(const struct open_context *ctx, const char *path)
+{
+	return open_error(ctx, -EMEDIUMTYPE,
+			  "%s: The superblock differs from that of the other quorum disks. "
+			  "Compare the disks with `ringfence dump --record superblock`",
+			  path);
+}
+
 static int check_same_area(const struct open_context *ctx, const char *path,
 			   const struct rf_super *super)
 {
-	const struct rf_super *known = known_superblock(ctx);
-	const enum rf_area_match match = known ? rf_area_compare(known, super) : RF_AREA_SAME;
+	const enum rf_area_match match =
+		ctx->known ? rf_area_compare(ctx->known, super) : RF_AREA_SAME;
 
 	if (match == RF_AREA_OTHER)
-		return open_error(ctx, -EMEDIUMTYPE,
-				  "%s: This quorum disk belongs to another area. Check the "
-				  "paths in `area`",
-				  path);
-	if (match == RF_AREA_DIFFERENT)
-		return open_error(
-			ctx, -EMEDIUMTYPE,
-			"%s: The superblock differs from that of the other quorum disks. "
-			"Compare the disks with `ringfence dump --record superblock`",
-			path);
-	return 0;
+		return report_other_area(ctx, path);
+	return match == RF_AREA_DIFFERENT ? report_other_settings(ctx, path) : 0;
 }
 
 static int check_write_features(const struct open_context *ctx, const char *path,
-				struct rf_area_disk *disk)
+				const struct rf_super *super)
 {
-	if (!disk->super.ro_compat)
-		return 0;
-	disk->is_read_only = true;
-	if (ctx->options->flags & RF_AREA_ANY_ACCESS)
+	if (!super->ro_compat || ctx->options->flags & RF_AREA_ANY_ACCESS)
 		return 0;
 	return open_error(ctx, -EROFS,
 			  "%s: The quorum area uses format features (flags %#" PRIx64
 			  ") that this release can only read, not write. Use a newer ringfence",
-			  path, disk->super.ro_compat);
+			  path, super->ro_compat);
 }
 
 static int validate_disk(const struct open_context *ctx, const char *path,
@@ -346,11 +343,8 @@ static int validate_disk(const struct open_context *ctx, const char *path,
 		rc = check_area_is_current(ctx, path, disk);
 	if (!rc && o->check_disk)
 		rc = o->check_disk(o->ctx, path, disk, ctx->err, ctx->err_bytes);
-	if (!rc)
-		rc = check_device_fits(ctx, path, &dev, disk);
-	if (!rc)
-		rc = check_same_area(ctx, path, &disk->super);
-	return rc ? rc : check_write_features(ctx, path, disk);
+	disk->is_read_only |= disk->super.ro_compat != 0;
+	return rc ? rc : check_device_fits(ctx, path, &dev, disk);
 }
 
 static void discard_disk(struct rf_area_disk *disk)
@@ -389,14 +383,24 @@ int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newes
 		       const struct rf_area_options *options, struct rf_area_disk *disk,
 		       char *err, size_t err_bytes)
 {
-	const struct open_context ctx = {area, options,   STAGE_AREA_OPEN,
-					 err,  err_bytes, RF_LOCATE_NORMAL};
+	const struct open_context ctx = {.area = area,
+					 .options = options,
+					 .stage = STAGE_AREA_OPEN,
+					 .err = err,
+					 .err_bytes = err_bytes,
+					 .known = area->super.disk_count ? &area->super : NULL};
+	const char *name = area->disks.disk[path];
 	int rc = open_valid_disk(&ctx, path, disk);
 
-	if (rc || !rf_area_disk_is_replaced(disk, newest_seq))
-		return rc;
-	discard_disk(disk);
-	return report_replaced(&ctx, area->disks.disk[path], disk->super.disk_index);
+	if (!rc)
+		rc = check_same_area(&ctx, name, &disk->super);
+	if (!rc)
+		rc = check_write_features(&ctx, name, &disk->super);
+	if (!rc && rf_area_disk_is_replaced(disk, newest_seq))
+		rc = report_replaced(&ctx, name, disk->super.disk_index);
+	if (rc)
+		discard_disk(disk);
+	return rc;
 }
 
 /*
@@ -407,7 +411,6 @@ int rf_area_probe_disk(const struct rf_area *area, uint32_t path, uint64_t newes
 struct missing_disks {
 	int rc; /* The negative errno to report, or 0 if no disk is missing. */
 	char text[400];
-	bool has_mismatch; /* A disk holds a superblock that does not match the area. */
 };
 
 static void record_missing_disk(const struct open_context *ctx, struct missing_disks *missing,
@@ -419,7 +422,6 @@ static void record_missing_disk(const struct open_context *ctx, struct missing_d
 
 	if (ctx->options->on_missing_disk && ctx->area->disks.disks > 1)
 		ctx->options->on_missing_disk(ctx->err);
-	missing->has_mismatch |= rc == -EMEDIUMTYPE;
 	if (has_transient && !is_transient)
 		return;
 	snprintf(missing->text + used, sizeof(missing->text) - used, "%s%s", used ? "; " : "",
@@ -457,89 +459,140 @@ static bool is_fatal_for_area(const struct open_context *ctx, int rc)
 	       (rc == -EMEDIUMTYPE && ctx->options->flags & RF_AREA_EXACT);
 }
 
-/*
- * Add the first quorum disk whose superblock can be found without a slow scan of the device.
- * That superblock shows where the area is on the other disks, so they need no scan either.
- * Return 0, also if there is no such disk, or a fatal error.
- */
-static int add_reference_disk(struct rf_area *area, const struct open_context *ctx,
-			      uint32_t skipped_paths)
-{
-	struct open_context no_scan = *ctx;
+/* The result of opening each path of an area. */
+struct path_search {
+	struct rf_area_disk disk[RF_DISKS_MAX];
+	uint32_t found; /* The paths whose entry in `disk` is open. */
+	/* The last error of each path that is not open. */
+	struct {
+		int rc;
+		char text[768];
+	} error[RF_DISKS_MAX];
+};
 
-	no_scan.effort = RF_LOCATE_NO_SCAN;
-	for (uint32_t path = 0; path < area->disks.disks && !area->present; path++) {
-		struct rf_area_disk disk;
+/*
+ * Try each path that is not open yet. Without a known superblock, stop at the first disk that
+ * opens, because its superblock spares the other disks a scan. Return 0 or a fatal error.
+ */
+static int try_closed_paths(struct path_search *s, struct open_context ctx)
+{
+	char *const err = ctx.err;
+	const size_t err_bytes = ctx.err_bytes;
+
+	for (uint32_t path = 0; path < ctx.area->disks.disks && (ctx.known || !s->found);
+	     path++) {
 		int rc;
 
-		if (skipped_paths >> path & 1)
+		if (s->found >> path & 1)
 			continue;
-		rc = open_valid_disk(&no_scan, path, &disk);
-		if (is_fatal_for_area(ctx, rc))
-			return rc;
-		if (!rc)
-			rf_area_add_disk(area, &disk, area->disks.disk[path]);
+		ctx.err = s->error[path].text;
+		ctx.err_bytes = sizeof(s->error[path].text);
+		rc = s->error[path].rc = open_valid_disk(&ctx, path, &s->disk[path]);
+		if (is_fatal_for_area(&ctx, rc))
+			return rf_errmsg(err, err_bytes, rc, "%s", ctx.err);
+		s->found |= (uint32_t)!rc << path;
 	}
+	return 0;
+}
+
+/* Return the open paths whose superblock matches `super`. */
+static uint32_t find_matching_paths(const struct path_search *s, const struct rf_super *super)
+{
+	uint32_t paths = 0;
+
+	for (uint32_t path = 0; path < RF_DISKS_MAX; path++)
+		if (s->found >> path & 1 &&
+		    rf_area_compare(super, &s->disk[path].super) == RF_AREA_SAME)
+			paths |= 1u << path;
+	return paths;
+}
+
+/*
+ * Open every path that leads to a valid superblock. The first superblock is the hint for the
+ * other disks. It may belong to a wrong disk, so until a majority agrees, each differing
+ * superblock serves as the hint in turn. Return 0 or a fatal error.
+ */
+static int open_listed_paths(struct path_search *s, const struct open_context *ctx)
+{
+	struct open_context attempt = *ctx;
+	uint32_t used_as_hint = 0;
+	int rc = 0;
+
+	attempt.effort = RF_LOCATE_NO_SCAN;
+	if (ctx->area->disks.disks > 1)
+		rc = try_closed_paths(s, attempt);
+	attempt.effort = RF_LOCATE_NORMAL;
+	if (!rc)
+		rc = try_closed_paths(s, attempt);
+	while (!rc && s->found & ~used_as_hint) {
+		uint32_t matching;
+
+		attempt.known = &s->disk[__builtin_ctz(s->found & ~used_as_hint)].super;
+		rc = try_closed_paths(s, attempt);
+		matching = find_matching_paths(s, attempt.known);
+		if (2 * __builtin_popcount(matching) > attempt.known->disk_count)
+			break;
+		used_as_hint |= matching;
+	}
+	return rc;
+}
+
+/* Return 0 for a member or a replaced disk, and otherwise the reason to reject the disk. */
+static int check_role(const struct open_context *ctx, const struct rf_area_candidate *c)
+{
+	if (c->role == DISK_DUPLICATE)
+		return open_error(
+			ctx, -EMEDIUMTYPE,
+			"%s: Quorum disk %u is listed twice. Check the paths in `area`",
+			c->name, c->disk.super.disk_index);
+	if (c->role == DISK_FOREIGN)
+		return report_other_area(ctx, c->name);
+	return c->role == DISK_DIFFERENT ? report_other_settings(ctx, c->name) : 0;
+}
+
+/* Record why each path is not a quorum disk of the area. Return 0 or a fatal error. */
+static int record_unused_paths(const struct open_context *ctx, const struct path_search *s,
+			       const struct rf_area_candidate *list,
+			       struct missing_disks *missing)
+{
+	const struct rf_area_candidate *next = list;
+
+	for (uint32_t path = 0; path < ctx->area->disks.disks; path++) {
+		const struct rf_area_candidate *c = s->found >> path & 1 ? next++ : NULL;
+		const int rc =
+			c ? check_role(ctx, c)
+			  : open_error(ctx, s->error[path].rc, "%s", s->error[path].text);
+
+		if (is_fatal_for_area(ctx, rc) || (c && c->role == DISK_DUPLICATE))
+			return rc;
+		if (rc)
+			record_missing_disk(ctx, missing, rc);
+	}
+	for (const struct rf_area_candidate *c = list; c < next; c++)
+		if (c->role == DISK_REPLACED)
+			record_replaced_disk(ctx, missing, c->disk.super.disk_index);
 	return 0;
 }
 
 static int add_listed_disks(struct rf_area *area, const struct open_context *ctx,
 			    struct missing_disks *missing)
 {
-	for (uint32_t path = 0; path < area->disks.disks; path++) {
-		const char *name = area->disks.disk[path];
-		struct rf_area_disk disk;
-		int rc;
+	struct rf_area_candidate list[RF_DISKS_MAX];
+	struct path_search s = {.found = 0};
+	const int rc = open_listed_paths(&s, ctx);
+	unsigned count = 0;
 
-		if (rf_area_disk_of_path(area, path) >= 0)
-			continue;
-		rc = open_valid_disk(ctx, path, &disk);
-		if (is_fatal_for_area(ctx, rc))
-			return rc;
-		if (rc) {
-			record_missing_disk(ctx, missing, rc);
-		} else if (rf_area_add_disk(area, &disk, name) != RF_AREA_SAME) {
-			discard_disk(&disk);
-			return open_error(
-				ctx, -EMEDIUMTYPE,
-				"%s: Quorum disk %u is listed twice. Check the paths in `area`",
-				name, disk.super.disk_index);
-		}
+	for (uint32_t path = 0; path < area->disks.disks; path++)
+		if (s.found >> path & 1)
+			list[count++] = (struct rf_area_candidate){
+				.disk = s.disk[path], .name = area->disks.disk[path]};
+	if (rc) {
+		while (count)
+			discard_disk(&list[--count].disk);
+		return rc;
 	}
-	return 0;
-}
-
-/*
- * Add the largest usable group of quorum disks. The function picks one disk as the reference
- * and adds all disks whose superblocks match it. If that group is not a majority and some disks
- * did not match, it tries again with one of those disks as the reference.
- */
-static int add_matching_disks(struct rf_area *area, const struct open_context *ctx,
-			      struct missing_disks *missing)
-{
-	/*
-	 * A bitmask of the disks that must not be picked as the reference for comparing
-	 * superblocks. A previous iteration of the loop below found that too few superblocks
-	 * agree with theirs to form a majority.
-	 */
-	uint32_t minority = 0;
-
-	for (;;) {
-		const uint32_t before = minority;
-		int rc = area->disks.disks > 1 ? add_reference_disk(area, ctx, minority) : 0;
-
-		if (!rc)
-			rc = add_listed_disks(area, ctx, missing);
-		if (rc || !missing->has_mismatch || rf_area_has_majority(area))
-			return rc;
-		rf_for_each_disk (&area->store, area->present, d)
-			minority |= 1u << area->path[d];
-		if (minority == before)
-			return 0;
-		rf_area_close(area);
-		area->super.disk_count = 0;
-		*missing = (struct missing_disks){.rc = 0};
-	}
+	rf_area_assemble(area, list, count);
+	return record_unused_paths(ctx, &s, list, missing);
 }
 
 static int check_path_count(const struct open_context *ctx)
@@ -560,11 +613,11 @@ static int check_path_count(const struct open_context *ctx)
 static int assemble_area(struct rf_area *area, const struct open_context *ctx)
 {
 	struct missing_disks missing = {.rc = 0};
-	int rc = add_matching_disks(area, ctx, &missing);
-	const uint32_t replaced = rc ? 0 : rf_area_drop_replaced(area);
+	int rc = add_listed_disks(area, ctx, &missing);
 
-	rf_for_each_disk (&area->store, replaced, d)
-		record_replaced_disk(ctx, &missing, d);
+	if (!rc && area->present)
+		rc = check_write_features(
+			ctx, area->location.path[__builtin_ctz(area->present)], &area->super);
 	if (!rc && area->present)
 		rc = check_path_count(ctx);
 	if (!rc)
@@ -666,8 +719,11 @@ int rf_area_resolve_paths(struct rf_area *area, const struct rf_area_options *op
 int rf_area_open(struct rf_area *area, const struct rf_config_area *paths,
 		 const struct rf_area_options *options, char *err, size_t err_bytes)
 {
-	struct open_context ctx = {area, options,   STAGE_GIVEN_PATHS,
-				   err,  err_bytes, RF_LOCATE_NORMAL};
+	struct open_context ctx = {.area = area,
+				   .options = options,
+				   .stage = STAGE_GIVEN_PATHS,
+				   .err = err,
+				   .err_bytes = err_bytes};
 	/* The copy is needed because `paths` may point into `area`. */
 	const struct rf_config_area given = *paths;
 	int rc;

@@ -11,6 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "members.h"
+
 #define DEVICES_MAX 48u
 
 struct redirect_search {
@@ -37,6 +39,12 @@ static int open_named_device(const char *path, int flags)
 	    (S_ISREG(st.st_mode) && st.st_size <= RF_STRIDE_MIN))
 		return -1;
 	return rf_blockdev_open(path, flags, &is_buffered);
+}
+
+/* Return the device offset of the superblock that the change record follows. */
+static uint64_t header_offset(const struct rf_super *super, uint8_t place, uint64_t area_offset)
+{
+	return place == RF_PLACE_END ? area_offset + rf_geo_backup_super(super) : 0;
 }
 
 static bool read_device_header(const struct rf_blockdev *dev, struct rf_disk_anchor *header,
@@ -73,7 +81,7 @@ static bool read_change_record(int fd, bool is_given, struct rf_change_record *n
 	       rf_location_is_valid(&loc) && loc.super.place == RF_PLACE_END &&
 	       loc.offset == loc.super.area_offset_bytes &&
 	       read_device_header(&dev, &header,
-				  loc.offset + rf_geo_backup_super(&loc.super)) &&
+				  header_offset(&loc.super, RF_PLACE_END, loc.offset)) &&
 	       rf_change_record_decode(&header, n);
 }
 
@@ -142,30 +150,22 @@ static void follow_change_records(struct redirect_search *s)
 static void collect_area_disks(const struct redirect_search *s,
 			       const struct rf_change_location *where, struct rf_area *area)
 {
-	struct rf_super super[DEVICES_MAX];
-	uint64_t base[DEVICES_MAX];
-	unsigned device[DEVICES_MAX], count = 0, reference;
+	struct rf_area_candidate list[DEVICES_MAX];
+	unsigned count = 0;
 
 	area->location = *where;
-	for (unsigned i = 0; i < s->devices; i++)
-		if (rf_locate_confirm_area(s->device[i].fd, where, &super[count], &base[count]))
-			device[count++] = i;
-	if (!count)
-		return;
-	reference = rf_area_pick_reference(super, count);
-	for (unsigned k = 0; k < count; k++) {
-		const unsigned i = device[k];
-		int fd = s->device[i].fd;
+	for (unsigned i = 0; i < s->devices; i++) {
+		struct rf_area_disk disk = {.path = RF_AREA_NO_PATH};
+		const char *path = s->device[i].path;
 
-		if (rf_area_compare(&super[reference], &super[k]) != RF_AREA_SAME)
+		if (!rf_locate_confirm_area(s->device[i].fd, where, &disk.super, &disk.offset))
 			continue;
-		if (s->flags & RF_REDIRECT_WRITE)
-			fd = open_named_device(s->device[i].path, O_RDWR);
-		rf_area_add_device(area, fd, s->device[i].path, &super[k], base[k]);
-		if (s->flags & RF_REDIRECT_WRITE && fd >= 0)
-			close(fd);
+		disk.fd = s->flags & RF_REDIRECT_WRITE
+				  ? open_named_device(path, O_RDWR)
+				  : fcntl(s->device[i].fd, F_DUPFD_CLOEXEC, 0);
+		list[count++] = (struct rf_area_candidate){.disk = disk, .name = path};
 	}
-	rf_area_drop_replaced(area);
+	rf_area_assemble(area, list, count);
 }
 
 bool rf_redirect_find(struct rf_redirect *r, const char *const *paths, unsigned count,
@@ -206,4 +206,54 @@ void rf_redirect_close(struct rf_redirect *r)
 {
 	rf_area_close(&r->old_area);
 	rf_area_close(&r->new_area);
+}
+
+static bool relocate_to_area(const struct rf_blockdev *dev, const struct rf_area *area,
+			     struct rf_location *loc)
+{
+	struct rf_location found;
+
+	if (rf_locate_named_area(dev, &area->location, &found) != 0 ||
+	    !rf_location_is_valid(&found))
+		return false;
+	*loc = found;
+	return true;
+}
+
+bool rf_redirect_follow_on_device(const struct rf_blockdev *dev, const char *path,
+				  struct rf_location *loc)
+{
+	struct rf_redirect r;
+	bool is_here;
+
+	if (!rf_location_is_valid(loc) || !rf_super_has_migrated(&loc->super))
+		return true;
+	if (!rf_redirect_find(&r, &path, 1, RF_REDIRECT_LOCAL))
+		return !(loc->super.incompat & RF_INCOMPAT_MOVED);
+	is_here = relocate_to_area(dev, rf_redirect_current_area(&r, 0), loc) ||
+		  relocate_to_area(dev, &r.new_area, loc);
+	rf_redirect_close(&r);
+	return is_here;
+}
+
+uint32_t rf_redirect_read_record(const struct rf_area *area, struct rf_change_record *newest)
+{
+	uint32_t readable = 0;
+
+	newest->seq = 0;
+	rf_for_each_disk (&area->store, area->present, d) {
+		const uint64_t at =
+			header_offset(&area->super, area->place[d], area->offset[d]);
+		struct rf_disk_anchor header;
+		struct rf_change_record n;
+		struct rf_blockdev dev;
+
+		if (rf_blockdev_init(&dev, area->fd[d]) != 0 ||
+		    !read_device_header(&dev, &header, at))
+			continue;
+		readable |= 1u << d;
+		if (rf_change_record_decode(&header, &n) && n.seq > newest->seq)
+			*newest = n;
+	}
+	return readable;
 }

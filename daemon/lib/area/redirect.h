@@ -54,6 +54,20 @@ bool rf_redirect_find_listed(struct rf_redirect *r, const struct rf_config_area 
 void rf_redirect_close(struct rf_redirect *r);
 
 /*
+ * Update *loc, a result of rf_locate_area(), if `ringfence change` has moved the area to
+ * another offset of the same device. Return false if the area has moved to other devices. Those
+ * are not opened, because a command that inspects an image must not switch to the live disks.
+ */
+bool rf_redirect_follow_on_device(const struct rf_blockdev *dev, const char *path,
+				  struct rf_location *loc);
+
+/*
+ * Read the newest change record from the disks of an open area. Its sequence number is 0 if
+ * there is none. Return the mask of the disks that could be read.
+ */
+uint32_t rf_redirect_read_record(const struct rf_area *area, struct rf_change_record *newest);
+
+/*
  * Return the quorum area to use during or after `ringfence change`. This is the old area until
  * all epochs and committed states have been copied, and the new area from then on. A caller can
  * select the new area earlier by passing the rf_uuid_short() of its ID in `new_area`.

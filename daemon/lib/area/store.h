@@ -11,9 +11,9 @@
 struct rf_store {
 	struct rf_super super;
 	/*
-	 * The read and write operations transfer whole strides (the fixed space of one record)
-	 * and return true on success. `at` is a byte offset from the start of the area, and
-	 * `buf` comes from rf_store_alloc_buffer(). A write is durable when it returns.
+	 * The read and write operations transfer whole sectors and return true on success.
+	 * `at` is a byte offset from the start of the area, and `buf` comes from
+	 * rf_store_alloc_buffer(). A write is durable when it returns.
 	 */
 	bool (*read)(struct rf_store *s, uint32_t disk, uint64_t at, void *buf, size_t bytes);
 	bool (*write)(struct rf_store *s, uint32_t disk, uint64_t at, const void *buf,
@@ -30,6 +30,16 @@ struct rf_store {
 static inline bool rf_store_is_majority(const struct rf_store *s, uint32_t disks)
 {
 	return 2 * __builtin_popcount(disks) > s->super.disk_count;
+}
+
+/*
+ * Returns the number of bytes to read with O_DIRECT for one record. This can be less than the
+ * space that is reserved for the record on disk (the stride). The padding is skipped, so that a
+ * bad sector in the padding cannot make the record unreadable.
+ */
+static inline size_t rf_store_record_bytes(const struct rf_store *s)
+{
+	return s->super.sector_bytes > RF_STRIDE_MIN ? s->super.sector_bytes : RF_STRIDE_MIN;
 }
 
 /*

@@ -11,6 +11,7 @@
 #include "daemon/lib/sys/errmsg.h"
 #include "device_id.h"
 #include "ringfence/error.h"
+#include "volume_table.h"
 #include "volumes.h"
 
 /*
@@ -171,67 +172,29 @@ const char *rf_area_find_reserving_volume(const struct rf_config *c, int fd)
 	return NULL;
 }
 
-static bool read_volume_descriptor(const struct rf_area *a, uint32_t d, uint32_t v,
-				   uint8_t *buffer, struct rf_volume_desc *desc)
+static int find_named_volume(struct rf_volume_table *table, const struct rf_area *a,
+			     const char *name, uint32_t *number, char *err, size_t err_bytes)
 {
-	return rf_area_has_disk(a, d) &&
-	       !rf_area_read(a, d, buffer, rf_area_record_read_bytes(a),
-			     rf_geo_volume(&a->super, v)) &&
-	       rf_volume_decode(buffer, &a->super.id, v, desc) == RF_RECORD_OK;
-}
+	const int rc = rf_volume_table_find(table, a, name, number);
+	const char *disk = a->disks.disk[0], *first = table->desc[0].name;
 
-/*
- * Reads the descriptors of all volumes. Descriptors are constant within an area, so any disk's
- * copy will do. A descriptor that is unreadable on every disk has an empty name. Returns an
- * array that the caller frees, or NULL if memory is exhausted.
- */
-static struct rf_volume_desc *read_volume_descriptors(const struct rf_area *a)
-{
-	uint8_t *buffer = rf_blockdev_alloc(rf_area_record_read_bytes(a));
-	struct rf_volume_desc desc,
-		*all = buffer ? calloc(a->super.volumes, sizeof(*all)) : NULL;
-
-	for (uint32_t v = 0; all && v < a->super.volumes; v++)
-		for (uint32_t d = 0; d < a->super.disk_count && !all[v].name[0]; d++)
-			if (read_volume_descriptor(a, d, v, buffer, &desc))
-				all[v] = desc;
-	free(buffer);
-	return all;
-}
-
-static int report_missing_volume(const struct rf_area *a, const char *disk, const char *name,
-				 const struct rf_volume_desc *all, char *err, size_t err_bytes)
-{
-	for (uint32_t v = 0; v < a->super.volumes; v++)
-		if (!all[v].name[0])
-			return rf_errmsg(
-				err, err_bytes, -ESRCH,
-				"%s: Volume '%s' was not found, but the record with the name "
-				"of volume %u is unreadable. If that is the same volume, "
-				"restore its name with `ringfence repair --name %u=%s %s`",
-				disk, name, v, v, name, disk);
+	if (!rc)
+		return 0;
+	if (rc == -ENODATA)
+		return rf_errmsg(err, err_bytes, -ESRCH,
+				 "%s: Volume '%s' was not found, but the record with the name "
+				 "of volume %u is unreadable. If that is the same volume, "
+				 "restore its name with `ringfence repair --name %u=%s %s`",
+				 disk, name, *number, *number, name, disk);
 	if (rf_super_is_pool(&a->super))
 		return rf_errmsg(err, err_bytes, -ESRCH,
 				 "%s: The quorum area belongs to the pool '%.*s'. Correct the "
 				 "name of the [pool] section or its key \"area\"",
-				 disk, (int)(strlen(all[0].name) - strlen(".1")), all[0].name);
+				 disk, (int)(strlen(first) - strlen(".1")), first);
 	return rf_errmsg(err, err_bytes, -ESRCH,
 			 "%s: The quorum area has no volume named '%s'. Run `ringfence dump` "
 			 "to list its volumes",
 			 disk, name);
-}
-
-static bool find_volume_by_name(const struct rf_area *a, const char *name,
-				const struct rf_volume_desc *all, uint32_t *number,
-				struct rf_volume_desc *desc)
-{
-	for (uint32_t v = 0; v < a->super.volumes; v++)
-		if (!strcmp(all[v].name, name) || !strcmp(all[v].former_name, name)) {
-			*number = v;
-			*desc = all[v];
-			return true;
-		}
-	return false;
 }
 
 /*
@@ -251,24 +214,23 @@ static int check_volume_devices(const struct rf_config *c, const struct rf_confi
 int rf_area_find_volumes(const struct rf_area *a, struct rf_area_volumes *volumes,
 			 const struct rf_config *c, uint32_t index, char *err, size_t err_bytes)
 {
-	struct rf_volume_desc *all = read_volume_descriptors(a);
-	int rc = all ? 0 : rf_errmsg(err, err_bytes, -ENOMEM, "Out of memory");
+	struct rf_volume_table *table = calloc(1, sizeof(*table));
+	int rc = table ? 0 : rf_errmsg(err, err_bytes, -ENOMEM, "Out of memory");
 
 	for (uint32_t i = 0; i < c->volumes && !rc; i++) {
 		char buffer[RF_NAME_BYTES];
 		const char *name = rf_config_record_name(c, &c->volume[i], buffer);
 
 		volumes->number[i] = UINT32_MAX;
-		if (c->volume[i].area == index &&
-		    !find_volume_by_name(a, name, all, &volumes->number[i], &volumes->desc[i]))
-			rc = report_missing_volume(a, a->disks.disk[0], name, all, err,
-						   err_bytes);
-		else if (c->volume[i].area == index)
-			rc = check_volume_devices(c, &c->volume[i], &volumes->desc[i], err,
-						  err_bytes);
+		if (c->volume[i].area != index)
+			continue;
+		rc = find_named_volume(table, a, name, &volumes->number[i], err, err_bytes);
+		if (rc)
+			break;
+		volumes->desc[i] = table->desc[volumes->number[i]];
+		rc = check_volume_devices(c, &c->volume[i], &volumes->desc[i], err, err_bytes);
 		for (uint32_t k = 0; k < i && !rc; k++)
-			if (volumes->number[i] != UINT32_MAX &&
-			    volumes->number[k] == volumes->number[i])
+			if (volumes->number[k] == volumes->number[i])
 				rc = rf_errmsg(
 					err, err_bytes, -EINVAL,
 					"'%s' and '%s' are the old and new names of the same "
@@ -276,6 +238,6 @@ int rf_area_find_volumes(const struct rf_area *a, struct rf_area_volumes *volume
 					c->volume[k].name, c->volume[i].name,
 					volumes->desc[i].name);
 	}
-	free(all);
+	free(table);
 	return rc;
 }

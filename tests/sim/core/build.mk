@@ -46,6 +46,7 @@ RF_SIM_SOURCES := \
 	tests/sim/core/target.c \
 	tests/sim/core/duplicate_node.c \
 	tests/sim/core/world.c \
+	daemon/lib/area/copies.c \
 	daemon/lib/area/migrate_copy.c \
 	daemon/lib/area/migrate_read.c \
 	daemon/lib/area/newest_state.c \

@@ -130,15 +130,15 @@ static int open_unchanged_area(struct rf_redirect *r, bool write)
 			     d->path);
 			continue;
 		}
-		if (!rc && write)
-			rc = disk_reopen_writable(d, false);
-		if (!rc &&
-		    !rf_area_add_device(&r->new_area, d->fd, d->path, &d->super, d->base_bytes))
+		if (!rc && d->role == DISK_DUPLICATE)
 			rc = fail(RF_EXIT_BAD_VALUE, "%s: This quorum disk is listed twice.",
 				  d->path);
+		if (!rc && write)
+			rc = disk_reopen_writable(d, false);
 	}
+	if (!rc)
+		disk_set_assemble(&set, &r->new_area);
 	disk_set_close(&set);
-	rf_area_drop_replaced(&r->new_area);
 	r->record.stage = RF_STAGE_DONE;
 	r->progress = RF_PROGRESS_COMPLETE;
 	return rc;

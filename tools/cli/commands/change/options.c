@@ -5,6 +5,7 @@
  * NBD servers and export names identify a volume by number.
  */
 #include "change.h"
+#include "daemon/lib/area/volume_table.h"
 #include "daemon/lib/format/lock_record.h"
 #include "tools/cli/timing_text.h"
 
@@ -15,7 +16,7 @@ static struct rf_volume_desc *find_planned_volume(struct change *c, const char *
 {
 	for (struct rf_volume_desc *v = c->new_volumes;
 	     *name && v < c->new_volumes + c->plan.super.volumes; v++)
-		if (!strcmp(v->name, name) || !strcmp(v->former_name, name))
+		if (rf_volume_has_name(v, name))
 			return v;
 	return NULL;
 }
@@ -130,17 +131,15 @@ static int apply_volume_option(struct change *c, const struct opt_list *list,
 
 static int apply_volume_changes(struct change *c)
 {
-	union rf_decoded_record t;
 	int rc;
 
 	for (uint32_t v = 0; v < change_old_super(c)->volumes; v++) {
-		if (!rf_store_get(&c->redirect.old_area.store,
-				  (struct rf_record_id){RF_KIND_VOLUME, v, 0, 0}, &t))
+		if (!rf_volume_table_get(&c->redirect.old_area, v, &c->old_volumes[v]))
 			return fail(RF_EXIT_BAD_DATA,
 				    "The descriptor of volume %u is unreadable, so the change "
 				    "cannot start. Run `ringfence verify` for details.",
 				    v);
-		c->old_volumes[v] = c->new_volumes[v] = t.volume;
+		c->new_volumes[v] = c->old_volumes[v];
 	}
 	/*
 	 * Process added volumes first, so that a new volume cannot take the name of a volume

@@ -169,7 +169,8 @@ static void print_record_text(const struct disk_set *set, const struct record *r
 		printf("sequence %" PRIu64 "%s\n", m->seq[m->newest],
 		       m->copies_differ ? ", DISKS DIFFER" : "");
 	else
-		printf("UNREADABLE: %s\n", merge_verdict_text(m->verdict[0], m->error[0]));
+		printf("UNREADABLE: %s\n",
+		       merge_verdict_text(m->verdict[m->shown], m->error[m->shown]));
 	if (m->copies_differ)
 		print_record_copies(set, m);
 	if (m->newest >= 0)
@@ -215,10 +216,10 @@ static void print_record_hex(const struct disk_set *set, const struct record *r,
 
 	record_name(name, r);
 	printf("%s, at byte %" PRIu64 ": %s\n", name, set->disk[0].base_bytes + r->offset_bytes,
-	       merge_verdict_text(m->verdict[m->newest < 0 ? 0 : m->newest], m->error[0]));
-	if (m->newest < 0 && m->verdict[0] == RECORD_IO_ERROR)
+	       merge_verdict_text(m->verdict[m->shown], m->error[m->shown]));
+	if (m->newest < 0 && m->verdict[m->shown] == RECORD_IO_ERROR)
 		return;
-	if (m->newest < 0 && m->verdict[0] == RF_RECORD_BAD_MAGIC) {
+	if (m->newest < 0 && m->verdict[m->shown] == RF_RECORD_BAD_MAGIC) {
 		print_raw_hex(m->raw, record_max_bytes(r));
 		return;
 	}
@@ -276,7 +277,7 @@ static void add_record_json(struct json_object *a, const struct disk_set *set,
 		out_u64_null(o, "sequence");
 	add_record_copies(o, set, m);
 	add_record_hex(o, m->raw, count_dumped_bytes(r, m),
-		       m->newest >= 0 || m->verdict[0] != RECORD_IO_ERROR);
+		       m->newest >= 0 || m->verdict[m->shown] != RECORD_IO_ERROR);
 	if (m->newest < 0) {
 		out_null(o, "fields");
 		return;

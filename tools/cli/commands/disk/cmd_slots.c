@@ -183,7 +183,8 @@ static unsigned add_slot_row(struct json_object *a, struct merge_reader *g,
 	if (good)
 		add_slot_fields(o, &slot, &set->area.super);
 	else
-		add_unreadable_slot(o, merge_verdict_label(m.verdict[0], m.error[0]));
+		add_unreadable_slot(o,
+				    merge_verdict_label(m.verdict[m.shown], m.error[m.shown]));
 	add_stop_request_state(o, g, set, node, good ? &slot : NULL);
 	if (good) {
 		bool is_silent = slot_is_silent(set, node, &slot, until_ns);

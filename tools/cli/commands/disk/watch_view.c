@@ -39,7 +39,8 @@ static void sample_node(struct watch_node *n, struct merge_reader *g,
 	 * heartbeat appear older than it is.
 	 */
 	now = rf_boot_ns();
-	n->error = n->is_readable ? NULL : merge_verdict_label(m.verdict[0], m.error[0]);
+	n->error = n->is_readable ? NULL
+				  : merge_verdict_label(m.verdict[m.shown], m.error[m.shown]);
 	if (n->is_readable && was && !first &&
 	    (n->slot.seq != before.seq || n->slot.incarnation != before.incarnation)) {
 		n->heartbeat_ns = n->has_advanced ? now - n->seen_ns : 0;

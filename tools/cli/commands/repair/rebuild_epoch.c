@@ -71,7 +71,7 @@ static unsigned count_newest_copies(const struct disk_set *set, const struct mer
 	unsigned i, n = 0;
 
 	for (i = 0; i < set->count; i++)
-		n += !m->verdict[i] && m->seq[i] == m->seq[m->newest];
+		n += m->valid >> i & 1 && m->seq[i] == m->seq[m->newest];
 	return n;
 }
 

@@ -24,6 +24,10 @@
  * Lock records are always copied too, because a node writes them only when its locks change.
  */
 #include "resync.h"
+
+#include <errno.h>
+
+#include "daemon/lib/area/copies.h"
 #include "daemon/lib/format/timing.h"
 
 static bool is_rewritten_by_owner(const struct record *r)
@@ -36,22 +40,32 @@ static bool needs_majority(const struct record *r)
 	return is_rewritten_by_owner(r) || r->kind == RF_KIND_LOCKS;
 }
 
+static int get_given_copy(void *ctx, unsigned i, const struct record *r, bool is_retry,
+			  const void **raw)
+{
+	const void *const *copy = ctx;
+
+	(void)r;
+	(void)is_retry;
+	*raw = copy[i];
+	return copy[i] ? 0 : -EIO;
+}
+
 const void *resync_choose_copy(const struct rf_super *s, const struct record *r,
 			       const void *const copy[], unsigned copies, bool is_writer_alive)
 {
-	const void *best = NULL;
-	unsigned good = 0;
+	const struct record_source source = {.count = copies,
+					     .members = (1u << copies) - 1,
+					     .read = get_given_copy,
+					     .ctx = (void *)copy};
+	struct merged_record m;
 
 	if (r->kind == RF_KIND_SUPERBLOCK || (is_writer_alive && is_rewritten_by_owner(r)))
 		return NULL;
-	for (unsigned i = 0; i < copies; i++) {
-		if (!copy[i] || record_check(copy[i], s, r) != RF_RECORD_OK)
-			continue;
-		good++;
-		if (!best || record_is_newer(r, copy[i], best))
-			best = copy[i];
-	}
-	return needs_majority(r) && good < s->disk_count / 2u + 1u ? NULL : best;
+	record_merge(&source, s, r, &m);
+	if (needs_majority(r) && 2 * __builtin_popcount(m.valid) <= s->disk_count)
+		return NULL;
+	return m.valid ? m.raw : NULL;
 }
 
 /*

@@ -41,12 +41,19 @@ static void verify_device_identity(const struct disk_set *set, struct findings *
 	}
 }
 
+static unsigned find_misfits(const struct disk *d)
+{
+	const struct rf_blockdev dev = disk_blockdev(d);
+
+	return rf_locate_find_misfits(&dev, &d->super, d->base_bytes);
+}
+
 static void verify_area_bounds(const struct disk_set *set, struct findings *out, int i)
 {
 	const struct disk *d = &set->disk[i];
 	uint64_t end = d->base_bytes + d->super.area_strides * d->super.id.stride_bytes;
 
-	if (end > d->size_bytes) {
+	if (find_misfits(d) & RF_MISFIT_SIZE) {
 		finding_add(out, set, SEV_DAMAGE, i, NULL,
 			    "The device has shrunk, or the image is incomplete. Restore the "
 			    "device to its original size, or copy the image again.",
@@ -54,7 +61,7 @@ static void verify_area_bounds(const struct disk_set *set, struct findings *out,
 			    ", but the device ends at byte %" PRIu64 ".",
 			    end, d->size_bytes);
 	}
-	if (d->base_bytes != d->super.area_offset_bytes) {
+	if (find_misfits(d) & RF_MISFIT_OFFSET) {
 		finding_add(
 			out, set, SEV_FOREIGN, i, NULL,
 			"The area was copied, or the path refers to another device, such as a "
@@ -73,7 +80,7 @@ static void verify_sector_sizes(const struct disk_set *set, struct findings *out
 
 	if (!d->is_block_device)
 		return;
-	if (d->logical_bytes > d->super.sector_bytes || unit > d->super.id.stride_bytes) {
+	if (find_misfits(d) & RF_MISFIT_SECTOR || unit > d->super.id.stride_bytes) {
 		finding_add(out, set, SEV_FOREIGN, i, NULL,
 			    "Records of different nodes could share a sector and overwrite "
 			    "each other. Move the area to other disks with `ringfence change "
@@ -86,40 +93,42 @@ static void verify_sector_sizes(const struct disk_set *set, struct findings *out
 	}
 }
 
+/* Returns the path of the quorum disk that has the newest superblock. */
+static const char *find_newest_member(const struct disk_set *set)
+{
+	const uint64_t seq = rf_area_newest_seq(&set->area);
+
+	for (const struct disk *d = set->disk; d < set->disk + set->count; d++)
+		if (d->role == DISK_MEMBER && d->super.seq == seq)
+			return d->path;
+	return set->disk[0].path;
+}
+
 static void verify_against_other_disks(const struct disk_set *set, struct findings *out, int i)
 {
-	const struct rf_super *a = &set->disk[i].super, *b;
-	int j;
+	const struct disk *d = &set->disk[i];
 
-	for (j = 0; j < i; j++) {
-		b = &set->disk[j].super;
-		if (a->disk_index == b->disk_index) {
-			finding_add(out, set, SEV_FOREIGN, i, NULL,
-				    "One of the two devices is a snapshot or a clone, and "
-				    "nodes must use only the original. Compare the sequence "
-				    "numbers with `ringfence dump` to find the current disk.",
-				    "The device is disk %u of the quorum area, and so is %s.",
-				    a->disk_index + 1, set->disk[j].path);
-		} else if (a->seq != b->seq) {
-			finding_add(out, set, SEV_FOREIGN, a->seq < b->seq ? i : j, NULL,
-				    "Nodes ignore this disk. To use it as a quorum disk again, "
-				    "resynchronize it with `ringfence repair --replace`.",
-				    "The disk was replaced. Its superblock is older than that "
-				    "of %s.",
-				    set->disk[a->seq < b->seq ? j : i].path);
-		} else if (a->disk_count != b->disk_count || a->quorum != b->quorum ||
-			   memcmp(&a->timing, &b->timing, sizeof(a->timing)) ||
-			   memcmp(a->voters, b->voters, sizeof(a->voters))) {
-			finding_add(out, set, SEV_DAMAGE, i, NULL,
-				    "One of the two disks is stale. Erase the stale disk with "
-				    "`ringfence wipe`, then resynchronize it with `ringfence "
-				    "repair --replace`.",
-				    "The superblock differs from that of %s in the cluster "
-				    "settings (timings, quorum rule, voting nodes or number of "
-				    "quorum disks).",
-				    set->disk[j].path);
-		}
-	}
+	if (d->role == DISK_DUPLICATE)
+		finding_add(out, set, SEV_FOREIGN, i, NULL,
+			    "One of the two devices is a snapshot or a clone, and nodes must "
+			    "use only the original. Compare the sequence numbers with "
+			    "`ringfence dump` to find the current disk.",
+			    "The device is disk %u of the quorum area, and so is %s.",
+			    d->super.disk_index + 1, d->duplicate_of);
+	else if (d->role == DISK_REPLACED)
+		finding_add(out, set, SEV_FOREIGN, i, NULL,
+			    "Nodes ignore this disk. To use it as a quorum disk again, "
+			    "resynchronize it with `ringfence repair --replace`.",
+			    "The disk was replaced. Its superblock is older than that of %s.",
+			    find_newest_member(set));
+	else if (d->role == DISK_DIFFERENT)
+		finding_add(out, set, SEV_DAMAGE, i, NULL,
+			    "One of the two disks is stale. Erase the stale disk with "
+			    "`ringfence wipe`, then resynchronize it with `ringfence repair "
+			    "--replace`.",
+			    "The superblock differs from that of %s in the cluster settings, "
+			    "such as the timings, the quorum rule or the voting nodes.",
+			    find_newest_member(set));
 }
 
 /*

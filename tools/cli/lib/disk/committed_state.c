@@ -4,6 +4,7 @@
  * quorum disks.
  */
 #include <errno.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,13 +13,19 @@
 static int find_volume_number(const struct disk_set *set, const char *volume, uint32_t *number)
 {
 	struct rf_volume_desc d;
+	const int rc = disk_set_look_up_volume(set, volume, &d, number);
 
-	return disk_set_find_volume(set, volume, &d, number)
-		       ? 0
-		       : fail(RF_EXIT_NO_SUCH,
-			      "%s: The quorum area has no volume of this name. Run `ringfence "
-			      "dump --record superblock DEVICE` to list the volumes.",
-			      volume);
+	if (rc == -ENODATA)
+		return fail(RF_EXIT_BAD_DATA,
+			    "%s: The volume was not found, but the record with the name of "
+			    "volume %u is unreadable. Run `ringfence verify` for details.",
+			    volume, *number);
+	if (rc)
+		return fail(RF_EXIT_NO_SUCH,
+			    "%s: The quorum area has no volume of this name. Run `ringfence "
+			    "dump --record superblock DEVICE` to list the volumes.",
+			    volume);
+	return 0;
 }
 
 /*
@@ -38,7 +45,8 @@ static int read_state_records(struct committed_state *k, const struct disk_set *
 		uint64_t at = rf_geo_state(s, number, node, which);
 
 		for (const struct disk *d = set->disk; d < set->disk + set->count; d++) {
-			if (disk_read(d, half, bytes, d->base_bytes + at))
+			if (d->role != DISK_MEMBER ||
+			    disk_read(d, half, bytes, d->base_bytes + at))
 				continue;
 			readable |= disk_member_bit(d);
 			rf_newest_state_scan_half(&k->newest, s, number, node, which, half);

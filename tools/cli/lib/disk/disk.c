@@ -56,34 +56,6 @@ static int fail_disk_open(const char *path)
 	return fail(RF_EXIT_IO, "%s: Failed to open the device: %m", path);
 }
 
-static int read_block_geometry(struct disk *d)
-{
-	int logical = 0;
-	unsigned physical = 0;
-
-	if (ioctl(d->fd, BLKGETSIZE64, &d->size_bytes) || ioctl(d->fd, BLKSSZGET, &logical) ||
-	    ioctl(d->fd, BLKPBSZGET, &physical))
-		return fail(RF_EXIT_IO, "%s: Failed to read the device size: %m", d->path);
-	d->is_block_device = true;
-	d->logical_bytes = (uint32_t)logical;
-	d->physical_bytes = physical;
-	if (d->logical_bytes < RF_RECORD_BYTES || d->logical_bytes > RF_STRIDE_MAX)
-		return fail(RF_EXIT_IO,
-			    "%s: The sector size of %u bytes is not supported. Use a device "
-			    "with sectors of %u to %u bytes.",
-			    d->path, d->logical_bytes, RF_RECORD_BYTES, RF_STRIDE_MAX);
-	rf_device_id(d->device_id, d->fd);
-	return 0;
-}
-
-static int set_file_geometry(struct disk *d, const struct stat *st)
-{
-	d->size_bytes = (uint64_t)st->st_size;
-	d->logical_bytes = FILE_SECTOR;
-	d->physical_bytes = FILE_SECTOR;
-	return 0;
-}
-
 static int fail_not_a_disk(const char *path)
 {
 	return fail(RF_EXIT_IO, "%s: The path is neither a block device nor an image file.",
@@ -92,15 +64,28 @@ static int fail_not_a_disk(const char *path)
 
 static int read_disk_geometry(struct disk *d)
 {
-	struct stat st;
+	struct rf_blockdev dev;
+	int rc = rf_blockdev_init(&dev, d->fd);
 
-	if (fstat(d->fd, &st))
-		return fail(RF_EXIT_IO, "%s: Failed to determine the file type: %m", d->path);
-	if (S_ISBLK(st.st_mode))
-		return read_block_geometry(d);
-	if (S_ISREG(st.st_mode))
-		return set_file_geometry(d, &st);
-	return fail_not_a_disk(d->path);
+	if (!rc && !dev.is_file && ioctl(d->fd, BLKPBSZGET, &d->physical_bytes))
+		rc = -errno;
+	if (rc)
+		return fail(RF_EXIT_IO, "%s: Failed to read the device size: %s", d->path,
+			    rf_error_text(-rc));
+	d->size_bytes = dev.size_bytes;
+	if (dev.is_file) {
+		d->logical_bytes = d->physical_bytes = FILE_SECTOR;
+		return 0;
+	}
+	d->is_block_device = true;
+	d->logical_bytes = dev.sector_bytes;
+	if (d->logical_bytes > RF_STRIDE_MAX)
+		return fail(RF_EXIT_IO,
+			    "%s: The sector size of %u bytes is not supported. Use a device "
+			    "with sectors of %u to %u bytes.",
+			    d->path, d->logical_bytes, RF_RECORD_BYTES, RF_STRIDE_MAX);
+	rf_device_id(d->device_id, d->fd);
+	return 0;
 }
 
 int disk_open(struct disk *d, const char *path, int flags)
@@ -155,22 +140,15 @@ static uint32_t io_unit_bytes(const struct disk *d)
  */
 int disk_read(const struct disk *d, void *buf, size_t bytes, uint64_t offset_bytes)
 {
-	size_t want = roundup(bytes, io_unit_bytes(d)), got = 0;
+	const struct rf_blockdev dev = disk_blockdev(d);
 	ssize_t n;
 
 	if (offset_bytes > d->size_bytes || bytes > d->size_bytes - offset_bytes)
 		return DISK_BEYOND_END;
-	while (got < bytes) {
-		n = pread(d->fd, (char *)buf + got, want - got, (off_t)(offset_bytes + got));
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return -errno;
-		if (!n)
-			return DISK_BEYOND_END;
-		got += (size_t)n;
-	}
-	return 0;
+	n = rf_blockdev_read(&dev, buf, roundup(bytes, io_unit_bytes(d)), offset_bytes);
+	if (n < 0)
+		return (int)n;
+	return (size_t)n < bytes ? DISK_BEYOND_END : 0;
 }
 
 int disk_write(const struct disk *d, const void *buf, size_t bytes, uint64_t offset_bytes)

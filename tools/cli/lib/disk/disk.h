@@ -2,15 +2,15 @@
 /*
  * Gives commands direct access to a quorum area on devices, image files and snapshots.
  *
- * The area is at the start or the end of a device. If its primary superblock is unreadable, the
- * code searches for the backup superblock. A "disk set" groups up to five disks of one area.
- * Each disk holds a copy of every record, and readers use the newest valid copy.
+ * The code in daemon/lib/area finds the area, decides which devices are its quorum disks, and
+ * chooses the newest copy of a record. This layer adds the messages and exit codes. Unlike the
+ * daemon, it keeps images, duplicates and replaced disks open, and works without a majority.
  */
 #ifndef RF_TOOLS_CLI_LIB_DISK_DISK_H
 #define RF_TOOLS_CLI_LIB_DISK_DISK_H
 
-#include "daemon/lib/area/area.h"
-#include "daemon/lib/area/records.h"
+#include "daemon/lib/area/copies.h"
+#include "daemon/lib/area/members.h"
 
 enum locate_result {
 	FOUND_NOTHING = RF_LOCATE_NONE, /* The device has no ringfence superblock. */
@@ -19,23 +19,6 @@ enum locate_result {
 	FOUND_COPY = RF_LOCATE_BACKUP,
 	/* The device has a superblock, but no copy of it is valid. */
 	FOUND_DAMAGED = RF_LOCATE_CORRUPT,
-};
-
-/*
- * Describes whether a device given to a command is a usable disk of the quorum area
- * (DISK_MEMBER), and if not, why. Only usable disks count toward a majority.
- */
-enum disk_role {
-	DISK_UNUSED, /* The device has not been added to a quorum area. */
-	DISK_MEMBER,
-	DISK_FOREIGN, /* The device holds a different quorum area. */
-	/*
-	 * The settings in the device's superblock, such as the timings, differ from those of
-	 * the other quorum disks.
-	 */
-	DISK_DIFFERENT,
-	DISK_DUPLICATE, /* Another device in the set has the same quorum disk index. */
-	DISK_REPLACED,  /* `ringfence repair --replace` has replaced this disk. */
 };
 
 /* Holds an open device or image file and the result of searching it for a quorum area. */
@@ -108,6 +91,14 @@ void *disk_alloc_buffer(size_t bytes);
  * or prints an error and returns RF_EXIT_IO or RF_EXIT_PERMISSION.
  */
 int disk_open(struct disk *d, const char *path, int flags);
+static inline struct rf_blockdev disk_blockdev(const struct disk *d)
+{
+	return (struct rf_blockdev){.fd = d->fd,
+				    .is_file = !d->is_block_device,
+				    .size_bytes = d->size_bytes,
+				    .sector_bytes = d->is_block_device ? d->logical_bytes
+								       : RF_RECORD_BYTES};
+}
 bool disk_has_id(const struct disk *d, const char *id);
 /* Returns true if two open disks are one device or file, or if that cannot be determined. */
 bool disk_is_same(const struct disk *a, const struct disk *b);
@@ -178,6 +169,8 @@ int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned c
  * false if the device belongs to another quorum area, and the caller must then close it.
  */
 bool disk_set_add(struct disk_set *set);
+/* Fills `area` with new descriptors for the members of the set, and sets each device's role. */
+void disk_set_assemble(struct disk_set *set, struct rf_area *area);
 /* Returns the number of devices in the set that are members of the quorum area. */
 static inline unsigned disk_set_count_members(const struct disk_set *set)
 {
@@ -246,25 +239,6 @@ int disk_set_check_not_copied(const struct disk_set *set);
 void disk_set_drop_nonmembers(struct disk_set *set);
 void disk_set_close(struct disk_set *set);
 
-/*
- * The validation result for a record that could not be read because of an I/O error. It extends
- * enum rf_record_verdict (claim.h) and is higher than all its values.
- */
-#define RECORD_IO_ERROR 64
-
-struct merged_record {
-	/* The newest valid copy of the record, or the first disk's copy if no copy is valid. */
-	void *raw;
-	unsigned verdict[RF_DISKS_MAX];
-	/* The -errno for each disk whose verdict is RECORD_IO_ERROR. */
-	int error[RF_DISKS_MAX];
-	/* The sequence number of the record on each disk, or 0 if that copy is invalid. */
-	uint64_t seq[RF_DISKS_MAX];
-	/* The index of the disk with the newest valid copy, or -1 if no copy is valid. */
-	int newest;
-	bool copies_differ;
-};
-
 /* Caches a range of adjacent records that was read from one disk in a single request. */
 struct readahead {
 	char *buf;
@@ -322,11 +296,17 @@ uint32_t merge_effective_order(const struct rf_mailbox *box, const struct rf_slo
 void merge_read_volume_name(struct merge_reader *g, const struct disk_set *set, uint32_t volume,
 			    char name[RF_NAME_BYTES]);
 /*
- * Finds the descriptor and the number of a volume by its name. Returns false if the area has no
- * such volume.
+ * Finds the descriptor and the number of a volume by its name, as the daemon does. Returns the
+ * result of rf_volume_table_find().
  */
-bool disk_set_find_volume(const struct disk_set *set, const char *name,
-			  struct rf_volume_desc *desc, uint32_t *number);
+int disk_set_look_up_volume(const struct disk_set *set, const char *name,
+			    struct rf_volume_desc *desc, uint32_t *number);
+/* Returns true if disk_set_look_up_volume() finds the volume. */
+static inline bool disk_set_find_volume(const struct disk_set *set, const char *name,
+					struct rf_volume_desc *desc, uint32_t *number)
+{
+	return disk_set_look_up_volume(set, name, desc, number) == 0;
+}
 /* Does the same for a configured volume. For a pool, it finds the lease of this host. */
 bool disk_set_find_configured(const struct disk_set *set, const struct rf_config *c,
 			      const struct rf_config_volume *v, struct rf_volume_desc *desc,

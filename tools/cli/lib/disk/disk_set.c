@@ -12,37 +12,6 @@
 #include "disk.h"
 #include "tools/common/tool.h"
 
-static bool locate_redirected(const struct rf_blockdev *dev, const struct rf_area *area,
-			      struct rf_location *loc)
-{
-	struct rf_location found;
-
-	if (rf_locate_named_area(dev, &area->location, &found) != 0 ||
-	    !rf_location_is_valid(&found))
-		return false;
-	*loc = found;
-	return true;
-}
-
-/*
- * Updates *loc if `ringfence change` has moved the quorum area to another offset on this
- * device. Returns false if the area has moved to other devices. Those devices are not opened,
- * because a command that inspects an image must not switch to the live disks.
- */
-static bool disk_follow_redirect(const struct disk *d, const struct rf_blockdev *dev,
-				 struct rf_location *loc)
-{
-	struct rf_redirect r;
-	bool is_here;
-
-	if (!rf_redirect_find(&r, &d->path, 1, RF_REDIRECT_LOCAL))
-		return !(loc->super.incompat & RF_INCOMPAT_MOVED);
-	is_here = locate_redirected(dev, rf_redirect_current_area(&r, 0), loc) ||
-		  locate_redirected(dev, &r.new_area, loc);
-	rf_redirect_close(&r);
-	return is_here;
-}
-
 bool disk_has_change_record(const char *path)
 {
 	struct rf_redirect r;
@@ -99,33 +68,6 @@ int disk_set_check_no_change(const struct disk_set *set)
 }
 
 /*
- * Read the newest change record from the quorum disks of the set. Its sequence number is 0 if
- * there is none. Return a mask of the disks that could be read.
- */
-static uint32_t read_newest_change_record(const struct disk_set *set,
-					  struct rf_change_record *newest)
-{
-	void *header = disk_alloc_buffer(RF_STRIDE_MIN);
-	uint32_t readable = 0;
-	struct rf_change_record n;
-
-	newest->seq = 0;
-	for (const struct disk *d = set->disk; d < set->disk + set->count; d++) {
-		uint64_t at = d->super.place == RF_PLACE_END
-				      ? d->base_bytes + rf_geo_backup_super(&d->super)
-				      : 0;
-
-		if (disk_read(d, header, RF_STRIDE_MIN, at))
-			continue;
-		readable |= disk_member_bit(d);
-		if (rf_change_record_decode(header, &n) && n.seq > newest->seq)
-			*newest = n;
-	}
-	free(header);
-	return readable;
-}
-
-/*
  * Checks that a write to the quorum area, such as a stop request, cannot be lost because
  * `ringfence change` is moving the area. `ringfence change` writes a change record to a
  * majority of the disks before it copies the area. If that record is still absent after the
@@ -134,7 +76,7 @@ static uint32_t read_newest_change_record(const struct disk_set *set,
 int disk_set_check_not_copied(const struct disk_set *set)
 {
 	struct rf_change_record n;
-	uint32_t readable = read_newest_change_record(set, &n);
+	uint32_t readable = rf_redirect_read_record(&set->area, &n);
 
 	if (readable != set->area.present && !rf_store_is_majority(&set->area.store, readable))
 		return fail(RF_EXIT_IO,
@@ -158,17 +100,14 @@ int disk_set_check_not_copied(const struct disk_set *set)
 int disk_locate(struct disk *d, enum rf_locate_effort effort)
 {
 	const struct rf_locate_hints hints = {.effort = effort};
+	const struct rf_blockdev dev = disk_blockdev(d);
 	struct rf_location loc;
-	struct rf_blockdev dev;
-	int rc = rf_blockdev_init(&dev, d->fd);
+	int rc = rf_locate_area(&dev, &hints, &loc);
 
-	if (!rc)
-		rc = rf_locate_area(&dev, &hints, &loc);
 	if (rc)
 		return disk_fail_io(
 			d, rc, "Failed to read the device while searching for the quorum area");
-	if (rf_location_is_valid(&loc) && rf_super_has_migrated(&loc.super))
-		d->area_moved = !disk_follow_redirect(d, &dev, &loc);
+	d->area_moved = !rf_redirect_follow_on_device(&dev, d->path, &loc);
 	d->found = loc.status == RF_LOCATE_UNSUPPORTED ? FOUND_DAMAGED
 						       : (enum locate_result)loc.status;
 	d->super = loc.super;
@@ -178,16 +117,8 @@ int disk_locate(struct disk *d, enum rf_locate_effort effort)
 	return 0;
 }
 
-/*
- * Tries to add a device to the quorum area. Returns DISK_MEMBER, or the role that explains the
- * rejection.
- */
-static enum disk_role offer_disk_to_area(struct rf_area *area, const struct disk *d)
+static struct rf_area_candidate make_candidate(const struct disk *d)
 {
-	static const enum disk_role roles[] = {[RF_AREA_SAME] = DISK_MEMBER,
-					       [RF_AREA_OTHER] = DISK_FOREIGN,
-					       [RF_AREA_DIFFERENT] = DISK_DIFFERENT,
-					       [RF_AREA_DUPLICATE] = DISK_DUPLICATE};
 	const struct rf_area_disk disk = {.fd = fcntl(d->fd, F_DUPFD_CLOEXEC, 0),
 					  .path = RF_AREA_NO_PATH,
 					  .is_read_only = (fcntl(d->fd, F_GETFL) & O_ACCMODE) ==
@@ -195,7 +126,6 @@ static enum disk_role offer_disk_to_area(struct rf_area *area, const struct disk
 					  .is_buffered = !d->is_direct_io,
 					  .offset = d->base_bytes,
 					  .super = d->super};
-	enum disk_role role;
 
 	/*
 	 * Duplicating the descriptor fails only if the process has reached its limit on open
@@ -204,48 +134,20 @@ static enum disk_role offer_disk_to_area(struct rf_area *area, const struct disk
 	if (disk.fd < 0)
 		exit(fail(RF_EXIT_IO, "%s: Failed to duplicate the file descriptor: %m",
 			  d->path));
-	role = roles[rf_area_add_disk(area, &disk, d->path)];
-	if (role != DISK_MEMBER)
-		close(disk.fd);
-	return role;
+	return (struct rf_area_candidate){.disk = disk, .name = d->path};
 }
 
-/*
- * Decides again which devices in the set are usable quorum disks. If their superblock settings
- * differ, the most common settings win, as in the daemon. Adding a device can therefore make an
- * earlier device unusable.
- */
-static void assemble_set_area(struct disk_set *set)
+void disk_set_assemble(struct disk_set *set, struct rf_area *area)
 {
-	struct rf_super supers[RF_DISKS_MAX] = {{.seq = 0}};
-	struct disk *member[RF_DISKS_MAX] = {NULL}, *reference;
-	struct disk *const end = set->disk + set->count;
-	uint32_t replaced;
+	struct rf_area_candidate list[RF_DISKS_MAX];
 
 	for (unsigned i = 0; i < set->count; i++)
-		supers[i] = set->disk[i].super;
-	reference = &set->disk[rf_area_pick_reference(supers, set->count)];
-	rf_area_close(&set->area);
-	reference->role = offer_disk_to_area(&set->area, reference);
-	for (struct disk *d = set->disk; d < end; d++) {
-		if (d != reference)
-			d->role = offer_disk_to_area(&set->area, d);
-		if (d->role == DISK_MEMBER)
-			member[d->super.disk_index] = d;
-	}
-	replaced = rf_area_drop_replaced(&set->area);
-	for (struct disk *d = set->disk; d < end; d++) {
-		const struct disk *owner = member[d->super.disk_index];
-
-		/*
-		 * If two devices claim to be the same quorum disk (same index), report the
-		 * unused one as a duplicate, even if its superblock settings also differ.
-		 */
-		d->duplicate_of = owner && owner != d ? owner->path : NULL;
-		if (d->duplicate_of)
-			d->role = DISK_DUPLICATE;
-		else if (owner && replaced >> d->super.disk_index & 1)
-			d->role = DISK_REPLACED;
+		list[i] = make_candidate(&set->disk[i]);
+	rf_area_close(area);
+	rf_area_assemble(area, list, set->count);
+	for (unsigned i = 0; i < set->count; i++) {
+		set->disk[i].role = list[i].role;
+		set->disk[i].duplicate_of = list[i].duplicate_of;
 	}
 }
 
@@ -253,11 +155,12 @@ bool disk_set_add(struct disk_set *set)
 {
 	struct disk *d = &set->disk[set->count];
 
-	d->role = offer_disk_to_area(&set->area, d);
-	if (d->role == DISK_FOREIGN)
+	if (set->count && rf_area_compare(&set->area.super, &d->super) == RF_AREA_OTHER) {
+		d->role = DISK_FOREIGN;
 		return false;
+	}
 	set->count++;
-	assemble_set_area(set);
+	disk_set_assemble(set, &set->area);
 	return true;
 }
 

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Reads a record from all disks of a set and selects the newest valid copy. */
+/* Reads the records of a disk set for record_merge(), with optional readahead. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/lib/area/volume_table.h"
 #include "tools/cli/output.h"
+#include "tools/common/tool.h"
 #include "disk.h"
 
 void merge_init(struct merge_reader *g, const struct disk_set *set)
@@ -82,61 +84,37 @@ static int read_record_copy(struct merge_reader *g, const struct disk *d,
 	return 0;
 }
 
-static void merge_record_copy(struct merge_reader *g, const struct disk_set *set,
-			      const struct record *r, struct merged_record *m, unsigned i)
-{
-	for (unsigned reads = 0; reads < RECORD_LOCK_READS; reads++) {
-		m->error[i] = reads ? disk_read_record(&set->disk[i], r, g->buf[i])
-				    : read_record_copy(g, &set->disk[i], r, i);
-		m->verdict[i] = m->error[i] ? RECORD_IO_ERROR
-					    : record_check(g->buf[i], &set->area.super, r);
-		if (r->kind != RF_KIND_LOCKS || m->verdict[i] != RF_RECORD_BAD_CRC)
-			break;
-	}
-	if (m->verdict[i] != RF_RECORD_OK)
-		return;
-	m->seq[i] = record_seq(g->buf[i]);
-	if (m->newest < 0 || record_is_newer(r, g->buf[i], g->buf[m->newest]))
-		m->newest = (int)i;
-}
+struct set_reader {
+	struct merge_reader *buffers;
+	const struct disk_set *set;
+};
 
-/*
- * Returns true if two disks have the same version of a record. For superblocks, only the
- * sequence numbers are compared, because fields such as the disk index always differ between
- * disks.
- */
-static bool are_copies_equal(const struct record *r, const void *a, const void *b,
-			     bool are_valid)
+static int read_set_copy(void *ctx, unsigned i, const struct record *r, bool is_retry,
+			 const void **raw)
 {
-	if (r->kind == RF_KIND_SUPERBLOCK)
-		return record_seq(a) == record_seq(b);
-	return !memcmp(a, b, are_valid ? record_used_bytes(r, a) : record_max_bytes(r));
+	const struct set_reader *reader = ctx;
+	struct merge_reader *g = reader->buffers;
+	const struct disk *d = &reader->set->disk[i];
+
+	*raw = g->buf[i];
+	return is_retry ? disk_read_record(d, r, g->buf[i]) : read_record_copy(g, d, r, i);
 }
 
 void merge_read(struct merge_reader *g, const struct disk_set *set, const struct record *r,
 		struct merged_record *m)
 {
-	unsigned i;
+	struct set_reader reader = {g, set};
+	struct record_source source = {
+		.count = set->count, .read = read_set_copy, .ctx = &reader};
 
-	memset(m, 0, sizeof(*m));
-	m->newest = -1;
-	for (i = 0; i < set->count; i++)
-		merge_record_copy(g, set, r, m, i);
-	m->raw = g->buf[m->newest < 0 ? 0 : m->newest];
-	for (i = 0; i < set->count; i++)
-		if (m->verdict[i] != m->verdict[0] ||
-		    !are_copies_equal(r, g->buf[i], g->buf[0], m->verdict[0] == RF_RECORD_OK))
-			m->copies_differ = true;
+	for (unsigned i = 0; i < set->count; i++)
+		source.members |= (uint32_t)(set->disk[i].role == DISK_MEMBER) << i;
+	record_merge(&source, &set->area.super, r, m);
 }
 
 bool merge_has_majority(const struct disk_set *set, const struct merged_record *m)
 {
-	uint32_t valid = 0;
-
-	for (unsigned i = 0; i < set->count; i++)
-		if (m->verdict[i] == RF_RECORD_OK)
-			valid |= disk_member_bit(&set->disk[i]);
-	return rf_store_is_majority(&set->area.store, valid);
+	return rf_store_is_majority(&set->area.store, m->valid);
 }
 
 const char *merge_verdict_text(unsigned verdict, int error)
@@ -191,14 +169,6 @@ bool merge_read_mailbox(struct merge_reader *g, const struct disk_set *set, uint
 	return merge_decode(g, set, &r, NULL, box, sizeof(*box));
 }
 
-static bool read_volume_descriptor(struct merge_reader *g, const struct disk_set *set,
-				   uint32_t volume, struct rf_volume_desc *desc)
-{
-	struct record r = record_locate(&set->area.super, RF_KIND_VOLUME, volume, 0, 0);
-
-	return merge_decode(g, set, &r, NULL, desc, sizeof(*desc));
-}
-
 uint32_t merge_effective_order(const struct rf_mailbox *box, const struct rf_slot *slot)
 {
 	return box->incarnation == slot->incarnation ? box->order : RF_ORDER_NONE;
@@ -207,27 +177,25 @@ uint32_t merge_effective_order(const struct rf_mailbox *box, const struct rf_slo
 void merge_read_volume_name(struct merge_reader *g, const struct disk_set *set, uint32_t volume,
 			    char name[RF_NAME_BYTES])
 {
+	const struct record r = record_locate(&set->area.super, RF_KIND_VOLUME, volume, 0, 0);
 	struct rf_volume_desc d;
 
-	if (read_volume_descriptor(g, set, volume, &d))
+	if (merge_decode(g, set, &r, NULL, &d, sizeof(d)))
 		memcpy(name, d.name, RF_NAME_BYTES);
 	else
 		snprintf(name, RF_NAME_BYTES, "volume %u", volume);
 }
 
-bool disk_set_find_volume(const struct disk_set *set, const char *name,
-			  struct rf_volume_desc *desc, uint32_t *number)
+int disk_set_look_up_volume(const struct disk_set *set, const char *name,
+			    struct rf_volume_desc *desc, uint32_t *number)
 {
-	struct merge_reader g;
-	bool hit = false;
+	struct rf_volume_table *table = check_alloc(calloc(1, sizeof(*table)));
+	const int rc = rf_volume_table_find(table, &set->area, name, number);
 
-	merge_init(&g, set);
-	for (uint32_t v = 0; v < set->area.super.volumes && !hit; v++) {
-		hit = read_volume_descriptor(&g, set, v, desc) && !strcmp(desc->name, name);
-		*number = v;
-	}
-	merge_free(&g);
-	return hit;
+	if (!rc)
+		*desc = table->desc[*number];
+	free(table);
+	return rc;
 }
 
 bool disk_set_find_configured(const struct disk_set *set, const struct rf_config *c,

@@ -5,12 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/lib/area/migrate_read.h"
 #include "tools/common/tool.h"
 
 struct pool_lease pool_read_lease(const struct disk_set *set, uint32_t node)
 {
-	struct rf_store *store = (struct rf_store *)&set->area.store;
+	const struct rf_store *store = &set->area.store;
 	struct pool_lease lease = {.claimed = UINT64_MAX};
 
 	for (uint32_t i = 1; i <= store->super.id.nodes; i++) {
