@@ -70,9 +70,9 @@ expect_output 'slot of node 1.*UNREADABLE: corrupt or torn'
 expect_exit 0 rf dump --record claims "$good"
 expect_exit 65 rf slots "$good"
 expect_exit 65 rf dump --json "$good"
-expect_output '"verdict": "torn or damaged .bad CRC32C."'
+expect_output '"verdict": "corrupt"'
 expect_exit 65 rf slots --json "$good"
-expect_output '"health": "torn or damaged .bad CRC32C."'
+expect_output '"health": "corrupt"'
 expect_exit 1 rf verify "$good"
 # Only the copy of the superblock is left: still readable, but not good.
 dd if=/dev/zero of="$good" bs=4096 count=1 conv=notrunc,fsync status=none

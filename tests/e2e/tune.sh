@@ -21,8 +21,8 @@ expect_exit 0 "$LAB_BIN/ringfence" --json tune --for 1 "$LAB_AREA"
 [ "$(of '(.profiles | length == 4 and all(.network == null)) and .carried != "flash" and (.felt_by_daemon | not)')" = true ] || lab_fail "profiles: $(of .profiles)"
 [ "$(of '.now_source | startswith("the area on /")')" = true ] || lab_fail "now_source: $(of .now_source)"
 "$LAB_BIN/ringfence" --json timing --rtt 1ms "$LAB_AREA" >"$LAB/timing.json" || true
-json_true '.r_source == "worst of 64 reads now; writes may be slower" and .rtt_source == "as told by --rtt"' \
-	<"$LAB/timing.json" || lab_fail "released values: $(cat "$LAB/timing.json")"
+json_true '.r_source == "test-reads" and .rtt_source == "option"' \
+	<"$LAB/timing.json" || lab_fail "sources: $(cat "$LAB/timing.json")"
 expect_exit 69 tool 1 tune --for 1
 
 # What it proposes can be formatted; a disk image that is no area is measured as well.
@@ -50,9 +50,9 @@ expect_exit 0 tool 1 --json tune --for 2
 	lab_fail "the daemon's: $(of .)"
 [ "$(of '.now_source | test("^the area of cluster .* [(]daemon[)]$")')" = true ] || lab_fail "now_source: $(of .now_source)"
 expect_exit 0 tool 1 --json timing
-json_true '.source == "the superblock, as the daemon of this host read it" and
-	.r_source == "worst operation the daemon has seen" and
-	.rtt_source == "worst latest round trip of a heartbeat"' <"$LAB/out" || lab_fail "released values: $(cat "$LAB/out")"
+json_true '.source == "daemon" and
+	.r_source == "daemon-worst" and
+	.rtt_source == "heartbeat"' <"$LAB/out" || lab_fail "released values: $(cat "$LAB/out")"
 expect_exit 0 tool 1 timing --explain
 grep -q 'slowest disk operation that the daemon has measured' "$LAB/out" && grep -q '^ok ' "$LAB/out" ||
 	lab_fail "explain: $(cat "$LAB/out")"

@@ -25,8 +25,8 @@ refused() {
 refused 0 'Nothing to change' --nodes 3
 refused 0 'worst failover, expiry' --lease 5s --dry-run
 expect_exit 0 change --json --lease 5s --suspect 500ms --dry-run
-expect_output '"what": "worst failover, expiry"'
-expect_output '"what": "worst failover, target"'
+expect_output '"what": "failover_expiry_ms"'
+expect_output '"what": "failover_target_ms"'
 refused 2 'Invalid timings' --lease 100ms
 refused 2 'expected 1 to 128' --nodes 0
 refused 2 'Not enough space.*--history' --volume-add logs

@@ -88,4 +88,4 @@ expect_json '.before.voters == [1, 2, 3]' on a ringfence change --dry-run --hist
 # A change also retires a node that is confirmed to be off and loses its vote.
 crash 4 d
 expect_exit 0 on a ringfence confirm-fenced d --force
-expect_json 'any(.differences[]; .what == "node 2")' on a ringfence change --dry-run --voters '1, 3'
+expect_json 'any(.differences[]; .what == "node" and .node == 2)' on a ringfence change --dry-run --voters '1, 3'

@@ -66,27 +66,6 @@ static const struct out_col area_properties[] = {
 	{"worst failover time with a storage fence", "failover_target_ms", OUT_MS, 0},
 };
 
-/*
- * Returns the name of a setting in the list of differences. Scripts compare the names in the
- * JSON output, so those names keep their released spelling where the table uses another title.
- */
-static const char *setting_name(const struct out_col *setting)
-{
-	static const struct {
-		const char *key, *name;
-	} released[] = {
-		{"volumes_to_end", "data to the device's end"},
-		{"state_max_bytes", "state (bytes)"},
-		{"failover_expiry_ms", "worst failover, expiry"},
-		{"failover_target_ms", "worst failover, target"},
-	};
-
-	for (size_t i = 0; tool.json && i < sizeof(released) / sizeof(*released); i++)
-		if (!strcmp(setting->key, released[i].key))
-			return released[i].name;
-	return setting->title;
-}
-
 static struct json_object *build_change_plan_json(const struct change *c)
 {
 	struct json_object *doc = out_doc(), *before = out_object(doc, "before"),
@@ -107,7 +86,8 @@ static struct json_object *build_change_plan_json(const struct change *c)
 		if (json_object_equal(a, b))
 			continue;
 		row = out_row(rows);
-		out_text(row, "what", setting_name(f));
+		out_text(row, "what", f->key);
+		out_text(row, "text", f->title);
 		out_text(row, "before", out_value(a, f->style, text, sizeof(text)));
 		out_text(row, "after", out_value(b, f->style, text, sizeof(text)));
 	}
@@ -115,7 +95,9 @@ static struct json_object *build_change_plan_json(const struct change *c)
 		if (c->retired_seq[n]) {
 			struct json_object *row = out_row(rows);
 
-			out_format(row, "what", "node %u", n);
+			out_text(row, "what", "node");
+			out_int(row, "node", n);
+			out_format(row, "text", "node %u", n);
 			out_text(row, "before", "member");
 			out_text(row, "after", "retired");
 		}
@@ -163,7 +145,7 @@ static void print_change_impact(const struct change *c, uint32_t settle_ms)
 
 void change_print_plan(const struct change *c)
 {
-	static const struct out_col cols[] = {{"SETTING", "what", 0, 0},
+	static const struct out_col cols[] = {{"SETTING", "text", 0, 0},
 					      {"BEFORE", "before", 0, 0},
 					      {"AFTER", "after", 0, 0}};
 	struct json_object *doc = build_change_plan_json(c);

@@ -245,6 +245,7 @@ static void add_record_copies(struct json_object *o, const struct disk_set *set,
 		out_text(c, "device", set->disk[i].path);
 		out_bool(c, "readable", good);
 		out_text(c, "verdict", merge_verdict_label(m->verdict[i], m->error[i]));
+		out_text(c, "error", m->error[i] ? disk_strerror(m->error[i]) : NULL);
 		out_u64_if(c, "sequence", good, m->seq[i]);
 	}
 }

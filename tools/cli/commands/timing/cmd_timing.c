@@ -36,18 +36,18 @@ static const struct opt opts[] = {
 	{0},
 };
 
+/* The origin of a value: a stable word for JSON, and a description for the text output. */
+struct origin {
+	const char *word, *text;
+};
+
 struct timing_report {
 	struct rf_timing timing;
 	char cluster[RF_NAME_BYTES];
-	/*
-	 * Describes the source of the timings for the output, such as the superblock of a
-	 * device.
-	 */
-	char source[PATH_MAX + 64];
-	/* A description of how the disk round-trip time was measured. */
-	char disk_rtt_source[160];
+	/* The disk from which the timings were read, or NULL if the daemon reported them. */
+	const char *device;
 	uint32_t r_us, rtt_us;
-	const char *rtt_source;
+	struct origin r_origin, rtt_origin;
 	/*
 	 * The duration of a past storage stall that does not count as latency; 0 if there was
 	 * none.
@@ -60,7 +60,13 @@ static void print_timing_text(const struct timing_report *s, struct json_object 
 {
 	char text[TIMING_TEXT_BYTES];
 
-	printf("Cluster '%s', values from %s\n\n", s->cluster, s->source);
+	if (s->device)
+		printf("Cluster '%s', values from the superblock on %s\n\n", s->cluster,
+		       s->device);
+	else
+		printf("Cluster '%s', values from the local daemon, which read the timings "
+		       "from the quorum disks\n\n",
+		       s->cluster);
 	for (int v = 0; v < RF_DRIFT; v++) {
 		const struct timing_parameter *time = &timing_parameters[v];
 
@@ -70,8 +76,9 @@ static void print_timing_text(const struct timing_report *s, struct json_object 
 	}
 	printf("%-14s %8.4g %%\n", "epsilon", (double)s->timing.epsilon_ppm / 10000);
 	printf("%-14s %8.3f ms   %s\n", "disk latency R", (double)s->r_us / 1000,
-	       s->disk_rtt_source);
-	printf("%-14s %8.3f ms   %s\n\n", "network", (double)s->rtt_us / 1000, s->rtt_source);
+	       s->r_origin.text);
+	printf("%-14s %8.3f ms   %s\n\n", "network", (double)s->rtt_us / 1000,
+	       s->rtt_origin.text);
 	for (int rule = RF_TIMING_ZERO; explain && rule < RF_TIMING_RULES; rule++) {
 		timing_format_rule(text, rule, &s->timing, s->r_us);
 		printf("%-4s %s\n     %s\n",
@@ -96,13 +103,14 @@ static struct json_object *build_timing_json(const struct timing_report *s)
 	struct derived_timing derived;
 
 	out_text(doc, "cluster", s->cluster);
-	out_text(doc, "source", s->source);
+	out_text(doc, "source", s->device ? "disk" : "daemon");
+	out_text(doc, "device", s->device);
 	out_timing(doc, &s->timing);
 	out_int(doc, "r_us", s->r_us);
-	out_text(doc, "r_source", s->disk_rtt_source);
+	out_text(doc, "r_source", s->r_origin.word);
 	out_int(doc, "rtt_ms", (s->rtt_us + 999) / 1000);
 	out_int(doc, "rtt_us", s->rtt_us);
-	out_text(doc, "rtt_source", s->rtt_source);
+	out_text(doc, "rtt_source", s->rtt_origin.word);
 	out_failover_times(doc, &s->timing, s->r_us, s->rtt_us);
 	out_int_if(doc, "stall_us", s->stall_us, s->stall_us);
 	timing_derive(&s->site, &derived);
@@ -122,10 +130,13 @@ static struct json_object *build_timing_json(const struct timing_report *s)
 static void select_network_rtt(struct timing_report *s, uint32_t measured_us)
 {
 	s->rtt_us = rtt_given ? rtt_ms * 1000 : measured_us ? measured_us : RTT_ASSUMED_US;
-	s->rtt_source = rtt_given     ? out_label("as told by --rtt", "set with --rtt")
-			: measured_us ? out_label("worst latest round trip of a heartbeat",
-						  "highest current heartbeat round-trip time")
-				      : "assumed: nothing was measured";
+	if (rtt_given)
+		s->rtt_origin = (struct origin){"option", "set with --rtt"};
+	else if (measured_us)
+		s->rtt_origin = (struct origin){"heartbeat",
+						"highest current heartbeat round-trip time"};
+	else
+		s->rtt_origin = (struct origin){"assumed", "assumed: nothing was measured"};
 }
 
 static int print_timing_report(const struct timing_report *s)
@@ -161,12 +172,10 @@ static int read_timing_from_disks(int argc, char **argv, struct timing_report *s
 	site_inspect_disks(&s->site, set.disk, set.count);
 	s->timing = set.area.super.timing;
 	memcpy(s->cluster, set.area.super.cluster_name, sizeof(s->cluster));
-	snprintf(s->source, sizeof(s->source), "the superblock on %s", argv[0]);
-	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
-		 tool.json ? "worst of %u reads now; writes may be slower"
-			   : "latency of the slowest of %u test reads from each quorum disk; "
-			     "writes may be slower",
-		 MEASURE_READS);
+	s->device = set.disk[0].path;
+	s->r_origin = (struct origin){
+		"test-reads",
+		"latency of the slowest test read from the quorum disks; writes may be slower"};
 	for (i = 0; i < set.count && !rc; i++) {
 		rc = disk_measure_latency(&set.disk[i], set.disk[i].base_bytes, MEASURE_READS,
 					  &us);
@@ -197,19 +206,14 @@ static void read_timing_from_area_row(const struct rf_ctl_area *a, struct timing
 	memset(s, 0, sizeof(*s));
 	s->timing = timing_from_area_row(a);
 	memcpy(s->cluster, a->cluster, sizeof(s->cluster));
-	snprintf(s->source, sizeof(s->source), "%s",
-		 out_label("the superblock, as the daemon of this host read it",
-			   "the local daemon, which read the timings from the quorum disks"));
-	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source), "%s",
-		 out_label("worst operation the daemon has seen",
-			   "slowest disk operation that the daemon has measured"));
+	s->r_origin = (struct origin){"daemon-worst",
+				      "slowest disk operation that the daemon has measured"};
 	s->r_us = a->worst_us;
 	if (!was_storage_stall(a))
 		return;
 	s->r_us = a->write_us > a->read_us ? a->write_us : a->read_us;
 	s->stall_us = s->r_us < a->worst_us ? a->worst_us : 0;
-	snprintf(s->disk_rtt_source, sizeof(s->disk_rtt_source),
-		 "latest disk operation of the daemon");
+	s->r_origin = (struct origin){"daemon-latest", "latest disk operation of the daemon"};
 }
 
 static uint32_t worst_rtt_us(const struct control_status *status, uint32_t area)

@@ -273,8 +273,7 @@ void merge_read(struct merge_reader *g, const struct disk_set *set, const struct
 /* Return true if the record is valid on a majority of the area's disks. */
 bool merge_has_majority(const struct disk_set *set, const struct merged_record *m);
 const char *merge_verdict_text(unsigned verdict, int error);
-
-/* Returns the released JSON value of a verdict with --json, otherwise merge_verdict_text(). */
+/* Returns the word for a verdict that ringfence-json(7) lists under "dump". */
 const char *merge_verdict_label(unsigned verdict, int error);
 
 /*

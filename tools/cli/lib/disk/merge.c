@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "daemon/lib/area/volume_table.h"
-#include "tools/cli/output.h"
 #include "tools/common/tool.h"
 #include "disk.h"
 
@@ -126,21 +125,16 @@ const char *merge_verdict_text(unsigned verdict, int error)
 
 const char *merge_verdict_label(unsigned verdict, int error)
 {
-	const char *text = merge_verdict_text(verdict, error);
+	static const char *const words[] = {[RF_RECORD_OK] = "good",
+					    [RF_RECORD_BAD_MAGIC] = "not-a-record",
+					    [RF_RECORD_BAD_VERSION] = "invalid",
+					    [RF_RECORD_BAD_CRC] = "corrupt",
+					    [RF_RECORD_FOREIGN] = "foreign",
+					    [RF_RECORD_MISPLACED] = "misplaced"};
 
-	switch (verdict) {
-	case RF_RECORD_BAD_VERSION:
-		return out_label("of an unknown format, or a field breaks a rule of the format",
-				 text);
-	case RF_RECORD_BAD_CRC:
-		return out_label("torn or damaged (bad CRC32C)", text);
-	case RF_RECORD_FOREIGN:
-		return out_label("of another cluster or area", text);
-	case RF_RECORD_MISPLACED:
-		return out_label("a good record that belongs elsewhere", text);
-	default:
-		return text;
-	}
+	if (verdict == RECORD_IO_ERROR)
+		return error == DISK_BEYOND_END ? "truncated" : "io-error";
+	return words[verdict];
 }
 
 bool merge_decode(struct merge_reader *g, const struct disk_set *set, const struct record *r,
