@@ -112,3 +112,4 @@ loop=$LAB_LOOP
 expect_exit 107 rf timeline --svg "$loop" "$image"
 expect_exit 74 rf timeline --svg "$LAB/absent/t.svg" "$image"
 expect_exit 2 rf timeline --last 0 "$image"
+expect_exit 2 rf history --last 0 "$image"

@@ -38,8 +38,9 @@ planned() {
 	make_area --json --dry-run "$@" "$LAB_DEV" 2>"$LAB/out" | jq -c "$key"
 }
 expect "the default" [ "$(planned .state_max_bytes)" = 5088 ]
-expect "the most" [ "$(planned .state_max_bytes --state-bytes 261632)" = 65536 ]
-expect_output "exceeds the maximum size .* Using 65536 bytes"
+expect "the most" [ "$(planned .state_max_bytes --state-bytes 65536)" = 65536 ]
+expect_exit 2 make_area --dry-run --state-bytes 65537 "$LAB_DEV"
+expect_output "expected 4096 to 65536"
 expect "timings" [ "$(planned '[.inflight_ms, .epsilon_ppm]' --in-flight 7s --drift 2%)" = "[7000,20000]" ]
 
 # A value is read as written, or rejected with the cause.
@@ -52,6 +53,7 @@ done <<'END'
 --lease 1m30s more than one number
 --lease 5 unit is missing
 --state-bytes 8K without a unit
+--state-bytes 65537 expected 4096 to 65536
 --history 4294967304 too large
 --drift 10.000ppm without separators
 --voters 1, no entry empty

@@ -15,12 +15,14 @@
 
 static const char *volume;
 static uint32_t last;
+static bool last_given;
 static bool phases;
 
 static const struct opt opts[] = {
 	{"volume", "NAME", "Show only the volume with this name or number", OPT_TEXT, &volume,
 	 NULL},
-	{"last", "N", "Show only the last N leaders of each volume", OPT_U32, &last, NULL},
+	{"last", "N", "Show only the last N leaders of each volume", OPT_U32, &last,
+	 &last_given},
 	{"phases", NULL, "Show the duration of each phase of each leader change", OPT_FLAG,
 	 &phases, NULL},
 	{OPT_DISK_CONFIG},
@@ -192,6 +194,8 @@ static int run_history(int argc, char **argv)
 {
 	int rc = disk_use_default(&argc, &argv);
 
+	if (!rc && last_given && !last)
+		return fail(RF_EXIT_BAD_VALUE, "--last 0: Invalid value. The minimum is 1.");
 	return rc ? rc : history_run(argc, argv, volume, last, print_history);
 }
 

@@ -48,25 +48,14 @@ static int plan_sector_sizes(struct format_plan *p)
 	return 0;
 }
 
-/*
- * Converts the --state-bytes value to strides, the allocation unit of the quorum area. A value
- * that is slightly above the maximum (RF_BLOB_USER_MAX) is reduced to the maximum instead of
- * being rejected, because version 0.1.0 accepted such values.
- */
+/* Converts the --state-bytes value to strides, the allocation unit of the quorum area. */
 static int plan_state_size(struct format_plan *p, uint32_t state_bytes)
 {
 	uint32_t stride = p->super.id.stride_bytes;
 
-	if (state_bytes < RF_STATE_PAYLOAD_MIN ||
-	    state_bytes > RF_STATE_STRIDES_MAX * stride - RF_RECORD_BYTES)
+	if (state_bytes < RF_STATE_PAYLOAD_MIN || state_bytes > RF_BLOB_USER_MAX)
 		return fail(RF_EXIT_BAD_VALUE, "Invalid --state-bytes %u: expected %u to %u.",
 			    state_bytes, RF_STATE_PAYLOAD_MIN, RF_BLOB_USER_MAX);
-	if (state_bytes > RF_BLOB_USER_MAX) {
-		note("--state-bytes %u exceeds the maximum size of the application state that "
-		     "a leader can store. Using %u bytes.",
-		     state_bytes, RF_BLOB_USER_MAX);
-		state_bytes = RF_BLOB_USER_MAX;
-	}
 	p->super.state_strides =
 		(RF_RECORD_BYTES + RF_BLOB_OVERHEAD_BYTES + state_bytes + stride - 1) / stride;
 	return 0;
