@@ -133,8 +133,7 @@ uint64_t change_record_offset(const struct rf_area *disk_set, uint32_t disk);
 int new_area_write(struct change *c);
 /*
  * Sets or clears the superblock flag that marks the old quorum area as moved
- * (RF_INCOMPAT_MOVED). Old software versions that do not support `ringfence change` refuse to
- * open an area with this flag.
+ * (RF_INCOMPAT_MOVED). A program that finds this flag reads the change record first.
  */
 int old_area_set_moved(struct change *c, bool moved);
 /*
@@ -155,8 +154,8 @@ int new_area_activate_offline(struct change *c);
 int old_area_unfreeze(struct change *c);
 
 /*
- * Reads the nodes' slots to check that every joined node runs a version that supports
- * `ringfence change`. Also checks that the lease is long enough for a live change.
+ * Reads the nodes' slots to check that a live change can end: a daemon is running, no node may
+ * delay a write indefinitely, and the lease is long enough.
  */
 int node_acks_check_support(struct change *c);
 int node_acks_check_lagging(struct change *c);

@@ -189,10 +189,8 @@ static int confirm_change(void)
 {
 	const bool destroys = request.disks || request.remove.count;
 
-	return prompt_for_confirmation(
-		request.yes || (!destroys && !should_prompt(false)),
-		"\nAfter this change, older ringfence releases cannot use "
-		"the quorum area. Apply this change?");
+	return prompt_for_confirmation(request.yes || (!destroys && !should_prompt(false)),
+				       "\nApply this change?");
 }
 
 static int plan_and_change(struct change *c)

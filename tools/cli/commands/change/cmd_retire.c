@@ -183,10 +183,7 @@ static int confirm_retirement(void)
 		install_print("Node %s must be powered off. If it is only disconnected, it can "
 			      "corrupt the data.",
 			      node_id);
-	return dry_run ? 0
-		       : prompt_for_confirmation(
-				 yes, "Retire the node? Releases without `ringfence "
-				      "change` cannot use the quorum area afterwards.");
+	return dry_run ? 0 : prompt_for_confirmation(yes, "Retire the node?");
 }
 
 static void print_retirement(void)

@@ -96,13 +96,6 @@ int node_acks_check_support(struct change *c)
 			return fail_for_node(
 				n, "Node %u (%s) may delay a write indefinitely, so the change "
 				   "would never end. Run `ringfence doctor` on that host.");
-		if (!(monitor.slot[n].change & RF_CHANGE_ABLE))
-			return fail_for_node(
-				n,
-				"Node %u (%s) has joined with a release of ringfence that is "
-				"too old for `ringfence change`. Upgrade or stop that node. If "
-				"it is permanently gone, run `ringfence retire %u`.",
-				n);
 	}
 	if (!count)
 		return fail(RF_EXIT_UNSAFE, "No daemon is running in this cluster. Use "
@@ -160,7 +153,7 @@ static int check_node_ack(const struct change *c, uint32_t n)
 {
 	static const char *const why[RF_CONSENTS] = {
 		[RF_CONSENT_NO_DISKS] = "The node cannot access all disks of the new quorum "
-					"area, or its release is too old to change a pool",
+					"area",
 		[RF_CONSENT_NO_CONFIG] =
 			"The node's configuration is not valid for the new area",
 		[RF_CONSENT_NO_FENCE] =

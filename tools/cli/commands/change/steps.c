@@ -56,9 +56,8 @@ static int begin_area_change(struct change *c)
 
 /*
  * Writes the new quorum area and waits for the nodes to accept it. Then marks the old area as
- * moved (RF_INCOMPAT_MOVED). Old daemon versions that cannot migrate to a new area refuse to
- * start when they see this mark. Finally reads the nodes' heartbeat records again, in case such
- * a daemon started just before the mark was set.
+ * moved (RF_INCOMPAT_MOVED). Finally reads the nodes' heartbeat records again, because a node
+ * that prevents the change may have joined in the meantime.
  */
 static int prepare_change(struct change *c)
 {

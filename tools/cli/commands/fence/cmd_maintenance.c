@@ -240,12 +240,11 @@ static int report_maintenance(struct json_object *o, const struct disk_set *set,
 			       "returns.\n",
 			       n);
 		if (answer[n] == ACK_DISAGREES)
-			rc = fail(
-				RF_EXIT_NO,
-				"%s: Node %u has not applied the maintenance setting. Its "
-				"ringfenced may be too old, or its clock may be wrong. Upgrade "
-				"ringfenced or correct the clock, then run the command again.",
-				set->disk[0].path, n);
+			rc = fail(RF_EXIT_NO,
+				  "%s: Node %u has not applied the maintenance setting. Its "
+				  "clock may be wrong. Correct the clock, then run the command "
+				  "again.",
+				  set->disk[0].path, n);
 	}
 	return rc;
 }

@@ -307,9 +307,9 @@ static const char *explain_missing_proof(const struct volume_proof *l)
 		       "can delay writes for too long. A write that the node issued while it "
 		       "was still the leader may be in flight and reach the disk later.";
 	if (!rf_fence_has(l->fenced, RF_CAP_DECLARED))
-		return "The node's fence type is unknown, because its ringfence version does "
-		       "not report it. No other node has since taken over the volume and "
-		       "fenced the node at the storage.";
+		return "The node has not recorded the type of its fence on the quorum disks. "
+		       "No other node has since taken over the volume and fenced the node at "
+		       "the storage.";
 	return "This type of fence does not block writes when the node's lease expires. The "
 	       "storage rejects them only after a new leader has fenced the node. Let another "
 	       "node that uses the same fence and storage take over the volume.";
