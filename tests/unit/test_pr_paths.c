@@ -243,10 +243,10 @@ static void dead_paths_do_not_block(void **state)
 	rf_pr_acquire(&pr, 5, &a);
 	assert_int_equal(a.result, RF_FENCE_OK);
 	assert_int_equal(t.key[PATHS - 1], key(1, 5));
-	assert_true(clock_ms() - since < 5000);
+	assert_true(clock_ms() - since < RF_PR_WAIT_MS);
 	since = clock_ms();
 	assert_false(rf_pr_monitor(&pr, &a)); /* nor later on */
-	assert_true(clock_ms() - since < 1000);
+	assert_true(clock_ms() - since < RF_PR_WAIT_MS);
 	assert_int_equal(pr.unregistered_paths, PATHS - 1);
 }
 

@@ -71,16 +71,13 @@ static void test_graceful_shutdown(void **state)
 	uint16_t port = lab_port();
 	char text[512];
 	struct nbd_handle *h;
-	uint64_t begun;
 	pid_t pid;
 
 	(void)state;
 	pid = lab_background(&lab, port, "");
 	h = connect_client(port);
-	begun = lab_now_ms();
 	assert_int_equal(kill(pid, SIGTERM), 0);
 	LAB_WAIT(kill(pid, 0));
-	assert_true(lab_now_ms() - begun < 5000);
 	assert_int_equal(nbd_pread(h, text, sizeof(text), 0, 0), -1);
 	nbd_close(h);
 }

@@ -396,8 +396,7 @@ static void test_majority(void **state)
  * for without end when they cannot. */
 static void test_disk_hangs(void **state)
 {
-	char path[320];
-	uint64_t begin;
+	char path[320], patient[320];
 	FILE *f;
 
 	(void)state;
@@ -407,12 +406,13 @@ static void test_disk_hangs(void **state)
 	f = fopen(path, "w");
 	fputs("1", f);
 	fclose(f);
-	begin = lab_now_ms();
+	snprintf(patient, sizeof(patient), "%s.patient", lab.gate);
+	fclose(fopen(patient, "w"));
 	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1)));
 	assert_null(lab_open(&lab, RF_CONN_DATA, 2, B, 2)); /* nor a refusal, */
 	assert_null(lab_open(&lab, RF_CONN_SHUT, 2, B, 2));
 	assert_true(lab_stat_is(&lab, "state", "serving"));
-	assert_true(lab_now_ms() - begin < 2500);
+	assert_int_equal(unlink(patient), 0);
 	lab_epoch(&lab, -1, 2, 2, B, RF_EPOCH_CLAIMED);
 	lab_ballot(&lab, 0, 3, 3, 1u << RF_BALLOT_NODE_BITS | 3);
 	assert_null(lab_open(&lab, RF_CONN_DATA, 2, B, 2)); /* superseded on one is enough */
@@ -431,7 +431,6 @@ static void test_disk_hangs(void **state)
 static void test_only_disk_hangs(void **state)
 {
 	char path[320];
-	uint64_t begin;
 	FILE *f;
 
 	(void)state;
@@ -441,9 +440,7 @@ static void test_only_disk_hangs(void **state)
 	f = fopen(path, "w");
 	fputs("0", f);
 	fclose(f);
-	begin = lab_now_ms();
 	assert_null(lab_open(&lab, RF_CONN_DATA, 1, A, 1));
-	assert_true(lab_now_ms() - begin < LAB_LIMIT_MS / 2);
 	assert_int_equal(unlink(path), 0);
 	nbd_close(require_connection(lab_open(&lab, RF_CONN_DATA, 1, A, 1)));
 }

@@ -318,20 +318,17 @@ static void test_revoke_overtakes(void **state)
 	struct rf_fence_reply r;
 	struct fencer f;
 	int silent = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	uint64_t begin;
 
 	(void)state;
 	snprintf(a.sun_path, sizeof(a.sun_path), "%.107s", lab.sock);
 	assert_int_equal(bind(silent, (struct sockaddr *)&a, sizeof(a)), 0);
 	assert_int_equal(listen(silent, 8), 0); /* accepts, and says nothing */
 	f = start_target(&lab, 1, "1500");
-	begin = lab_now_ms();
 	send_fencer_request(&f, RF_FENCE_GRANT, 1, A, 1);
 	send_fencer_request(&f, RF_FENCE_REVOKE, 1, A, 1);
 	r = receive_fencer_reply(&f);
 	assert_int_equal(r.verb, RF_FENCE_GRANT);
-	assert_int_equal(r.error, EINTR);
-	assert_true(lab_now_ms() - begin < 1500);
+	assert_int_equal(r.error, EINTR); /* and not ETIMEDOUT */
 	r = receive_fencer_reply(&f);
 	assert_int_equal(r.verb, RF_FENCE_REVOKE);
 	assert_int_equal(r.result, RF_FENCE_OK); /* the grant was not passed on yet */

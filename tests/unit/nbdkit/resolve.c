@@ -98,16 +98,17 @@ static int open_silent_listener(const char *address)
 static void test_dns_unavailable(void **state)
 {
 	int hangs = open_silent_listener("127.0.0.3");
+	struct rf_fence_reply r;
 	struct fencer f;
-	uint64_t begin;
 
 	(void)state;
 	server = lab_background(&lab, port, "");
 	set_dns_addresses("127.0.0.2 127.0.0.3 127.0.0.1");
-	begin = lab_now_ms();
 	f = start_fencer_for_uri("nbd://san:%u/", "");
-	wait_for_fencer_event(&f, RF_FENCE_HELLO_ID, RF_FENCE_OK);
-	assert_true(lab_now_ms() - begin < 3000);
+	do { /* A fencer that waited for the second address would report a timeout. */
+		r = receive_fencer_message(&f);
+		assert_int_not_equal(r.result, RF_FENCE_FAILED);
+	} while (r.id != RF_FENCE_HELLO_ID || r.result != RF_FENCE_OK);
 
 	assert_int_equal(unlink(names), 0);
 	stop_server();

@@ -7,6 +7,8 @@
  *   $RF_SLOW_GATE.held to notify the test.
  * - While $RF_SLOW_GATE.reads exists, reads hang for each file whose name ends in the letter
  *   that it contains.
+ * - While $RF_SLOW_GATE.patient exists, a wait of more than a second never times out. A server
+ *   that needs its timeout to answer then hangs.
  * - While $RF_SLOW_GATE.told exists, a failed fdatasync() does not return.
  * - $RF_SLOW_GATE.bad contains "OFFSET ERRNO". That sector of a quorum disk is unreadable until
  *   it is written.
@@ -14,6 +16,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -102,6 +105,24 @@ __attribute__((visibility("default"))) int fdatasync(int fd)
 	}
 	errno = error;
 	return rc;
+}
+
+__attribute__((visibility("default"))) int pthread_cond_timedwait(pthread_cond_t *cond,
+								  pthread_mutex_t *mutex,
+								  const struct timespec *until)
+{
+	/* A condition variable does not reveal its clock, but the size of the deadline does. */
+	const clockid_t clock =
+		until->tv_sec < time(NULL) / 2 ? CLOCK_MONOTONIC : CLOCK_REALTIME;
+	const char *gate = getenv("RF_SLOW_GATE");
+	struct timespec now;
+	char path[512];
+
+	snprintf(path, sizeof(path), "%s.patient", gate ? gate : "");
+	clock_gettime(clock, &now);
+	if (gate && until->tv_sec > now.tv_sec + 1 && !access(path, F_OK))
+		return pthread_cond_wait(cond, mutex);
+	return pthread_cond_clockwait(cond, mutex, clock, until);
 }
 
 /* Returns true if the file name of `fd` ends in the letter stored in the file `path`. */
