@@ -24,6 +24,11 @@ on() {
 	on_machine "$1" in_machine "${@:2}"
 }
 
+# on_leader SCRIPT: run a shell script on HOST, and fail the test if any of its commands fails.
+on_leader() {
+	expect_exit 0 on "$HOST" sh -ec "$1"
+}
+
 on_client() {
 	ip netns exec "$LAB_TAG-b" "$@"
 }
@@ -141,6 +146,22 @@ status_says() {
 # hand_to N: retry the handover, because the leader refuses it until host N has joined.
 hand_to() {
 	must 30 "a handover to host $1" on $((3 - $1)) ringfence handover "$LAB_VOLUME" --to "$1"
+}
+
+# start_held_move N [OPTION]: start a move of the service "data" on host N, whose process ID is in /run/move.pid
+# there. Return when the stop has begun. A unit must create /run/stopping, and wait while /run/hold exists.
+start_held_move() {
+	on_leader 'touch /run/hold'
+	on "$1" sh -c 'ringfence "$@" move data & echo $! >/run/move.pid; wait $!' - "${@:2}" >"$LAB/move" 2>&1 &
+	MOVE=$!
+	must 30 "the stop begins" on "$HOST" test -e /run/stopping
+}
+
+# expect_move_status STATUS: wait for the command of start_held_move, whose output is in $LAB/move.
+expect_move_status() {
+	wait "$MOVE"
+	local status=$?
+	expect "the move has exited with $status: $(cat "$LAB/move")" [ $status = "$1" ]
 }
 
 # ---- power ----

@@ -12,10 +12,6 @@
 
 BOUND='-p BindsTo=ringfence-leader@vol0.target -p After=ringfence-leader@vol0.target'
 
-on_leader() {
-	expect_exit 0 on "$HOST" sh -ec "$1"
-}
-
 # move STATUS: move the volume. The variables HOST and OTHER remain until the step has ended.
 move() {
 	expect_exit "$1" on "$HOST" ringfence --json move vol0
