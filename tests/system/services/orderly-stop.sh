@@ -16,10 +16,6 @@ lab_conf_more() {
 	printf '[hooks]\nstop-timeout = 2 s\n[health]\nhandovers-per-hour = 30\n'
 }
 
-on_leader() {
-	expect_exit 0 on "$HOST" sh -ec "$1"
-}
-
 # The units start in the order db, app, front. The unit "front" is not a part of the generated service.
 install_units() {
 	on "$1" sh -c 'cat >/usr/bin/record-stop; chmod +x /usr/bin/record-stop' <<-'END'
@@ -84,25 +80,23 @@ start_bound_holder() {
 	start_holder "$1" -p{BindsTo,After}=ringfence-leader@vol0.target "${@:2}"
 }
 
-# start_held_move N: start a move on host N, in which app does not stop while /run/hold exists.
-start_held_move() {
-	on_leader 'touch /run/hold'
-	on "$1" ringfence --json move data >"$LAB/move" 2>&1 &
-	MOVE=$!
-	must 30 "the stop begins" on "$HOST" test -e /run/stopping
-}
-
 # expect_move_result STATUS PATTERN
 expect_move_result() {
-	wait "$MOVE"
-	local status=$?
-	expect "the move has exited with $status: $(cat "$LAB/move")" [ $status = "$1" ]
+	expect_move_status "$1"
 	expect "the move has printed: $(cat "$LAB/move")" grep -q "$2" "$LAB/move"
 }
 
 handover() {
 	on_leader 'ringfence handover vol0'
 	expect_move
+}
+
+# A host whose priority is not the highest has a share of no volumes.
+rebalance() {
+	local conf=/etc/ringfence/ringfence.conf
+	on_leader "sed -i '/^.volume vol0/a priority = 50' $conf; ringfence reload; ringfence rebalance"
+	expect_move
+	expect_exit 0 on "$OTHER" sh -ec "sed -i '/^priority = 50/d' $conf; ringfence reload"
 }
 
 # The pause keeps the host from winning the next election.
@@ -198,14 +192,14 @@ resignation_in_unit() {
 }
 
 daemon_restart() {
-	start_held_move "$OTHER"
+	start_held_move "$OTHER" --json
 	on_leader 'systemctl restart ringfenced; ringfence is-leader vol0; rm /run/hold'
 	expect_move_result 0 '"clean": *true'
 	expect_move
 }
 
 fence_request() {
-	start_held_move "$OTHER"
+	start_held_move "$OTHER" --json
 	expect "the address was removed before the stop" has_address "$HOST"
 	expect_exit 0 on "$OTHER" ringfence fence "$HOST" --wait
 	must 10 "the address disappears" lacks_address "$HOST"
@@ -220,8 +214,8 @@ for n in "$OTHER" "$HOST"; do
 	expect_exit 0 on "$n" ringfence setup service data --mkfs ext4 --mount /srv/data --address 192.0.2.20/24 --unit db --unit app
 done
 # A host that has given up the volume does not campaign for a while, unless its daemon has been stopped since.
-[ $# != 0 ] || set -- daemon_stop resignation handover move_from_standby target_stop loop_device mount_namespace \
-	bind_mount_user own_stop_timeout daemon_restart resignation_in_unit failed_unit lan_cable fence_request
+[ $# != 0 ] || set -- daemon_stop resignation handover rebalance move_from_standby target_stop loop_device \
+	mount_namespace bind_mount_user own_stop_timeout daemon_restart resignation_in_unit failed_unit lan_cable fence_request
 for step; do
 	begin_round
 	$step
