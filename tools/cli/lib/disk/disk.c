@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/fs.h>
-#include <mntent.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -237,22 +236,6 @@ int disk_measure_latency(const struct disk *d, uint64_t offset_bytes, unsigned c
 	}
 	free(buf);
 	return rc;
-}
-
-/* The source of a mount is compared, because btrfs reports an anonymous device number. */
-const struct mntent *disk_find_mount(dev_t device, const char *option)
-{
-	FILE *mounts = device ? setmntent("/proc/self/mounts", "re") : NULL;
-	const struct mntent *m;
-
-	if (!mounts)
-		return NULL;
-	while ((m = getmntent(mounts)))
-		if (m->mnt_fsname[0] == '/' && (!option || hasmntopt(m, option)) &&
-		    rf_block_device_number(m->mnt_fsname) == device)
-			break;
-	endmntent(mounts);
-	return m;
 }
 
 static dev_t find_whole_disk(const struct disk *lun)

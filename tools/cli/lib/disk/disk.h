@@ -108,12 +108,6 @@ bool disk_is_same(const struct disk *a, const struct disk *b);
  * returns RF_EXIT_IO or RF_EXIT_PERMISSION.
  */
 int disk_reopen_writable(struct disk *d, bool exclusive);
-struct mntent;
-/*
- * Returns the first mount of a block device that has the mount option `option`, or NULL if
- * there is none. If `option` is NULL, any mount matches. The next call overwrites the result.
- */
-const struct mntent *disk_find_mount(dev_t device, const char *option);
 void disk_close(struct disk *d);
 /* Returns true if two devices are the same LUN, or parts of the same LUN. */
 bool disk_is_same_lun(const struct disk *a, const struct disk *b);
