@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Makes writes to an intact quorum disk fail, because its backing store is full or because it is
 # mounted. The messages must name the cause, and the node must recover without a restart.
-# limit: 180
 . "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry
@@ -34,11 +33,16 @@ fill_pool() {
 }
 must 30 "writes fail" fill_pool
 must 30 "the daemon logs the failed write" lab_has_logged 1 ' disk-error '
-# The loop driver of some kernels converts every error to EIO.
-if lab_has_logged 1 'disk-error .*error=28'; then
+# The loop driver of some kernels converts every error to EIO, so ask the kernel and not the daemon.
+LC_ALL=C expect_exit 1 dd if=/dev/zero of="$LAB_LOOP" bs=1M seek=16 count=1 oflag=direct
+if grep -q 'No space left' "$LAB/out"; then
+	must 30 "the log has the error" lab_has_logged 1 'disk-error .*error=28'
 	must 30 "status names the full pool" status_shows "out of space"
 	must 30 "the log names the full pool" lab_has_logged 1 'disk-error .*thin pool'
 	say "checked ENOSPC"
+else
+	expect_output 'Input/output error'
+	say "ENOSPC was not checked, because this kernel reports EIO"
 fi
 rm "$LAB/pool/filler"
 must 30 "the node recovers when there is space" has_recovered

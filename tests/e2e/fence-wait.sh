@@ -34,6 +34,7 @@ must 2 "the application writes all that time" writes_on "$(lab_mark)"
 lab_node 2
 expect_exit 0 rf --json fence 1 --wait --timeout 20 "$LAB_AREA"
 mark=$(lab_mark)
+expect "the server had not yet switched to epoch 2 at the reply" grep -q '^rf-served-1 0*2 ' "$LAB"/target/*.served
 expect_output '"way": "aborted"'
 must 30 "node 2 logs the abort" lab_has_logged 2 ' out .*way=aborted'
 never 1 "an application wrote after its node was reported fenced" writes_on "$mark"

@@ -10,12 +10,6 @@ has_evictions() {
 	[ "$(grep -c ' host-evicted ' "$LAB/node1.log")" = "$1" ]
 }
 
-# await_status_replies COUNT: wait for COUNT further replies of the fencer of node 1, which are at least 0.9 s apart.
-await_status_replies() {
-	: >"$LAB_DATA.status1"
-	must 60 "node 1 polls its fencer" awk "END { exit NR < $1 }" "$LAB_DATA.status1"
-}
-
 LAB_TIMING=(--profile fast --lease 2s)
 lab_begin_pool 2
 lab_use_test_fencer 1 2
@@ -35,7 +29,7 @@ sed -i "s|^device = .*|&, $LAB/added|" "$LAB/node1.conf"
 expect_exit 0 tool 1 reload
 must 20 "the remaining key is removed" test ! -e "$LAB/added.key2"
 must 20 "the second eviction is complete" has_evictions 2
-await_status_replies 5
+lab_await_status_replies 1 5
 expect "node 2 is evicted" lab_pool_host_is 1 2 evicted
 
 say "Node 2 returns with the shorter list. Its key is on only one LUN, but the host is not evicted for that."
@@ -43,6 +37,6 @@ lab_node 2
 must 20 "node 2 reads the stop request" lab_has_logged 2 stop-ordered
 lab_stop_node 2
 lab_start_pool 2
-await_status_replies 6
+lab_await_status_replies 1 6
 expect "node 2 is active" lab_pool_host_is 1 2 active
 expect "no further eviction follows" has_evictions 2

@@ -56,5 +56,5 @@ lab_path_fail 1 read
 lab_path_fail 1 write
 lab_start_pool 3
 must 20 "node 1 has lost the quorum disk" lab_has_logged 1 storage-lost
-lab_hold_fault 8
+lab_await_status_replies 1 8
 expect_exit 1 lab_has_logged 1 'Node [134] has left the pool but'

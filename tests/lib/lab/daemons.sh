@@ -202,3 +202,10 @@ lab_use_test_fencer() {
 	cp "$LAB_BIN/rf-pool-fencer" "$LAB/ringfence-fencer"
 	for i in "$@"; do LAB_PROGRAM[i]=$LAB/ringfenced; done
 }
+
+# lab_await_status_replies NODE COUNT: wait for COUNT further status replies of that fencer, which are at least
+# 0.9 s apart.
+lab_await_status_replies() {
+	: >"$LAB_DATA.status$1"
+	must 60 "node $1 polls its fencer" awk "END { exit NR < $2 }" "$LAB_DATA.status$1"
+}
