@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Starts a host on a copy of the quorum disk. Both hosts must report the fault, and the host that
 # starts later must not campaign. The fault must end when that host uses the shared disk.
-# limit: 240
 . "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry

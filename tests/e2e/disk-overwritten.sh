@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Overwrites the quorum area under running daemons. The nodes must stop leading and writing, and
 # report the cause. The recovery in ringfence-guide(7) must keep the data beside the area.
-# limit: 240
 . "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry

@@ -4,7 +4,6 @@
 # the epoch record, and after a rollback of the quorum area. repair must refuse while any node
 # is running, and otherwise advance the epoch. The next leader must find the committed state,
 # and no stale write may reach the disk.
-# limit: 240
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

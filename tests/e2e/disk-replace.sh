@@ -4,7 +4,6 @@
 # that. One command must fill the disk while the nodes run. The new disk must then count towards
 # the majority, also for nodes that are stopped or have never run, and the replaced disk must be
 # rejected.
-# limit: 300
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

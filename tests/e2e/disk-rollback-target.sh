@@ -4,7 +4,6 @@
 # have recorded. The server must reject the old epoch, and all nodes must learn of the rollback.
 # No node may claim the volume until repair has raised the epoch above the last one that the
 # server has served.
-# limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

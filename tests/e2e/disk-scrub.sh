@@ -3,7 +3,6 @@
 # Corrupts records while the nodes run. A node must rewrite its own ballot or epoch record at
 # once. The scrub must find corrupt records that are rarely read and rewrite those that no node
 # owns. It must log each other record once with a remedy, and report it until it is valid again.
-# limit: 180
 . "$(dirname "$0")/../lib/lab.sh"
 
 export LAB_FENCE=expiry

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# limit: 180
 # Two hosts fence each other, one after the other and simultaneously. Exactly one must survive (rules
 # FENCED_CALLER and FENCE_RACE). ROUNDS sets the number of simultaneous attempts.
 . "$(dirname "$0")/../lib/lab.sh"

@@ -3,7 +3,6 @@
 # Installs libringfence, finds it with pkg-config, and builds the example with shared and static
 # linking. The example must lead and store state and work items. It must detect the loss of
 # leadership when the daemon reports it, when the daemon dies, and when the daemon hangs.
-# limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart
 

@@ -4,7 +4,6 @@
 # so the server must refuse the volume from then on, even after a restart. Each node may use at
 # most one epoch to discover that. After an administrator has cleared the failure, a node must
 # become leader again automatically.
-# limit: 150
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 3

@@ -3,7 +3,6 @@
 # Restarts the daemon with a configuration that changes the fence of one volume and removes
 # another. Both volumes must be handed over cleanly with their previous fence and hooks. The
 # third volume must not be affected.
-# limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart
 

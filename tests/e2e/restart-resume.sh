@@ -3,7 +3,6 @@
 # Checks that a new daemon keeps the epoch, state, fencer, hooks and sessions after a planned
 # restart, a crash or an abort. Hooks and clients must receive no event. If two daemons start at
 # once, only one may resume.
-# limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 lab_use restart
 

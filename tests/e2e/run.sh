@@ -3,7 +3,6 @@
 # Tests the cluster commands of the tool with real daemons. `ringfence run` must start its
 # command when the node leads. When the leadership ends, it must terminate all processes that it
 # started and exit with 110. A hung or dead daemon counts as a lost lease.
-# limit: 180
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors

@@ -3,7 +3,6 @@
 # Checks that state and work items are acknowledged only under a valid lease, and are available
 # to each later leader and from the disk. Unfinished work must survive a crash of its leader,
 # and repeated attempts must be counted.
-# limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 
 # keys NODE JSON-KEY: its values in the work list of the leader, on one line.

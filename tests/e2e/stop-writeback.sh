@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Checks that an orderly stop writes every cache on the volume back before the gate closes, also if no
 # path of the daemon reaches the filesystem, and that a failed writeback fails the command.
-# limit: 240
 . "$(dirname "$0")/../lib/lab.sh"
 
 LAB_FENCE=expiry

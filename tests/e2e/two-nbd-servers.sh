@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Two hosts reach one LUN through two NBD servers. An eviction at one server does not stop the
 # clients of the other, so it must count neither for a takeover nor for `ringfence fence`.
-# limit: 120
 . "$(dirname "$0")/../lib/lab.sh"
 
 lab_begin 2 --quorum survivors

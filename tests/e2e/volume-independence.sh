@@ -3,7 +3,6 @@
 # Checks that volumes remain independent although they share memory. There are enough volumes for
 # the daemon to fork the fencers from one process, and for reads to wait for a buffer. While one
 # data device hangs and one fencer is suspended, all other volumes must move to another node.
-# limit: 240
 LAB_FENCE=expiry
 LAB_MIB=64
 . "$(dirname "$0")/../lib/lab.sh"

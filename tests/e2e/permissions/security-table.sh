@@ -3,7 +3,6 @@
 # Tests each cell of the table in ringfence-security(7) as the user that the cell describes. The
 # comment above each function repeats the exact text of its cell, which tests/lint/permissions
 # verifies. The functions run in the order of this file.
-# limit: 120
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$LAB_ROOT/tests/e2e/permissions/users.sh"
 
