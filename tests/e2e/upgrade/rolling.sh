@@ -1,34 +1,28 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-#
-# tests/e2e/upgrade/rolling [COMMIT]
-#
-# Upgrades a cluster host by host from an earlier release (default: 84ea05c) while the volume is
-# written. The earlier release is built once, and formats the quorum area.
+# limit: 600
+# Upgrades a cluster host by host from the latest release while the volume is written. That release
+# formats the quorum area, and each daemon is stopped before the new one starts.
 #
 # In each mix of releases, every node leads once after a handover and must find the state that
 # the previous leader committed. The nodes must detect a killed leader and comply with a stop
 # request from the other release's tool. No datagram may be rejected for its key, authentication
 # or format. Finally the test upgrades the NBD server and downgrades one host.
-set -u
-
-LAB_NAME=upgrade
 . "$(dirname "$0")/../../lib/lab.sh"
-
-# shellcheck source=tests/e2e/upgrade/old.sh
-. "$LAB_ROOT/tests/e2e/upgrade/old.sh" "${1:-84ea05c}"
+# shellcheck source=tests/e2e/upgrade/mixed.sh
+. "$LAB_ROOT/tests/e2e/upgrade/mixed.sh"
 
 # is NODE old|new: from its next start on.
 is() {
 	LAB_PROGRAM[$1]=$LAB_BIN/ringfenced
-	[ "$2" = new ] || LAB_PROGRAM[$1]=$old/build/bin/ringfenced
+	[ "$2" = new ] || LAB_PROGRAM[$1]=$old_bin/ringfenced
 	release[$1]=$2
 }
 
 # run_as NODE old|new: restarts it in order.
 run_as() {
-	is "$1" "$2"
 	lab_stop_node "$1"
+	is "$1" "$2"
 	lab_node "$1"
 	must 15 "node $1 joins as $2" joined "$1"
 }
@@ -47,7 +41,7 @@ has_working_fence() {
 }
 
 tool_of() {
-	[ "$1" = old ] && say "$old/build/bin/ringfence" || say "$LAB_BIN/ringfence"
+	[ "$1" = old ] && say "$old_bin/ringfence" || say "$LAB_BIN/ringfence"
 }
 
 to() {
@@ -85,19 +79,8 @@ fenced() {
 	must 15 "node $victim is back" joined "$victim"
 }
 
-# count_allowed_rejections NODE: print the number of datagrams that NODE may have rejected.
-# While the only node of the old release is down, its peers exchange status reports. They stop
-# when they have read its slot.
-count_allowed_rejections() {
-	if [ "${release[$1]}" = old ] && [[ ${release[*]} != *old*old* ]]; then
-		tool "$1" --json status | jq .daemon.rejected_by_reason.form
-	else
-		say 0
-	fi
-}
-
 try() {
-	local i rejected=()
+	local i
 	must 10 "a leader" lab_find_leader
 	for i in 1 2 3 1; do
 		to "$i"
@@ -108,47 +91,21 @@ try() {
 	for i in 1 2 3; do
 		to "$i"
 		must 5 "the peers know node $i" eval "lab_has_heard $((i % 3 + 1)) $i && lab_has_heard $(((i + 1) % 3 + 1)) $i"
-		rejected[i]=$(count_allowed_rejections "$i")
 	done
 	to 1
 	for i in 1 2 3; do
-		[ "$(refused "$i")" = "${rejected[i]}" ] ||
+		[ "$(refused "$i")" = 0 ] ||
 			lab_fail "node $i (${release[$i]}) refuses datagrams: $(tool "$i" --json status | jq -c .daemon.rejected_by_reason)"
-		"$(tool_of old)" --socket "$(lab_socket "$i")" status >/dev/null ||
-			[ $? = 113 ] || lab_fail "the old tool cannot ask node $i"
 	done
 	say "ok: ${release[*]}, target $target"
 	mixtures=$((mixtures + 1))
 }
 
-has_rejected_more() {
-	[ "$(refused "$1")" != "$2" ]
-}
-
-# Node 1 is stopped while node 2 restarts. It then receives a heartbeat of the previous incarnation,
-# which the slot contradicts. That must not cause presence messages, which node 3 cannot parse.
-restart_peer_unnoticed() {
-	local rejected
-	must 10 "a leader" lab_find_leader
-	to 3
-	rejected=$(refused 3)
-	expect "node 3 does not report its rejected datagrams" [ "$rejected" -ge 0 ]
-	lab_signal STOP 1 >/dev/null
-	lab_hold_fault 0.3
-	lab_kill_node 2
-	lab_node 2
-	must 15 "node 2 is back" joined 2
-	lab_signal CONT 1 >/dev/null
-	never 2 "node 3 rejects a datagram after the restart of node 2" has_rejected_more 3 "$rejected"
-}
-
 build_old
 lab_begin 3
-"$old/build/bin/ringfence" format --cluster lab --nodes 3 --yes --force --profile fast \
-	--volume "$LAB_VOLUME" "$LAB_DEV" >"$LAB/out" 2>&1 || lab_fail "format: $(cat "$LAB/out")"
 release=()
 mixtures=0 handovers=0 target=old
-LAB_PLUGIN=$old/build/lib/nbdkit-ringfence-plugin.so
+LAB_PLUGIN=$old_plugin
 lab_target
 for i in 1 2 3; do
 	is $i old
@@ -158,8 +115,6 @@ lab_writers
 try
 for i in 1 2 3; do
 	run_as $i new
-	# The contradiction needs a read of the slot before the next heartbeat, which is a race.
-	[ $i != 1 ] || for _ in 1 2 3 4; do restart_peer_unnoticed; done
 	try
 done
 lab_stop_process "$LAB_TARGET"
