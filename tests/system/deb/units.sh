@@ -30,7 +30,7 @@ units_packages() {
 	NEXT=$(dpkg-deb -f "$LAB"/next/ringfence_*.deb Version)
 }
 
-# units_install [next]: install the current packages, or the upgrade packages, with dpkg.
+# units_install [DIRECTORY]: install the current packages, or those in $LAB/DIRECTORY, with dpkg.
 units_install() {
 	in_machine sh -c "cd '/mnt/lab/${1:-debs}' && dpkg -i ringfence_*.deb ringfence-agents_*.deb"
 }

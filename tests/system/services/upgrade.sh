@@ -1,28 +1,98 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# limit: 240
-# Upgrades the package on the leader while PostgreSQL commits rows, and then makes the daemon
-# hang until systemd restarts it. The database process, the client session and the epoch must
-# remain the same.
+# limit: 900
+# The packages of the latest release set up PostgreSQL, which then commits rows all the time. The hosts
+# are upgraded one by one, and the database must not notice. Moves and failovers must work between the
+# releases, and afterwards with the old units and the new ones. No acknowledged row may be lost.
 . "$(dirname "$0")/../../lib/lab.sh"
 . "$(dirname "$0")/server-options.sh"
 . "$(dirname "$0")/../../lib/database.sh"
 . "$(dirname "$0")/../deb/units.sh"
+# shellcheck source=tests/e2e/upgrade/mixed.sh
+. "$LAB_ROOT/tests/e2e/upgrade/mixed.sh"
 
 hosts_install() {
-	[ -n "${NEXT-}" ] || units_packages
-	expect_exit 0 units_install
+	if [ -z "${NEXT-}" ]; then
+		units_packages
+		mkdir "$LAB/release"
+		cp "$old"/build/deb/*.deb "$LAB/release/"
+	fi
+	expect_exit 0 units_install release
 }
 
-LAB_PROFILE=san db_begin
+setup="ringfence setup service pg --mkfs ext4 --mount $DB_DIRECTORY --address $DB_ADDRESS/24 --unit postgresql"
+
+db_setup() {
+	expect_exit 0 on "$OTHER" sh -c "$setup --replace-local"
+	expect_exit 0 on "$HOST" sh -c "$setup --copy"
+}
+
+runs_next_version() {
+	on "$1" ringfence --json status | json_true ".daemon.release == \"$NEXT\""
+}
+
+await_protection() {
+	must 90 "the service is protected on host $HOST" on "$HOST" ringfence status --check
+}
+
+# unnoticed COMMAND...: check that COMMAND does not affect the database.
+unnoticed() {
+	local before
+	before=$(db_facts)
+	expect_exit 0 "$@"
+	db_commits_on "$HOST"
+	expect "$*: $before before, $(db_facts) now" [ "$(db_facts)" = "$before" ]
+}
+
+move() {
+	await_protection
+	expect_exit 0 on "$HOST" ringfence --json move pg
+	expect_output '"clean": *true'
+	db_commits_on "$OTHER"
+	must 30 "the service stops on the other host" status_says "$OTHER" 'service pg: stopped$'
+	say "$SECONDS s: moved to host $HOST"
+}
+
+fail_over() {
+	await_protection
+	host_off "$HOST"
+	db_commits_on "$OTHER"
+	host_on "$OTHER"
+	say "$SECONDS s: failed over to host $HOST"
+}
+
+build_old deb
+LAB_PLUGIN=$old_plugin db_begin --lease 10s --in-flight 10s --suspect 3s --isolation 6s
 db_client
+
+# ---- the standby is upgraded ----
+
+await_protection
+unnoticed on_machine "$OTHER" units_install next
+must 30 "the standby runs the new version" runs_next_version "$OTHER"
+move
+move
+fail_over
+fail_over
+
+# ---- the leader is upgraded, and keeps the fencer and the units of the release ----
+
+await_protection
 db_unnoticed "the package upgraded" on_machine "$HOST" units_install next
-expect "the new version runs" [ "$(on "$HOST" ringfence --json status | jq -r .daemon.release)" = "$NEXT" ]
+expect "the leader runs the new version" runs_next_version "$HOST"
 db_unnoticed "a quick watchdog" on "$HOST" bash -ec "$("$LAB_ROOT/tests/system/manual/example" "$LAB_ROOT/man/ringfenced.8.md" watchdog)"
 db_unnoticed "the daemon hangs" on "$HOST" systemctl kill --kill-who=main --signal=STOP ringfenced
 expect "the watchdog ended it" on "$HOST" journalctl --quiet --unit ringfenced --grep 'Watchdog timeout'
-hand_to "$OTHER"
-db_commits_on "$OTHER"
-must 30 "the new daemon stops what the old one started" status_says "$OTHER" 'service pg: stopped$'
+move
+fail_over
+
+# ---- the steps after an upgrade ----
+
+await_protection
+for n in "$OTHER" "$HOST"; do
+	unnoticed on "$n" sh -c "$setup"
+done
+move
+fail_over
 db_check
-say "upgrade: acknowledged=$DB_ACKNOWLEDGED missing=$DB_MISSING"
+say "upgrade: from=$commit acknowledged=$DB_ACKNOWLEDGED missing=$DB_MISSING"
