@@ -25,6 +25,7 @@ PACKAGE_TESTS := \
 DEB_TESTS := \
 	tests/system/deb/two-hosts.sh \
 	tests/system/deb/make-install.sh \
+	tests/system/deb/older-release.sh \
 	tests/system/deb/systemd.sh \
 	tests/system/deb/udev.sh \
 	tests/system/deb/leader-target-unbound.sh

@@ -127,16 +127,6 @@ expect "an example of a unit" [ "$(units_bound | grep -c "=$leader_target$")" = 
 } | in_machine sh -c 'cat >/etc/systemd/system/app.service'
 in_machine sh -c 'printf "#!/bin/sh\ncat /proc/self/cgroup >/run/hook-cgroup\n" \
 	>/etc/ringfence/hooks.d/10-where && chmod 755 /etc/ringfence/hooks.d/10-where'
-# One that is bound to the name which this target had before: systemd-escape's.
-in_machine sh -c 'cat >/etc/systemd/system/old.service' <<-'END'
-	[Unit]
-	BindsTo=ringfence-leader@db\x2ddata.target
-	After=ringfence-leader@db\x2ddata.target
-	[Service]
-	ExecStart=/bin/sleep infinity
-	[Install]
-	WantedBy=ringfence-leader@db\x2ddata.target
-END
 # What hooks of ordinary habits do, inside the sandbox of the service; the host sees it all.
 in_machine sh -c 'cat >/etc/ringfence/hooks.d/20-habits && chmod 755 /etc/ringfence/hooks.d/20-habits' <<-'END'
 	#!/bin/sh
@@ -167,14 +157,13 @@ habits_seen() {
 		in_machine findmnt -t tmpfs /run/mounted &&
 		in_machine journalctl --no-pager -o cat -t habits | grep -q "said by a hook"
 }
-expect_exit 0 in_machine systemctl enable app.service old.service
+expect_exit 0 in_machine systemctl enable app.service
 in_machine rmdir /run/ringfence # as after `make install`: the daemon makes one for its group
 in_machine touch /run/app-stops /run/let-go
 expect_exit 0 in_machine systemctl enable ringfence-exporter.service
 expect_exit 0 in_machine systemctl enable --now ringfenced.service
 expect "READY" unit_is ringfenced.service active
 up_here "at first"
-must 15 "a unit bound to the escaped name is up" unit_is old.service active
 must 15 "ip, arping, mount, systemctl, logger, curl work in a hook" habits_seen
 must 5 "what a hook may not do, and what allows it" said_in_journal \
 	'RIGHTS OF HOOKS in ringfence-hooks.7. for these drop-in files: hooks-chroot.conf hooks-modules.conf hooks-reboot.conf'
@@ -293,22 +282,18 @@ lead_here "after the watchdog"
 # ---- upgraded under a leadership ----
 
 in_machine sh -c 'echo "# mine" >>/etc/ringfence/ringfence.conf && echo "# mine" >>/etc/ringfence/hooks.d/50-systemd'
-# From the unit of the first release, under which hooks could do more: they still can.
-in_machine rm -r $more_rights
-in_machine sed -i 's/^CapabilityBoundingSet=/&CAP_SYS_MODULE CAP_SYS_BOOT CAP_SYS_CHROOT /' \
-	/usr/lib/systemd/system/ringfenced.service
 old=$(daemon_pid)
 epoch=$(epoch_here)
 # What is refused does not take a daemon away that runs.
 in_machine sh -c 'printf "[health]\ninterval = sometimes\n" >/etc/ringfence/conf.d/health.conf'
-expect_exit 0 in_machine /var/lib/dpkg/info/ringfence.postinst configure 0.1.0
+expect_exit 0 in_machine /var/lib/dpkg/info/ringfence.postinst configure 0.4.0
 grep -q 'health.conf:2: Invalid interval' "$LAB/out" || lab_fail "postinst: $(cat "$LAB/out")"
 expect_exit 1 in_machine sh -c 'dpkg -i /mnt/lab/next/ringfence_*.deb'
 grep -q 'health.conf:2: Invalid interval' "$LAB/out" || lab_fail "preinst: $(cat "$LAB/out")"
 expect "the old program stays" in_machine cmp /usr/sbin/ringfenced "/proc/$old/exe"
 expect "the old daemon goes on" [ "$(daemon_pid)" = "$old" ]
 in_machine rm /etc/ringfence/conf.d/health.conf
-in_machine rm /run/ringfence/ringfenced.sock.lock # as that release, which keeps no life
+in_machine rm /run/ringfence/ringfenced.sock.lock # Without this file, the daemon stops instead of restarting.
 hold
 units_install next >"$LAB/upgrade" 2>&1 </dev/null &
 upgrade=$!
@@ -328,10 +313,6 @@ expect "no question" [ -z "$(in_machine find /etc/ringfence -name '*.dpkg-*')" ]
 must 5 "the exporter is new, too" eval "in_machine readlink /proc/\$(property ringfence-exporter.service MainPID)/exe |
 	grep -qx /usr/sbin/ringfence-exporter"
 lead_here "after the upgrade"
-must 5 "hooks may do what they could" in_machine [ -e /run/chrooted ]
-expect "modules and reboot, too" eval "hooks_may module && hooks_may boot"
-expect "the upgrade says so" grep -q "keep these privileges for your hooks" "$LAB/upgrade"
-expect "by files, not by the unit" in_machine sh -c '! grep CAP_SYS_BOOT /usr/lib/systemd/system/ringfenced.service'
 
 # ---- a storage host: it listens where it is told to, and else for itself only ----
 
@@ -386,8 +367,8 @@ expect_exit 0 in_machine dpkg -P $wanted
 expect "the server of the other package stays enabled" in_machine systemctl -q is-enabled ringfence-target.service
 expect_exit 0 in_machine dpkg -P nbdkit-plugin-ringfence
 expect "the server stops with its package" unit_is ringfence-target.service inactive
-in_machine rm -r /etc/ringfence /etc/default/ringfence-{exporter,target} /etc/systemd/system/{app,old}.service \
-	"/etc/systemd/system/$leader_target.wants" '/etc/systemd/system/ringfence-leader@db\x2ddata.target.wants'
+in_machine rm -r /etc/ringfence /etc/default/ringfence-{exporter,target} /etc/systemd/system/app.service \
+	"/etc/systemd/system/$leader_target.wants"
 in_machine sh -c 'cd /etc && find . | sort' | diff "$LAB/before" - >"$LAB/left" ||
 	lab_fail "left behind: $(cat "$LAB/left")"
 say "systemd: ready, words, sandbox, target, kill, watchdog, upgrade, purge"

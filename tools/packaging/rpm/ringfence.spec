@@ -43,7 +43,7 @@ BuildRequires:  pkgconfig(smartcols)
 %if %{with static_sodium}
 BuildRequires:  libsodium-static
 %endif
-Requires(pre):  coreutils
+Requires(pre):  coreutils, grep, sed
 Requires:       device-mapper
 Requires:       e2fsprogs
 Requires:       (iproute or iproute2)
@@ -67,6 +67,7 @@ the administration command. Install it on every node.
 %package -n libringfence0
 Summary:        Client library for ringfence volume leadership
 License:        LGPL-2.1-or-later
+Requires(pre):  coreutils, grep, sed
 
 %description -n libringfence0
 libringfence lets a program wait until its host leads a ringfence volume and
@@ -79,9 +80,8 @@ License:        LGPL-2.1-or-later AND (GPL-2.0-only OR BSD-2-Clause)
 Requires:       libringfence0%{?_isa} = %{version}-%{release}
 
 %description -n libringfence-devel
-This package contains the files needed to build programs with libringfence. Its
-headers also define the formats of the quorum area, the network messages, the
-control socket and the kernel gate.
+This package contains the header, the static library and the manual pages that
+are needed to build programs with libringfence.
 
 %package dkms
 Summary:        Device-mapper write gate for ringfence (DKMS source)
@@ -89,6 +89,7 @@ License:        GPL-2.0-only
 BuildArch:      noarch
 Requires:       dkms
 Requires(preun): dkms
+Requires(pre):  coreutils, grep, sed
 
 %description dkms
 The dm-ringfence kernel module accepts writes to a shared volume only while
@@ -98,6 +99,7 @@ this even if the ringfence daemon hangs or crashes.
 %package -n nbdkit-plugin-ringfence
 Summary:        Plugin for nbdkit that fences ringfence volumes
 Requires:       nbdkit-server
+Requires(pre):  coreutils, grep, sed
 
 %description -n nbdkit-plugin-ringfence
 This plugin exports shared volumes over NBD and rejects writes from old epochs.
@@ -108,6 +110,7 @@ cannot write even after it was paused or disconnected.
 Summary:        Locking and fencing for shared LVM volume groups
 Requires:       %{name} >= %{version}-%{release}
 Recommends:     jq, lvm2-lockd
+Requires(pre):  coreutils, grep, sed
 
 %description lvm
 This package makes lvmlockd use the locks of a ringfence pool instead of
@@ -122,6 +125,7 @@ BuildArch:      noarch
 Requires:       %{name} >= %{version}-%{release}
 Suggests:       pacemaker
 Suggests:       keepalived
+Requires(pre):  coreutils, grep, sed
 
 %description agents
 This package contains the promotable resource agent ocf:ringfence:volume and
@@ -151,13 +155,28 @@ cannot log in to each other. Install this package on the Ansible controller.
 chmod 755 %{buildroot}%{_libdir}/libringfence.so.%{version} %{buildroot}%{_libdir}/ringfence/lvm/*
 mkdir -p %{buildroot}%{_sysconfdir}/ringfence/conf.d
 tools/packaging/rpm/files %{buildroot} %{_libdir}
-tools/packaging/common/print-upgrade-check build/bin/ringfence-parse-config %{version} >upgrade-check
+for package in ringfence ringfence-lvm; do
+    tools/packaging/common/print-upgrade-check $package %{version} build/bin/ringfence-parse-config >$package.pre
+done
+for package in libringfence0 ringfence-dkms nbdkit-plugin-ringfence ringfence-agents; do
+    tools/packaging/common/print-upgrade-check $package %{version} >$package.pre
+done
 
 %check
 %make_build build/bin/rf-scenario %{make_flags}
 build/bin/rf-scenario tests/sim/scenario/*.txt
 
-%pre -f upgrade-check
+%pre -f ringfence.pre
+
+%pre -n libringfence0 -f libringfence0.pre
+
+%pre dkms -f ringfence-dkms.pre
+
+%pre -n nbdkit-plugin-ringfence -f nbdkit-plugin-ringfence.pre
+
+%pre lvm -f ringfence-lvm.pre
+
+%pre agents -f ringfence-agents.pre
 
 %post
 %{_datadir}/ringfence/selinux/load || :
