@@ -45,6 +45,8 @@ struct change_request {
 	uint32_t nodes, history, state_bytes;
 	bool has_nodes, has_history, has_state;
 	bool offline, force, overwrites, dry_run, yes, hides_plan;
+	bool finish, abandon;
+	bool keeps_settings;       /* The request only shows, finishes or abandons a change. */
 	bool finishes_interrupted; /* Even a dry run first completes an interrupted change. */
 	struct retirement *retire; /* The node to retire, or NULL. */
 };
@@ -86,7 +88,7 @@ static inline uint64_t change_area_bytes(const struct rf_super *s)
 	return s->area_strides * s->id.stride_bytes;
 }
 
-/* Plans and makes a change on behalf of another command. */
+/* Runs a request on the quorum disks in `argv`, or else on the configured disks. */
 int change_run(const struct change_request *wanted, int argc, char **argv);
 
 /* Selects the requested node, and each node that is confirmed to be off and has no vote. */
