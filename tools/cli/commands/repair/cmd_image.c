@@ -8,16 +8,19 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/utsname.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "tools/cli/commands.h"
 #include "daemon/lib/format/utf8.h"
+#include "daemon/lib/sys/process.h"
 #include "tools/cli/lib/disk/disk.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/disk/default_disks.h"
@@ -200,16 +203,24 @@ static void print_image_summary(const struct disk_image *c)
 	puts(c->failed > FAILED_OFFSETS_MAX ? " ..." : "");
 }
 
-static void print_report_section(const char *name, const struct command_handler *c, int argc,
-				 char **argv)
+/* Runs `ringfence NAME DISK...` with the report as its output. */
+static void print_report_section(const char *name, unsigned count, char **disks)
 {
-	const char *before = tool.command;
+	char *argv[RF_DISKS_MAX + 4] = {(char *)"ringfence", (char *)name, (char *)"--"};
+	pid_t pid;
 
+	memcpy(argv + 3, disks, count * sizeof(*disks));
 	printf("\n==== ringfence %s ====\n\n", name);
-	tool.command = name;
-	c->run(argc, argv);
-	tool.command = before;
 	fflush(stdout);
+	pid = rf_fork(&(struct rf_child){.death_signal = SIGKILL});
+	if (!pid)
+		rf_exec("/proc/self/exe", argv);
+	if (pid <= 0)
+		note("Failed to run `ringfence %s`: %m", name);
+	if (!pid)
+		_exit(RF_CHILD_SETUP_FAILED);
+	while (pid > 0 && waitpid(pid, NULL, 0) < 0 && errno == EINTR)
+		continue;
 }
 
 /*
@@ -228,10 +239,10 @@ static void print_report(const struct disk_set *set, struct disk_image *copies, 
 		print_image_summary(&copies[i]);
 		images[i] = copies[i].path;
 	}
-	print_report_section("verify", &cmd_verify, (int)set->count, devices);
-	print_report_section("slots", &cmd_slots, (int)set->count, images);
-	print_report_section("history", &cmd_history, (int)set->count, images);
-	print_report_section("dump", &cmd_dump, (int)set->count, images);
+	print_report_section("verify", set->count, devices);
+	print_report_section("slots", set->count, images);
+	print_report_section("history", set->count, images);
+	print_report_section("dump", set->count, images);
 }
 
 static int write_report_file(const char *path, const struct disk_set *set,
