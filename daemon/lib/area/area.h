@@ -154,11 +154,6 @@ static inline uint64_t rf_area_bytes(const struct rf_area *area)
 	return area->super.area_strides * area->super.id.stride_bytes;
 }
 
-static inline size_t rf_area_record_read_bytes(const struct rf_area *area)
-{
-	return rf_store_record_bytes(&area->store);
-}
-
 /*
  * Convert an index into the path list (area->disks) to the index of the quorum disk that was
  * opened through that path. Return -1 if no open disk uses the path.

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "daemon/lib/area/multipath.h"
+#include "daemon/lib/area/volume_table.h"
 #include "daemon/lib/sys/errmsg.h"
 #include "daemon/lib/sys/text.h"
 #include "ringfence/error.h"
@@ -29,19 +30,6 @@ static int get_data_device_size(const char *path, uint64_t *bytes)
 	if (fd >= 0)
 		close(fd);
 	return r;
-}
-
-/* Read the descriptor of a volume from the first disk that has a valid one. */
-static int read_first_valid_record(const struct rf_area *a, void *record, uint32_t volume)
-{
-	const struct rf_super *s = &a->super;
-
-	rf_for_each_disk (&a->store, a->present, d)
-		if (!rf_area_read(a, d, record, rf_area_record_read_bytes(a),
-				  rf_geo_volume(s, volume)) &&
-		    rf_record_check(record, &s->id, RF_KIND_VOLUME, volume, 0) == RF_RECORD_OK)
-			return 0;
-	return -ENODATA;
 }
 
 static int read_area_timings(struct rf_gate_table *t, const struct rf_super *super, char *err,
@@ -80,10 +68,10 @@ static bool covers_area(const struct rf_gate_table *t, const struct rf_area *a, 
 	return false;
 }
 
-static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, void *record,
+static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a,
 			      uint64_t *offset, char *err, size_t err_bytes)
 {
-	const struct rf_disk_volume *v = record;
+	struct rf_volume_desc desc;
 	uint64_t size, bytes;
 	int r;
 
@@ -92,7 +80,7 @@ static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, 
 				 "The quorum area has only %u volumes and %u nodes, but the "
 				 "fence's gate device is configured for volume %u, node %u",
 				 a->super.volumes, a->super.id.nodes, t->volume, t->node);
-	if (read_first_valid_record(a, record, t->volume))
+	if (!rf_volume_table_get(a, t->volume, &desc))
 		return rf_errmsg(err, err_bytes, -ENODATA,
 				 "Failed to read the record of volume %u from the quorum area. "
 				 "Run `ringfence verify`",
@@ -106,8 +94,8 @@ static int read_volume_extent(struct rf_gate_table *t, const struct rf_area *a, 
 	 * The data offset and size on the quorum disks apply only to the volume's first device.
 	 * On any further device, the gate maps the whole device.
 	 */
-	*offset = t->position > 1 ? 0 : rf_get64(v->data_offset_bytes);
-	bytes = t->position > 1 ? 0 : rf_get64(v->data_bytes);
+	*offset = t->position > 1 ? 0 : desc.data_offset_bytes;
+	bytes = t->position > 1 ? 0 : desc.data_bytes;
 	if (*offset > size || bytes > size - *offset)
 		return rf_errmsg(err, err_bytes, -ENOSPC,
 				 "%.60s has only %" PRIu64
@@ -201,14 +189,12 @@ static void format_table_line(struct rf_gate_table *t, const struct rf_area *a, 
 int rf_gate_table_make(struct rf_gate_table *t, const struct rf_area *a, char *err,
 		       size_t err_bytes)
 {
-	void *record = rf_blockdev_alloc(rf_area_record_read_bytes(a));
 	uint64_t offset = 0;
-	int r = record ? read_area_timings(t, &a->super, err, err_bytes) : -ENOMEM;
+	int r = read_area_timings(t, &a->super, err, err_bytes);
 
-	r = r ? r : read_volume_extent(t, a, record, &offset, err, err_bytes);
+	r = r ? r : read_volume_extent(t, a, &offset, err, err_bytes);
 	if (!r)
 		format_table_line(t, a, offset);
-	free(record);
 	return r;
 }
 
