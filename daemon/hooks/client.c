@@ -21,6 +21,7 @@
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/helper.h"
 #include "daemon/lib/sys/nofile_limit.h"
+#include "daemon/lib/sys/process.h"
 #include "dispatch.h"
 #include "protocol.h"
 #include "ringfence/error.h"
@@ -112,12 +113,9 @@ static int resolve_hook_user(struct rf_hooks_setup *s, char *err, size_t bytes)
 	return 0;
 }
 
-__attribute__((noreturn)) static void become_runner(const struct rf_hooks_setup *setup, int fd,
+__attribute__((noreturn)) static void become_runner(const struct rf_hooks_setup *setup,
 						    int delay_ms)
 {
-	if (fd != RF_HOOKS_SOCKET_FD)
-		dup2(fd, RF_HOOKS_SOCKET_FD);
-	close_range(RF_HOOKS_SOCKET_FD + 1, ~0u, 0);
 	poll(NULL, 0, delay_ms);
 	rf_hooks_runner_main(setup, RF_HOOKS_SOCKET_FD);
 }
@@ -135,9 +133,10 @@ static int fork_runner(struct rf_hooks *h, const struct rf_hooks_setup *setup, i
 		return -errno;
 	rf_packet_set_buffer(pair[0], SEND_BUFFER_BYTES);
 	rf_packet_set_buffer(pair[1], SEND_BUFFER_BYTES);
-	pid = fork();
+	pid = rf_fork(
+		&(struct rf_child){.fds = RF_STREAMS_AND(pair[1]), .closes_other_fds = true});
 	if (pid == 0)
-		become_runner(setup, pair[1], delay_ms);
+		become_runner(setup, delay_ms);
 	close(pair[1]);
 	if (pid < 0) {
 		close(pair[0]);
