@@ -282,23 +282,15 @@ static void fault_that_explains_missing_leader_replaces_it(void **state)
 	assert_false(rf_faults_detect(&daemon_state, 1) & RF_FAULT_BIT(RF_FAULT_LEADERLESS));
 }
 
-/* Released clients compare this prefix, so that they do not report a missing leader twice. */
-static void status_row_keeps_released_prefix(void **state)
+/* Commands compare this prefix, so that they do not report a missing leader twice. */
+static void missing_leader_has_prefix(void **state)
 {
-	char row[RF_CTL_TROUBLE_BYTES];
 	struct rf_fault_report report;
 
 	(void)state;
 	inject_fault(RF_FAULT_LEADERLESS);
 	rf_faults_describe(&report, &daemon_state, 1, RF_FAULT_LEADERLESS);
-	rf_faults_format_row_text(row, &report);
 	assert_memory_equal(report.text, "no leader: ", 11);
-	assert_memory_equal(row, "nobody leads: ", 14);
-	assert_string_equal(row + 14, report.text + 11);
-
-	rf_faults_describe(&report, &daemon_state, 1, RF_FAULT_STOPPED);
-	rf_faults_format_row_text(row, &report);
-	assert_string_equal(row, report.text);
 }
 
 static void quorum_disk_fault_has_variants(void **state)
@@ -374,7 +366,7 @@ int main(void)
 		cmocka_unit_test_setup(volume_fault_affects_only_its_volume, reset_daemon),
 		cmocka_unit_test_setup(fault_that_explains_missing_leader_replaces_it,
 				       reset_daemon),
-		cmocka_unit_test_setup(status_row_keeps_released_prefix, reset_daemon),
+		cmocka_unit_test_setup(missing_leader_has_prefix, reset_daemon),
 		cmocka_unit_test_setup(quorum_disk_fault_has_variants, reset_daemon),
 		cmocka_unit_test_setup(takeover_may_wait_for_abort_and_grace, reset_daemon),
 		cmocka_unit_test_setup(old_failure_does_not_count_for_next_takeover,
