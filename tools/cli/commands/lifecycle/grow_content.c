@@ -12,6 +12,7 @@
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/clock.h"
 #include "daemon/lib/sys/mount_table.h"
+#include "ringfence/error.h"
 #include "lifecycle.h"
 #include "tools/cli/output.h"
 #include "tools/cli/lib/disk/disk.h"
@@ -198,7 +199,7 @@ int grow_volume_content(const struct rf_config *config, const struct rf_config_v
 	rc = rf_mount_find(rf_block_device_number(top), "rw", &m);
 	if (rc < 0)
 		return fail(RF_EXIT_IO, RF_OWN_MOUNTS ": Failed to read the mount table: %s.",
-			    strerror(-rc));
+			    rf_error_text(-rc));
 	if (rc)
 		return grow_filesystem(top, &m);
 	if (is_physical_volume(top))

@@ -11,6 +11,7 @@
 
 #include "daemon/lib/area/multipath.h"
 #include "daemon/lib/sys/mount_table.h"
+#include "ringfence/error.h"
 #include "tools/cli/lib/service/all_hosts.h"
 
 static int run_data_script(const char *const *argv, struct host_output *output)
@@ -87,7 +88,7 @@ static int check_mount_table(const struct service_spec *r, const char *path)
 
 	if (rc < 0 && rc != -ENOENT)
 		return fail(RF_EXIT_IO, "%s: Failed to read the mount table: %s.", path,
-			    strerror(-rc));
+			    rf_error_text(-rc));
 	return rc > 0 ? rc : 0;
 }
 
