@@ -70,10 +70,13 @@ hooks_of 1
 hooks_of 2
 touch "$LAB/sick2"
 lab_target
-lab_nodes 1 2
-
-# A health command that never returns: this node does not campaign.
+lab_node 1
 must 15 "node 1 leads" lab_is_leader 1
+
+# A health command that never returns: after its first timeout, this node does not campaign.
+lab_node 2
+must 10 "the check of node 2 fails" lab_has_logged 2 ' degraded .*cause=barred'
+must 10 "node 2 knows the leader" lab_knows_leader 2 1
 must 10 "reconcile, then promote" heard 1 reconcile promote
 expect "arguments" grep -q "^promote $LAB_VOLUME leader 1 first$" "$LAB/events1"
 must 10 "output in the log" lab_has_logged 1 "hook promote $LAB_VOLUME: heard promote"
