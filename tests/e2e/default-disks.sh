@@ -31,9 +31,7 @@ is_outage_excluded() {
 	tool 1 --json timing >"$LAB/out" && json_true '.stall_us > 1000000 and .r_us < .stall_us' <"$LAB/out"
 }
 cause_outage() {
-	lab_path_stall 1
-	lab_hold_fault 1.4
-	lab_path_resume 1
+	lab_path_stall_for 1 1400
 	wait_until 10 is_outage_excluded
 }
 lab_path 1

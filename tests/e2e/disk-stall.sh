@@ -14,17 +14,10 @@ lab_target
 lab_start_workload
 leader=$LAB_LEADER
 
-# stalled MS: the leader's path hangs for so long.
-stalled() {
-	lab_path_stall "$leader"
-	lab_hold_fault "$1"
-	lab_path_resume "$leader"
-}
-
-stalled 0.5
+lab_path_stall_for "$leader" 500
 never 1 "half a lease without disk ended a leadership" lab_is_not_leader "$leader"
 # The warning needs a renewal of 0.67 leases, which can start a heartbeat (0.1) into the stall.
-stalled 0.8
+lab_path_stall_for "$leader" 800
 never 1 "0.8 leases without disk ended a leadership" lab_is_not_leader "$leader"
 must 30 "the leader warns about the margin" lab_has_logged "$leader" ' (margin|disk-slow|renew-late) '
 

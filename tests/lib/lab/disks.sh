@@ -139,6 +139,13 @@ lab_path_resume() {
 	kill -CONT "${LAB_PATH_PID[$1]}"
 }
 
+# lab_path_stall_for NODE MS: make all I/O on the path hang for that long. One process at a high priority
+# times the stall, because the shell of a busy machine would lengthen it.
+lab_path_stall_for() {
+	"${LAB_STORAGE_PRIORITY[@]}" "$LAB_BIN/rf-hold" "$2" "${LAB_PATH_PID[$1]}" >/dev/null ||
+		lab_fail "cannot stall the path of node $1"
+}
+
 # lab_path_resume_late NODE: resume after a stall that was longer than the lease and the grace period. A
 # gate assumes that such I/O has failed (assumption A4), so the part vm fails it. Here the NBD server
 # rejects it.

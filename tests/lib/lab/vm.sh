@@ -192,6 +192,12 @@ lab_path_resume() {
 	vm_run "$1" 20 'dmsetup resume low' || lab_fail "node $1: resume"
 }
 
+lab_path_stall_for() {
+	lab_path_stall "$1"
+	lab_hold_fault "$2e-3"
+	lab_path_resume "$1"
+}
+
 lab_path_resume_late() {
 	vm_run "$1" 20 'node_no_reads && node_good' || lab_fail "node $1: the path comes back"
 }
