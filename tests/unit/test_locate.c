@@ -324,6 +324,7 @@ static void unknown_feature_ends_search(void **state)
 		write_superblock(path, &s, 0);
 		assert_int_equal(tool_finds(&d, true), FOUND_DAMAGED);
 		assert_int_equal(d.verdict, RF_RECORD_BAD_VERSION);
+		assert_true(d.is_unsupported);
 		assert_int_equal(daemon_finds(NULL, text), -EBADMSG);
 		assert_non_null(strstr(text, "newer ringfence"));
 	}

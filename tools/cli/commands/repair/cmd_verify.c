@@ -149,7 +149,11 @@ static void add_unusable_disk_finding(struct findings *out, const struct disk *d
 	struct record r = {.kind = RF_KIND_SUPERBLOCK};
 	struct finding *f;
 
-	if (rc == RF_EXIT_NO) {
+	if (rc == RF_EXIT_NO && d->is_unsupported) {
+		finding_add(out, NULL, SEV_DAMAGE, -1, NULL,
+			    "Use a newer ringfence. Do not repair or replace the disk.",
+			    "The quorum area has features that this release does not support.");
+	} else if (rc == RF_EXIT_NO) {
 		finding_add(out, NULL, SEV_DAMAGE, -1, NULL,
 			    "Nodes cannot use this disk without a superblock. Save a copy of "
 			    "the device before you change it. If the other quorum disks form a "

@@ -39,6 +39,8 @@ struct disk {
 	/* The reason why the superblock is invalid, if `found` is FOUND_DAMAGED. */
 	enum rf_record_verdict verdict;
 	uint64_t verdict_at_bytes;
+	/* True if the superblock is intact, but has features of a newer release. */
+	bool is_unsupported;
 	/* True if `ringfence change` has moved the area from this device to other disks. */
 	bool area_moved;
 

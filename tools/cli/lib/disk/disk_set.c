@@ -108,8 +108,8 @@ int disk_locate(struct disk *d, enum rf_locate_effort effort)
 		return disk_fail_io(
 			d, rc, "Failed to read the device while searching for the quorum area");
 	d->area_moved = !rf_redirect_follow_on_device(&dev, d->path, &loc);
-	d->found = loc.status == RF_LOCATE_UNSUPPORTED ? FOUND_DAMAGED
-						       : (enum locate_result)loc.status;
+	d->is_unsupported = loc.status == RF_LOCATE_UNSUPPORTED;
+	d->found = d->is_unsupported ? FOUND_DAMAGED : (enum locate_result)loc.status;
 	d->super = loc.super;
 	d->base_bytes = loc.offset;
 	d->verdict = loc.verdict;
@@ -204,6 +204,11 @@ int disk_check_usable(const struct disk *d)
 			    "%s: The device is no longer a quorum disk, because the area has "
 			    "moved. Run `ringfence change %s` to show the new disks.",
 			    d->path, d->path);
+	if (d->is_unsupported)
+		return fail(RF_EXIT_BAD_DATA,
+			    "%s: The quorum area has features that this release does not "
+			    "support. Use a newer ringfence.",
+			    d->path);
 	if (d->found == FOUND_DAMAGED)
 		return fail(RF_EXIT_BAD_DATA,
 			    "%s: The superblock at byte %llu is invalid (%s), and no valid "
