@@ -38,7 +38,7 @@ lab_signal STOP 1 >/dev/null
 hung() {
 	local n=$1
 	shift
-	timeout -k 1 15 "$LAB_BIN/ringfence" --socket "$(lab_socket 1)" "$@" >"$LAB/hung$n" 2>&1 </dev/null
+	timeout -k 1 $LAB_HANG_S "$LAB_BIN/ringfence" --socket "$(lab_socket 1)" "$@" >"$LAB/hung$n" 2>&1 </dev/null
 	echo "exit $? $*" >>"$LAB/hung$n"
 }
 asked=()
@@ -53,5 +53,6 @@ for ((i = 0; i < ${#asked[@]}; i++)); do
 done
 must 5 "the live status ends and says why" grep -Eq 'did not answer|does not accept' "$LAB/live"
 lab_signal CONT 1 >/dev/null
-must 8 "a leader" lab_find_leader
+# The daemon now executes the requests that were sent, so `pause` may follow `resume`.
+must 8 "a leader" eval 'tool 1 resume && lab_find_leader'
 say "answers: healthy, live, hanging"
